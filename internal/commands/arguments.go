@@ -28,68 +28,113 @@ var flagAliases = map[string]string{
 // expands flagAliases and comma-separated lists, inserts "check" if the first argument is a
 // capture, and supplies the default argument of "check" and "golden check".
 func (c *invocation) reorderArgs(root *cli.Command, words []string) ([]string, error) {
-	var path, commandsAndFlags, positional []string
-	var errs *multierror.Error
-	command := root
-	help := false
 	isCompletion := len(words) > 0 && words[len(words)-1] == completionFlag && !slices.Contains(words, "--")
-	for len(words) > 0 {
-		word := words[0]
-		words = words[1:]
-		if canonical := flagAliases[word]; canonical != "" && findFlag(command, canonical) != nil {
-			word = canonical
-		}
-		expectsCommand := command == root && positional == nil
-		namesCommand := root.Command(word) != nil || word == "help"
-		completesFlag := isCompletion && word == "-"
-		if expectsCommand && !namesCommand && !completesFlag && isCaptureArgument(word) {
-			words = append([]string{word}, words...)
-			word = "check"
-		}
-		switch flag := findFlag(command, word); {
-		case word == "--":
-			positional = append(positional, words...)
-			words = nil
-		case word == "--help", word == "-h", word == "help" && command == root:
-			help = true
-		case positional == nil && command.Command(word) != nil:
-			command = command.Command(word)
-			path = append(path, word)
-			commandsAndFlags = append(commandsAndFlags, word)
-		case !looksLikeFlag(word) || isCompletion:
-			positional = append(positional, word)
-		case flag == nil && command.Subcommands != nil:
-			// The flag may take a value, so the subcommand and its flags are unknown.
-			return nil, unknownFlagError(command, path, word)
-		case flag == nil:
-			errs = multierror.Append(errs, unknownFlagError(command, path, word))
-		case !flag.TakesValue():
-			commandsAndFlags = append(commandsAndFlags, word)
-		case strings.Contains(word, "="):
-			name, value, _ := strings.Cut(word, "=")
-			commandsAndFlags = appendFlag(commandsAndFlags, flag, name, value)
-		case len(words) == 0 || looksLikeFlag(words[0]):
-			errs = multierror.Append(errs, usageErrorf("the flag %s needs a value%s", word, helpHint(Name, path...)))
-		default:
-			commandsAndFlags = appendFlag(commandsAndFlags, flag, word, words[0])
-			words = words[1:]
+	parser := &argumentParser{root: root, command: root, remaining: words, isCompletion: isCompletion}
+	for len(parser.remaining) > 0 {
+		if err := parser.parseWord(); err != nil {
+			return nil, err
 		}
 	}
-	hasUnknownCommand := positional != nil && command.Subcommands != nil
+	positional := parser.positional
+	hasUnknownCommand := positional != nil && parser.command.Subcommands != nil
 	switch {
-	case errs != nil:
-		return nil, errs
+	case parser.errs != nil:
+		return nil, parser.errs
 	case isCompletion: // drop all other arguments, so that completion never runs the command
-		return append(path, completionFlag), nil
-	case help && !hasUnknownCommand:
-		return append(path, "--help"), nil
-	case positional == nil && slices.Contains([]string{"check", "accept", "review"}, command.Name):
+		return append(parser.path, completionFlag), nil
+	case parser.wantsHelp && !hasUnknownCommand:
+		return append(parser.path, "--help"), nil
+	case positional == nil && slices.Contains([]string{"check", "accept", "review"}, parser.command.Name):
 		positional = []string{defaultCaptures}
-		if isPipe(c.Stdin) && command.Name != "review" { // review reads its answers there
+		if isPipe(c.Stdin) && parser.command.Name != "review" { // review reads its answers there
 			c.printError("no CAPTURE given: checking the current directory. Use - to read standard input")
 		}
 	}
-	return slices.Concat(commandsAndFlags, []string{"--"}, positional), nil
+	return slices.Concat(parser.commandsAndFlags, []string{"--"}, positional), nil
+}
+
+// An argumentParser sorts the words of a command line into commands, flags and positional
+// arguments.
+type argumentParser struct {
+	root         *cli.Command
+	isCompletion bool
+	remaining    []string // the words that have not been parsed
+
+	command          *cli.Command // the innermost command so far
+	path             []string     // the names that lead from root to command
+	commandsAndFlags []string
+	positional       []string
+	wantsHelp        bool
+	errs             *multierror.Error // the errors after which parsing can continue
+}
+
+// takeWord removes and returns the first remaining word.
+func (p *argumentParser) takeWord() string {
+	word := p.remaining[0]
+	p.remaining = p.remaining[1:]
+	return word
+}
+
+// parseWord parses the next word. It returns an error if the words after it cannot be parsed.
+func (p *argumentParser) parseWord() error {
+	word := p.takeWord()
+	if canonical := flagAliases[word]; canonical != "" && findFlag(p.command, canonical) != nil {
+		word = canonical
+	}
+	switch {
+	case p.impliesCheck(word):
+		p.enterCommand("check")
+		p.positional = append(p.positional, word)
+	case word == "--":
+		p.positional = append(p.positional, p.remaining...)
+		p.remaining = nil
+	case word == "--help", word == "-h", word == "help" && p.command == p.root:
+		p.wantsHelp = true
+	case p.positional == nil && p.command.Command(word) != nil:
+		p.enterCommand(word)
+	case !looksLikeFlag(word) || p.isCompletion:
+		p.positional = append(p.positional, word)
+	default:
+		return p.parseFlag(word)
+	}
+	return nil
+}
+
+// impliesCheck reports whether word is a capture that stands in the place of the command.
+func (p *argumentParser) impliesCheck(word string) bool {
+	expectsCommand := p.command == p.root && p.positional == nil
+	namesCommand := p.root.Command(word) != nil || word == "help"
+	completesFlag := p.isCompletion && word == "-"
+	return expectsCommand && !namesCommand && !completesFlag && isCaptureArgument(word)
+}
+
+func (p *argumentParser) enterCommand(name string) {
+	p.command = p.command.Command(name)
+	p.path = append(p.path, name)
+	p.commandsAndFlags = append(p.commandsAndFlags, name)
+}
+
+// parseFlag parses the flag word, and takes the next word if that is its value. The error is as for
+// parseWord.
+func (p *argumentParser) parseFlag(word string) error {
+	flag := findFlag(p.command, word)
+	name, value, hasValue := strings.Cut(word, "=")
+	switch {
+	case flag == nil && p.command.Subcommands != nil:
+		// The flag may take a value, so the subcommand and its flags are unknown.
+		return unknownFlagError(p.command, p.path, word)
+	case flag == nil:
+		p.errs = multierror.Append(p.errs, unknownFlagError(p.command, p.path, word))
+	case !flag.TakesValue():
+		p.commandsAndFlags = append(p.commandsAndFlags, word)
+	case hasValue:
+		p.commandsAndFlags = appendFlag(p.commandsAndFlags, flag, name, value)
+	case len(p.remaining) == 0 || looksLikeFlag(p.remaining[0]):
+		p.errs = multierror.Append(p.errs, usageErrorf("the flag %s needs a value%s", word, helpHint(Name, p.path...)))
+	default:
+		p.commandsAndFlags = appendFlag(p.commandsAndFlags, flag, name, p.takeWord())
+	}
+	return nil
 }
 
 // defaultCaptures names every capture in the current directory and its subdirectories.

@@ -148,16 +148,20 @@ func (c *invocation) loadSoleCapture() (*evidence.Capture, error) {
 // expectedCount, such as "two captures", is how many the command takes, for the usage error.
 func (c *invocation) loadCapture(expectedCount string, arguments ...string) (*evidence.Capture, error) {
 	before := len(c.inputs)
-	if failures, err := c.findCaptures(arguments...); err != nil {
+	failures, err := c.findCaptures(arguments...)
+	if err != nil {
 		return nil, err
-	} else if len(failures) > 0 {
+	}
+	if len(failures) > 0 {
 		return nil, &exitError{code: exitUnreadable}
 	}
-	if found := len(c.inputs) - before; found != 1 && len(arguments) > 1 {
+	found := len(c.inputs) - before
+	if found != 1 && len(arguments) > 1 {
 		return nil, usageErrorf("%s takes %s, but the arguments name %d. "+
 			"Only metadata documents and SQL tables are combined into one",
 			c.Command.Name, expectedCount, found)
-	} else if found != 1 {
+	}
+	if found != 1 {
 		return nil, usageErrorf("%s takes %s, but %q contains %d", c.Command.Name, expectedCount, arguments[0], found)
 	}
 	return c.readCapture(c.inputs[before])
@@ -241,19 +245,25 @@ func processCaptures[T any](
 				call.reportUnusable(input.err)
 				continue
 			}
-			capture := input.capture
-			if f := processed.failure; f != nil && f.Crashed {
-				call.raiseExitCode(exitCrashed)
-				call.printError("%s: internal error, please report it: %s", f.Capture, escape.Sanitize(f.Reason))
-			} else if f != nil {
-				call.reportIOError(fmt.Errorf("%s: %s", f.Capture, f.Reason))
+			if processed.failure != nil {
+				call.reportFailure(processed.failure)
 			}
-			if !yield(capture, processed) {
+			if !yield(input.capture, processed) {
 				return
 			}
-			capture.Release()
+			input.capture.Release()
 		}
 	}
+}
+
+// reportFailure prints why a capture could not be processed, and raises the exit code.
+func (c *invocation) reportFailure(failure *analyze.CaptureFailure) {
+	if !failure.Crashed {
+		c.reportIOError(fmt.Errorf("%s: %s", failure.Capture, failure.Reason))
+		return
+	}
+	c.raiseExitCode(exitCrashed)
+	c.printError("%s: internal error, please report it: %s", failure.Capture, escape.Sanitize(failure.Reason))
 }
 
 // An openedInput is either a capture, or the error about an archive that cannot be used.
@@ -288,6 +298,11 @@ func (c *invocation) openInputs(yield func(openedInput) bool) {
 			}
 		}
 	}
+	c.replaceInputs(replacements)
+}
+
+// replaceInputs replaces each of c.inputs whose name is a key of replacements.
+func (c *invocation) replaceInputs(replacements map[string][]load.Capture) {
 	found := make([]load.Capture, 0, len(c.inputs))
 	for _, input := range c.inputs {
 		if captures, isReplaced := replacements[input.Name]; isReplaced {

@@ -44,21 +44,22 @@ func runConfigInit(call *invocation) error {
 	if errors.Is(err, fs.ErrExist) {
 		return usageErrorf("%s already exists; \"%s config show\" lists its overrides", displayName(name), Name)
 	}
-	if err == nil {
-		_, err = file.Write(config.StarterFile)
-		err = errors.Join(err, file.Close())
+	if err != nil {
+		return err
 	}
-	if err == nil {
-		call.print("wrote " + displayName(name) + "\n")
+	_, writeErr := file.Write(config.StarterFile)
+	if err := errors.Join(writeErr, file.Close()); err != nil {
+		return err
 	}
-	return err
+	call.print("wrote " + displayName(name) + "\n")
+	return nil
 }
 
 // runConfigShow prints each effective configuration once, with the captures that it applies to,
 // ordered by first use.
 func runConfigShow(call *invocation) error {
 	if !call.Args().Present() {
-		call.inputs = []load.Capture{{}}
+		call.inputs = []load.Capture{{}} // has the configuration of the working directory
 	} else if _, err := call.findArgumentCaptures(); err != nil {
 		return err
 	}
@@ -66,13 +67,26 @@ func runConfigShow(call *invocation) error {
 	if err != nil {
 		return err
 	}
-	from := ""
-	if call.IsSet("profile") {
-		from = "--profile"
+	all := effectiveConfigs(call, configurations)
+	if err := call.openOutputs(format.Options{}); err != nil {
+		return err
 	}
+	for _, o := range call.outputs {
+		if o.format.Name == "json" {
+			call.reportIOError(escape.EncodeJSON(o.writer, map[string]any{"configurations": all}))
+		} else {
+			o.writer.print(wording.Join(all, "\n"))
+		}
+	}
+	return nil
+}
+
+// effectiveConfigs groups call.inputs by their configurations, which are in the same order.
+func effectiveConfigs(call *invocation, configurations []*resolvedConfig) []*config.EffectiveConfig {
+	profileSource := wording.If(call.IsSet("profile"), "--profile")
 	all := []*config.EffectiveConfig{}
 	for i, cfg := range configurations {
-		effective := config.NewEffectiveConfig(cfg.File, cfg.profile, from, config.Today(), call.Bool("all"))
+		effective := config.NewEffectiveConfig(cfg.File, cfg.profile, profileSource, config.Today(), call.Bool("all"))
 		effective.Origin = cfg.Origin
 		isSame := func(other *config.EffectiveConfig) bool {
 			return other.File == effective.File && other.Origin == effective.Origin
@@ -86,15 +100,5 @@ func runConfigShow(call *invocation) error {
 			effective.Captures = append(effective.Captures, name)
 		}
 	}
-	if err := call.openOutputs(format.Options{}); err != nil {
-		return err
-	}
-	for _, o := range call.outputs {
-		if o.format.Name == "json" {
-			call.reportIOError(escape.EncodeJSON(o.writer, map[string]any{"configurations": all}))
-		} else {
-			o.writer.print(wording.Join(all, "\n"))
-		}
-	}
-	return nil
+	return all
 }

@@ -93,12 +93,9 @@ func parseDescribeView(call *invocation, logletArgument string) (describe.Option
 		return view, usageErrorf("describe takes one loglet: --loglet or a second argument")
 	}
 	if loglet := cmp.Or(call.String("loglet"), logletArgument); loglet != "" || call.IsSet("loglet") {
-		id, err := cluster.ParseLogletID(loglet)
-		if node, nodeErr := cluster.ParseNodeID(loglet); err != nil && nodeErr == nil {
-			return view, usageErrorf("%v is a node, not a loglet: "+
-				"describe --nodes lists the nodes, and removable %[1]v shows what depends on it", node)
-		} else if err != nil {
-			return view, usageErrorf("%v", err)
+		id, err := parseLogletArgument(loglet)
+		if err != nil {
+			return view, err
 		}
 		view.Loglet = &id
 	}
@@ -113,4 +110,17 @@ func parseDescribeView(call *invocation, logletArgument string) (describe.Option
 		view = describe.Options{Nodes: true, Logs: true, Partitions: true, Services: true}
 	}
 	return view, nil
+}
+
+// parseLogletArgument parses a loglet id. Its usage error has a hint if the argument is a node id.
+func parseLogletArgument(argument string) (cluster.LogletID, error) {
+	id, err := cluster.ParseLogletID(argument)
+	if err == nil {
+		return id, nil
+	}
+	if node, nodeErr := cluster.ParseNodeID(argument); nodeErr == nil {
+		return 0, usageErrorf("%v is a node, not a loglet: "+
+			"describe --nodes lists the nodes, and removable %[1]v shows what depends on it", node)
+	}
+	return 0, usageErrorf("%v", err)
 }

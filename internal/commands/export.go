@@ -72,16 +72,10 @@ func writeDocuments(call *invocation, dir string, files map[string]*documents.Do
 		return fileError(dir, err)
 	}
 	defer func() { _ = root.Close() }()
-	var errs *multierror.Error
-	for _, name := range names {
-		if _, err := root.Lstat(name); err == nil && !call.Bool("force") {
-			path := displayName(filepath.Join(dir, name))
-			errs = multierror.Append(errs,
-				usageErrorf("%s already exists, so nothing was written; use --force to overwrite it", path))
+	if !call.Bool("force") {
+		if err := checkNoneExists(root, dir, names); err != nil {
+			return err
 		}
-	}
-	if err := errs.ErrorOrNil(); err != nil {
-		return err
 	}
 	for _, name := range names {
 		document := files[name]
@@ -100,6 +94,19 @@ func writeDocuments(call *invocation, dir string, files map[string]*documents.Do
 		}
 	}
 	return nil
+}
+
+// checkNoneExists returns a usage error for each of names that exists in root, the opened dir.
+func checkNoneExists(root *os.Root, dir string, names []string) error {
+	var errs *multierror.Error
+	for _, name := range names {
+		if _, err := root.Lstat(name); err == nil {
+			path := displayName(filepath.Join(dir, name))
+			errs = multierror.Append(errs,
+				usageErrorf("%s already exists, so nothing was written; use --force to overwrite it", path))
+		}
+	}
+	return errs.ErrorOrNil()
 }
 
 // documentsToExport returns the metadata store documents of capture, keyed by output file name. A

@@ -130,22 +130,30 @@ func splitLooseCaptures(captures ...load.Capture) (split []load.Capture) {
 // resolvePath returns the absolute path with symlinks resolved, even if its last elements do not
 // exist yet.
 func resolvePath(path string) string {
-	if target, err := filepath.EvalSymlinks(path); err == nil {
-		path = target
-		// a dangling symlink
-	} else if target, _ := os.Readlink(path); target != "" && errors.Is(err, fs.ErrNotExist) {
-		if !filepath.IsAbs(target) {
-			target = filepath.Join(resolvePath(filepath.Dir(path)), target)
-		}
+	resolved, err := filepath.EvalSymlinks(path)
+	if err == nil {
+		return absolutePath(resolved)
+	}
+	dir := filepath.Dir(path)
+	target, _ := os.Readlink(path) // empty unless path is a symlink
+	isDanglingLink := target != "" && errors.Is(err, fs.ErrNotExist)
+	switch {
+	case isDanglingLink && filepath.IsAbs(target):
 		return resolvePath(target)
-	} else if dir := filepath.Dir(path); dir != path {
+	case isDanglingLink:
+		return resolvePath(filepath.Join(resolvePath(dir), target))
+	case dir != path:
 		return filepath.Join(resolvePath(dir), filepath.Base(path))
 	}
-	absolute, err := filepath.Abs(path)
-	if err != nil {
-		return path
+	return absolutePath(path)
+}
+
+// absolutePath is like filepath.Abs, but returns path unchanged after an error.
+func absolutePath(path string) string {
+	if absolute, err := filepath.Abs(path); err == nil {
+		return absolute
 	}
-	return absolute
+	return path
 }
 
 // captureDir returns the directory that contains the files of a capture. For a capture in an

@@ -102,19 +102,25 @@ func findFlag(command *cli.Command, argument string) cli.DocGenerationFlag {
 // flags, the environment variables and the terminal.
 func (c *invocation) textStyle() page.Options {
 	text := page.Options{ShowAll: c.Bool("all"), ShowSuppressed: c.Bool("show-suppressed")}
-	switch when, force := c.String("color"), c.Getenv("FORCE_COLOR"); {
-	case when == "always":
-		text.Palette.Enabled = true
-	case when == "never" || c.Getenv("NO_COLOR") != "":
-	case force != "":
-		text.Palette.Enabled = force != "0"
-	default:
-		text.Palette.Enabled = c.Getenv("TERM") != "dumb" && isTerminal(c.Stdout)
-	}
+	text.Palette.Enabled = c.usesColor()
 	if isTerminal(c.Stdout) {
 		text.Width, _, _ = term.GetSize(int(c.Stdout.(*os.File).Fd())) // 0 if the width is unknown
 	}
 	return text
+}
+
+// usesColor reports whether text is colored. --color takes precedence over NO_COLOR, FORCE_COLOR
+// and the terminal, in this order.
+func (c *invocation) usesColor() bool {
+	switch when := c.String("color"); {
+	case when == "always":
+		return true
+	case when == "never" || c.Getenv("NO_COLOR") != "":
+		return false
+	case c.Getenv("FORCE_COLOR") != "":
+		return c.Getenv("FORCE_COLOR") != "0"
+	}
+	return c.Getenv("TERM") != "dumb" && isTerminal(c.Stdout)
 }
 
 // maxNodeListBytes limits the size of an @FILE that lists nodes.

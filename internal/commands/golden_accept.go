@@ -26,7 +26,7 @@ func goldenAcceptCommand() commandSpec {
 		boolFlag("force", "write golden files even in CI"),
 		allFlag(), quietFlag(), colorFlag(),
 	)
-	run := goldenAction(true, runGoldenAccept)
+	run := goldenAction(writesGoldens, runGoldenAccept)
 	return commandSpec{name: "accept", argsUsage: "[CAPTURE...]", flags: flags, run: run}
 }
 
@@ -103,6 +103,13 @@ func (a *accepter) validate() error {
 		a.printError(nothingWritten)
 		return nil
 	}
+	a.reportObjections()
+	return a.validateKeys()
+}
+
+// reportObjections prints each report that needs --allow-new-errors, and raises the exit code if
+// there is any.
+func (a *accepter) reportObjections() {
 	for _, p := range a.planned {
 		if p.objection != "" {
 			a.print(p.changes)
@@ -112,9 +119,9 @@ func (a *accepter) validate() error {
 	}
 	if a.exitCode != exitOK {
 		a.printError(nothingWritten)
-		a.printError("to accept all differences, run: %s", a.suggestCommand(acceptCommand(true, a.Bool("prune"))))
+		command := acceptFlags{allowNewErrors: true, prune: a.Bool("prune")}.command()
+		a.printError("to accept all differences, run: %s", a.suggestCommand(command))
 	}
-	return a.validateKeys()
 }
 
 // plan decides which changes of one capture are accepted: those that --key selects, or else all.
@@ -131,19 +138,28 @@ func (a *accepter) plan(comparison *golden.Comparison) plannedAcceptance {
 		selected := a.selectChanges(comparison)
 		isAccepted = func(key string) bool { return selected[key] }
 	} else if a.needsConsent(comparison.Difference) && !a.Bool("allow-new-errors") {
-		planned.objection = "the export is older than its golden file"
-		if len(comparison.OlderDocuments) == 0 {
-			planned.objection = "the report has new errors: " + strings.Join(rulesWithNewErrors(comparison), ", ")
-		}
+		planned.objection = describeObjection(comparison)
 		return planned
 	}
 	next := comparison.Accept(isAccepted)
 	planned.update = comparison.Update(next)
-	if len(a.keys) == 0 && !a.IsSet("only") {
-		return planned
+	if len(a.keys) > 0 || a.IsSet("only") {
+		a.recordRest(&planned, comparison.Remaining(next))
 	}
+	return planned
+}
 
-	rest := comparison.Remaining(next)
+// describeObjection returns why the report of comparison needs --allow-new-errors.
+func describeObjection(comparison *golden.Comparison) string {
+	if len(comparison.OlderDocuments) > 0 {
+		return "the export is older than its golden file"
+	}
+	return "the report has new errors: " + strings.Join(rulesWithNewErrors(comparison), ", ")
+}
+
+// recordRest records the changes that --key or --only leaves unaccepted, and whether they fail the
+// command.
+func (a *accepter) recordRest(planned *plannedAcceptance, rest *golden.Difference) {
 	planned.rest = describeUnaccepted(rest)
 	hasNewError := slices.ContainsFunc(rest.Findings, golden.IsNewError)
 	a.restNeedsConsent = a.restNeedsConsent || hasNewError || len(rest.OlderDocuments) > 0
@@ -153,7 +169,6 @@ func (a *accepter) plan(comparison *golden.Comparison) plannedAcceptance {
 	} else {
 		planned.restFails = rest.IsDiscontinuous()
 	}
-	return planned
 }
 
 // write applies the planned updates, and reports what was accepted and what was left.
@@ -183,7 +198,7 @@ func (a *accepter) write() error {
 		}
 	}
 	if hasRest {
-		command := acceptCommand(a.restNeedsConsent, a.Bool("prune"))
+		command := acceptFlags{allowNewErrors: a.restNeedsConsent, prune: a.Bool("prune")}.command()
 		a.printError("to accept all remaining differences, run: %s", a.suggestCommand(command))
 	}
 	return err
@@ -252,19 +267,7 @@ func rulesWithNewErrors(comparison *golden.Comparison) []string {
 // finding is selected by its fingerprint or rule id, or by those of one of its causes, so that a
 // cause and its effects are accepted together.
 func (a *accepter) selectChanges(comparison *golden.Comparison) map[string]bool {
-	effects := make(map[string][]string)
-	for _, r := range comparison.Current.Findings {
-		for _, cause := range append([]string{r.Rule}, r.Finding.CausedBy...) {
-			effects[cause] = append(effects[cause], r.Fingerprint)
-		}
-	}
-	reached := make(map[string]bool)
-	for queue := slices.Clone(a.keys); len(queue) > 0; queue = queue[1:] {
-		if key := queue[0]; !reached[key] {
-			reached[key] = true
-			queue = append(queue, effects[key]...)
-		}
-	}
+	reached := withEffects(a.keys, comparison)
 	selected := map[string]bool{golden.ClusterKey: reached[golden.ClusterKey]}
 	for _, c := range comparison.Findings {
 		selected[c.Key()] = reached[c.Fingerprint] || reached[c.Rule]
@@ -272,6 +275,25 @@ func (a *accepter) selectChanges(comparison *golden.Comparison) map[string]bool 
 		a.validKeys[c.Rule] = true
 	}
 	return selected
+}
+
+// withEffects returns the set of keys, and of the fingerprints of the current findings that they
+// name or cause, directly or indirectly.
+func withEffects(keys []string, comparison *golden.Comparison) map[string]bool {
+	effects := make(map[string][]string)
+	for _, r := range comparison.Current.Findings {
+		for _, cause := range append([]string{r.Rule}, r.Finding.CausedBy...) {
+			effects[cause] = append(effects[cause], r.Fingerprint)
+		}
+	}
+	reached := make(map[string]bool)
+	for queue := slices.Clone(keys); len(queue) > 0; queue = queue[1:] {
+		if key := queue[0]; !reached[key] {
+			reached[key] = true
+			queue = append(queue, effects[key]...)
+		}
+	}
+	return reached
 }
 
 // validateKeys returns a usage error for each value of --key that matches no change.

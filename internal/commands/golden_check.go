@@ -23,7 +23,8 @@ func goldenCheckCommand() commandSpec {
 		return f.Name != "text" && f.Name != "json" && format.GoldenResultFormats[f.Name] == nil
 	})
 	flags := goldenFlags("compare", formatFlags(formats, allFlag())...)
-	return commandSpec{name: "check", argsUsage: "[CAPTURE...]", flags: flags, run: goldenAction(false, runGoldenCheck)}
+	run := goldenAction(readsGoldens, runGoldenCheck)
+	return commandSpec{name: "check", argsUsage: "[CAPTURE...]", flags: flags, run: run}
 }
 
 // runGoldenCheck prints how each report compares with its golden.
@@ -39,10 +40,25 @@ func runGoldenCheck(run *goldenRun) error {
 	if err := run.openOutputs(format.Options{Text: run.textStyle()}); err != nil {
 		return err
 	}
-	var differing []*golden.Comparison
-	var listed []format.GoldenResult
 	for _, comparison := range run.comparisons {
 		run.reportComparison(comparison)
+	}
+	orphaned, _ := run.orphanedGoldens()
+	run.raiseExitCodeIf(len(orphaned) > 0, exitFindings)
+	run.writeResults(orphaned)
+	// no hints if the only output is JSON
+	if len(run.outputs) > 1 || run.outputs[0].format.Name != "json" {
+		run.reportOrphans(orphaned)
+		run.suggestAcceptance(len(orphaned) > 0)
+		run.reportOutdated()
+	}
+	return nil
+}
+
+// listResults returns a result for each comparison and each orphaned golden file, and the
+// comparisons that have changes to print.
+func (run *goldenRun) listResults(orphaned []string) (listed []format.GoldenResult, differing []*golden.Comparison) {
+	for _, comparison := range run.comparisons {
 		entry := format.GoldenResult{Capture: comparison.Capture, Outcome: comparison.Outcome()}
 		if comparison.State != golden.Matching && comparison.Difference != nil {
 			entry.Difference = comparison.Difference.Difference
@@ -50,11 +66,15 @@ func runGoldenCheck(run *goldenRun) error {
 		}
 		listed = append(listed, entry)
 	}
-	orphaned, _ := run.orphanedGoldens()
-	run.raiseExitCodeIf(len(orphaned) > 0, exitFindings)
 	for _, name := range orphaned {
 		listed = append(listed, format.GoldenResult{Capture: name, Outcome: outcome.Fail(orphanProblem)})
 	}
+	return listed, differing
+}
+
+// writeResults writes the comparisons and the names of the orphaned golden files to all outputs.
+func (run *goldenRun) writeResults(orphaned []string) {
+	listed, differing := run.listResults(orphaned)
 	summary := summarizeComparisons(run.comparisons)
 	if len(orphaned) > 0 {
 		summary += "; " + wording.CountWithVerb(len(orphaned), "golden file", "has no capture", "have no capture")
@@ -72,13 +92,6 @@ func runGoldenCheck(run *goldenRun) error {
 			o.writer.print(changes + "\n" + formatUnchecked(listed) + summary + "\n")
 		}
 	}
-	// no hints if the only output is JSON
-	if len(run.outputs) > 1 || run.outputs[0].format.Name != "json" {
-		run.reportOrphans(orphaned)
-		run.suggestAcceptance(len(orphaned) > 0)
-		run.reportOutdated()
-	}
-	return nil
 }
 
 // formatUnchecked returns a line for each of results that was not checked, or only in part.
@@ -132,50 +145,65 @@ func summarizeComparisons(comparisons []*golden.Comparison) string {
 	return wording.Count(len(comparisons), "capture") + ": " + strings.Join(parts, ", ")
 }
 
-// suggestAcceptance prints the one command after which a failed check passes.
-func (run *goldenRun) suggestAcceptance(hasOrphans bool) {
-	var hasDifference, hasNewReport, isDiscontinuous bool
-	isBlocked := len(run.unusable) > 0
+// pendingChanges summarizes what "golden accept" would find in the compared captures.
+type pendingChanges struct {
+	hasDifference, hasNewReport, isDiscontinuous bool
+	// isBlocked is set if an input or a golden file is unusable, so that nothing can be accepted.
+	isBlocked bool
+	// acceptedDir is the first nonempty result of acceptedDirOf for a new report.
+	acceptedDir string
+}
+
+func (run *goldenRun) pendingChanges() pendingChanges {
+	pending := pendingChanges{isBlocked: len(run.unusable) > 0}
 	for _, comparison := range run.comparisons {
 		switch {
 		case comparison.State == golden.Missing || errors.Is(comparison.ReadErr, golden.ErrConflict):
-			if dir := run.acceptedDirOf(comparison.Capture); dir != "" {
-				run.printError("%s", run.describeAcceptedDir(dir))
-				return
+			pending.hasNewReport = true
+			if pending.acceptedDir == "" {
+				pending.acceptedDir = run.acceptedDirOf(comparison.Capture)
 			}
-			hasNewReport = true
 		case !comparison.CanAccept():
-			isBlocked = true
+			pending.isBlocked = true
 		case comparison.State == golden.Different:
-			hasDifference = true
-			isDiscontinuous = isDiscontinuous || comparison.IsDiscontinuous()
+			pending.hasDifference = true
+			pending.isDiscontinuous = pending.isDiscontinuous || comparison.IsDiscontinuous()
 		}
+	}
+	return pending
+}
+
+// suggestAcceptance prints the one command after which a failed check passes.
+func (run *goldenRun) suggestAcceptance(hasOrphans bool) {
+	pending := run.pendingChanges()
+	if !pending.hasDifference && !pending.hasNewReport && !hasOrphans {
+		return
 	}
 	// --only would accept just a part of another cluster, and --only resolved nothing of a new
 	// report.
-	keepsFilter := !isDiscontinuous
+	keepsFilter := !pending.isDiscontinuous
 	needsConsent := run.anyNeedsConsent
 	if run.filter == golden.OnlyResolved {
-		keepsFilter = keepsFilter && !hasNewReport
+		keepsFilter = keepsFilter && !pending.hasNewReport
 		needsConsent = needsConsent && !keepsFilter
 	}
 	var flags []string
 	if keepsFilter {
 		flags = []string{"only"}
 	}
-	accept := run.suggestCommand(acceptCommand(needsConsent, hasOrphans), flags...)
+	accept := run.suggestCommand(acceptFlags{allowNewErrors: needsConsent, prune: hasOrphans}.command(), flags...)
 	switch {
-	case !hasDifference && !hasNewReport && !hasOrphans:
-		return
-	case isBlocked:
+	case pending.acceptedDir != "":
+		run.printError("%s", run.describeAcceptedDir(pending.acceptedDir))
+	case pending.isBlocked:
 		run.printError("to accept anything, first repair or remove the files that could not be read or checked")
-	case hasDifference:
+	case pending.hasDifference:
 		if countStdinArguments(run.Args().Slice()) == 0 { // golden review reads its answers there
 			run.printError("to review the differences, run: %s", run.suggestCommand("review", flags...))
 		}
 		run.suggestOneRule()
 		run.printError("to accept all differences, run: %s", accept)
-	case hasNewReport:
+	case pending.hasNewReport:
 		run.printError("to accept the current reports, run: %s", accept)
 	default:
 		run.printError("to delete golden files without a capture, run: %s", accept)
@@ -207,7 +235,7 @@ func (run *goldenRun) acceptedDirOf(capture string) string {
 
 // reportOutdated names the golden files that match, but should be accepted again.
 func (run *goldenRun) reportOutdated() {
-	accept := run.suggestCommand(acceptCommand(run.anyNeedsConsent, false))
+	accept := run.suggestCommand(acceptFlags{allowNewErrors: run.anyNeedsConsent}.command())
 	var incomplete []*golden.Comparison
 	for _, c := range run.comparisons {
 		if c.State != golden.Matching {
@@ -238,11 +266,11 @@ func writeGoldenJSON(
 		Findings []report.Change `json:"findings,omitzero"`
 	}
 	captures := make([]capture, len(comparisons))
-	for i, v := range comparisons {
-		captures[i].Comparison = v
-		captures[i].Outcome = v.Outcome()
-		if v.Difference != nil {
-			captures[i].Findings = statediff.ChangesJSON(v.Findings)
+	for i, comparison := range comparisons {
+		captures[i].Comparison = comparison
+		captures[i].Outcome = comparison.Outcome()
+		if comparison.Difference != nil {
+			captures[i].Findings = statediff.ChangesJSON(comparison.Findings)
 		}
 	}
 	return escape.EncodeJSON(w, struct {

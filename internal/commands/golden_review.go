@@ -23,7 +23,7 @@ func goldenReviewCommand() commandSpec {
 			return usageErrorf("golden review reads your answers from standard input, " +
 				"so the capture cannot be -. Use golden accept")
 		}
-		return goldenAction(true, runGoldenReview)(call)
+		return goldenAction(writesGoldens, runGoldenReview)(call)
 	}}
 }
 
@@ -45,6 +45,12 @@ func runGoldenReview(run *goldenRun) error {
 		run.printError(nothingWritten)
 		return nil
 	}
+	return run.reviewComparisons(updates)
+}
+
+// reviewComparisons asks about the differences of each capture, and writes those that are accepted.
+// updates keep the golden files of the captures that match, and are applied last.
+func (run *goldenRun) reviewComparisons(updates []golden.Update) error {
 	prompter := &reviewPrompter{
 		invocation:    run.invocation,
 		input:         bufio.NewScanner(run.Stdin),
@@ -70,19 +76,25 @@ func runGoldenReview(run *goldenRun) error {
 			return nil //nolint:nilerr // the prompts were not shown; finish reports the write error
 		}
 		skipped := len(questions) - len(accepted)
-		staysDiscontinuous := comparison.IsDiscontinuous() && !accepted[golden.ClusterKey]
-		run.raiseExitCodeIf(skipped > 0 || staysDiscontinuous, exitFindings)
-		run.print(fmt.Sprintf("%s: %d accepted, %d skipped\n", displayName(comparison.Capture), len(accepted), skipped))
-		if len(accepted) == 0 {
-			continue
-		}
-		next := comparison.Accept(func(key string) bool { return comparison.IsNewReport || accepted[key] })
-		if err := run.applyReviewed(comparison.Update(next)); err != nil {
+		if err := run.applyAnswers(comparison, accepted, skipped); err != nil {
 			return err
 		}
 	}
 	// A dated capture that matched may have got another baseline.
 	return run.applyReviewed(updates...)
+}
+
+// applyAnswers writes the accepted changes of one capture, and raises the exit code if the capture
+// still differs from its golden file.
+func (run *goldenRun) applyAnswers(comparison *golden.Comparison, accepted map[string]bool, skipped int) error {
+	staysDiscontinuous := comparison.IsDiscontinuous() && !accepted[golden.ClusterKey]
+	run.raiseExitCodeIf(skipped > 0 || staysDiscontinuous, exitFindings)
+	run.print(fmt.Sprintf("%s: %d accepted, %d skipped\n", displayName(comparison.Capture), len(accepted), skipped))
+	if len(accepted) == 0 {
+		return nil
+	}
+	next := comparison.Accept(func(key string) bool { return comparison.IsNewReport || accepted[key] })
+	return run.applyReviewed(comparison.Update(next))
 }
 
 // compareAgain compares the report of c with the store as it is now. The review of an earlier
@@ -160,6 +172,21 @@ var reviewHelp string
 
 const reviewPrompt = "\n[a]ccept  [s]kip  [b]ack  [e]xplain  [ar] rule  [A]ll  [q]uit  [?]: "
 
+// The answers to reviewPrompt.
+const (
+	answerAccept     = "a"
+	answerAcceptAll  = "A"
+	answerAcceptRule = "ar"
+	answerSkip       = "s"
+	answerQuit       = "q"
+	answerBack       = "b"
+	answerExplain    = "e"
+	answerHelp       = "?"
+)
+
+// finalAnswers are the answers that leave the current question.
+var finalAnswers = []string{answerAccept, answerAcceptAll, answerAcceptRule, answerSkip, answerQuit, answerBack}
+
 // A reviewPrompter shows changes one at a time and prompts the user to accept or skip each.
 type reviewPrompter struct {
 	*invocation
@@ -175,40 +202,44 @@ type reviewPrompter struct {
 func (a *reviewPrompter) reviewCapture(comparison *golden.Comparison, questions []reviewQuestion) map[string]bool {
 	accepted := make(map[string]bool)
 	var asked []int // indices of the questions shown so far, for going back
-	for i := 0; i < len(questions); i++ {
+	for i := 0; i < len(questions); {
 		question := questions[i]
 		isCoveredByAcceptAll := a.acceptRest && !question.needsConsent
 		accepted[question.key] = a.acceptedRules[question.rule] || isCoveredByAcceptAll
 		if accepted[question.key] || a.skipRest {
+			i++
 			continue
 		}
 		if len(asked) == 0 {
-			a.print("\n== " + displayName(comparison.Capture) + " ==\n")
-			if comparison.LinterChange != nil {
-				a.print(formatParagraph(a.style, comparison.LinterChange.String()))
-			}
-			a.print(formatAddedFacts(a.style, comparison))
+			a.printHeading(comparison)
 		}
 		details := a.style.Render(question.details)
 		a.print(fmt.Sprintf("\n%d of %d: %s\n%s", i+1, len(questions), question.title, details))
 		switch answer := a.readAnswer(question); {
-		case answer != "b":
-			accepted[question.key] = answer != "s" && answer != "q"
+		case answer != answerBack:
+			accepted[question.key] = answer != answerSkip && answer != answerQuit
+			a.acceptRest = a.acceptRest || answer == answerAcceptAll
+			a.skipRest = answer == answerQuit
+			a.acceptedRules[question.rule] = answer == answerAcceptRule
 			asked = append(asked, i)
-			a.acceptRest = a.acceptRest || answer == "A"
-			a.skipRest = answer == "q"
-			a.acceptedRules[question.rule] = answer == "ar"
-		case len(asked) > 0:
-			previous := asked[len(asked)-1]
+			i++
+		case len(asked) > 0: // otherwise the first question is asked again
+			i = asked[len(asked)-1]
 			asked = asked[:len(asked)-1]
-			delete(a.acceptedRules, questions[previous].rule) // undo an "ar" answer
-			i = previous - 1
-		default:
-			i--
+			delete(a.acceptedRules, questions[i].rule) // undo answerAcceptRule
 		}
 	}
 	maps.DeleteFunc(accepted, func(_ string, yes bool) bool { return !yes })
 	return accepted
+}
+
+// printHeading introduces the questions about one capture.
+func (a *reviewPrompter) printHeading(comparison *golden.Comparison) {
+	a.print("\n== " + displayName(comparison.Capture) + " ==\n")
+	if comparison.LinterChange != nil {
+		a.print(formatParagraph(a.style, comparison.LinterChange.String()))
+	}
+	a.print(formatAddedFacts(a.style, comparison))
 }
 
 // readAnswer prompts until the user accepts, skips, goes back or quits, and returns the key that
@@ -218,23 +249,23 @@ func (a *reviewPrompter) readAnswer(question reviewQuestion) string {
 		a.print(reviewPrompt)
 		if !a.input.Scan() {
 			a.print("\n")
-			return "q"
+			return answerQuit
 		}
 		answer := strings.TrimSpace(a.input.Text())
 		if !isTerminal(a.Stdin) { // echo the answer, since no terminal did
 			a.print(escape.Sanitize(answer) + "\n")
 		}
-		needsRule := answer == "ar" || answer == "e"
+		needsRule := answer == answerAcceptRule || answer == answerExplain
 		switch rule := rules.Find(question.rule); {
 		case needsRule && question.rule == "":
 			a.print("\nthis difference does not belong to a rule\n")
-		case slices.Contains([]string{"a", "A", "ar", "s", "q", "b"}, answer):
+		case slices.Contains(finalAnswers, answer):
 			return answer
-		case answer == "e" && rule == nil:
+		case answer == answerExplain && rule == nil:
 			a.print("\nthis version of restate-lint has no rule " + displayName(question.rule) + "\n")
-		case answer == "e":
+		case answer == answerExplain:
 			a.print("\n" + a.style.Render(ruledocs.Printable(rule)))
-		case answer == "?":
+		case answer == answerHelp:
 			a.print("\n" + reviewHelp)
 		default:
 			a.print("type one of these keys and press Enter, or ? for help\n")

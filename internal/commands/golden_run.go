@@ -68,15 +68,23 @@ type goldenRun struct {
 	anyNeedsConsent bool
 }
 
+// A goldenAccess states whether a golden subcommand changes the store.
+type goldenAccess int
+
+const (
+	readsGoldens goldenAccess = iota
+	writesGoldens
+)
+
 // goldenAction returns a command action that opens the store and calls step. If the command writes
 // golden files, the action refuses to run in CI without --force.
-func goldenAction(writes bool, step func(*goldenRun) error) func(*invocation) error {
+func goldenAction(access goldenAccess, step func(*goldenRun) error) func(*invocation) error {
 	return func(call *invocation) error {
-		run := &goldenRun{invocation: call, filter: parseFilter(call.String("only")), writes: writes}
+		run := &goldenRun{invocation: call, filter: parseFilter(call.String("only")), writes: access == writesGoldens}
 		if err := run.openStore(call.String("dir")); err != nil {
 			return err
 		}
-		if writes && golden.IsCI(call.Getenv) && !call.Bool("force") {
+		if run.writes && golden.IsCI(call.Getenv) && !call.Bool("force") {
 			return usageErrorf("golden %s does not write golden files in CI. Use --force to write them anyway",
 				call.Command.Name)
 		}
@@ -138,6 +146,12 @@ func (run *goldenRun) compareCaptures(visit func(*golden.Comparison)) error {
 	}
 	run.addUnusableInputs()
 	run.remarks = checker.reportRemarks()
+	return run.checkStoreUsage()
+}
+
+// checkStoreUsage returns a usage error if the command would write a golden file to a wrong path,
+// or if a redaction applies to none of the compared captures.
+func (run *goldenRun) checkStoreUsage() error {
 	if run.writes {
 		if err := run.checkDefaultPath(); err != nil {
 			return err
@@ -299,17 +313,12 @@ func formatParagraph(style page.Options, sentences string) string {
 	return style.Render(page.NewAnswer(&sentences, build))
 }
 
-// acceptCommand returns the golden subcommand that accepts all changes, with the flags that it
-// needs.
-func acceptCommand(needsConsent, prunes bool) string {
-	command := "accept"
-	if needsConsent {
-		command += " --allow-new-errors"
-	}
-	if prunes {
-		command += " --prune"
-	}
-	return command
+// acceptFlags are the flags that "golden accept" needs in order to accept all changes.
+type acceptFlags struct{ allowNewErrors, prune bool }
+
+// command returns the subcommand with its flags, for suggestCommand.
+func (f acceptFlags) command() string {
+	return "accept" + wording.If(f.allowNewErrors, " --allow-new-errors") + wording.If(f.prune, " --prune")
 }
 
 // suggestCommand returns a shell command line that runs another golden subcommand on the same

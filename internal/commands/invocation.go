@@ -157,8 +157,10 @@ func (c *invocation) finish(err error) exitCode {
 	}
 	printed := make(map[string]bool)
 	for _, err := range splitErrors(err) {
-		exitErr := &exitError{code: exitUnreadable, message: err.Error()}
-		errors.As(err, &exitErr)
+		exitErr, ok := errors.AsType[*exitError](err)
+		if !ok {
+			exitErr = &exitError{code: exitUnreadable, message: err.Error()}
+		}
 		c.raiseExitCode(exitErr.code)
 		if exitErr.message != "" && !printed[exitErr.message] {
 			printed[exitErr.message] = true

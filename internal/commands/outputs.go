@@ -139,22 +139,22 @@ type outputRequest struct{ format, file string }
 // --output file, if any. names lists the supported formats, the default first.
 func parseOutputRequests(c *cli.Context, names []string) (requests []outputRequest, err error) {
 	files := lists.Filter(c.StringSlice("output"), func(file string) bool { return file != "" })
-	unused := files
+	filesWithoutFormat := files
 	for _, word := range c.StringSlice("format") {
-		name, file, named := strings.Cut(word, "=")
+		name, file, hasOwnFile := strings.Cut(word, "=")
 		switch {
-		case named && file == "":
+		case hasOwnFile && file == "":
 			return nil, usageErrorf("--format %s: the file name after = is missing", word)
-		case !named && len(files) > 1:
+		case !hasOwnFile && len(files) > 1:
 			return nil, usageErrorf("%s cannot be written to both %s and %s; use --format %[1]s=FILE",
 				word, files[0], files[1])
-		case !named && len(files) == 1:
+		case !hasOwnFile && len(files) == 1:
 			file = files[0]
-			unused = nil
+			filesWithoutFormat = nil
 		}
 		requests = append(requests, outputRequest{name, file})
 	}
-	for _, file := range unused {
+	for _, file := range filesWithoutFormat {
 		requests = append(requests, outputRequest{formatForFile(file), file})
 	}
 	if requests == nil {
@@ -178,6 +178,27 @@ func formatForFile(file string) string {
 // every file that cannot be opened, and then changes none. commitOutputs replaces them. Files
 // do not inherit the colors and width of a terminal on standard output.
 func (c *invocation) openOutputs(options format.Options) error {
+	if err := c.checkOutputsOutsideInputs(); err != nil {
+		return err
+	}
+	var errs *multierror.Error
+	for _, out := range c.outputs {
+		errs = multierror.Append(errs, c.openOutput(out, options))
+	}
+	if errs.ErrorOrNil() == nil {
+		return nil
+	}
+	for _, out := range c.outputs {
+		if out.file != nil {
+			out.file.Discard()
+			out.file = nil
+		}
+	}
+	return errs
+}
+
+// checkOutputsOutsideInputs returns a usage error for each output that would modify an input.
+func (c *invocation) checkOutputsOutsideInputs() error {
 	inputs := slices.Clip(c.inputs)
 	for _, failure := range c.unusable {
 		if pathExists(failure.Path) && !isDir(failure.Path) { // a damaged file is evidence too
@@ -190,35 +211,28 @@ func (c *invocation) openOutputs(options format.Options) error {
 			errs = multierror.Append(errs, checkOutsideCaptures(inputs, out.path))
 		}
 	}
-	if err := errs.ErrorOrNil(); err != nil {
-		return err
-	}
-	for _, out := range c.outputs {
-		out.writer = c.stdout
-		out.options = options
-		if out.path == "" {
-			out.options.IsStandardOutput = true
-			continue
-		}
-		file, err := safefile.Create(out.path, 0o666) // not secret; the umask applies
-		if err != nil {
-			errs = multierror.Append(errs, fileError(out.path, err))
-			continue
-		}
-		out.file = file
-		out.writer = &stickyErrorWriter{name: out.path, dest: file}
-		if isTerminal(c.Stdout) {
-			out.options.Text.Palette = page.Palette{}
-			out.options.Text.Width = 0
-		}
-	}
-	for _, out := range c.outputs {
-		if errs.ErrorOrNil() != nil && out.file != nil {
-			out.file.Discard()
-			out.file = nil
-		}
-	}
 	return errs.ErrorOrNil()
+}
+
+// openOutput sets the writer and the options of out, and creates its file if it has a path.
+func (c *invocation) openOutput(out *output, options format.Options) error {
+	out.writer = c.stdout
+	out.options = options
+	if out.path == "" {
+		out.options.IsStandardOutput = true
+		return nil
+	}
+	file, err := safefile.Create(out.path, 0o666) // not secret; the umask applies
+	if err != nil {
+		return fileError(out.path, err)
+	}
+	out.file = file
+	out.writer = &stickyErrorWriter{name: out.path, dest: file}
+	if isTerminal(c.Stdout) {
+		out.options.Text.Palette = page.Palette{}
+		out.options.Text.Width = 0
+	}
+	return nil
 }
 
 // commitOutputs puts the output files in place. A file that could not be written completely keeps

@@ -47,10 +47,21 @@ func runRedact(call *invocation) error {
 	if err != nil {
 		return err
 	}
+	if err := writeRedacted(call, redacted, output, namesFile); err != nil {
+		return err
+	}
+	printRedactionSummary(call, redacted)
+	return nil
+}
+
+// writeRedacted writes the archive to output, or to standard output if that is empty. It writes the
+// original of each pseudonym to namesFile, unless that is empty.
+func writeRedacted(call *invocation, redacted *redact.Capture, output, namesFile string) error {
 	archive, err := redact.MakeTar(redacted.Files)
 	if err != nil {
 		return err
 	}
+	var errs *multierror.Error
 	if namesFile != "" {
 		var names []byte
 		for _, name := range slices.Sorted(maps.Keys(redacted.Originals)) {
@@ -62,11 +73,7 @@ func runRedact(call *invocation) error {
 	if output != "" || errs.ErrorOrNil() == nil {
 		errs = multierror.Append(errs, writePrivateFile(call, output, archive))
 	}
-	if err := errs.ErrorOrNil(); err != nil {
-		return err
-	}
-	printRedactionSummary(call, redacted)
-	return nil
+	return errs.ErrorOrNil()
 }
 
 func printRedactionSummary(call *invocation, redacted *redact.Capture) {

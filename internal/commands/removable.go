@@ -30,11 +30,7 @@ func runRemovable(call *invocation) error {
 	if err != nil {
 		return err
 	}
-	last := len(arguments) - 1
-	_, err = cluster.ParseNodeID(arguments[last])
-	isSoleNodeName := last == 0 && !strings.ContainsAny(arguments[0], `-/\.`)
-	onlyNodes := err == nil || isSoleNodeName
-	if onlyNodes && !slices.ContainsFunc(arguments, pathExists) {
+	if namesOnlyNodes(arguments) {
 		return usageErrorf("missing CAPTURE argument. "+
 			"To capture the cluster now: %s capture | sh | %[1]s removable %s -", Name,
 			strings.Join(arguments, " "))
@@ -54,7 +50,19 @@ func runRemovable(call *invocation) error {
 	if err != nil {
 		return analysisError(input.capture, "", err)
 	}
-	return call.writeRemovalReport(input.capture, answer, len(selectors) > 0)
+	if len(selectors) == 0 {
+		return call.writeRemovalOverview(input.capture, answer)
+	}
+	return call.writeRemovalDecision(input.capture, answer)
+}
+
+// namesOnlyNodes reports whether the capture was left out: no argument exists as a path, and the
+// last one looks like a node.
+func namesOnlyNodes(arguments []string) bool {
+	_, err := cluster.ParseNodeID(arguments[len(arguments)-1])
+	isSoleNodeName := len(arguments) == 1 && !strings.ContainsAny(arguments[0], `-/\.`)
+	endsWithNode := err == nil || isSoleNodeName
+	return endsWithNode && !slices.ContainsFunc(arguments, pathExists)
 }
 
 // A removalInput is what the arguments of removable name.
@@ -83,14 +91,15 @@ func (c *invocation) loadRemovalInput(arguments []string) (*removalInput, error)
 		if err != nil {
 			return nil, err
 		}
-		role := &input.capture
-		if len(arguments) > 1 && isManifest(content) {
-			role = &input.manifest
-		}
-		if *role != nil {
+		isManifestArgument := len(arguments) > 1 && isManifest(content)
+		switch {
+		case isManifestArgument && input.manifest == nil:
+			input.manifest = content
+		case !isManifestArgument && input.capture == nil:
+			input.capture = content
+		default:
 			return nil, errRemovalArguments
 		}
-		*role = content
 	}
 	if input.capture != nil {
 		return input, nil
@@ -144,20 +153,25 @@ func runScaleDown(call *invocation, input *removalInput) error {
 	if err != nil {
 		return analysisError(input.capture, "", err)
 	}
-	return call.writeRemovalReport(input.capture, answer, true)
+	return call.writeRemovalDecision(input.capture, answer)
 }
 
-// writeRemovalReport writes the report on the capture s, and sets the exit code. Unless the nodes
-// are named, those that are still needed are not a failure.
-func (c *invocation) writeRemovalReport(s *evidence.Capture, answer *whatif.RemovalReport, named bool) error {
-	printable := whatif.PrintableRemoval(answer, !named)
-	input := analyze.WhyClusterUnchecked(s.Snapshot).Outcome()
-	if named {
-		decision, reason := answer.Decide()
-		return c.writeDecision(printable, input,
-			failIf(decision == health.No, strings.TrimSuffix(reason, ".")),
-			inconclusiveIf(decision == health.Undecided))
-	}
+// writeRemovalDecision writes the report on the nodes that the operator wants to remove, and sets
+// the exit code.
+func (c *invocation) writeRemovalDecision(capture *evidence.Capture, answer *whatif.RemovalReport) error {
+	printable := whatif.PrintableRemoval(answer, false)
+	input := analyze.WhyClusterUnchecked(capture.Snapshot).Outcome()
+	decision, reason := answer.Decide()
+	return c.writeDecision(printable, input,
+		failIf(decision == health.No, strings.TrimSuffix(reason, ".")),
+		inconclusiveIf(decision == health.Undecided))
+}
+
+// writeRemovalOverview writes the report on all nodes, and sets the exit code. Nodes that are still
+// needed are not a failure.
+func (c *invocation) writeRemovalOverview(capture *evidence.Capture, answer *whatif.RemovalReport) error {
+	printable := whatif.PrintableRemoval(answer, true)
+	input := analyze.WhyClusterUnchecked(capture.Snapshot).Outcome()
 	isTooEarly := func(n whatif.NodeRemoval) bool { return n.Verdict == whatif.RemovedTooEarly }
 	return c.writeDecision(printable, input,
 		failIf(answer.Status.Service == health.Outage, "the cluster has an outage"),

@@ -39,9 +39,32 @@ func runTimeline(call *invocation) error {
 	} else if countStdinArguments(paths) > 1 {
 		return errStdinTwice
 	}
+	timelines, err := readTimelines(call, paths)
+	if err != nil {
+		return err
+	}
+	if len(timelines) == 0 {
+		if len(call.unusable) == 0 {
+			call.reportUnusable(errors.New("found no Restate server logs and no metadata history"))
+		}
+		return nil
+	}
+	selection, err := parseTimelineSelection(call.Context, timelines)
+	if err != nil {
+		return err
+	}
+	for _, t := range timelines {
+		t.Select(selection)
+	}
+	return writeTimelines(call, timelines)
+}
+
+// readTimelines returns a timeline for each cluster in the server logs and captures at paths. It
+// reports the inputs that it skips or cannot use.
+func readTimelines(call *invocation, paths []string) ([]*timeline.Timeline, error) {
 	logs, captures, err := call.loader().Collect(paths...)
 	if err := duplicateDocumentError(err); err != nil {
-		return err
+		return nil, err
 	}
 	for _, problem := range splitErrors(err) {
 		if errors.Is(problem, load.ErrSkipped) {
@@ -58,22 +81,13 @@ func runTimeline(call *invocation) error {
 	}
 	series, err := call.readSeries(captures)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	timelines := timeline.NewPerCluster(logs, series)
-	if len(timelines) == 0 {
-		if len(call.unusable) == 0 {
-			call.reportUnusable(errors.New("found no Restate server logs and no metadata history"))
-		}
-		return nil
-	}
-	selection, err := parseTimelineSelection(call.Context, timelines)
-	if err != nil {
-		return err
-	}
-	for _, t := range timelines {
-		t.Select(selection)
-	}
+	return timeline.NewPerCluster(logs, series), nil
+}
+
+// writeTimelines writes timelines to all outputs, with an outcome if some input was unusable.
+func writeTimelines(call *invocation, timelines []*timeline.Timeline) error {
 	answer := timeline.Printable(Version, timelines)
 	if len(call.unusable) == 0 {
 		return call.writeAnswer(answer)
@@ -91,17 +105,7 @@ const maxUnreadableNamed = 3
 // readSeries reads each capture that differs from the one before it, to learn its cluster and its
 // time. It retains none of them. The error is about the configuration.
 func (c *invocation) readSeries(captures []load.Capture) (timeline.Series, error) {
-	var samples []*timeline.Sample
-	isUnusable := make(map[string]bool)
-	for _, failure := range c.unusable {
-		name := string(failure.Capture)
-		_, isDated := dated.Parse(name)
-		mayBeInSeries := isDated && len(captures) > 0 && !strings.Contains(name, ".log")
-		if mayBeInSeries && !isUnusable[name] {
-			isUnusable[name] = true
-			samples = append(samples, timeline.UnreadableSample(name, failure.Reason))
-		}
-	}
+	samples, isUnusable := c.unusableSamples(captures)
 	var repeats load.RepeatDetector
 	var previous *timeline.Sample
 	distinct := make(map[string]load.Capture)
@@ -119,20 +123,39 @@ func (c *invocation) readSeries(captures []load.Capture) (timeline.Series, error
 	}
 	isDistinct := func(capture load.Capture) bool { return distinct[capture.Name].Name != "" }
 	checker, err := c.newCaptureChecker(lists.Filter(captures, isDistinct), cluster.Release{})
-	check := func(name string) (*analyze.Result, error) {
-		defer distinct[name].Release()
-		capture, err := load.Read(distinct[name])
-		if err != nil {
-			return nil, err
-		}
-		result := checker.check(capture)
-		if result.Outcome.Cause == outcome.Crashed {
-			c.raiseExitCode(exitCrashed)
-			return nil, errors.New(result.Outcome.Reason)
-		}
-		return &result.Result, nil
-	}
+	check := func(name string) (*analyze.Result, error) { return c.checkSample(checker, distinct[name]) }
 	return timeline.Series{Samples: samples, Check: check, Rules: rules.All()}, err
+}
+
+// unusableSamples returns a sample for each unusable input that may belong to a dated series of
+// captures, and the set of their names.
+func (c *invocation) unusableSamples(captures []load.Capture) (samples []*timeline.Sample, isUnusable map[string]bool) {
+	isUnusable = make(map[string]bool)
+	for _, failure := range c.unusable {
+		name := string(failure.Capture)
+		_, isDated := dated.Parse(name)
+		mayBeInSeries := isDated && len(captures) > 0 && !strings.Contains(name, ".log")
+		if mayBeInSeries && !isUnusable[name] {
+			isUnusable[name] = true
+			samples = append(samples, timeline.UnreadableSample(name, failure.Reason))
+		}
+	}
+	return samples, isUnusable
+}
+
+// checkSample reads a capture of a series again, checks it, and releases it.
+func (c *invocation) checkSample(checker *captureChecker, found load.Capture) (*analyze.Result, error) {
+	defer found.Release()
+	capture, err := load.Read(found)
+	if err != nil {
+		return nil, err
+	}
+	result := checker.check(capture)
+	if result.Outcome.Cause == outcome.Crashed {
+		c.raiseExitCode(exitCrashed)
+		return nil, errors.New(result.Outcome.Reason)
+	}
+	return &result.Result, nil
 }
 
 // readSample reads a capture, and reports it as unusable if that fails in whole or in part.
@@ -223,14 +246,18 @@ func parseTimeFlag(text string, end timeline.Time) timeline.Time {
 	}
 	for _, layout := range []string{time.TimeOnly, "15:04"} {
 		if at, err := time.Parse(layout, text); err == nil {
-			day := end.UTC().Truncate(24 * time.Hour)
-			at := timeline.Time(day.Add(time.Duration(at.Hour())*time.Hour + time.Duration(at.Minute())*time.Minute +
-				time.Duration(at.Second())*time.Second).UnixNano())
-			if at > end { // use the previous day
-				at -= timeline.Time(24 * time.Hour)
-			}
-			return at
+			return lastOccurrence(at, end)
 		}
 	}
 	return 0
+}
+
+// lastOccurrence returns the latest time up to end that has the time of day of clock, in UTC.
+func lastOccurrence(clock time.Time, end timeline.Time) timeline.Time {
+	year, month, day := end.UTC().Date()
+	at := time.Date(year, month, day, clock.Hour(), clock.Minute(), clock.Second(), 0, time.UTC)
+	if at.After(end.UTC()) {
+		at = at.AddDate(0, 0, -1)
+	}
+	return timeline.Time(at.UnixNano())
 }

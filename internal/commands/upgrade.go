@@ -50,15 +50,7 @@ func upgradeCommand() commandSpec {
 func runUpgrade(call *invocation, request upgrade.Request, root string) error {
 	request.UsedFeatures = call.StringSlice("uses")
 	request.RequireComplete = call.Bool("require-complete")
-	known := append(slices.Clone(featureNames()), upgrade.NoFeature)
-	var errs *multierror.Error
-	for _, feature := range request.UsedFeatures {
-		if !slices.Contains(known, feature) {
-			hint := spelling.DidYouMean(feature, known)
-			errs = multierror.Append(errs, usageErrorf("--uses: unknown feature %q%s", feature, hint))
-		}
-	}
-	if err := errs.ErrorOrNil(); err != nil {
+	if err := validateFeatures(request.UsedFeatures); err != nil {
 		return err
 	}
 	if !call.IsSet("to") && !call.IsSet("rollback-to") {
@@ -85,6 +77,19 @@ func runUpgrade(call *invocation, request upgrade.Request, root string) error {
 	}
 	call.reportIOError(fileError(string(capture.Name), report.Locate()))
 	return call.writeUpgradeReport(report, root)
+}
+
+// validateFeatures returns a usage error for each unknown value of --uses.
+func validateFeatures(features []string) error {
+	known := append(slices.Clone(featureNames()), upgrade.NoFeature)
+	var errs *multierror.Error
+	for _, feature := range features {
+		if !slices.Contains(known, feature) {
+			hint := spelling.DidYouMean(feature, known)
+			errs = multierror.Append(errs, usageErrorf("--uses: unknown feature %q%s", feature, hint))
+		}
+	}
+	return errs.ErrorOrNil()
 }
 
 // writeUpgradeReport writes decision to all outputs. The formats for CI systems receive only its

@@ -32,13 +32,15 @@ func whatIfCommand() commandSpec {
 
 func runWhatIf(call *invocation, replication cluster.Replication) error {
 	selectors, err := parseNodeSelectors("--without", call.StringSlice("without"))
+	first := call.Args().First()
+	startsWithNode := call.NArg() >= 2 && !isPathArgument(first) && !strings.ContainsAny(first, `/\`)
 	switch {
 	case err != nil:
 		return err
 	case call.Bool("survey") && call.IsSet("replication"):
 		return usageErrorf("--survey and --replication cannot be combined")
-	case call.NArg() >= 2 && !isPathArgument(call.Args().First()) && !strings.ContainsAny(call.Args().First(), `/\`):
-		return usageErrorf("whatif takes 1 capture; did you mean --without %s?", displayName(call.Args().First()))
+	case startsWithNode:
+		return usageErrorf("whatif takes 1 capture; did you mean --without %s?", displayName(first))
 	}
 	capture, err := call.loadSoleCapture()
 	if err != nil {
