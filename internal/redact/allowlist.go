@@ -80,22 +80,21 @@ var loadAllowlist = sync.OnceValue(func() *allowlist {
 		name, paths, _ := strings.Cut(line, ": ")
 		list.protoPaths[name] = strings.Fields(paths)
 	}
-	for group := range strings.SplitSeq(strings.Join(lines["log"], "\n"), "\n\n") {
-		group = strings.Replace(group, "REASON", strings.Join(lines["reasons"], "\n  "), 1)
-		prefixes, phrases, _ := strings.Cut(group, "\n  ")
-		list.log = append(list.log, logRule{
-			prefix:  patterns.compilePhrases("^", strings.Split(prefixes, "\n")),
-			phrases: patterns.compilePhrases("", strings.Split(phrases, "\n  ")),
-		})
-	}
-	for _, name := range serverconfig.SettingNames() {
-		if choice := serverconfig.LookupSetting(name).Type; strings.Contains(choice, "|") {
-			lines["settings"] = append(lines["settings"], strings.ReplaceAll(choice, "|", " ")+": "+name)
-		}
-	}
-	list.settings = patterns.parseRules(lines["settings"])
+	list.log = patterns.parseLogRules(lines["log"], lines["reasons"])
+	list.settings = patterns.parseRules(append(lines["settings"], enumSettingLines()...))
 	return list
 })
+
+// enumSettingLines returns a line in the syntax of places.txt for each setting that has a fixed set
+// of values.
+func enumSettingLines() (lines []string) {
+	for _, name := range serverconfig.SettingNames() {
+		if choice := serverconfig.LookupSetting(name).Type; strings.Contains(choice, "|") {
+			lines = append(lines, strings.ReplaceAll(choice, "|", " ")+": "+name)
+		}
+	}
+	return lines
+}
 
 // splitSections returns the lines of places.txt without comments, keyed by section name.
 func splitSections() map[string][]string {
@@ -117,13 +116,14 @@ type patternSet map[string]string
 // parsePatterns parses the lines of the [patterns] section. A pattern may refer to earlier ones.
 // Only the built-in NAME has a capturing group, which marks the part of a message to replace.
 func parsePatterns(lines []string) patternSet {
-	s := patternSet{"NAME": `"?([^\s",}]+)`}
-	groups := strings.NewReplacer(`\(`, `\(`, `(`, `(?:`)
+	patterns := patternSet{"NAME": `"?([^\s",}]+)`}
+	nonCapturing := strings.NewReplacer(`\(`, `\(`, `(`, `(?:`)
+	reference := regexp.MustCompile(`\b[A-Z]{2,}\b`)
 	for _, line := range lines {
 		name, pattern, _ := strings.Cut(line, ": ")
-		s[name] = regexp.MustCompile(`\b[A-Z]{2,}\b`).ReplaceAllStringFunc(groups.Replace(pattern), s.pattern)
+		patterns[name] = reference.ReplaceAllStringFunc(nonCapturing.Replace(pattern), patterns.pattern)
 	}
-	return s
+	return patterns
 }
 
 func (s patternSet) pattern(name string) string { return "(?:" + s[strings.Trim(name, `\{}`)] + ")" }
@@ -143,16 +143,31 @@ func (s patternSet) compilePhrases(anchor string, lines []string) *regexp.Regexp
 	return pattern
 }
 
+// parseLogRules parses the [log] section. Each paragraph has lines with prefixes, followed by
+// indented lines with phrases. The phrase REASON stands for all of reasons.
+func (s patternSet) parseLogRules(lines, reasons []string) (rules []logRule) {
+	const phraseStart = "\n  "
+	for paragraph := range strings.SplitSeq(strings.Join(lines, "\n"), "\n\n") {
+		paragraph = strings.Replace(paragraph, "REASON", strings.Join(reasons, phraseStart), 1)
+		prefixes, phrases, _ := strings.Cut(paragraph, phraseStart)
+		rules = append(rules, logRule{
+			prefix:  s.compilePhrases("^", strings.Split(prefixes, "\n")),
+			phrases: s.compilePhrases("", strings.Split(phrases, phraseStart)),
+		})
+	}
+	return rules
+}
+
 // parseRules parses lines of the form "allowed values: field names" into a rule for each field.
 func (s patternSet) parseRules(lines []string) ruleSet {
 	rules := make(ruleSet)
 	for _, line := range lines {
-		left, right, _ := strings.Cut(line, ": ")
-		for name := range strings.FieldsSeq(right) {
+		spec, names, _ := strings.Cut(line, ": ")
+		for name := range strings.FieldsSeq(names) {
 			if rules[name] == nil {
 				rules[name] = &fieldRule{name: name}
 			}
-			rules[name].allow(left, s)
+			rules[name].allow(spec, s)
 		}
 	}
 	for _, rule := range rules {

@@ -39,18 +39,18 @@ func newPseudonymizer() *pseudonymizer {
 // result, so that rules still report it.
 func (p *pseudonymizer) replaceName(text string) string {
 	name := p.pseudonym("", text)
-	found := serverconfig.PlaceholderPattern.FindString(text)
-	if name == text || found == "" {
+	placeholder := serverconfig.PlaceholderPattern.FindString(text)
+	if name == text || placeholder == "" {
 		return name
 	}
-	inner := strings.Trim(found, "<>${}()")
-	if inner == found {
+	inner := strings.Trim(placeholder, "<>${}()")
+	if inner == placeholder {
 		return name + "<" + p.pseudonym("", inner) + ">"
 	}
 	if loadAllowlist().placeholders["name"].allowed.MatchString(inner) {
-		return name + found
+		return name + placeholder
 	}
-	return name + strings.Replace(found, inner, p.pseudonym("", inner), 1)
+	return name + strings.Replace(placeholder, inner, p.pseudonym("", inner), 1)
 }
 
 // containerIDPattern matches a short Docker container id. A node with such a name gets a pseudonym

@@ -42,6 +42,10 @@ const (
 	// of a string that is parsed. The largest log metadata that Restate can send needs less than
 	// half of it.
 	maxWork = 12 << 20
+	// workPerFile is the fixed cost of a file.
+	workPerFile = 100
+	// workPerRecord is the fixed cost of a JSON document or a log line.
+	workPerRecord = 10
 	// maxJSONDepth bounds the nesting of JSON values. Restate's documents have about a dozen
 	// levels.
 	maxJSONDepth = 32
@@ -50,6 +54,8 @@ const (
 	padThreshold = 256 << 10
 	// maxMessageSize bounds how many bytes of a message are examined.
 	maxMessageSize = 64 << 10
+	// maxPrefixSize bounds how many bytes of a log message are compared with the known prefixes.
+	maxPrefixSize = 200
 )
 
 // chargeWork adds work to the total and reports whether that is still within maxWork. Once it is
@@ -61,6 +67,9 @@ func (r *rewriter) chargeWork(work int) bool {
 
 var jsonStartPattern = regexp.MustCompile(`^[{[]`)
 
+// trimStart removes leading white space and byte order marks.
+func trimStart(content []byte) []byte { return bytes.TrimLeft(content, " \t\r\n\ufeff") }
+
 // redactFile redacts file according to the kind of file that the parser recognizes. It returns nil
 // and no error for a file that the parser ignores.
 func (r *rewriter) redactFile(file load.File) (*load.File, error) {
@@ -70,16 +79,9 @@ func (r *rewriter) redactFile(file load.File) (*load.File, error) {
 	parsed := reader.Capture()
 	gaps := slices.DeleteFunc(parsed.Gaps, func(gap documents.Gap) bool { return gap.Source == "" })
 	out := &load.File{Name: r.pseudonymizer.replaceFileName(file.Name)}
-	r.chargeWork(100)
+	r.chargeWork(workPerFile)
 	var err error
-	start := bytes.TrimLeft(file.Content, " \t\r\n\ufeff")
-	hasJSONDocument := slices.ContainsFunc(parsed.Documents, func(d *documents.Document) bool {
-		return d.Kind != documents.SnapshotRepository
-	})
-	isRepositoryJSON := !hasJSONDocument && len(parsed.Documents) > 0 &&
-		jsonStartPattern.Match(start) && !repository.IsListing(start)
-	isJSON := hasJSONDocument || isRepositoryJSON || parsed.Record != nil || file.Name == load.StoreSummaryFile
-	isToolMessage := len(gaps) > 0 && !gaps[0].IsUnreadable()
+	start := trimStart(file.Content)
 	switch {
 	case len(start) == 0: // keep an empty file, which records that a command printed nothing
 	case string(bytes.TrimSpace(start)) == "[]": // a query without rows, which differs from a lost file
@@ -90,42 +92,76 @@ func (r *rewriter) redactFile(file load.File) (*load.File, error) {
 		out.Name = strings.TrimSuffix(out.Name, ".json") + ".txt"
 		out.Content = r.redactListing(repository.JSONListingAsText(file.Content))
 	case slices.ContainsFunc(parsed.Documents, func(d *documents.Document) bool { return d.Source != source }):
-		// The documents were quoted, or inside a JSON string.
-		for _, d := range parsed.Documents {
-			content, _ := d.Text() // verification notices a document that is lost
-			out.Content = append(out.Content, padToSizeOf(content, r.redactJSONStream(content))...)
-		}
-	case isJSON:
-		out.Content = r.redactJSONStream(file.Content)
-		out.Content = padToSizeOf(file.Content, out.Content)
+		out.Content = r.redactEmbeddedDocuments(parsed.Documents)
+	case isJSONFile(file, parsed):
+		out.Content = padToSizeOf(file.Content, r.redactJSONStream(file.Content))
 	case len(parsed.DeploymentFiles) > 0:
 		out.Content, err = r.redactManifests(file.Content)
 	case len(parsed.Configs) > 0:
 		out.Content, err = r.redactTOML(file.Content)
 	case len(parsed.EnvOverrides) > 0:
-		for _, setting := range parsed.EnvOverrides {
-			variable := restateEnvPrefix + strings.ReplaceAll(setting, ".", "__")
-			out.Content = fmt.Appendln(out.Content, r.redactVariableName(variable))
-		}
+		out.Content = r.redactEnvOverrides(parsed.EnvOverrides)
 	case len(parsed.Listings) > 0 || len(parsed.Documents) > 0:
 		out.Content = r.redactListing(file.Content)
 		if len(gaps) > 0 && !bytes.HasSuffix(file.Content, []byte("\n")) { // a truncated listing stays truncated
 			out.Content = bytes.TrimSuffix(out.Content, []byte("\n"))
 		}
-	case len(parsed.Observations) > 0 && !bytes.HasPrefix(start, []byte("WARNING")):
-		out.Content = formatNodeTable(parsed.Observations)
-	case len(gaps) > 0 && gaps[0].Cause == documents.Skipped:
-		return nil, nil
-	case len(gaps) > 0 && gaps[0].KeyNotFound:
-		out.Content = []byte("null\n")
-	case len(parsed.Observations) > 0 || isToolMessage:
-		out.Content = fmt.Appendln(nil, r.redactMessage(loadAllowlist().toolMessages, string(file.Content)))
-	case len(gaps) > 0:
-		out.Content = []byte("unreadable\n")
 	default:
-		return nil, nil
+		out.Content = r.redactToolOutput(file.Content, parsed.Observations, gaps)
+		if out.Content == nil {
+			return nil, nil
+		}
 	}
 	return out, err
+}
+
+// isJSONFile reports whether the parser read file as JSON. parsed is the capture of that one file.
+func isJSONFile(file load.File, parsed *evidence.Capture) bool {
+	start := trimStart(file.Content)
+	hasJSONDocument := slices.ContainsFunc(parsed.Documents, func(d *documents.Document) bool {
+		return d.Kind != documents.SnapshotRepository
+	})
+	isRepositoryJSON := !hasJSONDocument && len(parsed.Documents) > 0 &&
+		jsonStartPattern.Match(start) && !repository.IsListing(start)
+	return hasJSONDocument || isRepositoryJSON || parsed.Record != nil || file.Name == load.StoreSummaryFile
+}
+
+// redactEmbeddedDocuments redacts documents that were quoted, or inside a JSON string.
+func (r *rewriter) redactEmbeddedDocuments(embedded []*documents.Document) (out []byte) {
+	for _, document := range embedded {
+		content, _ := document.Text() // verification notices a document that is lost
+		out = append(out, padToSizeOf(content, r.redactJSONStream(content))...)
+	}
+	return out
+}
+
+// redactEnvOverrides returns a line with the redacted environment variable of each setting.
+func (r *rewriter) redactEnvOverrides(settings []string) (out []byte) {
+	for _, setting := range settings {
+		variable := restateEnvPrefix + strings.ReplaceAll(setting, ".", "__")
+		out = fmt.Appendln(out, r.redactVariableName(variable))
+	}
+	return out
+}
+
+// redactToolOutput redacts a file without documents: a node table, an error message of a tool, or
+// unreadable content. observations and gaps are what the parser found in it. It returns nil for a
+// file that the parser ignores.
+func (r *rewriter) redactToolOutput(content []byte, observations evidence.Observations, gaps []documents.Gap) []byte {
+	hasGap := len(gaps) > 0
+	switch {
+	case len(observations) > 0 && !bytes.HasPrefix(trimStart(content), []byte("WARNING")):
+		return formatNodeTable(observations)
+	case hasGap && gaps[0].Cause == documents.Skipped:
+		return nil
+	case hasGap && gaps[0].KeyNotFound:
+		return []byte("null\n")
+	case len(observations) > 0, hasGap && !gaps[0].IsUnreadable():
+		return fmt.Appendln(nil, r.redactMessage(loadAllowlist().toolMessages, string(content)))
+	case hasGap:
+		return []byte("unreadable\n")
+	}
+	return nil
 }
 
 // padToSizeOf appends a JSON string to redacted, so that it has the size of original if white space
@@ -142,39 +178,46 @@ func padToSizeOf(original, redacted []byte) []byte {
 // redactJSONStream redacts a sequence of JSON documents. Damaged parts stay damaged, but lose their
 // content.
 func (r *rewriter) redactJSONStream(content []byte) (out []byte) {
-	for rest := content; ; {
-		rest = bytes.TrimLeft(rest, " \t\r\n\ufeff")
+	for rest := trimStart(content); len(rest) > 0 && r.chargeWork(workPerRecord); rest = trimStart(rest) {
 		decoder := json.NewDecoder(bytes.NewReader(rest))
 		var next json.RawMessage
 		switch {
-		case len(rest) == 0 || !r.chargeWork(10):
-			return out
 		case bytes.IndexByte([]byte(",]}"), rest[0]) >= 0: // punctuation after a damaged row
 			out = append(out, rest[0], '\n')
 			rest = rest[1:]
-			continue
 		case decoder.Decode(&next) == nil && !isStringOrNumber(next):
 			out = append(r.redactJSON(out, gjson.ParseBytes(next), loadAllowlist().fields, denyAll), '\n')
 			rest = rest[decoder.InputOffset():]
-			continue
-		case rest[0] != '{' && rest[0] != '[':
-			out = append(out, "text\n"...)
+		case rest[0] == '{' || rest[0] == '[':
+			out, rest = r.redactDamagedJSON(out, rest)
 		default:
-			repaired, brackets, validLen := repairJSON(rest)
-			rest = rest[validLen:]
-			out = r.redactJSON(out, gjson.ParseBytes(repaired), loadAllowlist().fields, denyAll)
-			out = out[:max(len(out)-len(brackets), 0)]
-			if row, inArray := bytes.CutSuffix(brackets, []byte("]")); inArray && bytes.Contains(rest, []byte("\n{")) {
-				// the next row may be valid
-				out = fmt.Appendf(out, "!%s,\n", row)
-			}
+			out = append(out, "text\n"...)
+			rest = skipToNextObject(rest)
 		}
-		nextStart := bytes.Index(rest, []byte("\n{"))
-		if nextStart < 0 {
-			return out
-		}
-		rest = rest[nextStart:]
 	}
+	return out
+}
+
+// redactDamagedJSON appends the redacted valid prefix of the damaged document at the start of
+// content to out. rest is the content from the next object on.
+func (r *rewriter) redactDamagedJSON(out, content []byte) (extended, rest []byte) {
+	repaired, brackets, validLen := repairJSON(content)
+	out = r.redactJSON(out, gjson.ParseBytes(repaired), loadAllowlist().fields, denyAll)
+	out = out[:max(len(out)-len(brackets), 0)] // undo the repair
+	rest = skipToNextObject(content[validLen:])
+	if rowBrackets, inArray := bytes.CutSuffix(brackets, []byte("]")); inArray && rest != nil {
+		// The next row may be valid, so this row is closed after a syntax error.
+		out = fmt.Appendf(out, "!%s,\n", rowBrackets)
+	}
+	return out, rest
+}
+
+// skipToNextObject returns content from the next line break that is followed by "{", or nil.
+func skipToNextObject(content []byte) []byte {
+	if i := bytes.Index(content, []byte("\n{")); i >= 0 {
+		return content[i:]
+	}
+	return nil
 }
 
 func isStringOrNumber(value json.RawMessage) bool {
@@ -276,7 +319,7 @@ func (r *rewriter) redactArray(out []byte, array gjson.Result, fields ruleSet, r
 		}
 		out = r.redactJSON(out, element, fields, rule)
 		if rule.structure == "ARGUMENT" {
-			rule = rule.forElement(element.Str)
+			rule = rule.forElement(element.Str) // the next argument may be the value of this flag
 		}
 		return r.chargeWork(0)
 	})
@@ -346,7 +389,7 @@ func (r *rewriter) redactString(rule *fieldRule, fields ruleSet, text string) st
 func (r *rewriter) redactArguments(rule *fieldRule, text string) string {
 	words := strings.Fields(text)
 	previous := rule.name
-	started := false
+	isPastProgram := false
 	for i, word := range words {
 		flag, value, hasValue := strings.Cut(word, "=")
 		program := path.Base(word)
@@ -358,13 +401,13 @@ func (r *rewriter) redactArguments(rule *fieldRule, text string) string {
 			}
 		case strings.HasPrefix(previous, "--"):
 			words[i] = r.redactSettingText(previous[2:], word)
-		case !started && rule.allowed.MatchString(program):
+		case !isPastProgram && rule.allowed.MatchString(program):
 			words[i] = program
-			started = true
+			isPastProgram = true
 		default:
 			words[i] = r.replaceName(word)
 		}
-		started = started || strings.HasPrefix(word, "--")
+		isPastProgram = isPastProgram || strings.HasPrefix(word, "--")
 		previous = word
 	}
 	return strings.Join(words, " ")
@@ -378,20 +421,20 @@ func (r *rewriter) redactMessage(phrases *regexp.Regexp, text string) string {
 		return ""
 	}
 	var out []byte
-	last := 0
+	previousEnd := 0
 	for _, match := range phrases.FindAllStringSubmatchIndex(text, -1) {
-		if match[0] > last && len(out) > 0 {
+		start, end := match[0], match[1]
+		if start > previousEnd && len(out) > 0 {
 			out = append(out, ' ')
 		}
-		last = match[1]
-		part := text[match[0]:last]
-		for i := 2; i < len(match); i += 2 {
-			if match[i] >= 0 {
-				before := strings.TrimSuffix(text[match[0]:match[i]], `"`)
-				part = before + r.replaceMentioned(text[match[i]:match[i+1]])
+		phrase := text[start:end]
+		for group := range slices.Chunk(match[2:], 2) {
+			if nameStart, nameEnd := group[0], group[1]; nameStart >= 0 {
+				phrase = strings.TrimSuffix(text[start:nameStart], `"`) + r.replaceMentioned(text[nameStart:nameEnd])
 			}
 		}
-		out = append(out, part...)
+		out = append(out, phrase...)
+		previousEnd = end
 	}
 	return string(out)
 }
@@ -409,21 +452,14 @@ func (p *pseudonymizer) replaceMentioned(name string) string {
 
 // redactLog redacts a server log, and writes it in Restate's compact log format.
 func (r *rewriter) redactLog(source *text.Source, logs []*serverlog.Log) (out []byte, err error) {
-	failures := make(map[serverlog.Time]string) // reasons of fatal errors, by time of the message
-	for _, log := range logs {
-		for i := range log.Messages {
-			if m := &log.Messages[i]; m.Kind == serverlog.FatalError {
-				failures[m.Time] = string(m.Reason)
-			}
-		}
-	}
+	failures := fatalErrorReasons(logs)
 	file, err := source.OpenRegular()
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
 	_, err = serverlog.ReadFrom(file, source, func(line serverlog.Line) {
-		if !r.chargeWork(10) {
+		if !r.chargeWork(workPerRecord) {
 			return
 		}
 		if line.Labels != "" {
@@ -444,13 +480,26 @@ func (r *rewriter) redactLog(source *text.Source, logs []*serverlog.Log) (out []
 	return out, err
 }
 
+// fatalErrorReasons returns the reason of each fatal error in logs, by the time of its message.
+func fatalErrorReasons(logs []*serverlog.Log) map[serverlog.Time]string {
+	failures := make(map[serverlog.Time]string)
+	for _, log := range logs {
+		for i := range log.Messages {
+			if m := &log.Messages[i]; m.Kind == serverlog.FatalError {
+				failures[m.Time] = string(m.Reason)
+			}
+		}
+	}
+	return failures
+}
+
 // redactLogMessage keeps the longest allowlisted prefix of a log message and the phrases allowed
 // after that prefix. It returns "" if no prefix matches.
 func (r *rewriter) redactLogMessage(text string) string {
 	prefix := ""
 	var phrases *regexp.Regexp
 	for _, rule := range loadAllowlist().log {
-		if found := rule.prefix.FindString(text[:min(len(text), 200)]); len(found) > len(prefix) {
+		if found := rule.prefix.FindString(text[:min(len(text), maxPrefixSize)]); len(found) > len(prefix) {
 			prefix, phrases = found, rule.phrases
 		}
 	}
@@ -468,44 +517,40 @@ func (r *rewriter) redactLogMessage(text string) string {
 // names and addresses.
 func formatNodeTable(observations evidence.Observations) (out []byte) {
 	for i := range observations {
-		observation := &observations[i]
-		node := observation.Target.String()
-		member := "-"
-		role := "-"
-		if observation.Target.Generation == 0 {
-			node = observation.Target.ID.String()
-		}
-		switch {
-		case observation.Reason == evidence.Unprovisioned:
-			out = append(out, "NODE  META                  UPTIME\nn/a   AwaitingProvisioning  now\n"...)
-			continue
-		case observation.Reason == evidence.Joining:
-			out = append(out, "NODE  META    UPTIME\nn/a   Member  now\n"...)
-			continue
-		case observation.State == evidence.Offline && observation.Reason.ErrorFragment() != "":
-			out = fmt.Appendf(out, "NODE  REASON\n%-4v  %s\n",
-				observation.Target.ID, observation.Reason.ErrorFragment())
-			continue
-		case observation.IsUnprovisioned:
-			out = fmt.Appendf(out, "NODE         STATUS        MEMBERS\n%-11v  Provisioning  []\n",
-				observation.Target.ID)
-			continue
-		case observation.State == evidence.Dead:
-			out = fmt.Appendf(out, "NODE-ID  LAST-SEEN\n%-7v  now\n", node)
-			continue
-		case observation.FromClient:
-			out = append(out, "NODE     METADATA  ROLES            UPTIME\n"...)
-		default:
-			out = append(out, "NODE-ID  METADATA  ROLES            UPTIME\n"...)
-		}
-		if observation.IsMetadataMember {
-			member, role = "Member", "metadata-server"
-		} else if observation.IsStandby {
-			member = "Standby"
-		}
-		out = fmt.Appendf(out, "%-7s  %-8s  %-15s  %s\n", node, member, role, formatUptime(observation))
+		out = append(out, formatObservation(&observations[i])...)
 	}
 	return out
+}
+
+// formatObservation returns a table with one row, from which the parser reads observation.
+func formatObservation(observation *evidence.Observation) string {
+	node := observation.Target.String()
+	if observation.Target.Generation == 0 {
+		node = observation.Target.ID.String()
+	}
+	switch {
+	case observation.Reason == evidence.Unprovisioned:
+		return "NODE  META                  UPTIME\nn/a   AwaitingProvisioning  now\n"
+	case observation.Reason == evidence.Joining:
+		return "NODE  META    UPTIME\nn/a   Member  now\n"
+	case observation.State == evidence.Offline && observation.Reason.ErrorFragment() != "":
+		return fmt.Sprintf("NODE  REASON\n%-4v  %s\n", observation.Target.ID, observation.Reason.ErrorFragment())
+	case observation.IsUnprovisioned:
+		return fmt.Sprintf("NODE         STATUS        MEMBERS\n%-11v  Provisioning  []\n", observation.Target.ID)
+	case observation.State == evidence.Dead:
+		return fmt.Sprintf("NODE-ID  LAST-SEEN\n%-7v  now\n", node)
+	}
+	header := "NODE-ID  METADATA  ROLES            UPTIME\n"
+	if observation.FromClient {
+		header = "NODE     METADATA  ROLES            UPTIME\n"
+	}
+	member, role := "-", "-"
+	if observation.IsMetadataMember {
+		member, role = "Member", "metadata-server"
+	} else if observation.IsStandby {
+		member = "Standby"
+	}
+	return header + fmt.Sprintf("%-7s  %-8s  %-15s  %s\n", node, member, role, formatUptime(observation))
 }
 
 func formatUptime(observation *evidence.Observation) string {
@@ -542,23 +587,33 @@ func (r *rewriter) redactListing(content []byte) (out []byte) {
 			continue
 		}
 		name := r.replacePath(columns[len(columns)-1])
-		kind := "-rw-r--r--"
-		size := ""
-		if fileModePattern.MatchString(columns[0][:min(len(columns[0]), 10)]) {
-			kind = columns[0][:10]
-			if len(columns) > 5 {
-				size = columns[4]
-			}
-		} else if len(columns) > 1 {
-			size = columns[len(columns)-2]
-		}
+		mode, size := modeAndSize(columns)
 		if !digitsPattern.MatchString(size) {
 			out = fmt.Appendln(out, name)
 			continue
 		}
-		out = fmt.Appendf(out, "%s 1 0 0 %s Jan 1 00:00 %s\n", kind, size, name)
+		out = fmt.Appendf(out, "%s 1 0 0 %s Jan 1 00:00 %s\n", mode, size, name)
 	}
 	return out
+}
+
+// modeAndSize returns the file mode of a line of a listing, and the column that should hold its
+// size, or "". Unless the line is from `ls -l`, the mode is that of a regular file, and the size
+// precedes the name.
+func modeAndSize(columns []string) (mode, size string) {
+	const regularFile = "-rw-r--r--"
+	const lsSizeColumn = 4
+	nameColumn := len(columns) - 1
+	mode = columns[0][:min(len(columns[0]), len(regularFile))]
+	switch isFromLs := fileModePattern.MatchString(mode); {
+	case isFromLs && nameColumn > lsSizeColumn:
+		return mode, columns[lsSizeColumn]
+	case isFromLs:
+		return mode, ""
+	case nameColumn > 0:
+		return regularFile, columns[nameColumn-1]
+	}
+	return regularFile, ""
 }
 
 // replacePath replaces each element of a path that is not allowlisted, keeping known extensions.
@@ -703,12 +758,12 @@ func appendAllowedVarints(out, message []byte, paths []string, prefix string) []
 		field := message[:size]
 		fieldPath := fmt.Sprint(prefix, number)
 		message = message[size:]
-		_, _, tag := protowire.ConsumeTag(field)
+		_, _, tagSize := protowire.ConsumeTag(field)
+		isBelowField := func(path string) bool { return strings.HasPrefix(path, fieldPath+".") }
 		if kind == protowire.VarintType && slices.Contains(paths, fieldPath) {
 			out = append(out, field...)
-		} else if kind == protowire.BytesType &&
-			slices.ContainsFunc(paths, func(path string) bool { return strings.HasPrefix(path, fieldPath+".") }) {
-			inner, _ := protowire.ConsumeBytes(field[tag:])
+		} else if kind == protowire.BytesType && slices.ContainsFunc(paths, isBelowField) {
+			inner, _ := protowire.ConsumeBytes(field[tagSize:])
 			out = protowire.AppendTag(out, number, kind)
 			out = protowire.AppendBytes(out, appendAllowedVarints(nil, inner, paths, fieldPath+"."))
 		}

@@ -40,26 +40,30 @@ var errorTextPaths = []string{
 // health as original, apart from pseudonyms and positions. The steps may differ, because some rest
 // on the free text of server logs, which redaction drops.
 func (p *pseudonymizer) verifySameReport(original *evidence.Capture, files []load.File) (hasSameSteps bool, err error) {
-	archive, err := MakeTar(files)
+	redacted, err := readBack(files)
 	if err != nil {
 		return false, err
-	}
-	found, err := load.Loader{Stdin: bytes.NewReader(archive)}.Find("-")
-	if err == nil && len(found) != 1 {
-		err = errors.New("the redacted files do not form exactly one capture")
-	}
-	if err != nil {
-		return false, err
-	}
-	redacted, err := load.Read(found[0])
-	if err != nil {
-		return false, fmt.Errorf("the redacted capture cannot be read: %w", err)
 	}
 	if original.Repository != nil && redacted.Repository != nil {
 		// a listing has replaced the data files
 		redacted.Repository.IsCopy = original.Repository.IsCopy
 	}
-	unescapes := []string{`\x24`, "$", `\x60`, "`"}
+	checked := diagnosis.Check(original, rules.All(), analyze.Options{})
+	rechecked := diagnosis.Check(redacted, rules.All(), analyze.Options{})
+	before := reportLines(checked, strings.NewReplacer(unescapes...))
+	after := reportLines(rechecked, p.restorer())
+	if err := compareReportLines(before, after); err != nil {
+		return false, err
+	}
+	return slices.Equal(plannedActions(checked), plannedActions(rechecked)), nil
+}
+
+// unescapes are the pairs for strings.NewReplacer that undo the escaping of names in a report.
+var unescapes = []string{`\x24`, "$", `\x60`, "`"}
+
+// restorer returns a replacer that applies unescapes, and turns each pseudonym into its original in
+// lower case, truncated as in a report.
+func (p *pseudonymizer) restorer() *strings.Replacer {
 	pairs := slices.Clone(unescapes)
 	for pseudonym, content := range p.originals {
 		if shown := text.Untrusted(content).String(); strings.Contains(shown, "…") {
@@ -67,14 +71,27 @@ func (p *pseudonymizer) verifySameReport(original *evidence.Capture, files []loa
 		}
 		pairs = append(pairs, pseudonym, strings.ToLower(content))
 	}
-	checked := diagnosis.Check(original, rules.All(), analyze.Options{})
-	rechecked := diagnosis.Check(redacted, rules.All(), analyze.Options{})
-	before := reportLines(checked, strings.NewReplacer(unescapes...))
-	after := reportLines(rechecked, strings.NewReplacer(pairs...))
-	if err := compareReportLines(before, after); err != nil {
-		return false, err
+	return strings.NewReplacer(pairs...)
+}
+
+// readBack reads the redacted files as their recipient will: from a tar archive.
+func readBack(files []load.File) (*evidence.Capture, error) {
+	archive, err := MakeTar(files)
+	if err != nil {
+		return nil, err
 	}
-	return slices.Equal(plannedActions(checked), plannedActions(rechecked)), nil
+	found, err := load.Loader{Stdin: bytes.NewReader(archive)}.Find("-")
+	if err == nil && len(found) != 1 {
+		err = errors.New("the redacted files do not form exactly one capture")
+	}
+	if err != nil {
+		return nil, err
+	}
+	redacted, err := load.Read(found[0])
+	if err != nil {
+		return nil, fmt.Errorf("the redacted capture cannot be read: %w", err)
+	}
+	return redacted, nil
 }
 
 // compareReportLines returns an error with the first difference between two sorted reports.
