@@ -20,6 +20,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/safefile"
 	"restate-lint/internal/spelling"
 	"restate-lint/rules"
@@ -163,7 +164,8 @@ func (c *validator) checkOneOf(pos Position, value, kind string, allowed []strin
 		return
 	}
 	hint := spelling.DidYouMean(value, allowed)
-	if hint == "" && len(allowed) > 0 && len(allowed) <= 12 {
+	const maxListedChoices = 12
+	if hint == "" && len(allowed) > 0 && len(allowed) <= maxListedChoices {
 		hint = "; choose one of " + strings.Join(allowed, ", ")
 	}
 	c.addMistake(pos, "%q is not %s%s", value, kind, hint)
@@ -187,19 +189,14 @@ func (c *validator) checkRule(id string, entry Located[RuleConfig]) {
 		c.addMistake(entry.Position, "%q is a pattern, but \"rules\" takes only rule ids; list each rule", id)
 		return
 	}
-	known := c.file.knownRules()
-	i := slices.IndexFunc(known, func(rule *lint.Rule) bool { return rule.ID == id })
-	if i < 0 {
+	rule := lists.FindFirst(c.file.knownRules(), func(rule *lint.Rule) bool { return rule.ID == id })
+	if rule == nil {
 		c.checkRulePattern(entry.Position, id)
 		return
 	}
-	rule := known[i]
 	for name, value := range entry.Value.Options {
 		if option := rule.Option(name); option == nil {
-			var names []string
-			for _, o := range rule.Options {
-				names = append(names, o.Name)
-			}
+			names := lists.Map(rule.Options, func(o lint.Option) string { return o.Name })
 			c.checkOneOf(entry.Position, name, "an option of "+id, names)
 		} else if value < option.Min || value > option.Max {
 			c.addMistake(entry.Position, "%s must be between %d and %d", name, option.Min, option.Max)
@@ -227,14 +224,15 @@ func (c *validator) checkProfile(i int) {
 	profile.FailOn = cmp.Or(profile.FailOn, "error")
 	profile.Show = cmp.Or(profile.Show, "note")
 	c.checkOneOf(pos, profile.FailOn, "a threshold", []string{"error", "warning", "note", "never"})
-	c.checkOneOf(pos, profile.Show, "a threshold", severityNames[:3])
+	c.checkOneOf(pos, profile.Show, "a threshold", []string{"error", "warning", "note"})
 	for _, pattern := range slices.Concat(profile.Rules, profile.Skip) {
 		c.checkRulePattern(pos, pattern)
 	}
 	for _, kind := range profile.Documents {
 		c.checkOneOf(pos, string(kind), "a document", requiredDocumentKinds())
 	}
-	if slices.Index(c.file.ProfileNames(), profile.Name) < len(analyze.Profiles())+i {
+	earlierNames := c.file.ProfileNames()[:len(analyze.Profiles())+i]
+	if slices.Contains(earlierNames, profile.Name) {
 		c.addMistake(pos, "the profile %q is already defined", profile.Name)
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"reflect"
-	"slices"
 	"unicode/utf8"
 
 	"github.com/goccy/go-yaml"
@@ -81,14 +80,8 @@ func describeKind(kind reflect.Kind) string {
 // nesting limits. usable reports whether file was filled in. If it was, errs holds the errors of
 // the entries that were left out.
 func decode(text []byte, file *File) (usable bool, errs []error) {
-	if len(text) > maxFileBytes {
-		return false, []error{fmt.Errorf("is larger than %d KiB", maxFileBytes>>10)}
-	}
-	if !utf8.Valid(text) {
-		return false, []error{errors.New("is not valid UTF-8")}
-	}
-	if line := safefile.FindConflictMarker(text); line > 0 {
-		return false, []error{fmt.Errorf("line %d: %w", line, safefile.ErrConflict)}
+	if err := checkText(text); err != nil {
+		return false, []error{err}
 	}
 	defer func() {
 		if recover() != nil {
@@ -124,6 +117,20 @@ func decode(text []byte, file *File) (usable bool, errs []error) {
 	return true, errs
 }
 
+// checkText returns an error if text is too large, is not UTF-8, or has a merge conflict.
+func checkText(text []byte) error {
+	if len(text) > maxFileBytes {
+		return fmt.Errorf("is larger than %d KiB", maxFileBytes>>10)
+	}
+	if !utf8.Valid(text) {
+		return errors.New("is not valid UTF-8")
+	}
+	if line := safefile.FindConflictMarker(text); line > 0 {
+		return fmt.Errorf("line %d: %w", line, safefile.ErrConflict)
+	}
+	return nil
+}
+
 // pruneInvalid removes the entries that cannot be decoded from the YAML tree at node, and returns
 // their errors. It is needed because the YAML library stops at the first error.
 //
@@ -134,38 +141,53 @@ func pruneInvalid(node ast.Node, tryDecode func(ast.Node) error) (keep bool, err
 	if err == nil {
 		return true, nil
 	}
-	shouldRemove := func(child ast.Node, tryChild func(ast.Node) error) bool {
-		keepChild, childErrs := pruneInvalid(child, tryChild)
-		errs = append(errs, childErrs...)
-		return !keepChild
-	}
+	// If an empty collection is valid in this place, the errors are in the children.
 	switch node := node.(type) {
 	case *ast.MappingNode:
-		tryEntries := func(entries ...*ast.MappingValueNode) error {
-			return tryDecode(ast.Mapping(node.Start, node.IsFlowStyle, entries...))
-		}
-		if tryEntries() == nil {
-			node.Values = slices.DeleteFunc(slices.Clone(node.Values), func(entry *ast.MappingValueNode) bool {
-				return shouldRemove(entry.Value, func(value ast.Node) error {
-					return tryEntries(ast.MappingValue(entry.Start, entry.Key, value))
-				})
-			})
-			return true, errs
+		if tryDecode(ast.Mapping(node.Start, node.IsFlowStyle)) == nil {
+			return true, pruneMapping(node, tryDecode)
 		}
 	case *ast.SequenceNode:
-		tryElements := func(elements ...ast.Node) error {
-			sequence := ast.Sequence(node.Start, node.IsFlowStyle)
-			sequence.Values = elements
-			return tryDecode(sequence)
-		}
-		if tryElements() == nil {
-			node.Values = slices.DeleteFunc(slices.Clone(node.Values), func(element ast.Node) bool {
-				return shouldRemove(element, func(value ast.Node) error { return tryElements(value) })
-			})
-			return true, errs
+		if tryDecode(ast.Sequence(node.Start, node.IsFlowStyle)) == nil {
+			return true, pruneSequence(node, tryDecode)
 		}
 	}
 	return false, []error{err}
+}
+
+// pruneMapping applies pruneInvalid to each value of node, as the only entry of the mapping.
+func pruneMapping(node *ast.MappingNode, tryDecode func(ast.Node) error) (errs []error) {
+	var kept []*ast.MappingValueNode
+	for _, entry := range node.Values {
+		keep, entryErrs := pruneInvalid(entry.Value, func(value ast.Node) error {
+			return tryDecode(ast.Mapping(node.Start, node.IsFlowStyle, ast.MappingValue(entry.Start, entry.Key, value)))
+		})
+		errs = append(errs, entryErrs...)
+		if keep {
+			kept = append(kept, entry)
+		}
+	}
+	node.Values = kept
+	return errs
+}
+
+// pruneSequence applies pruneInvalid to each element of node, as the only element of the sequence.
+func pruneSequence(node *ast.SequenceNode, tryDecode func(ast.Node) error) (errs []error) {
+	tryElement := func(element ast.Node) error {
+		sequence := ast.Sequence(node.Start, node.IsFlowStyle)
+		sequence.Values = []ast.Node{element}
+		return tryDecode(sequence)
+	}
+	var kept []ast.Node
+	for _, element := range node.Values {
+		keep, elementErrs := pruneInvalid(element, tryElement)
+		errs = append(errs, elementErrs...)
+		if keep {
+			kept = append(kept, element)
+		}
+	}
+	node.Values = kept
+	return errs
 }
 
 // checkTokenLimits rejects nesting that would be slow to parse. It also returns an error for each

@@ -10,6 +10,7 @@ import (
 	"text/template"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
 	"restate-lint/rules"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/text/escape"
@@ -63,20 +64,7 @@ func NewEffectiveConfig(
 		Suppressions: []EffectiveSuppression{},
 	}
 	for _, rule := range rules.All() {
-		entry := file.Rules[rule.ID]
-		add := func(name string, defaultValue, value any, set bool) {
-			setting := Setting{rule.ID, name, fmt.Sprint(defaultValue), fmt.Sprint(defaultValue), sourceDefault}
-			if set {
-				setting.Value = fmt.Sprint(value)
-				setting.Source = file.formatPosition(entry.Position)
-			}
-			effective.Settings = append(effective.Settings, setting)
-		}
-		add("severity", rule.Severity, entry.Value.Severity, entry.Value.Severity != "")
-		for _, option := range rule.Options {
-			value, set := entry.Value.Options[option.Name]
-			add(option.Name, option.Default, value, set)
-		}
+		effective.Settings = append(effective.Settings, settingsOfRule(file, rule)...)
 	}
 	effective.Settings = slices.DeleteFunc(effective.Settings, func(setting Setting) bool {
 		return !includeDefaults && setting.Source == sourceDefault
@@ -89,6 +77,25 @@ func NewEffectiveConfig(
 		})
 	}
 	return effective
+}
+
+// settingsOfRule returns the severity and the options of rule, with the overrides of file.
+func settingsOfRule(file *File, rule *lint.Rule) (settings []Setting) {
+	entry := file.Rules[rule.ID]
+	add := func(name string, defaultValue, value any, set bool) {
+		setting := Setting{rule.ID, name, fmt.Sprint(defaultValue), fmt.Sprint(defaultValue), sourceDefault}
+		if set {
+			setting.Value = fmt.Sprint(value)
+			setting.Source = file.formatPosition(entry.Position)
+		}
+		settings = append(settings, setting)
+	}
+	add("severity", rule.Severity, entry.Value.Severity, entry.Value.Severity != "")
+	for _, option := range rule.Options {
+		value, set := entry.Value.Options[option.Name]
+		add(option.Name, option.Default, value, set)
+	}
+	return settings
 }
 
 func (f *File) formatPosition(p Position) string { return fmt.Sprintf("%s:%d", f.Name, p.Line) }

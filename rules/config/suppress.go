@@ -100,7 +100,7 @@ func NewSuppressor(file *File, today string) *Suppressor {
 			expired:     located.Value.isExpired(today),
 			pattern:     located.Value.entityPattern(),
 		}
-		entry.prefix = strings.TrimSuffix(entry.pattern[:strings.IndexAny(entry.pattern+"*", `*?[{\`)], "/")
+		entry.prefix = literalPrefix(entry.pattern)
 		entry.mark = &lint.Suppression{
 			By:      lint.ByConfiguration,
 			Reason:  entry.Reason,
@@ -110,6 +110,15 @@ func NewSuppressor(file *File, today string) *Suppressor {
 		suppressor.entries = append(suppressor.entries, entry)
 	}
 	return suppressor
+}
+
+// literalPrefix returns the part of a glob pattern before its first special character. It omits a
+// final slash, because "a/**" also matches "a".
+func literalPrefix(pattern string) string {
+	if i := strings.IndexAny(pattern, `*?[{\`); i >= 0 {
+		pattern = pattern[:i]
+	}
+	return strings.TrimSuffix(pattern, "/")
 }
 
 // Check is diagnosis.Check with the rule settings and the unexpired suppressions of the file. An
@@ -182,26 +191,12 @@ func suppress(finding *lint.Finding, entries []*trackedSuppression) *lint.Suppre
 	if len(entries) == 0 {
 		return nil
 	}
-	matched := make(map[*trackedSuppression]bool) // also shadowed entries, which are not unused
-	// match returns the first unexpired entry for the entity, and the expired ones.
-	match := func(entity string) (mark *lint.Suppression, expired []*trackedSuppression) {
-		for _, entry := range entries {
-			if !strings.HasPrefix(entity, entry.prefix) || !matchGlob(entry.pattern, entity) {
-				continue
-			}
-			matched[entry] = true
-			if entry.expired {
-				expired = append(expired, entry)
-			} else if mark == nil {
-				mark = entry.mark
-			}
-		}
-		return mark, expired
-	}
+	matcher := entityMatcher{entries: entries, matched: make(map[*trackedSuppression]bool)}
+	// The expired entries that match something which no other entry suppresses.
 	reactivated := make(map[*trackedSuppression]bool)
-	whole, expiredForWhole := match(finding.Entity())
+	whole, expiredForWhole := matcher.match(finding.Entity())
 	finding.Suppress(func(element lint.Subject) *lint.Suppression {
-		mark, expired := match(element.Key())
+		mark, expired := matcher.match(element.Key())
 		mark = cmp.Or(whole, mark)
 		if mark == nil {
 			for _, entry := range expired {
@@ -213,13 +208,36 @@ func suppress(finding *lint.Finding, entries []*trackedSuppression) *lint.Suppre
 	for _, entry := range expiredForWhole {
 		reactivated[entry] = whole == nil && finding.Suppressed == nil
 	}
-	for entry := range matched {
+	for entry := range matcher.matched {
 		entry.matchedFindings++
 		if reactivated[entry] {
 			entry.reactivatedFindings++
 		}
 	}
 	return whole
+}
+
+// An entityMatcher finds the entries for the entities of one finding.
+type entityMatcher struct {
+	entries []*trackedSuppression
+	// matched has the entries that matched so far, including shadowed ones, which are not unused.
+	matched map[*trackedSuppression]bool
+}
+
+// match returns the mark of the first unexpired entry for entity, or nil, and the expired entries.
+func (m entityMatcher) match(entity string) (mark *lint.Suppression, expired []*trackedSuppression) {
+	for _, entry := range m.entries {
+		if !strings.HasPrefix(entity, entry.prefix) || !matchGlob(entry.pattern, entity) {
+			continue
+		}
+		m.matched[entry] = true
+		if entry.expired {
+			expired = append(expired, entry)
+		} else if mark == nil {
+			mark = entry.mark
+		}
+	}
+	return mark, expired
 }
 
 // isDecided reports whether a rule reached a conclusion, which includes being not applicable.
@@ -246,25 +264,9 @@ func (a *Suppressor) Remarks() (remarks []analyze.ConfigNotice) {
 		if strings.HasPrefix(entry.Rule, lint.CustomRulePrefix) && len(a.file.customRules) == 0 {
 			continue // the rule did not run
 		}
-		kind := analyze.ExpiredEntry
-		problem := "matches no finding in the checked captures"
-		retired, isRetired := lint.FindRetired(entry.Rule)
-		switch {
-		case entry.expired && entry.reactivatedFindings == 0:
-			problem = fmt.Sprintf("expired on %s and can be removed", entry.Expires)
-		case entry.expired:
-			problem = fmt.Sprintf("expired on %s, so %s no longer suppressed", entry.Expires,
-				wording.CountWithVerb(entry.reactivatedFindings, "finding", "is", "are"))
-		case isRetired && retired.IsMerged:
-			kind = analyze.RetiredEntry
-			problem = "still applies, but " + retired.String()
-		case isRetired:
-			kind = analyze.RetiredEntry
-			problem = "has no effect: " + retired.String()
-		case entry.matchedFindings > 0 || !entry.captureChecked || entry.inconclusive:
+		kind, problem := entry.problem()
+		if problem == "" {
 			continue
-		default:
-			kind = analyze.UnusedEntry
 		}
 		remark := analyze.NewConfigNotice(kind, a.file.Name)
 		remark.Line = entry.line
@@ -276,4 +278,23 @@ func (a *Suppressor) Remarks() (remarks []analyze.ConfigNotice) {
 		remarks = append(remarks, remark)
 	}
 	return remarks
+}
+
+// problem returns a phrase that states why the entry needs attention, or "" if it needs none.
+func (t *trackedSuppression) problem() (analyze.ConfigNoticeKind, string) {
+	retired, isRetired := lint.FindRetired(t.Rule)
+	switch {
+	case t.expired && t.reactivatedFindings == 0:
+		return analyze.ExpiredEntry, fmt.Sprintf("expired on %s and can be removed", t.Expires)
+	case t.expired:
+		return analyze.ExpiredEntry, fmt.Sprintf("expired on %s, so %s no longer suppressed", t.Expires,
+			wording.CountWithVerb(t.reactivatedFindings, "finding", "is", "are"))
+	case isRetired && retired.IsMerged:
+		return analyze.RetiredEntry, "still applies, but " + retired.String()
+	case isRetired:
+		return analyze.RetiredEntry, "has no effect: " + retired.String()
+	case t.matchedFindings == 0 && t.captureChecked && !t.inconclusive:
+		return analyze.UnusedEntry, "matches no finding in the checked captures"
+	}
+	return "", ""
 }
