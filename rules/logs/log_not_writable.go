@@ -1,7 +1,6 @@
 package logs
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -44,25 +43,25 @@ func checkLogNotWritable(pass *diagnosis.Pass) {
 func reportUnwritableLogs(pass *diagnosis.Pass, fault *health.Condition) {
 	for _, id := range fault.Logs {
 		if log := pass.Snapshot.EffectiveMetadata().Logs.Get(id); log.Tail() != nil {
-			pass.ReportAs(unwritableLogFinding(pass, log, fault.Kind == health.LogsUnwritable))
+			pass.ReportAs(unwritableLogFinding(pass, log, fault.Kind))
 		}
 	}
 }
 
-// unwritableLogFinding returns the finding for a log that accepts no writes. stopped is false if
+// unwritableLogFinding returns the finding for a log that accepts no writes. fault is LogsSealed if
 // the log is merely sealed and the next write can extend it.
-func unwritableLogFinding(pass *diagnosis.Pass, log *snapshots.Log, stopped bool) (lint.Predicate, lint.Finding) {
-	i := len(log.Segments) - 1
+func unwritableLogFinding(pass *diagnosis.Pass, log *snapshots.Log, fault health.Kind) (lint.Predicate, lint.Finding) {
+	tailIndex := len(log.Segments) - 1
 	tail := log.Tail()
 	status := pass.Health
 	says := lint.Predicate{One: "is not writable", Many: "are not writable"}
 	finding := lint.Finding{
 		Subject:  lint.Subject{Log: &log.ID},
 		Expected: "a log that accepts writes",
-		Pos:      log.SegmentPos(i),
+		Pos:      log.SegmentPos(tailIndex),
 	}
 	// restatectl panics on a chain with only a seal marker
-	if i == 0 && tail.Kind == snapshots.SealMarker {
+	if tailIndex == 0 && tail.Kind == snapshots.SealMarker {
 		finding.Actions = advice.NewRestart(nil, "If the log stays sealed, restart the node that leads partition {}.",
 			pass.Snapshot.Partitions.IDOfLog(log.ID))
 	}
@@ -72,7 +71,7 @@ func unwritableLogFinding(pass *diagnosis.Pass, log *snapshots.Log, stopped bool
 	switch {
 	case tail.Kind != snapshots.SealMarker:
 		explainOpenSegment(pass, log, &finding)
-	case cmp.Or(log.Seal, new(snapshots.Seal)).Permanent:
+	case log.Seal != nil && log.Seal.Permanent:
 		says.One = "is permanently sealed"
 		says.Many = "are permanently sealed"
 		finding.Why = "The log can never get another segment, so its partition stays unavailable."
@@ -81,7 +80,7 @@ func unwritableLogFinding(pass *diagnosis.Pass, log *snapshots.Log, stopped bool
 		finding.Severity = lint.Warning
 		says = lint.Predicate{One: "is sealed", Many: "are sealed"}
 		finding.Why = "The capture does not show whether Restate can open a new segment."
-	case !stopped:
+	case fault == health.LogsSealed:
 		finding.IsTransient = true
 		finding.Severity = lint.Warning
 		says.One = "is sealed until the next write opens a new segment"

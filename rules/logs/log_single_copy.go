@@ -30,23 +30,7 @@ var LogSingleCopy = &lint.Rule{
 
 func checkLogSingleCopy(pass *diagnosis.Pass) {
 	inspect.RequireDefaults(pass, documents.BifrostConfig)
-	var single, local, inMemory noderefs.Segments
-	for log := range pass.Snapshot.Logs.All() {
-		for i := range log.Segments {
-			segment := &log.Segments[i]
-			at := noderefs.NewSegment(log, i, snapshots.TrimPoint{})
-			switch {
-			case segment.Kind == snapshots.InMemory:
-				inMemory = append(inMemory, at)
-			case segment.Kind == snapshots.Local:
-				local = append(local, at)
-			case segment.IsUndecodable():
-				pass.MarkMissing(documents.BifrostConfig)
-			case log.IsOpen(i) && segment.Placement != nil && segment.Placement.Replication.Copies() == 1:
-				single = append(single, at)
-			}
-		}
-	}
+	single, local, inMemory := singleCopySegments(pass)
 	servers := len(inspect.NodesetCandidates(pass))
 	toReplicated := actions.List{remediation.ReplicateLogsAction(servers)}
 	reportSingleCopy(pass, "in-memory", inMemory, isDefaultProvider(pass, snapshots.InMemory), lint.Finding{
@@ -81,6 +65,28 @@ func checkLogSingleCopy(pass *diagnosis.Pass) {
 	if servers > 1 {
 		reportReplicationOfOne(pass, single, servers)
 	}
+}
+
+// singleCopySegments returns the open segments with a replication of 1, and all local and in-memory
+// segments. If a segment cannot be decoded, it marks the log metadata as missing.
+func singleCopySegments(pass *diagnosis.Pass) (single, local, inMemory noderefs.Segments) {
+	for log := range pass.Snapshot.Logs.All() {
+		for i := range log.Segments {
+			segment := &log.Segments[i]
+			at := noderefs.NewSegment(log, i, snapshots.TrimPoint{})
+			switch {
+			case segment.Kind == snapshots.InMemory:
+				inMemory = append(inMemory, at)
+			case segment.Kind == snapshots.Local:
+				local = append(local, at)
+			case segment.IsUndecodable():
+				pass.MarkMissing(documents.BifrostConfig)
+			case log.IsOpen(i) && segment.Placement != nil && segment.Placement.Replication.Copies() == 1:
+				single = append(single, at)
+			}
+		}
+	}
+	return single, local, inMemory
 }
 
 func isDefaultProvider(pass *diagnosis.Pass, kind snapshots.LogletKind) bool {

@@ -46,7 +46,7 @@ func checkDeclaredReplication(pass *diagnosis.Pass) {
 	if configured.Copies() < 2 {
 		return
 	}
-	report := func(value string, at text.Position) bool {
+	reportIfStronger := func(value string, at text.Position) bool {
 		declared, err := cluster.ParseReplication(value)
 		if err != nil || !configured.IsWeakerThan(declared) || !inspect.SelectNodeset(pass, declared).Possible() {
 			return false
@@ -66,12 +66,12 @@ func checkDeclaredReplication(pass *diagnosis.Pass) {
 		return true
 	}
 	for _, setting := range pass.Capture.Live.EnabledSettings("default-replication") {
-		if report(setting.Value, setting.Pos()) {
+		if reportIfStronger(setting.Value, setting.Pos()) {
 			return
 		}
 	}
 	for _, config := range pass.Capture.Configs {
-		if report(config.FormatValue("default-replication"), config.Pos("default-replication")) {
+		if reportIfStronger(config.FormatValue("default-replication"), config.Pos("default-replication")) {
 			return
 		}
 	}
@@ -120,10 +120,7 @@ func checkPartitionDrift(pass *diagnosis.Pass) {
 		return // not captured, "everywhere", unset or unsatisfiable
 	}
 	behind := lists.Filter(pass.Snapshot.Epochs, func(epoch *snapshots.Epoch) bool {
-		current := epoch.Current
-		pending := epoch.Next != nil && !epoch.Next.Replication.IsWeakerThan(table.Replication)
-		return current != nil && current.Version > 0 && current.Replication.Copies() > 0 &&
-			current.Replication.IsWeakerThan(table.Replication) && !pending
+		return staysBelow(epoch, table.Replication)
 	})
 	isFrozen := func(epoch *snapshots.Epoch) bool { return epoch.PlacementFreeze != nil }
 	for _, epochs := range lists.GroupBy(behind, isFrozen) {
@@ -153,6 +150,15 @@ func checkPartitionDrift(pass *diagnosis.Pass) {
 		}
 		pass.Report(finding)
 	}
+}
+
+// staysBelow reports whether a partition is known to have less replication than wanted, and no
+// pending reconfiguration corrects that.
+func staysBelow(epoch *snapshots.Epoch, wanted cluster.Replication) bool {
+	current := epoch.Current
+	isKnown := current != nil && current.Version > 0 && current.Replication.Copies() > 0
+	isBeingRaised := epoch.Next != nil && !epoch.Next.Replication.IsWeakerThan(wanted)
+	return isKnown && current.Replication.IsWeakerThan(wanted) && !isBeingRaised
 }
 
 // weakerThanConfiguredTitle returns the title for the logs or partitions ids, which noun names.

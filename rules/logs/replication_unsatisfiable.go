@@ -96,15 +96,15 @@ func checkLogReplication(pass *diagnosis.Pass, _ *health.Condition) {
 		finding.Observed += "; enough once the provisioning nodes are ready"
 	}
 	// Use the effective metadata, because the stored logs may not show the seals yet.
-	closed := inspect.FilterLogs(pass.Snapshot.EffectiveMetadata().Logs, func(log *snapshots.Log) bool {
+	sealed := inspect.FilterLogs(pass.Snapshot.EffectiveMetadata().Logs, func(log *snapshots.Log) bool {
 		return log.Tail() != nil && log.Tail().Kind == snapshots.SealMarker
 	})
-	if n := len(closed); n > 0 {
+	if n := len(sealed); n > 0 {
 		if n == logs.Len() && pass.IsComplete(documents.BifrostConfig) {
 			finding.Title = "No log is writable: "
 		}
 		finding.Why = "Restate accepted this replication, then sealed the logs and could not open new segments."
-		finding.AddEvidence(closed[0].SegmentPos(len(closed[0].Segments)-1), "log %d is sealed", closed[0].ID)
+		finding.AddEvidence(sealed[0].SegmentPos(len(sealed[0].Segments)-1), "log %d is sealed", sealed[0].ID)
 	}
 	if len(selection.Shortfalls) > 0 {
 		finding.Title += "the configured log replication " +

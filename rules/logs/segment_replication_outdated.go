@@ -35,9 +35,40 @@ func checkSegmentReplicationOutdated(pass *diagnosis.Pass) {
 		return
 	}
 	pass.RequireDocuments(documents.BifrostConfig)
+	outdated := findOutdatedSegments(pass, wanted)
+	for id, segments := range lists.SortedEntries(outdated.byOnlyMember) {
+		says := lint.Predicate{
+			One:  "has its only copy on " + id.String(),
+			Many: "have their only copy on " + id.String(),
+		}
+		why := fmt.Sprintf("While %v is down, no new replica can start. If its disk fails, the records are lost.", id)
+		reportOutdated(pass, segments, says, lint.Finding{Subject: lint.Subject{Node: &id}, Why: why})
+	}
+	const narrow = " on fewer nodes or in fewer zones than the replication now requires"
+	reportOutdated(pass, outdated.narrow, lint.Predicate{One: "is" + narrow, Many: "are" + narrow}, lint.Finding{
+		Why: "A failure that new records survive can leave these unreadable.",
+	})
+	const weaker = " written with less replication than the cluster now requires"
+	reportOutdated(pass, outdated.weaker, lint.Predicate{One: "was" + weaker, Many: "were" + weaker}, lint.Finding{
+		Severity: lint.Note,
+		Subject:  lint.Subject{Part: "weaker"},
+		Why: "The nodeset has enough members, " +
+			"but a record that was written while one of them was down has fewer copies.",
+	})
+}
+
+// outdatedSegments are the sealed segments that partitions still need, and that fall short of the
+// default replication. Each is in the first field that applies.
+type outdatedSegments struct {
+	byOnlyMember map[cluster.NodeID]noderefs.Segments // the nodeset has one member
+	narrow       noderefs.Segments                    // the nodeset cannot satisfy the default
+	weaker       noderefs.Segments                    // the replication property is weaker
+}
+
+func findOutdatedSegments(pass *diagnosis.Pass, wanted cluster.Replication) outdatedSegments {
 	registered := cluster.NewPool(pass.Snapshot.Nodes.Candidates(func(*snapshots.Node) bool { return true }))
-	var weaker, tooFew noderefs.Segments
-	byOnlyMember := make(map[cluster.NodeID]noderefs.Segments)
+	dependsOnLocations := wanted.Zone+wanted.Region != 0
+	outdated := outdatedSegments{byOnlyMember: make(map[cluster.NodeID]noderefs.Segments)}
 	for _, partition := range pass.Health.Evidence().Durability.Partitions() {
 		for _, segment := range neededStoredSegments(pass.Snapshot.Logs, partition) {
 			placement := segment.Metadata().Placement
@@ -47,40 +78,34 @@ func checkSegmentReplicationOutdated(pass *diagnosis.Pass) {
 				continue
 			}
 			switch isWeaker := placement.Replication.IsWeakerThan(wanted); {
-			case !isWeaker && wanted.Zone+wanted.Region == 0:
+			case !isWeaker && !dependsOnLocations: // an intact nodeset has enough members
 			case placement.MemberCounts.Distinct == 1 && wanted.Copies() > 1:
-				byOnlyMember[placement.Nodeset[0]] = append(byOnlyMember[placement.Nodeset[0]], segment)
+				member := placement.Nodeset[0]
+				outdated.byOnlyMember[member] = append(outdated.byOnlyMember[member], segment)
 			case registered.ToleratedFailures(placement.Nodeset, wanted) < 0:
-				tooFew = append(tooFew, segment)
+				outdated.narrow = append(outdated.narrow, segment)
 			case isWeaker:
-				weaker = append(weaker, segment)
+				outdated.weaker = append(outdated.weaker, segment)
 			}
 		}
 	}
-	report := func(segments noderefs.Segments, finding lint.Finding, singular, plural, why string) {
-		if len(segments) == 0 {
-			return
-		}
-		first := segments[0]
-		finding.Title = references.SegmentsTitle(references.SegmentSet(segments), singular, plural)
-		finding.Observed = fmt.Sprintf("replication %v", first.Metadata().Placement.Replication)
-		finding.Expected = "the default replication " + wanted.String()
-		finding.Pos = first.Log.ReplicationPos(first.ChainIndex)
-		finding.Why = "Restate never copies old records to other nodes. " + why
-		finding.AddEvidence(pass.Snapshot.Logs.DefaultProvider.Pos, "the default log replication is %v", wanted)
-		pass.Report(references.WithSegments(pass.Pass, finding, segments))
+	return outdated
+}
+
+// reportOutdated completes and reports finding, unless segments is empty.
+func reportOutdated(pass *diagnosis.Pass, segments noderefs.Segments, says lint.Predicate, finding lint.Finding) {
+	if len(segments) == 0 {
+		return
 	}
-	for id, segments := range lists.SortedEntries(byOnlyMember) {
-		report(segments, lint.Finding{Subject: lint.Subject{Node: &id}},
-			"has its only copy on "+id.String(), "have their only copy on "+id.String(),
-			fmt.Sprintf("While %v is down, no new replica can start. If its disk fails, the records are lost.", id))
-	}
-	const narrow = " on fewer nodes or in fewer zones than the replication now requires"
-	report(tooFew, lint.Finding{}, "is"+narrow, "are"+narrow,
-		"A failure that new records survive can leave these unreadable.")
-	const weak = " written with less replication than the cluster now requires"
-	report(weaker, lint.Finding{Severity: lint.Note, Subject: lint.Subject{Part: "weaker"}}, "was"+weak, "were"+weak,
-		"The nodeset has enough members, but a record that was written while one of them was down has fewer copies.")
+	wanted := inspect.DefaultReplication(pass)
+	first := segments[0]
+	finding.Title = references.SegmentsTitle(references.SegmentSet(segments), says.One, says.Many)
+	finding.Observed = fmt.Sprintf("replication %v", first.Metadata().Placement.Replication)
+	finding.Expected = "the default replication " + wanted.String()
+	finding.Pos = first.Log.ReplicationPos(first.ChainIndex)
+	finding.Why = "Restate never copies old records to other nodes. " + finding.Why
+	finding.AddEvidence(pass.Snapshot.Logs.DefaultProvider.Pos, "the default log replication is %v", wanted)
+	pass.Report(references.WithSegments(pass.Pass, finding, segments))
 }
 
 // neededStoredSegments returns the segments of the stored logs that partition still needs. The log

@@ -41,10 +41,10 @@ func checkSegmentUnderReplicated(pass *diagnosis.Pass) {
 		case counts.Distinct < copies: // the nodeset was always too small, which metadata-corrupt reports
 		case model.MayLackCopies(segment.Metadata()):
 			members = model.MembersInto(members, segment.Metadata())
-			left := cluster.IDs(slices.DeleteFunc(members, cluster.Member.IsLost))
-			if len(left) == 0 {
+			intact := cluster.IDs(slices.DeleteFunc(members, cluster.Member.IsLost))
+			if len(intact) == 0 {
 				lost = append(lost, segment)
-			} else if len(left) < len(members) && registered.ToleratedFailures(left, placement.Replication) < 0 {
+			} else if len(intact) < len(members) && registered.ToleratedFailures(intact, placement.Replication) < 0 {
 				weakened = append(weakened, segment)
 			}
 		}
@@ -63,8 +63,8 @@ func underReplicatedFinding(pass *diagnosis.Pass, segments noderefs.Segments) li
 	set := references.SegmentSet(segments)
 	placement := segment.Metadata().Placement
 	members := references.MembersOf(pass.Pass, segment)
-	left := slices.DeleteFunc(slices.Clone(members), cluster.Member.IsLost)
-	have, want := phrases.Shortfalls(cluster.NewChecker(left, placement.Replication).Shortfalls())
+	intact := slices.DeleteFunc(slices.Clone(members), cluster.Member.IsLost)
+	have, want := phrases.Shortfalls(cluster.NewChecker(intact, placement.Replication).Shortfalls())
 	finding := lint.Finding{
 		Title:    references.SegmentsTitle(set, "is under-replicated", "are under-replicated"),
 		Observed: have + " with the segment's records",
@@ -74,7 +74,7 @@ func underReplicatedFinding(pass *diagnosis.Pass, segments noderefs.Segments) li
 		Pos:      segment.Log.ReplicationPos(segment.ChainIndex),
 		Evidence: references.RelatedMembers(pass.Pass, members, cluster.Member.IsLost),
 	}
-	if len(left) == 0 {
+	if len(intact) == 0 {
 		finding.Severity = lint.Error
 		finding.Title = references.SegmentsTitle(set, "has no usable copy left", "have no usable copy left")
 		finding.Why = "The segment's records are lost, unless its partition has already applied all of them."
