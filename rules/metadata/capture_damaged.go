@@ -133,33 +133,40 @@ func reportDuplicateDocuments(pass *diagnosis.Pass) {
 		}
 		copies := slices.DeleteFunc(duplicates[kept.Key()], func(d *documents.Document) bool { return d == kept })
 		others := kept.FindDifferent(copies...)
-		if len(others) == 0 {
-			continue
+		if len(others) > 0 {
+			pass.Report(duplicateDocumentFinding(kept, others, names))
 		}
-		finding := lint.Finding{
-			Subject:      lint.Subject{Document: kept.Key(), Part: "twice"},
-			Title:        fmt.Sprintf("%s was captured %d times, with different content", kept.Key(), 1+len(others)),
-			ShowObserved: true,
-			Observed:     fmt.Sprintf("%v in %s", kept.Version, kept.Source.Name),
-			Expected:     "one document per key",
-			Why:          fmt.Sprintf("Only %v from %s is used.", kept.Version, kept.Source.Name),
-			Pos:          lint.DocumentPos(kept),
-			Actions:      advice.New(actions.Recapture, "Capture the cluster again, into an empty directory."),
-		}
-		for i, other := range others {
-			if i < phrases.MaxListed {
-				finding.Observed += fmt.Sprintf(", %v in %s", other.Version, other.Source.Name)
-				finding.AddEvidence(lint.DocumentPos(other), "another copy, %v", other.Version)
-			}
-			if names[other] != names[kept] {
-				// the nodesets of one cluster may have been compared with the nodes of the other
-				finding.Severity = lint.Error
-				finding.Title = fmt.Sprintf("%s was captured from two clusters, %q and %q",
-					kept.Key(), names[kept], names[other])
-			}
-		}
-		pass.Report(finding)
 	}
+}
+
+// duplicateDocumentFinding returns the finding for the document kept, whose other copies differ.
+// names has the cluster name in each of them.
+func duplicateDocumentFinding(
+	kept *documents.Document, others []*documents.Document, names map[*documents.Document]text.Untrusted,
+) lint.Finding {
+	finding := lint.Finding{
+		Subject:      lint.Subject{Document: kept.Key(), Part: "twice"},
+		Title:        fmt.Sprintf("%s was captured %d times, with different content", kept.Key(), 1+len(others)),
+		ShowObserved: true,
+		Observed:     fmt.Sprintf("%v in %s", kept.Version, kept.Source.Name),
+		Expected:     "one document per key",
+		Why:          fmt.Sprintf("Only %v from %s is used.", kept.Version, kept.Source.Name),
+		Pos:          lint.DocumentPos(kept),
+		Actions:      advice.New(actions.Recapture, "Capture the cluster again, into an empty directory."),
+	}
+	for i, other := range others {
+		if i < phrases.MaxListed {
+			finding.Observed += fmt.Sprintf(", %v in %s", other.Version, other.Source.Name)
+			finding.AddEvidence(lint.DocumentPos(other), "another copy, %v", other.Version)
+		}
+		if names[other] != names[kept] {
+			// the nodesets of one cluster may have been compared with the nodes of the other
+			finding.Severity = lint.Error
+			finding.Title = fmt.Sprintf("%s was captured from two clusters, %q and %q",
+				kept.Key(), names[kept], names[other])
+		}
+	}
+	return finding
 }
 
 // reportClusterMismatch reports a capture whose stored metadata and live query results come from
@@ -189,22 +196,7 @@ func reportUnreadableStores(pass *diagnosis.Pass) {
 			if isTornTail(store, problem) || problem.Cause.PreventsReading() {
 				continue
 			}
-			what := string(store.Kind)
-			subject := lint.Subject{Part: strings.ReplaceAll(string(store.Kind), " ", "-")}
-			if stores.IsMetadataKey(problem.Key) {
-				what = problem.Key
-				subject = lint.Subject{Document: problem.Key, Part: "store"}
-			}
-			reason := formatStorePosition(pass.Capture, store, problem) + ": " + problem.Reason
-			all = append(all, lint.Finding{
-				Subject:  subject,
-				Title:    what + ": " + reason,
-				Observed: reason,
-				Expected: "a complete, readable store",
-				Why:      "The values read from the store may be outdated or incomplete.",
-				Pos:      pass.Capture.ReadErrorPos(store, problem),
-				Actions:  advice.New(actions.Recapture, "Copy the whole store again while no process writes to it."),
-			})
+			all = append(all, readErrorFinding(pass, store, problem))
 		}
 	}
 	for _, same := range lists.GroupBy(all, func(finding lint.Finding) lint.Subject { return finding.Subject }) {
@@ -212,9 +204,29 @@ func reportUnreadableStores(pass *diagnosis.Pass) {
 		if len(same) > 1 {
 			finding.Title += fmt.Sprintf(", and %d more", len(same)-1)
 		}
-		reasons := lists.Map(same[:min(len(same), 10)], func(other lint.Finding) string { return other.Observed })
+		const maxReasons = 10
+		reasons := lists.Map(same[:min(len(same), maxReasons)], func(f lint.Finding) string { return f.Observed })
 		finding.Observed = strings.Join(reasons, "; ")
 		pass.Report(finding)
+	}
+}
+
+func readErrorFinding(pass *diagnosis.Pass, store *stores.Store, problem stores.ReadError) lint.Finding {
+	what := string(store.Kind)
+	subject := lint.Subject{Part: strings.ReplaceAll(string(store.Kind), " ", "-")}
+	if stores.IsMetadataKey(problem.Key) {
+		what = problem.Key
+		subject = lint.Subject{Document: problem.Key, Part: "store"}
+	}
+	reason := formatStorePosition(pass.Capture, store, problem) + ": " + problem.Reason
+	return lint.Finding{
+		Subject:  subject,
+		Title:    what + ": " + reason,
+		Observed: reason,
+		Expected: "a complete, readable store",
+		Why:      "The values read from the store may be outdated or incomplete.",
+		Pos:      pass.Capture.ReadErrorPos(store, problem),
+		Actions:  advice.New(actions.Recapture, "Copy the whole store again while no process writes to it."),
 	}
 }
 

@@ -26,22 +26,7 @@ func checkFingerprintMismatch(pass *diagnosis.Pass) {
 	if len(pass.Capture.Markers) == 0 {
 		return
 	}
-	own := pass.Capture.Markers[0]
-	if nodes := pass.Snapshot.Nodes; nodes == nil {
-		// the markers can only be compared with each other
-		pass.MarkMissing(documents.NodesConfig)
-	} else {
-		own = &disks.Marker{
-			Document:       nodes.Document,
-			ClusterName:    nodes.ClusterName,
-			Fingerprint:    nodes.Fingerprint,
-			FingerprintPos: nodes.FingerprintPos,
-		}
-		if pass.Snapshot.HasInexactNumbers(nodes.Document) {
-			pass.MarkMissing(documents.NodesConfig)
-			own.Fingerprint = 0
-		}
-	}
+	own := referenceMarker(pass)
 	// key 0: only the cluster name differs
 	foreign := make(map[cluster.Fingerprint][]*disks.Marker)
 	for _, marker := range pass.Capture.Markers {
@@ -55,31 +40,59 @@ func checkFingerprintMismatch(pass *diagnosis.Pass) {
 		}
 	}
 	for fingerprint, markers := range foreign {
-		first := markers[0]
-		sources := lists.Map(markers, func(marker *disks.Marker) string { return marker.Document.Source.Name.String() })
-		finding := lint.Finding{
-			Subject: lint.Subject{Document: first.Document.Key(), Part: fingerprint.String()},
-			Title: wording.Plural(len(sources), "The data directory with ", "The data directories with ") +
-				wording.ListWithVerb(sources, "belongs", "belong") + " to another cluster",
-			ShowObserved: true,
-			Observed:     fmt.Sprintf("cluster name %q, fingerprint %v", first.ClusterName, first.Fingerprint),
-			Expected: fmt.Sprintf("cluster name %q, fingerprint %v, as in %s", own.ClusterName, own.Fingerprint,
-				own.Document.Source.Name),
-			Why:      "The data directory comes from another cluster, or from an earlier cluster with the same name.",
-			Pos:      first.FingerprintPos,
-			Evidence: lint.EvidenceAt(own.FingerprintPos, "the fingerprint of this cluster"),
-			Actions: actions.List{
-				actions.EditConfiguration.Described(
-					"Do not start a server with this data directory. Give the node its own data directory."),
-				actions.Inspect.Described("Find out which cluster the directory belongs to. " +
-					"Do not delete it: it may be the only copy of that cluster's data."),
-			},
-		}
-		if fingerprint == 0 {
-			finding.Subject.Part = "cluster-name"
-			finding.Why = "A server refuses to start with this data directory."
-			finding.Pos = first.ClusterNamePos
-		}
-		pass.Report(finding)
+		pass.Report(foreignMarkersFinding(own, fingerprint, markers))
 	}
+}
+
+// referenceMarker returns the name and the fingerprint in the nodes configuration, as a marker. A
+// fingerprint that may be rounded is 0. Without that document, it returns the first marker, so that
+// the markers are compared with each other.
+func referenceMarker(pass *diagnosis.Pass) *disks.Marker {
+	nodes := pass.Snapshot.Nodes
+	if nodes == nil {
+		pass.MarkMissing(documents.NodesConfig)
+		return pass.Capture.Markers[0]
+	}
+	own := &disks.Marker{
+		Document:       nodes.Document,
+		ClusterName:    nodes.ClusterName,
+		Fingerprint:    nodes.Fingerprint,
+		FingerprintPos: nodes.FingerprintPos,
+	}
+	if pass.Snapshot.HasInexactNumbers(nodes.Document) {
+		pass.MarkMissing(documents.NodesConfig)
+		own.Fingerprint = 0
+	}
+	return own
+}
+
+// foreignMarkersFinding returns the finding for the markers that have another fingerprint than own.
+// fingerprint is 0 if only their cluster name differs.
+func foreignMarkersFinding(own *disks.Marker, fingerprint cluster.Fingerprint, markers []*disks.Marker) lint.Finding {
+	first := markers[0]
+	sources := lists.Map(markers, func(marker *disks.Marker) string { return marker.Document.Source.Name.String() })
+	finding := lint.Finding{
+		Subject: lint.Subject{Document: first.Document.Key(), Part: fingerprint.String()},
+		Title: wording.Plural(len(sources), "The data directory with ", "The data directories with ") +
+			wording.ListWithVerb(sources, "belongs", "belong") + " to another cluster",
+		ShowObserved: true,
+		Observed:     fmt.Sprintf("cluster name %q, fingerprint %v", first.ClusterName, first.Fingerprint),
+		Expected: fmt.Sprintf("cluster name %q, fingerprint %v, as in %s", own.ClusterName, own.Fingerprint,
+			own.Document.Source.Name),
+		Why:      "The data directory comes from another cluster, or from an earlier cluster with the same name.",
+		Pos:      first.FingerprintPos,
+		Evidence: lint.EvidenceAt(own.FingerprintPos, "the fingerprint of this cluster"),
+		Actions: actions.List{
+			actions.EditConfiguration.Described(
+				"Do not start a server with this data directory. Give the node its own data directory."),
+			actions.Inspect.Described("Find out which cluster the directory belongs to. " +
+				"Do not delete it: it may be the only copy of that cluster's data."),
+		},
+	}
+	if fingerprint == 0 {
+		finding.Subject.Part = "cluster-name"
+		finding.Why = "A server refuses to start with this data directory."
+		finding.Pos = first.ClusterNamePos
+	}
+	return finding
 }

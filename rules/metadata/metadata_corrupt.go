@@ -129,7 +129,7 @@ func reportCorruptChains(pass *diagnosis.Pass) {
 			pass.Report(corruptLogFinding(pass, log, "empty", "its chain has no segment", "at least one segment"))
 		}
 		for i := range log.Segments {
-			if _, problems := validateSegment(log, i); len(problems) > 0 {
+			if len(validateSegment(log, i).descriptions) > 0 {
 				corrupt = append(corrupt, noderefs.Segment{Log: log, ChainIndex: i})
 			}
 		}
@@ -150,11 +150,11 @@ func corruptSegmentsFinding(capture *evidence.Capture, corrupt noderefs.Segments
 		Actions:  chainRepairActions(capture),
 	}
 	for _, segment := range corrupt[:min(len(corrupt), lint.MaxExamples)] {
-		at, problems := validateSegment(segment.Log, segment.ChainIndex)
+		found := validateSegment(segment.Log, segment.ChainIndex)
 		finding.Evidence = append(finding.Evidence, lint.Evidence{
 			Subject: lint.Subject{Log: &segment.Log.ID, Segment: &segment.Metadata().Index},
-			Message: strings.Join(problems, ", and "),
-			Pos:     at(segment.ChainIndex),
+			Message: strings.Join(found.descriptions, ", and "),
+			Pos:     found.firstPos(segment.ChainIndex),
 		})
 	}
 	finding.Pos = finding.Evidence[0].Pos
@@ -202,61 +202,78 @@ func corruptSegmentImpact(log *snapshots.Log, i int) string {
 	return "The servers do not detect the corruption, and keep running with wrong metadata."
 }
 
-// validateSegment returns a description of each invariant that segment i of the log violates, and a
-// function that returns the position of the first violation.
-func validateSegment(log *snapshots.Log, i int) (at func(int) text.Position, problems []string) {
-	report := func(where func(int) text.Position, format string, args ...any) {
-		if len(problems) == 0 {
-			at = where
-		}
-		problems = append(problems, fmt.Sprintf(format, args...))
+// violations are the invariants that one segment violates.
+type violations struct {
+	descriptions []string
+	// firstPos returns the position of the first violation, given the chain index of the segment.
+	firstPos func(int) text.Position
+}
+
+func (v *violations) add(pos func(int) text.Position, format string, args ...any) {
+	if len(v.descriptions) == 0 {
+		v.firstPos = pos
 	}
+	v.descriptions = append(v.descriptions, fmt.Sprintf(format, args...))
+}
+
+// validateSegment returns the invariants that segment i of the log violates.
+func validateSegment(log *snapshots.Log, i int) (found violations) {
 	segment := &log.Segments[i]
 	if segment.BaseLSN == 0 {
-		report(log.SegmentPos, "base LSN is 0")
+		found.add(log.SegmentPos, "base LSN is 0")
 	}
-	if i > 0 && log.Segments[i-1].Kind == snapshots.SealMarker {
-		report(log.SegmentPos, "it follows a seal marker")
-	} else if i > 0 {
-		before := &log.Segments[i-1]
-		switch {
-		case segment.BaseLSN <= before.BaseLSN:
-			report(log.SegmentPos, "base LSN %d is not above the previous base LSN %d", segment.BaseLSN, before.BaseLSN)
-		case segment.BaseLSN-before.BaseLSN > math.MaxUint32:
-			report(log.SegmentPos,
-				"the previous segment would hold %d records, more than 2^32-1", segment.BaseLSN-before.BaseLSN)
-		}
-		switch marker := segment.Kind == snapshots.SealMarker; {
-		// a marker that replaced an empty segment has a higher index
-		case marker && segment.Index < before.Index:
-			report(log.SegmentPos,
-				"the seal marker has index %d, but the previous segment has index %d", segment.Index, before.Index)
-		case !marker && segment.Index <= before.Index:
-			report(log.SegmentPos, "it is listed after segment %d", before.Index)
-		}
+	if i > 0 {
+		found.checkOrder(log, &log.Segments[i-1], segment)
 	}
 	if defect := log.DefectReason(i); defect != "" {
-		report(log.ParamsPos, "its parameters cannot be decoded (%s)", defect)
+		found.add(log.ParamsPos, "its parameters cannot be decoded (%s)", defect)
 	}
+	if segment.Placement != nil {
+		found.checkReplicated(log, segment)
+	}
+	return found
+}
+
+// checkOrder adds the reasons why segment cannot follow before in the chain of the log.
+func (v *violations) checkOrder(log *snapshots.Log, before, segment *snapshots.Segment) {
+	if before.Kind == snapshots.SealMarker {
+		v.add(log.SegmentPos, "it follows a seal marker")
+		return
+	}
+	switch {
+	case segment.BaseLSN <= before.BaseLSN:
+		v.add(log.SegmentPos, "base LSN %d is not above the previous base LSN %d", segment.BaseLSN, before.BaseLSN)
+	case segment.BaseLSN-before.BaseLSN > math.MaxUint32:
+		v.add(log.SegmentPos,
+			"the previous segment would hold %d records, more than 2^32-1", segment.BaseLSN-before.BaseLSN)
+	}
+	switch isMarker := segment.Kind == snapshots.SealMarker; {
+	// a marker that replaced an empty segment has a higher index
+	case isMarker && segment.Index < before.Index:
+		v.add(log.SegmentPos,
+			"the seal marker has index %d, but the previous segment has index %d", segment.Index, before.Index)
+	case !isMarker && segment.Index <= before.Index:
+		v.add(log.SegmentPos, "it is listed after segment %d", before.Index)
+	}
+}
+
+// checkReplicated adds the violations in the parameters of a segment that has a placement.
+func (v *violations) checkReplicated(log *snapshots.Log, segment *snapshots.Segment) {
 	placement := segment.Placement
-	if placement == nil {
-		return at, problems
-	}
 	if want := cluster.NewLogletID(log.ID, segment.Index); segment.Loglet != want {
-		report(log.LogletPos, "its loglet id is %v instead of %v", segment.Loglet, want)
+		v.add(log.LogletPos, "its loglet id is %v instead of %v", segment.Loglet, want)
 	}
 	if placement.ReplicationErr != nil {
-		report(log.ReplicationPos, "its replication property is invalid: %s", placement.ReplicationErr)
+		v.add(log.ReplicationPos, "its replication property is invalid: %s", placement.ReplicationErr)
 	}
 	switch wanted := placement.Replication.Copies(); {
 	case len(placement.Nodeset) == 0:
-		report(log.ReplicationPos, "its nodeset is empty")
+		v.add(log.ReplicationPos, "its nodeset is empty")
 	case placement.MemberCounts.Distinct < len(placement.Nodeset):
-		report(log.ReplicationPos, "its nodeset contains a node twice")
+		v.add(log.ReplicationPos, "its nodeset contains a node twice")
 	case placement.ReplicationErr == nil && wanted > placement.MemberCounts.Distinct:
-		report(log.ReplicationPos,
+		v.add(log.ReplicationPos,
 			"replication %v needs %d copies, but the nodeset has %s", placement.Replication, wanted,
 			wording.Count(placement.MemberCounts.Distinct, "node"))
 	}
-	return at, problems
 }

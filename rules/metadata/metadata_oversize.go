@@ -11,6 +11,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/remediation/retire"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
@@ -211,10 +212,7 @@ func exceedsEtcdDefault(capture *evidence.Capture) bool {
 func oversizeFinding(
 	pass *diagnosis.Pass, document *documents.Document, size int64, exact bool, limit sizeLimit,
 ) lint.Finding {
-	about := "about "
-	if exact {
-		about = ""
-	}
+	about := wording.If(!exact, "about ")
 	finding := lint.Finding{
 		Severity: limit.severityAt(size),
 		Subject:  lint.Subject{Document: document.Key()},
@@ -224,9 +222,15 @@ func oversizeFinding(
 		Why:      limit.why,
 		Pos:      lint.DocumentPos(document),
 	}
-	switch document.Kind {
+	finding.Actions = append(shrinkActions(pass, document.Kind), limit.plannedActions...)
+	return finding
+}
+
+// shrinkActions returns the actions that make a document of the given kind smaller, or nil.
+func shrinkActions(pass *diagnosis.Pass, kind documents.Kind) actions.List {
+	switch kind {
 	case documents.SchemaRegistry:
-		finding.Actions = actions.List{
+		return actions.List{
 			{
 				Kind:    actions.Inspect,
 				Do:      message.New("Find the deployments that are no longer in use."),
@@ -239,10 +243,9 @@ func oversizeFinding(
 			},
 		}
 	case documents.BifrostConfig:
-		finding.Actions = actions.List{retire.TrimAction(pass.Snapshot)}
+		return actions.List{retire.TrimAction(pass.Snapshot)}
 	}
-	finding.Actions = append(finding.Actions, limit.plannedActions...)
-	return finding
+	return nil
 }
 
 // isKnownAbsent reports whether the store is known to have no document of the kind, like the schema

@@ -84,19 +84,25 @@ func mayHaveChangedDuringCapture(capture *evidence.Capture, kind documents.Kind)
 	case kind == documents.NodesConfig && capture.Nodes != nil:
 		modified, known := capture.Nodes.ModifiedAt.Time()
 		return !known || !modified.Before(capture.Record.CapturedAt)
-	case kind != documents.BifrostConfig:
-		return false
+	case kind == documents.BifrostConfig:
+		return !cacheLacksOldSegment(capture)
 	}
+	return false
+}
+
+// cacheLacksOldSegment reports whether the cached log metadata lacks a tail segment that has too
+// many records to have been opened during the capture.
+func cacheLacksOldSegment(capture *evidence.Capture) bool {
 	hasManyRecords := func(worker *evidence.LogletWorker) bool { return worker.LocalTail > maxRecordsOfNewSegment }
 	for log := range capture.Logs.All() {
 		cached := capture.Cached.Logs.Get(log.ID)
 		tail := log.Tail()
 		cacheLacksTail := cached != nil && cached.Tail() != nil && tail != nil && tail.Index > cached.Tail().Index
 		if cacheLacksTail && slices.ContainsFunc(capture.Live.LogletWorkers(tail), hasManyRecords) {
-			return false
+			return true
 		}
 	}
-	return true
+	return false
 }
 
 func outdatedViewFinding(document *documents.Document, view *evidence.ReportedVersion, unreadable bool) lint.Finding {
@@ -173,13 +179,14 @@ func raftConflictFinding(pass *diagnosis.Pass, store *stores.Store, conflict sto
 	member := &raft.Members[conflict.Member]
 	usedName := uniqueMemberName(raft, used)
 	memberName := uniqueMemberName(raft, member)
+	usedTerm, memberTerm := conflict.Terms[0], conflict.Terms[1]
 	finding := lint.Finding{
 		Subject: metadataServerSubject(member, "conflict"),
 		Title: fmt.Sprintf("Metadata servers %s and %s have conflicting Raft logs",
 			memberDisplayName(member), memberDisplayName(used)),
 		ShowObserved: true,
 		Observed: fmt.Sprintf("entry %d has term %d on %s and term %d on %s, which this report uses",
-			conflict.Index, conflict.Terms[1], memberName, conflict.Terms[0], usedName),
+			conflict.Index, memberTerm, memberName, usedTerm, usedName),
 		Expected: "the same entries on all members",
 		Why: "Raft does not produce such a conflict. " +
 			"One directory belongs to another cluster, is an old copy, or is damaged.",
@@ -196,10 +203,10 @@ func raftConflictFinding(pass *diagnosis.Pass, store *stores.Store, conflict sto
 	if memberDisplayName(member) == memberDisplayName(used) {
 		finding.Title = "Two directories of metadata server " + memberDisplayName(used) + " have conflicting Raft logs"
 	}
-	if conflict.Terms[0] == conflict.Terms[1] {
+	if usedTerm == memberTerm {
 		finding.Observed = fmt.Sprintf(
 			"entry %d has term %d but different contents on %s and on %s, which this report uses",
-			conflict.Index, conflict.Terms[0], memberName, usedName)
+			conflict.Index, usedTerm, memberName, usedName)
 	}
 	if conflict.OtherCluster {
 		finding.Subject = lint.Subject{Part: "foreign-" + strings.ReplaceAll(member.Directory, "/", "-")}
