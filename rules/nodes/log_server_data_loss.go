@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/remediation/retire"
@@ -54,57 +55,85 @@ func reportStoppedByDataLoss(pass *diagnosis.Pass, fault *health.Condition) {
 
 func reportDataLoss(pass *diagnosis.Pass, lost []*snapshots.Node) {
 	index := references.To(pass.Pass, lost)
-	stores := &pass.Health.Evidence().Durability.LogStores
 	for _, node := range lost {
-		named := index.Lookup(node.ID).Nodesets
-		says := lint.Predicate{One: "lost its log data", Many: "lost their log data"}
-		finding := lint.Finding{
-			Subject: lint.NodeSubject(node),
-			Observed: fmt.Sprintf("storage state %s; %s",
-				node.StorageState, references.FormatNodesetMembership(pass.Pass, named)),
-			Expected: "a log server with its data",
-			Why: "Every segment with the node in its nodeset has lost a copy. " +
-				"The node's log server refuses to start.",
-			Pos: node.StorageStatePos,
-		}
+		nodesets := index.Lookup(node.ID).Nodesets
 		switch state := node.StorageState; {
 		case state.HasLostData() && state.IsRetired():
-			says.One = "is marked as gone, but log segments still need it"
-			says.Many = "are marked as gone, but log segments still need them"
-			if !hasFault(pass, node, health.UnderReplicated) {
-				says = lint.Predicate{One: "is marked as gone", Many: "are marked as gone"}
-				finding.Severity = lint.Warning // no untrimmed record had a copy on the node
-			}
-			finding.Expected = "a node that is trimmed out of all nodesets, and then removed"
-			finding.Why = "Restate no longer counts on the copies on the node, whether or not its disk exists."
-			finding.Actions = append(retire.Segments(pass.Snapshot, named),
-				actions.RecheckRemovable.For(message.Nodes(node.ID)))
+			reportMarkedGone(pass, node, nodesets)
 		case state.AwaitsRepair():
-			if pass.Health.Evidence().ReportedLoglets(node.ID) { // a server that detects a loss exits
-				says.One = "is running, but is marked as data-loss"
-				says.Many = "are running, but are marked as data-loss"
-			}
-			finding.Actions = remediation.LostDataActions(pass.Health, retire.Segments(pass.Snapshot, named), node.ID)
-		case stores.Damaged[node.ID] == nil:
-			says.One = "lacks log records that have too few copies"
-			says.Many = "lack log records that have too few copies"
-			finding.Observed = "a tail below the end of " + wording.JoinAnd(stores.Short[node.ID])
-			finding.Why = "A write quorum stored these records, " +
-				"so at least one of the members without them has lost data."
-			finding.Actions = actions.List{retire.TrimAction(pass.Snapshot, named.Logs()...)}
+			reportMarkedDataLoss(pass, node, nodesets)
 		default:
-			segments := stores.Damaged[node.ID]
-			says.One = "is running, but has lost its older log data"
-			says.Many = "are running, but have lost their older log data"
-			finding.Observed = fmt.Sprintf("no records of %s: %s",
-				wording.Count(len(segments), "sealed segment"), wording.JoinAnd(segments))
-			finding.Why = fmt.Sprintf("Restate has not detected the loss, and still relies on the node for %s. "+
-				"If another node fails now, records can be lost.",
-				wording.Count(len(segments), "log segment"))
-			finding.Actions = actions.List{retire.TrimAction(pass.Snapshot, named.Logs()...)}
+			reportUndetectedLoss(pass, node, nodesets)
 		}
-		pass.ReportAs(says, finding)
 	}
+}
+
+// dataLossFinding returns the fields that the findings about a log server without its data share.
+// nodesets are the segments that have node as a member.
+func dataLossFinding(pass *diagnosis.Pass, node *snapshots.Node, nodesets noderefs.Segments) lint.Finding {
+	return lint.Finding{
+		Subject: lint.NodeSubject(node),
+		Observed: fmt.Sprintf("storage state %s; %s",
+			node.StorageState, references.FormatNodesetMembership(pass.Pass, nodesets)),
+		Expected: "a log server with its data",
+		Pos:      node.StorageStatePos,
+	}
+}
+
+// reportMarkedGone reports a node in the storage state gone.
+func reportMarkedGone(pass *diagnosis.Pass, node *snapshots.Node, nodesets noderefs.Segments) {
+	finding := dataLossFinding(pass, node, nodesets)
+	says := lint.Predicate{
+		One:  "is marked as gone, but log segments still need it",
+		Many: "are marked as gone, but log segments still need them",
+	}
+	if !hasFault(pass, node, health.UnderReplicated) {
+		says = lint.Predicate{One: "is marked as gone", Many: "are marked as gone"}
+		finding.Severity = lint.Warning // no untrimmed record had a copy on the node
+	}
+	finding.Expected = "a node that is trimmed out of all nodesets, and then removed"
+	finding.Why = "Restate no longer counts on the copies on the node, whether or not its disk exists."
+	finding.Actions = append(retire.Segments(pass.Snapshot, nodesets),
+		actions.RecheckRemovable.For(message.Nodes(node.ID)))
+	pass.ReportAs(says, finding)
+}
+
+// reportMarkedDataLoss reports a node in the storage state data-loss.
+func reportMarkedDataLoss(pass *diagnosis.Pass, node *snapshots.Node, nodesets noderefs.Segments) {
+	finding := dataLossFinding(pass, node, nodesets)
+	finding.Why = "Every segment with the node in its nodeset has lost a copy. The node's log server refuses to start."
+	says := lint.Predicate{One: "lost its log data", Many: "lost their log data"}
+	if pass.Health.Evidence().ReportedLoglets(node.ID) { // a server that detects a loss exits
+		says.One = "is running, but is marked as data-loss"
+		says.Many = "are running, but are marked as data-loss"
+	}
+	finding.Actions = remediation.LostDataActions(pass.Health, retire.Segments(pass.Snapshot, nodesets), node.ID)
+	pass.ReportAs(says, finding)
+}
+
+// reportUndetectedLoss reports a log server that lacks whole segments or the ends of segments,
+// although its storage state shows no loss.
+func reportUndetectedLoss(pass *diagnosis.Pass, node *snapshots.Node, nodesets noderefs.Segments) {
+	stores := &pass.Health.Evidence().Durability.LogStores
+	finding := dataLossFinding(pass, node, nodesets)
+	var says lint.Predicate
+	if segments := stores.Damaged[node.ID]; segments == nil {
+		says.One = "lacks log records that have too few copies"
+		says.Many = "lack log records that have too few copies"
+		finding.Observed = "a tail below the end of " + wording.JoinAnd(stores.Short[node.ID])
+		finding.Why = "A write quorum stored these records, " +
+			"so at least one of the members without them has lost data."
+	} else {
+		says.One = "is running, but has lost its older log data"
+		says.Many = "are running, but have lost their older log data"
+		finding.Observed = fmt.Sprintf("no records of %s: %s",
+			wording.Count(len(segments), "sealed segment"), wording.JoinAnd(segments))
+		finding.Why = fmt.Sprintf("Restate has not detected the loss, and still relies on the node for %s. "+
+			"If another node fails now, records can be lost.",
+			wording.Count(len(segments), "log segment"))
+	}
+	finding.Actions = actions.List{retire.TrimAction(pass.Snapshot, nodesets.Logs()...)}
+	pass.ReportAs(says, finding)
 }
 
 func reportPossiblyWiped(pass *diagnosis.Pass, node *snapshots.Node) {

@@ -1,7 +1,6 @@
 package nodes
 
 import (
-	"cmp"
 	"fmt"
 
 	"restate-lint/analyze/diagnosis"
@@ -13,7 +12,6 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
 )
 
@@ -28,73 +26,128 @@ var NodeIDReused = &lint.Rule{
 }
 
 func checkNodeIDReused(pass *diagnosis.Pass) {
-	nodes := pass.Snapshot.Nodes
-	highest := make(map[cluster.NodeID]uint32)
-	ahead := make(map[cluster.NodeID]lint.Finding)
-	// isAhead reports whether generation is newer than the registered one and all seen so far,
-	// and records it in highest.
-	isAhead := func(generation cluster.GenerationalNodeID) bool {
-		node := nodes.Get(generation.ID)
-		if node == nil || node.Removed || generation.Generation <= node.Generation.Generation ||
-			generation.Generation <= highest[generation.ID] {
-			return false
-		}
-		highest[generation.ID] = generation.Generation
-		return pass.Require(node.Generation.Generation > 0, documents.NodesConfig)
+	checker := &generationChecker{
+		pass:      pass,
+		trimAll:   retire.TrimAction(pass.Snapshot),
+		highest:   make(map[cluster.NodeID]uint32),
+		ahead:     make(map[cluster.NodeID]lint.Finding),
+		regressed: make(map[cluster.NodeID]bool),
 	}
-	for _, epoch := range pass.Snapshot.Epochs {
-		if leader := epoch.Leader; leader != nil && isAhead(leader.Node) {
-			ahead[leader.Node.ID] = generationAheadFinding(nodes, leader.Node,
-				fmt.Sprint("leader of partition ", epoch.Partition), leader.Pos)
-		}
-	}
-	for _, reported := range cmp.Or(pass.Capture.Live, new(evidence.LiveState)).Nodes {
-		generation := cluster.GenerationalNodeID{ID: reported.ID, Generation: reported.Generation}
-		if isAhead(generation) {
-			ahead[generation.ID] = generationAheadFinding(nodes, generation,
-				"generation in the live state", reported.Pos())
-		}
-	}
-	// Any old segment may mean the earlier server, whose copies the present one may lack.
-	trimAll := retire.TrimAction(pass.Snapshot)
-	reused := make(map[cluster.NodeID]bool)
-	type segmentRef struct {
-		log   *snapshots.Log
-		index int
-	}
-	var latest cluster.IDMap[cluster.NodeID, segmentRef] // the last segment that each node sequenced
+	checker.checkLeaders()
+	checker.checkLiveNodes()
 	for log := range pass.Snapshot.Logs.All() {
-		for i := range log.Segments {
-			if log.Segments[i].Placement == nil {
-				pass.Require(!log.Segments[i].IsUndecodable(), documents.BifrostConfig)
-				continue
-			}
-			sequencer := log.Segments[i].Sequencer
-			if isAhead(sequencer) {
-				finding := generationAheadFinding(nodes, sequencer,
-					fmt.Sprintf("sequencer of log %d, segment %d", log.ID, log.Segments[i].Index), log.SequencerPos(i))
-				if !log.IsOpen(i) && pass.Health.Basis == health.Observed && len(pass.Health.StoreDefects) == 0 {
-					finding.Actions = append(finding.Actions, trimAll)
-				}
-				ahead[sequencer.ID] = finding
-			}
-			before := latest.Get(sequencer.ID)
-			latest.Set(sequencer.ID, segmentRef{log, i})
-			wentBack := before.log == log && log.Segments[before.index].Sequencer.Generation > sequencer.Generation
-			if wentBack && !reused[sequencer.ID] && nodes.Class(sequencer.ID) == cluster.Registered {
-				reused[sequencer.ID] = true
-				finding := generationRegressionFinding(log, before.index, i, nodes.Get(sequencer.ID))
-				finding.Actions = actions.List{trimAll}
-				pass.Report(finding)
-			}
-		}
+		checker.checkSequencers(log)
 	}
-	for id, finding := range ahead {
-		if !reused[id] && !pass.Capture.Observations.RestartedDuringCapture(id) &&
-			pass.Require(!pass.Capture.ChangedDuringCapture(documents.NodesConfig), documents.NodesConfig) {
+	for id, finding := range checker.ahead {
+		if checker.regressed[id] || pass.Capture.Observations.RestartedDuringCapture(id) {
+			continue
+		}
+		if pass.Require(!pass.Capture.ChangedDuringCapture(documents.NodesConfig), documents.NodesConfig) {
 			pass.Report(finding)
 		}
 	}
+}
+
+// A generationChecker finds references to node generations that are newer than the registered ones,
+// or that decrease within a log.
+type generationChecker struct {
+	pass *diagnosis.Pass
+	// trimAll trims all logs. Any old segment may mean the earlier server, whose copies the present
+	// one may lack.
+	trimAll actions.Action
+	// highest has the highest generation so far of each node that is ahead of its registration.
+	highest map[cluster.NodeID]uint32
+	// ahead has the finding for each of these generations. It is not reported yet.
+	ahead map[cluster.NodeID]lint.Finding
+	// regressed has the nodes that were reported for a decreasing generation.
+	regressed map[cluster.NodeID]bool
+	// lastSequenced has the last segment so far that each node sequenced.
+	lastSequenced cluster.IDMap[cluster.NodeID, segmentRef]
+}
+
+type segmentRef struct {
+	log   *snapshots.Log
+	index int
+}
+
+// recordIfAhead records generation if it is newer than the registered one and all seen so far. It
+// reports whether the generation needs a finding.
+func (c *generationChecker) recordIfAhead(generation cluster.GenerationalNodeID) bool {
+	node := c.pass.Snapshot.Nodes.Get(generation.ID)
+	if node == nil || node.Removed {
+		return false
+	}
+	registered := node.Generation.Generation
+	if generation.Generation <= registered || generation.Generation <= c.highest[generation.ID] {
+		return false
+	}
+	c.highest[generation.ID] = generation.Generation
+	return c.pass.Require(registered > 0, documents.NodesConfig)
+}
+
+func (c *generationChecker) checkLeaders() {
+	for _, epoch := range c.pass.Snapshot.Epochs {
+		if leader := epoch.Leader; leader != nil && c.recordIfAhead(leader.Node) {
+			role := fmt.Sprint("leader of partition ", epoch.Partition)
+			c.ahead[leader.Node.ID] = generationAheadFinding(c.pass.Snapshot.Nodes, leader.Node, role, leader.Pos)
+		}
+	}
+}
+
+func (c *generationChecker) checkLiveNodes() {
+	if c.pass.Capture.Live == nil {
+		return
+	}
+	for _, reported := range c.pass.Capture.Live.Nodes {
+		generation := cluster.GenerationalNodeID{ID: reported.ID, Generation: reported.Generation}
+		if c.recordIfAhead(generation) {
+			const role = "generation in the live state"
+			c.ahead[generation.ID] = generationAheadFinding(c.pass.Snapshot.Nodes, generation, role, reported.Pos())
+		}
+	}
+}
+
+// checkSequencers compares the sequencer of each segment with its registration, and with the
+// previous segment of log that the same node sequenced.
+func (c *generationChecker) checkSequencers(log *snapshots.Log) {
+	for i := range log.Segments {
+		if log.Segments[i].Placement == nil {
+			c.pass.Require(!log.Segments[i].IsUndecodable(), documents.BifrostConfig)
+			continue
+		}
+		sequencer := log.Segments[i].Sequencer
+		if c.recordIfAhead(sequencer) {
+			c.ahead[sequencer.ID] = c.sequencerAheadFinding(log, i)
+		}
+		previous := c.lastSequenced.Get(sequencer.ID)
+		c.lastSequenced.Set(sequencer.ID, segmentRef{log, i})
+		if previous.log == log && log.Segments[previous.index].Sequencer.Generation > sequencer.Generation {
+			c.reportRegression(log, previous.index, i)
+		}
+	}
+}
+
+// sequencerAheadFinding is generationAheadFinding for the sequencer of segment i of the log.
+func (c *generationChecker) sequencerAheadFinding(log *snapshots.Log, i int) lint.Finding {
+	role := fmt.Sprintf("sequencer of log %d, segment %d", log.ID, log.Segments[i].Index)
+	finding := generationAheadFinding(c.pass.Snapshot.Nodes, log.Segments[i].Sequencer, role, log.SequencerPos(i))
+	if !log.IsOpen(i) && c.pass.Health.Basis == health.Observed && len(c.pass.Health.StoreDefects) == 0 {
+		finding.Actions = append(finding.Actions, c.trimAll)
+	}
+	return finding
+}
+
+// reportRegression reports a generationRegressionFinding, at most once for each registered node.
+func (c *generationChecker) reportRegression(log *snapshots.Log, earlier, later int) {
+	nodes := c.pass.Snapshot.Nodes
+	id := log.Segments[later].Sequencer.ID
+	if c.regressed[id] || nodes.Class(id) != cluster.Registered {
+		return
+	}
+	c.regressed[id] = true
+	finding := generationRegressionFinding(log, earlier, later, nodes.Get(id))
+	finding.Actions = actions.List{c.trimAll}
+	c.pass.Report(finding)
 }
 
 // generationRegressionFinding returns the finding for a log in which the segment at index later has

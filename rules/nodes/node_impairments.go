@@ -81,6 +81,7 @@ func reportImpairment(pass *diagnosis.Pass, fault *health.Condition, node *snaps
 	case health.IngressHangs:
 		says.One = "is running, but requests through its ingress time out"
 		says.Many = "are running, but requests through their ingresses time out"
+		// The nodes of this fault are taken from Ingresses, so there is a match.
 		i := slices.IndexFunc(pass.Health.Ingresses, func(ingress health.Ingress) bool {
 			return ingress.Node == node.ID
 		})

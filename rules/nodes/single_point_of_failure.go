@@ -129,40 +129,25 @@ func reportCriticalNodes(pass *diagnosis.Pass, fault *health.Condition) {
 func criticalNodesFinding(pass *diagnosis.Pass, fault *health.Condition) lint.Finding {
 	status := pass.Health
 	critical := lists.Map(fault.Nodes, func(id cluster.NodeID) *snapshots.Node { return inspect.NodeEntry(pass, id) })
-	keep := "keep"
-	if len(critical) == 2 {
-		keep = "both keep"
-	} else if len(critical) > 2 {
-		keep = "all keep"
-	}
 	finding := lint.Finding{
 		Subject:  lint.DocumentSubject(documents.NodesConfig, "nodes"),
-		Title:    wording.JoinAnd(critical) + " must " + keep + " running",
+		Title:    mustKeepRunningTitle(critical),
 		Expected: "a cluster that tolerates the loss of any one node",
 		Pos:      critical[0].Pos,
 	}
-	var stops []string
+	var atRisk []string
 	if status.Metadata.State == health.NoRedundancy {
-		stops = append(stops, "the metadata store")
+		atRisk = append(atRisk, "the metadata store")
 		finding.Pos = critical[0].MetadataServerStatePos
-		if status.Metadata.Members == 2 {
-			finding.Title = "The metadata store has only two members, and needs both for a quorum"
-		}
-		if status.Metadata.Alive > status.Metadata.Quorum && len(status.Evidence().PossibleVoters()) > 0 {
-			finding.Title = "The metadata store may have no spare voter"
-			finding.Actions = advice.New(actions.Inspect,
-				"Check a full capture, which shows the members of the metadata store.")
-		} else {
-			finding.Actions = addVoterActions(pass)
-		}
+		explainCriticalVoters(pass, &finding)
 	}
 	logActions, cause := spareLogServerActions(pass)
 	finding.Actions = append(finding.Actions, logActions...)
-	stops = append(stops, phrases.NonEmpty(phrases.Count(status.Logs.NoRedundancy, "log"),
+	atRisk = append(atRisk, phrases.NonEmpty(phrases.Count(status.Logs.NoRedundancy, "log"),
 		phrases.Count(status.Partitions.NoRedundancy, "partition"))...)
 	one := wording.Plural(len(critical), "this node", "one of these nodes")
-	finding.Observed = "at risk without " + one + ": " + strings.Join(stops, ", ")
-	finding.Why = status.Describe(*fault).String() + " At risk: " + strings.Join(stops, ", ") + "."
+	finding.Observed = "at risk without " + one + ": " + strings.Join(atRisk, ", ")
+	finding.Why = status.Describe(*fault).String() + " At risk: " + strings.Join(atRisk, ", ") + "."
 	if !pass.Target().IsZero() { // an upgrade restarts every node
 		finding.Severity = lint.Warning
 		finding.IsRestartSafe = true
@@ -171,6 +156,32 @@ func criticalNodesFinding(pass *diagnosis.Pass, fault *health.Condition) lint.Fi
 	}
 	finding.Title += cause
 	return finding
+}
+
+func mustKeepRunningTitle(critical []*snapshots.Node) string {
+	keep := "keep"
+	if len(critical) == 2 {
+		keep = "both keep"
+	} else if len(critical) > 2 {
+		keep = "all keep"
+	}
+	return wording.JoinAnd(critical) + " must " + keep + " running"
+}
+
+// explainCriticalVoters sets the actions of finding for a metadata store without redundancy, and a
+// more specific title if there is one.
+func explainCriticalVoters(pass *diagnosis.Pass, finding *lint.Finding) {
+	status := pass.Health
+	if status.Metadata.Members == 2 {
+		finding.Title = "The metadata store has only two members, and needs both for a quorum"
+	}
+	if status.Metadata.Alive > status.Metadata.Quorum && len(status.Evidence().PossibleVoters()) > 0 {
+		finding.Title = "The metadata store may have no spare voter"
+		finding.Actions = advice.New(actions.Inspect,
+			"Check a full capture, which shows the members of the metadata store.")
+	} else {
+		finding.Actions = addVoterActions(pass)
+	}
 }
 
 // addVoterActions returns the shortest way to another member of the metadata store.
@@ -268,34 +279,34 @@ func nameIdleNodes(pass *diagnosis.Pass, isIdle func(*snapshots.Node) bool, stat
 // nodes in turn, and a list of what becomes unavailable without each of them.
 func describeRollingRestart(status *health.Status, critical []*snapshots.Node) (title, observed string) {
 	var budget sim.Budget
-	var certain, total []*snapshots.Node
+	var stopSome, stopAll []*snapshots.Node
 	lost := make(map[*snapshots.Node]string)
 	for _, node := range critical {
 		loss := status.LossWithout(&budget, node.ID).InRollingRestart()
 		lost[node] = cmp.Or(loss.Describe(), "unknown")
 		if loss.IsCertain() {
-			certain = append(certain, node)
+			stopSome = append(stopSome, node)
 		}
 		if len(loss.Partitions) >= cmp.Or(status.Partitions.Total, status.Logs.Total) {
-			total = append(total, node)
+			stopAll = append(stopAll, node)
 		}
 	}
 	switch {
-	case len(total) > 0:
-		title = "Restarting " + wording.JoinOr(total) + " stops all partitions"
-	case len(certain) > 0:
-		title = "Restarting " + wording.JoinOr(certain) + " causes a partial outage"
+	case len(stopAll) > 0:
+		title = "Restarting " + wording.JoinOr(stopAll) + " stops all partitions"
+	case len(stopSome) > 0:
+		title = "Restarting " + wording.JoinOr(stopSome) + " causes a partial outage"
 	default:
 		title = "Restarting " + wording.JoinOr(critical) + " may cause an outage"
 	}
 	byLoss := lists.GroupBy(critical, func(n *snapshots.Node) string { return lost[n] })
-	stops := lists.Map(byLoss, func(nodes []*snapshots.Node) string {
+	clauses := lists.Map(byLoss, func(nodes []*snapshots.Node) string {
 		return "unavailable without " + wording.JoinOr(nodes) + ": " + lost[nodes[0]]
 	})
-	if more := len(stops) - phrases.MaxListed; more > 0 {
-		stops = append(stops[:phrases.MaxListed], fmt.Sprintf("and %d more", more))
+	if more := len(clauses) - phrases.MaxListed; more > 0 {
+		clauses = append(clauses[:phrases.MaxListed], fmt.Sprintf("and %d more", more))
 	}
-	return title, strings.Join(stops, "; ")
+	return title, strings.Join(clauses, "; ")
 }
 
 // reportCriticalDomains reports the zones or regions that the cluster is certain not to survive.

@@ -41,30 +41,30 @@ func checkVersionSkew(pass *diagnosis.Pass) {
 		return // the rule applies from Restate 1.6 on, whose nodes record their release
 	}
 	slices.SortStableFunc(running, func(a, b *snapshots.Node) int { return a.Release.Compare(b.Release) })
-	releases := lists.GroupBy(running, func(n *snapshots.Node) cluster.Release { return n.Release })
-	first, last := running[0], releases[len(releases)-1][0]
-	oldest, newest := first.Release, last.Release
-	runs := lists.Map(phrases.TruncateList(releases), func(of []*snapshots.Node) string {
-		return fmt.Sprint(wording.ListWithVerb(of, "runs ", "run "), of[0].Release)
+	byRelease := lists.GroupBy(running, func(n *snapshots.Node) cluster.Release { return n.Release })
+	oldestNode, newestNode := running[0], byRelease[len(byRelease)-1][0]
+	oldest, newest := oldestNode.Release, newestNode.Release
+	runs := lists.Map(phrases.TruncateList(byRelease), func(group []*snapshots.Node) string {
+		return fmt.Sprint(wording.ListWithVerb(group, "runs ", "run "), group[0].Release)
 	})
 	finding := lint.Finding{
 		Subject:  lint.DocumentSubject(documents.NodesConfig, "releases"),
 		Title:    "The nodes run different releases: " + strings.Join(runs, "; "),
-		Observed: wording.Count(len(releases), "release"),
+		Observed: wording.Count(len(byRelease), "release"),
 		Expected: "one release on all nodes",
-		Pos:      first.ReleasePos,
-		Evidence: lint.EvidenceAt(last.ReleasePos, "%v runs %v", last.ID, newest),
+		Pos:      oldestNode.ReleasePos,
+		Evidence: lint.EvidenceAt(newestNode.ReleasePos, "%v runs %v", newestNode.ID, newest),
 		Actions:  skewActions(pass, running),
 	}
-	switch apart := newest.Minor - oldest.Minor; {
+	switch minorsApart := newest.Minor - oldest.Minor; {
 	case len(nodes.Features) > 0 && oldest.Major == 1 && oldest.Minor < 7:
 		finding.Why = fmt.Sprintf(
 			"Restate %v deletes the feature %s when it writes metadata. Requests that already ran can then run again.",
 			oldest, strings.Join(nodes.Features, ", "))
 		finding.AddEvidence(nodes.FeaturesPos, "the features of the cluster")
-	case newest.Major != oldest.Major || apart > 1:
+	case newest.Major != oldest.Major || minorsApart > 1:
 		finding.Why = "These releases may be incompatible, and older nodes can delete cluster settings."
-	case apart == 1:
+	case minorsApart == 1:
 		finding.Severity = lint.Warning
 		finding.Why = "Mixed releases are expected during a rolling upgrade, but should not last."
 	case len(unversioned) > 0:
