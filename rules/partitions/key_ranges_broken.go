@@ -62,13 +62,7 @@ func reportHolesAndOverlaps(pass *diagnosis.Pass, ranges []*snapshots.Partition)
 	for _, partition := range ranges {
 		switch {
 		case furthest != nil && partition.Start <= furthest.End:
-			finding := invalidPartitionFinding(partition, "", "",
-				fmt.Sprintf("partition %d from %d to %d, partition %d from %d to %d", furthest.ID, furthest.Start,
-					furthest.End, partition.ID, partition.Start, partition.End))
-			finding.Title = fmt.Sprintf("Partitions %d and %d both own the same %s", furthest.ID, partition.ID,
-				formatKeyCount(partition.Start, min(partition.End, furthest.End), "keys"))
-			finding.AddEvidence(furthest.Pos, "partition %d ends at %d", furthest.ID, furthest.End)
-			overlaps = append(overlaps, finding)
+			overlaps = append(overlaps, keyOverlapFinding(furthest, partition))
 		case partition.Start > next:
 			finding := keyHoleFinding(next, partition.Start-1, fmt.Sprintf("before partition %d", partition.ID))
 			finding.Subject = lint.Subject{Partition: &partition.ID}
@@ -126,6 +120,17 @@ func keyHoleFinding(first, last uint64, where string) lint.Finding {
 		Expected: "a partition for every key",
 		Why:      "Requests for these keys fail.",
 	}
+}
+
+// keyOverlapFinding returns the finding for a partition whose range starts within that of earlier.
+func keyOverlapFinding(earlier, partition *snapshots.Partition) lint.Finding {
+	finding := invalidPartitionFinding(partition, "", "",
+		fmt.Sprintf("partition %d from %d to %d, partition %d from %d to %d", earlier.ID, earlier.Start,
+			earlier.End, partition.ID, partition.Start, partition.End))
+	finding.Title = fmt.Sprintf("Partitions %d and %d both own the same %s", earlier.ID, partition.ID,
+		formatKeyCount(partition.Start, min(partition.End, earlier.End), "keys"))
+	finding.AddEvidence(earlier.Pos, "partition %d ends at %d", earlier.ID, earlier.End)
+	return finding
 }
 
 func invalidPartitionFinding(partition *snapshots.Partition, part, phrase, observed string) lint.Finding {

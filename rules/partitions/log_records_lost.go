@@ -8,11 +8,13 @@ import (
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/rules/internal/explains"
 	"restate-lint/rules/internal/inspect"
 	"restate-lint/rules/internal/phrases"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
 
@@ -58,12 +60,17 @@ func reportLostRecords(pass *diagnosis.Pass, partition *durability.Partition) {
 	}
 	finding.Observed = fmt.Sprintf("log %d lacks records within %v on all log servers", partition.Log.ID, gap.Range)
 	finding.Why = "A new replica waits forever for these records. " + describeHolders(gap)
-	next := slices.IndexFunc(partition.Log.Segments, func(s snapshots.Segment) bool { return s.BaseLSN > gap.First })
-	if next < 0 {
-		next = len(partition.Log.Segments)
-	}
-	finding.Pos = partition.Log.SegmentPos(max(next-1, 0))
+	finding.Pos = partition.Log.SegmentPos(chainIndexOf(partition.Log, gap.First))
 	pass.ReportAs(says, finding)
+}
+
+// chainIndexOf returns the index of the segment that contains lsn, or 0 if lsn precedes the chain.
+func chainIndexOf(log *snapshots.Log, lsn cluster.LSN) int {
+	next := slices.IndexFunc(log.Segments, func(s snapshots.Segment) bool { return s.BaseLSN > lsn })
+	if next < 0 {
+		next = len(log.Segments)
+	}
+	return max(next-1, 0)
 }
 
 func reportParkedReplicas(pass *diagnosis.Pass, partition *durability.Partition) {
@@ -71,7 +78,8 @@ func reportParkedReplicas(pass *diagnosis.Pass, partition *durability.Partition)
 		One:  "may have lost records: a replica is ahead of its log",
 		Many: "may have lost records: replicas are ahead of their logs",
 	}
-	processors := pass.Capture.Live.ProcessorsOf(partition.ID)
+	// Not empty: the fault is derived from these processors.
+	parked := lists.Filter(pass.Capture.Live.ProcessorsOf(partition.ID), inspect.IsAheadOfLog)
 	pass.ReportAs(says, lint.Finding{
 		Subject:  lint.Subject{Partition: &partition.ID},
 		Observed: "parked as ahead_of_log on " + phrases.NodeIDs(partition.AheadOfLog),
@@ -79,7 +87,7 @@ func reportParkedReplicas(pass *diagnosis.Pass, partition *durability.Partition)
 		Why: wording.JoinAnd(partition.AheadOfLog) +
 			" found the log shorter than what was already applied. Either the other replicas " +
 			"lack acknowledged writes, or a returning sequencer reported a wrong tail.",
-		Pos: processors[slices.IndexFunc(processors, inspect.IsAheadOfLog)].Pos(),
+		Pos: parked[0].Pos(),
 	})
 }
 

@@ -72,11 +72,11 @@ func checkLeader(pass *diagnosis.Pass, partition *snapshots.Partition) {
 	}
 	sampled := pass.Health.Evidence().LeaderProgress(partition)
 	log := pass.Snapshot.EffectiveMetadata().Logs.Get(partition.Log)
-	leader, backlog := pass.Capture.Live.StalledLeader(partition.ID, log)
+	stalled, backlog := pass.Capture.Live.StalledLeader(partition.ID, log)
 	switch {
-	case leader != nil && sampled.Trend == evidence.NotCompared:
-		says = explainStall(leader.Node.ID, leader.LastAppliedLSN, backlog, &finding)
-		finding.Pos = leader.Pos()
+	case stalled != nil && sampled.Trend == evidence.NotCompared:
+		says = explainStall(stalled.Node.ID, stalled.LastAppliedLSN, backlog, &finding)
+		finding.Pos = stalled.Pos()
 	case sampled.Trend == evidence.Stalled && pass.Health.Logs.State(partition.Log) != health.Unavailable:
 		says = explainStall(sampled.Leader, sampled.Applied, sampled.Backlog, &finding)
 		finding.Pos = sampled.Pos()
@@ -119,12 +119,7 @@ func explainStall(leader cluster.NodeID, applied, backlog cluster.LSN, finding *
 func explainUnavailable(
 	pass *diagnosis.Pass, partition *snapshots.Partition, processors []evidence.ProcessorStatus, finding *lint.Finding,
 ) (says lint.Predicate) {
-	var reasons []string
-	for _, p := range processors {
-		if p.BrokenReason != "" && !slices.Contains(reasons, p.BrokenReason) {
-			reasons = append(reasons, p.BrokenReason)
-		}
-	}
+	reasons := brokenReasons(processors)
 	says.One = "is unavailable: it has no working leader"
 	says.Many = "are unavailable: they have no working leader"
 	finding.Observed = "replicas: " + phrases.NodeIDs(inspect.ProcessorNodeIDs(processors))
@@ -172,4 +167,14 @@ func explainUnavailable(
 		finding.Why = "No node with the http-ingress role is up."
 	}
 	return says
+}
+
+// brokenReasons returns the distinct reasons for which processors are parked.
+func brokenReasons(processors []evidence.ProcessorStatus) (reasons []string) {
+	for _, p := range processors {
+		if p.BrokenReason != "" && !slices.Contains(reasons, p.BrokenReason) {
+			reasons = append(reasons, p.BrokenReason)
+		}
+	}
+	return reasons
 }

@@ -141,18 +141,9 @@ func checkProcessors(pass *diagnosis.Pass, id cluster.PartitionID) {
 			}, finding)
 			continue
 		}
-		state := string(processor.ReplayStatus)
-		switch {
-		case processor.BrokenReason != "":
-			state = "parked: " + processor.BrokenReason
-		case pass.Health.Evidence().IsHeadingForGap(&processor):
-			state += ", but cannot read the records that it needs"
-		case !sim.IsReplicaWaiting(&processor):
+		state, isUnready := describeUnready(pass, id, &processor)
+		if !isUnready {
 			continue
-		default:
-			if late, known := sim.IsReplicaStartOverdue(capture, id, processor.Node.ID); known && !late {
-				continue
-			}
 		}
 		says := lint.Predicate{
 			One:  fmt.Sprintf("has a replica on %v that is not ready", processor.Node.ID),
@@ -164,6 +155,24 @@ func checkProcessors(pass *diagnosis.Pass, id cluster.PartitionID) {
 			Pos:      processor.Pos(),
 		})
 	}
+}
+
+// describeUnready returns the state of a replica of partition id, and whether it is a problem. A
+// waiting replica is none if its start is known not to be overdue.
+func describeUnready(
+	pass *diagnosis.Pass, id cluster.PartitionID, processor *evidence.ProcessorStatus,
+) (state string, isUnready bool) {
+	state = string(processor.ReplayStatus)
+	switch {
+	case processor.BrokenReason != "":
+		return "parked: " + processor.BrokenReason, true
+	case pass.Health.Evidence().IsHeadingForGap(processor):
+		return state + ", but cannot read the records that it needs", true
+	case !sim.IsReplicaWaiting(processor):
+		return state, false
+	}
+	isOverdue, isKnown := sim.IsReplicaStartOverdue(pass.Capture, id, processor.Node.ID)
+	return state, isOverdue || !isKnown
 }
 
 // explainStranded fills in finding for a stranded replica, and returns a verb phrase for what stops

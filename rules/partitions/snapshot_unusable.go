@@ -40,28 +40,28 @@ func checkSnapshotUnusable(pass *diagnosis.Pass) {
 	for _, kind := range []documents.Kind{documents.NodesConfig, documents.PartitionTable, documents.BifrostConfig} {
 		pass.Require(capture.Document(kind) != nil, kind)
 	}
-	foreign := make(map[cluster.PartitionID]bool)
-	checkOrigin := func(origin *repository.Origin, checkContents func() (lint.Predicate, lint.Finding)) {
-		says, finding := foreignSnapshotFinding(pass, origin)
-		if says.One == "" {
-			says, finding = checkContents()
-		}
-		if says.One != "" && !foreign[origin.Partition] {
-			foreign[origin.Partition] = true
+	isReported := make(map[cluster.PartitionID]bool)
+	reportFirst := func(origin *repository.Origin, says lint.Predicate, finding lint.Finding) {
+		if says.One != "" && !isReported[origin.Partition] {
+			isReported[origin.Partition] = true
 			reportForeignSnapshot(pass, origin, says, finding)
 		}
 	}
 	for _, latest := range capture.Repository.Latest {
-		checkOrigin(&latest.Origin, func() (lint.Predicate, lint.Finding) {
-			return snapshotAheadOfLogFinding(pass, latest)
-		})
+		says, finding := foreignSnapshotFinding(pass, &latest.Origin)
+		if says.One == "" {
+			says, finding = snapshotAheadOfLogFinding(pass, latest)
+		}
+		reportFirst(&latest.Origin, says, finding)
 		reportMissingSnapshots(pass, latest)
 		reportRetainedOrder(pass, latest)
 	}
 	for _, stored := range capture.Repository.Stored {
-		checkOrigin(&stored.Origin, func() (lint.Predicate, lint.Finding) {
-			return keyRangeMismatchFinding(pass, stored)
-		})
+		says, finding := foreignSnapshotFinding(pass, &stored.Origin)
+		if says.One == "" {
+			says, finding = keyRangeMismatchFinding(pass, stored)
+		}
+		reportFirst(&stored.Origin, says, finding)
 	}
 }
 
@@ -91,8 +91,8 @@ func foreignSnapshotFinding(
 ) (says lint.Predicate, finding lint.Finding) {
 	nodes := pass.Snapshot.Nodes
 	partition := pass.Snapshot.Partitions.Get(origin.Partition)
-	switch name, fingerprint := integrity.OriginMismatch(pass.Capture, origin); {
-	case name:
+	switch hasOtherName, hasOtherFingerprint := integrity.OriginMismatch(pass.Capture, origin); {
+	case hasOtherName:
 		says = lint.Predicate{
 			One:  fmt.Sprintf("has snapshots of cluster %s, not %s", origin.ClusterName, nodes.ClusterName),
 			Many: fmt.Sprintf("have snapshots of cluster %s, not %s", origin.ClusterName, nodes.ClusterName),
@@ -102,7 +102,7 @@ func foreignSnapshotFinding(
 			Expected: fmt.Sprintf("cluster name %q", nodes.ClusterName),
 			Pos:      origin.ClusterNamePos,
 		}
-	case fingerprint:
+	case hasOtherFingerprint:
 		says = lint.Predicate{One: "has snapshots of another cluster", Many: "have snapshots of another cluster"}
 		return says, lint.Finding{
 			Observed: fmt.Sprintf("fingerprint %v", origin.Fingerprint),
@@ -186,35 +186,12 @@ func snapshotAheadOfLogFinding(
 // are absent or truncated in the repository.
 func reportMissingSnapshots(pass *diagnosis.Pass, latest *repository.LatestSnapshot) {
 	repo := pass.Capture.Repository
-	missing := func(snapshot *repository.PartitionSnapshot) bool {
-		folder, known := repo.Folder(latest, snapshot.Path)
-		return snapshot.Path != "" && pass.Require(known, documents.SnapshotRepository) && !folder.HasMetadata &&
-			pass.Snapshot.IsFullyCaptured(documents.SnapshotRepository)
-	}
-	newFinding := func(which string, snapshot *repository.PartitionSnapshot) lint.Finding {
-		finding := lint.Finding{
-			Subject:  lint.Subject{Partition: &latest.Partition, Part: which},
-			Observed: fmt.Sprintf("partition %d: no %s/metadata.json", latest.Partition, snapshot.Path),
-			Expected: "the snapshot's directory with its metadata.json",
-			Why:      "A new replica of the partition cannot start from this snapshot.",
-			Pos:      snapshot.Pos,
-			Actions:  actions.List{advice.CreateSnapshot(latest.Partition)},
-		}
-		if repo.IsCopy {
-			finding.Actions = slices.Insert(finding.Actions, 0, actions.Action{
-				Kind: actions.Recapture,
-				Do: message.New("Copy the bucket again, into an empty directory, to rule out an outdated copy. " +
-					"Without --exact-timestamps, `aws s3 sync` keeps a changed latest.json of the same size."),
-			})
-		}
-		return finding
-	}
-	if missing(&latest.PartitionSnapshot) {
+	if isSnapshotMissing(pass, latest, &latest.PartitionSnapshot) {
 		says := lint.Predicate{One: "is missing its latest snapshot", Many: "are missing their latest snapshots"}
-		pass.ReportAs(says, newFinding("latest", &latest.PartitionSnapshot))
+		pass.ReportAs(says, missingSnapshotFinding(pass, latest, "latest", &latest.PartitionSnapshot))
 	} else if stored, file, size := repo.FindDamagedFile(latest.Partition, latest.Path); stored != nil {
 		says := lint.Predicate{One: "has a damaged latest snapshot", Many: "have damaged latest snapshots"}
-		finding := newFinding("latest", &latest.PartitionSnapshot)
+		finding := missingSnapshotFinding(pass, latest, "latest", &latest.PartitionSnapshot)
 		finding.Observed = fmt.Sprintf("%s has %d bytes", file.Name, size)
 		finding.Expected = fmt.Sprintf("%d bytes, according to metadata.json", file.Size)
 		if size == 0 {
@@ -224,15 +201,50 @@ func reportMissingSnapshots(pass *diagnosis.Pass, latest *repository.LatestSnaps
 		pass.ReportAs(says, finding)
 	}
 	for i := range latest.Retained {
-		if s := &latest.Retained[i]; s.Path != latest.Path && missing(s) {
+		if s := &latest.Retained[i]; s.Path != latest.Path && isSnapshotMissing(pass, latest, s) {
 			says := lint.Predicate{One: "is missing an older snapshot", Many: "are missing older snapshots"}
-			finding := newFinding("retained", s)
+			finding := missingSnapshotFinding(pass, latest, "retained", s)
 			finding.Severity = lint.Warning
 			finding.Why = "The log is not trimmed beyond this snapshot, although the snapshot cannot be restored."
 			pass.ReportAs(says, finding)
 			return
 		}
 	}
+}
+
+// isSnapshotMissing reports whether the repository is known to lack the metadata.json of a snapshot
+// that latest references.
+func isSnapshotMissing(
+	pass *diagnosis.Pass, latest *repository.LatestSnapshot, snapshot *repository.PartitionSnapshot,
+) bool {
+	folder, known := pass.Capture.Repository.Folder(latest, snapshot.Path)
+	if snapshot.Path == "" || !pass.Require(known, documents.SnapshotRepository) {
+		return false
+	}
+	return !folder.HasMetadata && pass.Snapshot.IsFullyCaptured(documents.SnapshotRepository)
+}
+
+// missingSnapshotFinding returns the finding, without a title, for a snapshot that latest
+// references. part is the part of the subject.
+func missingSnapshotFinding(
+	pass *diagnosis.Pass, latest *repository.LatestSnapshot, part string, snapshot *repository.PartitionSnapshot,
+) lint.Finding {
+	finding := lint.Finding{
+		Subject:  lint.Subject{Partition: &latest.Partition, Part: part},
+		Observed: fmt.Sprintf("partition %d: no %s/metadata.json", latest.Partition, snapshot.Path),
+		Expected: "the snapshot's directory with its metadata.json",
+		Why:      "A new replica of the partition cannot start from this snapshot.",
+		Pos:      snapshot.Pos,
+		Actions:  actions.List{advice.CreateSnapshot(latest.Partition)},
+	}
+	if pass.Capture.Repository.IsCopy {
+		finding.Actions = slices.Insert(finding.Actions, 0, actions.Action{
+			Kind: actions.Recapture,
+			Do: message.New("Copy the bucket again, into an empty directory, to rule out an outdated copy. " +
+				"Without --exact-timestamps, `aws s3 sync` keeps a changed latest.json of the same size."),
+		})
+	}
+	return finding
 }
 
 func reportRetainedOrder(pass *diagnosis.Pass, latest *repository.LatestSnapshot) {

@@ -53,15 +53,36 @@ func reportTrimGap(pass *diagnosis.Pass, partition *durability.Partition) {
 // covers.
 func trimGapFinding(pass *diagnosis.Pass, partition *durability.Partition) (lint.Predicate, lint.Finding) {
 	capture := pass.Capture
-	model := pass.Health.Evidence().Durability
 	gap := partition.Trimmed
-	trimmed := trimPointEvidence(partition.Log)
 	says := lint.Predicate{One: "cannot be rebuilt on another node", Many: "cannot be rebuilt on another node"}
 	finding := lint.Finding{
 		Subject:  lint.Subject{Partition: &partition.ID},
 		Expected: fmt.Sprintf("a snapshot up to LSN %d or more", gap.Last),
-		Pos:      trimmed.Pos,
 	}
+	explainUncoveredTrim(pass, partition, &finding)
+	finding.Observed += fmt.Sprintf(", log %d trimmed up to LSN %d", partition.Log.ID, gap.Last)
+	finding.Why += " " + describeHolders(gap)
+	switch {
+	case len(gap.Holders) > 0:
+		finding.Title = fmt.Sprintf("%s of partition %d",
+			wording.ListWithVerb(gap.Holders, "has the only usable replica", "have the only usable replicas"),
+			partition.ID)
+		finding.Observed += ", usable only on " + wording.JoinAnd(gap.Holders)
+	case len(capture.Live.ProcessorsOf(partition.ID)) > 0:
+		finding.Title = fmt.Sprintf("No node has a usable replica of partition %d", partition.ID)
+		says.Many = "have no usable replica on any node"
+	}
+	return says, finding
+}
+
+// explainUncoveredTrim fills in finding with the reason why no snapshot covers the trimmed records
+// of partition, and with the positions that show it.
+func explainUncoveredTrim(pass *diagnosis.Pass, partition *durability.Partition, finding *lint.Finding) {
+	capture := pass.Capture
+	model := pass.Health.Evidence().Durability
+	gap := partition.Trimmed
+	trimmed := trimPointEvidence(partition.Log)
+	finding.Pos = trimmed.Pos
 	latest := capture.Repository.Get(partition.ID)
 	archived := capture.Live.LatestArchived(partition.ID)
 	switch {
@@ -93,19 +114,6 @@ func trimGapFinding(pass *diagnosis.Pass, partition *durability.Partition) (lint
 		finding.Observed = fmt.Sprintf("no snapshot of partition %d", partition.ID)
 		finding.Why = "The partition has no snapshot, and the start of its log has been trimmed."
 	}
-	finding.Observed += fmt.Sprintf(", log %d trimmed up to LSN %d", partition.Log.ID, gap.Last)
-	finding.Why += " " + describeHolders(gap)
-	switch {
-	case len(gap.Holders) > 0:
-		finding.Title = fmt.Sprintf("%s of partition %d",
-			wording.ListWithVerb(gap.Holders, "has the only usable replica", "have the only usable replicas"),
-			partition.ID)
-		finding.Observed += ", usable only on " + wording.JoinAnd(gap.Holders)
-	case len(capture.Live.ProcessorsOf(partition.ID)) > 0:
-		finding.Title = fmt.Sprintf("No node has a usable replica of partition %d", partition.ID)
-		says.Many = "have no usable replica on any node"
-	}
-	return says, finding
 }
 
 // trimPointEvidence returns the position that shows how far a trimmed log was trimmed.
