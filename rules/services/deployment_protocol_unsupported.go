@@ -40,15 +40,15 @@ var DeploymentProtocolUnsupported = &lint.Rule{
 func checkDeploymentProtocolUnsupported(pass *diagnosis.Pass) {
 	registry := pass.Capture.Registry
 	release := inspect.EffectiveRelease(pass).Exact()
-	highest := uint64(0)
+	maxProtocol := uint64(0) // 0 if the release is not in the table
 	if release.Major == 1 && release.Minor < len(maxServiceProtocolByMinor) {
-		highest = maxServiceProtocolByMinor[release.Minor]
+		maxProtocol = maxServiceProtocolByMinor[release.Minor]
 	}
-	name := "Restate " + release.String()
+	releaseName := "Restate " + release.String()
 	if release.IsZero() {
-		name = "Restate 1.6"
+		releaseName = "Restate 1.6"
 	}
-	latest := registry.ServicesByDeployment()
+	servicesOf := registry.ServicesByDeployment()
 	for i := range registry.Deployments {
 		deployment := &registry.Deployments[i]
 		finding := lint.Finding{
@@ -62,9 +62,9 @@ func checkDeploymentProtocolUnsupported(pass *diagnosis.Pass) {
 		switch {
 		case !pass.Require(deployment.MaxProtocol > 0, documents.SchemaRegistry):
 			continue
-		case highest > 0 && deployment.MinProtocol > highest:
-			finding.Title = fmt.Sprintf("%s is too old for deployment %s", name, deployment.ID)
-			finding.Expected = fmt.Sprintf("protocol V%d or lower", highest)
+		case maxProtocol > 0 && deployment.MinProtocol > maxProtocol:
+			finding.Title = fmt.Sprintf("%s is too old for deployment %s", releaseName, deployment.ID)
+			finding.Expected = fmt.Sprintf("protocol V%d or lower", maxProtocol)
 			finding.Why = "All requests to the deployment fail."
 			finding.Actions = actions.List{{
 				Kind: actions.ManageServices,
@@ -77,10 +77,10 @@ func checkDeploymentProtocolUnsupported(pass *diagnosis.Pass) {
 			pass.RequireKnown(isSupported, "the service protocols of the release are unknown")
 			continue
 		default:
-			finding.Title = fmt.Sprintf("The SDK of deployment %s is too old for %s", deployment.ID, name)
+			finding.Title = fmt.Sprintf("The SDK of deployment %s is too old for %s", deployment.ID, releaseName)
 			finding.Expected = fmt.Sprintf("protocol V%d or higher", minServiceProtocol)
 			finding.Actions = upgradeSDKActions(deployment)
-			explainOldSDK(release, deployment, latest[deployment.ID], &finding)
+			explainOldSDK(release, deployment, servicesOf[deployment.ID], &finding)
 		}
 		pass.Report(finding)
 	}

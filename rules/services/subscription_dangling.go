@@ -41,15 +41,11 @@ func checkSubscriptionDangling(pass *diagnosis.Pass) {
 		if isUnlisted && pass.RequireKnown(isComplete, "the capture does not show all Kafka clusters") {
 			reportMissingKafkaCluster(pass, subscription)
 		}
-		service := services[subscription.Service]
-		missing := "service " + subscription.Service.String()
-		switch {
-		case !pass.Require(subscription.Service != "", documents.SchemaRegistry):
+		if !pass.Require(subscription.Service != "", documents.SchemaRegistry) {
 			continue
-		case service == nil:
-		case subscription.Handler != "" && len(service.Handlers) > 0 && !service.HasHandler(subscription.Handler):
-			missing = fmt.Sprintf("handler %s of service %s", subscription.Handler, subscription.Service)
-		default:
+		}
+		missing := describeMissingSink(subscription, services[subscription.Service])
+		if missing == "" {
 			continue
 		}
 		pass.Report(lint.Finding{
@@ -64,6 +60,19 @@ func checkSubscriptionDangling(pass *diagnosis.Pass) {
 				"restate subscriptions list"),
 		})
 	}
+}
+
+// describeMissingSink names the service or handler of subscription that does not exist, or returns
+// "". service is nil if it is not registered.
+func describeMissingSink(subscription *schema.Subscription, service *schema.ServiceRevision) string {
+	if service == nil {
+		return "service " + subscription.Service.String()
+	}
+	areHandlersKnown := subscription.Handler != "" && len(service.Handlers) > 0
+	if areHandlersKnown && !service.HasHandler(subscription.Handler) {
+		return fmt.Sprintf("handler %s of service %s", subscription.Handler, subscription.Service)
+	}
+	return ""
 }
 
 func reportMissingKafkaCluster(pass *diagnosis.Pass, subscription *schema.Subscription) {
@@ -102,19 +111,18 @@ func knownKafkaClusters(pass *diagnosis.Pass) (names map[text.Untrusted]bool, is
 	if len(running) >= len(nodes) && !runsWithClusters {
 		return names, true
 	}
-	isComplete = len(capture.Configs) >= len(nodes) && !slices.Contains(capture.EnvOverrides, setting)
-	listed := 0
+	var configured []string
 	for _, config := range capture.Configs {
 		tables, _ := config.Get(setting).([]any)
 		for _, table := range tables {
 			fields, _ := table.(map[string]any)
 			name, _ := fields["name"].(string)
 			names[text.Untrusted(name)] = true
-			listed++
-			// redacted, or a placeholder
-			isComplete = isComplete && name != "" && !strings.ContainsAny(name, "<$")
+			configured = append(configured, name)
 		}
 	}
-	hasOtherSource := runsWithClusters && listed == 0
-	return names, isComplete && !hasOtherSource
+	hasAllConfigs := len(capture.Configs) >= len(nodes) && !slices.Contains(capture.EnvOverrides, setting)
+	isRedactedOrPlaceholder := func(name string) bool { return name == "" || strings.ContainsAny(name, "<$") }
+	hasOtherSource := runsWithClusters && len(configured) == 0
+	return names, hasAllConfigs && !hasOtherSource && !slices.ContainsFunc(configured, isRedactedOrPlaceholder)
 }
