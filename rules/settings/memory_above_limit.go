@@ -46,12 +46,12 @@ func checkMemoryBudgets(pass *diagnosis.Pass, config *serverconfig.Server) {
 	names := []string{config.Spelling(rocksdbMemorySetting)}
 	for _, setting := range otherMemorySettings {
 		if bytes, given := serverconfig.ParseSize(config.FormatValue(setting)); given {
-			sum += min(bytes, 1<<50)
+			sum += min(bytes, 1<<50) // so that the sum cannot overflow
 			parts = append(parts, serverconfig.FormatSize(bytes)+" for "+setting)
 			names = append(names, config.Spelling(setting))
 		}
 	}
-	rocksdbFits := rocksdb <= limit/10*9
+	rocksdbFits := rocksdb <= limit/10*9 // 90%
 	if rocksdbFits && sum <= limit {
 		pass.RequireKnown(!slices.ContainsFunc(otherMemorySettings, config.Hides), reasonHiddenSettings)
 		return

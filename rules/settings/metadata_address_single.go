@@ -51,32 +51,40 @@ func checkMetadataAddressSingle(pass *diagnosis.Pass) {
 		if only == nil {
 			continue // the address may resolve to several servers
 		}
-		others := lists.Filter(members, func(n *snapshots.Node) bool { return n != only })
-		says := lint.Predicate{
-			One:  "cannot rejoin the cluster after a restart unless " + only.String() + " is up",
-			Many: "cannot rejoin the cluster after a restart unless " + only.String() + " is up",
-		}
-		finding := lint.Finding{
-			Subject:  lint.NodeSubject(node),
-			Observed: "metadata-client.addresses lists only one metadata server",
-			Expected: "the addresses of all metadata servers",
-			Why:      "If the node restarts while " + only.ID.String() + " is down, it cannot rejoin the cluster.",
-			Pos:      setting.Pos(),
-			Actions: actions.List{advice.Restart(
-				message.New("Add the addresses of {} to metadata-client.addresses of {}, and restart that node.",
-					others, node), node)},
-		}
-		if pass.Health.IsUnresponsive(node.ID) && pass.Health.IsUnresponsive(only.ID) {
-			finding.Why = only.ID.String() + " is down. If " + node.ID.String() + " is running, it is waiting for " +
-				only.ID.String() + "."
-		}
-		pass.ReportAs(says, finding)
+		reportSingleAddress(pass, node, only, members, setting)
 	}
+}
+
+// reportSingleAddress reports a node whose setting lists only one of the members of the metadata
+// store.
+func reportSingleAddress(
+	pass *diagnosis.Pass, node, only *snapshots.Node, members []*snapshots.Node, setting *evidence.Setting,
+) {
+	others := lists.Filter(members, func(n *snapshots.Node) bool { return n != only })
+	says := lint.Predicate{
+		One:  "cannot rejoin the cluster after a restart unless " + only.String() + " is up",
+		Many: "cannot rejoin the cluster after a restart unless " + only.String() + " is up",
+	}
+	finding := lint.Finding{
+		Subject:  lint.NodeSubject(node),
+		Observed: "metadata-client.addresses lists only one metadata server",
+		Expected: "the addresses of all metadata servers",
+		Why:      "If the node restarts while " + only.ID.String() + " is down, it cannot rejoin the cluster.",
+		Pos:      setting.Pos(),
+		Actions: actions.List{advice.Restart(
+			message.New("Add the addresses of {} to metadata-client.addresses of {}, and restart that node.",
+				others, node), node)},
+	}
+	if pass.Health.IsUnresponsive(node.ID) && pass.Health.IsUnresponsive(only.ID) {
+		finding.Why = only.ID.String() + " is down. If " + node.ID.String() + " is running, it is waiting for " +
+			only.ID.String() + "."
+	}
+	pass.ReportAs(says, finding)
 }
 
 // isSameEndpoint reports whether two addresses are valid and have the same host and port.
 func isSameEndpoint(a, b text.Untrusted) bool {
-	first, ok := cluster.ParseEndpoint(a)
-	second, both := cluster.ParseEndpoint(b)
-	return ok && both && first.Host == second.Host && first.Port == second.Port
+	first, isFirstValid := cluster.ParseEndpoint(a)
+	second, isSecondValid := cluster.ParseEndpoint(b)
+	return isFirstValid && isSecondValid && first.Host == second.Host && first.Port == second.Port
 }

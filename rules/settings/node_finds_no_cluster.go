@@ -24,35 +24,41 @@ var NodeFindsNoCluster = &lint.Rule{
 
 func checkNodeFindsNoCluster(pass *diagnosis.Pass) {
 	for _, configs := range plannedClusters(pass) {
-		first := slices.IndexFunc(configs, func(c *serverconfig.Server) bool {
-			_, shared := describeServers(c)
-			return c.AutoProvisions() && !shared
+		// The node that provisions the cluster need not find another.
+		provisioner := lists.FindFirst(configs, func(c *serverconfig.Server) bool {
+			return c.AutoProvisions() && !isSharedConfig(c)
 		})
-		owners := make(map[cluster.Endpoint]int)
+		owners := countEndpointOwners(configs)
 		for _, config := range configs {
-			for _, at := range settingEndpoints(config, "advertised-address") {
-				owners[at]++
+			if usesExternalMetadataStore(config) {
+				continue
 			}
-		}
-		for i, config := range configs {
-			_, shared := describeServers(config)
-			hasPeers := len(configs) > 1 || shared || configuredCopies(config) > 1
-			if hasPeers && i != first && !usesExternalMetadataStore(config) {
+			hasPeers := len(configs) > 1 || isSharedConfig(config) || configuredCopies(config) > 1
+			mustJoin := hasPeers && config != provisioner
+			if mustJoin {
 				requireSettings(pass, config, evidence.SettingMetadataAddresses)
 			}
-			onlyItself := i != first && hasPeers && listsOnlyOwnAddress(config, shared, owners)
-			noSource := lacksMetadataSource(config)
-			findsNoPeer := onlyItself || noSource
-			if findsNoPeer && !usesExternalMetadataStore(config) {
-				reportNoPeerAddress(pass, config, noSource)
+			findsOnlyItself := mustJoin && listsOnlyOwnAddress(config, owners)
+			if findsOnlyItself || lacksMetadataSource(config) {
+				reportNoPeerAddress(pass, config)
 			}
 		}
 	}
 }
 
-// reportNoPeerAddress reports a server that has the address of no other metadata server. noSource
-// is true if the server does not run one itself either.
-func reportNoPeerAddress(pass *diagnosis.Pass, config *serverconfig.Server, noSource bool) {
+// countEndpointOwners returns how many of configs advertise each endpoint.
+func countEndpointOwners(configs []*serverconfig.Server) map[cluster.Endpoint]int {
+	owners := make(map[cluster.Endpoint]int)
+	for _, config := range configs {
+		for _, endpoint := range settingEndpoints(config, "advertised-address") {
+			owners[endpoint]++
+		}
+	}
+	return owners
+}
+
+// reportNoPeerAddress reports a server that has the address of no other metadata server.
+func reportNoPeerAddress(pass *diagnosis.Pass, config *serverconfig.Server) {
 	name, shared := describeServers(config)
 	written := config.Spelling(evidence.SettingMetadataAddresses)
 	finding := lint.Finding{
@@ -64,7 +70,7 @@ func reportNoPeerAddress(pass *diagnosis.Pass, config *serverconfig.Server, noSo
 		Pos:      config.Pos(evidence.SettingMetadataAddresses),
 		Actions:  advice.New(actions.EditConfiguration, "Set {} to the addresses of all metadata servers.", written),
 	}
-	if noSource {
+	if lacksMetadataSource(config) {
 		finding.Why = "Without the metadata-server role, the node has no source of metadata and crashes on startup."
 	}
 	if config.Container != nil {
@@ -83,15 +89,16 @@ func reportNoPeerAddress(pass *diagnosis.Pass, config *serverconfig.Server, noSo
 // lacksMetadataSource reports whether a containerized node has neither the metadata-server role nor
 // the address of a metadata server.
 func lacksMetadataSource(config *serverconfig.Server) bool {
-	return config.Container != nil && settingMatches(config, "roles", "!none|metadata-") &&
+	return config.Container != nil && lacksRole(config, "metadata-") &&
 		!config.Has("metadata-client.address") &&
-		settingMatches(config, evidence.SettingMetadataAddresses, "^none$")
+		settingMatches(config, evidence.SettingMetadataAddresses, unsetPattern)
 }
 
-func listsOnlyOwnAddress(config *serverconfig.Server, shared bool, owners map[cluster.Endpoint]int) bool {
+func listsOnlyOwnAddress(config *serverconfig.Server, owners map[cluster.Endpoint]int) bool {
 	if !config.Has(evidence.SettingMetadataAddresses) {
 		return config.UsesDefault(evidence.SettingMetadataAddresses)
 	}
+	shared := isSharedConfig(config)
 	addresses := config.Strings(evidence.SettingMetadataAddresses)
 	return len(addresses) > 0 && lists.All(addresses, func(address string) bool {
 		return isOwnAddress(config, address, shared, owners)
@@ -102,19 +109,19 @@ func listsOnlyOwnAddress(config *serverconfig.Server, shared bool, owners map[cl
 // if several nodes use config, in which case a host name can resolve to any of them. owners counts
 // the servers that advertise each endpoint; an endpoint with several owners identifies none.
 func isOwnAddress(config *serverconfig.Server, address string, shared bool, owners map[cluster.Endpoint]int) bool {
-	at, ok := cluster.ParseEndpoint(address)
-	port := "5122"
+	target, ok := cluster.ParseEndpoint(address)
+	ownPort := "5122"
 	for _, own := range slices.Concat(config.Strings("bind-address"), config.Strings("advertised-address")) {
 		if own, ok := cluster.ParseEndpoint(own); ok {
-			port = own.Port
-			if own.Host == at.Host && own.Port == at.Port && !shared && owners[own] < 2 {
+			ownPort = own.Port
+			if own.Host == target.Host && own.Port == target.Port && !shared && owners[own] < 2 {
 				return true
 			}
 		}
 	}
-	if !ok || at.Port != port {
+	if !ok || target.Port != ownPort {
 		return false
 	}
-	isOwnContainer := !shared && config.Container != nil && at.Host == string(config.Container.Name)
-	return at.IsLoopback() || isOwnContainer
+	isOwnContainer := !shared && config.Container != nil && target.Host == string(config.Container.Name)
+	return target.IsLoopback() || isOwnContainer
 }

@@ -31,40 +31,41 @@ func checkPlannedClusterBroken(pass *diagnosis.Pass) {
 	hasVolume := func(c *serverconfig.Server) bool { return c.Container != nil && c.Container.DataVolume != "" }
 	var withVolume []*serverconfig.Server
 	for _, configs := range plannedClusters(pass) {
-		for _, all := range lists.GroupBy(configs, deploymentUnitOf) {
-			checkPlannedCluster(pass, all)
+		for _, servers := range lists.GroupBy(configs, deploymentUnitOf) {
+			checkPlannedCluster(pass, servers)
 		}
 		withVolume = append(withVolume, lists.Filter(configs, hasVolume)...)
 	}
 	volumeOf := func(c *serverconfig.Server) [3]string {
 		return [3]string{string(c.Source.Name), c.Container.Scope, c.Container.DataVolume}
 	}
-	for _, all := range lists.GroupBy(withVolume, volumeOf) {
-		reportDuplicateSetting(pass, all, "node-name",
+	for _, servers := range lists.GroupBy(withVolume, volumeOf) {
+		reportDuplicateSetting(pass, servers, "node-name",
 			"The servers share a volume, and would use the same data directory.")
 	}
 }
 
 // checkPlannedCluster checks the servers of one deployment unit that are meant to form a cluster.
-func checkPlannedCluster(pass *diagnosis.Pass, all []*serverconfig.Server) {
-	nodes := countContainerNodes(all)
-	hosts, ports := nodeHostsAndPorts(all)
+func checkPlannedCluster(pass *diagnosis.Pass, servers []*serverconfig.Server) {
+	nodes := countContainerNodes(servers)
+	hosts, ports := nodeHostsAndPorts(servers)
 	definesAllNodes := len(hosts) <= nodes
-	checkNeededRoles(pass, all, nodes > 0 && definesAllNodes)
-	reportDuplicateSetting(pass, all, "node-name",
+	if nodes > 0 && definesAllNodes {
+		checkNeededRoles(pass, servers)
+	}
+	reportDuplicateSetting(pass, servers, "node-name",
 		"A node looks up its entry by name, so only one of these nodes can run.")
-	reportDuplicateSetting(pass, all, "advertised-address", "Peers can reach only one node at this address.")
-	reportDuplicateSetting(pass, all, "force-node-id", "Only one node can join with this id.")
-	for _, config := range all {
+	reportDuplicateSetting(pass, servers, "advertised-address", "Peers can reach only one node at this address.")
+	reportDuplicateSetting(pass, servers, "force-node-id", "Only one node can join with this id.")
+	for _, config := range servers {
 		requireAllSources(pass, config)
 		requireSettings(pass, config, "roles", "default-replication")
 		if len(hosts) > 1 {
 			checkHostLocalAddress(pass, config)
 		}
 		checkMetadataPorts(pass, config, ports)
-		_, isShared := describeServers(config)
-		hasReplicas := isShared && nodes > 1
-		hasPeers := len(all) > 1 || hasReplicas
+		hasReplicas := isSharedConfig(config) && nodes > 1
+		hasPeers := len(servers) > 1 || hasReplicas
 		if hasPeers && definesAllNodes {
 			checkEnoughNodes(pass, config, nodes)
 		}
@@ -77,36 +78,34 @@ func checkPlannedCluster(pass *diagnosis.Pass, all []*serverconfig.Server) {
 
 // nodeHostsAndPorts returns the non-local hosts that the servers name, and the ports on which they
 // may listen for other nodes.
-func nodeHostsAndPorts(all []*serverconfig.Server) (hosts, ports map[string]bool) {
+func nodeHostsAndPorts(servers []*serverconfig.Server) (hosts, ports map[string]bool) {
 	hosts = make(map[string]bool)
 	ports = map[string]bool{"5122": true}
-	for _, config := range all {
+	for _, config := range servers {
 		own := append(settingEndpoints(config, "advertised-address"), settingEndpoints(config, "bind-address")...)
-		for _, at := range own {
-			ports[at.Port] = true
+		for _, endpoint := range own {
+			ports[endpoint.Port] = true
 		}
 		ports[config.FormatValue("bind-port")] = true
-		for _, at := range append(own, metadataServerEndpoints(config)...) {
-			hosts[at.Host] = !at.IsHostLocal()
+		for _, endpoint := range append(own, metadataServerEndpoints(config)...) {
+			hosts[endpoint.Host] = !endpoint.IsHostLocal()
 		}
 	}
-	maps.DeleteFunc(hosts, func(_ string, known bool) bool { return !known })
+	maps.DeleteFunc(hosts, func(_ string, isRemote bool) bool { return !isRemote })
 	return hosts, ports
 }
 
-// checkNeededRoles reports the roles that none of the servers has, if they are the whole cluster.
-func checkNeededRoles(pass *diagnosis.Pass, all []*serverconfig.Server, isWholeCluster bool) {
-	releases := lists.Map(all, func(config *serverconfig.Server) cluster.Release {
+// checkNeededRoles reports the roles that none of the servers has. They must be the whole cluster.
+func checkNeededRoles(pass *diagnosis.Pass, servers []*serverconfig.Server) {
+	releases := lists.Map(servers, func(config *serverconfig.Server) cluster.Release {
 		return releaseForConfig(pass, config)
 	})
 	oldest := cluster.Exactly(slices.MinFunc(releases, cluster.Release.Compare))
-	for _, role := range cluster.NeededRoles(oldest, lists.All(all, hasReplicatedLogs)) {
-		without := func(config *serverconfig.Server) bool {
-			return settingMatches(config, "roles", "!none|"+string(role))
-		}
-		if isWholeCluster && lists.All(all, without) {
-			written := all[0].Spelling("roles")
-			reportSetting(pass, all[0], "roles", lint.Finding{
+	for _, role := range cluster.NeededRoles(oldest, lists.All(servers, hasReplicatedLogs)) {
+		without := func(config *serverconfig.Server) bool { return lacksRole(config, string(role)) }
+		if lists.All(servers, without) {
+			written := servers[0].Spelling("roles")
+			reportSetting(pass, servers[0], "roles", lint.Finding{
 				Title:    "No node has the " + string(role) + " role",
 				Expected: written + " with " + string(role) + " on some nodes",
 				Why:      inspect.EffectOfMissingRole(role),
@@ -118,11 +117,11 @@ func checkNeededRoles(pass *diagnosis.Pass, all []*serverconfig.Server, isWholeC
 }
 
 func checkHostLocalAddress(pass *diagnosis.Pass, config *serverconfig.Server) {
-	for _, at := range settingEndpoints(config, "advertised-address") {
-		if at.IsHostLocal() {
+	for _, endpoint := range settingEndpoints(config, "advertised-address") {
+		if endpoint.IsHostLocal() {
 			name := serverName(config)
 			reportSetting(pass, config, "advertised-address", lint.Finding{
-				Title:    "Other nodes cannot reach " + name + " at " + text.Untrusted(at.Host).String(),
+				Title:    "Other nodes cannot reach " + name + " at " + text.Untrusted(endpoint.Host).String(),
 				Expected: "an address that the other nodes can reach",
 				Why:      "With this address, each peer connects to itself and considers the node dead.",
 				Actions: advice.New(actions.EditConfiguration,
@@ -135,12 +134,12 @@ func checkHostLocalAddress(pass *diagnosis.Pass, config *serverconfig.Server) {
 // checkMetadataPorts reports metadata server addresses with the default port of the ingress or the
 // admin API, unless that port is among nodePorts.
 func checkMetadataPorts(pass *diagnosis.Pass, config *serverconfig.Server, nodePorts map[string]bool) {
-	for _, at := range metadataServerEndpoints(config) {
-		isClientPort := at.Port == "8080" || at.Port == "9070"
-		if isClientPort && !nodePorts[at.Port] {
+	for _, endpoint := range metadataServerEndpoints(config) {
+		isClientPort := endpoint.Port == "8080" || endpoint.Port == "9070"
+		if isClientPort && !nodePorts[endpoint.Port] {
 			written := config.Spelling(evidence.SettingMetadataAddresses)
 			reportSetting(pass, config, evidence.SettingMetadataAddresses, lint.Finding{
-				Title:    written + " uses port " + at.Port + ", which is not the node-to-node port",
+				Title:    written + " uses port " + endpoint.Port + ", which is not the node-to-node port",
 				Expected: "the advertised addresses of the metadata servers",
 				Why:      "The node cannot find the cluster at this port, and waits indefinitely.",
 				Actions: advice.New(actions.EditConfiguration,
@@ -208,16 +207,16 @@ func hasReplicatedLogs(config *serverconfig.Server) bool {
 
 // reportDuplicateSetting reports servers that have the same value for a setting that must be unique
 // per node. why explains the consequence.
-func reportDuplicateSetting(pass *diagnosis.Pass, all []*serverconfig.Server, setting, why string) {
-	set := lists.Filter(all, func(c *serverconfig.Server) bool { return c.Get(setting) != nil })
+func reportDuplicateSetting(pass *diagnosis.Pass, servers []*serverconfig.Server, setting, why string) {
+	set := lists.Filter(servers, func(c *serverconfig.Server) bool { return c.Get(setting) != nil })
 	for _, same := range lists.GroupBy(set, func(c *serverconfig.Server) string { return c.FormatValue(setting) }) {
 		last := same[len(same)-1]
 		value := same[0].FormatValue(setting)
 		written := last.Spelling(setting)
 		// a Kubernetes operator may override a file
-		copied := last.Container != nil && last.Container.Replicas > 1 &&
+		isSharedByReplicas := last.Container != nil && last.Container.Replicas > 1 &&
 			!last.Container.HasExternalSettings && written != setting
-		isUnique := len(same) == 1 && !copied
+		isUnique := len(same) == 1 && !isSharedByReplicas
 		if isUnique || serverconfig.PlaceholderPattern.MatchString(value) {
 			continue
 		}

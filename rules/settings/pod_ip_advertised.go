@@ -36,30 +36,33 @@ func checkPodIPAdvertised(pass *diagnosis.Pass) {
 			continue
 		}
 		for _, config := range metadataServers {
-			if config.Container == nil || !config.Container.AdvertisesPodIP {
-				continue
+			if config.Container != nil && config.Container.AdvertisesPodIP {
+				pass.Report(podIPFinding(config))
 			}
-			setting := "advertised-address"
-			observed := "an address from status.podIP"
-			if !config.Has(setting) && config.Has("advertised-host") {
-				setting = "advertised-host"
-			} else if !config.Has(setting) {
-				observed = "no advertised-address, so Restate advertises the IP address"
-			}
-			pass.Report(lint.Finding{
-				Subject:  serverSubject(config, setting),
-				Title:    "The metadata servers of " + serverName(config) + " advertise the IP addresses of their pods",
-				Observed: observed,
-				Expected: "the stable DNS name of each pod",
-				Why: "Metadata servers look for each other at the addresses that they last advertised. " +
-					"If most pods restart together and get new IP addresses, the cluster never regains its quorum.",
-				Pos: config.Pos(setting),
-				Actions: advice.New(actions.EditConfiguration,
-					"Set RESTATE_ADVERTISED_ADDRESS to http://$(POD_NAME).SERVICE:5122, "+
-						"with POD_NAME from metadata.name and the StatefulSet's headless service. "+
-						"Roll the change out to one pod at a time."),
-			})
 		}
+	}
+}
+
+func podIPFinding(config *serverconfig.Server) lint.Finding {
+	setting := "advertised-address"
+	observed := "an address from status.podIP"
+	if !config.Has(setting) && config.Has("advertised-host") {
+		setting = "advertised-host"
+	} else if !config.Has(setting) {
+		observed = "no advertised-address, so Restate advertises the IP address"
+	}
+	return lint.Finding{
+		Subject:  serverSubject(config, setting),
+		Title:    "The metadata servers of " + serverName(config) + " advertise the IP addresses of their pods",
+		Observed: observed,
+		Expected: "the stable DNS name of each pod",
+		Why: "Metadata servers look for each other at the addresses that they last advertised. " +
+			"If most pods restart together and get new IP addresses, the cluster never regains its quorum.",
+		Pos: config.Pos(setting),
+		Actions: advice.New(actions.EditConfiguration,
+			"Set RESTATE_ADVERTISED_ADDRESS to http://$(POD_NAME).SERVICE:5122, "+
+				"with POD_NAME from metadata.name and the StatefulSet's headless service. "+
+				"Roll the change out to one pod at a time."),
 	}
 }
 

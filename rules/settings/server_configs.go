@@ -37,6 +37,18 @@ func serverName(c *serverconfig.Server) string {
 	return name
 }
 
+// isSharedConfig reports whether several servers use config, according to describeServers.
+func isSharedConfig(config *serverconfig.Server) bool {
+	_, several := describeServers(config)
+	return several
+}
+
+// lacksRole reports whether config is known to list roles, and none of their names contains role.
+// Without the setting, a node has all roles.
+func lacksRole(config *serverconfig.Server, role string) bool {
+	return settingMatches(config, "roles", "!none|"+role)
+}
+
 // countContainerNodes returns the number of nodes that the container definitions among the
 // configurations start.
 func countContainerNodes(all []*serverconfig.Server) (nodes int) {
@@ -87,26 +99,18 @@ func plannedClusters(pass *diagnosis.Pass) (clusters [][]*serverconfig.Server) {
 	if !pass.Capture.HasOnlySettings() {
 		return nil
 	}
-	related := make(map[any]int)
+	clusterByKey := make(map[any]int)
 	for _, config := range pass.Capture.Configs {
 		pass.RequireKnown(config.Container == nil || !config.Container.IsAutoscaled, reasonAutoscaler)
 		isScaledToZero := config.Container != nil && config.Container.Replicas == 0
 		if config.Mounted || isScaledToZero {
 			continue
 		}
-		var keys []any
-		if config.ClusterName != "" {
-			keys = append(keys, config.ClusterName)
-		}
-		for _, at := range metadataServerEndpoints(config) {
-			if config.Container != nil && !at.IsHostLocal() {
-				keys = append(keys, discoveryAddress{deploymentUnitOf(config), at})
-			}
-		}
+		keys := clusterKeys(config)
 		i := len(clusters)
 		for _, key := range keys {
-			if place, known := related[key]; known {
-				i = place
+			if index, known := clusterByKey[key]; known {
+				i = index
 				break
 			}
 		}
@@ -115,10 +119,24 @@ func plannedClusters(pass *diagnosis.Pass) (clusters [][]*serverconfig.Server) {
 		}
 		clusters[i] = append(clusters[i], config)
 		for _, key := range keys {
-			related[key] = i
+			clusterByKey[key] = i
 		}
 	}
 	return clusters
+}
+
+// clusterKeys returns the values that config shares with the other servers of its cluster: the
+// cluster name, and a discoveryAddress for each metadata server.
+func clusterKeys(config *serverconfig.Server) (keys []any) {
+	if config.ClusterName != "" {
+		keys = append(keys, config.ClusterName)
+	}
+	for _, at := range metadataServerEndpoints(config) {
+		if config.Container != nil && !at.IsHostLocal() {
+			keys = append(keys, discoveryAddress{deploymentUnitOf(config), at})
+		}
+	}
+	return keys
 }
 
 // A deploymentUnit identifies servers that are deployed together: those of one file and one

@@ -65,21 +65,7 @@ func reportIgnoredLiveSettings(pass *diagnosis.Pass) {
 	if capture.Live == nil || target.IsZero() || !requireKnownRelease(pass, target) {
 		return
 	}
-	var names []string
-	reports := make(map[string][]*evidence.Setting)
-	for i := range capture.Live.Settings {
-		setting := &capture.Live.Settings[i]
-		name := serverconfig.IgnoredPrefix(setting.Key, target)
-		node := capture.Nodes.Get(setting.Node)
-		if name == "" || node == nil || serverconfig.IgnoredPrefix(setting.Key, node.Release) != "" ||
-			!serverconfig.IsCustomized(setting.Key, node.Release, setting.HasValue) {
-			continue
-		}
-		if reports[name] == nil {
-			names = append(names, name)
-		}
-		reports[name] = append(reports[name], setting)
-	}
+	names, reports := newlyIgnoredSettings(capture, target)
 	for _, name := range names {
 		renamed := serverconfig.SuggestName(name, target)
 		showsSetting := func(config *serverconfig.Server) bool {
@@ -102,6 +88,31 @@ func reportIgnoredLiveSettings(pass *diagnosis.Pass) {
 		}
 		pass.Report(finding)
 	}
+}
+
+// newlyIgnoredSettings returns the names of the customized settings that running nodes read and
+// target does not, and the nodes' reports of each. capture must have live state.
+func newlyIgnoredSettings(
+	capture *evidence.Capture, target cluster.Release,
+) (names []string, reports map[string][]*evidence.Setting) {
+	reports = make(map[string][]*evidence.Setting)
+	for i := range capture.Live.Settings {
+		setting := &capture.Live.Settings[i]
+		name := serverconfig.IgnoredPrefix(setting.Key, target)
+		node := capture.Nodes.Get(setting.Node)
+		if name == "" || node == nil {
+			continue
+		}
+		isAlreadyIgnored := serverconfig.IgnoredPrefix(setting.Key, node.Release) != ""
+		if isAlreadyIgnored || !serverconfig.IsCustomized(setting.Key, node.Release, setting.HasValue) {
+			continue
+		}
+		if reports[name] == nil {
+			names = append(names, name)
+		}
+		reports[name] = append(reports[name], setting)
+	}
+	return names, reports
 }
 
 // newIgnoredSettingFinding returns a finding, without position and actions, for a setting that

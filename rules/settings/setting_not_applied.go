@@ -124,19 +124,25 @@ func matchesConfiguredValue(running *evidence.Setting, value any) (same, known b
 		if running.HasValue(value) {
 			return true, true
 		}
-		forms := []string{value} // 5m can mean five minutes or five megabytes
-		if bytes, ok := serverconfig.ParseSize(value); ok {
-			forms = append(forms, serverconfig.FormatSize(bytes))
-		}
-		if duration, ok := serverconfig.ParseDuration(value); ok {
-			forms = append(forms, text.FormatDuration(duration))
-		}
 		if slices.Contains(comparableStringSettings, running.Key) {
 			return running.URLKey() == evidence.URLKey(value), true
 		}
-		return slices.ContainsFunc(forms, running.HasValue), len(forms) > 1
+		forms := canonicalQuantities(value)
+		return slices.ContainsFunc(forms, running.HasValue), len(forms) > 0
 	}
 	return false, false
+}
+
+// canonicalQuantities returns value as a node reports a size, and as it reports a duration, as far
+// as value is either. "5m" can mean five megabytes or five minutes.
+func canonicalQuantities(value string) (forms []string) {
+	if bytes, ok := serverconfig.ParseSize(value); ok {
+		forms = append(forms, serverconfig.FormatSize(bytes))
+	}
+	if duration, ok := serverconfig.ParseDuration(value); ok {
+		forms = append(forms, text.FormatDuration(duration))
+	}
+	return forms
 }
 
 // comparableStringSettings are the string settings whose values have only one spelling.

@@ -341,9 +341,8 @@ func findPortConflict(config *serverconfig.Server) string {
 		setting, host, port := l.bindAddress(config)
 		other, taken := used[port]
 		switch {
-		case settingMatches(config, "roles", "!none|"+l.role):
-			// listeners on different addresses can share a port
-		case host != "" || port == "0":
+		case lacksRole(config, l.role):
+		case host != "" || port == "0": // listeners on different addresses can share a port
 		case setting != "" && config.Get(setting) == nil: // the value is hidden
 		case taken:
 			return cmp.Or(setting, other)
@@ -404,10 +403,10 @@ func findRaftTickConflict(config *serverconfig.Server) string {
 	const election, heartbeat = "metadata-server.raft-election-tick", "metadata-server.raft-heartbeat-tick"
 	ticks := map[string]int64{election: 10, heartbeat: 2}
 	setting := ""
-	for name := range ticks {
+	for _, name := range []string{election, heartbeat} {
 		if given, ok := config.Get(name).(int64); ok {
 			ticks[name] = given
-			setting = max(setting, name)
+			setting = name
 		}
 	}
 	if ticks[election] > ticks[heartbeat] {

@@ -35,7 +35,7 @@ func checkSettingsDiffer(pass *diagnosis.Pass) {
 	if pass.Capture.HasOnlySettings() {
 		for _, configs := range plannedClusters(pass) {
 			for _, config := range configs {
-				if _, isShared := describeServers(config); isShared || len(configs) > 1 {
+				if isSharedConfig(config) || len(configs) > 1 {
 					requireSettings(pass, config, autoProvisionSetting)
 				}
 				if len(configs) > 1 {
@@ -68,20 +68,26 @@ func compareSettings(pass *diagnosis.Pass, nodes []nodeSettings) {
 		if key == autoProvisionSetting {
 			checkAutoProvision(pass, nodes)
 		} else if len(groups) > 1 && pass.RequireKnown(len(minors) < 2, "the nodes run different releases") {
-			values := lists.Map(groups, func(group []nodeSettings) string { return describeValue(group, key) })
-			pass.Report(lint.Finding{
-				Subject:      lint.SettingSubject(key),
-				Title:        "The nodes have different values for " + key,
-				ShowObserved: true,
-				Observed:     strings.Join(values, "; "),
-				Expected:     "the same value on all nodes",
-				Why:          "Nodes behave differently where they must agree.",
-				// the last group has a non-empty value
-				Pos: groups[len(groups)-1][0].position(key),
-				Actions: actions.List{advice.Restart(
-					message.New("Set {} to the same value on all nodes, and restart them one at a time.", key))},
-			})
+			pass.Report(differentValuesFinding(key, groups))
 		}
+	}
+}
+
+// differentValuesFinding returns the finding for the setting key. groups are the result of
+// groupBySettingValue.
+func differentValuesFinding(key string, groups [][]nodeSettings) lint.Finding {
+	values := lists.Map(groups, func(group []nodeSettings) string { return describeValue(group, key) })
+	return lint.Finding{
+		Subject:      lint.SettingSubject(key),
+		Title:        "The nodes have different values for " + key,
+		ShowObserved: true,
+		Observed:     strings.Join(values, "; "),
+		Expected:     "the same value on all nodes",
+		Why:          "Nodes behave differently where they must agree.",
+		// the last group has a non-empty value
+		Pos: groups[len(groups)-1][0].position(key),
+		Actions: actions.List{advice.Restart(
+			message.New("Set {} to the same value on all nodes, and restart them one at a time.", key))},
 	}
 }
 
@@ -197,29 +203,32 @@ func collectNodeSettings(pass *diagnosis.Pass) (nodes []nodeSettings) {
 		named := lists.Filter(capture.Configs, func(c *serverconfig.Server) bool { return c.NodeName != "" })
 		return collectConfigSettings(named)
 	}
-	indexByNode := make(map[cluster.NodeID]int)
+	valuesByNode := make(map[cluster.NodeID]map[string]string)
 	for i := range capture.Live.Settings {
 		setting := &capture.Live.Settings[i]
-		place, known := indexByNode[setting.Node]
-		if !known {
-			place = len(nodes)
-			indexByNode[setting.Node] = place
-			at := func(key string) text.Position { return liveSetting(pass, setting.Node, key).Pos() }
-			nodes = append(nodes, nodeSettings{
-				name:      setting.Node.String(),
-				values:    make(map[string]string),
-				position:  at,
-				isPartial: capture.LacksRows(documents.LiveConfig, setting.Node),
-				lacksWorkerRole: capture.Nodes.Class(setting.Node) == cluster.Registered &&
-					!inspect.IsWorker(capture.Nodes.Get(setting.Node)),
-			})
+		if valuesByNode[setting.Node] == nil {
+			node := newRunningNodeSettings(pass, setting.Node)
+			valuesByNode[setting.Node] = node.values
+			nodes = append(nodes, node)
 		}
 		if isComparedSetting(setting.Key) {
-			nodes[place].values[setting.Key] = cmp.Or(setting.Value, hiddenValuePrefix+
-				strconv.FormatUint(setting.Hash, 16))
+			hash := hiddenValuePrefix + strconv.FormatUint(setting.Hash, 16)
+			valuesByNode[setting.Node][setting.Key] = cmp.Or(setting.Value, hash)
 		}
 	}
 	return nodes
+}
+
+// newRunningNodeSettings returns the nodeSettings of a running node, as yet without values.
+func newRunningNodeSettings(pass *diagnosis.Pass, id cluster.NodeID) nodeSettings {
+	nodes := pass.Capture.Nodes
+	return nodeSettings{
+		name:            id.String(),
+		values:          make(map[string]string),
+		position:        func(key string) text.Position { return liveSetting(pass, id, key).Pos() },
+		isPartial:       pass.Capture.LacksRows(documents.LiveConfig, id),
+		lacksWorkerRole: nodes.Class(id) == cluster.Registered && !inspect.IsWorker(nodes.Get(id)),
+	}
 }
 
 // collectConfigSettings returns the compared settings of each server configuration.
@@ -231,7 +240,7 @@ func collectConfigSettings(configs []*serverconfig.Server) (nodes []nodeSettings
 			values:            make(map[string]string),
 			position:          config.Pos,
 			shared:            several,
-			lacksWorkerRole:   settingMatches(config, "roles", "!none|"+string(cluster.RoleWorker)),
+			lacksWorkerRole:   lacksRole(config, string(cluster.RoleWorker)),
 			autoProvisionName: config.Spelling(autoProvisionSetting),
 		}
 		for key := range config.All() {
