@@ -170,18 +170,10 @@ func (b *builder) addLogOutages(partition *Partition, leader, next leadership, a
 }
 
 // mayHaveEndedBefore reports whether l is inferred, and its node stopped running the partition
-// shortly before the given time. Another node may then have taken over without logging it.
+// shortly before the given time. Another node may then have taken over without logging it. A later
+// start of the processor proves nothing, because followers log their starts too.
 func (l leadership) mayHaveEndedBefore(at Time, messages []message) bool {
-	if l.epoch != 0 {
-		return false
-	}
-	for _, m := range slices.Backward(startingBetween(messages, at-briefDowntime, at)) {
-		isStartOrStop := m.Kind == serverlog.ProcessorStopped || m.Kind == serverlog.ProcessorStarted
-		if m.Process.Node.ID == l.ID && isStartOrStop {
-			return m.Kind == serverlog.ProcessorStopped
-		}
-	}
-	return false
+	return l.epoch == 0 && slices.ContainsFunc(startingBetween(messages, at-briefDowntime, at), l.isOwnStop)
 }
 
 // hasDisabledScheduler reports whether the leader logged a disabled scheduler when it took over.
