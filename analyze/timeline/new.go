@@ -181,7 +181,7 @@ func (t *Timeline) describeMerged(event *Event) {
 	if event.LastTime > event.Time+briefDowntime && event.Count > 1 {
 		event.Description += ", " + wording.Count(event.Count, "time") + " until " + t.FormatTime(event.LastTime)
 	}
-	isPassive := Cause(event.Kind) == Isolated || Cause(event.Kind) == Slow
+	isPassive := strings.HasPrefix(causePhrases[Cause(event.Kind)], "was ")
 	if isPassive && len(event.nodeNames) > 1 {
 		event.Description = pluralizePhrase(event.Description)
 	}

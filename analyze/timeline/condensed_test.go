@@ -1,0 +1,23 @@
+package timeline
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestCondensedEvents_VerbAgreesWithSeveralNodes(t *testing.T) {
+	for cause, phrase := range causePhrases {
+		var history Timeline
+		for _, name := range []string{"n1", "n2"} {
+			node := nodeHistory{displayName: name}
+			history.Events = append(history.Events, node.newEvent(minute, string(cause), "%s: it was late", phrase))
+		}
+		events := history.CondensedEvents(0)
+		if len(events) != 1 {
+			t.Fatalf("%s: got %d events, want 1", cause, len(events))
+		}
+		if title := events[0].Title; strings.Contains(title, "n2 was") || !strings.HasSuffix(title, "it was late") {
+			t.Errorf("%s: %q", cause, title)
+		}
+	}
+}
