@@ -242,11 +242,12 @@ func firstLabelledOffset(marks []laneMark) float64 {
 	return 100
 }
 
-// A partitionGroup holds the partitions that share a lane, which shows the first of them.
+// A partitionGroup holds the partitions that share a lane.
 type partitionGroup struct {
 	ids     []cluster.PartitionID
-	first   *timeline.Partition
-	longest timeline.Time // the duration of the longest outage
+	drawn   *timeline.Partition // the first partition, or the union of all if isMixed
+	longest timeline.Time       // the duration of the longest outage
+	isMixed bool                // the partitions have different marks
 }
 
 // groupPartitions returns a group for each partition. Above maxPartitionLanes, partitions that were
@@ -258,22 +259,31 @@ func (b *timelineChart) groupPartitions() []*partitionGroup {
 	}
 	groups := lists.Map(lists.GroupBy(b.Partitions, b.laneShape), b.newPartitionGroup)
 	slices.SortStableFunc(groups, func(x, y *partitionGroup) int {
-		return cmp.Or(cmp.Compare(y.longest, x.longest), cmp.Compare(len(x.first.Unknown), len(y.first.Unknown)))
+		return cmp.Or(cmp.Compare(y.longest, x.longest), cmp.Compare(len(x.drawn.Unknown), len(y.drawn.Unknown)))
 	})
 	if len(groups) <= maxPartitionLanes {
 		return groups
 	}
-	last := groups[maxPartitionLanes-1]
-	for _, rest := range groups[maxPartitionLanes:] {
-		last.ids = append(last.ids, rest.ids...)
-	}
-	slices.Sort(last.ids)
+	groups[maxPartitionLanes-1].absorb(groups[maxPartitionLanes:])
 	return groups[:maxPartitionLanes]
 }
 
-// laneShape returns a key that is equal for partitions whose marks have the same offsets, rounded
-// to whole percents.
-func (b *timelineChart) laneShape(partition timeline.Partition) (shape string) {
+// absorb adds the partitions of others to g, whose lane then shows the marks of all of them.
+func (g *partitionGroup) absorb(others []*partitionGroup) {
+	var drawn []*timeline.Partition
+	for _, other := range others {
+		g.ids = append(g.ids, other.ids...)
+		drawn = append(drawn, other.drawn)
+	}
+	slices.Sort(g.ids)
+	g.drawn = g.drawn.Union(drawn...)
+	g.isMixed = true
+}
+
+// laneShape returns a key that is equal for partitions whose marks have the same classes and
+// offsets, rounded to whole percents.
+func (b *timelineChart) laneShape(partition timeline.Partition) string {
+	shape := fmt.Sprintf("%d outages: ", len(partition.Outages))
 	for _, span := range slices.Concat(partition.Outages, partition.Unknown) {
 		shape += fmt.Sprintf("%.0f-%.0f ", b.offsetOf(span.From), b.offsetOf(cmp.Or(span.To, b.To)))
 	}
@@ -281,11 +291,11 @@ func (b *timelineChart) laneShape(partition timeline.Partition) (shape string) {
 }
 
 func (b *timelineChart) newPartitionGroup(partitions []timeline.Partition) *partitionGroup {
-	group := &partitionGroup{first: &partitions[0]}
+	group := &partitionGroup{drawn: &partitions[0]}
 	for _, partition := range partitions {
 		group.ids = append(group.ids, partition.ID)
 	}
-	for _, outage := range group.first.Outages {
+	for _, outage := range group.drawn.Outages {
 		group.longest = max(group.longest, cmp.Or(outage.To, b.To)-outage.From)
 	}
 	return group
@@ -300,8 +310,11 @@ func (b *timelineChart) addPartitionLanes() {
 		}
 		description := wording.Capitalize(lane.Title) +
 			wording.Plural(len(group.ids), " was unavailable", " were unavailable")
-		marks := b.newMarks("unavailable", description, group.first.Outages)
-		for _, u := range group.first.Unknown {
+		if group.isMixed {
+			description = "At least one of " + lane.Title + " was unavailable"
+		}
+		marks := b.newMarks("unavailable", description, group.drawn.Outages)
+		for _, u := range group.drawn.Unknown {
 			marks = append(marks, laneMark{
 				Class: "unknown",
 				From:  b.offsetOf(u.From),
@@ -309,7 +322,7 @@ func (b *timelineChart) addPartitionLanes() {
 				Title: "Unknown: the leader's server log is missing",
 			})
 		}
-		b.addLane(lane, cmp.Or(group.first.Since, b.From), marks)
+		b.addLane(lane, cmp.Or(group.drawn.Since, b.From), marks)
 	}
 }
 

@@ -338,3 +338,17 @@ type Partition struct {
 	Outages []Interval `json:"outages"`
 	Unknown []Interval `json:"unknown,omitempty"`
 }
+
+// Union returns a copy of p that also has the outages and the unknown intervals of others.
+// Overlapping intervals are joined.
+func (p Partition) Union(others ...*Partition) *Partition {
+	outages := slices.Clone(p.Outages)
+	unknown := slices.Clone(p.Unknown)
+	for _, other := range others {
+		outages = append(outages, other.Outages...)
+		unknown = append(unknown, other.Unknown...)
+	}
+	p.Outages = mergeOverlapping(outages)
+	p.Unknown = mergeOverlapping(unknown)
+	return &p
+}

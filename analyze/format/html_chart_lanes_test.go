@@ -1,0 +1,40 @@
+package format
+
+import (
+	"slices"
+	"testing"
+
+	"restate-lint/analyze/timeline"
+	"restate-lint/snapshots/cluster"
+)
+
+func morePartitionsThanLanes() []timeline.Partition {
+	partitions := make([]timeline.Partition, maxPartitionLanes+2)
+	for i := range partitions {
+		partitions[i].ID = cluster.PartitionID(i)
+	}
+	return partitions
+}
+
+func TestTimelineChart_LastLaneShowsAllItsPartitions(t *testing.T) {
+	partitions := morePartitionsThanLanes()
+	for i := range partitions {
+		partitions[i].Outages = []timeline.Interval{seconds(1, 50-i)}
+	}
+	partitions[8].Outages = []timeline.Interval{seconds(70, 80)}
+	partitions[9].Unknown = []timeline.Interval{seconds(90, 95)}
+	lanes := lanesOf(timeline.Timeline{Partitions: partitions})
+	if got, want := lanes[len(lanes)-1], "7-9 unavailable:1-43 unavailable:70-80 unknown:90-95"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestTimelineChart_OutageSharesNoLaneWithUnknownState(t *testing.T) {
+	partitions := morePartitionsThanLanes()
+	partitions[0].Unknown = []timeline.Interval{seconds(10, 20)}
+	partitions[1].Outages = partitions[0].Unknown
+	want := []string{"1 unavailable:10-20", "2-9", "0 unknown:10-20"}
+	if got := lanesOf(timeline.Timeline{Partitions: partitions}); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
