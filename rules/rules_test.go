@@ -17,6 +17,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation/actions"
+	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/ruletest"
 	"restate-lint/rules"
 	"restate-lint/snapshots/documents"

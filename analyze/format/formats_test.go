@@ -31,6 +31,7 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/testing/invariant"
+	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/testoutput"
 	"restate-lint/internal/testing/testresult"
 	"restate-lint/rules"

@@ -1,5 +1,6 @@
 // Package cases_test runs the program on real captures, and compares its answers with what was true
-// of the clusters. The cases are data: see ../testdata/README.md.
+// of the clusters. The cases are data: see ../testdata/README.md. What must hold for every capture
+// is in all_captures_test.go.
 package cases_test
 
 import (
@@ -74,7 +75,7 @@ func TestCases(t *testing.T) {
 					if c.Edit != nil {
 						args[len(args)-1] = editedCopy(t, args[len(args)-1], c.Edit)
 					}
-					got := run(t, args, len(c.JSON) > 0)
+					got := c.answerTo(t, args)
 					if failures := c.failures(got); failures != nil {
 						t.Errorf("%s\n\n%s", strings.Join(failures, "\n"), got.text)
 					}
@@ -151,16 +152,24 @@ func editedCopy(t *testing.T, capture string, edits []edit) string {
 	return dir
 }
 
-// run runs the program once, for both the text and the JSON report.
-func run(t *testing.T, args []string, wantsJSON bool) answer {
-	file := filepath.Join(t.TempDir(), "report.json")
-	if wantsJSON {
-		args = append(args, "--format=text", "--format=json="+file)
-	}
+// run runs the program inside the test process.
+func run(args ...string) answer {
 	var stdout, stderr strings.Builder
-	exit := commands.Run(args, commands.Environment{Stdout: &stdout, Stderr: &stderr, Getenv: func(string) string { return "" }})
+	env := commands.Environment{Stdout: &stdout, Stderr: &stderr, Getenv: func(string) string { return "" }}
+	exit := commands.Run(args, env)
+	return answer{exit: exit, text: stdout.String() + stderr.String()}
+}
+
+// answerTo runs the program once, for the text and, if c has statements about it, the JSON report.
+func (c testCase) answerTo(t *testing.T, args []string) answer {
+	if len(c.JSON) == 0 {
+		return run(args...)
+	}
+	file := filepath.Join(t.TempDir(), "report.json")
+	got := run(append(args, "--format=text", "--format=json="+file)...)
 	report, _ := os.ReadFile(file) // without a report, every statement about it fails
-	return answer{exit, stdout.String() + stderr.String(), string(report)}
+	got.json = string(report)
+	return got
 }
 
 // failures describes each statement of c that does not hold for got.
@@ -177,9 +186,10 @@ func (c testCase) failures(got answer) (failures []string) {
 			fail("%s proves nothing, because the report has no %s", path, containerOf(path))
 		}
 	}
+	withoutNames := namedNode.ReplaceAllString(got.text, "$1")
 	matches := func(pattern string) bool {
 		compiled := regexp.MustCompile(strings.ReplaceAll(pattern, " ", `\s+`))
-		return compiled.MatchString(got.text) || compiled.MatchString(namedNode.ReplaceAllString(got.text, "$1"))
+		return compiled.MatchString(got.text) || compiled.MatchString(withoutNames)
 	}
 	for _, pattern := range c.Says {
 		if !matches(pattern) {

@@ -1,7 +1,6 @@
-package rules_test
+package cases_test
 
 import (
-	"bytes"
 	"fmt"
 	"html"
 	"regexp"
@@ -15,124 +14,13 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/noderefs"
-	"restate-lint/analyze/page"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/testing/invariant"
-	_ "restate-lint/internal/testing/lazygc"
-	"restate-lint/internal/testing/ruletest"
-	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text/escape"
 )
-
-// TestReport checks properties of the reports on all real captures and all rule test cases. They
-// share one test because loading and checking the captures takes most of the time.
-func TestReport(t *testing.T) {
-	t.Parallel()
-	if testing.Short() {
-		t.Skip("runs on many inputs")
-	}
-	t.Cleanup(func() { clear(printedReports) })
-	var captures []*evidence.Capture
-	for _, set := range testcapture.RealSets(t) {
-		for _, capture := range set.Find(t) {
-			if s, err := load.Read(capture); err == nil {
-				captures = append(captures, s)
-			}
-		}
-	}
-	for _, c := range loadCases(t) {
-		if s, _ := load.ReadFS(c.Rule+"/"+c.Name, c.Files, ruletest.FileNames(c.Files)...); s != nil {
-			captures = append(captures, s)
-		}
-	}
-	var results []*diagnosis.Result
-	for _, s := range captures {
-		r := invariant.Check(t, s, rules.All(), analyze.Options{})
-		if err := format.Prepare(r); err != nil {
-			t.Fatal(err)
-		}
-		results = append(results, r)
-	}
-	for _, claim := range invariant.Claims {
-		if !slices.ContainsFunc(results, func(r *diagnosis.Result) bool { return strings.Contains(invariant.Statements(r), claim.Phrase) }) {
-			t.Errorf("no report contains %q any more: update invariant.Claims", claim.Phrase)
-		}
-	}
-	for _, property := range []struct {
-		name string
-		// check reports whether the property applies to the result.
-		check func(*testing.T, *diagnosis.Result) bool
-		// minResults is the number of results that the property must apply to.
-		minResults int
-	}{
-		{"NoAllClearWithError", checkNoAllClearWithError, 200},
-		{"VerdictNamesAbsentNodes", checkVerdictNamesAbsentNodes, 20},
-		{"NodesetRulesFailLikeFullRun", checkNodesetRulesFailLikeFullRun, 20},
-		{"SkippingRulesKeepsTheState", checkSkippingRulesKeepsTheState, 50},
-		{"StepsNameTheirServers", checkStepsNameTheirServers, 20},
-		{"VerdictExplainsDataRisk", checkVerdictExplainsDataRisk, 50},
-		{"NoFactIsLost", checkNoFactIsLost, 50},
-		{"WarningsOfHarmStay", checkWarningsOfHarmStay, 50},
-		{"CountsAgree", checkCountsAgree, 200},
-		{"NothingIsPrintedTwice", checkNothingIsPrintedTwice, 200},
-	} {
-		t.Run(property.name, func(t *testing.T) {
-			applied := 0
-			for _, r := range results {
-				if property.check(t, r) {
-					applied++
-				}
-			}
-			if applied < property.minResults {
-				t.Errorf("the property applies to only %d captures", applied)
-			}
-		})
-	}
-}
-
-// printReport returns the report on r in the named format.
-func printReport(t *testing.T, r *diagnosis.Result, formatName string, options page.Options) string {
-	t.Helper()
-	formats := format.Formats()
-	f := formats[slices.IndexFunc(formats, func(f format.Format) bool { return f.Name == formatName })]
-	var out bytes.Buffer
-	var total report.Tally
-	total.Add(&r.Result)
-	p := f.NewPrinter(&out, format.Options{Text: options})
-	if err := p.Result(r); err != nil {
-		t.Fatal(err)
-	}
-	if err := p.End(&total); err != nil {
-		t.Fatal(err)
-	}
-	return out.String()
-}
-
-type reportKey struct {
-	result *diagnosis.Result
-	format string
-}
-
-// printedReports holds the reports that several properties of TestReport read.
-var printedReports = make(map[reportKey]string)
-
-// defaultReport is printReport without options.
-func defaultReport(t *testing.T, r *diagnosis.Result, formatName string) string {
-	t.Helper()
-	key := reportKey{r, formatName}
-	if printed, ok := printedReports[key]; ok {
-		return printed
-	}
-	printed := printReport(t, r, formatName, page.Options{})
-	if formatName == "text" || formatName == "html" {
-		printedReports[key] = printed
-	}
-	return printed
-}
 
 func hasError(r *diagnosis.Result) bool {
 	return slices.ContainsFunc(r.Findings, func(f lint.Finding) bool { return f.Severity == lint.Error })
@@ -149,15 +37,15 @@ var (
 	alarmPattern = regexp.MustCompile(`ERROR|OUTAGE|DATA LOST`)
 )
 
-func checkNoAllClearWithError(t *testing.T, r *diagnosis.Result) bool {
-	if !hasError(r) {
+func checkNoAllClearWithError(t *testing.T, r *checkedCapture) bool {
+	if !hasError(r.Result) {
 		return false
 	}
 	if r.Verdict.Severity != lint.Error || !alarmPattern.MatchString(r.Verdict.Label) {
 		t.Errorf("%s has an error, but the verdict is %+v", r.Name, r.Verdict)
 	}
 	for _, f := range format.Formats() {
-		report := defaultReport(t, r, f.Name)
+		report := r.report(t, f.Name, withNotes)
 		for _, allClear := range allClearTexts {
 			if strings.Contains(report, allClear) {
 				t.Errorf("%s has an error, but the %s report shows %q", r.Name, f.Name, allClear)
@@ -194,7 +82,7 @@ func absentMembers(s *evidence.Capture) (absent []cluster.NodeID) {
 	return slices.Compact(absent)
 }
 
-func checkVerdictNamesAbsentNodes(t *testing.T, r *diagnosis.Result) bool {
+func checkVerdictNamesAbsentNodes(t *testing.T, r *checkedCapture) bool {
 	absent := absentMembers(r.Capture)
 	_, named, _ := strings.Cut(r.Verdict.WithCaveats(), "odesets reference ")
 	for _, id := range absent {
@@ -208,25 +96,25 @@ func checkVerdictNamesAbsentNodes(t *testing.T, r *diagnosis.Result) bool {
 	return len(absent) > 0
 }
 
-func checkNodesetRulesFailLikeFullRun(t *testing.T, full *diagnosis.Result) bool {
+func checkNodesetRulesFailLikeFullRun(t *testing.T, full *checkedCapture) bool {
 	selected, err := rules.Matching(rules.All(), "nodeset-*")
 	if err != nil {
 		t.Fatal(err)
 	}
 	faulty := len(absentMembers(full.Capture)) > 0
-	if fails := hasError(invariant.Check(t, full.Capture, selected, analyze.Options{})); fails != faulty || faulty && !hasError(full) {
-		t.Errorf("%s: absent members: %t, nodeset rules fail: %t, full run fails: %t", full.Name, faulty, fails, hasError(full))
+	if fails := hasError(invariant.Check(t, full.Capture, selected, analyze.Options{})); fails != faulty || faulty && !hasError(full.Result) {
+		t.Errorf("%s: absent members: %t, nodeset rules fail: %t, full run fails: %t", full.Name, faulty, fails, hasError(full.Result))
 	}
 	return faulty
 }
 
 var countsPattern = regexp.MustCompile(`(?m)^(\d+ (?:error|warning|note).*?) · `)
 
-func checkCountsAgree(t *testing.T, r *diagnosis.Result) bool {
+func checkCountsAgree(t *testing.T, r *checkedCapture) bool {
 	if len(r.Findings) == 0 {
 		return false
 	}
-	report := defaultReport(t, r, "text")
+	report := r.report(t, "text", withNotes)
 	found := countsPattern.FindAllStringSubmatch(report, -1)
 	if found == nil {
 		t.Errorf("%s: no counts in\n%s", r.Name, report)
@@ -239,10 +127,10 @@ func checkCountsAgree(t *testing.T, r *diagnosis.Result) bool {
 			t.Errorf("%s: %d problems are listed as %s, but the counts are %q", r.Name, listed, severity, counts)
 		}
 	}
-	if all := printReport(t, r, "text", page.Options{ShowAll: true}); !strings.Contains(all, "\n"+counts+" · ") {
+	if all := r.report(t, "text", everything); !strings.Contains(all, "\n"+counts+" · ") {
 		t.Errorf("%s: --all lacks the counts %q", r.Name, counts)
 	}
-	if page := html.UnescapeString(defaultReport(t, r, "html")); !strings.Contains(page, ">"+counts+"<") {
+	if page := html.UnescapeString(r.report(t, "html", withNotes)); !strings.Contains(page, ">"+counts+"<") {
 		t.Errorf("%s: the HTML report lacks the counts %q", r.Name, counts)
 	}
 	return true
@@ -251,8 +139,8 @@ func checkCountsAgree(t *testing.T, r *diagnosis.Result) bool {
 // findingDetailPattern matches the segments and the commands that are listed under a finding.
 var findingDetailPattern = regexp.MustCompile(`(?m)^ {11,}(log \d+, segment \d+  |Run: .*\n)`)
 
-func checkNothingIsPrintedTwice(t *testing.T, r *diagnosis.Result) bool {
-	report := defaultReport(t, r, "text")
+func checkNothingIsPrintedTwice(t *testing.T, r *checkedCapture) bool {
+	report := r.report(t, "text", withNotes)
 	details := findingDetailPattern.FindAllStringSubmatch(report, -1)
 	steps := slices.Concat(r.Steps, r.LaterSteps)
 	for _, f := range r.Findings {
@@ -278,7 +166,7 @@ func checkNothingIsPrintedTwice(t *testing.T, r *diagnosis.Result) bool {
 	return len(details) > 0
 }
 
-func checkSkippingRulesKeepsTheState(t *testing.T, full *diagnosis.Result) bool {
+func checkSkippingRulesKeepsTheState(t *testing.T, full *checkedCapture) bool {
 	if full.Health.Service != health.Outage {
 		return false
 	}
@@ -289,15 +177,6 @@ func checkSkippingRulesKeepsTheState(t *testing.T, full *diagnosis.Result) bool 
 	return true
 }
 
-// unwrappedReport returns the text report on r in one line, as check prints it by default or with --all.
-func unwrappedReport(t *testing.T, r *diagnosis.Result, showAll bool) string {
-	options := page.Options{MinSeverity: lint.Warning}
-	if showAll {
-		options = page.Options{ShowAll: true}
-	}
-	return unwrap(printReport(t, r, "text", options))
-}
-
 func unwrap(text string) string { return strings.Join(strings.Fields(text), " ") }
 
 var (
@@ -306,7 +185,7 @@ var (
 )
 
 // An instruction to stop, start or empty a server has its name beside its id, and no command has.
-func checkStepsNameTheirServers(t *testing.T, r *diagnosis.Result) (applies bool) {
+func checkStepsNameTheirServers(t *testing.T, r *checkedCapture) (applies bool) {
 	steps := slices.Concat(r.Steps, r.LaterSteps)
 	for f := range r.Unsuppressed {
 		steps = append(steps, f.Steps...)
@@ -339,7 +218,7 @@ var (
 )
 
 // The verdict names each node that lost its copies, and has one answer to whether data is lost.
-func checkVerdictExplainsDataRisk(t *testing.T, r *diagnosis.Result) bool {
+func checkVerdictExplainsDataRisk(t *testing.T, r *checkedCapture) bool {
 	if r.Health.Data != health.AtRisk {
 		return false
 	}
@@ -356,9 +235,9 @@ func checkVerdictExplainsDataRisk(t *testing.T, r *diagnosis.Result) bool {
 }
 
 // What the default report leaves out is in that of --all, and in JSON.
-func checkNoFactIsLost(t *testing.T, r *diagnosis.Result) bool {
-	all := strings.ToLower(unwrappedReport(t, r, true))
-	asJSON := diagnosis.NewResultJSON(r)
+func checkNoFactIsLost(t *testing.T, r *checkedCapture) bool {
+	all := strings.ToLower(unwrap(r.report(t, "text", everything)))
+	asJSON := diagnosis.NewResultJSON(r.Result)
 	var facts []string
 	for _, c := range asJSON.Health.Conditions {
 		if r.Health.Basis == health.Observed && c.Kind.Topic() <= lint.TopicData {
@@ -382,9 +261,9 @@ func checkNoFactIsLost(t *testing.T, r *diagnosis.Result) bool {
 	return r.Verdict.Details != ""
 }
 
-func checkWarningsOfHarmStay(t *testing.T, r *diagnosis.Result) bool {
+func checkWarningsOfHarmStay(t *testing.T, r *checkedCapture) bool {
 	var warnings []string
-	asJSON := diagnosis.NewResultJSON(r)
+	asJSON := diagnosis.NewResultJSON(r.Result)
 	for _, c := range asJSON.Health.Conditions {
 		if r.Health.Basis == health.Observed &&
 			slices.Contains([]health.Kind{health.RestartUnsafe, health.DisksNeeded, health.CriticalNodes, health.ClaimsUnknown}, c.Kind) {
@@ -396,7 +275,7 @@ func checkWarningsOfHarmStay(t *testing.T, r *diagnosis.Result) bool {
 			warnings = append(warnings, step.Warning)
 		}
 	}
-	printed := strings.ToLower(unwrappedReport(t, r, false))
+	printed := strings.ToLower(unwrap(r.report(t, "text", withoutNotes)))
 	for _, warning := range warnings {
 		if !strings.Contains(printed, strings.ToLower(unwrap(warning))) {
 			t.Errorf("%s: the report lacks %q", r.Name, warning)

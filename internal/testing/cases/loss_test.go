@@ -1,10 +1,9 @@
-package diagnosis_test
+package cases_test
 
 import (
 	"slices"
 	"testing"
 
-	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
@@ -13,43 +12,24 @@ import (
 	"restate-lint/analyze/sim"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/whatif"
-	"restate-lint/internal/testing/invariant"
-	_ "restate-lint/internal/testing/lazygc"
-	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/load"
 )
 
-// For every real capture and node, each command must state the same loss as a full assessment
-// without that node, which uses no index. The gates may differ only as docs/gates.md lists.
-func TestCommands_AgreeOnWhatStopsWithoutANode(t *testing.T) {
-	t.Parallel()
-	if testing.Short() {
-		t.Skip("runs on many inputs")
+// For every node, each command must state the same loss as a full assessment without that node,
+// which uses no index. The gates may differ only as docs/gates.md lists.
+func checkCommandsAgreeOnLosses(t *testing.T, r *checkedCapture) bool {
+	survey, err := whatif.NewFailureSurvey("", r.Capture, nil, nil)
+	if err != nil || !r.Health.IsAssessed() {
+		return false
 	}
-	for _, set := range testcapture.RealSets(t) {
-		for _, capture := range set.Find(t) {
-			s, err := load.Read(capture)
-			if err != nil {
-				continue
-			}
-			t.Run(capture.Name, func(t *testing.T) {
-				r := invariant.Check(t, s, rules.All(), analyze.Options{})
-				survey, err := whatif.NewFailureSurvey("", s, nil, nil)
-				if err != nil || !r.Health.IsAssessed() {
-					return
-				}
-				r.FillLayout()
-				for _, failure := range survey.Failures {
-					if failure.Domain == "" && len(failure.Nodes) == 1 && r.Health.IsUp(failure.Nodes[0]) {
-						checkLossAgrees(t, r, failure)
-					}
-				}
-				checkGatesAgree(t, r)
-			})
+	for _, failure := range survey.Failures {
+		if failure.Domain == "" && len(failure.Nodes) == 1 && r.Health.IsUp(failure.Nodes[0]) {
+			checkLossAgrees(t, r.Result, failure)
 		}
 	}
+	checkGatesAgree(t, r.Result)
+	return true
 }
 
 // checkLossAgrees compares the loss that the survey has for one node with the other commands.

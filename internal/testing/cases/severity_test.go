@@ -1,8 +1,6 @@
-package format_test
+package cases_test
 
 import (
-	"bytes"
-	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -15,15 +13,10 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/page"
-	"restate-lint/analyze/report"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
 	"restate-lint/internal/lists"
-	_ "restate-lint/internal/testing/lazygc"
-	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
-	"restate-lint/snapshots/load"
 )
 
 // severityReaders report, for each format, whether a report gives f the severity that it had when the
@@ -57,39 +50,48 @@ func matches(pattern string) func(string, *lint.Finding) bool {
 	}
 }
 
-func TestSeverity_IsTheSameInEveryOutput(t *testing.T) {
-	t.Parallel()
-	if testing.Short() {
-		t.Skip("runs on many inputs")
+// A cause is as severe as its worst effect. This applies where an effect has raised it.
+func checkEffectsRaiseTheirCause(t *testing.T, r *checkedCapture) (isRaised bool) {
+	for i, problem := range r.Problems {
+		if r.causes[i].Severity != problem.Severity {
+			t.Errorf("%s is less severe than its effects", r.causes[i].Fingerprint)
+		}
+		if len(problem.Effects) > 0 && problem.Severity > rules.Find(problem.Rule()).Severity {
+			isRaised = true
+		}
 	}
-	raised := 0
-	for _, set := range testcapture.RealSets(t) {
-		for _, capture := range set.Find(t) {
-			s, err := load.Read(capture)
-			if err != nil {
-				continue
-			}
-			r := diagnosis.Check(s, rules.All(), analyze.Options{})
-			var causes []lint.Finding // copies, which a printer cannot change
-			for _, p := range r.Problems {
-				if cause := *p.Causes[0]; cause.Severity != p.Severity {
-					t.Errorf("%s: %s is less severe than its effects", capture.Name, cause.Fingerprint)
-				} else if cause.Severity > lint.Note {
-					causes = append(causes, cause)
-				}
-				if len(p.Effects) > 0 && p.Severity > rules.Find(p.Rule()).Severity {
-					raised++
-				}
-			}
-			if len(causes) > 0 {
-				checkComparedSeverities(t, r, causes)
-				checkPrintedSeverities(t, r, causes)
+	return isRaised
+}
+
+func checkSeverityIsTheSameEverywhere(t *testing.T, r *checkedCapture) bool {
+	causes := lists.Filter(r.causes, func(f lint.Finding) bool { return f.Severity > lint.Note })
+	if len(causes) == 0 {
+		return false
+	}
+	checkComparedSeverities(t, r.Result, causes)
+	for _, output := range format.Formats() {
+		printed := reportWithSeverities(t, r, output.Name)
+		for _, f := range causes {
+			if !severityReaders[output.Name](printed, &f) {
+				t.Errorf("the format %s does not have %s as %v", output.Name, f.Fingerprint, f.Severity)
 			}
 		}
 	}
-	if raised == 0 {
-		t.Error("no effect raised the severity of its cause")
+	return true
+}
+
+// reportWithSeverities returns a report in the named format that states the severity of each error
+// and warning.
+func reportWithSeverities(t *testing.T, r *checkedCapture, formatName string) string {
+	switch formatName {
+	case "text", "markdown":
+		return r.report(t, formatName, everything)
+	case "junit": // which has severities only for failures
+		strict := *r.Result
+		strict.Decide(diagnosis.Criteria{Criteria: analyze.Criteria{FailOn: lint.Warning}})
+		return printReport(t, &strict, formatName, everything)
 	}
+	return r.report(t, formatName, withNotes)
 }
 
 func checkComparedSeverities(t *testing.T, r *diagnosis.Result, causes []lint.Finding) {
@@ -114,28 +116,6 @@ func checkComparedSeverities(t *testing.T, r *diagnosis.Result, causes []lint.Fi
 				return c.Fingerprint == f.Fingerprint && c.Severity == f.Severity
 			}) {
 				t.Errorf("%s: the %s does not have %s as %v", r.Name, name, f.Fingerprint, f.Severity)
-			}
-		}
-	}
-}
-
-func checkPrintedSeverities(t *testing.T, r *diagnosis.Result, causes []lint.Finding) {
-	t.Helper()
-	if err := format.Prepare(r, format.Formats()...); err != nil {
-		t.Fatal(err)
-	}
-	options := format.Options{Text: page.Options{ShowAll: true}}
-	r.Decide(diagnosis.Criteria{Criteria: analyze.Criteria{FailOn: lint.Warning}})
-	for _, output := range format.Formats() {
-		var out bytes.Buffer
-		printer := output.NewPrinter(&out, options)
-		if err := errors.Join(printer.Result(r), printer.End(new(report.Tally))); err != nil {
-			t.Fatal(err)
-		}
-		printed := out.String()
-		for _, f := range causes {
-			if !severityReaders[output.Name](printed, &f) {
-				t.Errorf("%s: the format %s does not have %s as %v", r.Name, output.Name, f.Fingerprint, f.Severity)
 			}
 		}
 	}

@@ -1,0 +1,210 @@
+package cases_test
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/sebdah/goldie/v2"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/format"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/outcome"
+	"restate-lint/analyze/page"
+	"restate-lint/analyze/report"
+	"restate-lint/internal/testing/facts"
+	"restate-lint/internal/testing/invariant"
+	"restate-lint/internal/testing/ruletest"
+	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
+	"restate-lint/rules"
+	"restate-lint/snapshots/load"
+)
+
+// A property must hold for the result of every capture that it applies to.
+type property struct {
+	name string
+	// check fails the test if the property is violated, and reports whether it applies at all.
+	check func(*testing.T, *checkedCapture) bool
+	// minCaptures is the number of captures that the property must apply to, so that it cannot pass
+	// by checking nothing.
+	minCaptures int64
+	// onlyReal leaves out the test cases of the rules, whose clusters are made up.
+	onlyReal bool
+
+	applied atomic.Int64
+}
+
+func newProperties() []*property {
+	properties := []*property{
+		{name: "NoAllClearWithError", check: checkNoAllClearWithError, minCaptures: 200},
+		{name: "VerdictNamesAbsentNodes", check: checkVerdictNamesAbsentNodes, minCaptures: 20},
+		{name: "NodesetRulesFailLikeFullRun", check: checkNodesetRulesFailLikeFullRun, minCaptures: 20},
+		{name: "SkippingRulesKeepsTheState", check: checkSkippingRulesKeepsTheState, minCaptures: 50},
+		{name: "StepsNameTheirServers", check: checkStepsNameTheirServers, minCaptures: 20},
+		{name: "VerdictExplainsDataRisk", check: checkVerdictExplainsDataRisk, minCaptures: 50},
+		{name: "NoFactIsLost", check: checkNoFactIsLost, minCaptures: 50},
+		{name: "WarningsOfHarmStay", check: checkWarningsOfHarmStay, minCaptures: 50},
+		{name: "CountsAgree", check: checkCountsAgree, minCaptures: 200},
+		{name: "NothingIsPrintedTwice", check: checkNothingIsPrintedTwice, minCaptures: 200},
+		{name: "EffectsRaiseTheirCause", check: checkEffectsRaiseTheirCause, minCaptures: 1, onlyReal: true},
+		{name: "SeverityIsTheSameEverywhere", check: checkSeverityIsTheSameEverywhere, minCaptures: 200, onlyReal: true},
+		{name: "CommandsAgreeOnLosses", check: checkCommandsAgreeOnLosses, minCaptures: 200, onlyReal: true},
+		{name: "CommandsAgreeWithLibrary", check: checkCommandsAgreeWithLibrary, minCaptures: 200, onlyReal: true},
+	}
+	for _, claim := range invariant.Claims {
+		isPrinted := func(_ *testing.T, r *checkedCapture) bool {
+			return strings.Contains(invariant.Statements(r.Result), claim.Phrase)
+		}
+		name := fmt.Sprintf("the phrase %q of invariant.Claims", claim.Phrase)
+		properties = append(properties, &property{name: name, check: isPrinted, minCaptures: 1})
+	}
+	return properties
+}
+
+// TestAllCaptures loads and checks each real capture and each test case of a rule once, and tests
+// all properties on the result. With -short, it only compares the facts of the real captures.
+func TestAllCaptures(t *testing.T) {
+	var properties []*property
+	if !testing.Short() {
+		properties = newProperties()
+	}
+	var unchecked atomic.Int64 // the subtests that -run left out
+	runSubtest := func(name string, check func(*testing.T)) {
+		unchecked.Add(1)
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			check(t)
+			unchecked.Add(-1)
+		})
+	}
+	runSubtest("rule-cases", func(t *testing.T) { checkRuleCases(t, properties) })
+	for _, set := range testcapture.RealSets(t) {
+		runSubtest(set.Name, func(t *testing.T) { checkRealSet(t, set, properties) })
+	}
+	t.Cleanup(func() {
+		for _, p := range properties {
+			if unchecked.Load() == 0 && p.applied.Load() < p.minCaptures {
+				t.Errorf("%s applies to only %d captures", p.name, p.applied.Load())
+			}
+		}
+	})
+}
+
+// checkRealSet tests the properties on each capture of set, and pins what check decides about it,
+// without any sentence. After a change, the diff of ../testdata/facts shows exactly which decisions
+// it affected, and a change of wording affects none.
+func checkRealSet(t *testing.T, set testcapture.Set, properties []*property) {
+	var sheet strings.Builder
+	for _, input := range set.Find(t) {
+		capture, err := load.Open(input.Path)
+		if err != nil {
+			fmt.Fprintf(&sheet, "== %s\nunreadable\n\n", input.Name)
+			checkExitCode(t, input.Path, outcome.NotChecked)
+			continue
+		}
+		result := invariant.Check(t, capture, rules.All(), analyze.Options{})
+		fmt.Fprintf(&sheet, "== %s\nexit %d\n%s\n", input.Name, exitCodes[result.Outcome.State], facts.OfResult(result))
+		t.Run(input.Name, func(t *testing.T) { checkProperties(t, result, input.Path, properties) })
+	}
+	sheets := goldie.New(t, goldie.WithFixtureDir(testpath.Captures("facts")), goldie.WithNameSuffix(".txt"))
+	sheets.Assert(t, set.Name, []byte(sheet.String()))
+}
+
+func checkRuleCases(t *testing.T, properties []*property) {
+	if testing.Short() {
+		t.Skip("runs on many inputs")
+	}
+	for _, rule := range rules.All() {
+		for _, c := range ruletest.Cases(t, testpath.Module("rules/*"), rule.ID) {
+			capture, _ := load.ReadFS(c.Rule+"/"+c.Name, c.Files, ruletest.FileNames(c.Files)...)
+			if capture != nil {
+				checkProperties(t, invariant.Check(t, capture, rules.All(), analyze.Options{}), "", properties)
+			}
+		}
+	}
+}
+
+// checkProperties tests the properties on one result. path is empty for a test case of a rule.
+func checkProperties(t *testing.T, result *diagnosis.Result, path string, properties []*property) {
+	if result.Outcome.Cause == outcome.Crashed {
+		t.Errorf("%s: %v", result.Name, result.Outcome)
+	}
+	if len(properties) == 0 {
+		return
+	}
+	checked := &checkedCapture{Result: result, path: path, printed: make(map[reportKey]string)}
+	for _, problem := range result.Problems {
+		checked.causes = append(checked.causes, *problem.Causes[0])
+	}
+	if err := format.Prepare(result, format.Formats()...); err != nil {
+		t.Fatal(err)
+	}
+	for _, p := range properties {
+		if p.onlyReal && path == "" {
+			continue
+		}
+		if p.check(t, checked) {
+			p.applied.Add(1)
+		}
+	}
+}
+
+// A checkedCapture is the result of all rules on one capture. The properties share it, and must not
+// change it.
+type checkedCapture struct {
+	*diagnosis.Result
+	path string
+	// causes holds a copy of the first cause of each problem, from before any printer ran.
+	causes  []lint.Finding
+	printed map[reportKey]string
+}
+
+// A detail selects how much a report shows.
+type detail int
+
+const (
+	withoutNotes detail = iota // as check prints it by default
+	withNotes
+	everything // as with --all
+)
+
+var detailOptions = map[detail]page.Options{
+	withoutNotes: {MinSeverity: lint.Warning},
+	withNotes:    {},
+	everything:   {ShowAll: true},
+}
+
+type reportKey struct {
+	format string
+	detail detail
+}
+
+// report returns the report in the named format. Each is printed only once.
+func (r *checkedCapture) report(t *testing.T, formatName string, shown detail) string {
+	t.Helper()
+	key := reportKey{formatName, shown}
+	if _, isPrinted := r.printed[key]; !isPrinted {
+		r.printed[key] = printReport(t, r.Result, formatName, shown)
+	}
+	return r.printed[key]
+}
+
+func printReport(t *testing.T, result *diagnosis.Result, formatName string, shown detail) string {
+	t.Helper()
+	formats := format.Formats()
+	named := formats[slices.IndexFunc(formats, func(f format.Format) bool { return f.Name == formatName })]
+	var out strings.Builder
+	var total report.Tally
+	total.Add(&result.Result)
+	printer := named.NewPrinter(&out, format.Options{Text: detailOptions[shown]})
+	if err := errors.Join(printer.Result(result), printer.End(&total)); err != nil {
+		t.Fatal(err)
+	}
+	return out.String()
+}

@@ -1,0 +1,47 @@
+package cases_test
+
+import (
+	"errors"
+	"testing"
+
+	"restate-lint/analyze/outcome"
+	"restate-lint/golden"
+)
+
+// exitCodes holds the documented exit code of check for each outcome other than a crash.
+var exitCodes = map[outcome.State]int{outcome.Passed: 0, outcome.Failed: 1, outcome.NotChecked: 3}
+
+// checkExitCode fails unless check exits on the capture at path as the library's outcome requires.
+func checkExitCode(t *testing.T, path string, state outcome.State) {
+	t.Helper()
+	if got := run("check", "--no-config", path); got.exit != exitCodes[state] {
+		t.Errorf("check exits with %d, but the library says %v:\n%s", got.exit, state, got.text)
+	}
+}
+
+// The commands agree with the calls of the first example in docs/go-api.md, which produced r. This
+// applies in full where a golden file can be written.
+func checkCommandsAgreeWithLibrary(t *testing.T, r *checkedCapture) bool {
+	checkExitCode(t, r.path, r.Outcome.State)
+
+	store := golden.Store{Dir: t.TempDir()}
+	current := golden.FromResult(&r.Result.Result)
+	if got := run("golden", "accept", "--no-config", "--dir", store.Dir, r.path); got.exit != 0 {
+		if err := store.Write(current); !errors.Is(err, golden.ErrUnchecked) {
+			t.Errorf("golden accept exits with %d, but the library's error is %v", got.exit, err)
+		}
+		return false
+	}
+	accepted, err := store.Read(current.Capture)
+	if err != nil {
+		t.Fatal(err)
+	}
+	difference, err := golden.Compare(accepted, current)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if difference.HasChanges() || len(difference.AddedFacts) > 0 {
+		t.Errorf("%s; added facts: %q", difference.Summary(), difference.AddedFacts)
+	}
+	return true
+}
