@@ -25,3 +25,14 @@ func TestMayHaveColors_AcceptsEveryColorCode(t *testing.T) {
 		t.Error("no line had a color code")
 	}
 }
+
+func TestStripColors_KeepsOtherBrackets(t *testing.T) {
+	for line, codes := range map[string]int{
+		"[N1] [2]": 0, "\x1b[1m[N1]\x1b(B [2]": 2, "[N1] ^[[K[2]": 1, "[N1] [1;31m[2]": 1,
+	} {
+		stripped := string(StripColors([]byte(line)))
+		if found := FindColors([]byte(line)); stripped != "[N1] [2]" || len(found) != codes {
+			t.Errorf("%q: got %q, with codes at %v", line, stripped, found)
+		}
+	}
+}

@@ -69,3 +69,31 @@ func TestUntrusted_TOMLStringRoundTrips(t *testing.T) {
 		}
 	})
 }
+
+func TestTruncate_CutsAtCharacterBoundary(t *testing.T) {
+	for limit, want := range []string{"…", "a…", "a…", "a…", "a€…", "a€b"} {
+		if got := Truncate("a€b", limit); got != want {
+			t.Errorf("limit %d: got %q, want %q", limit, got, want)
+		}
+	}
+}
+
+func TestUntrusted_ShortensOnlyAboveLimits(t *testing.T) {
+	word := Untrusted(strings.Repeat("a", maxStringLength+1))
+	checkFacts(t, facts{
+		"longest word":      {len(word[1:].String()), maxStringLength},
+		"longer word":       {len(word.String()), maxQuotedLength + len(`"…"`)},
+		"longest quotation": {len(word[:maxQuotedLength].Quoted()), maxQuotedLength + len(`""`)},
+		"stored string":     {CloneUntrusted(string(word)), word[1:] + "…"},
+	})
+}
+
+func TestUntrusted_QuotesSymbolsButNotLetters(t *testing.T) {
+	checkFacts(t, facts{
+		"upper case":     {Untrusted("N1").String(), "N1"},
+		"symbol":         {Untrusted("a→b").String(), `"a→b"`},
+		"line separator": {Untrusted("a\u2028").String(), `"a\u2028"`},
+		"verb q":         {fmt.Sprintf("%q", Untrusted("$")), `"\x24"`},
+		"TOML":           {Untrusted("n 1").TOMLString(), `"n\u00201"`},
+	})
+}

@@ -64,3 +64,19 @@ func FuzzSanitize(f *testing.F) {
 		}
 	})
 }
+
+func TestHasWorkflowCommand(t *testing.T) {
+	for line, want := range map[string]bool{
+		"::error::x": true, "a ::error::": true, "a##[b]": true, "::error": false, "a::b::c": false, "## a": false,
+	} {
+		if HasWorkflowCommand(line) != want {
+			t.Errorf("%q: want %t", line, want)
+		}
+	}
+}
+
+func TestSanitize_KeepsTextAtLengthLimit(t *testing.T) {
+	if longest := strings.Repeat("ä", maxTextBytes/2); Sanitize(longest) != longest {
+		t.Error("the text was changed")
+	}
+}
