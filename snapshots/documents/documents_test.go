@@ -87,3 +87,17 @@ func TestIsSecretParameter_FindsEachWordAnywhere(t *testing.T) {
 		}
 	}
 }
+
+func TestCauseOf_RecognizesWrappedUnsupportedError(t *testing.T) {
+	if got := CauseOf(errors.Join(io.EOF, errors.ErrUnsupported)); got != Unsupported {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestIsSecretName_RequiresWholeWord(t *testing.T) {
+	for _, name := range []string{"partitions", "total-size", "port"} {
+		if IsSecretName(name) {
+			t.Errorf("%s is taken for a secret", name)
+		}
+	}
+}
