@@ -147,3 +147,33 @@ func formatMembers(members []cluster.Member) string {
 	}
 	return "[" + strings.Join(printed, ", ") + "]"
 }
+
+func TestMayBeWriteQuorum_UnlocatedMemberMayBeAnywhere(t *testing.T) {
+	for _, test := range []struct {
+		locations   []string
+		replication cluster.Replication
+		want        bool
+	}{
+		{[]string{""}, cluster.Replication{Node: 2}, false},
+		{[]string{"", ""}, cluster.Replication{Node: 2}, true},
+		{[]string{"eu.a", "eu.a"}, cluster.Replication{Zone: 2}, false},
+		{[]string{"eu.a", "eu.b"}, cluster.Replication{Zone: 2}, true},
+		{[]string{"eu.a", "eu"}, cluster.Replication{Zone: 2}, true},
+		{[]string{"eu.a", "eu"}, cluster.Replication{Region: 2}, false},
+		{[]string{"", ""}, cluster.Replication{Region: 2}, true},
+	} {
+		if got := cluster.MayBeWriteQuorum(membersAt(t, test.locations...), test.replication); got != test.want {
+			t.Errorf("%+v: got %t", test, got)
+		}
+	}
+}
+
+func TestMajority_AndRecommendedCopies(t *testing.T) {
+	for nodes, want := range map[int]struct{ majority, copies int }{
+		1: {1, 1}, 2: {2, 2}, 3: {2, 2}, 4: {3, 2}, 5: {3, 3}, 6: {4, 3},
+	} {
+		if cluster.Majority(nodes) != want.majority || cluster.MaxRecommendedCopies(nodes) != want.copies {
+			t.Errorf("%d nodes: want %+v", nodes, want)
+		}
+	}
+}

@@ -71,3 +71,11 @@ func TestIsNewerThanKnown_BeginsWithTheNextPatch(t *testing.T) {
 		}
 	}
 }
+
+func TestReleaseBase_StripsOnlyHotfix(t *testing.T) {
+	for input, want := range map[string]string{"1.8.1-hotfix.3": "1.8.1", "1.8.1-rc.1": "1.8.1-rc.1"} {
+		if got := mustParseRelease(t, input).Base(); got.String() != want {
+			t.Errorf("%s: got %v", input, got)
+		}
+	}
+}

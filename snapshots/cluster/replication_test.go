@@ -82,3 +82,7 @@ func TestReplicationString_OmitsUnsetScopes(t *testing.T) {
 		}
 	}
 }
+
+func TestParseReplication_ChecksEachBraceAndFactor(t *testing.T) {
+	testParser(t, cluster.ParseReplication, nil, "{node: 1", "node: 1}", "{node: 257}", "{node: 2, zone: 0}")
+}
