@@ -93,3 +93,47 @@ func TestWritePath_WritesInPlaceInReadOnlyDirectory(t *testing.T) {
 		t.Errorf("a new file: got %v", err)
 	}
 }
+
+func TestWritePath_WritesThroughSymlink(t *testing.T) {
+	target := existingFile(t, 0o600)
+	link := target + ".link"
+	if err := os.Symlink(target, link); err != nil {
+		t.Skip(err)
+	}
+	file, err := Create(link, 0o600)
+	if err != nil {
+		t.Fatal(err)
+	}
+	file.Discard() // must keep the link
+	if err := WritePath(link, []byte("new"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := os.ReadFile(target); string(got) != "new" {
+		t.Errorf("content %q, error %v", got, err)
+	}
+}
+
+func TestWritePath_KeepsModeDespiteUmask(t *testing.T) {
+	name := existingFile(t, 0o666)
+	if err := WritePath(name, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if info, err := os.Stat(name); err != nil || info.Mode() != 0o666 {
+		t.Errorf("got %+v, %v", info, err)
+	}
+}
+
+func TestCommit_RemovesTemporaryFileOnFailure(t *testing.T) {
+	dir := t.TempDir()
+	name := filepath.Join(dir, "report")
+	file, err := Create(name, 0o600)
+	if err := errors.Join(err, os.Mkdir(name, 0o700)); err != nil {
+		t.Fatal(err)
+	}
+	if file.Commit() == nil {
+		t.Error("a directory was replaced")
+	}
+	if entries, err := os.ReadDir(dir); err != nil || len(entries) != 1 {
+		t.Errorf("temporary files remain: %v, %v", entries, err)
+	}
+}

@@ -139,3 +139,47 @@ func TestCreate_LeavesNothingBeforeCommit(t *testing.T) {
 		t.Errorf("the directory has %v: %v", entries, err)
 	}
 }
+
+func TestWrite_CreatesFileButNoDirectory(t *testing.T) {
+	root, dir := openTempRoot(t)
+	if err := safefile.Write(root, "file", []byte("\ufeffnew"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := safefile.Read(root, "file", 10); err != nil || string(safefile.TrimBOM(got)) != "new" {
+		t.Errorf("got %q, %v", got, err)
+	}
+	for _, err := range []error{
+		safefile.Write(root, "missing/file", nil, 0o600),
+		safefile.WritePath(filepath.Join(dir, "missing/file"), nil, 0o600),
+	} {
+		if !errors.Is(err, fs.ErrNotExist) {
+			t.Errorf("got %v", err)
+		}
+	}
+}
+
+func TestRead_RefusesSpecialFiles(t *testing.T) {
+	root, dir := openTempRoot(t)
+	socket, err := net.Listen("unix", filepath.Join(dir, "s"))
+	if err != nil {
+		t.Skip(err)
+	}
+	defer func() { _ = socket.Close() }()
+	for name, want := range map[string]string{".": "is a directory", "s": "is not a regular file"} {
+		if _, err := safefile.Read(root, name, 1<<20); err == nil || err.Error() != want {
+			t.Errorf("%s: got %v", name, err)
+		}
+	}
+}
+
+func TestStripPath_ReturnsCause(t *testing.T) {
+	cause := errors.New("cause")
+	for _, err := range []error{cause, &fs.PathError{Path: "a", Err: cause}, &os.LinkError{Old: "a", Err: cause}} {
+		if got := safefile.StripPath(err); got.Error() != "cause" {
+			t.Errorf("%v: got %v", err, got)
+		}
+	}
+	if err := safefile.StripPath(nil); err != nil {
+		t.Errorf("nil: got %v", err)
+	}
+}

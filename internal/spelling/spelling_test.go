@@ -26,3 +26,17 @@ func TestNearest(t *testing.T) {
 		}
 	}
 }
+
+func TestDidYouMean_LimitsEditDistance(t *testing.T) {
+	long := strings.Repeat("a", 100)
+	for input, want := range map[string]string{
+		"golXXX":       "; did you mean golden?",
+		"goXXXX":       "",
+		"X" + long[1:]: "; did you mean " + long + "?",
+		"X" + long:     "",
+	} {
+		if got := spelling.DidYouMean(input, []string{"golden", long}); got != want {
+			t.Errorf("%s: got %q, want %q", input, got, want)
+		}
+	}
+}

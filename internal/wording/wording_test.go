@@ -44,3 +44,16 @@ func TestFormatting(t *testing.T) {
 		t.Error("a list was changed")
 	}
 }
+
+func TestRanges_AreShortenedOnlyAboveLimit(t *testing.T) {
+	even := []uint32{0, 2, 4, 6, 8, 10, 12, 14, 16, 18, 20, 22, 24}
+	for _, test := range []struct{ got, wantSuffix string }{
+		{NounWithIDs("log", even[:12]), "20 and 22"},
+		{NounWithIDs("log", even), "20, 22, …"},
+		{Join(FirstRanges(even, 2), ","), "0,2"},
+	} {
+		if !strings.HasSuffix(test.got, test.wantSuffix) {
+			t.Errorf("%q does not end with %q", test.got, test.wantSuffix)
+		}
+	}
+}

@@ -39,3 +39,9 @@ func TestParse_GivesEachJobOneSeries(t *testing.T) {
 		t.Errorf("the series are %q, %q and %q", first.Series, second.Series, other.Series)
 	}
 }
+
+func TestParse_SubtractsEasternZoneOffset(t *testing.T) {
+	if got, _ := Parse("2026-12-01T12:00:00+05:30"); got.Time.UTC().Format(time.TimeOnly) != "06:30:00" {
+		t.Errorf("got %v", got.Time)
+	}
+}

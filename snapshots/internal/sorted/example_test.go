@@ -35,3 +35,9 @@ func ExampleEqualRange() {
 	fmt.Println(sorted.EqualRange(rows, hasNode(3)), sorted.EqualRange(rows, hasNode(2)))
 	// Output: [{3 1 0} {3 2 0}] []
 }
+
+func ExampleMergeDuplicates_withoutJoin() {
+	byVersion := func(a, b row) int { return a.version - b.version }
+	fmt.Println(sorted.MergeDuplicates([]row{{2, 8, 1}, {1, 7, 1}, {1, 9, 1}}, byNode, byVersion, nil))
+	// Output: [{1 9 1} {2 8 1}]
+}
