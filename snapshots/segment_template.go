@@ -117,10 +117,11 @@ func parseCompactNodeList(ids []cluster.NodeID, list []byte) []cluster.NodeID {
 		return nil
 	}
 	id := cluster.NodeID(0)
-	for _, char := range list[1:] {
+	for i := 1; i < len(list); i++ {
+		char := list[i]
 		isDigit := '0' <= char && char <= '9'
 		isLeadingZero := char == '0' && id == 0
-		endsID := char == ',' || char == ']'
+		endsID := char == ',' || i == len(list)-1
 		switch {
 		case isDigit && !isLeadingZero && id < 1e8:
 			id = id*10 + cluster.NodeID(char-'0')
