@@ -59,18 +59,10 @@ func (s *Source) ownLines(positions []Position) ([]Line, error) {
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(positions[a].Offset, positions[b].Offset) })
 	var scanner Scanner
 	scanner.Reset(f)
-	number, start := 1, int64(0) // number and offset of the scanner's current line
+	current := lineStart{number: 1} // the line that the scanner is in
 	for _, i := range order {
 		at := positions[i]
-		for scanner.Offset() < at.Offset-lineContext {
-			ahead := scanner.Lookahead(1)
-			if len(ahead) == 0 {
-				break
-			}
-			passed := ahead[:min(int64(len(ahead)), at.Offset-lineContext-scanner.Offset())]
-			number, start = advanceLine(passed, scanner.Offset(), number, start)
-			scanner.Advance(len(passed))
-		}
+		current = skipTo(&scanner, at.Offset-lineContext, current)
 		ahead := scanner.Lookahead(2*lineContext + fieldContext)
 		if at.Offset-scanner.Offset() >= int64(len(ahead)) {
 			if scanner.Err() != nil {
@@ -81,9 +73,9 @@ func (s *Source) ownLines(positions []Position) ([]Line, error) {
 		field := ahead[at.Offset-scanner.Offset():]
 		at.resolveField(field[:min(fieldContext, len(field))])
 		index := int(at.Offset - scanner.Offset())
-		line, start := advanceLine(ahead[:index], scanner.Offset(), number, start)
-		at.Line = int64(line)
-		at.Column = at.Offset - start + 1
+		line := current.after(ahead[:index], scanner.Offset())
+		at.Line = int64(line.number)
+		at.Column = at.Offset - line.offset + 1
 		lines[i].Pos = at
 		if !s.HasSecrets {
 			lines[i].setExcerpt(ahead, index)
@@ -92,13 +84,34 @@ func (s *Source) ownLines(positions []Position) ([]Line, error) {
 	return lines, nil
 }
 
-// advanceLine takes the number and start offset of the line that contains offset, and returns those
-// of the line reached after text, which begins at offset.
-func advanceLine(text []byte, offset int64, number int, start int64) (int, int64) {
+// A lineStart is the number of a line, counted from 1, and the source offset of its first byte.
+type lineStart struct {
+	number int
+	offset int64
+}
+
+// after returns the line that is reached after text, which begins in line l at the source offset.
+func (l lineStart) after(text []byte, offset int64) lineStart {
 	if end := bytes.LastIndexByte(text, '\n'); end >= 0 {
-		start = offset + int64(end) + 1
+		l.offset = offset + int64(end) + 1
 	}
-	return number + bytes.Count(text, []byte{'\n'}), start
+	l.number += bytes.Count(text, []byte{'\n'})
+	return l
+}
+
+// skipTo advances scanner, which is in the given line, to offset or to the end of the source. It
+// returns the line that the scanner is in then.
+func skipTo(scanner *Scanner, offset int64, line lineStart) lineStart {
+	for scanner.Offset() < offset {
+		ahead := scanner.Lookahead(1)
+		if len(ahead) == 0 {
+			break
+		}
+		passed := ahead[:min(int64(len(ahead)), offset-scanner.Offset())]
+		line = line.after(passed, scanner.Offset())
+		scanner.Advance(len(passed))
+	}
+	return line
 }
 
 // setExcerpt sets Text and StartColumn from text, in which the position is at index.
