@@ -19,22 +19,18 @@ type Release struct {
 
 // ParseRelease reads "1.7.12", "1.7.0-rc.1" or "1.7.7-dev+abc"; build metadata after the plus sign
 // is dropped.
-func ParseRelease(input string) (release Release, err error) {
+func ParseRelease(input string) (Release, error) {
 	version, _, _ := strings.Cut("v"+input, "+")
 	numbers, pre, _ := strings.Cut(version, "-")
-	major, rest, _ := strings.Cut(numbers[1:], ".")
-	minor, patch, _ := strings.Cut(rest, ".")
-	valid := semver.IsValid("v" + input)
-	number := func(digits string) int {
-		n, ok := parseDecimal(digits, math.MaxInt32)
-		valid = valid && ok
-		return int(n)
-	}
-	release = Release{Major: number(major), Minor: number(minor), Patch: number(patch), Pre: pre}
-	if !valid {
+	majorDigits, rest, _ := strings.Cut(numbers[1:], ".")
+	minorDigits, patchDigits, _ := strings.Cut(rest, ".")
+	major, hasMajor := parseDecimal(majorDigits, math.MaxInt32)
+	minor, hasMinor := parseDecimal(minorDigits, math.MaxInt32)
+	patch, hasPatch := parseDecimal(patchDigits, math.MaxInt32)
+	if !semver.IsValid("v"+input) || !hasMajor || !hasMinor || !hasPatch {
 		return Release{}, fmt.Errorf("invalid release %q: want a semantic version such as 1.7.12 or 1.7.0-rc.1", input)
 	}
-	return release, nil
+	return Release{Major: int(major), Minor: int(minor), Patch: int(patch), Pre: pre}, nil
 }
 
 // IsZero reports whether the release is unknown: the zero value, or "0.0.0-unknown", which Restate

@@ -84,20 +84,12 @@ func SelectNodeset(candidates []Member, replication Replication, target int) Sel
 // fewestZones returns the smallest number of zones that a nodeset can span if Restate spreads it
 // evenly over the regions.
 func (selection Selection) fewestZones() (zones int) {
-	// In the worst case, Restate uses up the largest zones of a region first. addsZone[r][n] is then
-	// true if the n-th node that it picks from region r is the first of its zone.
-	var addsZone [][]bool
+	var addsZone [][]bool // by region, then by round
 	for _, region := range DomainsAt(RegionScope, selection.candidates) {
-		byZone := DomainsAt(ZoneScope, region)
-		slices.SortFunc(byZone, func(a, b []Member) int { return len(b) - len(a) })
-		picks := make([]bool, len(region))
-		next := len(region) - len(slices.Concat(byZone...)) // nodes without a zone come first
-		for _, zone := range byZone {
-			picks[next] = true
-			next += len(zone)
-		}
-		addsZone = append(addsZone, picks)
+		addsZone = append(addsZone, worstCasePicks(region))
 	}
+	// Each round picks one node from every region that has any left. In the worst case, a partial
+	// last round begins with the picks that add no zone.
 	for round, left := 0, selection.Size; left > 0; round++ {
 		sameZone, newZone := 0, 0
 		for _, picks := range addsZone {
@@ -111,6 +103,20 @@ func (selection Selection) fewestZones() (zones int) {
 		left -= sameZone + newZone
 	}
 	return zones
+}
+
+// worstCasePicks returns, for each successive pick from the nodes of a region, whether the node is
+// the first of its zone. In the worst case, Restate uses up the largest zones first.
+func worstCasePicks(region []Member) []bool {
+	byZone := DomainsAt(ZoneScope, region)
+	slices.SortFunc(byZone, func(a, b []Member) int { return len(b) - len(a) })
+	picks := make([]bool, len(region))
+	next := len(region) - len(slices.Concat(byZone...)) // nodes without a zone come first
+	for _, zone := range byZone {
+		picks[next] = true
+		next += len(zone)
+	}
+	return picks
 }
 
 // Nodeset returns one nodeset that Restate might select, sorted by node id. Like Restate, it
