@@ -18,6 +18,24 @@ import (
 // "log_id": …}]; Restate 1.0 wrote no entries.
 func decodePartitions(d *documents.RawDocument) *Partitions {
 	p := &Partitions{Document: d.Document, ReplicationPos: d.Fields.Pos()}
+	p.decodeEntries(d)
+	count := d.Required("num_partitions", "number of partitions")
+	p.Count = text.Uint[uint64](count)
+	if p.Count > math.MaxUint16+1 {
+		count.ReportInvalid("a number of partitions from 0 to 65536")
+	}
+	if v := d.Fields.Optional("replication", "partition replication", &p.ReplicationPos); v.IsObject() {
+		limit := v.Object().Get("limit", v.Name())
+		p.Replication = decodeReplication(limit)
+		p.ReplicationPos = limit.Pos()
+	} else if v.Str != "everywhere" {
+		v.ReportInvalid(`"everywhere" or {"limit": …}`)
+	}
+	return p
+}
+
+// decodeEntries decodes and indexes the list "partitions" of d.
+func (p *Partitions) decodeEntries(d *documents.RawDocument) {
 	// Only the last key of a range shows whether a tool has rounded the numbers. The first may be a
 	// power of two, which a float represents exactly.
 	var ends []text.Value
@@ -44,19 +62,6 @@ func decodePartitions(d *documents.RawDocument) *Partitions {
 	})
 	p.buildIndex()
 	text.ReportRounded(ends...)
-	count := d.Required("num_partitions", "number of partitions")
-	p.Count = text.Uint[uint64](count)
-	if p.Count > math.MaxUint16+1 {
-		count.ReportInvalid("a number of partitions from 0 to 65536")
-	}
-	if v := d.Fields.Optional("replication", "partition replication", &p.ReplicationPos); v.IsObject() {
-		limit := v.Object().Get("limit", v.Name())
-		p.Replication = decodeReplication(limit)
-		p.ReplicationPos = limit.Pos()
-	} else if v.Str != "everywhere" {
-		v.ReportInvalid(`"everywhere" or {"limit": …}`)
-	}
-	return p
 }
 
 // decodePartition decodes an entry of the partition table or a row of the SQL table partitions. end

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/tidwall/gjson"
+
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
@@ -85,12 +87,21 @@ type logsShape struct {
 	hasSegmentShape  bool // at least one segment has a kind, and a string as its parameters
 }
 
+// recordSegment records the structure of a chain element, until one has the shape of a segment.
+func (s *logsShape) recordSegment(element text.Value) {
+	if s.hasSegmentShape {
+		return
+	}
+	s.hasSegmentFields = s.hasSegmentFields || element.IsObject() || element.Get("1").IsObject()
+	s.hasSegmentShape = element.Get("1.kind").Exists() && element.Get("1.params").Type == gjson.String
+}
+
 // isPlaceholder reports whether d has version 0 and no entries. A node that started without a
 // metadata quorum returns such a value in place of a document (seen with Restate 1.8.1).
 func (d *PendingDocument) isPlaceholder() bool {
 	hasList := d.logs != nil || d.HasList("nodes") || d.HasList("partitions")
-	hasLogs := d.logs != nil && d.logs.Len() > 0
-	if !hasList || hasLogs || len(d.Lists["nodes"])+len(d.Lists["partitions"]) > 0 || len(d.Gaps) > 0 {
+	entries := d.logs.Len() + len(d.Lists["nodes"]) + len(d.Lists["partitions"])
+	if !hasList || entries > 0 || len(d.Gaps) > 0 {
 		return false
 	}
 	return d.Fields.Optional("version", "version", nil).Raw == "0"
