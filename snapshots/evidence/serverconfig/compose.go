@@ -126,13 +126,11 @@ func (v *yamlValue) expandDefaults() {
 
 // addComposeEnvironment adds the variables of a service's environment, which is a mapping or a list
 // of NAME=VALUE. A value is unknown if it is omitted (it then comes from the shell), or contains a
-// Compose variable or a Swarm template.
+// Compose variable or a Swarm template. So is one with an escaped dollar sign, which the entrypoint
+// of the container may expand.
 func (w *workload) addComposeEnvironment(environment *yamlValue) {
 	add := func(name, value string, given bool, offset int64) {
-		const escapedDollar = "$$"
-		hasVariable := strings.Contains(strings.ReplaceAll(value, escapedDollar, ""), "$")
-		isUnknown := !given || hasVariable || strings.Contains(value, "{{")
-		value = strings.ReplaceAll(value, escapedDollar, "$")
+		isUnknown := !given || strings.Contains(value, "$") || strings.Contains(value, "{{")
 		w.variables = append(w.variables, variable{name, value, isUnknown, offset})
 	}
 	for _, variable := range environment.mapping() {

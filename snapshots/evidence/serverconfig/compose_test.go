@@ -6,13 +6,12 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-func TestParseManifest_ComposeEscapesDollar(t *testing.T) {
+func TestParseManifest_ComposeValueWithDollarIsUnknown(t *testing.T) {
 	const service = "services:\n  a:\n    image: restatedev/restate:1.8.1\n    environment:\n"
 	for written, want := range map[string]any{
-		"a$$b":   "a$b",
-		"a$$$$b": "a$$b",
-		"a$b":    nil, // a variable, whose value is unknown
-		"a$$$b":  nil,
+		"ab":   "ab",
+		"a$b":  nil,
+		"a$$b": nil,
 	} {
 		file := []byte(service + "      RESTATE_NODE_NAME: " + written + "\n")
 		servers, err := ParseManifest(text.FromBytes("compose.yml", file), file)
