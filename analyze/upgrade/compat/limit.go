@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"restate-lint/snapshots/cluster"
 )
@@ -271,7 +272,11 @@ func StartFailure(option string, release cluster.Release) string {
 
 // Options returns the names of all experimental options that were measured or are documented, in
 // ascending order, with the oldest release that reads each.
-func Options() []KnownOption {
+func Options() []KnownOption { return slices.Clone(knownOptions()) }
+
+var knownOptions = sync.OnceValue(listOptions)
+
+func listOptions() []KnownOption {
 	var options []KnownOption
 	for _, r := range measured() {
 		for _, name := range r.options {
