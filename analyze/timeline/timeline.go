@@ -340,13 +340,14 @@ type Partition struct {
 }
 
 // Union returns a copy of p that also has the outages and the unknown intervals of others.
-// Overlapping intervals are joined.
+// Overlapping intervals are joined, and Since is the earliest of all.
 func (p Partition) Union(others ...*Partition) *Partition {
 	outages := slices.Clone(p.Outages)
 	unknown := slices.Clone(p.Unknown)
 	for _, other := range others {
 		outages = append(outages, other.Outages...)
 		unknown = append(unknown, other.Unknown...)
+		p.Since = min(p.Since, other.Since)
 	}
 	p.Outages = mergeOverlapping(outages)
 	p.Unknown = mergeOverlapping(unknown)
