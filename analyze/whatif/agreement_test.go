@@ -38,31 +38,34 @@ func TestCommands_AgreeWithHealthStatus(t *testing.T) {
 	for _, path := range paths {
 		t.Run(strings.TrimSuffix(filepath.Base(path), ".txtar"), func(t *testing.T) {
 			s := testcapture.ReadFile(t, path)
-			status := health.Assess(s)
-			checkRemovalsAgree(t, s, status)
-			checkLogsAgree(t, s, status)
-			checkLayoutAgrees(t, s, status)
-			checkStepsAgree(t, s, status)
+			result := invariant.Check(t, s, rules.All(), analyze.Options{})
+			var removals []whatif.NodeRemoval // none without the stored nodes configuration
+			if answer, err := whatif.NewRemovalReport("", s, nil); err == nil {
+				removals = answer.Nodes
+			}
+			checkRemovalsAgree(t, s, result.Health, removals)
+			checkLogsAgree(t, s, result.Health)
+			checkLayoutAgrees(t, s, result.Health)
+			checkStepsAgree(t, result, removals)
 		})
 	}
 }
 
 // checkRemovalsAgree fails if removing a node is reported as safe although its loss causes an
 // outage.
-func checkRemovalsAgree(t *testing.T, s *evidence.Capture, status *health.Status) {
+func checkRemovalsAgree(t *testing.T, s *evidence.Capture, status *health.Status, removals []whatif.NodeRemoval) {
 	t.Helper()
-	answer, err := whatif.NewRemovalReport("", s, nil)
-	if err != nil {
-		return // the stored nodes configuration was not captured
-	}
-	for _, node := range answer.Nodes {
+	for _, node := range removals {
 		if slices.Contains(remediation.UnneededNodes(status), node.Node) && node.Verdict != whatif.RemovalSafe {
 			t.Errorf("the plan says that nothing depends on %s, whose removal is %s", node.Node, node.Verdict)
+		}
+		if node.Verdict != whatif.RemovalSafe {
+			continue
 		}
 		without := health.Assess(s, node.Node)
 		stops := len(without.Logs.Unavailable) > len(status.Logs.Unavailable) ||
 			len(without.Partitions.Unavailable) > len(status.Partitions.Unavailable) || without.Metadata.State == health.Unavailable
-		if node.Verdict == whatif.RemovalSafe && stops {
+		if stops {
 			t.Errorf("%s may be removed, and without it: %s", node.Node, facts.ConditionTexts(without))
 		}
 	}
@@ -72,10 +75,12 @@ var deadNodesPattern = regexp.MustCompile(`((?:N\d+(?:, | and )?)+) (?:is|are) d
 
 // checkStepsAgree fails if a finding or a removal plan calls a possibly running node dead, starts
 // or kills such a node, or restarts nodes during a suspected network partition.
-func checkStepsAgree(t *testing.T, s *evidence.Capture, status *health.Status) {
+func checkStepsAgree(t *testing.T, result *diagnosis.Result, removals []whatif.NodeRemoval) {
 	t.Helper()
+	status := result.Health
+	repairs := remediation.Steps(status)
 	var plans [][]actions.Step
-	for _, f := range invariant.Check(t, s, rules.All(), analyze.Options{}).Findings {
+	for _, f := range result.Findings {
 		plans = append(plans, f.Steps)
 		if f.Rule == "metadata-quorum" && len(status.Unresponsive) == 0 && len(status.Impaired) > 0 &&
 			strings.Contains(f.Steps[0].Do.String(), "restart") {
@@ -92,24 +97,22 @@ func checkStepsAgree(t *testing.T, s *evidence.Capture, status *health.Status) {
 	investigatesNetwork := func(step actions.Step) bool {
 		return step.Action == actions.ProbeNodes || step.Action == actions.RestoreNetwork
 	}
-	if answer, err := whatif.NewRemovalReport("", s, nil); err == nil {
-		for _, row := range answer.Nodes {
-			node := removalOf(t, s, row.Node)
-			if !slices.EqualFunc(row.Blockers, node.Blockers, func(a, b whatif.Blocker) bool { return a.Message == b.Message }) {
-				t.Errorf("%v has the blockers %v in the table, but %v on its own", row.Node, row.Blockers, node.Blockers)
-			}
-			plans = append(plans, node.Steps)
-			if node.Verdict != whatif.RemovalSafe &&
-				slices.ContainsFunc(node.Steps, func(step actions.Step) bool { return step.Action == actions.RemoveNodes }) {
-				t.Errorf("%v is %s, and is to be removed", node.Node, node.Verdict)
-			}
-			if node.Class == cluster.Registered && slices.ContainsFunc(remediation.Steps(status), investigatesNetwork) &&
-				!investigatesNetwork(node.Steps[0]) {
-				t.Errorf("a network partition is suspected, and to remove %v the first step is: %s", node.Node, node.Steps[0].Do)
-			}
+	for _, row := range removals {
+		node := removalOf(t, result.Capture, row.Node)
+		if !slices.EqualFunc(row.Blockers, node.Blockers, func(a, b whatif.Blocker) bool { return a.Message == b.Message }) {
+			t.Errorf("%v has the blockers %v in the table, but %v on its own", row.Node, row.Blockers, node.Blockers)
+		}
+		plans = append(plans, node.Steps)
+		if node.Verdict != whatif.RemovalSafe &&
+			slices.ContainsFunc(node.Steps, func(step actions.Step) bool { return step.Action == actions.RemoveNodes }) {
+			t.Errorf("%v is %s, and is to be removed", node.Node, node.Verdict)
+		}
+		if node.Class == cluster.Registered && slices.ContainsFunc(repairs, investigatesNetwork) &&
+			!investigatesNetwork(node.Steps[0]) {
+			t.Errorf("a network partition is suspected, and to remove %v the first step is: %s", node.Node, node.Steps[0].Do)
 		}
 	}
-	for _, step := range slices.Concat(append(plans, remediation.Steps(status))...) {
+	for _, step := range slices.Concat(append(plans, repairs)...) {
 		for _, id := range step.Args.Nodes {
 			touches := step.Action == actions.StartNodes || step.Action == actions.StartAnyNode ||
 				step.Action == actions.KillHungProcess

@@ -34,7 +34,7 @@ import (
 )
 
 // For each real capture, this test loses one piece of evidence at a time: see withEachLoss. Any
-// answer may become unknown, but none may turn into its opposite.
+// answer may become unknown, but none may turn into its opposite. -short takes every tenth capture.
 func TestLostEvidence_NeverReversesAnAnswer(t *testing.T) {
 	paths, err := filepath.Glob(testpath.Captures("health/*/*.txtar"))
 	if err != nil || len(paths) < 150 {
@@ -42,6 +42,9 @@ func TestLostEvidence_NeverReversesAnAnswer(t *testing.T) {
 	}
 	paths = append(paths, testcapture.ExtractAsTxtar(t, testpath.Captures("maintenance/captures.tar.zst"))...)
 	for i, file := range paths {
+		if testing.Short() && i%10 != 0 {
+			continue
+		}
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txtar"), func(t *testing.T) {
 			t.Parallel()
 			capture := readRecordedCapture(t, file)
