@@ -100,7 +100,7 @@ func TestAnswer_MarkdownAndHTMLGoldens(t *testing.T) {
 			out := renderInAllFormats(t, q.answer())
 			testoutput.AssertGolden(t, q.name+".md", out["markdown"])
 			testoutput.AssertGolden(t, q.name+".html",
-				cspHashPattern.ReplaceAll(unreviewedContentPattern.ReplaceAll(out["html"], []byte("$1$2")), nil))
+				cspHashPattern.ReplaceAll(withoutUnreviewedContent(out["html"]), nil))
 		}
 	}
 }
@@ -117,7 +117,7 @@ func TestAnswer_MarkdownAndHTMLContainEveryWordOfText(t *testing.T) {
 		}
 		for name, shown := range map[string]string{
 			"markdown": string(out["markdown"]),
-			"html":     html.UnescapeString(tagPattern.ReplaceAllString(unreviewedContentPattern.ReplaceAllString(string(out["html"]), " "), " ")),
+			"html":     html.UnescapeString(tagPattern.ReplaceAllString(string(withoutUnreviewedContent(out["html"])), " ")),
 		} {
 			have := word.FindAllString(strings.ToLower(shown), -1)
 			for _, w := range wanted {
@@ -178,7 +178,7 @@ func markupStructure(t *testing.T, out map[string][]byte) (kinds []string) {
 		}
 		return ast.WalkContinue, nil
 	})
-	for _, found := range tagPattern.FindAllString(unreviewedContentPattern.ReplaceAllString(string(out["html"]), "$1$2"), -1) {
+	for _, found := range tagPattern.FindAllString(string(withoutUnreviewedContent(out["html"])), -1) {
 		kinds = append(kinds, attributeValuePattern.ReplaceAllString(found, ""))
 	}
 	return kinds
@@ -219,18 +219,19 @@ func TestMarkdown_FleetReportFitsInGitHubComment(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs a huge input")
 	}
+	failing := testresult.Small(t)
+	var findings []lint.Finding
+	for k := range 40 {
+		f := testresult.Finding(failing, k, 0)
+		f.Rule, f.Fingerprint, f.Severity = fmt.Sprint("rule-", k), fmt.Sprint("rule-", k, "@log/0"), lint.Error
+		findings = append(findings, f)
+	}
+	testresult.AddFindings(failing, findings...)
 	var fleet []*diagnosis.Result
 	for i := range 150 {
-		r := testresult.Small(t)
-		r.Name = text.Untrusted(fmt.Sprint("cluster-", i))
-		var findings []lint.Finding
-		for k := range 40 {
-			f := testresult.Finding(r, k, 0)
-			f.Rule, f.Fingerprint, f.Severity = fmt.Sprint("rule-", k), fmt.Sprint("rule-", k, "@log/0"), lint.Error
-			findings = append(findings, f)
-		}
-		testresult.AddFindings(r, findings...)
-		fleet = append(fleet, r)
+		renamed := *failing
+		renamed.Name = text.Untrusted(fmt.Sprint("cluster-", i))
+		fleet = append(fleet, &renamed)
 	}
 	formats := format.Formats()
 	markdown := formats[slices.IndexFunc(formats, func(f format.Format) bool { return f.Name == "markdown" })]

@@ -60,17 +60,18 @@ func realCaptureFiles(t *testing.T) map[string]fstest.MapFS {
 
 // damagePatternByFormat holds, for each report format, a regular expression that the report of a
 // damaged capture must match.
-var damagePatternByFormat = map[string]string{
-	"text":       `(?i)could not be read`,
-	"json":       `"damaged": true|"failures": \[`,
-	"ndjson":     `"kind":"unreadable".*"severity":"error"`,
-	"sarif":      `(?s)"executionSuccessful": false.*"ruleId": "(unreadable|not-checked)"`,
-	"junit":      `<error type="(unreadable|not checked)"`,
-	"github":     `(?m)^::error .*title=(unreadable|not checked)`,
-	"gitlab":     `(?s)"check_name": "(unreadable|not-checked)",.{0,150}"severity": "blocker"`,
-	"prometheus": `(?m)^restate_lint_complete.* 0$`,
-	"markdown":   `(?i)could not be read|not checked at all`,
-	"html":       `(?i)could not be (read|checked)`,
+var damagePatternByFormat = map[string]*regexp.Regexp{
+	"text":       regexp.MustCompile(`(?i)could not be read`),
+	"json":       regexp.MustCompile(`"damaged": true|"failures": \[`),
+	"ndjson":     regexp.MustCompile(`"kind":"unreadable".*"severity":"error"`),
+	"sarif":      regexp.MustCompile(`(?s)"executionSuccessful": false.*"ruleId": "(unreadable|not-checked)"`),
+	"line":       regexp.MustCompile(`(?m): error: .*\[(unreadable|not.checked)\]$`),
+	"junit":      regexp.MustCompile(`<error type="(unreadable|not checked)"`),
+	"github":     regexp.MustCompile(`(?m)^::error .*title=(unreadable|not checked)`),
+	"gitlab":     regexp.MustCompile(`(?s)"check_name": "(unreadable|not-checked)",.{0,150}"severity": "blocker"`),
+	"prometheus": regexp.MustCompile(`(?m)^restate_lint_complete.* 0$`),
+	"markdown":   regexp.MustCompile(`(?i)could not be read|not checked at all`),
+	"html":       regexp.MustCompile(`(?i)could not be (read|checked)`),
 }
 
 // Truncating, emptying or corrupting a document of a failing capture must not make the check pass:
@@ -112,8 +113,9 @@ func TestFormats_ReportDamagedDocument(t *testing.T) {
 			if unchecked := result.Coverage.Unchecked; unchecked == nil || unchecked.Cause != outcome.Unreadable {
 				t.Errorf("%s: %s is damaged, but what is unchecked is %+v", capture, name, unchecked)
 			}
+			run := newReport("1", result)
 			for _, f := range format.Formats() {
-				if report := renderReport(t, f, newReport("1", result)); !regexp.MustCompile(damagePatternByFormat[f.Name]).Match(report) {
+				if report := renderReport(t, f, run); !damagePatternByFormat[f.Name].Match(report) {
 					t.Errorf("%s: %s does not report the damage in %s:\n%.3000s", capture, f.Name, name, report)
 				}
 			}

@@ -158,7 +158,7 @@ func TestFormats_ComprehensiveReport(t *testing.T) {
 		}
 		got := first.Bytes()
 		if f.Name == "html" {
-			got = cspHashPattern.ReplaceAll(unreviewedContentPattern.ReplaceAll(got, []byte("$1$2")), nil)
+			got = cspHashPattern.ReplaceAll(withoutUnreviewedContent(got), nil)
 		}
 		testoutput.AssertGolden(t, "everything."+goldenSuffixes[f.Name], got)
 		assertWellFormed(t, f.Name, first.Bytes(), report)

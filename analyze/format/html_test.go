@@ -24,18 +24,33 @@ func renderHTML(t testing.TB, report *checkRun) []byte {
 }
 
 var (
-	// unreviewedContentPattern matches the styles, scripts and rule documentation that HTML golden
-	// files omit.
-	unreviewedContentPattern = regexp.MustCompile(`(?s)(<style>|<script[^>]*>|<details class="rule">).*?(</style>|</script>|</details>)`)
-	cspHashPattern           = regexp.MustCompile(`sha256-[^']*`)
-	tagPattern               = regexp.MustCompile(`<[^>]*>`)
-	allowedTagPattern        = regexp.MustCompile(`^<(!doctype html|/?[a-z]+[1-6]?( (aria-[a-z]+|charset|class|colspan|content|data-[a-z]+|datetime|hidden|http-equiv|id|lang|min|name|placeholder|role|scope|title|type|value)(="[^"<>]*")?| href="#capture-[0-9]+")*)>$`)
+	unreviewedStartPattern = regexp.MustCompile(`<(?:style|script[^>]*|details class="rule")>`)
+	unreviewedEndPattern   = regexp.MustCompile(`</(?:style|script|details)>`)
+	cspHashPattern         = regexp.MustCompile(`sha256-[^']*`)
+	tagPattern             = regexp.MustCompile(`<[^>]*>`)
+	allowedTagPattern      = regexp.MustCompile(`^<(!doctype html|/?[a-z]+[1-6]?( (aria-[a-z]+|charset|class|colspan|content|data-[a-z]+|datetime|hidden|http-equiv|id|lang|min|name|placeholder|role|scope|title|type|value)(="[^"<>]*")?| href="#capture-[0-9]+")*)>$`)
 )
+
+// withoutUnreviewedContent empties the styles, scripts and rule documentation of page, which HTML
+// golden files omit. A single pattern for a whole element would be many times slower.
+func withoutUnreviewedContent(page []byte) (kept []byte) {
+	for {
+		start := unreviewedStartPattern.FindIndex(page)
+		if start == nil {
+			return append(kept, page...)
+		}
+		kept = append(kept, page[:start[1]]...)
+		page = page[start[1]:]
+		if end := unreviewedEndPattern.FindIndex(page); end != nil {
+			page = page[end[0]:]
+		}
+	}
+}
 
 // assertWellFormedHTML checks that every tag has a form that the template produces, so that no
 // captured text became markup.
 func assertWellFormedHTML(t *testing.T, out []byte, _ *checkRun) {
-	for _, found := range tagPattern.FindAllString(unreviewedContentPattern.ReplaceAllString(string(out), "$1$2"), -1) {
+	for _, found := range tagPattern.FindAllString(string(withoutUnreviewedContent(out)), -1) {
 		if !allowedTagPattern.MatchString(found) || strings.HasPrefix(found, "<img") {
 			t.Errorf("a tag %q", found)
 		}

@@ -35,7 +35,8 @@ func AssertTerminalSafe(t *testing.T, text []byte) {
 	}
 	for line := range strings.Lines(string(text)) {
 		for _, r := range strings.TrimSuffix(line, "\n") {
-			if unicode.IsControl(r) || unicode.Is(unicode.Cf, r) || unicode.In(r, unicode.Zl, unicode.Zp) {
+			isInvisible := r > unicode.MaxASCII && unicode.In(r, unicode.Cf, unicode.Zl, unicode.Zp)
+			if unicode.IsControl(r) || isInvisible {
 				t.Errorf("%U in %q", r, line)
 			}
 		}
