@@ -1,0 +1,232 @@
+package analyze
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"testing"
+
+	"restate-lint/analyze/outcome"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/testing/testsnapshot"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
+)
+
+// An edit changes the capture of exportWith.
+type edit = func(*snapshots.Snapshot)
+
+// exportWith returns a small capture after the edits. N1 is registered and N2 is removed. Log 0 has
+// the segments 0 and 1, which are on both nodes.
+func exportWith(t *testing.T, edits ...edit) *snapshots.Snapshot {
+	t.Helper()
+	const nodes = `{"version":5,"cluster_name":"c","name_lookup":{"first":1},"nodes":[
+		[1,{"Node":{"name":"first","address":"http://n1/","current_generation":[1,1],"binary_version":"1.7.12",
+			"roles":["log-server"],"log_server_config":{"storage_state":"read-write"}}}],
+		[2,"Tombstone"]]}`
+	segment := func(index int) string {
+		params := fmt.Sprintf(`{"loglet_id":%d,"sequencer":"N1:1","replication":{"node":1},"nodeset":[1,2]}`, index)
+		return fmt.Sprintf(`[%d,{"index":%d,"kind":"replicated","params":%q}]`, 1+10*index, index, params)
+	}
+	logs := `{"version":7,"logs":[[0,{"chain":[` + segment(0) + "," + segment(1) + `]}]]}`
+	capture, err := testsnapshot.ReadFiles(map[string]string{"nodes_config.json": nodes, "bifrost_config.json": logs})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, apply := range edits {
+		apply(capture.Snapshot)
+	}
+	return capture.Snapshot
+}
+
+func withoutNodes(s *snapshots.Snapshot) {
+	s.Documents = lists.Filter(s.Documents, func(d *documents.Document) bool { return d != s.Nodes.Document })
+	s.Nodes = nil
+}
+
+func withoutLogs(s *snapshots.Snapshot) {
+	s.Documents = lists.Filter(s.Documents, func(d *documents.Document) bool { return d != s.Logs.Document })
+	s.Logs = nil
+}
+
+func withGap(gap documents.Gap) edit {
+	return func(s *snapshots.Snapshot) { s.Gaps = []documents.Gap{gap} }
+}
+
+func withOrigin(origin snapshots.Origin) edit {
+	return func(s *snapshots.Snapshot) { s.Origin = origin }
+}
+
+func withUnknownValue(s *snapshots.Snapshot) {
+	s.UnknownValues = []snapshots.UnknownValue{{Reason: "a new state"}}
+}
+
+// withPasted adds a pasted nodeset, and a table of nodes that has only N1.
+func withPasted(nodeset ...cluster.NodeID) edit {
+	presence := func(id cluster.NodeID) snapshots.Presence {
+		if id == 1 {
+			return snapshots.Registered
+		}
+		return snapshots.Unverified
+	}
+	return func(s *snapshots.Snapshot) {
+		s.Partial = &snapshots.PartialMetadata{Loglets: []*snapshots.Loglet{{Nodeset: nodeset}}, Presence: presence}
+	}
+}
+
+func TestWhyUnchecked_ClassifiesDefectsOfBothDocuments(t *testing.T) {
+	duplicateKey := func(kind documents.Kind) []snapshots.Anomaly {
+		return []snapshots.Anomaly{{
+			Anomaly: text.Anomaly{Kind: text.DuplicateKey}, Document: &documents.Document{Kind: kind},
+		}}
+	}
+	for want, edits := range map[outcome.Cause]map[string]edit{
+		"": {
+			"optional document": withGap(documents.Gap{Kind: documents.PartitionTable}),
+			"unrelated key":     func(s *snapshots.Snapshot) { s.Anomalies = duplicateKey(documents.PartitionTable) },
+			"rounded number": func(s *snapshots.Snapshot) {
+				s.Anomalies = duplicateKey(documents.NodesConfig)
+				s.Anomalies[0].Kind = text.RoundedNumber
+			},
+			"neither logs nor partitions": func(s *snapshots.Snapshot) {
+				s.Logs = new(snapshots.Logs)
+				s.Partitions = &snapshots.Partitions{Document: &documents.Document{Complete: true, Version: 1}}
+			},
+		},
+		outcome.Unreadable: {
+			"damaged file":  withGap(documents.Gap{Damaged: true}),
+			"duplicate id":  func(s *snapshots.Snapshot) { s.Nodes.HasDuplicateIDs = true },
+			"duplicate key": func(s *snapshots.Snapshot) { s.Anomalies = duplicateKey(documents.NodesConfig) },
+			"empty chain":   func(s *snapshots.Snapshot) { s.Logs.Get(0).Segments = nil },
+			"duplicate key in a log": func(s *snapshots.Snapshot) {
+				s.Logs.Get(0).Anomalies = duplicateKey(documents.BifrostConfig)
+			},
+			"differing copy": func(s *snapshots.Snapshot) {
+				other := &documents.Document{Kind: documents.NodesConfig}
+				s.Duplicates = []snapshots.DuplicateDocument{{Discarded: other}}
+			},
+		},
+		outcome.FailedExport: {
+			"some nodes": func(s *snapshots.Snapshot) { s.Nodes.Document.Complete = false },
+			"some logs":  func(s *snapshots.Snapshot) { s.Logs.Document.Complete = false },
+			"no log":     func(s *snapshots.Snapshot) { s.Logs = new(snapshots.Logs) },
+		},
+		outcome.NotUnderstood: {"unknown value": withUnknownValue},
+	} {
+		for name, change := range edits {
+			snapshot := exportWith(t, change)
+			for _, got := range []*Unchecked{WhyUnchecked(snapshot), WhyClusterUnchecked(snapshot)} {
+				if got.Outcome().Cause != want {
+					t.Errorf("%s: got %+v, want the cause %q", name, got, want)
+				}
+			}
+		}
+	}
+}
+
+func TestWhyUnchecked_ClassifiesMissingLogMetadata(t *testing.T) {
+	settings := snapshots.Origin{HasOnlySettings: true, OtherKinds: []documents.Kind{documents.ServerConfigs}}
+	for want, cases := range map[outcome.Cause]map[string][]edit{
+		"": {"pasted nodeset": {withPasted(1)}, "settings": {withoutNodes, withOrigin(settings)}},
+		outcome.PartialExport: {
+			"not requested":         nil,
+			"another null key":      {withGap(documents.Gap{Source: "a", Kind: documents.RuleBook, KeyNotFound: true})},
+			"no file":               {withGap(documents.Gap{Kind: documents.BifrostConfig})},
+			"unrelated file":        {withGap(documents.Gap{Source: "a"})},
+			"first member unlisted": {withoutNodes, withPasted(9, 1)},
+			"last member unlisted":  {withoutNodes, withPasted(1, 9)},
+			"segments omitted":      {withPasted(1), func(s *snapshots.Snapshot) { s.Partial.LacksNodesets = true }},
+			"nodes down":            {withPasted(1), withOrigin(snapshots.Origin{ShowsNodesDown: true})},
+		},
+		outcome.FailedExport: {
+			"placeholder":       {withGap(documents.Gap{IsPlaceholder: true})},
+			"null file":         {withGap(documents.Gap{Source: "a", KeyNotFound: true})},
+			"file of the logs":  {withGap(documents.Gap{Source: "a", Kind: documents.BifrostConfig})},
+			"file of the nodes": {withGap(documents.Gap{Source: "a", Kind: documents.NodesConfig})},
+			"capture script":    {withOrigin(snapshots.Origin{HasCaptureRecord: true})},
+			"no response":       {withOrigin(snapshots.Origin{NoNodeResponded: true})},
+		},
+		outcome.NoServer:      {"manifest": {withOrigin(snapshots.Origin{HasOnlySettings: true})}},
+		outcome.NotUnderstood: {"unknown value": {withPasted(1), withUnknownValue}},
+	} {
+		for name, edits := range cases {
+			snapshot := exportWith(t, append(edits, withoutLogs)...)
+			if got := WhyUnchecked(snapshot); got.Outcome().Cause != want {
+				t.Errorf("%s: got %+v, want the cause %q", name, got, want)
+			}
+			// Nothing stands in for a document in a question about the whole cluster.
+			if got := WhyClusterUnchecked(snapshot); got.Outcome().Cause != cmp.Or(want, outcome.PartialExport) {
+				t.Errorf("%s: got %+v for the cluster", name, got)
+			}
+		}
+	}
+}
+
+func TestWhyUnchecked_PastedNodesStandInForFailedExport(t *testing.T) {
+	placeholder := documents.Gap{Source: "a", Kind: documents.NodesConfig, IsPlaceholder: true}
+	snapshot := exportWith(t, withoutNodes, withGap(placeholder))
+	if WhyUnchecked(snapshot) == nil {
+		t.Error("the logs alone pass")
+	}
+	snapshot.Partial = &snapshots.PartialMetadata{
+		Presence: func(cluster.NodeID) snapshots.Presence { return snapshots.Registered }, LacksNodesets: true,
+	}
+	if got := WhyUnchecked(snapshot); got != nil {
+		t.Errorf("got %+v", got)
+	}
+	if WhyClusterUnchecked(snapshot) == nil {
+		t.Error("the cluster is checked without its nodes configuration")
+	}
+}
+
+func TestNewCoverage_NamesDocumentsToExport(t *testing.T) {
+	const nodes, logs, both = "nodes_config", "bifrost_config", "bifrost_config nodes_config"
+	live := withOrigin(snapshots.Origin{HasLiveState: true})
+	loose := func(s *snapshots.Snapshot) { s.Inputs = []snapshots.Input{{}} }
+	nodesTable := func(s *snapshots.Snapshot) { s.Partial = &snapshots.PartialMetadata{HasAllNodes: true} }
+	for name, test := range map[string]struct {
+		edits    []edit
+		nodesets NodesetCoverage
+		missing  string
+	}{
+		"both documents":  {},
+		"only nodes":      {[]edit{withoutLogs}, NoNodesets, logs},
+		"only logs":       {[]edit{withoutNodes}, NoNodesets, nodes},
+		"pasted nodes":    {[]edit{withoutNodes, withoutLogs, nodesTable}, NoNodesets, logs},
+		"pasted nodeset":  {[]edit{withoutNodes, withoutLogs, withPasted(9)}, NoNodesets, nodes},
+		"partly verified": {[]edit{withoutNodes, withoutLogs, withPasted(1, 9)}, PastedNodesets, both},
+		"both pasted":     {[]edit{withoutNodes, withoutLogs, withPasted(1)}, PastedNodesets, both},
+		"loose tables":    {[]edit{withoutNodes, withoutLogs, live, loose}, NoNodesets, both},
+		"no export":       {edits: []edit{withoutNodes, withoutLogs}},
+		"live state":      {edits: []edit{withoutLogs, live}},
+		"capture script":  {edits: []edit{withoutLogs, withOrigin(snapshots.Origin{HasCaptureRecord: true})}},
+		"store":           {edits: []edit{withoutLogs, withOrigin(snapshots.Origin{HasStore: true})}},
+		"settings":        {edits: []edit{withoutLogs, withOrigin(snapshots.Origin{HasOnlySettings: true})}},
+	} {
+		result := Result{Coverage: newCoverage(exportWith(t, test.edits...))}
+		missing := lists.Map(result.Coverage.Missing, func(export MissingExport) string { return string(export.Kind) })
+		if result.Coverage.Nodesets != test.nodesets || strings.Join(missing, " ") != test.missing {
+			t.Errorf("%s: got %+v", name, result.Coverage)
+		}
+		if got := result.IsPartialExport(); got != (test.missing != "") {
+			t.Errorf("%s: IsPartialExport is %t", name, got)
+		}
+	}
+}
+
+func TestNewCoverage_SuggestsFilesThatOverwriteNoInput(t *testing.T) {
+	for input, want := range map[string][2]string{
+		"capture.tar":         {"capture-2.tar", "bifrost_config.json"},
+		"bifrost_config.json": {"capture.tar", "bifrost_config-2.json"},
+	} {
+		builder := snapshots.NewBuilder("loose")
+		builder.AddInputFile(input)
+		builder.Snapshot().Inputs = []snapshots.Input{{}}
+		result := Result{Coverage: newCoverage(builder.Snapshot())}
+		if got := [2]string{result.CaptureFile(), result.Coverage.Missing[0].File}; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

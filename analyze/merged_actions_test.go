@@ -1,0 +1,125 @@
+package analyze
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"testing"
+
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/snapshots/cluster"
+)
+
+func aboutPartition(id cluster.PartitionID, list ...actions.Action) lint.Finding {
+	return lint.Finding{Subject: lint.Subject{Partition: &id}, Actions: list}
+}
+
+func TestMergeFindings_KeepsDifferentFindingsApart(t *testing.T) {
+	words := message.New("words")
+	for name, change := range map[string]func(*lint.Finding){
+		"nothing":     func(*lint.Finding) {},
+		"rule":        func(f *lint.Finding) { f.Rule = "other" },
+		"fault":       func(f *lint.Finding) { f.Fault.Kind = "other" },
+		"unit":        func(f *lint.Finding) { f.Subject = lint.Subject{Log: new(cluster.LogID)} },
+		"part":        func(f *lint.Finding) { f.Subject.Part = "other" },
+		"transience":  func(f *lint.Finding) { f.IsTransient = true },
+		"set":         func(f *lint.Finding) { f.Affected = lint.NewSet(lint.LogUnit, lint.Range{}) },
+		"action":      func(f *lint.Finding) { f.Actions[0].Kind = actions.TrimLogs },
+		"instruction": func(f *lint.Finding) { f.Actions[0].Do = words },
+		"command":     func(f *lint.Finding) { f.Actions[0].Command = words },
+		"warning":     func(f *lint.Finding) { f.Actions[0].Warning = words },
+	} {
+		a, b := new(aboutPartition(0, actions.Action{})), new(aboutPartition(1, actions.Action{}))
+		change(b)
+		origins := map[*lint.Finding]origin{a: {plural: "are bad"}, b: {plural: "are bad"}}
+		merged, _ := mergeFindings([]*lint.Finding{a, b}, origins, nil)
+		if isMerged := len(merged) == 1; isMerged != (name == "nothing") {
+			t.Errorf("%s differs: got %d findings", name, len(merged))
+		}
+	}
+}
+
+func TestMergeFindings_KeepsCauseApartFromItsPeers(t *testing.T) {
+	cause, peer, effect := new(aboutPartition(0)), new(aboutPartition(1)), new(lint.Finding)
+	origins := map[*lint.Finding]origin{cause: {plural: "are bad"}, peer: {plural: "are bad"}}
+	merged, _ := mergeFindings([]*lint.Finding{cause, peer, effect}, origins, CauseMap{effect: {cause}})
+	if len(merged) != 3 {
+		t.Errorf("got %d findings, want 3", len(merged))
+	}
+}
+
+func TestMerge_TurnsMemberIntoExample(t *testing.T) {
+	member := aboutPartition(1)
+	member.Observed = "seen"
+	member.Pos.Line = 3
+	nodeset := lint.Nodeset{{Node: 4}}
+	member.Evidence = []lint.Evidence{{Subject: member.Subject, Nodeset: nodeset}, {Message: "general"}}
+	want := []lint.Evidence{
+		{Message: "general"},
+		{Subject: member.Subject, Message: "seen", Pos: member.Pos, Nodeset: nodeset},
+	}
+	if got := merge([]*lint.Finding{&member}, "are bad").Evidence; !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+func TestMerge_AsksToRepeatWordedActions(t *testing.T) {
+	unpin := func(id cluster.PartitionID) actions.Action { return actions.UnpinLeader.For(message.Partitions(id)) }
+	do := func(id int) actions.Action { return actions.Action{Do: message.New("Fix {}.", id)} }
+	run := func(id int) actions.Action { return actions.Action{Command: message.New("fix {}", id)} }
+	repeat := actions.Inspect.Described("These steps are for {}. Repeat them for {}.", "partition 0", "partition 1")
+	for _, test := range []struct {
+		first, second actions.Action
+		want          actions.List
+	}{
+		{unpin(0), unpin(1), actions.List{unpin(0), unpin(1)}},
+		{do(0), do(0), actions.List{do(0)}},
+		{do(0), do(1), actions.List{do(0), repeat}},
+		{run(0), run(1), actions.List{run(0), repeat}},
+	} {
+		members := []*lint.Finding{new(aboutPartition(0, test.first)), new(aboutPartition(1, test.second))}
+		if got := merge(members, "are bad").Actions; !reflect.DeepEqual(got, test.want) {
+			t.Errorf("got %+v, want %+v", got, test.want)
+		}
+	}
+}
+
+func TestSuppress_DropsActionsOfSuppressedElements(t *testing.T) {
+	unpin := func(ids ...cluster.PartitionID) actions.Action {
+		return actions.UnpinLeader.For(message.Partitions(ids...))
+	}
+	trim := func(ids ...cluster.LogID) actions.Action { return actions.TrimLogs.For(message.Logs(ids...)) }
+	general, other := actions.Inspect.Described("Read {}.", "this"), actions.Inspect.Described("Read {}.", "that")
+	suppressFirst := Options{Suppress: func(f *lint.Finding) *lint.Suppression {
+		f.Suppress(func(subject lint.Subject) *lint.Suppression {
+			if _, element := subject.Element(); element != (lint.Range{}) {
+				return nil
+			}
+			return &lint.Suppression{}
+		})
+		return nil
+	}}
+	want := actions.List{general, unpin(1), trim(1)}
+	for _, rule := range []*lint.Rule{
+		ruleReporting("merged", aboutPartition(0, other, unpin(0), trim(0)), aboutPartition(1, want...)),
+		ruleReporting("segments", lint.Finding{
+			Affected: lint.NewSet(lint.SegmentUnit, lint.Range{Log: 0}, lint.Range{Log: 1}),
+			Actions:  actions.List{general, unpin(0), trim(0), unpin(0, 1), trim(0, 1)},
+		}),
+	} {
+		got := runRules(exportWith(t), suppressFirst, rule).Findings[0].Actions
+		if fmt.Sprint(got) != fmt.Sprint(want) {
+			t.Errorf("%s: got %+v, want %+v", rule.ID, got, want)
+		}
+	}
+}
+
+func TestSuppress_WholeFindingIncludesItsRanges(t *testing.T) {
+	all := Options{Suppress: func(*lint.Finding) *lint.Suppression { return &lint.Suppression{} }}
+	got := runRules(exportWith(t), all, ruleReporting("rule", aboutPartition(1))).Findings[0].Affected.Lines()
+	if !slices.Equal(got, []string{"suppressed warning: partition 1"}) {
+		t.Errorf("got %q", got)
+	}
+}
