@@ -1,0 +1,78 @@
+package retire_test
+
+import (
+	"reflect"
+	"slices"
+	"testing"
+
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/noderefs"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/remediation/retire"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+func completeLogs() *snapshots.Snapshot {
+	return &snapshots.Snapshot{Documents: []*documents.Document{{Kind: documents.BifrostConfig, Complete: true}}}
+}
+
+func segmentOf(log cluster.LogID, state noderefs.SegmentState) noderefs.Segments {
+	return noderefs.Segments{{Log: &snapshots.Log{ID: log}, State: state}}
+}
+
+func TestNode_EndsEachKindOfReference(t *testing.T) {
+	type refs = noderefs.NodeRefs
+	partition := []cluster.PartitionID{2}
+	open, sealed := segmentOf(2, noderefs.Open), segmentOf(2, noderefs.Sealed)
+	unpin := actions.UnpinLeader.For(message.Partitions(2))
+	unfreeze := actions.UnfreezeLeadership.For(message.Partitions(2))
+	move := actions.MoveLogWrites.For(message.Logs(2))
+	await := actions.AwaitPartitionsMoved.For(message.Nodes(4))
+	trim := actions.TrimLogs.For(message.Args{Logs: []cluster.LogID{2}, Partitions: partition})
+	for name, test := range map[string]struct {
+		refs  refs
+		local noderefs.Segments
+		want  actions.List
+	}{
+		"leader":           {refs: refs{LeaderOf: partition}},
+		"pinned leader":    {refs: refs{PinnedLeaderOf: partition}, want: actions.List{unpin}},
+		"frozen leader":    {refs: refs{FrozenLeaderOf: partition}, want: actions.List{unfreeze}},
+		"replica":          {refs: refs{CurrentReplicaOf: partition}, want: actions.List{await}},
+		"next replica":     {refs: refs{NextReplicaOf: partition}, want: actions.List{await}},
+		"open sequencer":   {refs: refs{SequencerOf: open}, want: actions.List{move}},
+		"sealed sequencer": {refs: refs{SequencerOf: sealed}},
+		"open member":      {refs: refs{Nodesets: open}, want: actions.List{move, trim}},
+		"sealed member":    {refs: refs{Nodesets: sealed}, want: actions.List{trim}},
+		"local loglet":     {local: sealed, want: actions.List{trim}},
+	} {
+		test.refs.ID = 4
+		got := retire.Node(completeLogs(), &noderefs.Index{LocalSegments: test.local}, &test.refs)
+		if !reflect.DeepEqual(got, test.want) {
+			t.Errorf("%s: got %+v, want %+v", name, got, test.want)
+		}
+	}
+}
+
+func TestSegments_MovesOpenLogsAndTrimsAll(t *testing.T) {
+	got := retire.Segments(completeLogs(), slices.Concat(segmentOf(1, noderefs.Sealed), segmentOf(3, noderefs.Open)))
+	want := actions.List{
+		actions.MoveLogWrites.For(message.Logs(3)),
+		actions.TrimLogs.For(message.Args{Logs: []cluster.LogID{1, 3}, Partitions: []cluster.PartitionID{1, 3}}),
+	}
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+	// A trim without logs would mean all logs.
+	if got := retire.Segments(completeLogs(), nil); got != nil {
+		t.Errorf("without segments, got %+v", got)
+	}
+}
+
+func TestPartitionsOf_SortsAndDeduplicates(t *testing.T) {
+	got := retire.PartitionsOf(completeLogs(), []cluster.LogID{3, 1, 3})
+	if !slices.Equal(got, []cluster.PartitionID{1, 3}) {
+		t.Errorf("got %v", got)
+	}
+}
