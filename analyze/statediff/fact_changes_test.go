@@ -1,0 +1,218 @@
+package statediff
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+func descriptions(d *Difference) []string {
+	return lists.Map(d.Events, func(e Event) string { return e.Description })
+}
+
+func TestCompare_ReportsHealthOnlyWithEvidence(t *testing.T) {
+	service := func(value HealthValue) edit { return fact("health", ServiceFact, string(value)) }
+	available, outage, unknown := service(Available), service(Outage), service(Unknown)
+	noFacts := func(state *State) { state.Facts = nil }
+	renamed := fact("node N1", "name", "other")
+	runComparisons(t, descriptions, []comparisonTest{
+		{"recovery", edits{outage}, edits{available}, "service: outage → available"},
+		{"recovery in older export", edits{outage}, edits{available, olderLogs}, ""},
+		{"unknown in older export", edits{outage}, edits{unknown, olderLogs}, "service: outage → unknown"},
+		{"no conclusion", edits{available}, nil, "service: available → unknown"},
+		{"smaller capture", edits{available, fact("node N1", "liveness", "alive")}, nil, ""},
+		{"larger capture", edits{fact("health", ConfiguredServiceFact, "available")}, edits{available}, ""},
+		{"unchecked later", edits{available}, edits{unknown, unchecked}, ""},
+		{"unchecked earlier", edits{unknown, unchecked}, edits{service(Degraded)}, ""},
+		{"unchecked decline", edits{available}, edits{service(Degraded), unchecked}, "service: available → degraded"},
+		{"unchecked outage", edits{unknown}, edits{outage, unchecked}, "service: unknown → outage"},
+		{"first observed outage", nil, edits{outage}, "service: unknown → outage"},
+		{"no earlier state", edits{noFacts}, edits{outage}, ""},
+		{"replaced server", edits{outage, fact("health", ToleranceFact, "none")},
+			edits{available, fact("health", ToleranceFact, "any one node"), renamed},
+			"service: outage → available, name: first → other"},
+		{"reused id", edits{fact("health", DataFact, "lost"), finding(removedRule, lint.Error, 2, 0)},
+			edits{fact("health", DataFact, "safe"), fact("node N2", "name", "b")}, "joined the cluster"},
+	})
+}
+
+func TestCompare_OmitsEventsOfOlderDocument(t *testing.T) {
+	before := edits{fact("node N1", "liveness", "alive")}
+	changed := func(more edit) edits {
+		return edits{
+			fact("node N1", "liveness", "dead"), fact("node N2", "name", "b"), fact("log 0", "state", "open"), more,
+		}
+	}
+	runComparisons(t, descriptions, []comparisonTest{
+		{"nodes", before, changed(olderNodes), "went down, created"},
+		{"logs", before, changed(olderLogs), "joined the cluster, went down"},
+	})
+}
+
+func TestCompare_TellsClustersAndServersApart(t *testing.T) {
+	name := func(value string) edit { return fact("cluster", "name", value) }
+	fingerprint := func(value cluster.Fingerprint) edit { return fact("cluster", "fingerprint", fmt.Sprint(value)) }
+	noServices := fact("cluster", "services", "all")
+	generation := func(state *State) { state.nodeFacts(1).AddCounter("generation", 3) }
+	for label, test := range map[string]struct {
+		before, after edits
+		warning       string
+	}{
+		"renamed":       {edits{name("a"), fingerprint(1)}, edits{name("b"), fingerprint(1)}, ""},
+		"rounded":       {edits{fingerprint(1<<60 + 1)}, edits{fingerprint(1 << 60)}, ""},
+		"first named":   {nil, edits{name("a"), fingerprint(1)}, ""},
+		"identity lost": {edits{name("a"), fingerprint(1), generation}, nil, ""},
+		"name":          {edits{name("a")}, edits{name("b"), fingerprint(1), olderLogs}, "name differs."},
+		"both empty":    {edits{fingerprint(1), noServices}, edits{fingerprint(2), noServices}, "fingerprint differs."},
+		"emptied":       {edits{fingerprint(1)}, edits{fingerprint(2), noServices}, "data of the old cluster."},
+		"never stored":  {edits{fact("node N1", "storage", "provisioning")}, edits{fact("node N1", "name", "b")}, ""},
+	} {
+		got := strings.Join(Compare(stateAfter(test.before...), stateAfter(test.after...)).warnings(), " ")
+		if !strings.HasSuffix(got, test.warning) || (got == "") != (test.warning == "") {
+			t.Errorf("%s: got %q, want the suffix %q", label, got, test.warning)
+		}
+	}
+	runComparisons(t, descriptions, []comparisonTest{
+		{"redacted", edits{fact("cluster", "fingerprint", "[a]")}, edits{fact("cluster", "fingerprint", "[b]")},
+			"fingerprint: [a] → [b]"},
+		{"rounded", edits{fingerprint(1<<60 + 1)}, edits{fingerprint(1 << 60)}, ""},
+	})
+}
+
+func TestCompare_ListsDurableFactsThatAreNoLongerCaptured(t *testing.T) {
+	before := stateAfter(fact("node N1", "liveness", "alive"), fact("node N1", "address", "a"),
+		fact("node N1", "release", "1.8.1"), fact("partition 0", "keys", "a"), fact("partition 1", "keys", "b"))
+	want := []string{"node liveness", "node release", "partition"}
+	if got := Compare(before, stateAfter()).NoLongerCaptured; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestCompare_TransientValueIsRoutine(t *testing.T) {
+	transient := stateAfter()
+	transient.nodeFacts(1)["storage"] = analyze.FactValue{Text: "read-only", Transient: true}
+	for state, want := range map[*State]int{transient: 1, transient.DurableState(): 0} {
+		for _, d := range []*Difference{Compare(state, stateAfter()), Compare(stateAfter(), state)} {
+			if len(d.Events) != want || d.HasChanges() {
+				t.Errorf("got %+v, want %d routine events", d.Events, want)
+			}
+		}
+	}
+}
+
+func TestHasChanges_IgnoresOnlyRoutineAndGrowth(t *testing.T) {
+	event := func(significance Significance) Difference {
+		return Difference{Events: []Event{{Significance: significance}}}
+	}
+	for want, differences := range map[bool][]Difference{
+		false: {event(SignificanceGrowth), event(SignificanceRoutine)},
+		true:  {event(SignificanceManual), event(SignificanceDurable), {Findings: []FindingChange{{}}}},
+	} {
+		for _, d := range differences {
+			if got := d.HasChanges(); got != want {
+				t.Errorf("%+v: got %t", d, got)
+			}
+		}
+	}
+}
+
+func TestCompare_CoarsensLeaderMovesBeyondLimit(t *testing.T) {
+	for _, test := range []struct {
+		partitions     int
+		from, to, want string
+	}{ // "#" stands for the id of the partition
+		{maxEventsPerFact, "N1", "N2#", "leader moved from N1 to N20"},
+		{maxEventsPerFact + 1, "N1", "N2#", "leader moved from N1 to another node"},
+		{maxEventsPerFact + 1, "N1#", "N2", "leader moved to N2"},
+		{maxEventsPerFact + 1, "N1#", "N2#", "leader moved to another node"},
+	} {
+		ledBy := func(pattern string) *State {
+			state := stateAfter()
+			for id := range test.partitions {
+				fact(fmt.Sprint("partition ", id), "leader", strings.ReplaceAll(pattern, "#", fmt.Sprint(id)))(state)
+			}
+			return state
+		}
+		if got := descriptions(Compare(ledBy(test.from), ledBy(test.to))); got[0] != test.want {
+			t.Errorf("%+v: got %q", test, got)
+		}
+	}
+}
+
+func TestCompare_DescribesChangedFact(t *testing.T) {
+	reporting, set := fact("cluster", ReportingNodesFact, "N1 N2"), fact("setting a", "N1", "x")
+	secret := func(state *State) {
+		state.Facts.Of(analyze.NamedEntity("setting", "a"))["N1"] = analyze.FactValue{Text: "x", SecretHash: 1}
+	}
+	replicas := func(nodes string) edits { return edits{fact("partition 0", "replicas", nodes)} }
+	runComparisons(t, descriptions, []comparisonTest{
+		{"setting added", edits{reporting}, edits{reporting, set}, "now set"},
+		{"setting removed", edits{reporting, set}, edits{reporting}, "no longer set"},
+		{"secret", edits{reporting, set}, edits{reporting, secret}, "changed on N1"},
+		{"replica added", replicas("N1"), replicas("N1 N2"), "now also on N2"},
+		{"data", edits{fact("health", DataFact, "safe")}, edits{fact("health", DataFact, "at-risk")},
+			"data: no loss detected → at risk"},
+	})
+	durable := stateAfter(reporting, secret).DurableState()
+	if got := durable.Facts[analyze.NamedEntity("setting", "a")]["N1"]; !got.Equal(analyze.FactValue{Text: "x"}) {
+		t.Errorf("a golden file would get %#v", got)
+	}
+}
+
+func TestCompare_OrdersEventsBySignificance(t *testing.T) {
+	counter := func(kind, name string, value uint64) edit {
+		return func(state *State) {
+			state.Facts.Of(analyze.NumberedEntity(kind, cluster.NodeID(1))).AddCounter(name, value)
+		}
+	}
+	low := edits{counter("node", "generation", 1), counter("log", "trim point", 1)}
+	high := edits{counter("node", "generation", 2), counter("log", "trim point", 2)}
+	runComparisons(t, descriptions, []comparisonTest{
+		{"rise", low, append(high, fact("log 0", "state", "open")), "created, restarted, trimmed"},
+		{"fall", high, low, "generation went backwards"}, // a node may forget a trim point
+	})
+}
+
+func TestCompare_HealthEventsAreOnlyThoseOfHealth(t *testing.T) {
+	for _, name := range []HealthValue{Outage, Unknown} {
+		d := Compare(stateAfter(fact("health", ServiceFact, "outage")),
+			stateAfter(fact("health", ServiceFact, "degraded"), fact("node N1", "name", string(name))))
+		if d.IsOutage() || d.HealthGotWorse() || d.HealthBecameUnknown() {
+			t.Errorf("%q count as a decline", descriptions(d))
+		}
+	}
+	configured := func(value string) *State { return stateAfter(fact("health", ConfiguredServiceFact, value)) }
+	if Compare(configured("available"), configured("outage")).IsOutage() {
+		t.Error("an outage that was not observed counts")
+	}
+}
+
+func TestEditedSegments_IgnoreOrderAndSealMarkers(t *testing.T) {
+	shared := segmentOn(0, 1, 1, 2).Placement
+	before := &snapshots.Log{Segments: []snapshots.Segment{
+		{Index: 0, Placement: shared}, {Index: 1, Placement: shared}, {Index: 1, Kind: snapshots.SealMarker},
+	}}
+	after := &snapshots.Log{Segments: []snapshots.Segment{segmentOn(0, 1, 2, 1), segmentOn(1, 9, 1, 3)}}
+	if got := editedSegments(before, after); len(got) != 1 || got[0].After.Text != "N1 N3" {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestDurableState_DropsRoutineFactsAndEntities(t *testing.T) {
+	state := stateAfter(fact("node N1", "address", "a"), fact("deployment dp", "services", "a"),
+		fact("cluster", ReportingNodesFact, "N1 N2"), fact("node N1", "release", "1.8.1"),
+		fact("setting shutdown-timeout", "N1", "1m")) // the default
+	state.Chains = map[cluster.LogID]*snapshots.Log{0: {}}
+	want := stateAfter(fact("cluster", ReportingNodesFact, "N1 N2"), fact("node N1", "release", "1.8.1"))
+	if got := state.DurableState(); !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}

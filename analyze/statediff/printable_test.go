@@ -1,0 +1,188 @@
+package statediff
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/page"
+	"restate-lint/analyze/report"
+	"restate-lint/snapshots/text"
+)
+
+// assertPhrases checks that the text of answer has each phrase once, or not at all if the phrase
+// begins with "!". It ignores padding and line breaks.
+func assertPhrases(t *testing.T, answer page.Answer, phrases ...string) {
+	t.Helper()
+	got := strings.Join(strings.Fields(page.Options{}.Render(answer)), " ")
+	for _, phrase := range phrases {
+		phrase, isForbidden := strings.CutPrefix(phrase, "!")
+		want := 1
+		if isForbidden {
+			want = 0
+		}
+		if strings.Count(got, phrase) != want {
+			t.Errorf("want %q %d times in %q", phrase, want, got)
+		}
+	}
+}
+
+func storedRecord(record Record) Record {
+	record.Finding = nil
+	return record
+}
+
+func TestPrintable_ExplainsComparison(t *testing.T) {
+	const plan = "restate-lint check"
+	warning, absent := finding("a", lint.Warning, 1), finding(removedRule, lint.Error, 2, 0)
+	second := fact("node N2", "name", "second")
+	for name, test := range map[string]struct {
+		before, after edits
+		phrases       []string
+	}{
+		"warnings": {nil, edits{warning, finding("b", lint.Warning, 1)},
+			[]string{"New findings", "[a]", "[b]", plan, "!Absent", "!No longer", "!features", "!linter", "!older"}},
+		"note":     {nil, edits{finding("a", lint.Note, 1)}, []string{"note Title [a]", "!" + plan}},
+		"resolved": {edits{absent, second}, nil, []string{"Resolved error Title", "!Absent", "![", "!" + plan}},
+		"joined":   {nil, edits{second}, []string{"second (N2) joined"}},
+		"removed too early": {edits{second}, edits{absent},
+			[]string{"second (N2) removed", "Absent nodes: second (N2)"}},
+		"unnamed":   {nil, edits{absent}, []string{"!Absent"}},
+		"id reused": {edits{absent}, edits{second}, []string{"Undecided: the id is registered again"}},
+		"replaced":  {nil, edits{fact("node N1", "name", "b")}, []string{"N1 has another name", "N1 name: first → b"}},
+		"older export": {edits{warning}, edits{olderLogs, finding("b", lint.Note, 0)},
+			[]string{"bifrost_config went back from version 5 to 4", "older export", "not continue", "New findings"}},
+		"not checked": {edits{warning}, edits{unchecked}, []string{"the evidence shows no repair"}},
+		"less evidence": {edits{warning, fact("node N1", "liveness", "alive")}, nil,
+			[]string{"evidence is no longer captured", "No longer captured: the liveness of nodes"}},
+		"features lost": {edits{fact("cluster", FeaturesFact, "x y")}, edits{fact("cluster", FeaturesFact, "y")},
+			[]string{"lost x:", "Avoid restarting nodes", "!" + plan}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			assertPhrases(t, Printable(Compare(stateAfter(test.before...), stateAfter(test.after...))), test.phrases...)
+		})
+	}
+}
+
+func TestPrintable_ListsFindingByKindOfChange(t *testing.T) {
+	located := newRecord("a", lint.Error, 1)
+	located.Finding.Pos = text.Position{File: "f", Line: 2, Column: 3}
+	suppressed := storedRecord(located)
+	suppressed.Suppressed = true
+	for _, test := range []struct {
+		kind    ChangeKind
+		record  Record
+		phrases []string
+	}{
+		{FindingNew, located, []string{"at dir/f:2:3"}},
+		{FindingUndecided, located, []string{"at f:2:3"}},
+		{FindingSuperseded, located, []string{"Title", "!f:2:3"}},
+		{FindingResolved, suppressed, []string{"error a@node/N1 (suppressed)"}},
+		{FindingSealedEmpty, newRecord(removedRule, lint.Error, 2, 1, 2, 5),
+			[]string{"N2 was an absent member of segments 0_1 to 0_2, 0_5 [", "Keep the disks", "!Title"}},
+		{FindingSealedEmpty, newRecord("a", lint.Error, 2, 1), []string{"No longer reported for segment 0_1 [a]"}},
+	} {
+		d := &Difference{Dir: "dir", Findings: []FindingChange{{Kind: test.kind, Record: test.record}}}
+		assertPhrases(t, Printable(d), test.phrases...)
+	}
+}
+
+func TestPrintable_NamesKeysToAcceptAfterLinterChanged(t *testing.T) {
+	d := Compare(stateAfter(), stateAfter(finding("a", lint.Note, 1)))
+	d.LinterChange = &LinterChange{Before: "1.0", After: "2.0"}
+	assertPhrases(t, Printable(d), "restate-lint 1.0 wrote", "version 2.0", "--key a.", "!--key cluster")
+	d = Compare(stateAfter(), stateAfter(fact("health", ServiceFact, "outage")))
+	d.LinterChange = &LinterChange{After: "2.0"}
+	assertPhrases(t, Printable(d), "an older version", "--key cluster", "!one rule")
+}
+
+func TestPrintableChange_AddsWhatGoldenFileLacks(t *testing.T) {
+	record := newRecord("a", lint.Error, 0, 1, 2)
+	review := func(kind ChangeKind, record Record) page.Answer {
+		return PrintableChange(new(Difference), FindingChange{Kind: kind, Record: record}, "Summary")
+	}
+	assertPhrases(t, review(FindingNew, record), "New findings", "Title", "!Summary", "!Accepting")
+	assertPhrases(t, review(FindingSealedEmpty, storedRecord(record)), "0_1 to 0_2", "!Summary")
+	assertPhrases(t, review(FindingUndecided, storedRecord(record)),
+		"a@segments: 2 segments of log 0 Summary error: log 0, segments 1-2", "may still exist")
+}
+
+func TestAddDifference_GivesFewJoinedNodesARowEach(t *testing.T) {
+	for _, test := range []struct {
+		event    Event
+		entities int
+		showAll  bool
+		rows     int
+	}{
+		{Event{Kind: "node"}, MaxNamesShown, false, MaxNamesShown},
+		{Event{Kind: "node"}, MaxNamesShown + 1, false, 1},
+		{Event{Kind: "node"}, MaxNamesShown + 1, true, MaxNamesShown + 1},
+		{Event{Kind: "service"}, 2, false, 1},
+		{Event{Kind: "partition", Significance: SignificanceGrowth}, 1, true, 0},
+	} {
+		test.event.Description = "happened"
+		test.event.Entities = slices.Repeat([]*FactChange{{}}, test.entities)
+		got := page.Options{ShowAll: test.showAll}.Render(Printable(&Difference{Events: []Event{test.event}}))
+		if strings.Count(got, "happened") != test.rows {
+			t.Errorf("want %d rows, got\n%s", test.rows, got)
+		}
+	}
+}
+
+func TestEvent_ColumnsDependOnKind(t *testing.T) {
+	for kind, want := range map[string][2]string{
+		"health":     {"cluster", "changed"},
+		"node":       {"a, b", "changed"},
+		"log":        {"logs 1-2", "changed"},
+		"service":    {"services a, b", "changed"},
+		"setting":    {"settings", "a, b changed"},
+		"deployment": {"deployments", "a, b changed"},
+	} {
+		entities := []*FactChange{{Entity: "a", ID: 1}, {Entity: "b", ID: 2}}
+		subject, description := (&Event{Kind: kind, Description: "changed", Entities: entities}).Columns()
+		if got := [2]string{subject, description}; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestNodeLabel_OmitsNameThatRepeatsID(t *testing.T) {
+	for name, want := range map[text.Untrusted]string{"": "N4", "n4": "N4", "n3": "n3 (N4)"} {
+		if got := NodeLabel(4, name); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestDescribeFacts_GroupsByKind(t *testing.T) {
+	got := DescribeFacts([]string{"cluster name", "health data", "log", "log state", "node liveness", "node release"})
+	if want := "the cluster's name; the cluster's health; logs; the liveness and release of nodes"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestCountListed_CountsCauseAndEffectAsOne(t *testing.T) {
+	d := Difference{Findings: []FindingChange{{Kind: FindingResolved}, {Kind: FindingNew}}}
+	for _, f := range []*lint.Finding{
+		{Rule: "a", Fingerprint: "cause"}, {Rule: "b", CausedBy: []string{"cause"}}, {Suppressed: &lint.Suppression{}},
+	} {
+		d.Findings = append(d.Findings, FindingChange{Kind: FindingNew, Record: RecordOf(f)})
+	}
+	if got := d.CountListed(FindingNew); got != 3 {
+		t.Errorf("got %d, want a stored finding, a problem and a suppressed finding", got)
+	}
+}
+
+func TestChangesJSON_ConvertsEveryField(t *testing.T) {
+	record := newRecord("a", lint.Error, 2, 1)
+	got := ChangesJSON([]FindingChange{{FindingUndecided, record, true, "second"}, {Kind: FindingNew}})
+	want := []report.Change{{
+		Kind: "undecided", Rule: "a", Fingerprint: "a@node/N2", Severity: lint.Error, Title: "Title",
+		Affected: report.NewSet(record.Affected), IDRegisteredAgain: true, NodeName: "second",
+	}, {Kind: "new"}}
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
