@@ -257,16 +257,7 @@ func (f *factSpec) groupIntoEvents(changes []*FactChange, total int) (list []Eve
 	if f.describe == nil || len(changes) == 0 {
 		return nil
 	}
-	level := 0
-	for ; level < coarsestLevel; level++ {
-		different := make(map[string]bool)
-		for i := 0; i < len(changes) && len(different) <= maxEventsPerFact; i++ {
-			different[f.describe(level, changes[i].Before, changes[i].After)] = true
-		}
-		if len(different) <= maxEventsPerFact {
-			break
-		}
-	}
+	level := f.mostDetailedLevel(changes)
 	eventIndex := make(map[string]int)
 	for _, c := range changes {
 		description := f.describe(level, c.Before, c.After)
@@ -288,4 +279,22 @@ func (f *factSpec) groupIntoEvents(changes []*FactChange, total int) (list []Eve
 		list[i].Entities = append(list[i].Entities, c)
 	}
 	return list
+}
+
+// mostDetailedLevel returns the lowest level at which changes have at most maxEventsPerFact
+// different descriptions, or else coarsestLevel.
+func (f *factSpec) mostDetailedLevel(changes []*FactChange) int {
+	for level := range coarsestLevel {
+		descriptions := make(map[string]bool)
+		for _, change := range changes {
+			descriptions[f.describe(level, change.Before, change.After)] = true
+			if len(descriptions) > maxEventsPerFact {
+				break
+			}
+		}
+		if len(descriptions) <= maxEventsPerFact {
+			return level
+		}
+	}
+	return coarsestLevel
 }

@@ -42,29 +42,48 @@ const (
 // like the others, and does not mean that the capture lacks anything.
 const Unknown HealthValue = "unknown"
 
+// unknownHealth is Unknown as the value of a fact.
+var unknownHealth = analyze.FactValue{Text: string(Unknown)}
+
 // compareHealth adds the changes of Health. NoLongerCaptured must be complete.
 func (c *comparer) compareHealth(changes factChanges) {
-	unknown := analyze.FactValue{Text: string(Unknown)}
 	for name, was := range c.before.Facts[Health] {
-		now, isConcluded := c.after.Facts[Health][name]
-		if !isConcluded {
-			if name == ConfiguredServiceFact || len(c.NoLongerCaptured) > 0 {
-				continue // another kind of capture, which does not ask this question
-			}
-			now = unknown
-		}
-		involvesUnknown := was.Equal(unknown) || now.Equal(unknown)
-		// A capture that was not checked concludes nothing, not even that health is unknown.
-		isInconclusive := involvesUnknown && c.Unchecked != nil && HealthValue(now.Text) != Outage
-		if isChanged(name, was, now) && !isInconclusive {
+		now, isComparable := c.laterHealth(name)
+		if isComparable && isChanged(name, was, now) && !c.isInconclusive(was, now) {
 			changes.add(Health, name, was, now)
 		}
 	}
-	// An outage is a change even if the earlier state did not observe the service.
+	c.addFirstObservedOutage(changes)
+}
+
+// laterHealth returns the named fact of Health in the later state, where a missing fact counts as
+// Unknown. isComparable is false if the fact may be missing only because the later capture is of
+// another kind: it is less complete, or has ServiceFact in place of ConfiguredServiceFact.
+func (c *comparer) laterHealth(name string) (value analyze.FactValue, isComparable bool) {
+	if concluded, exists := c.after.Facts[Health][name]; exists {
+		return concluded, true
+	}
+	isOtherKindOfCapture := name == ConfiguredServiceFact || len(c.NoLongerCaptured) > 0
+	return unknownHealth, !isOtherKindOfCapture
+}
+
+// isInconclusive reports whether a fact of Health changes from or to Unknown while one of the
+// captures was not checked. Such a capture concludes nothing, not even that health is unknown. A
+// change to an outage always counts.
+func (c *comparer) isInconclusive(was, now analyze.FactValue) bool {
+	if c.Unchecked == nil || HealthValue(now.Text) == Outage {
+		return false
+	}
+	return was.Equal(unknownHealth) || now.Equal(unknownHealth)
+}
+
+// addFirstObservedOutage adds an outage as a change from Unknown if the earlier state did not
+// observe the service. An earlier state without any facts, as for a new report, gives no change.
+func (c *comparer) addFirstObservedOutage(changes factChanges) {
 	service := c.after.Facts[Health][ServiceFact]
 	wasUnobserved := len(c.before.Facts) > 0 && c.before.Facts[Health][ServiceFact].Text == ""
 	if wasUnobserved && HealthValue(service.Text) == Outage {
-		changes.add(Health, ServiceFact, unknown, service)
+		changes.add(Health, ServiceFact, unknownHealth, service)
 	}
 }
 
