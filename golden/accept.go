@@ -30,21 +30,18 @@ func (d *Difference) Accept(isAccepted func(key string) bool) *Golden {
 		next.Facts = d.settledFacts()
 	}
 	source := d.Current.Source
-	if d.IsDiscontinuous() && !acceptsCluster {
-		source = d.Accepted.Source
-	}
-	if !d.IsDiscontinuous() {
+	changes := lists.Filter(d.Findings, func(c statediff.FindingChange) bool { return isAccepted(c.Key()) })
+	switch {
+	case !d.IsDiscontinuous():
 		next.Versions.Nodes = cmp.Or(d.Current.Versions.Nodes, next.Versions.Nodes)
 		next.Versions.Logs = cmp.Or(d.Current.Versions.Logs, next.Versions.Logs)
-	}
-
-	changes := lists.Filter(d.Findings, func(c statediff.FindingChange) bool { return isAccepted(c.Key()) })
-	if d.IsDiscontinuous() && acceptsCluster {
+	case acceptsCluster:
 		// A new history begins. The old findings go, or a later capture would resolve them.
 		next.Versions = d.Current.Versions
 		changes = append(changes, d.disappeared...)
-	} else if d.IsDiscontinuous() {
+	default:
 		// The file goes on describing the old history, in which this capture proves no repair.
+		source = d.Accepted.Source
 		changes = slices.DeleteFunc(changes, func(c statediff.FindingChange) bool {
 			return c.Kind.IsDisappearance() || c.Kind == statediff.FindingDowngraded
 		})
