@@ -306,19 +306,13 @@ func (p *entryParser) parseValues(parent *entry, text string, outer field, isLis
 				current = outer
 			}
 			continue
-		case '"':
-			quoted := gjson.Parse(text)
-			current.value = quoted.Str
-			text = text[len(quoted.Raw):]
-		default:
-			current.value = cutAtAny(text, " \t\r\n,=\"[]{}")
-			text = text[len(current.value):]
 		}
-		isByteValue := isList && current.name != "" && len(current.value) <= len("255") && '0' <= first && first <= '9'
-		switch next := strings.TrimLeft(text, " "); {
-		case strings.HasPrefix(next, ":"), strings.HasPrefix(next, "="): // the value is a field name
+		current.value, text = cutScalar(text)
+		isSmallNumber := '0' <= first && first <= '9' && len(current.value) <= len("255")
+		switch {
+		case followsFieldName(text):
 			current = p.newField(current.value, outer.confidence)
-		case isByteValue:
+		case isList && current.name != "" && isSmallNumber:
 			decodedBytes = append(decodedBytes, byte(parseLeadingNumber(current.value)))
 		default:
 			parent.fields = append(parent.fields, current)
@@ -327,6 +321,22 @@ func (p *entryParser) parseValues(parent *entry, text string, outer field, isLis
 		}
 	}
 	return ""
+}
+
+// cutScalar returns the quoted string or bare word that text begins with, and the text after it.
+func cutScalar(text string) (value, rest string) {
+	if strings.HasPrefix(text, `"`) {
+		quoted := gjson.Parse(text)
+		return quoted.Str, text[len(quoted.Raw):]
+	}
+	value = cutAtAny(text, " \t\r\n,=\"[]{}")
+	return value, text[len(value):]
+}
+
+// followsFieldName reports whether text begins with the separator between a name and its value.
+func followsFieldName(text string) bool {
+	text = strings.TrimLeft(text, " ")
+	return strings.HasPrefix(text, ":") || strings.HasPrefix(text, "=")
 }
 
 // addListElement adds the list element inner to parent. An element such as {"key": "host", "value":
