@@ -62,8 +62,10 @@ func newEnumFlag(name, usage string, values ...string) cli.Flag {
 // urfave/cli runs them again afterwards, but would stop at the first error.
 func validateFlags(c *cli.Context) error {
 	var errs *multierror.Error
+	given := c.LocalFlagNames() // c.IsSet would search all flags for each name
+	isGiven := func(name string) bool { return slices.Contains(given, name) }
 	for _, flag := range c.Command.Flags {
-		if actionable, ok := flag.(cli.ActionableFlag); ok && slices.ContainsFunc(flag.Names(), c.IsSet) {
+		if actionable, ok := flag.(cli.ActionableFlag); ok && slices.ContainsFunc(flag.Names(), isGiven) {
 			errs = multierror.Append(errs, actionable.RunAction(c))
 		}
 	}
