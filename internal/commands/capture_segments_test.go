@@ -3,6 +3,7 @@ package commands_test
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -30,33 +31,52 @@ func TestCaptureScript_AsksAboutSealedSegments(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs the capture script in a shell")
 	}
-	six := func(nodeset string) []string { return slices.Repeat([]string{nodeset}, 6) }
+	var rows []string
+	for log, nodesets := range [][]string{{"N1", "N1, N2", "N2, N8", "N2, N9", "N2, N77", "N1, N2", "N1, N2"}, {"N3"}} {
+		for index, nodeset := range nodesets {
+			rows = append(rows, fmt.Sprintf(`{"loglet_id":"%d_%d","nodeset":"[%s]"}`, log, index, nodeset))
+		}
+	}
+	restatectl := strings.Replace(segmentsRestatectl, "SEGMENTS", strings.Join(rows, ","), 1)
+	capture := captureThroughForwardedPort(t, restatectl, "", "--no-ingress-reads")
+	asked, err := os.ReadFile(filepath.Join(capture, "restatectl", "sql-loglet_workers.json"))
+	if got, want := sortedWords(asked), "0_2 0_5"; got != want {
+		t.Errorf("asked about %q, want %q: %v", got, want, err)
+	}
+}
+
+func TestCaptureScript_LimitsQuestionsAboutSegments(t *testing.T) {
+	shell := requireTool(t, "sh")
+	_, script, _ := runCLI(t, nil, "capture")
+	script = strings.TrimSuffix(script, "main\n") + `
+		printf 'N%s 2\n' 3 4 5 6 7 >"$work/responsive"
+		printf %s "$segments" >"$work/segments"
+		choose_segments </dev/null`
 	for name, test := range map[string]struct {
-		chains [][]string // the nodesets, by log and segment
-		want   string
+		servers []string // by log, the restarted log server that stores its six segments
+		want    string
 	}{
-		"only where it can help": {
-			[][]string{{"N1", "N1, N2", "N2, N8", "N2, N9", "N2, N77", "N1, N2", "N1, N2"}, {"N3"}}, "0_2 0_5",
-		},
-		"both ends of each log": {[][]string{six("N3"), six("N3")}, "0_0 0_1 0_3 0_4 1_0 1_1 1_3 1_4"},
+		"both ends of each log": {[]string{"N3", "N3"}, "0_0 0_1 0_3 0_4 1_0 1_1 1_3 1_4"},
 		"16 calls for all servers": {
-			[][]string{six("N3"), six("N4"), six("N5"), six("N6"), six("N7")},
-			"0_0 0_1 0_3 0_4 1_0 1_1 1_4 2_0 2_1 2_4 3_0 3_1 3_4 4_0 4_1 4_4",
+			[]string{"N3", "N4", "N5", "N6", "N7"}, "0_0 0_1 0_3 0_4 1_0 1_1 1_4 2_0 2_1 2_4 3_0 3_1 3_4 4_0 4_1 4_4",
 		},
 	} {
-		t.Run(name, func(t *testing.T) {
-			var rows []string
-			for log, chain := range test.chains {
-				for index, nodeset := range chain {
-					rows = append(rows, fmt.Sprintf(`{"loglet_id":"%d_%d","nodeset":"[%s]"}`, log, index, nodeset))
-				}
+		var segments strings.Builder
+		for log, server := range test.servers {
+			for index := range 6 {
+				fmt.Fprintf(&segments, "%d_%d %s\n", log, index, server)
 			}
-			restatectl := strings.Replace(segmentsRestatectl, "SEGMENTS", strings.Join(rows, ","), 1)
-			capture := captureThroughForwardedPort(t, restatectl, "", "--no-ingress-reads")
-			asked, err := os.ReadFile(filepath.Join(capture, "restatectl", "sql-loglet_workers.json"))
-			if got := strings.Join(slices.Sorted(strings.FieldsSeq(string(asked))), " "); got != test.want {
-				t.Errorf("asked about %q, want %q: %v", got, test.want, err)
-			}
-		})
+		}
+		command := exec.Command(shell, "-s")
+		command.Env = append(os.Environ(), "LC_ALL=C", "work="+t.TempDir(), "segments="+segments.String())
+		command.Stdin = strings.NewReader(script)
+		chosen, err := command.Output()
+		if got := sortedWords(chosen); got != test.want {
+			t.Errorf("%s: chose %q, want %q: %v", name, got, test.want, err)
+		}
 	}
+}
+
+func sortedWords(text []byte) string {
+	return strings.Join(slices.Sorted(strings.FieldsSeq(string(text))), " ")
 }

@@ -33,7 +33,7 @@ case "$*" in
 END
 *"'N1' AS seen_by"*) echo '[{"seen_by":"N1","plain_node_id":"N1","state":"alive"},{"seen_by":"N1","plain_node_id":"N2","state":"dead"}]' ;;
 *"'N2' AS seen_by"*) echo '[{"seen_by":"N2","plain_node_id":"N1","state":"alive"},{"seen_by":"N2","plain_node_id":"N2","state":"alive"}]' ;;
-"metadata get --key "* | "metadata get -k "*) cat "$CAPTURE/metadata/$4.json" 2>/dev/null || { echo "Error: key $4 does not exist" >&2; exit 1; } ;;
+"metadata get --key "*) cat "$CAPTURE/metadata/$4.json" 2>/dev/null || { echo "Error: key $4 does not exist" >&2; exit 1; } ;;
 *" AS value FROM config") printf %s "$3" >settings.sql; echo '[]' ;;
 *" AS sampled_by, "*) echo '[]' ;;
 "sql --json SELECT * FROM "*) cat "$CAPTURE/restatectl/sql-${3##* }.json" ;;

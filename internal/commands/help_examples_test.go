@@ -33,6 +33,18 @@ var exampleInputs = map[string]string{
 	"cluster.yaml":        testpath.Captures("restarts/cluster.yaml"),
 }
 
+// twoDocumentsRestatectl is a shell script that imitates restatectl. It serves the nodes
+// configuration and the log metadata of the capture in the directory $CAPTURE. Other requests fail,
+// which keeps a run of the capture script short.
+const twoDocumentsRestatectl = `#!/bin/sh
+if [ "$1" = --connect-timeout ]; then shift 4; fi
+case $1 in --address | --single-address) shift 2 ;; esac
+case "$*" in
+--version) echo 'restatectl 1.8.1' ;;
+"metadata get --key "*_config | "metadata get -k "*_config) exec cat "$CAPTURE/metadata/$4.json" ;;
+*) exit 1 ;;
+esac`
+
 // fakeKubectl is a shell script that imitates kubectl. "logs" prints the server logs in the archive
 // $LOGS, and "exec -i POD -- COMMAND" runs the command locally.
 const fakeKubectl = `#!/bin/sh
@@ -106,7 +118,7 @@ func exampleEnvironment(t *testing.T) []string {
 	}
 	tools := t.TempDir()
 	for name, script := range map[string]string{
-		"restatectl": fakeRestatectl,
+		"restatectl": twoDocumentsRestatectl,
 		"sleep":      "#!/bin/sh\n",
 		"kubectl":    fakeKubectl,
 	} {

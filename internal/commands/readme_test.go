@@ -122,20 +122,7 @@ func TestReadme_ShellCommandsWork(t *testing.T) {
 	if _, err := exec.LookPath("sh"); err != nil || runtime.GOOS == "windows" {
 		t.Skip("there is no shell")
 	}
-	capture, err := filepath.Abs(testpath.Captures("exports/healthy-3node-1.7.12"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	tools := t.TempDir()
-	for name, script := range map[string]string{
-		"restatectl": fakeRestatectl,
-		"sleep":      "#!/bin/sh\n",
-		"kubectl":    "#!/bin/sh\nshift 4\nexec \"$@\"\n",
-	} {
-		if err := os.WriteFile(filepath.Join(tools, name), []byte(script), 0o700); err != nil {
-			t.Fatal(err)
-		}
-	}
+	env := exampleEnvironment(t)
 	// The fake restatectl fails most queries, so the right verdict on its full capture is UNKNOWN.
 	isUnknownVerdict := func(report string) bool { return strings.Contains(report, "\nUNKNOWN") }
 	for _, b := range readmeCodeBlocks(t) {
@@ -146,7 +133,7 @@ func TestReadme_ShellCommandsWork(t *testing.T) {
 		for _, line := range b.lines {
 			command := exec.Command("sh", "-c", line) //nolint:gosec // the command comes from this repository
 			command.Dir = dir
-			command.Env = append(os.Environ(), "CAPTURE="+capture, "PATH="+tools+":"+os.Getenv("PATH"))
+			command.Env = env
 			if output, err := command.CombinedOutput(); err != nil && !isUnknownVerdict(string(output)) {
 				t.Errorf("%s: %s: %v\n%s", b.pos, line, err, output)
 			}

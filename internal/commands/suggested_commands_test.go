@@ -123,10 +123,14 @@ func (w *shellSandbox) runShell(line string) (code int, stdout, stderr string) {
 }
 
 // runLinter runs restate-lint in the sandbox and returns its standard output followed by its
-// standard error.
+// standard error. The sandbox remains the working directory until the test ends.
 func (w *shellSandbox) runLinter(arguments ...string) string {
 	w.Helper()
-	_, stdout, stderr := w.run("", programPath(w.T), arguments...)
+	w.Chdir(w.dir)
+	code, stdout, stderr := runCLI(w.T, strings.NewReader(""), arguments...)
+	if code == 2 {
+		w.Errorf("usage error of %q\n%s", arguments, stderr)
+	}
 	return stdout + stderr
 }
 
@@ -199,10 +203,11 @@ func TestCaptureScript_QuotesHostileArguments(t *testing.T) {
 // runs every command that check suggests.
 func TestSuggestedCommands_QuoteHostileNames(t *testing.T) {
 	w, tried := newShellSandbox(t), make(map[string]bool)
-	captures, err := filepath.Glob(testpath.Captures("exports/*-*"))
+	pattern, err := filepath.Abs(testpath.Captures("exports/*-*"))
 	if err != nil {
 		t.Fatal(err)
 	}
+	captures, _ := filepath.Glob(pattern) // the pattern is valid
 	named := regexp.MustCompile(`("(?:name|cluster_name|cluster-name|address|location|service|revision|gen_node_id)": *)"[^"]*"`)
 	for round := range 3 {
 		hostile := t.TempDir()
@@ -242,7 +247,6 @@ func TestSuggestedCommands_WorkWithHostilePaths(t *testing.T) {
 	}
 	for _, name := range []string{"-x", "+x", "--help", "it's", "$(touch run)", "`touch run`;touch run"} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
 			w := newShellSandbox(t)
 			// try runs restate-lint, and then the suggested commands that pattern captures from its
 			// output.
