@@ -125,6 +125,9 @@ FAULT) exit 1 ;;
 esac`
 
 func TestCaptureScript_LeavesOutOtherClusterAtAdvertisedAddress(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs the capture script in a shell")
+	}
 	for name, test := range map[string]struct{ fault, wantFile string }{
 		"only fingerprints":  {`*"nodes list"`, "metadata/bifrost_config.json"},
 		"no metadata quorum": {`"1111 metadata"*`, "restatectl/sql-logs.json"},

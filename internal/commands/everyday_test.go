@@ -67,6 +67,9 @@ func TestUpgrade_PrintsTheLoopOfTheGuide(t *testing.T) {
 
 // The guide's loop runs on a sequence of real captures, of which the last one repeats.
 func TestReadme_RestartLoopWaitsAndEnds(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts the program many times")
+	}
 	shell := requireTool(t, "sh")
 	state := func(name string) string { return testpath.Captures("restarts/" + name + "/capture.tar.gz") }
 	// The shell functions stand in for the cluster. A capture takes the next line of the file queue.

@@ -61,6 +61,9 @@ func reportedFindings(t *testing.T, report string) []string {
 // metadata give the same result as loose files, as a directory, on standard input and as an
 // archive.
 func TestCheck_InputFormsAgreeOnAbsentNodes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs on many inputs")
+	}
 	captures := testcapture.FindAll(t, testpath.Module("snapshots/examples"), testpath.Captures("exports"),
 		testpath.Captures("health/*/*.txtar"))
 	tested := 0

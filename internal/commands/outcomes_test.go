@@ -153,6 +153,9 @@ func requireUnchecked(t *testing.T, commandLine string, formats []string) {
 }
 
 func TestRun_EveryCommandAndFormatShowsUncheckedInput(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs on many inputs")
+	}
 	healthy, _, _ := readExports(t)
 	all, answers := formatNames(format.Formats()), formatNames(format.AnswerFormats())
 	goldens := append(slices.Collect(maps.Keys(format.GoldenResultFormats)), "text", "json")
