@@ -89,6 +89,9 @@ var suggestedAccept = regexp.MustCompile(`: to (?:accept|delete) .*, run: restat
 
 // Each history ends with a return to its first, older capture.
 func TestGoldenCheck_PassesAfterSuggestedCommand(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs on many inputs")
+	}
 	namings := map[string]func(step int) string{
 		"overwritten": func(int) string { return "prod" },
 		"renamed":     func(step int) string { return fmt.Sprint("prod-", step) },

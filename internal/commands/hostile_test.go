@@ -30,8 +30,9 @@ const injectedCommand = "restatectl nodes evil --force"
 // sourceExcerptPattern matches a quoted source line of a capture, in text or HTML output.
 var sourceExcerptPattern = regexp.MustCompile(`^ *\d+ \| .*|<pre>.*</pre>`)
 
-// workflowCommandPattern matches the log lines that GitHub Actions interprets as workflow commands.
-var workflowCommandPattern = regexp.MustCompile(`^\s*::[A-Za-z][^: ]*( .*?)?::|##\[`)
+// workflowCommandPattern matches the log lines that GitHub Actions interprets as workflow commands,
+// apart from those with the older marker "##[".
+var workflowCommandPattern = regexp.MustCompile(`^\s*::[A-Za-z][^: ]*( .*?)?::`)
 
 // assertSafeOutput fails the test if text contains invalid UTF-8, control characters, a workflow
 // command, or an unquoted injectedCommand. arguments identifies the run in the failure message.
@@ -47,13 +48,23 @@ func assertSafeOutput(t *testing.T, arguments []string, text string) {
 		}) {
 			t.Errorf("%.300q prints a control character: %.300q", arguments, line)
 		}
-		if before, _, found := strings.Cut(html.UnescapeString(sourceExcerptPattern.ReplaceAllString(line, "")), injectedCommand); found && strings.Count(strings.ReplaceAll(before, `\"`, ""), `"`)%2 == 0 {
+		if hasUnquotedInjection(line) {
 			t.Errorf("%.300q prints a planted command: %.300q", arguments, line)
 		}
-		if workflowCommandPattern.MatchString(line) {
+		if workflowCommandPattern.MatchString(line) || strings.Contains(line, "##[") {
 			t.Errorf("%.300q prints a workflow command: %.300q", arguments, line)
 		}
 	}
+}
+
+// hasUnquotedInjection reports whether line has injectedCommand outside of quotes and excerpts.
+func hasUnquotedInjection(line string) bool {
+	if !strings.Contains(html.UnescapeString(line), injectedCommand) {
+		return false // saves the slow search for excerpts
+	}
+	line = html.UnescapeString(sourceExcerptPattern.ReplaceAllString(line, ""))
+	before, _, found := strings.Cut(line, injectedCommand)
+	return found && strings.Count(strings.ReplaceAll(before, `\"`, ""), `"`)%2 == 0
 }
 
 // writeHostileCapture writes a capture with text in every string field and, as far as the file

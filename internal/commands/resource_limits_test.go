@@ -51,9 +51,7 @@ func TestRun_BoundsMemoryOnPathologicalCaptures(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs a huge input")
 	}
-	if testing.Short() {
-		t.Skip("the race detector takes memory of its own")
-	}
+	const maxOutputBytes = 16 << 20
 	const maxAllocatedBytes = 300 << 20 // cumulative; the peak heap is about half of this
 	for name, files := range pathologicalCaptures() {
 		dir := t.TempDir()
@@ -67,14 +65,16 @@ func TestRun_BoundsMemoryOnPathologicalCaptures(t *testing.T) {
 			}
 		}
 		want, _, _ := runBuffered([]string{"check", dir})
-		for _, arguments := range [][]string{
-			{"check", "--format=json"}, {"check", "--format=sarif"}, {"check", "--format=junit"},
-			{"check", "--format=gitlab"}, {"check", "--format=github"}, {"check", "--format=markdown"}, {"check", "--format=html"},
-			{"describe", "--log=0", "--format=json"}, {"upgrade", "--to=1.7"},
-		} {
-			if name == "empty segments" && arguments[len(arguments)-1] != "--format=json" {
-				continue // the slowest capture is tested only with JSON
+		commandLines := [][]string{{"check", "--format=json"}, {"describe", "--log=0", "--format=json"}}
+		reports := t.TempDir()
+		if name != "empty segments" { // the slowest capture is tested only with JSON
+			otherFormats := []string{"check"}
+			for _, format := range []string{"sarif", "junit", "gitlab", "github", "markdown", "html"} {
+				otherFormats = append(otherFormats, "--format="+format+"="+filepath.Join(reports, format))
 			}
+			commandLines = append(commandLines, otherFormats, []string{"upgrade", "--to=1.7"})
+		}
+		for _, arguments := range commandLines {
 			var before, after runtime.MemStats
 			runtime.ReadMemStats(&before)
 			code, out, stderr := runBuffered(append(arguments, dir))
@@ -82,11 +82,17 @@ func TestRun_BoundsMemoryOnPathologicalCaptures(t *testing.T) {
 			if arguments[0] == "check" && code != want || code == int(exitCrashed) {
 				t.Errorf("%s: %q exits with %d, and text with %d: %s", name, arguments, code, want, stderr)
 			}
-			if took := after.TotalAlloc - before.TotalAlloc; took > maxAllocatedBytes || len(out) > 16<<20 {
+			if took := after.TotalAlloc - before.TotalAlloc; took > maxAllocatedBytes || len(out) > maxOutputBytes {
 				t.Errorf("%s: %q allocates %d MB and prints %d KB", name, arguments, took>>20, len(out)>>10)
 			}
 			if arguments[len(arguments)-1] == "--format=json" && code != int(exitUsage) && !json.Valid([]byte(out)) {
 				t.Errorf("%s: %q prints no JSON", name, arguments)
+			}
+		}
+		written, _ := filepath.Glob(filepath.Join(reports, "*")) // the pattern is valid
+		for _, file := range written {
+			if content, err := os.ReadFile(file); err != nil || len(content) > maxOutputBytes {
+				t.Errorf("%s: %s has %d KB: %v", name, filepath.Base(file), len(content)>>10, err)
 			}
 		}
 	}
