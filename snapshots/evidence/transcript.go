@@ -97,7 +97,8 @@ func (t *transcript) findTables(source *text.Source, content []byte, from int) {
 // findValues adds the JSON from Restate in content, the text of source, from the byte offset from
 // on. depth is the number of JSON strings that enclose content.
 func (t *transcript) findValues(source *text.Source, content []byte, from, depth int) {
-	if !bytes.ContainsAny(content[from:], `"[`) && !bytes.Contains(content[from:], []byte("null")) {
+	has := func(token string) bool { return bytes.Contains(content[from:], []byte(token)) }
+	if !has(`"`) && !has("[") && !has("null") {
 		return
 	}
 	unmasked := content
