@@ -52,7 +52,8 @@ func Bilrost(message []byte) Message {
 
 // ParseNested decodes message, which is nested in m, with m's encoding and shared error.
 func (m Message) ParseNested(message []byte) Message {
-	m.fields = nil
+	const minFieldSize, usualFields = 2, 6
+	m.fields = make([]field, 0, min(len(message)/minFieldSize, usualFields))
 	var prevTag uint64
 	for len(message) > 0 {
 		decoded, rest, err := m.decodeField(message, prevTag)
