@@ -13,6 +13,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/invariant"
+	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/property"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
@@ -84,9 +85,14 @@ func TestVerdict_MatchesOracleAndNeverImprovesWhenACopyIsDestroyed(t *testing.T)
 		truth := randomGroundTruth(random)
 		var history []string
 		previous, previousData := durability.Safe, health.Safe
+		assessed := "" // the state that previous is the verdict on
 		for range 8 {
-			s := truth.captureWithStartTimes(t)
-			verdict, data := newModel(s).Partition(0).Safety(), health.Assess(s).Data
+			verdict, data := previous, previousData
+			if state := fmt.Sprint(*truth); state != assessed { // destroyCopy often finds nothing to destroy
+				s := truth.captureWithStartTimes(t)
+				verdict, data = newModel(s).Partition(0).Safety(), health.Assess(s).Data
+				assessed = state
+			}
 			rebuildable, lost := truth.oracle()
 			// Without the repository, the capture may not show the newest snapshot.
 			showsSnapshot := !truth.hasRepository || truth.repositoryCaptured

@@ -227,9 +227,26 @@ func (c *toyCluster) set(ids []cluster.NodeID, state string) {
 	}
 }
 
+// A toyOperator follows the plans for one cluster.
+type toyOperator struct {
+	cluster  *toyCluster
+	isWarned bool                         // a step has said that it hides damage
+	reports  map[string]*diagnosis.Result // by state of the cluster, which most steps do not change
+}
+
+// report returns the result of toyCluster.check for the current state of the cluster.
+func (o *toyOperator) report(t *testing.T, random *rapid.T, isFull bool) *diagnosis.Result {
+	state := fmt.Sprint(*o.cluster, isFull)
+	if o.reports[state] == nil {
+		o.reports[state] = o.cluster.check(t, random, isFull)
+	}
+	return o.reports[state]
+}
+
 // follow carries out one plan, until the operator sees that a check or a start has failed.
-func (c *toyCluster) follow(t *testing.T, random *rapid.T, isFull bool, hasWarned *bool) {
-	result := c.check(t, random, isFull)
+func (o *toyOperator) follow(t *testing.T, random *rapid.T, isFull bool) {
+	c := o.cluster
+	result := o.report(t, random, isFull)
 	steps := slices.Concat(result.Steps, result.LaterSteps)
 	isError := func(f lint.Finding) bool { return f.Severity == lint.Error }
 	for _, step := range c.branchOf(steps) {
@@ -238,9 +255,9 @@ func (c *toyCluster) follow(t *testing.T, random *rapid.T, isFull bool, hasWarne
 			return
 		}
 		harm := c.take(step)
-		*hasWarned = *hasWarned || step.HidesDamage
+		o.isWarned = o.isWarned || step.HidesDamage
 		lacksCopies := slices.ContainsFunc(slices.Concat(c.logs...), func(s toySegment) bool { return len(s.lacking) > 0 })
-		if lacksCopies && !*hasWarned && !slices.ContainsFunc(c.check(t, random, false).Findings, isError) {
+		if lacksCopies && !o.isWarned && !slices.ContainsFunc(o.report(t, random, false).Findings, isError) {
 			harm = "hides the missing copies from the two documents"
 		}
 		if harm != "" {
@@ -259,10 +276,10 @@ func TestPlan_UsesEveryDiskAndDoesNoHarm(t *testing.T) {
 	t.Parallel()
 	property.Check(t, func(random *rapid.T) {
 		for range 3 { // most clusters have a short plan
-			c, hasWarned := drawToyCluster(random), false
+			operator := toyOperator{cluster: drawToyCluster(random), reports: make(map[string]*diagnosis.Result)}
 			for _, isFull := range []bool{rapid.Bool().Draw(random, "full"), true, true} {
-				random.Log("the cluster is", *c, isFull)
-				c.follow(t, random, isFull, &hasWarned)
+				random.Log("the cluster is", *operator.cluster, isFull)
+				operator.follow(t, random, isFull)
 			}
 		}
 	})
