@@ -54,6 +54,11 @@ func checkCapture(t *testing.T, capture load.Capture) *diagnosis.Result {
 }
 
 func TestFromResult_IgnoresDocumentLayoutAndOrder(t *testing.T) {
+	captures := findTestCaptures(t)
+	var originals [][]byte
+	for _, capture := range captures {
+		originals = append(originals, goldenOf(t, capture).Encode())
+	}
 	for _, variant := range []struct {
 		name    string
 		rewrite func(document []byte) []byte
@@ -79,8 +84,8 @@ func TestFromResult_IgnoresDocumentLayoutAndOrder(t *testing.T) {
 	} {
 		t.Run(variant.name, func(t *testing.T) {
 			changed := 0
-			for _, capture := range findTestCaptures(t) {
-				want := goldenOf(t, capture).Encode()
+			for i, capture := range captures {
+				want := originals[i]
 				files := fstest.MapFS{}
 				for _, name := range capture.Files {
 					text, err := fs.ReadFile(capture.FS, name)

@@ -74,10 +74,14 @@ func TestOnlyNew_FailsOnEveryNewErrorOfDiff(t *testing.T) {
 	}
 	countByRule := make(map[string]int)
 	for _, history := range checkedHistories(t) {
+		goldens := make(map[*diagnosis.Result]*golden.Golden)
+		for _, result := range history {
+			goldens[result] = golden.FromResult(&result.Result)
+		}
 		for _, before := range history {
-			accepted := throughFile(t, golden.FromResult(&before.Result))
+			accepted := throughFile(t, goldens[before])
 			for _, after := range history {
-				d := mustCompare(t, accepted, golden.FromResult(&after.Result))
+				d := mustCompare(t, accepted, goldens[after])
 				if before == after && d.HasChanges() {
 					t.Errorf("%s differs from its own file: %s", before.Name, d.Summary())
 				}

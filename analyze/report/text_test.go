@@ -31,11 +31,13 @@ func TestText_OneFinding(t *testing.T) {
 
 func TestText_TruncatesFindingsWithOneCause(t *testing.T) {
 	r := testresult.Small(t)
+	var findings []lint.Finding
 	for log := range 37 {
 		for segment := range 9 {
-			testresult.AddFindings(r, testresult.Finding(r, log, 2*segment*(1+log%2)))
+			findings = append(findings, testresult.Finding(r, log, 2*segment*(1+log%2)))
 		}
 	}
+	testresult.AddFindings(r, findings...)
 	grouped := testresult.Text(t, page.Options{}, r)
 	testoutput.AssertGolden(t, "grouped.txt", grouped)
 	if n := bytes.Count(grouped, []byte("N4 (removed)]")); n != 4 {

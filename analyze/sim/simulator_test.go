@@ -18,8 +18,8 @@ func nodeIDs(e *ClusterEvidence) (ids []cluster.NodeID) {
 	return ids
 }
 
-// exhaustiveEffects evaluates every part without the nodes failed, and uses no index.
-func exhaustiveEffects(ss Scenarios, failed []cluster.NodeID) map[Effect]bool {
+// availabilityOfAllParts evaluates every part, and uses no index.
+func availabilityOfAllParts(ss Scenarios) map[Part]Availability {
 	e, parts := ss[0].evidence, []Part{{Kind: MetadataPart}}
 	for log := range e.Capture.EffectiveMetadata().Logs.All() {
 		parts = append(parts, Part{LogPart, log.ID, e.PartitionOfLog(log.ID)})
@@ -27,10 +27,19 @@ func exhaustiveEffects(ss Scenarios, failed []cluster.NodeID) map[Effect]bool {
 	for _, partition := range e.EffectivePartitions {
 		parts = append(parts, Part{PartitionPart, partition.Log, partition.ID})
 	}
-	effects, after := make(map[Effect]bool), ss.Without(failed...)
+	results := make(map[Part]Availability)
 	for _, part := range parts {
-		if result := after.Availability(part); result.Worst != Yes {
-			effects[Effect{part, ss.Availability(part).Unanimous, result}] = true
+		results[part] = ss.Availability(part)
+	}
+	return results
+}
+
+// exhaustiveEffects returns an effect for every part that may be unavailable in after.
+func exhaustiveEffects(before map[Part]Availability, after Scenarios) map[Effect]bool {
+	effects := make(map[Effect]bool)
+	for part, result := range availabilityOfAllParts(after) {
+		if result.Worst != Yes {
+			effects[Effect{part, before[part].Unanimous, result}] = true
 		}
 	}
 	return effects
@@ -46,6 +55,7 @@ func TestLossWithout_AgreesWithExhaustiveSearch(t *testing.T) {
 			scenarios = scenarios.Without(ids[1]).AfterRepair(&lint.Repair{Nodes: ids[:1]})
 		}
 		m := NewSimulator(scenarios)
+		before := availabilityOfAllParts(scenarios)
 		for _, failed := range failureSets(e) {
 			if len(failed) == 0 || len(failed) > 2 && random.IntN(20) > 0 {
 				continue
@@ -54,7 +64,7 @@ func TestLossWithout_AgreesWithExhaustiveSearch(t *testing.T) {
 			for effect := range loss.Effects {
 				got[effect] = true
 			}
-			if want := exhaustiveEffects(scenarios, failed); !maps.Equal(got, want) {
+			if want := exhaustiveEffects(before, scenarios.Without(failed...)); !maps.Equal(got, want) {
 				t.Fatalf("seed %d, without %v: got %v, want %v", seed, failed, got, want)
 			}
 			if loss.IsCertain() && len(m.affectedParts(m.baseline.Without(failed...), failed)) < len(m.parts) {
