@@ -148,13 +148,15 @@ func checkNeverPatternsCanMatch(t *testing.T, diagnoses string) {
 }
 
 // These patterns match the node, partition and loglet ids in the files of a sample. A log has the
-// same id as its partition.
+// same id as its partition. Alternatives are separate patterns where that gives them a long literal
+// prefix, which is found much faster.
 var (
 	nodeIDPatterns = []string{
-		`\bN(\d+)\b`, `"(?:current_generation|node_id)":\[(\d+)`, `\[(\d+),(?:\{"Node"|"Tombstone")`, `"n[\w-]*":(\d+)`,
+		`\bN(\d+)\b`, `"current_generation":\[(\d+)`, `"node_id":\[(\d+)`,
+		`\[(\d+),(?:\{"Node"|"Tombstone")`, `"n[\w-]*":(\d+)`,
 	}
-	partitionIDPatterns = []string{`"(?:partition_id|log_id)": ?(\d+)`, `pp_epoch_(\d+)`, `"loglet_id":"(\d+)_`,
-		`\[(\d+),\{"(?:chain|cf_name)"`, `/(\d+)/(?:lsn_|latest)`}
+	partitionIDPatterns = []string{`"partition_id": ?(\d+)`, `"log_id": ?(\d+)`, `pp_epoch_(\d+)`,
+		`"loglet_id":"(\d+)_`, `\[(\d+),\{"(?:chain|cf_name)"`, `/(\d+)/(?:lsn_|latest)`}
 	logletIDPatterns = []string{`loglet_id\\":(\d+)`}
 )
 
@@ -190,7 +192,8 @@ func renumberedSample(t *testing.T, path string, offset int) *sample {
 	}
 	idPatterns := slices.Clone(nodeIDPatterns)
 	for i := range nodes { // one for each position in a list of nodes
-		idPatterns = append(idPatterns, fmt.Sprintf(`(?:nodeset\\"|"replica_set"):\[(?:\d+,){%d}(\d+)`, i))
+		element := fmt.Sprintf(`:\[(?:\d+,){%d}(\d+)`, i)
+		idPatterns = append(idPatterns, `nodeset\\"`+element, `"replica_set"`+element)
 	}
 	replace(idPatterns, func(id uint64) uint64 { return (id-1+uint64(offset))%uint64(nodes) + 1 })
 	replace(partitionIDPatterns, partition)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -125,9 +126,12 @@ func TestAssess_BoundsWorkForManyBrokenLinks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var c *health.Status
-	if made := testing.AllocsPerRun(1, func() { c = health.Assess(s) }); made > 10*nodes*nodes {
-		t.Errorf("it takes %.0f allocations", made)
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	c := health.Assess(s)
+	runtime.ReadMemStats(&after)
+	if allocations := after.Mallocs - before.Mallocs; allocations > 10*nodes*nodes {
+		t.Errorf("it takes %d allocations", allocations)
 	}
 	if len(c.Impaired) < nodes/2 || c.Service == health.ServiceAvailable {
 		t.Errorf("%d nodes are impaired: %s", len(c.Impaired), facts.ConditionTexts(c))
