@@ -141,8 +141,13 @@ func TestRedirections_AreNotConstant(t *testing.T) {
 func TestStatesAndReleases_AreComparedOnlyInCluster(t *testing.T) {
 	comparison := regexp.MustCompile(`([=!]= |case )cluster\.(Storage|Worker)[A-Z]|[=!]= cluster\.MetadataMember|cluster\.Release\{Major: 1, Minor: \d+(, Patch: \d+)?\}\)`)
 	forEachSourceFile(t, func(name string, source []byte) {
-		if found := comparison.Find(source); found != nil && !strings.HasPrefix(name, "internal/testing/") {
-			t.Errorf("%s has %q: ask a method of the state, or Release.Has", name, found)
+		if strings.HasPrefix(name, "internal/testing/") {
+			return
+		}
+		for line := range strings.Lines(string(source)) {
+			if strings.Contains(line, "cluster.") && comparison.MatchString(line) {
+				t.Errorf("%s has %q: ask a method of the state, or Release.Has", name, comparison.FindString(line))
+			}
 		}
 	})
 }
