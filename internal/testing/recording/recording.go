@@ -156,12 +156,16 @@ func Read(base string) (r Recording, err error) {
 	if err != nil {
 		return nil, err
 	}
-	decompressor, err := zstd.NewReader(bytes.NewReader(captures))
+	decompressor, err := zstd.NewReader(nil)
 	if err != nil {
 		return nil, err
 	}
 	defer decompressor.Close()
-	archive := tar.NewReader(decompressor)
+	unpacked, err := decompressor.DecodeAll(captures, nil) // a stream would allocate the whole window
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", base, err)
+	}
+	archive := tar.NewReader(bytes.NewReader(unpacked))
 	for line := range bytes.Lines(entries) {
 		entry := new(Entry)
 		_, err := archive.Next()
