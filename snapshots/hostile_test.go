@@ -18,6 +18,7 @@ import (
 
 	"github.com/tidwall/gjson"
 
+	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/internal/testing/testsnapshot"

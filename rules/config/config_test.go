@@ -14,6 +14,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
+	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/rules"
 	"restate-lint/rules/config"
 	"restate-lint/snapshots/documents"

@@ -14,6 +14,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/property"
 )
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/property"
 	"restate-lint/snapshots/load"
 )
