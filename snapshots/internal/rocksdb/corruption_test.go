@@ -19,6 +19,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/testrocksdb"
 	"restate-lint/snapshots/evidence/stores"
 )
@@ -63,7 +64,7 @@ func dumpDB(t testing.TB, files fs.FS) (content string, readErrors []stores.Read
 	var b strings.Builder
 	for _, family := range db.ColumnFamilies() {
 		for e := range db.Scan(family) {
-			fmt.Fprintf(&b, "%s %s", family, formatEntries([]Entry{e}))
+			fmt.Fprintf(&b, "%s %x: %x %t + %d %x\n", family, e.Key, e.Value, e.Value == nil, len(e.Operands), e.Operands)
 		}
 		for key := range db.MaxKeyPerPrefix(family, 9) {
 			fmt.Fprintf(&b, "%s %x\n", family, key)
