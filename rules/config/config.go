@@ -252,6 +252,8 @@ func requiredDocumentKinds() (kinds []string) {
 	return slices.Compact(kinds)
 }
 
+// checkSuppression records the mistakes in entry, and collapses the white space in its reason and
+// owner.
 func (c *validator) checkSuppression(entry *Located[Suppression]) {
 	pos := entry.Position
 	suppression := &entry.Value

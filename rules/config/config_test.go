@@ -17,6 +17,7 @@ import (
 	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/rules"
 	"restate-lint/rules/config"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
 
@@ -308,8 +309,9 @@ func FuzzParse(f *testing.F) {
 			if s.Value.Reason == "" || s.Line == 0 {
 				t.Errorf("a suppression without reason or line: %+v", s)
 			}
-			s.Value.Matches("snapshot", "nodeset-removed-node", "log/0/segment/1/node/N4")
 		}
+		finding := lint.Finding{Rule: "nodeset-removed-node", Subject: lint.Subject{Node: new(cluster.NodeID(4))}}
+		config.NewSuppressor(file, "2027-01-01").Apply("snapshot", &finding)
 		for id, rule := range file.Rules {
 			for name, value := range rule.Value.Options {
 				if option := rules.Find(id).Option(name); value < option.Min || value > option.Max {

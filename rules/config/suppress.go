@@ -20,12 +20,6 @@ import (
 	"restate-lint/snapshots/evidence"
 )
 
-// Matches reports whether the suppression covers a finding with this rule id and entity in the
-// named capture. It ignores the expiry date.
-func (s *Suppression) Matches(capture, rule, entity string) bool {
-	return s.coversRuleAndCapture(rule, capture) && matchGlob(s.entityPattern(), entity)
-}
-
 // entityPattern returns the doublestar pattern that Entity stands for.
 func (s *Suppression) entityPattern() string {
 	if s.Entity == "" || s.Entity == "*" {
