@@ -2,6 +2,7 @@ package cases_test
 
 import (
 	"errors"
+	"flag"
 	"fmt"
 	"slices"
 	"strings"
@@ -74,26 +75,31 @@ func TestAllCaptures(t *testing.T) {
 	if !testing.Short() {
 		properties = newProperties()
 	}
-	var unchecked atomic.Int64 // the subtests that -run left out
-	runSubtest := func(name string, check func(*testing.T)) {
-		unchecked.Add(1)
-		t.Run(name, func(t *testing.T) {
+	t.Run("rule-cases", func(t *testing.T) {
+		t.Parallel()
+		checkRuleCases(t, properties)
+	})
+	for _, set := range testcapture.RealSets(t) {
+		t.Run(set.Name, func(t *testing.T) {
 			t.Parallel()
-			check(t)
-			unchecked.Add(-1)
+			checkRealSet(t, set, properties)
 		})
 	}
-	runSubtest("rule-cases", func(t *testing.T) { checkRuleCases(t, properties) })
-	for _, set := range testcapture.RealSets(t) {
-		runSubtest(set.Name, func(t *testing.T) { checkRealSet(t, set, properties) })
+	if selectsSubtests("test.run") || selectsSubtests("test.skip") {
+		return
 	}
-	t.Cleanup(func() {
+	t.Cleanup(func() { // which waits for the parallel subtests
 		for _, p := range properties {
-			if unchecked.Load() == 0 && p.applied.Load() < p.minCaptures {
+			if p.applied.Load() < p.minCaptures {
 				t.Errorf("%s applies to only %d captures", p.name, p.applied.Load())
 			}
 		}
 	})
+}
+
+// selectsSubtests reports whether the pattern in the named flag has a part for subtests.
+func selectsSubtests(flagName string) bool {
+	return strings.Contains(flag.Lookup(flagName).Value.String(), "/")
 }
 
 // checkRealSet tests the properties on each capture of set, and pins what check decides about it,
@@ -122,10 +128,14 @@ func checkRuleCases(t *testing.T, properties []*property) {
 	}
 	for _, rule := range rules.All() {
 		for _, c := range ruletest.Cases(t, testpath.Module("rules/*"), rule.ID) {
-			capture, _ := load.ReadFS(c.Rule+"/"+c.Name, c.Files, ruletest.FileNames(c.Files)...)
-			if capture != nil {
+			name := c.Rule + "/" + c.Name
+			t.Run(name, func(t *testing.T) {
+				capture, err := load.ReadFS(name, c.Files, ruletest.FileNames(c.Files)...)
+				if capture == nil { // some cases are damaged on purpose, and load in spite of an error
+					t.Fatal(err)
+				}
 				checkProperties(t, invariant.Check(t, capture, rules.All(), analyze.Options{}), "", properties)
-			}
+			})
 		}
 	}
 }

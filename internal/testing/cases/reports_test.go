@@ -123,7 +123,7 @@ func checkCountsAgree(t *testing.T, r *checkedCapture) bool {
 	counts := found[len(found)-1][1]
 	for _, severity := range []string{"error", "warning", "note"} {
 		listed := strings.Count(report, "\n  "+severity+"  ") + strings.Count(report, "Not shown: 1 "+severity)
-		if listed > 0 != strings.Contains(counts, severity) || listed > 0 && !strings.Contains(counts, fmt.Sprint(listed, " ", severity)) {
+		if listed > 0 != strings.Contains(counts, severity) || listed > 0 && !strings.Contains(" "+counts, fmt.Sprintf(" %d %s", listed, severity)) {
 			t.Errorf("%s: %d problems are listed as %s, but the counts are %q", r.Name, listed, severity, counts)
 		}
 	}
@@ -224,7 +224,7 @@ func checkVerdictExplainsDataRisk(t *testing.T, r *checkedCapture) bool {
 	}
 	verdict := r.Verdict.WithCaveats()
 	for _, id := range r.Health.NodesWith(health.NodesLostData, health.UnderReplicated) {
-		if !strings.Contains(verdict, id.String()) {
+		if !regexp.MustCompile(`\b` + id.String() + `\b`).MatchString(verdict) {
 			t.Errorf("%s: the verdict omits %v: %s", r.Name, id, verdict)
 		}
 	}
@@ -258,7 +258,7 @@ func checkNoFactIsLost(t *testing.T, r *checkedCapture) bool {
 	if len(asJSON.Findings) != len(r.Findings) || !slices.Equal(asJSON.NodeNames, r.NodeNames) {
 		t.Errorf("%s: JSON lacks findings or names", r.Name)
 	}
-	return r.Verdict.Details != ""
+	return r.Verdict.Details != "" && strings.Join(facts, "") != ""
 }
 
 func checkWarningsOfHarmStay(t *testing.T, r *checkedCapture) bool {
@@ -281,5 +281,5 @@ func checkWarningsOfHarmStay(t *testing.T, r *checkedCapture) bool {
 			t.Errorf("%s: the report lacks %q", r.Name, warning)
 		}
 	}
-	return r.Verdict.Caveats != ""
+	return r.Verdict.Caveats != "" && strings.Join(warnings, "") != ""
 }

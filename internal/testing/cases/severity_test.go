@@ -30,12 +30,19 @@ var severityReaders = map[string]func(report string, f *lint.Finding) bool{
 	"line":       matches(`(?m): %s: .*\[%s\]$`),
 	"github":     matches(`(?m)^::%s .*title=%s::`),
 	"junit":      matches(`name="%[2]s"[^>]*>\s*<failure type="%[1]s"`),
-	"html":       matches(`data-severity="%s"(?s:.*?)<p class="source">%s`),
+	"html":       htmlHasSeverity,
 	"prometheus": matches(`rule="%[2]s",level="%[1]s"\} [1-9]`),
 	"gitlab": func(report string, f *lint.Finding) bool {
 		got := gjson.Get(report, fmt.Sprintf(`#(check_name==%q).severity`, f.Rule)).Str
 		return got != "" && (got == "blocker" || got == "critical") == (f.Severity == lint.Error)
 	},
+}
+
+func htmlHasSeverity(report string, f *lint.Finding) bool {
+	problems := strings.Split(report, `<details class="problem" data-severity="`)
+	return slices.ContainsFunc(problems, func(problem string) bool {
+		return strings.HasPrefix(problem, f.Severity.String()) && strings.Contains(problem, `<p class="source">`+f.Rule)
+	})
 }
 
 func valueIs(path string) func(string, *lint.Finding) bool {
