@@ -51,7 +51,7 @@ func TestDecode_RejectsInvalidGoldens(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			_, err := golden.Decode([]byte(test.text))
 			if err == nil || test.is != nil && !errors.Is(err, test.is) || !strings.Contains(err.Error(), test.message) {
-				t.Errorf("got error %q, want %q in it", err, test.message)
+				t.Fatalf("got error %q, want %q in it", err, test.message)
 			}
 			if strings.Contains(err.Error(), "\n") {
 				t.Errorf("the error has several lines: %q", err)

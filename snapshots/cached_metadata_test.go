@@ -42,6 +42,7 @@ func TestFinish_TablesStandInForMissingDocuments(t *testing.T) {
 		"logs":                       {s.Logs.Len(), 2},
 		"tail":                       {log.Tail().Loglet, "0_1"},
 		"nodeset":                    {log.Tail().Placement.Nodeset, "[N1 N2]"},
+		"members are counted":        {log.Tail().Placement.MemberCounts.Effective() > 0, true},
 		"replication":                {log.Tail().Placement.FormatReplication(), "{node: 2}"},
 		"row of log":                 {log.Pos().Pointer, "/2"},
 		"row of member":              {log.MemberPos(1, 0).Pointer, "/1"},

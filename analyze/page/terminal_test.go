@@ -84,8 +84,8 @@ func TestRenderText_AlignsEventsAndColoursOutages(t *testing.T) {
 }
 
 func TestReplaceHardSpaces_KeepsSpacesUnlessQuoteOverflows(t *testing.T) {
-	for _, want := range []string{`"a b"`, "abc def"} {
-		if got := replaceHardSpaces(strings.ReplaceAll(want, " ", HardSpace), 5); got != want {
+	for line, want := range map[string]string{`"a b"`: `"a b"`, "abc def": "abc def", `"a bc"`: `"a·bc"`} {
+		if got := replaceHardSpaces(strings.ReplaceAll(line, " ", HardSpace), 5); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

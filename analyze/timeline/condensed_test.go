@@ -16,7 +16,8 @@ func TestCondensedEvents_VerbAgreesWithSeveralNodes(t *testing.T) {
 		if len(events) != 1 {
 			t.Fatalf("%s: got %d events, want 1", cause, len(events))
 		}
-		if title := events[0].Title; strings.Contains(title, "n2 was") || !strings.HasSuffix(title, "it was late") {
+		plural := strings.Replace(" "+phrase, " was ", " were ", 1)
+		if title := events[0].Title; title != "n1 and n2"+plural+": it was late" {
 			t.Errorf("%s: %q", cause, title)
 		}
 	}

@@ -21,8 +21,8 @@ func ExampleFind() {
 func ExampleMergeDuplicates() {
 	byVersion := func(a, b row) int { return a.version - b.version }
 	addCount := func(kept *row, other row) { kept.count += other.count }
-	fmt.Println(sorted.MergeDuplicates([]row{{2, 5, 1}, {1, 7, 1}, {1, 9, 1}}, byNode, byVersion, addCount))
-	// Output: [{1 9 2} {2 5 1}]
+	fmt.Println(sorted.MergeDuplicates([]row{{2, 5, 1}, {1, 7, 1}, {1, 9, 1}, {2, 4, 3}}, byNode, byVersion, addCount))
+	// Output: [{1 9 2} {2 5 4}]
 }
 
 func ExampleUnique() {

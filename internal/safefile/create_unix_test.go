@@ -1,9 +1,12 @@
+//go:build unix
+
 package safefile
 
 import (
 	"errors"
 	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
 )
 
@@ -114,6 +117,8 @@ func TestWritePath_WritesThroughSymlink(t *testing.T) {
 }
 
 func TestWritePath_KeepsModeDespiteUmask(t *testing.T) {
+	previous := syscall.Umask(0o022)
+	defer syscall.Umask(previous)
 	name := existingFile(t, 0o666)
 	if err := WritePath(name, nil, 0o600); err != nil {
 		t.Fatal(err)
