@@ -58,7 +58,9 @@ func (r *run) planColdStart(owners []cluster.NodeID, goals []int) {
 }
 
 // prepareColdStart adds the changes of the nodes configuration without which a node could not start
-// from its old disk. It returns nil, or a sentence that rules out the cold start.
+// from its old disk. down lists the registered nodes that are to start, and goals the indexes of the
+// goals that the steps serve. It returns nil, or a sentence that rules out the cold start; the run
+// must then be discarded.
 func (r *run) prepareColdStart(down []cluster.NodeID, goals []int) (obstacle message.Message) {
 	model := &r.model
 	outOfService := lists.Filter(down, func(id cluster.NodeID) bool {
@@ -67,17 +69,20 @@ func (r *run) prepareColdStart(down []cluster.NodeID, goals []int) (obstacle mes
 	changes := slices.Concat(
 		actions.ReleaseNodeName.UnlessEmpty(message.Nodes(model.nodesOnRetainedVolumes()...)),
 		actions.EnableOldDisks.UnlessEmpty(message.Nodes(outOfService...)))
-	isUrgent := func(action actions.Action) bool { return mayPrecedeColdStart(&action) }
+	// A restart hazard is an action that must precede a restart, and has no step yet. The cold start
+	// replaces most of them, but not those that would have kept their place before it.
+	isStillNeeded := func(hazard actions.Action) bool { return mayPrecedeColdStart(&hazard) }
 	switch {
-	case len(model.deadEnds) > 0, slices.ContainsFunc(model.restartHazards(nil), isUrgent):
+	case len(model.deadEnds) > 0, slices.ContainsFunc(model.restartHazards(nil), isStillNeeded):
 		return message.New("All nodes would have to restart, which is not safe until the metadata is repaired.")
 	case snapshotsMatchLogs.holds(model, message.Args{}) == sim.No:
 		return snapshotsMatchLogs.obstacle(model, message.Args{})
 	case len(changes) > 0 && metadataIsWritable.holds(model, message.Args{}) == sim.No:
 		return message.New("The nodes configuration would have to change first, and the metadata store has no quorum.")
 	}
+	const depth = 0 // no step waits for these changes as its precondition
 	for _, change := range changes {
-		if unrepaired := r.place(queuedAction{Action: change, goals: goals, follows: noStep}, 0); unrepaired != nil {
+		if unrepaired := r.place(queuedAction{Action: change, goals: goals, follows: noStep}, depth); unrepaired != nil {
 			return unrepaired.Do
 		}
 	}

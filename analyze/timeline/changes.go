@@ -116,25 +116,29 @@ func documentOf(change *statediff.Event) string {
 	return ""
 }
 
-// windowOf returns when a change of diff happened. If its document advanced by exactly one version,
-// the server logs may have the exact time of that version.
-func (h *historian) windowOf(diff *step, change *statediff.Event) Window {
+// windowOf returns when a change between two consecutive captures happened. If its document
+// advanced by exactly one version, the server logs may have the exact time of that version.
+func (h *historian) windowOf(captures *step, change *statediff.Event) Window {
 	key := documentOf(change)
 	if key == string(documents.NodesConfig) {
-		return diff.nodesWindow()
+		return captures.nodesWindow()
 	}
-	version := diff.after.versionOf(key)
-	if version != diff.before.versionOf(key)+1 {
-		return diff.window()
+	version := captures.after.versionOf(key)
+	if key == "" || version != captures.before.versionOf(key)+1 {
+		return captures.window()
 	}
-	if key == string(documents.BifrostConfig) {
-		return cmp.Or(exactly(h.timeOfVersion(serverlog.LogReconfigured, 0, uint64(version))), diff.window())
+	var logged Window
+	switch {
+	case key == string(documents.BifrostConfig):
+		const noPartition = 0 // all logs share the versions of one document
+		logged = exactly(h.timeOfVersion(serverlog.LogReconfigured, noPartition, uint64(version)))
+	case factOf(change) == partitionLeader: // key is that of the epoch metadata of one partition
+		partition := cluster.PartitionID(change.Entities[0].ID)
+		if epoch := captures.after.Snapshot.Epoch(partition); epoch != nil {
+			logged = exactly(h.timeOfVersion(serverlog.BecameLeader, partition, uint64(epoch.Epoch)))
+		}
 	}
-	partition := cluster.PartitionID(change.Entities[0].ID)
-	if epoch := diff.after.Snapshot.Epoch(partition); epoch != nil && factOf(change) == partitionLeader {
-		return cmp.Or(exactly(h.timeOfVersion(serverlog.BecameLeader, partition, uint64(epoch.Epoch))), diff.window())
-	}
-	return diff.window()
+	return cmp.Or(logged, captures.window())
 }
 
 // timeOfVersion returns the time of the last message of the given kind that names number as a logs

@@ -90,7 +90,7 @@ func (l eventList) Rows() []page.EventRow {
 const maxChangesShown = 20
 
 // shownEvents returns the events of the logs and of the captures in one list, and the number of
-// those that only showAll includes.
+// metadata changes that only showAll includes.
 func (t *Timeline) shownEvents(showAll bool) (events []Event, omitted int) {
 	changes := t.MetadataChanges
 	limit := 0

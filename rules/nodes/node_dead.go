@@ -85,11 +85,13 @@ func reportDownNodes(pass *diagnosis.Pass, fault *health.Condition) {
 	reportDeadNodes(pass, dead, fault.Name)
 }
 
-// reportDeadNodes reports the nodes dead. zone is the name of the zone that they form, or empty.
+// reportDeadNodes reports one finding for each node in the list dead. If these are all the nodes of
+// a zone, zone is its name, and otherwise empty.
 func reportDeadNodes(pass *diagnosis.Pass, dead []*snapshots.Node, zone string) {
 	index := references.To(pass.Pass, dead)
 	severity := lint.Warning
-	// the observer itself may be the isolated node
+	// The responsive nodes see an outage. That is an error, even if the nodes that they consider
+	// dead are running behind a network partition.
 	if pass.Health.Basis == health.SingleObserver {
 		severity = lint.Error
 	}
@@ -111,7 +113,10 @@ func reportDeadNodes(pass *diagnosis.Pass, dead []*snapshots.Node, zone string) 
 		if node.StorageState.AwaitsRepair() {
 			finding.Why = "The node's log server lost its data and refuses to start."
 		}
-		if !hasFault(pass, node, health.NodesDown) && !node.StorageState.AwaitsRepair() { // no fault has its actions
+		// A finding normally gets its actions from the fault that it details. A drained node is
+		// part of no fault, so it needs actions of its own.
+		isPartOfFault := hasFault(pass, node, health.NodesDown) || node.StorageState.AwaitsRepair()
+		if !isPartOfFault {
 			finding.Actions, _ = remediation.ExitErrorActions(pass.Health, []cluster.NodeID{node.ID})
 		}
 		inspect.AddLogEvidence(pass, &finding, node.ID, nil)

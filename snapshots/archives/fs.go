@@ -75,7 +75,8 @@ func (t *FS) OpenArchive(name string) (contents *FS, single bool, err error) {
 	return contents, file.format.container == noContainer, nil
 }
 
-// contents returns the members of a mounted archive, and opens it if necessary.
+// contents returns the members of a mounted archive, and opens it if necessary. The extracted
+// content goes to t.storage, which nested archives share.
 func (t *FS) contents(mounted *mount) *FS {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -88,8 +89,10 @@ func (t *FS) contents(mounted *mount) *FS {
 	if t.storage == nil {
 		t.storage = new(storage)
 	}
+	// The budget limits the extracted bytes and members. A nested archive uses up that of the
+	// outermost one, which starts with a fresh copy each time it is opened.
 	budget := t.index.budget
-	if budget == nil { // each opening of an outermost archive starts with the same budget
+	if isOutermost := budget == nil; isOutermost {
 		budget = mounted.budget.clone()
 	}
 	members := openArchive(t.index.base, mounted.name, mounted.format, budget, t.storage)
