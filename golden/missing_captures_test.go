@@ -65,6 +65,26 @@ func TestFailedCaptures_AreExpectedFoldersWithoutInput(t *testing.T) {
 	}
 }
 
+// The search reports a capture under the name of its folder, and not under that of a link to it.
+func TestFailedCaptures_IgnoresSymlinkToFoundCapture(t *testing.T) {
+	const captured, link, empty = "2026-01-01", "2026-01-02", "2026-01-03"
+	root := t.TempDir()
+	for _, folder := range []string{captured, empty} {
+		if err := os.Mkdir(filepath.Join(root, folder), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := os.Symlink(captured, filepath.Join(root, link)); err != nil {
+		t.Skip(err)
+	}
+	store := storeOf(t, reportAfter(named(captured)))
+	failed := store.FailedCaptures([]string{filepath.Join(root, "...")}, []*Comparison{{Capture: captured}})
+	got := lists.Map(failed, func(c *Comparison) string { return c.Capture })
+	if strings.Join(got, " ") != empty {
+		t.Errorf("got %q, want only %s", got, empty)
+	}
+}
+
 func TestBaselineName_PrefersOwnSpellingOfTime(t *testing.T) {
 	store := storeOf(t, reportAfter(named("2026-01-02")), reportAfter(named("20260102")))
 	for _, name := range []string{"2026-01-02", "20260102"} {

@@ -230,6 +230,21 @@ func TestRedactions_KeepFingerprintsDistinct(t *testing.T) {
 	}
 }
 
+func TestRedactions_NumberFingerprintsWithEqualHashes(t *testing.T) {
+	// The SHA-256 sums of both fingerprints begin with 0566.
+	original := &golden.Golden{Capture: "s", State: &statediff.State{Findings: []statediff.Record{
+		{Rule: "finds", Fingerprint: "finds@part/acme-166"},
+		{Rule: "finds", Fingerprint: "finds@part/acme-243"},
+	}}}
+	redactions := mustDecodeRedactions(t, golden.Redaction{Match: "acme-[0-9]+", Placeholder: "[name]"})
+	redacted := redactions.Apply(original)
+	for i, want := range []string{"finds@part/[name]~0566", "finds@part/[name]~0566#2"} {
+		if got := redacted.Findings[i].Fingerprint; got != want {
+			t.Errorf("finding %d: got %q, want %q", i, got, want)
+		}
+	}
+}
+
 func FuzzDecodeRedactions(f *testing.F) {
 	f.Add([]byte("redactions:\n  - match: 'n[0-9]+'\n    placeholder: '[node name]'\n    reason: internal\n"))
 	f.Add([]byte("redactions: []\n"))
