@@ -340,7 +340,8 @@ type Partition struct {
 }
 
 // Union returns a copy of p that also has the outages and the unknown intervals of others.
-// Overlapping intervals are joined, and Since is the earliest of all.
+// Overlapping intervals are joined, and Since is the earliest of all, or 0 if one of the partitions
+// has no known leader.
 func (p Partition) Union(others ...*Partition) *Partition {
 	outages := slices.Clone(p.Outages)
 	unknown := slices.Clone(p.Unknown)
