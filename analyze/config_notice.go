@@ -47,11 +47,11 @@ func NewConfigNotice(kind ConfigNoticeKind, file string) ConfigNotice {
 }
 
 // String formats the notice as one line. The line can contain untrusted text from a capture.
-func (r ConfigNotice) String() string {
-	if r.Line > 0 {
-		return fmt.Sprintf("%s:%d: %s", r.File, r.Line, r.Message)
+func (n ConfigNotice) String() string {
+	if n.Line > 0 {
+		return fmt.Sprintf("%s:%d: %s", n.File, n.Line, n.Message)
 	}
-	return r.File + ": " + r.Message
+	return n.File + ": " + n.Message
 }
 
 // SortConfigNotices sorts notices in place, independently of the files' directories, and returns

@@ -123,61 +123,62 @@ type updater struct {
 }
 
 // apply writes the file of u, unless that is done or the present baseline of u covers it.
-func (w *updater) apply(u Update) error {
-	baseline := w.store.BaselineName(u.capture)
+func (u *updater) apply(update Update) error {
+	baseline := u.store.BaselineName(update.capture)
 	switch {
-	case w.written[u.capture] || w.coveredBy[u.capture] == baseline:
+	case u.written[update.capture] || u.coveredBy[update.capture] == baseline:
 		return nil
-	case w.hasNewBaseline(u, baseline):
-		return w.rebase(u, baseline)
-	case u.isNeeded:
-		return w.write(u.capture, u.content)
+	case u.hasNewBaseline(update, baseline):
+		return u.rebase(update, baseline)
+	case update.isNeeded:
+		return u.write(update.capture, update.content)
 	}
 	return nil
 }
 
-// hasNewBaseline reports whether baseline is another capture's file, which u was not compared with.
-func (w *updater) hasNewBaseline(u Update, baseline string) bool {
-	isNew := baseline != u.baseline || w.written[baseline]
-	return isNew && baseline != u.capture
+// hasNewBaseline reports whether baseline is another capture's file, which update was not compared
+// with.
+func (u *updater) hasNewBaseline(update Update, baseline string) bool {
+	isNew := baseline != update.baseline || u.written[baseline]
+	return isNew && baseline != update.capture
 }
 
-// rebase compares u with the named baseline, and writes its file if they differ.
-func (w *updater) rebase(u Update, baseline string) error {
-	accepted, err := w.store.Read(baseline)
+// rebase compares update with the named baseline, and writes its file if they differ.
+func (u *updater) rebase(update Update, baseline string) error {
+	accepted, err := u.store.Read(baseline)
 	if errors.Is(err, ErrConflict) {
-		return w.write(u.capture, u.content)
+		return u.write(update.capture, update.content)
 	}
 	if err != nil {
 		return err
 	}
-	report, err := Decode(u.content)
+	report, err := Decode(update.content)
 	if err != nil {
 		return err
 	}
-	for entity, names := range u.transient {
+	for entity, names := range update.transient {
 		report.Facts[entity] = maps.Clone(report.Facts[entity]) // the members of a group share their facts
 		for _, name := range names {
 			report.Facts.Of(entity)[name] = analyze.FactValue{Transient: true}
 		}
 	}
 	d := compare(accepted, report)
-	addsFacts := u.isNeeded && len(d.AddedFacts) > 0
+	addsFacts := update.isNeeded && len(d.AddedFacts) > 0
 	if !d.HasChanges() && !addsFacts {
-		w.coveredBy[u.capture] = baseline
+		u.coveredBy[update.capture] = baseline
 		return nil
 	}
 	report.Facts = d.settledFacts()
-	return w.write(u.capture, report.Encode())
+	return u.write(update.capture, report.Encode())
 }
 
 // write writes the golden file of a capture, and adds it to the cached series of the store.
-func (w *updater) write(capture string, content []byte) error {
-	series := w.store.listSeries()
-	if err := w.store.writeFile(capture, content); err != nil {
+func (u *updater) write(capture string, content []byte) error {
+	series := u.store.listSeries()
+	if err := u.store.writeFile(capture, content); err != nil {
 		return err
 	}
-	w.written[capture] = true
+	u.written[capture] = true
 	if dated, ok := parseDatedName(capture); ok {
 		if i, isListed := slices.BinarySearchFunc(series[dated.series], dated, compareDated); !isListed {
 			series[dated.series] = slices.Insert(series[dated.series], i, dated)

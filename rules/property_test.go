@@ -106,13 +106,13 @@ func drawSegment(t *rapid.T, base uint64, index, highest uint32) modelSegment {
 
 // expectedFindings computes the findings that the nodeset rules must report for the model, as
 // sorted lines "severity fingerprint".
-func (w modelCluster) expectedFindings() []string {
+func (c modelCluster) expectedFindings() []string {
 	known := make(map[uint32]modelNode)
-	for _, node := range w.nodes {
+	for _, node := range c.nodes {
 		known[node.id] = node
 	}
 	var found []string
-	for _, log := range w.logs {
+	for _, log := range c.logs {
 		for _, segment := range log.segments {
 			report := func(severity, rule, format string, args ...any) {
 				entity := fmt.Sprintf("log/%d/segment/%d", log.id, segment.index) + fmt.Sprintf(format, args...)
@@ -191,11 +191,11 @@ func indexes(n int) []int {
 	return list
 }
 
-func (w modelCluster) render(p renderStyle) fstest.MapFS {
+func (c modelCluster) render(p renderStyle) fstest.MapFS {
 	type object = map[string]any
 	nodes, logs, names := []any{}, []any{}, object{}
 	for _, i := range p.nodes {
-		node := w.nodes[i]
+		node := c.nodes[i]
 		if node.removed {
 			nodes = append(nodes, []any{node.id, "Tombstone"})
 			continue
@@ -209,7 +209,7 @@ func (w modelCluster) render(p renderStyle) fstest.MapFS {
 		}}})
 	}
 	for _, i := range p.logs {
-		log := w.logs[i]
+		log := c.logs[i]
 		chain := []any{}
 		for _, s := range log.segments {
 			config := object{"index": s.index, "kind": s.kind, "created_at": nil}

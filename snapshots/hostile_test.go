@@ -184,10 +184,10 @@ type repeatingFS struct {
 	size             int64
 }
 
-func (e repeatingFS) Open(string) (fs.File, error) {
-	unit := strings.Repeat(e.unit, 1+(64<<10)/len(e.unit))
-	middle := (e.size - int64(len(e.head)+len(e.tail))) / int64(len(unit)) * int64(len(unit))
-	return &repeatingFile{repeatingFS: e, unit: unit, middleSize: middle}, nil
+func (r repeatingFS) Open(string) (fs.File, error) {
+	unit := strings.Repeat(r.unit, 1+(64<<10)/len(r.unit))
+	middle := (r.size - int64(len(r.head)+len(r.tail))) / int64(len(unit)) * int64(len(unit))
+	return &repeatingFile{repeatingFS: r, unit: unit, middleSize: middle}, nil
 }
 
 type repeatingFile struct {

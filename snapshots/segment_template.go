@@ -42,7 +42,7 @@ var templateFields = [...]struct {
 // learn derives the template from the JSON text of segment, which must have no anomalies. spaces
 // is the amount of white space in it. learn keeps the old template unless the new one reproduces
 // segment.
-func (f *segmentTemplate) learn(text string, spaces int, segment *Segment) {
+func (t *segmentTemplate) learn(text string, spaces int, segment *Segment) {
 	learned := segmentTemplate{prototype: *segment, spaces: spaces}
 	rest := text
 	for i, field := range templateFields {
@@ -59,19 +59,19 @@ func (f *segmentTemplate) learn(text string, spaces int, segment *Segment) {
 	if again, _ := learned.match([]byte(text)); again.Placement != nil {
 		again.Placement = segment.Placement
 		if again == *segment {
-			*f = learned
+			*t = learned
 		}
 	}
 }
 
 // match parses the segment at the start of text and returns it with its length in bytes. The length
 // is 0 if text does not match the template.
-func (f *segmentTemplate) match(text []byte) (segment Segment, length int) {
-	if f.prototype.Placement == nil {
+func (t *segmentTemplate) match(text []byte) (segment Segment, length int) {
+	if t.prototype.Placement == nil {
 		return segment, 0
 	}
 	var fields [len(templateFields)][]byte
-	for i, word := range f.literals {
+	for i, word := range t.literals {
 		if len(text)-length < len(word) || string(text[length:length+len(word)]) != word {
 			return Segment{}, 0
 		}
@@ -93,16 +93,16 @@ func (f *segmentTemplate) match(text []byte) (segment Segment, length int) {
 		}
 		numbers[i] = number
 	}
-	if list := fields[len(numbers)]; !bytes.Equal(list, f.nodeset) {
+	if list := fields[len(numbers)]; !bytes.Equal(list, t.nodeset) {
 		var buffer [32]cluster.NodeID
 		nodeset := parseCompactNodeList(buffer[:0], list)
 		if nodeset == nil {
 			return Segment{}, 0
 		}
-		f.prototype.Placement = f.store.add(f.prototype.Placement, nodeset)
-		f.nodeset = append(f.nodeset[:0], list...)
+		t.prototype.Placement = t.store.add(t.prototype.Placement, nodeset)
+		t.nodeset = append(t.nodeset[:0], list...)
 	}
-	segment = f.prototype
+	segment = t.prototype
 	segment.BaseLSN = cluster.LSN(numbers[0])
 	segment.Index = cluster.SegmentIndex(numbers[1])
 	segment.Loglet = cluster.LogletID(numbers[2])

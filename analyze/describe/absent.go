@@ -10,8 +10,8 @@ import (
 
 // findPastedLoglet describes the loglet id from pasted restatectl output, which shows neither LSNs
 // nor storage states. It returns nil if the output does not show the loglet.
-func (w *describer) findPastedLoglet(id cluster.LogletID) *Loglet {
-	loglets := w.snapshot.PastedLoglets()
+func (d *describer) findPastedLoglet(id cluster.LogletID) *Loglet {
+	loglets := d.snapshot.PastedLoglets()
 	i := slices.IndexFunc(loglets, func(loglet *snapshots.Loglet) bool { return loglet.ID == id })
 	if i < 0 {
 		return nil
@@ -20,7 +20,7 @@ func (w *describer) findPastedLoglet(id cluster.LogletID) *Loglet {
 	described := &Loglet{
 		Loglet: id, RawID: uint64(id), Kind: snapshots.Replicated,
 		Uses:    []LogletUse{{Log: id.Log(), Segment: id.Index(), State: OpenSegment}},
-		Nodeset: w.describeNodeset(&snapshots.Placement{Nodeset: loglet.Nodeset}),
+		Nodeset: d.describeNodeset(&snapshots.Placement{Nodeset: loglet.Nodeset}),
 	}
 	if loglet.Sealed {
 		described.Uses[0].State = SealedSegment
@@ -29,7 +29,7 @@ func (w *describer) findPastedLoglet(id cluster.LogletID) *Loglet {
 		described.Replication = loglet.Replication.String()
 	}
 	if loglet.Sequencer.ID != 0 {
-		described.Sequencer = w.describeGeneration(loglet.Sequencer)
+		described.Sequencer = d.describeGeneration(loglet.Sequencer)
 	}
 	return described
 }
@@ -55,16 +55,16 @@ var pastedClasses = map[snapshots.Presence]cluster.Class{
 
 // markAbsentMembers adds a warning to described for each distinct nodeset member whose copies are
 // out of reach, and completes the members' classes and labels from pasted restatectl output.
-func (w *describer) markAbsentMembers(described *Loglet) {
+func (d *describer) markAbsentMembers(described *Loglet) {
 	warned := make(map[cluster.NodeID]bool)
 	for i := range described.Nodeset {
 		member := &described.Nodeset[i]
 		if member.Class == cluster.Undetermined {
-			presence := w.snapshot.Presence(member.Node)
+			presence := d.snapshot.Presence(member.Node)
 			member.Class = pastedClasses[presence]
 			member.Label = string(presence)
 		}
-		warning := w.memberWarning(member.Node)
+		warning := d.memberWarning(member.Node)
 		if warning != "" && !warned[member.Node] && len(warned) < cluster.MaxNodesetSize {
 			warned[member.Node] = true
 			described.Warnings = append(described.Warnings, warning)
@@ -73,11 +73,11 @@ func (w *describer) markAbsentMembers(described *Loglet) {
 }
 
 // memberWarning returns why the nodeset member id does not serve its copies, or "" if it may.
-func (w *describer) memberWarning(id cluster.NodeID) string {
-	if presence := w.snapshot.Presence(id); presence.IsAbsent() {
+func (d *describer) memberWarning(id cluster.NodeID) string {
+	if presence := d.snapshot.Presence(id); presence.IsAbsent() {
 		return fmt.Sprintf(absenceWarnings[presence], id)
 	}
-	if member := w.snapshot.Nodes.Member(id); member.Class == cluster.Registered && member.IsLost() {
+	if member := d.snapshot.Nodes.Member(id); member.Class == cluster.Registered && member.IsLost() {
 		return fmt.Sprintf("%v (%s) has no copies of the records.", id, member.Label())
 	}
 	return ""

@@ -59,13 +59,13 @@ func Capture(version string, capture *evidence.Capture, options Options) (*Descr
 }
 
 // addOverview fills in the lists that options selects, as far as their documents were captured.
-func (w *describer) addOverview(description *Description, options Options) {
-	capture := w.snapshot
+func (d *describer) addOverview(description *Description, options Options) {
+	capture := d.snapshot
 	if options.Logs && capture.Logs != nil {
 		description.Provider = describeProvider(capture.Logs.DefaultProvider)
 		description.Logs = []Log{}
 		for log := range capture.Logs.All() {
-			description.Logs = append(description.Logs, w.describeLog(log))
+			description.Logs = append(description.Logs, d.describeLog(log))
 		}
 	}
 	if options.Documents {
@@ -73,14 +73,14 @@ func (w *describer) addOverview(description *Description, options Options) {
 		description.Stores = describeStores(capture)
 	}
 	if options.Nodes && capture.Nodes != nil {
-		description.Nodes = diagnosis.LayoutNodes(capture, health.AssessEvidence(w.evidence))
+		description.Nodes = diagnosis.LayoutNodes(capture, health.AssessEvidence(d.evidence))
 	}
 	if options.Nodes {
-		description.Options = describeOptions(w.evidence)
+		description.Options = describeOptions(d.evidence)
 	}
 	hasPartitions := capture.Partitions != nil || len(capture.Epochs) > 0
 	if options.Partitions && hasPartitions {
-		description.Partitions = w.describePartitions()
+		description.Partitions = d.describePartitions()
 	}
 	if options.Services {
 		description.Services = Services(capture)
@@ -130,9 +130,9 @@ func describeProvider(p *snapshots.Provider) *Provider {
 	return described
 }
 
-func (w *describer) describePartitions() []Partition {
+func (d *describer) describePartitions() []Partition {
 	described := []Partition{}
-	if table := w.snapshot.Partitions; table != nil {
+	if table := d.snapshot.Partitions; table != nil {
 		for p := range table.All() {
 			described = append(described, Partition{
 				Partition: p.ID,
@@ -142,31 +142,31 @@ func (w *describer) describePartitions() []Partition {
 			})
 		}
 	}
-	for _, epoch := range w.snapshot.Epochs {
+	for _, epoch := range d.snapshot.Epochs {
 		i, ok := slices.BinarySearchFunc(described, epoch.Partition, func(p Partition, id cluster.PartitionID) int {
 			return cmp.Compare(p.Partition, id)
 		})
 		if !ok {
 			described = slices.Insert(described, i, Partition{Partition: epoch.Partition})
 		}
-		w.addEpoch(epoch, &described[i])
+		d.addEpoch(epoch, &described[i])
 	}
 	return described
 }
 
-func (w *describer) addEpoch(epoch *snapshots.Epoch, described *Partition) {
+func (d *describer) addEpoch(epoch *snapshots.Epoch, described *Partition) {
 	described.Epoch = epoch.Epoch
 	if epoch.Leader != nil {
-		described.Leader = w.describeGeneration(epoch.Leader.Node)
+		described.Leader = d.describeGeneration(epoch.Leader.Node)
 	}
 	if epoch.Current != nil {
-		described.ReplicaSet = w.describeReplicas(epoch.Current.ReplicaSet)
+		described.ReplicaSet = d.describeReplicas(epoch.Current.ReplicaSet)
 		if epoch.Current.Replication != (cluster.Replication{}) {
 			described.Replication = epoch.Current.Replication.String()
 		}
 	}
 	if epoch.Next != nil {
-		described.Next = w.describeReplicas(epoch.Next.ReplicaSet)
+		described.Next = d.describeReplicas(epoch.Next.ReplicaSet)
 	}
 	described.Policies = describePolicies(epoch)
 }

@@ -22,26 +22,26 @@ type describer struct {
 }
 
 // describeLog describes a log and its tail segment, without the rest of the chain.
-func (w *describer) describeLog(log *snapshots.Log) Log {
+func (d *describer) describeLog(log *snapshots.Log) Log {
 	described := Log{Log: log.ID, Segments: len(log.Segments)}
 	if head := log.Head(); head != nil {
 		described.HeadLSN = new(head.BaseLSN)
-		described.Tail = new(w.describeSegment(log, len(log.Segments)-1))
+		described.Tail = new(d.describeSegment(log, len(log.Segments)-1))
 	}
 	return described
 }
 
 // describeChain describes a log with all its segments.
-func (w *describer) describeChain(log *snapshots.Log) *Log {
-	described := w.describeLog(log)
+func (d *describer) describeChain(log *snapshots.Log) *Log {
+	described := d.describeLog(log)
 	described.Chain = make([]Segment, len(log.Segments))
 	for i := range log.Segments {
-		described.Chain[i] = w.describeSegment(log, i)
+		described.Chain[i] = d.describeSegment(log, i)
 	}
 	return &described
 }
 
-func (w *describer) describeSegment(log *snapshots.Log, i int) Segment {
+func (d *describer) describeSegment(log *snapshots.Log, i int) Segment {
 	segment := &log.Segments[i]
 	described := Segment{
 		Segment: segment.Index,
@@ -63,8 +63,8 @@ func (w *describer) describeSegment(log *snapshots.Log, i int) Segment {
 	}
 	if segment.Placement != nil {
 		described.Replication = segment.Placement.FormatReplication()
-		described.Sequencer = w.describeGeneration(segment.Sequencer)
-		described.Nodeset = w.describeNodeset(segment.Placement)
+		described.Sequencer = d.describeGeneration(segment.Sequencer)
+		described.Nodeset = d.describeNodeset(segment.Placement)
 	}
 	return described
 }
@@ -81,11 +81,11 @@ func hasLogletID(log *snapshots.Log, i int) bool {
 
 // describeGeneration compares a node generation, as named by a segment or an epoch, with the
 // generation in the nodes configuration.
-func (w *describer) describeGeneration(id cluster.GenerationalNodeID) *Generation {
-	if class := diagnosis.LookupMember(w.snapshot, id.ID).Class; class != cluster.Registered {
+func (d *describer) describeGeneration(id cluster.GenerationalNodeID) *Generation {
+	if class := diagnosis.LookupMember(d.snapshot, id.ID).Class; class != cluster.Registered {
 		return &Generation{Node: id, Relation: GenerationRelation(class.String())}
 	}
-	switch configured := w.snapshot.Nodes.Get(id.ID).Generation; {
+	switch configured := d.snapshot.Nodes.Get(id.ID).Generation; {
 	case id.Generation < configured.Generation:
 		return &Generation{id, OlderGeneration, configured}
 	case id.Generation > configured.Generation:
@@ -94,25 +94,25 @@ func (w *describer) describeGeneration(id cluster.GenerationalNodeID) *Generatio
 	return &Generation{Node: id, Relation: CurrentGeneration}
 }
 
-func (w *describer) describeNodeset(placement *snapshots.Placement) []Member {
-	if w.nodesetCache[placement] == nil {
+func (d *describer) describeNodeset(placement *snapshots.Placement) []Member {
+	if d.nodesetCache[placement] == nil {
 		described := make([]Member, len(placement.Nodeset))
 		for i, id := range placement.Nodeset {
-			member := diagnosis.LookupMember(w.snapshot, id)
+			member := diagnosis.LookupMember(d.snapshot, id)
 			described[i] = Member{Node: id, Class: member.Class, Label: member.Label(), StorageState: member.State}
 		}
-		w.nodesetCache[placement] = described
+		d.nodesetCache[placement] = described
 	}
-	return w.nodesetCache[placement]
+	return d.nodesetCache[placement]
 }
 
 // describeReplicas describes the members of a replica set. Their labels show the worker state
 // instead of the storage state.
-func (w *describer) describeReplicas(ids []cluster.NodeID) []Member {
+func (d *describer) describeReplicas(ids []cluster.NodeID) []Member {
 	described := make([]Member, len(ids))
 	for i, id := range ids {
-		class := diagnosis.LookupMember(w.snapshot, id).Class
-		node := w.snapshot.Nodes.Get(id)
+		class := diagnosis.LookupMember(d.snapshot, id).Class
+		node := d.snapshot.Nodes.Get(id)
 		described[i] = Member{Node: id, Class: class, Label: class.String()}
 		if class == cluster.Registered && !node.WorkerState.IsActive() {
 			described[i].Label = "worker " + string(node.WorkerState)
@@ -123,16 +123,16 @@ func (w *describer) describeReplicas(ids []cluster.NodeID) []Member {
 
 // findLoglet describes the loglet id and the segments that use it, or returns nil if no segment
 // does. An undecodable replicated segment matches if its log id and index imply the loglet id.
-func (w *describer) findLoglet(id cluster.LogletID) (described *Loglet) {
-	for log := range w.snapshot.Logs.All() {
+func (d *describer) findLoglet(id cluster.LogletID) (described *Loglet) {
+	for log := range d.snapshot.Logs.All() {
 		for i := range log.Segments {
 			if !usesLoglet(log, i, id) {
 				continue
 			}
 			if described == nil {
-				described = w.describeLoglet(log, i, id)
+				described = d.describeLoglet(log, i, id)
 			}
-			segment := w.describeSegment(log, i)
+			segment := d.describeSegment(log, i)
 			use := LogletUse{log.ID, segment.Segment, segment.State, segment.FromLSN, segment.ToLSN}
 			described.Uses = append(described.Uses, use)
 		}
@@ -148,8 +148,8 @@ func usesLoglet(log *snapshots.Log, i int, id cluster.LogletID) bool {
 	return segment.Kind == snapshots.Replicated && cluster.NewLogletID(log.ID, segment.Index) == id
 }
 
-func (w *describer) describeLoglet(log *snapshots.Log, i int, id cluster.LogletID) *Loglet {
-	segment := w.describeSegment(log, i)
+func (d *describer) describeLoglet(log *snapshots.Log, i int, id cluster.LogletID) *Loglet {
+	segment := d.describeSegment(log, i)
 	described := &Loglet{
 		Loglet:      id,
 		RawID:       uint64(id),
@@ -159,22 +159,22 @@ func (w *describer) describeLoglet(log *snapshots.Log, i int, id cluster.LogletI
 		Nodeset:     slices.Clone(segment.Nodeset),
 		Defect:      segment.Defect,
 	}
-	if log.Segments[i].Placement != nil && w.snapshot.Nodes != nil {
-		w.evaluateNodeset(described, log, i)
+	if log.Segments[i].Placement != nil && d.snapshot.Nodes != nil {
+		d.evaluateNodeset(described, log, i)
 	}
 	return described
 }
 
 // evaluateNodeset adds the details of each member to described, which is the loglet of segment i of
 // the log. If all members are known, it also adds the quorums.
-func (w *describer) evaluateNodeset(described *Loglet, log *snapshots.Log, i int) {
+func (d *describer) evaluateNodeset(described *Loglet, log *snapshots.Log, i int) {
 	placement := log.Segments[i].Placement
-	checker := cluster.NewChecker(w.snapshot.Nodes.Members(placement.Nodeset), placement.Replication)
-	acceptsWrites := func(member cluster.Member) bool { return member.AcceptsWrites(w.snapshot.Release()) }
+	checker := cluster.NewChecker(d.snapshot.Nodes.Members(placement.Nodeset), placement.Replication)
+	acceptsWrites := func(member cluster.Member) bool { return member.AcceptsWrites(d.snapshot.Release()) }
 	effective := cluster.IDs(checker.Effective())
 	areAllKnown := true
 	for k, id := range placement.Nodeset {
-		member := diagnosis.LookupMember(w.snapshot, id)
+		member := diagnosis.LookupMember(d.snapshot, id)
 		entry := &described.Nodeset[k]
 		if member.Class == cluster.Undetermined || member.Class == cluster.Unlisted {
 			areAllKnown = false
@@ -184,7 +184,7 @@ func (w *describer) evaluateNodeset(described *Loglet, log *snapshots.Log, i int
 		entry.AcceptsWrites = new(acceptsWrites(member))
 		entry.MayRespond = new(member.CanRespond())
 		if member.Class == cluster.Registered {
-			entry.Name = w.snapshot.Nodes.Get(id).Name
+			entry.Name = d.snapshot.Nodes.Get(id).Name
 			entry.Location = member.Location
 		}
 	}
@@ -195,16 +195,16 @@ func (w *describer) evaluateNodeset(described *Loglet, log *snapshots.Log, i int
 			WriteQuorum: checker.WriteQuorum(acceptsWrites),
 			FMajority:   checker.FMajority(cluster.Member.CanRespond),
 		}
-		described.Quorums.Observed = w.observedQuorums(log, i)
-		if log.IsOpen(i) && integrity.ClusterMismatch(w.snapshot) == nil {
-			described.Quorums.FindTail = w.tailOutlook(log.ID)
+		described.Quorums.Observed = d.observedQuorums(log, i)
+		if log.IsOpen(i) && integrity.ClusterMismatch(d.snapshot) == nil {
+			described.Quorums.FindTail = d.tailOutlook(log.ID)
 		}
 	}
 }
 
 // tailOutlook asks the model whether the end of the open segment of a log can be found.
-func (w *describer) tailOutlook(id cluster.LogID) TailOutlook {
-	scenarios := w.evidence.Scenarios()
+func (d *describer) tailOutlook(id cluster.LogID) TailOutlook {
+	scenarios := d.evidence.Scenarios()
 	byMembers := scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.LogOutlook(id).FindTail })
 	bySequencer := scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.LogOutlook(id).Reconfigure })
 	switch {
@@ -221,8 +221,8 @@ func (w *describer) tailOutlook(id cluster.LogID) TailOutlook {
 // observedQuorums evaluates the quorums of segment i of the log with the observed node liveness. An
 // open segment has no write quorum if its log is unwritable for any other reason, such as an
 // unfinished seal. The result is nil if the capture does not determine the quorums.
-func (w *describer) observedQuorums(log *snapshots.Log, i int) *ObservedQuorums {
-	scenarios := w.evidence.Scenarios()
+func (d *describer) observedQuorums(log *snapshots.Log, i int) *ObservedQuorums {
+	scenarios := d.evidence.Scenarios()
 	placement := log.Segments[i].Placement
 	writes := scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.HasWriteQuorum(placement) })
 	seals := scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.HasFMajority(placement) })
@@ -231,7 +231,7 @@ func (w *describer) observedQuorums(log *snapshots.Log, i int) *ObservedQuorums 
 		writes = min(writes, logWritable)
 		seals = scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.LogOutlook(log.ID).Seal })
 	}
-	isObserved := w.evidence.HasLivenessData && integrity.ClusterMismatch(w.snapshot) == nil
+	isObserved := d.evidence.HasLivenessData && integrity.ClusterMismatch(d.snapshot) == nil
 	if !isObserved || writes == sim.Unknown || seals == sim.Unknown {
 		return nil
 	}

@@ -84,7 +84,7 @@ func linkCauses(e *sim.ClusterEvidence, rules []*lint.Rule, findings []*lint.Fin
 }
 
 // linkByKey adds to each effect the causes with which it shares one of its linkKeys.
-func (linked causeMap) linkByKey(scenarios sim.Scenarios, link lint.Link, causes, effects []*lint.Finding) {
+func (m causeMap) linkByKey(scenarios sim.Scenarios, link lint.Link, causes, effects []*lint.Finding) {
 	causesByKey := make(map[any][]*lint.Finding)
 	for _, cause := range causes {
 		for _, key := range linkKeys(scenarios, cause, link) {
@@ -95,7 +95,7 @@ func (linked causeMap) linkByKey(scenarios sim.Scenarios, link lint.Link, causes
 	}
 	for _, effect := range effects {
 		for _, key := range linkKeys(scenarios, effect, link) {
-			linked[effect] = append(linked[effect], causesByKey[key]...)
+			m[effect] = append(m[effect], causesByKey[key]...)
 		}
 	}
 }
@@ -218,7 +218,7 @@ func nodesetMembers(logs *snapshots.Logs, segments lint.Set) []cluster.NodeID {
 // is recorded if its repair alone is sufficient, or if the repair of all other causes is
 // insufficient. If no cause meets either test, all are recorded: for example, when any two of four
 // dead servers must return.
-func (linked causeMap) linkByRepair(scenarios sim.Scenarios, rules []*lint.Rule, causes, effects []*lint.Finding) {
+func (m causeMap) linkByRepair(scenarios sim.Scenarios, rules []*lint.Rule, causes, effects []*lint.Finding) {
 	allRepaired := scenarios.AfterRepair(combinedRepair(rules, causes...))
 	var onlyRepaired, othersRepaired []sim.Scenarios
 	for i := range causes {
@@ -239,7 +239,7 @@ func (linked causeMap) linkByRepair(scenarios sim.Scenarios, rules []*lint.Rule,
 		if len(decisive) == 0 {
 			decisive = causes
 		}
-		linked[effect] = append(linked[effect], decisive...)
+		m[effect] = append(m[effect], decisive...)
 	}
 }
 

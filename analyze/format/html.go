@@ -103,7 +103,7 @@ type htmlDocument struct {
 func (htmlDocument) Style() template.CSS { return template.CSS(htmlStyle) } //nolint:gosec // part of the program
 func (htmlDocument) Script() template.JS { return template.JS(htmlScript) } //nolint:gosec // part of the program
 
-func (f htmlDocument) write(w io.Writer) error { return htmlTemplate().Execute(w, f) }
+func (d htmlDocument) write(w io.Writer) error { return htmlTemplate().Execute(w, d) }
 
 // An htmlPrinter writes a report as an HTML page with a cluster map, a timeline chart and
 // collapsible problems.

@@ -35,12 +35,12 @@ type chartEvent struct {
 }
 
 // HasUnavailablePartition reports whether any partition was unavailable during the timeline.
-func (b *timelineChart) HasUnavailablePartition() bool {
-	return slices.ContainsFunc(b.Partitions, func(p timeline.Partition) bool { return len(p.Outages) > 0 })
+func (c *timelineChart) HasUnavailablePartition() bool {
+	return slices.ContainsFunc(c.Partitions, func(p timeline.Partition) bool { return len(p.Outages) > 0 })
 }
 
 // Legend returns a sample mark for each class that occurs in the chart.
-func (b *timelineChart) Legend() (legend []laneMark) {
+func (c *timelineChart) Legend() (legend []laneMark) {
 	for _, mark := range []laneMark{
 		{Class: "checked", Title: "checked captures"},
 		{Class: "at-risk", Title: "data at risk"},
@@ -54,7 +54,7 @@ func (b *timelineChart) Legend() (legend []laneMark) {
 		{Class: "unknown", Title: "unknown"},
 	} {
 		same := func(drawn laneMark) bool { return drawn.Class == mark.Class }
-		if slices.ContainsFunc(b.Lanes, func(l chartLane) bool { return slices.ContainsFunc(l.Marks, same) }) {
+		if slices.ContainsFunc(c.Lanes, func(l chartLane) bool { return slices.ContainsFunc(l.Marks, same) }) {
 			legend = append(legend, mark)
 		}
 	}
@@ -139,41 +139,41 @@ func newTimelineChart(t *timeline.Timeline, events []timeline.Event) *timelineCh
 }
 
 // addLogLanes adds the lanes that the server logs yield.
-func (b *timelineChart) addLogLanes() {
-	b.addHeading("Partitions")
-	b.addPartitionLanes()
-	if len(b.MetadataQuorumLosses) > 0 {
-		b.Lanes = append(b.Lanes, chartLane{Kind: "gap", Height: gapHeight})
-		b.addLane(chartLane{Label: "Metadata", Detail: "quorum"}, b.From,
-			b.newMarks("down", "The metadata store had no quorum", b.MetadataQuorumLosses))
+func (c *timelineChart) addLogLanes() {
+	c.addHeading("Partitions")
+	c.addPartitionLanes()
+	if len(c.MetadataQuorumLosses) > 0 {
+		c.Lanes = append(c.Lanes, chartLane{Kind: "gap", Height: gapHeight})
+		c.addLane(chartLane{Label: "Metadata", Detail: "quorum"}, c.From,
+			c.newMarks("down", "The metadata store had no quorum", c.MetadataQuorumLosses))
 	}
-	b.addHeading("Nodes")
-	b.addNodeLanes()
+	c.addHeading("Nodes")
+	c.addNodeLanes()
 }
 
-func (b *timelineChart) addHeading(text string) {
-	b.Lanes = append(b.Lanes, chartLane{Label: text, Kind: "heading", Height: headingHeight})
+func (c *timelineChart) addHeading(text string) {
+	c.Lanes = append(c.Lanes, chartLane{Label: text, Kind: "heading", Height: headingHeight})
 }
 
 // offsetOf returns the horizontal position of t in percent, clamped to the chart.
-func (b *timelineChart) offsetOf(t timeline.Time) float64 {
-	from, to := b.span.Earliest, b.span.Latest
+func (c *timelineChart) offsetOf(t timeline.Time) float64 {
+	from, to := c.span.Earliest, c.span.Latest
 	return 100 * float64(min(max(t, from), to)-from) / float64(to-from)
 }
 
 // newMark returns a mark with a duration label. A zero to means that the interval has not ended.
 // atLeast means that the duration is a lower bound.
-func (b *timelineChart) newMark(class, description string, from, to timeline.Time, atLeast bool) laneMark {
+func (c *timelineChart) newMark(class, description string, from, to timeline.Time, atLeast bool) laneMark {
 	mark := laneMark{
 		Class:         class,
-		From:          b.offsetOf(from),
-		Width:         b.offsetOf(cmp.Or(to, b.To)) - b.offsetOf(from),
-		DurationLabel: wording.Duration(cmp.Or(to, b.To) - from),
+		From:          c.offsetOf(from),
+		Width:         c.offsetOf(cmp.Or(to, c.To)) - c.offsetOf(from),
+		DurationLabel: wording.Duration(cmp.Or(to, c.To) - from),
 	}
 	mark.Title = fmt.Sprintf("%s from %s to %s (%s)",
-		description, b.FormatTime(from), b.FormatTime(to), mark.DurationLabel)
+		description, c.FormatTime(from), c.FormatTime(to), mark.DurationLabel)
 	if to == 0 {
-		mark.Title = fmt.Sprintf("%s since %s", description, b.FormatTime(from))
+		mark.Title = fmt.Sprintf("%s since %s", description, c.FormatTime(from))
 		mark.DurationLabel += ", ongoing"
 	} else if atLeast {
 		mark.DurationLabel = "≥ " + mark.DurationLabel
@@ -196,19 +196,19 @@ func (m *laneMark) placeLabel(previousEnd, nextStart float64) {
 	}
 }
 
-func (b *timelineChart) newMarks(class, description string, intervals []timeline.Interval) (marks []laneMark) {
+func (c *timelineChart) newMarks(class, description string, intervals []timeline.Interval) (marks []laneMark) {
 	for _, i := range intervals {
-		marks = append(marks, b.newMark(class, description, i.From, i.To, i.AtLeast))
+		marks = append(marks, c.newMark(class, description, i.From, i.To, i.AtLeast))
 	}
 	return marks
 }
 
 // addLane appends lane with the given marks, and fills the gaps between them with the lane's
 // background class, starting at since.
-func (b *timelineChart) addLane(lane chartLane, since timeline.Time, marks []laneMark) {
+func (c *timelineChart) addLane(lane chartLane, since timeline.Time, marks []laneMark) {
 	lane.Height = laneHeight
 	slices.SortStableFunc(marks, func(x, y laneMark) int { return cmp.Compare(x.From, y.From) })
-	drawnUntil := b.offsetOf(since)
+	drawnUntil := c.offsetOf(since)
 	for i, mark := range marks {
 		if mark.DurationLabel != "" {
 			mark.placeLabel(drawnUntil, firstLabelledOffset(marks[i+1:]))
@@ -217,11 +217,11 @@ func (b *timelineChart) addLane(lane chartLane, since timeline.Time, marks []lan
 		lane.Marks = append(lane.Marks, mark)
 		drawnUntil = max(drawnUntil, mark.End())
 	}
-	lane.addBackground(drawnUntil, b.offsetOf(b.To))
+	lane.addBackground(drawnUntil, c.offsetOf(c.To))
 	const uncovered = "Unknown: the server logs do not cover this time"
-	lane.Marks = append(lane.Marks, b.between("unknown", uncovered, b.span.Earliest, b.From)...)
-	lane.Marks = append(lane.Marks, b.between("unknown", uncovered, b.To, b.span.Latest)...)
-	b.Lanes = append(b.Lanes, lane)
+	lane.Marks = append(lane.Marks, c.between("unknown", uncovered, c.span.Earliest, c.From)...)
+	lane.Marks = append(lane.Marks, c.between("unknown", uncovered, c.To, c.span.Latest)...)
+	c.Lanes = append(c.Lanes, lane)
 }
 
 // addBackground fills the lane between two offsets, if there is room between them.
@@ -252,12 +252,12 @@ type partitionGroup struct {
 
 // groupPartitions returns a group for each partition. Above maxPartitionLanes, partitions that were
 // unavailable at the same times share a group, and the last group takes all that remain.
-func (b *timelineChart) groupPartitions() []*partitionGroup {
-	if len(b.Partitions) <= maxPartitionLanes {
+func (c *timelineChart) groupPartitions() []*partitionGroup {
+	if len(c.Partitions) <= maxPartitionLanes {
 		byID := func(p timeline.Partition) cluster.PartitionID { return p.ID }
-		return lists.Map(lists.GroupBy(b.Partitions, byID), b.newPartitionGroup)
+		return lists.Map(lists.GroupBy(c.Partitions, byID), c.newPartitionGroup)
 	}
-	groups := lists.Map(lists.GroupBy(b.Partitions, b.laneShape), b.newPartitionGroup)
+	groups := lists.Map(lists.GroupBy(c.Partitions, c.laneShape), c.newPartitionGroup)
 	slices.SortStableFunc(groups, func(x, y *partitionGroup) int {
 		return cmp.Or(cmp.Compare(y.longest, x.longest), cmp.Compare(len(x.drawn.Unknown), len(y.drawn.Unknown)))
 	})
@@ -282,63 +282,63 @@ func (g *partitionGroup) absorb(others []*partitionGroup) {
 
 // laneShape returns a key that is equal for partitions whose marks have the same classes and
 // offsets, rounded to whole percents.
-func (b *timelineChart) laneShape(partition timeline.Partition) string {
+func (c *timelineChart) laneShape(partition timeline.Partition) string {
 	shape := fmt.Sprintf("%d outages: ", len(partition.Outages))
 	for _, span := range slices.Concat(partition.Outages, partition.Unknown) {
-		shape += fmt.Sprintf("%.0f-%.0f ", b.offsetOf(span.From), b.offsetOf(cmp.Or(span.To, b.To)))
+		shape += fmt.Sprintf("%.0f-%.0f ", c.offsetOf(span.From), c.offsetOf(cmp.Or(span.To, c.To)))
 	}
 	return shape
 }
 
-func (b *timelineChart) newPartitionGroup(partitions []timeline.Partition) *partitionGroup {
+func (c *timelineChart) newPartitionGroup(partitions []timeline.Partition) *partitionGroup {
 	group := &partitionGroup{drawn: &partitions[0]}
 	for _, partition := range partitions {
 		group.ids = append(group.ids, partition.ID)
 	}
 	for _, outage := range group.drawn.Outages {
-		group.longest = max(group.longest, cmp.Or(outage.To, b.To)-outage.From)
+		group.longest = max(group.longest, cmp.Or(outage.To, c.To)-outage.From)
 	}
 	return group
 }
 
-func (b *timelineChart) addPartitionLanes() {
-	for _, group := range b.groupPartitions() {
+func (c *timelineChart) addPartitionLanes() {
+	for _, group := range c.groupPartitions() {
 		lane := chartLane{Label: wording.IDRanges(group.ids), Title: wording.NounWithIDs("partition", group.ids)}
 		if len(lane.Label) > maxLabelBytes {
 			lane.Detail = lane.Label
-			lane.Label = fmt.Sprintf("%d of %d", len(group.ids), len(b.Partitions))
+			lane.Label = fmt.Sprintf("%d of %d", len(group.ids), len(c.Partitions))
 		}
 		description := wording.Capitalize(lane.Title) +
 			wording.Plural(len(group.ids), " was unavailable", " were unavailable")
 		if group.isMixed {
 			description = "At least one of " + lane.Title + " was unavailable"
 		}
-		marks := b.newMarks("unavailable", description, group.drawn.Outages)
+		marks := c.newMarks("unavailable", description, group.drawn.Outages)
 		for _, u := range group.drawn.Unknown {
 			marks = append(marks, laneMark{
 				Class: "unknown",
-				From:  b.offsetOf(u.From),
-				Width: b.offsetOf(cmp.Or(u.To, b.To)) - b.offsetOf(u.From),
+				From:  c.offsetOf(u.From),
+				Width: c.offsetOf(cmp.Or(u.To, c.To)) - c.offsetOf(u.From),
 				Title: "Unknown: the leader's server log is missing",
 			})
 		}
-		b.addLane(lane, cmp.Or(group.drawn.Since, b.From), marks)
+		c.addLane(lane, cmp.Or(group.drawn.Since, c.From), marks)
 	}
 }
 
 // addNodeLanes adds a lane for each node. Above maxNodeLanes, the nodes that were never down share
 // a lane.
-func (b *timelineChart) addNodeLanes() {
+func (c *timelineChart) addNodeLanes() {
 	var alwaysUp []cluster.NodeID
 	var withoutLog []timeline.Node
-	for _, n := range b.Nodes {
+	for _, n := range c.Nodes {
 		switch {
 		case !n.HasLog:
 			withoutLog = append(withoutLog, n)
-		case len(n.Downtimes) == 0 && len(b.Nodes) > maxNodeLanes:
+		case len(n.Downtimes) == 0 && len(c.Nodes) > maxNodeLanes:
 			alwaysUp = append(alwaysUp, n.ID)
 		default:
-			b.addNodeLane(n)
+			c.addNodeLane(n)
 		}
 	}
 	if len(alwaysUp) > 0 {
@@ -347,14 +347,14 @@ func (b *timelineChart) addNodeLanes() {
 			lane.Label = wording.Join(alwaysUp[:maxNodesInLabel], ", ")
 			lane.Detail = fmt.Sprintf("and %d more", len(alwaysUp)-maxNodesInLabel)
 		}
-		b.addLane(lane, b.From, nil)
+		c.addLane(lane, c.From, nil)
 	}
 	for _, n := range withoutLog {
-		b.addNodeLane(n)
+		c.addNodeLane(n)
 	}
 }
 
-func (b *timelineChart) addNodeLane(node timeline.Node) {
+func (c *timelineChart) addNodeLane(node timeline.Node) {
 	id := node.ID.String()
 	lane := chartLane{Label: id, Detail: node.Name, Title: strings.TrimSpace(id + " " + node.Name)}
 	var marks []laneMark
@@ -363,12 +363,12 @@ func (b *timelineChart) addNodeLane(node timeline.Node) {
 		if downtime.Cause.ProcessSurvives() {
 			class, description = "unresponsive", id+" was unresponsive"
 		}
-		marks = append(marks, b.newMark(class, description, downtime.From, downtime.To, downtime.AtLeast))
+		marks = append(marks, c.newMark(class, description, downtime.From, downtime.To, downtime.AtLeast))
 		if downtime.ReadyTime > downtime.To && downtime.To != 0 {
 			marks = append(marks, laneMark{
 				Class: "starting",
-				From:  b.offsetOf(downtime.To),
-				Width: b.offsetOf(downtime.ReadyTime) - b.offsetOf(downtime.To),
+				From:  c.offsetOf(downtime.To),
+				Width: c.offsetOf(downtime.ReadyTime) - c.offsetOf(downtime.To),
 				Title: id + " was starting",
 			})
 		}
@@ -377,27 +377,27 @@ func (b *timelineChart) addNodeLane(node timeline.Node) {
 		lane.backgroundClass = "unknown"
 		lane.Detail = "no server log"
 	}
-	b.addLane(lane, node.Since, marks)
+	c.addLane(lane, node.Since, marks)
 }
 
 // addEvents numbers the maxEventPins most important events and spaces their labels so that they do
 // not overlap.
-func (b *timelineChart) addEvents(all []timeline.Event) {
+func (c *timelineChart) addEvents(all []timeline.Event) {
 	numbered := indexesByImportance(all)[:min(len(all), maxEventPins)]
 	for i, e := range all {
 		if e.Name == "" { // a title that starts with a name keeps its case
 			e.Title = wording.Capitalize(e.Title)
 		}
-		event := chartEvent{e, b.FormatWindow(e.When())}
-		b.HasLongTimes = b.HasLongTimes || len(event.Clock) > len(time.TimeOnly)
+		event := chartEvent{e, c.FormatWindow(e.When())}
+		c.HasLongTimes = c.HasLongTimes || len(event.Clock) > len(time.TimeOnly)
 		if slices.Contains(numbered, i) {
-			b.NumberedEvents = append(b.NumberedEvents, event)
-			b.Pins = append(b.Pins, eventPin{Number: len(b.NumberedEvents), Offset: b.offsetOf(e.Position())})
+			c.NumberedEvents = append(c.NumberedEvents, event)
+			c.Pins = append(c.Pins, eventPin{Number: len(c.NumberedEvents), Offset: c.offsetOf(e.Position())})
 		} else {
-			b.OtherEvents = append(b.OtherEvents, event)
+			c.OtherEvents = append(c.OtherEvents, event)
 		}
 	}
-	b.spacePinLabels()
+	c.spacePinLabels()
 }
 
 // indexesByImportance returns the indexes of all events, the most important first.
@@ -418,34 +418,34 @@ func indexesByImportance(all []timeline.Event) []int {
 
 // spacePinLabels resolves overlapping labels twice, once by pushing right and once by pushing left.
 // Both layouts keep the minimum distance, so their average does too.
-func (b *timelineChart) spacePinLabels() {
-	if len(b.Pins) == 0 {
+func (c *timelineChart) spacePinLabels() {
+	if len(c.Pins) == 0 {
 		return
 	}
-	right := make([]float64, len(b.Pins))
-	left := make([]float64, len(b.Pins))
+	right := make([]float64, len(c.Pins))
+	left := make([]float64, len(c.Pins))
 	distance := func(i int) float64 {
 		if i >= 9 { // the number has two digits
 			return 6.2
 		}
 		return 4.2
 	}
-	for i := range b.Pins {
-		right[i] = min(b.Pins[i].Offset, maxPinOffset)
+	for i := range c.Pins {
+		right[i] = min(c.Pins[i].Offset, maxPinOffset)
 		if i > 0 {
 			right[i] = max(right[i], right[i-1]+distance(i))
 		}
 	}
-	for i := len(b.Pins) - 1; i >= 0; i-- {
-		left[i] = min(b.Pins[i].Offset, maxPinOffset)
-		if i+1 < len(b.Pins) {
+	for i := len(c.Pins) - 1; i >= 0; i-- {
+		left[i] = min(c.Pins[i].Offset, maxPinOffset)
+		if i+1 < len(c.Pins) {
 			left[i] = min(left[i], left[i+1]-distance(i+1))
 		}
-		b.Pins[i].LabelOffset = (right[i] + left[i]) / 2
+		c.Pins[i].LabelOffset = (right[i] + left[i]) / 2
 	}
-	if overflow := b.Pins[len(b.Pins)-1].LabelOffset - maxPinOffset; overflow > 0 {
-		for i := range b.Pins {
-			b.Pins[i].LabelOffset -= overflow
+	if overflow := c.Pins[len(c.Pins)-1].LabelOffset - maxPinOffset; overflow > 0 {
+		for i := range c.Pins {
+			c.Pins[i].LabelOffset -= overflow
 		}
 	}
 }
@@ -486,11 +486,11 @@ func tickLayout(step time.Duration) string {
 }
 
 // addTicks labels the time axis at the multiples of a round interval.
-func (b *timelineChart) addTicks() {
-	step := tickInterval(time.Duration(b.span.Latest - b.span.Earliest))
+func (c *timelineChart) addTicks() {
+	step := tickInterval(time.Duration(c.span.Latest - c.span.Earliest))
 	layout := tickLayout(step)
-	first := (b.span.Earliest/timeline.Time(step) + 1) * timeline.Time(step)
-	for at := first; at < b.span.Latest && len(b.Ticks) < 2*targetTickCount; at += timeline.Time(step) {
-		b.Ticks = append(b.Ticks, axisTick{b.offsetOf(at), at.UTC().Format(layout)})
+	first := (c.span.Earliest/timeline.Time(step) + 1) * timeline.Time(step)
+	for at := first; at < c.span.Latest && len(c.Ticks) < 2*targetTickCount; at += timeline.Time(step) {
+		c.Ticks = append(c.Ticks, axisTick{c.offsetOf(at), at.UTC().Format(layout)})
 	}
 }

@@ -30,7 +30,7 @@ const (
 )
 
 // title returns the kind with spaces instead of hyphens.
-func (c noteKind) title() string { return strings.ReplaceAll(string(c), "-", " ") }
+func (k noteKind) title() string { return strings.ReplaceAll(string(k), "-", " ") }
 
 // A captureNote is information about a capture other than a finding, such as the cluster status or
 // an unreadable document. All CI formats report the same notes.

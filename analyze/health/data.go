@@ -55,13 +55,13 @@ type dataEvidence struct {
 
 // conclude returns the value for Status.Data. No other function returns Safe. partitions is the
 // safety of the worst partition.
-func (shown dataEvidence) conclude(partitions durability.Safety) Data {
-	isComplete := shown.allSegmentsRead && shown.allValuesKnown && shown.allRequestsServed
-	isIntact := shown.membersHoldCopies && shown.membersMatchLogs && shown.votersHaveDisks
+func (e dataEvidence) conclude(partitions durability.Safety) Data {
+	isComplete := e.allSegmentsRead && e.allValuesKnown && e.allRequestsServed
+	isIntact := e.membersHoldCopies && e.membersMatchLogs && e.votersHaveDisks
 	switch {
 	case partitions == durability.Lost:
 		return Lost
-	case partitions == durability.AtRisk, shown.copiesAreMissing:
+	case partitions == durability.AtRisk, e.copiesAreMissing:
 		return AtRisk
 	case partitions == durability.Safe && isComplete && isIntact:
 		return Safe

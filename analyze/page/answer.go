@@ -70,7 +70,7 @@ func (a Answer) Summary() string {
 }
 
 // Render returns the answer formatted for a terminal.
-func (t Options) Render(a Answer) string { return string(RenderText(a.ToPage(t))) }
+func (o Options) Render(a Answer) string { return string(RenderText(a.ToPage(o))) }
 
 // AddOutcome adds a line with the state and the reason of o, unless the input passed.
 func (p *Page) AddOutcome(o outcome.Outcome) {

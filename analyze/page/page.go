@@ -278,8 +278,8 @@ func (p *Page) Headlines() (lines []string) {
 
 // TruncateList returns the first limit entries of list and an entry that counts the rest. It
 // returns list unchanged if it fits or ShowAll is set.
-func (t Options) TruncateList(list []string, limit int) []string {
-	if len(list) <= limit || t.ShowAll {
+func (o Options) TruncateList(list []string, limit int) []string {
+	if len(list) <= limit || o.ShowAll {
 		return list
 	}
 	return append(slices.Clone(list[:limit]), fmt.Sprintf("… and %s more", wording.GroupDigits(len(list)-limit)))

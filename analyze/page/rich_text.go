@@ -68,13 +68,13 @@ func Join(parts ...any) (all RichText) {
 }
 
 // PortableSpans returns the spans that all formats render, without terminal-only decoration.
-func (w RichText) PortableSpans() RichText {
-	return lists.Filter(w, func(s Span) bool { return !s.terminalOnly })
+func (t RichText) PortableSpans() RichText {
+	return lists.Filter(t, func(s Span) bool { return !s.terminalOnly })
 }
 
 // String returns the text without styles and terminal decoration.
-func (w RichText) String() (text string) {
-	for _, s := range w.PortableSpans() {
+func (t RichText) String() (text string) {
+	for _, s := range t.PortableSpans() {
 		text += s.Text
 	}
 	return text

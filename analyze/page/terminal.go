@@ -25,41 +25,41 @@ func RenderText(p *Page) []byte {
 	return s.Bytes()
 }
 
-func (s *terminalWriter) writeBlock(b *Block) {
+func (w *terminalWriter) writeBlock(b *Block) {
 	prefix := strings.Repeat(" ", b.Indent)
-	text := s.colourize(b.Body)
+	text := w.colourize(b.Body)
 	if len(b.Label) > 0 {
-		prefix += PadRight(s.colourize(b.Label), b.LabelWidth) + " "
+		prefix += PadRight(w.colourize(b.Label), b.LabelWidth) + " "
 	}
 	switch {
 	case b.Kind == TableBlock && b.IsProse:
-		table := &terminalWriter{Options: s.Options}
-		table.Width = s.lineWidth()
+		table := &terminalWriter{Options: w.Options}
+		table.Width = w.lineWidth()
 		table.writeTable(b.Header, b.Rows, true)
-		s.Write(table.Bytes())
+		w.Write(table.Bytes())
 	case b.Kind == TableBlock:
-		s.writeTable(b.Header, b.Rows, b.WrapsLastColumn)
+		w.writeTable(b.Header, b.Rows, b.WrapsLastColumn)
 	case b.Kind == StatusBlock:
-		s.writeStatusRows(b.StatusRows)
+		w.writeStatusRows(b.StatusRows)
 	case b.Kind == StepsBlock:
 		for i, step := range b.Steps {
 			if heading := actions.Heading(b.Steps, i); heading != "" {
-				s.writeWrapped(prefix, s.Palette.paint(Bold, heading))
+				w.writeWrapped(prefix, w.Palette.paint(Bold, heading))
 			}
-			s.writeStep(prefix+b.stepNumber(i), b.LabelOf(i), step.Text())
+			w.writeStep(prefix+b.stepNumber(i), b.LabelOf(i), step.Text())
 		}
 	case b.Kind == EventsBlock:
-		s.writeEvents(b.Events.Rows())
+		w.writeEvents(b.Events.Rows())
 	case b.NoWrap, b.Kind == HeadingBlock:
-		s.writeLine(strings.TrimRight(prefix+text, " "))
+		w.writeLine(strings.TrimRight(prefix+text, " "))
 	default:
-		s.writeWrapped(prefix, text)
+		w.writeWrapped(prefix, text)
 	}
 }
 
 // writeTable writes a table with aligned columns. On a terminal, cells that do not fit are written
 // below their row. Otherwise each row stays on one line, so that tools like grep can filter it.
-func (s *terminalWriter) writeTable(head []string, rows [][]string, wrapsLastColumn bool) {
+func (w *terminalWriter) writeTable(head []string, rows [][]string, wrapsLastColumn bool) {
 	all := append([][]string{head}, rows...)
 	var widths []int // widths of the columns that fit, including the padding after each
 	used := 0
@@ -68,13 +68,13 @@ func (s *terminalWriter) writeTable(head []string, rows [][]string, wrapsLastCol
 		widest := slices.MaxFunc(all, func(a, b []string) int { return DisplayWidth(a[k]) - DisplayWidth(b[k]) })
 		lastStart = used + 2
 		used += DisplayWidth(widest[k]) + 2
-		if s.Width == 0 || used <= s.Width || k == 0 {
+		if w.Width == 0 || used <= w.Width || k == 0 {
 			widths = append(widths, DisplayWidth(widest[k])+2)
 		}
 	}
 	onlyLastOverflows := len(widths) == len(head)-1
-	if wrapsLastColumn && onlyLastOverflows && s.Width-lastStart >= minWrappedColumnWidth {
-		s.writeWrappedRows(all, widths)
+	if wrapsLastColumn && onlyLastOverflows && w.Width-lastStart >= minWrappedColumnWidth {
+		w.writeWrappedRows(all, widths)
 		return
 	}
 	for i, row := range all {
@@ -86,9 +86,9 @@ func (s *terminalWriter) writeTable(head []string, rows [][]string, wrapsLastCol
 				rest = append(rest, strings.ToLower(head[k])+": "+cell)
 			}
 		}
-		s.writeLine("  " + strings.TrimRight(strings.Join(line, ""), " "))
+		w.writeLine("  " + strings.TrimRight(strings.Join(line, ""), " "))
 		if len(rest) > 0 {
-			s.writeWrapped("      ", strings.Join(rest, " · "))
+			w.writeWrapped("      ", strings.Join(rest, " · "))
 		}
 	}
 }
@@ -97,47 +97,47 @@ func (s *terminalWriter) writeTable(head []string, rows [][]string, wrapsLastCol
 const minWrappedColumnWidth = 24
 
 // writeWrappedRows writes rows whose last cell is wrapped. widths are those of the other columns.
-func (s *terminalWriter) writeWrappedRows(rows [][]string, widths []int) {
+func (w *terminalWriter) writeWrappedRows(rows [][]string, widths []int) {
 	for _, row := range rows {
 		prefix := "  "
 		for k, width := range widths {
 			prefix += PadRight(row[k], width)
 		}
-		for _, line := range Wrap(row[len(widths)], s.Width-DisplayWidth(prefix)) {
-			s.writeLine(prefix + line)
+		for _, line := range Wrap(row[len(widths)], w.Width-DisplayWidth(prefix)) {
+			w.writeLine(prefix + line)
 			prefix = blankPrefix(prefix)
 		}
 	}
 }
 
-func (s *terminalWriter) lineWidth() int {
-	if s.Width == 0 {
+func (w *terminalWriter) lineWidth() int {
+	if w.Width == 0 {
 		return maxLineWidth
 	}
-	return min(max(s.Width, 40), maxLineWidth)
+	return min(max(w.Width, 40), maxLineWidth)
 }
 
-func (s *terminalWriter) colourize(w RichText) (text string) {
-	for _, part := range w {
+func (w *terminalWriter) colourize(rich RichText) (text string) {
+	for _, part := range rich {
 		if part.MarkupOnly {
 			continue
 		}
 		if part.Style == RawMarkdown {
 			part.Text = strings.ReplaceAll(part.Text, "**", "")
 		}
-		text += s.Palette.paint(part.Style, part.Text)
+		text += w.Palette.paint(part.Style, part.Text)
 	}
 	return text
 }
 
-func (s *terminalWriter) writeLine(text string) {
-	s.WriteString(replaceHardSpaces(text, s.lineWidth()) + "\n")
+func (w *terminalWriter) writeLine(text string) {
+	w.WriteString(replaceHardSpaces(text, w.lineWidth()) + "\n")
 }
 
 // writeWrapped writes prefix and text. Wrapped lines are indented by the width of prefix.
-func (s *terminalWriter) writeWrapped(prefix, text string) {
-	for _, line := range Wrap(text, s.lineWidth()-DisplayWidth(prefix)) {
-		s.writeLine(prefix + line)
+func (w *terminalWriter) writeWrapped(prefix, text string) {
+	for _, line := range Wrap(text, w.lineWidth()-DisplayWidth(prefix)) {
+		w.writeLine(prefix + line)
 		prefix = blankPrefix(prefix)
 	}
 }
@@ -145,17 +145,17 @@ func (s *terminalWriter) writeWrapped(prefix, text string) {
 // blankPrefix returns spaces of the same display width as prefix.
 func blankPrefix(prefix string) string { return strings.Repeat(" ", DisplayWidth(prefix)) }
 
-func (s *terminalWriter) writeStatusRows(list []StatusRow) {
+func (w *terminalWriter) writeStatusRows(list []StatusRow) {
 	width := 0
 	for _, row := range list {
 		width = max(width, DisplayWidth(row.State))
 	}
 	for _, row := range list {
-		prefix := fmt.Sprintf("  %-10s  %s", row.Name, s.Palette.paint(alertStyles[row.Alert], row.State))
+		prefix := fmt.Sprintf("  %-10s  %s", row.Name, w.Palette.paint(alertStyles[row.Alert], row.State))
 		if row.Detail == "" {
-			s.writeLine(prefix)
+			w.writeLine(prefix)
 		} else {
-			s.writeWrapped(prefix+PadRight("", width-DisplayWidth(row.State)+3), row.Detail)
+			w.writeWrapped(prefix+PadRight("", width-DisplayWidth(row.State)+3), row.Detail)
 		}
 	}
 }
@@ -165,30 +165,30 @@ const StepLabelWidth = len("Warning: ")
 
 // writeStep writes a remediation step with a label before each part. instructionLabel may be empty.
 // The precondition and the warning precede the command, which is never wrapped.
-func (s *terminalWriter) writeStep(prefix, instructionLabel string, step actions.StepText) {
+func (w *terminalWriter) writeStep(prefix, instructionLabel string, step actions.StepText) {
 	// nextLine returns the start of the next line. Only the first line has the step's number.
 	nextLine := func(style Style, label string) string {
-		start := prefix + wording.If(label != "", PadRight(s.Palette.paint(style, label), StepLabelWidth))
+		start := prefix + wording.If(label != "", PadRight(w.Palette.paint(style, label), StepLabelWidth))
 		prefix = blankPrefix(prefix)
 		return start
 	}
 	if step.Do != "" {
-		s.writeWrapped(nextLine(Plain, instructionLabel), wording.Capitalize(step.Do))
+		w.writeWrapped(nextLine(Plain, instructionLabel), wording.Capitalize(step.Do))
 	}
 	if step.Precondition != "" {
-		s.writeWrapped(nextLine(Amber, "First:"), step.Precondition)
+		w.writeWrapped(nextLine(Amber, "First:"), step.Precondition)
 	}
 	if step.PreconditionCommand != "" {
-		s.writeLine(prefix + PadRight("", StepLabelWidth) + s.Palette.paint(Bold, step.PreconditionCommand))
+		w.writeLine(prefix + PadRight("", StepLabelWidth) + w.Palette.paint(Bold, step.PreconditionCommand))
 	}
 	if step.Warning != "" {
-		s.writeWrapped(nextLine(Red, "Warning:"), step.Warning)
+		w.writeWrapped(nextLine(Red, "Warning:"), step.Warning)
 	}
 	if step.Command != "" {
-		s.writeLine(nextLine(Plain, "Run:") + s.Palette.paint(Bold, step.Command))
+		w.writeLine(nextLine(Plain, "Run:") + w.Palette.paint(Bold, step.Command))
 	}
 	if step.Verification != "" {
-		s.writeWrapped(nextLine(Plain, "Verify:"), step.Verification)
+		w.writeWrapped(nextLine(Plain, "Verify:"), step.Verification)
 	}
 }
 
@@ -197,7 +197,7 @@ const maxEventNameWidth, maxEventTextWidth = 16, 40
 
 // writeEvents writes one line for each timeline event. If the line is too long, the event's effect
 // moves to the next line.
-func (s *terminalWriter) writeEvents(events []EventRow) {
+func (w *terminalWriter) writeEvents(events []EventRow) {
 	var timeWidth, nameWidth, textWidth int
 	for _, e := range events {
 		timeWidth = max(timeWidth, DisplayWidth(e.Time))
@@ -208,16 +208,16 @@ func (s *terminalWriter) writeEvents(events []EventRow) {
 		clock := "  " + PadRight(e.Time, timeWidth) + "  "
 		effect := e.Effect
 		if e.CausedOutage {
-			effect = s.Palette.paint(Red, effect)
+			effect = w.Palette.paint(Red, effect)
 		}
 		prefix := clock + PadRight(e.Name, nameWidth) + "  "
-		if line := prefix + PadRight(e.Description, textWidth) + "  " + effect; DisplayWidth(line) <= s.lineWidth() {
-			s.writeLine(strings.TrimRight(line, " "))
+		if line := prefix + PadRight(e.Description, textWidth) + "  " + effect; DisplayWidth(line) <= w.lineWidth() {
+			w.writeLine(strings.TrimRight(line, " "))
 			continue
 		}
-		s.writeWrapped(prefix, e.Description)
+		w.writeWrapped(prefix, e.Description)
 		if effect != "" {
-			s.writeWrapped(blankPrefix(clock)+PadRight("", nameWidth+2), effect)
+			w.writeWrapped(blankPrefix(clock)+PadRight("", nameWidth+2), effect)
 		}
 	}
 }

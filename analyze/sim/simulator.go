@@ -117,39 +117,39 @@ func NewCapacitySimulator(ss Scenarios) *Simulator {
 // LossWithout returns what stops if the nodes ids fail at the same time. Ids that are not
 // registered are ignored. The result is Incomplete if budget was spent before the call, so a new
 // Budget always gets an answer.
-func (m *Simulator) LossWithout(budget *Budget, ids ...cluster.NodeID) Loss {
-	evidence := m.before[0].evidence
+func (s *Simulator) LossWithout(budget *Budget, ids ...cluster.NodeID) Loss {
+	evidence := s.before[0].evidence
 	ids = slices.DeleteFunc(slices.Clone(ids), func(id cluster.NodeID) bool { return evidence.nodeIndex(id) < 0 })
 	if len(ids) == 0 {
 		return Loss{}
 	}
-	if loss, known := m.singleLosses[ids[0]]; known && len(ids) == 1 {
+	if loss, known := s.singleLosses[ids[0]]; known && len(ids) == 1 {
 		return loss
 	}
 	if budget.IsSpent() {
 		return Loss{Uncertain: true, Incomplete: true}
 	}
-	m.probe.looks = 0
-	m.index(len(ids))
-	after := m.baseline.Without(ids...)
-	affected := m.affectedParts(after, ids)
-	loss := m.evaluate(after, affected)
-	evaluationWork := m.probe.looks + len(affected)*partWork + len(m.doubtful)
+	s.probe.looks = 0
+	s.index(len(ids))
+	after := s.baseline.Without(ids...)
+	affected := s.affectedParts(after, ids)
+	loss := s.evaluate(after, affected)
+	evaluationWork := s.probe.looks + len(affected)*partWork + len(s.doubtful)
 	copyWork := len(evidence.NodeStates) * (partWork + len(after[0].reachable)/8)
 	budget.work += evaluationWork + copyWork
 	if len(ids) == 1 {
-		m.singleLosses[ids[0]] = loss
+		s.singleLosses[ids[0]] = loss
 	}
 	return loss
 }
 
 // evaluate returns the loss in the scenarios after, which differ from the baseline at most in the
 // parts affected.
-func (m *Simulator) evaluate(after Scenarios, affected []int32) Loss {
+func (s *Simulator) evaluate(after Scenarios, affected []int32) Loss {
 	var changed []int32
 	var results []Availability
 	for _, i := range affected {
-		if result := after.Availability(m.parts[i].Part); result != m.parts[i].After {
+		if result := after.Availability(s.parts[i].Part); result != s.parts[i].After {
 			changed = append(changed, i)
 			results = append(results, result)
 		}
@@ -157,22 +157,22 @@ func (m *Simulator) evaluate(after Scenarios, affected []int32) Loss {
 	loss := Loss{evidence: after[0].evidence}
 	loss.Voters, _ = after[0].MetadataVoters()
 	loss.NewSegments = after.Worst((*Scenario).CanPlaceSegment) == No &&
-		m.before.Worst((*Scenario).CanPlaceSegment) == Yes
-	return loss.withEffects(m.effectsWith(changed, results))
+		s.before.Worst((*Scenario).CanPlaceSegment) == Yes
+	return loss.withEffects(s.effectsWith(changed, results))
 }
 
 // effectsWith yields the effects on the parts that are not certain to be available. The parts
 // changed, in ascending order, have the corresponding results, and all others those of the
 // baseline.
-func (m *Simulator) effectsWith(changed []int32, results []Availability) iter.Seq[Effect] {
+func (s *Simulator) effectsWith(changed []int32, results []Availability) iter.Seq[Effect] {
 	return func(yield func(Effect) bool) {
 		for k, i := range changed {
-			if results[k].Worst != Yes && !yield(Effect{m.parts[i].Part, m.parts[i].Before, results[k]}) {
+			if results[k].Worst != Yes && !yield(Effect{s.parts[i].Part, s.parts[i].Before, results[k]}) {
 				return
 			}
 		}
-		for _, i := range m.doubtful {
-			if _, isChanged := slices.BinarySearch(changed, i); !isChanged && !yield(m.parts[i]) {
+		for _, i := range s.doubtful {
+			if _, isChanged := slices.BinarySearch(changed, i); !isChanged && !yield(s.parts[i]) {
 				return
 			}
 		}
@@ -180,66 +180,66 @@ func (m *Simulator) effectsWith(changed []int32, results []Availability) iter.Se
 }
 
 // index adds the parts that the given number of failures may affect.
-func (m *Simulator) index(failures int) {
-	if failures <= m.indexedFailures {
+func (s *Simulator) index(failures int) {
+	if failures <= s.indexedFailures {
 		return
 	}
-	evidence := m.before[0].evidence
-	isFirst := m.indexedFailures == 0
+	evidence := s.before[0].evidence
+	isFirst := s.indexedFailures == 0
 	if isFirst {
-		m.add(Part{Kind: MetadataPart})
+		s.add(Part{Kind: MetadataPart})
 		for i := range evidence.EffectivePartitions {
-			m.add(Part{PartitionPart, evidence.EffectivePartitions[i].Log, evidence.EffectivePartitions[i].ID})
+			s.add(Part{PartitionPart, evidence.EffectivePartitions[i].Log, evidence.EffectivePartitions[i].ID})
 		}
 	}
 	for log := range evidence.Capture.EffectiveMetadata().Logs.All() {
-		spare := m.before.ToleratedFailures(log.ID)
-		isIndexed := !isFirst && spare < m.indexedFailures
+		spare := s.before.ToleratedFailures(log.ID)
+		isIndexed := !isFirst && spare < s.indexedFailures
 		if spare < failures && !isIndexed {
-			m.add(Part{LogPart, log.ID, evidence.PartitionOfLog(log.ID)})
+			s.add(Part{LogPart, log.ID, evidence.PartitionOfLog(log.ID)})
 		}
 	}
-	m.indexedFailures = failures
+	s.indexedFailures = failures
 }
 
 // maxIndexedNodes is the largest number of nodes by which one part is indexed.
 const maxIndexedNodes = 24
 
 // add evaluates part in the baseline, and indexes it by the nodes on which the result depends.
-func (m *Simulator) add(part Part) {
-	m.probe.nodes = m.probe.nodes[:0]
-	m.probe.isRecording = true
-	effect := Effect{Part: part, Before: m.before.Availability(part).Unanimous, After: m.baseline.Availability(part)}
-	m.probe.isRecording = false
+func (s *Simulator) add(part Part) {
+	s.probe.nodes = s.probe.nodes[:0]
+	s.probe.isRecording = true
+	effect := Effect{Part: part, Before: s.before.Availability(part).Unanimous, After: s.baseline.Availability(part)}
+	s.probe.isRecording = false
 
-	i := int32(len(m.parts))
-	m.parts = append(m.parts, effect)
+	i := int32(len(s.parts))
+	s.parts = append(s.parts, effect)
 	if effect.After.Worst != Yes {
-		m.doubtful = append(m.doubtful, i)
+		s.doubtful = append(s.doubtful, i)
 	}
-	slices.Sort(m.probe.nodes)
-	nodes := slices.Compact(m.probe.nodes)
+	slices.Sort(s.probe.nodes)
+	nodes := slices.Compact(s.probe.nodes)
 	if len(nodes) > maxIndexedNodes {
-		m.onAnyNode = append(m.onAnyNode, i)
+		s.onAnyNode = append(s.onAnyNode, i)
 		return
 	}
 	for _, node := range nodes {
-		m.byNode[node] = append(m.byNode[node], i)
+		s.byNode[node] = append(s.byNode[node], i)
 	}
 }
 
 // affectedParts returns, in ascending order, the parts that may differ between the baseline and the
 // scenarios after, in which the nodes failed are down.
-func (m *Simulator) affectedParts(after Scenarios, failed []cluster.NodeID) (affected []int32) {
-	if !slices.EqualFunc(m.baseline, after, (*Scenario).keepsCapabilitiesIn) {
-		for i := range m.parts {
+func (s *Simulator) affectedParts(after Scenarios, failed []cluster.NodeID) (affected []int32) {
+	if !slices.EqualFunc(s.baseline, after, (*Scenario).keepsCapabilitiesIn) {
+		for i := range s.parts {
 			affected = append(affected, int32(i))
 		}
 		return affected
 	}
-	affected = slices.Clone(m.onAnyNode)
+	affected = slices.Clone(s.onAnyNode)
 	for _, id := range failed {
-		affected = append(affected, m.byNode[after[0].evidence.nodeIndex(id)]...)
+		affected = append(affected, s.byNode[after[0].evidence.nodeIndex(id)]...)
 	}
 	slices.Sort(affected)
 	return slices.Compact(affected)

@@ -116,10 +116,10 @@ func TestNew_FindsOngoingCrashOfMostNodes(t *testing.T) {
 // A gapTally counts gaps, and how many of them caused each kind of error or any error.
 type gapTally struct{ gaps, missed, overstated, invented, wrong int }
 
-func (c *gapTally) add(diff testincident.Diff) {
-	c.gaps++
-	c.missed += min(len(diff.Missed), 1)
-	c.overstated += min(len(diff.Overstated), 1)
-	c.invented += min(len(diff.Invented), 1)
-	c.wrong += min(len(diff.All()), 1)
+func (t *gapTally) add(diff testincident.Diff) {
+	t.gaps++
+	t.missed += min(len(diff.Missed), 1)
+	t.overstated += min(len(diff.Overstated), 1)
+	t.invented += min(len(diff.Invented), 1)
+	t.wrong += min(len(diff.All()), 1)
 }

@@ -225,8 +225,8 @@ func PrintableSurvey(survey *FailureSurvey) page.Answer {
 
 // smallestFailures returns the fewest failed nodes that cause an outage, and the fewest that leave
 // the status undecided before any outage. Each is 0 if there is no such case.
-func (v *FailureSurvey) smallestFailures() (minOutage, minUndecided int) {
-	for _, failure := range v.Failures {
+func (s *FailureSurvey) smallestFailures() (minOutage, minUndecided int) {
+	for _, failure := range s.Failures {
 		switch {
 		case failure.Domain != "": // only the sets of nodes are in ascending order of size
 		case failure.Service == health.Outage:

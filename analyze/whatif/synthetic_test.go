@@ -41,13 +41,13 @@ type syntheticSegment struct {
 }
 
 // files returns the cluster's metadata documents.
-func (m *syntheticCluster) files() fstest.MapFS {
+func (c *syntheticCluster) files() fstest.MapFS {
 	files := fstest.MapFS{}
 	add := func(name, format string, args ...any) {
 		files[name] = &fstest.MapFile{Data: fmt.Appendf(nil, format, args...)}
 	}
 	var nodes, logs []string
-	for _, n := range m.nodes {
+	for _, n := range c.nodes {
 		if n.unreadable {
 			nodes = append(nodes, fmt.Sprintf(`[%d,{"Member":{}}]`, n.id))
 			continue
@@ -62,7 +62,7 @@ func (m *syntheticCluster) files() fstest.MapFS {
 			n.id, roles, n.location, n.storage, n.worker, n.metadata))
 	}
 	add("nodes_config.json", `{"version":1,"cluster_name":"c","name_lookup":{},"nodes":[%s]}`, strings.Join(nodes, ",\n"))
-	for log, chain := range m.logs {
+	for log, chain := range c.logs {
 		var segments []string
 		for i, segment := range chain {
 			replication := map[string]uint8{}
@@ -83,13 +83,13 @@ func (m *syntheticCluster) files() fstest.MapFS {
 		}
 		logs = append([]string{fmt.Sprintf(`[%d,{"chain":[%s]}]`, log, strings.Join(segments, ","))}, logs...)
 	}
-	add("bifrost_config.json", `{"version":1,"config":{"default_provider":{"replicated":{"replication_property":%q,"target_nodeset_size":0}}},"logs":[%s]}`, m.logReplication, strings.Join(logs, ",\n"))
+	add("bifrost_config.json", `{"version":1,"config":{"default_provider":{"replicated":{"replication_property":%q,"target_nodeset_size":0}}},"logs":[%s]}`, c.logReplication, strings.Join(logs, ",\n"))
 	var table []string
-	for partition, replicas := range m.replicas {
+	for partition, replicas := range c.replicas {
 		table = append(table, fmt.Sprintf(`[%d,{"key_range":{"start":%d,"end":%d}}]`, partition, partition, partition))
 		set, _ := json.Marshal(replicas)
 		policy := ""
-		for _, frozen := range m.frozenPartitions {
+		for _, frozen := range c.frozenPartitions {
 			if frozen == partition {
 				policy = `"leadership_policy":{"freeze":{"reason":"test"}},`
 			}
@@ -99,18 +99,18 @@ func (m *syntheticCluster) files() fstest.MapFS {
 			policy, replicas[0], partition, set)
 	}
 	add("partition_table.json", `{"version":1,"num_partitions":%d,"partitions":[%s],"replication":{"limit":%q}}`,
-		len(m.replicas), strings.Join(table, ","), m.partitionReplication)
+		len(c.replicas), strings.Join(table, ","), c.partitionReplication)
 	return files
 }
 
-func (m *syntheticCluster) snapshot(t interface{ Fatal(...any) }) *evidence.Capture {
-	files := m.files()
+func (c *syntheticCluster) snapshot(t interface{ Fatal(...any) }) *evidence.Capture {
+	files := c.files()
 	var names []string
 	for name := range files {
 		names = append(names, name)
 	}
 	s, err := load.ReadFS("made up", files, names...)
-	if err != nil && !slices.ContainsFunc(m.nodes, func(n syntheticNode) bool { return n.unreadable }) {
+	if err != nil && !slices.ContainsFunc(c.nodes, func(n syntheticNode) bool { return n.unreadable }) {
 		t.Fatal(err)
 	}
 	return s
@@ -118,10 +118,10 @@ func (m *syntheticCluster) snapshot(t interface{ Fatal(...any) }) *evidence.Capt
 
 // snapshotWithLiveness returns a capture that includes a nodes table, in which random nodes other
 // than the first are dead.
-func (m *syntheticCluster) snapshotWithLiveness(t *rapid.T) *evidence.Capture {
-	files := m.files()
+func (c *syntheticCluster) snapshotWithLiveness(t *rapid.T) *evidence.Capture {
+	files := c.files()
 	var rows []string
-	for i, n := range m.nodes {
+	for i, n := range c.nodes {
 		if !n.removed {
 			state := "alive"
 			if i > 0 && rapid.IntRange(0, 4).Draw(t, "dead") == 0 {
@@ -174,12 +174,12 @@ func drawCluster(t *rapid.T) *syntheticCluster {
 
 // makeHealthy makes every node active with all roles, and sets the replication of every segment to
 // at most two copies.
-func (m *syntheticCluster) makeHealthy() {
-	for i := range m.nodes {
-		n := &m.nodes[i]
+func (c *syntheticCluster) makeHealthy() {
+	for i := range c.nodes {
+		n := &c.nodes[i]
 		n.removed, n.storage, n.worker, n.metadata, n.roles = false, "read-write", "active", "member", []string{"admin", "worker", "log-server", "metadata-server"}
 	}
-	for _, chain := range m.logs {
+	for _, chain := range c.logs {
 		for i := range chain {
 			chain[i].replication = cluster.Replication{Node: uint8(min(2, len(chain[i].nodeset)))}
 		}

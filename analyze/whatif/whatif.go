@@ -152,40 +152,40 @@ func NewFailureSurvey(
 
 // simulate adds the failures of the nodes living. It begins with the sets of a size only if all of
 // them are likely to fit into the budget.
-func (v *FailureSurvey) simulate(living diagnosis.NodeList) {
+func (s *FailureSurvey) simulate(living diagnosis.NodeList) {
 	var budget, estimate sim.Budget
 	var fatal []diagnosis.NodeList
-	evidence := v.Before.Evidence()
+	evidence := s.Before.Evidence()
 	sets := 1 // how many sets of the current size exist
 	for size := 1; size <= min(maxFailureSetSize, len(living)); size++ {
 		sets = sets * (len(living) - size + 1) / size
 		if !estimate.Reserve(evidence, sets) {
-			v.Incomplete = true
+			s.Incomplete = true
 			break
 		}
 		for set := range subsets(living, size) {
 			if slices.ContainsFunc(fatal, func(smaller diagnosis.NodeList) bool { return isSuperset(set, smaller) }) {
 				continue
 			}
-			service := v.addFailure(&budget, "", set)
+			service := s.addFailure(&budget, "", set)
 			if service == health.Outage {
 				fatal = append(fatal, set)
 			}
 		}
-		v.MaxSetSizeTried = size
+		s.MaxSetSizeTried = size
 	}
 	for domain, nodes := range living.Domains(evidence.Capture.Nodes) {
-		v.addFailure(&budget, domain, nodes)
+		s.addFailure(&budget, domain, nodes)
 	}
 }
 
 // addFailure simulates the failure of nodes, adds it to the survey, and returns the resulting
 // availability. domain is the value of FailureCase.Domain.
-func (v *FailureSurvey) addFailure(budget *sim.Budget, domain string, nodes diagnosis.NodeList) health.Service {
-	loss := v.Before.LossWithout(budget, nodes...)
-	service := serviceAfter(v.Before, nodes, loss)
-	v.Failures = append(v.Failures, FailureCase{Domain: domain, Nodes: nodes, Service: service, Loss: loss})
-	v.Incomplete = v.Incomplete || loss.Incomplete
+func (s *FailureSurvey) addFailure(budget *sim.Budget, domain string, nodes diagnosis.NodeList) health.Service {
+	loss := s.Before.LossWithout(budget, nodes...)
+	service := serviceAfter(s.Before, nodes, loss)
+	s.Failures = append(s.Failures, FailureCase{Domain: domain, Nodes: nodes, Service: service, Loss: loss})
+	s.Incomplete = s.Incomplete || loss.Incomplete
 	return service
 }
 

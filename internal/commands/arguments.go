@@ -27,7 +27,7 @@ var flagAliases = map[string]string{
 // then "--", then positional arguments. This allows flags after positional arguments. It also
 // expands flagAliases and comma-separated lists, inserts "check" if the first argument is a
 // capture, and supplies the default argument of "check" and "golden check".
-func (c *invocation) reorderArgs(root *cli.Command, words []string) ([]string, error) {
+func (inv *invocation) reorderArgs(root *cli.Command, words []string) ([]string, error) {
 	isCompletion := len(words) > 0 && words[len(words)-1] == completionFlag && !slices.Contains(words, "--")
 	parser := &argumentParser{root: root, command: root, remaining: words, isCompletion: isCompletion}
 	for len(parser.remaining) > 0 {
@@ -46,8 +46,8 @@ func (c *invocation) reorderArgs(root *cli.Command, words []string) ([]string, e
 		return append(parser.path, "--help"), nil
 	case positional == nil && slices.Contains([]string{"check", "accept", "review"}, parser.command.Name):
 		positional = []string{defaultCaptures}
-		if isPipe(c.Stdin) && parser.command.Name != "review" { // review reads its answers there
-			c.printError("no CAPTURE given: checking the current directory. Use - to read standard input")
+		if isPipe(inv.Stdin) && parser.command.Name != "review" { // review reads its answers there
+			inv.printError("no CAPTURE given: checking the current directory. Use - to read standard input")
 		}
 	}
 	return slices.Concat(parser.commandsAndFlags, []string{"--"}, positional), nil

@@ -26,14 +26,14 @@ import (
 // captureArguments returns the positional arguments of a command that takes captures. It returns a
 // usage error unless there are 1 to maxArguments of them, none is empty, and at most one names
 // standard input.
-func (c *invocation) captureArguments(maxArguments int) ([]string, error) {
-	arguments := c.Args().Slice()
+func (inv *invocation) captureArguments(maxArguments int) ([]string, error) {
+	arguments := inv.Args().Slice()
 	switch {
 	case len(arguments) == 0:
 		return nil, usageErrorf("%s needs a CAPTURE: files, a directory, an archive, or - for standard input%s",
-			c.Command.Name, helpHint(c.Command.HelpName))
+			inv.Command.Name, helpHint(inv.Command.HelpName))
 	case len(arguments) > maxArguments:
-		return nil, usageErrorf("%s takes %s; unexpected %q", c.Command.Name, wording.Count(maxArguments, "capture"),
+		return nil, usageErrorf("%s takes %s; unexpected %q", inv.Command.Name, wording.Count(maxArguments, "capture"),
 			arguments[maxArguments])
 	case countStdinArguments(arguments) > 1:
 		return nil, errStdinTwice
@@ -62,54 +62,54 @@ func isPathArgument(argument string) bool {
 }
 
 // findArgumentCaptures validates the positional arguments and passes them to findCaptures.
-func (c *invocation) findArgumentCaptures() ([]analyze.CaptureFailure, error) {
-	arguments, err := c.captureArguments(math.MaxInt)
+func (inv *invocation) findArgumentCaptures() ([]analyze.CaptureFailure, error) {
+	arguments, err := inv.captureArguments(math.MaxInt)
 	if err != nil {
 		return nil, err
 	}
-	return c.findCaptures(arguments...)
+	return inv.findCaptures(arguments...)
 }
 
 // listArgumentCaptures is findArgumentCaptures for a command that calls processCaptures. It leaves
-// archives unopened, so c.inputs and c.unusable are final only after that call.
-func (c *invocation) listArgumentCaptures() error {
-	arguments, err := c.captureArguments(math.MaxInt)
+// archives unopened, so inv.inputs and inv.unusable are final only after that call.
+func (inv *invocation) listArgumentCaptures() error {
+	arguments, err := inv.captureArguments(math.MaxInt)
 	if err != nil {
 		return err
 	}
-	return c.addInputs(c.loader().List(arguments...))
+	return inv.addInputs(inv.loader().List(arguments...))
 }
 
 // findCaptures passes the captures that arguments name to addInputs, and returns the paths among
 // them that cannot be used.
-func (c *invocation) findCaptures(arguments ...string) (failures []analyze.CaptureFailure, err error) {
-	before := len(c.unusable)
-	err = c.addInputs(c.loader().Find(arguments...))
-	return c.unusable[before:], err
+func (inv *invocation) findCaptures(arguments ...string) (failures []analyze.CaptureFailure, err error) {
+	before := len(inv.unusable)
+	err = inv.addInputs(inv.loader().Find(arguments...))
+	return inv.unusable[before:], err
 }
 
-// addInputs records the results of a search in c.inputs and c.unusable. It returns a usage error if
-// two loose files contain the same document.
-func (c *invocation) addInputs(captures []load.Capture, searchErr error) error {
+// addInputs records the results of a search in inv.inputs and inv.unusable. It returns a usage
+// error if two loose files contain the same document.
+func (inv *invocation) addInputs(captures []load.Capture, searchErr error) error {
 	if err := duplicateDocumentError(searchErr); err != nil {
 		return err
 	}
-	c.inputs = append(c.inputs, captures...)
-	c.reportUnusable(searchErr)
+	inv.inputs = append(inv.inputs, captures...)
+	inv.reportUnusable(searchErr)
 	return nil
 }
 
-// reportUnusable prints each error in err, which is from package load, and adds it to c.unusable.
-func (c *invocation) reportUnusable(err error) {
+// reportUnusable prints each error in err, which is from package load, and adds it to inv.unusable.
+func (inv *invocation) reportUnusable(err error) {
 	for _, problem := range splitErrors(err) {
-		c.reportIOError(problem)
+		inv.reportIOError(problem)
 		failure := analyze.CaptureFailure{Capture: ".", Reason: problem.Error()}
 		if pathErr, ok := errors.AsType[*load.PathError](problem); ok {
 			failure.Capture = text.Untrusted(pathErr.Name())
 			failure.Path = pathErr.Path
 			failure.Reason = pathErr.Err.Error()
 		}
-		c.unusable = append(c.unusable, failure)
+		inv.unusable = append(inv.unusable, failure)
 	}
 }
 
@@ -136,44 +136,44 @@ func splitErrors(err error) []error {
 }
 
 // loadSoleCapture loads the capture of a command whose positional arguments name one capture.
-func (c *invocation) loadSoleCapture() (*evidence.Capture, error) {
-	arguments, err := c.captureArguments(math.MaxInt)
+func (inv *invocation) loadSoleCapture() (*evidence.Capture, error) {
+	arguments, err := inv.captureArguments(math.MaxInt)
 	if err != nil {
 		return nil, err
 	}
-	return c.loadCapture("one capture", arguments...)
+	return inv.loadCapture("one capture", arguments...)
 }
 
 // loadCapture finds and reads the capture that arguments name, which must be exactly one.
 // expectedCount, such as "two captures", is how many the command takes, for the usage error.
-func (c *invocation) loadCapture(expectedCount string, arguments ...string) (*evidence.Capture, error) {
-	before := len(c.inputs)
-	failures, err := c.findCaptures(arguments...)
+func (inv *invocation) loadCapture(expectedCount string, arguments ...string) (*evidence.Capture, error) {
+	before := len(inv.inputs)
+	failures, err := inv.findCaptures(arguments...)
 	if err != nil {
 		return nil, err
 	}
 	if len(failures) > 0 {
 		return nil, &exitError{code: exitUnreadable}
 	}
-	found := len(c.inputs) - before
+	found := len(inv.inputs) - before
 	if found != 1 && len(arguments) > 1 {
 		return nil, usageErrorf("%s takes %s, but the arguments name %d. "+
 			"Only metadata documents and SQL tables are combined into one",
-			c.Command.Name, expectedCount, found)
+			inv.Command.Name, expectedCount, found)
 	}
 	if found != 1 {
-		return nil, usageErrorf("%s takes %s, but %q contains %d", c.Command.Name, expectedCount, arguments[0], found)
+		return nil, usageErrorf("%s takes %s, but %q contains %d", inv.Command.Name, expectedCount, arguments[0], found)
 	}
-	return c.readCapture(c.inputs[before])
+	return inv.readCapture(inv.inputs[before])
 }
 
 // readCapture reads a capture that was found. The error is an *inputError.
-func (c *invocation) readCapture(found load.Capture) (*evidence.Capture, error) {
+func (inv *invocation) readCapture(found load.Capture) (*evidence.Capture, error) {
 	capture, err := load.Read(found)
 	if err != nil {
 		return nil, &inputError{analyze.CaptureFailure{Capture: text.Untrusted(found.Name), Reason: err.Error()}}
 	}
-	c.recordNewerRelease(capture.NewerRelease())
+	inv.recordNewerRelease(capture.NewerRelease())
 	return capture, nil
 }
 
@@ -257,13 +257,13 @@ func processCaptures[T any](
 }
 
 // reportFailure prints why a capture could not be processed, and raises the exit code.
-func (c *invocation) reportFailure(failure *analyze.CaptureFailure) {
+func (inv *invocation) reportFailure(failure *analyze.CaptureFailure) {
 	if !failure.Crashed {
-		c.reportIOError(fmt.Errorf("%s: %s", failure.Capture, failure.Reason))
+		inv.reportIOError(fmt.Errorf("%s: %s", failure.Capture, failure.Reason))
 		return
 	}
-	c.raiseExitCode(exitCrashed)
-	c.printError("%s: internal error, please report it: %s", failure.Capture, escape.Sanitize(failure.Reason))
+	inv.raiseExitCode(exitCrashed)
+	inv.printError("%s: internal error, please report it: %s", failure.Capture, escape.Sanitize(failure.Reason))
 }
 
 // An openedInput is either a capture, or the error about an archive that cannot be used.
@@ -272,10 +272,10 @@ type openedInput struct {
 	err     error
 }
 
-// openInputs opens c.inputs concurrently, and yields their errors and captures in input order. At
-// the end it replaces each archive in c.inputs that did not hold exactly one capture by those that
-// it held.
-func (c *invocation) openInputs(yield func(openedInput) bool) {
+// openInputs opens inv.inputs concurrently, and yields their errors and captures in input order. At
+// the end it replaces each archive in inv.inputs that did not hold exactly one capture by those
+// that it held.
+func (inv *invocation) openInputs(yield func(openedInput) bool) {
 	type content struct {
 		captures []load.Capture
 		err      error
@@ -285,7 +285,7 @@ func (c *invocation) openInputs(yield func(openedInput) bool) {
 		return content{captures, err}
 	}
 	replacements := make(map[string][]load.Capture)
-	for input, opened := range mapInOrder(slices.Values(c.inputs), open) {
+	for input, opened := range mapInOrder(slices.Values(inv.inputs), open) {
 		if len(opened.captures) != 1 {
 			replacements[input.Name] = opened.captures
 		}
@@ -298,18 +298,18 @@ func (c *invocation) openInputs(yield func(openedInput) bool) {
 			}
 		}
 	}
-	c.replaceInputs(replacements)
+	inv.replaceInputs(replacements)
 }
 
-// replaceInputs replaces each of c.inputs whose name is a key of replacements.
-func (c *invocation) replaceInputs(replacements map[string][]load.Capture) {
-	found := make([]load.Capture, 0, len(c.inputs))
-	for _, input := range c.inputs {
+// replaceInputs replaces each of inv.inputs whose name is a key of replacements.
+func (inv *invocation) replaceInputs(replacements map[string][]load.Capture) {
+	found := make([]load.Capture, 0, len(inv.inputs))
+	for _, input := range inv.inputs {
 		if captures, isReplaced := replacements[input.Name]; isReplaced {
 			found = append(found, captures...)
 		} else {
 			found = append(found, input)
 		}
 	}
-	c.inputs = found
+	inv.inputs = found
 }

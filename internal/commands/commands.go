@@ -17,24 +17,24 @@ import (
 // Run runs the program and returns its exit code. arguments excludes the program name. A panic is
 // recovered and reported as an internal error.
 func Run(arguments []string, env Environment) (code int) {
-	c := newInvocation(env)
-	defer func() { c.progress.stop() }()
+	inv := newInvocation(env)
+	defer func() { inv.progress.stop() }()
 	defer func() {
 		if problem := recover(); problem != nil {
-			c.printError("internal error, please report it: %s", escape.Sanitize(fmt.Sprint(problem)))
+			inv.printError("internal error, please report it: %s", escape.Sanitize(fmt.Sprint(problem)))
 			code = int(exitCrashed)
 		}
 	}()
-	return int(c.finish(c.run(arguments)))
+	return int(inv.finish(inv.run(arguments)))
 }
 
-func (c *invocation) run(words []string) error {
-	root := c.rootCommand()
-	arranged, err := c.reorderArgs(root, words)
+func (inv *invocation) run(words []string) error {
+	root := inv.rootCommand()
+	arranged, err := inv.reorderArgs(root, words)
 	if err != nil {
 		return err
 	}
-	c.commandLine = append([]string{Name}, words...)
+	inv.commandLine = append([]string{Name}, words...)
 	app := &cli.App{
 		Name:                      Name,
 		Usage:                     root.Usage,
@@ -48,15 +48,15 @@ func (c *invocation) run(words []string) error {
 		EnableBashCompletion:      true,
 		DisableSliceFlagSeparator: true,
 		HideHelp:                  true,
-		Writer:                    c.stdout,
+		Writer:                    inv.stdout,
 		ExitErrHandler:            func(*cli.Context, error) {},
 	}
 	return app.Run(append([]string{Name}, arranged...))
 }
 
 // rootCommand builds the command tree. Subcommands are listed in the order of the help text.
-func (c *invocation) rootCommand() *cli.Command {
-	return c.buildCommand("", commandSpec{
+func (inv *invocation) rootCommand() *cli.Command {
+	return inv.buildCommand("", commandSpec{
 		name: Name,
 		flags: []cli.Flag{
 			boolFlag("version", "print the version, the commit, the rule set and the known releases of Restate"),
@@ -97,7 +97,7 @@ func inGroup(heading string, specs ...commandSpec) []commandSpec {
 
 // buildCommand converts spec and its subcommands to urfave/cli commands. parentPath holds the names
 // of the parent commands, each followed by a space.
-func (c *invocation) buildCommand(parentPath string, spec commandSpec) *cli.Command {
+func (inv *invocation) buildCommand(parentPath string, spec commandSpec) *cli.Command {
 	fullName := parentPath + spec.name
 	built := &cli.Command{
 		Name:               spec.name,
@@ -109,43 +109,44 @@ func (c *invocation) buildCommand(parentPath string, spec commandSpec) *cli.Comm
 		HideHelp:     true,
 		Flags:        append(spec.flags, &cli.BoolFlag{Name: "help", Aliases: []string{"h"}, Hidden: true}),
 		OnUsageError: func(_ *cli.Context, err error, _ bool) error { return usageErrorf("%v", err) },
-		BashComplete: func(context *cli.Context) { printCompletions(context, c.commandLine) },
+		BashComplete: func(context *cli.Context) { printCompletions(context, inv.commandLine) },
 		Before:       validateFlags,
 		Action: func(context *cli.Context) error {
-			c.Context = context
-			defer c.reportNewerRelease(spec)
-			return c.runCommand(spec)
+			inv.Context = context
+			defer inv.reportNewerRelease(spec)
+			return inv.runCommand(spec)
 		},
 	}
 	built.Usage, built.UsageText = loadHelp(fullName, spec)
 	for _, sub := range spec.subcommands {
-		built.Subcommands = append(built.Subcommands, c.buildCommand(fullName+" ", sub))
+		built.Subcommands = append(built.Subcommands, inv.buildCommand(fullName+" ", sub))
 	}
 	return built
 }
 
 // runCommand validates the positional arguments and output flags, then runs the command.
-func (c *invocation) runCommand(spec commandSpec) (err error) {
-	writesFixedFormat := findFlag(c.Command, "output") != nil && findFlag(c.Command, "format") == nil
+func (inv *invocation) runCommand(spec commandSpec) (err error) {
+	writesFixedFormat := findFlag(inv.Command, "output") != nil && findFlag(inv.Command, "format") == nil
 	switch {
-	case spec.subcommands != nil && c.Args().Present():
-		return unknownCommandError(c.Command, c.Args().Slice())
+	case spec.subcommands != nil && inv.Args().Present():
+		return unknownCommandError(inv.Command, inv.Args().Slice())
 	case spec.run == nil:
 		names := lists.Map(spec.subcommands, func(sub commandSpec) string { return sub.name })
 		return usageErrorf("%s needs a command: %s", spec.name, strings.Join(names, ", "))
-	case spec.argsUsage == "" && c.NArg() == 1 && writesFixedFormat:
-		return usageErrorf("%s takes no arguments; did you mean --output %s?", spec.name, displayName(c.Args().First()))
-	case spec.argsUsage == "" && c.Args().Present():
+	case spec.argsUsage == "" && inv.NArg() == 1 && writesFixedFormat:
+		return usageErrorf("%s takes no arguments; did you mean --output %s?",
+			spec.name, displayName(inv.Args().First()))
+	case spec.argsUsage == "" && inv.Args().Present():
 		return usageErrorf("%s takes no arguments; unexpected %q%s",
-			spec.name, c.Args().First(), helpHint(c.Command.HelpName))
+			spec.name, inv.Args().First(), helpHint(inv.Command.HelpName))
 	}
-	c.outputs, err = parseOutputs(c.Context)
+	inv.outputs, err = parseOutputs(inv.Context)
 	if err != nil {
 		return err
 	}
-	if c.Bool("quiet") {
-		c.Stdout, c.stdout.dest = io.Discard, io.Discard
+	if inv.Bool("quiet") {
+		inv.Stdout, inv.stdout.dest = io.Discard, io.Discard
 	}
-	err = spec.run(c)
-	return multierror.Append(err, c.reportUnanswered(err)).ErrorOrNil()
+	err = spec.run(inv)
+	return multierror.Append(err, inv.reportUnanswered(err)).ErrorOrNil()
 }

@@ -35,21 +35,21 @@ type resolvedConfig struct {
 
 // resolveConfigs returns the configuration of each capture, in order. Captures that use the same
 // file share one *config.File.
-func (c *invocation) resolveConfigs(captures []load.Capture) (all []*resolvedConfig, err error) {
-	explicitPath := c.String("config")
-	if c.IsSet("config") && c.Bool("no-config") {
+func (inv *invocation) resolveConfigs(captures []load.Capture) (all []*resolvedConfig, err error) {
+	explicitPath := inv.String("config")
+	if inv.IsSet("config") && inv.Bool("no-config") {
 		return nil, usageErrorf("--config and --no-config cannot be combined")
-	} else if c.IsSet("config") && explicitPath == "" {
+	} else if inv.IsSet("config") && explicitPath == "" {
 		return nil, usageErrorf("--config: the file name is empty")
 	}
 	var errs *multierror.Error
-	resolver := config.Resolver{Path: explicitPath, IgnoreFiles: c.Bool("no-config")}
+	resolver := config.Resolver{Path: explicitPath, IgnoreFiles: inv.Bool("no-config")}
 	isReported := make(map[string]bool) // by the path of an invalid file
 	for _, capture := range captures {
 		resolution, err := resolver.Resolve(capture.Path)
 		switch {
 		case err == nil:
-			profile, err := c.selectedProfile(resolution.File)
+			profile, err := inv.selectedProfile(resolution.File)
 			errs = multierror.Append(errs, err)
 			isBundled := explicitPath == "" && capture.Path != "" && capture.Parts == nil &&
 				resolution.Path == filepath.Join(capture.Path, config.FileName)

@@ -102,27 +102,27 @@ func findFlag(command *cli.Command, argument string) cli.DocGenerationFlag {
 
 // textStyle returns the settings of the text format (colors, width, verbosity), derived from the
 // flags, the environment variables and the terminal.
-func (c *invocation) textStyle() page.Options {
-	text := page.Options{ShowAll: c.Bool("all"), ShowSuppressed: c.Bool("show-suppressed")}
-	text.Palette.Enabled = c.usesColor()
-	if isTerminal(c.Stdout) {
-		text.Width, _, _ = term.GetSize(int(c.Stdout.(*os.File).Fd())) // 0 if the width is unknown
+func (inv *invocation) textStyle() page.Options {
+	text := page.Options{ShowAll: inv.Bool("all"), ShowSuppressed: inv.Bool("show-suppressed")}
+	text.Palette.Enabled = inv.usesColor()
+	if isTerminal(inv.Stdout) {
+		text.Width, _, _ = term.GetSize(int(inv.Stdout.(*os.File).Fd())) // 0 if the width is unknown
 	}
 	return text
 }
 
 // usesColor reports whether text is colored. --color takes precedence over NO_COLOR, FORCE_COLOR
 // and the terminal, in this order.
-func (c *invocation) usesColor() bool {
-	switch when := c.String("color"); {
+func (inv *invocation) usesColor() bool {
+	switch when := inv.String("color"); {
 	case when == "always":
 		return true
-	case when == "never" || c.Getenv("NO_COLOR") != "":
+	case when == "never" || inv.Getenv("NO_COLOR") != "":
 		return false
-	case c.Getenv("FORCE_COLOR") != "":
-		return c.Getenv("FORCE_COLOR") != "0"
+	case inv.Getenv("FORCE_COLOR") != "":
+		return inv.Getenv("FORCE_COLOR") != "0"
 	}
-	return c.Getenv("TERM") != "dumb" && isTerminal(c.Stdout)
+	return inv.Getenv("TERM") != "dumb" && isTerminal(inv.Stdout)
 }
 
 // maxNodeListBytes limits the size of an @FILE that lists nodes.

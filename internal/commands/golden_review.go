@@ -199,34 +199,34 @@ type reviewPrompter struct {
 
 // reviewCapture asks the questions about the capture of comparison and returns the keys of the
 // accepted changes.
-func (a *reviewPrompter) reviewCapture(comparison *golden.Comparison, questions []reviewQuestion) map[string]bool {
+func (p *reviewPrompter) reviewCapture(comparison *golden.Comparison, questions []reviewQuestion) map[string]bool {
 	accepted := make(map[string]bool)
 	var asked []int // indices of the questions shown so far, for going back
 	for i := 0; i < len(questions); {
 		question := questions[i]
-		isCoveredByAcceptAll := a.acceptRest && !question.needsConsent
-		accepted[question.key] = a.acceptedRules[question.rule] || isCoveredByAcceptAll
-		if accepted[question.key] || a.skipRest {
+		isCoveredByAcceptAll := p.acceptRest && !question.needsConsent
+		accepted[question.key] = p.acceptedRules[question.rule] || isCoveredByAcceptAll
+		if accepted[question.key] || p.skipRest {
 			i++
 			continue
 		}
 		if len(asked) == 0 {
-			a.printHeading(comparison)
+			p.printHeading(comparison)
 		}
-		details := a.style.Render(question.details)
-		a.print(fmt.Sprintf("\n%d of %d: %s\n%s", i+1, len(questions), question.title, details))
-		switch answer := a.readAnswer(question); {
+		details := p.style.Render(question.details)
+		p.print(fmt.Sprintf("\n%d of %d: %s\n%s", i+1, len(questions), question.title, details))
+		switch answer := p.readAnswer(question); {
 		case answer != answerBack:
 			accepted[question.key] = answer != answerSkip && answer != answerQuit
-			a.acceptRest = a.acceptRest || answer == answerAcceptAll
-			a.skipRest = answer == answerQuit
-			a.acceptedRules[question.rule] = answer == answerAcceptRule
+			p.acceptRest = p.acceptRest || answer == answerAcceptAll
+			p.skipRest = answer == answerQuit
+			p.acceptedRules[question.rule] = answer == answerAcceptRule
 			asked = append(asked, i)
 			i++
 		case len(asked) > 0: // otherwise the first question is asked again
 			i = asked[len(asked)-1]
 			asked = asked[:len(asked)-1]
-			delete(a.acceptedRules, questions[i].rule) // undo answerAcceptRule
+			delete(p.acceptedRules, questions[i].rule) // undo answerAcceptRule
 		}
 	}
 	maps.DeleteFunc(accepted, func(_ string, yes bool) bool { return !yes })
@@ -234,41 +234,41 @@ func (a *reviewPrompter) reviewCapture(comparison *golden.Comparison, questions 
 }
 
 // printHeading introduces the questions about one capture.
-func (a *reviewPrompter) printHeading(comparison *golden.Comparison) {
-	a.print("\n== " + displayName(comparison.Capture) + " ==\n")
+func (p *reviewPrompter) printHeading(comparison *golden.Comparison) {
+	p.print("\n== " + displayName(comparison.Capture) + " ==\n")
 	if comparison.LinterChange != nil {
-		a.print(formatParagraph(a.style, comparison.LinterChange.String()))
+		p.print(formatParagraph(p.style, comparison.LinterChange.String()))
 	}
-	a.print(formatAddedFacts(a.style, comparison))
+	p.print(formatAddedFacts(p.style, comparison))
 }
 
 // readAnswer prompts until the user accepts, skips, goes back or quits, and returns the key that
 // was typed. End of input counts as quit.
-func (a *reviewPrompter) readAnswer(question reviewQuestion) string {
+func (p *reviewPrompter) readAnswer(question reviewQuestion) string {
 	for {
-		a.print(reviewPrompt)
-		if !a.input.Scan() {
-			a.print("\n")
+		p.print(reviewPrompt)
+		if !p.input.Scan() {
+			p.print("\n")
 			return answerQuit
 		}
-		answer := strings.TrimSpace(a.input.Text())
-		if !isTerminal(a.Stdin) { // echo the answer, since no terminal did
-			a.print(escape.Sanitize(answer) + "\n")
+		answer := strings.TrimSpace(p.input.Text())
+		if !isTerminal(p.Stdin) { // echo the answer, since no terminal did
+			p.print(escape.Sanitize(answer) + "\n")
 		}
 		needsRule := answer == answerAcceptRule || answer == answerExplain
 		switch rule := rules.Find(question.rule); {
 		case needsRule && question.rule == "":
-			a.print("\nthis difference does not belong to a rule\n")
+			p.print("\nthis difference does not belong to a rule\n")
 		case slices.Contains(finalAnswers, answer):
 			return answer
 		case answer == answerExplain && rule == nil:
-			a.print("\nthis version of restate-lint has no rule " + displayName(question.rule) + "\n")
+			p.print("\nthis version of restate-lint has no rule " + displayName(question.rule) + "\n")
 		case answer == answerExplain:
-			a.print("\n" + a.style.Render(ruledocs.Printable(rule)))
+			p.print("\n" + p.style.Render(ruledocs.Printable(rule)))
 		case answer == answerHelp:
-			a.print("\n" + reviewHelp)
+			p.print("\n" + reviewHelp)
 		default:
-			a.print("type one of these keys and press Enter, or ? for help\n")
+			p.print("type one of these keys and press Enter, or ? for help\n")
 		}
 	}
 }

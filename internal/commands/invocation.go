@@ -90,70 +90,70 @@ func newInvocation(env Environment) *invocation {
 	return &invocation{Environment: env, stdout: &stickyErrorWriter{name: "standard output", dest: env.Stdout}}
 }
 
-func (c *invocation) print(text string) { c.stdout.print(text) }
+func (inv *invocation) print(text string) { inv.stdout.print(text) }
 
 // raiseExitCode sets the exit code to code, unless the current exit code takes precedence.
-func (c *invocation) raiseExitCode(code exitCode) { c.exitCode = worstExitCode(c.exitCode, code) }
+func (inv *invocation) raiseExitCode(code exitCode) { inv.exitCode = worstExitCode(inv.exitCode, code) }
 
 // raiseExitCodeIf calls raiseExitCode if condition is true.
-func (c *invocation) raiseExitCodeIf(condition bool, code exitCode) {
+func (inv *invocation) raiseExitCodeIf(condition bool, code exitCode) {
 	if condition {
-		c.raiseExitCode(code)
+		inv.raiseExitCode(code)
 	}
 }
 
 // reportUnchecked prints why the named capture was not checked. It does nothing if unchecked is
 // nil.
-func (c *invocation) reportUnchecked(name string, unchecked *analyze.Unchecked) {
+func (inv *invocation) reportUnchecked(name string, unchecked *analyze.Unchecked) {
 	if unchecked != nil {
-		c.printError("%s: not checked: %s", displayName(name), escape.Sanitize(unchecked.Reason))
+		inv.printError("%s: not checked: %s", displayName(name), escape.Sanitize(unchecked.Reason))
 	}
 }
 
-// recordNewerRelease raises c.newerRelease to release, if that is newer than all known ones.
-func (c *invocation) recordNewerRelease(release cluster.Release) {
-	if release.IsNewerThanKnown() && release.Compare(c.newerRelease) > 0 {
-		c.newerRelease = release
+// recordNewerRelease raises inv.newerRelease to release, if that is newer than all known ones.
+func (inv *invocation) recordNewerRelease(release cluster.Release) {
+	if release.IsNewerThanKnown() && release.Compare(inv.newerRelease) > 0 {
+		inv.newerRelease = release
 	}
 }
 
 // reportNewerRelease prints that some capture comes from a release that is newer than all known
 // ones, unless the report of the command has said so.
-func (c *invocation) reportNewerRelease(spec commandSpec) {
-	isStated := spec.statesRelease && len(c.inputs) == 1 && !c.IsSet("format")
-	if !c.newerRelease.IsZero() && !isStated {
-		c.printError("%s", report.NewerReleaseNotice(c.newerRelease))
+func (inv *invocation) reportNewerRelease(spec commandSpec) {
+	isStated := spec.statesRelease && len(inv.inputs) == 1 && !inv.IsSet("format")
+	if !inv.newerRelease.IsZero() && !isStated {
+		inv.printError("%s", report.NewerReleaseNotice(inv.newerRelease))
 	}
 }
 
 // printError formats a message, escapes its control characters, and writes it to standard error
 // after the program name. The message may span several lines, but an error in args is escaped to a
 // single line.
-func (c *invocation) printError(text string, args ...any) {
+func (inv *invocation) printError(text string, args ...any) {
 	lines := strings.Split(formatMessage(text, args...), "\n")
 	for i := range lines {
 		lines[i] = escape.Sanitize(lines[i])
 	}
 	// A failure to write to standard error cannot be reported anywhere.
-	c.progress.interrupt(func() { _, _ = fmt.Fprintf(c.Stderr, "%s: %s\n", Name, strings.Join(lines, "\n")) })
+	inv.progress.interrupt(func() { _, _ = fmt.Fprintf(inv.Stderr, "%s: %s\n", Name, strings.Join(lines, "\n")) })
 }
 
 // reportIOError prints a read or write error and raises the exit code to exitUnreadable, so that
 // the command can continue. It does nothing if err is nil.
-func (c *invocation) reportIOError(err error) {
+func (inv *invocation) reportIOError(err error) {
 	if err != nil {
-		c.raiseExitCode(exitUnreadable)
-		c.printError("%v", err)
+		inv.raiseExitCode(exitUnreadable)
+		inv.printError("%v", err)
 	}
 }
 
 // finish closes the output files, prints write errors and err, the command's result, and returns
 // the exit code. It prints each distinct error of a *multierror.Error as a message of its own. An
 // error that is not an *exitError counts as an I/O error.
-func (c *invocation) finish(err error) exitCode {
-	c.commitOutputs()
-	if c.stdout.err != nil {
-		c.reportIOError(fmt.Errorf("standard output: %w", safefile.StripPath(c.stdout.err)))
+func (inv *invocation) finish(err error) exitCode {
+	inv.commitOutputs()
+	if inv.stdout.err != nil {
+		inv.reportIOError(fmt.Errorf("standard output: %w", safefile.StripPath(inv.stdout.err)))
 	}
 	printed := make(map[string]bool)
 	for _, err := range splitErrors(err) {
@@ -161,14 +161,14 @@ func (c *invocation) finish(err error) exitCode {
 		if !ok {
 			exitErr = &exitError{code: exitUnreadable, message: err.Error()}
 		}
-		c.raiseExitCode(exitErr.code)
+		inv.raiseExitCode(exitErr.code)
 		if exitErr.message != "" && !printed[exitErr.message] {
 			printed[exitErr.message] = true
-			c.printError("%s", exitErr.message)
+			inv.printError("%s", exitErr.message)
 		}
 	}
-	if c.exitCode == exitUnknown {
+	if inv.exitCode == exitUnknown {
 		return exitUnreadable
 	}
-	return c.exitCode
+	return inv.exitCode
 }

@@ -33,10 +33,10 @@ func inconclusiveIf(condition bool) outcome.Outcome {
 
 // writeDecision combines parts into the outcome of the command's input. It sets the exit code from
 // that outcome, and writes the answer with it.
-func (c *invocation) writeDecision(answer page.Answer, parts ...outcome.Outcome) error {
+func (inv *invocation) writeDecision(answer page.Answer, parts ...outcome.Outcome) error {
 	answer.Outcome = outcome.Combine(parts...)
-	c.raiseExitCode(exitCodeOf(answer.Outcome))
-	return c.writeAnswer(answer)
+	inv.raiseExitCode(exitCodeOf(answer.Outcome))
+	return inv.writeAnswer(answer)
 }
 
 // An inputError ends a command because one of its inputs cannot answer the question.
@@ -45,16 +45,16 @@ type inputError struct{ analyze.CaptureFailure }
 func (e *inputError) Error() string { return e.Capture.String() + ": " + escape.Sanitize(e.Reason) }
 
 // newInputError returns the inputError for the capture s, with the reason err.
-func newInputError(s *evidence.Capture, err error) error {
-	decided := outcome.Combine(analyze.WhyClusterUnchecked(s.Snapshot).Outcome(), inconclusiveIf(true))
-	return &inputError{analyze.CaptureFailure{Capture: s.Name, Cause: decided.Cause, Reason: err.Error()}}
+func newInputError(capture *evidence.Capture, err error) error {
+	decided := outcome.Combine(analyze.WhyClusterUnchecked(capture.Snapshot).Outcome(), inconclusiveIf(true))
+	return &inputError{analyze.CaptureFailure{Capture: capture.Name, Cause: decided.Cause, Reason: err.Error()}}
 }
 
 // reportUnanswered writes a report of the inputs that kept a command from answering, so that no
 // output is missing or left over from an earlier run. err is the result of the command. It does
 // nothing if the command has opened its outputs, or if no input failed.
-func (c *invocation) reportUnanswered(err error) error {
-	failures := lists.Map(c.unusable, func(f analyze.CaptureFailure) analyze.CaptureFailure {
+func (inv *invocation) reportUnanswered(err error) error {
+	failures := lists.Map(inv.unusable, func(f analyze.CaptureFailure) analyze.CaptureFailure {
 		return withReportPath(f, "", f.Path)
 	})
 	for _, problem := range splitErrors(err) {
@@ -64,10 +64,10 @@ func (c *invocation) reportUnanswered(err error) error {
 			return nil
 		}
 	}
-	if len(failures) == 0 || len(c.outputs) == 0 || c.outputs[0].writer != nil {
+	if len(failures) == 0 || len(inv.outputs) == 0 || inv.outputs[0].writer != nil {
 		return nil
 	}
-	report, err := c.openReport(format.Options{Tool: toolInfo, Text: c.textStyle()})
+	report, err := inv.openReport(format.Options{Tool: toolInfo, Text: inv.textStyle()})
 	if err != nil {
 		return err
 	}

@@ -90,8 +90,8 @@ func validateOutputPaths(c *cli.Context, paths ...string) error {
 }
 
 // hasOutputFormat reports whether any of the requested outputs has the named format.
-func (c *invocation) hasOutputFormat(name string) bool {
-	return slices.ContainsFunc(c.outputs, func(o *output) bool { return o.format.Name == name })
+func (inv *invocation) hasOutputFormat(name string) bool {
+	return slices.ContainsFunc(inv.outputs, func(o *output) bool { return o.format.Name == name })
 }
 
 func formatNames(formats []format.Format) []string {
@@ -177,18 +177,18 @@ func formatForFile(file string) string {
 // openOutputs creates the output files, after checking that none is inside a capture. It reports
 // every file that cannot be opened, and then changes none. commitOutputs replaces them. Files
 // do not inherit the colors and width of a terminal on standard output.
-func (c *invocation) openOutputs(options format.Options) error {
-	if err := c.checkOutputsOutsideInputs(); err != nil {
+func (inv *invocation) openOutputs(options format.Options) error {
+	if err := inv.checkOutputsOutsideInputs(); err != nil {
 		return err
 	}
 	var errs *multierror.Error
-	for _, out := range c.outputs {
-		errs = multierror.Append(errs, c.openOutput(out, options))
+	for _, out := range inv.outputs {
+		errs = multierror.Append(errs, inv.openOutput(out, options))
 	}
 	if errs.ErrorOrNil() == nil {
 		return nil
 	}
-	for _, out := range c.outputs {
+	for _, out := range inv.outputs {
 		if out.file != nil {
 			out.file.Discard()
 			out.file = nil
@@ -198,15 +198,15 @@ func (c *invocation) openOutputs(options format.Options) error {
 }
 
 // checkOutputsOutsideInputs returns a usage error for each output that would modify an input.
-func (c *invocation) checkOutputsOutsideInputs() error {
-	inputs := slices.Clip(c.inputs)
-	for _, failure := range c.unusable {
+func (inv *invocation) checkOutputsOutsideInputs() error {
+	inputs := slices.Clip(inv.inputs)
+	for _, failure := range inv.unusable {
 		if pathExists(failure.Path) && !isDir(failure.Path) { // a damaged file is evidence too
 			inputs = append(inputs, load.Capture{Name: string(failure.Capture), Path: resolvePath(failure.Path)})
 		}
 	}
 	var errs *multierror.Error
-	for _, out := range c.outputs {
+	for _, out := range inv.outputs {
 		if out.path != "" {
 			errs = multierror.Append(errs, checkOutsideCaptures(inputs, out.path))
 		}
@@ -215,8 +215,8 @@ func (c *invocation) checkOutputsOutsideInputs() error {
 }
 
 // openOutput sets the writer and the options of out, and creates its file if it has a path.
-func (c *invocation) openOutput(out *output, options format.Options) error {
-	out.writer = c.stdout
+func (inv *invocation) openOutput(out *output, options format.Options) error {
+	out.writer = inv.stdout
 	out.options = options
 	if out.path == "" {
 		out.options.IsStandardOutput = true
@@ -228,7 +228,7 @@ func (c *invocation) openOutput(out *output, options format.Options) error {
 	}
 	out.file = file
 	out.writer = &stickyErrorWriter{name: out.path, dest: file}
-	if isTerminal(c.Stdout) {
+	if isTerminal(inv.Stdout) {
 		out.options.Text.Palette = page.Palette{}
 		out.options.Text.Width = 0
 	}
@@ -237,40 +237,40 @@ func (c *invocation) openOutput(out *output, options format.Options) error {
 
 // commitOutputs puts the output files in place. A file that could not be written completely keeps
 // its previous content.
-func (c *invocation) commitOutputs() {
-	for _, o := range c.outputs {
+func (inv *invocation) commitOutputs() {
+	for _, o := range inv.outputs {
 		switch {
 		case o.file == nil:
 		case o.writer.err != nil:
 			o.file.Discard()
-			c.reportIOError(fileError(o.path, o.writer.err))
+			inv.reportIOError(fileError(o.path, o.writer.err))
 		default:
-			c.reportIOError(fileError(o.path, o.file.Commit()))
+			inv.reportIOError(fileError(o.path, o.file.Commit()))
 		}
 	}
 }
 
 // printSummaryIfRedirected prints a summary to standard output if all outputs go to files, so that
 // a CI log still shows the result.
-func (c *invocation) printSummaryIfRedirected(line func() string) {
-	if c.isRedirected() {
-		c.print(line() + "\n")
+func (inv *invocation) printSummaryIfRedirected(line func() string) {
+	if inv.isRedirected() {
+		inv.print(line() + "\n")
 	}
 }
 
 // isRedirected reports whether all outputs go to files.
-func (c *invocation) isRedirected() bool {
-	return !slices.ContainsFunc(c.outputs, func(o *output) bool { return o.path == "" })
+func (inv *invocation) isRedirected() bool {
+	return !slices.ContainsFunc(inv.outputs, func(o *output) bool { return o.path == "" })
 }
 
 // writeAnswer opens the outputs and writes a in each requested format.
-func (c *invocation) writeAnswer(a page.Answer) error {
-	if err := c.openOutputs(format.Options{Tool: toolInfo, Text: c.textStyle()}); err != nil {
+func (inv *invocation) writeAnswer(a page.Answer) error {
+	if err := inv.openOutputs(format.Options{Tool: toolInfo, Text: inv.textStyle()}); err != nil {
 		return err
 	}
-	c.printSummaryIfRedirected(a.Summary)
+	inv.printSummaryIfRedirected(a.Summary)
 	var errs *multierror.Error
-	for _, o := range c.outputs {
+	for _, o := range inv.outputs {
 		errs = multierror.Append(errs, o.format.WriteAnswer(o.writer, o.options, a))
 	}
 	return errs.ErrorOrNil()
@@ -286,18 +286,18 @@ type reportWriter struct {
 	hasTable   bool // a table on standard output summarizes the files
 }
 
-func (c *invocation) openReport(options format.Options) (*reportWriter, error) {
-	if err := c.openOutputs(options); err != nil {
+func (inv *invocation) openReport(options format.Options) (*reportWriter, error) {
+	if err := inv.openOutputs(options); err != nil {
 		return nil, err
 	}
-	r := &reportWriter{invocation: c}
-	for _, o := range c.outputs {
+	r := &reportWriter{invocation: inv}
+	for _, o := range inv.outputs {
 		r.formats = append(r.formats, o.format)
 		r.printers = append(r.printers, o.format.NewPrinter(o.writer, o.options))
 	}
-	if options.Text.MultipleCaptures && c.isRedirected() {
+	if options.Text.MultipleCaptures && inv.isRedirected() {
 		r.hasTable = true
-		r.printers = append(r.printers, format.NewTablePrinter(c.stdout, options.Text))
+		r.printers = append(r.printers, format.NewTablePrinter(inv.stdout, options.Text))
 	}
 	return r, nil
 }

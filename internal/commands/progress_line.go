@@ -33,17 +33,17 @@ type progressLine struct {
 
 // loader returns the loader for the command's inputs. If standard error is a terminal, the first
 // call starts to show the progress of reading there.
-func (c *invocation) loader() load.Loader {
-	if c.readProgress == nil && isTerminal(c.Stderr) && !c.Bool("quiet") {
-		width, _, _ := term.GetSize(int(c.Stderr.(*os.File).Fd())) // 0 if the width is unknown
-		c.readProgress = new(load.Progress)
-		c.progress = startProgressLine(c.Stderr, width, c.readProgress.Current)
+func (inv *invocation) loader() load.Loader {
+	if inv.readProgress == nil && isTerminal(inv.Stderr) && !inv.Bool("quiet") {
+		width, _, _ := term.GetSize(int(inv.Stderr.(*os.File).Fd())) // 0 if the width is unknown
+		inv.readProgress = new(load.Progress)
+		inv.progress = startProgressLine(inv.Stderr, width, inv.readProgress.Current)
 		// A pipe may lead to the same terminal, through a pager.
-		if isTerminal(c.Stdout) || isPipe(c.Stdout) {
-			c.stdout.beforeWrite = c.progress.stop
+		if isTerminal(inv.Stdout) || isPipe(inv.Stdout) {
+			inv.stdout.beforeWrite = inv.progress.stop
 		}
 	}
-	return load.Loader{Stdin: c.Stdin, Progress: c.readProgress}
+	return load.Loader{Stdin: inv.Stdin, Progress: inv.readProgress}
 }
 
 // startProgressLine returns a line that appears on terminal after progressDelay. A width of 0

@@ -77,8 +77,8 @@ var errRemovalArguments = usageErrorf("removable takes either nodes or one manif
 
 // loadRemovalInput reads the files among arguments, and tells the manifest from the capture by
 // their content. It reads each file once, because the file may be a pipe.
-func (c *invocation) loadRemovalInput(arguments []string) (*removalInput, error) {
-	failures, err := c.findCaptures(lists.Filter(arguments, isFileArgument)...)
+func (inv *invocation) loadRemovalInput(arguments []string) (*removalInput, error) {
+	failures, err := inv.findCaptures(lists.Filter(arguments, isFileArgument)...)
 	if err != nil {
 		return nil, err
 	}
@@ -86,8 +86,8 @@ func (c *invocation) loadRemovalInput(arguments []string) (*removalInput, error)
 		return nil, &exitError{code: exitUnreadable}
 	}
 	input := &removalInput{nodes: slices.DeleteFunc(slices.Clone(arguments), isFileArgument)}
-	for _, found := range c.inputs {
-		content, err := c.readCapture(found)
+	for _, found := range inv.inputs {
+		content, err := inv.readCapture(found)
 		if err != nil {
 			return nil, err
 		}
@@ -109,7 +109,7 @@ func (c *invocation) loadRemovalInput(arguments []string) (*removalInput, error)
 	}
 	var path string
 	input.nodes, path = cutCapturePath(input.nodes)
-	input.capture, err = c.loadCapture("one capture", path)
+	input.capture, err = inv.loadCapture("one capture", path)
 	return input, err
 }
 
@@ -158,22 +158,22 @@ func runScaleDown(call *invocation, input *removalInput) error {
 
 // writeRemovalDecision writes the report on the nodes that the operator wants to remove, and sets
 // the exit code.
-func (c *invocation) writeRemovalDecision(capture *evidence.Capture, answer *whatif.RemovalReport) error {
+func (inv *invocation) writeRemovalDecision(capture *evidence.Capture, answer *whatif.RemovalReport) error {
 	printable := whatif.PrintableRemoval(answer, false)
 	input := analyze.WhyClusterUnchecked(capture.Snapshot).Outcome()
 	decision, reason := answer.Decide()
-	return c.writeDecision(printable, input,
+	return inv.writeDecision(printable, input,
 		failIf(decision == health.No, strings.TrimSuffix(reason, ".")),
 		inconclusiveIf(decision == health.Undecided))
 }
 
 // writeRemovalOverview writes the report on all nodes, and sets the exit code. Nodes that are still
 // needed are not a failure.
-func (c *invocation) writeRemovalOverview(capture *evidence.Capture, answer *whatif.RemovalReport) error {
+func (inv *invocation) writeRemovalOverview(capture *evidence.Capture, answer *whatif.RemovalReport) error {
 	printable := whatif.PrintableRemoval(answer, true)
 	input := analyze.WhyClusterUnchecked(capture.Snapshot).Outcome()
 	isTooEarly := func(n whatif.NodeRemoval) bool { return n.Verdict == whatif.RemovedTooEarly }
-	return c.writeDecision(printable, input,
+	return inv.writeDecision(printable, input,
 		failIf(answer.Status.Service == health.Outage, "the cluster has an outage"),
 		failIf(slices.ContainsFunc(answer.Nodes, isTooEarly), "a node was removed too early"),
 		inconclusiveIf(answer.Status.Inconclusive))

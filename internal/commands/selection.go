@@ -29,9 +29,9 @@ func matchRules(all []*lint.Rule, patterns []string) (matched []*lint.Rule, err 
 
 // selectedRules returns the rules to run: those matching --rule, or else those enabled by profile
 // and file, minus those matching --skip. profile may be nil. An empty selection is a usage error.
-func (c *invocation) selectedRules(profile *analyze.Profile, file *config.File) ([]*lint.Rule, error) {
-	selected, errRule := matchRules(rules.All(), c.StringSlice("rule"))
-	skipped, errSkip := matchRules(rules.All(), c.StringSlice("skip"))
+func (inv *invocation) selectedRules(profile *analyze.Profile, file *config.File) ([]*lint.Rule, error) {
+	selected, errRule := matchRules(rules.All(), inv.StringSlice("rule"))
+	skipped, errSkip := matchRules(rules.All(), inv.StringSlice("skip"))
 	errs := multierror.Append(usageErrors("--rule: ", errRule), usageErrors("--skip: ", errSkip))
 	if err := errs.ErrorOrNil(); err != nil {
 		return nil, err
@@ -64,14 +64,14 @@ func profileFlag(usage string) cli.Flag {
 
 // selectedProfile returns the profile named by --profile, or else the default profile of file. It
 // returns nil if there is neither, or if the command has no --profile flag.
-func (c *invocation) selectedProfile(file *config.File) (*analyze.Profile, error) {
-	if !c.IsSet("profile") {
-		if findFlag(c.Command, "profile") == nil {
+func (inv *invocation) selectedProfile(file *config.File) (*analyze.Profile, error) {
+	if !inv.IsSet("profile") {
+		if findFlag(inv.Command, "profile") == nil {
 			return nil, nil
 		}
 		return file.FindProfile(file.Profile.Value), nil
 	}
-	name := c.String("profile")
+	name := inv.String("profile")
 	profile := file.FindProfile(name)
 	if profile == nil {
 		return nil, invalidChoiceError("--profile: unknown profile", name, file.ProfileNames())
@@ -98,21 +98,21 @@ type thresholds struct {
 	requireComplete bool
 }
 
-func (c *invocation) effectiveThresholds(profile *analyze.Profile) thresholds {
+func (inv *invocation) effectiveThresholds(profile *analyze.Profile) thresholds {
 	limits := thresholds{
-		failOn:          parseThreshold(c.String("fail-on")),
-		show:            parseThreshold(c.String("show")),
-		requireComplete: c.Bool("require-complete"),
+		failOn:          parseThreshold(inv.String("fail-on")),
+		show:            parseThreshold(inv.String("show")),
+		requireComplete: inv.Bool("require-complete"),
 	}
-	if profile != nil && !c.IsSet("fail-on") {
+	if profile != nil && !inv.IsSet("fail-on") {
 		limits.failOn = parseThreshold(profile.FailOn)
 	}
-	if profile != nil && !c.IsSet("require-complete") {
+	if profile != nil && !inv.IsSet("require-complete") {
 		limits.requireComplete = profile.RequireComplete
 	}
-	if c.Bool("all") && !c.IsSet("show") {
+	if inv.Bool("all") && !inv.IsSet("show") {
 		limits.show = lint.Note
-	} else if profile != nil && !c.IsSet("show") {
+	} else if profile != nil && !inv.IsSet("show") {
 		limits.show = parseThreshold(profile.Show)
 	}
 	return limits

@@ -69,18 +69,18 @@ func newShellSandbox(t *testing.T) *shellSandbox {
 	return w
 }
 
-func (w *shellSandbox) writeFile(file, content string) {
-	w.Helper()
+func (s *shellSandbox) writeFile(file, content string) {
+	s.Helper()
 	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(content), 0o700)); err != nil { //nolint:gosec // some files are scripts
-		w.Fatal(err)
+		s.Fatal(err)
 	}
 }
 
 // readAllFiles returns the content of every file in the sandbox and its parent directory, keyed by
 // path.
-func (w *shellSandbox) readAllFiles() map[string]string {
-	w.Helper()
-	files, root := make(map[string]string), filepath.Dir(w.dir)
+func (s *shellSandbox) readAllFiles() map[string]string {
+	s.Helper()
+	files, root := make(map[string]string), filepath.Dir(s.dir)
 	err := filepath.WalkDir(root, func(file string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err
@@ -90,60 +90,60 @@ func (w *shellSandbox) readAllFiles() map[string]string {
 		return err
 	})
 	if err != nil {
-		w.Fatal(err)
+		s.Fatal(err)
 	}
 	return files
 }
 
 // run runs a program in the sandbox and returns its exit code and output. It fails the test on exit
 // codes that indicate a syntax or usage error: 2, or above 125.
-func (w *shellSandbox) run(stdin, program string, arguments ...string) (code int, stdout, stderr string) {
-	w.Helper()
+func (s *shellSandbox) run(stdin, program string, arguments ...string) (code int, stdout, stderr string) {
+	s.Helper()
 	var out, errOut strings.Builder
-	ctx, cancel := context.WithTimeout(w.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(s.Context(), time.Minute)
 	defer cancel()
 	command := exec.CommandContext(ctx, program, arguments...)
 	command.WaitDelay = time.Second
-	command.Dir, command.Env, command.Stdin, command.Stdout, command.Stderr = w.dir, append(os.Environ(), "CI=",
-		"PATH="+w.searchPath), strings.NewReader(stdin), &out, &errOut
+	command.Dir, command.Env, command.Stdin, command.Stdout, command.Stderr = s.dir, append(os.Environ(), "CI=",
+		"PATH="+s.searchPath), strings.NewReader(stdin), &out, &errOut
 	if err := command.Run(); err != nil && command.ProcessState == nil {
-		w.Fatal(err)
+		s.Fatal(err)
 	}
 	code = command.ProcessState.ExitCode()
 	if code == 2 || code > 125 {
-		w.Errorf("exit code %d of %q\n%s", code, arguments, errOut.String())
+		s.Errorf("exit code %d of %q\n%s", code, arguments, errOut.String())
 	}
 	return code, out.String(), errOut.String()
 }
 
 // runShell runs a shell command line in the sandbox.
-func (w *shellSandbox) runShell(line string) (code int, stdout, stderr string) {
-	w.Helper()
-	return w.run("", "sh", "-c", line)
+func (s *shellSandbox) runShell(line string) (code int, stdout, stderr string) {
+	s.Helper()
+	return s.run("", "sh", "-c", line)
 }
 
 // runLinter runs restate-lint in the sandbox and returns its standard output followed by its
 // standard error. The sandbox remains the working directory until the test ends.
-func (w *shellSandbox) runLinter(arguments ...string) string {
-	w.Helper()
-	w.Chdir(w.dir)
-	code, stdout, stderr := runCLI(w.T, strings.NewReader(""), arguments...)
+func (s *shellSandbox) runLinter(arguments ...string) string {
+	s.Helper()
+	s.Chdir(s.dir)
+	code, stdout, stderr := runCLI(s.T, strings.NewReader(""), arguments...)
 	if code == 2 {
-		w.Errorf("usage error of %q\n%s", arguments, stderr)
+		s.Errorf("usage error of %q\n%s", arguments, stderr)
 	}
 	return stdout + stderr
 }
 
 // assertFilesUnchanged fails the test if a file was changed, removed or created, except under
 // allowedPaths.
-func (w *shellSandbox) assertFilesUnchanged(allowedPaths ...string) {
-	w.Helper()
-	after := w.readAllFiles()
+func (s *shellSandbox) assertFilesUnchanged(allowedPaths ...string) {
+	s.Helper()
+	after := s.readAllFiles()
 	maps.DeleteFunc(after, func(file, _ string) bool {
 		return slices.ContainsFunc(allowedPaths, func(place string) bool { return strings.HasPrefix(file, filepath.Join("/home", place)) })
 	})
-	if !maps.Equal(after, w.initialFiles) {
-		w.Errorf("files before: %q\nfiles after: %q", slices.Sorted(maps.Keys(w.initialFiles)), slices.Sorted(maps.Keys(after)))
+	if !maps.Equal(after, s.initialFiles) {
+		s.Errorf("files before: %q\nfiles after: %q", slices.Sorted(maps.Keys(s.initialFiles)), slices.Sorted(maps.Keys(after)))
 	}
 }
 

@@ -104,8 +104,8 @@ const maxUnreadableNamed = 3
 
 // readSeries reads each capture that differs from the one before it, to learn its cluster and its
 // time. It retains none of them. The error is about the configuration.
-func (c *invocation) readSeries(captures []load.Capture) (timeline.Series, error) {
-	samples, isUnusable := c.unusableSamples(captures)
+func (inv *invocation) readSeries(captures []load.Capture) (timeline.Series, error) {
+	samples, isUnusable := inv.unusableSamples(captures)
 	var repeats load.RepeatDetector
 	var previous *timeline.Sample
 	distinct := make(map[string]load.Capture)
@@ -115,23 +115,25 @@ func (c *invocation) readSeries(captures []load.Capture) (timeline.Series, error
 		case repeats.IsRepeat(capture):
 			samples = append(samples, previous.Repeat(capture.Name))
 		default:
-			previous = c.readSample(capture)
+			previous = inv.readSample(capture)
 			samples = append(samples, previous)
 			distinct[capture.Name] = capture
 		}
 		capture.Release()
 	}
 	isDistinct := func(capture load.Capture) bool { return distinct[capture.Name].Name != "" }
-	checker, err := c.newCaptureChecker(lists.Filter(captures, isDistinct), cluster.Release{})
-	check := func(name string) (*analyze.Result, error) { return c.checkSample(checker, distinct[name]) }
+	checker, err := inv.newCaptureChecker(lists.Filter(captures, isDistinct), cluster.Release{})
+	check := func(name string) (*analyze.Result, error) { return inv.checkSample(checker, distinct[name]) }
 	return timeline.Series{Samples: samples, Check: check, Rules: rules.All()}, err
 }
 
 // unusableSamples returns a sample for each unusable input that may belong to a dated series of
 // captures, and the set of their names.
-func (c *invocation) unusableSamples(captures []load.Capture) (samples []*timeline.Sample, isUnusable map[string]bool) {
+func (inv *invocation) unusableSamples(
+	captures []load.Capture,
+) (samples []*timeline.Sample, isUnusable map[string]bool) {
 	isUnusable = make(map[string]bool)
-	for _, failure := range c.unusable {
+	for _, failure := range inv.unusable {
 		name := string(failure.Capture)
 		_, isDated := dated.Parse(name)
 		mayBeInSeries := isDated && len(captures) > 0 && !strings.Contains(name, ".log")
@@ -144,7 +146,7 @@ func (c *invocation) unusableSamples(captures []load.Capture) (samples []*timeli
 }
 
 // checkSample reads a capture of a series again, checks it, and releases it.
-func (c *invocation) checkSample(checker *captureChecker, found load.Capture) (*analyze.Result, error) {
+func (inv *invocation) checkSample(checker *captureChecker, found load.Capture) (*analyze.Result, error) {
 	defer found.Release()
 	capture, err := load.Read(found)
 	if err != nil {
@@ -152,23 +154,23 @@ func (c *invocation) checkSample(checker *captureChecker, found load.Capture) (*
 	}
 	result := checker.check(capture)
 	if result.Outcome.Cause == outcome.Crashed {
-		c.raiseExitCode(exitCrashed)
+		inv.raiseExitCode(exitCrashed)
 		return nil, errors.New(result.Outcome.Reason)
 	}
 	return &result.Result, nil
 }
 
 // readSample reads a capture, and reports it as unusable if that fails in whole or in part.
-func (c *invocation) readSample(found load.Capture) *timeline.Sample {
+func (inv *invocation) readSample(found load.Capture) *timeline.Sample {
 	report := func(err error) {
-		c.reportUnusable(&load.PathError{Path: found.Name, Depth: strings.Count(found.Name, "/") + 1, Err: err})
+		inv.reportUnusable(&load.PathError{Path: found.Name, Depth: strings.Count(found.Name, "/") + 1, Err: err})
 	}
 	capture, err := load.Read(found)
 	if err != nil {
 		report(err)
 		return timeline.UnreadableSample(found.Name, err.Error())
 	}
-	c.recordNewerRelease(capture.NewerRelease())
+	inv.recordNewerRelease(capture.NewerRelease())
 	if capture.HasOnlySettings() {
 		return timeline.UnreadableSample(found.Name, "it has only server configurations")
 	}

@@ -43,12 +43,12 @@ func readExports(t *testing.T) (healthy, removed, other twoDocuments) {
 }
 
 // writeTo replaces the directory dir with the export.
-func (export twoDocuments) writeTo(t rapid.TB, dir string) {
+func (d twoDocuments) writeTo(t rapid.TB, dir string) {
 	t.Helper()
 	if err := errors.Join(os.RemoveAll(dir), os.MkdirAll(dir, 0o700)); err != nil {
 		t.Fatal(err)
 	}
-	for name, content := range export {
+	for name, content := range d {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}

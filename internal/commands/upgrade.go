@@ -94,26 +94,26 @@ func validateFeatures(features []string) error {
 
 // writeUpgradeReport writes decision to all outputs. The formats for CI systems receive only its
 // findings.
-func (c *invocation) writeUpgradeReport(decision *upgrade.Report, root string) error {
+func (inv *invocation) writeUpgradeReport(decision *upgrade.Report, root string) error {
 	allRules := slices.Concat(rules.All(), upgrade.GateRules())
-	options := format.Options{Tool: toolInfo, Text: c.textStyle(), Rules: allRules}
+	options := format.Options{Tool: toolInfo, Text: inv.textStyle(), Rules: allRules}
 	options.Text.MinSeverity = lint.Note
-	if err := c.openOutputs(options); err != nil {
+	if err := inv.openOutputs(options); err != nil {
 		return err
 	}
 	answer := upgrade.Printable(decision)
 	result := decision.AsResult()
 	answer.Outcome = result.Outcome
-	c.raiseExitCode(exitCodeOf(result.Outcome))
-	result.Path, result.Archive = reportPaths(root, c.inputs[0])
+	inv.raiseExitCode(exitCodeOf(result.Outcome))
+	result.Path, result.Archive = reportPaths(root, inv.inputs[0])
 	if root == "" {
-		result.LocalPath = localPath(c.inputs[0])
+		result.LocalPath = localPath(inv.inputs[0])
 	}
 	var total report.Tally
 	total.Add(&result.Result)
-	c.printSummaryIfRedirected(answer.Summary)
+	inv.printSummaryIfRedirected(answer.Summary)
 	var errs *multierror.Error
-	for _, o := range c.outputs {
+	for _, o := range inv.outputs {
 		if o.format.WriteAnswer != nil {
 			errs = multierror.Append(errs, o.format.WriteAnswer(o.writer, o.options, answer))
 			continue

@@ -216,12 +216,12 @@ var denyAll = &fieldRule{allowed: regexp.MustCompile(`^$`)}
 
 // forSetting returns the rule for a Restate setting, selected by its full name, its key or its
 // value type. It returns denyAll if the setting is unknown or unlisted.
-func (l ruleSet) forSetting(name string) *fieldRule {
+func (s ruleSet) forSetting(name string) *fieldRule {
 	known := serverconfig.LookupSetting(name)
 	if known == nil {
 		return denyAll
 	}
-	return cmp.Or(l[name], l[settingKey(name)], l["<"+typePrefixPattern.FindString(known.Type)+">"], denyAll)
+	return cmp.Or(s[name], s[settingKey(name)], s["<"+typePrefixPattern.FindString(known.Type)+">"], denyAll)
 }
 
 // settingKey returns the last segment of a dotted setting name.

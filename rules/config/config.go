@@ -138,28 +138,28 @@ type validator struct {
 	mistakes []*Mistake
 }
 
-func (c *validator) addMistake(pos Position, message string, args ...any) {
-	c.mistakes = append(c.mistakes, &Mistake{c.file.Name, pos, fmt.Sprintf(message, args...)})
+func (v *validator) addMistake(pos Position, message string, args ...any) {
+	v.mistakes = append(v.mistakes, &Mistake{v.file.Name, pos, fmt.Sprintf(message, args...)})
 }
 
 // err returns the mistakes, sorted by position. Beyond maxReportedMistakes, it only counts them.
-func (c *validator) err() error {
-	slices.SortFunc(c.mistakes, func(a, b *Mistake) int {
+func (v *validator) err() error {
+	slices.SortFunc(v.mistakes, func(a, b *Mistake) int {
 		return cmp.Or(cmp.Compare(a.Line, b.Line), cmp.Compare(a.Column, b.Column), cmp.Compare(a.Message, b.Message))
 	})
 	errs := &multierror.Error{ErrorFormat: func(list []error) string { return errors.Join(list...).Error() }}
-	for _, mistake := range c.mistakes[:min(len(c.mistakes), maxReportedMistakes)] {
+	for _, mistake := range v.mistakes[:min(len(v.mistakes), maxReportedMistakes)] {
 		errs = multierror.Append(errs, mistake)
 	}
-	if omitted := len(c.mistakes) - maxReportedMistakes; omitted > 0 {
-		errs = multierror.Append(errs, &Mistake{File: c.file.Name, Message: fmt.Sprintf("and %d more", omitted)})
+	if omitted := len(v.mistakes) - maxReportedMistakes; omitted > 0 {
+		errs = multierror.Append(errs, &Mistake{File: v.file.Name, Message: fmt.Sprintf("and %d more", omitted)})
 	}
 	return errs.ErrorOrNil()
 }
 
 // checkOneOf adds a mistake if value is not in allowed. kind describes the allowed values in the
 // message, such as "a severity".
-func (c *validator) checkOneOf(pos Position, value, kind string, allowed []string) {
+func (v *validator) checkOneOf(pos Position, value, kind string, allowed []string) {
 	if slices.Contains(allowed, value) {
 		return
 	}
@@ -168,12 +168,12 @@ func (c *validator) checkOneOf(pos Position, value, kind string, allowed []strin
 	if hint == "" && len(allowed) > 0 && len(allowed) <= maxListedChoices {
 		hint = "; choose one of " + strings.Join(allowed, ", ")
 	}
-	c.addMistake(pos, "%q is not %s%s", value, kind, hint)
+	v.addMistake(pos, "%q is not %s%s", value, kind, hint)
 }
 
-func (c *validator) checkRequired(pos Position, key, text string) {
+func (v *validator) checkRequired(pos Position, key, text string) {
 	if strings.TrimSpace(text) == "" {
-		c.addMistake(pos, "%q is missing", key)
+		v.addMistake(pos, "%q is missing", key)
 	}
 }
 
@@ -181,59 +181,59 @@ const severityOff = "off"
 
 var severityNames = []string{"error", "warning", "note", severityOff}
 
-func (c *validator) checkRule(id string, entry Located[RuleConfig]) {
+func (v *validator) checkRule(id string, entry Located[RuleConfig]) {
 	if entry.Value.Severity != "" {
-		c.checkOneOf(entry.Position, entry.Value.Severity, "a severity", severityNames)
+		v.checkOneOf(entry.Position, entry.Value.Severity, "a severity", severityNames)
 	}
 	if strings.ContainsAny(id, `*?[\`) {
-		c.addMistake(entry.Position, "%q is a pattern, but \"rules\" takes only rule ids; list each rule", id)
+		v.addMistake(entry.Position, "%q is a pattern, but \"rules\" takes only rule ids; list each rule", id)
 		return
 	}
-	rule := lists.FindFirst(c.file.knownRules(), func(rule *lint.Rule) bool { return rule.ID == id })
+	rule := lists.FindFirst(v.file.knownRules(), func(rule *lint.Rule) bool { return rule.ID == id })
 	if rule == nil {
-		c.checkRulePattern(entry.Position, id)
+		v.checkRulePattern(entry.Position, id)
 		return
 	}
 	for name, value := range entry.Value.Options {
 		if option := rule.Option(name); option == nil {
 			names := lists.Map(rule.Options, func(o lint.Option) string { return o.Name })
-			c.checkOneOf(entry.Position, name, "an option of "+id, names)
+			v.checkOneOf(entry.Position, name, "an option of "+id, names)
 		} else if value < option.Min || value > option.Max {
-			c.addMistake(entry.Position, "%s must be between %d and %d", name, option.Min, option.Max)
+			v.addMistake(entry.Position, "%s must be between %d and %d", name, option.Min, option.Max)
 		}
 	}
 }
 
 // checkRulePattern adds a mistake if pattern is malformed or matches no rule id.
-func (c *validator) checkRulePattern(pos Position, pattern string) {
-	if len(c.file.customRules) == 0 && strings.HasPrefix(pattern, lint.CustomRulePrefix) {
+func (v *validator) checkRulePattern(pos Position, pattern string) {
+	if len(v.file.customRules) == 0 && strings.HasPrefix(pattern, lint.CustomRulePrefix) {
 		return
 	}
-	if _, err := rules.Matching(c.file.knownRules(), pattern); err != nil {
-		c.addMistake(pos, "%v", err)
+	if _, err := rules.Matching(v.file.knownRules(), pattern); err != nil {
+		v.addMistake(pos, "%v", err)
 	}
 }
 
 // checkProfile validates the profile at index i and fills in its default thresholds.
-func (c *validator) checkProfile(i int) {
-	pos := c.file.Profiles[i].Position
-	profile := &c.file.Profiles[i].Value
-	c.checkRequired(pos, "name", profile.Name)
-	c.checkRequired(pos, "summary", profile.Summary)
+func (v *validator) checkProfile(i int) {
+	pos := v.file.Profiles[i].Position
+	profile := &v.file.Profiles[i].Value
+	v.checkRequired(pos, "name", profile.Name)
+	v.checkRequired(pos, "summary", profile.Summary)
 	profile.Summary = collapseWhitespace(profile.Summary)
 	profile.FailOn = cmp.Or(profile.FailOn, "error")
 	profile.Show = cmp.Or(profile.Show, "note")
-	c.checkOneOf(pos, profile.FailOn, "a threshold", []string{"error", "warning", "note", "never"})
-	c.checkOneOf(pos, profile.Show, "a threshold", []string{"error", "warning", "note"})
+	v.checkOneOf(pos, profile.FailOn, "a threshold", []string{"error", "warning", "note", "never"})
+	v.checkOneOf(pos, profile.Show, "a threshold", []string{"error", "warning", "note"})
 	for _, pattern := range slices.Concat(profile.Rules, profile.Skip) {
-		c.checkRulePattern(pos, pattern)
+		v.checkRulePattern(pos, pattern)
 	}
 	for _, kind := range profile.Documents {
-		c.checkOneOf(pos, string(kind), "a document", requiredDocumentKinds())
+		v.checkOneOf(pos, string(kind), "a document", requiredDocumentKinds())
 	}
-	earlierNames := c.file.ProfileNames()[:len(analyze.Profiles())+i]
+	earlierNames := v.file.ProfileNames()[:len(analyze.Profiles())+i]
 	if slices.Contains(earlierNames, profile.Name) {
-		c.addMistake(pos, "the profile %q is already defined", profile.Name)
+		v.addMistake(pos, "the profile %q is already defined", profile.Name)
 	}
 }
 
@@ -254,23 +254,23 @@ func requiredDocumentKinds() (kinds []string) {
 
 // checkSuppression records the mistakes in entry, and collapses the white space in its reason and
 // owner.
-func (c *validator) checkSuppression(entry *Located[Suppression]) {
+func (v *validator) checkSuppression(entry *Located[Suppression]) {
 	pos := entry.Position
 	suppression := &entry.Value
-	c.checkRequired(pos, "rule", suppression.Rule)
-	c.checkRequired(pos, "reason", suppression.Reason)
+	v.checkRequired(pos, "rule", suppression.Rule)
+	v.checkRequired(pos, "reason", suppression.Reason)
 	suppression.Reason = collapseWhitespace(suppression.Reason)
 	suppression.Owner = collapseWhitespace(suppression.Owner)
 	if _, isRetired := lint.FindRetired(suppression.Rule); suppression.Rule != "" && !isRetired {
-		c.checkRulePattern(pos, suppression.Rule)
+		v.checkRulePattern(pos, suppression.Rule)
 	}
 	for _, pattern := range []string{suppression.Entity, suppression.Capture} {
 		if err := validatePattern(pattern); err != nil {
-			c.addMistake(pos, "%q is not a valid pattern: %v", pattern, err)
+			v.addMistake(pos, "%q is not a valid pattern: %v", pattern, err)
 		}
 	}
 	if _, err := time.Parse(time.DateOnly, suppression.Expires); suppression.Expires != "" && err != nil {
-		c.addMistake(pos, "%q is not a date such as 2027-01-31", suppression.Expires)
+		v.addMistake(pos, "%q is not a date such as 2027-01-31", suppression.Expires)
 	}
 }
 

@@ -40,12 +40,12 @@ type Position struct{ Line, Column int }
 
 // Error returns "file:line:column: message", with control characters escaped. The position is
 // omitted if it is zero.
-func (p *Mistake) Error() string {
+func (m *Mistake) Error() string {
 	position := ""
-	if p.Line > 0 {
-		position = fmt.Sprintf(":%d:%d", p.Line, p.Column)
+	if m.Line > 0 {
+		position = fmt.Sprintf(":%d:%d", m.Line, m.Column)
 	}
-	return escape.Sanitize(text.Untrusted(p.File).String() + position + ": " + p.Message)
+	return escape.Sanitize(text.Untrusted(m.File).String() + position + ": " + m.Message)
 }
 
 func newDecodeMistake(file string, err error) *Mistake {
@@ -230,16 +230,16 @@ type Located[T any] struct {
 }
 
 // UnmarshalYAML decodes the value and records its position.
-func (v *Located[T]) UnmarshalYAML(node ast.Node) error {
+func (l *Located[T]) UnmarshalYAML(node ast.Node) error {
 	start := node.GetToken()
 	if mapping, ok := node.(*ast.MappingNode); ok && !mapping.IsFlowStyle && len(mapping.Values) > 0 {
 		start = mapping.Values[0].Key.GetToken()
 	}
-	v.Position = positionOf(start)
-	if _, hasUnmarshaler := any(&v.Value).(yaml.NodeUnmarshaler); !hasUnmarshaler {
+	l.Position = positionOf(start)
+	if _, hasUnmarshaler := any(&l.Value).(yaml.NodeUnmarshaler); !hasUnmarshaler {
 		node = safefile.NumbersAsStrings(node)
 	}
-	return yaml.NodeToValue(node, &v.Value, yaml.Strict())
+	return yaml.NodeToValue(node, &l.Value, yaml.Strict())
 }
 
 func positionOf(t *token.Token) Position {

@@ -118,37 +118,38 @@ func literalPrefix(pattern string) string {
 // Check is diagnosis.Check with the rule settings and the unexpired suppressions of the file. An
 // entry that matches only some of the segments, logs or partitions of a finding suppresses only
 // those. target is as in analyze.Options.
-func (a *Suppressor) Check(s *evidence.Capture, selected []*lint.Rule, target cluster.Release) *diagnosis.Result {
-	options := analyze.Options{Target: target, Settings: a.file.RuleSettings(), Suppress: a.matcher(string(s.Name))}
-	result := diagnosis.Check(s, selected, options)
-	a.recordOutcomes(result)
+func (s *Suppressor) Check(capture *evidence.Capture, selected []*lint.Rule, target cluster.Release) *diagnosis.Result {
+	suppress := s.matcher(string(capture.Name))
+	options := analyze.Options{Target: target, Settings: s.file.RuleSettings(), Suppress: suppress}
+	result := diagnosis.Check(capture, selected, options)
+	s.recordOutcomes(result)
 	return result
 }
 
 // Apply applies the severities and the suppressions of the file to a finding with a set that an
 // earlier check of the named capture reported.
-func (a *Suppressor) Apply(capture string, finding *lint.Finding) {
+func (s *Suppressor) Apply(capture string, finding *lint.Finding) {
 	if rule := rules.Find(finding.Rule); rule != nil {
-		settings := a.file.RuleSettings()[finding.Rule]
+		settings := s.file.RuleSettings()[finding.Rule]
 		finding.SetSeverity(func(reported lint.Severity) lint.Severity { return rule.SeverityFor(reported, settings) })
 	}
-	if match := a.matcher(capture); match != nil {
+	if match := s.matcher(capture); match != nil {
 		match(finding)
 	}
 }
 
 // matcher returns analyze.Options.Suppress for the named capture.
-func (a *Suppressor) matcher(capture string) func(*lint.Finding) *lint.Suppression {
-	if len(a.entries) == 0 {
+func (s *Suppressor) matcher(capture string) func(*lint.Finding) *lint.Suppression {
+	if len(s.entries) == 0 {
 		return nil
 	}
 	entriesByRule := make(map[string][]*trackedSuppression)
 	return func(finding *lint.Finding) *lint.Suppression {
-		a.mu.Lock()
-		defer a.mu.Unlock()
+		s.mu.Lock()
+		defer s.mu.Unlock()
 		entries, known := entriesByRule[finding.Rule]
 		if !known {
-			entries = slices.DeleteFunc(slices.Clone(a.entries), func(entry *trackedSuppression) bool {
+			entries = slices.DeleteFunc(slices.Clone(s.entries), func(entry *trackedSuppression) bool {
 				return !entry.coversRuleAndCapture(finding.Rule, capture)
 			})
 			entriesByRule[finding.Rule] = entries
@@ -159,14 +160,14 @@ func (a *Suppressor) matcher(capture string) func(*lint.Finding) *lint.Suppressi
 
 // recordOutcomes records which entries apply to the capture of result, and whether their rules were
 // decided.
-func (a *Suppressor) recordOutcomes(result *diagnosis.Result) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
+func (s *Suppressor) recordOutcomes(result *diagnosis.Result) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	rulesByPattern := make(map[string][]*lint.Rule)
-	for _, entry := range a.entries {
+	for _, entry := range s.entries {
 		covered, known := rulesByPattern[entry.Rule]
 		if !known {
-			covered, _ = rules.Matching(a.file.knownRules(), entry.Rule) // empty for an unknown custom rule
+			covered, _ = rules.Matching(s.file.knownRules(), entry.Rule) // empty for an unknown custom rule
 			rulesByPattern[entry.Rule] = covered
 		}
 		for _, rule := range covered {
@@ -241,10 +242,10 @@ func isDecided(state analyze.RuleState) bool {
 
 // MarkUnreadable records that the named capture could not be checked, so that entries that cover it
 // are not reported as unused.
-func (a *Suppressor) MarkUnreadable(capture string) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	for _, entry := range a.entries {
+func (s *Suppressor) MarkUnreadable(capture string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, entry := range s.entries {
 		if entry.Capture == "" || matchGlob(entry.Capture, capture) {
 			entry.inconclusive = true
 		}
@@ -253,16 +254,16 @@ func (a *Suppressor) MarkUnreadable(capture string) {
 
 // Remarks returns a remark for each entry that has expired, names a retired rule, or matched no
 // finding although all rules that it covers were decided. Call it after the last Check.
-func (a *Suppressor) Remarks() (remarks []analyze.ConfigNotice) {
-	for _, entry := range a.entries {
-		if strings.HasPrefix(entry.Rule, lint.CustomRulePrefix) && len(a.file.customRules) == 0 {
+func (s *Suppressor) Remarks() (remarks []analyze.ConfigNotice) {
+	for _, entry := range s.entries {
+		if strings.HasPrefix(entry.Rule, lint.CustomRulePrefix) && len(s.file.customRules) == 0 {
 			continue // the rule did not run
 		}
 		kind, problem := entry.problem()
 		if problem == "" {
 			continue
 		}
-		remark := analyze.NewConfigNotice(kind, a.file.Name)
+		remark := analyze.NewConfigNotice(kind, s.file.Name)
 		remark.Line = entry.line
 		remark.Entry = entry.Rule + "@" + cmp.Or(entry.Entity, "*")
 		if entry.Entity != "" {

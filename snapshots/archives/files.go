@@ -69,7 +69,7 @@ type renamedInfo struct {
 	name string
 }
 
-func (n renamedInfo) Name() string { return n.name }
+func (i renamedInfo) Name() string { return i.name }
 
 // A mountEntry is the directory entry of an archive or compressed file. Its name and type are those
 // that the FS shows, not those in the base file system.

@@ -27,24 +27,24 @@ type FS struct {
 // NewFS returns an FS that wraps base.
 func NewFS(base fs.FS) *FS { return &FS{index: newIndex(base, 0, nil)} }
 
-// View returns an FS with the same files as t, which opens and releases archives independently of
-// t. It does not repeat the work of listing directories and detecting formats.
-func (t *FS) View() *FS { return &FS{index: t.index, root: t.root} }
+// View returns an FS with the same files as f, which opens and releases archives independently of
+// f. It does not repeat the work of listing directories and detecting formats.
+func (f *FS) View() *FS { return &FS{index: f.index, root: f.root} }
 
-// Release frees the memory and the temporary file of all archives that t has opened. Files in them
-// that are still open can no longer be read. t remains usable: a later access decompresses the
+// Release frees the memory and the temporary file of all archives that f has opened. Files in them
+// that are still open can no longer be read. f remains usable: a later access decompresses the
 // archive again.
-func (t *FS) Release() {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for mounted, contents := range t.opened {
-		t.index.rememberReadErrors(mounted, contents.ReadErrors())
+func (f *FS) Release() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for mounted, contents := range f.opened {
+		f.index.rememberReadErrors(mounted, contents.ReadErrors())
 	}
-	if t.storage != nil {
-		t.storage.close()
+	if f.storage != nil {
+		f.storage.close()
 	}
-	t.opened = nil
-	t.storage = nil
+	f.opened = nil
+	f.storage = nil
 }
 
 // ErrNotArchive is returned by OpenArchive for a file that is neither an archive nor compressed.
@@ -52,14 +52,14 @@ var ErrNotArchive = errors.New("not an archive")
 
 // OpenArchive returns the contents of the archive name in the base file system, whatever its
 // extension. For a compressed file, contents has one file and single is true. Like a View, contents
-// is released independently of t.
+// is released independently of f.
 //
 // The error is ErrNotArchive if the file is neither an archive nor compressed. Any other error
 // means that it is unreadable or in an unsupported format.
-func (t *FS) OpenArchive(name string) (contents *FS, single bool, err error) {
-	t.index.mu.Lock()
-	defer t.index.mu.Unlock()
-	file, err := t.index.probe(name)
+func (f *FS) OpenArchive(name string) (contents *FS, single bool, err error) {
+	f.index.mu.Lock()
+	defer f.index.mu.Unlock()
+	file, err := f.index.probe(name)
 	switch {
 	case err != nil:
 		return nil, false, err
@@ -69,60 +69,60 @@ func (t *FS) OpenArchive(name string) (contents *FS, single bool, err error) {
 		return nil, false, ErrNotArchive
 	}
 	contents = &FS{
-		index: newIndex(t.index.base, t.index.depth, t.index.budget),
+		index: newIndex(f.index.base, f.index.depth, f.index.budget),
 		root:  &mount{probedFile: file, path: ".", isDir: true},
 	}
 	return contents, file.format.container == noContainer, nil
 }
 
 // contents returns the members of a mounted archive, and opens it if necessary. The extracted
-// content goes to t.storage, which nested archives share.
-func (t *FS) contents(mounted *mount) *FS {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if contents := t.opened[mounted]; contents != nil {
+// content goes to f.storage, which nested archives share.
+func (f *FS) contents(mounted *mount) *FS {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if contents := f.opened[mounted]; contents != nil {
 		return contents
 	}
-	if t.opened == nil {
-		t.opened = make(map[*mount]*FS)
+	if f.opened == nil {
+		f.opened = make(map[*mount]*FS)
 	}
-	if t.storage == nil {
-		t.storage = new(storage)
+	if f.storage == nil {
+		f.storage = new(storage)
 	}
 	// The budget limits the extracted bytes and members. A nested archive uses up that of the
 	// outermost one, which starts with a fresh copy each time it is opened.
-	budget := t.index.budget
+	budget := f.index.budget
 	if isOutermost := budget == nil; isOutermost {
 		budget = mounted.budget.clone()
 	}
-	members := openArchive(t.index.base, mounted.name, mounted.format, budget, t.storage)
-	t.opened[mounted] = &FS{index: newIndex(members, t.index.depth+1, budget), storage: t.storage}
-	return t.opened[mounted]
+	members := openArchive(f.index.base, mounted.name, mounted.format, budget, f.storage)
+	f.opened[mounted] = &FS{index: newIndex(members, f.index.depth+1, budget), storage: f.storage}
+	return f.opened[mounted]
 }
 
-// resolve is index.resolve for a path in t.
-func (t *FS) resolve(name string) (mounted *mount, rest string) {
-	if t.root != nil {
-		return t.root, name
+// resolve is index.resolve for a path in f.
+func (f *FS) resolve(name string) (mounted *mount, rest string) {
+	if f.root != nil {
+		return f.root, name
 	}
-	return t.index.resolve(name)
+	return f.index.resolve(name)
 }
 
 // locate returns the file system that contains name, and the path in that file system. operation
 // is the Op of any fs.PathError.
-func (t *FS) locate(operation, name string) (fs.FS, string, error) {
+func (f *FS) locate(operation, name string) (fs.FS, string, error) {
 	if !fs.ValidPath(name) {
 		return nil, "", &fs.PathError{Op: operation, Path: name, Err: fs.ErrInvalid}
 	}
-	mounted, rest := t.resolve(name)
+	mounted, rest := f.resolve(name)
 	switch {
 	case mounted == nil:
-		return t.index.base, name, nil
+		return f.index.base, name, nil
 	case mounted.isDir:
-		return t.contents(mounted), rest, nil
+		return f.contents(mounted), rest, nil
 	}
 	// A compressed file is an archive with one member.
-	members := t.contents(mounted).index.base
+	members := f.contents(mounted).index.base
 	entries, err := fs.ReadDir(members, ".")
 	if err != nil || len(entries) != 1 || rest != "." {
 		return nil, "", &fs.PathError{Op: operation, Path: name, Err: fs.ErrNotExist}
@@ -131,19 +131,19 @@ func (t *FS) locate(operation, name string) (fs.FS, string, error) {
 }
 
 // IsArchive reports whether the directory name is a tar or zip archive.
-func (t *FS) IsArchive(name string) bool {
-	mounted, rest := t.resolve(name)
+func (f *FS) IsArchive(name string) bool {
+	mounted, rest := f.resolve(name)
 	if mounted == nil || !mounted.isDir {
 		return false
 	}
-	return rest == "." || t.contents(mounted).IsArchive(rest)
+	return rest == "." || f.contents(mounted).IsArchive(rest)
 }
 
 // FirstFile returns the path of the first regular file in the outermost archive name, without
 // opening the archive. It returns "" unless name is a tar archive whose first 8 KiB name such a
 // file.
-func (t *FS) FirstFile(name string) string {
-	mounted, rest := t.resolve(name)
+func (f *FS) FirstFile(name string) string {
+	mounted, rest := f.resolve(name)
 	if mounted == nil || rest != "." {
 		return ""
 	}
@@ -151,25 +151,25 @@ func (t *FS) FirstFile(name string) string {
 }
 
 // Open implements fs.FS. It opens only regular files and directories.
-func (t *FS) Open(name string) (fs.File, error) {
-	file, _, err := t.OpenRegular(name)
+func (f *FS) Open(name string) (fs.File, error) {
+	file, _, err := f.OpenRegular(name)
 	if err == nil {
 		return file, nil
 	}
-	if info, _ := t.Stat(name); info != nil && info.IsDir() {
-		entries, err := t.ReadDir(name)
+	if info, _ := f.Stat(name); info != nil && info.IsDir() {
+		entries, err := f.ReadDir(name)
 		return &openDir{NewMemFile(name, nil), info, entries}, err
 	}
 	return nil, err
 }
 
 // OpenRegular opens a regular file and returns its size in bytes; see text.OpenRegular.
-func (t *FS) OpenRegular(name string) (file fs.File, size int64, err error) {
-	fsys, inner, err := t.locate("open", name)
+func (f *FS) OpenRegular(name string) (file fs.File, size int64, err error) {
+	fsys, inner, err := f.locate("open", name)
 	if err != nil {
 		return nil, 0, err
 	}
-	if t.index.hasNoSpecialFiles(path.Dir(name)) {
+	if f.index.hasNoSpecialFiles(path.Dir(name)) {
 		file, size, err = openThenStat(fsys, inner)
 	} else {
 		file, size, err = text.OpenRegular(fsys, inner)
@@ -202,8 +202,8 @@ func openThenStat(fsys fs.FS, name string) (fs.File, int64, error) {
 }
 
 // Stat implements fs.StatFS. If name is an archive or lies in one, the archive is opened.
-func (t *FS) Stat(name string) (fs.FileInfo, error) {
-	fsys, inner, err := t.locate("stat", name)
+func (f *FS) Stat(name string) (fs.FileInfo, error) {
+	fsys, inner, err := f.locate("stat", name)
 	if err != nil {
 		return nil, err
 	}
@@ -216,18 +216,18 @@ func (t *FS) Stat(name string) (fs.FileInfo, error) {
 
 // ReadDir lists a directory or an archive. It probes the format of every regular file that does not
 // have one of the usual extensions of text files.
-func (t *FS) ReadDir(name string) ([]fs.DirEntry, error) {
-	if mounted, rest := t.resolve(name); mounted != nil {
+func (f *FS) ReadDir(name string) ([]fs.DirEntry, error) {
+	if mounted, rest := f.resolve(name); mounted != nil {
 		if !mounted.isDir {
 			return nil, &fs.PathError{Op: "readdir", Path: name, Err: errors.New("not a directory")}
 		}
-		return t.contents(mounted).ReadDir(rest)
+		return f.contents(mounted).ReadDir(rest)
 	}
-	t.index.mu.Lock()
-	defer t.index.mu.Unlock()
-	entries, mounts, err := t.index.scan(name)
+	f.index.mu.Lock()
+	defer f.index.mu.Unlock()
+	entries, mounts, err := f.index.scan(name)
 	for _, mounted := range mounts {
-		entries = append(entries, mountEntry{t, mounted})
+		entries = append(entries, mountEntry{f, mounted})
 	}
 	slices.SortFunc(entries, func(a, b fs.DirEntry) int { return cmp.Compare(a.Name(), b.Name()) })
 	return entries, err

@@ -60,30 +60,30 @@ func newIndex(base fs.FS, depth int, budget *extractionBudget) *index {
 }
 
 // probe detects the format of the file name in the base file system, and remembers the result.
-// The caller must hold x.mu.
-func (x *index) probe(name string) (*probedFile, error) {
-	if file := x.probed[name]; file != nil {
+// The caller must hold idx.mu.
+func (idx *index) probe(name string) (*probedFile, error) {
+	if file := idx.probed[name]; file != nil {
 		return file, nil
 	}
-	size, err := text.RegularSize(fs.Stat(x.base, name)) // opening a named pipe could block forever
+	size, err := text.RegularSize(fs.Stat(idx.base, name)) // opening a named pipe could block forever
 	if err != nil {
 		return nil, err
 	}
-	file := &probedFile{name: name, budget: x.budget}
+	file := &probedFile{name: name, budget: idx.budget}
 	if file.budget == nil {
 		file.budget = newBudget(size)
 	}
 	if size > 0 {
-		file.format, err = detectFormat(x.base, name, file.budget)
+		file.format, err = detectFormat(idx.base, name, file.budget)
 		if err != nil {
 			return nil, err
 		}
 	}
-	if file.format.canOpen() && x.depth == maxNestingDepth {
-		x.tooDeep = append(x.tooDeep, ReadError{name, errNestedTooDeep})
+	if file.format.canOpen() && idx.depth == maxNestingDepth {
+		idx.tooDeep = append(idx.tooDeep, ReadError{name, errNestedTooDeep})
 		file.format = format{}
 	}
-	x.probed[name] = file
+	idx.probed[name] = file
 	return file, nil
 }
 
@@ -96,20 +96,20 @@ var textExtensions = []string{
 
 // scan lists the directory dir of the base file system. It returns the archives and compressed
 // files as mounts, and all other entries as plain. After an error, the results may be partial. The
-// caller must hold x.mu.
-func (x *index) scan(dir string) (plain []fs.DirEntry, mounts []*mount, err error) {
-	entries, err := fs.ReadDir(x.base, dir)
+// caller must hold idx.mu.
+func (idx *index) scan(dir string) (plain []fs.DirEntry, mounts []*mount, err error) {
+	entries, err := fs.ReadDir(idx.base, dir)
 	if err != nil && len(entries) == 0 {
 		return nil, nil, err
 	}
-	x.scannedDirs[dir] = !slices.ContainsFunc(entries, isSpecial)
+	idx.scannedDirs[dir] = !slices.ContainsFunc(entries, isSpecial)
 	isTaken := make(map[string]bool, len(entries))
 	for _, entry := range entries {
 		isTaken[entry.Name()] = true
 	}
 	plain = entries[:0]
 	for _, entry := range entries {
-		m := x.mountEntry(dir, entry, isTaken)
+		m := idx.mountEntry(dir, entry, isTaken)
 		if m == nil {
 			plain = append(plain, entry)
 		} else {
@@ -124,11 +124,11 @@ func isSpecial(entry fs.DirEntry) bool { return !entry.IsDir() && !entry.Type().
 
 // mountEntry returns the mount for an entry of dir, or nil if the entry is neither an archive nor
 // compressed. isTaken has the names that are in use in dir, and gets that of the mount.
-func (x *index) mountEntry(dir string, entry fs.DirEntry, isTaken map[string]bool) *mount {
+func (idx *index) mountEntry(dir string, entry fs.DirEntry, isTaken map[string]bool) *mount {
 	if entry.IsDir() || slices.Contains(textExtensions, path.Ext(entry.Name())) {
 		return nil
 	}
-	file, err := x.probe(path.Join(dir, entry.Name()))
+	file, err := idx.probe(path.Join(dir, entry.Name()))
 	if err != nil || !file.format.canOpen() {
 		return nil // an unreadable file fails again when it is opened
 	}
@@ -137,28 +137,28 @@ func (x *index) mountEntry(dir string, entry fs.DirEntry, isTaken map[string]boo
 		isTaken[shortName] = true
 		m.path = path.Join(dir, shortName)
 	}
-	if x.mounts[m.path] == nil {
-		x.mounts[m.path] = m
+	if idx.mounts[m.path] == nil {
+		idx.mounts[m.path] = m
 	}
-	return x.mounts[m.path]
+	return idx.mounts[m.path]
 }
 
 // resolve returns the outermost archive or compressed file on the path name, and the rest of the
 // path within it. If there is none, it returns nil and name.
-func (x *index) resolve(name string) (m *mount, rest string) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
+func (idx *index) resolve(name string) (m *mount, rest string) {
+	idx.mu.Lock()
+	defer idx.mu.Unlock()
 	dir := "."
 	end := -1 // of dir in name
 	for element := range strings.SplitSeq(name, "/") {
-		if _, isScanned := x.scannedDirs[dir]; !isScanned {
-			if _, _, err := x.scan(dir); err != nil {
+		if _, isScanned := idx.scannedDirs[dir]; !isScanned {
+			if _, _, err := idx.scan(dir); err != nil {
 				break
 			}
 		}
 		end += len("/") + len(element)
 		dir = name[:end]
-		if m := x.mounts[dir]; m != nil {
+		if m := idx.mounts[dir]; m != nil {
 			return m, cmp.Or(strings.TrimPrefix(name[end:], "/"), ".")
 		}
 	}
@@ -166,8 +166,8 @@ func (x *index) resolve(name string) (m *mount, rest string) {
 }
 
 // hasNoSpecialFiles reports whether dir is known to be free of links, pipes and devices.
-func (x *index) hasNoSpecialFiles(dir string) bool {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	return x.scannedDirs[dir]
+func (idx *index) hasNoSpecialFiles(dir string) bool {
+	idx.mu.Lock()
+	defer idx.mu.Unlock()
+	return idx.scannedDirs[dir]
 }

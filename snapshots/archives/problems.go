@@ -38,15 +38,15 @@ type ReadError struct {
 	Err error
 }
 
-// ReadErrors returns the read errors of the archives that t has open, and of those that t or one of
+// ReadErrors returns the read errors of the archives that f has open, and of those that f or one of
 // its views has released. They are sorted by path.
-func (t *FS) ReadErrors() []ReadError { return t.ReadErrorsAround(".") }
+func (f *FS) ReadErrors() []ReadError { return f.ReadErrorsAround(".") }
 
 // ReadErrorsAround is like ReadErrors, but only asks the archives that contain the directory dir or
 // lie below it.
-func (t *FS) ReadErrorsAround(dir string) []ReadError {
+func (f *FS) ReadErrorsAround(dir string) []ReadError {
 	var readErrors []ReadError
-	for mounted, inArchive := range t.readErrorsByMount(dir) {
+	for mounted, inArchive := range f.readErrorsByMount(dir) {
 		for _, readErr := range inArchive {
 			if !mounted.isDir {
 				readErr.Path = "." // report the content under the name of the compressed file
@@ -54,21 +54,21 @@ func (t *FS) ReadErrorsAround(dir string) []ReadError {
 			readErrors = append(readErrors, ReadError{path.Join(mounted.path, readErr.Path), readErr.Err})
 		}
 	}
-	readErrors = append(readErrors, t.index.ownReadErrors()...)
+	readErrors = append(readErrors, f.index.ownReadErrors()...)
 	slices.SortStableFunc(readErrors, func(a, b ReadError) int { return cmp.Compare(a.Path, b.Path) })
 	return readErrors
 }
 
 // readErrorsByMount returns the read errors of each archive that contains dir or lies below it,
 // with paths that are relative to the archive.
-func (t *FS) readErrorsByMount(dir string) map[*mount][]ReadError {
-	if mounted, rest := t.resolve(dir); mounted != nil {
-		return map[*mount][]ReadError{mounted: t.contents(mounted).ReadErrorsAround(rest)}
+func (f *FS) readErrorsByMount(dir string) map[*mount][]ReadError {
+	if mounted, rest := f.resolve(dir); mounted != nil {
+		return map[*mount][]ReadError{mounted: f.contents(mounted).ReadErrorsAround(rest)}
 	}
-	byMount := t.index.releasedReadErrors(dir)
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for mounted, contents := range t.opened {
+	byMount := f.index.releasedReadErrors(dir)
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for mounted, contents := range f.opened {
 		if mounted.isBelow(dir) {
 			byMount[mounted] = contents.ReadErrors()
 		}
@@ -83,20 +83,20 @@ func (m *mount) isBelow(dir string) bool {
 }
 
 // rememberReadErrors records the read errors of a mounted archive, which is being released.
-func (x *index) rememberReadErrors(mounted *mount, readErrors []ReadError) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
+func (idx *index) rememberReadErrors(mounted *mount, readErrors []ReadError) {
+	idx.mu.Lock()
+	defer idx.mu.Unlock()
 	if len(readErrors) > 0 {
-		x.released[mounted] = readErrors
+		idx.released[mounted] = readErrors
 	}
 }
 
 // releasedReadErrors returns what rememberReadErrors has recorded for the archives below dir.
-func (x *index) releasedReadErrors(dir string) map[*mount][]ReadError {
-	x.mu.Lock()
-	defer x.mu.Unlock()
+func (idx *index) releasedReadErrors(dir string) map[*mount][]ReadError {
+	idx.mu.Lock()
+	defer idx.mu.Unlock()
 	byMount := make(map[*mount][]ReadError)
-	for mounted, readErrors := range x.released {
+	for mounted, readErrors := range idx.released {
 		if mounted.isBelow(dir) {
 			byMount[mounted] = readErrors
 		}
@@ -106,38 +106,38 @@ func (x *index) releasedReadErrors(dir string) map[*mount][]ReadError {
 
 // ownReadErrors returns the read errors of the base file system, if that is an archive, without
 // those of the archives in it.
-func (x *index) ownReadErrors() []ReadError {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	if a, ok := x.base.(*archive); ok {
-		return slices.Concat(x.tooDeep, a.readErrors)
+func (idx *index) ownReadErrors() []ReadError {
+	idx.mu.Lock()
+	defer idx.mu.Unlock()
+	if a, ok := idx.base.(*archive); ok {
+		return slices.Concat(idx.tooDeep, a.readErrors)
 	}
 	return nil
 }
 
 // Err returns the reason why name, which is an archive or a compressed file by its content or its
 // extension, cannot be read completely. It returns nil if name is intact or is an ordinary file.
-func (t *FS) Err(name string) error {
-	mounted, rest := t.resolve(name)
+func (f *FS) Err(name string) error {
+	mounted, rest := f.resolve(name)
 	if mounted != nil && mounted.isDir {
-		return t.contents(mounted).Err(rest)
+		return f.contents(mounted).Err(rest)
 	}
 	if mounted != nil {
-		if readErrors := t.contents(mounted).ReadErrors(); len(readErrors) > 0 {
+		if readErrors := f.contents(mounted).ReadErrors(); len(readErrors) > 0 {
 			return readErrors[0].Err
 		}
 	}
-	t.index.mu.Lock()
-	defer t.index.mu.Unlock()
-	if a, ok := t.index.base.(*archive); ok && name == "." {
+	f.index.mu.Lock()
+	defer f.index.mu.Unlock()
+	if a, ok := f.index.base.(*archive); ok && name == "." {
 		return findReadError(a.readErrors, name)
 	}
-	if file := t.index.probed[name]; file != nil && file.format.unsupported != "" {
+	if file := f.index.probed[name]; file != nil && file.format.unsupported != "" {
 		return file.format.unsupportedError()
 	}
 	isOnlyNamedCompressed := mounted == nil && trimCompressionExt(name) != name
 	if hasArchiveExtension(name) || isOnlyNamedCompressed {
-		return cmp.Or(findReadError(t.index.tooDeep, name), errOnlyExtension)
+		return cmp.Or(findReadError(f.index.tooDeep, name), errOnlyExtension)
 	}
 	return nil
 }

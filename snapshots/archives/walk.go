@@ -173,5 +173,5 @@ func walkZip(readerAt io.ReaderAt, size int64, budget *extractionBudget, visit m
 // An errReader is an io.ReadCloser whose Read always returns the wrapped error.
 type errReader struct{ error }
 
-func (f errReader) Read([]byte) (int, error) { return 0, f.error }
-func (f errReader) Close() error             { return nil }
+func (r errReader) Read([]byte) (int, error) { return 0, r.error }
+func (r errReader) Close() error             { return nil }

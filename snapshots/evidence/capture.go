@@ -80,26 +80,26 @@ type Capture struct {
 // FromMetadata returns a capture that has no evidence beyond the metadata in snapshot.
 func FromMetadata(snapshot *snapshots.Snapshot) *Capture { return &Capture{Snapshot: snapshot} }
 
-func (s *Capture) ensureRepository() *repository.Repository {
-	if s.Repository == nil {
-		s.Repository = repository.New()
+func (c *Capture) ensureRepository() *repository.Repository {
+	if c.Repository == nil {
+		c.Repository = repository.New()
 	}
-	return s.Repository
+	return c.Repository
 }
 
 // IsUndecodable reports whether the stored document of the given kind is one that Restate cannot
 // decode, so that the nodes keep using an older cached copy.
-func (s *Capture) IsUndecodable(kind documents.Kind) bool {
-	document := s.Document(kind)
+func (c *Capture) IsUndecodable(kind documents.Kind) bool {
+	document := c.Document(kind)
 	if document == nil {
 		return false
 	}
-	inUse := s.Live.ReportedVersion(kind)
+	inUse := c.Live.ReportedVersion(kind)
 	if inUse != nil && inUse.Version >= document.Version {
 		return false
 	}
-	isRejectedByKnownRelease := inUse != nil && !s.Release().Oldest().IsNewerThanKnown()
-	if !s.NewerRelease().IsZero() && !isRejectedByKnownRelease {
+	isRejectedByKnownRelease := inUse != nil && !c.Release().Oldest().IsNewerThanKnown()
+	if !c.NewerRelease().IsZero() && !isRejectedByKnownRelease {
 		return false // a newer release may decode what restate-lint cannot
 	}
 	// a newer release may write unfamiliar values, so they count only if the nodes did not adopt
@@ -108,23 +108,23 @@ func (s *Capture) IsUndecodable(kind documents.Kind) bool {
 		isUnfamiliar := anomaly.Kind == text.InvalidValue || anomaly.Kind == text.UnknownValue
 		return inUse != nil && anomaly.Document == document && isUnfamiliar
 	}
-	isInvalid := slices.ContainsFunc(s.Anomalies, isRejected)
+	isInvalid := slices.ContainsFunc(c.Anomalies, isRejected)
 	switch kind {
 	case documents.PartitionTable:
-		isInvalid = isInvalid || s.hasOverlappingKeyRanges()
+		isInvalid = isInvalid || c.hasOverlappingKeyRanges()
 	case documents.BifrostConfig:
-		for log := range s.Logs.All() {
+		for log := range c.Logs.All() {
 			isInvalid = isInvalid || len(log.Defects) > 0 || slices.ContainsFunc(log.Anomalies, isRejected)
 		}
 	}
 	// Rounded numbers are an artifact of the capture, and make adjacent key ranges overlap.
 	isRounded := func(a snapshots.Anomaly) bool { return a.Document == document && a.Kind == text.RoundedNumber }
-	return isInvalid && !slices.ContainsFunc(s.Anomalies, isRounded)
+	return isInvalid && !slices.ContainsFunc(c.Anomalies, isRounded)
 }
 
-func (s *Capture) hasOverlappingKeyRanges() bool {
+func (c *Capture) hasOverlappingKeyRanges() bool {
 	byStart := func(a, b *snapshots.Partition) int { return cmp.Compare(a.Start, b.Start) }
-	partitions := slices.SortedFunc(s.Partitions.All(), byStart)
+	partitions := slices.SortedFunc(c.Partitions.All(), byStart)
 	for i := 1; i < len(partitions); i++ {
 		if partitions[i].Start <= partitions[i-1].End {
 			return true
@@ -141,19 +141,19 @@ var reasonsBySpecificity = []FailureReason{
 
 // NoResponseReason returns why the capture got no metadata and no table from any node. It returns
 // "" if the capture got some, or if no node was queried.
-func (s *Capture) NoResponseReason() FailureReason {
+func (c *Capture) NoResponseReason() FailureReason {
 	isFromNode := func(d *documents.Document) bool { return d.Kind.IsStored() || d.Kind.IsLive() }
-	if s.Nodes != nil || slices.ContainsFunc(s.Documents, isFromNode) {
+	if c.Nodes != nil || slices.ContainsFunc(c.Documents, isFromNode) {
 		return ""
 	}
 	seen := make(map[FailureReason]bool)
-	for _, observation := range s.Observations {
+	for _, observation := range c.Observations {
 		if observation.Target.ID == 0 { // only a node that has no id yet counts
 			seen[observation.Reason] = true
 		}
 	}
-	if s.Record != nil && !s.Record.anySucceeded {
-		maps.Copy(seen, s.Record.failureReasons)
+	if c.Record != nil && !c.Record.anySucceeded {
+		maps.Copy(seen, c.Record.failureReasons)
 	}
 	for _, reason := range reasonsBySpecificity {
 		if seen[reason] && reason.IsTimeout() && seen[NoLeader] {
@@ -163,7 +163,7 @@ func (s *Capture) NoResponseReason() FailureReason {
 			return reason
 		}
 	}
-	if s.Record.MetadataStoreUnresponsive() && lists.All(s.Record.Requests, func(r Request) bool { return r.Failed }) {
+	if c.Record.MetadataStoreUnresponsive() && lists.All(c.Record.Requests, func(r Request) bool { return r.Failed }) {
 		return NoControlPlane
 	}
 	return ""
@@ -171,16 +171,16 @@ func (s *Capture) NoResponseReason() FailureReason {
 
 // HasOnlySettings reports whether the capture consists solely of server configurations and
 // deployment files, which can be checked before a cluster exists.
-func (s *Capture) HasOnlySettings() bool {
-	hasSettings := len(s.Configs)+len(s.DeploymentFiles) > 0
-	hasOtherInput := len(s.Documents)+len(s.ServerLogs)+len(s.Observations)+len(s.Gaps) > 0
-	return hasSettings && !hasOtherInput && !s.HasPastedEvidence()
+func (c *Capture) HasOnlySettings() bool {
+	hasSettings := len(c.Configs)+len(c.DeploymentFiles) > 0
+	hasOtherInput := len(c.Documents)+len(c.ServerLogs)+len(c.Observations)+len(c.Gaps) > 0
+	return hasSettings && !hasOtherInput && !c.HasPastedEvidence()
 }
 
 // HasOnlyRepository reports whether all documents of the capture come from the partition snapshot
 // repository.
-func (s *Capture) HasOnlyRepository() bool {
-	return s.Repository != nil && lists.All(s.Documents, func(d *documents.Document) bool {
+func (c *Capture) HasOnlyRepository() bool {
+	return c.Repository != nil && lists.All(c.Documents, func(d *documents.Document) bool {
 		return d.Kind == documents.SnapshotRepository
 	})
 }
@@ -189,48 +189,48 @@ func (s *Capture) HasOnlyRepository() bool {
 // CompactSchema is certain. A registry in JSON shows it only if it was printed by a restatectl that
 // cannot read the compact encoding: `restate-lint export` prints both encodings as JSON, and by its
 // release notes so does restatectl 1.8.
-func (s *Capture) ShowsSchemaEncoding() bool {
+func (c *Capture) ShowsSchemaEncoding() bool {
 	switch {
-	case s.CompactSchema, s.HasNoSchema():
+	case c.CompactSchema, c.HasNoSchema():
 		return true
-	case s.Schema == nil:
+	case c.Schema == nil:
 		return false
 	}
-	hasStoredValue := slices.ContainsFunc(s.Stores, func(store *stores.Store) bool {
+	hasStoredValue := slices.ContainsFunc(c.Stores, func(store *stores.Store) bool {
 		return slices.ContainsFunc(store.Values, func(value stores.Value) bool {
-			return value.Key == s.Schema.Key() && len(value.Payload) > 0 && value.Version >= uint32(s.Schema.Version)
+			return value.Key == c.Schema.Key() && len(value.Payload) > 0 && value.Version >= uint32(c.Schema.Version)
 		})
 	})
-	isFromOldClient := s.Record != nil && !s.Record.restatectl.MayHave(cluster.ReadsCompactSchema)
+	isFromOldClient := c.Record != nil && !c.Record.restatectl.MayHave(cluster.ReadsCompactSchema)
 	return hasStoredValue || isFromOldClient
 }
 
 // CanReadSchema reports whether servers of the given release can decode the stored schema registry.
 // It returns true unless the capture shows otherwise.
-func (s *Capture) CanReadSchema(release cluster.ReleaseRange) bool {
-	return !s.CompactSchema || release.MayHave(cluster.ReadsCompactSchema)
+func (c *Capture) CanReadSchema(release cluster.ReleaseRange) bool {
+	return !c.CompactSchema || release.MayHave(cluster.ReadsCompactSchema)
 }
 
 // NoDocumentsError returns an error that explains why the snapshot has no documents, listing each
 // reason once. The message omits the name of the snapshot and, if oneFile is set, that of its only
 // file. livenessSummary is the caller's summary of Observations, or "".
-func (s *Capture) NoDocumentsError(oneFile bool, livenessSummary string) error {
-	reasons := s.describeFileGaps(oneFile)
-	if s.Pasted != nil && s.Pasted.HasEffectiveNodesets {
+func (c *Capture) NoDocumentsError(oneFile bool, livenessSummary string) error {
+	reasons := c.describeFileGaps(oneFile)
+	if c.Pasted != nil && c.Pasted.HasEffectiveNodesets {
 		reasons = append(reasons, reasonEffectiveNodesets)
 	}
-	hasOtherTables := s.Pasted != nil && !s.Pasted.HasEffectiveNodesets
-	if len(s.Observations) > 0 || hasOtherTables {
+	hasOtherTables := c.Pasted != nil && !c.Pasted.HasEffectiveNodesets
+	if len(c.Observations) > 0 || hasOtherTables {
 		reasons = append(reasons, cmp.Or(livenessSummary, reasonPartialOutput))
 	}
-	if len(reasons) == 0 && len(s.ServerLogs) > 0 {
+	if len(reasons) == 0 && len(c.ServerLogs) > 0 {
 		return errors.New("contains server logs but no capture: try restate-lint timeline")
 	}
 	message := cmp.Or(strings.Join(reasons, "; "), "contains no Restate metadata")
 	// the hint is no help with a store or a server configuration
 	isInConfig := func(gap documents.Gap) bool { return hasConfigExtension(string(gap.Source)) }
-	needsHint := len(s.Stores) == 0 && !slices.ContainsFunc(s.Gaps, isInConfig)
-	if needsHint && s.Pasted.HasAllNodes() {
+	needsHint := len(c.Stores) == 0 && !slices.ContainsFunc(c.Gaps, isInConfig)
+	if needsHint && c.Pasted.HasAllNodes() {
 		message += ". " + wording.Capitalize(missingLogsHint)
 	} else if needsHint {
 		message += ". " + wording.Capitalize(snapshots.ExportHint)
@@ -240,16 +240,16 @@ func (s *Capture) NoDocumentsError(oneFile bool, livenessSummary string) error {
 
 // describeFileGaps describes the gaps that concern a file, once for each file and reason. oneFile
 // is as for NoDocumentsError.
-func (s *Capture) describeFileGaps(oneFile bool) (descriptions []string) {
+func (c *Capture) describeFileGaps(oneFile bool) (descriptions []string) {
 	seen := make(map[string]bool)
-	for _, gap := range s.Gaps {
+	for _, gap := range c.Gaps {
 		key := string(gap.Source) + gap.Reason
 		if gap.Source == "" || seen[key] {
 			continue
 		}
 		seen[key] = true
 		concernsWholeFile := oneFile || gap.Key == ""
-		if concernsWholeFile && string(gap.Source) == path.Base(string(s.Name)) {
+		if concernsWholeFile && string(gap.Source) == path.Base(string(c.Name)) {
 			descriptions = append(descriptions, gap.Reason)
 		} else {
 			descriptions = append(descriptions, gap.String())
@@ -260,23 +260,23 @@ func (s *Capture) describeFileGaps(oneFile bool) (descriptions []string) {
 
 // StoreName returns the display name of store: its path relative to the capture, or the capture's
 // base name if the store is the capture's root directory.
-func (s *Capture) StoreName(store *stores.Store) text.Untrusted {
+func (c *Capture) StoreName(store *stores.Store) text.Untrusted {
 	if store.Name == "." {
-		return text.Untrusted(path.Base(string(s.Name)))
+		return text.Untrusted(path.Base(string(c.Name)))
 	}
 	return text.Untrusted(store.Name)
 }
 
 // storeValueName returns the source name for the value of key in store: "STORE#KEY".
-func (s *Capture) storeValueName(store *stores.Store, key string) string {
-	return string(s.StoreName(store)) + "#" + key
+func (c *Capture) storeValueName(store *stores.Store, key string) string {
+	return string(c.StoreName(store)) + "#" + key
 }
 
 // StoreOf returns the store that source was read from, or nil if source is an ordinary file.
-func (s *Capture) StoreOf(source *text.Source) *stores.Store {
-	for _, store := range s.Stores {
+func (c *Capture) StoreOf(source *text.Source) *stores.Store {
+	for _, store := range c.Stores {
 		isObjectOfStore := store.Kind == stores.ObjectStore && path.Dir(string(source.Name)) == store.Name
-		if isObjectOfStore || s.storeBySource[source] == store {
+		if isObjectOfStore || c.storeBySource[source] == store {
 			return store
 		}
 	}
@@ -285,18 +285,18 @@ func (s *Capture) StoreOf(source *text.Source) *stores.Store {
 
 // ReadErrorPos returns the position at which to report a read error of store: the document with the
 // read error's key if there is one, and otherwise the affected file, without an excerpt.
-func (s *Capture) ReadErrorPos(store *stores.Store, readErr stores.ReadError) text.Position {
-	if d := s.DocumentByKey(readErr.Key); d != nil && d.Kind.IsStored() {
+func (c *Capture) ReadErrorPos(store *stores.Store, readErr stores.ReadError) text.Position {
+	if d := c.DocumentByKey(readErr.Key); d != nil && d.Kind.IsStored() {
 		return d.Pos(d.Offset, "")
 	}
-	return text.Position{File: s.ReadErrorFile(store, readErr), Line: 1, Column: 1}
+	return text.Position{File: c.ReadErrorFile(store, readErr), Line: 1, Column: 1}
 }
 
 // ReadErrorFile returns the name of the file that a read error of store concerns, or the store's
 // name if the read error names no file.
-func (s *Capture) ReadErrorFile(store *stores.Store, readErr stores.ReadError) text.Untrusted {
+func (c *Capture) ReadErrorFile(store *stores.Store, readErr stores.ReadError) text.Untrusted {
 	if readErr.Source == "" || readErr.Source == store.Name {
-		return s.StoreName(store)
+		return c.StoreName(store)
 	}
 	return text.Untrusted(readErr.Source)
 }

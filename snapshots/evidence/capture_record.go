@@ -102,13 +102,13 @@ type EtcdConnectFailure struct {
 var etcdConnectErrorPattern = text.LazyRegexp(`grpc request error.*tcp connect error(?:", ([^\s",}]{1,60}))?`)
 
 // recordEtcdConnectFailures adds the errors of the capture record's entry to EtcdConnectFailures.
-func (m *CaptureRecord) recordEtcdConnectFailures(source *text.Source, entry *recordEntry) {
+func (rec *CaptureRecord) recordEtcdConnectFailures(source *text.Source, entry *recordEntry) {
 	for _, problem := range []gjson.Result{entry.repeatedAfter, entry.error} {
-		if problem.Str == "" || len(m.EtcdConnectFailures) == text.MaxElements {
+		if problem.Str == "" || len(rec.EtcdConnectFailures) == text.MaxElements {
 			continue
 		}
 		if match := etcdConnectErrorPattern().FindStringSubmatch(problem.Str); match != nil {
-			m.EtcdConnectFailures = append(m.EtcdConnectFailures,
+			rec.EtcdConnectFailures = append(rec.EtcdConnectFailures,
 				EtcdConnectFailure{Address: text.Untrusted(match[1]), Pos: source.Pos(int64(problem.Index), "")})
 		}
 	}
@@ -213,34 +213,34 @@ func parseRecordHeader(source *text.Source, content []byte) *CaptureRecord {
 }
 
 // recordOutcome records when and how request ended. It returns the reason of a failure, or "".
-func (m *CaptureRecord) recordOutcome(request *Request, entry *recordEntry) FailureReason {
-	if request.LatestEnd.After(m.FinishedAt) {
-		m.FinishedAt = request.LatestEnd
+func (rec *CaptureRecord) recordOutcome(request *Request, entry *recordEntry) FailureReason {
+	if request.LatestEnd.After(rec.FinishedAt) {
+		rec.FinishedAt = request.LatestEnd
 	}
 	problem := entry.error.String()
 	if request.Failed {
 		_, reason := classifyError(problem)
-		m.failureReasons[reason] = true
+		rec.failureReasons[reason] = true
 		return reason
 	}
 	// other commands only read files
 	if problem == "" && strings.HasPrefix(entry.command.String(), "restatectl ") {
-		m.anySucceeded = true
+		rec.anySucceeded = true
 	}
 	return ""
 }
 
 // addRequest sets the Key and Kind of a request for a document or table, and adds it to Requests.
 // A read from the metadata store through one node goes to StoreResponses instead.
-func (m *CaptureRecord) addRequest(request *Request, entry *recordEntry) {
+func (rec *CaptureRecord) addRequest(request *Request, entry *recordEntry) {
 	if entry.keyMatch != nil {
 		key := entry.keyMatch[1]
-		if request.Failed && m.lostEncoding == "" && lostEncodingPattern().MatchString(entry.error.String()) {
-			m.lostEncoding = documents.KindOf(key)
+		if request.Failed && rec.lostEncoding == "" && lostEncodingPattern().MatchString(entry.error.String()) {
+			rec.lostEncoding = documents.KindOf(key)
 		}
 		through, err := cluster.ParseNodeID(entry.through.String())
-		if err == nil && len(m.StoreResponses) < text.MaxElements {
-			m.addStoreResponse(through, entry)
+		if err == nil && len(rec.StoreResponses) < text.MaxElements {
+			rec.addStoreResponse(through, entry)
 			return
 		}
 		request.Key = key
@@ -250,18 +250,18 @@ func (m *CaptureRecord) addRequest(request *Request, entry *recordEntry) {
 		request.Key = documents.LivePrefix + table
 		request.Kind = documents.Kind(request.Key)
 	}
-	m.NoSnapshots = m.NoSnapshots || entry.isEmptyListing()
-	m.hasEmptyOutput = m.hasEmptyOutput || entry.empty.Bool()
+	rec.NoSnapshots = rec.NoSnapshots || entry.isEmptyListing()
+	rec.hasEmptyOutput = rec.hasEmptyOutput || entry.empty.Bool()
 	if request.Kind != "" {
-		m.Requests = append(m.Requests, *request)
+		rec.Requests = append(rec.Requests, *request)
 	}
 }
 
-func (m *CaptureRecord) addStoreResponse(through cluster.NodeID, entry *recordEntry) {
+func (rec *CaptureRecord) addStoreResponse(through cluster.NodeID, entry *recordEntry) {
 	response := StoreResponse{Node: through, Succeeded: !entry.failed(), Latency: entry.latency()}
-	m.StoreResponses = append(m.StoreResponses, response)
+	rec.StoreResponses = append(rec.StoreResponses, response)
 	if response.Succeeded && strings.Contains(entry.command.String(), " --single-address ") {
-		m.relayingNodes = append(m.relayingNodes, through)
+		rec.relayingNodes = append(rec.relayingNodes, through)
 	}
 }
 
@@ -280,7 +280,7 @@ func hasSlowRequest(starts []time.Time) bool {
 // discardUndeliveredStoreRequests clears StoreResponses if restatectl could connect to none of the
 // nodes that it tried to read through, as happens behind a forwarded port. These failures describe
 // the capturing machine, not the metadata store.
-func (m *CaptureRecord) discardUndeliveredStoreRequests(observations []Observation) {
+func (rec *CaptureRecord) discardUndeliveredStoreRequests(observations []Observation) {
 	unconnected := make(map[cluster.NodeID]bool)
 	for i := range observations {
 		if observations[i].FromClient && observations[i].Reason.isConnectFailure() {
@@ -288,9 +288,9 @@ func (m *CaptureRecord) discardUndeliveredStoreRequests(observations []Observati
 		}
 	}
 	wasDelivered := func(r StoreResponse) bool { return r.Succeeded || !unconnected[r.Node] }
-	if len(m.StoreResponses) > 0 && !slices.ContainsFunc(m.StoreResponses, wasDelivered) {
-		m.StoreResponses = nil
-		m.storeNotReached = true
+	if len(rec.StoreResponses) > 0 && !slices.ContainsFunc(rec.StoreResponses, wasDelivered) {
+		rec.StoreResponses = nil
+		rec.storeNotReached = true
 	}
 }
 
@@ -332,13 +332,13 @@ func parseFinalVersions(object gjson.Result) (versions map[string]cluster.Versio
 
 // extractObservations returns the liveness observations implied by one command result, and adds the
 // unresponsive nodes to request.
-func (m *CaptureRecord) extractObservations(
+func (rec *CaptureRecord) extractObservations(
 	request *Request, entry *recordEntry, statusDocument *documents.Document,
 ) []Observation {
 	problem := entry.error.String()
 	at := rowRef{document: statusDocument, offset: int64(entry.error.Index)}
 	observations := parsePartialResults(statusDocument.Source, at.offset, problem)
-	m.recordAbsentRows(request, observations)
+	rec.recordAbsentRows(request, observations)
 	if entry.probeMatch == nil {
 		return observations
 	}
@@ -367,7 +367,7 @@ func (m *CaptureRecord) extractObservations(
 // recordAbsentRows adds the nodes that restatectl's warnings name to request, and remembers the
 // first reason why each did not respond. Throttled does not count as a reason: for a few seconds
 // after a failed connection attempt, Restate reports only that it will not retry yet.
-func (m *CaptureRecord) recordAbsentRows(request *Request, warnings []Observation) {
+func (rec *CaptureRecord) recordAbsentRows(request *Request, warnings []Observation) {
 	for _, warning := range warnings {
 		node := warning.Target.ID
 		if warning.State == Alive {
@@ -375,19 +375,19 @@ func (m *CaptureRecord) recordAbsentRows(request *Request, warnings []Observatio
 			continue
 		}
 		request.missingNodes = append(request.missingNodes, node)
-		if m.nodeFailures[node] == "" && warning.Reason != Throttled {
-			m.nodeFailures[node] = warning.Reason
+		if rec.nodeFailures[node] == "" && warning.Reason != Throttled {
+			rec.nodeFailures[node] = warning.Reason
 		}
 	}
 }
 
 // describePartialResult returns the gap reason for a query that lacks the rows of some nodes.
-func (m *CaptureRecord) describePartialResult(request *Request) string {
+func (rec *CaptureRecord) describePartialResult(request *Request) string {
 	var nodes []string
 	slices.Sort(request.missingNodes)
 	for _, id := range slices.Compact(request.missingNodes) {
 		node := id.String()
-		if why := m.nodeFailures[id]; why != "" && why != UnknownReason {
+		if why := rec.nodeFailures[id]; why != "" && why != UnknownReason {
 			node += " (" + string(why) + ")"
 		}
 		nodes = append(nodes, node)
@@ -416,24 +416,24 @@ const slowStoreLatency = 4 * time.Second
 
 // FirstWithLostEncoding returns the kind of the first document that a node could not decode because
 // its object lost the Content-Encoding header, or "". The receiver may be nil.
-func (m *CaptureRecord) FirstWithLostEncoding() documents.Kind {
-	if m == nil {
+func (rec *CaptureRecord) FirstWithLostEncoding() documents.Kind {
+	if rec == nil {
 		return ""
 	}
-	return m.lostEncoding
+	return rec.lostEncoding
 }
 
 // IsMetadataStoreSlow reports whether a metadata store request was slow, which indicates broken
 // links or packet loss. The receiver may be nil.
-func (m *CaptureRecord) IsMetadataStoreSlow() bool { return m != nil && m.storeSlow }
+func (rec *CaptureRecord) IsMetadataStoreSlow() bool { return rec != nil && rec.storeSlow }
 
 // NodesWithoutStoreAccess returns the nodes through which reading from the metadata store failed or
 // was slow. It returns nil unless some other node got a prompt response. The receiver may be nil.
-func (m *CaptureRecord) NodesWithoutStoreAccess() (nodes []cluster.NodeID) {
-	if m == nil || !slices.ContainsFunc(m.StoreResponses, StoreResponse.isPrompt) {
+func (rec *CaptureRecord) NodesWithoutStoreAccess() (nodes []cluster.NodeID) {
+	if rec == nil || !slices.ContainsFunc(rec.StoreResponses, StoreResponse.isPrompt) {
 		return nil
 	}
-	for _, response := range m.StoreResponses {
+	for _, response := range rec.StoreResponses {
 		if !response.isPrompt() {
 			nodes = append(nodes, response.Node)
 		}
@@ -443,69 +443,69 @@ func (m *CaptureRecord) NodesWithoutStoreAccess() (nodes []cluster.NodeID) {
 
 // RelayingNodes returns the nodes that themselves relayed a response from the metadata store, when
 // addressed with --single-address. The receiver may be nil.
-func (m *CaptureRecord) RelayingNodes() []cluster.NodeID {
-	if m == nil {
+func (rec *CaptureRecord) RelayingNodes() []cluster.NodeID {
+	if rec == nil {
 		return nil
 	}
-	return m.relayingNodes
+	return rec.relayingNodes
 }
 
 // QueriedStoreThrough reports whether the capture tried to read from the metadata store through
 // node id. The receiver may be nil.
-func (m *CaptureRecord) QueriedStoreThrough(id cluster.NodeID) bool {
-	return m != nil && slices.ContainsFunc(m.StoreResponses, func(a StoreResponse) bool { return a.Node == id })
+func (rec *CaptureRecord) QueriedStoreThrough(id cluster.NodeID) bool {
+	return rec != nil && slices.ContainsFunc(rec.StoreResponses, func(a StoreResponse) bool { return a.Node == id })
 }
 
-func (a StoreResponse) isPrompt() bool { return a.Succeeded && a.Latency < slowStoreLatency }
+func (r StoreResponse) isPrompt() bool { return r.Succeeded && r.Latency < slowStoreLatency }
 
 // MetadataStoreUnresponsive reports whether the capture queried the metadata store and every
 // request failed. The receiver may be nil.
-func (m *CaptureRecord) MetadataStoreUnresponsive() bool {
-	if m == nil || m.MetadataStoreResponded() {
+func (rec *CaptureRecord) MetadataStoreUnresponsive() bool {
+	if rec == nil || rec.MetadataStoreResponded() {
 		return false
 	}
 	readsStore := func(r Request) bool { return r.Kind.IsStored() }
-	return len(m.StoreResponses) > 0 || slices.ContainsFunc(m.Requests, readsStore)
+	return len(rec.StoreResponses) > 0 || slices.ContainsFunc(rec.Requests, readsStore)
 }
 
 // MetadataStoreResponded reports whether the metadata store returned a document or reported a
 // missing key. Either proves that it had a quorum at that time. The receiver may be nil.
-func (m *CaptureRecord) MetadataStoreResponded() bool {
-	if m == nil {
+func (rec *CaptureRecord) MetadataStoreResponded() bool {
+	if rec == nil {
 		return false
 	}
-	if slices.ContainsFunc(m.StoreResponses, func(r StoreResponse) bool { return r.Succeeded }) {
+	if slices.ContainsFunc(rec.StoreResponses, func(r StoreResponse) bool { return r.Succeeded }) {
 		return true
 	}
-	return slices.ContainsFunc(m.Requests, func(request Request) bool {
+	return slices.ContainsFunc(rec.Requests, func(request Request) bool {
 		gotResponse := !request.Failed || request.NotFound
 		return gotResponse && request.Kind.IsStored()
 	})
 }
 
 // hasRequest reports whether Requests has one of the given kind. The receiver may be nil.
-func (m *CaptureRecord) hasRequest(kind documents.Kind) bool {
-	return m != nil && slices.ContainsFunc(m.Requests, func(r Request) bool { return r.Kind == kind })
+func (rec *CaptureRecord) hasRequest(kind documents.Kind) bool {
+	return rec != nil && slices.ContainsFunc(rec.Requests, func(r Request) bool { return r.Kind == kind })
 }
 
 // gaps returns a gap for each requested document that is missing or partial. Reasons omit details
 // that vary between captures, such as addresses.
-func (m *CaptureRecord) gaps(source text.Untrusted) []documents.Gap {
-	return slices.Concat(m.requestGaps(source), m.statusGaps(source), m.unrequestedGaps(source))
+func (rec *CaptureRecord) gaps(source text.Untrusted) []documents.Gap {
+	return slices.Concat(rec.requestGaps(source), rec.statusGaps(source), rec.unrequestedGaps(source))
 }
 
 // storeFailureReason returns the gap reason for documents if MetadataStoreUnresponsive is true.
-func (m *CaptureRecord) storeFailureReason() string {
-	if m.lostEncoding != "" {
+func (rec *CaptureRecord) storeFailureReason() string {
+	if rec.lostEncoding != "" {
 		return "the nodes cannot decode the objects in the metadata store"
 	}
 	return reasonStoreUnresponsive
 }
 
 // requestGaps returns a gap for each of Requests that failed or has a partial result.
-func (m *CaptureRecord) requestGaps(source text.Untrusted) (gaps []documents.Gap) {
-	unresponsive := m.MetadataStoreUnresponsive()
-	for _, request := range m.Requests {
+func (rec *CaptureRecord) requestGaps(source text.Untrusted) (gaps []documents.Gap) {
+	unresponsive := rec.MetadataStoreUnresponsive()
+	for _, request := range rec.Requests {
 		gap := documents.Gap{Key: request.Key, Kind: request.Kind, Source: source}
 		mayLackRows := request.ErrorText != "" && !request.Kind.IsStored()
 		switch {
@@ -517,9 +517,9 @@ func (m *CaptureRecord) requestGaps(source text.Untrusted) (gaps []documents.Gap
 			gap.Reason = documents.ReasonKeyNotFound
 			gap.KeyNotFound = true
 		case !request.Failed:
-			gap.Reason = m.describePartialResult(&request)
+			gap.Reason = rec.describePartialResult(&request)
 		case request.Kind.IsStored() && unresponsive:
-			gap.Reason = m.storeFailureReason()
+			gap.Reason = rec.storeFailureReason()
 			gap.Cause = documents.StoreUnresponsive
 		case strings.Contains(request.ErrorText, compactEncodingError):
 			gap.Reason = reasonCompactEncoding
@@ -534,9 +534,9 @@ func (m *CaptureRecord) requestGaps(source text.Untrusted) (gaps []documents.Gap
 }
 
 // statusGaps returns one gap if `restatectl status` failed although another command succeeded.
-func (m *CaptureRecord) statusGaps(source text.Untrusted) []documents.Gap {
-	for _, failed := range m.failedRequests {
-		if failed.Kind == StatusRequest && m.anySucceeded {
+func (rec *CaptureRecord) statusGaps(source text.Untrusted) []documents.Gap {
+	for _, failed := range rec.failedRequests {
+		if failed.Kind == StatusRequest && rec.anySucceeded {
 			return []documents.Gap{{
 				Key: "restatectl status", Kind: documents.StatusOutput, Source: source,
 				Reason: "restatectl failed: " + failed.ErrorText, Cause: documents.FailedRequest,
@@ -548,17 +548,17 @@ func (m *CaptureRecord) statusGaps(source text.Untrusted) []documents.Gap {
 
 // unrequestedGaps returns a gap for each document that the capture did not request, because it
 // stops querying a store that is unresponsive or out of reach.
-func (m *CaptureRecord) unrequestedGaps(source text.Untrusted) (gaps []documents.Gap) {
-	unresponsive := m.MetadataStoreUnresponsive()
+func (rec *CaptureRecord) unrequestedGaps(source text.Untrusted) (gaps []documents.Gap) {
+	unresponsive := rec.MetadataStoreUnresponsive()
 	for _, kind := range documents.ExpectedKinds {
 		gap := documents.Gap{Key: string(kind), Kind: kind, Source: source}
 		switch {
-		case m.hasRequest(kind):
+		case rec.hasRequest(kind):
 			continue
 		case unresponsive:
-			gap.Reason = m.storeFailureReason()
+			gap.Reason = rec.storeFailureReason()
 			gap.Cause = documents.StoreUnresponsive
-		case m.storeNotReached:
+		case rec.storeNotReached:
 			gap.Reason = reasonStoreNotReached
 			gap.Cause = documents.FailedRequest
 		default:

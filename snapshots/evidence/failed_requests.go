@@ -59,25 +59,25 @@ func (r *FailedRequest) LacksRowsOf(id cluster.NodeID) bool {
 
 // FailedRequests returns the requests that the capture record lists as failed, in its order,
 // followed by those whose output is missing or damaged. The caller must not modify the result.
-func (s *Capture) FailedRequests() []FailedRequest { return s.failedRequests }
+func (c *Capture) FailedRequests() []FailedRequest { return c.failedRequests }
 
 // LacksRows reports whether a query of table is among the FailedRequests, and lacks the rows of
 // node id.
-func (s *Capture) LacksRows(table documents.Kind, id cluster.NodeID) bool {
-	return s.lostRows[lostRows{table, 0}] || s.lostRows[lostRows{table, id}]
+func (c *Capture) LacksRows(table documents.Kind, id cluster.NodeID) bool {
+	return c.lostRows[lostRows{table, 0}] || c.lostRows[lostRows{table, id}]
 }
 
 // addFailedRequest adds failed to the FailedRequests.
-func (s *Capture) addFailedRequest(failed FailedRequest) {
-	s.failedRequests = append(s.failedRequests, failed)
-	if s.lostRows == nil {
-		s.lostRows = make(map[lostRows]bool)
+func (c *Capture) addFailedRequest(failed FailedRequest) {
+	c.failedRequests = append(c.failedRequests, failed)
+	if c.lostRows == nil {
+		c.lostRows = make(map[lostRows]bool)
 	}
 	if len(failed.MissingNodes) == 0 {
-		s.lostRows[lostRows{failed.Kind, 0}] = true
+		c.lostRows[lostRows{failed.Kind, 0}] = true
 	}
 	for _, id := range failed.MissingNodes {
-		s.lostRows[lostRows{failed.Kind, id}] = true
+		c.lostRows[lostRows{failed.Kind, id}] = true
 	}
 }
 
@@ -89,16 +89,16 @@ type lostRows struct {
 
 // WasRequested reports whether the capture asked for the document or table of the given kind,
 // successfully or not.
-func (s *Capture) WasRequested(kind documents.Kind) bool {
-	return s.Document(kind) != nil || slices.Contains(s.emptyTables, kind) || s.Record.hasRequest(kind)
+func (c *Capture) WasRequested(kind documents.Kind) bool {
+	return c.Document(kind) != nil || slices.Contains(c.emptyTables, kind) || c.Record.hasRequest(kind)
 }
 
 // HasQueryResult reports whether the input contains an undamaged result of a query of table, which
 // may have no rows.
-func (s *Capture) HasQueryResult(table documents.Kind) bool {
-	result := s.Document(table)
+func (c *Capture) HasQueryResult(table documents.Kind) bool {
+	result := c.Document(table)
 	isComplete := result != nil && result.Complete
-	return isComplete || slices.Contains(s.emptyTables, table)
+	return isComplete || slices.Contains(c.emptyTables, table)
 }
 
 // emptyResultSize is the largest size in bytes of a file that is recognized as an empty result.
@@ -106,12 +106,12 @@ const emptyResultSize = 16
 
 // recordEmptyTable notes if file is the result of a query without rows. Only the file name then
 // identifies the table.
-func (s *Capture) recordEmptyTable(file *inputFile) {
+func (c *Capture) recordEmptyTable(file *inputFile) {
 	if file.Size > emptyResultSize || strings.Join(strings.Fields(string(file.Head(emptyResultSize))), "") != "[]" {
 		return
 	}
 	if table, ok := strings.CutPrefix(path.Base(string(file.Name)), "sql-"); ok {
-		s.emptyTables = append(s.emptyTables, documents.Kind(documents.LivePrefix+strings.TrimSuffix(table, ".json")))
+		c.emptyTables = append(c.emptyTables, documents.Kind(documents.LivePrefix+strings.TrimSuffix(table, ".json")))
 	}
 }
 
@@ -120,15 +120,15 @@ const unknownColumnError = "No field named"
 
 // recordFailure adds request, which was parsed from entry of capture.json, to the failed requests
 // if it failed or its result is partial, and to the answered requests if it had output.
-func (m *CaptureRecord) recordFailure(request Request, entry *recordEntry) {
+func (rec *CaptureRecord) recordFailure(request Request, entry *recordEntry) {
 	identity := entry.identifyRequest()
-	m.addFailure(identity, request, entry.error.String())
+	rec.addFailure(identity, request, entry.error.String())
 	if strings.HasPrefix(entry.command.String(), "aws s3 ls ") { // identified only if it has an error
 		identity.Kind = documents.SnapshotRepository
 	}
 	hasOutput := !request.Failed && !entry.empty.Bool()
-	if identity.Kind != "" && hasOutput && len(m.answered) < text.MaxElements {
-		m.answered = append(m.answered, identity)
+	if identity.Kind != "" && hasOutput && len(rec.answered) < text.MaxElements {
+		rec.answered = append(rec.answered, identity)
 	}
 }
 
@@ -165,11 +165,11 @@ func (e *recordEntry) identifyRequest() FailedRequest {
 
 // addFailure completes failed from the outcome of request and its error output problem, and adds it
 // to the failed requests. It does nothing if the request returned its whole result.
-func (m *CaptureRecord) addFailure(failed FailedRequest, request Request, problem string) {
+func (rec *CaptureRecord) addFailure(failed FailedRequest, request Request, problem string) {
 	isAbsent := request.NotFound && failed.Kind != documents.SnapshotRepository
 	isOtherRelease := strings.Contains(problem, unknownColumnError) || strings.Contains(problem, compactEncodingError)
 	switch {
-	case failed.Kind == "" || len(m.failedRequests) >= text.MaxElements:
+	case failed.Kind == "" || len(rec.failedRequests) >= text.MaxElements:
 		return
 	case request.Failed && !isAbsent && !isOtherRelease:
 		_, failed.Reason = classifyError(problem)
@@ -186,7 +186,7 @@ func (m *CaptureRecord) addFailure(failed FailedRequest, request Request, proble
 	}
 	failed.ErrorText = request.ErrorText
 	failed.readsNodeTable = request.readsNodeTable
-	m.failedRequests = append(m.failedRequests, failed)
+	rec.failedRequests = append(rec.failedRequests, failed)
 }
 
 // nodeTablePattern matches a query of a table that nodes have only with the feature
@@ -196,19 +196,19 @@ var nodeTablePattern = text.LazyRegexp(`FROM (config|loglet_workers)\b`)
 // excuseOlderReleases removes the failures that only show that a node's release lacks the queried
 // table. In a cluster with mixed releases, a newer node warns of partial results for each older
 // one. Nodes that did not respond at all are not excused.
-func (s *Capture) excuseOlderReleases() {
-	record := s.Record
-	if record == nil || record.Source == nil || s.Nodes == nil {
+func (c *Capture) excuseOlderReleases() {
+	record := c.Record
+	if record == nil || record.Source == nil || c.Nodes == nil {
 		return
 	}
 	lacksTables := func(id cluster.NodeID) bool {
-		node := s.Nodes.Get(id)
+		node := c.Nodes.Get(id)
 		return node != nil && !node.Release.MayHave(cluster.NodeTables) && record.nodeFailures[id] == ""
 	}
 	record.excuseFailedRequests(lacksTables)
 	reasons := record.excusePartialResults(lacksTables)
-	gaps := s.Gaps[:0]
-	for _, gap := range s.Gaps {
+	gaps := c.Gaps[:0]
+	for _, gap := range c.Gaps {
 		if reason, ok := reasons[gap.Kind]; ok && gap.Source == record.Source.Name && gap.Cause == "" {
 			if reason == "" {
 				continue
@@ -217,14 +217,14 @@ func (s *Capture) excuseOlderReleases() {
 		}
 		gaps = append(gaps, gap)
 	}
-	s.Gaps = gaps
+	c.Gaps = gaps
 }
 
 // excuseFailedRequests removes the nodes for which lacksTables is true from the failed queries of
 // node tables, and drops each query that then lacks no rows.
-func (m *CaptureRecord) excuseFailedRequests(lacksTables func(cluster.NodeID) bool) {
-	remaining := m.failedRequests[:0]
-	for _, failed := range m.failedRequests {
+func (rec *CaptureRecord) excuseFailedRequests(lacksTables func(cluster.NodeID) bool) {
+	remaining := rec.failedRequests[:0]
+	for _, failed := range rec.failedRequests {
 		if failed.readsNodeTable && len(failed.MissingNodes) > 0 {
 			failed.MissingNodes = slices.DeleteFunc(failed.MissingNodes, lacksTables)
 			if len(failed.MissingNodes) == 0 {
@@ -233,21 +233,21 @@ func (m *CaptureRecord) excuseFailedRequests(lacksTables func(cluster.NodeID) bo
 		}
 		remaining = append(remaining, failed)
 	}
-	m.failedRequests = remaining
+	rec.failedRequests = remaining
 }
 
 // excusePartialResults removes the errors of the nodes for which lacksTables is true from Requests.
 // It returns the new gap reason of each affected table, which is "" if nothing is missing.
-func (m *CaptureRecord) excusePartialResults(lacksTables func(cluster.NodeID) bool) map[documents.Kind]string {
+func (rec *CaptureRecord) excusePartialResults(lacksTables func(cluster.NodeID) bool) map[documents.Kind]string {
 	reasons := make(map[documents.Kind]string)
-	for i := range m.Requests {
-		request := &m.Requests[i]
+	for i := range rec.Requests {
+		request := &rec.Requests[i]
 		if request.Failed || !request.readsNodeTable || !slices.ContainsFunc(request.failingNodes, lacksTables) {
 			continue
 		}
 		request.failingNodes = slices.DeleteFunc(request.failingNodes, lacksTables)
 		if len(request.failingNodes)+len(request.missingNodes) > 0 {
-			reasons[request.Kind] = m.describePartialResult(request)
+			reasons[request.Kind] = rec.describePartialResult(request)
 		} else {
 			reasons[request.Kind] = ""
 			request.ErrorText = ""
@@ -259,17 +259,17 @@ func (m *CaptureRecord) excusePartialResults(lacksTables func(cluster.NodeID) bo
 // dropTransientFailures removes the observations that a node is offline which rest on a single
 // query, if other sources show the node as running and no link probe confirms the failure. The
 // missing rows are then lost evidence, and no proof of a broken link.
-func (s *Capture) dropTransientFailures() {
-	if s.Record == nil || s.Live == nil {
+func (c *Capture) dropTransientFailures() {
+	if c.Record == nil || c.Live == nil {
 		return
 	}
 	failedQueries := make(map[cluster.NodeID]int)
 	isConfirmed := make(map[cluster.NodeID]bool)
-	for _, failed := range s.Record.failedRequests {
+	for _, failed := range c.Record.failedRequests {
 		for _, id := range failed.MissingNodes {
 			if failed.Kind.IsLive() {
 				failedQueries[id]++
-			} else if failed.Through == s.Record.Node || s.Record.Node == 0 {
+			} else if failed.Through == c.Record.Node || c.Record.Node == 0 {
 				isConfirmed[id] = true
 			}
 		}
@@ -277,27 +277,27 @@ func (s *Capture) dropTransientFailures() {
 	if len(failedQueries) == 0 {
 		return
 	}
-	reached := s.reachedNodes()
-	s.Observations = slices.DeleteFunc(s.Observations, func(o Observation) bool {
+	reached := c.reachedNodes()
+	c.Observations = slices.DeleteFunc(c.Observations, func(o Observation) bool {
 		isOfflineWarning := o.document.Kind == kindWarnings && o.State == Offline
 		isSingleFailure := failedQueries[o.Target.ID] == 1 && !isConfirmed[o.Target.ID]
 		return isOfflineWarning && isSingleFailure && reached[o.Target.ID]
 	})
 }
 
-// reachedNodes returns the nodes that contributed a row to s.Live, or were observed running.
-func (s *Capture) reachedNodes() map[cluster.NodeID]bool {
+// reachedNodes returns the nodes that contributed a row to c.Live, or were observed running.
+func (c *Capture) reachedNodes() map[cluster.NodeID]bool {
 	reached := make(map[cluster.NodeID]bool)
-	for i := range s.Live.Settings {
-		reached[s.Live.Settings[i].Node] = true
+	for i := range c.Live.Settings {
+		reached[c.Live.Settings[i].Node] = true
 	}
-	for i := range s.Live.Loglets {
-		reached[s.Live.Loglets[i].Node.ID] = true
+	for i := range c.Live.Loglets {
+		reached[c.Live.Loglets[i].Node.ID] = true
 	}
-	for i := range s.Live.Processors {
-		reached[s.Live.Processors[i].Node.ID] = true
+	for i := range c.Live.Processors {
+		reached[c.Live.Processors[i].Node.ID] = true
 	}
-	for _, o := range s.Observations {
+	for _, o := range c.Observations {
 		reached[o.Target.ID] = reached[o.Target.ID] || o.State.IsRunning()
 	}
 	return reached

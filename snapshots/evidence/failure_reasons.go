@@ -23,7 +23,7 @@ const (
 )
 
 // IsRunning reports whether the state shows a running process: Alive or FailingOver.
-func (l NodeState) IsRunning() bool { return l == Alive || l == FailingOver }
+func (s NodeState) IsRunning() bool { return s == Alive || s == FailingOver }
 
 // A FailureReason classifies the error of a failed request to a node.
 type FailureReason string

@@ -49,88 +49,88 @@ func (r *Reader) Capture() *Capture {
 }
 
 // supplement returns the evidence that package snapshots needs to finish the metadata.
-func (s *Capture) supplement() snapshots.Supplement {
-	supplement := snapshots.Supplement{CompleteStore: s.completeStoreName(), NodesAtEnd: s.nodesAfterChange()}
-	if s.Live != nil {
-		supplement.Tables = s.Live.mirroringTables()
+func (c *Capture) supplement() snapshots.Supplement {
+	supplement := snapshots.Supplement{CompleteStore: c.completeStoreName(), NodesAtEnd: c.nodesAfterChange()}
+	if c.Live != nil {
+		supplement.Tables = c.Live.mirroringTables()
 	}
-	for _, marker := range s.Markers {
+	for _, marker := range c.Markers {
 		supplement.MarkedReleases = append(supplement.MarkedReleases, marker.CurrentRelease)
 	}
 	return supplement
 }
 
 // finalizeEvidence sorts and merges the evidence from all files, and decides which gaps remain.
-func (s *Capture) finalizeEvidence() {
-	slices.SortFunc(s.Markers, func(a, b *disks.Marker) int {
+func (c *Capture) finalizeEvidence() {
+	slices.SortFunc(c.Markers, func(a, b *disks.Marker) int {
 		return cmp.Or(
 			cmp.Compare(a.Document.Source.Name, b.Document.Source.Name),
 			cmp.Compare(a.Document.Offset, b.Document.Offset),
 		)
 	})
-	s.Configs = serverconfig.MergeMountedFiles(s.Configs)
-	s.ServerLogs = serverlog.Merge(s.ServerLogs)
-	s.UnresolvedErrors = serverlog.UnresolvedErrors(s.ServerLogs)
+	c.Configs = serverconfig.MergeMountedFiles(c.Configs)
+	c.ServerLogs = serverlog.Merge(c.ServerLogs)
+	c.UnresolvedErrors = serverlog.UnresolvedErrors(c.ServerLogs)
 	var queriedNode cluster.NodeID
-	if s.Record != nil {
-		queriedNode = s.Record.Node
+	if c.Record != nil {
+		queriedNode = c.Record.Node
 	}
-	if s.Live != nil {
-		s.Observations = append(s.Observations, s.Live.collectObservations()...)
-		s.Live.finalize()
+	if c.Live != nil {
+		c.Observations = append(c.Observations, c.Live.collectObservations()...)
+		c.Live.finalize()
 	}
-	s.excuseOlderReleases()
-	s.dropTransientFailures()
-	s.Observations.finalize(queriedNode)
-	if s.Record != nil && s.Record.NoSnapshots {
-		s.ensureRepository() // creates an empty repository
+	c.excuseOlderReleases()
+	c.dropTransientFailures()
+	c.Observations.finalize(queriedNode)
+	if c.Record != nil && c.Record.NoSnapshots {
+		c.ensureRepository() // creates an empty repository
 	}
-	if s.Repository != nil {
-		s.Repository.Finalize(s.findClusterName())
+	if c.Repository != nil {
+		c.Repository.Finalize(c.findClusterName())
 	}
-	s.pruneGaps()
-	s.collectFailedRequests()
+	c.pruneGaps()
+	c.collectFailedRequests()
 }
 
 // completeStoreName returns the name of the first store that was read completely, or "".
-func (s *Capture) completeStoreName() text.Untrusted {
-	for _, store := range s.Stores {
+func (c *Capture) completeStoreName() text.Untrusted {
+	for _, store := range c.Stores {
 		if store.IsComplete() {
-			return s.StoreName(store)
+			return c.StoreName(store)
 		}
 	}
 	return ""
 }
 
-// describeOrigin summarizes the evidence in s.Origin, for the packages that know only the metadata.
-func (s *Capture) describeOrigin() {
-	origin := &s.Origin
-	origin.ClusterName = s.findClusterName()
-	origin.HasStore = len(s.Stores) > 0
-	origin.HasServerLogs = len(s.ServerLogs) > 0
-	origin.HasLiveState = s.Live != nil
-	origin.ShowsNodesDown = len(s.ReportedDown()) > 0
-	if reported := s.Live.ReportedVersion(documents.NodesConfig); reported != nil {
+// describeOrigin summarizes the evidence in c.Origin, for the packages that know only the metadata.
+func (c *Capture) describeOrigin() {
+	origin := &c.Origin
+	origin.ClusterName = c.findClusterName()
+	origin.HasStore = len(c.Stores) > 0
+	origin.HasServerLogs = len(c.ServerLogs) > 0
+	origin.HasLiveState = c.Live != nil
+	origin.ShowsNodesDown = len(c.ReportedDown()) > 0
+	if reported := c.Live.ReportedVersion(documents.NodesConfig); reported != nil {
 		origin.NodesVersionInUse = reported.Version
 	}
-	if len(s.Configs) > 0 {
+	if len(c.Configs) > 0 {
 		origin.OtherKinds = append(origin.OtherKinds, documents.ServerConfigs)
 	}
-	if s.Record == nil {
+	if c.Record == nil {
 		return
 	}
 	origin.HasCaptureRecord = true
-	origin.CapturedAt = s.Record.CapturedAt
-	if s.Record.NoSnapshots {
+	origin.CapturedAt = c.Record.CapturedAt
+	if c.Record.NoSnapshots {
 		origin.OtherKinds = append(origin.OtherKinds, documents.SnapshotRepository)
 	}
 }
 
 // setTrimPoints gives each log the trim point that the log servers report.
-func (s *Capture) setTrimPoints() {
-	for _, logs := range []*snapshots.Logs{s.Logs, s.Cached.Logs} {
+func (c *Capture) setTrimPoints() {
+	for _, logs := range []*snapshots.Logs{c.Logs, c.Cached.Logs} {
 		for log := range logs.All() {
-			log.TrimPoint = s.Live.trimPoint(log)
+			log.TrimPoint = c.Live.trimPoint(log)
 		}
 	}
 }
@@ -139,41 +139,41 @@ func (s *Capture) setTrimPoints() {
 // configuration or the nodes' settings. For a capture of only server configurations it is the name
 // that all of them agree on, and for a capture of only a snapshot repository the name in
 // latest.json.
-func (s *Capture) findClusterName() (name text.Untrusted) {
-	if s.HasOnlyRepository() && len(s.Repository.Latest) > 0 {
-		return s.Repository.Latest[0].ClusterName
+func (c *Capture) findClusterName() (name text.Untrusted) {
+	if c.HasOnlyRepository() && len(c.Repository.Latest) > 0 {
+		return c.Repository.Latest[0].ClusterName
 	}
-	if s.Nodes == nil {
-		if len(s.Configs) == 0 || !s.HasOnlySettings() {
+	if c.Nodes == nil {
+		if len(c.Configs) == 0 || !c.HasOnlySettings() {
 			return ""
 		}
-		name = s.Configs[0].ClusterName
-		if !lists.All(s.Configs, func(config *serverconfig.Server) bool { return config.ClusterName == name }) {
+		name = c.Configs[0].ClusterName
+		if !lists.All(c.Configs, func(config *serverconfig.Server) bool { return config.ClusterName == name }) {
 			return ""
 		}
 		return name
 	}
 	// cached metadata lacks the cluster name
-	if settings := s.Live.SettingsOf("cluster-name"); s.Nodes.ClusterName == "" && len(settings) > 0 {
+	if settings := c.Live.SettingsOf("cluster-name"); c.Nodes.ClusterName == "" && len(settings) > 0 {
 		return text.Untrusted(settings[0].Value)
 	}
-	return s.Nodes.ClusterName
+	return c.Nodes.ClusterName
 }
 
 // pruneGaps removes the gaps that are consequences of another gap, and sets CompactSchema.
-func (s *Capture) pruneGaps() {
-	s.CompactSchema = slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.CompactEncoding })
-	if s.CompactSchema { // report the encoding once, and only if no store provided the document
-		s.Gaps = slices.DeleteFunc(s.Gaps, func(gap documents.Gap) bool {
-			isRedundant := gap.Empty || s.Schema != nil
+func (c *Capture) pruneGaps() {
+	c.CompactSchema = slices.ContainsFunc(c.Gaps, func(gap documents.Gap) bool { return gap.CompactEncoding })
+	if c.CompactSchema { // report the encoding once, and only if no store provided the document
+		c.Gaps = slices.DeleteFunc(c.Gaps, func(gap documents.Gap) bool {
+			isRedundant := gap.Empty || c.Schema != nil
 			return gap.Kind == documents.SchemaRegistry && isRedundant
 		})
 	}
-	s.CompactSchema = s.CompactSchema || slices.ContainsFunc(s.Stores, hasCompactSchema)
-	s.excuseEmptyFiles()
-	s.excuseUnsupportedFiles()
-	if s.NoResponseReason() != "" { // one cause explains all missing documents
-		s.Gaps = slices.DeleteFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Kind != "" })
+	c.CompactSchema = c.CompactSchema || slices.ContainsFunc(c.Stores, hasCompactSchema)
+	c.excuseEmptyFiles()
+	c.excuseUnsupportedFiles()
+	if c.NoResponseReason() != "" { // one cause explains all missing documents
+		c.Gaps = slices.DeleteFunc(c.Gaps, func(gap documents.Gap) bool { return gap.Kind != "" })
 	}
 }
 
@@ -187,13 +187,13 @@ func hasCompactSchema(store *stores.Store) bool {
 // excuseEmptyFiles keeps files that are empty because a command had no output from counting as
 // damaged. In a manual capture, an unresponsive metadata store leaves empty files, and so does
 // listing an empty bucket.
-func (s *Capture) excuseEmptyFiles() {
+func (c *Capture) excuseEmptyFiles() {
 	empty := func(kind documents.Kind) bool {
-		return slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Kind == kind && gap.Empty })
+		return slices.ContainsFunc(c.Gaps, func(gap documents.Gap) bool { return gap.Kind == kind && gap.Empty })
 	}
 	unresponsive := empty(documents.NodesConfig) && empty(documents.BifrostConfig) && empty(documents.PartitionTable)
-	manual := s.Record == nil || len(s.Record.Requests) == 0
-	s.Gaps = slices.DeleteFunc(s.Gaps, func(gap documents.Gap) bool {
+	manual := c.Record == nil || len(c.Record.Requests) == 0
+	c.Gaps = slices.DeleteFunc(c.Gaps, func(gap documents.Gap) bool {
 		textKind := documents.TextFileKind(string(gap.Source))
 		if !gap.Empty || textKind == "" {
 			return false
@@ -201,10 +201,10 @@ func (s *Capture) excuseEmptyFiles() {
 		if manual {
 			return textKind == documents.SnapshotRepository
 		}
-		return s.Record.hasEmptyOutput
+		return c.Record.hasEmptyOutput
 	})
-	for i := range s.Gaps {
-		gap := &s.Gaps[i]
+	for i := range c.Gaps {
+		gap := &c.Gaps[i]
 		if unresponsive && gap.Kind.IsStored() && gap.Empty {
 			gap.Damaged = false
 		}
@@ -213,12 +213,12 @@ func (s *Capture) excuseEmptyFiles() {
 
 // excuseUnsupportedFiles removes the gaps that report damage in a file that was cut off by a limit
 // of restate-lint, such as the extraction limit of its archive.
-func (s *Capture) excuseUnsupportedFiles() {
+func (c *Capture) excuseUnsupportedFiles() {
 	unsupported := make(map[text.Untrusted]bool)
-	for _, gap := range s.Gaps {
+	for _, gap := range c.Gaps {
 		if gap.Cause == documents.Unsupported {
 			unsupported[gap.Source] = true
 		}
 	}
-	s.Gaps = slices.DeleteFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Damaged && unsupported[gap.Source] })
+	c.Gaps = slices.DeleteFunc(c.Gaps, func(gap documents.Gap) bool { return gap.Damaged && unsupported[gap.Source] })
 }

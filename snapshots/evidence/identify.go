@@ -86,10 +86,10 @@ func (r *Reader) Identify(source *text.Source, head []byte, named bool) (class F
 	return UnrelatedFile, nil
 }
 
-// uniqueKeys identifies the documents of s that a capture can contain only once. All of them come
+// uniqueKeys identifies the documents of c that a capture can contain only once. All of them come
 // from one file, which has the given base name.
-func (s *Capture) uniqueKeys(name string) (keys []string) {
-	for _, d := range s.Documents {
+func (c *Capture) uniqueKeys(name string) (keys []string) {
+	for _, d := range c.Documents {
 		if d.Kind.IsStored() {
 			keys = append(keys, d.Key())
 		} else if d.Kind.IsLive() { // different queries may return rows of the same table

@@ -221,8 +221,8 @@ func (l *LiveState) settingGroupFor(rawName string) *settingGroup {
 
 // shouldRedact reports whether the whole value must be withheld. JSON objects, such as the
 // properties of Kafka clusters, always are, because their own keys may name secrets.
-func (k *settingGroup) shouldRedact(value string) bool {
-	mayBeSecret := k.secret || strings.Contains(value, `{"`)
+func (g *settingGroup) shouldRedact(value string) bool {
+	mayBeSecret := g.secret || strings.Contains(value, `{"`)
 	return mayBeSecret && !slices.Contains([]string{"null", "true", "false"}, value)
 }
 

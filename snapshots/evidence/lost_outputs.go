@@ -16,23 +16,23 @@ const reasonOutputMissing = "it was captured, but its file is missing"
 
 // collectFailedRequests sets the FailedRequests. Evidence can also be lost after its request
 // succeeded, when a capture is copied or edited.
-func (s *Capture) collectFailedRequests() {
-	if s.Record != nil {
-		for _, failed := range s.Record.failedRequests {
-			s.addFailedRequest(failed)
+func (c *Capture) collectFailedRequests() {
+	if c.Record != nil {
+		for _, failed := range c.Record.failedRequests {
+			c.addFailedRequest(failed)
 		}
 	}
-	s.findDamagedOutputs()
-	if s.Record != nil {
-		s.findLostOutputs()
+	c.findDamagedOutputs()
+	if c.Record != nil {
+		c.findLostOutputs()
 	}
 }
 
 // findDamagedOutputs adds a failed request for each file of a live capture that is empty, truncated
 // or otherwise unreadable. It needs no capture record.
-func (s *Capture) findDamagedOutputs() {
+func (c *Capture) findDamagedOutputs() {
 	seen := make(map[string]bool)
-	for _, gap := range s.Gaps {
+	for _, gap := range c.Gaps {
 		if !gap.IsUnreadable() {
 			continue
 		}
@@ -41,13 +41,13 @@ func (s *Capture) findDamagedOutputs() {
 			request.Kind = gap.Kind
 		}
 		// Without live state, the gap alone describes a damaged export.
-		if gap.Kind.IsStored() && documents.KindOf(gap.Key) == gap.Kind && s.Live != nil {
+		if gap.Kind.IsStored() && documents.KindOf(gap.Key) == gap.Kind && c.Live != nil {
 			request = FailedRequest{Kind: gap.Kind, Key: gap.Key}
 		}
 		if name := cmp.Or(request.Key, request.fileName()); name != "" && !seen[name] {
 			seen[name] = true
 			request.OutputLost = true
-			s.addFailedRequest(request)
+			c.addFailedRequest(request)
 		}
 	}
 }
@@ -55,24 +55,24 @@ func (s *Capture) findDamagedOutputs() {
 // findLostOutputs adds a failed request for each request that the capture record lists as
 // successful, and whose output is not in the input. It adds a gap unless one already describes the
 // file.
-func (s *Capture) findLostOutputs() {
+func (c *Capture) findLostOutputs() {
 	hasGap := make(map[string]bool)
 	isAnswer := make(map[string]bool) // the key's gap is itself the response, so no output is lost
-	for _, gap := range s.Gaps {
+	for _, gap := range c.Gaps {
 		hasGap[gap.Key] = hasGap[gap.Key] || gap.Kind.IsStored() || gap.Kind == documents.SnapshotRepository
 		isAnswer[gap.Key] = isAnswer[gap.Key] || gap.KeyNotFound || gap.CompactEncoding
 	}
-	hasOutput := s.newOutputFinder()
-	for _, request := range s.Record.answered {
+	hasOutput := c.newOutputFinder()
+	for _, request := range c.Record.answered {
 		key := cmp.Or(request.Key, string(request.Kind))
 		if hasOutput(&request) || isAnswer[key] {
 			continue
 		}
 		request.OutputLost = true
-		s.addFailedRequest(request)
+		c.addFailedRequest(request)
 		if !hasGap[key] {
 			hasGap[key] = true
-			s.Gaps = append(s.Gaps, documents.Gap{
+			c.Gaps = append(c.Gaps, documents.Gap{
 				Key:    key,
 				Kind:   request.Kind,
 				Reason: reasonOutputMissing,
@@ -84,26 +84,26 @@ func (s *Capture) findLostOutputs() {
 
 // newOutputFinder returns a function that reports whether the input has the output of a request,
 // judging by content or else by file name. It is true for probes whose output is never kept.
-func (s *Capture) newOutputFinder() func(*FailedRequest) bool {
+func (c *Capture) newOutputFinder() func(*FailedRequest) bool {
 	kinds := make(map[documents.Kind]bool)
 	observers := make(map[cluster.NodeID]bool)
-	for _, d := range s.Documents {
+	for _, d := range c.Documents {
 		kinds[d.Kind] = true
 	}
-	if s.Live != nil {
-		for _, o := range s.Live.observations {
+	if c.Live != nil {
+		for _, o := range c.Live.observations {
 			observers[o.Observer] = true
 		}
 	}
-	hasUptime := slices.ContainsFunc(s.Observations, func(o Observation) bool { return o.Uptime > 0 })
+	hasUptime := slices.ContainsFunc(c.Observations, func(o Observation) bool { return o.Uptime > 0 })
 	return func(request *FailedRequest) bool {
 		switch name := request.fileName(); {
 		case request.Kind.IsStored():
-			isCompactSchema := request.Kind == documents.SchemaRegistry && s.CompactSchema
-			return isCompactSchema || s.DocumentByKey(request.Key) != nil
+			isCompactSchema := request.Kind == documents.SchemaRegistry && c.CompactSchema
+			return isCompactSchema || c.DocumentByKey(request.Key) != nil
 		case request.Kind == documents.SnapshotRepository:
-			return s.Repository != nil
-		case name == "" || s.HasInputFile(name):
+			return c.Repository != nil
+		case name == "" || c.HasInputFile(name):
 			return true
 		case request.Kind == LivenessProbe:
 			return observers[request.Through]

@@ -44,14 +44,14 @@ var externalStoreNames = map[ExternalStoreType]string{
 // Name returns the name of the store for use in a sentence, or "" if t is none of the constants.
 func (t ExternalStoreType) Name() string { return externalStoreNames[t] }
 
-// setMetadataStore sets s.MetadataStore, and marks the nodes that are not its members, whatever
+// setMetadataStore sets c.MetadataStore, and marks the nodes that are not its members, whatever
 // their state.
-func (s *Capture) setMetadataStore() {
-	s.MetadataStore = s.identifyMetadataStore()
-	listed := s.Observations.MetadataMembers()
-	for _, nodes := range []*snapshots.NodesConfiguration{s.Nodes, s.EffectiveMetadata().Nodes} {
+func (c *Capture) setMetadataStore() {
+	c.MetadataStore = c.identifyMetadataStore()
+	listed := c.Observations.MetadataMembers()
+	for _, nodes := range []*snapshots.NodesConfiguration{c.Nodes, c.EffectiveMetadata().Nodes} {
 		for _, node := range nodes.Registered(func(*snapshots.Node) bool { return true }) {
-			node.UsesExternalStore = s.MetadataStore.IsExternal
+			node.UsesExternalStore = c.MetadataStore.IsExternal
 			node.IsKnownNonMember = len(listed) > 0 && !node.HasRole(cluster.RoleMetadataServer) &&
 				!slices.Contains(listed, node.ID)
 		}
@@ -60,8 +60,8 @@ func (s *Capture) setMetadataStore() {
 
 // identifyMetadataStore decides from the best evidence: the settings of the running nodes, then the
 // responses of the metadata servers and the store, and last the roles.
-func (s *Capture) identifyMetadataStore() MetadataStore {
-	reported := s.Live.SettingsOf(SettingMetadataClientType)
+func (c *Capture) identifyMetadataStore() MetadataStore {
+	reported := c.Live.SettingsOf(SettingMetadataClientType)
 	if slices.ContainsFunc(reported, func(setting *Setting) bool { return setting.HasValue("replicated") }) {
 		return MetadataStore{}
 	}
@@ -70,24 +70,24 @@ func (s *Capture) identifyMetadataStore() MetadataStore {
 			return MetadataStore{IsExternal: true, Type: t}
 		}
 	}
-	if slices.ContainsFunc(s.Observations, showsMetadataRole) {
+	if slices.ContainsFunc(c.Observations, showsMetadataRole) {
 		return MetadataStore{}
 	}
 
-	external := MetadataStore{IsExternal: true, Type: cmp.Or(s.copiedStoreType(), s.configuredStoreType())}
+	external := MetadataStore{IsExternal: true, Type: cmp.Or(c.copiedStoreType(), c.configuredStoreType())}
 	hasRole := func(node *snapshots.Node) bool { return node.HasRole(cluster.RoleMetadataServer) }
-	nodes := s.Nodes
-	if used := s.EffectiveMetadata().Nodes; used != nodes && used.Document.Version > nodes.Document.Version {
+	nodes := c.Nodes
+	if used := c.EffectiveMetadata().Nodes; used != nodes && used.Document.Version > nodes.Document.Version {
 		nodes = used // the export may predate the migration
 	}
 	members := nodes.Registered((*snapshots.Node).IsMetadataMember)
 	switch {
 	case len(members) == 0 && len(nodes.Registered(hasRole)) == 0:
 		return external
-	case len(members) > 0 && s.storeRespondedWithout(members):
+	case len(members) > 0 && c.storeRespondedWithout(members):
 		return external
-	case len(members) > 0 && !slices.ContainsFunc(members, hasRole) && s.IsFullyCaptured(documents.NodesConfig):
-		external.IsAssumed = s.copiedStoreType() == "" // a configuration file need not be in use
+	case len(members) > 0 && !slices.ContainsFunc(members, hasRole) && c.IsFullyCaptured(documents.NodesConfig):
+		external.IsAssumed = c.copiedStoreType() == "" // a configuration file need not be in use
 		return external
 	}
 	return MetadataStore{}
@@ -96,16 +96,16 @@ func (s *Capture) identifyMetadataStore() MetadataStore {
 // storeRespondedWithout reports whether the metadata store responded although none of members ran
 // a metadata server: each lacks the role, or refused connections before the last read of the store
 // and was never seen running.
-func (s *Capture) storeRespondedWithout(members []*snapshots.Node) bool {
-	if !s.Record.MetadataStoreResponded() || !s.IsFullyCaptured(documents.NodesConfig) {
+func (c *Capture) storeRespondedWithout(members []*snapshots.Node) bool {
+	if !c.Record.MetadataStoreResponded() || !c.IsFullyCaptured(documents.NodesConfig) {
 		return false
 	}
-	_, respondedAtEnd := s.Record.FinalVersion(string(documents.NodesConfig))
+	_, respondedAtEnd := c.Record.FinalVersion(string(documents.NodesConfig))
 	return lists.All(members, func(node *snapshots.Node) bool {
 		if !node.HasRole(cluster.RoleMetadataServer) {
 			return true
 		}
-		seen := s.Observations.ForTarget(node.ID)
+		seen := c.Observations.ForTarget(node.ID)
 		refused := slices.ContainsFunc(seen, func(o Observation) bool { return o.Reason == ConnectionRefused })
 		isDeadAtEnd := slices.ContainsFunc(seen, func(o Observation) bool { return o.AtCaptureEnd && o.State == Dead })
 		return respondedAtEnd && refused && isDeadAtEnd && !slices.ContainsFunc(seen, showsRunning)
@@ -113,8 +113,8 @@ func (s *Capture) storeRespondedWithout(members []*snapshots.Node) bool {
 }
 
 // copiedStoreType returns the type of the external store of which the capture has a copy, or "".
-func (s *Capture) copiedStoreType() ExternalStoreType {
-	for _, store := range s.Stores {
+func (c *Capture) copiedStoreType() ExternalStoreType {
+	for _, store := range c.Stores {
 		if store.IsEtcd() {
 			return Etcd
 		}
@@ -127,9 +127,9 @@ func (s *Capture) copiedStoreType() ExternalStoreType {
 
 // configuredStoreType returns the type of the external store that a server configuration of the
 // cluster selects, or "".
-func (s *Capture) configuredStoreType() ExternalStoreType {
-	for _, config := range s.Configs {
-		if config.ClusterName != "" && config.ClusterName != s.ClusterName() {
+func (c *Capture) configuredStoreType() ExternalStoreType {
+	for _, config := range c.Configs {
+		if config.ClusterName != "" && config.ClusterName != c.ClusterName() {
 			continue
 		}
 		if value, _ := config.Get(SettingMetadataClientType).(string); ExternalStoreType(value).Name() != "" {

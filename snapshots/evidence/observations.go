@@ -94,13 +94,13 @@ const kindWarnings documents.Kind = "warnings"
 type Observations []Observation
 
 // ForTarget returns the observations of node id.
-func (s Observations) ForTarget(id cluster.NodeID) Observations {
-	return sorted.EqualRange(s, func(observation *Observation) int { return cmp.Compare(observation.Target.ID, id) })
+func (obs Observations) ForTarget(id cluster.NodeID) Observations {
+	return sorted.EqualRange(obs, func(observation *Observation) int { return cmp.Compare(observation.Target.ID, id) })
 }
 
 // Uptime returns the uptime of node id at capture time, or 0 if no observation reports it.
-func (s Observations) Uptime(id cluster.NodeID) (uptime time.Duration) {
-	for _, observation := range s.ForTarget(id) {
+func (obs Observations) Uptime(id cluster.NodeID) (uptime time.Duration) {
+	for _, observation := range obs.ForTarget(id) {
 		uptime = max(uptime, observation.Uptime)
 	}
 	return uptime
@@ -108,22 +108,22 @@ func (s Observations) Uptime(id cluster.NodeID) (uptime time.Duration) {
 
 // IsMetadataServerUnresponsive reports whether node id responded to restatectl while its metadata
 // server did not.
-func (s Observations) IsMetadataServerUnresponsive(id cluster.NodeID) bool {
+func (obs Observations) IsMetadataServerUnresponsive(id cluster.NodeID) bool {
 	nodeResponded := func(o Observation) bool { return o.FromClient && o.State.IsRunning() }
 	serverFailed := func(o Observation) bool { return o.State == MetadataServerUnresponsive }
-	seen := s.ForTarget(id)
+	seen := obs.ForTarget(id)
 	return slices.ContainsFunc(seen, nodeResponded) && slices.ContainsFunc(seen, serverFailed)
 }
 
 // MetadataMembers returns the newest membership of the metadata cluster that any metadata server
 // reported, or nil if none did. It can include nodes that were removed from the nodes
 // configuration.
-func (s Observations) MetadataMembers() (members []cluster.NodeID) {
+func (obs Observations) MetadataMembers() (members []cluster.NodeID) {
 	newest := uint64(0)
-	for i := range s {
-		if s[i].membersVersion > newest {
-			newest = s[i].membersVersion
-			members = s[i].MetadataMembers
+	for i := range obs {
+		if obs[i].membersVersion > newest {
+			newest = obs[i].membersVersion
+			members = obs[i].MetadataMembers
 		}
 	}
 	return members
@@ -131,41 +131,41 @@ func (s Observations) MetadataMembers() (members []cluster.NodeID) {
 
 // IsStandby reports whether the metadata server of node id reports that it is not a voter. Its
 // peers may still consider it a member.
-func (s Observations) IsStandby(id cluster.NodeID) bool {
-	return slices.ContainsFunc(s.ForTarget(id), func(observation Observation) bool { return observation.IsStandby })
+func (obs Observations) IsStandby(id cluster.NodeID) bool {
+	return slices.ContainsFunc(obs.ForTarget(id), func(observation Observation) bool { return observation.IsStandby })
 }
 
 // IsUnprovisioned reports whether the metadata server of node id waits to be provisioned.
-func (s Observations) IsUnprovisioned(id cluster.NodeID) bool {
-	return slices.ContainsFunc(s.ForTarget(id), func(o Observation) bool { return o.IsUnprovisioned })
+func (obs Observations) IsUnprovisioned(id cluster.NodeID) bool {
+	return slices.ContainsFunc(obs.ForTarget(id), func(o Observation) bool { return o.IsUnprovisioned })
 }
 
 // ShowsMetadataRole reports whether the metadata server of node id reported that it is a voter or
 // on standby.
-func (s Observations) ShowsMetadataRole(id cluster.NodeID) bool {
-	return slices.ContainsFunc(s.ForTarget(id), showsMetadataRole)
+func (obs Observations) ShowsMetadataRole(id cluster.NodeID) bool {
+	return slices.ContainsFunc(obs.ForTarget(id), showsMetadataRole)
 }
 
 // HasUnparsedStatus reports whether a status row of node id could not be parsed and no other row
 // shows the node as a metadata member. The row may have reported it as a standby.
-func (s Observations) HasUnparsedStatus(id cluster.NodeID) bool {
+func (obs Observations) HasUnparsedStatus(id cluster.NodeID) bool {
 	isUnparsed := func(o Observation) bool { return o.document.Kind == documents.StatusOutput && o.State == "" }
 	showsMember := func(o Observation) bool { return o.IsMetadataMember }
-	seen := s.ForTarget(id)
+	seen := obs.ForTarget(id)
 	return slices.ContainsFunc(seen, isUnparsed) && !slices.ContainsFunc(seen, showsMember)
 }
 
 // RestartedDuringCapture reports whether the generation of node id increased between the start and
 // the end of the capture.
-func (s Observations) RestartedDuringCapture(id cluster.NodeID) bool {
+func (obs Observations) RestartedDuringCapture(id cluster.NodeID) bool {
 	var first, last uint32
-	for i := range s {
+	for i := range obs {
 		switch {
-		case s[i].Target.ID != id:
-		case s[i].AtCaptureEnd:
-			last = max(last, s[i].Target.Generation)
+		case obs[i].Target.ID != id:
+		case obs[i].AtCaptureEnd:
+			last = max(last, obs[i].Target.Generation)
 		default:
-			first = max(first, s[i].Target.Generation)
+			first = max(first, obs[i].Target.Generation)
 		}
 	}
 	return first > 0 && last > first
@@ -173,9 +173,9 @@ func (s Observations) RestartedDuringCapture(id cluster.NodeID) bool {
 
 // finalize infers missing observers and sorts the observations. queriedNode is the node that served
 // the SQL queries, or 0 if the capture record does not name it.
-func (s Observations) finalize(queriedNode cluster.NodeID) {
-	s.inferObservers(queriedNode)
-	slices.SortFunc(s, func(a, b Observation) int {
+func (obs Observations) finalize(queriedNode cluster.NodeID) {
+	obs.inferObservers(queriedNode)
+	slices.SortFunc(obs, func(a, b Observation) int {
 		return cmp.Or(cmp.Compare(a.Target.ID, b.Target.ID), cmp.Compare(a.Observer, b.Observer),
 			cmp.Compare(boolToInt(a.AtCaptureEnd), boolToInt(b.AtCaptureEnd)), a.comparePos(&b.rowRef))
 	})
@@ -191,8 +191,8 @@ type livenessView struct {
 // inferObservers fills in Observer for rows of the table nodes and for query warnings, neither of
 // which names the node that produced it. A node considers itself alive and can reach itself, so the
 // observer is known if exactly one node meets both conditions.
-func (s Observations) inferObservers(queriedNode cluster.NodeID) {
-	aliveNodes := s.aliveNodesByView()
+func (obs Observations) inferObservers(queriedNode cluster.NodeID) {
+	aliveNodes := obs.aliveNodesByView()
 	observers := make(map[livenessView]cluster.NodeID)
 	var unnamedViews []livenessView
 	for view, alive := range aliveNodes {
@@ -203,11 +203,11 @@ func (s Observations) inferObservers(queriedNode cluster.NodeID) {
 	}
 	if len(unnamedViews) == 1 { // it comes from the queried node, as the warnings do
 		view := unnamedViews[0]
-		queriedNode = chooseObserver(queriedNode, s.withoutUnreached(aliveNodes[view]))
+		queriedNode = chooseObserver(queriedNode, obs.withoutUnreached(aliveNodes[view]))
 		observers[view] = queriedNode
 	}
-	for i := range s {
-		switch observation := &s[i]; observation.document.Kind {
+	for i := range obs {
+		switch observation := &obs[i]; observation.document.Kind {
 		case documents.LiveNodes:
 			addressee := observation.Observer
 			observation.FromOwnAddress = addressee == observation.Target.ID
@@ -219,10 +219,10 @@ func (s Observations) inferObservers(queriedNode cluster.NodeID) {
 }
 
 // aliveNodesByView returns the nodes that each result of the table nodes shows as running.
-func (s Observations) aliveNodesByView() map[livenessView][]cluster.NodeID {
+func (obs Observations) aliveNodesByView() map[livenessView][]cluster.NodeID {
 	alive := make(map[livenessView][]cluster.NodeID)
-	for i := range s {
-		if row := &s[i]; row.document.Kind == documents.LiveNodes && row.State.IsRunning() {
+	for i := range obs {
+		if row := &obs[i]; row.document.Kind == documents.LiveNodes && row.State.IsRunning() {
 			view := livenessView{row.document, row.Observer}
 			alive[view] = append(alive[view], row.Target.ID)
 		}
@@ -231,11 +231,11 @@ func (s Observations) aliveNodesByView() map[livenessView][]cluster.NodeID {
 }
 
 // withoutUnreached removes, in place, the nodes that a query warning reports as offline.
-func (s Observations) withoutUnreached(nodes []cluster.NodeID) []cluster.NodeID {
+func (obs Observations) withoutUnreached(nodes []cluster.NodeID) []cluster.NodeID {
 	unreached := make(map[cluster.NodeID]bool)
-	for i := range s {
-		if s[i].document.Kind == kindWarnings && s[i].State == Offline {
-			unreached[s[i].Target.ID] = true
+	for i := range obs {
+		if obs[i].document.Kind == kindWarnings && obs[i].State == Offline {
+			unreached[obs[i].Target.ID] = true
 		}
 	}
 	return slices.DeleteFunc(nodes, func(id cluster.NodeID) bool { return unreached[id] })

@@ -7,14 +7,14 @@ import (
 )
 
 // HasPastedEvidence reports whether pasted restatectl output gives the rules something to check.
-func (s *Capture) HasPastedEvidence() bool {
-	return s.hasPastedNodesets() || len(s.Pasted.NodesWithLostData()) > 0
+func (c *Capture) HasPastedEvidence() bool {
+	return c.hasPastedNodesets() || len(c.Pasted.NodesWithLostData()) > 0
 }
 
 // ReportedDown returns one observation for each node that some observation shows as offline or
 // dead, and none as running. The result is sorted by node.
-func (s *Capture) ReportedDown() (down Observations) {
-	for rest := s.Observations; len(rest) > 0; {
+func (c *Capture) ReportedDown() (down Observations) {
+	for rest := c.Observations; len(rest) > 0; {
 		own := rest.ForTarget(rest[0].Target.ID)
 		i := slices.IndexFunc(own, func(o Observation) bool { return o.State == Offline || o.State == Dead })
 		if i >= 0 && own[i].Target.ID != 0 && !slices.ContainsFunc(own, showsRunning) {
@@ -27,22 +27,22 @@ func (s *Capture) ReportedDown() (down Observations) {
 
 // hasPastedNodesets reports whether nodesets can be checked or described with the help of pasted
 // restatectl output.
-func (s *Capture) hasPastedNodesets() bool {
-	if s.Pasted == nil {
+func (c *Capture) hasPastedNodesets() bool {
+	if c.Pasted == nil {
 		return false
 	}
-	return s.Logs != nil || len(s.Pasted.Loglets()) > 0
+	return c.Logs != nil || len(c.Pasted.Loglets()) > 0
 }
 
-// setPartialMetadata makes the facts in s.Pasted available to the nodeset rules.
-func (s *Capture) setPartialMetadata() {
-	if s.Pasted == nil {
+// setPartialMetadata makes the facts in c.Pasted available to the nodeset rules.
+func (c *Capture) setPartialMetadata() {
+	if c.Pasted == nil {
 		return
 	}
-	s.Partial = &snapshots.PartialMetadata{
-		Loglets:       s.Pasted.Loglets(),
-		Presence:      s.Pasted.Presence,
-		HasAllNodes:   s.Pasted.HasAllNodes(),
-		LacksNodesets: s.Pasted.LacksNodesets || s.Pasted.OmitsOlderSegments(),
+	c.Partial = &snapshots.PartialMetadata{
+		Loglets:       c.Pasted.Loglets(),
+		Presence:      c.Pasted.Presence,
+		HasAllNodes:   c.Pasted.HasAllNodes(),
+		LacksNodesets: c.Pasted.LacksNodesets || c.Pasted.OmitsOlderSegments(),
 	}
 }

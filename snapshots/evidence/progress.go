@@ -151,9 +151,9 @@ type Leadership struct {
 }
 
 // Leadership returns who led partition id during the capture.
-func (s *Capture) Leadership(id cluster.PartitionID) (result Leadership) {
+func (c *Capture) Leadership(id cluster.PartitionID) (result Leadership) {
 	var common cluster.GenerationalNodeID
-	for _, samples := range cmp.Or(s.Progress, new(Progress)).series {
+	for _, samples := range cmp.Or(c.Progress, new(Progress)).series {
 		terms := splitByLeader(samples, id)
 		result.HasChanged = result.HasChanged || len(terms) > 1
 		for _, term := range terms {
@@ -166,7 +166,7 @@ func (s *Capture) Leadership(id cluster.PartitionID) (result Leadership) {
 		}
 	}
 	result.Node = common.ID
-	if epoch := s.Epoch(id); epoch != nil && epoch.Leader != nil {
+	if epoch := c.Epoch(id); epoch != nil && epoch.Leader != nil {
 		if !result.IsSampled {
 			result.Node = epoch.Leader.Node.ID
 		}

@@ -14,12 +14,12 @@ import (
 // The estimate includes what follows document up to the next document, because redaction pads a
 // file to its original size. It reads that part again, unless the file shows that the size is below
 // atLeast. The result is then an upper bound.
-func (s *Capture) StoredSize(document *documents.Document, atLeast int64) (size int64, exact bool) {
-	if size, ok := s.sizeInCopiedStore(document); ok {
+func (c *Capture) StoredSize(document *documents.Document, atLeast int64) (size int64, exact bool) {
+	if size, ok := c.sizeInCopiedStore(document); ok {
 		return size, true
 	}
 	end := document.Source.Size
-	for _, other := range s.Documents {
+	for _, other := range c.Documents {
 		if other.Source == document.Source && other.Offset > document.Offset {
 			end = min(end, other.Offset)
 		}
@@ -35,13 +35,13 @@ func (s *Capture) StoredSize(document *documents.Document, atLeast int64) (size 
 }
 
 // sizeInCopiedStore returns the size in bytes of document, if a store of the capture has it.
-func (s *Capture) sizeInCopiedStore(document *documents.Document) (size int64, ok bool) {
-	for _, store := range s.Stores {
+func (c *Capture) sizeInCopiedStore(document *documents.Document) (size int64, ok bool) {
+	for _, store := range c.Stores {
 		for _, value := range store.Values {
 			if value.Key != document.Key() {
 				continue
 			}
-			if s.storeBySource[document.Source] == store || value.Version == uint32(document.Version) {
+			if c.storeBySource[document.Source] == store || value.Version == uint32(document.Version) {
 				return int64(value.PayloadSize()), true
 			}
 		}

@@ -35,44 +35,44 @@ var (
 )
 
 // findUnknownValues adds the unknown words in the live state to UnknownValues.
-func (s *Capture) findUnknownValues() {
-	for _, o := range s.Observations {
+func (c *Capture) findUnknownValues() {
+	for _, o := range c.Observations {
 		switch {
 		case o.document.Kind == documents.LiveNodes:
-			snapshots.RecordIfUnknown(s.Snapshot, documents.LiveNodes, "state", o.Target.ID, o.State, knownNodeStates)
+			snapshots.RecordIfUnknown(c.Snapshot, documents.LiveNodes, "state", o.Target.ID, o.State, knownNodeStates)
 		case o.State.IsRunning():
-			snapshots.RecordIfUnknown(s.Snapshot, documents.StatusOutput, "metadata server status",
+			snapshots.RecordIfUnknown(c.Snapshot, documents.StatusOutput, "metadata server status",
 				o.Target.ID, o.metadataStatus, knownMetadataStatuses)
 		}
 	}
-	if s.Live == nil {
+	if c.Live == nil {
 		return
 	}
-	for _, p := range s.Live.Processors {
+	for _, p := range c.Live.Processors {
 		const kind = documents.LiveProcessors
-		snapshots.RecordIfUnknown(s.Snapshot, kind, "replay status", p.Node.ID, p.ReplayStatus, knownReplayStatuses)
-		snapshots.RecordIfUnknown(s.Snapshot, kind, "processor mode", p.Node.ID, p.EffectiveMode, knownProcessorModes)
-		snapshots.RecordIfUnknown(s.Snapshot, kind, "broken_reason", p.Node.ID, p.BrokenReason, knownBrokenReasons)
+		snapshots.RecordIfUnknown(c.Snapshot, kind, "replay status", p.Node.ID, p.ReplayStatus, knownReplayStatuses)
+		snapshots.RecordIfUnknown(c.Snapshot, kind, "processor mode", p.Node.ID, p.EffectiveMode, knownProcessorModes)
+		snapshots.RecordIfUnknown(c.Snapshot, kind, "broken_reason", p.Node.ID, p.BrokenReason, knownBrokenReasons)
 	}
-	read := s.Live.unknownRead
-	snapshots.RecordIfUnknown(s.Snapshot, documents.IngressReads, "ingress_read", read.Node, read.Result, nil)
+	read := c.Live.unknownRead
+	snapshots.RecordIfUnknown(c.Snapshot, documents.IngressReads, "ingress_read", read.Node, read.Result, nil)
 	for key, choices := range lists.SortedEntries(knownChoices) {
-		for _, setting := range s.Live.EnabledSettings(key) {
-			snapshots.RecordIfUnknown(s.Snapshot, documents.LiveConfig, key, setting.Node, setting.Value, choices)
+		for _, setting := range c.Live.EnabledSettings(key) {
+			snapshots.RecordIfUnknown(c.Snapshot, documents.LiveConfig, key, setting.Node, setting.Value, choices)
 		}
 	}
 }
 
 // findNewestRelease returns the value of snapshots.Origin.NewestRelease.
-func (s *Capture) findNewestRelease() cluster.Release {
+func (c *Capture) findNewestRelease() cluster.Release {
 	releases := []cluster.Release{{}}
-	for _, config := range s.Configs {
+	for _, config := range c.Configs {
 		releases = append(releases, config.Release())
 	}
-	for _, marker := range s.Markers {
+	for _, marker := range c.Markers {
 		releases = append(releases, marker.CurrentRelease)
 	}
-	for _, log := range s.ServerLogs {
+	for _, log := range c.ServerLogs {
 		for _, process := range log.Processes {
 			releases = append(releases, process.Release)
 		}

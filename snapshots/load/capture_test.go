@@ -30,13 +30,13 @@ type noSpecialOpenFS struct {
 	t *testing.T
 }
 
-func (g noSpecialOpenFS) Stat(name string) (fs.FileInfo, error) { return fs.Stat(g.MapFS, name) }
+func (n noSpecialOpenFS) Stat(name string) (fs.FileInfo, error) { return fs.Stat(n.MapFS, name) }
 
-func (g noSpecialOpenFS) Open(name string) (fs.File, error) {
-	if file := g.MapFS[name]; file != nil && !file.Mode.IsRegular() {
-		g.t.Errorf("%s was opened", name)
+func (n noSpecialOpenFS) Open(name string) (fs.File, error) {
+	if file := n.MapFS[name]; file != nil && !file.Mode.IsRegular() {
+		n.t.Errorf("%s was opened", name)
 	}
-	return g.MapFS.Open(name)
+	return n.MapFS.Open(name)
 }
 
 func TestRead_NeverOpensSpecialFiles(t *testing.T) {

@@ -167,24 +167,24 @@ func (s *search) release(dir *folder) {
 	releaseArchives(dir.fsys)
 }
 
-// prune empties the folders in and below d whose files all belong to captures, and about which
-// there is no error to report. It reports whether d is such a folder, or has no files at all.
-func (d *folder) prune() (isDone bool) {
-	isDone = d.isListed && d.err == nil && d.damage == nil && !slices.ContainsFunc(d.files, isFree)
-	for _, sub := range d.folders {
+// prune empties the folders in and below f whose files all belong to captures, and about which
+// there is no error to report. It reports whether f is such a folder, or has no files at all.
+func (f *folder) prune() (isDone bool) {
+	isDone = f.isListed && f.err == nil && f.damage == nil && !slices.ContainsFunc(f.files, isFree)
+	for _, sub := range f.folders {
 		isSubDone := sub.prune()
 		isDone = isDone && isSubDone
 	}
-	if isDone && d.hasTakenFile() {
-		d.empty()
+	if isDone && f.hasTakenFile() {
+		f.empty()
 	}
 	return isDone
 }
 
-// empty drops the entries of d, which all belong to captures.
-func (d *folder) empty() {
-	d.files = nil
-	d.folders = nil
-	d.isListed = true
-	d.isEmptied = true
+// empty drops the entries of f, which all belong to captures.
+func (f *folder) empty() {
+	f.files = nil
+	f.folders = nil
+	f.isListed = true
+	f.isEmptied = true
 }

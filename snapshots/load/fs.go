@@ -79,24 +79,24 @@ func readPipe(pipePath string) (*streamFS, error) {
 }
 
 // Open implements fs.FS.
-func (in *streamFS) Open(name string) (fs.File, error) {
-	if name != in.name {
+func (s *streamFS) Open(name string) (fs.File, error) {
+	if name != s.name {
 		return nil, fs.ErrNotExist
 	}
-	return archives.NewMemFile(name, in.content), nil
+	return archives.NewMemFile(name, s.content), nil
 }
 
 // A rootedFS is a directory on disk that symbolic links cannot escape.
 type rootedFS string
 
 // Open implements fs.FS.
-func (dir rootedFS) Open(name string) (fs.File, error) {
-	return os.OpenInRoot(string(dir), filepath.FromSlash(name))
+func (r rootedFS) Open(name string) (fs.File, error) {
+	return os.OpenInRoot(string(r), filepath.FromSlash(name))
 }
 
 // Stat implements fs.StatFS. It does not open the file, which could block on a named pipe.
-func (dir rootedFS) Stat(name string) (fs.FileInfo, error) {
-	root, err := os.OpenRoot(string(dir))
+func (r rootedFS) Stat(name string) (fs.FileInfo, error) {
+	root, err := os.OpenRoot(string(r))
 	if err != nil {
 		return nil, err
 	}
@@ -111,27 +111,27 @@ type singleFileFS struct {
 }
 
 // Open implements fs.FS.
-func (o singleFileFS) Open(name string) (fs.File, error) {
-	if name != filepath.Base(o.path) {
+func (s singleFileFS) Open(name string) (fs.File, error) {
+	if name != filepath.Base(s.path) {
 		return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
 	}
-	return o.progress.open(name, o.path, os.O_RDONLY)
+	return s.progress.open(name, s.path, os.O_RDONLY)
 }
 
 // Stat implements fs.StatFS.
-func (o singleFileFS) Stat(name string) (fs.FileInfo, error) {
-	if name != filepath.Base(o.path) {
+func (s singleFileFS) Stat(name string) (fs.FileInfo, error) {
+	if name != filepath.Base(s.path) {
 		return nil, &fs.PathError{Op: "stat", Path: name, Err: fs.ErrNotExist}
 	}
-	return os.Stat(o.path)
+	return os.Stat(s.path)
 }
 
 // ReadDir implements fs.ReadDirFS. The root directory has one entry.
-func (o singleFileFS) ReadDir(name string) ([]fs.DirEntry, error) {
+func (s singleFileFS) ReadDir(name string) ([]fs.DirEntry, error) {
 	if name != "." {
 		return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
 	}
-	info, err := os.Stat(o.path)
+	info, err := os.Stat(s.path)
 	if err != nil {
 		return nil, err
 	}
@@ -153,16 +153,16 @@ type prefixFS struct {
 	dir  string
 }
 
-func (b prefixFS) Open(name string) (fs.File, error) { return b.fsys.Open(path.Join(b.dir, name)) }
+func (p prefixFS) Open(name string) (fs.File, error) { return p.fsys.Open(path.Join(p.dir, name)) }
 
-func (b prefixFS) OpenRegular(name string) (fs.File, int64, error) {
-	return text.OpenRegular(b.fsys, b.dir+"/"+name)
+func (p prefixFS) OpenRegular(name string) (fs.File, int64, error) {
+	return text.OpenRegular(p.fsys, p.dir+"/"+name)
 }
 
-func (b prefixFS) Stat(name string) (fs.FileInfo, error) {
-	return fs.Stat(b.fsys, path.Join(b.dir, name))
+func (p prefixFS) Stat(name string) (fs.FileInfo, error) {
+	return fs.Stat(p.fsys, path.Join(p.dir, name))
 }
 
-func (b prefixFS) ReadDir(name string) ([]fs.DirEntry, error) {
-	return fs.ReadDir(b.fsys, path.Join(b.dir, name))
+func (p prefixFS) ReadDir(name string) ([]fs.DirEntry, error) {
+	return fs.ReadDir(p.fsys, path.Join(p.dir, name))
 }

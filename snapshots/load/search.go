@@ -335,11 +335,11 @@ func (s *search) findUnreadableFiles(dir *folder) (found []unreadablePath) {
 	return found
 }
 
-// hasTakenFile reports whether a file in or below d belongs to a capture.
-func (d *folder) hasTakenFile() bool {
-	isTaken := func(f *file) bool { return f.isTaken }
-	return d.isEmptied || slices.ContainsFunc(d.files, isTaken) ||
-		slices.ContainsFunc(d.folders, (*folder).hasTakenFile)
+// hasTakenFile reports whether a file in or below f belongs to a capture.
+func (f *folder) hasTakenFile() bool {
+	isTaken := func(entry *file) bool { return entry.isTaken }
+	return f.isEmptied || slices.ContainsFunc(f.files, isTaken) ||
+		slices.ContainsFunc(f.folders, (*folder).hasTakenFile)
 }
 
 // depth returns the number of elements by which the name of loc extends that of the search's root.

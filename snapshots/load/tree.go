@@ -51,10 +51,10 @@ type folder struct {
 	isTaken   bool // all files in and below the folder belong to a capture
 }
 
-func (d *folder) name() string { return path.Base(d.dir) }
+func (f *folder) name() string { return path.Base(f.dir) }
 
-// isOnDisk reports whether d is a directory that is in no archive.
-func (d *folder) isOnDisk() bool { return d.archivePath == "" }
+// isOnDisk reports whether f is a directory that is in no archive.
+func (f *folder) isOnDisk() bool { return f.archivePath == "" }
 
 // list reads the entries of dir, unless it has done so before, and returns dir. It omits hidden
 // entries other than the cluster marker. A special file, such as a named pipe, is listed only if it
@@ -138,18 +138,18 @@ func realPath(dir string) string {
 	return strings.TrimSuffix(dir, "/") + "/"
 }
 
-// isNamed reports whether d has one of names. An archive also stands for the export directory after
+// isNamed reports whether f has one of names. An archive also stands for the export directory after
 // which it is named.
-func (d *folder) isNamed(names []string) bool {
-	name := d.name()
-	if d.isArchive && slices.Contains(exportDirs, archives.TrimExtensions(name)) {
+func (f *folder) isNamed(names []string) bool {
+	name := f.name()
+	if f.isArchive && slices.Contains(exportDirs, archives.TrimExtensions(name)) {
 		name = archives.TrimExtensions(name)
 	}
 	return slices.Contains(names, name)
 }
 
-// isNamedLikePart reports whether the name of d makes it a part of a capture at its parent.
-func (d *folder) isNamedLikePart() bool { return d.isNamed(exportDirs) || d.isNamed(definingDirs) }
+// isNamedLikePart reports whether the name of f makes it a part of a capture at its parent.
+func (f *folder) isNamedLikePart() bool { return f.isNamed(exportDirs) || f.isNamed(definingDirs) }
 
 // subfolders returns the folders in dir that have one of names.
 func (s *search) subfolders(dir *folder, names ...string) []*folder {

@@ -196,13 +196,13 @@ type reportKey struct {
 }
 
 // report returns the report in the named format. Each is printed only once.
-func (r *checkedCapture) report(t *testing.T, formatName string, shown detail) string {
+func (c *checkedCapture) report(t *testing.T, formatName string, shown detail) string {
 	t.Helper()
 	key := reportKey{formatName, shown}
-	if _, isPrinted := r.printed[key]; !isPrinted {
-		r.printed[key] = printReport(t, r.Result, formatName, shown)
+	if _, isPrinted := c.printed[key]; !isPrinted {
+		c.printed[key] = printReport(t, c.Result, formatName, shown)
 	}
-	return r.printed[key]
+	return c.printed[key]
 }
 
 func printReport(t *testing.T, result *diagnosis.Result, formatName string, shown detail) string {

@@ -19,9 +19,9 @@ type T interface {
 }
 
 // Check returns the result of diagnosis.Check, and fails the test if it violates an invariant.
-func Check(t T, s *evidence.Capture, selected []*lint.Rule, options analyze.Options) *diagnosis.Result {
+func Check(t T, capture *evidence.Capture, selected []*lint.Rule, options analyze.Options) *diagnosis.Result {
 	t.Helper()
-	r := diagnosis.Check(s, selected, options)
+	r := diagnosis.Check(capture, selected, options)
 	violations := slices.Concat(checkStates(r), checkClaims(r), checkWorstIsNamed(r),
 		checkFaultsAreFindings(r, selected), checkPlan(r))
 	for _, violation := range violations {

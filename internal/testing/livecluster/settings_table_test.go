@@ -96,36 +96,36 @@ func (o *oracle) addRelease(table string, release cluster.Release) string {
 
 // explore adds the unknown settings of a TOML table. lines are the settings that the server needs
 // before it reads that table.
-func (r *tableUpdate) explore(table string, lines []string) {
-	if accepted, _ := r.probe(lines...); !accepted {
+func (u *tableUpdate) explore(table string, lines []string) {
+	if accepted, _ := u.probe(lines...); !accepted {
 		return
 	}
 	prefix := strings.TrimPrefix(table+".", ".")
-	if len(r.known(lines, []string{prefix + "no-setting-is-called-so"})) > 0 { // any key is allowed
-		r.add(prefix+"*", "any", "")
+	if len(u.known(lines, []string{prefix + "no-setting-is-called-so"})) > 0 { // any key is allowed
+		u.add(prefix+"*", "any", "")
 		return
 	}
 	var unknown []string
-	r.mutex.Lock()
-	for _, word := range r.words {
-		if r.rows[prefix+word] == nil {
+	u.mutex.Lock()
+	for _, word := range u.words {
+		if u.rows[prefix+word] == nil {
 			unknown = append(unknown, prefix+word)
 		}
 	}
-	r.mutex.Unlock()
-	for _, name := range r.known(lines, unknown) {
-		r.describe(lines, name)
+	u.mutex.Unlock()
+	for _, name := range u.known(lines, unknown) {
+		u.describe(lines, name)
 	}
 }
 
 // known returns the names that the server recognizes. It assigns them a value that no setting
 // accepts, and bisects while the server rejects the file.
-func (r *tableUpdate) known(lines, names []string) []string {
+func (u *tableUpdate) known(lines, names []string) []string {
 	asked := slices.Clone(lines)
 	for _, name := range names {
 		asked = append(asked, name+" = [[[]]]")
 	}
-	accepted, _ := r.probe(asked...)
+	accepted, _ := u.probe(asked...)
 	half := len(names) / 2
 	switch {
 	case accepted:
@@ -133,14 +133,14 @@ func (r *tableUpdate) known(lines, names []string) []string {
 	case half == 0:
 		return names
 	}
-	return append(r.known(lines, names[:half]), r.known(lines, names[half:])...)
+	return append(u.known(lines, names[:half]), u.known(lines, names[half:])...)
 }
 
-func (r *tableUpdate) add(name, kind, now string) {
-	r.mutex.Lock()
-	defer r.mutex.Unlock()
-	r.rows[name] = []string{name, kind, r.version, r.until, now, ""}
-	r.Logf("new in %s: %s, %s", r.version, name, kind)
+func (u *tableUpdate) add(name, kind, now string) {
+	u.mutex.Lock()
+	defer u.mutex.Unlock()
+	u.rows[name] = []string{name, kind, u.version, u.until, now, ""}
+	u.Logf("new in %s: %s, %s", u.version, name, kind)
 }
 
 var (
@@ -152,20 +152,20 @@ var (
 
 // describe adds a new setting and its children. Its type is the known type that accepts and rejects
 // the same probe values.
-func (r *tableUpdate) describe(lines []string, name string) {
+func (u *tableUpdate) describe(lines []string, name string) {
 	table, own := cutLast(name)
 	lines = without(lines, name)
-	types, now := r.types, ""
+	types, now := u.types, ""
 	for _, value := range probes {
-		accepted, stderr := r.probe(append(slices.Clone(lines), name+" = "+value)...)
+		accepted, stderr := u.probe(append(slices.Clone(lines), name+" = "+value)...)
 		now = cmp.Or(now, newName(stderr))
 		if isTable.MatchString(stderr) {
-			inside, needs := r.addRequiredFields(lines, name)
-			r.add(name, "table"+needs, now)
+			inside, needs := u.addRequiredFields(lines, name)
+			u.add(name, "table"+needs, now)
 			for _, line := range inside[len(lines):] {
-				r.describe(inside, line[:strings.IndexByte(line, ' ')])
+				u.describe(inside, line[:strings.IndexByte(line, ' ')])
 			}
-			r.explore(name, inside)
+			u.explore(name, inside)
 			return
 		}
 		if choices := variants.FindStringSubmatch(stderr); choices != nil {
@@ -175,15 +175,15 @@ func (r *tableUpdate) describe(lines []string, name string) {
 				needs := ""
 				if own == "type" {
 					var inside []string
-					inside, needs = r.addRequiredFields(append(slices.Clone(lines), name+` = "`+word[1]+`"`), table)
+					inside, needs = u.addRequiredFields(append(slices.Clone(lines), name+` = "`+word[1]+`"`), table)
 					kinds = append(kinds, inside)
 				}
 				words = append(words, word[1]+needs)
 			}
 			list := strings.Repeat("list of ", strings.Count(value[:1], "["))
-			r.add(name, list+strings.Join(words, "|"), now)
+			u.add(name, list+strings.Join(words, "|"), now)
 			for _, inside := range kinds {
-				r.explore(table, inside)
+				u.explore(table, inside)
 			}
 			return
 		}
@@ -192,29 +192,29 @@ func (r *tableUpdate) describe(lines []string, name string) {
 		})
 	}
 	if len(types) != 1 {
-		r.Errorf("%s: its type is none of the table, or one of %q", name, types)
+		u.Errorf("%s: its type is none of the table, or one of %q", name, types)
 		types = []string{"any"}
 	}
-	r.add(name, types[0], now)
+	u.add(name, types[0], now)
 }
 
 // addRequiredFields returns lines extended by the required fields of table, and the names of these
 // fields in the notation of the settings table.
-func (r *tableUpdate) addRequiredFields(lines []string, table string) (whole []string, needs string) {
+func (u *tableUpdate) addRequiredFields(lines []string, table string) (whole []string, needs string) {
 	var fields []string
 	for {
 		asked := slices.Clone(lines)
 		if !slices.ContainsFunc(lines, func(line string) bool { return strings.HasPrefix(line, table+".") }) {
 			asked = append(asked, table+" = {}")
 		}
-		_, stderr := r.probe(asked...)
+		_, stderr := u.probe(asked...)
 		field := missing.FindStringSubmatch(stderr)
 		if field == nil {
 			break
 		}
 		value := ""
 		for _, value = range slices.Sorted(maps.Values(validValues)) {
-			accepted, stderr := r.probe(append(slices.Clone(lines), table+"."+field[1]+" = "+value)...)
+			accepted, stderr := u.probe(append(slices.Clone(lines), table+"."+field[1]+" = "+value)...)
 			if other := missing.FindStringSubmatch(stderr); accepted || other != nil && other[1] != field[1] {
 				break
 			}

@@ -379,16 +379,16 @@ type prefilter struct {
 }
 
 // skip returns how many bytes of whole lines can be skipped at the start of text, which must begin
-// at s.nextLine.
-func (s *prefilter) skip(text []byte) int {
-	if s.nextLine > s.skippableTo {
-		s.skippableFrom = s.nextLine
-		s.skippableTo = s.nextLine + int64(indexKnownText(text))
+// at p.nextLine.
+func (p *prefilter) skip(text []byte) int {
+	if p.nextLine > p.skippableTo {
+		p.skippableFrom = p.nextLine
+		p.skippableTo = p.nextLine + int64(indexKnownText(text))
 	}
-	if s.nextLine < s.skippableFrom+prefilterContext || s.nextLine >= s.skippableTo-prefilterContext {
+	if p.nextLine < p.skippableFrom+prefilterContext || p.nextLine >= p.skippableTo-prefilterContext {
 		return 0
 	}
-	return bytes.LastIndexByte(text[:s.skippableTo-prefilterContext-s.nextLine], '\n') + 1
+	return bytes.LastIndexByte(text[:p.skippableTo-prefilterContext-p.nextLine], '\n') + 1
 }
 
 // indexKnownText returns the approximate offset of the first known text in text, or len(text) if

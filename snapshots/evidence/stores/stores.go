@@ -176,16 +176,16 @@ func Obstacles(readErrors []ReadError) []ReadError {
 }
 
 // Is makes a read error that is not damage match errors.ErrUnsupported.
-func (p *ReadError) Is(target error) bool {
-	return p.Cause != "" && errors.Is(target, errors.ErrUnsupported)
+func (e *ReadError) Is(target error) bool {
+	return e.Cause != "" && errors.Is(target, errors.ErrUnsupported)
 }
 
 // Error returns Reason, prefixed with the base name of Source if there is one.
-func (p *ReadError) Error() string {
-	if p.Source == "" {
-		return p.Reason
+func (e *ReadError) Error() string {
+	if e.Source == "" {
+		return e.Reason
 	}
-	return path.Base(p.Source) + ": " + p.Reason
+	return path.Base(e.Source) + ": " + e.Reason
 }
 
 // A LogServerState is the state of a log server according to its log-store directory.
@@ -304,6 +304,6 @@ type Conflict struct {
 
 // Compare orders two entries by term, then by index, and returns -1, 0 or +1. Applied to the last
 // entries of two logs, it determines which log is more up to date.
-func (p EntryID) Compare(q EntryID) int {
-	return cmp.Or(cmp.Compare(p.Term, q.Term), cmp.Compare(p.Index, q.Index))
+func (id EntryID) Compare(q EntryID) int {
+	return cmp.Or(cmp.Compare(id.Term, q.Term), cmp.Compare(id.Index, q.Index))
 }

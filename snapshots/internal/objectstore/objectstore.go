@@ -36,8 +36,8 @@ const (
 )
 
 // String returns the name of the encoding for reports. It is empty for UnknownEncoding.
-func (f Encoding) String() string {
-	return [...]string{"", "CBOR", "Bilrost", "deleted", "bare values"}[f]
+func (e Encoding) String() string {
+	return [...]string{"", "CBOR", "Bilrost", "deleted", "bare values"}[e]
 }
 
 const (

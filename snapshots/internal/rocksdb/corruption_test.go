@@ -490,9 +490,9 @@ func (s sequentialFS) Open(name string) (fs.File, error) {
 
 type sequentialFile struct{ f fs.File }
 
-func (o sequentialFile) Stat() (fs.FileInfo, error) { return o.f.Stat() }
-func (o sequentialFile) Read(b []byte) (int, error) { return o.f.Read(b) }
-func (o sequentialFile) Close() error               { return o.f.Close() }
+func (f sequentialFile) Stat() (fs.FileInfo, error) { return f.f.Stat() }
+func (f sequentialFile) Read(b []byte) (int, error) { return f.f.Read(b) }
+func (f sequentialFile) Close() error               { return f.f.Close() }
 
 // RocksDB compresses WAL records as zstd frames without a content size. Such records must be read
 // even if their compression ratio is high.

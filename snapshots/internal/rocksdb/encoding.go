@@ -20,32 +20,32 @@ type cursor struct {
 	failed bool
 }
 
-func (r *cursor) uint64() uint64 {
-	v, n := binary.Uvarint(r.rest)
-	r.take(uint64(max(n, 0)))
-	r.failed = r.failed || n <= 0
+func (c *cursor) uint64() uint64 {
+	v, n := binary.Uvarint(c.rest)
+	c.take(uint64(max(n, 0)))
+	c.failed = c.failed || n <= 0
 	return v
 }
 
-func (r *cursor) uint32() uint32 {
-	v := r.uint64()
-	r.failed = r.failed || v > 1<<32-1
+func (c *cursor) uint32() uint32 {
+	v := c.uint64()
+	c.failed = c.failed || v > 1<<32-1
 	return uint32(v)
 }
 
-func (r *cursor) take(n uint64) []byte {
-	if r.failed || n > uint64(len(r.rest)) {
-		r.failed = true
-		r.rest = nil
+func (c *cursor) take(n uint64) []byte {
+	if c.failed || n > uint64(len(c.rest)) {
+		c.failed = true
+		c.rest = nil
 		return nil
 	}
-	b := r.rest[:n:n]
-	r.rest = r.rest[n:]
+	b := c.rest[:n:n]
+	c.rest = c.rest[n:]
 	return b
 }
 
 // bytes reads a byte string that is prefixed by its length as a varint.
-func (r *cursor) bytes() []byte { return r.take(r.uint64()) }
+func (c *cursor) bytes() []byte { return c.take(c.uint64()) }
 
 // crc32cTable returns the CRC-32C table, which package crc32 builds on first use.
 func crc32cTable() *crc32.Table { return crc32.MakeTable(crc32.Castagnoli) }

@@ -33,11 +33,11 @@ type fileInventory struct {
 
 // ensureFamily returns the column family with the given id, creating an unnamed one if no version
 // edit has added it.
-func (m *fileInventory) ensureFamily(id uint32) *familyState {
-	if m.families[id] == nil {
-		m.families[id] = &familyState{id: id, tables: make(map[uint64]tableFile), blobFiles: make(map[uint64]blobFile)}
+func (inv *fileInventory) ensureFamily(id uint32) *familyState {
+	if inv.families[id] == nil {
+		inv.families[id] = &familyState{id: id, tables: make(map[uint64]tableFile), blobFiles: make(map[uint64]blobFile)}
 	}
-	return m.families[id]
+	return inv.families[id]
 }
 
 // The field tags of a RocksDB VersionEdit.
@@ -71,8 +71,8 @@ const (
 
 // applyEdits applies all version edits of the MANIFEST file in input. Edits that precede an error
 // remain applied.
-func (m *fileInventory) applyEdits(input io.Reader, budget *readBudget) error {
-	m.ensureFamily(0).name = "default"
+func (inv *fileInventory) applyEdits(input io.Reader, budget *readBudget) error {
+	inv.ensureFamily(0).name = "default"
 	records := newLogReader(input, 0, budget)
 	for empty := true; ; empty = false {
 		record, err := records.next()
@@ -82,7 +82,7 @@ func (m *fileInventory) applyEdits(input io.Reader, budget *readBudget) error {
 		case errors.Is(err, io.EOF):
 			return nil
 		case err == nil:
-			err = m.applyEdit(record)
+			err = inv.applyEdit(record)
 		}
 		if err != nil {
 			return stores.NewReadError(records.recordOffset, err)
@@ -102,20 +102,20 @@ type versionEdit struct {
 	blobChanges             map[uint64]blobFile // what to add to the state of each blob file
 }
 
-// applyEdit applies one encoded VersionEdit. After an error, m is unchanged.
-func (m *fileInventory) applyEdit(record []byte) error {
+// applyEdit applies one encoded VersionEdit. After an error, inv is unchanged.
+func (inv *fileInventory) applyEdit(record []byte) error {
 	edit := versionEdit{newTables: make(map[uint64]tableFile), blobChanges: make(map[uint64]blobFile)}
 	if err := edit.parse(record); err != nil {
 		return err
 	}
-	m.nextFileNumber = max(m.nextFileNumber, edit.nextFileNumber)
+	inv.nextFileNumber = max(inv.nextFileNumber, edit.nextFileNumber)
 	if edit.addsFamily || edit.dropsFamily {
-		delete(m.families, edit.familyID)
+		delete(inv.families, edit.familyID)
 	}
 	if edit.dropsFamily {
 		return nil
 	}
-	family := m.ensureFamily(edit.familyID)
+	family := inv.ensureFamily(edit.familyID)
 	family.name = cmp.Or(edit.familyName, family.name)
 	family.logNumber = max(family.logNumber, edit.logNumber)
 	for _, number := range edit.deletedTables {
@@ -123,7 +123,7 @@ func (m *fileInventory) applyEdit(record []byte) error {
 	}
 	for number, table := range edit.newTables {
 		family.tables[number] = table
-		m.nextFileNumber = max(m.nextFileNumber, number+1)
+		inv.nextFileNumber = max(inv.nextFileNumber, number+1)
 	}
 	for number, change := range edit.blobChanges {
 		family.blobFiles[number] = family.blobFiles[number].plus(change)

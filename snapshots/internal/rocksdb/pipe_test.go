@@ -30,9 +30,9 @@ type panicOnOpenFS struct {
 	name string
 }
 
-func (n panicOnOpenFS) Open(name string) (fs.File, error) {
-	if name == n.name {
+func (p panicOnOpenFS) Open(name string) (fs.File, error) {
+	if name == p.name {
 		panic(name + " is opened")
 	}
-	return n.MapFS.Open(name)
+	return p.MapFS.Open(name)
 }

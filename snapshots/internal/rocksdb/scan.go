@@ -152,13 +152,13 @@ type rangeTombstones struct{ pending, active []keyVersion }
 
 // maxCoveringSequence returns the highest sequence number of the range tombstones that cover key,
 // or 0 if none does.
-func (c *rangeTombstones) maxCoveringSequence(key []byte) (sequence uint64) {
-	for len(c.pending) > 0 && bytes.Compare(c.pending[0].key, key) <= 0 {
-		c.active = append(c.active, c.pending[0])
-		c.pending = c.pending[1:]
+func (r *rangeTombstones) maxCoveringSequence(key []byte) (sequence uint64) {
+	for len(r.pending) > 0 && bytes.Compare(r.pending[0].key, key) <= 0 {
+		r.active = append(r.active, r.pending[0])
+		r.pending = r.pending[1:]
 	}
-	c.active = slices.DeleteFunc(c.active, func(write keyVersion) bool { return bytes.Compare(write.value, key) <= 0 })
-	for _, write := range c.active {
+	r.active = slices.DeleteFunc(r.active, func(write keyVersion) bool { return bytes.Compare(write.value, key) <= 0 })
+	for _, write := range r.active {
 		sequence = max(sequence, write.sequence)
 	}
 	return sequence

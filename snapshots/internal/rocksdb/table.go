@@ -28,7 +28,7 @@ type blockHandle struct{ offset, size uint64 }
 
 func (h blockHandle) end() uint64 { return h.offset + h.size + blockTrailerSize }
 
-func (r *cursor) blockHandle() blockHandle { return blockHandle{r.uint64(), r.uint64()} }
+func (c *cursor) blockHandle() blockHandle { return blockHandle{c.uint64(), c.uint64()} }
 
 // A table is an SST file in RocksDB's block-based table format, opened for reading.
 type table struct {

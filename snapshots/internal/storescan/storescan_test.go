@@ -54,9 +54,9 @@ func (s sequentialFS) Open(name string) (fs.File, error) {
 	return sequentialFile{f}, nil
 }
 
-func (o sequentialFile) Read(b []byte) (int, error) { return o.file.Read(b) }
-func (o sequentialFile) Stat() (fs.FileInfo, error) { return o.file.Stat() }
-func (o sequentialFile) Close() error               { return o.file.Close() }
+func (f sequentialFile) Read(b []byte) (int, error) { return f.file.Read(b) }
+func (f sequentialFile) Stat() (fs.FileInfo, error) { return f.file.Stat() }
+func (f sequentialFile) Close() error               { return f.file.Close() }
 
 // The values in a real store render byte for byte as restatectl printed them for the same cluster.
 func TestRead_MatchesRestatectlOutput(t *testing.T) {

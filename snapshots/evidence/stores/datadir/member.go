@@ -60,18 +60,18 @@ type entryDigest struct {
 	compacted            bool // the entry was compacted into the snapshot, so entryHash is unknown
 }
 
-func (m *replica) digestAt(index uint64) (entryDigest, bool) {
-	i := index - m.Snapshot.Index
-	if index < m.Snapshot.Index || i >= uint64(len(m.digests)) {
+func (r *replica) digestAt(index uint64) (entryDigest, bool) {
+	i := index - r.Snapshot.Index
+	if index < r.Snapshot.Index || i >= uint64(len(r.digests)) {
 		return entryDigest{}, false
 	}
-	return m.digests[i], true
+	return r.digests[i], true
 }
 
-func (m *replica) addReadError(key string, err error) {
-	if len(m.store.ReadErrors) < maxReadErrors {
-		m.store.ReadErrors = append(m.store.ReadErrors,
-			stores.ReadError{Key: key, Source: m.Directory, Cause: documents.CauseOf(err), Reason: err.Error()})
+func (r *replica) addReadError(key string, err error) {
+	if len(r.store.ReadErrors) < maxReadErrors {
+		r.store.ReadErrors = append(r.store.ReadErrors,
+			stores.ReadError{Key: key, Source: r.Directory, Cause: documents.CauseOf(err), Reason: err.Error()})
 	}
 }
 
@@ -97,57 +97,57 @@ func readReplica(dir dbDir) *replica {
 }
 
 // replayLog applies the Raft log entries that follow the snapshot.
-func (m *replica) replayLog(dir dbDir) {
+func (r *replica) replayLog(dir dbDir) {
 	unapplied := 0
 	for entry := range dir.db.Scan("data") {
 		if !isRaftLogKey(entry.Key) {
 			continue
 		}
 		index := binary.BigEndian.Uint64(entry.Key[1:])
-		if index <= m.Snapshot.Index { // included in the snapshot
+		if index <= r.Snapshot.Index { // included in the snapshot
 			continue
 		}
-		if unapplied > 0 || index != m.LastEntry.Index+1 {
+		if unapplied > 0 || index != r.LastEntry.Index+1 {
 			unapplied++
-		} else if err := m.applyEntry(index, entry.Value); err != nil {
-			m.addReadError("", err)
+		} else if err := r.applyEntry(index, entry.Value); err != nil {
+			r.addReadError("", err)
 			unapplied++
 		}
 	}
 	if unapplied > 0 {
-		m.addReadError("", fmt.Errorf(
+		r.addReadError("", fmt.Errorf(
 			"entry %d of the raft log is missing or cannot be read: the %d entries from there on are not applied",
-			m.LastEntry.Index+1, unapplied))
+			r.LastEntry.Index+1, unapplied))
 	}
 }
 
-// loadRaftMetadata parses one entry of the "metadata" column family into m. It ignores unknown
+// loadRaftMetadata parses one entry of the "metadata" column family into r. It ignores unknown
 // keys.
-func (m *replica) loadRaftMetadata(key string, value []byte) {
+func (r *replica) loadRaftMetadata(key string, value []byte) {
 	var err error
 	switch key {
 	case raftSnapshotKey:
-		err = m.restoreSnapshot(value)
+		err = r.restoreSnapshot(value)
 	case raftHardStateKey:
 		state := wire.Protobuf(value)
-		m.CommitIndex = state.Number(hardStateCommitField)
+		r.CommitIndex = state.Number(hardStateCommitField)
 		err = state.Err()
 	case raftConfStateKey:
 		state := wire.Protobuf(value)
-		m.Voters = state.Numbers(confStateVotersField)
+		r.Voters = state.Numbers(confStateVotersField)
 		err = state.Err()
 	case raftServerStateKey:
-		m.NodeID, m.Standby, err = parseServerState(value)
+		r.NodeID, r.Standby, err = parseServerState(value)
 	case storageMarkerKey:
-		m.NodeName, _, err = parseStorageMarker(value)
+		r.NodeName, _, err = parseStorageMarker(value)
 	}
 	if err != nil {
-		m.addReadError("", fmt.Errorf("%s of the raft storage: %w", key, err))
+		r.addReadError("", fmt.Errorf("%s of the raft storage: %w", key, err))
 	}
 }
 
 // restoreSnapshot loads the values, position and voters from an encoded Raft snapshot.
-func (m *replica) restoreSnapshot(encoded []byte) error {
+func (r *replica) restoreSnapshot(encoded []byte) error {
 	const (
 		dataField, metadataField              = 1, 2    // of the snapshot
 		confStateField, indexField, termField = 1, 2, 3 // of its metadata
@@ -157,15 +157,15 @@ func (m *replica) restoreSnapshot(encoded []byte) error {
 	snapshot := wire.Protobuf(encoded)
 	data := snapshot.Message(dataField)
 	metadata := snapshot.Message(metadataField)
-	if m.Voters == nil { // conf-state is newer than the snapshot, so it takes precedence
-		m.Voters = metadata.Message(confStateField).Numbers(confStateVotersField)
+	if r.Voters == nil { // conf-state is newer than the snapshot, so it takes precedence
+		r.Voters = metadata.Message(confStateField).Numbers(confStateVotersField)
 	}
-	m.Snapshot = stores.EntryID{Index: metadata.Number(indexField), Term: metadata.Number(termField)}
+	r.Snapshot = stores.EntryID{Index: metadata.Number(indexField), Term: metadata.Number(termField)}
 	for _, entry := range data.Messages(entriesField) {
 		value := decodeVersionedValue(entry.Message(valueField))
 		value.Key = string(entry.Bytes(keyField))
-		value.Revision = m.Snapshot.Index
-		m.put(value)
+		value.Revision = r.Snapshot.Index
+		r.put(value)
 	}
 	return snapshot.Err()
 }
@@ -187,7 +187,7 @@ const (
 
 // applyEntry applies the encoded Raft log entry at index. It returns an error if the entry is
 // malformed.
-func (m *replica) applyEntry(index uint64, encoded []byte) error {
+func (r *replica) applyEntry(index uint64, encoded []byte) error {
 	const kindField, termField, indexField, dataField = 1, 2, 3, 4
 	entry := wire.Protobuf(encoded)
 	kind := entry.Number(kindField)
@@ -201,10 +201,10 @@ func (m *replica) applyEntry(index uint64, encoded []byte) error {
 		return text.Unsupportedf("entry %d of the raft log is of unknown kind %d", index, kind)
 	// skip a new leader's empty entry, and configuration changes, which conf-state reflects
 	case kind == entryNormal && len(entry.Bytes(dataField)) > 0:
-		m.applyWrite(index, entry.Bytes(dataField))
+		r.applyWrite(index, entry.Bytes(dataField))
 	}
-	m.LastEntry = stores.EntryID{Index: index, Term: term}
-	m.digests = append(m.digests, entryDigest{term: term, entryHash: xxh3.Hash(encoded), stateHash: m.stateHash})
+	r.LastEntry = stores.EntryID{Index: index, Term: term}
+	r.digests = append(r.digests, entryDigest{term: term, entryHash: xxh3.Hash(encoded), stateHash: r.stateHash})
 	return nil
 }
 
@@ -243,8 +243,8 @@ func decodeWriteRequest(encoded []byte) (writeRequest, error) {
 
 // meetsPrecondition evaluates the precondition of write against the current values. isKnown is
 // false for an unknown kind of precondition.
-func (m *replica) meetsPrecondition(write writeRequest) (isMet, isKnown bool) {
-	current, exists := m.values[write.value.Key]
+func (r *replica) meetsPrecondition(write writeRequest) (isMet, isKnown bool) {
+	current, exists := r.values[write.value.Key]
 	switch write.precondition {
 	case preconditionNone:
 		return true, true
@@ -259,41 +259,41 @@ func (m *replica) meetsPrecondition(write writeRequest) (isMet, isKnown bool) {
 // applyWrite applies the metadata write request in the log entry at index. A write whose
 // precondition fails has no effect: every server evaluates the precondition when it applies the
 // entry, with the same result.
-func (m *replica) applyWrite(index uint64, encoded []byte) {
+func (r *replica) applyWrite(index uint64, encoded []byte) {
 	write, err := decodeWriteRequest(encoded)
 	value := write.value
 	value.Revision = index
 	if err != nil {
-		m.addReadError(value.Key, fmt.Errorf("the write in entry %d of the raft log: %w", index, err))
+		r.addReadError(value.Key, fmt.Errorf("the write in entry %d of the raft log: %w", index, err))
 		return
 	}
-	isMet, isKnown := m.meetsPrecondition(write)
+	isMet, isKnown := r.meetsPrecondition(write)
 	switch kind := write.kind; {
 	case !isKnown:
-		m.addReadError("", text.Unsupportedf(
+		r.addReadError("", text.Unsupportedf(
 			"the write in entry %d of the raft log has a precondition of unknown kind %d", index, write.precondition))
 	case !isMet:
 	case kind == writePut && value.Payload != nil:
-		m.put(value)
+		r.put(value)
 	case kind == writeDelete:
-		m.put(stores.Value{Key: value.Key, Revision: index})
+		r.put(stores.Value{Key: value.Key, Revision: index})
 	case kind == writePut:
-		m.addReadError(value.Key,
+		r.addReadError(value.Key,
 			fmt.Errorf("the write in entry %d of the raft log has no value, and was skipped", index))
 	default:
-		m.addReadError("",
+		r.addReadError("",
 			text.Unsupportedf("the write in entry %d of the raft log is of unknown kind %d", index, kind))
 	}
 }
 
 // put sets the current value of value.Key, or deletes the key if value.Payload is nil.
-func (m *replica) put(value stores.Value) {
-	old := m.values[value.Key]
-	m.store.RecordWrite(old, value)
-	m.stateHash ^= hashKeyVersion(old) ^ hashKeyVersion(value)
-	m.values[value.Key] = value
+func (r *replica) put(value stores.Value) {
+	old := r.values[value.Key]
+	r.store.RecordWrite(old, value)
+	r.stateHash ^= hashKeyVersion(old) ^ hashKeyVersion(value)
+	r.values[value.Key] = value
 	if value.Payload == nil {
-		delete(m.values, value.Key)
+		delete(r.values, value.Key)
 	}
 }
 

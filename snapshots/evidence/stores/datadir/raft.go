@@ -102,13 +102,13 @@ func scoreCluster(member *replica, replicas []*replica, recordCounts map[string]
 	return score
 }
 
-// isFromOtherCluster reports whether m and other belong to different clusters. It compares
+// isFromOtherCluster reports whether r and other belong to different clusters. It compares
 // fingerprints, or cluster names if either fingerprint is missing.
-func (m *replica) isFromOtherCluster(other *replica) bool {
-	if m.Fingerprint != 0 && other.Fingerprint != 0 {
-		return m.Fingerprint != other.Fingerprint
+func (r *replica) isFromOtherCluster(other *replica) bool {
+	if r.Fingerprint != 0 && other.Fingerprint != 0 {
+		return r.Fingerprint != other.Fingerprint
 	}
-	return m.ClusterName != "" && other.ClusterName != "" && m.ClusterName != other.ClusterName
+	return r.ClusterName != "" && other.ClusterName != "" && r.ClusterName != other.ClusterName
 }
 
 // computeCommitIndex sets raft.CommitIndex and raft.CommitIndexExact for the log of source.
@@ -159,13 +159,13 @@ func voterReplicas(replicas []*replica, voters []uint64) []*replica {
 	return known[:min(len(known), len(voters))]
 }
 
-// hasEntry reports whether m has the same entry at index as source, or a snapshot that includes
+// hasEntry reports whether r has the same entry at index as source, or a snapshot that includes
 // index.
-func (m *replica) hasEntry(source *replica, index uint64) bool {
-	if m == source || index <= m.Snapshot.Index {
+func (r *replica) hasEntry(source *replica, index uint64) bool {
+	if r == source || index <= r.Snapshot.Index {
 		return true
 	}
-	mine, ok := m.digestAt(index)
+	mine, ok := r.digestAt(index)
 	theirs, known := source.digestAt(index)
 	return ok && known && mine.term == theirs.term && mine.entryHash == theirs.entryHash
 }
