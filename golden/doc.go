@@ -14,4 +14,6 @@
 // Golden files outlive releases. They have a version of their own, and Decode reads every version
 // since 3. They also record the version of restate-lint, because a later one may reach other
 // conclusions about the same capture. The comparison then says so.
+//
+// The API of this package may change in any release. See docs/reference/stability.md.
 package golden

@@ -5,4 +5,6 @@
 // testdata/<rule id>.
 //
 // Pass All to diagnosis.Check.
+//
+// The API of this package may change in any release. See docs/reference/stability.md.
 package rules

@@ -15,4 +15,6 @@
 // All other input belongs to package evidence, which imports this one. Where that input changes the
 // meaning of the metadata, it is stored here as plain values, such as Snapshot.Origin,
 // Snapshot.Cached, Snapshot.Partial and Log.TrimPoint. They are zero for exported documents alone.
+//
+// The API of this package may change in any release. See docs/reference/stability.md.
 package snapshots

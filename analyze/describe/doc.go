@@ -3,4 +3,6 @@
 //
 // Read describe.go first: [Capture] fills in the selected parts of a [Description], whose types are
 // in description.go. describer.go resolves nodesets and quorums, and print.go formats the tables.
+//
+// The API of this package may change in any release. See docs/reference/stability.md.
 package describe

@@ -5,4 +5,6 @@
 // its model (model.go, pass.go). The model links findings to their causes (causes.go). The faults
 // and findings then become goals for the planner (plan.go), a verdict (verdict.go) and an outcome
 // (decide.go). The files print*.go and json.go present the Result.
+//
+// The API of this package may change in any release. See docs/reference/stability.md.
 package diagnosis

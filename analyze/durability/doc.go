@@ -42,4 +42,6 @@
 //   - An open segment can be empty. Only a replica or a log server proves that it had a record.
 //   - A snapshot beyond the tail of its log proves that the cluster was restored from a backup,
 //     unless the snapshot may have been created after the tail was read.
+//
+// The API of this package may change in any release. See docs/reference/stability.md.
 package durability

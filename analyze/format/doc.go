@@ -7,4 +7,6 @@
 // Start with printer.go, which defines both types. formats.go lists the formats, and most have a
 // file of their name. The CI formats share notes.go for what is not a finding, and positions.go for
 // paths. Text, Markdown and HTML share the table of several captures in fleet.go.
+//
+// The API of this package may change in any release. See docs/reference/stability.md.
 package format

@@ -12,4 +12,6 @@
 // (tolerance.go), and record each fact as a [Condition]. The table in conditions.go gives each kind
 // its urgency, its sentence and its effect on the overall availability. [Status.Decide] answers
 // whether nodes may stop.
+//
+// The API of this package may change in any release. See docs/reference/stability.md.
 package health

@@ -4,4 +4,6 @@
 //
 // Captures are untrusted. Every string from a capture passes through escape.Sanitize before it is
 // added to a page, and each renderer adds the escaping of its own syntax.
+//
+// The API of this package may change in any release. See docs/reference/stability.md.
 package page

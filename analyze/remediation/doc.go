@@ -14,4 +14,6 @@
 // The entries are in the files catalog_*.go, and the files faults_*.go select the actions for each
 // condition. fork.go asks whether old disks still exist, and ending.go decides where a plan ends.
 // returning.go and stand_in.go have the two fixed procedures.
+//
+// The API of this package may change in any release. See docs/reference/stability.md.
 package remediation

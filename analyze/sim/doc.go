@@ -80,4 +80,6 @@
 //     on the order in which failures are detected or on where leaders move.
 //   - Links are not modeled in clusters of more than 256 nodes.
 //   - Other releases of Restate may behave differently from the measured one.
+//
+// The API of this package may change in any release. See docs/reference/stability.md.
 package sim

@@ -10,4 +10,6 @@
 //
 // The diff command compares the states of two captures. Package golden stores the durable part of a
 // state in a file.
+//
+// The API of this package may change in any release. See docs/reference/stability.md.
 package statediff

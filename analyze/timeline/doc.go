@@ -14,4 +14,6 @@
 // Incomplete logs are listed in [Timeline.Caveats], but not every gap can be detected. An
 // undetected gap can hide an outage or distort its length, especially before Restate 1.7.4, which
 // was the first release to log its leaders by default.
+//
+// The API of this package may change in any release. See docs/reference/stability.md.
 package timeline

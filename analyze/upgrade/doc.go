@@ -9,4 +9,6 @@
 //
 // Package compat has the releases and the measured limits, and package knownfaults the known
 // faults. gates.go has all other conditions.
+//
+// The API of this package may change in any release. See docs/reference/stability.md.
 package upgrade

@@ -7,4 +7,6 @@
 // begins in removable.go, which records the evidence that the capture lacks, collects the blockers
 // of each node (removable_blockers.go) and plans their resolution (removable_plan.go). Reports hold
 // facts, which print.go and print_removable.go put into words.
+//
+// The API of this package may change in any release. See docs/reference/stability.md.
 package whatif

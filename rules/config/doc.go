@@ -8,4 +8,6 @@
 // Start with config.go: Parse decodes a File (decode.go), and a validator collects its mistakes. A
 // Resolver (resolver.go) selects the file of each capture, and keeps one Suppressor (suppress.go)
 // per file, so that an entry is reported as unused only if it matches in no capture.
+//
+// The API of this package may change in any release. See docs/reference/stability.md.
 package config

@@ -5,4 +5,6 @@
 // that is a tombstone or is disabled, and UnknownNode one that has no entry. AbsentNodeReferenced
 // reports the absent nodes that only sequencers and partitions reference. Each finding is about one
 // node. The rules need no diagnosis.
+//
+// The API of this package may change in any release. See docs/reference/stability.md.
 package nodesets

@@ -5,4 +5,6 @@
 // unavailable, and package durability which records no log or snapshot covers; the rules word those
 // results. They check the partition table and the snapshot repository themselves. Read
 // no_partitions.go first for the shape of a rule, then partition_not_working.go.
+//
+// The API of this package may change in any release. See docs/reference/stability.md.
 package partitions

@@ -4,4 +4,6 @@
 // Each rule has a file that is named after its id. If the input has only configurations,
 // plannedClusters groups them by the cluster that they would form. A setting that may come from a
 // source outside the input leaves a rule undecided. Read server_configs.go first.
+//
+// The API of this package may change in any release. See docs/reference/stability.md.
 package settings

@@ -30,4 +30,6 @@
 // until FS.Release. It keeps up to 8 MiB in memory, and the rest in a temporary file. The members
 // of an uncompressed tar are read in place. To read many archives concurrently, and to release each
 // of them on its own, use one FS.View for each.
+//
+// The API of this package may change in any release. See docs/reference/stability.md.
 package archives

@@ -15,4 +15,6 @@
 //
 // Read capture.go first, for the result, and then read.go and formats.go. After the last file,
 // finish.go combines the files, and passes to the Snapshot what the metadata checks need to know.
+//
+// The API of this package may change in any release. See docs/reference/stability.md.
 package evidence

@@ -10,4 +10,6 @@
 // classifies the files whose names are not enough (roles.go). It then decides which folders are
 // captures (search.go), joins those that belong together (combine.go), and names them (names.go).
 // Start with Loader.Find in find.go, which specifies what counts as a capture.
+//
+// The API of this package may change in any release. See docs/reference/stability.md.
 package load

@@ -5,4 +5,6 @@
 //
 // To add a release of Restate, add it to the settings table of package serverconfig, measure it,
 // and update knownReleases.
+//
+// The API of this package may change in any release. See docs/reference/stability.md.
 package compat

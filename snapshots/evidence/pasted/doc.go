@@ -17,4 +17,6 @@
 // pasted.go collects the facts in the rows.
 //
 // The formats are those of restatectl 1.5 to 1.7.
+//
+// The API of this package may change in any release. See docs/reference/stability.md.
 package pasted

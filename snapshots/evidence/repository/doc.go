@@ -4,4 +4,6 @@
 // Read repository.go first, for the model. reader.go and json_listing.go add files and listings in
 // any order, and roots.go keeps the listed files apart by path prefix. Finalize then selects the
 // prefixes that belong to the captured cluster.
+//
+// The API of this package may change in any release. See docs/reference/stability.md.
 package repository

@@ -9,4 +9,6 @@
 // assembler of its server. The assembler joins lines into messages, and decodes (record.go) those
 // that match a pattern in messages.go. Parts of a file that are far from any known text are skipped
 // without being parsed.
+//
+// The API of this package may change in any release. See docs/reference/stability.md.
 package serverlog

@@ -5,4 +5,6 @@
 // The readers (package datadir, and internal packages for etcd and object stores) only read,
 // through an fs.FS, and treat all input as untrusted. They return keys and encoded values, which
 // package valuejson converts to JSON.
+//
+// The API of this package may change in any release. See docs/reference/stability.md.
 package stores
