@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"restate-lint/analyze/health"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
@@ -69,6 +70,14 @@ func (d *describer) markAbsentMembers(described *Loglet) {
 			warned[member.Node] = true
 			described.Warnings = append(described.Warnings, warning)
 		}
+	}
+}
+
+// warnOfUnsafeStart adds the prohibition of the verdict to a loglet of a log that it concerns. The
+// description may otherwise read as if a seal were harmless.
+func (d *describer) warnOfUnsafeStart(described *Loglet, log cluster.LogID) {
+	if condition := health.AssessEvidence(d.evidence).Find(health.StartUnsafe); slices.Contains(condition.Logs, log) {
+		described.Warnings = append(described.Warnings, condition.Text.String())
 	}
 }
 

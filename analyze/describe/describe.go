@@ -54,6 +54,7 @@ func Capture(version string, capture *evidence.Capture, options Options) (*Descr
 			return description, logletNotFoundError(capture, *options.Loglet)
 		}
 		builder.markAbsentMembers(description.Loglet)
+		builder.warnOfUnsafeStart(description.Loglet, options.Loglet.Log())
 	}
 	return description, nil
 }

@@ -18,7 +18,6 @@ func TestArgs_IsZeroCountsOnlyJSONFields(t *testing.T) {
 		{Partitions(0), false},
 		{Args{OtherNodes: []cluster.NodeID{1}}, false},
 		{Args{Groups: [][]cluster.NodeID{{1}}}, false},
-		{Args{Generations: make([]cluster.GenerationalNodeID, 1)}, false},
 		{Args{Invocations: []string{"inv_1"}}, false},
 		{Args{Document: documents.NodesConfig}, false},
 		{Args{Replication: cluster.Replication{Node: 1}}, false},

@@ -47,8 +47,10 @@ const (
 	trimCommand         = "restatectl snapshots create{partition args} --trim-log"
 	describeLogsCommand = "restatectl logs describe --all"
 	// listNodesetsCommand also shows removed members, which describeLogsCommand omits.
-	listNodesetsCommand    = "restatectl sql 'SELECT log_id, base_lsn, nodeset FROM logs ORDER BY 1, 2'"
-	probeCommand           = "restatectl --address {} status"
+	listNodesetsCommand = "restatectl sql 'SELECT log_id, base_lsn, nodeset FROM logs ORDER BY 1, 2'"
+	probeCommand        = "restatectl --address {} status"
+	probeInstruction    = "Query {nodes} from your machine and from another node. " +
+		"A node that responds is running, but isolated: "
 	killHungInstruction    = "If its process runs and does not respond, kill it."
 	killInvocationCommand  = "restate invocations kill "
 	allowEmptyDiskCommand  = "restatectl nodes set-storage-state --nodes {ids} --storage-state provisioning --force"

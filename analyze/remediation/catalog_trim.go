@@ -81,7 +81,7 @@ var trimActions = []definition{
 	{
 		kind: actions.RemoveStandIn, phase: phaseTrim, isFixed: true,
 		check: "Check that no segment names {any}. If one does, the trim is stuck: stop here, " +
-			"keep the stand-{in|ins} running, and read \"If the trim is stuck\" in docs/outages.md.",
+			"keep the stand-{in|ins} running, and read \"If the trim is stuck\" in `" + guideCommand + "`.",
 		checkCommand: listNodesetsCommand,
 		do:           "Stop the stand-{in|ins}, and remove {it|them}.",
 		command:      "restatectl nodes remove --nodes {ids}",

@@ -28,7 +28,7 @@ func (r *run) canWait(action *queuedAction) bool {
 		return false
 	}
 	appliesIfStartFails := entry.givesUpDisk && intersect(action.Args.Nodes, model.repaired)
-	if appliesIfStartFails || entry.isFallback || entry.recaptures {
+	if appliesIfStartFails || entry.isFallback || entry.recaptures || entry.endsPlan {
 		return false
 	}
 	return r.canWaitInOutage(action)
@@ -137,13 +137,14 @@ func (r *run) end(goals []int) {
 	r.assignments = append(r.assignments, assignment{len(r.done) - 1, goals})
 }
 
-// isConcluded reports whether the last step of the current branch asks for a new capture, or states
-// that no repair is known.
+// isConcluded reports whether the last step of the current branch asks for a new capture, ends the
+// plan, or states that no repair is known.
 func (r *run) isConcluded() bool {
 	if len(r.done) == 0 {
 		return false
 	}
 	last := r.done[len(r.done)-1].placed
-	isFinal := definitionOf(last.Action).recaptures || last.Action == actions.NoKnownRepair
+	entry := definitionOf(last.Action)
+	isFinal := entry.recaptures || entry.endsPlan || last.Action == actions.NoKnownRepair
 	return isFinal && last.Branch == r.branch
 }

@@ -201,7 +201,8 @@ func (t *triage) restoreLeaders(stopped []cluster.PartitionID) actions.List {
 			frozen = append(frozen, id)
 		case !state.Stalled && t.evidence.ObservedAvailability(id) != sim.No: // no sign of a stall
 		case state.Leader == sim.NoNode:
-			stalledNodes = append(stalledNodes, state.Replicas...)
+			isRegistered := func(replica cluster.NodeID) bool { return !t.status.IsAbsent(replica) }
+			stalledNodes = append(stalledNodes, lists.Filter(state.Replicas, isRegistered)...)
 		case t.status.IsUp(state.Leader):
 			stalledNodes = append(stalledNodes, state.Leader)
 		}

@@ -13,6 +13,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
@@ -167,7 +168,7 @@ func (c *toyCluster) take(step actions.Step) (harm string) {
 	switch nodes := slices.Concat(step.Args.Nodes, step.Args.OtherNodes); step.Action {
 	case actions.StartNodes, actions.StartAnyNode, actions.StartIfExited:
 		c.set(c.with(c.unusedDisks(nodes), stopped), working)
-	case actions.StartRemovedNode, actions.StartWithoutWorkers, actions.RestoreOldDisk, actions.EnableLogServerReads:
+	case actions.StartRemovedNode, actions.RestoreOldDisk, actions.EnableLogServerReads:
 		nodes = c.unusedDisks(nodes)
 		c.set(nodes, working)
 		for _, log := range c.logs {
@@ -285,15 +286,13 @@ func TestPlan_UsesEveryDiskAndDoesNoHarm(t *testing.T) {
 	})
 }
 
-// The states are those of N1 to N3. Of the procedures, a plan must have exactly those in want.
+// The states are those of N1 to N3. Of the procedures and the guide, a plan must have exactly those in want.
 func TestPlan_ChoosesProcedureForAbsentMember(t *testing.T) {
 	type nodes = []cluster.NodeID
 	type states = [3]string
 	type kinds = []actions.Kind
 	const (
-		cold    = actions.StopCluster
-		pass    = actions.PassGeneration
-		mark    = actions.EnableOldDisks
+		guide   = actions.ReadGuide
 		plain   = actions.StartRemovedNode
 		standIn = actions.StartStandIn
 		accept  = actions.AcceptReference
@@ -309,13 +308,13 @@ func TestPlan_ChoosesProcedureForAbsentMember(t *testing.T) {
 		want      kinds
 	}{
 		"safe seal":              {states{working, working, removed}, open, 3, true, nil},
-		"two removed":            {states{working, removed, removed}, open, 3, true, kinds{cold, pass}},
-		"two erased, documents":  {states{working, unknown, unknown}, open, 3, false, kinds{cold, pass}},
-		"removed and down":       {states{working, stopped, removed}, open, 2, true, kinds{cold}},
-		"removed and disabled":   {states{working, disabled, removed}, open, 2, true, kinds{mark, cold}},
-		"disabled and down":      {states{working, stopped, disabled}, open, 3, true, kinds{mark, cold}},
-		"disabled and emptied":   {states{working, dataLoss, disabled}, open, 2, true, kinds{mark, cold}},
-		"only disabled":          {states{working, disabled, disabled}, open, 2, true, nil},
+		"two removed":            {states{working, removed, removed}, open, 3, true, kinds{guide}},
+		"two erased, documents":  {states{working, unknown, unknown}, open, 3, false, kinds{guide}},
+		"removed and down":       {states{working, stopped, removed}, open, 2, true, kinds{guide}},
+		"removed and disabled":   {states{working, disabled, removed}, open, 2, true, kinds{guide}},
+		"disabled and down":      {states{working, stopped, disabled}, open, 3, true, kinds{guide}},
+		"disabled and emptied":   {states{working, dataLoss, disabled}, open, 2, true, kinds{guide}},
+		"only disabled":          {states{working, disabled, disabled}, open, 2, true, kinds{guide}},
 		"disabled, log writes":   {states{working, stopped, disabled}, wide, 5, true, nil},
 		"down, sequencer writes": {states{working, stopped, removed}, wide, 5, true, nil},
 		"sealed":                 {states{working, working, removed}, sealed, 5, true, kinds{plain, standIn}},
@@ -331,7 +330,7 @@ func TestPlan_ChoosesProcedureForAbsentMember(t *testing.T) {
 		copy(c.states[1:], test.states[:])
 		planned := actionsOf(c.check(t, t, test.isFull).Steps)
 		isProcedure := func(kind actions.Kind) bool {
-			return slices.Contains(kinds{cold, pass, mark, plain, standIn, accept}, kind)
+			return slices.Contains(kinds{guide, plain, standIn, accept}, kind)
 		}
 		if !slices.Equal(lists.Filter(planned, isProcedure), test.want) {
 			t.Errorf("%s: the plan is %v, want %v", name, planned, test.want)
@@ -339,16 +338,37 @@ func TestPlan_ChoosesProcedureForAbsentMember(t *testing.T) {
 	}
 }
 
-// A cold start restarts every node. Where that is forbidden, the plan must not fall back on plain starts.
-func TestPlan_AdmitsThatNoColdStartIsSafe(t *testing.T) {
+// Each row asks for one more action while N1 is down, and N2 and N3 are removed.
+func TestNewPlan_OnlyPreservesWhileStartIsUnsafe(t *testing.T) {
 	c := toyCluster{logs: [][]toySegment{{{1, 2, []cluster.NodeID{1, 2, 3}, nil}}}, sequencer: 3}
 	c.states = [8]string{1: stopped, removed, removed, working, working, working, working}
 	status := c.check(t, t, true).Health
-	noRestarts := remediation.Goal{Actions: actions.List{{Kind: actions.NoKnownRepair, Risk: actions.RiskRestart}}}
-	steps := remediation.NewPlan(status, append(remediation.Goals(status), noRestarts)...).Steps
-	kept := actionsOf(lists.Filter(steps, func(step actions.Step) bool { return step.Branch == actions.DiskKept }))
-	if !slices.Equal(kept, []actions.Kind{actions.NoKnownRepair}) || len(invariant.CheckSteps(status, steps)) > 0 {
-		t.Errorf("the plan is %v: %v", actionsOf(steps), invariant.CheckSteps(status, steps))
+	for name, test := range map[string]struct {
+		action actions.Action
+		isKept bool
+	}{
+		"reads":              {actions.Action{Kind: actions.LocateRecords}, true},
+		"saves":              {actions.Action{Kind: actions.SaveNodeState}, true},
+		"takes a snapshot":   {actions.CreateMissingSnapshots.For(message.Partitions(0)), true},
+		"needs a leader":     {actions.CreateMissingSnapshots.For(message.Partitions(1)), false},
+		"forbids restarts":   {actions.Action{Kind: actions.NoKnownRepair, Risk: actions.RiskRestart}, true},
+		"gives up":           {actions.Action{Kind: actions.NoKnownRepair}, false},
+		"starts":             {actions.Action{Kind: actions.StartNodes}, false},
+		"stops":              {actions.Action{Kind: actions.StopWorkers}, false},
+		"restarts":           {actions.Action{Kind: actions.RestartWithChange}, false},
+		"reconnects":         {actions.Action{Kind: actions.RestoreNetwork}, false},
+		"reconfigures":       {actions.Action{Kind: actions.MoveLogWrites}, false},
+		"trims":              {actions.Action{Kind: actions.TrimLogs}, false},
+		"forces":             {actions.Action{Kind: actions.AllowEmptyDisk}, false},
+		"edits a manifest":   {actions.Action{Kind: actions.EditConfiguration}, false},
+		"leads to a removal": {actions.Action{Kind: actions.ContinueRemoval}, false},
+	} {
+		planned := actionsOf(remediation.NewPlan(status, remediation.Goal{Actions: actions.List{test.action}}).Steps)
+		others := lists.Filter(planned, func(kind actions.Kind) bool { return kind != test.action.Kind })
+		isKept := len(others) < len(planned)
+		if isKept != test.isKept || !slices.Equal(others, []actions.Kind{actions.PreserveCluster, actions.ReadGuide}) {
+			t.Errorf("an action that %s gives the plan %v", name, planned)
+		}
 	}
 }
 

@@ -43,7 +43,7 @@ var repairActions = []actions.Kind{
 var openEndedActions = []actions.Kind{
 	actions.ProbeNodes, actions.RestoreNetwork, actions.DiagnosePartitionStart,
 	actions.NoKnownRepair, actions.AddLogServer, actions.CaptureSeparately, actions.CollectDataDirs, actions.StartPossiblePeers,
-	actions.StartRemovedNode, actions.StartWithoutWorkers,
+	actions.StartRemovedNode, actions.ReadGuide,
 	actions.UndoDowngrade, actions.StartNewerRelease, actions.RestoreNodeName,
 	actions.RestoreMetadataStore, actions.CreateMissingSnapshots, actions.RestoreOldDisk, actions.LowerLogReplication,
 	actions.UnfreezeLeadership, actions.EnableLogServerReads, actions.KillInvocation,

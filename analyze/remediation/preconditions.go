@@ -76,7 +76,8 @@ func (m *model) describeChecks(checks []actions.Check) (sentences, command messa
 	}
 	var clauses, commands []string
 	isSeal := slices.Contains(checks, actions.MembersAreUp)
-	if isSeal || slices.Contains(checks, actions.NodesAreUp) {
+	checksLiveness := isSeal || slices.Contains(checks, actions.NodesAreUp)
+	if checksLiveness {
 		clauses = append(clauses, m.describeLivenessCheck())
 		commands = append(commands, statusCommand)
 	}
@@ -86,13 +87,18 @@ func (m *model) describeChecks(checks []actions.Check) (sentences, command messa
 		if m.snapshot().Release().MayHave(cluster.NodeTables) {
 			commands = append(commands, destinationQuery)
 		}
-		if m.status.Basis != health.MetadataOnly { // another capture would not show the setting either
+		if m.isStartUnsafe() {
+			otherwise = "If not, skip this step."
+		} else if m.status.Basis != health.MetadataOnly { // another capture would not show the setting either
 			otherwise = "If not, set it first. That takes restarts: " + surveyHint
 		}
 	}
 	sentences = message.New("Check that {}. "+otherwise, strings.Join(clauses, ", and that "))
 	if isSeal {
 		sentences = sentences.Append(message.New("With a node down, this step can stop a log."))
+	}
+	if checksLiveness && m.status.Basis == health.MetadataOnly {
+		sentences = sentences.Append(m.warnOfUnseenLiveness())
 	}
 	return sentences, message.Verbatim(strings.Join(commands, "; "))
 }

@@ -228,9 +228,13 @@ func varyFirstNode(_ *definition, _ *model, args *message.Args) message.Message 
 	return nil
 }
 
-// varySnapshotWarning keeps the warning from forbidding the restarts of earlier steps.
+// varySnapshotWarning keeps the warning from forbidding the restarts of earlier steps, and from
+// allowing later ones while a start is unsafe.
 func varySnapshotWarning(entry *definition, model *model, args *message.Args) message.Message {
 	switch unprotected := model.unprotectedPartitions(); {
+	case model.isStartUnsafe():
+		entry.warning = ""
+		return message.New("A running replica may have the only copy of the last writes. If this fails, go on.")
 	case !slices.ContainsFunc(args.Partitions, func(id cluster.PartitionID) bool { return has(unprotected, id) }):
 		entry.warning = ""
 	case model.hasRestarted:
@@ -313,6 +317,16 @@ func varyNodeNumbers(_ *definition, _ *model, args *message.Args) message.Messag
 	numbers := lists.Map(args.Nodes, func(id cluster.NodeID) uint32 { return uint32(id) })
 	args.Text = wording.JoinAnd(numbers) + wording.If(len(numbers) > 1, " respectively")
 	return nil
+}
+
+// varyForcedDisks leaves the list of several nodes to the operator, because forcing a node without
+// its disk loses records. It stays one command, so that all disks count before any node starts.
+func varyForcedDisks(entry *definition, _ *model, args *message.Args) message.Message {
+	if !hasSeveralNodes(args) {
+		return nil
+	}
+	entry.command = message.Template(strings.Replace(string(entry.command), "{ids}", "NODES", 1))
+	return args.Format("Run the command once, and replace NODES with those of `{ids}` whose disks exist.")
 }
 
 // varyReplaceLostNode drops the condition of the step if that of its branch has settled it.

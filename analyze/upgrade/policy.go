@@ -77,12 +77,14 @@ func (e *evaluator) reportUnhealthyCluster(item Finding, obstacles map[health.Ob
 	status := e.status
 	verdict := diagnosis.StatusVerdict(status)
 	isNeededNodeDown := len(status.Unresponsive) > len(e.unneeded)
+	isStartUnsafe := status.Has(health.StartUnsafe)
 	switch {
-	case e.upgradeEndsOutage:
+	case e.upgradeEndsOutage && !isStartUnsafe:
 		item.goals = nil // they are the change itself
 		item.downtime = "The cluster has an outage now, which this upgrade ends. " + verdict.Explanation
 		e.report.add(Warning, item)
-	case obstacles[health.CurrentOutage], obstacles[health.DataAtRisk], isNeededNodeDown, len(status.Impaired) > 0:
+	case obstacles[health.CurrentOutage], obstacles[health.DataAtRisk], isStartUnsafe,
+		isNeededNodeDown, len(status.Impaired) > 0:
 		item.Observed = verdict.Caveats
 		e.report.add(Blocker, item)
 	case obstacles[health.Recovering]:

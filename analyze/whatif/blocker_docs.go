@@ -30,6 +30,10 @@ var blockerDocs = map[BlockerKind]struct{ meaning, remedy string }{
 		remedy: "End a present outage with the steps of `restate-lint check`. " +
 			"Otherwise move the work off the node first.",
 	},
+	BlockedByUnsafeStart: {
+		meaning: "Starting a node, or sealing a log, can lose acknowledged writes. Any disk may be needed to recover.",
+		remedy:  "Leave all nodes as they are, and read `restate-lint explain absent-nodes`.",
+	},
 	BlockedByMissingSnapshot: {
 		meaning: "A partition cannot be rebuilt from its snapshot and its log, so the node may have its last copy.",
 		remedy:  "Create a snapshot of the partition while the node still runs.",

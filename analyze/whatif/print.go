@@ -127,6 +127,8 @@ func restartAdvice(result *WhatIf) string {
 		return "do not stop " + nodes + ". The metadata store cannot start a node."
 	case health.CurrentOutage:
 		return "do not stop " + nodes + ". The cluster already has an outage."
+	case health.UnsafeStart:
+		return "do not stop " + nodes + " while a start can lose acknowledged writes."
 	case health.DataAtRisk:
 		return "do not stop " + nodes + " while data is at risk."
 	case health.RestartForbidden:
@@ -257,8 +259,8 @@ func surveyHeadline(survey *FailureSurvey) string {
 }
 
 func addSurvey(p *page.Page, survey *FailureSurvey) {
-	hasOutage := survey.Before.Service == health.Outage
-	if !hasOutage {
+	isVerdictFirst := survey.Before.Service == health.Outage || survey.Before.Has(health.StartUnsafe)
+	if !isVerdictFirst {
 		p.AddLine(surveyHeadline(survey)).IsHeadline = true
 	}
 	if survey.Incomplete && survey.MaxSetSizeTried > 0 {
@@ -269,7 +271,7 @@ func addSurvey(p *page.Page, survey *FailureSurvey) {
 	if len(survey.AssumedDown) > 0 {
 		label = "Without " + wording.JoinAnd(survey.AssumedDown) + ", check would report"
 	}
-	diagnosis.AddLabelledVerdict(p, label, survey.Current).IsHeadline = hasOutage
+	diagnosis.AddLabelledVerdict(p, label, survey.Current).IsHeadline = isVerdictFirst
 	addPlanOrPointer(p, survey.Steps)
 	p.AddBlankLine()
 	shown := lists.Filter(survey.Failures, func(failure FailureCase) bool {
@@ -332,11 +334,16 @@ func metadataStateAfter(before *health.Status, loss sim.Loss) health.State {
 // PrintableReplication formats whether the cluster's nodes can satisfy a replication property.
 func PrintableReplication(r *ReplicationReport) page.Answer {
 	return page.NewAnswer(r, func(p *page.Page, r *ReplicationReport) {
-		without := wording.If(len(r.AssumedDown) > 0, ", without "+wording.JoinAnd(r.AssumedDown))
-		addSelection(p, &logSelectionLabels, r.Replication, without, &r.Logs)
+		if r.Obstacle == health.UnsafeStart {
+			diagnosis.AddGateAnswer(p, health.No, "do not change the replication now. "+
+				"That seals the logs, which can lose acknowledged writes in the present state of the cluster.")
+			p.AddLine(report.PlanPointer)
+			p.AddBlankLine()
+		}
+		addSelection(p, &logSelectionLabels, r, &r.Logs)
 		if r.Partitions != nil {
 			p.AddBlankLine()
-			addSelection(p, &partitionSelectionLabels, r.Replication, without, r.Partitions)
+			addSelection(p, &partitionSelectionLabels, r, r.Partitions)
 		}
 		report.AddUndecidedParts(p, r.Undecided)
 		report.AddGaps(p, r.Gaps)
@@ -369,10 +376,12 @@ var (
 	}
 )
 
-func addSelection(p *page.Page, labels *selectionLabels, replication, without string, selection *NodeSelection) {
+func addSelection(p *page.Page, labels *selectionLabels, r *ReplicationReport, selection *NodeSelection) {
+	replication := r.Replication
+	without := wording.If(len(r.AssumedDown) > 0, ", without "+wording.JoinAnd(r.AssumedDown))
 	addField := func(name, text string) { p.AddField(12, name, text) }
 	title := page.Bold.Span("replication " + replication + " for " + labels.purpose)
-	p.AddHeading(3, title, without, ": ", selectionVerdict(selection)).IsHeadline = true
+	p.AddHeading(3, title, without, ": ", selectionVerdict(selection)).IsHeadline = r.Obstacle == ""
 	if len(selection.Shortfalls) > 0 {
 		addField("missing", "only "+wording.JoinAnd(selection.Shortfalls))
 	}
@@ -393,7 +402,8 @@ func addSelection(p *page.Page, labels *selectionLabels, replication, without st
 		addFaultTolerance(addField, selection)
 	}
 	addField("current", selection.CurrentReplication+wording.If(selection.WeakerThanCurrent, ", which is stronger"))
-	if selection.Possible && selection.CurrentReplication != "" && selection.CurrentReplication != replication {
+	isChange := selection.CurrentReplication != "" && selection.CurrentReplication != replication
+	if selection.Possible && isChange && r.Obstacle == "" {
 		p.AddItem(2, 12, "to apply", page.Code.Span("restatectl config set --"+labels.flag+" '"+replication+"'"))
 	}
 }

@@ -31,6 +31,8 @@ func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
 	case len(nodes[RemovedTooEarly]) > 0:
 		subject := wording.ListWithVerb(nodes[RemovedTooEarly], "is", "are")
 		return health.No, subject + " already absent, but still referenced."
+	case r.Status.Has(health.StartUnsafe): // even a manifest that removes nothing may start or restart nodes
+		return health.No, "do not change any node while a start can lose acknowledged writes."
 	case len(nodes[RemovalBlocked]) > 0:
 		return health.No, "the cluster still depends on " + nameServers(r.Status, nodes[RemovalBlocked]...) + "."
 	case r.JointRemoval != nil && len(r.JointRemoval.Blockers) > 0:

@@ -25,6 +25,7 @@ type BlockerKind string
 // The kinds of removal blockers.
 const (
 	BlockedByOutage             BlockerKind = "outage"
+	BlockedByUnsafeStart        BlockerKind = "start-unsafe"
 	BlockedByMissingSnapshot    BlockerKind = "snapshot-missing"
 	BlockedByInactiveReplica    BlockerKind = "replica-not-active"
 	BlockedByStorageState       BlockerKind = "storage-state"
@@ -108,6 +109,8 @@ func (r *removalChecker) stateBlockers(node *snapshots.Node) (blockers blockerSu
 		loss := r.status.LossWithout(&r.budget, node.ID)
 		blockers.addIf(loss.IsCertain(), BlockedByOutage, "removing the node would cause an outage of "+loss.Describe())
 	}
+	blockers.addIf(r.status.Has(health.StartUnsafe), BlockedByUnsafeStart,
+		"all nodes must stay as they are while a start can lose acknowledged writes")
 	r.addDataBlockers(&blockers, node)
 	blockers.addIf(node.StorageState.IsActive(), BlockedByStorageState,
 		"the storage state is read-write, so the node is still selected for new segments")

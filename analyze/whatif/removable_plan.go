@@ -117,7 +117,7 @@ func (r *removalChecker) distributeSteps(
 // needsRepairBeforeDrain reports whether no node may be drained until the cluster is repaired.
 // leaving are the registered ones of all nodes to remove.
 func (r *removalChecker) needsRepairBeforeDrain(all, leaving diagnosis.NodeList) bool {
-	if r.status.Service == health.Outage {
+	if r.status.Service == health.Outage || r.status.Has(health.StartUnsafe) {
 		return true
 	}
 	return len(leaving) > 0 && r.hasOtherDamage(all)

@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/health"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -21,6 +22,9 @@ type ReplicationReport struct {
 	AssumedDown []cluster.NodeID `json:"assumed_down"`
 	Replication string           `json:"replication"`
 	Logs        NodeSelection    `json:"logs"`
+	// Obstacle is health.UnsafeStart if the replication must not be changed now, even if the nodes
+	// can satisfy it. Otherwise it is empty.
+	Obstacle health.Obstacle `json:"obstacle,omitempty"`
 	// Partitions is nil if no worker is registered.
 	Partitions *NodeSelection          `json:"partitions"`
 	Undecided  []analyze.UndecidedPart `json:"undecided"`
@@ -103,11 +107,16 @@ func NewReplicationReport(
 	if partitions == nil {
 		undecided.Add("partitions", "no node has the worker role")
 	}
+	var obstacle health.Obstacle
+	if health.Assess(capture).Has(health.StartUnsafe) {
+		obstacle = health.UnsafeStart
+	}
 	return &ReplicationReport{
 		Header:      analyze.NewHeader(version, capture.Snapshot),
 		AssumedDown: analyze.OrEmpty(down),
 		Replication: replication.String(),
 		Logs:        selectNodeset(capture, replication, down),
+		Obstacle:    obstacle,
 		Partitions:  partitions,
 		Undecided:   undecided,
 		Gaps:        analyze.ListGaps(capture.Snapshot),

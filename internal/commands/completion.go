@@ -54,6 +54,7 @@ func printCompletions(context *cli.Context, words []string) {
 		cli.DefaultCompleteWithFlags(context.Command)(context)
 	case context.Command.Name == "explain":
 		candidates = ruleCompletions(slices.Concat(rules.All(), upgrade.GateRules()))
+		candidates = append(candidates, absentNodesGuide+":the guide to repairing references to absent nodes")
 	case last == "completion":
 		candidates = supportedShells
 	}

@@ -28,6 +28,7 @@ type codeBlock struct {
 func readmeCodeBlocks(t *testing.T) (blocks []codeBlock) {
 	t.Helper()
 	guides, _ := fs.Glob(os.DirFS("../.."), "docs/*.md") // the pattern is valid
+	guides = append(guides, "docs/guides/absent-nodes.md")
 	for _, path := range append([]string{"README.md", ".github/CONTRIBUTING.md"}, guides...) {
 		text, err := os.ReadFile("../../" + path)
 		if err != nil {

@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze/ruledocs"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/whatif"
+	"restate-lint/docs/guides"
 	"restate-lint/rules"
 	"restate-lint/rules/config"
 	"restate-lint/snapshots/load"
@@ -36,6 +37,9 @@ func runRules(call *invocation) error {
 	return call.writeAnswer(ruledocs.PrintableList(profile, selected, len(rules.All())))
 }
 
+// absentNodesGuide is the argument with which explain prints guides.AbsentNodes.
+const absentNodesGuide = "absent-nodes"
+
 func explainCommand() commandSpec {
 	flags := formatFlags(textAnd("markdown"), boolFlag("all", "explain every rule"))
 	return commandSpec{name: "explain", argsUsage: "RULE...", run: runExplain, flags: flags}
@@ -53,7 +57,8 @@ func runExplain(call *invocation) error {
 	case !call.Args().Present():
 		return usageErrorf("explain needs a RULE, or --all; \"%s rules\" lists the rules", Name)
 	}
-	patterns, blockers := resolveIDs(strings.Split(strings.Join(call.Args().Slice(), ","), ","))
+	ids := strings.Split(strings.Join(call.Args().Slice(), ","), ",")
+	patterns, blockers := resolveIDs(ids)
 	matched, err := matchRules(all, patterns)
 	if err != nil {
 		return usageErrors("", err)
@@ -66,6 +71,12 @@ func runExplain(call *invocation) error {
 			}
 			whatif.AddBlockerDoc(p, kind)
 		}
+		if slices.Contains(ids, absentNodesGuide) {
+			if len(p.Blocks) > 0 {
+				p.AddBlankLine()
+			}
+			ruledocs.AddGuide(p, guides.AbsentNodes)
+		}
 	}})
 }
 
@@ -76,6 +87,7 @@ func resolveIDs(ids []string) (patterns []string, blockers []whatif.BlockerKind)
 		id, _, _ := strings.Cut(printed, "@")
 		retired, isRetired := lint.FindRetired(id)
 		switch kind := whatif.BlockerKind(id); {
+		case printed == absentNodesGuide: // neither a rule nor a blocker
 		case isRetired:
 			patterns = append(patterns, retired.Successors...)
 		case slices.Contains(whatif.BlockerKinds(), kind):

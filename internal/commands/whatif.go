@@ -55,6 +55,7 @@ func runWhatIf(call *invocation, replication cluster.Replication) error {
 			return analysisError(capture, "--without", err)
 		}
 		return call.writeDecision(whatif.PrintableReplication(answer), input,
+			failIf(answer.Obstacle == health.UnsafeStart, "a change can lose acknowledged writes"),
 			failIf(!answer.IsPossible(), "the cluster cannot provide that replication"),
 			inconclusiveIf(requireComplete && len(answer.Undecided) > 0))
 	case call.Bool("survey") || len(selectors) == 0:
@@ -65,6 +66,7 @@ func runWhatIf(call *invocation, replication cluster.Replication) error {
 		lacksEvidence := answer.Before.Inconclusive || answer.Before.LacksEvidence(health.ClaimFaultTolerant)
 		return call.writeDecision(whatif.PrintableSurvey(answer), input,
 			failIf(answer.Before.Service == health.Outage, "the cluster has an outage"),
+			failIf(answer.Before.Has(health.StartUnsafe), "a start can lose acknowledged writes"),
 			inconclusiveIf(lacksEvidence || capture.MetadataStore.IsAssumed),
 			inconclusiveIf(requireComplete && whatif.HasUndecidedParts(answer.Before)))
 	}

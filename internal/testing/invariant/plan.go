@@ -78,7 +78,7 @@ var actionIDs = remediation.ActionKinds()
 // shares no code with the planner.
 func CheckSteps(status *health.Status, steps []actions.Step) (violations []string) {
 	violations = slices.Concat(checkActions(steps), checkFork(steps), checkDisksComeFirst(status, steps),
-		checkColdStart(status, steps), checkStandIn(status, steps))
+		checkUnsafeStart(status, steps), checkReturningIDs(status, steps), checkStandIn(status, steps))
 	for i, step := range steps {
 		if step.Number != i+1 {
 			violations = append(violations, fmt.Sprintf("step %d has the number %d", i+1, step.Number))

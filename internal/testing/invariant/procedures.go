@@ -6,58 +6,54 @@ import (
 	"strings"
 
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
 
-// The fixed procedures, as they were measured.
-var (
-	coldStart = []actions.Kind{
-		actions.StopCluster, actions.BackUpCluster, actions.StartWithoutWorkers, actions.PassGeneration,
-		actions.RestoreWorkerRole, actions.CheckAgain,
-	}
-	standIn = []actions.Kind{
-		actions.TrimLogs, actions.SnapshotForStandIn, actions.StartStandIn, actions.TrimWithStandIn,
-		actions.DrainStandIn, actions.MoveOffStandIn, actions.TrimAfterStandIn, actions.RemoveStandIn,
-	}
-)
+// standIn is the fixed procedure, as it was measured.
+var standIn = []actions.Kind{
+	actions.TrimLogs, actions.SnapshotForStandIn, actions.StartStandIn, actions.TrimWithStandIn,
+	actions.DrainStandIn, actions.MoveOffStandIn, actions.TrimAfterStandIn, actions.RemoveStandIn,
+}
 
-// checkColdStart applies to an operator who still has the old disks. If the plan has a cold start, or a
-// seal could drop records, no step may start a server or seal a log before it, and only a new capture
-// follows it. In any plan, no id returns beside workers while it is the sequencer of an open segment.
-func checkColdStart(status *health.Status, steps []actions.Step) (violations []string) {
+// checkUnsafeStart requires the condition StartUnsafe if a seal could drop records. While it holds,
+// no step may do more to the cluster than create a snapshot.
+func checkUnsafeStart(status *health.Status, steps []actions.Step) (violations []string) {
+	if !status.Has(health.StartUnsafe) {
+		if status.IsAssessed() && maySealShort(status) {
+			return []string{"a seal could drop records, but the status allows starts"}
+		}
+		return nil
+	}
+	for _, step := range steps {
+		isHarmless := remediation.IsPassive(step.Action) || step.Action == actions.CreateMissingSnapshots
+		if !isHarmless || step.Branch != "" {
+			violations = append(violations,
+				fmt.Sprintf("step %d (%s) recovers although a start is unsafe", step.Number, step.Action))
+		}
+	}
+	return violations
+}
+
+// checkReturningIDs requires that no absent id returns while it is the sequencer of an open segment,
+// and that no restart of replicas names an absent id.
+func checkReturningIDs(status *health.Status, steps []actions.Step) (violations []string) {
 	if !status.IsAssessed() {
 		return nil
 	}
-	steps = lists.Filter(steps, func(step actions.Step) bool { return step.Branch != actions.DiskLost })
-	kinds := kindsOf(steps)
-	start := slices.Index(kinds, actions.StopCluster)
-	mustWait := start >= 0 || maySealShort(status)
+	isAbsent := func(id cluster.NodeID) bool { return latestNodes(status).Class(id).IsAbsent() }
 	for i, step := range steps {
-		mustWait = mustWait && i != start
-		if mustWait && startsOrSeals(step) {
-			violations = append(violations,
-				fmt.Sprintf("step %d (%s) precedes the cold start", step.Number, step.Action))
+		absent := lists.Filter(step.Args.Nodes, isAbsent)
+		isRevived := func(open *snapshots.Segment) bool { return slices.Contains(absent, open.Sequencer.ID) }
+		switch {
+		case step.Action == actions.RestartNodes && len(absent) > 0:
+			violations = append(violations, fmt.Sprintf("step %d restarts the absent %v", step.Number, absent))
+		case step.Action == actions.StartRemovedNode && slices.ContainsFunc(openSegments(status, steps[:i]), isRevived):
+			violations = append(violations, fmt.Sprintf("step %d revives a sequencer", step.Number))
 		}
-		if step.Action != actions.StartRemovedNode && step.Action != actions.StartWithoutWorkers {
-			continue
-		}
-		for _, open := range openSegments(status, steps[:i]) {
-			id := open.Sequencer.ID
-			beginsAnew := slices.Contains(step.Args.Nodes, id) && latestNodes(status).Class(id).IsAbsent()
-			if beginsAnew && !passes(steps[i:], open.Sequencer) {
-				violations = append(violations,
-					fmt.Sprintf("step %d revives the sequencer %v", step.Number, open.Sequencer))
-			}
-		}
-	}
-	want := lists.Filter(coldStart, func(kind actions.Kind) bool {
-		return kind != actions.PassGeneration || slices.Contains(kinds, kind)
-	})
-	if start >= 0 && !slices.Equal(kinds[start:], want) {
-		violations = append(violations, fmt.Sprint("the cold start is ", kinds[start:]))
 	}
 	return violations
 }
@@ -86,25 +82,6 @@ func maySealShort(status *health.Status) bool {
 		}
 	}
 	return false
-}
-
-func startsOrSeals(step actions.Step) bool {
-	command := step.Command.String()
-	seals := strings.Contains(command, "logs reconfigure") || strings.Contains(command, "config set")
-	restarts := !step.Downtime.IsZero() && !step.Downtime.Permanent
-	kind := string(step.Action)
-	addsServer := strings.HasPrefix(kind, "start-") || strings.HasPrefix(kind, "add-")
-	starts := addsServer || slices.Contains(diskActions, step.Action)
-	return seals || restarts || starts
-}
-
-// passes reports whether one of steps takes the node of sequencer beyond that generation.
-func passes(steps []actions.Step, sequencer cluster.GenerationalNodeID) bool {
-	return slices.ContainsFunc(steps, func(step actions.Step) bool {
-		return slices.ContainsFunc(step.Args.Generations, func(passed cluster.GenerationalNodeID) bool {
-			return passed.ID == sequencer.ID && passed.Generation >= sequencer.Generation
-		})
-	})
 }
 
 // openSegments returns the replicated segments of the capture that are still open after the steps done.

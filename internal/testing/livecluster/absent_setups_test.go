@@ -116,6 +116,21 @@ func (op *operator) leaveStaleMember() {
 	op.requireOpenSegment(4, func(s segment) bool { return len(s.Nodeset) == 3 })
 }
 
+// loseMemberBesideStaleOne stops N2, and writes to new segments on N2, N3 and N4. It then removes N4,
+// whose disk is gone, and restarts N3. N3 has every record, but no longer knows the tails.
+func (op *operator) loseMemberBesideStaleOne() {
+	op.Stop(2)
+	op.settle()
+	op.mustRun("logs reconfigure --log-id 0-3")
+	op.writeRounds(8)
+	op.Kill(3)
+	op.loseNode(4)
+	op.forceRemoval(4)
+	op.Restart(3)
+	op.awaitAlive(3)
+	op.requireOpenSegment(4, func(s segment) bool { return slices.Contains(s.Nodeset, 2) })
+}
+
 // removeSequencers kills and removes N2 and N3, which store the open segments and are their
 // sequencers. Both would return with the generation that these segments name.
 func (op *operator) removeSequencers() {

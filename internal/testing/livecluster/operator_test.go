@@ -29,6 +29,7 @@ var check = []string{"check"}
 const maxReports = 12
 
 // An operator asks restate-lint about a cluster, and carries out the printed steps and nothing else.
+// If a step refers to the guide, the operator follows that.
 type operator struct {
 	*Cluster
 	// ledger is nil while the cluster cannot have a service.
@@ -44,8 +45,6 @@ type operator struct {
 	mustProgress bool
 	// mayTrimFail is true while the plan has a step for a trim that keeps failing.
 	mayTrimFail bool
-	// stopped are the nodes that ran until the cold start.
-	stopped []int
 	// blocked are the segments that need a stand-in. It is empty if that procedure is skipped.
 	blocked []segment
 	// captureFlags are passed to restate-lint capture.
@@ -169,7 +168,8 @@ func (op *operator) follow(question []string, expected recording.Expectation) (i
 			return s.Action == actions.SnapshotForStandIn || s.Action == actions.AcceptReference
 		})
 		for _, step := range plan {
-			op.hasDocumentsOnly = op.hasDocumentsOnly && !strings.HasPrefix(step.Command, "restate-lint capture")
+			asksForCapture := strings.HasPrefix(step.Command, "restate-lint capture") || step.Action == actions.ReadGuide
+			op.hasDocumentsOnly = op.hasDocumentsOnly && !asksForCapture
 			entry.Taken = append(entry.Taken, step) // a failure keeps it as evidence
 			entry.Taken[len(entry.Taken)-1] = op.take(step)
 			if next := step.Question(); next != nil {

@@ -4,27 +4,14 @@ package livecluster
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
-	"regexp"
 	"slices"
-	"strconv"
 	"time"
 
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/recording"
 )
 
-// This file carries out the two fixed procedures for absent nodes, as their steps describe them.
-
-// coldStartSteps bring back absent nodes whose disks an open segment needs.
-var coldStartSteps = map[actions.Kind]func(*operator, recording.Step){
-	actions.StopCluster:         (*operator).stopCluster,
-	actions.BackUpCluster:       (*operator).backUpCluster,
-	actions.StartWithoutWorkers: (*operator).startWithoutWorkers,
-	actions.PassGeneration:      (*operator).passGenerations,
-	actions.RestoreWorkerRole:   (*operator).restoreWorkerRole,
-}
+// This file carries out the procedure of the stand-in, as its steps describe it.
 
 // standInSteps trim sealed segments that name absent nodes whose disks are gone.
 var standInSteps = map[actions.Kind]func(*operator, recording.Step){
@@ -38,96 +25,6 @@ var standInSteps = map[actions.Kind]func(*operator, recording.Step){
 }
 
 func (op *operator) runCommand(step recording.Step) { op.runChange(step.Command) }
-
-// stopCluster stops the nodes under traffic, because some partitions may still serve.
-func (op *operator) stopCluster(step recording.Step) {
-	if _, err := op.runChecked(step.Command); err != nil {
-		op.logf("      the export failed: %.300q", err)
-	}
-	op.ledger.watch(func() { op.stopped = op.stopTogether() })
-}
-
-// backUpCluster copies the data directories, which include the metadata store. No scenario restores
-// the copies, so the bucket is left out.
-func (op *operator) backUpCluster(recording.Step) {
-	backup := op.t.TempDir()
-	for _, id := range op.nodeIDs() {
-		if !op.hasUnusedDisk(id) {
-			continue
-		}
-		if err := os.CopyFS(filepath.Join(backup, fmt.Sprint(id)), os.DirFS(op.Dir(id))); err != nil {
-			op.t.Fatal(err)
-		}
-	}
-}
-
-// startWithoutWorkers starts the registered nodes that ran, the absent nodes of the step, and then
-// the nodes that were down. An absent node that the step does not name stays stopped.
-func (op *operator) startWithoutWorkers(step recording.Step) {
-	named := step.Nodes()
-	others := slices.DeleteFunc(slices.Clone(op.stopped), func(id int) bool { return slices.Contains(named, id) })
-	for _, id := range slices.Concat(others, named) {
-		isGone := id > len(op.nodes) || !op.hasUnusedDisk(id)
-		if isGone && slices.Contains(named, id) {
-			continue
-		}
-		op.node(id).renamed = ""
-		op.node(id).isWorkerSuspended = op.node(id).hasRole("worker")
-		op.reconfigure(id)
-	}
-}
-
-func (op *operator) passGenerations(step recording.Step) {
-	for _, sequencer := range step.Args.Generations {
-		id := int(sequencer.ID)
-		if op.lost[id] {
-			continue
-		}
-		generation := op.awaitGeneration(step.Command, id, 0)
-		for generation <= int(sequencer.Generation) {
-			op.Stop(id)
-			op.Restart(id)
-			generation = op.awaitGeneration(step.Command, id, generation)
-		}
-		op.logf("      N%d:%d has passed %v", id, generation, sequencer)
-	}
-}
-
-// awaitGeneration waits until command lists a node with a generation above previous, and returns
-// it.
-func (op *operator) awaitGeneration(command string, id, previous int) (generation int) {
-	row := regexp.MustCompile(fmt.Sprintf(`(?m)^ *N%d[ :]+(\d+) `, id))
-	op.Eventually("see a new generation", func() error {
-		return op.expect(command, func(output string) bool {
-			match := row.FindStringSubmatch(output)
-			if match == nil {
-				return false
-			}
-			generation, _ = strconv.Atoi(match[1])
-			return generation > previous
-		})
-	})
-	return generation
-}
-
-func (op *operator) restoreWorkerRole(step recording.Step) {
-	var workers []int
-	for _, id := range op.nodeIDs() {
-		if op.node(id).isWorkerSuspended {
-			workers = append(workers, id)
-		} else if !op.hasProcess(id) {
-			continue
-		}
-		isAlive := showsNode(id, ` +alive`)
-		op.Eventually("see every node alive", func() error { return op.expect(step.PreconditionCommand, isAlive) })
-	}
-	for _, id := range workers {
-		op.Stop(id)
-		op.node(id).isWorkerSuspended = false
-		op.reconfigure(id)
-	}
-	op.await("all leaders", showsCount(fmt.Sprintf(`"leaders":%d,`, partitions), 1), "sql", "--json", stateQuery)
-}
 
 // takeStandInStep carries out a step of standInSteps under traffic, unless the check before the
 // first step has said to skip the procedure. It returns the step with what was observed.

@@ -239,6 +239,11 @@ var scenarios = []scenario{
 		setUp: (*operator).leaveStaleMember, run: repairsDirectly("nodeset-removed-node"),
 	},
 	{
+		name:  "placeholder-beside-restarted-survivor",
+		start: startsWithRoles("1.8.1", controlRoles, dataRoles, dataRoles, dataRoles),
+		setUp: (*operator).loseMemberBesideStaleOne, run: repairsDirectly("nodeset-removed-node"),
+	},
+	{
 		name:  "returning-id-is-the-sequencer",
 		start: startsWithRoles("1.8.1", controlRoles, dataRoles, dataRoles),
 		setUp: (*operator).removeSequencers, run: repairsDirectly("nodeset-removed-node"),
@@ -316,7 +321,7 @@ var scenarios = []scenario{
 		op.await("the new address", showsCount(":9/", 1), "metadata", "get", "--key", "nodes_config")
 	}},
 	{name: "lost-node", nodes: 3, run: repairs("node-dead"), setUp: func(op *operator) { op.loseNode(3) }},
-	{name: "two-members-lost", nodes: 5, run: repairs("node-dead"), setUp: func(op *operator) {
+	{name: "two-members-lost", nodes: 5, run: repairsDirectly("node-dead"), setUp: func(op *operator) {
 		op.loseNode(4)
 		op.forceOut(2)
 	}},

@@ -34,13 +34,14 @@ func (op *operator) execute(step recording.Step) {
 		op.trimAgain(step)
 		op.trimAgain(step)
 		return
-	case coldStartSteps[step.Action] != nil:
-		coldStartSteps[step.Action](op, step)
+	case step.Action == actions.ReadGuide:
+		op.followGuide(step)
 		return
 	}
 	isKnown := op.workBeforeCommand(step)
 	if step.HasChangingCommand() {
-		op.runChange(step.Command)
+		withDisks := slices.DeleteFunc(step.Nodes(), func(id int) bool { return id > len(op.nodes) || !op.hasUnusedDisk(id) })
+		op.runChange(strings.Replace(step.Command, "NODES", nodeList(withDisks), 1))
 	}
 	isKnown = op.workAfterCommand(step) || isKnown
 	if !isKnown && step.IsManual() {

@@ -89,7 +89,7 @@ func (a *Answer) addCapture(result *diagnosis.ResultJSON) {
 			Command: s.Command,
 			Branch:  actions.Branch(s.Branch),
 			Checks:  s.Checks,
-			Args:    StepArgs{Nodes: s.Args.Nodes, OtherNodes: s.Args.OtherNodes, Generations: s.Args.Generations},
+			Args:    StepArgs{Nodes: s.Args.Nodes, OtherNodes: s.Args.OtherNodes},
 		}
 		step.PreconditionCommand = s.PreconditionCommand
 		if s.Args.Replication != (cluster.Replication{}) {

@@ -92,24 +92,12 @@ func TestReplay_FailsOnlyOnChangesThatMatter(t *testing.T) {
 	}
 }
 
-func TestReplay_FailsOnOtherGeneration(t *testing.T) {
-	r := read(t, "returning-id-is-the-sequencer")[:1]
-	for _, step := range r[0].Taken {
-		if step.Action == actions.PassGeneration {
-			step.Args.Generations[0].Generation++
-		}
-	}
-	if err := r.Replay(); !errors.Is(err, ErrPlanChanged) {
-		t.Errorf("got %v, want %v", err, ErrPlanChanged)
-	}
-}
-
 // Restate sometimes repairs a state by itself. A recording of such a run must not replace one of these.
 func TestRecordings_CompleteFixedProcedures(t *testing.T) {
 	for name, last := range map[string]actions.Kind{
-		"stale-node-starts-before-removed-disk": actions.RestoreWorkerRole,
-		"returning-id-is-the-sequencer":         actions.RestoreWorkerRole,
-		"unknown-node-has-the-only-copy":        actions.RestoreWorkerRole,
+		"stale-node-starts-before-removed-disk": actions.ReadGuide,
+		"returning-id-is-the-sequencer":         actions.ReadGuide,
+		"unknown-node-has-the-only-copy":        actions.ReadGuide,
 		"removed-from-long-chains":              actions.RemoveStandIn,
 	} {
 		isLast := func(step Step) bool { return step.Action == last && !step.WasNeedless }

@@ -30,10 +30,9 @@ type Step struct {
 
 // StepArgs are the arguments that the operator needs for the manual part of a step.
 type StepArgs struct {
-	Nodes       []cluster.NodeID             `json:"nodes,omitempty"`
-	OtherNodes  []cluster.NodeID             `json:"other_nodes,omitempty"`
-	Generations []cluster.GenerationalNodeID `json:"generations,omitempty"`
-	Replication string                       `json:"replication,omitempty"`
+	Nodes       []cluster.NodeID `json:"nodes,omitempty"`
+	OtherNodes  []cluster.NodeID `json:"other_nodes,omitempty"`
+	Replication string           `json:"replication,omitempty"`
 }
 
 // Nodes returns the numbers of all nodes that the step applies to.
@@ -69,23 +68,24 @@ func (s Step) HasChangingCommand() bool {
 	return s.Command != "" && !readOnlyPattern.MatchString(s.Command)
 }
 
-// IsCheck reports whether the step leaves the cluster as it is.
+// IsCheck reports whether the step leaves the cluster as it is. ReadGuide does not, because the
+// operator goes on to follow the guide.
 func (s Step) IsCheck() bool {
 	isPassive := remediation.IsPassive(s.Action) || slices.Contains(formerChecks, s.Action)
-	return isPassive && !s.HasChangingCommand()
+	return isPassive && s.Action != actions.ReadGuide && !s.HasChangingCommand()
 }
 
 // IsManual reports whether the step changes the cluster only through work that has no command.
 func (s Step) IsManual() bool { return !s.HasChangingCommand() && !s.IsCheck() && s.Question() == nil }
 
 // Changes returns what steps do to the cluster, in order: the command of each, or for a manual step
-// its action, nodes and generations. It omits checks and immediate repeats.
+// its action and nodes. It omits checks and immediate repeats.
 func Changes(steps []Step) (changes []string) {
 	for _, step := range steps {
 		if step.HasChangingCommand() {
 			changes = append(changes, step.Command)
 		} else if !step.IsCheck() {
-			changes = append(changes, fmt.Sprintf("%s %v %v", step.Action, step.Nodes(), step.Args.Generations))
+			changes = append(changes, fmt.Sprintf("%s %v", step.Action, step.Nodes()))
 		}
 	}
 	return slices.Compact(changes)
@@ -139,7 +139,7 @@ func (s Situation) applies(step Step) bool {
 	switch step.Action {
 	case actions.ReplaceLostNode, actions.AddMetadataAddresses:
 		return isLost
-	case actions.EnableLogServerReads, actions.EnableOldDisks, actions.RestoreOldDisk, actions.StartRemovedNode:
+	case actions.EnableLogServerReads, actions.RestoreOldDisk, actions.StartRemovedNode:
 		return !s.IsDiskLost || s.usesKeptDisk(step)
 	}
 	return true

@@ -12,7 +12,7 @@ import (
 )
 
 // quotedPackage matches the name of a package in the tables of architecture.md.
-var quotedPackage = regexp.MustCompile("`((?:analyze|golden|internal|rules|snapshots)(?:/[a-z]+)*)`")
+var quotedPackage = regexp.MustCompile("`((?:analyze|docs|golden|internal|rules|snapshots)(?:/[a-z]+)*)`")
 
 // The tables list the packages of the first two levels, each on the right side of the core's border.
 func TestArchitecture_ListsEveryPackage(t *testing.T) {

@@ -23,7 +23,7 @@ const (
 )
 
 // layers lists the top-level folders from top to bottom. "." is package main.
-var layers = []string{".", "internal", "golden", "rules", "analyze", "snapshots"}
+var layers = []string{".", "internal", "docs", "golden", "rules", "analyze", "snapshots"}
 
 // leaves are the general utilities. Every layer may import them, and they import no layer.
 var leaves = []string{"internal/lists", "internal/safefile", "internal/spelling", "internal/wording"}

@@ -2,25 +2,63 @@
 - run: check stale-node-starts-before-removed-disk.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(branch!="disk-lost")#.action': &cold-start
-      [stop-cluster, back-up-cluster, start-without-workers, pass-generation, restore-worker-role, check-again]
-    captures.0.plan.0.action: stop-cluster
-    captures.0.plan.2.args: {nodes: [N3, N4], other_nodes: [N2]}
-  says: ['force-node-id = 3 and 4', 'Remove the worker role', 'Copy every data directory', 'causes downtime']
+    'captures.0.plan.#.action': &preserving [preserve-cluster, read-guide]
+    captures.0.plan.0.args.nodes: [N2, N3, N4]
+    'captures.0.health.conditions.#(kind=="start-unsafe").nodes': [N3, N4]
+  says: ['(?s)Do not start or restart any node.*Keep all disks.*"When a start can lose writes"']
+- run: check --format html stale-node-starts-before-removed-disk.tar.gz
+  exit: [1]
+  never: ['a restart restores']
+- run: check stale-node-starts-before-removed-disk.tar.gz erased-member-called-safe.tar.gz
+  exit: [1]
+  says: ['do not start or restart any node']
+- run: explain absent-nodes
+  exit: [0]
+  says: ['## When a start can lose writes', '## If the trim is stuck']
+  never: ['```', '\]\(#']
 
 # N2:1 and N3:1 came back with the worker role, and began their open segments anew. 6 writes were lost.
 - run: check returning-id-is-the-sequencer.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(branch!="disk-lost")#.action': *cold-start
-    captures.0.plan.3.args.generations: ['N2:1', 'N3:1']
-  says: ['generation is above']
-# An older nodes configuration can also set back the generation of a registered sequencer.
-- run: check returning-id-is-the-sequencer.tar.gz
-  edit: [{files: bifrost_config.json, replace: 'N3:1', with: 'N1:7'}]
+    'captures.0.plan.#.action': *preserving
+  says: ['Do not start or restart any node']
+
+# N2 missed records, and the disk of the removed N4 is gone. A cold start without N4 lost 9 writes.
+- run: check ../../../../snapshots/examples/unsafe-start.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(action=="pass-generation").args.generations': ['N1:7', 'N2:1']
+    'captures.0.plan.#.action': [preserve-cluster, create-missing-snapshots, read-guide]
+    captures.0.plan.0.args.nodes: [N2, N4]
+- run: describe ../../../../snapshots/examples/unsafe-start.tar.gz 1_2
+  exit: [0]
+  says: ['cannot be sealed safely without N4']
+
+# The removed sequencers N2:2 and N3:2 are back at generation 1. Restarting them lost 26 writes.
+- run: check restart-reaches-the-old-sequencer.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#.action': *preserving
+    'captures.0.health.conditions.#(kind=="start-unsafe").cause': generation-set-back
+
+# N4 was removed, but without a metadata quorum the capture cannot show that. Plain starts lost 36 writes.
+- run: check start-without-seeing-the-nodesets.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(warning%"*removed or disabled*")#.action': [start-possible-peers]
+
+# A stalled partition still lists the removed N4 as a replica.
+- run: check restart-step-names-a-removed-node.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(action=="restart-nodes").args.nodes': [N3]
+
+# N4 and N5 are marked as gone. Forcing one of them without its disk would lose records.
+- run: check one-forced-command-for-two-disks.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(action=="restore-old-disk")#.command':
+      [restatectl nodes set-storage-state --nodes NODES --storage-state read-write --force]
 
 # 48 segments name N3, whose disk is gone. A rolling restart freed 12, and a stand-in all of them.
 - run: check two-restarts-do-not-free-a-long-chain.tar.gz
@@ -45,14 +83,14 @@
   exit: [1]
   json:
     captures.0.health.data: at-risk
-    'captures.0.plan.#(action=="start-without-workers").args.nodes': [N4]
+    'captures.0.plan.#(action=="preserve-cluster").args.nodes': [N4]
     'captures.0.plan.#(action=="raise-replication")#': []
 
 # The open segment cannot be sealed without the erased N3. Its disk ended the outage.
 - run: check erased-member-disk-not-offered.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(action=="start-without-workers").args.nodes': [N3]
+    'captures.0.plan.#(action=="preserve-cluster").args.nodes': [N3]
 
 # The only member of a sealed segment was erased. A new worker could apply no record.
 - run: check erased-member-called-safe.tar.gz

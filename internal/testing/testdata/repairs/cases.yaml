@@ -64,10 +64,7 @@
 - run: check sequencer-removed-from-write-quorum.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(branch=="disk-kept").action': stop-cluster
-    'captures.0.plan.#(branch=="disk-lost")#.action':
-      - trim-logs
-      - no-known-repair
+    'captures.0.plan.#(stage=="repair")#.action|@reverse|0': read-guide
 
 # The previous step has allowed N3 to start with an empty disk. The next report must not forbid
 # that.
@@ -106,11 +103,7 @@
 - run: check open-segments-with-one-member.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(stage=="repair")#|#(action=="recreate-lost-node").args.nodes': [N4]
-    captures.0.plan.2.action: start-without-workers
-    'captures.0.plan.#(branch=="disk-lost").action': recreate-lost-node
-    'captures.0.plan.#(stage=="repair")#|#(action=="restart-nodes")': null
-    'captures.0.plan.#(stage=="repair")#|#(action=="no-known-repair")': null
+    'captures.0.plan.#(stage=="repair")#.action|@reverse|0': read-guide
 
 # The same with the sequencer lost: `logs reconfigure` failed with "cannot find the tail of the
 # loglet".
@@ -118,16 +111,14 @@
   exit: [1]
   json:
     captures.0.health.logs.unknown: [2, 3]
-    captures.0.plan.2.action: start-without-workers
-    'captures.0.plan.#(branch=="disk-lost").action': recreate-lost-node
+    'captures.0.plan.#(stage=="repair")#.action|@reverse|0': read-guide
 
 # N3 and N4 were removed. Partition 0 waits for the tail of its log, and partition 2 for lost
 # records. Restarts did not help.
 - run: check two-members-removed.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(branch=="disk-kept").action': stop-cluster
-    'captures.0.plan.#(branch=="disk-lost")#.action': [await-partitions-moved, trim-logs, no-known-repair, no-known-repair]
+    'captures.0.plan.#(stage=="repair")#.action|@reverse|0': read-guide
 
 # The upgrade follows only if a new capture shows that the repair has worked.
 - run: upgrade --to 1.8 upgrade-step-order.tar.gz
@@ -275,13 +266,11 @@
 - run: check empty-start-before-old-disk.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(action=="start-without-workers").args': {nodes: [N4], other_nodes: [N3]}
-    'captures.0.plan.#(action=="recreate-lost-node").branch': disk-lost
-  says: ['If the old disk of [^:]*N3[^:]* or [^:]*N4']
+    'captures.0.plan.#(action=="preserve-cluster").args.nodes': [N3, N4]
 - run: removable N3 empty-start-before-old-disk.tar.gz
   exit: [1]
   json:
-    nodes.0.steps.2.action: start-without-workers
+    nodes.0.steps.0.action: preserve-cluster
 
 # `nodes list --extra` showed the returning N2 as Alive while its peers refused it. Port 21010 is N1.
 - run: check alive-is-the-nodes-own-word.tar.gz
@@ -296,12 +285,12 @@
   json:
     captures.0.plan.0.command: restatectl snapshots create --trim-log
 
-# Three nodes were reduced to one. The lower replication ended the outage within 5 s.
+# Three nodes were reduced to one. The lower replication ended the outage within 5 s, but it
+# seals log 2 without two of its members, whose disks may exist.
 - run: check gives-up-before-its-own-repair.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(branch=="disk-lost")#.action': [lower-partition-replication, await-partitions-moved, check-again]
-  says: ['set it back to \{node: 2\}']
+    'captures.0.plan.#(stage=="repair")#.action|@reverse|0': read-guide
   never: [NO FULL REPAIR]
 
 # N5 exits on the volume of the removed N3, and the capture has no server log. An empty volume worked.
@@ -315,8 +304,7 @@
 - run: check stand-in-for-a-starting-node.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(branch=="disk-lost")#.action': [restore-metadata-role, check-again]
-    'captures.0.plan.#(do%"*metadata-server role back*").action': start-without-workers
+    'captures.0.plan.#(stage=="repair")#.action|@reverse|0': read-guide
 
 # Two of five nodes were removed. One trim cleared every nodeset, although one had no write quorum.
 - run: check trim-works-without-stand-in.tar.gz
@@ -329,7 +317,7 @@
 - run: check no-repair-keeps-no-disks.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(do%"*Keep all disks and snapshots*").action': no-known-repair
+    'captures.0.plan.#(do%"*Keep all disks and snapshots*").action': preserve-cluster
 
 # Only the oldest of 40 segments references N4, and `logs describe` lists the last 25.
 - run: check trim-check-passes-untrimmed.tar.gz

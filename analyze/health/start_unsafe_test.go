@@ -1,0 +1,134 @@
+package health_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"golang.org/x/tools/txtar"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/sim"
+	"restate-lint/internal/testing/testcapture"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/stores"
+)
+
+// An openSegment describes a cluster of five nodes with one log. N5 is its only metadata server.
+type openSegment struct {
+	// states has, by node id, "removed", "unknown", "down", a storage state of a node that is down,
+	// or "" for a working node. All nodes are registered at generation 2.
+	states             [6]string
+	nodeset, sequencer string
+	copies             int
+	// liveGeneration is that of all nodes in the live state. 0 leaves out the live state.
+	liveGeneration int
+	isFromDataDirs bool
+}
+
+func (s openSegment) capture(t *testing.T) *evidence.Capture {
+	var nodes, rows []string
+	for id := 1; id < len(s.states); id++ {
+		storage, live, vote := s.states[id], "dead", "standby"
+		switch storage {
+		case "unknown":
+			continue
+		case "removed":
+			nodes = append(nodes, fmt.Sprintf(`[%d,"Tombstone"]`, id))
+			continue
+		case "down":
+			storage = "read-write"
+		case "":
+			storage, live = "read-write", "alive"
+		}
+		if id == 5 {
+			vote = "member"
+		}
+		nodes = append(nodes, fmt.Sprintf(`[%[1]d,{"Node":{"name":"n%[1]d","current_generation":[%[1]d,2],`+
+			`"address":"http://n%[1]d:5122/","roles":["admin","http-ingress","worker","log-server","metadata-server"],`+
+			`"log_server_config":{"storage_state":%q},"metadata_server_config":{"metadata_server_state":%q}}}]`,
+			id, storage, vote))
+		rows = append(rows, fmt.Sprintf(`{"plain_node_id":"N%d","name":"n%[1]d","gen_node_id":"N%[1]d:%d","state":%q}`,
+			id, s.liveGeneration, live))
+	}
+	params := fmt.Sprintf(`{"loglet_id":0,"sequencer":%q,"replication":{"node":%d},"nodeset":[%s]}`,
+		s.sequencer, s.copies, s.nodeset)
+	files := fmt.Sprintf(`-- nodes_config.json --
+{"version":9,"cluster_name":"test","name_lookup":{},"nodes":[%s]}
+-- bifrost_config.json --
+{"version":9,"config":{"default_provider":{"replicated":{"replication_property":"{node: 2}"}}},
+"logs":[[0,{"chain":[[1,{"index":0,"kind":"replicated","params":%q}]]}]]}
+`, strings.Join(nodes, ","), params)
+	if s.liveGeneration > 0 {
+		files += "-- sql-nodes.json --\n[" + strings.Join(rows, ",") + "]"
+	}
+	capture := testcapture.ReadArchive(t, "open-segment", txtar.Parse([]byte(files)))
+	if s.isFromDataDirs {
+		capture.Stores = append(capture.Stores, &stores.Store{Kind: stores.MetadataServer})
+	}
+	return capture
+}
+
+// In each group, a start is safe in the state base, and each row changes one fact of that state.
+func TestAssess_StartUnsafe(t *testing.T) {
+	type row struct {
+		name   string
+		change func(*openSegment)
+		want   string // the cause and the nodes, or "" if a start is safe
+	}
+	node := func(id int, state string) func(*openSegment) { return func(s *openSegment) { s.states[id] = state } }
+	sequencer := func(id string) func(*openSegment) { return func(s *openSegment) { s.sequencer = id } }
+	for name, group := range map[string]struct {
+		base openSegment
+		rows []row
+	}{
+		"one of three members is removed": {openSegment{[6]string{3: "removed"}, "1,2,3", "N3:2", 2, 2, false}, []row{
+			{"a second is down", node(2, "down"), "member-missing [N3]"},
+			{"a second is removed", node(2, "removed"), "member-missing [N2 N3]"},
+			{"a second is unknown", node(2, "unknown"), "member-missing [N2 N3]"},
+			{"a second is disabled", node(2, "disabled"), "member-missing [N2 N3]"},
+			{"a second lost its data", node(2, "data-loss"), "member-missing [N3]"},
+			{"records have one copy", func(s *openSegment) { s.copies = 1 }, "member-missing [N3]"},
+			{"the others cannot find the tail", func(s *openSegment) { s.copies = 3 }, "member-missing [N3]"},
+			{"a node outside the nodeset is down", node(4, "down"), ""},
+		}},
+		"one of three members is disabled": {openSegment{[6]string{3: "disabled"}, "1,2,3", "N3:2", 2, 2, false}, []row{
+			{"a second is down", node(2, "down"), "member-missing [N3]"},
+			{"a second is disabled", node(2, "disabled"), "member-missing [N2 N3]"},
+		}},
+		"the log writes without two of four": {
+			openSegment{[6]string{2: "down", "removed"}, "1,2,3,4", "N1:2", 2, 2, false}, []row{
+				{"its sequencer is down", sequencer("N2:2"), "member-missing [N3]"},
+				{"its sequencer has restarted", sequencer("N1:1"), "member-missing [N3]"},
+				{"a third is down", node(4, "down"), "member-missing [N3]"},
+			}},
+		"two registered members are down": {openSegment{[6]string{2: "down", "down"}, "1,2,3", "N1:2", 2, 2, false}, []row{
+			{"a node outside the nodeset is removed", node(4, "removed"), ""},
+			{"one is below the sequencer", sequencer("N2:3"), "generation-set-back [N2]"},
+		}},
+		"the documents show a removed member": {openSegment{[6]string{3: "removed"}, "1,2,3", "N1:2", 2, 0, false}, []row{
+			{"they are from a stopped cluster", func(s *openSegment) { s.isFromDataDirs = true }, "member-missing [N3]"},
+		}},
+		"the sequencer restarted between two exports": {openSegment{[6]string{}, "1,2,3", "N1:3", 2, 0, false}, []row{
+			{"live state confirms that", func(s *openSegment) { s.liveGeneration = 3 }, ""},
+			{"live state refutes that", func(s *openSegment) { s.liveGeneration = 2 }, "generation-set-back [N1]"},
+		}},
+	} {
+		for _, test := range append(group.rows, row{"as it is", func(*openSegment) {}, ""}) {
+			state := group.base
+			test.change(&state)
+			status := health.Assess(state.capture(t))
+			var got string
+			if condition := status.Find(health.StartUnsafe); condition.Kind != "" {
+				got = fmt.Sprintf("%s %v", condition.Cause, condition.Nodes)
+			}
+			if got != test.want || !status.IsAssessed() {
+				t.Errorf("%s, %s: got %q, want %q", name, test.name, got, test.want)
+			}
+			obstacle := status.Decide(sim.Loss{}, health.Objections{}).Obstacle
+			if obstacle != health.CurrentOutage && (obstacle == health.UnsafeStart) != (test.want != "") {
+				t.Errorf("%s, %s: the obstacle to a restart is %q", name, test.name, obstacle)
+			}
+		}
+	}
+}

@@ -1,0 +1,151 @@
+package remediation
+
+import (
+	"slices"
+
+	"restate-lint/analyze/durability"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/cluster"
+)
+
+// This file limits the plan while a start can lose acknowledged writes (health.StartUnsafe). The
+// right recovery then depends on which disks exist and what they hold. A capture does not show
+// that, so the plan only preserves, and leaves the choice to docs/guides/absent-nodes.md.
+
+// guideCommand prints the guide for absent nodes.
+const guideCommand = "restate-lint explain absent-nodes"
+
+// preservingKinds are the actions that a plan keeps while a start is unsafe. Being passive is not
+// enough: other passive actions wait for a repair, or lead to one.
+var preservingKinds = []actions.Kind{
+	// They save something.
+	actions.PreserveCluster, actions.SaveCachedMetadata, actions.SaveNodeState, actions.PreservePartitionStores,
+	// They complete the capture.
+	actions.CaptureSeparately, actions.RecaptureNodes, actions.Recapture, actions.CollectDataDirs,
+	actions.CaptureOnNode, actions.ReadCaptureError, actions.RepeatRequest,
+	// They look something up, or ask for help.
+	actions.Inspect, actions.ProbeNodes, actions.ProbeOtherServers, actions.CompareLogMetadata,
+	actions.LocateRecords, actions.VerifyPartitionsActive, actions.RepairStoredDocument,
+	actions.DiagnoseDeadVerdict, actions.DiagnoseHangingNode, actions.DiagnoseFlakyNode, actions.DiagnoseCrashLoop,
+	actions.DiagnoseUnreadyReplicas, actions.DiagnosePartitionStart, actions.ConnectIngresses,
+	// They concern only the clients.
+	actions.StopRequests, actions.RedirectRequests, actions.UseWorkingIngresses, actions.ExpectTimeouts,
+}
+
+func (m *model) isStartUnsafe() bool { return m.status.Has(health.StartUnsafe) }
+
+// withoutRecovery returns goals or, while a start is unsafe, a copy in which the guide takes the
+// place of every action that does more than preserve.
+func (m *model) withoutRecovery(goals []Goal) []Goal {
+	if !m.isStartUnsafe() {
+		return goals
+	}
+	preserve := preserveAction(m.status)
+	return lists.Map(goals, func(goal Goal) Goal {
+		var kept actions.List
+		for _, action := range goal.Actions {
+			kept = append(kept, m.preservingPart(action)...)
+		}
+		if len(kept) == len(goal.Actions) && AreIndependent(kept) {
+			return goal
+		}
+		if goal.Stage == Repair {
+			kept = append(kept, preserve)
+		}
+		goal.Actions = append(kept, actions.Action{Kind: actions.ReadGuide})
+		return goal
+	})
+}
+
+// preservingPart returns what is allowed of an action while a start is unsafe, or nil.
+func (m *model) preservingPart(action actions.Action) actions.List {
+	entry := definitionOf(action.Kind)
+	// This warning also rules out the procedures of the guide.
+	forbidsRestarts := entry.kind == actions.NoKnownRepair && action.Risk == actions.RiskRestart
+	switch {
+	case forbidsRestarts, slices.Contains(preservingKinds, entry.kind):
+		return actions.List{action}
+	// Establishing the preconditions of a snapshot would restart nodes.
+	case entry.kind == actions.CreateMissingSnapshots && entry.firstFailed(m, action.Args) == nil:
+		hasLeader := func(id cluster.PartitionID) bool {
+			leader := m.status.Evidence().LeaderStatus(id)
+			return leader != nil && m.status.IsUp(leader.Node.ID)
+		}
+		return entry.kind.UnlessEmpty(message.Partitions(lists.Filter(action.Args.Partitions, hasLeader)...))
+	}
+	return nil
+}
+
+// preserveCluster is the remedy for health.StartUnsafe. If the missing disks are gone, a running
+// replica may have the only copy of the last records of an affected log.
+func (t *triage) preserveCluster(fault *health.Condition) actions.List {
+	unsaved := t.evidence.Durability.PartitionsWhere(func(partition *durability.Partition) bool {
+		isAffected := partition.Log != nil && has(fault.Logs, partition.Log.ID)
+		wouldHideLoss := len(partition.AheadOfLog) > 0
+		return isAffected && partition.SnapshotLSN < partition.Tail && !wouldHideLoss
+	})
+	return append(actions.CreateMissingSnapshots.UnlessEmpty(message.Partitions(unsaved...)), preserveAction(t.status))
+}
+
+// preserveAction returns PreserveCluster for the nodes whose disks an operator may think obsolete.
+func preserveAction(status *health.Status) actions.Action {
+	owners := status.NodesWith(health.StartUnsafe, health.UnderReplicated, health.NodesDown, health.NodesLostData)
+	return actions.PreserveCluster.For(message.Nodes(owners...))
+}
+
+// varyReadGuide asks for a full capture, unless the input is one, or a step has asked for it.
+func varyReadGuide(entry *definition, model *model, _ *message.Args) message.Message {
+	if !isFullCapture(model.status) && !model.hasDone(actions.RecaptureNodes) {
+		entry.check = "If any node runs, check a full capture: it shows which nodes are down."
+		entry.checkCommand = checkCaptureCommand
+	}
+	return nil
+}
+
+// varyProbeNodes is varyProbe, and says what to do about an isolated node. Reconnecting a member
+// that has missed records is as unsafe as starting it.
+func varyProbeNodes(entry *definition, model *model, args *message.Args) message.Message {
+	if model.isStartUnsafe() {
+		entry.do = probeInstruction + "leave it that way for now."
+	}
+	return varyProbe(entry, model, args)
+}
+
+// The warnings for a capture that cannot show whether a start is unsafe.
+const (
+	unseenNodesetsWarning = "If a log server was removed or disabled by force, a start can lose acknowledged writes: " +
+		"read `" + guideCommand + "` first."
+	unseenLivenessWarning = "Do not simply start a node that is down: " +
+		"without {nodes}, that can lose acknowledged writes."
+)
+
+// blindStartKinds start servers about which the capture may show nothing.
+var blindStartKinds = []actions.Kind{
+	actions.StartAllServers, actions.KillHungServer, actions.StartPossiblePeers, actions.ConfigurePeerAddresses,
+	actions.JoinCluster, actions.StartOtherMembers, actions.RestoreMemberAddresses,
+}
+
+// isFirstBlindStart reports whether a step of kind would be the first to start a server, in a plan
+// for a capture that does not show the nodesets.
+func (m *model) isFirstBlindStart(kind actions.Kind) bool {
+	starts := func(kind actions.Kind) bool {
+		return definitionOf(kind).startsNodes || slices.Contains(blindStartKinds, kind)
+	}
+	showsNodesets := m.isAssessed() && m.snapshot().EffectiveMetadata().Logs != nil
+	return !showsNodesets && starts(kind) && !slices.ContainsFunc(m.actions, starts)
+}
+
+// warnOfUnseenLiveness returns the sentence that ends a check whether all nodes are up. It returns
+// nil if no nodeset member is absent or disabled.
+func (m *model) warnOfUnseenLiveness() message.Message {
+	excluded := lists.Filter(m.status.NodesWith(health.UnderReplicated), func(id cluster.NodeID) bool {
+		return m.status.IsAbsent(id) || m.isMarkedEmpty(id)
+	})
+	if len(excluded) == 0 {
+		return nil
+	}
+	return message.Nodes(excluded...).Format(unseenLivenessWarning)
+}

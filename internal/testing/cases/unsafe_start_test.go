@@ -1,0 +1,101 @@
+package cases_test
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/format"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/sim"
+	"restate-lint/analyze/whatif"
+	"restate-lint/internal/wording"
+	"restate-lint/rules"
+)
+
+var (
+	// harmfulAdvice matches commands and sentences that start, stop, reconfigure, trim or force.
+	harmfulAdvice = regexp.MustCompile(`logs (reconfigure|seal|trim)|config set|--trim-log|--force|and force-node-id|` +
+		`set-\w+-state|remove --nodes|restart restores|\b(Start|Restart|Stop|Kill|Trim) (N\d|the|all|every|it|a) ?\b`)
+	plannedAction = regexp.MustCompile(`"action": ?"([\w-]+)"`)
+)
+
+// While a start can lose writes, the verdict says so, nothing advises a change, and no gate passes.
+// A cluster in that state has an error, so it is not healthy.
+func checkNothingContradictsUnsafeStart(t *testing.T, r *checkedCapture) bool {
+	if !r.Health.Has(health.StartUnsafe) {
+		return false
+	}
+	showsCause := func(f lint.Finding) bool {
+		return f.Severity == lint.Error && slices.Contains(
+			[]string{"nodeset-removed-node", "nodeset-unknown-node", "node-id-reused"}, f.Rule)
+	}
+	if !slices.ContainsFunc(r.Findings, showsCause) {
+		t.Error("a start is unsafe, but no error reports an absent member or a reused id")
+	}
+	if prohibition := r.Health.Find(health.StartUnsafe).Text.String(); !strings.Contains(r.Verdict.WithCaveats(), prohibition) {
+		t.Errorf("the verdict %q lacks %q", r.Verdict.WithCaveats(), prohibition)
+	}
+	if !slices.ContainsFunc(r.Steps, func(step actions.Step) bool { return step.Action == actions.ReadGuide }) {
+		t.Error("the plan does not lead to the guide")
+	}
+	for _, f := range format.Formats() {
+		checkOnlyPreserves(t, "check as "+f.Name, r.report(t, f.Name, everything))
+	}
+	for f := range r.Unsuppressed {
+		fix := rules.Find(f.Rule).Doc.Fix
+		if f.Severity == lint.Error && harmfulAdvice.MatchString(fix) && !strings.Contains(fix, "explain absent-nodes") {
+			t.Errorf("the page of %s advises %q without a reservation", f.Rule, harmfulAdvice.FindString(fix))
+		}
+	}
+	checkNoGatePasses(t, r)
+	return true
+}
+
+func checkNoGatePasses(t *testing.T, r *checkedCapture) {
+	t.Helper()
+	nodes := diagnosis.ResponsiveNodes(r.Capture, r.Health)
+	for _, id := range nodes {
+		if answer := r.MayStop(new(sim.Budget), id).Answer; answer != health.No {
+			t.Errorf("the answer to stopping %v is %s", id, answer)
+		}
+	}
+	if removals, err := whatif.NewRemovalReport("", r.Capture, nil); err == nil {
+		for _, removal := range removals.Nodes {
+			if removal.Verdict == whatif.RemovalSafe && !r.Health.IsAbsent(removal.Node) {
+				t.Errorf("%v is removable", removal.Node)
+			}
+		}
+	}
+	for _, gate := range []string{
+		"whatif --without " + nodes[0].String(), "whatif --survey", "whatif --replication 1",
+		"removable " + wording.Join(nodes, ","), "upgrade --to 1.8.1",
+	} {
+		for _, form := range []string{"--all", "--format=json"} { // the other formats print the page of the text
+			got := run(append(strings.Fields(gate), form, r.path)...)
+			if got.exit != 1 {
+				t.Errorf("%s exits with %d:\n%s", gate, got.exit, got.text)
+			}
+			checkOnlyPreserves(t, gate+" "+form, got.text)
+		}
+	}
+}
+
+// checkOnlyPreserves fails if the output of command advises more than to read and to preserve.
+func checkOnlyPreserves(t *testing.T, command, output string) {
+	t.Helper()
+	output = strings.Join(strings.Fields(output), " ")
+	if at := harmfulAdvice.FindStringIndex(output); at != nil {
+		t.Errorf("%s advises: %.200s", command, output[max(0, at[0]-80):])
+	}
+	for _, match := range plannedAction.FindAllStringSubmatch(output, -1) {
+		if kind := actions.Kind(match[1]); !remediation.IsPassive(kind) && kind != actions.CreateMissingSnapshots {
+			t.Errorf("%s has the action %s", command, kind)
+		}
+	}
+}
