@@ -34,15 +34,16 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning}
             exp_annotations: {summary: "restate-lint has no recent, readable capture."}
-  - name: an outage begins
+  - name: an outage pages with its second capture
     interval: 1m
     input_series:
-      - {series: 'restate_lint_service{state="outage"}', values: '0x4 1x4'}
+      - {series: 'restate_lint_service{state="outage"}', values: '0x4 1x9'}
+      - {series: 'restate_lint_capture_timestamp_seconds', values: '0x4 300x4 600x4'}
     alert_rule_test:
-      - eval_time: 4m
+      - eval_time: 9m
         alertname: RestateOutage
         exp_alerts: []
-      - eval_time: 5m
+      - eval_time: 10m
         alertname: RestateOutage
         exp_alerts:
           - exp_labels: {state: outage, severity: critical}
@@ -91,9 +92,10 @@ tests:
   - name: data is at risk, and then a rule finds an error
     interval: 1m
     input_series:
-      - {series: 'restate_lint_data{state="at-risk"}', values: '0 1 0'}
+      - {series: 'restate_lint_data{state="at-risk"}', values: '1 1 0'}
       - {series: 'restate_lint_findings{rule="nodeset-unknown-node", level="error"}', values: '0 0 1'}
       - {series: 'restate_lint_findings{rule="version-skew", level="warning"}', values: '1 1 1'}
+      - {series: 'restate_lint_capture_timestamp_seconds', values: '0 60 120'}
     alert_rule_test:
       - eval_time: 0m
         alertname: RestateNeedsRepair
@@ -135,11 +137,12 @@ tests:
       - {series: 'restate_lint_service{cluster="a", state="unknown"}', values: '_x5 1x20'}
       - {series: 'restate_lint_service{cluster="a", state="outage"}', values: '_x5 0x20'}
       - {series: 'restate_lint_complete{cluster="a"}', values: '_x5 0x20'}
+      - {series: 'restate_lint_capture_timestamp_seconds{cluster="a"}', values: '_x5 300x4 600x4'}
     alert_rule_test:
-      - eval_time: 4m
+      - eval_time: 9m
         alertname: RestateOutage
         exp_alerts: []
-      - eval_time: 5m
+      - eval_time: 10m
         alertname: RestateOutage
         exp_alerts:
           - exp_labels: {cluster: a, state: unknown, severity: critical}
@@ -147,9 +150,43 @@ tests:
   - name: a cluster responds, but a failed request leaves its state unknown
     interval: 1m
     input_series:
-      - {series: 'restate_lint_service{cluster_name="a", state="unknown"}', values: '1x5'}
-      - {series: 'restate_lint_complete{cluster_name="a"}', values: '0x5'}
+      - {series: 'restate_lint_service{cluster_name="a", state="unknown"}', values: '1x10'}
+      - {series: 'restate_lint_complete{cluster_name="a"}', values: '0x10'}
     alert_rule_test:
-      - eval_time: 5m
+      - eval_time: 10m
         alertname: RestateOutage
         exp_alerts: []
+  - name: single captures meet the failovers of planned restarts, and one stays the latest for long
+    interval: 1m
+    input_series:
+      - {series: 'restate_lint_service{state="outage"}', values: '1x4 0x4 0x4 0x4 1x14'}
+      - {series: 'restate_lint_findings{rule="node-dead", level="error"}', values: '1x4 0x4 1x4 0x4 1x14'}
+      - {series: 'restate_lint_capture_timestamp_seconds', values: '0x4 300x4 600x4 900x4 1200x14'}
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{severity="critical"}[1h])
+        eval_time: 34m
+        exp_samples: []
+  - name: an outage alternates with another error, and then no node responds
+    interval: 1m
+    input_series:
+      - {series: 'restate_lint_service{cluster_name="a", state="outage"}', values: '1x4 0x4 1x4 stale'}
+      - {series: 'restate_lint_findings{cluster_name="a", rule="node-dead", level="error"}', values: '0x4 1x4 0x4 stale'}
+      - {series: 'restate_lint_capture_timestamp_seconds{cluster_name="a"}', values: '0x4 300x4 600x4 stale'}
+      - {series: 'restate_lint_service{state="unknown"}', values: '_x15 1'}
+      - {series: 'restate_lint_complete', values: '_x15 0'}
+      - {series: 'restate_lint_capture_timestamp_seconds', values: '_x15 900'}
+    promql_expr_test:
+      - expr: sum by (alertname) (count_over_time(ALERTS{severity="critical", alertstate="firing"}[1h]))
+        eval_time: 15m
+        exp_samples: # minutes, without a break from the second capture on
+          - {labels: '{alertname="RestateNeedsRepair"}', value: 5}
+          - {labels: '{alertname="RestateOutage"}', value: 6}
+  - name: exports have no timestamp, and only the error in two of them pages
+    interval: 1m
+    input_series:
+      - {series: 'restate_lint_data{cluster="once", state="at-risk"}', values: '1x4 0x4'}
+      - {series: 'restate_lint_data{cluster="twice", state="at-risk"}', values: '1x9'}
+    promql_expr_test:
+      - expr: group by (cluster) (count_over_time(ALERTS{severity="critical"}[1h]))
+        eval_time: 9m
+        exp_samples: [{labels: '{cluster="twice"}', value: 1}]
