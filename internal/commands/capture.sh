@@ -304,21 +304,22 @@ choose_node() {
 		)
 	fi
 	store=$(head -n 1 "$work/stores" 2>/dev/null) timeout_seconds=30
+	cluster_name=$(cat "$work"/capture/observer-*store 2>/dev/null | sed -n 's/^  "cluster_name": \("[^"\\]*"\),\{0,1\}$/\1/p' | head -n 1)
 	rm -f "$work"/capture/observer-* # only their manifest entries are needed
 }
 
 # record FILE COMMAND... saves the output of COMMAND as FILE in the capture, and adds its start
 # time, duration, exit code and error output to the manifest. A query can succeed and still lack the
-# rows of some nodes.
+# rows of some nodes. The entry of a failed command names FILE, so that an older one is not read.
 record() {
-	file=$work/capture/$1 empty=''
+	file=$work/capture/$1 empty='' unwritten=''
 	shift
 	mkdir -p "${file%/*}"
 	run_into "$file" "$@"
-	if [ "$code" != 0 ]; then rm -f "$file"; elif [ ! -s "$file" ]; then empty=yes; fi
-	printf '  {"command": %s, "at": "%s", "seconds": %d, "exit": %d%s%s%s%s},\n' "$(json_string "${manifest_command:-$*}")" "$at" $(($(date +%s) - started)) "$code" \
+	if [ "$code" != 0 ]; then rm -f "$file" && unwritten=${file#"$work/capture/"}; elif [ ! -s "$file" ]; then empty=yes; fi
+	printf '  {"command": %s, "at": "%s", "seconds": %d, "exit": %d%s%s%s%s%s},\n' "$(json_string "${manifest_command:-$*}")" "$at" $(($(date +%s) - started)) "$code" \
 		"${via_node:+, \"through\": \"$via_node\"}" "${empty:+, \"empty\": true}" "${error:+, \"error\": $(json_string "$error")}" \
-		"${first_error:+, \"repeated_after\": $(json_string "$first_error")}" >>"$work/requests"
+		"${first_error:+, \"repeated_after\": $(json_string "$first_error")}" "${unwritten:+, \"file\": \"$unwritten\"}" >>"$work/requests"
 	return "$code"
 }
 
@@ -696,6 +697,8 @@ main() {
 		 "restate_version": $(json_string "$(restate-server --version 2>/dev/null </dev/null)"),
 		 "address": $(json_string "$RESTATECTL_ADDRESS"),
 		 "node": "$node",
+		 "cluster_name": ${cluster_name:-null},
+		 "has_ingress_reads": $(if [ -f "$work/capture/restatectl/ingress-reads.json" ]; then echo true; else echo false; fi),
 		 "final_versions": {$(sort "$work/versions" 2>/dev/null | tr '\n' , | sed 's/,$//; s/,/, /g')},
 		 "asked": [
 		$(sort "$work/requests" | sed '$s/,$//')

@@ -105,6 +105,14 @@ func TestCaptureScript_ReadsStoreThroughForwardedPort(t *testing.T) {
 			t.Errorf("the final versions are %s, want bifrost_config 999 and nodes_config %d", final, version)
 		}
 	})
+	t.Run("records the cluster name and the files that it did not write", func(t *testing.T) {
+		manifest, _ := os.ReadFile(filepath.Join(capture, "capture.json"))
+		nodes, _ := os.ReadFile(filepath.Join(original, "metadata", "nodes_config.json"))
+		hasName := gjson.GetBytes(manifest, "cluster_name").Str == gjson.GetBytes(nodes, "cluster_name").Str
+		if !hasName || !gjson.GetBytes(manifest, `asked.#(file=="restatectl/status.txt")`).Exists() {
+			t.Errorf("the manifest is %s", manifest)
+		}
+	})
 }
 
 // twoClustersRestatectl imitates restatectl 1.7.12 on a machine where the forwarded port leads to

@@ -2,7 +2,6 @@ package commands_test
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -165,9 +164,13 @@ func runInRepository(t *testing.T, line, scratch string) string {
 			t.Fatal(err)
 		}
 		return ""
-	case strings.HasPrefix(line, "cp -r "): // each copy in the guides overwrites all files of its target
-		target := inScratch(arguments[3])
-		if err := errors.Join(os.RemoveAll(target), os.CopyFS(target, os.DirFS(arguments[2]))); err != nil {
+	case strings.HasPrefix(line, "rm -r /tmp/"):
+		if err := os.RemoveAll(inScratch(arguments[2])); err != nil {
+			t.Fatal(err)
+		}
+		return ""
+	case strings.HasPrefix(line, "cp -r "): // fails if a guide copies one capture over another
+		if err := os.CopyFS(inScratch(arguments[3]), os.DirFS(arguments[2])); err != nil {
 			t.Fatal(err)
 		}
 		return ""

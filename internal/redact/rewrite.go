@@ -107,12 +107,23 @@ func (r *rewriter) redactFile(file load.File) (*load.File, error) {
 			out.Content = bytes.TrimSuffix(out.Content, []byte("\n"))
 		}
 	default:
-		out.Content = r.redactToolOutput(file.Content, parsed.Observations, gaps)
+		out.Content = r.redactToolOutput(file.Content, allObservations(parsed), gaps)
 		if out.Content == nil {
 			return nil, nil
 		}
 	}
 	return out, err
+}
+
+// allObservations returns the observations of parsed, preceded by those that it discarded as
+// outdated.
+func allObservations(parsed *evidence.Capture) (all evidence.Observations) {
+	for _, conflict := range parsed.StatusConflicts {
+		for _, output := range conflict.Discarded {
+			all = append(all, output.Rows...)
+		}
+	}
+	return append(all, parsed.Observations...)
 }
 
 // isJSONFile reports whether the parser read file as JSON. parsed is the capture of that one file.

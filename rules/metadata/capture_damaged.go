@@ -31,6 +31,7 @@ var CaptureDamaged = &lint.Rule{
 
 func checkCaptureDamaged(pass *diagnosis.Pass) {
 	reportDuplicateDocuments(pass)
+	reportStatusConflicts(pass)
 	reportClusterMismatch(pass)
 	reportUnreadableStores(pass)
 	reportOrphanedEpochs(pass)
@@ -167,6 +168,28 @@ func duplicateDocumentFinding(
 		}
 	}
 	return finding
+}
+
+// reportStatusConflicts reports every command whose outputs show the nodes at different moments.
+func reportStatusConflicts(pass *diagnosis.Pass) {
+	for _, conflict := range pass.Capture.StatusConflicts {
+		kept := conflict.Kept
+		finding := lint.Finding{
+			Subject: lint.Subject{Document: strings.ReplaceAll(string(kept.Command), " ", "-"), Part: "twice"},
+			Title: fmt.Sprintf("The output of `restatectl %s` was captured %d times, with different content",
+				kept.Command, 1+len(conflict.Discarded)),
+			ShowObserved: true,
+			Observed:     fmt.Sprintf("only one output is used, from %s", kept.Source().Name),
+			Expected:     "one output per command",
+			Why:          "A capture describes one moment, but the outputs disagree about which nodes run.",
+			Pos:          kept.Pos(),
+			Actions:      advice.New(actions.Recapture, "Capture the cluster again, into an empty directory."),
+		}
+		for _, other := range conflict.Discarded[:min(len(conflict.Discarded), phrases.MaxListed)] {
+			finding.AddEvidence(other.Pos(), "an output that is not used")
+		}
+		pass.Report(finding)
+	}
 }
 
 // reportClusterMismatch reports a capture whose stored metadata and live query results come from

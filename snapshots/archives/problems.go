@@ -26,7 +26,9 @@ var (
 	errLargeWindow    = text.Unsupportedf("decompression needs too much memory: extract the archive first")
 
 	errFileAndDirectory = errors.New("both a file and a directory in the archive: the file was skipped")
-	errOnlyExtension    = errors.New("has the extension of an archive, but is empty or damaged")
+	errDataAfterEnd     = errors.New("data follows the end of the archive, and was not read. " +
+		"If a capture was appended with >>, write each one to its own file with >")
+	errOnlyExtension = errors.New("has the extension of an archive, but is empty or damaged")
 )
 
 // A ReadError describes a part of an archive that could not be read or was skipped.

@@ -94,9 +94,7 @@ func walkTar(stream io.Reader, budget *extractionBudget, visit memberVisitor) er
 		tarHeader, err := members.Next()
 		switch {
 		case errors.Is(err, io.EOF):
-			// read to the end, so that the decompressor verifies its checksum
-			_, err := io.Copy(io.Discard, stream)
-			return err
+			return checkTarPadding(stream)
 		// member names are never used as paths on disk
 		case err != nil && !errors.Is(err, tar.ErrInsecurePath):
 			return err
@@ -117,6 +115,23 @@ func walkTar(stream io.Reader, budget *extractionBudget, visit memberVisitor) er
 			}
 		}
 		if err := visit(header, content); err != nil {
+			return err
+		}
+	}
+}
+
+// checkTarPadding returns an error unless rest, which follows the end marker of a tar archive, has
+// only zeros. It reads those to the end, so that a decompressor verifies its checksum.
+func checkTarPadding(rest io.Reader) error {
+	buffer := make([]byte, 8*tarBlockSize)
+	for {
+		n, err := rest.Read(buffer)
+		switch {
+		case bytes.Count(buffer[:n], []byte{0}) < n:
+			return errDataAfterEnd
+		case errors.Is(err, io.EOF):
+			return nil
+		case err != nil:
 			return err
 		}
 	}

@@ -71,3 +71,6 @@ const (
 	MetadataServersFile = "metadata-servers.txt"
 	LivenessProbePrefix = "seen-by-"
 )
+
+// CaptureRecordFile is the name of the file in which the capture script lists its requests.
+const CaptureRecordFile = "capture.json"

@@ -61,6 +61,8 @@ type Capture struct {
 	IngressReadsFailed bool
 	// Observations combines the liveness observations from all files of the capture.
 	Observations Observations
+	// StatusConflicts lists the commands whose output was captured at several moments.
+	StatusConflicts []StatusConflict
 	// Record records how the capture was taken, or is nil if the capture has no such record.
 	Record *CaptureRecord
 	// Pasted holds the facts from restatectl's human-readable output. It is nil if there are none,
@@ -73,6 +75,7 @@ type Capture struct {
 
 	storeBySource  map[*text.Source]*stores.Store // the store behind each in-memory source
 	emptyTables    []documents.Kind               // tables whose file has no rows
+	statusOutputs  []*StatusOutput                // nil once all files have been read
 	failedRequests []FailedRequest
 	lostRows       map[lostRows]bool // see LacksRows
 }

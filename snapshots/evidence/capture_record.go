@@ -58,6 +58,10 @@ type CaptureRecord struct {
 	failedRequests  []FailedRequest
 	// answered identifies the requests that succeeded and had output. See findLostOutputs.
 	answered []FailedRequest
+	// outputs is nil for a handwritten or redacted record. See isLeftover.
+	outputs outputList
+	// clusterName is the name that a node gave at the start of the capture, or "".
+	clusterName text.Untrusted
 }
 
 // A Request is the outcome of asking restatectl for one document or table.
@@ -165,9 +169,13 @@ func parseCaptureRecord(source *text.Source, content []byte) (record *CaptureRec
 	record = parseRecordHeader(source, content)
 	statusDocument := newStatusDocument(source)
 	var storeRequestTimes []time.Time
+	outputs := make(outputList)
+	listsAllOutputs := gjson.GetBytes(content, "restatectl_version").Exists() // unlike a handwritten record
 	for _, object := range gjson.GetBytes(content, "asked").ForEach {
 		entry := new(recordEntry)
 		entry.parse(object)
+		outputs.add(entry)
+		listsAllOutputs = listsAllOutputs && !redactedCommandPattern().MatchString(entry.command.Str)
 		request := newRequest(entry)
 		if reason := record.recordOutcome(&request, entry); reason == TLSMismatch {
 			continue // the request never reached a node
@@ -188,6 +196,10 @@ func parseCaptureRecord(source *text.Source, content []byte) (record *CaptureRec
 			}
 		}
 	}
+	if listsAllOutputs {
+		outputs.addIngressReads(gjson.GetBytes(content, "has_ingress_reads"))
+		record.outputs = outputs
+	}
 	record.discardUndeliveredStoreRequests(observations)
 	record.storeSlow = record.storeSlow || hasSlowRequest(storeRequestTimes)
 	return record, observations
@@ -206,6 +218,7 @@ func parseRecordHeader(source *text.Source, content []byte) *CaptureRecord {
 		}
 	}
 	record.Node, _ = cluster.ParseNodeID(gjson.GetBytes(content, "node").String()) // 0 if missing
+	record.clusterName = text.Untrusted(text.Truncate(gjson.GetBytes(content, "cluster_name").Str, 300))
 	record.CapturedAt, _ = time.Parse(time.RFC3339, gjson.GetBytes(content, "captured_at").String())
 	record.restatectl = parseRestatectlVersion(gjson.GetBytes(content, "restatectl_version").String())
 	record.finalVersions, record.failedRereads = parseFinalVersions(gjson.GetBytes(content, "final_versions"))

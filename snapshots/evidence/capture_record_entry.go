@@ -13,7 +13,7 @@ import (
 // A recordEntry is one element of "asked" in capture.json: a command and its result.
 type recordEntry struct {
 	// The fields of the JSON object. One that is absent has the zero value.
-	command, through, at, seconds, exit, empty, error, repeatedAfter gjson.Result
+	command, file, through, at, seconds, exit, empty, error, repeatedAfter gjson.Result
 
 	probeMatch []string // the submatches of nodeProbePattern in the command, or nil
 	keyMatch   []string // the submatches of metadataGetPattern in the command, or nil
@@ -68,6 +68,8 @@ func (e *recordEntry) field(name string) *gjson.Result {
 	switch name {
 	case "command":
 		return &e.command
+	case "file":
+		return &e.file
 	case "through":
 		return &e.through
 	case "at":

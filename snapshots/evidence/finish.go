@@ -71,6 +71,7 @@ func (c *Capture) finalizeEvidence() {
 	c.Configs = serverconfig.MergeMountedFiles(c.Configs)
 	c.ServerLogs = serverlog.Merge(c.ServerLogs)
 	c.UnresolvedErrors = serverlog.UnresolvedErrors(c.ServerLogs)
+	c.discardOtherMoments()
 	var queriedNode cluster.NodeID
 	if c.Record != nil {
 		queriedNode = c.Record.Node
@@ -136,28 +137,24 @@ func (c *Capture) setTrimPoints() {
 }
 
 // findClusterName returns the name of the cluster, or "" if unknown. The name comes from the nodes
-// configuration or the nodes' settings. For a capture of only server configurations it is the name
-// that all of them agree on, and for a capture of only a snapshot repository the name in
-// latest.json.
-func (c *Capture) findClusterName() (name text.Untrusted) {
-	if c.HasOnlyRepository() && len(c.Repository.Latest) > 0 {
+// configuration, the nodes' settings or the capture record. For a capture of only server
+// configurations it is the name that all of them agree on, and for a capture of only a snapshot
+// repository the name in latest.json.
+func (c *Capture) findClusterName() text.Untrusted {
+	isNamedLikeFirst := func(config *serverconfig.Server) bool { return config.ClusterName == c.Configs[0].ClusterName }
+	switch settings := c.Live.SettingsOf("cluster-name"); {
+	case c.HasOnlyRepository() && len(c.Repository.Latest) > 0:
 		return c.Repository.Latest[0].ClusterName
-	}
-	if c.Nodes == nil {
-		if len(c.Configs) == 0 || !c.HasOnlySettings() {
-			return ""
-		}
-		name = c.Configs[0].ClusterName
-		if !lists.All(c.Configs, func(config *serverconfig.Server) bool { return config.ClusterName == name }) {
-			return ""
-		}
-		return name
-	}
-	// cached metadata lacks the cluster name
-	if settings := c.Live.SettingsOf("cluster-name"); c.Nodes.ClusterName == "" && len(settings) > 0 {
+	case c.Nodes != nil && c.Nodes.ClusterName != "": // cached metadata lacks the name
+		return c.Nodes.ClusterName
+	case len(settings) > 0:
 		return text.Untrusted(settings[0].Value)
+	case len(c.Configs) > 0 && c.HasOnlySettings() && lists.All(c.Configs, isNamedLikeFirst):
+		return c.Configs[0].ClusterName
+	case c.Record != nil:
+		return c.Record.clusterName
 	}
-	return c.Nodes.ClusterName
+	return ""
 }
 
 // pruneGaps removes the gaps that are consequences of another gap, and sets CompactSchema.

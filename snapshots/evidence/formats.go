@@ -78,7 +78,7 @@ func detectCaptureRecord(file *inputFile) decoder {
 	}
 	whole := file.content(maxAuxiliaryFileSize)
 	record, observations := parseCaptureRecord(file.Source, whole)
-	if record == nil && path.Base(string(file.Name)) == "capture.json" && !gjson.ValidBytes(whole) {
+	if record == nil && path.Base(string(file.Name)) == documents.CaptureRecordFile && !gjson.ValidBytes(whole) {
 		return rejectFile(file, reasonNotJSON)
 	}
 	if record == nil {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence/pasted"
 	"restate-lint/snapshots/evidence/repository"
 	"restate-lint/snapshots/text"
 )
@@ -95,6 +96,9 @@ func (c *Capture) uniqueKeys(name string) (keys []string) {
 		} else if d.Kind.IsLive() { // different queries may return rows of the same table
 			keys = append(keys, string(d.Kind)+" as "+name)
 		}
+	}
+	if slices.ContainsFunc(c.statusOutputs, func(o *StatusOutput) bool { return o.Command == pasted.Status }) {
+		keys = append(keys, "the output of `restatectl status`")
 	}
 	return keys
 }

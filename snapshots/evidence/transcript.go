@@ -230,10 +230,12 @@ func (r *Reader) addPastedTables(file *inputFile, found *transcript) {
 		}
 		document := cmp.Or(documentBySource[table.Source], newStatusDocument(table.Source))
 		documentBySource[table.Source] = document
-		for _, observation := range tableObservations(table, document) {
-			observation.number = rowCount
-			capture.Observations = append(capture.Observations, observation)
+		rows := tableObservations(table, document)
+		for i := range rows {
+			rows[i].number = rowCount
 			rowCount++
 		}
+		capture.Observations = append(capture.Observations, rows...)
+		capture.addStatusRows(table, rows)
 	}
 }

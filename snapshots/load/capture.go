@@ -93,7 +93,7 @@ func (c Capture) contents(builder *snapshots.Builder) iter.Seq[classifiedFile] {
 			builder.AddInputFile(name)
 		}
 		bufferBudget := int64(maxBufferedBytes)
-		for _, name := range c.Files {
+		for _, name := range recordFirst(c.Files) {
 			source, role := c.open(name, &bufferBudget)
 			if role == roleSnapshotData || role == roleMinIO {
 				continue
@@ -108,6 +108,18 @@ func (c Capture) contents(builder *snapshots.Builder) iter.Seq[classifiedFile] {
 		}
 	}
 }
+
+// recordFirst returns files with the capture record at the front, because it decides which of the
+// others belong to the capture.
+func recordFirst(files []string) []string {
+	i := slices.IndexFunc(files, isCaptureRecord)
+	if i <= 0 {
+		return files
+	}
+	return slices.Concat(files[i:i+1], files[:i], files[i+1:])
+}
+
+func isCaptureRecord(name string) bool { return path.Base(name) == documents.CaptureRecordFile }
 
 // Gaps returns the damage in the capture's archives, and the evidence near the capture that is not
 // read. Call it after reading the files, because some damage shows only then.

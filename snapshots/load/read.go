@@ -87,6 +87,9 @@ func readTextFiles(
 			storeFiles = append(storeFiles, file.Name)
 			continue
 		}
+		if reader.SkipLeftover(file.Name) {
+			continue
+		}
 		onText(file.Source)
 		switch file.role {
 		case roleLFSPointer: // has a gap already
