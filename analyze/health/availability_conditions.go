@@ -38,9 +38,26 @@ func (a *assessor) addOutages() {
 		}
 		status.add(condition)
 	}
+	a.addLostRoles()
 	status.addIfAny(Condition{Kind: LogsUnwritable, Logs: status.Logs.Unavailable})
 	if status.Metadata.State == Unavailable {
 		status.add(a.metadataOutage())
+	}
+}
+
+// addLostRoles adds the outage of a cluster that has no worker or no ingress left, if the capture
+// has no partition table to show it.
+func (a *assessor) addLostRoles() {
+	if a.evidence.EffectivePartitions != nil || !a.isRuledOut((*sim.Scenario).HasServingRoles) {
+		return
+	}
+	ids := a.evidence.PartitionsOfLogs()
+	condition := Condition{Kind: PartitionsUnavailable, Cause: causeNoWorker, Partitions: ids, total: len(ids)}
+	if len(a.upNodesWithRole(cluster.RoleWorker)) > 0 {
+		condition.Cause = causeNoIngress
+	}
+	if len(a.status.Logs.Unavailable) < len(ids) { // otherwise the logs show the whole outage
+		a.status.add(condition)
 	}
 }
 

@@ -29,6 +29,9 @@ func (t *triage) afterNodeRepairs() sim.Scenarios {
 // repairPartitions returns the actions for the partitions that stay unavailable even after their
 // nodes and logs are repaired.
 func (t *triage) repairPartitions(fault *health.Condition) actions.List {
+	if t.evidence.EffectivePartitions == nil {
+		return nil // only the roles show this outage, and the nodes that are down are faults of their own
+	}
 	status := t.status
 	stoppedLogs, stoppedPartitions := status.StoppedIn(t.afterNodeRepairs())
 	stoppedDespiteLog := lists.Filter(fault.Partitions, func(id cluster.PartitionID) bool {

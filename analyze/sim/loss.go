@@ -18,7 +18,8 @@ type Loss struct {
 	Voters int `json:"-"`
 	// Logs are no longer writable.
 	Logs []cluster.LogID `json:"logs,omitempty"`
-	// Partitions become unavailable. Without a partition table, the ids are those of Logs.
+	// Partitions become unavailable. Without a partition table, the ids are those of Logs, or of
+	// all logs if no worker or no ingress remains.
 	Partitions []cluster.PartitionID `json:"partitions,omitempty"`
 	// NewSegments is true if too few log servers are left for a new segment. That alone stops
 	// nothing.
@@ -101,6 +102,7 @@ func (l Loss) withEffects(effects iter.Seq[Effect]) Loss {
 	}
 	slices.Sort(l.Logs)
 	slices.Sort(l.Partitions)
+	l.Partitions = slices.Compact(l.Partitions)
 	return l
 }
 
@@ -124,11 +126,7 @@ func (l Loss) Mitigated(atLeast func(Part) Tristate) Loss {
 // write quorum.
 func (l Loss) InRollingRestart() Loss {
 	if l.NewSegments {
-		l.Partitions = nil
-		for log := range l.evidence.Capture.EffectiveMetadata().Logs.All() {
-			l.Partitions = append(l.Partitions, l.evidence.PartitionOfLog(log.ID))
-		}
-		slices.Sort(l.Partitions)
+		l.Partitions = l.evidence.PartitionsOfLogs()
 	}
 	return l
 }

@@ -214,11 +214,11 @@ func (ss Scenarios) IsLogUnwritable(id cluster.LogID) bool {
 }
 
 // PartitionAvailable reports whether the partition serves requests in some component. It returns
-// Unknown for a partition that is not in the partition table.
+// Unknown for a partition that is not in the partition table, unless no worker or ingress runs.
 func (s *Scenario) PartitionAvailable(id cluster.PartitionID) Tristate {
 	partition := s.evidence.partition(id)
 	if partition == nil {
-		return s.decide(rulePartitionNotCaptured, Unknown)
+		return min(s.HasServingRoles(), s.decide(rulePartitionNotCaptured, Unknown))
 	}
 	return s.overrideByObservation(partition)
 }

@@ -69,6 +69,9 @@ type Simulator struct {
 	// log servers is not indexed.
 	indexedFailures int
 	singleLosses    map[cluster.NodeID]Loss
+	// checksRoles is set if there is no partition table, so that only the roles of the remaining
+	// nodes show whether the partitions stop.
+	checksRoles bool
 }
 
 // A probe observes which nodes the queries of a scenario look at. A nil probe observes nothing.
@@ -95,6 +98,7 @@ func NewSimulator(ss Scenarios) *Simulator {
 		before:       ss,
 		byNode:       make([][]int32, len(ss[0].running)),
 		singleLosses: make(map[cluster.NodeID]Loss),
+		checksRoles:  ss[0].evidence.EffectivePartitions == nil,
 	}
 	for _, s := range ss {
 		observed := *s
@@ -111,6 +115,7 @@ func NewCapacitySimulator(ss Scenarios) *Simulator {
 	m := NewSimulator(ss)
 	m.add(Part{Kind: MetadataPart})
 	m.indexedFailures = math.MaxInt
+	m.checksRoles = false
 	return m
 }
 
@@ -158,7 +163,31 @@ func (s *Simulator) evaluate(after Scenarios, affected []int32) Loss {
 	loss.Voters, _ = after[0].MetadataVoters()
 	loss.NewSegments = after.Worst((*Scenario).CanPlaceSegment) == No &&
 		s.before.Worst((*Scenario).CanPlaceSegment) == Yes
-	return loss.withEffects(s.effectsWith(changed, results))
+	effects := s.effectsWith(changed, results)
+	if ofRoles := s.effectsOfLostRoles(after); len(ofRoles) > 0 {
+		effects = slices.Values(slices.AppendSeq(ofRoles, effects))
+	}
+	return loss.withEffects(effects)
+}
+
+// effectsOfLostRoles returns an effect on the partition of each log if the scenarios after may lack
+// a worker or an ingress. It returns nil if the partitions themselves are simulated.
+func (s *Simulator) effectsOfLostRoles(after Scenarios) (effects []Effect) {
+	if !s.checksRoles {
+		return nil
+	}
+	hasRoles := (*Scenario).HasServingRoles
+	remaining := Availability{Unanimous: after.Unanimous(hasRoles), Worst: after.Worst(hasRoles)}
+	if remaining.Worst == Yes {
+		return nil
+	}
+	before := s.before.Unanimous(hasRoles)
+	evidence := after[0].evidence
+	for log := range evidence.Capture.EffectiveMetadata().Logs.All() {
+		part := Part{PartitionPart, log.ID, evidence.PartitionOfLog(log.ID)}
+		effects = append(effects, Effect{part, before, remaining})
+	}
+	return effects
 }
 
 // effectsWith yields the effects on the parts that are not certain to be available. The parts

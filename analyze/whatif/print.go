@@ -159,6 +159,9 @@ func addRestartCaveats(p *page.Page, result *WhatIf) {
 	if critical := result.After.CriticalNodes(); len(critical) > 0 {
 		p.AddLine("Meanwhile, keep ", nameServers(result.Before, critical...), " running.")
 	}
+	if result.Before.Partitions.Total == 0 {
+		p.AddLine("Not checked: whether other nodes can take over the partitions. The capture has no partition table.")
+	}
 	if result.Before.Basis != health.Observed {
 		return // the answer states its scope
 	}

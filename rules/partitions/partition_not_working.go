@@ -50,8 +50,24 @@ func checkPartitionNotWorking(pass *diagnosis.Pass) {
 
 func reportPartitionsUnavailable(pass *diagnosis.Pass, fault *health.Condition) {
 	for _, id := range fault.Partitions {
-		checkLeader(pass, pass.Snapshot.EffectiveMetadata().Partitions.Get(id))
+		if pass.Health.Evidence().EffectivePartitions == nil {
+			reportLostRole(pass, id)
+		} else {
+			checkLeader(pass, pass.Snapshot.EffectiveMetadata().Partitions.Get(id))
+		}
 	}
+}
+
+// reportLostRole reports a partition that is known only by its log, in a cluster that has no worker
+// or no ingress left.
+func reportLostRole(pass *diagnosis.Pass, id cluster.PartitionID) {
+	pass.ReportAs(lint.Predicate{One: "is unavailable", Many: "are unavailable"}, lint.Finding{
+		Subject:  lint.Subject{Partition: &id},
+		Expected: "a worker and an ingress that are up",
+		Why:      "Every request needs a node with the worker role, and one with the http-ingress role.",
+		Pos:      lint.DocumentPos(pass.Snapshot.EffectiveMetadata().Logs.Document),
+		Actions:  actions.List{advice.ListPartitions},
+	})
 }
 
 // checkLeader reports a partition unless it has exactly one working leader.
