@@ -168,6 +168,9 @@ type RuleResult struct {
 	Rule     string
 	Severity lint.Severity
 	State    RuleState
+	// Topic is that of the rule's urgency. UsesModel is true if the rule sees more than the metadata.
+	Topic     lint.Topic
+	UsesModel bool
 	// Findings counts the rule's findings, including the suppressed ones.
 	Findings   int
 	Suppressed int

@@ -52,7 +52,7 @@ func (d *Difference) Accept(isAccepted func(key string) bool) *Golden {
 	}
 	next.Findings = slices.Concat(d.acceptSingleFindings(changes), d.acceptSets(changes))
 
-	dropped := lists.Filter(changes, func(c statediff.FindingChange) bool { return c.Kind.IsDisappearance() })
+	dropped := lists.Filter(changes, statediff.FindingChange.IsGone)
 	d.setEvidence(next, len(dropped) < len(d.disappeared))
 
 	g := &Golden{Capture: d.Current.Capture, Source: source, LinterVersion: d.Accepted.LinterVersion, State: next}
@@ -125,7 +125,7 @@ func (d *Difference) acceptSingleFindings(changes []statediff.FindingChange) []s
 		if !c.Affected.IsZero() {
 			continue
 		}
-		if c.Kind.IsDisappearance() {
+		if c.IsGone() {
 			delete(findings, c.Fingerprint)
 		} else {
 			findings[c.Fingerprint] = c.Record
@@ -139,7 +139,7 @@ func (d *Difference) acceptSets(changes []statediff.FindingChange) []statediff.R
 	sets := d.Accepted.AffectedSets()
 	for _, c := range changes {
 		set := sets[c.Identity()].Without(c.Affected)
-		if !c.Kind.IsDisappearance() {
+		if !c.IsGone() {
 			set = lint.Union(set, c.Affected)
 		}
 		sets[c.Identity()] = set

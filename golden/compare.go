@@ -21,6 +21,9 @@ type Difference struct {
 	Current  *Golden `json:"-"`
 	// IsNewReport is true if there is no golden file, so that all findings are new.
 	IsNewReport bool `json:"-"`
+	// FellInSeries is true if the stored versions are lower than in the previous capture of the
+	// series, and that has not been accepted. See Lineages.
+	FellInSeries bool `json:"-"`
 	*statediff.Difference
 	// AddedFacts lists the facts that only the current report has, as sorted "entity: name" strings.
 	// The golden file came from a less complete capture or an older version of restate-lint. Added
@@ -61,7 +64,7 @@ func compare(accepted, current *Golden) *Difference {
 		d.setAddedFacts()
 	}
 	d.Difference = statediff.Compare(d.Accepted.State, current.State)
-	d.disappeared = lists.Filter(d.Findings, func(c statediff.FindingChange) bool { return c.Kind.IsDisappearance() })
+	d.disappeared = lists.Filter(d.Findings, statediff.FindingChange.IsGone)
 	d.losesFeatures = slices.ContainsFunc(d.Findings, statediff.FindingChange.IsFeatureLoss)
 	d.setLinterChange()
 	return d
@@ -153,9 +156,9 @@ func (d *Difference) Summary() string {
 // summarizeClusterChanges names the most important change apart from findings, or returns "".
 func (d *Difference) summarizeClusterChanges() string {
 	switch {
-	case d.IdentityWarning != "":
+	case d.IsOtherCluster():
 		return "a different cluster"
-	case len(d.OlderDocuments) > 0:
+	case d.IsOlder():
 		return "an older export"
 	case d.LogsVanished:
 		return "logs have vanished"
@@ -197,8 +200,9 @@ func summarizeNewReport(records []statediff.Record) string {
 type ChangeFilter string
 
 const (
-	// OnlyNew keeps the unsuppressed errors and warnings that are new, more severe, or about an id
-	// that is registered again. It keeps the cluster changes if the cluster may have got worse.
+	// OnlyNew keeps the unsuppressed errors and warnings that are new, more severe, or about an absent
+	// member that a reused id or an edit conceals. It keeps the cluster changes if
+	// the cluster may have got worse.
 	OnlyNew ChangeFilter = "new"
 	// OnlyResolved keeps the findings that are resolved or less severe.
 	OnlyResolved ChangeFilter = "resolved"
@@ -231,7 +235,7 @@ func (d *Difference) selects(c statediff.FindingChange) bool {
 		isBetter := c.Kind == statediff.FindingResolved || c.Kind == statediff.FindingDowngraded
 		return isBetter && !d.IsDiscontinuous()
 	}
-	isWorse := c.IsRegression() || c.IDRegisteredAgain
+	isWorse := c.IsRegression() || c.Doubt.ConcealsAbsence()
 	return isWorse && !c.Suppressed && c.Severity > lint.Note
 }
 

@@ -136,7 +136,8 @@ func TestCompare_ClassifiesChanges(t *testing.T) {
 }
 
 // A finding counts as gone only if its rule ran with sufficient evidence. It does not if the rule
-// lacked input that the baseline had, if it did not run, or if the capture is less complete.
+// lacked input that the baseline had, or for which its live state may have stood in, if it did not
+// run, or if the capture is less complete.
 func TestCompare_FindingIsGoneOnlyIfRuleWasDecided(t *testing.T) {
 	had, neverHad := []documents.Kind{documents.NodesConfig}, []documents.Kind{documents.PartitionTable}
 	for _, test := range []struct {
@@ -147,7 +148,7 @@ func TestCompare_FindingIsGoneOnlyIfRuleWasDecided(t *testing.T) {
 		{analyze.RuleResult{Rule: "finds", State: analyze.Passed}, true, "findings changed: 2 resolved"},
 		{analyze.RuleResult{Rule: "finds", State: analyze.Passed}, false, "the capture is less complete; findings: 2 undecided"},
 		{analyze.RuleResult{Rule: "finds", State: analyze.Undecided, Lacked: had}, true, "findings changed: 2 undecided"},
-		{analyze.RuleResult{Rule: "finds", State: analyze.Undecided, Lacked: neverHad}, true, "findings changed: 2 resolved"},
+		{analyze.RuleResult{Rule: "finds", State: analyze.Undecided, Lacked: neverHad}, true, "findings changed: 2 undecided"},
 		{analyze.RuleResult{Rule: "finds", State: analyze.Found, Lacked: had}, true, "findings changed: 2 undecided"},
 		{analyze.RuleResult{Rule: "finds-better", State: analyze.Passed}, true, "no difference"},
 	} {
@@ -276,7 +277,7 @@ func TestAccept_AppliesOnlySelectedChanges(t *testing.T) {
 			t.Fatal(err, unifiedDiff(next, read))
 		}
 		for _, c := range mustCompare(t, accepted, current).Findings {
-			if d.IsDiscontinuous() && slices.Contains(taken, golden.ClusterKey) && c.Kind.IsDisappearance() {
+			if d.IsDiscontinuous() && slices.Contains(taken, golden.ClusterKey) && c.IsGone() {
 				taken = append(taken, c.Key()) // goes with the old cluster
 			}
 			isImprovement := c.Kind.IsDisappearance() || c.Kind == statediff.FindingDowngraded

@@ -25,6 +25,8 @@ type Update struct {
 	transient map[analyze.Entity][]string
 	// isNeeded is false if the baseline already has the accepted report.
 	isNeeded bool
+	// acceptsFall is true if the capture needs a file of its own, which accepts that its versions fell.
+	acceptsFall bool
 	// err wraps ErrUnchecked if the capture was not checked.
 	err error
 }
@@ -47,6 +49,7 @@ func (d *Difference) Update(next *Golden) Update {
 		withOldHeader.OpenSegments = d.Accepted.OpenSegments
 		u.isNeeded = d.Accepted.hasOldLayout || !bytes.Equal(withOldHeader.Encode(), d.Accepted.Encode())
 	}
+	u.acceptsFall = d.FellInSeries && u.isNeeded
 	if u.isNeeded || !hasOwnFile {
 		u.content = next.Encode()
 		u.transient = transientFacts(d.Current.Facts)
@@ -128,7 +131,7 @@ func (u *updater) apply(update Update) error {
 	switch {
 	case u.written[update.capture] || u.coveredBy[update.capture] == baseline:
 		return nil
-	case u.hasNewBaseline(update, baseline):
+	case u.hasNewBaseline(update, baseline) && !update.acceptsFall:
 		return u.rebase(update, baseline)
 	case update.isNeeded:
 		return u.write(update.capture, update.content)

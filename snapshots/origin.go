@@ -14,6 +14,8 @@ import (
 type Origin struct {
 	// CapturedAt is when the capture was taken, or the zero time if that was not recorded.
 	CapturedAt time.Time
+	// FinishedAt is the time by which all its requests had ended, or the zero time if that is unknown.
+	FinishedAt time.Time
 	// ClusterName is the name that any part of the capture gives the cluster, or "".
 	ClusterName text.Untrusted
 	// NodesVersionInUse is the highest version of the nodes configuration that a queried node was

@@ -48,7 +48,7 @@ var (
 		health.Outage:           statediff.Outage,
 	}
 	dataValues = map[health.Data]statediff.HealthValue{
-		health.AtRisk: statediff.DataAtRisk, health.Lost: statediff.DataLost,
+		health.Safe: statediff.DataSafe, health.AtRisk: statediff.DataAtRisk, health.Lost: statediff.DataLost,
 	}
 )
 
@@ -65,10 +65,11 @@ func (r *Result) addHealthFacts(facts analyze.Facts) {
 	} else {
 		facts[serviceFact] = healthFact(serviceValues[status.Service], r.suppressesDegradation())
 	}
-	if status.IsDataIntact() {
-		facts[statediff.DataFact] = analyze.FactValue{Text: string(statediff.DataSafe)}
+	if status.Data != health.Safe && status.IsDataIntact() {
+		facts[statediff.DataFact] = analyze.FactValue{Text: string(statediff.DataUnverified)}
 	} else {
-		facts[statediff.DataFact] = healthFact(dataValues[status.Data], r.suppressesDataRisk())
+		isSuppressed := status.Data != health.Safe && r.suppressesDataRisk()
+		facts[statediff.DataFact] = healthFact(dataValues[status.Data], isSuppressed)
 	}
 	if status.Basis == health.Observed {
 		facts[statediff.ToleranceFact] = r.toleranceFact()

@@ -14,7 +14,6 @@ import (
 	"restate-lint/analyze/statediff"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
-	"restate-lint/snapshots/cluster"
 )
 
 const (
@@ -32,11 +31,9 @@ const (
 type fleetRow struct {
 	name   string
 	anchor string // of the report on an HTML page
-	// clusterName and fingerprint keep the captures of different clusters in different rows.
-	clusterName string
-	fingerprint cluster.Fingerprint
-	versions    statediff.Versions
-	outcome     outcome.Outcome
+	// stamp places the capture in its series. It is not sanitized, and never printed.
+	stamp   statediff.Stamp
+	outcome outcome.Outcome
 	// availability and data are empty if the input describes no cluster.
 	availability health.Service
 	data         health.Data
@@ -51,7 +48,6 @@ type fleetRow struct {
 func newFleetRow(result *diagnosis.Result) fleetRow {
 	row := fleetRow{
 		name:             result.Name.String(),
-		clusterName:      result.ClusterName.String(),
 		outcome:          result.Outcome,
 		isRead:           true,
 		isRiskSuppressed: result.IsDataRiskSuppressed,
@@ -59,8 +55,8 @@ func newFleetRow(result *diagnosis.Result) fleetRow {
 		cause:            describeCause(result),
 	}
 	if result.Snapshot != nil {
-		row.fingerprint = result.Snapshot.Fingerprint()
-		row.versions = statediff.VersionsOf(result.Snapshot)
+		row.stamp = statediff.StampOf(string(result.Name), result.Snapshot)
+		row.stamp.Name = strings.Clone(row.stamp.Name) // the row outlives the text of the capture
 	}
 	if result.Health.Basis != health.ConfigFilesOnly {
 		row.availability = result.Health.Availability

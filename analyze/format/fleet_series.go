@@ -19,8 +19,8 @@ type fleetRun struct {
 	// isInSeries is set if other captures have the same name apart from its date. isNewest is set
 	// if last is the newest of those.
 	isInSeries, isNewest bool
-	// isOtherCluster and isOlder are set if the captures do not continue the series, so that they
-	// are no evidence of a repair.
+	// isOtherCluster and isOlder are set if first does not continue the series, so that it is
+	// no evidence of a repair.
 	isOtherCluster, isOlder bool
 }
 
@@ -70,35 +70,18 @@ func arrangeSeries(captures []fleetRun, joinsEqual bool) (runs []fleetRun) {
 }
 
 // markDiscontinuities sets isOtherCluster and isOlder in captures, which are in the order of time.
-// The series belongs to the first cluster that it names.
 func markDiscontinuities(captures []fleetRun) {
-	var own fleetRow
-	var highest statediff.Versions
+	var lineage statediff.Lineage
 	for i := range captures {
-		row := captures[i].first
-		if row.isOtherClusterThan(own) {
-			captures[i].isOtherCluster = true
-			continue
-		}
-		captures[i].isOlder = row.versions.IsBehind(highest)
-		own.clusterName = cmp.Or(own.clusterName, row.clusterName)
-		own.fingerprint = cmp.Or(own.fingerprint, row.fingerprint)
-		highest.Nodes = max(highest.Nodes, row.versions.Nodes)
-		highest.Logs = max(highest.Logs, row.versions.Logs)
+		continuity := lineage.Add(captures[i].first.stamp)
+		captures[i].isOtherCluster = continuity.IsOtherCluster()
+		captures[i].isOlder = continuity.Has(statediff.OlderInStore) || continuity.Has(statediff.OlderInCache)
 	}
 }
 
-// isOtherClusterThan reports whether the fingerprints differ or, without both, the names do.
-func (row fleetRow) isOtherClusterThan(other fleetRow) bool {
-	if row.fingerprint != 0 && other.fingerprint != 0 {
-		return float64(row.fingerprint) != float64(other.fingerprint) // jq and yq may round them
-	}
-	return row.clusterName != "" && other.clusterName != "" && row.clusterName != other.clusterName
-}
-
-// looksLike reports whether two captures can share a line.
-func (run fleetRun) looksLike(other fleetRun) bool {
-	return run.isOlder == other.isOlder && run.first.withoutName() == other.first.withoutName()
+// looksLike reports whether a capture can share the line of the previous one.
+func (run fleetRun) looksLike(previous fleetRun) bool {
+	return !run.isOlder && run.first.withoutName() == previous.first.withoutName()
 }
 
 // withoutName returns what must be equal in rows that are joined: the cluster, and what the other
@@ -108,7 +91,7 @@ func (row fleetRow) withoutName() fleetRow {
 	row.anchor = ""
 	row.outcome.Reason = ""
 	row.warnings = 0
-	row.versions = statediff.Versions{}
+	row.stamp = statediff.Stamp{Identity: row.stamp.Identity}
 	return row
 }
 

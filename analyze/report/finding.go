@@ -43,6 +43,8 @@ type Change struct {
 	Title string `json:"title,omitempty"`
 	// Affected holds only the elements that changed in this way.
 	Affected Set `json:"affected,omitzero"`
+	// Doubt says why the finding is undecided or superseded. See statediff.Doubt.
+	Doubt string `json:"doubt,omitempty"`
 	// IDRegisteredAgain is true if the finding is undecided because its node's id is in use again.
 	IDRegisteredAgain bool `json:"id_registered_again,omitempty"`
 	// NodeName is the name that the finding's node had in the earlier state.

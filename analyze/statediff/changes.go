@@ -12,13 +12,9 @@ import (
 
 // A Difference lists the changes between two states of a cluster.
 type Difference struct {
-	// IdentityWarning is a sentence that warns that the two states belong to different clusters. It
-	// is empty otherwise.
-	IdentityWarning string `json:"identity_warning,omitempty"`
+	Continuity
 	// Unchecked is nil unless a state was not checked, so that the absence of changes proves nothing.
 	Unchecked *analyze.Unchecked `json:"unchecked,omitempty"`
-	// OlderDocuments lists the documents of the same cluster whose versions fell.
-	OlderDocuments []OlderDocument `json:"older_documents,omitempty"`
 	// LogsVanished is true if the later log metadata lacks a log of the earlier state. Restate never
 	// deletes a log, so that metadata is damaged, outdated or from another cluster.
 	LogsVanished bool `json:"logs_vanished,omitempty"`
@@ -51,6 +47,10 @@ type LinterChange struct {
 type comparer struct {
 	*Difference
 	before, after *State
+	// isLessComplete is true if after lacks a fact or a kind of document, or health became unknown.
+	isLessComplete bool
+	// hasSameResponders is true if the same nodes responded to both captures.
+	hasSameResponders bool
 }
 
 // Compare returns the changes from before to after. A fact that is missing from either state does
@@ -59,10 +59,8 @@ func Compare(before, after *State) *Difference {
 	c := &comparer{Difference: &Difference{}, before: before, after: after}
 	c.Unchecked = cmp.Or(after.Unchecked, before.Unchecked)
 	c.compareFacts()
-	c.IdentityWarning = identityWarning(before, after)
-	if c.IdentityWarning == "" {
-		c.OlderDocuments = olderDocuments(before.Versions, after.Versions)
-	}
+	c.weighEvidence()
+	c.Continuity = Relate(before.Stamp(), after.Stamp())
 	if !c.IsDiscontinuous() {
 		c.ReplacedNodes = replacedNodes(before, after)
 	}
@@ -111,9 +109,9 @@ func (c *comparer) isUnprovenImprovement(e Event) bool {
 	}
 	// The later state alone counts the copies of a server that may not have them.
 	countsCopies := e.Fact == DataFact || e.Fact == ToleranceFact
-	hasReusedID := len(c.ReplacedNodes) > 0 ||
-		slices.ContainsFunc(c.Findings, func(change FindingChange) bool { return change.IDRegisteredAgain })
-	return countsCopies && hasReusedID
+	concealsAbsence := len(c.ReplacedNodes) > 0 ||
+		slices.ContainsFunc(c.Findings, func(change FindingChange) bool { return change.Doubt.ConcealsAbsence() })
+	return countsCopies && concealsAbsence
 }
 
 // HasChanges reports whether any finding changed, or anything happened beyond the routine activity
@@ -137,7 +135,7 @@ func (d *Difference) Locate(after *analyze.Result) error {
 			continue
 		}
 		all = append(all, c.Finding)
-		if !c.Affected.IsZero() && !c.Kind.IsDisappearance() {
+		if !c.Affected.IsZero() && !c.IsGone() {
 			withSets = append(withSets, c.Finding)
 		}
 	}
@@ -148,14 +146,14 @@ func (d *Difference) Locate(after *analyze.Result) error {
 	return err
 }
 
-// Reconfigure applies the present severities and suppressions to the findings whose node's id is
-// registered again. They come from the earlier state, so no check has done that. apply modifies the
+// Reconfigure applies the present severities and suppressions to the findings whose absent member
+// is concealed. They come from the earlier state, so no check has done that. apply modifies the
 // finding that it is passed.
 func (d *Difference) Reconfigure(apply func(*lint.Finding)) {
 	for i := range d.Findings {
 		c := &d.Findings[i]
 		// Only a set of segments is bounded by the later capture.
-		if !c.IDRegisteredAgain || c.Affected.Unit != lint.SegmentUnit {
+		if !c.Doubt.ConcealsAbsence() || c.Affected.Unit != lint.SegmentUnit {
 			continue
 		}
 		f := &lint.Finding{Rule: c.Rule, Fingerprint: c.Fingerprint, Subject: c.Subject}

@@ -6,62 +6,26 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
 
-// An OlderDocument is a document whose version is lower in the later state. Restate only raises
-// versions, so the export is outdated, or the metadata store was restored from a backup.
-type OlderDocument struct {
-	Kind   documents.Kind  `json:"kind"`
-	Before cluster.Version `json:"before"`
-	After  cluster.Version `json:"after"`
-}
-
 // IsDiscontinuous reports whether the later state cannot have evolved from the earlier one: it is
 // that of another cluster, a document is older, or logs have vanished.
 func (d *Difference) IsDiscontinuous() bool {
-	return d.IdentityWarning != "" || len(d.OlderDocuments) > 0 || d.LogsVanished
+	return d.IsOtherCluster() || d.IsOlder() || d.LogsVanished
 }
 
 // warnings returns the sentences that say why the two states may not describe the same cluster, or
 // the same servers, in the order of time.
 func (d *Difference) warnings() []string {
-	var warnings []string
-	if d.IdentityWarning != "" {
-		warnings = append(warnings, d.IdentityWarning)
-	}
-	for _, older := range d.OlderDocuments {
-		warning := fmt.Sprintf("%s went back from version %d to %d.", older.Kind, older.Before, older.After)
-		warnings = append(warnings, warning)
-	}
-	if len(d.OlderDocuments) > 0 {
-		warnings = append(warnings,
-			"This is an older export, and resolves nothing. Export again, unless the metadata store was restored.")
-	}
+	warnings := d.Warnings()
 	for _, id := range d.ReplacedNodes {
 		warnings = append(warnings, fmt.Sprintf("%v has another name or a lower generation. "+
 			"If a new server reused its id, that server lacks the older records.", id))
 	}
 	return warnings
-}
-
-// identityWarning returns a warning if the cluster fingerprints differ or, without both
-// fingerprints, the names do. A cluster never changes its fingerprint, but a server that starts on
-// an empty volume creates a new cluster. It returns "" if nothing indicates a different cluster.
-func identityWarning(earlier, later *State) string {
-	before, after := earlier.Facts[analyze.WholeCluster], later.Facts[analyze.WholeCluster]
-	oldFingerprint, newFingerprint := before["fingerprint"].Text, after["fingerprint"].Text
-	hasFingerprints := oldFingerprint != "" && newFingerprint != ""
-	switch {
-	case !hasFingerprints && isRenamed(before, after):
-		return "This is a different cluster: the cluster name differs."
-	case !hasFingerprints || isSameFingerprint(oldFingerprint, newFingerprint):
-		return ""
-	case later.hasNoServices() && !earlier.hasNoServices():
-		return "This is a new, empty cluster. Do not delete the old volume: it holds the data of the old cluster."
-	}
-	return "This is a different cluster: the cluster fingerprint differs."
 }
 
 // hasNoServices reports whether the state proves that no service is registered.
@@ -84,20 +48,6 @@ func isSameFingerprint(a, b string) bool {
 		return a == b
 	}
 	return float64(first) == float64(second)
-}
-
-// olderDocuments returns the documents whose versions fell.
-func olderDocuments(before, after Versions) []OlderDocument {
-	var older []OlderDocument
-	for _, document := range []OlderDocument{
-		{documents.NodesConfig, before.Nodes, after.Nodes},
-		{documents.BifrostConfig, before.Logs, after.Logs},
-	} {
-		if document.After != 0 && document.After < document.Before {
-			older = append(older, document)
-		}
-	}
-	return older
 }
 
 // isFromOlderDocument reports whether the event is an artifact of an older document. For example, a
@@ -155,10 +105,24 @@ func (c *comparer) isIDRegisteredAgain(f *Record) bool {
 	return f.IsAboutAbsentMember() && !wasDisabled && c.after.nodeFacts(id) != nil
 }
 
-// withoutTrimmed returns set without the segments that the state shows to be trimmed.
-func (state *State) withoutTrimmed(set lint.Set) lint.Set {
-	if set.Unit != lint.SegmentUnit || state.untrimmed == nil {
-		return set
+// editedSegments returns the untrimmed segments of f.gone whose nodesets no longer have the absent
+// member that f is about. Restate never changes the nodeset of a segment.
+func (state *State) editedSegments(f disappearance) lint.Set {
+	if !f.IsAboutAbsentMember() || f.gone.Unit != lint.SegmentUnit {
+		return lint.Set{}
 	}
-	return set.Intersect(*state.untrimmed)
+	remaining := state.withoutTrimmed(f.gone)
+	var edited []lint.Range
+	for _, ranges := range lists.GroupBy(remaining.Ranges, func(r lint.Range) cluster.LogID { return r.Log }) {
+		log := state.logs.Get(ranges[0].Log)
+		if log == nil {
+			continue
+		}
+		for index, placement := range segmentPlacements(log) {
+			if !slices.Contains(placement.Nodeset, *f.Subject.Node) {
+				edited = append(edited, lint.SegmentRange(cluster.NewLogletID(log.ID, index), 0))
+			}
+		}
+	}
+	return remaining.Intersect(lint.NewSet(lint.SegmentUnit, edited...))
 }

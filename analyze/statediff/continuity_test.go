@@ -10,16 +10,17 @@ import (
 
 func TestReconfigure_TouchesOnlySegmentsOfReusedIDs(t *testing.T) {
 	for _, test := range []struct {
-		unit     lint.Unit
-		isReused bool
-		want     lint.Severity
+		unit  lint.Unit
+		doubt Doubt
+		want  lint.Severity
 	}{
-		{lint.SegmentUnit, true, lint.Note},
-		{lint.SegmentUnit, false, 0},
-		{lint.LogUnit, true, 0},
+		{lint.SegmentUnit, DoubtIDRegisteredAgain, lint.Note},
+		{lint.SegmentUnit, DoubtEvidence, 0},
+		{lint.SegmentUnit, DoubtNodesetEdited, lint.Note},
+		{lint.LogUnit, DoubtIDRegisteredAgain, 0},
 	} {
 		set := lint.NewSet(test.unit, lint.Range{Severity: lint.Error, Suppressed: &lint.Suppression{}})
-		d := Difference{Findings: []FindingChange{{Record: Record{Affected: set}, IDRegisteredAgain: test.isReused}}}
+		d := Difference{Findings: []FindingChange{{Record: Record{Affected: set}, Doubt: test.doubt}}}
 		d.Reconfigure(func(f *lint.Finding) { f.SetSeverity(func(lint.Severity) lint.Severity { return lint.Note }) })
 		if got := d.Findings[0].Affected.Worst().EffectiveSeverity(); got != test.want {
 			t.Errorf("%+v: got %v", test, got)

@@ -6,7 +6,8 @@
 // The only finding that it creates is the loss of cluster features, which no single capture shows.
 //
 // A finding that disappears counts as resolved only if the later state is evidence of a repair. An
-// older export, another cluster and a failed export are not.
+// older export, another cluster and a failed export are not. presence.go has these decisions, and
+// [Doubt] their reasons. [Relate] decides whether a capture continues another, for all commands.
 //
 // The diff command compares the states of two captures. Package golden stores the durable part of a
 // state in a file.

@@ -48,7 +48,7 @@ func (c *comparer) addLostFeatures() {
 		_, isKept := slices.BinarySearch(kept, name)
 		return !isKept
 	})
-	if !isKnown || len(lost) == 0 || c.IdentityWarning != "" {
+	if !isKnown || len(lost) == 0 || c.IsOtherCluster() {
 		return
 	}
 	names := lists.Map(lost, func(name string) text.Untrusted { return text.Untrusted(name) })

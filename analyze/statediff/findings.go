@@ -6,7 +6,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots/documents"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text"
 )
 
@@ -25,7 +25,7 @@ const (
 	// FindingSealedEmpty is about segments with an absent member that were not trimmed, but sealed
 	// as empty and replaced. Any records of them are lost, but they may really have been empty.
 	FindingSealedEmpty ChangeKind = "sealed-empty"
-	// FindingUndecided is no longer reported, but the later state is no evidence of a repair.
+	// FindingUndecided is a finding about which the later state cannot tell. See Doubt.
 	FindingUndecided ChangeKind = "undecided"
 	// FindingSuperseded is no longer reported, but a more severe problem may have replaced it.
 	FindingSuperseded ChangeKind = "superseded"
@@ -48,35 +48,38 @@ var changeKindLabels = map[ChangeKind]string{
 // Label returns the kind as it appears in text output, such as "more severe".
 func (k ChangeKind) Label() string { return cmp.Or(changeKindLabels[k], string(k)) }
 
-// IsDisappearance reports whether the kind describes a finding that only the earlier state has.
+// IsDisappearance reports whether the kind describes a finding that the later state does not
+// confirm. See also FindingChange.IsGone.
 func (k ChangeKind) IsDisappearance() bool {
 	return k == FindingSealedEmpty || k == FindingUndecided || k == FindingSuperseded || k == FindingResolved
 }
 
 // A FindingChange is a finding that occurs in only one of two states, or in both with different
 // severity or suppression. A finding that affects a set is compared element by element, so it can
-// have one change of each kind.
+// have several changes.
 type FindingChange struct {
 	Kind ChangeKind
-	// Record is from the later state, or from the earlier state for a disappearance. It affects only
+	// Record is from the later state, or from the earlier state if IsGone is true. It affects only
 	// the elements that changed in this way.
 	Record
-	// IDRegisteredAgain is true if the finding is undecided because its node's id is registered
-	// again, possibly by a server that lacks the records.
-	IDRegisteredAgain bool
+	// Doubt says why the change is FindingUndecided or FindingSuperseded. It is NoDoubt otherwise.
+	Doubt Doubt
 	// NodeName is the name that the finding's node has in the earlier state, or empty. In the later
 	// state, the node may be removed, or another server may have its id.
 	NodeName text.Untrusted
 }
 
 // Key returns a string that is unique among the changes of a Difference. It is the fingerprint,
-// followed by the kind if the finding has a set.
+// followed by the kind and the doubt if the finding has a set.
 func (c FindingChange) Key() string {
 	if c.Affected.IsZero() {
 		return c.Fingerprint
 	}
-	return c.Fingerprint + " " + string(c.Kind)
+	return wording.JoinNonEmpty(" ", c.Fingerprint, string(c.Kind), string(c.Doubt))
 }
+
+// IsGone reports whether only the earlier state reports the elements of the change.
+func (c FindingChange) IsGone() bool { return c.Kind.IsDisappearance() && c.Doubt != DoubtSeverity }
 
 // IsRegression reports whether the finding is unsuppressed, and is new or more severe than before.
 func (c FindingChange) IsRegression() bool {
@@ -103,9 +106,10 @@ func (state *State) AffectedSets() map[string]lint.Set {
 func (c *comparer) compareFindings() {
 	c.addLostFeatures()
 	oldSets, newSets := c.before.AffectedSets(), c.after.AffectedSets()
+	overrated := c.overratedSets(newSets)
 	for _, f := range c.after.Findings {
 		now := newSets[f.Identity()].Intersect(f.elements())
-		c.addCurrent(f, oldSets[f.Identity()].Intersect(now), now)
+		c.addCurrent(f, oldSets[f.Identity()].Intersect(now), now, overrated[f.Identity()])
 	}
 
 	var gone []disappearance
@@ -129,17 +133,18 @@ func (state *State) ranRule(id string) bool {
 	return ran || state.outcomes == nil
 }
 
-// add adds a change of the given kind for the elements of f that are in set, if there are any.
-func (c *comparer) add(kind ChangeKind, f Record, set lint.Set) {
+// add adds a change for the elements of f that are in set, if there are any.
+func (c *comparer) add(kind ChangeKind, doubt Doubt, f Record, set lint.Set) {
 	if part, ok := f.part(set); ok {
-		c.Findings = append(c.Findings, FindingChange{Kind: kind, Record: part})
+		c.Findings = append(c.Findings, FindingChange{Kind: kind, Record: part, Doubt: doubt})
 	}
 }
 
 // addCurrent adds the changes of f, a finding of the later state. now is the set of its elements,
-// and earlier has those of them that the earlier state reports too.
-func (c *comparer) addCurrent(f Record, earlier, now lint.Set) {
-	var added, worse, better lint.Set
+// and earlier has those of them that the earlier state reports too. overrated are the elements that
+// the later state would rate lower if it knew the trim points of the earlier one.
+func (c *comparer) addCurrent(f Record, earlier, now, overrated lint.Set) {
+	var added, worse, better, lessSevere lint.Set
 	for was, is := range lint.Align(earlier, now) {
 		switch {
 		case was == nil:
@@ -148,104 +153,44 @@ func (c *comparer) addCurrent(f Record, earlier, now lint.Set) {
 			worse.Append(*is)
 		case is.EffectiveSeverity() < was.EffectiveSeverity():
 			better.Append(*is)
-		}
-	}
-	if c.before.outcomes[f.Rule].State == analyze.Undecided && !c.before.IsKnownAbsent(f.entity()) {
-		c.add(FindingNewlyVisible, f, added)
-	} else {
-		c.add(FindingNew, f, added)
-	}
-	c.add(FindingEscalated, f, worse)
-	c.add(FindingDowngraded, f, better)
-}
-
-// A disappearance is a finding of the earlier state, with the elements that the later state lacks.
-type disappearance struct {
-	Record
-	gone lint.Set
-}
-
-// addDisappeared adds each element of list as undecided, superseded or resolved.
-func (c *comparer) addDisappeared(list []disappearance) {
-	if len(list) == 0 {
-		return
-	}
-	loss := c.evidenceLoss()
-	regressions := c.regressions()
-	empty := c.sealedAsEmpty()
-	var decided []disappearance
-	for _, f := range list {
-		if f.gone.Unit == lint.SegmentUnit {
-			replaced := empty.Intersect(f.gone)
-			c.add(FindingSealedEmpty, f.Record, f.gone.Intersect(replaced))
-			f.gone = f.gone.Without(replaced)
-		}
-		if !c.canShowRepair() || c.lacksEvidenceFor(f.Record, loss) {
-			c.add(FindingUndecided, f.Record, f.gone)
-			continue
-		}
-		if c.isIDRegisteredAgain(&f.Record) {
-			doubtful := c.after.withoutTrimmed(f.gone.Without(regressions.mayHide(f)))
-			if part, ok := f.part(doubtful); ok {
-				change := FindingChange{Kind: FindingUndecided, Record: part, IDRegisteredAgain: true}
-				c.Findings = append(c.Findings, change)
+			if is.Suppressed == nil {
+				lessSevere.Append(*was)
 			}
-			f.gone = f.gone.Without(doubtful)
 		}
-		decided = append(decided, f)
 	}
-	// An id that is registered again also hides the effects of its absence.
-	regressions = c.regressions()
-	for _, f := range decided {
-		hidden := regressions.mayHide(f)
-		c.add(FindingSuperseded, f.Record, hidden)
-		c.add(FindingResolved, f.Record, f.gone.Without(hidden))
+	unproven := lint.Union(added, worse).Intersect(overrated)
+	if !lessSevere.IsZero() {
+		old := f
+		old.Severity = lessSevere.Worst().Severity
+		unproven = lint.Union(unproven, better.Intersect(c.unproven(old, earlier.Intersect(lessSevere))))
 	}
+	if c.before.WouldShow(f, c.after) {
+		c.add(FindingNew, NoDoubt, f, added.Without(unproven))
+	} else {
+		c.add(FindingNewlyVisible, NoDoubt, f, added.Without(unproven))
+	}
+	c.add(FindingEscalated, NoDoubt, f, worse.Without(unproven))
+	c.add(FindingDowngraded, NoDoubt, f, better.Without(unproven))
+	c.add(FindingUndecided, DoubtSeverity, f, unproven)
 }
 
-// An evidenceLoss describes what the earlier capture had, and the later one lacks.
-type evidenceLoss struct {
-	// isLessComplete is true if any fact or any kind of document is missing, or health became
-	// unknown.
-	isLessComplete bool
-	// affectsRule is true for each rule that failed, or lacked such a document or a part of it.
-	affectsRule map[string]bool
-}
-
-func (c *comparer) evidenceLoss() evidenceLoss {
-	isMissing := func(kind documents.Kind) bool { return !c.after.mayHaveDocument(kind) }
-	lacksInput := len(c.NoLongerCaptured) > 0 || slices.ContainsFunc(c.before.Documents, isMissing)
-	loss := evidenceLoss{
-		isLessComplete: lacksInput || c.HealthBecameUnknown(),
-		affectsRule:    make(map[string]bool),
+// overratedSets returns, by Record.Identity, the elements that an export reports as more than notes
+// only because it lacks the trim points of the earlier, full capture. reported is the result of
+// AffectedSets for the later state.
+func (c *comparer) overratedSets(reported map[string]lint.Set) map[string]lint.Set {
+	if c.IsDiscontinuous() || c.after.HasLiveState() {
+		return nil
 	}
-	// A table that was partial before has lost nothing, as long as the same nodes respond.
-	hasSameNodes := slices.Equal(c.before.reportingNodes(), c.after.reportingNodes()) &&
-		!slices.ContainsFunc(c.Events, func(e Event) bool { return e.Fact == "liveness" })
-	hadMoreOf := func(kind documents.Kind) bool {
-		isEquallyPartial := hasSameNodes && slices.Contains(c.before.PartialTables, kind) && !isMissing(kind)
-		return c.before.mayHaveDocument(kind) && !isEquallyPartial
+	informed := c.after.WithTrimmed(c.before.TrimmedSegments())
+	if informed == c.after {
+		return nil
 	}
-	for rule, o := range c.after.outcomes {
-		couldNotRun := o.Incomplete && len(o.Lacked) == 0
-		loss.affectsRule[rule] = couldNotRun || o.State == analyze.Crashed || slices.ContainsFunc(o.Lacked, hadMoreOf)
+	isSerious := func(r lint.Range) bool { return r.Severity > lint.Note }
+	sets := informed.AffectedSets()
+	for identity, set := range reported {
+		sets[identity] = set.Filter(isSerious).Without(sets[identity].Filter(isSerious))
 	}
-	return loss
-}
-
-// lacksEvidenceFor reports whether the later state may lack the finding f only because it has less
-// evidence than the earlier one. Most rules use optional evidence without asking for it. So a
-// capture that is less complete in any way resolves only findings about segments, which rest on the
-// nodes configuration and the log metadata alone.
-func (c *comparer) lacksEvidenceFor(f Record, loss evidenceLoss) bool {
-	if c.after.IsKnownAbsent(f.entity()) {
-		// The removal of its subject resolves f, unless f is about references to an absent node.
-		return loss.isLessComplete && c.before.IsKnownAbsent(f.entity())
-	}
-	if loss.affectsRule[f.Rule] {
-		return true
-	}
-	return loss.isLessComplete && f.Affected.Unit != lint.SegmentUnit
+	return sets
 }
 
 // A regressionIndex holds what got worse between two states, because that can hide other findings.
@@ -265,7 +210,7 @@ func (c *comparer) regressions() regressionIndex {
 	index.isSevere = len(c.ReplacedNodes) > 0 || slices.ContainsFunc(c.Events, isSevereDecline)
 	sets := make(map[lint.Unit][]lint.Set)
 	for _, change := range c.Findings {
-		if !change.IsRegression() && !change.IDRegisteredAgain {
+		if !change.IsRegression() && !change.Doubt.ConcealsAbsence() {
 			continue
 		}
 		if entity := change.entity(); entity != analyze.WholeCluster {

@@ -100,7 +100,7 @@ func changeKinds(d *Difference) []string {
 		for element := range c.Affected.Elements {
 			words += fmt.Sprint(" ", element.First)
 		}
-		if c.IDRegisteredAgain {
+		if c.Doubt == DoubtIDRegisteredAgain {
 			words += " (id reused)"
 		}
 		return words

@@ -42,6 +42,31 @@ const (
 // like the others, and does not mean that the capture lacks anything.
 const Unknown HealthValue = "unknown"
 
+// DataUnverified is the value of DataFact if nothing indicates a risk, but the capture does not show
+// that snapshots cover the trimmed records. Nodes forget their snapshots in each restart, so a change
+// between this value and DataSafe is not reported.
+const DataUnverified HealthValue = "unknown (snapshots not seen)"
+
+// HealthOf returns the value of the named fact of Health, or "" if the state has none.
+func (state *State) HealthOf(name string) HealthValue {
+	return HealthValue(state.Facts[Health][name].Text)
+}
+
+// IsServiceObserved reports whether the capture asked nodes, whether or not they responded.
+func (state *State) IsServiceObserved() bool {
+	_, isObserved := state.Facts[Health][ServiceFact]
+	return isObserved
+}
+
+// IsServing reports whether the capture observed that no part of the cluster is unavailable.
+func (state *State) IsServing() bool {
+	service := state.HealthOf(ServiceFact)
+	return service == Available || service == Degraded || state.Facts[Health][ServiceFact].Transient
+}
+
+// ShowsNoRisk reports whether v, a value of DataFact, is DataSafe or DataUnverified.
+func (v HealthValue) ShowsNoRisk() bool { return v == DataSafe || v == DataUnverified }
+
 // unknownHealth is Unknown as the value of a fact.
 var unknownHealth = analyze.FactValue{Text: string(Unknown)}
 
@@ -49,7 +74,8 @@ var unknownHealth = analyze.FactValue{Text: string(Unknown)}
 func (c *comparer) compareHealth(changes factChanges) {
 	for name, was := range c.before.Facts[Health] {
 		now, isComparable := c.laterHealth(name)
-		if isComparable && isChanged(name, was, now) && !c.isInconclusive(was, now) {
+		staysIntact := HealthValue(was.Text).ShowsNoRisk() && HealthValue(now.Text).ShowsNoRisk()
+		if isComparable && !staysIntact && isChanged(name, was, now) && !c.isInconclusive(was, now) {
 			changes.add(Health, name, was, now)
 		}
 	}

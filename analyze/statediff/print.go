@@ -69,13 +69,9 @@ var changeKindTitles = map[ChangeKind]string{
 
 // sectionTitle returns the title of the section that lists the change c of d.
 func (d *Difference) sectionTitle(c FindingChange) string {
-	switch {
-	case c.IDRegisteredAgain:
-		return "Undecided: the id is registered again, but only the node's old disk has the records"
-	case c.Kind == FindingUndecided && d.IsDiscontinuous():
-		return "Undecided: this capture does not continue the earlier one"
-	case c.Kind == FindingUndecided && len(d.NoLongerCaptured) == 0:
-		return "Undecided: no longer reported, but the evidence shows no repair"
+	isNoLongerCaptured := c.Doubt == DoubtEvidence && len(d.NoLongerCaptured) > 0
+	if c.Kind == FindingUndecided && !isNoLongerCaptured {
+		return "Undecided: " + c.Doubt.Clause()
 	}
 	return changeKindTitles[c.Kind]
 }
@@ -99,7 +95,7 @@ func AddDifference(p *page.Page, d *Difference) {
 		if records, isPending := sections[title]; isPending {
 			delete(sections, title)
 			p.AddSection(title)
-			list.CaptureDir = wording.If(!c.Kind.IsDisappearance(), d.Dir)
+			list.CaptureDir = wording.If(!c.IsGone(), d.Dir)
 			addChangedFindings(p, list, c.Kind, records)
 		}
 	}
@@ -253,7 +249,7 @@ func PrintableChange(d *Difference, c FindingChange, ruleSummary string) page.An
 				p.AddIndented(report.ProblemIndent, line)
 			}
 		}
-		if meaning := changeKindMeanings[c.Kind]; meaning != "" {
+		if meaning := changeKindMeanings[c.Kind]; meaning != "" && c.IsGone() {
 			p.AddParagraph(meaning)
 		}
 	})
@@ -308,7 +304,8 @@ func ChangesJSON(changes []FindingChange) []report.Change {
 	return lists.Map(changes, func(c FindingChange) report.Change {
 		converted := report.Change{
 			Kind: string(c.Kind), Rule: c.Rule, Fingerprint: c.Fingerprint, Severity: c.Severity,
-			Affected: report.NewSet(c.Affected), IDRegisteredAgain: c.IDRegisteredAgain, NodeName: c.NodeName,
+			Affected: report.NewSet(c.Affected), NodeName: c.NodeName,
+			Doubt: string(c.Doubt), IDRegisteredAgain: c.Doubt == DoubtIDRegisteredAgain,
 		}
 		if c.Finding != nil {
 			converted.Title = c.Finding.Title

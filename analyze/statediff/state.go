@@ -47,6 +47,7 @@ type State struct {
 	transient []Record
 	// featuresPos is the position of the features in the nodes configuration.
 	featuresPos text.Position
+	provenance  Provenance
 }
 
 // Versions holds the versions of the two main documents. A version is 0 if it is unknown.
@@ -55,8 +56,8 @@ type Versions struct {
 	Logs  cluster.Version `json:"bifrost_config"`
 }
 
-// VersionsOf returns the versions of the documents in s.
-func VersionsOf(s *snapshots.Snapshot) (v Versions) {
+// versionsOf returns the versions of the documents in s.
+func versionsOf(s *snapshots.Snapshot) (v Versions) {
 	if s.Nodes != nil {
 		v.Nodes = s.Nodes.Document.Version
 	}
@@ -65,9 +66,6 @@ func VersionsOf(s *snapshots.Snapshot) (v Versions) {
 	}
 	return v
 }
-
-// IsBehind reports whether a known version of v is lower than that of other.
-func (v Versions) IsBehind(other Versions) bool { return len(olderDocuments(other, v)) > 0 }
 
 // StateOf returns the state that the result of a check describes. A result without a snapshot has
 // findings, but no facts. One without a model has only the facts of the metadata.
@@ -98,9 +96,11 @@ func StateOf(r *analyze.Result) *State {
 		r.Model.AddFacts(state.Facts, r)
 	}
 
-	state.Versions = VersionsOf(s)
+	stamp := StampOf(string(r.Name), s)
+	state.Versions = stamp.Versions
+	state.provenance = stamp.Provenance
 	if s.Logs != nil {
-		state.untrimmed = new(untrimmedSegments(s.Logs))
+		state.untrimmed = new(segmentsWhere(s.Logs, noderefs.Untrimmed))
 	}
 	if s.IsFullyCaptured(documents.BifrostConfig) {
 		state.logs = s.Logs
@@ -128,13 +128,13 @@ func capturedKinds(s *snapshots.Snapshot) []documents.Kind {
 	return lists.SortedUnion(kinds, s.Origin.OtherKinds)
 }
 
-// untrimmedSegments returns the segments with a nodeset that are not known to be trimmed.
-func untrimmedSegments(logs *snapshots.Logs) lint.Set {
+// segmentsWhere returns the segments with a nodeset that are in one of the given states.
+func segmentsWhere(logs *snapshots.Logs, states noderefs.SegmentState) lint.Set {
 	var ranges []lint.Range
 	for log := range logs.All() {
 		for i := range log.Segments {
 			if log.Segments[i].Placement == nil ||
-				noderefs.NewSegment(log, i, log.TrimPoint).State == noderefs.Trimmed {
+				noderefs.NewSegment(log, i, log.TrimPoint).State&states == 0 {
 				continue
 			}
 			index, last := uint32(log.Segments[i].Index), len(ranges)-1
@@ -229,6 +229,11 @@ func (state *State) mayHaveDocument(kind documents.Kind) bool {
 		return state.hasFact("node", "liveness")
 	}
 	return true
+}
+
+// HasLiveState reports whether the capture queried running nodes, unlike an export.
+func (state *State) HasLiveState() bool {
+	return slices.ContainsFunc(state.Documents, documents.Kind.IsLive) || state.IsServiceObserved()
 }
 
 // hasFact reports whether any entity of the given kind has the named fact.

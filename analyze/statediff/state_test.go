@@ -7,22 +7,6 @@ import (
 	"restate-lint/analyze/lint"
 )
 
-func TestVersions_IsBehindIgnoresUnknownVersions(t *testing.T) {
-	for _, test := range []struct {
-		versions Versions
-		want     bool
-	}{
-		{Versions{5, 7}, false},
-		{Versions{0, 0}, false},
-		{Versions{4, 8}, true},
-		{Versions{6, 6}, true},
-	} {
-		if got := test.versions.IsBehind(Versions{5, 7}); got != test.want {
-			t.Errorf("%+v: got %v", test, got)
-		}
-	}
-}
-
 func TestWithoutTransient_KeepsWhatWasMoreSevere(t *testing.T) {
 	for _, test := range []struct {
 		before, after lint.Severity

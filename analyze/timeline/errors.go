@@ -406,8 +406,8 @@ func (p *ErrorPeriod) setEnding(diff *step, changes []Event) {
 func (p *ErrorPeriod) doubtAboutEnd(diff *step) string {
 	undecided := diff.change(p, statediff.FindingUndecided)
 	switch {
-	case undecided != nil && undecided.IDRegisteredAgain:
-		return "the id is registered again, but only the node's old disk has the records"
+	case undecided != nil && undecided.Doubt.ConcealsAbsence():
+		return undecided.Doubt.Clause()
 	case undecided != nil, len(diff.findings[p.Fingerprint]) == 0:
 		return "no longer reported, but later captures are no evidence of a repair"
 	case diff.change(p, statediff.FindingSuperseded) != nil:

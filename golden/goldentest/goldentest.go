@@ -160,11 +160,14 @@ func compareAll(store golden.Store, configs *config.Resolver, paths []string) ([
 		return store.CompareResult(&result.Result, input.Path, redactions, resolved.Suppressor.Apply)
 	}
 	var comparisons []*golden.Comparison
+	var lineages golden.Lineages
+	golden.SortSeries(captures, func(input load.Capture) string { return input.Name })
 	for _, input := range captures {
 		comparison, err := compare(input)
 		if err != nil {
 			return nil, err
 		}
+		lineages.Add(comparison)
 		comparisons = append(comparisons, comparison)
 	}
 	comparisons = append(comparisons, store.FailedCaptures(paths, comparisons)...)

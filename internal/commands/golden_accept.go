@@ -151,7 +151,10 @@ func (a *accepter) plan(comparison *golden.Comparison) plannedAcceptance {
 
 // describeObjection returns why the report of comparison needs --allow-new-errors.
 func describeObjection(comparison *golden.Comparison) string {
-	if len(comparison.OlderDocuments) > 0 {
+	if comparison.FellInSeries {
+		return "the export is older than the one before it"
+	}
+	if comparison.IsOlder() {
 		return "the export is older than its golden file"
 	}
 	return "the report has new errors: " + strings.Join(rulesWithNewErrors(comparison), ", ")
@@ -162,10 +165,10 @@ func describeObjection(comparison *golden.Comparison) string {
 func (a *accepter) recordRest(planned *plannedAcceptance, rest *golden.Difference) {
 	planned.rest = describeUnaccepted(rest)
 	hasNewError := slices.ContainsFunc(rest.Findings, golden.IsNewError)
-	a.restNeedsConsent = a.restNeedsConsent || hasNewError || len(rest.OlderDocuments) > 0
+	a.restNeedsConsent = a.restNeedsConsent || hasNewError || rest.IsOlder()
 	if len(a.keys) > 0 {
 		skipsNewError := hasNewError && a.filter != golden.OnlyResolved
-		planned.restFails = skipsNewError || len(rest.OlderDocuments) > 0
+		planned.restFails = skipsNewError || rest.IsOlder()
 	} else {
 		planned.restFails = rest.IsDiscontinuous()
 	}

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/tidwall/gjson"
+
 	"restate-lint/internal/testing/testpath"
 )
 
@@ -186,18 +188,24 @@ func TestGolden_KeyDropsNoFindingForOlderExport(t *testing.T) {
 	mustNotWrite(t, "golden accept --key nodeset-removed-node prod", 1)
 }
 
+// trimmedLogs returns the logs of export after a trim that left one new segment with the given members.
+func trimmedLogs(export twoDocuments, members string) string {
+	var chains []string
+	for log := range 4 {
+		params := fmt.Sprintf(`{"loglet_id":%d,"sequencer":"N1:1","replication":{"node":2},"nodeset":[%s]}`,
+			uint64(log)<<32|50, members)
+		chains = append(chains, fmt.Sprintf(`[%d,{"chain":[[9000,{"kind":"replicated","index":50,"params":%q}]]}]`, log, params))
+	}
+	config := gjson.Get(export[logsFile], "config").Raw
+	return `{"version": 100,"config":` + config + `,"logs":[` + strings.Join(chains, ",") + "]}"
+}
+
 func TestGolden_TrimResolvesFindingOfReturnedNode(t *testing.T) {
 	healthy, removed, _ := readExports(t)
 	t.Chdir(t.TempDir())
 	removed.writeTo(t, "prod")
 	mustExit(t, "golden accept prod", 0)
-	var chains []string
-	for log := range 4 {
-		params := fmt.Sprintf(`{"loglet_id":%d,"sequencer":"N1:1","replication":{"node":2},"nodeset":[1,2,4]}`,
-			uint64(log)<<32|50)
-		chains = append(chains, fmt.Sprintf(`[%d,{"chain":[[9000,{"kind":"replicated","index":50,"params":%q}]]}]`, log, params))
-	}
-	logs := `{"version": 100,"logs":[` + strings.Join(chains, ",") + "]}"
+	logs := trimmedLogs(removed, "1,2,4")
 	raiseVersions(twoDocuments{nodesFile: healthy[nodesFile], logsFile: logs}).writeTo(t, "prod")
 	if out := mustExit(t, "golden check --only resolved prod", 1); !strings.Contains(out, "N4: 6 segments") {
 		t.Error(out)

@@ -100,7 +100,7 @@ func (run *goldenRun) applyAnswers(comparison *golden.Comparison, accepted map[s
 // compareAgain compares the report of c with the store as it is now. The review of an earlier
 // capture in a dated series may have accepted the same changes.
 func (run *goldenRun) compareAgain(c *golden.Comparison) *golden.Comparison {
-	if run.store.BaselineName(c.Capture) == c.Capture {
+	if run.store.BaselineName(c.Capture) == c.Capture || c.FellInSeries {
 		return c
 	}
 	again := run.store.Compare(c.Current, run.redactions)
@@ -137,7 +137,7 @@ func (run *goldenRun) reviewQuestions(comparison *golden.Comparison) []reviewQue
 		}}
 	}
 	var questions []reviewQuestion
-	isOlder := len(comparison.OlderDocuments) > 0
+	isOlder := comparison.IsOlder()
 	if comparison.HasClusterChanges() && run.filter != golden.OnlyResolved {
 		withoutFindings := *comparison.Difference.Difference
 		withoutFindings.Findings = nil

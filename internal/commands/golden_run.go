@@ -116,6 +116,7 @@ func (run *goldenRun) compareCaptures(visit func(*golden.Comparison)) error {
 	if err := run.listArgumentCaptures(); err != nil {
 		return err
 	}
+	golden.SortSeries(run.inputs, func(input load.Capture) string { return input.Name })
 	checker, err := run.newCaptureChecker(run.inputs, cluster.Release{})
 	if err != nil {
 		return err
@@ -124,6 +125,7 @@ func (run *goldenRun) compareCaptures(visit func(*golden.Comparison)) error {
 		return run.compareCapture(checker, capture, content)
 	}
 	var errs *multierror.Error
+	var lineages golden.Lineages
 	for capture, processed := range processCaptures(run.invocation, compare) {
 		comparison := processed.value
 		errs = multierror.Append(errs, processed.err)
@@ -133,6 +135,7 @@ func (run *goldenRun) compareCaptures(visit func(*golden.Comparison)) error {
 		} else {
 			run.warnIfUnchecked(comparison)
 		}
+		lineages.Add(comparison)
 		run.raiseExitCode(exitCodeOf(comparison.Unchecked.Outcome()))
 		if comparison.CanAccept() && run.needsConsent(comparison.Difference) {
 			run.anyNeedsConsent = true
@@ -229,7 +232,7 @@ func (run *goldenRun) needsConsent(d *golden.Difference) bool {
 	if run.isFirst {
 		return false
 	}
-	return len(d.OlderDocuments) > 0 || slices.ContainsFunc(d.Findings, golden.IsNewError)
+	return d.IsOlder() || d.FellInSeries || slices.ContainsFunc(d.Findings, golden.IsNewError)
 }
 
 // orphanedGoldens returns the result of golden.Store.Orphans, or nothing unless every argument was

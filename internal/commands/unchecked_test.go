@@ -193,8 +193,7 @@ func TestGoldenCheck_OnlyNewReportsOutdatedGolden(t *testing.T) {
 	removed.writeTo(t, "prod")
 	mustExit(t, "golden accept prod", 0)
 	before := mustExit(t, "golden check --only new prod", 0)
-	// N4 leaves all nodesets.
-	logs := regexp.MustCompile(`nodeset\\":\[[\d,]*\]`).ReplaceAllString(removed[logsFile], `nodeset\":[1,2,3]`)
+	logs := trimmedLogs(removed, "1,2,3")
 	twoDocuments{nodesFile: removed[nodesFile], logsFile: logs}.writeTo(t, "prod")
 	after := mustExit(t, "golden check --only new prod", 0)
 	if strings.Contains(before, "out of date") || !regexp.MustCompile(`out of date.*resolved`).MatchString(after) {

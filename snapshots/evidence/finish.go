@@ -122,6 +122,7 @@ func (c *Capture) describeOrigin() {
 	}
 	origin.HasCaptureRecord = true
 	origin.CapturedAt = c.Record.CapturedAt
+	origin.FinishedAt = c.Record.FinishedAt
 	if c.Record.NoSnapshots {
 		origin.OtherKinds = append(origin.OtherKinds, documents.SnapshotRepository)
 	}

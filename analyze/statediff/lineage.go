@@ -1,0 +1,233 @@
+package statediff
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"restate-lint/analyze"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/dated"
+	"restate-lint/snapshots/documents"
+)
+
+// An Identity tells clusters apart. Either field is empty if it is unknown.
+type Identity struct {
+	Name string
+	// Fingerprint is the printed cluster fingerprint. In a golden file, it may be redacted.
+	Fingerprint string
+}
+
+// NewIdentity returns the identity of a cluster. fingerprint is 0 if it is unknown.
+func NewIdentity(name string, fingerprint cluster.Fingerprint) Identity {
+	if fingerprint == 0 {
+		return Identity{Name: name}
+	}
+	return Identity{name, fmt.Sprint(fingerprint)}
+}
+
+// Contradicts reports whether the fingerprints differ or, without both fingerprints, the names do.
+// A cluster never changes its fingerprint, but a server that starts on an empty volume creates a
+// new cluster.
+func (id Identity) Contradicts(other Identity) bool {
+	if id.Fingerprint != "" && other.Fingerprint != "" {
+		return !isSameFingerprint(id.Fingerprint, other.Fingerprint)
+	}
+	return id.Name != "" && other.Name != "" && id.Name != other.Name
+}
+
+// A Stamp is all that Relate needs to know about a capture.
+type Stamp struct {
+	Identity
+	Versions Versions
+	// HasNoServices is true if the capture proves that no service is registered.
+	HasNoServices bool
+	Provenance
+}
+
+// A Provenance says when and from where the metadata of a capture was read.
+type Provenance struct {
+	// Capture is the name of the capture, which may contain its date.
+	Capture string
+	// Began and Finished are the times that a full capture recorded. Each is zero if it is unknown.
+	Began, Finished time.Time
+	// AreNodesCached and AreLogsCached are true if the document is a node's in-memory copy.
+	AreNodesCached, AreLogsCached bool
+}
+
+// StampOf returns the stamp of the capture with the given name and content.
+func StampOf(name string, s *snapshots.Snapshot) Stamp {
+	return Stamp{
+		Identity:      NewIdentity(string(s.ClusterName()), s.Fingerprint()),
+		Versions:      versionsOf(s),
+		HasNoServices: s.HasNoSchema(),
+		Provenance: Provenance{
+			Capture:        name,
+			Began:          s.Origin.CapturedAt,
+			Finished:       s.Origin.FinishedAt,
+			AreNodesCached: s.IsFromCache(documents.NodesConfig),
+			AreLogsCached:  s.IsFromCache(documents.BifrostConfig),
+		},
+	}
+}
+
+// Stamp returns the stamp of the state. Its Provenance is zero for a state from a golden file.
+func (state *State) Stamp() Stamp {
+	facts := state.Facts[analyze.WholeCluster]
+	identity := Identity{facts["name"].Text, facts["fingerprint"].Text}
+	return Stamp{identity, state.Versions, state.hasNoServices(), state.provenance}
+}
+
+// A Continuity says how a capture relates to the one before it. The zero value means that it
+// continues that capture. At most one field is set.
+type Continuity struct {
+	// IdentityWarning is a sentence that warns that the two captures belong to different clusters.
+	IdentityWarning string `json:"identity_warning,omitempty"`
+	// OlderDocuments lists the documents of the same cluster whose versions fell.
+	OlderDocuments []OlderDocument `json:"older_documents,omitempty"`
+}
+
+// An OlderDocument is a document whose version is lower in the later capture. Restate only raises
+// versions.
+type OlderDocument struct {
+	Kind   documents.Kind  `json:"kind"`
+	Before cluster.Version `json:"before"`
+	After  cluster.Version `json:"after"`
+	Cause  OlderCause      `json:"cause"`
+}
+
+// An OlderCause explains an OlderDocument.
+type OlderCause string
+
+// The values of OlderCause.
+const (
+	// OlderInStore means that the metadata store was restored, or that the export is outdated.
+	OlderInStore OlderCause = "store"
+	// OlderInCache means that the document is the copy of a node, which may lag behind the store.
+	OlderInCache OlderCause = "cache"
+	// OlderByOverlap means that the captures were taken at the same time, so their order is unknown.
+	OlderByOverlap OlderCause = "overlap"
+)
+
+// Relate returns how the capture after relates to the capture before. An unknown name, fingerprint
+// or version contradicts nothing.
+func Relate(before, after Stamp) (c Continuity) {
+	if before.Contradicts(after.Identity) {
+		return Continuity{IdentityWarning: identityWarning(before, after)}
+	}
+	compare := func(kind documents.Kind, was, is cluster.Version, isCached bool) {
+		if is == 0 || is >= was {
+			return
+		}
+		cause := OlderInStore
+		if isCached {
+			cause = OlderInCache
+		} else if before.overlaps(after.Provenance) {
+			cause = OlderByOverlap
+		}
+		c.OlderDocuments = append(c.OlderDocuments, OlderDocument{kind, was, is, cause})
+	}
+	compare(documents.NodesConfig, before.Versions.Nodes, after.Versions.Nodes, after.AreNodesCached)
+	compare(documents.BifrostConfig, before.Versions.Logs, after.Versions.Logs, after.AreLogsCached)
+	return c
+}
+
+// identityWarning returns the warning for the stamps of two different clusters.
+func identityWarning(before, after Stamp) string {
+	switch {
+	case before.Fingerprint == "" || after.Fingerprint == "":
+		return "This is a different cluster: the cluster name differs."
+	case after.HasNoServices && !before.HasNoServices:
+		return "This is a new, empty cluster. Do not delete the old volume: it holds the data of the old cluster."
+	}
+	return "This is a different cluster: the cluster fingerprint differs."
+}
+
+// maxReadDelay is how long after its last known time a capture may still have read a document.
+const maxReadDelay = 3 * time.Second
+
+// overlaps reports whether one of two captures was taken while the other, a full capture, ran.
+func (p Provenance) overlaps(other Provenance) bool {
+	if p.Began.IsZero() && other.Began.IsZero() {
+		return false
+	}
+	from, to := p.span()
+	otherFrom, otherTo := other.span()
+	return !from.After(otherTo.Add(maxReadDelay)) && !otherFrom.After(to.Add(maxReadDelay))
+}
+
+// span returns when the capture was taken, or two zero times if that is unknown.
+func (p Provenance) span() (from, to time.Time) {
+	if !p.Began.IsZero() {
+		return p.Began, cmp.Or(p.Finished, p.Began)
+	}
+	name, _ := dated.Parse(p.Capture)
+	return name.Time, name.Time.Add(name.Precision)
+}
+
+// IsOtherCluster reports whether the two captures belong to different clusters.
+func (c Continuity) IsOtherCluster() bool { return c.IdentityWarning != "" }
+
+// IsOlder reports whether the later capture has older metadata, for whatever cause.
+func (c Continuity) IsOlder() bool { return len(c.OlderDocuments) > 0 }
+
+// Has reports whether a document is older for the given cause.
+func (c Continuity) Has(cause OlderCause) bool {
+	return slices.ContainsFunc(c.OlderDocuments, func(older OlderDocument) bool { return older.Cause == cause })
+}
+
+// Warnings returns the sentences that say why the later capture does not continue the earlier one.
+func (c Continuity) Warnings() (warnings []string) {
+	for _, older := range c.OlderDocuments {
+		warnings = append(warnings,
+			fmt.Sprintf("%s went back from version %d to %d.", older.Kind, older.Before, older.After))
+	}
+	switch {
+	case c.IsOtherCluster():
+		return []string{c.IdentityWarning}
+	case c.Has(OlderInStore):
+		return append(warnings,
+			"This is an older export, and resolves nothing. Export again, unless the metadata store was restored.")
+	case c.Has(OlderInCache):
+		return append(warnings, "This is the outdated cache of a node, and resolves nothing.")
+	case c.Has(OlderByOverlap):
+		return append(warnings, "The captures overlap in time, so this one resolves nothing.")
+	}
+	return nil
+}
+
+// A Lineage relates each capture of a series to those before it. The zero value is an empty series.
+type Lineage struct {
+	// current has the identity and the latest stored versions of the cluster of the last capture.
+	// former is the same for the cluster before that, or nil.
+	current Stamp
+	former  *Stamp
+}
+
+// Add appends a capture to the series, and returns how it relates to the last one that showed the
+// metadata store. After a restore or a change of cluster, the series goes on from next. If the
+// series returns from another cluster, next is related to the last capture of its own.
+func (l *Lineage) Add(next Stamp) Continuity {
+	if l.former != nil && l.current.Contradicts(next.Identity) && !l.former.Contradicts(next.Identity) {
+		l.current, l.former = *l.former, new(l.current)
+	}
+	continuity := Relate(l.current, next)
+	if continuity.Has(OlderByOverlap) {
+		return continuity
+	}
+	if continuity.IsOtherCluster() {
+		l.current, l.former = Stamp{}, new(l.current)
+	}
+	known := l.current
+	l.current = next
+	l.current.Identity = Identity{cmp.Or(next.Name, known.Name), cmp.Or(next.Fingerprint, known.Fingerprint)}
+	if next.AreNodesCached || next.Versions.Nodes == 0 {
+		l.current.Versions.Nodes = known.Versions.Nodes
+	}
+	if next.AreLogsCached || next.Versions.Logs == 0 {
+		l.current.Versions.Logs = known.Versions.Logs
+	}
+	return continuity
+}

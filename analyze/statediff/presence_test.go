@@ -1,0 +1,165 @@
+package statediff
+
+import (
+	"cmp"
+	"testing"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/documents"
+)
+
+var (
+	asExport = captured(documents.NodesConfig)
+	asFull   = captured(documents.NodesConfig, documents.LiveNodes)
+)
+
+// ran adds the result of a rule.
+func ran(rule string, result analyze.RuleResult) edit {
+	return func(state *State) {
+		if state.outcomes == nil {
+			state.outcomes = make(map[string]analyze.RuleResult)
+		}
+		state.outcomes[rule] = result
+	}
+}
+
+func lacking(kind documents.Kind) analyze.RuleResult {
+	return analyze.RuleResult{State: analyze.Undecided, Incomplete: true, Lacked: []documents.Kind{kind}}
+}
+
+// doubts returns the doubt about each changed finding, or its kind if there is no doubt.
+func doubts(d *Difference) []string {
+	return lists.Map(d.Findings, func(c FindingChange) string { return cmp.Or(string(c.Doubt), string(c.Kind)) })
+}
+
+func TestCompare_ObservedServiceEndsOutagesOnly(t *testing.T) {
+	service := func(value string) edit { return fact("health", ServiceFact, value) }
+	before := func(rule string) edits { return edits{asFull, service("outage"), finding(rule, lint.Error, 1)} }
+	after := func(changes ...edit) edits { // with a new error, which hides what it can
+		return append(edits{
+			asFull, service("available"), finding("b", lint.Error, 2), ran(NodeDeadRule, analyze.RuleResult{}),
+			ran("outage", analyze.RuleResult{Topic: lint.TopicOutage, Lacked: []documents.Kind{documents.LiveNodes}}),
+			ran("data", analyze.RuleResult{Topic: lint.TopicData}),
+		}, changes...)
+	}
+	sealed := func(state *State) { state.Facts[Health][ServiceFact] = analyze.FactValue{Transient: true} }
+	alive := fact("node N1", "liveness", "alive")
+	runComparisons(t, doubts, []comparisonTest{
+		{"available", before("outage"), after(), "new, resolved"},
+		{"degraded", before("outage"), after(service("degraded")), "new, resolved"},
+		{"sealed until the next write", before("outage"), after(sealed), "new, resolved"},
+		{"now a warning", before("outage"), after(finding("outage", lint.Warning, 1)), "new, downgraded"},
+		{"unknown", before("outage"), after(service("unknown")), "new, missing-evidence"},
+		{"table of the rule lost", before("outage"), after(asExport), "new, missing-evidence"},
+		{"older metadata", before("outage"), after(olderLogs), "new, discontinuous"},
+		{"not checked", before("outage"), after(unchecked), "new, missing-evidence"},
+		{"error about data", before("data"), after(), "new, hidden"},
+		{"dead node", before(NodeDeadRule), after(), "new, resolved"},
+		{"node back in an outage", before(NodeDeadRule), after(service("outage"), alive), "new, resolved"},
+		{"node not seen in an outage", before(NodeDeadRule), after(service("outage")), "new, hidden"},
+		{"harmless dead node not seen", edits{asFull, finding(NodeDeadRule, lint.Warning, 1)}, after(), "new, hidden"},
+	})
+}
+
+func TestCompare_LessEvidenceProvesNoChange(t *testing.T) {
+	failing, warning, segment := finding("a", lint.Error, 1), finding("a", lint.Warning, 1), finding("a", lint.Error, 1, 0)
+	noRepository := ran("a", lacking(documents.SnapshotRepository))
+	withModel := ran("a", analyze.RuleResult{UsesModel: true})
+	allTrimmed := func(state *State) { state.untrimmed = new(lint.Set) }
+	suppressed := func(state *State) { state.Findings[0].Suppressed = true }
+	runComparisons(t, doubts, []comparisonTest{
+		{"shown and resolved by exports", edits{asExport, failing}, edits{asExport, noRepository}, "resolved"},
+		{"live state forgotten", edits{asFull, failing}, edits{asFull, noRepository}, "missing-evidence"},
+		{"less severe", edits{asFull, failing}, edits{asFull, warning}, "downgraded"},
+		{"less severe in an export", edits{asFull, failing}, edits{asExport, warning}, "unproven-severity"},
+		{"suppressed in an export", edits{asFull, failing}, edits{asExport, failing, suppressed}, "downgraded"},
+		{"segment by metadata", edits{asFull, segment}, edits{asExport}, "resolved"},
+		{"segment by live state", edits{asFull, segment}, edits{asExport, withModel}, "missing-evidence"},
+		{"that segment trimmed", edits{asFull, segment}, edits{asExport, withModel, allTrimmed}, "resolved"},
+
+		{"new in a full capture", edits{asFull, withModel}, edits{asFull, failing}, "new"},
+		{"new in an export", edits{asExport, withModel}, edits{asExport, failing}, "new"},
+		{"new by metadata", edits{asExport}, edits{asFull, failing}, "new"},
+		{"first live state", edits{asExport, withModel}, edits{asFull, failing}, "newly-visible"},
+		{"new despite the same lack", edits{asExport, noRepository}, edits{asExport, failing}, "new"},
+		{"live state stands in", edits{asFull, noRepository}, edits{asFull, failing}, "newly-visible"},
+		{"document added", edits{asExport, noRepository}, edits{captured(documents.SnapshotRepository), failing},
+			"newly-visible"},
+	})
+}
+
+func TestCompare_ExportDoesNotReopenTrimmedSegments(t *testing.T) {
+	trimmed, needed := finding(removedRule, lint.Note, 2, 0), finding(removedRule, lint.Error, 2, 0)
+	isData := ran(removedRule, analyze.RuleResult{Topic: lint.TopicData})
+	effect := func(topic lint.Topic) edit {
+		return func(state *State) {
+			ran("a", analyze.RuleResult{Topic: topic})(state)
+			finding("a", lint.Error, 0)(state)
+			state.Findings[1].Finding.CausedBy = []string{state.Findings[0].Fingerprint}
+		}
+	}
+	before := edits{asFull, trimmed}
+	runComparisons(t, doubts, []comparisonTest{
+		{"same segment", before, edits{asExport, isData, needed}, "unproven-severity"},
+		{"with its effect", before, edits{asExport, isData, needed, effect(lint.TopicData)},
+			"unproven-severity, unproven-severity"},
+		{"with an outage", before, edits{asExport, isData, needed, effect(lint.TopicOutage)}, "new, unproven-severity"},
+		{"new segment", before, edits{asExport, isData, finding(removedRule, lint.Error, 2, 0, 1), effect(lint.TopicData)},
+			"new, new, unproven-severity"},
+		{"older export", before, edits{asExport, isData, needed, olderLogs}, "escalated"},
+		{"full capture", before, edits{asFull, isData, needed}, "escalated"},
+		{"a note by configuration", edits{asExport, trimmed}, edits{asExport, isData, needed}, "escalated"},
+	})
+}
+
+func TestCompare_UnverifiedDataDiffersOnlyFromRisk(t *testing.T) {
+	for _, test := range []struct {
+		before, after      HealthValue
+		isChanged, isWorse bool
+	}{
+		{DataSafe, DataUnverified, false, false},
+		{DataUnverified, DataSafe, false, false},
+		{DataUnverified, DataAtRisk, true, true},
+		{DataAtRisk, DataUnverified, true, false},
+		{DataUnverified, Unknown, true, false},
+	} {
+		d := Compare(stateAfter(fact("health", DataFact, string(test.before))),
+			stateAfter(fact("health", DataFact, string(test.after))))
+		if d.HasChanges() != test.isChanged || d.HealthGotWorse() != test.isWorse {
+			t.Errorf("%+v: got %+v", test, d.Events)
+		}
+	}
+}
+
+func TestCompare_EditedNodesetIsNoRepair(t *testing.T) {
+	needed, edited, open := segmentOn(4, 20, 1, 2), segmentOn(4, 20, 1, 3), segmentOn(5, 50, 1)
+	absent, effect := newRecord(removedRule, lint.Error, 2, 4), newRecord("other", lint.Error, 2, 4)
+	before := func(records ...Record) edits { return edits{chainState(t, records, needed, open)} }
+	belowTrimPoint := func(state *State) { state.untrimmed = new(lint.Set) }
+	runComparisons(t, doubts, []comparisonTest{
+		{"trimmed", before(absent), edits{chainState(t, nil, open)}, "resolved"},
+		{"still a member", before(absent), edits{chainState(t, nil, needed, open)}, "resolved"},
+		{"edited", before(absent, effect), edits{chainState(t, nil, edited, open)}, "nodeset-edited, hidden"},
+		{"edited and trimmed", before(absent), edits{chainState(t, nil, edited, open), belowTrimPoint}, "resolved"},
+		{"another rule", before(effect), edits{chainState(t, nil, edited, open)}, "resolved"},
+	})
+}
+
+func TestDoubtAboutError_IgnoresLesserElements(t *testing.T) {
+	for _, test := range []struct {
+		severity    lint.Severity
+		doubt, want Doubt
+	}{
+		{lint.Error, DoubtEvidence, DoubtEvidence},
+		{lint.Note, DoubtEvidence, NoDoubt},
+		{lint.Note, DoubtSeverity, DoubtSeverity},
+	} {
+		resolved := FindingChange{Kind: FindingResolved, Record: Record{Severity: lint.Error}}
+		undecided := FindingChange{Kind: FindingUndecided, Record: Record{Severity: test.severity}, Doubt: test.doubt}
+		if got := DoubtAboutError([]FindingChange{resolved, undecided}); got != test.want {
+			t.Errorf("%+v: got %q", test, got)
+		}
+	}
+}

@@ -1,0 +1,77 @@
+package statediff
+
+import (
+	"maps"
+	"slices"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/noderefs"
+	"restate-lint/internal/lists"
+)
+
+// A trimmed segment can stay in its chain until the next trim. Only the log servers show that it is
+// trimmed, so an export reports errors about it that a full capture has already seen end.
+
+// TrimmedSegments returns the segments that are still in their chains, but below the trim point. A
+// golden file records that only for the segments with an absent member, which are notes then.
+func (state *State) TrimmedSegments() lint.Set {
+	switch {
+	case !state.HasLiveState():
+		return lint.Set{}
+	case state.logs != nil:
+		return segmentsWhere(state.logs, noderefs.Trimmed)
+	}
+	return state.absentMemberSegments().Filter(func(r lint.Range) bool { return r.Severity == lint.Note })
+}
+
+// WithTrimmed returns the state of a capture as it is if the given segments are trimmed, as an
+// earlier capture showed. The findings about their data become notes, and lose their effects. The
+// receiver is not modified, and is returned if nothing differs.
+func (state *State) WithTrimmed(trimmed lint.Set) *State {
+	trimmed = state.withoutTrimmed(trimmed)
+	if trimmed.IsZero() {
+		return state
+	}
+	informed := *state
+	informed.Findings = slices.Clone(state.Findings)
+	isHarmless := make(map[string]bool) // by fingerprint, for each finding that differs
+	for i, f := range state.Findings {
+		if f.Affected.Unit != lint.SegmentUnit || !state.IsAboutData(f.Rule) {
+			continue
+		}
+		notes := f.Affected.Intersect(trimmed).Map(func(r *lint.Range) { r.Severity = lint.Note })
+		if !notes.IsZero() {
+			informed.Findings[i] = f.WithAffected(lint.Union(f.Affected.Without(notes), notes))
+			isHarmless[f.Fingerprint] = informed.Findings[i].Severity == lint.Note
+		}
+	}
+	if len(isHarmless) == 0 {
+		return state
+	}
+	informed.Findings = slices.DeleteFunc(informed.Findings, func(f Record) bool {
+		isEffect := f.Finding != nil && len(f.Finding.CausedBy) > 0 && f.Affected.Unit != lint.SegmentUnit
+		return isEffect && state.IsAboutData(f.Rule) &&
+			lists.All(f.Finding.CausedBy, func(cause string) bool { return isHarmless[cause] })
+	})
+	if state.hasDataError() && !informed.hasDataError() {
+		informed.Facts = maps.Clone(state.Facts)
+		informed.Facts[Health] = maps.Clone(state.Facts[Health])
+		informed.Facts.Of(Health)[DataFact] = analyze.FactValue{Text: string(DataUnverified)}
+	}
+	return &informed
+}
+
+func (state *State) hasDataError() bool {
+	return slices.ContainsFunc(state.Findings, func(f Record) bool {
+		return f.Severity == lint.Error && state.IsAboutData(f.Rule)
+	})
+}
+
+// withoutTrimmed returns set without the segments that the state shows to be trimmed.
+func (state *State) withoutTrimmed(set lint.Set) lint.Set {
+	if set.Unit != lint.SegmentUnit || state.untrimmed == nil {
+		return set
+	}
+	return set.Intersect(*state.untrimmed)
+}
