@@ -34,7 +34,7 @@ func (c *timelineChart) addCaptureLanes() {
 // errorMarks returns a bar for the time between the captures that have an error, on top of a pale
 // one for the time in which it may have existed.
 func (c *timelineChart) errorMarks(period *timeline.ErrorPeriod, isLabelled bool) []laneMark {
-	title := c.DescribeError(period)
+	title := c.Describe(&period.Period)
 	marks := c.between("possible", title, period.Began.Earliest, cmp.Or(period.Ended.Latest, c.span.Latest))
 	from := cmp.Or(period.Began.Latest, period.LastSeen)
 	if from == 0 {

@@ -17,12 +17,12 @@ import (
 // difference is empty.
 type step struct {
 	*statediff.Difference
-	before, after *observation
-	findings      map[string][]statediff.FindingChange // by identity
+	pair
+	findings map[string][]statediff.FindingChange // by identity
 }
 
 func newStep(before, after *observation) *step {
-	s := &step{&statediff.Difference{}, before, after, make(map[string][]statediff.FindingChange)}
+	s := &step{&statediff.Difference{}, pair{before, after}, make(map[string][]statediff.FindingChange)}
 	if before != nil {
 		s.Difference = statediff.Compare(before.state, after.state)
 	}
@@ -32,48 +32,58 @@ func newStep(before, after *observation) *step {
 	return s
 }
 
+// A pair is an observation and a later one.
+type pair struct{ before, after *observation }
+
 // window returns the time between the two observations.
-func (s *step) window() Window {
-	w := Window{s.before.taken.Earliest, s.after.taken.Latest}
-	if w.Latest != 0 && w.Latest <= w.Earliest { // the clocks disagree, or are too coarse
-		return Window{Latest: w.Earliest}
+func (p pair) window() Window { return between(p.before.taken, p.after.taken) }
+
+// nodesModified returns modified_at of the last change of the nodes configuration between the
+// observations, or 0. `restatectl metadata patch` raises the version without updating it.
+func (p pair) nodesModified() Time {
+	modified := nodesModifiedAt(p.after.Snapshot)
+	hasRisen := p.after.state.Versions.Nodes > p.before.state.Versions.Nodes
+	isUpdated := hasRisen && modified != nodesModifiedAt(p.before.Snapshot)
+	if !isUpdated || p.before.Snapshot.IsFromCache(documents.NodesConfig) {
+		return 0
 	}
-	return w
+	return modified
 }
 
-// nodesWindow returns when the nodes configuration changed. modified_at is the time of its last
-// change only, and `restatectl metadata patch` raises the version without updating it.
-func (s *step) nodesWindow() Window {
-	w := s.window()
-	modified := nodesModifiedAt(s.after.Snapshot)
-	isUpdated := modified > nodesModifiedAt(s.before.Snapshot)
-	if !isUpdated || s.before.Snapshot.IsFromCache(documents.NodesConfig) {
+// isModifiedOutside reports whether modified_at contradicts the times of the two captures.
+func (p pair) isModifiedOutside() bool {
+	modified := p.nodesModified()
+	return modified != 0 && p.after.taken.Latest != 0 && !p.window().contains(modified)
+}
+
+// nodesWindow returns when the nodes configuration changed. modified_at is the clock of the last
+// writer, often that of an operator's machine, so it only narrows the time between the observations.
+func (p pair) nodesWindow() Window {
+	w := p.window()
+	modified := p.nodesModified()
+	switch {
+	case modified == 0 || !w.contains(modified):
 		return w
-	}
-	if s.after.state.Versions.Nodes == s.before.state.Versions.Nodes+1 {
+	case p.after.state.Versions.Nodes == p.before.state.Versions.Nodes+1:
 		return exactly(modified)
 	}
-	if modified <= w.Earliest { // the earlier capture is older than its time says
-		w.Earliest = nodesModifiedAt(s.before.Snapshot)
-	}
-	w.Latest = cmp.Or(w.Latest, modified)
-	return w
+	return Window{w.Earliest, cmp.Or(w.Latest, modified)}
 }
 
 // findingsWindow returns when a finding changed. That is the time of the nodes configuration if the
 // rules saw nothing else that differs.
-func (s *step) findingsWindow() Window {
+func (p pair) findingsWindow() Window {
 	hasOtherEvidence := func(o *observation) bool {
 		origin := &o.Snapshot.Origin
 		return origin.HasLiveState || origin.HasServerLogs || origin.HasStore || origin.HasCaptureRecord
 	}
-	before := versionsOf(s.before.Snapshot)
-	after := versionsOf(s.after.Snapshot)
+	before := versionsOf(p.before.Snapshot)
+	after := versionsOf(p.after.Snapshot)
 	hasOtherChanges := before.logs != after.logs || before.others != after.others
-	if hasOtherEvidence(s.before) || hasOtherEvidence(s.after) || hasOtherChanges {
-		return s.window()
+	if hasOtherEvidence(p.before) || hasOtherEvidence(p.after) || hasOtherChanges {
+		return p.window()
 	}
-	return s.nodesWindow()
+	return p.nodesWindow()
 }
 
 // A fact identifies what a statediff.Event is about.
@@ -154,12 +164,34 @@ func (b *builder) timeOfVersion(kind serverlog.Kind, id cluster.PartitionID, num
 	return 0
 }
 
+// changesUpTo returns the events of the changes that now is the first to show. A full capture that
+// follows an export is also compared with the last full capture, for all that exports do not show.
+func (h *historian) changesUpTo(now *observation) []Event {
+	events := h.changesOf(h.step(h.previous, now))
+	if h.previous == nil || h.previous.state.HasLiveState() == now.state.HasLiveState() {
+		return events
+	}
+	// The health of an export rests on assumptions, so it can differ although nothing has changed.
+	events = slices.DeleteFunc(events, func(e Event) bool { return e.isConclusion })
+	if !now.state.HasLiveState() {
+		return events
+	}
+	isExported := make(map[fact]bool)
+	for entity, facts := range h.previous.state.Facts {
+		isExported[fact{entity.Kind, ""}] = true
+		for name := range facts {
+			isExported[fact{entity.Kind, name}] = true
+		}
+	}
+	live := *h.step(h.lastFullCapture(), now)
+	live.Difference = &statediff.Difference{Events: lists.Filter(live.Events, func(e statediff.Event) bool {
+		return !isExported[factOf(&e)] && documentOf(&e) != string(documents.BifrostConfig)
+	})}
+	return append(events, h.changesOf(&live)...)
+}
+
 // changesOf returns an event for each change of a step, apart from continuous progress.
 func (h *historian) changesOf(diff *step) (events []Event) {
-	if diff.IsDiscontinuous() {
-		const description = "the cluster went on from older metadata, as after a restore"
-		events = append(events, h.newChange(diff.window(), 0, kindChanged, description))
-	}
 	for i := range diff.Events {
 		change := &diff.Events[i]
 		switch {
@@ -181,8 +213,8 @@ func (h *historian) nodeChanges(when Window, e *statediff.Event) []Event {
 		if factOf(e) == nodeExistence && change.After.Text == "" {
 			event.Kind = kindRemoved
 		}
-		isUnloggedRestart := factOf(e) == nodeGeneration && !h.node(id).HasLog
-		event.IsDetail = e.Significance == statediff.SignificanceRoutine && !isUnloggedRestart
+		event.transition = transitionOf(factOf(e), change)
+		event.IsDetail = e.Significance == statediff.SignificanceRoutine && factOf(e) != nodeGeneration
 		return event
 	})
 }

@@ -5,31 +5,29 @@ import (
 	"path"
 	"slices"
 
+	"restate-lint/analyze/statediff"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence/serverlog"
 )
 
-// An identity tells clusters apart. Either field may be unknown, and is zero then.
-type identity struct {
-	fingerprint float64 // rounded, as jq and yq may print it
-	name        string
-}
-
 // clusterInputs are the server logs and the captures of one cluster.
 type clusterInputs struct {
-	identity
-	logs     []*serverlog.Log
-	samples  []*Sample
-	patterns map[string]bool // of the names of samples
+	statediff.Identity
+	logs         []*serverlog.Log
+	samples      []*Sample
+	patterns     map[string]bool // of the names of samples
+	replacements []*discontinuity
 }
 
 // NewPerCluster groups logs and captures by cluster, and returns a timeline for each, sorted
 // by name. It returns none for a single capture that has neither errors nor a history of changes.
 func NewPerCluster(logs []*serverlog.Log, series Series) (timelines []*Timeline) {
-	for _, inputs := range groupByCluster(logs, series.Samples) {
-		t := newTimeline(inputs.logs, Series{inputs.samples, series.Check, series.Rules})
-		t.Cluster = cmp.Or(t.Cluster, inputs.name)
+	clusters := groupByCluster(logs, series.Samples)
+	findReplacements(clusters)
+	for _, inputs := range clusters {
+		t := newTimeline(inputs.logs, Series{inputs.samples, series.Check}, inputs.replacements)
+		t.Cluster = cmp.Or(t.Cluster, inputs.Name)
 		if len(logs) > 0 || len(series.Samples) > 1 || len(t.MetadataChanges) > len(t.Gaps) {
 			timelines = append(timelines, t)
 		}
@@ -47,8 +45,8 @@ func groupByCluster(logs []*serverlog.Log, samples []*Sample) clusterList {
 	var clusters clusterList
 	// Inputs with a fingerprint come first, so that the others can join them by name.
 	for _, s := range samples {
-		if s.cluster.fingerprint != 0 {
-			clusters.getOrAdd(s.cluster)
+		if s.stamp.Fingerprint != "" {
+			clusters.getOrAdd(s.stamp.Identity)
 		}
 	}
 	logsOf := groupLogs(logs)
@@ -59,11 +57,11 @@ func groupByCluster(logs []*serverlog.Log, samples []*Sample) clusterList {
 	}
 	var anonymous []*Sample
 	for _, s := range samples {
-		if s.cluster == (identity{}) {
+		if s.stamp.Identity == (statediff.Identity{}) {
 			anonymous = append(anonymous, s)
 			continue
 		}
-		inputs := clusters.getOrAdd(s.cluster)
+		inputs := clusters.getOrAdd(s.stamp.Identity)
 		inputs.samples = append(inputs.samples, s)
 		inputs.patterns[s.pattern] = true
 	}
@@ -71,7 +69,7 @@ func groupByCluster(logs []*serverlog.Log, samples []*Sample) clusterList {
 		clusters.addLogs(0, logsOf[0])
 	}
 	if len(clusters) == 0 && slices.ContainsFunc(anonymous, func(s *Sample) bool { return s.failure == "" }) {
-		clusters.getOrAdd(identity{})
+		clusters.getOrAdd(statediff.Identity{})
 	}
 	for _, s := range anonymous {
 		clusters.addAnonymous(s)
@@ -81,32 +79,34 @@ func groupByCluster(logs []*serverlog.Log, samples []*Sample) clusterList {
 
 // getOrAdd returns the cluster with the fingerprint of id. Without a fingerprint, as before Restate
 // 1.5, it returns the only cluster whose name does not differ. Otherwise id is a new cluster.
-func (list *clusterList) getOrAdd(id identity) *clusterInputs {
+func (list *clusterList) getOrAdd(id statediff.Identity) *clusterInputs {
 	var matches clusterList
 	for _, c := range *list {
-		hasSameFingerprint := id.fingerprint != 0 && c.fingerprint == id.fingerprint
-		if hasSameFingerprint || c.identity == id {
+		if c.Contradicts(id) {
+			continue
+		}
+		hasFingerprints := id.Fingerprint != "" && c.Fingerprint != ""
+		if hasFingerprints || c.Identity == id {
 			return c
 		}
-		mayHaveSameName := id.name == "" || c.name == "" || c.name == id.name
-		if id.fingerprint == 0 && mayHaveSameName {
+		if id.Fingerprint == "" {
 			matches = append(matches, c)
 		}
 	}
 	if len(matches) == 1 {
-		matches[0].name = cmp.Or(matches[0].name, id.name)
+		matches[0].Name = cmp.Or(matches[0].Name, id.Name)
 		return matches[0]
 	}
-	added := &clusterInputs{identity: id, patterns: make(map[string]bool)}
+	added := &clusterInputs{Identity: id, patterns: make(map[string]bool)}
 	*list = append(*list, added)
 	return added
 }
 
 func (list *clusterList) addLogs(fingerprint cluster.Fingerprint, logs []*serverlog.Log) {
-	id := identity{fingerprint: float64(fingerprint)}
+	id := statediff.NewIdentity("", fingerprint)
 	for _, log := range logs {
 		for _, process := range log.Processes {
-			id.name = cmp.Or(id.name, process.Cluster)
+			id.Name = cmp.Or(id.Name, process.Cluster)
 		}
 	}
 	inputs := list.getOrAdd(id)

@@ -8,7 +8,8 @@
 //
 // [NewPerCluster] also takes a [Series] of captures. It checks them in order, compares neighbours
 // with package statediff, and follows each error through an [ErrorPeriod]. A capture shows only a
-// state, so the time of a change is a [Window].
+// state, so the time of a change is a [Window]. The health of the captures gives each [Incident].
+// merge.go joins all that with the server logs, and ranking.go selects the headline.
 //
 // Outages are inferred, not measured, and those shorter than about a second are not reported.
 // Incomplete logs are listed in [Timeline.Caveats], but not every gap can be detected. An

@@ -12,13 +12,55 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// summarizeLogs sets Headline and Cause to describe the worst outage. An ongoing outage outranks
-// any that has ended.
-func (t *Timeline) summarizeLogs() {
+// loggedOutages returns the outages of the server logs in chronological order, and the worst of
+// them, which is nil if there is none. Within a rank, the lengths of all partitions count together.
+func (t *Timeline) loggedOutages() (all []outage, worst outage) {
 	notable := slices.DeleteFunc(unavailabilitiesOf(t.Partitions), func(u unavailability) bool {
 		return u.overshadowed
 	})
-	outages := groupOutages(notable, Interval.startTime, briefDowntime)
+	all = groupOutages(notable, Interval.startTime, briefDowntime)
+	if len(all) == 0 {
+		return nil, nil
+	}
+	return all, slices.MinFunc(all, func(a, b outage) int {
+		return cmp.Or(cmp.Compare(t.periodOf(a).rank(), t.periodOf(b).rank()),
+			cmp.Compare(b.weight(t.To), a.weight(t.To)))
+	}).withoutPrelude()
+}
+
+// periodOf returns the period by which an outage of the server logs is ranked. If the logs end
+// during the outage, it lasts, unless a later capture observed service, or it has only just begun.
+func (t *Timeline) periodOf(o outage) *Period {
+	from := o[0].From
+	_, longest := o.durationRange(t.To)
+	period := &Period{Impact: ImpactOutage, Began: exactly(from), Ended: exactly(from + longest), Ending: Resolved}
+	if end, isOver := t.capturedEndOf(o); isOver {
+		period.Ended = end
+	} else if o.span().To == 0 && longest > briefDowntime {
+		period.Ended, period.Ending = Window{}, Ongoing
+	}
+	return period
+}
+
+// capturedEndOf returns the end of an outage that lasts in the server logs, if a capture shows one.
+func (t *Timeline) capturedEndOf(o outage) (end Window, isOver bool) {
+	if o.span().To != 0 {
+		return Window{}, false
+	}
+	began := o[len(o)-1].From
+	for _, served := range t.served {
+		if served.Earliest > max(t.To, began+timeTolerance) {
+			return Window{t.To, served.Latest}, true
+		} else if served.Earliest > began+timeTolerance { // the logs lack the recovery
+			return Window{began, served.Latest}, true
+		}
+	}
+	return Window{}, false
+}
+
+// summarizeLogs sets Headline and Cause to describe the server logs. The parameters are the results
+// of loggedOutages.
+func (t *Timeline) summarizeLogs(outages []outage, worst outage) {
 	isFailedServerStart := func(e Event) bool { return e.Kind == kindStartFailed && len(e.Partitions) == 0 }
 	failedStart := slices.IndexFunc(t.Events, isFailedServerStart)
 	t.Cause = ""
@@ -40,8 +82,6 @@ func (t *Timeline) summarizeLogs() {
 			"and do not run restatectl provision: that would create a second cluster. " +
 			"Only if the cluster has never existed, run: restatectl provision"
 	case len(outages) > 0:
-		byWeight := func(a, b outage) int { return cmp.Compare(a.weight(t.To), b.weight(t.To)) }
-		worst := slices.MaxFunc(outages, byWeight).withoutPrelude()
 		t.Headline = t.describeOutage(worst)
 		t.Cause = t.describeCause(worst) + t.otherOutagesSentence(outages, worst) + t.recoverySentence()
 		if worst.span().To == 0 {
@@ -362,14 +402,10 @@ func groupOutages(intervals []unavailability, key func(Interval) Time, tolerance
 	return all
 }
 
-// weight ranks an outage by the sum of its intervals, measured up to end. An ongoing outage
-// outweighs any that has ended, unless it has only just begun.
+// weight returns the sum of the intervals of an outage, measured up to end.
 func (o outage) weight(end Time) (sum Time) {
 	for _, interval := range o {
 		sum += cmp.Or(interval.To, end) - interval.From
-	}
-	if _, longest := o.durationRange(end); o.span().To == 0 && longest > briefDowntime {
-		sum += endOfTime / 2
 	}
 	return sum
 }
@@ -466,6 +502,9 @@ func (t *Timeline) annotateEffects() {
 			e.Effect = joinEffects(e.Effect, what)
 			e.CausedOutage = true
 		}
+	}
+	for i := range t.Events {
+		t.Events[i].Effect = joinEffects(t.Events[i].Effect, t.Events[i].capturedEffect)
 	}
 }
 

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
@@ -23,13 +23,16 @@ type CaptureSummary struct {
 	// Newest is the name of the last checked capture. EndsInGap is true if others follow it.
 	Newest    string `json:"newest,omitempty"`
 	EndsInGap bool   `json:"ends_in_gap,omitempty"`
-	// Misdated is a capture whose name has a time that the metadata contradicts. If it is set,
-	// names only order the captures, and date nothing.
+	// Misdated is a capture whose name has no time zone, and a time that the metadata contradicts.
+	// If it is set, such names only order the captures, and date nothing.
 	Misdated string `json:"misdated,omitempty"`
+	// ClockConflict is the first capture whose modified_at lies outside the time since the capture
+	// before it, and thus dates nothing.
+	ClockConflict string `json:"clock_conflict,omitempty"`
 }
 
-// A Gap is a run of consecutive captures that are no evidence of a repair: they are unreadable,
-// incomplete, or older than their predecessor.
+// A Gap is a run of consecutive captures that are no evidence of a repair: they are unreadable or
+// incomplete.
 type Gap struct {
 	// Capture is the name of the first of Count captures, and Reason says what is wrong with it.
 	Capture string `json:"capture"`
@@ -39,86 +42,80 @@ type Gap struct {
 	Window Window `json:"window"`
 }
 
-// An observation is the checked state of a cluster, as one or more equal captures show it.
-type observation struct {
-	*analyze.Result
-	state *statediff.State
-	// taken is the time of the last of those captures that has been added.
-	taken Window
-}
-
-func newObservation(result *analyze.Result, taken Window) *observation {
-	o := &observation{Result: result, state: statediff.StateOf(result)}
-	o.seenAt(taken)
-	return o
-}
-
-// seenAt records the time of a capture, which cannot precede the last change that it shows.
-func (o *observation) seenAt(taken Window) {
-	o.taken.Earliest = max(o.taken.Earliest, taken.Earliest, nodesModifiedAt(o.Snapshot))
-	o.taken.Latest = taken.Latest
-	if taken.Latest != 0 {
-		o.taken.Latest = max(taken.Latest, o.taken.Earliest)
-	}
-}
-
-func (o *observation) isChecked() bool { return o != nil && o.state.Unchecked == nil }
-
-// versionOf returns the version of the document with the given metadata key, or 0 if there is none.
-func (o *observation) versionOf(key string) cluster.Version {
-	for _, document := range o.Snapshot.Documents {
-		if document.Key() == key {
-			return document.Version
-		}
-	}
-	return 0
-}
-
-// A historian adds the captures of one cluster to a timeline, oldest first. It retains only the
-// previous observation, and the last one of each error that has not ended.
+// A historian adds the captures of one cluster to a timeline, oldest first. It retains only a few
+// recent observations, and those that the open errors and incidents refer to.
 type historian struct {
 	*builder
-	series          Series
-	previous        *observation
-	previousContent *content
-	// older is the previous capture if that went back to earlier versions, and otherwise nil.
-	older          *Sample
+	series  Series
+	lineage statediff.Lineage
+	// storedAt is when the last capture was taken that showed the versions of the metadata store.
+	storedAt Window
+	// latest is the last observation. Another capture with the content repeatable only prolongs it.
+	latest     *observation
+	repeatable *content
+	// previous is the observation from which the next changes count.
+	previous *observation
+	// witnesses has the last checked observation for each kind of evidence, oldest first.
+	witnesses []*observation
+	// steps caches the steps to the observation that is being added.
+	steps map[pair]*step
+	// trimmed has the segments that a capture showed below their trim points.
+	trimmed lint.Set
+
 	open           map[string]*ErrorPeriod // by fingerprint
+	hasEnded       map[string]bool         // by fingerprint
+	lastIncidents  map[Impact]*Incident
 	storedVersions map[string]versionRange // by metadata key
 	position       Time                    // the highest Event.position so far
 }
 
 // addHistory sets all that the timeline has from captures.
-func (b *builder) addHistory(series Series) {
+func (b *builder) addHistory(series Series, replacements []*discontinuity) {
 	h := &historian{
 		builder:        b,
 		series:         series,
+		steps:          make(map[pair]*step),
 		open:           make(map[string]*ErrorPeriod),
+		hasEnded:       make(map[string]bool),
+		lastIncidents:  make(map[Impact]*Incident),
 		storedVersions: make(map[string]versionRange),
 	}
 	b.capturedNames = make(map[cluster.NodeID][]text.Untrusted)
 	samples := inOrder(series.Samples)
 	if misdated := findMisdated(samples); misdated != nil {
 		b.Captures.Misdated = misdated.name
+		samples = withoutLocalTimes(samples)
 	}
 	h.addStoreHistory(samples)
 	for _, sample := range samples {
 		h.addSample(sample)
 	}
-	for _, gap := range b.Gaps {
+	for _, replacement := range replacements {
+		h.addDiscontinuity(replacement)
+	}
+	h.finish()
+}
+
+// finish adds the events that only the whole series decides, and frees all captures.
+func (h *historian) finish() {
+	for _, gap := range h.Gaps {
 		more := wording.If(gap.Count > 1, " and the next "+wording.GroupDigits(gap.Count-1))
 		h.addEvents(h.newChange(gap.Window, 0, kindGap, "gap: could not check "+gap.Capture+more+": "+gap.Reason))
 	}
-	for _, period := range h.open {
+	for _, period := range lists.SortedEntries(h.open) {
+		if period.Ending == Undecided {
+			e := period.newEvent(period.vanished, kindErrorUndecided, "undecided: "+period.Resolution)
+			e.IsDetail = len(period.CausedBy) > 0
+			h.addEvents(e)
+		}
 		period.release()
 	}
-	slices.SortStableFunc(b.MetadataChanges, comparePositions)
-	slices.SortStableFunc(b.Errors, worstFirst)
-	for i, period := range b.Errors {
-		if !period.explains(b.Errors[0]) {
-			period.rank = i
-		}
+	for _, incident := range h.Incidents {
+		incident.release()
+		sealed := lists.Map(incident.members, func(p *ErrorPeriod) lint.Set { return p.sealed })
+		incident.SealedEmpty = lint.Union(sealed...).Len()
 	}
+	slices.SortStableFunc(h.MetadataChanges, comparePositions)
 }
 
 func comparePositions(a, b Event) int { return cmp.Compare(a.Position(), b.Position()) }
@@ -130,12 +127,9 @@ func (e *Event) Position() Time { return cmp.Or(e.Time, e.position) }
 // addSample adds the next capture, as checked or as part of a gap.
 func (h *historian) addSample(sample *Sample) {
 	taken := sample.taken
-	if h.Captures.Misdated != "" {
-		taken = sample.recorded
-	}
 	h.Captures.Count++
 	h.historySpan = h.historySpan.including(taken.Earliest, taken.Latest)
-	reason := h.observe(sample, taken)
+	reason := h.observe(sample)
 	if reason == "" {
 		h.Captures.Checked++
 		h.Captures.Window = h.Captures.Window.including(taken.Earliest, taken.Latest)
@@ -153,47 +147,135 @@ func (h *historian) addSample(sample *Sample) {
 }
 
 // observe checks a capture and adds its events. It returns why the capture is a gap, or "".
-func (h *historian) observe(sample *Sample, taken Window) (gapReason string) {
+func (h *historian) observe(sample *Sample) (gapReason string) {
 	if sample.failure != "" {
 		return sample.failure
 	}
-	if sample.content == h.previousContent {
-		h.older = nil
-		h.previous.seenAt(taken)
-		return h.previous.state.Unchecked.Outcome().Reason
+	continuity := h.relate(sample)
+	if sample.content == h.repeatable {
+		h.latest.seenAt(sample.taken)
+		return h.latest.state.Unchecked.Outcome().Reason
 	}
+	h.repeatable = nil
 	result, err := h.series.Check(sample.source)
 	if err != nil {
 		return err.Error()
 	}
-	now := newObservation(result, taken)
-	diff := newStep(h.previous, now)
-	if diff.IsDiscontinuous() && !h.isRestored(sample, now) {
-		h.older = sample
-		const reason = "its metadata does not continue that of the capture before it"
-		return cmp.Or(now.state.Unchecked.Outcome().Reason, reason)
+	now := newObservation(result, sample.taken)
+	now.number = h.Captures.Count
+	now.continuity = continuity
+	now.state = now.state.WithTrimmed(h.trimmed)
+	h.trimmed = lint.Union(h.trimmed, now.state.TrimmedSegments())
+	if h.previous != nil && (pair{h.previous, now}).isModifiedOutside() {
+		h.Captures.ClockConflict = cmp.Or(h.Captures.ClockConflict, sample.name)
 	}
-	h.older = nil
-	h.rememberNames(result.Snapshot)
-	// The changes around an incomplete capture are found by comparing its complete neighbours.
-	if h.previous.isChecked() && !now.isChecked() {
-		h.addEvents(h.followErrors(diff, nil)...)
-		h.previousContent = nil
-		return now.state.Unchecked.Reason
+	h.addObservation(now)
+	if !continuity.IsOlder() {
+		h.repeatable = sample.content
 	}
-	changes := h.changesOf(diff)
-	errorEvents := h.followErrors(diff, changes)
-	h.addEvents(changes...)
-	h.addEvents(errorEvents...)
-	h.previous = now
-	h.previousContent = sample.content
 	return now.state.Unchecked.Outcome().Reason
 }
 
-// isRestored reports whether the cluster goes on from older metadata. One such capture may be a
-// stale export, so that takes a second one with higher versions.
-func (h *historian) isRestored(sample *Sample, now *observation) bool {
-	return now.isChecked() && h.older != nil && compareVersions(sample, h.older) > 0
+// relate returns how sample continues the series, and adds an event if its metadata is older.
+func (h *historian) relate(sample *Sample) statediff.Continuity {
+	stamp := sample.ownStamp()
+	continuity := h.lineage.Add(stamp)
+	older := &discontinuity{Continuity: continuity, capture: sample.name, when: sample.taken}
+	wasStale := h.latest != nil && slices.Equal(h.latest.continuity.OlderDocuments, continuity.OlderDocuments)
+	switch {
+	case continuity.Has(statediff.OlderInStore):
+		older.when = between(h.storedAt, sample.taken)
+		h.addDiscontinuity(older)
+		h.forgetLostHistory()
+	case continuity.Has(statediff.OlderInCache) && !wasStale:
+		h.addDiscontinuity(older)
+	}
+	isStored := stamp.Versions.Nodes > 0 && stamp.Versions.Logs > 0 && !stamp.AreNodesCached && !stamp.AreLogsCached
+	if isStored && !continuity.Has(statediff.OlderByOverlap) {
+		h.storedAt = sample.taken
+	}
+	return continuity
+}
+
+// forgetLostHistory prepares for the captures that follow a restore. They can reuse the indexes of
+// trimmed segments. They can also observe service, even if their versions never catch up.
+func (h *historian) forgetLostHistory() {
+	h.trimmed = lint.Set{}
+	for _, period := range h.open {
+		for i, sighting := range period.sightings {
+			if period.isAboutService && sighting.state.HasLiveState() {
+				unversioned := *sighting
+				unversioned.state = new(*sighting.state)
+				unversioned.state.Versions = statediff.Versions{}
+				period.sightings[i] = &unversioned
+			}
+		}
+	}
+}
+
+// addObservation adds the changes, the errors and the health of the next capture.
+func (h *historian) addObservation(now *observation) {
+	defer clear(h.steps)
+	// The changes around a stale or incomplete capture are found by comparing its neighbours.
+	isLessComplete := h.previous.isChecked() && !now.isChecked()
+	showsChanges := !now.isStale() && !isLessComplete
+	var changes []Event
+	if !now.isStale() {
+		h.rememberNames(now.Snapshot)
+	}
+	if showsChanges {
+		changes = h.changesUpTo(now)
+	}
+	errorEvents := h.followErrors(now, changes)
+	h.followIncident(ImpactOutage, now)
+	h.followIncident(ImpactData, now)
+	for _, period := range h.open {
+		if period.last == now {
+			period.outlastsIncident = period.incident != nil && period.incident.HasEnded()
+		}
+	}
+	foldEffects(errorEvents, changes)
+	h.addEvents(changes...)
+	h.addEvents(errorEvents...)
+
+	h.latest = now
+	if showsChanges {
+		h.previous = now
+	}
+	if now.isChecked() && !now.isStale() {
+		h.witnesses = append(slices.DeleteFunc(h.witnesses, now.hasSameEvidenceAs), now)
+		h.witnesses = slices.Delete(h.witnesses, 0, max(0, len(h.witnesses)-maxWitnesses))
+	}
+	if now.canEnd() && now.state.IsServing() && now.taken.isBounded() {
+		h.served = append(h.served, now.taken)
+	}
+}
+
+// maxWitnesses limits the captures that stay in memory to date the beginning of later errors.
+const maxWitnesses = 8
+
+// lastWitness returns the latest of the witnesses for which matches is true, or nil.
+func (h *historian) lastWitness(matches func(*observation) bool) *observation {
+	for _, witness := range slices.Backward(h.witnesses) {
+		if matches(witness) {
+			return witness
+		}
+	}
+	return nil
+}
+
+// lastFullCapture returns the last checked observation with live state, or nil.
+func (h *historian) lastFullCapture() *observation {
+	return h.lastWitness(func(o *observation) bool { return o.state.HasLiveState() })
+}
+
+// step is newStep with a cache.
+func (h *historian) step(before, after *observation) *step {
+	key := pair{before, after}
+	if h.steps[key] == nil {
+		h.steps[key] = newStep(before, after)
+	}
+	return h.steps[key]
 }
 
 func (h *historian) addEvents(events ...Event) {
@@ -246,12 +328,13 @@ func (t *Timeline) selectHistory(selection Selection) {
 	isOutside := func(w Window) bool { return !w.interval().overlaps(selected) }
 	nodes := slices.Concat(lists.Map(selection.Nodes, t.LookupNodes)...)
 	t.MetadataChanges = slices.DeleteFunc(t.MetadataChanges, func(e Event) bool {
-		isOtherNode := len(selection.Nodes) > 0 && e.Kind != kindGap && !slices.Contains(nodes, cluster.NodeID(e.Node))
+		isAboutSeries := e.Kind == kindGap || e.isDiscontinuity()
+		isOtherNode := len(selection.Nodes) > 0 && !isAboutSeries && !slices.Contains(nodes, cluster.NodeID(e.Node))
 		return isOutside(e.Window) || isOtherNode || selection.excludesPartitionsOf(e)
 	})
-	t.Errors = slices.DeleteFunc(t.Errors, func(p *ErrorPeriod) bool {
-		return isOutside(Window{p.Began.Earliest, p.Ended.Latest})
-	})
+	t.Errors = slices.DeleteFunc(t.Errors, func(p *ErrorPeriod) bool { return isOutside(p.possible()) })
+	t.Incidents = slices.DeleteFunc(t.Incidents, func(i *Incident) bool { return isOutside(i.possible()) })
+	t.discontinuities = slices.DeleteFunc(t.discontinuities, func(d *discontinuity) bool { return isOutside(d.when) })
 	t.Gaps = slices.DeleteFunc(t.Gaps, func(gap Gap) bool { return isOutside(gap.Window) })
 	t.isTimeSelected = selected != Interval{}
 	if t.historySpan == (Window{}) || isOutside(t.historySpan) {

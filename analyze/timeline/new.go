@@ -16,15 +16,15 @@ import (
 )
 
 // New reconstructs the timeline of one cluster from its server logs.
-func New(logs []*serverlog.Log) *Timeline { return newTimeline(logs, Series{}) }
+func New(logs []*serverlog.Log) *Timeline { return newTimeline(logs, Series{}, nil) }
 
 // newTimeline is like New, and adds the history of series, which must be of the same cluster.
-func newTimeline(logs []*serverlog.Log, series Series) *Timeline {
+func newTimeline(logs []*serverlog.Log, series Series, replacements []*discontinuity) *Timeline {
 	logs = serverlog.Merge(logs)
 	timeline := &Timeline{Nodes: []Node{}, Partitions: []Partition{}, unjoinedServers: serverlog.UnjoinedServers(logs)}
 	timeline.membersWithoutQuorum = serverlog.MembersWithoutQuorum(logs)
 	b := newBuilder(timeline, logs)
-	b.addHistory(series)
+	b.addHistory(series, replacements)
 	b.completeNodes()
 	b.findDowntimes()
 	b.findLogGaps()
@@ -36,7 +36,9 @@ func newTimeline(logs []*serverlog.Log, series Series) *Timeline {
 	timeline.Caveats = b.collectCaveats(logs)
 	timeline.Events = b.collectEvents()
 	slices.SortStableFunc(timeline.Events, compareStartTimes)
+	timeline.mergeSources()
 	timeline.annotateEffects()
+	timeline.rankHistory()
 	timeline.summarize()
 	return timeline
 }

@@ -92,7 +92,8 @@ const maxChangesShown = 20
 // shownEvents returns the events of the logs and of the captures in one list, and the number of
 // metadata changes that only showAll includes.
 func (t *Timeline) shownEvents(showAll bool) (events []Event, omitted int) {
-	changes := t.MetadataChanges
+	distinct := lists.Filter(t.MetadataChanges, func(e Event) bool { return !e.IsRepeated })
+	changes := distinct
 	limit := 0
 	if !showAll {
 		changes = t.notableChanges()
@@ -100,7 +101,7 @@ func (t *Timeline) shownEvents(showAll bool) (events []Event, omitted int) {
 	}
 	events = slices.Concat(t.CondensedEvents(limit), changes)
 	slices.SortStableFunc(events, comparePositions)
-	return events, len(t.MetadataChanges) - len(changes)
+	return events, len(distinct) - len(changes)
 }
 
 // notableChanges returns up to maxChangesShown events of the captures, in order, without details.
@@ -116,10 +117,10 @@ func (t *Timeline) notableChanges() []Event {
 	for _, period := range t.Errors {
 		hasError[period.Node] = period.Node != 0
 	}
-	rank := func(e *Event) int {
+	priority := func(e *Event) int {
 		switch {
 		case e.period != nil:
-			return e.period.rank
+			return e.period.order
 		case e.IsHarmful():
 			return 0
 		case hasError[e.Node]:
@@ -128,7 +129,7 @@ func (t *Timeline) notableChanges() []Event {
 		return math.MaxInt
 	}
 	slices.SortStableFunc(chosen, func(a, b int) int {
-		return cmp.Compare(rank(&t.MetadataChanges[a]), rank(&t.MetadataChanges[b]))
+		return cmp.Compare(priority(&t.MetadataChanges[a]), priority(&t.MetadataChanges[b]))
 	})
 	chosen = chosen[:min(len(chosen), maxChangesShown)]
 	slices.Sort(chosen)

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/lint"
+	"restate-lint/analyze/statediff"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/dated"
@@ -23,8 +23,6 @@ type Series struct {
 	// Check reads the capture with the given name, and runs the rules on it. It is never called for
 	// the names given to Sample.Repeat and UnreadableSample.
 	Check func(name string) (*analyze.Result, error)
-	// Rules are the rules that Check may run.
-	Rules []*lint.Rule
 }
 
 // A Sample is the place of one capture in a series.
@@ -33,13 +31,15 @@ type Sample struct {
 	name    string
 	pattern string // the name apart from its date; empty if it has no date
 	taken   Window
+	// mayBeLocal is true if taken is from a name without a time zone.
+	mayBeLocal bool
 }
 
 // A content describes what a capture contains. Captures with the same files share it.
 type content struct {
-	source        string // the name to pass to Series.Check
-	failure       string // why the capture cannot be used, or empty
-	cluster       identity
+	source        string          // the name to pass to Series.Check
+	failure       string          // why the capture cannot be used, or empty
+	stamp         statediff.Stamp // with the name source
 	versions      documentVersions
 	recorded      Window // when the capture itself says that it was taken
 	nodesModified Time
@@ -51,13 +51,14 @@ type content struct {
 func NewSample(capture *evidence.Capture) *Sample {
 	contents := &content{
 		source:        string(capture.Name),
-		cluster:       identity{float64(capture.Fingerprint()), strings.Clone(string(capture.ClusterName()))},
+		stamp:         statediff.StampOf(string(capture.Name), capture.Snapshot),
 		versions:      versionsOf(capture.Snapshot),
 		recorded:      exactly(timeOf(capture.Origin.CapturedAt)),
 		nodesModified: nodesModifiedAt(capture.Snapshot),
 	}
-	if contents.recorded.IsExact() && capture.Record != nil {
-		contents.recorded.Latest = max(contents.recorded.Latest, timeOf(capture.Record.FinishedAt))
+	contents.stamp.Name = strings.Clone(contents.stamp.Name) // the sample outlives the text of the capture
+	if contents.recorded.IsExact() {
+		contents.recorded.Latest = max(contents.recorded.Latest, timeOf(capture.Origin.FinishedAt))
 	}
 	for _, store := range capture.Stores {
 		if len(store.History) > 0 {
@@ -78,8 +79,16 @@ func (c *content) sample(name string) *Sample {
 	s := &Sample{content: c, name: name, pattern: parsed.Series, taken: c.recorded}
 	if isDated && c.recorded == (Window{}) {
 		s.taken = Window{timeOf(parsed.Time), timeOf(parsed.Time.Add(parsed.Precision - time.Second))}
+		s.mayBeLocal = !parsed.HasZone
 	}
 	return s
+}
+
+// ownStamp returns the stamp of the content under the name of the sample.
+func (s *Sample) ownStamp() statediff.Stamp {
+	stamp := s.stamp
+	stamp.Capture = s.name
+	return stamp
 }
 
 func (s *Sample) isDated() bool { return s.taken.Earliest != 0 }
@@ -118,13 +127,14 @@ func compareVersions(a, b *Sample) int {
 	)
 }
 
-// inOrder returns the samples of one cluster, oldest first. Those without a time are placed by the
-// versions of their documents.
+func compareSamples(a, b *Sample) int {
+	return cmp.Or(cmp.Compare(a.taken.Earliest, b.taken.Earliest), compareVersions(a, b), cmp.Compare(a.name, b.name))
+}
+
+// inOrder returns the samples of one cluster, oldest first. Those without a time, and those that
+// overlap in time, are placed by the versions of their documents.
 func inOrder(samples []*Sample) []*Sample {
-	sorted := slices.SortedFunc(slices.Values(samples), func(a, b *Sample) int {
-		byTime := cmp.Compare(a.taken.Earliest, b.taken.Earliest)
-		return cmp.Or(byTime, compareVersions(a, b), cmp.Compare(a.name, b.name))
-	})
+	sorted := slices.SortedFunc(slices.Values(samples), compareSamples)
 	undated := lists.Filter(sorted, func(s *Sample) bool { return !s.isDated() })
 	merged := make([]*Sample, 0, len(sorted))
 	for _, next := range sorted[len(undated):] {
@@ -134,20 +144,48 @@ func inOrder(samples []*Sample) []*Sample {
 		}
 		merged = append(merged, next)
 	}
-	return append(merged, undated...)
+	merged = append(merged, undated...)
+	for i := range merged {
+		for k := i; k > 0 && merged[k].wasReadBefore(merged[k-1]); k-- {
+			merged[k-1], merged[k] = merged[k], merged[k-1]
+		}
+	}
+	return merged
+}
+
+// wasReadBefore reports whether two captures overlap in time, and the versions show that s is the
+// earlier one.
+func (s *Sample) wasReadBefore(other *Sample) bool {
+	return statediff.Relate(other.ownStamp(), s.ownStamp()).Has(statediff.OlderByOverlap) &&
+		!statediff.Relate(s.ownStamp(), other.ownStamp()).IsOlder()
+}
+
+// withoutLocalTimes returns samples, which are in order, without the times of the names that have no
+// time zone. Those names still order their captures, but not in relation to the other dated ones.
+func withoutLocalTimes(samples []*Sample) []*Sample {
+	samples = lists.Map(samples, func(s *Sample) *Sample {
+		if s.mayBeLocal {
+			s = new(*s)
+			s.taken = Window{}
+		}
+		return s
+	})
+	if slices.ContainsFunc(samples, (*Sample).isDated) {
+		return inOrder(samples)
+	}
+	return samples
 }
 
 // maxExportDelay is how far the time in a name may be from the export, as when a job retries. It is
 // less than the offset of any time zone.
 const maxExportDelay = 10 * minute
 
-// findMisdated returns a sample whose name has a time that the metadata contradicts, or nil. That
-// happens if names are in local time. samples must be in order.
+// findMisdated returns a sample whose name has no time zone, and a time that modified_at
+// contradicts, or nil. That happens if names are in local time. samples must be in order.
 func findMisdated(samples []*Sample) *Sample {
 	var newest *Sample // the last with the highest version of the nodes
 	for _, sample := range samples {
-		isDatedByName := sample.isDated() && sample.recorded == Window{}
-		if !isDatedByName || sample.nodesModified == 0 {
+		if !sample.mayBeLocal || sample.nodesModified == 0 {
 			continue
 		}
 		if sample.nodesModified > sample.taken.Latest+maxExportDelay {

@@ -32,6 +32,8 @@ type Timeline struct {
 	MetadataChanges []Event `json:"metadata_changes,omitempty"`
 	// Captures describes the series of captures. It is zero without captures.
 	Captures CaptureSummary `json:"captures,omitzero"`
+	// Incidents are the outages and the risks to data that the captures show, the worst first.
+	Incidents []*Incident `json:"incidents,omitempty"`
 	// Errors are the errors that the rules found in the captures, the worst first.
 	Errors []*ErrorPeriod `json:"errors,omitempty"`
 	// Gaps are the captures that could not be checked, in order.
@@ -49,6 +51,13 @@ type Timeline struct {
 
 	historySpan    Window // of the captures and of their events
 	isTimeSelected bool   // Select has restricted the time
+	// served has the times of the captures that observed the cluster without an outage, in order.
+	served []Window
+	// discontinuities are the restores and the replacements of the cluster.
+	discontinuities []*discontinuity
+	newestErrors    int // the number of errors in the last checked capture
+	// newestReportsErrors is true if check reports errors in that capture, even outdated ones.
+	newestReportsErrors bool
 	// capturedNames has the names that each node had in the captures, the latest last.
 	capturedNames map[cluster.NodeID][]text.Untrusted
 }
@@ -97,7 +106,8 @@ type Event struct {
 	Description string `json:"description"`
 	// Partitions lists the affected partitions or logs. It is empty for events of a node.
 	Partitions []cluster.PartitionID `json:"partitions,omitempty"`
-	// Effect describes the impact on partitions. CausedOutage is true if some became unavailable.
+	// Effect describes the impact on partitions, or the errors that this one explains.
+	// CausedOutage is true if partitions became unavailable.
 	Effect       string `json:"effect,omitempty"`
 	CausedOutage bool   `json:"caused_outage,omitempty"`
 	// Count is the number of occurrences between Time and LastTime.
@@ -107,13 +117,17 @@ type Event struct {
 	Error string `json:"error,omitempty"`
 	// IsDetail is true for an event of the captures that is routine, or follows from another.
 	IsDetail bool `json:"detail,omitempty"`
+	// IsRepeated is true for a detail that another event states too. It is never printed.
+	IsRepeated bool `json:"repeated,omitempty"`
 
+	transition   transition   // of the node, in an event of the captures
 	isConclusion bool         // a change of health, which follows from other changes
 	position     Time         // where an event of the captures is sorted
 	period       *ErrorPeriod // the error that the event belongs to or came with, or nil
 
-	reason    serverlog.Reason // of the failure, if the event is an episode of log messages
-	nodeNames []string         // node names of all events merged into this one
+	capturedEffect string           // the errors that captures show for this event of the server logs
+	reason         serverlog.Reason // of the failure, if the event is an episode of log messages
+	nodeNames      []string         // node names of all events merged into this one
 }
 
 func (e Event) startTime() Time { return e.Time }
@@ -147,6 +161,8 @@ const (
 	kindErrorUndecided = "error-undecided"
 	kindSealedEmpty    = "sealed-empty"
 	kindGap            = "gap"
+	kindOlderMetadata  = "older-metadata"
+	kindOtherCluster   = "other-cluster"
 )
 
 // When returns the bounds of the time of the event.
@@ -154,7 +170,11 @@ func (e *Event) When() Window { return cmp.Or(e.Window, exactly(e.Time)) }
 
 // IsHarmful reports whether the event began an outage or an error, or may have lost records.
 func (e Event) IsHarmful() bool {
-	return e.CausedOutage || e.Kind == kindErrorBegan || e.Kind == kindSealedEmpty
+	return e.CausedOutage || e.Kind == kindErrorBegan || e.Kind == kindSealedEmpty || e.isDiscontinuity()
+}
+
+func (e *Event) isDiscontinuity() bool {
+	return e.Kind == kindOlderMetadata || e.Kind == kindOtherCluster
 }
 
 // routineKinds are the event kinds that occur in normal operation, in the order in which they are

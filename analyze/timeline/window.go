@@ -19,6 +19,37 @@ func (w Window) IsExact() bool { return w.Earliest != 0 && w.Earliest == w.Lates
 
 func (w Window) interval() Interval { return Interval{From: w.Earliest, To: w.Latest} }
 
+// isBounded reports whether both bounds are known.
+func (w Window) isBounded() bool { return w.Earliest != 0 && w.Latest != 0 }
+
+// length returns the time between the bounds. It is 0 unless both are known and in order.
+func (w Window) length() Time {
+	if !w.isBounded() {
+		return 0
+	}
+	return max(0, w.Latest-w.Earliest)
+}
+
+// contains reports whether the window allows the time at. Captures state their times in whole
+// seconds, so at may be less than a second outside.
+func (w Window) contains(at Time) bool {
+	return w.Earliest-second < at && at < w.interval().end()+second
+}
+
+// isWithin reports whether outer allows every time that w allows.
+func (w Window) isWithin(outer Window) bool {
+	return outer.contains(w.Earliest) && outer.contains(w.interval().end())
+}
+
+// between returns when something happened that a capture taken in after shows, and one taken in
+// before does not.
+func between(before, after Window) Window {
+	if after.Latest != 0 && after.Latest <= before.Earliest { // the clocks disagree, or are too coarse
+		return Window{Latest: after.Latest}
+	}
+	return Window{before.Earliest, after.Latest}
+}
+
 // including returns the smallest window that contains w and those of times that are known.
 func (w Window) including(times ...Time) Window {
 	for _, at := range times {

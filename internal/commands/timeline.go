@@ -16,7 +16,6 @@ import (
 	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/timeline"
 	"restate-lint/internal/lists"
-	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/dated"
 	"restate-lint/snapshots/load"
@@ -124,7 +123,7 @@ func (inv *invocation) readSeries(captures []load.Capture) (timeline.Series, err
 	isDistinct := func(capture load.Capture) bool { return distinct[capture.Name].Name != "" }
 	checker, err := inv.newCaptureChecker(lists.Filter(captures, isDistinct), cluster.Release{})
 	check := func(name string) (*analyze.Result, error) { return inv.checkSample(checker, distinct[name]) }
-	return timeline.Series{Samples: samples, Check: check, Rules: rules.All()}, err
+	return timeline.Series{Samples: samples, Check: check}, err
 }
 
 // unusableSamples returns a sample for each unusable input that may belong to a dated series of

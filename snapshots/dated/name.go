@@ -14,13 +14,15 @@ type Name struct {
 	Time   time.Time
 	// Precision is the smallest unit that the name states: a day, an hour, a minute or a second.
 	Precision time.Duration
+	// HasZone is true if the name states its time zone, as an offset or as "Z".
+	HasZone bool
 }
 
 // datePattern matches a date, with an optional time of day and time zone.
 var datePattern = regexp.MustCompile(
 	`(?P<year>(?:19|20)\d\d)[-_./]?(?P<month>0[1-9]|1[0-2])[-_./]?(?P<day>0[1-9]|[12]\d|3[01])` +
 		`(?:[-_./T ]?(?P<hour>[01]\d|2[0-3])(?:[-_.:]?(?P<minute>[0-5]\d)(?:[-_.:]?(?P<second>[0-5]\d)(?:\.\d+)?` +
-		`(?:(?P<zoneHour>[-+][01]\d):?(?P<zoneMinute>[0-5]\d))?)?)?Z?)?`)
+		`(?:(?P<zoneHour>[-+][01]\d):?(?P<zoneMinute>[0-5]\d))?)?)?(?P<utc>Z)?)?`)
 
 // Parse returns the series and the time of a capture name. A time without a zone is in UTC. Of
 // several dates, as in "2026-12-01/dump-20261201T120000Z", the last one counts. ok is false if name
@@ -53,5 +55,6 @@ func Parse(name string) (parsed Name, ok bool) {
 		Time: time.Date(number("year"), time.Month(number("month")), number("day"),
 			number("hour"), number("minute"), number("second"), 0, time.FixedZone("", offset)),
 		Precision: precision,
+		HasZone:   field("zoneHour") != "" || field("utc") != "",
 	}, true
 }

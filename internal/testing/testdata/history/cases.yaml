@@ -57,3 +57,93 @@
   says: ['Records may be lost: 3 segments were sealed as empty']
   json:
     'errors.#(rule=="nodeset-removed-node")#.sealed_empty': [3, 3]
+
+# Restate 1.8.1: N2 and N3 were killed at 07:22:21. The captures are minutes apart.
+- run: timeline mixed.tar.zst/logged-outage/captures mixed.tar.zst/logged-outage/logs.tar
+  exit: [0]
+  says: ['UTC All partitions were unavailable starting at 07:22:21']
+  never: ['went down|came back up|restarted']
+
+# Restate 1.8.1: logs 1 and 3 were trimmed beyond their snapshots. Then all nodes restarted.
+- run: diff mixed.tar.zst/trim-gap/before/prod.tar mixed.tar.zst/trim-gap/after/prod.tar
+  exit: [1]
+  never: ['→ no loss detected']
+  json:
+    'findings.#(rule=="trim-gap")#.kind': [undecided]
+
+# The same two captures.
+- run: timeline mixed.tar.zst/trim-gap
+  exit: [0]
+  json: {'errors.#.ending': [undecided], 'incidents.#.ending': [undecided]}
+
+# Restate 1.8.1: the only node restarted on an empty volume.
+- run: timeline mixed.tar.zst/replaced
+  exit: [0]
+  says: ['This is a new, empty cluster']
+  never: ['No error was found']
+
+# Restate 1.8.1: N1 was cut off, and then N3 was killed. The last capture has the cache of N1.
+- run: timeline mixed.tar.zst/stale-cache
+  exit: [0]
+  never: ['restored']
+  json: {'errors.#.rule': [node-dead, node-dead], 'incidents.0.impact': outage}
+
+# N3 had lost its log data, and N1 was down. Starting N1 ended the outage.
+- run: timeline mixed.tar.zst/recovered
+  exit: [0]
+  json:
+    'errors.#(ending=="resolved")#.rule': [partition-not-working, node-dead]
+
+# The metadata was restored from a backup at 00:22:04, and no partition served again.
+- run: timeline mixed.tar.zst/lasting-outage/exports mixed.tar.zst/lasting-outage/full
+  exit: [0]
+  says: ['UTC OUTAGE since']
+  json:
+    'errors.#(rule=="partition-not-working")#.ending': [ongoing]
+
+# N6 and N7 were removed too early at 23:58:40 and 23:59:06. Later the trim point passed their
+# segments, which stayed in the chains. Only the full capture shows that.
+- run: timeline mixed.tar.zst/trim-point
+  exit: [0]
+  says: ['UTC DATA AT RISK from a time between 23:58:34 and 23:58:41']
+  json: {'errors.#.ending': [downgraded, downgraded]}
+
+# That full capture, and the export after it.
+- run: diff mixed.tar.zst/trim-point/full/prod-20261231T000229Z.tar mixed.tar.zst/trim-point/exports/prod-20261231T000311Z
+  exit: [1]
+  json:
+    'findings.#(rule=="nodeset-removed-node")#.kind': [undecided, undecided]
+
+# Partition 0 had no leader for 3 s in a rolling restart. Later N6 was removed too early.
+- run: timeline mixed.tar.zst/failover
+  exit: [0]
+  says: ['UTC DATA AT RISK since [^.]*N6']
+
+# An early removal was repaired by 00:21:04. Since 00:21:58 no partition serves.
+- run: timeline mixed.tar.zst/repaired/exports mixed.tar.zst/repaired/logs
+  exit: [0]
+  says: ['UTC All partitions have been unavailable since 00:21:58']
+
+# N6 and N7 were removed too early. The segments of N6 were trimmed first.
+- run: timeline mixed.tar.zst/two-removals
+  exit: [0]
+  says: ['UTC DATA AT RISK [^.]*until a time between 00:02:04 and 00:02:25']
+
+# The metadata was restored from a backup.
+- run: timeline mixed.tar.zst/restore
+  exit: [0]
+  says: ['bifrost_config went back from version 351 to 347']
+  json: {gaps: null}
+
+# Restate 1.8.1: N3 was disabled at 23:53:48, by a restatectl whose clock was two hours ahead.
+- run: timeline mixed.tar.zst/wrong-clock
+  exit: [0]
+  says: ['modified_at in \S*b.tar lies outside']
+  never: ['01:53']
+  json: {'errors.0.began.earliest': '2026-12-30T23:53:42.000Z'}
+
+# Restate 1.8.1: the removed N3 was replaced by N4 with `metadata put`. N4 had none of the records.
+- run: timeline mixed.tar.zst/edited
+  exit: [0]
+  says: ['nodeset was edited in place']
+  json: {'errors.#.ending': [undecided]}

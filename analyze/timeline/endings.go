@@ -1,0 +1,120 @@
+package timeline
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/statediff"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+)
+
+// An Ending says whether and how an error ended.
+type Ending string
+
+// The values of Ending.
+const (
+	Ongoing     Ending = "ongoing"   // no later capture has the evidence that showed it
+	Undecided   Ending = "undecided" // no longer reported, but without evidence of a repair
+	Trimmed     Ending = "trimmed"
+	SealedEmpty Ending = "sealed-empty" // some segments were replaced, so records may be lost
+	Downgraded  Ending = "downgraded"   // still reported, as a warning or a note
+	Resolved    Ending = "resolved"     // in any other way
+)
+
+// addSealedSegments returns an event if further segments of the error were sealed as empty.
+func (p *ErrorPeriod) addSealedSegments(diff *step) []Event {
+	change := diff.change(p, statediff.FindingSealedEmpty)
+	if change == nil {
+		return nil
+	}
+	added := change.Affected.Without(p.sealed)
+	if added.IsZero() {
+		return nil
+	}
+	p.sealed = lint.Union(p.sealed, added)
+	p.SealedEmpty = p.sealed.Len()
+	e := p.newEvent(diff.window(), kindSealedEmpty, added.String()+" sealed as empty, not trimmed: records may be lost")
+	return []Event{e}
+}
+
+// end ends an error that now does not report, and returns its event, unless now cannot tell. changes
+// are as for followErrors.
+func (h *historian) end(period *ErrorPeriod, now *observation, changes []Event) []Event {
+	captures := pair{period.last, now}
+	doubts := lists.Map(period.sightings, func(o *observation) statediff.Doubt {
+		return h.step(o, now).doubtAboutEnd(period)
+	})
+	if !slices.Contains(doubts, statediff.NoDoubt) {
+		// It is no news that an export lacks what only full captures showed, or that an older one does.
+		isExpected := doubts[0] == statediff.DoubtContinuity ||
+			now.showsLessThan(period.sightings[0]) && !doubts[0].ConcealsAbsence()
+		if period.Ending == Ongoing && !isExpected {
+			period.Ending = Undecided
+			period.Resolution = doubts[0].Clause()
+			period.vanished = captures.window()
+		}
+		return nil
+	}
+	if period.Ending == Undecided {
+		changes = nil // the repair may lie in an earlier step
+	}
+	period.Ended = captures.findingsWindow()
+	period.setEnding(captures, changes)
+	period.release()
+	delete(h.open, period.Fingerprint)
+	h.hasEnded[period.Fingerprint] = true
+	return []Event{period.newEvent(period.Ended, kindErrorEnded, "error ended: "+period.Resolution)}
+}
+
+// setEnding sets Ending and Resolution of an error that has ended between two captures.
+func (p *ErrorPeriod) setEnding(captures pair, changes []Event) {
+	downgraded := captures.after.findingOf(p)
+	switch {
+	case p.SealedEmpty > 0:
+		p.Ending = SealedEmpty
+		p.Resolution = "no segment is affected any more, but not all were trimmed"
+	case captures.after.hasTrimmed(p.segments):
+		count := p.segments.Len()
+		p.Ending = Trimmed
+		last := wording.Plural(count, "the segment", "the last of "+wording.Count(count, "segment"))
+		p.Resolution = last + " was trimmed" +
+			wording.If(captures.before.hasOpen(p.segments),
+				", unless an open one was sealed as empty, which can lose records")
+	case downgraded != nil:
+		p.Ending = Downgraded
+		p.Resolution = fmt.Sprintf("now a %v (%s)", downgraded.Severity, downgraded.Title())
+	default:
+		p.Ending = Resolved
+		p.Resolution = "resolved" + wording.Parenthesize(strings.Join(p.claim(changes), "; "))
+	}
+}
+
+// doubtAboutEnd returns why the step is no evidence that the error of p has ended.
+func (s *step) doubtAboutEnd(p *ErrorPeriod) statediff.Doubt {
+	changes := s.findings[p.Fingerprint]
+	if len(changes) == 0 && s.after.findingOf(p) == nil { // no rule looked for it
+		return statediff.DoubtEvidence
+	}
+	return statediff.DoubtAboutError(changes)
+}
+
+// hasTrimmed reports whether there are segments, and all of them precede the start of their chains.
+func (o *observation) hasTrimmed(segments lint.Set) bool {
+	return !segments.IsZero() && lists.All(segments.Ranges, func(r lint.Range) bool {
+		log := o.state.Chains[r.Log]
+		return log != nil && log.Head() != nil && uint32(log.Head().Index) > r.Last
+	})
+}
+
+// hasOpen reports whether one of segments is open and has an absent member.
+func (o *observation) hasOpen(segments lint.Set) bool {
+	for id := range o.state.OpenSegments {
+		if hasSegment(segments, id) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,250 @@
+package timeline_test
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/tidwall/gjson"
+	"pgregory.net/rapid"
+
+	"restate-lint/analyze/page"
+	"restate-lint/analyze/timeline"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/testing/property"
+	"restate-lint/internal/testing/testpath"
+)
+
+// Indexes into the result of earlyRemoval: the last export in each state of N4.
+const (
+	lastReadOnly = 4
+	lastDisabled = 6
+	lastRemoved  = 8
+	lastTrimmed  = 10
+)
+
+const removedRule = "nodeset-removed-node"
+
+// earlyRemoval returns the periodic exports of a premature removal and its repair.
+func earlyRemoval(t *testing.T) []capture {
+	return readCaptures(t, testpath.Captures("history/early-removal.tar.gz"))
+}
+
+func printedText(tl *timeline.Timeline, showAll bool) string {
+	return page.Options{ShowAll: showAll}.Render(timeline.Printable("test", []*timeline.Timeline{tl}))
+}
+
+// withNodesValue returns an export with another number in its nodes configuration.
+func withNodesValue(t *testing.T, c capture, key, value string) capture {
+	return export(t, regexp.MustCompile(`"`+key+`": \d+`).ReplaceAllString(c.nodes, `"`+key+`": `+value), c.logs)
+}
+
+// commandOf returns the command of earlyRemoval that caused an event, or "" if Restate made the
+// change in its own time.
+func commandOf(event timeline.Event) string {
+	switch event.Kind {
+	case "storage-state-changed":
+		_, state, _ := strings.Cut(event.Description, "→ ")
+		return state
+	case "error-began":
+		return "disabled"
+	case "error-ended":
+		return "trimmed"
+	case "removed", "joined":
+		return event.Kind
+	}
+	return ""
+}
+
+func TestTimeline_TimesContainTheTruthForAnySubset(t *testing.T) {
+	exports, commands := earlyRemoval(t), readCommands(t, "early-removal")
+	property.Check(t, func(r *rapid.T) {
+		subset := rapid.SliceOfNDistinct(rapid.IntRange(0, len(exports)-1), 2, -1, rapid.ID).Draw(r, "subset")
+		// A name has the time to the second, the minute or the day, or has none.
+		length := rapid.SampledFrom([]int{21, 21, 18, 13, 4}).Draw(r, "length of names")
+		var captures []capture
+		for position, i := range subset {
+			captures = append(captures, exports[i].named(fmt.Sprintf("%s-%c", exports[i].name[:length], 'a'+position)))
+		}
+		tl := timelinesOf(nil, captures...)[0]
+		printed := printedText(tl, false)
+		for _, event := range tl.MetadataChanges {
+			if commandOf(event) == "" && event.IsDetail {
+				continue
+			}
+			if truth := commands[commandOf(event)]; !allows(event.Window, truth) {
+				r.Errorf("the true time is %v: %+v", truth, event)
+			}
+			for _, bound := range []timeline.Time{event.Window.Earliest, event.Window.Latest} {
+				row := bound.UTC().Format(time.TimeOnly) + ".*" + regexp.QuoteMeta(event.Description[:10])
+				if bound != 0 && !regexp.MustCompile(row).MatchString(printed) {
+					r.Errorf("no %q in\n%s", row, printed)
+				}
+			}
+		}
+		var want []timeline.Ending
+		if slices.ContainsFunc(subset, func(i int) bool { return i > lastReadOnly && i <= lastRemoved }) {
+			want = []timeline.Ending{timeline.Ongoing}
+			if slices.Max(subset) > lastRemoved {
+				want[0] = timeline.Trimmed
+			}
+		}
+		got := lists.Map(tl.Errors, func(p *timeline.ErrorPeriod) timeline.Ending { return p.Ending })
+		if !slices.Equal(got, want) {
+			r.Errorf("the errors are %q, want %q:\n%s", got, want, printed)
+		}
+	})
+}
+
+type series = []capture
+
+// A seriesTest has captures for everyMinute, and what periodsOf or eventsOf return for each subject.
+type seriesTest struct {
+	name     string
+	captures series
+	want     answers
+}
+
+type answers map[string]string
+
+func (want answers) assert(t *testing.T, tl *timeline.Timeline, layout string) {
+	t.Helper()
+	for subject, value := range want {
+		got := periodsOf(tl, subject, layout) + eventsOf(tl, subject, layout)
+		if subject == "headline" { // value is its beginning
+			got = tl.Headline[:min(len(value), len(tl.Headline))]
+		}
+		if got != value {
+			t.Errorf("%s: got %q, want %q", subject, got, value)
+		}
+	}
+}
+
+func runSeries(t *testing.T, tests []seriesTest) {
+	t.Helper()
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) { test.want.assert(t, everyMinute(test.captures...), minutes) })
+	}
+}
+
+func TestTimeline_FollowsAnErrorThroughOddSeries(t *testing.T) {
+	exports := earlyRemoval(t)
+	readOnly, disabled := exports[lastReadOnly], exports[lastDisabled]
+	removed, trimmed := exports[lastRemoved], exports[lastTrimmed]
+	returned := withNodesValue(t, readOnly, "version", "99")
+	other := withNodesValue(t, trimmed, "cluster_fingerprint", "7")
+	onlyNodes := export(t, trimmed.nodes, "")
+	featureless := export(t, strings.Replace(readOnly.nodes, `"controlled-idempotent-sharding"`, "", 1), readOnly.logs)
+	lost, stillLost := withNodesValue(t, featureless, "version", "97"), withNodesValue(t, featureless, "version", "98")
+	const risk, features, older = "data-at-risk", "cluster-features-lost", "older-metadata"
+	runSeries(t, []seriesTest{
+		{"repaired", series{readOnly, readOnly, removed, removed, trimmed},
+			answers{removedRule: "1-2 trimmed 3-4", risk: "1-2 resolved 3-4", "error-ended": "3-4", "gap": ""}},
+		{"healthy", series{readOnly, trimmed}, answers{risk: "", "headline": "No error was found in 2"}},
+		{"healthy, with a gap", series{readOnly, {}}, answers{"headline": "No error was found, but only 1 of 2"}},
+		{"nothing checked", series{onlyNodes, onlyNodes}, answers{"headline": "Unknown", "gap": "0-1"}},
+		{"truncated", series{removed, export(t, trimmed.nodes, trimmed.logs[:400])},
+			answers{removedRule: "-0 ongoing", risk: "-0 ongoing", "gap": "1", "error-began": "-0"}},
+		{"only nodes", series{readOnly, onlyNodes, removed}, answers{removedRule: "0-2 ongoing", "removed": "0-2"}},
+		{"gap within", series{disabled, {}, {}, removed, trimmed}, answers{removedRule: "-0 trimmed 3-4", "gap": "1-2"}},
+		{"gap, then end", series{removed, {}, trimmed}, answers{removedRule: "-0 trimmed 0-2"}},
+		{"older and healthy", series{removed, readOnly},
+			answers{removedRule: "-0 ongoing", risk: "-0 ongoing", older: "0-1", "gap": "", "joined": ""}},
+		{"older twice", series{removed, readOnly, readOnly},
+			answers{removedRule: "-0 ongoing", risk: "-0 undecided", older: "0-1"}},
+		{"older and faulty", series{removed, trimmed, removed, trimmed},
+			answers{removedRule: "1-2 trimmed 2-3, -0 trimmed 0-1", older: "1-2"}},
+		{"restored", series{trimmed, trimmed, onlyNodes, readOnly}, answers{older: "1-3", "headline": "OLDER METADATA"}},
+		{"restored, then faulty", series{trimmed, readOnly, disabled},
+			answers{removedRule: "1-2 ongoing", "headline": "DATA AT RISK since"}},
+		{"other cluster", series{removed, other}, answers{removedRule: "-0 ongoing", "other-cluster": "0-1"}},
+		{"replaced after a repair", series{removed, trimmed, other, other},
+			answers{"other-cluster": "1-2", "headline": "ANOTHER CLUSTER"}},
+		{"one stray export", series{readOnly, other, readOnly}, answers{"other-cluster": "0-1", "headline": "No error"}},
+		{"id returns", series{removed, returned},
+			answers{removedRule: "-0 undecided", risk: "-0 undecided", "error-undecided": "0-1"}},
+		{"id returns, and trim", series{removed, returned, export(t, returned.nodes, trimmed.logs)},
+			answers{removedRule: "-0 trimmed 0-2", risk: "-0 resolved 0-2"}},
+		{"id returns, and leaves", series{removed, returned, withNodesValue(t, removed, "version", "100")},
+			answers{removedRule: "-0 ongoing", risk: "-0 ongoing", "error-undecided": ""}},
+		{"enabled again", series{disabled, returned}, answers{removedRule: "-0 resolved 0-1"}},
+		{"features stay lost", series{readOnly, lost, stillLost}, answers{features: "0-1 ongoing", "headline": "ERROR since"}},
+		{"features return", series{readOnly, lost, returned}, answers{features: "0-1 undecided"}},
+	})
+}
+
+// N4 was disabled at 10:15:40, which raised the version by one.
+func TestTimeline_ModifiedAtOnlyNarrows(t *testing.T) {
+	exports := earlyRemoval(t)
+	readOnly, disabled := exports[lastReadOnly], exports[lastDisabled]
+	patched := withNodesValue(t, disabled, "modified_at", gjson.Get(readOnly.nodes, "modified_at").Raw)
+	twoChanges := withNodesValue(t, disabled, "version", "99")
+	const day = "prod-20261230T"
+	for _, test := range []struct {
+		name, first, second string
+		after               capture
+		want                string
+		hasConflict         bool
+	}{
+		{"within", day + "101530Z", day + "101550Z", disabled, "15:40", false},
+		{"in the last second", day + "101530Z", day + "101540Z", disabled, "15:40", false},
+		{"clock ahead", day + "101530Z", day + "101538Z", disabled, "15:30-15:38", true},
+		{"clock behind", day + "101543Z", day + "101550Z", disabled, "15:43-15:50", true},
+		{"clock hours ahead", day + "081530Z", day + "081550Z", disabled, "15:30-15:50", true},
+		{"known offset", day + "121530+0200", day + "121550+0200", disabled, "15:40", false},
+		{"no zone, nearly right", day + "101543", day + "101550", disabled, "15:43-15:50", true},
+		{"no zone, hours off", day + "081530", day + "081550", disabled, "15:40", false},
+		{"patched by hand", day + "101530Z", day + "101550Z", patched, "15:30-15:50", false},
+		{"two changes", day + "101530Z", day + "101550Z", twoChanges, "15:30-15:50", false},
+		{"two changes, undated", day + "101530Z", "prod", twoChanges, "15:30-15:40", false},
+	} {
+		tl := timelinesOf(nil, readOnly.named(test.first), test.after.named(test.second))[0]
+		remarks := strings.Count(printedText(tl, false), "modified_at")
+		if got := eventsOf(tl, "error-began", seconds); got != test.want || (remarks == 1) != test.hasConflict {
+			t.Errorf("%s: began at %s with %d remarks, want %s", test.name, got, remarks, test.want)
+		}
+	}
+}
+
+func TestTimeline_NamesInLocalTimeDateNothing(t *testing.T) {
+	exports := earlyRemoval(t)
+	for _, hour := range []string{"08", "12"} {
+		toLocal := strings.NewReplacer("T10", "T"+hour, "Z", "")
+		local := lists.Map(exports, func(c capture) capture { return c.named(toLocal.Replace(c.name)) })
+		for _, captures := range []series{local, append(series{exports[lastDisabled]}, local...)} {
+			tl := timelinesOf(nil, captures...)[0]
+			printed := printedText(tl, true)
+			if strings.Contains(printed, " "+hour+":") || tl.Captures.Misdated == "" || len(tl.Errors) != 1 {
+				t.Errorf("the names with the hour %s were believed:\n%s", hour, printed)
+			}
+		}
+	}
+}
+
+func TestSelect_KeepsTheHistoryOfThatTime(t *testing.T) {
+	exports := earlyRemoval(t)
+	readOnly, removed, trimmed := exports[lastReadOnly], exports[lastRemoved], exports[lastTrimmed]
+	at := func(minute int) timeline.Time {
+		return timeline.Time(time.Date(2027, 6, 1, 12, minute, 30, 0, time.UTC).UnixNano())
+	}
+	for name, test := range map[string]struct {
+		timeline.Selection
+		want answers
+	}{
+		"before": {timeline.Selection{Until: at(0)}, answers{"headline": "The checked captures show no", "removed": ""}},
+		"during": {timeline.Selection{Since: at(2), Until: at(2)}, answers{"headline": "DATA AT RISK", "removed": ""}},
+		"after":  {timeline.Selection{Since: at(3)}, answers{"headline": "OLDER METADATA", removedRule: ""}},
+		"beyond": {timeline.Selection{Since: at(9)}, answers{"headline": "Unknown"}},
+		"N4":     {timeline.Selection{Nodes: []string{"restate-3"}}, answers{"removed": "1-2"}},
+		"N1":     {timeline.Selection{Nodes: []string{"N1"}}, answers{"removed": "", "older-metadata": "3-4"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			tl := everyMinute(readOnly, readOnly, removed, trimmed, readOnly)
+			tl.Select(test.Selection)
+			test.want.assert(t, tl, minutes)
+		})
+	}
+}

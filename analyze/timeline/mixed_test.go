@@ -1,0 +1,273 @@
+package timeline_test
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/timeline"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/testing/property"
+	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testincident"
+	"restate-lint/internal/testing/testoutput"
+	"restate-lint/internal/testing/testpath"
+	"restate-lint/rules"
+	"restate-lint/snapshots/evidence/serverlog"
+)
+
+// A recording has all the evidence of the incident that two-outages.tsv describes.
+type recording struct {
+	exports, full series
+	logs          []testincident.File
+	commands      map[string]timeline.Window
+}
+
+func TestTimeline_RecordedIncident(t *testing.T) {
+	dir := testcapture.Extract(t, testpath.Captures("history/two-outages.tar.zst"))
+	rec := recording{
+		readCaptures(t, dir+"/exports"), readCaptures(t, dir+"/full"),
+		testincident.ReadFiles(t, dir+"/logs"), readCommands(t, "two-outages"),
+	}
+	t.Run("any subset is true", rec.testAnySubsetIsTrue)
+	t.Run("captures that cannot tell", rec.testCapturesThatCannotTell)
+	t.Run("exports and full captures", rec.testExportsAndFullCaptures)
+	t.Run("which capture ends an error", rec.testWhichCaptureEndsAnError)
+	t.Run("each event once", rec.testEachEventOnce)
+}
+
+// after returns the first of captures that was taken after a step.
+func (rec recording) after(step string, captures series) capture {
+	name := rec.commands[step].Latest.UTC().Format("prod-20060102T150405Z")
+	return captures[slices.IndexFunc(captures, func(c capture) bool { return c.name > name })]
+}
+
+func parseAll(t *testing.T, files []testincident.File) []*serverlog.Log {
+	return slices.Concat(lists.Map(files, func(f testincident.File) []*serverlog.Log { return f.Parse(t) })...)
+}
+
+// drawSubset returns none, few, about half or all of items.
+func drawSubset[T any](r *rapid.T, items []T) []T {
+	quarters := rapid.SampledFrom([]int{2, 1, 4, 0}).Draw(r, "quarters")
+	return lists.Filter(items, func(T) bool { return rapid.IntRange(0, 3).Draw(r, "lot") < quarters })
+}
+
+// The steps at which each fault began and ended. Its second period lasts.
+var (
+	trueRisk   = [3]string{"disabled", "enabled", "disabled-again"}
+	trueOutage = [3]string{"killed", "started", "killed-again"}
+)
+
+// stepsOfEvents has the steps that can have caused an event, by a part of its title.
+var stepsOfEvents = map[string][]string{
+	"→ read-only": {"read-only", "enabled"}, "→ disabled": {"disabled", "disabled-again"},
+	"removed from": {"removed"}, "shut down": {"stopped"}, "came back": {"started"}, "started": {"started"},
+	"went down": {"killed", "killed-again"}, "crashed": {"killed", "killed-again"},
+	"unreachable": {"killed", "killed-again"}, "no spare": {"started"}, "sealed as empty": {"started"},
+}
+
+func (rec recording) allowsAny(w timeline.Window, steps ...string) bool {
+	return slices.ContainsFunc(steps, func(step string) bool { return allows(w, rec.commands[step]) })
+}
+
+func (rec recording) isTruePeriod(p timeline.Period) bool {
+	steps := trueOutage
+	if p.Impact == timeline.ImpactData {
+		steps = trueRisk
+	}
+	if !p.HasEnded() {
+		return rec.allowsAny(p.Began, steps[0], steps[2])
+	}
+	lasts := p.LastSeen > rec.commands[steps[2]].Earliest
+	return !lasts && rec.allowsAny(p.Began, steps[0]) && rec.allowsAny(p.Ended, steps[1])
+}
+
+func (rec recording) isTrueEvent(e timeline.Event) bool {
+	if e.Error != "" && e.Kind != "sealed-empty" { // it has the times of its period
+		return true
+	}
+	for words, steps := range lists.SortedEntries(stepsOfEvents) {
+		if strings.Contains(e.Title, words) {
+			return rec.allowsAny(e.When(), steps...)
+		}
+	}
+	return e.IsDetail || e.Kind == "new-segment" || e.Kind == "leader-changed" // Restate's own doing
+}
+
+func (rec recording) testAnySubsetIsTrue(t *testing.T) {
+	property.Check(t, func(r *rapid.T) {
+		captures := slices.Concat(drawSubset(r, rec.exports), drawSubset(r, rec.full))
+		for _, tl := range timelinesOf(parseAll(t, drawSubset(r, rec.logs)), captures...) {
+			periods := lists.Map(tl.Incidents, func(i *timeline.Incident) timeline.Period { return i.Period })
+			for _, p := range tl.Errors {
+				periods = append(periods, p.Period)
+			}
+			for _, p := range periods {
+				if !rec.isTruePeriod(p) {
+					r.Fatalf("%s is false: %s\n%s", formatPeriod(p, seconds), p.Title, printedText(tl, true))
+				}
+			}
+			for _, e := range slices.Concat(tl.Events, tl.MetadataChanges) {
+				if !rec.isTrueEvent(e) {
+					r.Fatalf("%q is false:\n%s", e.Title, printedText(tl, true))
+				}
+			}
+			lasting := rec.after("disabled-again", rec.exports).name
+			showsLastingFault := slices.ContainsFunc(captures, func(c capture) bool { return c.name >= lasting })
+			if showsLastingFault && !strings.Contains(tl.Headline+tl.Cause, " since ") {
+				r.Fatalf("the summary omits what lasts:\n%s", printedText(tl, true))
+			}
+		}
+	})
+}
+
+// An export cannot tell about an outage, and a damaged export about anything.
+func (rec recording) testCapturesThatCannotTell(t *testing.T) {
+	damaged := lists.Map(rec.exports, func(c capture) capture {
+		return export(t, c.nodes, c.logs[:50]).named(c.name + "-damaged")
+	})
+	property.Check(t, func(r *rapid.T) {
+		base := slices.Concat(rec.exports[:2], drawSubset(r, rec.exports[2:]), drawSubset(r, rec.full))
+		subjects := []string{"outage", "node-dead", "log-not-writable", "partition-not-working", "drain-incomplete"}
+		added := rapid.IntRange(0, len(damaged)-1).Draw(r, "added")
+		extra := rec.exports[added].named(rec.exports[added].name + "-again")
+		if rapid.Bool().Draw(r, "is damaged") {
+			extra, subjects = damaged[added], append(subjects, "data-at-risk", removedRule)
+		}
+		without, with := timelinesOf(nil, base...)[0], timelinesOf(nil, append(base, extra)...)[0]
+		for _, subject := range subjects {
+			if was, is := periodsOf(without, subject, seconds), periodsOf(with, subject, seconds); was != is {
+				r.Fatalf("%s changes %s from %q to %q", extra.name, subject, was, is)
+			}
+		}
+	})
+}
+
+func (rec recording) testExportsAndFullCaptures(t *testing.T) {
+	exported := func(step string) capture { return rec.after(step, rec.exports) }
+	full := func(step string) capture { return rec.after(step, rec.full) }
+	up, down, back, quiet := full("enabled"), full("killed"), full("started"), exported("killed")
+	both := func(incident, rule, period string) answers { return answers{incident: period, rule: period} }
+	outage := func(period string) answers { return both("outage", "log-not-writable", period) }
+	risk := func(period string) answers { return both("data-at-risk", removedRule, period) }
+	runSeries(t, []seriesTest{
+		{"outage", series{up, down, back}, outage("0-1 resolved 1-2")},
+		{"exports around it", series{up, quiet, down, quiet, back}, outage("0-2 resolved 2-4")},
+		{"export within", series{up, down, quiet, down}, outage("0-1 ongoing")},
+		{"only exports around it", series{quiet, down, exported("started")}, outage("-1 ongoing")},
+		{"second outage", series{down, back, full("killed-again")}, outage("1-2 ongoing, -0 resolved 0-1")},
+		{"service with older metadata", series{full("killed-again"), up}, outage("-0 ongoing")},
+		{"service after a restore", series{full("killed-again"), up, up}, outage("-0 resolved 0-2")},
+		{"risk after a restore", series{full("killed-again"), up, up}, answers{removedRule: "-0 ongoing"}},
+		{"exports date a risk", series{exported("read-only"), full("disabled"), exported("enabled")},
+			risk("0-1 resolved 1-2")},
+		{"risk returns", series{exported("disabled"), up, exported("disabled-again")},
+			risk("1-2 ongoing, -0 resolved 0-1")},
+		{"risk outlasts an outage", series{down, full("removed")}, answers{"headline": "DATA AT RISK since"}},
+		{"outage and risk last", series{full("removed"), full("killed-again")}, answers{"headline": "OUTAGE since"}},
+		{"longer risk", series{full("disabled"), full("disabled"), down, back}, answers{"headline": "DATA AT RISK from"}},
+		{"longer outage", series{full("disabled"), down, down, back}, answers{"headline": "OUTAGE from"}},
+		{"change seen twice", series{back, exported("removed"), full("removed")}, answers{"removed": "0-1"}},
+	})
+	// The full capture began at 57:30, and read its documents after the export.
+	during := exported("disabled").named("prod-20261231T015731Z")
+	tl := timelinesOf(nil, up, during)[0]
+	if eventsOf(tl, "older-metadata", seconds) != "" || !tl.Errors[0].HasEnded() {
+		t.Errorf("an export during a full capture counts as the later one:\n%s", printedText(tl, true))
+	}
+}
+
+// withError returns c with a further error about the logs 0 to last.
+func (c capture) withError(rule string, last uint32) capture {
+	f := lint.Finding{Rule: rule, Fingerprint: rule + "@logs", Title: "Logs are faulty"}
+	f.SetAffected(lint.NewSet(lint.LogUnit, lint.Range{Last: last, Severity: lint.Error}))
+	c.Result = new(*c.Result)
+	c.Findings = append(slices.Clone(c.Findings), f)
+	return c
+}
+
+func (rec recording) testWhichCaptureEndsAnError(t *testing.T) {
+	const rule = "log-not-writable"
+	exported, full := rec.after("enabled", rec.exports), rec.after("enabled", rec.full)
+	oneLog := exported.withError(rule, 0)
+	later := rec.after("started", rec.exports).withError(rule, 0)
+	atRisk := rec.after("disabled", rec.exports)
+	suppressed := atRisk
+	suppressAll := func(*lint.Finding) *lint.Suppression { return &lint.Suppression{Reason: "known"} }
+	suppressed.Result = diagnosis.Check(atRisk.Capture, rules.All(), analyze.Options{Suppress: suppressAll})
+	runSeries(t, []seriesTest{
+		{"exports", series{oneLog, exported}, answers{rule: "-0 resolved 0-1"}},
+		{"a full capture agrees", series{oneLog, full.withError(rule, 0), exported}, answers{rule: "-0 resolved 1-2"}},
+		{"an export agrees", series{full.withError(rule, 0), oneLog, exported}, answers{rule: "-0 resolved 1-2"}},
+		{"a full capture shows more", series{oneLog, full.withError(rule, 1), exported}, answers{rule: "-0 ongoing"}},
+		{"an export shows a part", series{full.withError(rule, 1), oneLog, exported}, answers{rule: "-0 ongoing"}},
+		{"refuted by a full capture", series{oneLog, full, oneLog}, answers{rule: "-0 resolved 0-1"}},
+		{"again in newer metadata", series{oneLog, full, later}, answers{rule: "1-2 ongoing, -0 resolved 0-1"}},
+		{"suppressed", series{suppressed, exported}, answers{"headline": "DATA AT RISK (suppressed)"}},
+		{"suppressed later", series{atRisk, suppressed}, answers{"headline": "DATA AT RISK since"}},
+	})
+}
+
+func (rec recording) testEachEventOnce(t *testing.T) {
+	captures := series{
+		rec.after("enabled", rec.full), rec.after("killed", rec.exports), rec.after("killed", rec.full),
+		rec.after("started", rec.exports), rec.after("started", rec.full),
+	}
+	alone, withLogs := timelinesOf(nil, captures...)[0], timelinesOf(parseAll(t, rec.logs), captures...)[0]
+	if want := timeline.New(parseAll(t, rec.logs)).Headline; withLogs.Headline != want {
+		t.Errorf("the captures change the headline %q to %q", want, withLogs.Headline)
+	}
+	answers{"outage": "57:37 resolved 58:06"}.assert(t, withLogs, seconds)
+	twoOutages := timelinesOf(parseAll(t, rec.logs), rec.after("killed", rec.full), rec.after("killed-again", rec.full))
+	answers{"outage": "58:06-58:53 ongoing"}.assert(t, twoOutages[0], seconds)
+	everything := timelinesOf(parseAll(t, rec.logs), slices.Concat(rec.exports, rec.full)...)[0]
+	printed := lists.Map([]*timeline.Timeline{alone, withLogs, everything}, func(tl *timeline.Timeline) string {
+		return printedText(tl, false)
+	})
+	testoutput.AssertGolden(t, "two-outages.txt", []byte(strings.Join(printed, "\n")))
+}
+
+// history/cases.yaml says what was true of each series.
+func TestTimeline_RealSeries(t *testing.T) {
+	dir := testcapture.Extract(t, testpath.Captures("history/mixed.tar.zst"))
+	schema := testoutput.LoadSchema(t, "timeline.schema.json")
+	const risk, aboutN6 = "data-at-risk", removedRule + "@node/N6"
+	var printed []string
+	for name, want := range lists.SortedEntries(map[string]answers{
+		"edited":         {removedRule: "53:46-54:02 undecided", risk: "53:46-54:02 undecided"},
+		"lasting-outage": {"outage": "21:55-22:13 ongoing", "older-metadata": "21:55-22:13"},
+		"recovered":      {"outage": "-20:15 resolved 20:11-20:44", "log-server-data-loss": "-20:15 ongoing"},
+		"replaced":       {"other-cluster": "44:45-44:56", "headline": "ANOTHER CLUSTER"},
+		"stale-cache":    {"outage": "38:54-40:49 ongoing", "older-metadata": "40:49", "gap": ""},
+		"trim-point":     {aboutN6: "58:34-58:41 downgraded 02:10-02:35", risk: "58:34-58:41 resolved 02:10-02:35"},
+		"two-removals":   {aboutN6: "58:23-58:59 downgraded 00:26-01:44", risk: "58:23-58:59 resolved 02:04-02:25"},
+	}) {
+		tl := timelinesOf(nil, readCaptures(t, dir+"/"+name)...)[0]
+		printed = append(printed, printedText(tl, false))
+		t.Run(name, func(t *testing.T) {
+			want.assert(t, tl, seconds)
+			report, err := json.Marshal(timeline.NewReport("test", tl))
+			if err != nil {
+				t.Fatal(err)
+			}
+			testoutput.AssertValidJSON(t, schema, report)
+		})
+	}
+	testoutput.AssertGolden(t, "mixed.txt", []byte(strings.Join(printed, "\n")))
+}
+
+// N2 alone sealed three segments as empty, of which N3 and N4 were absent members.
+func TestTimeline_CountsEachEmptySegmentOnce(t *testing.T) {
+	captures := readCaptures(t, testpath.Captures("history/sealed-empty"))
+	after, before := captures[0], captures[1]
+	tl := everyMinute(before, after, after)
+	if got := tl.Incidents[0].SealedEmpty; got != 3 || strings.Contains(eventsOf(tl, "sealed-empty", minutes), "2") {
+		t.Errorf("the worst incident has %d empty segments:\n%s", got, printedText(tl, true))
+	}
+}
