@@ -179,6 +179,10 @@ func (replay *replayer) applyBucketEntry(key, value []byte, _ uint32) {
 	const keyField, valueField = 1, 5
 	keyValue := wire.Protobuf(value)
 	switch {
+	case len(value) == 0 && !isTombstone:
+		// `etcdutl snapshot restore --bump-revision` raises the revision by adding an empty entry,
+		// which survives compaction and defragmentation (observed with etcd 3.7.5).
+		replay.revision = revision
 	case keyValue.Err() != nil:
 		replay.addReadError(0, fmt.Errorf("the value of revision %d: %w", revision, keyValue.Err()))
 	case keyValue.Bytes(keyField) == nil:

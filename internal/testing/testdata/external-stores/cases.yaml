@@ -136,3 +136,8 @@
   exit: [1]
   says: ['metadata store is older', 'version 8, not 11']
   never: ['(?m)^AVAILABLE(: The cluster tolerates| on its only node)']
+
+# A healthy cluster. Its etcd 3.7.5 was once restored with --bump-revision, which leaves an empty record.
+- run: check etcd-bumped-revision.db.gz
+  exit: [0]
+  never: [capture-damaged]
