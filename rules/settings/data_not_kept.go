@@ -65,12 +65,16 @@ func checkDataVolume(pass *diagnosis.Pass, config *serverconfig.Server) {
 		finding.Pos = config.Pos("base-dir")
 		baseDir, _ := config.Get("base-dir").(string)
 		directory := text.Untrusted(path.Join("/", cmp.Or(baseDir, "restate-data")))
-		finding.Actions = advice.New(actions.EditConfiguration, "Mount a volume at the data directory, {}.", directory)
+		finding.Actions = advice.New(actions.EditConfiguration,
+			"If the server already has data, first copy {} out of the container while the server is not writing: "+
+				"changing a mount recreates the container, which deletes the data. "+
+				"Put the copy on a persistent volume, mount that volume at {}, and keep the node's name.",
+			directory, directory)
 	case container.DataVolume != "" && container.UnstableHostname && !container.HasExternalSettings &&
 		!config.Has("node-name"):
-		finding.Title = serverName(config) + " will not find its data after the container is recreated"
+		finding.Title = serverName(config) + " will not start after the container is recreated"
 		finding.Why = "The node name defaults to the hostname, which changes with each container. " +
-			"The new node starts an empty cluster next to the old data."
+			"Under a new hostname, the server refuses to start (RT0002)."
 		finding.Expected = "a stable node name"
 		finding.Pos = config.Pos("node-name")
 		finding.Actions = advice.New(actions.EditConfiguration,
@@ -78,7 +82,9 @@ func checkDataVolume(pass *diagnosis.Pass, config *serverconfig.Server) {
 			config.Spelling("node-name"))
 		if container.Replicas > 1 {
 			finding.Actions = advice.New(actions.EditConfiguration,
-				"Define a separate service for each node, each with its own {}.", config.Spelling("node-name"))
+				"Define a separate service for each node, each with its own {}. "+
+					"A node that already has data must keep its volume, and the name of its directory there.",
+				config.Spelling("node-name"))
 		}
 	default:
 		mayHideName := container.UnstableHostname && !config.Has("node-name") && container.HasExternalSettings

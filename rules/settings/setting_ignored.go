@@ -3,7 +3,6 @@ package settings
 import (
 	"cmp"
 	"fmt"
-	"path"
 	"slices"
 	"strings"
 
@@ -142,21 +141,8 @@ func ignoredSettingFinding(pass *diagnosis.Pass, config *serverconfig.Server, se
 	release := releaseForConfig(pass, config)
 	finding := newIgnoredSettingFinding(setting, written, release)
 	finding.Pos = config.Pos(setting)
-	finding.Actions = advice.New(actions.EditConfiguration,
-		"Remove {} from {}.", written, path.Base(finding.Pos.File.String()))
+	finding.Actions = ignoredSettingAdvice(config, setting, release)
 	known := serverconfig.LookupSetting(setting)
-	if known != nil && known.Since.Compare(release) > 0 {
-		finding.Actions = advice.New(actions.ChooseRelease,
-			"Upgrade to Restate {} or later, or remove {}.", known.Since, written)
-	}
-	renamed := serverconfig.SuggestName(setting, release)
-	instead := config.SpellingLike(renamed, setting)
-	if renamed != "" && instead != written && canRename(config, setting, renamed) {
-		finding.Actions = advice.New(actions.EditConfiguration, "Replace {} with {}.", written, instead)
-	} else if setting == "common" {
-		finding.Actions = advice.New(actions.EditConfiguration,
-			"Move the settings in [common] to the top level of the file, and spell their names with hyphens.")
-	}
 	isReleaseAssumed := pass.Snapshot.Nodes == nil && cmp.Or(pass.Target(), config.Release()).IsZero()
 	if isReleaseAssumed && known != nil && !known.Until.IsZero() {
 		finding.Actions[0].Do = slices.Concat(message.New("Restate {} still reads this setting, "+
@@ -166,14 +152,48 @@ func ignoredSettingFinding(pass *diagnosis.Pass, config *serverconfig.Server, se
 	return finding
 }
 
-// canRename reports whether setting can take the known name renamed in config: both are tables, or
-// both are values and renamed is not set yet.
-func canRename(config *serverconfig.Server, setting, renamed string) bool {
+// ignoredSettingAdvice returns the fix for a setting that release does not read. Deleting it is not
+// the default: the operator wanted the setting to have an effect, and a script may read a variable.
+func ignoredSettingAdvice(config *serverconfig.Server, setting string, release cluster.Release) actions.List {
+	written := config.Spelling(setting)
+	known := serverconfig.LookupSetting(setting)
+	renamed := serverconfig.SuggestName(setting, release)
+	instead := config.SpellingLike(renamed, setting)
+	hasRightName := renamed != "" && instead != written && hasSameShape(config, setting, renamed)
+	table, rightTable := serverconfig.MisplacedTable(setting, config.Get(setting), release)
+	switch {
+	case setting == "common":
+		return advice.New(actions.EditConfiguration,
+			"Move the settings in [common] to the top level of the file, and spell their names with hyphens.")
+	case table != "" && config.IsSetInFile(setting):
+		return advice.New(actions.EditConfiguration, "Move the settings in [{}] to [{}].", table, rightTable)
+	case table != "" && strings.HasPrefix(setting, table):
+		return advice.New(actions.EditConfiguration, "Replace {} with {}.",
+			written, config.SpellingLike(rightTable+setting[len(table):], setting))
+	case hasRightName && config.Has(renamed):
+		return advice.New(actions.EditConfiguration, "Merge {} into {}, which is the one that Restate reads.",
+			written, config.Spelling(renamed))
+	case hasRightName:
+		return advice.New(actions.EditConfiguration, "Replace {} with {}.", written, instead)
+	case known == nil:
+		return advice.New(actions.Inspect,
+			"If {} is meant for the server, look up the right name in Restate's configuration reference. "+
+				"Keep it if a script or another program reads it.", written)
+	case known.Since.Compare(release) > 0:
+		return advice.New(actions.ChooseRelease, "Upgrade to Restate {} or later, or remove {}.", known.Since, written)
+	}
+	return advice.New(actions.Inspect, "Check that the cluster can run without {}.", written)
+}
+
+// hasSameShape reports whether setting in config and the known setting renamed are both tables, or
+// both values.
+func hasSameShape(config *serverconfig.Server, setting, renamed string) bool {
 	isTable := config.Get(setting) == nil && config.IsSetInFile(setting)
 	if serverconfig.LookupSetting(renamed).Type == "table" {
-		return isTable
+		_, isUnknownTable := config.Get(setting).(map[string]any)
+		return isTable || isUnknownTable
 	}
-	return !isTable && !config.Has(renamed)
+	return !isTable
 }
 
 // releaseForConfig returns the Restate release that runs, or will run, with config. In order of

@@ -9,6 +9,7 @@ import (
 
 	"github.com/xrash/smetrics"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 )
@@ -206,6 +207,50 @@ func similarName(name string, release cluster.Release) string {
 	}
 	return ""
 }
+
+// maxMisplacedName bounds the length in bytes of the names that MisplacedTable examines, and thus
+// the depth of its search.
+const maxMisplacedName = 200
+
+// MisplacedTable returns a table that stands under the wrong parent, and the name under which
+// release would read it: for example "invocation.default-retry-policy" and "default-retry-policy".
+// It searches the full name of a setting, and its value if that is a table. The results are empty
+// unless exactly one table of release has the same key and accepts a setting that it contains.
+func MisplacedTable(name string, value any, release cluster.Release) (written, right string) {
+	if len(name) > maxMisplacedName {
+		return "", ""
+	}
+	inner, _ := value.(map[string]any)
+	for key, value := range lists.SortedEntries(inner) {
+		if written, right = MisplacedTable(name+"."+key, value, release); written != "" {
+			return written, right
+		}
+	}
+	for end, char := range name {
+		if char != '.' || LookupSetting(name[:end]) != nil {
+			continue
+		}
+		_, key := splitName(name[:end])
+		matches := lists.Filter(tablesByKey()[key], func(table string) bool {
+			return IgnoredPrefix(table+name[end:], release) == ""
+		})
+		if len(matches) == 1 {
+			return name[:end], matches[0]
+		}
+	}
+	return "", ""
+}
+
+// tablesByKey returns the full names of all tables in the catalog, by their last segment.
+var tablesByKey = sync.OnceValue(func() map[string][]string {
+	tables := make(map[string][]string)
+	for name, setting := range loadCatalog().settings {
+		if _, key := splitName(name); setting.isTable() {
+			tables[key] = append(tables[key], name)
+		}
+	}
+	return tables
+})
 
 // formerName returns the one setting of release that newer releases have renamed to name, or "".
 func formerName(name string, release cluster.Release) (former string) {

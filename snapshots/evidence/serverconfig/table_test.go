@@ -40,6 +40,25 @@ func TestSuggestName(t *testing.T) {
 	}
 }
 
+func TestMisplacedTable(t *testing.T) {
+	_, newest := TestedRange()
+	for name, want := range map[string][2]string{
+		"invocation.default-retry-policy.max-attempts": {"invocation.default-retry-policy", "default-retry-policy"},
+		"worker.default-retry-policy.max-attempts":     {"worker.default-retry-policy", "default-retry-policy"},
+		"admin.snapshots.destination":                  {"admin.snapshots", "worker.snapshots"},
+		"snapshots.destination":                        {"snapshots", "worker.snapshots"},
+		"restate.worker.snapshots.destination":         {"restate.worker", "worker"},
+		"worker.snapshots.destination":                 {}, // in its place
+		"admin.snapshots.colour":                       {}, // not read there either
+		"admin.object-store-retry-policy.type":         {}, // two tables have this key
+		"worker.base-dir":                              {}, // not a table
+	} {
+		if written, right := MisplacedTable(name, nil, newest); [2]string{written, right} != want {
+			t.Errorf("%s: got %q and %q, want %q", name, written, right, want)
+		}
+	}
+}
+
 // testdata/answers.tsv lists the values that Restate 1.8.1 accepted and rejected, for one setting
 // of each type.
 func TestRejects_MatchesRealServer(t *testing.T) {

@@ -14,3 +14,26 @@
   exit: [0]
   says: ['worker.disable-scheduler maintenance N\d,N\d,N\d']
   never: ['disable-telemetry']
+
+# The files in fixes are written by hand.
+# The volume is mounted beside the data directory, so a running server has its only copy in the container.
+- run: check fixes/volume-elsewhere.yml
+  exit: [0]
+  says: ['(?s)first copy /restate-data.*mount that volume']
+
+# Under a new hostname, Restate 1.6.2, 1.7.12 and 1.8.1 exit with RT0002.
+- run: check --all fixes/no-node-name.yml
+  exit: [0]
+  says: [refuses to start]
+
+# The start command builds the advertised address from RESTATE_GATEWAY_HOST.
+- run: check fixes/start-script.yml
+  exit: [0, 3]
+  says: [Keep it if a script]
+  never: ['(?i)(remove|delete) RESTATE_GATEWAY']
+
+# Restate 1.8.1 ignores this table, and applies it as [default-retry-policy].
+- run: check fixes/restate.toml
+  exit: [0]
+  says: ['to \[default-retry-policy\]']
+  never: [Remove]
