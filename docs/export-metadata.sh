@@ -8,7 +8,11 @@ unset RESTATECTL_ADDRESS # restatectl refuses it together with --single-address
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 
-get() { restatectl --single-address "$address" metadata get -k "$1" >"$scratch/$1.json"; }
+# restatectl has had --single-address since 1.4.4.
+flag=--single-address
+restatectl "$flag" "$address" --version >/dev/null 2>&1 || flag=--address
+
+get() { restatectl "$flag" "$address" metadata get -k "$1" >"$scratch/$1.json"; }
 
 # "metadata get" fails while the metadata store elects a leader, so try again.
 for attempt in 1 2 3 4 5 6; do

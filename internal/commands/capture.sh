@@ -1,6 +1,6 @@
 #!/bin/sh
 # Captures the state of a Restate cluster for restate-lint. Review this script before you run it. It
-# requires only restatectl, and uses curl if it is installed:
+# requires only restatectl and tar, and uses curl if it is installed:
 #
 #     sh capture.sh > capture.tar
 #     kubectl exec -i POD -- sh < capture.sh > capture.tar
@@ -461,10 +461,11 @@ list_partitions() (
 # group_invocation_ids turns the output of list_partitions into one file for each leader, with the
 # lines "PARTITION INVOCATION-ID". An id begins with a partition key: its eight bytes in reverse
 # order, in base 62. awk cannot hold 64 bits, so the lower four bytes of the key are zero.
+# 4294967296 is 2 to the power of 32: the awk of Debian's busybox has no operator for that.
 group_invocation_ids() (
 	cd "$work/leaders" || exit
 	awk '$1 == "leader" { leader[$2] = $3 }
-		$1 == "range" && $4 - $3 >= 2 ^ 34 { middle[$2] = int(($3 + $4) / 2 ^ 33) }
+		$1 == "range" && $4 - $3 >= 4 * 4294967296 { middle[$2] = int(($3 + $4) / 2 / 4294967296) }
 		END {
 			digits = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 			for (partition = 0; partition < 65536; partition++) if (partition in middle) {
@@ -705,7 +706,10 @@ main() {
 		 ]
 		}
 	END
-	tar -cf - -C "$work" capture
+	if ! tar -cf - -C "$work" capture; then
+		echo 'tar failed, so the capture is missing or incomplete. Do not use it.' >&2
+		exit 1
+	fi
 	if ! grep -q '"exit": 0' "$work/requests"; then
 		echo "No node responded at $RESTATECTL_ADDRESS. Run this script on a node, or use: restate-lint capture --address http://HOST:5122/
 To see why the requests failed, run restate-lint check on this capture." >&2

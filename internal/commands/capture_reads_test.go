@@ -104,6 +104,12 @@ func captureWithIngresses(t *testing.T, f *fakeIngresses, flags ...string) (resu
 			t.Fatal(err)
 		}
 	}
+	// Prefer the most limited awk: that of Debian's busybox has no mathematical functions.
+	if busybox, err := exec.LookPath("busybox"); err == nil {
+		if err := os.Symlink(busybox, filepath.Join(dir, "awk")); err != nil {
+			t.Fatal(err)
+		}
+	}
 	_, script, _ := runCLI(t, nil, append([]string{"capture"}, flags...)...)
 	command := exec.Command("sh", "-s")
 	command.Env = append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"), "http_proxy=http://127.0.0.1:1/")

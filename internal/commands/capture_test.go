@@ -280,6 +280,24 @@ func TestCaptureScript_FailsWithoutRestatectl(t *testing.T) {
 	}
 }
 
+func TestCaptureScript_FailsIfTarFails(t *testing.T) {
+	if _, err := exec.LookPath("sh"); err != nil {
+		t.Skip(err)
+	}
+	_, script, _ := runCLI(t, nil, "capture")
+	for status, wantsFailure := range map[string]bool{"0": false, "2": true} {
+		command := exec.Command("sh", "-s")
+		command.Stdin = strings.NewReader(strings.TrimSuffix(script, "main\n") + `
+			restatectl() { :; }
+			capture() { echo '"exit": 0' >"$work/requests"; }
+			tar() { return ` + status + `; }
+			main`)
+		if output, err := command.CombinedOutput(); (err != nil) != wantsFailure {
+			t.Errorf("tar exits with %s, and the script with %v: %s", status, err, output)
+		}
+	}
+}
+
 // When restatectl cannot connect because the server requires TLS, the capture script must fall back
 // to the server's Unix socket.
 func TestCaptureScript_FallsBackToUnixSocket(t *testing.T) {
