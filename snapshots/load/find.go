@@ -37,8 +37,9 @@ type Loader struct {
 //     object-store, and the databases of Restate nodes and etcd members whose data directory it is
 //     or contains. A directory with nothing but one store somewhere below it is also a capture.
 //   - Subdirectories of any other name belong to a capture if they hold partition snapshots, bucket
-//     listings, server logs or its only metadata store. A directory whose subdirectories hold one
-//     store and partition snapshots is a capture. Other evidence is recorded as a gap.
+//     listings, server logs, its only metadata store, or pp_epoch documents and no others. A
+//     directory whose subdirectories hold one store and partition snapshots is a capture. Other
+//     evidence is recorded as a gap.
 //   - A directory in which the archive of `restate-lint capture` was extracted stands for its
 //     subdirectory "capture".
 //   - An archive (tar, zip, gzip or Zstandard; see package archives) is treated like a directory,

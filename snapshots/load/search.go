@@ -165,9 +165,31 @@ func (s *search) captureAt(dir *folder) *candidate {
 	}
 	capture.take(files)
 	s.takeFolders(capture, append(folders, s.subfolders(dir, exportDirs...)...)...)
+	s.takeFolders(capture, lists.Filter(dir.folders, s.isEpochFolder)...)
 	s.takeWALDirs(capture, dir)
 	s.takeFiles(capture, dir)
 	return capture
+}
+
+// isEpochFolder reports whether dir is a plain folder whose only documents are epoch metadata.
+// There is one such document for each partition, so export scripts tend to keep them apart.
+func (s *search) isEpochFolder(dir *folder) bool {
+	if dir.isTaken || dir.isArchive || len(s.list(dir).folders) > 0 {
+		return false
+	}
+	isEpochKey := func(key string) bool { return documents.KindOf(key) == documents.EpochMetadata }
+	others := 0
+	for _, f := range dir.files {
+		if s.role(f) == roleDocument && len(f.keys) > 0 && lists.All(f.keys, isEpochKey) {
+			continue
+		}
+		others++
+		hasOtherName := hasDocumentName(f.path) && !isEpochKey(documents.KeyFromFileName(f.path))
+		if f.role.definesCapture() || hasOtherName || others > maxUnrelatedEntries {
+			return false
+		}
+	}
+	return others < len(dir.files)
 }
 
 // takeWALDirs adds to capture, which is at dir, the separate directories in which its RocksDB

@@ -278,3 +278,11 @@
   json:
     captures.0.newer_release: null
   says: ['5587']
+
+# The exports of one healthy cluster, with the pp_epoch documents in epochs/0.json to 3.json.
+- run: check epochs-in-a-subfolder.tar.gz/run/...
+  exit: [0]
+  json: {'captures.#': 1}
+- run: describe --documents epochs-in-a-subfolder.tar.gz
+  exit: [0]
+  says: [pp_epoch]
