@@ -33,16 +33,6 @@ var builtinProfiles = []Profile{
 		FailOn:  "never",
 		Show:    "note",
 	},
-	{
-		Name:    "ci",
-		Summary: "check the metadata in a CI job: errors and missing documents fail the check",
-		Documents: []documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable,
-			documents.EpochMetadata, documents.SchemaRegistry},
-		Skip:            []string{"metadata-views-differ", "no-snapshot-repository"},
-		FailOn:          "error",
-		Show:            "warning",
-		RequireComplete: true,
-	},
 }
 
 // Profiles returns the built-in profiles in display order.

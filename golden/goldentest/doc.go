@@ -5,4 +5,7 @@
 //
 // "go test -update" writes the golden files and passes. The flag is defined by goldie, which this
 // package imports, so a test package must not define its own -update.
+//
+// Use "go test -count=1" if the captures or the golden files lie outside the module. The test cache
+// does not watch such files, and would repeat an earlier pass after they have changed.
 package goldentest

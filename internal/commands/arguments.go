@@ -120,6 +120,11 @@ func (p *argumentParser) parseFlag(word string) error {
 	flag := findFlag(p.command, word)
 	name, value, hasValue := strings.Cut(word, "=")
 	switch {
+	case flag == nil && p.positional != nil && p.command.Subcommands != nil:
+		p.remaining = nil // the mistyped command before the flag is the error to report
+	case flag == nil && isFlagOfSubcommand(p.command, cmp.Or(flagAliases[word], word)):
+		return usageErrorf("put flags after the command: %s COMMAND %s ...",
+			strings.Join(append([]string{Name}, p.path...), " "), name)
 	case flag == nil && p.command.Subcommands != nil:
 		// The flag may take a value, so the subcommand and its flags are unknown.
 		return unknownFlagError(p.command, p.path, word)
@@ -135,6 +140,13 @@ func (p *argumentParser) parseFlag(word string) error {
 		p.commandsAndFlags = appendFlag(p.commandsAndFlags, flag, name, p.takeWord())
 	}
 	return nil
+}
+
+// isFlagOfSubcommand reports whether any command below parent has the flag word.
+func isFlagOfSubcommand(parent *cli.Command, word string) bool {
+	return slices.ContainsFunc(parent.Subcommands, func(sub *cli.Command) bool {
+		return findFlag(sub, word) != nil || isFlagOfSubcommand(sub, word)
+	})
 }
 
 // defaultCaptures names every capture in the current directory and its subdirectories.

@@ -61,6 +61,12 @@ func isPathArgument(argument string) bool {
 	return pathExists(argument) || countStdinArguments([]string{argument}) > 0
 }
 
+// isBareWord reports whether argument neither names a path nor looks like one, so that it is more
+// likely a node or an id than a mistyped capture.
+func isBareWord(argument string) bool {
+	return argument != "" && !isPathArgument(argument) && !strings.ContainsAny(argument, `./\`)
+}
+
 // findArgumentCaptures validates the positional arguments and passes them to findCaptures.
 func (inv *invocation) findArgumentCaptures() ([]analyze.CaptureFailure, error) {
 	arguments, err := inv.captureArguments(math.MaxInt)

@@ -6,7 +6,6 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -39,10 +38,7 @@ func runDescribe(call *invocation) error {
 	if err != nil {
 		return err
 	}
-	loglet := ""
-	if last := len(paths) - 1; last > 0 && isLogletArgument(paths[last]) {
-		paths, loglet = paths[:last], paths[last]
-	}
+	paths, loglet := cutLogletArgument(paths)
 	if slices.ContainsFunc(paths[1:], isLogletArgument) {
 		return usageErrorf("describe takes one loglet, as its last argument")
 	}
@@ -70,13 +66,26 @@ func runDescribe(call *invocation) error {
 	return call.writeAnswer(describe.Printable(description))
 }
 
+// cutLogletArgument splits one or more arguments into the paths of the capture and the loglet,
+// which follows or precedes them. loglet is "" if there is none.
+func cutLogletArgument(arguments []string) (paths []string, loglet string) {
+	last := len(arguments) - 1
+	switch {
+	case last > 0 && isLogletArgument(arguments[last]):
+		return arguments[:last], arguments[last]
+	case last > 0 && isBareWord(arguments[0]):
+		return arguments[1:], arguments[0]
+	}
+	return arguments, ""
+}
+
 // isLogletArgument reports whether an argument of describe is meant as a loglet id, even a
 // malformed one, and not as a further file of the capture.
 func isLogletArgument(argument string) bool {
 	if _, err := cluster.ParseLogletID(argument); err == nil {
 		return true
 	}
-	return !isPathArgument(argument) && !strings.ContainsAny(argument, `./\`)
+	return isBareWord(argument)
 }
 
 // parseDescribeView returns the sections that the flags and the LOGLET argument select, which is ""

@@ -63,6 +63,16 @@ func checkOutsideCaptures(captures []load.Capture, paths ...string) error {
 	return nil
 }
 
+// checkNotEvidence returns a usage error if an output at path would replace an export or other
+// evidence. In "check -o *.json", for example, the first export becomes the value of the flag.
+func checkNotEvidence(path string) error {
+	if !load.IsEvidence(path) {
+		return nil
+	}
+	return usageErrorf("%s looks like an input, and is not overwritten; choose another name for the output",
+		displayName(path))
+}
+
 // A fileKey is equal for two descriptions of the same file, and seldom otherwise.
 type fileKey uint64
 

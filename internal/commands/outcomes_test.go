@@ -15,6 +15,7 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/outcome"
 	"restate-lint/internal/testing/testpath"
+	"restate-lint/snapshots/load"
 )
 
 // An uncheckedInput is the content of a directory that must not pass.
@@ -131,6 +132,9 @@ func runInFormats(t *testing.T, commandLine string, formats []string) (code int,
 		if err != nil {
 			t.Fatalf("%s: exit code %d, %v\n%s", commandLine, code, err, errOut)
 		}
+		if load.IsEvidence(filepath.Join(dir, name)) {
+			t.Errorf("%s: the next run would refuse to replace the %s report", commandLine, name)
+		}
 		outputs[name] = string(content)
 	}
 	return code, outputs
@@ -187,7 +191,7 @@ func TestRun_EveryCommandAndFormatShowsUncheckedInput(t *testing.T) {
 				"whatif %s":                           answers,
 				"whatif --without N1 %s":              answers,
 				"whatif --replication 2 %s":           answers,
-				"removable %s":                        answers,
+				"removable --survey %s":               answers,
 				"diff whole/prod %s":                  answers,
 				"diff %s whole/prod":                  answers,
 				"diff %s %[1]s":                       answers,

@@ -197,7 +197,8 @@ func (inv *invocation) openOutputs(options format.Options) error {
 	return errs
 }
 
-// checkOutputsOutsideInputs returns a usage error for each output that would modify an input.
+// checkOutputsOutsideInputs returns a usage error for each output that would modify an input,
+// or replace other evidence.
 func (inv *invocation) checkOutputsOutsideInputs() error {
 	inputs := slices.Clip(inv.inputs)
 	for _, failure := range inv.unusable {
@@ -208,7 +209,7 @@ func (inv *invocation) checkOutputsOutsideInputs() error {
 	var errs *multierror.Error
 	for _, out := range inv.outputs {
 		if out.path != "" {
-			errs = multierror.Append(errs, checkOutsideCaptures(inputs, out.path))
+			errs = multierror.Append(errs, cmp.Or(checkOutsideCaptures(inputs, out.path), checkNotEvidence(out.path)))
 		}
 	}
 	return errs.ErrorOrNil()

@@ -119,6 +119,9 @@ func writePrivateFile(call *invocation, name string, text []byte) error {
 	} else if err := checkOutsideCaptures(call.inputs, name); err != nil {
 		return err
 	}
+	if err := checkNotEvidence(name); err != nil && !redact.IsRedacted(name) {
+		return err
+	}
 	// a replaced file keeps its mode, so restrict it first
 	if before, err := os.Stat(name); err == nil && before.Mode().IsRegular() {
 		if err := os.Chmod(name, before.Mode().Perm()&0o700); err != nil {

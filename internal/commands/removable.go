@@ -16,11 +16,12 @@ import (
 )
 
 func removableCommand() commandSpec {
+	survey := boolFlag("survey", "print one line for every node, instead of deciding about a NODE")
 	return commandSpec{
 		name:          "removable",
 		statesRelease: true,
 		argsUsage:     "[NODE... | MANIFEST] CAPTURE",
-		flags:         answerFlags(allFlag()),
+		flags:         answerFlags(survey, allFlag()),
 		run:           runRemovable,
 	}
 }
@@ -30,8 +31,9 @@ func runRemovable(call *invocation) error {
 	if err != nil {
 		return err
 	}
-	if namesOnlyNodes(arguments) {
-		return usageErrorf("missing CAPTURE argument. "+
+	isSurvey := call.Bool("survey")
+	if !isSurvey && namesOnlyNodes(arguments) {
+		return usageErrorf("removable needs a CAPTURE. "+
 			"To capture the cluster now: %s capture | sh | %[1]s removable %s -", Name,
 			strings.Join(arguments, " "))
 	}
@@ -39,7 +41,13 @@ func runRemovable(call *invocation) error {
 	if err != nil {
 		return err
 	}
-	if input.manifest != nil {
+	hasSubject := input.manifest != nil || len(input.nodes) > 0
+	switch {
+	case isSurvey && hasSubject:
+		return usageErrorf("--survey lists every node, and cannot be combined with a NODE or a MANIFEST")
+	case !isSurvey && !hasSubject: // a script with an unset variable must not get a yes
+		return usageErrorf("removable needs a NODE or a MANIFEST. To list every node, use --survey")
+	case input.manifest != nil:
 		return runScaleDown(call, input)
 	}
 	selectors, err := parseNodeSelectors("NODE", input.nodes)
@@ -50,8 +58,8 @@ func runRemovable(call *invocation) error {
 	if err != nil {
 		return analysisError(input.capture, "", err)
 	}
-	if len(selectors) == 0 {
-		return call.writeRemovalOverview(input.capture, answer)
+	if isSurvey {
+		return call.writeRemovalSurvey(input.capture, answer)
 	}
 	return call.writeRemovalDecision(input.capture, answer)
 }
@@ -60,7 +68,7 @@ func runRemovable(call *invocation) error {
 // last one looks like a node.
 func namesOnlyNodes(arguments []string) bool {
 	_, err := cluster.ParseNodeID(arguments[len(arguments)-1])
-	isSoleNodeName := len(arguments) == 1 && !strings.ContainsAny(arguments[0], `-/\.`)
+	isSoleNodeName := len(arguments) == 1 && isBareWord(arguments[0])
 	endsWithNode := err == nil || isSoleNodeName
 	return endsWithNode && !slices.ContainsFunc(arguments, pathExists)
 }
@@ -113,9 +121,8 @@ func (inv *invocation) loadRemovalInput(arguments []string) (*removalInput, erro
 	return input, err
 }
 
-// isFileArgument reports whether an argument of removable is a file or standard input. A missing
-// file counts if it has a usual extension, so that the error is about the file and not about a
-// node.
+// isFileArgument reports whether argument is a file or standard input. A missing file counts if it
+// has a usual extension, so that the error is about the file and not about a node.
 func isFileArgument(argument string) bool {
 	if isPathArgument(argument) {
 		return !isDir(argument)
@@ -167,9 +174,9 @@ func (inv *invocation) writeRemovalDecision(capture *evidence.Capture, answer *w
 		inconclusiveIf(decision == health.Undecided))
 }
 
-// writeRemovalOverview writes the report on all nodes, and sets the exit code. Nodes that are still
+// writeRemovalSurvey writes the report on all nodes, and sets the exit code. Nodes that are still
 // needed are not a failure.
-func (inv *invocation) writeRemovalOverview(capture *evidence.Capture, answer *whatif.RemovalReport) error {
+func (inv *invocation) writeRemovalSurvey(capture *evidence.Capture, answer *whatif.RemovalReport) error {
 	printable := whatif.PrintableRemoval(answer, true)
 	input := analyze.WhyClusterUnchecked(capture.Snapshot).Outcome()
 	isTooEarly := func(n whatif.NodeRemoval) bool { return n.Verdict == whatif.RemovedTooEarly }

@@ -180,7 +180,7 @@ func TestTerminal_ReportFitsWidth(t *testing.T) {
 	for _, command := range []string{
 		"check --fail-on never removed-node-1.7.12/4-tombstone", "check --fail-on never zone-aware-1.7.12/...",
 		"check --fail-on never impossible-replication-1.7.12/1-after-config-set",
-		"describe zone-aware-1.7.12/0-healthy", "removable zone-aware-1.7.12/0-healthy", "whatif --survey zone-aware-1.7.12/0-healthy",
+		"describe zone-aware-1.7.12/0-healthy", "removable --survey zone-aware-1.7.12/0-healthy", "whatif --survey zone-aware-1.7.12/0-healthy",
 	} {
 		program := runOnTerminal(t, captures, []string{"NO_COLOR=1"}, strings.Fields(command)...)
 		if code, _ := program.waitForExit(); code != 0 {

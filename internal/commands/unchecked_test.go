@@ -126,7 +126,7 @@ func TestRun_NoCommandPassesAnUncheckedNodeset(t *testing.T) {
 			mustExit(rt, command+" prod", 3)
 		}
 		for _, command := range []string{
-			"upgrade --to 1.8", "whatif", "whatif --without N5", "whatif --replication 2", "removable", "removable N5",
+			"upgrade --to 1.8", "whatif", "whatif --without N5", "whatif --replication 2", "removable --survey", "removable N5",
 			"golden check", "golden check --only new", "golden check --only resolved", "diff before/prod",
 		} {
 			if out := mustExit(rt, command+" prod", 1, 3); claimsRepair.MatchString(out) {

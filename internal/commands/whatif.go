@@ -6,7 +6,9 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/lists"
 	"restate-lint/rules"
+	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -32,15 +34,15 @@ func whatIfCommand() commandSpec {
 
 func runWhatIf(call *invocation, replication cluster.Replication) error {
 	selectors, err := parseNodeSelectors("--without", call.StringSlice("without"))
-	first := call.Args().First()
-	startsWithNode := call.NArg() >= 2 && !isPathArgument(first) && !strings.ContainsAny(first, `/\`)
+	misplaced := misplacedNodes(call.Args().Slice())
 	switch {
 	case err != nil:
 		return err
 	case call.Bool("survey") && call.IsSet("replication"):
 		return usageErrorf("--survey and --replication cannot be combined")
-	case startsWithNode:
-		return usageErrorf("whatif takes 1 capture; did you mean --without %s?", displayName(first))
+	case len(misplaced) > 0:
+		return usageErrorf("whatif takes 1 capture; did you mean --without %s?",
+			displayName(strings.Join(misplaced, ",")))
 	}
 	capture, err := call.loadSoleCapture()
 	if err != nil {
@@ -78,4 +80,17 @@ func runWhatIf(call *invocation, replication cluster.Replication) error {
 		failIf(answer.Answer == health.No || answer.Answer == health.Wait, "the nodes may not stop now"),
 		inconclusiveIf(answer.Answer == health.Undecided),
 		inconclusiveIf(requireComplete && whatif.HasUndecidedParts(answer.After)))
+}
+
+// misplacedNodes returns the arguments that seem to select nodes, although whatif takes nodes only
+// after --without. A single argument is always the capture.
+func misplacedNodes(arguments []string) []string {
+	if len(arguments) < 2 {
+		return nil
+	}
+	// A dot does not rule out a node, as in zone:eu.a, but the extension of a capture does.
+	return lists.Filter(arguments, func(argument string) bool {
+		hasCaptureExtension := isFileArgument(argument) || archives.TrimExtensions(argument) != argument
+		return argument != "" && !hasCaptureExtension && !isDir(argument) && !strings.ContainsAny(argument, `/\`)
+	})
 }

@@ -80,6 +80,12 @@ func New(original load.Capture, producer string, keep ...string) (*Capture, erro
 	return redacted, nil
 }
 
+// IsRedacted reports whether path is a capture that this package has written.
+func IsRedacted(path string) bool {
+	found, err := load.Loader{}.FindOne(path)
+	return err == nil && slices.Contains(found.Files, noticeFile)
+}
+
 // learnNames records the kind of each cluster, node, host, service and handler name in capture, and
 // marks the names of the kinds in keep as kept.
 func (p *pseudonymizer) learnNames(capture *evidence.Capture, keep []string) {

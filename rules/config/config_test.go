@@ -104,7 +104,7 @@ func TestParse(t *testing.T) {
 	if !reflect.DeepEqual(file, want) {
 		t.Errorf("got  %+v\nwant %+v", file, want)
 	}
-	if file.FindProfile("nightly") != &file.Profiles[0].Value || file.FindProfile("ci") != analyze.FindProfile("ci") ||
+	if file.FindProfile("nightly") != &file.Profiles[0].Value || file.FindProfile("post-mortem") != analyze.FindProfile("post-mortem") ||
 		file.FindProfile("none") != nil {
 		t.Error("a profile is not found, or one that is not there")
 	}
@@ -143,7 +143,7 @@ func TestParse_IgnoresLineEndingsAndBOM(t *testing.T) {
 
 func TestFile_ZeroValueChangesNothing(t *testing.T) {
 	var none config.File
-	if none.IsRuleDisabled("trim-gap") || len(none.RuleSettings()) != 0 || none.FindProfile("ci") == nil {
+	if none.IsRuleDisabled("trim-gap") || len(none.RuleSettings()) != 0 || none.FindProfile("post-mortem") == nil {
 		t.Error("the zero File changes defaults")
 	}
 	for name, text := range map[string][]byte{

@@ -76,13 +76,13 @@ func listOf(t *rapid.T, label string, one func() any) func() any {
 func drawConfiguration(t *rapid.T) any {
 	severity := mostlyValid(t, "severity", valuePool{"error", "warning", "note", "off"}, valuePool{"Error", "never"})
 	rulePattern := mostlyValid(t, "rule", valuePool{"trim-gap", "nodeset-*"}, valuePool{"trim-gab", "x*", "[", `\`})
-	text := mostlyValid(t, "text", valuePool{"text", "two words", "nightly", "weekly"}, valuePool{"ci"})
+	text := mostlyValid(t, "text", valuePool{"text", "two words", "nightly", "weekly"}, valuePool{"post-mortem"})
 	document := mostlyValid(t, "document", valuePool{"nodes_config"}, valuePool{"nodes_confg"})
 	day := mostlyValid(t, "day", valuePool{"2027-01-31"}, valuePool{"2027-02-30", "soon", "2027-1-31"})
 	entity := mostlyValid(t, "entity", valuePool{"**", "log/*/segment/[0-9]", "log/{1,2}"}, valuePool{"[", `x\`})
 	return drawObject(t, "file", map[string]func() any{
 		"version": mostlyValid(t, "version", valuePool{1}, valuePool{2}),
-		"profile": mostlyValid(t, "profile", valuePool{"ci", "post-mortem"}, valuePool{"nightly", "cy"}),
+		"profile": mostlyValid(t, "profile", valuePool{"post-mortem"}, valuePool{"nightly", "cy"}),
 		"rules": func() any {
 			return drawObject(t, "rules", map[string]func() any{
 				"trim-gap": severity,

@@ -39,7 +39,7 @@ type Setting struct {
 	// Default is the value that applies without a configuration file or profile.
 	Default string `json:"default"`
 	// Source is where the value was set: a position such as ".restate-lint.yaml:7", a flag,
-	// "profile ci", or "default".
+	// "profile post-mortem", or "default".
 	Source string `json:"source"`
 }
 

@@ -3,8 +3,8 @@
 
 version: 1
 
-# The default profile, used without --profile: post-mortem, ci, or a profile defined below.
-# profile: ci
+# The default profile, used without --profile: post-mortem, or a profile defined below.
+# profile: nightly
 
 # Severities (error, warning, note, off) and options of rules. "restate-lint explain RULE" lists the options.
 rules:

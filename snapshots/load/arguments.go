@@ -11,6 +11,7 @@ import (
 
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/archives"
+	"restate-lint/snapshots/text"
 )
 
 // locate resolves a path argument to a directory or a file. An archive counts as a directory.
@@ -22,6 +23,9 @@ func (f *finder) locate(arg string) (loc location, isDir bool, err error) {
 		}
 		f.stdin = nil
 		return f.resolveFile(in, rootLocation(stdinName, stdinPath), path.Clean(rest))
+	}
+	if err := addressError(arg); err != nil {
+		return loc, false, err
 	}
 	arg, rest, info, err := splitArchivePath(arg)
 	if err != nil {
@@ -45,6 +49,24 @@ func (f *finder) locate(arg string) (loc location, isDir bool, err error) {
 	}
 	loc.fsys = archives.NewFS(newDiskFS(arg, f.progress))
 	return loc, true, nil
+}
+
+// addressPattern matches the address of a node, with or without a scheme.
+var addressPattern = text.LazyRegexp(`^https?://|^[\w.-]+:\d{4,5}/?$`)
+
+// addressError returns a *PathError if arg is the address of a node instead of an existing path.
+func addressError(arg string) error {
+	if _, err := os.Lstat(arg); err == nil || !addressPattern().MatchString(arg) {
+		return nil
+	}
+	if !strings.Contains(arg, "://") {
+		arg = "http://" + arg
+	}
+	return &PathError{
+		Err: errors.New("restate-lint reads files, and does not connect to a cluster"),
+		Hint: "take a capture with `restate-lint capture --address " +
+			wording.ShellQuote(text.Untrusted(arg).String()) + " | sh > capture.tar`",
+	}
 }
 
 // splitArchivePath splits a path at its first element that is a regular file. rest is the path

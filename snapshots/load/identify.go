@@ -1,9 +1,11 @@
 package load
 
 import (
+	"os"
 	"path"
 	"sync"
 
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/internal/objectstore"
 	"restate-lint/snapshots/internal/rocksdb"
@@ -31,6 +33,33 @@ func identifyText(source *text.Source, head []byte, isNamed bool) (fileRole, []s
 	class, keys := reader.Identify(source, head, isNamed)
 	return roleOfClass[class], keys
 }
+
+// IsEvidence reports whether the file at path is an archive, or has content that belongs in a
+// capture: a document, a SQL table, a store, a server configuration or a server log. It is false
+// for a report, and for a path that is missing or is not a regular file.
+func IsEvidence(path string) bool {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() == 0 {
+		return false
+	}
+	f := Loader{}.newFinder()
+	loc, isArchive, err := f.locate(path)
+	if err != nil {
+		return true // an archive that is damaged, or in an unsupported format
+	}
+	defer releaseArchives(loc.fsys)
+	if isArchive {
+		return true
+	}
+	if reportPattern().Match(text.NewSource(loc.fsys, loc.dir).Head(documents.SniffSize)) {
+		return false
+	}
+	class := f.classify(loc.fsys, loc.dir, false)
+	return class.role.definesCapture() || len(class.keys) > 0 || class.role == roleConfig || class.role == roleLog
+}
+
+// reportPattern matches how the reports in JSON and NDJSON begin. They have keys such as "nodes",
+// for which the lenient readers would take them for damaged documents.
+var reportPattern = text.LazyRegexp(`^\{\s*"(?:schema_version|capture)":`)
 
 // isStoreFileName reports whether the file at a path is named like a part of a copied store.
 func isStoreFileName(name string) bool {

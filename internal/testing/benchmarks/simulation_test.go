@@ -70,8 +70,8 @@ func BenchmarkGates(b *testing.B) {
 	}{
 		{"removable, a metadata member", "removable N1", writeCapture(b, twoDocuments), 1.2},
 		{"removable, one node", "removable N7", large, 1.6},
-		{"removable, dead nodes", "removable", writeCapture(b, withDead(30)), 2.5},
-		{"removable, removed nodes", "removable", writeCapture(b, withRemovedNodes(120, 1024)), 5},
+		{"removable, dead nodes", "removable --survey", writeCapture(b, withDead(30)), 2.5},
+		{"removable, removed nodes", "removable --survey", writeCapture(b, withRemovedNodes(120, 1024)), 5},
 		{"upgrade", "upgrade --to 1.8", large, 1.6},
 		{"whatif", "whatif --without N7", large, 1.6},
 		{"survey", "whatif --survey", large, 4},

@@ -158,5 +158,5 @@
   never: [were downgraded]
 
 # A healthy cluster. Its log metadata changed between the export and the query.
-- run: check --profile ci ../whole-captures.txtar/healthy
+- run: check --require-complete --rule nodeset-*,log-not-writable ../whole-captures.txtar/healthy
   exit: [0]

@@ -127,7 +127,7 @@
     'plan.#(do%"*rerun restate-lint upgrade*").action': capture-again
 
 # N4 was erased from the nodes configuration. The capture shows that this document is current.
-- run: removable unknown-node-in-full-capture.tar.gz
+- run: removable --survey unknown-node-in-full-capture.tar.gz
   exit: [1]
   json:
     'nodes.#(node=="N4").verdict': 'already removed too early'
