@@ -58,7 +58,8 @@ type Rule struct {
 	WithModel ModelChecks
 }
 
-// A Doc is the user documentation of a rule, in Markdown. Every field is required.
+// A Doc is the user documentation of a rule, in Markdown. Every field is required. A blank line
+// separates paragraphs and lists, and each item of a list begins with "- ".
 type Doc struct {
 	// Checks states exactly when the rule reports a finding, and with which severity.
 	Checks string `json:"checks"`
@@ -86,6 +87,9 @@ type Option struct {
 	Doc string `json:"doc"`
 }
 
+// lineJoiner puts each paragraph and each list item of a page on one line.
+var lineJoiner = strings.NewReplacer("\n\n", "\n\n", "\n- ", "\n- ", "\n  ", " ", "\n", " ")
+
 // WithDocs returns a copy of rule with Summary and Doc loaded from the file docs/<rule id>.md in
 // docs. The page's title becomes the summary, and each section fills one field of Doc. If the file
 // is missing, the fields stay empty.
@@ -103,7 +107,7 @@ func WithDocs(docs fs.FS, rule Rule) *Rule {
 	for section := range strings.SplitSeq(rest, "\n## ") {
 		heading, text, _ := strings.Cut(strings.TrimSpace(section), "\n")
 		if paragraph := paragraphs[heading]; paragraph != nil {
-			*paragraph = strings.ReplaceAll(strings.TrimSpace(text), "\n", " ")
+			*paragraph = lineJoiner.Replace(strings.TrimSpace(text))
 		} else if heading == "Evidence" {
 			doc.Evidence = strings.Split(text, "\n- ")[1:]
 		}

@@ -36,3 +36,11 @@ func TestFindRetired_NamesSuccessors(t *testing.T) {
 		t.Error("a successor is retired")
 	}
 }
+
+func TestWithDocs_KeepsParagraphsAndLists(t *testing.T) {
+	page := "# summary\n\n## What to do\n\nA.\nB:\n\n- C.\n  D.\n- E.\n\nF.\n"
+	rule := lint.WithDocs(testsnapshot.MapFS(map[string]string{"docs/r.md": page}), lint.Rule{ID: "r"})
+	if want := "A. B:\n\n- C. D.\n- E.\n\nF."; rule.Doc.Fix != want {
+		t.Errorf("got %q, want %q", rule.Doc.Fix, want)
+	}
+}

@@ -113,6 +113,10 @@ func addRuleDoc(p *page.Page, rule *lint.Rule) {
 	}
 	addProse := func(text string) {
 		for paragraph := range strings.SplitSeq(text, "\n\n") {
+			if items, isList := strings.CutPrefix(paragraph, "- "); isList {
+				addList(strings.Split(items, "\n- ")...)
+				continue
+			}
 			p.AddBlankLine()
 			p.AddIndented(2, page.RawMarkdown.Span(paragraph))
 		}
