@@ -35,7 +35,8 @@ type Difference struct {
 	Outdated string `json:"outdated,omitempty"`
 
 	filter ChangeFilter
-	// needsRewrite is true if the file has retired rules or transient findings that Accepted lacks.
+	// needsRewrite is true if the file has retired rules, transient findings or history that
+	// Accepted lacks.
 	needsRewrite bool
 	// disappeared lists the findings that only the golden file has, whatever the filter.
 	disappeared []statediff.FindingChange
@@ -71,7 +72,8 @@ func compare(accepted, current *Golden) *Difference {
 }
 
 // setAccepted sets Accepted to a copy of accepted without the findings that are still reported, but
-// as transient ones, which a golden file does not store.
+// as transient ones, which a golden file does not store. For a rebuilt cluster, the copy also
+// lacks the history.
 func (d *Difference) setAccepted(accepted *Golden) {
 	findings, hadTransient := accepted.WithoutTransient(d.Current.State)
 	d.Accepted = accepted.clone()
@@ -82,6 +84,14 @@ func (d *Difference) setAccepted(accepted *Golden) {
 		d.Outdated = cmp.Or(d.Outdated, "it has a finding that comes and goes with restarts")
 	}
 	d.needsRewrite = hadTransient || len(accepted.retired) > 0
+	if !d.Current.IsRebuilt() {
+		return
+	}
+	d.Accepted.State = d.Accepted.WithoutHistory()
+	if accepted.Versions != d.Accepted.Versions {
+		d.Outdated = cmp.Or(d.Outdated, "it has the history of a cluster that is now declared as rebuilt")
+		d.needsRewrite = true
+	}
 }
 
 // setLinterChange sets LinterChange for the present changes of d.

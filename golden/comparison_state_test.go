@@ -123,7 +123,7 @@ func TestCompareResult_ReconfiguresFindingOfReusedID(t *testing.T) {
 	lower := func(_ string, f *lint.Finding) {
 		f.SetSeverity(func(lint.Severity) lint.Severity { return lint.Warning })
 	}
-	c, err := storeOf(t, accepted).CompareResult(result, filepath.FromSlash("/captures/prod"), nil, lower)
+	c, err := storeOf(t, accepted).CompareResult(result, filepath.FromSlash("/captures/prod"), nil, Config{Reconfigure: lower})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -132,7 +132,7 @@ func TestCompareResult_ReconfiguresFindingOfReusedID(t *testing.T) {
 		t.Errorf("got %+v from %q", c.Findings, c.Current.Source)
 	}
 	result.Coverage.Unchecked = &analyze.Unchecked{Cause: outcome.Unreadable}
-	if c, err := storeOf(t).CompareResult(result, "", nil, lower); err != nil || c.State != Unreadable {
+	if c, err := storeOf(t).CompareResult(result, "", nil, Config{Reconfigure: lower}); err != nil || c.State != Unreadable {
 		t.Errorf("a damaged capture is %s: %v", c.State, err)
 	}
 }

@@ -31,10 +31,11 @@ func (g *Golden) Encode() []byte {
 	if g.Source != "" {
 		members = append(members, `"source": `+quoteJSON(g.Source))
 	}
-	members = append(members,
-		fmt.Sprintf(`"min_versions": {"nodes_config": %d, "bifrost_config": %d}`, g.Versions.Nodes, g.Versions.Logs),
-		`"documents": `+encodeKinds(g.Documents),
-	)
+	if g.Versions != (statediff.Versions{}) {
+		const format = `"min_versions": {"nodes_config": %d, "bifrost_config": %d}`
+		members = append(members, fmt.Sprintf(format, g.Versions.Nodes, g.Versions.Logs))
+	}
+	members = append(members, `"documents": `+encodeKinds(g.Documents))
 	if len(g.PartialTables) > 0 {
 		members = append(members, `"partial_tables": `+encodeKinds(g.PartialTables))
 	}

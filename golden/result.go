@@ -6,23 +6,38 @@ import (
 	"restate-lint/analyze/outcome"
 )
 
+// A Config is the part of the configuration file that affects a comparison. The zero value is the
+// default configuration.
+type Config struct {
+	// Reconfigure applies the current severities and suppressions to a finding that was accepted
+	// for the named capture. It may be nil.
+	Reconfigure func(capture string, f *lint.Finding)
+	// IsRebuilt is true if the cluster is built anew for each capture, so that its history is
+	// neither stored nor compared. See statediff.State.WithoutHistory.
+	IsRebuilt bool
+}
+
 // CompareResult compares the result of checking the capture at path with its golden file, as
-// "golden check" does. reconfigure applies the current severities and suppressions to a finding
-// that was accepted for the named capture. The comparison is never nil. An error means that the
-// source positions of the changes could not be read.
+// "golden check" does. The comparison is never nil. An error means that the source positions of the
+// changes could not be read.
 func (s Store) CompareResult(
-	result *analyze.Result, path string, redactions Redactions, reconfigure func(capture string, f *lint.Finding),
+	result *analyze.Result, path string, redactions Redactions, config Config,
 ) (*Comparison, error) {
 	name := string(result.Name)
 	if input := result.InputOutcome(); input.Cause == outcome.Crashed {
 		return UncheckedComparison(name, input), nil
 	}
 	current := FromResult(result)
+	if config.IsRebuilt {
+		current.State = current.WithoutHistory()
+	}
 	current.Source = SourceOf(name, path)
 	comparison := s.Compare(current, redactions)
 	if comparison.Difference == nil {
 		return comparison, nil
 	}
-	comparison.Reconfigure(func(f *lint.Finding) { reconfigure(name, f) })
+	if config.Reconfigure != nil {
+		comparison.Reconfigure(func(f *lint.Finding) { config.Reconfigure(name, f) })
+	}
 	return comparison, comparison.Locate(result)
 }

@@ -64,6 +64,9 @@ func (d *Difference) isFromOlderDocument(e Event) bool {
 // replacedNodes returns the log servers whose ids belong to other servers in the later state, in
 // ascending order. A server that changes its name gets a new id, and its generation never falls.
 func replacedNodes(before, after *State) []cluster.NodeID {
+	if after.isRebuilt {
+		return nil
+	}
 	var replaced []cluster.NodeID
 	for entity, was := range before.Facts {
 		if entity.Kind != "node" || cluster.StorageState(was["storage"].Text).IsProvisioning() {
@@ -93,7 +96,7 @@ func (r Record) IsAboutAbsentMember() bool {
 // server as a member of the old segments, and the metadata does not show whether it has their
 // records (measured with 1.7.12 and 1.8.1).
 func (c *comparer) isIDRegisteredAgain(f *Record) bool {
-	if f.Subject.Node == nil {
+	if f.Subject.Node == nil || c.after.isRebuilt {
 		return false
 	}
 	id := *f.Subject.Node

@@ -68,7 +68,9 @@ func (c *comparer) compareEntity(entity analyze.Entity, changes factChanges) {
 		return
 	case c.after.IsKnownAbsent(entity):
 		changes.add(entity, existenceFact, present, analyze.FactValue{})
-		c.LogsVanished = c.LogsVanished || entity.Kind == "log"
+		if entity.Kind == "log" && !c.after.isRebuilt {
+			c.LogsVanished = true
+		}
 		return
 	case c.after.Facts[entity] == nil:
 		c.NoLongerCaptured = append(c.NoLongerCaptured, entity.Kind)

@@ -42,6 +42,9 @@ func (state *State) features() (names []string, isKnown bool) {
 
 // addLostFeatures reports lost features as a new error, in place of the event for their change.
 func (c *comparer) addLostFeatures() {
+	if c.after.isRebuilt {
+		return
+	}
 	earlier, _ := c.before.features()
 	kept, isKnown := c.after.features()
 	lost := lists.Filter(earlier, func(name string) bool {

@@ -22,10 +22,14 @@ func Printable(d *Difference) page.Answer {
 	return page.NewAnswer(d, AddStandaloneDifference)
 }
 
-// AddStandaloneDifference calls AddWarnings and AddDifference, and says if the linter changed.
+// AddStandaloneDifference calls AddWarnings and AddDifference, and adds the advice for a golden
+// file of another cluster or another version of the linter.
 func AddStandaloneDifference(p *page.Page, d *Difference) {
 	AddWarnings(p, d)
 	AddDifference(p, d)
+	if d.hasNewFingerprint() {
+		p.AddParagraph(newClusterAdvice)
+	}
 	if d.LinterChange == nil {
 		return
 	}

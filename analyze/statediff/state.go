@@ -48,6 +48,8 @@ type State struct {
 	// featuresPos is the position of the features in the nodes configuration.
 	featuresPos text.Position
 	provenance  Provenance
+	// isRebuilt is set by WithoutHistory.
+	isRebuilt bool
 }
 
 // Versions holds the versions of the two main documents. A version is 0 if it is unknown.

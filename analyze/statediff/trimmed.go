@@ -19,6 +19,8 @@ func (state *State) TrimmedSegments() lint.Set {
 	switch {
 	case !state.HasLiveState():
 		return lint.Set{}
+	case state.isRebuilt: // the next cluster has other segments under the same ids
+		return lint.Set{}
 	case state.logs != nil:
 		return segmentsWhere(state.logs, noderefs.Trimmed)
 	}

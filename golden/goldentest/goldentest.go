@@ -157,7 +157,8 @@ func compareAll(store golden.Store, configs *config.Resolver, paths []string) ([
 			return golden.UncheckedComparison(input.Name, outcome.Unchecked(outcome.Unreadable, err.Error())), nil
 		}
 		result := resolved.Suppressor.Check(capture, resolved.File.EnabledRules(nil), cluster.Release{})
-		return store.CompareResult(&result.Result, input.Path, redactions, resolved.Suppressor.Apply)
+		cfg := golden.Config{Reconfigure: resolved.Suppressor.Apply, IsRebuilt: resolved.File.IsRebuilt(input.Name)}
+		return store.CompareResult(&result.Result, input.Path, redactions, cfg)
 	}
 	var comparisons []*golden.Comparison
 	var lineages golden.Lineages

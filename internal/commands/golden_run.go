@@ -218,8 +218,9 @@ func (run *goldenRun) compareCapture(
 	checker *captureChecker, capture load.Capture, content *evidence.Capture,
 ) (*golden.Comparison, error) {
 	result := &checker.check(content).Result
-	suppressor := checker.planFor(capture.Name).Suppressor
-	comparison, err := run.baselines.CompareResult(result, capture.Path, run.redactions, suppressor.Apply)
+	plan := checker.planFor(capture.Name)
+	cfg := golden.Config{Reconfigure: plan.Suppressor.Apply, IsRebuilt: plan.File.IsRebuilt(capture.Name)}
+	comparison, err := run.baselines.CompareResult(result, capture.Path, run.redactions, cfg)
 	if comparison.Difference != nil {
 		comparison.Dir = localDir(capture)
 	}

@@ -51,6 +51,9 @@ type File struct {
 	// Suppressions are tried in order; the first unexpired entry that matches a finding suppresses
 	// it.
 	Suppressions []Located[Suppression]
+	// Rebuilt has doublestar.Match patterns for the names of the captures whose cluster is built
+	// anew in each run.
+	Rebuilt []Located[string]
 
 	customRules []*lint.Rule // passed to Parse
 }
@@ -122,6 +125,10 @@ func Parse(name string, text []byte, customRules ...*lint.Rule) (*File, error) {
 	}
 	for i := range file.Suppressions {
 		checker.checkSuppression(&file.Suppressions[i])
+	}
+	for _, pattern := range file.Rebuilt {
+		checker.checkRequired(pattern.Position, "rebuilt", pattern.Value)
+		checker.checkPattern(pattern.Position, pattern.Value)
 	}
 	if file.Profile.Value != "" && file.FindProfile(file.Profile.Value) == nil {
 		checker.checkOneOf(file.Profile.Position, file.Profile.Value, "a profile", file.ProfileNames())
@@ -264,13 +271,17 @@ func (v *validator) checkSuppression(entry *Located[Suppression]) {
 	if _, isRetired := lint.FindRetired(suppression.Rule); suppression.Rule != "" && !isRetired {
 		v.checkRulePattern(pos, suppression.Rule)
 	}
-	for _, pattern := range []string{suppression.Entity, suppression.Capture} {
-		if err := validatePattern(pattern); err != nil {
-			v.addMistake(pos, "%q is not a valid pattern: %v", pattern, err)
-		}
-	}
+	v.checkPattern(pos, suppression.Entity)
+	v.checkPattern(pos, suppression.Capture)
 	if _, err := time.Parse(time.DateOnly, suppression.Expires); suppression.Expires != "" && err != nil {
 		v.addMistake(pos, "%q is not a date such as 2027-01-31", suppression.Expires)
+	}
+}
+
+// checkPattern adds a mistake unless pattern is valid for entities and names of captures.
+func (v *validator) checkPattern(pos Position, pattern string) {
+	if err := validatePattern(pattern); err != nil {
+		v.addMistake(pos, "%q is not a valid pattern: %v", pattern, err)
 	}
 }
 
@@ -323,6 +334,12 @@ func (f *File) RuleSettings() map[string]lint.Settings {
 		settings[id] = lint.Settings{Severity: severity, Options: rule.Value.Options}
 	}
 	return settings
+}
+
+// IsRebuilt reports whether the file declares that the cluster of the named capture is built anew
+// in each run.
+func (f *File) IsRebuilt(capture string) bool {
+	return slices.ContainsFunc(f.Rebuilt, func(p Located[string]) bool { return matchGlob(p.Value, capture) })
 }
 
 // IsRuleDisabled reports whether the file sets the severity of the rule with this id to "off".

@@ -98,6 +98,7 @@ func drawConfiguration(t *rapid.T) any {
 				},
 			})
 		},
+		"rebuilt": listOf(t, "rebuilt", entity),
 		"profiles": listOf(t, "profiles", func() any {
 			return drawObject(t, "profile", map[string]func() any{
 				"name": text, "summary": text, "rules": listOf(t, "rules", rulePattern), "skip": listOf(t, "skip", rulePattern),

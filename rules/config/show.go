@@ -32,8 +32,8 @@ type EffectiveConfig struct {
 type Setting struct {
 	// Rule is the id of the rule that the setting belongs to, or empty for a global setting.
 	Rule string `json:"rule,omitempty"`
-	// Name is "profile", "rules", a threshold such as "fail-on", "severity", or the name of an
-	// option.
+	// Name is "profile", "rules", "rebuilt", a threshold such as "fail-on", "severity", or the name
+	// of an option.
 	Name  string `json:"name"`
 	Value string `json:"value"`
 	// Default is the value that applies without a configuration file or profile.
@@ -62,6 +62,11 @@ func NewEffectiveConfig(
 		Captures:     []string{},
 		Settings:     profileSettings(file, profile, profileSource),
 		Suppressions: []EffectiveSuppression{},
+	}
+	for _, pattern := range file.Rebuilt {
+		effective.Settings = append(effective.Settings, Setting{
+			Name: "rebuilt", Value: pattern.Value, Default: "none", Source: file.formatPosition(pattern.Position),
+		})
 	}
 	for _, rule := range rules.All() {
 		effective.Settings = append(effective.Settings, settingsOfRule(file, rule)...)

@@ -6,6 +6,10 @@ version: 1
 # The default profile, used without --profile: post-mortem, or a profile defined below.
 # profile: nightly
 
+# The captures whose cluster is built anew in each run, as names or patterns. Their golden files omit the cluster's
+# history. Do not list a cluster that should keep its data: the check would pass after it has lost its volumes.
+# rebuilt: [ci, "preview-*"]
+
 # Severities (error, warning, note, off) and options of rules. "restate-lint explain RULE" lists the options.
 rules:
   # node-flaky: off

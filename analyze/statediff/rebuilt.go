@@ -1,0 +1,56 @@
+package statediff
+
+import (
+	"maps"
+	"slices"
+
+	"restate-lint/analyze"
+)
+
+// historyFacts names, for each kind of entity, the durable fact that differs between two clusters
+// that one script has built.
+var historyFacts = map[string]string{
+	"cluster":   "fingerprint", // random
+	"partition": "replicas",    // depend on the order in which the workers became active
+	"service":   "deployment",  // has a random id
+}
+
+// WithoutHistory returns a copy of a durable state for a cluster that is built anew for each
+// capture. It keeps the shape of the cluster, its settings, its health and its findings. Compare
+// does not expect such a state to have evolved from the earlier one: a missing log or feature, and
+// a node id with another name, are ordinary changes.
+func (state *State) WithoutHistory() *State {
+	shape := &State{
+		Facts:         make(analyze.FactTable, len(state.Facts)),
+		Findings:      state.Findings,
+		Documents:     state.Documents,
+		PartialTables: state.PartialTables,
+		Unchecked:     state.Unchecked,
+		outcomes:      state.outcomes,
+		transient:     state.transient,
+		isRebuilt:     true,
+	}
+	for entity, facts := range state.Facts {
+		if name, ok := historyFacts[entity.Kind]; ok {
+			facts = maps.Clone(facts)
+			delete(facts, name)
+		}
+		shape.Facts[entity] = facts
+	}
+	return shape
+}
+
+// IsRebuilt reports whether the state is a result of WithoutHistory.
+func (state *State) IsRebuilt() bool { return state.isRebuilt }
+
+// hasNewFingerprint reports whether the later state is that of a cluster with another fingerprint.
+func (d *Difference) hasNewFingerprint() bool {
+	isFingerprint := func(e Event) bool { return e.Kind == "cluster" && e.Fact == "fingerprint" }
+	return d.IsDiscontinuous() && slices.ContainsFunc(d.Events, isFingerprint)
+}
+
+// newClusterAdvice follows the difference between a golden file and another cluster. The warning
+// comes first, because the setting would hide the loss.
+const newClusterAdvice = "If this cluster should have kept its data, it may have started on an empty volume: " +
+	"keep the old volumes, and do not accept this report. If you build a new cluster in each run, " +
+	"add `rebuilt: [NAME]` to .restate-lint.yaml, with the name of the capture."
