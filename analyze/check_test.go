@@ -11,6 +11,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
 )
 
 // plainModel knows only the nodes configuration. In it, the rule "cause" explains the rule
@@ -38,6 +39,17 @@ func (plainModel) Causes(_ []*lint.Rule, findings []*lint.Finding) CauseMap {
 type fixedChecks lint.Checks
 
 func (c fixedChecks) Bind(lint.Model) lint.Checks { return lint.Checks(c) }
+
+func (fixedChecks) IsEmpty() bool { return false }
+
+// completed returns rule with the required fields that it lacks.
+func completed(rule lint.Rule) *lint.Rule {
+	rule.ID, rule.Severity = "rule", lint.Note
+	if rule.Run == nil && rule.WithModel == nil {
+		rule.Run = func(*lint.Pass) {}
+	}
+	return &rule
+}
 
 func runRules(s *snapshots.Snapshot, options Options, rules ...*lint.Rule) *Result {
 	return NewChecker(s, plainModel{nodes: s.Nodes}, rules, options).Check(cluster.Release{})
@@ -101,7 +113,8 @@ func TestCheck_ClassifiesRuleResults(t *testing.T) {
 			want: RuleResult{State: NotApplicable, Incomplete: true, Lacked: table},
 		},
 	} {
-		got := runRules(exportWith(t, withOrigin(test.origin)), Options{}, &test.rule).RuleResults[0]
+		got := runRules(exportWith(t, withOrigin(test.origin)), Options{}, completed(test.rule)).RuleResults[0]
+		test.want.Rule, test.want.Severity = "rule", lint.Note
 		if fmt.Sprint(got) != fmt.Sprint(test.want) {
 			t.Errorf("%s: got %+v, want %+v", name, got, test.want)
 		}
@@ -112,18 +125,17 @@ func TestCheck_UnknownValueCountsOnlyIfRulesMayDependOnIt(t *testing.T) {
 	unparsed := func(s *snapshots.Snapshot) { s.UnknownValues = []snapshots.UnknownValue{{IsUnparsed: true}} }
 	doubts := func(pass *lint.Pass) { pass.MarkUndecided("why") }
 	for name, test := range map[string]struct {
-		edit  edit
-		rules []*lint.Rule
-		want  outcome.State
+		edit edit
+		rule lint.Rule
+		want outcome.State
 	}{
-		"independent rule": {withUnknownValue, []*lint.Rule{{}}, outcome.Passed},
-		"no rule":          {withUnknownValue, nil, outcome.NotChecked},
-		"model":            {withUnknownValue, []*lint.Rule{{WithModel: fixedChecks{}}}, outcome.NotChecked},
-		"undecided rule":   {withUnknownValue, []*lint.Rule{{Run: doubts}}, outcome.NotChecked},
-		"unparsed value":   {unparsed, []*lint.Rule{{}}, outcome.NotChecked},
-		"another cause":    {withoutLogs, []*lint.Rule{{}}, outcome.NotChecked},
+		"independent rule": {withUnknownValue, lint.Rule{}, outcome.Passed},
+		"model":            {withUnknownValue, lint.Rule{WithModel: fixedChecks{}}, outcome.NotChecked},
+		"undecided rule":   {withUnknownValue, lint.Rule{Run: doubts}, outcome.NotChecked},
+		"unparsed value":   {unparsed, lint.Rule{}, outcome.NotChecked},
+		"another cause":    {withoutLogs, lint.Rule{}, outcome.NotChecked},
 	} {
-		if got := runRules(exportWith(t, test.edit), Options{}, test.rules...).Outcome; got.State != test.want {
+		if got := runRules(exportWith(t, test.edit), Options{}, completed(test.rule)).Outcome; got.State != test.want {
 			t.Errorf("%s: got %v, want %s", name, got, test.want)
 		}
 	}
@@ -220,6 +232,23 @@ func TestIsApplicable_MissingSchemaConcernsOnlyItsRules(t *testing.T) {
 	for kind, want := range map[documents.Kind]bool{documents.SchemaRegistry: false, documents.NodesConfig: true} {
 		if got := isApplicable(&lint.Rule{Requires: []documents.Kind{kind}}, snapshot); got != want {
 			t.Errorf("%s: got %t", kind, got)
+		}
+	}
+}
+
+func TestCheck_InvalidRulesDoNotRun(t *testing.T) {
+	rule := ruleReporting("rule", lint.Finding{})
+	result := runRules(exportWith(t), Options{}, rule, rule)
+	if result.Outcome.Cause != outcome.InvalidRules || len(result.Findings) > 0 {
+		t.Errorf("the outcome is %v, with %d findings", result.Outcome, len(result.Findings))
+	}
+}
+
+func TestCheck_ResolvesPositionsUnlessDeferred(t *testing.T) {
+	rule := ruleReporting("rule", lint.Finding{Pos: text.FromBytes("a.json", []byte("[\n1]")).Pos(2, "/0")})
+	for isDeferred, want := range map[bool]int64{false: 2, true: 0} {
+		if got := runRules(exportWith(t), Options{DeferPositions: isDeferred}, rule).Findings[0].Pos.Line; got != want {
+			t.Errorf("deferred: %t: got line %d, want %d", isDeferred, got, want)
 		}
 	}
 }

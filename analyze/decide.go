@@ -40,14 +40,23 @@ func (r *Result) Decide(criteria Criteria) {
 }
 
 // InputOutcome returns the part of the outcome that holds for every command, whatever it makes of
-// the findings: whether the nodesets were checked, and no rule crashed.
+// the findings: whether the nodesets were checked, and the rules ran.
 func (r *Result) InputOutcome() outcome.Outcome {
+	return cmp.Or(r.RuleFailure(), r.Coverage.Unchecked).Outcome()
+}
+
+// RuleFailure returns why the selected rules did not all run to their end: they are invalid, or one
+// of them crashed. It returns nil if they all did.
+func (r *Result) RuleFailure() *Unchecked {
+	if r.rulesErr != nil {
+		return &Unchecked{outcome.InvalidRules, "no rule ran: " + r.rulesErr.Error()}
+	}
 	for _, o := range r.RuleResults {
 		if o.State == Crashed {
-			return outcome.Unchecked(outcome.Crashed, "the rule "+o.Rule+" crashed; please report it: "+o.Crash)
+			return &Unchecked{outcome.Crashed, "the rule " + o.Rule + " crashed; please report it: " + o.Crash}
 		}
 	}
-	return r.Coverage.Unchecked.Outcome()
+	return nil
 }
 
 // Outcome returns the outcome of the capture, which was not checked.

@@ -31,7 +31,7 @@ func TestCheck_LocatesExampleOfSegment(t *testing.T) {
 		"without logs":  {nil, []edit{withoutLogs}, text.Position{}, "[]"},
 	} {
 		rule := ruleReporting("rule", lint.Finding{Subject: lint.Subject{Node: test.node}, Affected: segment})
-		finding := runRules(exportWith(t, test.edits...), Options{}, rule).Findings[0]
+		finding := runRules(exportWith(t, test.edits...), Options{DeferPositions: true}, rule).Findings[0]
 		test.pos.Source = finding.Pos.Source // each capture has its own
 		if finding.Pos != test.pos || finding.Evidence[0].Nodeset.String() != test.nodeset {
 			t.Errorf("%s: got %+v at %+v", name, finding.Evidence, finding.Pos)

@@ -119,7 +119,8 @@ type Result struct {
 	// Model is what the rules knew about the cluster.
 	Model Model
 
-	grouper grouper
+	grouper  grouper
+	rulesErr error // the result of lint.Validate
 }
 
 // A ListedDocument identifies one document of a capture and its source file.

@@ -15,7 +15,6 @@ import (
 	"restate-lint/internal/safefile"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/text"
 )
 
 // The versions of the file format. testdata/versions has a file of each.
@@ -192,8 +191,6 @@ func (g *Golden) replaceRetiredRules() {
 	g.Findings = kept
 }
 
-var ruleIDPattern = text.LazyRegexp(`^[a-z0-9]+(-[a-z0-9]+)*$`)
-
 // toRecord validates the finding, and derives its rule and its subject from the fingerprint.
 func (stored findingJSON) toRecord() (statediff.Record, error) {
 	rule, entity, ok := strings.Cut(stored.Fingerprint, "@")
@@ -201,7 +198,7 @@ func (stored findingJSON) toRecord() (statediff.Record, error) {
 		Fingerprint: stored.Fingerprint, Rule: rule, Subject: parseOutermostEntity(entity),
 		Severity: stored.Severity, Suppressed: stored.Suppressed,
 	}
-	if !ok || !ruleIDPattern().MatchString(rule) {
+	if !ok || !lint.IsRuleID(rule) {
 		return r, fmt.Errorf("%q is not the fingerprint of a finding", r.Fingerprint)
 	}
 	set, err := parseSet(stored.Affected)

@@ -1,13 +1,13 @@
 package golden
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/statediff"
 	"restate-lint/snapshots/text/escape"
 )
@@ -36,9 +36,7 @@ type Golden struct {
 func FromResult(result *analyze.Result) *Golden {
 	g := &Golden{Capture: toValidUTF8(string(result.Name)), State: statediff.StateOf(result).DurableState()}
 	g.LinterVersion = analyze.Version
-	if input := result.InputOutcome(); input.Cause == outcome.Crashed {
-		g.Unchecked = &analyze.Unchecked{Cause: input.Cause, Reason: input.Reason}
-	}
+	g.Unchecked = cmp.Or(result.RuleFailure(), g.Unchecked)
 	for i, f := range g.Findings {
 		g.Findings[i].Fingerprint = toValidUTF8(f.Fingerprint)
 	}

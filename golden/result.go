@@ -3,7 +3,6 @@ package golden
 import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/outcome"
 )
 
 // A Config is the part of the configuration file that affects a comparison. The zero value is the
@@ -24,8 +23,8 @@ func (s Store) CompareResult(
 	result *analyze.Result, path string, redactions Redactions, config Config,
 ) (*Comparison, error) {
 	name := string(result.Name)
-	if input := result.InputOutcome(); input.Cause == outcome.Crashed {
-		return UncheckedComparison(name, input), nil
+	if failure := result.RuleFailure(); failure != nil {
+		return UncheckedComparison(name, failure.Outcome()), nil
 	}
 	current := FromResult(result)
 	if config.IsRebuilt {

@@ -39,6 +39,9 @@ func IsCI(getenv func(string) string) bool {
 // FileSuffix ends the name of every golden file.
 const FileSuffix = ".golden.json"
 
+// maxFileBytes limits the size of a golden file.
+const maxFileBytes = 1 << 30
+
 // Path returns the path of the golden for the named capture. Slashes in name become directory
 // separators.
 func (s Store) Path(name string) string { return s.fullPath(relativePath(name)) }
@@ -80,7 +83,7 @@ func captureNameOf(file string) (name string, ok bool) {
 
 // Read returns the golden of the named capture. The error wraps fs.ErrNotExist if there is none.
 func (s Store) Read(name string) (*Golden, error) {
-	text, err := s.readFile(relativePath(name), 1<<30)
+	text, err := s.readFile(relativePath(name), maxFileBytes)
 	if errors.Is(err, fs.ErrNotExist) {
 		command := "restate-lint golden accept --dir " + wording.ShellQuotePath(s.Dir) + " CAPTURE"
 		return nil, fmt.Errorf("%s: no golden file %s; to create it, run: %s: %w", name, s.Path(name), command, err)
@@ -136,7 +139,8 @@ func (s Store) List() (names []string, err error) {
 }
 
 // Write atomically saves g as the golden of its capture, creating directories as needed. On error,
-// the previous golden is unchanged. The error wraps ErrUnchecked if the capture was not checked.
+// the previous golden is unchanged. The error wraps ErrUnchecked if the capture was not checked,
+// and ErrMalformed if Read would reject the file.
 func (s Store) Write(g *Golden) error {
 	if err := g.requireChecked(); err != nil {
 		return err
@@ -146,6 +150,9 @@ func (s Store) Write(g *Golden) error {
 
 func (s Store) writeFile(name string, content []byte) error {
 	file := relativePath(name)
+	if err := requireReadable(content); err != nil {
+		return fmt.Errorf("%s was not written: %w", s.fullPath(file), err)
+	}
 	err := os.MkdirAll(filepath.Clean(s.Dir), 0o777) //nolint:gosec // goldens are not secret; the umask applies
 	if err == nil {
 		err = s.withRoot(func(root *os.Root) error {
@@ -159,6 +166,15 @@ func (s Store) writeFile(name string, content []byte) error {
 		return fmt.Errorf("%s: %w", s.fullPath(file), safefile.StripPath(err))
 	}
 	return nil
+}
+
+// requireReadable returns an error if Read would reject a file with this content.
+func requireReadable(content []byte) error {
+	if len(content) > maxFileBytes {
+		return fmt.Errorf("%w: it has more than %d bytes", ErrMalformed, maxFileBytes)
+	}
+	_, err := Decode(content)
+	return err
 }
 
 // Remove deletes the golden file of the named capture, and any parent directories in the store that

@@ -87,7 +87,7 @@ func TestApply_ReportsFailedWrite(t *testing.T) {
 func TestStoreRemove_KeepsForeignFiles(t *testing.T) {
 	for content, isKept := range map[string]bool{"<<<<<<< HEAD\n": false, "notes": true} {
 		store := storeOf(t)
-		if err := errors.Join(store.Remove("absent"), store.writeFile("prod", []byte(content))); err != nil {
+		if err := errors.Join(store.Remove("absent"), os.WriteFile(store.Path("prod"), []byte(content), 0o600)); err != nil {
 			t.Fatal(err)
 		}
 		err := store.Remove("prod")
@@ -126,7 +126,7 @@ func TestApply_TakesTransientValueFromNewBaseline(t *testing.T) {
 func TestApply_BypassesOnlyConflictedBaseline(t *testing.T) {
 	for content, want := range map[string]error{"<<<<<<< HEAD\n": nil, "notes": ErrMalformed} {
 		store, report := storeOf(t), reportAfter(named("2026-01-06"))
-		if err := store.writeFile("2026-01-05", []byte(content)); err != nil {
+		if err := os.WriteFile(store.Path("2026-01-05"), []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		written, err := store.Apply([]Update{compare(nil, report).Update(report)})

@@ -37,14 +37,20 @@ var docs embed.FS
 // documented has a copy of each declared rule, with the text of its page.
 var documented = lists.Map(declared, func(rule *lint.Rule) *lint.Rule { return lint.WithDocs(docs, *rule) })
 
-// All returns every rule, sorted by id.
+// All returns a copy of every rule, sorted by id. The caller may change the copies.
 func All() []*lint.Rule {
-	return slices.SortedFunc(slices.Values(documented), func(a, b *lint.Rule) int { return cmp.Compare(a.ID, b.ID) })
+	all := lists.Map(documented, (*lint.Rule).Clone)
+	slices.SortFunc(all, func(a, b *lint.Rule) int { return cmp.Compare(a.ID, b.ID) })
+	return all
 }
 
-// Find returns the rule with the given id, or nil.
+// Find returns a copy of the rule with the given id, or nil.
 func Find(id string) *lint.Rule {
-	return lists.FindFirst(documented, func(r *lint.Rule) bool { return r.ID == id })
+	rule := lists.FindFirst(documented, func(r *lint.Rule) bool { return r.ID == id })
+	if rule == nil {
+		return nil
+	}
+	return rule.Clone()
 }
 
 // Matching returns the rules in all whose ids match the glob pattern, in the syntax of path.Match.

@@ -84,7 +84,7 @@ func (r *Result) healthOutcome() outcome.Outcome {
 
 // asksAboutHealth reports whether unknown health may hide a finding of the selected rules, which
 // had the given results: a rule reports faults of the cluster, or needs the diagnosis and lacked
-// evidence. Without any rule, the health is all that a check asks about.
+// evidence.
 func asksAboutHealth(selected []*lint.Rule, results []analyze.RuleResult) bool {
 	for _, result := range results {
 		checks, needsDiagnosis := analyze.FindRule(selected, result.Rule).WithModel.(Checks)
@@ -93,7 +93,7 @@ func asksAboutHealth(selected []*lint.Rule, results []analyze.RuleResult) bool {
 			return true
 		}
 	}
-	return len(selected) == 0
+	return false
 }
 
 func (r *Result) faultToleranceOutcome() outcome.Outcome {

@@ -34,7 +34,8 @@ type Result struct {
 	asksAboutHealth bool
 }
 
-// Check assesses the cluster's health, runs the selected rules, and plans the remediation.
+// Check assesses the cluster's health, runs the selected rules, and plans the remediation. If
+// lint.Validate rejects the rules, none of them runs, and the outcome is "not checked".
 func Check(capture *evidence.Capture, selected []*lint.Rule, options analyze.Options) *Result {
 	return NewChecker(capture, selected, options).Check(options.Target)
 }

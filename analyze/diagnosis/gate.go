@@ -14,7 +14,7 @@ import (
 // MayStop decides whether the nodes ids may stop at the same time, keeping their disks. budget
 // limits a series of such questions.
 func (r *Result) MayStop(budget *sim.Budget, ids ...cluster.NodeID) health.Decision {
-	isUnchecked := r.Coverage.Unchecked != nil || r.IsPartialExport()
+	isUnchecked := !r.InputOutcome().IsComplete() || r.IsPartialExport()
 	return r.Health.Decide(r.Health.LossWithout(budget, ids...),
 		health.Objections{IsForbidden: r.forbidsRestart(ids...), IsUnchecked: isUnchecked})
 }

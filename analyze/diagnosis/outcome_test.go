@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/sim"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
@@ -31,13 +32,13 @@ func TestCheck_OutcomeIsIncompleteIfNoNodeResponded(t *testing.T) {
 
 func TestVerdict_CrashOrUnreadableInputIsNoAllClear(t *testing.T) {
 	s := testcapture.ReadFile(t, testpath.Captures("health/network/cut-one-node-1-whole.txtar"))
-	crashing := &lint.Rule{ID: "r", Run: func(*lint.Pass) { panic("broken") }}
+	crashing := &lint.Rule{ID: "r", Severity: lint.Note, Run: func(*lint.Pass) { panic("broken") }}
 	results := map[string]*diagnosis.Result{
-		"":      diagnosis.Check(s, nil, analyze.Options{}),
+		"":      diagnosis.Check(s, invariant.IdleRules(), analyze.Options{}),
 		"crash": diagnosis.Check(s, []*lint.Rule{crashing}, analyze.Options{}),
 	}
 	s.Gaps = append(s.Gaps, documents.Gap{Source: "a.json", Reason: "not understood", Cause: documents.Undecodable})
-	results["unreadable"] = diagnosis.Check(s, nil, analyze.Options{})
+	results["unreadable"] = diagnosis.Check(s, invariant.IdleRules(), analyze.Options{})
 	for name, r := range results {
 		if (r.Verdict.Label == "CHECK INCOMPLETE") != (name != "") || (r.Verdict.Severity > 0) != (name != "") {
 			t.Errorf("%q: %+v", name, r.Verdict)
@@ -91,5 +92,25 @@ func TestCheck_CustomErrorWithoutActionsHasNoSteps(t *testing.T) {
 	s := testcapture.ReadFile(t, testpath.Captures("health/network/cut-one-node-1-whole.txtar"))
 	if r := diagnosis.Check(s, []*lint.Rule{rule}, analyze.Options{}); len(r.Findings) != 1 || len(r.Steps) > 0 {
 		t.Errorf("%d findings, and the steps %v", len(r.Findings), r.Steps)
+	}
+}
+
+// The rule that crashed might have forbidden the restart.
+func TestMayStop_IsUnknownUnlessAllRulesRan(t *testing.T) {
+	capture := testcapture.ReadFile(t, testpath.Captures("health/network/cut-one-node-1-whole.txtar"))
+	crashing := &lint.Rule{ID: "r", Severity: lint.Note, Run: func(*lint.Pass) { panic("broken") }}
+	for _, test := range []struct {
+		name     string
+		selected []*lint.Rule
+		want     health.Answer
+	}{
+		{"all rules ran", invariant.IdleRules(), health.Yes},
+		{"a rule crashed", []*lint.Rule{crashing}, health.Undecided},
+		{"no rule ran", nil, health.Undecided},
+	} {
+		result := diagnosis.Check(capture, test.selected, analyze.Options{})
+		if got := result.MayStop(new(sim.Budget), 1).Answer; got != test.want {
+			t.Errorf("%s: got %s, want %s", test.name, got, test.want)
+		}
 	}
 }

@@ -18,8 +18,8 @@ type Pass struct {
 	Health *health.Status
 }
 
-// Checks is the value of lint.Rule.WithModel for a rule that needs the diagnosis. Each field may be
-// nil.
+// Checks is the value of lint.Rule.WithModel for a rule that needs the diagnosis. It needs OnFault or
+// Run.
 type Checks struct {
 	// OnFault has a function for each kind of fault that the rule reports. The function is called
 	// for each such fault, even if a required document is missing, and adds the evidence.
@@ -43,6 +43,9 @@ func (c Checks) Bind(m lint.Model) lint.Checks {
 	}
 	return checks
 }
+
+// IsEmpty implements lint.ModelChecks.
+func (c Checks) IsEmpty() bool { return c.Run == nil && len(c.OnFault) == 0 }
 
 // runIfParsed calls c.Run, if any, unless a required document has a value that did not parse.
 func (c Checks) runIfParsed(pass *Pass) {

@@ -19,6 +19,8 @@ var twoNodesDown = testpath.Captures("exports/faults-1.8.1/9-n3-n5-dead")
 func TestChecks_ReportFaultWithoutRequiredDocument(t *testing.T) {
 	report := func(pass *diagnosis.Pass, _ *health.Condition) { pass.Report(lint.Finding{Title: "Down"}) }
 	rule := &lint.Rule{
+		ID:        "down",
+		Severity:  lint.Error,
 		Requires:  []documents.Kind{documents.ServerConfigs},
 		WithModel: diagnosis.Checks{OnFault: diagnosis.Faults{health.NodesDown: report}},
 	}

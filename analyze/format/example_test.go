@@ -9,16 +9,17 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/testing/testpath"
+	"restate-lint/rules/nodesets"
 	"restate-lint/snapshots/load"
 )
 
-// This example checks a capture without any rules and prints the report as text.
+// This example checks a capture with the nodeset rules and prints the report as text.
 func Example() {
 	snapshot, err := load.Open(testpath.Captures("exports/zone-aware-1.7.12/0-healthy/metadata"))
 	if err != nil {
 		log.Fatal(err)
 	}
-	result := diagnosis.Check(snapshot, nil, analyze.Options{})
+	result := diagnosis.Check(snapshot, nodesets.Rules, analyze.Options{})
 
 	textFormat := format.Formats()[0]
 	if err := format.Prepare(result, textFormat); err != nil {

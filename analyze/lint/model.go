@@ -19,6 +19,8 @@ type Model interface {
 type ModelChecks interface {
 	// Bind returns the functions that check the cluster of model.
 	Bind(model Model) Checks
+	// IsEmpty reports whether nothing would run on a complete capture, whatever the model.
+	IsEmpty() bool
 }
 
 // Checks are the functions that run a rule on one capture. Each may be nil.

@@ -60,6 +60,7 @@ func TestPass_IsCompleteUntilMarkedMissing(t *testing.T) {
 type fixedChecks Checks
 
 func (c fixedChecks) Bind(Model) Checks { return Checks(c) }
+func (c fixedChecks) IsEmpty() bool     { return c.Run == nil }
 
 func TestRule_CheckSelectsFunctionsByDocuments(t *testing.T) {
 	reporting := func(title string) func(*Pass) { return func(p *Pass) { p.Report(Finding{Title: title}) } }

@@ -22,7 +22,7 @@ const (
 	Capture    Category = "capture"
 )
 
-// A Rule is a single check with its documentation.
+// A Rule is a single check with its documentation. Validate lists the required fields.
 type Rule struct {
 	// ID is the rule's only name. It is in kebab case and never changes.
 	ID string
@@ -113,6 +113,19 @@ func WithDocs(docs fs.FS, rule Rule) *Rule {
 		}
 	}
 	return &rule
+}
+
+// Clone returns a copy of the rule that shares only its functions and WithModel with the original.
+func (r *Rule) Clone() *Rule {
+	clone := *r
+	clone.Doc.Evidence = slices.Clone(r.Doc.Evidence)
+	clone.Requires = slices.Clone(r.Requires)
+	clone.Options = slices.Clone(r.Options)
+	clone.Explains = slices.Clone(r.Explains)
+	for i, explanation := range r.Explains {
+		clone.Explains[i].Effects = slices.Clone(explanation.Effects)
+	}
+	return &clone
 }
 
 // Option returns the rule's option with the given name, or nil.

@@ -27,6 +27,8 @@ type Cause string
 const (
 	// Crashed means that a rule or the program panicked.
 	Crashed Cause = "crashed"
+	// InvalidRules means that a Go program selected no rule, or an invalid one. No command does that.
+	InvalidRules Cause = "invalid-rules"
 	// Unreadable means that input was supplied, but could not be read or understood.
 	Unreadable Cause = "unreadable"
 	// FailedExport means that the nodes or the logs were requested, and not all were returned.
@@ -82,7 +84,7 @@ const (
 
 func (o Outcome) rank() rank {
 	switch {
-	case o.Cause == Crashed:
+	case o.Cause == Crashed, o.Cause == InvalidRules:
 		return rankCrashed
 	case o.Cause == Unreadable:
 		return rankUnreadable

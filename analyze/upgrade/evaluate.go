@@ -61,7 +61,7 @@ type evaluator struct {
 // It returns ErrUnknownRelease if the running release cannot be determined, and another error if
 // the request is neither an upgrade nor a rollback of this cluster.
 func Evaluate(version string, capture *evidence.Capture, checks []*lint.Rule, request Request) (*Report, error) {
-	checker := diagnosis.NewChecker(capture, checks, analyze.Options{Settings: request.Settings})
+	checker := diagnosis.NewChecker(capture, checks, analyze.Options{Settings: request.Settings, DeferPositions: true})
 	eval := &evaluator{
 		Capture:        capture,
 		checker:        checker,

@@ -13,6 +13,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/sim"
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
@@ -25,11 +26,11 @@ import (
 // proves.
 func TestDecide_NoRedundancyOnlyWithoutFault(t *testing.T) {
 	s := testcapture.ReadFile(t, testpath.Captures("health/network/cut-one-node-1-whole.txtar"))
-	both, err := whatif.NewWhatIf("", s, nil, []string{"N1", "N2"})
+	both, err := whatif.NewWhatIf("", s, invariant.IdleRules(), []string{"N1", "N2"})
 	if err != nil || both.Answer != health.No || both.Obstacle != health.TooLittleRedundancy {
 		t.Fatalf("a healthy cluster: %+v, %v", both.Decision, err)
 	}
-	one, err := whatif.NewWhatIf("", s, nil, []string{"N1"})
+	one, err := whatif.NewWhatIf("", s, invariant.IdleRules(), []string{"N1"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -77,7 +78,7 @@ func TestWhatIf_PermitsRestartOnlyForYes(t *testing.T) {
 		{health.Decision{Answer: health.No, Obstacle: health.StoreDefect}, nil, false, true},
 		{health.Decision{Answer: health.Undecided, Obstacle: health.MissingEvidence}, nil, false, false},
 	} {
-		r := must(whatif.NewWhatIf("1", must(load.Open(testpath.Captures("health/network/cut-one-node-1-whole.txtar"))), nil, []string{"N1"}))
+		r := must(whatif.NewWhatIf("1", must(load.Open(testpath.Captures("health/network/cut-one-node-1-whole.txtar"))), invariant.IdleRules(), []string{"N1"}))
 		r.Decision, r.PausedPartitions = test.decision, test.paused
 		got := page.Options{}.Render(whatif.Printable(r))
 		if strings.HasPrefix(got, "YES: you may stop N1") != test.permits || strings.HasPrefix(got, "NO: do not stop N1") != test.prohibits ||
@@ -96,7 +97,7 @@ func TestSurvey_ClaimsToleranceOnlyAsFarAsSimulated(t *testing.T) {
 		{2, health.ServiceAvailable, false}, {2, health.ServiceAvailable, true},
 		{0, health.ServiceAvailable, true}, {2, health.ServiceUnknown, false},
 	} {
-		v := must(whatif.NewFailureSurvey("1", must(load.Open(healthyCapture)), nil, nil))
+		v := must(whatif.NewFailureSurvey("1", must(load.Open(healthyCapture)), invariant.IdleRules(), nil))
 		v.Failures, v.MaxSetSizeTried, v.Before.Service, v.Incomplete = nil, test.tried, test.service, test.incomplete
 		got := page.Options{}.Render(whatif.PrintableSurvey(v))
 		if strings.Contains(got, "would cause no outage") != (test.tried > 0 && test.service == health.ServiceAvailable) ||
@@ -114,7 +115,7 @@ func TestWhatIf_RestartPermissionNamesUnobservedLinks(t *testing.T) {
 				node.Roles = slices.DeleteFunc(slices.Clone(node.Roles), func(role cluster.Role) bool { return role == cluster.RoleAdmin })
 			}
 		}
-		r := must(whatif.NewWhatIf("1", s, nil, []string{"N1"}))
+		r := must(whatif.NewWhatIf("1", s, invariant.IdleRules(), []string{"N1"}))
 		r.Decision = health.Decision{Answer: health.Yes}
 		if got := (page.Options{}).Render(whatif.Printable(r)); strings.Contains(got, "This assumes that N2 and N3 can reach") != hasOneAdmin {
 			t.Errorf("only N1 is an admin node: %t\n%s", hasOneAdmin, got)

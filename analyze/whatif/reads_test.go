@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots/cluster"
@@ -113,7 +114,7 @@ func TestNewWhatIf_UnreadableSegmentsMatchBruteForce(t *testing.T) {
 			{Name: "nodes_config.json", Data: fmt.Appendf(nil, `{"version":1,"cluster_name":"c","name_lookup":{},"nodes":[%s]}`, strings.Join(nodes, ","))},
 			{Name: "bifrost_config.json", Data: fmt.Appendf(nil, `{"version":1,"logs":[%s]}`, strings.Join(logs, ","))},
 		}})
-		w, err := whatif.NewWhatIf("1", s, nil, selectors)
+		w, err := whatif.NewWhatIf("1", s, invariant.IdleRules(), selectors)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -14,6 +14,7 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/facts"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
@@ -37,7 +38,7 @@ func whatIf(t *testing.T, s *evidence.Capture, down ...cluster.NodeID) *whatif.W
 	for _, id := range down {
 		selectors = append(selectors, id.String())
 	}
-	w, err := whatif.NewWhatIf("", s, nil, selectors)
+	w, err := whatif.NewWhatIf("", s, invariant.IdleRules(), selectors)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -131,7 +131,7 @@ func TestWhatIf_NextNodesetIsUnknownIfItDependsOnLeader(t *testing.T) {
 	}
 	m.nodes[4].storage = "provisioning"
 	for node, want := range map[string]health.State{"N2": health.Unavailable, "N4": health.Unknown} {
-		w, err := whatif.NewWhatIf("", m.snapshot(t), nil, []string{node})
+		w, err := whatif.NewWhatIf("", m.snapshot(t), invariant.IdleRules(), []string{node})
 		if err != nil {
 			t.Fatal(err)
 		}

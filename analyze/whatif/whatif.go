@@ -52,7 +52,7 @@ func NewWhatIf(version string, capture *evidence.Capture, checks []*lint.Rule, s
 	if err != nil {
 		return nil, err
 	}
-	result := diagnosis.Check(capture, checks, analyze.Options{})
+	result := diagnosis.Check(capture, checks, analyze.Options{DeferPositions: true})
 	whatIf := &WhatIf{
 		Header: analyze.NewHeader(version, capture.Snapshot), AssumedDown: analyze.OrEmpty(down),
 		Before: result.Health, After: result.Health, Gaps: analyze.ListGaps(capture.Snapshot),

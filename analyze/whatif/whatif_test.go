@@ -13,6 +13,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
@@ -274,7 +275,7 @@ func TestWhatIf_AdviceFollowsDecision(t *testing.T) {
 		{read("network/two-against-three-three-copies"), "N1", health.Decision{Answer: health.No, Obstacle: health.RestartForbidden},
 			"For the remediation"},
 	} {
-		w, err := whatif.NewWhatIf("", c.capture, nil, []string{c.node})
+		w, err := whatif.NewWhatIf("", c.capture, invariant.IdleRules(), []string{c.node})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -5,7 +5,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -113,25 +112,18 @@ func (o Options) Run(t *testing.T, paths ...string) {
 	}
 }
 
-var customRuleIDPattern = regexp.MustCompile(`^` + lint.CustomRulePrefix + `[a-z0-9]+(-[a-z0-9]+)*$`)
-
-// validateCustomRules returns an error for a rule whose findings could not be read back from a
-// golden file, or be told apart from those of another rule.
+// validateCustomRules returns an error if the engine would reject rules, or if an id lacks the
+// prefix by which the command line recognizes the findings of a custom rule.
 func validateCustomRules(rules []*lint.Rule) error {
-	seen := make(map[string]bool)
-	for _, rule := range rules {
-		switch {
-		case !customRuleIDPattern.MatchString(rule.ID):
-			return fmt.Errorf("the id of the custom rule %q must be in kebab case and start with %q",
-				rule.ID, lint.CustomRulePrefix)
-		case rule.Severity == 0:
-			return fmt.Errorf("the custom rule %s has no severity", rule.ID)
-		case seen[rule.ID]:
-			return fmt.Errorf("two custom rules have the id %s", rule.ID)
-		}
-		seen[rule.ID] = true
+	if len(rules) == 0 {
+		return nil
 	}
-	return nil
+	for _, rule := range rules {
+		if rule != nil && !strings.HasPrefix(rule.ID, lint.CustomRulePrefix) {
+			return fmt.Errorf("the id of the custom rule %q must start with %q", rule.ID, lint.CustomRulePrefix)
+		}
+	}
+	return lint.Validate(rules)
 }
 
 // compareAll returns a comparison for each capture at paths. It returns an error for a path without

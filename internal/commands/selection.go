@@ -39,7 +39,8 @@ func (inv *invocation) selectedRules(profile *analyze.Profile, file *config.File
 	if selected == nil {
 		selected = file.EnabledRules(profile)
 	}
-	selected = slices.DeleteFunc(selected, func(rule *lint.Rule) bool { return slices.Contains(skipped, rule) })
+	isSkipped := func(rule *lint.Rule) bool { return analyze.FindRule(skipped, rule.ID) != nil }
+	selected = slices.DeleteFunc(selected, isSkipped)
 	if len(selected) == 0 {
 		return nil, usageErrorf("the flags, profile and configuration leave no rule to run")
 	}

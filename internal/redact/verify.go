@@ -48,8 +48,8 @@ func (p *pseudonymizer) verifySameReport(original *evidence.Capture, files []loa
 		// a listing has replaced the data files
 		redacted.Repository.IsCopy = original.Repository.IsCopy
 	}
-	checked := diagnosis.Check(original, rules.All(), analyze.Options{})
-	rechecked := diagnosis.Check(redacted, rules.All(), analyze.Options{})
+	checked := diagnosis.Check(original, rules.All(), analyze.Options{DeferPositions: true})
+	rechecked := diagnosis.Check(redacted, rules.All(), analyze.Options{DeferPositions: true})
 	before := reportLines(checked, strings.NewReplacer(unescapes...))
 	after := reportLines(rechecked, p.restorer())
 	if err := compareReportLines(before, after); err != nil {

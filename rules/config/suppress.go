@@ -60,6 +60,8 @@ type Suppressor struct {
 	mu      sync.Mutex
 	file    *File
 	entries []*trackedSuppression // one per suppression, in file order
+	// rulesByPattern caches the rules that each Suppression.Rule matches.
+	rulesByPattern map[string][]*lint.Rule
 }
 
 type trackedSuppression struct {
@@ -86,7 +88,7 @@ func Today() string { return time.Now().UTC().Format(time.DateOnly) }
 // NewSuppressor returns a Suppressor for file. Entries whose expiry date is before today
 // (YYYY-MM-DD) suppress nothing.
 func NewSuppressor(file *File, today string) *Suppressor {
-	suppressor := &Suppressor{file: file}
+	suppressor := &Suppressor{file: file, rulesByPattern: make(map[string][]*lint.Rule)}
 	for _, located := range file.Suppressions {
 		entry := &trackedSuppression{
 			Suppression: located.Value,
@@ -117,10 +119,14 @@ func literalPrefix(pattern string) string {
 
 // Check is diagnosis.Check with the rule settings and the unexpired suppressions of the file. An
 // entry that matches only some of the segments, logs or partitions of a finding suppresses only
-// those. target is as in analyze.Options.
+// those. target is as in analyze.Options, and positions are deferred.
 func (s *Suppressor) Check(capture *evidence.Capture, selected []*lint.Rule, target cluster.Release) *diagnosis.Result {
-	suppress := s.matcher(string(capture.Name))
-	options := analyze.Options{Target: target, Settings: s.file.RuleSettings(), Suppress: suppress}
+	options := analyze.Options{
+		Target:         target,
+		Settings:       s.file.RuleSettings(),
+		Suppress:       s.matcher(string(capture.Name)),
+		DeferPositions: true,
+	}
 	result := diagnosis.Check(capture, selected, options)
 	s.recordOutcomes(result)
 	return result
@@ -163,12 +169,11 @@ func (s *Suppressor) matcher(capture string) func(*lint.Finding) *lint.Suppressi
 func (s *Suppressor) recordOutcomes(result *diagnosis.Result) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	rulesByPattern := make(map[string][]*lint.Rule)
 	for _, entry := range s.entries {
-		covered, known := rulesByPattern[entry.Rule]
+		covered, known := s.rulesByPattern[entry.Rule]
 		if !known {
 			covered, _ = rules.Matching(s.file.knownRules(), entry.Rule) // empty for an unknown custom rule
-			rulesByPattern[entry.Rule] = covered
+			s.rulesByPattern[entry.Rule] = covered
 		}
 		for _, rule := range covered {
 			if entry.coversRuleAndCapture(rule.ID, string(result.Name)) {

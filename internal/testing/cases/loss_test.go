@@ -12,6 +12,7 @@ import (
 	"restate-lint/analyze/sim"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 )
@@ -19,7 +20,7 @@ import (
 // For every node, each command must state the same loss as a full assessment without that node,
 // which uses no index. The gates may differ only as docs/gates.md lists.
 func checkCommandsAgreeOnLosses(t *testing.T, r *checkedCapture) bool {
-	survey, err := whatif.NewFailureSurvey("", r.Capture, nil, nil)
+	survey, err := whatif.NewFailureSurvey("", r.Capture, invariant.IdleRules(), nil)
 	if err != nil || !r.Health.IsAssessed() {
 		return false
 	}
@@ -41,7 +42,7 @@ func checkLossAgrees(t *testing.T, r *diagnosis.Result, failure whatif.FailureCa
 			t.Errorf("without %v, the survey loses %q, but %s has %+v", id, loss.Describe(), command, got)
 		}
 	}
-	w, err := whatif.NewWhatIf("", r.Capture, nil, []string{id.String()})
+	w, err := whatif.NewWhatIf("", r.Capture, invariant.IdleRules(), []string{id.String()})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,9 +18,19 @@ type T interface {
 	Errorf(format string, arguments ...any)
 }
 
+// IdleRules returns a single rule that finds nothing, for tests of what does not depend on rules.
+func IdleRules() []*lint.Rule {
+	return []*lint.Rule{{ID: "idle", Severity: lint.Note, Run: func(*lint.Pass) {}}}
+}
+
 // Check returns the result of diagnosis.Check, and fails the test if it violates an invariant.
+// Like the commands, it defers positions. If selected is empty, it runs IdleRules.
 func Check(t T, capture *evidence.Capture, selected []*lint.Rule, options analyze.Options) *diagnosis.Result {
 	t.Helper()
+	if len(selected) == 0 {
+		selected = IdleRules()
+	}
+	options.DeferPositions = true
 	r := diagnosis.Check(capture, selected, options)
 	violations := slices.Concat(checkStates(r), checkClaims(r), checkWorstIsNamed(r),
 		checkFaultsAreFindings(r, selected), checkPlan(r))

@@ -58,7 +58,9 @@ func Small(t testing.TB) *diagnosis.Result {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return invariant.Check(t, s, nil, analyze.Options{})
+	result := invariant.Check(t, s, nil, analyze.Options{})
+	result.RuleResults = result.RuleResults[:0]
+	return result
 }
 
 // PosOf returns the position of the first occurrence of needle in a document of the small capture.
@@ -117,9 +119,10 @@ func AddFindings(r *diagnosis.Result, findings ...lint.Finding) {
 
 // Conclude gives r the problems and the verdict that the engine derives from its findings.
 func Conclude(r *diagnosis.Result) {
-	var selected []*lint.Rule
+	selected := invariant.IdleRules()
 	for _, o := range r.RuleResults {
-		selected = append(selected, &lint.Rule{ID: o.Rule, Severity: o.Severity, Run: func(pass *lint.Pass) {
+		severity := cmp.Or(o.Severity, lint.Note)
+		selected = append(selected, &lint.Rule{ID: o.Rule, Severity: severity, Run: func(pass *lint.Pass) {
 			for f := range r.Unsuppressed {
 				if f.Rule == o.Rule {
 					pass.Report(*f)

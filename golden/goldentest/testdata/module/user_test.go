@@ -31,7 +31,7 @@ func TestMissingSeverity(t *testing.T) {
 }
 
 func TestDuplicateRuleID(t *testing.T) {
-	rule := &lint.Rule{ID: "custom-a", Severity: lint.Note}
+	rule := &lint.Rule{ID: "custom-a", Severity: lint.Note, Run: func(*lint.Pass) {}}
 	goldentest.Options{Rules: []*lint.Rule{rule, rule}}.Run(t, "captures/...")
 }
 

@@ -1,0 +1,34 @@
+package lint
+
+import "testing"
+
+func TestValidate_RejectsEachMistake(t *testing.T) {
+	run := func(*Pass) {}
+	other := &Rule{ID: "other", Severity: Note, WithModel: fixedChecks{Run: run}}
+	with := func(change func(*Rule)) []*Rule {
+		rule := &Rule{ID: "custom-1", Severity: Error, Run: run}
+		change(rule)
+		return []*Rule{other, rule}
+	}
+	if err := Validate(with(func(*Rule) {})); err != nil {
+		t.Errorf("valid rules: %v", err)
+	}
+	for name, rules := range map[string][]*Rule{
+		"empty list":        nil,
+		"nil rule":          {other, nil},
+		"repeated id":       with(func(r *Rule) { r.ID = other.ID }),
+		"no id":             with(func(r *Rule) { r.ID = "" }),
+		"id with @":         with(func(r *Rule) { r.ID = "a@b" }),
+		"retired id":        with(func(r *Rule) { r.ID = retiredRules[0].ID }),
+		"no severity":       with(func(r *Rule) { r.Severity = 0 }),
+		"unknown severity":  with(func(r *Rule) { r.Severity = Error + 1 }),
+		"no Run":            with(func(r *Rule) { r.Run = nil }),
+		"only RunPartial":   with(func(r *Rule) { r.Run, r.RunPartial = nil, run }),
+		"empty WithModel":   with(func(r *Rule) { r.Run, r.WithModel = nil, fixedChecks{} }),
+		"Run and WithModel": with(func(r *Rule) { r.WithModel = other.WithModel }),
+	} {
+		if Validate(rules) == nil {
+			t.Errorf("%s: no error", name)
+		}
+	}
+}
