@@ -1,0 +1,296 @@
+package given
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"testing"
+	"testing/fstest"
+
+	"restate-lint/internal/testing/testcluster"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverlog"
+	"restate-lint/snapshots/load"
+)
+
+// The files of the capture.
+const (
+	NodesFile    = "metadata/nodes_config.json"
+	LogsFile     = "metadata/bifrost_config.json"
+	TableFile    = "metadata/partition_table.json"
+	EpochFile    = "metadata/pp_epoch_0.json"
+	ReplicasFile = "restatectl/sql-partition_state.json"
+	LivenessFile = "restatectl/seen-by-N1.json"
+)
+
+const nodeCount = 5
+
+type object = map[string]any
+
+// A draft is a capture that has not been read yet.
+type draft struct {
+	files map[string]any // decoded JSON, by name
+	edits []func(*evidence.Capture)
+}
+
+// A Fact changes the cluster or its capture. A nil Fact changes nothing.
+type Fact func(*draft)
+
+// Cluster returns the capture of a healthy cluster on Restate 1.7.12, changed by facts in their
+// order. N1 to N5 have all roles and are metadata members. The only partition has its leader on N1
+// and a follower on N2, which have applied LSN 900. Its log has one segment, which N1 sequences,
+// with two copies on N1, N2 and N3.
+func Cluster(t testing.TB, facts ...Fact) *evidence.Capture {
+	t.Helper()
+	d := &draft{files: make(map[string]any)}
+	for name, file := range (testcluster.RunningCluster{Nodes: nodeCount, Partitions: 1}).FS().(fstest.MapFS) {
+		var document any
+		decoder := json.NewDecoder(bytes.NewReader(file.Data))
+		decoder.UseNumber()
+		if err := decoder.Decode(&document); err != nil {
+			t.Fatal(err)
+		}
+		d.files[name] = document
+	}
+	All(facts...)(d)
+	files := fstest.MapFS{}
+	for name, document := range d.files {
+		files[name] = &fstest.MapFile{Data: encode(document)}
+	}
+	capture, err := load.ReadFS("given", files, slices.Sorted(maps.Keys(files))...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, edit := range d.edits {
+		edit(capture)
+	}
+	return capture
+}
+
+func encode(document any) []byte {
+	text, _ := json.Marshal(document) // cannot fail for maps, slices, strings and numbers
+	return text
+}
+
+// All combines facts.
+func All(facts ...Fact) Fact {
+	return func(d *draft) {
+		for _, fact := range facts {
+			if fact != nil {
+				fact(d)
+			}
+		}
+	}
+}
+
+// Without leaves files out of the capture.
+func Without(names ...string) Fact {
+	return func(d *draft) {
+		for _, name := range names {
+			delete(d.files, name)
+		}
+	}
+}
+
+// OnlyMetadata leaves the live state out of the capture.
+var OnlyMetadata = Without(ReplicasFile, LivenessFile)
+
+// entry returns the pair of the id and the node in the nodes configuration.
+func (d *draft) entry(id int) []any {
+	return d.files[NodesFile].(object)["nodes"].([]any)[id-1].([]any)
+}
+
+func nodeField(key string, value any, ids ...int) Fact {
+	return func(d *draft) {
+		for _, id := range ids {
+			d.entry(id)[1].(object)["Node"].(object)[key] = value
+		}
+	}
+}
+
+// Storage sets the storage state of nodes.
+func Storage(state cluster.StorageState, ids ...int) Fact {
+	return nodeField("log_server_config", object{"storage_state": state}, ids...)
+}
+
+// Worker sets the worker state of nodes.
+func Worker(state cluster.WorkerState, ids ...int) Fact {
+	return nodeField("worker_config", object{"worker_state": state}, ids...)
+}
+
+// Metadata sets the state of the metadata servers of nodes.
+func Metadata(state cluster.MetadataServerState, ids ...int) Fact {
+	return nodeField("metadata_server_config", object{"metadata_server_state": state}, ids...)
+}
+
+// LacksRole takes a role from nodes.
+func LacksRole(role cluster.Role, ids ...int) Fact {
+	return func(d *draft) {
+		for _, id := range ids {
+			node := d.entry(id)[1].(object)["Node"].(object)
+			node["roles"] = slices.DeleteFunc(node["roles"].([]any), func(r any) bool { return r == string(role) })
+		}
+	}
+}
+
+// SameAddress makes nodes advertise one address.
+func SameAddress(ids ...int) Fact { return nodeField("address", "http://shared.example:5122/", ids...) }
+
+// Release sets the release of all nodes.
+func Release(version string) Fact { return nodeField("binary_version", version, 1, 2, 3, 4, 5) }
+
+func (d *draft) deleteRows(file string, id int) {
+	isOfNode := func(row any) bool { return row.(object)["plain_node_id"] == fmt.Sprint("N", id) }
+	d.files[file] = slices.DeleteFunc(d.files[file].([]any), isOfNode)
+}
+
+func row(id int, columns object) object {
+	columns["plain_node_id"], columns["gen_node_id"] = fmt.Sprint("N", id), fmt.Sprintf("N%d:1", id)
+	return columns
+}
+
+// Removed replaces nodes with tombstones.
+func Removed(ids ...int) Fact {
+	return func(d *draft) {
+		for _, id := range ids {
+			d.entry(id)[1] = "Tombstone"
+			delete(d.files[NodesFile].(object)["name_lookup"].(object), fmt.Sprint("n", id))
+			d.deleteRows(ReplicasFile, id)
+			d.deleteRows(LivenessFile, id)
+		}
+	}
+}
+
+// Down stops nodes: N1 reports them as dead, and they refuse the connections of restatectl.
+func Down(ids ...int) Fact {
+	return func(d *draft) {
+		for _, id := range ids {
+			d.deleteRows(ReplicasFile, id)
+			d.deleteRows(LivenessFile, id)
+			dead := row(id, object{"seen_by": "N1", "state": "dead"})
+			d.files[LivenessFile] = append(d.files[LivenessFile].([]any), dead)
+			d.edits = append(d.edits, func(c *evidence.Capture) { refuseConnection(c, cluster.NodeID(id)) })
+		}
+	}
+}
+
+func refuseConnection(capture *evidence.Capture, id cluster.NodeID) {
+	i := slices.IndexFunc(capture.Observations, func(o evidence.Observation) bool { return o.Target.ID == id })
+	if i < 0 {
+		return // a later fact removed the node, or the live state
+	}
+	refused := capture.Observations[i]
+	refused.Observer, refused.FromClient = 0, true
+	refused.State, refused.Reason = evidence.Offline, evidence.ConnectionRefused
+	capture.Observations = slices.Insert(capture.Observations, i, refused)
+}
+
+// Nodesets gives the log a segment for each nodeset. The last is open, and the others have 100
+// records each.
+func Nodesets(nodesets ...[]int) Fact {
+	var chain []any
+	for i, nodeset := range nodesets {
+		params := object{"loglet_id": i, "sequencer": "N1:1", "replication": object{"node": 2}, "nodeset": nodeset}
+		segment := object{"index": i, "kind": "replicated", "params": string(encode(params))}
+		chain = append(chain, []any{1 + 100*i, segment})
+	}
+	return func(d *draft) { d.files[LogsFile].(object)["logs"] = []any{[]any{0, object{"chain": chain}}} }
+}
+
+// SealedOn puts a sealed segment with the given nodeset before the open one.
+func SealedOn(nodeset ...int) Fact { return Nodesets(nodeset, []int{1, 2, 3}) }
+
+// Records makes log servers report that they have count records of the first segment, which is
+// sealed.
+func Records(count int, ids ...int) Fact {
+	var rows []any
+	for _, id := range ids {
+		rows = append(rows, row(id, object{
+			"loglet_id": "0_0", "local_tail": count + 1, "known_global_tail": 101, "trim_point": 0, "is_sealed": true,
+		}))
+	}
+	return func(d *draft) { d.files["restatectl/sql-loglet_workers.json"] = rows }
+}
+
+// Setting makes all nodes report one setting.
+func Setting(key, value string) Fact {
+	var rows []any
+	for id := 1; id <= nodeCount; id++ {
+		rows = append(rows, row(id, object{"key": key, "value": value}))
+	}
+	return func(d *draft) { d.files["restatectl/sql-config.json"] = rows }
+}
+
+// NoRepository makes all nodes report that they have no snapshot destination.
+var NoRepository = Setting(evidence.SettingSnapshotDestination, "null")
+
+// Capture edits the capture once it has been read.
+func Capture(edit func(*evidence.Capture)) Fact {
+	return func(d *draft) { d.edits = append(d.edits, edit) }
+}
+
+// Epoch edits the epoch metadata of the partition.
+func Epoch(edit func(*snapshots.Epoch)) Fact {
+	return Capture(func(c *evidence.Capture) { edit(c.Epochs[0]) })
+}
+
+// PendingReplicas sets the next replica set of the partition.
+func PendingReplicas(ids ...cluster.NodeID) Fact {
+	return Epoch(func(e *snapshots.Epoch) { e.Next = &snapshots.PartitionConfiguration{ReplicaSet: ids} })
+}
+
+// Follower edits the status of the replica on N2.
+func Follower(edit func(*evidence.ProcessorStatus)) Fact {
+	return Capture(func(c *evidence.Capture) { edit(&c.Live.Processors[1]) })
+}
+
+// FollowerAheadOfLog parks the replica on N2, because it has applied records that the log lacks.
+var FollowerAheadOfLog = Follower(func(p *evidence.ProcessorStatus) { p.BrokenReason = "ahead_of_log" })
+
+// ReplicasBehind makes all replicas report that they are catching up from LSN 1.
+var ReplicasBehind = Capture(func(c *evidence.Capture) {
+	for i := range c.Live.Processors {
+		c.Live.Processors[i].ReplayStatus, c.Live.Processors[i].LastAppliedLSN = cluster.ReplayCatchingUp, 1
+	}
+})
+
+// Sequencer sets the sequencer of the open segment.
+func Sequencer(id cluster.NodeID) Fact {
+	return Capture(func(c *evidence.Capture) { c.Logs.Get(0).Tail().Sequencer.ID = id })
+}
+
+// LocalSegment gives the first segment the local provider.
+var LocalSegment = Capture(func(c *evidence.Capture) {
+	first := c.Logs.Get(0).Head()
+	first.Kind, first.Placement = snapshots.Local, nil
+})
+
+// TrimPoint trims the log up to lsn.
+func TrimPoint(lsn cluster.LSN) Fact {
+	return Capture(func(c *evidence.Capture) { c.Logs.Get(0).TrimPoint.LSN = lsn })
+}
+
+// Snapshot makes the leader report a snapshot at lsn.
+func Snapshot(lsn cluster.LSN) Fact {
+	return Capture(func(c *evidence.Capture) { c.Live.Processors[0].ArchivedLSN = lsn })
+}
+
+// ExternalStore moves the metadata to an external store.
+var ExternalStore = Capture(func(c *evidence.Capture) {
+	c.MetadataStore = evidence.MetadataStore{IsExternal: true}
+	for node := range c.Nodes.All() {
+		node.UsesExternalStore = true
+	}
+})
+
+// FatalError ends the server log of a node with an error.
+func FatalError(id cluster.NodeID, reason serverlog.Reason) Fact {
+	process := &serverlog.Process{Node: cluster.GenerationalNodeID{ID: id, Generation: 1}}
+	return Capture(func(c *evidence.Capture) {
+		c.UnresolvedErrors = []serverlog.Message{{Kind: serverlog.FatalError, Reason: reason, Process: process}}
+	})
+}
