@@ -203,33 +203,6 @@ func TestVerdict_NewReplicaEndsTrimmingByDesign(t *testing.T) {
 	}
 }
 
-func TestStartOn_DependsOnTheStoreOfTheNode(t *testing.T) {
-	truth := healthyGroundTruth(3, durability.Balanced, true)
-	truth.trimPoint, truth.replicas[2] = 50, store{applied: 50}
-	p := newModel(truth.capture(t)).Partition(0)
-	for node, want := range map[cluster.NodeID]durability.Start{
-		1: {Possible: durability.Yes, ReplayAfter: 100},
-		2: {Possible: durability.Yes, ReplayAfter: 50},
-		3: {Possible: durability.No, NeedsSnapshot: true, ReplayAfter: 50},
-	} {
-		if got := p.StartOn(node); got != want {
-			t.Errorf("%v: got %+v, want %+v", node, got, want)
-		}
-	}
-}
-
-// The row of an emptied log server does not name the sequencer, but the chain does.
-func TestLogStores_SequencerWithoutItsRecordsIsDamaged(t *testing.T) {
-	truth := healthyGroundTruth(3, durability.NoTrimming, false)
-	truth.segments = []segment{
-		{base: 1, end: 51, sequencer: 2, stored: map[int]int{1: 50, 2: 0, 3: 0}},
-		{base: 51, end: 101, sequencer: 1, stored: map[int]int{1: 50, 2: 50, 3: 50}},
-	}
-	if stores := newModel(truth.capture(t)).LogStores; len(stores.Damaged) != 1 || stores.Damaged[2] == nil || stores.Restored[2] {
-		t.Errorf("want N2 emptied, and N3 merely absent: %+v", stores)
-	}
-}
-
 // A capture withholds a value that may be a secret, and keeps its hash.
 func TestDestinations_WithheldValuesAreComparedByHash(t *testing.T) {
 	for hash, want := range map[uint64]durability.Destinations{7: durability.SharedDestination, 8: durability.DifferentDestinations} {

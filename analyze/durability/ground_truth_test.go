@@ -33,6 +33,11 @@ type groundTruth struct {
 	endpoints          map[int]string // worker.snapshots.aws-endpoint-url, by node
 	snapshot           int            // LSN of the newest snapshot, or 0
 	archived           int            // LSN that the leader reports as archived, or 0
+
+	// isOpening is set if the replicas that are starting have not had time to open their stores.
+	isOpening bool
+	// edits change what the capture shows, after it has been read.
+	edits []func(*evidence.Capture)
 }
 
 // A segment has the LSNs from base to end-1. The last segment of a groundTruth is open.
@@ -141,7 +146,11 @@ func (truth *groundTruth) capture(t *testing.T, extra ...txtar.File) *evidence.C
 			"snapshot_id": "snap_1", "min_applied_lsn": truth.snapshot, "path": fmt.Sprintf("lsn_%020d-snap_1", truth.snapshot),
 		})
 	}
-	return testcapture.ReadArchive(t, "generated", archive)
+	capture := testcapture.ReadArchive(t, "generated", archive)
+	for _, edit := range truth.edits {
+		edit(capture)
+	}
+	return capture
 }
 
 // captureWithStartTimes is like capture, but also shows that every replica has had an hour to

@@ -1,0 +1,158 @@
+package durability_test
+
+import (
+	"maps"
+	"slices"
+	"testing"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
+)
+
+// namesSequencer makes nodes report the first generation of sequencer for a segment.
+func namesSequencer(index cluster.SegmentIndex, sequencer cluster.NodeID, nodes ...cluster.NodeID) change {
+	id := cluster.GenerationalNodeID{ID: sequencer, Generation: 1}
+	return inServerRows(index, func(r *serverRow) { r.Sequencer = id }, nodes...)
+}
+
+func neverRestarted(node cluster.NodeID) change {
+	first := func(r *serverRow) { r.Node.Generation = 1 }
+	return all(inServerRows(0, first, node), inServerRows(1, first, node), inServerRows(2, first, node))
+}
+
+// N1 sequenced three segments with two copies of each record, and all nodes have restarted since.
+func TestLogStores_Decisions(t *testing.T) {
+	const emptied, short, suspected = cluster.EmptiedDisk, cluster.ShortTail, cluster.NoRecords
+	const foreign = cluster.ForeignDisk
+	type defects = map[cluster.NodeID]cluster.Defect
+	copies := func(count uint8) change {
+		set := func(s *snapshots.Segment) { s.Placement.Replication = cluster.Replication{Node: count} }
+		return all(inSegment(0, set), inSegment(1, set))
+	}
+	noTail := func(r *serverRow) { r.LocalTail = 0 }
+	notSealed := func(r *serverRow) { r.Sealed = false }
+	truncated := stored(1, 23, 40, 40)
+	empty := all(stored(0, 40, 40, 0), stored(1, 40, 40, 0))
+	silent := all(noServerRows(0, 3), noServerRows(1, 3), neverRestarted(3))
+	oneCopy := stored(1, 40, 39, 39)
+	for _, row := range []struct {
+		name   string
+		change change
+		want   defects // in the second segment
+	}{
+		{"healthy", unchanged, nil},
+		{"sequencer lags by 16 records", stored(1, 24, 40, 40), nil},
+		{"sequencer lacks 17 records", truncated, defects{1: emptied}},
+		{"sequencer lacks them without a restart", all(truncated, neverRestarted(1)), nil},
+		{"sequencer rejects writes", all(truncated, inServerRows(1, func(r *serverRow) { r.RejectsWrites = true }, 1)),
+			nil},
+		{"sequencer reports no tail", inServerRows(1, noTail, 1), nil},
+		{"sequencer forgot the global tail too",
+			all(truncated, inServerRows(1, func(r *serverRow) { r.GlobalTail = 1 }, 1)), defects{1: emptied}},
+		{"sequencer is no member",
+			all(truncated, inSegment(1, func(s *snapshots.Segment) { s.Placement.Nodeset = nodeIDs{2, 3} })), nil},
+
+		{"member missed one segment", all(noServerRows(0, 1, 2, 3), neverRestarted(3), stored(1, 40, 40, 0)), nil},
+		{"member is empty", empty, defects{3: suspected}},
+		{"empty, both peers were always up", all(empty, neverRestarted(2)), nil},
+		{"empty, the peer has run since it sequenced", all(empty, neverRestarted(1), inSegment(0,
+			func(s *snapshots.Segment) { s.Sequencer = cluster.GenerationalNodeID{ID: 2, Generation: 2} })), nil},
+		{"empty, with one copy of each record", all(empty, copies(1), noServerRows(1, 1)), nil},
+		{"empty, although it sequenced", all(empty, sequencedBy(0, 3), neverRestarted(3)), defects{3: emptied}},
+		{"empty, and a peer is short", all(empty, stored(0, 40, 39, 0)), defects{3: emptied}},
+		{"two members are empty", all(stored(0, 40, 0, 0), stored(1, 40, 0, 0)), defects{2: short, 3: short}},
+
+		{"member is silent about old segments", silent, defects{3: suspected}},
+		{"silent after a restart", all(noServerRows(0, 3), noServerRows(1, 3)), nil},
+		{"silent about its own segment", all(silent, sequencedBy(0, 3)), nil},
+		{"silent before the seal", all(silent, inServerRows(1, notSealed, 1, 2)), nil},
+		{"silent in a partial table",
+			all(silent,
+				inCapture(func(c *evidence.Capture) { c.Document(documents.LiveLoglets).Complete = false })), nil},
+
+		{"last record has two copies", stored(1, 40, 40, 39), nil},
+		{"last record has one copy", oneCopy, defects{2: short, 3: short}},
+		{"one copy, a member did not report", all(oneCopy, noServerRows(1, 3)), nil},
+		{"one copy, a member reports no tail", all(oneCopy, inServerRows(1, noTail, 3)), nil},
+		{"one copy, rows predate the next segment", all(oneCopy, noServerRows(2, 1, 2, 3)), nil},
+		{"one copy, trimmed", all(oneCopy, inCapture(func(c *evidence.Capture) { c.Logs.Get(0).TrimPoint.LSN = 80 })),
+			nil},
+		{"one copy, replication never satisfiable", all(oneCopy, copies(4)), nil},
+		{"one copy, the sequencer lost its own", stored(1, 0, 39, 40), defects{1: emptied}},
+		{"one copy, beside a foreign disk", all(oneCopy, namesSequencer(0, 2, 1)), defects{1: foreign}},
+
+		{"members name the sequencer", namesSequencer(1, 1, 1, 2, 3), nil},
+		{"one member names another", namesSequencer(1, 2, 3), defects{3: foreign}},
+		{"members agree on another", namesSequencer(1, 2, 2, 3), nil},
+		{"members name two others", all(namesSequencer(1, 2, 2), namesSequencer(1, 3, 3)),
+			defects{2: foreign, 3: foreign}},
+	} {
+		model := modelAfter(t, threeSegments, trimmedTo(0), row.change)
+		got := make(defects)
+		for _, member := range model.Members(&model.Partition(0).Log.Segments[1]) {
+			if member.Defect != 0 {
+				got[member.Node] = member.Defect
+			}
+		}
+		stores := model.LogStores
+		listed := len(stores.Damaged) + len(stores.PossiblyEmptied) + len(stores.Foreign) + len(stores.Short)
+		if !maps.Equal(got, row.want) || listed != len(row.want) {
+			t.Errorf("%s: got %v, want %v: %+v", row.name, got, row.want, stores)
+		}
+	}
+}
+
+// N3 lacks two of three sealed segments. Only a record that is older than both clears it.
+func TestPossiblyEmptied_Decisions(t *testing.T) {
+	fourSegments := all(threeSegments, trimmedTo(0), func(truth *groundTruth) {
+		truth.segments = append(truth.segments,
+			segment{base: 101, end: 101, sequencer: 1, stored: map[int]int{1: 0, 2: 0}})
+	})
+	hasOldest := all(stored(1, 40, 40, 0), stored(2, 20, 20, 0))
+	for name, row := range map[string]struct {
+		change change
+		want   bool
+	}{
+		"has the oldest":      {hasOldest, false},
+		"may have the oldest": {all(hasOldest, noServerRows(0, 3)), false},
+		"has a trimmed segment": {all(hasOldest,
+			inCapture(func(c *evidence.Capture) { c.Logs.Get(0).TrimPoint.LSN = 40 })), false},
+		"has the newest": {all(stored(0, 40, 40, 0), stored(1, 40, 40, 0)), true},
+	} {
+		if got := modelAfter(t, fourSegments, row.change).LogStores.PossiblyEmptied[3] != nil; got != row.want {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}
+
+func TestLogStores_RestoredServerStillKnowsTheSequencer(t *testing.T) {
+	for isRestored, knowledge := range map[bool]change{false: unchanged, true: namesSequencer(0, 1, 1)} {
+		stores := modelAfter(t, stored(0, 50, 100, 100), knowledge).LogStores
+		if stores.Damaged[1] == nil || stores.Restored[1] != isRestored {
+			t.Errorf("restored: %t: got %+v", isRestored, stores)
+		}
+	}
+}
+
+func TestDisputed_Decisions(t *testing.T) {
+	dispute := namesSequencer(1, 2, 2, 3)
+	for name, row := range map[string]struct {
+		change change
+		want   nodeIDs
+	}{
+		"members agree with the metadata": {namesSequencer(1, 1, 2, 3), nil},
+		"members agree on another":        {dispute, nodeIDs{2, 3}},
+		"one of them is foreign":          {all(dispute, namesSequencer(0, 2, 2)), nodeIDs{2, 3}},
+		"both are foreign":                {all(dispute, namesSequencer(0, 2, 2), namesSequencer(0, 3, 3)), nil},
+	} {
+		var got nodeIDs
+		for _, disputed := range modelAfter(t, threeSegments, row.change).LogStores.Disputed {
+			got = append(got, disputed.Members...)
+		}
+		if !slices.Equal(got, row.want) {
+			t.Errorf("%s: got %v, want %v", name, got, row.want)
+		}
+	}
+}
