@@ -1,0 +1,281 @@
+package whatif
+
+import (
+	"slices"
+	"testing"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/testing/given"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
+)
+
+// Each row of these tables changes one fact of a healthy cluster in which N5 has been drained, or
+// of a named state that has a row of its own.
+
+type blockerKinds = []BlockerKind
+
+func drained(ids ...int) given.Fact {
+	return given.All(given.Storage("read-only", ids...), given.Worker("draining", ids...),
+		given.Metadata("standby", ids...))
+}
+
+func reportOnRemoving(t *testing.T, fact given.Fact, selectors ...string) *RemovalReport {
+	t.Helper()
+	report, err := NewRemovalReport("", given.Cluster(t, drained(5), fact), selectors)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return report
+}
+
+func kindsOf(blockers []Blocker) blockerKinds {
+	return lists.Map(blockers, func(b Blocker) BlockerKind { return b.Kind })
+}
+
+func hasStep(steps []actions.Step, kind actions.Kind) bool {
+	return slices.ContainsFunc(steps, func(step actions.Step) bool { return step.Action == kind })
+}
+
+func defaultProvider(kind snapshots.LogletKind) given.Fact {
+	return given.Capture(func(c *evidence.Capture) { c.Logs.DefaultProvider = &snapshots.Provider{Kind: kind} })
+}
+
+var (
+	trimmedSafely = given.All(given.TrimPoint(100), given.Snapshot(100))
+	unparsedNodes = given.Capture(func(c *evidence.Capture) {
+		c.UnknownValues = []snapshots.UnknownValue{{Kind: documents.NodesConfig, IsUnparsed: true}}
+	})
+	followerIsBehind = given.Follower(func(p *evidence.ProcessorStatus) { p.ReplayStatus = cluster.ReplayCatchingUp })
+)
+
+func TestRemoval_Decisions(t *testing.T) {
+	const safe, blocked, undecided = RemovalSafe, RemovalBlocked, RemovalUndecided
+	noWorker, removed := given.LacksRole("worker", 5), given.Removed(5)
+	active, member := given.Worker("active", 5), given.Metadata("member", 5)
+	noSnapshot := given.All(given.TrimPoint(100), given.NoRepository)
+	pinned := given.Epoch(func(e *snapshots.Epoch) { e.Affinity = &snapshots.Affinity{Node: 5} })
+	replica := given.Epoch(func(e *snapshots.Epoch) { e.Current.ReplicaSet = []cluster.NodeID{1, 2, 5} })
+	fewWorkers, fewServers := given.Worker("draining", 2, 3, 4), given.Storage("read-only", 2, 3, 4)
+	for _, row := range []struct {
+		name     string
+		fact     given.Fact
+		want     RemovalVerdict
+		blockers blockerKinds
+	}{
+		{"drained", nil, safe, nil},
+		{"down", given.Down(5), safe, nil},
+		{"no metadata quorum", given.Down(3, 4), blocked, blockerKinds{BlockedByOutage}},
+		{"read-write", given.Storage("read-write", 5), blocked, blockerKinds{BlockedByStorageState}},
+		{"active worker", active, blocked, blockerKinds{BlockedByWorkerState}},
+		{"active worker, down", given.All(active, given.Down(5)), safe, nil},
+		{"active worker without the role", given.All(active, noWorker), safe, nil},
+		{"member", member, blocked, blockerKinds{BlockedByMetadataMembership}},
+		{"member needed for the quorum", given.All(member, given.Down(3, 4)), blocked,
+			blockerKinds{BlockedByOutage, BlockedByMetadataMembership}},
+		{"member without the role", given.All(member, given.LacksRole("metadata-server", 5)), undecided, nil},
+		{"another member lacks the role", given.LacksRole("metadata-server", 4), safe, nil},
+		{"external store", given.All(given.ExternalStore, given.LacksRole("metadata-server", 1, 2, 3, 4)), safe, nil},
+		{"external store, former member", given.All(given.ExternalStore, member), blocked,
+			blockerKinds{BlockedByMetadataRole}},
+
+		{"in the open nodeset", given.Nodesets([]int{1, 2, 5}), blocked, blockerKinds{BlockedByOpenNodeset}},
+		{"in a sealed nodeset", given.SealedOn(1, 2, 5), blocked, blockerKinds{BlockedBySealedNodeset}},
+		{"in a trimmed nodeset", given.All(given.SealedOn(1, 2, 5), trimmedSafely), blocked,
+			blockerKinds{BlockedByTrimmedNodeset}},
+		{"sequencer", given.Sequencer(5), blocked, blockerKinds{BlockedBySequencer}},
+		{"local segment", given.All(given.SealedOn(1, 2), given.LocalSegment), blocked,
+			blockerKinds{BlockedByLocalLoglet}},
+		{"local provider", defaultProvider(snapshots.Local), blocked, blockerKinds{BlockedByDefaultProvider}},
+		{"provider in memory", defaultProvider(snapshots.InMemory), blocked, blockerKinds{BlockedByDefaultProvider}},
+
+		{"replica", replica, blocked, blockerKinds{BlockedByReplicaSet}},
+		{"pending replica", given.PendingReplicas(1, 5), blocked, blockerKinds{BlockedByNextReplicaSet}},
+		{"pinned leader", pinned, blocked, blockerKinds{BlockedByLeaderPin}},
+		{"another replica is behind", followerIsBehind, blocked, blockerKinds{BlockedByInactiveReplica}},
+		{"another replica is dead", given.Down(2), safe, nil},
+		{"trimmed up to a snapshot", trimmedSafely, safe, nil},
+		{"trimmed, snapshot not seen", given.TrimPoint(100), undecided, nil},
+		{"trimmed, snapshot not seen, no worker", given.All(given.TrimPoint(100), noWorker), safe, nil},
+		{"trimmed without a snapshot", noSnapshot, blocked, blockerKinds{BlockedByMissingSnapshot}},
+		{"trimmed without a snapshot, no worker", given.All(noSnapshot, noWorker), safe, nil},
+
+		{"last admin", given.LacksRole("admin", 1, 2, 3, 4), blocked, blockerKinds{BlockedByLastOfRole}},
+		{"one worker remains", fewWorkers, blocked, blockerKinds{BlockedByPartitionCapacity}},
+		{"one worker remains, no worker", given.All(fewWorkers, noWorker), safe, nil},
+		{"one log server remains", fewServers, blocked, blockerKinds{BlockedByLogCapacity}},
+		{"logs not captured", given.Without(given.LogsFile), undecided, nil},
+		{"replica sets not captured", given.Without(given.EpochFile), undecided, nil},
+		{"roles not understood", given.All(unparsedNodes, given.LacksRole("admin", 1, 2, 3, 4)), undecided, nil},
+		{"roles of another cluster",
+			given.All(given.Setting("cluster-name", "other"), given.LacksRole("admin", 1, 2, 3, 4)), undecided, nil},
+
+		{"removed", removed, safe, nil},
+		{"removed, pinned", given.All(removed, pinned), safe, nil},
+		{"removed, in a sealed nodeset", given.All(removed, given.SealedOn(1, 2, 5)), RemovedTooEarly,
+			blockerKinds{BlockedBySealedNodeset}},
+		{"removed, in a trimmed nodeset", given.All(removed, given.SealedOn(1, 2, 5), trimmedSafely), safe, nil},
+		{"removed, needed to drop a segment", given.All(removed, given.SealedOn(1, 5), trimmedSafely), RemovedTooEarly,
+			nil},
+	} {
+		got := reportOnRemoving(t, row.fact, "N5").Nodes[0]
+		if got.Verdict != row.want || !slices.Equal(kindsOf(got.Blockers), row.blockers) {
+			t.Errorf("%s: got %s %v, want %s %v", row.name, got.Verdict, kindsOf(got.Blockers), row.want, row.blockers)
+		}
+		mayRemove := row.want == safe && got.Class == cluster.Registered
+		if hasStep(got.Steps, actions.RemoveNodes) != mayRemove {
+			t.Errorf("%s: a step removes the node: %t", row.name, !mayRemove)
+		}
+	}
+}
+
+// N4 and N5 leave together.
+func TestJointRemoval_Decisions(t *testing.T) {
+	needed := given.All(given.Metadata("member", 4, 5), given.Down(2, 3))
+	for _, row := range []struct {
+		name      string
+		fact      given.Fact
+		want      blockerKinds
+		mayRemove bool
+	}{
+		{"both drained", nil, nil, true},
+		{"one is still active", given.Worker("active", 4), nil, false},
+		{"one was removed too early", given.All(given.Removed(4), given.SealedOn(1, 2, 4)), nil, false},
+		{"the only admins", given.LacksRole("admin", 1, 2, 3), blockerKinds{BlockedByLastOfRole}, false},
+		{"the only members", given.All(given.Metadata("member", 4, 5), given.Metadata("standby", 1, 2, 3)), nil, false},
+		{"needed for the quorum", needed, blockerKinds{BlockedByOutage}, false},
+	} {
+		joint := reportOnRemoving(t, given.All(drained(4), row.fact), "N4", "N5").JointRemoval
+		removes := hasStep(joint.Steps, actions.RemoveNodes)
+		if !slices.Equal(kindsOf(joint.Blockers), row.want) || removes != row.mayRemove {
+			t.Errorf("%s: got %v, and a step removes the nodes: %t", row.name, kindsOf(joint.Blockers), removes)
+		}
+	}
+}
+
+func TestRemovalAnswer_Decisions(t *testing.T) {
+	type report = RemovalReport
+	losesRole := func(verdict RemovalVerdict) func(*report) {
+		return func(r *report) { r.Manifest = &ManifestMatch{LostRoles: []RoleLoss{{Node: 4, Verdict: verdict}}} }
+	}
+	for _, row := range []struct {
+		name   string
+		change func(*report)
+		want   health.Answer
+	}{
+		{"safe", func(*report) {}, health.Yes},
+		{"outage", func(r *report) { r.Status.Service = health.Outage }, health.No},
+		{"outage, no node leaves", func(r *report) { r.Status.Service, r.Nodes = health.Outage, nil }, health.Yes},
+		{"start unsafe", func(r *report) { r.Status.Conditions[0].Kind = health.StartUnsafe }, health.No},
+		{"removed too early", func(r *report) { r.Nodes[0].Verdict = RemovedTooEarly }, health.No},
+		{"blocked", func(r *report) { r.Nodes[0].Verdict = RemovalBlocked }, health.No},
+		{"undecided", func(r *report) { r.Nodes[0].Verdict = RemovalUndecided }, health.Undecided},
+		{"safe together", func(r *report) { r.JointRemoval = new(JointRemoval) }, health.Yes},
+		{"blocked together", func(r *report) { r.JointRemoval = &JointRemoval{Blockers: []Blocker{{}}} }, health.No},
+		{"unneeded role lost", losesRole(RemovalSafe), health.Yes},
+		{"needed role lost", losesRole(RemovalBlocked), health.No},
+		{"manifest not understood", func(r *report) { r.Manifest = &ManifestMatch{Unknown: "why"} }, health.Undecided},
+		{"manifest omits a node", func(r *report) { r.Manifest = &ManifestMatch{Unrelated: []cluster.NodeID{4}} },
+			health.Undecided},
+		{"manifest omits roles", func(r *report) { r.Manifest = &ManifestMatch{UnknownRoles: []cluster.NodeID{4}} },
+			health.Undecided},
+		{"health unknown", func(r *report) { r.Status.Inconclusive = true }, health.Undecided},
+		{"health unknown, no node leaves", func(r *report) { r.Status.Inconclusive, r.Nodes = true, nil }, health.Yes},
+		{"logs not captured", func(r *report) { r.Status.Evidence().Capture.Logs = nil }, health.Undecided},
+	} {
+		r := reportOnRemoving(t, nil, "N5")
+		row.change(r)
+		if got, _ := r.Decide(); got != row.want {
+			t.Errorf("%s: got %s, want %s", row.name, got, row.want)
+		}
+	}
+}
+
+// With damage that the removal does not repair, any node may hold the last copy of something.
+func TestNeedsRepairBeforeDrain_Decisions(t *testing.T) {
+	leaving := []cluster.NodeID{5}
+	for name, row := range map[string]struct {
+		condition health.Condition
+		want      bool
+	}{
+		"healthy":                   {health.Condition{Kind: health.AllAvailable}, false},
+		"restarts are unsafe":       {health.Condition{Kind: health.RestartUnsafe}, true},
+		"starts are unsafe":         {health.Condition{Kind: health.StartUnsafe}, true},
+		"a local log was left":      {health.Condition{Kind: health.LocalLogsLeft}, true},
+		"another node lacks copies": {health.Condition{Kind: health.UnderReplicated, Nodes: []cluster.NodeID{4}}, true},
+		"the node lacks copies":     {health.Condition{Kind: health.UnderReplicated, Nodes: leaving}, false},
+	} {
+		checker := newRemovalChecker(given.Cluster(t), leaving)
+		checker.status.Conditions = []health.Condition{row.condition}
+		if got := checker.needsRepairBeforeDrain(leaving, leaving); got != row.want {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}
+
+func TestRemovalSteps_Decisions(t *testing.T) {
+	readWrite := given.Storage("read-write", 5)
+	thirdMember := given.All(given.Metadata("member", 5), given.Metadata("standby", 3, 4))
+	for _, row := range []struct {
+		name string
+		fact given.Fact
+		step actions.Kind
+		want bool
+	}{
+		{"running", nil, actions.StopNodes, true},
+		{"down", given.Down(5), actions.StopNodes, false},
+		{"read-write", readWrite, actions.DrainLogServer, true},
+		{"read-write without the role", given.All(readWrite, given.LacksRole("log-server", 5)),
+			actions.DrainFormerLogServer, true},
+		{"read-write in an outage", given.All(readWrite, given.Down(3, 4)), actions.DrainLogServer, false},
+		{"read-write on Restate 1.3", given.All(readWrite, given.Release("1.3.2")), actions.DrainLogServer, false},
+		{"snapshot not seen", given.TrimPoint(100), actions.CreateMissingSnapshots, true},
+		{"another replica is behind", followerIsBehind, actions.AwaitActiveReplicas, true},
+		{"last admin", given.LacksRole("admin", 1, 2, 3, 4), actions.AddNode, true},
+		{"external store", given.All(given.ExternalStore, given.Metadata("member", 5)), actions.DropMetadataRole, true},
+		{"one of four members", given.All(thirdMember, given.Metadata("member", 3)), actions.AddMetadataMember, false},
+		{"one of three members", thirdMember, actions.AddMetadataMember, true},
+		{"one of three, standbys are down", given.All(thirdMember, given.Down(3, 4)), actions.AddMetadataMember, false},
+	} {
+		if got := hasStep(reportOnRemoving(t, row.fact, "N5").Nodes[0].Steps, row.step); got != row.want {
+			t.Errorf("%s: has the step %s: %t", row.name, row.step, got)
+		}
+	}
+}
+
+// An active worker blocks its removal unless it is down, or a lost request may have shown that.
+func TestWorkerStateBlocker_Decisions(t *testing.T) {
+	lost := []health.LostEvidence{{Unknown: health.Claims}}
+	for name, row := range map[string]struct {
+		impaired []cluster.NodeID
+		lost     []health.LostEvidence
+		want     bool
+	}{
+		"impaired":               {[]cluster.NodeID{5}, nil, true},
+		"request lost":           {nil, lost, true},
+		"impaired, request lost": {[]cluster.NodeID{5}, lost, false},
+	} {
+		checker := newRemovalChecker(given.Cluster(t), []cluster.NodeID{5})
+		checker.status.Impaired, checker.status.LostEvidence = row.impaired, row.lost
+		if got := slices.Contains(kindsOf(checker.collectBlockers(5)), BlockedByWorkerState); got != row.want {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}
+
+func TestRemoval_IsUndecidedBeyondTheLimitOfWork(t *testing.T) {
+	ids := []cluster.NodeID{5}
+	capture := given.Cluster(t, drained(5))
+	spent, survey := newRemovalChecker(capture, ids), newRemovalChecker(capture, ids)
+	spent.budget.Reserve(spent.status.Evidence(), 1<<30)
+	survey.status.RedundancyIncomplete = true
+	for i, got := range []NodeRemoval{spent.evaluateNode(5), survey.surveyRemovals("", ids).Nodes[0]} {
+		if got.Verdict != RemovalUndecided {
+			t.Errorf("case %d: got %s", i, got.Verdict)
+		}
+	}
+}
