@@ -14,8 +14,6 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/upgrade/compat"
@@ -666,22 +664,6 @@ func TestEvaluate_ListsOnlyCrashedRules(t *testing.T) {
 	}
 	if got := report.CrashedRules; len(got) != 1 || !strings.HasPrefix(got[0], "crashes: ") || !strings.Contains(got[0], "out of range") {
 		t.Errorf("got %q", got)
-	}
-}
-
-func TestCheckClusterStatus_WarnsIfRestartsWereNotAllSimulated(t *testing.T) {
-	s := snapshotOf(t, capturedFiles(t, "healthy-3node-1.7.12"))
-	for _, isIncomplete := range []bool{false, true} {
-		e := &evaluator{Capture: s, status: health.Assess(s), nodes: registeredNodes(s), report: new(Report)}
-		e.report.checked = &diagnosis.Result{Health: e.status}
-		e.status.RedundancyIncomplete = isIncomplete
-		e.checkClusterStatus()
-		warns := slices.ContainsFunc(e.report.ofClass(Warning), func(f Finding) bool {
-			return strings.Contains(f.Title, "too large to simulate")
-		})
-		if warns != isIncomplete || e.report.has(Blocker) {
-			t.Errorf("the simulation is incomplete: %t, got %+v", isIncomplete, e.report)
-		}
 	}
 }
 

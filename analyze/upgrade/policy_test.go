@@ -1,0 +1,148 @@
+package upgrade
+
+import (
+	"maps"
+	"slices"
+	"testing"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/internal/testing/given"
+	"restate-lint/internal/testing/invariant"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+func evaluatorOf(t *testing.T, fact given.Fact) *evaluator {
+	t.Helper()
+	capture := given.Cluster(t, fact)
+	checked := invariant.Check(t, capture, nil, analyze.Options{})
+	return &evaluator{Capture: capture, status: checked.Health, nodes: registeredNodes(capture),
+		report: &Report{checked: checked}}
+}
+
+// Each row changes one fact of a healthy cluster, or of the row that its name begins with.
+func TestCheckClusterStatus_Decisions(t *testing.T) {
+	type classes = map[string]Class // by gate
+	blocked, unknown, warned := classes{healthGate: Blocker}, classes{healthGate: Unknown}, classes{healthGate: Warning}
+	has := func(kind health.Kind) func(*evaluator) {
+		condition := health.Condition{Kind: kind, Nodes: []cluster.NodeID{2}, Partitions: []cluster.PartitionID{0}}
+		return func(e *evaluator) { e.status.Conditions = append(e.status.Conditions, condition) }
+	}
+	lacks := func(claim health.Claim) func(*evaluator) {
+		return func(e *evaluator) { e.status.LostEvidence = []health.LostEvidence{{Unknown: []health.Claim{claim}}} }
+	}
+	unneeded := func(e *evaluator) { e.unneeded = []cluster.NodeID{5} }
+	twoMembers := given.Metadata("standby", 3, 4, 5)
+	for _, row := range []struct {
+		name   string
+		fact   given.Fact
+		change func(*evaluator)
+		want   classes
+	}{
+		{"healthy", nil, nil, nil},
+		{"outage", nil, has(health.PartitionsUnavailable), blocked},
+		{"outage that the upgrade ends", given.Down(3, 4, 5), func(e *evaluator) { e.upgradeEndsOutage = true },
+			warned},
+		{"start unsafe", nil, has(health.StartUnsafe), blocked},
+		{"start unsafe, outage that the upgrade ends", given.Down(3, 4, 5),
+			func(e *evaluator) { has(health.StartUnsafe)(e); e.upgradeEndsOutage = true }, blocked},
+		{"data at risk", nil, func(e *evaluator) { e.status.Data = health.AtRisk }, blocked},
+		{"data lost", nil, func(e *evaluator) { e.status.Data = health.Lost }, blocked},
+		{"node down", given.Down(5), nil, blocked},
+		{"node down, but not needed", given.Down(5), unneeded, classes{unneededNodesID: Warning}},
+		{"node impaired", nil, func(e *evaluator) { e.status.Impaired = []cluster.NodeID{2} }, blocked},
+		{"node starting", nil, has(health.NodesStarting), classes{"wait": Blocker}},
+		{"leadership frozen", given.Epoch(func(e *snapshots.Epoch) { e.LeadershipFreeze = new(snapshots.Freeze) }), nil,
+			classes{"leadership-frozen": Blocker}},
+		{"placement frozen", given.Epoch(func(e *snapshots.Epoch) { e.PlacementFreeze = new(snapshots.Freeze) }), nil,
+			nil},
+
+		{"request lost", nil, lacks(health.ClaimRestartable), unknown},
+		{"metadata store not seen", nil, has(health.ExternalStoreAssumed), unknown},
+		{"availability unknown", nil, func(e *evaluator) { e.status.Service = health.ServiceUnknown }, unknown},
+		{"only metadata", given.OnlyMetadata, nil, classes{healthGate: Undecided}},
+		{"only metadata, without logs", given.All(given.OnlyMetadata, given.Without(given.LogsFile)), nil,
+			classes{healthGate: Undecided}},
+		{"too large to simulate", nil, func(e *evaluator) { e.status.RedundancyIncomplete = true }, warned},
+
+		{"single node", nil, func(e *evaluator) { e.nodes = e.nodes[:1] }, warned},
+		{"replica unready", nil, has(health.ReplicasUnready), nil},
+		{"sequencer disputed", nil, has(health.SequencerDisputed), unknown},
+		{"replicas not seen", nil, func(e *evaluator) { e.status.PartitionsUnobserved = true }, nil},
+		{"no redundancy", twoMembers, nil, nil},
+		{"no redundancy, replica unready", twoMembers, has(health.ReplicasUnready), blocked},
+		{"no redundancy, unneeded node down", given.All(twoMembers, given.Down(5)), unneeded,
+			classes{unneededNodesID: Warning}},
+		{"no redundancy on any node, data at risk", twoMembers,
+			func(e *evaluator) { e.nodes, e.status.Data = e.nodes[:2], health.AtRisk }, blocked},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			e := evaluatorOf(t, row.fact)
+			if row.change != nil {
+				row.change(e)
+			}
+			e.checkClusterStatus()
+			got := make(classes)
+			for _, f := range e.report.Findings {
+				got[f.Gate] = f.Class
+			}
+			if !maps.Equal(got, row.want) || len(e.report.Findings) != len(row.want) {
+				t.Errorf("got %v, want %v", got, row.want)
+			}
+		})
+	}
+}
+
+// The blocker for the status gives way only to a blocker that states the same risk.
+func TestMergeDataRisk_Decisions(t *testing.T) {
+	for name, row := range map[string]struct {
+		change   func(status *health.Status, cause *Finding)
+		isMerged bool
+	}{
+		"absent member blocks": {func(*health.Status, *Finding) {}, true},
+		"it is only a warning": {func(_ *health.Status, f *Finding) { f.Class = Warning }, false},
+		"a gate blocks":        {func(_ *health.Status, f *Finding) { f.Gate = "other" }, false},
+		"an unrelated rule blocks": {func(_ *health.Status, f *Finding) { f.Finding = lint.Finding{Rule: f.Rule} },
+			false},
+		"the cluster is degraded": {func(s *health.Status, _ *Finding) { s.Service = health.Degraded }, false},
+		"data is lost":            {func(s *health.Status, _ *Finding) { s.Data = health.Lost }, false},
+	} {
+		e := evaluatorOf(t, nil)
+		e.status.Data = health.AtRisk
+		cause := Finding{Class: Blocker, Finding: lint.Finding{
+			Rule:     invariant.IdleRules()[0].ID,
+			Subject:  lint.Subject{Node: new(cluster.NodeID(4))},
+			Affected: lint.NewSet(lint.SegmentUnit, lint.Range{}),
+		}}
+		row.change(e.status, &cause)
+		e.report.Findings = []Finding{{Class: Blocker, Gate: healthGate}, cause}
+		e.mergeDataRisk()
+		if got := findingIDs(e.report.Findings); slices.Contains(got, healthGate) == row.isMerged {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}
+
+// A gate blocks if a node would not start, or would not find its data. Its question is asked if the
+// capture cannot tell. TestGates_TriggerOnlyWithEvidenceAndRelease pins the releases.
+func TestGates_Decisions(t *testing.T) {
+	blockers := []string{
+		"local-metadata-store", "snapshots-to-files",
+		"latest-json-v2", "multi-db-layout", "schema-in-bilrost", "schema-in-bilrost-soon",
+	}
+	questions := []string{
+		"local-metadata-store", "snapshots-to-files", "old-protocols",
+		"latest-json-v2", "multi-db-layout", "kafka-clusters", "partition-policies", "schema-in-bilrost-soon",
+	}
+	for _, g := range slices.Concat(upgradeGates, rollbackGates) {
+		e := &evaluator{report: new(Report)}
+		e.reportGate(&g, upgradeBlockedID, detection{}.withDeclaration(g.id))
+		e.reportGate(&g, upgradeBlockedID, detection{missing: "evidence"})
+		blocks, asks := e.report.has(Blocker), e.report.has(Undecided)
+		if blocks != slices.Contains(blockers, g.id) || asks != slices.Contains(questions, g.id) {
+			t.Errorf("%s: blocks if detected: %t, undecided without evidence: %t", g.id, blocks, asks)
+		}
+	}
+}
