@@ -1,0 +1,245 @@
+package remediation
+
+import (
+	"slices"
+	"testing"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/testing/given"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
+)
+
+type actionKinds = []actions.Kind
+
+func checkKinds(t *testing.T, name string, list actions.List, want actionKinds) {
+	t.Helper()
+	if got := lists.Map(list, func(a actions.Action) actions.Kind { return a.Kind }); !slices.Equal(got, want) {
+		t.Errorf("%s: got %v, want %v", name, got, want)
+	}
+}
+
+// A sealed segment has two copies on N1 and the removed N5.
+func TestIfTrimFails_Decisions(t *testing.T) {
+	standIn, accept := actionKinds{actions.SnapshotForStandIn}, actionKinds{actions.AcceptReference}
+	for _, row := range []struct {
+		name   string
+		fact   given.Fact
+		change change
+		want   actionKinds
+	}{
+		{"the survivor has records", given.Records(100, 1), nil, standIn},
+		{"the survivor did not report", nil, nil, standIn},
+		{"a bystander has no record", given.Records(0, 2), nil, standIn},
+		{"the survivor has no record", given.Records(0, 1), nil, accept},
+		{"a step emptied the survivor", nil, afterStep(actions.AllowEmptyDisk, 1), accept},
+		{"no member survives", given.All(given.SealedOn(4, 5), given.Removed(4)), nil, accept},
+		{"two members survive", given.SealedOn(1, 2, 5), nil, nil},
+		{"outage", nil, withService(health.Outage), nil},
+		{"only metadata", given.OnlyMetadata, nil, actionKinds{actions.CheckFullCapture}},
+		{"another node has the id", given.All(given.SealedOn(1, 4), idTaken(4)), nil,
+			actionKinds{actions.NoKnownRepair}},
+	} {
+		m := modelOf(t, given.All(given.Removed(5), given.SealedOn(1, 5), row.fact), row.change)
+		checkKinds(t, row.name, ifTrimFails(m, message.Logs(0)), row.want)
+		checkKinds(t, row.name+", another log", ifTrimFails(m, message.Logs(1)), nil)
+	}
+}
+
+// Any log may select the stand-in for a new segment, so all logs must leave it before its removal.
+func TestStandInProcedure_KeepsTheMeasuredOrder(t *testing.T) {
+	list := standInProcedure(modelOf(t, nil, nil), message.Nodes(5))
+	checkKinds(t, "steps", list, actionKinds{
+		actions.StartStandIn, actions.TrimWithStandIn, actions.DrainStandIn,
+		actions.MoveOffStandIn, actions.TrimAfterStandIn, actions.RemoveStandIn,
+	})
+	if moved := list[3].Args.Logs; !slices.Equal(moved, []cluster.LogID{0}) {
+		t.Errorf("it moves the logs %v", moved)
+	}
+}
+
+// No step gives up records before the plan has asked for every disk that may have them.
+func TestMustForkAt_Decisions(t *testing.T) {
+	on := func(kind actions.Kind, id cluster.NodeID) actions.Action { return kind.For(message.Nodes(id)) }
+	down, removed := given.Down(3), given.Removed(3)
+	for _, row := range []struct {
+		name   string
+		action actions.Action
+		fact   given.Fact
+		run    run
+		want   bool
+	}{
+		{"start a dead member", on(actions.StartNodes, 3), down, run{}, false},
+		{"empty a dead member", on(actions.AllowEmptyDisk, 3), down, run{}, true},
+		{"empty it after the fork", on(actions.AllowEmptyDisk, 3), down, run{branch: actions.DiskLost}, false},
+		{"empty a member, all disks in use", on(actions.AllowEmptyDisk, 2), nil, run{}, false},
+		{"empty a member, another is removed", on(actions.AllowEmptyDisk, 2), removed, run{}, true},
+		{"empty a bystander", on(actions.AllowEmptyDisk, 5), down, run{}, false},
+		{"empty a bystander, a disk is asked for", on(actions.AllowEmptyDisk, 5), down, run{asksForOldDisk: true},
+			true},
+		{"recreate a dead bystander", on(actions.RecreateLostNode, 5), given.Down(5), run{}, true},
+		{"replace a dead member", on(actions.ReplaceLostNode, 3), down, run{}, false},
+		{"replace a member, another is removed", on(actions.ReplaceLostNode, 2), removed, run{}, true},
+		{"replace a bystander, a member is removed", on(actions.ReplaceLostNode, 5), removed, run{}, false},
+		{"start a removed member", on(actions.StartRemovedNode, 3), removed, run{}, true},
+		{"use a stand-in", on(actions.SnapshotForStandIn, 3), removed, run{}, true},
+		{"accept the reference", on(actions.AcceptReference, 3), removed, run{}, true},
+	} {
+		row.run.model = *modelOf(t, row.fact, nil)
+		if got := row.run.mustForkAt(&row.action); got != row.want {
+			t.Errorf("%s: got %t", row.name, got)
+		}
+	}
+}
+
+// N5 is in the nodeset of a sealed segment.
+func TestOldDisks_Decisions(t *testing.T) {
+	down, removed, trimmed := given.Down(5), given.Removed(5), given.All(given.TrimPoint(100), given.Snapshot(100))
+	for _, row := range []struct {
+		name     string
+		fact     given.Fact
+		remedy   nodeRemedy
+		canStart bool
+		oldDisk  actions.Kind // the action that brings the disk back, if a start does not
+	}{
+		{"healthy", nil, noRemedy, false, ""},
+		{"provisioning", given.Storage("provisioning", 5), noRemedy, false, ""},
+		{"disabled", given.Storage("disabled", 5), emptyNode, false, actions.EnableLogServerReads},
+		{"down", down, startNode, true, ""},
+		{"down, provisioning", given.All(down, given.Storage("provisioning", 5)), emptyNode, true, ""},
+		{"down, data lost", given.All(down, given.Storage("data-loss", 5)), emptyNode, false, actions.RestoreOldDisk},
+		{"down, another node has its address", given.All(down, given.SameAddress(4, 5)), recreateNode, false,
+			actions.RestoreNodeName},
+		{"down, id taken", given.All(down, idTaken(5)), noRemedy, false, ""},
+		{"down, on the volume of another node", given.All(onRetainedVolume, given.SealedOn(1, 2)), emptyNode, false,
+			""},
+		{"removed", removed, noRemedy, false, actions.StartRemovedNode},
+		{"removed, trimmed", given.All(removed, trimmed), noRemedy, false, ""},
+		{"removed, needed to drop the segment", given.All(removed, trimmed, given.SealedOn(1, 5)), noRemedy, false,
+			actions.StartRemovedNode},
+	} {
+		m := modelOf(t, given.All(given.SealedOn(1, 2, 5), row.fact), nil)
+		var oldDisk actions.Kind
+		if list := m.oldDiskActions(); len(list) > 0 {
+			oldDisk = list[len(list)-1].Kind
+			if owners := diskOwners(list); !slices.Equal(owners, nodeList{5}) {
+				t.Errorf("%s: asks for the disks of %v", row.name, owners)
+			}
+		}
+		canStart := has(m.deadLogServers(), 5)
+		if m.remedyFor(5) != row.remedy || canStart != row.canStart || oldDisk != row.oldDisk {
+			t.Errorf("%s: got the remedy %d, can start: %t, old disk: %q", row.name, m.remedyFor(5), canStart, oldDisk)
+		}
+	}
+}
+
+// N4 and N5 are down, and one of them is needed. The plan gives up as few disks as it can.
+func TestRestoreEnough_Decisions(t *testing.T) {
+	for _, row := range []struct {
+		name   string
+		fact   given.Fact
+		change change
+		needed int
+		want   nodeList
+	}{
+		{"both can start", nil, nil, 1, nodeList{4, 5}},
+		{"one has started", nil, afterStep(actions.StartNodes, 4), 1, nodeList{5}},
+		{"one lost its data", given.Storage("data-loss", 4), nil, 1, nodeList{5}},
+		{"one lost its data, both are needed", given.Storage("data-loss", 4), nil, 2, nodeList{4, 5}},
+		{"one disk is gone", nil, diskGone(4), 1, nodeList{5}},
+		{"one disk is gone, the other is empty already", given.Storage("data-loss", 5), diskGone(4), 1, nodeList{5}},
+		{"one is removed, both are needed", given.Removed(4), nil, 2, nil},
+	} {
+		m := modelOf(t, given.All(given.Down(4, 5), row.fact), row.change)
+		var got nodeList
+		for _, action := range m.restoreEnough(nodeList{4, 5}, func(ids nodeList) bool { return len(ids) >= row.needed }) {
+			got = lists.SortedUnion(got, action.Args.Nodes)
+		}
+		if !slices.Equal(got, row.want) {
+			t.Errorf("%s: restores %v, want %v", row.name, got, row.want)
+		}
+	}
+}
+
+// A second process must not start beside one that may still run.
+func TestStartActions_Decisions(t *testing.T) {
+	kill := actionKinds{actions.KillHungProcess, actions.StartNodes}
+	for name, row := range map[string]struct {
+		change func(*sim.Node)
+		want   actionKinds
+	}{
+		"exited": {func(*sim.Node) {}, actionKinds{actions.StartNodes}},
+		"may be running": {func(n *sim.Node) { n.Running = sim.Unknown },
+			actionKinds{actions.ProbeNodes, actions.StartIfExited}},
+		"timed out":         {func(n *sim.Node) { n.FailureReason = evidence.TimedOut }, kill},
+		"capture timed out": {func(n *sim.Node) { n.FailureReason = evidence.CaptureTimedOut }, kill},
+		"throttled":         {func(n *sim.Node) { n.FailureReason = evidence.Throttled }, kill},
+		"address taken": {func(n *sim.Node) { n.AddressHeldByUnjoinedServer = true },
+			actionKinds{actions.StopUnjoinedServer, actions.StartNodes}},
+	} {
+		status := health.Assess(given.Cluster(t, given.Down(5)))
+		status.Evidence().Node(5).Running = sim.No
+		row.change(status.Evidence().Node(5))
+		checkKinds(t, name, startActions(status, 5), row.want)
+	}
+}
+
+// N5 has lost its data. It votes again once it has rejoined, if it runs a metadata server.
+func TestLostDataActions_Decisions(t *testing.T) {
+	const leave, empty = actions.RemoveMetadataMember, actions.StartEmpty
+	standby, join := given.Metadata("standby", 5), actionKinds{actions.JoinMetadataStore}
+	for name, row := range map[string]struct {
+		fact       given.Fact
+		want, then actionKinds
+	}{
+		"voter":        {nil, actionKinds{leave, empty}, join},
+		"in a nodeset": {given.SealedOn(1, 2, 5), actionKinds{leave, empty, actions.RestoreOldDisk}, join},
+		"in a nodeset, gone": {given.All(given.SealedOn(1, 2, 5), given.Storage("gone", 5)),
+			actionKinds{leave, empty}, join},
+		"standby":             {standby, actionKinds{empty}, join},
+		"standby, lacks role": {given.All(standby, given.LacksRole("metadata-server", 5)), actionKinds{empty}, nil},
+		"external store":      {given.ExternalStore, actionKinds{empty}, nil},
+	} {
+		m := modelOf(t, given.All(given.Storage("data-loss", 5), row.fact), nil)
+		checkKinds(t, name, LostDataActions(m.status, nil, 5), row.want)
+		checkKinds(t, name+", afterwards", rejoinActions(m, message.Nodes(5)), row.then)
+	}
+}
+
+// N1 and N2 are the only active workers for three replicas.
+func TestWorkerShortageActions_Decisions(t *testing.T) {
+	noOthers := given.LacksRole("worker", 3, 4, 5)
+	oneDrained := given.All(given.LacksRole("worker", 4, 5), given.Worker("draining", 3))
+	for name, row := range map[string]struct {
+		fact    given.Fact
+		leaving nodeList
+		want    actions.Kind
+	}{
+		"two workers":                 {noOthers, nil, actions.LowerPartitionReplication},
+		"one of them is leaving":      {noOthers, nodeList{2}, actions.AddWorker},
+		"one of them is drained":      {given.All(noOthers, given.Worker("draining", 2)), nil, actions.AddWorker},
+		"a third is drained":          {oneDrained, nil, actions.ReactivateWorker},
+		"a third is drained to leave": {oneDrained, nodeList{3}, actions.LowerPartitionReplication},
+		"single node":                 {given.Removed(2, 3, 4, 5), nil, actions.LowerPartitionReplication},
+	} {
+		got := WorkerShortageActions(given.Cluster(t, row.fact).Nodes, cluster.Replication{Node: 3}, row.leaving...)
+		checkKinds(t, name, got, actionKinds{row.want})
+	}
+}
+
+func TestReplicateLogsAction_KeepsTwoCopiesIfItCan(t *testing.T) {
+	for logServers, want := range map[int]int{1: 1, 2: 2, 3: 2} {
+		if got := ReplicateLogsAction(logServers).Args.Replication.Copies(); got != want {
+			t.Errorf("%d log servers: got %d copies", logServers, got)
+		}
+	}
+}
+
+func TestRepairDocumentActions_SaveTheCachedCopyFirst(t *testing.T) {
+	want := actionKinds{actions.SaveCachedMetadata, actions.RepairStoredDocument}
+	checkKinds(t, "steps", RepairDocumentActions("nodes_config"), want)
+}
