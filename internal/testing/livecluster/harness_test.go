@@ -50,7 +50,7 @@ type Cluster struct {
 	padding         int      // extra bytes in each request
 	// node on whose host captures are made; 0 is the test's host, which reaches every node
 	captureNode int
-	captures    int // number of captures so far
+	captures    atomic.Int64 // number of captures so far
 	// isSetUp is true once a scenario has caused its fault. From then on, a timeout is blamed on
 	// restate-lint's steps.
 	isSetUp bool
@@ -536,8 +536,8 @@ func (c *Cluster) runScript(shell, path string, script []byte) ([]byte, error) {
 	if err != nil {
 		err = fmt.Errorf("capture with %s: %w: %s", shell, err, &failure)
 	}
-	c.captures++
-	return archive, errors.Join(err, os.WriteFile(fmt.Sprintf("%s/capture-%02d.tar", c.dir, c.captures), archive, 0o600))
+	name := fmt.Sprintf("%s/capture-%02d.tar", c.dir, c.captures.Add(1))
+	return archive, errors.Join(err, os.WriteFile(name, archive, 0o600))
 }
 
 // hasProcess reports whether a node's process exists, frozen or not.

@@ -194,15 +194,15 @@ func (l *ledger) count() int {
 	return len(slices.Concat(l.acknowledged[:]...))
 }
 
-// longestPause returns the longest time after since for which a partition waited for its next
-// acknowledgement.
-func (l *ledger) longestPause(since time.Time) (longest time.Duration) {
+// longestPause returns the longest time for which a partition waited for its next acknowledgement.
+// It counts from since, and includes a wait that began before until and ended later.
+func (l *ledger) longestPause(since, until time.Time) (longest time.Duration) {
 	l.lock.Lock()
 	defer l.lock.Unlock()
 	for _, writes := range l.acknowledged {
 		previous := since
 		for _, w := range writes {
-			if w.acknowledgedAt.After(since) {
+			if w.acknowledgedAt.After(since) && previous.Before(until) {
 				longest = max(longest, w.acknowledgedAt.Sub(previous))
 				previous = w.acknowledgedAt
 			}

@@ -43,7 +43,7 @@ func (op *operator) takeStandInStep(step recording.Step) recording.Step {
 	}
 	began := time.Now()
 	op.ledger.watch(func() { standInSteps[step.Action](op, step) })
-	step.PauseSeconds = int(op.ledger.longestPause(began).Round(time.Second).Seconds())
+	step.PauseSeconds = int(op.ledger.longestPause(began, time.Now()).Round(time.Second).Seconds())
 	return step
 }
 
