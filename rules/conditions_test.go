@@ -16,7 +16,8 @@ func TestRules_ReportEveryKindOfFault(t *testing.T) {
 			checks, _ := r.WithModel.(diagnosis.Checks)
 			return checks.OnFault[kind] != nil
 		}
-		if kind.IsFault() && !slices.ContainsFunc(rules.All(), reportsKind) {
+		needsRule := kind.IsFault() || kind.IsSuspected()
+		if needsRule && !slices.ContainsFunc(rules.All(), reportsKind) {
 			t.Errorf("no rule reports %s", kind)
 		}
 	}

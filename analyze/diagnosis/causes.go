@@ -69,7 +69,7 @@ func linkCauses(e *sim.ClusterEvidence, rules []*lint.Rule, findings []*lint.Fin
 	}
 	withFindings := lists.Filter(rules, func(rule *lint.Rule) bool { return byRule[rule.ID] != nil })
 	for _, explanation := range collectExplanations(withFindings) {
-		causes := slices.DeleteFunc(findingsOf(explanation.causes), isHarmlessMember)
+		causes := slices.DeleteFunc(findingsOf(explanation.causes), explainsNothing)
 		effects := findingsOf(explanation.Effects)
 		if len(causes) == 0 || len(effects) == 0 {
 			continue
@@ -100,9 +100,12 @@ func (m causeMap) linkByKey(scenarios sim.Scenarios, link lint.Link, causes, eff
 	}
 }
 
-// isHarmlessMember reports whether f is about a nodeset member of segments that are all below the
-// trim point. No node reads them, so f explains nothing.
-func isHarmlessMember(f *lint.Finding) bool { return f.IsAboutMember() && f.Severity == lint.Note }
+// explainsNothing reports whether f cannot be the cause of a problem. A suspicion would take on the
+// severity of its effects. No node reads segments below the trim point, so their members do no harm.
+func explainsNothing(f *lint.Finding) bool {
+	isHarmlessMember := f.IsAboutMember() && f.Severity == lint.Note
+	return f.Fault.IsSuspected || isHarmlessMember
+}
 
 // linkKeys returns the comparable values, such as node ids or log ids, by which link matches the
 // finding. A cause explains an effect if the two share a key.

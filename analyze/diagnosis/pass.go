@@ -74,7 +74,8 @@ func (faults Faults) report(pass *Pass) {
 	for i := range pass.Health.Conditions {
 		fault := &pass.Health.Conditions[i]
 		if report := faults[fault.Kind]; report != nil {
-			pass.ForFault(lint.Fault{Kind: string(fault.Kind), Index: i}, func() { report(pass, fault) })
+			reference := lint.Fault{Kind: string(fault.Kind), Index: i, IsSuspected: fault.IsSuspected}
+			pass.ForFault(reference, func() { report(pass, fault) })
 		}
 	}
 }

@@ -175,7 +175,8 @@ func (index *goalIndex) ofFault(fault *health.Condition) (own []int) {
 			break
 		}
 		repairsFault := goal.Fault == fault && len(goal.Actions) > 0
-		if repairsFault || fault.Kind.Topic() == lint.TopicOutage {
+		mayEndOutage := fault.Kind.Topic() == lint.TopicOutage && goal.Stage != remediation.Unnumbered
+		if repairsFault || mayEndOutage {
 			own = append(own, i)
 		}
 	}

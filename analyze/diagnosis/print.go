@@ -292,7 +292,7 @@ func couldChangeVerdict(result *Result, kind documents.Kind) bool {
 	case kind == documents.SnapshotRepository:
 		return StatusRank(status) > 0 && len(status.SnapshotCoverage.Unknown) > 0 && len(status.Logs.Unavailable) == 0
 	case kind == documents.ServerConfigs:
-		return status.Has(health.FaultCrashLoop)
+		return status.Find(health.CrashLoop).Text != nil
 	}
 	return status.Service == health.ServiceUnknown && captureFlags[kind] == ""
 }

@@ -30,7 +30,7 @@ func TestCouldChangeVerdict(t *testing.T) {
 	}{
 		"the cache stands in":     {nodes, unchanged, false},
 		"no cache":                {nodes, func(r *result) { r.Health.Basis = health.MetadataOnly }, true},
-		"a crash loop":            {configs, impaired(health.FaultCrashLoop), true},
+		"a crash loop":            {configs, impaired(health.CrashLoop), true},
 		"another fault":           {configs, impaired(health.FaultWritesRejected), false},
 		"unknown snapshots":       {repository, uncovered, true},
 		"an outage":               {repository, func(r *result) { r.Health.Service = health.Outage }, false},

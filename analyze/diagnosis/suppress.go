@@ -41,8 +41,9 @@ func reportsMemberOf(f *lint.Finding, fault *health.Condition) bool {
 
 // isSilentAbout reports whether the cluster is healthy, and neither the verdict nor an error or a
 // warning states fault, as when its rule is skipped. A step for that fault would have no reason.
+// The steps of a suspicion stay with its note.
 func (r *Result) isSilentAbout(fault *health.Condition) bool {
-	if fault.IsInHeadline() || StatusSeverity(r.Health) > 0 {
+	if fault.IsInHeadline() || fault.IsSuspected || StatusSeverity(r.Health) > 0 {
 		return false
 	}
 	for f := range r.Unsuppressed {

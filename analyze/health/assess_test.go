@@ -479,7 +479,7 @@ func TestAssess_SingleRestartIsNoCrashLoop(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if c := health.Assess(s); c.IsImpaired(3) != test.restarts {
+		if c := health.Assess(s); c.Has(health.CrashLoop) != test.restarts || !c.IsUp(3) {
 			t.Errorf("N3:%d, up for %s, then N3:%d: %s", test.first, test.uptime, test.last, facts.ConditionTexts(c))
 		}
 	}

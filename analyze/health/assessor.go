@@ -257,7 +257,7 @@ func (a *assessor) isPossiblyRunning(node *sim.Node) bool {
 	case node.Running == sim.Unknown, a.capture.Live.Node(node.ID) == nil:
 		return true
 	}
-	return node.FailureReason == evidence.Throttled && a.status.RenamedNode(node.Node) == nil
+	return node.FailureReason == evidence.Throttled && a.status.NodeAtAddressOf(node.Node) == nil
 }
 
 // unreadyReplicas returns the healthy nodes whose replicas do not become ready, and the partitions
@@ -340,8 +340,7 @@ func (a *assessor) wholeZoneName(nodes []cluster.NodeID) string {
 // of its connections. A failed request is a fault of its own only if no other explains it.
 // flakyCount is the number of flaky nodes in the cluster.
 func (a *assessor) faultsOf(node *sim.Node, inOpenNodeset func() nodeSet, flakyCount int) (faults []Kind) {
-	isAlive := node.Running == sim.Yes && !node.ConsidersItselfDead
-	if !isAlive && !node.CrashLooping {
+	if node.Running != sim.Yes || node.ConsidersItselfDead {
 		return nil
 	}
 	isolation := a.causeOfIsolation(node)
@@ -354,7 +353,7 @@ func (a *assessor) faultsOf(node *sim.Node, inOpenNodeset func() nodeSet, flakyC
 	if node.LacksLogServerRole && !node.StorageState.HoldsNoData() && inOpenNodeset()[node.ID] {
 		faults = append(faults, FaultNoLogServerRole)
 	}
-	if node.IsMetadataMember() && a.capture.Observations.IsStandby(node.ID) && !node.CrashLooping {
+	if node.IsMetadataMember() && a.capture.Observations.IsStandby(node.ID) {
 		faults = append(faults, FaultMetadataStandby)
 	}
 	if node.MetadataStoreUnreachable && isolation == "" {
@@ -403,8 +402,6 @@ func (a *assessor) causeOfRejectedWrites(id cluster.NodeID) Kind {
 // they can.
 func (a *assessor) causeOfIsolation(node *sim.Node) Kind {
 	switch components := a.status.Components; {
-	case node.CrashLooping:
-		return FaultCrashLoop
 	case a.evidence.IsVoter(node.ID) && a.capture.Observations.IsUnprovisioned(node.ID):
 		return FaultUnprovisioned
 	case node.GenerationReused:
@@ -450,7 +447,7 @@ func (a *assessor) backoffLogs() []cluster.LogID {
 }
 
 // isolatedSequencers returns the nodes whose sequencers are backing off although all their log
-// servers have been up and healthy throughout, which indicates a network partition between them. It
+// servers have been up and healthy throughout, which suggests a network partition between them. It
 // omits nodes that are log servers themselves, whose backoff may stem from a recent outage of their
 // peers.
 func (a *assessor) isolatedSequencers() (nodes []cluster.NodeID) {
@@ -486,8 +483,8 @@ func (a *assessor) mayHaveRestartedDuringBackoff(logServer, sequencer cluster.No
 }
 
 // unjoinedPeerAddresses returns the addresses of the other metadata servers that the only node of a
-// cluster is configured with, if auto-provision is on. That node provisioned its own cluster, and
-// each of the other servers may have done the same.
+// cluster is configured with, if auto-provision is on. The other servers may have provisioned
+// clusters of their own, or may not have started yet.
 func (a *assessor) unjoinedPeerAddresses() (others []string) {
 	autoProvisions := slices.ContainsFunc(a.capture.Live.SettingsOf("auto-provision"), func(s *evidence.Setting) bool {
 		return s.Value == "true"

@@ -231,6 +231,7 @@ func (a *assessor) addNodeFaults() {
 	status.addIfAny(Condition{Kind: SequencersBackingOff, Logs: a.backoffLogs()})
 	status.addIfAny(Condition{Kind: NodesStarting, Nodes: a.startingNodes()})
 	status.addIfAny(Condition{Kind: NodesRestarted, Nodes: a.restartedNodes()})
+	status.addIfAny(Condition{Kind: CrashLoop, Nodes: a.oftenRestartedNodes()})
 	nodes, partitions = a.catchingUpReplicas()
 	status.addIfAny(Condition{Kind: ReplicasCatchingUp, Nodes: nodes, Partitions: partitions})
 	status.addIfAny(Condition{Kind: RemovedVoters, Nodes: a.removedVoters()})
@@ -240,6 +241,14 @@ func (a *assessor) addNodeFaults() {
 // have no known fault.
 func (a *assessor) restartedNodes() []cluster.NodeID {
 	return a.nodesWhere(func(n *sim.Node) bool { return n.Restarted && !n.Starting && !a.isDownOrImpaired(n.ID) })
+}
+
+// oftenRestartedNodes returns the nodes in service that may be in a crash loop, apart from those that
+// the caller assumed to be down.
+func (a *assessor) oftenRestartedNodes() []cluster.NodeID {
+	return a.nodesWhere(func(n *sim.Node) bool {
+		return n.RestartsOften && a.status.IsInService(n.ID) && !slices.Contains(a.status.AssumedDown, n.ID)
+	})
 }
 
 // removedVoters returns the observed members of the metadata store that may have been removed from
@@ -256,7 +265,7 @@ func (a *assessor) disabledSchedulers() []cluster.NodeID {
 }
 
 // addMissingNodes adds the unresponsive nodes that the cluster depends on, grouped by what is known
-// about them. A crash-looping node is left to addImpairedNodes, unless it lost its data.
+// about them.
 func (a *assessor) addMissingNodes() {
 	var lostData []cluster.NodeID
 	down := make(map[Cause][]cluster.NodeID)
@@ -264,8 +273,6 @@ func (a *assessor) addMissingNodes() {
 		switch node := a.evidence.Node(id); {
 		case node.StorageState.AwaitsRepair():
 			lostData = append(lostData, id)
-		case a.status.IsImpaired(id):
-			continue
 		case node.Running == sim.Yes:
 			down[causeAssumed] = append(down[causeAssumed], id)
 		case node.Running == sim.Unknown:

@@ -11,9 +11,6 @@ import (
 // The kinds of impairment: the reasons why a running node is not dependable. A node can have
 // several: see assessor.faultsOf.
 const (
-	// FaultCrashLoop means that the node exits soon after each start, or that two servers run with
-	// the same node id.
-	FaultCrashLoop Kind = "crash-loop"
 	// FaultGenerationReused means that the node runs under a generation whose shutdown its peers
 	// have recorded, so that they refuse its connections until it restarts.
 	FaultGenerationReused Kind = "generation-reused"
@@ -67,7 +64,6 @@ type faultText struct {
 
 // faultTexts lists the wording of all faults, in the order in which the headline mentions them.
 var faultTexts = []faultText{
-	{FaultCrashLoop, "{is|are} crash-looping", "crash loop"},
 	{FaultUnprovisioned, "{runs|run} without {its|their} data, and {waits|wait} to be provisioned", "empty disk"},
 	{FaultGenerationReused, "{is|are} running, but rejected by {its|their} peers for using a stale generation",
 		"reused node id"},

@@ -11,11 +11,10 @@ import (
 	"restate-lint/snapshots/evidence/serverlog"
 )
 
-// IsUp reports whether a registered node is known to be running and is not crash-looping.
+// IsUp reports whether a registered node is known to be running.
 func (st *Status) IsUp(id cluster.NodeID) bool {
 	_, unresponsive := slices.BinarySearch(st.Unresponsive, id)
-	node := st.evidence.Node(id)
-	return node != nil && !unresponsive && !node.CrashLooping
+	return st.evidence.Node(id) != nil && !unresponsive
 }
 
 // UnreachablePeers returns the nodes in the same component as id to which its direct link is
@@ -30,13 +29,14 @@ func (st *Status) UnreachablePeers(id cluster.NodeID) []cluster.NodeID {
 	return nil
 }
 
-// RenamedNode returns the node that is up at the address of node under another name, or nil if
-// there is none. Both entries belong to the same server, whose node name was changed.
-func (st *Status) RenamedNode(node *snapshots.Node) *snapshots.Node {
-	sameServer := st.evidence.EffectiveNodes.Registered(func(n *snapshots.Node) bool {
+// NodeAtAddressOf returns the node that is up at the address of node under another name, or nil
+// if there is none. A capture does not show whether one server was renamed, or whether another has
+// taken the address: containers swap addresses (measured with Restate 1.7.12 and 1.8.1).
+func (st *Status) NodeAtAddressOf(node *snapshots.Node) *snapshots.Node {
+	sameAddress := st.evidence.EffectiveNodes.Registered(func(n *snapshots.Node) bool {
 		return n.Address != "" && n.Address == node.Address && n.Name != node.Name && st.IsUp(n.ID)
 	})
-	return cmp.Or(sameServer...)
+	return cmp.Or(sameAddress...)
 }
 
 // IsBlockedByFreeze reports whether a partition lacks only a new leader, which cannot be elected
@@ -79,7 +79,7 @@ func (st *Status) HasOutageIn(scenarios sim.Scenarios) bool {
 // NodesToKeepRunning returns the critical nodes, except those whose repair takes, or may take, a
 // restart. An unreachable node may need one to correct its address, unless only one link is broken.
 func (st *Status) NodesToKeepRunning() []cluster.NodeID {
-	restarted := st.NodesWith(FaultCrashLoop, FaultWritesRejected, FaultGenerationReused, FaultNoLogServerRole,
+	restarted := st.NodesWith(FaultWritesRejected, FaultGenerationReused, FaultNoLogServerRole,
 		FaultReadOnlyOption, FaultUnprovisioned)
 	for _, id := range st.NodesWith(FaultUnreachable) {
 		if len(st.UnreachablePeers(id)) != 1 {

@@ -16,7 +16,7 @@ import (
 )
 
 // N1 is dead, and has the name n1.
-func TestRenamedNode_NeedsRunningNodeAtSameKnownAddress(t *testing.T) {
+func TestNodeAtAddressOf_NeedsRunningNodeAtSameKnownAddress(t *testing.T) {
 	for _, test := range []struct {
 		oldAddress, address, name, state string
 		want                             bool
@@ -36,7 +36,7 @@ func TestRenamedNode_NeedsRunningNodeAtSameKnownAddress(t *testing.T) {
 [{"plain_node_id":"N1","gen_node_id":"N1:1","state":"dead"},{"plain_node_id":"N2","gen_node_id":"N2:1","state":%q},
  {"plain_node_id":"N3","gen_node_id":"N3:1","state":"alive"}]
 `, test.oldAddress, test.name, test.address, test.state)))
-		if got := health.Assess(s).RenamedNode(s.Nodes.Get(1)); (got != nil) != test.want {
+		if got := health.Assess(s).NodeAtAddressOf(s.Nodes.Get(1)); (got != nil) != test.want {
 			t.Errorf("%+v: got %v", test, got)
 		}
 	}

@@ -161,7 +161,7 @@ var Requirements = []Requirement{
 		},
 	},
 	{
-		Evidence: "that no node is crash-looping", NeededBy: allButData,
+		Evidence: "the uptime of a node that has restarted often", NeededBy: allButData,
 		Sources: []documents.Kind{evidence.StatusRequest},
 		isLost:  func(status *Status, _ *evidence.FailedRequest) bool { return status.evidence.MayHideCrashLoop() },
 	},
@@ -236,10 +236,10 @@ func mayHideNodeState(status *Status, failed *evidence.FailedRequest) bool {
 }
 
 // lacksRows reports whether failed lacks the rows of a running node for which hasRows is true. A
-// node that is starting or crash-looping does not count, because the scenarios do not rely on it.
+// node that is starting does not count, because the scenarios do not rely on it.
 func lacksRows(facts *sim.ClusterEvidence, failed *evidence.FailedRequest, hasRows func(*sim.Node) bool) bool {
 	return slices.ContainsFunc(facts.NodeStates, func(n sim.Node) bool {
-		return n.Running == sim.Yes && !n.CrashLooping && !n.Starting && hasRows(&n) && failed.LacksRowsOf(n.ID)
+		return n.Running == sim.Yes && !n.Starting && hasRows(&n) && failed.LacksRowsOf(n.ID)
 	})
 }
 

@@ -103,7 +103,7 @@ func silentFailure(
 // lack its rows of table. A failed connection does not explain missing loglets if a capture record
 // would have recorded its warning.
 func shouldRespond(facts *sim.ClusterEvidence, node *sim.Node, table documents.Kind) bool {
-	if node.Running != sim.Yes || node.Starting || node.CrashLooping || node.ClockSkewed {
+	if node.Running != sim.Yes || node.Starting || node.ClockSkewed {
 		return false
 	}
 	if row := facts.Capture.Live.Node(node.ID); row != nil && row.State != evidence.Alive {

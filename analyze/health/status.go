@@ -41,7 +41,7 @@ type Status struct {
 	Unresponsive []cluster.NodeID
 	// PossiblyRunning are the unresponsive nodes for which nothing shows that the process exited.
 	PossiblyRunning []cluster.NodeID
-	// Impaired are the nodes that are running or crash-looping, but are not dependable.
+	// Impaired are the nodes that are running, but are not dependable.
 	Impaired   []cluster.NodeID
 	Metadata   Metadata
 	Logs       Group[cluster.LogID]
@@ -171,7 +171,7 @@ func (st *Status) DownPhrases(ids ...cluster.NodeID) (singular, plural string) {
 	return "is down", "are down"
 }
 
-// IsImpaired reports whether a node is running or crash-looping, but is not dependable.
+// IsImpaired reports whether a node is running, but is not dependable.
 func (st *Status) IsImpaired(id cluster.NodeID) bool { return slices.Contains(st.Impaired, id) }
 
 // IsStoreAccessUnverified reports whether the metadata store is external and the capture did not

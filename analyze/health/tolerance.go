@@ -197,10 +197,9 @@ func (a *assessor) addScope() {
 	if a.capture.MetadataStore.IsAssumed {
 		status.add(Condition{Kind: ExternalStoreAssumed})
 	}
-	hasSentence := func(c Condition) bool { return c.Kind.traits().sentence != nil }
 	if status.Basis == MetadataOnly {
 		status.add(Condition{Kind: LivenessUnknown})
-	} else if !slices.ContainsFunc(status.Conditions, hasSentence) {
+	} else if !slices.ContainsFunc(status.Conditions, status.hasSentence) {
 		status.add(Condition{Kind: AllAvailable})
 	}
 }

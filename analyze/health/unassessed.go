@@ -83,15 +83,20 @@ func (st *Status) addCaptureFailure(capture *evidence.Capture, reason evidence.F
 	if record := capture.Record; record != nil && len(record.Addresses) > 0 {
 		condition.Name = wording.JoinOr(record.Addresses)
 	}
-	// One address may be a name for all nodes, and lead to the only one that hangs.
+	// One address may be mistyped, or lead to the only node that hangs or is being restarted.
 	askedSeveral := capture.Record != nil && len(capture.Record.Addresses) > 1
-	if reason.IsTimeout() && !askedSeveral {
+	if isSilence(reason) && !askedSeveral {
 		condition.Kind = NothingCaptured
 	}
 	st.add(condition)
 	if reason == evidence.NoControlPlane {
 		st.addControlPlaneOutage(capture)
 	}
+}
+
+// isSilence reports whether reason means that no server responded at an address.
+func isSilence(reason evidence.FailureReason) bool {
+	return reason.IsTimeout() || reason == evidence.ConnectionRefused
 }
 
 // addControlPlaneOutage records the offline nodes, and that the metadata store is unavailable. Some

@@ -48,4 +48,6 @@ type Fault struct {
 	Kind string
 	// Index is the position of the fault in the model's list of conditions.
 	Index int
+	// IsSuspected is true if ordinary operation leaves the same evidence. The finding is then a note.
+	IsSuspected bool
 }

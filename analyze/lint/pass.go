@@ -131,6 +131,9 @@ func (p *Pass) ReportAs(says Predicate, finding Finding) {
 		}))
 	}
 	finding.Fault = p.fault
+	if p.fault.IsSuspected {
+		finding.Severity = Note
+	}
 	finding.Evidence = slices.Clone(finding.Evidence[:min(len(finding.Evidence), MaxExamples)])
 	p.output.Findings = append(p.output.Findings, Reported{Finding: finding, Plural: says.Many})
 }

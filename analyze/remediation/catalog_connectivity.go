@@ -97,7 +97,8 @@ var connectivityActions = []definition{
 	// is the address of one of them.
 	{
 		kind: actions.ProbeOtherServers, phase: phaseFixConfiguration, isPassive: true,
-		do:      "Check whether the other servers also provisioned their own clusters.",
+		do: "Check whether the other servers also provisioned their own clusters. " +
+			"If they have never run, start them with auto-provision = false.",
 		command: probeCommand,
 		warning: "Do not change this cluster until you have checked: it may be the wrong cluster.",
 	},
@@ -143,7 +144,7 @@ var connectivityActions = []definition{
 	// several.
 	{
 		kind: actions.KeepOneCluster, phase: phaseFixConfiguration,
-		do: "Keep the cluster that has your data. " +
+		do: "Only if there are several clusters, keep the one that has your data. " +
 			"On all other servers, set auto-provision = false and restart with an empty data directory, " +
 			"so that they join that cluster.",
 		warning:      "Back up each data directory before you empty it.",
@@ -184,11 +185,11 @@ var connectivityActions = []definition{
 		isPassive: true, isGeneral: true, isIndependent: true,
 	},
 
-	// ConnectLogServers applies to Args.Nodes, whose sequencers cannot reach their log servers.
+	// ConnectLogServers applies to Args.Nodes, whose sequencers may not reach their log servers.
 	{
 		kind: actions.ConnectLogServers, phase: phaseFixReachability,
-		do: "Restore network connectivity between {nodes} and the log servers. " +
-			"All log servers are running, but too few are reachable to write records.",
+		do: "Check whether {nodes} can connect to each log server. If not, restore network connectivity. " +
+			"Otherwise the writes resume with the next retry, within 75 seconds.",
 		verification: verifyAllHaveLeaders,
 
 		effect: leavesOutcomeOpen,

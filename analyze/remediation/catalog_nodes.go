@@ -2,6 +2,11 @@ package remediation
 
 import "restate-lint/analyze/remediation/actions"
 
+// retainedVolumeTest tells a node on the volume of a removed node from a new node that was merely
+// stopped. See onRetainedVolumes.
+const retainedVolumeTest = "Check whether {nodes} {exits|exit} on the volume of a removed node: " +
+	`the server log then says "created by another node". `
+
 // nodeRepairActions protect the partitions for a restart, repair running nodes, and deal with nodes
 // that do not start.
 var nodeRepairActions = []definition{
@@ -24,7 +29,7 @@ var nodeRepairActions = []definition{
 	{
 		kind: actions.AbandonSnapshots, phase: phaseSnapshotBeforeRestart,
 		do: "Stop using the existing snapshots of {partition}: " +
-			"the logs seem to have been restored from an older backup. " +
+			"they have records that the logs lack, as after a restore from an older backup. " +
 			"Stop all workers gracefully, at the same time. " +
 			"On each, set worker.snapshots.destination to the same new, empty location. " +
 			"Then start them all, and only then create snapshots with this command. " +
@@ -64,16 +69,6 @@ var nodeRepairActions = []definition{
 		takesDown: restartsNodes,
 		requires:  restartPreconditions,
 		effect:    leavesOutcomeOpen,
-	},
-	// DiagnoseCrashLoop applies to the crash-looping Args.Nodes.
-	{
-		kind: actions.DiagnoseCrashLoop, phase: phaseRepairNodes, isPassive: true,
-		do: "Look for the cause of the crash loop in the server {log|logs} of {nodes}. " +
-			"If there is no error, look for a second server with the same node id.",
-		verification: "`restatectl status` shows an UPTIME for {nodes} that keeps increasing.",
-
-		warnKeepRunning: true,
-		effect:          restoresNodes,
 	},
 	// RenewGeneration restarts Args.Nodes, whose generations their peers consider shut down.
 	// Measured with Restate 1.8.1: an id that was removed at generation 3 needed three restarts.
@@ -117,8 +112,8 @@ var nodeRepairActions = []definition{
 	// Restate 1.7.12: after a removal, the next id exits in the same way.
 	{
 		kind: actions.ReplaceRetainedVolume, phase: phaseRepairNodes,
-		do: "Set the {volume|volumes} of {nodes} aside, and start {it|each} with an empty volume. " +
-			"{It has|They have} no log records, and probably {exits|exit} on the volume of a removed node.",
+		do: retainedVolumeTest + "If so, set the volume aside, and start the node with an empty one. " +
+			"If not, start the node with the volume that it has.",
 		warning:        "Keep the old volume while a nodeset references the removed node.",
 		verifiesAtPeer: true,
 
@@ -130,9 +125,8 @@ var nodeRepairActions = []definition{
 	// ReleaseNodeName removes the new ids Args.Nodes: see oldNamesAreFree.
 	{
 		kind: actions.ReleaseNodeName, phase: phaseRepairNodes,
-		do: "Keep {nodes} stopped, and remove {this id|these ids}. " +
-			"{It has|They have} no log records, " +
-			"and probably {holds the name of a removed node|hold the names of removed nodes}.",
+		do: retainedVolumeTest + "Only if so, keep {nodes} stopped, and remove {this id|these ids}: " +
+			"{it has|they have} no log records, and {holds|hold} a name that the removed node needs.",
 		command: "restatectl nodes remove --nodes {ids}",
 		warning: "Keep the {volume|volumes}: the next steps need {it|them}.",
 
@@ -188,16 +182,16 @@ var nodeRepairActions = []definition{
 	{
 		kind: actions.RemoveReplacedNode, phase: phaseHandlePermanentLoss,
 		isPassive: true, givesUpDisk: true, recaptures: true,
-		do:      "Keep the new node-name, and remove {nodes}. This command prints the steps.",
+		do:      "Leave the running node as it is, and remove {nodes}. This command prints the steps.",
 		command: removableCommand,
 
 		effect: leavesOutcomeOpen,
 	},
-	// RemoveLeftoverNode applies to Args.Nodes, which were registered while a server ran under a
-	// wrong name.
+	// RemoveLeftoverNode applies to Args.Nodes if IdentifyServer finds that they were registered
+	// while a server ran under a wrong name.
 	{
 		kind: actions.RemoveLeftoverNode, phase: phaseHandlePermanentLoss, isPassive: true, recaptures: true,
-		do: "Remove {nodes}, which {was|were} registered while a server ran under the wrong node-name. " +
+		do: "Only if {nodes} {has no server of its own|have no servers of their own}, remove {it|them}. " +
 			"This command prints the steps.",
 		command: removableCommand,
 	},

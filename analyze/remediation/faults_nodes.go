@@ -17,12 +17,6 @@ import (
 	"restate-lint/snapshots/evidence/serverconfig"
 )
 
-// endCrashLoop returns the remedy for the error that each node logged, or else the general advice.
-func (t *triage) endCrashLoop(fault *health.Condition) actions.List {
-	list, unexplained := ExitErrorActions(t.status, fault.Nodes)
-	return append(list, actions.DiagnoseCrashLoop.UnlessEmpty(message.Nodes(unexplained...))...)
-}
-
 func (t *triage) restoreNetwork(fault *health.Condition) actions.List {
 	return actions.List{actions.RestoreNetwork.For(message.Args{Nodes: fault.Nodes, Groups: t.status.Components})}
 }
@@ -181,8 +175,8 @@ func (t *triage) restoreMissingNodes(fault *health.Condition) actions.List {
 }
 
 // handleUnstartableNodes returns the actions for missing nodes that cannot simply be started: those
-// with a disabled log server or the volume of another node, and those whose server runs under
-// another name.
+// with a disabled log server or the volume of another node, and those at whose address another
+// node runs.
 func (t *triage) handleUnstartableNodes() (list actions.List) {
 	switch disabled := t.missing.disabled; {
 	case len(disabled) == 0:
@@ -191,13 +185,11 @@ func (t *triage) handleUnstartableNodes() (list actions.List) {
 	default:
 		list = actions.RemoveDisabledNode.UnlessEmpty(message.Nodes(disabled...))
 	}
-	if len(t.missing.renamed) > 0 {
-		original := t.node(t.missing.renamed[0])
-		list = append(list, RenameActions(original, t.status.RenamedNode(original))...)
+	for _, id := range t.missing.displaced {
+		list = append(list, TakenAddressActions(t.status, t.node(id))...)
 	}
 	list = append(list, actions.ReplaceRetainedVolume.UnlessEmpty(message.Nodes(t.missing.onRetainedVolume...))...)
-	list = append(list, actions.RemoveOutdatedNode.UnlessEmpty(message.Nodes(t.missing.outdated...))...)
-	return append(list, actions.RemoveLeftoverNode.UnlessEmpty(message.Nodes(t.missing.leftover...))...)
+	return append(list, actions.RemoveOutdatedNode.UnlessEmpty(message.Nodes(t.missing.outdated...))...)
 }
 
 // startNodes returns the actions that start the missing nodes that still have their data, and the

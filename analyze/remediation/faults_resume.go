@@ -107,7 +107,7 @@ func ReadOnlyServersNeeded(status *health.Status) (ids []cluster.NodeID) {
 // is the better remedy.
 func (t *triage) undoDrain(*health.Condition) actions.List {
 	canAwaitNodes := len(t.status.Logs.Unavailable) == 0 &&
-		len(t.status.NodesWith(health.NodesDown, health.NodesLostData, health.FaultCrashLoop)) > 0
+		len(t.status.NodesWith(health.NodesDown, health.NodesLostData)) > 0
 	if t.status.Metadata.State == health.Unavailable || canAwaitNodes {
 		return nil
 	}

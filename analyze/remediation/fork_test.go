@@ -54,7 +54,7 @@ func assessMembers(t *testing.T, fates ...string) *health.Status {
 	return health.Assess(testcapture.ReadArchive(t, "members", txtar.Parse(files)), down...)
 }
 
-func TestPlan_OffersTheDiskOfEveryRenamedNode(t *testing.T) {
+func TestPlan_OffersTheDiskOfEveryNodeAtAddressOf(t *testing.T) {
 	steps := remediation.Steps(assessMembers(t, "read-write renamed", "read-write renamed"))
 	var restored []cluster.NodeID
 	for _, step := range steps {

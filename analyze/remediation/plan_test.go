@@ -33,7 +33,7 @@ import (
 
 // repairActions bring nodes back or remove their faults.
 var repairActions = []actions.Kind{
-	actions.StartNodes, actions.StartAnyNode, actions.StartIfExited, actions.DiagnoseCrashLoop,
+	actions.StartNodes, actions.StartAnyNode, actions.StartIfExited,
 	actions.FixNodeReachability, actions.FreeDiskSpace, actions.AddLogServerRole,
 	actions.DiagnoseUnreadyReplicas, actions.RestartNodes,
 }
@@ -44,7 +44,7 @@ var openEndedActions = []actions.Kind{
 	actions.ProbeNodes, actions.RestoreNetwork, actions.DiagnosePartitionStart,
 	actions.NoKnownRepair, actions.AddLogServer, actions.CaptureSeparately, actions.CollectDataDirs, actions.StartPossiblePeers,
 	actions.StartRemovedNode, actions.ReadGuide,
-	actions.UndoDowngrade, actions.StartNewerRelease, actions.RestoreNodeName,
+	actions.UndoDowngrade, actions.StartNewerRelease, actions.RestoreNodeName, actions.StartAtFreeAddress,
 	actions.RestoreMetadataStore, actions.CreateMissingSnapshots, actions.RestoreOldDisk, actions.LowerLogReplication,
 	actions.UnfreezeLeadership, actions.EnableLogServerReads, actions.KillInvocation,
 	actions.AwaitStartup, actions.SaveCachedMetadata, actions.RepairStoredDocument,

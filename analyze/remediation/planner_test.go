@@ -274,7 +274,7 @@ func TestCompactNeeds_NoneBeforeRestate17(t *testing.T) {
 }
 
 // The server of N3 runs under a new name, so N3 cannot simply be started.
-func TestPlan_RecreatesRenamedNodeThatATrimNeeds(t *testing.T) {
+func TestPlan_RecreatesNodeAtAddressOfThatATrimNeeds(t *testing.T) {
 	s := testcapture.ReadFile(t, testpath.Captures("health/network/renamed.txtar"))
 	placement := s.EffectiveMetadata().Logs.Get(0).Tail().Placement
 	placement.Nodeset, placement.Replication = []cluster.NodeID{1, 3}, cluster.Replication{Node: 2}

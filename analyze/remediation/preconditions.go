@@ -594,7 +594,7 @@ func (m *model) remedyFor(id cluster.NodeID) nodeRemedy {
 		return recreateNode
 	case m.status.IsImpaired(id):
 		return repairNode
-	case m.status.IsUnresponsive(id) && m.status.RenamedNode(node) == nil:
+	case m.status.IsUnresponsive(id) && m.status.NodeAtAddressOf(node) == nil:
 		return startNode
 	case m.status.IsUnresponsive(id):
 		return recreateNode

@@ -107,17 +107,23 @@ func RepairDocumentActions(kind documents.Kind) actions.List {
 		actions.RepairStoredDocument.For(message.Args{Document: kind})}
 }
 
-// RenameActions returns the actions for a server that runs as renamed at the address of original,
-// which is down. A capture does not show whether the data of original still exists, so there are
-// two branches, unless the operator has already drained original.
-func RenameActions(original, renamed *snapshots.Node) actions.List {
-	if original.Lifecycle() == snapshots.Drained {
-		return actions.List{actions.ContinueRemoval.For(message.Nodes(original.ID))}
+// TakenAddressActions returns the actions for a node that is down, or nil unless another node runs at
+// its address. The first action finds out whether these are one server or two, and each of the
+// others states for which result it is. A node that the operator has drained only has to be removed.
+func TakenAddressActions(status *health.Status, down *snapshots.Node) actions.List {
+	running := status.NodeAtAddressOf(down)
+	if running == nil {
+		return nil
 	}
-	return actions.List{
-		restoreNameAction(original, renamed),
-		actions.RemoveReplacedNode.For(message.Nodes(original.ID)),
+	args := message.Nodes(down.ID)
+	if down.Lifecycle() == snapshots.Drained {
+		return actions.List{actions.ContinueRemoval.For(args)}
 	}
+	list := actions.List{actions.IdentifyServer.For(args), actions.StartAtFreeAddress.For(args)}
+	if running.ID < down.ID { // a renamed server would have its first name back
+		return append(list, actions.RemoveLeftoverNode.For(args))
+	}
+	return append(list, restoreNameAction(down, running), actions.RemoveReplacedNode.For(args))
 }
 
 func restoreNameAction(original, renamed *snapshots.Node) actions.Action {

@@ -7,27 +7,27 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// A node counts as crash-looping if it has at least crashLoopMinRestarts more generations than its
-// peers, and its processes lived for less than crashLoopMaxUptime on average. Generations have no
-// timestamps, so only a peer that has never restarted bounds the time in which they were used.
-// After a rolling restart, the uptimes of the others say nothing about it.
+// A crash loop is suspected if a node has at least crashLoopMinRestarts more generations than its
+// peers, and its processes seem to have lived for less than crashLoopMaxUptime on average.
+// Generations have no timestamps, so the uptime of the peers stands in for the time in which they
+// were used. That is too short if the peers have restarted, or have replaced older nodes.
 const (
 	crashLoopMinRestarts = 5
 	crashLoopMaxUptime   = time.Minute
 )
 
-// markCrashLoops sets Node.CrashLooping.
-func (e *ClusterEvidence) markCrashLoops() {
-	crashLooping := e.crashLoopingNodes()
+// suspectCrashLoops sets Node.RestartsOften.
+func (e *ClusterEvidence) suspectCrashLoops() {
+	suspects := e.crashLoopSuspects()
 	for i := range e.NodeStates {
-		e.NodeStates[i].CrashLooping = crashLooping[e.NodeStates[i].ID]
+		e.NodeStates[i].RestartsOften = suspects[e.NodeStates[i].ID]
 	}
 }
 
-// crashLoopingNodes returns the nodes that exit soon after each start. A single restart during the
-// capture is not enough, because the previous process may have run for days.
-func (e *ClusterEvidence) crashLoopingNodes() map[cluster.NodeID]bool {
-	crashLooping := make(map[cluster.NodeID]bool)
+// crashLoopSuspects returns the nodes that may exit soon after each start. A single restart during
+// the capture is not enough, because the previous process may have run for days.
+func (e *ClusterEvidence) crashLoopSuspects() map[cluster.NodeID]bool {
+	suspects := make(map[cluster.NodeID]bool)
 	uptime := make(map[cluster.NodeID]time.Duration)
 	generationAtStart := make(map[cluster.NodeID]uint32)
 	generationAtEnd := make(map[cluster.NodeID]uint32)
@@ -49,17 +49,17 @@ func (e *ClusterEvidence) crashLoopingNodes() map[cluster.NodeID]bool {
 		restartedRepeatedly := generationAtEnd[id] > generationAtStart[id]+1
 		exitedSoon := restartedRepeatedly || isWithin(observation.Uptime, crashLoopMaxUptime)
 		if wasSuperseded && exitedSoon {
-			crashLooping[id] = true
+			suspects[id] = true
 		}
 	}
-	e.addFrequentlyRestarted(crashLooping, uptime)
-	return crashLooping
+	e.addFrequentlyRestarted(suspects, uptime)
+	return suspects
 }
 
-// addFrequentlyRestarted adds to crashLooping the nodes that used many more generations than their
+// addFrequentlyRestarted adds to suspects the nodes that used many more generations than their
 // peers in a short time. uptime has the longest observed uptime of each node.
 func (e *ClusterEvidence) addFrequentlyRestarted(
-	crashLooping map[cluster.NodeID]bool, uptime map[cluster.NodeID]time.Duration,
+	suspects map[cluster.NodeID]bool, uptime map[cluster.NodeID]time.Duration,
 ) {
 	neverRestarted := func(n Node) bool { return n.Generation.Generation == 1 && uptime[n.ID] > 0 }
 	if len(e.NodeStates) > maxNodesForLinkMatrix || !slices.ContainsFunc(e.NodeStates, neverRestarted) {
@@ -83,7 +83,7 @@ func (e *ClusterEvidence) addFrequentlyRestarted(
 		restartsOften := extraRestarts >= crashLoopMinRestarts &&
 			peerUptime/time.Duration(extraRestarts) < crashLoopMaxUptime
 		if isYoung && restartsOften {
-			crashLooping[node.ID] = true
+			suspects[node.ID] = true
 		}
 	}
 }

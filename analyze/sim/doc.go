@@ -67,8 +67,8 @@
 //   - Flakiness and clock skew affect all links of a node alike. A sequencer with only some working
 //     links could be worse off than one that is isolated, and the extremes would not show that.
 //   - A link without observations works, unless the reverse link or gossip shows otherwise.
-//   - Time skew and crash loops are recognized by thresholds, which are documented at their
-//     constants.
+//   - Clock skew is recognized by thresholds, which are documented at their constants. A crash loop
+//     is only suspected, and changes no result.
 //
 // # What is not guaranteed
 //

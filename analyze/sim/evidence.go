@@ -88,9 +88,9 @@ type Node struct {
 	// FailureReason is why the node did not respond. It is empty if the node responded or the
 	// reason is not known.
 	FailureReason evidence.FailureReason
-	// CrashLooping is true if the node exits soon after each start, or if two servers run under the
-	// same node id.
-	CrashLooping bool
+	// RestartsOften is true if the generations of the node suggest that it exits soon after each
+	// start. Planned restarts can look the same, so no scenario depends on it.
+	RestartsOften bool
 	// AcceptsRecords is true if the node's log server can store records.
 	AcceptsRecords bool
 	// LacksLogServerRole is true if the node is known to run without the log-server role. It is
@@ -129,14 +129,14 @@ type Node struct {
 	// AddressHeldByUnjoinedServer is true if the node is dead and shares its address with other
 	// dead nodes, while one server that has not joined the cluster responds there.
 	AddressHeldByUnjoinedServer bool
-	// Restarted is true if the node's generation rose during the capture, and it is not
-	// crash-looping.
+	// Restarted is true if the node's generation rose during the capture.
 	Restarted bool
 	// SchedulerDisabled is true if the node runs with the maintenance option
 	// worker.disable-scheduler, so that the partitions that it leads run no invocation.
 	SchedulerDisabled bool
 
 	recentlyStarted bool // observations of the node may predate its start
+	departed        bool // the node stopped responding, so its earlier responses are outdated
 	replaced        bool // the node is dead, and another server responds at its address
 }
 

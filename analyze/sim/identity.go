@@ -55,7 +55,7 @@ func (e *ClusterEvidence) markRestartedNodes() {
 				last = max(last, node.Generation.Generation)
 			}
 		}
-		node.Restarted = first > 0 && last > first && !node.CrashLooping
+		node.Restarted = first > 0 && last > first
 	}
 }
 
@@ -90,7 +90,8 @@ func (e *ClusterEvidence) markJustStartedNodes() {
 // markReusedGenerations finds the nodes that run under a generation whose shutdown their peers have
 // recorded. Seen with Restate 1.8.1: a removed node that returns with force-node-id is back at
 // generation 1, and stays dead for its peers until it restarts. A node that shut down during the
-// capture differs in that it still considered a peer alive.
+// capture differs in that it still considered a peer alive that the cluster accepts. Returned
+// nodes accept only each other (Restate 1.7.12).
 func (e *ClusterEvidence) markReusedGenerations() {
 	for i := range e.links {
 		node := &e.NodeStates[i]
@@ -99,11 +100,20 @@ func (e *ClusterEvidence) markReusedGenerations() {
 		deadForPeer := slices.ContainsFunc(observations, func(o evidence.Observation) bool {
 			return o.Target.Generation == node.Generation.Generation && o.State == evidence.Dead
 		})
-		shutDown := slices.ContainsFunc(observations, func(o evidence.Observation) bool {
-			return o.Reason == evidence.ShutDown
-		})
-		node.GenerationReused = isRunning && deadForPeer && shutDown && !e.seesLivePeer(i) && !node.recentlyStarted
+		isRejected := deadForPeer && e.observed.nodes[i].reportedShutDown && !e.seesAcceptedPeer(i)
+		node.GenerationReused = isRunning && isRejected && !node.recentlyStarted && !node.departed
 	}
+}
+
+// seesAcceptedPeer reports whether the node at index observer considers another node alive whose
+// shutdown no peer has recorded.
+func (e *ClusterEvidence) seesAcceptedPeer(observer int) bool {
+	for peer, forward := range e.links[observer] {
+		if peer != observer && forward.considersAlive == Yes && !e.observed.nodes[peer].reportedShutDown {
+			return true
+		}
+	}
+	return false
 }
 
 // isShownRunningBy reports whether an observation of the node shows its current generation as alive

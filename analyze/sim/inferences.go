@@ -13,10 +13,11 @@ type inference struct {
 var inferences = []inference{
 	{ruleUnjoinedServer, (*ClusterEvidence).markUnjoinedServers},
 	{ruleReplacedNode, (*ClusterEvidence).markReplacedNodes},
-	{ruleCrashLoop, (*ClusterEvidence).markCrashLoops},
+	{ruleCrashLoop, (*ClusterEvidence).suspectCrashLoops},
 	{ruleRestart, (*ClusterEvidence).markRestartedNodes},
 	{ruleDirectObservation, (*ClusterEvidence).adoptObservations},
 	{ruleJustStarted, (*ClusterEvidence).markJustStartedNodes},
+	{ruleDeparture, (*ClusterEvidence).markDepartedNodes},
 	{ruleReusedGeneration, (*ClusterEvidence).markReusedGenerations},
 	{ruleUnresponsiveNode, (*ClusterEvidence).inferRunningNodes},
 	{ruleLossyNode, (*ClusterEvidence).markLossyNodes},
@@ -55,6 +56,10 @@ var (
 	ruleJustStarted = &ModelRule{
 		Name: "just-started", MeasuredOn: on1712And181,
 		Source: "One second after its start, a node considered itself dead.",
+	}
+	ruleDeparture = &ModelRule{
+		Name: "departure-during-capture", MeasuredOn: on181,
+		Source: "A node that was stopped during a capture responded to the first requests, and refused later ones.",
 	}
 	ruleReusedGeneration = &ModelRule{
 		Name: "reused-generation", MeasuredOn: on181,

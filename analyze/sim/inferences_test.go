@@ -60,6 +60,7 @@ func TestInferences(t *testing.T) {
 		}
 	}
 	restarted := testcapture.FindAll(t, testpath.Captures("claims/restart-during-capture.tar.gz"))[0]
+	stopped := testcapture.FindAll(t, testpath.Captures("suspicions/stopped-during-capture.tar.gz"))[0]
 	suspended := healthy()
 	suspended.Live.Settings = []evidence.Setting{{Node: 2, Key: evidence.SettingDisableScheduler, Value: "true"}}
 
@@ -75,6 +76,7 @@ func TestInferences(t *testing.T) {
 		{ruleDirectObservation, readCapture(t, "network/zone-cut-off"), "N1>N3 connects=no"},
 		{ruleJustStarted, operation("two-gone-1.7.12/2-just-started"), "N4 ConsidersItselfDead"},
 		{ruleJustStarted, readCapture(t, "network/zones-3-zone-dead-third-just-started"), "N3 Starting"},
+		{ruleDeparture, stopped, "N3 Running=no"},
 		{ruleReusedGeneration, operation("scaled-down/5-scaled-up-old-disks"), "N4 GenerationReused"},
 		{ruleUnresponsiveNode, readCapture(t, "network/one-way-and-dead"), "N5 Running=no"},
 		{ruleUnresponsiveNode, readCapture(t, "network/two-against-two-1-asked-n1"), "N3 Running=unknown"},
@@ -88,7 +90,7 @@ func TestInferences(t *testing.T) {
 		{ruleClockSkew, readCapture(t, "network/clock-40s-ahead"), "N3 ClockSkewed"},
 		{ruleIsolatedView, paused, "N1>N3 connects=unknown"},
 		{ruleSymmetricFault, readCapture(t, "network/one-way-1-asked-n1"), "N1>N3 connects=unknown"},
-		{ruleCrashLoop, readCapture(t, "gray/crash-loop-1-up"), "N3 CrashLooping"},
+		{ruleCrashLoop, readCapture(t, "gray/crash-loop-1-up"), "N3 RestartsOften"},
 		{ruleRoleState, readCapture(t, "gray/disk-full-1-n3-full"), "N1 AcceptsRecords"},
 		{ruleMaintenanceMode, suspended, "N2 SchedulerDisabled"},
 	} {

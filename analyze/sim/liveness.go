@@ -73,10 +73,13 @@ func (e *ClusterEvidence) inferNodeLiveness(node *Node, signals nodeSignals, sin
 	provenDown := storageLost || singleHost || node.FailureReason == evidence.ConnectionRefused ||
 		node.FailureReason == evidence.ShutDown || node.FailureReason == evidence.TimedOut
 	requestFailed := clientFailed || unknownPeerFailed
+	showsLife := signals.responded || node.Starting || !dead // a new generation alone does not
 	switch {
-	case node.replaced:
+	case node.replaced, node.departed && provenDown:
 		node.Running = No
-	case node.recentlyStarted:
+	case node.departed:
+		node.Running = Unknown
+	case node.recentlyStarted && showsLife:
 		node.UnexplainedFailure = node.UnexplainedFailure && node.Starting
 	case signals.responded:
 		flakyForPeer := unknownPeerFailed && signals.reachedByUnknownPeer

@@ -29,7 +29,7 @@ func (e *ClusterEvidence) MayHideCrashLoop() bool {
 		}
 	}
 	return secondHighest > 0 && highest.Generation.Generation-secondHighest >= crashLoopMinRestarts &&
-		!highest.CrashLooping && e.Capture.Observations.Uptime(highest.ID) == 0
+		!highest.RestartsOften && e.Capture.Observations.Uptime(highest.ID) == 0
 }
 
 // mayLackRows reports whether node id is running, and the query of table failed to return its rows,

@@ -27,6 +27,7 @@ type nodeSignals struct {
 	reportedPeers              bool  // the node reported which peers it can reach
 	reportedDown               bool  // a peer considers the node dead or could not connect
 	clientConnectFailed        bool  // restatectl could not connect to the node
+	reportedShutDown           bool  // a peer has recorded that the node shut down
 	reachedByUnknownPeer       bool  // an unidentified peer reached the node
 	unreachableFromUnknownPeer bool  // an unidentified peer could not reach the node
 	starting                   bool  // the node responded that it is not ready
@@ -162,7 +163,9 @@ func (signals *nodeSignals) add(observation *evidence.Observation, knownObserver
 	if signals.starting || isWithin(observation.Uptime, gossipSettleTime) {
 		signals.recentlyStarted = true
 	}
+	signals.reportedShutDown = signals.reportedShutDown || observation.Reason == evidence.ShutDown
 	switch {
+	case observation.MayBeOutdated():
 	case observation.FromClient && observation.State == evidence.Offline:
 		signals.clientConnectFailed = true
 	case observation.FromClient && observation.State.IsRunning(), self && observation.State.IsRunning():

@@ -248,7 +248,7 @@ func (e *ClusterEvidence) mayBeElecting(processor *evidence.ProcessorStatus) boo
 		return true
 	}
 	node := e.Node(processor.Node.ID)
-	return node != nil && !node.CrashLooping && isWithin(e.Capture.Observations.Uptime(node.ID), leaderElectionTimeout)
+	return node != nil && isWithin(e.Capture.Observations.Uptime(node.ID), leaderElectionTimeout)
 }
 
 // IsReplicaStartOverdue reports whether the replica of partition id on node, which has no data yet,

@@ -37,7 +37,7 @@ func (e *ClusterEvidence) newScenario(threshold Tristate) *Scenario {
 	}
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]
-		scenario.running[i] = node.Running >= threshold && !node.CrashLooping
+		scenario.running[i] = node.Running >= threshold
 		scenario.voting[i] = node.Voting >= threshold
 	}
 	scenario.reachable = e.reachabilityAt(threshold)

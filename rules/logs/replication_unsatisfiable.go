@@ -50,8 +50,8 @@ var ReplicationUnsatisfiable = &lint.Rule{
 
 func checkReplicationUnsatisfiable(pass *diagnosis.Pass) {
 	inspect.RequireDefaults(pass, documents.BifrostConfig, documents.PartitionTable)
-	if pass.Health.Has(health.SelfProvisioned) {
-		return // the real problem is that the other nodes never joined
+	if mayBeWrongCluster(pass) {
+		return
 	}
 	if pass.Require(pass.Snapshot.Logs != nil, documents.BifrostConfig) {
 		checkNodesetRejection(pass)
@@ -59,6 +59,13 @@ func checkReplicationUnsatisfiable(pass *diagnosis.Pass) {
 	if pass.Require(pass.Snapshot.Partitions != nil, documents.PartitionTable) {
 		checkPartitionReplication(pass)
 	}
+}
+
+// mayBeWrongCluster reports whether the verdict already states the lack of nodes, and suspects that
+// the only node provisioned its own cluster. A lower replication would put that cluster into service.
+func mayBeWrongCluster(pass *diagnosis.Pass) bool {
+	suspicion := pass.Health.Find(health.SelfProvisioned)
+	return suspicion.IsInHeadline()
 }
 
 // isLogReplicationUnsatisfiable reports whether the writable log servers cannot satisfy the default
@@ -70,7 +77,7 @@ func isLogReplicationUnsatisfiable(pass *diagnosis.Pass) bool {
 
 // checkLogReplication reports a lack of log servers that remains when all nodes are up.
 func checkLogReplication(pass *diagnosis.Pass, _ *health.Condition) {
-	if !isLogReplicationUnsatisfiable(pass) || pass.Health.Has(health.SelfProvisioned) {
+	if !isLogReplicationUnsatisfiable(pass) || mayBeWrongCluster(pass) {
 		return
 	}
 	logs := pass.Snapshot.Logs

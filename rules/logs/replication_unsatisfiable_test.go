@@ -78,9 +78,9 @@ func TestReplicationUnsatisfiable_DropsZonesFromReplicationThatMayBeRejected(t *
 
 // A node that provisioned its own cluster lacks peers. Lowering the replication would hide that.
 func TestReplicationUnsatisfiable_IgnoresSelfProvisionedNode(t *testing.T) {
-	for autoProvision, want := range map[string]int{"true": 0, "false": 1} {
+	for autoProvision, want := range map[string]int{"true": 0, "false": 2} {
 		got := ruletest.FindingsWithFiles(t, ReplicationUnsatisfiable, "replication-unsatisfiable/workers-are-drained", map[string]string{
-			"nodes_config.json": ruletest.NodesConfig("active"), "bifrost_config.json": ruletest.LogsConfig("{node: 1}"),
+			"nodes_config.json": ruletest.NodesConfig("active"), "bifrost_config.json": ruletest.LogsConfig("{node: 2}"),
 			"sql-config.json": fmt.Sprintf(`[{"plain_node_id":"N1","gen_node_id":"N1:1","key":"auto-provision","value":%q},
 				{"plain_node_id":"N1","gen_node_id":"N1:1","key":%q,"value":"[\"http://n2:5122/\"]"}]`,
 				autoProvision, evidence.SettingMetadataAddresses),

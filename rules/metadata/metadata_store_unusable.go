@@ -30,6 +30,11 @@ var MetadataStoreUnusable = &lint.Rule{
 func checkMetadataStoreUnusable(pass *diagnosis.Pass) {
 	capture := pass.Capture
 	pass.Require(capture.Nodes != nil, documents.NodesConfig)
+	for _, gap := range capture.Gaps {
+		if gap.KeyNotFound && gap.Damaged { // the key may have been mistyped
+			pass.MarkMissing(gap.Kind)
+		}
+	}
 	if len(pass.Health.StoreDefects) > 0 {
 		return
 	}

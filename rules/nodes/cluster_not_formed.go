@@ -15,19 +15,17 @@ var ClusterNotFormed = &lint.Rule{
 	Urgency:  lint.Urgency{Topic: lint.TopicOutage},
 	WithModel: diagnosis.Checks{
 		OnFault: diagnosis.Faults{
-			health.NoResponse:           reportUnformed(lint.Error, "no metadata from any server"),
-			health.ServersUnjoined:      reportUnformed(lint.Error, "server logs that end before the server joins"),
-			health.MembersWithoutQuorum: reportUnformed(lint.Error, "server logs that end without a metadata leader"),
-			health.SelfProvisioned: reportUnformed(lint.Warning,
-				"one node, with auto-provision and the addresses of others"),
+			health.NoResponse:           reportUnformed("no metadata from any server"),
+			health.ServersUnjoined:      reportUnformed("server logs that end before the server joins"),
+			health.MembersWithoutQuorum: reportUnformed("server logs that end without a metadata leader"),
+			health.SelfProvisioned:      reportUnformed("one node, with auto-provision and the addresses of others"),
 		},
 	},
 }
 
-func reportUnformed(severity lint.Severity, observed string) func(*diagnosis.Pass, *health.Condition) {
+func reportUnformed(observed string) func(*diagnosis.Pass, *health.Condition) {
 	return func(pass *diagnosis.Pass, fault *health.Condition) {
 		pass.Report(lint.Finding{
-			Severity: severity,
 			Subject:  lint.Subject{Part: string(fault.Kind)},
 			Title:    inspect.TitleOf(pass, fault),
 			Observed: observed,

@@ -57,7 +57,7 @@ func checkDuplicateAddress(pass *diagnosis.Pass) {
 					same...),
 			},
 		}
-		explainRename(pass, same, &finding)
+		addTakenAddress(pass, same, &finding)
 		for _, other := range phrases.TruncateList(same)[1:] {
 			finding.AddEvidence(other.AddressPos, "%s has the same address", other.String())
 		}
@@ -65,29 +65,16 @@ func checkDuplicateAddress(pass *diagnosis.Pass) {
 	}
 }
 
-// explainRename rewords finding if only the newest or the oldest of the nodes at the same address
-// is up, under a name of its own. The server was then probably renamed.
-func explainRename(pass *diagnosis.Pass, same []*snapshots.Node, finding *lint.Finding) {
+// addTakenAddress adds the possible causes and their actions to finding, if only one of the nodes
+// at the same address is up.
+func addTakenAddress(pass *diagnosis.Pass, same []*snapshots.Node, finding *lint.Finding) {
 	down := lists.Filter(same, func(n *snapshots.Node) bool { return pass.Health.IsUnresponsive(n.ID) })
 	if len(down) != len(same)-1 {
 		return
 	}
-	isUpUnderOtherName := func(node *snapshots.Node) bool {
-		return !pass.Health.IsUnresponsive(node.ID) && node.Name != down[0].Name
-	}
-	oldest := same[0]
-	newest := same[len(same)-1]
-	switch {
-	case isUpUnderOtherName(newest):
-		finding.Title = fmt.Sprintf("%s registered as a new node at the address of %s",
-			newest.String(), down[0].String())
-		finding.Why = "The server's node-name changed, or a new server took its place. " +
-			"The capture does not show whether the data of " + down[0].ID.String() + " still exists."
-		finding.Actions = remediation.RenameActions(down[0], newest)
-	case isUpUnderOtherName(oldest):
-		finding.Title = fmt.Sprintf("%s is a leftover from running the server of %s under another name",
-			down[0].String(), oldest.String())
-		finding.Why = "No server will start under that name again."
-		finding.Actions = actions.List{actions.RemoveLeftoverNode.For(message.Nodes(down[0].ID))}
+	if list := remediation.TakenAddressActions(pass.Health, down[0]); list != nil {
+		finding.Why += " Either another server took the address of " + down[0].ID.String() +
+			", or one server has run under both names."
+		finding.Actions = list
 	}
 }

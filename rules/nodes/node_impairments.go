@@ -19,8 +19,6 @@ import (
 var (
 	NodeClockSkew = impairmentRule("node-clock-skew", "a clock that agrees with those of the other nodes",
 		health.FaultClockSkew)
-	NodeCrashLoop = impairmentRule("node-crash-loop", "a process that keeps running",
-		health.FaultCrashLoop)
 	NodeDiskFull = impairmentRule("node-disk-full", "a log server that accepts writes",
 		health.FaultWritesRejected, health.FaultReadOnlyOption)
 	NodeFlaky = impairmentRule("node-flaky", "a node that responds to every request",
@@ -51,8 +49,7 @@ func impairmentRule(id, expected string, kinds ...health.Kind) *lint.Rule {
 		}
 	}
 	requireEvidence := func(pass *diagnosis.Pass) {
-		pass.RequireEvidence(health.ClaimFaultTolerant) // which needs every probe of the nodes
-		pass.RequireUnderstood(documents.StatusOutput, documents.IngressReads)
+		requireNodeProbes(pass)
 		if slices.Contains(kinds, health.FaultWritesRejected) {
 			pass.RequireDocuments(documents.LiveLoglets)
 		}
@@ -66,6 +63,12 @@ func impairmentRule(id, expected string, kinds ...health.Kind) *lint.Rule {
 		Explains:  []lint.Explanation{explains.NodeLossCausesOutage, explains.NodeLossAffectsNodesets},
 		WithModel: diagnosis.Checks{OnFault: onFault, Run: requireEvidence},
 	}
+}
+
+// requireNodeProbes marks the rule as undecided if a probe of the nodes was lost or not understood.
+func requireNodeProbes(pass *diagnosis.Pass) {
+	pass.RequireEvidence(health.ClaimFaultTolerant) // which needs every probe of the nodes
+	pass.RequireUnderstood(documents.StatusOutput, documents.IngressReads)
 }
 
 func reportImpairment(pass *diagnosis.Pass, fault *health.Condition, node *snapshots.Node, expected string) {
@@ -88,9 +91,9 @@ func reportImpairment(pass *diagnosis.Pass, fault *health.Condition, node *snaps
 		finding.Observed = "no response from " + wording.NounWithIDs("partition", pass.Health.Ingresses[i].TimedOut)
 		finding.Why = "Client requests take the same route as the test requests of the capture."
 	case health.SequencersIsolated:
-		says.One = "cannot reach enough log servers"
-		says.Many = "cannot reach enough log servers"
+		says = lint.Predicate{One: "may be unable to reach enough log servers"}
 		finding.Observed = "sequencers that back off although their log servers are healthy"
+		finding.Why = pass.Health.Describe(*fault).String()
 	case health.FaultUnreachable:
 		finding.Observed = "address " + node.Address.String()
 		finding.AddEvidence(node.AddressPos, "the advertised address of %v", node.ID)

@@ -12,7 +12,7 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-// SnapshotAheadOfLog reports that a snapshot is newer than its log, so the cluster was restored
+// SnapshotAheadOfLog reports that a snapshot is newer than its log, as after a restore
 // from an older backup.
 var SnapshotAheadOfLog = &lint.Rule{
 	ID:       "snapshot-ahead-of-log",
@@ -50,7 +50,7 @@ func reportSnapshotAhead(pass *diagnosis.Pass, partition *durability.Partition) 
 		Observed: fmt.Sprintf("snapshot up to LSN %d, log %d ends at LSN %d",
 			partition.SnapshotLSN, partition.Log.ID, partition.Tail),
 		Expected: fmt.Sprintf("a snapshot up to LSN %d or less", partition.Tail),
-		Why: "The cluster was restored from an older backup. " +
+		Why: "Either the logs were restored from an older backup, or a copy of the cluster wrote the snapshot. " +
 			"Restate discards new snapshots, and a replica that starts " +
 			"from this snapshot mixes two histories and loses acknowledged writes.",
 		Pos: snapshotPos(capture.Repository.Get(partition.ID), capture.Live.LatestArchived(partition.ID)),

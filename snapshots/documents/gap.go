@@ -18,7 +18,8 @@ type Gap struct {
 	// captured.
 	Source text.Untrusted
 	Reason string
-	// KeyNotFound is set if the metadata store is known not to have the key.
+	// KeyNotFound is set if the metadata store did not have the key that was read. If Damaged is set
+	// too, that may have been another key than Key.
 	KeyNotFound bool
 	// IsPlaceholder is set if a node returned an empty value, because it has not loaded the document.
 	IsPlaceholder bool

@@ -233,6 +233,10 @@ func (rec *CaptureRecord) recordOutcome(request *Request, entry *recordEntry) Fa
 	problem := entry.error.String()
 	if request.Failed {
 		_, reason := classifyError(problem)
+		// A node without the admin role responds to queries with 404, but every node serves metadata.
+		if entry.keyMatch != nil && strings.Contains(problem, "404 Not Found") {
+			reason = WrongPort
+		}
 		rec.failureReasons[reason] = true
 		return reason
 	}

@@ -90,7 +90,26 @@ func (c *Capture) finalizeEvidence() {
 		c.Repository.Finalize(c.findClusterName())
 	}
 	c.pruneGaps()
+	c.doubtLooseNulls()
 	c.collectFailedRequests()
+}
+
+// doubtLooseNulls marks as damaged each file that has null in place of a document that every cluster
+// has, unless the input shows which key was read. restatectl also prints null for a mistyped key.
+func (c *Capture) doubtLooseNulls() {
+	required := []documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable}
+	store := c.completeStoreName()
+	for i := range c.Gaps {
+		gap := &c.Gaps[i]
+		if !gap.KeyNotFound || !slices.Contains(required, gap.Kind) || gap.Source == store {
+			continue
+		}
+		asksForKey := func(request Request) bool { return request.Kind == gap.Kind }
+		if c.Record == nil || !slices.ContainsFunc(c.Record.Requests, asksForKey) {
+			gap.Damaged = true
+			gap.Reason = "null: either the key was mistyped, or it does not exist in the metadata store"
+		}
+	}
 }
 
 // completeStoreName returns the name of the first store that was read completely, or "".

@@ -73,6 +73,17 @@ type Observation struct {
 	Uptime time.Duration
 }
 
+// MayBeOutdated reports whether the observation is a row of `restatectl status` with ERR! in place
+// of the node's own response. Such a row can still have the uptime of a process that has just exited
+// (Restate 1.8.1).
+func (o *Observation) MayBeOutdated() bool { return o.metadataStatus == "err!" && o.State.IsRunning() }
+
+// IsFromTableQuery reports whether the observation is a warning that the query of a table lacks the
+// rows of the target. The capture script sends these queries after its probes of the nodes.
+func (o *Observation) IsFromTableQuery() bool {
+	return o.document != nil && o.document.Kind == kindWarnings
+}
+
 func showsRunning(observation Observation) bool { return observation.State.IsRunning() }
 
 // showsMetadataRole reports whether a running metadata server reported being a voter or on standby.

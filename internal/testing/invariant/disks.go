@@ -15,7 +15,7 @@ import (
 var diskActions = []actions.Kind{
 	actions.StartNodes, actions.StartAnyNode, actions.StartIfExited, actions.StartRemovedNode, actions.RestoreOldDisk,
 	actions.EnableLogServerReads, actions.RestoreNodeName, actions.FixLoggedError, actions.FixClusterName,
-	actions.StartPreviousRelease,
+	actions.StartAtFreeAddress, actions.StartPreviousRelease,
 }
 
 // discardingActions let the cluster go on without the disks of their nodes.

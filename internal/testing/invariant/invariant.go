@@ -33,7 +33,7 @@ func Check(t T, capture *evidence.Capture, selected []*lint.Rule, options analyz
 	options.DeferPositions = true
 	r := diagnosis.Check(capture, selected, options)
 	violations := slices.Concat(checkStates(r), checkClaims(r), checkWorstIsNamed(r),
-		checkFaultsAreFindings(r, selected), checkPlan(r))
+		checkFaultsAreFindings(r, selected), checkSuspicions(r), checkPlan(r))
 	for _, violation := range violations {
 		t.Errorf("%s: %s\n%s", r.Name, violation, r.Verdict.Text())
 	}
@@ -162,6 +162,25 @@ func checkFaultsAreFindings(r *diagnosis.Result, selected []*lint.Rule) (violati
 			}
 			if !slices.ContainsFunc(r.Findings, func(f lint.Finding) bool { return f.Fault.Kind == string(kind) }) {
 				violations = append(violations, fmt.Sprintf("%s has no finding of %s", kind, rule.ID))
+			}
+		}
+	}
+	return violations
+}
+
+// checkSuspicions requires that the finding of a suspected cause is a note, and that it adds no
+// numbered step to an all-clear.
+func checkSuspicions(r *diagnosis.Result) (violations []string) {
+	for f := range r.Unsuppressed {
+		if !f.Fault.IsSuspected {
+			continue
+		}
+		if f.Severity != lint.Note {
+			violations = append(violations, "the suspicion "+f.Fingerprint+" raises an alarm")
+		}
+		for _, step := range f.Steps {
+			if step.Number > 0 && r.Verdict.Severity == 0 {
+				violations = append(violations, "the suspicion "+f.Fingerprint+" orders a repair")
 			}
 		}
 	}

@@ -45,10 +45,7 @@ func TestPlannedRestarts_RaiseNoFalseAlarm(t *testing.T) {
 	_, err := scenario{nodes: 3, run: func(op *operator) {
 		op.judgeRandomCaptures(op.captureAtRandom(func() {
 			op.ledger.watch(op.restartEachFiveTimes)
-			op.ledger.watch(func() {
-				op.addNode()
-				removes("N1")(op)
-			})
+			op.ledger.watch(op.replaceN1)
 			op.ledger.watch(func() { op.restartByScript("n2 n3 n4") })
 		}))
 	}}.play(t)
@@ -68,9 +65,31 @@ func (op *operator) restartEachFiveTimes() {
 			time.Sleep(2 * time.Second) // for the new pod
 			op.Restart(id)
 			op.WaitHealthy()
-			op.settle()
 		}
+		op.settle()
 	}
+}
+
+// replaceN1 adds N4, and then drains and removes N1.
+func (op *operator) replaceN1() {
+	op.addNode()
+	op.settle()
+	op.mustRun("metadata-server remove-node N1")
+	op.mustRun("nodes set-storage-state --nodes N1 --storage-state read-only")
+	op.mustRun("nodes set-worker-state --nodes N1 --worker-state draining")
+	op.settle()
+	op.Eventually("trim N1 out of all nodesets", func() error {
+		op.runChange(fmt.Sprint("restatectl logs reconfigure --log-id 0-", partitions-1))
+		time.Sleep(2 * time.Second) // a trim needs records in the new segments
+		op.runChange("restatectl snapshots create --trim-log")
+		time.Sleep(3 * time.Second)
+		if left := op.segmentsOn(1); len(left) > 0 {
+			return fmt.Errorf("%d segments are left", len(left))
+		}
+		return nil
+	})
+	op.Stop(1)
+	op.forceRemoval(1)
 }
 
 // restartByScript runs docs/rolling-restart.sh on the nodes with the space-separated names.

@@ -342,6 +342,7 @@ var scenarios = []scenario{
 	{name: "restored-log-store", nodes: 3, run: advises(actions.ReplaceRestoredNode), setUp: (*operator).restoreLogStore},
 	{name: "lost-vote", nodes: 3, run: repairs(""), setUp: (*operator).loseVote},
 	{name: "renamed-node", nodes: 3, run: repairs("duplicate-address"), setUp: (*operator).rename},
+	{name: "taken-address", nodes: 3, run: repairs("duplicate-address"), setUp: (*operator).swapAddresses},
 	{name: "replaced-under-new-name", nodes: 3, run: repairs("duplicate-address"), setUp: func(op *operator) {
 		op.loseNode(3)
 		op.rename()

@@ -526,3 +526,15 @@ func (op *operator) restoreLogStore() {
 func (op *operator) askLogServers(loglet uint64) {
 	op.mustRun(fmt.Sprintf("replicated-loglet info %d_%d", loglet>>32, uint32(loglet)))
 }
+
+// swapAddresses stops N2 and N3, gives each the address of the other, and starts only N3. That looks
+// as if the server of N2 had been renamed.
+func (op *operator) swapAddresses() {
+	op.Stop(2)
+	op.Stop(3)
+	op.node(2).port, op.node(3).port = op.node(3).port, op.node(2).port
+	op.configure(2)
+	op.configure(3)
+	op.Restart(3)
+	op.awaitAlive(3)
+}

@@ -98,7 +98,7 @@ func (op *operator) workBeforeCommand(step recording.Step) bool {
 // workAfterCommand is like workBeforeCommand, for the work that follows the command.
 func (op *operator) workAfterCommand(step recording.Step) bool {
 	switch nodes := step.Nodes(); step.Action {
-	case actions.StartNodes, actions.StartIfExited, actions.EnableLogServerReads:
+	case actions.StartNodes, actions.StartIfExited, actions.StartAtFreeAddress, actions.EnableLogServerReads:
 		op.startIfDown(nodes...)
 	case actions.StartAnyNode:
 		op.startIfDown(nodes[0])
@@ -181,7 +181,7 @@ func (op *operator) awaitEffect(step recording.Step) {
 		op.Eventually("see the effect of "+string(step.Action), func() error { return op.expect(command, holds) })
 	}
 	switch nodes := step.Nodes(); step.Action {
-	case actions.StartNodes, actions.StartAnyNode, actions.StartIfExited:
+	case actions.StartNodes, actions.StartAnyNode, actions.StartIfExited, actions.StartAtFreeAddress:
 		await("restatectl status", func(output string) bool {
 			op.restartOnFullDisks()
 			return op.showsNoneOffline(output)

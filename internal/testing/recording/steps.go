@@ -136,7 +136,12 @@ func (s Situation) applies(step Step) bool {
 	isLost := slices.ContainsFunc(step.Args.Nodes, func(id cluster.NodeID) bool {
 		return slices.Contains(s.Lost, int(id))
 	})
+	hasOwnServer := slices.ContainsFunc(step.Nodes(), func(id int) bool { return slices.Contains(s.Kept, id) })
 	switch step.Action {
+	case actions.StartAtFreeAddress:
+		return hasOwnServer
+	case actions.RestoreNodeName, actions.RemoveLeftoverNode:
+		return !hasOwnServer
 	case actions.ReplaceLostNode, actions.AddMetadataAddresses:
 		return isLost
 	case actions.EnableLogServerReads, actions.RestoreOldDisk, actions.StartRemovedNode:

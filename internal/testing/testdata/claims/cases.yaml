@@ -102,11 +102,11 @@
   exit: [3]
   json: {captures.0.health.service: unknown}
 
-# A refusal, and a server that reports the loss of its leader, are outages.
+# A node that is being restarted refuses connections. A server that reports the loss of its leader shows an outage.
 - run: check paused-pod.tar.gz
   edit: [{files: capture.json, replace: 'Timeout expired', with: 'Connection refused'}]
-  exit: [1]
-  json: {captures.0.health.service: outage}
+  exit: [3]
+  json: {captures.0.health.service: unknown}
 - run: check paused-pod.tar.gz
   edit: [{files: capture.json, replace: '(metadata get.*)Timeout expired', with: '${1}not leader'}]
   exit: [1]

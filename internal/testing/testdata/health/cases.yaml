@@ -10,9 +10,6 @@
   says: ['OUTAGE([:,.]| as seen by)']
 
 # Gray failures. The comment in each archive says what was done and measured.
-- run: check gray/crash-loop-1-up.txtar
-  exit: [0, 1]
-  says: ['(?i)N3']
 - run: check gray/etcd-down.txtar
   exit: [0, 1]
   says: ['(?i)etcd']

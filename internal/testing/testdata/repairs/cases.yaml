@@ -2,9 +2,9 @@
 - run: check renamed-node-1.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(stage=="repair")#|#.action': [restore-node-name, check-again, remove-replaced-node]
-    'captures.0.plan.#(stage=="repair")#|#.branch': [disk-kept, disk-kept, disk-lost]
-    'captures.0.findings.#(rule=="node-dead").steps': [1, 2, 3]
+    'captures.0.plan.#(stage=="repair")#|#.action': [identify-server, start-at-free-address, restore-node-name, check-again, remove-replaced-node]
+    'captures.0.plan.#(stage=="repair")#|#.branch': [disk-kept, disk-kept, disk-kept, disk-lost]
+    'captures.0.findings.#(rule=="node-dead").steps': [1, 2, 3, 4, 5]
 
 # N4 was disabled while segments need it. Making it readable comes before the trim.
 - run: check plan-without-first-step-1.tar.gz

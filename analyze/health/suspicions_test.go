@@ -1,0 +1,79 @@
+package health
+
+import (
+	"testing"
+
+	"restate-lint/analyze/sim"
+	"restate-lint/internal/testing/testcluster"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/load"
+)
+
+func TestSuspectedKinds_CreateNoFault(t *testing.T) {
+	for _, kind := range Kinds() {
+		if !kind.IsSuspected() {
+			continue
+		}
+		status := new(Status)
+		status.add(Condition{Kind: kind, Nodes: []cluster.NodeID{1}})
+		status.conclude()
+		if status.Service != ServiceAvailable || status.Conditions[0].IsInHeadline() || kind.IsImpairment() {
+			t.Errorf("%s alone gives %s: %v", kind, status.Service, status.Conditions[0].Text)
+		}
+	}
+}
+
+// The cluster has five nodes, and the question is whether one that nothing depends on may stop.
+func TestDecide_WaitsForSuspectedCrashLoop(t *testing.T) {
+	generated := testcluster.Cluster{Nodes: 5, Logs: 1, Segments: 1}
+	capture, err := load.ReadFS("generated", generated.FS(), generated.MetadataFiles()...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	facts := sim.NewEvidence(capture)
+	type ids = []cluster.NodeID
+	for name, test := range map[string]struct {
+		suspects, down ids
+		want           Answer
+		isStated       bool
+	}{
+		"no suspect":           {want: Yes},
+		"the suspect is up":    {suspects: ids{3}, want: Wait},
+		"another node is down": {suspects: ids{3}, down: ids{2}, want: Wait},
+		"the suspect is down":  {suspects: ids{3}, down: ids{3}, want: Yes, isStated: true},
+	} {
+		status := &Status{evidence: facts, Unresponsive: test.down}
+		status.addIfAny(Condition{Kind: CrashLoop, Nodes: test.suspects})
+		status.addIfAny(Condition{Kind: NodesDown, Nodes: test.down})
+		status.conclude()
+		suspicion := status.Find(CrashLoop)
+		got := status.Decide(sim.Loss{}, Objections{}).Answer
+		if got != test.want || suspicion.IsInHeadline() != test.isStated {
+			t.Errorf("%s: got %s, and the sentence %q", name, got, suspicion.Text)
+		}
+	}
+}
+
+func TestAddCaptureFailure_NeedsMoreThanOneSilentAddress(t *testing.T) {
+	for name, test := range map[string]struct {
+		reason    evidence.FailureReason
+		addresses int
+		want      Service
+	}{
+		"all addresses refuse":       {evidence.ConnectionRefused, 2, Outage},
+		"the only address refuses":   {evidence.ConnectionRefused, 1, ServiceUnknown},
+		"all are ports of ingresses": {evidence.WrongPort, 2, ServiceUnknown},
+		"the server lacks a quorum":  {evidence.Joining, 1, Outage},
+	} {
+		record := new(evidence.CaptureRecord)
+		for range test.addresses {
+			record.Addresses = append(record.Addresses, "http://host:5122/")
+		}
+		status := new(Status)
+		status.addCaptureFailure(&evidence.Capture{Record: record}, test.reason)
+		if got := status.service(); got != test.want {
+			t.Errorf("%s: got %s", name, got)
+		}
+	}
+}
