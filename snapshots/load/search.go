@@ -177,6 +177,10 @@ func (s *search) isEpochFolder(dir *folder) bool {
 	if dir.isTaken || dir.isArchive || len(s.list(dir).folders) > 0 {
 		return false
 	}
+	mayBeExport := func(f *file) bool { return path.Ext(f.path) == ".json" || hasDocumentName(f.path) }
+	if len(dir.files) >= maxUnrelatedEntries && !slices.ContainsFunc(dir.files, mayBeExport) {
+		return false // without opening any file
+	}
 	isEpochKey := func(key string) bool { return documents.KindOf(key) == documents.EpochMetadata }
 	others := 0
 	for _, f := range dir.files {
