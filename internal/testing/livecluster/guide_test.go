@@ -31,7 +31,7 @@ func (op *operator) followGuide(step recording.Step) {
 	switch {
 	case !slices.ContainsFunc(op.nodeIDs(), op.hasUnusedDisk) && len(gone) > 0:
 		op.giveUpDisks(gone)
-	case len(gone) == 0:
+	case len(gone) == 0: // a registered member without its disk stays stopped: see "Any other state"
 		op.coldStart(absent)
 	case len(gone) == 1:
 		op.coldStart(absent)
