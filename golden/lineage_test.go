@@ -53,7 +53,8 @@ func TestLineages_FallFailsUntilAccepted(t *testing.T) {
 		{"second fall", daily(5, 0, 6), daily(5, 7, 6, 8, 7), []int{4}},
 		{"no golden files", nil, daily(5, 7, 6), []int{0, 1, 2}},
 		{"out of order", daily(5), slices.Concat(daily(0, 0, 7), daily(0, 6)), nil},
-		{"two series", edited(daily(5, 7), 1, named("eu-2026-01-02")), edited(daily(5, 7, 6), 1, named("eu-2026-01-02")), nil},
+		{"two series", edited(daily(5, 7), 1, named("eu-2026-01-02")),
+			edited(daily(5, 7, 6), 1, named("eu-2026-01-02")), nil},
 	} {
 		store := storeOf(t, test.accepted...)
 		comparisons, failing := compareSeries(store, test.current)

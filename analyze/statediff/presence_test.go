@@ -64,7 +64,8 @@ func TestCompare_ObservedServiceEndsOutagesOnly(t *testing.T) {
 }
 
 func TestCompare_LessEvidenceProvesNoChange(t *testing.T) {
-	failing, warning, segment := finding("a", lint.Error, 1), finding("a", lint.Warning, 1), finding("a", lint.Error, 1, 0)
+	failing, warning := finding("a", lint.Error, 1), finding("a", lint.Warning, 1)
+	segment := finding("a", lint.Error, 1, 0)
 	noRepository := ran("a", lacking(documents.SnapshotRepository))
 	withModel := ran("a", analyze.RuleResult{UsesModel: true})
 	allTrimmed := func(state *State) { state.untrimmed = new(lint.Set) }
@@ -106,7 +107,8 @@ func TestCompare_ExportDoesNotReopenTrimmedSegments(t *testing.T) {
 		{"with its effect", before, edits{asExport, isData, needed, effect(lint.TopicData)},
 			"unproven-severity, unproven-severity"},
 		{"with an outage", before, edits{asExport, isData, needed, effect(lint.TopicOutage)}, "new, unproven-severity"},
-		{"new segment", before, edits{asExport, isData, finding(removedRule, lint.Error, 2, 0, 1), effect(lint.TopicData)},
+		{"new segment", before,
+			edits{asExport, isData, finding(removedRule, lint.Error, 2, 0, 1), effect(lint.TopicData)},
 			"new, new, unproven-severity"},
 		{"older export", before, edits{asExport, isData, needed, olderLogs}, "escalated"},
 		{"full capture", before, edits{asFull, isData, needed}, "escalated"},

@@ -15,6 +15,7 @@ import (
 	"restate-lint/analyze/timeline"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/property"
+	"restate-lint/internal/testing/testoutput"
 	"restate-lint/internal/testing/testpath"
 )
 
@@ -149,7 +150,8 @@ func TestTimeline_FollowsAnErrorThroughOddSeries(t *testing.T) {
 		{"truncated", series{removed, export(t, trimmed.nodes, trimmed.logs[:400])},
 			answers{removedRule: "-0 ongoing", risk: "-0 ongoing", "gap": "1", "error-began": "-0"}},
 		{"only nodes", series{readOnly, onlyNodes, removed}, answers{removedRule: "0-2 ongoing", "removed": "0-2"}},
-		{"gap within", series{disabled, {}, {}, removed, trimmed}, answers{removedRule: "-0 trimmed 3-4", "gap": "1-2"}},
+		{"gap within", series{disabled, {}, {}, removed, trimmed},
+			answers{removedRule: "-0 trimmed 3-4", "gap": "1-2"}},
 		{"gap, then end", series{removed, {}, trimmed}, answers{removedRule: "-0 trimmed 0-2"}},
 		{"older and healthy", series{removed, readOnly},
 			answers{removedRule: "-0 ongoing", risk: "-0 ongoing", older: "0-1", "gap": "", "joined": ""}},
@@ -157,13 +159,15 @@ func TestTimeline_FollowsAnErrorThroughOddSeries(t *testing.T) {
 			answers{removedRule: "-0 ongoing", risk: "-0 undecided", older: "0-1"}},
 		{"older and faulty", series{removed, trimmed, removed, trimmed},
 			answers{removedRule: "1-2 trimmed 2-3, -0 trimmed 0-1", older: "1-2"}},
-		{"restored", series{trimmed, trimmed, onlyNodes, readOnly}, answers{older: "1-3", "headline": "OLDER METADATA"}},
+		{"restored", series{trimmed, trimmed, onlyNodes, readOnly},
+			answers{older: "1-3", "headline": "OLDER METADATA"}},
 		{"restored, then faulty", series{trimmed, readOnly, disabled},
 			answers{removedRule: "1-2 ongoing", "headline": "DATA AT RISK since"}},
 		{"other cluster", series{removed, other}, answers{removedRule: "-0 ongoing", "other-cluster": "0-1"}},
 		{"replaced after a repair", series{removed, trimmed, other, other},
 			answers{"other-cluster": "1-2", "headline": "ANOTHER CLUSTER"}},
-		{"one stray export", series{readOnly, other, readOnly}, answers{"other-cluster": "0-1", "headline": "No error"}},
+		{"one stray export", series{readOnly, other, readOnly},
+			answers{"other-cluster": "0-1", "headline": "No error"}},
 		{"id returns", series{removed, returned},
 			answers{removedRule: "-0 undecided", risk: "-0 undecided", "error-undecided": "0-1"}},
 		{"id returns, and trim", series{removed, returned, export(t, returned.nodes, trimmed.logs)},
@@ -171,7 +175,8 @@ func TestTimeline_FollowsAnErrorThroughOddSeries(t *testing.T) {
 		{"id returns, and leaves", series{removed, returned, withNodesValue(t, removed, "version", "100")},
 			answers{removedRule: "-0 ongoing", risk: "-0 ongoing", "error-undecided": ""}},
 		{"enabled again", series{disabled, returned}, answers{removedRule: "-0 resolved 0-1"}},
-		{"features stay lost", series{readOnly, lost, stillLost}, answers{features: "0-1 ongoing", "headline": "ERROR since"}},
+		{"features stay lost", series{readOnly, lost, stillLost},
+			answers{features: "0-1 ongoing", "headline": "ERROR since"}},
 		{"features return", series{readOnly, lost, returned}, answers{features: "0-1 undecided"}},
 	})
 }
@@ -182,6 +187,7 @@ func TestTimeline_ModifiedAtOnlyNarrows(t *testing.T) {
 	readOnly, disabled := exports[lastReadOnly], exports[lastDisabled]
 	patched := withNodesValue(t, disabled, "modified_at", gjson.Get(readOnly.nodes, "modified_at").Raw)
 	twoChanges := withNodesValue(t, disabled, "version", "99")
+	newerLogs := export(t, disabled.nodes, strings.Replace(disabled.logs, `"version": `, `"version": 1`, 1))
 	const day = "prod-20261230T"
 	for _, test := range []struct {
 		name, first, second string
@@ -198,6 +204,7 @@ func TestTimeline_ModifiedAtOnlyNarrows(t *testing.T) {
 		{"no zone, nearly right", day + "101543", day + "101550", disabled, "15:43-15:50", true},
 		{"no zone, hours off", day + "081530", day + "081550", disabled, "15:40", false},
 		{"patched by hand", day + "101530Z", day + "101550Z", patched, "15:30-15:50", false},
+		{"the logs changed too", day + "101530Z", day + "101550Z", newerLogs, "15:40", false},
 		{"two changes", day + "101530Z", day + "101550Z", twoChanges, "15:30-15:50", false},
 		{"two changes, undated", day + "101530Z", "prod", twoChanges, "15:30-15:40", false},
 	} {
@@ -234,7 +241,8 @@ func TestSelect_KeepsTheHistoryOfThatTime(t *testing.T) {
 		timeline.Selection
 		want answers
 	}{
-		"before": {timeline.Selection{Until: at(0)}, answers{"headline": "The checked captures show no", "removed": ""}},
+		"before": {timeline.Selection{Until: at(0)},
+			answers{"headline": "The checked captures show no", "removed": ""}},
 		"during": {timeline.Selection{Since: at(2), Until: at(2)}, answers{"headline": "DATA AT RISK", "removed": ""}},
 		"after":  {timeline.Selection{Since: at(3)}, answers{"headline": "OLDER METADATA", removedRule: ""}},
 		"beyond": {timeline.Selection{Since: at(9)}, answers{"headline": "Unknown"}},
@@ -247,4 +255,10 @@ func TestSelect_KeepsTheHistoryOfThatTime(t *testing.T) {
 			test.want.assert(t, tl, minutes)
 		})
 	}
+}
+
+func TestTimeline_ListsTheHistoryOfAStore(t *testing.T) {
+	store := readCaptures(t, testpath.Module("snapshots/internal/etcd/testdata/capture"))[0]
+	tl := timelinesOf(nil, store, store.named("copy"))[0]
+	testoutput.AssertGolden(t, "store.txt", []byte(printedText(tl, true)))
 }

@@ -22,6 +22,8 @@ import (
 	"restate-lint/snapshots/evidence/serverlog"
 )
 
+func TestMain(m *testing.M) { testoutput.Main(m) }
+
 // A recording has all the evidence of the incident that two-outages.tsv describes.
 type recording struct {
 	exports, full series
@@ -171,7 +173,8 @@ func (rec recording) testExportsAndFullCaptures(t *testing.T) {
 			risk("1-2 ongoing, -0 resolved 0-1")},
 		{"risk outlasts an outage", series{down, full("removed")}, answers{"headline": "DATA AT RISK since"}},
 		{"outage and risk last", series{full("removed"), full("killed-again")}, answers{"headline": "OUTAGE since"}},
-		{"longer risk", series{full("disabled"), full("disabled"), down, back}, answers{"headline": "DATA AT RISK from"}},
+		{"longer risk", series{full("disabled"), full("disabled"), down, back},
+			answers{"headline": "DATA AT RISK from"}},
 		{"longer outage", series{full("disabled"), down, down, back}, answers{"headline": "OUTAGE from"}},
 		{"change seen twice", series{back, exported("removed"), full("removed")}, answers{"removed": "0-1"}},
 	})
@@ -198,6 +201,7 @@ func (rec recording) testWhichCaptureEndsAnError(t *testing.T) {
 	oneLog := exported.withError(rule, 0)
 	later := rec.after("started", rec.exports).withError(rule, 0)
 	atRisk := rec.after("disabled", rec.exports)
+	down, back := rec.after("killed", rec.full), rec.after("started", rec.full)
 	suppressed := atRisk
 	suppressAll := func(*lint.Finding) *lint.Suppression { return &lint.Suppression{Reason: "known"} }
 	suppressed.Result = diagnosis.Check(atRisk.Capture, rules.All(), analyze.Options{Suppress: suppressAll})
@@ -209,6 +213,7 @@ func (rec recording) testWhichCaptureEndsAnError(t *testing.T) {
 		{"an export shows a part", series{full.withError(rule, 1), oneLog, exported}, answers{rule: "-0 ongoing"}},
 		{"refuted by a full capture", series{oneLog, full, oneLog}, answers{rule: "-0 resolved 0-1"}},
 		{"again in newer metadata", series{oneLog, full, later}, answers{rule: "1-2 ongoing, -0 resolved 0-1"}},
+		{"outlasts its outage", series{down, back.withError(rule, 1)}, answers{"headline": "ERROR since"}},
 		{"suppressed", series{suppressed, exported}, answers{"headline": "DATA AT RISK (suppressed)"}},
 		{"suppressed later", series{atRisk, suppressed}, answers{"headline": "DATA AT RISK since"}},
 	})
@@ -224,6 +229,7 @@ func (rec recording) testEachEventOnce(t *testing.T) {
 		t.Errorf("the captures change the headline %q to %q", want, withLogs.Headline)
 	}
 	answers{"outage": "57:37 resolved 58:06"}.assert(t, withLogs, seconds)
+	testoutput.AssertGolden(t, "one-outage-all.txt", []byte(printedText(alone, true)))
 	twoOutages := timelinesOf(parseAll(t, rec.logs), rec.after("killed", rec.full), rec.after("killed-again", rec.full))
 	answers{"outage": "58:06-58:53 ongoing"}.assert(t, twoOutages[0], seconds)
 	everything := timelinesOf(parseAll(t, rec.logs), slices.Concat(rec.exports, rec.full)...)[0]

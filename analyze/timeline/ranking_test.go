@@ -151,7 +151,8 @@ func TestSummarize_RanksCapturesAndLogsTogether(t *testing.T) {
 	logsEndSoon := func(tl *Timeline) { tl.To = 105 * second }
 	cause := func(outlasts bool) func(*Timeline) {
 		return func(tl *Timeline) {
-			tl.Errors = []*ErrorPeriod{{Period: Period{Ending: Ongoing}, incident: tl.Incidents[0], outlastsIncident: outlasts}}
+			tl.Errors = []*ErrorPeriod{{Period: Period{Ending: Ongoing},
+				incident: tl.Incidents[0], outlastsIncident: outlasts}}
 		}
 	}
 	const loggedEnded, loggedLasting = "Partition 0 was", "Partition 0 has been"
@@ -165,7 +166,8 @@ func TestSummarize_RanksCapturesAndLogsTogether(t *testing.T) {
 		{"both show that it lasts", lasts, loggedLasting},
 		{"the logs end as it begins", slices.Concat(lasts, timelineEdits{logsEndSoon}), loggedLasting},
 		{"captures show that it lasts", timelineEdits{noLaterCapture, capturedAgain}, "OUTAGE since 00:01:40"},
-		{"captures show its end", timelineEdits{loggedAs(100, 0)}, "OUTAGE from 00:01:40 until a time between 00:05:00"},
+		{"captures show its end", timelineEdits{loggedAs(100, 0)},
+			"OUTAGE from 00:01:40 until a time between 00:05:00"},
 		{"cause not seen again", timelineEdits{cause(false)}, loggedEnded},
 		{"cause lasts", timelineEdits{cause(true)}, "ERROR since"},
 		{"lasting risk", timelineEdits{lastingRisk}, "DATA AT RISK"},
@@ -202,7 +204,8 @@ func TestMergeSources_MarksWhatTheLogsShow(t *testing.T) {
 	} {
 		down := inSeconds(100, 200).interval()
 		tl := &Timeline{
-			downtimes:       []Downtime{{Interval: down, node: 1, Cause: Crashed}, {Interval: down, node: 2, Cause: Paused}},
+			downtimes: []Downtime{{Interval: down, node: 1, Cause: Crashed},
+				{Interval: down, node: 2, Cause: Paused}},
 			Events:          []Event{{Node: 3, Kind: kindJoined, Time: down.From}, {Node: 3, Time: down.From}},
 			MetadataChanges: []Event{test.Event},
 		}

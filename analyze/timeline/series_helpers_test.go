@@ -53,7 +53,8 @@ func readCaptures(t *testing.T, dir string) (captures []capture) {
 		}
 		nodes, _ := fs.ReadFile(input.FS, "nodes_config.json") // a full capture has them elsewhere
 		logs, _ := fs.ReadFile(input.FS, "bifrost_config.json")
-		captures = append(captures, capture{checked(content), path.Base(input.Name), string(nodes), string(logs), false})
+		captures = append(captures,
+			capture{checked(content), path.Base(input.Name), string(nodes), string(logs), false})
 	}
 	return captures
 }
@@ -129,7 +130,8 @@ func formatWindow(w timeline.Window, layout string) string {
 
 // formatPeriod returns when p began, its ending, and when it ended, as in "0-1 trimmed 2-3".
 func formatPeriod(p timeline.Period, layout string) string {
-	return strings.TrimSpace(fmt.Sprint(formatWindow(p.Began, layout), " ", p.Ending, " ", formatWindow(p.Ended, layout)))
+	return strings.TrimSpace(fmt.Sprint(formatWindow(p.Began, layout), " ", p.Ending, " ",
+		formatWindow(p.Ended, layout)))
 }
 
 // periodsOf lists the incidents with an impact, or the errors of a rule or with a fingerprint.
