@@ -7,7 +7,6 @@ import (
 
 	"restate-lint/analyze/statediff"
 	"restate-lint/internal/wording"
-	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/dated"
 )
 
@@ -31,7 +30,7 @@ func arrangeRows(rows []fleetRow, joinsEqual bool) []fleetRun {
 	var groups [][]fleetRun
 	groupOf := make(map[string]int) // by series
 	for i := range rows {
-		date, isDated := dated.Parse(archives.TrimExtensions(rows[i].name)) // older captures are often packed
+		date, isDated := dated.Parse(rows[i].name)
 		run := fleetRun{first: &rows[i], last: &rows[i], from: date, to: date, count: 1}
 		if group, isKnown := groupOf[date.Series]; isDated && isKnown {
 			groups[group] = append(groups[group], run)

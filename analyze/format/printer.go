@@ -12,7 +12,7 @@ import (
 )
 
 // A Printer writes one report in one format. Call Result for every checked capture, in the order of
-// their names, and then End. The output is incomplete until End returns. If Result panics, that
+// load.Find, and then End. The output is incomplete until End returns. If Result panics, that
 // capture is omitted and the rest of the report stays well-formed.
 type Printer struct {
 	Result func(*diagnosis.Result) error

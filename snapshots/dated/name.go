@@ -2,6 +2,7 @@ package dated
 
 import (
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -9,7 +10,8 @@ import (
 
 // A Name is the parsed name of a capture that contains a date.
 type Name struct {
-	// Series is the name apart from the date. It is the same for all captures of one recurring job.
+	// Series is the name apart from the date and the extensions of archives. It is the same for all
+	// captures of one recurring job, even if the older ones have been packed.
 	Series string
 	Time   time.Time
 	// Precision is the smallest unit that the name states: a day, an hour, a minute or a second.
@@ -28,13 +30,16 @@ var datePattern = regexp.MustCompile(
 // several dates, as in "2026-12-01/dump-20261201T120000Z", the last one counts. ok is false if name
 // has no date.
 func Parse(name string) (parsed Name, ok bool) {
-	matches := datePattern.FindAllStringSubmatch(name, -1)
+	matches := datePattern.FindAllStringSubmatchIndex(name, -1)
 	if matches == nil {
 		return parsed, false
 	}
-	field := func(group string) string { return matches[len(matches)-1][datePattern.SubexpIndex(group)] }
+	field := func(group string) string {
+		bounds := matches[len(matches)-1][2*datePattern.SubexpIndex(group):]
+		return name[max(bounds[0], 0):max(bounds[1], 0)] // both are -1 for an absent field
+	}
 	number := func(group string) int {
-		n, _ := strconv.Atoi(strings.TrimLeft(field(group), "+-")) // an absent field is 0
+		n, _ := strconv.Atoi("0" + strings.TrimLeft(field(group), "+-")) // an absent field is 0
 		return n
 	}
 	offset := number("zoneHour")*3600 + number("zoneMinute")*60
@@ -51,10 +56,24 @@ func Parse(name string) (parsed Name, ok bool) {
 		precision = time.Hour
 	}
 	return Name{
-		Series: datePattern.ReplaceAllString(name, "\x00"), // no file name has this character
+		Series: seriesOf(name, matches),
 		Time: time.Date(number("year"), time.Month(number("month")), number("day"),
 			number("hour"), number("minute"), number("second"), 0, time.FixedZone("", offset)),
 		Precision: precision,
 		HasZone:   field("zoneHour") != "" || field("utc") != "",
 	}, true
+}
+
+// HasDate reports whether Parse succeeds for name.
+func HasDate(name string) bool { return datePattern.MatchString(name) }
+
+// packedPattern matches the extensions of an archive or a compressed file in a path.
+var packedPattern = regexp.MustCompile(`(?i)(?:\.(?:tar|zip|tgz|tzst|gz|gzip|zst|zstd))+(/|$)`)
+
+// seriesOf returns Name.Series for name. Each element of dates begins with the bounds of a date.
+func seriesOf(name string, dates [][]int) string {
+	for _, date := range slices.Backward(dates) {
+		name = name[:date[0]] + "\x00" + name[date[1]:] // no file name has this character
+	}
+	return packedPattern.ReplaceAllString(name, "$1")
 }

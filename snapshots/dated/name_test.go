@@ -1,6 +1,7 @@
 package dated
 
 import (
+	"slices"
 	"testing"
 	"time"
 )
@@ -43,5 +44,13 @@ func TestParse_GivesEachJobOneSeries(t *testing.T) {
 func TestParse_SubtractsEasternZoneOffset(t *testing.T) {
 	if got, _ := Parse("2026-12-01T12:00:00+05:30"); got.Time.UTC().Format(time.TimeOnly) != "06:30:00" {
 		t.Errorf("got %v", got.Time)
+	}
+}
+
+func TestSortSeries_OrdersByTimeAcrossLayoutsAndArchives(t *testing.T) {
+	names := []string{"a-2026-12-03", "a-20261201.tar.gz", "undated", "a-20261202.ZIP", "b-2026-01-01"}
+	SortSeries(names, func(name string) string { return name })
+	if want := []string{"a-20261201.tar.gz", "a-20261202.ZIP", "undated", "a-2026-12-03", "b-2026-01-01"}; !slices.Equal(names, want) {
+		t.Errorf("got %q", names)
 	}
 }

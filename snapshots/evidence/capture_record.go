@@ -129,6 +129,9 @@ func parseRestatectlVersion(output string) cluster.Release {
 // shortSniffSize is the number of bytes inspected to recognize JSON, a log or a capture record.
 const shortSniffSize = 512
 
+// IsCaptureRecord reports whether source begins like capture.json, whatever its name.
+func IsCaptureRecord(source *text.Source) bool { return isCaptureRecord(source.Head(shortSniffSize)) }
+
 func isCaptureRecord(head []byte) bool {
 	return bytes.HasPrefix(head, []byte("{")) && bytes.Contains(head, []byte(`"captured_at"`))
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/serverlog"
 	"restate-lint/snapshots/text"
 )
@@ -179,6 +180,9 @@ func (c *collection) readLogStream(name string, in *bufio.Reader) (isLog bool, e
 }
 
 func (c *collection) readLogFile(file classifiedFile) (isLog bool, err error) {
+	if evidence.IsCaptureRecord(file.Source) { // it quotes restatectl, which logs as a server does
+		return false, nil
+	}
 	// The first message may lie far beyond the part of the file that decided its role.
 	if file.role != roleLog && !serverlog.HasLog(file.Source) {
 		if isUTF16Log(file.Source.Head(documents.SniffSize)) {

@@ -56,7 +56,8 @@ type Loader struct {
 // Archives inside a directory appear as directories of the same name. Compressed files appear under
 // their name without the compression extension.
 //
-// The captures are deduplicated and sorted by name. A capture's name is that of its file or
+// The captures are deduplicated and sorted by name, and those of a dated series by time.
+// A capture's name is that of its file or
 // directory, or its path below the DIR of DIR/..., preceded by as many parent directories as it
 // takes to make it unique.
 //

@@ -2,9 +2,12 @@ package load
 
 import (
 	"cmp"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"restate-lint/snapshots/dated"
 )
 
 // A namedCapture is a capture together with the path from which its name is derived.
@@ -54,18 +57,23 @@ func (f *finder) makeNamesUnique() {
 	}
 }
 
-// sortedCaptures ends the search, and returns the captures with unique names, sorted by name.
+// sortedCaptures ends the search, and returns the captures with unique names, sorted by name, and
+// those of a dated series by time.
 func (f *finder) sortedCaptures() []Capture {
 	f.makeNamesUnique()
-	captures := make([]Capture, 0, len(f.captures))
 	for _, named := range f.captures {
+		named.capture.Name = named.name()
+	}
+	byName := func(a, b *namedCapture) int { return cmp.Compare(a.capture.Name, b.capture.Name) }
+	sorted := slices.SortedFunc(maps.Values(f.captures), byName)
+	dated.SortSeries(sorted, func(named *namedCapture) string { return named.capture.Name })
+	captures := make([]Capture, 0, len(sorted))
+	for _, named := range sorted {
 		capture := named.capture
-		capture.Name = named.name()
 		if capture.shared != nil {
 			capture.shared.users.Add(1)
 		}
 		captures = append(captures, capture)
 	}
-	slices.SortFunc(captures, func(a, b Capture) int { return cmp.Compare(a.Name, b.Name) })
 	return captures
 }

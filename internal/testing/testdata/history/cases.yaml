@@ -22,6 +22,12 @@
   exit: [0]
   says: ['new segment']
 
+# No partition has served since 00:21:58. The capture is from an earlier restart, and its capture.json quotes an ERROR of restatectl.
+- run: timeline --format json quoted-error.tar.gz logs/quoted-error.tar.zst
+  exit: [0]
+  says: ['"headline": "[^"]*00:21:58']
+  never: [not identify]
+
 # An unrelated service was away for seconds at 03:01:29. The logs end before N4 was disabled.
 - run: timeline dangling-reference.tar.gz logs/dangling-reference.tar.gz
   exit: [0]
