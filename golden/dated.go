@@ -28,7 +28,10 @@ func parseDatedName(name string) (d datedName, ok bool) {
 // the capture's own name, unless it contains a date and has no golden. Then it is the newest golden
 // that has the same name apart from the date, and is not later than the capture, if there is one.
 // The content of the goldens plays no part, so another cluster under that name is a difference.
-func (s Store) BaselineName(name string) string {
+func (s Store) BaselineName(name string) string { return cmp.Or(s.findBaseline(name), name) }
+
+// findBaseline is like BaselineName, but returns "" for a dated capture without a baseline.
+func (s Store) findBaseline(name string) string {
 	capture, isDated := parseDatedName(name)
 	if !isDated {
 		return name
@@ -36,7 +39,7 @@ func (s Store) BaselineName(name string) string {
 	series := s.listSeries()[capture.series]
 	end := sort.Search(len(series), func(i int) bool { return series[i].time.After(capture.time) })
 	if end == 0 {
-		return name
+		return ""
 	}
 	// Several names can spell the same time.
 	for i := end - 1; i >= 0 && series[i].time.Equal(capture.time); i-- {

@@ -27,7 +27,7 @@ func (g *Golden) Encode() []byte {
 	if g.Unchecked != nil {
 		members = append(members, `"unchecked": true`)
 	}
-	members = append(members, `"name": `+quoteJSON(g.Capture))
+	members = append(members, encodeName(g.Capture))
 	if g.Source != "" {
 		members = append(members, `"source": `+quoteJSON(g.Source))
 	}
@@ -53,6 +53,8 @@ func (g *Golden) Encode() []byte {
 	)
 	return []byte("{" + joinLines(members, "") + "}\n")
 }
+
+func encodeName(capture string) string { return `"name": ` + quoteJSON(capture) }
 
 func encodeKinds[Kind ~string](kinds []Kind) string {
 	return "[" + strings.Join(lists.Map(kinds, quoteJSON[Kind]), ", ") + "]"

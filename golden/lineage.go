@@ -1,10 +1,7 @@
 package golden
 
 import (
-	"slices"
-
 	"restate-lint/analyze/statediff"
-	"restate-lint/internal/lists"
 	"restate-lint/snapshots/documents"
 )
 
@@ -17,28 +14,6 @@ type Lineages struct {
 type lineage struct {
 	statediff.Lineage
 	last datedName
-}
-
-// SortSeries puts the captures of each dated series into the order of time, which Lineages.Add
-// needs. A series keeps the positions that it has in captures.
-func SortSeries[T any](captures []T, nameOf func(T) string) {
-	type entry struct {
-		datedName
-		position int
-		capture  T
-	}
-	var entries []entry
-	for i, capture := range captures {
-		if name, ok := parseDatedName(nameOf(capture)); ok {
-			entries = append(entries, entry{name, i, capture})
-		}
-	}
-	byTime := func(a, b entry) int { return a.time.Compare(b.time) }
-	for _, series := range lists.GroupBy(entries, func(e entry) string { return e.series }) {
-		for i, e := range slices.SortedStableFunc(slices.Values(series), byTime) {
-			captures[series[i].position] = e.capture
-		}
-	}
 }
 
 // Add relates the capture of c to the one before it in its series. If the stored versions fell, and

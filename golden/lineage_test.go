@@ -84,12 +84,3 @@ func TestLineages_FallResolvesNothing(t *testing.T) {
 		t.Errorf("after accepting only findings: %s", rest.Summary())
 	}
 }
-
-func TestSortSeries_OrdersEachSeriesByTime(t *testing.T) {
-	const early, late = "a-2026-01-01T13:00:00+02:00", "a-2026-01-01T12:00:00Z"
-	names := []string{late, "b-2025-01-01", "undated", early}
-	SortSeries(names, func(name string) string { return name })
-	if !slices.Equal(names, []string{early, "b-2025-01-01", "undated", late}) {
-		t.Errorf("got %q", names)
-	}
-}

@@ -85,8 +85,7 @@ func captureNameOf(file string) (name string, ok bool) {
 func (s Store) Read(name string) (*Golden, error) {
 	text, err := s.readFile(relativePath(name), maxFileBytes)
 	if errors.Is(err, fs.ErrNotExist) {
-		command := "restate-lint golden accept --dir " + wording.ShellQuotePath(s.Dir) + " CAPTURE"
-		return nil, fmt.Errorf("%s: no golden file %s; to create it, run: %s: %w", name, s.Path(name), command, err)
+		return nil, s.missingFileError(name, err)
 	}
 	var g *Golden
 	if err == nil {
@@ -97,6 +96,12 @@ func (s Store) Read(name string) (*Golden, error) {
 	}
 	g.Capture = name // the file name wins: the golden may have been renamed with its capture
 	return g, nil
+}
+
+// missingFileError returns the error for a capture without a golden file, which wraps cause.
+func (s Store) missingFileError(name string, cause error) error {
+	command := "restate-lint golden accept --dir " + wording.ShellQuotePath(s.Dir) + " CAPTURE"
+	return fmt.Errorf("%s: no golden file %s; to create it, run: %s: %w", name, s.Path(name), command, cause)
 }
 
 func (s Store) readFile(file string, maxBytes int64) (text []byte, err error) {

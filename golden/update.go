@@ -16,6 +16,8 @@ import (
 // written.
 type Update struct {
 	capture string
+	// original is the capture that content names. It differs from capture after Repeat.
+	original string
 	// baseline names the golden file that the capture was compared with. It is empty if there was
 	// none.
 	baseline string
@@ -36,7 +38,7 @@ type Update struct {
 // lower bounds.
 func (d *Difference) Update(next *Golden) Update {
 	hasOwnFile := d.Accepted.Capture == next.Capture
-	u := Update{capture: next.Capture, baseline: d.Accepted.Capture, err: next.requireChecked()}
+	u := Update{capture: next.Capture, original: next.Capture, baseline: d.Accepted.Capture, err: next.requireChecked()}
 	switch {
 	case d.IsNewReport || d.needsRewrite || !compare(d.Accepted, next).isCovered():
 		u.isNeeded = true
@@ -55,6 +57,11 @@ func (d *Difference) Update(next *Golden) Update {
 		u.transient = transientFacts(d.Current.Facts)
 	}
 	return u
+}
+
+// file returns the content with the name of the update's own capture.
+func (u Update) file() []byte {
+	return bytes.Replace(u.content, []byte(encodeName(u.original)), []byte(encodeName(u.capture)), 1)
 }
 
 // transientFacts returns the value of Update.transient.
@@ -121,7 +128,7 @@ func (s Store) Apply(updates []Update) (written map[string]bool, err error) {
 type updater struct {
 	store   Store
 	written map[string]bool
-	// coveredBy has, by capture, the new or rewritten baseline that was found to cover the capture.
+	// coveredBy has, by Update.original, the new or rewritten baseline that covers that report.
 	coveredBy map[string]string
 }
 
@@ -129,12 +136,12 @@ type updater struct {
 func (u *updater) apply(update Update) error {
 	baseline := u.store.BaselineName(update.capture)
 	switch {
-	case u.written[update.capture] || u.coveredBy[update.capture] == baseline:
+	case u.written[update.capture] || u.coveredBy[update.original] == baseline:
 		return nil
 	case u.hasNewBaseline(update, baseline) && !update.acceptsFall:
 		return u.rebase(update, baseline)
 	case update.isNeeded:
-		return u.write(update.capture, update.content)
+		return u.write(update.capture, update.file())
 	}
 	return nil
 }
@@ -150,12 +157,12 @@ func (u *updater) hasNewBaseline(update Update, baseline string) bool {
 func (u *updater) rebase(update Update, baseline string) error {
 	accepted, err := u.store.Read(baseline)
 	if errors.Is(err, ErrConflict) {
-		return u.write(update.capture, update.content)
+		return u.write(update.capture, update.file())
 	}
 	if err != nil {
 		return err
 	}
-	report, err := Decode(update.content)
+	report, err := Decode(update.file())
 	if err != nil {
 		return err
 	}
@@ -168,7 +175,7 @@ func (u *updater) rebase(update Update, baseline string) error {
 	d := compare(accepted, report)
 	addsFacts := update.isNeeded && len(d.AddedFacts) > 0
 	if !d.HasChanges() && !addsFacts {
-		u.coveredBy[update.capture] = baseline
+		u.coveredBy[update.original] = baseline
 		return nil
 	}
 	report.Facts = d.settledFacts()

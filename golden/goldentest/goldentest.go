@@ -154,7 +154,6 @@ func compareAll(store golden.Store, configs *config.Resolver, paths []string) ([
 	}
 	var comparisons []*golden.Comparison
 	var lineages golden.Lineages
-	golden.SortSeries(captures, func(input load.Capture) string { return input.Name })
 	for _, input := range captures {
 		comparison, err := compare(input)
 		if err != nil {

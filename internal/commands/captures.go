@@ -1,7 +1,6 @@
 package commands
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"iter"
@@ -13,10 +12,8 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/internal/wording"
-	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
@@ -197,67 +194,18 @@ func analysisError(capture *evidence.Capture, flag string, err error) error {
 	return usageErrorf("%s", text)
 }
 
-// A captureOutcome is the result of processing one capture. failure is set if the capture was
-// unreadable or processing panicked; otherwise value and err are the callback's results.
-type captureOutcome[T any] struct {
-	value   T
-	err     error
-	failure *analyze.CaptureFailure
-	// newerRelease is the result of snapshots.Snapshot.NewerRelease.
-	newerRelease cluster.Release
-}
-
-// processCapture reads a capture and calls process on it. It recovers from a panic and returns it
-// as a failure of this capture.
-func processCapture[T any](
-	capture load.Capture, process func(load.Capture, *evidence.Capture) (T, error),
-) (processed captureOutcome[T]) {
-	defer func() {
-		if problem := recover(); problem != nil {
-			processed.failure = &analyze.CaptureFailure{
-				Capture: text.Untrusted(capture.Name),
-				Reason:  cmp.Or(fmt.Sprint(problem), "panic"),
-				Crashed: true,
-			}
-		}
-	}()
-	content, err := load.Read(capture)
-	if err != nil {
-		err = content.NoDocumentsError(len(capture.Files) == 1, health.SummarizeNodeTable(content.Observations))
-		processed.failure = &analyze.CaptureFailure{Capture: text.Untrusted(capture.Name), Reason: err.Error()}
-		return processed
-	}
-	processed.newerRelease = content.NewerRelease()
-	processed.value, processed.err = process(capture, content)
-	return processed
-}
-
-// processCaptures opens call.inputs and runs processCapture on their captures concurrently. It
-// yields the outcomes, and prints failures, in input order. Each capture is released after its
-// iteration. At the end, call.inputs has the names and paths of the captures that were found.
-func processCaptures[T any](
-	call *invocation, do func(load.Capture, *evidence.Capture) (T, error),
-) iter.Seq2[load.Capture, captureOutcome[T]] {
-	process := func(input openedInput) captureOutcome[T] {
-		if input.err != nil {
-			return captureOutcome[T]{}
-		}
-		return processCapture(input.capture, do)
-	}
+// processCaptures opens call.inputs and passes their captures to reader. It yields the outcomes,
+// and prints failures, in input order. At the end, call.inputs has the names and paths of the
+// captures that were found.
+func processCaptures[T any](call *invocation, reader seriesReader[T]) iter.Seq2[load.Capture, captureOutcome[T]] {
 	return func(yield func(load.Capture, captureOutcome[T]) bool) {
-		for input, processed := range mapInOrder(call.openInputs, process) {
-			call.recordNewerRelease(processed.newerRelease)
-			if input.err != nil {
-				call.reportUnusable(input.err)
-				continue
-			}
+		for capture, processed := range reader.read(call, call.openInputs) {
 			if processed.failure != nil {
 				call.reportFailure(processed.failure)
 			}
-			if !yield(input.capture, processed) {
+			if !yield(capture, processed) {
 				return
 			}
-			input.capture.Release()
 		}
 	}
 }
@@ -278,6 +226,17 @@ type openedInput struct {
 	err     error
 }
 
+// asOpened yields captures, none of which is an unopened archive, as inputs.
+func asOpened(captures []load.Capture) iter.Seq[openedInput] {
+	return func(yield func(openedInput) bool) {
+		for _, capture := range captures {
+			if !yield(openedInput{capture: capture}) {
+				return
+			}
+		}
+	}
+}
+
 // openInputs opens inv.inputs concurrently, and yields their errors and captures in input order. At
 // the end it replaces each archive in inv.inputs that did not hold exactly one capture by those
 // that it held.
@@ -289,6 +248,10 @@ func (inv *invocation) openInputs(yield func(openedInput) bool) {
 	open := func(input load.Capture) content {
 		captures, err := input.Open()
 		return content{captures, err}
+	}
+	if !slices.ContainsFunc(inv.inputs, load.Capture.IsUnopened) {
+		asOpened(inv.inputs)(yield)
+		return
 	}
 	replacements := make(map[string][]load.Capture)
 	for input, opened := range mapInOrder(slices.Values(inv.inputs), open) {

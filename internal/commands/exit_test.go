@@ -15,7 +15,6 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/testing/testpath"
-	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
 )
 
@@ -121,7 +120,7 @@ func TestProcessCaptures_IsolatesPanics(t *testing.T) {
 	env, _, stderr := bufferedEnvironment()
 	c, read := newInvocation(env), 0
 	c.inputs = slices.Repeat([]load.Capture{{Name: "bad", FS: panickingFS{}, Files: []string{"f"}}}, 2)
-	for range processCaptures(c, func(load.Capture, *evidence.Capture) (int, error) { return 0, nil }) {
+	for range processCaptures(c, idleReader) {
 		read++
 	}
 	if c.exitCode != exitCrashed || read != 2 ||

@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"restate-lint/internal/lists"
 	"restate-lint/internal/spelling"
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots/dated"
 	"restate-lint/snapshots/text"
 )
 
@@ -30,7 +32,7 @@ func goldenAcceptCommand() commandSpec {
 	return commandSpec{name: "accept", argsUsage: "[CAPTURE...]", flags: flags, run: run}
 }
 
-// An accepter holds what "golden accept" will write and print. It keeps no report.
+// An accepter holds what "golden accept" will write and print. It keeps only the last report.
 type accepter struct {
 	*goldenRun
 	style page.Options
@@ -42,15 +44,23 @@ type accepter struct {
 	planned []plannedAcceptance
 	// restNeedsConsent is true if needsConsent holds for changes that are left unaccepted.
 	restNeedsConsent bool
+	// last is the difference from which the last of planned was made, or nil.
+	last *golden.Difference
 }
 
-// A plannedAcceptance is the decision about the report of one capture.
+// A plannedAcceptance is what will be written and printed for one capture.
 type plannedAcceptance struct {
 	capture string
 	// changes is the printed difference. It is empty if the capture matches its golden file.
 	changes string
 	// additions is the line on the facts that a matching golden file gains, or empty.
-	additions string
+	additions   string
+	isNewReport bool
+	acceptanceDecision
+}
+
+// An acceptanceDecision is the decision about a report, which equal exports share.
+type acceptanceDecision struct {
 	// objection is the reason why the report needs --allow-new-errors, or empty.
 	objection string
 	update    golden.Update
@@ -88,6 +98,7 @@ func (a *accepter) validate() error {
 	err := a.compareCaptures(func(c *golden.Comparison) {
 		if c.CanAccept() {
 			a.planned = append(a.planned, a.plan(c))
+			a.last = c.Difference
 		} else {
 			a.refused = append(a.refused, c)
 		}
@@ -124,15 +135,26 @@ func (a *accepter) reportObjections() {
 	}
 }
 
-// plan decides which changes of one capture are accepted: those that --key selects, or else all.
+// plan returns what to write and to print for one capture.
 func (a *accepter) plan(comparison *golden.Comparison) plannedAcceptance {
-	planned := plannedAcceptance{capture: comparison.Capture}
+	planned := plannedAcceptance{capture: comparison.Capture, isNewReport: comparison.IsNewReport}
 	if comparison.HasChanges() {
 		planned.changes = formatChanges(a.style, comparison) + wording.If(!comparison.IsNewReport, "\n")
 	} else if len(comparison.AddedFacts) > 0 {
 		facts := comparison.DescribeAddedFacts()
 		planned.additions = displayName(comparison.Capture) + ": now also records " + facts + "\n"
 	}
+	if comparison.SharesUpdate(a.last) {
+		planned.acceptanceDecision = a.planned[len(a.planned)-1].acceptanceDecision
+		planned.update = planned.update.Repeat(comparison.Capture)
+	} else {
+		planned.acceptanceDecision = a.decide(comparison)
+	}
+	return planned
+}
+
+// decide returns which changes of one capture are accepted: those that --key selects, or else all.
+func (a *accepter) decide(comparison *golden.Comparison) (planned acceptanceDecision) {
 	isAccepted := func(string) bool { return true }
 	if len(a.keys) > 0 {
 		selected := a.selectChanges(comparison)
@@ -162,7 +184,7 @@ func describeObjection(comparison *golden.Comparison) string {
 
 // recordRest records the changes that --key or --only leaves unaccepted, and whether they fail the
 // command.
-func (a *accepter) recordRest(planned *plannedAcceptance, rest *golden.Difference) {
+func (a *accepter) recordRest(planned *acceptanceDecision, rest *golden.Difference) {
 	planned.rest = describeUnaccepted(rest)
 	hasNewError := slices.ContainsFunc(rest.Findings, golden.IsNewError)
 	a.restNeedsConsent = a.restNeedsConsent || hasNewError || rest.IsOlder()
@@ -179,20 +201,17 @@ func (a *accepter) write() error {
 	updates := lists.Map(a.planned, func(planned plannedAcceptance) golden.Update { return planned.update })
 	written, err := a.store.Apply(updates)
 	hasRest := false
-	updated := a.store.WithCachedBaselines()
 	for _, planned := range a.planned {
-		baseline := updated.BaselineName(planned.capture)
 		switch {
 		case written[planned.capture]:
-			a.print(planned.changes + planned.additions + a.wroteLine(planned.capture))
+			a.print(a.describeWritten(planned))
 		case err != nil:
 			continue
-		case written[baseline] && planned.rest == "":
-			a.print(coveredLine(planned.capture, baseline))
-		case planned.changes != "":
+		case planned.rest != "":
 			a.print(planned.changes)
-		case planned.rest == "":
-			a.print(displayName(planned.capture) + ": matches its golden file, nothing written\n")
+		case len(a.planned) == 1:
+			matches := displayName(planned.capture) + ": matches its golden file, nothing written\n"
+			a.print(cmp.Or(planned.changes, matches))
 		}
 		if planned.rest != "" {
 			hasRest = true
@@ -200,11 +219,24 @@ func (a *accepter) write() error {
 			a.printError("%s: left unaccepted: %s", displayName(planned.capture), planned.rest)
 		}
 	}
+	if err == nil && len(a.planned) > 1 {
+		files := wording.Count(len(written), "golden file")
+		a.print(wording.Count(len(a.planned), "capture") + ": " + files + " written\n")
+	}
 	if hasRest {
 		command := acceptFlags{allowNewErrors: a.restNeedsConsent, prune: a.Bool("prune")}.command()
 		a.printError("to accept all remaining differences, run: %s", a.suggestCommand(command))
 	}
 	return err
+}
+
+// describeWritten returns the text for a capture whose golden file was written. The first reports
+// of a dated series can be many, so each has one line.
+func (a *accepter) describeWritten(planned plannedAcceptance) string {
+	if planned.isNewReport && len(a.planned) > 1 && dated.HasDate(planned.capture) {
+		return strings.TrimSuffix(planned.changes, "\n") + "; " + a.wroteLine(planned.capture)
+	}
+	return planned.changes + planned.additions + a.wroteLine(planned.capture)
 }
 
 // prune deletes the orphaned and superseded golden files if --prune is set. Otherwise it reports

@@ -116,17 +116,13 @@ func (run *goldenRun) compareCaptures(visit func(*golden.Comparison)) error {
 	if err := run.listArgumentCaptures(); err != nil {
 		return err
 	}
-	golden.SortSeries(run.inputs, func(input load.Capture) string { return input.Name })
 	checker, err := run.newCaptureChecker(run.inputs, cluster.Release{})
 	if err != nil {
 		return err
 	}
-	compare := func(capture load.Capture, content *evidence.Capture) (*golden.Comparison, error) {
-		return run.compareCapture(checker, capture, content)
-	}
 	var errs *multierror.Error
 	var lineages golden.Lineages
-	for capture, processed := range processCaptures(run.invocation, compare) {
+	for capture, processed := range processCaptures(run.invocation, run.newReader(checker)) {
 		comparison := processed.value
 		errs = multierror.Append(errs, processed.err)
 		if processed.failure != nil {
@@ -136,6 +132,9 @@ func (run *goldenRun) compareCaptures(visit func(*golden.Comparison)) error {
 			run.warnIfUnchecked(comparison)
 		}
 		lineages.Add(comparison)
+		if comparison.Difference != nil && len(comparison.Findings) > 0 {
+			comparison.Dir = localDir(capture)
+		}
 		run.raiseExitCode(exitCodeOf(comparison.Unchecked.Outcome()))
 		if comparison.CanAccept() && run.needsConsent(comparison.Difference) {
 			run.anyNeedsConsent = true
@@ -213,6 +212,23 @@ func (run *goldenRun) addUnusableInputs() {
 	}
 }
 
+// newReader returns the reader that checks each capture with checker, and compares it.
+func (run *goldenRun) newReader(checker *captureChecker) seriesReader[*golden.Comparison] {
+	return seriesReader[*golden.Comparison]{
+		process: func(capture load.Capture, content *evidence.Capture) (*golden.Comparison, error) {
+			return run.compareCapture(checker, capture, content)
+		},
+		treatsAlike: func(a, b load.Capture) bool {
+			hasSameSource := golden.SourceOf(a.Name, a.Path) == golden.SourceOf(b.Name, b.Path)
+			return hasSameSource && checker.treatsAlike(a, b) && run.baselines.SharesBaseline(a.Name, b.Name)
+		},
+		repeat: func(previous *golden.Comparison, capture load.Capture) *golden.Comparison {
+			checker.planFor(capture.Name).Suppressor.Repeat(previous.Capture, capture.Name)
+			return run.baselines.Repeat(previous, capture.Name)
+		},
+	}
+}
+
 // compareCapture checks one capture and compares it. It may be called concurrently.
 func (run *goldenRun) compareCapture(
 	checker *captureChecker, capture load.Capture, content *evidence.Capture,
@@ -220,11 +236,7 @@ func (run *goldenRun) compareCapture(
 	result := &checker.check(content).Result
 	plan := checker.planFor(capture.Name)
 	cfg := golden.Config{Reconfigure: plan.Suppressor.Apply, IsRebuilt: plan.File.IsRebuilt(capture.Name)}
-	comparison, err := run.baselines.CompareResult(result, capture.Path, run.redactions, cfg)
-	if comparison.Difference != nil {
-		comparison.Dir = localDir(capture)
-	}
-	return comparison, err
+	return run.baselines.CompareResult(result, capture.Path, run.redactions, cfg)
 }
 
 // needsConsent reports whether the changes in d must be accepted explicitly: they add an error, or

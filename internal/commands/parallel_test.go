@@ -14,6 +14,9 @@ import (
 	"restate-lint/snapshots/load"
 )
 
+// idleReader reads captures, and does nothing with them.
+var idleReader = seriesReader[int]{process: func(load.Capture, *evidence.Capture) (int, error) { return 0, nil }}
+
 // Concurrent processing must give the same output as sequential processing, including for
 // unreadable and panicking captures, and must run ahead by at most one capture per core.
 func TestProcessCaptures_PreservesInputOrder(t *testing.T) {
@@ -36,7 +39,7 @@ func TestProcessCaptures_PreservesInputOrder(t *testing.T) {
 	for _, capture := range captures {
 		sequential := newInvocation(env)
 		sequential.inputs = []load.Capture{capture}
-		for _, read := range processCaptures(sequential, func(load.Capture, *evidence.Capture) (int, error) { return 0, nil }) {
+		for _, read := range processCaptures(sequential, idleReader) {
 			fmt.Fprintln(want, capture.Name, read.failure, read.err)
 		}
 	}
@@ -46,11 +49,11 @@ func TestProcessCaptures_PreservesInputOrder(t *testing.T) {
 		var started atomic.Int64
 		c, used := newInvocation(env), 0
 		c.inputs = captures
-		for capture, read := range processCaptures(c, func(capture load.Capture, _ *evidence.Capture) (string, error) {
+		for capture, read := range processCaptures(c, seriesReader[string]{process: func(capture load.Capture, _ *evidence.Capture) (string, error) {
 			started.Add(1)
 			time.Sleep(time.Duration(rand.IntN(1000)) * time.Microsecond)
 			return capture.Name, nil
-		}) {
+		}}) {
 			if used++; int(started.Load()) > used+cores {
 				t.Errorf("%d captures started on %d cores, but only %d consumed", started.Load(), cores, used)
 			}
@@ -71,7 +74,7 @@ func TestProcessCaptures_StopsWorkersOnBreak(t *testing.T) {
 	env, _, _ := bufferedEnvironment()
 	c := newInvocation(env)
 	c.inputs = make([]load.Capture, 20)
-	for range processCaptures(c, func(load.Capture, *evidence.Capture) (int, error) { return 0, nil }) {
+	for range processCaptures(c, idleReader) {
 		break
 	}
 	for deadline := time.Now().Add(10 * time.Second); runtime.NumGoroutine() > before; time.Sleep(time.Millisecond) {

@@ -18,13 +18,14 @@ import (
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/dated"
+	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
 )
 
 func timelineCommand() commandSpec {
 	return commandSpec{name: "timeline", argsUsage: "PATH...", run: runTimeline, flags: withConfigFlags(answerFlags(
 		&cli.StringFlag{Name: "since", Usage: "omit events that ended before `TIME`"},
-		&cli.StringFlag{Name: "until", Usage: "omit events that began after `TIME`"},
+		&cli.StringFlag{Name: "until", Usage: "omit events that began after `TIME`; a date includes that day"},
 		newListFlag("partition", "show only the partitions `ID,...`"),
 		newListFlag("node", "show only the events of the nodes `NODE,...`, given by id (N3) or name"),
 		boolFlag("all", "print every event, including routine changes of log segments"),
@@ -101,29 +102,31 @@ func writeTimelines(call *invocation, timelines []*timeline.Timeline) error {
 // maxUnreadableNamed limits the inputs that the outcome of a timeline names.
 const maxUnreadableNamed = 3
 
-// readSeries reads each capture that differs from the one before it, to learn its cluster and its
-// time. It retains none of them. The error is about the configuration.
+// readSeries reads the captures, to learn their clusters and their times. It retains none of them.
+// The error is about the configuration.
 func (inv *invocation) readSeries(captures []load.Capture) (timeline.Series, error) {
 	samples, isUnusable := inv.unusableSamples(captures)
-	var repeats load.RepeatDetector
-	var previous *timeline.Sample
-	distinct := make(map[string]load.Capture)
-	for _, capture := range captures {
-		switch {
-		case isUnusable[capture.Name]:
-		case repeats.IsRepeat(capture):
-			samples = append(samples, previous.Repeat(capture.Name))
-		default:
-			previous = inv.readSample(capture)
-			samples = append(samples, previous)
-			distinct[capture.Name] = capture
-		}
-		capture.Release()
+	captures = slices.DeleteFunc(captures, func(capture load.Capture) bool { return isUnusable[capture.Name] })
+	checker, err := inv.newCaptureChecker(captures, cluster.Release{})
+	if err != nil {
+		return timeline.Series{}, err
 	}
-	isDistinct := func(capture load.Capture) bool { return distinct[capture.Name].Name != "" }
-	checker, err := inv.newCaptureChecker(lists.Filter(captures, isDistinct), cluster.Release{})
-	check := func(name string) (*analyze.Result, error) { return inv.checkSample(checker, distinct[name]) }
-	return timeline.Series{Samples: samples, Check: check}, err
+	reader := seriesReader[*timeline.Sample]{
+		process:     newSample,
+		treatsAlike: checker.treatsAlike,
+		repeat: func(previous *timeline.Sample, c load.Capture) *timeline.Sample {
+			return previous.Repeat(c.Name)
+		},
+	}
+	for capture, processed := range reader.read(inv, asOpened(captures)) {
+		samples = append(samples, inv.sampleOf(capture.Name, processed))
+	}
+	byName := make(map[string]*load.Capture)
+	for i := range captures {
+		byName[captures[i].Name] = &captures[i]
+	}
+	check := func(name string) (*analyze.Result, error) { return inv.checkSample(checker, *byName[name]) }
+	return timeline.Series{Samples: samples, Check: check}, nil
 }
 
 // unusableSamples returns a sample for each unusable input that may belong to a dated series of
@@ -159,24 +162,29 @@ func (inv *invocation) checkSample(checker *captureChecker, found load.Capture) 
 	return &result.Result, nil
 }
 
-// readSample reads a capture, and reports it as unusable if that fails in whole or in part.
-func (inv *invocation) readSample(found load.Capture) *timeline.Sample {
-	report := func(err error) {
-		inv.reportUnusable(&load.PathError{Path: found.Name, Depth: strings.Count(found.Name, "/") + 1, Err: err})
-	}
-	capture, err := load.Read(found)
-	if err != nil {
-		report(err)
-		return timeline.UnreadableSample(found.Name, err.Error())
-	}
-	inv.recordNewerRelease(capture.NewerRelease())
+// newSample returns the sample of a capture, and also an error if a part of it is unreadable.
+func newSample(found load.Capture, capture *evidence.Capture) (*timeline.Sample, error) {
 	if capture.HasOnlySettings() {
-		return timeline.UnreadableSample(found.Name, "it has only server configurations")
+		return timeline.UnreadableSample(found.Name, "it has only server configurations"), nil
 	}
 	if read := analyze.WhyUnchecked(capture.Snapshot).Outcome(); read.Cause == outcome.Unreadable {
-		report(errors.New(read.Reason))
+		return timeline.NewSample(capture), errors.New(read.Reason)
 	}
-	return timeline.NewSample(capture)
+	return timeline.NewSample(capture), nil
+}
+
+// sampleOf returns the sample of the named capture, and reports the capture as unusable if reading
+// it failed in whole or in part.
+func (inv *invocation) sampleOf(name string, processed captureOutcome[*timeline.Sample]) *timeline.Sample {
+	sample, err := processed.value, processed.err
+	if failure := processed.failure; failure != nil {
+		inv.raiseExitCodeIf(failure.Crashed, exitCrashed)
+		sample, err = timeline.UnreadableSample(name, failure.Reason), errors.New(failure.Reason)
+	}
+	if err != nil {
+		inv.reportUnusable(&load.PathError{Path: name, Depth: strings.Count(name, "/") + 1, Err: err})
+	}
+	return sample
 }
 
 // timelineInputs returns the files, archives and directories that paths refer to as captures, so
@@ -217,6 +225,9 @@ func parseTimelineSelection(
 	}
 	selection.Since = timeFlag("since")
 	selection.Until = timeFlag("until")
+	if day, err := time.Parse(time.DateOnly, flags.String("until")); err == nil {
+		selection.Until = timeline.Time(day.AddDate(0, 0, 1).UnixNano() - 1)
+	}
 	for _, given := range flags.StringSlice("partition") {
 		id, err := strconv.ParseUint(given, 10, 32)
 		if err != nil {

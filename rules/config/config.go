@@ -366,34 +366,49 @@ const misspelledFileName = ".restate-lint.yml"
 // So that no configuration is silently ignored, it returns an error for a file named
 // .restate-lint.yml and for a FileName that is not a regular file. That includes symlinks, which
 // could point outside an untrusted capture.
-func Find(dir string) (string, error) {
-	dir, err := filepath.Abs(dir)
+func Find(dir string) (string, error) { return make(nearestFiles).find(dir) }
+
+// nearestFiles has the results of Find by directory. The captures of a series share their ancestors.
+type nearestFiles map[string]string
+
+// find is Find, and remembers the result.
+func (known nearestFiles) find(dir string) (string, error) {
+	if file, ok := known[dir]; ok {
+		return file, nil
+	}
+	absolute, err := filepath.Abs(dir)
 	if err != nil {
 		return "", err
 	}
-	for {
-		file := filepath.Join(dir, FileName)
-		info, err := os.Lstat(file)
-		switch {
-		case errors.Is(err, fs.ErrNotExist):
-		case err != nil:
-			return "", err
-		case info.Mode()&fs.ModeSymlink != 0:
-			return "", fmt.Errorf("%s: is a symbolic link; pass its target to --config, or remove the link", file)
-		case !info.Mode().IsRegular():
-			return "", fmt.Errorf("%s: is not a regular file", file)
-		default:
-			return file, nil
-		}
-		if _, err := os.Lstat(filepath.Join(dir, misspelledFileName)); err == nil {
-			return "", fmt.Errorf("%s: must be named %s", filepath.Join(dir, misspelledFileName), FileName)
-		}
-		parent := filepath.Dir(dir)
-		if parent == dir {
-			return "", nil
-		}
-		dir = parent
+	file, err := findIn(absolute)
+	if parent := filepath.Dir(absolute); file == "" && err == nil && parent != absolute {
+		file, err = known.find(parent)
 	}
+	if err == nil {
+		known[dir] = file
+	}
+	return file, err
+}
+
+// findIn is Find without the ancestors of dir.
+func findIn(dir string) (string, error) {
+	file := filepath.Join(dir, FileName)
+	info, err := os.Lstat(file)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+	case err != nil:
+		return "", err
+	case info.Mode()&fs.ModeSymlink != 0:
+		return "", fmt.Errorf("%s: is a symbolic link; pass its target to --config, or remove the link", file)
+	case !info.Mode().IsRegular():
+		return "", fmt.Errorf("%s: is not a regular file", file)
+	default:
+		return file, nil
+	}
+	if _, err := os.Lstat(filepath.Join(dir, misspelledFileName)); err == nil {
+		return "", fmt.Errorf("%s: must be named %s", filepath.Join(dir, misspelledFileName), FileName)
+	}
+	return "", nil
 }
 
 // Read reads and parses the configuration file at path. name identifies the file in messages.

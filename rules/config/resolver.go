@@ -20,6 +20,7 @@ type Resolver struct {
 	CustomRules []*lint.Rule
 
 	suppressors map[string]*Suppressor // by the path of the file; "" for none
+	nearest     nearestFiles
 }
 
 // A Resolution is the configuration of one capture. Captures with the same Path share their File
@@ -56,15 +57,18 @@ func (r *Resolver) selectFile(capturePath string) (path, origin string, err erro
 	case r.Path != "":
 		return r.Path, "--config", nil
 	}
+	if r.nearest == nil {
+		r.nearest = make(nearestFiles)
+	}
 	if dir := capturePath; dir != "" {
 		if info, err := os.Stat(dir); err != nil || !info.IsDir() {
 			dir = filepath.Dir(dir)
 		}
-		if path, err := Find(dir); path != "" || err != nil {
+		if path, err := r.nearest.find(dir); path != "" || err != nil {
 			return path, "nearest to the capture", err
 		}
 	}
-	path, err = Find(".")
+	path, err = r.nearest.find(".")
 	if path == "" {
 		return "", "none found", err
 	}

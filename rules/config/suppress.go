@@ -48,8 +48,11 @@ func (s *Suppression) coversRuleAndCapture(rule, capture string) bool {
 	if retired, ok := lint.FindRetired(s.Rule); ok {
 		coversRule = retired.IsMerged && slices.Contains(retired.Successors, rule)
 	}
-	coversCapture := s.Capture == "" || matchGlob(s.Capture, capture)
-	return coversRule && coversCapture
+	return coversRule && s.coversCapture(capture)
+}
+
+func (s *Suppression) coversCapture(name string) bool {
+	return s.Capture == "" || matchGlob(s.Capture, name)
 }
 
 func (s *Suppression) isExpired(today string) bool { return s.Expires != "" && s.Expires < today }
@@ -74,6 +77,8 @@ type trackedSuppression struct {
 	// matchedFindings counts the findings that the entry matches. reactivatedFindings counts those
 	// that are no longer suppressed because the entry expired.
 	matchedFindings, reactivatedFindings int
+	// reactivatedByCapture has the share of each capture in reactivatedFindings.
+	reactivatedByCapture map[string]int
 	// captureChecked is true if the entry applies to a capture that was checked. inconclusive is
 	// true if the entry may have missed findings, because a rule that it covers was not decided or
 	// a capture was unreadable.
@@ -96,6 +101,7 @@ func NewSuppressor(file *File, today string) *Suppressor {
 			expired:     located.Value.isExpired(today),
 			pattern:     located.Value.entityPattern(),
 		}
+		entry.reactivatedByCapture = make(map[string]int)
 		entry.prefix = literalPrefix(entry.pattern)
 		entry.mark = &lint.Suppression{
 			By:      lint.ByConfiguration,
@@ -132,6 +138,27 @@ func (s *Suppressor) Check(capture *evidence.Capture, selected []*lint.Rule, tar
 	return result
 }
 
+// TreatsAlike reports whether the same entries of the file apply to the captures with the names a
+// and b. An entry expires by today's date, and not by that of a capture.
+func (s *Suppressor) TreatsAlike(a, b string) bool {
+	return !slices.ContainsFunc(s.entries, func(entry *trackedSuppression) bool {
+		return entry.coversCapture(a) != entry.coversCapture(b)
+	})
+}
+
+// Repeat counts the named capture in Remarks as if it had been checked. It must have the same
+// content as the capture original, and TreatsAlike must hold for the two.
+func (s *Suppressor) Repeat(original, capture string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, entry := range s.entries {
+		if count := entry.reactivatedByCapture[original]; count > 0 {
+			entry.reactivatedByCapture[capture] = count
+			entry.reactivatedFindings += count
+		}
+	}
+}
+
 // Apply applies the severities and the suppressions of the file to a finding with a set that an
 // earlier check of the named capture reported.
 func (s *Suppressor) Apply(capture string, finding *lint.Finding) {
@@ -160,7 +187,7 @@ func (s *Suppressor) matcher(capture string) func(*lint.Finding) *lint.Suppressi
 			})
 			entriesByRule[finding.Rule] = entries
 		}
-		return suppress(finding, entries)
+		return suppress(capture, finding, entries)
 	}
 }
 
@@ -185,9 +212,9 @@ func (s *Suppressor) recordOutcomes(result *diagnosis.Result) {
 	}
 }
 
-// suppress applies entries, which cover the rule of finding, to its elements, and counts their use.
-// It returns the suppression of the whole finding, or nil.
-func suppress(finding *lint.Finding, entries []*trackedSuppression) *lint.Suppression {
+// suppress applies entries, which cover the rule of finding, to its elements, and counts their use
+// for the named capture. It returns the suppression of the whole finding, or nil.
+func suppress(capture string, finding *lint.Finding, entries []*trackedSuppression) *lint.Suppression {
 	if len(entries) == 0 {
 		return nil
 	}
@@ -212,6 +239,7 @@ func suppress(finding *lint.Finding, entries []*trackedSuppression) *lint.Suppre
 		entry.matchedFindings++
 		if reactivated[entry] {
 			entry.reactivatedFindings++
+			entry.reactivatedByCapture[capture]++
 		}
 	}
 	return whole
@@ -251,7 +279,7 @@ func (s *Suppressor) MarkUnreadable(capture string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, entry := range s.entries {
-		if entry.Capture == "" || matchGlob(entry.Capture, capture) {
+		if entry.coversCapture(capture) {
 			entry.inconclusive = true
 		}
 	}

@@ -60,8 +60,8 @@ func TestCollect_ReadsTheLogsOfReleasedCapturesOnce(t *testing.T) {
 
 func TestRepeatDetector_ComparesNamesAndContents(t *testing.T) {
 	chdirToTempTree(t, map[string]string{
-		"a/nodes_config.json": "1", "b/nodes_config.json": "1",
-		"c/nodes_config.json": "2", "d/bifrost_config.json": "2",
+		"2026-12-01/nodes_config.json": "1", "2026-12-02/nodes_config.json": "1",
+		"2026-12-03/nodes_config.json": "2", "2026-12-04/bifrost_config.json": "2",
 	})
 	captures, err := load.Find("./...")
 	if err != nil || len(captures) != 4 {
@@ -69,7 +69,7 @@ func TestRepeatDetector_ComparesNamesAndContents(t *testing.T) {
 	}
 	var detector load.RepeatDetector
 	for _, capture := range captures {
-		if got := detector.IsRepeat(capture); got != (capture.Name == "b") {
+		if got := detector.IsRepeat(capture); got != (capture.Name == "2026-12-02") {
 			t.Errorf("%s: %v", capture.Name, got)
 		}
 	}

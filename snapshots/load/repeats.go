@@ -2,46 +2,68 @@ package load
 
 import (
 	"bytes"
-	"fmt"
-	"io"
 	"path"
+	"slices"
 
+	"restate-lint/snapshots/dated"
 	"restate-lint/snapshots/text"
 )
 
 // A RepeatDetector recognizes an export that has the same files as the one before it, without
 // parsing either. The zero value is ready to use.
 type RepeatDetector struct {
-	previous, current bytes.Buffer // the names and contents of all files; empty if not comparable
+	previous Capture
+	origins  []string // the result of previous.undatedOrigins
+	contents [][]byte // of previous.Files; nil if they have not been loaded
 }
 
-// IsRepeat reports whether c equals the capture of the previous call, byte for byte. It returns
-// false for a capture with damage, with more than 16 MiB, or with files other than JSON.
+// IsRepeat reports whether c equals the capture of the previous call, byte for byte, so that Read
+// would return the same apart from the name. It returns false for a capture with damage, with more
+// than 16 MiB, or with files other than JSON. It reads no file unless the file names agree.
 func (r *RepeatDetector) IsRepeat(c Capture) bool {
-	r.previous, r.current = r.current, r.previous
-	r.current.Reset()
-	for _, name := range c.Files {
-		if path.Ext(name) != ".json" || r.appendFile(c, name) != nil {
-			r.current.Reset()
-			return false
+	before := *r
+	*r = RepeatDetector{previous: c, origins: c.undatedOrigins()}
+	hasSameNames := slices.Equal(c.Files, before.previous.Files) && slices.Equal(r.origins, before.origins)
+	if !hasSameNames || c.isLoose != before.previous.isLoose {
+		return false
+	}
+	r.contents = c.loadExport()
+	if r.contents == nil {
+		return false
+	}
+	if before.contents == nil {
+		before.contents = before.previous.loadExport()
+	}
+	return slices.EqualFunc(r.contents, before.contents, bytes.Equal)
+}
+
+// undatedOrigins returns the base names among c.possibleOrigins that can affect a report, because a
+// suggested command must not overwrite them. No suggested file name has a date.
+func (c Capture) undatedOrigins() (names []string) {
+	for _, origin := range c.possibleOrigins() {
+		if name := path.Base(origin); !dated.HasDate(name) {
+			names = append(names, name)
 		}
 	}
-	if len(c.Gaps()) > 0 {
-		r.current.Reset()
-	}
-	return r.current.Len() > 0 && bytes.Equal(r.previous.Bytes(), r.current.Bytes())
+	return names
 }
 
-func (r *RepeatDetector) appendFile(c Capture, name string) error {
-	file, err := text.NewSource(c.FS, name).OpenRegular()
-	if err != nil {
-		return err
+// loadExport returns the content of each of c.Files, or nil if IsRepeat does not compare c.
+func (c Capture) loadExport() (contents [][]byte) {
+	if slices.ContainsFunc(c.Files, func(name string) bool { return path.Ext(name) != ".json" }) {
+		return nil
 	}
-	defer func() { _ = file.Close() }() // opened read-only
-	size, err := r.current.ReadFrom(io.LimitReader(file, int64(maxBufferedBytes-r.current.Len())))
-	if r.current.Len() >= maxBufferedBytes {
-		return text.ErrSourceTooLarge
+	remaining := int64(maxBufferedBytes)
+	for _, name := range c.Files {
+		content, err := text.NewSource(c.FS, name).Load(remaining)
+		if err != nil {
+			return nil
+		}
+		remaining -= int64(len(content))
+		contents = append(contents, content)
 	}
-	fmt.Fprintf(&r.current, "\x00%s\x00%d", name, size)
-	return err
+	if len(c.Gaps()) > 0 {
+		return nil
+	}
+	return contents
 }

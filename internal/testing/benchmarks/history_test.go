@@ -126,3 +126,33 @@ func BenchmarkYearOfHistory(b *testing.B) {
 		}
 	}
 }
+
+// BenchmarkYearOfExports compares check and the golden commands with commit 1b7f5e50, which analyzed
+// every export, even if it equaled the one before. RESTATE_LINT_BASELINE is the path of a binary of
+// that commit.
+func BenchmarkYearOfExports(b *testing.B) {
+	baseline := os.Getenv("RESTATE_LINT_BASELINE")
+	if baseline == "" {
+		b.Skip("RESTATE_LINT_BASELINE is not set")
+	}
+	b.Setenv("GOMAXPROCS", "2")
+	program := restateLint(b)[0]
+	exports := writeYearOfExports(b) + "/..."
+	compare := func(name string, maxTime float64, commandOf func(b *testing.B, binary string) command) {
+		b.Run(name, func(b *testing.B) {
+			comparison{
+				subject:   commandOf(b, program),
+				reference: commandOf(b, baseline),
+				maxTime:   withNoise(maxTime),
+				maxMemory: withNoise(1),
+			}.run(b)
+		})
+	}
+	compare("check", 0.35, func(_ *testing.B, binary string) command { return command{binary, "check", exports} })
+	compare("golden accept", 0.3, func(b *testing.B, binary string) command { return acceptAll(b, binary, exports) })
+	compare("golden check", 0.3, func(b *testing.B, binary string) command {
+		goldens := b.TempDir()
+		measure(b, command{binary, "golden", "accept", "--force", "--dir", goldens, exports})
+		return command{binary, "golden", "check", "--dir", goldens, exports}
+	})
+}

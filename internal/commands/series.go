@@ -1,0 +1,131 @@
+package commands
+
+import (
+	"cmp"
+	"fmt"
+	"iter"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/health"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/text"
+)
+
+// A seriesReader is how every command reads many captures: concurrently, in order, and an export
+// with the bytes of the one before it only once. T is what the command makes of a capture.
+type seriesReader[T any] struct {
+	// process returns the value of a capture. It is called concurrently.
+	process func(load.Capture, *evidence.Capture) (T, error)
+	// treatsAlike reports whether process gives two captures with equal files the same value, apart
+	// from their names and paths. If it is nil, every capture is processed.
+	treatsAlike func(a, b load.Capture) bool
+	// repeat returns the value of a capture that equals the one before it, whose value is previous.
+	// It is called before the command receives previous.
+	repeat func(previous T, capture load.Capture) T
+}
+
+// A captureOutcome is the result of processing one capture. failure is set if the capture was
+// unreadable or processing panicked; otherwise value and err are the results of process.
+type captureOutcome[T any] struct {
+	value   T
+	err     error
+	failure *analyze.CaptureFailure
+	// newerRelease is the result of snapshots.Snapshot.NewerRelease.
+	newerRelease cluster.Release
+}
+
+// An inputGroup is an input with the equal exports that follow it, which have been released.
+type inputGroup struct {
+	openedInput
+	repeats []load.Capture
+}
+
+// read yields the outcome of each capture among inputs, and releases the capture afterwards. It
+// reports the other inputs as unusable.
+func (r seriesReader[T]) read(
+	call *invocation, inputs iter.Seq[openedInput],
+) iter.Seq2[load.Capture, captureOutcome[T]] {
+	return func(yield func(load.Capture, captureOutcome[T]) bool) {
+		for group, processed := range mapInOrder(r.groupRepeats(inputs), r.processFirst) {
+			if group.err != nil {
+				call.reportUnusable(group.err)
+				continue
+			}
+			call.recordNewerRelease(processed.newerRelease)
+			capture := group.capture
+			for _, next := range group.repeats {
+				repeated := r.repeatOutcome(processed, next)
+				if !yield(capture, processed) {
+					return
+				}
+				capture, processed = next, repeated
+			}
+			if !yield(capture, processed) {
+				return
+			}
+			group.capture.Release() // the positions in all values of the group refer to its files
+		}
+	}
+}
+
+// groupRepeats yields inputs in groups, of which only the first member needs to be processed.
+func (r seriesReader[T]) groupRepeats(inputs iter.Seq[openedInput]) iter.Seq[*inputGroup] {
+	return func(yield func(*inputGroup) bool) {
+		var detector load.RepeatDetector
+		var group *inputGroup
+		for input := range inputs {
+			isEqual := r.treatsAlike != nil && detector.IsRepeat(input.capture)
+			if isEqual && r.treatsAlike(group.capture, input.capture) {
+				group.repeats = append(group.repeats, input.capture)
+				input.capture.Release()
+				continue
+			}
+			if group != nil && !yield(group) {
+				return
+			}
+			group = &inputGroup{openedInput: input}
+		}
+		if group != nil {
+			yield(group)
+		}
+	}
+}
+
+// processFirst reads and processes the first capture of group. It recovers from a panic and returns
+// it as a failure of this capture.
+func (r seriesReader[T]) processFirst(group *inputGroup) (processed captureOutcome[T]) {
+	if group.err != nil {
+		return processed
+	}
+	capture := group.capture
+	defer func() {
+		if problem := recover(); problem != nil {
+			processed.failure = &analyze.CaptureFailure{
+				Capture: text.Untrusted(capture.Name),
+				Reason:  cmp.Or(fmt.Sprint(problem), "panic"),
+				Crashed: true,
+			}
+		}
+	}()
+	content, err := load.Read(capture)
+	if err != nil {
+		err = content.NoDocumentsError(len(capture.Files) == 1, health.SummarizeNodeTable(content.Observations))
+		processed.failure = &analyze.CaptureFailure{Capture: text.Untrusted(capture.Name), Reason: err.Error()}
+		return processed
+	}
+	processed.newerRelease = content.NewerRelease()
+	processed.value, processed.err = r.process(capture, content)
+	return processed
+}
+
+// repeatOutcome returns the outcome of capture, which equals the one with the outcome previous.
+func (r seriesReader[T]) repeatOutcome(previous captureOutcome[T], capture load.Capture) captureOutcome[T] {
+	if previous.failure == nil {
+		return captureOutcome[T]{value: r.repeat(previous.value, capture), err: previous.err}
+	}
+	failure := *previous.failure
+	failure.Capture = text.Untrusted(capture.Name)
+	return captureOutcome[T]{failure: &failure}
+}

@@ -1,0 +1,188 @@
+package commands
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"restate-lint/analyze/format"
+	"restate-lint/internal/testing/testpath"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/load"
+)
+
+// removedNodeExample is absolute, because the tests change the working directory.
+var removedNodeExample, _ = filepath.Abs(testpath.Module("snapshots/examples/removed-node"))
+
+// writeSeries writes one export for each day of December 2026 to the directory exports. The letters
+// of days select them: b is before N4 was removed too early, a is after, and x is a failed export.
+func writeSeries(t *testing.T, days string) (folders []string) {
+	t.Helper()
+	for i, day := range days {
+		folder := fmt.Sprintf("exports/prod-2026-12-%02d", i+1)
+		folders = append(folders, folder)
+		if day == 'x' {
+			writeSeriesFile(t, folder+"/nodes_config.json", "")
+			writeSeriesFile(t, folder+"/bifrost_config.json", "")
+			continue
+		}
+		example := map[rune]string{'b': "before", 'a': "after"}[day]
+		if err := os.CopyFS(folder, os.DirFS(filepath.Join(removedNodeExample, example))); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return folders
+}
+
+func writeSeriesFile(t *testing.T, name, content string) {
+	t.Helper()
+	if err := errors.Join(os.MkdirAll(filepath.Dir(name), 0o700), os.WriteFile(name, []byte(content), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// makeDistinct adds a file to each folder that no report mentions, and that prevents skipping.
+func makeDistinct(t *testing.T, folders []string) {
+	t.Helper()
+	for _, folder := range folders {
+		writeSeriesFile(t, folder+"/note.md", folder)
+	}
+}
+
+func TestSeriesReader_ProcessesEqualNeighborsOnce(t *testing.T) {
+	t.Chdir(t.TempDir())
+	makeDistinct(t, writeSeries(t, "bbbaaabbb")[7:])
+	env, _, _ := bufferedEnvironment()
+	call := newInvocation(env)
+	call.inputs, _ = load.Find("exports/...")
+	reader := seriesReader[string]{
+		process:     func(c load.Capture, _ *evidence.Capture) (string, error) { return c.Name[len(c.Name)-1:], nil },
+		treatsAlike: func(_, b load.Capture) bool { return b.Name != "prod-2026-12-06" },
+		repeat:      func(previous string, _ load.Capture) string { return previous },
+	}
+	processedDays := ""
+	for _, processed := range processCaptures(call, reader) {
+		processedDays += processed.value
+	}
+	if processedDays != "111446789" {
+		t.Errorf("the values are from the days %s", processedDays)
+	}
+}
+
+func TestSeries_SkippingChangesNoByte(t *testing.T) {
+	const config = `version: 1
+rebuilt: [prod-2026-12-12]
+suppressions:
+  - {rule: nodeset-removed-node, reason: one capture, capture: prod-2026-12-06}
+  - {rule: "*", entity: N4, reason: expired, expires: 2020-01-01}
+  - {rule: node-dead, reason: unused}
+`
+	check := "check exports/... --root . --format text"
+	for _, f := range format.Formats() {
+		check += fmt.Sprintf(" --format %s=goldens/report.%[1]s", f.Name)
+	}
+	goldenCheck := "golden check exports/... --format text --format json=goldens/comparison.json"
+	commandLines := []string{
+		check + " --all", goldenCheck, "golden accept exports/prod-2026-12-02", goldenCheck + " --only new",
+		"golden accept exports/...", "golden accept --allow-new-errors exports/...", goldenCheck,
+		"timeline exports --format text --format json=goldens/timeline.json",
+	}
+	// answers returns what each command prints, and all files that have been written by then.
+	answers := func() (all []string) {
+		if err := errors.Join(os.RemoveAll("goldens"), os.Mkdir("goldens", 0o700)); err != nil {
+			t.Fatal(err)
+		}
+		for _, commandLine := range commandLines {
+			code, out, errOut := runBuffered(strings.Fields(commandLine))
+			if code == int(exitUsage) || code == int(exitCrashed) {
+				t.Fatalf("%s: %s", commandLine, errOut)
+			}
+			all = append(all, fmt.Sprint(code, out, errOut, readGoldens(t)))
+		}
+		return all
+	}
+	for _, days := range []string{"bbbaaaaabbbb", "bxxb"} {
+		t.Chdir(t.TempDir())
+		writeSeriesFile(t, ".restate-lint.yaml", config)
+		folders := writeSeries(t, days)
+		skipping := answers()
+		makeDistinct(t, folders)
+		for i, want := range answers() {
+			got, wanted := strings.Split(skipping[i]+"\nend", "\n"), strings.Split(want+"\nend", "\n")
+			for line := range min(len(got), len(wanted)) {
+				if got[line] != wanted[line] {
+					t.Fatalf("%s, %s:\ngot  %s\nwant %s", days, commandLines[i], got[line], wanted[line])
+				}
+			}
+		}
+	}
+}
+
+func TestGoldenAccept_PrintsWrittenFilesAndTotal(t *testing.T) {
+	t.Chdir(t.TempDir())
+	writeSeries(t, "bbbaaa")
+	lines := slices.Collect(strings.Lines(mustExit(t, "golden accept exports/...", 0)))
+	if len(lines) != 3 || !strings.Contains(lines[1], "prod-2026-12-04.golden.json") || !strings.HasPrefix(lines[2], "6 captures") {
+		t.Errorf("got %q", lines)
+	}
+}
+
+func TestGoldenCheck_PackedExportStaysInItsSeries(t *testing.T) {
+	t.Chdir(t.TempDir())
+	first := writeSeries(t, "bb")[0]
+	mustExit(t, "golden accept exports/...", 0)
+	runSeriesScript(t, "tar", fmt.Sprintf("tar -czf %s.tar.gz -C %[1]s . && rm -r %[1]s", first))
+	mustExit(t, "golden check exports/...", 0)
+}
+
+func TestTimeline_UntilIncludesWholeDay(t *testing.T) {
+	history := testpath.Module("snapshots/examples/history")
+	for day, hasError := range map[string]bool{"2026-12-29": false, "2026-12-30": true} {
+		_, out, _ := runBuffered([]string{"timeline", "--since", day, "--until", day, history})
+		if strings.Contains(out, "nodeset-removed-node") != hasError {
+			t.Errorf("%s:\n%s", day, out)
+		}
+	}
+}
+
+// runSeriesScript runs a shell script, or skips the test if the shell or tool is not installed.
+func runSeriesScript(t *testing.T, tool, script string) {
+	t.Helper()
+	if exec.Command("sh", "-c", "command -v "+tool).Run() != nil {
+		t.Skip("needs sh and", tool)
+	}
+	if output, err := exec.Command("sh", "-ec", script).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, output)
+	}
+}
+
+func TestPostMortemGuide_GetsSeriesFromGit(t *testing.T) {
+	guide, err := os.ReadFile(testpath.Module("docs/post-mortems.md"))
+	recipe := regexp.MustCompile("```shell\n([^`]*git archive[^`]*)restate-lint (.*)\n```").FindSubmatch(guide)
+	if recipe == nil {
+		t.Fatal("the guide has no recipe", err)
+	}
+	t.Chdir(t.TempDir())
+	writeSeries(t, "ba")
+	runSeriesScript(t, "git", `
+		unset GIT_DIR GIT_INDEX_FILE GIT_WORK_TREE
+		export GIT_CONFIG_GLOBAL=/dev/null GIT_CONFIG_NOSYSTEM=1 TZ=EST5
+		commit() { git add -A captures; git -c user.name=ci -c user.email=ci@example.com commit -m export --date "$1"; }
+		git init
+		mkdir captures
+		mv exports/*01 captures/prod; commit 2026-01-01T12:00:00+02:00
+		rm -r captures/prod; commit 2026-06-01T12:00:00+02:00
+		mv exports/*02 captures/prod; commit 2026-12-31T12:00:00+02:00
+		`+string(recipe[1]))
+	got, _ := filepath.Glob("history/*")
+	want := []string{"history/prod-20260101T100000Z.tar", "history/prod-20261231T100000Z.tar"}
+	if out := mustExit(t, string(recipe[2]), 0); !slices.Equal(got, want) || !strings.Contains(out, "nodeset-removed-node") {
+		t.Errorf("the series is %q:\n%s", got, out)
+	}
+}
