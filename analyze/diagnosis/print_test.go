@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
@@ -18,7 +19,7 @@ func TestCouldChangeVerdict(t *testing.T) {
 		r.Health.Service, r.Health.SnapshotCoverage.Unknown = health.Outage, []cluster.PartitionID{0}
 	}
 	impaired := func(fault health.Kind) func(*result) {
-		return func(r *result) { r.Health.Conditions = []health.Condition{{Kind: fault}} }
+		return func(r *result) { r.Health.Conditions = []health.Condition{{Kind: fault, Text: message.New("stated")}} }
 	}
 	gap := func(kind documents.Kind, source text.Untrusted) func(*result) {
 		return func(r *result) { uncovered(r); r.Gaps = []analyze.ListedGap{{Kind: string(kind), Source: source}} }

@@ -112,7 +112,7 @@ var nodeRepairActions = []definition{
 	// Restate 1.7.12: after a removal, the next id exits in the same way.
 	{
 		kind: actions.ReplaceRetainedVolume, phase: phaseRepairNodes,
-		do: retainedVolumeTest + "If so, set the volume aside, and start the node with an empty one. " +
+		do: retainedVolumeTest + "If so, set the volume aside, and start the node with an empty volume. " +
 			"If not, start the node with the volume that it has.",
 		warning:        "Keep the old volume while a nodeset references the removed node.",
 		verifiesAtPeer: true,
