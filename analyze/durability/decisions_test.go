@@ -28,7 +28,9 @@ var (
 func TestSafety_Decisions(t *testing.T) {
 	const safe, undecided, atRisk, lost = durability.Safe, durability.Undecided, durability.AtRisk, durability.Lost
 	pending := func(next ...cluster.NodeID) change {
-		return inCapture(func(c *evidence.Capture) { c.Epochs[0].Next = &snapshots.PartitionConfiguration{ReplicaSet: next} })
+		return inCapture(func(c *evidence.Capture) {
+			c.Epochs[0].Next = &snapshots.PartitionConfiguration{ReplicaSet: next}
+		})
 	}
 	byDesign := all(inMode(durability.ReplicaSetOnly), snapshotAt(10), repositoryCaptured, trimmedTo(20),
 		replicaSet(1, 1))

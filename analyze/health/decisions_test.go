@@ -2,6 +2,7 @@ package health
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"restate-lint/analyze/integrity"
@@ -102,7 +103,8 @@ func TestRequirements_RestartNeedsAllEvidenceOnData(t *testing.T) {
 }
 
 func TestLossWithout_IsUncertainUnlessAssessed(t *testing.T) {
-	if loss := Assess(given.Cluster(t, given.Without(given.NodesFile))).LossWithout(new(sim.Budget), 1); !loss.Uncertain {
+	status := Assess(given.Cluster(t, given.Without(given.NodesFile)))
+	if loss := status.LossWithout(new(sim.Budget), 1); !loss.Uncertain {
 		t.Errorf("got %+v", loss)
 	}
 }
@@ -121,13 +123,17 @@ func storeResponds(succeeded bool) given.Fact {
 	})
 }
 
+var (
+	logletsFailed = given.FailedQueries("SELECT * FROM loglet_workers")
+	noRows        = given.Capture(func(c *evidence.Capture) { c.Live.Processors = nil })
+)
+
 func TestData_Decisions(t *testing.T) {
 	type kinds = []Kind
 	gap := given.All(given.TrimPoint(100), given.NoRepository)
 	noTable := given.Without(given.TableFile, given.EpochFile)
 	corrupt := given.FatalError(5, serverlog.ReasonCorruptFiles)
 	bothGone := given.All(given.SealedOn(4, 5), given.Removed(4, 5))
-	noRows := given.Capture(func(c *evidence.Capture) { c.Live.Processors = nil })
 	noStores := given.All(given.LacksRole("worker", 3, 4, 5), given.ReplicasBehind)
 	disputed := given.All(given.SealedOn(1, 2, 3), given.Records(100, 1, 2, 3),
 		given.Capture(func(c *evidence.Capture) {
@@ -160,6 +166,9 @@ func TestData_Decisions(t *testing.T) {
 			DataUnknown, nil, nil},
 		{"replicas not queried", given.Without(given.ReplicasFile), Safe, nil, nil},
 		{"replicas returned no rows", noRows, DataUnknown, nil, nil},
+		{"query of the log servers failed", logletsFailed, DataUnknown, nil, nil},
+		{"standby is unprovisioned", given.All(given.Metadata("standby", 5),
+			observed(5, func(o *evidence.Observation) { o.IsUnprovisioned = true })), Safe, nil, nil},
 		{"member lacks its role", given.LacksRole("log-server", 3), Safe, nil, nil},
 		{"member is provisioning", given.Storage("provisioning", 3), DataUnknown, nil, nil},
 		{"members dispute the sequencer", disputed, DataUnknown, nil, nil},
@@ -190,6 +199,12 @@ func TestData_Decisions(t *testing.T) {
 			nil},
 
 		{"trimmed up to a snapshot", given.All(given.TrimPoint(100), given.Snapshot(100)), Safe, nil, nil},
+		{"trimmed up to a snapshot, replica parked",
+			given.All(given.TrimPoint(100), given.Snapshot(100), given.FollowerAheadOfLog),
+			AtRisk, kinds{ReplicasParked}, ids{2}},
+		{"lost records are in a snapshot, replica parked",
+			given.All(bothGone, given.Snapshot(100), given.FollowerAheadOfLog),
+			AtRisk, kinds{UnderReplicated, ReplicasParked}, ids{2, 4, 5}},
 		{"trimmed, snapshot not seen", given.TrimPoint(100), DataUnknown, nil, nil},
 		{"trim gap", gap, AtRisk, kinds{CannotRebuild}, ids{1, 2}},
 		{"trim gap, replica parked", given.All(gap, given.FollowerAheadOfLog), AtRisk,
@@ -199,12 +214,16 @@ func TestData_Decisions(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			status := Assess(given.Cluster(t, row.fact))
 			got := lists.Filter(kinds{
-				UnderReplicated, LastCopiesMissing, RecordsLost, ReplicasParked, ReplicasAhead, LocalLogsLeft, SnapshotsAhead, CannotRebuild,
+				UnderReplicated, LastCopiesMissing, RecordsLost, ReplicasParked,
+				ReplicasAhead, LocalLogsLeft, SnapshotsAhead, CannotRebuild,
 			}, status.Has)
 			keep := status.NodesWith(DisksNeeded)
 			if status.Data != row.want || !slices.Equal(got, row.kinds) || !slices.Equal(keep, row.keep) {
 				t.Errorf("got %s %v, keep %v; want %s %v, keep %v", status.Data, got, keep, row.want, row.kinds,
 					row.keep)
+			}
+			if len(status.Find(CannotRebuild).Partitions) > 1 {
+				t.Error("the partition is listed twice")
 			}
 			if slices.ContainsFunc(status.DataRisks, func(risk DataRisk) bool { return risk.Data != row.want }) {
 				t.Errorf("the risks are %+v", status.DataRisks)
@@ -226,7 +245,8 @@ func TestHasMetadataDisk_Decisions(t *testing.T) {
 		"starting as a member":      {given.All(storeResponds(false), isMember), true, true},
 	} {
 		a := &assessor{capture: given.Cluster(t, row.fact)}
-		if got := a.hasMetadataDisk(&sim.Node{Node: a.capture.Nodes.Get(5), Starting: row.isStarting}); got != row.want {
+		voter := &sim.Node{Node: a.capture.Nodes.Get(5), Starting: row.isStarting}
+		if got := a.hasMetadataDisk(voter); got != row.want {
 			t.Errorf("%s: got %t", name, got)
 		}
 	}
@@ -253,6 +273,9 @@ func TestRequirements_Decisions(t *testing.T) {
 	waiting := given.Follower(func(p *evidence.ProcessorStatus) { p.ReplayStatus = cluster.ReplayStarting })
 	oneVoterSeen := given.All(given.Metadata("standby", 2, 3, 4, 5),
 		observed(1, func(o *evidence.Observation) { o.IsMetadataMember = true }))
+	linkProbeFailed := func(node string) given.Fact {
+		return given.FailedQueries("SELECT '" + node + "' AS reached_by, count(*) FROM config WHERE key = 'cluster-name'")
+	}
 	external := given.All(storeResponds(true), given.ExternalStore)
 	for _, row := range []struct {
 		name   string
@@ -285,6 +308,10 @@ func TestRequirements_Decisions(t *testing.T) {
 		{"probe", probe, nil, nil, predictions},
 		{"probe, another node down", probe, given.Down(4), nil, allButData},
 		{"probe, another node flaky", probe, nil, disputed(FaultFlaky), allButData},
+		{"probe, the node answers no probe", viaN5(evidence.LivenessProbe), linkProbeFailed("N5"), nil, nil},
+		{"probe, that of another node failed too", viaN5(evidence.LivenessProbe), linkProbeFailed("N4"), nil,
+			predictions},
+		{"probe that the capture recorded", probe, linkProbeFailed("N5"), nil, predictions},
 		{"probe of a dead node", probe, given.Down(5), nil, nil},
 		{"probe of a node that is no admin", probe, given.LacksRole("admin", 5), nil, nil},
 		{"probe that shows a dead peer",
@@ -314,6 +341,7 @@ func TestRequirements_Decisions(t *testing.T) {
 		{"loglets of the leader", rowsOf(loglets, 1), given.All(given.Nodesets([]int{2, 3}), given.Sequencer(2)), nil,
 			Claims},
 		{"loglets, nodeset unknown", rowsOf(loglets, 5), given.LocalSegment, nil, Claims},
+		{"loglets of all nodes", whole(loglets), logletsFailed, nil, Claims},
 		{"loglets of a member", rowsOf(loglets, 3), nil, nil, Claims},
 		{"loglets of a member, with progress", rowsOf(loglets, 3), progress, nil, allButAvailability},
 		{"loglets on Restate 1.6", rowsOf(loglets, 3), given.Release("1.6.2"), nil, nil},
@@ -369,6 +397,8 @@ func TestIsInconclusive_Decisions(t *testing.T) {
 		{"service unknown, logs not exported", given.Without(given.LogsFile), unknown, false},
 		{"service unknown, liveness not exported", nil, func(st *Status) { unknown(st); st.Basis = MetadataOnly },
 			false},
+		{"service unknown, query of the logs failed", given.All(given.Without(given.LogsFile), logletsFailed),
+			func(st *Status) { unknown(st); st.LostEvidence = nil }, true},
 		{"service unknown, replicas not queried", notQueried, unknown, false},
 		{"service unknown, query lost", notQueried, func(st *Status) { unknown(st); st.LostEvidence = lost }, true},
 		{"no node responded", nil, func(st *Status) {
@@ -438,5 +468,78 @@ func TestLacksRowsOf_Decisions(t *testing.T) {
 		if got := status.LacksRowsOf(documents.LiveLoglets, 5); got != row.want {
 			t.Errorf("%s: got %t", name, got)
 		}
+	}
+}
+
+// Without the rows of the replicas, a snapshot that is ahead of its log would go unnoticed.
+func TestHasAllDataResponses_Decisions(t *testing.T) {
+	for name, row := range map[string]struct {
+		fact given.Fact
+		want bool
+	}{
+		"healthy":                {nil, true},
+		"no rows":                {noRows, false},
+		"no rows, no repository": {given.All(noRows, given.NoRepository), true},
+	} {
+		status := Assess(given.Cluster(t, row.fact))
+		status.LostEvidence = nil
+		if got := newAssessor(status, nil).hasAllDataResponses(); got != row.want {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}
+
+func TestExitedWithCorruptFiles_NotIfNodeRunsAgain(t *testing.T) {
+	facts := sim.NewEvidence(given.Cluster(t, given.FatalError(5, serverlog.ReasonCorruptFiles)))
+	facts.Node(5).Running = sim.Yes
+	if newAssessor(newStatus(facts), nil).exitedWithCorruptFiles(5) {
+		t.Error("the disk of a running node counts as lost")
+	}
+}
+
+// A prediction about a failure needs more evidence than a statement about the present.
+func TestLostAvailabilityEvidence_Decisions(t *testing.T) {
+	for name, row := range map[string]struct {
+		assumedDown ids
+		lost        LostEvidence
+		want        int
+	}{
+		"present":                               {nil, LostEvidence{Unknown: predictions}, 0},
+		"present, request on availability":      {nil, LostEvidence{Unknown: Claims}, 1},
+		"prediction":                            {ids{5}, LostEvidence{Unknown: predictions}, 1},
+		"prediction, a fault withheld the rows": {ids{5}, LostEvidence{Unknown: predictions, explained: true}, 0},
+	} {
+		a := newAssessor(Assess(given.Cluster(t)), row.assumedDown)
+		a.status.LostEvidence = []LostEvidence{row.lost}
+		if got := a.lostAvailabilityEvidence(); len(got) != row.want {
+			t.Errorf("%s: got %+v", name, got)
+		}
+	}
+}
+
+func TestFindLostEvidence_UnitesTheRequirementsOfOneRequest(t *testing.T) {
+	capture := given.Cluster(t, given.Without(given.ReplicasFile), given.FailedQueries("SELECT * FROM partition_state"))
+	lost := Assess(capture).LostEvidence
+	if len(lost) != 1 || !slices.Equal(lost[0].Unknown, Claims) || !lost[0].mayRefuteOutage {
+		t.Errorf("got %+v", lost)
+	}
+}
+
+func TestFirstLoss_AssumesLossBeyondTheLimitOfWork(t *testing.T) {
+	harmless := Requirement{isLost: func(*Status, *evidence.FailedRequest) bool { return false }}
+	for count, want := range map[int]bool{maxFailuresPerKind: false, maxFailuresPerKind + 1: true} {
+		if got := new(Status).firstLoss(make([]evidence.FailedRequest, count), "", harmless) != nil; got != want {
+			t.Errorf("%d failures: got %t", count, got)
+		}
+	}
+}
+
+func TestNewLostEvidence_OmitsDeadNodesAndHostileAddresses(t *testing.T) {
+	facts := sim.NewEvidence(given.Cluster(t, given.Down(4)))
+	facts.Node(5).Address = "$(reboot)"
+	failed := &evidence.FailedRequest{Kind: evidence.LinkProbe, Through: 5, MissingNodes: ids{3, 4}}
+	lost := newLostEvidence(facts, failed)
+	if !slices.Equal(lost.MissingNodes, ids{3}) || strings.Contains(lost.Command, "reboot") {
+		t.Errorf("got %+v", lost)
 	}
 }

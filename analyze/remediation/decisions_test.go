@@ -156,7 +156,8 @@ func TestRestoreEnough_Decisions(t *testing.T) {
 	} {
 		m := modelOf(t, given.All(given.Down(4, 5), row.fact), row.change)
 		var got nodeList
-		for _, action := range m.restoreEnough(nodeList{4, 5}, func(ids nodeList) bool { return len(ids) >= row.needed }) {
+		suffices := func(ids nodeList) bool { return len(ids) >= row.needed }
+		for _, action := range m.restoreEnough(nodeList{4, 5}, suffices) {
 			got = lists.SortedUnion(got, action.Args.Nodes)
 		}
 		if !slices.Equal(got, row.want) {
@@ -242,4 +243,61 @@ func TestReplicateLogsAction_KeepsTwoCopiesIfItCan(t *testing.T) {
 func TestRepairDocumentActions_SaveTheCachedCopyFirst(t *testing.T) {
 	want := actionKinds{actions.SaveCachedMetadata, actions.RepairStoredDocument}
 	checkKinds(t, "steps", RepairDocumentActions("nodes_config"), want)
+}
+
+func TestRemedyFor_RepairsImpairedNodeAndRecreatesNoAbsentOne(t *testing.T) {
+	m := modelOf(t, given.Removed(5), both(diskGone(5), withCondition(health.FaultFlaky, 4)))
+	if m.remedyFor(4) != repairNode || m.remedyFor(5) != noRemedy {
+		t.Errorf("got %d and %d", m.remedyFor(4), m.remedyFor(5))
+	}
+}
+
+// Only a node that is marked as empty is excused from the check that all nodes are up.
+func TestIsMarkedEmpty_Decisions(t *testing.T) {
+	for name, row := range map[string]struct {
+		fact   given.Fact
+		change change
+		want   bool
+	}{
+		"disabled":                {given.Storage("disabled", 3), nil, true},
+		"disabled, disk restored": {given.Storage("disabled", 3), afterStep(actions.EnableLogServerReads, 3), false},
+		"read-only":               {given.Storage("read-only", 3), nil, false},
+	} {
+		if got := modelOf(t, row.fact, row.change).isMarkedEmpty(3); got != row.want {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}
+
+// The plan says that no repair is known only if no other step can remove the obstacle.
+func TestUnrepaired_Decisions(t *testing.T) {
+	spent := func(m *model) { m.budget.Reserve(m.status.Evidence(), 1<<30) }
+	for name, row := range map[string]struct {
+		failed *precondition
+		change change
+		want   actions.Kind
+	}{
+		"no quorum":                     {metadataIsWritable, nil, actions.NoKnownRepair},
+		"no quorum, a node is starting": {metadataIsWritable, afterStep(actions.AwaitStartup, 2), actions.CaptureAgain},
+		"no quorum, not simulated":      {metadataIsWritable, spent, actions.CaptureAgain},
+		"not serving":                   {clusterServes, nil, actions.CaptureAgain},
+		"members unsteady":              {otherCopiesAreReadable, nil, actions.CaptureAgain},
+		"too few voters are up":         {quorumSurvivesRemoval, nil, actions.CaptureAgain},
+	} {
+		if got := row.failed.unrepaired(modelOf(t, nil, row.change), message.Nodes(5)).Kind; got != row.want {
+			t.Errorf("%s: got %s, want %s", name, got, row.want)
+		}
+	}
+}
+
+func TestRepositoryActions_Decisions(t *testing.T) {
+	checkKinds(t, "settings not captured", RepositoryActions(modelOf(t, nil, nil).status), nil)
+	checkKinds(t, "no repository", RepositoryActions(modelOf(t, given.NoRepository, nil).status),
+		actionKinds{actions.ConfigureSnapshots})
+}
+
+func TestCompactActions_NeedRestate17(t *testing.T) {
+	for release, want := range map[string]actionKinds{"1.7.12": {actions.CompactStorage}, "1.6.2": nil} {
+		checkKinds(t, release, CompactActions(given.Cluster(t, given.Release(release)), actions.Action{}), want)
+	}
 }

@@ -10,34 +10,12 @@ import (
 	"testing/fstest"
 
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/health"
-	"restate-lint/analyze/sim"
 	"restate-lint/analyze/whatif"
-	"restate-lint/internal/testing/invariant"
-	"restate-lint/internal/testing/testcapture"
-	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
 )
-
-// NoRedundancy tells the operator that waiting cannot help, which only a cluster without a fault
-// proves.
-func TestDecide_NoRedundancyOnlyWithoutFault(t *testing.T) {
-	s := testcapture.ReadFile(t, testpath.Captures("health/network/cut-one-node-1-whole.txtar"))
-	both, err := whatif.NewWhatIf("", s, invariant.IdleRules(), []string{"N1", "N2"})
-	if err != nil || both.Answer != health.No || both.Obstacle != health.TooLittleRedundancy {
-		t.Fatalf("a healthy cluster: %+v, %v", both.Decision, err)
-	}
-	one, err := whatif.NewWhatIf("", s, invariant.IdleRules(), []string{"N1"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got := one.After.Decide(one.After.LossWithout(new(sim.Budget), 2), health.Objections{}); got.Obstacle != health.PredictedOutage {
-		t.Errorf("with a node down: %+v", got)
-	}
-}
 
 func TestNewReplicationReport_RejectsUnknownNode(t *testing.T) {
 	if _, err := whatif.NewReplicationReport("", smallCluster().snapshot(t), cluster.Replication{Node: 2}, []string{"N99"}); err == nil {

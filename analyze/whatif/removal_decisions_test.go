@@ -108,6 +108,12 @@ func TestRemoval_Decisions(t *testing.T) {
 		{"one worker remains", fewWorkers, blocked, blockerKinds{BlockedByPartitionCapacity}},
 		{"one worker remains, no worker", given.All(fewWorkers, noWorker), safe, nil},
 		{"one log server remains", fewServers, blocked, blockerKinds{BlockedByLogCapacity}},
+		{"one log server remains, no log server", given.All(fewServers, given.LacksRole("log-server", 5)), safe, nil},
+		{"one log server remains, read-write without the role",
+			given.All(fewServers, given.LacksRole("log-server", 5), given.Storage("read-write", 5)), blocked,
+			blockerKinds{BlockedByStorageState, BlockedByLogCapacity}},
+		{"another replica did not report",
+			given.Capture(func(c *evidence.Capture) { c.Live.Processors = c.Live.Processors[:1] }), undecided, nil},
 		{"logs not captured", given.Without(given.LogsFile), undecided, nil},
 		{"replica sets not captured", given.Without(given.EpochFile), undecided, nil},
 		{"roles not understood", given.All(unparsedNodes, given.LacksRole("admin", 1, 2, 3, 4)), undecided, nil},
@@ -147,6 +153,7 @@ func TestJointRemoval_Decisions(t *testing.T) {
 		{"one was removed too early", given.All(given.Removed(4), given.SealedOn(1, 2, 4)), nil, false},
 		{"the only admins", given.LacksRole("admin", 1, 2, 3), blockerKinds{BlockedByLastOfRole}, false},
 		{"the only members", given.All(given.Metadata("member", 4, 5), given.Metadata("standby", 1, 2, 3)), nil, false},
+		{"quorum not understood", given.All(needed, unparsedNodes), nil, false},
 		{"needed for the quorum", needed, blockerKinds{BlockedByOutage}, false},
 	} {
 		joint := reportOnRemoving(t, given.All(drained(4), row.fact), "N4", "N5").JointRemoval
@@ -237,6 +244,13 @@ func TestRemovalSteps_Decisions(t *testing.T) {
 		{"another replica is behind", followerIsBehind, actions.AwaitActiveReplicas, true},
 		{"last admin", given.LacksRole("admin", 1, 2, 3, 4), actions.AddNode, true},
 		{"external store", given.All(given.ExternalStore, given.Metadata("member", 5)), actions.DropMetadataRole, true},
+		{"snapshot not seen, no worker", given.All(given.TrimPoint(100), given.LacksRole("worker", 5)),
+			actions.CreateMissingSnapshots, false},
+		{"enough nodes remain", readWrite, actions.AddNode, false},
+		{"read-write, a bystander is down", given.All(readWrite, given.Down(4)), actions.StartNodes, false},
+		{"member needed for the quorum", given.All(given.Metadata("member", 5), given.Down(3, 4)), actions.StartNodes,
+			true},
+		{"removed too early", given.All(given.Removed(5), given.SealedOn(1, 2, 5)), actions.TrimLogs, true},
 		{"one of four members", given.All(thirdMember, given.Metadata("member", 3)), actions.AddMetadataMember, false},
 		{"one of three members", thirdMember, actions.AddMetadataMember, true},
 		{"one of three, standbys are down", given.All(thirdMember, given.Down(3, 4)), actions.AddMetadataMember, false},
@@ -276,6 +290,56 @@ func TestRemoval_IsUndecidedBeyondTheLimitOfWork(t *testing.T) {
 	for i, got := range []NodeRemoval{spent.evaluateNode(5), survey.surveyRemovals("", ids).Nodes[0]} {
 		if got.Verdict != RemovalUndecided {
 			t.Errorf("case %d: got %s", i, got.Verdict)
+		}
+	}
+}
+
+func TestNeedsRepairBeforeDrain_HoldsInOutage(t *testing.T) {
+	leaving := []cluster.NodeID{5}
+	if !newRemovalChecker(given.Cluster(t, given.Down(2, 3)), leaving).needsRepairBeforeDrain(leaving, leaving) {
+		t.Error("a node may be drained during an outage")
+	}
+}
+
+// N3 leaves. Restate also places new segments on nodes that are down.
+func TestDependsOnRepairs_Decisions(t *testing.T) {
+	leaving := []cluster.NodeID{3}
+	for name, row := range map[string]struct {
+		fact     given.Fact
+		blockers []Blocker
+		want     bool
+	}{
+		"a spare node is down":         {given.Down(5), nil, false},
+		"a needed node is down":        {given.Down(4, 5), nil, true},
+		"the removal causes an outage": {nil, []Blocker{{Kind: BlockedByOutage}}, true},
+	} {
+		checker := newRemovalChecker(given.Cluster(t, row.fact), leaving)
+		if got := checker.dependsOnRepairs(leaving, row.blockers); got != row.want {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}
+
+func TestPredictRestatectl_Decisions(t *testing.T) {
+	member, inNodeset := given.Metadata("member", 5), given.SealedOn(1, 2, 5)
+	for name, row := range map[string]struct {
+		fact    given.Fact
+		reason  RestatectlReason
+		accepts bool
+	}{
+		"drained":                 {nil, ReasonNone, true},
+		"removed":                 {given.Removed(5), ReasonNotRegistered, true},
+		"read-write":              {given.Storage("read-write", 5), ReasonStorageReadWrite, false},
+		"local provider":          {defaultProvider(snapshots.Local), ReasonDefaultProvider, false},
+		"in a nodeset":            {inNodeset, ReasonUsedByLoglet, false},
+		"in a nodeset, disabled":  {given.All(inNodeset, given.Storage("disabled", 5)), ReasonStorageDisabled, true},
+		"member":                  {member, ReasonMetadataMember, false},
+		"member, disabled":        {given.All(member, given.Storage("disabled", 5)), ReasonMetadataMember, false},
+		"member without the role": {given.All(member, given.LacksRole("metadata-server", 5)), ReasonNone, true},
+	} {
+		got := reportOnRemoving(t, row.fact, "N5").Nodes[0].Restatectl
+		if got.Reason != row.reason || *got.Accepts != row.accepts {
+			t.Errorf("%s: got %q, accepts: %t", name, got.Reason, *got.Accepts)
 		}
 	}
 }

@@ -8,5 +8,6 @@
 //
 // Use "go test -count=1" if the captures or the golden files lie outside the module. The test cache
 // does not watch such files, and would repeat an earlier pass after they have changed.
+//
 // docs/reference/stability.md states what later releases preserve of this package.
 package goldentest

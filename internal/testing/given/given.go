@@ -228,6 +228,20 @@ func Setting(key, value string) Fact {
 // NoRepository makes all nodes report that they have no snapshot destination.
 var NoRepository = Setting(evidence.SettingSnapshotDestination, "null")
 
+// FailedQueries records that SQL queries of the capture failed.
+func FailedQueries(queries ...string) Fact {
+	var asked []any
+	for _, query := range queries {
+		asked = append(asked, object{"command": "restatectl sql --json " + query, "exit": 1, "error": "Error: failed"})
+	}
+	return func(d *draft) {
+		// In a folder of its own, the record need not list the requests for the other files.
+		d.files["record/capture.json"] = object{
+			"captured_at": "2026-12-24T00:00:00Z", "restatectl_version": "restatectl 1.7.12", "asked": asked,
+		}
+	}
+}
+
 // Capture edits the capture once it has been read.
 func Capture(edit func(*evidence.Capture)) Fact {
 	return func(d *draft) { d.edits = append(d.edits, edit) }
