@@ -38,6 +38,9 @@ func TestDecide_Decisions(t *testing.T) {
 	critical := func(q *question) { q.loss.Metadata = true }
 	requestLost := func(q *question) { q.LostEvidence = []LostEvidence{{Unknown: []Claim{ClaimRestartable}}} }
 	forbidden := func(q *question) { q.IsForbidden = true }
+	suspected := func(q *question) {
+		q.Conditions = append(q.Conditions, Condition{Kind: CrashLoop, Nodes: ids{2}, IsSuspected: true})
+	}
 	starting := has(NodesStarting)
 	for _, row := range []struct {
 		name     string
@@ -59,6 +62,8 @@ func TestDecide_Decisions(t *testing.T) {
 		{"node is critical, another is down", both(critical, has(NodesDown)), No, PredictedOutage},
 		{"node is critical, request lost", both(critical, requestLost), No, PredictedOutage},
 
+		{"crash loop suspected", suspected, Wait, Recovering},
+		{"crash loop suspected, node down", both(suspected, func(q *question) { q.Unresponsive = ids{2} }), Yes, ""},
 		{"node restarted", has(NodesRestarted), Wait, Recovering},
 		{"replica catching up", has(ReplicasCatchingUp), Wait, Recovering},
 		{"node starting", starting, Wait, Recovering},
@@ -274,7 +279,8 @@ func TestRequirements_Decisions(t *testing.T) {
 	oneVoterSeen := given.All(given.Metadata("standby", 2, 3, 4, 5),
 		observed(1, func(o *evidence.Observation) { o.IsMetadataMember = true }))
 	linkProbeFailed := func(node string) given.Fact {
-		return given.FailedQueries("SELECT '" + node + "' AS reached_by, count(*) FROM config WHERE key = 'cluster-name'")
+		return given.FailedQueries(
+			"SELECT '" + node + "' AS reached_by, count(*) FROM config WHERE key = 'cluster-name'")
 	}
 	external := given.All(storeResponds(true), given.ExternalStore)
 	for _, row := range []struct {

@@ -301,3 +301,23 @@ func TestCompactActions_NeedRestate17(t *testing.T) {
 		checkKinds(t, release, CompactActions(given.Cluster(t, given.Release(release)), actions.Action{}), want)
 	}
 }
+
+// N4 is down. Its entry is removed only after a step has identified the server at its address.
+func TestTakenAddressActions_Decisions(t *testing.T) {
+	const identify, start = actions.IdentifyServer, actions.StartAtFreeAddress
+	newer := given.SameAddress(4, 5)
+	drained := given.All(given.Storage("read-only", 4), given.Metadata("standby", 4))
+	for name, row := range map[string]struct {
+		fact given.Fact
+		want actionKinds
+	}{
+		"address is free":      {nil, nil},
+		"an older node has it": {given.SameAddress(3, 4), actionKinds{identify, start, actions.RemoveLeftoverNode}},
+		"a newer node has it": {newer,
+			actionKinds{identify, start, actions.RestoreNodeName, actions.RemoveReplacedNode}},
+		"a newer node has it, drained": {given.All(newer, drained), actionKinds{actions.ContinueRemoval}},
+	} {
+		m := modelOf(t, given.All(given.Down(4), row.fact), nil)
+		checkKinds(t, name, TakenAddressActions(m.status, m.nodes().Get(4)), row.want)
+	}
+}
