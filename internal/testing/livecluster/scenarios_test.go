@@ -321,6 +321,10 @@ var scenarios = []scenario{
 		op.await("the new address", showsCount(":9/", 1), "metadata", "get", "--key", "nodes_config")
 	}},
 	{name: "lost-node", nodes: 3, run: repairs("node-dead"), setUp: func(op *operator) { op.loseNode(3) }},
+	{name: "lost-node-in-write-quorum", nodes: 3, run: repairs("node-dead"), setUp: func(op *operator) {
+		op.setLogReplication(3)
+		op.loseNode(3)
+	}},
 	{name: "two-members-lost", nodes: 5, run: repairsDirectly("node-dead"), setUp: func(op *operator) {
 		op.loseNode(4)
 		op.forceOut(2)
