@@ -148,10 +148,14 @@ func positionKeys(finding *lint.Finding) (keys []any) {
 	return append(keys, text.Position{File: finding.Pos.File, Pointer: finding.Pos.Pointer})
 }
 
-// nodeKeys returns the node that finding is about, or else the members of its affected segments.
+// nodeKeys returns the node that finding is about, or else its missing nodes and the members of its
+// affected segments.
 func nodeKeys(logs *snapshots.Logs, finding *lint.Finding) (keys []any) {
 	if id := finding.Subject.Node; id != nil {
 		return []any{*id}
+	}
+	for _, id := range finding.MissingNodes {
+		keys = append(keys, id)
 	}
 	if finding.Affected.Unit == lint.SegmentUnit {
 		for _, id := range nodesetMembers(logs, finding.Affected) {

@@ -4,6 +4,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/timeline"
 	"restate-lint/snapshots/cluster"
@@ -60,6 +61,9 @@ func (c *Checker) Check(target cluster.Release) *Result {
 	r.asksAboutHealth = asksAboutHealth(c.rules, r.RuleResults)
 	r.plan()
 	r.Verdict = r.conclude()
+	if r.Verdict.Prohibition == "" {
+		r.Verdict.Prohibition = remediation.Prohibition(r.Steps).String()
+	}
 	r.Decide(Criteria{})
 	return r
 }

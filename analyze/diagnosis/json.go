@@ -1,10 +1,14 @@
 package diagnosis
 
 import (
+	"slices"
+
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/report"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -48,12 +52,14 @@ func NewResultJSON(result *Result) ResultJSON {
 	return ResultJSON{
 		Identity: report.NewIdentity(&result.Result),
 		Verdict: VerdictJSON{
-			Severity: result.Verdict.Severity,
-			Text:     result.Verdict.Text(),
-			Caveats:  result.Verdict.Caveats,
+			Severity:    result.Verdict.Severity,
+			Text:        result.Verdict.Text(),
+			Prohibition: result.Verdict.Prohibition,
+			Caveats:     result.Verdict.Caveats,
 		},
-		Health:  NewHealthJSON(result.Health),
-		Content: report.NewContent(&result.Result, report.NewPlan(result.Steps, result.LaterSteps)),
+		Health:   NewHealthJSON(result.Health),
+		Problems: newProblemsJSON(NewOutline(result)),
+		Content:  report.NewContent(&result.Result, report.NewPlan(result.Steps, result.LaterSteps)),
 	}
 }
 
@@ -97,12 +103,42 @@ type ResultJSON struct {
 	report.Identity
 	Verdict VerdictJSON `json:"verdict"`
 	Health  HealthJSON  `json:"health"`
+	// Problems has the main problems, followed by those that can wait.
+	Problems []ProblemJSON `json:"problems"`
 	report.Content
 }
 
 // A VerdictJSON is the conclusion that every format shows. Severity is 0 only for an all-clear.
 type VerdictJSON struct {
-	Severity lint.Severity `json:"severity,omitzero"`
-	Text     string        `json:"text"`
-	Caveats  string        `json:"caveats,omitempty"`
+	Severity    lint.Severity `json:"severity,omitzero"`
+	Text        string        `json:"text"`
+	Prohibition string        `json:"prohibition,omitempty"` // also the end of Text
+	Caveats     string        `json:"caveats,omitempty"`
+}
+
+// A ProblemJSON is the JSON form of an Entry. The steps of the plan refer to its ID.
+type ProblemJSON struct {
+	ID     actions.ProblemID `json:"id"`
+	Letter string            `json:"letter,omitempty"`
+	Title  string            `json:"title"`
+	// Causes are the fingerprints of the findings that no other explains. A Condition has none.
+	Causes    []string    `json:"causes,omitempty"`
+	Condition health.Kind `json:"condition,omitempty"`
+	CanWait   bool        `json:"can_wait,omitempty"`
+	Remains   []Remainder `json:"remains,omitempty"`
+}
+
+func newProblemsJSON(outline *Outline) []ProblemJSON {
+	problems := []ProblemJSON{}
+	for i, entry := range slices.Concat(outline.Main, outline.Minor) {
+		problem := ProblemJSON{
+			ID: entry.ID, Letter: entry.Letter, Title: entry.Title, Condition: entry.Condition,
+			CanWait: i >= len(outline.Main), Remains: entry.Remains,
+		}
+		if entry.Problem != nil {
+			problem.Causes = lists.Map(entry.Problem.Causes, func(f *lint.Finding) string { return f.Fingerprint })
+		}
+		problems = append(problems, problem)
+	}
+	return problems
 }

@@ -51,6 +51,7 @@ func (r *Result) plan() {
 		plan = index.Plan(r.Health)
 	}
 	r.Steps, r.LaterSteps = plan.Steps, plan.LaterSteps
+	index.link(plan.Origins)
 }
 
 // addUnrepaired adds a goal for each built-in rule with an error that has no step, so that the
@@ -67,6 +68,7 @@ func (index *goalIndex) addUnrepaired(result *Result) bool {
 			index.goals = append(index.goals, remediation.Goal{Actions: actions.List{remains}})
 		}
 		index.byFinding[f] = []int{byRule[f.Rule]}
+		index.ownGoals[f] = byRule[f.Rule]
 	}
 	return len(byRule) > 0
 }
@@ -92,6 +94,8 @@ func (r *Result) Goals() [][]remediation.Goal {
 type goalIndex struct {
 	GoalList
 	result *Result
+	// ownGoals has the index of the goal for a finding's own actions, if it has one.
+	ownGoals map[*lint.Finding]int
 	// unsuppressed maps fingerprints to findings.
 	unsuppressed map[string]*lint.Finding
 	// severities has the severity of the problem for each finding that is part of one.
@@ -105,6 +109,7 @@ func newGoalIndex(result *Result) *goalIndex {
 		GoalList:      GoalList{remediation.Goals(result.Health), make(map[*lint.Finding][]int, len(result.Findings))},
 		unsuppressed:  make(map[string]*lint.Finding, len(result.Findings)),
 		severities:    make(map[*lint.Finding]lint.Severity, len(result.Findings)),
+		ownGoals:      make(map[*lint.Finding]int),
 		result:        result,
 		mixesClusters: integrity.ClusterMismatch(result.Capture) != nil,
 	}
@@ -159,7 +164,9 @@ func (index *goalIndex) addOwnGoal(finding *lint.Finding) []int {
 	if len(list) == 0 || yieldsToFault {
 		return ofFault
 	}
-	index.goals = append(index.goals, remediation.Goal{Actions: list, Stage: stageOf(list, index.severities[finding])})
+	index.ownGoals[finding] = len(index.goals)
+	stage := stageOf(list, index.severities[finding])
+	index.goals = append(index.goals, remediation.Goal{Actions: list, Stage: stage, Rule: finding.Rule})
 	return append(ofFault, len(index.goals)-1)
 }
 

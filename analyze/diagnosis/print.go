@@ -12,6 +12,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/page"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/lists"
@@ -21,20 +22,14 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// AddResult adds the report on one capture: the verdict, the findings, the remediation plan, and
-// what could not be checked. An urgent plan precedes the findings.
+// AddResult adds the report on one capture: the verdict, what must not be done, the problems, the
+// status, the plan, what can wait, and what could not be checked.
 func AddResult(p *page.Page, result *Result) {
 	p.AddLine(CaptureSummary(result.ClusterName, result)).NoWrap = p.Width == 0
 	report.AddNewerRelease(p, &result.Inventory)
 	report.AddInputs(p, result.Coverage.Inputs)
-	problems := report.VisibleProblems(p.Options, &result.Result)
-	suppressed := report.VisibleSuppressed(p.Options, result.Findings)
-	var postponed []*analyze.Problem
-	if result.Health.Service == health.Outage && !p.ShowAll {
-		postponed = lists.Filter(problems, result.canWait)
-		problems = slices.DeleteFunc(problems, result.canWait)
-	}
-	hasFindings := len(problems)+len(suppressed) > 0
+	body := newReportBody(p.Options, result)
+	hasFindings := body.hasFindings()
 	needsAttention := StatusRank(result.Health) > 0 || len(result.Steps) > 0
 	namesCriticalNodes := len(result.Health.CriticalNodes()) > 0 && result.Inventory.Nodes > 1
 	if needsAttention || hasFindings || p.ShowAll || namesCriticalNodes {
@@ -43,19 +38,7 @@ func AddResult(p *page.Page, result *Result) {
 	if needsAttention || hasFindings {
 		p.AddBlankLine()
 	}
-	AddVerdict(p, result)
-	list := &report.ProblemList{Page: p, HasPlan: len(result.Steps) > 0}
-	if IsUrgent(result) {
-		AddPlan(p, result)
-		list.AddFindings(problems, suppressed)
-	} else {
-		list.AddFindings(problems, suppressed)
-		AddPlan(p, result)
-	}
-	if len(postponed) > 0 {
-		warnings := wording.Count(len(postponed), "warning")
-		p.AddIndented(2, "Not shown: ", warnings, " that can wait until the outage is over.")
-	}
+	body.addTo(p)
 	addResultFooter(p, result, hasFindings, needsAttention)
 }
 
@@ -84,36 +67,6 @@ func addResultFooter(p *page.Page, result *Result, hasFindings, needsAttention b
 		addUndecidedSummary(p, result)
 	}
 	addOutcome(p, result)
-}
-
-// canWait reports whether the report on an outage may omit problem: it is only a warning, and its
-// root cause is advice that is never urgent. Rules mark such advice with a negative priority.
-func (r *Result) canWait(problem *analyze.Problem) bool {
-	rootCause := problem.Causes[0]
-	return problem.Severity == lint.Warning && r.UrgencyOf(rootCause).Priority < 0
-}
-
-// IsUrgent reports whether the plan of result comes before anything else: there is an outage, or a
-// restart would cause harm until its first step is done.
-func IsUrgent(result *Result) bool {
-	if len(result.Steps) == 0 {
-		return false
-	}
-	return result.Health.Service == health.Outage || result.Steps[0].Risk == actions.RiskRestart
-}
-
-// AddPlan adds the numbered steps of result.
-func AddPlan(p *page.Page, result *Result) {
-	p.AddStepsSection("Remediation", result.Steps)
-	p.AddStepsSection(LaterTitle(result), result.LaterSteps)
-}
-
-// LaterTitle returns the title of the steps that only warnings need.
-func LaterTitle(result *Result) string {
-	if len(result.Steps) == 0 {
-		return "Remediation"
-	}
-	return "Later, for the warnings"
 }
 
 // maxDocumentsShown limits the lists of missing and unreadable documents.
@@ -244,7 +197,7 @@ func addUndecidedSummary(p *page.Page, result *Result) {
 			flags = append(flags, captureFlags[kind])
 		}
 	}
-	capture := message.Verbatim(captureCommand(flags))
+	capture := message.Verbatim(captureCommand(result, flags))
 	command := page.Code.Span(capture.RedirectTo(result.CaptureFile()).String())
 	switch {
 	case len(missing) > 0:
@@ -268,9 +221,12 @@ func addUncheckedSnapshots(p *page.Page, status *health.Status) {
 	}
 }
 
-// captureCommand returns the pipeline that captures a cluster. flags are values of captureFlags,
-// and may repeat.
-func captureCommand(flags []string) string {
+// captureCommand returns the pipeline that captures the cluster of result again. flags are values of
+// captureFlags, and may repeat.
+func captureCommand(result *Result, flags []string) string {
+	if address := remediation.CaptureAddress(result.Capture); address != "" {
+		flags = append(slices.Clip(flags), " --address "+address)
+	}
 	return "restate-lint capture" + strings.Join(lists.SortedUnion(flags), "") + " | sh"
 }
 
@@ -326,7 +282,7 @@ func UndecidedBlocks(result *Result) []*page.Block {
 		flags = append(flags, captureFlags[documents.Kind(absent.Document)])
 	}
 	if len(flags) > 0 {
-		command := captureCommand(flags) + " > " + result.CaptureFile()
+		command := captureCommand(result, flags) + " > " + result.CaptureFile()
 		p.AddBlock(page.Block{
 			Kind: page.StepsBlock,
 			Steps: []actions.Step{{

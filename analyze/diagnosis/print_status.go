@@ -52,15 +52,21 @@ func AddLabelledVerdict(p *page.Page, label string, v Verdict) *page.Block {
 	return p.AddLabelled(0, label+":", StyledVerdict(v), " ", v.Caveats)
 }
 
-// AddVerdict adds the verdict and its caveats. The status rows follow if the cluster is unhealthy,
-// and the capture shows more about its logs or partitions than the verdict does. With ShowAll they
-// also follow for a healthy cluster, if they can tell observed states from inferred ones.
-func AddVerdict(p *page.Page, result *Result) {
-	p.AddLine(StyledVerdict(result.Verdict))
-	more := wording.JoinNonEmpty(" ", result.Verdict.Caveats, wording.If(p.ShowAll, result.Verdict.Details))
-	if more != "" {
+// addVerdict adds the verdict, its prohibition and its caveats, each on a line of its own.
+func addVerdict(p *page.Page, v Verdict) {
+	p.AddLine(StyledVerdict(v.WithoutProhibition()))
+	if v.Prohibition != "" {
+		p.AddLine(page.Red.Span(v.Prohibition))
+	}
+	if more := wording.JoinNonEmpty(" ", v.Caveats, wording.If(p.ShowAll, v.Details)); more != "" {
 		p.AddLine(more)
 	}
+}
+
+// addStatus adds the status rows if the cluster is unhealthy, and the capture shows more about its
+// logs or partitions than the verdict does. With ShowAll it also adds them for a healthy cluster,
+// if they can tell observed states from inferred ones.
+func addStatus(p *page.Page, result *Result) {
 	status := result.Health
 	triedToObserve := status.Observed != nil || status.IngressReadsFailed
 	showsBasis := p.ShowAll && triedToObserve

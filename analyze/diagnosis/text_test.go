@@ -33,13 +33,16 @@ func textReportOn(t *testing.T, capture string, options page.Options) string {
 
 const outageCapture, removedNodeCapture = "faults-1.8.1/9-n3-n5-dead", "removed-node-1.7.12/4-tombstone"
 
-func TestText_RemediationComesFirstOnlyIfUrgent(t *testing.T) {
+func TestText_HasOneOrder(t *testing.T) {
 	const restartIsHarmful = "patched-faults-1.7.12/02-partition_table-overlap"
-	for capture, want := range map[string]bool{outageCapture: true, restartIsHarmful: true, removedNodeCapture: false} {
+	for capture, lines := range map[string][]string{
+		outageCapture:      {"OUTAGE", "Findings", "  metadata ", "Remediation"},
+		restartIsHarmful:   {"Do not restart any node", "Findings", "Remediation"},
+		removedNodeCapture: {"Findings", "  error ", "Remediation", "Can wait"},
+	} {
 		report := textReportOn(t, capture, page.Options{})
-		steps, findings := strings.Index(report, "\nRemediation\n"), strings.Index(report, "\nFindings\n")
-		if steps < 0 || findings < 0 || steps < findings != want {
-			t.Errorf("%s:\n%s", capture, report)
+		if !regexp.MustCompile("(?ms)^" + strings.Join(lines, ".*^")).MatchString(report) {
+			t.Errorf("%s: want lines that begin with %q in\n%s", capture, lines, report)
 		}
 	}
 }
@@ -84,12 +87,14 @@ func TestText_DefersStepOfWarningOnlyBehindPlan(t *testing.T) {
 	for _, severity := range []lint.Severity{lint.Warning, lint.Error} {
 		for _, plan := range [][]actions.Step{nil, {{Do: message.New("Start N2.")}}} {
 			r := testresult.Small(t)
-			f := testresult.Finding(r, 0, 0)
+			worst, f := testresult.Finding(r, 1, 0), testresult.Finding(r, 0, 0)
+			worst.Severity, worst.Rule = lint.Error, "node-dead"
 			f.Severity, f.Steps = severity, []actions.Step{{Do: message.New("Trim the log.")}}
-			testresult.AddFindings(r, f)
+			testresult.AddFindings(r, worst, f)
 			r.Steps = plan
-			got, later := string(testresult.Text(t, page.Options{}, r)), severity == lint.Warning && plan != nil
-			if strings.Contains(got, "Later:") != later || strings.Contains(got, "Fix:") == later {
+			got := string(testresult.Text(t, page.Options{}, r))
+			_, later, _ := strings.Cut(got, "Can wait")
+			if want := severity == lint.Warning && plan != nil; strings.Contains(later, "Trim the log.") != want {
 				t.Errorf("%v, plan %v:\n%s", severity, plan, got)
 			}
 		}

@@ -163,6 +163,18 @@ func (run fleetRun) cells() []string {
 	return cells
 }
 
+// styles returns the style of each of the cells.
+func (run fleetRun) styles() []page.Style {
+	availability := map[health.Service]page.Style{health.Outage: page.Red, health.Degraded: page.Amber}
+	data := page.Plain
+	if run.first.data == health.Lost {
+		data = page.Red
+	} else if run.first.isAtRisk() {
+		data = page.Amber
+	}
+	return []page.Style{page.Plain, availability[run.first.availability], data, page.Plain, page.Plain}
+}
+
 // addFleetTable adds the table of runs, which are the result of arrangeRows.
 func addFleetTable(p *page.Page, runs []fleetRun) {
 	table := p.AddBlock(page.Block{Kind: page.TableBlock, Header: fleetHeader, WrapsLastColumn: true})
@@ -180,6 +192,7 @@ func addFleetTable(p *page.Page, runs []fleetRun) {
 			continue
 		}
 		table.Rows = append(table.Rows, run.cells())
+		table.CellStyles = append(table.CellStyles, run.styles())
 	}
 	if omitted > 0 {
 		p.AddIndented(2, "… and ", wording.GroupDigits(omitted), " more", wording.If(isRestHarmless, " that passed"))

@@ -66,8 +66,8 @@ var htmlTemplate = sync.OnceValue(func() *template.Template {
 		"chart":          newTimelineChart,
 		"sentence":       wording.Capitalize,
 		"stateClass":     diagnosis.AlertOf,
-		"heading":        actions.Heading,
-		"laterTitle":     diagnosis.LaterTitle,
+		"excerpt":        func(steps []actions.Step) page.Plan { return page.NewPlan(steps, nil) },
+		"stateLabel":     func() string { return report.StateLabel },
 		"odd":            func(i int) bool { return i%2 == 1 },
 		"percent":        func(at float64) string { return strconv.FormatFloat(at, 'f', 2, 64) + "%" },
 		"add":            func(a, b int) int { return a + b },
@@ -133,15 +133,24 @@ type htmlCluster struct {
 	StatusRows []page.StatusRow
 	Chart      *timelineChart
 	Map        *htmlMap
-	Problems   []htmlProblem
+	// Problems and Plan precede MinorProblems and LaterPlan, which can wait.
+	Problems, MinorProblems []htmlProblem
+	Plan, LaterPlan         page.Plan
 	// CaveatBlocks are always visible, and UndecidedBlocks are collapsed.
 	CaveatBlocks, UndecidedBlocks []*page.Block
 
 	rules []*lint.Rule
 }
 
-// RemediationComesFirst reports whether the remediation steps precede the findings.
-func (c *htmlCluster) RemediationComesFirst() bool { return diagnosis.IsUrgent(c.Result) }
+// addOutline sets the problems and the plans of c.
+func (c *htmlCluster) addOutline(outline *diagnosis.Outline) {
+	c.Problems = lists.Map(outline.Listed(), c.newProblem)
+	c.MinorProblems = lists.Map(outline.Minor, c.newProblem)
+	if len(c.Problems) == 0 {
+		c.Problems, c.MinorProblems = c.MinorProblems, nil
+	}
+	c.Plan, c.LaterPlan = outline.Plans()
+}
 
 // FindRule returns the rule with the given id, or nil. While a start can lose writes, the result is
 // a copy without the general advice, which would contradict the verdict.
@@ -157,7 +166,10 @@ func (c *htmlCluster) FindRule(id string) *lint.Rule {
 // An htmlProblem is the template data of one problem: its causes, its effects and their source
 // excerpts.
 type htmlProblem struct {
-	*analyze.Problem
+	report.ListedProblem
+	Cluster *htmlCluster
+	// HasOwnFix is true for one of several main problems that the plan does not mention.
+	HasOwnFix       bool
 	Findings        []*lint.Finding
 	Excerpts        map[*lint.Finding][]string
 	OmittedFindings int // number of findings beyond maxHTMLFindingsPerProblem
@@ -191,17 +203,18 @@ func (p *htmlPrinter) newCluster(result *diagnosis.Result) *htmlCluster {
 	article.row.anchor = article.Anchor
 	article.Verdict = sentenceCase(result.Verdict.Label)
 	article.Colour = diagnosis.VerdictStyles[result.Verdict.Severity]
-	explanation := wording.JoinNonEmpty(" ", result.Verdict.AfterLabel(), result.Verdict.Caveats)
+	explanation := result.Verdict.WithoutProhibition().AfterLabel()
+	if result.Verdict.Prohibition == "" { // otherwise the caveats follow the prohibition
+		explanation = wording.JoinNonEmpty(" ", explanation, result.Verdict.Caveats)
+	}
 	article.Headline = page.Join(colourLabel(article.Verdict, article.Colour), explanation)
-	article.PlainText = plainSummary(article.Subtitle, result)
+	article.PlainText = plainSummary(result)
 	if result.Timeline != nil {
 		article.Chart = newTimelineChart(result.Timeline, result.Timeline.CondensedEvents(timeline.MaxEventsShown))
 	}
 	var tally report.Tally
 	tally.Add(&result.Result)
-	for _, problem := range report.VisibleProblems(page.Options{}, &result.Result) {
-		article.Problems = append(article.Problems, newHTMLProblem(problem))
-	}
+	article.addOutline(diagnosis.NewOutline(result))
 	article.FindingCounts = tally.FormatFindings(lint.Note).String()
 	article.CaveatBlocks = diagnosis.CaveatBlocks(result)
 	article.UndecidedBlocks = diagnosis.UndecidedBlocks(result)
@@ -221,13 +234,10 @@ func htmlStatusRows(result *diagnosis.Result) []page.StatusRow {
 	return rows
 }
 
-// plainSummary returns subtitle, the verdict and the plan of result as text without colours.
-func plainSummary(subtitle string, result *diagnosis.Result) string {
-	summary := &page.Page{}
-	summary.AddLine(subtitle).NoWrap = true
-	report.AddLegend(summary, result.NodeNames, report.InvolvedNodes(&result.Result))
-	diagnosis.AddVerdict(summary, result)
-	diagnosis.AddPlan(summary, result)
+// plainSummary returns the default text report on result, without colours.
+func plainSummary(result *diagnosis.Result) string {
+	summary := &page.Page{Options: page.Options{MinSeverity: lint.Warning}}
+	diagnosis.AddResult(summary, result)
 	return string(page.RenderText(summary))
 }
 
@@ -252,9 +262,14 @@ func sentenceCase(label string) string {
 
 const maxHTMLFindingsPerProblem = 20
 
-func newHTMLProblem(p *analyze.Problem) htmlProblem {
-	view := htmlProblem{Problem: p, Findings: p.Findings()}
-	withNodesets := lists.Filter(view.Findings, report.HasNodeset)
+func (c *htmlCluster) newProblem(entry diagnosis.Entry) htmlProblem {
+	view := htmlProblem{ListedProblem: c.Result.ListProblem(page.Options{}, entry), Cluster: c}
+	if entry.Problem == nil {
+		return view
+	}
+	view.Findings = entry.Problem.Findings()
+	view.HasOwnFix = entry.HasOwnFix()
+	withNodesets := lists.Filter(view.Problem.Findings(), report.HasNodeset) // of the visible effects
 	for _, unit := range []lint.Unit{lint.SegmentUnit, lint.LogUnit} {
 		rows, rest := new(report.NodesetLister).Next(withNodesets, unit, lint.Note)
 		shown := min(len(rows), report.MaxNodesetsShown-len(view.Nodesets))
@@ -318,7 +333,7 @@ type htmlIndex struct {
 
 type htmlIndexRow struct {
 	Name, Anchor, Cause string
-	States              []string // the cells between the name and the cause
+	States              page.RichText // the cells between the name and the cause
 	Colour              page.Style
 }
 
@@ -332,7 +347,10 @@ func newHTMLIndex(rows []fleetRow, total *report.Tally) *htmlIndex {
 	for _, run := range runs {
 		cells := run.cells()
 		last := len(cells) - 1
-		row := htmlIndexRow{Name: cells[0], Anchor: run.last.anchor, States: cells[1:last], Cause: cells[last]}
+		row := htmlIndexRow{Name: cells[0], Anchor: run.last.anchor, Cause: cells[last]}
+		for k := 1; k < last; k++ {
+			row.States = append(row.States, run.styles()[k].Span(cells[k]))
+		}
 		if run.first.urgency() != urgencyNone {
 			row.Colour = page.Red
 		}

@@ -424,11 +424,12 @@ func (c *timelineChart) spacePinLabels() {
 	}
 	right := make([]float64, len(c.Pins))
 	left := make([]float64, len(c.Pins))
+	// The distances are in percent of the chart, which is about 200 pixels wide on a phone.
 	distance := func(i int) float64 {
 		if i >= 9 { // the number has two digits
-			return 6.2
+			return 9.5
 		}
-		return 4.2
+		return 6
 	}
 	for i := range c.Pins {
 		right[i] = min(c.Pins[i].Offset, maxPinOffset)

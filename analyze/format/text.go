@@ -11,6 +11,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/report"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 )
 
@@ -19,7 +20,12 @@ var textFormat = Format{
 	Usage:       "for people",
 	makePrinter: newPagePrinter(pagePrinter{render: page.RenderText}),
 	WriteAnswer: func(w io.Writer, options Options, a page.Answer) error {
-		_, err := io.WriteString(w, options.Text.Render(a))
+		content := a.ToPage(options.Text)
+		headline := lists.FindFirst(content.Blocks, func(b *page.Block) bool { return b.IsHeadline })
+		if headline != nil {
+			repeatIfScrolled(content, headline.LabelledBody())
+		}
+		_, err := w.Write(page.RenderText(content))
 		return err
 	},
 }
@@ -75,6 +81,14 @@ const (
 	screenLines     = 24     // the height of a standard terminal
 )
 
+// repeatIfScrolled adds verdict to the end of content if that is too long for the screen of a
+// terminal, so that its beginning scrolls out of view.
+func repeatIfScrolled(content *page.Page, verdict page.RichText) {
+	if content.Width > 0 && bytes.Count(page.RenderText(content), []byte("\n")) >= screenLines {
+		content.AddParagraph(verdict)
+	}
+}
+
 // A captureReport is the rendered report of one capture, with the row by which it is sorted.
 type captureReport struct {
 	row      fleetRow
@@ -84,10 +98,7 @@ type captureReport struct {
 func (p *pagePrinter) printResult(result *diagnosis.Result) error {
 	if !p.MultipleCaptures && !p.isComment {
 		content := p.resultPage(result)
-		if p.Width > 0 && bytes.Count(p.render(content), []byte("\n")) > screenLines {
-			// the first verdict has scrolled out of view
-			content.AddParagraph(diagnosis.StyledVerdict(result.Verdict))
-		}
+		repeatIfScrolled(content, diagnosis.StyledVerdict(result.Verdict))
 		_, err := p.w.Write(p.render(content))
 		return err
 	}

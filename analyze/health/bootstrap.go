@@ -97,7 +97,7 @@ func (st *Status) bootstrapSource(
 	return sourceWithoutHoles(facts, partition)
 }
 
-const captureSnapshotsHint = " (use restate-lint capture --snapshots BUCKET)"
+const captureSnapshotsHint = " (use `restate-lint capture --snapshots BUCKET`)"
 
 // sourceWithoutHoles is bootstrapSource for a partition whose log is readable and has no known
 // hole.

@@ -29,7 +29,7 @@ const (
 	// SameCluster links every cause with every effect in the capture.
 	SameCluster Link = iota
 	// SameNode links findings about the same node. A finding about a segment counts as one about
-	// each member of its nodeset.
+	// each member of its nodeset, and any other as one about each of its MissingNodes.
 	SameNode
 	// SameAddress links findings about nodes that advertise the same address.
 	SameAddress

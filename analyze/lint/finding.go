@@ -2,6 +2,7 @@ package lint
 
 import (
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 )
 
@@ -27,6 +28,9 @@ type Finding struct {
 	Why string
 	// Evidence lists other values that support the finding, and examples of Affected.
 	Evidence []Evidence
+	// MissingNodes are the nodes without which the finding arises, for a finding that is about neither
+	// a node nor segments. See SameNode.
+	MissingNodes []cluster.NodeID
 	// Actions are the actions that resolve the finding. They never have the operator edit metadata by
 	// hand. A rule need not repeat what the finding's Fault or its causes need.
 	Actions actions.List

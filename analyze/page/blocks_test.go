@@ -19,7 +19,7 @@ func TestPage_RendersBlocksAsTextAndMarkdown(t *testing.T) {
 	steps := func(block Block, numbers ...int) func(*Page) {
 		block.Kind = StepsBlock
 		for _, number := range numbers {
-			block.Steps = append(block.Steps, actions.Step{Number: number, Do: message.New("go")})
+			block.Steps = append(block.Steps, actions.Step{Number: number, Do: message.New("Go")})
 		}
 		return func(p *Page) { p.AddBlock(block) }
 	}
@@ -43,13 +43,11 @@ func TestPage_RendersBlocksAsTextAndMarkdown(t *testing.T) {
 		"spaces": {
 			line("a", Bold.Span(" b "), "c", Bold.Span(" "), Faint.Span("d")), "a b c d\n", "a **b** c d\n",
 		},
-		"raw Markdown":    {line(RawMarkdown.Span("**a**"), " **"), "a **\n", "**a** \\*\\*\n"},
-		"code":            {line(BoldCode.Span("a"), " ", Code.Span("b|c")), "a b|c\n", "`a` b\\|c\n"},
-		"decoration":      {line(Plain.TerminalSpan("a"), Span{Text: "b", MarkupOnly: true}), "a\n", "b\n"},
-		"hard space":      {line("a", HardSpace, "b"), "a b\n", "a b\n"},
-		"counted steps":   {steps(Block{Numbered: true}, 0, 0), "1. Go\n2. Go\n", "1. Go\n2. Go\n"},
-		"steps of a plan": {steps(Block{Numbered: true}, 7, 0), "7. Go\n-  Go\n", "7. Go\n-  Go\n"},
-		"unplanned step":  {steps(Block{Numbered: true, IsExcerptOfPlan: true}, 0), "-  Go\n", "-  Go\n"},
+		"raw Markdown": {line(RawMarkdown.Span("**a**"), " **"), "a **\n", "**a** \\*\\*\n"},
+		"code":         {line(BoldCode.Span("a"), " ", Code.Span("b|c")), "a b|c\n", "`a` b\\|c\n"},
+		"decoration":   {line(Plain.TerminalSpan("a"), Span{Text: "b", MarkupOnly: true}), "a\n", "b\n"},
+		"hard space":   {line("a", HardSpace, "b"), "a b\n", "a b\n"},
+		"advice":       {steps(Block{}, 0), "Go\n", "- Go\n"},
 		"labelled steps": {
 			steps(Block{InstructionLabel: "Fix:"}, 0, 0), "Fix:     Go\nThen:    Go\n", "- Fix: Go\n- Then: Go\n",
 		},

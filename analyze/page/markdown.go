@@ -2,7 +2,6 @@ package page
 
 import (
 	"bytes"
-	"cmp"
 	"slices"
 	"strings"
 
@@ -51,13 +50,12 @@ func markdownBlock(b *Block) (lines []string) {
 	case StepsBlock:
 		for i, step := range b.Steps {
 			parts := step.Text()
-			if heading := actions.Heading(b.Steps, i); heading != "" {
-				lines = append(lines, "", markdownInline(Join(Bold.Span(heading)), "**"), "")
-			}
-			parts.Do = wording.JoinNonEmpty(" ", b.LabelOf(i), wording.Capitalize(parts.Do))
-			lines = append(lines, markdownStep(cmp.Or(b.stepNumber(i), "- "), parts)...)
+			parts.Do = wording.JoinNonEmpty(" ", b.LabelOf(i), parts.Do)
+			lines = append(lines, markdownStep("- ", parts)...)
 		}
 		return lines
+	case PlanBlock:
+		return markdownPlan(b.Plan, b.IsNested)
 	case EventsBlock:
 		var rows [][]string
 		for _, e := range b.Events.Rows() {
@@ -106,6 +104,42 @@ func markdownTable(head []string, rows [][]string) (lines []string) {
 	return slices.Insert(lines, 1, strings.Repeat("|---", len(head))+"|")
 }
 
+// markdownPlan renders each goal as a bold line above its steps, and each branch as a block quote.
+// isNested is true if the plan continues a list item.
+func markdownPlan(plan Plan, isNested bool) (lines []string) {
+	for _, part := range plan {
+		body := markdownGoals(part)
+		if part.Choice != "" {
+			lines = append(lines, "", "**"+escapeMarkdown(part.Choice)+"**")
+			for i := 1; i < len(body); i++ {
+				body[i] = strings.TrimRight("> "+body[i], " ")
+			}
+		}
+		lines = append(lines, body...)
+	}
+	if isNested || len(lines) == 0 { // only a list that begins with 1 can interrupt a paragraph
+		return lines
+	}
+	return lines[1:]
+}
+
+// markdownGoals renders the goals and the remark of part, with an empty line before each paragraph.
+func markdownGoals(part PlanPart) (lines []string) {
+	for _, goal := range part.Goals {
+		if goal.Title != "" {
+			lines = append(lines, "", "**"+escapeMarkdown(goal.Title)+"**")
+		}
+		lines = append(lines, "")
+		for _, step := range goal.Steps {
+			lines = append(lines, markdownStep(stepMark(step), step.Text())...)
+		}
+	}
+	if part.Remark != "" {
+		lines = append(lines, "", escapeMarkdown(part.Remark))
+	}
+	return lines
+}
+
 // markdownStep renders a remediation step as a list item that starts with mark, with a paragraph
 // for each part. The precondition and the warning precede the command.
 func markdownStep(mark string, step actions.StepText) (lines []string) {
@@ -122,6 +156,7 @@ func markdownStep(mark string, step actions.StepText) (lines []string) {
 		}
 	}
 	add(step.Do, escapeMarkdown(step.Do))
+	add(step.Reason, "Why: "+escapeMarkdown(step.Reason))
 	add(step.Precondition, "**First:** "+escapeMarkdown(step.Precondition))
 	add(step.PreconditionCommand, fencedCodeBlock(step.PreconditionCommand)...)
 	add(step.Warning, "**Warning:** "+escapeMarkdown(step.Warning))

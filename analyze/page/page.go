@@ -55,7 +55,8 @@ const (
 	ItemBlock      BlockKind = "item"      // a list item; uses Body and an optional Label
 	TableBlock     BlockKind = "table"     // uses Header and Rows
 	StatusBlock    BlockKind = "facts"     // uses StatusRows
-	StepsBlock     BlockKind = "steps"     // uses Steps and Numbered
+	StepsBlock     BlockKind = "steps"     // advice without a fork; uses Steps and InstructionLabel
+	PlanBlock      BlockKind = "plan"      // uses Plan
 	EventsBlock    BlockKind = "events"    // uses Events
 )
 
@@ -71,7 +72,7 @@ type Block struct {
 	Rows                 [][]string
 	StatusRows           []StatusRow
 	Steps                []actions.Step
-	Numbered             bool
+	Plan                 Plan
 	InstructionLabel     string // precedes the instruction of each step; may be empty
 	Events               EventList
 
@@ -80,28 +81,20 @@ type Block struct {
 	Indent, LabelWidth int
 	// NoWrap keeps a body that exceeds the terminal width on one line.
 	NoWrap bool
+	// CellStyles is nil, or has the colour on a terminal for each cell of Rows.
+	CellStyles [][]Style
 	// WrapsLastColumn is set for a table whose last column has prose, which a terminal may wrap.
 	WrapsLastColumn bool
 	// IsProse is like WrapsLastColumn, but the table is wrapped like a paragraph, also in a file.
 	IsProse bool
-	// IsExcerptOfPlan is true if Steps are those of one finding. A step that is not in the numbered
-	// plan of the report then gets a dash instead of a number.
-	IsExcerptOfPlan bool
 }
 
-// stepNumber returns the prefix of the step at index i, such as "1. ", or "" if the block is not
-// numbered. A step of a plan keeps the number that it has there.
-func (b *Block) stepNumber(i int) string {
-	hasNumbers := slices.ContainsFunc(b.Steps, func(step actions.Step) bool { return step.Number > 0 })
-	switch {
-	case !b.Numbered:
-		return ""
-	case !hasNumbers && !b.IsExcerptOfPlan:
-		return fmt.Sprintf("%d. ", i+1)
-	case b.Steps[i].Number == 0:
-		return "-  "
+// stepMark returns the prefix of a step in a plan: its number, or a dash if it has none.
+func stepMark(step actions.Step) string {
+	if step.Number == 0 {
+		return "- "
 	}
-	return fmt.Sprintf("%d. ", b.Steps[i].Number)
+	return fmt.Sprintf("%d. ", step.Number)
 }
 
 // LabelOf returns the label of the instruction of step i, or "" if the block has none.
@@ -228,14 +221,6 @@ func (p *Page) AddListSection(title string, items []string) {
 func (p *Page) AddField(width int, name, text string) {
 	if text != "" {
 		p.AddItem(2, width, name, text)
-	}
-}
-
-// AddStepsSection adds a section with numbered remediation steps, unless steps is empty.
-func (p *Page) AddStepsSection(title string, steps []actions.Step) {
-	if len(steps) > 0 {
-		p.AddSection(title)
-		p.AddBlock(Block{Kind: StepsBlock, Indent: 2, Steps: steps, Numbered: true})
 	}
 }
 

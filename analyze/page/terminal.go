@@ -38,16 +38,15 @@ func (w *terminalWriter) writeBlock(b *Block) {
 		table.writeTable(b.Header, b.Rows, true)
 		w.Write(table.Bytes())
 	case b.Kind == TableBlock:
-		w.writeTable(b.Header, b.Rows, b.WrapsLastColumn)
+		w.writeTable(b.Header, w.colourizeCells(b), b.WrapsLastColumn)
 	case b.Kind == StatusBlock:
 		w.writeStatusRows(b.StatusRows)
 	case b.Kind == StepsBlock:
 		for i, step := range b.Steps {
-			if heading := actions.Heading(b.Steps, i); heading != "" {
-				w.writeWrapped(prefix, w.Palette.paint(Bold, heading))
-			}
-			w.writeStep(prefix+b.stepNumber(i), b.LabelOf(i), step.Text())
+			w.writeStep(prefix, b.LabelOf(i), step.Text())
 		}
+	case b.Kind == PlanBlock:
+		w.writePlan(prefix, b.Plan)
 	case b.Kind == EventsBlock:
 		w.writeEvents(b.Events.Rows())
 	case b.NoWrap, b.Kind == HeadingBlock:
@@ -55,6 +54,18 @@ func (w *terminalWriter) writeBlock(b *Block) {
 	default:
 		w.writeWrapped(prefix, text)
 	}
+}
+
+// colourizeCells returns the rows of a table in the styles of their cells.
+func (w *terminalWriter) colourizeCells(table *Block) [][]string {
+	rows := slices.Clone(table.Rows)
+	for i, styles := range table.CellStyles {
+		rows[i] = slices.Clone(rows[i])
+		for k, style := range styles {
+			rows[i][k] = w.Palette.paint(style, rows[i][k])
+		}
+	}
+	return rows
 }
 
 // writeTable writes a table with aligned columns. On a terminal, cells that do not fit are written
@@ -125,13 +136,16 @@ func (w *terminalWriter) colourize(rich RichText) (text string) {
 		if part.Style == RawMarkdown {
 			part.Text = strings.ReplaceAll(part.Text, "**", "")
 		}
+		if part.Style == Code || part.Style == BoldCode {
+			part.Text = bindCommand(part.Text)
+		}
 		text += w.Palette.paint(part.Style, part.Text)
 	}
 	return text
 }
 
 func (w *terminalWriter) writeLine(text string) {
-	w.WriteString(replaceHardSpaces(text, w.lineWidth()) + "\n")
+	w.WriteString(replaceHardSpaces(unbindCommands(text), w.lineWidth()) + "\n")
 }
 
 // writeWrapped writes prefix and text. Wrapped lines are indented by the width of prefix.
@@ -160,6 +174,33 @@ func (w *terminalWriter) writeStatusRows(list []StatusRow) {
 	}
 }
 
+// writePlan writes the steps of plan below their goals, and each branch as an indented block.
+func (w *terminalWriter) writePlan(prefix string, plan Plan) {
+	// writeTitle returns the prefix of the lines that stand below title.
+	writeTitle := func(prefix string, style Style, title string) string {
+		if title == "" {
+			return prefix
+		}
+		w.writeWrapped(prefix, w.Palette.paint(style, title))
+		return prefix + "  "
+	}
+	for i, part := range plan {
+		if i > 0 {
+			w.writeLine("")
+		}
+		inPart := writeTitle(prefix, Cyan, part.Choice)
+		for _, goal := range part.Goals {
+			inGoal := writeTitle(inPart, Bold, goal.Title)
+			for _, step := range goal.Steps {
+				w.writeStep(inGoal+stepMark(step), "", step.Text())
+			}
+		}
+		if part.Remark != "" {
+			w.writeWrapped(inPart, part.Remark)
+		}
+	}
+}
+
 // StepLabelWidth is the width of the column for the labels of a step.
 const StepLabelWidth = len("Warning: ")
 
@@ -173,7 +214,10 @@ func (w *terminalWriter) writeStep(prefix, instructionLabel string, step actions
 		return start
 	}
 	if step.Do != "" {
-		w.writeWrapped(nextLine(Plain, instructionLabel), wording.Capitalize(step.Do))
+		w.writeWrapped(nextLine(Plain, instructionLabel), step.Do)
+	}
+	if step.Reason != "" {
+		w.writeWrapped(nextLine(Plain, "Why:"), step.Reason)
 	}
 	if step.Precondition != "" {
 		w.writeWrapped(nextLine(Amber, "First:"), step.Precondition)

@@ -32,12 +32,27 @@ func DisplayWidth(text string) int {
 	return TerminalWidths.StringWidth(colourEscapePattern().ReplaceAllString(text, ""))
 }
 
+// commandSpace stands for a space in a command until its line is wrapped. Unlike HardSpace, it
+// always prints as a space. Sanitized text cannot contain it.
+const commandSpace = "\x00"
+
+func bindCommand(command string) string { return strings.ReplaceAll(command, " ", commandSpace) }
+func unbindCommands(text string) string { return strings.ReplaceAll(text, commandSpace, " ") }
+
+// quotedCommandPattern matches a command between backticks: a program, and its arguments.
+var quotedCommandPattern = text.LazyRegexp("\\B`[a-z][a-z0-9-]* [^`]+`")
+
 // Wrap splits text at spaces into lines of at most width columns. A longer word gets a line of its
-// own. The result has at least one line.
+// own. A command between backticks counts as one word, so that it can be pasted. The result has at
+// least one line.
 func Wrap(text string, width int) []string {
+	if strings.Contains(text, "`") {
+		text = quotedCommandPattern().ReplaceAllStringFunc(text, bindCommand)
+	}
 	lines := []string{""}
 	used := 0 // the columns of the last line
 	for _, word := range strings.FieldsFunc(text, func(r rune) bool { return r == ' ' }) {
+		word = unbindCommands(word)
 		size := DisplayWidth(word)
 		last := len(lines) - 1
 		switch {

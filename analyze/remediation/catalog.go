@@ -56,7 +56,7 @@ const (
 	allowEmptyDiskCommand  = "restatectl nodes set-storage-state --nodes {ids} --storage-state provisioning --force"
 	returningIDInstruction = "Peers reject a reused node id at first. " +
 		"Restart {the|each} node until a peer shows it as alive, which can take several restarts."
-	checkCaptureCommand = "restate-lint capture | sh | restate-lint check -"
+	checkCaptureCommand = "{capture} | restate-lint check -"
 	surveyHint          = "`restate-lint whatif --survey` shows the downtime."
-	removableCommand    = "restate-lint capture | sh | restate-lint removable {ids} -"
+	removableCommand    = "{capture} | restate-lint removable {ids} -"
 )

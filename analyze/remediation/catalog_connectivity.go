@@ -9,6 +9,7 @@ var connectivityActions = []definition{
 	{
 		kind: actions.RestoreMetadataStore, phase: phaseRestoreConnectivity,
 		do:           "Restore the metadata store ({}), or the network connection to it.",
+		prohibition:  "Do not restart any node until the metadata store responds.",
 		warning:      "Do not restart any node until the metadata store responds: the node would fail to start.",
 		verification: "`restatectl metadata get --key nodes_config` prints the nodes configuration.",
 
@@ -20,6 +21,7 @@ var connectivityActions = []definition{
 	{
 		kind: actions.RestoreNetwork, phase: phaseRestoreConnectivity,
 		do:           "Restore network connectivity. {network partition}",
+		prohibition:  "Do not restart a running node while the network is split.",
 		warning:      noRestartWarning,
 		verification: "The report on a new capture shows no network partition.",
 

@@ -47,7 +47,9 @@ var drainActions = []definition{
 	// destination or different ones.
 	{
 		kind: actions.ConfigureSnapshots, phase: phasePrepareRemoval,
-		do: "Set worker.snapshots.destination to the same bucket URL on all workers, and restart them one at a time.",
+		do: "Set worker.snapshots.destination to the same bucket URL on all workers, " +
+			"and restart them one at a time.",
+		reason: "Snapshots and trims need one repository that all workers share.",
 
 		vary:      varyConfigureSnapshots,
 		requires:  restartPreconditions,
@@ -115,6 +117,7 @@ var drainActions = []definition{
 			"If not, bring them back first: this step could break the quorum.",
 		checkCommand: statusCommand,
 		do:           "Remove {nodes} from the metadata store.",
+		reason:       "A member counts toward the metadata quorum even if it can no longer vote.",
 		command:      "restatectl metadata-server remove-node {ids}",
 
 		requires: requires(hasDrainCommands, metadataIsWritable, quorumSurvivesRemoval),
@@ -198,6 +201,7 @@ var drainActions = []definition{
 	{
 		kind: actions.MoveLogWrites, phase: phaseMoveWrites,
 		do:           "Give the logs a new segment.",
+		reason:       "The nodeset of a segment never changes. A new segment gets one from the current nodes.",
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
 

@@ -34,7 +34,8 @@ var nodeRepairActions = []definition{
 			"On each, set worker.snapshots.destination to the same new, empty location. " +
 			"Then start them all, and only then create snapshots with this command. " +
 			"The first attempt may fail while the partitions start.",
-		command: "restatectl snapshots create",
+		prohibition: "Do not restart single workers, and do not add one.",
+		command:     "restatectl snapshots create",
 		warning: "Do not restart single workers, add a worker or delete a partition store before this step is done: " +
 			"a new replica would start from the wrong snapshot, and lose acknowledged writes.",
 		verification: verifySnapshotted,
@@ -49,6 +50,7 @@ var nodeRepairActions = []definition{
 	{
 		kind: actions.CreateMissingSnapshots, phase: phaseSnapshotBeforeRestart,
 		do:           "Create {a snapshot|snapshots} of {partition}.",
+		reason:       "A replica that starts from a new snapshot does not need the older log records.",
 		command:      "restatectl snapshots create{partition args}",
 		warning:      "Until then, keep the nodes that host {partition} running: they hold the only copies.",
 		verification: verifySnapshotted,
@@ -216,6 +218,7 @@ var nodeRepairActions = []definition{
 		kind: actions.RecreateLostNode, phase: phaseHandlePermanentLoss, givesUpDisk: true,
 		do: "Mark {nodes} as provisioning, then start {it|each} with the same node-name and an empty " +
 			"data directory.",
+		reason:  "The logs need {nodes} for a quorum, and only the state provisioning allows an empty disk.",
 		command: allowEmptyDiskCommand,
 		warning: "Do this only if the old disk is permanently lost. " +
 			"Each record on that disk is then lost too, unless a running node has a copy.",

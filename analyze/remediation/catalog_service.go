@@ -20,6 +20,7 @@ var serviceActions = []definition{
 	{
 		kind: actions.LowerLogReplication, phase: phaseReopenLogs,
 		do:      "Lower the log replication.",
+		reason:  "Restate can open a new segment only if the log servers satisfy the replication.",
 		command: "restatectl config set --log-replication {replication}",
 		warning: "New records then have fewer copies. To keep the replication, add log servers instead.",
 		risk:    actions.RiskRedundancy,

@@ -18,6 +18,7 @@ var trimActions = []definition{
 	{
 		kind: actions.TrimLogs, phase: phaseTrim,
 		do:           "Create snapshots and trim the logs.",
+		reason:       "An old segment keeps its nodeset and its records until a trim deletes it.",
 		command:      trimCommand,
 		verification: verifySnapshotted,
 
@@ -37,6 +38,7 @@ var trimActions = []definition{
 			"If not, or if no segment does any more, skip the stand-in and check a new capture.",
 		checkCommand: "restatectl partitions list; " + listNodesetsCommand,
 		do:           "Create snapshots that cover the old segments, so that an empty stand-in can confirm their trim.",
+		reason:       "A stand-in is a temporary, empty log server that confirms the trim under the absent id.",
 		command:      "restatectl snapshots create",
 		verification: "In `restatectl partitions list`, each leader's archived LSN reaches the end of those " +
 			"segments. Repeat, while clients send requests, and start no stand-in until it does.",
@@ -89,7 +91,8 @@ var trimActions = []definition{
 	// AcceptReference applies to the absent Args.Nodes instead: see hasNoSurvivingRecord.
 	{
 		kind: actions.AcceptReference, phase: phaseTrim, isPassive: true,
-		do: "If segments still name {any}, start no stand-in: no remaining member has a record of one of them, " +
+		do: "If segments still name {any}, do not start a stand-in (an empty server with that id): " +
+			"no remaining member has a record of one of them, " +
 			"so its trim would be stuck. Once snapshots cover these segments, no new replica reads them. " +
 			"The reference then means that the log cannot be trimmed and keeps growing. " +
 			"To accept that, add a suppression with the rule nodeset-* and the entity {any} to .restate-lint.yaml.",

@@ -134,7 +134,7 @@ func (r *run) end(goals []int) {
 		r.apply(queuedAction{Action: actions.Action{Kind: actions.CheckAgain}, follows: noStep}, nil)
 	}
 	r.hasEnded = true
-	r.assignments = append(r.assignments, assignment{len(r.done) - 1, goals})
+	r.assignments = append(r.assignments, assignment{step: len(r.done) - 1, goals: goals})
 }
 
 // isConcluded reports whether the last step of the current branch asks for a new capture, ends the
@@ -146,5 +146,6 @@ func (r *run) isConcluded() bool {
 	last := r.done[len(r.done)-1].placed
 	entry := definitionOf(last.Action)
 	isFinal := entry.recaptures || entry.endsPlan || last.Action == actions.NoKnownRepair
-	return isFinal && last.Branch == r.branch
+	isInBranch := last.Branch == r.branch || r.hasEnded // see shareRecheck
+	return isFinal && isInBranch
 }

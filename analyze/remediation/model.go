@@ -19,6 +19,9 @@ import (
 // A model is the cluster at one point of a plan: the capture, and the effects of the steps so far.
 // It is a value. Effects replace its lists, which are in ascending order, and never modify them.
 type model struct {
+	// endedRules are the rules whose findings end with the step that is being worded.
+	endedRules []string
+
 	*simulator
 	progress
 	// faults returns the Goals of the captured status.

@@ -217,21 +217,6 @@ func TestPlan_AwaitsReplicasAfterTheTrim(t *testing.T) {
 	}
 }
 
-func TestHeading_NamesTheStepsOfABranch(t *testing.T) {
-	step := func(number int, branch actions.Branch) actions.Step {
-		return actions.Step{Number: number, Branch: branch, When: message.New("If so")}
-	}
-	steps := []actions.Step{step(1, ""), step(2, actions.DiskKept), step(3, actions.DiskLost), step(4, actions.DiskLost)}
-	for i, want := range []string{"", "If so (step 2):", "If so (steps 3-4):", ""} {
-		if got := actions.Heading(steps, i); got != want {
-			t.Errorf("step %d has the heading %q, want %q", i+1, got, want)
-		}
-	}
-	if got := actions.Heading([]actions.Step{step(0, actions.DiskKept)}, 0); got != "If so:" {
-		t.Errorf("a step without a number has the heading %q", got)
-	}
-}
-
 func TestPlan_LeavesOutAStartOfOnlyForbiddenNodes(t *testing.T) {
 	ban := actions.NoKnownRepair.Described("The metadata is damaged.")
 	ban.Args, ban.Risk, ban.Warning = message.Nodes(2), actions.RiskRestart, message.New("Do not start N2.")

@@ -3,6 +3,7 @@ package remediation
 import (
 	"cmp"
 
+	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots/cluster"
 )
@@ -27,4 +28,24 @@ func forbidsRestart(kind actions.Kind, risk actions.Risk, own, restarted []clust
 		return len(restarted) == 0 || intersect(own, restarted)
 	}
 	return entry.forbidsRestart == ofAnyNode || cmp.Or(risk, entry.risk) == actions.RiskRestart
+}
+
+// Prohibition returns the sentence that forbids the obvious reaction to a fault, a restart, if a
+// step of plan warns of it. It returns nil unless the warning holds now, and in every branch.
+func Prohibition(plan []actions.Step) message.Message {
+	for _, step := range plan {
+		switch own := definitionOf(step.Action).prohibition; {
+		case step.Branch != "":
+			return nil
+		case own != "":
+			return message.New(own)
+		case !step.Downtime.IsZero(): // the plan itself restarts nodes before any such warning
+			return nil
+		case step.Risk == actions.RiskRestart && len(step.Args.Nodes) > 0:
+			return step.Args.Format("Do not restart {any} for now.")
+		case step.Risk == actions.RiskRestart:
+			return message.New("Do not restart any node for now.")
+		}
+	}
+	return nil
 }

@@ -283,6 +283,11 @@ func varyTrim(entry *definition, model *model, args *message.Args) message.Messa
 	stores := &model.status.Evidence().Durability.LogStores
 	hasNoFinding := len(model.mayStartEmpty)+len(model.drained)+len(stores.Damaged)+len(stores.PossiblyEmptied) > 0
 	warnOfMissingCopies(entry, model, args)
+	if slices.ContainsFunc(model.status.NodesWith(health.UnderReplicated), model.status.IsAbsent) {
+		entry.reason = "A segment's nodeset never changes, so a reference ends only when a trim deletes the segment."
+	} else if len(model.mayStartEmpty) > 0 || model.status.Has(health.UnderReplicated) {
+		entry.reason = "Restate does not replace missing copies. After the trim, nothing needs those records."
+	}
 	switch {
 	case mayFail:
 		return message.New("Run this twice, while clients send requests. " +
@@ -290,12 +295,16 @@ func varyTrim(entry *definition, model *model, args *message.Args) message.Messa
 	case hasNoFinding:
 		return message.New("Repeat, while clients send requests, " +
 			"until `restatectl logs describe --all` no longer lists the old segments.")
+	case len(model.endedRules) > 0:
+		return message.New("Repeat, while clients send requests, until {} gone from a new report.",
+			wording.ListWithVerb(model.endedRules, "is", "are"))
 	}
-	return message.New("Repeat, while clients send requests, until the finding is gone from a new report.")
+	return message.New("Repeat, while clients send requests, until a new report no longer has this step.")
 }
 
 // varyCheckAgain says what to do if the steps have not ended an outage, and what to keep meanwhile.
 func varyCheckAgain(entry *definition, model *model, args *message.Args) message.Message {
+	omitLocalCapture(entry, model)
 	if !model.hasOutage() {
 		return nil
 	}

@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"restate-lint/analyze"
@@ -12,19 +13,33 @@ import (
 	"restate-lint/snapshots/text/escape"
 )
 
-// addFullFindings adds each distinct finding with all its details.
-func addFullFindings(p *page.Page, findings []*lint.Finding) {
+// addFullFindings adds each finding that the list does not have yet, with all its details.
+func (p *ProblemList) addFullFindings(problems []ListedProblem, suppressed []*lint.Finding) {
+	findings := slices.Clone(suppressed)
+	for _, problem := range problems {
+		findings = append(findings, problem.Findings()...)
+	}
 	var lines map[text.Position]text.Line
 	if !p.IsComment {
 		lines = SourceLines(findings)
 	}
-	printed := make(map[[2]string]bool)
-	for _, f := range findings {
-		key := [2]string{f.Fingerprint, f.Title} // the suppressed part of a finding has another title
-		if !printed[key] {
-			addFinding(p, f, lines)
+	if p.listedFindings == nil {
+		p.listedFindings = make(map[string]bool)
+	}
+	for _, problem := range problems {
+		if problem.Letter != "" {
+			state := wording.If(problem.Causes == nil, ": "+problem.Title)
+			p.AddParagraph(page.Bold.Span("Problem "+problem.Letter), state)
 		}
-		printed[key] = true
+		for _, f := range problem.Findings() {
+			if !p.listedFindings[f.Fingerprint] {
+				addFinding(p.Page, f, lines)
+			}
+			p.listedFindings[f.Fingerprint] = true
+		}
+	}
+	for _, f := range suppressed {
+		addFinding(p.Page, f, lines)
 	}
 }
 
@@ -86,13 +101,7 @@ func addFinding(p *page.Page, f *lint.Finding, lines map[text.Position]text.Line
 	}
 	if len(f.Steps) > 0 {
 		p.AddItem(gutter+1, 0, label("remediation")).NoWrap = true
-		p.AddBlock(page.Block{
-			Kind:            page.StepsBlock,
-			Indent:          gutter + 3,
-			Steps:           f.Steps,
-			Numbered:        true,
-			IsExcerptOfPlan: true,
-		})
+		p.AddBlock(page.Block{Kind: page.PlanBlock, Indent: gutter + 3, Plan: page.NewPlan(f.Steps, nil)})
 	}
 }
 

@@ -28,7 +28,7 @@ func TestAddFindings_PrintsEachFindingOnceInFull(t *testing.T) {
 	problem := &analyze.Problem{Causes: []*lint.Finding{finding}}
 	render := func(isComment bool) string {
 		list := ProblemList{Page: &page.Page{Options: page.Options{ShowAll: true}, IsComment: isComment}}
-		list.AddFindings([]*analyze.Problem{problem, problem}, []*lint.Finding{suppressed})
+		list.AddFindings([]ListedProblem{{Problem: problem}, {Problem: problem}}, []*lint.Finding{suppressed})
 		return string(page.RenderText(list.Page))
 	}
 	assertText(t, render(false), `

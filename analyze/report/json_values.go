@@ -117,6 +117,9 @@ func NewStep(s actions.Step) Step {
 		Precondition:        s.Precondition.String(),
 		PreconditionCommand: s.PreconditionCommand.String(),
 		Checks:              checks,
+		Goal:                s.Goal,
+		Reason:              s.Reason.String(),
+		Problems:            s.Problems,
 	}
 }
 

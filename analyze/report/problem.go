@@ -27,20 +27,36 @@ const (
 // it has already listed.
 type ProblemList struct {
 	*page.Page
-	// HasPlan is true if the page also has a remediation plan for errors or conditions.
-	HasPlan bool
 	// OmitsSteps lists the problems without any steps.
 	OmitsSteps bool
 	// CaptureDir precedes the files in the positions of problems. It may be empty.
 	CaptureDir string
 
 	listedNodesets NodesetLister
-	listedSteps    [][]actions.Step // by problem
-	listedEffects  []string         // the titles
+	listedSteps    [][]actions.Step  // by problem
+	listedEffects  map[string]string // the letter of the first problem with each title
+	listedFindings map[string]bool   // by fingerprint
+	// indent is the column at which the text of the current problem starts.
+	indent int
 }
 
-// AddProblems adds the problems, followed by the suppressed findings.
+// A ListedProblem is a problem with the letter by which a plan refers to it, or "". A state of the
+// cluster that no finding reports has only a Title.
+type ListedProblem struct {
+	*analyze.Problem
+	Letter string
+}
+
+// StateLabel takes the place of the severity for a ListedProblem without findings.
+const StateLabel = "state"
+
+// AddProblems adds the problems without letters, followed by the suppressed findings.
 func (p *ProblemList) AddProblems(problems []*analyze.Problem, suppressed []*lint.Finding) {
+	unlettered := func(problem *analyze.Problem) ListedProblem { return ListedProblem{Problem: problem} }
+	p.addProblems(lists.Map(problems, unlettered), suppressed)
+}
+
+func (p *ProblemList) addProblems(problems []ListedProblem, suppressed []*lint.Finding) {
 	for i, problem := range problems {
 		if p.IsComment && i == maxCommentProblems {
 			p.AddBullet(2, "… and ", wording.Count(len(problems)-i, "more problem"))
@@ -49,48 +65,85 @@ func (p *ProblemList) AddProblems(problems []*analyze.Problem, suppressed []*lin
 		p.addProblem(problem)
 	}
 	for _, f := range suppressed {
-		p.addProblem(&analyze.Problem{Title: f.Title, Causes: []*lint.Finding{f}, Severity: f.Severity})
+		alone := &analyze.Problem{Title: f.Title, Causes: []*lint.Finding{f}, Severity: f.Severity}
+		p.addProblem(ListedProblem{Problem: alone})
 	}
+}
+
+// addTitle adds the first line of a problem, and sets the indentation of its other lines.
+func (p *ProblemList) addTitle(letter string, severity page.Span, title ...any) {
+	label := page.Join(severity)
+	p.indent = ProblemIndent
+	if letter != "" {
+		label = page.Join(page.Bold.Span(letter), page.Span{Text: ":", MarkupOnly: true},
+			page.Plain.TerminalSpan(" "), " ", severity)
+		p.indent += len(letter) + 2
+	}
+	p.AddItem(2, p.indent-3, label, title...)
 }
 
 // addProblem adds a problem's title, rule, position, nodesets, effects and steps. Of the effects,
 // only those about an absent member show their nodesets.
-func (p *ProblemList) addProblem(problem *analyze.Problem) {
+func (p *ProblemList) addProblem(problem ListedProblem) {
+	if len(problem.Causes) == 0 {
+		p.addTitle(problem.Letter, page.Cyan.Span(StateLabel), problem.Title)
+		return
+	}
 	first := problem.Causes[0]
-	AddSeverityItem(p.Page, page.SeverityStyles[problem.Severity], problem.Severity, problem.Title, RuleTag(first))
+	severity := page.SeverityStyles[problem.Severity].Span(problem.Severity.String())
+	p.addTitle(problem.Letter, severity, problem.Title, RuleTag(first))
 	if first.Suppressed != nil {
-		p.AddIndented(ProblemIndent, "suppressed "+formatSuppression(first.Suppressed))
+		p.AddIndented(p.indent, "suppressed "+formatSuppression(first.Suppressed))
 	} else if part := suppressedPart(first); part != nil {
-		p.AddIndented(ProblemIndent, "suppressed for "+part.Affected.String())
+		p.AddIndented(p.indent, "suppressed for "+part.Affected.String())
 	}
 	if first.ShowObserved && first.Observed != "" {
 		p.addDetail("Found:", first.Observed)
 	}
-	hasNodesets := p.addNodesets(ProblemIndent, problem.Causes)
+	hasNodesets := p.addNodesets(p.indent, problem.Causes)
 	// A file without a line helps only where the reader has to edit it.
 	isFileToEdit := first.Subject.IsSetting() && !first.ShowObserved
 	isWorthOpening := first.Pos.Line > 1 || isFileToEdit // FormatPos omits line 1
 	if !hasNodesets && first.Pos.File != "" && isWorthOpening {
-		p.AddIndented(ProblemIndent, page.Faint.Span("at "+p.formatPos(&first.Pos))).NoWrap = true
+		p.AddIndented(p.indent, page.Faint.Span("at "+p.formatPos(&first.Pos))).NoWrap = true
 	}
+	p.addEffects(problem)
+	if !p.OmitsSteps && first.Suppressed == nil {
+		p.addOwnSteps(problem.Problem)
+	}
+}
+
+// addEffects adds the effects of problem, and refers to the earlier problems that share some.
+func (p *ProblemList) addEffects(problem ListedProblem) {
+	if p.listedEffects == nil {
+		p.listedEffects = make(map[string]string)
+	}
+	var sharing []string
 	for _, effects := range problem.Effects {
-		if slices.Contains(p.listedEffects, effects.Title) {
+		if letter, isListed := p.listedEffects[effects.Title]; isListed {
+			if letter != "" {
+				sharing = append(sharing, letter)
+			}
 			continue
 		}
-		p.listedEffects = append(p.listedEffects, effects.Title)
+		p.listedEffects[effects.Title] = problem.Letter
 		p.addDetail("Effect:", effects.Title, RuleTag(effects.Findings[0]))
 		if effects.Findings[0].IsAboutMember() {
-			p.addNodesets(ProblemIndent+2, effects.Findings)
+			p.addNodesets(p.indent+2, effects.Findings)
 		}
 	}
-	if !p.OmitsSteps && first.Suppressed == nil {
-		p.addOwnSteps(problem)
+	if len(sharing) > 0 {
+		shared := "the effects"
+		if problem.Outage {
+			shared = "the outage"
+		}
+		p.addDetail("Effect:", "Contributes to ", shared, " listed under ", wording.JoinAnd(lists.SortedUnion(sharing)))
 	}
 }
 
 // addDetail adds a line under a problem, with its label in the same column as those of steps.
 func (p *ProblemList) addDetail(label string, parts ...any) {
-	p.AddLabelled(ProblemIndent, label, parts...).LabelWidth = page.StepLabelWidth - 1
+	p.AddLabelled(p.indent, label, parts...).LabelWidth = page.StepLabelWidth - 1
 }
 
 // formatPos is like the function FormatPos, and includes the directory of the capture.
@@ -105,7 +158,7 @@ func (p *ProblemList) addOwnSteps(problem *analyze.Problem) {
 	if len(own) == 0 {
 		return
 	}
-	label := p.fixLabel(problem)
+	const label = "Fix:"
 	isListed := func(earlier []actions.Step) bool { return slices.EqualFunc(earlier, own, actions.Step.Equal) }
 	if slices.ContainsFunc(p.listedSteps, isListed) {
 		p.addDetail(label, "The same steps as above.")
@@ -114,7 +167,11 @@ func (p *ProblemList) addOwnSteps(problem *analyze.Problem) {
 	if slices.ContainsFunc(own, func(step actions.Step) bool { return step.Command != nil }) {
 		p.listedSteps = append(p.listedSteps, own)
 	}
-	p.AddBlock(page.Block{Kind: page.StepsBlock, Indent: ProblemIndent, Steps: own, InstructionLabel: label})
+	if slices.ContainsFunc(own, func(step actions.Step) bool { return step.Branch != "" }) {
+		p.AddBlock(page.Block{Kind: page.PlanBlock, Indent: p.indent, Plan: page.NewPlan(own, nil)})
+		return
+	}
+	p.AddBlock(page.Block{Kind: page.StepsBlock, Indent: p.indent, Steps: own, InstructionLabel: label})
 }
 
 // RuleTag returns the id of the finding's rule in brackets, after a space.
@@ -238,13 +295,4 @@ func StyledNodeset(nodeset lint.Nodeset, space string) (spans page.RichText) {
 		}
 	}
 	return page.Join(spans, string(plain)+"]")
-}
-
-// fixLabel returns the label of a problem's own step. The step for a warning must not compete with
-// the first step of a remediation plan.
-func (p *ProblemList) fixLabel(problem *analyze.Problem) string {
-	if problem.Severity < lint.Error && p.HasPlan {
-		return "Later:"
-	}
-	return "Fix:"
 }

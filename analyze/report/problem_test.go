@@ -55,8 +55,7 @@ func TestAddProblems_ShowsOnlyUsefulDetails(t *testing.T) {
 		{ProblemList{CaptureDir: "dir"}, lint.Finding{Pos: line2}, " at dir/f:2:3"},
 		{ProblemList{CaptureDir: "dir"}, memberFinding(lint.Error), " log 0, segment 0 [N4]"},
 		{ProblemList{}, lint.Finding{Severity: lint.Warning, Steps: steps}, " Fix: Own."},
-		{ProblemList{HasPlan: true}, lint.Finding{Severity: lint.Warning, Steps: steps}, " Later: Own."},
-		{ProblemList{HasPlan: true}, lint.Finding{Severity: lint.Error, Steps: steps}, " Fix: Own."},
+		{ProblemList{}, lint.Finding{Severity: lint.Error, Steps: steps}, " Fix: Own."},
 		{ProblemList{OmitsSteps: true}, lint.Finding{Steps: steps}, ""},
 	} {
 		test.finding.Rule = "rule"

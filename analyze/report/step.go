@@ -1,6 +1,9 @@
 package report
 
-import "restate-lint/analyze/message"
+import (
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+)
 
 // A Step is one instruction to the operator. See actions.Step.
 type Step struct {
@@ -21,6 +24,10 @@ type Step struct {
 	Warning             string       `json:"warning,omitempty"`
 	Risk                string       `json:"risk,omitempty"`
 	Verification        string       `json:"verification,omitempty"`
+
+	Goal     string              `json:"goal,omitempty"`
+	Reason   string              `json:"reason,omitempty"`
+	Problems []actions.ProblemID `json:"problems,omitempty"`
 }
 
 // A Stage says when a step is due.

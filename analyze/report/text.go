@@ -19,14 +19,19 @@ var PlanPointer = page.Join("For the remediation, run ", page.Code.Span("restate
 func VisibleProblems(t page.Options, r *analyze.Result) (problems []*analyze.Problem) {
 	for _, p := range r.Problems {
 		if p.Severity >= t.MinSeverity {
-			shown := *p
-			shown.Effects = lists.Filter(p.Effects, func(g analyze.Group) bool {
-				return g.Findings[0].Severity >= t.MinSeverity
-			})
-			problems = append(problems, &shown)
+			problems = append(problems, WithVisibleEffects(t, p))
 		}
 	}
 	return problems
+}
+
+// WithVisibleEffects returns a copy of problem without its effects below MinSeverity.
+func WithVisibleEffects(options page.Options, problem *analyze.Problem) *analyze.Problem {
+	shown := *problem
+	shown.Effects = lists.Filter(problem.Effects, func(g analyze.Group) bool {
+		return g.Findings[0].Severity >= options.MinSeverity
+	})
+	return &shown
 }
 
 // VisibleSuppressed returns the suppressed findings, and the suppressed parts of other findings, of
@@ -63,18 +68,13 @@ func suppressedPart(f *lint.Finding) *lint.Finding {
 	return bare.Part(suppressed)
 }
 
-// AddFindings adds every finding in full if ShowAll is set, and otherwise a section with the
-// problems.
-func (p *ProblemList) AddFindings(problems []*analyze.Problem, suppressed []*lint.Finding) {
+// AddFindings adds problems, followed by the suppressed findings. With ShowAll, it adds each of
+// their findings in full.
+func (p *ProblemList) AddFindings(problems []ListedProblem, suppressed []*lint.Finding) {
 	if p.ShowAll {
-		var findings []*lint.Finding
-		for _, problem := range problems {
-			findings = append(findings, problem.Findings()...)
-		}
-		addFullFindings(p.Page, append(findings, suppressed...))
-	} else if len(problems)+len(suppressed) > 0 {
-		p.AddSection("Findings")
-		p.AddProblems(problems, suppressed)
+		p.addFullFindings(problems, suppressed)
+	} else {
+		p.addProblems(problems, suppressed)
 	}
 }
 

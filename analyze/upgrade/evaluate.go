@@ -436,6 +436,9 @@ func (e *evaluator) scheduleUpgrade(next cluster.Release) {
 		e.report.Findings = slices.DeleteFunc(e.report.Findings, func(f Finding) bool {
 			return f.Class == Warning && f.Gate != newerPatchID && f.Gate != unneededNodesID
 		})
+		if !e.report.has(Blocker) && !e.report.has(Unknown) {
+			e.recallFollowUps(next)
+		}
 	case e.upgradeEndsOutage:
 		e.changes = remediation.Goals(e.status)
 		for i := range e.changes {
@@ -548,7 +551,11 @@ func (e *evaluator) plan() {
 			list.Add(goal, &f.Finding)
 		}
 	}
-	e.report.Steps = list.Plan(e.status).Steps
+	plan := list.Plan(e.status)
+	e.report.Steps = plan.Steps
+	for i := range plan.Steps {
+		plan.Steps[i].Goal = e.goalOfStage(plan.Origins[i].Stage)
+	}
 	// the loop does not pause for a check between the stop and the start of a node
 	isCheck := func(step actions.Step) bool { return step.Action == actions.CheckVqueues }
 	if slices.ContainsFunc(e.report.Steps, isCheck) {

@@ -2,12 +2,14 @@ package upgrade
 
 import (
 	"slices"
+	"strings"
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/upgrade/knownfaults"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 )
 
 // A Class states what a finding means for the verdict.
@@ -45,7 +47,8 @@ type Finding struct {
 	Gate string
 	// Source names the document or the measurement on which the gate rests. It may be empty.
 	Source string
-	// Missing names the evidence that would decide a finding of the class Undecided.
+	// Missing names the evidence that would decide a finding of the class Undecided. If that is
+	// in documents, it begins with their kinds, separated by commas.
 	Missing string
 
 	// fault is the known fault that the finding is about, or nil.
@@ -76,6 +79,12 @@ const undecidedRulesGate = "rules"
 
 // repeatsStep reports whether the numbered steps of the report say all that f does.
 func (f *Finding) repeatsStep() bool { return f.isInSteps && len(f.Steps) > 0 && f.Steps[0].Number > 0 }
+
+// needsFullCapture reports whether f lacks a document that every full capture has.
+func (f *Finding) needsFullCapture() bool {
+	first, _, _ := strings.Cut(f.Missing, ",")
+	return documents.Kind(first).IsLive() || documents.Kind(first).IsStored()
+}
 
 // isWeakness reports whether f is a rule's finding that the change does not make worse.
 func (f *Finding) isWeakness() bool { return f.Gate == "" && f.isOptional }

@@ -149,8 +149,10 @@ var upgradeGates = []gate{
 	{
 		id: "state-changes-dropped", since: compat.Release(8, 0), detect: detectPendingMigration, isFollowUp: true,
 		precaution: &knownfaults.Precaution{
-			Rule:   knownfaults.EditNoState,
-			Reason: "Until the upgrade is complete, the migration drops pending state changes.",
+			Rule:     knownfaults.EditNoState,
+			Reason:   "Until the upgrade is complete, the migration drops pending state changes.",
+			Activity: "edit state",
+			Until:    "the upgrade is complete",
 		},
 		message: "The migration drops state changes from the admin API that are pending, " +
 			"so make none until the upgrade is complete.",

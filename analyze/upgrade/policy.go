@@ -168,7 +168,7 @@ func (e *evaluator) mergeDataRisk() {
 		findings[status].Title = risk
 		return
 	}
-	findings[cause].caveats = wording.JoinNonEmpty(" ", risk, verdict.Caveats)
+	findings[cause].caveats = wording.JoinNonEmpty(" ", risk, verdict.Prohibition, verdict.Caveats)
 	e.report.Findings = slices.Delete(findings, status, status+1) // the cause has the same goals
 }
 

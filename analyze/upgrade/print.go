@@ -7,6 +7,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/report"
@@ -118,7 +119,7 @@ func addUpgradeDetails(p *page.Page, result *Report) {
 		addObstacles(p, result)
 	}
 	if result.Verdict != VerdictNoGo || p.ShowAll {
-		addUncheckedGates(p, result.ofClass(Undecided))
+		addUncheckedGates(p, result)
 	}
 }
 
@@ -175,7 +176,10 @@ func addProcedure(p *page.Page, result *Report) {
 	if unread != "" && len(result.Steps) > 0 {
 		p.AddLine("Before you start, read the ", unread, " below the steps.")
 	}
-	p.AddStepsSection("Remediation", result.Steps)
+	for _, steps := range lists.Runs(result.Steps, func(a, b actions.Step) bool { return a.Goal == b.Goal }) {
+		p.AddStepsSection(steps[0].Goal, steps)
+	}
+	p.AddListSection("Afterwards, if you have just upgraded from the previous minor release", result.Reminders)
 	addKnownFaults(p, faults)
 	addWarnings(p, warnings)
 }
@@ -228,13 +232,24 @@ func addRollback(p *page.Page, result *Report) {
 }
 
 // addUncheckedGates adds the scope of the verdict. Unless ShowAll is set, the rules that lacked
-// input share one line.
-func addUncheckedGates(p *page.Page, items []Finding) {
+// input share one line, and so does the advice for all that a full capture would decide.
+func addUncheckedGates(p *page.Page, result *Report) {
+	items := result.ofClass(Undecided)
 	if len(items) > 0 {
 		p.AddSection("Not checked")
 	}
+	awaitsFullCapture := func(item Finding) bool {
+		isExport := result.checked.Health.Basis == health.MetadataOnly
+		return isExport && !p.ShowAll && item.Gate != undecidedRulesGate && item.needsFullCapture()
+	}
+	for i, item := range lists.Filter(items, awaitsFullCapture) {
+		if i == 0 {
+			p.AddItem(2, 0, "", "Take a full capture to check these:")
+		}
+		p.AddBullet(4, item.Title)
+	}
 	var missing []string
-	for _, item := range items {
+	for _, item := range slices.DeleteFunc(items, awaitsFullCapture) {
 		if item.Gate == undecidedRulesGate && !p.ShowAll {
 			if input := describeInput(documents.Kind(item.Missing)); !slices.Contains(missing, input) {
 				missing = append(missing, input)
@@ -281,9 +296,8 @@ func addUpgradeItem(p *page.Page, word page.Span, item Finding) {
 		return // its repair is no part of the change
 	}
 	addItemEvidence(p, indent, &item)
-	for _, step := range item.Steps {
-		bullet := page.Join(page.Plain.TerminalSpan("-"))
-		p.AddBlock(page.Block{Kind: page.StepsBlock, Indent: indent, Label: bullet, Steps: []actions.Step{step}})
+	if len(item.Steps) > 0 {
+		p.AddBlock(page.Block{Kind: page.PlanBlock, Indent: indent, Plan: page.NewPlan(item.Steps, nil)})
 	}
 	if item.Gate != "" && showsDetails(p, &item) {
 		p.AddIndented(indent, page.Code.Span(item.Rule), wording.Parenthesize(item.Source))

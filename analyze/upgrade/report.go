@@ -89,6 +89,9 @@ type Report struct {
 	// Steps are the operator's actions in order: first those that clear the blockers, then the
 	// restarts. The list is empty if there is nothing to do.
 	Steps []actions.Step `json:"-"`
+	// Reminders are the instructions that follow an upgrade from the previous minor release. They are
+	// set only if all nodes already run the target.
+	Reminders []string `json:"reminders,omitempty"`
 	// RestartLoop has the lines of a shell script for the restarts. It is nil unless several nodes
 	// can be restarted now, and none is known to cause downtime.
 	RestartLoop []string `json:"restart_loop,omitempty"`

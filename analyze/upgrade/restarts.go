@@ -204,23 +204,65 @@ func (e *evaluator) exposure(fault *knownfaults.Fault) (observed string, missing
 }
 
 // addPrecautionSteps adds one step before the restarts for each rule that the operator must keep
-// meanwhile, with all its reasons. It adds none if the plan restarts no node.
+// meanwhile, with all its reasons, and one after them that lifts the rule. It adds none if the plan
+// restarts no node.
 func (e *evaluator) addPrecautionSteps() {
 	if len(e.changes) == 0 {
 		return
 	}
 	findings := lists.Filter(e.report.Findings, func(f Finding) bool { return f.precaution != nil })
-	var list actions.List
+	var list, lifts actions.List
 	for _, group := range lists.GroupBy(findings, func(f Finding) message.Template { return f.precaution.Rule }) {
 		action := actions.Inspect.Described(group[0].precaution.Rule)
 		for _, finding := range group {
 			action.Do = action.Do.Append(message.New(finding.precaution.Reason))
 		}
 		list = append(list, action)
+		lifts = append(lifts, liftAction(group, cmp.Or(e.request.To, e.request.RollbackTo)))
 	}
 	if len(list) > 0 {
 		e.changes = slices.Insert(e.changes, 0, remediation.Goal{Actions: list, Stage: remediation.Change})
+		e.addChange(remediation.FollowUp, lifts...)
 	}
+}
+
+// liftAction returns the action that says when the common precaution of findings ends. It outlasts
+// the restarts if target is affected too.
+func liftAction(findings []Finding, target cluster.Release) actions.Action {
+	activity := findings[0].precaution.Activity
+	clauses := lists.Map(findings, func(f Finding) string { return f.precaution.Until })
+	until := wording.JoinAnd(lists.SortedUnion(clauses))
+	if slices.ContainsFunc(findings, func(f Finding) bool { return f.fault != nil && f.fault.Affects(target) }) {
+		return actions.Inspect.Described("Do not {} on Restate {} either: wait until {}.", activity, target, until)
+	}
+	return actions.Inspect.Described("You may {} once {}.", activity, until)
+}
+
+// recallFollowUps sets Report.Reminders for a cluster that has reached target. The capture does not
+// show whether that was just now, nor whether the operator has taken those steps.
+func (e *evaluator) recallFollowUps(target cluster.Release) {
+	for i := range upgradeGates {
+		g := &upgradeGates[i]
+		if !g.isFollowUp || !compat.IsSameMinor(g.since, target) {
+			continue
+		}
+		// A precaution is about the time of the restarts, so its gate detects nothing afterwards.
+		if g.precaution != nil || len(g.detect(e.Capture).observed) > 0 {
+			for _, action := range g.plannedActions {
+				e.report.Reminders = append(e.report.Reminders, action.Do.String())
+			}
+		}
+	}
+}
+
+// goalOfStage returns the title for the steps of one stage of the change, or "" for repairs.
+func (e *evaluator) goalOfStage(stage remediation.Stage) string {
+	if stage == remediation.Change && e.request.To.IsZero() {
+		return "Rollback"
+	}
+	return map[remediation.Stage]string{
+		remediation.Prepare: "Before", remediation.Change: "Upgrade", remediation.FollowUp: "Afterwards",
+	}[stage]
 }
 
 // adviseSaferRelease sets Report.SaferRelease if the fault loses writes, and another target or an

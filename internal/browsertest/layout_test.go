@@ -22,10 +22,10 @@ func TestFindings_ShowNodesetsWithoutClick(t *testing.T) {
 	}
 }
 
-func TestPage_FindingsPrecedeRemediationUnlessUrgent(t *testing.T) {
+func TestPage_FindingsPrecedeRemediation(t *testing.T) {
 	for name, want := range map[string][]string{
 		"removed-node-1.7.12-4-tombstone": {"Findings", "Remediation"},
-		"faults-1.8.1-9-n3-n5-dead":       {"Remediation", "Findings"},
+		"faults-1.8.1-9-n3-n5-dead":       {"Findings", "Remediation"},
 	} {
 		tab := open(t, pageOf(t, capture(t, name)))
 		headings := do(t, tab, chromedp.Evaluate[[]string](`[...document.querySelectorAll("h2")].map(e => e.innerText.split(" ")[0])`))

@@ -226,13 +226,14 @@ type openedInput struct {
 	err     error
 }
 
-// asOpened yields captures, none of which is an unopened archive, as inputs.
-func asOpened(captures []load.Capture) iter.Seq[openedInput] {
+// asOpened yields captures, none of which is an unopened archive, as inputs, and counts the progress.
+func (inv *invocation) asOpened(captures []load.Capture) iter.Seq[openedInput] {
 	return func(yield func(openedInput) bool) {
-		for _, capture := range captures {
+		for i, capture := range captures {
 			if !yield(openedInput{capture: capture}) {
 				return
 			}
+			inv.progress.count(i+1, len(captures))
 		}
 	}
 }
@@ -250,13 +251,15 @@ func (inv *invocation) openInputs(yield func(openedInput) bool) {
 		return content{captures, err}
 	}
 	if !slices.ContainsFunc(inv.inputs, load.Capture.IsUnopened) {
-		asOpened(inv.inputs)(yield)
+		inv.asOpened(inv.inputs)(yield)
 		return
 	}
 	replacements := make(map[string][]load.Capture)
+	done, total := 0, len(inv.inputs)
 	for input, opened := range mapInOrder(slices.Values(inv.inputs), open) {
 		if len(opened.captures) != 1 {
 			replacements[input.Name] = opened.captures
+			total += len(opened.captures) - 1
 		}
 		if opened.err != nil && !yield(openedInput{err: opened.err}) {
 			return
@@ -265,6 +268,8 @@ func (inv *invocation) openInputs(yield func(openedInput) bool) {
 			if !yield(openedInput{capture: capture}) {
 				return
 			}
+			done++
+			inv.progress.count(done, total)
 		}
 	}
 	inv.replaceInputs(replacements)

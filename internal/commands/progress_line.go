@@ -11,6 +11,7 @@ import (
 	"github.com/mattn/go-runewidth"
 	"golang.org/x/term"
 
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/load"
 )
 
@@ -29,6 +30,8 @@ type progressLine struct {
 	timer   *time.Timer // nil once the line has been stopped
 	started time.Time
 	shown   int // columns of the line on the terminal
+	// done of total captures have been taken up. total is 0 until the captures have been found.
+	done, total int
 }
 
 // loader returns the loader for the command's inputs. If standard error is a terminal, the first
@@ -68,8 +71,18 @@ func (p *progressLine) tick() {
 	p.timer.Reset(progressInterval)
 	// Before the first file, the program waits for standard input, where the user may be typing.
 	if bytes, file := p.current(); bytes > 0 {
-		p.draw(fmt.Sprintf("%s: working for %d s, %d MB read, last from %s",
-			Name, time.Since(p.started)/time.Second, bytes/1e6, displayName(file)))
+		captures := wording.If(p.total > 1, wording.GroupDigits(p.done)+" of "+wording.Count(p.total, "capture")+", ")
+		p.draw(fmt.Sprintf("%s: %sworking for %d s, %d MB read, last from %s",
+			Name, captures, time.Since(p.started)/time.Second, bytes/1e6, displayName(file)))
+	}
+}
+
+// count records that done of total captures have been taken up.
+func (p *progressLine) count(done, total int) {
+	if p != nil {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.done, p.total = done, total
 	}
 }
 

@@ -75,3 +75,17 @@ func TestProgressLine_WaitsForFirstFile(t *testing.T) {
 		}
 	})
 }
+
+func TestProgressLine_CountsCaptures(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		terminal := new(fakeTerminal)
+		p := startProgressLine(terminal, 80, func() (int64, string) { return 1, "a" })
+		defer p.stop()
+		p.count(120, 600)
+		time.Sleep(progressDelay)
+		synctest.Wait()
+		if got := terminal.screen()[0]; !strings.Contains(got, "120 of 600 captures") {
+			t.Errorf("the terminal shows %q", got)
+		}
+	})
+}

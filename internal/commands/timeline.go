@@ -118,7 +118,7 @@ func (inv *invocation) readSeries(captures []load.Capture) (timeline.Series, err
 			return previous.Repeat(c.Name)
 		},
 	}
-	for capture, processed := range reader.read(inv, asOpened(captures)) {
+	for capture, processed := range reader.read(inv, inv.asOpened(captures)) {
 		samples = append(samples, inv.sampleOf(capture.Name, processed))
 	}
 	byName := make(map[string]*load.Capture)

@@ -69,3 +69,16 @@ func SortedEntries[K cmp.Ordered, V any](m map[K]V) iter.Seq2[K, V] {
 		}
 	}
 }
+
+// Runs splits items into the longest runs in which each item belongs with the one before it. The
+// runs share the memory of items.
+func Runs[T any](items []T, belongTogether func(previous, next T) bool) (runs [][]T) {
+	start := 0
+	for end := 1; end <= len(items); end++ {
+		if end == len(items) || !belongTogether(items[end-1], items[end]) {
+			runs = append(runs, items[start:end:end])
+			start = end
+		}
+	}
+	return runs
+}

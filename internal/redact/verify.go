@@ -26,7 +26,7 @@ import (
 // as positions, hashes and steps.
 var ignoredReportKeys = []string{
 	"bytes", "column", "documents", "line", "name", "node_name", "node_names",
-	"part", "plan", "pointer", "sha256", "source", "steps", "stores",
+	"part", "plan", "pointer", "problems", "sha256", "source", "steps", "stores",
 }
 
 // errorTextPaths are the fields of a report that quote error messages, of which redaction keeps

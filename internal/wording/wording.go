@@ -150,3 +150,12 @@ func Capitalize(text string) string {
 	first := min(len(text), 1)
 	return strings.ToUpper(text[:first]) + text[first:]
 }
+
+// Letter returns the label for an index from 0, as spreadsheets name columns: A to Z, then AA.
+func Letter(index int) string {
+	const alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+	if index >= len(alphabet) {
+		return Letter(index/len(alphabet)-1) + Letter(index%len(alphabet))
+	}
+	return alphabet[index : index+1]
+}

@@ -36,14 +36,17 @@ func checkLogTrimBlocked(pass *diagnosis.Pass) {
 		pass.MarkUndecided("the cluster has an outage")
 		return
 	}
+	missing := missingMembers(pass)
 	finding := lint.Finding{
 		Subject:  lint.DocumentSubject(documents.BifrostConfig, "trim"),
-		Title:    wording.Capitalize(wording.NounWithIDs("log", logs)) + " cannot be trimmed" + trimObstacle(pass),
+		Title:    wording.NounWithIDs("Log", logs) + " cannot be trimmed" + trimObstacle(pass, missing),
 		Observed: "sealed segments without a write quorum",
 		Expected: "enough log servers to confirm a trim",
 		Why:      "A trim usually fails without a write quorum of the oldest segment, and the logs keep growing.",
 		Pos:      lint.DocumentPos(pass.Snapshot.Logs.Document),
 		Actions:  append(remediation.OwnDiskActions(pass.Health), retire.TrimAction(pass.Snapshot, logs...)),
+
+		MissingNodes: missing,
 	}
 	if first := pass.Snapshot.Logs.Get(logs[0]); first != nil {
 		finding.Pos = first.Pos()
@@ -51,9 +54,9 @@ func checkLogTrimBlocked(pass *diagnosis.Pass) {
 	pass.Report(finding)
 }
 
-// trimObstacle returns the end of the title: the members without which sealed segments lack a write
-// quorum. It returns "" if no such member is known.
-func trimObstacle(pass *diagnosis.Pass) string {
+// missingMembers returns, in ascending order, the members without which sealed segments lack a write
+// quorum.
+func missingMembers(pass *diagnosis.Pass) []cluster.NodeID {
 	var members []cluster.NodeID
 	for _, segment := range pass.Health.SegmentsWithoutWriteQuorum() {
 		if !segment.IsOpen {
@@ -65,8 +68,13 @@ func trimObstacle(pass *diagnosis.Pass) string {
 		return !m.AcceptsWrites(pass.Snapshot.Release()) || pass.Health.IsUnresponsive(m.Node) ||
 			pass.Health.IsImpaired(m.Node)
 	})
+	return cluster.IDs(missing)
+}
+
+// trimObstacle returns the end of the title, which names the missing members, or "" if none is known.
+func trimObstacle(pass *diagnosis.Pass, missing []cluster.NodeID) string {
 	down := pass.Snapshot.Nodes.Registered(func(n *snapshots.Node) bool {
-		return slices.Contains(members, n.ID) && pass.Health.IsUnresponsive(n.ID)
+		return slices.Contains(missing, n.ID) && pass.Health.IsUnresponsive(n.ID)
 	})
 	areAllMerelyDown := len(down) > 0 && len(down) == len(missing)
 	if areAllMerelyDown {
@@ -74,7 +82,7 @@ func trimObstacle(pass *diagnosis.Pass) string {
 		return " while " + wording.ListWithVerb(down, isDown, areDown)
 	}
 	if len(missing) > 0 {
-		return ": old segments have no write quorum without " + phrases.NodeIDs(cluster.IDs(missing))
+		return ": old segments have no write quorum without " + phrases.NodeIDs(missing)
 	}
 	return ""
 }

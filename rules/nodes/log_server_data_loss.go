@@ -28,7 +28,9 @@ var LogServerDataLoss = &lint.Rule{
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.NodesConfig},
 	Urgency:  lint.Urgency{Topic: lint.TopicData, Priority: 50},
-	Explains: []lint.Explanation{explains.NodeLossCausesOutage, explains.NodeLossAffectsNodesets, explains.DeadNode},
+	Explains: []lint.Explanation{
+		explains.NodeLossCausesOutage, explains.NodeLossAffectsNodesets, explains.DeadNode, explains.BlocksTrim,
+	},
 	WithModel: diagnosis.Checks{
 		OnFault: diagnosis.Faults{
 			health.NodesLostData: reportStoppedByDataLoss,
@@ -84,8 +86,8 @@ func dataLossFinding(pass *diagnosis.Pass, node *snapshots.Node, nodesets nodere
 func reportMarkedGone(pass *diagnosis.Pass, node *snapshots.Node, nodesets noderefs.Segments) {
 	finding := dataLossFinding(pass, node, nodesets)
 	says := lint.Predicate{
-		One:  "is marked as gone, but log segments still need it",
-		Many: "are marked as gone, but log segments still need them",
+		One:  "is marked as gone (its disk counts as lost), but log segments still need it",
+		Many: "are marked as gone (their disks count as lost), but log segments still need them",
 	}
 	if !hasFault(pass, node, health.UnderReplicated) {
 		says = lint.Predicate{One: "is marked as gone", Many: "are marked as gone"}

@@ -24,8 +24,10 @@ var RemovedNode = &lint.Rule{
 	Requires:   []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
 	RunPartial: reportPastedMembers(snapshots.Removed, snapshots.Disabled),
 	Urgency:    lint.Urgency{Topic: lint.TopicData, Priority: 40},
-	Explains:   []lint.Explanation{explains.NodeLossCausesOutage, explains.NodeLossAffectsNodesets, explains.DeadNode},
-	Run:        checkRemovedNode,
+	Explains: []lint.Explanation{
+		explains.NodeLossCausesOutage, explains.NodeLossAffectsNodesets, explains.DeadNode, explains.BlocksTrim,
+	},
+	Run: checkRemovedNode,
 }
 
 func checkRemovedNode(pass *lint.Pass) {

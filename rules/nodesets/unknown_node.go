@@ -28,8 +28,10 @@ var UnknownNode = &lint.Rule{
 	Requires:   []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
 	RunPartial: reportPastedMembers(snapshots.Unknown, snapshots.RemovedOrUnknown),
 	Urgency:    lint.Urgency{Topic: lint.TopicData, Priority: 30},
-	Explains:   []lint.Explanation{explains.NodeLossCausesOutage, explains.NodeLossAffectsNodesets},
-	Run:        checkUnknownNode,
+	Explains: []lint.Explanation{
+		explains.NodeLossCausesOutage, explains.NodeLossAffectsNodesets, explains.BlocksTrim,
+	},
+	Run: checkUnknownNode,
 }
 
 func checkUnknownNode(pass *lint.Pass) {

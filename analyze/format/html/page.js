@@ -237,7 +237,7 @@
     function applyFilter() {
       const words = input.value.toLowerCase().split(/\s+/).filter(Boolean);
       const severities = queryAll(".filter [aria-pressed=true]", section).map(button => button.dataset.severity);
-      for (const problem of queryAll(".problem", section)) {
+      for (const problem of queryAll(".problem", section.parentNode)) {
         const title = problem.querySelector(".title").textContent;
         for (const finding of queryAll("[data-keywords]", problem)) {
           // skip the source excerpt, which includes text about other entities
@@ -248,7 +248,7 @@
         const hasSeverity = !severities.length || severities.includes(problem.dataset.severity);
         problem.hidden = !hasSeverity || !problem.querySelector("[data-keywords]:not([hidden])");
       }
-      section.querySelector(".no-match").hidden = !!section.querySelector(".problem:not([hidden])");
+      section.querySelector(".no-match").hidden = !!section.parentNode.querySelector(".problem:not([hidden])");
     }
 
     input.addEventListener("input", applyFilter);

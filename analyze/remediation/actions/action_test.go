@@ -20,15 +20,16 @@ func TestUnlessEmpty_NeedsSomethingToActOn(t *testing.T) {
 	}
 }
 
-func TestHeading_IntroducesEachBranchOnce(t *testing.T) {
+func TestBranchHeading_IntroducesEachBranchOnce(t *testing.T) {
 	steps := []Step{
 		{Number: 1},
 		{Number: 2, Branch: DiskKept, When: message.New("If kept")},
 		{Number: 3, Branch: DiskKept, When: message.New("If kept")},
 		{Number: 4, Branch: DiskLost, When: message.New("If lost")},
+		{Number: 5},
 	}
-	for i, want := range []string{"", "If kept (steps 2-3):", "", "If lost (step 4):"} {
-		if got := Heading(steps, i); got != want {
+	for i, want := range []string{"", "If kept:", "", "If lost:", "In either case:"} {
+		if got := branchHeading(steps, i); got != want {
 			t.Errorf("step %d: got %q, want %q", i+1, got, want)
 		}
 	}

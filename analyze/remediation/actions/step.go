@@ -1,8 +1,6 @@
 package actions
 
 import (
-	"fmt"
-
 	"restate-lint/analyze/message"
 	"restate-lint/snapshots/cluster"
 )
@@ -15,6 +13,8 @@ type Step struct {
 	Precondition, PreconditionCommand message.Message
 	// Do describes what the operator does.
 	Do message.Message
+	// Reason says how the step helps with its problems. It is nil where that is obvious.
+	Reason message.Message
 	// Command is the shell command to run. It is nil if the step has none.
 	Command message.Message
 	// Warning describes what the operator must avoid. It is nil if the step has none.
@@ -37,6 +37,11 @@ type Step struct {
 	// Number is the position of the step in its plan, from 1. It is 0 for a step that only its
 	// finding lists.
 	Number int
+	// Problems are those that the step repairs, or of which it states that they remain, in ascending
+	// order. Goal is the title that it shares with its neighbours. Both are set in the plan of a
+	// report, and may be empty in the copy that a finding has. The recheck has no problems.
+	Problems []ProblemID
+	Goal     string
 	// Branch is empty unless the step belongs to one outcome of a choice, which When then states as
 	// a clause: "If the old disk of N3 still exists".
 	Branch Branch
@@ -49,6 +54,10 @@ type Step struct {
 	KeepRunning []cluster.NodeID
 }
 
+// A ProblemID identifies a problem within one report. It is the fingerprint of the problem's first
+// finding, or else the kind of a condition that no finding reports.
+type ProblemID string
+
 // A Check identifies a precondition that the operator confirms. Its value appears in JSON reports.
 type Check string
 
@@ -60,7 +69,7 @@ const (
 )
 
 // A Branch is one outcome of a choice that a capture cannot decide. The operator follows the steps
-// of one branch, and skips those of the other. The two branches are the end of their plan.
+// of one branch, and skips those of the other. At most the recheck follows the two branches.
 type Branch string
 
 // The branches. They differ in whether any of the old disks in question still exists.
@@ -97,32 +106,20 @@ type Interruption struct {
 	Uncertain bool
 }
 
-// Heading returns the clause that introduces steps[i] if a branch begins with it, and otherwise "".
-func Heading(steps []Step, i int) string {
-	continuesBranch := i > 0 && steps[i-1].Branch == steps[i].Branch
-	if steps[i].Branch == "" || continuesBranch {
+// branchHeading returns the clause that introduces steps[i] if a branch begins or has ended with
+// it, and otherwise "".
+func branchHeading(steps []Step, i int) string {
+	var previous Branch
+	if i > 0 {
+		previous = steps[i-1].Branch
+	}
+	switch steps[i].Branch {
+	case previous:
 		return ""
+	case "":
+		return "In either case:"
 	}
-	return steps[i].When.String() + branchRange(steps[i:]) + ":"
-}
-
-// branchRange names the numbers of the branch that begins with the first of steps, such as
-// " (steps 3-13)". It returns "" if the steps have no numbers.
-func branchRange(steps []Step) string {
-	first, last := steps[0], steps[0]
-	for _, step := range steps {
-		if step.Branch != first.Branch {
-			break
-		}
-		last = step
-	}
-	switch {
-	case first.Number == 0 || last.Number == 0:
-		return ""
-	case first.Number == last.Number:
-		return fmt.Sprintf(" (step %d)", first.Number)
-	}
-	return fmt.Sprintf(" (steps %d-%d)", first.Number, last.Number)
+	return steps[i].When.String() + ":"
 }
 
 // A Risk classifies a warning that readers must see before they read the rest of a report.
@@ -145,6 +142,7 @@ func (s Step) Equal(other Step) bool {
 type StepText struct {
 	Precondition, PreconditionCommand  string
 	Do, Command, Warning, Verification string
+	Reason                             string
 	Risk                               Risk
 }
 
@@ -153,7 +151,7 @@ func (s Step) Text() StepText {
 	return StepText{
 		Precondition: s.Precondition.String(), PreconditionCommand: s.PreconditionCommand.String(),
 		Do: s.Do.String(), Command: s.Command.String(), Warning: s.Warning.String(),
-		Verification: s.Verification.String(), Risk: s.Risk,
+		Verification: s.Verification.String(), Reason: s.Reason.String(), Risk: s.Risk,
 	}
 }
 
@@ -172,7 +170,7 @@ func (s Step) LabelledLines() []string {
 func FormatSteps(steps []Step, commentPrefix string) (lines []string) {
 	for i := range steps {
 		step := steps[i].Text()
-		if heading := Heading(steps, i); heading != "" {
+		if heading := branchHeading(steps, i); heading != "" {
 			lines = append(lines, commentPrefix+heading)
 		}
 		if step.Do != "" {

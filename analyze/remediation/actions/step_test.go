@@ -38,18 +38,6 @@ func TestStep_EqualIgnoresPositionAndVerification(t *testing.T) {
 	}
 }
 
-func TestHeading_OmitsIncompleteRangeOfNumbers(t *testing.T) {
-	for _, numbers := range [][2]int{{0, 2}, {1, 0}} {
-		steps := []Step{
-			{Number: numbers[0], Branch: DiskKept, When: message.New("If kept")},
-			{Number: numbers[1], Branch: DiskKept},
-		}
-		if got := Heading(steps, 0); got != "If kept:" {
-			t.Errorf("%v: got %q", numbers, got)
-		}
-	}
-}
-
 func TestDowntime_IsZeroWithoutNodes(t *testing.T) {
 	for _, test := range []struct {
 		downtime Downtime

@@ -51,6 +51,9 @@ type Precaution struct {
 	Rule message.Template
 	// Reason states the harm, and how long it can occur if Rule does not.
 	Reason message.Template
+	// Activity is what Rule forbids, as in "You may edit state". Until is the clause that says when
+	// the harm can no longer occur.
+	Activity, Until string
 }
 
 // EditNoState is the rule against manual changes to the state of objects.

@@ -121,6 +121,7 @@ func checkCountsAgree(t *testing.T, r *checkedCapture) bool {
 		return true
 	}
 	counts := found[len(found)-1][1]
+	report = letterPattern.ReplaceAllString(report, "  ")
 	for _, severity := range []string{"error", "warning", "note"} {
 		listed := strings.Count(report, "\n  "+severity+"  ") + strings.Count(report, "Not shown: 1 "+severity)
 		if listed > 0 != strings.Contains(counts, severity) || listed > 0 && !strings.Contains(" "+counts, fmt.Sprintf(" %d %s", listed, severity)) {

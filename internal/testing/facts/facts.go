@@ -39,7 +39,7 @@ func OfResult(result *diagnosis.Result) string {
 	sheet := new(factSheet)
 	fmt.Fprintf(&sheet.Builder, "verdict %s\n", result.Verdict.Label)
 	sheet.addStatus(result.Health)
-	sheet.addSteps("step ", result.Steps)
+	sheet.addPlan(result)
 	for i := range result.Findings {
 		f := &result.Findings[i]
 		fmt.Fprintf(&sheet.Builder, "%s %s%s\n", f.Severity, f.Fingerprint, listed("caused by", f.CausedBy))
@@ -72,6 +72,21 @@ func (s *factSheet) addStatus(status *health.Status) {
 	for _, id := range status.Impaired {
 		for _, kind := range status.ImpairmentsOf(id) {
 			fmt.Fprintf(&s.Builder, "impaired %v %s\n", id, kind)
+		}
+	}
+}
+
+// addPlan adds each numbered step with its branch and its problems, and the problems that remain.
+func (s *factSheet) addPlan(result *diagnosis.Result) {
+	inBranch := func(branch actions.Branch) string { return wording.If(branch != "", ", if "+string(branch)) }
+	for _, step := range slices.Concat(result.Steps, result.LaterSteps) {
+		fmt.Fprintf(&s.Builder, "%sstep %s%s%s%s\n", wording.If(step.Number > len(result.Steps), "later "),
+			ofStep(step), wording.If(step.Warning != nil, ", warns"), inBranch(step.Branch),
+			listed("for", step.Problems))
+	}
+	for _, problem := range diagnosis.NewOutline(result).Main {
+		for _, remainder := range problem.Remains {
+			fmt.Fprintf(&s.Builder, "remains %s%s: %s\n", problem.ID, inBranch(remainder.Branch), remainder.Reason)
 		}
 	}
 }

@@ -24,10 +24,15 @@ var discardingActions = []actions.Kind{
 	actions.ReleaseNodeName, actions.RemoveDisabledNode, actions.RemoveReplacedNode,
 }
 
-// checkFork requires that a plan has at most one fork, with both branches, and no step after them.
+// checkFork requires that a plan has at most one fork, with both branches, and that only a request
+// for a new capture follows them.
 func checkFork(steps []actions.Step) []string {
 	order := []actions.Branch{""}
-	for _, step := range steps {
+	rechecks := []actions.Kind{actions.CheckAgain, actions.RecheckRemovable}
+	for i, step := range steps {
+		if i == len(steps)-1 && step.Branch == "" && slices.Contains(rechecks, step.Action) {
+			break
+		}
 		order = append(order, step.Branch)
 	}
 	order = slices.Compact(order)

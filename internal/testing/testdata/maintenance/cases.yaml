@@ -134,7 +134,7 @@
   exit: [0, 1]
   json:
     captures.0.health.partitions.unavailable: []
-  says: ['(?s)If the old disk of N3 still exists.* set node-name .* If the old disk of N3 is gone']
+  says: ['(?s)EITHER, if the old disk of N3 still exists: .* set node-name .* OR, if the old disk of N3 is gone']
 
 # Done: That step run.
 # Measured: All partitions are available; the metadata store has no quorum. One process runs at the

@@ -64,10 +64,10 @@
 - run: check two-restarts-do-not-free-a-long-chain.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(branch=="disk-kept")#.action': [start-removed-node, check-again]
+    'captures.0.plan.#(branch=="disk-kept")#.action': [start-removed-node]
     'captures.0.plan.#(branch=="disk-lost")#.action':
       [move-log-writes, trim-logs, snapshot-for-stand-in, start-stand-in, trim-with-stand-in, drain-stand-in,
-       move-off-stand-in, trim-after-stand-in, remove-stand-in, check-again]
+       move-off-stand-in, trim-after-stand-in, remove-stand-in]
   says: ['stuck also reports success']
 # The same, if the remaining members have no record of a segment. The trim of such a segment was stuck.
 - run: check two-restarts-do-not-free-a-long-chain.tar.gz

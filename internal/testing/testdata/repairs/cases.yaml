@@ -12,7 +12,6 @@
   json:
     'captures.0.plan.#(stage=="repair")#|#.action':
       - enable-log-server-reads
-      - check-again
       - trim-logs
       - check-again
     'captures.0.plan.#(stage=="repair")#|#(branch=="disk-kept")#.args.nodes': [[N4]]
@@ -45,14 +44,14 @@
 - run: check trim-needs-write-quorum-before.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(branch=="disk-kept")#.action': [start-removed-node, check-again]
-    captures.0.plan.4.action: start-stand-in
+    'captures.0.plan.#(branch=="disk-kept")#.action': [start-removed-node]
+    captures.0.plan.3.action: start-stand-in
     captures.0.plan.0.args.nodes: [N3]
 - run: check trim-needs-write-quorum.tar.gz
   exit: [0]
   json:
     'captures.0.findings.#(rule=="log-trim-blocked").steps.0': 1
-    captures.0.plan.4.action: start-stand-in
+    captures.0.plan.3.action: start-stand-in
     'captures.0.findings.#(why%"*next trim removes*")': null
 - run: removable N3 trim-needs-write-quorum.tar.gz
   exit: [1]
@@ -161,7 +160,7 @@
 - run: check reconfigure-cannot-seal.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(stage=="repair")#|#.action': [restore-old-disk, check-again, allow-empty-disk, start-empty, move-log-writes, configure-snapshots, trim-logs, check-again]
+    'captures.0.plan.#(stage=="repair")#|#.action': [restore-old-disk, allow-empty-disk, start-empty, move-log-writes, configure-snapshots, trim-logs, check-again]
   says: ['permanently lost unless', 'a report may look healthy']
 
 # A worker took the id of a log server. With the role, the two documents showed no problem.
@@ -322,7 +321,7 @@
 # Only the oldest of 40 segments references N4, and `logs describe` lists the last 25.
 - run: check trim-check-passes-untrimmed.tar.gz
   exit: [1]
-  says: [until the finding is gone]
+  says: [until nodeset-\w+-node is gone]
   never: [logs describe]
 
 # Without a destination, the trim printed four errors and exited with 0.

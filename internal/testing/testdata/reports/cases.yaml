@@ -1,10 +1,10 @@
 # The stored metadata is defective, so a restart does harm. Text and HTML both put the plan first.
 - run: check defective-store.tar.gz
   exit: [1]
-  says: ['(?s)Do not restart.*\nRemediation.*\nFindings']
+  says: ['(?s)Do not restart.*\nFindings.*\nRemediation']
 - run: check --format html defective-store.tar.gz
   exit: [1]
-  says: ['(?s)<h2>Remediation.*<h2>Findings']
+  says: ['(?s)Do not restart.*<h2>Findings.*<h2>Remediation']
 
 # N4 was removed too early. The cluster is available, which is no bad news, and the map shows N4.
 - run: check --format html ../exports/removed-node-1.7.12/4-tombstone
@@ -182,3 +182,64 @@
 - run: check ../../../../snapshots/evidence/pasted/testdata/issue-3081.txt
   exit: [1]
   says: ['1 ERROR: nodesets reference N3']
+
+# The capture was taken through port 22000. Without that address, the recheck gave an all-clear for a development server.
+- run: check recheck-forgets-the-address.tar.gz
+  exit: [1]
+  says: ['same way as before', 'capture --address \S+:22000\S* \| sh \| restate-lint check -']
+
+# The same with the default address, as in a pod. No command for that is right on the operator's machine.
+- run: check recheck-forgets-the-address.tar.gz
+  edit: [{files: capture.json, replace: '"address": *"[^"]*"', with: '"address": "http://localhost:5122/"'}]
+  exit: [1]
+  says: ['same way as before \(through http://localhost:5122/']
+  json:
+    'captures.0.plan.#(action=="check-again").command': null
+
+# Partition 0 is frozen on N1, which does not run.
+- run: check repairing-step-belongs-to-no-finding.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.1.action': unfreeze-placement
+    'captures.0.plan.1.problems': [node-dead@node/N1]
+    'captures.0.findings.#(rule=="policy-frozen").steps.#(==2)': 2
+
+# The node is called restate-2, and a step begins with its name.
+- run: check node-name-gets-a-capital.tar.gz
+  exit: [1]
+  says: ['\d\. restate-2']
+  never: [Restate-2]
+
+# N1 hung, and N3 had lost its role. N3 must work before N1 may start with an empty disk.
+- run: check ../health/gray/no-log-server-role-2-n1-dead.txtar
+  exit: [1]
+  says: ['(?s)EITHER.*\(A\).*B is left for the next report.*OR,.*\(B\).*In either case']
+  json:
+    'captures.0.plan.#.action': [kill-hung-process, start-nodes, add-log-server-role, capture-again, check-again]
+    'captures.0.plan.1.problems': [node-dead@node/N1]
+    'captures.0.plan.4.branch': null
+    'captures.0.problems.0.remains': [{branch: disk-lost, reason: next-report}]
+    'captures.0.problems.1.remains': [{branch: disk-kept, reason: next-report}]
+
+# The trim fails only because N3 was removed.
+- run: check ../recovery/log-moved-during-capture.tar.gz
+  exit: [1]
+  json:
+    'captures.0.findings.#(rule=="log-trim-blocked").caused_by': [nodeset-removed-node@node/N3]
+    'captures.0.problems.0.letter': null
+
+# A go lifts each restriction that it imposes.
+- run: upgrade --to 1.8.1 ../exports/healthy-3node-1.7.12
+  exit: [0]
+  says: ['(?s)\nBefore\n.*\nUpgrade\n.*Stop editing state.*using scopes.*Restart N.*\nAfterwards\n.*You may edit state.*You may use scopes']
+
+# All nodes run 1.8.1. The capture does not show whether the step after the restarts was taken.
+- run: upgrade --to 1.8.1 ../health/captures/faults-1.8.1-0-healthy.txtar
+  exit: [0]
+  says: ['(?s)\ADONE.*Afterwards.*Search the server logs']
+
+# One full capture answers all that two documents leave open.
+- run: upgrade --to 1.8.1 ../upgrades/fix-and-pause/documents
+  exit: [0]
+  says: ['Take a full capture to check these: - Whether all nodes are up']
+  never: ['missing: sql']

@@ -185,7 +185,7 @@
 - run: upgrade --to 1.8.1 fix-and-pause/capture.tar.gz
   exit: [0]
   says: &decision
-    - '(?s)^GO: .*\nDowntime: [^\n]*migrates.*\nSafer: [^\n]*1\.7\.13.*\nRollback: .*\nRemediation\n'
+    - '(?s)^GO: .*\nDowntime: [^\n]*migrates.*\nSafer: [^\n]*1\.7\.13.*\nRollback: .*\nBefore\n'
     - '(?s)\d\. Stop editing state.*pending state changes.*#5416.*\d\. Restart .*\d\. Search the server logs'
     - delayed calls that fall due within one second
 - run: upgrade --to 1.8.1 fix-and-pause/documents

@@ -1,0 +1,177 @@
+package diagnosis
+
+import (
+	"cmp"
+	"slices"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/cluster"
+)
+
+// This file decides which problems each step of a plan repairs. It changes no step's action or place.
+
+func problemID(problem *analyze.Problem) actions.ProblemID {
+	return actions.ProblemID(problem.Causes[0].Fingerprint)
+}
+
+func conditionID(condition *health.Condition) actions.ProblemID {
+	return actions.ProblemID(condition.Kind)
+}
+
+// link sets the Problems and the Goal of the numbered steps of the result. origins has an entry for
+// each of them.
+func (index *goalIndex) link(origins []*remediation.Origin) {
+	r := index.result
+	steps := slices.Concat(r.Steps, r.LaterSteps)
+	if len(steps) == 0 {
+		return
+	}
+	owners := index.problemsByGoal()
+	for i := range steps {
+		if steps[i].Action != actions.CheckAgain {
+			steps[i].Problems = index.problemsOfStep(steps[i], origins[i], owners)
+		}
+	}
+	index.linkUnexplainedOutages(steps, origins)
+	r.Steps, r.LaterSteps = slices.Clip(steps[:len(r.Steps)]), steps[len(r.Steps):]
+	remediation.NameGoals(r.Steps)
+	remediation.NameGoals(r.LaterSteps)
+	for _, problem := range r.Problems {
+		completeSteps(problem, steps)
+	}
+}
+
+// problemsByGoal returns the problems on whose behalf each goal was planned.
+func (index *goalIndex) problemsByGoal() [][]*analyze.Problem {
+	owners := make([][]*analyze.Problem, len(index.goals))
+	for i, goal := range index.goals {
+		if goal.Fault != nil {
+			owners[i] = index.result.problemsBehind(goal.Fault)
+		}
+	}
+	for _, problem := range index.result.Problems {
+		for _, f := range problem.Findings() {
+			if goal, hasGoal := index.ownGoals[f]; hasGoal {
+				owners[goal] = append(owners[goal], problem)
+			}
+		}
+	}
+	return owners
+}
+
+// problemsBehind returns the problems that report a condition or, if none does, those of which it
+// is a consequence. It returns nil for a condition that stands alone, such as a failed request.
+func (r *Result) problemsBehind(condition *health.Condition) []*analyze.Problem {
+	reporting := problemsWith(r.Problems, func(f *lint.Finding) bool {
+		return r.FaultOf(f) == condition || reportsMemberOf(f, condition)
+	})
+	if len(reporting) > 0 || !condition.Kind.IsConsequence() {
+		return reporting
+	}
+	serious := lists.Filter(r.Problems, isSerious)
+	if about := problemsAbout(serious, condition.Nodes); len(about) > 0 {
+		return about
+	}
+	return lists.Filter(serious, func(p *analyze.Problem) bool { return p.Outage })
+}
+
+// problemsOfStep returns the problems that step repairs, in ascending order. owners is the result
+// of problemsByGoal.
+func (index *goalIndex) problemsOfStep(
+	step actions.Step, origin *remediation.Origin, owners [][]*analyze.Problem,
+) []actions.ProblemID {
+	var problems []*analyze.Problem
+	var conditions []actions.ProblemID
+	for _, goal := range origin.Goals {
+		problems = append(problems, owners[goal]...)
+		if fault := index.goals[goal].Fault; fault != nil && len(owners[goal]) == 0 {
+			conditions = append(conditions, conditionID(fault))
+		}
+	}
+	if len(problems) == 0 {
+		return lists.SortedUnion(conditions)
+	}
+	isOwner := func(p *analyze.Problem) bool { return slices.Contains(problems, p) }
+	problems = lists.Filter(index.result.Problems, isOwner) // each once
+	// One condition can span several problems, and an old disk is brought back for all goals.
+	prefer := func(closer []*analyze.Problem) {
+		if len(closer) > 0 {
+			problems = closer
+		}
+	}
+	prefer(lists.Filter(problems, isSerious))
+	prefer(problemsAbout(problems, origin.Disks))
+	prefer(lists.Filter(problems, func(p *analyze.Problem) bool { return anyLists(p.Causes, step) }))
+	prefer(problemsAbout(problems, remediation.NodesOf(step)))
+	return lists.SortedUnion(lists.Map(problems, problemID))
+}
+
+// linkUnexplainedOutages adds each outage that has no known cause, and no step of its own, to the
+// steps that repair a fault: any of them may end it.
+func (index *goalIndex) linkUnexplainedOutages(steps []actions.Step, origins []*remediation.Origin) {
+	isForFault := func(goal int) bool {
+		fault := index.goals[goal].Fault
+		return fault != nil && fault.Kind.Topic() <= lint.TopicData
+	}
+	for _, problem := range index.result.Problems {
+		id := problemID(problem)
+		isOutage := isSerious(problem) && index.result.UrgencyOf(problem.Causes[0]).Topic == lint.TopicOutage
+		if !isOutage || hasOwnSteps(problem) || len(stepsFor(steps, id)) > 0 {
+			continue
+		}
+		for i := range steps {
+			if slices.ContainsFunc(origins[i].Goals, isForFault) {
+				steps[i].Problems = lists.SortedUnion(steps[i].Problems, []actions.ProblemID{id})
+			}
+		}
+	}
+}
+
+// completeSteps gives the findings of problem those of its steps that were planned for a condition,
+// and that none of them has yet.
+func completeSteps(problem *analyze.Problem, plan []actions.Step) {
+	findings := problem.Findings()
+	for _, step := range stepsFor(plan, problemID(problem)) {
+		if anyLists(findings, step) {
+			continue
+		}
+		afterPlan := len(plan) + 1 // the place of the steps without a number
+		for _, f := range findings {
+			f.Steps = append(slices.Clip(f.Steps), step)
+			slices.SortStableFunc(f.Steps, func(a, b actions.Step) int {
+				return cmp.Compare(cmp.Or(a.Number, afterPlan), cmp.Or(b.Number, afterPlan))
+			})
+		}
+	}
+}
+
+// anyLists reports whether one of findings has the numbered step.
+func anyLists(findings []*lint.Finding, step actions.Step) bool {
+	return slices.ContainsFunc(findings, func(f *lint.Finding) bool {
+		return slices.ContainsFunc(f.Steps, func(listed actions.Step) bool { return listed.Number == step.Number })
+	})
+}
+
+func isSerious(problem *analyze.Problem) bool { return problem.Severity >= lint.Warning }
+
+// stepsFor returns those of steps that name the problem id.
+func stepsFor(steps []actions.Step, id actions.ProblemID) []actions.Step {
+	return lists.Filter(steps, func(step actions.Step) bool { return slices.Contains(step.Problems, id) })
+}
+
+// problemsAbout returns those of problems that have a finding about one of nodes itself.
+func problemsAbout(problems []*analyze.Problem, nodes []cluster.NodeID) []*analyze.Problem {
+	sorted := NodeList(lists.SortedUnion(nodes))
+	return problemsWith(problems, func(f *lint.Finding) bool {
+		return f.Subject.Node != nil && f.Subject.Partition == nil && sorted.Has(*f.Subject.Node)
+	})
+}
+
+func problemsWith(problems []*analyze.Problem, matches func(*lint.Finding) bool) []*analyze.Problem {
+	return lists.Filter(problems, func(p *analyze.Problem) bool { return slices.ContainsFunc(p.Findings(), matches) })
+}

@@ -1,0 +1,196 @@
+package diagnosis
+
+import (
+	"slices"
+	"strings"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/page"
+	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/text/escape"
+)
+
+// An Outline joins the problems of a result with its plan. Text, Markdown, HTML and JSON all print
+// it, so a problem has the same letter in each, whatever their options.
+type Outline struct {
+	// Main are the problems that precede the plan: all errors, and all that the plan deals with.
+	Main []Entry
+	// Minor are the problems that can wait. They have no letter, and no numbered step repairs them.
+	Minor []Entry
+
+	steps, laterSteps []actions.Step
+}
+
+// An Entry is a problem as a report lists it.
+type Entry struct {
+	ID actions.ProblemID
+	// Letter is "A", "B" and so on if the outline has several main problems, and otherwise "".
+	Letter string
+	Title  string
+	// Problem is nil for a Condition that has steps, although no finding reports it.
+	Problem   *analyze.Problem
+	Condition health.Kind
+	// Steps are the numbered steps that name the problem.
+	Steps []actions.Step
+	// Remains lists the branches in which no step repairs a main problem.
+	Remains []Remainder
+}
+
+// HasOwnFix reports whether the entry is one of several main problems, and has all its steps outside
+// the plan.
+func (e Entry) HasOwnFix() bool { return e.Letter != "" && len(e.Steps)+len(e.Remains) == 0 }
+
+// A Remainder says why a problem has no repair in one branch of a plan.
+type Remainder struct {
+	// Branch is empty if the plan has no fork.
+	Branch actions.Branch `json:"branch,omitempty"`
+	Reason RemainReason   `json:"reason"`
+	// isStated is true if a step says so.
+	isStated bool
+}
+
+// A RemainReason is the reason of a Remainder. Its value appears in JSON reports.
+type RemainReason string
+
+// The values of RemainReason.
+const (
+	LeftForNextReport RemainReason = "next-report"
+	NoRepairKnown     RemainReason = "no-known-repair"
+)
+
+// NewOutline returns the outline of r, which shares its problems and steps.
+func NewOutline(r *Result) *Outline {
+	o := &Outline{steps: r.Steps, laterSteps: r.LaterSteps}
+	plan := slices.Concat(r.Steps, r.LaterSteps)
+	hasUrgentWork := len(r.Steps) > 0 || slices.ContainsFunc(r.Problems, func(p *analyze.Problem) bool {
+		return isSerious(p) && !r.isHousekeeping(p)
+	})
+	for _, problem := range r.Problems {
+		id := problemID(problem)
+		entry := Entry{ID: id, Title: problem.Title, Problem: problem, Steps: stepsFor(plan, id)}
+		canWait := problem.Severity == lint.Note || hasUrgentWork && r.canWait(problem)
+		if canWait && len(entry.Steps) == 0 {
+			o.Minor = append(o.Minor, entry)
+		} else {
+			o.Main = append(o.Main, entry)
+		}
+	}
+	o.addConditions(r.Health, plan)
+	for i := range o.Main {
+		o.Main[i].Letter = wording.If(len(o.Main) > 1, wording.Letter(i))
+		o.Main[i].Remains = o.Main[i].remainders(plan)
+	}
+	return o
+}
+
+// isHousekeeping reports whether problem is only a warning whose root cause is never urgent. Rules
+// mark such advice with a negative priority.
+func (r *Result) isHousekeeping(problem *analyze.Problem) bool {
+	return problem.Severity == lint.Warning && r.UrgencyOf(problem.Causes[0]).Priority < 0
+}
+
+// canWait reports whether a problem that no numbered step repairs must not compete with the plan.
+func (r *Result) canWait(problem *analyze.Problem) bool {
+	isBesidePlan := problem.Severity == lint.Warning && len(r.Steps) > 0 && hasOwnSteps(problem)
+	isWorst := problem == r.Problems[0] // which the verdict names
+	return (isBesidePlan && !isWorst) || r.isHousekeeping(problem)
+}
+
+// hasOwnSteps reports whether problem has steps outside the plan, which are printed with it.
+func hasOwnSteps(problem *analyze.Problem) bool {
+	return slices.ContainsFunc(problem.Causes[0].Steps, func(step actions.Step) bool { return step.Number == 0 })
+}
+
+// addConditions adds a main problem for each kind of condition that a step of plan names.
+func (o *Outline) addConditions(status *health.Status, plan []actions.Step) {
+	for _, same := range lists.GroupBy(status.Conditions, func(c health.Condition) health.Kind { return c.Kind }) {
+		id := conditionID(&same[0])
+		if steps := stepsFor(plan, id); len(steps) > 0 {
+			title := strings.TrimSuffix(escape.Sanitize(status.Title(same[0]).String()), ".")
+			o.Main = append(o.Main, Entry{ID: id, Title: title, Condition: same[0].Kind, Steps: steps})
+		}
+	}
+}
+
+// remainders returns the value of e.Remains.
+func (e Entry) remainders(plan []actions.Step) (remains []Remainder) {
+	if e.Problem != nil && hasOwnSteps(e.Problem) {
+		return nil
+	}
+	branches := []actions.Branch{""}
+	if slices.ContainsFunc(plan, func(step actions.Step) bool { return step.Branch != "" }) {
+		branches = []actions.Branch{actions.DiskKept, actions.DiskLost}
+	}
+	hasSteps := func(f *lint.Finding) bool { return len(f.Steps) > 0 }
+	isPlanned := e.Problem == nil || slices.ContainsFunc(e.Problem.Findings(), hasSteps)
+	givesUp := func(step actions.Step) bool { return step.Action == actions.NoKnownRepair }
+	for _, branch := range branches {
+		own := lists.Filter(e.Steps, func(step actions.Step) bool { return step.Branch == "" || step.Branch == branch })
+		switch {
+		case slices.ContainsFunc(own, givesUp), !isPlanned:
+			remains = append(remains, Remainder{branch, NoRepairKnown, len(own) > 0})
+		case !slices.ContainsFunc(own, remediation.IsRepair):
+			remains = append(remains, Remainder{branch, LeftForNextReport, len(own) > 0})
+		}
+	}
+	return remains
+}
+
+// Plans returns the plan, and the steps that can wait because only warnings need them. If there are
+// no other steps, those are the plan. Either result may be empty.
+func (o *Outline) Plans() (now, later page.Plan) {
+	now, later = page.NewPlan(o.steps, o.goalOf), page.NewPlan(o.laterSteps, o.goalOf)
+	if len(now) == 0 {
+		now, later = later, nil
+	}
+	for _, plan := range []page.Plan{now, later} {
+		for i := range plan {
+			if plan[i].Branch != "" {
+				plan[i].Remark = o.describeRemains(plan[i].Branch)
+			}
+		}
+	}
+	if last := len(now) - 1; last >= 0 && now[last].Branch == "" {
+		now[last].Remark = wording.JoinNonEmpty(" ", o.describeRemains(""), o.describeOwnFixes())
+	}
+	return now, later
+}
+
+// goalOf returns the goal that steps share, with the letters of their problems.
+func (o *Outline) goalOf(steps []actions.Step) string {
+	var letters []string
+	for _, entry := range o.Main {
+		if len(entry.Steps) > 0 && len(stepsFor(steps, entry.ID)) > 0 {
+			letters = append(letters, entry.Letter)
+		}
+	}
+	return steps[0].Goal + wording.Parenthesize(strings.Join(letters, ", "))
+}
+
+// describeRemains returns sentences that name the problems which no step of branch mentions, or "".
+func (o *Outline) describeRemains(branch actions.Branch) string {
+	letters := make(map[RemainReason][]string)
+	for _, entry := range o.Main {
+		for _, remainder := range entry.Remains {
+			if remainder.Branch == branch && !remainder.isStated && entry.Letter != "" {
+				letters[remainder.Reason] = append(letters[remainder.Reason], entry.Letter)
+			}
+		}
+	}
+	left, unknown := letters[LeftForNextReport], letters[NoRepairKnown]
+	return wording.JoinNonEmpty(" ",
+		wording.If(len(left) > 0, wording.ListWithVerb(left, "is", "are")+" left for the next report."),
+		wording.If(len(unknown) > 0, "No repair is known for "+wording.JoinAnd(unknown)+"."))
+}
+
+// describeOwnFixes returns a sentence that names the problems with Entry.HasOwnFix, or "".
+func (o *Outline) describeOwnFixes() string {
+	letters := lists.Map(lists.Filter(o.Main, Entry.HasOwnFix), func(e Entry) string { return e.Letter })
+	return wording.If(len(letters) > 0,
+		wording.ListWithVerb(letters, "has its own fix", "have their own fixes")+" above, apart from these steps.")
+}

@@ -1,0 +1,103 @@
+package diagnosis
+
+import (
+	"slices"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/page"
+	"restate-lint/analyze/report"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+)
+
+// A reportBody holds what a page shows of an outline.
+type reportBody struct {
+	result      *Result
+	outline     *Outline
+	main, minor []report.ListedProblem
+	suppressed  []*lint.Finding
+	// postponed is the number of minor warnings that the report on an outage only counts.
+	postponed int
+}
+
+func newReportBody(options page.Options, result *Result) *reportBody {
+	body := &reportBody{
+		result:     result,
+		outline:    NewOutline(result),
+		suppressed: report.VisibleSuppressed(options, result.Findings),
+	}
+	for _, entry := range body.outline.Listed() {
+		isNamedByPlan := entry.Letter != "" && !entry.HasOwnFix()
+		if isNamedByPlan || entry.Problem.Severity >= options.MinSeverity {
+			body.main = append(body.main, result.ListProblem(options, entry))
+		}
+	}
+	for _, entry := range body.outline.Minor {
+		switch {
+		case entry.Problem.Severity < options.MinSeverity:
+		case result.Health.Service == health.Outage && !options.ShowAll && result.isHousekeeping(entry.Problem):
+			body.postponed++
+		default:
+			body.minor = append(body.minor, result.ListProblem(options, entry))
+		}
+	}
+	if len(body.outline.Main)+len(result.Steps) == 0 { // there is nothing to wait for
+		body.main, body.minor = body.minor, nil
+	}
+	return body
+}
+
+// Listed returns the main problems, unless the only one is a condition, which the verdict states.
+func (o *Outline) Listed() []Entry {
+	if len(o.Main) == 1 && o.Main[0].Problem == nil {
+		return nil
+	}
+	return o.Main
+}
+
+// ListProblem returns entry with the effects that a page with options shows.
+func (r *Result) ListProblem(options page.Options, entry Entry) report.ListedProblem {
+	if entry.Problem == nil {
+		return report.ListedProblem{Letter: entry.Letter, Problem: &analyze.Problem{Title: entry.Title}}
+	}
+	shown := report.WithVisibleEffects(options, entry.Problem)
+	reports := func(kind health.Kind) func(analyze.Group) bool {
+		return func(effects analyze.Group) bool {
+			return lists.All(effects.Findings, func(f *lint.Finding) bool { return health.Kind(f.Fault.Kind) == kind })
+		}
+	}
+	// One effect marks the cause of an outage, and the status rows have the others.
+	if !options.ShowAll && slices.ContainsFunc(shown.Effects, reports(health.PartitionsUnavailable)) {
+		shown.Effects = slices.DeleteFunc(shown.Effects, reports(health.LogsUnwritable))
+		shown.Effects = slices.DeleteFunc(shown.Effects, reports(health.MetadataUnavailable))
+	}
+	return report.ListedProblem{Letter: entry.Letter, Problem: shown}
+}
+
+func (b *reportBody) hasFindings() bool { return len(b.main)+len(b.minor)+len(b.suppressed) > 0 }
+
+// addTo adds the verdict, the main problems, the status, the plan, and what can wait.
+func (b *reportBody) addTo(p *page.Page) {
+	addVerdict(p, b.result.Verdict)
+	list := &report.ProblemList{Page: p}
+	if len(b.main)+len(b.suppressed) > 0 && !p.ShowAll {
+		p.AddSection("Findings")
+	}
+	list.AddFindings(b.main, b.suppressed)
+	addStatus(p, b.result)
+	now, later := b.outline.Plans()
+	p.AddPlanSection("Remediation", now)
+	if len(later)+len(b.minor) > 0 {
+		p.AddSection("Can wait")
+	}
+	p.AddPlan(later)
+	if len(later) > 0 && len(b.minor) > 0 && !p.ShowAll {
+		p.AddBlankLine()
+	}
+	list.AddFindings(b.minor, nil)
+	if b.postponed > 0 {
+		p.AddParagraph("Not shown: ", wording.Count(b.postponed, "warning"), " that can wait until the outage is over.")
+	}
+}

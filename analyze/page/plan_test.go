@@ -1,0 +1,55 @@
+package page
+
+import (
+	"strings"
+	"testing"
+
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+)
+
+func TestPlan_ShowsForkAsChoice(t *testing.T) {
+	plan := NewPlan([]actions.Step{
+		{Number: 1, Goal: "Start", Do: message.New("n1 starts."), Branch: actions.DiskKept, When: message.New("If kept")},
+		{Number: 2, Goal: "Trim", Do: message.New("Seal."), Branch: actions.DiskLost, When: message.New("If lost")},
+		{Number: 3, Goal: "Trim", Do: message.New("Trim."), Reason: message.New("Old."), Branch: actions.DiskLost},
+		{Number: 4, Goal: "Check", Do: message.New("Capture.")},
+	}, func(steps []actions.Step) string { return steps[0].Goal })
+	plan[0].Remark = "B is left."
+	p := new(Page)
+	p.AddPlan(plan)
+	const text = `  EITHER, if kept:
+    Start
+      1. n1 starts.
+    B is left.
+
+  OR, if lost:
+    Trim
+      2. Seal.
+      3. Trim.
+         Why:     Old.
+
+  In either case, check
+    4. Capture.
+`
+	if got := string(RenderText(p)); got != text {
+		t.Errorf("got the text\n%s", got)
+	}
+	const markdown = "**EITHER, if kept:**\n\n> **Start**\n>\n> 1. n1 starts.\n>\n> B is left.\n\n" +
+		"**OR, if lost:**\n\n> **Trim**\n>\n> 2. Seal.\n> 3. Trim.\n>\n>    Why: Old.\n\n" +
+		"**In either case, check**\n\n4. Capture.\n"
+	if got := string(RenderMarkdown(p)); got != markdown {
+		t.Errorf("got the Markdown\n%s", got)
+	}
+}
+
+func TestRenderText_NeverWrapsCommands(t *testing.T) {
+	const command = `restatectl sql "SELECT plain_node_id, state FROM nodes" > nodes.txt`
+	p := &Page{Options: Options{Width: 40}}
+	p.AddLine("Set `this` and then `that`, and run `" + command + "`.")
+	p.AddLine("Run: ", Code.Span(command))
+	p.AddLine("Run: ", Code.Span(command)).NoWrap = true
+	if got := string(RenderText(p)); strings.Count(got, command) != len(p.Blocks) {
+		t.Errorf("got\n%s", got)
+	}
+}

@@ -1,0 +1,52 @@
+package remediation
+
+import (
+	"slices"
+	"testing"
+
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
+)
+
+func TestAimOf_KnowsEveryAction(t *testing.T) {
+	for _, kind := range append(ActionKinds(), "made-up-by-a-custom-rule") {
+		if aimOf(actions.Step{Action: kind}) < 0 {
+			t.Errorf("%s has no aim", kind)
+		}
+	}
+}
+
+func TestNameGoals_JoinsNeighboursWithTheSameProblems(t *testing.T) {
+	a, b := []actions.ProblemID{"a"}, []actions.ProblemID{"b"}
+	steps := []actions.Step{
+		{Action: actions.ProbeNodes, Args: message.Nodes(1), Problems: a},
+		{Action: actions.StartNodes, Args: message.Nodes(1), Problems: a},
+		{Action: actions.FreeDiskSpace, Args: message.Nodes(2), Problems: b},
+		{Action: actions.NoKnownRepair, Problems: b},
+	}
+	NameGoals(steps)
+	got := lists.Map(steps, func(step actions.Step) string { return step.Goal })
+	if want := []string{"Bring N1 back", "Bring N1 back", "Repair N2", "No repair is known"}; !slices.Equal(got, want) {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestProhibition_HoldsNowAndInEveryBranch(t *testing.T) {
+	reconnect := actions.Step{Action: actions.RestoreNetwork}
+	for name, test := range map[string]struct {
+		plan []actions.Step
+		want bool
+	}{
+		"the network is split":      {[]actions.Step{reconnect}, true},
+		"a look comes first":        {[]actions.Step{{Action: actions.Inspect}, reconnect}, true},
+		"a restart comes first":     {[]actions.Step{{Downtime: restartOf(1)}, reconnect}, false},
+		"only one branch has it":    {[]actions.Step{{Action: actions.RestoreNetwork, Branch: actions.DiskLost}}, false},
+		"the split is not certain":  {[]actions.Step{{Action: actions.ProbeNodes}}, false},
+		"a rule warns of a restart": {[]actions.Step{{Action: actions.Inspect, Risk: actions.RiskRestart}}, true},
+	} {
+		if got := Prohibition(test.plan); (got != nil) != test.want {
+			t.Errorf("%s: got %q", name, got)
+		}
+	}
+}

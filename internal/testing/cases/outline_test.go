@@ -1,0 +1,106 @@
+package cases_test
+
+import (
+	"html"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/report"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+)
+
+// Each step but the recheck has a problem, and in each branch, each error has a step or says why not.
+func checkStepsAndProblemsAreJoined(t *testing.T, r *checkedCapture) bool {
+	asJSON := diagnosis.NewResultJSON(r.Result)
+	plan := lists.Filter(asJSON.Plan, func(step report.Step) bool { return step.Stage != report.Separate })
+	isListed := func(id actions.ProblemID) bool {
+		return slices.ContainsFunc(asJSON.Problems, func(p diagnosis.ProblemJSON) bool {
+			return p.ID == id && p.Title != "" && !p.CanWait
+		})
+	}
+	for _, step := range plan {
+		isRecheck := step.Action == string(actions.CheckAgain)
+		if step.Goal == "" || isRecheck != (len(step.Problems) == 0) || !lists.All(step.Problems, isListed) {
+			t.Errorf("%s: step %d (%s) has the goal %q for %q", r.Name, step.ID, step.Action, step.Goal, step.Problems)
+		}
+	}
+	for _, problem := range r.Problems {
+		hasOwnFix := slices.ContainsFunc(problem.Causes[0].Steps, func(step actions.Step) bool { return step.Number == 0 })
+		if problem.Severity == lint.Error && !hasOwnFix {
+			i := slices.IndexFunc(asJSON.Problems, func(p diagnosis.ProblemJSON) bool {
+				return slices.Contains(p.Causes, problem.Causes[0].Fingerprint)
+			})
+			checkErrorIsDealtWith(t, r, asJSON.Problems[i], plan)
+		}
+	}
+	return len(plan) > 0
+}
+
+// remarkPattern matches the sentences that name the problems without a step.
+var remarkPattern = regexp.MustCompile(`[A-Z][A-Z, and]* (is|are) left for the next report|No repair is known for [^.]*`)
+
+func checkErrorIsDealtWith(t *testing.T, r *checkedCapture, problem diagnosis.ProblemJSON, plan []report.Step) {
+	remarks := strings.Join(remarkPattern.FindAllString(unwrap(r.report(t, "text", withoutNotes)), -1), " ")
+	for _, skipped := range []actions.Branch{actions.DiskKept, actions.DiskLost} {
+		hasStep := slices.ContainsFunc(plan, func(step report.Step) bool {
+			return step.Branch != string(skipped) && slices.Contains(step.Problems, problem.ID)
+		})
+		remains := slices.ContainsFunc(problem.Remains, func(r diagnosis.Remainder) bool { return r.Branch != skipped })
+		saysWhyNot := remains && remarks != "" && strings.Contains(remarks, problem.Letter)
+		if !hasStep && !saysWhyNot {
+			t.Errorf("%s: outside of the branch %s, the plan is silent about %s", r.Name, skipped, problem.ID)
+		}
+	}
+}
+
+// letterPattern matches the letter of a problem in a text report.
+var letterPattern = regexp.MustCompile(`(?m)^  [A-Z]  `)
+
+func checkLettersAreTheSameEverywhere(t *testing.T, r *checkedCapture) bool {
+	outline := diagnosis.NewOutline(r.Result)
+	text := r.report(t, "text", withoutNotes)
+	letters := len(letterPattern.FindAllString(text, -1))
+	if len(outline.Main) < 2 && letters == 0 {
+		return false
+	}
+	if letters == 1 || letters != len(outline.Main) {
+		t.Errorf("%s: %d letters for %d problems in\n%s", r.Name, letters, len(outline.Main), text)
+	}
+	for _, formatName := range []string{"text", "markdown", "html"} {
+		printed := strings.ToLower(unwrap(html.UnescapeString(r.report(t, formatName, withNotes))))
+		for _, problem := range outline.Main {
+			for _, step := range problem.Steps {
+				goal := regexp.QuoteMeta(step.Goal) + ` \([A-Z, ]*` + problem.Letter
+				if !regexp.MustCompile(strings.ToLower(goal)).MatchString(printed) {
+					t.Errorf("%s: in %s, the goal %q does not name %s", r.Name, formatName, step.Goal, problem.Letter)
+				}
+			}
+		}
+	}
+	return true
+}
+
+var quotedCommand = regexp.MustCompile("`restate[^`]*`")
+
+// No command is wrapped, and no name of a node is capitalized.
+func checkCommandsAndNamesAreVerbatim(t *testing.T, r *checkedCapture) bool {
+	text := r.report(t, "text", withNotes)
+	for _, command := range quotedCommand.FindAllString(text, -1) {
+		if strings.Contains(command, "\n") {
+			t.Errorf("%s: %q is wrapped", r.Name, command)
+		}
+	}
+	for _, node := range r.NodeNames {
+		name := node.Name.String()
+		if capital := wording.Capitalize(name); capital != name && strings.Contains(text, capital+" ("+node.Node.String()) {
+			t.Errorf("%s: %s is called %s", r.Name, name, capital)
+		}
+	}
+	return len(r.Steps) > 0
+}
