@@ -28,7 +28,7 @@ var preservingKinds = []actions.Kind{
 	actions.CaptureOnNode, actions.ReadCaptureError, actions.RepeatRequest,
 	// They look something up, or ask for help.
 	actions.Inspect, actions.ProbeNodes, actions.ProbeOtherServers, actions.CompareLogMetadata,
-	actions.LocateRecords, actions.VerifyPartitionsActive, actions.RepairStoredDocument,
+	actions.LocateRecords, actions.VerifyPartitionsActive, actions.IdentifyServer, actions.RepairStoredDocument,
 	actions.DiagnoseDeadVerdict, actions.DiagnoseHangingNode, actions.DiagnoseFlakyNode, actions.DiagnoseCrashLoop,
 	actions.DiagnoseUnreadyReplicas, actions.DiagnosePartitionStart, actions.ConnectIngresses,
 	// They concern only the clients.
