@@ -197,11 +197,11 @@ func TestCaptureScript_RunsInEveryShell(t *testing.T) {
 				`"final_versions": {"bifrost_config": `,
 				`, "nodes_config": `,
 				`"schema_registry": null}`,
-				`"exit": 1, "error": "invalid TOML"}`,
+				`"exit": 1, "error": "invalid TOML", "file": "config/key.pem"}`,
 				`SELECT 'N2' AS sampled_by, 2 AS sample, `,
 				`SELECT 'N6' AS seen_by, plain_node_id, gen_node_id, state FROM nodes", "at": `,
 				`http://alone:5122/ metadata get --key nodes_config", "at": `,
-				`"exit": 3, "error": "three \"nodes\" with a \\ and an [1mescape"}`,
+				`"exit": 3, "error": "three \"nodes\" with a \\ and an [1mescape", "file": "restatectl/status.txt"}`,
 				`"command": "tail -c 2000000 ./it's nowhere"`,
 			} {
 				if !strings.Contains(string(manifest), want) {
