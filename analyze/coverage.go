@@ -65,7 +65,17 @@ func WhyUnchecked(s *snapshots.Snapshot) *Unchecked {
 	case s.Logs.Len() == 0 && !s.HasNoPartitions(): // each partition has a log, and no log is ever deleted
 		return &Unchecked{outcome.FailedExport, "bifrost_config lists no log"}
 	}
-	return whyNotUnderstood(s)
+	return cmp.Or(whyNull(s), whyNotUnderstood(s))
+}
+
+// whyNull returns the first export of s that has null in place of a required document, or nil.
+func whyNull(s *snapshots.Snapshot) *Unchecked {
+	for _, gap := range s.Gaps {
+		if gap.MayBeMistyped {
+			return &Unchecked{outcome.FailedExport, "the export of " + gap.Key + " returned " + gap.Reason}
+		}
+	}
+	return nil
 }
 
 // whyNotUnderstood returns the first value of s whose meaning is unknown, or nil.

@@ -209,7 +209,7 @@ func matchesFinalVersion(capture *evidence.Capture, d *documents.Document) bool 
 // isKeyAbsent reports whether the store is known not to have the document of the given kind.
 func isKeyAbsent(capture *evidence.Capture, kind documents.Kind) bool {
 	final, _ := capture.Record.FinalVersion(string(kind))
-	showsAbsence := func(gap documents.Gap) bool { return gap.Kind == kind && gap.KeyNotFound && !gap.Damaged }
+	showsAbsence := func(gap documents.Gap) bool { return gap.Kind == kind && gap.KeyNotFound && !gap.MayBeMistyped }
 	return final == 0 && capture.Document(kind) == nil && slices.ContainsFunc(capture.Gaps, showsAbsence)
 }
 

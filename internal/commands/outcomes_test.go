@@ -71,7 +71,10 @@ func uncheckedInputs(healthy twoDocuments) map[string]uncheckedInput {
 			unreadable, "has a duplicate key"),
 		"empty chain": directory(edited(logsFile, `"chain"`, `"chain": [], "old"`), unreadable, "were not found"),
 
-		"null":        directory(withLogs("null"), failed, "returned no document"),
+		"null": directory(withLogs("null"), failed, "returned no document"),
+		"null partition table": directory(
+			twoDocuments{nodesFile: nodes, logsFile: edited(logsFile, "", "")[logsFile], "partition_table.json": "null"},
+			failed, "mistyped"),
 		"placeholder": directory(withLogs(`{"version": 0, "logs": []}`), failed, "placeholder"),
 		"no log":      directory(edited(logsFile, `"logs"`, `"logs": [], "old"`), failed, "lists no log"),
 		"scripted capture without logs": directory(twoDocuments{nodesFile: nodes, "capture.json": record},

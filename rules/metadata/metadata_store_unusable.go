@@ -31,7 +31,7 @@ func checkMetadataStoreUnusable(pass *diagnosis.Pass) {
 	capture := pass.Capture
 	pass.Require(capture.Nodes != nil, documents.NodesConfig)
 	for _, gap := range capture.Gaps {
-		if gap.KeyNotFound && gap.Damaged { // the key may have been mistyped
+		if gap.MayBeMistyped {
 			pass.MarkMissing(gap.Kind)
 		}
 	}

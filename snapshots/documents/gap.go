@@ -18,9 +18,11 @@ type Gap struct {
 	// captured.
 	Source text.Untrusted
 	Reason string
-	// KeyNotFound is set if the metadata store did not have the key that was read. If Damaged is set
-	// too, that may have been another key than Key.
+	// KeyNotFound is set if the metadata store did not have the key that was read.
 	KeyNotFound bool
+	// MayBeMistyped is set with KeyNotFound if every cluster has the document, and only the name of
+	// the file says which key was read.
+	MayBeMistyped bool
 	// IsPlaceholder is set if a node returned an empty value, because it has not loaded the document.
 	IsPlaceholder bool
 	// Empty is set for an empty file. CompactEncoding is set if restatectl could not decode the

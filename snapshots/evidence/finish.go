@@ -94,8 +94,8 @@ func (c *Capture) finalizeEvidence() {
 	c.collectFailedRequests()
 }
 
-// doubtLooseNulls marks as damaged each file that has null in place of a document that every cluster
-// has, unless the input shows which key was read. restatectl also prints null for a mistyped key.
+// doubtLooseNulls sets Gap.MayBeMistyped. restatectl also prints null for a mistyped key, so only a
+// capture record or a complete store shows that a document does not exist.
 func (c *Capture) doubtLooseNulls() {
 	required := []documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable}
 	store := c.completeStoreName()
@@ -106,7 +106,7 @@ func (c *Capture) doubtLooseNulls() {
 		}
 		asksForKey := func(request Request) bool { return request.Kind == gap.Kind }
 		if c.Record == nil || !slices.ContainsFunc(c.Record.Requests, asksForKey) {
-			gap.Damaged = true
+			gap.MayBeMistyped = true
 			gap.Reason = "null: either the key was mistyped, or it does not exist in the metadata store"
 		}
 	}

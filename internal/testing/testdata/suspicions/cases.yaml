@@ -58,7 +58,7 @@
 # A healthy cluster, exported with `-k node_config`, for which restatectl prints null.
 - run: check mistyped-key/nodes_config.json mistyped-key/bifrost_config.json
   exit: [3]
-  says: ['mistyped']
+  never: ['Do\s+not\s+restart']
 
 # A healthy Restate 1.7.12, captured at the port of its ingress.
 - run: check ingress-port.tar.gz
