@@ -73,7 +73,7 @@ func uncheckedInputs(healthy twoDocuments) map[string]uncheckedInput {
 
 		"null": directory(withLogs("null"), failed, "returned no document"),
 		"null partition table": directory(
-			twoDocuments{nodesFile: nodes, logsFile: edited(logsFile, "", "")[logsFile], "partition_table.json": "null"},
+			twoDocuments{nodesFile: nodes, logsFile: logs, "partition_table.json": "null"},
 			failed, "mistyped"),
 		"placeholder": directory(withLogs(`{"version": 0, "logs": []}`), failed, "placeholder"),
 		"no log":      directory(edited(logsFile, `"logs"`, `"logs": [], "old"`), failed, "lists no log"),

@@ -33,7 +33,7 @@ func Check(t T, capture *evidence.Capture, selected []*lint.Rule, options analyz
 	options.DeferPositions = true
 	r := diagnosis.Check(capture, selected, options)
 	violations := slices.Concat(checkStates(r), checkClaims(r), checkWorstIsNamed(r),
-		checkFaultsAreFindings(r, selected), checkSuspicions(r), checkPlan(r))
+		checkFaultsAreFindings(r, selected), checkSuspicions(r, options), checkPlan(r))
 	for _, violation := range violations {
 		t.Errorf("%s: %s\n%s", r.Name, violation, r.Verdict.Text())
 	}
@@ -170,9 +170,9 @@ func checkFaultsAreFindings(r *diagnosis.Result, selected []*lint.Rule) (violati
 
 // checkSuspicions requires that the finding of a suspected cause is a note, and that it adds no
 // numbered step to an all-clear.
-func checkSuspicions(r *diagnosis.Result) (violations []string) {
+func checkSuspicions(r *diagnosis.Result, options analyze.Options) (violations []string) {
 	for f := range r.Unsuppressed {
-		if !f.Fault.IsSuspected {
+		if !f.Fault.IsSuspected || options.Settings[f.Rule].Severity != 0 { // the user may ask for an alarm
 			continue
 		}
 		if f.Severity != lint.Note {
