@@ -18,6 +18,8 @@ const ClusterKey = "cluster"
 // Accept returns the accepted report with those changes applied for whose key isAccepted returns
 // true. The result has the name of the current capture. The facts of a new report are always
 // accepted. If d is discontinuous, findings go or become less severe only together with ClusterKey.
+// Once every concealed absence is accepted, so is all that it hid, which would otherwise look
+// repaired in the next comparison.
 //
 // The result keeps the accepted LinterVersion while findings or health are left to differ.
 func (d *Difference) Accept(isAccepted func(key string) bool) *Golden {
@@ -35,6 +37,10 @@ func (d *Difference) Accept(isAccepted func(key string) bool) *Golden {
 	case !d.IsDiscontinuous():
 		next.Versions.Nodes = cmp.Or(d.Current.Versions.Nodes, next.Versions.Nodes)
 		next.Versions.Logs = cmp.Or(d.Current.Versions.Logs, next.Versions.Logs)
+		if d.acceptsConcealedAbsences(changes) {
+			changes = append(slices.DeleteFunc(changes, isConcealed), lists.Filter(d.disappeared, isConcealed)...)
+			next.Facts = d.withoutDataRisk(next.Facts)
+		}
 	case acceptsCluster:
 		// A new history begins. The old findings go, or a later capture would resolve them.
 		next.Versions = d.Current.Versions
@@ -62,6 +68,29 @@ func (d *Difference) Accept(isAccepted func(key string) bool) *Golden {
 	return g
 }
 
+// acceptsConcealedAbsences reports whether a reused id or an edit conceals absent members, and
+// changes has all errors and warnings about them.
+func (d *Difference) acceptsConcealedAbsences(changes []statediff.FindingChange) bool {
+	conceals := func(c statediff.FindingChange) bool {
+		return c.Doubt.ConcealsAbsence() && !c.Suppressed && c.Severity > lint.Note
+	}
+	accepted := len(lists.Filter(changes, conceals))
+	return accepted > 0 && accepted == len(lists.Filter(d.disappeared, conceals))
+}
+
+// isConcealed reports whether c is a concealed absence, or may be hidden by one.
+func isConcealed(c statediff.FindingChange) bool {
+	return c.Doubt.ConcealsAbsence() || c.Doubt == statediff.DoubtHidden
+}
+
+// withoutDataRisk returns table, or a copy with the current data safety if that shows no risk.
+func (d *Difference) withoutDataRisk(table analyze.FactTable) analyze.FactTable {
+	if table[statediff.Health] == nil || !d.Current.HealthOf(statediff.DataFact).ShowsNoRisk() {
+		return table
+	}
+	return withFactOf(d.Current, table, statediff.Health, statediff.DataFact)
+}
+
 // setEvidence sets the documents and the open segments on which the findings of next rest.
 // keepsOldFindings is true if next has findings that the current report lacks.
 func (d *Difference) setEvidence(next *statediff.State, keepsOldFindings bool) {
@@ -85,10 +114,15 @@ func (d *Difference) withFeatures(table analyze.FactTable, acceptsLoss bool) ana
 	if acceptsLoss {
 		source = d.Current
 	}
-	facts := maps.Clone(table[analyze.WholeCluster])
-	facts[statediff.FeaturesFact] = source.Facts[analyze.WholeCluster][statediff.FeaturesFact]
+	return withFactOf(source, table, analyze.WholeCluster, statediff.FeaturesFact)
+}
+
+// withFactOf returns a copy of table, which must have entity, with one fact taken from source.
+func withFactOf(source *Golden, table analyze.FactTable, entity analyze.Entity, name string) analyze.FactTable {
+	facts := maps.Clone(table[entity])
+	facts[name] = source.Facts[entity][name]
 	table = maps.Clone(table)
-	table[analyze.WholeCluster] = facts
+	table[entity] = facts
 	return table
 }
 

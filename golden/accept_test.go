@@ -2,6 +2,7 @@ package golden
 
 import (
 	"bytes"
+	"slices"
 	"testing"
 
 	"restate-lint/analyze"
@@ -115,6 +116,44 @@ func TestAccept_OnlyResolvedNeverBeginsNewHistory(t *testing.T) {
 	d := compare(reportAfter(versions(2, 2), warning), reportAfter(versions(1, 1)))
 	d.ApplyFilter(OnlyResolved)
 	assertReport(t, d.Accept(everyKey), versions(2, 2), warning)
+}
+
+func TestAccept_ConcealedAbsenceTakesItsEffectsAlong(t *testing.T) {
+	key := func(id cluster.NodeID) string { return "nodeset-removed-node@node/" + id.String() }
+	absent := func(id cluster.NodeID) edit {
+		return func(g *Golden) {
+			g.Findings = append(g.Findings, statediff.Record{
+				Rule: "nodeset-removed-node", Fingerprint: key(id), Subject: lint.Subject{Node: &id},
+				Severity: lint.Error,
+			})
+		}
+	}
+	registered := func(g *Golden) {
+		for _, id := range []cluster.NodeID{3, 4} {
+			g.Facts.Of(analyze.NumberedEntity("node", id)).Add("storage", "read-write")
+		}
+	}
+	data := func(value statediff.HealthValue) edit {
+		return func(g *Golden) { g.Facts.Of(statediff.Health).Add(statediff.DataFact, value) }
+	}
+	safe, lost := data(statediff.DataSafe), data(statediff.DataLost)
+	for _, test := range []struct {
+		name string
+		keys []string
+		data edit
+		want edits
+	}{
+		{"all accepted", []string{key(3), key(4)}, safe, edits{safe}},
+		{"one left", []string{key(3)}, safe, edits{lost, warning, absent(4)}},
+		{"none accepted", nil, safe, edits{lost, warning, absent(3), absent(4)}},
+		{"a risk remains", []string{key(3), key(4)}, data(statediff.DataAtRisk), edits{lost}},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			d := compare(reportAfter(lost, warning, absent(3), absent(4)), reportAfter(registered, test.data))
+			d.ApplyFilter(OnlyNew)
+			assertReport(t, d.Accept(func(key string) bool { return slices.Contains(test.keys, key) }), test.want...)
+		})
+	}
 }
 
 func TestAccept_NewReportHasVersionOfLinter(t *testing.T) {
