@@ -53,6 +53,18 @@ func summarizeDataRisks(status *health.Status) string {
 	return strings.Join(reasons, "; ")
 }
 
+// DescribeDataLoss returns the first sentence of the verdict on what is lost or may be lost, or "".
+// The timeline uses it for a risk that no error explains.
+func (m model) DescribeDataLoss() string {
+	for _, c := range m.Conditions {
+		isOmitted := isAssumedAvailable(m.Status) && needsLiveState(c.Kind)
+		if dataRisks[c.Kind].loss == lossStated && c.IsInHeadline() && !isOmitted {
+			return c.Text.String()
+		}
+	}
+	return ""
+}
+
 // assessDataLoss returns what the conditions of status show about the loss of data.
 func assessDataLoss(status *health.Status) dataLoss {
 	loss := lossNotSeen

@@ -2,6 +2,7 @@ package timeline
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
@@ -14,12 +15,17 @@ type discontinuity struct {
 	statediff.Continuity
 	capture string // the name of the first capture after it
 	when    Window
-	// isFinal is true if another cluster replaced one that has no later capture.
-	isFinal bool
+	// undoes is set if the series returns to an earlier cluster. It is where that was replaced.
+	undoes *discontinuity
 }
 
-// sentences returns the discontinuity in the words of diff.
-func (d *discontinuity) sentences() string { return d.capture + ": " + strings.Join(d.Warnings(), " ") }
+// sentences returns the discontinuity in the words of diff, which cannot recognize a return.
+func (d *discontinuity) sentences() string {
+	if d.undoes != nil {
+		return d.capture + ": This is the earlier cluster again. It lacks anything that was written to the other one."
+	}
+	return d.capture + ": " + strings.Join(d.Warnings(), " ")
+}
 
 func (h *historian) addDiscontinuity(d *discontinuity) {
 	kind := kindOlderMetadata
@@ -27,7 +33,7 @@ func (h *historian) addDiscontinuity(d *discontinuity) {
 		kind = kindOtherCluster
 	}
 	h.addEvents(h.newChange(d.when, 0, kind, strings.TrimSuffix(d.sentences(), ".")))
-	if d.isFinal || d.Has(statediff.OlderInStore) {
+	if d.IsOtherCluster() || d.Has(statediff.OlderInStore) {
 		h.discontinuities = append(h.discontinuities, d)
 	}
 }
@@ -39,38 +45,49 @@ func findReplacements(list clusterList) {
 		return
 	}
 	owner := make(map[*Sample]*clusterInputs)
-	lastCaptured := make(map[*clusterInputs]Time)
 	var samples []*Sample
 	for _, c := range list {
 		for _, s := range c.samples {
 			if s.isDated() && s.stamp.Identity != (statediff.Identity{}) {
 				owner[s] = c
-				lastCaptured[c] = max(lastCaptured[c], s.taken.Earliest)
 				samples = append(samples, s)
 			}
 		}
 	}
 	slices.SortStableFunc(samples, compareSamples)
-	found := make(map[[2]*clusterInputs]*discontinuity)
+	found := make(map[[2]*clusterInputs][]*discontinuity)
 	// Full captures need no date in their names. The name of their cluster makes them a series.
 	for _, series := range lists.GroupBy(samples, func(s *Sample) string { return cmp.Or(s.pattern, s.stamp.Name) }) {
+		inOtherSeries := maps.Clone(found)
+		departures := make(map[*clusterInputs]*discontinuity)
 		for i, after := range series[1:] {
 			before := series[i]
-			old, successor := owner[before], owner[after]
 			continuity := statediff.Relate(before.stamp, after.stamp)
-			if !continuity.IsOtherCluster() || found[[2]*clusterInputs{successor, old}] != nil {
+			if !continuity.IsOtherCluster() {
 				continue
 			}
-			when := between(before.taken, after.taken)
-			next := discontinuity{continuity, after.name, when, lastCaptured[old] < after.taken.Earliest}
+			old, successor := owner[before], owner[after]
 			key := [2]*clusterInputs{old, successor}
-			if known := found[key]; known == nil {
-				found[key] = &next
-				old.replacements = append(old.replacements, &next)
-				successor.replacements = append(successor.replacements, &next)
-			} else if when.length() < known.when.length() { // another series dates it more exactly
-				known.when = when
+			when := between(before.taken, after.taken)
+			isSame := func(d *discontinuity) bool { return d.when.interval().overlaps(when.interval()) }
+			d := lists.FindFirst(inOtherSeries[key], isSame)
+			if d == nil {
+				d = &discontinuity{Continuity: continuity, capture: after.name, when: when}
+				found[key] = append(found[key], d)
+				old.replacements = append(old.replacements, d)
+				successor.replacements = append(successor.replacements, d)
+			} else if when.length() < d.when.length() { // this series dates it more exactly
+				d.when = when
+			}
+			departures[old] = d
+			if departure := departures[successor]; departure != nil {
+				d.undoes = departure
+				clear(departures)
 			}
 		}
+	}
+	byTime := func(a, b *discontinuity) int { return cmp.Compare(a.when.Latest, b.when.Latest) }
+	for _, c := range list {
+		slices.SortStableFunc(c.replacements, byTime)
 	}
 }

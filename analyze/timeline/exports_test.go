@@ -166,8 +166,10 @@ func TestTimeline_FollowsAnErrorThroughOddSeries(t *testing.T) {
 		{"other cluster", series{removed, other}, answers{removedRule: "-0 ongoing", "other-cluster": "0-1"}},
 		{"replaced after a repair", series{removed, trimmed, other, other},
 			answers{"other-cluster": "1-2", "headline": "ANOTHER CLUSTER"}},
-		{"one stray export", series{readOnly, other, readOnly},
-			answers{"other-cluster": "0-1", "headline": "No error"}},
+		{"replaced, and back", series{readOnly, other, readOnly},
+			answers{"other-cluster": "0-1, 1-2", "headline": "ANOTHER CLUSTER"}},
+		{"replaced twice", series{readOnly, other, readOnly, other},
+			answers{"other-cluster": "0-1, 1-2, 2-3", "headline": "ANOTHER CLUSTER"}},
 		{"id returns", series{removed, returned},
 			answers{removedRule: "-0 undecided", risk: "-0 undecided", "error-undecided": "0-1"}},
 		{"id returns, and trim", series{removed, returned, export(t, returned.nodes, trimmed.logs)},
@@ -179,6 +181,12 @@ func TestTimeline_FollowsAnErrorThroughOddSeries(t *testing.T) {
 			answers{features: "0-1 ongoing", "headline": "ERROR since"}},
 		{"features return", series{readOnly, lost, returned}, answers{features: "0-1 undecided"}},
 	})
+	alternating := series{readOnly, other, readOnly, other}
+	for length, hasEnd := range map[int]bool{2: false, 3: true, 4: false} {
+		if got := everyMinute(alternating[:length]...).Headline; strings.Contains(got, " until ") != hasEnd {
+			t.Errorf("%d alternating exports: got %q", length, got)
+		}
+	}
 }
 
 // N4 was disabled at 10:15:40, which raised the version by one.

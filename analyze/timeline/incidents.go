@@ -3,6 +3,7 @@ package timeline
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
@@ -114,10 +115,21 @@ func (h *historian) beginIncident(impact Impact, now *observation) {
 	h.Incidents = append(h.Incidents, incident)
 }
 
+// A lossModel is an analyze.Model that can show a loss of data which no finding reports.
+type lossModel interface {
+	// DescribeDataLoss returns a sentence on what is lost or may be lost, or "".
+	DescribeDataLoss() string
+}
+
 // titleOf returns the title of an incident that no error of the observation explains.
 func (o *observation) titleOf(impact Impact) string {
 	if impact == ImpactOutage {
 		return "A part of the cluster is unavailable"
+	}
+	if model, ok := o.Model.(lossModel); ok {
+		if loss := model.DescribeDataLoss(); loss != "" {
+			return strings.TrimSuffix(loss, ".")
+		}
 	}
 	for _, f := range o.state.Findings {
 		if f.Severity > lint.Note && o.state.IsAboutData(f.Rule) {

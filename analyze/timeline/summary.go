@@ -70,19 +70,27 @@ func (t *Timeline) capturedStories() (stories []story) {
 		stories = append(stories, story{Period: period, headline: t.Describe(period), details: details, errors: 1})
 	}
 	for _, group := range lists.GroupBy(t.discontinuities, (*discontinuity).IsOtherCluster) {
-		d := group[len(group)-1]
-		// A restore is over once it is done, but the data of a replaced cluster is no longer served.
-		label, ending := "OLDER METADATA", Resolved
-		if d.IsOtherCluster() {
-			label, ending = "ANOTHER CLUSTER", Ongoing
-		}
-		stories = append(stories, story{
-			Period:   &Period{Impact: ImpactOther, Ending: ending},
-			headline: label + " from " + t.describeWindow(d.when) + ".",
-			details:  d.sentences(),
-		})
+		stories = append(stories, t.storyOf(group[len(group)-1]))
 	}
 	return stories
+}
+
+// storyOf returns the story of a restore or a replacement. A restore is over once it is done, but the
+// data of a replaced cluster is not served until that cluster returns.
+func (t *Timeline) storyOf(d *discontinuity) story {
+	s := story{Period: &Period{Impact: ImpactOther, Ending: Resolved}, details: d.sentences()}
+	when := t.describeWindow(d.when)
+	switch {
+	case d.undoes != nil:
+		s.headline = "ANOTHER CLUSTER from " + t.describeWindow(d.undoes.when) + " until " + when + "."
+		s.details = d.undoes.sentences() + " " + s.details
+	case d.IsOtherCluster():
+		s.headline = "ANOTHER CLUSTER from " + when + "."
+		s.Ending = Ongoing
+	default:
+		s.headline = "OLDER METADATA from " + when + "."
+	}
+	return s
 }
 
 // withLogs adds logs, the story of the server logs, if they show an outage. worst is as for
@@ -221,7 +229,11 @@ func describeEnd(period *Period, errors []*ErrorPeriod) string {
 	switch {
 	case period.Ending == Ongoing:
 		open := lists.Map(telling, func(p *ErrorPeriod) string { return p.lastTitle })
-		return wording.If(errors[0].HasEnded(), "That error ended. Still open: "+listTitles(open)+".")
+		subject := "The risk"
+		if period.Impact == ImpactOutage {
+			subject = "The outage"
+		}
+		return wording.If(errors[0].HasEnded(), subject+" continues, now with: "+listTitles(open)+".")
 	case last.Resolution == "":
 		return ""
 	case last != errors[0]:
