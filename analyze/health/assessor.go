@@ -26,6 +26,8 @@ type assessor struct {
 	budget     sim.Budget // for all simulated failures
 	copies     *logCopies
 	backingOff []cluster.LogID // see backoffLogs
+	// networkGroups is Status.Components without those that consist of rejected nodes.
+	networkGroups [][]cluster.NodeID
 	// isEvenSplit is true if there is a network partition, and no evidence singles out one
 	// component as the cluster from which the others are isolated.
 	isEvenSplit         bool
@@ -401,7 +403,7 @@ func (a *assessor) causeOfRejectedWrites(id cluster.NodeID) Kind {
 // causeOfIsolation returns the most specific reason why peers cannot work with a node, or "" if
 // they can.
 func (a *assessor) causeOfIsolation(node *sim.Node) Kind {
-	switch components := a.status.Components; {
+	switch components := a.networkGroups; {
 	case a.evidence.IsVoter(node.ID) && a.capture.Observations.IsUnprovisioned(node.ID):
 		return FaultUnprovisioned
 	case node.GenerationReused:
@@ -418,7 +420,7 @@ func (a *assessor) causeOfIsolation(node *sim.Node) Kind {
 			return FaultUnreachable
 		}
 		return FaultPartitioned
-	case len(a.status.UnreachablePeers(node.ID)) > 0:
+	case !lists.All(a.status.UnreachablePeers(node.ID), a.isRejected):
 		return FaultUnreachable
 	}
 	return ""

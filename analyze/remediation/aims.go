@@ -33,6 +33,7 @@ var aims = []aim{
 	}},
 	{title: "If the trim keeps failing, accept the reference to {}", standsApart: true,
 		kinds: []actions.Kind{actions.AcceptReference}},
+	{title: "Find out what keeps {} down", standsApart: true, kinds: []actions.Kind{actions.IdentifyVolume}},
 	{title: "Get the missing evidence", standsApart: true, kinds: []actions.Kind{
 		actions.CaptureSeparately, actions.RecaptureNodes, actions.CollectDataDirs, actions.RepeatRequest,
 		actions.CheckFullCapture, actions.CaptureOnNode, actions.ReadCaptureError,

@@ -2,11 +2,6 @@ package remediation
 
 import "restate-lint/analyze/remediation/actions"
 
-// retainedVolumeTest tells a node on the volume of a removed node from a new node that was merely
-// stopped. See onRetainedVolumes.
-const retainedVolumeTest = "Check whether {nodes} {exits|exit} on the volume of a removed node: " +
-	`the server log then says "created by another node". `
-
 // nodeRepairActions protect the partitions for a restart, repair running nodes, and deal with nodes
 // that do not start.
 var nodeRepairActions = []definition{
@@ -114,25 +109,25 @@ var nodeRepairActions = []definition{
 	// Restate 1.7.12: after a removal, the next id exits in the same way.
 	{
 		kind: actions.ReplaceRetainedVolume, phase: phaseRepairNodes,
-		do: retainedVolumeTest + "If so, set the volume aside, and start the node with an empty volume. " +
-			"If not, start the node with the volume that it has.",
+		do: "Set the {volume|volumes} of {nodes} aside, and start {it|each} with an empty volume. " +
+			"{It has|They have} no log records.",
 		warning:        "Keep the old volume while a nodeset references the removed node.",
 		verifiesAtPeer: true,
 
 		vary:     quoteExitErrors,
-		requires: requires(votesAreRemoved),
+		requires: requires(volumesAreIdentified, votesAreRemoved),
 		effect:   restoresNodes,
 		then:     rejoinActions,
 	},
 	// ReleaseNodeName removes the new ids Args.Nodes: see oldNamesAreFree.
 	{
 		kind: actions.ReleaseNodeName, phase: phaseRepairNodes,
-		do: retainedVolumeTest + "Only if so, keep {nodes} stopped, and remove {this id|these ids}: " +
+		do: "Keep {nodes} stopped, and remove {this id|these ids}: " +
 			"{it has|they have} no log records, and {holds|hold} a name that the removed node needs.",
 		command: "restatectl nodes remove --nodes {ids}",
 		warning: "Keep the {volume|volumes}: the next steps need {it|them}.",
 
-		requires: requires(metadataIsWritable, votesAreRemoved),
+		requires: requires(volumesAreIdentified, metadataIsWritable, votesAreRemoved),
 		effect:   confirms,
 	},
 	// RejoinMetadataStore applies to Args.Nodes, a single member of the metadata store that is on

@@ -499,6 +499,19 @@ func (m *model) unsteadyLogServers(except []cluster.NodeID) []cluster.NodeID {
 	return lists.Filter(ids, func(id cluster.NodeID) bool { return !m.hasTakenID(id) })
 }
 
+// volumesAreIdentified requires that a captured server log, or else the operator, has confirmed that
+// Args.Nodes exit on the volumes of removed nodes. The metadata only suggests it.
+var volumesAreIdentified = &precondition{
+	holds: func(model *model, args message.Args) sim.Tristate {
+		isLogged := func(id cluster.NodeID) bool { return model.snapshot().ExitError(id) != nil }
+		return yesIf(lists.All(args.Nodes, isLogged) || model.hasDone(actions.IdentifyVolume))
+	},
+	establish: func(_ *model, args message.Args) actions.List {
+		return actions.IdentifyVolume.UnlessEmpty(message.Nodes(args.Nodes...))
+	},
+	obstacle: says("The capture does not show why {nodes} {is|are} down."),
+}
+
 // votesAreRemoved requires that Args.Nodes are not members of the metadata store. A member that
 // starts with an empty disk stays on standby, and still counts towards the quorum.
 var votesAreRemoved = &precondition{

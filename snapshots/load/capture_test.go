@@ -69,7 +69,7 @@ var (
 func TestRead_SingleFileErrorOmitsFileName(t *testing.T) {
 	for name, test := range map[string]struct{ text, want string }{
 		"package.json":      {`{"name":"x"}`, "not a Restate metadata document: it has no field such as \"nodes\" or \"logs\""},
-		"nodes_config.json": {`null`, "null: the key does not exist in the metadata store"},
+		"nodes_config.json": {`null`, "null: either the key was mistyped, or it does not exist in the metadata store"},
 		"binary":            {"\x7fELF\x00\x00\n{\x00\x01\x02", "not Restate metadata, restatectl output or a server configuration"},
 		"brace.json":        {"{7:8}", "not JSON"},
 		"cut":               {`{"version":`, "truncated in the middle of a value"},

@@ -37,6 +37,7 @@
 # The removed sequencers N2:2 and N3:2 are back at generation 1. Restarting them lost 26 writes.
 - run: check restart-reaches-the-old-sequencer.tar.gz
   exit: [1]
+  never: ['unreachable\s+from']
   json:
     'captures.0.plan.#(stage=="repair")#.action': *preserving
     'captures.0.health.conditions.#(kind=="start-unsafe").cause': generation-set-back

@@ -297,7 +297,7 @@
   exit: [1]
   never: ['last copy']
   json:
-    'captures.0.plan.#(stage=="repair")#|#.action': [remove-metadata-member, replace-retained-volume, join-metadata-store, trim-logs]
+    'captures.0.plan.#(stage=="repair")#|#.action': [identify-volume, remove-metadata-member, replace-retained-volume, join-metadata-store, trim-logs]
 
 # N2 was starting, and came up once the metadata store had a quorum.
 - run: check stand-in-for-a-starting-node.tar.gz
