@@ -87,7 +87,7 @@ func TestAssess_MetadataServerReportsStandby(t *testing.T) {
  N3    Standby  v0       -       []          0        0          0     0           0           0 B
 `
 	c := health.Assess(networkSample(t, "cut-one-node-1-whole", func(files fstest.MapFS) {
-		files["restatectl/metadata-servers.txt"] = &fstest.MapFile{Data: []byte(servers)}
+		files["servers.txt"] = &fstest.MapFile{Data: []byte(servers)}
 	}))
 	if len(c.Impaired) != 1 || !slices.Equal(c.ImpairmentsOf(3), []health.Kind{health.FaultMetadataStandby}) || c.FaultTolerance == health.ToleratesAnyNode {
 		t.Errorf("impaired nodes are %v: %s", c.Impaired, facts.ConditionTexts(c))
@@ -209,7 +209,7 @@ func TestSteps_NoRejoinWithMajorityOnStandby(t *testing.T) {
  N3    Standby  v0       -       []          0        0          0     0           0           0 B
 `
 	c := health.Assess(networkSample(t, "cut-one-node-1-whole", func(files fstest.MapFS) {
-		files["restatectl/metadata-servers.txt"] = &fstest.MapFile{Data: []byte(servers)}
+		files["servers.txt"] = &fstest.MapFile{Data: []byte(servers)}
 	}))
 	if len(c.Impaired) != 2 || slices.ContainsFunc(remediation.Steps(c), func(step actions.Step) bool {
 		return step.Action == actions.RejoinMetadataStore

@@ -58,7 +58,7 @@ func TestAssess_UsesMembersReportedByMetadataStore(t *testing.T) {
  N1    Member  v5       N1      [N1,N2,N3,N4] 83       83         3     83          0           0 B
 `
 	s := networkSample(t, "removed-metadata-member-1-all-run", func(files fstest.MapFS) {
-		files["restatectl/metadata-servers.txt"] = &fstest.MapFile{Data: []byte(servers)}
+		files["servers.txt"] = &fstest.MapFile{Data: []byte(servers)}
 	})
 	if now := health.Assess(s).Metadata; now.State != health.NoRedundancy || now.Members != 4 || now.Quorum != 3 {
 		t.Errorf("the metadata store is %+v", now)
