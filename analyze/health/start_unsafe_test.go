@@ -9,6 +9,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/testing/given"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/stores"
@@ -67,6 +68,25 @@ func (s openSegment) capture(t *testing.T) *evidence.Capture {
 		capture.Stores = append(capture.Stores, &stores.Store{Kind: stores.MetadataServer})
 	}
 	return capture
+}
+
+// N3, a member and the sequencer of the open segment, is disabled. A member that runs can miss the
+// seal just like one that is down.
+func TestAssess_ImpairedMemberMakesStartUnsafe(t *testing.T) {
+	for _, row := range []struct {
+		name string
+		fact given.Fact
+		want bool
+	}{
+		{"the other members work", nil, false},
+		{"a member runs without its log server", given.LacksRole("log-server", 2), true},
+		{"a bystander runs without its log server", given.LacksRole("log-server", 4), false},
+	} {
+		capture := given.Cluster(t, given.Storage("disabled", 3), given.Down(3), given.Sequencer(3), row.fact)
+		if got := health.Assess(capture).Has(health.StartUnsafe); got != row.want {
+			t.Errorf("%s: got %t", row.name, got)
+		}
+	}
 }
 
 // In each group, a start is safe in the state base, and each row changes one fact of that state.

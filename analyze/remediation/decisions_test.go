@@ -50,6 +50,28 @@ func TestIfTrimFails_Decisions(t *testing.T) {
 	}
 }
 
+// A start is unsafe because of one log. Log 0 ends at LSN 900.
+func TestPreserveCluster_Decisions(t *testing.T) {
+	withSnapshot := actionKinds{actions.CreateMissingSnapshots, actions.PreserveCluster}
+	withoutSnapshot := actionKinds{actions.PreserveCluster}
+	for _, row := range []struct {
+		name string
+		fact given.Fact
+		log  cluster.LogID
+		want actionKinds
+	}{
+		{"no snapshot", nil, 0, withSnapshot},
+		{"a snapshot lacks the last record", given.Snapshot(899), 0, withSnapshot},
+		{"a snapshot has all records", given.Snapshot(900), 0, withoutSnapshot},
+		{"a replica is ahead of the log", given.FollowerAheadOfLog, 0, withoutSnapshot},
+		{"another log is affected", nil, 1, withoutSnapshot},
+	} {
+		status := health.Assess(given.Cluster(t, row.fact))
+		fault := &health.Condition{Kind: health.StartUnsafe, Logs: []cluster.LogID{row.log}}
+		checkKinds(t, row.name, newTriage(status).preserveCluster(fault), row.want)
+	}
+}
+
 // Any log may select the stand-in for a new segment, so all logs must leave it before its removal.
 func TestStandInProcedure_KeepsTheMeasuredOrder(t *testing.T) {
 	list := standInProcedure(modelOf(t, nil, nil), message.Nodes(5))

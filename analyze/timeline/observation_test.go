@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
@@ -80,6 +81,24 @@ func TestFollowIncident_EndsOnlyOnEvidence(t *testing.T) {
 			if got := h.Incidents[0]; got.Ending != want || got.RecordsLost != isLost || len(h.Incidents) > 1 {
 				t.Errorf("%s: got %+v, want it %s", test.name, got.Period, want)
 			}
+		}
+	}
+}
+
+// The chain of log 0 starts with segment 5.
+func TestHasTrimmed(t *testing.T) {
+	now := exported("", "")
+	now.state.Chains = map[cluster.LogID]*snapshots.Log{0: {Segments: []snapshots.Segment{{Index: 5}}}}
+	for name, test := range map[string]struct {
+		segments lint.Range
+		want     bool
+	}{
+		"all precede the chain":     {lint.Range{First: 3, Last: 4}, true},
+		"the last starts the chain": {lint.Range{First: 3, Last: 5}, false},
+		"the log was not captured":  {lint.Range{Log: 1, First: 3, Last: 4}, false},
+	} {
+		if got := now.hasTrimmed(lint.NewSet(lint.SegmentUnit, test.segments)); got != test.want {
+			t.Errorf("%s: got %t", name, got)
 		}
 	}
 }

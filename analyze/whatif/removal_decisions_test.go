@@ -60,6 +60,7 @@ func TestRemoval_Decisions(t *testing.T) {
 	noSnapshot := given.All(given.TrimPoint(100), given.NoRepository)
 	pinned := given.Epoch(func(e *snapshots.Epoch) { e.Affinity = &snapshots.Affinity{Node: 5} })
 	replica := given.Epoch(func(e *snapshots.Epoch) { e.Current.ReplicaSet = []cluster.NodeID{1, 2, 5} })
+	firstSequencer := given.Capture(func(c *evidence.Capture) { c.Logs.Get(0).Head().Sequencer.ID = 5 })
 	fewWorkers, fewServers := given.Worker("draining", 2, 3, 4), given.Storage("read-only", 2, 3, 4)
 	for _, row := range []struct {
 		name     string
@@ -88,6 +89,7 @@ func TestRemoval_Decisions(t *testing.T) {
 		{"in a trimmed nodeset", given.All(given.SealedOn(1, 2, 5), trimmedSafely), blocked,
 			blockerKinds{BlockedByTrimmedNodeset}},
 		{"sequencer", given.Sequencer(5), blocked, blockerKinds{BlockedBySequencer}},
+		{"sequencer of a sealed segment", given.All(given.SealedOn(1, 2, 3), firstSequencer), safe, nil},
 		{"local segment", given.All(given.SealedOn(1, 2), given.LocalSegment), blocked,
 			blockerKinds{BlockedByLocalLoglet}},
 		{"local provider", defaultProvider(snapshots.Local), blocked, blockerKinds{BlockedByDefaultProvider}},
