@@ -354,24 +354,21 @@ func (f *File) EnabledRules(profile *analyze.Profile) []*lint.Rule {
 	})
 }
 
-// FileName is the name of the configuration file that Find searches for.
+// FileName is the name of the configuration file that a Resolver searches for.
 const FileName = ".restate-lint.yaml"
 
-// misspelledFileName is a common misspelling of FileName, which Find reports as an error.
+// misspelledFileName is a common misspelling of FileName, which is reported as an error.
 const misspelledFileName = ".restate-lint.yml"
 
-// Find searches dir and its ancestors for FileName, and returns the absolute path of the nearest
+// nearestFiles has the results of find by directory. The captures of a series share their ancestors.
+type nearestFiles map[string]string
+
+// find searches dir and its ancestors for FileName, and returns the absolute path of the nearest
 // one, or "" if there is none.
 //
 // So that no configuration is silently ignored, it returns an error for a file named
 // .restate-lint.yml and for a FileName that is not a regular file. That includes symlinks, which
 // could point outside an untrusted capture.
-func Find(dir string) (string, error) { return make(nearestFiles).find(dir) }
-
-// nearestFiles has the results of Find by directory. The captures of a series share their ancestors.
-type nearestFiles map[string]string
-
-// find is Find, and remembers the result.
 func (known nearestFiles) find(dir string) (string, error) {
 	if file, ok := known[dir]; ok {
 		return file, nil
@@ -390,7 +387,7 @@ func (known nearestFiles) find(dir string) (string, error) {
 	return file, err
 }
 
-// findIn is Find without the ancestors of dir.
+// findIn is find without the ancestors of dir.
 func findIn(dir string) (string, error) {
 	file := filepath.Join(dir, FileName)
 	info, err := os.Lstat(file)

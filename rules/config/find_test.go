@@ -33,21 +33,27 @@ func makeTree(t *testing.T, names ...string) string {
 	return root
 }
 
-func TestFind_SearchesParentDirectories(t *testing.T) {
+// resolveIn returns the path of the configuration file for a capture in dir.
+func resolveIn(dir string) (string, error) {
+	resolution, err := new(config.Resolver).Resolve(filepath.Join(dir, "capture.tar"))
+	return resolution.Path, err
+}
+
+func TestResolver_SearchesParentDirectories(t *testing.T) {
 	root := makeTree(t, "a/.restate-lint.yaml", "a/b/c/metadata/", "a/b/d/.restate-lint.yaml", "a/.hidden/x")
 	for dir, want := range map[string]string{"a/b/c/metadata": "a", "a/b/d": "a/b/d", "a": "a", "a/.hidden": "a"} {
-		got, err := config.Find(filepath.Join(root, filepath.FromSlash(dir)))
+		got, err := resolveIn(filepath.Join(root, filepath.FromSlash(dir)))
 		if err != nil || got != filepath.Join(root, filepath.FromSlash(want), ".restate-lint.yaml") {
 			t.Errorf("%s: got %q, %v", dir, got, err)
 		}
 	}
-	if got, err := config.Find(root); got != "" || err != nil {
+	if got, err := resolveIn(root); got != "" || err != nil {
 		t.Errorf("got %q, %v where there is none", got, err)
 	}
 }
 
-// Find must report a misspelled name, a directory or a symlink instead of silently ignoring it.
-func TestFind_RejectsLookalikes(t *testing.T) {
+// The search must report a misspelled name, a directory or a symlink instead of silently ignoring it.
+func TestResolver_RejectsLookalikes(t *testing.T) {
 	root := makeTree(t, "yml/.restate-lint.yml", "folder/.restate-lint.yaml/", "link/x", "elsewhere")
 	if err := os.Symlink(filepath.Join(root, "elsewhere"), filepath.Join(root, "link", ".restate-lint.yaml")); err != nil {
 		t.Skip(err)
@@ -57,19 +63,19 @@ func TestFind_RejectsLookalikes(t *testing.T) {
 		"folder": "is not a regular file",
 		"link":   "is a symbolic link",
 	} {
-		if got, err := config.Find(filepath.Join(root, dir)); err == nil || !strings.Contains(err.Error(), want) {
+		if got, err := resolveIn(filepath.Join(root, dir)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %q, %v", dir, got, err)
 		}
 	}
 }
 
 // A directory that cannot be searched may hold a configuration file that overrides its parent's.
-func TestFind_StopsAtUnsearchableDirectory(t *testing.T) {
+func TestResolver_StopsAtUnsearchableDirectory(t *testing.T) {
 	root := makeTree(t, ".restate-lint.yaml")
 	if err := os.Symlink("loop", filepath.Join(root, "loop")); err != nil {
 		t.Skip(err)
 	}
-	if got, err := config.Find(filepath.Join(root, "loop")); got != "" || err == nil {
+	if got, err := resolveIn(filepath.Join(root, "loop")); got != "" || err == nil {
 		t.Errorf("got %q, %v", got, err)
 	}
 }

@@ -36,8 +36,9 @@ type Resolution struct {
 
 // Resolve returns the configuration of the capture at capturePath, which is empty for a capture
 // that is not on disk. The search finds the nearest file in or above the capture's directory, or
-// else in or above the working directory. The errors are those of Find and Read. After an error of
-// Read, the result has only Path and Origin.
+// else in or above the working directory. It fails on a file named .restate-lint.yml, on a
+// FileName that is not a regular file, and with the errors of Read. After an error of Read,
+// the result has only Path and Origin.
 func (r *Resolver) Resolve(capturePath string) (Resolution, error) {
 	path, origin, err := r.selectFile(capturePath)
 	if err != nil {
