@@ -189,7 +189,7 @@ func TestEvaluate_NoGoWithoutWorkingReplicasAndEvidence(t *testing.T) {
 		}, VerdictNoGo},
 		"failed query": {func(files map[string]string) {
 			delete(files, processors)
-			files["capture.json"] = `{"captured_at":"2026-12-26T07:55:11Z","restatectl_version":"restatectl 1.7.12","asked":[
+			files["capture.json"] = `{"captured_at":"2026-12-26T07:55:11Z","asked":[
 {"command":"restatectl sql --json SELECT * FROM partition_state","seconds":3,"exit":1,"error":"Error: timed out"}]}`
 		}, VerdictUnknown},
 		"replica without a row": {func(files map[string]string) {
