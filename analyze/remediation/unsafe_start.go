@@ -122,10 +122,11 @@ const (
 		"without {nodes}, that can lose acknowledged writes."
 )
 
-// blindStartKinds start servers about which the capture may show nothing.
+// blindStartKinds start servers about which the capture may show nothing, or restart a returned id,
+// which may then reach the generation of an old sequencer.
 var blindStartKinds = []actions.Kind{
 	actions.StartAllServers, actions.KillHungServer, actions.StartPossiblePeers, actions.ConfigurePeerAddresses,
-	actions.JoinCluster, actions.StartOtherMembers, actions.RestoreMemberAddresses,
+	actions.JoinCluster, actions.StartOtherMembers, actions.RestoreMemberAddresses, actions.RenewGeneration,
 }
 
 // isFirstBlindStart reports whether a step of kind would be the first to start a server, in a plan

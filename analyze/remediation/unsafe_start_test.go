@@ -1,0 +1,28 @@
+package remediation
+
+import (
+	"testing"
+
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/testing/given"
+)
+
+func TestIsFirstBlindStart_Decisions(t *testing.T) {
+	noLogs := given.Without(given.LogsFile)
+	for name, row := range map[string]struct {
+		fact given.Fact
+		edit change
+		kind actions.Kind
+		want bool
+	}{
+		"start":                    {noLogs, nil, actions.StartNodes, true},
+		"restart of a returned id": {noLogs, nil, actions.RenewGeneration, true},
+		"no start":                 {noLogs, nil, actions.ProbeNodes, false},
+		"second start":             {noLogs, afterStep(actions.StartNodes, 2), actions.RenewGeneration, false},
+		"nodesets captured":        {given.All(), nil, actions.RenewGeneration, false},
+	} {
+		if got := modelOf(t, row.fact, row.edit).isFirstBlindStart(row.kind); got != row.want {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}
