@@ -87,6 +87,15 @@ func (r *Reader) Identify(source *text.Source, head []byte, named bool) (class F
 	return UnrelatedFile, nil
 }
 
+// HasTable reports whether head, the start of a file, has a table that restatectl printed, a
+// progress sample or ingress reads. Unlike with Identify, the name of the file has no effect.
+func HasTable(head []byte) bool {
+	r := NewReader("")
+	r.ReadFile(text.FromBytes("output", head), "", true)
+	hasPastedTable := r.capture.Pasted != nil || len(r.capture.Observations) > 0
+	return hasPastedTable || r.live.progress.rowCount > 0 || r.live.hasIngressReads
+}
+
 // uniqueKeys identifies the documents of c that a capture can contain only once. All of them come
 // from one file, which has the given base name.
 func (c *Capture) uniqueKeys(name string) (keys []string) {

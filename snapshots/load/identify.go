@@ -35,7 +35,7 @@ func identifyText(source *text.Source, head []byte, isNamed bool) (fileRole, []s
 }
 
 // IsEvidence reports whether the file at path is an archive, or has content that belongs in a
-// capture: a document, a SQL table, a store, a server configuration or a server log. It is false
+// capture: a document, a table, a store, a server configuration or a server log. It is false
 // for a report, and for a path that is missing or is not a regular file.
 func IsEvidence(path string) bool {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() == 0 {
@@ -50,11 +50,13 @@ func IsEvidence(path string) bool {
 	if isArchive {
 		return true
 	}
-	if reportPattern().Match(text.NewSource(loc.fsys, loc.dir).Head(documents.SniffSize)) {
+	head := text.NewSource(loc.fsys, loc.dir).Head(documents.SniffSize)
+	if len(head) == 0 || reportPattern().Match(head) {
 		return false
 	}
 	class := f.classify(loc.fsys, loc.dir, false)
-	return class.role.definesCapture() || len(class.keys) > 0 || class.role == roleConfig || class.role == roleLog
+	return class.role.definesCapture() || len(class.keys) > 0 || class.role == roleConfig || class.role == roleLog ||
+		evidence.HasTable(head)
 }
 
 // reportPattern matches how the reports in JSON and NDJSON begin. They have keys such as "nodes",

@@ -35,6 +35,7 @@ var signatures = []struct {
 	columns []string
 }{
 	{Status, []string{"NODE-ID", "UPTIME"}},
+	{"", []string{"NODE", "CLASS"}}, // printed by `restate-lint describe`
 	{NodesList, []string{"NODE", "GEN", "NAME"}},
 	{NodesList, []string{"NODE", "UPTIME"}},
 	{LogServers, []string{"NODE", "GEN", "STORAGE-STATE"}},
