@@ -134,6 +134,9 @@ func whyUnreadable(s *snapshots.Snapshot) string {
 			return d.Key() + " was captured more than once, with different content"
 		}
 	}
+	if s.Origin.HasStatusConflict {
+		return "the status of the nodes was captured more than once, with different content"
+	}
 	if s.Nodes != nil && s.Nodes.HasDuplicateIDs {
 		return "nodes_config has several entries for one node id"
 	}

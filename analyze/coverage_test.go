@@ -97,6 +97,7 @@ func TestWhyUnchecked_ClassifiesDefectsOfBothDocuments(t *testing.T) {
 		},
 		outcome.Unreadable: {
 			"damaged file":  withGap(documents.Gap{Damaged: true}),
+			"second status": withOrigin(snapshots.Origin{HasStatusConflict: true}),
 			"duplicate id":  func(s *snapshots.Snapshot) { s.Nodes.HasDuplicateIDs = true },
 			"duplicate key": func(s *snapshots.Snapshot) { s.Anomalies = duplicateKey(documents.NodesConfig) },
 			"empty chain":   func(s *snapshots.Snapshot) { s.Logs.Get(0).Segments = nil },

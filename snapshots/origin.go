@@ -45,6 +45,9 @@ type Origin struct {
 	NoNodeResponded bool
 	// ShowsNodesDown is set if some node was seen as offline or dead, and never as running.
 	ShowsNodesDown bool
+	// HasStatusConflict is set if two outputs of one command, such as `restatectl status`, cannot be
+	// from the same moment.
+	HasStatusConflict bool
 }
 
 // ExpectsMetadata reports whether a missing document is a gap. It is not if the capture describes

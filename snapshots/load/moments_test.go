@@ -87,7 +87,7 @@ func TestRead_UsesOneStatus(t *testing.T) {
 	} {
 		capture := readTexts(test.files)
 		conflicts, down := len(capture.StatusConflicts), len(capture.ReportedDown())
-		if conflicts != test.conflicts || down != test.down {
+		if conflicts != test.conflicts || down != test.down || capture.Origin.HasStatusConflict != (conflicts > 0) {
 			t.Errorf("%s: %d conflicts, and %d nodes are down", test.name, conflicts, down)
 		}
 	}

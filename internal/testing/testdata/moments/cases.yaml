@@ -6,9 +6,11 @@
 
 # The output of `restatectl status` before and after N3 was stopped. The network had no fault.
 - run: check two-status-files.tar.gz
-  exit: [0]
+  exit: [3]
   says: [node-dead, capture-damaged, 'status-now\.txt']
   never: [node-flaky]
+- run: whatif --without N3 two-status-files.tar.gz
+  exit: [3]
 - run: check two-status-files.tar.gz/status-before.txt two-status-files.tar.gz/status-now.txt
   exit: [2]
 
