@@ -15,8 +15,9 @@ import (
 // limits a series of such questions.
 func (r *Result) MayStop(budget *sim.Budget, ids ...cluster.NodeID) health.Decision {
 	isUnchecked := !r.InputOutcome().IsComplete() || r.IsPartialExport()
+	isAbsent := r.Health.IsAssessed() && slices.ContainsFunc(ids, r.Health.IsAbsent)
 	return r.Health.Decide(r.Health.LossWithout(budget, ids...),
-		health.Objections{IsForbidden: r.forbidsRestart(ids...), IsUnchecked: isUnchecked})
+		health.Objections{IsForbidden: r.forbidsRestart(ids...), IsUnchecked: isUnchecked, IsAbsent: isAbsent})
 }
 
 // forbidsRestart reports whether a finding, or a step of the plan, forbids the restart of one of

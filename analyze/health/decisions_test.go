@@ -50,6 +50,7 @@ func TestDecide_Decisions(t *testing.T) {
 	}{
 		{"healthy", func(*question) {}, Yes, ""},
 		{"node down", has(NodesDown), Yes, ""},
+		{"node absent", func(q *question) { q.Objections.IsAbsent = true }, Undecided, AbsentNode},
 		{"store defective", defective, No, StoreDefect},
 		{"outage", has(PartitionsUnavailable), No, CurrentOutage},
 		{"start unsafe", has(StartUnsafe), No, UnsafeStart},

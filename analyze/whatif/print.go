@@ -133,6 +133,10 @@ func restartAdvice(result *WhatIf) string {
 		return "do not stop " + nodes + " while data is at risk."
 	case health.RestartForbidden:
 		return "do not stop " + nodes + " before the cluster is repaired."
+	case health.AbsentNode:
+		absent := lists.Filter(result.AssumedDown, result.Before.IsAbsent)
+		return wording.JoinAnd(absent) + wording.Plural(len(absent), " is", " are") +
+			" not registered in the cluster. The server that you mean may have a new id: select it by its name."
 	case health.PredictedOutage, health.TooLittleRedundancy:
 		return "stopping " + together + " would cause an outage of " + result.Loss.Describe() + "." +
 			wording.If(result.Obstacle == health.TooLittleRedundancy,
@@ -338,9 +342,18 @@ func metadataStateAfter(before *health.Status, loss sim.Loss) health.State {
 func PrintableReplication(r *ReplicationReport) page.Answer {
 	return page.NewAnswer(r, func(p *page.Page, r *ReplicationReport) {
 		if r.Obstacle == health.UnsafeStart {
-			diagnosis.AddGateAnswer(p, health.No, "do not change the replication now. "+
-				"That seals the logs, which can lose acknowledged writes in the present state of the cluster.")
+			when := "now"
+			if len(r.AssumedDown) > 0 {
+				when = "without " + wording.JoinAnd(r.AssumedDown)
+			}
+			diagnosis.AddGateAnswer(p, health.No, "do not change the replication "+when+". "+
+				"That seals the logs, which can lose acknowledged writes in this state of the cluster.")
 			p.AddLine(report.PlanPointer)
+			p.AddBlankLine()
+		}
+		if len(r.ExcludedMembers) > 0 {
+			p.AddLine("Check that all nodes are up before you change the replication: if one is down, sealing ",
+				"the logs without ", wording.JoinAnd(r.ExcludedMembers), " can lose acknowledged writes.")
 			p.AddBlankLine()
 		}
 		addSelection(p, &logSelectionLabels, r, &r.Logs)

@@ -25,6 +25,9 @@ type ReplicationReport struct {
 	// Obstacle is health.UnsafeStart if the replication must not be changed now, even if the nodes
 	// can satisfy it. Otherwise it is empty.
 	Obstacle health.Obstacle `json:"obstacle,omitempty"`
+	// ExcludedMembers are the absent and disabled nodeset members, if the capture does not show which
+	// nodes are up. Without them, the change may be unsafe while another node is down.
+	ExcludedMembers []cluster.NodeID `json:"excluded_members,omitempty"`
 	// Partitions is nil if no worker is registered.
 	Partitions *NodeSelection          `json:"partitions"`
 	Undecided  []analyze.UndecidedPart `json:"undecided"`
@@ -108,18 +111,22 @@ func NewReplicationReport(
 		undecided.Add("partitions", "no node has the worker role")
 	}
 	var obstacle health.Obstacle
-	if health.Assess(capture).Has(health.StartUnsafe) {
+	var excluded []cluster.NodeID
+	if status := health.Assess(capture, down...); status.Has(health.StartUnsafe) {
 		obstacle = health.UnsafeStart
+	} else if status.Basis == health.MetadataOnly {
+		excluded = status.ExcludedMembers()
 	}
 	return &ReplicationReport{
-		Header:      analyze.NewHeader(version, capture.Snapshot),
-		AssumedDown: analyze.OrEmpty(down),
-		Replication: replication.String(),
-		Logs:        selectNodeset(capture, replication, down),
-		Obstacle:    obstacle,
-		Partitions:  partitions,
-		Undecided:   undecided,
-		Gaps:        analyze.ListGaps(capture.Snapshot),
+		Header:          analyze.NewHeader(version, capture.Snapshot),
+		AssumedDown:     analyze.OrEmpty(down),
+		Replication:     replication.String(),
+		Logs:            selectNodeset(capture, replication, down),
+		Obstacle:        obstacle,
+		ExcludedMembers: excluded,
+		Partitions:      partitions,
+		Undecided:       undecided,
+		Gaps:            analyze.ListGaps(capture.Snapshot),
 	}, nil
 }
 
