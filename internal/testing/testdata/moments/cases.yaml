@@ -19,7 +19,7 @@
   edit:
     - {files: partitions.json, replace: '(?s).+', with: '{}'}
     - {files: nodes.json, replace: '("name": "restate-[01]",\s*"roles": \[[^\]]*)"worker",', with: '$1'}
-  exit: [1]
+  exit: [3]
   says: [OUTAGE, no node with the worker role]
 
 # The capture of an outage was appended to that of a working cluster.
