@@ -352,7 +352,7 @@ var fMajorityDescriptions = map[cluster.FMajority]string{
 
 var tailDescriptions = map[TailOutlook]string{
 	TailFound:          "can be found",
-	TailNeedsSequencer: "is sure to be found only while the sequencer runs: the members are no write quorum",
+	TailNeedsSequencer: "is sure to be found only while the sequencer runs: the members do not form a write quorum",
 	TailUnknown: "may not be found: " +
 		"without the sequencer, that can take a write quorum as well as an f-majority",
 	TailNotFound: "cannot be found",

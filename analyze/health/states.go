@@ -230,7 +230,7 @@ var (
 		Name:   "scheduler-not-captured",
 		Source: "A leader with a disabled scheduler applies records too.",
 		Doubt: "The leader applies records, but the query of its settings failed. With " +
-			evidence.SettingDisableScheduler + ", it would run no invocations.",
+			evidence.SettingDisableScheduler + ", it would not run any invocations.",
 	}
 )
 

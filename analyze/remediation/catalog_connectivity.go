@@ -112,7 +112,7 @@ var connectivityActions = []definition{
 			"Start a node again only with its own data directory. " +
 			"Then ask Restate's developers whether foreign records have reached the logs: " +
 			"no tested repair is known for that.",
-		warning: "Keep all disks and snapshots. Create no snapshot and trim no log: " +
+		warning: "Keep all disks and snapshots. Do not create a snapshot or trim a log: " +
 			"either would make foreign data permanent.",
 
 		requires:    requires(livenessIsKnown),
@@ -127,7 +127,7 @@ var connectivityActions = []definition{
 		do: "Export the log metadata again, and compare it with this capture. If the sequencer is the same, find out " +
 			"whether the metadata was edited or restored, and ask Restate's developers: no tested repair is known.",
 		command: "restatectl metadata get --key bifrost_config",
-		warning: "Keep {nodes} running: stopping them can cause an outage. Trim no log until the cause is known.",
+		warning: "Keep {nodes} running: stopping them can cause an outage. Do not trim any log until the cause is known.",
 
 		isExclusive: true,
 	},
@@ -268,7 +268,7 @@ var connectivityActions = []definition{
 	// StopRequests keeps client requests away from Args.Nodes, which their peers cannot reach.
 	{
 		kind: actions.StopRequests, phase: phaseMitigate, isPassive: true,
-		do: "Until connectivity is restored, send no client requests to {nodes}: the requests would hang.",
+		do: "Until connectivity is restored, do not send client requests to {nodes}: the requests would hang.",
 	},
 	// RedirectRequests routes client requests around a broken link. Args.OtherNodes are the two
 	// ends of the link, and Args.Nodes are the unaffected nodes with an ingress, if any.

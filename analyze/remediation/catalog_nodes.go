@@ -137,7 +137,7 @@ var nodeRepairActions = []definition{
 		do: "Remove the stale metadata membership of {nodes}, " +
 			"which then {rejoins|rejoin} as {a voter|voters}.",
 		command:      "restatectl metadata-server remove-node {ids}",
-		warning:      "Remove no other member: the metadata store could lose its quorum.",
+		warning:      "Do not remove any other member: the metadata store could lose its quorum.",
 		verification: "`restatectl status` shows {nodes} as Member.",
 
 		requires:   requires(hasDrainCommands, metadataIsWritable),

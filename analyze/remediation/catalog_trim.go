@@ -41,7 +41,7 @@ var trimActions = []definition{
 		reason:       "A stand-in is a temporary, empty log server that confirms the trim under the absent id.",
 		command:      "restatectl snapshots create",
 		verification: "In `restatectl partitions list`, each leader's archived LSN reaches the end of those " +
-			"segments. Repeat, while clients send requests, and start no stand-in until it does.",
+			"segments. Repeat, while clients send requests, and do not start a stand-in until it does.",
 
 		requires:  requires(clusterServes, onlyOldSegmentsRemain),
 		procedure: standInProcedure,
@@ -96,7 +96,7 @@ var trimActions = []definition{
 			"so its trim would be stuck. Once snapshots cover these segments, no new replica reads them. " +
 			"The reference then means that the log cannot be trimmed and keeps growing. " +
 			"To accept that, add a suppression with the rule nodeset-* and the entity {any} to .restate-lint.yaml.",
-		warning: "Keep the snapshots, and give no new server the id of {any}.",
+		warning: "Keep the snapshots, and do not give a new server the id of {any}.",
 	},
 	// CompactStorage frees the disk space of the trimmed Args.Logs, which a quiet node keeps.
 	{

@@ -262,13 +262,13 @@ func varyMetadataRole(entry *definition, model *model, _ *message.Args) message.
 // under-replicated.
 func warnOfMissingCopies(entry *definition, model *model, args *message.Args) message.Message {
 	if former := model.formerDisks(); len(former) > 0 {
-		entry.warning = "Until the logs are trimmed, keep any old disk of {nodes}, and remove no log server."
+		entry.warning = "Until the logs are trimmed, keep any old disk of {nodes}, and do not remove any log server."
 		args.Nodes = former
 		return nil
 	}
 	mayLackCopies := len(model.status.NodesWith(health.UnderReplicated, health.PossiblyWiped)) > 0
 	if mayLackCopies || slices.ContainsFunc(model.status.Unresponsive, model.isDown) {
-		entry.warning = "Until the logs are trimmed, remove no log server."
+		entry.warning = "Until the logs are trimmed, do not remove any log server."
 	}
 	return nil
 }

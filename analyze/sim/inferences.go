@@ -126,7 +126,7 @@ var (
 		Name: "maintenance-mode", MeasuredOn: on181,
 		Source: "With worker.disable-scheduler, 0 of 24 requests got a response. " +
 			"In metadata migration mode no node is a worker.",
-		Doubt: "A node with worker.disable-scheduler may lead the partition, and may then run no invocations.",
+		Doubt: "A node with worker.disable-scheduler may lead the partition, and may then not run any invocations.",
 		// the leader that has the option may be the node that fails
 		MayImprove: true,
 	}

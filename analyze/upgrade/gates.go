@@ -155,7 +155,7 @@ var upgradeGates = []gate{
 			Until:    "the upgrade is complete",
 		},
 		message: "The migration drops state changes from the admin API that are pending, " +
-			"so make none until the upgrade is complete.",
+			"so do not make any until the upgrade is complete.",
 		plannedActions: actions.List{{
 			Kind: actions.ManageServices,
 			Do: message.New(`Search the server logs for "Ignoring inboxed state mutation", ` +

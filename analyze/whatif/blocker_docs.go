@@ -18,7 +18,7 @@ func AddBlockerDoc(p *page.Page, kind BlockerKind) {
 	}
 	p.AddHeading(2, page.BoldCode.Span(string(kind)))
 	addProse(blockerDocs[kind].meaning)
-	addProse("This blocks the removal of a node. It is no rule, and cannot be suppressed.")
+	addProse("This blocks the removal of a node. It is not a rule, and cannot be suppressed.")
 	p.AddSection("What to do")
 	addProse(blockerDocs[kind].remedy)
 	addProse("Follow `restate-lint removable NODE CAPTURE`, which has the commands, their order and their conditions.")

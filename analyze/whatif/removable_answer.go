@@ -27,7 +27,7 @@ func (r *RemovalReport) Decide() (answer health.Answer, reason string) {
 	removesNodes := len(r.Nodes) > 0
 	switch unchecked := analyze.WhyClusterUnchecked(r.Status.Evidence().Capture.Snapshot); {
 	case removesNodes && r.Status.Service == health.Outage:
-		return health.No, "remove no node during an outage."
+		return health.No, "do not remove any node during an outage."
 	case len(nodes[RemovedTooEarly]) > 0:
 		subject := wording.ListWithVerb(nodes[RemovedTooEarly], "is", "are")
 		return health.No, subject + " already absent, but still referenced."
@@ -66,5 +66,5 @@ func (r *RemovalReport) describeAbsent() string {
 		return ""
 	}
 	return message.Nodes(absent...).Format(
-		" {nodes} {has|have} already left the cluster, so stop no server for {this id|these ids}.").String()
+		" {nodes} {has|have} already left the cluster, so do not stop any server for {this id|these ids}.").String()
 }

@@ -74,7 +74,7 @@ func captureCommand() commandSpec {
 		parsedFlag("ingress-port",
 			"send reads to `PORT` where the script cannot learn the port of an ingress (default: 8080)",
 			&port, parsePort),
-		boolFlag("no-ingress-reads", "send no reads through the ingresses"),
+		boolFlag("no-ingress-reads", "do not send reads through the ingresses"),
 	}
 	for _, files := range captureFileFlags {
 		flags = append(flags, &cli.StringSliceFlag{Name: files.name, Usage: files.usage})

@@ -64,6 +64,6 @@ func disabledSchedulerFinding() lint.Finding {
 		Subject:  lint.SettingSubject(phrases.SubjectPart(setting)),
 		Observed: setting + " = true",
 		Expected: "false, except during maintenance",
-		Why:      "The partitions that such a node leads run no invocations, so requests to them hang.",
+		Why:      "The partitions that such a node leads do not run any invocations, so requests to them hang.",
 	}
 }

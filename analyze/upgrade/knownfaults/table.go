@@ -162,7 +162,7 @@ var table = []*Fault{
 		titleFormat: "Workers on %s cannot decode concurrency rules in the log",
 		Why:         "A replica that has to replay a rule does not start.",
 		Precaution: &Precaution{
-			Rule:     "Set no concurrency rule while a worker runs Restate 1.6.",
+			Rule:     "Do not set a concurrency rule while a worker runs Restate 1.6.",
 			Reason:   "A replica that has to replay the rule does not start.",
 			Activity: "set concurrency rules",
 			Until:    "no worker runs Restate 1.6",

@@ -111,7 +111,7 @@
   says: ['already run 1\.7\.12 or older']
 - run: upgrade --to 1.7.12 captures.tar.zst/halfway-to-1.6/capture
   exit: [0]
-  says: ['next N3', 'Alternative: UNKNOWN', 'Set no concurrency rule']
+  says: ['next N3', 'Alternative: UNKNOWN', 'Do not set a concurrency rule']
   never: ['failed to respond']
 - run: check captures.tar.zst/halfway-to-1.6/capture
   exit: [0]
