@@ -126,6 +126,12 @@ func linkKeys(scenarios sim.Scenarios, finding *lint.Finding, link lint.Link) []
 		if kind := documentOf(finding); kind != "" {
 			return []any{kind}
 		}
+	case lint.RejectedWrite:
+		log := logOf(capture.Snapshot, &finding.Subject)
+		isRejected := log != nil && capture.RejectedWrite(*log) != nil
+		if isRejected || finding.Subject.Document == string(documents.BifrostConfig) {
+			return []any{lint.RejectedWrite}
+		}
 	case lint.SameLog:
 		return logKeys(capture.Snapshot, finding)
 	case lint.SameWritableLog:

@@ -82,6 +82,11 @@ func (r *Result) Goals() [][]remediation.Goal {
 		for _, f := range problem.Causes {
 			own = append(own, index.of(f)...)
 		}
+		for _, f := range problem.Findings() { // lost records need their snapshot, whatever their cause
+			if fault := r.FaultOf(f); fault != nil && fault.Kind == health.RecordsLost {
+				own = append(own, index.ofFault(fault)...)
+			}
+		}
 		slices.Sort(own)
 		for _, k := range slices.Compact(own) {
 			goals[i] = append(goals[i], index.goals[k])

@@ -240,7 +240,8 @@ func TestMarkdown_FleetReportFitsInGitHubComment(t *testing.T) {
 		newReport("1", fleet...)); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"\n… and 50 more\n", "\n- … and 10 more problems\n", " more captures omitted for length"} {
+	// The state of the cluster is a 41st problem.
+	for _, want := range []string{"\n… and 50 more\n", "\n- … and 11 more problems\n", " more captures omitted for length"} {
 		if !strings.Contains(out.String(), want) || out.Len() > 65_536 {
 			t.Errorf("no %q in %d bytes", want, out.Len())
 		}

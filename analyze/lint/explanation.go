@@ -50,6 +50,9 @@ const (
 	// FixedByRepair links an effect with the causes whose simulated repair makes the effect's
 	// subject available again. See Rule.SimulateRepair.
 	FixedByRepair
+	// RejectedWrite links a finding about the log metadata with those about a log whose new segment
+	// the metadata store has rejected, according to a server log.
+	RejectedWrite
 )
 
 // Urgency is the part of a rule's declaration that orders the problems in a report, and the

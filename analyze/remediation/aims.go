@@ -66,7 +66,7 @@ var aims = []aim{
 	{title: "Move new writes to a new nodeset", phases: []phase{phaseMoveWrites}},
 	{title: "Take {} out of the cluster", phases: []phase{phaseHandlePermanentLoss, phaseRemove}},
 	{title: "Move the work off {}", phases: []phase{phaseDrain}},
-	{title: "Let Restate choose replicas and leaders", kinds: []actions.Kind{
+	{title: "Let Restate choose replicas and leaders", standsApart: true, kinds: []actions.Kind{
 		actions.UnfreezeLeadership, actions.UnfreezePlacement, actions.UnpinLeader,
 	}},
 	{title: "Correct the configuration", phases: []phase{phaseFixConfiguration},
@@ -108,7 +108,9 @@ func NameGoals(steps []actions.Step) {
 }
 
 func haveOneGoal(a, b actions.Step) bool {
-	standApart := aimOf(a) != aimOf(b) && (aims[aimOf(a)].standsApart || aims[aimOf(b)].standsApart)
+	areOnOtherNodes := len(NodesOf(a)) > 0 && len(NodesOf(b)) > 0 && !intersect(NodesOf(a), NodesOf(b))
+	areUnrelated := aims[aimOf(a)].standsApart || aims[aimOf(b)].standsApart || areOnOtherNodes
+	standApart := aimOf(a) != aimOf(b) && areUnrelated
 	return a.Branch == b.Branch && slices.Equal(a.Problems, b.Problems) && !standApart
 }
 

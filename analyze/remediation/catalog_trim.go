@@ -91,11 +91,11 @@ var trimActions = []definition{
 	// AcceptReference applies to the absent Args.Nodes instead: see hasNoSurvivingRecord.
 	{
 		kind: actions.AcceptReference, phase: phaseTrim, isPassive: true,
-		do: "If segments still name {any}, do not start a stand-in (an empty server with that id): " +
-			"no remaining member has a record of one of them, " +
-			"so its trim would be stuck. Once snapshots cover these segments, no new replica reads them. " +
-			"The reference then means that the log cannot be trimmed and keeps growing. " +
-			"To accept that, add a suppression with the rule nodeset-* and the entity {any} to .restate-lint.yaml.",
+		do: "If segments still name {any}, no repair is known: the snapshots protect the data, " +
+			"but the log cannot be trimmed and keeps growing. Also, do not start a stand-in (an empty server " +
+			"with that id): its trim would be stuck, because no remaining member has a record of the segment. " +
+			"To accept the reference, add a suppression " +
+			"with the rule nodeset-* and the entity {any} to .restate-lint.yaml.",
 		warning: "Keep the snapshots, and do not give a new server the id of {any}.",
 	},
 	// CompactStorage frees the disk space of the trimmed Args.Logs, which a quiet node keeps.

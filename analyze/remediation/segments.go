@@ -36,7 +36,8 @@ func (m *model) trimAwaitsMember(scenario *sim.Scenario, segment health.LogPlace
 	})
 }
 
-const sealObstacle = "{Log names} must not be reconfigured, because too few members are left to seal the open segment."
+const sealObstacle = "{Log names} must not be reconfigured, because " +
+	"too few members respond to seal the open segment."
 
 // logsCanBeSealed requires that the open segment of each of Args.Logs can be sealed and its tail
 // found. A failed seal stops a log that was working: see [sim.LogOutlook].

@@ -96,8 +96,10 @@ func preserveAction(status *health.Status) actions.Action {
 	return actions.PreserveCluster.For(message.Nodes(owners...))
 }
 
-// varyReadGuide asks for a full capture, unless the input is one, or a step has asked for it.
-func varyReadGuide(entry *definition, model *model, _ *message.Args) message.Message {
+// varyReadGuide names the disks in question. It asks for a full capture, unless the input is one, or
+// a step has asked for it.
+func varyReadGuide(entry *definition, model *model, args *message.Args) message.Message {
+	args.Nodes = preserveAction(model.status).Args.Nodes
 	if !isFullCapture(model.status) && !model.hasDone(actions.RecaptureNodes) {
 		entry.check = "If any node runs, check a full capture: it shows which nodes are down."
 		entry.checkCommand = checkCaptureCommand

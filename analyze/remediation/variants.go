@@ -304,7 +304,6 @@ func varyTrim(entry *definition, model *model, args *message.Args) message.Messa
 
 // varyCheckAgain says what to do if the steps have not ended an outage, and what to keep meanwhile.
 func varyCheckAgain(entry *definition, model *model, args *message.Args) message.Message {
-	omitLocalCapture(entry, model)
 	if !model.hasOutage() {
 		return nil
 	}

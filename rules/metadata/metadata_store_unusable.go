@@ -20,7 +20,10 @@ var MetadataStoreUnusable = &lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Metadata,
 	Urgency:  lint.Urgency{Topic: lint.TopicFault},
-	Explains: []lint.Explanation{lint.Explain(lint.SameCluster, "node-id-reused")},
+	Explains: []lint.Explanation{
+		lint.Explain(lint.SameCluster, "node-id-reused"),
+		lint.Explain(lint.RejectedWrite, "partition-not-working"),
+	},
 	WithModel: diagnosis.Checks{
 		OnFault: diagnosis.Faults{health.StoreDefective: reportStoreDefective},
 		Run:     checkMetadataStoreUnusable,

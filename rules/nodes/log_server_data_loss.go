@@ -29,7 +29,7 @@ var LogServerDataLoss = &lint.Rule{
 	Requires: []documents.Kind{documents.NodesConfig},
 	Urgency:  lint.Urgency{Topic: lint.TopicData, Priority: 50},
 	Explains: []lint.Explanation{
-		explains.NodeLossCausesOutage, explains.NodeLossAffectsNodesets, explains.DeadNode, explains.BlocksTrim,
+		explains.NodeLossCausesOutage, explains.NodeLossAffectsNodesets, explains.DeadNode, explains.MemberIsMissing,
 	},
 	WithModel: diagnosis.Checks{
 		OnFault: diagnosis.Faults{

@@ -24,6 +24,7 @@ var RoleStateMismatch = &lint.Rule{
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.NodesConfig},
 	Urgency:  lint.Urgency{Topic: lint.TopicRedundancy},
+	Explains: []lint.Explanation{lint.Explain(lint.SameNode, "metadata-quorum")},
 	WithModel: diagnosis.Checks{
 		OnFault: diagnosis.Faults{health.FaultNoLogServerRole: inspect.ForEachNode(reportMissingLogServerRole)},
 		Run:     checkRoleStateMismatch,
@@ -107,7 +108,8 @@ func checkMetadataServerState(pass *diagnosis.Pass, node *snapshots.Node) {
 			Why: "If it was a voter, the metadata store tolerates one failure fewer. " +
 				"The state is harmless if the node joined without the role, on Restate 1.4 or older.",
 			Pos: node.MetadataServerStatePos,
-			Actions: advice.Inspect("Check a full capture, which shows the members of the metadata store.",
+			Actions: advice.Inspect("Check a full capture, which shows the members of the metadata store. "+
+				"Capture where you ran restatectl before, with the same address.",
 				"restate-lint capture | sh | restate-lint check -"),
 		})
 	}

@@ -25,7 +25,7 @@ var RemovedNode = &lint.Rule{
 	RunPartial: reportPastedMembers(snapshots.Removed, snapshots.Disabled),
 	Urgency:    lint.Urgency{Topic: lint.TopicData, Priority: 40},
 	Explains: []lint.Explanation{
-		explains.NodeLossCausesOutage, explains.NodeLossAffectsNodesets, explains.DeadNode, explains.BlocksTrim,
+		explains.NodeLossCausesOutage, explains.NodeLossAffectsNodesets, explains.DeadNode, explains.MemberIsMissing,
 	},
 	Run: checkRemovedNode,
 }

@@ -29,7 +29,7 @@ var UnknownNode = &lint.Rule{
 	RunPartial: reportPastedMembers(snapshots.Unknown, snapshots.RemovedOrUnknown),
 	Urgency:    lint.Urgency{Topic: lint.TopicData, Priority: 30},
 	Explains: []lint.Explanation{
-		explains.NodeLossCausesOutage, explains.NodeLossAffectsNodesets, explains.BlocksTrim,
+		explains.NodeLossCausesOutage, explains.NodeLossAffectsNodesets, explains.MemberIsMissing,
 	},
 	Run: checkUnknownNode,
 }

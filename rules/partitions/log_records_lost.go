@@ -60,8 +60,18 @@ func reportLostRecords(pass *diagnosis.Pass, partition *durability.Partition) {
 	}
 	finding.Observed = fmt.Sprintf("log %d lacks records within %v on all log servers", partition.Log.ID, gap.Range)
 	finding.Why = "A new replica waits forever for these records. " + describeHolders(gap)
-	finding.Pos = partition.Log.SegmentPos(chainIndexOf(partition.Log, gap.First))
+	index := chainIndexOf(partition.Log, gap.First)
+	finding.Pos = partition.Log.SegmentPos(index)
+	finding.MissingNodes = absentMembers(pass, partition.Log.Segments[index].Placement)
 	pass.ReportAs(says, finding)
+}
+
+// absentMembers returns the removed and unknown members of placement, which may be nil.
+func absentMembers(pass *diagnosis.Pass, placement *snapshots.Placement) []cluster.NodeID {
+	if placement == nil {
+		return nil
+	}
+	return lists.Filter(placement.Nodeset, pass.Health.IsAbsent)
 }
 
 // chainIndexOf returns the index of the segment that contains lsn, or 0 if lsn precedes the chain.

@@ -173,6 +173,7 @@ func explainUnavailable(
 		says.One = "is unavailable: its replica " + explainStranded(state.Stranded[0], finding)
 		says.Many = "are unavailable: their replicas cannot read their logs"
 	case pass.Health.MayLackTail(partition.Log):
+		finding.MissingNodes = absentMembers(pass, pass.Health.Evidence().TailSegment(partition.Log).Placement)
 		finding.Why = fmt.Sprintf("Log %d may not be writable: too few members of its open segment are left. %s",
 			partition.Log, finding.Why)
 	case len(processors) > 0 && lists.All(processors, isStarting):

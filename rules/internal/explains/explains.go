@@ -15,9 +15,9 @@ var (
 	// new segments or from moving partitions.
 	BlocksReconfiguration = lint.Explain(lint.FixedByRepair, "log-not-writable", "partition-not-working")
 
-	// BlocksTrim is declared by the rules about a nodeset member that is absent or has lost its
-	// data. Their steps include the trim.
-	BlocksTrim = lint.Explain(lint.SameNode, "log-trim-blocked")
+	// MemberIsMissing is declared by the rules about a nodeset member that is absent or has lost its
+	// data. Its effects name that member in Finding.MissingNodes.
+	MemberIsMissing = lint.Explain(lint.SameNode, "log-trim-blocked", "log-records-lost", "partition-not-working")
 
 	// DeadNode is declared by the rules that know why a node is reported as dead.
 	DeadNode = lint.Explain(lint.SameNode, "node-dead")

@@ -188,13 +188,13 @@
   exit: [1]
   says: ['same way as before', 'capture --address \S+:22000\S* \| sh \| restate-lint check -']
 
-# The same with the default address, as in a pod. No command for that is right on the operator's machine.
+# The same with the default address, as in a pod. No pipeline for that is right on the operator's machine.
 - run: check recheck-forgets-the-address.tar.gz
   edit: [{files: capture.json, replace: '"address": *"[^"]*"', with: '"address": "http://localhost:5122/"'}]
   exit: [1]
   says: ['same way as before \(through http://localhost:5122/']
   json:
-    'captures.0.plan.#(action=="check-again").command': null
+    'captures.0.plan.#(action=="check-again").command': restate-lint check NEW-CAPTURE
 
 # Partition 0 is frozen on N1, which does not run.
 - run: check repairing-step-belongs-to-no-finding.tar.gz
