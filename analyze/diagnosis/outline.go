@@ -8,7 +8,6 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/page"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
@@ -37,7 +36,7 @@ type Entry struct {
 	Condition health.Kind
 	// Steps are the numbered steps that name the problem.
 	Steps []actions.Step
-	// Remains lists the branches in which no step repairs a main problem.
+	// Remains lists the branches that leave a main problem unrepaired.
 	Remains []Remainder
 }
 
@@ -129,12 +128,13 @@ func (e Entry) remainders(plan []actions.Step) (remains []Remainder) {
 	hasSteps := func(f *lint.Finding) bool { return len(f.Steps) > 0 }
 	isPlanned := e.Problem == nil || slices.ContainsFunc(e.Problem.Findings(), hasSteps)
 	givesUp := func(step actions.Step) bool { return step.Action == actions.NoKnownRepair }
+	defers := func(step actions.Step) bool { return step.Action == actions.CaptureAgain }
 	for _, branch := range branches {
 		own := lists.Filter(e.Steps, func(step actions.Step) bool { return step.Branch == "" || step.Branch == branch })
 		switch {
 		case slices.ContainsFunc(own, givesUp), !isPlanned:
 			remains = append(remains, Remainder{branch, NoRepairKnown, len(own) > 0})
-		case !slices.ContainsFunc(own, remediation.IsRepair):
+		case slices.ContainsFunc(own, defers), len(own) == 0:
 			remains = append(remains, Remainder{branch, LeftForNextReport, len(own) > 0})
 		}
 	}

@@ -139,10 +139,3 @@ func NodesOf(step actions.Step) []cluster.NodeID {
 	}
 	return step.Args.Nodes
 }
-
-// IsRepair reports whether step works on its problems. The other steps only ask for a new capture,
-// or state what remains.
-func IsRepair(step actions.Step) bool {
-	others := []actions.Kind{actions.CheckAgain, actions.CaptureAgain, actions.NoKnownRepair}
-	return !slices.Contains(others, step.Action)
-}
