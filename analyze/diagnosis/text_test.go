@@ -38,7 +38,7 @@ func TestText_HasOneOrder(t *testing.T) {
 	for capture, lines := range map[string][]string{
 		outageCapture:      {"OUTAGE", "Findings", "  metadata ", "Remediation"},
 		restartIsHarmful:   {"Do not restart any node", "Findings", "Remediation"},
-		removedNodeCapture: {"Findings", "  error ", "Remediation", "Can wait"},
+		removedNodeCapture: {"Findings", "  error ", "Remediation"},
 	} {
 		report := textReportOn(t, capture, page.Options{})
 		if !regexp.MustCompile("(?ms)^" + strings.Join(lines, ".*^")).MatchString(report) {

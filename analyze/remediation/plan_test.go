@@ -134,7 +134,7 @@ func simulatePlan(t rapid.TB, s *evidence.Capture, assumedDown ...cluster.NodeID
 	repair, isConclusive := lint.Repair{}, true
 	for _, step := range remediation.Steps(diagnosis) {
 		if step.Branch == actions.DiskLost {
-			break
+			continue
 		}
 		nodes := slices.Concat(step.Args.Nodes, step.Args.OtherNodes)
 		if step.Action == actions.StartAnyNode {
