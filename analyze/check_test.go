@@ -78,7 +78,7 @@ func TestCheck_ClassifiesRuleResults(t *testing.T) {
 		"too new": {rule: lint.Rule{Since: future, Run: finds}, want: RuleResult{State: NotApplicable}},
 		"too new, but the model has a fault": {
 			rule: lint.Rule{Since: future, WithModel: fixedChecks{ReportFaults: finds}},
-			want: RuleResult{State: Found, Findings: 1},
+			want: RuleResult{State: Found, UsesModel: true, Findings: 1},
 		},
 		"marks a document": {
 			rule: lint.Rule{Run: func(pass *lint.Pass) { pass.MarkMissing(documents.PartitionTable) }},

@@ -55,7 +55,7 @@ func (m *model) withoutRecovery(goals []Goal) []Goal {
 		if goal.Stage == Repair {
 			kept = append(kept, preserve)
 		}
-		goal.Actions = append(kept, actions.Action{Kind: actions.ReadGuide})
+		goal.Actions = slices.Concat(kept, actions.List{{Kind: actions.ReadGuide}})
 		return goal
 	})
 }

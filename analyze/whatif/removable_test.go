@@ -860,9 +860,9 @@ func TestRemoval_RestoresQuorumBeforeTrimming(t *testing.T) {
 	for _, node := range []cluster.NodeID{3, 4} {
 		want := []string{
 			"restatectl --address http://127.0.0.1:22030/ status; restatectl --address http://127.0.0.1:22040/ status",
-			"restate-lint capture | sh | restate-lint removable " + node.String() + " -",
 			"restatectl nodes set-storage-state --nodes N3 --storage-state provisioning --force",
 			"restatectl snapshots create 2 --trim-log",
+			"restate-lint capture | sh | restate-lint removable " + node.String() + " -",
 		}
 		if got := stepCommands(removalOf(t, s, node)); len(got) < len(want) || !slices.Equal(got[:len(want)], want) {
 			t.Errorf("%v: got:\n%s", node, strings.Join(got, "\n"))
