@@ -66,9 +66,10 @@ func reportLostRecords(pass *diagnosis.Pass, partition *durability.Partition) {
 	pass.ReportAs(says, finding)
 }
 
-// absentMembers returns the removed and unknown members of placement, which may be nil.
+// absentMembers returns the removed and unknown members of placement, which may be nil. It returns
+// nil if the capture has no usable nodes configuration.
 func absentMembers(pass *diagnosis.Pass, placement *snapshots.Placement) []cluster.NodeID {
-	if placement == nil {
+	if placement == nil || !pass.Health.IsAssessed() {
 		return nil
 	}
 	return lists.Filter(placement.Nodeset, pass.Health.IsAbsent)
