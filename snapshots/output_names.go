@@ -34,4 +34,4 @@ func (s *Snapshot) OutputFileName(name string) string {
 // understood.
 const ExportHint = "check the output of `restatectl metadata get -k bifrost_config` " +
 	"and `restatectl metadata get -k nodes_config`, " +
-	"or take a full capture with `restate-lint capture | sh > new-capture.tar`"
+	"or take a full capture with `restate-lint capture | sh > NEW-CAPTURE`"

@@ -86,7 +86,7 @@ func textResemblance(head []byte) string {
 
 // missingLogsHint replaces ExportHint for input that lists the nodes, but has no nodeset.
 const missingLogsHint = "add the output of `restatectl metadata get -k bifrost_config`, " +
-	"or take a full capture with `restate-lint capture | sh > new-capture.tar`"
+	"or take a full capture with `restate-lint capture | sh > NEW-CAPTURE`"
 
 // reasonEffectiveNodesets describes output of `restatectl logs describe` that lacks PARAMS.
 const reasonEffectiveNodesets = "without --extra, `restatectl logs describe` omits removed nodes, " +

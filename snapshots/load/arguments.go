@@ -65,7 +65,7 @@ func addressError(arg string) error {
 	return &PathError{
 		Err: errors.New("restate-lint reads files, and does not connect to a cluster"),
 		Hint: "take a capture with `restate-lint capture --address " +
-			wording.ShellQuote(text.Untrusted(arg).String()) + " | sh > capture.tar`",
+			wording.ShellQuote(text.Untrusted(arg).String()) + " | sh > NEW-CAPTURE`",
 	}
 }
 
