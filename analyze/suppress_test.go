@@ -55,8 +55,8 @@ func TestSuppress_KeepsFindingsButExcludesThemFromCounts(t *testing.T) {
 }
 
 func TestSuppress_NeedsLeaveSuppressedLogsAlone(t *testing.T) {
-	s, err := load.Open(testpath.Module("snapshots/examples/nodes_config.json"),
-		testpath.Module("snapshots/examples/bifrost_config.json"))
+	s, err := load.Open(testpath.Module("snapshots/examples/removed-and-unknown/nodes_config.json"),
+		testpath.Module("snapshots/examples/removed-and-unknown/bifrost_config.json"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,5 +1,6 @@
 #!/bin/sh
-# Restarts the pods after "set --" one at a time, each once the cluster can spare it. See gates.md.
+# Restarts the pods after "set --" one at a time, each once the cluster can spare it.
+# See docs/guides/restarting-nodes.md.
 # It needs restate-lint and kubectl, and assumes that each node has the name of its pod.
 restart() { kubectl delete pod "$1"; }
 set -e

@@ -155,14 +155,14 @@ func TestStoreReadRedactions(t *testing.T) {
 }
 
 func TestDecodeRedactions_AcceptsDocumentedExample(t *testing.T) {
-	guide, err := os.ReadFile("../docs/ci.md")
+	guide, err := os.ReadFile("../docs/guides/checking-in-ci.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, block, _ := strings.Cut(string(guide), "```yaml\nredactions:")
 	block, _, ok := strings.Cut(block, "```")
 	if !ok {
-		t.Fatal("docs/ci.md shows no redactions")
+		t.Fatal("docs/guides/checking-in-ci.md shows no redactions")
 	}
 	r, err := golden.DecodeRedactions([]byte("redactions:" + block))
 	if err != nil {

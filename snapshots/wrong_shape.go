@@ -29,7 +29,7 @@ func (d *PendingDocument) WrongShapeReason() string {
 		return ""
 	}
 	return fmt.Sprintf("not in the format of `restatectl metadata get -k %s`: %s "+
-		"(see snapshots/examples/%[1]s.json in the restate-lint repository)", d.Kind, mismatch)
+		"(see snapshots/examples/removed-and-unknown/%[1]s.json in the restate-lint repository)", d.Kind, mismatch)
 }
 
 const mismatchNoVersion = `"version" is missing`

@@ -31,7 +31,7 @@ func ExampleRule() {
 		},
 	}
 
-	capture, err := load.Open("../../snapshots/examples/nodes_config.json")
+	capture, err := load.Open("../../snapshots/examples/removed-and-unknown/nodes_config.json")
 	if err != nil {
 		log.Fatal(err)
 	}

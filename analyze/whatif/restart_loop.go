@@ -9,7 +9,7 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// restartLoop is the script of RestartLoop. docs/gates.md shows the same.
+// restartLoop is the script of RestartLoop. docs/guides/restarting-nodes.md shows the same.
 const restartLoop = `set -e
 gate() { # asks up to 60 times, unless waiting cannot help
   for _ in $(seq 60); do

@@ -28,7 +28,7 @@ func guideRestartLoop(t *testing.T) []string {
 	t.Helper()
 	blocks := readmeCodeBlocks(t)
 	i := slices.IndexFunc(blocks, func(b codeBlock) bool {
-		return b.language == "shell" && strings.HasPrefix(b.pos, "docs/gates.md")
+		return b.language == "shell" && strings.HasPrefix(b.pos, "docs/guides/restarting-nodes.md")
 	})
 	if i < 0 {
 		t.Fatal("the guide shows no script")
@@ -130,7 +130,7 @@ func TestPrometheus_OmitsWhatIsUnknown(t *testing.T) {
 			has:   []string{`_service{state="outage"} 1`, `_findings{rule="cluster-not-formed",level="error"} 1`},
 			lacks: []string{"restate_lint_partitions", `rule="nodeset-unknown-node"`},
 		},
-		testpath.Module("snapshots/examples"): {
+		testpath.Module("snapshots/examples/removed-and-unknown"): {
 			has:   []string{`_service{cluster_name="orders",state="available"} 0`, `rule="nodeset-unknown-node",level="error"} 1`},
 			lacks: []string{"restate_lint_partitions", "restate_lint_capture_timestamp_seconds"},
 		},

@@ -115,7 +115,7 @@ func TestGolden_KeepsFilesOfArchivesThatAreOpenedLate(t *testing.T) {
 // Both ways of splitting a fleet in the guide must report each archive exactly once.
 func TestFleetGuide_JobsCoverEachArchiveOnce(t *testing.T) {
 	requireTool(t, "xargs")
-	guide, err := os.ReadFile(testpath.Module("docs/fleets.md"))
+	guide, err := os.ReadFile(testpath.Module("docs/guides/checking-many-clusters.md"))
 	scripts := firstGroups("(?s)```bash\n(.*?)```", string(guide))
 	if err != nil || len(scripts) != 2 {
 		t.Fatalf("found %d scripts: %v", len(scripts), err)

@@ -23,12 +23,15 @@ type codeBlock struct {
 	pos      string // "file:line"
 }
 
-// readmeCodeBlocks returns the code blocks of the README, followed by those of all guides.
+// readmeCodeBlocks returns the code blocks of the README, followed by those of the manual.
 func readmeCodeBlocks(t *testing.T) (blocks []codeBlock) {
 	t.Helper()
-	guides, _ := fs.Glob(os.DirFS("../.."), "docs/*.md") // the pattern is valid
-	guides = append(guides, "docs/guides/absent-nodes.md")
-	for _, path := range append([]string{"README.md", ".github/CONTRIBUTING.md"}, guides...) {
+	pages := []string{"README.md", ".github/CONTRIBUTING.md"}
+	for _, pattern := range []string{"docs/*.md", "docs/*/*.md"} {
+		matches, _ := fs.Glob(os.DirFS("../.."), pattern) // the patterns are valid
+		pages = append(pages, matches...)
+	}
+	for _, path := range pages {
 		text, err := os.ReadFile("../../" + path)
 		if err != nil {
 			t.Fatal(err)
@@ -198,7 +201,7 @@ func runInRepository(t *testing.T, line, scratch string) string {
 
 // The configuration file shown in the README must be the one that its console sessions use.
 func TestReadme_ShowsExampleConfig(t *testing.T) {
-	text, err := os.ReadFile(testpath.Module("rules/config/testdata/example.yaml"))
+	text, err := os.ReadFile(testpath.Module("snapshots/examples/restate-lint.yaml"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -207,7 +210,7 @@ func TestReadme_ShowsExampleConfig(t *testing.T) {
 		shown = shown || b.language == "yaml" && strings.Join(b.lines, "\n")+"\n" == string(text)
 	}
 	if !shown {
-		t.Error("the README does not show rules/config/testdata/example.yaml")
+		t.Error("the README does not show snapshots/examples/restate-lint.yaml")
 	}
 }
 

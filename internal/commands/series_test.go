@@ -163,7 +163,7 @@ func runSeriesScript(t *testing.T, tool, script string) {
 }
 
 func TestPostMortemGuide_GetsSeriesFromGit(t *testing.T) {
-	guide, err := os.ReadFile(testpath.Module("docs/post-mortems.md"))
+	guide, err := os.ReadFile(testpath.Module("docs/guides/writing-a-post-mortem.md"))
 	recipe := regexp.MustCompile("```shell\n([^`]*git archive[^`]*)restate-lint (.*)\n```").FindSubmatch(guide)
 	if recipe == nil {
 		t.Fatal("the guide has no recipe", err)

@@ -19,7 +19,7 @@ func Example() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	file, err := config.Read("testdata/example.yaml", "example.yaml")
+	file, err := config.Read("../../snapshots/examples/restate-lint.yaml", "example.yaml")
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -234,7 +234,7 @@ func TestSuppressor_MarksRuleOutcomeSuppressed(t *testing.T) {
 
 // The documented examples must silence a removed node completely.
 func TestSuppressor_ExamplesSilenceRemovedNode(t *testing.T) {
-	example, err := os.ReadFile("testdata/example.yaml")
+	example, err := os.ReadFile("../../snapshots/examples/restate-lint.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,8 @@ import (
 )
 
 func ExampleOpen() {
-	snapshot, err := load.Open("../examples/nodes_config.json", "../examples/bifrost_config.json")
+	snapshot, err := load.Open("../examples/removed-and-unknown/nodes_config.json",
+		"../examples/removed-and-unknown/bifrost_config.json")
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -19,7 +19,7 @@ func checkExitCode(t *testing.T, path string, state outcome.State) {
 	}
 }
 
-// The commands agree with the calls of the first example in docs/go-api.md, which produced r. This
+// The commands agree with the calls of the example in the guide to the Go API, which produced r. This
 // applies in full where a golden file can be written.
 func checkCommandsAgreeWithLibrary(t *testing.T, r *checkedCapture) bool {
 	checkExitCode(t, r.path, r.Outcome.State)

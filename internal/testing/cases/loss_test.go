@@ -18,7 +18,7 @@ import (
 )
 
 // For every node, each command must state the same loss as a full assessment without that node,
-// which uses no index. The gates may differ only as docs/gates.md lists.
+// which uses no index. The gates may differ only as docs/reference/gates.md lists.
 func checkCommandsAgreeOnLosses(t *testing.T, r *checkedCapture) bool {
 	survey, err := whatif.NewFailureSurvey("", r.Capture, invariant.IdleRules(), nil)
 	if err != nil || !r.Health.IsAssessed() {

@@ -35,7 +35,7 @@ func extract(t testing.TB, file, pattern string) string {
 func (op *operator) restartByReadme() {
 	op.withoutFailedWrite(func() {
 		began := time.Now()
-		restarted, err := op.runRestartLoop(extract(op.t, "docs/gates.md", "(?s)```shell\n(.*?)```"))
+		restarted, err := op.runRestartLoop(extract(op.t, "docs/guides/restarting-nodes.md", "(?s)```shell\n(.*?)```"))
 		if err != nil {
 			op.timedOut(began, fmt.Errorf("the loop failed after it restarted %v: %w", restarted, err))
 		}

@@ -66,10 +66,15 @@ var (
 	punctuation  = regexp.MustCompile(`[^\w -]`)
 )
 
+// anchorOf returns the anchor that GitHub gives a heading with the given title.
+func anchorOf(title string) string {
+	return strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(title), ""), " ", "-")
+}
+
 // hasAnchor reports whether GitHub gives a heading of the Markdown page the given anchor.
 func hasAnchor(page []byte, anchor string) bool {
 	return slices.ContainsFunc(heading.FindAllStringSubmatch(string(page), -1), func(match []string) bool {
-		return strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(match[1]), ""), " ", "-") == anchor
+		return anchorOf(match[1]) == anchor
 	})
 }
 

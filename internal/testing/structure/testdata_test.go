@@ -59,9 +59,3 @@ func TestCounterexamples_HaveTellingNames(t *testing.T) {
 		}
 	})
 }
-
-func TestReadme_UsesNoTestData(t *testing.T) {
-	for _, found := range regexp.MustCompile(`\S+/testdata/\S*`).FindAllString(readModuleFile(t, "README.md"), -1) {
-		t.Errorf("the README uses %s: examples belong in snapshots/examples", found)
-	}
-}

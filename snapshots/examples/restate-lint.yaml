@@ -7,6 +7,6 @@ rules:
 suppressions:
   - rule: "*"
     entity: N4
-    reason: N4 was drained before it was removed, and its segments are being trimmed
+    reason: N4 was removed too early, and we keep its disk until the logs are trimmed
     owner: storage team
     expires: 2099-01-31

@@ -1,0 +1,61 @@
+package structure
+
+import (
+	"io/fs"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// maxLinesWithoutContents is the length above which a page of the manual needs a table of contents.
+const maxLinesWithoutContents = 100
+
+// manualPages returns the paths of the pages for users, without the index.
+func manualPages(t *testing.T) []string {
+	t.Helper()
+	pages := []string{"docs/concepts.md", "docs/limits.md"}
+	for _, pattern := range []string{"docs/guides/*.md", "docs/reference/*.md"} {
+		matches, err := fs.Glob(os.DirFS(root), pattern)
+		if err != nil || len(matches) == 0 {
+			t.Fatalf("%s matches no page: %v", pattern, err)
+		}
+		pages = append(pages, matches...)
+	}
+	return pages
+}
+
+func TestManual_IndexListsEveryPage(t *testing.T) {
+	index := readModuleFile(t, "docs/README.md")
+	for _, name := range manualPages(t) {
+		if !strings.Contains(index, "]("+strings.TrimPrefix(name, "docs/")+")") {
+			t.Errorf("docs/README.md has no link to %s", name)
+		}
+	}
+}
+
+func TestManual_LongPagesListTheirSections(t *testing.T) {
+	section := regexp.MustCompile(`(?m)^## (.*)`)
+	for _, name := range manualPages(t) {
+		page := readModuleFile(t, name)
+		introduction, _, _ := strings.Cut(page, "\n## ")
+		_, contents, hasContents := strings.Cut(introduction, "\nContents:\n")
+		if !hasContents && strings.Count(page, "\n") <= maxLinesWithoutContents {
+			continue
+		}
+		for _, match := range section.FindAllStringSubmatch(page, -1) {
+			if !strings.Contains(contents, "](#"+anchorOf(match[1])+")") {
+				t.Errorf("%s: the table of contents lacks %q", name, match[1])
+			}
+		}
+	}
+}
+
+func TestManual_UsesNoTestData(t *testing.T) {
+	testData := regexp.MustCompile(`\S+/testdata/\S*`)
+	for _, name := range append(manualPages(t), "README.md") {
+		for _, found := range testData.FindAllString(readModuleFile(t, name), -1) {
+			t.Errorf("%s uses %s: examples belong in snapshots/examples", name, found)
+		}
+	}
+}
