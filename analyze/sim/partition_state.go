@@ -50,7 +50,7 @@ func (e *ClusterEvidence) newPartitionState(id cluster.PartitionID, log *logStat
 // explainMissingLeader updates the state of partition id, of which no processor reported that it
 // leads. The partition may await a leader, be stalled, or be led by a node that was not queried.
 func (e *ClusterEvidence) explainMissingLeader(state *PartitionState, id cluster.PartitionID, log *logState) {
-	elected, hasRestarted := e.lastElectedLeader(id)
+	elected, hasStoppedLeading := e.lastElectedLeader(id)
 	// Measured with Restate 1.8.1: partitions responded while an active candidate was taking over.
 	isActiveCandidate := func(p evidence.ProcessorStatus) bool {
 		return p.EffectiveMode == cluster.Candidate && p.ReplayStatus == cluster.ReplayActive
@@ -63,7 +63,7 @@ func (e *ClusterEvidence) explainMissingLeader(state *PartitionState, id cluster
 	}
 	switch sequencer := log.tail().Sequencer.ID; {
 	// frozen elections prevent even the re-election of the same node
-	case state.LeadershipFrozen && hasRestarted && e.HasLivenessData:
+	case state.LeadershipFrozen && hasStoppedLeading && e.HasLivenessData:
 		state.Stalled = true
 	case wasNotQueried(elected):
 		state.Leader = elected
@@ -73,15 +73,16 @@ func (e *ClusterEvidence) explainMissingLeader(state *PartitionState, id cluster
 }
 
 // lastElectedLeader returns the leader that the epoch metadata of partition id names, or NoNode,
-// and whether that node has restarted since its election.
-func (e *ClusterEvidence) lastElectedLeader(id cluster.PartitionID) (leader cluster.NodeID, hasRestarted bool) {
+// and whether that node has restarted or lost its replica since its election.
+func (e *ClusterEvidence) lastElectedLeader(id cluster.PartitionID) (leader cluster.NodeID, hasStoppedLeading bool) {
 	epoch := e.Capture.Epoch(id)
 	if epoch == nil || epoch.Leader == nil {
 		return NoNode, false
 	}
 	elected := epoch.Leader.Node
 	node := e.Node(elected.ID)
-	return elected.ID, node != nil && node.Generation.Generation > elected.Generation
+	hasRestarted := node != nil && node.Generation.Generation > elected.Generation
+	return elected.ID, hasRestarted || epoch.HasLeaderWithoutReplica()
 }
 
 // lacksWorkerRole reports whether a registered node is known to run no replicas. Restate 1.8.1

@@ -88,29 +88,12 @@ func reportLeadershipFreeze(pass *diagnosis.Pass, epoch *snapshots.Epoch) {
 		says.One += ": leader election is frozen, and " + why
 		says.Many += ": leader election is frozen, and " + why
 		finding.Severity = lint.Warning
-		if hasLeaderWithoutReplica(epoch) {
+		if epoch.HasLeaderWithoutReplica() {
 			finding.Severity = lint.Error
 		}
 		finding.Why = "The freeze keeps other nodes from taking over."
 	}
 	pass.ReportAs(says, finding)
-}
-
-// hasLeaderWithoutReplica reports whether the partition has replicas, and its last leader is in
-// neither the current nor the pending replica set. Measured with Restate 1.8.1: with a frozen
-// election, 6 of 6 such partitions were unavailable.
-func hasLeaderWithoutReplica(epoch *snapshots.Epoch) bool {
-	if epoch.Leader == nil || epoch.Current == nil || len(epoch.Current.ReplicaSet) == 0 {
-		return false
-	}
-	return !slices.Contains(currentAndPendingReplicas(epoch), epoch.Leader.Node.ID)
-}
-
-func currentAndPendingReplicas(epoch *snapshots.Epoch) (replicas []cluster.NodeID) {
-	for _, configuration := range partitionConfigurations(epoch) {
-		replicas = append(replicas, configuration.ReplicaSet...)
-	}
-	return replicas
 }
 
 // unavailability returns "is unavailable" if the health status confirms that for the partition, and
@@ -124,7 +107,7 @@ func unavailability(pass *diagnosis.Pass, id cluster.PartitionID) lint.Predicate
 
 // checkLeaderPin reports a pin that matches none of the current or pending replicas.
 func checkLeaderPin(pass *diagnosis.Pass, epoch *snapshots.Epoch) {
-	replicas := currentAndPendingReplicas(epoch)
+	replicas := epoch.Replicas()
 	pin := epoch.Affinity
 	if len(replicas) == 0 || canSatisfyAffinity(pass.Snapshot.Nodes, pin, replicas) {
 		return
@@ -185,7 +168,7 @@ func leaderLossReason(pass *diagnosis.Pass, epoch *snapshots.Epoch) string {
 	switch {
 	case node == nil || node.Removed:
 		return leader.ID.String() + " is no longer in the cluster"
-	case hasLeaderWithoutReplica(epoch):
+	case epoch.HasLeaderWithoutReplica():
 		return leader.ID.String() + " is no longer in the replica set"
 	case node.Generation.Generation > leader.Generation:
 		return leader.ID.String() + " was restarted"

@@ -56,3 +56,10 @@
 - run: check frozen-leader-without-replica.tar.gz
   exit: [1]
   says: [policy-frozen, leadership unfreeze 0 2]
+
+# A full capture of the same moment. The unfreeze alone ended the outage.
+- run: check frozen-leader-in-outage.tar.gz
+  exit: [1]
+  json:
+    'captures.0.problems.0.id': policy-frozen@part/leadership-freeze
+    'captures.0.plan.#(stage=="repair")#.action': [unfreeze-leadership, check-again]
