@@ -203,6 +203,8 @@ func (t *triage) restoreLeaders(stopped []cluster.PartitionID) actions.List {
 		case t.status.IsBlockedByFreeze(id):
 			frozen = append(frozen, id)
 		case !state.Stalled && t.evidence.ObservedAvailability(id) != sim.No: // no sign of a stall
+		case state.Leader == sim.NoNode && state.LeadershipFrozen: // a restart would not elect a leader
+			frozen = append(frozen, id)
 		case state.Leader == sim.NoNode:
 			isRegistered := func(replica cluster.NodeID) bool { return !t.status.IsAbsent(replica) }
 			stalledNodes = append(stalledNodes, lists.Filter(state.Replicas, isRegistered)...)
