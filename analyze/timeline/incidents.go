@@ -71,7 +71,7 @@ func (h *historian) followIncident(impact Impact, now *observation) {
 	}
 }
 
-// errorsWith returns the errors of now that have the impact, the most telling first. For an outage,
+// errorsWith returns the errors of now that have the impact, the most relevant first. For an outage,
 // it also returns the errors that cause it, unless they are about data.
 func (h *historian) errorsWith(impact Impact, now *observation) (errors []*ErrorPeriod) {
 	isCause := make(map[string]bool)
@@ -87,7 +87,7 @@ func (h *historian) errorsWith(impact Impact, now *observation) (errors []*Error
 			errors = append(errors, period)
 		}
 	}
-	slices.SortStableFunc(errors, mostTellingFirst)
+	slices.SortStableFunc(errors, mostRelevantFirst)
 	return errors
 }
 

@@ -83,8 +83,8 @@ func worstFirst(a, b *Period) int {
 	)
 }
 
-// mostTellingFirst orders the errors of one incident: the harm, then causes before their effects.
-func mostTellingFirst(a, b *ErrorPeriod) int {
+// mostRelevantFirst orders the errors of one incident: the harm, then causes before their effects.
+func mostRelevantFirst(a, b *ErrorPeriod) int {
 	return cmp.Or(
 		trueFirst(!a.Suppressed, !b.Suppressed),
 		trueFirst(a.Impact != ImpactOther, b.Impact != ImpactOther),
@@ -122,7 +122,7 @@ func (p *ErrorPeriod) rankedAs() *Period {
 func (t *Timeline) rankHistory() {
 	slices.SortStableFunc(t.Incidents, func(a, b *Incident) int { return worstFirst(&a.Period, &b.Period) })
 	slices.SortStableFunc(t.Errors, func(a, b *ErrorPeriod) int {
-		return cmp.Or(worstFirst(a.rankedAs(), b.rankedAs()), mostTellingFirst(a, b))
+		return cmp.Or(worstFirst(a.rankedAs(), b.rankedAs()), mostRelevantFirst(a, b))
 	})
 	for i, period := range t.Errors {
 		if !slices.Contains(t.Errors[0].causes, period) {

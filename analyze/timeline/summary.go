@@ -221,14 +221,14 @@ func describeCourse(period *Period, errors []*ErrorPeriod) string {
 // parameters are those of describeCourse.
 func describeEnd(period *Period, errors []*ErrorPeriod) string {
 	// The errors that ended tell the end of the period, and the open ones why it has none.
-	telling := lists.Filter(errors, func(p *ErrorPeriod) bool { return p.HasEnded() == period.HasEnded() })
-	if len(telling) == 0 {
+	relevant := lists.Filter(errors, func(p *ErrorPeriod) bool { return p.HasEnded() == period.HasEnded() })
+	if len(relevant) == 0 {
 		return ""
 	}
-	last := slices.MaxFunc(telling, func(a, b *ErrorPeriod) int { return cmp.Compare(a.LastSeen, b.LastSeen) })
+	last := slices.MaxFunc(relevant, func(a, b *ErrorPeriod) int { return cmp.Compare(a.LastSeen, b.LastSeen) })
 	switch {
 	case period.Ending == Ongoing:
-		open := lists.Map(telling, func(p *ErrorPeriod) string { return p.lastTitle })
+		open := lists.Map(relevant, func(p *ErrorPeriod) string { return p.lastTitle })
 		subject := "The risk"
 		if period.Impact == ImpactOutage {
 			subject = "The outage"
