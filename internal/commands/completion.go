@@ -11,6 +11,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/upgrade"
+	"restate-lint/docs"
 	"restate-lint/rules"
 )
 
@@ -54,7 +55,10 @@ func printCompletions(context *cli.Context, words []string) {
 		cli.DefaultCompleteWithFlags(context.Command)(context)
 	case context.Command.Name == "explain":
 		candidates = ruleCompletions(slices.Concat(rules.All(), upgrade.GateRules()))
-		candidates = append(candidates, absentNodesGuide+":the guide to repairing references to absent nodes")
+		for _, topic := range docs.Pages() {
+			candidates = append(candidates, topic.Name+":"+topic.Title)
+		}
+		candidates = append(candidates, docs.Terms()...)
 	case last == "completion":
 		candidates = supportedShells
 	}

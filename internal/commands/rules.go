@@ -10,7 +10,7 @@ import (
 	"restate-lint/analyze/ruledocs"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/whatif"
-	"restate-lint/docs/guides"
+	"restate-lint/docs"
 	"restate-lint/rules"
 	"restate-lint/rules/config"
 	"restate-lint/snapshots/load"
@@ -37,9 +37,6 @@ func runRules(call *invocation) error {
 	return call.writeAnswer(ruledocs.PrintableList(profile, selected, len(rules.All())))
 }
 
-// absentNodesGuide is the argument with which explain prints guides.AbsentNodes.
-const absentNodesGuide = "absent-nodes"
-
 func explainCommand() commandSpec {
 	flags := formatFlags(textAnd("markdown"), boolFlag("all", "explain every rule"))
 	return commandSpec{name: "explain", argsUsage: "RULE...", run: runExplain, flags: flags}
@@ -57,7 +54,10 @@ func runExplain(call *invocation) error {
 	case !call.Args().Present():
 		return usageErrorf("explain needs a RULE, or --all; \"%s rules\" lists the rules", Name)
 	}
-	ids := strings.Split(strings.Join(call.Args().Slice(), ","), ",")
+	topics, ids, err := resolveTopics(strings.Split(strings.Join(call.Args().Slice(), ","), ","))
+	if err != nil {
+		return usageErrors("", err)
+	}
 	patterns, blockers := resolveIDs(ids)
 	matched, err := matchRules(all, patterns)
 	if err != nil {
@@ -71,13 +71,28 @@ func runExplain(call *invocation) error {
 			}
 			whatif.AddBlockerDoc(p, kind)
 		}
-		if slices.Contains(ids, absentNodesGuide) {
+		for _, topic := range topics {
 			if len(p.Blocks) > 0 {
 				p.AddBlankLine()
 			}
-			ruledocs.AddGuide(p, guides.AbsentNodes)
+			topic.AddTo(p)
 		}
 	}})
+}
+
+// resolveTopics returns the topics of the manual that arguments name, each once, and the other arguments.
+func resolveTopics(arguments []string) (topics []docs.Topic, others []string, err error) {
+	for _, argument := range arguments {
+		switch topic, err := docs.Find(argument); {
+		case err != nil:
+			return nil, nil, err
+		case topic == nil:
+			others = append(others, argument)
+		case !slices.Contains(topics, *topic):
+			topics = append(topics, *topic)
+		}
+	}
+	return topics, others, nil
 }
 
 // resolveIDs sorts ids, as reports print them, into patterns of rules and the blockers of
@@ -87,7 +102,6 @@ func resolveIDs(ids []string) (patterns []string, blockers []whatif.BlockerKind)
 		id, _, _ := strings.Cut(printed, "@")
 		retired, isRetired := lint.FindRetired(id)
 		switch kind := whatif.BlockerKind(id); {
-		case printed == absentNodesGuide: // neither a rule nor a blocker
 		case isRetired:
 			patterns = append(patterns, retired.Successors...)
 		case slices.Contains(whatif.BlockerKinds(), kind):

@@ -1,0 +1,154 @@
+package docs
+
+import (
+	"fmt"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze/page"
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/text"
+)
+
+// lineWidth is the column at which prose wraps, as on the pages of the rules.
+const lineWidth = 80
+
+var (
+	listItemPattern = text.LazyRegexp(`^ *([*-]|\d+\.) `)
+	linkPattern     = text.LazyRegexp(`!?\[([^\]]+)\]\(([^) ]+)\)`)
+	// codeOrEmphasisPattern also matches a code span, so that the asterisks within it are kept.
+	codeOrEmphasisPattern = text.LazyRegexp("(`[^`]+`)|\\*+")
+)
+
+// AddTo adds the topic to p. The Markdown format prints it unchanged. The text format wraps its
+// prose, turns tables into lists, and replaces each link with the way to reach its target. It never
+// wraps a command, so that the command can be pasted.
+func (t Topic) AddTo(p *page.Page) {
+	out := printer{topic: t, Page: &page.Page{Options: p.Options}}
+	out.Width = lineWidth
+	for lines := strings.Split(strings.TrimSpace(t.Markdown), "\n"); len(lines) > 0; {
+		lines = lines[out.addBlock(lines):]
+	}
+	p.AddLine(
+		page.Plain.TerminalSpan(strings.TrimSpace(string(page.RenderText(out.Page)))),
+		page.Span{Text: t.Markdown, Style: page.RawMarkdown, MarkupOnly: true},
+	).NoWrap = true
+}
+
+// A printer lays out a topic for a terminal. It knows only the Markdown that the manual uses.
+type printer struct {
+	*page.Page
+	topic Topic
+}
+
+// addBlock adds the block with which lines begin, and returns the number of its lines.
+func (p printer) addBlock(lines []string) (count int) {
+	// until returns the first line, and those that follow it before isEnd is true.
+	until := func(isEnd func(string) bool) []string {
+		if i := slices.IndexFunc(lines[1:], isEnd); i >= 0 {
+			return lines[:i+1]
+		}
+		return lines
+	}
+	switch level, title := parseHeading(lines[0]); {
+	case lines[0] == "":
+		p.AddBlankLine()
+		return 1
+	case level > 0:
+		p.addHeading(level, p.plain(title))
+		return 1
+	case isFence(lines[0]):
+		block := until(isFence)
+		for _, line := range block[1:] {
+			p.AddIndented(2, line).NoWrap = true
+		}
+		return min(len(block)+1, len(lines))
+	case isTableRow(lines[0]):
+		block := until(func(line string) bool { return !isTableRow(line) })
+		p.addTable(block)
+		return len(block)
+	}
+	block := until(func(line string) bool { return line == "" || isFence(line) || listItemPattern().MatchString(line) })
+	p.addProse(block)
+	return len(block)
+}
+
+func (p printer) addHeading(level int, title string) {
+	underline := "-"
+	if level <= 2 {
+		underline = "="
+	}
+	p.AddHeading(level, page.Bold.Span(title))
+	p.AddLine(strings.Repeat(underline, page.DisplayWidth(title)))
+}
+
+// addProse adds a paragraph or a list item.
+func (p printer) addProse(lines []string) {
+	indent := len(lines[0]) - len(strings.TrimLeft(lines[0], " "))
+	prose := strings.Join(lists.Map(lines, strings.TrimSpace), " ")
+	if !listItemPattern().MatchString(prose) {
+		p.AddIndented(indent, p.plain(prose))
+		return
+	}
+	mark, item, _ := strings.Cut(prose, " ")
+	p.AddLabelled(indent, strings.Replace(mark, "*", "-", 1), p.plain(item))
+}
+
+func isTableRow(line string) bool { return strings.HasPrefix(strings.TrimSpace(line), "|") }
+
+// addTable adds a list item for each row: its first cell, and below it the others with their headers.
+func (p printer) addTable(lines []string) {
+	header := p.cells(lines[0])
+	for _, line := range lines[min(2, len(lines)):] {
+		for i, cell := range p.cells(line) {
+			switch {
+			case i == 0:
+				p.AddBullet(0, cell)
+			case cell == "":
+			case i < len(header) && header[i] != "":
+				p.AddIndented(4, header[i], ": ", cell)
+			default:
+				p.AddIndented(4, cell)
+			}
+		}
+	}
+}
+
+func (p printer) cells(row string) []string {
+	row = strings.ReplaceAll(strings.TrimSpace(row), `\|`, "\n") // a row has no line break of its own
+	return lists.Map(strings.Split(strings.Trim(row, "|"), "|"), func(cell string) string {
+		return p.plain(strings.TrimSpace(strings.ReplaceAll(cell, "\n", "|")))
+	})
+}
+
+// plain returns prose without the markup of emphasis and links.
+func (p printer) plain(prose string) string {
+	prose = codeOrEmphasisPattern().ReplaceAllString(prose, "$1")
+	return linkPattern().ReplaceAllStringFunc(prose, func(link string) string {
+		match := linkPattern().FindStringSubmatch(link)
+		return p.topic.describeLink(match[1], match[2])
+	})
+}
+
+// describeLink returns the label of a link in t with the command that prints its target, or else
+// with the target's path in the repository. A link to a section of t needs neither.
+func (t Topic) describeLink(label, target string) string {
+	if strings.Contains(target, "://") {
+		return fmt.Sprintf("%s (%s)", label, target)
+	}
+	relative, anchor, _ := strings.Cut(target, "#")
+	file := t.file
+	if relative != "" {
+		file = path.Join(path.Dir(t.file), relative)
+	}
+	if _, err := fs.Stat(files, file); err != nil {
+		return fmt.Sprintf("%s (%s)", label, path.Join("docs", file))
+	}
+	name := path.Join(pageName(file), anchor)
+	if slices.ContainsFunc(append(t.Sections(), t), func(section Topic) bool { return section.Name == name }) {
+		return `"` + label + `"`
+	}
+	return fmt.Sprintf("%s (`restate-lint explain %s`)", label, name)
+}

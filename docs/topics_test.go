@@ -1,0 +1,71 @@
+package docs_test
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"restate-lint/analyze/page"
+	"restate-lint/docs"
+)
+
+func render(topic docs.Topic) string {
+	p := new(page.Page)
+	topic.AddTo(p)
+	return string(page.RenderText(p))
+}
+
+func TestTopic_AddTo(t *testing.T) {
+	topic, _ := docs.Find("absent-nodes")
+	long := strings.Repeat("word ", 14) + "word"
+	for _, test := range []struct{ name, markdown, want string }{
+		{"emphasis", "**Keep** the\n*disk* of `nodeset-*`.", "Keep the disk of `nodeset-*`."},
+		{"list", "1. " + long + "\n   more\n* next", "1. " + long + "\n   more\n- next"},
+		{"code", "Run:\n```sh\n# a **b**\n" + long + long + "\n```", "Run:\n  # a **b**\n  " + long + long},
+		{"table", "| a | b |\n|---|---|\n| one | `x \\| y` |", "- one\n    b: `x | y`"},
+		{"printed section", "See [B](#b).\n\n### B", "See \"B\".\n\nB\n-"},
+		{"other section", "[B](#b)", "B (`restate-lint explain absent-nodes/b`)"},
+		{"other page", "[B](../concepts.md)", "B (`restate-lint explain concepts`)"},
+		{"page that is not embedded", "[B](../limits.md#b)", "B (docs/limits.md)"},
+	} {
+		topic.Markdown = test.markdown
+		if got := render(*topic); got != test.want+"\n" {
+			t.Errorf("%s: got\n%swant\n%s", test.name, got, test.want)
+		}
+	}
+}
+
+func TestTopic_SectionEndsAtHeadingOfItsLevel(t *testing.T) {
+	const want = "## A\n```sh\n# comment\n```\n### B\n"
+	sections := docs.Topic{Markdown: "# Page\n" + want + "## C\n"}.Sections()
+	if len(sections) != 3 || sections[0].Markdown != want {
+		t.Errorf("got %q, want three sections, and first %q", sections, want)
+	}
+}
+
+func TestFind_TermsLeadToTheirDefinitions(t *testing.T) {
+	normalize := strings.NewReplacer("-", " ", "\n", " ").Replace
+	for _, term := range docs.Terms() {
+		topic, err := docs.Find(term)
+		if topic == nil || !strings.Contains(normalize(strings.ToLower(topic.Markdown)), normalize(term)) {
+			t.Errorf("want a section that mentions %q (error: %v)", term, err)
+		}
+	}
+}
+
+func TestPages_PrintWithoutMarkupOrDeadLinks(t *testing.T) {
+	markup := regexp.MustCompile("```|\\]\\(|\\|---|(?m)^#")
+	link := regexp.MustCompile("\\(`restate-lint explain ([^`]+)`\\)")
+	for _, whole := range docs.Pages() {
+		if found := markup.FindString(render(whole)); found != "" {
+			t.Errorf("%s prints %q, want no markup", whole.Name, found)
+		}
+		for _, topic := range append(whole.Sections(), whole) {
+			for _, match := range link.FindAllStringSubmatch(render(topic), -1) {
+				if target, err := docs.Find(match[1]); target == nil {
+					t.Errorf("%s refers to %s, want a topic (error: %v)", topic.Name, match[1], err)
+				}
+			}
+		}
+	}
+}
