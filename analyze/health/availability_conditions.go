@@ -110,6 +110,8 @@ func (a *assessor) addUnknownAvailability() {
 		condition.Cause = causeLostEvidence
 	case status.Metadata.State == Unknown:
 		condition.Cause = causeQuorumUnknown
+	case status.Has(LogsNotCreated):
+		return
 	case a.mayLackServices():
 		condition.Cause = causeServicesUnknown
 	case len(condition.Logs)+len(condition.Partitions) > 0:
@@ -336,11 +338,11 @@ func (c *Condition) BrokenLink() []cluster.NodeID {
 	return lists.SortedUnion(c.Nodes, c.Peers)
 }
 
-// addHangingIngresses adds the ingresses that miss a leader, unless the fault of a node explains
-// that.
+// addHangingIngresses adds the ingresses that miss a leader, unless the fault of a node or the lack
+// of logs explains that.
 func (a *assessor) addHangingIngresses() {
 	hanging := a.status.HangingIngresses()
-	if len(hanging) == 0 || len(a.status.Impaired) > 0 {
+	if len(hanging) == 0 || len(a.status.Impaired) > 0 || a.status.Has(LogsNotCreated) {
 		return
 	}
 	reached, _ := a.countReachedLeaders()

@@ -33,6 +33,9 @@ func (t *triage) repairPartitions(fault *health.Condition) actions.List {
 		return nil // only the roles show this outage, and the nodes that are down are faults of their own
 	}
 	status := t.status
+	if uncreated := status.Find(health.LogsNotCreated); uncreated.LacksNodesForLogs() {
+		return nil // starting the missing nodes is the whole repair
+	}
 	stoppedLogs, stoppedPartitions := status.StoppedIn(t.afterNodeRepairs())
 	stoppedDespiteLog := lists.Filter(fault.Partitions, func(id cluster.PartitionID) bool {
 		log := t.snapshot.EffectiveMetadata().Partitions.Get(id).Log
@@ -55,6 +58,15 @@ func (t *triage) repairPartitions(fault *health.Condition) actions.List {
 		t.diagnoseFailedStarts(unexplained),
 		t.restoreLeaders(unexplained),
 	)
+}
+
+// awaitLogs returns the action for a new cluster in which nothing is known to hold up the logs.
+func (t *triage) awaitLogs(*health.Condition) actions.List {
+	if t.status.Service == health.Outage || t.status.Has(health.NodesStarting) {
+		return nil // these conditions have their own steps
+	}
+	return actions.List{actions.AwaitNewLeaders.Described(
+		"Wait until each partition has a leader, which normally takes less than a minute. Then capture again.")}
 }
 
 // repairUnwritableLogs returns the action for an unsatisfiable log replication, or for logs that

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
@@ -15,7 +16,6 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/evidence"
 )
 
 // PartitionWithoutLog reports that a partition references a log that does not exist.
@@ -30,14 +30,15 @@ var PartitionWithoutLog = &lint.Rule{
 
 func checkPartitionWithoutLog(pass *diagnosis.Pass) {
 	logs, table := pass.Snapshot.Logs, pass.Snapshot.Partitions
-	if logs.Len() == 0 && noPartitionStarted(pass) {
-		pass.Require(len(pass.Snapshot.Epochs) > 0 || table.Len() == 0, documents.EpochMetadata)
+	isNew := len(health.PartitionsAwaitingLogs(pass.Capture)) > 0
+	if !isNew && logs.Len() == 0 && len(pass.Snapshot.Epochs) == 0 { // the cluster may be new all the same
+		pass.Require(table.Len() == 0, documents.EpochMetadata)
 		return
 	}
 	for partition := range table.All() {
 		// an unreadable log may be the missing one
 		isMissing := logs.Get(partition.Log) == nil && pass.IsComplete(documents.BifrostConfig)
-		if isMissing && !hasLoggedStartFailure(pass, partition) {
+		if isMissing && !isNew && !hasLoggedStartFailure(pass, partition) {
 			says := lint.Predicate{
 				One:  fmt.Sprintf("points to log %d, which does not exist", partition.Log),
 				Many: "point to logs that do not exist",
@@ -95,17 +96,6 @@ func stopWorkers(pass *diagnosis.Pass) actions.Action {
 			"If they are metadata servers, the metadata store stops too.")
 	}
 	return action
-}
-
-// noPartitionStarted reports whether there is no epoch metadata, or the workers have partition
-// processors and all of them are still starting.
-func noPartitionStarted(pass *diagnosis.Pass) bool {
-	if len(pass.Snapshot.Epochs) == 0 {
-		return true
-	}
-	live := pass.Capture.Live
-	isStillStarting := func(p evidence.ProcessorStatus) bool { return isStarting(p) && p.BrokenReason == "" }
-	return live != nil && len(live.Processors) > 0 && lists.All(live.Processors, isStillStarting)
 }
 
 // reportOrphanedLogs reports the logs that belong to no partition.

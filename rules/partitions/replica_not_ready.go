@@ -54,7 +54,7 @@ func checkReplicaNotReady(pass *diagnosis.Pass) {
 		slices.ContainsFunc(capture.Epochs, hasReplicaSet)
 	for _, epoch := range capture.Epochs {
 		id := epoch.Partition
-		if recordsReplicaSets {
+		if recordsReplicaSets && !pass.Health.Has(health.LogsNotCreated) {
 			checkReplicaSetExists(pass, epoch)
 		}
 		if next := epoch.Next; next != nil && !next.ModifiedAt.IsZero() && now.Sub(next.ModifiedAt) > maxWait {

@@ -1,0 +1,63 @@
+# Three pods, captured right after `kubectl rollout status`. The logs appeared during the capture.
+- run: check pods-ready.tar.gz
+  exit: [3]
+  never: ['Stop the workers']
+  json:
+    'captures.0.health.conditions.#(kind=="logs-not-created").cause': being-created
+    'captures.0.findings.#(severity=="error")#.rule': []
+
+# The second and third pod have just joined. In one capture, 5 of 24 logs exist. In the other, none
+# does, and the first reads time out. Nothing was damaged.
+- run: check first-logs.tar.gz
+  exit: [3]
+  json:
+    'captures.0.health.service': unknown
+    'captures.0.findings.#(severity!="note")#.rule': []
+- run: check reads-time-out.tar.gz
+  exit: [3]
+  json:
+    'captures.0.findings.#(severity!="note")#.rule': []
+- run: whatif --without N1 first-logs.tar.gz
+  exit: [1, 3]
+
+# Separate roles, of which one has not started. Within 15 s of its start, all partitions had a leader.
+- run: check no-worker.tar.gz
+  exit: [1]
+  says: ['No node has the worker role']
+  never: ['(?i)no (full |tested )?repair (is )?known', 'Stop the workers']
+  json:
+    'captures.0.health.conditions.#(kind=="logs-not-created").cause': no-worker
+- run: check no-log-server.tar.gz
+  exit: [1]
+  says: ['No node has the log-server role', '4 of 4 partitions']
+  json:
+    'captures.0.health.conditions.#(kind=="logs-not-created").cause': too-few-log-servers
+    'captures.0.plan.#(action=="restart-nodes")#.action': []
+
+# Edited: the log metadata has a history, so its logs have vanished, even if they are being created anew.
+- run: check pods-ready.tar.gz
+  edit:
+    - {files: bifrost_config.json, replace: '"version": 1,', with: '"version": 3,'}
+  exit: [1, 3]
+  says: ['partition-without-log', 'Stop the workers']
+
+# Edited: a partition has had a leader, and no log appeared.
+- run: check pods-ready.tar.gz
+  edit:
+    - {files: capture.json, replace: '"bifrost_config": 4', with: '"bifrost_config": 1'}
+  exit: [1, 3]
+  says: ['partition-without-log', 'Stop the workers']
+
+# Edited: the replicas have applied records.
+- run: check no-log-server.tar.gz
+  edit:
+    - {files: sql-partition_state.json, replace: '"replay_status"', with: '"applied_log_lsn":7,"replay_status"'}
+  exit: [1]
+  says: ['partition-without-log', 'Stop the workers']
+
+# Edited: the replicas are ahead of their logs.
+- run: check no-log-server.tar.gz
+  edit:
+    - {files: sql-partition_state.json, replace: '"replay_status"', with: '"broken_reason":"ahead_of_log","replay_status"'}
+  exit: [1]
+  says: ['partition-without-log']
