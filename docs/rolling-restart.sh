@@ -1,5 +1,6 @@
 #!/bin/sh
-# Restarts the pods after "set --" one at a time, each once the cluster can spare it.
+# Restarts pods one at a time, each once the cluster can spare it.
+# usage: sh rolling-restart.sh [POD...]
 # See docs/guides/restarting-nodes.md.
 # It needs restate-lint and kubectl, and assumes that each node has the name of its pod.
 restart() { kubectl delete pod "$1"; }
@@ -13,7 +14,7 @@ gate() { # asks up to 60 times, unless waiting cannot help
   done
   return 1
 }
-set -- restate-0 restate-1 restate-2
+[ $# -gt 0 ] || set -- restate-0 restate-1 restate-2
 for node in "$@"; do
   gate whatif --without "$node"
   restart "$node" # returns once the old pod is gone
