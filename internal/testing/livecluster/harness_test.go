@@ -47,6 +47,7 @@ type Cluster struct {
 	nodes           []*node
 	metadataServers int      // the first so many nodes are metadata servers
 	network         *network // nil if all nodes use the loopback interface
+	serviceHost     string   // where the nodes reach the test process, if not through network
 	padding         int      // extra bytes in each request
 	// node on whose host captures are made; 0 is the test's host, which reaches every node
 	captureNode int

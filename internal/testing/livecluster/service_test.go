@@ -4,6 +4,7 @@ package livecluster
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -41,7 +42,7 @@ func serve(w http.ResponseWriter, r *http.Request) {
 // Serve starts the service, registers it, and waits until it responds through every node.
 func (c *Cluster) Serve() {
 	c.t.Helper()
-	server := listen(c.t, c.network.host(gateway), http.HandlerFunc(serve))
+	server := listen(c.t, cmp.Or(c.serviceHost, c.network.host(gateway)), http.HandlerFunc(serve))
 	body, _ := json.Marshal(map[string]any{"uri": server.URL, "use_http_11": true})
 	c.Eventually("register the service", func() error {
 		return post(c.running()[0].host, c.running()[0].admin, "/deployments", body)

@@ -1,0 +1,350 @@
+//go:build live && unix
+
+package livecluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/tidwall/gjson"
+
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/testing/recording"
+)
+
+// TestKubernetes follows docs/guides/kubernetes.md and the printed plans on a real Kubernetes, which
+// `.ci/nightly kubernetes` starts. Each scenario ends with an all-clear, and with every acknowledged
+// write present after the partition stores have been rebuilt.
+func TestKubernetes(t *testing.T) {
+	if os.Getenv(nodeVariable) == "" {
+		t.Skip("runs only in the Kubernetes of `.ci/nightly kubernetes`")
+	}
+	for _, test := range []struct {
+		name, helm, release string
+		replicas            int
+		run                 func(*statefulSet)
+	}{
+		{"cold-start", "helm4", "1.8.1", 4, (*statefulSet).recoverByColdStart},
+		{"scale-down", "helm4", "1.7.12", 4, (*statefulSet).scaleDownTooEarly},
+		{"upgrade-helm3", "helm3", "1.7.12", 3, (*statefulSet).upgradeAfterWrongTag},
+		{"upgrade-helm4", "helm4", "1.7.12", 3, (*statefulSet).upgradeAfterWrongTag},
+		{"lost-volume", "helm4", "1.8.1", 3, (*statefulSet).loseVolume},
+		{"lost-log-store-moved-aside", "helm4", "1.7.12", 3, func(s *statefulSet) { s.loseLogStore(s.moveDataAside) }},
+		{"lost-log-store-replaced", "helm4", "1.8.1", 3, func(s *statefulSet) { s.loseLogStore(s.replaceVolume) }},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			t.Parallel()
+			err := outcomeOf(t, func(t testing.TB) {
+				s := installChart(t, test.helm, test.release, test.replicas)
+				test.run(s)
+				s.verifyRebuild()
+			})
+			if errors.Is(err, errNotRun) {
+				t.Skip(err)
+			} else if err != nil {
+				t.Fatal(err)
+			}
+		})
+	}
+}
+
+// failingPod is the pod that loses its data.
+const failingPod = "restate-2"
+
+// loseVolume deletes the claim of a pod, which then gets a wholly new volume.
+func (s *statefulSet) loseVolume() {
+	s.op.writeTo(s.idOf(failingPod))
+	s.op.writeRounds(8)
+	s.must(`kubectl delete pvc "storage-$POD" --wait=false && kubectl delete pod "$POD"`, "POD="+failingPod)
+	s.repairDataLoss(nil)
+}
+
+// loseLogStore deletes only the log store of a pod. The operator empties its disk with emptyDisk.
+func (s *statefulSet) loseLogStore(emptyDisk func()) {
+	s.op.writeTo(s.idOf(failingPod))
+	s.op.writeRounds(8)
+	s.crash([]string{failingPod}, func() { s.must(`rm -r "$DATA/log-store"`, "DATA="+s.dataDirOf(failingPod)) })
+	s.repairDataLoss(emptyDisk)
+}
+
+func (s *statefulSet) moveDataAside() { s.follow(moveDataAside, "POD="+failingPod) }
+
+func (s *statefulSet) replaceVolume() {
+	old := s.volumeOf(failingPod)
+	s.follow(replaceVolume, "POD="+failingPod)
+	policy := s.get(old).Get("spec.persistentVolumeReclaimPolicy").String()
+	if now := s.volumeOf(failingPod); now == old || policy != "Retain" {
+		productFault("the pod has %s, and %s has the policy %s: want a new volume, and Retain", now, old, policy)
+	}
+}
+
+// repairDataLoss follows one plan for failingPod, which must end in an all-clear. emptyDisk is nil
+// if the volume is wholly new. Unless the node is kept stopped, the kubelet starts it between any two
+// steps.
+func (s *statefulSet) repairDataLoss(emptyDisk func()) {
+	others := firstPods(2)
+	s.connect(others...)
+	s.op.await("the data loss", showsCount(`"data-loss"`, 1), "metadata", "get", "--key", "nodes_config")
+	s.op.writeRounds(4)
+	s.op.settle()
+	s.op.isSetUp = true
+
+	s.withoutRestartOf(others, func() {
+		answer := s.ask(recording.Expectation{Verdict: recording.NotClear, Finding: "log-server-data-loss"})
+		isCrashLooping := true
+		for _, step := range (recording.Situation{IsDiskLost: true}).Plan(answer) {
+			switch step.Action {
+			case actions.AllowEmptyDisk:
+				if emptyDisk != nil {
+					s.prepare()
+					s.follow(keepStopped, "POD="+failingPod)
+					emptyDisk()
+				}
+				s.take(step)
+				isCrashLooping = false
+			case actions.StartEmpty:
+				if emptyDisk != nil {
+					s.follow(removeStartScript)
+					s.follow(letStart, "POD="+failingPod)
+				}
+				s.op.awaitAlive(s.idOf(failingPod))
+			default:
+				s.take(step)
+			}
+			if isCrashLooping {
+				s.awaitWholeStart(failingPod)
+			}
+		}
+		s.connect(firstPods(3)...)
+		s.awaitAllClear()
+		s.finish()
+	})
+	s.op.WaitHealthy() // all three are members of the metadata store
+}
+
+// awaitWholeStart waits until a server in a crash loop has started anew, and has exited again.
+func (s *statefulSet) awaitWholeStart(pod string) {
+	since := time.Now()
+	s.op.Eventually("see "+pod+" restart", func() error {
+		// Without a change of the pod, the kubelet looks at its backoff only every 10 to 15 s.
+		status := s.must(`kubectl annotate pod "$POD" --overwrite "polled=$$" -o json`, "POD="+pod)
+		container := gjson.Get(status, "status.containerStatuses.0")
+		for _, state := range []string{"state", "lastState"} {
+			if container.Get(state + ".terminated.startedAt").Time().After(since) {
+				return nil
+			}
+		}
+		return fmt.Errorf("its container is %s", container)
+	})
+}
+
+// scaleDownTooEarly removes the last of four pods against the answer of the gate, while the trim of
+// old segments needs it. The pod returns with its old id, and no other pod may restart for that.
+func (s *statefulSet) scaleDownTooEarly() {
+	const last = "restate-3"
+	id, others := s.idOf(last), firstPods(3)
+	s.writeOnlyTo("restate-2", last)
+	s.writeOnlyTo(others...)
+	s.op.mustRun("nodes set-storage-state --storage-state read-write --nodes " + s.idsOf(last))
+	s.awaitAllClear()
+	s.wantExit(0, "restate-lint golden accept capture.tar")
+	s.wantExit(1, s.recipes[askBeforeScaleDown], "REPLICAS=3")
+
+	s.op.mustRun(fmt.Sprint("metadata-server remove-node N", id))
+	s.connect(others...)
+	s.scale(3)
+	s.awaitPods(3)
+	s.forceRemoval(id)
+	s.op.writeRounds(4)
+	s.op.settle()
+	s.op.isSetUp = true
+
+	s.withoutRestartOf(others, func() {
+		answer := s.ask(recording.Expectation{Finding: "nodeset-removed-node", Action: actions.StartRemovedNode})
+		if diff := s.wantExit(1, "restate-lint golden check capture.tar"); !strings.Contains(diff, "[nodeset-removed-node]") {
+			productFault("golden check does not name the removed node:\n%s", diff)
+		}
+		for _, step := range (recording.Situation{Kept: []int{id}}).Plan(answer) {
+			if step.Action == actions.StartRemovedNode {
+				s.returnWithOldID(last, 4)
+			} else {
+				s.take(step)
+			}
+		}
+		s.connect(firstPods(4)...)
+		s.repairByCommands()
+		s.finish()
+	})
+	s.op.mustRun(fmt.Sprint("metadata-server add-node N", id)) // which restores the accepted state
+	s.awaitAllClear()
+	s.wantExit(0, "restate-lint golden check capture.tar")
+}
+
+// writeOnlyTo makes pods the only writable log servers of four, and writes to new segments.
+func (s *statefulSet) writeOnlyTo(pods ...string) {
+	others := slices.DeleteFunc(firstPods(4), func(pod string) bool { return slices.Contains(pods, pod) })
+	s.op.mustRun("nodes set-storage-state --storage-state read-write --nodes " + s.idsOf(pods...))
+	s.op.mustRun("nodes set-storage-state --storage-state read-only --nodes " + s.idsOf(others...))
+	s.op.mustRun("logs reconfigure --log-id 0-3")
+	s.op.writeRounds(4)
+}
+
+// forceRemoval removes stopped nodes that have left the metadata store.
+func (s *statefulSet) forceRemoval(ids ...int) {
+	s.op.mustRun("nodes set-storage-state --storage-state disabled --force --nodes " + nodeList(ids))
+	s.op.mustRun("nodes set-worker-state --worker-state disabled --force --nodes " + nodeList(ids))
+	s.op.mustRun("nodes remove --nodes " + nodeList(ids))
+}
+
+// returnWithOldID scales up to replicas, and restarts the removed node in pod until its peers accept it.
+func (s *statefulSet) returnWithOldID(pod string, replicas int) {
+	s.prepare()
+	s.follow(returnStopped, "PODS="+pod, fmt.Sprint("REPLICAS=", replicas))
+	id := s.idInCopyOf(pod)
+	s.follow(setOldIDs, fmt.Sprintf("IDS=%s:%d", pod, id))
+	s.follow(letStart, "POD="+pod)
+	s.op.awaitGeneration(id, 0)
+	s.op.Eventually("see the returning id alive", func() error {
+		err := retry(commandPatience, func() error {
+			_, err := s.run(fmt.Sprintf("restatectl sql 'SELECT plain_node_id, state FROM nodes' | grep 'N%d  *alive'", id))
+			return err
+		})
+		if err != nil {
+			s.follow(nextGeneration, "POD="+pod, fmt.Sprint("ID=", id))
+		}
+		return err
+	})
+}
+
+// idInCopyOf copies the volume of a pod that is kept stopped, and returns the pod's id in that copy.
+func (s *statefulSet) idInCopyOf(pod string) int {
+	nodes := s.follow(copyVolume, "POD="+pod)
+	match := regexp.MustCompile(`(?m)^ +N(\d+)\b.* ` + pod + ` `).FindStringSubmatch(nodes)
+	if match == nil {
+		productFault("the copy does not show the id of %s:\n%s", pod, nodes)
+	}
+	id, _ := strconv.Atoi(match[1])
+	return id
+}
+
+// leaveOnlyStaleMember writes to segments on pods 1 to 3 while pod 3 is down. It then kills and
+// removes pods 1 and 2, which include a sequencer. Alone, pod 3 would seal the segments too early.
+func (s *statefulSet) leaveOnlyStaleMember() {
+	members := firstPods(4)[1:]
+	ids := lists.Map(members, s.idOf)
+	for _, id := range ids {
+		s.op.mustRun(fmt.Sprint("metadata-server remove-node N", id))
+	}
+	s.writeOnlyTo(members...)
+	s.connect(firstPods(3)...)
+	s.scale(3)
+	s.awaitPods(3)
+	s.op.settle()
+	s.op.mustRun("logs reconfigure --log-id 0-3")
+	s.op.writeRounds(8)
+	s.connect(peerPod)
+	s.crash(members[:2], func() { s.scale(1) })
+	s.awaitPods(1)
+	s.forceRemoval(ids[:2]...)
+	s.op.mustRun("nodes set-storage-state --storage-state read-write --nodes " + s.idsOf(peerPod))
+	s.op.requireOpenSegment(ids[2], func(open segment) bool {
+		return showsNode(ids[0], ":")(open.Sequencer) || showsNode(ids[1], ":")(open.Sequencer)
+	})
+}
+
+// recoverByColdStart carries out the cold start, in a state in which a plain start loses writes.
+func (s *statefulSet) recoverByColdStart() {
+	const stale = "restate-3"
+	s.leaveOnlyStaleMember()
+	s.op.isSetUp = true
+	s.ask(recording.Expectation{Finding: "nodeset-removed-node", Action: actions.ReadGuide})
+	s.withoutRestartOf([]string{peerPod}, s.prepare)
+	pods := firstPods(4)
+	s.connect(pods...)
+	sequencers := s.op.openSequencers()
+
+	// Steps 1 and 2. No scenario restores the copies, so the bucket is left out.
+	s.follow(stopAllPods, "REPLICAS=4")
+	ids := lists.Map(pods, s.idInCopyOf)
+
+	// Step 3.
+	s.follow(setOldIDs, fmt.Sprintf("IDS=%s:%d %s:%d", pods[1], ids[1], pods[2], ids[2]))
+	s.follow(startWithoutWorkers, "POD="+stale)
+	s.op.awaitGeneration(ids[1], 0)
+	s.op.awaitGeneration(ids[2], 0)
+	s.follow(letStart, "POD="+stale)
+
+	// Step 4.
+	for i, id := range ids {
+		for s.op.generationOf(id) <= sequencers[id] {
+			s.follow(nextGeneration, "POD="+pods[i], fmt.Sprint("ID=", id))
+		}
+	}
+
+	// Step 5.
+	for _, id := range ids {
+		s.op.awaitAlive(id)
+	}
+	s.follow(removeStartScript)
+	s.follow(startWithWorkers)
+	s.op.writeRounds(1)
+	s.repairByCommands()
+	s.withoutRestartOf(pods, s.finish)
+}
+
+// upgradeAfterWrongTag begins an upgrade with a tag that does not exist, and resumes it under load.
+func (s *statefulSet) upgradeAfterWrongTag() {
+	const target = "1.8.1"
+	const question = "restate-lint upgrade --to " + target + " --format json capture.tar"
+	s.awaitAllClear()
+	s.op.isSetUp = true
+	pods := lists.Map(gjson.Get(s.wantExit(0, question), "remaining.#.name").Array(), gjson.Result.String)
+	s.follow(saveLogs)
+	s.follow(turnOffRollouts)
+	s.op.ledger.watch(func() {
+		s.withoutRestartOf(pods[1:], func() { s.replaceImageUntilRefused("no-such-tag", pods) })
+		s.follow(resumeUpgrade, "TAG="+target, "POD="+pods[0], "PODS="+strings.Join(pods[1:], " "))
+	})
+	s.withoutRestartOf(pods, func() { s.follow(recordInHelm, "TAG="+target) })
+	s.awaitAllClear()
+	if answer := s.wantExit(0, question); gjson.Get(answer, "done.#").Int() != 3 {
+		productFault("want three nodes on %s: %s", target, answer)
+	}
+}
+
+// replaceImageUntilRefused runs the gated restart of pods with a tag that cannot be pulled. It
+// interrupts the script once the first pod is stuck, and the gate has refused the second one.
+func (s *statefulSet) replaceImageUntilRefused(tag string, pods []string) {
+	ctx, interrupt := context.WithCancel(s.t.Context())
+	defer interrupt()
+	script := s.shell(ctx, s.recipes[replaceImage], "TAG="+tag, "PODS="+strings.Join(pods, " "))
+	if err := script.Start(); err != nil {
+		s.t.Fatal(err)
+	}
+	s.op.Eventually("see the wrong tag", func() error {
+		_, err := s.run("kubectl get pod " + pods[0] + " | grep ImagePull")
+		return err
+	})
+	for range 2 { // a second answer shows that the script has not acted on the first
+		s.must("rm -f gate.json")
+		s.op.Eventually("see the gate refuse", func() error {
+			answer, err := os.ReadFile(filepath.Join(s.op.dir, "gate.json"))
+			if err == nil && len(gjson.GetBytes(answer, "@dig:obstacle").Array()) == 0 {
+				err = fmt.Errorf("the answer is %s", answer)
+			}
+			return err
+		})
+	}
+	interrupt()
+	_ = script.Wait()
+}

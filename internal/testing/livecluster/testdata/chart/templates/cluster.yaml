@@ -1,0 +1,52 @@
+{{- $domain := printf "restate-cluster.%s.svc.cluster.local" .Release.Namespace }}
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: restate}
+data:
+  restate.toml: |
+    auto-provision = false
+    disable-telemetry = true
+    log-format = "json"
+    rocksdb-total-memory-size = "256MiB"
+    shutdown-timeout = "5s"
+    metadata-client.addresses = ["http://{{ $domain }}:5122"]
+    {{- .Values.settings | nindent 4 }}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: restate-cluster}
+spec: {clusterIP: None, publishNotReadyAddresses: true, selector: {app: restate}, ports: [{port: 5122}]}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: restate}
+spec:
+  replicas: {{ .Values.replicaCount }}
+  serviceName: restate-cluster
+  podManagementPolicy: Parallel
+  updateStrategy: {type: RollingUpdate} # no value changes it
+  selector: {matchLabels: {app: restate}}
+  volumeClaimTemplates:
+    - metadata: {name: storage}
+      spec:
+        storageClassName: {{ .Release.Namespace }}
+        accessModes: [ReadWriteOnce]
+        resources: {requests: {storage: 1Gi}}
+  template:
+    metadata: {labels: {app: restate}}
+    spec:
+      securityContext: {runAsUser: 1000, fsGroup: 1000}
+      volumes: [{name: tmp, emptyDir: {}}, {name: config, configMap: {name: restate}}]
+      containers:
+        - name: restate
+          image: restate:{{ .Values.image.tag }}
+          securityContext: {readOnlyRootFilesystem: true}
+          readinessProbe: {httpGet: {port: 8080, path: /restate/health}, periodSeconds: 1, timeoutSeconds: 5}
+          volumeMounts:
+            - {name: storage, mountPath: /restate-data}
+            - {name: tmp, mountPath: /tmp}
+            - {name: config, mountPath: /config}
+          env:
+            - {name: RESTATE_CONFIG, value: /config/restate.toml}
+            - {name: RESTATE_NODE_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: RESTATE_ADVERTISED_ADDRESS, value: "http://$(RESTATE_NODE_NAME).{{ $domain }}:5122"}
