@@ -26,23 +26,32 @@ var (
 // replication of 2. The metadata servers must come first.
 func startsWithRoles(release string, roles ...[]string) func(testing.TB, string) *Cluster {
 	return func(t testing.TB, settings string) *Cluster {
-		var nodes []*node
-		counts := make(map[string]int)
-		for _, own := range roles {
-			nodes = append(nodes, &node{roles: own, settings: settings})
-			for _, role := range own {
-				counts[role]++
-			}
-		}
-		c := newCluster(nil, t, release, counts["metadata-server"])
-		c.addNodes(nodes)
-		c.provision("--num-partitions", fmt.Sprint(partitions),
-			"--log-replication", "2", "--partition-replication", "2")
-		areWritable := showsCount(`"read-write"`, counts["log-server"])
-		c.await("all log servers", areWritable, "metadata", "get", "--key", "nodes_config")
-		c.settle()
-		return c
+		return startNodes(t, release, nodesWithRoles(settings, roles), "--log-replication", "2", "--partition-replication", "2")
 	}
+}
+
+func nodesWithRoles(settings string, roles [][]string) (nodes []*node) {
+	for _, own := range roles {
+		nodes = append(nodes, &node{roles: own, settings: settings})
+	}
+	return nodes
+}
+
+// startNodes starts nodes whose roles are set, and provisions them with the given replication flags.
+func startNodes(t testing.TB, release string, nodes []*node, replication ...string) *Cluster {
+	counts := make(map[string]int)
+	for _, n := range nodes {
+		for _, role := range n.roles {
+			counts[role]++
+		}
+	}
+	c := newCluster(nil, t, release, counts["metadata-server"])
+	c.addNodes(nodes)
+	c.provision(append(replication, "--num-partitions", fmt.Sprint(partitions))...)
+	areWritable := showsCount(`"read-write"`, counts["log-server"])
+	c.await("all log servers", areWritable, "metadata", "get", "--key", "nodes_config")
+	c.settle()
+	return c
 }
 
 // A segment is a replicated segment in the log metadata.

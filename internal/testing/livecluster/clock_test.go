@@ -32,7 +32,7 @@ func (c *Cluster) SetClockSkew(id int, skew time.Duration) error {
 	if runtime.GOOS != "linux" || runtime.GOARCH != "amd64" {
 		return errors.New("clocks are shifted on Linux, on amd64")
 	}
-	pid := c.node(id).server.Process.Pid
+	pid := c.node(id).process().Pid
 	for { // wait until the wrapper shell has executed the server
 		program, err := os.Readlink(fmt.Sprintf("/proc/%d/exe", pid))
 		if err != nil {

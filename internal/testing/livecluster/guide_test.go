@@ -15,33 +15,46 @@ import (
 	"restate-lint/internal/testing/recording"
 )
 
-// This file follows "When a start can lose writes" in docs/guides/absent-nodes.md. The operator
-// takes nothing from the report: it asks restatectl, and knows which disks exist. Change this file
-// together with the guide.
+// This file follows "When a start can lose writes" and "When a disk is lost" in
+// docs/guides/absent-nodes.md. The operator takes only the section from the report: it asks
+// restatectl, and knows which disks exist. Change this file together with the guide.
 
-// followGuide carries out the procedure for the state of the cluster. step must print the guide.
+// followGuide carries out the section that the command of step prints.
 func (op *operator) followGuide(step recording.Step) {
-	if guide, _, err := op.run(step.Command); err != nil || !strings.Contains(string(guide), "The cold start") {
+	section, _, err := op.run(step.Command)
+	switch {
+	case strings.HasPrefix(string(section), "When a disk is lost"):
+		op.replaceLostDisks(op.registeredWithoutDisk()...)
+	case strings.Contains(string(section), "When a start can lose writes"):
+		op.recoverFromUnsafeStart()
+	default:
 		productFault("%s does not print the guide: %v", step.Command, err)
 	}
+}
+
+// recoverFromUnsafeStart chooses a procedure by the disks that are lost.
+func (op *operator) recoverFromUnsafeStart() {
 	absent := lists.Filter(op.nodeIDs(), func(id int) bool {
 		return !op.entryOf(id).Exists() && len(op.segmentsOn(id)) > 0
 	})
-	gone := lists.Filter(absent, func(id int) bool { return !op.hasUnusedDisk(id) })
+	placeholders, registered := lists.Filter(absent, op.hasLostDisk), op.registeredWithoutDisk()
 	switch {
-	case !slices.ContainsFunc(op.nodeIDs(), op.hasUnusedDisk) && len(gone) > 0:
-		op.giveUpDisks(gone)
-	case len(gone) == 0: // a registered member without its disk stays stopped: see "Any other state"
+	case len(placeholders) > 1 || len(registered) > 1:
+		op.t.Fatalf("the guide has no procedure without the disks of %v and %v", placeholders, registered)
+	case len(placeholders) == 1:
+		op.coldStartWithPlaceholder(absent, placeholders[0], registered)
+	case len(registered) == 1:
 		op.coldStart(absent)
-	case len(gone) == 1:
-		op.coldStart(absent)
-		op.writeRounds(1) // all partitions serve
-		op.moveLogsOff(gone...)
-		op.trimUntilGone(op.segmentsOn(gone...))
-		op.runChange("restatectl nodes remove --nodes " + nodeList(gone))
+		op.replaceLostDisks(registered...)
 	default:
-		op.t.Fatalf("the guide has no procedure without the disks of %v", gone)
+		op.coldStart(absent)
 	}
+}
+
+func (op *operator) hasLostDisk(id int) bool { return op.lost[id] || op.node(id).diskLost }
+
+func (op *operator) registeredWithoutDisk() []int {
+	return lists.Filter(op.nodeIDs(), func(id int) bool { return op.hasLostDisk(id) && op.entryOf(id).Exists() })
 }
 
 // entryOf returns the entry of a node in the nodes configuration. It does not exist for an absent node.
@@ -54,15 +67,40 @@ func (c *Cluster) generationOf(id int) int {
 	return int(c.entryOf(id).Get("current_generation.1").Int())
 }
 
-// coldStart brings back the absent nodes. One whose disk is gone gets a placeholder.
+// coldStart brings back the absent nodes. A registered node whose disk is lost stays stopped.
 func (op *operator) coldStart(absent []int) {
+	op.restartWithoutWorkers(absent)
+	op.restoreWorkerRole()
+}
+
+// coldStartWithPlaceholder also follows "If a second disk is lost", unless emptied is empty.
+func (op *operator) coldStartWithPlaceholder(absent []int, placeholder int, emptied []int) {
+	old := op.segmentsOn(emptied...)
+	op.restartWithoutWorkers(absent)
+	for _, id := range emptied {
+		op.node(id).isWorkerSuspended = op.node(id).hasRole("worker")
+		op.startEmpty(id)
+	}
+	op.restoreWorkerRole()
+	op.writeRounds(1) // all partitions serve
+	op.moveLogsOff(append(emptied, placeholder)...)
+	op.trimUntilGone(append(old, op.segmentsOn(placeholder)...))
+	op.runChange(fmt.Sprint("restatectl nodes remove --nodes N", placeholder))
+}
+
+// restartWithoutWorkers takes steps 1 to 4 of the cold start. An absent node whose disk is lost gets
+// a placeholder.
+func (op *operator) restartWithoutWorkers(absent []int) {
 	// Step 1.
-	down := lists.Filter(op.nodeIDs(), func(id int) bool { return op.hasUnusedDisk(id) && op.entryOf(id).Exists() })
-	op.enableDisabled(down)
-	sequencers := op.openSequencers()
+	down := lists.Filter(op.nodeIDs(), func(id int) bool { return op.hasUnusedDisk(id) && !slices.Contains(absent, id) })
 	before := make(map[int]int)
-	for id := range sequencers {
-		before[id] = op.generationOf(id)
+	if _, err := op.tryWithin(commandPatience, "metadata", "get", "--key", "bifrost_config"); err != nil {
+		op.logf("      the metadata store does not respond")
+	} else {
+		op.enableDisabled(down)
+		for id := range op.openSequencers() {
+			before[id] = op.generationOf(id)
+		}
 	}
 	var ran []int
 	op.ledger.watch(func() { ran = op.stopTogether() }) // some partitions may still serve
@@ -71,35 +109,36 @@ func (op *operator) coldStart(absent []int) {
 	op.copyDataDirs()
 
 	// Step 3.
-	for _, id := range slices.Concat(ran, absent, down) {
-		if slices.Contains(absent, id) && !op.hasUnusedDisk(id) {
-			op.registerPlaceholder(id)
-			continue
-		}
+	for _, id := range slices.DeleteFunc(slices.Concat(ran, absent, down), op.hasLostDisk) {
 		op.node(id).renamed = ""
 		op.node(id).isWorkerSuspended = op.node(id).hasRole("worker")
 		op.reconfigure(id)
 	}
+	for _, id := range op.enableDisabled(down) {
+		op.logf("      N%d was still disabled", id)
+		op.Restart(id)
+	}
+	for _, id := range lists.Filter(absent, op.hasLostDisk) {
+		op.registerPlaceholder(id)
+	}
 
 	// Step 4.
-	for id, sequencer := range lists.SortedEntries(sequencers) {
+	for id, sequencer := range lists.SortedEntries(op.openSequencers()) {
 		if op.hasProcess(id) {
 			op.passGeneration(id, before[id], sequencer)
 		}
 	}
-
-	// Step 5.
-	op.restoreWorkerRole()
 }
 
-// enableDisabled makes the disabled log servers among ids read-write, with one command.
-func (op *operator) enableDisabled(ids []int) {
+// enableDisabled makes the disabled log servers among ids read-write, with one command, and returns them.
+func (op *operator) enableDisabled(ids []int) []int {
 	disabled := lists.Filter(ids, func(id int) bool {
 		return op.entryOf(id).Get("log_server_config.storage_state").String() == "disabled"
 	})
 	if len(disabled) > 0 {
 		op.runChange("restatectl nodes set-storage-state --nodes " + nodeList(disabled) + " --storage-state read-write --force")
 	}
+	return disabled
 }
 
 // openSequencers returns, by node, the highest generation with which an open segment names it as sequencer.
@@ -155,6 +194,7 @@ func (op *operator) restoreWorkerRole() {
 	for _, id := range running {
 		op.awaitAlive(id)
 	}
+	op.delayLateMember()
 	for _, id := range running {
 		if op.node(id).isWorkerSuspended {
 			op.Stop(id)
@@ -165,7 +205,8 @@ func (op *operator) restoreWorkerRole() {
 	op.await("all leaders", showsCount(fmt.Sprintf(`"leaders":%d,`, partitions), 1), "sql", "--json", stateQuery)
 }
 
-// registerPlaceholder starts an empty ingress with the id of a removed node, and stops it once it is registered.
+// registerPlaceholder starts an empty ingress with the id and the location of a removed node, and
+// stops it once it is registered.
 func (op *operator) registerPlaceholder(id int) {
 	op.Wipe(id)
 	placeholder := op.node(id)
@@ -177,21 +218,69 @@ func (op *operator) registerPlaceholder(id int) {
 	op.logf("      a stopped placeholder has the id N%d", id)
 }
 
-// giveUpDisks follows "If the disk of every missing member is gone".
-func (op *operator) giveUpDisks(absent []int) {
-	emptied := lists.Filter(op.nodeIDs(), func(id int) bool { return !op.hasProcess(id) && op.entryOf(id).Exists() })
-	for _, id := range emptied {
-		op.runChange(fmt.Sprintf("restatectl nodes set-storage-state --nodes N%d --storage-state provisioning --force", id))
-		op.Wipe(id)
-		delete(op.lost, id)
-		op.node(id).diskLost = false
-		op.Restart(id)
+// replaceLostDisks follows "Moving the logs first".
+func (op *operator) replaceLostDisks(ids ...int) {
+	// Step 1.
+	for _, id := range ids {
+		op.Kill(id)
+	}
+
+	// Step 2.
+	op.startIfDown(lists.Filter(op.nodeIDs(), op.hasUnusedDisk)...)
+	for _, id := range lists.Filter(op.nodeIDs(), op.hasProcess) {
 		op.awaitAlive(id)
 	}
-	missing := slices.Concat(absent, emptied)
-	old := op.segmentsOn(missing...)
-	op.moveLogsOff(missing...)
+
+	// Step 3.
+	old := op.segmentsOn(ids...)
+	op.delayLateMember()
+	op.Eventually("move the logs", func() (err error) {
+		for _, s := range op.segmentsOn(ids...) {
+			if s.isOpen && s.isAmong(old) {
+				output, failure, _ := op.run(fmt.Sprint("restatectl logs reconfigure --log-id ", s.log))
+				err = fmt.Errorf("log %d had not moved: %s%s", s.log, output, failure)
+			}
+		}
+		return err
+	})
+
+	// Step 4.
+	for _, id := range ids {
+		op.startEmpty(id)
+	}
+
+	// Step 5.
 	op.trimUntilGone(old)
+}
+
+// startEmpty takes step 4 of "Moving the logs first".
+func (op *operator) startEmpty(id int) {
+	op.Kill(id)
+	isVoter := op.entryOf(id).Get("metadata_server_config.metadata_server_state").String() == "member"
+	if isVoter {
+		op.runChange(fmt.Sprint("restatectl metadata-server remove-node N", id))
+	}
+	op.allowEmptyDisk(id)
+	if op.node(id).hasRole("worker") {
+		op.delayLateMember()
+	}
+	op.reconfigure(id)
+	op.awaitAlive(id)
+	if isVoter {
+		op.runChange(fmt.Sprint("restatectl metadata-server add-node N", id))
+	}
+}
+
+// allowEmptyDisk gives a node an empty disk, and lets it start with that.
+func (op *operator) allowEmptyDisk(id int) {
+	op.Wipe(id)
+	delete(op.lost, id)
+	op.node(id).diskLost = false
+	op.runChange(fmt.Sprintf("restatectl nodes set-storage-state --nodes N%d --storage-state provisioning --force", id))
+}
+
+func (s segment) isAmong(segments []segment) bool {
+	return slices.ContainsFunc(segments, func(other segment) bool { return other.Loglet == s.Loglet })
 }
 
 // moveLogsOff gives a new segment to each log whose open segment names one of the nodes.
@@ -205,9 +294,7 @@ func (op *operator) moveLogsOff(ids ...int) {
 
 // trimUntilGone creates snapshots and trims the logs, under traffic, until they have none of old.
 func (op *operator) trimUntilGone(old []segment) {
-	isOld := func(s segment) bool {
-		return slices.ContainsFunc(old, func(other segment) bool { return other.Loglet == s.Loglet })
-	}
+	isOld := func(s segment) bool { return s.isAmong(old) }
 	op.Eventually("trim the old segments", func() error {
 		op.writeRounds(1)
 		op.runChange("restatectl snapshots create --trim-log")

@@ -55,7 +55,9 @@ type Cluster struct {
 	// isSetUp is true once a scenario has caused its fault. From then on, a timeout is blamed on
 	// restate-lint's steps.
 	isSetUp bool
-	slowAt  atomic.Int64 // when a control request was last slow, in Unix nanoseconds
+	// isSupervised restarts each node that exits by itself. Kill and Stop keep a node down.
+	isSupervised bool
+	slowAt       atomic.Int64 // when a control request was last slow, in Unix nanoseconds
 }
 
 type node struct {
@@ -71,8 +73,7 @@ type node struct {
 	frozen               bool
 	diskLost             bool          // the data that the cluster expects on this node no longer exists
 	clockSkew            time.Duration // offset of the node's wall clock
-	server               *exec.Cmd
-	exited               chan struct{} // closed when the server process has exited
+	server               *unit         // nil before the first start
 }
 
 // Start starts a cluster with a replication of 2 (1 for a single node) and waits until it is
@@ -162,6 +163,9 @@ func (c *Cluster) addNodes(nodes []*node) {
 }
 
 func (n *node) address() string { return fmt.Sprintf("http://%s:%d/", n.host, n.port) }
+
+// process returns the latest process of the node, which may have exited.
+func (n *node) process() *process { return n.server.current.Load() }
 
 func (n *node) hasRole(role string) bool { return n.roles == nil || slices.Contains(n.roles, role) }
 
@@ -278,50 +282,58 @@ func guard(program string, arguments ...string) *exec.Cmd {
 	return exec.Command("/bin/sh", append([]string{"-c", guardScript, "sh", program}, arguments...)...)
 }
 
-// Restart starts a node that is down, with optional command-line flags.
+// Restart starts a node that is down or in a crash loop, with optional command-line flags.
 func (c *Cluster) Restart(id int, flags ...string) {
 	c.t.Helper()
-	log, err := os.OpenFile(c.Log(id), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	if err != nil {
+	n := c.node(id)
+	if n.server != nil {
+		c.Kill(id)
+	}
+	command := slices.Concat(c.network.execPrefix(id), []string{c.server, "--config-file", c.Config(id)}, flags)
+	server := &unit{start: func() (*exec.Cmd, error) { return c.startServer(id, command) }}
+	if err := server.spawn(); err != nil {
 		c.t.Fatal(err)
 	}
+	n.server, n.frozen = server, false
+	if c.isSupervised {
+		server.supervise(c.t, restartDelay)
+	}
+	c.t.Cleanup(func() { c.Kill(id) })
+}
+
+// startServer starts command with the server log of a node. It is safe for concurrent use.
+func (c *Cluster) startServer(id int, command []string) (*exec.Cmd, error) {
+	log, err := os.OpenFile(c.Log(id), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	if err != nil {
+		return nil, err
+	}
 	defer log.Close()
-	command := append(c.network.execPrefix(id), c.server, "--config-file", c.Config(id))
-	command = append(command, flags...)
 	server := guard(command[0], command[1:]...)
 	// Linux may share the CPU equally between process sessions, so a build would starve a whole cluster.
 	server.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	server.Dir, server.Stdout, server.Stderr = c.dir, log, log
-	if _, err = server.StdinPipe(); err == nil {
-		err = server.Start()
+	if _, err := server.StdinPipe(); err != nil {
+		return nil, err
 	}
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	n, ended := c.node(id), make(chan struct{})
-	n.server, n.exited, n.frozen = server, ended, false
-	go func() {
-		_ = server.Wait()
-		close(ended)
-	}()
-	c.t.Cleanup(func() { c.Kill(id) })
+	return server, server.Start()
 }
 
-// Kill sends SIGKILL to a node and waits until it has exited.
-func (c *Cluster) Kill(id int) {
-	c.t.Helper()
-	n := c.node(id)
-	_ = n.server.Process.Kill()
-	<-n.exited
+// Supervise puts the running nodes under supervision, and all that are started later.
+func (c *Cluster) Supervise() {
+	c.isSupervised = true
+	for _, n := range c.running() {
+		n.server.supervise(c.t, restartDelay)
+	}
 }
 
-// Stop shuts a node down gracefully, which flushes its data to disk.
+// Kill sends SIGKILL to a node and waits until it has exited. The node stays down.
+func (c *Cluster) Kill(id int) { <-c.node(id).server.stop(syscall.SIGKILL) }
+
+// Stop shuts a node down gracefully, which flushes its data to disk. The node stays down.
 func (c *Cluster) Stop(id int) {
 	c.t.Helper()
-	n := c.node(id)
-	_ = n.server.Process.Signal(syscall.SIGTERM)
 	select {
-	case <-n.exited:
+	case <-c.node(id).server.stop(syscall.SIGTERM):
 	case <-time.After(time.Minute):
 		c.t.Fatalf("N%d does not exit", id)
 	}
@@ -332,7 +344,7 @@ func (c *Cluster) Stop(id int) {
 func (c *Cluster) Freeze(id int) {
 	c.t.Helper()
 	n := c.node(id)
-	if err := n.server.Process.Signal(syscall.SIGSTOP); err != nil {
+	if err := n.process().Signal(syscall.SIGSTOP); err != nil {
 		c.t.Fatal(err)
 	}
 	n.frozen = true
@@ -342,7 +354,7 @@ func (c *Cluster) Freeze(id int) {
 func (c *Cluster) Thaw(id int) {
 	c.t.Helper()
 	n := c.node(id)
-	if err := n.server.Process.Signal(syscall.SIGCONT); err != nil {
+	if err := n.process().Signal(syscall.SIGCONT); err != nil {
 		c.t.Fatal(err)
 	}
 	n.frozen = false
@@ -355,9 +367,10 @@ func (c *Cluster) reconfigure(id int) {
 	c.Restart(id)
 }
 
-// Wipe removes the data directory of a node that is down.
+// Wipe removes the data directory of a node, which stays down.
 func (c *Cluster) Wipe(id int) {
 	c.t.Helper()
+	c.Kill(id)
 	if err := os.RemoveAll(c.Dir(id)); err != nil {
 		c.t.Fatal(err)
 	}
@@ -541,14 +554,10 @@ func (c *Cluster) runScript(shell, path string, script []byte) ([]byte, error) {
 	return archive, errors.Join(err, os.WriteFile(name, archive, 0o600))
 }
 
-// hasProcess reports whether a node's process exists, frozen or not.
+// hasProcess reports whether a node's process exists, frozen or not. A crash loop does not count.
 func (c *Cluster) hasProcess(id int) bool {
-	select {
-	case <-c.node(id).exited:
-		return false
-	default:
-		return true
-	}
+	server := c.node(id).server
+	return server == nil || server.isUp() // a node that the harness has not started runs elsewhere
 }
 
 // WaitExited waits until a node's process has exited by itself.

@@ -54,6 +54,12 @@ type operator struct {
 	// killEach makes verifyAllClear kill each node in turn, instead of only one, because a follower
 	// may have a state that differs from its leader's.
 	killEach bool
+	// lateMember is a log server that responds late whenever the guide lets a seal begin, or 0.
+	lateMember int
+	// isSlow makes the operator wait for a restart of each failing node after each step.
+	isSlow bool
+	// mustRepairAtOnce makes it a product fault if a second report asks for changes.
+	mustRepairAtOnce bool
 }
 
 // rareSnapshots is the TOML for a snapshot interval that no test reaches. Without an interval, a
@@ -152,6 +158,8 @@ func (op *operator) follow(question []string, expected recording.Expectation) (i
 		switch {
 		case op.mustProgress && len(changes) > 0 && slices.Equal(changes, previous):
 			productFault("the last round was futile: %q", changes)
+		case op.mustRepairAtOnce && len(op.recording) > 1 && len(changes) > 0:
+			productFault("one plan was not enough: %q", changes)
 		case op.hasDocumentsOnly && len(plan) == 0: // a full capture must confirm that
 			op.hasDocumentsOnly, expected.Verdict = false, recording.NoError
 		case isCheck && answer.IsClear && !answer.MustWait() && !slices.Contains(answer.Rules("note"), op.note):
@@ -190,7 +198,7 @@ func (op *operator) follow(question []string, expected recording.Expectation) (i
 func (op *operator) manualState() (state string) {
 	for i, n := range op.nodes {
 		if op.hasProcess(i + 1) {
-			state += fmt.Sprintln(n.server.Process.Pid, n.clockSkew)
+			state += fmt.Sprintln(n.process().Pid, n.clockSkew)
 		}
 	}
 	if op.network != nil {
@@ -221,6 +229,9 @@ func (op *operator) take(step recording.Step) recording.Step {
 		before := op.manualState()
 		op.execute(step)
 		step.WasNeedless = step.IsManual() && op.manualState() == before
+	}
+	if op.isSlow {
+		op.awaitRestarts()
 	}
 	if !step.IsCheck() && op.ledger != nil {
 		_, _ = op.ledger.offer(), op.ledger.verify() // the outage may not be over

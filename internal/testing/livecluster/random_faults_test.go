@@ -258,7 +258,7 @@ func (d draw) run(t testing.TB, counts tally) {
 
 func (t *trial) killTogether(ids []int) {
 	for _, id := range ids {
-		_ = t.node(id).server.Process.Kill() // it may have exited already
+		_ = t.node(id).process().Kill() // it may have exited already
 	}
 	for _, id := range ids {
 		t.Kill(id)

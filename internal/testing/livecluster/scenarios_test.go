@@ -24,6 +24,7 @@ var recordingsDir = testpath.Captures("recordings")
 
 // A scenario brings a healthy cluster into some state, from which the operator has to reach a true
 // all-clear. It never prescribes the steps, because Restate repairs some things by itself.
+// A supervisor restarts each node that exits, unless the set-up or a step has stopped it.
 type scenario struct {
 	name     string
 	nodes    int
@@ -77,6 +78,7 @@ func (s scenario) play(t *testing.T) (recorded recording.Recording, err error) {
 		} else {
 			cluster = Start(t, cmp.Or(s.release, "1.8.1"), s.nodes, repository)
 		}
+		cluster.Supervise()
 		op := newOperator(cluster, repository)
 		if s.setUp != nil {
 			s.setUp(op)
@@ -102,6 +104,13 @@ func repairsDirectly(rule string) func(*operator) {
 		op.mustProgress = true
 		repairs(rule)(op)
 	}
+}
+
+// repairsCrashLoop is the run for a log server that has lost its data. The supervisor restarts it
+// after each step, and one plan must be enough.
+func repairsCrashLoop(op *operator) {
+	op.isSlow, op.mustRepairAtOnce = true, true
+	repairsDirectly("log-server-data-loss")(op)
 }
 
 // trimsOutEmptiedNode is the run for an emptied N4, none of whose old segments may outlast the all-clear.
@@ -166,7 +175,7 @@ var scenarios = []scenario{
 	}},
 	{name: "removed-too-early", nodes: 4, run: repairs("nodeset-removed-node"), setUp: (*operator).removeTooEarly},
 	{name: "unknown-node", nodes: 3, run: repairs("nodeset-unknown-node"), setUp: (*operator).patchInUnknownNode},
-	{name: "wiped-disk", nodes: 3, run: repairs("log-server-data-loss"), setUp: func(op *operator) { op.restartWiped(3) }},
+	{name: "wiped-disk", nodes: 3, run: repairsCrashLoop, setUp: func(op *operator) { op.restartWiped(3) }},
 	{name: "scale-down", nodes: 4, run: func(op *operator) { op.withoutFailedWrite(func() { removes("N4")(op) }) }},
 	{name: "rolling-restart", nodes: 3, run: (*operator).restartByReadme, setUp: func(op *operator) {
 		op.Stop(3) // so that the loop begins while its replicas catch up
@@ -329,6 +338,7 @@ var scenarios = []scenario{
 		op.loseNode(4)
 		op.forceOut(2)
 	}},
+	{name: "deleted-log-store", nodes: 3, run: repairsCrashLoop, setUp: (*operator).restartWithoutLogStore},
 	{name: "corrupt-log-store", nodes: 3, run: repairs("node-dead"), setUp: (*operator).corruptLogStore},
 	{name: "wiped-disk-in-write-quorum", nodes: 3, run: repairs("log-server-data-loss"), setUp: func(op *operator) {
 		op.setLogReplication(3)

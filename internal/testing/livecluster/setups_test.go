@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"github.com/tidwall/gjson"
+
+	"restate-lint/internal/lists"
 )
 
 // This file has the set-ups of scenarios. They ask restatectl and the client, never restate-lint.
@@ -112,18 +114,17 @@ func (op *operator) restartTogether(change func(id int)) {
 	}
 }
 
-// stopTogether stops all running nodes gracefully and at the same time, and returns their ids.
-func (op *operator) stopTogether() (stopped []int) {
+// stopTogether stops all nodes gracefully and at the same time, and returns the ids of those that ran.
+func (op *operator) stopTogether() []int {
+	ran := lists.Filter(op.nodeIDs(), op.hasProcess)
+	for _, n := range op.nodes {
+		n.server.stop(syscall.SIGTERM)
+	}
 	for _, id := range op.nodeIDs() {
-		if op.hasProcess(id) {
-			stopped = append(stopped, id)
-			_ = op.node(id).server.Process.Signal(syscall.SIGTERM)
-		}
-	}
-	for _, id := range stopped {
 		op.WaitExited(id)
+		op.Kill(id) // the last process of a crash loop
 	}
-	return stopped
+	return ran
 }
 
 // growChains gives each log more segments than log-not-trimmed allows.
@@ -140,6 +141,14 @@ func (op *operator) restartWiped(id int) {
 	op.Wipe(id)
 	op.Restart(id)
 	op.WaitExited(id)
+}
+
+// restartWithoutLogStore is like restartWiped, but N3 keeps its vote and its partition stores.
+func (op *operator) restartWithoutLogStore() {
+	op.deleteStore(3, "log-store")
+	op.node(3).diskLost = true
+	op.Restart(3)
+	op.WaitExited(3)
 }
 
 // setLogReplication changes the log replication, and writes to the new segments.
