@@ -56,12 +56,13 @@ func startNodes(t testing.TB, release string, nodes []*node, replication ...stri
 
 // A segment is a replicated segment in the log metadata.
 type segment struct {
-	Loglet    uint64 `json:"loglet_id"`
-	Sequencer string // such as "N2:1"
-	Nodeset   []int
-	log       int
-	end       uint64 // the last LSN of a sealed segment
-	isOpen    bool
+	Loglet      uint64 `json:"loglet_id"`
+	Sequencer   string // such as "N2:1"
+	Replication struct{ Node int }
+	Nodeset     []int
+	log         int
+	end         uint64 // the last LSN of a sealed segment
+	isOpen      bool
 }
 
 // segmentsOn returns the segments whose nodesets have one of the nodes.

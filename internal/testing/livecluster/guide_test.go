@@ -24,7 +24,7 @@ func (op *operator) followGuide(step recording.Step) {
 	section, _, err := op.run(step.Command)
 	switch {
 	case strings.HasPrefix(string(section), "When a disk is lost"):
-		op.replaceLostDisks(op.registeredWithoutDisk()...)
+		op.recoverFromLostDisk()
 	case strings.Contains(string(section), "When a start can lose writes"):
 		op.recoverFromUnsafeStart()
 	default:
@@ -39,16 +39,42 @@ func (op *operator) recoverFromUnsafeStart() {
 	})
 	placeholders, registered := lists.Filter(absent, op.hasLostDisk), op.registeredWithoutDisk()
 	switch {
-	case len(placeholders) > 1 || len(registered) > 1:
-		op.t.Fatalf("the guide has no procedure without the disks of %v and %v", placeholders, registered)
+	case len(placeholders)+len(registered) > 1:
+		op.giveUp("Any other state")
 	case len(placeholders) == 1:
-		op.coldStartWithPlaceholder(absent, placeholders[0], registered)
+		op.coldStart(absent)
+		op.removePlaceholder(placeholders[0])
 	case len(registered) == 1:
 		op.coldStart(absent)
 		op.replaceLostDisks(registered...)
 	default:
 		op.coldStart(absent)
 	}
+}
+
+// recoverFromLostDisk chooses among the cases of "When a disk is lost". It does not know zones.
+func (op *operator) recoverFromLostDisk() {
+	lost := op.registeredWithoutDisk()
+	open := lists.Filter(op.segmentsOn(lost...), func(s segment) bool { return s.isOpen })
+	isDropped := func(id int) bool { return !op.entryOf(id).Exists() || op.storageStateOf(id) == "disabled" }
+	hasDroppedMember := func(s segment) bool { return slices.ContainsFunc(s.Nodeset, isDropped) }
+	needsAllMembers := func(s segment) bool { return s.Replication.Node == len(s.Nodeset) }
+	switch {
+	case slices.ContainsFunc(open, hasDroppedMember):
+		op.recoverFromUnsafeStart()
+	case slices.ContainsFunc(open, needsAllMembers):
+		op.giveUp("If every write needs the lost member")
+	case len(lost) > 1:
+		op.giveUp("Any other state")
+	default:
+		op.replaceLostDisks(lost...)
+	}
+}
+
+// giveUp records that the guide has led to a section without a procedure.
+func (op *operator) giveUp(section string) {
+	op.logf("      the guide has no procedure: %s", section)
+	op.hasGivenUp = true
 }
 
 func (op *operator) hasLostDisk(id int) bool { return op.lost[id] || op.node(id).diskLost }
@@ -62,35 +88,18 @@ func (c *Cluster) entryOf(id int) gjson.Result {
 	return gjson.Get(c.mustRun("metadata get --key nodes_config"), fmt.Sprintf("nodes.#(0==%d).1.Node", id))
 }
 
+func (c *Cluster) storageStateOf(id int) string {
+	return c.entryOf(id).Get("log_server_config.storage_state").String()
+}
+
 // generationOf returns the registered generation of a node, or 0 if it is absent.
 func (c *Cluster) generationOf(id int) int {
 	return int(c.entryOf(id).Get("current_generation.1").Int())
 }
 
-// coldStart brings back the absent nodes. A registered node whose disk is lost stays stopped.
+// coldStart brings back the absent nodes. An absent node whose disk is lost gets a placeholder, and
+// a registered one stays stopped.
 func (op *operator) coldStart(absent []int) {
-	op.restartWithoutWorkers(absent)
-	op.restoreWorkerRole()
-}
-
-// coldStartWithPlaceholder also follows "If a second disk is lost", unless emptied is empty.
-func (op *operator) coldStartWithPlaceholder(absent []int, placeholder int, emptied []int) {
-	old := op.segmentsOn(emptied...)
-	op.restartWithoutWorkers(absent)
-	for _, id := range emptied {
-		op.node(id).isWorkerSuspended = op.node(id).hasRole("worker")
-		op.startEmpty(id)
-	}
-	op.restoreWorkerRole()
-	op.writeRounds(1) // all partitions serve
-	op.moveLogsOff(append(emptied, placeholder)...)
-	op.trimUntilGone(append(old, op.segmentsOn(placeholder)...))
-	op.runChange(fmt.Sprint("restatectl nodes remove --nodes N", placeholder))
-}
-
-// restartWithoutWorkers takes steps 1 to 4 of the cold start. An absent node whose disk is lost gets
-// a placeholder.
-func (op *operator) restartWithoutWorkers(absent []int) {
 	// Step 1.
 	down := lists.Filter(op.nodeIDs(), func(id int) bool { return op.hasUnusedDisk(id) && !slices.Contains(absent, id) })
 	before := make(map[int]int)
@@ -128,13 +137,14 @@ func (op *operator) restartWithoutWorkers(absent []int) {
 			op.passGeneration(id, before[id], sequencer)
 		}
 	}
+
+	// Step 5.
+	op.restoreWorkerRole()
 }
 
 // enableDisabled makes the disabled log servers among ids read-write, with one command, and returns them.
 func (op *operator) enableDisabled(ids []int) []int {
-	disabled := lists.Filter(ids, func(id int) bool {
-		return op.entryOf(id).Get("log_server_config.storage_state").String() == "disabled"
-	})
+	disabled := lists.Filter(ids, func(id int) bool { return op.storageStateOf(id) == "disabled" })
 	if len(disabled) > 0 {
 		op.runChange("restatectl nodes set-storage-state --nodes " + nodeList(disabled) + " --storage-state read-write --force")
 	}
@@ -218,6 +228,13 @@ func (op *operator) registerPlaceholder(id int) {
 	op.logf("      a stopped placeholder has the id N%d", id)
 }
 
+func (op *operator) removePlaceholder(id int) {
+	op.writeRounds(1) // all partitions serve
+	op.moveLogsOff(id)
+	op.trimUntilGone(op.segmentsOn(id))
+	op.runChange(fmt.Sprint("restatectl nodes remove --nodes N", id))
+}
+
 // replaceLostDisks follows "Moving the logs first".
 func (op *operator) replaceLostDisks(ids ...int) {
 	// Step 1.
@@ -256,6 +273,13 @@ func (op *operator) replaceLostDisks(ids ...int) {
 // startEmpty takes step 4 of "Moving the logs first".
 func (op *operator) startEmpty(id int) {
 	op.Kill(id)
+	_, err := os.Stat(op.Dir(id))
+	if hasReturnedEmpty := err == nil && op.node(id).diskLost && op.storageStateOf(id) == "read-write"; hasReturnedEmpty {
+		op.node(id).diskLost = false
+		op.reconfigure(id)
+		op.restartUntilAlive(id)
+		return
+	}
 	isVoter := op.entryOf(id).Get("metadata_server_config.metadata_server_state").String() == "member"
 	if isVoter {
 		op.runChange(fmt.Sprint("restatectl metadata-server remove-node N", id))

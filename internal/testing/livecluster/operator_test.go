@@ -56,6 +56,8 @@ type operator struct {
 	killEach bool
 	// lateMember is a log server that responds late whenever the guide lets a seal begin, or 0.
 	lateMember int
+	// hasGivenUp is true once the guide has said that no procedure is known.
+	hasGivenUp bool
 	// isSlow makes the operator wait for a restart of each failing node after each step.
 	isSlow bool
 	// mustRepairAtOnce makes it a product fault if a second report asks for changes.
@@ -144,7 +146,7 @@ func (op *operator) logf(format string, arguments ...any) {
 
 // follow asks question, takes the steps of the answer, and asks again, until check gives an
 // all-clear, which it then verifies. The first answer must meet expected. It returns false if it
-// ends with a report that knows no repair.
+// ends with a report, or a section of the guide, that knows no repair.
 func (op *operator) follow(question []string, expected recording.Expectation) (isRepaired bool) {
 	var previous []string
 	for range maxReports {
@@ -180,6 +182,9 @@ func (op *operator) follow(question []string, expected recording.Expectation) (i
 			op.hasDocumentsOnly = op.hasDocumentsOnly && !asksForCapture
 			entry.Taken = append(entry.Taken, step) // a failure keeps it as evidence
 			entry.Taken[len(entry.Taken)-1] = op.take(step)
+			if op.hasGivenUp {
+				return false
+			}
 			if next := step.Question(); next != nil {
 				question = next
 			}

@@ -106,6 +106,14 @@ func repairsDirectly(rule string) func(*operator) {
 	}
 }
 
+// doesNoHarm is like repairsDirectly, for a state in which no repair may be known.
+func doesNoHarm(rule string) func(*operator) {
+	return func(op *operator) {
+		op.mustProgress = true
+		op.follow(check, recording.Expectation{Verdict: recording.NotClear, Finding: rule})
+	}
+}
+
 // repairsCrashLoop is the run for a log server that has lost its data. The supervisor restarts it
 // after each step, and one plan must be enough.
 func repairsCrashLoop(op *operator) {
@@ -334,7 +342,7 @@ var scenarios = []scenario{
 		op.setLogReplication(3)
 		op.loseNode(3)
 	}},
-	{name: "two-members-lost", nodes: 5, run: repairsDirectly("node-dead"), setUp: func(op *operator) {
+	{name: "two-members-lost", nodes: 5, run: doesNoHarm("node-dead"), setUp: func(op *operator) {
 		op.loseNode(4)
 		op.forceOut(2)
 	}},

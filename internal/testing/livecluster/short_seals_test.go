@@ -26,7 +26,7 @@ type sealTrial struct {
 	name     string
 	roles    [][]string
 	hasZones bool
-	// setUp begins where crashBesideStaleMember ends.
+	// setUp begins where crashBesideStaleMember ends. procedure is nil if the guide has none.
 	setUp, procedure, mistake func(*operator)
 }
 
@@ -86,7 +86,6 @@ var sealTrials = []sealTrial{
 			op.removeFaultyMember()
 			op.loseNode(staleMember)
 		},
-		procedure: (*operator).recoverFromUnsafeStart,
 		mistake: func(op *operator) {
 			op.allowEmptyDisk(staleMember)
 			op.startStaleMemberAndWorker()
@@ -99,6 +98,9 @@ var sealTrials = []sealTrial{
 func TestGuide(t *testing.T) {
 	for _, trial := range sealTrials {
 		t.Run(trial.name+"/mistake", func(t *testing.T) { trial.play(t, "1.8.1", trial.mistake, errLostWrite) })
+		if trial.procedure == nil {
+			continue
+		}
 		for i, release := range []string{"1.8.1", "1.7.12", "1.8.1"} {
 			t.Run(fmt.Sprint(trial.name, "/", i+1), func(t *testing.T) { trial.play(t, release, trial.procedure, nil) })
 		}

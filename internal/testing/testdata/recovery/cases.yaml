@@ -14,7 +14,7 @@
   says: ['do not start or restart any node']
 - run: explain absent-nodes
   exit: [0]
-  says: ['## When a start can lose writes', '## If the trim is stuck']
+  says: ['When a start can lose writes', 'If the trim is stuck']
   never: ['```', '\]\(#']
 
 # N2:1 and N3:1 came back with the worker role, and began their open segments anew. 6 writes were lost.
