@@ -194,6 +194,8 @@ func unknownFlagError(command *cli.Command, path []string, word string) error {
 		suggestion = "; put -- before a file name that starts with -"
 	case findFlag(command, synonym) != nil:
 		suggestion = "; did you mean --" + synonym + "?"
+	case slices.Contains(path, "golden") && name == "update":
+		suggestion = "; \"" + Name + " golden accept\" updates the golden files"
 	default: // cli.SuggestFlag always returns a flag, so check that it is similar
 		closest := cli.SuggestFlag(command.Flags, name, true)
 		if spelling.Nearest(name, []string{strings.TrimLeft(closest, "-")}) != "" {

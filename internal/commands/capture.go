@@ -107,5 +107,10 @@ func runCapture(call *invocation, port uint16) error {
 		"settings=''\n", "settings='"+strings.Join(settingLines, "\n")+"'\n",
 		"files() {\n\t:\n", "files() {\n"+cmp.Or(calls.String(), "\t:\n"),
 	).Replace(captureScript))
+	if isTerminal(call.Stdout) {
+		call.printError("this script has not run yet. Run it where restatectl is installed, or in a pod:\n"+
+			"  %[1]s capture | sh > capture.tar\n"+
+			"  %[1]s capture | kubectl exec -i POD -- sh > capture.tar", Name)
+	}
 	return nil
 }

@@ -676,6 +676,7 @@ main() {
 	fi
 	if ! command -v restatectl >/dev/null; then
 		echo 'restatectl was not found. Run this script where restatectl is installed, such as on a node of the cluster.' >&2
+		echo 'On Kubernetes, replace "| sh" with "| kubectl exec -i POD -- sh".' >&2
 		exit 1
 	fi
 	work=$(mktemp -d) || exit

@@ -338,3 +338,10 @@ func TestTerminal_ShowsProgressOfLongWork(t *testing.T) {
 		t.Errorf("progress within the report:\n%s", report)
 	}
 }
+
+func TestTerminal_CaptureEndsWithHowToRunIt(t *testing.T) {
+	term := runOnTerminal(t, t.TempDir(), nil, "capture")
+	term.waitFor("\nmain\r\n")
+	term.waitFor("restate-lint capture | sh > capture.tar")
+	term.waitFor("restate-lint capture | kubectl exec")
+}

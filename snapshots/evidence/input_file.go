@@ -34,6 +34,8 @@ func explainUnrecognizedFile(file *inputFile) string {
 	switch base := path.Base(string(file.Name)); {
 	case isUTF16(start):
 		return reasonUTF16
+	case bytes.Contains(start, []byte("# Captures the state of a Restate cluster for restate-lint.")):
+		return "this is the capture script, and not its result: run `restate-lint capture | sh > NEW-CAPTURE`"
 	case base == "CURRENT" || strings.HasPrefix(base, "MANIFEST-"):
 		return "a single file of a RocksDB database: pass the database directory instead"
 	case restatectlHeadingPattern().Match(text.StripColors(start)):
