@@ -41,6 +41,12 @@ func ProtectDataActions(facts *sim.ClusterEvidence, ids ...cluster.PartitionID) 
 	)
 }
 
+// admitParkedReplicas states that no step restores the records that only parked replicas have.
+func (t *triage) admitParkedReplicas(fault *health.Condition) actions.List {
+	remains := message.Partitions(fault.Partitions...).Format("No step puts the missing writes of {partition} back.")
+	return actions.List{{Kind: actions.NoKnownRepair, Do: remains}}
+}
+
 // protectionNeeds collects the arguments for ProtectDataActions. Nodes may be listed repeatedly.
 type protectionNeeds struct {
 	snapshotAhead   []cluster.PartitionID // the newest snapshot is newer than the log

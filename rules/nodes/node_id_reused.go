@@ -179,13 +179,12 @@ func generationAheadFinding(
 	node := nodes.Get(generation.ID)
 	return lint.Finding{
 		Subject: lint.NodeSubject(node),
-		Title: node.String() + fmt.Sprintf(
-			" has a generation (restart counter) of %d in the nodes configuration, but other metadata says %d",
-			node.Generation.Generation, generation.Generation),
+		Title: node.String() +
+			" seems to reuse its id: it was removed and came back, or the nodes configuration is outdated",
 		Observed: fmt.Sprintf("%v as the %s", generation, role),
 		Expected: fmt.Sprintf("at most %v", node.Generation),
-		Why: "Either the node restarted during the capture, " +
-			"or an old nodes configuration was restored and a stale process may not be fenced off.",
+		Why: "Other metadata has a higher generation (restart counter) for this id, so peers may reject the node. " +
+			"A restart during the capture looks the same, and is harmless.",
 		Pos:      pos,
 		Evidence: lint.EvidenceAt(node.Pos, "%v is registered as %v", node.ID, node.Generation),
 		Actions:  actions.List{advice.RecaptureNodes},

@@ -86,8 +86,8 @@ func chainIndexOf(log *snapshots.Log, lsn cluster.LSN) int {
 
 func reportParkedReplicas(pass *diagnosis.Pass, partition *durability.Partition) {
 	says := lint.Predicate{
-		One:  "may have lost records: a replica is ahead of its log",
-		Many: "may have lost records: replicas are ahead of their logs",
+		One:  "may have lost records: a replica has applied writes that the log does not have",
+		Many: "may have lost records: replicas have applied writes that the logs do not have",
 	}
 	// Not empty: the fault is derived from these processors.
 	parked := lists.Filter(pass.Capture.Live.ProcessorsOf(partition.ID), inspect.IsAheadOfLog)
