@@ -36,7 +36,7 @@ var aims = []aim{
 	{title: "Find out what keeps {} down", standsApart: true, kinds: []actions.Kind{actions.IdentifyVolume}},
 	{title: "Get the missing evidence", standsApart: true, kinds: []actions.Kind{
 		actions.CaptureSeparately, actions.RecaptureNodes, actions.CollectDataDirs, actions.RepeatRequest,
-		actions.CheckFullCapture, actions.CaptureOnNode, actions.ReadCaptureError,
+		actions.CheckFullCapture, actions.CaptureOnNode, actions.ReadCaptureError, actions.CaptureNodesets,
 	}},
 
 	{title: "Prevent further damage",

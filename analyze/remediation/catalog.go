@@ -34,6 +34,7 @@ const (
 const (
 	verifyReconfigured   = "The output has no ERROR. The command exits with 0 even if it fails."
 	verifySnapshotted    = `Look for "Snapshot created" for each partition. The command exits with 0 even if it fails.`
+	verifyNewReplication = "`restatectl logs list` soon shows the new replication for each log."
 	verifyNoFault        = "The report on a new capture shows no fault of {nodes}."
 	verifyAllHaveLeaders = "`restatectl partitions list` shows a leader for each partition."
 )
@@ -52,6 +53,7 @@ const (
 	probeInstruction    = "Query {nodes} from your machine and from another node. " +
 		"A node that responds is running, but isolated: "
 	killHungInstruction    = "If its process runs and does not respond, kill it."
+	keepDisksInstruction   = "Keep all disks and snapshots, above all the {disk|disks} of {nodes}."
 	killInvocationCommand  = "restate invocations kill "
 	allowEmptyDiskCommand  = "restatectl nodes set-storage-state --nodes {ids} --storage-state provisioning --force"
 	returningIDInstruction = "Peers reject a reused node id at first. " +

@@ -87,7 +87,7 @@ var connectivityActions = []definition{
 	// DiagnoseDeadVerdict applies to Args.Nodes, which their peers consider dead for an unknown
 	// reason, although connections succeed.
 	{
-		kind: actions.DiagnoseDeadVerdict, phase: phaseFixConfiguration, isPassive: true,
+		kind: actions.DiagnoseDeadVerdict, phase: phaseFixConfiguration, isPassive: true, onlyPreserves: true,
 		do: "Capture again in a minute. If peers still consider {nodes} dead, compare the clocks of all nodes: " +
 			"an offset of two seconds has this effect. If the clocks agree, look for pauses in the server {log|logs}.",
 		verifiesAtPeer: true,
@@ -98,32 +98,16 @@ var connectivityActions = []definition{
 	// ProbeOtherServers checks whether other servers also provisioned their own clusters. Args.Text
 	// is the address of one of them.
 	{
-		kind: actions.ProbeOtherServers, phase: phaseFixConfiguration, isPassive: true,
+		kind: actions.ProbeOtherServers, phase: phaseFixConfiguration, isPassive: true, onlyPreserves: true,
 		do: "Check whether the other servers also provisioned their own clusters. " +
 			"If they have never run, start them with auto-provision = false.",
 		command: probeCommand,
 		warning: "Do not change this cluster until you have checked: it may be the wrong cluster.",
 	},
-	// StopForeignNodes applies to Args.Nodes, which have the data of another cluster. The plan then
-	// has no steps for other problems.
-	{
-		kind: actions.StopForeignNodes, phase: phaseFixConfiguration,
-		do: "Stop {nodes}, and keep the data {directory|directories}. " +
-			"Start a node again only with its own data directory. " +
-			"Then ask Restate's developers whether foreign records have reached the logs: " +
-			"no tested repair is known for that.",
-		warning: "Keep all disks and snapshots. Do not create a snapshot or trim a log: " +
-			"either would make foreign data permanent.",
-
-		requires:    requires(livenessIsKnown),
-		effect:      leavesOutcomeOpen,
-		takesDown:   stopsNodesTogether,
-		isExclusive: true,
-	},
 	// CompareLogMetadata applies when Args.Nodes agree with each other against the log metadata.
 	// Any other step would rest on a document that may be wrong.
 	{
-		kind: actions.CompareLogMetadata, phase: phaseFixConfiguration, isPassive: true,
+		kind: actions.CompareLogMetadata, phase: phaseFixConfiguration, isPassive: true, onlyPreserves: true,
 		do: "Export the log metadata again, and compare it with this capture. If the sequencer is the same, find out " +
 			"whether the metadata was edited or restored, and ask Restate's developers: no tested repair is known.",
 		command: "restatectl metadata get --key bifrost_config",
@@ -133,7 +117,7 @@ var connectivityActions = []definition{
 	},
 	// AttachOwnDisks applies to the voters Args.Nodes, which run on empty data directories.
 	{
-		kind: actions.AttachOwnDisks, phase: phaseFixConfiguration,
+		kind: actions.AttachOwnDisks, phase: phaseFixConfiguration, starts: anyServer,
 		do: "Stop {nodes}, attach {its|their} old {disk|disks}, and start {it|them} again. " +
 			"If the disks of most metadata servers are lost, no repair is known.",
 		warning: "Do not run `restatectl provision`, even if a server asks for it: it would create a new, empty " +
@@ -210,7 +194,7 @@ var connectivityActions = []definition{
 	// DiagnoseHangingNode applies to Args.Nodes, which accept connections and do not respond in
 	// time.
 	{
-		kind: actions.DiagnoseHangingNode, phase: phaseFixReachability, isPassive: true,
+		kind: actions.DiagnoseHangingNode, phase: phaseFixReachability, isPassive: true, onlyPreserves: true,
 		do: "Capture the cluster again. If requests to {nodes} still time out, check {that machine|those machines} " +
 			"for a slow disk, low memory or an attached debugger.",
 
@@ -219,7 +203,7 @@ var connectivityActions = []definition{
 	},
 	// DiagnoseFlakyNode applies to Args.Nodes, which respond intermittently.
 	{
-		kind: actions.DiagnoseFlakyNode, phase: phaseFixReachability, isPassive: true,
+		kind: actions.DiagnoseFlakyNode, phase: phaseFixReachability, isPassive: true, onlyPreserves: true,
 		do: "Find out why requests to {nodes} fail intermittently. " +
 			"Check for packet loss, which may affect only large packets, and for an overloaded machine.",
 
@@ -239,7 +223,7 @@ var connectivityActions = []definition{
 	// ConnectIngresses repairs the links from Args.Nodes, whose ingress reads timed out, to the
 	// partition leaders.
 	{
-		kind: actions.ConnectIngresses, phase: phaseFixReachability, isPassive: true,
+		kind: actions.ConnectIngresses, phase: phaseFixReachability, isPassive: true, onlyPreserves: true,
 		do: "Find out why {nodes} cannot reach every partition leader. " +
 			"Check for a broken network link and for an overloaded machine.",
 
@@ -248,7 +232,7 @@ var connectivityActions = []definition{
 	},
 	// CaptureOnNode applies to Args.Nodes, which only the machine that ran restatectl cannot reach.
 	{
-		kind: actions.CaptureOnNode, phase: phaseFixReachability, isPassive: true,
+		kind: actions.CaptureOnNode, phase: phaseFixReachability, isPassive: true, onlyPreserves: true,
 		do: "Capture again, this time on a node of the cluster. If {nodes} {responds|respond} there, " +
 			"then the problem is the connection from your machine to {it|them}.",
 		command:    "restate-lint capture | ssh NODE sh",
@@ -258,7 +242,7 @@ var connectivityActions = []definition{
 	},
 	// ReadCaptureError applies to Args.Nodes, to which a request failed for an unknown reason.
 	{
-		kind: actions.ReadCaptureError, phase: phaseFixReachability, isPassive: true,
+		kind: actions.ReadCaptureError, phase: phaseFixReachability, isPassive: true, onlyPreserves: true,
 		do: "Read the error that restatectl reported for {nodes} in capture.json. Then capture again.",
 
 		warnKeepRunning: true,
@@ -267,13 +251,13 @@ var connectivityActions = []definition{
 
 	// StopRequests keeps client requests away from Args.Nodes, which their peers cannot reach.
 	{
-		kind: actions.StopRequests, phase: phaseMitigate, isPassive: true,
+		kind: actions.StopRequests, phase: phaseMitigate, isPassive: true, onlyPreserves: true,
 		do: "Until connectivity is restored, do not send client requests to {nodes}: the requests would hang.",
 	},
 	// RedirectRequests routes client requests around a broken link. Args.OtherNodes are the two
 	// ends of the link, and Args.Nodes are the unaffected nodes with an ingress, if any.
 	{
-		kind: actions.RedirectRequests, phase: phaseMitigate, isPassive: true,
+		kind: actions.RedirectRequests, phase: phaseMitigate, isPassive: true, onlyPreserves: true,
 		do: "Until connectivity is restored, send client requests only to {nodes}. " +
 			"{link start} and {link end} cannot forward requests to each other, so requests to them may hang.",
 
@@ -283,14 +267,14 @@ var connectivityActions = []definition{
 	// UseWorkingIngresses routes client requests to Args.Nodes, whose ingress reads succeeded, and
 	// away from Args.OtherNodes, whose reads timed out.
 	{
-		kind: actions.UseWorkingIngresses, phase: phaseMitigate, isPassive: true,
+		kind: actions.UseWorkingIngresses, phase: phaseMitigate, isPassive: true, onlyPreserves: true,
 		do: "Until connectivity is restored, send client requests only to {nodes}. " +
 			"Test requests through {other nodes} timed out.",
 	},
 	// ExpectTimeouts replaces UseWorkingIngresses if no ingress is known to reach all leaders.
 	// Args.Text names the partitions that responded through each ingress.
 	{
-		kind: actions.ExpectTimeouts, phase: phaseMitigate, isPassive: true,
+		kind: actions.ExpectTimeouts, phase: phaseMitigate, isPassive: true, onlyPreserves: true,
 		do: "Until connectivity is restored, let clients retry through another node. " +
 			"No node is known to reach all partitions. These responded: {}.",
 	},

@@ -17,7 +17,7 @@ var drainActions = []definition{
 	},
 	// AddNode adds capacity before nodes are removed. Args.Text describes what would be missing.
 	{
-		kind: actions.AddNode, phase: phasePrepareRemoval,
+		kind: actions.AddNode, phase: phasePrepareRemoval, starts: anyServer,
 		do: "Add a replacement node: {}.",
 
 		requires:   requires(localSegmentsAreTrimmed),
@@ -26,7 +26,7 @@ var drainActions = []definition{
 	},
 	// AddLogServer applies when there are too few log servers for the log replication.
 	{
-		kind: actions.AddLogServer, phase: phasePrepareRemoval,
+		kind: actions.AddLogServer, phase: phasePrepareRemoval, starts: anyServer,
 		do: "Add log servers, until there are enough for the log replication. " +
 			"Give them other zones or regions if it constrains those.",
 
@@ -35,7 +35,7 @@ var drainActions = []definition{
 	},
 	// AddWorker applies when there are too few workers for the partition replication.
 	{
-		kind: actions.AddWorker, phase: phasePrepareRemoval,
+		kind: actions.AddWorker, phase: phasePrepareRemoval, starts: anyServer,
 		do: "Add a worker, or as many as the partition replication needs. " +
 			"Give them other zones or regions if it constrains those.",
 
@@ -74,7 +74,7 @@ var drainActions = []definition{
 		kind: actions.RaiseReplication, phase: phasePrepareRemoval,
 		do:           "Raise the replication of the logs and the partitions.",
 		command:      "restatectl config set --log-replication {replication} --partition-replication {replication}",
-		verification: "`restatectl logs list` soon shows the new replication for each log.",
+		verification: verifyNewReplication,
 
 		requires: requires(metadataIsWritable, logsCanBeSealed, logServersSuffice, workersSuffice,
 			partitionsCanBeRebuilt),
@@ -103,7 +103,7 @@ var drainActions = []definition{
 	},
 	// AddMetadataServer applies when the last metadata server is to be removed.
 	{
-		kind: actions.AddMetadataServer, phase: phasePrepareRemoval,
+		kind: actions.AddMetadataServer, phase: phasePrepareRemoval, starts: anyServer,
 		do: "Start another node with the metadata-server role. The last metadata server cannot be removed.",
 
 		effect: confirms,
@@ -127,7 +127,7 @@ var drainActions = []definition{
 	// DropMetadataRole applies to Args.Nodes, which have been stopped since the metadata was
 	// migrated to an external store, and are still registered with the metadata-server role.
 	{
-		kind: actions.DropMetadataRole, phase: phaseDrain,
+		kind: actions.DropMetadataRole, phase: phaseDrain, starts: anyServer,
 		do: "Start {nodes} once without the metadata-server role, and with the metadata-client settings of the other " +
 			"nodes. If no other role is left, use http-ingress.",
 		verification: "`restatectl nodes list` shows {nodes} without the metadata-server role.",

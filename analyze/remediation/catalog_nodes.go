@@ -22,7 +22,7 @@ var nodeRepairActions = []definition{
 	// Measured with Restate 1.8.1: while workers restarted one at a time, replicas moved to the
 	// others and imported the old snapshots, which lost 21 of 82 acknowledged writes.
 	{
-		kind: actions.AbandonSnapshots, phase: phaseSnapshotBeforeRestart,
+		kind: actions.AbandonSnapshots, phase: phaseSnapshotBeforeRestart, starts: anyServer,
 		do: "Stop using the existing snapshots of {partition}: " +
 			"they have records that the logs lack, as after a restore from an older backup. " +
 			"Stop all workers gracefully, at the same time. " +
@@ -70,7 +70,7 @@ var nodeRepairActions = []definition{
 	// RenewGeneration restarts Args.Nodes, whose generations their peers consider shut down.
 	// Measured with Restate 1.8.1: an id that was removed at generation 3 needed three restarts.
 	{
-		kind: actions.RenewGeneration, phase: phaseRepairNodes,
+		kind: actions.RenewGeneration, phase: phaseRepairNodes, starts: anyServer,
 		do:             "Restart {nodes}. " + returningIDInstruction,
 		verifiesAtPeer: true,
 
@@ -108,14 +108,14 @@ var nodeRepairActions = []definition{
 	// ReplaceRetainedVolume applies to the new Args.Nodes: see onRetainedVolumes. Measured with
 	// Restate 1.7.12: after a removal, the next id exits in the same way.
 	{
-		kind: actions.ReplaceRetainedVolume, phase: phaseRepairNodes,
+		kind: actions.ReplaceRetainedVolume, phase: phaseRepairNodes, starts: anyServer,
 		do: "Set the {volume|volumes} of {nodes} aside, and start {it|each} with an empty volume. " +
 			"{It has|They have} no log records.",
 		warning:        "Keep the old volume while a nodeset references the removed node.",
 		verifiesAtPeer: true,
 
 		vary:     quoteExitErrors,
-		requires: requires(volumesAreIdentified, votesAreRemoved),
+		requires: requires(nodesetsAreKnown, volumesAreIdentified, emptyStartIsSafe, votesAreRemoved),
 		effect:   restoresNodes,
 		then:     rejoinActions,
 	},
@@ -127,7 +127,7 @@ var nodeRepairActions = []definition{
 		command: "restatectl nodes remove --nodes {ids}",
 		warning: "Keep the {volume|volumes}: the next steps need {it|them}.",
 
-		requires: requires(volumesAreIdentified, metadataIsWritable, votesAreRemoved),
+		requires: requires(nodesetsAreKnown, volumesAreIdentified, metadataIsWritable, removalIsSafe, votesAreRemoved),
 		effect:   confirms,
 	},
 	// RejoinMetadataStore applies to Args.Nodes, a single member of the metadata store that is on
@@ -210,17 +210,17 @@ var nodeRepairActions = []definition{
 	},
 	// RecreateLostNode applies to Args.Nodes, which a quorum needs and whose disks are lost.
 	{
-		kind: actions.RecreateLostNode, phase: phaseHandlePermanentLoss, givesUpDisk: true,
+		kind: actions.RecreateLostNode, phase: phaseHandlePermanentLoss, givesUpDisk: true, starts: anyServer,
 		do: "Mark {nodes} as provisioning, then start {it|each} with the same node-name and an empty " +
 			"data directory.",
 		reason:  "The logs need {nodes} for a quorum, and only the state provisioning allows an empty disk.",
 		command: allowEmptyDiskCommand,
 		warning: "Do this only if the old disk is permanently lost. " +
-			"Each record on that disk is then lost too, unless a running node has a copy.",
+			"The cluster gives up its copies for good.",
 		verifiesAtPeer: true,
 		risk:           actions.RiskCommand,
 
-		requires:    requires(metadataIsWritable, otherCopiesAreReadable),
+		requires:    requires(metadataIsWritable, otherCopiesAreReadable, emptyStartIsSafe),
 		effect:      recreatesNodes,
 		isDone:      areNodesRecreated,
 		hidesDamage: true,

@@ -19,11 +19,12 @@ var serviceActions = []definition{
 	// satisfy.
 	{
 		kind: actions.LowerLogReplication, phase: phaseReopenLogs,
-		do:      "Lower the log replication.",
-		reason:  "Restate can open a new segment only if the log servers satisfy the replication.",
-		command: "restatectl config set --log-replication {replication}",
-		warning: "New records then have fewer copies. To keep the replication, add log servers instead.",
-		risk:    actions.RiskRedundancy,
+		do:           "Lower the log replication.",
+		reason:       "Restate can open a new segment only if the log servers satisfy the replication.",
+		command:      "restatectl config set --log-replication {replication}",
+		warning:      "New records then have fewer copies. To keep the replication, add log servers instead.",
+		verification: verifyNewReplication,
+		risk:         actions.RiskRedundancy,
 
 		vary:       varyLowerReplication,
 		requires:   requires(metadataIsWritable, writableLogsCanBeSealed),
@@ -59,7 +60,7 @@ var serviceActions = []definition{
 	// RepeatRequest applies when a request of the capture failed and leaves a claim unknown. It
 	// precedes the drains and trims, which the missing evidence might forbid.
 	{
-		kind: actions.RepeatRequest, phase: phaseReopenLogs, isPassive: true,
+		kind: actions.RepeatRequest, phase: phaseReopenLogs, isPassive: true, onlyPreserves: true,
 		do:           "Repeat the request that failed. Once it succeeds, take a new capture.",
 		verification: "The output has no error and no \"partial results\".",
 	},
@@ -89,14 +90,14 @@ var serviceActions = []definition{
 	// VerifyPartitionsActive applies when partitions are expected to start, or their state was not
 	// captured.
 	{
-		kind: actions.VerifyPartitionsActive, phase: phaseRecoverPartitions, isPassive: true,
+		kind: actions.VerifyPartitionsActive, phase: phaseRecoverPartitions, isPassive: true, onlyPreserves: true,
 		do:      "Check that all partitions are active.",
 		command: "restatectl partitions list",
 	},
 	// DiagnoseUnreadyReplicas applies to Args.Nodes, which host replicas that are needed and do not
 	// become ready.
 	{
-		kind: actions.DiagnoseUnreadyReplicas, phase: phaseRecoverPartitions, isPassive: true,
+		kind: actions.DiagnoseUnreadyReplicas, phase: phaseRecoverPartitions, isPassive: true, onlyPreserves: true,
 		do: "Search the server {log|logs} of {nodes} for the error that keeps the replicas from starting. " +
 			"Check in particular that the {node|nodes} can read the snapshot repository " +
 			"(worker.snapshots.destination).",
@@ -117,7 +118,7 @@ var serviceActions = []definition{
 	},
 	// DiagnosePartitionStart applies to Args.Partitions, which no node can start.
 	{
-		kind: actions.DiagnosePartitionStart, phase: phaseRecoverPartitions, isPassive: true,
+		kind: actions.DiagnosePartitionStart, phase: phaseRecoverPartitions, isPassive: true, onlyPreserves: true,
 		do:      "Search the server logs for the error that keeps {partition} from starting.",
 		warning: keepDataDirsWarning,
 

@@ -6,13 +6,13 @@ import "restate-lint/analyze/remediation/actions"
 var storeActions = []definition{
 	// CaptureSeparately applies to a capture that mixes documents of two clusters.
 	{
-		kind: actions.CaptureSeparately, phase: phasePreserve, isPassive: true,
+		kind: actions.CaptureSeparately, phase: phasePreserve, isPassive: true, onlyPreserves: true,
 		do: "Capture each cluster separately, into its own empty directory.",
 	},
 	// SaveCachedMetadata saves Args.Document from the servers' memory when its stored copy is
 	// unreadable.
 	{
-		kind: actions.SaveCachedMetadata, phase: phasePreserve, isPassive: true,
+		kind: actions.SaveCachedMetadata, phase: phasePreserve, isPassive: true, onlyPreserves: true,
 		do:         "Save the cached {document} now: only running servers still have a valid copy, in memory.",
 		command:    "restatectl sql --json 'SELECT * FROM {table}'",
 		outputFile: "{table}.saved",
@@ -22,7 +22,7 @@ var storeActions = []definition{
 	},
 	// RepairStoredDocument has the stored copy of Args.Document repaired.
 	{
-		kind: actions.RepairStoredDocument, phase: phasePreserve, isPassive: true,
+		kind: actions.RepairStoredDocument, phase: phasePreserve, isPassive: true, onlyPreserves: true,
 		do: "Ask Restate's developers how to repair the {document} in the metadata store. " +
 			"Send them the saved file and this capture.",
 
@@ -30,16 +30,32 @@ var storeActions = []definition{
 	},
 	// StopWorkers stops all workers, and leaves them stopped.
 	{
-		kind: actions.StopWorkers, phase: phasePreserve, isGeneral: true,
+		kind: actions.StopWorkers, phase: phasePreserve, isGeneral: true, onlyPreserves: true,
 
 		requires:  requires(livenessIsKnown),
 		effect:    leavesOutcomeOpen,
 		takesDown: stopsWorkers,
 	},
+	// StopForeignNodes applies to Args.Nodes, which have the data of another cluster. The plan then
+	// has no steps for other problems.
+	{
+		kind: actions.StopForeignNodes, phase: phasePreserve, onlyPreserves: true,
+		do: "Stop {nodes}, and keep the data {directory|directories}. " +
+			"Then ask Restate's developers whether foreign records have reached the logs: " +
+			"no tested repair is known for that.",
+		warning: "Keep all disks and snapshots. Do not create a snapshot or trim a log: " +
+			"either would make foreign data permanent.",
+
+		vary:        varyStopForeignNodes,
+		requires:    requires(livenessIsKnown),
+		effect:      leavesOutcomeOpen,
+		takesDown:   stopsNodesTogether,
+		isExclusive: true,
+	},
 	// SaveNodeState and ReconnectOriginalStore apply to a metadata store that is outdated, belongs
 	// to another cluster, or lacks a document.
 	{
-		kind: actions.SaveNodeState, phase: phasePreserve, isPassive: true,
+		kind: actions.SaveNodeState, phase: phasePreserve, isPassive: true, onlyPreserves: true,
 		do: "Keep this capture, and back up the metadata store as it is now. " +
 			"The capture holds metadata that may exist nowhere else but in the memory of the running nodes.",
 		warning: "Do not restart any node until the metadata store is repaired. " + neverProvisionWarning,

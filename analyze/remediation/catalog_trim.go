@@ -6,7 +6,7 @@ import "restate-lint/analyze/remediation/actions"
 var trimActions = []definition{
 	// LocateRecords applies to Args.Nodes, which have no records of the loglet Args.Text.
 	{
-		kind: actions.LocateRecords, phase: phaseTrim, isPassive: true,
+		kind: actions.LocateRecords, phase: phaseTrim, isPassive: true, onlyPreserves: true,
 		do: "Check which other nodes have the older log records that {nodes} lacks. " +
 			"{nodes} either was down while these records were written, or lost its disk.",
 		command: "restatectl replicated-loglet digest {}",
@@ -47,7 +47,7 @@ var trimActions = []definition{
 		procedure: standInProcedure,
 	},
 	{
-		kind: actions.StartStandIn, phase: phaseTrim, isFixed: true,
+		kind: actions.StartStandIn, phase: phaseTrim, isFixed: true, starts: anyServer,
 		do: "Start a stand-in for {|each of }{nodes}, with an empty disk, a new node-name, only the log-server role, " +
 			"the old location if any, and force-node-id = {}. " + returningIDInstruction,
 		verifiesAtPeer: true,

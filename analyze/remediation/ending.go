@@ -22,7 +22,8 @@ func (r *run) canWait(action *queuedAction) bool {
 	model := &r.model
 	if model.hasDone(actions.StopWorkers) { // other steps would need the workers, or start them
 		needsNoWorker := entry.phase == phasePreserve || entry.isIndependent || entry.kind == actions.NoKnownRepair
-		return !needsNoWorker
+		forbidsStarts := entry.kind == actions.PreserveCluster || entry.kind == actions.ReadGuide
+		return !needsNoWorker && !forbidsStarts
 	}
 	if !model.hasOutage() || r.branch == actions.DiskKept {
 		return false

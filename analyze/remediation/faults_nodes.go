@@ -212,7 +212,7 @@ func (t *triage) startNodes() actions.List {
 	})
 	mayStartEmpty := membersAmong(t.status, unprovisioned)
 	if len(mayStartEmpty) > 0 && !t.awaitsMetadataQuorum() {
-		return slices.Concat(list, startAll, emptyDiskActions(t.status, mayStartEmpty))
+		return slices.Concat(list, startAll, actions.StartEmpty.UnlessEmpty(message.Nodes(mayStartEmpty...)))
 	}
 	if t.status.Service == health.Outage {
 		return slices.Concat(list, t.startNodesInOutage(exited, startOrder))

@@ -35,7 +35,7 @@ func (t *triage) resumeProcedures() actions.List {
 	if len(t.missing.dataLost) > 0 || len(t.missing.awaitingEmptyStart) == 0 { // replaceLostDisks covers both lists
 		return list
 	}
-	return append(list, emptyDiskActions(t.status, t.missing.awaitingEmptyStart)...)
+	return append(list, actions.StartEmpty.For(message.Nodes(t.missing.awaitingEmptyStart...)))
 }
 
 // restoreRedundancy returns the last actions of a replacement, once all its nodes run again.

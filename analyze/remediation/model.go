@@ -39,6 +39,9 @@ type model struct {
 	// snapshotted and trimmed are the partitions with a new snapshot, and the trimmed logs.
 	snapshotted selection[cluster.PartitionID]
 	trimmed     selection[cluster.LogID]
+	// sealed are the logs whose captured open segment a step has ended. Unlike movedLogs, it only
+	// grows.
+	sealed selection[cluster.LogID]
 	// freeLeaders and freePlacements are the partitions whose leader election, or placement, is no
 	// longer frozen.
 	freeLeaders, freePlacements []cluster.PartitionID
@@ -269,6 +272,7 @@ func movesLogs(model *model, args message.Args) {
 	}
 	model.trimmed = selection[cluster.LogID]{ids: lists.Filter(allLogs(model.snapshot()), staysTrimmed)}
 	model.movedLogs = lists.SortedUnion(model.movedLogs, args.Logs)
+	model.sealed = model.sealed.with(args.Logs)
 }
 
 func matchesLogServers(model *model, _ message.Args) {

@@ -29,8 +29,11 @@ type precondition struct {
 	// check is what the step has the operator confirm if holds returns Unknown.
 	check actions.Check
 	// obstacle returns a sentence that states what cannot be done, and why. It is nil if holds
-	// never returns No.
+	// never returns No, or if instead is set.
 	obstacle func(model *model, args message.Args) message.Message
+	// instead, if not nil, returns the action that takes the place of the step if the precondition
+	// cannot be established.
+	instead func(model *model, args message.Args) actions.Action
 	// blockedLogs, if not nil, returns the logs for which the precondition fails. The others can go
 	// ahead.
 	blockedLogs func(model *model, args message.Args) []cluster.LogID
@@ -39,9 +42,22 @@ type precondition struct {
 	mayPass bool
 }
 
+// preconditions returns those that the entry lists, and those that follow from what the action
+// does, so that no entry can omit them.
+func (d *definition) preconditions() []*precondition {
+	all := d.requires
+	if d.givesUpDisk {
+		all = slices.Concat(requires(nodesetsAreKnown), all)
+	}
+	if d.takesDown != noDowntime && !d.onlyPreserves {
+		all = slices.Concat(all, requires(sequencersAreSpared))
+	}
+	return all
+}
+
 // firstFailed returns the first precondition of the action that fails, or nil.
 func (d *definition) firstFailed(model *model, args message.Args) *precondition {
-	for _, required := range d.requires {
+	for _, required := range d.preconditions() {
 		if required.holds(model, args) == sim.No {
 			return required
 		}
@@ -59,11 +75,14 @@ func (p *precondition) remedy(model *model, args message.Args) actions.List {
 
 // checks returns the checks for the unknown preconditions of the action that no step has had yet.
 func (d *definition) checks(model *model, args message.Args) (checks []actions.Check) {
-	for _, required := range d.requires {
+	for _, required := range d.preconditions() {
 		isUnchecked := required.check != "" && !slices.Contains(model.checked, required.check)
 		if isUnchecked && required.holds(model, args) == sim.Unknown {
 			checks = append(checks, required.check)
 		}
+	}
+	if model.status.Basis == health.MetadataOnly && model.isFirstToRestOnSequencers(d) {
+		checks = append(checks, actions.NoRestarts)
 	}
 	return checks
 }
@@ -76,10 +95,14 @@ func (m *model) describeChecks(checks []actions.Check) (sentences, command messa
 	}
 	var clauses, commands []string
 	isSeal := slices.Contains(checks, actions.MembersAreUp)
-	checksLiveness := isSeal || slices.Contains(checks, actions.NodesAreUp)
+	carriesProof := slices.Contains(checks, actions.NoRestarts)
+	checksLiveness := isSeal || carriesProof || slices.Contains(checks, actions.NodesAreUp)
 	if checksLiveness {
 		clauses = append(clauses, m.describeLivenessCheck())
 		commands = append(commands, statusCommand)
+	}
+	if carriesProof {
+		clauses = append(clauses, "none has restarted since the export")
 	}
 	otherwise := message.Template("If not, stop here and check a full capture.")
 	if slices.Contains(checks, actions.RepositoryIsShared) {
@@ -87,14 +110,20 @@ func (m *model) describeChecks(checks []actions.Check) (sentences, command messa
 		if m.snapshot().Release().MayHave(cluster.NodeTables) {
 			commands = append(commands, destinationQuery)
 		}
-		if m.isStartUnsafe() {
+		switch {
+		case m.isStartUnsafe():
 			otherwise = "If not, skip this step."
-		} else if m.status.Basis != health.MetadataOnly { // another capture would not show the setting either
+		case m.status.Basis == health.MetadataOnly: // a full capture may show the setting
+		case len(m.logsCoveredBy()) > 0:
+			otherwise = "If not, skip this step for now: setting it takes restarts."
+		default:
 			otherwise = "If not, set it first. That takes restarts: " + surveyHint
 		}
 	}
 	sentences = message.New("Check that {}. "+otherwise, strings.Join(clauses, ", and that "))
-	if isSeal {
+	if carriesProof {
+		sentences = sentences.Append(message.New("After a stop or a restart, this plan can lose acknowledged writes."))
+	} else if isSeal {
 		sentences = sentences.Append(message.New("With a node down, this step can stop a log."))
 	}
 	if checksLiveness && m.status.Basis == health.MetadataOnly {
@@ -124,6 +153,9 @@ func (m *model) isMarkedEmpty(id cluster.NodeID) bool {
 // unrepaired returns the action that takes the place of a step whose precondition cannot be
 // established.
 func (p *precondition) unrepaired(model *model, args message.Args) *actions.Action {
+	if p.instead != nil {
+		return new(p.instead(model, args))
+	}
 	action := &actions.Action{Kind: actions.NoKnownRepair, Do: p.obstacle(model, args)}
 	if p.blockedLogs != nil {
 		action.Args.Logs = p.blockedLogs(model, args)

@@ -68,21 +68,11 @@ func LostDataActions(status *health.Status, retire actions.List, ids ...cluster.
 	marked := lists.Filter(ids, func(id cluster.NodeID) bool {
 		return status.Evidence().EffectiveNodes.Get(id).StorageState.AwaitsRepair()
 	})
-	list := slices.Concat(retire, emptyDiskActions(status, ids))
+	list := slices.Concat(retire, actions.StartEmpty.UnlessEmpty(message.Nodes(ids...)))
 	if intersect(marked, status.NodesWith(health.UnderReplicated)) {
 		list = append(list, actions.RestoreOldDisk.For(message.Nodes(marked...)))
 	}
 	return list
-}
-
-// emptyDiskActions returns the actions that let nodes that lost their data rejoin with an empty
-// disk.
-func emptyDiskActions(status *health.Status, ids []cluster.NodeID) actions.List {
-	members := lists.Filter(ids, func(id cluster.NodeID) bool {
-		return status.Evidence().EffectiveNodes.Get(id).IsMetadataMember()
-	})
-	leaveStore := actions.RemoveMetadataMember.UnlessEmpty(message.Nodes(members...))
-	return append(leaveStore, actions.StartEmpty.For(message.Nodes(ids...)))
 }
 
 // rejoinActions returns the action that gives Args.Nodes their votes back once they run with an

@@ -348,7 +348,9 @@ func absentAmong(facts *sim.ClusterEvidence, ids []cluster.NodeID) []cluster.Nod
 // of Args.Nodes. The missing role is the only sign of that in the metadata.
 var takenIDsAreUnreferenced = &precondition{
 	holds: func(model *model, args message.Args) sim.Tristate {
-		return yesIf(len(model.segmentsOn(lists.Filter(args.Nodes, model.hasTakenID))) == 0)
+		taken := lists.Filter(args.Nodes, model.hasTakenID)
+		mayBeInUnseenNodeset := len(taken) > 0 && !model.status.ShowsAllNodesets()
+		return yesIf(len(model.segmentsOn(taken)) == 0 && !mayBeInUnseenNodeset)
 	},
 	establish: func(model *model, args message.Args) actions.List {
 		return retire.Segments(model.snapshot().Snapshot, model.segmentsOn(lists.Filter(args.Nodes, model.hasTakenID)))

@@ -15,25 +15,12 @@ import (
 // right recovery then depends on which disks exist and what they hold. A capture does not show
 // that, so the plan only preserves, and leaves the choice to docs/guides/absent-nodes.md.
 
-// guideCommand prints the guide for absent nodes.
-const guideCommand = "restate-lint explain absent-nodes"
-
-// preservingKinds are the actions that a plan keeps while a start is unsafe. Being passive is not
-// enough: other passive actions wait for a repair, or lead to one.
-var preservingKinds = []actions.Kind{
-	// They save something.
-	actions.PreserveCluster, actions.SaveCachedMetadata, actions.SaveNodeState, actions.PreservePartitionStores,
-	// They complete the capture.
-	actions.CaptureSeparately, actions.RecaptureNodes, actions.Recapture, actions.CollectDataDirs,
-	actions.CaptureOnNode, actions.ReadCaptureError, actions.RepeatRequest,
-	// They look something up, or ask for help.
-	actions.Inspect, actions.ProbeNodes, actions.ProbeOtherServers, actions.CompareLogMetadata,
-	actions.LocateRecords, actions.VerifyPartitionsActive, actions.IdentifyServer, actions.RepairStoredDocument,
-	actions.DiagnoseDeadVerdict, actions.DiagnoseHangingNode, actions.DiagnoseFlakyNode, actions.DiagnoseCrashLoop,
-	actions.DiagnoseUnreadyReplicas, actions.DiagnosePartitionStart, actions.ConnectIngresses,
-	// They concern only the clients.
-	actions.StopRequests, actions.RedirectRequests, actions.UseWorkingIngresses, actions.ExpectTimeouts,
-}
+// The commands that print the guide to absent nodes, and sections of it.
+const (
+	guideCommand            = "restate-lint explain absent-nodes"
+	unsafeStartGuideCommand = guideCommand + "/when-a-start-can-lose-writes"
+	lostDiskGuideCommand    = guideCommand + "/when-a-disk-is-lost"
+)
 
 func (m *model) isStartUnsafe() bool { return m.status.Has(health.StartUnsafe) }
 
@@ -66,7 +53,7 @@ func (m *model) preservingPart(action actions.Action) actions.List {
 	// This warning also rules out the procedures of the guide.
 	forbidsRestarts := entry.kind == actions.NoKnownRepair && action.Risk == actions.RiskRestart
 	switch {
-	case forbidsRestarts, slices.Contains(preservingKinds, entry.kind):
+	case forbidsRestarts, entry.onlyPreserves:
 		return actions.List{action}
 	// Establishing the preconditions of a snapshot would restart nodes.
 	case entry.kind == actions.CreateMissingSnapshots && entry.firstFailed(m, action.Args) == nil:
@@ -96,6 +83,27 @@ func preserveAction(status *health.Status) actions.Action {
 	return actions.PreserveCluster.For(message.Nodes(owners...))
 }
 
+// varyPreserveCluster makes an exception for the nodes that a step has stopped. Without a metadata
+// quorum, it adds the warning of the steps that it replaces.
+func varyPreserveCluster(entry *definition, model *model, _ *message.Args) message.Message {
+	if model.hasRestarted {
+		entry.do = "Do not stop any further node, and do not let any node start, not even automatically. " +
+			keepDisksInstruction
+	}
+	if model.status.Metadata.State == health.Unavailable {
+		entry.warning += " Do not run `restatectl provision`, even if an error message suggests it."
+	}
+	return nil
+}
+
+// varyStopForeignNodes says how the nodes may return, unless no node may start.
+func varyStopForeignNodes(_ *definition, model *model, _ *message.Args) message.Message {
+	if model.isStartUnsafe() {
+		return nil
+	}
+	return message.New("Start a node again only with its own data directory.")
+}
+
 // varyReadGuide names the disks in question. It asks for a full capture, unless the input is one, or
 // a step has asked for it.
 func varyReadGuide(entry *definition, model *model, args *message.Args) message.Message {
@@ -118,27 +126,17 @@ func varyProbeNodes(entry *definition, model *model, args *message.Args) message
 
 // The warnings for a capture that cannot show whether a start is unsafe.
 const (
-	unseenNodesetsWarning = "If a log server was removed or disabled by force, a start can lose acknowledged writes: " +
-		"read `" + guideCommand + "` first."
+	unseenNodesetsWarning = "If a log server was removed, disabled or emptied by force, " +
+		"a start can lose acknowledged writes: read `" + unsafeStartGuideCommand + "` first."
 	unseenLivenessWarning = "Do not simply start a node that is down: " +
 		"without {nodes}, that can lose acknowledged writes."
 )
 
-// blindStartKinds start servers about which the capture may show nothing, or restart a returned id,
-// which may then reach the generation of an old sequencer.
-var blindStartKinds = []actions.Kind{
-	actions.StartAllServers, actions.KillHungServer, actions.StartPossiblePeers, actions.ConfigurePeerAddresses,
-	actions.JoinCluster, actions.StartOtherMembers, actions.RestoreMemberAddresses, actions.RenewGeneration,
-}
-
 // isFirstBlindStart reports whether a step of kind would be the first to start a server, in a plan
 // for a capture that does not show the nodesets.
 func (m *model) isFirstBlindStart(kind actions.Kind) bool {
-	starts := func(kind actions.Kind) bool {
-		return definitionOf(kind).startsNodes || slices.Contains(blindStartKinds, kind)
-	}
-	showsNodesets := m.isAssessed() && m.snapshot().EffectiveMetadata().Logs != nil
-	return !showsNodesets && starts(kind) && !slices.ContainsFunc(m.actions, starts)
+	starts := func(kind actions.Kind) bool { return definitionOf(kind).starts != noServer }
+	return !m.status.ShowsAllNodesets() && starts(kind) && !slices.ContainsFunc(m.actions, starts)
 }
 
 // warnOfUnseenLiveness returns the sentence that ends a check whether all nodes are up. It returns

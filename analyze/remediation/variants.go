@@ -113,7 +113,7 @@ func allowEmptyStarts(entry *definition, model *model, all []cluster.NodeID) mes
 			return false
 		}
 		isVoteNeeded := node.IsMetadataMember() && model.status.Metadata.State == health.Unavailable
-		return !isVoteNeeded && !model.mayHoldRecords(id)
+		return !isVoteNeeded && model.status.ShowsAllNodesets() && !model.mayHoldRecords(id)
 	})
 	if len(mayBeEmpty) == 0 {
 		return nil
@@ -388,7 +388,7 @@ func varyEmptyDisk(entry *definition, model *model, args *message.Args) message.
 		entry.warning = ""
 		entry.risk = ""
 	case !model.trimmed.includes(loss.DamagedLogs...):
-		entry.warning = "After this command, a record is permanently lost unless a running node has a copy. " +
+		entry.warning = "After this command, the copies on the old {disk|disks} are permanently lost. " +
 			"Keep the other log servers and their disks until the logs are trimmed."
 	}
 	return nil

@@ -77,7 +77,8 @@ func (e *evaluator) reportUnhealthyCluster(item Finding, obstacles map[health.Ob
 	status := e.status
 	verdict := diagnosis.StatusVerdict(status)
 	isNeededNodeDown := len(status.Unresponsive) > len(e.unneeded)
-	isStartUnsafe := status.Has(health.StartUnsafe)
+	// An upgrade also restarts the sequencers that cover a log.
+	isStartUnsafe := status.Has(health.StartUnsafe) || len(status.CoveredLogs()) > 0
 	switch {
 	case e.upgradeEndsOutage && !isStartUnsafe:
 		item.goals = nil // they are the change itself

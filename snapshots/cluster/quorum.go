@@ -55,10 +55,7 @@ type Checker struct {
 // Unlisted members are left out, which is exact for write quorums and the best case for f-majorities.
 func NewChecker(members []Member, replication Replication) *Checker {
 	checker := &Checker{replication: replication, effective: Distinct(members)}
-	checker.effective = slices.DeleteFunc(checker.effective, func(member Member) bool {
-		isDisabled := member.Class != Unknown && member.State.HoldsNoData()
-		return member.Class.MayBeRemoved() || isDisabled
-	})
+	checker.effective = slices.DeleteFunc(checker.effective, Member.isDropped)
 	for i, member := range checker.effective {
 		if member.Class == Unknown {
 			checker.effective[i] = Member{Node: member.Node, Class: Unknown, State: StorageProvisioning}

@@ -65,6 +65,7 @@ type Check string
 const (
 	NodesAreUp         Check = "nodes-up"          // no node is down, apart from those that the report names
 	MembersAreUp       Check = "members-up"        // the same, for the members of a segment that is to be sealed
+	NoRestarts         Check = "no-restarts"       // all nodes are up, and none has restarted since the export
 	RepositoryIsShared Check = "shared-repository" // all workers have one snapshot destination
 )
 

@@ -1,0 +1,121 @@
+package health
+
+import (
+	"slices"
+
+	"restate-lint/analyze/sim"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// This file applies cluster.MaySealShort to the open segments of a capture. A log for which it is
+// true is called exposed: only the sequencer of its open segment is certain to know the tail.
+
+// MemberChanges describes what the steps of a plan have done to the members of the captured
+// nodesets. The zero value is the cluster as it was captured.
+type MemberChanges struct {
+	// Emptied are allowed to start without their records.
+	Emptied []cluster.NodeID
+	// Removed were removed from the nodes configuration.
+	Removed []cluster.NodeID
+	// LostDisks are the nodes whose old disks are known to be gone.
+	LostDisks []cluster.NodeID
+}
+
+// ExposedLogs returns, in ascending order, the logs whose open segments can be sealed before an
+// acknowledged record after changes, unless their sequencers supply the tail. It returns nil if the
+// cluster was not assessed, and omits the logs whose nodesets are unknown: see ShowsAllNodesets.
+func (st *Status) ExposedLogs(changes MemberChanges) (ids []cluster.LogID) {
+	if !st.IsAssessed() {
+		return nil
+	}
+	var members []cluster.Member
+	for log := range st.evidence.Capture.EffectiveMetadata().Logs.All() {
+		open := st.LatestSegment(log.ID)
+		if !hasKnownMembers(open) {
+			continue
+		}
+		members = st.membersAfter(changes, open, members)
+		if cluster.MaySealShort(members, open.Placement.Replication) {
+			ids = append(ids, log.ID)
+		}
+	}
+	return ids
+}
+
+// hasKnownMembers is false for a segment that is not replicated, and for damaged input, which other
+// conditions report.
+func hasKnownMembers(segment *snapshots.Segment) bool {
+	placement := segment.Placement
+	return placement != nil && placement.Replication.Copies() > 0 && placement.MemberCounts.Undetermined == 0
+}
+
+// membersAfter returns the members of an open segment as a seal may find them after changes. It
+// overwrites buffer, which may be nil.
+func (st *Status) membersAfter(
+	changes MemberChanges, open *snapshots.Segment, buffer []cluster.Member,
+) []cluster.Member {
+	members := st.latestMembers(open, buffer)
+	for i := range members {
+		switch member := &members[i]; {
+		case slices.Contains(changes.Removed, member.Node):
+			*member = cluster.Member{Node: member.Node, Class: cluster.Removed}
+		case slices.Contains(changes.Emptied, member.Node):
+			member.State, member.Defect = cluster.StorageProvisioning, cluster.EmptiedDisk
+		case slices.Contains(changes.LostDisks, member.Node):
+			if !member.BreaksOverlap(open.Placement.Replication) { // on a new disk, its server exits
+				member.State = cluster.StorageDataLoss
+			}
+		case member.State.HasLostData(): // the operator may still reattach its disk
+			member.State, member.Defect = cluster.StorageReadWrite, 0
+		}
+	}
+	return members
+}
+
+// latestMembers returns the distinct members of a replicated segment, by the latest copy of the
+// nodes configuration. It overwrites buffer, which may be nil.
+func (st *Status) latestMembers(segment *snapshots.Segment, buffer []cluster.Member) []cluster.Member {
+	members := st.evidence.Durability.MembersInto(buffer, segment)
+	if st.evidence.Capture.Nodes == st.evidence.EffectiveNodes {
+		return members
+	}
+	for i, member := range members {
+		if latest := st.latestNodes().Member(member.Node); latest.Class != member.Class || latest.State != member.State {
+			members[i] = latest
+		}
+	}
+	return members
+}
+
+// ShowsAllNodesets reports whether all nodes and the nodesets of all segments were read, so that a
+// node which is in none of them holds no record.
+func (st *Status) ShowsAllNodesets() bool { return st.dataEvidence.allSegmentsRead }
+
+// CoveredLogs returns, in ascending order, the exposed logs of the captured cluster whose
+// sequencers are running. Each sequencer must keep running until its log has a new segment. Without
+// live state, it is only assumed that no node has stopped since the export. The caller must not
+// modify the result.
+func (st *Status) CoveredLogs() []cluster.LogID { return st.coveredLogs }
+
+// CoversLog reports whether the node id is the sequencer of one of CoveredLogs.
+func (st *Status) CoversLog(id cluster.NodeID) bool {
+	return slices.ContainsFunc(st.coveredLogs, func(log cluster.LogID) bool {
+		return st.LatestSegment(log).Sequencer.ID == id
+	})
+}
+
+// isSequencerWriting reports whether the process that sequences the open segment of log is certain
+// to take writes. Restate gets the tail from any sequencer that responds in time, and the writes
+// are the evidence that this one does.
+func (a *assessor) isSequencerWriting(log cluster.LogID) bool {
+	status := a.status
+	sequencer := status.LatestSegment(log).Sequencer
+	node := status.latestNodes().Get(sequencer.ID)
+	if node == nil || node.Removed || node.Generation.Generation > sequencer.Generation {
+		return false
+	}
+	isDependable := !a.hasOnlyDataDirs() && status.IsUp(node.ID) && !status.IsImpaired(node.ID)
+	isWritable := func(s *sim.Scenario) sim.Tristate { return s.LogWritable(log) }
+	return isDependable && status.Scenarios.Worst(isWritable) == sim.Yes
+}

@@ -1,0 +1,88 @@
+package cluster
+
+import "slices"
+
+// maxProvedMembers is the size of the largest nodeset for which MaySealShort searches for a proof,
+// which takes quadratic time.
+const maxProvedMembers = 128
+
+// MaySealShort reports whether Restate can seal an open segment before an acknowledged record that
+// is still on some disk, once the sequencer of the segment is gone. members is the nodeset, without
+// duplicates. The disks of absent and disabled members are assumed to exist.
+//
+// Restate ends a segment at the highest tail among the first responses that form an f-majority
+// (find_tail.rs in Restate 1.7; measured with 1.7.12 and 1.8.1). A seal is therefore safe if every
+// f-majority meets every write quorum in a member that still has its records. The sizes guarantee
+// an overlap of only one member, so a single member for which BreaksOverlap is true can void that
+// guarantee. It does not matter which members run: any of them can start, or respond late.
+//
+// The result false is a proof. The result true is exact for replication by node, but with zones or
+// regions it is also returned for some nodesets that are safe.
+func MaySealShort(members []Member, replication Replication) bool {
+	if !slices.ContainsFunc(members, func(member Member) bool { return member.BreaksOverlap(replication) }) {
+		return false
+	}
+	if len(members) > maxProvedMembers {
+		return true
+	}
+	mayDeny := possibleDeniers(members, replication)
+	checker := NewChecker(members, replication)
+	return slices.ContainsFunc(members, func(holder Member) bool {
+		deniesRecord := func(member Member) bool { return mayDeny[member.Node] && member.Node != holder.Node }
+		return holder.mayHaveOldDisk() && checker.FMajority(deniesRecord).Passed()
+	})
+}
+
+// BreaksOverlap reports whether an f-majority may miss the records that the member has received.
+// That is so if Restate no longer counts the member, or not in its former zone or region, and if
+// the member may respond from an empty disk.
+func (member Member) BreaksOverlap(replication Replication) bool {
+	spansLocations := max(replication.Zone, replication.Region) > 0
+	mayHaveLeftDomain := spansLocations && member.hasLostLocation()
+	return member.isDropped() || mayHaveLeftDomain || member.mayRespondEmpty()
+}
+
+// possibleDeniers returns the members that can respond to a seal without an acknowledged record,
+// because they have lost it, or because the other members were enough for its write quorum.
+func possibleDeniers(members []Member, replication Replication) map[NodeID]bool {
+	writers := slices.Clone(members)
+	for i := range writers {
+		if writers[i].hasLostLocation() {
+			writers[i].Location = Location{}
+		}
+	}
+	mayDeny := make(map[NodeID]bool, len(members))
+	for i, member := range members {
+		writers[0], writers[i] = writers[i], writers[0] // the other members are now writers[1:]
+		mayHaveMissedRecord := member.respondsToSeal() && MayBeWriteQuorum(writers[1:], replication)
+		mayDeny[member.Node] = member.mayRespondEmpty() || mayHaveMissedRecord
+	}
+	return mayDeny
+}
+
+// isDropped reports whether Restate may leave the member out of the effective nodeset.
+func (member Member) isDropped() bool {
+	isDisabled := member.Class != Unknown && member.State.HoldsNoData()
+	return member.Class.MayBeRemoved() || isDisabled
+}
+
+// hasLostLocation reports whether the nodes configuration no longer describes the server that
+// received the records.
+func (member Member) hasLostLocation() bool {
+	return member.Class.IsAbsent() || member.WasNeverLogServer()
+}
+
+func (member Member) respondsToSeal() bool { return member.CanRespond() && !member.WasNeverLogServer() }
+
+// mayRespondEmpty reports whether the member has lost its records and still responds to a seal, or
+// is allowed to start with an empty disk.
+func (member Member) mayRespondEmpty() bool {
+	mayBeEmpty := !member.MayHaveCopies() || member.State.IsProvisioning()
+	return member.respondsToSeal() && mayBeEmpty
+}
+
+// mayHaveOldDisk reports whether the records that the member received may still be on a disk, even
+// if Restate does not read that disk now.
+func (member Member) mayHaveOldDisk() bool {
+	return !member.IsLost() || member.Class.IsAbsent() || member.isDropped()
+}
