@@ -205,7 +205,12 @@ func addUndecidedSummary(p *page.Page, result *Result) {
 			names := strings.Join(p.TruncateList(missing, maxDocumentsShown), ", ")
 			p.AddLine("Not checked: rules that need ", names, ".")
 		}
-		p.AddLine("To capture the missing input, run: ", command).NoWrap = p.Width == 0
+		lead := "To capture the missing input, run: "
+		options := strings.TrimSpace(strings.Join(lists.SortedUnion(flags), ""))
+		if options != "" && remediation.CaptureAddress(result.Capture) != "" { // it may resolve only in a pod
+			lead, command = "To get the missing input, capture as before, and add: ", page.Code.Span(options)
+		}
+		p.AddLine(lead, command).NoWrap = p.Width == 0
 	case health.HasUnparsedTopology(result.Capture): // live state would not help
 	case lacksLiveState(result) && len(result.Documents) > 0:
 		p.AddLine("Checked the metadata only. For live state, run: ", command).NoWrap = p.Width == 0

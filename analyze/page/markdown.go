@@ -109,6 +109,12 @@ func markdownTable(head []string, rows [][]string) (lines []string) {
 func markdownPlan(plan Plan, isNested bool) (lines []string) {
 	for _, part := range plan {
 		body := markdownGoals(part)
+		if check := part.Precondition; check.Text != "" {
+			lines = append(lines, "", "**"+check.Label+"** "+escapeMarkdown(check.Text))
+			if check.Command != "" {
+				lines = append(append(lines, ""), fencedCodeBlock(check.Command)...)
+			}
+		}
 		if part.Choice != "" {
 			lines = append(lines, "", "**"+escapeMarkdown(part.Choice)+"**")
 			for i := 1; i < len(body); i++ {
@@ -141,7 +147,7 @@ func markdownGoals(part PlanPart) (lines []string) {
 }
 
 // markdownStep renders a remediation step as a list item that starts with mark, with a paragraph
-// for each part. The precondition and the warning precede the command.
+// for each part. The precondition precedes the instruction, and the warning the command.
 func markdownStep(mark string, step actions.StepText) (lines []string) {
 	add := func(text string, part ...string) {
 		if strings.TrimSpace(text) == "" {
@@ -155,10 +161,10 @@ func markdownStep(mark string, step actions.StepText) (lines []string) {
 			mark = strings.Repeat(" ", len(mark))
 		}
 	}
-	add(step.Do, escapeMarkdown(step.Do))
-	add(step.Reason, "Why: "+escapeMarkdown(step.Reason))
 	add(step.Precondition, "**First:** "+escapeMarkdown(step.Precondition))
 	add(step.PreconditionCommand, fencedCodeBlock(step.PreconditionCommand)...)
+	add(step.Do, escapeMarkdown(step.Do))
+	add(step.Reason, "Why: "+escapeMarkdown(step.Reason))
 	add(step.Warning, "**Warning:** "+escapeMarkdown(step.Warning))
 	add(step.Command, "Run:")
 	add(step.Command, fencedCodeBlock(step.Command)...)

@@ -1,6 +1,7 @@
 package page
 
 import (
+	"fmt"
 	"slices"
 
 	"restate-lint/analyze/remediation/actions"
@@ -15,12 +16,47 @@ type Plan []PlanPart
 // A PlanPart holds consecutive steps of one branch, or of none.
 type PlanPart struct {
 	Branch actions.Branch
+	// Precondition, unless it is empty, precedes the first branch, and applies to both.
+	Precondition Precondition
 	// Choice introduces a branch: "EITHER, if the old disk of N1 still exists:". It is empty for
 	// steps that apply in any case.
 	Choice string
 	Goals  []PlanGoal
 	// Remark names the problems that the steps leave. It may be empty.
 	Remark string
+}
+
+// A Precondition is a check as it is printed, before the steps that depend on it. It is empty if
+// Text is. Command may be empty.
+type Precondition struct{ Label, Text, Command string }
+
+func preconditionOf(step actions.Step) Precondition {
+	check := Precondition{"First:", step.Precondition.String(), step.PreconditionCommand.String()}
+	if step.Number > 0 {
+		check.Label = fmt.Sprintf("Before step %d:", step.Number)
+	}
+	return check
+}
+
+// splitSharedPrecondition returns the precondition with which both branches begin, and a copy of
+// steps without it. If there is none, it returns an empty one and steps. A later precondition stays
+// with its step, because the steps before it may affect the result.
+func splitSharedPrecondition(steps []actions.Step) (Precondition, []actions.Step) {
+	kept := slices.IndexFunc(steps, func(step actions.Step) bool { return step.Branch == actions.DiskKept })
+	lost := slices.IndexFunc(steps, func(step actions.Step) bool { return step.Branch == actions.DiskLost })
+	if kept < 0 || lost < 0 {
+		return Precondition{}, steps
+	}
+	shared, other := preconditionOf(steps[kept]), preconditionOf(steps[lost])
+	if shared.Text != other.Text || shared.Command != other.Command {
+		return Precondition{}, steps
+	}
+	steps = slices.Clone(steps)
+	for _, i := range []int{kept, lost} {
+		steps[i].Precondition, steps[i].PreconditionCommand = nil, nil
+	}
+	shared.Label = "Before you choose:"
+	return shared, steps
 }
 
 // A PlanGoal holds at least one step. Title may be empty.
@@ -36,12 +72,14 @@ func NewPlan(steps []actions.Step, titleOf func([]actions.Step) string) (plan Pl
 		return slices.ContainsFunc(steps, func(step actions.Step) bool { return step.Branch == branch })
 	}
 	isChoice := has(actions.DiskKept) && has(actions.DiskLost) // the steps of one finding may lack a branch
+	shared, steps := splitSharedPrecondition(steps)
 	for i, run := range lists.Runs(steps, func(a, b actions.Step) bool { return a.Branch == b.Branch }) {
 		part := PlanPart{Branch: run[0].Branch, Goals: groupByGoal(run, titleOf)}
 		switch when := run[0].When.String() + ":"; {
 		case part.Branch != "" && !isChoice:
 			part.Choice = when
 		case part.Branch == actions.DiskKept:
+			part.Precondition = shared
 			part.Choice = "EITHER, " + wording.Uncapitalize(when)
 		case part.Branch == actions.DiskLost:
 			part.Choice = "OR, " + wording.Uncapitalize(when)

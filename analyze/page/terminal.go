@@ -43,6 +43,7 @@ func (w *terminalWriter) writeBlock(b *Block) {
 		w.writeStatusRows(b.StatusRows)
 	case b.Kind == StepsBlock:
 		for i, step := range b.Steps {
+			w.writePrecondition(prefix, preconditionOf(step))
 			w.writeStep(prefix, b.LabelOf(i), step.Text())
 		}
 	case b.Kind == PlanBlock:
@@ -188,10 +189,15 @@ func (w *terminalWriter) writePlan(prefix string, plan Plan) {
 		if i > 0 {
 			w.writeLine("")
 		}
+		if part.Precondition.Text != "" {
+			w.writePrecondition(prefix, part.Precondition)
+			w.writeLine("")
+		}
 		inPart := writeTitle(prefix, Cyan, part.Choice)
 		for _, goal := range part.Goals {
 			inGoal := writeTitle(inPart, Bold, goal.Title)
 			for _, step := range goal.Steps {
+				w.writePrecondition(inGoal, preconditionOf(step))
 				w.writeStep(inGoal+stepMark(step), "", step.Text())
 			}
 		}
@@ -204,8 +210,20 @@ func (w *terminalWriter) writePlan(prefix string, plan Plan) {
 // StepLabelWidth is the width of the column for the labels of a step.
 const StepLabelWidth = len("Warning: ")
 
+// writePrecondition writes check, unless it is empty. Its command is never wrapped.
+func (w *terminalWriter) writePrecondition(prefix string, check Precondition) {
+	if check.Text == "" {
+		return
+	}
+	prefix += PadRight(w.Palette.paint(Amber, check.Label)+" ", StepLabelWidth)
+	w.writeWrapped(prefix, check.Text)
+	if check.Command != "" {
+		w.writeLine(blankPrefix(prefix) + w.Palette.paint(Bold, check.Command))
+	}
+}
+
 // writeStep writes a remediation step with a label before each part. instructionLabel may be empty.
-// The precondition and the warning precede the command, which is never wrapped.
+// The warning precedes the command, which is never wrapped. The caller writes the precondition.
 func (w *terminalWriter) writeStep(prefix, instructionLabel string, step actions.StepText) {
 	// nextLine returns the start of the next line. Only the first line has the step's number.
 	nextLine := func(style Style, label string) string {
@@ -218,12 +236,6 @@ func (w *terminalWriter) writeStep(prefix, instructionLabel string, step actions
 	}
 	if step.Reason != "" {
 		w.writeWrapped(nextLine(Plain, "Why:"), step.Reason)
-	}
-	if step.Precondition != "" {
-		w.writeWrapped(nextLine(Amber, "First:"), step.Precondition)
-	}
-	if step.PreconditionCommand != "" {
-		w.writeLine(prefix + PadRight("", StepLabelWidth) + w.Palette.paint(Bold, step.PreconditionCommand))
 	}
 	if step.Warning != "" {
 		w.writeWrapped(nextLine(Red, "Warning:"), step.Warning)

@@ -54,11 +54,12 @@ const (
 		"A node that responds is running, but isolated: "
 	killHungInstruction    = "If its process runs and does not respond, kill it."
 	keepDisksInstruction   = "Keep all disks and snapshots, above all the {disk|disks} of {nodes}."
+	keepStoppedInstruction = "keep {it|them} stopped, so that no supervisor restarts {it|them}."
 	killInvocationCommand  = "restate invocations kill "
 	allowEmptyDiskCommand  = "restatectl nodes set-storage-state --nodes {ids} --storage-state provisioning --force"
 	returningIDInstruction = "Peers reject a reused node id at first. " +
 		"Restart {the|each} node until a peer shows it as alive, which can take several restarts."
-	checkCaptureCommand = "{capture} | restate-lint check -"
+	checkCaptureCommand = "restate-lint check " + newCapture
 	surveyHint          = "`restate-lint whatif --survey` shows the downtime."
-	removableCommand    = "{capture} | restate-lint removable {ids} -"
+	removableCommand    = "restate-lint removable {ids} " + newCapture
 )

@@ -118,8 +118,8 @@ var connectivityActions = []definition{
 	// AttachOwnDisks applies to the voters Args.Nodes, which run on empty data directories.
 	{
 		kind: actions.AttachOwnDisks, phase: phaseFixConfiguration, starts: anyServer,
-		do: "Stop {nodes}, attach {its|their} old {disk|disks}, and start {it|them} again. " +
-			"If the disks of most metadata servers are lost, no repair is known.",
+		do: "Stop {nodes}, and keep {it|them} stopped while you attach {its|their} old {disk|disks}. " +
+			"Then start {it|them} again. If the disks of most metadata servers are lost, no repair is known.",
 		warning: "Do not run `restatectl provision`, even if a server asks for it: it would create a new, empty " +
 			"cluster. Keep all disks and snapshots, and keep the other nodes running.",
 		verification: "`restatectl metadata-server list-servers` shows {nodes} as Member.",
@@ -129,10 +129,10 @@ var connectivityActions = []definition{
 	// KeepOneCluster applies when servers that were meant to form one cluster may have provisioned
 	// several.
 	{
-		kind: actions.KeepOneCluster, phase: phaseFixConfiguration,
+		kind: actions.KeepOneCluster, phase: phaseFixConfiguration, starts: anyServer,
 		do: "Only if there are several clusters, keep the one that has your data. " +
-			"On all other servers, set auto-provision = false and restart with an empty data directory, " +
-			"so that they join that cluster.",
+			"Keep all other servers stopped while you set auto-provision = false and empty their data directories. " +
+			"Then start them, so that they join that cluster.",
 		warning:      "Back up each data directory before you empty it.",
 		verification: "`restatectl status` shows all nodes.",
 

@@ -113,13 +113,14 @@ var drainActions = []definition{
 	// lost their data or their role.
 	{
 		kind: actions.RemoveMetadataMember, phase: phaseDrain,
-		check: "Check that the other members of the metadata store are online. " +
+		check: "Check that the other members of the metadata store are online{}. " +
 			"If not, bring them back first: this step could break the quorum.",
 		checkCommand: statusCommand,
 		do:           "Remove {nodes} from the metadata store.",
 		reason:       "A member counts toward the metadata quorum even if it can no longer vote.",
 		command:      "restatectl metadata-server remove-node {ids}",
 
+		vary:     varyOtherMembers,
 		requires: requires(hasDrainCommands, metadataIsWritable, quorumSurvivesRemoval),
 		effect:   leavesMetadataStore,
 		isDone:   haveLeftMetadataStore,

@@ -25,7 +25,7 @@ var nodeRepairActions = []definition{
 		kind: actions.AbandonSnapshots, phase: phaseSnapshotBeforeRestart, starts: anyServer,
 		do: "Stop using the existing snapshots of {partition}: " +
 			"they have records that the logs lack, as after a restore from an older backup. " +
-			"Stop all workers gracefully, at the same time. " +
+			"Stop all workers gracefully, at the same time, and keep them stopped. " +
 			"On each, set worker.snapshots.destination to the same new, empty location. " +
 			"Then start them all, and only then create snapshots with this command. " +
 			"The first attempt may fail while the partitions start.",
@@ -105,6 +105,17 @@ var nodeRepairActions = []definition{
 		effect:          restoresNodes,
 		isDone:          haveLogServerRole,
 	},
+	// KeepStopped applies to Args.Nodes, which exit at every start, before their votes or their
+	// volumes are taken away.
+	{
+		kind: actions.KeepStopped, phase: phaseRepairNodes,
+		do:     "Stop {nodes}, and " + keepStoppedInstruction,
+		reason: "Even a start that fails can undo the next steps.",
+
+		takesDown: stopsNodes,
+		requires:  requires(livenessIsKnown),
+		effect:    keepsNodesStopped,
+	},
 	// ReplaceRetainedVolume applies to the new Args.Nodes: see onRetainedVolumes. Measured with
 	// Restate 1.7.12: after a removal, the next id exits in the same way.
 	{
@@ -115,20 +126,21 @@ var nodeRepairActions = []definition{
 		verifiesAtPeer: true,
 
 		vary:     quoteExitErrors,
-		requires: requires(nodesetsAreKnown, volumesAreIdentified, emptyStartIsSafe, votesAreRemoved),
+		requires: requires(nodesetsAreKnown, volumesAreIdentified, emptyStartIsSafe, nodesStayStopped, votesAreRemoved),
 		effect:   restoresNodes,
 		then:     rejoinActions,
 	},
 	// ReleaseNodeName removes the new ids Args.Nodes: see oldNamesAreFree.
 	{
 		kind: actions.ReleaseNodeName, phase: phaseRepairNodes,
-		do: "Keep {nodes} stopped, and remove {this id|these ids}: " +
+		do: "Remove the {id|ids} {nodes}: " +
 			"{it has|they have} no log records, and {holds|hold} a name that the removed node needs.",
 		command: "restatectl nodes remove --nodes {ids}",
 		warning: "Keep the {volume|volumes}: the next steps need {it|them}.",
 
-		requires: requires(nodesetsAreKnown, volumesAreIdentified, metadataIsWritable, removalIsSafe, votesAreRemoved),
-		effect:   confirms,
+		requires: requires(nodesetsAreKnown, volumesAreIdentified, metadataIsWritable, removalIsSafe, nodesStayStopped,
+			votesAreRemoved),
+		effect: confirms,
 	},
 	// RejoinMetadataStore applies to Args.Nodes, a single member of the metadata store that is on
 	// standby and does not vote.
@@ -174,45 +186,11 @@ var nodeRepairActions = []definition{
 		warning: "Keep all disks and snapshots unchanged. Do not run `restatectl provision`, " +
 			"even if an error suggests it.",
 	},
-	// RemoveReplacedNode is the alternative to RestoreNodeName if the data of the original entry,
-	// Args.Nodes, no longer exists.
-	{
-		kind: actions.RemoveReplacedNode, phase: phaseHandlePermanentLoss,
-		isPassive: true, givesUpDisk: true, recaptures: true,
-		do:      "Leave the running node as it is, and remove {nodes}. This command prints the steps.",
-		command: removableCommand,
-
-		effect: leavesOutcomeOpen,
-	},
-	// RemoveLeftoverNode applies to Args.Nodes if IdentifyServer finds that they were registered
-	// while a server ran under a wrong name.
-	{
-		kind: actions.RemoveLeftoverNode, phase: phaseHandlePermanentLoss, isPassive: true, recaptures: true,
-		do: "Only if {nodes} {has no server of its own|have no servers of their own}, remove {it|them}. " +
-			"This command prints the steps.",
-		command: removableCommand,
-	},
-	// RemoveOutdatedNode applies to Args.Nodes, which are down and unneeded: see isTooOldToReturn.
-	{
-		kind: actions.RemoveOutdatedNode, phase: phaseHandlePermanentLoss, isPassive: true, recaptures: true,
-		do: "Remove {nodes}: nothing depends on {it|them}, and {its|their} release is too old to rejoin this " +
-			"cluster. This command prints the steps.",
-		command: removableCommand,
-	},
-	// RemoveDisabledNode applies to Args.Nodes, which are down and cannot start because their log
-	// servers are disabled.
-	{
-		kind: actions.RemoveDisabledNode, phase: phaseHandlePermanentLoss,
-		isPassive: true, givesUpDisk: true, recaptures: true,
-		do: "Remove {nodes}: {it|they} cannot start again, because {its log server is|their log servers are} " +
-			"disabled. This command prints the steps.",
-		command: removableCommand,
-	},
 	// RecreateLostNode applies to Args.Nodes, which a quorum needs and whose disks are lost.
 	{
 		kind: actions.RecreateLostNode, phase: phaseHandlePermanentLoss, givesUpDisk: true, starts: anyServer,
-		do: "Mark {nodes} as provisioning, then start {it|each} with the same node-name and an empty " +
-			"data directory.",
+		do: "Mark {nodes} as provisioning, and then let {it|each} start with the same node-name. " +
+			"From then on, leave the data {directory|directories} as {it is|they are}.",
 		reason:  "The logs need {nodes} for a quorum, and only the state provisioning allows an empty disk.",
 		command: allowEmptyDiskCommand,
 		warning: "Do this only if the old disk is permanently lost. " +
@@ -220,8 +198,9 @@ var nodeRepairActions = []definition{
 		verifiesAtPeer: true,
 		risk:           actions.RiskCommand,
 
-		requires:    requires(metadataIsWritable, otherCopiesAreReadable, emptyStartIsSafe),
+		requires:    requires(metadataIsWritable, otherCopiesAreReadable, emptyStartIsSafe, disksAreEmpty),
 		effect:      recreatesNodes,
+		then:        rejoinActions,
 		isDone:      areNodesRecreated,
 		hidesDamage: true,
 	},

@@ -40,7 +40,7 @@ var storeActions = []definition{
 	// has no steps for other problems.
 	{
 		kind: actions.StopForeignNodes, phase: phasePreserve, onlyPreserves: true,
-		do: "Stop {nodes}, and keep the data {directory|directories}. " +
+		do: "Stop {nodes}, and " + keepStoppedInstruction + " Keep the data {directory|directories}. " +
 			"Then ask Restate's developers whether foreign records have reached the logs: " +
 			"no tested repair is known for that.",
 		warning: "Keep all disks and snapshots. Do not create a snapshot or trim a log: " +

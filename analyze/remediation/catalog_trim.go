@@ -83,9 +83,9 @@ var trimActions = []definition{
 	{
 		kind: actions.RemoveStandIn, phase: phaseTrim, isFixed: true,
 		check: "Check that no segment names {any}. If one does, the trim is stuck: stop here, " +
-			"keep the stand-{in|ins} running, and read \"If the trim is stuck\" in `" + guideCommand + "`.",
+			"keep the stand-{in|ins} running, and read `" + guideCommand + "/if-the-trim-is-stuck`.",
 		checkCommand: listNodesetsCommand,
-		do:           "Stop the stand-{in|ins}, and remove {it|them}.",
+		do:           "Stop the stand-{in|ins}, keep {it|them} stopped, and remove {it|them}.",
 		command:      "restatectl nodes remove --nodes {ids}",
 	},
 	// AcceptReference applies to the absent Args.Nodes instead: see hasNoSurvivingRecord.

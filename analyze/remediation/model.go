@@ -47,6 +47,9 @@ type model struct {
 	freeLeaders, freePlacements []cluster.PartitionID
 	// probed are the unresponsive nodes that the operator has checked for a running process.
 	probed []cluster.NodeID
+	// keptStopped, inspected and movedAside are the nodes that the operator keeps from starting,
+	// whose volumes were inspected, and whose old data directories are out of the way.
+	keptStopped, inspected, movedAside []cluster.NodeID
 	// mayStartEmpty are the nodes that were allowed to start with an empty disk.
 	mayStartEmpty []cluster.NodeID
 	// joinedMetadata are the nodes that were added to the metadata store.

@@ -121,12 +121,13 @@ func (m *model) describeChecks(checks []actions.Check) (sentences, command messa
 		}
 	}
 	sentences = message.New("Check that {}. "+otherwise, strings.Join(clauses, ", and that "))
-	if carriesProof {
-		sentences = sentences.Append(message.New("After a stop or a restart, this plan can lose acknowledged writes."))
-	} else if isSeal {
+	if isSeal && !carriesProof {
 		sentences = sentences.Append(message.New("With a node down, this step can stop a log."))
 	}
-	if checksLiveness && m.status.Basis == health.MetadataOnly {
+	if carriesProof {
+		sentences = sentences.Append(message.New(
+			"Once a node has stopped, these steps can lose acknowledged writes, and so can starting that node."))
+	} else if checksLiveness && m.status.Basis == health.MetadataOnly {
 		sentences = sentences.Append(m.warnOfUnseenLiveness())
 	}
 	return sentences, message.Verbatim(strings.Join(commands, "; "))
@@ -134,13 +135,21 @@ func (m *model) describeChecks(checks []actions.Check) (sentences, command messa
 
 // describeLivenessCheck returns the clause that states which nodes the operator must find running.
 func (m *model) describeLivenessCheck() string {
-	if slices.ContainsFunc(m.status.Unresponsive, m.isDown) {
-		return "no further node is down"
+	expected := m.nodesExpectedUp()
+	names := wording.Parenthesize(wording.JoinAnd(expected))
+	if len(expected) < len(m.registeredNodes()) {
+		return "all other nodes are up" + names
 	}
-	if excused := lists.Filter(m.status.NodesWith(health.UnderReplicated), m.isMarkedEmpty); len(excused) > 0 {
-		return "all nodes are up (apart from " + wording.JoinAnd(excused) + ")"
-	}
-	return "all nodes are up"
+	return "all nodes are up" + names
+}
+
+// nodesExpectedUp returns, in ascending order, the registered nodes that the plan assumes to run.
+func (m *model) nodesExpectedUp() []cluster.NodeID {
+	return lists.Filter(m.registeredNodes(), func(id cluster.NodeID) bool { return !m.isDown(id) && !m.isMarkedEmpty(id) })
+}
+
+func (m *model) registeredNodes() []cluster.NodeID {
+	return nodeIDs(m.nodes().Registered(func(*snapshots.Node) bool { return true }))
 }
 
 // isMarkedEmpty reports whether a registered node has a storage state in which it serves no

@@ -6,10 +6,14 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
-	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
 )
+
+// newCapture stands in a command for the file of a capture that the operator takes first. A capture
+// does not record whether it was taken through `kubectl exec` or `ssh`, so no pipeline that takes
+// another one could be pasted safely.
+const newCapture = "NEW-CAPTURE"
 
 // CaptureAddress returns the addresses through which capture was taken, separated by commas. It
 // omits those that would need quoting in a shell, and returns "" if the capture records none.
@@ -22,23 +26,15 @@ func CaptureAddress(capture *evidence.Capture) string {
 	return wording.Join(lists.Filter(addresses, message.IsShellSafeAddress), ",")
 }
 
-// capturesAgain reports whether the command takes a new capture of the cluster.
-func (d *definition) capturesAgain() bool { return strings.Contains(string(d.command), "{capture}") }
+// readsNewCapture reports whether the command needs a new capture of the cluster.
+func (d *definition) readsNewCapture() bool { return strings.HasSuffix(string(d.command), newCapture) }
 
-// varyCapture returns the sentence that keeps the command of entry from capturing another server,
-// such as a development server on the operator's machine.
-//
-// The default local address is usual with `kubectl exec` and `ssh`, which a capture does not record.
-// No pipeline can be pasted safely then, so the command reads a file instead.
-func varyCapture(entry *definition, address string) message.Message {
-	const defaultPort = "5122"
-	if address == "" {
-		return message.New("Capture where you ran restatectl before, with the same address.")
+// describeNewCapture returns the sentence that says how to take newCapture. It keeps the operator
+// from capturing another server, such as a development server on the operator's machine.
+func (m *model) describeNewCapture() message.Message {
+	if CaptureAddress(m.snapshot()) != "" {
+		return message.New("Take " + newCapture + " in the same way as before, on the same machine or pod.")
 	}
-	if endpoint, _ := cluster.ParseEndpoint(address); !endpoint.IsHostLocal() || endpoint.Port != defaultPort {
-		return message.New("Capture in the same way as before, on the same machine or pod.")
-	}
-	question := strings.TrimSuffix(strings.TrimPrefix(string(entry.command), "{capture} | "), "-")
-	entry.command = message.Template(question + "NEW-CAPTURE")
-	return message.New("Take NEW-CAPTURE in the same way as before (through {}, on the same machine or pod).", address)
+	return message.New("Take " + newCapture + " where you ran restatectl before, with the same address: " +
+		"pipe `restate-lint capture` into `sh`, or into `kubectl exec -i POD -- sh`.")
 }

@@ -107,9 +107,23 @@ func varyStopForeignNodes(_ *definition, model *model, _ *message.Args) message.
 // varyReadGuide names the disks in question. It asks for a full capture, unless the input is one, or
 // a step has asked for it.
 func varyReadGuide(entry *definition, model *model, args *message.Args) message.Message {
-	args.Nodes = preserveAction(model.status).Args.Nodes
+	running, others := split(preserveAction(model.status).Args.Nodes, func(id cluster.NodeID) bool {
+		return model.wasSeenRunning(id) && !slices.Contains(model.status.NodesWith(health.ForeignDisks), id)
+	})
+	args.Nodes, args.OtherNodes = others, running
+	const whetherDisksExist = "Find out whether the original {disk|disks} of {nodes} still {exists|exist}"
+	switch {
+	case len(running) == 0:
+		entry.do = whetherDisksExist + ". " + entry.do
+	case len(others) == 0:
+		args.Nodes = running
+		entry.do = "Find out whether {nodes} {runs on its original disk|run on their original disks}. " + entry.do
+	default:
+		entry.do = whetherDisksExist + ", and whether the original data is still on {other nodes}. " + entry.do
+	}
 	if !isFullCapture(model.status) && !model.hasDone(actions.RecaptureNodes) {
-		entry.check = "If any node runs, check a full capture: it shows which nodes are down."
+		entry.check = "If any node runs, take a full capture with `restate-lint capture`, and check it: " +
+			"it shows which nodes are down."
 		entry.checkCommand = checkCaptureCommand
 	}
 	return nil
@@ -128,8 +142,8 @@ func varyProbeNodes(entry *definition, model *model, args *message.Args) message
 const (
 	unseenNodesetsWarning = "If a log server was removed, disabled or emptied by force, " +
 		"a start can lose acknowledged writes: read `" + unsafeStartGuideCommand + "` first."
-	unseenLivenessWarning = "Do not simply start a node that is down: " +
-		"without {nodes}, that can lose acknowledged writes."
+	unseenLivenessWarning = "If one of these nodes is down, leave it down: " +
+		"without {nodes}, starting it can lose acknowledged writes."
 )
 
 // isFirstBlindStart reports whether a step of kind would be the first to start a server, in a plan

@@ -394,19 +394,32 @@ func varyEmptyDisk(entry *definition, model *model, args *message.Args) message.
 	return nil
 }
 
-// varyStartEmpty has the operator stop the nodes that still run.
-func varyStartEmpty(entry *definition, model *model, args *message.Args) message.Message {
-	isRunning := func(id cluster.NodeID) bool { return !model.isDown(id) }
-	if slices.ContainsFunc(args.Nodes, isRunning) {
-		entry.do = "Stop {nodes}, move {its|their} data {directory|directories} aside, " +
-			"and start the {node|nodes} with {an empty one|empty ones}."
+// varyRestoreOldDisk is varyForcedDisks, and covers the nodes that still run.
+func varyRestoreOldDisk(entry *definition, model *model, args *message.Args) message.Message {
+	if slices.ContainsFunc(args.Nodes, model.wasSeenRunning) {
+		entry.do = "If {any} still runs on its original disk, make it read-write. " +
+			"Otherwise keep it stopped while you reattach that disk, and only then make it read-write and start it."
 	}
+	return varyForcedDisks(entry, model, args)
+}
+
+// wasSeenRunning reports whether the live state of the capture shows a process of the node id.
+func (m *model) wasSeenRunning(id cluster.NodeID) bool {
+	facts := m.status.Evidence()
+	isResponsive := facts.HasLivenessData && m.isAssessed() && facts.Node(id) != nil && !m.status.IsUnresponsive(id)
+	return isResponsive || facts.ReportedLoglets(id)
+}
+
+// varyOtherMembers names the members of the metadata store that stay, and are expected to run.
+func varyOtherMembers(_ *definition, model *model, args *message.Args) message.Message {
+	others := lists.SortedUnion(model.voters(model.nodesExpectedUp()), model.joinedMetadata)
+	args.Text = wording.Parenthesize(wording.JoinAnd(excluding(others, args.Nodes)))
 	return nil
 }
 
 // varyJoin explains the step where it does not conclude the start of an empty node.
 func varyJoin(entry *definition, model *model, _ *message.Args) message.Message {
-	if !model.hasDone(actions.StartEmpty, actions.ReplaceRetainedVolume) {
+	if !model.hasDone(actions.StartEmpty, actions.RecreateLostNode, actions.ReplaceRetainedVolume) {
 		entry.do = "Add {nodes} to the metadata store as its third member, " +
 			"so that the store can survive a node failure."
 	}

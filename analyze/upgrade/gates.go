@@ -47,8 +47,9 @@ var enableVqueues = actions.Action{
 // on 1.8 migrates each partition that it comes to lead, so that can change until it has stopped.
 var checkVqueues = actions.Action{
 	Kind: actions.CheckVqueues,
-	Do: message.New("Whenever you have stopped a node that ran 1.8, check whether a partition has the feature " +
-		"vqueues. Only if one has, set experimental-enable-vqueues = true in restate.toml on all nodes."),
+	Do: message.New("Whenever you have stopped a node that ran 1.8, keep it stopped while you check whether " +
+		"a partition has the feature vqueues. " +
+		"Only if one has, set experimental-enable-vqueues = true in restate.toml on all nodes."),
 	Warning: message.New(
 		"Do not set this option otherwise. It starts the migration to vqueues, which cannot be undone."),
 	Command: message.New(`restatectl sql "SELECT partition_id, plain_node_id, enabled_features FROM partition_state"`),

@@ -89,7 +89,7 @@ func stopWorkers(pass *diagnosis.Pass) actions.Action {
 	workers := pass.Health.Evidence().EffectiveNodes.Registered(inspect.IsWorker)
 	action := actions.Action{
 		Kind: actions.StopWorkers,
-		Do:   message.New("Stop the workers before they write to an empty log."),
+		Do:   message.New("Stop the workers before they write to an empty log, and keep them stopped."),
 	}
 	if !pass.Health.IsAssessed() || len(workers) == 0 { // nothing can be simulated
 		action.Warning = message.New("No partition is available while the workers are stopped. " +

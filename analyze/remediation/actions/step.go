@@ -156,8 +156,8 @@ func (s Step) Text() StepText {
 	}
 }
 
-// LabelledLines renders the step as plain lines: the instruction, and then the other parts after
-// their labels "First:", "Warning:", "Run:" and "Verify:". Empty parts are omitted.
+// LabelledLines renders the step as plain lines: the parts other than the instruction have
+// the labels "First:", "Warning:", "Run:" and "Verify:". Empty parts are omitted.
 func (s Step) LabelledLines() []string {
 	if s.Command != nil {
 		s.Command = message.New("Run: {}", s.Command)
@@ -165,8 +165,8 @@ func (s Step) LabelledLines() []string {
 	return FormatSteps([]Step{s}, "")
 }
 
-// FormatSteps renders steps as lines of text: the heading of a branch, the instruction, the
-// precondition with its command, the warning, the command and the verification. Every line except
+// FormatSteps renders steps as lines of text: the heading of a branch, the precondition with its
+// command, the instruction, the warning, the command and the verification. Every line except
 // a command begins with commentPrefix.
 func FormatSteps(steps []Step, commentPrefix string) (lines []string) {
 	for i := range steps {
@@ -174,14 +174,14 @@ func FormatSteps(steps []Step, commentPrefix string) (lines []string) {
 		if heading := branchHeading(steps, i); heading != "" {
 			lines = append(lines, commentPrefix+heading)
 		}
-		if step.Do != "" {
-			lines = append(lines, commentPrefix+step.Do)
-		}
 		if step.Precondition != "" {
 			lines = append(lines, commentPrefix+"First: "+step.Precondition)
 		}
 		if step.PreconditionCommand != "" {
 			lines = append(lines, step.PreconditionCommand)
+		}
+		if step.Do != "" {
+			lines = append(lines, commentPrefix+step.Do)
 		}
 		if step.Warning != "" {
 			lines = append(lines, commentPrefix+"Warning: "+step.Warning)

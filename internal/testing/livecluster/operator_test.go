@@ -178,7 +178,7 @@ func (op *operator) follow(question []string, expected recording.Expectation) (i
 			return s.Action == actions.SnapshotForStandIn || s.Action == actions.AcceptReference
 		})
 		for _, step := range plan {
-			asksForCapture := strings.HasPrefix(step.Command, "restate-lint capture") || step.Action == actions.ReadGuide
+			asksForCapture := strings.HasSuffix(step.Command, "NEW-CAPTURE") || step.Action == actions.ReadGuide
 			op.hasDocumentsOnly = op.hasDocumentsOnly && !asksForCapture
 			entry.Taken = append(entry.Taken, step) // a failure keeps it as evidence
 			entry.Taken[len(entry.Taken)-1] = op.take(step)

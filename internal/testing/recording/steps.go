@@ -43,7 +43,8 @@ func (s Step) Nodes() (ids []int) {
 	return ids
 }
 
-var questionPattern = regexp.MustCompile(`\| restate-lint (removable \S+) -$`)
+// questionPattern also matches the pipelines in older recordings.
+var questionPattern = regexp.MustCompile(`restate-lint (removable \S+) (NEW-CAPTURE|-)$`)
 
 // Question returns the arguments of the restate-lint command with which the step asks for further
 // steps, or nil.
