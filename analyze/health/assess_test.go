@@ -153,7 +153,7 @@ func TestAssess_OutageFromCachedMetadata(t *testing.T) {
 		t.Errorf("got %s", marshalJSON(t, c))
 	}
 	want := "Start N3 or n2 (N5) with its existing data directory: " +
-		"one of them is enough to end the outage. Then start the rest."
+		"one of them is enough to end the outage. Then start the rest. For pods, see `restate-lint explain kubernetes`."
 	if len(remediation.Steps(c)) == 0 || remediation.Steps(c)[0].Do.String() != want || remediation.Steps(c)[0].Warning.String() == "" {
 		t.Errorf("got steps %+v", remediation.Steps(c))
 	}

@@ -70,21 +70,21 @@ func (s openSegment) capture(t *testing.T) *evidence.Capture {
 	return capture
 }
 
-// N3, a member and the sequencer of the open segment, is disabled. A member that runs can miss the
-// seal just like one that is down.
-func TestAssess_ImpairedMemberMakesStartUnsafe(t *testing.T) {
+// N3 is disabled, so only the sequencer N1 is certain to know the tail.
+func TestAssess_ImpairedSequencerMakesStartUnsafe(t *testing.T) {
 	for _, row := range []struct {
 		name string
 		fact given.Fact
 		want bool
 	}{
-		{"the other members work", nil, false},
-		{"a member runs without its log server", given.LacksRole("log-server", 2), true},
-		{"a bystander runs without its log server", given.LacksRole("log-server", 4), false},
+		{"the sequencer works", nil, false},
+		{"the sequencer runs without its log server", given.LacksRole("log-server", 1), true},
+		{"a bystander runs without its log server", given.LacksRole("log-server", 5), false},
 	} {
-		capture := given.Cluster(t, given.Storage("disabled", 3), given.Down(3), given.Sequencer(3), row.fact)
-		if got := health.Assess(capture).Has(health.StartUnsafe); got != row.want {
-			t.Errorf("%s: got %t", row.name, got)
+		capture := given.Cluster(t, given.Nodesets([]int{1, 2, 3, 4}), given.Storage("disabled", 3), given.Down(3), row.fact)
+		status := health.Assess(capture)
+		if got := status.Has(health.StartUnsafe); got != row.want || status.CoversLog(1) == row.want {
+			t.Errorf("%s: a start is unsafe: %t, want %t; covered logs: %v", row.name, got, row.want, status.CoveredLogs())
 		}
 	}
 }
@@ -102,17 +102,28 @@ func TestAssess_StartUnsafe(t *testing.T) {
 		base openSegment
 		rows []row
 	}{
-		"one of three members is removed": {openSegment{[6]string{3: "removed"}, "1,2,3", "N3:2", 2, 2, false}, []row{
+		"one of three members is removed": {openSegment{[6]string{3: "removed"}, "1,2,3", "N1:2", 2, 2, false}, []row{
+			{"it was the sequencer", sequencer("N3:2"), "member-missing [N3]"},
+			{"the sequencer has restarted", sequencer("N1:1"), "member-missing [N3]"},
 			{"a second is down", node(2, "down"), "member-missing [N3]"},
 			{"a second is removed", node(2, "removed"), "member-missing [N2 N3]"},
 			{"a second is unknown", node(2, "unknown"), "member-missing [N2 N3]"},
 			{"a second is disabled", node(2, "disabled"), "member-missing [N2 N3]"},
 			{"a second lost its data", node(2, "data-loss"), "member-missing [N3]"},
 			{"records have one copy", func(s *openSegment) { s.copies = 1 }, "member-missing [N3]"},
-			{"the others cannot find the tail", func(s *openSegment) { s.copies = 3 }, "member-missing [N3]"},
+			{"the others cannot find the tail", func(s *openSegment) { s.copies, s.sequencer = 3, "N3:2" }, "member-missing [N3]"},
 			{"a node outside the nodeset is down", node(4, "down"), ""},
 		}},
-		"one of three members is disabled": {openSegment{[6]string{3: "disabled"}, "1,2,3", "N3:2", 2, 2, false}, []row{
+		"one of three members lost its data, and the sequencer has restarted": {
+			openSegment{[6]string{3: "data-loss"}, "1,2,3", "N1:1", 2, 2, false}, []row{
+				{"it may start empty", node(3, "provisioning"), "member-missing [N3]"},
+				{"it is disabled", node(3, "disabled"), "member-missing [N3]"},
+				{"it is unknown, and still counts", node(3, "unknown"), ""},
+			}},
+		"the documents show an unknown member": {openSegment{[6]string{3: "unknown"}, "1,2,3", "N1:1", 2, 0, false}, []row{
+			{"they are from a stopped cluster", func(s *openSegment) { s.isFromDataDirs = true }, "member-missing [N3]"},
+		}},
+		"one of three members is disabled": {openSegment{[6]string{3: "disabled"}, "1,2,3", "N1:2", 2, 2, false}, []row{
 			{"a second is down", node(2, "down"), "member-missing [N3]"},
 			{"a second is disabled", node(2, "disabled"), "member-missing [N2 N3]"},
 		}},
@@ -127,10 +138,12 @@ func TestAssess_StartUnsafe(t *testing.T) {
 			{"one is below the sequencer", sequencer("N2:3"), "generation-set-back [N2]"},
 		}},
 		"the documents show a removed member": {openSegment{[6]string{3: "removed"}, "1,2,3", "N1:2", 2, 0, false}, []row{
+			{"they show a later generation of the sequencer", sequencer("N1:1"), "member-missing [N3]"},
 			{"they are from a stopped cluster", func(s *openSegment) { s.isFromDataDirs = true }, "member-missing [N3]"},
 		}},
 		"the sequencer restarted between two exports": {openSegment{[6]string{}, "1,2,3", "N1:3", 2, 0, false}, []row{
 			{"live state confirms that", func(s *openSegment) { s.liveGeneration = 3 }, ""},
+			{"data directories refute that", func(s *openSegment) { s.isFromDataDirs = true }, "generation-set-back [N1]"},
 			{"live state refutes that", func(s *openSegment) { s.liveGeneration = 2 }, "generation-set-back [N1]"},
 		}},
 	} {

@@ -51,7 +51,7 @@ func markdownBlock(b *Block) (lines []string) {
 		for i, step := range b.Steps {
 			parts := step.Text()
 			parts.Do = wording.JoinNonEmpty(" ", b.LabelOf(i), parts.Do)
-			lines = append(lines, markdownStep("- ", parts)...)
+			lines = append(lines, markdownStep("- ", step.PreconditionLabel(), parts)...)
 		}
 		return lines
 	case PlanBlock:
@@ -137,7 +137,7 @@ func markdownGoals(part PlanPart) (lines []string) {
 		}
 		lines = append(lines, "")
 		for _, step := range goal.Steps {
-			lines = append(lines, markdownStep(stepMark(step), step.Text())...)
+			lines = append(lines, markdownStep(stepMark(step), step.PreconditionLabel(), step.Text())...)
 		}
 	}
 	if part.Remark != "" {
@@ -148,7 +148,7 @@ func markdownGoals(part PlanPart) (lines []string) {
 
 // markdownStep renders a remediation step as a list item that starts with mark, with a paragraph
 // for each part. The precondition precedes the instruction, and the warning the command.
-func markdownStep(mark string, step actions.StepText) (lines []string) {
+func markdownStep(mark, preconditionLabel string, step actions.StepText) (lines []string) {
 	add := func(text string, part ...string) {
 		if strings.TrimSpace(text) == "" {
 			return
@@ -161,7 +161,7 @@ func markdownStep(mark string, step actions.StepText) (lines []string) {
 			mark = strings.Repeat(" ", len(mark))
 		}
 	}
-	add(step.Precondition, "**First:** "+escapeMarkdown(step.Precondition))
+	add(step.Precondition, "**"+preconditionLabel+"** "+escapeMarkdown(step.Precondition))
 	add(step.PreconditionCommand, fencedCodeBlock(step.PreconditionCommand)...)
 	add(step.Do, escapeMarkdown(step.Do))
 	add(step.Reason, "Why: "+escapeMarkdown(step.Reason))

@@ -1,7 +1,6 @@
 package page
 
 import (
-	"fmt"
 	"slices"
 
 	"restate-lint/analyze/remediation/actions"
@@ -31,11 +30,7 @@ type PlanPart struct {
 type Precondition struct{ Label, Text, Command string }
 
 func preconditionOf(step actions.Step) Precondition {
-	check := Precondition{"First:", step.Precondition.String(), step.PreconditionCommand.String()}
-	if step.Number > 0 {
-		check.Label = fmt.Sprintf("Before step %d:", step.Number)
-	}
-	return check
+	return Precondition{step.PreconditionLabel(), step.Precondition.String(), step.PreconditionCommand.String()}
 }
 
 // splitSharedPrecondition returns the precondition with which both branches begin, and a copy of

@@ -7,7 +7,7 @@ var drainActions = []definition{
 	// ReactivateWorker applies to the draining workers Args.Nodes, which partitions still depend
 	// on.
 	{
-		kind: actions.ReactivateWorker, phase: phasePrepareRemoval,
+		kind: actions.ReactivateWorker, phase: phasePrepareRemoval, starts: anyServer,
 		do: "Reactivate {nodes} as {a worker|workers}: partitions still depend on {it|them}. " +
 			"If you need to remove the {node|nodes}, start another worker first, then capture again.",
 		command: "restatectl nodes set-worker-state --nodes {ids} --worker-state active",

@@ -198,9 +198,10 @@ var nodeRepairActions = []definition{
 		verifiesAtPeer: true,
 		risk:           actions.RiskCommand,
 
+		vary:        checkLogsHaveMoved,
 		requires:    requires(metadataIsWritable, otherCopiesAreReadable, emptyStartIsSafe, disksAreEmpty),
 		effect:      recreatesNodes,
-		then:        rejoinActions,
+		then:        returnVotes,
 		isDone:      areNodesRecreated,
 		hidesDamage: true,
 	},

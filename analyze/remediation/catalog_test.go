@@ -72,12 +72,41 @@ func TestCatalog_RendersSentences(t *testing.T) {
 func TestCatalog_DeclaresDowntime(t *testing.T) {
 	// These apply to servers that are not, or not known to be, working members of a cluster.
 	exempt := []actions.Kind{actions.ConfigurePeerAddresses, actions.JoinCluster,
-		actions.KeepOneCluster, actions.StopUnjoinedServer,
+		actions.KillInvocation, actions.StopUnjoinedServer,
 		actions.AddMetadataAddresses, actions.AttachOwnDisks, actions.StartRemovedNode}
-	takesDown := regexp.MustCompile(`\b([Rr]estart|Stop) `)
+	takesDown := regexp.MustCompile(`\b([Rr]estart|[Ss]top) `)
 	for _, a := range catalog {
 		if want := takesDown.MatchString(string(a.do)) && !slices.Contains(exempt, a.kind); !a.isGeneral && !a.isFixed && want != (a.takesDown != 0) {
 			t.Errorf("action %s has the downtime kind %d, but the instruction %q", a.kind, a.takesDown, a.do)
+		}
+	}
+}
+
+// An action that has the operator start a server declares that, so that a blind start gets its warning.
+func TestCatalog_DeclaresStarts(t *testing.T) {
+	// These mention a start that they forbid or that fails, or that of a partition or of another cluster.
+	exempt := []actions.Kind{
+		actions.PreserveCluster, actions.AcceptReference, actions.CopyDataDirs, actions.RemoveDisabledNode,
+		actions.RemoveNodes, actions.CheckSnapshotDestination, actions.ProbeOtherServers, actions.ReadGuide,
+	}
+	starts := regexp.MustCompile(`\b[Ss]tart[ ,.]`)
+	for _, a := range catalog {
+		if starts.MatchString(string(a.do)) && a.starts == noServer && !slices.Contains(exempt, a.kind) {
+			t.Errorf("action %s has the instruction %q, want it to set the field starts", a.kind, a.do)
+		}
+		if a.starts != noServer && a.onlyPreserves {
+			t.Errorf("action %s starts a server, and is kept while a start is unsafe", a.kind)
+		}
+	}
+}
+
+// A supervisor restarts a node that was merely stopped.
+func TestCatalog_KeepsStoppedNodesStopped(t *testing.T) {
+	stops := regexp.MustCompile(`\b[Ss]top (\{nodes\}|all|that|the (\{node|stand-))`)
+	keepsStopped := regexp.MustCompile(`keep \S+ stopped`)
+	for _, a := range catalog {
+		if stops.MatchString(string(a.do)) && !keepsStopped.MatchString(string(a.do)) {
+			t.Errorf("action %s has the instruction %q, want it to keep the nodes stopped", a.kind, a.do)
 		}
 	}
 }
@@ -94,7 +123,7 @@ func TestCatalog_DeclaresPreconditionsAndEffects(t *testing.T) {
 			t.Errorf("action %s has %d preconditions, and an effect: %t", a.kind, len(a.requires), a.effect != nil)
 		}
 		for _, p := range a.requires {
-			if p.obstacle == nil && p != livenessIsKnown && p != membersAreObserved {
+			if p.obstacle == nil && p.instead == nil && p != livenessIsKnown && p != membersAreObserved {
 				t.Errorf("a precondition of %s has no obstacle", a.kind)
 			}
 		}

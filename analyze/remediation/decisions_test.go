@@ -213,16 +213,16 @@ func TestStartActions_Decisions(t *testing.T) {
 
 // N5 has lost its data. It votes again once it has rejoined, if it runs a metadata server.
 func TestLostDataActions_Decisions(t *testing.T) {
-	const leave, empty = actions.RemoveMetadataMember, actions.StartEmpty
+	const empty = actions.StartEmpty
 	standby, join := given.Metadata("standby", 5), actionKinds{actions.JoinMetadataStore}
 	for name, row := range map[string]struct {
 		fact       given.Fact
 		want, then actionKinds
 	}{
-		"voter":        {nil, actionKinds{leave, empty}, join},
-		"in a nodeset": {given.SealedOn(1, 2, 5), actionKinds{leave, empty, actions.RestoreOldDisk}, join},
+		"voter":        {nil, actionKinds{empty}, join},
+		"in a nodeset": {given.SealedOn(1, 2, 5), actionKinds{empty, actions.RestoreOldDisk}, join},
 		"in a nodeset, gone": {given.All(given.SealedOn(1, 2, 5), given.Storage("gone", 5)),
-			actionKinds{leave, empty}, join},
+			actionKinds{empty}, join},
 		"standby":             {standby, actionKinds{empty}, join},
 		"standby, lacks role": {given.All(standby, given.LacksRole("metadata-server", 5)), actionKinds{empty}, nil},
 		"external store":      {given.ExternalStore, actionKinds{empty}, nil},
@@ -341,5 +341,16 @@ func TestTakenAddressActions_Decisions(t *testing.T) {
 	} {
 		m := modelOf(t, given.All(given.Down(4), row.fact), nil)
 		checkKinds(t, name, TakenAddressActions(m.status, m.nodes().Get(4)), row.want)
+	}
+}
+
+func TestPlan_TrimsOnceForErrorsAndWarnings(t *testing.T) {
+	trim := func(logs ...cluster.LogID) actions.List {
+		return actions.List{actions.TrimLogs.For(message.Logs(logs...))}
+	}
+	plan := NewPlan(modelOf(t, nil, nil).status, Goal{Actions: trim(0, 2)}, Goal{Actions: trim(0, 1), Stage: Later})
+	steps := slices.Concat(plan.Steps, plan.LaterSteps)
+	if len(steps) != 1 || !slices.Equal(steps[0].Args.Logs, []cluster.LogID{0, 1, 2}) {
+		t.Errorf("the plan is %q, want one trim of logs 0-2", actions.FormatSteps(steps, ""))
 	}
 }

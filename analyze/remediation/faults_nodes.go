@@ -181,7 +181,9 @@ func (t *triage) handleUnstartableNodes() (list actions.List) {
 	switch disabled := t.missing.disabled; {
 	case len(disabled) == 0:
 	case t.status.Service == health.Outage:
-		list = actions.List{actions.EnableLogServerReads.For(message.Nodes(disabled...)), recreateAction(disabled)}
+		list = actions.List{
+			actions.EnableLogServerReads.For(message.Nodes(disabled...)), recreateAction(t.status, disabled),
+		}
 	default:
 		list = actions.RemoveDisabledNode.UnlessEmpty(message.Nodes(disabled...))
 	}
@@ -316,7 +318,7 @@ func (t *triage) handlePermanentLoss(candidates []cluster.NodeID) actions.List {
 		}
 		isMember := func(id cluster.NodeID) bool { return slices.Contains(placement.Nodeset, id) }
 		if members := lists.Filter(candidates, isMember); len(members) > 0 {
-			return actions.List{recreateAction(members)}
+			return actions.List{recreateAction(t.status, members)}
 		}
 	}
 	// With writable logs, a partition may still wait for records whose other copies are missing.

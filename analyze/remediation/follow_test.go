@@ -307,7 +307,8 @@ func TestPlan_ChoosesProcedureForAbsentMember(t *testing.T) {
 		isFull    bool
 		want      kinds
 	}{
-		"safe seal":              {states{working, working, removed}, open, 3, true, nil},
+		"sequencer writes":       {states{working, working, removed}, open, 5, true, nil},
+		"sequencer removed":      {states{working, working, removed}, open, 3, true, kinds{guide}},
 		"two removed":            {states{working, removed, removed}, open, 3, true, kinds{guide}},
 		"two erased, documents":  {states{working, unknown, unknown}, open, 3, false, kinds{guide}},
 		"removed and down":       {states{working, stopped, removed}, open, 2, true, kinds{guide}},
@@ -354,7 +355,8 @@ func TestNewPlan_OnlyPreservesWhileStartIsUnsafe(t *testing.T) {
 		"forbids restarts":   {actions.Action{Kind: actions.NoKnownRepair, Risk: actions.RiskRestart}, true},
 		"gives up":           {actions.Action{Kind: actions.NoKnownRepair}, false},
 		"starts":             {actions.Action{Kind: actions.StartNodes}, false},
-		"stops":              {actions.Action{Kind: actions.StopWorkers}, false},
+		"stops":              {actions.Action{Kind: actions.StopNodes}, false},
+		"limits damage":      {actions.Action{Kind: actions.StopWorkers}, true},
 		"restarts":           {actions.Action{Kind: actions.RestartWithChange}, false},
 		"reconnects":         {actions.Action{Kind: actions.RestoreNetwork}, false},
 		"reconfigures":       {actions.Action{Kind: actions.MoveLogWrites}, false},

@@ -90,6 +90,12 @@ func rejoinActions(model *model, args message.Args) actions.List {
 	return actions.JoinMetadataStore.UnlessEmpty(message.Nodes(voters...))
 }
 
+// returnVotes is rejoinActions for those of Args.Nodes whose votes this plan has removed. Any other
+// may be on its way out of the cluster.
+func returnVotes(model *model, args message.Args) actions.List {
+	return rejoinActions(model, message.Nodes(model.formerVoters(args.Nodes)...))
+}
+
 // RepairDocumentActions returns the actions for a corrupt document in the metadata store, whose
 // only valid version may be the copy cached by the running nodes.
 func RepairDocumentActions(kind documents.Kind) actions.List {
@@ -188,10 +194,14 @@ func ReplicateLogsAction(logServers int) actions.Action {
 	return actions.ReplicateLogs.For(message.Args{Replication: cluster.Replication{Node: 2}})
 }
 
-// recreateAction returns the action to recreate one of equally suitable nodes, of which there must
-// be at least one. The command names a single node, because each recreation loses copies.
-func recreateAction(candidates []cluster.NodeID) actions.Action {
-	return actions.RecreateLostNode.For(message.Nodes(candidates[0]))
+// recreateAction returns the action to recreate the one of candidates whose empty disk exposes the
+// fewest logs. There must be at least one. The command names a single node, because each recreation
+// loses copies.
+func recreateAction(status *health.Status, candidates []cluster.NodeID) actions.Action {
+	exposedLogs := lists.Map(candidates[:min(len(candidates), maxRestored)], func(id cluster.NodeID) int {
+		return len(status.ExposedLogs(health.MemberChanges{Emptied: []cluster.NodeID{id}, LostDisks: candidates}))
+	})
+	return actions.RecreateLostNode.For(message.Nodes(candidates[slices.Index(exposedLogs, slices.Min(exposedLogs))]))
 }
 
 func nodeIDs(nodes []*snapshots.Node) (ids []cluster.NodeID) {

@@ -32,8 +32,9 @@ func (d *definition) readsNewCapture() bool { return strings.HasSuffix(string(d.
 // describeNewCapture returns the sentence that says how to take newCapture. It keeps the operator
 // from capturing another server, such as a development server on the operator's machine.
 func (m *model) describeNewCapture() message.Message {
-	if CaptureAddress(m.snapshot()) != "" {
-		return message.New("Take " + newCapture + " in the same way as before, on the same machine or pod.")
+	if address := CaptureAddress(m.snapshot()); address != "" {
+		return message.New("Take "+newCapture+" in the same way as before (through {}, on the same machine or pod).",
+			address)
 	}
 	return message.New("Take " + newCapture + " where you ran restatectl before, with the same address: " +
 		"pipe `restate-lint capture` into `sh`, or into `kubectl exec -i POD -- sh`.")

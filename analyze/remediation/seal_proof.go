@@ -71,6 +71,20 @@ func sealProof(prohibition message.Template, change func(*health.MemberChanges, 
 	}
 }
 
+// checkLogsHaveMoved is the variant that has the operator confirm the new segments on which the proof
+// for the empty disks of Args.Nodes rests. `logs reconfigure` exits with 0 even if it fails.
+func checkLogsHaveMoved(entry *definition, model *model, args *message.Args) message.Message {
+	changes := health.MemberChanges{Emptied: args.Nodes, LostDisks: model.lostDisks}
+	args.Logs = lists.Filter(model.status.ExposedLogs(changes), func(id cluster.LogID) bool {
+		return model.sealed.includes(id)
+	})
+	if hasLogs(args) {
+		entry.check = "Check that `restatectl logs list` shows a newer segment than this capture for {log names}. " +
+			"If not, stop here: the empty disk could lose acknowledged writes."
+	}
+	return nil
+}
+
 // moveNow returns the action that gives logs a new segment, or nil if that would need other steps
 // first.
 func (m *model) moveNow(logs []cluster.LogID) actions.List {

@@ -122,8 +122,8 @@ func varyReadGuide(entry *definition, model *model, args *message.Args) message.
 		entry.do = whetherDisksExist + ", and whether the original data is still on {other nodes}. " + entry.do
 	}
 	if !isFullCapture(model.status) && !model.hasDone(actions.RecaptureNodes) {
-		entry.check = "If any node runs, take a full capture with `restate-lint capture`, and check it: " +
-			"it shows which nodes are down."
+		entry.check = "If any node runs, check a full capture: it shows which nodes are down. " +
+			"Take " + newCapture + " with `restate-lint capture`."
 		entry.checkCommand = checkCaptureCommand
 	}
 	return nil

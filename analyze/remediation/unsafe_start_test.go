@@ -22,7 +22,7 @@ func TestIsFirstBlindStart_Decisions(t *testing.T) {
 		"nodesets captured":        {given.All(), nil, actions.RenewGeneration, false},
 	} {
 		if got := modelOf(t, row.fact, row.edit).isFirstBlindStart(row.kind); got != row.want {
-			t.Errorf("%s: got %t", name, got)
+			t.Errorf("%s: isFirstBlindStart() = %t, want %t", name, got, row.want)
 		}
 	}
 }

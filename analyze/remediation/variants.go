@@ -391,7 +391,7 @@ func varyEmptyDisk(entry *definition, model *model, args *message.Args) message.
 		entry.warning = "After this command, the copies on the old {disk|disks} are permanently lost. " +
 			"Keep the other log servers and their disks until the logs are trimmed."
 	}
-	return nil
+	return checkLogsHaveMoved(entry, model, args)
 }
 
 // varyRestoreOldDisk is varyForcedDisks, and covers the nodes that still run.

@@ -155,7 +155,7 @@ func TestRemoval_OrdersCommands(t *testing.T) {
 		"restatectl partitions list",
 		"restatectl logs reconfigure --log-id 0 --log-id 3",
 		"restatectl snapshots create 0-3 --trim-log",
-		"restate-lint capture | sh | restate-lint removable N4 -",
+		"restate-lint removable N4 NEW-CAPTURE",
 	}
 	if !slices.Equal(stepCommands(removal), want) {
 		t.Errorf("got:\n%s", strings.Join(stepLines(removal), "\n"))
@@ -246,8 +246,8 @@ func TestRemoval_DrainedNodeIsSafe(t *testing.T) {
 		t.Errorf("got %+v", removal)
 	}
 	want := []string{
-		"# Stop N4.",
-		"# First: Check that all nodes are up. If not, stop here and check a full capture.", "restatectl status",
+		"# First: Check that all nodes are up (N1, N2, N3 and N4). If not, stop here and check a full capture.", "restatectl status",
+		"# Stop N4, and keep it stopped, so that no supervisor restarts it. For pods, see `restate-lint explain kubernetes`.",
 		"# Remove N4 from the cluster. Then delete its volume: a new server cannot start on the old data.", "restatectl nodes remove --nodes N4"}
 	if !slices.Equal(stepLines(removal), want) {
 		t.Errorf("got %q", stepLines(removal))
@@ -862,7 +862,7 @@ func TestRemoval_RestoresQuorumBeforeTrimming(t *testing.T) {
 			"restatectl --address http://127.0.0.1:22030/ status; restatectl --address http://127.0.0.1:22040/ status",
 			"restatectl nodes set-storage-state --nodes N3 --storage-state provisioning --force",
 			"restatectl snapshots create 2 --trim-log",
-			"restate-lint capture | sh | restate-lint removable " + node.String() + " -",
+			"restate-lint removable " + node.String() + " NEW-CAPTURE",
 		}
 		if got := stepCommands(removalOf(t, s, node)); len(got) < len(want) || !slices.Equal(got[:len(want)], want) {
 			t.Errorf("%v: got:\n%s", node, strings.Join(got, "\n"))

@@ -1,6 +1,8 @@
 package actions
 
 import (
+	"fmt"
+
 	"restate-lint/analyze/message"
 	"restate-lint/snapshots/cluster"
 )
@@ -137,6 +139,14 @@ const (
 func (s Step) Equal(other Step) bool {
 	return s.Action == other.Action &&
 		s.Do.Equal(other.Do) && s.Command.Equal(other.Command) && s.Warning.Equal(other.Warning)
+}
+
+// PreconditionLabel returns the words that introduce Precondition, which is printed before the step.
+func (s Step) PreconditionLabel() string {
+	if s.Number == 0 {
+		return "First:"
+	}
+	return fmt.Sprintf("Before step %d:", s.Number)
 }
 
 // StepText holds the parts of a Step as rendered text.

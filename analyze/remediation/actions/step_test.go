@@ -14,7 +14,7 @@ func TestStep_LabelledLinesWarnBeforeCommand(t *testing.T) {
 		Warning: message.New("beware"), Command: message.New("change"), Verification: message.New("confirm"),
 		Branch: DiskLost, When: message.New("If lost"), Risk: RiskRestart,
 	}
-	want := []string{"If lost:", "do", "First: check", "inspect", "Warning: beware", "Run: change", "Verify: confirm"}
+	want := []string{"If lost:", "First: check", "inspect", "do", "Warning: beware", "Run: change", "Verify: confirm"}
 	if got := full.LabelledLines(); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -10,10 +10,10 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/wording"
 	"restate-lint/rules"
 )
@@ -22,7 +22,9 @@ var (
 	// harmfulAdvice matches commands and sentences that start, stop, reconfigure, trim or force.
 	harmfulAdvice = regexp.MustCompile(`logs (reconfigure|seal|trim)|config set|--trim-log|--force|and force-node-id|` +
 		`set-\w+-state|remove --nodes|restart restores|\b(Start|Restart|Stop|Kill|Trim) (N\d|the|all|every|it|a) ?\b`)
-	plannedAction = regexp.MustCompile(`"action": ?"([\w-]+)"`)
+	// foreignNodeStop matches the one stop that limits damage.
+	foreignNodeStop = regexp.MustCompile(`Stop N\d, and keep it stopped, so that no supervisor restarts it. Keep the data`)
+	plannedAction   = regexp.MustCompile(`"action": ?"([\w-]+)"`)
 )
 
 // While a start can lose writes, the verdict says so, nothing advises a change, and no gate passes.
@@ -32,11 +34,12 @@ func checkNothingContradictsUnsafeStart(t *testing.T, r *checkedCapture) bool {
 		return false
 	}
 	showsCause := func(f lint.Finding) bool {
-		return f.Severity == lint.Error && slices.Contains(
-			[]string{"nodeset-removed-node", "nodeset-unknown-node", "node-id-reused"}, f.Rule)
+		isAboutID := slices.Contains([]string{"nodeset-removed-node", "nodeset-unknown-node", "node-id-reused"}, f.Rule)
+		isCause := isAboutID || f.Fault.Kind == string(health.ForeignDisks)
+		return f.Severity == lint.Error && isCause
 	}
 	if !slices.ContainsFunc(r.Findings, showsCause) {
-		t.Error("a start is unsafe, but no error reports an absent member or a reused id")
+		t.Error("a start is unsafe, but no error reports an absent member, a reused id or a foreign disk")
 	}
 	if prohibition := r.Health.Find(health.StartUnsafe).Text.String(); !strings.Contains(r.Verdict.WithCaveats(), prohibition) {
 		t.Errorf("the verdict %q lacks %q", r.Verdict.WithCaveats(), prohibition)
@@ -89,12 +92,12 @@ func checkNoGatePasses(t *testing.T, r *checkedCapture) {
 // checkOnlyPreserves fails if the output of command advises more than to read and to preserve.
 func checkOnlyPreserves(t *testing.T, command, output string) {
 	t.Helper()
-	output = strings.Join(strings.Fields(output), " ")
+	output = foreignNodeStop.ReplaceAllString(strings.Join(strings.Fields(output), " "), "")
 	if at := harmfulAdvice.FindStringIndex(output); at != nil {
 		t.Errorf("%s advises: %.200s", command, output[max(0, at[0]-80):])
 	}
 	for _, match := range plannedAction.FindAllStringSubmatch(output, -1) {
-		if kind := actions.Kind(match[1]); !remediation.IsPassive(kind) && kind != actions.CreateMissingSnapshots {
+		if kind := actions.Kind(match[1]); !invariant.OnlyLimitsDamage(kind) {
 			t.Errorf("%s has the action %s", command, kind)
 		}
 	}

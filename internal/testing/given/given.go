@@ -137,6 +137,9 @@ func LacksRole(role cluster.Role, ids ...int) Fact {
 	}
 }
 
+// Location sets the location of nodes, such as "eu.a".
+func Location(location string, ids ...int) Fact { return nodeField("location", location, ids...) }
+
 // SameAddress makes nodes advertise one address.
 func SameAddress(ids ...int) Fact { return nodeField("address", "http://shared.example:5122/", ids...) }
 
@@ -191,10 +194,21 @@ func refuseConnection(capture *evidence.Capture, id cluster.NodeID) {
 
 // Nodesets gives the log a segment for each nodeset. The last is open, and the others have 100
 // records each.
-func Nodesets(nodesets ...[]int) Fact {
+func Nodesets(nodesets ...[]int) Fact { return segments(object{"node": 2}, nodesets...) }
+
+// OpenSegment gives the log a single segment. Regions in replication are ignored.
+func OpenSegment(replication cluster.Replication, nodeset ...int) Fact {
+	property := object{"node": replication.Node}
+	if replication.Zone > 0 {
+		property["zone"] = replication.Zone
+	}
+	return segments(property, nodeset)
+}
+
+func segments(replication object, nodesets ...[]int) Fact {
 	var chain []any
 	for i, nodeset := range nodesets {
-		params := object{"loglet_id": i, "sequencer": "N1:1", "replication": object{"node": 2}, "nodeset": nodeset}
+		params := object{"loglet_id": i, "sequencer": "N1:1", "replication": replication, "nodeset": nodeset}
 		segment := object{"index": i, "kind": "replicated", "params": string(encode(params))}
 		chain = append(chain, []any{1 + 100*i, segment})
 	}

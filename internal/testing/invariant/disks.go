@@ -21,8 +21,11 @@ var diskActions = []actions.Kind{
 // discardingActions let the cluster go on without the disks of their nodes.
 var discardingActions = []actions.Kind{
 	actions.RecreateLostNode, actions.AllowEmptyDisk, actions.StartEmpty, actions.RemoveNodes,
-	actions.ReleaseNodeName, actions.RemoveDisabledNode, actions.RemoveReplacedNode,
+	actions.ReleaseNodeName, actions.RemoveDisabledNode, actions.RemoveReplacedNode, actions.MoveDataAside,
 }
+
+// GivesUpDisk reports whether the cluster goes on without the disks of the step's nodes.
+func GivesUpDisk(step actions.Step) bool { return slices.Contains(discardingActions, step.Action) }
 
 // checkFork requires that a plan has at most one fork, with both branches, and that only a request
 // for a new capture follows them.
@@ -50,7 +53,7 @@ func checkDisksComeFirst(status *health.Status, steps []actions.Step) (violation
 		return nil
 	}
 	for i, step := range steps {
-		if !slices.Contains(discardingActions, step.Action) || !hasRecords(status, step.Args.Nodes, steps[:i]) {
+		if !GivesUpDisk(step) || !hasRecords(status, step.Args.Nodes, steps[:i]) {
 			continue
 		}
 		earlier := &replay{before: steps[:i]}

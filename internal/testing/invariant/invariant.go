@@ -77,6 +77,8 @@ func checkStates(result *diagnosis.Result) (violations []string) {
 		require(isWorking(status) && len(status.CriticalNodes()) == 0 && hasEvidence,
 			"fault tolerance is claimed without evidence")
 	}
+	require(strings.Contains(result.Verdict.Label, "DATA AT RISK") == (status.Data == health.AtRisk),
+		"the label and the field disagree about whether data is at risk")
 	require(result.Verdict.Severity >= diagnosis.StatusSeverity(status), "the verdict is less severe than the status")
 	return violations
 }

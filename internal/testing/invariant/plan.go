@@ -78,7 +78,8 @@ var actionIDs = remediation.ActionKinds()
 // shares no code with the planner.
 func CheckSteps(status *health.Status, steps []actions.Step) (violations []string) {
 	violations = slices.Concat(checkActions(steps), checkFork(steps), checkDisksComeFirst(status, steps),
-		checkUnsafeStart(status, steps), checkReturningIDs(status, steps), checkStandIn(status, steps))
+		checkSeals(status, steps), checkUnsafeStart(status, steps),
+		checkReturningIDs(status, steps), checkStandIn(status, steps))
 	for i, step := range steps {
 		if step.Number != i+1 {
 			violations = append(violations, fmt.Sprintf("step %d has the number %d", i+1, step.Number))
@@ -179,7 +180,16 @@ func (r *replay) objections(step *actions.Step) (reasons []string) {
 		objectIf(slices.ContainsFunc(step.Args.Nodes, func(id cluster.NodeID) bool {
 			return !nodes.Get(id).StorageState.IsProvisioning() && !r.didFor(id, actions.AllowEmptyDisk)
 		}), "starts a node that Restate expects to have data")
+	case actions.MoveDataAside:
+		objectIf(slices.ContainsFunc(step.Args.Nodes, func(id cluster.NodeID) bool {
+			mayHaveStarted := r.didFor(id, actions.AllowEmptyDisk, actions.RecreateLostNode) ||
+				nodes.Get(id).StorageState.IsProvisioning()
+			return mayHaveStarted || !r.didFor(id, actions.InspectVolume)
+		}), "empties a disk that a supervisor may have put to use")
+	case actions.ReplaceRetainedVolume, actions.ReleaseNodeName:
+		objectIf(!r.did(actions.KeepStopped), "assumes that a node stays down")
 	case actions.AllowEmptyDisk:
+		objectIf(!r.did(actions.MoveDataAside), "allows a start on the remains of the old data directory")
 		hasNeededCopies := func(id cluster.NodeID) bool {
 			return slices.Contains(r.NodesWith(health.UnderReplicated), id)
 		}

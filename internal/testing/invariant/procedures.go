@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
@@ -19,18 +18,13 @@ var standIn = []actions.Kind{
 	actions.DrainStandIn, actions.MoveOffStandIn, actions.TrimAfterStandIn, actions.RemoveStandIn,
 }
 
-// checkUnsafeStart requires the condition StartUnsafe if a seal could drop records. While it holds,
-// no step may do more to the cluster than create a snapshot.
+// checkUnsafeStart requires that all steps only limit damage while the status has StartUnsafe.
 func checkUnsafeStart(status *health.Status, steps []actions.Step) (violations []string) {
 	if !status.Has(health.StartUnsafe) {
-		if status.IsAssessed() && maySealShort(status) {
-			return []string{"a seal could drop records, but the status allows starts"}
-		}
 		return nil
 	}
 	for _, step := range steps {
-		isHarmless := remediation.IsPassive(step.Action) || step.Action == actions.CreateMissingSnapshots
-		if !isHarmless || step.Branch != "" {
+		if !OnlyLimitsDamage(step.Action) || step.Branch != "" {
 			violations = append(violations,
 				fmt.Sprintf("step %d (%s) recovers although a start is unsafe", step.Number, step.Action))
 		}
@@ -58,40 +52,17 @@ func checkReturningIDs(status *health.Status, steps []actions.Step) (violations 
 	return violations
 }
 
-// maySealShort reports whether an open segment lacks as many members as a record has copies, and one
-// is absent, or is disabled while another is down. Members that are down count if the log has stopped.
-func maySealShort(status *health.Status) bool {
-	e := status.Evidence()
-	for log := range e.Capture.Logs.All() {
-		placement := lastSegment(status, log).Placement
-		if placement == nil || placement.MemberCounts.Undetermined > 0 || placement.Replication.Node == 0 {
-			continue
-		}
-		members := latestNodes(status).Members(lists.SortedUnion(placement.Nodeset))
-		absent := len(lists.Filter(members, func(m cluster.Member) bool { return m.Class.IsAbsent() }))
-		down := len(lists.Filter(members, func(m cluster.Member) bool {
-			return status.IsUnresponsive(m.Node) && status.Logs.State(log.ID) == health.Unavailable
-		}))
-		disabled := len(lists.Filter(members, func(m cluster.Member) bool {
-			return m.Class == cluster.Registered && m.State.HoldsNoData() && status.IsUnresponsive(m.Node)
-		}))
-		isDisabledBesideDown := disabled > 0 && down > disabled
-		ignoresMember := absent > 0 || isDisabledBesideDown
-		if ignoresMember && absent+down >= placement.Replication.Copies() {
-			return true
-		}
-	}
-	return false
+// movesLog reports whether step gives a log a new segment.
+func movesLog(step actions.Step, id cluster.LogID) bool {
+	command := step.Command.String()
+	reconfigures := strings.Contains(command, "logs reconfigure") && slices.Contains(step.Args.Logs, id)
+	return reconfigures || strings.Contains(command, "--log-replication")
 }
 
 // openSegments returns the replicated segments of the capture that are still open after the steps done.
 func openSegments(status *health.Status, done []actions.Step) (open []*snapshots.Segment) {
 	for log := range status.Evidence().Capture.Logs.All() {
-		moves := func(step actions.Step) bool {
-			command := step.Command.String()
-			reconfigures := strings.Contains(command, "logs reconfigure") && slices.Contains(step.Args.Logs, log.ID)
-			return reconfigures || strings.Contains(command, "--log-replication")
-		}
+		moves := func(step actions.Step) bool { return movesLog(step, log.ID) }
 		if tail := lastSegment(status, log); tail.Placement != nil && !slices.ContainsFunc(done, moves) {
 			open = append(open, tail)
 		}

@@ -2,6 +2,7 @@ package testcapture
 
 import (
 	"archive/tar"
+	"compress/gzip"
 	"errors"
 	"io"
 	"os"
@@ -15,8 +16,8 @@ import (
 	"golang.org/x/tools/txtar"
 )
 
-// readTarZst returns the regular files of a .tar.zst archive, sorted by name.
-func readTarZst(t testing.TB, archive string) (files []txtar.File) {
+// readTar returns the regular files of a compressed tar, sorted by name.
+func readTar(t testing.TB, archive string) (files []txtar.File) {
 	t.Helper()
 	check := func(err error) {
 		t.Helper()
@@ -27,9 +28,9 @@ func readTarZst(t testing.TB, archive string) (files []txtar.File) {
 	file, err := os.Open(archive)
 	check(err)
 	defer func() { check(file.Close()) }()
-	decompressed, err := zstd.NewReader(file)
+	decompressed, err := decompress(file)
 	check(err)
-	defer decompressed.Close()
+	defer func() { check(decompressed.Close()) }()
 	for entries := tar.NewReader(decompressed); ; {
 		header, err := entries.Next()
 		if errors.Is(err, io.EOF) {
@@ -47,12 +48,12 @@ func readTarZst(t testing.TB, archive string) (files []txtar.File) {
 	return files
 }
 
-// Extract unpacks the regular files of a .tar.zst archive into a temporary directory, and returns
+// Extract unpacks the regular files of a compressed tar into a temporary directory, and returns
 // the path of that directory. If dirs are given, it unpacks only the files below them.
 func Extract(t testing.TB, archive string, dirs ...string) string {
 	t.Helper()
 	root := t.TempDir()
-	for _, file := range readTarZst(t, archive) {
+	for _, file := range readTar(t, archive) {
 		containsFile := func(dir string) bool { return strings.HasPrefix(file.Name, dir+"/") }
 		if len(dirs) > 0 && !slices.ContainsFunc(dirs, containsFile) {
 			continue
@@ -70,7 +71,7 @@ func Extract(t testing.TB, archive string, dirs ...string) string {
 // capture.json.
 func ExtractAsTxtar(t testing.TB, archive string) (paths []string) {
 	t.Helper()
-	files := readTarZst(t, archive)
+	files := readTar(t, archive)
 	out := t.TempDir()
 	for _, record := range files {
 		dir, isRecord := strings.CutSuffix(record.Name, "/capture.json")
@@ -92,4 +93,16 @@ func ExtractAsTxtar(t testing.TB, archive string) (paths []string) {
 		t.Fatalf("%s has no captures", archive)
 	}
 	return paths
+}
+
+// decompress reads file as gzip if its name ends with .gz, and otherwise as Zstandard.
+func decompress(file *os.File) (io.ReadCloser, error) {
+	if strings.HasSuffix(file.Name(), ".gz") {
+		return gzip.NewReader(file)
+	}
+	decoder, err := zstd.NewReader(file)
+	if err != nil {
+		return nil, err
+	}
+	return decoder.IOReadCloser(), nil
 }

@@ -2,7 +2,7 @@
 <testsuites name="restate-lint">
   <testsuite name="4-tombstone" tests="9" failures="1" errors="0" skipped="3">
     <testcase classname="4-tombstone" name="health">
-      <system-out><![CDATA[AVAILABLE, DATA AT RISK, 1 ERROR: nodesets reference N4 (removed). No record is known to be lost, but some may have too few copies. Create snapshots and trim the logs. Repeat, while clients send requests, until nodeset-removed-node is gone from a new report. First: Check that all workers have the same worker.snapshots.destination (not null). If not, set it first. That takes restarts: `restate-lint whatif --survey` shows the downtime. restatectl sql "SELECT plain_node_id, value FROM config WHERE key = 'worker.snapshots.destination'" Warning: Until the logs are trimmed, keep any old disk of N4, and do not remove any log server. Run: restatectl snapshots create --trim-log Verify: Look for "Snapshot created" for each partition. The command exits with 0 even if it fails.]]></system-out>
+      <system-out><![CDATA[AVAILABLE, DATA AT RISK, 1 ERROR: nodesets reference N4 (removed). No record is known to be lost, but some may have too few copies. First: Check that all workers have the same worker.snapshots.destination (not null). If not, set it first. That takes restarts: `restate-lint whatif --survey` shows the downtime. restatectl sql "SELECT plain_node_id, value FROM config WHERE key = 'worker.snapshots.destination'" Create snapshots and trim the logs. Repeat, while clients send requests, until nodeset-removed-node is gone from a new report. Warning: Until the logs are trimmed, keep any old disk of N4, and do not remove any log server. Run: restatectl snapshots create --trim-log Verify: Look for "Snapshot created" for each partition. The command exits with 0 even if it fails.]]></system-out>
     </testcase>
     <testcase classname="4-tombstone" name="advertised-address-unreachable"></testcase>
     <testcase classname="4-tombstone" name="metadata-corrupt"></testcase>
@@ -26,9 +26,9 @@ error: N4 was removed, but 6 log segments still need it
   evidence   metadata/nodes_config.json:138:7: N4 was removed (its entry is a tombstone)
   evidence   restatectl/sql-loglet_workers.json: log 0 is trimmed up to LSN 0 only, according to N1 (0_0)
   why        The copies of records on N4 are out of reach. Until the segments are trimmed, do not give a new server force-node-id = 4 unless a step says so: it would count as a member without the records.
-  fix        Create snapshots and trim the logs. Repeat, while clients send requests, until nodeset-removed-node is gone from a new report.
   fix        First: Check that all workers have the same worker.snapshots.destination (not null). If not, set it first. That takes restarts: `restate-lint whatif --survey` shows the downtime.
   fix        restatectl sql "SELECT plain_node_id, value FROM config WHERE key = 'worker.snapshots.destination'"
+  fix        Create snapshots and trim the logs. Repeat, while clients send requests, until nodeset-removed-node is gone from a new report.
   fix        Warning: Until the logs are trimmed, keep any old disk of N4, and do not remove any log server.
   fix        Run: restatectl snapshots create --trim-log
   fix        Verify: Look for "Snapshot created" for each partition. The command exits with 0 even if it fails.
@@ -45,7 +45,7 @@ error: N4 was removed, but 6 log segments still need it
   </testsuite>
   <testsuite name="small" tests="8" failures="1" errors="3" skipped="2">
     <testcase classname="small" name="health">
-      <system-out><![CDATA[DATA AT RISK: log 0, segment 0 (0_0, sealed): nodeset contains N4, which was removed from the cluster. No record is known to be lost, but some may have too few copies. Give log 0 a new segment. First: Check that all nodes are up. If not, stop here and check a full capture. With a node down, this step can stop a log. Do not simply start a node that is down: without N4, that can lose acknowledged writes. restatectl status Warning: Until the logs are trimmed, keep any old disk of N4, and do not remove any log server. Run: restatectl logs reconfigure --log-id 0 Verify: The output has no ERROR. The command exits with 0 even if it fails.]]></system-out>
+      <system-out><![CDATA[DATA AT RISK: log 0, segment 0 (0_0, sealed): nodeset contains N4, which was removed from the cluster. No record is known to be lost, but some may have too few copies. First: Check that all nodes are up (N1 and N3), and that none has restarted since the export. If not, stop here and check a full capture. Once a node has stopped, these steps can lose acknowledged writes, and so can starting that node. restatectl status Give log 0 a new segment. Warning: Do not stop or restart N3 before there is a new segment in log 0: without the sequencer, a seal can lose acknowledged writes. Run: restatectl logs reconfigure --log-id 0 Verify: The output has no ERROR. The command exits with 0 even if it fails.]]></system-out>
     </testcase>
     <testcase classname="small" name="capture">
       <error type="not checked" message="the rule metadata-corrupt crashed; please report it: index out of range [3] with length 3"><![CDATA[the rule metadata-corrupt crashed; please report it: index out of range [3] with length 3]]></error>

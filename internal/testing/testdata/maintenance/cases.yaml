@@ -208,7 +208,10 @@
     'captures.0.plan.#(stage=="repair")#|#(command%"restatectl *")#.command':
       - 'restatectl nodes set-storage-state --nodes N3 --storage-state read-write'
       - 'restatectl logs reconfigure --log-id 1-3'
+      - 'restatectl logs reconfigure --log-id 0'
+      - 'restatectl metadata-server remove-node N2'
       - 'restatectl nodes set-storage-state --nodes N2 --storage-state provisioning --force'
+      - 'restatectl metadata-server add-node N2'
       - 'restatectl snapshots create 0-3 --trim-log'
 
 # Done: A running N3 with all its data forced to data-loss, then to provisioning.
@@ -364,7 +367,7 @@
   exit: [0, 1]
   json:
     captures.0.health.partitions.unavailable: []
-    captures.0.plan.0.action: allow-empty-disk
+    captures.0.plan.0.action: inspect-volume
     captures.0.plan.0.args.nodes: [N3]
 
 # Done: All steps run.

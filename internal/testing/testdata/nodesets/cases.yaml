@@ -128,7 +128,7 @@
   exit: [1]
   json:
     'captures.0.findings.#(rule=="log-store-foreign").subject.node': N2
-    'captures.0.plan.#(stage=="repair")#|#.action': [stop-foreign-nodes]
+    'captures.0.plan.#(stage=="repair")#|#.action': [stop-foreign-nodes, preserve-cluster, read-guide]
     'captures.0.health.conditions.#(kind=="disks-needed")': null
 - run: check disk-of-another-cluster/with-data-dir.tar.gz
   exit: [1]

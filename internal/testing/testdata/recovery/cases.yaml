@@ -46,7 +46,7 @@
 - run: check start-without-seeing-the-nodesets.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(warning%"*removed or disabled*")#.action': [start-possible-peers]
+    'captures.0.plan.#(warning%"*removed, disabled*")#.action': [start-possible-peers]
 
 # A stalled partition still lists the removed N4 as a replica.
 - run: check restart-step-names-a-removed-node.tar.gz

@@ -34,7 +34,8 @@
   exit: [1]
   json:
     'captures.0.plan.#(stage=="repair")#|#.action': [move-log-writes, configure-snapshots, trim-logs]
-    'captures.0.findings.#(rule=="no-snapshot-repository").steps': [2, 3]
+    'captures.0.findings.#(rule=="no-snapshot-repository").steps': [1, 2, 3]
+  says: ['Do not stop or restart N1 before there is a new segment in log 3']
 - run: removable N3 trim-before-shared-destination.tar.gz
   exit: [1]
   json:
@@ -160,8 +161,8 @@
 - run: check reconfigure-cannot-seal.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(stage=="repair")#|#.action': [restore-old-disk, allow-empty-disk, start-empty, move-log-writes, configure-snapshots, trim-logs, check-again]
-  says: ['permanently lost unless', 'a report may look healthy']
+    'captures.0.plan.#(stage=="repair")#|#.action': [restore-old-disk, inspect-volume, move-data-aside, allow-empty-disk, start-empty, move-log-writes, configure-snapshots, trim-logs, check-again]
+  says: ['permanently lost', 'a report may look healthy']
 
 # A worker took the id of a log server. With the role, the two documents showed no problem.
 - run: check role-before-trim.tar.gz
@@ -181,7 +182,7 @@
   exit: [1]
   json:
     'captures.0.plan.#(stage=="repair")#|#.action': [recapture-nodes]
-    captures.0.plan.0.command: 'restate-lint capture | sh | restate-lint check -'
+    captures.0.plan.0.command: 'restate-lint check NEW-CAPTURE'
 
 # Replication 1. Trims did not end the outage, and starting N1 from its disk did.
 - run: check old-disk-not-offered.tar.gz
@@ -216,7 +217,7 @@
 - run: check retained-volume.tar.gz
   exit: [0]
   json:
-    captures.0.plan.0.action: replace-retained-volume
+    captures.0.plan.1.action: replace-retained-volume
 - run: removable N2 drained-node.tar.gz
   exit: [0]
   says: ['delete its volume']
@@ -297,7 +298,7 @@
   exit: [1]
   never: ['last copy']
   json:
-    'captures.0.plan.#(stage=="repair")#|#.action': [identify-volume, remove-metadata-member, replace-retained-volume, join-metadata-store, trim-logs]
+    'captures.0.plan.#(stage=="repair")#|#.action': [identify-volume, keep-stopped, remove-metadata-member, replace-retained-volume, join-metadata-store, trim-logs]
 
 # N2 was starting, and came up once the metadata store had a quorum.
 - run: check stand-in-for-a-starting-node.tar.gz

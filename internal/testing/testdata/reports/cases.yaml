@@ -165,7 +165,7 @@
 # N4 is disabled and stopped, so a check that all nodes are up could never pass.
 - run: check ../exports/removed-node-1.7.12/3-disabled/metadata
   exit: [1]
-  says: ['all nodes are up \(apart from N4\)']
+  says: ['all other nodes are up \(N1, N2, N3 and N5\)']
 
 # N4 was removed long ago, and its segments are trimmed. A yes must not read as leave to stop a server.
 - run: removable N4 ../../../../snapshots/examples/healthy.tar.gz
@@ -186,7 +186,7 @@
 # The capture was taken through port 22000. Without that address, the recheck gave an all-clear for a development server.
 - run: check recheck-forgets-the-address.tar.gz
   exit: [1]
-  says: ['same way as before', 'capture --address \S+:22000\S* \| sh \| restate-lint check -']
+  says: ['same way as before', 'as before \(through \S+:22000']
 
 # The same with the default address, as in a pod. No pipeline for that is right on the operator's machine.
 - run: check recheck-forgets-the-address.tar.gz

@@ -1,7 +1,7 @@
 # A node exits at each start, because files of its metadata store are damaged.
 - run: check cause-in-captured-log/damaged.tar.gz
   exit: [0, 1]
-  says: ['1\. Keep a copy of the data directory of N2', '"Corruption: Sst file size mismatch']
+  says: ['1\. Keep N2 stopped, copy the data directory', '"Corruption: Sst file size mismatch']
   never: ['Start N2', 'no loss detected']
 
 # A node of a 1.6.2 cluster was started with 1.8.1, which refuses its data directory.

@@ -1,0 +1,54 @@
+package remediation
+
+import (
+	"testing"
+
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/sim"
+	"restate-lint/internal/testing/given"
+)
+
+var lostVolume = given.All(given.Storage("data-loss", 3), given.Down(3))
+
+func TestNodesetsAreKnown_Decisions(t *testing.T) {
+	checkPrecondition(t, nodesetsAreKnown, message.Nodes(3), "", []preconditionRow{
+		{"all nodesets were read", lostVolume, nil, sim.Yes},
+		{"no log metadata", given.All(lostVolume, given.Without(given.LogsFile)), nil, sim.No},
+		{"not assessed", notAssessed, nil, sim.No},
+	})
+}
+
+func TestEmptyStartIsSafe_Decisions(t *testing.T) {
+	checkPrecondition(t, emptyStartIsSafe, message.Nodes(3), actions.MoveLogWrites, []preconditionRow{
+		{"member of the open segment", lostVolume, nil, sim.No},
+		{"the log has moved", lostVolume, afterMove, sim.Yes},
+		{"the log has moved, before a drain", lostVolume, both(afterMove, afterStep(actions.DrainLogServer, 5)), sim.Yes},
+		{"member of a sealed segment", given.All(lostVolume, given.Nodesets([]int{1, 3}, []int{1, 2})), nil, sim.Yes},
+	})
+	secondIsDown := given.All(lostVolume, given.Down(2))
+	checkPrecondition(t, emptyStartIsSafe, message.Nodes(3), "", []preconditionRow{
+		{"the only other disk must respond too", secondIsDown, diskGone(2), sim.Yes},
+		{"a stale member may start", secondIsDown, nil, sim.No},
+		{"another member is empty", secondIsDown, both(diskGone(2), afterStep(actions.AllowEmptyDisk, 2)), sim.No},
+		{"every write needed the member", given.All(lostVolume, given.Nodesets([]int{1, 3})), nil, sim.No},
+	})
+}
+
+func TestRemovalIsSafe_Decisions(t *testing.T) {
+	checkPrecondition(t, removalIsSafe, message.Nodes(3), actions.MoveLogWrites, []preconditionRow{
+		{"member of the open segment", nil, nil, sim.No},
+		{"the log has moved", nil, afterMove, sim.Yes},
+	})
+}
+
+func TestSequencersAreSpared_Decisions(t *testing.T) {
+	rows := []preconditionRow{
+		{"all members count", nil, nil, sim.Yes},
+		{"a member is removed", given.Removed(3), nil, sim.No},
+		{"the log has moved", given.Removed(3), afterMove, sim.Yes},
+	}
+	checkPrecondition(t, sequencersAreSpared, message.Args{}, actions.MoveLogWrites, rows)
+	checkPrecondition(t, sequencersAreSpared, message.Nodes(1), actions.MoveLogWrites, append(rows,
+		preconditionRow{"another node is the sequencer", given.All(given.Removed(3), given.Sequencer(2)), nil, sim.Yes}))
+}

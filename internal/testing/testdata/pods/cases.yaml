@@ -1,0 +1,62 @@
+# Restate 1.8.1 from its Helm chart. The claim of N2 was deleted. The kubelet started N2 18 s after
+# the state provisioning was set, and emptying its volume after that made it data-loss again.
+- run: check claim-deleted.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action':
+      [restore-old-disk, trim-logs, inspect-volume, remove-metadata-member, move-data-aside, allow-empty-disk, start-empty, join-metadata-store, check-again]
+  says: ['explain kubernetes']
+  never: ['(?s)explain kubernetes.*explain kubernetes', 'restate-lint capture --address']
+
+# Captured right after the state provisioning was set. The pod was ready 33 s later, unaided.
+- run: check allowed-and-in-back-off.tar.gz
+  exit: [0]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action':
+      [start-empty, join-metadata-store]
+  says: ['node-dead', 'Do not empty the data directory']
+  never: ['aside']
+
+# Captured with kubectl exec. The pod has no restate-lint, and its address resolves only in
+# Kubernetes.
+- run: removable N4 capture-again.tar.gz
+  exit: [1]
+  says: ['--trim-log', 'restate-lint removable N4 NEW-CAPTURE']
+  never: ['restate-lint capture --address']
+
+# Scaled from five pods to three, after which N2 and N4 were removed. A pod that was given the wrong
+# id exited, but kept that id.
+- run: check scaled-five-to-three.tar.gz
+  exit: [1]
+  says: ['nodeset-removed-node', 'force-node-id', 'which disk had which id']
+
+# N3 is in a crash loop and has missed records, and N2 was removed.
+- run: check crash-loop-must-not-start.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action':
+      [preserve-cluster, create-missing-snapshots, read-guide]
+  says: ['nodeset-removed-node', 'Do not start']
+
+# Removed nodes are back on their old volumes, and run.
+- run: check asks-whether-running-nodes-have-disks.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action':
+      [preserve-cluster, read-guide]
+  says: ['whether N2 and N3 run on their original disks']
+  never: ['still exist']
+
+# The check is about N1 and N3, and precedes the first step of either branch.
+- run: check precondition-follows-the-start.tar.gz
+  exit: [1]
+  says: ['(?s)up \(N1 and N3\).*restatectl status.*EITHER.*force-node-id']
+  never: ['(?s)EITHER.*restatectl status']
+
+# N3 lost its disk, and was disabled. The trim warns against removing a log server, so it comes
+# first.
+- run: check remove-then-do-not-remove.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action':
+      [enable-log-server-reads, check-again, trim-logs, remove-disabled-node]

@@ -1,0 +1,127 @@
+# Restate 1.8.1, {node: 3} on three nodes. All were killed, and N2 lost its volume. Its empty start
+# lost 16 acknowledged writes, although the other nodes had every record.
+- run: check emptied-member-seals-alone.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action':
+      [restore-old-disk, check-again, no-known-repair]
+  says: ['lose acknowledged writes', 'explain absent-nodes/when-a-disk-is-lost']
+  never: ['unless a running node has a copy']
+
+# The same with {node: 2} on two log servers: 16 writes were lost.
+- run: check emptied-member-of-two.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action':
+      [restore-old-disk, check-again, no-known-repair]
+  says: ['lose acknowledged writes', 'explain absent-nodes/when-a-disk-is-lost']
+
+# As the first case, but N2 stayed down and is still read-write. Its empty start lost 27 writes. A
+# withheld branch alone puts no data at risk.
+- run: check dead-member-would-seal-alone.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action':
+      [start-nodes, check-again, no-known-repair]
+  says: ['lose acknowledged writes', 'explain absent-nodes/when-a-disk-is-lost']
+  never: ['DATA AT RISK']
+
+# N2 missed the open segments, N3 has restarted, and N4 was removed. Starting the only worker lost
+# 11 writes, because the response of N2 was enough for a seal.
+- run: check running-stale-member-seals.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action':
+      [preserve-cluster, read-guide]
+  says: ['lose acknowledged writes']
+
+# The data directories of a stopped cluster. N2 and N3 were sequencers at generation 2, and returned
+# at generation 1. Starting all nodes lost 15 writes.
+- run: check stopped-below-the-sequencer.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action':
+      [recapture-nodes, preserve-cluster, read-guide]
+  says: ['lose acknowledged writes']
+  never: ['start all its nodes']
+
+# N4, the sequencer, was removed. All registered nodes run. `logs reconfigure` lost 12 writes.
+- run: check documents-show-the-sequencer-gone.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action':
+      [preserve-cluster, read-guide]
+  says: ['lose acknowledged writes', 'full capture']
+
+# The usual lost volume, with {node: 2} on three nodes. The logs have moved by themselves, and the
+# empty start lost no write.
+- run: check emptied-member-after-the-logs-moved.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action':
+      [restore-old-disk, trim-logs, inspect-volume, remove-metadata-member, move-data-aside, allow-empty-disk, start-empty, join-metadata-store, check-again]
+
+# N3 missed the open segments, and N2 lost its disk. The empty start alone lost 28 writes, and none
+# after `logs reconfigure`.
+- run: check logs-move-before-the-empty-start.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action':
+      [restore-old-disk, move-log-writes, trim-logs, inspect-volume, move-data-aside, allow-empty-disk, start-empty, check-again]
+  says: ['(?s)a newer segment than this capture for logs 0-3.*--storage-state provisioning']
+
+# N3 lost its data, and untrimmed segments need it. With both documents, the old disk comes first.
+- run: check unseen-logs-whole.tar.gz
+  exit: [1]
+  json:
+    captures.0.plan.0.action: restore-old-disk
+
+# Nodesets that were not read are unknown, and not empty.
+- run: check unseen-logs-only-nodes.tar.gz
+  exit: [1, 3]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action':
+      [capture-nodesets]
+
+# The export of the log metadata failed, and left an empty file.
+- run: check unseen-logs-failed-export.tar.gz
+  exit: [1, 3]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action':
+      [capture-nodesets]
+
+# Only the first tenth of the log metadata is left.
+- run: check unseen-logs-cut-off.tar.gz
+  exit: [1, 3]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action':
+      [capture-nodesets]
+
+# All nodesets were read, and none needs the node any more.
+- run: check trimmed-node-may-start-empty.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action':
+      [inspect-volume, move-data-aside, allow-empty-disk, start-empty, join-metadata-store]
+
+# The table logs was deleted from this capture by hand, so it cannot show whether a start is safe.
+- run: check old-disks-attached-without-nodesets.tar.gz
+  exit: [1, 3]
+  says: ['explain absent-nodes']
+
+# N3 and N4 were removed while open segments needed them.
+- run: check worst-export-lacks-its-label.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action':
+      [preserve-cluster, read-guide]
+  says: ['DATA AT RISK']
+
+# N2 runs on the disk of another cluster. Starts are unsafe, but stopping N2 limits the damage.
+- run: check ../nodesets/disk-of-another-cluster/capture.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action':
+      [stop-foreign-nodes, preserve-cluster, read-guide]
+  says: ['not create a snapshot']
+  never: ['Keep the running nodes running', 'Start a node again']

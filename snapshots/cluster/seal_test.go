@@ -1,0 +1,124 @@
+package cluster
+
+import (
+	"slices"
+	"testing"
+
+	"restate-lint/internal/testing/sealsearch"
+)
+
+// membersByState has each state of the search as the nodes configuration shows it.
+var membersByState = map[sealsearch.State]Member{
+	sealsearch.Intact:   {Class: Registered, State: StorageReadWrite},
+	sealsearch.Down:     {Class: Registered, State: StorageReadOnly},
+	sealsearch.DataLoss: {Class: Registered, State: StorageDataLoss},
+	sealsearch.Emptied:  {Class: Registered, State: StorageReadWrite, Defect: EmptiedDisk},
+	sealsearch.Disabled: {Class: Registered, State: StorageDisabled},
+	sealsearch.Removed:  {Class: Removed},
+	sealsearch.Unknown:  {Class: Unknown},
+}
+
+func numbered(members ...Member) []Member {
+	for i := range members {
+		members[i].Node = NodeID(i + 1)
+	}
+	return members
+}
+
+func asConfigured(nodeset []sealsearch.Member) (members []Member) {
+	for _, actual := range nodeset {
+		member := membersByState[actual.State]
+		if member.Class == Registered && actual.Zone != "" {
+			member.Location = Location{Region: "eu", Zone: actual.Zone}
+		}
+		members = append(members, member)
+	}
+	return numbered(members...)
+}
+
+// visitNodesets calls visit for each nodeset of one to five members in zones, up to their order.
+func visitNodesets(zones []string, visit func([]sealsearch.Member)) {
+	var kinds []sealsearch.Member
+	for _, zone := range zones {
+		for _, state := range sealsearch.States {
+			kinds = append(kinds, sealsearch.Member{State: state, Zone: zone})
+		}
+	}
+	var extend func(nodeset, kinds []sealsearch.Member)
+	extend = func(nodeset, kinds []sealsearch.Member) {
+		for i := 0; i < len(kinds) && len(nodeset) < 5; i++ {
+			larger := append(slices.Clip(nodeset), kinds[i])
+			visit(larger)
+			extend(larger, kinds[i:])
+		}
+	}
+	extend(nil, kinds)
+}
+
+func TestMaySealShort_EqualsSearchWithoutZones(t *testing.T) {
+	states := 0
+	visitNodesets([]string{""}, func(nodeset []sealsearch.Member) {
+		for copies := 1; copies <= len(nodeset); copies++ {
+			states++
+			want := sealsearch.Segment{Members: nodeset, Copies: copies}.CanLose()
+			if got := MaySealShort(asConfigured(nodeset), Replication{Node: uint8(copies)}); got != want {
+				t.Errorf("MaySealShort(%v, %d copies) = %t, want %t", nodeset, copies, got, want)
+			}
+		}
+	})
+	if want := 3465; states != want {
+		t.Errorf("compared %d states, want %d", states, want)
+	}
+}
+
+func TestMaySealShort_MissesNoLossWithZones(t *testing.T) {
+	proved := 0
+	visitNodesets([]string{"a", "b", "c"}, func(nodeset []sealsearch.Member) {
+		members := asConfigured(nodeset)
+		for _, replication := range []Replication{{Node: 2, Zone: 2}, {Node: 3, Zone: 2}, {Node: 3, Zone: 3}} {
+			segment := sealsearch.Segment{Members: nodeset, Copies: int(replication.Node), Zones: int(replication.Zone)}
+			if !segment.WasWritable() || MaySealShort(members, replication) {
+				continue
+			}
+			proved++
+			if segment.CanLose() {
+				t.Errorf("MaySealShort(%v, %v) = false, want true", nodeset, replication)
+			}
+		}
+	})
+	if want := 30000; proved < want {
+		t.Errorf("%d states are proved safe, want at least %d", proved, want)
+	}
+}
+
+// The rows have the members for which the search has no state of their own.
+func TestMaySealShort_Decisions(t *testing.T) {
+	in := func(zone string, member Member) Member {
+		member.Location = Location{Region: "eu", Zone: zone}
+		return member
+	}
+	intact := Member{Class: Registered, State: StorageReadWrite}
+	provisioning := Member{Class: Registered, State: StorageProvisioning}
+	placeholder := Member{Class: Registered, State: StorageProvisioning, Defect: LacksRole}
+	byNode, byZone := Replication{Node: 2}, Replication{Node: 2, Zone: 2}
+	for name, row := range map[string]struct {
+		third       Member
+		replication Replication
+		want        bool
+	}{
+		"intact":                      {intact, byNode, false},
+		"may start empty":             {provisioning, byNode, true},
+		"removed or unknown":          {Member{Class: Unlisted}, byNode, true},
+		"marked as gone":              {Member{Class: Registered, State: StorageGone}, byNode, false},
+		"foreign disk":                {Member{Class: Registered, State: StorageReadWrite, Defect: ForeignDisk}, byNode, true},
+		"placeholder":                 {placeholder, byNode, false},
+		"placeholder without a zone":  {placeholder, byZone, true},
+		"placeholder in another zone": {in("a", placeholder), byZone, true},
+		"placeholder in its own zone": {in("c", placeholder), byZone, false},
+	} {
+		members := numbered(in("a", intact), in("b", intact), row.third)
+		if got := MaySealShort(members, row.replication); got != row.want {
+			t.Errorf("%s: MaySealShort() = %t, want %t", name, got, row.want)
+		}
+	}
+}
