@@ -85,6 +85,8 @@ func TestLogStores_Decisions(t *testing.T) {
 
 		{"members name the sequencer", namesSequencer(1, 1, 1, 2, 3), nil},
 		{"one member names another", namesSequencer(1, 2, 3), defects{3: foreign}},
+		{"one member names another, and the segment none", all(namesSequencer(1, 2, 3),
+			inSegment(1, func(s *snapshots.Segment) { s.Sequencer = cluster.GenerationalNodeID{} })), nil},
 		{"members agree on another", namesSequencer(1, 2, 2, 3), nil},
 		{"members name two others", all(namesSequencer(1, 2, 2), namesSequencer(1, 3, 3)),
 			defects{2: foreign, 3: foreign}},

@@ -354,3 +354,17 @@ func TestPlan_TrimsOnceForErrorsAndWarnings(t *testing.T) {
 		t.Errorf("the plan is %q, want one trim of logs 0-2", actions.FormatSteps(steps, ""))
 	}
 }
+
+func TestSplitQueueAtFork_Decisions(t *testing.T) {
+	for kind, want := range map[actions.Kind]bool{
+		actions.StartNodes:           true,
+		actions.AddMetadataAddresses: true, // it completes a start
+		actions.StartEmpty:           false,
+		actions.TrimLogs:             false,
+	} {
+		r := run{model: *modelOf(t, nil, nil), queue: []queuedAction{{Action: kind.For(message.Nodes(3))}}}
+		if usingDisks, _ := r.splitQueueAtFork(); usingDisks.Has(kind) != want {
+			t.Errorf("%s is in the branch for the old disks: %t, want %t", kind, !want, want)
+		}
+	}
+}
