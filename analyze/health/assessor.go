@@ -33,7 +33,6 @@ type assessor struct {
 	isEvenSplit         bool
 	hasUnknownPlacement bool // the replicas of some partition are unknown
 	predicted           prediction
-	uncreated           Condition // see findUncreatedLogs
 	// lostAvailability is the result of lostAvailabilityEvidence.
 	lostAvailability []LostEvidence
 }
@@ -120,10 +119,7 @@ func (a *assessor) predictStates() {
 	scenarios := a.status.Scenarios
 	fragile := a.findCriticalNodes()
 	predict := func(part sim.Part) State {
-		switch {
-		case a.isCreatingLogs() && part.Kind != sim.MetadataPart:
-			return Unknown
-		case fragile[part]:
+		if fragile[part] {
 			return NoRedundancy
 		}
 		return stateByAvailability[scenarios.Availability(part).Unanimous]

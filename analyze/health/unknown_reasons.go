@@ -54,11 +54,6 @@ func (a *assessor) explainUnknownPredictions() {
 	if a.predicted.metadata.State == Unknown {
 		record(scenarios.WhyUnknown((*sim.Scenario).HasMetadataQuorum), func(r *UnknownReason) { r.Metadata = true })
 	}
-	if len(a.uncreated.Partitions) > 0 && len(a.predicted.partitions.Unknown) > 0 {
-		reason := a.status.unknownReason(ruleLogNotCreated, nil)
-		reason.Logs, reason.Partitions = a.predicted.logs.Unknown, a.predicted.partitions.Unknown
-		return
-	}
 	for _, id := range a.predicted.logs.Unknown {
 		reasons := scenarios.WhyUnknown(func(s *sim.Scenario) sim.Tristate { return s.LogWritable(id) })
 		record(reasons, func(r *UnknownReason) { r.Logs = append(r.Logs, id) })

@@ -37,6 +37,9 @@ type ClusterEvidence struct {
 	// MigratingMetadata is true if all nodes run in metadata migration mode, in which they have
 	// only the roles admin and metadata-server.
 	MigratingMetadata bool
+	// AwaitingLogs are the partitions of a new cluster whose logs have not been created yet, in
+	// ascending order. It is nil if any missing log may have existed before.
+	AwaitingLogs []cluster.PartitionID
 
 	indexByID    cluster.IDMap[cluster.NodeID, int] // index into NodeStates, plus one
 	observed     *observed

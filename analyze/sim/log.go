@@ -3,7 +3,6 @@ package sim
 import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/documents"
 )
 
 // A LogOutlook states whether a log can go on. A log can be writable although it cannot be sealed.
@@ -186,8 +185,8 @@ func (s *Scenario) logWritableIn(c *component, log *logState) Tristate {
 	}
 	quorum := s.evidence.quorumOf(tail.Placement)
 	switch {
-	case len(log.Segments) == 0 && c.canPlaceSegment == No && s.evidence.Capture.IsFullyCaptured(documents.BifrostConfig):
-		return No // the log does not exist, and cannot be created
+	case len(log.Segments) == 0 && len(s.evidence.AwaitingLogs) > 0:
+		return min(c.canPlaceSegment, s.decide(ruleLogNotCreated, Unknown))
 	case quorum == nil:
 		return s.decide(ruleNodesetNotCaptured, Unknown)
 	case s.evidence.sequencerInBackoff[log.ID] && s.evidence.hasFlakyNode:

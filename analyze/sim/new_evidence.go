@@ -22,6 +22,7 @@ func inferEvidence(capture *evidence.Capture, steps []inference) *ClusterEvidenc
 	inferred := &ClusterEvidence{
 		Capture:            capture,
 		EffectiveNodes:     effective.Nodes,
+		AwaitingLogs:       partitionsAwaitingLogs(capture),
 		release:            capture.Release(),
 		logCount:           effective.Logs.Len(),
 		quorums:            make(map[*snapshots.Placement]*nodesetQuorum),

@@ -187,6 +187,9 @@ func (s *Scenario) HasIngress() Tristate {
 
 // LogWritable returns LogOutlook.Write alone, which is faster.
 func (s *Scenario) LogWritable(id cluster.LogID) Tristate {
+	if s.evidence.IsCreatingLogs() {
+		return s.decide(ruleLogNotCreated, Unknown)
+	}
 	log := s.evidence.logState(id)
 	// Counting spare log servers decides most logs, but makes no decisions that could be traced.
 	// It first has to index all nodes, which pays only if there are more logs than nodes.
@@ -219,6 +222,9 @@ func (s *Scenario) PartitionAvailable(id cluster.PartitionID) Tristate {
 	partition := s.evidence.partition(id)
 	if partition == nil {
 		return min(s.HasServingRoles(), s.decide(rulePartitionNotCaptured, Unknown))
+	}
+	if s.evidence.IsCreatingLogs() {
+		return s.decide(ruleLogNotCreated, Unknown)
 	}
 	return s.overrideByObservation(partition)
 }

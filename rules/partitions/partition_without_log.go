@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
@@ -30,7 +29,7 @@ var PartitionWithoutLog = &lint.Rule{
 
 func checkPartitionWithoutLog(pass *diagnosis.Pass) {
 	logs, table := pass.Snapshot.Logs, pass.Snapshot.Partitions
-	isNew := len(health.PartitionsAwaitingLogs(pass.Capture)) > 0
+	isNew := len(pass.Health.Evidence().AwaitingLogs) > 0
 	if !isNew && logs.Len() == 0 && len(pass.Snapshot.Epochs) == 0 { // the cluster may be new all the same
 		pass.Require(table.Len() == 0, documents.EpochMetadata)
 		return
