@@ -23,6 +23,7 @@ const (
 	letStart
 	moveDataAside
 	replaceVolume
+	reserveOldVolume
 	returnStopped
 	copyVolume
 	setOldIDs

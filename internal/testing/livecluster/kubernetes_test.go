@@ -39,6 +39,7 @@ func TestKubernetes(t *testing.T) {
 		{"upgrade-helm3", "helm3", "1.7.12", 3, (*statefulSet).upgradeAfterWrongTag},
 		{"upgrade-helm4", "helm4", "1.7.12", 3, (*statefulSet).upgradeAfterWrongTag},
 		{"lost-volume", "helm4", "1.8.1", 3, (*statefulSet).loseVolume},
+		{"lost-claim-reattached", "helm4", "1.7.12", 3, (*statefulSet).loseOnlyClaim},
 		{"lost-log-store-moved-aside", "helm4", "1.7.12", 3, func(s *statefulSet) { s.loseLogStore(s.moveDataAside) }},
 		{"lost-log-store-replaced", "helm4", "1.8.1", 3, func(s *statefulSet) { s.loseLogStore(s.replaceVolume) }},
 	} {
@@ -61,20 +62,72 @@ func TestKubernetes(t *testing.T) {
 // failingPod is the pod that loses its data.
 const failingPod = "restate-2"
 
-// loseVolume deletes the claim of a pod, which then gets a wholly new volume.
-func (s *statefulSet) loseVolume() {
-	s.op.writeTo(s.idOf(failingPod))
-	s.op.writeRounds(8)
+// deleteClaim gives failingPod a wholly new volume.
+func (s *statefulSet) deleteClaim() {
 	s.must(`kubectl delete pvc "storage-$POD" --wait=false && kubectl delete pod "$POD"`, "POD="+failingPod)
-	s.repairDataLoss(nil)
+}
+
+// loseVolume is the usual incident. The operator leaves the new volume alone, and stops nothing.
+func (s *statefulSet) loseVolume() {
+	s.repairDataLoss(s.deleteClaim, recording.Situation{IsDiskLost: true}, func(step recording.Step) {
+		switch step.Action {
+		case actions.InspectVolume, actions.MoveDataAside:
+		case actions.StartEmpty:
+			s.op.awaitAlive(s.idOf(failingPod))
+		default:
+			s.take(step)
+		}
+	})
+}
+
+// loseOnlyClaim deletes the claim of a volume that is retained. The operator reattaches that volume.
+func (s *statefulSet) loseOnlyClaim() {
+	old := s.volumeOf(failingPod)
+	s.must(`kubectl patch "$OLD" --patch '{"spec": {"persistentVolumeReclaimPolicy": "Retain"}}'`, "OLD="+old)
+	s.repairDataLoss(s.deleteClaim, recording.Situation{}, func(step recording.Step) {
+		if step.Action != actions.RestoreOldDisk {
+			s.take(step)
+			return
+		}
+		s.stopFailingPod()
+		s.follow(reserveOldVolume, "OLD_VOLUME="+strings.TrimPrefix(old, "pv/"))
+		s.replaceVolume()
+		if now := s.volumeOf(failingPod); now != old {
+			productFault("the pod has %s, want %s", now, old)
+		}
+		s.take(step)
+		s.startFailingPod()
+	})
 }
 
 // loseLogStore deletes only the log store of a pod. The operator empties its disk with emptyDisk.
 func (s *statefulSet) loseLogStore(emptyDisk func()) {
-	s.op.writeTo(s.idOf(failingPod))
-	s.op.writeRounds(8)
-	s.crash([]string{failingPod}, func() { s.must(`rm -r "$DATA/log-store"`, "DATA="+s.dataDirOf(failingPod)) })
-	s.repairDataLoss(emptyDisk)
+	deleteLogStore := func() {
+		s.crash([]string{failingPod}, func() { s.must(`rm -r "$DATA/log-store"`, "DATA="+s.dataDirOf(failingPod)) })
+	}
+	s.repairDataLoss(deleteLogStore, recording.Situation{IsDiskLost: true}, func(step recording.Step) {
+		switch step.Action {
+		case actions.InspectVolume:
+			s.stopFailingPod()
+		case actions.MoveDataAside:
+			emptyDisk()
+		case actions.StartEmpty:
+			s.startFailingPod()
+		default:
+			s.take(step)
+		}
+	})
+}
+
+func (s *statefulSet) stopFailingPod() {
+	s.prepare()
+	s.follow(keepStopped, "POD="+failingPod)
+}
+
+func (s *statefulSet) startFailingPod() {
+	s.follow(removeStartScript)
+	s.follow(letStart, "POD="+failingPod)
+	s.op.awaitAlive(s.idOf(failingPod))
 }
 
 func (s *statefulSet) moveDataAside() { s.follow(moveDataAside, "POD="+failingPod) }
@@ -88,10 +141,12 @@ func (s *statefulSet) replaceVolume() {
 	}
 }
 
-// repairDataLoss follows one plan for failingPod, which must end in an all-clear. emptyDisk is nil
-// if the volume is wholly new. Unless the node is kept stopped, the kubelet starts it between any two
-// steps.
-func (s *statefulSet) repairDataLoss(emptyDisk func()) {
+// repairDataLoss calls lose, which destroys data of failingPod, and passes the steps of one plan to
+// take. That must lead to an all-clear. During the crash loop, the node starts between any two steps.
+func (s *statefulSet) repairDataLoss(lose func(), situation recording.Situation, take func(recording.Step)) {
+	s.op.writeTo(s.idOf(failingPod))
+	s.op.writeRounds(8)
+	lose()
 	others := firstPods(2)
 	s.connect(others...)
 	s.op.await("the data loss", showsCount(`"data-loss"`, 1), "metadata", "get", "--key", "nodes_config")
@@ -101,27 +156,11 @@ func (s *statefulSet) repairDataLoss(emptyDisk func()) {
 
 	s.withoutRestartOf(others, func() {
 		answer := s.ask(recording.Expectation{Verdict: recording.NotClear, Finding: "log-server-data-loss"})
-		isCrashLooping := true
-		for _, step := range (recording.Situation{IsDiskLost: true}).Plan(answer) {
-			switch step.Action {
-			case actions.AllowEmptyDisk:
-				if emptyDisk != nil {
-					s.prepare()
-					s.follow(keepStopped, "POD="+failingPod)
-					emptyDisk()
-				}
-				s.take(step)
-				isCrashLooping = false
-			case actions.StartEmpty:
-				if emptyDisk != nil {
-					s.follow(removeStartScript)
-					s.follow(letStart, "POD="+failingPod)
-				}
-				s.op.awaitAlive(s.idOf(failingPod))
-			default:
-				s.take(step)
-			}
-			if isCrashLooping {
+		isAllowed := false
+		for _, step := range situation.Plan(answer) {
+			take(step)
+			isAllowed = isAllowed || step.Action == actions.AllowEmptyDisk
+			if !isAllowed && !s.isPrepared {
 				s.awaitWholeStart(failingPod)
 			}
 		}
