@@ -27,8 +27,10 @@ func Printable(d *Difference) page.Answer {
 func AddStandaloneDifference(p *page.Page, d *Difference) {
 	AddWarnings(p, d)
 	AddDifference(p, d)
-	if d.hasNewFingerprint() {
+	if d.isOtherClusterBy("fingerprint") {
 		p.AddParagraph(newClusterAdvice)
+	} else if d.isOtherClusterBy("name") {
+		p.AddParagraph(newNameAdvice)
 	}
 	if d.LinterChange == nil {
 		return

@@ -43,10 +43,11 @@ func (state *State) WithoutHistory() *State {
 // IsRebuilt reports whether the state is a result of WithoutHistory.
 func (state *State) IsRebuilt() bool { return state.isRebuilt }
 
-// hasNewFingerprint reports whether the later state is that of a cluster with another fingerprint.
-func (d *Difference) hasNewFingerprint() bool {
-	isFingerprint := func(e Event) bool { return e.Kind == "cluster" && e.Fact == "fingerprint" }
-	return d.IsDiscontinuous() && slices.ContainsFunc(d.Events, isFingerprint)
+// isOtherClusterBy reports whether the later state is that of a cluster with another value of fact,
+// which is "fingerprint" or "name".
+func (d *Difference) isOtherClusterBy(fact string) bool {
+	changesFact := func(e Event) bool { return e.Kind == "cluster" && e.Fact == fact }
+	return d.IsDiscontinuous() && slices.ContainsFunc(d.Events, changesFact)
 }
 
 // newClusterAdvice follows the difference between a golden file and another cluster. The warning
@@ -54,3 +55,9 @@ func (d *Difference) hasNewFingerprint() bool {
 const newClusterAdvice = "If this cluster should have kept its data, it may have started on an empty volume: " +
 	"keep the old volumes, and do not accept this report. If you build a new cluster in each run, " +
 	"add `rebuilt: [NAME]` to .restate-lint.yaml, with the name of the capture."
+
+// newNameAdvice replaces newClusterAdvice if only the names tell the clusters apart, as they do for
+// a cluster that is declared as rebuilt.
+const newNameAdvice = "If you build a cluster with another name in each run, add a redaction for that name to " +
+	"redactions.yaml beside the golden files, and accept the report once more. For names such as ci-17: " +
+	"`redactions: [{match: 'ci-[0-9]+', placeholder: '[cluster]', reason: differs in each run}]`"

@@ -143,13 +143,14 @@ func compareAll(store golden.Store, configs *config.Resolver, paths []string) ([
 		if err != nil {
 			return nil, err
 		}
+		resolved.AddCapture(input)
 		capture, err := load.Read(input)
 		if err != nil {
 			resolved.Suppressor.MarkUnreadable(input.Name)
 			return golden.UncheckedComparison(input.Name, outcome.Unchecked(outcome.Unreadable, err.Error())), nil
 		}
 		result := resolved.Suppressor.Check(capture, resolved.File.EnabledRules(nil), cluster.Release{})
-		cfg := golden.Config{Reconfigure: resolved.Suppressor.Apply, IsRebuilt: resolved.File.IsRebuilt(input.Name)}
+		cfg := golden.Config{Reconfigure: resolved.Suppressor.Apply, IsRebuilt: resolved.IsRebuilt(input.Name)}
 		return store.CompareResult(&result.Result, input.Path, redactions, cfg)
 	}
 	var comparisons []*golden.Comparison

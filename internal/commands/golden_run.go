@@ -235,7 +235,7 @@ func (run *goldenRun) compareCapture(
 ) (*golden.Comparison, error) {
 	result := &checker.check(content).Result
 	plan := checker.planFor(capture.Name)
-	cfg := golden.Config{Reconfigure: plan.Suppressor.Apply, IsRebuilt: plan.File.IsRebuilt(capture.Name)}
+	cfg := golden.Config{Reconfigure: plan.Suppressor.Apply, IsRebuilt: plan.IsRebuilt(capture.Name)}
 	return run.baselines.CompareResult(result, capture.Path, run.redactions, cfg)
 }
 
@@ -298,7 +298,8 @@ func coveredLine(capture, baseline string) string {
 	return displayName(capture) + ": covered by the golden file of " + displayName(baseline) + "\n"
 }
 
-// formatChanges returns, for each comparison, a summary line followed by the list of changes.
+// formatChanges returns, for each comparison, a summary line followed by the list of changes. The
+// findings of new reports are left to newProblems.
 func formatChanges(style page.Options, comparisons ...*golden.Comparison) string {
 	var text strings.Builder
 	for i, c := range comparisons {

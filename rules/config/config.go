@@ -336,12 +336,6 @@ func (f *File) RuleSettings() map[string]lint.Settings {
 	return settings
 }
 
-// IsRebuilt reports whether the file declares that the cluster of the named capture is built anew
-// in each run.
-func (f *File) IsRebuilt(capture string) bool {
-	return slices.ContainsFunc(f.Rebuilt, func(p Located[string]) bool { return matchGlob(p.Value, capture) })
-}
-
 // IsRuleDisabled reports whether the file sets the severity of the rule with this id to "off".
 func (f *File) IsRuleDisabled(id string) bool { return f.Rules[id].Value.Severity == severityOff }
 

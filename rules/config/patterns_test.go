@@ -17,7 +17,7 @@ func suppresses(s Suppression, capture, rule, entity string) bool {
 	suppressor := NewSuppressor(&File{Suppressions: []Located[Suppression]{{Value: s}}}, "2027-01-01")
 	matcher := entityMatcher{entries: suppressor.entries, matched: make(map[*trackedSuppression]bool)}
 	mark, _ := matcher.match(entity)
-	return mark != nil && s.coversRuleAndCapture(rule, capture)
+	return mark != nil && suppressor.entries[0].coversRuleAndCapture(rule, capture)
 }
 
 func TestSuppression_MatchesByPatterns(t *testing.T) {

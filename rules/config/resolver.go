@@ -4,9 +4,12 @@ import (
 	"cmp"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
+	"restate-lint/snapshots/load"
 )
 
 // A Resolver selects the configuration file of each capture, and reads each file once. The zero
@@ -32,6 +35,18 @@ type Resolution struct {
 	Origin     string
 	File       *File
 	Suppressor *Suppressor
+}
+
+// AddCapture makes the patterns of the file match capture by its place on disk, and not only by the
+// name that the command line gave it. Call it before checking the capture.
+func (r Resolution) AddCapture(capture load.Capture) { r.Suppressor.names.add(capture) }
+
+// IsRebuilt reports whether the file declares that the cluster of the named capture is built anew
+// in each run. The captures of several runs, such as first/ci.tar and second/ci.tar, share one name.
+func (r Resolution) IsRebuilt(capture string) bool {
+	return slices.ContainsFunc(r.File.Rebuilt, func(p Located[string]) bool {
+		return matchPacked(p.Value, strings.Split(capture, "/")) || r.Suppressor.names.matches(p.Value, capture)
+	})
 }
 
 // Resolve returns the configuration of the capture at capturePath, which is empty for a capture
@@ -90,8 +105,14 @@ func (r *Resolver) suppressorOf(path string) (_ *Suppressor, err error) {
 	if r.suppressors == nil {
 		r.suppressors = make(map[string]*Suppressor)
 	}
-	r.suppressors[path] = NewSuppressor(file, Today())
-	return r.suppressors[path], nil
+	suppressor := NewSuppressor(file, Today())
+	for _, dir := range []string{filepath.Dir(path), "."} {
+		if root, err := filepath.Abs(dir); err == nil {
+			suppressor.names.roots = append(suppressor.names.roots, root)
+		}
+	}
+	r.suppressors[path] = suppressor
+	return suppressor, nil
 }
 
 // Remarks returns the Suppressor.Remarks of all files that Resolve has read, sorted.

@@ -43,16 +43,16 @@ func matchGlob(pattern, path string) bool {
 
 // coversRuleAndCapture reports whether the suppression's patterns match the rule id and the capture
 // name, regardless of entity.
-func (s *Suppression) coversRuleAndCapture(rule, capture string) bool {
-	coversRule, _ := path.Match(s.Rule, rule)
-	if retired, ok := lint.FindRetired(s.Rule); ok {
+func (t *trackedSuppression) coversRuleAndCapture(rule, capture string) bool {
+	coversRule, _ := path.Match(t.Rule, rule)
+	if retired, ok := lint.FindRetired(t.Rule); ok {
 		coversRule = retired.IsMerged && slices.Contains(retired.Successors, rule)
 	}
-	return coversRule && s.coversCapture(capture)
+	return coversRule && t.coversCapture(capture)
 }
 
-func (s *Suppression) coversCapture(name string) bool {
-	return s.Capture == "" || matchGlob(s.Capture, name)
+func (t *trackedSuppression) coversCapture(name string) bool {
+	return t.Capture == "" || t.names.matches(t.Capture, name)
 }
 
 func (s *Suppression) isExpired(today string) bool { return s.Expires != "" && s.Expires < today }
@@ -62,6 +62,7 @@ func (s *Suppression) isExpired(today string) bool { return s.Expires != "" && s
 type Suppressor struct {
 	mu      sync.Mutex
 	file    *File
+	names   captureNames
 	entries []*trackedSuppression // one per suppression, in file order
 	// rulesByPattern caches the rules that each Suppression.Rule matches.
 	rulesByPattern map[string][]*lint.Rule
@@ -69,6 +70,7 @@ type Suppressor struct {
 
 type trackedSuppression struct {
 	Suppression
+	names   *captureNames // those of the Suppressor
 	line    int
 	expired bool
 	// pattern is the result of entityPattern. Every entity that it matches begins with prefix.
@@ -97,6 +99,7 @@ func NewSuppressor(file *File, today string) *Suppressor {
 	for _, located := range file.Suppressions {
 		entry := &trackedSuppression{
 			Suppression: located.Value,
+			names:       &suppressor.names,
 			line:        located.Line,
 			expired:     located.Value.isExpired(today),
 			pattern:     located.Value.entityPattern(),

@@ -59,6 +59,10 @@ type Capture struct {
 	// it. For several loose files it is their common directory. It is empty for standard input and
 	// pipes. It never appears in a report.
 	Path string
+	// FullName is an absolute, slash-separated path that, unlike Name, does not depend on the argument
+	// through which Find reached the capture. It leads into an archive that has several captures. It
+	// is empty if Path is, and never appears in a report.
+	FullName string
 	// Parts has a single-file capture for each loose file if the capture consists of several, and
 	// is nil otherwise. The rest of the directory Path is then not part of the capture.
 	Parts []Capture

@@ -42,6 +42,18 @@ func (loc location) diskPath() string {
 	return ""
 }
 
+// fullName returns Capture.FullName for a capture at loc.
+func (loc location) fullName() string {
+	name := loc.absPath
+	if loc.archivePath != "" && loc.namePath != name { // the only capture in its archive or folder
+		name = loc.archivePath
+		if isAtOrBelow(loc.namePath, name) {
+			name = loc.namePath
+		}
+	}
+	return strings.TrimSuffix(strings.TrimSuffix(name, "/"+metadataDir), "/"+scriptArchiveDir)
+}
+
 // child returns the location of the directory entry name.
 func (loc location) child(name string) location {
 	loc.dir = path.Join(loc.dir, name)

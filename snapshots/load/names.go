@@ -25,6 +25,9 @@ func (f *finder) addCapture(loc location, capture Capture, nameLen int) {
 	if capture.Parts == nil {
 		capture.Path = loc.diskPath()
 	}
+	if capture.Path != "" {
+		capture.FullName = loc.fullName()
+	}
 	named := f.captures[loc.absPath]
 	if named == nil || len(named.pathElements) < len(elements) {
 		named = &namedCapture{capture: capture, pathElements: elements}

@@ -1,0 +1,154 @@
+package config
+
+import (
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/archives"
+	"restate-lint/snapshots/load"
+)
+
+// captureNames matches the patterns of one configuration file with captures. It may be used
+// concurrently, and its zero value matches only the names that the reports show.
+//
+// Such a name depends on the command line: captures/eu/prod is "eu/prod" in `check captures/...`, but
+// "prod" on its own. So a pattern also matches the path of a capture from its base: the directory,
+// nearest to the configuration file, from which the pattern leads to a capture. If two directories
+// are equally near, the pattern may mean either cluster, and has no base.
+type captureNames struct {
+	// roots are the absolute directories below which bases lie: that of the configuration file, and
+	// for the captures outside it, the working directory.
+	roots []string
+
+	mu        sync.Mutex
+	fullNames map[string]string // load.Capture.FullName by Name
+	isBase    map[baseCandidate]bool
+}
+
+// capturesDir is the conventional directory of all captures. No base lies below it, so that "prod"
+// does not come to mean captures/us/prod once captures/prod is gone.
+const capturesDir = "captures"
+
+// A baseCandidate is a directory from which pattern leads to a capture.
+type baseCandidate struct {
+	pattern string
+	root    string
+	dir     string // relative to root, with slashes
+	depth   int    // the number of elements from root to the capture
+}
+
+func (n *captureNames) add(capture load.Capture) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.fullNames == nil {
+		n.fullNames, n.isBase = make(map[string]string), make(map[baseCandidate]bool)
+	}
+	n.fullNames[capture.Name] = capture.FullName
+}
+
+// matches reports whether pattern stands for the capture with the given name.
+func (n *captureNames) matches(pattern, name string) bool {
+	if matchGlob(pattern, name) {
+		return true
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	root, elements := n.locate(name)
+	if root == "" {
+		return matchPacked(pattern, strings.Split(name, "/"))
+	}
+	for i := range elements {
+		if matchPacked(pattern, elements[i:]) {
+			candidate := baseCandidate{pattern, root, path.Join(elements[:i]...), len(elements)}
+			if _, isKnown := n.isBase[candidate]; !isKnown {
+				n.isBase[candidate] = i == 0 || !candidate.hasRival()
+			}
+			return n.isBase[candidate]
+		}
+		if i > 0 && elements[i-1] == capturesDir {
+			break
+		}
+	}
+	return false
+}
+
+// locate returns the first of n.roots that contains the named capture, and the path from there. root
+// is "" if there is none. The captures in an archive that was added unopened continue its name.
+func (n *captureNames) locate(name string) (root string, elements []string) {
+	added := name
+	for n.fullNames[added] == "" {
+		if added == path.Dir(added) {
+			return "", nil
+		}
+		added = path.Dir(added)
+	}
+	fullName := filepath.FromSlash(n.fullNames[added] + strings.TrimPrefix(name, added))
+	for _, root := range n.roots {
+		if relative, err := filepath.Rel(root, fullName); err == nil && relative != "." && filepath.IsLocal(relative) {
+			return root, strings.Split(filepath.ToSlash(relative), "/")
+		}
+	}
+	return "", nil
+}
+
+// matchPacked reports whether pattern matches a path, with or without the extensions of its archives.
+func matchPacked(pattern string, elements []string) bool {
+	return matchGlob(pattern, path.Join(elements...)) ||
+		matchGlob(pattern, path.Join(lists.Map(elements, archives.TrimExtensions)...))
+}
+
+// maxRivalEntries limits the directory entries that hasRival examines.
+const maxRivalEntries = 100_000
+
+// hasRival reports whether the pattern also leads to a capture from another directory that is no
+// farther from the root. It returns true if there are too many files to rule that out.
+func (c baseCandidate) hasRival() bool {
+	tree := archives.NewFS(os.DirFS(c.root))
+	defer tree.Release()
+	examined := 0
+	for queue := [][]string{nil}; len(queue) > 0; queue = queue[1:] {
+		dir := path.Clean(path.Join(queue[0]...))
+		entries, _ := fs.ReadDir(tree, dir) // what cannot be listed has no capture that could be checked
+		examined += len(entries)
+		if examined > maxRivalEntries {
+			return true
+		}
+		for _, entry := range entries {
+			if !entry.IsDir() { // an archive counts as a directory
+				continue
+			}
+			elements := append(slices.Clip(queue[0]), entry.Name())
+			if c.isRival(elements) {
+				return true
+			}
+			leadsToBase := strings.HasPrefix(c.dir+"/", path.Join(elements...)+"/")
+			isSearched := leadsToBase || !tree.IsArchive(path.Join(elements...))
+			if isSearched && len(elements) < c.depth {
+				queue = append(queue, elements)
+			}
+		}
+	}
+	return false
+}
+
+// isRival reports whether there is a capture at the path elements, which the pattern matches from
+// another directory than c.dir that is no deeper.
+func (c baseCandidate) isRival(elements []string) bool {
+	baseDepth := strings.Count(c.dir, "/") + 1
+	for i := range min(baseDepth+1, len(elements)) {
+		if path.Join(elements[:i]...) != c.dir && matchPacked(c.pattern, elements[i:]) {
+			found, _ := load.Loader{}.List(filepath.Join(c.root, filepath.Join(elements...), "..."))
+			for _, capture := range found {
+				capture.Release()
+			}
+			return len(found) > 0
+		}
+	}
+	return false
+}
