@@ -40,8 +40,9 @@ type accepter struct {
 	keys      []string
 	validKeys map[string]bool
 
-	refused []*golden.Comparison // those for which CanAccept is false
-	planned []plannedAcceptance
+	refused  []*golden.Comparison // those for which CanAccept is false
+	planned  []plannedAcceptance
+	problems *newProblems
 	// restNeedsConsent is true if needsConsent holds for changes that are left unaccepted.
 	restNeedsConsent bool
 	// last is the difference from which the last of planned was made, or nil.
@@ -76,6 +77,7 @@ func runGoldenAccept(run *goldenRun) error {
 	acceptance := &accepter{
 		goldenRun: run,
 		style:     run.textStyle(),
+		problems:  collectNewProblems(run.textStyle()),
 		keys:      run.StringSlice("key"),
 		validKeys: map[string]bool{golden.ClusterKey: true},
 	}
@@ -98,6 +100,7 @@ func (a *accepter) validate() error {
 	err := a.compareCaptures(func(c *golden.Comparison) {
 		if c.CanAccept() {
 			a.planned = append(a.planned, a.plan(c))
+			a.problems.add(c)
 			a.last = c.Difference
 		} else {
 			a.refused = append(a.refused, c)
@@ -129,6 +132,7 @@ func (a *accepter) reportObjections() {
 		}
 	}
 	if a.exitCode != exitOK {
+		a.print(a.problems.String())
 		a.printError(nothingWritten)
 		command := acceptFlags{allowNewErrors: true, prune: a.Bool("prune")}.command()
 		a.printError("to accept all differences, run: %s", a.suggestCommand(command))
@@ -223,6 +227,7 @@ func (a *accepter) write() error {
 		files := wording.Count(len(written), "golden file")
 		a.print(wording.Count(len(a.planned), "capture") + ": " + files + " written\n")
 	}
+	a.print(a.problems.String())
 	if hasRest {
 		command := acceptFlags{allowNewErrors: a.restNeedsConsent, prune: a.Bool("prune")}.command()
 		a.printError("to accept all remaining differences, run: %s", a.suggestCommand(command))

@@ -88,7 +88,8 @@ func (run *goldenRun) writeResults(orphaned []string) {
 		} else if len(differing) == 0 {
 			o.writer.print(formatUnchecked(listed) + summary + "\n")
 		} else {
-			changes := formatChanges(o.options.Text, differing...)
+			changes := formatChanges(o.options.Text, differing...) +
+				collectNewProblems(o.options.Text, run.comparisons...).String()
 			o.writer.print(changes + "\n" + formatUnchecked(listed) + summary + "\n")
 		}
 	}

@@ -127,7 +127,8 @@ suppressions:
 func TestGoldenAccept_PrintsWrittenFilesAndTotal(t *testing.T) {
 	t.Chdir(t.TempDir())
 	writeSeries(t, "bbbaaa")
-	lines := slices.Collect(strings.Lines(mustExit(t, "golden accept exports/...", 0)))
+	files, _, _ := strings.Cut(mustExit(t, "golden accept exports/...", 0), "\n\n") // the findings follow
+	lines := slices.Collect(strings.Lines(files))
 	if len(lines) != 3 || !strings.Contains(lines[1], "prod-2026-12-04.golden.json") || !strings.HasPrefix(lines[2], "6 captures") {
 		t.Errorf("got %q", lines)
 	}

@@ -1,0 +1,112 @@
+package commands
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/page"
+	"restate-lint/analyze/report"
+	"restate-lint/analyze/statediff"
+	"restate-lint/golden"
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/dated"
+	"restate-lint/snapshots/text/escape"
+)
+
+// newProblems collects the errors and warnings of the reports that have no golden file yet, so that
+// each is printed once, however many captures have it. It keeps only text, and no report.
+type newProblems struct {
+	style   page.Options
+	entries []*newProblem
+	// byTitle joins the equal problems of a fleet. bySeries joins those of a dated series, in which
+	// the numbers in a title change.
+	byTitle, bySeries map[problemKey]*newProblem
+	captures          int // all that were added, with or without a golden file
+}
+
+// A problemKey identifies the findings of a problem within a scope: a title, or a series.
+type problemKey struct{ findings, scope string }
+
+// A newProblem is a problem as printed for the first of the captures that have it.
+type newProblem struct {
+	severity lint.Severity
+	text     string
+	captures []string
+}
+
+// collectNewProblems returns the problems of those comparisons that are new reports.
+func collectNewProblems(style page.Options, comparisons ...*golden.Comparison) *newProblems {
+	problems := &newProblems{
+		style: style, byTitle: make(map[problemKey]*newProblem), bySeries: make(map[problemKey]*newProblem),
+	}
+	for _, comparison := range comparisons {
+		problems.add(comparison)
+	}
+	return problems
+}
+
+// add collects the unsuppressed errors and warnings of c, if it is a new report.
+func (n *newProblems) add(c *golden.Comparison) {
+	n.captures++
+	if c.Difference == nil || !c.IsNewReport {
+		return
+	}
+	series := c.Capture
+	if name, isDated := dated.Parse(c.Capture); isDated {
+		series = name.Series
+	}
+	isActive := func(r statediff.Record) bool { return !r.Suppressed }
+	findings, _ := statediff.SplitRecords(lists.Filter(c.FindingsOfKind(statediff.FindingNew), isActive))
+	for _, problem := range analyze.GroupProblems(findings) {
+		if problem.Severity < lint.Warning {
+			continue
+		}
+		fingerprints := lists.Map(problem.Findings(), func(f *lint.Finding) string { return f.Fingerprint })
+		identity := fmt.Sprint(problem.Severity, fingerprints)
+		inSeries, inFleet := problemKey{identity, series}, problemKey{identity, problem.Title}
+		if n.bySeries[inSeries] == nil {
+			if n.byTitle[inFleet] == nil {
+				n.byTitle[inFleet] = &newProblem{severity: problem.Severity, text: n.render(problem, c.Dir)}
+				n.entries = append(n.entries, n.byTitle[inFleet])
+			}
+			n.bySeries[inSeries] = n.byTitle[inFleet]
+		}
+		entry := n.bySeries[inSeries]
+		entry.captures = append(entry.captures, displayName(c.Capture))
+	}
+}
+
+// render returns problem as a difference prints it. dir is as in statediff.Difference.
+func (n *newProblems) render(problem *analyze.Problem, dir string) string {
+	return n.style.Render(page.NewAnswer(problem, func(p *page.Page, problem *analyze.Problem) {
+		list := &report.ProblemList{Page: p, OmitsSteps: true, CaptureDir: escape.Sanitize(dir)}
+		list.AddProblems([]*analyze.Problem{problem}, nil)
+	}))
+}
+
+// problemIndent is the column at which the details of a problem begin.
+const problemIndent = 11
+
+// String returns a section with the errors and then the warnings, or "" if there are none.
+func (n *newProblems) String() string {
+	if len(n.entries) == 0 {
+		return ""
+	}
+	addCaptures := func(p *page.Page, names *[]string) {
+		p.AddIndented(problemIndent, "in ", strings.Join(p.TruncateList(*names, statediff.MaxNamesShown), ", "))
+	}
+	var text strings.Builder
+	text.WriteString(formatParagraph(n.style, "Once accepted, these findings do not fail golden check:"))
+	bySeverity := func(a, b *newProblem) int { return int(b.severity) - int(a.severity) }
+	for _, entry := range slices.SortedStableFunc(slices.Values(n.entries), bySeverity) {
+		text.WriteString(entry.text)
+		if n.captures > 1 {
+			text.WriteString(n.style.Render(page.NewAnswer(&entry.captures, addCaptures)))
+		}
+	}
+	pointer := page.Answer{BuildPage: func(p *page.Page) { p.AddParagraph(report.PlanPointer) }}
+	return text.String() + n.style.Render(pointer)
+}
