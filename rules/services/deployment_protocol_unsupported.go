@@ -24,8 +24,9 @@ import (
 const minServiceProtocol = 5
 
 // maxServiceProtocolByMinor holds the highest service protocol version of Restate 1.0, 1.1 and so
-// on. Source: service_protocol.rs of each release.
-var maxServiceProtocolByMinor = []uint64{1, 2, 4, 5, 5, 6, 6, 7}
+// on. Source: service_protocol.rs of each release up to 1.7. Restate 1.8.1 names its versions in the
+// error META0012, when a deployment offers only a higher one.
+var maxServiceProtocolByMinor = []uint64{1, 2, 4, 5, 5, 6, 6, 7, 7}
 
 // DeploymentProtocolUnsupported reports that a deployment's SDK uses a service protocol that the
 // Restate release does not support.

@@ -142,3 +142,16 @@ func TestParseTable_RejectsMalformedRows(t *testing.T) {
 		}
 	}
 }
+
+// The last of knownReleases follows NewestKnownRelease, so a new minor release leaves a gap.
+func TestTables_CoverKnownReleases(t *testing.T) {
+	for i, known := range knownReleases[1:] { // the oldest release has no rollback to measure
+		release, previous := known.LatestPatch, knownReleases[i].LatestPatch
+		if release.Minor != previous.Minor+1 {
+			t.Errorf("knownReleases has %v after %v, want a row for each minor release", release, previous)
+		}
+		if len(measured().where(func(r *row) bool { return IsSameMinor(r.release, release) })) == 0 {
+			t.Errorf("table.tsv lacks Restate 1.%d, want a measurement of each minor release", release.Minor)
+		}
+	}
+}
