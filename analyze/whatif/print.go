@@ -148,6 +148,8 @@ func restartAdvice(result *WhatIf) string {
 // whyUndecided returns the first reason why the answer of result is unknown.
 func whyUndecided(result *WhatIf) string {
 	switch {
+	case result.Obstacle == health.IncompleteCheck:
+		return "--require-complete is set, and the capture does not show the state of every log and partition."
 	case len(result.Causes) > 0:
 		return result.Before.Describe(result.Causes[0]).String()
 	case len(result.After.UnknownReasons) > 0:
@@ -341,16 +343,7 @@ func metadataStateAfter(before *health.Status, loss sim.Loss) health.State {
 // PrintableReplication formats whether the cluster's nodes can satisfy a replication property.
 func PrintableReplication(r *ReplicationReport) page.Answer {
 	return page.NewAnswer(r, func(p *page.Page, r *ReplicationReport) {
-		if r.Obstacle == health.UnsafeStart {
-			when := "now"
-			if len(r.AssumedDown) > 0 {
-				when = "without " + wording.JoinAnd(r.AssumedDown)
-			}
-			diagnosis.AddGateAnswer(p, health.No, "do not change the replication "+when+". "+
-				"That seals the logs, which can lose acknowledged writes in this state of the cluster.")
-			p.AddLine(report.PlanPointer)
-			p.AddBlankLine()
-		}
+		addReplicationAnswer(p, r)
 		if len(r.ExcludedMembers) > 0 {
 			p.AddLine("Check that all nodes are up before you change the replication: if one is down, sealing ",
 				"the logs without ", wording.JoinAnd(r.ExcludedMembers), " can lose acknowledged writes.")
@@ -364,6 +357,30 @@ func PrintableReplication(r *ReplicationReport) page.Answer {
 		report.AddUndecidedParts(p, r.Undecided)
 		report.AddGaps(p, r.Gaps)
 	})
+}
+
+// addReplicationAnswer adds the answer unless it is an unconditional yes, because the lines below it
+// may call a part of the change possible.
+func addReplicationAnswer(p *page.Page, r *ReplicationReport) {
+	switch answer := r.Decide(); {
+	case answer == health.Yes && len(r.ExcludedMembers) == 0:
+		return
+	case answer == health.Yes:
+		diagnosis.AddGateAnswer(p, answer, "you may change the replication, but only if all nodes are up.")
+	case answer == health.Undecided:
+		diagnosis.AddGateAnswer(p, answer, "the capture is incomplete.")
+	case r.Obstacle == health.UnsafeStart:
+		when := "now"
+		if len(r.AssumedDown) > 0 {
+			when = "without " + wording.JoinAnd(r.AssumedDown)
+		}
+		diagnosis.AddGateAnswer(p, answer, "do not change the replication "+when+". "+
+			"That seals the logs, which can lose acknowledged writes in this state of the cluster.")
+		p.AddLine(report.PlanPointer)
+	default:
+		diagnosis.AddGateAnswer(p, answer, "the cluster cannot provide that replication.")
+	}
+	p.AddBlankLine()
 }
 
 // selectionLabels holds the wording that differs between the output for nodesets and for replica

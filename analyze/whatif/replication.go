@@ -32,6 +32,24 @@ type ReplicationReport struct {
 	Partitions *NodeSelection          `json:"partitions"`
 	Undecided  []analyze.UndecidedPart `json:"undecided"`
 	Gaps       []analyze.ListedGap     `json:"gaps"`
+
+	isIncomplete bool // the input could not be checked, or does not meet RequireComplete
+}
+
+// RequireComplete turns the answer yes into unknown if any part is undecided.
+func (r *ReplicationReport) RequireComplete() {
+	r.isIncomplete = r.isIncomplete || len(r.Undecided) > 0
+}
+
+// Decide returns whether the cluster can change to the replication. The answer is never health.Wait.
+func (r *ReplicationReport) Decide() health.Answer {
+	switch {
+	case r.Obstacle != "", !r.IsPossible():
+		return health.No
+	case r.isIncomplete:
+		return health.Undecided
+	}
+	return health.Yes
 }
 
 // A NodeSelection is the result of simulating Restate's selection of a nodeset or a replica set.
@@ -127,6 +145,7 @@ func NewReplicationReport(
 		Partitions:      partitions,
 		Undecided:       undecided,
 		Gaps:            analyze.ListGaps(capture.Snapshot),
+		isIncomplete:    analyze.WhyClusterUnchecked(capture.Snapshot) != nil,
 	}, nil
 }
 

@@ -75,6 +75,14 @@ func NewWhatIf(version string, capture *evidence.Capture, checks []*lint.Rule, s
 	return whatIf, nil
 }
 
+// RequireComplete turns the answer yes into unknown if the status without the nodes has undecided
+// parts.
+func (w *WhatIf) RequireComplete() {
+	if w.Answer == health.Yes && HasUndecidedParts(w.After) {
+		w.Answer, w.Obstacle = health.Undecided, health.IncompleteCheck
+	}
+}
+
 // HasUndecidedParts reports whether the capture leaves the availability of the metadata store, or
 // of any log or partition, undecided.
 func HasUndecidedParts(status *health.Status) bool {

@@ -56,10 +56,13 @@ func runWhatIf(call *invocation, replication cluster.Replication) error {
 		if err != nil {
 			return analysisError(capture, "--without", err)
 		}
+		if requireComplete {
+			answer.RequireComplete()
+		}
 		return call.writeDecision(whatif.PrintableReplication(answer), input,
 			failIf(answer.Obstacle == health.UnsafeStart, "a change can lose acknowledged writes"),
-			failIf(!answer.IsPossible(), "the cluster cannot provide that replication"),
-			inconclusiveIf(requireComplete && len(answer.Undecided) > 0))
+			failIf(answer.Decide() == health.No, "the cluster cannot provide that replication"),
+			inconclusiveIf(answer.Decide() == health.Undecided))
 	case call.Bool("survey") || len(selectors) == 0:
 		answer, err := whatif.NewFailureSurvey(Version, capture, rules.All(), selectors)
 		if err != nil {
@@ -76,10 +79,12 @@ func runWhatIf(call *invocation, replication cluster.Replication) error {
 	if err != nil {
 		return analysisError(capture, "--without", err)
 	}
+	if requireComplete {
+		answer.RequireComplete()
+	}
 	return call.writeDecision(whatif.Printable(answer), input,
 		failIf(answer.Answer == health.No || answer.Answer == health.Wait, "the nodes may not stop now"),
-		inconclusiveIf(answer.Answer == health.Undecided),
-		inconclusiveIf(requireComplete && whatif.HasUndecidedParts(answer.After)))
+		inconclusiveIf(answer.Answer == health.Undecided))
 }
 
 // misplacedNodes returns the arguments that seem to select nodes, although whatif takes nodes only
