@@ -251,12 +251,13 @@ func (st *Status) IsInService(id cluster.NodeID) bool {
 }
 
 // isPossiblyRunning reports whether an unresponsive node may still be running: it may be behind a
-// network partition, no peer reported it dead, or the connection attempt was throttled.
+// network partition or listen at another address, no peer reported it dead, or the connection
+// attempt was throttled.
 func (a *assessor) isPossiblyRunning(node *sim.Node) bool {
 	switch {
 	case node.Running == sim.Yes:
 		return false
-	case node.Running == sim.Unknown, a.capture.Live.Node(node.ID) == nil:
+	case node.Running == sim.Unknown, node.HasWrongAddress, a.capture.Live.Node(node.ID) == nil:
 		return true
 	}
 	return node.FailureReason == evidence.Throttled && a.status.NodeAtAddressOf(node.Node) == nil
@@ -408,6 +409,8 @@ func (a *assessor) causeOfIsolation(node *sim.Node) Kind {
 		return FaultUnprovisioned
 	case node.GenerationReused:
 		return FaultGenerationReused
+	case node.HasWrongAddress && a.evidence.HasLivenessData && len(a.evidence.NodeStates) > 1:
+		return FaultUnreachable
 	case node.ClockOffsetSeen:
 		return FaultClockSkew
 	case node.ClockSkewed:

@@ -31,6 +31,8 @@ type LostEvidence struct {
 	Command string `json:"command"`
 	// Unknown are the claims that need the result, in the order of Claims.
 	Unknown []Claim `json:"unknown"`
+	// TLSFailure is the reason why the request got no TLS connection, or "" if it failed otherwise.
+	TLSFailure evidence.FailureReason `json:"-"`
 
 	kind            documents.Kind
 	explained       bool // see isExplainedByFault
@@ -39,6 +41,10 @@ type LostEvidence struct {
 
 // Describe returns a clause that names the request and how it failed.
 func (l *LostEvidence) Describe() string {
+	if l.TLSFailure != "" {
+		return l.Request + " got no TLS connection" +
+			wording.If(len(l.MissingNodes) > 0, " to "+wording.JoinAnd(l.MissingNodes))
+	}
 	if len(l.MissingNodes) > 0 {
 		return wording.JoinAnd(l.MissingNodes) + " did not respond to " + l.Request
 	}
@@ -55,6 +61,16 @@ func (l *LostEvidence) IsExplainedByFault() bool { return l.explained }
 // LostEvidenceFor returns the failed requests that leave claim unknown, or nil if there are none.
 func (st *Status) LostEvidenceFor(claim Claim) (list []LostEvidence) {
 	return lists.Filter(st.LostEvidence, func(lost LostEvidence) bool { return slices.Contains(lost.Unknown, claim) })
+}
+
+// QuoteTLSError returns a sentence with the most precise TLS error of the capture. It returns the
+// zero Message if the capture record has none.
+func (st *Status) QuoteTLSError() message.Message {
+	record := st.evidence.Capture.Record
+	if record == nil || record.TLSError.Reason == "" {
+		return message.Message{}
+	}
+	return message.New(`The TLS error was "{}".`, record.TLSError.Text)
 }
 
 // LacksEvidence reports whether a failed request leaves claim unknown.
@@ -194,7 +210,11 @@ func newLostEvidence(facts *sim.ClusterEvidence, failed *evidence.FailedRequest)
 			lost.MissingNodes = append(lost.MissingNodes, id)
 		}
 	}
-	lost.explained = isExplainedByFault(facts, failed.Kind, lost.MissingNodes)
+	if failed.Reason.IsTLSFailure() {
+		lost.TLSFailure = failed.Reason
+	} else {
+		lost.explained = isExplainedByFault(facts, failed.Kind, lost.MissingNodes)
+	}
 	lost.Request, lost.Command = describeRequest(facts, failed)
 	return lost
 }

@@ -289,11 +289,15 @@ func isLeaderObserved(facts *sim.ClusterEvidence, id cluster.PartitionID) bool {
 }
 
 // isSporadic reports whether failed is the only probe that the node did not answer. A node that
-// answers no probe is down, unreachable or without the admin role, which is an observation.
+// answers no probe is down, unreachable or without the admin role, which is an observation. A probe
+// that got no TLS connection is never an observation.
 func isSporadic(facts *sim.ClusterEvidence, failed *evidence.FailedRequest) bool {
 	node := facts.Node(failed.Through)
 	if node == nil || node.Running != sim.Yes || !node.HasRole(cluster.RoleAdmin) {
 		return false
+	}
+	if failed.Reason.IsTLSFailure() {
+		return true
 	}
 	return !slices.ContainsFunc(facts.Capture.FailedRequests(), func(other evidence.FailedRequest) bool {
 		isOtherProbe := other.Kind != failed.Kind && other.Kind != evidence.StoreProbe

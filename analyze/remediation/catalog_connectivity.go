@@ -138,6 +138,19 @@ var connectivityActions = []definition{
 
 		isExclusive: true,
 	},
+	// SetAdvertisedHost applies to Args.Nodes, which do not listen at the addresses that they have
+	// guessed. They may be running although they count as down.
+	{
+		kind: actions.SetAdvertisedHost, phase: phaseFixConfiguration,
+		do: "Set advertised-host of {nodes} to a name or an IP address at which {the|each} node listens. " +
+			"Then restart {it|them} with {its|their} existing data {directory|directories}.",
+		verification: verifyNoFault,
+
+		warnKeepRunning: true,
+		takesDown:       restartsNodes,
+		requires:        restartPreconditions,
+		effect:          restoresNodes,
+	},
 	// FixAddressPlaceholder applies to a node whose advertised address contains the unexpanded
 	// placeholder Args.Text.
 	{

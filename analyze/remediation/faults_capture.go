@@ -1,6 +1,7 @@
 package remediation
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -25,7 +26,9 @@ var actionsByCaptureFailure = map[evidence.FailureReason][]actions.Kind{
 	evidence.Unprovisioned:     {actions.ConfigurePeerAddresses, actions.ProvisionCluster},
 	evidence.Joining:           {actions.StartPossiblePeers, actions.ConfigurePeerAddresses, actions.CopyDataDirs},
 	evidence.NotReady:          {actions.StartPossiblePeers, actions.ConfigurePeerAddresses, actions.ProvisionCluster},
-	evidence.TLSMismatch:       {actions.CaptureThroughSocket},
+	evidence.TLSRejected:       {actions.CaptureWithCertificates, actions.CaptureThroughSocket},
+	evidence.TLSUnexplained:    {actions.CaptureWithCertificates, actions.CaptureThroughSocket},
+	evidence.TLSTimedOut:       {actions.CaptureThroughSocket},
 	evidence.WrongPort:         {actions.CaptureAtOtherAddress},
 	evidence.UnknownHost:       {actions.CaptureAtOtherAddress},
 	evidence.ConnectionClosed:  {actions.CaptureAtOtherAddress},
@@ -81,6 +84,11 @@ func (t *triage) repeatRequests(fault *health.Condition) (list actions.List) {
 	lost := lists.Filter(fault.Requests, func(request health.LostEvidence) bool {
 		return !request.IsExplainedByFault()
 	})
+	lacksTLS := func(request health.LostEvidence) bool { return request.TLSFailure != "" }
+	if i := slices.IndexFunc(lost, lacksTLS); i >= 0 {
+		list = append(list, t.repeatWithTLS(lost[i]))
+		lost = slices.DeleteFunc(lost, lacksTLS)
+	}
 	for i, request := range lost {
 		failedAlike := func(earlier health.LostEvidence) bool {
 			if !slices.Equal(earlier.MissingNodes, request.MissingNodes) {
@@ -93,6 +101,23 @@ func (t *triage) repeatRequests(fault *health.Condition) (list actions.List) {
 		}
 	}
 	return list
+}
+
+// repeatWithTLS returns the one action for all requests that got no TLS connection. first is one of
+// them.
+func (t *triage) repeatWithTLS(first health.LostEvidence) actions.Action {
+	reason := first.TLSFailure
+	if record := t.snapshot.Record; record != nil {
+		reason = cmp.Or(record.TLSError.Reason, reason)
+	}
+	action := actions.RepeatRequest.Described(certificateAdvice)
+	if reason == evidence.TLSTimedOut {
+		action = actions.RepeatRequest.Described("Capture again on a machine that is less busy. " +
+			"If the TLS handshake still takes too long there, check whether the node is hung.")
+	}
+	action.Do = action.Do.Append(t.status.QuoteTLSError()).Append(message.New("This command tests the connection."))
+	action.Command = message.Verbatim(first.Command)
+	return action
 }
 
 // repeatAction returns the action that repeats request, and states how it failed.

@@ -1,6 +1,7 @@
 package remediation
 
 import (
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -32,11 +33,15 @@ func (t *triage) rejoinMetadataStore(fault *health.Condition) actions.List {
 }
 
 // repairUnreachableNodes returns the actions for nodes to which peers cannot connect: one for all
-// nodes whose address contains an unexpanded placeholder, and the general advice for the others.
+// nodes whose address contains an unexpanded placeholder, one for those that listen at another
+// address, and the general advice for the others.
 func (t *triage) repairUnreachableNodes(fault *health.Condition) (list actions.List) {
 	var unexpanded, unexplained []cluster.NodeID
 	var placeholders []string
-	for _, id := range fault.Nodes {
+	misaddressed, others := split(fault.Nodes, func(id cluster.NodeID) bool {
+		return t.evidence.Node(id).HasWrongAddress
+	})
+	for _, id := range others {
 		placeholder := serverconfig.PlaceholderPattern.FindString(string(t.node(id).Address))
 		if placeholder == "" {
 			unexplained = append(unexplained, id)
@@ -48,7 +53,32 @@ func (t *triage) repairUnreachableNodes(fault *health.Condition) (list actions.L
 	addressArgs := message.Args{Nodes: unexpanded, Text: wording.JoinAnd(lists.SortedUnion(placeholders))}
 	linkArgs := message.Args{Nodes: unexplained, OtherNodes: fault.BrokenLink()}
 	list = actions.FixAddressPlaceholder.UnlessEmpty(addressArgs)
+	list = append(list, actions.SetAdvertisedHost.UnlessEmpty(message.Nodes(misaddressed...))...)
 	return append(list, actions.FixNodeReachability.UnlessEmpty(linkArgs)...)
+}
+
+// checkIPv6Addresses returns the action for nodes that refuse connections at an IPv6 address while
+// a peer uses IPv4. They may have guessed a wrong address, but cannot be asked for their settings.
+func (t *triage) checkIPv6Addresses(fault *health.Condition) actions.List {
+	advertisedIP := func(node *sim.Node) netip.Addr {
+		address, _ := cluster.ParseEndpoint(node.Address)
+		return address.IP
+	}
+	suspects := lists.Filter(fault.Nodes, func(id cluster.NodeID) bool {
+		node := t.evidence.Node(id)
+		if node == nil || node.FailureReason != evidence.ConnectionRefused || !advertisedIP(node).Is6() {
+			return false
+		}
+		_, isKnown := t.snapshot.BindingOf(node.Node)
+		return !isKnown && node.Release.Has(cluster.PrefersIPv6)
+	})
+	usesIPv4 := func(peer *sim.Node) bool { return peer.HasWrongAddress || advertisedIP(peer).Is4() }
+	if len(suspects) == 0 || len(t.nodesWhere(usesIPv4)) == 0 {
+		return nil
+	}
+	return actions.List{{Kind: actions.Inspect, Do: message.Nodes(suspects...).Expand(
+		"Check whether {nodes} {is|are} bound to IPv4, because {it advertises|they advertise} IPv6. " +
+			"If so, {it needs|they need} advertised-host: capture again with --server-config for the steps.")}}
 }
 
 // redirectRequests returns the actions that keep client requests away from broken links. Restate
@@ -175,8 +205,8 @@ func (t *triage) restoreMissingNodes(fault *health.Condition) actions.List {
 }
 
 // handleUnstartableNodes returns the actions for missing nodes that cannot simply be started: those
-// with a disabled log server or the volume of another node, and those at whose address another
-// node runs.
+// with a disabled log server, a wrong address or the volume of another node, and those at whose
+// address another node runs.
 func (t *triage) handleUnstartableNodes() (list actions.List) {
 	switch disabled := t.missing.disabled; {
 	case len(disabled) == 0:
@@ -190,6 +220,7 @@ func (t *triage) handleUnstartableNodes() (list actions.List) {
 	for _, id := range t.missing.displaced {
 		list = append(list, TakenAddressActions(t.status, t.node(id))...)
 	}
+	list = append(list, actions.SetAdvertisedHost.UnlessEmpty(message.Nodes(t.missing.misaddressed...))...)
 	list = append(list, actions.ReplaceRetainedVolume.UnlessEmpty(message.Nodes(t.missing.onRetainedVolume...))...)
 	return append(list, actions.RemoveOutdatedNode.UnlessEmpty(message.Nodes(t.missing.outdated...))...)
 }

@@ -119,6 +119,9 @@ type Node struct {
 	Flaky bool
 	// UnreachableFromClient is true if restatectl could not reach the node although its peers can.
 	UnreachableFromClient bool
+	// HasWrongAddress is true if the node does not listen at the address that it advertises. See
+	// evidence.Capture.HasWrongGuess.
+	HasWrongAddress bool
 	// UnexplainedFailure is true if a request to the node failed for an unknown reason.
 	UnexplainedFailure bool
 	// Starting is true if the node's process runs but does not serve requests yet.

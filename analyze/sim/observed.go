@@ -39,7 +39,8 @@ type nodeSignals struct {
 }
 
 // collectObservations sorts the observations of the capture by node and by link. It skips the
-// responses from the address of a replaced node, which describe another server.
+// responses from the address of a replaced node, which describe another server, and the requests
+// that got no TLS connection.
 func (e *ClusterEvidence) collectObservations() *observed {
 	collected := newObserved(len(e.NodeStates))
 	isReplaced := func(i int) bool { return i >= 0 && e.NodeStates[i].replaced }
@@ -58,7 +59,7 @@ func (e *ClusterEvidence) collectObservations() *observed {
 		observer := e.nodeIndex(observation.Observer)
 		target := e.nodeIndex(observation.Target.ID)
 		fromOtherServer := observation.State.IsRunning() && isReplaced(target)
-		if target < 0 || isReplaced(observer) || fromOtherServer {
+		if target < 0 || isReplaced(observer) || fromOtherServer || observation.Reason.IsTLSFailure() {
 			continue
 		}
 		collected.anyRunning = collected.anyRunning || observation.State.IsRunning()
@@ -123,6 +124,7 @@ func (e *ClusterEvidence) adoptObservations() {
 	for i, signals := range e.observed.nodes {
 		node := &e.NodeStates[i]
 		node.Starting = signals.starting
+		node.HasWrongAddress = e.Capture.HasWrongGuess(node.Node)
 		node.recentlyStarted = signals.recentlyStarted || node.Restarted
 		node.UnexplainedFailure = signals.unexplainedFailure
 		node.FailureReason = signals.failureReason

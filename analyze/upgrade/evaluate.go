@@ -27,7 +27,7 @@ import (
 // newerPatchID is the id of the warning that a target is judged as an older patch.
 const newerPatchID = "newer-patch"
 
-// An evaluator holds the state of one call of Evaluate and fills in its report.
+// An evaluator holds the state of the evaluation of one request, and fills in its report.
 type evaluator struct {
 	*evidence.Capture
 	checker *diagnosis.Checker
@@ -62,6 +62,27 @@ type evaluator struct {
 // the request is neither an upgrade nor a rollback of this cluster.
 func Evaluate(version string, capture *evidence.Capture, checks []*lint.Rule, request Request) (*Report, error) {
 	checker := diagnosis.NewChecker(capture, checks, analyze.Options{Settings: request.Settings, DeferPositions: true})
+	eval, err := newEvaluator(version, capture, checker, request)
+	if err != nil {
+		return nil, err
+	}
+	checked := checker.Check(cluster.Release{})
+	eval.evaluate(checked)
+	if !compat.IsSameMinor(eval.oldest, eval.newest) {
+		// The other direction may leave out other stopped nodes, and then need not be a change at all.
+		if reverse, err := newEvaluator(version, capture, checker, eval.reverseRequest()); err == nil {
+			reverse.evaluate(checked)
+			eval.report.Alternative = reverse.report
+		}
+	}
+	return eval.report, nil
+}
+
+// newEvaluator determines the nodes and the releases that take part in the requested change. Its
+// errors are those of Evaluate.
+func newEvaluator(
+	version string, capture *evidence.Capture, checker *diagnosis.Checker, request Request,
+) (*evaluator, error) {
 	eval := &evaluator{
 		Capture:        capture,
 		checker:        checker,
@@ -79,18 +100,7 @@ func Evaluate(version string, capture *evidence.Capture, checks []*lint.Rule, re
 		return nil, err
 	}
 	eval.features = eval.featureUsages()
-	eval.report.checked = checker.Check(cluster.Release{})
-	eval.report.CapturedAt = eval.report.checked.CapturedAt
-	report := eval.report
-	alternative := *eval.report // copied before it has findings
-	eval.evaluate()
-	if !compat.IsSameMinor(eval.oldest, eval.newest) {
-		eval.reverseRequest()
-		eval.report = &alternative
-		eval.evaluate()
-		report.Alternative = &alternative
-	}
-	return report, nil
+	return eval, nil
 }
 
 // newReport returns a report with only the description of the capture.
@@ -107,16 +117,16 @@ func newReport(version string, capture *evidence.Capture) *Report {
 	}
 }
 
-// reverseRequest turns a rollback into an upgrade to the newest running release, and an upgrade
-// into a rollback to the oldest.
-func (e *evaluator) reverseRequest() {
-	if e.request.To.IsZero() {
-		e.request.To = e.newest
-		e.request.RollbackTo = cluster.Release{}
+// reverseRequest returns an upgrade to the newest running release if e.request is a rollback, and
+// otherwise a rollback to the oldest.
+func (e *evaluator) reverseRequest() Request {
+	reverse := e.request
+	if reverse.To.IsZero() {
+		reverse.To, reverse.RollbackTo = e.newest, cluster.Release{}
 	} else {
-		e.request.To = cluster.Release{}
-		e.request.RollbackTo = e.oldest
+		reverse.To, reverse.RollbackTo = cluster.Release{}, e.oldest
 	}
+	return reverse
 }
 
 // runningReleases returns a detection that lists the running releases and their nodes.
@@ -158,11 +168,13 @@ func (e *evaluator) validateRequest() error {
 }
 
 // evaluate runs all checks for e.request, and gives e.report its findings, steps and verdict.
-func (e *evaluator) evaluate() {
+// checked is the result of the lint rules for the running releases.
+func (e *evaluator) evaluate(checked *diagnosis.Result) {
+	e.report.checked = checked
+	e.report.CapturedAt = checked.CapturedAt
 	to, rollbackTo := e.request.To, e.request.RollbackTo
 	e.report.To = to
 	e.report.RollbackTo = rollbackTo
-	e.changes = nil
 	makesSchemaReadable := !to.IsZero() && !e.CanReadSchema(cluster.Exactly(e.oldest)) &&
 		e.CanReadSchema(cluster.Exactly(to))
 	e.upgradeEndsOutage = makesSchemaReadable && e.status.Service == health.Outage && len(e.status.Unresponsive) == 0
@@ -209,9 +221,12 @@ func (e *evaluator) checkNewerPatches() {
 	}
 }
 
-// checkCompleteness applies Request.RequireComplete. Call it after all other checks, and before
-// adding steps.
+// checkCompleteness prevents a "go" if a rule crashed, and applies Request.RequireComplete. Call it
+// after all other checks, and before adding steps.
 func (e *evaluator) checkCompleteness() {
+	if len(e.report.CrashedRules) > 0 {
+		e.report.add(Unknown, newFinding(upgradeBlockedID, "crashed", "A rule crashed, which may hide a blocker."))
+	}
 	if e.request.RequireComplete && e.report.has(Undecided) {
 		e.report.add(Unknown, newFinding(upgradeBlockedID, "incomplete",
 			"--require-complete is set, and some checks lack evidence."))
@@ -419,6 +434,7 @@ func (e *evaluator) evaluateUpgrade() {
 		}
 	}
 	e.planRestarts(next)
+	e.checkStragglers(next)
 	e.checkKnownFaults(next)
 	e.report.RollbackOutlook = e.rollbackOutlook()
 	if !e.request.RollbackTo.IsZero() {

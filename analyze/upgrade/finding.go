@@ -100,6 +100,12 @@ func (r *Report) ofClass(wanted ...Class) []Finding {
 // isComplete reports whether the capture shows that no node has to restart.
 func (r *Report) isComplete() bool { return len(r.Remaining) == 0 && len(r.Done) > 0 }
 
+// mustOnlyWait reports whether the only blocker is that the cluster is still recovering.
+func (r *Report) mustOnlyWait() bool {
+	blockers := r.ofClass(Blocker)
+	return len(blockers) == 1 && blockers[0].Gate == waitGate
+}
+
 // has reports whether a finding has the given class.
 func (r *Report) has(class Class) bool {
 	return slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Class == class })

@@ -18,16 +18,21 @@ const (
 const compactSchemaID = "schema-in-bilrost"
 
 // rollbackConditions has the text for each minor release 1.x, keyed by x, that is printed after the
-// release to which it can be rolled back.
+// release to which it can be rolled back. Every known release has an entry.
 var rollbackConditions = map[int]string{
+	5: "",
+	6: "",
 	7: " unless features of 1.7 are in use",
 	8: ". Once a partition has migrated, the rollback needs experimental-enable-vqueues = true on all nodes, " +
 		"and also experimental-enable-scoped-virtual-objects = true if you use scopes",
 }
 
 // preparations has what is needed before the first node runs the minor release 1.x, keyed by
-// x.
+// x. Every known release has an entry.
 var preparations = map[int]actions.List{
+	5: nil,
+	6: nil,
+	7: nil,
 	8: {{
 		Kind: actions.EditConfiguration,
 		Do:   message.New("Point health probes at /health on the admin port. Restate 1.8 has no /cluster-health."),
@@ -117,6 +122,20 @@ var upgradeGates = []gate{
 			Do:   message.New("Set worker.snapshots.destination to an object store in restate.toml."),
 		}},
 		evidence: "Restate release notes 1.6.0; not measured",
+	},
+	{
+		id: "ipv6-advertised", since: cluster.PrefersIPv6.Since(), detect: detectIPv4Bindings, isInSteps: true,
+		question: "Whether a node is bound to IPv4 and sets neither advertised-host nor advertised-address. " +
+			"Restate 1.7 may then advertise an IPv6 address, at which the node does not listen.",
+		message: "A node is bound to IPv4, and sets no advertised address. If its host has an IPv6 route, " +
+			"Restate 1.7 advertises an IPv6 address, at which the node does not listen.",
+		plannedActions: actions.List{{
+			Kind: actions.EditConfiguration,
+			Do: message.New("On each node that is bound to IPv4 and has no advertised-address, set advertised-host " +
+				"to its IPv4 address or to a name for it. Otherwise Restate 1.7 advertises an IPv6 address if the " +
+				"host has one, and the other nodes cannot connect."),
+		}},
+		evidence: "observed in an upgrade from 1.6.2 to 1.7.12",
 	},
 	{
 		id: "retention-kept", since: compat.Release(7, 0), detect: detectRetentionDefaults, isFollowUp: true,
@@ -277,6 +296,23 @@ var rollbackGates = []gate{
 			Command: message.New("restatectl partitions list"),
 		}},
 		evidence: "Restate release notes 1.7.0, 1.7.3; restatedev/restate #5137; not measured",
+	},
+	{
+		id: "tls", since: cluster.NodeTLS.Since(), isBlocker: true, detect: detectHTTPSPeers,
+		question: "Whether a node advertises an https:// address, which needs a release with TLS.",
+		message:  "The nodes use https:// addresses, which need TLS. The first release known to have TLS is 1.7.4.",
+		plannedActions: actions.List{
+			actions.ChooseRelease.Described("Stay on 1.7.4 or newer, or first take the cluster off TLS: " +
+				"change tls.mode from require to prefer on all nodes, and then to allow, " +
+				"with http:// in advertised-address and metadata-client.addresses."),
+		},
+		evidence: "nodes on 1.6.2 and 1.7.2 could not connect to peers at https://; 1.7.3 was not measured",
+	},
+	{
+		id: "metadata-in-gcs", since: cluster.MetadataInGCS.Since(), isBlocker: true, detect: detectMetadataInGCS,
+		question: "Whether the metadata is stored at gs://, with which older releases do not start.",
+		message:  "The metadata is stored at gs://. Older releases support only s3://, and exit when they start.",
+		evidence: "Restate release notes 1.8.0; observed with 1.7.12",
 	},
 	{
 		id: compactSchemaID, since: compat.Release(8, 0), isBlocker: true, detect: detectCompactSchema,

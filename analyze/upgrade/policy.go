@@ -11,24 +11,30 @@ import (
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 )
 
 // This file holds all that makes an upgrade differ from the restart of one node, which
 // diagnosis.Result.MayStop decides.
 //
-// An upgrade allows more in two cases. A cluster without a fault may restart although it has, or
+// An upgrade allows more in three cases. A cluster without a fault may restart although it has, or
 // may have, too little redundancy, because it could otherwise never be upgraded: the rule
-// single-point-of-failure and the restart step then state the downtime. And an upgrade may go ahead
-// during an outage that it ends.
+// single-point-of-failure and the restart step then state the downtime. An upgrade may go ahead
+// during an outage that it ends. And what a capture could not ask for lack of certificates is not
+// checked, as in an export, because each restart still needs a yes of its own.
 //
 // It demands more because every node restarts, and because a rollback may become impossible: no
 // needed node may be down, none may be impaired, and no leadership may be frozen.
 
 // healthGate is the Gate of the finding about the status of the cluster.
 const healthGate = "health"
+
+// waitGate replaces healthGate if the cluster only needs time to recover.
+const waitGate = "wait"
 
 // restartObstacles returns the obstacles to stopping each node on its own.
 func (e *evaluator) restartObstacles() map[health.Obstacle]bool {
@@ -89,7 +95,7 @@ func (e *evaluator) reportUnhealthyCluster(item Finding, obstacles map[health.Ob
 		item.Observed = verdict.Caveats
 		e.report.add(Blocker, item)
 	case obstacles[health.Recovering]:
-		item.Gate = "wait"
+		item.Gate = waitGate
 		item.Title = "Wait, and capture again. " + status.Describe(status.Awaited()[0]).String()
 		e.report.add(Blocker, item)
 	default:
@@ -104,6 +110,11 @@ func (e *evaluator) reportUnknownHealth(item Finding) bool {
 	status := e.status
 	hasLivenessData := len(e.Observations) > 0 || e.Document(documents.LiveNodes) != nil
 	switch {
+	case e.lacksOnlyCertificates():
+		question := newFinding(upgradeBlockedID, "no-certificates",
+			"Whether each node may stop. restatectl got no TLS connection, so it could not ask every node.")
+		e.report.addUndecided(question, "a capture with RESTATECTL_TLS_CA and any client certificate")
+		return false
 	case status.LacksEvidence(health.ClaimRestartable):
 		e.report.add(Unknown, item) // its steps repeat the failed requests
 	case status.Has(health.ExternalStoreAssumed):
@@ -124,6 +135,15 @@ func (e *evaluator) reportUnknownHealth(item Finding) bool {
 		return false
 	}
 	return true
+}
+
+// lacksOnlyCertificates reports whether the cluster was observed to be available with safe data, and
+// the only lost requests are those that the capturing machine had no certificates for.
+func (e *evaluator) lacksOnlyCertificates() bool {
+	lost := e.status.LostEvidenceFor(health.ClaimRestartable)
+	isRejected := func(request health.LostEvidence) bool { return request.TLSFailure == evidence.TLSRejected }
+	isHealthy := e.status.Service == health.ServiceAvailable && !e.status.LacksEvidence(health.ClaimDataSafe)
+	return len(lost) > 0 && lists.All(lost, isRejected) && isHealthy && !e.status.Has(health.ExternalStoreAssumed)
 }
 
 // reportMissingRedundancy adds item if a restart may cause downtime. That prevents a "go" only if

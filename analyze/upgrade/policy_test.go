@@ -3,15 +3,18 @@ package upgrade
 import (
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/internal/testing/given"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 func evaluatorOf(t *testing.T, fact given.Fact) *evaluator {
@@ -33,6 +36,11 @@ func TestCheckClusterStatus_Decisions(t *testing.T) {
 	lacks := func(claim health.Claim) func(*evaluator) {
 		return func(e *evaluator) { e.status.LostEvidence = []health.LostEvidence{{Unknown: []health.Claim{claim}}} }
 	}
+	lacksTLS := func(reason evidence.FailureReason, claims ...health.Claim) func(*evaluator) {
+		lost := health.LostEvidence{TLSFailure: reason, Unknown: append(claims, health.ClaimRestartable)}
+		return func(e *evaluator) { e.status.LostEvidence = append(e.status.LostEvidence, lost) }
+	}
+	noCertificates := lacksTLS(evidence.TLSRejected)
 	unneeded := func(e *evaluator) { e.unneeded = []cluster.NodeID{5} }
 	twoMembers := given.Metadata("standby", 3, 4, 5)
 	for _, row := range []struct {
@@ -60,6 +68,13 @@ func TestCheckClusterStatus_Decisions(t *testing.T) {
 			nil},
 
 		{"request lost", nil, lacks(health.ClaimRestartable), unknown},
+		{"handshake timed out", nil, lacksTLS(evidence.TLSTimedOut), unknown},
+		{"no certificates", nil, noCertificates, classes{"no-certificates": Undecided}},
+		{"no certificates, data not seen", nil, lacksTLS(evidence.TLSRejected, health.ClaimDataSafe), unknown},
+		{"no certificates, request lost", nil,
+			func(e *evaluator) { lacks(health.ClaimRestartable)(e); noCertificates(e) }, unknown},
+		{"no certificates, degraded", nil,
+			func(e *evaluator) { e.status.Service = health.Degraded; noCertificates(e) }, unknown},
 		{"metadata store not seen", nil, has(health.ExternalStoreAssumed), unknown},
 		{"availability unknown", nil, func(e *evaluator) { e.status.Service = health.ServiceUnknown }, unknown},
 		{"only metadata", given.OnlyMetadata, nil, classes{healthGate: Undecided}},
@@ -92,6 +107,19 @@ func TestCheckClusterStatus_Decisions(t *testing.T) {
 				t.Errorf("got %v, want %v", got, row.want)
 			}
 		})
+	}
+}
+
+// N5 runs 1.6.2 beside nodes on 1.8.1. Its way leads through 1.7, which the others must not install.
+func TestEvaluate_IntermediateUpgradeNamesItsNodes(t *testing.T) {
+	straggler := given.Capture(func(c *evidence.Capture) { c.Nodes.Get(5).Release = compat.Release(6, 2) })
+	report, err := Evaluate("", given.Cluster(t, given.Release("1.8.1"), straggler), invariant.IdleRules(),
+		Request{To: compat.Release(7, 14)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := Printable(report).Summary(), "GO: only N5 of"; !strings.HasPrefix(got, want) {
+		t.Errorf("the verdict is %q, want it to begin with %q; findings: %v", got, want, findingIDs(report.Findings))
 	}
 }
 
@@ -130,10 +158,10 @@ func TestMergeDataRisk_Decisions(t *testing.T) {
 func TestGates_Decisions(t *testing.T) {
 	blockers := []string{
 		"local-metadata-store", "snapshots-to-files",
-		"latest-json-v2", "multi-db-layout", "schema-in-bilrost", "schema-in-bilrost-soon",
+		"latest-json-v2", "multi-db-layout", "schema-in-bilrost", "schema-in-bilrost-soon", "tls", "metadata-in-gcs",
 	}
 	questions := []string{
-		"local-metadata-store", "snapshots-to-files", "old-protocols",
+		"local-metadata-store", "snapshots-to-files", "old-protocols", "ipv6-advertised", "tls", "metadata-in-gcs",
 		"latest-json-v2", "multi-db-layout", "kafka-clusters", "partition-policies", "schema-in-bilrost-soon",
 	}
 	for _, g := range slices.Concat(upgradeGates, rollbackGates) {

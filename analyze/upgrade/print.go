@@ -84,6 +84,12 @@ func upgradeVerdict(result *Report) page.RichText {
 	switch {
 	case result.isComplete() && result.Verdict == VerdictGo:
 		return page.Join(page.Green.Span("DONE"), ": ", describeCompletion(result, subject), ".")
+	case result.mustOnlyWait() && result.isComplete():
+		return page.Join(page.Amber.Span("WAIT"), ": ", describeCompletion(result, subject),
+			", but the cluster is still recovering.")
+	case result.mustOnlyWait():
+		return page.Join(page.Amber.Span("WAIT"), ": ", subject, " is still recovering, and is not yet ready to ",
+			change, ".")
 	case result.isComplete() && result.Verdict == VerdictNoGo && hasOneTarget:
 		return page.Join(page.Red.Span("NO-GO"), ": ", describeCompletion(result, subject), ", but a blocker remains.")
 	case result.Verdict == VerdictNoGo:
@@ -92,6 +98,11 @@ func upgradeVerdict(result *Report) page.RichText {
 		return page.Join(page.Amber.Span("UNKNOWN"), ": it is not known whether ", subject, " can ", change, ".")
 	}
 	scope := wording.If(result.has(Undecided), ", as far as the capture shows")
+	newer := lists.Filter(result.Done, func(n Node) bool { return n.Release.Compare(result.To) > 0 })
+	if !result.To.IsZero() && len(newer) > 0 {
+		return page.Join(page.Green.Span("GO"), ": only ", wording.JoinAnd(result.Remaining), " of ", subject, " can ",
+			change, scope, ". Do not install that release on ", wording.JoinAnd(newer), ".")
+	}
 	return page.Join(page.Green.Span("GO"), ": ", subject, " can ", change, scope, ".")
 }
 

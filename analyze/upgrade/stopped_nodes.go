@@ -4,7 +4,10 @@ import (
 	"slices"
 
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -14,8 +17,9 @@ import (
 const unneededNodesID = "unneeded-node-down"
 
 // findUnneededNodes returns, in ascending order, the stopped nodes that a rolling restart can do
-// without. No log, partition or metadata quorum depends on such a node, and the cluster either
-// tolerates a further failure or would gain nothing from the node's roles.
+// without. No log, partition or metadata quorum depends on such a node. Unless it predates the
+// target of a rollback, the cluster must also tolerate a further failure, or gain nothing from the
+// node's roles.
 func (e *evaluator) findUnneededNodes() []cluster.NodeID {
 	running := e.Nodes.Registered(func(n *snapshots.Node) bool { return e.status.IsUp(n.ID) })
 	if len(running) == 0 {
@@ -23,8 +27,39 @@ func (e *evaluator) findUnneededNodes() []cluster.NodeID {
 	}
 	return slices.DeleteFunc(remediation.UnusedDownNodes(e.status), func(id cluster.NodeID) bool {
 		node := e.status.Evidence().Node(id).Node
+		if e.predatesRollbackTarget(node) {
+			return false
+		}
 		isMissed := e.status.FaultTolerance != health.ToleratesAnyNode && addsRedundancy(node, running)
 		return isMissed || e.mayHaveFailedInChange(node, running)
+	})
+}
+
+// predatesRollbackTarget reports whether the request is a rollback, and node last ran an older minor
+// release than its target. The node was then left behind by an earlier upgrade, and has no part in
+// this rollback.
+func (e *evaluator) predatesRollbackTarget(node *snapshots.Node) bool {
+	target := e.request.RollbackTo
+	firstPatch := cluster.Release{Major: target.Major, Minor: target.Minor}
+	return e.request.To.IsZero() && !compat.IsSameMinor(node.Release, target) && e.ReleaseOf(node).IsBefore(firstPatch)
+}
+
+// checkStragglers reports an upgrade to target as unknown if some nodes are past target, and the
+// capture does not show whether the others still run. If they are leftovers, installing target
+// would only be an unchecked rollback. Call planRestarts first.
+func (e *evaluator) checkStragglers(target cluster.Release) {
+	if target.Compare(e.newest) >= 0 || e.status.Evidence().HasLivenessData {
+		return
+	}
+	stragglers := message.Nodes(idsOf(e.report.Remaining)...)
+	e.reportUnknown(upgradeBlockedID, e.runningReleases(), &gate{
+		id: "possible-leftover",
+		message: stragglers.Format("The capture does not show whether {nodes} still {runs|run}, or {was|were} "+
+			"stopped and never removed. For the nodes on {}, Restate {} would be a rollback.",
+			e.newest, target).String(),
+		plannedActions: actions.List{actions.Recapture.Described(
+			"Take a full capture with `restate-lint capture`, which shows the nodes that run, " +
+				"and rerun restate-lint upgrade.")},
 	})
 }
 

@@ -221,6 +221,9 @@ func TestGates_TriggerOnlyWithEvidenceAndRelease(t *testing.T) {
 	documents := map[string][2]string{
 		"local-metadata-store":  {"data.txt", "data/n1/db\ndata/n1/log-store\ndata/n1/local-metadata-store\n"},
 		"snapshots-to-files":    toml("[worker.snapshots]\ndestination = \"file:///snapshots\"\n"),
+		"ipv6-advertised":       toml("bind-ip = \"0.0.0.0\"\n"),
+		"tls":                   toml("advertised-address = \"https://n1:5122/\"\n"),
+		"metadata-in-gcs":       toml("[metadata-client]\ntype = \"object-store\"\npath = \"gs://bucket/path\"\n"),
 		"state-changes-dropped": table,
 		"backing-off-hidden":    table,
 		"kafka-clusters": {"schema_registry.json",
@@ -262,6 +265,10 @@ func TestGates_TriggerOnlyWithEvidenceAndRelease(t *testing.T) {
 		}
 		met := func(running cluster.Release, request Request, with bool) *Finding {
 			files := singleNodeFiles(running.String())
+			if h.id == "ipv6-advertised" || h.id == "metadata-in-gcs" {
+				delete(files, "nodes_config.json") // which shows a host name and a replicated store
+				request.From = running
+			}
 			// without a partition table, some gates assume a pending migration
 			if document == table {
 				files[table[0]] = table[1]

@@ -10,6 +10,9 @@
 
 # The nodes to query, such as http://10.0.0.1:5122/,http://10.0.0.2:5122/. If empty, restatectl uses
 # RESTATECTL_ADDRESS or http://localhost:5122/. One running node is enough.
+#
+# For https:// addresses, set RESTATECTL_TLS_CA in the environment. If the nodes require client
+# certificates, also set RESTATECTL_TLS_CERT and RESTATECTL_TLS_KEY.
 address=''
 
 # Whether to send a read for each partition through each ingress, and the port of an ingress whose
@@ -35,7 +38,7 @@ capture() {
 		find_nodes "$(while read -r address; do is_other_cluster "$address" || printf '%s,' "$address"; done <"$work/advertised")"
 	fi
 	case $RESTATECTL_ADDRESS in
-	https:* | http://localhost:5122/) # restatectl 1.7 has no TLS support; try the server's Unix socket
+	https:* | http://localhost:5122/) # the server's Unix socket needs no certificate
 		for socket in "${RESTATE_BASE_DIR:-/restate-data}"/*/fabric.sock; do
 			if [ ! -s "$work/nodes" ] && [ -S "$socket" ]; then
 				RESTATECTL_ADDRESS=unix:$socket asked=unix:$socket
@@ -57,6 +60,7 @@ capture() {
 	choose_node
 	if [ ! -s "$work/nodes" ] && [ ! -s "$work/foreign" ]; then # a server that has not joined a cluster still reports its state
 		record restatectl/nodes.txt sh -c 'restatectl "$@" nodes list --extra | grep .' - $short_timeouts
+		record_tls_errors
 	fi
 
 	# Two samples, at least 3 seconds apart, show which partitions apply records and which are stalled.
@@ -73,6 +77,18 @@ capture() {
 	done
 	wait
 	files
+}
+
+# record_tls_errors sends a query to each https:// address that was given. Other commands print the
+# same error for a stopped node as for a rejected certificate.
+record_tls_errors() {
+	printf '%s\n' "$RESTATECTL_ADDRESS" | tr , '\n' | grep '^https:' | grep -n . | {
+		while IFS=: read -r number RESTATECTL_ADDRESS; do
+			record "handshake-$number" restatectl $short_timeouts sql --json 'SELECT count(*) FROM nodes' &
+		done
+		wait
+	}
+	rm -f "$work"/capture/handshake-* # only their manifest entries are needed
 }
 
 # record_state fetches the status, the tables and the documents, and sends the ingress reads. Both the
@@ -145,7 +161,7 @@ list_responsive_nodes() {
 
 # print_rows QUERY prints a line "LOGLET NODE..." for each row of the result that has a loglet id.
 print_rows() {
-	timeout "$timeout_seconds" restatectl $short_timeouts sql --json "$1" </dev/null 2>/dev/null | tr '{' '\n' |
+	within "$timeout_seconds" restatectl $short_timeouts sql --json "$1" </dev/null 2>/dev/null | tr '{' '\n' |
 		sed -n '/^"loglet_id":"[0-9]\{1,10\}_[0-9]\{1,10\}"/ { s/"[a-z_]*"://g; s/[^N0-9_]/ /g; p; }'
 }
 
@@ -185,7 +201,7 @@ find_nodes() {
 	printf '%s\n' "$1" | tr , '\n' | {
 		while read -r RESTATECTL_ADDRESS; do
 			if [ -z "$RESTATECTL_ADDRESS" ]; then continue; fi
-			rows=$(timeout "$timeout_seconds" restatectl $short_timeouts sql --json "$query" </dev/null) &&
+			rows=$(within "$timeout_seconds" restatectl $short_timeouts sql --json "$query" </dev/null) &&
 				printf '%s %s\n' "$RESTATECTL_ADDRESS" "$rows" &
 		done
 		wait
@@ -228,9 +244,9 @@ find_other_clusters() (
 # and fingerprint, which need the metadata store, and the name for each node id, which does not.
 print_identity() (
 	unset RESTATECTL_ADDRESS
-	timeout 4 restatectl $short_timeouts $single_address_flag "$1" metadata get --key nodes_config |
+	within 4 restatectl $short_timeouts $single_address_flag "$1" metadata get --key nodes_config |
 		sed -n 's/^  "cluster_\([a-z]*\)": \(["1-9][^,]*\).*/\1 \2/p' &
-	timeout 4 restatectl $short_timeouts $single_address_flag "$1" nodes list |
+	within 4 restatectl $short_timeouts $single_address_flag "$1" nodes list |
 		awk '$1 ~ /^N[0-9]+$/ && $2 ~ /^[0-9]+$/ { print $1, $3 }'
 	wait
 ) </dev/null 2>/dev/null
@@ -308,6 +324,13 @@ choose_node() {
 	rm -f "$work"/capture/observer-* # only their manifest entries are needed
 }
 
+# within SECONDS COMMAND... stops COMMAND after SECONDS, plus the time that TLS handshakes may take.
+within() {
+	time_limit=$(($1 + tls_seconds))
+	shift
+	timeout "$time_limit" "$@"
+}
+
 # record FILE COMMAND... saves the output of COMMAND as FILE in the capture, and adds its start
 # time, duration, exit code and error output to the manifest. A query can succeed and still lack the
 # rows of some nodes. The entry of a failed command names FILE, so that an older one is not read.
@@ -331,13 +354,14 @@ record() {
 run_into() {
 	output=$1 first_error='' attempts=0 last_attempt=$(($(date +%s) + 10))
 	shift
+	if [ "$1" = restatectl ] && [ "$2" != --connect-timeout ]; then shift && set -- restatectl $handshake_timeout "$@"; fi
 	while :; do
 		at=$(now) started=$(date +%s) code=0 attempts=$((attempts + 1))
-		timeout "$timeout_seconds" "$@" </dev/null >"$output" 2>"$output.error" || code=$?
+		within "$timeout_seconds" "$@" </dev/null >"$output" 2>"$output.error" || code=$?
 		error=$(grep -v 'Query took' "$output.error")
 		rm -f "$output.error"
 		case $code:$error in
-		124:* | 143:*) error="no answer within $timeout_seconds seconds" && return ;;
+		124:* | 143:*) error="no answer within $((timeout_seconds + tls_seconds)) seconds" && return ;;
 		0:*'partial results'*'No such scanner'*) if [ "$attempts" != 1 ]; then return; fi ;;
 		0:* | *'too large'*) return ;;
 		*'grpc request error'*) if [ "$attempts" = 12 ] || [ "$(date +%s)" -ge "$last_attempt" ]; then return; fi ;;
@@ -687,7 +711,14 @@ main() {
 	export LC_ALL=C NO_COLOR=1 settings user_keyed_tables
 	export RESTATECTL_ADDRESS="${address:-${RESTATECTL_ADDRESS:-http://localhost:5122/}}"
 	short_timeouts='--connect-timeout 1000 --request-timeout 3000' single_address_flag=--single-address timeout_seconds=10 via_node='' manifest_command='' node='' captured_at=$(now)
-	if ! restatectl $short_timeouts --version >/dev/null 2>&1; then short_timeouts='' timeout_seconds=5; fi
+	# The connect timeout includes the TLS handshake, which can take seconds on a busy machine. One
+	# command may open three connections in a row.
+	handshake_timeout='' tls_seconds=0
+	if [ -n "${RESTATECTL_TLS_CA:-}" ]; then
+		handshake_timeout='--connect-timeout 10000' tls_seconds=30
+		short_timeouts="$handshake_timeout --request-timeout 3000"
+	fi
+	if ! restatectl $short_timeouts --version >/dev/null 2>&1; then short_timeouts='' handshake_timeout='' timeout_seconds=5; fi
 	if ! restatectl $single_address_flag http://localhost --version >/dev/null 2>&1; then single_address_flag=--address; fi
 	if ! timeout 1 true 2>/dev/null; then timeout() { shift && "$@"; }; fi
 	capture

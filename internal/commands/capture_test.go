@@ -385,3 +385,33 @@ esac`
 		}
 	}
 }
+
+// restatectl's default of 3 seconds is too short for a handshake on a busy machine, so no request
+// may rely on it.
+func TestCaptureScript_GivesEveryHandshakeTime(t *testing.T) {
+	shell, err := exec.LookPath("sh")
+	if err != nil || testing.Short() {
+		t.Skip("starts a shell many times")
+	}
+	dir := t.TempDir()
+	const logging = "#!/bin/sh\nset -f\necho $* >>\"$CALLS\"\n"
+	if err := os.WriteFile(filepath.Join(dir, "restatectl"), []byte(logging), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	_, script, _ := runCLI(t, nil, "capture", "--address", "https://n1:5122/")
+	command := exec.Command(shell, "-s")
+	command.Env = append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"), "CALLS="+dir+"/calls", "RESTATECTL_TLS_CA=ca.pem")
+	command.Stdin = strings.NewReader(script)
+	if err := command.Run(); err != nil {
+		t.Fatal(err)
+	}
+	calls, err := os.ReadFile(filepath.Join(dir, "calls"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for call := range strings.Lines(string(calls)) {
+		if !strings.Contains(call, "--version") && strings.Count(call, "--connect-timeout 10000 ") != 1 {
+			t.Errorf("want one connect timeout of 10 seconds in: restatectl %s", call)
+		}
+	}
+}

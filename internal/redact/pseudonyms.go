@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence/serverconfig"
 )
@@ -80,12 +81,16 @@ func (p *pseudonymizer) pseudonym(prefix, text string) string {
 }
 
 // generate returns a new random pseudonym for text. A host's IP address becomes another IP address,
-// in the unroutable range 240.0.0.0/8, because some settings accept nothing else.
+// because some settings accept nothing else. It keeps its family, and lies in the unroutable range
+// 240.0.0.0/8 or 100::/64.
 //
 //nolint:gosec // math/rand/v2 uses ChaCha8, seeded by the operating system
 func (p *pseudonymizer) generate(prefix, text string) string {
-	if _, err := netip.ParseAddr(strings.Trim(text, "[]")); err == nil && p.kinds[text] == "host" {
+	if ip, err := netip.ParseAddr(text); err == nil && p.kinds[text] == "host" {
 		// fixed length, so that none is a prefix of another
+		if ip.Unmap().Is6() {
+			return fmt.Sprintf("100::%x:%x", 0x1000+rand.IntN(0xf000), 0x1000+rand.IntN(0xf000))
+		}
 		return fmt.Sprintf("240.%d.%d.%d", 100+rand.IntN(156), 100+rand.IntN(156), 100+rand.IntN(156))
 	}
 	if p.kinds[text] != "" && containerIDPattern.MatchString(text) {
@@ -109,20 +114,29 @@ func (p *pseudonymizer) replaceHost(host string) string {
 	if !p.kept[host] && serverconfig.PlaceholderPattern.FindString(host) == "" {
 		host = lower
 	}
-	if err == nil {
-		p.kinds[host] = "host"
+	if err != nil || p.kept[host] {
+		return p.replaceName(host)
 	}
-	return p.replaceName(host)
+	bare := strings.Trim(host, "[]")
+	p.kinds[bare] = "host"
+	replacement := p.replaceName(bare)
+	if bare != host && strings.Contains(replacement, ":") {
+		return "[" + replacement + "]"
+	}
+	return replacement
 }
 
 var (
 	// addressPattern captures the scheme, user info, host, port, path and query of an address.
 	addressPattern = regexp.MustCompile(`^(?:([A-Za-z][\w+.-]*)://)?(?:([^/?#]*)@)?` +
 		`(\[[^\]]*\]|[^:/?#]*)(?::(\d{1,5}))?(/[^?]*)?(\?.*)?$`)
+	// urlListPattern matches several addresses of nodes, as restatectl takes them.
+	urlListPattern     = regexp.MustCompile(`^https?://[^,@?/]+/?(?:,https?://[^,@?/]+/?)+$`)
 	knownSchemePattern = regexp.MustCompile(`^(?:https?|s3|gs|az|abfss?|file)?$`)
 )
 
-// replaceAddressList redacts a single address or a bracketed, comma-separated list of addresses.
+// replaceAddressList redacts a single address, or a comma-separated list of addresses that is in
+// brackets or matches urlListPattern.
 func (p *pseudonymizer) replaceAddressList(text string) string {
 	if inner, ok := strings.CutPrefix(text, "["); ok && strings.HasSuffix(inner, "]") {
 		var all []string
@@ -132,6 +146,9 @@ func (p *pseudonymizer) replaceAddressList(text string) string {
 			all = append(all, strings.Replace(one, plain, p.replaceAddress(plain), 1))
 		}
 		return "[" + strings.Join(all, ",") + "]"
+	}
+	if urlListPattern.MatchString(text) {
+		return strings.Join(lists.Map(strings.Split(text, ","), p.replaceAddress), ",")
 	}
 	return p.replaceAddress(text)
 }

@@ -14,6 +14,7 @@ import (
 	"restate-lint/internal/redact"
 	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/property"
+	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
@@ -193,8 +194,12 @@ func TestNew_ReplacesIPAddressWithIPAddress(t *testing.T) {
 	for _, line := range []string{`bind-address = "10.1.2.3:5122"`, `bind-address = "[fd00::7]:5122"`,
 		`bind-ip = "10.1.2.3"`, `bind-ip = "fd00::7"`} {
 		out := concatFiles(redactedFiles(t, map[string]string{"restate.toml": "cluster-name = \"c\"\n" + line + "\n"}))
-		if !regexp.MustCompile(`'240(\.\d+){3}(:5122)?'`).MatchString(out) {
-			t.Errorf("%s became %s", line, out)
+		want := `'240(\.\d+){3}(:5122)?'`
+		if strings.Contains(line, "fd00") {
+			want = `'(100::\w+:\w+|\[100::\w+:\w+\]:5122)'`
+		}
+		if !regexp.MustCompile(want).MatchString(out) {
+			t.Errorf("%s became %s, want a match of %s", line, out, want)
 		}
 	}
 }
@@ -208,5 +213,22 @@ func TestNew_KeepsQueryWithoutRows(t *testing.T) {
 	})
 	if !slices.ContainsFunc(redacted.Files, func(f load.File) bool { return f.Name == "sql-loglet_workers.json" }) {
 		t.Error("the result of the query was dropped")
+	}
+}
+
+// New fails if the report changes, which here depends on TLS errors and on the family of addresses.
+func TestNew_KeepsTLSErrorsAndIPv6(t *testing.T) {
+	dir := testcapture.Unpack(t, testpath.Captures("deployed/captures.tar.zst"))
+	for _, name := range []string{"tls/slow", "tls/one-https", "tls/no-client-certificate", "ipv6/first"} {
+		found, err := load.Loader{}.FindOne(dir + "/" + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		redacted, err := redact.New(found, "test")
+		if err != nil {
+			t.Errorf("%s: %v", name, err)
+		} else if strings.Contains(concatFiles(redacted), "2001:db8") {
+			t.Errorf("%s: the copy has the IPv6 address, want a pseudonym", name)
+		}
 	}
 }

@@ -106,6 +106,9 @@ func (r *rewriter) redactFile(file load.File) (*load.File, error) {
 		if len(gaps) > 0 && !bytes.HasSuffix(file.Content, []byte("\n")) { // a truncated listing stays truncated
 			out.Content = bytes.TrimSuffix(out.Content, []byte("\n"))
 		}
+	case path.Base(file.Name) == documents.MetadataServersFile && len(parsed.Observations)+len(gaps) == 0:
+		// an external store has no servers to list, which differs from a lost file
+		out.Content = []byte("Metadata service\n NODE  STATUS  VERSION  LEADER  MEMBERS\n")
 	default:
 		out.Content = r.redactToolOutput(file.Content, allObservations(parsed), gaps)
 		if out.Content == nil {
@@ -544,7 +547,8 @@ func formatObservation(observation *evidence.Observation) string {
 		return "NODE  META                  UPTIME\nn/a   AwaitingProvisioning  now\n"
 	case observation.Reason == evidence.Joining:
 		return "NODE  META    UPTIME\nn/a   Member  now\n"
-	case observation.State == evidence.Offline && observation.Reason.ErrorFragment() != "":
+	case observation.State == evidence.Offline && observation.Reason.ErrorFragment() != "",
+		observation.Reason.IsTLSFailure():
 		return fmt.Sprintf("NODE  REASON\n%-4v  %s\n", observation.Target.ID, observation.Reason.ErrorFragment())
 	case observation.IsUnprovisioned:
 		return fmt.Sprintf("NODE         STATUS        MEMBERS\n%-11v  Provisioning  []\n", observation.Target.ID)

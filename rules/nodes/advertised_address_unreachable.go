@@ -33,6 +33,11 @@ var AdvertisedAddressUnreachable = &lint.Rule{
 
 func checkAdvertisedAddressUnreachable(pass *diagnosis.Pass) {
 	nodes := inspect.RegisteredNodes(pass)
+	for _, node := range nodes {
+		if state := pass.Health.Evidence().Node(node.ID); state != nil && state.HasWrongAddress {
+			reportWrongGuess(pass, state.Node, len(nodes) == 1)
+		}
+	}
 	if len(nodes) < 2 {
 		return
 	}
@@ -69,6 +74,26 @@ func checkAdvertisedAddressUnreachable(pass *diagnosis.Pass) {
 		pass.Report(addressFinding(node, 0,
 			"With this address, peers on other machines connect to themselves and consider the node dead."))
 	}
+}
+
+// reportWrongGuess reports a node that does not listen at the address that it has guessed. A single
+// node keeps working, and only restatectl fails.
+func reportWrongGuess(pass *diagnosis.Pass, node *snapshots.Node, isSingleNode bool) {
+	binding, _ := pass.Capture.BindingOf(node)
+	finding := addressFinding(node, 0, "Without advertised-host or advertised-address, a server advertises the "+
+		"address of its default route. Since Restate 1.7, it prefers IPv6.")
+	if isSingleNode {
+		finding.Severity = lint.Warning
+	}
+	finding.Observed = fmt.Sprintf("address %v, but bound to %v", node.Address, binding.IP.WithZone(""))
+	finding.ShowObserved = true
+	finding.Title = "" // the predicate provides it
+	finding.Actions = actions.List{actions.SetAdvertisedHost.For(message.Nodes(node.ID))}
+	finding.AddEvidence(binding.Pos, "the address to which %v is bound", node.ID)
+	pass.ReportAs(lint.Predicate{
+		One:  "does not listen at the address that it advertises",
+		Many: "do not listen at the addresses that they advertise",
+	}, finding)
 }
 
 // placeholderFinding returns the finding for a node whose address has characters of a template.

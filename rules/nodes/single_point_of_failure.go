@@ -237,6 +237,9 @@ func causeOfDowntime(pass *diagnosis.Pass) string {
 	case status.Metadata.State != health.NoRedundancy:
 	case len(status.Evidence().PossibleVoters()) > 0:
 		causes = append(causes, "nodes without the metadata-server role may count toward the metadata quorum")
+	case status.Metadata.Alive < status.Metadata.Members:
+		causes = append(causes, fmt.Sprintf("the metadata store can count on only %d of its %d members",
+			status.Metadata.Alive, status.Metadata.Members))
 	default:
 		state := func(*snapshots.Node) string { return "no voter" }
 		causes = append(causes, "the metadata store has only "+wording.Count(status.Metadata.Alive, "voter")+

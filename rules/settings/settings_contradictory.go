@@ -56,7 +56,11 @@ func checkContradictions(pass *diagnosis.Pass, config *serverconfig.Server) {
 		expected: "fewer heartbeat ticks than election ticks, such as 2 and 10",
 		fix:      message.New("Raise raft-election-tick, or lower raft-heartbeat-tick."),
 	}}
+	release := releaseForConfig(pass, config)
 	for _, candidate := range slices.Concat(special, contradictions) {
+		if candidate.unless != 0 && release.MayHave(candidate.unless) {
+			continue
+		}
 		if candidate.setting != "" && config.Has(candidate.setting) && candidate.appliesTo(config) {
 			reportSetting(pass, config, candidate.setting, lint.Finding{
 				Severity: candidate.severity,
@@ -78,6 +82,8 @@ type contradiction struct {
 	severity              lint.Severity
 	phrase, expected, why string
 	fix                   message.Message
+	// unless is the feature of the releases that accept the value, or 0 if none does.
+	unless cluster.Feature
 }
 
 // settingPatterns maps settings and environment variables to patterns for settingMatches. An unset
@@ -189,6 +195,11 @@ var contradictions = slices.Concat(
 		evidence.SettingMetadataClientType: "^object-store$",
 		metadataClientPrefix + "path":      s3URLPattern,
 	}),
+	[]contradiction{
+		needsTLS("advertised-address", settingPatterns{"tls.mode": "!^(off|none)$"}),
+		needsTLS(evidence.SettingMetadataAddresses,
+			settingPatterns{evidence.SettingMetadataClientType: "^(none|replicated|embedded)$"}),
+	},
 	[]contradiction{needsDestination("snapshot-interval"), needsDestination("snapshot-interval-num-records"), {
 		setting:      evidence.SettingSnapshotDestination,
 		valuePattern: "!" + bucketURLPattern,
@@ -209,6 +220,14 @@ var contradictions = slices.Concat(
 		phrase:       "is not a bucket URL",
 		expected:     "a URL that begins with s3:// or gs://",
 		fix:          message.New("Use the URL of a bucket, such as s3://bucket/path."),
+	}, {
+		setting:      metadataClientPrefix + "path",
+		valuePattern: "^gs://.",
+		conditions:   settingPatterns{evidence.SettingMetadataClientType: "^object-store$"},
+		unless:       cluster.MetadataInGCS,
+		phrase:       "begins with gs://, which needs Restate 1.8",
+		expected:     "a URL that begins with s3://",
+		fix:          message.New("Use Restate 1.8 or newer."),
 	}, {
 		setting:    metadataClientPrefix + "path",
 		conditions: settingPatterns{evidence.SettingMetadataClientType: unsetPattern},
@@ -294,6 +313,20 @@ var contradictions = slices.Concat(
 		fix:          message.New("Set default-thread-stack-size to 2MB, or remove the setting."),
 	}},
 )
+
+// needsTLS returns the contradiction of an https:// address in setting with a release that has no TLS.
+func needsTLS(setting string, conditions settingPatterns) contradiction {
+	return contradiction{
+		setting:      setting,
+		valuePattern: "https://",
+		conditions:   conditions,
+		unless:       cluster.NodeTLS,
+		phrase:       "has an https:// address, which needs Restate 1.7.4",
+		expected:     "http://",
+		why:          "Nodes on an older release cannot connect to such an address.",
+		fix:          message.New("Use Restate 1.7.4 or newer, or http:// addresses on all nodes."),
+	}
+}
 
 // A listener is a network endpoint of a Restate server with its own port.
 type listener struct {

@@ -46,6 +46,8 @@ const (
 	// LastReplicaLeads means that the last replica of a replica set is the preferred leader,
 	// instead of the first.
 	LastReplicaLeads
+	// PrefersIPv6 means that a node without a configured address advertises that of its IPv6 route.
+	PrefersIPv6
 	// SortedReplicasInLog means that the server log lists replicas by id, and so does not show the
 	// preferred leader.
 	SortedReplicasInLog
@@ -54,6 +56,8 @@ const (
 	LeadershipCommand
 	// LogsEveryLeader means that the server log has a line for each new partition leader.
 	LogsEveryLeader
+	// NodeTLS means that a node reads the table tls, and can connect to a peer at https://.
+	NodeTLS
 	// DisableSchedulerOption means that the option worker.disable-scheduler exists.
 	DisableSchedulerOption
 	// ReportsStorageFeatures means that the table partition_state has the column
@@ -70,6 +74,8 @@ const (
 	NoClusterHealthPath
 	// IgnoresAdaptiveWindow means that the option networking.http2-adaptive-window has no effect.
 	IgnoresAdaptiveWindow
+	// MetadataInGCS means that metadata-client.path may be a gs:// URL.
+	MetadataInGCS
 	// DefaultSnapshotInterval means that a snapshot interval is set by default.
 	DefaultSnapshotInterval
 	// WritesCompactSchema means that nodes write the schema registry in its compact encoding
@@ -95,9 +101,11 @@ var featureTable = [...]Release{
 	LeadershipPolicy:         {1, 7, 0, ""},  // Restate's sources
 	ReadsProveLeader:         {1, 7, 0, ""},  // captures of running clusters
 	LastReplicaLeads:         {1, 7, 0, ""},  // server logs of 1.6.2 and 1.7.2
+	PrefersIPv6:              {1, 7, 0, ""},  // 1.6.2 advertised IPv4, and 1.7.12 IPv6
 	SortedReplicasInLog:      {1, 7, 3, ""},  // server logs of 1.7.2 and 1.7.4
 	LeadershipCommand:        {1, 7, 3, ""},  // Restate's sources
 	LogsEveryLeader:          {1, 7, 4, ""},  // server logs of 1.7.2 and 1.7.4
+	NodeTLS:                  {1, 7, 4, ""},  // the settings of 1.7.2 and 1.7.4; 1.7.3 was not measured
 	DisableSchedulerOption:   {1, 7, 6, ""},  // the settings that the servers list
 	ReportsStorageFeatures:   {1, 7, 12, ""}, // captures of 1.7.12
 	VqueuesByDefault:         {1, 8, 0, ""},  // release notes and captures of 1.8
@@ -105,6 +113,7 @@ var featureTable = [...]Release{
 	RejectsLegacySchema:      {1, 8, 0, ""},  // restate#4855, #5223
 	NoClusterHealthPath:      {1, 8, 0, ""},  // the admin API of 1.8.1
 	IgnoresAdaptiveWindow:    {1, 8, 0, ""},  // release notes of 1.8
+	MetadataInGCS:            {1, 8, 0, ""},  // release notes of 1.8.0; 1.7.12 exits
 	DefaultSnapshotInterval:  {1, 8, 2, ""},  // release notes after 1.8.1
 	WritesCompactSchema:      {1, 9, 0, ""},  // release notes of 1.8
 }

@@ -138,8 +138,9 @@ func (c *Capture) hasOverlappingKeyRanges() bool {
 
 // reasonsBySpecificity orders the reasons for which no node responded, most informative first.
 var reasonsBySpecificity = []FailureReason{
-	Unprovisioned, Joining, NotReady, TLSMismatch, WrongPort, TimedOut, ConnectionClosed, ConnectionRefused,
-	ShutDown, Unreachable, ConnectFailed, UnknownHost, CaptureTimedOut, UnknownReason,
+	Unprovisioned, Joining, NotReady, TLSRejected, TLSTimedOut, WrongPort, TimedOut, ConnectionClosed,
+	ConnectionRefused, ShutDown, Unreachable, ConnectFailed, UnknownHost, CaptureTimedOut, TLSUnexplained,
+	UnknownReason,
 }
 
 // NoResponseReason returns why the capture got no metadata and no table from any node. It returns

@@ -2,6 +2,7 @@ package evidence
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -38,6 +39,10 @@ type CaptureRecord struct {
 	// EtcdConnectFailures lists the reads that failed because the node could not connect to a
 	// member of etcd, including those that succeeded when the capture script repeated them.
 	EtcdConnectFailures []EtcdConnectFailure
+	// TLSError is the most precise error of the requests that got no TLS connection.
+	TLSError TLSError
+
+	httpsTargets map[cluster.NodeID]bool // see findHTTPSTargets
 
 	finalVersions map[string]cluster.Version // see FinalVersion
 	failedRereads []string                   // keys whose second read, at the end of the capture, returned no version
@@ -84,13 +89,14 @@ type Request struct {
 	missingNodes   []cluster.NodeID // unresponsive nodes, whose rows are missing
 	failingNodes   []cluster.NodeID // nodes that returned an error instead of their rows
 	readsNodeTable bool             // see nodeTablePattern
+	tlsFailure     FailureReason    // set if the request got no TLS connection
 }
 
 // A StoreResponse is the result of reading from the metadata store through one node.
 type StoreResponse struct {
 	Node      cluster.NodeID
 	Succeeded bool
-	Latency   time.Duration // in whole seconds; high if the node cannot reach the store
+	Latency   time.Duration // in whole seconds; high if the node cannot reach the store; 0 with TLS
 }
 
 // An EtcdConnectFailure is a request that a node could not pass on to one member of etcd.
@@ -174,26 +180,27 @@ func parseCaptureRecord(source *text.Source, content []byte) (record *CaptureRec
 	var storeRequestTimes []time.Time
 	outputs := make(outputList)
 	listsAllOutputs := gjson.GetBytes(content, "restatectl_version").Exists() // unlike a handwritten record
-	for _, object := range gjson.GetBytes(content, "asked").ForEach {
+	entries := gjson.GetBytes(content, "asked")
+	record.httpsTargets = findHTTPSTargets(record.Addresses, entries)
+	for _, object := range entries.ForEach {
 		entry := new(recordEntry)
 		entry.parse(object)
 		outputs.add(entry)
 		listsAllOutputs = listsAllOutputs && !redactedCommandPattern().MatchString(entry.command.Str)
 		request := newRequest(entry)
-		if reason := record.recordOutcome(&request, entry); reason == TLSMismatch {
-			continue // the request never reached a node
-		}
+		record.recordTLSError(&request, entry)
+		record.recordOutcome(&request, entry)
 		record.recordFailure(request, entry)
 		record.recordEtcdConnectFailures(source, entry)
 		if entry.isSample {
 			continue // its warnings repeat those of the observer's link probe
 		}
-		if len(observations) < text.MaxElements {
+		if request.tlsFailure == "" && len(observations) < text.MaxElements {
 			observations = append(observations, record.extractObservations(&request, entry, statusDocument)...)
 		}
 		record.addRequest(&request, entry)
 		if at, err := time.Parse(time.RFC3339, entry.at.String()); err == nil && request.Kind.IsStored() {
-			record.storeSlow = record.storeSlow || entry.latency() >= slowStoreLatency
+			record.storeSlow = record.storeSlow || record.storeLatency(entry) >= slowStoreLatency
 			if !entry.seconds.Exists() {
 				storeRequestTimes = append(storeRequestTimes, at)
 			}
@@ -228,8 +235,8 @@ func parseRecordHeader(source *text.Source, content []byte) *CaptureRecord {
 	return record
 }
 
-// recordOutcome records when and how request ended. It returns the reason of a failure, or "".
-func (rec *CaptureRecord) recordOutcome(request *Request, entry *recordEntry) FailureReason {
+// recordOutcome records when and how request ended.
+func (rec *CaptureRecord) recordOutcome(request *Request, entry *recordEntry) {
 	if request.LatestEnd.After(rec.FinishedAt) {
 		rec.FinishedAt = request.LatestEnd
 	}
@@ -240,14 +247,13 @@ func (rec *CaptureRecord) recordOutcome(request *Request, entry *recordEntry) Fa
 		if entry.keyMatch != nil && strings.Contains(problem, "404 Not Found") {
 			reason = WrongPort
 		}
-		rec.failureReasons[reason] = true
-		return reason
+		rec.failureReasons[cmp.Or(request.tlsFailure, reason)] = true
+		return
 	}
 	// other commands only read files
 	if problem == "" && strings.HasPrefix(entry.command.String(), "restatectl ") {
 		rec.anySucceeded = true
 	}
-	return ""
 }
 
 // addRequest sets the Key and Kind of a request for a document or table, and adds it to Requests.
@@ -259,6 +265,9 @@ func (rec *CaptureRecord) addRequest(request *Request, entry *recordEntry) {
 			rec.lostEncoding = documents.KindOf(key)
 		}
 		through, err := cluster.ParseNodeID(entry.through.String())
+		if err == nil && request.tlsFailure != "" {
+			return // the node did not get the request
+		}
 		if err == nil && len(rec.StoreResponses) < text.MaxElements {
 			rec.addStoreResponse(through, entry)
 			return
@@ -278,11 +287,20 @@ func (rec *CaptureRecord) addRequest(request *Request, entry *recordEntry) {
 }
 
 func (rec *CaptureRecord) addStoreResponse(through cluster.NodeID, entry *recordEntry) {
-	response := StoreResponse{Node: through, Succeeded: !entry.failed(), Latency: entry.latency()}
+	response := StoreResponse{Node: through, Succeeded: !entry.failed(), Latency: rec.storeLatency(entry)}
 	rec.StoreResponses = append(rec.StoreResponses, response)
 	if response.Succeeded && strings.Contains(entry.command.String(), " --single-address ") {
 		rec.relayingNodes = append(rec.relayingNodes, through)
 	}
+}
+
+// storeLatency returns how long the metadata store took for the request of entry, or 0 if that is
+// unknown. With TLS, a slow request may have spent its time on the handshake.
+func (rec *CaptureRecord) storeLatency(entry *recordEntry) time.Duration {
+	if rec.usesTLS(entry) {
+		return 0
+	}
+	return entry.latency()
 }
 
 // hasSlowRequest reports whether one of some sequential requests to the metadata store was slow.
@@ -308,7 +326,8 @@ func (rec *CaptureRecord) discardUndeliveredStoreRequests(observations []Observa
 		}
 	}
 	wasDelivered := func(r StoreResponse) bool { return r.Succeeded || !unconnected[r.Node] }
-	if len(rec.StoreResponses) > 0 && !slices.ContainsFunc(rec.StoreResponses, wasDelivered) {
+	isStoreProbe := func(r FailedRequest) bool { return r.Kind == StoreProbe }
+	if slices.ContainsFunc(rec.failedRequests, isStoreProbe) && !slices.ContainsFunc(rec.StoreResponses, wasDelivered) {
 		rec.StoreResponses = nil
 		rec.storeNotReached = true
 	}
@@ -484,7 +503,7 @@ func (rec *CaptureRecord) MetadataStoreUnresponsive() bool {
 	if rec == nil || rec.MetadataStoreResponded() {
 		return false
 	}
-	readsStore := func(r Request) bool { return r.Kind.IsStored() }
+	readsStore := func(r Request) bool { return r.Kind.IsStored() && r.tlsFailure == "" }
 	return len(rec.StoreResponses) > 0 || slices.ContainsFunc(rec.Requests, readsStore)
 }
 

@@ -39,7 +39,8 @@ type FailedRequest struct {
 	// MissingNodes are the nodes whose rows the result lacks, in ascending order. It is empty if
 	// the whole request failed.
 	MissingNodes []cluster.NodeID
-	// Reason classifies the error of a request that failed as a whole.
+	// Reason classifies the error of a request that failed as a whole, or for lack of a TLS
+	// connection to MissingNodes.
 	Reason FailureReason
 	// ErrorText is the beginning of the error output.
 	ErrorText string
@@ -171,6 +172,8 @@ func (rec *CaptureRecord) addFailure(failed FailedRequest, request Request, prob
 	switch {
 	case failed.Kind == "" || len(rec.failedRequests) >= text.MaxElements:
 		return
+	case request.tlsFailure != "":
+		failed.Reason = request.tlsFailure
 	case request.Failed && !isAbsent && !isOtherRelease:
 		_, failed.Reason = classifyError(problem)
 	case request.Failed || !strings.Contains(problem, partialResultsPrefix):

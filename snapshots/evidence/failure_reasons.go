@@ -58,8 +58,15 @@ const (
 	Throttled FailureReason = "throttled"
 	// UnknownHost means that the host name did not resolve on the machine that took the capture.
 	UnknownHost FailureReason = "no such host"
-	// TLSMismatch means that the server requires TLS and restatectl did not use it.
-	TLSMismatch FailureReason = "TLS"
+	// TLSRejected means that restatectl and the server did not agree on TLS: only one of them uses
+	// it, or a certificate is missing or not accepted.
+	TLSRejected FailureReason = "TLS"
+	// TLSTimedOut means that the handshake of restatectl did not finish in time. A busy capturing
+	// machine and a hung server look the same.
+	TLSTimedOut FailureReason = "TLS timeout"
+	// TLSUnexplained means that restatectl got no connection to an https:// address, and did not say
+	// why. Only `restatectl sql` prints the cause.
+	TLSUnexplained FailureReason = "no TLS connection"
 	// WrongPort means that a different service listens at the address, such as a node's ingress.
 	WrongPort FailureReason = "no node"
 	// Unprovisioned means that the server has never been part of a cluster.
@@ -94,8 +101,6 @@ var errorFragments = []struct {
 	reason FailureReason
 }{
 	{"was shut down or removed", Offline, ShutDown},
-	{"without tls enabled", "", TLSMismatch},
-	{"frame_size_error", "", TLSMismatch},
 	{"connect throttled", Offline, Throttled},
 	{"connection refused", Offline, ConnectionRefused},
 	{"code: 111,", Offline, ConnectionRefused},
@@ -140,12 +145,20 @@ func (r FailureReason) ErrorFragment() string {
 			return known.part
 		}
 	}
+	for _, known := range tlsErrors {
+		if known.reason == r {
+			return known.part
+		}
+	}
 	return ""
 }
 
 // classifyError returns the state of the target node and the failure reason that a restatectl error
-// implies.
+// implies. For an error of restatectl's own connection, try parseTLSError first.
 func classifyError(errorText string) (NodeState, FailureReason) {
+	if parseTLSError(errorText, false).Reason == TLSRejected { // between two nodes
+		return Offline, ConnectFailed
+	}
 	errorText = strings.ToLower(errorText)
 	for _, known := range errorFragments {
 		if strings.Contains(errorText, known.part) {

@@ -92,6 +92,7 @@ func (c *Capture) finalizeEvidence() {
 	c.pruneGaps()
 	c.doubtLooseNulls()
 	c.collectFailedRequests()
+	c.recordUnaskedServers()
 }
 
 // doubtLooseNulls sets Gap.MayBeMistyped. restatectl also prints null for a mistyped key, so only a

@@ -40,6 +40,8 @@ type Observation struct {
 	State NodeState
 	// Reason is why the request to the target failed, or "" if it succeeded or no reason was given.
 	Reason FailureReason
+	// reasonIfHTTPS replaces Reason if the target turns out to have an https:// address.
+	reasonIfHTTPS FailureReason
 	// FromClient is set if restatectl contacted the target from the machine that took the capture.
 	// Nodes may be able to reach a target that restatectl cannot.
 	FromClient bool
@@ -160,7 +162,9 @@ func (obs Observations) ShowsMetadataRole(id cluster.NodeID) bool {
 // HasUnparsedStatus reports whether a status row of node id could not be parsed and no other row
 // shows the node as a metadata member. The row may have reported it as a standby.
 func (obs Observations) HasUnparsedStatus(id cluster.NodeID) bool {
-	isUnparsed := func(o Observation) bool { return o.document.Kind == documents.StatusOutput && o.State == "" }
+	isUnparsed := func(o Observation) bool {
+		return o.document.Kind == documents.StatusOutput && o.State == "" && !o.Reason.IsTLSFailure()
+	}
 	showsMember := func(o Observation) bool { return o.IsMetadataMember }
 	seen := obs.ForTarget(id)
 	return slices.ContainsFunc(seen, isUnparsed) && !slices.ContainsFunc(seen, showsMember)

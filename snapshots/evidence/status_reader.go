@@ -116,11 +116,21 @@ func parseStatusRow(table *pasted.Table, row pasted.Row) (observation Observatio
 	case cell(lastSeenColumn) != "":
 		return Observation{Target: node, State: Dead}, true
 	case cell(reasonColumn) != "":
-		return failedRequestObservation(rowRef{}, node.ID, cell(reasonColumn)), true
+		return parseUnreachableRow(node.ID, cell(reasonColumn)), true
 	case cell(membersColumn) != "":
 		return parseMetadataServerRow(row, node), true
 	}
 	return parseUptimeRow(table, row, node), true
+}
+
+// parseUnreachableRow converts the row of a node whose request failed with errorText.
+func parseUnreachableRow(id cluster.NodeID, errorText string) Observation {
+	observation := failedRequestObservation(rowRef{}, id, errorText)
+	if failure := parseTLSError(errorText, false); failure.Reason != "" {
+		observation.State, observation.Reason = "", failure.Reason
+	}
+	observation.reasonIfHTTPS = parseTLSError(errorText, true).Reason
+	return observation
 }
 
 // parseRowNodeID returns the node that row describes, or the zero value. The generation is a part

@@ -61,6 +61,7 @@ func newProperties() []*property {
 		{name: "CommandsAgreeOnLosses", check: checkCommandsAgreeOnLosses, minCaptures: 200, onlyReal: true},
 		{name: "NothingContradictsUnsafeStart", check: checkNothingContradictsUnsafeStart, minCaptures: 15, onlyReal: true},
 		{name: "UnreadLogsGiveUpNoDisk", check: checkUnreadLogsGiveUpNoDisk, minCaptures: 15, onlyReal: true},
+		{name: "GatesSayWhatTheyExitWith", check: checkGatesSayWhatTheyExitWith, minCaptures: 200, onlyReal: true},
 		{name: "CommandsAgreeWithLibrary", check: checkCommandsAgreeWithLibrary, minCaptures: 200, onlyReal: true},
 	}
 	for _, claim := range invariant.Claims {

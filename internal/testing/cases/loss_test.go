@@ -73,7 +73,7 @@ func checkLossAgrees(t *testing.T, r *diagnosis.Result, failure whatif.FailureCa
 }
 
 // checkGatesAgree fails if check or upgrade passes a cluster in which some node may not stop, unless
-// the upgrade states that downtime.
+// the upgrade states that downtime, or that it could not ask the nodes.
 func checkGatesAgree(t *testing.T, r *diagnosis.Result) {
 	t.Helper()
 	report, err := upgrade.Evaluate("", r.Capture, rules.All(), upgrade.Request{To: cluster.Release{Major: 1, Minor: 8, Patch: 1}})
@@ -87,6 +87,10 @@ func checkGatesAgree(t *testing.T, r *diagnosis.Result) {
 			t.Errorf("the cluster is fault-tolerant, but %v may not stop: %s", id, decision.Obstacle)
 		}
 		if !isGo || r.Health.Basis != health.Observed || !slices.ContainsFunc(report.Remaining, func(n upgrade.Node) bool { return n.ID == id }) {
+			continue
+		}
+		isUnasked := slices.ContainsFunc(report.Findings, func(f upgrade.Finding) bool { return f.Gate == "no-certificates" })
+		if isUnasked && decision.Obstacle == health.MissingEvidence {
 			continue
 		}
 		if !slices.ContainsFunc(report.Steps, func(step actions.Step) bool { return slices.Contains(step.Interruption.Nodes, id) }) {

@@ -162,7 +162,12 @@ func (c *Cluster) addNodes(nodes []*node) {
 	}
 }
 
-func (n *node) address() string { return fmt.Sprintf("http://%s:%d/", n.host, n.port) }
+func (n *node) address() string {
+	if strings.HasPrefix(n.advertised, "https:") {
+		return n.advertised
+	}
+	return fmt.Sprintf("http://%s:%d/", n.host, n.port)
+}
 
 // process returns the latest process of the node, which may have exited.
 func (n *node) process() *process { return n.server.current.Load() }
