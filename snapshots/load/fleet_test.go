@@ -143,6 +143,35 @@ func TestList_ReadsExportsOnceAndNotAhead(t *testing.T) {
 	}
 }
 
+func TestRereader_DecompressesEachArchiveOnce(t *testing.T) {
+	members := map[string]string{"a/z.sst": noise(1 << 18)}
+	for _, name := range []string{"a", "b", "c"} {
+		members[name+"/nodes_config.json"] = smallNodes
+	}
+	archive := makeArchive(t, ".tar.gz", members)
+	chdirToTempTree(t, map[string]string{"series/1.tgz": archive, "series/2.tgz": archive})
+	progress := new(load.Progress)
+	captures, err := load.Loader{Progress: progress}.Find("series/...")
+	if err != nil || len(captures) != 6 {
+		t.Fatalf("found %d captures, want 6: %v", len(captures), err)
+	}
+	for _, capture := range captures {
+		capture.Release()
+	}
+	before, _ := progress.Current()
+	var rereader load.Rereader
+	defer rereader.Release()
+	for _, i := range []int{0, 3, 0, 4, 1, 5, 2} { // the archives alternate
+		if _, err := rereader.Read(captures[i]); err != nil {
+			t.Fatal(err)
+		}
+	}
+	after, _ := progress.Current()
+	if got := (after - before) / int64(len(archive)); got != 2 {
+		t.Errorf("read %d archives, want 2", got)
+	}
+}
+
 func liveHeapBytes() int {
 	runtime.GC()
 	runtime.GC() // empties the pools
