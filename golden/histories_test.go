@@ -87,7 +87,8 @@ func TestOnlyNew_FailsOnEveryNewErrorOfDiff(t *testing.T) {
 				}
 				d.ApplyFilter(golden.OnlyNew)
 				for _, change := range capturediff.NewDiff("", before, after).Findings {
-					if !golden.IsNewError(change) {
+					// A golden file stores neither nodesets nor generations: see docs/limits.md.
+					if !golden.IsNewError(change) || change.Concealment != statediff.NoDoubt {
 						continue
 					}
 					if !d.IsDiscontinuous() {

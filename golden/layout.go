@@ -122,7 +122,7 @@ func moveSettingsFromNodes(table analyze.FactTable) {
 }
 
 // leadingFacts begin a line: the name, and then the states that change when a node is drained.
-var leadingFacts = []string{"name", "storage", "worker", "metadata"}
+var leadingFacts = []string{"name", statediff.StorageFact, "worker", "metadata"}
 
 // orderedNames returns the names of facts in the order of their line.
 func orderedNames(facts analyze.Facts) []string {

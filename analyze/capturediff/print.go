@@ -46,7 +46,7 @@ func addDiff(p *page.Page, diff *Diff) {
 func (d *Diff) removeRedundantEvents() {
 	for i := range d.Events {
 		// do not report the restart of a node that is unresponsive again
-		if e := &d.Events[i]; e.Fact == "generation" {
+		if e := &d.Events[i]; e.Fact == statediff.GenerationFact {
 			e.Entities = slices.DeleteFunc(e.Entities, func(node *statediff.FactChange) bool {
 				return slices.Contains(d.After.Unresponsive, cluster.NodeID(node.ID))
 			})

@@ -109,8 +109,7 @@ func (c *comparer) isUnprovenImprovement(e Event) bool {
 	}
 	// The later state alone counts the copies of a server that may not have them.
 	countsCopies := e.Fact == DataFact || e.Fact == ToleranceFact
-	concealsAbsence := len(c.ReplacedNodes) > 0 ||
-		slices.ContainsFunc(c.Findings, func(change FindingChange) bool { return change.Doubt.ConcealsAbsence() })
+	concealsAbsence := len(c.ReplacedNodes) > 0 || slices.ContainsFunc(c.Findings, FindingChange.isConcealed)
 	return countsCopies && concealsAbsence
 }
 
@@ -147,13 +146,13 @@ func (d *Difference) Locate(after *analyze.Result) error {
 }
 
 // Reconfigure applies the present severities and suppressions to the findings whose absent member
-// is concealed. They come from the earlier state, so no check has done that. apply modifies the
-// finding that it is passed.
+// is concealed. They come from the earlier state or from the comparison, so no check has done that.
+// apply modifies the finding that it is passed.
 func (d *Difference) Reconfigure(apply func(*lint.Finding)) {
 	for i := range d.Findings {
 		c := &d.Findings[i]
 		// Only a set of segments is bounded by the later capture.
-		if !c.Doubt.ConcealsAbsence() || c.Affected.Unit != lint.SegmentUnit {
+		if !c.isConcealed() || c.Affected.Unit != lint.SegmentUnit {
 			continue
 		}
 		f := &lint.Finding{Rule: c.Rule, Fingerprint: c.Fingerprint, Subject: c.Subject}

@@ -137,7 +137,7 @@ func TestCompare_IsSymmetric(t *testing.T) {
 	// count returns the number of findings, or of their elements, that changed in one of the ways.
 	count := func(d *statediff.Difference, kinds ...statediff.ChangeKind) (n int) {
 		for _, c := range d.Findings {
-			if slices.Contains(kinds, c.Kind) {
+			if slices.Contains(kinds, c.Kind) && !c.IsFromComparison { // neither state has such a finding
 				n += max(c.Affected.Len(), 1)
 			}
 		}

@@ -21,6 +21,12 @@ func (d *Difference) IsDiscontinuous() bool {
 // the same servers, in the order of time.
 func (d *Difference) warnings() []string {
 	warnings := d.Warnings()
+	isRisk := func(c FindingChange) bool {
+		return c.Concealment != NoDoubt && c.IsRegression() && c.Severity == lint.Error
+	}
+	if slices.ContainsFunc(d.Findings, isRisk) {
+		warnings = append(warnings, "DATA AT RISK: log segments have lost a member, which neither capture shows alone.")
+	}
 	for _, id := range d.ReplacedNodes {
 		warnings = append(warnings, fmt.Sprintf("%v has another name or a lower generation. "+
 			"If a new server reused its id, that server lacks the older records.", id))
@@ -55,7 +61,7 @@ func isSameFingerprint(a, b string) bool {
 func (d *Difference) isFromOlderDocument(e Event) bool {
 	return slices.ContainsFunc(d.OlderDocuments, func(older OlderDocument) bool {
 		if older.Kind == documents.NodesConfig {
-			return e.Kind == "node" && e.Fact != "liveness"
+			return e.Kind == "node" && e.Fact != LivenessFact
 		}
 		return e.Kind == "log"
 	})
@@ -69,12 +75,12 @@ func replacedNodes(before, after *State) []cluster.NodeID {
 	}
 	var replaced []cluster.NodeID
 	for entity, was := range before.Facts {
-		if entity.Kind != "node" || cluster.StorageState(was["storage"].Text).IsProvisioning() {
+		if entity.Kind != "node" || cluster.StorageState(was[StorageFact].Text).IsProvisioning() {
 			continue
 		}
 		now := after.Facts[entity]
-		generation := now["generation"].Number
-		generationFell := generation > 0 && generation < was["generation"].Number
+		generation := now[GenerationFact].Number
+		generationFell := generation > 0 && generation < was[GenerationFact].Number
 		if generationFell || isRenamed(was, now) {
 			replaced = append(replaced, cluster.NodeID(entity.ID))
 		}
@@ -83,8 +89,10 @@ func replacedNodes(before, after *State) []cluster.NodeID {
 	return replaced
 }
 
+const removedNodeRule = "nodeset-removed-node"
+
 // absentMemberRules report the segments that reference a removed, disabled or unknown node.
-var absentMemberRules = []string{"nodeset-removed-node", "nodeset-unknown-node"}
+var absentMemberRules = []string{removedNodeRule, "nodeset-unknown-node"}
 
 // IsAboutAbsentMember reports whether r is a finding of absentMemberRules about one node.
 func (r Record) IsAboutAbsentMember() bool {
@@ -100,17 +108,17 @@ func (c *comparer) isIDRegisteredAgain(f *Record) bool {
 		return false
 	}
 	id := *f.Subject.Node
-	if _, isReplaced := slices.BinarySearch(c.ReplacedNodes, id); isReplaced {
+	if c.isReplaced(id) {
 		return true
 	}
 	// A disabled node never gave up its id, so enabling it is a repair.
-	wasDisabled := cluster.StorageState(c.before.nodeFacts(id)["storage"].Text).HoldsNoData()
+	wasDisabled := cluster.StorageState(c.before.nodeFacts(id)[StorageFact].Text).HoldsNoData()
 	return f.IsAboutAbsentMember() && !wasDisabled && c.after.nodeFacts(id) != nil
 }
 
-// editedSegments returns the untrimmed segments of f.gone whose nodesets no longer have the absent
-// member that f is about. Restate never changes the nodeset of a segment.
-func (state *State) editedSegments(f disappearance) lint.Set {
+// segmentsWithoutMember returns the untrimmed segments of f.gone whose nodesets no longer have the
+// absent member that f is about. Restate never changes the nodeset of a segment.
+func (state *State) segmentsWithoutMember(f disappearance) lint.Set {
 	if !f.IsAboutAbsentMember() || f.gone.Unit != lint.SegmentUnit {
 		return lint.Set{}
 	}
@@ -121,8 +129,8 @@ func (state *State) editedSegments(f disappearance) lint.Set {
 		if log == nil {
 			continue
 		}
-		for index, placement := range segmentPlacements(log) {
-			if !slices.Contains(placement.Nodeset, *f.Subject.Node) {
+		for index, segment := range replicatedSegments(log) {
+			if !slices.Contains(segment.Placement.Nodeset, *f.Subject.Node) {
 				edited = append(edited, lint.SegmentRange(cluster.NewLogletID(log.ID, index), 0))
 			}
 		}

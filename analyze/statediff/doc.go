@@ -3,7 +3,8 @@
 // [StateOf] reduces the result of a check to a [State]: facts about entities (nodes, logs,
 // partitions, settings, services), and findings. [Compare] turns two states into a [Difference]:
 // events, which are changes of facts, and changes of findings. It reads nothing but the two states.
-// The only finding that it creates is the loss of cluster features, which no single capture shows.
+// It creates findings only for harm that no single capture shows: the loss of cluster features, and
+// a member of nodesets whose absence was concealed between the two states.
 //
 // A finding that disappears counts as resolved only if the later state is evidence of a repair. An
 // older export, another cluster and a failed export are not. presence.go has these decisions, and

@@ -17,8 +17,8 @@ import (
 // members stored are then lost, and the metadata keeps no trace of them. Measured with Restate
 // 1.7.12: one stale member sealed three segments as empty, which lost 31 acknowledged writes.
 
-// absentMemberSegments returns the segments that the findings report for an absent member.
-func (state *State) absentMemberSegments() lint.Set {
+// AbsentMemberSegments returns the segments that the findings report for an absent member.
+func (state *State) AbsentMemberSegments() lint.Set {
 	var sets []lint.Set
 	for _, f := range state.Findings {
 		if f.IsAboutAbsentMember() && f.Affected.Unit == lint.SegmentUnit {
@@ -31,7 +31,7 @@ func (state *State) absentMemberSegments() lint.Set {
 // openSegments returns the value of State.OpenSegments.
 func (state *State) openSegments() map[cluster.LogletID]cluster.LSN {
 	open := make(map[cluster.LogletID]cluster.LSN)
-	for _, r := range state.absentMemberSegments().Ranges {
+	for _, r := range state.AbsentMemberSegments().Ranges {
 		log := state.logs.Get(r.Log)
 		if log == nil {
 			continue
@@ -46,7 +46,7 @@ func (state *State) openSegments() map[cluster.LogletID]cluster.LSN {
 // sealedAsEmpty returns the segments that had an absent member in the earlier state, and that left
 // their chains without a trim.
 func (c *comparer) sealedAsEmpty() lint.Set {
-	exposed := c.before.absentMemberSegments()
+	exposed := c.before.AbsentMemberSegments()
 	if exposed.IsZero() || !c.canShowRepair() {
 		return lint.Set{}
 	}

@@ -84,11 +84,11 @@ var factSpecs = []factSpec{
 	{"cluster", ReportingNodesFact, SignificanceDurable, nil},
 	{"cluster", "services", SignificanceDurable, nil},
 	{"node", existenceFact, SignificanceDurable, describeExistence("joined the cluster", "removed from the cluster")},
-	{"node", "liveness", SignificanceDurable, describeByNewValue("dead", "went down", "came back up")},
-	{"node", "generation", SignificanceRoutine, describeCounter("restarted", "generation went backwards")},
+	{"node", LivenessFact, SignificanceDurable, describeByNewValue("dead", "went down", "came back up")},
+	{"node", GenerationFact, SignificanceRoutine, describeCounter("restarted", "generation went backwards")},
 	{"node", "name", SignificanceDurable, describeQuotedTransition("name")},
 	{"node", "roles", SignificanceDurable, describeTransition("roles")},
-	{"node", "storage", SignificanceDurable, describeTransition("log server")},
+	{"node", StorageFact, SignificanceDurable, describeTransition("log server")},
 	{"node", "worker", SignificanceDurable, describeTransition("worker")},
 	{"node", "metadata", SignificanceDurable, describeTransition("metadata server")},
 	{"node", "release", SignificanceDurable, describeTransition("Restate")},
@@ -100,7 +100,7 @@ var factSpecs = []factSpec{
 	{"log", "replication", SignificanceManual, describeTransition("replication")},
 	{"log", "segment", SignificanceRoutine,
 		describeCounter("continued in a new segment", "reverted to an earlier segment")},
-	{"log", "nodes of segment", SignificanceManual, func(level int, before, after analyze.FactValue) string {
+	{"log", editedNodesetFact, SignificanceManual, func(level int, before, after analyze.FactValue) string {
 		return "segment edited: " + describeNodeMove(level, before, after)
 	}},
 	{"log", EmptySegmentFact, SignificanceManual, describeEmptySegment},

@@ -7,11 +7,23 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/cluster"
 )
 
 // existenceFact is the name of the fact that stands for the existence of an entity.
 const existenceFact = ""
+
+// The names of the facts of a node that other packages read or write. Golden files store them.
+const (
+	// LivenessFact is "alive" or "dead". Only a capture with live state has it.
+	LivenessFact = "liveness"
+	// StorageFact is the cluster.StorageState of a log server.
+	StorageFact = "storage"
+	// GenerationFact counts the starts of a node.
+	GenerationFact = "generation"
+)
+
+// editedNodesetFact is the fact of a log under which the results of nodesetEdits are reported.
+const editedNodesetFact = "nodes of segment"
 
 // A factKey identifies a fact of all entities of one kind.
 type factKey struct{ kind, name string }
@@ -39,9 +51,9 @@ func (c *comparer) compareFacts() {
 		}
 	}
 	c.compareHealth(changes)
-	edits := factKey{"log", "nodes of segment"}
+	edits := factKey{"log", editedNodesetFact}
 	for _, id := range slices.Sorted(maps.Keys(c.before.Chains)) {
-		changes[edits] = append(changes[edits], editedSegments(c.before.Chains[id], c.after.Chains[id])...)
+		changes[edits] = append(changes[edits], nodesetEdits(c.before.Chains[id], c.after.Chains[id])...)
 	}
 	c.addEmptySegments(changes)
 	c.Events = changes.events(countByKind)
@@ -114,21 +126,24 @@ func (changes factChanges) events(countByKind map[string]int) []Event {
 	return events
 }
 
-// editedSegments returns a change for each segment whose nodeset differs between two versions of a
+// nodesetEdits returns a change for each segment whose nodeset differs between two versions of a
 // log. after may be nil.
-func editedSegments(before, after *snapshots.Log) []*FactChange {
-	if after == nil {
+func nodesetEdits(before, after *snapshots.Log) []*FactChange {
+	if after == nil || slices.EqualFunc(before.Segments, after.Segments, hasSameNodeset) {
 		return nil
 	}
 	log := analyze.NumberedEntity("log", before.ID)
-	oldPlacements, newPlacements := segmentPlacements(before), segmentPlacements(after)
+	oldSegments, newSegments := replicatedSegments(before), replicatedSegments(after)
 	var changes []*FactChange
 	// Consecutive segments often share a placement, and then share their change too.
 	var lastOld, lastNew *snapshots.Placement
 	var change *FactChange
-	for _, index := range slices.Sorted(maps.Keys(oldPlacements)) {
-		was, now := oldPlacements[index], newPlacements[index]
-		if now == nil || slices.Equal(was.Nodeset, now.Nodeset) {
+	for _, index := range slices.Sorted(maps.Keys(oldSegments)) {
+		if newSegments[index] == nil {
+			continue
+		}
+		was, now := oldSegments[index].Placement, newSegments[index].Placement
+		if slices.Equal(was.Nodeset, now.Nodeset) {
 			continue
 		}
 		if was != lastOld || now != lastNew {
@@ -145,13 +160,10 @@ func editedSegments(before, after *snapshots.Log) []*FactChange {
 	return changes
 }
 
-// segmentPlacements returns the placements of a log's segments by segment index.
-func segmentPlacements(log *snapshots.Log) map[cluster.SegmentIndex]*snapshots.Placement {
-	placements := make(map[cluster.SegmentIndex]*snapshots.Placement, len(log.Segments))
-	for i := range log.Segments {
-		if segment := &log.Segments[i]; segment.Placement != nil {
-			placements[segment.Index] = segment.Placement
-		}
+// hasSameNodeset reports whether a and b have the same index, and their nodesets do not differ.
+func hasSameNodeset(a, b snapshots.Segment) bool {
+	if a.Placement == nil || b.Placement == nil {
+		return a.Index == b.Index && a.Placement == b.Placement
 	}
-	return placements
+	return a.Index == b.Index && slices.Equal(a.Placement.Nodeset, b.Placement.Nodeset)
 }

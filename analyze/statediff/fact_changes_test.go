@@ -195,13 +195,13 @@ func TestCompare_HealthEventsAreOnlyThoseOfHealth(t *testing.T) {
 	}
 }
 
-func TestEditedSegments_IgnoreOrderAndSealMarkers(t *testing.T) {
+func TestNodesetEdits_IgnoreOrderAndSealMarkers(t *testing.T) {
 	shared := segmentOn(0, 1, 1, 2).Placement
 	before := &snapshots.Log{Segments: []snapshots.Segment{
 		{Index: 0, Placement: shared}, {Index: 1, Placement: shared}, {Index: 1, Kind: snapshots.SealMarker},
 	}}
 	after := &snapshots.Log{Segments: []snapshots.Segment{segmentOn(0, 1, 2, 1), segmentOn(1, 9, 1, 3)}}
-	if got := editedSegments(before, after); len(got) != 1 || got[0].After.Text != "N1 N3" {
+	if got := nodesetEdits(before, after); len(got) != 1 || got[0].After.Text != "N1 N3" {
 		t.Errorf("got %+v", got)
 	}
 }

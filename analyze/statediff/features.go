@@ -67,7 +67,7 @@ func (c *comparer) addLostFeatures() {
 		Pos: c.after.featuresPos,
 	}
 	analyze.AssignFingerprints(f)
-	c.Findings = append(c.Findings, FindingChange{Kind: FindingNew, Record: RecordOf(f)})
+	c.Findings = append(c.Findings, FindingChange{Kind: FindingNew, Record: RecordOf(f), IsFromComparison: true})
 	c.Events = slices.DeleteFunc(c.Events, func(e Event) bool { return e.Fact == FeaturesFact })
 }
 

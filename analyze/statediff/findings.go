@@ -67,6 +67,11 @@ type FindingChange struct {
 	// NodeName is the name that the finding's node has in the earlier state, or empty. In the later
 	// state, the node may be removed, or another server may have its id.
 	NodeName text.Untrusted
+	// IsFromComparison is true if neither state has the finding, because it takes both to show it.
+	IsFromComparison bool
+	// Concealment is DoubtIDRegisteredAgain or DoubtNodesetEdited if such a finding is about a
+	// member that left its nodesets between the states. It is NoDoubt otherwise.
+	Concealment Doubt
 }
 
 // Key returns a string that is unique among the changes of a Difference. It is the fingerprint,
@@ -105,6 +110,7 @@ func (state *State) AffectedSets() map[string]lint.Set {
 // compareFindings sets Findings. All other fields of the difference must be complete.
 func (c *comparer) compareFindings() {
 	c.addLostFeatures()
+	c.addConcealedMembers()
 	oldSets, newSets := c.before.AffectedSets(), c.after.AffectedSets()
 	overrated := c.overratedSets(newSets)
 	for _, f := range c.after.Findings {

@@ -98,6 +98,11 @@ type OlderDocument struct {
 	Cause  OlderCause      `json:"cause"`
 }
 
+// String returns a clause such as "bifrost_config went back from version 9 to 7".
+func (d OlderDocument) String() string {
+	return fmt.Sprintf("%s went back from version %d to %d", d.Kind, d.Before, d.After)
+}
+
 // An OlderCause explains an OlderDocument.
 type OlderCause string
 
@@ -113,24 +118,35 @@ const (
 
 // Relate returns how the capture after relates to the capture before. An unknown name, fingerprint
 // or version contradicts nothing.
-func Relate(before, after Stamp) (c Continuity) {
+func Relate(before, after Stamp) Continuity {
+	return storedState{before, before.Provenance, before.Provenance}.relate(after)
+}
+
+// A storedState has the latest known versions of a metadata store, each with the capture that read
+// it.
+type storedState struct {
+	Stamp
+	nodesRead, logsRead Provenance
+}
+
+func (before storedState) relate(after Stamp) (c Continuity) {
 	if before.Contradicts(after.Identity) {
-		return Continuity{IdentityWarning: identityWarning(before, after)}
+		return Continuity{IdentityWarning: identityWarning(before.Stamp, after)}
 	}
-	compare := func(kind documents.Kind, was, is cluster.Version, isCached bool) {
+	compare := func(kind documents.Kind, was, is cluster.Version, read Provenance, isCached bool) {
 		if is == 0 || is >= was {
 			return
 		}
 		cause := OlderInStore
 		if isCached {
 			cause = OlderInCache
-		} else if before.overlaps(after.Provenance) {
+		} else if read.overlaps(after.Provenance) {
 			cause = OlderByOverlap
 		}
 		c.OlderDocuments = append(c.OlderDocuments, OlderDocument{kind, was, is, cause})
 	}
-	compare(documents.NodesConfig, before.Versions.Nodes, after.Versions.Nodes, after.AreNodesCached)
-	compare(documents.BifrostConfig, before.Versions.Logs, after.Versions.Logs, after.AreLogsCached)
+	compare(documents.NodesConfig, before.Versions.Nodes, after.Versions.Nodes, before.nodesRead, after.AreNodesCached)
+	compare(documents.BifrostConfig, before.Versions.Logs, after.Versions.Logs, before.logsRead, after.AreLogsCached)
 	return c
 }
 
@@ -181,8 +197,7 @@ func (c Continuity) Has(cause OlderCause) bool {
 // Warnings returns the sentences that say why the later capture does not continue the earlier one.
 func (c Continuity) Warnings() (warnings []string) {
 	for _, older := range c.OlderDocuments {
-		warnings = append(warnings,
-			fmt.Sprintf("%s went back from version %d to %d.", older.Kind, older.Before, older.After))
+		warnings = append(warnings, older.String()+".")
 	}
 	switch {
 	case c.IsOtherCluster():
@@ -202,8 +217,8 @@ func (c Continuity) Warnings() (warnings []string) {
 type Lineage struct {
 	// current has the identity and the latest stored versions of the cluster of the last capture.
 	// former is the same for the cluster before that, or nil.
-	current Stamp
-	former  *Stamp
+	current storedState
+	former  *storedState
 }
 
 // Add appends a capture to the series, and returns how it relates to the last one that showed the
@@ -213,21 +228,21 @@ func (l *Lineage) Add(next Stamp) Continuity {
 	if l.former != nil && l.current.Contradicts(next.Identity) && !l.former.Contradicts(next.Identity) {
 		l.current, l.former = *l.former, new(l.current)
 	}
-	continuity := Relate(l.current, next)
+	continuity := l.current.relate(next)
 	if continuity.Has(OlderByOverlap) {
 		return continuity
 	}
 	if continuity.IsOtherCluster() {
-		l.current, l.former = Stamp{}, new(l.current)
+		l.current, l.former = storedState{}, new(l.current)
 	}
 	known := l.current
-	l.current = next
+	l.current = storedState{next, next.Provenance, next.Provenance}
 	l.current.Identity = Identity{cmp.Or(next.Name, known.Name), cmp.Or(next.Fingerprint, known.Fingerprint)}
 	if next.AreNodesCached || next.Versions.Nodes == 0 {
-		l.current.Versions.Nodes = known.Versions.Nodes
+		l.current.Versions.Nodes, l.current.nodesRead = known.Versions.Nodes, known.nodesRead
 	}
 	if next.AreLogsCached || next.Versions.Logs == 0 {
-		l.current.Versions.Logs = known.Versions.Logs
+		l.current.Versions.Logs, l.current.logsRead = known.Versions.Logs, known.logsRead
 	}
 	return continuity
 }

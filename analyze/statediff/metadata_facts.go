@@ -78,7 +78,7 @@ func addNodes(table analyze.FactTable, nodes *snapshots.NodesConfiguration) {
 		facts.AddIfNotEmpty("address", string(node.Address))
 		facts.Add("roles", wording.Join(slices.Sorted(slices.Values(node.Roles)), " "))
 		facts.Add("location", cmp.Or(node.Location.String(), analyze.NoneText))
-		facts.AddIfNotEmpty("storage", string(node.StorageState))
+		facts.AddIfNotEmpty(StorageFact, string(node.StorageState))
 		facts.AddIfNotEmpty("worker", string(node.WorkerState))
 		facts.AddIfNotEmpty("metadata", string(node.MetadataServerState))
 		if node.Release.IsZero() { // nodes report their release only since Restate 1.6
@@ -87,7 +87,7 @@ func addNodes(table analyze.FactTable, nodes *snapshots.NodesConfiguration) {
 			facts.Add("release", node.Release)
 		}
 		if node.Generation.Generation > 0 {
-			facts.AddCounter("generation", uint64(node.Generation.Generation))
+			facts.AddCounter(GenerationFact, uint64(node.Generation.Generation))
 		}
 	}
 }

@@ -88,7 +88,7 @@ func (c *comparer) addDisappeared(list []disappearance) {
 		if c.isEndedByService(f.Record) {
 			c.settle(f, f.gone, FindingResolved, NoDoubt)
 		}
-		c.settle(f, c.after.editedSegments(*f), FindingUndecided, DoubtNodesetEdited)
+		c.settle(f, c.after.segmentsWithoutMember(*f), FindingUndecided, DoubtNodesetEdited)
 		if c.isIDRegisteredAgain(&f.Record) {
 			doubtful := c.after.withoutTrimmed(f.gone.Without(regressions.mayHide(*f)))
 			c.settle(f, doubtful, FindingUndecided, DoubtIDRegisteredAgain)
@@ -138,7 +138,7 @@ func (c *comparer) weighEvidence() {
 	c.isLessComplete = len(c.NoLongerCaptured) > 0 || slices.ContainsFunc(c.before.Documents, c.isLost) ||
 		c.HealthBecameUnknown()
 	c.hasSameResponders = slices.Equal(c.before.reportingNodes(), c.after.reportingNodes()) &&
-		!slices.ContainsFunc(c.Events, func(e Event) bool { return e.Fact == "liveness" })
+		!slices.ContainsFunc(c.Events, func(e Event) bool { return e.Fact == LivenessFact })
 }
 
 // isLost reports whether only the earlier state has a document of the given kind.
@@ -186,7 +186,7 @@ func (c *comparer) isEndedByService(f Record) bool {
 	if !c.after.IsAboutService(f.Rule) || slices.ContainsFunc(result.Lacked, c.isLost) {
 		return false
 	}
-	isNodeBack := f.Rule == NodeDeadRule && c.after.Facts[f.entity()]["liveness"].Text == "alive"
+	isNodeBack := f.Rule == NodeDeadRule && c.after.Facts[f.entity()][LivenessFact].Text == "alive"
 	isOutageOver := f.Severity == lint.Error && c.after.IsServing()
 	return isNodeBack || isOutageOver
 }

@@ -7,6 +7,8 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/lists"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
 
@@ -145,7 +147,41 @@ func TestCompare_EditedNodesetIsNoRepair(t *testing.T) {
 		{"still a member", before(absent), edits{chainState(t, nil, needed, open)}, "resolved"},
 		{"edited", before(absent, effect), edits{chainState(t, nil, edited, open)}, "nodeset-edited, hidden"},
 		{"edited and trimmed", before(absent), edits{chainState(t, nil, edited, open), belowTrimPoint}, "resolved"},
-		{"another rule", before(effect), edits{chainState(t, nil, edited, open)}, "resolved"},
+		{"another rule", before(effect), edits{chainState(t, nil, edited, open)}, "new, hidden"},
+	})
+}
+
+// N1 is a member of the sealed segment 4.
+func TestConcealedMembers_Decisions(t *testing.T) {
+	needed, edited, open := segmentOn(4, 20, 1, 3), segmentOn(4, 20, 3), segmentOn(5, 50, 3)
+	resequenced := edited
+	needed.Sequencer = cluster.GenerationalNodeID{ID: 1, Generation: 1}
+	edited.Sequencer = needed.Sequencer
+	moved := edited
+	moved.BaseLSN++
+	node := func(name, value string) edit {
+		return func(state *State) { state.nodeFacts(1)[name] = analyze.FactValue{Text: value} }
+	}
+	with := func(segment snapshots.Segment, more ...edit) edits {
+		return append(edits{chainState(t, nil, segment, open), node(StorageFact, "read-write"), node("name", "a")}, more...)
+	}
+	trimmed := func(state *State) { state.untrimmed = new(lint.Set) }
+	ruleOff := func(state *State) { delete(state.outcomes, removedRule) }
+	version := func(v cluster.Version) edit { return func(state *State) { state.Versions.Logs = v } }
+	concealments := func(d *Difference) []string {
+		return lists.Map(d.Findings, func(c FindingChange) string { return string(c.Concealment) })
+	}
+	runComparisons(t, concealments, []comparisonTest{
+		{"unchanged", with(needed), with(needed), ""},
+		{"id reused", with(needed), with(needed, node("name", "b")), "id-registered-again"},
+		{"id reused after a trim", with(needed, trimmed), with(needed, node("name", "b")), ""},
+		{"edited", with(needed), with(edited), "nodeset-edited"},
+		{"edited and trimmed", with(needed), with(edited, trimmed), ""},
+		{"member had no copies", with(needed, node(StorageFact, "provisioning")), with(edited), ""},
+		{"older metadata", with(needed, version(9)), with(edited, version(8)), ""},
+		{"restored: index has another base", with(needed), with(moved), ""},
+		{"restored: index has another sequencer", with(needed), with(resequenced), ""},
+		{"rule is disabled", with(needed), with(edited, ruleOff), ""},
 	})
 }
 

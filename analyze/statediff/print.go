@@ -113,8 +113,12 @@ func AddDifference(p *page.Page, d *Difference) {
 	if slices.ContainsFunc(d.Findings, FindingChange.IsFeatureLoss) {
 		p.AddParagraph(featureLossAdvice)
 	}
+	if slices.ContainsFunc(d.Findings, func(c FindingChange) bool { return c.Concealment != NoDoubt }) {
+		isReuse := func(c FindingChange) bool { return c.Concealment == DoubtIDRegisteredAgain }
+		p.AddParagraph(wording.If(slices.ContainsFunc(d.Findings, isReuse), ReturnedDiskCaveat+" "), concealmentAdvice)
+	}
 	needsRepair := func(c FindingChange) bool {
-		return c.IsRegression() && c.Severity > lint.Note && !c.IsFeatureLoss()
+		return c.IsRegression() && c.Severity > lint.Note && !c.IsFromComparison
 	}
 	if slices.ContainsFunc(d.Findings, needsRepair) {
 		p.AddParagraph(report.PlanPointer)

@@ -177,7 +177,8 @@ func TestCountListed_CountsCauseAndEffectAsOne(t *testing.T) {
 
 func TestChangesJSON_ConvertsEveryField(t *testing.T) {
 	record := newRecord("a", lint.Error, 2, 1)
-	got := ChangesJSON([]FindingChange{{FindingUndecided, record, DoubtIDRegisteredAgain, "second"},
+	got := ChangesJSON([]FindingChange{
+		{Kind: FindingUndecided, Record: record, Doubt: DoubtIDRegisteredAgain, NodeName: "second"},
 		{Kind: FindingNew}})
 	want := []report.Change{{
 		Kind: "undecided", Rule: "a", Fingerprint: "a@node/N2", Severity: lint.Error, Title: "Title",

@@ -228,7 +228,7 @@ func (state *State) mayHaveDocument(kind documents.Kind) bool {
 	case kind == documents.EpochMetadata:
 		return state.hasFact("partition", "policies")
 	case kind.IsLive():
-		return state.hasFact("node", "liveness")
+		return state.hasFact("node", LivenessFact)
 	}
 	return true
 }

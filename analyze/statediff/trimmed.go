@@ -24,7 +24,7 @@ func (state *State) TrimmedSegments() lint.Set {
 	case state.logs != nil:
 		return segmentsWhere(state.logs, noderefs.Trimmed)
 	}
-	return state.absentMemberSegments().Filter(func(r lint.Range) bool { return r.Severity == lint.Note })
+	return state.AbsentMemberSegments().Filter(func(r lint.Range) bool { return r.Severity == lint.Note })
 }
 
 // WithTrimmed returns the state of a capture as it is if the given segments are trimmed, as an

@@ -7,6 +7,7 @@ import (
 
 	"restate-lint/analyze/capturediff"
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -22,12 +23,13 @@ func runDiff(call *invocation) error {
 	} else if len(arguments) != 2 {
 		return usageErrorf("diff takes two captures: BEFORE AFTER")
 	}
-	before, errBefore := checkDiffInput(call, arguments[0])
-	after, errAfter := checkDiffInput(call, arguments[1])
+	before, _, errBefore := checkDiffInput(call, arguments[0])
+	after, checker, errAfter := checkDiffInput(call, arguments[1])
 	if err := multierror.Append(errBefore, errAfter).ErrorOrNil(); err != nil {
 		return err
 	}
 	d := capturediff.NewDiff(Version, before, after)
+	d.Reconfigure(func(f *lint.Finding) { checker.reconfigure(string(after.Name), f) })
 	d.Dir = localDir(call.inputs[len(call.inputs)-1])
 	call.reportIOError(d.Locate(&after.Result))
 	return call.writeDecision(capturediff.Printable(d),
@@ -36,20 +38,20 @@ func runDiff(call *invocation) error {
 
 // checkDiffInput loads and checks one of the two captures of diff. Each gets its own checker,
 // because the captures may have the same name.
-func checkDiffInput(call *invocation, argument string) (*diagnosis.Result, error) {
+func checkDiffInput(call *invocation, argument string) (*diagnosis.Result, *captureChecker, error) {
 	capture, err := call.loadCapture("two captures", argument)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if capture.HasOnlySettings() {
-		return nil, newInputError(capture,
+		return nil, nil, newInputError(capture,
 			errors.New("diff compares captures of a cluster, and cannot judge a change of configuration files"))
 	}
 	checker, err := call.newCaptureChecker(call.inputs[len(call.inputs)-1:], cluster.Release{})
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	result := checker.check(capture)
 	call.reportUnchecked(string(capture.Name), result.Coverage.Unchecked)
-	return result, nil
+	return result, checker, nil
 }
