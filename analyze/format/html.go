@@ -21,7 +21,6 @@ import (
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/report"
-	"restate-lint/analyze/timeline"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
@@ -210,7 +209,7 @@ func (p *htmlPrinter) newCluster(result *diagnosis.Result) *htmlCluster {
 	article.Headline = page.Join(colourLabel(article.Verdict, article.Colour), explanation)
 	article.PlainText = plainSummary(result)
 	if result.Timeline != nil {
-		article.Chart = newTimelineChart(result.Timeline, result.Timeline.CondensedEvents(timeline.MaxEventsShown))
+		article.Chart = newTimelineChart(result.Timeline, withFewOthers(result.Timeline.ListedEvents()))
 	}
 	var tally report.Tally
 	tally.Add(&result.Result)

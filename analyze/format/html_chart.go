@@ -68,7 +68,8 @@ type chartLane struct {
 	// a lane with marks.
 	Kind            string
 	Height, CenterY int
-	backgroundClass string // CSS class of the time between marks; empty means "available"
+	backgroundClass string        // CSS class of the time between marks; empty means "available"
+	end             timeline.Time // when the node of the lane was removed, or 0
 	Marks           []laneMark
 }
 
@@ -94,6 +95,7 @@ func (m laneMark) End() float64 { return m.From + m.Width }
 // LabelOffset is the position of its number, moved to avoid overlaps.
 type eventPin struct {
 	Number              int
+	LabelY              int // the baseline of the number, in pixels
 	Offset, LabelOffset float64
 }
 
@@ -110,7 +112,8 @@ const (
 
 	maxPartitionLanes = 8
 	maxNodeLanes      = 6
-	maxEventPins      = 12
+	maxPinsPerRow     = 10
+	maxOtherEvents    = 100
 	maxLabelBytes     = 14
 	maxNodesInLabel   = 3
 )
@@ -182,18 +185,20 @@ func (c *timelineChart) newMark(class, description string, from, to timeline.Tim
 }
 
 // placeLabel chooses a placement for the duration label that fits between the offsets previousEnd
-// and nextStart.
-func (m *laneMark) placeLabel(previousEnd, nextStart float64) {
-	const padding, characterWidth = 3, 2.2 // in percent of the chart
+// and nextStart, or none. It returns the offset at which the mark and its label end.
+func (m *laneMark) placeLabel(previousEnd, nextStart float64) float64 {
+	const padding, characterWidth = 6, 3.2 // in percent of the chart on a phone
 	room := padding + characterWidth*float64(len([]rune(m.DurationLabel)))
 	switch {
 	case m.Width >= room:
 		m.LabelPlacement = "inside"
 	case m.End()+room <= nextStart:
 		m.LabelPlacement = "after"
+		return m.End() + room
 	case m.From-room >= previousEnd:
 		m.LabelPlacement = "before"
 	}
+	return m.End()
 }
 
 func (c *timelineChart) newMarks(class, description string, intervals []timeline.Interval) (marks []laneMark) {
@@ -209,18 +214,20 @@ func (c *timelineChart) addLane(lane chartLane, since timeline.Time, marks []lan
 	lane.Height = laneHeight
 	slices.SortStableFunc(marks, func(x, y laneMark) int { return cmp.Compare(x.From, y.From) })
 	drawnUntil := c.offsetOf(since)
+	labelledUntil := 0.0
 	for i, mark := range marks {
 		if mark.DurationLabel != "" {
-			mark.placeLabel(drawnUntil, firstLabelledOffset(marks[i+1:]))
+			labelledUntil = mark.placeLabel(max(drawnUntil, labelledUntil), firstOccupiedOffset(marks[i+1:]))
 		}
 		lane.addBackground(drawnUntil, mark.From)
 		lane.Marks = append(lane.Marks, mark)
 		drawnUntil = max(drawnUntil, mark.End())
 	}
-	lane.addBackground(drawnUntil, c.offsetOf(c.To))
+	end := cmp.Or(lane.end, c.span.Latest)
+	lane.addBackground(drawnUntil, c.offsetOf(min(c.To, end)))
 	const uncovered = "Unknown: the server logs do not cover this time"
 	lane.Marks = append(lane.Marks, c.between("unknown", uncovered, c.span.Earliest, c.From)...)
-	lane.Marks = append(lane.Marks, c.between("unknown", uncovered, c.To, c.span.Latest)...)
+	lane.Marks = append(lane.Marks, c.between("unknown", uncovered, c.To, end)...)
 	c.Lanes = append(c.Lanes, lane)
 }
 
@@ -231,11 +238,11 @@ func (l *chartLane) addBackground(from, to float64) {
 	}
 }
 
-// firstLabelledOffset returns where the first of marks with a label begins, or else the right edge
-// of the chart.
-func firstLabelledOffset(marks []laneMark) float64 {
+// firstOccupiedOffset returns where the first of marks with a label or a bar begins, or else the
+// right edge of the chart.
+func firstOccupiedOffset(marks []laneMark) float64 {
 	for _, mark := range marks {
-		if mark.DurationLabel != "" {
+		if mark.DurationLabel != "" || mark.IsBar() {
 			return mark.From
 		}
 	}
@@ -356,12 +363,17 @@ func (c *timelineChart) addNodeLanes() {
 
 func (c *timelineChart) addNodeLane(node timeline.Node) {
 	id := node.ID.String()
-	lane := chartLane{Label: id, Detail: node.Name, Title: strings.TrimSpace(id + " " + node.Name)}
+	lane := chartLane{Label: id, Detail: node.Name, Title: strings.TrimSpace(id + " " + node.Name), end: node.RemovedBy}
 	var marks []laneMark
 	for _, downtime := range node.Downtimes {
 		class, description := "down", id+" was down"
 		if downtime.Cause.ProcessSurvives() {
 			class, description = "unresponsive", id+" was unresponsive"
+		}
+		if downtime.To == 0 && node.RemovedBy != 0 {
+			description += " until it was removed"
+			marks = append(marks, c.between(class, description, downtime.From, node.RemovedBy)...)
+			continue
 		}
 		marks = append(marks, c.newMark(class, description, downtime.From, downtime.To, downtime.AtLeast))
 		if downtime.ReadyTime > downtime.To && downtime.To != 0 {
@@ -380,17 +392,15 @@ func (c *timelineChart) addNodeLane(node timeline.Node) {
 	c.addLane(lane, node.Since, marks)
 }
 
-// addEvents numbers the maxEventPins most important events and spaces their labels so that they do
-// not overlap.
+// addEvents numbers the key events, and spaces their labels so that they do not overlap.
 func (c *timelineChart) addEvents(all []timeline.Event) {
-	numbered := indexesByImportance(all)[:min(len(all), maxEventPins)]
-	for i, e := range all {
+	for _, e := range all {
 		if e.Name == "" { // a title that starts with a name keeps its case
 			e.Title = wording.Capitalize(e.Title)
 		}
 		event := chartEvent{e, c.FormatWindow(e.When())}
 		c.HasLongTimes = c.HasLongTimes || len(event.Clock) > len(time.TimeOnly)
-		if slices.Contains(numbered, i) {
+		if e.IsKey {
 			c.NumberedEvents = append(c.NumberedEvents, event)
 			c.Pins = append(c.Pins, eventPin{Number: len(c.NumberedEvents), Offset: c.offsetOf(e.Position())})
 		} else {
@@ -400,20 +410,10 @@ func (c *timelineChart) addEvents(all []timeline.Event) {
 	c.spacePinLabels()
 }
 
-// indexesByImportance returns the indexes of all events, the most important first.
-func indexesByImportance(all []timeline.Event) []int {
-	var outages, others, routine []int
-	for i, e := range all {
-		switch {
-		case e.IsHarmful(), e.Error != "":
-			outages = append(outages, i)
-		case e.IsRoutine(), e.IsDetail:
-			routine = append(routine, i)
-		default:
-			others = append(others, i)
-		}
-	}
-	return slices.Concat(outages, others, routine)
+// withFewOthers returns the key events, and the last maxOtherEvents of all.
+func withFewOthers(events []timeline.Event) []timeline.Event {
+	old := max(0, len(events)-maxOtherEvents)
+	return append(lists.Filter(events[:old], func(e timeline.Event) bool { return e.IsKey }), events[old:]...)
 }
 
 // spacePinLabels resolves overlapping labels twice, once by pushing right and once by pushing left.
@@ -422,16 +422,24 @@ func (c *timelineChart) spacePinLabels() {
 	if len(c.Pins) == 0 {
 		return
 	}
+	hasTwoRows := len(c.Pins) > maxPinsPerRow
 	right := make([]float64, len(c.Pins))
 	left := make([]float64, len(c.Pins))
 	// The distances are in percent of the chart, which is about 200 pixels wide on a phone.
 	distance := func(i int) float64 {
+		if hasTwoRows {
+			return 5
+		}
 		if i >= 9 { // the number has two digits
 			return 9.5
 		}
 		return 6
 	}
 	for i := range c.Pins {
+		c.Pins[i].LabelY = lowerPinY
+		if hasTwoRows && i%2 == 0 {
+			c.Pins[i].LabelY = upperPinY
+		}
 		right[i] = min(c.Pins[i].Offset, maxPinOffset)
 		if i > 0 {
 			right[i] = max(right[i], right[i-1]+distance(i))
@@ -444,14 +452,23 @@ func (c *timelineChart) spacePinLabels() {
 		}
 		c.Pins[i].LabelOffset = (right[i] + left[i]) / 2
 	}
-	if overflow := c.Pins[len(c.Pins)-1].LabelOffset - maxPinOffset; overflow > 0 {
-		for i := range c.Pins {
-			c.Pins[i].LabelOffset -= overflow
-		}
+	// Labels beyond an edge of the chart push their neighbours inwards.
+	limit := 0.0
+	for i := range c.Pins {
+		c.Pins[i].LabelOffset = max(c.Pins[i].LabelOffset, limit)
+		limit = c.Pins[i].LabelOffset + distance(i+1)
+	}
+	limit = maxPinOffset
+	for i := range slices.Backward(c.Pins) {
+		c.Pins[i].LabelOffset = min(c.Pins[i].LabelOffset, limit)
+		limit = c.Pins[i].LabelOffset - distance(i)
 	}
 }
 
-const maxPinOffset = 98.0
+const (
+	maxPinOffset         = 98.0
+	lowerPinY, upperPinY = 12, -3
+)
 
 var tickIntervals = []time.Duration{
 	5 * time.Second, 10 * time.Second, 15 * time.Second, 30 * time.Second,

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze/timeline"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence/serverlog"
 )
@@ -75,20 +76,40 @@ func TestTimelineChart_NodeWithoutLogIsNotShownAsUp(t *testing.T) {
 	}
 }
 
-func TestTimelineChart_PinsOutagesFirstWithoutOverlap(t *testing.T) {
-	events := make([]timeline.Event, maxEventPins+3)
-	for i := range events {
-		events[i].Time = seconds(50, 0).From
-	}
-	events[len(events)-1].CausedOutage = true
-	chart := newTimelineChart(&timeline.Timeline{From: seconds(0, 100).From, To: seconds(0, 100).To}, events)
-	if len(chart.Pins) != maxEventPins || len(chart.OtherEvents) != 3 || !chart.NumberedEvents[maxEventPins-1].CausedOutage {
-		t.Fatalf("numbered %+v, others %+v", chart.NumberedEvents, chart.OtherEvents)
-	}
-	for i, pin := range chart.Pins[1:] {
-		if distance := pin.LabelOffset - chart.Pins[i].LabelOffset; distance < 2+2*float64(len(fmt.Sprint(pin.Number))) {
-			t.Errorf("pin %d is only %.1f from the previous one", pin.Number, distance)
+func TestTimelineChart_NumbersKeyEventsWithoutOverlap(t *testing.T) {
+	for count, at := range map[int]int{maxPinsPerRow: 50, 19: 0, 20: 100} {
+		events := append(slices.Repeat([]timeline.Event{{Time: seconds(at, 0).From, IsKey: true}}, count), timeline.Event{})
+		chart := newTimelineChart(&timeline.Timeline{From: seconds(0, 100).From, To: seconds(0, 100).To}, events)
+		if len(chart.Pins) != count || len(chart.OtherEvents) != 1 {
+			t.Fatalf("numbered %d events and listed %d, want %d and 1", len(chart.Pins), len(chart.OtherEvents), count)
 		}
+		freeFrom := make(map[int]float64) // by row
+		for _, pin := range chart.Pins {
+			if pin.LabelOffset < freeFrom[pin.LabelY] || pin.LabelOffset > 100 {
+				t.Errorf("pin %d of %d is at %.1f, want %.1f to 100", pin.Number, count, pin.LabelOffset, freeFrom[pin.LabelY])
+			}
+			freeFrom[pin.LabelY] = pin.LabelOffset + 4*float64(len(fmt.Sprint(pin.Number)))
+		}
+	}
+}
+
+func TestTimelineChart_LaneEndsWithTheRemoval(t *testing.T) {
+	node := timeline.Node{ID: 1, HasLog: true, RemovedBy: seconds(30, 0).From,
+		Downtimes: []timeline.Downtime{{Interval: seconds(20, 0), Cause: timeline.Stopped}}}
+	tl := &timeline.Timeline{From: seconds(0, 100).From, To: seconds(0, 100).To, Nodes: []timeline.Node{node}}
+	lanes := newTimelineChart(tl, nil).Lanes
+	marks := lanes[len(lanes)-1].Marks
+	if last := marks[len(marks)-1]; last.Class != "down" || last.End() != 30 || last.DurationLabel != "" {
+		t.Errorf("the lane ends with %+v, want a downtime until 30 without a label", last)
+	}
+}
+
+func TestTimelineChart_DropsALabelThatDoesNotFit(t *testing.T) {
+	partition := timeline.Partition{Outages: []timeline.Interval{seconds(70, 72), seconds(95, 97)}}
+	tl := &timeline.Timeline{From: seconds(0, 100).From, To: seconds(0, 100).To, Partitions: []timeline.Partition{partition}}
+	bars := lists.Filter(newTimelineChart(tl, nil).Lanes[1].Marks, laneMark.IsBar)
+	if bars[0].LabelPlacement != "after" || bars[1].LabelPlacement != "" {
+		t.Errorf("got %+v, want only the first label between the bars", bars)
 	}
 }
 

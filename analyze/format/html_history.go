@@ -12,10 +12,12 @@ import (
 // maxErrorLanes limits the lanes of errors. The last one takes all that remain.
 const maxErrorLanes = 8
 
-// addCaptureLanes adds a lane for each error of the captures, the worst first, and one for the time
-// that the captures cover.
+// addCaptureLanes adds a lane for each error of the captures, the worst causes first, and one for
+// the time that the captures cover.
 func (c *timelineChart) addCaptureLanes() {
-	groups := lists.GroupBy(c.Errors, func(p *timeline.ErrorPeriod) string { return p.Fingerprint })
+	causes := lists.Filter(c.Errors, func(p *timeline.ErrorPeriod) bool { return len(p.CausedBy) == 0 })
+	effects := lists.Filter(c.Errors, func(p *timeline.ErrorPeriod) bool { return len(p.CausedBy) > 0 })
+	groups := lists.GroupBy(append(causes, effects...), func(p *timeline.ErrorPeriod) string { return p.Fingerprint })
 	for i, periods := range groups[:min(len(groups), maxErrorLanes)] {
 		first := periods[0]
 		lane := chartLane{Label: cmp.Or(first.Name, first.Rule), Title: first.Fingerprint, Height: laneHeight}
@@ -36,11 +38,10 @@ func (c *timelineChart) addCaptureLanes() {
 func (c *timelineChart) errorMarks(period *timeline.ErrorPeriod, isLabelled bool) []laneMark {
 	title := c.Describe(&period.Period)
 	marks := c.between("possible", title, period.Began.Earliest, cmp.Or(period.Ended.Latest, c.span.Latest))
-	from := cmp.Or(period.Began.Latest, period.LastSeen)
+	from, to := period.Certain().Earliest, period.Certain().Latest
 	if from == 0 {
 		return marks
 	}
-	to := max(from, period.LastSeen, period.Ended.Earliest)
 	certain := laneMark{Class: "faulty", Title: title, From: c.offsetOf(from), Width: c.offsetOf(to) - c.offsetOf(from)}
 	if period.Impact == timeline.ImpactData {
 		certain.Class = "at-risk"

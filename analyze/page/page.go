@@ -140,8 +140,9 @@ type EventList interface {
 // An EventRow is the text of one event.
 type EventRow struct {
 	Time string
-	// Title states the event. Name and Description are its subject and the rest, for two columns.
-	Title, Name, Description string
+	// Title states the event. Description is the same without Names, the nodes that it is about.
+	Title, Description string
+	Names              []string
 	// Effect is the consequence of the event, or "".
 	Effect       string
 	CausedOutage bool

@@ -42,7 +42,7 @@ func everyBlock(options page.Options) *page.Page {
 	}})
 	p.AddScriptSection("Script", []string{"for node in n1 n2; do", "  restart $node", "done"})
 	p.AddBlock(page.Block{Kind: page.EventsBlock, Events: events{
-		{Time: "03:04:16", Title: "n1 exited", Name: "n1", Description: "exited", Effect: "partitions 0-3 were unavailable"},
+		{Time: "03:04:16", Title: "n1 exited", Names: []string{"n1"}, Description: "exited", Effect: "partitions 0-3 were unavailable"},
 	}})
 	p.AddOutcome(outcome.Unchecked(outcome.Unreadable, "a file is truncated"))
 	return p

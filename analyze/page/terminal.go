@@ -248,17 +248,32 @@ func (w *terminalWriter) writeStep(prefix, instructionLabel string, step actions
 	}
 }
 
-// Maximum padded widths of the name and text columns of timeline events.
-const maxEventNameWidth, maxEventTextWidth = 16, 40
+// Maximum widths in the columns of timeline events: of one name, of several, and of the padded
+// text.
+const maxEventNameWidth, maxEventNamesWidth, maxEventTextWidth = 28, 16, 40
+
+// columns returns the subject and the text of an event. Names that do not fit go behind the text.
+func (e EventRow) columns() (name, text string) {
+	name = strings.Join(e.Names, ", ")
+	limit := maxEventNameWidth
+	if len(e.Names) > 1 {
+		limit = maxEventNamesWidth
+	}
+	if DisplayWidth(name) <= limit {
+		return name, e.Description
+	}
+	return wording.Count(len(e.Names), "node"), e.Description + ": " + BindLabels(wording.JoinAnd(e.Names))
+}
 
 // writeEvents writes one line for each timeline event. If the line is too long, the event's effect
 // moves to the next line.
 func (w *terminalWriter) writeEvents(events []EventRow) {
 	var timeWidth, nameWidth, textWidth int
 	for _, e := range events {
+		name, text := e.columns()
 		timeWidth = max(timeWidth, DisplayWidth(e.Time))
-		nameWidth = max(nameWidth, min(DisplayWidth(e.Name), maxEventNameWidth))
-		textWidth = max(textWidth, min(DisplayWidth(e.Description), maxEventTextWidth))
+		nameWidth = max(nameWidth, DisplayWidth(name))
+		textWidth = max(textWidth, min(DisplayWidth(text), maxEventTextWidth))
 	}
 	for _, e := range events {
 		clock := "  " + PadRight(e.Time, timeWidth) + "  "
@@ -266,12 +281,13 @@ func (w *terminalWriter) writeEvents(events []EventRow) {
 		if e.CausedOutage {
 			effect = w.Palette.paint(Red, effect)
 		}
-		prefix := clock + PadRight(e.Name, nameWidth) + "  "
-		if line := prefix + PadRight(e.Description, textWidth) + "  " + effect; DisplayWidth(line) <= w.lineWidth() {
+		name, text := e.columns()
+		prefix := clock + PadRight(name, nameWidth) + "  "
+		if line := prefix + PadRight(text, textWidth) + "  " + effect; DisplayWidth(line) <= w.lineWidth() {
 			w.writeLine(strings.TrimRight(line, " "))
 			continue
 		}
-		w.writeWrapped(prefix, e.Description)
+		w.writeWrapped(prefix, text)
 		if effect != "" {
 			w.writeWrapped(blankPrefix(clock)+PadRight("", nameWidth+2), effect)
 		}

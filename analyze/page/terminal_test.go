@@ -70,9 +70,9 @@ func TestRenderText_AlignsEventsAndColoursOutages(t *testing.T) {
 	p := &Page{Options: Options{Palette: Palette{Enabled: true}}}
 	p.AddLine("plain")
 	p.AddBlock(Block{Kind: EventsBlock, Events: eventRows{
-		{Time: "9:00", Name: "n10", Description: "exited", Effect: "down", CausedOutage: true},
-		{Time: "10:00", Name: "n1", Description: "ran", Effect: "up"},
-		{Time: "11:00", Name: "n1", Description: "hung", CausedOutage: true},
+		{Time: "9:00", Names: []string{"n10"}, Description: "exited", Effect: "down", CausedOutage: true},
+		{Time: "10:00", Names: []string{"n1"}, Description: "ran", Effect: "up"},
+		{Time: "11:00", Names: []string{"n1"}, Description: "hung", CausedOutage: true},
 	}})
 	const want = "plain\n" +
 		"  9:00   n10  exited  \x1b[1;31mdown\x1b[0m\n" +
@@ -94,7 +94,7 @@ func TestReplaceHardSpaces_KeepsSpacesUnlessQuoteOverflows(t *testing.T) {
 func TestRenderText_AtEdgeOfNarrowTerminal(t *testing.T) {
 	word := strings.Repeat("a", 29)
 	events := func(description, effect string) Block {
-		rows := eventRows{{Time: "t", Name: "n", Description: description, Effect: effect}}
+		rows := eventRows{{Time: "t", Names: []string{"n"}, Description: description, Effect: effect}}
 		return Block{Kind: EventsBlock, Events: rows}
 	}
 	for _, test := range []struct {
@@ -105,6 +105,8 @@ func TestRenderText_AtEdgeOfNarrowTerminal(t *testing.T) {
 		{Block{Label: Join(""), Body: Join("body")}, "body\n"},
 		{Block{Kind: StepsBlock, Steps: []actions.Step{{Command: message.New("ls")}}}, "Run:     ls\n"},
 		{events(word, "e"), "  t  n  " + word + "  e\n"}, // exactly 40 columns
+		{Block{Kind: EventsBlock, Events: eventRows{{Time: "t", Names: []string{"restate-0", "restate-1"}, Description: "hung"}}},
+			"  t  2 nodes  hung: restate-0 and\n              restate-1\n"},
 		{events(word+" more", ""), "  t  n  " + word + "\n        more\n"},
 		{Block{Kind: TableBlock, Header: []string{"A", "B"}, WrapsLastColumn: true}, "  A  B\n"},
 	} {

@@ -14,17 +14,19 @@ import (
 
 // A builder indexes the messages of all nodes' logs and fills in a Timeline from them.
 type builder struct {
-	*Timeline                             // the result under construction
-	droppedBefore    Time                 // older messages were dropped; 0 if all were kept
-	messages         []message            // in chronological order, without duplicates
-	byKind           messagesByKind       // the same messages, by kind
-	byPartition      map[uint32][]message // messages about each partition and its log
-	nodes            map[cluster.NodeID]*nodeHistory
-	sortedNodes      []*nodeHistory // sorted by id
-	allLogsSince     Time           // from this time on, every node has a log
-	logGaps          []Interval     // gaps of all logs, merged
-	mayOmitLeaders   bool           // some server runs a release that may not log its leaders
-	unidentifiedLogs int            // number of logs whose node is not known
+	*Timeline                              // the result under construction
+	droppedBefore     Time                 // older messages were dropped; 0 if all were kept
+	messages          []message            // in chronological order, without duplicates
+	byKind            messagesByKind       // the same messages, by kind
+	byPartition       map[uint32][]message // messages about each partition and its log
+	nodes             map[cluster.NodeID]*nodeHistory
+	sortedNodes       []*nodeHistory // sorted by id
+	allLogsSince      Time           // from this time on, every running node has a log
+	lateLogsSince     Time           // from this time on, every log of the input has begun
+	logGaps           []Interval     // gaps of all logs, merged
+	mayOmitLeaders    bool           // some server runs a release that may not log its leaders
+	unidentifiedLogs  int            // number of logs whose node is not known
+	unidentifiedUntil Time           // when the last of them ends
 }
 
 type (
@@ -47,6 +49,7 @@ type nodeHistory struct {
 	logGaps           []Interval
 	clockLead         Time // how far the node's clock was ahead of its peers
 	lastResumed       Time // when the node last detected that it had been paused
+	goneBy            Time // when a node without a log had left for good, or 0
 	lines, warnings   int
 	hasSubsecondTimes bool // timestamps have fractions of a second
 }
@@ -64,6 +67,7 @@ func newBuilder(t *Timeline, logs []*serverlog.Log) *builder {
 	}
 	for _, log := range logs {
 		b.droppedBefore = max(b.droppedBefore, log.DroppedBefore)
+		b.periodicDroppedBefore = max(b.periodicDroppedBefore, log.PeriodicDroppedBefore)
 		b.To = max(b.To, log.LastTime)
 	}
 	for _, log := range logs {
@@ -75,7 +79,7 @@ func newBuilder(t *Timeline, logs []*serverlog.Log) *builder {
 		mayBeJoining := first.HasStart && first.LastTime >= b.To-minute
 		if !b.node(log.NodeID()).HasLog && log.LastTime >= b.droppedBefore && !mayBeJoining {
 			b.unidentifiedLogs++
-			b.allLogsSince = endOfTime
+			b.unidentifiedUntil = max(b.unidentifiedUntil, log.LastTime)
 		}
 	}
 	slices.SortStableFunc(b.messages, compareStartTimes)
@@ -92,7 +96,7 @@ func (m message) isDuplicateOf(other message) bool {
 		m.Process.Node.ID == other.Process.Node.ID
 }
 
-// completeNodes sorts and names the nodes, and determines the time that their logs cover.
+// completeNodes sorts and names the nodes.
 func (b *builder) completeNodes() {
 	nodesPerName := make(map[string]int)
 	for _, id := range slices.Sorted(maps.Keys(b.nodes)) {
@@ -101,7 +105,6 @@ func (b *builder) completeNodes() {
 		node.Name = cmp.Or(node.Name, string(b.capturedName(id)))
 		nodesPerName[node.Name]++
 		b.sortedNodes = append(b.sortedNodes, node)
-		b.allLogsSince = max(b.allLogsSince, node.logCoverageStart())
 	}
 	for _, node := range b.sortedNodes {
 		node.Since = b.From
@@ -115,13 +118,14 @@ func (b *builder) completeNodes() {
 			node.displayName = fmt.Sprintf("%s (%s)", node.Name, node.ID)
 		}
 	}
-	b.logsCoverStart = b.allLogsSince <= b.From+timeTolerance
 }
 
 func (b *builder) addLog(log *serverlog.Log) {
 	for i := range log.Messages {
-		if log.Messages[i].Time >= b.droppedBefore {
-			b.messages = append(b.messages, message{&log.Messages[i]})
+		entry := message{&log.Messages[i]}
+		isOldRoutine := entry.Kind.IsPeriodic() && entry.Time < b.periodicDroppedBefore
+		if entry.Time >= b.droppedBefore && !isOldRoutine {
+			b.messages = append(b.messages, entry)
 		}
 	}
 	for _, p := range log.Processes {

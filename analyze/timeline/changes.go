@@ -44,7 +44,7 @@ func (p pair) nodesModified() Time {
 	modified := nodesModifiedAt(p.after.Snapshot)
 	hasRisen := p.after.state.Versions.Nodes > p.before.state.Versions.Nodes
 	isUpdated := hasRisen && modified != nodesModifiedAt(p.before.Snapshot)
-	if !isUpdated || p.before.Snapshot.IsFromCache(documents.NodesConfig) {
+	if !isUpdated || p.before.Snapshot.Nodes == nil || p.before.Snapshot.IsFromCache(documents.NodesConfig) {
 		return 0
 	}
 	return modified
@@ -91,8 +91,10 @@ type fact struct{ entity, name string }
 
 var (
 	nodeExistence     = fact{"node", ""}
-	nodeGeneration    = fact{"node", "generation"}
-	nodeLiveness      = fact{"node", "liveness"}
+	nodeGeneration    = fact{"node", statediff.GenerationFact}
+	nodeLiveness      = fact{"node", statediff.LivenessFact}
+	nodeWorker        = fact{"node", "worker"}
+	nodeMetadata      = fact{"node", "metadata"}
 	logTrimPoint      = fact{"log", "trim point"}
 	partitionLeader   = fact{"partition", "leader"}
 	partitionReplicas = fact{"partition", "replicas"}
@@ -104,7 +106,7 @@ func factOf(e *statediff.Event) fact { return fact{e.Kind, e.Fact} }
 var changeKinds = map[fact]string{
 	nodeExistence:                       kindJoined,
 	nodeGeneration:                      kindStarted,
-	{"node", "storage"}:                 "storage-state-changed",
+	{"node", statediff.StorageFact}:     "storage-state-changed",
 	{"log", "segment"}:                  "new-segment",
 	{"log", statediff.EmptySegmentFact}: kindSealedEmpty,
 	partitionLeader:                     "leader-changed",
@@ -215,9 +217,13 @@ func (h *historian) nodeChanges(when Window, e *statediff.Event) []Event {
 		}
 		event.transition = transitionOf(factOf(e), change)
 		event.IsDetail = e.Significance == statediff.SignificanceRoutine && factOf(e) != nodeGeneration
+		event.isRoutineChange = event.IsDetail || factOf(e) == nodeWorker || factOf(e) == nodeMetadata
 		return event
 	})
 }
+
+// maxSettingDescription is the longest change of a setting that is printed by default, in bytes.
+const maxSettingDescription = 80
 
 // otherChange returns the event for a change of anything but nodes.
 func (h *historian) otherChange(when Window, e *statediff.Event) Event {
@@ -225,6 +231,11 @@ func (h *historian) otherChange(when Window, e *statediff.Event) Event {
 	event := h.newChange(when, 0, cmp.Or(changeKinds[factOf(e)], kindChanged), subject+" "+description)
 	event.isConclusion = e.Kind == statediff.Health.Kind
 	event.IsDetail = e.Significance == statediff.SignificanceRoutine || event.isConclusion
+	event.isRoutineChange = event.IsDetail
+	if e.Kind == "setting" && len(description) > maxSettingDescription {
+		names := lists.Map(e.Entities, func(change *statediff.FactChange) string { return change.Entity })
+		event.Brief = subject + " " + wording.JoinAnd(names) + " changed"
+	}
 	if e.Kind == "log" || e.Kind == "partition" {
 		for _, change := range e.Entities {
 			event.Partitions = append(event.Partitions, cluster.PartitionID(change.ID))

@@ -26,7 +26,7 @@ func NewPerCluster(logs []*serverlog.Log, series Series) (timelines []*Timeline)
 	clusters := groupByCluster(logs, series.Samples)
 	findReplacements(clusters)
 	for _, inputs := range clusters {
-		t := newTimeline(inputs.logs, Series{inputs.samples, series.Check}, inputs.replacements)
+		t := newTimeline(inputs.logs, Series{inputs.samples, series.Check, series.Reconfigure}, inputs.replacements)
 		t.Cluster = cmp.Or(t.Cluster, inputs.Name)
 		if len(logs) > 0 || len(series.Samples) > 1 || len(t.MetadataChanges) > len(t.Gaps) {
 			timelines = append(timelines, t)

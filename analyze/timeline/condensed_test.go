@@ -5,14 +5,14 @@ import (
 	"testing"
 )
 
-func TestCondensedEvents_VerbAgreesWithSeveralNodes(t *testing.T) {
+func TestListedEvents_VerbAgreesWithSeveralNodes(t *testing.T) {
 	for cause, phrase := range causePhrases {
 		var history Timeline
 		for _, name := range []string{"n1", "n2"} {
 			node := nodeHistory{displayName: name}
 			history.Events = append(history.Events, node.newEvent(minute, string(cause), "%s: it was late", phrase))
 		}
-		events := history.CondensedEvents(0)
+		events := history.ListedEvents()
 		if len(events) != 1 {
 			t.Fatalf("%s: got %d events, want 1", cause, len(events))
 		}

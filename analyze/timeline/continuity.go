@@ -19,12 +19,43 @@ type discontinuity struct {
 	undoes *discontinuity
 }
 
-// sentences returns the discontinuity in the words of diff, which cannot recognize a return.
-func (d *discontinuity) sentences() string {
-	if d.undoes != nil {
-		return d.capture + ": This is the earlier cluster again. It lacks anything that was written to the other one."
+// describe returns the discontinuity without a final full stop.
+func (d *discontinuity) describe() string {
+	switch {
+	case d.undoes != nil:
+		return d.capture + ": This is the earlier cluster again. It lacks anything that was written to the other one"
+	case d.Has(statediff.OlderInStore):
+		falls := lists.Map(d.OlderDocuments, statediff.OlderDocument.String)
+		return strings.Join(falls, " and ") + ", as after a restore"
 	}
-	return d.capture + ": " + strings.Join(d.Warnings(), " ")
+	return d.capture + ": " + strings.TrimSuffix(strings.Join(d.Warnings(), " "), ".")
+}
+
+// discontinuityIncidents returns the restores and the replacements. A restore is over once it is
+// done, but the data of a replaced cluster is not served until that cluster returns.
+func (t *Timeline) discontinuityIncidents() (incidents []*Incident) {
+	replacements := make(map[*discontinuity]*Incident)
+	for _, d := range t.discontinuities {
+		first := cmp.Or(d.undoes, d)
+		incident := replacements[first]
+		if incident == nil {
+			incident = &Incident{Period: Period{Title: first.describe(), Began: first.when}}
+			incident.LastSeen = first.when.Latest
+			replacements[first] = incident
+			incidents = append(incidents, incident)
+		}
+		incident.Impact, incident.Ending, incident.Ended = ImpactOtherCluster, Resolved, d.when
+		switch {
+		case d.undoes != nil:
+			incident.details = d.describe() + "."
+		case d.IsOtherCluster():
+			incident.Ending, incident.Ended = Ongoing, Window{}
+		default:
+			incident.Impact = ImpactOlderMetadata
+			incident.details = "The metadata store was restored, or " + d.capture + " is an outdated export."
+		}
+	}
+	return incidents
 }
 
 func (h *historian) addDiscontinuity(d *discontinuity) {
@@ -32,7 +63,7 @@ func (h *historian) addDiscontinuity(d *discontinuity) {
 	if d.IsOtherCluster() {
 		kind = kindOtherCluster
 	}
-	h.addEvents(h.newChange(d.when, 0, kind, strings.TrimSuffix(d.sentences(), ".")))
+	h.addEvents(h.newChange(d.when, 0, kind, d.describe()))
 	if d.IsOtherCluster() || d.Has(statediff.OlderInStore) {
 		h.discontinuities = append(h.discontinuities, d)
 	}

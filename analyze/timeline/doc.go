@@ -8,8 +8,10 @@
 //
 // [NewPerCluster] also takes a [Series] of captures. It checks them in order, compares neighbours
 // with package statediff, and follows each error through an [ErrorPeriod]. A capture shows only a
-// state, so the time of a change is a [Window]. The health of the captures gives each [Incident].
-// merge.go joins all that with the server logs, and ranking.go selects the headline.
+// state, so the time of a change is a [Window]. health.go adds what no error reports.
+//
+// incidents.go makes one list of each [Incident] in both sources, and ranking.go orders it. The
+// headline, the table, the choice of events and the JSON report all read that list.
 //
 // Outages are inferred, not measured, and those shorter than about a second are not reported.
 // Incomplete logs are listed in [Timeline.Caveats], but not every gap can be detected. An

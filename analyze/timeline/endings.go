@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/statediff"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots/cluster"
 )
 
 // An Ending says whether and how an error ended.
@@ -47,13 +48,16 @@ func (h *historian) end(period *ErrorPeriod, now *observation, changes []Event) 
 	doubts := lists.Map(period.sightings, func(o *observation) statediff.Doubt {
 		return h.step(o, now).doubtAboutEnd(period)
 	})
-	if !slices.Contains(doubts, statediff.NoDoubt) {
+	isTrimmed := h.showsTrimmed(now, period.lastSegments)
+	isEndedByTrim := isTrimmed && period.baseline != nil // no rule of now looks for such an error
+	if !slices.Contains(doubts, statediff.NoDoubt) && !isEndedByTrim {
 		// It is no news that an export lacks what only full captures showed, or that an older one does.
 		isExpected := doubts[0] == statediff.DoubtContinuity ||
 			now.showsLessThan(period.sightings[0]) && !doubts[0].ConcealsAbsence()
 		if period.Ending == Ongoing && !isExpected {
 			period.Ending = Undecided
 			period.Resolution = doubts[0].Clause()
+			period.doubt = doubts[0]
 			period.vanished = captures.window()
 		}
 		return nil
@@ -62,34 +66,87 @@ func (h *historian) end(period *ErrorPeriod, now *observation, changes []Event) 
 		changes = nil // the repair may lie in an earlier step
 	}
 	period.Ended = captures.findingsWindow()
-	period.setEnding(captures, changes)
+	period.setEnding(captures, changes, isTrimmed)
 	period.release()
 	delete(h.open, period.Fingerprint)
 	h.hasEnded[period.Fingerprint] = true
 	return []Event{period.newEvent(period.Ended, kindErrorEnded, "error ended: "+period.Resolution)}
 }
 
-// setEnding sets Ending and Resolution of an error that has ended between two captures.
-func (p *ErrorPeriod) setEnding(captures pair, changes []Event) {
+// showsTrimmed reports whether there are segments, and each has left its chain in now or is known
+// to be below its trim point.
+func (h *historian) showsTrimmed(now *observation, segments lint.Set) bool {
+	rest := segments.Without(h.trimmed)
+	if rest.IsZero() {
+		return !segments.IsZero()
+	}
+	return now.hasTrimmed(rest)
+}
+
+// dateTrim updates untrimmedAt and firstTrimAfter with the last capture that has the error. A
+// trimmed segment can stay in its chain, so an export does not prove that a sealed one is still
+// needed.
+func (p *ErrorPeriod) dateTrim() {
+	if p.lastSegments.IsZero() {
+		return
+	}
+	chains := p.last.state.Chains
+	isReported := func(r lint.Range) bool {
+		log := chains[r.Log]
+		return log != nil && log.TrimPoint.Report != nil && uint32(log.TrimPoint.Report.Loglet.Index()) <= r.Last
+	}
+	if p.last.hasOpen(p.lastSegments) || slices.ContainsFunc(p.lastSegments.Ranges, isReported) {
+		p.untrimmedAt = p.last.taken.Earliest
+	}
+	for _, ranges := range lists.GroupBy(p.segments.Ranges, func(r lint.Range) cluster.LogID { return r.Log }) {
+		oldest := cluster.NewLogletID(ranges[0].Log, cluster.SegmentIndex(ranges[0].First))
+		if hasSegment(p.lastSegments, oldest) {
+			p.firstTrimAfter = p.last.taken.Earliest
+			break
+		}
+	}
+}
+
+// setEnding sets Ending and Resolution of an error that has ended between two captures. isTrimmed
+// is true if a trim ended it, which may have happened before the first of them.
+func (p *ErrorPeriod) setEnding(captures pair, changes []Event, isTrimmed bool) {
+	if isTrimmed {
+		p.dateTrim()
+		p.Ended.Earliest = p.untrimmedAt
+		if captures.after.hasTrimmed(p.lastSegments) {
+			p.Ended.Earliest = max(p.untrimmedAt, p.firstTrimAfter)
+		}
+		p.Ended = between(p.Ended, p.Ended)
+	}
 	downgraded := captures.after.findingOf(p)
 	switch {
 	case p.SealedEmpty > 0:
 		p.Ending = SealedEmpty
 		p.Resolution = "no segment is affected any more, but not all were trimmed"
-	case captures.after.hasTrimmed(p.segments):
+	case captures.after.hasTrimmed(p.segments), isTrimmed && downgraded == nil:
 		count := p.segments.Len()
 		p.Ending = Trimmed
 		last := wording.Plural(count, "the segment", "the last of "+wording.Count(count, "segment"))
 		p.Resolution = last + " was trimmed" +
 			wording.If(captures.before.hasOpen(p.segments),
 				", unless an open one was sealed as empty, which can lose records")
+	case isTrimmed && p.isAboutMember:
+		p.Ending = Downgraded
+		p.Resolution = "only trimmed segments list it"
 	case downgraded != nil:
 		p.Ending = Downgraded
 		p.Resolution = fmt.Sprintf("now a %v (%s)", downgraded.Severity, downgraded.Title())
 	default:
 		p.Ending = Resolved
-		p.Resolution = "resolved" + wording.Parenthesize(strings.Join(p.claim(changes), "; "))
+		p.Resolution = "resolved" + wording.Parenthesize(strings.Join(claim(changes, p.isOfSameNode), "; "))
 	}
+}
+
+// describeEnding returns the sentences on how the error ended, or on why that is undecided, or "".
+func (p *ErrorPeriod) describeEnding() string {
+	mayHaveReturned := p.Ending == Undecided && p.doubt == statediff.DoubtIDRegisteredAgain
+	return wording.If(p.Resolution != "", wording.Capitalize(p.Resolution)+".") +
+		wording.If(mayHaveReturned, " "+statediff.ReturnedDiskCaveat)
 }
 
 // doubtAboutEnd returns why the step is no evidence that the error of p has ended.

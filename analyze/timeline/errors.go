@@ -1,10 +1,10 @@
 package timeline
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
 	"restate-lint/internal/lists"
@@ -29,26 +29,28 @@ type ErrorPeriod struct {
 	// Resolution explains Ending in a clause. It is empty for Ongoing.
 	Resolution string `json:"resolution,omitempty"`
 
-	order        int          // the index in Timeline.Errors, or 0 for a cause of the first
-	firstCapture int          // the number of the first observation with the error
-	last         *observation // the last one with the error
 	// sightings has at most one export and one full capture that show the whole error. A capture that
 	// resolves the error of either ends it.
 	sightings []*observation
-	baseline  *observation // the last one before an error that only a comparison shows
-	lastTitle string       // the title of the finding in last
-	vanished  Window       // when an Undecided error ceased to be reported
+	baseline  *observation    // the last one before an error that only a comparison shows
+	vanished  Window          // when an Undecided error ceased to be reported
+	doubt     statediff.Doubt // why the error is Undecided
+	// untrimmedAt is when a capture last proved that one of segments was not trimmed.
+	// firstTrimAfter is when one of their logs last had all of them in its chain. Each is 0 if that
+	// is unknown.
+	untrimmedAt, firstTrimAfter Time
 
-	causes           []*ErrorPeriod // those of CausedBy that were errors when this one began
-	incident         *Incident      // the last one that the error was part of, or nil
-	outlastsIncident bool           // a capture shows the error after the end of incident
-	isAboutService   bool           // see statediff.State.IsAboutService
-	isAboutMember    bool           // the error is about an absent member of nodesets
-	segments         lint.Set       // all that the error has affected
-	sealed           lint.Set       // those of segments that SealedEmpty counts
+	effects        []*ErrorPeriod        // the errors that this one has explained
+	standsAlone    bool                  // in some capture, no outage and no other error accounts for the error
+	partitions     []cluster.PartitionID // those that it affects in the last capture
+	lastSegments   lint.Set              // the same for segments, without the trimmed ones
+	isAboutService bool                  // see statediff.State.IsAboutService
+	isAboutMember  bool                  // the error is about an absent member of nodesets
+	segments       lint.Set              // all that the error has affected
+	sealed         lint.Set              // those of segments that SealedEmpty counts
 }
 
-// An Impact is the harm that an error stands for.
+// An Impact is the harm that an error or an incident stands for.
 type Impact string
 
 // The values of Impact.
@@ -56,12 +58,26 @@ const (
 	ImpactOutage Impact = "outage"
 	ImpactData   Impact = "data-at-risk"
 	ImpactOther  Impact = "other"
+	// Only incidents have the remaining impacts.
+	ImpactOlderMetadata Impact = "older-metadata"
+	ImpactOtherCluster  Impact = "other-cluster"
 )
+
+// impacts has the name of each impact, and its place among incidents of the same rank.
+var impacts = map[Impact]struct {
+	label string
+	order int
+}{
+	ImpactOutage:        {"outage", 0},
+	ImpactData:          {"data at risk", 1},
+	ImpactOtherCluster:  {"another cluster", 2},
+	ImpactOlderMetadata: {"older metadata", 3},
+	ImpactOther:         {"error", 4},
+}
 
 // release frees the captures that the period refers to.
 func (p *ErrorPeriod) release() {
-	p.LastSeen = p.last.taken.Earliest
-	p.last = nil
+	p.releaseCapture()
 	p.baseline = nil
 	p.sightings = nil
 }
@@ -73,26 +89,40 @@ func (p *ErrorPeriod) newEvent(when Window, kind, description string) Event {
 	return e
 }
 
+// A shownError is an error that a capture shows, by itself or in comparison with an earlier one.
+type shownError = statediff.FindingChange
+
 // errorsOf returns the errors of now, including those that only a comparison shows.
-func (h *historian) errorsOf(now *observation) []statediff.Record {
-	records := slices.Clone(now.state.Findings)
-	// Two captures that both lack a cluster feature do not show its loss.
-	baseline := h.previous
-	for _, period := range h.open {
-		baseline = cmp.Or(period.baseline, baseline)
-	}
-	for _, change := range h.step(baseline, now).Findings {
-		if change.IsFeatureLoss() && !now.isStale() {
-			records = append(records, change.Record)
-		}
-	}
-	return lists.Filter(records, func(r statediff.Record) bool {
+func (h *historian) errorsOf(now *observation) []shownError {
+	shown := lists.Map(now.state.Findings, func(r statediff.Record) shownError { return shownError{Record: r} })
+	return lists.Filter(append(shown, h.comparedFindings(now)...), func(r shownError) bool {
 		// A damaged export says nothing about the cluster.
 		isAboutExport := !now.isChecked() && r.Subject.Document != ""
 		isOutdated := h.open[r.Identity()] == nil && h.hasEnded[r.Identity()] &&
 			!h.canReopen(now, now.state.IsAboutData(r.Rule))
 		return r.Severity == lint.Error && !isAboutExport && !isOutdated
 	})
+}
+
+// comparedFindings returns the findings that only a comparison of now with an earlier capture
+// shows. Two captures from after such a fault do not show it, so each open one keeps its own
+// baseline.
+func (h *historian) comparedFindings(now *observation) []shownError {
+	if now.isStale() {
+		return nil
+	}
+	candidates := slices.Clip(h.step(h.previous, now).Findings)
+	for identity, period := range lists.SortedEntries(h.open) {
+		candidates = append(candidates, h.step(period.baseline, now).findings[identity]...)
+	}
+	compared := statediff.Difference{Findings: lists.Filter(candidates, func(c shownError) bool {
+		isTrimmed := c.Concealment != statediff.NoDoubt && c.Affected.Without(h.trimmed).IsZero()
+		return c.IsFromComparison && !isTrimmed
+	})}
+	if h.series.Reconfigure != nil {
+		compared.Reconfigure(func(f *lint.Finding) { h.series.Reconfigure(string(now.Name), f) })
+	}
+	return compared.Findings
 }
 
 // canReopen reports whether now can show that an error or an incident has returned after its end.
@@ -114,13 +144,15 @@ func (h *historian) canReopen(now *observation, isAboutData bool) bool {
 // followErrors updates the errors with the next observation, and returns their events. It marks
 // those of changes, the other events of the observation, that came with an error.
 func (h *historian) followErrors(now *observation, changes []Event) (events []Event) {
-	current := lists.GroupBy(h.errorsOf(now), statediff.Record.Identity)
+	current := lists.GroupBy(h.errorsOf(now), shownError.Identity)
 	isPresent := make(map[string]bool)
 	for _, records := range current {
 		isPresent[records[0].Identity()] = true
 	}
 	if now.isChecked() {
-		h.newestErrors = len(current)
+		h.newestHasErrors = slices.ContainsFunc(current, func(same []shownError) bool {
+			return !same[0].IsFromComparison
+		})
 		h.newestReportsErrors = slices.ContainsFunc(now.Findings, func(f lint.Finding) bool {
 			return f.Severity == lint.Error
 		})
@@ -138,7 +170,7 @@ func (h *historian) followErrors(now *observation, changes []Event) (events []Ev
 
 // addPresent begins or prolongs each error of now, and returns the events of the new ones. current has
 // the records of each error, and changes are as for followErrors.
-func (h *historian) addPresent(now *observation, current [][]statediff.Record, changes []Event) (events []Event) {
+func (h *historian) addPresent(now *observation, current [][]shownError, changes []Event) (events []Event) {
 	for _, records := range current {
 		fingerprint := records[0].Identity()
 		if h.open[fingerprint] == nil {
@@ -149,29 +181,68 @@ func (h *historian) addPresent(now *observation, current [][]statediff.Record, c
 			h.open[fingerprint].prolong(now, record)
 		}
 	}
-	for _, e := range events {
-		for _, fingerprint := range e.period.CausedBy {
-			if cause := h.open[fingerprint]; cause != nil {
-				e.period.causes = append(e.period.causes, cause)
-			}
-		}
-	}
+	h.relateErrors(now, slices.Concat(current...))
 	return events
 }
 
+// relateErrors decides for each of the errors of now whether it is a part of the outage, the effect
+// of another error, or an incident of its own.
+func (h *historian) relateErrors(now *observation, errors []shownError) {
+	byFingerprint := make(map[string]*ErrorPeriod)
+	causesOutage := make(map[string]bool)
+	for _, shown := range errors {
+		byFingerprint[shown.Fingerprint] = h.open[shown.Identity()]
+		for _, cause := range shown.Finding.CausedBy {
+			causesOutage[cause] = causesOutage[cause] || now.state.IsAboutService(shown.Rule)
+		}
+	}
+	for _, shown := range errors {
+		period := h.open[shown.Identity()]
+		isAboutOutage := period.isAboutService || causesOutage[shown.Fingerprint]
+		if now.showsOutage() && isAboutOutage && period.Impact != ImpactData {
+			now.outageErrors = appendOnce(now.outageErrors, period)
+			continue
+		}
+		isExplained := false
+		for _, fingerprint := range shown.Finding.CausedBy {
+			cause := byFingerprint[fingerprint]
+			if cause != nil && cause != period && cause.accountsFor(period) {
+				cause.effects = appendOnce(cause.effects, period)
+				isExplained = true
+			}
+		}
+		period.standsAlone = period.standsAlone || !isExplained
+	}
+	slices.SortStableFunc(now.outageErrors, mostRelevantFirst)
+}
+
+// accountsFor reports whether the incident of p tells the harm of effect, which p causes.
+func (p *ErrorPeriod) accountsFor(effect *ErrorPeriod) bool {
+	hidesRisk := effect.Impact == ImpactData && p.Impact != ImpactData
+	hidesError := p.Suppressed && !effect.Suppressed
+	return !hidesRisk && !hidesError
+}
+
+func appendOnce(list []*ErrorPeriod, period *ErrorPeriod) []*ErrorPeriod {
+	if slices.Contains(list, period) {
+		return list
+	}
+	return append(list, period)
+}
+
 // begin opens the period of an error that now is the first to show, and returns its event.
-func (h *historian) begin(now *observation, record statediff.Record, changes []Event) Event {
+func (h *historian) begin(now *observation, record shownError, changes []Event) Event {
 	period := &ErrorPeriod{
 		Rule:           record.Rule,
 		Fingerprint:    record.Identity(),
 		Period:         Period{Title: record.Title(), Impact: ImpactOther, Suppressed: record.Suppressed},
 		CausedBy:       record.Finding.CausedBy,
-		firstCapture:   now.number,
 		isAboutService: now.state.IsAboutService(record.Rule),
 		isAboutMember:  record.IsAboutAbsentMember() && record.Affected.Unit == lint.SegmentUnit,
 	}
-	if record.Rule == statediff.FeaturesLostRule {
+	if record.IsFromComparison {
 		period.baseline = h.previous
+		period.isAboutMember = false // the nodes configuration neither describes nor dates it
 	}
 	h.open[period.Fingerprint] = period
 	h.Errors = append(h.Errors, period)
@@ -188,7 +259,7 @@ func (h *historian) begin(now *observation, record statediff.Record, changes []E
 			period.Name, now.absenceOf(period.nodeID()), segments)
 		description = "still in the " + wording.Plural(count, "nodeset of ", "nodesets of ") + segments
 	}
-	h.dateBeginning(period, now, record, changes)
+	h.dateBeginning(period, now, record.Record, changes)
 	label := "error" + wording.If(period.Suppressed, " (suppressed)")
 	return period.newEvent(period.Began, kindErrorBegan, label+": "+description)
 }
@@ -206,7 +277,15 @@ func (h *historian) dateBeginning(period *ErrorPeriod, now *observation, record 
 	if period.isAboutMember && before.hasRegularMember(period, record.Affected) {
 		period.Began = captures.nodesWindow()
 	}
-	period.Changes = period.claim(changes)
+	for _, isClose := range []func(*Event) bool{
+		period.isOfSameNode,
+		func(e *Event) bool { return !e.IsDetail },
+		func(e *Event) bool { return !e.isConclusion },
+	} {
+		if len(period.Changes) == 0 {
+			period.Changes = claim(changes, isClose)
+		}
+	}
 }
 
 // addSighting updates the sightings of an error that now shows. If now cannot tell about a part of
@@ -271,46 +350,48 @@ func hasSegment(set lint.Set, id cluster.LogletID) bool {
 // maxChangesPerError limits the changes that are named with the beginning or the end of an error.
 const maxChangesPerError = 4
 
-// claim marks the changes that are closest to the error, and returns their titles: those of its
-// node, or else those that are not routine, or else any.
-func (p *ErrorPeriod) claim(changes []Event) (titles []string) {
-	for _, matches := range []func(*Event) bool{
-		func(e *Event) bool { return p.Node != 0 && e.Node == p.Node },
-		func(e *Event) bool { return !e.IsDetail },
-		func(e *Event) bool { return !e.isConclusion },
-	} {
-		for i := 0; i < len(changes) && len(titles) < maxChangesPerError; i++ {
-			if e := &changes[i]; matches(e) {
-				e.IsDetail = false
-				e.period = cmp.Or(e.period, p)
-				titles = append(titles, e.Title)
-			}
-		}
-		if len(titles) > 0 {
-			break
+func (p *ErrorPeriod) isOfSameNode(e *Event) bool { return p.Node != 0 && e.Node == p.Node }
+
+// claim returns the titles of the changes that match, and keeps them from being omitted as details.
+func claim(changes []Event, matches func(*Event) bool) (titles []string) {
+	for i := 0; i < len(changes) && len(titles) < maxChangesPerError; i++ {
+		if e := &changes[i]; matches(e) {
+			e.IsDetail = false
+			titles = append(titles, e.Title)
 		}
 	}
 	return titles
 }
 
 // prolong records that the observation now has the error, as record.
-func (p *ErrorPeriod) prolong(now *observation, record statediff.Record) {
-	p.last = now
-	p.lastTitle = record.Title()
-	p.Ending = Ongoing
-	p.Resolution = ""
-	p.Suppressed = p.Suppressed && record.Suppressed
-	if record.Affected.Unit == lint.SegmentUnit {
-		p.segments = lint.Union(p.segments, record.Affected)
+func (p *ErrorPeriod) prolong(now *observation, record shownError) {
+	if p.last != now {
+		p.dateTrim()
+		p.partitions, p.lastSegments = nil, lint.Set{}
 	}
-	hasOutage, _ := now.shows(ImpactOutage)
-	isDataAtRisk, _ := now.shows(ImpactData)
+	p.seeIn(now)
+	p.Resolution, p.doubt = "", record.Concealment
+	p.Suppressed = p.Suppressed && record.Suppressed
+	errors := record.Affected.Filter(func(r lint.Range) bool { return r.Severity > lint.Note })
+	switch record.Affected.Unit {
+	case lint.SegmentUnit:
+		p.segments = lint.Union(p.segments, record.Affected)
+		p.lastSegments = lint.Union(p.lastSegments, errors)
+	case lint.PartitionUnit:
+		for element := range errors.Elements {
+			p.partitions = append(p.partitions, cluster.PartitionID(element.First))
+		}
+		p.partitions = lists.SortedUnion(p.partitions)
+	}
 	switch {
-	case hasOutage && p.isAboutService && p.Rule != statediff.NodeDeadRule:
+	case p.doubt != statediff.NoDoubt:
+		p.Impact, p.Ending, p.Resolution = ImpactData, Undecided, p.doubt.Clause()
+	case now.showsOutage() && p.isAboutService && p.Rule != statediff.NodeDeadRule:
 		p.Impact = ImpactOutage
-	case isDataAtRisk && now.state.IsAboutData(p.Rule):
+	case now.showsRisk() && now.state.IsAboutData(p.Rule):
 		p.Impact = ImpactData
 		p.RecordsLost = p.RecordsLost || now.hasLostRecords()
+		p.isLoss = p.isLoss || intersects(p.partitions, now.partitionsWith(health.ReplicasParked))
 	}
 }
 

@@ -96,6 +96,7 @@ func (b *builder) nodeEvents(node *nodeHistory) (list []Event) {
 func (b *builder) downtimeEvents(node *nodeHistory, downtime Downtime) (list []Event) {
 	what := causePhrases[downtime.Cause]
 	why := reasonSuffix(downtime.Reason)
+	var backAfter Time
 	switch {
 	case downtime.FailedStarts > 0:
 		e := node.newEvent(downtime.FirstFailedStart, kindStartFailed, "exited %s%s",
@@ -111,14 +112,24 @@ func (b *builder) downtimeEvents(node *nodeHistory, downtime Downtime) (list []E
 	case downtime.To == 0 && b.To-downtime.From > minute && !node.hasStartedAfter(downtime.From):
 		what += " and did not return"
 	case downtime.length() <= briefDowntime:
-		what += ", back after " + wording.Duration(downtime.length()) + node.releaseChangeSuffix(downtime.To)
+		what = describeRestart(downtime.Cause, downtime.length(), downtime.length())
+		why = node.releaseChangeSuffix(downtime.To) + why
+		if why == "" {
+			backAfter = downtime.length()
+		}
 	}
-	list = append(list, node.newEvent(downtime.From, string(downtime.Cause), "%s%s", what, why))
+	began := node.newEvent(downtime.From, string(downtime.Cause), "%s%s", what, why)
+	began.backAfter = backAfter
+	list = append(list, began)
 	if downtime.To-downtime.From > briefDowntime && !downtime.Cause.ProcessSurvives() {
 		list = append(list, node.newEvent(downtime.To, kindStarted, "started%s",
 			node.releaseChangeSuffix(downtime.To)))
 	}
 	return list
+}
+
+func describeRestart(cause Cause, shortest, longest Time) string {
+	return causePhrases[cause] + ", back after " + wording.DurationRange(shortest, longest)
 }
 
 func (n *nodeHistory) hasStartedAfter(at Time) bool {
@@ -166,7 +177,7 @@ func (n *nodeHistory) releaseChangeSuffix(at Time) string {
 type eventTemplate struct{ kind, noun, singular, plural string }
 
 var eventTemplates = map[serverlog.Kind]eventTemplate{
-	serverlog.TrimRequested:     {"log-trimmed", "log", "trimmed manually beyond the latest snapshot", ""},
+	serverlog.TrimRequested:     {kindLogTrimmed, "log", "trimmed manually beyond the latest snapshot", ""},
 	serverlog.SegmentSealed:     {kindLogReconfigured, "log", "reconfigured manually", ""},
 	serverlog.SealRequested:     {"log-sealed", "log", "sealed manually", ""},
 	serverlog.SnapshotRequested: {kindManualSnapshot, "snapshot of partition", "created manually", ""},
@@ -187,8 +198,8 @@ var eventTemplates = map[serverlog.Kind]eventTemplate{
 		"cannot elect a leader: the metadata store is unresponsive",
 		"cannot elect a leader: the metadata store is unresponsive"},
 	serverlog.PeerClockAhead:   {"clock-skew", "", "had a clock ahead of its peers", ""},
-	serverlog.PeerDiskReplaced: {"disk-lost", "", "restarted with an empty disk", ""},
-	serverlog.LogStoreDisabled: {"writes-rejected", "", "rejects writes until it is restarted", ""},
+	serverlog.PeerDiskReplaced: {kindDiskLost, "", "restarted with an empty disk", ""},
+	serverlog.LogStoreDisabled: {kindWritesRejected, "", "rejects writes until it is restarted", ""},
 	serverlog.SchedulerDisabled: {
 		"scheduler-disabled", "", "runs no invocations: worker.disable-scheduler is set", "",
 	},
@@ -258,7 +269,9 @@ func (b *builder) episodeEvent(episode []message) Event {
 	what := strings.TrimSpace(subject + " " + verb)
 	event := b.node(key.node).newEvent(span.From, template.kind, "%s%s", what, reasonSuffix(key.reason))
 	event.LastTime = span.To
-	event.Count = count
+	if episode[0].Peer.ID == 0 { // peers repeat what they observe about a node, which happened once
+		event.Count = count
+	}
 	event.Partitions = ids
 	event.reason = key.reason
 	return event
@@ -297,7 +310,7 @@ func (b *builder) isEpisodeMessage(entry message, snapshotLSNs, nextSegments map
 		return entry.Process.Node.ID == 0
 	// with identified logs, these are reported as partition outages
 	case serverlog.AppendWaveFailed, serverlog.LeaderElectionFailed:
-		return b.unidentifiedLogs > 0
+		return entry.Time <= b.unidentifiedUntil || b.lateLogsSince == endOfTime
 	}
 	return eventTemplates[entry.Kind].kind != ""
 }

@@ -37,30 +37,16 @@ func TestNew_LimitsNodes(t *testing.T) {
 	}) {
 		t.Errorf("%d nodes, caveats %q", len(got.Nodes), got.Caveats)
 	}
-	if events := got.CondensedEvents(0); len(events) != 1 || !strings.HasSuffix(events[0].Name, " and 1,016 more") {
+	if events := got.ListedEvents(); len(events) != 1 || !strings.HasSuffix(events[0].Name, " and 1,016 more") {
 		t.Errorf("got %d events, the first for %.100s", len(events), events[0].Name)
 	}
 }
 
-func TestCondensedEvents_NamesEachNodeOnce(t *testing.T) {
+func TestListedEvents_NamesEachNodeOnce(t *testing.T) {
 	const died, returned = "INFO restate_node::failure_detector: N2:1 transitioned from Alive to Dead(gossip-age=1)", "INFO restate_node::failure_detector: N2:1 transitioned from Suspect(since 1ms) to Alive"
-	for _, e := range timeline.New(readLog(t, "20 "+died, "20.2 "+returned, "20.4 "+died, "20.6 "+returned)).CondensedEvents(0) {
+	for _, e := range timeline.New(readLog(t, "20 "+died, "20.2 "+returned, "20.4 "+died, "20.6 "+returned)).ListedEvents() {
 		if e.Name != "N2" {
 			t.Errorf("%q %s", e.Name, e.Description)
 		}
-	}
-}
-
-// Merging events must not truncate text at a comma, whether in a node name or in a list of logs.
-func TestCondensedEvents_KeepsTextAfterCommas(t *testing.T) {
-	const what = "logs 0 and 2 reconfigured manually"
-	got := timeline.Timeline{Events: []timeline.Event{
-		{Time: 1, LastTime: 1, Count: 1, Kind: "log-reconfigured", Description: what},
-		{Time: 2, LastTime: 2, Count: 1, Kind: "isolated", Name: "east, 1", Description: "was isolated by a network partition"},
-		{Time: 5e9, LastTime: 5e9, Count: 1, Kind: "log-reconfigured", Description: what},
-	}}
-	if events := got.CondensedEvents(2); len(events) != 2 || events[0].Title != what ||
-		events[1].Title != "east, 1 was isolated by a network partition" {
-		t.Errorf("%+v", events)
 	}
 }

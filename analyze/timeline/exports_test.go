@@ -1,6 +1,7 @@
 package timeline_test
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -114,7 +115,7 @@ type answers map[string]string
 func (want answers) assert(t *testing.T, tl *timeline.Timeline, layout string) {
 	t.Helper()
 	for subject, value := range want {
-		got := periodsOf(tl, subject, layout) + eventsOf(tl, subject, layout)
+		got := cmp.Or(eventsOf(tl, subject, layout), periodsOf(tl, subject, layout))
 		if subject == "headline" { // value is its beginning
 			got = tl.Headline[:min(len(value), len(tl.Headline))]
 		}
@@ -140,6 +141,8 @@ func TestTimeline_FollowsAnErrorThroughOddSeries(t *testing.T) {
 	onlyNodes := export(t, trimmed.nodes, "")
 	featureless := export(t, strings.Replace(readOnly.nodes, `"controlled-idempotent-sharding"`, "", 1), readOnly.logs)
 	lost, stillLost := withNodesValue(t, featureless, "version", "97"), withNodesValue(t, featureless, "version", "98")
+	reused := export(t, strings.ReplaceAll(returned.nodes, "restate-3", "restate-9"), readOnly.logs)
+	reusedAndTrimmed := export(t, reused.nodes, trimmed.logs)
 	const risk, features, older = "data-at-risk", "cluster-features-lost", "older-metadata"
 	runSeries(t, []seriesTest{
 		{"repaired", series{readOnly, readOnly, removed, removed, trimmed},
@@ -148,17 +151,17 @@ func TestTimeline_FollowsAnErrorThroughOddSeries(t *testing.T) {
 		{"healthy, with a gap", series{readOnly, {}}, answers{"headline": "No error was found, but only 1 of 2"}},
 		{"nothing checked", series{onlyNodes, onlyNodes}, answers{"headline": "Unknown", "gap": "0-1"}},
 		{"truncated", series{removed, export(t, trimmed.nodes, trimmed.logs[:400])},
-			answers{removedRule: "-0 ongoing", risk: "-0 ongoing", "gap": "1", "error-began": "-0"}},
+			answers{removedRule: "-0 ongoing", risk: "-0 undecided", "gap": "1", "error-began": "-0"}},
 		{"only nodes", series{readOnly, onlyNodes, removed}, answers{removedRule: "0-2 ongoing", "removed": "0-2"}},
 		{"gap within", series{disabled, {}, {}, removed, trimmed},
 			answers{removedRule: "-0 trimmed 3-4", "gap": "1-2"}},
 		{"gap, then end", series{removed, {}, trimmed}, answers{removedRule: "-0 trimmed 0-2"}},
 		{"older and healthy", series{removed, readOnly},
-			answers{removedRule: "-0 ongoing", risk: "-0 ongoing", older: "0-1", "gap": "", "joined": ""}},
+			answers{removedRule: "-0 ongoing", risk: "-0 undecided", older: "0-1", "gap": "", "joined": ""}},
 		{"older twice", series{removed, readOnly, readOnly},
 			answers{removedRule: "-0 ongoing", risk: "-0 undecided", older: "0-1"}},
 		{"older and faulty", series{removed, trimmed, removed, trimmed},
-			answers{removedRule: "1-2 trimmed 2-3, -0 trimmed 0-1", older: "1-2"}},
+			answers{removedRule: "-0 trimmed 0-1, 1-2 trimmed 2-3", older: "1-2"}},
 		{"restored", series{trimmed, trimmed, onlyNodes, readOnly},
 			answers{older: "1-3", "headline": "OLDER METADATA"}},
 		{"restored, then faulty", series{trimmed, readOnly, disabled},
@@ -176,6 +179,11 @@ func TestTimeline_FollowsAnErrorThroughOddSeries(t *testing.T) {
 			answers{removedRule: "-0 trimmed 0-2", risk: "-0 resolved 0-2"}},
 		{"id returns, and leaves", series{removed, returned, withNodesValue(t, removed, "version", "100")},
 			answers{removedRule: "-0 ongoing", risk: "-0 ongoing", "error-undecided": ""}},
+		{"id reused unseen", series{readOnly, reused, reused},
+			answers{removedRule: "0-1 undecided", risk: "0-1 undecided", "headline": "DATA AT RISK"}},
+		{"id reused unseen, and trim", series{readOnly, reused, reused, reusedAndTrimmed},
+			answers{removedRule: "0-1 trimmed 2-3", risk: "0-1 resolved 2-3"}},
+		{"id reused after a trim", series{readOnly, reusedAndTrimmed}, answers{removedRule: "", risk: ""}},
 		{"enabled again", series{disabled, returned}, answers{removedRule: "-0 resolved 0-1"}},
 		{"features stay lost", series{readOnly, lost, stillLost},
 			answers{features: "0-1 ongoing", "headline": "ERROR since"}},
@@ -205,7 +213,8 @@ func TestTimeline_ModifiedAtOnlyNarrows(t *testing.T) {
 	}{
 		{"within", day + "101530Z", day + "101550Z", disabled, "15:40", false},
 		{"in the last second", day + "101530Z", day + "101540Z", disabled, "15:40", false},
-		{"clock ahead", day + "101530Z", day + "101538Z", disabled, "15:30-15:38", true},
+		{"retried export", day + "101520Z", day + "101530Z", disabled, "15:40", false},
+		{"clock ahead", day + "101430Z", day + "101438Z", disabled, "14:30-14:38", true},
 		{"clock behind", day + "101543Z", day + "101550Z", disabled, "15:43-15:50", true},
 		{"clock hours ahead", day + "081530Z", day + "081550Z", disabled, "15:30-15:50", true},
 		{"known offset", day + "121530+0200", day + "121550+0200", disabled, "15:40", false},

@@ -10,57 +10,11 @@ import (
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence/serverlog"
 )
 
-// loggedOutages returns the outages of the server logs in chronological order, and the worst of
-// them, which is nil if there is none. Within a rank, the lengths of all partitions count together.
-func (t *Timeline) loggedOutages() (all []outage, worst outage) {
-	notable := slices.DeleteFunc(unavailabilitiesOf(t.Partitions), func(u unavailability) bool {
-		return u.overshadowed
-	})
-	all = groupOutages(notable, Interval.startTime, briefDowntime)
-	if len(all) == 0 {
-		return nil, nil
-	}
-	return all, slices.MinFunc(all, func(a, b outage) int {
-		return cmp.Or(cmp.Compare(t.periodOf(a).rank(), t.periodOf(b).rank()),
-			cmp.Compare(b.weight(t.To), a.weight(t.To)))
-	}).withoutPrelude()
-}
-
-// periodOf returns the period by which an outage of the server logs is ranked. If the logs end
-// during the outage, it lasts, unless a later capture observed service, or it has only just begun.
-func (t *Timeline) periodOf(o outage) *Period {
-	from := o[0].From
-	_, longest := o.durationRange(t.To)
-	period := &Period{Impact: ImpactOutage, Began: exactly(from), Ended: exactly(from + longest), Ending: Resolved}
-	if end, isOver := t.capturedEndOf(o); isOver {
-		period.Ended = end
-	} else if o.span().To == 0 && longest > briefDowntime {
-		period.Ended, period.Ending = Window{}, Ongoing
-	}
-	return period
-}
-
-// capturedEndOf returns the end of an outage that lasts in the server logs, if a capture shows one.
-func (t *Timeline) capturedEndOf(o outage) (end Window, isOver bool) {
-	if o.span().To != 0 {
-		return Window{}, false
-	}
-	began := o[len(o)-1].From
-	for _, served := range t.served {
-		if served.Earliest > max(t.To, began+timeTolerance) {
-			return Window{t.To, served.Latest}, true
-		} else if served.Earliest > began+timeTolerance { // the logs lack the recovery
-			return Window{began, served.Latest}, true
-		}
-	}
-	return Window{}, false
-}
-
-// summarizeLogs sets Headline and Cause to describe the server logs. The parameters are the results
-// of loggedOutages.
-func (t *Timeline) summarizeLogs(outages []outage, worst outage) {
+// summarizeLogs sets Headline and Cause to describe server logs that show no incident.
+func (t *Timeline) summarizeLogs() {
 	isFailedServerStart := func(e Event) bool { return e.Kind == kindStartFailed && len(e.Partitions) == 0 }
 	failedStart := slices.IndexFunc(t.Events, isFailedServerStart)
 	t.Cause = ""
@@ -73,21 +27,11 @@ func (t *Timeline) summarizeLogs(outages []outage, worst outage) {
 		t.Headline = "Partition availability is unknown without server logs."
 	case t.totalPartitions == 0 && failedStart >= 0:
 		t.Headline = t.Events[failedStart].Title + "."
-	case t.totalPartitions == 0 && t.membersWithoutQuorum != nil:
-		t.Headline = "The metadata store has no quorum."
-		t.Cause = strings.TrimSpace(t.quorumSentence())
 	case t.totalPartitions == 0 && len(t.unjoinedServers) > 0:
 		t.Headline = wording.ListWithVerb(t.unjoinedServers, "has", "have") + " not joined a cluster."
 		t.Cause = "If the cluster already runs elsewhere, set metadata-client.addresses to its metadata servers, " +
 			"and do not run restatectl provision: that would create a second cluster. " +
 			"Only if the cluster has never existed, run: restatectl provision"
-	case len(outages) > 0:
-		t.Headline = t.describeOutage(worst)
-		t.Cause = t.describeCause(worst) + t.otherOutagesSentence(outages, worst) + t.recoverySentence()
-		if worst.span().To == 0 {
-			t.Cause += t.quorumSentence()
-		}
-		return
 	case t.logsCoverStart && len(t.Partitions) > 0 && len(t.Caveats) == 0:
 		t.Headline = "All partitions were available."
 		if len(t.Partitions) < t.totalPartitions {
@@ -96,7 +40,7 @@ func (t *Timeline) summarizeLogs(outages []outage, worst outage) {
 	default:
 		t.Headline = "Unknown: these logs do not show whether all partitions were available."
 	}
-	if len(t.Errors) == 0 && !t.hasOtherErrors {
+	if len(t.Incidents) == 0 && !t.hasOtherErrors {
 		t.headlineServiceOutage()
 	}
 }
@@ -161,7 +105,11 @@ func (t *Timeline) headlineServiceOutage() {
 // recoverySentence returns a sentence that states since when all partitions are available again, or
 // "" if some are still unavailable or the logs are incomplete.
 func (t *Timeline) recoverySentence() string {
-	since := outage(unavailabilitiesOf(t.Partitions)).span().To
+	all := outage(unavailabilitiesOf(t.Partitions))
+	if len(all) == 0 {
+		return ""
+	}
+	since := all.span().To
 	unknown := slices.ContainsFunc(t.Partitions, func(p Partition) bool {
 		return firstOverlap(p.Unknown, Interval{From: endOfTime}) != nil
 	})
@@ -175,38 +123,24 @@ func (t *Timeline) recoverySentence() string {
 	return " Since " + t.FormatTime(since) + ", " + subject + " have been available."
 }
 
-// minNotableOutage is the shortest additional outage that the summary mentions.
-const minNotableOutage = 10 * second
-
-// otherOutagesSentence returns a sentence that lists the notable outages besides worst that have
-// ended, or "" if there are none.
-func (t *Timeline) otherOutagesSentence(all []outage, worst outage) string {
-	var more []string
-	span := worst.span()
-	for _, o := range all {
-		_, longest := o.durationRange(t.To)
-		if o.span().To != 0 && !o.span().overlaps(span) && longest >= minNotableOutage {
-			more = append(more, "at "+t.FormatTime(o[0].From)+" ("+wording.Duration(longest)+")")
-		}
-	}
-	if len(more) == 0 {
-		return ""
-	}
-	return wording.Plural(len(more), " Another outage began ", " Other outages began ") + wording.JoinAnd(more) + "."
-}
-
 // describeOutage returns a sentence that states which partitions were unavailable, from when and
-// for how long.
-func (t *Timeline) describeOutage(worst outage) string {
+// for how long. Of several intervals of one partition, it takes the longest.
+func (t *Timeline) describeOutage(all outage) string {
+	worst := outage(lists.Map(lists.GroupBy(all, unavailability.partition), func(same []unavailability) unavailability {
+		return slices.MaxFunc(same, func(a, b unavailability) int { return cmp.Compare(a.length(), b.length()) })
+	}))
+	if all.span().To == 0 { // a failover does not belong in the sentence about what lasts
+		worst = slices.DeleteFunc(worst, func(u unavailability) bool { return u.length() < minNotableOutage })
+	}
+	slices.SortStableFunc(worst, compareStartTimes)
 	at := t.FormatTime(worst[0].From)
 	span := worst.span()
-	subject := wording.Capitalize(worst.describePartitions(t.totalPartitions))
+	if last := worst[len(worst)-1].From; last > span.From+briefDowntime {
+		at += " (the last of them from " + t.FormatTime(last) + ")"
+	}
+	subject := t.describeSubject(partitionIDs(worst), span.From)
 	what := subject + wording.Plural(len(worst), " was", " were") + " unavailable"
 	ongoing := subject + wording.Plural(len(worst), " has", " have") + " been unavailable"
-	if t.logsCoverStart && len(worst) == t.totalPartitions && t.totalPartitions > 1 {
-		what = "All partitions were unavailable"
-		ongoing = "All partitions have been unavailable"
-	}
 	shortest, longest := worst.durationRange(t.To)
 	haveSimilarLengths := longest-shortest < 2*second || wording.Duration(shortest) == wording.Duration(longest)
 	const maxListedPartitions = 8
@@ -228,51 +162,75 @@ func (t *Timeline) describeOutage(worst outage) string {
 	return fmt.Sprintf("%s starting at %s: %s.", what, at, strings.Join(parts, ", "))
 }
 
-// describeCause returns a sentence that states the cause of the worst outage.
-func (t *Timeline) describeCause(worst outage) string {
-	start := worst.span().From
-	cause := t.describeMainCause(worst)
-	switch {
-	case len(startingNear(t.MetadataQuorumLosses, start)) > 0:
-		cause += ", and the metadata store lost its quorum"
-	case t.findClusterEvent(kindNoSpareLogServer, Interval{From: start - 5*minute, To: start}, 0) != nil:
-		cause += ", and there was no spare log server"
+// describeSubject names the partitions of an outage that began at the given time, to begin a
+// sentence.
+func (t *Timeline) describeSubject(ids []cluster.PartitionID, at Time) string {
+	total := t.capturedPartitions
+	hasWholeLogs := !t.hasLateLogs && t.hasAllLogs(Interval{From: at, To: at})
+	if t.logsCoverStart || hasWholeLogs {
+		total = max(total, t.totalPartitions)
 	}
-	return cause + "."
+	if len(ids) == total && total > 1 {
+		return "All partitions"
+	}
+	return wording.Capitalize(describePartitions(ids, max(total, t.totalPartitions)))
 }
 
-// describeMainCause returns a clause on the event or the downtimes that explain the outage best.
-func (t *Timeline) describeMainCause(worst outage) string {
+// mayCauseOutage reports whether describeCause may name the event.
+func (e Event) mayCauseOutage() bool {
+	return e.reason.IsRejectedWrite() || e.Kind == kindStartFailed || e.Kind == kindBrokenLink ||
+		e.Kind == kindNoSpareLogServer
+}
+
+// describeCause returns a sentence without a full stop that states the cause of an outage.
+func (t *Timeline) describeCause(worst outage) string {
 	span := worst.span()
-	// Whatever began the outage, a rejected write keeps it going.
-	for _, e := range t.Events {
-		if e.reason.IsRejectedWrite() && len(e.Partitions) > 0 && span.overlaps(e.span()) {
+	downtimes := startingNear(t.downtimes, span.From)
+	wereNodesBackSoon := lists.All(downtimes, func(d Downtime) bool { return d.length() <= briefDowntime })
+	for _, e := range t.causeEvents {
+		failsForGood := e.reason == serverlog.ReasonAheadOfLog && span.end() > e.Time+briefDowntime
+		keepsFailing := e.Kind == kindStartFailed && e.LastTime-e.Time >= briefDowntime && wereNodesBackSoon
+		switch {
+		case e.Node != 0 || !span.overlaps(e.span()):
+		case failsForGood && len(downtimes) > 0:
+			return t.describeNodeFailures(downtimes, span.From) + ", and " + e.Description
+		// Whatever began the outage, such an error keeps it going.
+		case failsForGood, keepsFailing, e.reason.IsRejectedWrite():
 			return wording.Capitalize(e.Description)
 		}
 	}
-	downtimes := startingNear(t.downtimes, span.From)
-	wereNodesBackSoon := lists.All(downtimes, func(d Downtime) bool { return d.length() <= briefDowntime })
-	failedStart := t.findClusterEvent(kindStartFailed, span, briefDowntime)
-	brokenLink := t.findClusterEvent(kindBrokenLink, Interval{From: span.From, To: span.From + timeTolerance}, 0)
+	cause := t.describeTrigger(worst, downtimes)
 	switch {
-	case failedStart != nil && wereNodesBackSoon:
-		return wording.Capitalize(failedStart.Description)
+	case len(startingNear(t.MetadataQuorumLosses, span.From)) > 0:
+		cause += ", and the metadata store lost its quorum"
+	case t.findClusterEvent(kindNoSpareLogServer, Interval{From: span.From - 5*minute, To: span.From}) != nil:
+		cause += ", and there was no spare log server"
+	}
+	return cause
+}
+
+// describeTrigger returns a clause on what began an outage. downtimes are those that began with it.
+func (t *Timeline) describeTrigger(worst outage, downtimes []Downtime) string {
+	span := worst.span()
+	brokenLink := t.findClusterEvent(kindBrokenLink, Interval{From: span.From, To: span.From + timeTolerance})
+	switch {
 	case len(downtimes) > 0:
 		return t.describeNodeFailures(downtimes, span.From)
 	case brokenLink != nil:
 		return brokenLink.Description
+	case len(worst) > 1 && span.Explanation == whyNoNewSegment:
+		return "Their logs could not get a new segment"
 	case len(worst) > 1 && span.Explanation == whyAppendBackoff:
 		return "One log after another was waiting to retry a failed append"
 	}
 	return wording.Capitalize(span.Explanation)
 }
 
-// findClusterEvent returns the first event of the given kind that belongs to no single node,
-// overlaps during and lasted at least minLength. It returns nil if there is none.
-func (t *Timeline) findClusterEvent(kind string, during Interval, minLength Time) *Event {
-	for i := range t.Events {
-		e := &t.Events[i]
-		if e.Kind == kind && e.Node == 0 && e.LastTime-e.Time >= minLength && during.overlaps(e.span()) {
+// findClusterEvent returns the first of causeEvents that has the given kind and overlaps during, or
+// nil.
+func (t *Timeline) findClusterEvent(kind string, during Interval) *Event {
+	for i := range t.causeEvents {
+		if e := &t.causeEvents[i]; e.Kind == kind && during.overlaps(e.span()) {
 			return e
 		}
 	}
@@ -293,6 +251,10 @@ func (t *Timeline) describeNodeFailures(near []Downtime, at Time) string {
 	}
 	verb := pluralizePhrase(causePhrases[cause])
 	if len(failures) > 1 && !failures.areSequential() {
+		const maxNamed = 3 // the events have all names
+		if len(failures) > maxNamed {
+			return wording.Count(len(failures), "node") + " " + verb + " at the same time"
+		}
 		return wording.JoinAnd(lists.SortedUnion(failures.names())) + " " + verb + " at the same time"
 	}
 	failures, meanwhile := t.withPrecedingRestarts(failures)
@@ -342,8 +304,10 @@ func (t *Timeline) withPrecedingRestarts(failures nodeFailures) (extended nodeFa
 	earlier := t.downtimes[:countBefore(t.downtimes, failures[0].From)]
 	for _, downtime := range slices.Backward(earlier) {
 		first := failures[0]
-		isRecentRestart := downtime.Cause == Stopped && downtime.To != 0 && first.From-downtime.From <= briefDowntime
-		if !isRecentRestart || failures.hasNode(downtime.name) {
+		if first.From-downtime.From > briefDowntime {
+			break
+		}
+		if downtime.Cause != Stopped || downtime.To == 0 || failures.hasNode(downtime.name) {
 			continue
 		}
 		if first.Cause == Stopped && first.From-downtime.To <= timeTolerance {
@@ -358,22 +322,21 @@ func (t *Timeline) withPrecedingRestarts(failures nodeFailures) (extended nodeFa
 // An unavailability is an interval in which one partition did not serve requests.
 type unavailability struct {
 	Interval
-	id           cluster.PartitionID
-	overshadowed bool // a longer interval of the same partition begins within briefDowntime
+	id cluster.PartitionID
 }
+
+func (u unavailability) partition() cluster.PartitionID { return u.id }
 
 func unavailabilitiesOf(partitions []Partition) (all []unavailability) {
 	for _, p := range partitions {
 		for _, s := range p.Outages {
-			longer := func(o Interval) bool { return o.length() > s.length() }
-			near := startingBetween(p.Outages, s.From-briefDowntime, s.From+briefDowntime+1)
-			all = append(all, unavailability{Interval: s, id: p.ID, overshadowed: slices.ContainsFunc(near, longer)})
+			all = append(all, unavailability{s, p.ID})
 		}
 	}
 	return all
 }
 
-// An outage is a group of related unavailability intervals, at most one per partition.
+// An outage is a group of related unavailability intervals.
 type outage []unavailability
 
 // groupOutages sorts intervals by key and groups those whose key is within tolerance of the first
@@ -402,14 +365,6 @@ func groupOutages(intervals []unavailability, key func(Interval) Time, tolerance
 	return all
 }
 
-// weight returns the sum of the intervals of an outage, measured up to end.
-func (o outage) weight(end Time) (sum Time) {
-	for _, interval := range o {
-		sum += cmp.Or(interval.To, end) - interval.From
-	}
-	return sum
-}
-
 // endedBefore reports whether every interval of the outage ended before the given time.
 func (o outage) endedBefore(at Time) bool {
 	for _, s := range slices.Backward(o) {
@@ -420,12 +375,8 @@ func (o outage) endedBefore(at Time) bool {
 	return true
 }
 
-func partitionIDs(o outage) (ids []cluster.PartitionID) {
-	for _, s := range o {
-		ids = append(ids, s.id)
-	}
-	slices.Sort(ids)
-	return ids
+func partitionIDs(o outage) []cluster.PartitionID {
+	return lists.SortedUnion(lists.Map(o, unavailability.partition))
 }
 
 // span returns the interval from the start of the first unavailability to the latest end. Its
@@ -440,14 +391,6 @@ func (o outage) span() Interval {
 	}
 }
 
-// withoutPrelude returns an ongoing outage without the intervals that ended before its first
-// ongoing one began, because they would date it too early.
-func (o outage) withoutPrelude() outage {
-	first := slices.IndexFunc(o, func(s unavailability) bool { return s.To == 0 })
-	isPrelude := func(s unavailability) bool { return first >= 0 && s.end() < o[first].From }
-	return slices.DeleteFunc(slices.Clone(o), isPrelude)
-}
-
 // durationRange returns the shortest and the longest duration in the outage. An ongoing interval is
 // measured up to end.
 func (o outage) durationRange(end Time) (shortest, longest Time) {
@@ -460,17 +403,20 @@ func (o outage) durationRange(end Time) (shortest, longest Time) {
 	return shortest, longest
 }
 
-// describePartitions names the partitions of the outage, as in "partitions 1-3" or "41 of 128
-// partitions".
 func (o outage) describePartitions(total int) string {
-	if len(o) == 2 {
-		return "partitions " + wording.JoinAnd(partitionIDs(o))
+	return describePartitions(partitionIDs(o), total)
+}
+
+// describePartitions names sorted partitions, as in "partitions 1-3" or "41 of 128 partitions".
+func describePartitions(ids []cluster.PartitionID, total int) string {
+	if len(ids) == 2 {
+		return "partitions " + wording.JoinAnd(ids)
 	}
 	const maxRanges = 4
-	if len(wording.FormatRanges(partitionIDs(o))) <= maxRanges {
-		return wording.NounWithIDs("partition", partitionIDs(o))
+	if len(wording.FormatRanges(ids)) <= maxRanges {
+		return wording.NounWithIDs("partition", ids)
 	}
-	return fmt.Sprintf("%d of %s", len(o), wording.Count(total, "partition"))
+	return fmt.Sprintf("%d of %s", len(ids), wording.Count(total, "partition"))
 }
 
 // annotateEffects sets Effect and CausedOutage of each event, according to which partitions became
@@ -482,10 +428,10 @@ func (t *Timeline) annotateEffects() {
 	}
 	for _, lost := range t.MetadataQuorumLosses {
 		if e := t.closestEvent(lost.From); e != nil && lost.length() > timeTolerance {
-			e.Effect = "no metadata quorum"
+			e.Effect, e.hasLostQuorum = "no metadata quorum", true
 		}
 	}
-	for _, group := range groupOutages(unavailabilitiesOf(t.Partitions), Interval.startTime, timeTolerance) {
+	for _, group := range t.outagesByEvent() {
 		shortest, longest := group.durationRange(t.To)
 		recoveryAnnotated := false
 		if longest > briefDowntime {
@@ -506,6 +452,22 @@ func (t *Timeline) annotateEffects() {
 	for i := range t.Events {
 		t.Events[i].Effect = joinEffects(t.Events[i].Effect, t.Events[i].capturedEffect)
 	}
+}
+
+// outagesByEvent groups the intervals that began together. A group without an event of its own
+// joins the one before it if that has just begun and still lasts, as when a leader is slow to shut
+// down.
+func (t *Timeline) outagesByEvent() (groups []outage) {
+	for _, next := range groupOutages(unavailabilitiesOf(t.Partitions), Interval.startTime, timeTolerance) {
+		last, at := len(groups)-1, next[0].From
+		follows := last >= 0 && at <= min(groups[last][0].From+briefDowntime, groups[last].span().end())
+		if follows && t.closestEvent(at) == nil && !intersects(partitionIDs(next), partitionIDs(groups[last])) {
+			groups[last] = append(groups[last], next...)
+		} else {
+			groups = append(groups, next)
+		}
+	}
+	return groups
 }
 
 // closestEvent returns the event closest to the given time, ignoring service outages, or nil if

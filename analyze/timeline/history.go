@@ -62,11 +62,12 @@ type historian struct {
 	// trimmed has the segments that a capture showed below their trim points.
 	trimmed lint.Set
 
-	open           map[string]*ErrorPeriod // by fingerprint
-	hasEnded       map[string]bool         // by fingerprint
-	lastIncidents  map[Impact]*Incident
-	storedVersions map[string]versionRange // by metadata key
-	position       Time                    // the highest Event.position so far
+	open               map[string]*ErrorPeriod // by fingerprint
+	hasEnded           map[string]bool         // by fingerprint
+	endedOutages       int                     // how many of capturedOutages have ended
+	openLoss, openRisk *Incident               // see followRisks
+	storedVersions     map[string]versionRange // by metadata key
+	position           Time                    // the highest Event.position so far
 }
 
 // addHistory sets all that the timeline has from captures.
@@ -77,7 +78,6 @@ func (b *builder) addHistory(series Series, replacements []*discontinuity) {
 		steps:          make(map[pair]*step),
 		open:           make(map[string]*ErrorPeriod),
 		hasEnded:       make(map[string]bool),
-		lastIncidents:  make(map[Impact]*Incident),
 		storedVersions: make(map[string]versionRange),
 	}
 	b.capturedNames = make(map[cluster.NodeID][]text.Untrusted)
@@ -103,17 +103,16 @@ func (h *historian) finish() {
 		h.addEvents(h.newChange(gap.Window, 0, kindGap, "gap: could not check "+gap.Capture+more+": "+gap.Reason))
 	}
 	for _, period := range lists.SortedEntries(h.open) {
-		if period.Ending == Undecided {
+		isConcealedFromStart := period.baseline != nil && period.doubt.ConcealsAbsence()
+		if period.Ending == Undecided && !isConcealedFromStart {
 			e := period.newEvent(period.vanished, kindErrorUndecided, "undecided: "+period.Resolution)
 			e.IsDetail = len(period.CausedBy) > 0
 			h.addEvents(e)
 		}
 		period.release()
 	}
-	for _, incident := range h.Incidents {
-		incident.release()
-		sealed := lists.Map(incident.members, func(p *ErrorPeriod) lint.Set { return p.sealed })
-		incident.SealedEmpty = lint.Union(sealed...).Len()
+	for _, incident := range slices.Concat(h.capturedOutages, h.capturedRisks) {
+		incident.releaseCapture()
 	}
 	slices.SortStableFunc(h.MetadataChanges, comparePositions)
 }
@@ -128,6 +127,7 @@ func (e *Event) Position() Time { return cmp.Or(e.Time, e.position) }
 func (h *historian) addSample(sample *Sample) {
 	taken := sample.taken
 	h.Captures.Count++
+	h.newestCapture = taken.Earliest
 	h.historySpan = h.historySpan.including(taken.Earliest, taken.Latest)
 	reason := h.observe(sample)
 	if reason == "" {
@@ -154,6 +154,7 @@ func (h *historian) observe(sample *Sample) (gapReason string) {
 	continuity := h.relate(sample)
 	if sample.content == h.repeatable {
 		h.latest.seenAt(sample.taken)
+		h.latest.number = h.Captures.Count
 		return h.latest.state.Unchecked.Outcome().Reason
 	}
 	h.repeatable = nil
@@ -164,6 +165,9 @@ func (h *historian) observe(sample *Sample) (gapReason string) {
 	now := newObservation(result, sample.taken)
 	now.number = h.Captures.Count
 	now.continuity = continuity
+	if continuity.Has(statediff.OlderInStore) {
+		h.forgetLostHistory(now)
+	}
 	now.state = now.state.WithTrimmed(h.trimmed)
 	h.trimmed = lint.Union(h.trimmed, now.state.TrimmedSegments())
 	if h.previous != nil && (pair{h.previous, now}).isModifiedOutside() {
@@ -186,7 +190,6 @@ func (h *historian) relate(sample *Sample) statediff.Continuity {
 	case continuity.Has(statediff.OlderInStore):
 		older.when = between(h.storedAt, sample.taken)
 		h.addDiscontinuity(older)
-		h.forgetLostHistory()
 	case continuity.Has(statediff.OlderInCache) && !wasStale:
 		h.addDiscontinuity(older)
 	}
@@ -197,10 +200,11 @@ func (h *historian) relate(sample *Sample) statediff.Continuity {
 	return continuity
 }
 
-// forgetLostHistory prepares for the captures that follow a restore. They can reuse the indexes of
-// trimmed segments. They can also observe service, even if their versions never catch up.
-func (h *historian) forgetLostHistory() {
-	h.trimmed = lint.Set{}
+// forgetLostHistory prepares for restored, the first capture after a restore, and those that
+// follow. They can reuse the index of a trimmed segment, but not for one with an absent member.
+// They can also observe service, even if their versions never catch up.
+func (h *historian) forgetLostHistory(restored *observation) {
+	h.trimmed = h.trimmed.Intersect(restored.state.AbsentMemberSegments())
 	for _, period := range h.open {
 		for i, sighting := range period.sightings {
 			if period.isAboutService && sighting.state.HasLiveState() {
@@ -222,18 +226,15 @@ func (h *historian) addObservation(now *observation) {
 	var changes []Event
 	if !now.isStale() {
 		h.rememberNames(now.Snapshot)
+		h.rememberRemovals(now)
+		h.capturedPartitions = max(h.capturedPartitions, len(now.state.Chains))
 	}
 	if showsChanges {
 		changes = h.changesUpTo(now)
 	}
 	errorEvents := h.followErrors(now, changes)
-	h.followIncident(ImpactOutage, now)
-	h.followIncident(ImpactData, now)
-	for _, period := range h.open {
-		if period.last == now {
-			period.outlastsIncident = period.incident != nil && period.incident.HasEnded()
-		}
-	}
+	h.followOutage(now)
+	h.followRisks(now)
 	foldEffects(errorEvents, changes)
 	h.addEvents(changes...)
 	h.addEvents(errorEvents...)
@@ -248,6 +249,9 @@ func (h *historian) addObservation(now *observation) {
 	}
 	if now.canEnd() && now.state.IsServing() && now.taken.isBounded() {
 		h.served = append(h.served, now.taken)
+		if now.rulesOutRiskOf(now) {
+			h.intact = append(h.intact, now.taken)
+		}
 	}
 }
 
@@ -298,6 +302,19 @@ func (h *historian) rememberNames(s *snapshots.Snapshot) {
 	}
 }
 
+// rememberRemovals sets RemovedBy of the nodes of the server logs.
+func (h *historian) rememberRemovals(now *observation) {
+	for id, node := range h.nodes {
+		switch captured := now.Snapshot.Nodes.Get(id); {
+		case captured == nil:
+		case captured.Removed:
+			node.RemovedBy = cmp.Or(node.RemovedBy, now.taken.Latest)
+		default:
+			node.RemovedBy = 0
+		}
+	}
+}
+
 // rememberName records that a capture mentions a node. name may be empty.
 func (h *historian) rememberName(id cluster.NodeID, name text.Untrusted) {
 	names := h.capturedNames[id]
@@ -321,8 +338,8 @@ func (h *historian) label(id cluster.NodeID) string {
 	return wording.If(id != 0, statediff.NodeLabel(id, name))
 }
 
-// selectHistory removes the events of the captures that are outside selection, and the errors and
-// the gaps that are outside its time.
+// selectHistory removes the events of the captures that are outside selection, and the incidents,
+// errors and gaps that are outside its time.
 func (t *Timeline) selectHistory(selection Selection) {
 	selected := Interval{From: selection.Since, To: selection.Until}
 	isOutside := func(w Window) bool { return !w.interval().overlaps(selected) }
@@ -330,11 +347,10 @@ func (t *Timeline) selectHistory(selection Selection) {
 	t.MetadataChanges = slices.DeleteFunc(t.MetadataChanges, func(e Event) bool {
 		isAboutSeries := e.Kind == kindGap || e.isDiscontinuity()
 		isOtherNode := len(selection.Nodes) > 0 && !isAboutSeries && !slices.Contains(nodes, cluster.NodeID(e.Node))
-		return isOutside(e.Window) || isOtherNode || selection.excludesPartitionsOf(e)
+		return isOutside(e.Window) || isOtherNode || selection.excludesAll(e.Partitions)
 	})
 	t.Errors = slices.DeleteFunc(t.Errors, func(p *ErrorPeriod) bool { return isOutside(p.possible()) })
 	t.Incidents = slices.DeleteFunc(t.Incidents, func(i *Incident) bool { return isOutside(i.possible()) })
-	t.discontinuities = slices.DeleteFunc(t.discontinuities, func(d *discontinuity) bool { return isOutside(d.when) })
 	t.Gaps = slices.DeleteFunc(t.Gaps, func(gap Gap) bool { return isOutside(gap.Window) })
 	t.isTimeSelected = selected != Interval{}
 	if t.historySpan == (Window{}) || isOutside(t.historySpan) {

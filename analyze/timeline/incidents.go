@@ -3,182 +3,133 @@ package timeline
 import (
 	"cmp"
 	"slices"
-	"strings"
 
-	"restate-lint/analyze/lint"
-	"restate-lint/analyze/statediff"
 	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence/serverlog"
 )
 
-// An Incident is a period in which the health of the cluster was an outage, or had data at risk. Its
-// errors can come and go meanwhile. Its Ending is Ongoing, Undecided or Resolved.
+// An Incident is one thing that went wrong, with one impact and one cause: an outage, an error that
+// no other error explains, a risk that only the health of a capture or a server log shows, older
+// metadata, or another cluster. Its Ending is Ongoing if the newest input shows it, Resolved if the
+// input shows its end, and otherwise Undecided: it was last seen at LastSeen.
 type Incident struct {
 	Period
-	// Errors has the fingerprints of the errors that show or cause the incident, the earliest first.
+	// Nodes are the nodes that caused the incident, and Partitions those that it affected. Both are
+	// sorted, and empty if they are unknown.
+	Nodes      []cluster.NodeID      `json:"nodes,omitempty"`
+	Partitions []cluster.PartitionID `json:"partitions,omitempty"`
+	// Errors has the fingerprints of the errors that show, cause or follow from the incident.
 	Errors []string `json:"errors,omitempty"`
 
-	members      []*ErrorPeriod // the periods of Errors
-	firstCapture Window         // when the first capture that shows the incident was taken
-	lastCapture  Window         // the same for the last one
-	last         *observation   // the last one that shows the incident, until that has ended
-	isExplained  bool           // last has an error of members
+	errors []*ErrorPeriod // the periods of Errors, the most relevant first
+	// symptom replaces Title in the headline, unless it is empty. details are the sentences below
+	// it.
+	symptom, details string
+	logged           outage           // what the server logs show of an outage
+	down             []cluster.NodeID // the nodes that were down when an outage was last seen
+	// run is equal for outages between which no capture showed a recovery, and 0 without captures.
+	run int
+	// hasLastingCause is true for an outage that a restart does not end.
+	hasLastingCause bool
 }
 
-// shows reports whether the health of the observation has the impact, and whether the configuration
-// suppresses all its causes.
-func (o *observation) shows(impact Impact) (isShown, isSuppressed bool) {
-	if impact == ImpactOutage {
-		service := cmp.Or(o.state.HealthOf(statediff.ServiceFact), o.state.HealthOf(statediff.ConfiguredServiceFact))
-		return service == statediff.Outage, false
+// findIncidents sets Incidents from all sources, and sorts them and Errors, the worst first. It
+// omits the incidents that affect only partitions outside selection.
+func (t *Timeline) findIncidents(selection Selection) {
+	t.Incidents = slices.Concat(t.outageIncidents(), t.errorIncidents(), t.discontinuityIncidents())
+	for _, risk := range t.capturedRisks {
+		t.Incidents = append(t.Incidents, new(*risk))
 	}
-	data := o.state.HealthOf(statediff.DataFact)
-	isShown = data == statediff.DataAtRisk || data == statediff.DataLost
-	return isShown, o.state.Facts[statediff.Health][statediff.DataFact].Suppressed
-}
-
-// rulesOut reports whether the health of o excludes an impact that the observation other shows.
-func (o *observation) rulesOut(impact Impact, other *observation) bool {
-	switch {
-	case o.showsLessThan(other):
-		return false
-	case impact == ImpactData:
-		return o.state.HealthOf(statediff.DataFact).ShowsNoRisk()
-	case o.state.IsServiceObserved():
-		return o.state.IsServing()
+	t.addLoggedLosses()
+	t.Incidents = slices.DeleteFunc(t.Incidents, func(i *Incident) bool { return selection.excludesAll(i.Partitions) })
+	for _, incident := range t.Incidents {
+		if incident.Ending == Ongoing && incident.Impact != ImpactOtherCluster && t.hasInputAfter(&incident.Period) {
+			incident.Ending = Undecided
+		}
+		incident.Errors = lists.Map(incident.errors, func(p *ErrorPeriod) string { return p.Fingerprint })
 	}
-	configured := o.state.HealthOf(statediff.ConfiguredServiceFact)
-	return configured == statediff.Available || configured == statediff.Degraded
-}
-
-// followIncident updates the incident of the given impact with now, after followErrors.
-func (h *historian) followIncident(impact Impact, now *observation) {
-	incident := h.lastIncidents[impact]
-	isOpen := incident != nil && !incident.HasEnded()
-	isShown, _ := now.shows(impact)
-	canBegin := incident == nil || h.canReopen(now, impact == ImpactData)
-	switch {
-	case isShown && isOpen:
-		incident.prolong(now, h.errorsWith(impact, now))
-	case isShown && canBegin:
-		h.beginIncident(impact, now)
-	case !isOpen || !now.canEnd():
-	case incident.isEndedBy(now):
-		incident.Ending = Resolved
-		incident.Ended = pair{incident.last, now}.findingsWindow()
-		incident.release()
-	case !now.showsLessThan(incident.last):
-		incident.Ending = Undecided
-	}
-}
-
-// errorsWith returns the errors of now that have the impact, the most relevant first. For an outage,
-// it also returns the errors that cause it, unless they are about data.
-func (h *historian) errorsWith(impact Impact, now *observation) (errors []*ErrorPeriod) {
-	isCause := make(map[string]bool)
-	for _, period := range h.open {
-		for _, cause := range period.CausedBy {
-			isCause[cause] = isCause[cause] || period.Impact == ImpactOutage
+	slices.SortStableFunc(t.Incidents, worstFirst)
+	weight := make(map[*ErrorPeriod]int)
+	for i, incident := range slices.Backward(t.Incidents) {
+		for _, period := range incident.errors {
+			weight[period] = len(t.Incidents) - i
 		}
 	}
-	for identity, period := range lists.SortedEntries(h.open) {
-		causesOutage := period.Impact == ImpactOther && (isCause[identity] || period.isAboutService)
-		isMember := period.Impact == impact || impact == ImpactOutage && causesOutage
-		if isMember && period.last == now {
-			errors = append(errors, period)
+	slices.SortStableFunc(t.Errors, func(a, b *ErrorPeriod) int {
+		return cmp.Or(cmp.Compare(weight[b], weight[a]), mostRelevantFirst(a, b))
+	})
+}
+
+// sameMoment is how far apart two inputs may be to show the same state. A full capture takes about
+// that long.
+const sameMoment = 10 * second
+
+// hasInputAfter reports whether a capture or a server log is newer than the last one that shows p.
+func (t *Timeline) hasInputAfter(p *Period) bool {
+	if p.seen.Latest == 0 || t.newestCapture == 0 { // only the order of the captures is known
+		return p.lastCapture != 0 && p.lastCapture < t.Captures.Count
+	}
+	return t.newestCapture > p.LastSeen+sameMoment || t.To > max(p.LastSeen+sameMoment, p.seen.Latest)
+}
+
+// errorIncidents returns an incident for each error that no outage and no other error accounts for.
+func (t *Timeline) errorIncidents() (incidents []*Incident) {
+	for _, p := range lists.Filter(t.Errors, func(p *ErrorPeriod) bool { return p.standsAlone }) {
+		incident := &Incident{Period: p.Period, Partitions: p.partitions, details: p.describeEnding()}
+		incident.errors = append([]*ErrorPeriod{p}, p.effects...)
+		if p.Node != 0 {
+			incident.Nodes = []cluster.NodeID{p.nodeID()}
 		}
-	}
-	slices.SortStableFunc(errors, mostRelevantFirst)
-	return errors
-}
-
-// beginIncident adds the incident that now is the first to show.
-func (h *historian) beginIncident(impact Impact, now *observation) {
-	incident := &Incident{firstCapture: now.taken}
-	incident.Impact = impact
-	incident.Suppressed = true
-	incident.Title = now.titleOf(impact)
-	incident.Began = Window{Latest: now.taken.Latest}
-	if before := h.lastWitness(func(o *observation) bool { return o.rulesOut(impact, now) }); before != nil {
-		incident.Began = pair{before, now}.findingsWindow()
-	}
-	errors := h.errorsWith(impact, now)
-	if len(errors) > 0 {
-		lead := errors[0]
-		incident.Title = lead.Title
-		// A new error about data is the risk, and exports or modified_at may date it more exactly.
-		if impact == ImpactData && lead.firstCapture == now.number {
-			incident.Began = lead.Began
+		if p.HasEnded() {
+			incident.Ending = Resolved
 		}
-	}
-	incident.prolong(now, errors)
-	h.lastIncidents[impact] = incident
-	h.Incidents = append(h.Incidents, incident)
-}
-
-// A lossModel is an analyze.Model that can show a loss of data which no finding reports.
-type lossModel interface {
-	// DescribeDataLoss returns a sentence on what is lost or may be lost, or "".
-	DescribeDataLoss() string
-}
-
-// titleOf returns the title of an incident that no error of the observation explains.
-func (o *observation) titleOf(impact Impact) string {
-	if impact == ImpactOutage {
-		return "A part of the cluster is unavailable"
-	}
-	if model, ok := o.Model.(lossModel); ok {
-		if loss := model.DescribeDataLoss(); loss != "" {
-			return strings.TrimSuffix(loss, ".")
+		if p.Impact == ImpactOutage { // the error has outlasted its outage
+			incident.Impact = ImpactOther
 		}
-	}
-	for _, f := range o.state.Findings {
-		if f.Severity > lint.Note && o.state.IsAboutData(f.Rule) {
-			return f.Title()
+		if p.isAboutMember { // a loss at the same time may have another cause
+			incident.RecordsLost = slices.ContainsFunc(p.effects, func(e *ErrorPeriod) bool { return e.RecordsLost })
 		}
+		incidents = append(incidents, incident)
 	}
-	return "Some records may have too few copies"
+	return incidents
 }
 
-// prolong records that now shows the incident, with the given errors.
-func (i *Incident) prolong(now *observation, errors []*ErrorPeriod) {
-	_, isSuppressed := now.shows(i.Impact)
-	i.last = now
-	i.Ending = Ongoing
-	i.isExplained = len(errors) > 0
-	i.Suppressed = i.Suppressed && isSuppressed
-	if i.Impact == ImpactData && now.hasLostRecords() {
-		i.RecordsLost = true
-	}
-	for _, period := range errors {
-		if period.incident != i {
-			period.incident = i
-			i.members = append(i.members, period)
-			i.Errors = append(i.Errors, period.Fingerprint)
+// addLoggedLosses adds the replicas that the server logs show ahead of their logs, to the incident
+// in which captures show the same, or as one of their own. The logs do not show a repair.
+func (t *Timeline) addLoggedLosses() {
+	risks := lists.Filter(t.Incidents, func(i *Incident) bool { return i.Impact == ImpactData && i.isLoss })
+	for _, e := range lists.Filter(t.Events, func(e Event) bool { return e.reason == serverlog.ReasonAheadOfLog }) {
+		loss := lists.FindFirst(risks, func(i *Incident) bool {
+			return i.possible().contains(e.Time) && intersects(i.Partitions, e.Partitions)
+		})
+		if loss == nil {
+			loss = &Incident{Period: Period{Impact: ImpactData, Ending: Undecided, isLoss: true}}
+			loss.Partitions = e.Partitions
+			loss.Title = wording.Capitalize(wording.NounWithIDs("partition", e.Partitions)) +
+				" may have lost records that replicas had applied"
+			loss.endBy(t.intact, e.LastTime)
+			risks = append(risks, loss)
+			t.Incidents = append(t.Incidents, loss)
 		}
+		loss.Began.Latest = min(loss.Began.interval().end(), e.Time)
+		loss.LastSeen = max(loss.LastSeen, e.LastTime)
 	}
 }
 
-// isEndedBy reports whether now, which does not show the incident, proves its end.
-func (i *Incident) isEndedBy(now *observation) bool {
-	if i.Impact == ImpactOutage && now.state.IsServiceObserved() {
-		return now.state.IsServing()
-	}
-	if i.isExplained && lists.All(i.members, (*ErrorPeriod).HasEnded) {
-		return true
-	}
-	// The health does not account for an error about which the capture cannot tell.
-	isAccountedFor := func(p *ErrorPeriod) bool { return p.HasEnded() || p.last == now }
-	return now.rulesOut(i.Impact, i.last) && lists.All(i.members, isAccountedFor)
-}
-
-// release frees the capture that the incident refers to.
-func (i *Incident) release() {
-	if i.last != nil {
-		i.lastCapture = i.last.taken
-		i.LastSeen = i.last.taken.Earliest
-		i.last = nil
+// endBy ends the incident with the first of the captures that began after the time lastSeen, if
+// any.
+func (i *Incident) endBy(captures []Window, lastSeen Time) {
+	if later := startingBetween(captures, lastSeen+1, endOfTime); len(later) > 0 {
+		i.Ending, i.Ended = Resolved, Window{lastSeen, later[0].Latest}
 	}
 }
 
-// seen returns the time from the first to the last capture that shows the incident.
-func (i *Incident) seen() Window { return Window{i.firstCapture.Earliest, i.lastCapture.Latest} }
+// intersects reports whether two sorted lists have an element in common.
+func intersects[T cmp.Ordered](a, b []T) bool {
+	return slices.ContainsFunc(a, func(element T) bool {
+		_, isFound := slices.BinarySearch(b, element)
+		return isFound
+	})
+}

@@ -80,7 +80,11 @@ func TestNew_NamesRootCause(t *testing.T) {
 		incidentsDir + "faults/logs.tar.gz": {[]string{"was too slow to gossip with its peers",
 			"exited at startup: its log server lost its data"}, []string{"isolated"}},
 	} {
-		got := renderTimeline(loadTimeline(t, path))
+		tl := loadTimeline(t, path)
+		got := renderTimeline(tl)
+		for _, incident := range tl.Incidents {
+			got += incident.Title + "\n"
+		}
 		lacks := func(word string) bool { return !strings.Contains(got, word) }
 		if slices.ContainsFunc(words.want, lacks) || slices.ContainsFunc(words.forbidden, func(word string) bool { return !lacks(word) }) {
 			t.Errorf("%s: want %q:\n%s", path, words, got)

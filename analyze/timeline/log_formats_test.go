@@ -70,7 +70,7 @@ func wrapEachLine(format string) func(int, rawMessage) (string, string) {
 
 func renderTimeline(got *timeline.Timeline) string {
 	lines := append([]string{got.Headline, got.Cause}, got.Caveats...)
-	for _, e := range got.CondensedEvents(0) {
+	for _, e := range got.ListedEvents() {
 		lines = append(lines, e.Title+": "+e.Effect)
 	}
 	return strings.Join(lines, "\n")

@@ -10,24 +10,18 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// mergeSources makes one account of what the server logs and the captures both show.
-func (t *Timeline) mergeSources() {
-	var outages []Interval
-	for _, partition := range t.Partitions {
-		outages = append(outages, partition.Outages...)
-	}
-	outages = mergeOverlapping(outages)
-	isLogged := make(map[*Incident]bool)
+// markRepeatedEvents marks the events of the captures that the server logs show too.
+func (t *Timeline) markRepeatedEvents() {
+	isLogged := make(map[*ErrorPeriod]bool)
 	for _, incident := range t.Incidents {
-		if incident.Impact == ImpactOutage && incident.seen().isBounded() {
-			t.skipLoggedRecovery(incident, outages)
-			isLogged[incident] = t.dateByLogs(incident, outages)
+		for _, period := range incident.errors {
+			isLogged[period] = isLogged[period] || incident.logged != nil
 		}
 	}
 	logged := t.loggedNodeEvents()
 	for i := range t.MetadataChanges {
 		e := &t.MetadataChanges[i]
-		if e.Error != "" && e.period.isAboutService && isLogged[e.period.incident] {
+		if e.Error != "" && e.period.isAboutService && isLogged[e.period] {
 			e.IsDetail = true // an event of the logs has the outage as its effect
 		} else if at := logged.last(e.nodeEvent(), e.Window); at != 0 {
 			t.replaceByLogged(e, at)
@@ -46,59 +40,10 @@ func (t *Timeline) replaceByLogged(captured *Event, at Time) {
 	}
 }
 
-// dateByLogs narrows the times of an outage of the captures, and ends it if the server logs show a
-// recovery after its last capture. outages are the disjoint intervals in which the logs show any
-// partition as unavailable. dateByLogs reports whether one of them has the first capture.
-func (t *Timeline) dateByLogs(incident *Incident, outages []Interval) bool {
-	first := firstOverlap(outages, incident.firstCapture.interval())
-	if first != nil && incident.Began.contains(first.From) {
-		incident.Began.Latest = first.From
-		if t.showsAllPartitions(first.From) {
-			incident.Began.Earliest = first.From
-		}
-	}
-	last := firstOverlap(outages, incident.lastCapture.interval())
-	if last == nil || last.To == 0 || !incident.Ended.contains(last.To) || !t.showsAllPartitions(last.To) {
-		return first != nil
-	}
-	incident.Ending = Resolved
-	incident.Ended.Earliest = last.To
-	if !last.AtLeast {
-		incident.Ended.Latest = last.To
-	}
-	for _, period := range incident.members {
-		if period.isAboutService && !period.HasEnded() && !period.outlastsIncident {
-			period.Ending = Resolved
-			period.Ended = Window{period.LastSeen, incident.Ended.Latest}
-			period.Resolution = "resolved, as the server logs show"
-		}
-	}
-	return first != nil
-}
-
-// skipLoggedRecovery moves the beginning of an outage past a recovery that the server logs show
-// between its captures, which then belong to different outages. The logs tell the earlier ones. They
-// are not believed if they contradict the last capture. outages are as for dateByLogs.
-func (t *Timeline) skipLoggedRecovery(incident *Incident, outages []Interval) {
-	last := incident.lastCapture
-	isCovered := last.Latest <= t.To && t.showsAllPartitions(last.Latest)
-	if isCovered && firstOverlap(outages, last.interval()) == nil {
-		return
-	}
-	for _, logged := range slices.Backward(outages[:countBefore(outages, last.Earliest)]) {
-		isBetween := incident.firstCapture.Earliest < logged.To && logged.To < last.Earliest
-		if isBetween && !logged.AtLeast && t.showsAllPartitions(logged.To) {
-			incident.Began = Window{logged.To, last.Latest}
-			incident.firstCapture = last
-			return
-		}
-	}
-}
-
 // showsAllPartitions reports whether the server logs have the state of each partition around a time.
 func (t *Timeline) showsAllPartitions(at Time) bool {
 	around := Interval{From: at - timeTolerance, To: at + timeTolerance}
-	return t.logsCoverStart &&
+	return t.hasAllLogs(around) &&
 		lists.All(t.Partitions, func(p Partition) bool { return firstOverlap(p.Unknown, around) == nil })
 }
 
@@ -128,7 +73,7 @@ func transitionOf(changed fact, change *statediff.FactChange) transition {
 		return joined
 	case changed == fact{"node", "address"}:
 		return changedAddress
-	case changed == fact{"node", "metadata"} && change.Before.Text == "member":
+	case changed == nodeMetadata && change.Before.Text == "member":
 		return leftMetadataStore
 	}
 	return noTransition
@@ -177,6 +122,30 @@ func (t *Timeline) loggedNodeEvents() nodeEventTimes {
 	}
 	for _, e := range t.Events {
 		times.add(cluster.NodeID(e.Node), loggedTransitions[e.Kind], e.Time)
+	}
+	return times
+}
+
+// anyNode stands for all nodes in the result of restartTimes.
+const anyNode cluster.NodeID = 0
+
+// restartTimes returns when nodes restarted or, if only captures show it, by when they had.
+func (t *Timeline) restartTimes() nodeEventTimes {
+	logged, times := t.loggedNodeEvents(), make(nodeEventTimes)
+	add := func(node cluster.NodeID, at Time) {
+		times.add(node, restarted, at)
+		times.add(anyNode, restarted, at)
+	}
+	for _, downtime := range t.downtimes {
+		add(downtime.node, downtime.To)
+	}
+	for _, e := range t.MetadataChanges {
+		if e.transition == restarted && logged.last(e.nodeEvent(), e.Window) == 0 {
+			add(cluster.NodeID(e.Node), e.Window.Latest)
+		}
+	}
+	for _, list := range times {
+		slices.Sort(list)
 	}
 	return times
 }

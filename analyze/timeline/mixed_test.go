@@ -122,7 +122,7 @@ func (rec recording) testAnySubsetIsTrue(t *testing.T) {
 			}
 			lasting := rec.after("disabled-again", rec.exports).name
 			showsLastingFault := slices.ContainsFunc(captures, func(c capture) bool { return c.name >= lasting })
-			if showsLastingFault && !strings.Contains(tl.Headline+tl.Cause, " since ") {
+			if showsLastingFault && tl.Incidents[0].HasEnded() {
 				r.Fatalf("the summary omits what lasts:\n%s", printedText(tl, true))
 			}
 		}
@@ -144,7 +144,10 @@ func (rec recording) testCapturesThatCannotTell(t *testing.T) {
 		}
 		without, with := timelinesOf(nil, base...)[0], timelinesOf(nil, append(base, extra)...)[0]
 		for _, subject := range subjects {
-			if was, is := periodsOf(without, subject, seconds), periodsOf(with, subject, seconds); was != is {
+			// After a newer input, what was ongoing is only last seen.
+			open := strings.NewReplacer("ongoing", "undecided")
+			was, is := periodsOf(without, subject, seconds), periodsOf(with, subject, seconds)
+			if open.Replace(was) != open.Replace(is) {
 				r.Fatalf("%s changes %s from %q to %q", extra.name, subject, was, is)
 			}
 		}
@@ -157,14 +160,17 @@ func (rec recording) testExportsAndFullCaptures(t *testing.T) {
 	up, down, back, quiet := full("enabled"), full("killed"), full("started"), exported("killed")
 	both := func(incident, rule, period string) answers { return answers{incident: period, rule: period} }
 	outage := func(period string) answers { return both("outage", "log-not-writable", period) }
+	lastSeen := func(began string) answers {
+		return answers{"outage": began + " undecided", "log-not-writable": began + " ongoing"}
+	}
 	risk := func(period string) answers { return both("data-at-risk", removedRule, period) }
 	runSeries(t, []seriesTest{
 		{"outage", series{up, down, back}, outage("0-1 resolved 1-2")},
 		{"exports around it", series{up, quiet, down, quiet, back}, outage("0-2 resolved 2-4")},
 		{"export within", series{up, down, quiet, down}, outage("0-1 ongoing")},
-		{"only exports around it", series{quiet, down, exported("started")}, outage("-1 ongoing")},
+		{"only exports around it", series{quiet, down, exported("started")}, lastSeen("-1")},
 		{"second outage", series{down, back, full("killed-again")}, outage("1-2 ongoing, -0 resolved 0-1")},
-		{"service with older metadata", series{full("killed-again"), up}, outage("-0 ongoing")},
+		{"service with older metadata", series{full("killed-again"), up}, lastSeen("-0")},
 		{"service after a restore", series{full("killed-again"), up, up}, outage("-0 resolved 0-2")},
 		{"risk after a restore", series{full("killed-again"), up, up}, answers{removedRule: "-0 ongoing"}},
 		{"exports date a risk", series{exported("read-only"), full("disabled"), exported("enabled")},
@@ -231,7 +237,7 @@ func (rec recording) testEachEventOnce(t *testing.T) {
 	answers{"outage": "57:37 resolved 58:06"}.assert(t, withLogs, seconds)
 	testoutput.AssertGolden(t, "one-outage-all.txt", []byte(printedText(alone, true)))
 	twoOutages := timelinesOf(parseAll(t, rec.logs), rec.after("killed", rec.full), rec.after("killed-again", rec.full))
-	answers{"outage": "58:06-58:53 ongoing"}.assert(t, twoOutages[0], seconds)
+	answers{"outage": "58:06-58:53 ongoing, 57:37 resolved 58:06"}.assert(t, twoOutages[0], seconds)
 	everything := timelinesOf(parseAll(t, rec.logs), slices.Concat(rec.exports, rec.full)...)[0]
 	printed := lists.Map([]*timeline.Timeline{alone, withLogs, everything}, func(tl *timeline.Timeline) string {
 		return printedText(tl, false)
@@ -251,8 +257,10 @@ func TestTimeline_RealSeries(t *testing.T) {
 		"recovered":      {"outage": "-20:15 resolved 20:11-20:44", "log-server-data-loss": "-20:15 ongoing"},
 		"replaced":       {"other-cluster": "44:45-44:56", "headline": "ANOTHER CLUSTER"},
 		"stale-cache":    {"outage": "38:54-40:49 ongoing", "older-metadata": "40:49", "gap": ""},
-		"trim-point":     {aboutN6: "58:34-58:41 downgraded 02:10-02:35", risk: "58:34-58:41 resolved 02:10-02:35"},
-		"two-removals":   {aboutN6: "58:23-58:59 downgraded 00:26-01:44", risk: "58:23-58:59 resolved 02:04-02:25"},
+		"trim-point": {aboutN6: "58:34-58:41 downgraded -02:35",
+			risk: "58:34-58:41 resolved -02:35, 58:41-59:06 resolved -02:35"},
+		"two-removals": {aboutN6: "58:23-58:59 downgraded 00:26-01:44",
+			risk: "58:53-59:17 resolved 02:04-02:25, 58:23-58:59 resolved 00:26-01:44, 00:26-01:44 resolved 02:04-02:25"},
 	}) {
 		tl := timelinesOf(nil, readCaptures(t, dir+"/"+name)...)[0]
 		printed = append(printed, printedText(tl, false))

@@ -1,7 +1,6 @@
 package timeline
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -27,6 +26,7 @@ func newTimeline(logs []*serverlog.Log, series Series, replacements []*discontin
 	b.addHistory(series, replacements)
 	b.completeNodes()
 	b.findDowntimes()
+	b.findLogCoverage()
 	b.findLogGaps()
 	timeline.MetadataQuorumLosses = b.findMetadataQuorumLosses()
 	for _, id := range slices.Sorted(maps.Keys(b.byPartition)) {
@@ -36,9 +36,9 @@ func newTimeline(logs []*serverlog.Log, series Series, replacements []*discontin
 	timeline.Caveats = b.collectCaveats(logs)
 	timeline.Events = b.collectEvents()
 	slices.SortStableFunc(timeline.Events, compareStartTimes)
-	timeline.mergeSources()
+	timeline.findIncidents(Selection{})
+	timeline.markRepeatedEvents()
 	timeline.annotateEffects()
-	timeline.rankHistory()
 	timeline.summarize()
 	return timeline
 }
@@ -46,13 +46,17 @@ func newTimeline(logs []*serverlog.Log, series Series, replacements []*discontin
 // logDefects lists the nodes whose logs are incomplete, by kind of defect. Each entry is the name
 // of a node, with the times if the defect has any.
 type logDefects struct {
-	missing, late, gaps, early, withoutWarnings, wholeSeconds []string
+	goneBy                                                          Time // when the last of gone left
+	missing, gone, late, gaps, early, withoutWarnings, wholeSeconds []string
 }
 
 func (b *builder) findLogDefects() (defects logDefects) {
 	for _, node := range b.sortedNodes {
 		suffix := " (" + node.displayName + ")"
-		if !node.HasLog {
+		if node.goneBy != 0 {
+			defects.gone = append(defects.gone, node.displayName)
+			defects.goneBy = max(defects.goneBy, node.goneBy)
+		} else if !node.HasLog {
 			defects.missing = append(defects.missing, node.displayName)
 		} else if !node.processes[0].HasStart || node.logCoverageStart() > b.From+timeTolerance {
 			defects.late = append(defects.late, b.FormatTime(node.logCoverageStart())+suffix)
@@ -101,6 +105,11 @@ func (b *builder) collectCaveats(logs []*serverlog.Log) []string {
 			"has no log in the input: the state of the partitions that it led is unknown.",
 			"have no logs in the input: the state of the partitions that they led is unknown."))
 	}
+	if b.unidentifiedLogs == 0 && len(defects.gone) > 0 {
+		add(wording.ListWithVerb(defects.gone,
+			"has no log in the input, but was", "have no logs in the input, but were"),
+			" gone by ", b.FormatTime(defects.goneBy), ": earlier outages may be missing.")
+	}
 	if b.droppedBefore != 0 {
 		add("There are too many events. Events before ", b.droppedBefore.UTC().Format(time.DateTime),
 			" are omitted; pass a shorter excerpt of the logs to see them.")
@@ -133,102 +142,6 @@ func (b *builder) collectCaveats(logs []*serverlog.Log) []string {
 // warnings were filtered out.
 const minLinesToExpectWarning = 50
 
-// maxListedNames is the most node names that a merged event lists in full.
-const maxListedNames = 8
-
-// CondensedEvents returns the events for display, with simultaneous identical events of several
-// nodes merged. While there are more than limit events, it also merges events of the same kind,
-// routine ones first and those that caused an outage last. The result can still exceed limit. A
-// limit of 0 disables this second step.
-func (t *Timeline) CondensedEvents(limit int) (events []Event) {
-	events = mergeSimultaneous(t.Events)
-	kinds := slices.Clone(routineKinds)
-	for _, e := range events {
-		if !slices.Contains(kinds, e.Kind) {
-			kinds = append(kinds, e.Kind)
-		}
-	}
-	for _, causedOutage := range []bool{false, true} {
-		for _, kind := range kinds {
-			for _, window := range []Time{minute, 5 * minute, hour, endOfTime} {
-				if limit > 0 && len(events) > limit {
-					events = mergeEvents(events, kind, causedOutage, window)
-				}
-			}
-		}
-	}
-	for i := range events {
-		t.describeMerged(&events[i])
-	}
-	return events
-}
-
-// mergeSimultaneous merges the identical events that several nodes had at the same time.
-func mergeSimultaneous(events []Event) (merged []Event) {
-	keyAndSpan := func(e Event) (string, Interval) { return e.Kind + e.Description, Interval{From: e.Time, To: e.Time} }
-	for _, same := range groupConsecutive(events, second, keyAndSpan) {
-		event := same[0]
-		for _, other := range same[1:] {
-			event.Effect = joinEffects(event.Effect, other.Effect)
-			event.CausedOutage = event.CausedOutage || other.CausedOutage
-		}
-		event.nodeNames = lists.SortedUnion(lists.Map(same, func(e Event) string { return e.Name }))
-		merged = append(merged, event)
-	}
-	return merged
-}
-
-// describeMerged rewrites the texts of event to include all its nodes and repetitions.
-func (t *Timeline) describeMerged(event *Event) {
-	if event.LastTime > event.Time+briefDowntime && event.Count > 1 {
-		event.Description += ", " + wording.Count(event.Count, "time") + " until " + t.FormatTime(event.LastTime)
-	}
-	isPassive := strings.HasPrefix(causePhrases[Cause(event.Kind)], "was ")
-	if isPassive && len(event.nodeNames) > 1 {
-		event.Description = pluralizePhrase(event.Description)
-	}
-	event.Title = strings.TrimSpace(wording.JoinAnd(event.nodeNames) + " " + event.Description)
-	event.Name = strings.Join(event.nodeNames, ", ")
-	if len(event.nodeNames) > maxListedNames {
-		event.Name = wording.JoinAnd(event.nodeNames)
-	}
-}
-
-// IsRoutine reports whether the event is of a kind that occurs in normal operation and caused no
-// outage.
-func (e *Event) IsRoutine() bool { return !e.CausedOutage && slices.Contains(routineKinds, e.Kind) }
-
-// mergeEvents merges the events of the given kind whose CausedOutage equals causedOutage and that
-// follow each other within window.
-func mergeEvents(events []Event, kind string, causedOutage bool, window Time) (list []Event) {
-	last := -1 // the index in list of the latest matching event
-	for _, event := range events {
-		switch {
-		case event.Kind != kind || event.CausedOutage != causedOutage:
-			list = append(list, event)
-		case last < 0 || event.Time-list[last].LastTime > window:
-			last = len(list)
-			list = append(list, event)
-		default:
-			list[last].addRepetition(event)
-		}
-	}
-	return list
-}
-
-// addRepetition merges a later event of the same kind into e.
-func (e *Event) addRepetition(later Event) {
-	e.Count += later.Count
-	e.LastTime = later.LastTime
-	e.Effect = wording.If(e.CausedOutage, "partitions were unavailable each time")
-	isListed := func(name string) bool { return slices.Contains(e.nodeNames, name) }
-	e.nodeNames = append(e.nodeNames, slices.DeleteFunc(later.nodeNames, isListed)...)
-	// the texts differ in the length of the downtime
-	if later.Description != e.Description {
-		e.Description = cmp.Or(causePhrases[Cause(e.Kind)], e.Description)
-	}
-}
-
 // A Selection restricts a timeline to a time window, partitions and nodes. The zero value selects
 // everything.
 type Selection struct {
@@ -241,9 +154,9 @@ func (s Selection) includesPartition(id cluster.PartitionID) bool {
 	return len(s.Partitions) == 0 || slices.Contains(s.Partitions, id)
 }
 
-// excludesPartitionsOf reports whether event is about partitions, none of which is selected.
-func (s Selection) excludesPartitionsOf(event Event) bool {
-	return len(event.Partitions) > 0 && !slices.ContainsFunc(event.Partitions, s.includesPartition)
+// excludesAll reports whether there are partitions, and none of them is selected.
+func (s Selection) excludesAll(partitions []cluster.PartitionID) bool {
+	return len(partitions) > 0 && !slices.ContainsFunc(partitions, s.includesPartition)
 }
 
 // Select removes everything outside selection from the timeline, and recomputes the headline and
@@ -252,6 +165,9 @@ func (t *Timeline) Select(selection Selection) {
 	window := Interval{From: selection.Since, To: selection.Until}
 	isOutside := func(i Interval) bool { return !i.overlaps(window) }
 	t.Partitions = slices.DeleteFunc(t.Partitions, func(p Partition) bool { return !selection.includesPartition(p.ID) })
+	if len(selection.Partitions) > 0 { // their outages may be shorter than those of the cluster
+		t.findIncidents(selection)
+	}
 	for i := range t.Partitions {
 		t.Partitions[i].Outages = slices.DeleteFunc(t.Partitions[i].Outages, isOutside)
 		t.Partitions[i].Unknown = slices.DeleteFunc(t.Partitions[i].Unknown, isOutside)
@@ -270,7 +186,7 @@ func (t *Timeline) Select(selection Selection) {
 	}
 	t.From = max(t.From, selection.Since)
 	t.To = min(t.To, window.end())
-	t.Events = slices.DeleteFunc(t.Events, selection.excludesPartitionsOf)
+	t.Events = slices.DeleteFunc(t.Events, func(e Event) bool { return selection.excludesAll(e.Partitions) })
 	t.annotateEffects()
 	t.summarize()
 	// Events of other times and nodes are removed last, because they may explain a selected outage.

@@ -14,10 +14,12 @@ type observation struct {
 	state *statediff.State
 	// taken is the time of the last of those captures that has been added.
 	taken Window
-	// number is the position of the first of those captures in the series, from 1.
+	// number is the position of the last of those captures in the series, from 1.
 	number int
 	// continuity is its relation to the captures before it.
 	continuity statediff.Continuity
+	// outageErrors are the errors that show or cause its outage, the most relevant first.
+	outageErrors []*ErrorPeriod
 }
 
 func newObservation(result *analyze.Result, taken Window) *observation {

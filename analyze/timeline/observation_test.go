@@ -43,44 +43,92 @@ func (o *observation) older(cause statediff.OlderCause) *observation {
 	return o
 }
 
-func TestFollowIncident_EndsOnlyOnEvidence(t *testing.T) {
+func TestFollowHealth_EndsOnlyOnEvidence(t *testing.T) {
 	const up, down, unknown = statediff.Available, statediff.Outage, statediff.Unknown
 	const safe, atRisk = statediff.DataSafe, statediff.DataAtRisk
 	full, export := observed(down, atRisk), exported(down, atRisk)
 	for _, test := range []struct {
-		name          string
-		first, second *observation
-		error         Ending // of its only error, or "" without one
-		outage, risk  Ending
+		name                 string
+		first, second        *observation
+		endsOutage, endsRisk bool
 	}{
-		{"repaired", full, observed(up, safe), "", Resolved, Resolved},
-		{"unchanged", full, observed(down, atRisk), Resolved, Ongoing, Ongoing},
-		{"data lost", full, observed(statediff.Degraded, statediff.DataLost), "", Resolved, Ongoing},
-		{"unknown", full, observed(unknown, unknown), "", Undecided, Undecided},
-		{"unknown, error ended", full, observed(unknown, unknown), Resolved, Undecided, Resolved},
-		{"error undecided", full, observed(up, safe), Undecided, Resolved, Undecided},
-		{"error now harmless", full, observed(up, safe), Ongoing, Resolved, Resolved},
-		{"older metadata", full, observed(up, safe).older(statediff.OlderInStore), "", Ongoing, Ongoing},
-		{"export", full, exported(up, safe), "", Ongoing, Ongoing},
-		{"export ends the error", full, exported(up, safe), Resolved, Resolved, Resolved},
-		{"two exports", export, exported(statediff.Degraded, safe), "", Resolved, Resolved},
-		{"two exports, unknown", export, exported(unknown, unknown), "", Undecided, Undecided},
+		{"repaired", full, observed(up, safe), true, true},
+		{"unchanged", full, observed(down, atRisk), false, false},
+		{"data lost", full, observed(statediff.Degraded, statediff.DataLost), true, false},
+		{"unknown", full, observed(unknown, unknown), false, false},
+		{"older metadata", full, observed(up, safe).older(statediff.OlderInStore), false, false},
+		{"export", full, exported(up, safe), false, false},
+		{"two exports", export, exported(statediff.Degraded, safe), true, true},
+		{"two exports, unknown", export, exported(unknown, unknown), false, false},
 	} {
-		for impact, want := range map[Impact]Ending{ImpactOutage: test.outage, ImpactData: test.risk} {
-			h := &historian{builder: &builder{Timeline: &Timeline{}}, lastIncidents: make(map[Impact]*Incident)}
-			period := &ErrorPeriod{Period: Period{Impact: impact, Ending: test.error}, last: test.first}
-			if test.error != "" {
-				h.open = map[string]*ErrorPeriod{"a": period}
-			}
-			h.followIncident(impact, test.first)
-			if test.error == Ongoing {
-				period.last = test.second
-			}
-			h.followIncident(impact, test.second)
-			isLost := test.name == "data lost" && impact == ImpactData
-			if got := h.Incidents[0]; got.Ending != want || got.RecordsLost != isLost || len(h.Incidents) > 1 {
-				t.Errorf("%s: got %+v, want it %s", test.name, got.Period, want)
-			}
+		h := &historian{builder: &builder{Timeline: &Timeline{}}}
+		for _, now := range []*observation{test.first, test.second} {
+			h.followOutage(now)
+			h.followRisks(now)
+		}
+		outage, risk := h.capturedOutages[0], h.capturedRisks[0]
+		got := [3]bool{outage.HasEnded(), risk.HasEnded(), risk.RecordsLost}
+		if want := [3]bool{test.endsOutage, test.endsRisk, test.name == "data lost"}; got != want {
+			t.Errorf("%s: outage ended, risk ended, records lost = %v, want %v", test.name, got, want)
+		}
+	}
+}
+
+func TestHasSameEvidenceAs_Decisions(t *testing.T) {
+	capture := func(service statediff.HealthValue, rule analyze.RuleResult, kinds ...documents.Kind) *observation {
+		o := observed(service, statediff.DataSafe)
+		o.state.Documents, o.RuleResults = kinds, []analyze.RuleResult{rule}
+		return o
+	}
+	passed, undecided := analyze.RuleResult{State: analyze.Passed}, analyze.RuleResult{State: analyze.Undecided}
+	for name, test := range map[string]struct {
+		other *observation
+		want  bool
+	}{
+		"a node is down":     {capture(statediff.Degraded, passed), true},
+		"another document":   {capture(statediff.Available, passed, documents.PartitionTable), false},
+		"outage":             {capture(statediff.Outage, passed), false},
+		"a rule cannot tell": {capture(statediff.Available, undecided), false},
+	} {
+		if got := capture(statediff.Available, passed).hasSameEvidenceAs(test.other); got != test.want {
+			t.Errorf("%s: hasSameEvidenceAs() = %t, want %t", name, got, test.want)
+		}
+	}
+}
+
+// An export at 100 s has version 5 of both documents, and the one named 110 s has version 7.
+func TestLateRead_Decisions(t *testing.T) {
+	export := func(at, modified Time, nodes, logs cluster.Version) *Sample {
+		stamp := statediff.Stamp{Versions: statediff.Versions{Nodes: nodes, Logs: logs}}
+		return &Sample{content: &content{stamp: stamp, nodesModified: modified * second}, taken: inSeconds(at, at)}
+	}
+	full := func(at, modified Time, nodes, logs cluster.Version) *Sample {
+		s := export(at, modified, nodes, logs)
+		s.recorded = s.taken
+		return s
+	}
+	for _, test := range []struct {
+		name     string
+		modified Time
+		later    []*Sample
+		want     Time // the earliest time of the read
+	}{
+		{"on time", 105, []*Sample{full(120, 105, 7, 7)}, 110},
+		{"modified after its name", 130, nil, 130},
+		{"modified after the last retry", 180, nil, 110},
+		{"modified by a clock that is ahead", 130, []*Sample{export(120, 130, 7, 7)}, 110},
+		{"overtaken by a full capture", 105, []*Sample{full(120, 105, 7, 6), export(140, 105, 7, 7)}, 120},
+		{"overtaken after a failed capture", 105, []*Sample{full(115, 0, 0, 0), full(120, 105, 7, 6)}, 120},
+		{"older after the last retry", 105, []*Sample{full(180, 105, 7, 6)}, 110},
+		{"next export is older too", 105, []*Sample{full(120, 105, 7, 6), export(140, 105, 7, 6)}, 110},
+		{"older than the export before", 105, []*Sample{full(120, 105, 7, 4)}, 110},
+		{"nodes are newer", 105, []*Sample{full(120, 105, 8, 6)}, 110},
+		{"lower version was written later", 105, []*Sample{full(120, 118, 6, 6)}, 110},
+	} {
+		samples := append([]*Sample{export(100, 90, 5, 5), export(110, test.modified, 7, 7)}, test.later...)
+		redateRetries(samples)
+		if got := samples[1].taken.Earliest / second; got != test.want {
+			t.Errorf("%s: read from %d s, want %d s", test.name, got, test.want)
 		}
 	}
 }
@@ -98,7 +146,7 @@ func TestHasTrimmed(t *testing.T) {
 		"the log was not captured":  {lint.Range{Log: 1, First: 3, Last: 4}, false},
 	} {
 		if got := now.hasTrimmed(lint.NewSet(lint.SegmentUnit, test.segments)); got != test.want {
-			t.Errorf("%s: got %t", name, got)
+			t.Errorf("%s: got %t, want %t", name, got, test.want)
 		}
 	}
 }
@@ -144,7 +192,7 @@ func TestWindowOf_TakesTheLoggedTimeOfOneVersion(t *testing.T) {
 		logged.Time, logged.Number, logged.Reason = 15*second, uint64(test.logged), test.reason
 		h := &historian{builder: &builder{byKind: messagesByKind{serverlog.LogReconfigured: {{logged}}}}}
 		if got := h.windowOf(newStep(before, after), &statediff.Event{Kind: "log", Fact: test.fact}); got != test.want {
-			t.Errorf("%s: got %v", test.name, got)
+			t.Errorf("%s: got %v, want %v", test.name, got, test.want)
 		}
 	}
 }
@@ -155,7 +203,7 @@ func TestIsInStoreHistory(t *testing.T) {
 		diff := newStep(exported("", "").withLogsVersion(captured.first),
 			exported("", "").withLogsVersion(captured.last))
 		if got := h.isInStoreHistory(diff, &statediff.Event{Kind: "log"}); got != want {
-			t.Errorf("%v: got %t", captured, got)
+			t.Errorf("%v: got %t, want %t", captured, got, want)
 		}
 	}
 }
@@ -168,7 +216,7 @@ func TestBetween(t *testing.T) {
 		"clocks disagree": {inSeconds(30, 30), inSeconds(18, 20), inSeconds(0, 20)},
 	} {
 		if got := between(test.before, test.after); got != test.want {
-			t.Errorf("%s: got %v", name, got)
+			t.Errorf("%s: got %v, want %v", name, got, test.want)
 		}
 	}
 }
@@ -193,7 +241,7 @@ func TestGroupByCluster(t *testing.T) {
 		clusters := groupByCluster(nil, []*Sample{of("a", "eu", 1), of("b", "us", 2), of("c", "us", 3), test.added})
 		got := lists.Map(clusters, func(c *clusterInputs) int { return len(c.samples) })
 		if !slices.Equal(got, test.want) {
-			t.Errorf("%s: got %v", name, got)
+			t.Errorf("%s: got %v, want %v", name, got, test.want)
 		}
 	}
 }

@@ -108,6 +108,9 @@ func (p *Partition) addPossibleOutage(span Interval, isCertain bool) {
 		p.Outages = append(p.Outages, span)
 	} else {
 		p.addUnknown(span)
+		if span.To == 0 {
+			p.leaderlessSince = cmp.Or(p.leaderlessSince, span.From)
+		}
 	}
 }
 
@@ -122,6 +125,10 @@ func (p *Partition) addUnknown(span Interval) {
 func (b *builder) addLeaderOutages(partition *Partition, leader, next leadership, messages []message) {
 	certainUntil := b.leaderCertainUntil(leader, next, messages)
 	partition.addUnknown(Interval{From: certainUntil, To: leader.To}) // empty if all is certain
+	if hidden := firstOverlap(b.unlogged, leader.Interval); hidden != nil && !next.directlyFollows(leader) {
+		until := zeroIfEndless(min(leader.end(), max(leader.From, b.allLogsSince)))
+		partition.addUnknown(Interval{From: max(leader.From, hidden.From), To: until})
+	}
 	if b.hasDisabledScheduler(leader) {
 		partition.Outages = append(partition.Outages, Interval{
 			From:        leader.From,
@@ -154,11 +161,17 @@ func (b *builder) addLogOutages(partition *Partition, leader, next leadership, a
 		isReconfiguration := entry.Kind == serverlog.LogReconfigured || entry.Kind == serverlog.ReconfigurationFailed
 		switch {
 		case leader.ID == 0, leader.ID != entry.Process.Node.ID:
-		case leader.isDown(entry.Time, 0): // an isolated leader is replaced by another node
+		case leader.isDown(entry.Time, 0) && !leader.keepsBackingOff(entry): // the downtime is the outage
 		case entry.Kind == serverlog.AppendWaveFailed:
 			span := b.appendBackoffInterval(entry, all)
 			isCovered := span.To != 0 || span.From >= b.allLogsSince
-			isCertain := isCovered && !b.mayHideLeader(span, leader.nodeHistory) && !skipsEpochs
+			// An isolated leader is replaced during its downtime or as it returns, if at all.
+			contested := span
+			if leader.isDown(entry.Time, 0) {
+				contested.To = leader.lastDowntime(entry.Time).To + timeTolerance
+				isCovered = b.hasAllLogs(span)
+			}
+			isCertain := isCovered && !b.mayHideLeader(contested, leader.nodeHistory) && !skipsEpochs
 			partition.addPossibleOutage(span, isCertain)
 		case entry.IsRejectedWrite():
 			partition.Outages = append(partition.Outages, b.rejectedWriteInterval(entry, messages))
@@ -167,6 +180,15 @@ func (b *builder) addLogOutages(partition *Partition, leader, next leadership, a
 			partition.Outages = append(partition.Outages, span)
 		}
 	}
+}
+
+// keepsBackingOff reports whether wave, which the leader logged during a downtime, is a failed
+// append whose back-off outlasts that downtime, with no other leader by then. Measured with Restate
+// 1.8.1: two partitions stayed unavailable for 20 s after a network partition had healed.
+func (l leadership) keepsBackingOff(wave message) bool {
+	downtime := l.lastDowntime(wave.Time)
+	return wave.Kind == serverlog.AppendWaveFailed && downtime.Cause.ProcessSurvives() &&
+		downtime.end() < min(l.end(), wave.LastTime+wave.Duration)
 }
 
 // mayHaveEndedBefore reports whether l is inferred, and its node stopped running the partition
@@ -208,7 +230,7 @@ func (b *builder) leaderCertainUntil(leader, next leadership, messages []message
 		len(startingBetween(b.downtimes, leader.From, leader.end())) > 0
 	skipsLeader := next.skipsEpochsAfter(leader) || mayHaveLostOtherLeader
 	switch {
-	case leader.From < b.allLogsSince,
+	case leader.From < b.lateLogsSince,
 		skipsLeader && !slices.ContainsFunc(during, explainsSkip),
 		slices.ContainsFunc(during, showsOtherLeader):
 		return leader.From
@@ -244,8 +266,7 @@ func (b *builder) isOutageExplained(span Interval, leader, next leadership, mess
 		}
 	}
 	explained = append(explained, partitionDelays(startingBetween(messages, span.From, end+1), end, failoverTime)...)
-	isCovered := b.logsCoverStart || span.From >= b.allLogsSince+timeTolerance
-	return isCovered && mergeOverlapping(explained)[0].To >= end
+	return b.hasAllLogs(span) && mergeOverlapping(explained)[0].To >= end
 }
 
 // partitionDelays returns the intervals in which messages show a partition failing or recovering,
@@ -254,6 +275,8 @@ func partitionDelays(messages []message, end, failoverTime Time) (delays []Inter
 	for _, m := range messages {
 		endsWithCatchUp := m.Kind == serverlog.ProcessorCaughtUp && m.Time == end
 		switch {
+		case m.Reason == serverlog.ReasonAheadOfLog: // the server does not try again
+			delays = append(delays, Interval{From: m.Time - briefDowntime, To: end})
 		case m.isPartitionFailure():
 			delays = append(delays, Interval{From: m.Time - briefDowntime, To: m.LastTime + 2*briefDowntime})
 		case m.Kind == serverlog.LeaderElectionFailed, m.Kind == serverlog.LogReconfigured, endsWithCatchUp:

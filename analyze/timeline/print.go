@@ -1,22 +1,16 @@
 package timeline
 
 import (
-	"cmp"
-	"math"
 	"slices"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/page"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
-	"restate-lint/snapshots/cluster"
 )
 
-// MaxEventsShown limits the timeline events in human-readable output.
-const MaxEventsShown = 35
-
-// Printable formats the timelines of clusters in order, each with its headline first and then its
-// events. version is the version of restate-lint, for the JSON header.
+// Printable formats the timelines of clusters in order, each with its headline first, and then its
+// incidents and events. version is the version of restate-lint, for the JSON header.
 func Printable(version string, timelines []*Timeline) page.Answer {
 	answer := page.Answer{BuildPage: func(p *page.Page) {
 		for i, tl := range timelines {
@@ -44,21 +38,100 @@ func addTimeline(p *page.Page, tl *Timeline) {
 	if tl.Cause != "" {
 		p.AddLine(tl.Cause)
 	}
-	events, omitted := tl.shownEvents(p.ShowAll)
-	if len(events) > 0 {
+	addIncidents(p, tl)
+	all := tl.ListedEvents()
+	events := lists.Filter(all, func(e Event) bool { return e.IsKey || p.ShowAll })
+	for i, e := range events {
+		if e.Brief != "" && !p.ShowAll {
+			events[i].Title, events[i].Description = e.Brief, e.Brief
+		}
+	}
+	if len(all) > 0 {
 		p.AddBlankLine()
 	}
 	p.AddBlock(page.Block{Kind: page.EventsBlock, Events: eventList{Timeline: tl, Shown: events}})
-	if omitted > 0 {
-		p.AddIndented(2, "… and ", wording.Count(omitted, "more event"), ": ", page.ShowAllHint)
+	if omitted := len(all) - len(events); omitted > 0 {
+		p.AddIndented(2, "… and ", wording.Count(omitted, "more event"), ": ", page.ShowAllHint,
+			wording.If(omitted > maxKeyEvents, ", and --since and --until select a time"))
 	}
 	caveats := slices.Concat(tl.Caveats, tl.captureCaveats())
+	if at := tl.periodicDroppedBefore; at != 0 {
+		caveats = append(caveats,
+			"There are too many snapshots and trims. Those before "+tl.FormatTime(at)+" are omitted.")
+	}
 	if len(caveats) > 0 {
 		p.AddBlankLine()
 	}
 	for _, caveat := range caveats {
 		p.AddLabelled(0, "Incomplete:", caveat)
 	}
+}
+
+// maxIncidentRows limits the table of incidents, unless all is shown.
+const maxIncidentRows = 12
+
+// addIncidents adds the worst incidents as a table in the order of time, if there are several.
+func addIncidents(p *page.Page, tl *Timeline) {
+	listed := tl.notableIncidents()
+	if p.ShowAll {
+		listed = slices.Clone(tl.Incidents)
+	}
+	briefCount := len(tl.Incidents) - len(listed)
+	brief := wording.Count(briefCount, "outage") + " of under " + wording.Duration(minNotableOutage)
+	if len(listed) < 2 {
+		if briefCount > 1 {
+			p.AddLine("There were ", brief, ".")
+		}
+		return
+	}
+	shown := listed
+	if !p.ShowAll {
+		shown = listed[:min(len(listed), maxIncidentRows)]
+	}
+	slices.SortStableFunc(shown, func(a, b *Incident) int {
+		return compareStartTimes(a.Certain(), b.Certain())
+	})
+	previous := ""
+	rows := lists.Map(shown, func(i *Incident) []string {
+		title := page.BindLabels(i.Title) + wording.If(i.Suppressed, " (suppressed)")
+		isRepeat := title == previous
+		previous = title
+		if isRepeat {
+			title = "The same again"
+		}
+		return []string{tl.FormatWindow(i.Began), tl.formatLength(i), impacts[i.Impact].label, title}
+	})
+	p.AddBlankLine()
+	header := []string{"Start", "Length", "Impact", "Cause"}
+	p.AddBlock(page.Block{Kind: page.TableBlock, Header: header, Rows: rows, IsProse: true})
+	more := len(listed) - len(shown)
+	rest := wording.JoinNonEmpty(" and ",
+		wording.If(more > 0, wording.Count(more, "more incident")), wording.If(briefCount > 0, brief))
+	if rest != "" {
+		p.AddIndented(2, "… and ", rest)
+	}
+}
+
+// formatLength returns how long an incident lasted, as far as the input shows that.
+func (t *Timeline) formatLength(i *Incident) string {
+	shortest, longest := i.Certain().length(), i.possible().length()
+	switch {
+	case i.Impact == ImpactOlderMetadata:
+		return ""
+	case i.Ending == Ongoing:
+		return "ongoing"
+	case i.Ending == Undecided && i.LastSeen != 0:
+		return "last seen " + t.FormatTime(i.LastSeen)
+	case shortest > 0 && longest > 0:
+		return wording.DurationRange(shortest, longest)
+	case longest > 0:
+		return "at most " + wording.Duration(longest)
+	case shortest > 0:
+		return "at least " + wording.Duration(shortest)
+	case i.Ended.Latest != 0:
+		return "over by " + t.FormatTime(i.Ended.Latest)
+	}
+	return "unknown"
 }
 
 // An eventList is the page.EventList of a timeline. The HTML template draws its chart from the
@@ -78,62 +151,12 @@ func (l eventList) Rows() []page.EventRow {
 		return page.EventRow{
 			Time:         l.Timeline.FormatWindow(e.When()),
 			Title:        e.Title,
-			Name:         e.Name,
+			Names:        e.nodeNames,
 			Description:  e.Description,
 			Effect:       e.Effect,
 			CausedOutage: e.CausedOutage,
 		}
 	})
-}
-
-// maxChangesShown limits the events of the captures in human-readable output.
-const maxChangesShown = 20
-
-// shownEvents returns the events of the logs and of the captures in one list, and the number of
-// metadata changes that only showAll includes.
-func (t *Timeline) shownEvents(showAll bool) (events []Event, omitted int) {
-	distinct := lists.Filter(t.MetadataChanges, func(e Event) bool { return !e.IsRepeated })
-	changes := distinct
-	limit := 0
-	if !showAll {
-		changes = t.notableChanges()
-		limit = MaxEventsShown
-	}
-	events = slices.Concat(t.CondensedEvents(limit), changes)
-	slices.SortStableFunc(events, comparePositions)
-	return events, len(distinct) - len(changes)
-}
-
-// notableChanges returns up to maxChangesShown events of the captures, in order, without details.
-// It prefers those of the worst errors, then other events of their nodes, then the newest.
-func (t *Timeline) notableChanges() []Event {
-	var chosen []int
-	for i, e := range slices.Backward(t.MetadataChanges) {
-		if !e.IsDetail {
-			chosen = append(chosen, i)
-		}
-	}
-	hasError := make(map[cluster.OptionalNodeID]bool)
-	for _, period := range t.Errors {
-		hasError[period.Node] = period.Node != 0
-	}
-	priority := func(e *Event) int {
-		switch {
-		case e.period != nil:
-			return e.period.order
-		case e.IsHarmful():
-			return 0
-		case hasError[e.Node]:
-			return math.MaxInt - 1
-		}
-		return math.MaxInt
-	}
-	slices.SortStableFunc(chosen, func(a, b int) int {
-		return cmp.Compare(priority(&t.MetadataChanges[a]), priority(&t.MetadataChanges[b]))
-	})
-	chosen = chosen[:min(len(chosen), maxChangesShown)]
-	slices.Sort(chosen)
-	return lists.Map(chosen, func(i int) Event { return t.MetadataChanges[i] })
 }
 
 // A Report is the JSON output of the timeline command.

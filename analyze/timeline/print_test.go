@@ -1,22 +1,42 @@
 package timeline
 
 import (
-	"slices"
 	"testing"
+
+	"restate-lint/snapshots/cluster"
 )
 
-func TestShownEvents_KeepsAnOldErrorAndTheNewestChanges(t *testing.T) {
-	changes := []Event{{Kind: kindErrorBegan, period: &ErrorPeriod{}}, {Kind: kindJoined}}
-	changes = append(changes, slices.Repeat([]Event{{Kind: kindChanged}, {IsDetail: true}}, maxChangesShown)...)
-	timeline := &Timeline{MetadataChanges: changes}
-	shown, omitted := timeline.shownEvents(false)
-	if len(shown) != maxChangesShown || omitted != len(changes)-len(shown) || shown[0].Kind != kindErrorBegan {
-		t.Errorf("omitted %d, and showed %+v", omitted, shown)
-	}
-	if slices.ContainsFunc(shown[1:], func(e Event) bool { return e.Kind != kindChanged }) {
-		t.Errorf("showed a detail or an old change: %+v", shown)
-	}
-	if all, _ := timeline.shownEvents(true); len(all) != len(changes) {
-		t.Errorf("--all showed %d of %d events", len(all), len(changes))
+// N1 caused an incident from 100 s to 200 s. Many other changes follow.
+func TestListedEvents_KeyEventsBelongToIncidents(t *testing.T) {
+	for _, test := range []struct {
+		name string
+		at   Time
+		node cluster.NodeID
+		kind string
+		want bool
+	}{
+		{"its node", 150, 1, kindChanged, true},
+		{"no node", 150, 0, kindChanged, true},
+		{"another node", 150, 2, kindChanged, false},
+		{"just before", 96, 1, kindChanged, true},
+		{"earlier", 94, 1, kindChanged, false},
+		{"later", 201, 1, kindChanged, false},
+		{"another node lost its disk later", 900, 2, kindDiskLost, true},
+		{"routine", 150, 0, kindManualSnapshot, false},
+		{"start of its node", 150, 1, kindStarted, true},
+	} {
+		event := newCapturedEvent(exactly(test.at*second), test.node, "", test.kind, "")
+		tl := &Timeline{MetadataChanges: []Event{event}}
+		for i := range Time(maxKeyEvents) {
+			tl.MetadataChanges = append(tl.MetadataChanges, newCapturedEvent(exactly(hour+i), 0, "", kindChanged, ""))
+		}
+		if events := tl.ListedEvents(); events[0].IsKey != (test.kind == kindDiskLost) || !events[maxKeyEvents].IsKey {
+			t.Errorf("%s: without an incident, want only alarming and new events", test.name)
+		}
+		period := Period{Impact: ImpactData, Began: inSeconds(100, 100), Ended: inSeconds(200, 200), Ending: Resolved}
+		tl.Incidents = []*Incident{{Period: period, Nodes: []cluster.NodeID{1}}}
+		if got := tl.ListedEvents()[0].IsKey; got != test.want {
+			t.Errorf("%s: IsKey = %t, want %t", test.name, got, test.want)
+		}
 	}
 }

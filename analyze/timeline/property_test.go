@@ -60,7 +60,7 @@ func TestNewPerCluster_AcceptsArbitraryMessages(t *testing.T) {
 			logs = append(logs, log)
 		}
 		for _, got := range timeline.NewPerCluster(logs, timeline.Series{}) {
-			got.CondensedEvents(5)
+			got.ListedEvents()
 			got.Select(timeline.Selection{Since: at.Draw(r, "since"), Partitions: []cluster.PartitionID{0}})
 			if got.Headline == "" {
 				r.Error("there is no headline")

@@ -2,7 +2,6 @@ package timeline
 
 import (
 	"cmp"
-	"slices"
 )
 
 // A Period is the time in which something was wrong with the cluster.
@@ -14,7 +13,7 @@ type Period struct {
 	Suppressed bool `json:"suppressed,omitempty"`
 	// Began has no lower bound unless an earlier capture would have shown the fault.
 	Began Window `json:"began"`
-	// LastSeen is the latest time at which a capture shows the fault, or 0.
+	// LastSeen is the latest time at which the input shows the fault, or 0.
 	LastSeen Time `json:"last_seen"`
 	// Ended is zero while Ending is Ongoing or Undecided.
 	Ended  Window `json:"ended,omitzero"`
@@ -23,6 +22,26 @@ type Period struct {
 	SealedEmpty int `json:"sealed_empty,omitempty"`
 	// RecordsLost is true if a capture in the period shows that records were lost.
 	RecordsLost bool `json:"records_lost,omitempty"`
+
+	last        *observation // the last one that shows the fault, until releaseCapture
+	lastCapture int          // the position of the last such capture in the series, from 1
+	seen        Window       // from the first to the last input that shows the fault
+	isLoss      bool         // replicas were ahead of their logs
+}
+
+// seeIn records that now shows the fault.
+func (p *Period) seeIn(now *observation) {
+	p.last = now
+	p.Ending = Ongoing
+	p.seen.Earliest = cmp.Or(p.seen.Earliest, now.taken.Earliest)
+}
+
+// releaseCapture keeps the time of the last capture that shows the fault, and frees that capture.
+func (p *Period) releaseCapture() {
+	if p.last != nil {
+		p.LastSeen, p.seen.Latest, p.lastCapture = p.last.taken.Earliest, p.last.taken.Latest, p.last.number
+		p.last = nil
+	}
 }
 
 // HasEnded reports whether the input shows the end of the period.
@@ -31,55 +50,82 @@ func (p *Period) HasEnded() bool { return p.Ending != Ongoing && p.Ending != Und
 // possible returns the longest time that the period can have taken.
 func (p *Period) possible() Window { return Window{p.Began.Earliest, p.Ended.Latest} }
 
-// certain returns the shortest time that the period can have taken.
-func (p *Period) certain() Window { return Window{p.Began.Latest, max(p.LastSeen, p.Ended.Earliest)} }
+// Certain returns the shortest time that the period can have taken. Its bounds are equal if the
+// input proves no length.
+func (p *Period) Certain() Window {
+	from := cmp.Or(p.Began.Latest, p.seen.Earliest)
+	if p.HasEnded() {
+		return Window{from, max(from, p.Ended.Earliest)}
+	}
+	return Window{from, max(from, p.LastSeen)}
+}
 
-// A rank is a class of periods. One ranking serves captures and server logs.
+// minNotableOutage is the shortest outage that gets a row in the table of incidents.
+const minNotableOutage = 5 * second
+
+// isBrief reports whether the incident is an outage that the input shows as no longer than a
+// failover.
+func (i *Incident) isBrief() bool {
+	if i.isDatedByLogs() && len(i.errors) == 0 {
+		return i.HasEnded() && i.Certain().length() < minNotableOutage
+	}
+	return i.Impact == ImpactOutage && i.possible().isBounded() && i.possible().length() < minNotableOutage
+}
+
+// A rank is a class of incidents.
 type rank int
 
 // The ranks, the worst first.
 const (
 	rankLostData rank = iota
 	rankPossiblyLostData
-	rankLastingOutage
-	rankLastingRisk
-	rankLastingError
+	rankOngoing
+	rankLastSeen
 	rankEndedHarm // an outage or a risk
 	rankEndedError
+	rankBrief
 	rankSuppressed
 )
 
-// rank returns the class of the period. A period without a known end counts as lasting.
-func (p *Period) rank() rank {
+func (i *Incident) rank() rank {
+	// The server logs may simply end during a failover.
+	mayBeFailover := i.logged != nil && len(i.errors) == 0 && i.Certain().length() <= briefDowntime
 	switch {
-	case p.Suppressed:
+	case i.Suppressed:
 		return rankSuppressed
-	case p.RecordsLost:
+	case i.RecordsLost:
 		return rankLostData
-	case p.SealedEmpty > 0:
+	case i.SealedEmpty > 0:
 		return rankPossiblyLostData
-	case p.HasEnded() && p.Impact == ImpactOther:
-		return rankEndedError
-	case p.HasEnded():
+	case i.Ending == Ongoing && !mayBeFailover:
+		return rankOngoing
+	case i.Ending == Undecided && !mayBeFailover:
+		return rankLastSeen
+	case i.isBrief():
+		return rankBrief
+	case i.Impact == ImpactOutage, i.Impact == ImpactData:
 		return rankEndedHarm
-	case p.Impact == ImpactOutage:
-		return rankLastingOutage
-	case p.Impact == ImpactData:
-		return rankLastingRisk
 	}
-	return rankLastingError
+	return rankEndedError
 }
 
-// worstFirst orders periods by their rank, and those that have ended by their length.
-func worstFirst(a, b *Period) int {
-	byRank := cmp.Or(cmp.Compare(a.rank(), b.rank()), trueFirst(a.Ending == Ongoing, b.Ending == Ongoing))
-	if byRank != 0 || a.rank() != rankEndedHarm {
-		return byRank
+// worstFirst orders incidents by their rank. Of those that were last seen, the latest comes first,
+// and of those that have ended, the longest.
+func worstFirst(a, b *Incident) int {
+	order := cmp.Compare(a.rank(), b.rank())
+	switch a.rank() {
+	case rankLastSeen:
+		order = cmp.Or(order, cmp.Compare(b.LastSeen, a.LastSeen))
+	case rankEndedHarm, rankBrief:
+		shownFor := func(i *Incident) Time {
+			return max(i.Certain().length(), Window{i.Began.Latest, i.LastSeen}.length())
+		}
+		order = cmp.Or(order, cmp.Compare(shownFor(b), shownFor(a)))
 	}
-	return cmp.Or(
-		cmp.Compare(b.certain().length(), a.certain().length()),
-		cmp.Compare(b.possible().length(), a.possible().length()),
-		trueFirst(a.Impact == ImpactOutage, b.Impact == ImpactOutage),
+	return cmp.Or(order,
+		cmp.Compare(impacts[a.Impact].order, impacts[b.Impact].order),
+		cmp.Compare(len(b.Partitions), len(a.Partitions)),
+		cmp.Compare(a.Began.Latest, b.Began.Latest),
 	)
 }
 
@@ -101,32 +147,4 @@ func trueFirst(a, b bool) int {
 		return -1
 	}
 	return 1
-}
-
-// isPartOfIncident reports whether the incident of the error, if any, tells all its harm.
-func (p *ErrorPeriod) isPartOfIncident() bool {
-	return p.incident != nil && !p.outlastsIncident
-}
-
-// rankedAs returns the period by which the error is ranked.
-func (p *ErrorPeriod) rankedAs() *Period {
-	if p.isPartOfIncident() {
-		return &p.incident.Period
-	}
-	alone := p.Period
-	alone.Impact = ImpactOther
-	return &alone
-}
-
-// rankHistory sorts Incidents and Errors, the worst first.
-func (t *Timeline) rankHistory() {
-	slices.SortStableFunc(t.Incidents, func(a, b *Incident) int { return worstFirst(&a.Period, &b.Period) })
-	slices.SortStableFunc(t.Errors, func(a, b *ErrorPeriod) int {
-		return cmp.Or(worstFirst(a.rankedAs(), b.rankedAs()), mostRelevantFirst(a, b))
-	})
-	for i, period := range t.Errors {
-		if !slices.Contains(t.Errors[0].causes, period) {
-			period.order = i
-		}
-	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
@@ -23,6 +24,9 @@ type Series struct {
 	// Check reads the capture with the given name, and runs the rules on it. It is never called for
 	// the names given to Sample.Repeat and UnreadableSample.
 	Check func(name string) (*analyze.Result, error)
+	// Reconfigure applies the severities and suppressions of the named capture to a finding that
+	// only a comparison shows. It may be nil.
+	Reconfigure func(name string, f *lint.Finding)
 }
 
 // A Sample is the place of one capture in a series.
@@ -33,6 +37,9 @@ type Sample struct {
 	taken   Window
 	// mayBeLocal is true if taken is from a name without a time zone.
 	mayBeLocal bool
+	// isRetried is true for an export that was read later than its name says. taken is the later
+	// time.
+	isRetried bool
 }
 
 // A content describes what a capture contains. Captures with the same files share it.
@@ -88,6 +95,9 @@ func (c *content) sample(name string) *Sample {
 func (s *Sample) ownStamp() statediff.Stamp {
 	stamp := s.stamp
 	stamp.Capture = s.name
+	if s.isRetried && s.isDated() {
+		stamp.Began = s.taken.Earliest.UTC()
+	}
 	return stamp
 }
 
@@ -135,6 +145,8 @@ func compareSamples(a, b *Sample) int {
 // overlap in time, are placed by the versions of their documents.
 func inOrder(samples []*Sample) []*Sample {
 	sorted := slices.SortedFunc(slices.Values(samples), compareSamples)
+	redateRetries(sorted)
+	slices.SortFunc(sorted, compareSamples)
 	undated := lists.Filter(sorted, func(s *Sample) bool { return !s.isDated() })
 	merged := make([]*Sample, 0, len(sorted))
 	for _, next := range sorted[len(undated):] {
@@ -145,12 +157,88 @@ func inOrder(samples []*Sample) []*Sample {
 		merged = append(merged, next)
 	}
 	merged = append(merged, undated...)
-	for i := range merged {
-		for k := i; k > 0 && merged[k].wasReadBefore(merged[k-1]); k-- {
-			merged[k-1], merged[k] = merged[k], merged[k-1]
+	var places []int // of the samples with versions: a failed capture does not keep its neighbours apart
+	for i, s := range merged {
+		if !s.hasVersions() {
+			continue
+		}
+		places = append(places, i)
+		for k := len(places) - 1; k > 0 && s.wasReadBefore(merged[places[k-1]]); k-- {
+			merged[places[k-1]], merged[places[k]] = s, merged[places[k-1]]
 		}
 	}
 	return merged
+}
+
+func (s *Sample) hasVersions() bool { return s.stamp.Versions != statediff.Versions{} }
+
+// docs/export-metadata.sh retries for up to maxRetryTime, with pauses of retryPause, while the
+// metadata store has no leader. The name of such an export has the time of the first attempt.
+const (
+	retryPause   = 10 * second
+	maxRetryTime = minute
+	// maxRetryNeighbours limits the later captures with which an export is compared.
+	maxRetryNeighbours = 64
+)
+
+// redateRetries replaces each export that was read later than its name says by a copy with the
+// later time. samples must be sorted by time.
+func redateRetries(samples []*Sample) {
+	var previous *Sample // the last one with versions
+	for i, s := range samples {
+		if !s.hasVersions() {
+			continue
+		}
+		if s.isDated() && s.recorded == (Window{}) && !s.isRetried {
+			later := samples[i+1 : min(len(samples), i+1+maxRetryNeighbours)]
+			if read := s.lateRead(previous, later); read.Earliest > s.taken.Latest+second {
+				samples[i] = new(*s)
+				samples[i].taken, samples[i].isRetried = read, true
+			}
+		}
+		previous = s
+	}
+}
+
+// lateRead returns when the export s was read if it was retried: after its own modified_at, and
+// after the full captures that show a state between previous and s, but before the next capture
+// that is newer. previous may be nil. later are the samples that follow s.
+func (s *Sample) lateRead(previous *Sample, later []*Sample) Window {
+	deadline := s.taken.Latest + maxRetryTime
+	var modified, overtaken Time
+	if s.nodesModified < deadline {
+		modified = s.nodesModified
+	}
+	for _, next := range later {
+		if !next.hasVersions() || next.stamp.AreNodesCached || next.stamp.AreLogsCached {
+			continue
+		}
+		if !next.hasOlderDocumentThan(s) {
+			if next.taken.Latest+second < modified { // the clock that set modified_at is ahead
+				return Window{}
+			}
+			if next.pattern == s.pattern || s.hasOlderDocumentThan(next) {
+				deadline = min(deadline, next.taken.Latest)
+			}
+			break
+		}
+		fitsBefore := !s.hasOlderDocumentThan(next) && next.nodesModified <= s.nodesModified
+		fitsAfter := previous == nil || !next.hasOlderDocumentThan(previous)
+		if !fitsBefore || !fitsAfter || next.recorded == (Window{}) || next.taken.Earliest >= deadline {
+			overtaken = 0 // the metadata went back, and stayed there
+			break
+		}
+		overtaken = next.taken.Earliest
+	}
+	read := max(modified, overtaken)
+	if read < s.taken.Latest+timeTolerance { // one slow attempt
+		return exactly(read)
+	}
+	return Window{read, max(read, min(read+retryPause, deadline))}
+}
+
+func (s *Sample) hasOlderDocumentThan(other *Sample) bool {
+	return statediff.Relate(other.stamp, s.stamp).IsOlder()
 }
 
 // wasReadBefore reports whether two captures overlap in time, and the versions show that s is the

@@ -6,164 +6,139 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/analyze/lint"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots/cluster"
 )
 
-// A story is a candidate for the headline.
-type story struct {
-	*Period           // by which it is ranked
-	headline, details string
-	incident          *Incident // if the story is that of one
-	isFromLogs        bool
-	errors            int // the number of Timeline.Errors that it tells
-}
-
-// summarize sets Headline and Cause, from the worst period that the captures or the server logs show.
+// summarize sets Headline and Cause. They tell the worst incident, and no other.
 func (t *Timeline) summarize() {
-	outages, worst := t.loggedOutages()
-	t.summarizeLogs(outages, worst)
-	if t.Captures.Count == 0 {
-		return
-	}
-	logs := story{headline: t.Headline, details: t.Cause, isFromLogs: true}
-	stories := t.withLogs(t.capturedStories(), logs, worst)
-	slices.SortStableFunc(stories, func(a, b story) int { return worstFirst(a.Period, b.Period) })
-	hasFault := len(stories) > 0 && !stories[0].Suppressed
-	if t.To != 0 && !hasFault {
-		stories = slices.Insert(stories, 0, logs)
-	}
-	allClear, limits := t.describeAbsenceOfErrors()
-	if len(stories) == 0 {
-		t.Headline, t.Cause = allClear, wording.JoinNonEmpty(" ", limits, logs.headline)
-		return
-	}
-	lead := stories[0]
-	others := wording.JoinNonEmpty(" ", t.describeOthers(lead, stories[1:]), allClear, limits)
-	t.Headline = lead.headline
-	if lead.isFromLogs {
-		t.Cause = wording.JoinNonEmpty(" ", lead.details, t.describeLogCoverage(), others)
-		return
-	}
-	scope := wording.If(t.From < t.To, "Server logs, "+t.FormatWindow(Window{t.From, t.To})+":")
-	t.Cause = wording.JoinNonEmpty(" ", lead.details, others, scope, logs.headline, logs.details)
-}
-
-// maxIncidentsTold limits the incidents that a summary can mention.
-const maxIncidentsTold = 3
-
-// capturedStories returns the stories of the worst incidents, of the worst error outside of them, and
-// of the last restore and replacement.
-func (t *Timeline) capturedStories() (stories []story) {
-	for _, incident := range t.Incidents[:min(len(t.Incidents), maxIncidentsTold)] {
-		stories = append(stories, story{
-			Period:   &incident.Period,
-			headline: t.Describe(&incident.Period),
-			details:  describeCourse(&incident.Period, incident.members),
-			incident: incident,
-			errors:   len(lists.Filter(t.Errors, func(p *ErrorPeriod) bool { return p.incident == incident })),
-		})
-	}
-	if p := lists.FindFirst(t.Errors, func(p *ErrorPeriod) bool { return !p.isPartOfIncident() }); p != nil {
-		period := p.rankedAs()
-		details := describeCourse(period, []*ErrorPeriod{p})
-		stories = append(stories, story{Period: period, headline: t.Describe(period), details: details, errors: 1})
-	}
-	for _, group := range lists.GroupBy(t.discontinuities, (*discontinuity).IsOtherCluster) {
-		stories = append(stories, t.storyOf(group[len(group)-1]))
-	}
-	return stories
-}
-
-// storyOf returns the story of a restore or a replacement. A restore is over once it is done, but the
-// data of a replaced cluster is not served until that cluster returns.
-func (t *Timeline) storyOf(d *discontinuity) story {
-	s := story{Period: &Period{Impact: ImpactOther, Ending: Resolved}, details: d.sentences()}
-	when := t.describeWindow(d.when)
-	switch {
-	case d.undoes != nil:
-		s.headline = "ANOTHER CLUSTER from " + t.describeWindow(d.undoes.when) + " until " + when + "."
-		s.details = d.undoes.sentences() + " " + s.details
-	case d.IsOtherCluster():
-		s.headline = "ANOTHER CLUSTER from " + when + "."
-		s.Ending = Ongoing
+	t.summarizeLogs()
+	logs := wording.JoinNonEmpty(" ", t.Headline, t.Cause)
+	possible := t.describePossibleOutage()
+	hasFault := len(t.Incidents) > 0 && !t.Incidents[0].Suppressed
+	isOutsideInput := t.unselectedLogs.To != 0 && t.Captures.Count == 0
+	areLogsCalm := !hasFault && t.To != 0
+	switch allClear, limits := t.describeAbsenceOfErrors(); {
+	case isOutsideInput, !hasFault && t.Captures.Count == 0:
+		t.Cause = wording.JoinNonEmpty(" ", t.Cause, possible)
+	case areLogsCalm:
+		t.Cause = wording.JoinNonEmpty(" ", t.Cause, possible, t.describeLogCoverage(), allClear, limits)
+	case len(t.Incidents) == 0:
+		t.Headline, t.Cause = allClear, wording.JoinNonEmpty(" ", limits, logs)
 	default:
-		s.headline = "OLDER METADATA from " + when + "."
+		headline, details := t.describeWorst(t.Incidents[0])
+		t.Headline = headline
+		t.Cause = wording.JoinNonEmpty(" ", details, possible, t.describeNewest(), t.describeAvailability(logs))
 	}
-	return s
 }
 
-// withLogs adds logs, the story of the server logs, if they show an outage. worst is as for
-// summarizeLogs. That story replaces the one of the same outage in the captures, which is less exact,
-// unless the captures show that the outage went on.
-func (t *Timeline) withLogs(stories []story, logs story, worst outage) []story {
-	if worst == nil {
-		isServedLater := slices.ContainsFunc(t.served, func(w Window) bool { return w.Latest > t.To })
-		if t.totalPartitions > 0 || t.membersWithoutQuorum == nil || isServedLater {
-			return stories
-		}
-		logs.Period = &Period{Impact: ImpactOutage, Ending: Ongoing}
-		return append(stories, logs)
+// describeWorst returns the headline for an incident, and the sentences below it.
+func (t *Timeline) describeWorst(worst *Incident) (headline, details string) {
+	switch {
+	case worst.isDatedByLogs() && worst.HasEnded():
+		return t.describeOutage(worst.logged), worst.details + t.recoverySentence()
+	case worst.isDatedByLogs():
+		return t.describeOutage(worst.logged), worst.details + t.quorumSentence()
+	case worst.Impact == ImpactData:
+		return t.describeRisk(worst)
 	}
-	logs.Period = t.periodOf(worst)
-	span := worst.span()
-	if end, isOver := t.capturedEndOf(worst); isOver {
-		span.To = end.Latest
-		logs.Title = wording.Capitalize(worst.describePartitions(t.totalPartitions)) +
-			wording.Plural(len(worst), " was", " were") + " unavailable"
-		logs.headline, logs.details = t.Describe(logs.Period), t.describeCause(worst)
-	}
-	for i, captured := range stories {
-		if captured.incident != nil && captured.incident.isOutageOf(span) {
-			logs.errors = captured.errors
-			logs.Period = slices.MinFunc([]*Period{logs.Period, captured.Period}, worstFirst)
-			stories[i] = logs
-			return stories
-		}
-	}
-	return append(stories, logs)
+	period := worst.Period
+	period.Title = cmp.Or(worst.symptom, worst.Title)
+	return t.Describe(&period), worst.details
 }
 
-// isOutageOf reports whether the incident is an outage that the captures show only during logged.
-func (i *Incident) isOutageOf(logged Interval) bool {
-	return i.Impact == ImpactOutage && i.seen().isBounded() && i.HasEnded() == (logged.To != 0) &&
-		logged.overlaps(i.firstCapture.interval()) && logged.overlaps(i.lastCapture.interval())
-}
-
-// describeOthers returns the sentences on what the captures show besides lead: the next of the
-// other stories, those that last, and the number of the remaining errors.
-func (t *Timeline) describeOthers(lead story, others []story) string {
-	var sentences []string
-	untold := len(t.Errors) - lead.errors
-	for i, other := range lists.Filter(others, func(s story) bool { return !s.isFromLogs }) {
-		isDiscontinuity := other.incident == nil && other.errors == 0
-		if i == 0 || !other.HasEnded() || isDiscontinuity {
-			sentences = append(sentences, other.headline)
-			untold -= other.errors
+// describeRisk is describeWorst for a risk to data. The data was not safe until the last of the
+// overlapping risks had ended, so the period includes them. A loss keeps its own period.
+func (t *Timeline) describeRisk(worst *Incident) (headline, details string) {
+	period := worst.Period
+	var sealed lint.Set
+	risks := t.risksOverlapping(worst)
+	for _, risk := range risks {
+		if worst.rank() == rankEndedHarm && risk.Began.Latest < period.Began.Latest {
+			period.Title = risk.Title
+		}
+		period.Began.Earliest = min(period.Began.Earliest, risk.Began.Earliest)
+		period.Began.Latest = min(period.Began.Latest, risk.Began.Latest)
+		if period.HasEnded() && !risk.HasEnded() {
+			period.Ending, period.LastSeen = risk.Ending, risk.LastSeen
+		}
+		period.Ended.Earliest = max(period.Ended.Earliest, risk.Ended.Earliest)
+		period.Ended.Latest = max(period.Ended.Latest, risk.Ended.Latest)
+		for _, p := range risk.errors {
+			sealed = lint.Union(sealed, p.sealed)
 		}
 	}
-	if untold > 0 {
-		sentences = append(sentences, "The captures show "+wording.Count(untold, "other error")+".")
+	return t.Describe(&period), wording.JoinNonEmpty(" ",
+		wording.If(worst.RecordsLost, "Records were lost."),
+		wording.If(!sealed.IsZero(), "Records may be lost: "+
+			wording.CountWithVerb(sealed.Len(), "segment", "was", "were")+
+			" sealed as empty while a member was absent. Keep the disk of that member."),
+		wording.If(len(risks) == 1 || !worst.HasEnded(), worst.details),
+		wording.If(len(risks) > 1, "That period includes "+wording.Count(len(risks)-1, "overlapping risk")+"."))
+}
+
+// risksOverlapping returns worst with the risks that captures show at the same time as it, or as
+// another of them.
+func (t *Timeline) risksOverlapping(worst *Incident) []*Incident {
+	risks := lists.Filter(t.Incidents, func(i *Incident) bool {
+		return i.Impact == ImpactData && !i.isLoss && !i.RecordsLost && i.Suppressed == worst.Suppressed
+	})
+	if !slices.Contains(risks, worst) {
+		return []*Incident{worst}
 	}
-	if len(t.Errors) > 0 {
-		sentences = append(sentences, t.describeNewest())
+	spanOf := func(i *Incident) Interval { return i.Certain().interval() }
+	whole := firstOverlap(mergeOverlapping(lists.Map(risks, spanOf)), spanOf(worst))
+	return lists.Filter(risks, func(i *Incident) bool { return whole.overlaps(spanOf(i)) })
+}
+
+// describePossibleOutage returns a sentence on the partitions that may be unavailable at the end of
+// the server logs, unless a capture shows their state. It returns "" if there are none.
+func (t *Timeline) describePossibleOutage() string {
+	var ids []cluster.PartitionID
+	var since Time
+	for _, p := range t.Partitions {
+		isReported := firstOverlap(p.Outages, Interval{From: t.To}) != nil
+		isCaptured := countBefore(t.served, p.leaderlessSince) < len(t.served) ||
+			countBefore(t.capturedOutages, p.leaderlessSince) < len(t.capturedOutages)
+		if p.leaderlessSince != 0 && p.leaderlessSince+briefDowntime < t.To && !isReported && !isCaptured {
+			ids, since = append(ids, p.ID), max(since, p.leaderlessSince)
+		}
 	}
-	return wording.JoinNonEmpty(" ", sentences...)
+	return wording.If(len(ids) > 0, t.describeSubject(ids, since)+" may have been unavailable since "+
+		t.FormatTime(since)+": no log in the input shows a working leader after that.")
+}
+
+// describeAvailability returns what the input shows about availability besides the incidents, or
+// "". logs is the summary of server logs without an incident.
+func (t *Timeline) describeAvailability(logs string) string {
+	isLogged := func(i *Incident) bool { return i.logged != nil }
+	isOutage := func(i *Incident) bool { return i.Impact == ImpactOutage }
+	switch {
+	case t.To == 0 && slices.ContainsFunc(t.Incidents, isOutage):
+		return "Captures do not show exactly when an outage began or ended: add the server logs."
+	case isOutage(t.Incidents[0]), slices.ContainsFunc(t.Incidents, isLogged):
+		return t.describeLogCoverage()
+	}
+	return wording.If(t.From < t.To, "Server logs, "+t.FormatWindow(Window{t.From, t.To})+": ") + logs
 }
 
 // describeLogCoverage returns a sentence if the captures cover more time than the logs, or else "".
 func (t *Timeline) describeLogCoverage() string {
 	logs := Window{t.From, t.To}
-	return wording.If(t.From < t.To && t.Span() != logs, "The server logs cover only "+t.FormatWindow(logs)+".")
+	return wording.If(t.From < t.To && t.Span().length() > logs.length()+sameMoment,
+		"The server logs cover only "+t.FormatWindow(logs)+".")
 }
 
-var impactLabels = map[Impact]string{ImpactOutage: "OUTAGE", ImpactData: "DATA AT RISK", ImpactOther: "ERROR"}
-
-// describeAbsenceOfErrors returns a sentence if the captures show nothing wrong, and its limits.
+// describeAbsenceOfErrors returns a sentence on captures that show no incident, or only suppressed
+// ones, and its limits.
 func (t *Timeline) describeAbsenceOfErrors() (headline, limits string) {
 	switch {
-	case len(t.Errors) > 0 || len(t.Incidents) > 0 || len(t.discontinuities) > 0:
-		return "", ""
+	case len(t.Incidents) > 0:
+		return t.Describe(&t.Incidents[0].Period), ""
+	case len(t.Errors) > 0:
+		return "The captures show errors, but no incident in the selection.", ""
 	case t.Captures.Checked == 0:
 		return "Unknown: no capture could be checked for errors.", ""
 	case t.isTimeSelected && !t.hasCheckedSelectedTime():
@@ -185,85 +160,33 @@ func (t *Timeline) hasCheckedSelectedTime() bool {
 
 // Describe returns a sentence with the impact, the time and the title of a period.
 func (t *Timeline) Describe(period *Period) string {
-	when := "from " + t.describeWindow(period.Began)
-	switch period.Ending {
-	case Ongoing:
-		when = "since " + t.describeWindow(period.Began)
-	case Undecided:
-		when += ", with no known end"
-	default:
-		when += " until " + t.describeWindow(period.Ended)
-	}
-	label := impactLabels[period.Impact] + wording.If(period.Suppressed, " (suppressed)")
-	return label + " " + when + ": " + period.Title + "."
-}
-
-// describeCourse returns the sentences on the causes of a period, its harm and its end. errors are
-// those of the period, of which the first gave it its title.
-func describeCourse(period *Period, errors []*ErrorPeriod) string {
-	var sentences []string
-	if len(errors) > 0 && len(errors[0].causes) > 0 {
-		causes := lists.Map(errors[0].causes, func(p *ErrorPeriod) string { return p.Title })
-		sentences = append(sentences, wording.Plural(len(causes), "Cause: ", "Causes: ")+listTitles(causes)+".")
-	}
-	if period.RecordsLost {
-		sentences = append(sentences, "Records were lost.")
-	}
-	if period.SealedEmpty > 0 {
-		segments := wording.CountWithVerb(period.SealedEmpty, "segment", "was", "were")
-		sentences = append(sentences, "Records may be lost: "+segments+
-			" sealed as empty while a member was absent. Keep the disk of that member.")
-	}
-	return wording.JoinNonEmpty(" ", append(sentences, describeEnd(period, errors))...)
-}
-
-// describeEnd returns a sentence on how a period ended, or on what is left of it, or "". The
-// parameters are those of describeCourse.
-func describeEnd(period *Period, errors []*ErrorPeriod) string {
-	// The errors that ended tell the end of the period, and the open ones why it has none.
-	relevant := lists.Filter(errors, func(p *ErrorPeriod) bool { return p.HasEnded() == period.HasEnded() })
-	if len(relevant) == 0 {
-		return ""
-	}
-	last := slices.MaxFunc(relevant, func(a, b *ErrorPeriod) int { return cmp.Compare(a.LastSeen, b.LastSeen) })
+	when := " from " + t.describeWindow(period.Began)
 	switch {
 	case period.Ending == Ongoing:
-		open := lists.Map(relevant, func(p *ErrorPeriod) string { return p.lastTitle })
-		subject := "The risk"
-		if period.Impact == ImpactOutage {
-			subject = "The outage"
-		}
-		return wording.If(errors[0].HasEnded(), subject+" continues, now with: "+listTitles(open)+".")
-	case last.Resolution == "":
-		return ""
-	case last != errors[0]:
-		return "Then: " + last.Title + ". " + wording.Capitalize(last.Resolution) + "."
+		when = " since " + t.describeWindow(period.Began)
+	case period.Ending == Undecided && period.LastSeen == 0:
+		when += ", with no known end"
+	case period.Ending == Undecided:
+		isStartKnown := period.Began.Earliest != 0 || period.Began.Latest < period.LastSeen
+		when = wording.If(isStartKnown, when) + ", last seen at " + t.FormatTime(period.LastSeen)
+	case period.Impact != ImpactOlderMetadata:
+		when += " until " + t.describeWindow(period.Ended)
 	}
-	return wording.Capitalize(last.Resolution) + "."
+	label := strings.ToUpper(impacts[period.Impact].label) + wording.If(period.Suppressed, " (suppressed)")
+	return label + when + ": " + period.Title + "."
 }
 
-// maxTitlesListed limits the errors that one sentence names.
-const maxTitlesListed = 3
-
-func listTitles(titles []string) string {
-	listed := titles[:min(len(titles), maxTitlesListed)]
-	rest := len(titles) - len(listed)
-	return strings.Join(listed, "; ") + wording.If(rest > 0, "; and "+wording.GroupDigits(rest)+" more")
-}
-
-// describeNewest returns a sentence on the state at the end of the series.
+// describeNewest returns a sentence on the state at the end of the series, or "".
 func (t *Timeline) describeNewest() string {
-	open := len(lists.Filter(t.Errors, func(p *ErrorPeriod) bool { return !p.HasEnded() }))
 	switch {
-	case t.isTimeSelected: // Errors is incomplete
+	case t.isTimeSelected || t.Captures.Count == 0:
 		return ""
 	case t.Captures.EndsInGap:
 		return "The newest capture could not be checked."
-	case t.newestErrors > 0:
-		return "The newest capture, " + t.Captures.Newest + ", has " + wording.Count(t.newestErrors, "error") +
-			": run restate-lint check on it."
-	case open > 0:
-		return "No capture shows the end of " + wording.Count(open, "error") + "."
+	case t.newestHasErrors:
+		return "Run restate-lint check on the newest capture, " + t.Captures.Newest + "."
+	case !lists.All(t.Incidents, (*Incident).HasEnded): // that capture cannot tell
+		return ""
 	case t.newestReportsErrors:
 		return "The newest capture has only errors whose end a fuller capture has shown."
 	}

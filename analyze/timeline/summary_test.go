@@ -9,12 +9,18 @@ import (
 	"restate-lint/snapshots/evidence/serverlog"
 )
 
+// conclude finds the incidents of a timeline that a test has filled in, and summarizes them.
+func (t *Timeline) conclude() {
+	t.findIncidents(Selection{})
+	t.summarize()
+}
+
 func TestSummarize_IgnoresServiceOutageBeforeTimeRange(t *testing.T) {
 	for lastError, want := range map[Time]bool{minute - 1: false, minute: true} {
 		timeline := Timeline{From: minute, To: hour, Events: []Event{
 			{Kind: kindServiceDown, Time: second, LastTime: lastError, Description: "shop"},
 		}}
-		if timeline.summarize(); strings.Contains(timeline.Headline, "shop") != want {
+		if timeline.conclude(); strings.Contains(timeline.Headline, "shop") != want {
 			t.Errorf("last error at %d: %s", lastError, timeline.Headline)
 		}
 	}
@@ -28,7 +34,7 @@ func TestDescribeCause_FailedStartsOutrankOnlyBriefDowntime(t *testing.T) {
 			Events:     []Event{{Kind: kindStartFailed, Time: minute, LastTime: 5 * minute, Description: "no snapshot"}},
 			downtimes:  []Downtime{{Interval: Interval{From: minute, To: minute + length}, Cause: Crashed, name: "n1", node: 1}},
 		}
-		if timeline.summarize(); strings.Contains(timeline.Cause, "snapshot") != want {
+		if timeline.conclude(); strings.Contains(timeline.Cause, "snapshot") != want {
 			t.Errorf("a downtime of %d: %s", length, timeline.Cause)
 		}
 	}
@@ -45,7 +51,7 @@ func TestSummarize_NamesWhatMetadataQuorumWaitsFor(t *testing.T) {
 		{serverlog.Member{Name: "n2", IsWaiting: true, HasMoved: true}, "n2 at its old address"},
 	} {
 		timeline := Timeline{To: hour, membersWithoutQuorum: []serverlog.Member{waiting, test.peer}}
-		if timeline.summarize(); !strings.Contains(timeline.Headline, "no quorum") || !strings.Contains(timeline.Cause, test.want) {
+		if timeline.conclude(); !strings.Contains(timeline.Headline, "no quorum") || !strings.Contains(timeline.Cause, test.want) {
 			t.Errorf("%+v: %s %s", test.peer, timeline.Headline, timeline.Cause)
 		}
 	}
@@ -69,15 +75,15 @@ func TestAnnotateRecovery_ListsFirstTwoAndLastTimes(t *testing.T) {
 	}
 }
 
-func TestCondensedEvents_PluralizesOnlyForSeveralNodes(t *testing.T) {
+func TestListedEvents_PluralizesOnlyForSeveralNodes(t *testing.T) {
 	for _, kind := range []string{string(Isolated), string(Slow)} {
 		timeline := Timeline{Events: []Event{
 			{Kind: kind, Time: minute, Name: "n1", Description: "was affected"},
 			{Kind: kind, Time: minute, Name: "n2", Description: "was affected"},
 		}}
-		both := timeline.CondensedEvents(0)
+		both := timeline.ListedEvents()
 		timeline.Events = timeline.Events[:1]
-		one := timeline.CondensedEvents(0)
+		one := timeline.ListedEvents()
 		if len(both) != 1 || both[0].Title != "n1 and n2 were affected" || one[0].Title != "n1 was affected" {
 			t.Errorf("%s: %+v and %+v", kind, one, both)
 		}
@@ -104,7 +110,7 @@ func TestSummarize_ClaimsAvailabilityOnlyWithCompleteLogs(t *testing.T) {
 		quiet.Partitions[0].Outages = nil
 		for _, timeline := range []*Timeline{recovered, quiet} {
 			change(timeline)
-			timeline.summarize()
+			timeline.conclude()
 		}
 		if strings.HasPrefix(quiet.Headline, "All") != (name == "") || strings.Contains(recovered.Cause, "00:02:00") != (name == "") {
 			t.Errorf("%q: without an outage %q, after one %q", name, quiet.Headline, recovered.Cause)
@@ -120,22 +126,8 @@ func TestSummarize_ClaimsAvailabilityOnlyWithCompleteLogs(t *testing.T) {
 func TestSummarize_OngoingOutageOutranksLongerOneUnlessBrief(t *testing.T) {
 	for length, want := range map[Time]string{briefDowntime: "Partition 0", briefDowntime + 1: "Partition 1"} {
 		timeline := withOutages(Interval{From: minute, To: 30 * minute}, Interval{From: hour - length})
-		if timeline.summarize(); !strings.HasPrefix(timeline.Headline, want) {
+		if timeline.conclude(); !strings.HasPrefix(timeline.Headline, want) {
 			t.Errorf("ongoing for %d: %s", length, timeline.Headline)
-		}
-	}
-}
-
-func TestSummarize_MentionsOnlyNotableSeparateOutages(t *testing.T) {
-	for other, want := range map[Interval]bool{
-		{From: 40 * minute, To: 40*minute + minNotableOutage}:     true,
-		{From: 40 * minute, To: 40*minute + minNotableOutage - 1}: false,
-		{From: 20 * minute, To: 21 * minute}:                      false,
-		{From: hour - minNotableOutage}:                           false,
-	} {
-		timeline := withOutages(Interval{From: minute, To: 30 * minute}, other)
-		if timeline.summarize(); strings.Contains(timeline.Cause, "began at") != want {
-			t.Errorf("%+v: %s", other, timeline.Cause)
 		}
 	}
 }
@@ -149,7 +141,7 @@ func TestDescribeCause_BlamesOnlyWhatHappenedAtItsStart(t *testing.T) {
 		timeline.downtimes = []Downtime{{Interval: failure, Cause: Crashed, name: "n7"}}
 		timeline.MetadataQuorumLosses = []Interval{failure}
 		timeline.Events = []Event{{Kind: string(Crashed), Time: failure.From}}
-		timeline.summarize()
+		timeline.conclude()
 		timeline.annotateEffects()
 		if strings.Contains(timeline.Cause, "n7") != want || strings.Contains(timeline.Cause, "quorum") != want ||
 			timeline.Events[0].CausedOutage != want {

@@ -17,7 +17,7 @@ type Timeline struct {
 	Cluster string `json:"cluster"`
 	From    Time   `json:"from"`
 	To      Time   `json:"to"`
-	// Headline describes the worst error or outage, and Cause explains it, in complete sentences.
+	// Headline describes the worst incident, and Cause explains it, in complete sentences.
 	Headline string `json:"headline"`
 	Cause    string `json:"cause,omitempty"`
 	// Nodes and Partitions are sorted by id.
@@ -32,7 +32,7 @@ type Timeline struct {
 	MetadataChanges []Event `json:"metadata_changes,omitempty"`
 	// Captures describes the series of captures. It is zero without captures.
 	Captures CaptureSummary `json:"captures,omitzero"`
-	// Incidents are the outages and the risks to data that the captures show, the worst first.
+	// Incidents are what went wrong according to the server logs and the captures, the worst first.
 	Incidents []*Incident `json:"incidents,omitempty"`
 	// Errors are the errors that the rules found in the captures, the worst first.
 	Errors []*ErrorPeriod `json:"errors,omitempty"`
@@ -41,21 +41,31 @@ type Timeline struct {
 	// Caveats are sentences that describe where the logs are incomplete.
 	Caveats []string `json:"caveats"`
 
-	totalPartitions      int                // includes the partitions that Select removed
-	logsCoverStart       bool               // the logs of all nodes cover the timeline from its start
-	membersWithoutQuorum []serverlog.Member // at the end of the logs
-	unjoinedServers      []string           // names of the servers that have not joined a cluster
-	downtimes            []Downtime         // of all nodes, in chronological order
-	unselectedLogs       Interval           // the time of the logs, if Select chose another
-	hasOtherErrors       bool               // see MarkClusterFaulty
+	totalPartitions       int                // includes the partitions that Select removed
+	logsCoverStart        bool               // the logs of all nodes cover the timeline from its start
+	hasLateLogs           bool               // a log begins after the start of the timeline
+	unlogged              []Interval         // when a node may have run that no log covers, in order
+	periodicDroppedBefore Time               // see serverlog.Log.PeriodicDroppedBefore
+	causeEvents           []Event            // those of Events that mayCauseOutage
+	membersWithoutQuorum  []serverlog.Member // at the end of the logs
+	unjoinedServers       []string           // names of the servers that have not joined a cluster
+	downtimes             []Downtime         // of all nodes, in chronological order
+	unselectedLogs        Interval           // the time of the logs, if Select chose another
+	hasOtherErrors        bool               // see MarkClusterFaulty
 
 	historySpan    Window // of the captures and of their events
 	isTimeSelected bool   // Select has restricted the time
 	// served has the times of the captures that observed the cluster without an outage, in order.
-	served []Window
+	// intact has those of them that show no risk to data either.
+	served, intact []Window
+	// capturedOutages has an entry for each capture that shows an outage, in order. capturedRisks
+	// are the risks to data that no error reports.
+	capturedOutages, capturedRisks []*Incident
+	capturedPartitions             int  // the number of partitions, or 0 without captures
+	newestCapture                  Time // when the last capture began, or 0
 	// discontinuities are the restores and the replacements of the cluster.
 	discontinuities []*discontinuity
-	newestErrors    int // the number of errors in the last checked capture
+	newestHasErrors bool // the last checked capture shows errors by itself
 	// newestReportsErrors is true if check reports errors in that capture, even outdated ones.
 	newestReportsErrors bool
 	// capturedNames has the names that each node had in the captures, the latest last.
@@ -84,6 +94,8 @@ type Node struct {
 	Since Time `json:"since"`
 	// HasLog is true if the input includes a log of this node.
 	HasLog bool `json:"has_log"`
+	// RemovedBy is the time of the first capture that shows the node as removed for good, or 0.
+	RemovedBy Time `json:"removed_by,omitzero"`
 	// Downtimes are the intervals in which the node was down, paused or isolated, in chronological
 	// order.
 	Downtimes []Downtime `json:"downtimes"`
@@ -119,15 +131,23 @@ type Event struct {
 	IsDetail bool `json:"detail,omitempty"`
 	// IsRepeated is true for a detail that another event states too. It is never printed.
 	IsRepeated bool `json:"repeated,omitempty"`
+	// Brief replaces a Description that may be very long, unless it is empty or all is shown.
+	Brief string `json:"-"`
+	// IsKey is true for those results of ListedEvents that a report prints by default.
+	IsKey bool `json:"-"`
 
-	transition   transition   // of the node, in an event of the captures
-	isConclusion bool         // a change of health, which follows from other changes
-	position     Time         // where an event of the captures is sorted
-	period       *ErrorPeriod // the error that the event belongs to or came with, or nil
+	transition      transition   // of the node, in an event of the captures
+	isRoutineChange bool         // a step of draining a node, or a change that Restate makes by itself
+	isConclusion    bool         // a change of health, which follows from other changes
+	position        Time         // where an event of the captures is sorted
+	period          *ErrorPeriod // the error that the event belongs to, or nil
 
+	backAfter      Time             // the length of the downtime, if the event is a plain restart
+	hasLostQuorum  bool             // the metadata store lost its quorum with this event
 	capturedEffect string           // the errors that captures show for this event of the server logs
 	reason         serverlog.Reason // of the failure, if the event is an episode of log messages
 	nodeNames      []string         // node names of all events merged into this one
+	nodes          []cluster.NodeID // their ids, sorted
 }
 
 func (e Event) startTime() Time { return e.Time }
@@ -151,6 +171,9 @@ const (
 	kindServiceDown       = "service-down"
 	kindLogReconfigured   = "log-reconfigured"
 	kindManualSnapshot    = "manual-snapshot"
+	kindLogTrimmed        = "log-trimmed"
+	kindDiskLost          = "disk-lost"
+	kindWritesRejected    = "writes-rejected"
 )
 
 // Values of Event.Kind that only captures yield.
@@ -177,8 +200,7 @@ func (e *Event) isDiscontinuity() bool {
 	return e.Kind == kindOlderMetadata || e.Kind == kindOtherCluster
 }
 
-// routineKinds are the event kinds that occur in normal operation, in the order in which they are
-// merged for display.
+// routineKinds are the event kinds that occur in normal operation.
 var routineKinds = []string{kindManualSnapshot, kindLogReconfigured, kindNoSpareLogServer, kindLogWritable,
 	kindStarted, kindLeftMetadataStore, kindJoined, string(Stopped)}
 
@@ -357,6 +379,9 @@ type Partition struct {
 	// the logs do not identify its leader.
 	Outages []Interval `json:"outages"`
 	Unknown []Interval `json:"unknown,omitempty"`
+
+	// leaderlessSince is when its last known leader failed, if an unknown one may have followed.
+	leaderlessSince Time
 }
 
 // Union returns a copy of p that also has the outages and the unknown intervals of others.

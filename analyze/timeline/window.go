@@ -17,6 +17,8 @@ func exactly(at Time) Window { return Window{at, at} }
 // IsExact reports whether the window is one known instant.
 func (w Window) IsExact() bool { return w.Earliest != 0 && w.Earliest == w.Latest }
 
+func (w Window) startTime() Time { return w.Earliest }
+
 func (w Window) interval() Interval { return Interval{From: w.Earliest, To: w.Latest} }
 
 // isBounded reports whether both bounds are known.

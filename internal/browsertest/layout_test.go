@@ -85,6 +85,26 @@ const unexplainedMarks = `(() => {
 	return unexplained.map(e => e.outerHTML);
 })()`
 
+// timelineFaults lists the labels of a chart that overlap another, and the tables that must be
+// scrolled.
+const timelineFaults = `(() => {
+	const labels = [...document.querySelectorAll('.lanes text')].map(e => [e.textContent, e.getBoundingClientRect()]);
+	const overlap = (a, b) => a.left < b.right && b.left < a.right && a.top + 3 < b.bottom && b.top + 3 < a.bottom;
+	const overlapping = labels.filter(([, a], i) => labels.some(([, b], k) => k < i && overlap(a, b)));
+	const wide = [document.documentElement, document.querySelector('.table')].filter(e => e.scrollWidth > e.clientWidth);
+	return [...overlapping.map(([text]) => 'label ' + text), ...wide.map(e => 'width of ' + e.tagName)];
+})()`
+
+func TestTimeline_FitsAPhone(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "timeline.html")
+	output(t, "timeline", "../testing/testdata/history/many-incidents.tar.zst", "--output", file)
+	tab := open(t, file)
+	do(t, tab, chromedp.EmulateViewport(390, 800))
+	if faults := do(t, tab, chromedp.Evaluate[[]string](timelineFaults)); len(faults) > 0 {
+		t.Errorf("got %q, want nothing that overlaps or overflows", faults)
+	}
+}
+
 func TestLegend_ExplainsEveryMark(t *testing.T) {
 	timeline := filepath.Join(t.TempDir(), "timeline.html")
 	output(t, "timeline", "../testing/testdata/server-logs/incidents/outages-1.7.12/logs.tar.gz", "--output", timeline)

@@ -79,7 +79,9 @@ func readTimelines(call *invocation, paths []string) ([]*timeline.Timeline, erro
 			call.recordNewerRelease(process.Release)
 		}
 	}
-	series, err := call.readSeries(captures)
+	var rereader load.Rereader
+	defer rereader.Release()
+	series, err := call.readSeries(captures, &rereader)
 	if err != nil {
 		return nil, err
 	}
@@ -103,8 +105,8 @@ func writeTimelines(call *invocation, timelines []*timeline.Timeline) error {
 const maxUnreadableNamed = 3
 
 // readSeries reads the captures, to learn their clusters and their times. It retains none of them.
-// The error is about the configuration.
-func (inv *invocation) readSeries(captures []load.Capture) (timeline.Series, error) {
+// The series reads them again through rereader. The error is about the configuration.
+func (inv *invocation) readSeries(captures []load.Capture, rereader *load.Rereader) (timeline.Series, error) {
 	samples, isUnusable := inv.unusableSamples(captures)
 	captures = slices.DeleteFunc(captures, func(capture load.Capture) bool { return isUnusable[capture.Name] })
 	checker, err := inv.newCaptureChecker(captures, cluster.Release{})
@@ -125,8 +127,14 @@ func (inv *invocation) readSeries(captures []load.Capture) (timeline.Series, err
 	for i := range captures {
 		byName[captures[i].Name] = &captures[i]
 	}
-	check := func(name string) (*analyze.Result, error) { return inv.checkSample(checker, *byName[name]) }
-	return timeline.Series{Samples: samples, Check: check}, nil
+	check := func(name string) (*analyze.Result, error) {
+		capture, err := rereader.Read(*byName[name])
+		if err != nil {
+			return nil, err
+		}
+		return inv.checkSample(checker, capture)
+	}
+	return timeline.Series{Samples: samples, Check: check, Reconfigure: checker.reconfigure}, nil
 }
 
 // unusableSamples returns a sample for each unusable input that may belong to a dated series of
@@ -147,13 +155,8 @@ func (inv *invocation) unusableSamples(
 	return samples, isUnusable
 }
 
-// checkSample reads a capture of a series again, checks it, and releases it.
-func (inv *invocation) checkSample(checker *captureChecker, found load.Capture) (*analyze.Result, error) {
-	defer found.Release()
-	capture, err := load.Read(found)
-	if err != nil {
-		return nil, err
-	}
+// checkSample checks a capture of a series. The error is the crash of a rule.
+func (inv *invocation) checkSample(checker *captureChecker, capture *evidence.Capture) (*analyze.Result, error) {
 	result := checker.check(capture)
 	if result.Outcome.Cause == outcome.Crashed {
 		inv.raiseExitCode(exitCrashed)

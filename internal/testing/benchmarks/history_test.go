@@ -127,6 +127,25 @@ func BenchmarkYearOfHistory(b *testing.B) {
 	}
 }
 
+// BenchmarkPackedSeries compares timeline on a year of exports in one archive with the same exports
+// unpacked. If RESTATE_LINT_BASELINE is the path of a binary of commit ad2f3aab, it also compares
+// the unpacked exports with that commit, which had no list of incidents.
+func BenchmarkPackedSeries(b *testing.B) {
+	b.Setenv("GOMAXPROCS", "2")
+	program := restateLint(b)[0]
+	exports := writeYearOfExports(b)
+	archive := filepath.Join(b.TempDir(), "exports.tar.gz")
+	if output, err := exec.Command("tar", "-czf", archive, "-C", exports, ".").CombinedOutput(); err != nil {
+		b.Fatalf("%v: %s", err, output)
+	}
+	unpacked := command{program, "timeline", exports}
+	b.Run("packed", comparison{subject: command{program, "timeline", archive}, reference: unpacked, maxTime: 1.5}.run)
+	if baseline := os.Getenv("RESTATE_LINT_BASELINE"); baseline != "" {
+		reference := command{baseline, "timeline", exports}
+		b.Run("unpacked", comparison{subject: unpacked, reference: reference, maxTime: withNoise(1)}.run)
+	}
+}
+
 // BenchmarkYearOfExports compares check and the golden commands with commit 1b7f5e50, which analyzed
 // every export, even if it equaled the one before. RESTATE_LINT_BASELINE is the path of a binary of
 // that commit.

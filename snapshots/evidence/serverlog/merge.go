@@ -88,6 +88,7 @@ func (l *Log) absorb(other *Log) {
 	l.HasSubsecondTimes = l.HasSubsecondTimes || other.HasSubsecondTimes
 	l.ownNodeID = cmp.Or(other.ownNodeID, l.ownNodeID)
 	l.DroppedBefore = max(l.DroppedBefore, other.DroppedBefore)
+	l.PeriodicDroppedBefore = max(l.PeriodicDroppedBefore, other.PeriodicDroppedBefore)
 	l.Fingerprint = cmp.Or(l.Fingerprint, other.Fingerprint)
 	l.Messages = append(l.Messages, other.Messages...)
 }

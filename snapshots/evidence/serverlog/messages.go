@@ -82,6 +82,12 @@ func (k Kind) hasPartitionID() bool {
 	return BecameLeader <= k && k <= RepositoryUnreadable && k != SnapshotRequestFailed
 }
 
+// IsPeriodic reports whether a healthy cluster logs messages of kind k on a schedule: for each
+// automatic snapshot, or for a job that requests snapshots and trims.
+func (k Kind) IsPeriodic() bool {
+	return k == SnapshotAvailable || k == SnapshotRequested || k == TrimRequested
+}
+
 // hasLogID reports whether the server logs a log id or loglet id with messages of kind k.
 func (k Kind) hasLogID() bool { return AppendWaveFailed <= k && k <= NoSpareLogServer }
 
@@ -136,6 +142,7 @@ var messagePatterns = map[string]messagePattern{
 	"Partition processor stopped due to a log gap": {kind: ProcessorFailed},
 	"Partition processor stopped":                  {kind: ProcessorStopped},
 	"Partition processor exited unexpectedly":      {kind: ProcessorFailed},
+	"Partition processor start error":              {kind: ProcessorFailed}, // seen with 1.7.12 and 1.8.1
 	"A log trim gap was encountered":               {kind: ProcessorFailed},
 	"Local partition store for partition":          {kind: ProcessorFailed}, // from 1.7.4 on
 	"Encountered a data-loss gap in the log":       {kind: ProcessorFailed},
@@ -218,6 +225,9 @@ const (
 	// ReasonPreempted means that a second process was started as the same node, which makes Restate
 	// shut down the first.
 	ReasonPreempted Reason = "a second process was started as the same node"
+	// ReasonAheadOfLog means that a replica has applied records that its log lacks. The server logs
+	// that once, and does not start the partition again until its store is replaced.
+	ReasonAheadOfLog Reason = "a replica is ahead of the log"
 	// The operator can fix the following causes.
 	ReasonDiskFull         Reason = "the disk is full"
 	ReasonForeignSnapshots Reason = "the snapshots belong to another cluster"
@@ -269,6 +279,7 @@ var reasonTable = []struct {
 	{"will attempt to fast-forward", ReasonFastForward},
 	{"snapshot-related error", "the snapshot repository does not answer, or has no usable snapshot"},
 	{"data-loss gap", "records of its log are lost"},
+	{"appears to be ahead of the log", ReasonAheadOfLog},
 	{"store for partition", "its local store is ahead of the log, and has to be replaced"},
 	{"not enough candidate nodes", "there are too few log servers for the configured replication"},
 	{"cannot find the tail", "too few log servers answer"},

@@ -35,6 +35,8 @@ type Log struct {
 	// were too many, those before DroppedBefore were discarded; otherwise DroppedBefore is 0.
 	Messages      []Message
 	DroppedBefore Time
+	// PeriodicDroppedBefore is like DroppedBefore, for the messages whose kind IsPeriodic.
+	PeriodicDroppedBefore Time
 	// ClockLead is how far the server's clock was ahead of its peers. [Merge] has subtracted it
 	// from all timestamps.
 	ClockLead Time
@@ -66,26 +68,41 @@ func (l *Log) IsStderrOnly() bool { return l.Warnings == l.Lines }
 const maxMessages = 25_000
 
 // DropOldMessages bounds memory use: if logs hold 50,000 messages or more in total, it keeps the
-// newest 25,000, and the last earlier start and node id of each log. Call it before [Merge].
+// newest 25,000, and the last earlier start and node id of each log. Periodic messages have the
+// same limit of their own, so that they never displace an incident. Call it before [Merge].
 func DropOldMessages(logs []*Log) {
-	var times []Time
+	var periodic, others []Time
 	for _, log := range logs {
 		for i := range log.Messages {
-			times = append(times, log.Messages[i].Time)
+			if message := &log.Messages[i]; message.Kind.IsPeriodic() {
+				periodic = append(periodic, message.Time)
+			} else {
+				others = append(others, message.Time)
+			}
 		}
 	}
-	if len(times) < 2*maxMessages {
+	since, periodicSince := oldestKept(others), oldestKept(periodic)
+	if since == 0 && periodicSince == 0 {
 		return
 	}
-	slices.Sort(times)
-	since := times[len(times)-maxMessages] + 1
 	for _, log := range logs {
-		log.dropMessagesBefore(since)
+		log.dropMessagesBefore(since, periodicSince)
 	}
 }
 
-// dropMessagesBefore discards the messages before since, except for the last start and node id.
-func (l *Log) dropMessagesBefore(since Time) {
+// oldestKept returns the time from which messages with the given times are kept, or 0 if all are.
+// It may reorder times.
+func oldestKept(times []Time) Time {
+	if len(times) < 2*maxMessages {
+		return 0
+	}
+	slices.Sort(times)
+	return times[len(times)-maxMessages] + 1
+}
+
+// dropMessagesBefore discards the messages before since, except for the last start and node id, and
+// the periodic messages before periodicSince.
+func (l *Log) dropMessagesBefore(since, periodicSince Time) {
 	last := make(map[Kind]Time)
 	for i := range l.Messages {
 		message := &l.Messages[i]
@@ -95,12 +112,16 @@ func (l *Log) dropMessagesBefore(since Time) {
 		}
 	}
 	l.Messages = slices.DeleteFunc(l.Messages, func(message Message) bool {
+		if message.Kind.IsPeriodic() && message.Time < periodicSince {
+			return true
+		}
 		return message.Time < since && message.Time != last[message.Kind]
 	})
 	if len(l.Messages) < cap(l.Messages)/4 {
 		l.Messages = slices.Clone(l.Messages) // frees the unused capacity
 	}
 	l.DroppedBefore = max(l.DroppedBefore, since)
+	l.PeriodicDroppedBefore = max(l.PeriodicDroppedBefore, periodicSince)
 	clear(l.lastRepeatable) // its indexes are no longer valid
 }
 

@@ -153,3 +153,117 @@
   exit: [0]
   says: ['nodeset was edited in place']
   json: {'errors.#.ending': [undecided]}
+
+# Restate 1.8.1: between two exports, N3 lost its disk and was removed, and an empty server took its id.
+- run: timeline incidents.tar.zst/id-reused
+  exit: [0]
+  says: ['UTC DATA AT RISK', 'cannot tell whether the old disk has returned']
+  never: ['restate-lint check']
+  json: {'incidents.#.nodes': [[N3]], 'incidents.#.ending': [undecided]}
+
+# The same two exports.
+- run: diff incidents.tar.zst/id-reused/exports/prod-1 incidents.tar.zst/id-reused/exports/prod-2
+  exit: [1]
+  says: ['DATA AT RISK', 'cannot tell whether the old disk has returned']
+  json: {'findings.#(severity=="error")#.fingerprint': [nodeset-removed-node@node/N3]}
+
+# The operator has suppressed that error.
+- run: timeline --config suppress-n3.yaml incidents.tar.zst/id-reused
+  exit: [0]
+  json: {'incidents.#.suppressed': [true]}
+
+# The same suppression.
+- run: diff --config suppress-n3.yaml incidents.tar.zst/id-reused/exports/prod-1 incidents.tar.zst/id-reused/exports/prod-2
+  exit: [1]
+  never: ['DATA AT RISK']
+
+# Restate 1.8.1: between two exports, N3 was removed too early, and replaced by N4 with `metadata put`.
+- run: timeline incidents.tar.zst/nodeset-edited
+  exit: [0]
+  json: {'incidents.#.nodes': [[N3]], 'incidents.#.impact': [data-at-risk]}
+
+# The same two exports. The drain of N3 was never completed.
+- run: diff incidents.tar.zst/nodeset-edited/exports/prod-20261230T235346Z incidents.tar.zst/nodeset-edited/exports/prod-20261230T235407Z
+  exit: [1]
+  json: {'findings.#.kind': [new, superseded]}
+
+# Restate 1.7.12: restate-1 started on a new volume, and its request to join was refused every second.
+- run: timeline incidents.tar.zst/empty-disk
+  exit: [0]
+  json: {'events.#(kind=="disk-lost")#.count': [1, 1]}
+
+# The only full capture met a failover of 3 s. Exports follow for 24 minutes, and show an early removal.
+- run: timeline incidents.tar.zst/old-failover
+  exit: [0]
+  json:
+    'incidents.#.impact': [data-at-risk, outage]
+    'incidents.#.ending': [ongoing, undecided]
+    'incidents.#.nodes': [[N6], [N1]]
+
+# Half an hour after that failover, N9 and N10 were killed. No full capture lies in between.
+- run: timeline incidents.tar.zst/two-outages
+  exit: [0]
+  json: {'incidents.#.nodes': [[N9, N10], [N1]], 'incidents.#.partitions': [[0, 1, 2, 3], [0]]}
+
+# Trims repaired two early removals by 00:02:13. A restore of the metadata lost records at 00:05:52.
+- run: timeline incidents.tar.zst/removal-then-loss
+  exit: [0]
+  says: ['have lost records']
+  json:
+    'incidents.#(ending=="ongoing")#.impact': [outage, data-at-risk]
+    'incidents.#(ending=="resolved")#.nodes': [[N6], [N7]]
+
+# The trimmed segments of those removals stayed in a chain, so exports list them until 00:04:41.
+- run: timeline incidents.tar.zst/listed-after-trim
+  exit: [0]
+  json: {'errors.#.ended.earliest': [null, null], 'incidents.#.ending': [resolved, resolved]}
+
+# Restate 1.8.1: the metadata was restored while all nodes were stopped.
+- run: timeline incidents.tar.zst/failed-capture/exports
+  exit: [0]
+  says: ['351 to 347']
+
+# The full capture of that moment got no document.
+- run: timeline incidents.tar.zst/failed-capture
+  exit: [0]
+  says: ['351 to 347']
+
+# A correct rolling restart. The export named 23:55:22 was retried, and read after two full captures.
+- run: timeline incidents.tar.zst/retried-export
+  exit: [0]
+  never: ['went back']
+  json: {incidents: null}
+
+# The logs of 9 of 11 nodes, which replaced each other within 34 minutes.
+- run: timeline incidents.tar.zst/many-names
+  exit: [0]
+  says: ['00:03:27']
+  never: ['(?m)^\x20{70,}\S']
+
+# N6 and N7 were removed too early. check counts that as one error.
+- run: timeline incidents.tar.zst/two-errors
+  exit: [0]
+  says: ['N6']
+  never: ['\d errors']
+
+# Restate 1.7.12: no partition has served since 00:21:58. The pods of N1 and N2 were deleted before.
+- run: timeline incidents.tar.zst/deleted-pods
+  exit: [0]
+  says: ['UTC All partitions have been unavailable since 00:21:58', 'ahead of the log']
+
+# n2 and n3 were killed at 07:22:21. The lines of nine days of automatic snapshots were added by hand.
+- run: timeline logs/routine-snapshots.tar.zst
+  exit: [0]
+  says: ['UTC All partitions were unavailable starting at 22 Dec 07:22:21']
+
+# The day of that outage.
+- run: timeline --until 2026-12-22 logs/routine-snapshots.tar.zst
+  exit: [0]
+  says: ['UTC All partitions were unavailable starting at 07:22:21']
+
+# Restate 1.8.1: no pod could reach another from 06:44:30 to 06:45:35. Partitions 0 and 2 responded by
+# 06:45:45, but 1 and 3 only between 06:45:51 and 06:46:00, after the back-off of their sequencers.
+- run: timeline incidents.tar.zst/back-off
+  exit: [0]
+  json:
+    'partitions.#(outages.0.to%"*T06:45:5*")#.partition': [1, 3]

@@ -1,0 +1,180 @@
+package timeline
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/statediff"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/cluster"
+)
+
+// A healthModel is an analyze.Model that can show a loss of data which no finding reports.
+type healthModel interface {
+	// Find returns the condition of the given kind, or the zero value.
+	Find(health.Kind) health.Condition
+	// DescribeDataLoss returns a sentence on what is lost or may be lost, or "".
+	DescribeDataLoss() string
+}
+
+// partitionsWith returns the partitions that have a condition of the given kind.
+func (o *observation) partitionsWith(kind health.Kind) []cluster.PartitionID {
+	if model, ok := o.Model.(healthModel); ok {
+		return model.Find(kind).Partitions
+	}
+	return nil
+}
+
+// service returns the observed availability, or else the one that follows from the configuration.
+func (o *observation) service() statediff.HealthValue {
+	return cmp.Or(o.state.HealthOf(statediff.ServiceFact), o.state.HealthOf(statediff.ConfiguredServiceFact))
+}
+
+func (o *observation) showsOutage() bool { return o.service() == statediff.Outage }
+
+func (o *observation) showsRisk() bool {
+	return o.state.HealthOf(statediff.DataFact) == statediff.DataAtRisk || o.hasLostRecords()
+}
+
+// rulesOutOutageOf reports whether the health of o excludes the outage that other shows.
+func (o *observation) rulesOutOutageOf(other *observation) bool {
+	isAvailable := o.state.IsServing() || o.service() == statediff.Available || o.service() == statediff.Degraded
+	return isAvailable && !o.showsLessThan(other)
+}
+
+// rulesOutRiskOf reports whether the health of o excludes the risk that other shows.
+func (o *observation) rulesOutRiskOf(other *observation) bool {
+	return o.state.HealthOf(statediff.DataFact).ShowsNoRisk() && !o.showsLessThan(other)
+}
+
+// newIncident returns the incident that now shows. It began after the last capture that rules it
+// out.
+func (h *historian) newIncident(impact Impact, now *observation, rulesOut func(o, now *observation) bool) *Incident {
+	incident := &Incident{Period: Period{Impact: impact, Began: Window{Latest: now.taken.Latest}}}
+	if before := h.lastWitness(func(o *observation) bool { return rulesOut(o, now) }); before != nil {
+		incident.Began = pair{before, now}.findingsWindow()
+	}
+	incident.seeIn(now)
+	return incident
+}
+
+// followOutage records the outage that now shows, or the end of the earlier ones. Which captures
+// show the same outage is decided later, with the server logs. Call it after followErrors.
+func (h *historian) followOutage(now *observation) {
+	open := h.capturedOutages[h.endedOutages:]
+	if now.showsOutage() {
+		if len(open) > 0 || h.endedOutages == 0 || h.canReopen(now, false) {
+			h.addOutage(now)
+		}
+		return
+	}
+	if len(open) == 0 || !now.canEnd() {
+		return
+	}
+	last := open[len(open)-1]
+	areErrorsOver := len(last.errors) > 0 && lists.All(last.errors, (*ErrorPeriod).HasEnded)
+	isRepairExported := areErrorsOver && !now.state.IsServiceObserved()
+	if !now.rulesOutOutageOf(last.last) && !isRepairExported {
+		return
+	}
+	last.resolve(now)
+	for _, earlier := range open[:len(open)-1] {
+		earlier.Ending, earlier.Ended = Resolved, Window{earlier.LastSeen, last.Ended.Latest}
+	}
+	h.endedOutages = len(h.capturedOutages)
+}
+
+// addOutage records the outage that now shows.
+func (h *historian) addOutage(now *observation) {
+	if count := len(h.capturedOutages); count > 0 {
+		h.capturedOutages[count-1].releaseCapture()
+	}
+	sighting := h.newIncident(ImpactOutage, now, (*observation).rulesOutOutageOf)
+	sighting.run = h.endedOutages + 1
+	sighting.errors = now.outageErrors
+	sighting.Title = "A part of the cluster is unavailable"
+	sighting.hasLastingCause = !now.state.HasLiveState() || len(now.partitionsWith(health.ReplicasAhead)) > 0
+	for _, p := range slices.Backward(sighting.errors) {
+		sighting.Title = now.findingOf(p).Title()
+		sighting.Partitions = lists.SortedUnion(sighting.Partitions, p.partitions)
+		if p.Rule == statediff.NodeDeadRule && p.Node != 0 {
+			sighting.Nodes = lists.SortedUnion(sighting.Nodes, []cluster.NodeID{p.nodeID()})
+		}
+	}
+	sighting.down = sighting.Nodes
+	h.capturedOutages = append(h.capturedOutages, sighting)
+}
+
+// followRisks follows the risks to data that the health of now shows, but no error reports:
+// replicas that are ahead of their logs, and any other. Call it after followErrors.
+func (h *historian) followRisks(now *observation) {
+	ahead := now.partitionsWith(health.ReplicasAhead)
+	h.openLoss = h.followRisk(h.openLoss, now, len(ahead) > 0, func(o, other *observation) bool {
+		// Such a replica stops its partition, or is parked.
+		isServedWithoutLoss := o.state.IsServing() && len(o.partitionsWith(health.ReplicasParked)) == 0
+		return isServedWithoutLoss || o.rulesOutRiskOf(other)
+	})
+	if len(ahead) > 0 && h.openLoss != nil {
+		all := lists.SortedUnion(h.openLoss.Partitions, ahead)
+		h.openLoss.Partitions, h.openLoss.isLoss = all, true
+		h.openLoss.Title = wording.Plural(len(all), "The log of ", "The logs of ") +
+			wording.NounWithIDs("partition", all) + wording.Plural(len(all), " has", " have") +
+			" lost records that replicas had applied"
+	}
+	isExplained := len(ahead) > 0
+	for _, p := range h.open {
+		explainsOnlyRisk := p.isAboutMember && now.hasLostRecords()
+		if p.last == now && p.Impact == ImpactData && !explainsOnlyRisk {
+			isExplained = true
+		}
+	}
+	h.openRisk = h.followRisk(h.openRisk, now, now.showsRisk() && !isExplained, (*observation).rulesOutRiskOf)
+}
+
+// followRisk begins, prolongs or ends a risk with now. It takes and returns the open incident, or
+// nil.
+func (h *historian) followRisk(
+	risk *Incident, now *observation, isShown bool, rulesOut func(o, other *observation) bool,
+) *Incident {
+	if risk == nil && isShown && h.canReopen(now, len(h.hasEnded) > 0) {
+		risk = h.newIncident(ImpactData, now, rulesOut)
+		risk.Title, risk.Suppressed = now.describeRisk(), true
+		h.capturedRisks = append(h.capturedRisks, risk)
+	}
+	switch {
+	case risk == nil:
+	case isShown:
+		risk.seeIn(now)
+		risk.Suppressed = risk.Suppressed && now.state.Facts[statediff.Health][statediff.DataFact].Suppressed
+		risk.RecordsLost = risk.RecordsLost || now.hasLostRecords()
+	case now.canEnd() && rulesOut(now, risk.last):
+		risk.resolve(now)
+		return nil
+	}
+	return risk
+}
+
+// resolve ends the incident between the last capture that showed it and now.
+func (i *Incident) resolve(now *observation) {
+	i.Ending, i.Ended = Resolved, pair{i.last, now}.findingsWindow()
+	i.releaseCapture()
+}
+
+// describeRisk returns the title of a risk that no error of the observation explains.
+func (o *observation) describeRisk() string {
+	if model, ok := o.Model.(healthModel); ok {
+		if loss := model.DescribeDataLoss(); loss != "" {
+			return strings.TrimSuffix(loss, ".")
+		}
+	}
+	for _, f := range o.state.Findings {
+		if f.Severity > lint.Note && o.state.IsAboutData(f.Rule) {
+			return f.Title()
+		}
+	}
+	return "Some records may have too few copies"
+}

@@ -1,0 +1,152 @@
+package timeline
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+	"strings"
+
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/cluster"
+)
+
+const (
+	// maxKeyEvents limits the events that a report prints by default.
+	maxKeyEvents = 20
+	// maxLeadTime is how long before an incident an event may be its cause.
+	maxLeadTime = 5 * second
+)
+
+// ListedEvents returns the events of the server logs and of the captures in the order of time, with
+// the simultaneous identical events of several nodes merged. It sets IsKey in up to 20 of them.
+func (t *Timeline) ListedEvents() []Event {
+	changes := lists.Filter(t.MetadataChanges, func(e Event) bool { return !e.IsRepeated })
+	keyAndSpan := func(e Event) (string, Interval) {
+		if e.backAfter > 0 { // the lengths may differ
+			return e.Kind, Interval{From: e.Time, To: e.Time + max(0, min(e.backAfter, timeTolerance)-second)}
+		}
+		return e.Kind + e.Description, Interval{From: e.Time, To: e.Time}
+	}
+	isSameChange := func(a, b Event) bool {
+		return a.Node != b.Node && a.Error == "" && a.Window == b.Window && a.Description == b.Description &&
+			a.IsDetail == b.IsDetail
+	}
+	groups := append(groupConsecutive(t.Events, second, keyAndSpan), lists.Runs(changes, isSameChange)...)
+	events := lists.Map(groups, t.mergeSimultaneous)
+	slices.SortStableFunc(events, comparePositions)
+	t.markKeyEvents(events)
+	return events
+}
+
+// mergeSimultaneous returns one event with the nodes and the effects of several identical ones.
+func (t *Timeline) mergeSimultaneous(same []Event) Event {
+	event := same[0]
+	for _, other := range same[1:] {
+		event.Effect = joinEffects(event.Effect, other.Effect)
+		event.CausedOutage = event.CausedOutage || other.CausedOutage
+		event.hasLostQuorum = event.hasLostQuorum || other.hasLostQuorum
+	}
+	if lengths := lists.Map(same, func(e Event) Time { return e.backAfter }); event.backAfter > 0 {
+		event.Description = describeRestart(Cause(event.Kind), slices.Min(lengths), slices.Max(lengths))
+	}
+	event.nodes = lists.SortedUnion(lists.Map(same, func(e Event) cluster.NodeID { return cluster.NodeID(e.Node) }))
+	event.nodeNames = lists.SortedUnion(lists.Map(same, func(e Event) string { return e.Name }))
+	if event.LastTime > event.Time+briefDowntime && event.Count > 1 {
+		event.Description += ", " + wording.Count(event.Count, "time") + " until " + t.FormatTime(event.LastTime)
+	}
+	isPassive := strings.HasPrefix(causePhrases[Cause(event.Kind)], "was ")
+	if isPassive && len(event.nodeNames) > 1 {
+		event.Description = pluralizePhrase(event.Description)
+	}
+	event.Name = wording.JoinAnd(event.nodeNames)
+	event.Title = strings.TrimSpace(event.Name + " " + event.Description)
+	return event
+}
+
+// markKeyEvents sets IsKey in all events but details, if they are few. Otherwise it takes the
+// events of the worst incidents, or the newest that are not routine if there is no incident beyond
+// failovers.
+func (t *Timeline) markKeyEvents(events []Event) {
+	room := maxKeyEvents
+	mark := func(order iter.Seq2[int, Event], matches func(*Event) bool) {
+		for i := range order {
+			if e := &events[i]; room > 0 && !e.IsKey && !e.IsDetail && matches(e) {
+				e.IsKey = true
+				room--
+			}
+		}
+	}
+	if len(lists.Filter(events, func(e Event) bool { return !e.IsDetail })) <= maxKeyEvents {
+		mark(slices.All(events), func(*Event) bool { return true })
+		return
+	}
+	notable := t.notableIncidents()
+	hasTable := len(notable) > 1
+	for _, incident := range t.Incidents[:min(max(1, len(notable)), len(t.Incidents), maxIncidentRows)] {
+		belongs := func(e *Event) bool {
+			isRedundant := hasTable && e.repeatsTable()
+			return !isRedundant && incident.includes(e)
+		}
+		// A long incident may have more events than fit, so its start and its end come first.
+		mark(slices.All(events), func(e *Event) bool { return belongs(e) && e.isTurningPoint() })
+		mark(slices.All(events), belongs)
+	}
+	mark(slices.Backward(events), (*Event).isAlarming)
+	if len(notable) == 0 {
+		mark(slices.Backward(events), func(e *Event) bool { return !e.isRoutine() })
+	}
+}
+
+// notableIncidents returns Incidents without the brief outages.
+func (t *Timeline) notableIncidents() []*Incident {
+	return lists.Filter(t.Incidents, func(i *Incident) bool { return !i.isBrief() })
+}
+
+// includes reports whether e, a result of mergeSimultaneous, belongs to the incident.
+func (i *Incident) includes(e *Event) bool {
+	if e.period != nil {
+		return slices.Contains(i.errors, e.period)
+	}
+	period := Interval{From: cmp.Or(i.Began.Earliest, i.seen.Earliest, i.Began.Latest) - maxLeadTime}
+	if i.Ending != Ongoing {
+		period.To = cmp.Or(i.Ended.Latest, max(i.seen.Latest, i.LastSeen))
+	}
+	isOwnNode := intersects(e.nodes, i.Nodes)
+	isStopOrStart := e.Kind == string(Stopped) || e.Kind == kindStarted
+	switch {
+	// Captures already showed such a change while nothing was wrong.
+	case !period.overlaps(e.When().interval()), e.Time == 0 && e.Window.interval().end() <= i.Began.Earliest:
+		return false
+	case i.logged != nil && e.Effect != "", isOwnNode && isStopOrStart:
+		return true
+	case e.isRoutine(), e.Kind == kindGap:
+		return false
+	}
+	return isOwnNode || e.Node == 0
+}
+
+// isRoutine reports whether the event is of a kind that occurs in normal operation and caused no
+// outage.
+func (e *Event) isRoutine() bool {
+	isUsual := e.isRoutineChange || slices.Contains(routineKinds, e.Kind)
+	return isUsual && !e.CausedOutage
+}
+
+// isAlarming reports whether the event may be the only sign of an incident, for lack of a capture or
+// of the leaders' logs.
+func (e *Event) isAlarming() bool {
+	kinds := []string{kindLogTrimmed, kindDiskLost, kindWritesRejected, kindStartFailed}
+	return e.hasLostQuorum || slices.Contains(kinds, e.Kind)
+}
+
+func (e *Event) isTurningPoint() bool { return e.IsHarmful() || e.Error != "" || e.Effect != "" }
+
+// repeatsTable reports whether the event adds nothing to the row of its incident. How the
+// incident's own error ended is news, unless the change that resolved it is an event too.
+func (e *Event) repeatsTable() bool {
+	if e.Kind == kindErrorEnded {
+		return !e.period.standsAlone || e.period.Ending == Resolved
+	}
+	return e.Kind == kindErrorBegan || e.isDiscontinuity()
+}

@@ -1,0 +1,183 @@
+package timeline
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/cluster"
+)
+
+// A change alters one fact of a timeline. All its times are in seconds.
+type change = func(*Timeline)
+
+// logged adds an outage of partition 0 to the server logs, which run until 300 s.
+func logged(from, to Time) change {
+	return func(tl *Timeline) {
+		tl.From, tl.To, tl.logsCoverStart, tl.totalPartitions = second, 300*second, true, 1
+		if tl.Partitions == nil {
+			tl.Partitions = []Partition{{}}
+		}
+		tl.Partitions[0].Outages = append(tl.Partitions[0].Outages, inSeconds(from, to).interval())
+	}
+}
+
+// captured adds a capture of 5 s that shows partitions 0 and 1 as unavailable, with the given nodes
+// down.
+func captured(at Time, down ...cluster.NodeID) change {
+	return func(tl *Timeline) {
+		exportedAt(at)(tl)
+		tl.capturedOutages = append(tl.capturedOutages, &Incident{
+			Nodes: down, down: down, Partitions: []cluster.PartitionID{0, 1}, run: 1 + len(tl.served),
+			Period: Period{Impact: ImpactOutage, Ending: Ongoing,
+				Began: inSeconds(0, at+5), LastSeen: at * second, seen: inSeconds(at, at+5)},
+		})
+	}
+}
+
+func exportedAt(at Time) change {
+	return func(tl *Timeline) { tl.newestCapture, tl.Captures.Count = at*second, tl.Captures.Count+1 }
+}
+
+func servedAt(at Time) change {
+	return func(tl *Timeline) {
+		exportedAt(at)(tl)
+		tl.served = append(tl.served, inSeconds(at, at+5))
+		for _, sighting := range tl.capturedOutages {
+			sighting.endBy(tl.served, sighting.LastSeen)
+		}
+	}
+}
+
+func concluded(changes ...change) *Timeline {
+	tl := new(Timeline)
+	for _, apply := range changes {
+		apply(tl)
+	}
+	tl.conclude()
+	return tl
+}
+
+func TestOutageIncidents_Decisions(t *testing.T) {
+	logMissing := func(tl *Timeline) { tl.logsCoverStart, tl.unlogged = false, []Interval{{}} }
+	restart := func(tl *Timeline) {
+		tl.MetadataChanges = []Event{{Node: 1, transition: restarted, Window: inSeconds(170, 180)}}
+	}
+	recordsLost := func(tl *Timeline) {
+		for _, sighting := range tl.capturedOutages {
+			sighting.hasLastingCause = true
+		}
+	}
+	crash := func(tl *Timeline) {
+		tl.downtimes = []Downtime{{Interval: Interval{From: 100 * second}, node: 1, Cause: Crashed}}
+	}
+	const one, two = "0-155 ongoing", "0-255 ongoing, 0-155 seen 150"
+	for _, test := range []struct {
+		name    string
+		changes []change
+		want    string
+	}{
+		{"newest capture", []change{captured(150)}, one},
+		{"export at the same moment", []change{captured(150), exportedAt(158)}, one},
+		{"later export", []change{captured(150), exportedAt(170)}, "0-155 seen 150"},
+		{"later service", []change{captured(150), servedAt(400)}, "0-155 ended 150-405"},
+		{"service in between", []change{captured(150), servedAt(152), captured(154)},
+			"0-159 ongoing, 0-155 ended 150-157"},
+		{"same node down", []change{captured(150, 1), captured(250, 1, 2)}, one},
+		{"other node down", []change{captured(150, 1), captured(250, 2)}, two},
+		{"other node down at once", []change{captured(150, 1), captured(156, 2)}, one},
+		{"same node down again", []change{captured(150, 1), restart, captured(250, 1)}, two},
+		{"node is back", []change{captured(150, 1), captured(250)}, two},
+		{"no node down", []change{captured(150), captured(250)}, one},
+		{"restart in between", []change{captured(150), restart, captured(250)}, two},
+		{"restart in vain", []change{captured(150), restart, captured(250), recordsLost}, one},
+		{"logs date it", []change{logged(100, 200), captured(150), servedAt(400)}, "100-100 ended 200-200"},
+		{"only logs end it", []change{logged(100, 200), captured(150)}, "100-100 ended 200-200"},
+		{"logs lack a partition", []change{logged(100, 200), logMissing, captured(150)}, "0-100 seen 200"},
+		{"captured after the recovery", []change{logged(100, 200), captured(295)},
+			"0-300 ongoing, 100-100 ended 200-200"},
+		{"captured after the logs", []change{logged(100, 200), captured(400)},
+			"200-405 ongoing, 100-100 ended 200-200"},
+		{"two in the logs", []change{logged(100, 200), logged(202, 260), captured(199)},
+			"100-100 ended 200-200, 202-202 ended 260-260"},
+		{"logs end during it", []change{logged(100, 0)}, "100-100 ongoing"},
+		{"export after the logs", []change{logged(100, 0), exportedAt(400)}, "100-100 seen 300"},
+		{"service after the logs", []change{logged(100, 0), servedAt(400)}, "100-100 ended 300-405"},
+		{"logs lack the recovery", []change{logged(100, 0), servedAt(200)}, "100-100 ended 100-205"},
+		{"still down after the logs", []change{logged(100, 0), crash, captured(400, 1)}, "100-100 ongoing"},
+		{"other cause after the logs", []change{logged(100, 0), crash, captured(400, 2)},
+			"0-405 ongoing, 100-100 seen 300"},
+	} {
+		bounds := func(w Window) string { return fmt.Sprintf("%d-%d", w.Earliest/second, w.Latest/second) }
+		got := strings.Join(lists.Map(concluded(test.changes...).Incidents, func(i *Incident) string {
+			return bounds(i.Began) + map[Ending]string{
+				Ongoing: " ongoing", Undecided: fmt.Sprintf(" seen %d", i.LastSeen/second),
+				Resolved: " ended " + bounds(i.Ended),
+			}[i.Ending]
+		}), ", ")
+		if got != test.want {
+			t.Errorf("%s: got %q, want %q", test.name, got, test.want)
+		}
+	}
+}
+
+func TestOutageIncidents_LogsEndOnlyTheErrorsOfTheOutage(t *testing.T) {
+	for name, test := range map[string]struct {
+		Period
+		want Ending
+	}{
+		"unavailable":           {Period{Impact: ImpactOutage, Ending: Ongoing}, Resolved},
+		"its cause":             {Period{Impact: ImpactOther, Ending: Ongoing}, Ongoing},
+		"seen after the outage": {Period{Impact: ImpactOutage, Ending: Ongoing, LastSeen: 250 * second}, Ongoing},
+	} {
+		period := &ErrorPeriod{Period: test.Period}
+		concluded(logged(100, 200), captured(150),
+			func(tl *Timeline) { tl.capturedOutages[0].errors = []*ErrorPeriod{period} })
+		if period.Ending != test.want {
+			t.Errorf("%s: got %s, want %s", name, period.Ending, test.want)
+		}
+	}
+}
+
+func TestSummarize_MentionsAPossibleLastingOutage(t *testing.T) {
+	since := func(at Time) change { return func(tl *Timeline) { tl.Partitions[0].leaderlessSince = at * second } }
+	for name, test := range map[string]struct {
+		change
+		want bool
+	}{
+		"no leader for minutes":  {exportedAt(200), true},
+		"logs end in a failover": {since(295), false},
+		"served since":           {servedAt(200), false},
+	} {
+		tl := concluded(logged(10, 12), since(100), test.change)
+		if got := strings.Contains(tl.Cause, "may have been unavailable"); got != test.want {
+			t.Errorf("%s: mentioned = %t, want %t: %s", name, got, test.want, tl.Cause)
+		}
+	}
+}
+
+// N1 has no log. N2 and N3 have one, unless a row says otherwise.
+func TestDepartureOf_Decisions(t *testing.T) {
+	for _, test := range []struct {
+		name      string
+		down      Interval
+		removedBy Time
+		lacksLog  bool
+		want      Time
+	}{
+		{"left for good", Interval{From: minute}, 0, false, minute},
+		{"came back", Interval{From: minute, To: 2 * minute}, 0, false, 0},
+		{"came back, and was removed", Interval{From: minute, To: 2 * minute}, hour, false, hour},
+		{"only a minority has logs", Interval{From: minute}, 0, true, 0},
+		{"a minority has logs, but it was removed", Interval{From: minute}, hour, true, minute},
+	} {
+		node := &nodeHistory{Node: Node{RemovedBy: test.removedBy,
+			Downtimes: []Downtime{{Interval: test.down, Cause: Unreachable}}}}
+		b := &builder{Timeline: &Timeline{To: hour},
+			sortedNodes: []*nodeHistory{node, {Node: Node{HasLog: true}}, {Node: Node{HasLog: !test.lacksLog}}}}
+		if got := b.departureOf(node); got != test.want {
+			t.Errorf("%s: departureOf() = %d, want %d", test.name, got, test.want)
+		}
+	}
+}
