@@ -20,9 +20,8 @@ func (r *Result) MayStop(budget *sim.Budget, ids ...cluster.NodeID) health.Decis
 		health.Objections{IsForbidden: r.forbidsRestart(ids...), IsUnchecked: isUnchecked, IsAbsent: isAbsent})
 }
 
-// forbidsRestart reports whether a finding, a step of the plan, or a log that depends on its
-// sequencer forbids the restart of one of the nodes ids. Suppressing a finding does not make the
-// restart safe.
+// forbidsRestart reports whether a finding, or a step of the plan, forbids the restart of one of
+// the nodes ids. Suppressing a finding does not make the restart safe.
 func (r *Result) forbidsRestart(ids ...cluster.NodeID) bool {
 	byFinding := func(f lint.Finding) bool {
 		concernsNodes := f.Subject.Node == nil || slices.Contains(ids, *f.Subject.Node)
@@ -33,6 +32,5 @@ func (r *Result) forbidsRestart(ids ...cluster.NodeID) bool {
 			return !r.Health.IsUnresponsive(id) && remediation.ForbidsRestartOf(step, id)
 		})
 	}
-	return slices.ContainsFunc(r.Findings, byFinding) || slices.ContainsFunc(r.Steps, byStep) ||
-		slices.ContainsFunc(ids, r.Health.CoversLog)
+	return slices.ContainsFunc(r.Findings, byFinding) || slices.ContainsFunc(r.Steps, byStep)
 }

@@ -3,7 +3,9 @@ package health
 import (
 	"slices"
 
+	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
@@ -98,11 +100,13 @@ func (st *Status) ShowsAllNodesets() bool { return st.dataEvidence.allSegmentsRe
 // modify the result.
 func (st *Status) CoveredLogs() []cluster.LogID { return st.coveredLogs }
 
-// CoversLog reports whether the node id is the sequencer of one of CoveredLogs.
-func (st *Status) CoversLog(id cluster.NodeID) bool {
-	return slices.ContainsFunc(st.coveredLogs, func(log cluster.LogID) bool {
-		return st.LatestSegment(log).Sequencer.ID == id
-	})
+// WarnOfSequencers returns the sentence that forbids stopping the sequencers of logs, which must be
+// some of CoveredLogs.
+func (st *Status) WarnOfSequencers(logs []cluster.LogID) message.Message {
+	sequencers := lists.Map(logs, func(id cluster.LogID) cluster.NodeID { return st.LatestSegment(id).Sequencer.ID })
+	return message.Args{Nodes: lists.SortedUnion(sequencers), Logs: logs}.Format(
+		"Do not stop or restart {any} before there is a new segment in {log names}: " +
+			"without the sequencer, a seal can lose acknowledged writes.")
 }
 
 // isSequencerWriting reports whether the process that sequences the open segment of log is certain
@@ -112,10 +116,14 @@ func (a *assessor) isSequencerWriting(log cluster.LogID) bool {
 	status := a.status
 	sequencer := status.LatestSegment(log).Sequencer
 	node := status.latestNodes().Get(sequencer.ID)
-	if node == nil || node.Removed || node.Generation.Generation > sequencer.Generation {
+	if node == nil || node.Removed || a.hasOnlyDataDirs() {
 		return false
 	}
-	isDependable := !a.hasOnlyDataDirs() && status.IsUp(node.ID) && !status.IsImpaired(node.ID)
+	registered := node.Generation.Generation // 0 if it is unreadable
+	isSameProcess := registered > 0 && registered <= sequencer.Generation
+	// Without live state, the operator confirms only that the nodes in service are up.
+	isConfirmed := a.evidence.HasLivenessData || !node.StorageState.IsOutOfService()
+	isDependable := isSameProcess && isConfirmed && status.IsUp(node.ID) && !status.IsImpaired(node.ID)
 	isWritable := func(s *sim.Scenario) sim.Tristate { return s.LogWritable(log) }
 	return isDependable && status.Scenarios.Worst(isWritable) == sim.Yes
 }

@@ -2,6 +2,7 @@ package health_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -83,7 +84,7 @@ func TestAssess_ImpairedSequencerMakesStartUnsafe(t *testing.T) {
 	} {
 		capture := given.Cluster(t, given.Nodesets([]int{1, 2, 3, 4}), given.Storage("disabled", 3), given.Down(3), row.fact)
 		status := health.Assess(capture)
-		if got := status.Has(health.StartUnsafe); got != row.want || status.CoversLog(1) == row.want {
+		if got := status.Has(health.StartUnsafe); got != row.want || slices.Contains(status.CoveredLogs(), 0) == row.want {
 			t.Errorf("%s: a start is unsafe: %t, want %t; covered logs: %v", row.name, got, row.want, status.CoveredLogs())
 		}
 	}
@@ -120,6 +121,9 @@ func TestAssess_StartUnsafe(t *testing.T) {
 				{"it is disabled", node(3, "disabled"), "member-missing [N3]"},
 				{"it is unknown, and still counts", node(3, "unknown"), ""},
 			}},
+		"the documents show a disabled member": {openSegment{[6]string{3: "disabled"}, "1,2,3", "N1:2", 2, 0, false}, []row{
+			{"it is the sequencer", sequencer("N3:2"), "member-missing [N3]"},
+		}},
 		"the documents show an unknown member": {openSegment{[6]string{3: "unknown"}, "1,2,3", "N1:1", 2, 0, false}, []row{
 			{"they are from a stopped cluster", func(s *openSegment) { s.isFromDataDirs = true }, "member-missing [N3]"},
 		}},

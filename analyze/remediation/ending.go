@@ -15,6 +15,21 @@ import (
 // This file decides where a plan ends: where the outage ends, or where the next step depends on a
 // result. The next report plans the rest, from facts.
 
+// withoutRemovalsInOutage returns goals or, during an outage, a copy in which no finding ends its
+// repair with the question whether a node can be removed. The outage may need that node.
+func (m *model) withoutRemovalsInOutage(goals []Goal) []Goal {
+	if !m.hasOutage() {
+		return goals
+	}
+	isRepair := func(action actions.Action) bool { return action.Kind != actions.RecheckRemovable }
+	return lists.Map(goals, func(goal Goal) Goal {
+		if goal.Rule != "" && slices.ContainsFunc(goal.Actions, isRepair) {
+			goal.Actions = lists.Filter(goal.Actions, isRepair)
+		}
+		return goal
+	})
+}
+
 // canWait reports whether an action is left to the next report, because the steps so far may have
 // ended the outage, or have stopped the workers.
 func (r *run) canWait(action *queuedAction) bool {

@@ -29,7 +29,7 @@ func remediesExit(kind actions.Kind) bool {
 
 var exitActions = slices.Collect(maps.Values(actionByExitReason))
 
-// onRetainedVolumes returns those of ids, which must be down, that probably exit
+// onRetainedVolumes returns those of ids, which must be down or just started, that probably exit
 // because they have the volume of a removed node. Measured with Restate 1.7.12 and 1.8.1: such a
 // server registers under a new id, and its log server never leaves the state provisioning.
 func onRetainedVolumes(status *health.Status, ids []cluster.NodeID) []cluster.NodeID {

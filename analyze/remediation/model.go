@@ -39,8 +39,8 @@ type model struct {
 	// snapshotted and trimmed are the partitions with a new snapshot, and the trimmed logs.
 	snapshotted selection[cluster.PartitionID]
 	trimmed     selection[cluster.LogID]
-	// sealed are the logs whose captured open segment a step has ended. Unlike movedLogs, it only
-	// grows.
+	// sealed are the logs whose captured open segment a step is certain to have ended. Unlike
+	// movedLogs, it only grows.
 	sealed selection[cluster.LogID]
 	// freeLeaders and freePlacements are the partitions whose leader election, or placement, is no
 	// longer frozen.
@@ -93,7 +93,7 @@ func (s selection[ID]) includes(ids ...ID) bool {
 // capturedModel returns the model before the first step.
 func capturedModel(status *health.Status) model {
 	return model{
-		simulator:    &simulator{status: status},
+		simulator:    &simulator{status: status, exposed: make(map[string][]cluster.LogID)},
 		faults:       sync.OnceValue(func() []Goal { return Goals(status) }),
 		destinations: status.Evidence().Durability.Destinations,
 	}
@@ -275,7 +275,9 @@ func movesLogs(model *model, args message.Args) {
 	}
 	model.trimmed = selection[cluster.LogID]{ids: lists.Filter(allLogs(model.snapshot()), staysTrimmed)}
 	model.movedLogs = lists.SortedUnion(model.movedLogs, args.Logs)
-	model.sealed = model.sealed.with(args.Logs)
+	if model.hasLogServers || model.isPlacementCertain() {
+		model.sealed = model.sealed.with(args.Logs)
+	}
 }
 
 func matchesLogServers(model *model, _ message.Args) {

@@ -49,6 +49,9 @@ func (d *definition) preconditions() []*precondition {
 	if d.givesUpDisk {
 		all = slices.Concat(requires(nodesetsAreKnown), all)
 	}
+	if d.mayLeadToSeal() {
+		all = slices.Concat(requires(proofIsPossible), all)
+	}
 	if d.takesDown != noDowntime && !d.onlyPreserves {
 		all = slices.Concat(all, requires(sequencersAreSpared))
 	}
@@ -355,6 +358,11 @@ var segmentCanBePlaced = &precondition{
 
 func (m *model) canPlaceSegment(restored []cluster.NodeID) bool {
 	return m.logScenarios(restored...).Unanimous((*sim.Scenario).CanPlaceSegment) != sim.No
+}
+
+// isPlacementCertain reports whether the capture shows enough working log servers for a new segment.
+func (m *model) isPlacementCertain() bool {
+	return m.isAssessed() && m.logScenarios().Worst((*sim.Scenario).CanPlaceSegment) == sim.Yes
 }
 
 // logServersSuffice requires that the read-write log servers other than Args.Nodes can satisfy

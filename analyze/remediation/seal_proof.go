@@ -1,6 +1,7 @@
 package remediation
 
 import (
+	"fmt"
 	"slices"
 
 	"restate-lint/analyze/health"
@@ -23,6 +24,35 @@ var nodesetsAreKnown = &precondition{
 	instead: func(_ *model, args message.Args) actions.Action {
 		return actions.CaptureNodesets.For(message.Nodes(args.Nodes...))
 	},
+}
+
+// proofIsPossible requires all nodesets once one of them is known to have an absent or disabled
+// member. The unread ones probably have it too, and may be exposed, or name it as their sequencer.
+var proofIsPossible = &precondition{
+	holds: func(model *model, _ message.Args) sim.Tristate {
+		return yesIf(model.status.ShowsAllNodesets() || len(model.status.ExcludedMembers()) == 0)
+	},
+	instead: func(model *model, _ message.Args) actions.Action {
+		action := actions.CaptureNodesets.For(message.Nodes(model.status.ExcludedMembers()...))
+		action.Warning = message.New("Until then, do not start or restart any node, " +
+			"and do not reconfigure or trim a log: that can lose acknowledged writes.")
+		return action
+	},
+}
+
+// mayLeadToSeal reports whether the action changes the running cluster, other than to limit damage.
+// Almost any such change can move a leader, which then seals its log.
+func (d *definition) mayLeadToSeal() bool {
+	return !d.isPassive && !d.onlyPreserves && !d.isIndependent && d.kind != actions.CreateMissingSnapshots
+}
+
+// exposedLogs is health.Status.ExposedLogs with a cache, because a plan asks before many steps.
+func (s *simulator) exposedLogs(changes health.MemberChanges) []cluster.LogID {
+	key := fmt.Sprint(changes)
+	if _, isKnown := s.exposed[key]; !isKnown {
+		s.exposed[key] = s.status.ExposedLogs(changes)
+	}
+	return s.exposed[key]
 }
 
 // varyCaptureNodesets does not ask for a full capture if the input is one.
@@ -51,7 +81,7 @@ func sealProof(prohibition message.Template, change func(*health.MemberChanges, 
 	exposed := func(model *model, args message.Args) []cluster.LogID {
 		changes := health.MemberChanges{Emptied: model.mayStartEmpty, LostDisks: model.lostDisks}
 		change(&changes, args.Nodes)
-		return lists.Filter(model.status.ExposedLogs(changes), func(id cluster.LogID) bool {
+		return lists.Filter(model.exposedLogs(changes), func(id cluster.LogID) bool {
 			return !model.sealed.includes(id) && intersect(model.status.LatestSegment(id).Placement.Nodeset, args.Nodes)
 		})
 	}
@@ -75,7 +105,7 @@ func sealProof(prohibition message.Template, change func(*health.MemberChanges, 
 // for the empty disks of Args.Nodes rests. `logs reconfigure` exits with 0 even if it fails.
 func checkLogsHaveMoved(entry *definition, model *model, args *message.Args) message.Message {
 	changes := health.MemberChanges{Emptied: args.Nodes, LostDisks: model.lostDisks}
-	args.Logs = lists.Filter(model.status.ExposedLogs(changes), func(id cluster.LogID) bool {
+	args.Logs = lists.Filter(model.exposedLogs(changes), func(id cluster.LogID) bool {
 		return model.sealed.includes(id)
 	})
 	if hasLogs(args) {
@@ -115,9 +145,9 @@ func (m *model) logsCoveredBy(nodes ...cluster.NodeID) []cluster.LogID {
 }
 
 // restsOnSequencers reports whether a step for entry is safe only while some sequencers keep
-// running. Almost any change can move a leader, which then seals its log.
+// running.
 func (m *model) restsOnSequencers(entry *definition) bool {
-	return !entry.isPassive && !entry.onlyPreserves && !m.isStartUnsafe() && len(m.logsCoveredBy()) > 0
+	return entry.mayLeadToSeal() && len(m.logsCoveredBy()) > 0
 }
 
 // isFirstToRestOnSequencers reports whether a step for entry is the first one for which
@@ -129,11 +159,5 @@ func (m *model) isFirstToRestOnSequencers(entry *definition) bool {
 
 // warnOfSequencers returns the sentence that names the sequencers which must keep running.
 func (m *model) warnOfSequencers() message.Message {
-	logs := m.logsCoveredBy()
-	sequencers := lists.Map(logs, func(id cluster.LogID) cluster.NodeID {
-		return m.status.LatestSegment(id).Sequencer.ID
-	})
-	return message.Args{Nodes: lists.SortedUnion(sequencers), Logs: logs}.Format(
-		"Do not stop or restart {any} before there is a new segment in {log names}: " +
-			"without the sequencer, a seal can lose acknowledged writes.")
+	return m.status.WarnOfSequencers(m.logsCoveredBy())
 }

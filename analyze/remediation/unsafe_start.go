@@ -146,10 +146,14 @@ const (
 		"without {nodes}, starting it can lose acknowledged writes."
 )
 
-// isFirstBlindStart reports whether a step of kind would be the first to start a server, in a plan
-// for a capture that does not show the nodesets.
+// isFirstBlindStart reports whether a step of kind would be the first to start or restart a server,
+// in a plan for a capture that does not show the nodesets.
 func (m *model) isFirstBlindStart(kind actions.Kind) bool {
-	starts := func(kind actions.Kind) bool { return definitionOf(kind).starts != noServer }
+	starts := func(kind actions.Kind) bool {
+		entry := definitionOf(kind)
+		restartsMember := entry.takesDown == restartsNodes && m.status.Basis == health.Observed
+		return entry.starts != noServer || restartsMember
+	}
 	return !m.status.ShowsAllNodesets() && starts(kind) && !slices.ContainsFunc(m.actions, starts)
 }
 

@@ -17,6 +17,7 @@ func TestIsFirstBlindStart_Decisions(t *testing.T) {
 	}{
 		"start":                    {noLogs, nil, actions.StartNodes, true},
 		"restart of a returned id": {noLogs, nil, actions.RenewGeneration, true},
+		"restart":                  {noLogs, nil, actions.RestartNodes, true},
 		"no start":                 {noLogs, nil, actions.ProbeNodes, false},
 		"second start":             {noLogs, afterStep(actions.StartNodes, 2), actions.RenewGeneration, false},
 		"nodesets captured":        {given.All(), nil, actions.RenewGeneration, false},

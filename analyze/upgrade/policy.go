@@ -93,6 +93,9 @@ func (e *evaluator) reportUnhealthyCluster(item Finding, obstacles map[health.Ob
 	case obstacles[health.CurrentOutage], obstacles[health.DataAtRisk], isStartUnsafe,
 		isNeededNodeDown, len(status.Impaired) > 0:
 		item.Observed = verdict.Caveats
+		if covered := status.CoveredLogs(); len(covered) > 0 && verdict.Severity < lint.Warning {
+			item.Title = status.WarnOfSequencers(covered).String() // the verdict has no reason to refuse
+		}
 		e.report.add(Blocker, item)
 	case obstacles[health.Recovering]:
 		item.Gate = waitGate

@@ -345,8 +345,9 @@ func PrintableReplication(r *ReplicationReport) page.Answer {
 	return page.NewAnswer(r, func(p *page.Page, r *ReplicationReport) {
 		addReplicationAnswer(p, r)
 		if len(r.ExcludedMembers) > 0 {
-			p.AddLine("Check that all nodes are up before you change the replication: if one is down, sealing ",
-				"the logs without ", wording.JoinAnd(r.ExcludedMembers), " can lose acknowledged writes.")
+			p.AddLine("Check that all nodes are up before you change the replication, and that none has restarted ",
+				"since the export. Otherwise, sealing the logs without ",
+				wording.JoinAnd(r.ExcludedMembers), " can lose acknowledged writes.")
 			p.AddBlankLine()
 		}
 		addSelection(p, &logSelectionLabels, r, &r.Logs)

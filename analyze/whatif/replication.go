@@ -25,7 +25,7 @@ type ReplicationReport struct {
 	// Obstacle is health.UnsafeStart if the replication must not be changed now, even if the nodes
 	// can satisfy it. Otherwise it is empty.
 	Obstacle health.Obstacle `json:"obstacle,omitempty"`
-	// ExcludedMembers are the absent and disabled nodeset members, if the capture does not show which
+	// ExcludedMembers are the absent, disabled and emptied members, if the capture does not show which
 	// nodes are up. Without them, the change may be unsafe while another node is down.
 	ExcludedMembers []cluster.NodeID `json:"excluded_members,omitempty"`
 	// Partitions is nil if no worker is registered.

@@ -17,6 +17,7 @@ import (
 	"restate-lint/rules/internal/inspect"
 	"restate-lint/rules/internal/references"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
 
@@ -49,6 +50,24 @@ func checkLogServerDataLoss(pass *diagnosis.Pass) {
 		lacksData := node.StorageState.HasLostData() || stores.Damaged[node.ID] != nil || stores.Short[node.ID] != nil
 		return lacksData && !hasFault(pass, node, health.NodesLostData)
 	}))
+	for _, id := range pass.Health.NodesWith(health.StartUnsafe) {
+		node := pass.Snapshot.Nodes.Get(id)
+		mayStartEmpty := node != nil && node.HasRole(cluster.RoleLogServer) && node.StorageState.IsProvisioning()
+		if mayStartEmpty && !hasFault(pass, node, health.UnderReplicated) { // otherwise the loss is reported
+			reportEmptyStartAllowed(pass, node)
+		}
+	}
+}
+
+// reportEmptyStartAllowed reports a node in the storage state provisioning that makes starts unsafe.
+func reportEmptyStartAllowed(pass *diagnosis.Pass, node *snapshots.Node) {
+	finding := dataLossFinding(pass, node, references.To(pass.Pass, []*snapshots.Node{node}).Lookup(node.ID).Nodesets)
+	finding.Why = "A member without its records can make Restate seal a segment before acknowledged writes."
+	finding.Actions = actions.List{{Kind: actions.ReadGuide}}
+	pass.ReportAs(lint.Predicate{
+		One:  "may start with an empty disk, but open log segments still need its records",
+		Many: "may start with empty disks, but open log segments still need their records",
+	}, finding)
 }
 
 func reportStoppedByDataLoss(pass *diagnosis.Pass, fault *health.Condition) {

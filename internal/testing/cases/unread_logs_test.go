@@ -11,6 +11,8 @@ import (
 	"testing/fstest"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
@@ -22,10 +24,12 @@ import (
 var logMetadataFile = regexp.MustCompile(`(bifrost_config|sql-logs)\.json$`)
 
 // If a log server is lost or disabled, and the log metadata is missing in whole or in part, no step
-// gives up a disk.
+// gives up a disk. If a start is unsafe, no step then reconfigures a log or brings back an absent id.
 func checkUnreadLogsGiveUpNoDisk(t *testing.T, r *checkedCapture) bool {
 	isOutOfService := func(node *snapshots.Node) bool { return node.StorageState.IsOutOfService() }
-	if len(r.Snapshot.Nodes.Registered(isOutOfService)) == 0 || len(r.Capture.Stores) > 0 {
+	isStartUnsafe := r.Health.Has(health.StartUnsafe)
+	isDamaged := isStartUnsafe || len(r.Snapshot.Nodes.Registered(isOutOfService)) > 0
+	if !isDamaged || len(r.Capture.Stores) > 0 {
 		return false
 	}
 	for name, damage := range map[string]func([]byte) []byte{
@@ -40,8 +44,9 @@ func checkUnreadLogsGiveUpNoDisk(t *testing.T, r *checkedCapture) bool {
 		}
 		result := invariant.Check(t, capture, rules.All(), analyze.Options{})
 		for _, step := range slices.Concat(result.Steps, result.LaterSteps) {
-			if invariant.GivesUpDisk(step) {
-				t.Errorf("the log metadata is %s, and step %d is %s: want the disk kept", name, step.Number, step.Action)
+			seals := step.Action == actions.MoveLogWrites || step.Action == actions.StartRemovedNode
+			if isBolder := seals && isStartUnsafe; isBolder || invariant.GivesUpDisk(step) {
+				t.Errorf("the log metadata is %s, and step %d is %s: want it withheld", name, step.Number, step.Action)
 			}
 		}
 	}

@@ -60,3 +60,10 @@
   json:
     'captures.0.plan.#(stage=="repair")#|#.action':
       [enable-log-server-reads, check-again, trim-logs, remove-disabled-node]
+
+# A supervisor restarted N6 and N7 during the capture. They exit on the volumes of the removed N4 and
+# N5, and hold the names that these need.
+- run: check retained-volumes-restarting.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(branch=="disk-kept")#.action': [identify-volume, keep-stopped, remove-metadata-member, release-node-name, start-removed-node]

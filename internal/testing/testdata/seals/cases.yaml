@@ -125,3 +125,17 @@
       [stop-foreign-nodes, preserve-cluster, read-guide]
   says: ['not create a snapshot']
   never: ['Keep the running nodes running', 'Start a node again']
+
+# N2 is lost while N3 is read-only. A step that asked whether N3 can be removed led the operator away
+# before the warning against the empty start.
+- run: check lost-beside-read-only.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action': [restore-writable, start-nodes, check-again, no-known-repair]
+
+# {node: 3} on three nodes, and N3 lost its disk. bifrost_config was deleted from the capture by hand,
+# and the table logs does not show that no new segment can be placed.
+- run: check unknown-default-replication.tar.gz
+  exit: [1]
+  says: ['Do not start N3 with an empty disk']
+  never: ['--storage-state provisioning']
