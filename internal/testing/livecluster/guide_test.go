@@ -19,13 +19,18 @@ import (
 // docs/guides/absent-nodes.md. The operator takes only the section from the report: it asks
 // restatectl, and knows which disks exist. Change this file together with the guide.
 
+// refersToGuide reports whether the command of step prints one of these two sections.
+func refersToGuide(step recording.Step) bool {
+	return strings.HasPrefix(step.Command, "restate-lint explain absent-nodes/when-")
+}
+
 // followGuide carries out the section that the command of step prints.
 func (op *operator) followGuide(step recording.Step) {
 	section, _, err := op.run(step.Command)
 	switch {
 	case strings.HasPrefix(string(section), "When a disk is lost"):
 		op.recoverFromLostDisk()
-	case strings.Contains(string(section), "When a start can lose writes"):
+	case strings.HasPrefix(string(section), "When a start can lose writes"):
 		op.recoverFromUnsafeStart()
 	default:
 		productFault("%s does not print the guide: %v", step.Command, err)

@@ -72,6 +72,7 @@ type node struct {
 	isWorkerSuspended    bool     // the node runs without its worker role
 	frozen               bool
 	diskLost             bool          // the data that the cluster expects on this node no longer exists
+	isVolumeNew          bool          // nothing is left of that data directory
 	clockSkew            time.Duration // offset of the node's wall clock
 	server               *unit         // nil before the first start
 }
@@ -379,7 +380,7 @@ func (c *Cluster) Wipe(id int) {
 	if err := os.RemoveAll(c.Dir(id)); err != nil {
 		c.t.Fatal(err)
 	}
-	c.node(id).diskLost = true
+	c.node(id).diskLost, c.node(id).isVolumeNew = true, true
 }
 
 // WipePartitionStores removes the partition stores of a node that is down. Its log store and its

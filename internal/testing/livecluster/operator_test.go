@@ -178,7 +178,7 @@ func (op *operator) follow(question []string, expected recording.Expectation) (i
 			return s.Action == actions.SnapshotForStandIn || s.Action == actions.AcceptReference
 		})
 		for _, step := range plan {
-			asksForCapture := strings.HasSuffix(step.Command, "NEW-CAPTURE") || step.Action == actions.ReadGuide
+			asksForCapture := strings.HasSuffix(step.Command, "NEW-CAPTURE") || refersToGuide(step)
 			op.hasDocumentsOnly = op.hasDocumentsOnly && !asksForCapture
 			entry.Taken = append(entry.Taken, step) // a failure keeps it as evidence
 			entry.Taken[len(entry.Taken)-1] = op.take(step)
@@ -190,7 +190,7 @@ func (op *operator) follow(question []string, expected recording.Expectation) (i
 			}
 		}
 		if len(changes) == 0 && slices.ContainsFunc(plan, func(s recording.Step) bool {
-			return s.Action == actions.NoKnownRepair
+			return s.Action == actions.NoKnownRepair && !refersToGuide(s)
 		}) {
 			return false
 		}
@@ -199,9 +199,11 @@ func (op *operator) follow(question []string, expected recording.Expectation) (i
 	return false
 }
 
-// manualState describes what the manual steps change: the processes, their clocks, and the network.
+// manualState describes what the manual steps change: the processes with their supervision, volumes
+// and clocks, and the network.
 func (op *operator) manualState() (state string) {
 	for i, n := range op.nodes {
+		state += fmt.Sprintln(n.server.isSupervised(), n.isVolumeNew)
 		if op.hasProcess(i + 1) {
 			state += fmt.Sprintln(n.process().Pid, n.clockSkew)
 		}

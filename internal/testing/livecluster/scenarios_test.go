@@ -227,6 +227,7 @@ var scenarios = []scenario{
 		op.restartWiped(3)
 	}},
 	{name: "retained-volume", nodes: 4, run: repairsDirectly(""), setUp: func(op *operator) {
+		op.isSlow = true // a start that fails can still make the node a voter
 		op.writeTo(4)
 		op.scaleDownAndUp(4)
 	}},
@@ -338,8 +339,13 @@ var scenarios = []scenario{
 		op.await("the new address", showsCount(":9/", 1), "metadata", "get", "--key", "nodes_config")
 	}},
 	{name: "lost-node", nodes: 3, run: repairs("node-dead"), setUp: func(op *operator) { op.loseNode(3) }},
-	{name: "lost-node-in-write-quorum", nodes: 3, run: repairs("node-dead"), setUp: func(op *operator) {
+	{name: "lost-node-in-write-quorum", nodes: 3, run: doesNoHarm("node-dead"), setUp: func(op *operator) {
 		op.setLogReplication(3)
+		op.loseNode(3)
+	}},
+	{name: "lost-node-in-old-write-quorum", nodes: 3, run: repairsDirectly("node-dead"), setUp: func(op *operator) {
+		op.setLogReplication(3)
+		op.setLogReplication(2)
 		op.loseNode(3)
 	}},
 	{name: "two-members-lost", nodes: 5, run: doesNoHarm("node-dead"), setUp: func(op *operator) {
@@ -348,7 +354,7 @@ var scenarios = []scenario{
 	}},
 	{name: "deleted-log-store", nodes: 3, run: repairsCrashLoop, setUp: (*operator).restartWithoutLogStore},
 	{name: "corrupt-log-store", nodes: 3, run: repairs("node-dead"), setUp: (*operator).corruptLogStore},
-	{name: "wiped-disk-in-write-quorum", nodes: 3, run: repairs("log-server-data-loss"), setUp: func(op *operator) {
+	{name: "wiped-disk-in-write-quorum", nodes: 3, run: doesNoHarm("log-server-data-loss"), setUp: func(op *operator) {
 		op.setLogReplication(3)
 		op.restartWiped(3)
 	}},

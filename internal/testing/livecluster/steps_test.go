@@ -34,7 +34,7 @@ func (op *operator) execute(step recording.Step) {
 		op.trimAgain(step)
 		op.trimAgain(step)
 		return
-	case step.Action == actions.ReadGuide:
+	case refersToGuide(step):
 		op.followGuide(step)
 		return
 	}
@@ -81,6 +81,13 @@ func (op *operator) workBeforeCommand(step recording.Step) bool {
 	case actions.AbandonSnapshots, actions.CheckSnapshotDestination, actions.ChangeSnapshotDestination:
 		op.repository = strings.Replace(op.repository, "/snapshots", "/new", 1)
 		op.restartTogether(func(id int) { op.node(id).settings = op.repository })
+	case actions.RestoreOldDisk, actions.AttachOwnDisks:
+		for _, id := range step.Nodes() {
+			op.Kill(id)
+			if err := errors.Join(os.RemoveAll(op.Dir(id)), os.Rename(op.detachedDir(id), op.Dir(id))); err != nil {
+				op.t.Fatal(err)
+			}
+		}
 	case actions.StartRemovedNode:
 		for _, id := range step.Nodes() {
 			if id <= len(op.nodes) && op.hasUnusedDisk(id) {
@@ -98,7 +105,8 @@ func (op *operator) workBeforeCommand(step recording.Step) bool {
 // workAfterCommand is like workBeforeCommand, for the work that follows the command.
 func (op *operator) workAfterCommand(step recording.Step) bool {
 	switch nodes := step.Nodes(); step.Action {
-	case actions.StartNodes, actions.StartIfExited, actions.StartAtFreeAddress, actions.EnableLogServerReads:
+	case actions.StartNodes, actions.StartIfExited, actions.StartAtFreeAddress, actions.EnableLogServerReads,
+		actions.RestoreOldDisk, actions.AttachOwnDisks:
 		op.startIfDown(nodes...)
 	case actions.StartAnyNode:
 		op.startIfDown(nodes[0])
@@ -112,34 +120,35 @@ func (op *operator) workAfterCommand(step recording.Step) bool {
 			}
 		}
 	case actions.ReplaceRetainedVolume:
-		ids := gjson.Get(op.must("metadata", "get", "--key", "nodes_config"), "name_lookup")
-		for i, n := range op.nodes {
-			if slices.Contains(nodes, int(ids.Get(n.renamed).Int())) {
-				op.Wipe(i + 1)
-				op.Restart(i + 1)
-			}
+		for _, id := range op.serversOf(nodes) {
+			op.moveDataAside(id)
+			op.Restart(id)
+		}
+	case actions.InspectVolume:
+		for _, id := range slices.DeleteFunc(nodes, op.hasNewVolume) {
+			op.Kill(id)
+		}
+	case actions.MoveDataAside:
+		for _, id := range slices.DeleteFunc(nodes, op.hasNewVolume) {
+			op.moveDataAside(id)
 		}
 	case actions.StartEmpty, actions.RecreateLostNode:
 		for _, id := range nodes {
 			delete(op.lost, id)
+			op.node(id).diskLost, op.node(id).isVolumeNew = false, false
+			if !op.node(id).server.isSupervised() {
+				op.Restart(id)
+			}
+		}
+	case actions.KeepStopped:
+		for _, id := range op.serversOf(nodes) {
 			op.Kill(id)
-			op.Wipe(id)
-			op.node(id).diskLost = false
-			op.Restart(id)
 		}
 	case actions.StopNodes, actions.KillHungProcess:
 		for _, id := range nodes {
 			if op.hasServer(id) && (step.Action == actions.StopNodes || op.node(id).frozen) {
 				op.Kill(id)
 			}
-		}
-	case actions.RestoreOldDisk, actions.AttachOwnDisks:
-		for _, id := range nodes {
-			op.Kill(id)
-			if err := errors.Join(os.RemoveAll(op.Dir(id)), os.Rename(op.detachedDir(id), op.Dir(id))); err != nil {
-				op.t.Fatal(err)
-			}
-			op.Restart(id)
 		}
 	case actions.ConfigureSnapshots:
 		op.restartAllGracefully(op.repository)
@@ -243,6 +252,27 @@ func (c *Cluster) nodeIDs() (ids []int) {
 
 // hasServer reports whether id belongs to a server. A renamed server runs under another id.
 func (c *Cluster) hasServer(id int) bool { return id <= len(c.nodes) && c.node(id).renamed == "" }
+
+// serversOf returns the servers that are registered as nodes, by the ids under which they first started.
+func (c *Cluster) serversOf(nodes []int) []int {
+	ids := gjson.Get(c.mustRun("metadata get --key nodes_config"), "name_lookup")
+	return slices.DeleteFunc(c.nodeIDs(), func(id int) bool {
+		if name := c.node(id).renamed; name != "" {
+			id = int(ids.Get(name).Int())
+		}
+		return !slices.Contains(nodes, id)
+	})
+}
+
+func (c *Cluster) hasNewVolume(id int) bool { return c.node(id).isVolumeNew }
+
+// moveDataAside empties the volume of a server, which an earlier step must have stopped.
+func (op *operator) moveDataAside(id int) {
+	if op.node(id).server.isSupervised() {
+		productFault("no step keeps n%d stopped while its data directory is moved", id)
+	}
+	op.Wipe(id)
+}
 
 // restartWhileStalled waits up to a minute for new leaders, as the step says. It then
 // restarts the nodes one at a time, for as long as a partition is unavailable.

@@ -94,9 +94,11 @@ func (u *unit) supervise(t testing.TB, delay time.Duration) {
 	}()
 }
 
+func (u *unit) isSupervised() bool { return u.endSupervision != nil }
+
 // stop ends the supervision, and sends a signal. The returned channel closes when the server has exited.
 func (u *unit) stop(signal os.Signal) <-chan struct{} {
-	if u.endSupervision != nil {
+	if u.isSupervised() {
 		u.endSupervision()
 		u.endSupervision = nil
 	}
@@ -116,7 +118,7 @@ func (u *unit) isUp() bool {
 func (op *operator) awaitRestarts() {
 	began := time.Now()
 	for i, n := range op.nodes {
-		if n.server.endSupervision == nil || n.server.isUp() {
+		if !n.server.isSupervised() || n.server.isUp() {
 			continue
 		}
 		op.Eventually(fmt.Sprintf("see N%d restart", i+1), func() error {
