@@ -412,6 +412,12 @@ var scenarios = []scenario{
 		op.mustRun("logs reconfigure --log-id 0-3")
 		op.Kill(2)
 	}},
+	{name: "lost-beside-read-only", nodes: 3, run: doesNoHarm("node-dead"), setUp: func(op *operator) {
+		op.mustRun("nodes set-storage-state --nodes N3 --storage-state read-only")
+		op.mustRun("logs reconfigure --log-id 0-3")
+		op.writeRounds(4)
+		op.loseNode(2)
+	}},
 	{name: "disabled-log-server", nodes: 4, run: repairs(""), setUp: func(op *operator) {
 		op.writeTo(4)
 		op.Stop(4)
