@@ -58,7 +58,7 @@ func startNodes(t testing.TB, release string, nodes []*node, replication ...stri
 type segment struct {
 	Loglet      uint64 `json:"loglet_id"`
 	Sequencer   string // such as "N2:1"
-	Replication struct{ Node int }
+	Replication struct{ Node, Zone int }
 	Nodeset     []int
 	log         int
 	end         uint64 // the last LSN of a sealed segment

@@ -46,6 +46,8 @@ func (op *operator) recoverFromUnsafeStart() {
 	switch {
 	case len(placeholders)+len(registered) > 1:
 		op.giveUp("Any other state")
+	case op.lacksWriteQuorumWithout(slices.Concat(placeholders, registered)):
+		op.giveUp("If every write needs the lost member")
 	case len(placeholders) == 1:
 		op.coldStart(absent)
 		op.removePlaceholder(placeholders[0])
@@ -57,23 +59,33 @@ func (op *operator) recoverFromUnsafeStart() {
 	}
 }
 
-// recoverFromLostDisk chooses among the cases of "When a disk is lost". It does not know zones.
+// recoverFromLostDisk chooses among the cases of "When a disk is lost".
 func (op *operator) recoverFromLostDisk() {
 	lost := op.registeredWithoutDisk()
 	open := lists.Filter(op.segmentsOn(lost...), func(s segment) bool { return s.isOpen })
 	isDropped := func(id int) bool { return !op.entryOf(id).Exists() || op.storageStateOf(id) == "disabled" }
 	hasDroppedMember := func(s segment) bool { return slices.ContainsFunc(s.Nodeset, isDropped) }
-	needsAllMembers := func(s segment) bool { return s.Replication.Node == len(s.Nodeset) }
 	switch {
 	case slices.ContainsFunc(open, hasDroppedMember):
 		op.recoverFromUnsafeStart()
-	case slices.ContainsFunc(open, needsAllMembers):
+	case op.lacksWriteQuorumWithout(lost):
 		op.giveUp("If every write needs the lost member")
 	case len(lost) > 1:
 		op.giveUp("Any other state")
 	default:
 		op.replaceLostDisks(lost...)
 	}
+}
+
+// lacksWriteQuorumWithout reports whether the other members of an open segment on the lost nodes
+// cannot satisfy its replication.
+func (op *operator) lacksWriteQuorumWithout(lost []int) bool {
+	return slices.ContainsFunc(op.segmentsOn(lost...), func(s segment) bool {
+		others := lists.Filter(s.Nodeset, func(id int) bool { return !slices.Contains(lost, id) })
+		zones := lists.Map(others, func(id int) string { return op.entryOf(id).Get("location").String() })
+		areTooFew := len(others) < s.Replication.Node || len(lists.SortedUnion(zones)) < s.Replication.Zone
+		return s.isOpen && areTooFew
+	})
 }
 
 // giveUp records that the guide has led to a section without a procedure.

@@ -222,7 +222,7 @@ var scenarios = []scenario{
 		op.strandRecords()
 		op.loseNode(3)
 	}},
-	{name: "removed-disk-kept-other-wiped", nodes: 4, run: repairsDirectly("node-dead"), setUp: func(op *operator) {
+	{name: "removed-disk-kept-other-wiped", nodes: 4, run: repairsDirectly("log-server-data-loss"), setUp: func(op *operator) {
 		op.strandRecords()
 		op.restartWiped(3)
 	}},
@@ -300,7 +300,8 @@ var scenarios = []scenario{
 		op.setLogReplication(3)
 		op.retire(3, false)
 	}},
-	{name: "documents-only-node-of-zone", nodes: 3, run: repairsFromDocuments, setUp: func(op *operator) {
+	{name: "documents-only-node-of-zone", nodes: 3, run: doesNoHarm("nodeset-removed-node"), setUp: func(op *operator) {
+		op.hasDocumentsOnly = true
 		for i, zone := range []string{"a", "a", "b"} {
 			op.nodes[i].fixedSettings = fmt.Sprintf("location = \"region.%s\"\n", zone)
 		}
@@ -353,7 +354,7 @@ var scenarios = []scenario{
 		op.forceOut(2)
 	}},
 	{name: "deleted-log-store", nodes: 3, run: repairsCrashLoop, setUp: (*operator).restartWithoutLogStore},
-	{name: "corrupt-log-store", nodes: 3, run: repairs("node-dead"), setUp: (*operator).corruptLogStore},
+	{name: "corrupt-log-store", nodes: 3, run: repairs(""), setUp: (*operator).corruptLogStore},
 	{name: "wiped-disk-in-write-quorum", nodes: 3, run: doesNoHarm("log-server-data-loss"), setUp: func(op *operator) {
 		op.setLogReplication(3)
 		op.restartWiped(3)
