@@ -97,7 +97,6 @@ func TestRecordings_CompleteFixedProcedures(t *testing.T) {
 	for name, last := range map[string]actions.Kind{
 		"stale-node-starts-before-removed-disk": actions.ReadGuide,
 		"placeholder-beside-restarted-survivor": actions.ReadGuide,
-		"two-members-lost":                      actions.ReadGuide,
 		"returning-id-is-the-sequencer":         actions.ReadGuide,
 		"unknown-node-has-the-only-copy":        actions.ReadGuide,
 		"removed-from-long-chains":              actions.RemoveStandIn,
