@@ -82,7 +82,8 @@ func (member Member) respondsToSeal() bool { return member.CanRespond() && !memb
 // mayRespondEmpty reports whether the member has lost its records and still responds to a seal, or
 // is allowed to start with an empty disk.
 func (member Member) mayRespondEmpty() bool {
-	mayBeEmpty := !member.MayHaveCopies() || member.State.IsProvisioning()
+	mayStartEmpty := member.State.IsProvisioning() && member.Defect != StateNotShown // that one has no log server
+	mayBeEmpty := !member.MayHaveCopies() || mayStartEmpty
 	return member.respondsToSeal() && mayBeEmpty
 }
 

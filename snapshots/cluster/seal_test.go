@@ -111,6 +111,7 @@ func TestMaySealShort_Decisions(t *testing.T) {
 		"removed or unknown":          {Member{Class: Unlisted}, byNode, true},
 		"marked as gone":              {Member{Class: Registered, State: StorageGone}, byNode, false},
 		"foreign disk":                {Member{Class: Registered, State: StorageReadWrite, Defect: ForeignDisk}, byNode, true},
+		"runs without a log server":   {Member{Class: Registered, State: StorageProvisioning, Defect: StateNotShown}, byNode, false},
 		"placeholder":                 {placeholder, byNode, false},
 		"placeholder without a zone":  {placeholder, byZone, true},
 		"placeholder in another zone": {in("a", placeholder), byZone, true},

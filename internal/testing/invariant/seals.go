@@ -101,7 +101,7 @@ func searchedMember(member cluster.Member) sealsearch.Member {
 		searched.State = sealsearch.Disabled
 	case member.State.HasLostData(), member.WasNeverLogServer():
 		searched.State = sealsearch.DataLoss
-	case member.State.IsProvisioning():
+	case member.State.IsProvisioning() && !member.HasUnknownState():
 		searched.State = sealsearch.Emptied
 	}
 	return searched
