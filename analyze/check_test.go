@@ -176,7 +176,7 @@ func TestRaiseSeverities_FollowsChainsOfUnsuppressedFindings(t *testing.T) {
 		result.raiseSeverities()
 		cause := slices.IndexFunc(result.Findings, func(f lint.Finding) bool { return f.Rule == "a" })
 		if got := result.Findings[cause].Severity; got != test.want {
-			t.Errorf("%+v: got %v", test, got)
+			t.Errorf("%+v: got %v, want %v", test, got, test.want)
 		}
 	}
 }
@@ -223,7 +223,7 @@ func TestChecker_SharesNoMemoryWithItsCaller(t *testing.T) {
 	clear(rules)
 	clear(checker.Check(cluster.Release{}).Findings[0].Evidence)
 	if got := checker.Check(cluster.Release{}).Findings[0].Evidence[0].Message; got != "original" {
-		t.Errorf("got %q", got)
+		t.Errorf("got %q, want %q", got, "original")
 	}
 }
 
@@ -231,7 +231,7 @@ func TestIsApplicable_MissingSchemaConcernsOnlyItsRules(t *testing.T) {
 	snapshot := exportWith(t, withGap(documents.Gap{Kind: documents.SchemaRegistry, KeyNotFound: true}))
 	for kind, want := range map[documents.Kind]bool{documents.SchemaRegistry: false, documents.NodesConfig: true} {
 		if got := isApplicable(&lint.Rule{Requires: []documents.Kind{kind}}, snapshot); got != want {
-			t.Errorf("%s: got %t", kind, got)
+			t.Errorf("%s: got %t, want %t", kind, got, want)
 		}
 	}
 }

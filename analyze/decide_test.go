@@ -27,7 +27,7 @@ func TestDecide_AppliesCriteria(t *testing.T) {
 		result := Result{Findings: []lint.Finding{test.finding}, RuleResults: []RuleResult{{State: test.rule}}}
 		result.Decide(test.criteria)
 		if got := result.Outcome.State; got != test.want {
-			t.Errorf("%+v: got %v", test, got)
+			t.Errorf("%+v: got %v, want %v", test, got, test.want)
 		}
 	}
 }
@@ -42,7 +42,7 @@ func TestCaptureFailure_OutcomeHasCause(t *testing.T) {
 		{CaptureFailure{Cause: outcome.FailedExport, Crashed: true}, outcome.Crashed},
 	} {
 		if got := test.failure.Outcome().Cause; got != test.want {
-			t.Errorf("%+v: got %v", test, got)
+			t.Errorf("%+v: got %v, want %v", test, got, test.want)
 		}
 	}
 }

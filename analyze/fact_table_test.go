@@ -27,7 +27,7 @@ func TestEntity_OnlyNumberedKindsParseAnID(t *testing.T) {
 func TestFactValue_PrintsChangedNodesButComparesText(t *testing.T) {
 	value := FactValue{Text: "200", ChangedOn: []cluster.NodeID{1, 2}}
 	if got := value.String(); got != "200 on N1, N2" {
-		t.Errorf("got %q", got)
+		t.Errorf("got %q, want %q", got, "200 on N1, N2")
 	}
 	if !value.Equal(FactValue{Text: "200"}) || value.Equal(FactValue{Text: "50"}) {
 		t.Error("Equal does not go by the text")

@@ -47,7 +47,7 @@ func reversed[T any](list []T) []T {
 func TestSortFailures_ByCaptureAndReason(t *testing.T) {
 	want := []CaptureFailure{{Capture: "a", Reason: "y"}, {Capture: "a", Reason: "z"}, {Capture: "b", Reason: "x"}}
 	if got := SortFailures(reversed(want)); !slices.Equal(got, want) {
-		t.Errorf("got %+v", got)
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
 
@@ -57,7 +57,7 @@ func TestSortConfigNotices_IgnoresDirectories(t *testing.T) {
 		NewConfigNotice(UnusedEntry, `z\a.toml`), NewConfigNotice(UnusedEntry, "a/b.toml"),
 	}
 	if got := SortConfigNotices(reversed(want)); !slices.Equal(got, want) {
-		t.Errorf("got %+v", got)
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
 
@@ -69,7 +69,7 @@ func TestProfile_Selects(t *testing.T) {
 	} {
 		for _, profile := range profiles {
 			if got := profile.Selects(rule); got != want {
-				t.Errorf("%+v: got %t", profile, got)
+				t.Errorf("%+v: got %t, want %t", profile, got, want)
 			}
 		}
 	}
@@ -132,7 +132,7 @@ func TestTitleOf_NamesAllNodesOrPartitionsWithSameProblem(t *testing.T) {
 			result.grouper.origins[f.Fingerprint] = origin{plural: strings.Split(test.plurals, ",")[i]}
 		}
 		if got := result.TitleOf(findings); got != test.want {
-			t.Errorf("%+v: got %q", test, got)
+			t.Errorf("%+v: got %q, want %q", test, got, test.want)
 		}
 	}
 }
@@ -152,7 +152,7 @@ func TestTitle_JoinsAtMostThreeSentences(t *testing.T) {
 			g.origins[id] = origin{plural: strings.Fields(test.plurals)[i]}
 		}
 		if got := g.title(findings); got != test.want {
-			t.Errorf("%+v: got %q", test, got)
+			t.Errorf("%+v: got %q, want %q", test, got, test.want)
 		}
 	}
 }
@@ -160,7 +160,7 @@ func TestTitle_JoinsAtMostThreeSentences(t *testing.T) {
 func TestFormatSubjects_NamesMemberInsteadOfItsSegments(t *testing.T) {
 	member := &lint.Finding{Subject: parseSubjects(t, "N4")[0], Affected: lint.NewSet(lint.SegmentUnit, lint.Range{})}
 	if got := formatSubjects([]*lint.Finding{member}); got != "N4" {
-		t.Errorf("got %q", got)
+		t.Errorf("got %q, want %q", got, "N4")
 	}
 }
 

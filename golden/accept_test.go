@@ -159,7 +159,7 @@ func TestAccept_ConcealedAbsenceTakesItsEffectsAlong(t *testing.T) {
 func TestAccept_NewReportHasVersionOfLinter(t *testing.T) {
 	current := FromResult(&analyze.Result{Findings: []lint.Finding{{Severity: lint.Note}}})
 	if got := compare(nil, current).Accept(func(string) bool { return false }).LinterVersion; got != analyze.Version {
-		t.Errorf("got %q", got)
+		t.Errorf("got %q, want %q", got, analyze.Version)
 	}
 }
 

@@ -328,7 +328,7 @@ func TestCompare_ListsAddedFacts(t *testing.T) {
 	current.Facts[parseEntity("node N3")] = newFacts(factTexts{"name": "n3"})
 	got := fmt.Sprint(mustCompare(t, exampleGolden(), current).AddedFacts)
 	if got != "[node N2: colour queue 1: length]" {
-		t.Errorf("added: %s", got)
+		t.Errorf("added: %s, want %q", got, "[node N2: colour queue 1: length]")
 	}
 }
 

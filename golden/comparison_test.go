@@ -23,7 +23,7 @@ func TestComparison_PassesOnlyIfCheckedAndMatching(t *testing.T) {
 		{ofCrash, outcome.NotChecked},
 	} {
 		if got := test.comparison.Outcome().State; got != test.want {
-			t.Errorf("%+v: got %v", test, got)
+			t.Errorf("%+v: got %v, want %v", test, got, test.want)
 		}
 	}
 }

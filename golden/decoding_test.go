@@ -135,6 +135,6 @@ func TestQuoteJSON_EscapesEachUnsafeCharacterAlone(t *testing.T) {
 func TestUniteRecords_DropsNumberOfFingerprint(t *testing.T) {
 	record := statediff.Record{Fingerprint: "a@logs#2", Affected: lint.NewSet(lint.LogUnit, lint.Range{})}
 	if got := uniteRecords([]statediff.Record{record})[0].Fingerprint; got != "a@logs" {
-		t.Errorf("got %s", got)
+		t.Errorf("got %s, want %q", got, "a@logs")
 	}
 }

@@ -178,7 +178,7 @@ func TestCompare_EmptySealBesideRemoval(t *testing.T) {
 			return e.Fact == statediff.EmptySegmentFact
 		})
 		if got != want {
-			t.Errorf("older segment on N%d: reported is %v", oldMember, got)
+			t.Errorf("older segment on N%d: reported is %v, want %v", oldMember, got, want)
 		}
 	}
 }

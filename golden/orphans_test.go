@@ -13,7 +13,7 @@ func TestSourceOf_IsDirectoryAboveName(t *testing.T) {
 		{"prod", "/captures/preprod", "preprod"},
 	} {
 		if got := SourceOf(test.name, filepath.FromSlash(test.path)); got != test.want {
-			t.Errorf("%+v: got %v", test, got)
+			t.Errorf("%+v: got %v, want %v", test, got, test.want)
 		}
 	}
 }

@@ -165,7 +165,7 @@ func TestStoreWrite_IsAtomic(t *testing.T) {
 		}
 	}
 	if after := listFiles(t, store.Dir); !slices.Equal(after, before) {
-		t.Errorf("a failed write left something behind: %q", after)
+		t.Errorf("a failed write left something behind: %q, want %q", after, before)
 	}
 }
 

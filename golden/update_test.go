@@ -41,7 +41,7 @@ func TestUpdate_WritesOnlyForLastingReasons(t *testing.T) {
 	} {
 		d := compare(reportAfter(test.accepted...), reportAfter(test.current...))
 		if got := d.Update(d.Accept(everyKey)).isNeeded; got != test.want {
-			t.Errorf("%s: the update is needed: %t", name, got)
+			t.Errorf("%s: the update is needed: %t, want %t", name, got, test.want)
 		}
 		if d.Keep().isNeeded {
 			t.Errorf("%s: Keep needs a file", name)
@@ -101,7 +101,7 @@ func TestIsCI(t *testing.T) {
 	for value, want := range map[string]bool{"": false, "0": false, "false": false, "1": true, "true": true} {
 		environment := map[string]string{"CI": value}
 		if got := IsCI(func(name string) string { return environment[name] }); got != want {
-			t.Errorf("%q: got %t", value, got)
+			t.Errorf("%q: got %t, want %t", value, got, want)
 		}
 	}
 }

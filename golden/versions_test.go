@@ -117,11 +117,11 @@ func TestCompare_NamesLinterOnlyIfConclusionsAndVersionsDiffer(t *testing.T) {
 			d := mustCompare(t, throughFile(t, accepted), current)
 			want := test.isConclusion && version != current.LinterVersion
 			if got := d.LinterChange != nil; got != want {
-				t.Errorf("%s, %q: the linter is named: %v", name, version, got)
+				t.Errorf("%s, %q: the linter is named: %v, want %v", name, version, got, want)
 			}
 			rest := d.Remaining(d.Accept(func(key string) bool { return key == "finds@log/2" }))
 			if got := rest.LinterChange != nil; got != want {
-				t.Errorf("%s, %q: after accepting one finding, the linter is named: %v", name, version, got)
+				t.Errorf("%s, %q: after accepting one finding, the linter is named: %v, want %v", name, version, got, want)
 			}
 			next := d.Accept(acceptAll)
 			written, err := golden.Store{Dir: t.TempDir()}.Apply([]golden.Update{d.Update(next)})

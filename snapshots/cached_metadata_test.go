@@ -125,6 +125,6 @@ func TestBuildCachedMetadata_PrefersMoreRowsThenHigherVersion(t *testing.T) {
 		tableOf(t, documents.LiveLogs, 3, segmentRow(0, 1, 9)),
 	})
 	if got := cached.Logs.Document.Version; got != 2 {
-		t.Errorf("got %v", got)
+		t.Errorf("got %v, want 2", got)
 	}
 }

@@ -26,7 +26,7 @@ func TestReplicatedProvider_IsZeroForOtherProviders(t *testing.T) {
 		nil: {}, {}: {}, {DefaultProvider: &Provider{Kind: Local}}: {}, {DefaultProvider: &replicated}: replicated,
 	} {
 		if got := logs.ReplicatedProvider(); got != want {
-			t.Errorf("%+v: got %+v", logs, got)
+			t.Errorf("%+v: got %+v, want %+v", logs, got, want)
 		}
 	}
 }

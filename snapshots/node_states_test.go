@@ -135,7 +135,7 @@ func TestMembers_DescribesEachNodeOnce(t *testing.T) {
 		{Node: 4, Class: cluster.Registered}, // omitted roles prove nothing
 	}
 	if got := nodes.Members([]cluster.NodeID{9, 1, 2, 1, 3, 4}); !slices.Equal(got, want) {
-		t.Errorf("got %+v", got)
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
 

@@ -29,7 +29,7 @@ func TestNodes_MalformedEntryIsUndetermined(t *testing.T) {
 	for _, entry := range []string{`{"Foo":{}}`, `null`, `{"Tombstone":null}`, `{"Node":null}`, `{"Node":[]}`, `"Gone"`, `{}`, `[]`, `7`} {
 		s := readNodeEntries(t, `[1,{"Node":{"name":"a","current_generation":[1,2]}}]`, `[3,`+entry+`]`)
 		if class := s.Nodes.Class(3); class != cluster.Undetermined {
-			t.Errorf("%s: the class is %v", entry, class)
+			t.Errorf("%s: the class is %v, want %v", entry, class, cluster.Undetermined)
 		}
 		if member := s.Nodes.Member(3); member != (cluster.Member{Node: 3}) {
 			t.Errorf("%s: as a member it is %+v", entry, member)

@@ -29,7 +29,7 @@ func TestPresence_UsesPastedOutputOnlyIfDocumentIsUndecided(t *testing.T) {
 		}
 		s.Partial = pasted
 		if got := s.Presence(1); got != want.withPasted {
-			t.Errorf("%s with pasted output: got %s", content, got)
+			t.Errorf("%s with pasted output: got %s, want %s", content, got, want.withPasted)
 		}
 	}
 }

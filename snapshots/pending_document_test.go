@@ -70,7 +70,7 @@ func TestWrongShapeReason_NamesWhatEveryEntryLacks(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", test.content, got, test.want)
 		}
 		if got := pendingOf(test.content, "key").WrongShapeReason(); got != "" {
-			t.Errorf("%s from a store: got %q", test.content, got)
+			t.Errorf("%s from a store: got %q, want %q", test.content, got, "")
 		}
 	}
 }

@@ -75,7 +75,7 @@ func TestDecodeEpoch_ModificationTimeIsInMilliseconds(t *testing.T) {
 func TestSizeOfSources_CountsSharedFileOnce(t *testing.T) {
 	shared, own := &text.Source{Size: 10}, &text.Source{Size: 1}
 	if got := sizeOfSources([]*documents.Document{{Source: shared}, {Source: own}, {Source: shared}}); got != 11 {
-		t.Errorf("got %d", got)
+		t.Errorf("got %d, want 11", got)
 	}
 }
 

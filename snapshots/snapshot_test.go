@@ -82,7 +82,7 @@ func TestNodes_LookupByID(t *testing.T) {
 	}
 	for node := range s.Nodes.All() {
 		if node.ID != 2 {
-			t.Errorf("the first is %v", node.ID)
+			t.Errorf("the first is %v, want 2", node.ID)
 		}
 		break
 	}
@@ -107,7 +107,7 @@ func TestPartitions_LookupByID(t *testing.T) {
 		}
 	}
 	if !reflect.DeepEqual(ids, []cluster.PartitionID{0, 2, 5}) {
-		t.Errorf("the order is %v", ids)
+		t.Errorf("the order is %v, want %v", ids, []cluster.PartitionID{0, 2, 5})
 	}
 	if p := s.Partitions.Get(5); p == nil || p.Log != 8 || s.Partitions.Get(1) != nil || s.Epoch(1) != nil {
 		t.Errorf("partition 5 is %+v", p)

@@ -179,7 +179,7 @@ func TestProblems_DeadNodeExplainsFrozenPartition(t *testing.T) {
 	want := "partition-not-working@partitions error: partitions 0-1 policy-frozen@part/placement-freeze error: partitions 0-1 " +
 		"replication-drift@document/partition_table/part/frozen"
 	if got := strings.Join(effects, " "); got != want {
-		t.Errorf("got %s", got)
+		t.Errorf("got %s, want %s", got, want)
 	}
 }
 

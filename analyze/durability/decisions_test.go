@@ -214,7 +214,7 @@ func TestSnapshotAheadOfLog_Decisions(t *testing.T) {
 		{"far, leader applied no record of the segment", all(far, beginsAt(101)), false},
 	} {
 		if got := modelAfter(t, row.change).Partition(0).SnapshotAheadOfLog; got != row.want {
-			t.Errorf("%s: got %t", row.name, got)
+			t.Errorf("%s: got %t, want %t", row.name, got, row.want)
 		}
 	}
 }
@@ -314,7 +314,7 @@ func TestIsActiveOn_Decisions(t *testing.T) {
 		"foreign disk": {namesSequencer(0, 3, 2), false},
 	} {
 		if got := modelAfter(t, row.change).Partition(0).IsActiveOn(2); got != row.want {
-			t.Errorf("%s: got %t", name, got)
+			t.Errorf("%s: got %t, want %t", name, got, row.want)
 		}
 	}
 }
@@ -417,7 +417,7 @@ func TestSegmentWith_FindsOnlyStoredRecords(t *testing.T) {
 		30: nil, 31: &chain[0], 41: &chain[1], 100: &chain[2], 101: nil,
 	} {
 		if got := p.SegmentWith(lsn); got != want {
-			t.Errorf("LSN %d: got %+v", lsn, got)
+			t.Errorf("LSN %d: got %+v, want %+v", lsn, got, want)
 		}
 	}
 }

@@ -124,7 +124,7 @@ func TestPossiblyEmptied_Decisions(t *testing.T) {
 		"has the newest": {all(stored(0, 40, 40, 0), stored(1, 40, 40, 0)), true},
 	} {
 		if got := modelAfter(t, fourSegments, row.change).LogStores.PossiblyEmptied[3] != nil; got != row.want {
-			t.Errorf("%s: got %t", name, got)
+			t.Errorf("%s: got %t, want %t", name, got, row.want)
 		}
 	}
 }

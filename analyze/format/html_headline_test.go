@@ -22,7 +22,7 @@ func TestSplitHeadline(t *testing.T) {
 			t.Errorf("the heading is %+v, want %q with a styled label", split.Heading, test.wantHeading)
 		}
 		if got := split.Heading.String() + split.Rest.String(); got != "Outage"+test.explanation {
-			t.Errorf("the split changed the headline to %q", got)
+			t.Errorf("the split changed the headline to %q, want %q", got, "Outage"+test.explanation)
 		}
 	}
 }

@@ -253,7 +253,7 @@ func TestHasMetadataDisk_Decisions(t *testing.T) {
 		a := &assessor{capture: given.Cluster(t, row.fact)}
 		voter := &sim.Node{Node: a.capture.Nodes.Get(5), Starting: row.isStarting}
 		if got := a.hasMetadataDisk(voter); got != row.want {
-			t.Errorf("%s: got %t", name, got)
+			t.Errorf("%s: got %t, want %t", name, got, row.want)
 		}
 	}
 }
@@ -417,7 +417,7 @@ func TestIsInconclusive_Decisions(t *testing.T) {
 		st := Assess(given.Cluster(t, row.fact))
 		row.change(st)
 		if got := st.isInconclusive(); got != row.want {
-			t.Errorf("%s: got %t", row.name, got)
+			t.Errorf("%s: got %t, want %t", row.name, got, row.want)
 		}
 	}
 }
@@ -473,7 +473,7 @@ func TestLacksRowsOf_Decisions(t *testing.T) {
 	} {
 		status := &Status{LostEvidence: []LostEvidence{row.lost}}
 		if got := status.LacksRowsOf(documents.LiveLoglets, 5); got != row.want {
-			t.Errorf("%s: got %t", name, got)
+			t.Errorf("%s: got %t, want %t", name, got, row.want)
 		}
 	}
 }
@@ -491,7 +491,7 @@ func TestHasAllDataResponses_Decisions(t *testing.T) {
 		status := Assess(given.Cluster(t, row.fact))
 		status.LostEvidence = nil
 		if got := newAssessor(status, nil).hasAllDataResponses(); got != row.want {
-			t.Errorf("%s: got %t", name, got)
+			t.Errorf("%s: got %t, want %t", name, got, row.want)
 		}
 	}
 }
@@ -536,7 +536,7 @@ func TestFirstLoss_AssumesLossBeyondTheLimitOfWork(t *testing.T) {
 	harmless := Requirement{isLost: func(*Status, *evidence.FailedRequest) bool { return false }}
 	for count, want := range map[int]bool{maxFailuresPerKind: false, maxFailuresPerKind + 1: true} {
 		if got := new(Status).firstLoss(make([]evidence.FailedRequest, count), "", harmless) != nil; got != want {
-			t.Errorf("%d failures: got %t", count, got)
+			t.Errorf("%d failures: got %t, want %t", count, got, want)
 		}
 	}
 }

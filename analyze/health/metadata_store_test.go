@@ -86,7 +86,7 @@ func TestAssess_NodeWithoutStoreAccessCannotTakeOver(t *testing.T) {
 		})
 	}
 	if reached := health.Assess(answeredAfter("0")); facts.ConditionTexts(reached) != toleratesFailureHeadline {
-		t.Errorf("all nodes reach etcd: %s", facts.ConditionTexts(reached))
+		t.Errorf("all nodes reach etcd: %s, want %s", facts.ConditionTexts(reached), toleratesFailureHeadline)
 	}
 	s := answeredAfter("13")
 	now := health.Assess(s)

@@ -59,7 +59,7 @@ func TestSelfProvisioned_NeedsAutoProvisionAndOtherAddress(t *testing.T) {
  {"plain_node_id":"N1","gen_node_id":"N1:1","key":%q,"value":"[\"%s\"]"}]
 `, test.autoProvision, evidence.SettingMetadataAddresses, test.address)))
 		if got := health.Assess(s).Has(health.SelfProvisioned); got != test.want {
-			t.Errorf("%+v: got %t", test, got)
+			t.Errorf("%+v: got %t, want %t", test, got, test.want)
 		}
 	}
 }

@@ -73,7 +73,7 @@ func TestAddCaptureFailure_NeedsMoreThanOneSilentAddress(t *testing.T) {
 		status := new(Status)
 		status.addCaptureFailure(&evidence.Capture{Record: record}, test.reason)
 		if got := status.service(); got != test.want {
-			t.Errorf("%s: got %s", name, got)
+			t.Errorf("%s: got %s, want %s", name, got, test.want)
 		}
 	}
 }

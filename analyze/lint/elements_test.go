@@ -39,7 +39,7 @@ func TestSetSeverity_ChangesFindingAndEachRange(t *testing.T) {
 	plain := Finding{Severity: Note}
 	plain.SetSeverity(raise)
 	if plain.Severity != Warning {
-		t.Errorf("without a set, got %v", plain.Severity)
+		t.Errorf("without a set, got %v, want %v", plain.Severity, Warning)
 	}
 	withSet := Finding{Affected: NewSet(LogUnit, Range{Severity: Note}, Range{First: 1, Last: 1, Severity: Warning})}
 	withSet.SetSeverity(raise)
@@ -94,7 +94,7 @@ func TestSubject_WithoutElementKeepsTheRest(t *testing.T) {
 	for _, unit := range []Unit{SegmentUnit, LogUnit, PartitionUnit} {
 		got := Subject{Part: "a"}.WithElement(unit, Range{}).WithoutElement().Path()
 		if !slices.Equal(got, []PathElement{{"part", "a"}}) {
-			t.Errorf("%s: got %v", unit, got)
+			t.Errorf("%s: got %v, want %v", unit, got, []PathElement{{"part", "a"}})
 		}
 	}
 }

@@ -62,7 +62,7 @@ func TestSeverityFor_NeverRaisesAMinorFinding(t *testing.T) {
 		{Error, 0, Error}, {Warning, Error, Error}, {Note, Error, Note}, {Error, Note, Note},
 	} {
 		if got := rule.SeverityFor(test.reported, Settings{Severity: test.override}); got != test.want {
-			t.Errorf("%+v: got %v", test, got)
+			t.Errorf("%+v: got %v, want %v", test, got, test.want)
 		}
 	}
 }

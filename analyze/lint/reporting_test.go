@@ -116,7 +116,7 @@ func TestWantsDetails_EndsAtLimit(t *testing.T) {
 	for count, want := range map[int]bool{maxDetailedFindings - 1: true, maxDetailedFindings: false} {
 		pass := Pass{output: Output{Findings: make([]Reported, count)}}
 		if got := pass.WantsDetails(); got != want {
-			t.Errorf("after %d findings: got %t", count, got)
+			t.Errorf("after %d findings: got %t, want %t", count, got, want)
 		}
 	}
 }

@@ -22,7 +22,7 @@ func TestRule_OptionIsFoundByName(t *testing.T) {
 	rule := lint.Rule{Options: []lint.Option{{Name: "a"}, {Name: "b"}}}
 	for name, want := range map[string]*lint.Option{"a": &rule.Options[0], "b": &rule.Options[1], "c": nil} {
 		if got := rule.Option(name); got != want {
-			t.Errorf("%s: got %+v", name, got)
+			t.Errorf("%s: got %+v, want %+v", name, got, want)
 		}
 	}
 }

@@ -23,7 +23,7 @@ func TestArgs_IsZeroCountsOnlyJSONFields(t *testing.T) {
 		{Args{Replication: cluster.Replication{Node: 1}}, false},
 	} {
 		if got := test.args.IsZero(); got != test.want {
-			t.Errorf("%+v: got %v", test, got)
+			t.Errorf("%+v: got %v, want %v", test, got, test.want)
 		}
 	}
 }
@@ -45,7 +45,7 @@ func TestArgs_HasTooManyRangesOnlyAboveLimit(t *testing.T) {
 			args.Partitions = append(args.Partitions, cluster.PartitionID(2*i))
 		}
 		if got := args.HasTooManyRanges(); got != test.want {
-			t.Errorf("%+v: got %v", test, got)
+			t.Errorf("%+v: got %v, want %v", test, got, test.want)
 		}
 	}
 }

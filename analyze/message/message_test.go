@@ -62,7 +62,7 @@ func TestFormat_ChoosesSingularOrPlural(t *testing.T) {
 		}
 	}
 	if got := message.Template("{has|have} {its disk|their disks}").Inflect(2); got != "have their disks" {
-		t.Errorf("Inflect returned %q", got)
+		t.Errorf("Inflect returned %q, want %q", got, "have their disks")
 	}
 }
 
@@ -76,20 +76,20 @@ func TestFormat_WidensOnlyHarmlessRanges(t *testing.T) {
 		t.Errorf("the exact list is %q", got)
 	}
 	if got := message.RangeArgs[cluster.LogID](" --log-id ", nil); got != "" {
-		t.Errorf("no ids result in %q", got)
+		t.Errorf("no ids result in %q, want %q", got, "")
 	}
 }
 
 func TestNew_DoesNotInterpretValues(t *testing.T) {
 	if got := message.New("Set {} to {}.", "{}", "{nodes}").String(); got != "Set {} to {nodes}." {
-		t.Errorf("a value was treated as a placeholder: %s", got)
+		t.Errorf("a value was treated as a placeholder: %s, want %q", got, "Set {} to {nodes}.")
 	}
 }
 
 func TestExpand_FillsInText(t *testing.T) {
 	args := message.Args{Nodes: []cluster.NodeID{1}, Text: "etcd"}
 	if got := args.Expand("{nodes} uses {}.").String(); got != "N1 uses etcd." {
-		t.Errorf("got %q", got)
+		t.Errorf("got %q, want %q", got, "N1 uses etcd.")
 	}
 	if got := args.Expand(""); got != nil {
 		t.Errorf("the empty template results in %q", got)

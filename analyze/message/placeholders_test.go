@@ -59,10 +59,10 @@ func TestNamer_NamesEveryFormOfNode(t *testing.T) {
 			t.Errorf("the first mention is %q", got)
 		}
 		if got := namer.List(1, 2); got != "N1 and N2" {
-			t.Errorf("the second mention is %q", got)
+			t.Errorf("the second mention is %q, want %q", got, "N1 and N2")
 		}
 		if got := message.NewNamer(new(snapshots.Snapshot)).Apply(m).String(); got != "N1 and N2" {
-			t.Errorf("without a nodes configuration, got %q", got)
+			t.Errorf("without a nodes configuration, got %q, want %q", got, "N1 and N2")
 		}
 	}
 }

@@ -76,7 +76,7 @@ func TestFind_IgnoresEpochOnlyIfPartitionIsKnownAbsent(t *testing.T) {
 		pin := &snapshots.Affinity{Node: 4}
 		snapshot.Epochs = []*snapshots.Epoch{{Partition: 0, Affinity: pin}, {Partition: 1, Affinity: pin}}
 		if got := ForNodes(snapshot, 4).Lookup(4).PinnedLeaderOf; !slices.Equal(got, test.want) {
-			t.Errorf("%+v: got %v", test, got)
+			t.Errorf("%+v: got %v, want %v", test, got, test.want)
 		}
 	}
 }
@@ -139,7 +139,7 @@ func TestNewSegment_NeedsTrimPointAndSuccessorToBeTrimmed(t *testing.T) {
 	log := &snapshots.Log{Segments: []snapshots.Segment{{BaseLSN: 1}, {BaseLSN: 1, Kind: snapshots.SealMarker}}}
 	for i, point := range []snapshots.TrimPoint{{}, {LSN: 9}} {
 		if got := NewSegment(log, i, point).State; got != Sealed {
-			t.Errorf("segment %d has the state %d", i, got)
+			t.Errorf("segment %d has the state %d, want %d", i, got, Sealed)
 		}
 	}
 }

@@ -133,7 +133,7 @@ func TestEscapeMarkdown_DisarmsMarkupLinksAndMentions(t *testing.T) {
 
 func TestAnswer_SummaryWithoutHeadlineIsWholePage(t *testing.T) {
 	if got := (Answer{BuildPage: func(p *Page) { p.AddParagraph("list") }}).Summary(); got != "list" {
-		t.Errorf("got %q", got)
+		t.Errorf("got %q, want %q", got, "list")
 	}
 }
 

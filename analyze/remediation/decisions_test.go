@@ -80,7 +80,7 @@ func TestStandInProcedure_KeepsTheMeasuredOrder(t *testing.T) {
 		actions.MoveOffStandIn, actions.TrimAfterStandIn, actions.RemoveStandIn,
 	})
 	if moved := list[3].Args.Logs; !slices.Equal(moved, []cluster.LogID{0}) {
-		t.Errorf("it moves the logs %v", moved)
+		t.Errorf("it moves the logs %v, want %v", moved, []cluster.LogID{0})
 	}
 }
 
@@ -113,7 +113,7 @@ func TestMustForkAt_Decisions(t *testing.T) {
 	} {
 		row.run.model = *modelOf(t, row.fact, nil)
 		if got := row.run.mustForkAt(&row.action); got != row.want {
-			t.Errorf("%s: got %t", row.name, got)
+			t.Errorf("%s: got %t, want %t", row.name, got, row.want)
 		}
 	}
 }
@@ -149,7 +149,7 @@ func TestOldDisks_Decisions(t *testing.T) {
 		if list := m.oldDiskActions(); len(list) > 0 {
 			oldDisk = list[len(list)-1].Kind
 			if owners := diskOwners(list); !slices.Equal(owners, nodeList{5}) {
-				t.Errorf("%s: asks for the disks of %v", row.name, owners)
+				t.Errorf("%s: asks for the disks of %v, want %v", row.name, owners, nodeList{5})
 			}
 		}
 		canStart := has(m.deadLogServers(), 5)
@@ -286,7 +286,7 @@ func TestIsMarkedEmpty_Decisions(t *testing.T) {
 		"read-only":               {given.Storage("read-only", 3), nil, false},
 	} {
 		if got := modelOf(t, row.fact, row.change).isMarkedEmpty(3); got != row.want {
-			t.Errorf("%s: got %t", name, got)
+			t.Errorf("%s: got %t, want %t", name, got, row.want)
 		}
 	}
 }

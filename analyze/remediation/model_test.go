@@ -14,7 +14,7 @@ func TestExpect_StartsNoNodeThatMustStayDown(t *testing.T) {
 		start := kind.For(message.Args{Nodes: []cluster.NodeID{1, 2}, OtherNodes: []cluster.NodeID{3, 4}})
 		args := new(model).expect([]queuedAction{{Action: start}}, 2, 3)[0].Args
 		if started := slices.Concat(args.Nodes, args.OtherNodes); !slices.Equal(started, []cluster.NodeID{1, 4}) {
-			t.Errorf("%s starts %v", kind, started)
+			t.Errorf("%s starts %v, want %v", kind, started, []cluster.NodeID{1, 4})
 		}
 	}
 }

@@ -232,7 +232,7 @@ func TestPlan_SnapshotPrecedesRestart(t *testing.T) {
 		t.Fatalf("the steps are %q", actions.FormatSteps(steps, ""))
 	}
 	if got := steps[1].Interruption.Partitions; !slices.Equal(got, []cluster.PartitionID{1, 3}) {
-		t.Errorf("the restart of N1 interrupts the partitions %v", got)
+		t.Errorf("the restart of N1 interrupts the partitions %v, want %v", got, []cluster.PartitionID{1, 3})
 	}
 }
 

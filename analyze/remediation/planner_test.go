@@ -222,7 +222,7 @@ func TestPlan_LeavesOutAStartOfOnlyForbiddenNodes(t *testing.T) {
 	ban.Args, ban.Risk, ban.Warning = message.Nodes(2), actions.RiskRestart, message.New("Do not start N2.")
 	planned := actionsOf(stepsFor(diagnoseMetadata(t), actions.StartNodes.For(message.Nodes(2)), ban))
 	if !slices.Equal(planned, []actions.Kind{actions.NoKnownRepair}) {
-		t.Errorf("the plan is %v", planned)
+		t.Errorf("the plan is %v, want %v", planned, []actions.Kind{actions.NoKnownRepair})
 	}
 }
 

@@ -127,7 +127,7 @@ func TestWrap_BreaksAtSpacesOnly(t *testing.T) {
 			}
 		}
 		if got, want := strings.Fields(strings.Join(lines, " ")), strings.Fields(content); !slices.Equal(got, want) {
-			t.Fatalf("Wrap(%q, %d) has the words %q", content, width, got)
+			t.Fatalf("Wrap(%q, %d) has the words %q, want %q", content, width, got, want)
 		}
 	}
 }

@@ -24,7 +24,7 @@ func TestNewFinding_ListsObservationOnceAndFirst(t *testing.T) {
 			messages = append(messages, evidence.Message)
 		}
 		if got := strings.Join(messages, " "); got != test.want {
-			t.Errorf("%+v: got %v", test, got)
+			t.Errorf("%+v: got %v, want %v", test, got, test.want)
 		}
 	}
 }

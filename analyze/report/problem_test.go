@@ -113,7 +113,7 @@ func TestMinSeverity_HidesEffectsAndSuppressedParts(t *testing.T) {
 	for severity, want := range map[lint.Severity][]string{lint.Note: {"effect: Title"}, lint.Warning: nil} {
 		options := page.Options{MinSeverity: severity, ShowSuppressed: true}
 		if got := EffectLines(VisibleProblems(options, result)[0]); !slices.Equal(got, want) {
-			t.Errorf("%v: got the effects %q", severity, got)
+			t.Errorf("%v: got the effects %q, want %q", severity, got, want)
 		}
 		if got := VisibleSuppressed(options, []lint.Finding{partlySuppressed()}); len(got) != len(want) {
 			t.Errorf("%v: got the suppressed parts %v", severity, got)

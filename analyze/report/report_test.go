@@ -20,7 +20,7 @@ func TestNewContent_ListsRulesThatMayHaveMissedProblems(t *testing.T) {
 	} {
 		result := &analyze.Result{RuleResults: []analyze.RuleResult{test.rule}}
 		if got := len(NewContent(result, nil).Unchecked); got != test.want {
-			t.Errorf("%+v: got %v", test, got)
+			t.Errorf("%+v: got %v, want %v", test, got, test.want)
 		}
 	}
 }

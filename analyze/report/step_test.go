@@ -19,7 +19,7 @@ func TestStepIndex_AddsEachSeparateStepOnce(t *testing.T) {
 		{actions.Step{Action: "a"}, 3},
 	} {
 		if got := index.IDOf(test.step); got != test.want {
-			t.Errorf("%+v: got %v", test, got)
+			t.Errorf("%+v: got %v, want %v", test, got, test.want)
 		}
 	}
 	var stages []Stage

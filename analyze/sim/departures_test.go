@@ -19,7 +19,7 @@ func TestShowDeparture(t *testing.T) {
 		"killed, and not yet seen dead": {departureSigns{lostByPeer: true, connectFailed: true}, true},
 	} {
 		if got := test.signs.showDeparture(); got != test.want {
-			t.Errorf("%s: got %t", name, got)
+			t.Errorf("%s: got %t, want %t", name, got, test.want)
 		}
 	}
 }

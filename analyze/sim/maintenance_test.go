@@ -20,7 +20,7 @@ func TestLogWritable_OnlyPermanentSealIsFinal(t *testing.T) {
 		log := s.Logs.Get(0)
 		log.Segments, log.Seal = append(log.Segments, snapshots.Segment{Kind: snapshots.SealMarker, BaseLSN: 1 << 20}), test.seal
 		if got := NewEvidence(s).Scenarios().Unanimous(func(s *Scenario) Tristate { return s.LogWritable(0) }); got != test.want {
-			t.Errorf("%+v: got %v", test.seal, got)
+			t.Errorf("%+v: got %v, want %v", test.seal, got, test.want)
 		}
 	}
 }
@@ -30,7 +30,7 @@ func TestPartitionAvailable_NotDuringMetadataMigration(t *testing.T) {
 		e := NewEvidence(testcapture.ReadFile(t, healthyCluster))
 		e.MigratingMetadata = migrating
 		if got := e.Scenarios().Unanimous(func(s *Scenario) Tristate { return s.PartitionAvailable(0) }); got != want {
-			t.Errorf("migrating %t: got %v", migrating, got)
+			t.Errorf("migrating %t: got %v, want %v", migrating, got, want)
 		}
 	}
 }

@@ -281,7 +281,7 @@ func TestCompare_ReportsEditedSegmentsInOrder(t *testing.T) {
 		got = append(got, e.Description)
 	}
 	if !slices.Equal(got, want) {
-		t.Errorf("got %q", got)
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
@@ -434,7 +434,7 @@ func TestCompare_ReusedIDDoesNotMakeDataSafe(t *testing.T) {
 	for name, want := range map[string]bool{"n3": true, "other": false} {
 		d := statediff.Compare(stateWith(5, "read-write", "n3", "data-loss"), stateWith(9, "read-write", name, "read-write"))
 		if got := hasEvent(d, "data"); got != want {
-			t.Errorf("N3 returns as %s: the safety of the data changes: %t", name, got)
+			t.Errorf("N3 returns as %s: the safety of the data changes: %t, want %t", name, got, want)
 		}
 	}
 	// A reused id hides neither a new data loss, nor another fact whose value happens to be "safe".

@@ -23,7 +23,7 @@ func TestReconfigure_TouchesOnlySegmentsOfReusedIDs(t *testing.T) {
 		d := Difference{Findings: []FindingChange{{Record: Record{Affected: set}, Doubt: test.doubt}}}
 		d.Reconfigure(func(f *lint.Finding) { f.SetSeverity(func(lint.Severity) lint.Severity { return lint.Note }) })
 		if got := d.Findings[0].Affected.Worst().EffectiveSeverity(); got != test.want {
-			t.Errorf("%+v: got %v", test, got)
+			t.Errorf("%+v: got %v, want %v", test, got, test.want)
 		}
 	}
 }
@@ -45,7 +45,7 @@ func TestMayHaveDocument_PrefersListToFacts(t *testing.T) {
 	} {
 		state := State{Facts: facts, Documents: test.listed}
 		if got := state.mayHaveDocument(test.kind); got != test.want {
-			t.Errorf("%+v: got %v", test, got)
+			t.Errorf("%+v: got %v, want %v", test, got, test.want)
 		}
 	}
 }

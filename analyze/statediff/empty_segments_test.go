@@ -23,7 +23,7 @@ func TestSkippedIndexes_ExcludesTrimmedSegments(t *testing.T) {
 		{chain{{BaseLSN: 1}, {Index: 1, BaseLSN: 9, Kind: snapshots.SealMarker}}, []lint.Range{{First: 1, Last: 1}}},
 	} {
 		if got := skippedIndexes(&snapshots.Log{Segments: test.segments}); !slices.Equal(got, test.want) {
-			t.Errorf("%+v: got %v", test, got)
+			t.Errorf("%+v: got %v, want %v", test, got, test.want)
 		}
 	}
 }
@@ -39,7 +39,7 @@ func TestIsReplaced_NeedsSuccessorAtSameBase(t *testing.T) {
 		{snapshots.Segment{Index: 2, BaseLSN: 9, Kind: snapshots.SealMarker}, true},
 	} {
 		if got := isReplaced(&snapshots.Log{Segments: []snapshots.Segment{test.segment}}, 2, 9); got != test.want {
-			t.Errorf("%+v: got %v", test, got)
+			t.Errorf("%+v: got %v, want %v", test, got, test.want)
 		}
 	}
 }

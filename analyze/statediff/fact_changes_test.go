@@ -118,7 +118,7 @@ func TestHasChanges_IgnoresOnlyRoutineAndGrowth(t *testing.T) {
 	} {
 		for _, d := range differences {
 			if got := d.HasChanges(); got != want {
-				t.Errorf("%+v: got %t", d, got)
+				t.Errorf("%+v: got %t, want %t", d, got, want)
 			}
 		}
 	}

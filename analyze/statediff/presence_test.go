@@ -197,7 +197,7 @@ func TestDoubtAboutError_IgnoresLesserElements(t *testing.T) {
 		resolved := FindingChange{Kind: FindingResolved, Record: Record{Severity: lint.Error}}
 		undecided := FindingChange{Kind: FindingUndecided, Record: Record{Severity: test.severity}, Doubt: test.doubt}
 		if got := DoubtAboutError([]FindingChange{resolved, undecided}); got != test.want {
-			t.Errorf("%+v: got %q", test, got)
+			t.Errorf("%+v: got %q, want %q", test, got, test.want)
 		}
 	}
 }

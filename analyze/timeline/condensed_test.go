@@ -18,7 +18,7 @@ func TestListedEvents_VerbAgreesWithSeveralNodes(t *testing.T) {
 		}
 		plural := strings.Replace(" "+phrase, " was ", " were ", 1)
 		if title := events[0].Title; title != "n1 and n2"+plural+": it was late" {
-			t.Errorf("%s: %q", cause, title)
+			t.Errorf("%s: %q, want %q", cause, title, "n1 and n2"+plural+": it was late")
 		}
 	}
 }

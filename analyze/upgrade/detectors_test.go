@@ -49,7 +49,7 @@ func TestNewestRuleBook_ComparesStoreWithReplicas(t *testing.T) {
 	for applied, want := range map[cluster.Version]cluster.Version{4: 5, 6: 6} {
 		s.Live.Processors[0].RuleBookVersion = applied
 		if got, _ := newestRuleBook(s); got != want {
-			t.Errorf("a replica has version %d: got %d", applied, got)
+			t.Errorf("a replica has version %d: got %d, want %d", applied, got, want)
 		}
 	}
 }

@@ -291,7 +291,7 @@ func TestIsFailedEvidence_IgnoresConfigTableOfOldReleases(t *testing.T) {
 	}{{documents.LiveConfig, "1.6.2", false}, {documents.LiveConfig, "1.7.0", true}, {documents.LiveProcessors, "1.6.2", true}} {
 		e := &evaluator{Capture: snapshotOf(t, singleNodeFiles(c.newest)), newest: mustParseTarget(t, c.newest)}
 		if got := e.isFailedEvidence(documents.Gap{Kind: c.kind, Cause: documents.FailedRequest}); got != c.want {
-			t.Errorf("%+v: got %t", c, got)
+			t.Errorf("%+v: got %t, want %t", c, got, c.want)
 		}
 	}
 }

@@ -203,7 +203,7 @@ func TestRollback_RequiresVqueuesSetting(t *testing.T) {
 	} {
 		files["sql-config.json"] = fmt.Sprintf(`[{"plain_node_id":"N1","gen_node_id":"N1:1","key":%q,"value":"true"}]`, setting)
 		if text := stepsText(mustEvaluate(t, files, "", "1.7.12")); text != want {
-			t.Errorf("with %s: %q", setting, text)
+			t.Errorf("with %s: %q, want %q", setting, text, want)
 		}
 	}
 }
@@ -690,7 +690,7 @@ func TestIsWeakness_ConsidersEffects(t *testing.T) {
 	} {
 		p := &analyze.Problem{Causes: []*lint.Finding{{IsRestartSafe: true}}, Effects: []analyze.Group{{Findings: []*lint.Finding{&c.effect}}}}
 		if got := isWeakness(p); got != c.want {
-			t.Errorf("%s: got %t", name, got)
+			t.Errorf("%s: got %t, want %t", name, got, c.want)
 		}
 	}
 }

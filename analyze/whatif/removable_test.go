@@ -250,7 +250,7 @@ func TestRemoval_DrainedNodeIsSafe(t *testing.T) {
 		"# Stop N4, and keep it stopped, so that no supervisor restarts it. For pods, see `restate-lint explain kubernetes`.",
 		"# Remove N4 from the cluster. Then delete its volume: a new server cannot start on the old data.", "restatectl nodes remove --nodes N4"}
 	if !slices.Equal(stepLines(removal), want) {
-		t.Errorf("got %q", stepLines(removal))
+		t.Errorf("got %q, want %q", stepLines(removal), want)
 	}
 }
 

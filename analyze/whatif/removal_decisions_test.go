@@ -221,7 +221,7 @@ func TestNeedsRepairBeforeDrain_Decisions(t *testing.T) {
 		checker := newRemovalChecker(given.Cluster(t), leaving)
 		checker.status.Conditions = []health.Condition{row.condition}
 		if got := checker.needsRepairBeforeDrain(leaving, leaving); got != row.want {
-			t.Errorf("%s: got %t", name, got)
+			t.Errorf("%s: got %t, want %t", name, got, row.want)
 		}
 	}
 }
@@ -258,7 +258,7 @@ func TestRemovalSteps_Decisions(t *testing.T) {
 		{"one of three, standbys are down", given.All(thirdMember, given.Down(3, 4)), actions.AddMetadataMember, false},
 	} {
 		if got := hasStep(reportOnRemoving(t, row.fact, "N5").Nodes[0].Steps, row.step); got != row.want {
-			t.Errorf("%s: has the step %s: %t", row.name, row.step, got)
+			t.Errorf("%s: has the step %s: %t, want %t", row.name, row.step, got, row.want)
 		}
 	}
 }
@@ -278,7 +278,7 @@ func TestWorkerStateBlocker_Decisions(t *testing.T) {
 		checker := newRemovalChecker(given.Cluster(t), []cluster.NodeID{5})
 		checker.status.Impaired, checker.status.LostEvidence = row.impaired, row.lost
 		if got := slices.Contains(kindsOf(checker.collectBlockers(5)), BlockedByWorkerState); got != row.want {
-			t.Errorf("%s: got %t", name, got)
+			t.Errorf("%s: got %t, want %t", name, got, row.want)
 		}
 	}
 }
@@ -291,7 +291,7 @@ func TestRemoval_IsUndecidedBeyondTheLimitOfWork(t *testing.T) {
 	survey.status.RedundancyIncomplete = true
 	for i, got := range []NodeRemoval{spent.evaluateNode(5), survey.surveyRemovals("", ids).Nodes[0]} {
 		if got.Verdict != RemovalUndecided {
-			t.Errorf("case %d: got %s", i, got.Verdict)
+			t.Errorf("case %d: got %s, want %s", i, got.Verdict, RemovalUndecided)
 		}
 	}
 }
@@ -317,7 +317,7 @@ func TestDependsOnRepairs_Decisions(t *testing.T) {
 	} {
 		checker := newRemovalChecker(given.Cluster(t, row.fact), leaving)
 		if got := checker.dependsOnRepairs(leaving, row.blockers); got != row.want {
-			t.Errorf("%s: got %t", name, got)
+			t.Errorf("%s: got %t, want %t", name, got, row.want)
 		}
 	}
 }

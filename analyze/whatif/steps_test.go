@@ -124,7 +124,7 @@ func TestPlan_PostponesRestartUntilOtherNodesRun(t *testing.T) {
 		if len(order) == 2 {
 			postponed++
 			if got := fmt.Sprint(order); got != "[start-nodes restore-node-name]" {
-				t.Errorf("without %v, the order is %s", id, got)
+				t.Errorf("without %v, the order is %s, want %q", id, got, "[start-nodes restore-node-name]")
 			}
 		}
 	}

@@ -135,7 +135,7 @@ func TestWhatIf_FrozenPartitionNeedsLastLeader(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := len(w.After.Partitions.Unavailable) == 0; got != want {
-			t.Errorf("without %s: works %v", word, got)
+			t.Errorf("without %s: works %v, want %v", word, got, want)
 		}
 	}
 }

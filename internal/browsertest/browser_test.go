@@ -133,7 +133,7 @@ func open(t *testing.T, file string) context.Context {
 		switch event := event.(type) {
 		case *network.EventRequestWillBeSent:
 			if event.Request.URL != "file://"+file {
-				t.Errorf("a request for %s", event.Request.URL)
+				t.Errorf("a request for %s, want %s", event.Request.URL, "file://"+file)
 			}
 		case *runtime.EventExceptionThrown:
 			t.Errorf("an exception: %v", event.ExceptionDetails)
@@ -375,7 +375,7 @@ func TestCopyButtons(t *testing.T) {
 	}
 	do(t, tab, chromedp.Click(chromedp.CSS(".subtitle .copy")))
 	if got := do(t, tab, chromedp.Title()); !strings.Contains(got, "1 ERROR: nodesets reference N4") {
-		t.Errorf("copied %q", got)
+		t.Errorf("copied %q, want it to contain %q", got, "1 ERROR: nodesets reference N4")
 	}
 }
 

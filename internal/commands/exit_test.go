@@ -158,7 +158,7 @@ func TestCheck_NoColorWithoutTerminal(t *testing.T) {
 	env.Stdout = file
 	capture := filepath.FromSlash(testpath.Captures("exports/removed-node-1.7.12/4-tombstone"))
 	if code := Run([]string{"check", capture}, env); code != 1 {
-		t.Errorf("exit code %d", code)
+		t.Errorf("exit code %d, want 1", code)
 	}
 	text, err := os.ReadFile(file.Name())
 	if err != nil || bytes.Contains(text, []byte("\x1b")) || len(text) == 0 {

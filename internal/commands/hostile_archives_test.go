@@ -181,7 +181,7 @@ func TestRun_HostileArchiveMembersAreContained(t *testing.T) {
 			t.Errorf("%s: files were written despite the error: %v", form, slices.Sorted(maps.Keys(after)))
 		}
 		if _, text := check("export", "--force", "-o", out, archive); !strings.Contains(text, "is not a regular file") {
-			t.Errorf("%s: the link was written to, or replaced: %s", form, text)
+			t.Errorf("%s: the link was written to, or replaced: %s, want it to contain %q", form, text, "is not a regular file")
 		}
 		if err := os.Remove(document); err != nil {
 			t.Fatal(err)

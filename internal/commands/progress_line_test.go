@@ -85,7 +85,7 @@ func TestProgressLine_CountsCaptures(t *testing.T) {
 		time.Sleep(progressDelay)
 		synctest.Wait()
 		if got := terminal.screen()[0]; !strings.Contains(got, "120 of 600 captures") {
-			t.Errorf("the terminal shows %q", got)
+			t.Errorf("the terminal shows %q, want it to contain %q", got, "120 of 600 captures")
 		}
 	})
 }

@@ -71,7 +71,7 @@ func TestSeriesReader_ProcessesEqualNeighborsOnce(t *testing.T) {
 		processedDays += processed.value
 	}
 	if processedDays != "111446789" {
-		t.Errorf("the values are from the days %s", processedDays)
+		t.Errorf("the values are from the days %s, want %q", processedDays, "111446789")
 	}
 }
 

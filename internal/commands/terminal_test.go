@@ -184,7 +184,7 @@ func TestTerminal_ReportFitsWidth(t *testing.T) {
 	} {
 		program := runOnTerminal(t, captures, []string{"NO_COLOR=1"}, strings.Fields(command)...)
 		if code, _ := program.waitForExit(); code != 0 {
-			t.Errorf("%s: exit code %d", command, code)
+			t.Errorf("%s: exit code %d, want 0", command, code)
 		}
 		for line := range strings.Lines(program.fullOutput()) {
 			// A command could not be pasted if it were wrapped. That of a precondition has no label.
@@ -312,7 +312,7 @@ func TestGoldenReview_InterruptKeepsCurrentGolden(t *testing.T) {
 	term.waitFor(promptSuffix)
 	term.sendKeys("\x03")
 	if code, signal := term.waitForExit(); signal != syscall.SIGINT {
-		t.Errorf("exit code %d, signal %v", code, signal)
+		t.Errorf("exit code %d, signal %v, want %v", code, signal, syscall.SIGINT)
 	}
 	if term.readGolden("b") != before || !strings.Contains(term.readGolden("a"), "nodeset-removed-node@") {
 		t.Errorf("goldens:\n%s\n%s", term.readGolden("a"), term.readGolden("b"))

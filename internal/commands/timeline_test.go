@@ -78,7 +78,7 @@ func TestCheck_DatedSeriesJoinsEqualNeighbours(t *testing.T) {
 			got = append(got, match[1])
 		}
 		if !slices.Equal(got, want) {
-			t.Errorf("%q: the rows are %q", flags, got)
+			t.Errorf("%q: the rows are %q, want %q", flags, got, want)
 		}
 		for _, part := range []string{"2 failed, 5 passed, 1 not checked", "not checked: ", "restate-lint timeline"} {
 			if !strings.Contains(out, part) {

@@ -136,7 +136,7 @@ func TestParse_IgnoresLineEndingsAndBOM(t *testing.T) {
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 		} else if !reflect.DeepEqual(got, want) {
-			t.Errorf("%s: got %+v", name, got)
+			t.Errorf("%s: got %+v, want %+v", name, got, want)
 		}
 	}
 }
@@ -155,7 +155,7 @@ func TestFile_ZeroValueChangesNothing(t *testing.T) {
 			t.Fatalf("%s: %v", name, err)
 		}
 		if !reflect.DeepEqual(file, &config.File{Name: "f", Version: 1}) {
-			t.Errorf("%s: it says %+v", name, file)
+			t.Errorf("%s: it says %+v, want %+v", name, file, &config.File{Name: "f", Version: 1})
 		}
 	}
 }

@@ -42,7 +42,7 @@ func TestSuppression_MatchesByPatterns(t *testing.T) {
 	} {
 		s := Suppression{Rule: "*", Entity: test.pattern}
 		if got := suppresses(s, "any", "r", test.entity); got != test.want {
-			t.Errorf("%s on %s: %v", test.pattern, test.entity, got)
+			t.Errorf("%s on %s: %v, want %v", test.pattern, test.entity, got, test.want)
 		}
 	}
 	s := Suppression{Rule: "nodeset-*", Entity: "**", Capture: "prod/*"}
@@ -56,7 +56,7 @@ func TestSuppression_MatchesByPatterns(t *testing.T) {
 		{"stage/a", "nodeset-removed-node", false},
 	} {
 		if got := suppresses(s, test.snapshot, test.rule, "cluster"); got != test.want {
-			t.Errorf("%+v: %v", test, got)
+			t.Errorf("%+v: %v, want %v", test, got, test.want)
 		}
 	}
 }

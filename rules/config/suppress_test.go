@@ -165,7 +165,7 @@ unused third`},
 		t.Errorf("%s, although a capture could not be read", remark.Message)
 	}
 	if got := suppressionTranscript(new(config.File), "", newCapture("s", analyze.Passed, findings()...)); got != "" {
-		t.Errorf("the zero File gives %s", got)
+		t.Errorf("the zero File gives %s, want %q", got, "")
 	}
 }
 
@@ -228,7 +228,7 @@ func TestSuppressor_MarksRuleOutcomeSuppressed(t *testing.T) {
 	}
 	at := slices.IndexFunc(r.RuleResults, func(o analyze.RuleResult) bool { return o.Rule == "trim-gap" })
 	if r.RuleResults[at].State != analyze.Suppressed {
-		t.Errorf("the rule is %s", r.RuleResults[at].State)
+		t.Errorf("the rule is %s, want %s", r.RuleResults[at].State, analyze.Suppressed)
 	}
 }
 

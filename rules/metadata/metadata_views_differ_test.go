@@ -33,7 +33,7 @@ func TestKeysChangedAfter_IncludesDeletions(t *testing.T) {
 		Deleted: []stores.Value{{Key: "c", Revision: 5}, {Key: "d", Revision: 6}},
 	}
 	if got := keysChangedAfter(store, 5); !slices.Equal(got, []string{"b v2", "d deleted"}) {
-		t.Errorf("got %q", got)
+		t.Errorf("got %q, want %q", got, []string{"b v2", "d deleted"})
 	}
 }
 
@@ -51,7 +51,7 @@ func TestMayHaveChangedDuringCapture_LogsUnlessUncachedSegmentIsOld(t *testing.T
 		s.Record, s.Cached.Logs = &evidence.CaptureRecord{CapturedAt: time.Unix(1, 0)}, cached
 		s.Live.Loglets = []evidence.LogletWorker{{Loglet: s.Logs.Get(0).Tail().Loglet, LocalTail: test.localTail}}
 		if got := mayHaveChangedDuringCapture(s, documents.BifrostConfig); got != test.want {
-			t.Errorf("%+v: got %t", test, got)
+			t.Errorf("%+v: got %t, want %t", test, got, test.want)
 		}
 	}
 }

@@ -84,7 +84,7 @@ func TestKeyRangesBroken_AcceptsEvenSplit(t *testing.T) {
 		}
 		for _, o := range invariant.Check(t, s, selected, analyze.Options{}).RuleResults {
 			if o.State != analyze.Passed {
-				t.Errorf("%d partitions: %s %s", n, o.Rule, o.State)
+				t.Errorf("%d partitions: %s %s, want %s", n, o.Rule, o.State, analyze.Passed)
 			}
 		}
 	}

@@ -201,7 +201,7 @@ func TestFS_ShowsArchivesAsDirectories(t *testing.T) {
 			want["in/file"] = "x"
 			checkFiles(t, readAllFiles(t, tree), want)
 			if got := formatReadErrors(tree); got != "" {
-				t.Errorf("problems: %s", got)
+				t.Errorf("problems: %s, want %q", got, "")
 			}
 			if err := fstest.TestFS(tree, slices.Collect(maps.Keys(want))...); err != nil {
 				t.Error(err)
@@ -269,7 +269,7 @@ func TestFS_ReadsNestedArchives(t *testing.T) {
 		}
 		checkFiles(t, readAllFiles(t, tree), want)
 		if got := formatReadErrors(tree); got != "" {
-			t.Errorf("%s: %s", outerName, got)
+			t.Errorf("%s: %s, want %q", outerName, got, "")
 		}
 	}
 }

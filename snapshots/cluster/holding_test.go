@@ -71,7 +71,7 @@ func TestRemoveDuplicates_KeepsFirstAtAnySize(t *testing.T) {
 		first = append(first, Member{Node: id, Class: Registered})
 		second = append(second, Member{Node: id})
 		if got := RemoveDuplicates(slices.Concat(first, second)); !slices.Equal(got, first) {
-			t.Fatalf("got %v", got)
+			t.Fatalf("got %v, want %v", got, first)
 		}
 	}
 }

@@ -163,7 +163,7 @@ func TestMayBeWriteQuorum_UnlocatedMemberMayBeAnywhere(t *testing.T) {
 		{[]string{"", ""}, cluster.Replication{Region: 2}, true},
 	} {
 		if got := cluster.MayBeWriteQuorum(membersAt(t, test.locations...), test.replication); got != test.want {
-			t.Errorf("%+v: got %t", test, got)
+			t.Errorf("%+v: got %t, want %t", test, got, test.want)
 		}
 	}
 }

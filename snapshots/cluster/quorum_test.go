@@ -137,7 +137,7 @@ func TestChecker_WorkedExamples(t *testing.T) {
 			in := func(member cluster.Member) bool { return slices.Contains(example.set, member.Node) }
 			checker := cluster.NewChecker(example.members, example.replication)
 			if got := checker.WriteQuorum(in); got != example.writable {
-				t.Errorf("write quorum: got %v", got)
+				t.Errorf("write quorum: got %v, want %v", got, example.writable)
 			}
 			if got := checker.FMajority(in); got != example.majority {
 				t.Errorf("f-majority: got %s, want %s", got, example.majority)
@@ -158,7 +158,7 @@ func TestChecker_TreatsUnknownMembersAsProvisioning(t *testing.T) {
 		{Node: 2, Class: cluster.Registered, State: cluster.StorageReadWrite, Location: cluster.Location{Region: "r", Zone: "b"}},
 	}
 	if got := checker.Effective(); !slices.Equal(got, want) {
-		t.Errorf("got %+v", got)
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 	for scope, want := range map[cluster.Scope]int{
 		cluster.NodeScope:   2,
@@ -346,7 +346,7 @@ func TestFMajority_LeavesNoWriteQuorumOutside(t *testing.T) {
 			}
 			in := memberFilter(oracle, set)
 			if got := checker.WriteQuorum(in); got != quorums[set] {
-				t.Fatalf("write quorum of %b is %v", set, got)
+				t.Fatalf("write quorum of %b is %v, want %v", set, got, quorums[set])
 			}
 			passed := checker.FMajority(in).Passed()
 			switch {

@@ -28,7 +28,7 @@ func TestReleaseRange_Bounds(t *testing.T) {
 			t.Errorf("%s: got %v, has %t, may have %t", name, got, got.Has(since15), got.MayHave(since15))
 		}
 		if want, _ := cluster.ParseRelease(name); got.Exact() != want {
-			t.Errorf("%s: the exact release is %v", name, got.Exact())
+			t.Errorf("%s: the exact release is %v, want %v", name, got.Exact(), want)
 		}
 		for want, releases := range map[bool]string{true: test.inside, false: test.outside} {
 			for release := range strings.FieldsSeq(releases) {
@@ -68,7 +68,7 @@ func TestNeededRoles(t *testing.T) {
 	} {
 		got := cluster.NeededRoles(cluster.Exactly(mustParseRelease(t, test.release)), test.hasReplicatedLogs)
 		if !slices.Equal(got, test.want) {
-			t.Errorf("%+v: got %v", test, got)
+			t.Errorf("%+v: got %v, want %v", test, got, test.want)
 		}
 	}
 }

@@ -36,7 +36,7 @@ func TestReleaseHas_ExcludesPreRelease(t *testing.T) {
 		"1.4.2": false, "1.4.3-rc.1": false, "1.4.3": true, "1.4.4-rc.1": true, "1.5.0": true, "2.0.0": true, "0.0.0-unknown": false,
 	} {
 		if got := mustParseRelease(t, input).Has(cluster.ReadOnlyAcceptsWrites); got != want {
-			t.Errorf("%s at least 1.4.3: got %v", input, got)
+			t.Errorf("%s at least 1.4.3: got %v, want %v", input, got, want)
 		}
 	}
 }
@@ -44,7 +44,7 @@ func TestReleaseHas_ExcludesPreRelease(t *testing.T) {
 func TestReleaseIsZero_UnreportedVersion(t *testing.T) {
 	for input, want := range map[string]bool{"0.0.0-unknown": true, "0.0.0": true, "0.0.1": false, "1.0.0": false} {
 		if got := mustParseRelease(t, input).IsZero(); got != want {
-			t.Errorf("%s: got %v", input, got)
+			t.Errorf("%s: got %v, want %v", input, got, want)
 		}
 	}
 }
@@ -67,7 +67,7 @@ func TestIsNewerThanKnown_BeginsWithTheNextPatch(t *testing.T) {
 	next := cluster.Release{Major: known.Major, Minor: known.Minor, Patch: known.Patch + 1, Pre: "dev"}
 	for release, want := range map[cluster.Release]bool{{}: false, known: false, hotfix: false, next: true} {
 		if got := release.IsNewerThanKnown(); got != want {
-			t.Errorf("%v: got %v", release, got)
+			t.Errorf("%v: got %v, want %v", release, got, want)
 		}
 	}
 }

@@ -11,7 +11,7 @@ func TestSelectionNodeset_TakesOneNodePerRegionInTurn(t *testing.T) {
 	replication := cluster.Replication{Region: 2}
 	selection := cluster.SelectNodeset(membersAt(t, "eu", "eu", "eu", "us", "us"), replication, 4)
 	if got := cluster.IDs(selection.Nodeset()); !slices.Equal(got, []cluster.NodeID{1, 2, 4, 5}) {
-		t.Errorf("got %v", got)
+		t.Errorf("got %v, want %v", got, []cluster.NodeID{1, 2, 4, 5})
 	}
 	if got := selection.ToleratedFailures(replication); got != 1 {
 		t.Errorf("%d failures are tolerated", got)

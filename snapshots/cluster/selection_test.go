@@ -253,7 +253,7 @@ func TestReplicationIsWeakerThan(t *testing.T) {
 		mine, _ := cluster.ParseReplication(example.mine)
 		other, _ := cluster.ParseReplication(example.other)
 		if got := mine.IsWeakerThan(other); got != example.want {
-			t.Errorf("%s weaker than %s: got %v", example.mine, example.other, got)
+			t.Errorf("%s weaker than %s: got %v, want %v", example.mine, example.other, got, example.want)
 		}
 	}
 	if (cluster.Replication{}).IsWeakerThan(cluster.Replication{}) || !(cluster.Replication{}).IsWeakerThan(cluster.Replication{Node: 1}) {
@@ -288,7 +288,7 @@ func TestSelectNodeset_MayBeRejectedMatchesAllOrders(t *testing.T) {
 			permute(0)
 		}
 		if selection.MayBeRejected != want {
-			t.Fatalf("%v on %v: MayBeRejected is %t", replication, locations, selection.MayBeRejected)
+			t.Fatalf("%v on %v: MayBeRejected is %t, want %t", replication, locations, selection.MayBeRejected, want)
 		} else if !want {
 			continue
 		}

@@ -51,6 +51,6 @@ func TestSortSeries_OrdersByTimeAcrossLayoutsAndArchives(t *testing.T) {
 	names := []string{"a-2026-12-03", "a-20261201.tar.gz", "undated", "a-20261202.ZIP", "b-2026-01-01"}
 	SortSeries(names, func(name string) string { return name })
 	if want := []string{"a-20261201.tar.gz", "a-20261202.ZIP", "undated", "a-2026-12-03", "b-2026-01-01"}; !slices.Equal(names, want) {
-		t.Errorf("got %q", names)
+		t.Errorf("got %q, want %q", names, want)
 	}
 }

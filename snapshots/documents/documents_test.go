@@ -90,7 +90,7 @@ func TestIsSecretParameter_FindsEachWordAnywhere(t *testing.T) {
 
 func TestCauseOf_RecognizesWrappedUnsupportedError(t *testing.T) {
 	if got := CauseOf(errors.Join(io.EOF, errors.ErrUnsupported)); got != Unsupported {
-		t.Errorf("got %q", got)
+		t.Errorf("got %q, want %q", got, Unsupported)
 	}
 }
 

@@ -125,7 +125,7 @@ func TestDecode_AcceptsPrintedFormsOnlyInTables(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := test.decode(row.Cell("a")); got != test.inTable {
-			t.Errorf("%s in a table: got %q", test.raw, got)
+			t.Errorf("%s in a table: got %q, want %q", test.raw, got, test.inTable)
 		}
 	}
 }

@@ -28,7 +28,7 @@ func TestRead_KeepsEveryClusterMarker(t *testing.T) {
 		t.Errorf("%+v", m)
 	}
 	if m.ClusterNamePos.Pointer != "/cluster_name" {
-		t.Errorf("cluster name at %q", m.ClusterNamePos.Pointer)
+		t.Errorf("cluster name at %q, want %q", m.ClusterNamePos.Pointer, "/cluster_name")
 	}
 }
 
@@ -117,7 +117,7 @@ func TestRead_RejectsConfigWithTooManyKeys(t *testing.T) {
 			c.Pos("worker.nothing")
 		}
 		if is := len(s.Configs) == 1; is != test.is {
-			t.Errorf("%s: %v", name, is)
+			t.Errorf("%s: %v, want %v", name, is, test.is)
 		}
 	}
 }

@@ -211,7 +211,7 @@ func TestStatusOutput_ParsesMetadataMembers(t *testing.T) {
 		}
 	}
 	if members := s.Observations.MetadataMembers(); !slices.Equal(members, []cluster.NodeID{1, 2, 7}) {
-		t.Errorf("the members are %v", members)
+		t.Errorf("the members are %v, want %v", members, []cluster.NodeID{1, 2, 7})
 	}
 }
 

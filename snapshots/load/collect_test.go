@@ -31,7 +31,7 @@ func TestCollect_FindsLogsAfterLeadingNoise(t *testing.T) {
 		names = append(names, string(log.Source.Name))
 	}
 	if !slices.Equal(names, []string{"emptied.log", "mixed.log"}) {
-		t.Errorf("read %q", names)
+		t.Errorf("read %q, want %q", names, []string{"emptied.log", "mixed.log"})
 	}
 	want := []string{
 		"logs/late.log: skipped: contains no Restate server messages",

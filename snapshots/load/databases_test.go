@@ -82,7 +82,7 @@ func TestRead_KilledMetadataServerDatabase(t *testing.T) {
 		want := string(readFixture(t, killedServerDocuments+"/"+key+".json"))
 		i := slices.IndexFunc(s.Documents, func(d *documents.Document) bool { return d.Key() == key })
 		if got := documentText(t, s.Documents[i]); got != want {
-			t.Errorf("%s differs: %s", key, got)
+			t.Errorf("%s differs: %s, want %s", key, got, want)
 		}
 	}
 	for _, gap := range s.Gaps {

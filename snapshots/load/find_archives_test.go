@@ -367,7 +367,7 @@ func TestFindWithStdin(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			captures, err := load.Loader{Stdin: test.in}.Find(strings.Fields(test.paths)...)
 			if got := formatCaptures(captures); got != test.want {
-				t.Errorf("found %s", got)
+				t.Errorf("found %s, want %s", got, test.want)
 			}
 			if (test.readErr != "" || err != nil) && fmt.Sprint(err) != test.readErr {
 				t.Errorf("the problem is %v", err)

@@ -27,7 +27,7 @@ func TestIsEvidence_TellsTablesFromReports(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := load.IsEvidence(path); got != test.want {
-			t.Errorf("%s: got %t", name, got)
+			t.Errorf("%s: got %t, want %t", name, got, test.want)
 		}
 	}
 }

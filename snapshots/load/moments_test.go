@@ -62,7 +62,7 @@ func TestRead_SkipsFilesOfEarlierCapture(t *testing.T) {
 func TestRead_TakesClusterNameFromCaptureRecord(t *testing.T) {
 	record := `{"captured_at": "2026-12-01T10:00:00Z", "cluster_name": "prod"}`
 	if name := readTexts(map[string]string{"capture.json": record}).Origin.ClusterName; name != "prod" {
-		t.Errorf("the name is %q", name)
+		t.Errorf("the name is %q, want %q", name, "prod")
 	}
 }
 

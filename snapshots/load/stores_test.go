@@ -323,7 +323,7 @@ func TestStores_ReadRawValueFiles(t *testing.T) {
 		t.Fatalf("%v: %d documents, gaps %v, %+v", err, len(s.Documents), s.Gaps, s.Stores)
 	}
 	if got := s.Document(documents.NodesConfig).Source.Name; got != "raw/etcd_nodes_config.bin" {
-		t.Errorf("the source is %s", got)
+		t.Errorf("the source is %s, want %q", got, "raw/etcd_nodes_config.bin")
 	}
 }
 

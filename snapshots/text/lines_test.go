@@ -33,7 +33,7 @@ func checkLines(t *testing.T, text []byte, offsets []int64) {
 	for i, got := range lines {
 		if offsets[i] >= int64(len(text)) {
 			if got.Pos.Line != 0 {
-				t.Fatalf("offset %d beyond the end is on line %d", offsets[i], got.Pos.Line)
+				t.Fatalf("offset %d beyond the end is on line %d, want 0", offsets[i], got.Pos.Line)
 			}
 			continue
 		}

@@ -44,6 +44,6 @@ func TestFormatSteps_CommentsOutAllButCommands(t *testing.T) {
 	}
 	isCommand := func(line string) bool { return !strings.HasPrefix(line, "# ") }
 	if got := lists.Filter(FormatSteps([]Step{step}, "# "), isCommand); !slices.Equal(got, []string{"first", "second"}) {
-		t.Errorf("got the commands %q", got)
+		t.Errorf("got the commands %q, want %q", got, []string{"first", "second"})
 	}
 }

@@ -19,7 +19,7 @@ func TestStep_LabelledLinesWarnBeforeCommand(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	if got := full.Text().Risk; got != RiskRestart {
-		t.Errorf("the text has the risk %q", got)
+		t.Errorf("the text has the risk %q, want %q", got, RiskRestart)
 	}
 	if got := (Step{}).LabelledLines(); len(got) > 0 {
 		t.Errorf("an empty step has the lines %q", got)
@@ -48,7 +48,7 @@ func TestDowntime_IsZeroWithoutNodes(t *testing.T) {
 		{Downtime{Nodes: []cluster.NodeID{1}}, false},
 	} {
 		if got := test.downtime.IsZero(); got != test.want {
-			t.Errorf("%+v: got %t", test, got)
+			t.Errorf("%+v: got %t, want %t", test, got, test.want)
 		}
 	}
 }

@@ -73,6 +73,6 @@ func TestSegments_MovesOpenLogsAndTrimsAll(t *testing.T) {
 func TestPartitionsOf_SortsAndDeduplicates(t *testing.T) {
 	got := retire.PartitionsOf(completeLogs(), []cluster.LogID{3, 1, 3})
 	if !slices.Equal(got, []cluster.PartitionID{1, 3}) {
-		t.Errorf("got %v", got)
+		t.Errorf("got %v, want %v", got, []cluster.PartitionID{1, 3})
 	}
 }

@@ -65,7 +65,7 @@ func checkNoGatePasses(t *testing.T, r *checkedCapture) {
 	nodes := diagnosis.ResponsiveNodes(r.Capture, r.Health)
 	for _, id := range nodes {
 		if answer := r.MayStop(new(sim.Budget), id).Answer; answer != health.No {
-			t.Errorf("the answer to stopping %v is %s", id, answer)
+			t.Errorf("the answer to stopping %v is %s, want %s", id, answer, health.No)
 		}
 	}
 	if removals, err := whatif.NewRemovalReport("", r.Capture, nil); err == nil {

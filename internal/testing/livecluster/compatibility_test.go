@@ -289,7 +289,7 @@ func TestCompatibilityTable(t *testing.T) {
 				if i == 0 || h.origin != missing[i-1].origin {
 					w = startWorkload(t, h.origin.String())
 					if result := w.work(); result != works {
-						t.Fatalf("a new cluster of %v: %s", h.origin, result)
+						t.Fatalf("a new cluster of %v: %s, want %s", h.origin, result, works)
 					}
 					restore = w.save()
 				}

@@ -253,7 +253,7 @@ func TestSettingsMatchServers(t *testing.T) {
 					t.Errorf("%s = %s: ignored %v, refused %v", name, validValue(s), ignored, refused)
 				}
 				if _, refused := found(name, wrong); refused != reads {
-					t.Errorf("%s = %s: refused %v", name, wrong, refused)
+					t.Errorf("%s = %s: refused %v, want %v", name, wrong, refused, reads)
 				}
 				if other := strings.ReplaceAll(name, "-", "_"); other != name {
 					if ignored, _ := found(other, validValue(s)); !ignored {

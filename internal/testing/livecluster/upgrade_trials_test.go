@@ -64,7 +64,7 @@ func (w *workload) askGate(from, to cluster.Release) (answer gateAnswer) {
 func runUpgradeTrial(t *testing.T, h history, target cluster.Release, disableFirst bool) (verdict string, result outcome) {
 	w := startWorkload(t, h.origin.String())
 	if result = w.work(); result != works {
-		t.Fatalf("a new cluster of %v: %s", h.origin, result)
+		t.Fatalf("a new cluster of %v: %s, want %s", h.origin, result, works)
 	}
 	w.Stop(1)
 	if result = w.replay(h); result != works {

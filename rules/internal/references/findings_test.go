@@ -55,7 +55,7 @@ func TestWhere_SelectsByClass(t *testing.T) {
 	} {
 		got := Where(newPass(), func(m cluster.Member) bool { return m.Class == class }).ReferencedNodes()
 		if !slices.Equal(got, []cluster.NodeID{want}) {
-			t.Errorf("%v: got %v", class, got)
+			t.Errorf("%v: got %v, want %v", class, got, []cluster.NodeID{want})
 		}
 	}
 }
@@ -125,7 +125,7 @@ func TestDescribe_ListsEachKindOfUse(t *testing.T) {
 func TestDescribeOtherUses_OmitsNodesets(t *testing.T) {
 	index := noderefs.ForNodes(newPass().Snapshot, 1, 2)
 	if uses, _ := DescribeOtherUses(index.Lookup(2)); uses != "" {
-		t.Errorf("only a member: got %q", uses)
+		t.Errorf("only a member: got %q, want %q", uses, "")
 	}
 	replica := index.Lookup(1)
 	replica.SequencerOf = nil

@@ -112,7 +112,7 @@ func TestIsReadBy_UntestedReleases(t *testing.T) {
 	tls := LookupSetting("tls") // unknown to 1.7.2, known to 1.7.4
 	for patch, want := range map[int]bool{2: false, 3: true, 6: true, 11: true, 12: true} {
 		if got := tls.IsReadBy(cluster.Release{Major: 1, Minor: 7, Patch: patch}); got != want {
-			t.Errorf("1.7.%d: got %v", patch, got)
+			t.Errorf("1.7.%d: got %v, want %v", patch, got, want)
 		}
 	}
 }

@@ -81,7 +81,7 @@ func TestReadDatabase_MatchesRangeResponse(t *testing.T) {
 		t.Errorf("keys %v, want %v", got, keys)
 	}
 	if want := "bbolt, page size 4096, revision 39"; snapshot.Format != want {
-		t.Errorf("format %q", snapshot.Format)
+		t.Errorf("format %q, want %q", snapshot.Format, want)
 	}
 	// The store was never compacted, so it has every write since version 1.
 	versions := -len(snapshot.Values)
@@ -446,7 +446,7 @@ func TestReadDatabase_MalformedPages(t *testing.T) {
 				messages += fmt.Sprint(s.ReadErrors)
 			}
 			if !strings.Contains(messages, c.want) {
-				t.Errorf("%s", messages)
+				t.Errorf("%s, want it to contain %s", messages, c.want)
 			}
 		})
 	}

@@ -74,7 +74,7 @@ func encodeCBORObject(envelope string, version uint64, payload []byte, salt uint
 func TestRead_RealObjects(t *testing.T) {
 	for key, body := range loadBucketFixture(t) {
 		if encoding := DetectEncoding("meta/cluster1/"+key, sniffPrefix(body), int64(len(body))); encoding != Bilrost {
-			t.Fatalf("%s was detected as %v", key, encoding)
+			t.Fatalf("%s was detected as %v, want %v", key, encoding, Bilrost)
 		}
 		v, err := Read(Bilrost, bytes.NewReader(body))
 		if err != nil {
@@ -86,7 +86,7 @@ func TestRead_RealObjects(t *testing.T) {
 		}
 		older := encodeCBORObject("V1", uint64(v.Version), v.Payload, 1<<63)
 		if encoding := DetectEncoding("x", sniffPrefix(older), int64(len(older))); encoding != CBOR {
-			t.Fatalf("%s in CBOR was detected as %v", key, encoding)
+			t.Fatalf("%s in CBOR was detected as %v, want %v", key, encoding, CBOR)
 		}
 		if again, err := Read(CBOR, bytes.NewReader(older)); err != nil || again.Version != v.Version ||
 			!bytes.Equal(again.Payload, v.Payload) {
@@ -94,7 +94,7 @@ func TestRead_RealObjects(t *testing.T) {
 		}
 		for name, bare := range map[string][]byte{"bare": v.Payload, "line": append(bytes.Clone(v.Payload), '\n')} {
 			if encoding := DetectEncoding("x", sniffPrefix(bare), int64(len(bare))); encoding != RawValue {
-				t.Fatalf("%s, %s, was detected as %v", key, name, encoding)
+				t.Fatalf("%s, %s, was detected as %v, want %v", key, name, encoding, RawValue)
 			}
 			if again, err := Read(RawValue, bytes.NewReader(bare)); err != nil || !bytes.Equal(again.Payload, v.Payload) {
 				t.Errorf("%s, %s: %v, %v", key, name, again, err)
@@ -164,7 +164,7 @@ func TestDetectEncoding_AmbiguousFiles(t *testing.T) {
 		"etcd_nodes_config.bin": "",
 	} {
 		if got := KeyFromFileName(file); got != want {
-			t.Errorf("the key of %s is %q", file, got)
+			t.Errorf("the key of %s is %q, want %q", file, got, want)
 		}
 	}
 }

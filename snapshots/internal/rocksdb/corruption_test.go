@@ -108,10 +108,10 @@ func TestScan_RealDatabases(t *testing.T) {
 				readErrors = append(readErrors, p.Reason)
 			}
 			if got := strings.Join(readErrors, "; "); got != want.readErrors {
-				t.Errorf("problems: %s", got)
+				t.Errorf("problems: %s, want %s", got, want.readErrors)
 			}
 			if got := db.FormatVersions(); !slices.Equal(got, []uint32{6}) {
-				t.Errorf("formats %v", got)
+				t.Errorf("formats %v, want %v", got, []uint32{6})
 			}
 		})
 	}
@@ -523,6 +523,6 @@ func TestOpen_WithoutCurrentUsesHighestManifestNumber(t *testing.T) {
 		"db/MANIFEST-1000000": {},
 	})
 	if got := fmt.Sprint(readErrors); !strings.Contains(got, "MANIFEST-1000000 is used") {
-		t.Errorf("got the problems %s", got)
+		t.Errorf("got the problems %s, want it to contain %q", got, "MANIFEST-1000000 is used")
 	}
 }

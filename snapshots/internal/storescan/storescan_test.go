@@ -120,13 +120,13 @@ func TestRead_SeparatesStoresFromOtherFiles(t *testing.T) {
 		t.Error(text)
 	}
 	if want := append([]string{"lsn_1/000012.sst", "lsn_1/metadata.json"}, append(others, "notes/LOG")...); !slices.Equal(found.OtherFiles, want) {
-		t.Errorf("others %v", found.OtherFiles)
+		t.Errorf("others %v, want %v", found.OtherFiles, want)
 	}
 	if len(found.Unreadable) != 1 || found.Unreadable[0].Source != "dynamo.json" {
 		t.Error(found.Unreadable)
 	}
 	if value := found.Stores[2].Values[0]; value.File != "raw/value.bin" {
-		t.Errorf("%q", value.File)
+		t.Errorf("%q, want %q", value.File, "raw/value.bin")
 	}
 	for name, file := range files {
 		if head := file.Data[:min(len(file.Data), SniffSize)]; IsStore(name, head, int64(len(file.Data))) != (name == "raw/value.bin" || name == "dynamo.json") {

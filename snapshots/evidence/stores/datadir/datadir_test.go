@@ -73,7 +73,7 @@ func TestRead_KilledMetadataServer(t *testing.T) {
 	s := readSingleStore(t, rocksDBFixtures, "raft-crash")
 	const want = "bifrost_config v17 @52, nodes_config v9 @42, partition_table v1 @4, pp_epoch_0 v4 @44, pp_epoch_1 v4 @43, pp_epoch_2 v7 @51, pp_epoch_3 v4 @45, rule_book v1 @20, schema_registry v1 @19"
 	if got := summarizeValues(s.Values); got != want {
-		t.Errorf("values: %s", got)
+		t.Errorf("values: %s, want %s", got, want)
 	}
 	for _, v := range s.Values {
 		text, err := os.ReadFile("testdata/raft-crash/" + v.Key + ".json")
@@ -263,7 +263,7 @@ func TestRead_StopsReplayAtLogGap(t *testing.T) {
 	l.AppendEntry(2, encodeWrite("a", 2, 0)).AppendEntry(2, encodeWrite("a", 3, 0))
 	s := readSingleStore(t, l.Files("m"), "m")
 	if got := summarizeValues(s.Values); got != "a v1 @2, nodes_config v1 @1" {
-		t.Errorf("values: %s", got)
+		t.Errorf("values: %s, want %q", got, "a v1 @2, nodes_config v1 @1")
 	}
 	if len(s.ReadErrors) != 1 || !strings.Contains(s.ReadErrors[0].Reason,
 		"entry 3 of the raft log is missing or cannot be read: the 2 entries from there on are not applied") {
