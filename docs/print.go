@@ -133,7 +133,7 @@ func (p printer) plain(prose string) string {
 }
 
 // describeLink returns the label of a link in t with the command that prints its target, or else
-// with the target's path in the repository. A link to a section of t needs neither.
+// with the target's path in the repository. A link to a section of t names its heading instead.
 func (t Topic) describeLink(label, target string) string {
 	if strings.Contains(target, "://") {
 		return fmt.Sprintf("%s (%s)", label, target)
@@ -147,8 +147,14 @@ func (t Topic) describeLink(label, target string) string {
 		return fmt.Sprintf("%s (%s)", label, path.Join("docs", file))
 	}
 	name := path.Join(pageName(file), anchor)
-	if slices.ContainsFunc(append(t.Sections(), t), func(section Topic) bool { return section.Name == name }) {
-		return `"` + label + `"`
+	for _, section := range append(t.Sections(), t) {
+		switch {
+		case section.Name != name:
+		case strings.EqualFold(label, section.Title):
+			return `"` + label + `"`
+		default:
+			return fmt.Sprintf("%s (see %q)", label, section.Title)
+		}
 	}
 	return fmt.Sprintf("%s (`restate-lint explain %s`)", label, name)
 }

@@ -1,6 +1,7 @@
 package docs
 
 import (
+	"cmp"
 	"embed"
 	"fmt"
 	"io/fs"
@@ -18,39 +19,50 @@ var files embed.FS
 
 // sectionsOfTerms maps a term, in the singular, to the section that defines it.
 var sectionsOfTerms = map[string]string{
-	"node":          "concepts/nodes",
-	"role":          "concepts/nodes",
-	"generation":    "concepts/nodes",
-	"partition":     "concepts/partitions-and-logs",
-	"replica":       "concepts/partitions-and-logs",
-	"leader":        "concepts/partitions-and-logs",
-	"failover":      "concepts/partitions-and-logs",
-	"log":           "concepts/partitions-and-logs",
-	"record":        "concepts/partitions-and-logs",
-	"lsn":           "concepts/partitions-and-logs",
-	"segment":       "concepts/segments-and-nodesets",
-	"nodeset":       "concepts/segments-and-nodesets",
-	"member":        "concepts/segments-and-nodesets",
-	"replication":   "concepts/segments-and-nodesets",
-	"write-quorum":  "concepts/segments-and-nodesets",
-	"sequencer":     "concepts/segments-and-nodesets",
-	"loglet":        "concepts/segments-and-nodesets",
-	"seal":          "concepts/segments-and-nodesets",
-	"snapshot":      "concepts/snapshots-and-trimming",
-	"trim":          "concepts/snapshots-and-trimming",
-	"trim-point":    "concepts/snapshots-and-trimming",
-	"storage-state": "concepts/storage-states",
-	"drain":         "concepts/storage-states",
-	"metadata":      "concepts/the-metadata",
-	"bifrost":       "concepts/the-metadata",
-	"tombstone":     "concepts/why-a-removed-node-matters",
-	"f-majority":    "concepts/why-starting-a-node-can-lose-writes",
-	"capture":       "concepts/captures-findings-and-golden-files",
-	"export":        "concepts/captures-findings-and-golden-files",
-	"finding":       "concepts/captures-findings-and-golden-files",
-	"verdict":       "concepts/captures-findings-and-golden-files",
-	"gate":          "concepts/captures-findings-and-golden-files",
-	"golden-file":   "concepts/captures-findings-and-golden-files",
+	"node":           "concepts/nodes",
+	"role":           "concepts/nodes",
+	"worker":         "concepts/nodes",
+	"log-server":     "concepts/nodes",
+	"generation":     "concepts/nodes",
+	"partition":      "concepts/partitions-and-logs",
+	"replica":        "concepts/partitions-and-logs",
+	"leader":         "concepts/partitions-and-logs",
+	"failover":       "concepts/partitions-and-logs",
+	"log":            "concepts/partitions-and-logs",
+	"record":         "concepts/partitions-and-logs",
+	"lsn":            "concepts/partitions-and-logs",
+	"segment":        "concepts/segments-and-nodesets",
+	"nodeset":        "concepts/segments-and-nodesets",
+	"member":         "concepts/segments-and-nodesets",
+	"replication":    "concepts/segments-and-nodesets",
+	"write-quorum":   "concepts/segments-and-nodesets",
+	"sequencer":      "concepts/segments-and-nodesets",
+	"loglet":         "concepts/segments-and-nodesets",
+	"seal":           "concepts/segments-and-nodesets",
+	"snapshot":       "concepts/snapshots-and-trimming",
+	"trim":           "concepts/snapshots-and-trimming",
+	"trim-point":     "concepts/snapshots-and-trimming",
+	"storage-state":  "concepts/storage-states",
+	"provisioning":   "concepts/storage-states",
+	"data-loss":      "concepts/storage-states",
+	"drain":          "concepts/storage-states",
+	"metadata":       "concepts/the-metadata",
+	"metadata-store": "concepts/the-metadata",
+	"bifrost":        "concepts/the-metadata",
+	"tombstone":      "concepts/why-a-removed-node-matters",
+	"f-majority":     "concepts/why-starting-a-node-can-lose-writes",
+	"capture":        "concepts/captures-findings-and-golden-files",
+	"export":         "concepts/captures-findings-and-golden-files",
+	"finding":        "concepts/captures-findings-and-golden-files",
+	"verdict":        "concepts/captures-findings-and-golden-files",
+	"gate":           "concepts/captures-findings-and-golden-files",
+	"golden-file":    "concepts/captures-findings-and-golden-files",
+
+	"stand-in":      "absent-nodes/the-stand-in",
+	"force-node-id": "absent-nodes/starting-the-node-again",
+	"cold-start":    "absent-nodes/the-cold-start",
+	"placeholder":   "absent-nodes/the-cold-start-with-a-placeholder",
+	"pod":           "kubernetes",
 }
 
 // A Topic is a page of the manual, or one of its sections.
@@ -85,10 +97,8 @@ func Terms() []string { return slices.Sorted(maps.Keys(sectionsOfTerms)) }
 // ignores case. If name begins with neither a page nor a term, it returns nil and no error. If only
 // the section is unknown, the error lists the sections of the page.
 func Find(name string) (*Topic, error) {
-	name = strings.ToLower(name)
-	if section, isTerm := sectionsOfTerms[strings.TrimSuffix(name, "s")]; isTerm {
-		name = section
-	}
+	name = strings.ReplaceAll(strings.ToLower(name), " ", "-")
+	name = cmp.Or(sectionsOfTerms[name], sectionsOfTerms[strings.TrimSuffix(name, "s")], name)
 	wanted, anchor, _ := strings.Cut(name, "/")
 	for _, page := range Pages() {
 		if page.Name == wanted {

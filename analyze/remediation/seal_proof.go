@@ -93,7 +93,8 @@ func sealProof(prohibition message.Template, change func(*health.MemberChanges, 
 				Kind: actions.NoKnownRepair,
 				Do:   message.Nodes(args.Nodes...).Format(prohibition),
 				Warning: message.Logs(exposed(model, args)...).Format("Restate could then seal {log names} too early, " +
-					"and lose acknowledged writes, even those that other nodes still have."),
+					"and lose acknowledged writes, even those that other nodes still have. " +
+					"Keep the other nodes running, and do not remove or disable any member."),
 				Risk:    actions.RiskCommand,
 				Command: message.New(lostDiskGuideCommand),
 			}

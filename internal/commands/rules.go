@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/hashicorp/go-multierror"
+
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/page"
@@ -42,6 +44,9 @@ func explainCommand() commandSpec {
 	return commandSpec{name: "explain", argsUsage: "RULE...", run: runExplain, flags: flags}
 }
 
+// topicsHint leads from a word that explain does not know to the manual.
+const topicsHint = `"` + Name + ` explain concepts" defines the terms`
+
 func runExplain(call *invocation) error {
 	all := slices.Concat(rules.All(), upgrade.GateRules())
 	switch {
@@ -52,7 +57,7 @@ func runExplain(call *invocation) error {
 	case call.Bool("all"):
 		return call.writeAnswer(ruledocs.Printable(all...))
 	case !call.Args().Present():
-		return usageErrorf("explain needs a RULE, or --all; \"%s rules\" lists the rules", Name)
+		return usageErrorf("explain needs a RULE, or --all; \"%s rules\" lists the rules, and %s", Name, topicsHint)
 	}
 	topics, ids, err := resolveTopics(strings.Split(strings.Join(call.Args().Slice(), ","), ","))
 	if err != nil {
@@ -61,7 +66,7 @@ func runExplain(call *invocation) error {
 	patterns, blockers := resolveIDs(ids)
 	matched, err := matchRules(all, patterns)
 	if err != nil {
-		return usageErrors("", err)
+		return multierror.Append(usageErrors("", err), usageErrorf("%s", topicsHint))
 	}
 	return call.writeAnswer(page.Answer{BuildPage: func(p *page.Page) {
 		ruledocs.Printable(matched...).BuildPage(p)
