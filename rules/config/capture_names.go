@@ -18,9 +18,9 @@ import (
 // concurrently, and its zero value matches only the names that the reports show.
 //
 // Such a name depends on the command line: captures/eu/prod is "eu/prod" in `check captures/...`, but
-// "prod" on its own. So a pattern also matches the path of a capture from its base: the directory,
-// nearest to the configuration file, from which the pattern leads to a capture. If two directories
-// are equally near, the pattern may mean either cluster, and has no base.
+// "prod" on its own. So a pattern also matches the path of a capture from its base: a root, a
+// directory named capturesDir, or else the only directory from which the pattern leads to a capture.
+// A pattern that may mean either of two clusters has no base.
 type captureNames struct {
 	// roots are the absolute directories below which bases lie: that of the configuration file, and
 	// for the captures outside it, the working directory.
@@ -34,6 +34,9 @@ type captureNames struct {
 // capturesDir is the conventional directory of all captures. No base lies below it, so that "prod"
 // does not come to mean captures/us/prod once captures/prod is gone.
 const capturesDir = "captures"
+
+// isConventionalBase reports whether dir, which is relative to a root, is the root or a capturesDir.
+func isConventionalBase(dir string) bool { return dir == "" || path.Base(dir) == capturesDir }
 
 // A baseCandidate is a directory from which pattern leads to a capture.
 type baseCandidate struct {
@@ -66,6 +69,11 @@ func (n *captureNames) matches(pattern, name string) bool {
 	for i := range elements {
 		if matchPacked(pattern, elements[i:]) {
 			candidate := baseCandidate{pattern, root, path.Join(elements[:i]...), len(elements)}
+			// Where the report says "us/prod", the pattern "prod" was written for another cluster.
+			isPartOfName := len(elements[i:]) <= strings.Count(name, "/")
+			if isPartOfName && !isConventionalBase(candidate.dir) {
+				return false
+			}
 			if _, isKnown := n.isBase[candidate]; !isKnown {
 				n.isBase[candidate] = i == 0 || !candidate.hasRival()
 			}
@@ -106,8 +114,8 @@ func matchPacked(pattern string, elements []string) bool {
 // maxRivalEntries limits the directory entries that hasRival examines.
 const maxRivalEntries = 100_000
 
-// hasRival reports whether the pattern also leads to a capture from another directory that is no
-// farther from the root. It returns true if there are too many files to rule that out.
+// hasRival reports whether the pattern also leads to a capture from another directory, which
+// has as good a claim to be its base. It returns true if there are too many files to rule that out.
 func (c baseCandidate) hasRival() bool {
 	tree := archives.NewFS(os.DirFS(c.root))
 	defer tree.Release()
@@ -120,7 +128,7 @@ func (c baseCandidate) hasRival() bool {
 			return true
 		}
 		for _, entry := range entries {
-			if !entry.IsDir() { // an archive counts as a directory
+			if !entry.IsDir() || entry.Name() == ".git" { // an archive counts as a directory
 				continue
 			}
 			elements := append(slices.Clip(queue[0]), entry.Name())
@@ -129,7 +137,8 @@ func (c baseCandidate) hasRival() bool {
 			}
 			leadsToBase := strings.HasPrefix(c.dir+"/", path.Join(elements...)+"/")
 			isSearched := leadsToBase || !tree.IsArchive(path.Join(elements...))
-			if isSearched && len(elements) < c.depth {
+			mayHaveRival := len(elements) < c.depth || !isConventionalBase(c.dir)
+			if isSearched && mayHaveRival {
 				queue = append(queue, elements)
 			}
 		}
@@ -138,11 +147,12 @@ func (c baseCandidate) hasRival() bool {
 }
 
 // isRival reports whether there is a capture at the path elements, which the pattern matches from
-// another directory than c.dir that is no deeper.
+// a directory that is neither c.dir nor below it. Only a conventional base rivals another one.
 func (c baseCandidate) isRival(elements []string) bool {
-	baseDepth := strings.Count(c.dir, "/") + 1
-	for i := range min(baseDepth+1, len(elements)) {
-		if path.Join(elements[:i]...) != c.dir && matchPacked(c.pattern, elements[i:]) {
+	for i := range elements {
+		dir := path.Join(elements[:i]...)
+		hasClaim := isConventionalBase(dir) || !isConventionalBase(c.dir)
+		if hasClaim && !strings.HasPrefix(dir+"/", c.dir+"/") && matchPacked(c.pattern, elements[i:]) {
 			found, _ := load.Loader{}.List(filepath.Join(c.root, filepath.Join(elements...), "..."))
 			for _, capture := range found {
 				capture.Release()
