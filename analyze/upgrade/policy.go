@@ -143,6 +143,9 @@ func (e *evaluator) reportUnknownHealth(item Finding) bool {
 // lacksOnlyCertificates reports whether the cluster was observed to be available with safe data, and
 // the only lost requests are those that the capturing machine had no certificates for.
 func (e *evaluator) lacksOnlyCertificates() bool {
+	if e.Record != nil && e.Record.TLSError.IsAmbiguous {
+		return false
+	}
 	lost := e.status.LostEvidenceFor(health.ClaimRestartable)
 	isRejected := func(request health.LostEvidence) bool { return request.TLSFailure == evidence.TLSRejected }
 	isHealthy := e.status.Service == health.ServiceAvailable && !e.status.LacksEvidence(health.ClaimDataSafe)

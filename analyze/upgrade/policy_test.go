@@ -70,6 +70,10 @@ func TestCheckClusterStatus_Decisions(t *testing.T) {
 		{"request lost", nil, lacks(health.ClaimRestartable), unknown},
 		{"handshake timed out", nil, lacksTLS(evidence.TLSTimedOut), unknown},
 		{"no certificates", nil, noCertificates, classes{"no-certificates": Undecided}},
+		{"the connections were only reset", nil, func(e *evaluator) {
+			noCertificates(e)
+			e.Record = &evidence.CaptureRecord{TLSError: evidence.TLSError{IsAmbiguous: true}}
+		}, unknown},
 		{"no certificates, data not seen", nil, lacksTLS(evidence.TLSRejected, health.ClaimDataSafe), unknown},
 		{"no certificates, request lost", nil,
 			func(e *evaluator) { lacks(health.ClaimRestartable)(e); noCertificates(e) }, unknown},

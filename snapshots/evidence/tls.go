@@ -20,6 +20,8 @@ type TLSError struct {
 	// Text is the part of the error output that states the cause, such as "received fatal alert:
 	// CertificateRequired". It consists of known phrases, and so names no file or host.
 	Text string
+	// IsAmbiguous is true if a node that crashes, or a proxy without a backend, causes the same error.
+	IsAmbiguous bool
 
 	precision int // higher for an error that says more about the cause
 }
@@ -88,7 +90,7 @@ func parseTLSError(output string, isHTTPS bool) TLSError {
 		if fault := slices.IndexFunc(certificateFaults, has); fault >= 0 {
 			cause += ": " + certificateFaults[fault]
 		}
-		return TLSError{Reason: known.reason, Text: cause, precision: len(tlsErrors) - i}
+		return TLSError{Reason: known.reason, Text: cause, IsAmbiguous: known.isAmbiguous, precision: len(tlsErrors) - i}
 	}
 	return TLSError{}
 }
