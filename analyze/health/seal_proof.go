@@ -100,6 +100,10 @@ func (st *Status) ShowsAllNodesets() bool { return st.dataEvidence.allSegmentsRe
 // modify the result.
 func (st *Status) CoveredLogs() []cluster.LogID { return st.coveredLogs }
 
+// CanRestartLoseWrites reports whether a start is unsafe now, or may become so if any node stops. A
+// covered log needs its sequencer, and also the members whose writes show that sequencer at work.
+func (st *Status) CanRestartLoseWrites() bool { return st.Has(StartUnsafe) || len(st.coveredLogs) > 0 }
+
 // WarnOfSequencers returns the sentence that forbids stopping the sequencers of logs, which must be
 // some of CoveredLogs.
 func (st *Status) WarnOfSequencers(logs []cluster.LogID) message.Message {

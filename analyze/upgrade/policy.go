@@ -83,8 +83,7 @@ func (e *evaluator) reportUnhealthyCluster(item Finding, obstacles map[health.Ob
 	status := e.status
 	verdict := diagnosis.StatusVerdict(status)
 	isNeededNodeDown := len(status.Unresponsive) > len(e.unneeded)
-	// An upgrade also restarts the sequencers that cover a log.
-	isStartUnsafe := status.Has(health.StartUnsafe) || len(status.CoveredLogs()) > 0
+	isStartUnsafe := status.CanRestartLoseWrites()
 	switch {
 	case e.upgradeEndsOutage && !isStartUnsafe:
 		item.goals = nil // they are the change itself

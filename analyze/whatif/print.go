@@ -345,9 +345,8 @@ func PrintableReplication(r *ReplicationReport) page.Answer {
 	return page.NewAnswer(r, func(p *page.Page, r *ReplicationReport) {
 		addReplicationAnswer(p, r)
 		if len(r.ExcludedMembers) > 0 {
-			p.AddLine("Check that all nodes are up before you change the replication, and that none has restarted ",
-				"since the export. Otherwise, sealing the logs without ",
-				wording.JoinAnd(r.ExcludedMembers), " can lose acknowledged writes.")
+			p.AddLine("The change seals the logs without ", wording.JoinAnd(r.ExcludedMembers),
+				". If a node is down or has restarted, that can lose acknowledged writes.")
 			p.AddBlankLine()
 		}
 		addSelection(p, &logSelectionLabels, r, &r.Logs)
@@ -367,7 +366,8 @@ func addReplicationAnswer(p *page.Page, r *ReplicationReport) {
 	case answer == health.Yes && len(r.ExcludedMembers) == 0:
 		return
 	case answer == health.Yes:
-		diagnosis.AddGateAnswer(p, answer, "you may change the replication, but only if all nodes are up.")
+		diagnosis.AddGateAnswer(p, answer,
+			"you may change the replication, but only if all nodes are up and none has restarted since the export.")
 	case answer == health.Undecided:
 		diagnosis.AddGateAnswer(p, answer, "the capture is incomplete.")
 	case r.Obstacle == health.UnsafeStart:
