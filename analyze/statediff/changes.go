@@ -18,8 +18,8 @@ type Difference struct {
 	// LogsVanished is true if the later log metadata lacks a log of the earlier state. Restate never
 	// deletes a log, so that metadata is damaged, outdated or from another cluster.
 	LogsVanished bool `json:"logs_vanished,omitempty"`
-	// ReplacedNodes lists the log servers that have another name or a lower generation, in ascending
-	// order. Other servers have probably taken their ids.
+	// ReplacedNodes lists the log servers that have another name, a lower generation or a new
+	// registration, in ascending order. Other servers have probably taken their ids.
 	ReplacedNodes []cluster.NodeID `json:"replaced_nodes,omitempty"`
 	// Events lists the changes of facts, the most significant first.
 	Events []Event `json:"events"`

@@ -2,6 +2,7 @@ package statediff
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"restate-lint/analyze"
@@ -69,31 +70,48 @@ func (c *comparer) isReplaced(id cluster.NodeID) bool {
 }
 
 // segmentsOfFormerMembers returns, by node, the segments of both states that have lost that server.
-// It returns nil if the states have different segments under one index. That happens after a
-// restore of the metadata whose versions have caught up, which also lowers generations.
+//
+// A restore of the metadata whose versions have caught up also changes nodesets and lowers
+// generations. It replaces only the ends of chains, so if one has another end, only the edits count
+// that precede a segment which both states share.
 func (c *comparer) segmentsOfFormerMembers() map[cluster.NodeID][]lint.Range {
-	segments := make(map[cluster.NodeID][]lint.Range)
+	all, beforeShared := make(map[cluster.NodeID][]lint.Range), make(map[cluster.NodeID][]lint.Range)
+	mayBeRestored := false
 	for log := range c.after.logs.All() {
-		earlier := replicatedSegments(c.before.Chains[log.ID])
-		for index, now := range lists.SortedEntries(replicatedSegments(log)) {
-			was := earlier[index]
+		earlier, later := replicatedSegments(c.before.Chains[log.ID]), replicatedSegments(log)
+		precedesShared := false
+		for _, index := range slices.Backward(slices.Sorted(maps.Keys(later))) {
+			was, now := earlier[index], later[index]
 			if was == nil {
 				continue
 			}
-			hasLeft := func(id cluster.NodeID) bool {
-				return c.isReplaced(id) || !slices.Contains(now.Placement.Nodeset, id)
+			segment := lint.SegmentRange(cluster.NewLogletID(log.ID, index), lint.Error)
+			for _, id := range was.Placement.Nodeset {
+				isEditedOut := !slices.Contains(now.Placement.Nodeset, id)
+				if isEditedOut || c.isReplaced(id) {
+					all[id] = append(all[id], segment)
+				}
+				if isEditedOut && precedesShared {
+					beforeShared[id] = append(beforeShared[id], segment)
+				}
 			}
-			// An edit may replace a removed sequencer too.
-			hasOtherSequencer := was.Sequencer != now.Sequencer && c.after.nodeFacts(was.Sequencer.ID) != nil
-			if was.BaseLSN != now.BaseLSN || hasOtherSequencer {
-				return nil
-			}
-			for _, id := range lists.Filter(was.Placement.Nodeset, hasLeft) {
-				segments[id] = append(segments[id], lint.SegmentRange(cluster.NewLogletID(log.ID, index), lint.Error))
-			}
+			precedesShared = precedesShared || c.isSameSegment(was, now)
+			mayBeRestored = mayBeRestored || !precedesShared
 		}
 	}
-	return segments
+	if mayBeRestored {
+		return beforeShared
+	}
+	return all
+}
+
+// isSameSegment reports whether two segments with one index have the same origin, whatever their
+// nodesets. An edit may replace the sequencer too, if that node was removed or left the nodeset.
+func (c *comparer) isSameSegment(was, now *snapshots.Segment) bool {
+	id := was.Sequencer.ID
+	isEditedOut := slices.Contains(was.Placement.Nodeset, id) && !slices.Contains(now.Placement.Nodeset, id)
+	hasOtherSequencer := was.Sequencer != now.Sequencer && c.after.nodeFacts(id) != nil && !isEditedOut
+	return was.BaseLSN == now.BaseLSN && !hasOtherSequencer
 }
 
 // replicatedSegments returns the segments of log that have a nodeset, by index. log may be nil.

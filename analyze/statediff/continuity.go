@@ -28,7 +28,7 @@ func (d *Difference) warnings() []string {
 		warnings = append(warnings, "DATA AT RISK: log segments have lost a member, which neither capture shows alone.")
 	}
 	for _, id := range d.ReplacedNodes {
-		warnings = append(warnings, fmt.Sprintf("%v has another name or a lower generation. "+
+		warnings = append(warnings, fmt.Sprintf("%v has another name, a lower generation or a new registration. "+
 			"If a new server reused its id, that server lacks the older records.", id))
 	}
 	return warnings
@@ -81,12 +81,23 @@ func replacedNodes(before, after *State) []cluster.NodeID {
 		now := after.Facts[entity]
 		generation := now[GenerationFact].Number
 		generationFell := generation > 0 && generation < was[GenerationFact].Number
-		if generationFell || isRenamed(was, now) {
+		// The table of nodes shows no state for a server that has merely dropped the role.
+		isRegisteredAgain := !after.provenance.AreNodesCached && isProvisioningAgain(was, now)
+		if generationFell || isRenamed(was, now) || isRegisteredAgain {
 			replaced = append(replaced, cluster.NodeID(entity.ID))
 		}
 	}
 	slices.Sort(replaced)
 	return replaced
+}
+
+// isProvisioningAgain reports whether the metadata server of a node is back in the state of a new
+// registration. One that leaves the metadata cluster becomes a standby instead.
+func isProvisioningAgain(before, after analyze.Facts) bool {
+	was := cluster.MetadataServerState(before["metadata"].Text)
+	now := cluster.MetadataServerState(after["metadata"].Text)
+	hadJoined := slices.Contains(cluster.MetadataServerStates, was) && !was.IsProvisioning()
+	return hadJoined && now.IsProvisioning()
 }
 
 const removedNodeRule = "nodeset-removed-node"
@@ -114,6 +125,18 @@ func (c *comparer) isIDRegisteredAgain(f *Record) bool {
 	// A disabled node never gave up its id, so enabling it is a repair.
 	wasDisabled := cluster.StorageState(c.before.nodeFacts(id)[StorageFact].Text).HoldsNoData()
 	return f.IsAboutAbsentMember() && !wasDisabled && c.after.nodeFacts(id) != nil
+}
+
+// isEnabledAgain reports whether f, a finding of the earlier state, is about a disabled member that
+// serves its records again.
+func (c *comparer) isEnabledAgain(f Record) bool {
+	if !f.IsAboutAbsentMember() || c.isReplaced(*f.Subject.Node) {
+		return false
+	}
+	was := cluster.StorageState(c.before.nodeFacts(*f.Subject.Node)[StorageFact].Text)
+	now := cluster.StorageState(c.after.nodeFacts(*f.Subject.Node)[StorageFact].Text)
+	servesRecords := now.IsActive() || now.IsDraining()
+	return was.HoldsNoData() && servesRecords
 }
 
 // segmentsWithoutMember returns the untrimmed segments of f.gone whose nodesets no longer have the

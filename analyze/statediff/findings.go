@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 )
 
@@ -208,10 +209,13 @@ type regressionIndex struct {
 	isSevere bool
 	byEntity map[analyze.Entity]lint.Severity
 	byUnit   map[lint.Unit]lint.Set
+	// byNode, unlike byEntity, includes the findings that have a set.
+	byNode map[cluster.NodeID]lint.Severity
 }
 
 func (c *comparer) regressions() regressionIndex {
 	index := regressionIndex{byEntity: make(map[analyze.Entity]lint.Severity), byUnit: make(map[lint.Unit]lint.Set)}
+	index.byNode = make(map[cluster.NodeID]lint.Severity)
 	isSevereDecline := func(e Event) bool { return e.isHealthDecline() && e.Fact != ToleranceFact }
 	index.isSevere = len(c.ReplacedNodes) > 0 || slices.ContainsFunc(c.Events, isSevereDecline)
 	sets := make(map[lint.Unit][]lint.Set)
@@ -221,6 +225,9 @@ func (c *comparer) regressions() regressionIndex {
 		}
 		if entity := change.entity(); entity != analyze.WholeCluster {
 			index.byEntity[entity] = max(index.byEntity[entity], change.Severity)
+		}
+		if id := change.Subject.Node; id != nil {
+			index.byNode[*id] = max(index.byNode[*id], change.Severity)
 		}
 		index.isSevere = index.isSevere || change.Severity == lint.Error
 		sets[change.Affected.Unit] = append(sets[change.Affected.Unit], change.Affected)

@@ -97,7 +97,11 @@ func (c *comparer) addDisappeared(list []disappearance) {
 	// What conceals an absent member also hides the effects of its absence.
 	regressions = c.regressions()
 	for _, f := range list {
-		c.settle(&f, regressions.mayHide(f), FindingSuperseded, DoubtHidden)
+		// The problem of another node cannot hide the state of this one.
+		isRepairShown := c.isEnabledAgain(f.Record) && regressions.byNode[*f.Subject.Node] < f.Severity
+		if !isRepairShown {
+			c.settle(&f, regressions.mayHide(f), FindingSuperseded, DoubtHidden)
+		}
 		c.settle(&f, f.gone, FindingResolved, NoDoubt)
 	}
 }

@@ -159,6 +159,12 @@ func TestConcealedMembers_Decisions(t *testing.T) {
 	edited.Sequencer = needed.Sequencer
 	moved := edited
 	moved.BaseLSN++
+	reopened := open
+	reopened.BaseLSN++
+	ledByN1 := open
+	ledByN1.Sequencer = needed.Sequencer
+	chain := func(segments ...snapshots.Segment) edit { return chainState(t, nil, segments...) }
+	cached := func(state *State) { state.provenance.AreNodesCached = true }
 	node := func(name, value string) edit {
 		return func(state *State) { state.nodeFacts(1)[name] = analyze.FactValue{Text: value} }
 	}
@@ -166,6 +172,7 @@ func TestConcealedMembers_Decisions(t *testing.T) {
 		return append(edits{chainState(t, nil, segment, open), node(StorageFact, "read-write"), node("name", "a")}, more...)
 	}
 	trimmed := func(state *State) { state.untrimmed = new(lint.Set) }
+	member, registered := node("metadata", "member"), node("metadata", "provisioning")
 	ruleOff := func(state *State) { delete(state.outcomes, removedRule) }
 	version := func(v cluster.Version) edit { return func(state *State) { state.Versions.Logs = v } }
 	concealments := func(d *Difference) []string {
@@ -179,8 +186,15 @@ func TestConcealedMembers_Decisions(t *testing.T) {
 		{"edited and trimmed", with(needed), with(edited, trimmed), ""},
 		{"member had no copies", with(needed, node(StorageFact, "provisioning")), with(edited), ""},
 		{"older metadata", with(needed, version(9)), with(edited, version(8)), ""},
-		{"restored: index has another base", with(needed), with(moved), ""},
-		{"restored: index has another sequencer", with(needed), with(resequenced), ""},
+		{"restored: the end has other bases", with(needed), edits{chain(moved, reopened)}, ""},
+		{"restored: the end has another sequencer", edits{chain(needed, ledByN1), node(StorageFact, "read-write")},
+			with(edited), ""},
+		{"edited with its base", with(needed), with(moved), "nodeset-edited"},
+		{"edited with its sequencer", with(needed), edits{chain(resequenced)}, "nodeset-edited"},
+		{"id reused under the same name", with(needed, member), with(needed, registered), "id-registered-again"},
+		{"left the metadata cluster", with(needed, member), with(needed, node("metadata", "standby")), ""},
+		{"never a metadata server", with(needed, registered), with(needed, registered), ""},
+		{"role dropped, in a table", with(needed, member), with(needed, registered, cached), ""},
 		{"rule is disabled", with(needed), with(edited, ruleOff), ""},
 	})
 }
@@ -200,4 +214,17 @@ func TestDoubtAboutError_IgnoresLesserElements(t *testing.T) {
 			t.Errorf("%+v: got %q, want %q", test, got, test.want)
 		}
 	}
+}
+
+// N1 was disabled. The later state has a new error about the same segment.
+func TestCompare_EnabledMemberIsNotHiddenByAnother(t *testing.T) {
+	before := edits{fact("node N1", StorageFact, "disabled"), finding(removedRule, lint.Error, 1, 0)}
+	after := func(storage string, faulty cluster.NodeID) edits {
+		return edits{fact("node N1", StorageFact, storage), finding("other", lint.Error, faulty, 0)}
+	}
+	runComparisons(t, doubts, []comparisonTest{
+		{"enabled", before, after("read-write", 2), "new, resolved"},
+		{"enabled, but faulty itself", before, after("read-write", 1), "new, hidden"},
+		{"without its records", before, after("data-loss", 2), "new, hidden"},
+	})
 }

@@ -240,6 +240,9 @@ var MetadataServerStates = statesByStage(metadataServerTable)
 // IsVoter reports whether the metadata server counts toward the metadata quorum.
 func (state MetadataServerState) IsVoter() bool { return metadataServerTable[state] == stageActive }
 
+// IsProvisioning reports whether the metadata server still has the state of a new registration.
+func (state MetadataServerState) IsProvisioning() bool { return state == MetadataProvisioning }
+
 // ProcessorMode is the role of a partition processor, in lower case. Restate 1.7.3 and later have
 // modes besides Leader and Follower, which are preserved.
 type ProcessorMode string
