@@ -66,6 +66,10 @@ func (h *historian) end(period *ErrorPeriod, now *observation, changes []Event) 
 		changes = nil // the repair may lie in an earlier step
 	}
 	period.Ended = captures.findingsWindow()
+	isMemberBack := period.isAboutMember && !isTrimmed && now.hasRegularMember(period, period.lastSegments)
+	if isMemberBack && period.Ending == Ongoing {
+		period.Ended = captures.nodesWindow()
+	}
 	period.setEnding(captures, changes, isTrimmed)
 	period.release()
 	delete(h.open, period.Fingerprint)

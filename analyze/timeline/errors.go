@@ -324,7 +324,7 @@ func (o *observation) absenceOf(id cluster.NodeID) string {
 }
 
 // hasRegularMember reports whether the node of period is a regular member of one of segments. The
-// reference then began to dangle with a later change of the nodes, whatever the logs did.
+// reference then began or ceased to dangle with a change of the nodes, whatever the logs did.
 func (o *observation) hasRegularMember(period *ErrorPeriod, segments lint.Set) bool {
 	if o.findingOf(period) != nil {
 		return false

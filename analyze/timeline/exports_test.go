@@ -16,6 +16,7 @@ import (
 	"restate-lint/analyze/timeline"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/property"
+	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testoutput"
 	"restate-lint/internal/testing/testpath"
 )
@@ -278,4 +279,14 @@ func TestTimeline_ListsTheHistoryOfAStore(t *testing.T) {
 	store := readCaptures(t, testpath.Module("snapshots/internal/etcd/testdata/capture"))[0]
 	tl := timelinesOf(nil, store, store.named("copy"))[0]
 	testoutput.AssertGolden(t, "store.txt", []byte(printedText(tl, true)))
+}
+
+func TestTimeline_EnablingDatesTheEndWhateverTheLogsDid(t *testing.T) {
+	exports := readCaptures(t, testcapture.Extract(t, testpath.Captures("history/many-incidents.tar.zst"))+"/exports")
+	i := slices.IndexFunc(exports, func(c capture) bool { return c.name == "prod-20261231T000055Z" })
+	newerLogs := regexp.MustCompile(`"version": ?`).ReplaceAllString(exports[i].logs, "${0}1")
+	tl := timelinesOf(nil, exports[i-1], export(t, exports[i].nodes, newerLogs).named(exports[i].name))[0]
+	if got := periodsOf(tl, removedRule, seconds) + ","; !strings.Contains(got, "resolved 00:51,") {
+		t.Errorf("got %q, want an error that ends at exactly 00:51", got)
+	}
 }

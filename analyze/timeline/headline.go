@@ -17,6 +17,7 @@ import (
 func (t *Timeline) summarizeLogs() {
 	isFailedServerStart := func(e Event) bool { return e.Kind == kindStartFailed && len(e.Partitions) == 0 }
 	failedStart := slices.IndexFunc(t.Events, isFailedServerStart)
+	mayHideOutage := slices.ContainsFunc(t.seenLater, func(i *Incident) bool { return i.logged != nil })
 	t.Cause = ""
 	switch {
 	case t.unselectedLogs.To != 0:
@@ -32,7 +33,7 @@ func (t *Timeline) summarizeLogs() {
 		t.Cause = "If the cluster already runs elsewhere, set metadata-client.addresses to its metadata servers, " +
 			"and do not run restatectl provision: that would create a second cluster. " +
 			"Only if the cluster has never existed, run: restatectl provision"
-	case t.logsCoverStart && len(t.Partitions) > 0 && len(t.Caveats) == 0:
+	case t.logsCoverStart && len(t.Partitions) > 0 && len(t.Caveats) == 0 && !mayHideOutage:
 		t.Headline = "All partitions were available."
 		if len(t.Partitions) < t.totalPartitions {
 			t.Headline = "The selected partitions were available."
@@ -120,7 +121,8 @@ func (t *Timeline) recoverySentence() string {
 	if len(t.Partitions) < t.totalPartitions {
 		subject = "the selected partitions"
 	}
-	return " Since " + t.FormatTime(since) + ", " + subject + " have been available."
+	return " Since " + t.FormatTime(since) + ", " + subject + " have been available" +
+		wording.If(t.isTimeSelected, " within the selected time") + "."
 }
 
 // describeOutage returns a sentence that states which partitions were unavailable, from when and

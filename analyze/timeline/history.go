@@ -349,8 +349,11 @@ func (t *Timeline) selectHistory(selection Selection) {
 		isOtherNode := len(selection.Nodes) > 0 && !isAboutSeries && !slices.Contains(nodes, cluster.NodeID(e.Node))
 		return isOutside(e.Window) || isOtherNode || selection.excludesAll(e.Partitions)
 	})
-	t.Errors = slices.DeleteFunc(t.Errors, func(p *ErrorPeriod) bool { return isOutside(p.possible()) })
-	t.Incidents = slices.DeleteFunc(t.Incidents, func(i *Incident) bool { return isOutside(i.possible()) })
+	t.Errors = slices.DeleteFunc(t.Errors, func(p *ErrorPeriod) bool { return isOutside(p.selectable()) })
+	t.seenLater = lists.Filter(t.Incidents, func(i *Incident) bool {
+		return isOutside(i.selectable()) && !isOutside(i.possible()) && !i.Suppressed
+	})
+	t.Incidents = slices.DeleteFunc(t.Incidents, func(i *Incident) bool { return isOutside(i.selectable()) })
 	t.Gaps = slices.DeleteFunc(t.Gaps, func(gap Gap) bool { return isOutside(gap.Window) })
 	t.isTimeSelected = selected != Interval{}
 	if t.historySpan == (Window{}) || isOutside(t.historySpan) {

@@ -29,6 +29,8 @@ type Incident struct {
 	symptom, details string
 	logged           outage           // what the server logs show of an outage
 	down             []cluster.NodeID // the nodes that were down when an outage was last seen
+	// stopCause says why all nodes were down, if the outage began as one of Timeline.fullStops.
+	stopCause string
 	// run is equal for outages between which no capture showed a recovery, and 0 without captures.
 	run int
 	// hasLastingCause is true for an outage that a restart does not end.

@@ -132,3 +132,13 @@ func TestTimeline_IsTrueOnAnyMixOfARecording(t *testing.T) {
 		}
 	}
 }
+
+func TestTimeline_ReportsAFullStopDespiteAMissingLog(t *testing.T) {
+	dir := testcapture.Extract(t, testpath.Captures("history/many-incidents.tar.zst"))
+	logs := serverlog.Merge(parseAll(t, testincident.ReadFiles(t, dir+"/logs")))
+	tl := timeline.New(lists.Filter(logs, func(log *serverlog.Log) bool { return log.NodeID() != 8 }))
+	fullStop := trueIncidents[5]
+	if !slices.ContainsFunc(tl.Incidents, func(told *timeline.Incident) bool { return fullStop.isToldBy(told, tl.To) }) {
+		t.Errorf("want the outage of 00:05:45 in:\n%s", printedText(tl, false))
+	}
+}

@@ -33,6 +33,7 @@ func newTimeline(logs []*serverlog.Log, series Series, replacements []*discontin
 		timeline.Partitions = append(timeline.Partitions, b.analyzePartition(id))
 	}
 	timeline.totalPartitions = len(timeline.Partitions)
+	timeline.fullStops = b.findFullStops()
 	timeline.Caveats = b.collectCaveats(logs)
 	timeline.Events = b.collectEvents()
 	slices.SortStableFunc(timeline.Events, compareStartTimes)
@@ -50,7 +51,8 @@ type logDefects struct {
 	missing, gone, late, gaps, early, withoutWarnings, wholeSeconds []string
 }
 
-func (b *builder) findLogDefects() (defects logDefects) {
+func (b *builder) findLogDefects(logs []*serverlog.Log) (defects logDefects) {
+	hasWarnings := slices.ContainsFunc(logs, func(log *serverlog.Log) bool { return log.Warnings > 0 })
 	for _, node := range b.sortedNodes {
 		suffix := " (" + node.displayName + ")"
 		if node.goneBy != 0 {
@@ -68,7 +70,8 @@ func (b *builder) findLogDefects() (defects logDefects) {
 				defects.gaps = append(defects.gaps, b.FormatTime(gap.From)+" and "+b.FormatTime(gap.To)+suffix)
 			}
 		}
-		if node.warnings == 0 && node.lines >= minLinesToExpectWarning {
+		isCalm := hasWarnings && !b.hadReasonToWarn(node)
+		if node.warnings == 0 && node.lines >= minLinesToExpectWarning && !isCalm {
 			defects.withoutWarnings = append(defects.withoutWarnings, node.displayName)
 		}
 		if !node.hasSubsecondTimes && node.lines >= minLinesToExpectWarning {
@@ -78,12 +81,24 @@ func (b *builder) findLogDefects() (defects logDefects) {
 	return defects
 }
 
+// hadReasonToWarn reports whether a node went down in the time that the log of n covers, other than
+// n itself on request.
+func (b *builder) hadReasonToWarn(n *nodeHistory) bool {
+	if !n.HasLog {
+		return false
+	}
+	from, to := n.processes[0].FirstTime, n.processes[len(n.processes)-1].LastTime
+	return slices.ContainsFunc(startingBetween(b.downtimes, from, to+timeTolerance), func(d Downtime) bool {
+		return d.node != n.ID || d.Cause != Stopped
+	})
+}
+
 // collectCaveats returns a sentence for each way in which the logs are incomplete.
 func (b *builder) collectCaveats(logs []*serverlog.Log) []string {
 	const mayMiss = ": outages may be missing."
 	caveats := []string{}
 	add := func(parts ...string) { caveats = append(caveats, strings.Join(parts, "")) }
-	defects := b.findLogDefects()
+	defects := b.findLogDefects(logs)
 	if len(defects.gaps) > 0 {
 		add("Log lines are missing between ", wording.JoinAnd(defects.gaps), mayMiss)
 	}
@@ -123,10 +138,7 @@ func (b *builder) collectCaveats(logs []*serverlog.Log) []string {
 	if len(defects.wholeSeconds) > 0 {
 		add(logsHave(defects.wholeSeconds), " timestamps in whole seconds: outages under 3 s may be missing.")
 	}
-	// without downtimes, a server may have had nothing to warn about
-	hasWarnings := func(log *serverlog.Log) bool { return log.Warnings > 0 }
-	isCalm := len(b.downtimes) == 0 && slices.ContainsFunc(logs, hasWarnings)
-	if !isCalm && len(defects.withoutWarnings) > 0 {
+	if len(defects.withoutWarnings) > 0 {
 		add(logsHave(defects.withoutWarnings),
 			" no warnings. The log levels were stripped, or standard error was not saved", mayMiss)
 	}

@@ -23,6 +23,7 @@ func (t *Timeline) outageIncidents() (incidents []*Incident) {
 			captured = append(captured, t.afterLoggedRecovery(*sighting, logged))
 		}
 	}
+	logged = t.withFullStops(logged)
 	restarts := t.restartTimes()
 	for len(logged)+len(captured) > 0 {
 		var next *Incident
@@ -44,6 +45,19 @@ func (t *Timeline) outageIncidents() (incidents []*Incident) {
 		incident.endErrorsByLogs()
 	}
 	return incidents
+}
+
+// withFullStops returns the logged outages, and the full stops that are not part of one, in order.
+func (t *Timeline) withFullStops(logged []*Incident) []*Incident {
+	all := slices.Clone(logged)
+	for _, stop := range t.fullStops {
+		count := countBefore(logged, stop.LastSeen+timeTolerance)
+		if count == 0 || logged[count-1].seen.Latest < stop.LastSeen {
+			all = append(all, new(*stop))
+		}
+	}
+	slices.SortStableFunc(all, compareStartTimes)
+	return all
 }
 
 func (i *Incident) startTime() Time { return i.seen.Earliest }
@@ -156,11 +170,21 @@ func (i *Incident) isContinuedBy(next *Incident, restarts nodeEventTimes) bool {
 		return false
 	case next.logged != nil && !next.Began.IsExact() && len(next.Nodes) == 0: // it has no cause of its own
 		return next.seen.Earliest <= i.seen.Latest+episodeGap
+	case isDated && next.isRecoveryFrom(i):
+		return true
 	case len(i.down) > 0 || len(next.Nodes) > 0:
 		return intersects(slices.DeleteFunc(slices.Clone(i.down), hasRestarted), next.Nodes)
 	}
 	isSameFault := i.hasLastingCause && next.hasLastingCause
 	return isSameFault || !hasRestarted(anyNode)
+}
+
+// isRecoveryFrom reports whether the captured outage i is what remains of earlier soon after its
+// nodes have returned. A log stays unwritable until its sequencer retries.
+func (i *Incident) isRecoveryFrom(earlier *Incident) bool {
+	hasOwnCause := i.logged != nil || len(i.Nodes) > 0 || i.hasLastingCause
+	hasSpread := len(lists.SortedUnion(earlier.Partitions, i.Partitions)) > len(earlier.Partitions)
+	return len(earlier.down) > 0 && !hasOwnCause && !hasSpread && i.seen.Earliest <= earlier.seen.Latest+minute
 }
 
 // join extends the outage i by next, which continues it.
@@ -213,6 +237,9 @@ func (t *Timeline) nameOutage(i *Incident) {
 	subject := t.describeSubject(i.Partitions, i.seen.Earliest)
 	var cause string
 	switch {
+	case i.stopCause != "":
+		subject, cause, i.symptom = "All partitions", i.stopCause, "All nodes were down"
+		i.Partitions = nil // the input may not name them all
 	case i.logged != nil:
 		cause = t.describeCause(i.logged)
 		i.symptom = subject + wording.Plural(len(i.Partitions), " was", " were") + " unavailable"

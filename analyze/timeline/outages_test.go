@@ -7,6 +7,7 @@ import (
 
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence/serverlog"
 )
 
 // A change alters one fact of a timeline. All its times are in seconds.
@@ -89,6 +90,9 @@ func TestOutageIncidents_Decisions(t *testing.T) {
 		{"other node down at once", []change{captured(150, 1), captured(156, 2)}, one},
 		{"same node down again", []change{captured(150, 1), restart, captured(250, 1)}, two},
 		{"node is back", []change{captured(150, 1), captured(250)}, two},
+		{"node is just back", []change{captured(150, 1), restart, captured(190)}, one},
+		{"just back without records", []change{captured(150, 1), restart, captured(190), recordsLost},
+			"0-195 ongoing, 0-155 seen 150"},
 		{"no node down", []change{captured(150), captured(250)}, one},
 		{"restart in between", []change{captured(150), restart, captured(250)}, two},
 		{"restart in vain", []change{captured(150), restart, captured(250), recordsLost}, one},
@@ -178,6 +182,81 @@ func TestDepartureOf_Decisions(t *testing.T) {
 			sortedNodes: []*nodeHistory{node, {Node: Node{HasLog: true}}, {Node: Node{HasLog: !test.lacksLog}}}}
 		if got := b.departureOf(node); got != test.want {
 			t.Errorf("%s: departureOf() = %d, want %d", test.name, got, test.want)
+		}
+	}
+}
+
+func TestSelect_OmitsIncidentsFirstSeenLater(t *testing.T) {
+	for until, want := range map[Time]int{100: 0, 152: 1, 200: 1} {
+		tl := concluded(captured(150))
+		tl.Select(Selection{Until: until * second})
+		if isMentioned := strings.Contains(tl.Cause, "seen after"); len(tl.Incidents) != want || isMentioned != (want == 0) {
+			t.Errorf("until %d s: got %d incidents, want %d or else a mention: %s", until, len(tl.Incidents), want, tl.Cause)
+		}
+	}
+}
+
+func TestMayRun_WithoutALog(t *testing.T) {
+	for name, test := range map[string]struct {
+		down   Window
+		cause  Cause
+		goneBy Time
+		want   bool
+	}{
+		"just stopped":     {inSeconds(95, 110), Stopped, 0, false},
+		"already back":     {inSeconds(95, 98), Stopped, 0, true},
+		"stopped long ago": {inSeconds(10, 110), Stopped, 0, true},
+		"only unreachable": {inSeconds(95, 110), Unreachable, 0, true},
+		"left for good":    {inSeconds(10, 0), Stopped, 10 * second, false},
+	} {
+		n := nodeHistory{goneBy: test.goneBy}
+		n.Downtimes = []Downtime{{Interval: test.down.interval(), Cause: test.cause}}
+		if got := n.mayRun(100 * second); got != test.want {
+			t.Errorf("%s: mayRun() = %t, want %t", name, got, test.want)
+		}
+	}
+}
+
+// A running node logs nothing after 101 s, and the leader is down from 100 to 120 s.
+func TestMayHideLeader_NeedsAMetadataQuorum(t *testing.T) {
+	silent := &nodeHistory{Node: Node{HasLog: true}, processes: []process{{&serverlog.Process{LastTime: 101 * second}}}}
+	for name, test := range map[string]struct {
+		lost     Window
+		unlogged []Interval
+		want     bool
+	}{
+		"lost throughout":  {inSeconds(100, 0), nil, false},
+		"lost later":       {inSeconds(105, 0), nil, true},
+		"back earlier":     {inSeconds(100, 110), nil, true},
+		"a log is missing": {inSeconds(100, 0), []Interval{{}}, true},
+	} {
+		tl := &Timeline{MetadataQuorumLosses: []Interval{test.lost.interval()}}
+		tl.unlogged = test.unlogged
+		b := &builder{Timeline: tl, sortedNodes: []*nodeHistory{silent}}
+		if got := b.mayHideLeader(inSeconds(100, 120).interval(), nil); got != test.want {
+			t.Errorf("%s: mayHideLeader() = %t, want %t", name, got, test.want)
+		}
+	}
+}
+
+// The log of N1 ends at 100 s.
+func TestHadReasonToWarn_Decisions(t *testing.T) {
+	n := &nodeHistory{Node: Node{ID: 1, HasLog: true}, processes: []process{{&serverlog.Process{LastTime: 100 * second}}}}
+	for name, test := range map[string]struct {
+		node  cluster.NodeID
+		at    Time
+		cause Cause
+		want  bool
+	}{
+		"peer crashed":       {2, 50, Crashed, true},
+		"peer crashed later": {2, 150, Crashed, false},
+		"own shutdown":       {1, 99, Stopped, false},
+		"own failure":        {1, 99, Exited, true},
+	} {
+		b := &builder{Timeline: new(Timeline)}
+		b.downtimes = []Downtime{{Interval: Interval{From: test.at * second}, node: test.node, Cause: test.cause}}
+		if got := b.hadReasonToWarn(n); got != test.want {
+			t.Errorf("%s: hadReasonToWarn() = %t, want %t", name, got, test.want)
 		}
 	}
 }

@@ -582,5 +582,13 @@ func (b *builder) mayHideLeader(span Interval, leader *nodeHistory) bool {
 		}
 		return n.processes[len(n.processes)-1].LastTime < span.To-timeTolerance && !n.isDown(span.To, 0)
 	}
-	return firstOverlap(b.logGaps, span) != nil || slices.ContainsFunc(b.sortedNodes, logEndsEarly)
+	mayLeadSilently := slices.ContainsFunc(b.sortedNodes, logEndsEarly) && !b.rulesOutElection(span)
+	return firstOverlap(b.logGaps, span) != nil || mayLeadSilently
+}
+
+// rulesOutElection reports whether the metadata store, from which a new leader needs its epoch, had
+// no quorum from before a failover could begin until the end of span.
+func (b *builder) rulesOutElection(span Interval) bool {
+	lost := firstOverlap(b.MetadataQuorumLosses, span)
+	return lost != nil && lost.From <= span.From+second && lost.end() >= span.end() && b.hasAllLogs(span)
 }

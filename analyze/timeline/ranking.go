@@ -50,6 +50,13 @@ func (p *Period) HasEnded() bool { return p.Ending != Ongoing && p.Ending != Und
 // possible returns the longest time that the period can have taken.
 func (p *Period) possible() Window { return Window{p.Began.Earliest, p.Ended.Latest} }
 
+// selectable returns the time whose selection includes the period. That is possible, except that a
+// period without an earliest start counts from the first input that shows it.
+func (p *Period) selectable() Window {
+	firstShown := Window{}.including(p.seen.Earliest, p.Began.Latest).Earliest
+	return Window{cmp.Or(p.Began.Earliest, firstShown), p.Ended.Latest}
+}
+
 // Certain returns the shortest time that the period can have taken. Its bounds are equal if the
 // input proves no length.
 func (p *Period) Certain() Window {

@@ -12,7 +12,8 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// summarize sets Headline and Cause. They tell the worst incident, and no other.
+// summarize sets Headline and Cause. They tell the worst incident. The period of a risk includes
+// the risks that overlap it: see describeRisk.
 func (t *Timeline) summarize() {
 	t.summarizeLogs()
 	logs := wording.JoinNonEmpty(" ", t.Headline, t.Cause)
@@ -31,6 +32,10 @@ func (t *Timeline) summarize() {
 		headline, details := t.describeWorst(t.Incidents[0])
 		t.Headline = headline
 		t.Cause = wording.JoinNonEmpty(" ", details, possible, t.describeNewest(), t.describeAvailability(logs))
+	}
+	if count := len(t.seenLater); count > 0 && !hasFault && !isOutsideInput {
+		t.Cause = wording.JoinNonEmpty(" ", t.Cause,
+			"The input does not show the start of "+wording.Count(count, "incident")+" seen after the selected time.")
 	}
 }
 
@@ -137,7 +142,7 @@ func (t *Timeline) describeAbsenceOfErrors() (headline, limits string) {
 	switch {
 	case len(t.Incidents) > 0:
 		return t.Describe(&t.Incidents[0].Period), ""
-	case len(t.Errors) > 0:
+	case slices.ContainsFunc(t.Errors, t.isShownInSelection):
 		return "The captures show errors, but no incident in the selection.", ""
 	case t.Captures.Checked == 0:
 		return "Unknown: no capture could be checked for errors.", ""
@@ -151,6 +156,13 @@ func (t *Timeline) describeAbsenceOfErrors() (headline, limits string) {
 	}
 	return "No error was found in " + wording.Count(t.Captures.Count, "capture") + ".",
 		wording.If(t.Captures.Count > 1, "An error that began and ended between two of them would not show.")
+}
+
+// isShownInSelection reports whether a capture had shown p by the end of the selected time, or no
+// later incident accounts for it.
+func (t *Timeline) isShownInSelection(p *ErrorPeriod) bool {
+	hasError := func(i *Incident) bool { return slices.Contains(i.errors, p) }
+	return p.seen.Earliest <= t.historySpan.Latest || !slices.ContainsFunc(t.seenLater, hasError)
 }
 
 func (t *Timeline) hasCheckedSelectedTime() bool {

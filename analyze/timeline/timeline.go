@@ -70,6 +70,11 @@ type Timeline struct {
 	newestReportsErrors bool
 	// capturedNames has the names that each node had in the captures, the latest last.
 	capturedNames map[cluster.NodeID][]text.Untrusted
+
+	// seenLater has the incidents of unknown start that were first seen after the selected time.
+	seenLater []*Incident
+	// fullStops are the outages in which all nodes were down, but some have no log.
+	fullStops []*Incident
 }
 
 // FormatTime formats a time of day in UTC, preceded by the date if the timeline spans more than 20
