@@ -1,0 +1,4 @@
+package durability
+
+// AllInferences lets tests check that they cover every inference.
+var AllInferences = inferences
