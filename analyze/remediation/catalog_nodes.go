@@ -194,7 +194,7 @@ var nodeRepairActions = []definition{
 		reason:  "The logs need {nodes} for a quorum, and only the state provisioning allows an empty disk.",
 		command: allowEmptyDiskCommand,
 		warning: "Do this only if the old disk is permanently lost. " +
-			"The cluster gives up its copies for good.",
+			"The cluster permanently abandons its copies.",
 		verifiesAtPeer: true,
 		risk:           actions.RiskCommand,
 

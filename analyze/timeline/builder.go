@@ -49,7 +49,7 @@ type nodeHistory struct {
 	logGaps           []Interval
 	clockLead         Time // how far the node's clock was ahead of its peers
 	lastResumed       Time // when the node last detected that it had been paused
-	goneBy            Time // when a node without a log had left for good, or 0
+	goneBy            Time // when a node without a log had left permanently, or 0
 	lines, warnings   int
 	hasSubsecondTimes bool // timestamps have fractions of a second
 }

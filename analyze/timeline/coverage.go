@@ -61,8 +61,8 @@ func (n *nodeHistory) earliestStart() Time {
 	return since
 }
 
-// departureOf returns when a node without a log had left for good, or 0 if it may still run. If the
-// logs are those of a minority, the node may be running where their writers cannot see it.
+// departureOf returns when a node without a log had left permanently, or 0 if it may still run. If
+// the logs are those of a minority, the node may be running where their writers cannot see it.
 func (b *builder) departureOf(node *nodeHistory) Time {
 	last := node.lastDowntime(endOfTime)
 	if last == nil || last.To != 0 {
@@ -76,7 +76,7 @@ func (b *builder) departureOf(node *nodeHistory) Time {
 
 // hasLogsOfMajority reports whether most of the latest members of the metadata cluster have a log.
 // If the logs name no members, as with an external store, all nodes count that did not shut down
-// for good.
+// permanently.
 func (b *builder) hasLogsOfMajority() bool {
 	members := lists.Filter(b.sortedNodes, func(n *nodeHistory) bool {
 		return !n.isDown(b.To, 0) || n.lastDowntime(b.To).Cause != Stopped

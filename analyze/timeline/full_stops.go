@@ -35,7 +35,7 @@ func (b *builder) areAllDown(at Time) bool {
 }
 
 // mayRun reports whether n may have run at the given time. A node without a log counts as down only
-// if it has just announced its shutdown, or has left for good.
+// if it has just announced its shutdown, or has left permanently.
 func (n *nodeHistory) mayRun(at Time) bool {
 	if !n.isDown(at, 0) {
 		if n.HasLog {

@@ -190,14 +190,14 @@ func (t *Timeline) describeCause(worst outage) string {
 	downtimes := startingNear(t.downtimes, span.From)
 	wereNodesBackSoon := lists.All(downtimes, func(d Downtime) bool { return d.length() <= briefDowntime })
 	for _, e := range t.causeEvents {
-		failsForGood := e.reason == serverlog.ReasonAheadOfLog && span.end() > e.Time+briefDowntime
+		failsPermanently := e.reason == serverlog.ReasonAheadOfLog && span.end() > e.Time+briefDowntime
 		keepsFailing := e.Kind == kindStartFailed && e.LastTime-e.Time >= briefDowntime && wereNodesBackSoon
 		switch {
 		case e.Node != 0 || !span.overlaps(e.span()):
-		case failsForGood && len(downtimes) > 0:
+		case failsPermanently && len(downtimes) > 0:
 			return t.describeNodeFailures(downtimes, span.From) + ", and " + e.Description
 		// Whatever began the outage, such an error keeps it going.
-		case failsForGood, keepsFailing, e.reason.IsRejectedWrite():
+		case failsPermanently, keepsFailing, e.reason.IsRejectedWrite():
 			return wording.Capitalize(e.Description)
 		}
 	}

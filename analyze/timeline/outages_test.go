@@ -170,7 +170,7 @@ func TestDepartureOf_Decisions(t *testing.T) {
 		lacksLog  bool
 		want      Time
 	}{
-		{"left for good", Interval{From: minute}, 0, false, minute},
+		{"left permanently", Interval{From: minute}, 0, false, minute},
 		{"came back", Interval{From: minute, To: 2 * minute}, 0, false, 0},
 		{"came back, and was removed", Interval{From: minute, To: 2 * minute}, hour, false, hour},
 		{"only a minority has logs", Interval{From: minute}, 0, true, 0},
@@ -207,7 +207,7 @@ func TestMayRun_WithoutALog(t *testing.T) {
 		"already back":     {inSeconds(95, 98), Stopped, 0, true},
 		"stopped long ago": {inSeconds(10, 110), Stopped, 0, true},
 		"only unreachable": {inSeconds(95, 110), Unreachable, 0, true},
-		"left for good":    {inSeconds(10, 0), Stopped, 10 * second, false},
+		"left permanently": {inSeconds(10, 0), Stopped, 10 * second, false},
 	} {
 		n := nodeHistory{goneBy: test.goneBy}
 		n.Downtimes = []Downtime{{Interval: test.down.interval(), Cause: test.cause}}
@@ -219,7 +219,7 @@ func TestMayRun_WithoutALog(t *testing.T) {
 
 // A running node logs nothing after 101 s, and the leader is down from 100 to 120 s.
 func TestMayHideLeader_NeedsAMetadataQuorum(t *testing.T) {
-	silent := &nodeHistory{Node: Node{HasLog: true}, processes: []process{{&serverlog.Process{LastTime: 101 * second}}}}
+	endsEarly := &nodeHistory{Node: Node{HasLog: true}, processes: []process{{&serverlog.Process{LastTime: 101 * second}}}}
 	for name, test := range map[string]struct {
 		lost     Window
 		unlogged []Interval
@@ -232,7 +232,7 @@ func TestMayHideLeader_NeedsAMetadataQuorum(t *testing.T) {
 	} {
 		tl := &Timeline{MetadataQuorumLosses: []Interval{test.lost.interval()}}
 		tl.unlogged = test.unlogged
-		b := &builder{Timeline: tl, sortedNodes: []*nodeHistory{silent}}
+		b := &builder{Timeline: tl, sortedNodes: []*nodeHistory{endsEarly}}
 		if got := b.mayHideLeader(inSeconds(100, 120).interval(), nil); got != test.want {
 			t.Errorf("%s: mayHideLeader() = %t, want %t", name, got, test.want)
 		}

@@ -582,8 +582,8 @@ func (b *builder) mayHideLeader(span Interval, leader *nodeHistory) bool {
 		}
 		return n.processes[len(n.processes)-1].LastTime < span.To-timeTolerance && !n.isDown(span.To, 0)
 	}
-	mayLeadSilently := slices.ContainsFunc(b.sortedNodes, logEndsEarly) && !b.rulesOutElection(span)
-	return firstOverlap(b.logGaps, span) != nil || mayLeadSilently
+	mayHaveUnloggedLeader := slices.ContainsFunc(b.sortedNodes, logEndsEarly) && !b.rulesOutElection(span)
+	return firstOverlap(b.logGaps, span) != nil || mayHaveUnloggedLeader
 }
 
 // rulesOutElection reports whether the metadata store, from which a new leader needs its epoch, had

@@ -66,8 +66,8 @@ func TestNew_InfersLeaderFromReplicaOrder(t *testing.T) {
 			logs := readLog(t, pauseLine,
 				"45 INFO restate_admin: Transitioned from partition configuration v1 to v2 partition_id=0 old_replica_set="+replicas+" new_replica_set=[N2, N3]")
 			logs[0].Processes[0].Release, _ = cluster.ParseRelease(release)
-			if silent := timeline.New(logs).Partitions[0].Outages; len(silent) == 1 != (replicas == leads) {
-				t.Errorf("%s, %s: %+v", release, replicas, silent)
+			if outages := timeline.New(logs).Partitions[0].Outages; len(outages) == 1 != (replicas == leads) {
+				t.Errorf("%s, %s: %+v", release, replicas, outages)
 			}
 		}
 	}

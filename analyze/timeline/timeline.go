@@ -99,7 +99,7 @@ type Node struct {
 	Since Time `json:"since"`
 	// HasLog is true if the input includes a log of this node.
 	HasLog bool `json:"has_log"`
-	// RemovedBy is the time of the first capture that shows the node as removed for good, or 0.
+	// RemovedBy is the time of the first capture that shows the node as removed permanently, or 0.
 	RemovedBy Time `json:"removed_by,omitzero"`
 	// Downtimes are the intervals in which the node was down, paused or isolated, in chronological
 	// order.
