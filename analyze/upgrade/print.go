@@ -32,7 +32,7 @@ func addUpgrade(p *page.Page, result *Report) {
 	p.AddField(8, "captured", diagnosis.FormatGateTime(result.CapturedAt))
 	report.AddLegend(p, result.NodeNames, nil)
 	if p.ShowAll {
-		p.AddScriptSection("Script for the restarts, which waits until each node may stop", result.RestartLoop)
+		p.AddScriptSection("Script for the restarts, which waits until each node may stop (save it, and run it with sh)", result.RestartLoop)
 	} else if len(result.RestartLoop) > 0 {
 		p.AddLine(page.Code.Span("--all"), " adds the evidence, and a script for the restarts.")
 	}
