@@ -15,6 +15,7 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
+      - run: sudo apt-get update && sudo apt-get install --yes busybox fish groff-base zsh
       - run: .ci/run
         env:
           REQUIRE_TOOLS: "1"

@@ -17,6 +17,7 @@ import (
 	"sync"
 	"testing"
 
+	"restate-lint/internal/testing/testtool"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
 )
@@ -138,9 +139,7 @@ func TestCaptureScript_ReadsThroughEachIngress(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs the capture script in a shell")
 	}
-	if _, err := exec.LookPath("curl"); err != nil {
-		t.Skip(err)
-	}
+	testtool.Require(t, "curl")
 	t.Parallel()
 	f := &fakeIngresses{t: t}
 	got := captureWithIngresses(t, f, "--ingress-port", f.serve(5))
@@ -174,9 +173,7 @@ func TestCaptureScript_RecordsReadsThatRunOutOfTime(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs the capture script in a shell")
 	}
-	if _, err := exec.LookPath("timeout"); err != nil {
-		t.Skip(err)
-	}
+	testtool.Require(t, "timeout")
 	t.Parallel()
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "curl"), []byte("#!/bin/sh\nexec sleep 600\n"), 0o700); err != nil {

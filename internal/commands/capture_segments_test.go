@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"restate-lint/internal/testing/testtool"
 )
 
 // segmentsRestatectl imitates a cluster of the nodes N1 to N9, which have restarted except for N1. N8
@@ -46,7 +48,7 @@ func TestCaptureScript_AsksAboutSealedSegments(t *testing.T) {
 }
 
 func TestCaptureScript_LimitsQuestionsAboutSegments(t *testing.T) {
-	shell := requireTool(t, "sh")
+	shell := testtool.Require(t, "sh")
 	_, script, _ := runCLI(t, nil, "capture")
 	script = strings.TrimSuffix(script, "main\n") + `
 		printf 'N%s 2\n' 3 4 5 6 7 >"$work/responsive"

@@ -11,6 +11,7 @@ import (
 	"github.com/tidwall/gjson"
 
 	"restate-lint/internal/testing/testpath"
+	"restate-lint/internal/testing/testtool"
 )
 
 // forwardedRestatectl is a shell script that imitates restatectl behind a forwarded port: only
@@ -44,10 +45,7 @@ esac`
 // the capture in the directory original. It returns the directory of the new capture.
 func captureThroughForwardedPort(t *testing.T, restatectl, original string, flags ...string) string {
 	t.Helper()
-	shell, err := exec.LookPath("sh")
-	if err != nil {
-		t.Skip("no shell is installed")
-	}
+	shell := testtool.Require(t, "sh")
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "restatectl"), []byte(restatectl), 0o700); err != nil {
 		t.Fatal(err)

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"restate-lint/internal/testing/testpath"
+	"restate-lint/internal/testing/testtool"
 )
 
 // fakeRestatectl is a shell script that imitates restatectl 1.8, serving the capture in the
@@ -147,13 +148,9 @@ func TestCaptureScript_RunsInEveryShell(t *testing.T) {
 	_, script, _ := runCLI(t, nil, "capture", "--address", "http://dead:5122/,http://alive:5122/", "--server-config",
 		"restate.toml", "--server-log", "it's nowhere",
 		"--server-config", "key.pem", "--snapshots", "s3://bucket/c", "--snapshots", "bucket", "--no-ingress-reads")
-	shells := 0
 	for _, shell := range []string{"dash", "bash", "busybox"} {
-		if _, err := exec.LookPath(shell); err != nil {
-			continue
-		}
-		shells++
 		t.Run(shell, func(t *testing.T) {
+			testtool.Require(t, shell)
 			command, path := exec.Command(shell, "-s"), os.Getenv("PATH")
 			if shell == "busybox" { // use only busybox applets, as in a minimal container
 				path = t.TempDir()
@@ -259,18 +256,12 @@ func TestCaptureScript_RunsInEveryShell(t *testing.T) {
 			}
 		})
 	}
-	if shells == 0 {
-		t.Skip("no shell is here")
-	}
 }
 
 // Without restatectl, the capture script must print one error and write no archive, which could be
 // mistaken for a capture.
 func TestCaptureScript_FailsWithoutRestatectl(t *testing.T) {
-	shell, err := exec.LookPath("sh")
-	if err != nil {
-		t.Skip("there is no shell")
-	}
+	shell := testtool.Require(t, "sh")
 	_, script, _ := runCLI(t, nil, "capture")
 	var stderr, archive strings.Builder
 	command := exec.Command(shell, "-s")
@@ -281,9 +272,7 @@ func TestCaptureScript_FailsWithoutRestatectl(t *testing.T) {
 }
 
 func TestCaptureScript_FailsIfTarFails(t *testing.T) {
-	if _, err := exec.LookPath("sh"); err != nil {
-		t.Skip(err)
-	}
+	testtool.Require(t, "sh")
 	_, script, _ := runCLI(t, nil, "capture")
 	for status, wantsFailure := range map[string]bool{"0": false, "2": true} {
 		command := exec.Command("sh", "-s")
@@ -304,10 +293,7 @@ func TestCaptureScript_FallsBackToUnixSocket(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a shell many times")
 	}
-	shell, err := exec.LookPath("sh")
-	if err != nil {
-		t.Skip("there is no shell")
-	}
+	shell := testtool.Require(t, "sh")
 	dir := t.TempDir()
 	if err := os.Mkdir(filepath.Join(dir, "n1"), 0o700); err != nil {
 		t.Fatal(err)
@@ -347,10 +333,7 @@ func TestCaptureScript_WaitsForFailureDetection(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a shell many times")
 	}
-	shell, err := exec.LookPath("sh")
-	if err != nil {
-		t.Skip("there is no shell")
-	}
+	shell := testtool.Require(t, "sh")
 	const survivor = `#!/bin/sh
 case "$RESTATECTL_ADDRESS $*" in
 *"SELECT plain_node_id, address FROM nodes") echo '[{"plain_node_id":"N1","address":"http://n1/"},{"plain_node_id":"N2","address":"http://n2/"}]' ;;
@@ -389,10 +372,10 @@ esac`
 // restatectl's default of 3 seconds is too short for a handshake on a busy machine, so no request
 // may rely on it.
 func TestCaptureScript_GivesEveryHandshakeTime(t *testing.T) {
-	shell, err := exec.LookPath("sh")
-	if err != nil || testing.Short() {
+	if testing.Short() {
 		t.Skip("starts a shell many times")
 	}
+	shell := testtool.Require(t, "sh")
 	dir := t.TempDir()
 	const logging = "#!/bin/sh\nset -f\necho $* >>\"$CALLS\"\n"
 	if err := os.WriteFile(filepath.Join(dir, "restatectl"), []byte(logging), 0o700); err != nil {

@@ -16,6 +16,7 @@ import (
 
 	"restate-lint/analyze/upgrade"
 	"restate-lint/internal/testing/testpath"
+	"restate-lint/internal/testing/testtool"
 )
 
 var (
@@ -34,16 +35,6 @@ func guideRestartLoop(t *testing.T) []string {
 		t.Fatal("the guide shows no script")
 	}
 	return blocks[i].lines
-}
-
-// requireTool skips the test if a program is not installed, and returns its path otherwise.
-func requireTool(t *testing.T, name string) string {
-	t.Helper()
-	path, err := exec.LookPath(name)
-	if err != nil {
-		t.Skip(name, "is not installed")
-	}
-	return path
 }
 
 func TestUpgrade_PrintsTheLoopOfTheGuide(t *testing.T) {
@@ -70,7 +61,7 @@ func TestReadme_RestartLoopWaitsAndEnds(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts the program many times")
 	}
-	shell := requireTool(t, "sh")
+	shell := testtool.Require(t, "sh")
 	state := func(name string) string { return testpath.Captures("restarts/" + name + "/capture.tar.gz") }
 	// The shell functions stand in for the cluster. A capture takes the next line of the file queue.
 	const prelude = `restart() { echo "$1" >>events; }
@@ -166,7 +157,7 @@ func TestPrometheus_RepeatsNothingForSeveralCaptures(t *testing.T) {
 }
 
 func TestPrometheus_PassesPromtool(t *testing.T) {
-	promtool := requireTool(t, "promtool")
+	promtool := testtool.Optional(t, "promtool") // only the nightly installs it
 	_, metrics, _ := runCLI(t, nil, "check", "--format", "prometheus", readyCapture, testpath.Captures("restarts/first-node-alone/capture.tar.gz"))
 	for _, arguments := range []string{"check metrics", "check rules alerts.yml", "test rules alerts_test.yml"} {
 		command := exec.Command(promtool, strings.Fields(arguments)...)

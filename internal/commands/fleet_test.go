@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"restate-lint/internal/testing/testpath"
+	"restate-lint/internal/testing/testtool"
 )
 
 // chdirToFleet changes to a directory with the archives fleet/a.tar.gz to fleet/g.tar.gz. All but
@@ -114,7 +115,7 @@ func TestGolden_KeepsFilesOfArchivesThatAreOpenedLate(t *testing.T) {
 
 // Both ways of splitting a fleet in the guide must report each archive exactly once.
 func TestFleetGuide_JobsCoverEachArchiveOnce(t *testing.T) {
-	requireTool(t, "xargs")
+	testtool.Require(t, "xargs")
 	guide, err := os.ReadFile(testpath.Module("docs/guides/checking-many-clusters.md"))
 	scripts := firstGroups("(?s)```bash\n(.*?)```", string(guide))
 	if err != nil || len(scripts) != 2 {

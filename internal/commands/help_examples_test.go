@@ -4,11 +4,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 
 	"restate-lint/internal/testing/testpath"
+	"restate-lint/internal/testing/testtool"
 )
 
 var (
@@ -57,9 +57,7 @@ func TestHelp_ExamplesWork(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a shell many times")
 	}
-	if _, err := exec.LookPath("bash"); err != nil || runtime.GOOS == "windows" {
-		t.Skip("the examples need bash")
-	}
+	testtool.Require(t, "bash")
 	files, err := filepath.Glob("help/*.txt")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no help texts: %v", err)

@@ -7,7 +7,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -17,6 +16,7 @@ import (
 
 	"restate-lint/internal/commands"
 	"restate-lint/internal/testing/testpath"
+	"restate-lint/internal/testing/testtool"
 )
 
 // readStrictYAML decodes a YAML file, named relative to the repository root. Unknown and duplicate
@@ -305,9 +305,7 @@ func TestGitHubAction_RunsExampleWorkflow(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a shell many times")
 	}
-	if _, err := exec.LookPath("bash"); err != nil || runtime.GOOS == "windows" {
-		t.Skip("the action is written for bash")
-	}
+	testtool.Require(t, "bash")
 	var workflow struct {
 		Jobs map[string]struct {
 			Steps []struct {

@@ -8,12 +8,12 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"runtime"
 	"strings"
 	"testing"
 
 	"restate-lint/internal/commands"
 	"restate-lint/internal/testing/testpath"
+	"restate-lint/internal/testing/testtool"
 )
 
 // A codeBlock is a fenced code block in a README.
@@ -122,9 +122,7 @@ func TestReadme_ShellCommandsWork(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a shell many times")
 	}
-	if _, err := exec.LookPath("sh"); err != nil || runtime.GOOS == "windows" {
-		t.Skip("there is no shell")
-	}
+	testtool.Require(t, "sh")
 	env := exampleEnvironment(t)
 	// The fake restatectl fails most queries, so the right verdict on its full capture is UNKNOWN.
 	isUnknownVerdict := func(report string) bool { return strings.Contains(report, "\nUNKNOWN") }

@@ -1,8 +1,10 @@
 package commands_test
 
 import (
+	"crypto/sha256"
 	"errors"
 	"flag"
+	"fmt"
 	"log"
 	"os"
 	"os/exec"
@@ -19,6 +21,7 @@ import (
 	"restate-lint/internal/commands"
 	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/testpath"
+	"restate-lint/internal/testing/testtool"
 )
 
 // TestMain puts the test binary into $PATH as restate-lint, for the scripts and for the other tests
@@ -75,6 +78,9 @@ func programPath(t *testing.T) string {
 //	exits CODE restate-lint ...   runs the program, which must exit with CODE
 //	pack ARCHIVE PATH             packs a file or directory; see packArchive
 //	cut FILE BYTES                removes BYTES bytes from the end of FILE
+//	sha256 FILE                   prints the checksum of FILE, as sha256sum does
+//
+// A script that runs another program asks for it with the condition [tool:NAME].
 //
 // $CAPTURES and $INCIDENTS are the directories of test captures, $REPOSITORY is the repository
 // root, $PROGRAM is the path of the program, and $LF and $CR are line terminators. With -update,
@@ -92,6 +98,7 @@ func TestScripts(t *testing.T) {
 	testscript.Run(t, testscript.Params{
 		Dir:                filepath.Join(repository, "internal/commands/testdata/script"),
 		RequireUniqueNames: true,
+		Condition:          testtool.ScriptCondition,
 		ContinueOnError:    true,
 		UpdateScripts:      update != nil && update.Value.String() == "true" && os.Getenv("CI") == "",
 		Setup: func(e *testscript.Env) error {
@@ -111,6 +118,9 @@ func TestScripts(t *testing.T) {
 				info, err := os.Stat(file)
 				ts.Check(err)
 				ts.Check(os.Truncate(file, info.Size()-bytes))
+			},
+			"sha256": func(ts *testscript.TestScript, _ bool, arguments []string) {
+				fmt.Fprintf(ts.Stdout(), "%x  %s\n", sha256.Sum256([]byte(ts.ReadFile(arguments[0]))), arguments[0])
 			},
 			commands.Name: func(ts *testscript.TestScript, wantFailure bool, arguments []string) {
 				if code := runInScript(ts, arguments); (code != 0) != wantFailure {

@@ -13,6 +13,7 @@ import (
 
 	"restate-lint/analyze/format"
 	"restate-lint/internal/testing/testpath"
+	"restate-lint/internal/testing/testtool"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
 )
@@ -155,9 +156,8 @@ func TestTimeline_UntilIncludesWholeDay(t *testing.T) {
 // runSeriesScript runs a shell script, or skips the test if the shell or tool is not installed.
 func runSeriesScript(t *testing.T, tool, script string) {
 	t.Helper()
-	if exec.Command("sh", "-c", "command -v "+tool).Run() != nil {
-		t.Skip("needs sh and", tool)
-	}
+	testtool.Require(t, "sh")
+	testtool.Require(t, tool)
 	if output, err := exec.Command("sh", "-ec", script).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, output)
 	}

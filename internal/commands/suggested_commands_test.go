@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"restate-lint/internal/testing/testpath"
+	"restate-lint/internal/testing/testtool"
 )
 
 // hostileNames have side effects if they reach a shell or a command unquoted. The shell injections
@@ -49,10 +50,7 @@ func newShellSandbox(t *testing.T) *shellSandbox {
 	if testing.Short() {
 		t.Skip("starts a shell hundreds of times")
 	}
-	shell, err := exec.LookPath("sh")
-	if err != nil {
-		t.Skip("there is no shell")
-	}
+	shell := testtool.Require(t, "sh")
 	root, tools := t.TempDir(), t.TempDir()
 	w := &shellSandbox{
 		T:          t,

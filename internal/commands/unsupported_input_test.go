@@ -19,6 +19,7 @@ import (
 	"restate-lint/internal/commands"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/internal/testing/testrocksdb"
+	"restate-lint/internal/testing/testtool"
 	"restate-lint/snapshots/text"
 )
 
@@ -186,10 +187,10 @@ case "$*" in
 esac`
 
 func TestCaptureScript_RepeatsReadsThatFailInEtcdClient(t *testing.T) {
-	shell, err := exec.LookPath("sh")
-	if err != nil || testing.Short() {
+	if testing.Short() {
 		t.Skip("runs the capture script in a shell")
 	}
+	shell := testtool.Require(t, "sh")
 	dir := t.TempDir()
 	for name, script := range map[string]string{"restatectl": flakyRestatectl, "sleep": "#!/bin/sh\n"} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(script), 0o700); err != nil {

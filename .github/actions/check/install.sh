@@ -41,13 +41,14 @@ for file in checksums.txt "$archive"; do
   curl --fail --silent --show-error --location --proto '=https' --retry 3 --output "$file" "$from/$file" || fail "$from/$file could not be downloaded"
 done
 # Verify only the checksum of this archive.
-awk -v archive="$archive" '$2 == archive' checksums.txt > checksum
-[ -s checksum ] || fail "checksums.txt has no entry for $archive"
+published=$(awk -v archive="$archive" '$2 == archive {print $1}' checksums.txt)
+[ -n "$published" ] || fail "checksums.txt has no entry for $archive"
 if command -v sha256sum >/dev/null; then
-  sha256sum --check --status checksum || fail "$archive does not match its checksum in checksums.txt"
+  actual=$(sha256sum "$archive") # the options for checking differ between GNU, BSD and busybox
 else
-  shasum -a 256 --check --status checksum || fail "$archive does not match its checksum in checksums.txt"
+  actual=$(shasum -a 256 "$archive")
 fi
+[ "${actual%% *}" = "$published" ] || fail "$archive does not match its checksum in checksums.txt"
 case $ending in
   zip) unzip -oq "$archive" restate-lint.exe ;;
   *) tar -xzf "$archive" restate-lint ;;
