@@ -75,6 +75,8 @@ func (e *ClusterEvidence) inferNodeLiveness(node *Node, signals nodeSignals, sin
 	requestFailed := clientFailed || unknownPeerFailed
 	showsLife := signals.responded || node.Starting || !dead // a new generation alone does not
 	switch {
+	case e.isFailingToStart(node):
+		node.Running, node.Starting = No, false
 	case node.replaced, node.departed && provenDown:
 		node.Running = No
 	case node.departed:
@@ -95,6 +97,15 @@ func (e *ClusterEvidence) inferNodeLiveness(node *Node, signals nodeSignals, sin
 		node.Flaky = unknownPeerFailed || e.Capture.Record.IsMetadataStoreSlow()
 		node.UnreachableFromClient = clientFailed
 	}
+}
+
+// isFailingToStart reports whether the capture met node between a start and the exit that must
+// follow it. A log server in the state data-loss responds for a moment at every start, but serves
+// segments only if it was running before an operator set that state.
+func (e *ClusterEvidence) isFailingToStart(node *Node) bool {
+	exitsAtStart := node.StorageState.AwaitsRepair() && node.HasRole(cluster.RoleLogServer)
+	isNewProcess := node.Starting || node.recentlyStarted
+	return exitsAtStart && isNewProcess && !e.ReportedLoglets(node.ID)
 }
 
 // appearsDead reports whether node is dead according to the table of nodes. Without a current row

@@ -40,6 +40,7 @@ func inferEvidence(capture *evidence.Capture, steps []inference) *ClusterEvidenc
 		inferred.NodeStates = append(inferred.NodeStates, state)
 	}
 	inferred.findVoters()
+	inferred.findReportingNodes()
 	mayStillStart := func(id cluster.PartitionID, node cluster.NodeID) bool {
 		late, known := IsReplicaStartOverdue(capture, id, node)
 		return !late || !known
@@ -50,7 +51,6 @@ func inferEvidence(capture *evidence.Capture, steps []inference) *ClusterEvidenc
 	}
 	inferred.selector = inferred.newNodesetSelector()
 	inferred.roster = inferred.newRoster()
-	inferred.findReportingNodes()
 	inferred.inferLogsAndPartitions()
 	return inferred
 }
