@@ -47,7 +47,7 @@ var aims = []aim{
 	{title: "Get the cluster to respond", phases: []phase{phaseReachCluster}},
 	{title: "Bring {} back without the old data", kinds: []actions.Kind{
 		actions.RecreateLostNode, actions.AllowEmptyDisk, actions.StartEmpty, actions.ReplaceRetainedVolume,
-		actions.InspectVolume, actions.MoveDataAside,
+		actions.MarkDataLoss, actions.InspectVolume, actions.MoveDataAside,
 	}},
 	{title: "Replace {}", kinds: []actions.Kind{actions.SetAsideCorruptData}},
 	{title: "Bring {} back", phases: []phase{phaseStartNodes, phaseUseOldDisks},

@@ -52,7 +52,7 @@ var drainActions = []definition{
 		reason: "Snapshots and trims need one repository that all workers share.",
 
 		vary:      varyConfigureSnapshots,
-		requires:  restartPreconditions,
+		requires:  append(requires(noLogIsStuck), restartPreconditions...),
 		effect:    sharesRepository,
 		isDone:    isRepositoryShared,
 		takesDown: restartsNodes,

@@ -67,7 +67,8 @@ func (r *run) canWaitInOutage(action *queuedAction) bool {
 	isUrgent := entry.phase < phasePrepareRemoval && entry.phase != phaseUseOldDisks
 	repairsOutage := intersect(r.outageGoals, action.goals)
 	nextReportMayMissLoss := len(model.mayStartEmpty) > 0 // emptied nodes look like intact members
-	if isUrgent || repairsOutage || nextReportMayMissLoss {
+	mayBeForbidden := entry.kind == actions.StartEmpty && len(model.membersOfOpenSegments(model.lostDisks)) > 0
+	if isUrgent || repairsOutage || nextReportMayMissLoss || mayBeForbidden {
 		return false
 	}
 	return model.hasMatchedCapacity() || r.isOutageOver()

@@ -212,7 +212,7 @@ func (t *triage) handleUnstartableNodes() (list actions.List) {
 	case len(disabled) == 0:
 	case t.status.Service == health.Outage:
 		list = actions.List{
-			actions.EnableLogServerReads.For(message.Nodes(disabled...)), recreateAction(t.status, disabled),
+			actions.EnableLogServerReads.For(message.Nodes(disabled...)), recreateAction(disabled),
 		}
 	default:
 		list = actions.RemoveDisabledNode.UnlessEmpty(message.Nodes(disabled...))
@@ -335,8 +335,9 @@ func (t *triage) isOutageOverIn(scenarios sim.Scenarios) bool {
 
 // handlePermanentLoss returns the actions that make stopped logs writable if the missing nodes are
 // permanently lost. If too few members of an open segment are left to find its tail, one of
-// candidates has to return with an empty disk. Otherwise a new segment can use a new node. Without
-// a metadata quorum nothing can be reconfigured, and the operator can only keep the data.
+// candidates has to return with an empty disk, which the plan forbids unless a running sequencer
+// lets the log move first. Otherwise a new segment can use a new node. Without a metadata quorum
+// nothing can be reconfigured, and the operator can only keep the data.
 func (t *triage) handlePermanentLoss(candidates []cluster.NodeID) actions.List {
 	if t.status.Metadata.State == health.Unavailable {
 		return actionsOf(actions.CopyDataDirs)
@@ -349,7 +350,7 @@ func (t *triage) handlePermanentLoss(candidates []cluster.NodeID) actions.List {
 		}
 		isMember := func(id cluster.NodeID) bool { return slices.Contains(placement.Nodeset, id) }
 		if members := lists.Filter(candidates, isMember); len(members) > 0 {
-			return actions.List{recreateAction(t.status, members)}
+			return actions.List{recreateAction(members)}
 		}
 	}
 	// With writable logs, a partition may still wait for records whose other copies are missing.

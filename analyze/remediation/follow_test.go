@@ -178,6 +178,8 @@ func (c *toyCluster) take(step actions.Step) (harm string) {
 		}
 	case actions.AllowEmptyDisk, actions.AddLogServerRole, actions.RecreateLostNode:
 		return c.admitEmptyServers(step)
+	case actions.MarkDataLoss:
+		c.set(nodes, dataLoss)
 	case actions.StartEmpty:
 		c.set(nodes, working)
 	}
@@ -207,6 +209,11 @@ func (c *toyCluster) take(step actions.Step) (harm string) {
 
 // admitEmptyServers is take for a step after which servers without records count as members.
 func (c *toyCluster) admitEmptyServers(step actions.Step) (harm string) {
+	for id, log := range c.logs {
+		if haveCommonNode(log[len(log)-1].nodeset, step.Args.Nodes) {
+			return fmt.Sprintf("empties a member of the open segment of log %d", id)
+		}
+	}
 	for _, s := range slices.Concat(c.logs...) {
 		switch {
 		case !haveCommonNode(s.nodeset, step.Args.Nodes):

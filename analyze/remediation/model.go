@@ -93,7 +93,7 @@ func (s selection[ID]) includes(ids ...ID) bool {
 // capturedModel returns the model before the first step.
 func capturedModel(status *health.Status) model {
 	return model{
-		simulator:    &simulator{status: status, exposed: make(map[string][]cluster.LogID)},
+		simulator:    &simulator{status: status},
 		faults:       sync.OnceValue(func() []Goal { return Goals(status) }),
 		destinations: status.Evidence().Durability.Destinations,
 	}
@@ -233,7 +233,9 @@ func allowsEmptyDisks(model *model, args message.Args) {
 	model.mayStartEmpty = lists.SortedUnion(model.mayStartEmpty, args.Nodes)
 }
 
+// recreatesNodes is the effect of an empty start, after which a log server makes itself read-write.
 func recreatesNodes(model *model, args message.Args) {
+	model.drained = excluding(model.drained, args.Nodes)
 	allowsEmptyDisks(model, args)
 	restoresNodes(model, args)
 }

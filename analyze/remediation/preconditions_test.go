@@ -443,6 +443,9 @@ func TestTakenIDsAreUnreferenced_Decisions(t *testing.T) {
 	checkPrecondition(t, takenIDsAreUnreferenced, message.Nodes(3), actions.TrimLogs, []preconditionRow{
 		{"the member lost its role", given.LacksRole("log-server", 3), nil, sim.Yes},
 		{"id taken", idTaken(3), nil, sim.No},
-		{"id taken, trimmed", idTaken(3), afterTrim, sim.Yes},
+		{"id taken, moved and trimmed", idTaken(3), both(afterMove, afterTrim), sim.Yes},
+	})
+	checkPrecondition(t, takenIDsAreUnreferenced, message.Nodes(3), "", []preconditionRow{
+		{"id taken, trimmed, but still in the open segment", idTaken(3), afterTrim, sim.No},
 	})
 }

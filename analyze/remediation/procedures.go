@@ -194,14 +194,10 @@ func ReplicateLogsAction(logServers int) actions.Action {
 	return actions.ReplicateLogs.For(message.Args{Replication: cluster.Replication{Node: 2}})
 }
 
-// recreateAction returns the action to recreate the one of candidates whose empty disk exposes the
-// fewest logs. There must be at least one. The command names a single node, because each recreation
-// loses copies.
-func recreateAction(status *health.Status, candidates []cluster.NodeID) actions.Action {
-	exposedLogs := lists.Map(candidates[:min(len(candidates), maxRestored)], func(id cluster.NodeID) int {
-		return len(status.ExposedLogs(health.MemberChanges{Emptied: []cluster.NodeID{id}, LostDisks: candidates}))
-	})
-	return actions.RecreateLostNode.For(message.Nodes(candidates[slices.Index(exposedLogs, slices.Min(exposedLogs))]))
+// recreateAction returns the action to recreate the first of candidates, which must not be empty.
+// The command names a single node, because each recreation loses copies.
+func recreateAction(candidates []cluster.NodeID) actions.Action {
+	return actions.RecreateLostNode.For(message.Nodes(candidates[0]))
 }
 
 func nodeIDs(nodes []*snapshots.Node) (ids []cluster.NodeID) {

@@ -1,10 +1,8 @@
 package remediation
 
 import (
-	"fmt"
 	"slices"
 
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
@@ -15,7 +13,7 @@ import (
 // This file keeps the steps of a plan from leading to a seal that drops acknowledged records. No
 // step may expose a log (see health.Status.ExposedLogs), or take down the sequencer that covers an
 // exposed one. If the captured cluster has an exposed log without a sequencer, unsafe_start.go
-// limits the whole plan instead.
+// limits the whole plan instead. Empty disks have a stricter rule, in empty_start.go.
 
 // nodesetsAreKnown requires that the capture shows every segment that may need the disks of
 // Args.Nodes.
@@ -46,15 +44,6 @@ func (d *definition) mayLeadToSeal() bool {
 	return !d.isPassive && !d.onlyPreserves && !d.isIndependent && d.kind != actions.CreateMissingSnapshots
 }
 
-// exposedLogs is health.Status.ExposedLogs with a cache, because a plan asks before many steps.
-func (s *simulator) exposedLogs(changes health.MemberChanges) []cluster.LogID {
-	key := fmt.Sprint(changes)
-	if _, isKnown := s.exposed[key]; !isKnown {
-		s.exposed[key] = s.status.ExposedLogs(changes)
-	}
-	return s.exposed[key]
-}
-
 // varyCaptureNodesets does not ask for a full capture if the input is one.
 func varyCaptureNodesets(_ *definition, model *model, _ *message.Args) message.Message {
 	if isFullCapture(model.status) {
@@ -63,57 +52,40 @@ func varyCaptureNodesets(_ *definition, model *model, _ *message.Args) message.M
 	return message.New("Check complete exports of nodes_config and bifrost_config together, or a full capture.")
 }
 
-// emptyStartIsSafe requires that no log is exposed by the empty disks of Args.Nodes.
-var emptyStartIsSafe = sealProof(
-	"Do not start {any} with an empty disk, and do not set {its|their} storage state to provisioning.",
-	func(changes *health.MemberChanges, ids []cluster.NodeID) {
-		changes.Emptied = lists.SortedUnion(changes.Emptied, ids)
-	})
-
-// removalIsSafe requires that no log is exposed by the removal of Args.Nodes.
-var removalIsSafe = sealProof("Do not remove {any}.",
-	func(changes *health.MemberChanges, ids []cluster.NodeID) { changes.Removed = ids })
-
-// sealProof returns the precondition that no open segment on Args.Nodes can be sealed short once
-// change has been applied to these nodes. A running sequencer is not accepted as the proof, because
-// the logs can move first. If they cannot, the plan states prohibition in place of the step.
-func sealProof(prohibition message.Template, change func(*health.MemberChanges, []cluster.NodeID)) *precondition {
-	exposed := func(model *model, args message.Args) []cluster.LogID {
-		changes := health.MemberChanges{Emptied: model.mayStartEmpty, LostDisks: model.lostDisks}
-		change(&changes, args.Nodes)
-		return lists.Filter(model.exposedLogs(changes), func(id cluster.LogID) bool {
-			return !model.sealed.includes(id) && intersect(model.status.LatestSegment(id).Placement.Nodeset, args.Nodes)
-		})
-	}
-	return &precondition{
-		holds:     func(model *model, args message.Args) sim.Tristate { return yesIf(len(exposed(model, args)) == 0) },
-		establish: func(model *model, args message.Args) actions.List { return model.moveNow(exposed(model, args)) },
-		instead: func(model *model, args message.Args) actions.Action {
-			return actions.Action{
-				Kind: actions.NoKnownRepair,
-				Do:   message.Nodes(args.Nodes...).Format(prohibition),
-				Warning: message.Logs(exposed(model, args)...).Format("Restate could then seal {log names} too early, " +
-					"and lose acknowledged writes, even those that other nodes still have. " +
-					"Keep the other nodes running, and do not remove or disable any member."),
-				Risk:    actions.RiskCommand,
-				Command: message.New(lostDiskGuideCommand),
-			}
-		},
-	}
+// removalIsSafe requires that no log is exposed by the removal of Args.Nodes. A running sequencer is
+// not accepted as the proof, because the logs can move first.
+var removalIsSafe = &precondition{
+	holds: func(model *model, args message.Args) sim.Tristate {
+		return yesIf(len(model.logsExposedByRemoval(args.Nodes)) == 0)
+	},
+	establish: func(model *model, args message.Args) actions.List {
+		return model.moveNow(model.logsExposedByRemoval(args.Nodes))
+	},
+	instead: func(model *model, args message.Args) actions.Action {
+		return forbidShortSeal(args.Format("Do not remove {any}."), model.logsExposedByRemoval(args.Nodes))
+	},
 }
 
-// checkLogsHaveMoved is the variant that has the operator confirm the new segments on which the proof
-// for the empty disks of Args.Nodes rests. `logs reconfigure` exits with 0 even if it fails.
-func checkLogsHaveMoved(entry *definition, model *model, args *message.Args) message.Message {
-	changes := health.MemberChanges{Emptied: args.Nodes, LostDisks: model.lostDisks}
-	args.Logs = lists.Filter(model.exposedLogs(changes), func(id cluster.LogID) bool {
-		return model.sealed.includes(id)
+// logsExposedByRemoval returns, in ascending order, the logs that no step has moved off the nodes
+// ids, and that are exposed once these are removed.
+func (m *model) logsExposedByRemoval(ids []cluster.NodeID) []cluster.LogID {
+	return lists.Filter(m.status.ExposedLogs(ids...), func(log cluster.LogID) bool {
+		return !m.sealed.includes(log) && intersect(m.status.LatestSegment(log).Placement.Nodeset, ids)
 	})
-	if hasLogs(args) {
-		entry.check = "Check that `restatectl logs list` shows a newer segment than this capture for {log names}. " +
-			"If not, stop here: the empty disk could lose acknowledged writes."
+}
+
+// forbidShortSeal returns the action that states prohibition, in place of a step after which
+// Restate could seal logs too early.
+func forbidShortSeal(prohibition message.Message, logs []cluster.LogID) actions.Action {
+	return actions.Action{
+		Kind: actions.NoKnownRepair,
+		Do:   prohibition,
+		Warning: message.Logs(logs...).Format("Restate could then seal {log names} too early, " +
+			"and lose acknowledged writes, even those that other nodes still have. " +
+			"Keep the other nodes running, and do not remove or disable any member."),
+		Risk:    actions.RiskCommand,
+		Command: message.New(lostDiskGuideCommand),
 	}
-	return nil
 }
 
 // moveNow returns the action that gives logs a new segment, or nil if that would need other steps

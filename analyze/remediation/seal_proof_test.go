@@ -19,22 +19,6 @@ func TestNodesetsAreKnown_Decisions(t *testing.T) {
 	})
 }
 
-func TestEmptyStartIsSafe_Decisions(t *testing.T) {
-	checkPrecondition(t, emptyStartIsSafe, message.Nodes(3), actions.MoveLogWrites, []preconditionRow{
-		{"member of the open segment", lostVolume, nil, sim.No},
-		{"the log has moved", lostVolume, afterMove, sim.Yes},
-		{"the log has moved, before a drain", lostVolume, both(afterMove, afterStep(actions.DrainLogServer, 5)), sim.Yes},
-		{"member of a sealed segment", given.All(lostVolume, given.Nodesets([]int{1, 3}, []int{1, 2})), nil, sim.Yes},
-	})
-	secondIsDown := given.All(lostVolume, given.Down(2))
-	checkPrecondition(t, emptyStartIsSafe, message.Nodes(3), "", []preconditionRow{
-		{"the only other disk must respond too", secondIsDown, diskGone(2), sim.Yes},
-		{"a stale member may start", secondIsDown, nil, sim.No},
-		{"another member is empty", secondIsDown, both(diskGone(2), afterStep(actions.AllowEmptyDisk, 2)), sim.No},
-		{"every write needed the member", given.All(lostVolume, given.Nodesets([]int{1, 3})), nil, sim.No},
-	})
-}
-
 func TestRemovalIsSafe_Decisions(t *testing.T) {
 	checkPrecondition(t, removalIsSafe, message.Nodes(3), actions.MoveLogWrites, []preconditionRow{
 		{"member of the open segment", nil, nil, sim.No},

@@ -48,7 +48,8 @@ func drawOpenSegment(t *rapid.T) given.Fact {
 	return given.All(append(facts, inputs[rapid.IntRange(0, len(inputs)-1).Draw(t, "input")])...)
 }
 
-// The invariant follows each branch of each plan with the exhaustive search for a short seal.
+// The invariant follows each branch of each plan with the exhaustive search for a short seal,
+// and requires that no open segment can name a node that starts empty.
 func TestPlan_LeadsToNoShortSeal(t *testing.T) {
 	t.Parallel()
 	all := rules.All()
@@ -56,7 +57,7 @@ func TestPlan_LeadsToNoShortSeal(t *testing.T) {
 		for range 3 {
 			result := invariant.Check(random, given.Cluster(t, drawOpenSegment(random)), all, analyze.Options{})
 			sequencer := result.Health.LatestSegment(0).Sequencer.ID
-			isExposed := slices.Contains(result.Health.ExposedLogs(health.MemberChanges{}), 0)
+			isExposed := slices.Contains(result.Health.ExposedLogs(), 0)
 			if answer := result.MayStop(new(sim.Budget), sequencer).Answer; isExposed && answer != health.No {
 				random.Errorf("the answer to stopping the sequencer of an exposed log is %s, want no", answer)
 			}

@@ -350,7 +350,8 @@ var takenIDsAreUnreferenced = &precondition{
 	holds: func(model *model, args message.Args) sim.Tristate {
 		taken := lists.Filter(args.Nodes, model.hasTakenID)
 		mayBeInUnseenNodeset := len(taken) > 0 && !model.status.ShowsAllNodesets()
-		return yesIf(len(model.segmentsOn(taken)) == 0 && !mayBeInUnseenNodeset)
+		isReferenced := len(model.segmentsOn(taken)) > 0 || len(model.logsThatMayName(taken...)) > 0
+		return yesIf(!isReferenced && !mayBeInUnseenNodeset)
 	},
 	establish: func(model *model, args message.Args) actions.List {
 		return retire.Segments(model.snapshot().Snapshot, model.segmentsOn(lists.Filter(args.Nodes, model.hasTakenID)))

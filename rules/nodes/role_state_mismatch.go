@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/rules/internal/advice"
 	"restate-lint/rules/internal/inspect"
@@ -67,7 +68,8 @@ func checkStorageState(pass *diagnosis.Pass, node *snapshots.Node) {
 			Pos:      node.StorageStatePos,
 			Actions: advice.NewRestart([]*snapshots.Node{node},
 				"If {} still has its original disk, restart the node now to make its log server read-write. "+
-					"If the disk was replaced, do not restart the node until you have trimmed the logs.", node),
+					"If the disk was replaced, do not restart the node until no nodeset in `restatectl logs list` has it, "+
+					"and you have trimmed the logs. "+remediation.BackupWarning, node),
 		})
 	case node.StorageState.IsProvisioning():
 		reportProvisioning(pass, node, lint.Finding{

@@ -22,6 +22,7 @@ var diskActions = []actions.Kind{
 var discardingActions = []actions.Kind{
 	actions.RecreateLostNode, actions.AllowEmptyDisk, actions.StartEmpty, actions.RemoveNodes,
 	actions.ReleaseNodeName, actions.RemoveDisabledNode, actions.RemoveReplacedNode, actions.MoveDataAside,
+	actions.MarkDataLoss,
 }
 
 // GivesUpDisk reports whether the cluster goes on without the disks of the step's nodes.

@@ -79,7 +79,7 @@ var actionIDs = remediation.ActionKinds()
 func CheckSteps(status *health.Status, steps []actions.Step) (violations []string) {
 	violations = slices.Concat(checkActions(steps), checkFork(steps), checkDisksComeFirst(status, steps),
 		checkSeals(status, steps), checkUnsafeStart(status, steps),
-		checkReturningIDs(status, steps), checkStandIn(status, steps))
+		checkReturningIDs(status, steps), checkStandIn(status, steps), checkWithheldEmptyStart(status, steps))
 	for i, step := range steps {
 		if step.Number != i+1 {
 			violations = append(violations, fmt.Sprintf("step %d has the number %d", i+1, step.Number))
@@ -145,6 +145,9 @@ func (r *replay) objections(step *actions.Step) (reasons []string) {
 			reasons = append(reasons, fmt.Sprintf("is forbidden by step %d", other.Number))
 		}
 	}
+	reasons = append(reasons, r.objectionsToEmptyStart(step)...)
+	asksForOldDisk := step.Branch == actions.DiskKept && slices.Contains(diskActions, step.Action)
+	objectIf(asksForOldDisk && !strings.Contains(step.Warning.String(), "backup"), "does not warn of a backup")
 	metadata := r.Evidence().Capture.EffectiveMetadata()
 	nodes := metadata.Nodes
 	warns := step.Risk != "" && step.Warning != nil
@@ -268,7 +271,8 @@ func (r *replay) lacksWriteQuorum(logs []cluster.LogID) bool {
 }
 
 // repeatedStep returns the index of the earlier step of its branch that step repeats, or -1. A trim
-// is no repeat if one of its logs has a newly sealed segment.
+// is no repeat if one of its logs has a newly sealed segment, and neither is a move if a node has
+// become ineligible for nodesets.
 func repeatedStep(earlier []actions.Step, step actions.Step) int {
 	isTrimmed := func(id cluster.LogID) bool { return len(step.Args.Logs) == 0 || slices.Contains(step.Args.Logs, id) }
 	for k, other := range slices.Backward(earlier) {
@@ -278,6 +282,8 @@ func repeatedStep(earlier []actions.Step, step actions.Step) int {
 		case step.Equal(other):
 			return k
 		case step.Action == actions.TrimLogs && seals && slices.ContainsFunc(other.Args.Logs, isTrimmed):
+			return -1
+		case step.Action == actions.MoveLogWrites && other.Action == actions.MarkDataLoss:
 			return -1
 		}
 	}

@@ -112,9 +112,6 @@ func (r sealReplay) firstUnprovedStep(steps []actions.Step, branch actions.Branc
 	r.Members = slices.Clone(r.Members)
 	for _, step := range steps {
 		if step.Branch != "" && step.Branch != branch {
-			if branch == actions.DiskLost && slices.Contains(diskActions, step.Action) {
-				r.loseDisks(remediation.NodesOf(step))
-			}
 			continue
 		}
 		r.isConfirmed = r.isConfirmed || slices.Contains(step.Checks, actions.NoRestarts)
@@ -132,15 +129,6 @@ func (r sealReplay) firstUnprovedStep(steps []actions.Step, branch actions.Branc
 		}
 	}
 	return nil
-}
-
-// loseDisks records that the members ids, if they were merely down, can no longer start.
-func (r *sealReplay) loseDisks(ids []cluster.NodeID) {
-	for i, id := range r.ids {
-		if slices.Contains(ids, id) && r.Members[i].State == sealsearch.Intact {
-			r.Members[i].State = sealsearch.DataLoss
-		}
-	}
 }
 
 func (r *sealReplay) take(step actions.Step) {

@@ -47,7 +47,7 @@ func (op *operator) recoverFromUnsafeStart() {
 	case len(placeholders)+len(registered) > 1:
 		op.giveUp("Any other state")
 	case op.lacksWriteQuorumWithout(slices.Concat(placeholders, registered)):
-		op.giveUp("If every write needs the lost member")
+		op.giveUp("If the logs cannot move")
 	case len(placeholders) == 1:
 		op.coldStart(absent)
 		op.removePlaceholder(placeholders[0])
@@ -65,11 +65,12 @@ func (op *operator) recoverFromLostDisk() {
 	open := lists.Filter(op.segmentsOn(lost...), func(s segment) bool { return s.isOpen })
 	isDropped := func(id int) bool { return !op.entryOf(id).Exists() || op.storageStateOf(id) == "disabled" }
 	hasDroppedMember := func(s segment) bool { return slices.ContainsFunc(s.Nodeset, isDropped) }
+	hasOneCopy := func(s segment) bool { return max(s.Replication.Node, s.Replication.Zone) == 1 }
 	switch {
 	case slices.ContainsFunc(open, hasDroppedMember):
 		op.recoverFromUnsafeStart()
-	case op.lacksWriteQuorumWithout(lost):
-		op.giveUp("If every write needs the lost member")
+	case op.lacksWriteQuorumWithout(lost), slices.ContainsFunc(open, hasOneCopy):
+		op.giveUp("If the logs cannot move")
 	case len(lost) > 1:
 		op.giveUp("Any other state")
 	default:
@@ -266,6 +267,14 @@ func (op *operator) replaceLostDisks(ids ...int) {
 	}
 
 	// Step 3.
+	marked := slices.DeleteFunc(slices.Clone(ids), op.hasReturnedEmpty)
+	for _, id := range marked {
+		if op.storageStateOf(id) == "read-write" {
+			op.runChange(fmt.Sprintf("restatectl nodes set-storage-state --nodes N%d --storage-state data-loss --force", id))
+		}
+	}
+
+	// Step 4.
 	old := op.segmentsOn(ids...)
 	op.delayLateMember()
 	op.Eventually("move the logs", func() (err error) {
@@ -277,21 +286,27 @@ func (op *operator) replaceLostDisks(ids ...int) {
 		}
 		return err
 	})
+	op.checkNodesets(marked)
 
-	// Step 4.
+	// Step 5.
 	for _, id := range ids {
 		op.startEmpty(id)
 	}
 
-	// Step 5.
+	// Step 6.
 	op.trimUntilGone(old)
 }
 
-// startEmpty takes step 4 of "Moving the logs first".
+// hasReturnedEmpty reports whether a node has already worked as a log server on a new disk.
+func (op *operator) hasReturnedEmpty(id int) bool {
+	_, err := os.Stat(op.Dir(id))
+	return err == nil && op.node(id).diskLost && op.storageStateOf(id) == "read-write"
+}
+
+// startEmpty takes step 5 of "Moving the logs first".
 func (op *operator) startEmpty(id int) {
 	op.Kill(id)
-	_, err := os.Stat(op.Dir(id))
-	if hasReturnedEmpty := err == nil && op.node(id).diskLost && op.storageStateOf(id) == "read-write"; hasReturnedEmpty {
+	if op.hasReturnedEmpty(id) {
 		op.node(id).diskLost = false
 		op.reconfigure(id)
 		op.restartUntilAlive(id)

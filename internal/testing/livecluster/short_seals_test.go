@@ -50,6 +50,17 @@ var sealTrials = []sealTrial{
 		mistake:   func(op *operator) { op.startEmpty(faultyMember) },
 	},
 	{
+		name:  "dead-machine",
+		roles: [][]string{controlRoles, {"log-server", "metadata-server", "worker"}, voterRoles, logServerRoles},
+		setUp: func(op *operator) {
+			op.Restart(staleMember)
+			op.awaitAlive(staleMember)
+			op.loseNode(faultyMember)
+		},
+		procedure: func(op *operator) { op.replaceLostDisks(faultyMember) },
+		mistake:   func(op *operator) { op.startEmpty(faultyMember) },
+	},
+	{
 		name:  "disabled-without-metadata-quorum",
 		roles: [][]string{controlRoles, voterRoles, voterRoles, logServerRoles, workerRoles},
 		setUp: func(op *operator) {

@@ -56,6 +56,20 @@ func (op *operator) passesChecks(step recording.Step) bool {
 		!slices.ContainsFunc(op.running(), func(n *node) bool { return n.settings != op.repository })
 }
 
+// checkNodesets is the precondition of an empty start. It is a product fault if the steps before it
+// have left one of the nodes in the nodeset of an open segment.
+func (op *operator) checkNodesets(nodes []int) {
+	for _, id := range nodes {
+		isMember := showsNode(id, `[,\]]`) // a sequencer is followed by its generation
+		err := retry(commandPatience, func() error {
+			return op.expect("restatectl logs list", func(output string) bool { return !isMember(output) })
+		})
+		if err != nil {
+			productFault("an open segment still names N%d: %w", id, err)
+		}
+	}
+}
+
 // runChange runs a command that changes the cluster.
 func (op *operator) runChange(command string) {
 	patience := commandPatience
@@ -88,6 +102,8 @@ func (op *operator) workBeforeCommand(step recording.Step) bool {
 				op.t.Fatal(err)
 			}
 		}
+	case actions.AllowEmptyDisk, actions.RecreateLostNode:
+		op.checkNodesets(step.Nodes())
 	case actions.StartRemovedNode:
 		for _, id := range step.Nodes() {
 			if id <= len(op.nodes) && op.hasUnusedDisk(id) {

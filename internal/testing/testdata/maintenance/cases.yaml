@@ -208,7 +208,8 @@
     'captures.0.plan.#(stage=="repair")#|#(command%"restatectl *")#.command':
       - 'restatectl nodes set-storage-state --nodes N3 --storage-state read-write'
       - 'restatectl logs reconfigure --log-id 1-3'
-      - 'restatectl logs reconfigure --log-id 0'
+      - 'restatectl nodes set-storage-state --nodes N2 --storage-state data-loss --force'
+      - 'restatectl logs reconfigure --log-id 0-3'
       - 'restatectl metadata-server remove-node N2'
       - 'restatectl nodes set-storage-state --nodes N2 --storage-state provisioning --force'
       - 'restatectl metadata-server add-node N2'

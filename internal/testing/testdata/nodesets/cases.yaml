@@ -211,11 +211,12 @@
   json:
     captures.0.health.data: safe
 
-# The replica started as soon as the tail of its log could be found.
+# The replica started as soon as the tail of its log could be found. That needs the old disk of N2,
+# which is in the open segment.
 - run: check data-loss-member-blocks-seal.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(action=="no-known-repair")': null
+    'captures.0.plan.#(action=="no-known-repair")#.branch': [disk-lost]
 
 # Three copies on three nodes, seconds after N3 was killed and removed (Restate 1.8.1). Partition 1 had
 # just applied a record, but no partition responded.

@@ -161,8 +161,8 @@
 - run: check reconfigure-cannot-seal.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(stage=="repair")#|#.action': [restore-old-disk, inspect-volume, move-data-aside, allow-empty-disk, start-empty, move-log-writes, configure-snapshots, trim-logs, check-again]
-  says: ['permanently lost', 'a report may look healthy']
+    'captures.0.plan.#(stage=="repair")#|#.action': [restore-old-disk, check-again, no-known-repair]
+  says: ['Do not start N3 with an empty disk']
 
 # A worker took the id of a log server. With the role, the two documents showed no problem.
 - run: check role-before-trim.tar.gz

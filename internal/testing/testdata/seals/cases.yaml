@@ -68,7 +68,7 @@
   json:
     'captures.0.plan.#(stage=="repair")#|#.action':
       [restore-old-disk, move-log-writes, trim-logs, inspect-volume, move-data-aside, allow-empty-disk, start-empty, check-again]
-  says: ['(?s)a newer segment than this capture for logs 0-3.*--storage-state provisioning']
+  says: ['(?s)no nodeset in `restatectl logs list` has N2.*--storage-state provisioning']
 
 # N3 lost its data, and untrimmed segments need it. With both documents, the old disk comes first.
 - run: check unseen-logs-whole.tar.gz
@@ -139,3 +139,77 @@
   exit: [1]
   says: ['Do not start N3 with an empty disk']
   never: ['--storage-state provisioning']
+
+# {node: 2}. N3 and N4 lost their disks while N2 was down for maintenance. After an empty start,
+# three partitions served without 70 acknowledged writes, 64 of which were in snapshots.
+- run: check empty-start-forks-the-history.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action':
+      [start-any-node, check-again, no-known-repair]
+  says: ['Do not start N3 or N4 with an empty disk', 'absent-nodes/when-a-disk-is-lost', 'A backup or a volume snapshot']
+
+# The same with five nodes. A replica had applied records that the surviving member lacked, and its
+# partition stayed down after an empty start.
+- run: check empty-start-below-a-running-replica.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action':
+      [start-any-node, check-again, no-known-repair]
+  says: ['Do not start N1 or N4 with an empty disk', 'absent-nodes/when-a-disk-is-lost', 'A backup or a volume snapshot']
+
+# One copy. N1 lost its volume while N2 was down. After its empty start, logs 1 and 3 ended below
+# their snapshots, and both partitions stayed down.
+- run: check one-copy-empty-start-below-the-snapshot.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action':
+      [restore-old-disk, check-again, no-known-repair]
+  says: ['Do not start N1 with an empty disk', 'absent-nodes/when-a-disk-is-lost', 'A backup or a volume snapshot']
+- run: check one-copy-empty-start-below-the-snapshot-documents.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action':
+      [restore-old-disk, check-again, no-known-repair]
+  says: ['Do not start N1 with an empty disk', 'absent-nodes/when-a-disk-is-lost', 'A backup or a volume snapshot']
+
+# {zone: 2}. N2, alone in its zone, lost its volume, and the full capture met it during a failing
+# start. A volume snapshot in place of the old disk lost 33 acknowledged writes.
+- run: check backup-taken-for-the-old-disk.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action':
+      [restore-old-disk, check-again, no-known-repair]
+  says: ['Do not start N2 with an empty disk', 'absent-nodes/when-a-disk-is-lost', 'A backup or a volume snapshot']
+- run: check backup-taken-for-the-old-disk-documents.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action':
+      [restore-old-disk, check-again, no-known-repair]
+  says: ['Do not start N2 with an empty disk', 'absent-nodes/when-a-disk-is-lost', 'A backup or a volume snapshot']
+
+# The usual lost volume: {node: 2} on three nodes. These steps repaired it without a loss.
+- run: check lost-volume-keeps-its-repair.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action':
+      [restore-old-disk, move-log-writes, trim-logs, inspect-volume, remove-metadata-member, move-data-aside,
+       allow-empty-disk, start-empty, join-metadata-store, check-again]
+  says: ['no nodeset in `restatectl logs list` has N2']
+- run: check lost-volume-keeps-its-repair-documents.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action':
+      [restore-old-disk, move-log-writes, trim-logs, inspect-volume, remove-metadata-member, move-data-aside,
+       allow-empty-disk, start-empty, join-metadata-store, check-again]
+  says: ['no nodeset in `restatectl logs list` has N2']
+
+# N2 is down and read-write, so the move before the fork selects it again. All logs must move once
+# more after it is data-loss.
+- run: check ../reports/node-name-gets-a-capital.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action':
+      [restore-writable, move-to-writable-servers, start-nodes, mark-data-loss, move-log-writes, inspect-volume,
+       remove-metadata-member, move-data-aside, recreate-lost-node, join-metadata-store, trim-logs, check-again]
+  says: ['(?s)data-loss --force.*reconfigure --log-id 0-3.*no nodeset in `restatectl logs list` has N2']

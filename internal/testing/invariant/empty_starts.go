@@ -1,0 +1,92 @@
+package invariant
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// emptyingActions let the log servers of their nodes start without records. checkStandIn covers the
+// stand-in.
+var emptyingActions = []actions.Kind{
+	actions.AllowEmptyDisk, actions.StartEmpty, actions.RecreateLostNode, actions.ReplaceRetainedVolume,
+}
+
+// excludingActions keep their nodes out of new nodesets.
+var excludingActions = []actions.Kind{
+	actions.MarkDataLoss, actions.DrainLogServer, actions.DrainFormerLogServer, actions.DrainUnlocatedServers,
+}
+
+// objectionsToEmptyStart requires that no open segment can name a node that step is the first to let
+// start empty, and that the operator checks this.
+func (r *replay) objectionsToEmptyStart(step *actions.Step) (reasons []string) {
+	if !r.IsAssessed() {
+		return nil
+	}
+	for _, id := range step.Args.Nodes {
+		getsFirstLogServer := step.Action == actions.AddLogServerRole && latestNodes(r.Status).Member(id).WasNeverLogServer()
+		startsEmpty := getsFirstLogServer || slices.Contains(emptyingActions, step.Action)
+		if !startsEmpty || r.didFor(id, emptyingActions...) {
+			continue
+		}
+		for log := range r.Evidence().Capture.Logs.All() {
+			if r.mayBeInOpenSegment(id, log) {
+				reasons = append(reasons, fmt.Sprintf("empties %v, which the open segment of log %d may name", id, log.ID))
+			}
+		}
+		if !strings.Contains(step.Precondition.String(), "no nodeset in `restatectl logs list`") {
+			reasons = append(reasons, fmt.Sprintf("empties %v without a check of the nodesets", id))
+		}
+	}
+	return reasons
+}
+
+// mayBeInOpenSegment follows the earlier steps for one node and one log. For as long as the node is
+// read-write, any new segment may select it, whether a step or Restate opens that segment.
+func (r *replay) mayBeInOpenSegment(id cluster.NodeID, log *snapshots.Log) bool {
+	isSelectable := latestNodes(r.Status).Member(id).State.IsActive()
+	open := lastSegment(r.Status, log).Placement
+	mayBeMember := open != nil && slices.Contains(open.Nodeset, id)
+	for _, step := range r.before {
+		mayBeMember = mayBeMember || isSelectable
+		switch {
+		case movesLog(step, log.ID):
+			mayBeMember = isSelectable
+		case !slices.Contains(step.Args.Nodes, id):
+		case slices.Contains(excludingActions, step.Action):
+			isSelectable = false
+		case step.Action == actions.RestoreWritable, step.Action == actions.RestoreOldDisk:
+			isSelectable = true
+		}
+	}
+	return mayBeMember || isSelectable
+}
+
+// checkWithheldEmptyStart requires that a branch for lost disks which leaves a node in the state
+// data-loss in an open segment forbids the empty start, and names the section of the guide.
+func checkWithheldEmptyStart(status *health.Status, steps []actions.Step) (violations []string) {
+	branch := lists.Filter(steps, func(step actions.Step) bool { return step.Branch != actions.DiskKept })
+	hasFork := len(branch) < len(steps)
+	forbidsEmptyStart := func(step actions.Step) bool {
+		text := step.Do.String() + step.Command.String()
+		return strings.Contains(text, "with an empty disk") && strings.Contains(text, "absent-nodes/when-a-disk-is-lost")
+	}
+	if !hasFork || !status.ShowsAllNodesets() || slices.ContainsFunc(branch, forbidsEmptyStart) {
+		return nil
+	}
+	for _, open := range openSegments(status, branch) {
+		for _, member := range latestNodes(status).Members(open.Placement.Nodeset) {
+			if member.State.AwaitsRepair() {
+				violations = append(violations,
+					fmt.Sprintf("%v stays in the open segment %v, but no step forbids its empty start", member.Node, open.Loglet))
+			}
+		}
+	}
+	return violations
+}
