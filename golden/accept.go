@@ -72,10 +72,15 @@ func (d *Difference) Accept(isAccepted func(key string) bool) *Golden {
 // changes has all errors and warnings about them.
 func (d *Difference) acceptsConcealedAbsences(changes []statediff.FindingChange) bool {
 	conceals := func(c statediff.FindingChange) bool {
-		return c.Doubt.ConcealsAbsence() && !c.Suppressed && c.Severity > lint.Note
+		return concealsMissingCopies(c) && !c.Suppressed && c.Severity > lint.Note
 	}
 	accepted := len(lists.Filter(changes, conceals))
 	return accepted > 0 && accepted == len(lists.Filter(d.disappeared, conceals))
+}
+
+// concealsMissingCopies reports whether c is a concealed absence from segments that are still needed.
+func concealsMissingCopies(c statediff.FindingChange) bool {
+	return c.Doubt.ConcealsAbsence() && !c.Affected.IsTrimmed()
 }
 
 // isConcealed reports whether c is a concealed absence, or may be hidden by one.

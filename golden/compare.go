@@ -245,7 +245,7 @@ func (d *Difference) selects(c statediff.FindingChange) bool {
 		isBetter := c.Kind == statediff.FindingResolved || c.Kind == statediff.FindingDowngraded
 		return isBetter && !d.IsDiscontinuous()
 	}
-	isWorse := c.IsRegression() || c.Doubt.ConcealsAbsence()
+	isWorse := c.IsRegression() || concealsMissingCopies(c)
 	return isWorse && !c.Suppressed && c.Severity > lint.Note
 }
 

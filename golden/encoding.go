@@ -196,7 +196,7 @@ func encodeFinding(r statediff.Record) string {
 	fingerprint := quoteJSON(r.Fingerprint)
 	switch {
 	case !r.Affected.IsZero():
-		lines := lists.Map(r.Affected.Lines(), quoteJSON[string])
+		lines := lists.Map(storedSet(r).Lines(), quoteJSON[string])
 		return fmt.Sprintf(`{"fingerprint": %s, "affected": [%s]}`, fingerprint, joinLines(lines, "    "))
 	case r.Suppressed:
 		return fmt.Sprintf(`{"fingerprint": %s, "severity": "%v", "suppressed": true}`, fingerprint, r.Severity)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/statediff"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 )
@@ -15,7 +16,8 @@ var (
 	// setLinePattern matches the start of a line such as "suppressed note: log 3, segments 0-4, 7",
 	// up to the ids.
 	setLinePattern = text.LazyRegexp(
-		`^(?P<suppressed>suppressed )?(?P<severity>\w+): (?:log (?P<log>\d+), segment|(?P<unit>log|partition))s? `)
+		`^(?P<suppressed>suppressed )?(?P<severity>\w+): ` +
+			`(?:log (?P<log>\d+), (?:trimmed )?segment|(?P<unit>log|partition))s? `)
 	// oldSetLinePattern does the same for versions 3 and 4: "log 3 note suppressed: 0-4 7".
 	oldSetLinePattern = text.LazyRegexp(
 		`^(?:log (?P<log>\d+)|(?P<unit>log|partition)s) (?P<severity>\w+)(?P<suppressed> suppressed)?: `)
@@ -53,7 +55,7 @@ func parseSetLine(line string) (lint.Unit, []lint.Range) {
 	if severityErr != nil || logErr != nil {
 		return "", nil
 	}
-	r := lint.Range{Log: cluster.LogID(log), Severity: severity}
+	r := lint.Range{Log: cluster.LogID(log), Severity: severity, IsTrimmed: strings.Contains(match[0], "trimmed")}
 	if field("suppressed") != "" {
 		r.Suppressed = &lint.Suppression{By: lint.ByConfiguration, Reason: "see the configuration file for the reason"}
 	}
@@ -78,4 +80,13 @@ func parseIDRange(word string) (first, last uint32, ok bool) {
 	from, fromErr := strconv.ParseUint(firstText, 10, 32)
 	to, toErr := strconv.ParseUint(lastText, 10, 32)
 	return uint32(from), uint32(to), fromErr == nil && toErr == nil && from <= to
+}
+
+// storedSet returns the set that a golden file has for r. The file marks trimmed segments only for
+// absent members, because no comparison needs the others.
+func storedSet(r statediff.Record) lint.Set {
+	if r.IsAboutAbsentMember() {
+		return r.Affected
+	}
+	return r.Affected.Map(func(segments *lint.Range) { segments.IsTrimmed = false })
 }

@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
@@ -152,5 +154,66 @@ func TestCompare_FullCaptureMatchesFileOfVersion5(t *testing.T) {
 	}
 	if next := d.Accept(acceptAll); !bytes.Equal(next.Encode(), current.Encode()) {
 		t.Error(unifiedDiff(current, next))
+	}
+}
+
+// trimReport returns the report of a cluster with a removed member, before or after one trim.
+func trimReport(t *testing.T, name string) *golden.Golden {
+	t.Helper()
+	return goldenOfSoleCapture(t, func() ([]load.Capture, error) {
+		return load.Find(testpath.Captures("gates/" + name + ".tar.gz"))
+	})
+}
+
+// changesOfRemovedNode returns how the finding about the removed node differs.
+func changesOfRemovedNode(d *golden.Difference) (kinds []statediff.ChangeKind) {
+	for _, c := range d.Findings {
+		if c.IsAboutAbsentMember() {
+			kinds = append(kinds, c.Kind)
+		}
+	}
+	return kinds
+}
+
+func TestCompare_OldNoteAboutTrimmedSegmentsDiffersOnce(t *testing.T) {
+	current := trimReport(t, "trimmed-once")
+	old := throughFile(t, current)
+	old.LinterVersion = "0.2.0"
+	i := slices.IndexFunc(old.Findings, statediff.Record.IsAboutAbsentMember)
+	old.Findings[i] = old.Findings[i].WithAffected(old.Findings[i].Affected.Map(func(r *lint.Range) {
+		r.Severity, r.IsTrimmed = lint.Note, false
+	}))
+
+	d := mustCompare(t, throughFile(t, old), current)
+	if got, want := changesOfRemovedNode(d), []statediff.ChangeKind{statediff.FindingEscalated}; !slices.Equal(got, want) {
+		t.Errorf("Compare gives the changes %v, want %v", got, want)
+	}
+	if d.LinterChange == nil {
+		t.Error("LinterChange = nil, want the linter as a possible cause")
+	}
+	accepted := throughFile(t, d.Accept(acceptAll))
+	if got := mustCompare(t, accepted, current).Findings; len(got) > 0 {
+		t.Errorf("after the update, Compare gives %v, want no change", got)
+	}
+	for name, file := range map[string]*golden.Golden{"old": old, "updated": accepted} {
+		if got := file.TrimmedSegments().Len(); got != 6 {
+			t.Errorf("the %s file has %d trimmed segments, want 6", name, got)
+		}
+	}
+}
+
+func TestCompare_TrimOfAnErrorIsAnImprovement(t *testing.T) {
+	d := mustCompare(t, throughFile(t, trimReport(t, "before-trim")), trimReport(t, "trimmed-once"))
+	if got, want := changesOfRemovedNode(d), []statediff.ChangeKind{statediff.FindingDowngraded}; !slices.Equal(got, want) {
+		t.Errorf("Compare gives the changes %v, want %v", got, want)
+	}
+}
+
+// The golden files of clusters without an absent member stay as earlier versions wrote them.
+func TestEncode_MarksTrimmedSegmentsOnlyForAbsentMembers(t *testing.T) {
+	g := trimReport(t, "trimmed-once")
+	g.Findings[slices.IndexFunc(g.Findings, statediff.Record.IsAboutAbsentMember)].Rule = "segment-under-replicated"
+	if got := g.Encode(); bytes.Contains(got, []byte("trimmed segment")) {
+		t.Errorf("Encode() marks trimmed segments, want no mark:\n%s", got)
 	}
 }

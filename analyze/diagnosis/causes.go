@@ -103,8 +103,7 @@ func (m causeMap) linkByKey(scenarios sim.Scenarios, link lint.Link, causes, eff
 // explainsNothing reports whether f cannot be the cause of a problem. A suspicion would take on the
 // severity of its effects. No node reads segments below the trim point, so their members do no harm.
 func explainsNothing(f *lint.Finding) bool {
-	isHarmlessMember := f.IsAboutMember() && f.Severity == lint.Note
-	return f.Fault.IsSuspected || isHarmlessMember
+	return f.Fault.IsSuspected || f.AwaitsTrim()
 }
 
 // linkKeys returns the comparable values, such as node ids or log ids, by which link matches the

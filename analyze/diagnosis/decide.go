@@ -98,7 +98,7 @@ func asksAboutHealth(selected []*lint.Rule, results []analyze.RuleResult) bool {
 
 func (r *Result) faultToleranceOutcome() outcome.Outcome {
 	failed := outcome.Fail("the cluster does not meet --require-fault-tolerance")
-	if r.forbidsRestart(ResponsiveNodes(r.Capture, r.Health)...) {
+	if len(r.ProhibitionsAgainst(ResponsiveNodes(r.Capture, r.Health)...)) > 0 {
 		return failed
 	}
 	switch r.Health.ObservedFaultTolerance() {

@@ -29,9 +29,9 @@ func (list *GoalList) Add(goal remediation.Goal, resolved ...*lint.Finding) {
 	list.goals = append(list.goals, goal)
 }
 
-// Plan plans the goals for the cluster, and sets the Steps of each finding to its part.
-func (list *GoalList) Plan(status *health.Status) *remediation.Plan {
-	plan := remediation.NewPlan(status, list.goals...)
+// Plan plans the goals for the checked cluster, and sets the Steps of each finding to its part.
+func (list *GoalList) Plan(checked *Result) *remediation.Plan {
+	plan := remediation.NewPlanUnder(checked.Prohibitions, checked.Health, list.goals...)
 	for f, own := range list.byFinding {
 		f.Steps = plan.Part(own...)
 	}
@@ -46,9 +46,9 @@ func (list *GoalList) Plan(status *health.Status) *remediation.Plan {
 // steps.
 func (r *Result) plan() {
 	index := newGoalIndex(r)
-	plan := index.Plan(r.Health)
+	plan := index.Plan(r)
 	if index.addUnrepaired(r) {
-		plan = index.Plan(r.Health)
+		plan = index.Plan(r)
 	}
 	r.Steps, r.LaterSteps = plan.Steps, plan.LaterSteps
 	index.link(plan.Origins)
@@ -201,7 +201,7 @@ func stageOf(list actions.List, severity lint.Severity) remediation.Stage {
 	switch {
 	case severity < lint.Warning || remediation.AreIndependent(list):
 		return remediation.Unnumbered
-	case severity == lint.Error || slices.ContainsFunc(list, remediation.ForbidsRestarts):
+	case severity == lint.Error || slices.ContainsFunc(list, forbidsRestart):
 		return remediation.Repair
 	}
 	return remediation.Later

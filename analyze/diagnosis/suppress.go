@@ -58,6 +58,9 @@ func (r *Result) isSilentAbout(fault *health.Condition) bool {
 // suppressesDataRisk returns the value of Result.IsDataRiskSuppressed.
 func (r *Result) suppressesDataRisk() bool {
 	isAtRiskOrLost := dataLabels[r.Health.Data] != ""
-	isDataRisk := func(k health.Kind) bool { return k.Topic() == lint.TopicData && k != health.DisksNeeded }
+	isDataRisk := func(k health.Kind) bool {
+		// The verdict states these two whatever is suppressed.
+		return k.Topic() == lint.TopicData && k != health.DisksNeeded && k != health.SequencerNeeded
+	}
 	return isAtRiskOrLost && r.suppressesAll(isDataRisk)
 }

@@ -99,6 +99,24 @@ func (m *Model) readDestinations() {
 	}
 }
 
+// WorkersLackingDestination returns, in ascending order, the workers that are not known to have a
+// snapshot destination, if all others share one. It returns nil if no worker has a destination, or if
+// those that have one disagree.
+func (m *Model) WorkersLackingDestination() (lacking []cluster.NodeID) {
+	distinct := make(map[string]bool)
+	for _, id := range m.Workers {
+		if destination := m.destinationOf[id]; destination == unsetDestination {
+			lacking = append(lacking, id)
+		} else {
+			distinct[destination] = true
+		}
+	}
+	if len(distinct) != 1 || m.haveDifferentEndpoints() {
+		return nil
+	}
+	return lacking
+}
+
 // haveDifferentEndpoints reports whether the workers with an S3 destination differ in its endpoint.
 // The table config omits an unset endpoint, which stands for AWS.
 func (m *Model) haveDifferentEndpoints() bool {

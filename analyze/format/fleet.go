@@ -77,8 +77,10 @@ func newFleetRow(result *diagnosis.Result) fleetRow {
 // its reason unless the other columns imply them.
 func describeCause(result *diagnosis.Result) string {
 	cause := wording.If(result.Verdict.Severity > 0, result.Verdict.Cause)
-	if result.Health.Has(health.StartUnsafe) {
+	if result.Prohibitions.Has(health.StartUnsafe) {
 		cause += "; do not start or restart any node"
+	} else if result.Prohibitions.Has(health.SequencerNeeded) {
+		cause += "; do not stop or restart any node"
 	}
 	failedOnError := result.Outcome.State == outcome.Failed && result.Verdict.Severity == lint.Error
 	switch {

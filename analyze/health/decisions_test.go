@@ -37,7 +37,11 @@ func TestDecide_Decisions(t *testing.T) {
 	atRisk := func(q *question) { q.Data = AtRisk }
 	critical := func(q *question) { q.loss.Metadata = true }
 	requestLost := func(q *question) { q.LostEvidence = []LostEvidence{{Unknown: []Claim{ClaimRestartable}}} }
-	forbidden := func(q *question) { q.IsForbidden = true }
+	forbidden := func(q *question) { q.Objections.Prohibitions = Prohibitions{{Obstacle: RestartForbidden}} }
+	precaution := func(q *question) {
+		q.Objections.Prohibitions = Prohibitions{{Obstacle: RestartForbidden, IsPrecaution: true}}
+	}
+	needsSequencer := func(q *question) { q.add(Condition{Kind: SequencerNeeded, Logs: []cluster.LogID{0}}) }
 	suspected := func(q *question) {
 		q.Conditions = append(q.Conditions, Condition{Kind: CrashLoop, Nodes: ids{2}, IsSuspected: true})
 	}
@@ -59,6 +63,18 @@ func TestDecide_Decisions(t *testing.T) {
 		{"restart forbidden", forbidden, No, RestartForbidden},
 		{"restart forbidden, request lost", both(forbidden, requestLost), No, RestartForbidden},
 
+		{"restart forbidden, data at risk", both(forbidden, atRisk), No, RestartForbidden},
+		{"precaution", precaution, No, RestartForbidden},
+		{"precaution, node starting", both(precaution, starting), Wait, Recovering},
+		{"sequencer needed", needsSequencer, No, UnsafeStart},
+		{"sequencer needed, node starting", both(needsSequencer, starting), No, UnsafeStart},
+		{"start unsafe, outage", both(has(StartUnsafe), has(PartitionsUnavailable)), No, UnsafeStart},
+		{"node dead at the end", has(NodesDeadAtEnd), Wait, Recovering},
+		{"dead node is needed", func(q *question) { q.NeededDeadNodes = ids{2} }, Undecided, UnknownAvailability},
+
+		{"node is critical, sequencer needed", both(critical, needsSequencer), No, UnsafeStart},
+		{"node is critical, restart forbidden", both(critical, forbidden), No, RestartForbidden},
+		{"node is critical, data at risk", both(critical, atRisk), No, DataAtRisk},
 		{"node is critical", critical, No, TooLittleRedundancy},
 		{"node is critical, another is down", both(critical, has(NodesDown)), No, PredictedOutage},
 		{"node is critical, request lost", both(critical, requestLost), No, PredictedOutage},

@@ -163,7 +163,7 @@ func TestAssess_StartUnsafe(t *testing.T) {
 				t.Errorf("%s, %s: got %q, want %q", name, test.name, got, test.want)
 			}
 			obstacle := status.Decide(sim.Loss{}, health.Objections{}).Obstacle
-			if obstacle != health.CurrentOutage && (obstacle == health.UnsafeStart) != (test.want != "") {
+			if canLose := test.want != "" || status.Has(health.SequencerNeeded); (obstacle == health.UnsafeStart) != canLose {
 				t.Errorf("%s, %s: the obstacle to a restart is %q", name, test.name, obstacle)
 			}
 		}

@@ -90,7 +90,7 @@ type Status struct {
 
 	evidence           *sim.ClusterEvidence
 	dataEvidence       dataEvidence
-	coveredLogs        []cluster.LogID
+	deadAtEnd          []cluster.NodeID      // the result of findDeadAtEnd
 	hasAssumedFailures bool                  // the caller assumed a running node to be down
 	withoutWriteQuorum func() []LogPlacement // see SegmentsWithoutWriteQuorum; nil unless assessed
 	simulator          *sim.Simulator        // nil unless assessed

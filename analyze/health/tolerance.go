@@ -91,7 +91,8 @@ func (a *assessor) answersForStoppingEachNode() map[Answer]bool {
 	status := a.status
 	answers := make(map[Answer]bool)
 	for _, id := range a.upNodes(anyNode) {
-		decision := status.Decide(status.LossWithout(&a.budget, id), Objections{})
+		objections := Objections{NeededDeadNodes: status.DeadNodesNeededWithout(&a.budget, id)}
+		decision := status.Decide(status.LossWithout(&a.budget, id), objections)
 		if decision.Obstacle != MissingEvidence || status.LacksEvidence(ClaimFaultTolerant) {
 			answers[decision.Answer] = true
 		}

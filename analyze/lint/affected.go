@@ -13,6 +13,10 @@ func (f *Finding) IsAboutMember() bool {
 	return f.Subject.Node != nil && f.Affected.Unit == SegmentUnit
 }
 
+// AwaitsTrim reports whether f is about a nodeset member whose segments are all trimmed, and only
+// have to leave their chains.
+func (f *Finding) AwaitsTrim() bool { return f.IsAboutMember() && f.Affected.IsTrimmed() }
+
 // Elements returns the segments, logs or partitions that f is about: its active set, or its subject.
 // The result is empty for a finding about anything else.
 func (f *Finding) Elements() Set {

@@ -5,8 +5,8 @@ import (
 )
 
 func TestFinding_NarrowsToItsElements(t *testing.T) {
-	active := Range{0, 1, 1, Warning, nil}
-	suppressed := Range{0, 2, 2, Error, &Suppression{}}
+	active := Range{0, 1, 1, Warning, nil, false}
+	suppressed := Range{0, 2, 2, Error, &Suppression{}, false}
 	whole := Finding{Title: "Title", Evidence: []Evidence{
 		{Subject: Subject{}.WithElement(LogUnit, active), Message: "first"},
 		{Subject: Subject{}.WithElement(LogUnit, suppressed), Message: "second"},

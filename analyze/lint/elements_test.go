@@ -66,7 +66,7 @@ func TestSet_StringAbbreviatesLongLists(t *testing.T) {
 		{evenLogs(13), "13 logs"},
 		{NewSet(SegmentUnit, Range{Log: 1, First: 2, Last: 2}), "log 1, segment 2"},
 		{NewSet(SegmentUnit, Range{Log: 1, Last: 2}, Range{Log: 2}), "4 segments of logs 1-2"},
-		{NewSet(PartitionUnit, Range{}, Range{0, 1, 1, Error, &Suppression{}}), "partitions 0-1"},
+		{NewSet(PartitionUnit, Range{}, Range{0, 1, 1, Error, &Suppression{}, false}), "partitions 0-1"},
 	} {
 		if got := test.set.String(); got != test.want {
 			t.Errorf("got %q, want %q", got, test.want)

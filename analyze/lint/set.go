@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sort"
 
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 )
@@ -35,6 +36,9 @@ type Range struct {
 	Severity    Severity
 	// Suppressed is nil unless the range is suppressed.
 	Suppressed *Suppression
+	// IsTrimmed is true for segments that their chain still lists, although the log servers show that
+	// they are below the trim point. Their records are no longer needed.
+	IsTrimmed bool
 }
 
 // SegmentRange returns the range that has only the segment id.
@@ -58,7 +62,8 @@ func (r Range) end() uint64   { return uint64(r.Log)<<32 | uint64(r.Last) }
 // isContinuedBy reports whether next begins right after r, and is affected in the same way.
 func (r Range) isContinuedBy(next Range) bool {
 	isAdjacent := r.Log == next.Log && r.end()+1 == next.start()
-	return isAdjacent && r.Severity == next.Severity && isSameSuppression(r.Suppressed, next.Suppressed)
+	isAlike := r.Severity == next.Severity && r.IsTrimmed == next.IsTrimmed
+	return isAdjacent && isAlike && isSameSuppression(r.Suppressed, next.Suppressed)
 }
 
 func isSameSuppression(a, b *Suppression) bool {
@@ -78,7 +83,7 @@ func compareWeight(a, b Range) int {
 // modifies its receiver.
 type Set struct {
 	Unit Unit
-	// Ranges are sorted and disjoint. Adjacent ranges differ in severity or suppression.
+	// Ranges are sorted and disjoint. Adjacent ranges differ in more than their ids.
 	Ranges []Range
 }
 
@@ -131,6 +136,14 @@ func (s *Set) Append(r Range) {
 // IsZero reports whether the set is empty.
 func (s Set) IsZero() bool { return len(s.Ranges) == 0 }
 
+// Untrimmed returns s without the ranges that are known to be trimmed.
+func (s Set) Untrimmed() Set { return s.Filter(func(r Range) bool { return !r.IsTrimmed }) }
+
+// IsTrimmed reports whether s has segments, and all of them are known to be trimmed.
+func (s Set) IsTrimmed() bool {
+	return !s.IsZero() && lists.All(s.Ranges, func(r Range) bool { return r.IsTrimmed })
+}
+
 // Worst returns the most severe unsuppressed range or, if all are suppressed, the most severe one.
 // The set must not be empty.
 func (s Set) Worst() Range { return slices.MaxFunc(s.Ranges, compareWeight) }
@@ -166,7 +179,7 @@ func (s Set) Elements(yield func(Range) bool) {
 	}
 }
 
-// Map returns the ranges of s after edit has changed their severity or suppression.
+// Map returns the ranges of s after edit has changed them. It must not change their ids.
 func (s Set) Map(edit func(*Range)) Set {
 	edited := Set{Unit: s.Unit}
 	for _, r := range s.Ranges {

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+
+	"restate-lint/internal/wording"
 )
 
 // unexplainedSuppression stands for the suppression of a range in a line, which has no reason.
@@ -15,6 +17,7 @@ var unexplainedSuppression = &Suppression{}
 //
 //	error: log 3, segments 0-4, 7
 //	suppressed note: log 3, segment 5
+//	warning: log 4, trimmed segments 0-1
 //	warning: partitions 0-2
 func (s Set) Lines() (lines []string) {
 	ranges := s.Map(func(r *Range) {
@@ -22,7 +25,9 @@ func (s Set) Lines() (lines []string) {
 			r.Suppressed = unexplainedSuppression
 		}
 	}).Ranges
-	compareLines := func(a, b Range) int { return cmp.Or(cmp.Compare(a.Log, b.Log), compareWeight(b, a)) }
+	compareLines := func(a, b Range) int {
+		return cmp.Or(cmp.Compare(a.Log, b.Log), compareWeight(b, a), cmp.Compare(a.adjective(), b.adjective()))
+	}
 	slices.SortStableFunc(ranges, compareLines)
 	for len(ranges) > 0 {
 		count := 1
@@ -35,7 +40,7 @@ func (s Set) Lines() (lines []string) {
 	return lines
 }
 
-// formatLine returns the line for ranges, which have the same log, severity and suppression.
+// formatLine returns the line for ranges, which differ only in First and Last.
 func formatLine(unit Unit, ranges []Range) string {
 	first := ranges[0]
 	var line []byte
@@ -44,7 +49,7 @@ func formatLine(unit Unit, ranges []Range) string {
 	}
 	line = append(line, first.Severity.String()+": "...)
 	if unit == SegmentUnit {
-		line = fmt.Appendf(line, "log %d, ", first.Log)
+		line = fmt.Appendf(line, "log %d, %s", first.Log, first.adjective())
 	}
 	line = append(line, unit...)
 	if len(ranges) > 1 || first.First != first.Last {
@@ -57,6 +62,9 @@ func formatLine(unit Unit, ranges []Range) string {
 	}
 	return string(line)
 }
+
+// adjective returns the text that precedes the word "segment" in a line.
+func (r Range) adjective() string { return wording.If(r.IsTrimmed, "trimmed ") }
 
 // appendIDs appends "7" or "0-4" to text.
 func (r Range) appendIDs(text []byte) []byte {

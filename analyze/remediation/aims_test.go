@@ -31,22 +31,3 @@ func TestNameGoals_JoinsNeighboursWithTheSameProblems(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
-
-func TestProhibition_HoldsNowAndInEveryBranch(t *testing.T) {
-	reconnect := actions.Step{Action: actions.RestoreNetwork}
-	for name, test := range map[string]struct {
-		plan []actions.Step
-		want bool
-	}{
-		"the network is split":      {[]actions.Step{reconnect}, true},
-		"a look comes first":        {[]actions.Step{{Action: actions.Inspect}, reconnect}, true},
-		"a restart comes first":     {[]actions.Step{{Downtime: restartOf(1)}, reconnect}, false},
-		"only one branch has it":    {[]actions.Step{{Action: actions.RestoreNetwork, Branch: actions.DiskLost}}, false},
-		"the split is not certain":  {[]actions.Step{{Action: actions.ProbeNodes}}, false},
-		"a rule warns of a restart": {[]actions.Step{{Action: actions.Inspect, Risk: actions.RiskRestart}}, true},
-	} {
-		if got := Prohibition(test.plan); (got != nil) != test.want {
-			t.Errorf("%s: got %q", name, got)
-		}
-	}
-}

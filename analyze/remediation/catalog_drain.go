@@ -44,7 +44,7 @@ var drainActions = []definition{
 		isDone:   areWorkersMatched,
 	},
 	// ConfigureSnapshots applies when a snapshot is needed, and the workers have no snapshot
-	// destination or different ones.
+	// destination or different ones. It restarts Args.Nodes: see ConfigureSnapshotsAction.
 	{
 		kind: actions.ConfigureSnapshots, phase: phasePrepareRemoval,
 		do: "Set worker.snapshots.destination to the same bucket URL on all workers, " +

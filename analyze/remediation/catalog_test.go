@@ -129,17 +129,3 @@ func TestCatalog_DeclaresPreconditionsAndEffects(t *testing.T) {
 		}
 	}
 }
-
-func TestStep_ForbidsRestartOfOwnNodesOrOfAny(t *testing.T) {
-	for kind, want := range map[actions.Kind][2]bool{ // the node of the step, and another one
-		actions.AwaitStartup:         {true, false},
-		actions.ConnectMetadataStore: {true, false},
-		actions.RestoreNetwork:       {true, true},
-		actions.StartNodes:           {false, false},
-	} {
-		step := actions.Step{Action: kind, Args: message.Nodes(1)}
-		if got := [2]bool{ForbidsRestartOf(step, 1), ForbidsRestartOf(step, 2)}; got != want {
-			t.Errorf("%s: got %v, want %v", kind, got, want)
-		}
-	}
-}

@@ -26,6 +26,8 @@ type model struct {
 	progress
 	// faults returns the Goals of the captured status.
 	faults func() []Goal
+	// prohibitions returns those of the captured cluster.
+	prohibitions func() health.Prohibitions
 	// actions are those of the steps so far.
 	actions []actions.Kind
 	// checked are the checks of the steps so far.
@@ -67,8 +69,6 @@ type model struct {
 
 	// starts are the actions of the current stage that start nodes.
 	starts actions.List
-	// deadEnds are the actions so far that forbid restarts, and for which no repair is known.
-	deadEnds actions.List
 }
 
 // A selection is a set of ids, or all ids. The zero value is empty.
@@ -95,6 +95,7 @@ func capturedModel(status *health.Status) model {
 	return model{
 		simulator:    &simulator{status: status},
 		faults:       sync.OnceValue(func() []Goal { return Goals(status) }),
+		prohibitions: sync.OnceValue(func() health.Prohibitions { return FindProhibitions(status, nil) }),
 		destinations: status.Evidence().Durability.Destinations,
 	}
 }
@@ -103,13 +104,10 @@ func capturedModel(status *health.Status) model {
 // returns the queue without the starts of mustStayDown, and of nodes that an action forbids to
 // start.
 func (m *model) expect(queue []queuedAction, mustStayDown ...cluster.NodeID) (allowed []queuedAction) {
-	for i := range queue {
-		if action := &queue[i].Action; action.Kind == actions.NoKnownRepair && action.Risk == actions.RiskRestart {
-			m.deadEnds = append(slices.Clip(m.deadEnds), *action)
+	for _, p := range m.prohibitions() {
+		if p.Repair.Kind == actions.NoKnownRepair {
+			mustStayDown = append(mustStayDown, p.Nodes...)
 		}
-	}
-	for _, action := range m.deadEnds {
-		mustStayDown = append(mustStayDown, action.Args.Nodes...)
 	}
 	m.starts = nil
 	for _, action := range queue {
@@ -337,8 +335,11 @@ func trimsLogs(model *model, args message.Args) { model.trimmed = model.trimmed.
 // The next functions report whether the effect of an action already holds.
 
 // areNodesCurrent reports whether the capture shows that no node has a newer nodes configuration
-// than the exported one.
+// than the exported one, or a step has already asked for a new export.
 func areNodesCurrent(model *model, _ message.Args) bool {
+	if model.hasDone(actions.RecaptureNodes) {
+		return true
+	}
 	exported := model.snapshot().Document(documents.NodesConfig)
 	newest := model.snapshot().Live.ReportedVersion(documents.NodesConfig)
 	return exported != nil && newest != nil && newest.Version <= exported.Version

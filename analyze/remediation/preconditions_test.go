@@ -118,11 +118,9 @@ func TestMetadataIsWritable_Decisions(t *testing.T) {
 func TestRestartPreconditions_Decisions(t *testing.T) {
 	deadEnd := func(id cluster.NodeID) change {
 		action := actions.Action{Kind: actions.NoKnownRepair, Risk: actions.RiskRestart, Args: message.Nodes(id)}
-		return func(m *model) { m.deadEnds = actions.List{action} }
+		return advised(action)
 	}
-	corrupt := func(m *model) {
-		m.faults = func() []Goal { return []Goal{{Actions: RepairDocumentActions("nodes_config")}} }
-	}
+	corrupt := advised(RepairDocumentActions("nodes_config")...)
 	repaired := both(afterStep(actions.SaveCachedMetadata), afterStep(actions.RepairStoredDocument))
 	willStart := func(m *model) { m.starts = actions.List{actions.StartNodes.For(message.Nodes(5))} }
 	restart := &definition{requires: restartPreconditions}

@@ -149,6 +149,17 @@ func logsNaming(capture *evidence.Capture, ids ...cluster.NodeID) (logs []cluste
 	return lists.SortedUnion(logs)
 }
 
+// ConfigureSnapshotsAction returns the action that gives all workers one snapshot destination. It
+// names the nodes that have to restart for that, unless all do.
+func ConfigureSnapshotsAction(status *health.Status) actions.Action {
+	facts := status.Evidence()
+	nodes := facts.Durability.WorkersLackingDestination()
+	if len(nodes) == 0 && len(facts.Durability.Workers) < len(facts.NodeStates) {
+		nodes = facts.Durability.Workers
+	}
+	return actions.ConfigureSnapshots.For(message.Nodes(nodes...))
+}
+
 // RepositoryActions returns the action to give all workers one snapshot repository, or no action
 // unless the capture shows that they lack one. A trim gets that step anyway. A caller asks for it
 // only to have the restarts done earlier.

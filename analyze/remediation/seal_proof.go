@@ -97,30 +97,31 @@ func (m *model) moveNow(logs []cluster.LogID) actions.List {
 	return actions.MoveLogWrites.UnlessEmpty(message.Logs(logs...))
 }
 
-// sequencersAreSpared requires that none of Args.Nodes covers a log. An empty list means any node.
+// sequencersAreSpared requires that no log depends on its sequencer any more, unless all of Args.Nodes
+// were already down in the capture. An empty list means any node.
 var sequencersAreSpared = &precondition{
 	holds: func(model *model, args message.Args) sim.Tristate {
-		return yesIf(len(model.logsCoveredBy(args.Nodes...)) == 0)
+		wereDown := len(args.Nodes) > 0 && !slices.ContainsFunc(args.Nodes, model.status.IsUp)
+		return yesIf(wereDown || len(model.coveredLogs()) == 0)
 	},
-	establish: func(model *model, args message.Args) actions.List {
-		return actions.MoveLogWrites.UnlessEmpty(message.Logs(model.logsCoveredBy(args.Nodes...)...))
+	establish: func(model *model, _ message.Args) actions.List {
+		return actions.MoveLogWrites.UnlessEmpty(message.Logs(model.coveredLogs()...))
 	},
 	obstacle: func(model *model, _ message.Args) message.Message { return model.warnOfSequencers() },
 }
 
-// logsCoveredBy returns, in ascending order, the exposed logs that no step has moved, and whose
-// sequencer is one of nodes. No nodes means any node.
-func (m *model) logsCoveredBy(nodes ...cluster.NodeID) []cluster.LogID {
-	return lists.Filter(m.status.CoveredLogs(), func(id cluster.LogID) bool {
-		isSelected := len(nodes) == 0 || slices.Contains(nodes, m.status.LatestSegment(id).Sequencer.ID)
-		return isSelected && !m.sealed.includes(id)
-	})
+// coveredLogs returns the logs of health.SequencerNeeded that no step has moved.
+func (m *model) coveredLogs() []cluster.LogID { return m.unmoved(m.status.CoveredLogs()) }
+
+// unmoved returns those of logs whose captured open segment no step is certain to have ended.
+func (m *model) unmoved(logs []cluster.LogID) []cluster.LogID {
+	return lists.Filter(logs, func(id cluster.LogID) bool { return !m.sealed.includes(id) })
 }
 
 // restsOnSequencers reports whether a step for entry is safe only while some sequencers keep
 // running.
 func (m *model) restsOnSequencers(entry *definition) bool {
-	return entry.mayLeadToSeal() && len(m.logsCoveredBy()) > 0
+	return entry.mayLeadToSeal() && len(m.coveredLogs()) > 0
 }
 
 // isFirstToRestOnSequencers reports whether a step for entry is the first one for which
@@ -132,5 +133,8 @@ func (m *model) isFirstToRestOnSequencers(entry *definition) bool {
 
 // warnOfSequencers returns the sentence that names the sequencers which must keep running.
 func (m *model) warnOfSequencers() message.Message {
-	return m.status.WarnOfSequencers(m.logsCoveredBy())
+	needed := m.status.DependenceOnSequencers(m.coveredLogs())
+	return message.Args{Nodes: needed.Nodes, Logs: needed.Logs}.Format(
+		"Do not stop or restart {any} before there is a new segment in {log names}: " +
+			"without the sequencer, a seal can lose acknowledged writes.")
 }

@@ -34,5 +34,9 @@ func TestSequencersAreSpared_Decisions(t *testing.T) {
 	}
 	checkPrecondition(t, sequencersAreSpared, message.Args{}, actions.MoveLogWrites, rows)
 	checkPrecondition(t, sequencersAreSpared, message.Nodes(1), actions.MoveLogWrites, append(rows,
-		preconditionRow{"another node is the sequencer", given.All(given.Removed(3), given.Sequencer(2)), nil, sim.Yes}))
+		preconditionRow{"another node is the sequencer", given.All(given.Removed(3), given.Sequencer(2)), nil, sim.No}))
+	checkPrecondition(t, sequencersAreSpared, message.Nodes(5), actions.MoveLogWrites, []preconditionRow{
+		{"the node runs", given.Removed(3), nil, sim.No},
+		{"the node is already down", given.All(given.Removed(3), given.Down(5)), nil, sim.Yes},
+	})
 }

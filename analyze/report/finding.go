@@ -100,6 +100,7 @@ type Range struct {
 	Last       uint32         `json:"last"`
 	Severity   lint.Severity  `json:"severity"`
 	Suppressed *Suppression   `json:"suppressed,omitempty"`
+	IsTrimmed  bool           `json:"trimmed,omitempty"`
 }
 
 // A Suppression is the reason why a finding or a range does not count. See lint.Suppression.

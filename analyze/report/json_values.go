@@ -90,7 +90,7 @@ func NewSet(set lint.Set) Set {
 	return Set{Unit: set.Unit, Count: set.Len(), Ranges: lists.Map(set.Ranges, func(r lint.Range) Range {
 		converted := Range{First: r.First, Last: r.Last, Severity: r.Severity, Suppressed: (*Suppression)(r.Suppressed)}
 		if set.Unit == lint.SegmentUnit {
-			converted.Log = new(r.Log)
+			converted.Log, converted.IsTrimmed = new(r.Log), r.IsTrimmed
 		}
 		return converted
 	})}

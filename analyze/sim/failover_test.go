@@ -166,6 +166,14 @@ func TestQueryRules(t *testing.T) {
 			s.log.Log, s.state.Replicas = &snapshots.Log{Segments: []snapshots.Segment{sealed, open}}, nodes{s.state.Leader}
 			return nodes{s.state.Leader}
 		}},
+		{ruleReplicaNeedsLastCopy, Unknown, func(s subject) nodes {
+			sealed, open := *s.log.tail(), *s.log.tail()
+			sealed.BaseLSN, open.BaseLSN = 1, 50
+			sealed.Placement = new(*open.Placement)
+			sealed.Placement.MemberCounts = &cluster.MemberCounts{Distinct: 4, Lost: 1}
+			s.log.Log, s.state.Replicas = &snapshots.Log{Segments: []snapshots.Segment{sealed, open}}, nodes{s.state.Leader}
+			return nodes{s.state.Leader}
+		}},
 		{ruleReplicaNeedsRepository, No, func(s subject) nodes {
 			s.Durability.Partition(0).Trimmed = &durability.Hole{Range: durability.Range{First: 1, Last: 1}, Covered: Yes}
 			s.Capture.Live.Settings = []evidence.Setting{{Node: 1, Key: evidence.SettingSnapshotIntervalRecords, Value: "10"}}

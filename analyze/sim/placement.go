@@ -147,6 +147,11 @@ var (
 		Name: "replica-reads-sealed-segments", MeasuredOn: on181,
 		Source: "In one of two trials, a new replica waited for records whose only copies were on dead log servers.",
 	}
+	ruleReplicaNeedsLastCopy = &ModelRule{
+		Name: "replica-needs-last-copy", MeasuredOn: []string{"1.7.12"},
+		Source: "After a member was removed, new replicas of two of four partitions waited for a stopped log server.",
+		Doubt:  "A new replica must read a segment that has lost a member, and may wait for the last copy of a record.",
+	}
 	ruleStuckReplicaStays = &ModelRule{
 		Name: "stuck-replica-stays", MeasuredOn: on181,
 		Source: "Replica sets are chosen among live, active workers, " +

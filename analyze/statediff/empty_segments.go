@@ -128,11 +128,11 @@ func (c *comparer) addEmptySegments(changes factChanges) {
 	}
 }
 
-// absentMembers returns the set of the absent nodes that nodesets reference.
+// absentMembers returns the set of the absent nodes that untrimmed segments reference.
 func (state *State) absentMembers() map[cluster.NodeID]bool {
 	absent := make(map[cluster.NodeID]bool)
 	for _, f := range state.Findings {
-		if f.IsAboutAbsentMember() && f.Severity > lint.Note {
+		if f.IsAboutAbsentMember() && !f.Affected.IsTrimmed() {
 			absent[*f.Subject.Node] = true
 		}
 	}

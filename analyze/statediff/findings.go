@@ -181,7 +181,7 @@ func (c *comparer) addCurrent(f Record, earlier, now, overrated lint.Set) {
 	c.add(FindingUndecided, DoubtSeverity, f, unproven)
 }
 
-// overratedSets returns, by Record.Identity, the elements that an export reports as more than notes
+// overratedSets returns, by Record.Identity, the elements that an export reports as harmful
 // only because it lacks the trim points of the earlier, full capture. reported is the result of
 // AffectedSets for the later state.
 func (c *comparer) overratedSets(reported map[string]lint.Set) map[string]lint.Set {
@@ -192,7 +192,7 @@ func (c *comparer) overratedSets(reported map[string]lint.Set) map[string]lint.S
 	if informed == c.after {
 		return nil
 	}
-	isSerious := func(r lint.Range) bool { return r.Severity > lint.Note }
+	isSerious := func(r lint.Range) bool { return r.Severity > lint.Note && !r.IsTrimmed }
 	sets := informed.AffectedSets()
 	for identity, set := range reported {
 		sets[identity] = set.Filter(isSerious).Without(sets[identity].Filter(isSerious))

@@ -14,7 +14,7 @@ import (
 // trimmed, so an export reports errors about it that a full capture has already seen end.
 
 // TrimmedSegments returns the segments that are still in their chains, but below the trim point. A
-// golden file records that only for the segments with an absent member, which are notes then.
+// golden file records that only for the segments with an absent member.
 func (state *State) TrimmedSegments() lint.Set {
 	switch {
 	case !state.HasLiveState():
@@ -24,12 +24,13 @@ func (state *State) TrimmedSegments() lint.Set {
 	case state.logs != nil:
 		return segmentsWhere(state.logs, noderefs.Trimmed)
 	}
-	return state.AbsentMemberSegments().Filter(func(r lint.Range) bool { return r.Severity == lint.Note })
+	// Older golden files have no mark for a trimmed segment, and store it as a note instead.
+	return state.AbsentMemberSegments().Filter(func(r lint.Range) bool { return r.IsTrimmed || r.Severity == lint.Note })
 }
 
 // WithTrimmed returns the state of a capture as it is if the given segments are trimmed, as an
-// earlier capture showed. The findings about their data become notes, and lose their effects. The
-// receiver is not modified, and is returned if nothing differs.
+// earlier capture showed. The findings about their data become less severe, and lose their effects.
+// The receiver is not modified, and is returned if nothing differs.
 func (state *State) WithTrimmed(trimmed lint.Set) *State {
 	trimmed = state.withoutTrimmed(trimmed)
 	if trimmed.IsZero() {
@@ -42,10 +43,12 @@ func (state *State) WithTrimmed(trimmed lint.Set) *State {
 		if f.Affected.Unit != lint.SegmentUnit || !state.IsAboutData(f.Rule) {
 			continue
 		}
-		notes := f.Affected.Intersect(trimmed).Map(func(r *lint.Range) { r.Severity = lint.Note })
-		if !notes.IsZero() {
-			informed.Findings[i] = f.WithAffected(lint.Union(f.Affected.Without(notes), notes))
-			isHarmless[f.Fingerprint] = informed.Findings[i].Severity == lint.Note
+		marked := f.Affected.Intersect(trimmed).Map(func(r *lint.Range) {
+			r.IsTrimmed, r.Severity = true, min(r.Severity, f.severityIfTrimmed())
+		})
+		if !marked.IsZero() {
+			informed.Findings[i] = f.WithAffected(lint.Union(f.Affected.Without(marked), marked))
+			isHarmless[f.Fingerprint] = informed.Findings[i].Affected.IsTrimmed()
 		}
 	}
 	if len(isHarmless) == 0 {
@@ -62,6 +65,14 @@ func (state *State) WithTrimmed(trimmed lint.Set) *State {
 		informed.Facts.Of(Health)[DataFact] = analyze.FactValue{Text: string(DataUnverified)}
 	}
 	return &informed
+}
+
+// severityIfTrimmed returns the severity that the rule of r gives to a trimmed segment.
+func (r Record) severityIfTrimmed() lint.Severity {
+	if r.IsAboutAbsentMember() {
+		return lint.Warning
+	}
+	return lint.Note
 }
 
 func (state *State) hasDataError() bool {

@@ -57,7 +57,7 @@ type Finding struct {
 	precaution *knownfaults.Precaution
 	// downtime is what the change interrupts. It replaces the title in the default text report.
 	downtime string
-	// caveats say whether data is lost, if the finding is the reason why data is at risk.
+	// caveats say what the finding of a rule means for the data and for the restarts.
 	caveats string
 
 	goals         []remediation.Goal // those that check makes for the same fault; Actions adds to them

@@ -33,6 +33,10 @@ func TestCheckClusterStatus_Decisions(t *testing.T) {
 		condition := health.Condition{Kind: kind, Nodes: []cluster.NodeID{2}, Partitions: []cluster.PartitionID{0}}
 		return func(e *evaluator) { e.status.Conditions = append(e.status.Conditions, condition) }
 	}
+	forbidden := classes{prohibitionGate: Blocker}
+	forbids := func(obstacle health.Obstacle) func(*evaluator) {
+		return func(e *evaluator) { e.report.checked.Prohibitions = health.Prohibitions{{Obstacle: obstacle}} }
+	}
 	lacks := func(claim health.Claim) func(*evaluator) {
 		return func(e *evaluator) { e.status.LostEvidence = []health.LostEvidence{{Unknown: []health.Claim{claim}}} }
 	}
@@ -50,12 +54,14 @@ func TestCheckClusterStatus_Decisions(t *testing.T) {
 		want   classes
 	}{
 		{"healthy", nil, nil, nil},
-		{"outage", nil, has(health.PartitionsUnavailable), blocked},
+		{"outage", nil, func(e *evaluator) { e.status.Service = health.Outage }, blocked},
 		{"outage that the upgrade ends", given.Down(3, 4, 5), func(e *evaluator) { e.upgradeEndsOutage = true },
 			warned},
-		{"start unsafe", nil, has(health.StartUnsafe), blocked},
+		{"start unsafe", nil, forbids(health.UnsafeStart), forbidden},
+		{"a rule forbids restarts", nil, forbids(health.RestartForbidden), forbidden},
+		{"the log depends on its sequencer", given.Storage(cluster.StorageProvisioning, 3), nil, forbidden},
 		{"start unsafe, outage that the upgrade ends", given.Down(3, 4, 5),
-			func(e *evaluator) { has(health.StartUnsafe)(e); e.upgradeEndsOutage = true }, blocked},
+			func(e *evaluator) { forbids(health.UnsafeStart)(e); e.upgradeEndsOutage = true }, blocked},
 		{"data at risk", nil, func(e *evaluator) { e.status.Data = health.AtRisk }, blocked},
 		{"data lost", nil, func(e *evaluator) { e.status.Data = health.Lost }, blocked},
 		{"node down", given.Down(5), nil, blocked},

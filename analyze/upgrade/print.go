@@ -25,6 +25,9 @@ func Printable(result *Report) page.Answer {
 
 func addUpgrade(p *page.Page, result *Report) {
 	p.AddHeading(3, upgradeVerdict(result)).IsHeadline = true
+	for _, item := range lists.Filter(result.Findings, qualifiesVerdict) {
+		p.AddLine(page.Amber.Span(item.Title))
+	}
 	addUpgradeDetails(p, result)
 	p.AddBlankLine()
 	p.AddField(8, "running", wording.Join(result.Running, "; "))
@@ -46,6 +49,9 @@ func addUpgrade(p *page.Page, result *Report) {
 		}
 	}
 }
+
+// qualifiesVerdict reports whether f is printed directly below the verdict, and not with its class.
+func qualifiesVerdict(f Finding) bool { return f.Gate == unwritableLogsGate }
 
 // addUpgradeProgress names the nodes that are done, and the node that restarts next. Before the
 // first restart, that would only repeat the steps.
@@ -245,7 +251,7 @@ func addRollback(p *page.Page, result *Report) {
 // addUncheckedGates adds the scope of the verdict. Unless ShowAll is set, the rules that lacked
 // input share one line, and so does the advice for all that a full capture would decide.
 func addUncheckedGates(p *page.Page, result *Report) {
-	items := result.ofClass(Undecided)
+	items := slices.DeleteFunc(result.ofClass(Undecided), qualifiesVerdict)
 	if len(items) > 0 {
 		p.AddSection("Not checked")
 	}

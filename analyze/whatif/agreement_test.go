@@ -40,7 +40,7 @@ func TestCommands_AgreeWithHealthStatus(t *testing.T) {
 			s := testcapture.ReadFile(t, path)
 			result := invariant.Check(t, s, rules.All(), analyze.Options{})
 			var removals []whatif.NodeRemoval // none without the stored nodes configuration
-			if answer, err := whatif.NewRemovalReport("", s, nil); err == nil {
+			if answer, err := whatif.NewRemovalReport("", s, rules.All(), nil); err == nil {
 				removals = answer.Nodes
 			}
 			checkRemovalsAgree(t, s, result.Health, removals)

@@ -31,8 +31,13 @@ var blockerDocs = map[BlockerKind]struct{ meaning, remedy string }{
 			"Otherwise move the work off the node first.",
 	},
 	BlockedByUnsafeStart: {
-		meaning: "Starting a node, or sealing a log, can lose acknowledged writes. Any disk may be needed to recover.",
-		remedy:  "Leave all nodes as they are, and read `restate-lint explain absent-nodes`.",
+		meaning: "Stopping or starting a node, or sealing a log, can lose acknowledged writes. " +
+			"Any disk may be needed to recover.",
+		remedy: "Leave all nodes as they are, and read `restate-lint explain absent-nodes`.",
+	},
+	BlockedByProhibition: {
+		meaning: "The cluster has a fault that forbids restarting the node, so a stop might not be reversible.",
+		remedy:  "Repair that fault first, with the steps of `restate-lint check`.",
 	},
 	BlockedByMissingSnapshot: {
 		meaning: "A partition cannot be rebuilt from its snapshot and its log, so the node may have its last copy.",
@@ -56,8 +61,8 @@ var blockerDocs = map[BlockerKind]struct{ meaning, remedy string }{
 	},
 	BlockedByTrimmedNodeset: {
 		meaning: "The node is in the nodeset of a segment that is trimmed, but still listed. " +
-			"restatectl refuses to remove such a node.",
-		remedy: "Create snapshots and trim the log again, while clients send requests.",
+			"restatectl refuses to remove such a node. If it is already absent, its repair is unfinished.",
+		remedy: "Create snapshots and trim the log again through the same node, while clients send requests.",
 	},
 	BlockedBySequencer: {
 		meaning: "The node orders the writes of an open segment.",

@@ -11,6 +11,7 @@ import (
 
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/whatif"
+	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
@@ -28,7 +29,7 @@ func TestNewScaleDownReport_NeedsCompleteNodesConfiguration(t *testing.T) {
 	m.nodes[0].unreadable = true
 	withoutNodes, _ := load.ReadFS("logs", m.files(), "bifrost_config.json")
 	for _, s := range []*evidence.Capture{withoutNodes, m.snapshot(t)} {
-		if _, err := whatif.NewScaleDownReport("", s, s); !errors.Is(err, diagnosis.ErrNoNodes) {
+		if _, err := whatif.NewScaleDownReport("", s, s, rules.All()); !errors.Is(err, diagnosis.ErrNoNodes) {
 			t.Errorf("%s: %v", s.Name, err)
 		}
 	}
@@ -48,7 +49,7 @@ func TestRemoval_IsNotSafeWithDoubtfulEvidence(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := whatif.NewRemovalReport("", s, []string{"N4"})
+	got, err := whatif.NewRemovalReport("", s, rules.All(), []string{"N4"})
 	if err != nil || got.Nodes[0].Verdict == whatif.RemovalSafe || !strings.Contains(fmt.Sprint(got.Undecided), "two clusters") {
 		t.Errorf("documents of two clusters: %+v, %v", got, err)
 	}
@@ -66,7 +67,7 @@ func TestNewScaleDownReport_UnreadableFileDropsNoNode(t *testing.T) {
 			t.Fatal(err)
 		}
 		manifest.Gaps = append(manifest.Gaps, documents.Gap{Source: ".env", Damaged: isDamaged})
-		got, err := whatif.NewScaleDownReport("", smallCluster().snapshot(t), manifest)
+		got, err := whatif.NewScaleDownReport("", smallCluster().snapshot(t), manifest, rules.All())
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -127,7 +127,7 @@ func TestLostEvidence_LeavesRemovalUnknown(t *testing.T) {
 	whole := answersFor(capture.load(t))
 	damaged := capture.withEachLoss(t, whole.status)["restatectl sql --json SELECT * FROM partition_state timed out"]
 	for want, c := range map[whatif.RemovalVerdict]recordedCapture{whatif.RemovalSafe: capture, whatif.RemovalUndecided: damaged} {
-		report, err := whatif.NewRemovalReport("", c.load(t), []string{"N2"})
+		report, err := whatif.NewRemovalReport("", c.load(t), invariant.IdleRules(), []string{"N2"})
 		if err != nil || report.Nodes[0].Verdict != want {
 			t.Errorf("want the verdict %s, got %+v, %v", want, report, err)
 		}
@@ -138,7 +138,7 @@ func TestLostEvidence_LeavesRemovalUnknown(t *testing.T) {
 func TestStoreDefect_LeavesRemovalUnknown(t *testing.T) {
 	capture := readRecordedCapture(t, testpath.Captures("health/captures/faults-1.8.1-3-n2-removed.txtar"))
 	capture.files["metadata/partition_table.json"] = &fstest.MapFile{Data: []byte("null\n")}
-	report, err := whatif.NewRemovalReport("", capture.load(t), []string{"N2"})
+	report, err := whatif.NewRemovalReport("", capture.load(t), invariant.IdleRules(), []string{"N2"})
 	if err != nil || report.Nodes[0].Verdict != whatif.RemovalUndecided {
 		t.Errorf("got %+v, %v", report, err)
 	}
@@ -178,7 +178,7 @@ func answersFor(s *evidence.Capture) answers {
 		if node.StorageState == cluster.StorageReadWrite || node.IsMetadataMember() {
 			continue // the metadata alone blocks the removal
 		}
-		if report, err := whatif.NewRemovalReport("", s, []string{node.ID.String()}); err == nil {
+		if report, err := whatif.NewRemovalReport("", s, invariant.IdleRules(), []string{node.ID.String()}); err == nil {
 			a.removable[node.ID] = report.Nodes[0].Verdict
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
+	"restate-lint/rules"
 )
 
 // After every step that removable suggests, a majority of the metadata servers must still be able
@@ -59,7 +60,7 @@ func TestRemoval_StepsPreserveMetadataQuorum(t *testing.T) {
 			votes[silent.String()] = false
 		}
 		for node := range votes {
-			report, err := whatif.NewRemovalReport("", s, []string{node})
+			report, err := whatif.NewRemovalReport("", s, rules.All(), []string{node})
 			if err != nil {
 				continue // the capture lacks a document
 			}

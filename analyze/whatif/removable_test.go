@@ -22,11 +22,13 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/facts"
+	"restate-lint/internal/testing/invariant"
 	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/internal/testing/testpath"
+	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
@@ -34,7 +36,7 @@ import (
 
 func removalOf(t *testing.T, s *evidence.Capture, id cluster.NodeID) whatif.NodeRemoval {
 	t.Helper()
-	answer, err := whatif.NewRemovalReport("", s, []string{id.String()})
+	answer, err := whatif.NewRemovalReport("", s, invariant.IdleRules(), []string{id.String()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -164,7 +166,7 @@ func TestRemoval_OrdersCommands(t *testing.T) {
 		"unknown": openCapture(t, "unknown-node-1.7.12/b-tail-segment"),
 		"zones":   openCapture(t, "zone-aware-1.7.12/0-healthy"),
 	} {
-		answer, err := whatif.NewRemovalReport("", s, nil)
+		answer, err := whatif.NewRemovalReport("", s, invariant.IdleRules(), nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -277,7 +279,7 @@ func TestRemoval_ReportsEveryBlockerKind(t *testing.T) {
 		{"nodeset of a disabled node", func(m *syntheticCluster) {
 			m.logs[0][0].nodeset = []uint32{1, 2, 4}
 			m.nodes[3].storage = "disabled"
-		}, "nodeset-open 0_0; accepts"},
+		}, "start-unsafe, nodeset-open 0_0; accepts"},
 		{"last of a role", func(m *syntheticCluster) { m.nodes[3].roles = []string{"admin"} }, "last-of-role; accepts"},
 		{"log capacity", func(m *syntheticCluster) { m.nodes[1].storage, m.nodes[2].storage = "read-only", "gone" },
 			"log-capacity; accepts"},
@@ -362,7 +364,7 @@ func TestRemoval_MissingEvidenceIsNeverSafe(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		answer, err := whatif.NewRemovalReport("", s, []string{"N4"})
+		answer, err := whatif.NewRemovalReport("", s, invariant.IdleRules(), []string{"N4"})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -387,7 +389,7 @@ func TestRemoval_TombstonesAndUnknownNodes(t *testing.T) {
 	if removal.Verdict != whatif.RemovedTooEarly || len(stepLines(removal)) == 0 {
 		t.Errorf("a tombstone in a replica set: %+v", removal)
 	}
-	if _, err := whatif.NewRemovalReport("", m.snapshot(t), []string{"N9"}); err == nil ||
+	if _, err := whatif.NewRemovalReport("", m.snapshot(t), invariant.IdleRules(), []string{"N9"}); err == nil ||
 		err.Error() != "N9: not in the nodes configuration or in any nodeset; known nodes: n1 (N1), n2 (N2) and n3 (N3)" {
 		t.Errorf("a stranger: %v", err)
 	}
@@ -419,7 +421,7 @@ func TestRemoval_HostileNamesStayOutOfCommands(t *testing.T) {
 
 // After one of three nodes is removed, both remaining nodes are single points of failure.
 func TestRemoval_WarnsOfLostRedundancy(t *testing.T) {
-	answer, err := whatif.NewRemovalReport("", openCapture(t, "healthy-3node-1.7.12"), []string{"n2"})
+	answer, err := whatif.NewRemovalReport("", openCapture(t, "healthy-3node-1.7.12"), invariant.IdleRules(), []string{"n2"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -433,7 +435,7 @@ func TestRemoval_WarnsOfLostRedundancy(t *testing.T) {
 	}
 	// a fourth log server, and a worker that stores no logs
 	for _, node := range []string{"N4", "N5"} {
-		answer, err := whatif.NewRemovalReport("", openCapture(t, "removed-node-1.7.12/0-before"), []string{node})
+		answer, err := whatif.NewRemovalReport("", openCapture(t, "removed-node-1.7.12/0-before"), invariant.IdleRules(), []string{node})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -472,7 +474,7 @@ func TestRemoval_AgreesWithNodesetSelection(t *testing.T) {
 				continue
 			}
 			name := cluster.NodeID(leaves.id).String()
-			answer, err := whatif.NewRemovalReport("", s, []string{name})
+			answer, err := whatif.NewRemovalReport("", s, invariant.IdleRules(), []string{name})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -501,7 +503,7 @@ func TestRemoval_AgreesWithNodesetSelection(t *testing.T) {
 					continue
 				}
 				removedTogether[pair] = true
-				together, err := whatif.NewRemovalReport("", s, []string{name, word})
+				together, err := whatif.NewRemovalReport("", s, invariant.IdleRules(), []string{name, word})
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -561,7 +563,7 @@ func TestRemoval_SelectsNodesByName(t *testing.T) {
 		{config, "n5", `error: "n5" is not a node name or a selector such as N3, zone:eu.a, region:eu or @FILE; ` +
 			`known nodes: n1 (N1), n2 (N2), n3 (N3) and n4 (N4)`},
 	} {
-		answer, err := whatif.NewRemovalReport("", read(example.config), []string{example.word})
+		answer, err := whatif.NewRemovalReport("", read(example.config), invariant.IdleRules(), []string{example.word})
 		var names []string
 		if err != nil {
 			names = append(names, "error: "+err.Error())
@@ -657,13 +659,25 @@ func TestRemoval_UnreadableMetadataIsUndecided(t *testing.T) {
 	} {
 		files["bifrost_config.json"].Data = []byte(strings.Replace(logs, `"logs":[`, damage, 1))
 		s, _ := load.ReadFS("made up", files, slices.Collect(maps.Keys(files))...)
-		answer, err := whatif.NewRemovalReport("", s, []string{"N4"})
+		answer, err := whatif.NewRemovalReport("", s, invariant.IdleRules(), []string{"N4"})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if removal := answer.Nodes[0]; removal.Verdict != whatif.RemovalUndecided || removal.Restatectl.Accepts != nil ||
-			len(answer.Undecided) != 1 || !strings.Contains(answer.Undecided[0].Reason, reason) {
-			t.Errorf("%s: want %q, got %+v", damage, reason, answer)
+		want := whatif.RemovalUndecided
+		if strings.Contains(damage, "params") { // Restate cannot decode that either, so no node may stop
+			want = whatif.RemovalBlocked
+		}
+		if got := answer.Nodes[0].Verdict; got != want {
+			t.Errorf("%s: the removal is %s, want %s", damage, got, want)
+		}
+		if got := answer.Nodes[0].Restatectl.Accepts; got != nil {
+			t.Errorf("%s: restatectl accepts: %t, want unknown", damage, *got)
+		}
+		if len(answer.Undecided) != 1 {
+			t.Fatalf("%s: Undecided = %+v, want one part", damage, answer.Undecided)
+		}
+		if got := answer.Undecided[0].Reason; !strings.Contains(got, reason) {
+			t.Errorf("%s: the reason is %q, want one with %q", damage, got, reason)
 		}
 	}
 }
@@ -703,7 +717,7 @@ func TestRemoval_ReportOnAllNodesIsBounded(t *testing.T) {
 		t.Skip("needs a huge input")
 	}
 	capture := testcapture.ReadFile(t, testpath.Captures("health/captures/many-partitions-128-1.7.12.txtar"))
-	answer, err := whatif.NewRemovalReport("", capture, nil)
+	answer, err := whatif.NewRemovalReport("", capture, invariant.IdleRules(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -721,7 +735,7 @@ func TestRemoval_ReportOnAllNodesIsBounded(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		answer, err := whatif.NewRemovalReport("", s, nil)
+		answer, err := whatif.NewRemovalReport("", s, invariant.IdleRules(), nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -752,7 +766,7 @@ func TestRemoval_DefersRestartsOfCriticalNodes(t *testing.T) {
 		t.Fatal(err)
 	}
 	for path, dead := range map[string]int{path: 1, two: 2} {
-		answer, err := whatif.NewRemovalReport("", testcapture.ReadFile(t, path), []string{"N3"})
+		answer, err := whatif.NewRemovalReport("", testcapture.ReadFile(t, path), invariant.IdleRules(), []string{"N3"})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -795,7 +809,7 @@ func TestRemoval_RealCaptures(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		fmt.Fprintf(&text, "== %s\n", name)
 		for node := range all[name].Nodes.All() {
-			answer, err := whatif.NewRemovalReport("", all[name], []string{node.ID.String()})
+			answer, err := whatif.NewRemovalReport("", all[name], rules.All(), []string{node.ID.String()})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -873,7 +887,7 @@ func TestRemoval_RestoresQuorumBeforeTrimming(t *testing.T) {
 // N4 is unresponsive, so removing two other members would break the metadata quorum.
 func TestRemoval_SeveralNodesKeepMetadataQuorum(t *testing.T) {
 	answer, err := whatif.NewRemovalReport("",
-		testcapture.ReadFile(t, testpath.Captures("health/network/restarted-behind-cut.txtar")), []string{"N1", "N2"})
+		testcapture.ReadFile(t, testpath.Captures("health/network/restarted-behind-cut.txtar")), invariant.IdleRules(), []string{"N1", "N2"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -934,7 +948,7 @@ func TestRemoval_JointPlanIncludesRemovedNodes(t *testing.T) {
 		{{cluster.Replication{Node: 2}, []uint32{1, 2, 4}}},
 	}
 	m.replicas = [][]uint32{{1, 2}, {1, 2}}
-	answer, err := whatif.NewRemovalReport("", m.snapshot(t), []string{"N3", "N4"})
+	answer, err := whatif.NewRemovalReport("", m.snapshot(t), invariant.IdleRules(), []string{"N3", "N4"})
 	if err != nil || answer.JointRemoval == nil {
 		t.Fatalf("got %+v, %v", answer, err)
 	}

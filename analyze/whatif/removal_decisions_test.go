@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/given"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -26,7 +27,7 @@ func drained(ids ...int) given.Fact {
 
 func reportOnRemoving(t *testing.T, fact given.Fact, selectors ...string) *RemovalReport {
 	t.Helper()
-	report, err := NewRemovalReport("", given.Cluster(t, drained(5), fact), selectors)
+	report, err := NewRemovalReport("", given.Cluster(t, drained(5), fact), invariant.IdleRules(), selectors)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -126,9 +127,10 @@ func TestRemoval_Decisions(t *testing.T) {
 		{"removed, pinned", given.All(removed, pinned), safe, nil},
 		{"removed, in a sealed nodeset", given.All(removed, given.SealedOn(1, 2, 5)), RemovedTooEarly,
 			blockerKinds{BlockedBySealedNodeset}},
-		{"removed, in a trimmed nodeset", given.All(removed, given.SealedOn(1, 2, 5), trimmedSafely), safe, nil},
+		{"removed, in a trimmed nodeset", given.All(removed, given.SealedOn(1, 2, 5), trimmedSafely), RemovedTooEarly,
+			blockerKinds{BlockedByTrimmedNodeset}},
 		{"removed, needed to drop a segment", given.All(removed, given.SealedOn(1, 5), trimmedSafely), RemovedTooEarly,
-			nil},
+			blockerKinds{BlockedByTrimmedNodeset}},
 	} {
 		got := reportOnRemoving(t, row.fact, "N5").Nodes[0]
 		if got.Verdict != row.want || !slices.Equal(kindsOf(got.Blockers), row.blockers) {
@@ -179,7 +181,9 @@ func TestRemovalAnswer_Decisions(t *testing.T) {
 		{"safe", func(*report) {}, health.Yes},
 		{"outage", func(r *report) { r.Status.Service = health.Outage }, health.No},
 		{"outage, no node leaves", func(r *report) { r.Status.Service, r.Nodes = health.Outage, nil }, health.Yes},
-		{"start unsafe", func(r *report) { r.Status.Conditions[0].Kind = health.StartUnsafe }, health.No},
+		{"start unsafe", func(r *report) { r.Prohibitions = health.Prohibitions{{Obstacle: health.UnsafeStart}} }, health.No},
+		{"restart forbidden", func(r *report) { r.Prohibitions = health.Prohibitions{{Obstacle: health.RestartForbidden}} },
+			health.No},
 		{"removed too early", func(r *report) { r.Nodes[0].Verdict = RemovedTooEarly }, health.No},
 		{"blocked", func(r *report) { r.Nodes[0].Verdict = RemovalBlocked }, health.No},
 		{"undecided", func(r *report) { r.Nodes[0].Verdict = RemovalUndecided }, health.Undecided},
@@ -212,14 +216,15 @@ func TestNeedsRepairBeforeDrain_Decisions(t *testing.T) {
 		want      bool
 	}{
 		"healthy":                   {health.Condition{Kind: health.AllAvailable}, false},
-		"restarts are unsafe":       {health.Condition{Kind: health.RestartUnsafe}, true},
+		"a log needs its sequencer": {health.Condition{Kind: health.SequencerNeeded, Logs: []cluster.LogID{0}}, false},
 		"starts are unsafe":         {health.Condition{Kind: health.StartUnsafe}, true},
 		"a local log was left":      {health.Condition{Kind: health.LocalLogsLeft}, true},
 		"another node lacks copies": {health.Condition{Kind: health.UnderReplicated, Nodes: []cluster.NodeID{4}}, true},
 		"the node lacks copies":     {health.Condition{Kind: health.UnderReplicated, Nodes: leaving}, false},
 	} {
-		checker := newRemovalChecker(given.Cluster(t), leaving)
+		checker := newRemovalChecker(given.Cluster(t), invariant.IdleRules(), leaving)
 		checker.status.Conditions = []health.Condition{row.condition}
+		checker.checked.Prohibitions = checker.status.Prohibitions()
 		if got := checker.needsRepairBeforeDrain(leaving, leaving); got != row.want {
 			t.Errorf("%s: got %t, want %t", name, got, row.want)
 		}
@@ -275,7 +280,7 @@ func TestWorkerStateBlocker_Decisions(t *testing.T) {
 		"request lost":           {nil, lost, true},
 		"impaired, request lost": {[]cluster.NodeID{5}, lost, false},
 	} {
-		checker := newRemovalChecker(given.Cluster(t), []cluster.NodeID{5})
+		checker := newRemovalChecker(given.Cluster(t), invariant.IdleRules(), []cluster.NodeID{5})
 		checker.status.Impaired, checker.status.LostEvidence = row.impaired, row.lost
 		if got := slices.Contains(kindsOf(checker.collectBlockers(5)), BlockedByWorkerState); got != row.want {
 			t.Errorf("%s: got %t, want %t", name, got, row.want)
@@ -286,7 +291,7 @@ func TestWorkerStateBlocker_Decisions(t *testing.T) {
 func TestRemoval_IsUndecidedBeyondTheLimitOfWork(t *testing.T) {
 	ids := []cluster.NodeID{5}
 	capture := given.Cluster(t, drained(5))
-	spent, survey := newRemovalChecker(capture, ids), newRemovalChecker(capture, ids)
+	spent, survey := newRemovalChecker(capture, invariant.IdleRules(), ids), newRemovalChecker(capture, invariant.IdleRules(), ids)
 	spent.budget.Reserve(spent.status.Evidence(), 1<<30)
 	survey.status.RedundancyIncomplete = true
 	for i, got := range []NodeRemoval{spent.evaluateNode(5), survey.surveyRemovals("", ids).Nodes[0]} {
@@ -298,7 +303,7 @@ func TestRemoval_IsUndecidedBeyondTheLimitOfWork(t *testing.T) {
 
 func TestNeedsRepairBeforeDrain_HoldsInOutage(t *testing.T) {
 	leaving := []cluster.NodeID{5}
-	if !newRemovalChecker(given.Cluster(t, given.Down(2, 3)), leaving).needsRepairBeforeDrain(leaving, leaving) {
+	if !newRemovalChecker(given.Cluster(t, given.Down(2, 3)), invariant.IdleRules(), leaving).needsRepairBeforeDrain(leaving, leaving) {
 		t.Error("a node may be drained during an outage")
 	}
 }
@@ -315,7 +320,7 @@ func TestDependsOnRepairs_Decisions(t *testing.T) {
 		"a needed node is down":        {given.Down(4, 5), nil, true},
 		"the removal causes an outage": {nil, []Blocker{{Kind: BlockedByOutage}}, true},
 	} {
-		checker := newRemovalChecker(given.Cluster(t, row.fact), leaving)
+		checker := newRemovalChecker(given.Cluster(t, row.fact), invariant.IdleRules(), leaving)
 		if got := checker.dependsOnRepairs(leaving, row.blockers); got != row.want {
 			t.Errorf("%s: got %t, want %t", name, got, row.want)
 		}

@@ -24,7 +24,7 @@ func TestJSON_MatchesSchema(t *testing.T) {
 			nodes = append(nodes, "N2")
 		}
 		for _, selected := range [][]string{nil, nodes} {
-			report := must(whatif.NewRemovalReport("1", capture, selected))
+			report := must(whatif.NewRemovalReport("1", capture, rules.All(), selected))
 			testoutput.AssertValidAnswer(t, removable, whatif.PrintableRemoval(report, selected == nil))
 		}
 	}

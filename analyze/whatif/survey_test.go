@@ -99,7 +99,7 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 				continue
 			}
 			survives = survives && w.After.Service != health.Outage
-			r, err := whatif.NewRemovalReport("", s, nodeSelectors(loss.Nodes))
+			r, err := whatif.NewRemovalReport("", s, rules.All(), nodeSelectors(loss.Nodes))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -159,7 +159,7 @@ func TestReports_StateTheirLimitsOnHugeCluster(t *testing.T) {
 	if err != nil || survey.MaxSetSizeTried == 3 || !survey.Incomplete {
 		t.Errorf("survey: %v, sets of %d tried", err, survey.MaxSetSizeTried)
 	}
-	removable, err := whatif.NewRemovalReport("", s, nil)
+	removable, err := whatif.NewRemovalReport("", s, rules.All(), nil)
 	if err != nil || len(removable.Nodes) != 1200 || !isUndecided(removable.Undecided, "capacity") {
 		t.Errorf("removable: %v, undecided %+v", err, removable.Undecided)
 	}

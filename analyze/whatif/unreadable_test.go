@@ -38,7 +38,7 @@ func TestReports_UnreadableNodeEntryLeavesDependentsUndecided(t *testing.T) {
 			t.Errorf("got %v", err)
 		}
 	}
-	r, err := whatif.NewRemovalReport("", s, nil)
+	r, err := whatif.NewRemovalReport("", s, rules.All(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -72,7 +72,7 @@ func TestReports_TruncatedNodesConfiguration(t *testing.T) {
 	if _, err := whatif.NewWhatIf("", s, rules.All(), []string{"N1"}); !errors.Is(err, diagnosis.ErrNoNodes) {
 		t.Errorf("got %v", err)
 	}
-	if _, err := whatif.NewRemovalReport("", s, nil); !errors.Is(err, diagnosis.ErrNoNodes) {
+	if _, err := whatif.NewRemovalReport("", s, rules.All(), nil); !errors.Is(err, diagnosis.ErrNoNodes) {
 		t.Errorf("got %v", err)
 	}
 }

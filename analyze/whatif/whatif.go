@@ -29,6 +29,11 @@ type WhatIf struct {
 	// Current is the verdict of check on the capture, for human-readable output.
 	Current diagnosis.Verdict `json:"-"`
 	health.Decision
+	// Prohibitions are those of check, against any node.
+	Prohibitions health.Prohibitions `json:"-"`
+	// UngatedStep is the number of the step that restarts the one selected node in spite of the answer,
+	// or 0. See diagnosis.Result.UngatedRestartOf.
+	UngatedStep int `json:"-"`
 	// PausedPartitions have several replicas, all on selected nodes. They are unavailable until one
 	// of those nodes returns or a new replica is ready.
 	PausedPartitions []cluster.PartitionID `json:"paused_partitions,omitempty"`
@@ -72,6 +77,12 @@ func NewWhatIf(version string, capture *evidence.Capture, checks []*lint.Rule, s
 	whatIf.Steps = result.Steps
 	whatIf.LaterSteps = result.LaterSteps
 	whatIf.Decision = result.MayStop(new(sim.Budget), down...)
+	whatIf.Prohibitions = result.Prohibitions
+	if len(down) == 1 {
+		if step := result.UngatedRestartOf(down[0]); step != nil {
+			whatIf.UngatedStep = step.Number
+		}
+	}
 	return whatIf, nil
 }
 
@@ -100,6 +111,8 @@ type FailureSurvey struct {
 	// Current is the verdict on Before, for human-readable output. It includes the findings unless
 	// nodes are assumed to be down.
 	Current diagnosis.Verdict `json:"-"`
+	// Prohibitions are those that Current states.
+	Prohibitions health.Prohibitions `json:"-"`
 	// Steps is the plan of check. It is nil if nodes are assumed to be down.
 	Steps []actions.Step `json:"-"`
 	// Failures has a case for each live node, each set of two and three, each zone and each region.
@@ -141,17 +154,19 @@ func NewFailureSurvey(
 		return nil, err
 	}
 	survey := &FailureSurvey{
-		Header:      base.Header,
-		AssumedDown: base.AssumedDown,
-		Before:      base.After,
-		Failures:    []FailureCase{},
-		Current:     base.Current,
-		Steps:       base.Steps,
-		Bootstraps:  base.Bootstraps,
-		Gaps:        base.Gaps,
+		Header:       base.Header,
+		AssumedDown:  base.AssumedDown,
+		Before:       base.After,
+		Failures:     []FailureCase{},
+		Current:      base.Current,
+		Prohibitions: base.Prohibitions.Stated(),
+		Steps:        base.Steps,
+		Bootstraps:   base.Bootstraps,
+		Gaps:         base.Gaps,
 	}
 	if len(survey.AssumedDown) > 0 {
-		survey.Current = diagnosis.StatusVerdict(survey.Before)
+		survey.Prohibitions = slices.Concat(survey.Before.Prohibitions(), survey.Prohibitions)
+		survey.Current = diagnosis.StatusVerdict(survey.Before).WithProhibitions(survey.Prohibitions)
 		survey.Steps = nil
 	}
 	survey.simulate(diagnosis.ResponsiveNodes(capture, survey.Before))
@@ -192,6 +207,9 @@ func (s *FailureSurvey) simulate(living diagnosis.NodeList) {
 func (s *FailureSurvey) addFailure(budget *sim.Budget, domain string, nodes diagnosis.NodeList) health.Service {
 	loss := s.Before.LossWithout(budget, nodes...)
 	service := serviceAfter(s.Before, nodes, loss)
+	if service != health.Outage && len(s.Before.DeadNodesNeededWithout(budget, nodes...)) > 0 {
+		service = health.ServiceUnknown
+	}
 	s.Failures = append(s.Failures, FailureCase{Domain: domain, Nodes: nodes, Service: service, Loss: loss})
 	s.Incomplete = s.Incomplete || loss.Incomplete
 	return service

@@ -71,7 +71,7 @@ func runWhatIf(call *invocation, replication cluster.Replication) error {
 		lacksEvidence := answer.Before.Inconclusive || answer.Before.LacksEvidence(health.ClaimFaultTolerant)
 		return call.writeDecision(whatif.PrintableSurvey(answer), input,
 			failIf(answer.Before.Service == health.Outage, "the cluster has an outage"),
-			failIf(answer.Before.Has(health.StartUnsafe), "a start can lose acknowledged writes"),
+			failIf(answer.Prohibitions.Worst() == health.UnsafeStart, "a restart can lose acknowledged writes"),
 			inconclusiveIf(lacksEvidence || capture.MetadataStore.IsAssumed),
 			inconclusiveIf(requireComplete && whatif.HasUndecidedParts(answer.Before)))
 	}

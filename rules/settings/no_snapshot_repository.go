@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/rules/internal/inspect"
@@ -57,7 +58,7 @@ func checkNoSnapshotRepository(pass *diagnosis.Pass) {
 		Expected: "the same snapshot destination on all workers",
 		Pos:      slices.Concat(without, with)[0].Pos(),
 		Actions: actions.List{
-			{Kind: actions.ConfigureSnapshots},
+			remediation.ConfigureSnapshotsAction(pass.Health),
 			{Kind: actions.CreateMissingSnapshots, Do: message.New("Create the first snapshots.")},
 		},
 	}

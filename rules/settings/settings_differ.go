@@ -8,8 +8,10 @@ import (
 	"strings"
 
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/durability"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
@@ -68,9 +70,20 @@ func compareSettings(pass *diagnosis.Pass, nodes []nodeSettings) {
 		if key == autoProvisionSetting {
 			checkAutoProvision(pass, nodes)
 		} else if len(groups) > 1 && pass.RequireKnown(len(minors) < 2, "the nodes run different releases") {
-			pass.Report(differentValuesFinding(key, groups))
+			finding := differentValuesFinding(key, groups)
+			if key == evidence.SettingSnapshotEndpoint && onlySomeLackRepository(pass) { // one restart sets both
+				finding.Actions = actions.List{remediation.ConfigureSnapshotsAction(pass.Health)}
+			}
+			pass.Report(finding)
 		}
 	}
+}
+
+// onlySomeLackRepository reports whether some workers have no snapshot destination, and the others
+// share one repository.
+func onlySomeLackRepository(pass *diagnosis.Pass) bool {
+	model := pass.Health.Evidence().Durability
+	return model.Destinations == durability.DifferentDestinations && len(model.WorkersLackingDestination()) > 0
 }
 
 // differentValuesFinding returns the finding for the setting key. groups are the result of

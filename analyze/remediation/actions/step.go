@@ -52,6 +52,9 @@ type Step struct {
 	Downtime Downtime
 	// Interruption is the simulated effect of Downtime, which Warning describes.
 	Interruption Interruption
+	// IsUngated is true if the restart gate refuses the restarts of the step because data is at risk,
+	// and Warning says how to do them without the gate.
+	IsUngated bool
 	// KeepRunning are the nodes that, as Warning states, must not stop until the step is done.
 	KeepRunning []cluster.NodeID
 }

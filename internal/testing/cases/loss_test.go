@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
@@ -60,7 +61,7 @@ func checkLossAgrees(t *testing.T, r *diagnosis.Result, failure whatif.FailureCa
 	logs := slices.DeleteFunc(after.Logs.Unavailable, r.Health.Scenarios.IsLogUnwritable)
 	require((after.Metadata.State == health.Unavailable) == loss.Metadata && slices.Equal(logs, loss.Logs) &&
 		(after.Partitions.Total == 0 || slices.Equal(after.Partitions.Unavailable, loss.Partitions)), "the assessment", after)
-	if removal, err := whatif.NewRemovalReport("", r.Capture, []string{id.String()}); err == nil && removal.Nodes[0].Class == cluster.Registered {
+	if removal, err := whatif.NewRemovalReport("", r.Capture, rules.All(), []string{id.String()}); err == nil && removal.Nodes[0].Class == cluster.Registered {
 		blockers := removal.Nodes[0].Blockers
 		stops := slices.ContainsFunc(blockers, func(b whatif.Blocker) bool { return b.Kind == whatif.BlockedByOutage })
 		require(stops == loss.IsCertain(), "removable", blockers)
@@ -83,7 +84,14 @@ func checkGatesAgree(t *testing.T, r *diagnosis.Result) {
 		if decision.Answer == health.Yes {
 			continue
 		}
-		if r.Health.ObservedFaultTolerance() == health.ToleratesAnyNode && !r.Health.Inconclusive && r.Coverage.Unchecked == nil {
+		strict := *r
+		strict.Decide(diagnosis.Criteria{RequireFaultTolerance: true})
+		if strict.Outcome.State == outcome.Passed {
+			t.Errorf("check --require-fault-tolerance passes, but %v may not stop: %s", id, decision.Obstacle)
+		}
+		// The status does not know the prohibitions of rules.
+		isTolerant := r.Health.ObservedFaultTolerance() == health.ToleratesAnyNode && decision.Obstacle != health.RestartForbidden
+		if isTolerant && !r.Health.Inconclusive && r.Coverage.Unchecked == nil {
 			t.Errorf("the cluster is fault-tolerant, but %v may not stop: %s", id, decision.Obstacle)
 		}
 		if !isGo || r.Health.Basis != health.Observed || !slices.ContainsFunc(report.Remaining, func(n upgrade.Node) bool { return n.ID == id }) {

@@ -61,14 +61,15 @@ func checkNoAllClearWithError(t *testing.T, r *checkedCapture) bool {
 	return true
 }
 
-// absentMembers returns the removed, disabled and unknown members of the untrimmed segments of s.
-func absentMembers(s *evidence.Capture) (absent []cluster.NodeID) {
+// absentMembers returns the removed, disabled and unknown members of the segments of s that are in
+// one of states.
+func absentMembers(s *evidence.Capture, states noderefs.SegmentState) (absent []cluster.NodeID) {
 	if _, canRun := lint.CheckRequirements(s.Snapshot, rules.Find("nodeset-unknown-node").Requires...); !canRun {
 		return nil
 	}
 	for log := range s.Logs.All() {
 		for i, segment := range log.Segments {
-			if segment.Placement == nil || noderefs.NewSegment(log, i, log.TrimPoint).State == noderefs.Trimmed {
+			if segment.Placement == nil || noderefs.NewSegment(log, i, log.TrimPoint).State&states == 0 {
 				continue
 			}
 			for _, m := range s.Nodes.Members(segment.Placement.Nodeset) {
@@ -83,7 +84,7 @@ func absentMembers(s *evidence.Capture) (absent []cluster.NodeID) {
 }
 
 func checkVerdictNamesAbsentNodes(t *testing.T, r *checkedCapture) bool {
-	absent := absentMembers(r.Capture)
+	absent := absentMembers(r.Capture, noderefs.Untrimmed|noderefs.Trimmed)
 	_, named, _ := strings.Cut(r.Verdict.WithCaveats(), "odesets reference ")
 	for _, id := range absent {
 		if !strings.Contains(named, id.String()+" (") {
@@ -101,7 +102,7 @@ func checkNodesetRulesFailLikeFullRun(t *testing.T, full *checkedCapture) bool {
 	if err != nil {
 		t.Fatal(err)
 	}
-	faulty := len(absentMembers(full.Capture)) > 0
+	faulty := len(absentMembers(full.Capture, noderefs.Untrimmed)) > 0
 	if fails := hasError(invariant.Check(t, full.Capture, selected, analyze.Options{})); fails != faulty || faulty && !hasError(full.Result) {
 		t.Errorf("%s: absent members: %t, nodeset rules fail: %t, full run fails: %t", full.Name, faulty, fails, hasError(full.Result))
 	}

@@ -111,7 +111,7 @@ func goodAnswers(t *testing.T, files fstest.MapFS) map[string]bool {
 		"any node may fail":        result.Health.FaultTolerance == health.ToleratesAnyNode,
 		"a rule crashes":           result.Outcome.Cause == outcome.Crashed,
 	}
-	removals, err := whatif.NewRemovalReport("", capture, nil)
+	removals, err := whatif.NewRemovalReport("", capture, rules.All(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}

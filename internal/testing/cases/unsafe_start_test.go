@@ -68,7 +68,7 @@ func checkNoGatePasses(t *testing.T, r *checkedCapture) {
 			t.Errorf("the answer to stopping %v is %s, want %s", id, answer, health.No)
 		}
 	}
-	if removals, err := whatif.NewRemovalReport("", r.Capture, nil); err == nil {
+	if removals, err := whatif.NewRemovalReport("", r.Capture, rules.All(), nil); err == nil {
 		for _, removal := range removals.Nodes {
 			if removal.Verdict == whatif.RemovalSafe && !r.Health.IsAbsent(removal.Node) {
 				t.Errorf("%v is removable", removal.Node)

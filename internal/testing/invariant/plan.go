@@ -204,6 +204,11 @@ func (r *replay) objections(step *actions.Step) (reasons []string) {
 	return reasons
 }
 
+// ActionOf returns the action that step carries out, without its wording.
+func ActionOf(step actions.Step) actions.Action {
+	return actions.Action{Kind: step.Action, Args: step.Args, Risk: step.Risk}
+}
+
 // forbids reports whether step starts or restarts a node against the warning of other. A warning
 // applies until its step is done, and nothing ends that of a step without a repair.
 func forbids(other actions.Step, step *actions.Step) bool {
@@ -211,7 +216,10 @@ func forbids(other actions.Step, step *actions.Step) bool {
 	if other.Number <= step.Number && !isFinal {
 		return false
 	}
-	isForbidden := func(id cluster.NodeID) bool { return remediation.ForbidsRestartOf(other, id) }
+	prohibition, isForbidding := remediation.ProhibitionOf(ActionOf(other))
+	isForbidden := func(id cluster.NodeID) bool {
+		return isForbidding && len(health.Prohibitions{prohibition}.Against(id)) > 0
+	}
 	stopsAny := step.Downtime.AnyNode && isForbidden(0)
 	stops := stopsAny || slices.ContainsFunc(step.Downtime.Nodes, isForbidden)
 	if stops && !step.Downtime.Permanent {

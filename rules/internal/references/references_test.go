@@ -20,8 +20,11 @@ func TestSegmentSet_TrimmedSegmentIsOnlyANote(t *testing.T) {
 
 	set := references.SegmentSet(segments)
 	notes := lists.Filter(set.Ranges, func(r lint.Range) bool { return r.Severity == lint.Note })
-	if set.Len() != 6 || !slices.Equal(notes, []lint.Range{lint.SegmentRange(segments[0].ID(), lint.Note)}) {
-		t.Errorf("got %+v", set.Ranges)
+	if got := set.Len(); got != 6 {
+		t.Errorf("SegmentSet has %d segments, want 6", got)
+	}
+	if want := []lint.Range{{Severity: lint.Note, IsTrimmed: true}}; !slices.Equal(notes, want) {
+		t.Errorf("SegmentSet has the notes %+v, want %+v", notes, want)
 	}
 	if worst := references.WorstSegment(segments); worst.ID() != segments[1].ID() {
 		t.Errorf("the worst segment is %v", worst)

@@ -37,7 +37,7 @@ func SegmentSet(segments noderefs.Segments) lint.Set {
 	for i, segment := range segments {
 		ranges[i] = lint.SegmentRange(segment.ID(), 0)
 		if segment.State == noderefs.Trimmed {
-			ranges[i].Severity = lint.Note
+			ranges[i].IsTrimmed, ranges[i].Severity = true, lint.Note
 		}
 	}
 	return lint.NewSet(lint.SegmentUnit, ranges...)

@@ -1,0 +1,48 @@
+package health
+
+import (
+	"slices"
+
+	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
+)
+
+// A capture takes seconds, and reads the table of nodes last. A node that is dead there may have
+// answered every earlier request, so the scenarios count it as running. It may have stopped, or have
+// paused, or have a wrong clock. That proves no outage, but no stop may rely on such a node.
+
+// findDeadAtEnd returns the nodes that count as up, although the newest view has them as dead.
+func (a *assessor) findDeadAtEnd() []cluster.NodeID {
+	return a.nodesWhere(func(n *sim.Node) bool {
+		newest := a.capture.Live.Node(n.ID)
+		return a.evidence.HasLivenessData && newest != nil && newest.State == evidence.Dead && a.status.IsUp(n.ID)
+	})
+}
+
+// possiblyStoppedNodes returns the nodes in service that are dead at the end of the capture, and for
+// which no other condition explains that.
+func (a *assessor) possiblyStoppedNodes() []cluster.NodeID {
+	status := a.status
+	if status.LacksEvidence(ClaimRestartable) {
+		return nil // the failed requests already rule out a yes, and waiting may not help
+	}
+	explained := slices.Concat(status.Impaired, status.NodesWith(NodesStarting, NodesRestarted))
+	return lists.Filter(status.deadAtEnd, func(id cluster.NodeID) bool {
+		return status.IsInService(id) && !slices.Contains(explained, id)
+	})
+}
+
+// DeadNodesNeededWithout returns the other nodes that are dead in the newest view of the capture, if
+// the cluster may need them while the nodes ids are down. Otherwise it returns nil.
+func (st *Status) DeadNodesNeededWithout(budget *sim.Budget, ids ...cluster.NodeID) []cluster.NodeID {
+	others := lists.Filter(st.deadAtEnd, func(id cluster.NodeID) bool { return !slices.Contains(ids, id) })
+	if len(others) == 0 {
+		return nil
+	}
+	if loss := st.LossWithout(budget, lists.SortedUnion(ids, others)...); loss.IsCertain() || loss.LeavesUnknown() {
+		return others
+	}
+	return nil
+}

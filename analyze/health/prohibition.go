@@ -1,0 +1,111 @@
+package health
+
+import (
+	"slices"
+
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/cluster"
+)
+
+// A Prohibition is a reason why nodes must not restart, even if the operator accepts downtime.
+type Prohibition struct {
+	// Obstacle is UnsafeStart, StoreDefect or RestartForbidden.
+	Obstacle Obstacle
+	// Condition is the kind of the condition that forbids the restart. It is empty if the warning of
+	// Repair does.
+	Condition Kind
+	// Nodes must not restart. An empty list means all nodes.
+	Nodes []cluster.NodeID
+	// SparesUnresponsive is true if the prohibition does not concern the nodes that are already down.
+	SparesUnresponsive bool
+	// IsPrecaution is true if the fault is unconfirmed or transient, or concerns only the node that
+	// has it. A gate refuses the restart, but the verdict leaves the warning to the step.
+	IsPrecaution bool
+	// Text is the sentence for the verdict. It is nil for a precaution.
+	Text message.Message
+	// Repair is the action that ends the prohibition, or that states that no repair is known. Its Kind
+	// is empty if no single action does.
+	Repair actions.Action
+}
+
+// Prohibitions is a list in which the worst prohibition comes first, and precautions come last.
+// remediation.FindProhibitions returns the complete list for a capture.
+type Prohibitions []Prohibition
+
+// Prohibitions returns those that the status shows without any rule or remedy.
+func (st *Status) Prohibitions() (list Prohibitions) {
+	add := func(obstacle Obstacle, kind Kind, repair actions.Action) {
+		list = append(list, Prohibition{Obstacle: obstacle, Condition: kind, Text: st.Find(kind).Text, Repair: repair})
+	}
+	if st.Has(StartUnsafe) {
+		add(UnsafeStart, StartUnsafe, actions.Action{})
+	}
+	// Such a log also needs the members whose writes show its sequencer at work, so no node is exempt.
+	if logs := st.CoveredLogs(); len(logs) > 0 {
+		add(UnsafeStart, SequencerNeeded, actions.MoveLogWrites.For(message.Logs(logs...)))
+	}
+	if len(st.StoreDefects) > 0 {
+		add(StoreDefect, RestartUnsafe, actions.Action{})
+	}
+	return list
+}
+
+// Against returns the prohibitions that concern one of the nodes ids. No ids means any node.
+func (list Prohibitions) Against(ids ...cluster.NodeID) Prohibitions {
+	return lists.Filter(list, func(p Prohibition) bool {
+		isNamed := func(id cluster.NodeID) bool { return slices.Contains(ids, id) }
+		return len(ids) == 0 || len(p.Nodes) == 0 || slices.ContainsFunc(p.Nodes, isNamed)
+	})
+}
+
+// Stated returns the list without its precautions.
+func (list Prohibitions) Stated() Prohibitions {
+	return lists.Filter(list, func(p Prohibition) bool { return !p.IsPrecaution })
+}
+
+// Worst returns the obstacle of the worst prohibition, or "" if the list is empty.
+func (list Prohibitions) Worst() Obstacle {
+	if len(list) == 0 {
+		return ""
+	}
+	return list[0].Obstacle
+}
+
+// Has reports whether a condition of the given kind is one of the prohibitions.
+func (list Prohibitions) Has(kind Kind) bool {
+	return kind != "" && slices.ContainsFunc(list, func(p Prohibition) bool { return p.Condition == kind })
+}
+
+// OutlastMove reports whether a stated prohibition remains after the logs have got new segments.
+func (list Prohibitions) OutlastMove() bool {
+	return slices.ContainsFunc(list.Stated(), func(p Prohibition) bool { return p.Condition != SequencerNeeded })
+}
+
+// Repairs returns the actions that end the prohibitions, as far as they have one.
+func (list Prohibitions) Repairs() (repairs actions.List) {
+	for i := range list {
+		if list[i].Repair.Kind != "" {
+			repairs = append(repairs, list[i].Repair)
+		}
+	}
+	return repairs
+}
+
+// String returns the sentences for a verdict, or "". They end with the first one that makes the
+// others needless, because it concerns all nodes and does not end with a new segment.
+func (list Prohibitions) String() string {
+	var sentences []message.Message
+	for _, p := range list.Stated() {
+		if p.Text == nil || slices.ContainsFunc(sentences, p.Text.Equal) {
+			continue
+		}
+		sentences = append(sentences, p.Text)
+		if len(p.Nodes) == 0 && p.Condition != SequencerNeeded {
+			break
+		}
+	}
+	return wording.Join(sentences, " ")
+}

@@ -1,0 +1,100 @@
+package remediation
+
+import (
+	"cmp"
+	"slices"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/cluster"
+)
+
+// FindProhibitions decides which restarts are forbidden in a captured cluster. The verdict, every gate
+// and the planner read its result. advice are the actions of all findings, including the suppressed
+// ones, because a suppression does not make a restart safe.
+func FindProhibitions(status *health.Status, advice actions.List) health.Prohibitions {
+	captured := capturedModel(status)
+	// The precondition of a later step may ask for the start of these members.
+	remedies := startActions(status, captured.downMembers()...)
+	for _, goal := range Goals(status) {
+		remedies = append(remedies, goal.Actions...)
+	}
+	var stated, precautions health.Prohibitions
+	for _, action := range slices.Concat(remedies, advice) {
+		if p, forbids := ProhibitionOf(action); forbids && p.IsPrecaution {
+			precautions = append(precautions, p)
+		} else if forbids {
+			stated = append(stated, p)
+		}
+	}
+	slices.SortStableFunc(stated, func(a, b health.Prohibition) int {
+		return cmp.Or(cmp.Compare(len(a.Nodes), len(b.Nodes)), cmp.Compare(rankOf(&a.Repair), rankOf(&b.Repair)))
+	})
+	wordProhibitions(stated)
+	return slices.Concat(status.Prohibitions(), stated, precautions)
+}
+
+// ProhibitionOf returns the prohibition that holds until action is done, without its Text. forbids is
+// false if the warning of the action forbids no restart.
+func ProhibitionOf(action actions.Action) (p health.Prohibition, forbids bool) {
+	entry := definitionOf(action.Kind)
+	risksRestart := cmp.Or(action.Risk, entry.risk) == actions.RiskRestart
+	p = health.Prohibition{
+		Obstacle:           health.RestartForbidden,
+		SparesUnresponsive: !risksRestart,
+		IsPrecaution:       !risksRestart && entry.prohibition == "",
+		Repair:             action,
+	}
+	if entry.forbidsRestart == ofOwnNodes || action.Risk == actions.RiskRestart {
+		p.Nodes = action.Args.Nodes
+	}
+	return p, risksRestart || entry.forbidsRestart != 0
+}
+
+// wordProhibitions sets the Text of each of list. Those that name nodes share one sentence.
+func wordProhibitions(list health.Prohibitions) {
+	var named []cluster.NodeID
+	for i := range list {
+		named = append(named, list[i].Nodes...)
+	}
+	shared := message.Nodes(lists.SortedUnion(named)...).Format("Do not restart {any} for now.")
+	for i := range list {
+		if p := &list[i]; len(p.Nodes) > 0 {
+			p.Text = shared
+		} else {
+			p.Text = message.New(cmp.Or(definitionOf(p.Repair.Kind).prohibition, "Do not restart any node for now."))
+		}
+	}
+}
+
+// restartIsAllowed requires that the plan has ended every prohibition against restarting Args.Nodes.
+var restartIsAllowed = &precondition{
+	holds: func(model *model, args message.Args) sim.Tristate {
+		return yesIf(len(model.pendingRepairs(args.Nodes)) == 0)
+	},
+	establish: func(model *model, args message.Args) actions.List {
+		if pending := model.pendingRepairs(args.Nodes); !pending.Has(actions.NoKnownRepair) {
+			return pending
+		}
+		return nil
+	},
+	obstacle: says("The steps that restart nodes are left out, because a restart is not safe until the metadata " +
+		"is repaired."),
+}
+
+// pendingRepairs returns the repairs of the prohibitions against nodes that no step has ended yet. An
+// empty list of nodes means any node.
+func (m *model) pendingRepairs(nodes []cluster.NodeID) actions.List {
+	return lists.Filter(m.prohibitions().Against(nodes...).Repairs(), func(repair actions.Action) bool {
+		switch repair.Kind {
+		case actions.NoKnownRepair:
+			return true
+		case actions.MoveLogWrites, actions.AbandonSnapshots:
+			return false // sequencersAreSpared and snapshotsMatchLogs ask for these, and not only before restarts
+		}
+		return !m.hasCovered(&repair)
+	})
+}

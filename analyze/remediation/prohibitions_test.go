@@ -1,0 +1,126 @@
+package remediation
+
+import (
+	"slices"
+	"testing"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/sim"
+	"restate-lint/internal/testing/given"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
+)
+
+// advised gives the model the prohibitions of findings that have the given actions.
+func advised(advice ...actions.Action) change {
+	return func(m *model) {
+		prohibitions := FindProhibitions(m.status, advice)
+		m.prohibitions = func() health.Prohibitions { return prohibitions }
+	}
+}
+
+func unrepairable(ids ...cluster.NodeID) actions.Action {
+	return actions.Action{Kind: actions.NoKnownRepair, Risk: actions.RiskRestart, Args: message.Nodes(ids...)}
+}
+
+func TestFindProhibitions_Decisions(t *testing.T) {
+	const forbidden, unsafe = health.RestartForbidden, health.UnsafeStart
+	onN1 := func(kind actions.Kind) actions.Action { return kind.For(message.Nodes(1)) }
+	type outcome struct {
+		ofN1, ofN2 health.Obstacle
+		isStated   bool
+	}
+	for _, row := range []struct {
+		name   string
+		fact   given.Fact
+		advice actions.Action
+		want   outcome
+	}{
+		{"healthy", nil, onN1(actions.Inspect), outcome{}},
+		{"a node is down", given.Down(5), onN1(actions.Inspect), outcome{}},
+		{"N1 is starting", nil, onN1(actions.AwaitStartup), outcome{forbidden, "", false}},
+		{"N1 cannot reach the store", nil, onN1(actions.ConnectMetadataStore), outcome{forbidden, "", false}},
+		{"the network may be split", nil, onN1(actions.ProbeNodes), outcome{forbidden, forbidden, false}},
+		{"the network is split", nil, onN1(actions.RestoreNetwork), outcome{forbidden, forbidden, true}},
+		{"N1 would not start again", nil, unrepairable(1), outcome{forbidden, "", true}},
+		{"no node would start again", nil, unrepairable(), outcome{forbidden, forbidden, true}},
+		{"the log depends on its sequencer", given.Removed(3), onN1(actions.Inspect), outcome{unsafe, unsafe, true}},
+		{"that, and no node would start again", given.Removed(3), unrepairable(), outcome{unsafe, unsafe, true}},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			list := FindProhibitions(health.Assess(given.Cluster(t, row.fact)), actions.List{row.advice})
+			if got := (outcome{list.Against(1).Worst(), list.Against(2).Worst(), list.String() != ""}); got != row.want {
+				t.Errorf("FindProhibitions gives %+v, want %+v", got, row.want)
+			}
+		})
+	}
+}
+
+// The removed N5 is a member of a sealed segment, and N2 is to restart.
+func TestMayRestartUngated_Decisions(t *testing.T) {
+	moved := afterAction(actions.MoveLogWrites.For(message.Logs(0)))
+	unexposed := given.OpenSegment(cluster.Replication{Node: 3}, 1, 2, 3, 5)
+	probe := actions.ProbeNodes.For(message.Nodes(4))
+	for _, row := range []struct {
+		name   string
+		fact   given.Fact
+		change change
+		want   bool
+	}{
+		{"only a sealed segment lists it", nil, nil, true},
+		{"no segment lists it", given.SealedOn(1, 2, 3), nil, false},
+		{"the log is trimmed", nil, afterStep(actions.TrimLogs), false},
+		{"outage", nil, withService(health.Outage), false},
+		{"the open segment lists it", given.Nodesets([]int{1, 2, 5}), nil, false},
+		{"an open segment with three copies lists it", unexposed, nil, false},
+		{"the log has left that segment", given.Nodesets([]int{1, 2, 5}), moved, true},
+		{"the open segment has an emptied member", given.Storage(cluster.StorageProvisioning, 3), nil, false},
+		{"the node would not start again", nil, advised(unrepairable(2)), false},
+		{"another node would not start again", nil, advised(unrepairable(3)), true},
+		{"snapshots are ahead of the log", nil, advised(actions.Action{Kind: actions.AbandonSnapshots}), false},
+		{"the network may be split", nil, advised(probe), false},
+		{"a step has ruled that out", nil, both(advised(probe), afterAction(probe)), true},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			m := modelOf(t, given.All(given.Removed(5), given.SealedOn(1, 2, 5), row.fact), row.change)
+			if got := m.mayRestartUngated([]cluster.NodeID{2}); got != row.want {
+				t.Errorf("mayRestartUngated(N2) = %t, want %t", got, row.want)
+			}
+		})
+	}
+}
+
+func TestLogsHaveLeftExcludedNodes_Decisions(t *testing.T) {
+	checkPrecondition(t, logsHaveLeftExcludedNodes, message.Args{}, actions.MoveLogWrites, []preconditionRow{
+		{"a sealed segment lists a removed node", given.All(given.Removed(5), given.SealedOn(1, 2, 5)), nil, sim.Yes},
+		{"the open segment lists it", given.Removed(3), nil, sim.No},
+		{"the log has moved", given.Removed(3), afterAction(actions.MoveLogWrites.For(message.Logs(0))), sim.Yes},
+	})
+}
+
+func TestConfigureSnapshotsAction_NamesTheNodesThatLackTheSetting(t *testing.T) {
+	shared := given.Setting(evidence.SettingSnapshotDestination, "s3://bucket")
+	differs := func(id cluster.NodeID, fact given.Fact) given.Fact {
+		settings := given.Cluster(t, fact).Live.Settings
+		return given.Capture(func(c *evidence.Capture) { c.Live.Settings[id-1] = settings[id-1] })
+	}
+	oneLacks := given.All(shared, differs(2, given.NoRepository))
+	for _, row := range []struct {
+		name string
+		fact given.Fact
+		want []cluster.NodeID // nil means all nodes
+	}{
+		{"all lack it", given.NoRepository, nil},
+		{"one node is no worker", given.All(given.NoRepository, given.LacksRole(cluster.RoleWorker, 5)), []cluster.NodeID{1, 2, 3, 4}},
+		{"one lacks it", oneLacks, []cluster.NodeID{2}},
+		{"the others disagree", given.All(oneLacks, differs(3, given.Setting(evidence.SettingSnapshotDestination, "s3://other"))), nil},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			if got := ConfigureSnapshotsAction(health.Assess(given.Cluster(t, row.fact))).Args.Nodes; !slices.Equal(got, row.want) {
+				t.Errorf("ConfigureSnapshotsAction names %v, want %v", got, row.want)
+			}
+		})
+	}
+}

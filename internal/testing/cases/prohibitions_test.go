@@ -1,0 +1,158 @@
+package cases_test
+
+import (
+	"slices"
+	"testing"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/sim"
+	"restate-lint/analyze/upgrade"
+	"restate-lint/analyze/whatif"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/testing/invariant"
+	"restate-lint/rules"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
+)
+
+// If check forbids a restart, its verdict says so, and no other command allows or prints that restart.
+func checkGatesObeyProhibitions(t *testing.T, r *checkedCapture) bool {
+	stated := r.Prohibitions.Stated()
+	if len(stated) == 0 || !r.Health.IsAssessed() {
+		return false
+	}
+	if r.Verdict.Prohibition == "" {
+		t.Errorf("the verdict %q has no prohibition, want one for %s", r.Verdict.Text(), stated.Worst())
+	}
+	checkNoForbiddenRestart(t, "check", stated, r, slices.Concat(r.Steps, r.LaterSteps))
+	forbidden := lists.Filter(diagnosis.ResponsiveNodes(r.Capture, r.Health), func(id cluster.NodeID) bool {
+		return len(stated.Against(id)) > 0
+	})
+	for _, id := range forbidden {
+		want := stated.Against(id).Worst()
+		if want == health.RestartForbidden && r.Health.Service == health.Outage {
+			want = health.CurrentOutage
+		}
+		if got := r.MayStop(new(sim.Budget), id).Obstacle; got != want {
+			t.Errorf("MayStop(%v) has the obstacle %q, want %q", id, got, want)
+		}
+		if step := r.UngatedRestartOf(id); step != nil {
+			t.Errorf("UngatedRestartOf(%v) = step %d, want none", id, step.Number)
+		}
+	}
+	if len(forbidden) > 0 {
+		checkOtherGatesRefuse(t, r, forbidden[0])
+	}
+	return true
+}
+
+// checkOtherGatesRefuse asks the gates that run the rules themselves about a capture on which the
+// restart of the node id is forbidden. A gate that rejects its input allows nothing.
+func checkOtherGatesRefuse(t *testing.T, r *checkedCapture, id cluster.NodeID) {
+	t.Helper()
+	stated := r.Prohibitions.Stated()
+	if survey, err := whatif.NewFailureSurvey("", r.Capture, rules.All(), nil); err == nil {
+		if got, want := survey.Current.Prohibition, r.Verdict.Prohibition; got != want {
+			t.Errorf("the survey has the prohibition %q, want %q", got, want)
+		}
+	}
+	if removal, err := whatif.NewRemovalReport("", r.Capture, rules.All(), []string{id.String()}); err == nil {
+		if got := removal.Nodes[0].Verdict; got == whatif.RemovalSafe {
+			t.Errorf("the removal of %v is %s, want a refusal", id, got)
+		}
+		checkNoForbiddenRestart(t, "removable", stated, r, removal.Nodes[0].Steps)
+	}
+	nextPatch := r.Capture.Release().Oldest()
+	nextPatch.Patch++
+	if change, err := upgrade.Evaluate("", r.Capture, rules.All(), upgrade.Request{To: nextPatch}); err == nil {
+		if change.Verdict != upgrade.VerdictNoGo {
+			t.Errorf("the upgrade to %v is %s, want %s", nextPatch, change.Verdict, upgrade.VerdictNoGo)
+		}
+		checkNoForbiddenRestart(t, "upgrade", stated, r, change.Steps)
+	}
+}
+
+// runningNodesRestartedBy returns the responsive nodes that step restarts one at a time.
+func runningNodesRestartedBy(r *checkedCapture, step actions.Step) []cluster.NodeID {
+	if step.Downtime.Permanent {
+		return nil
+	}
+	return lists.Filter(diagnosis.ResponsiveNodes(r.Capture, r.Health), func(id cluster.NodeID) bool {
+		return step.Downtime.AnyNode || slices.Contains(step.Downtime.Nodes, id)
+	})
+}
+
+// checkNoForbiddenRestart fails if a step restarts a node before the repair of a prohibition.
+func checkNoForbiddenRestart(t *testing.T, command string, stated health.Prohibitions, r *checkedCapture, steps []actions.Step) {
+	t.Helper()
+	isDone := make(map[actions.Kind]bool)
+	for _, step := range steps {
+		for _, id := range runningNodesRestartedBy(r, step) {
+			for _, repair := range stated.Against(id).Repairs() {
+				if !isDone[repair.Kind] {
+					t.Errorf("%s restarts %v in the step %s, which %s forbids", command, id, step.Action, repair.Kind)
+				}
+			}
+		}
+		isDone[step.Action] = step.Action != actions.NoKnownRepair
+	}
+}
+
+// The prohibitions are decided before the plan, so the planner must not add a step with a new one.
+func checkWarningsAreProhibitions(t *testing.T, r *checkedCapture) (applies bool) {
+	for _, step := range r.Steps {
+		if _, forbids := remediation.ProhibitionOf(invariant.ActionOf(step)); forbids {
+			applies = true
+			if !r.Prohibitions.Repairs().Has(step.Action) {
+				t.Errorf("step %d (%s) forbids a restart, but is the repair of no prohibition", step.Number, step.Action)
+			}
+		}
+	}
+	return applies
+}
+
+// If the plan for a serving cluster begins with a restart, the gate has no worse reason to refuse it
+// than downtime, or else the step and the refusal say how to do without the gate.
+func checkFirstRestartCanBeDone(t *testing.T, r *checkedCapture) (applies bool) {
+	steps := slices.Concat(r.Steps, r.LaterSteps)
+	if len(steps) == 0 || r.Health.Basis != health.Observed || r.Health.Service == health.Outage {
+		return false
+	}
+	for _, id := range runningNodesRestartedBy(r, steps[0]) {
+		applies = true
+		if against := r.ProhibitionsAgainst(id).Stated(); len(against) > 0 {
+			t.Errorf("the plan first restarts %v, which has the obstacle %s", id, against.Worst())
+		}
+		if got, want := r.UngatedRestartOf(id) != nil, r.Health.IsDataAtRisk(); got != want {
+			t.Errorf("UngatedRestartOf(%v) has a step: %t, want %t", id, got, want)
+		}
+	}
+	return applies
+}
+
+// A node may stop only if the cluster can also do without those that are dead in the newest view.
+func checkNoStopReliesOnDeadNodes(t *testing.T, r *checkedCapture) bool {
+	if r.Health.Basis != health.Observed {
+		return false
+	}
+	dead := lists.Filter(diagnosis.ConfiguredNodes(r.Capture), func(id cluster.NodeID) bool {
+		newest := r.Capture.Live.Node(id)
+		return newest != nil && newest.State == evidence.Dead
+	})
+	if len(dead) == 0 {
+		return false
+	}
+	var budget sim.Budget
+	for _, id := range diagnosis.ResponsiveNodes(r.Capture, r.Health) {
+		if r.MayStop(&budget, id).Answer != health.Yes {
+			continue
+		}
+		if loss := r.Health.LossWithout(&budget, lists.SortedUnion(dead, []cluster.NodeID{id})...); loss.IsCertain() {
+			t.Errorf("MayStop(%v) is yes, want a refusal: with the dead %v, it stops %s", id, dead, loss.Describe())
+		}
+	}
+	return true
+}

@@ -1,0 +1,123 @@
+# N4 was removed too early, and the printed trim ran once. The six segments with N4 were trimmed on the
+# log servers, but stayed in their chains. After restarts, the error was back.
+- run: check trimmed-once.tar.gz
+  exit: [0]
+  says: ['warning N4 was removed', '--trim-log', 'through the same node']
+  never: ['OUTAGE', 'DATA AT RISK']
+- run: diff before-trim.tar.gz trimmed-once.tar.gz
+  exit: [0, 1]
+  says: ['(?i)less severe']
+  never: ['(?i)more severe']
+- run: timeline before-trim.tar.gz trimmed-once.tar.gz
+  exit: [0]
+  says: ['N4', 'trim']
+  never: ['(?i)ongoing']
+
+# The same on another cluster, with nine segments.
+- run: removable N4 unfinished-trim.tar.gz
+  exit: [1]
+  json:
+    'nodes.0.blockers.#.kind': [nodeset-trimmed]
+    'nodes.0.steps.#.action': [trim-logs]
+- run: upgrade --to 1.8 unfinished-trim.tar.gz
+  exit: [0]
+  says: ['N4', '(?s)\nBefore.*--trim-log']
+
+# The bucket had a usable snapshot of each partition, and only N2 lacked the destination. Restarting N2
+# alone repaired the cluster, and no request failed.
+- run: check one-worker-lacks-bucket.tar.gz
+  exit: [1]
+  says: ['Give N2 the worker\.snapshots\.destination']
+  never: ['causes downtime', 'While N1 restarts', 'hold the only copies']
+- run: whatif --without N2 one-worker-lacks-bucket.tar.gz
+  exit: [1]
+  says: ['needs this restart']
+- run: whatif --without N1 one-worker-lacks-bucket.tar.gz
+  exit: [1]
+  never: ['needs this restart']
+
+# A removed node is a member of sealed segments, and no repository is set. The risk ends only after the
+# restarts that the gate refuses.
+- run: check no-repository.tar.gz
+  exit: [1]
+  says: ['whatif` refuses', 'same disk']
+- run: whatif --without N2 no-repository.tar.gz
+  exit: [1]
+  json: {obstacle: data-at-risk}
+  says: ['needs this restart', 'same disk']
+- run: whatif --without N1,N2 no-repository.tar.gz
+  exit: [1]
+  never: ['needs this restart']
+- run: upgrade --to 1.7.14 no-repository.tar.gz
+  exit: [1]
+
+# The same with two replicas that had caught up. All partitions served during the restart.
+- run: whatif --without N1 two-replicas.tar.gz
+  exit: [1]
+  says: ['needs this restart']
+  never: ['outage']
+- run: upgrade --rollback-to 1.7.12 two-replicas.tar.gz
+  exit: [1]
+  says: ['N4']
+
+# With one replica, two of four partitions were unavailable until N1 was back.
+- run: whatif --without N1 one-replica.tar.gz
+  exit: [1]
+  says: ['(?s)outage.*needs this restart']
+- run: check one-replica.tar.gz
+  exit: [1]
+  says: ['(?s)may be unavailable.*whatif` refuses']
+
+# An open segment has a removed member, so only its sequencer N1 is sure to know the tail.
+- run: whatif --without N1 sequencer-needed.tar.gz
+  exit: [1]
+  json: {obstacle: start-unsafe}
+  says: ['^NO: [^.]*lose acknowledged writes']
+  never: ['needs this restart']
+- run: whatif --survey sequencer-needed.tar.gz
+  exit: [1]
+  says: ['lose acknowledged writes']
+- run: check --config known.yaml sequencer-needed.tar.gz
+  exit: [0]
+  says: ['lose acknowledged writes']
+- run: check sequencer-needed.tar.gz
+  exit: [1]
+  says: ['(?s)logs reconfigure.*no nodeset in `restatectl logs list` has N3.*causes downtime.*whatif` refuses']
+
+# The storage state of the running N3 was set to provisioning. Its restart repairs that, but two logs
+# depend on their sequencers until they have moved.
+- run: check live-node-provisioning.tar.gz
+  exit: [0]
+  says: ['(?s)logs reconfigure.*restart the node now']
+  never: ['whatif']
+
+# name_lookup was damaged by hand, so that check forbids a restart.
+- run: removable N1 damaged-name-lookup.tar.gz
+  exit: [1]
+  json:
+    'nodes.0.steps.#(action=="configure-snapshots")#': []
+  says: ['Do not restart']
+
+# Edited by hand: the store has no schema registry, but the nodes use one. Only a warning reports that.
+- run: upgrade --to 1.8.2 store-may-be-older.tar.gz
+  exit: [1]
+  says: ['older', 'Do not restart']
+- run: check store-may-be-older.tar.gz
+  exit: [0]
+  says: ['older', 'Do not restart']
+
+# N2 got SIGTERM late in the capture, and never returned. Stopping N1 would have left one node of three.
+- run: whatif --without N1 peer-dead-at-end.tar.gz
+  exit: [1]
+  json: {answer: wait}
+  says: ['N2 was considered dead']
+- run: whatif --survey peer-dead-at-end.tar.gz
+  exit: [0]
+  json: {failures.0.service: unknown}
+- run: upgrade --to 1.8.2 peer-dead-at-end.tar.gz
+  exit: [1]
+
+# Exported during a lasting outage, which had left all logs sealed.
+- run: upgrade --to 1.8.2 sealed-export.tar.gz
+  exit: [0]
+  says: ['^.*\nLogs 0-3 are not writable in this export', 'check a full capture']
