@@ -33,17 +33,20 @@ func extract(t testing.TB, file, pattern string) string {
 
 // restartByReadme restarts every node under load, with the loop of the README.
 func (op *operator) restartByReadme() {
-	op.withoutFailedWrite(func() {
-		began := time.Now()
-		restarted, err := op.runRestartLoop(extract(op.t, "docs/guides/restarting-nodes.md", "(?s)```shell\n(.*?)```"))
-		if err != nil {
-			op.timedOut(began, fmt.Errorf("the loop failed after it restarted %v: %w", restarted, err))
-		}
-		if !slices.Equal(restarted, op.nodeIDs()) {
-			productFault("the loop restarted %v", restarted)
-		}
-	})
+	op.withoutFailedWrite(func() { op.restartThroughGate(op.nodeIDs()) })
 	staysHealthy(op)
+}
+
+// restartThroughGate runs the loop of the guide, which must restart the nodes want.
+func (op *operator) restartThroughGate(want []int) {
+	began := time.Now()
+	restarted, err := op.runRestartLoop(extract(op.t, "docs/guides/restarting-nodes.md", "(?s)```shell\n(.*?)```"))
+	if err != nil {
+		op.timedOut(began, fmt.Errorf("the loop failed after it restarted %v: %w", restarted, err))
+	}
+	if !slices.Equal(restarted, want) {
+		productFault("the loop restarted %v", restarted)
+	}
 }
 
 // runRestartLoop runs the guide's script on the three nodes, and returns those that it restarted.

@@ -45,6 +45,7 @@ type Cluster struct {
 	server          string
 	restatectl      string
 	nodes           []*node
+	partitionCount  int      // 0 means the constant partitions
 	metadataServers int      // the first so many nodes are metadata servers
 	network         *network // nil if all nodes use the loopback interface
 	serviceHost     string   // where the nodes reach the test process, if not through network
@@ -81,12 +82,21 @@ type node struct {
 // healthy. It skips the test with -short.
 func Start(t testing.TB, version string, nodes int, settings string) *Cluster {
 	t.Helper()
+	return startWithPartitions(t, version, nodes, partitions, settings)
+}
+
+// startWithPartitions is like Start, with another number of partitions.
+func startWithPartitions(t testing.TB, version string, nodes, count int, settings string) *Cluster {
+	t.Helper()
 	copies := fmt.Sprint(min(nodes, 2))
 	c := launch(t, version, nodes, slices.Repeat([]string{settings}, nodes), "--num-partitions",
-		fmt.Sprint(partitions), "--log-replication", copies, "--partition-replication", copies)
+		fmt.Sprint(count), "--log-replication", copies, "--partition-replication", copies)
+	c.partitionCount = count
 	c.WaitHealthy()
 	return c
 }
+
+func (c *Cluster) numPartitions() int { return cmp.Or(c.partitionCount, partitions) }
 
 // launch starts one node for each element of settings and provisions the cluster. The first
 // metadata nodes are the metadata servers.
@@ -596,7 +606,7 @@ const healthQuery = `SELECT
 // replicas.
 func (c *Cluster) WaitHealthy() {
 	c.t.Helper()
-	want := fmt.Sprintf(`[{"nodes":%d,"leaders":%d,"replicas":%d}]`, len(c.running()), partitions, partitions*c.replication())
+	want := fmt.Sprintf(`[{"nodes":%d,"leaders":%d,"replicas":%d}]`, len(c.running()), c.numPartitions(), c.numPartitions()*c.replication())
 	c.Eventually("see a healthy cluster", func() error {
 		got, err := c.try("sql", "--json", healthQuery)
 		if err == nil && strings.TrimSpace(got) != want {
@@ -622,7 +632,7 @@ func (c *Cluster) settle() {
 		if state != previous {
 			previous, since = state, time.Now()
 		}
-		isComplete := strings.Contains(state, fmt.Sprintf(`{"alive":%d,"leaders":%d,"late":0,`, len(c.running()), partitions))
+		isComplete := strings.Contains(state, fmt.Sprintf(`{"alive":%d,"leaders":%d,"late":0,`, len(c.running()), c.numPartitions()))
 		if steady := time.Since(since); steady > 15*time.Second || isComplete && steady > 3*time.Second {
 			return
 		}

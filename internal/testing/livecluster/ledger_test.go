@@ -39,10 +39,10 @@ type ledger struct {
 	cluster *Cluster
 	// keys has several object keys of each partition, because requests with one key queue behind
 	// each other, even behind those that timed out.
-	keys         [partitions][]string
+	keys         [][]string
 	sent         atomic.Int64
 	lock         sync.Mutex
-	acknowledged [partitions][]write // in the order of acknowledgement
+	acknowledged [][]write // in the order of acknowledgement
 }
 
 type write struct {
@@ -53,13 +53,14 @@ type write struct {
 // newLedger registers the service with c, and writes to every partition.
 func newLedger(c *Cluster) *ledger {
 	c.Serve()
-	l := &ledger{cluster: c}
-	for i := 0; slices.ContainsFunc(l.keys[:], func(keys []string) bool { return len(keys) < 8 }); i++ {
+	l := &ledger{cluster: c, keys: make([][]string, c.numPartitions()), acknowledged: make([][]write, c.numPartitions())}
+	for i := 0; slices.ContainsFunc(l.keys, func(keys []string) bool { return len(keys) < 8 }); i++ {
 		key := fmt.Sprint("ledger-", i)
 		c.Eventually("find the partition of a key", func() error {
 			id, err := invoke(c.ingresses()[0], key, "first", clientPatience)
 			if err == nil {
-				l.keys[partitionOf(id)] = append(l.keys[partitionOf(id)], key)
+				partition := l.partitionOf(id)
+				l.keys[partition] = append(l.keys[partition], key)
 			}
 			return err
 		})
@@ -70,9 +71,9 @@ func newLedger(c *Cluster) *ledger {
 
 // partitionOf returns the partition of an invocation id, which begins with the hash of its key,
 // little-endian and in base 62.
-func partitionOf(invocation string) uint64 {
+func (l *ledger) partitionOf(invocation string) uint64 {
 	hash, _ := new(big.Int).SetString(strings.TrimPrefix(invocation, "inv_1")[:11], 62)
-	partition, _ := bits.Mul64(bits.ReverseBytes64(hash.Uint64()), partitions)
+	partition, _ := bits.Mul64(bits.ReverseBytes64(hash.Uint64()), uint64(len(l.keys)))
 	return partition
 }
 
@@ -112,7 +113,7 @@ func (l *ledger) write(partition int, ingresses []string, patience time.Duration
 		return errors.New("no ingress is running")
 	}
 	number, keys := int(l.sent.Add(1)), l.keys[partition]
-	w := write{key: keys[number/partitions%len(keys)], idempotencyKey: fmt.Sprint(number)}
+	w := write{key: keys[number/len(l.keys)%len(keys)], idempotencyKey: fmt.Sprint(number)}
 	invocation, deadline := make(chan string), time.After(patience)
 	done := make(chan struct{})
 	defer close(done)
@@ -143,7 +144,7 @@ func (l *ledger) write(partition int, ingresses []string, patience time.Duration
 func (l *ledger) offer() error { return l.offerThrough(l.cluster.ingresses()...) }
 
 func (l *ledger) offerThrough(ingresses ...string) error {
-	return eachPartition(func(partition int) error { return l.write(partition, ingresses, promptResponse) })
+	return l.eachPartition(func(partition int) error { return l.write(partition, ingresses, promptResponse) })
 }
 
 // watch writes to every partition from a second before during until a second after it. It returns
@@ -153,13 +154,15 @@ func (l *ledger) watch(during func()) (view recording.ClientView, failed int) {
 	var (
 		ingresses, nodes         = l.cluster.ingresses(), l.cluster.running()
 		writing                  sync.WaitGroup
-		sent, prompt, unanswered [partitions]int
+		count                    = len(l.keys)
+		sent, prompt, unanswered = make([]int, count), make([]int, count), make([]int, count)
+		interval                 = writeInterval * time.Duration(count) / partitions // keeps the total rate
 	)
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop() // if during ends the attempt
-	for id := range partitions {
+	for id := range count {
 		writing.Go(func() {
-			for ; ctx.Err() == nil; time.Sleep(writeInterval) {
+			for ; ctx.Err() == nil; time.Sleep(interval) {
 				sent[id]++
 				if began := time.Now(); l.write(id, ingresses, clientPatience) != nil {
 					unanswered[id]++
@@ -175,7 +178,7 @@ func (l *ledger) watch(during func()) (view recording.ClientView, failed int) {
 	time.Sleep(time.Second)
 	stop()
 	writing.Wait()
-	for id := range cluster.PartitionID(partitions) {
+	for id := range cluster.PartitionID(count) {
 		failed += unanswered[id]
 		switch sent[id] {
 		case prompt[id]:
@@ -191,7 +194,7 @@ func (l *ledger) watch(during func()) (view recording.ClientView, failed int) {
 func (l *ledger) count() int {
 	l.lock.Lock()
 	defer l.lock.Unlock()
-	return len(slices.Concat(l.acknowledged[:]...))
+	return len(slices.Concat(l.acknowledged...))
 }
 
 // longestPause returns the longest time for which a partition waited for its next acknowledgement.
@@ -219,9 +222,9 @@ func (l *ledger) verify() error {
 		return errors.New("no ingress is running")
 	}
 	l.lock.Lock()
-	acknowledged := l.acknowledged
+	acknowledged := slices.Clone(l.acknowledged)
 	l.lock.Unlock()
-	err := eachPartition(func(partition int) error {
+	err := l.eachPartition(func(partition int) error {
 		for i, w := range acknowledged[partition] {
 			if err := w.lookUp(ingresses[0]); err != nil {
 				return fmt.Errorf("write %d of %d: %w", i+1, len(acknowledged[partition]), err)
@@ -254,10 +257,10 @@ func (w write) lookUp(ingress string) error {
 }
 
 // eachPartition calls do concurrently for all partitions, and joins the errors.
-func eachPartition(do func(partition int) error) error {
+func (l *ledger) eachPartition(do func(partition int) error) error {
 	var calls sync.WaitGroup
-	errs := make([]error, partitions)
-	for partition := range partitions {
+	errs := make([]error, len(l.keys))
+	for partition := range errs {
 		calls.Go(func() {
 			if err := do(partition); err != nil {
 				errs[partition] = fmt.Errorf("partition %d: %w", partition, err)

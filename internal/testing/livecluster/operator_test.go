@@ -58,6 +58,8 @@ type operator struct {
 	lateMember int
 	// hasGivenUp is true once the guide has said that no procedure is known.
 	hasGivenUp bool
+	// isLiteral makes the operator take the steps of literalSteps exactly as they are worded.
+	isLiteral bool
 	// isSlow makes the operator wait for a restart of each failing node after each step.
 	isSlow bool
 	// mustRepairAtOnce makes it a product fault if a second report asks for changes.

@@ -67,7 +67,7 @@ func (op *operator) snapshotForStandIn(step recording.Step) {
 		`FROM partition_state WHERE partition_id = %d"`
 	op.Eventually("cover the segments with snapshots", func() error {
 		op.runChange(step.Command)
-		return eachPartition(func(partition int) error {
+		return op.ledger.eachPartition(func(partition int) error {
 			return op.expect(fmt.Sprintf(query, ends[partition], partition), showsCount("true", 1))
 		})
 	})

@@ -175,13 +175,18 @@ func runs(commands ...string) func(*operator) {
 }
 
 var scenarios = []scenario{
-	// .ci/nightly runs these eight.
+	// .ci/nightly runs these nine.
 	{name: "one-node", nodes: 1, run: func(op *operator) { op.repair(check, recording.Expectation{Verdict: recording.Clear}) }},
 	{name: "two-killed", nodes: 3, run: repairs("node-dead"), setUp: func(op *operator) {
 		op.Kill(2)
 		op.Kill(3)
 	}},
 	{name: "removed-too-early", nodes: 4, run: repairs("nodeset-removed-node"), setUp: (*operator).removeTooEarly},
+	{name: "removed-with-defaults", start: startWithDefaults, run: finishesRepair, setUp: func(op *operator) {
+		op.restartAllGracefully("") // a node does not know the tails of the segments from before its start
+		op.WaitHealthy()
+		op.removeTooEarly()
+	}},
 	{name: "unknown-node", nodes: 3, run: repairs("nodeset-unknown-node"), setUp: (*operator).patchInUnknownNode},
 	{name: "wiped-disk", nodes: 3, run: repairsCrashLoop, setUp: func(op *operator) { op.restartWiped(3) }},
 	{name: "scale-down", nodes: 4, run: func(op *operator) { op.withoutFailedWrite(func() { removes("N4")(op) }) }},

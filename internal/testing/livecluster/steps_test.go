@@ -30,6 +30,9 @@ func (op *operator) execute(step recording.Step) {
 		op.restartAllGracefully(op.repository)
 	}
 	switch {
+	case op.isLiteral && literalSteps[step.Action] != nil:
+		literalSteps[step.Action](op, step)
+		return
 	case step.Action == actions.TrimLogs && op.mayTrimFail:
 		op.trimAgain(step)
 		op.trimAgain(step)
