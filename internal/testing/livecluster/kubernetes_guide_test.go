@@ -16,11 +16,15 @@ type recipe int
 const (
 	captureInPod recipe = iota
 	defineRestatectl
+	defineSetFunctions
+	definePodFunctions
 	saveLogs
 	turnOffRollouts
 	addStartScript
 	keepStopped
 	letStart
+	addSetting
+	restartByHand
 	moveDataAside
 	replaceVolume
 	reserveOldVolume
@@ -30,13 +34,15 @@ const (
 	nextGeneration
 	stopAllPods
 	startWithoutWorkers
+	checkRoles
 	startWithWorkers
 	removeStartScript
+	restartOutdated
 	turnOnRollouts
 	askBeforeScaleDown
-	replaceImage
-	resumeUpgrade
-	recordInHelm
+	holdRollout
+	checkHold
+	replacePods
 	recipeCount
 )
 
@@ -60,3 +66,60 @@ func readRecipes(t testing.TB) (commands []string) {
 }
 
 func TestRecipes_MatchGuide(t *testing.T) { readRecipes(t) }
+
+// Each row makes one assumption of a recipe false, as Restate's operator or a deployment can. The
+// recipe must then fail before it deletes or adds a pod. No server runs, because the image does not exist.
+func TestKubernetesGuide_StopsOnFalseAssumption(t *testing.T) {
+	skipWithoutKubernetes(t)
+	t.Parallel()
+	const (
+		patch         = "kubectl patch statefulset restate --patch "
+		undoScript    = patch + `'spec: {template: {spec: {containers: [{name: restate, command: [restate-server]}]}}}'`
+		undoVariables = "kubectl set env statefulset/restate KEEP_STOPPED- OLD_IDS- RESTATE_ROLES-"
+		undoOnDelete  = patch + `'spec: {updateStrategy: {type: RollingUpdate, rollingUpdate: {partition: 5}}}'`
+		noPods        = "kubectl scale statefulset restate --replicas 0; kubectl wait pod restate-0 --for delete"
+	)
+	for _, test := range []struct {
+		name   string
+		recipe recipe
+		// undo runs before the recipe, and again whenever the recipe sleeps.
+		undo, want string
+	}{
+		{"stop without the script", keepStopped, undoScript, "the start script is gone"},
+		{"stop without the variable", keepStopped, undoVariables, "KEEP_STOPPED is not"},
+		{"stop with rollouts", keepStopped, undoOnDelete, "is not 'OnDelete'"},
+		{"new volume without the variable", replaceVolume, undoVariables, "is not in KEEP_STOPPED"},
+		{"return without the script", returnStopped, undoScript, "the start script is gone"},
+		{"return without the replicas", returnStopped, noPods, ".spec.replicas is not"},
+		{"cold start without the roles", startWithoutWorkers, undoVariables, "RESTATE_ROLES is not"},
+		{"cold start without pods", stopAllPods, noPods, "found no pods"},
+		{"logs without pods", saveLogs, noPods, "found no pods"},
+		{"rollouts without pods", turnOnRollouts, noPods, "found no pods"},
+		{"rollouts with an outdated pod", turnOnRollouts, "true", "not restarted yet: restate-0"},
+		{"deployment has changed the hold", checkHold, undoOnDelete, "removed the hold"},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			s := newStatefulSet(t, installation{helm: "helm4", shell: "zsh", replicas: 1, isLikeOperator: true})
+			defer s.uninstall()
+			s.deploy("no-such-tag")
+			s.awaitPods(1)
+			s.follow(turnOffRollouts)
+			s.follow(addStartScript)
+			s.must(test.undo)
+			before := s.get("pods").Get("items.#.metadata.uid").String()
+
+			// As in a terminal, the shell goes on after a command that fails.
+			_, err := s.run("set +e\nsleep() { "+test.undo+"; true; }\n"+s.recipes[test.recipe],
+				"POD=restate-0", "PODS=restate-0", "REPLICAS=1")
+			if err == nil {
+				t.Fatal("the recipe succeeded, want a failure")
+			}
+			if !regexp.MustCompile("STOP: .*" + regexp.QuoteMeta(test.want)).MatchString(err.Error()) {
+				t.Errorf("the recipe failed with %v, want the reason %q", err, test.want)
+			}
+			if after := s.get("pods").Get("items.#.metadata.uid").String(); after != before {
+				t.Errorf("the pods are %s, want %s as before", after, before)
+			}
+		})
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -33,15 +34,32 @@ const peerPod = "restate-0"
 // recipeTimeout limits a shell command. The longest one restarts all pods.
 const recipeTimeout = 6 * time.Minute
 
+func skipWithoutKubernetes(t *testing.T) {
+	if os.Getenv(nodeVariable) == "" {
+		t.Skip("runs only in the Kubernetes of `.ci/nightly kubernetes`")
+	}
+}
+
+// An installation describes how a scenario's cluster is deployed and operated.
+type installation struct {
+	helm, shell    string // the names of the programs
+	release        string // of Restate, at first
+	replicas       int
+	isLikeOperator bool // see likeOperator in testdata/chart/values.yaml
+}
+
 // A statefulSet is a Restate cluster in a Kubernetes namespace of its own.
 type statefulSet struct {
+	installation
 	t testing.TB
 	// op has the client, and runs restatectl outside the pods for set-ups and assertions. Its nodes
 	// are the pods that were last passed to connect. They have no processes, and are not indexed by id.
-	op                     *operator
-	namespace, helm, chart string
-	recipes                []string
-	isPrepared             bool // the start script is in place
+	op               *operator
+	namespace, chart string
+	settings         string            // added to restate.toml
+	env              map[string]string // added to the pod template
+	recipes          []string
+	isPrepared       bool // the start script is in place
 }
 
 func podName(ordinal int) string { return fmt.Sprint("restate-", ordinal) }
@@ -54,12 +72,11 @@ func firstPods(count int) (pods []string) {
 	return pods
 }
 
-// installChart installs testdata/chart with the program helm, provisions the cluster with a
-// replication of 2, and writes to every partition.
-func installChart(t testing.TB, helm, release string, replicas int) *statefulSet {
+// newStatefulSet creates a namespace and a working directory, and deploys nothing yet.
+func newStatefulSet(t testing.TB, how installation) *statefulSet {
 	c := &Cluster{t: t, dir: t.TempDir(), restatectl: "restatectl", serviceHost: os.Getenv(nodeVariable)}
 	s := &statefulSet{
-		t: t, op: &operator{Cluster: c}, helm: helm, recipes: readRecipes(t),
+		t: t, op: &operator{Cluster: c}, installation: how, recipes: readRecipes(t),
 		namespace: "test-" + strings.ToLower(rand.Text()[:6]),
 	}
 	here, err := os.Getwd()
@@ -70,16 +87,34 @@ func installChart(t testing.TB, helm, release string, replicas int) *statefulSet
 	s.must(`cp "$DOCS/rolling-restart.sh" . && kubectl --kubeconfig "$ORIGINAL" config view --flatten > "$KUBECONFIG"
 		kubectl config set-context --current --namespace "$NAMESPACE" && kubectl create namespace "$NAMESPACE"`,
 		"DOCS="+filepath.Join(here, "../../../docs"), "ORIGINAL="+os.Getenv("KUBECONFIG"))
+	return s
+}
+
+// deploy writes the values file with an image tag, and installs or upgrades testdata/chart from it.
+func (s *statefulSet) deploy(tag string) {
+	values, err := json.Marshal(map[string]any{
+		"image": map[string]string{"tag": tag}, "replicaCount": s.replicas, "likeOperator": s.isLikeOperator,
+		"settings": s.settings, "env": s.env,
+	})
+	if err = errors.Join(err, os.WriteFile(filepath.Join(s.op.dir, "values.yaml"), values, 0o600)); err != nil {
+		s.t.Fatal(err)
+	}
+	s.wantExit(0, s.helm+` upgrade --install restate "$CHART" -f values.yaml`)
+}
+
+// installChart deploys a cluster, provisions it with a replication of 2, and writes to every partition.
+func installChart(t testing.TB, how installation) *statefulSet {
+	s := newStatefulSet(t, how)
+	c := s.op.Cluster
 	repository := newBucket(t, c.serviceHost).settings() + rareSnapshots
+	s.settings = repository
 	t.Cleanup(s.uninstall)
-	s.createVolumes(replicas + 2)
-	s.must(`echo "$SETTINGS" > settings.toml
-		helm install restate "$CHART" --set-file settings=settings.toml --set "$VALUES"`,
-		"SETTINGS="+repository, fmt.Sprintf("VALUES=image.tag=%s,replicaCount=%d", release, replicas))
+	s.createVolumes(s.replicas + 2)
+	s.deploy(s.release)
 
 	s.connect(peerPod)
 	c.provision("--num-partitions", fmt.Sprint(partitions), "--replication", "2")
-	s.connect(firstPods(replicas)...)
+	s.connect(firstPods(s.replicas)...)
 	c.WaitHealthy()
 	s.op = newOperator(c, repository)
 	return s
@@ -119,15 +154,15 @@ func (s *statefulSet) connect(pods ...string) {
 	})
 }
 
-// shell returns the operator's shell for script, with more variables of the form NAME=VALUE. It stops
+// command returns the operator's shell for script, with more variables of the form NAME=VALUE. It stops
 // at the first command that fails. When ctx ends, the shell is killed with all its children.
-func (s *statefulSet) shell(ctx context.Context, script string, variables ...string) *exec.Cmd {
-	functions := fmt.Sprintf("helm() { %s \"$@\"; }\n%s\n", s.helm, s.recipes[defineRestatectl])
-	shell := exec.CommandContext(ctx, "sh", "-ec", functions+script)
+func (s *statefulSet) command(ctx context.Context, script string, variables ...string) *exec.Cmd {
+	lines := []string{s.recipes[defineRestatectl], s.recipes[defineSetFunctions], s.recipes[definePodFunctions], script}
+	shell := exec.CommandContext(ctx, s.shell, "-ec", strings.Join(lines, "\n"))
 	shell.Dir = s.op.dir
 	shell.Env = slices.Concat(os.Environ(), []string{
 		"PATH=" + s.op.dir + ":" + os.Getenv("PATH"), "KUBECONFIG=" + filepath.Join(s.op.dir, "kubeconfig"),
-		"NAMESPACE=" + s.namespace, "PEER=" + peerPod, "CHART=" + s.chart, "VERSION=1.0.0", "IMAGE=restate",
+		"NAMESPACE=" + s.namespace, "PEER=" + peerPod, "CHART=" + s.chart,
 	}, variables)
 	shell.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	shell.Cancel = func() error { return syscall.Kill(-shell.Process.Pid, syscall.SIGKILL) }
@@ -139,7 +174,7 @@ func (s *statefulSet) run(script string, variables ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(s.t.Context(), recipeTimeout)
 	defer cancel()
 	var stderr bytes.Buffer
-	shell := s.shell(ctx, script, variables...)
+	shell := s.command(ctx, script, variables...)
 	shell.Stderr = &stderr
 	output, err := shell.Output()
 	if err != nil {
@@ -245,6 +280,44 @@ func (s *statefulSet) withoutRestartOf(pods []string, procedure func()) {
 	}
 	if after := s.containersOf(pods...); !slices.Equal(before, after) {
 		productFault("one of %v was restarted: the containers were %.8q, and are %.8q", pods, before, after)
+	}
+}
+
+// withReadyPods runs procedure. It is a product fault if fewer than want pods are ready at any time
+// meanwhile. A pod that is being deleted does not count, because a Service no longer uses it.
+func (s *statefulSet) withReadyPods(want int, procedure func()) {
+	s.must("kubectl wait pods --all --for condition=Ready --timeout 2m")
+	ctx, cancel := context.WithCancel(s.t.Context())
+	defer cancel()
+	var events bytes.Buffer
+	watch := s.command(ctx, "kubectl get pods --watch -o json")
+	watch.Stdout = &events
+	if err := watch.Start(); err != nil {
+		s.t.Fatal(err)
+	}
+	procedure()
+	cancel()
+	if err := watch.Wait(); watch.ProcessState.Exited() {
+		s.t.Fatalf("the watch of the pods ended early: %v", err)
+	}
+
+	unready, fewest := make(map[string]bool), s.replicas
+	gjson.ForEachLine(events.String(), func(pod gjson.Result) bool {
+		name := pod.Get("metadata.name").String()
+		isReady := pod.Get(`status.conditions.#(type=="Ready").status`).String() == "True"
+		if isReady && !pod.Get("metadata.deletionTimestamp").Exists() {
+			delete(unready, name)
+		} else {
+			unready[name] = true
+		}
+		fewest = min(fewest, s.replicas-len(unready))
+		return true
+	})
+	if fewest == s.replicas {
+		s.t.Fatal("the watch of the pods saw no restart")
+	}
+	if fewest < want {
+		productFault("only %d pods were ready at one time, want %d", fewest, want)
 	}
 }
 

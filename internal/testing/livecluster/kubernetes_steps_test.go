@@ -43,6 +43,7 @@ func (s *statefulSet) prepare() {
 func (s *statefulSet) finish() {
 	if s.isPrepared {
 		s.follow(removeStartScript)
+		s.follow(restartOutdated)
 		s.follow(turnOnRollouts)
 		s.isPrepared = false
 	}

@@ -3,11 +3,8 @@
 package livecluster
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -26,27 +23,34 @@ import (
 // `.ci/nightly kubernetes` starts. Each scenario ends with an all-clear, and with every acknowledged
 // write present after the partition stores have been rebuilt.
 func TestKubernetes(t *testing.T) {
-	if os.Getenv(nodeVariable) == "" {
-		t.Skip("runs only in the Kubernetes of `.ci/nightly kubernetes`")
-	}
+	skipWithoutKubernetes(t)
+	t.Parallel()
 	for _, test := range []struct {
-		name, helm, release string
-		replicas            int
-		run                 func(*statefulSet)
+		name string
+		run  func(*statefulSet)
+		installation
 	}{
-		{"cold-start", "helm4", "1.8.1", 4, (*statefulSet).recoverByColdStart},
-		{"scale-down", "helm4", "1.7.12", 4, (*statefulSet).scaleDownTooEarly},
-		{"upgrade-helm3", "helm3", "1.7.12", 3, (*statefulSet).upgradeAfterWrongTag},
-		{"upgrade-helm4", "helm4", "1.7.12", 3, (*statefulSet).upgradeAfterWrongTag},
-		{"lost-volume", "helm4", "1.8.1", 3, (*statefulSet).loseVolume},
-		{"lost-claim-reattached", "helm4", "1.7.12", 3, (*statefulSet).loseOnlyClaim},
-		{"lost-log-store-moved-aside", "helm4", "1.7.12", 3, func(s *statefulSet) { s.loseLogStore(s.moveDataAside) }},
-		{"lost-log-store-replaced", "helm4", "1.8.1", 3, func(s *statefulSet) { s.loseLogStore(s.replaceVolume) }},
+		{"upgrade-helm4", (*statefulSet).upgradeAfterWrongTag,
+			installation{helm: "helm4", shell: "zsh", release: "1.7.12", replicas: 3, isLikeOperator: true}},
+		{"cold-start", (*statefulSet).recoverByColdStart,
+			installation{helm: "helm4", shell: "zsh", release: "1.8.1", replicas: 4, isLikeOperator: true}},
+		{"scale-down", (*statefulSet).scaleDownTooEarly,
+			installation{helm: "helm4", shell: "zsh", release: "1.7.12", replicas: 4}},
+		{"upgrade-helm3", (*statefulSet).upgradeAfterWrongTag,
+			installation{helm: "helm3", shell: "sh", release: "1.7.12", replicas: 3}},
+		{"lost-volume", (*statefulSet).loseVolume,
+			installation{helm: "helm4", shell: "zsh", release: "1.8.1", replicas: 3}},
+		{"lost-claim-reattached", (*statefulSet).loseOnlyClaim,
+			installation{helm: "helm4", shell: "zsh", release: "1.7.12", replicas: 3}},
+		{"lost-log-store-moved-aside", func(s *statefulSet) { s.loseLogStore(s.moveDataAside) },
+			installation{helm: "helm4", shell: "zsh", release: "1.7.12", replicas: 3}},
+		{"lost-log-store-replaced", func(s *statefulSet) { s.loseLogStore(s.replaceVolume) },
+			installation{helm: "helm4", shell: "sh", release: "1.8.1", replicas: 3}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
 			err := outcomeOf(t, func(t testing.TB) {
-				s := installChart(t, test.helm, test.release, test.replicas)
+				s := installChart(t, test.installation)
 				test.run(s)
 				s.verifyRebuild()
 			})
@@ -317,8 +321,10 @@ func (s *statefulSet) recoverByColdStart() {
 	ids := lists.Map(pods, s.idInCopyOf)
 
 	// Step 3.
-	s.follow(setOldIDs, fmt.Sprintf("IDS=%s:%d %s:%d", pods[1], ids[1], pods[2], ids[2]))
-	s.follow(startWithoutWorkers, "POD="+stale)
+	oldIDs := fmt.Sprintf("IDS=%s:%d %s:%d", pods[1], ids[1], pods[2], ids[2])
+	s.follow(setOldIDs, oldIDs)
+	// The second recipe needs a shell variable of the first.
+	s.wantExit(0, s.recipes[startWithoutWorkers]+" && "+s.recipes[checkRoles], "POD="+stale, oldIDs)
 	s.op.awaitGeneration(ids[1], 0)
 	s.op.awaitGeneration(ids[2], 0)
 	s.follow(letStart, "POD="+stale)
@@ -342,6 +348,7 @@ func (s *statefulSet) recoverByColdStart() {
 }
 
 // upgradeAfterWrongTag begins an upgrade with a tag that does not exist, and resumes it under load.
+// The same deployment adds a setting. One more deployment of those values must restart no pod.
 func (s *statefulSet) upgradeAfterWrongTag() {
 	const target = "1.8.1"
 	const question = "restate-lint upgrade --to " + target + " --format json capture.tar"
@@ -349,41 +356,36 @@ func (s *statefulSet) upgradeAfterWrongTag() {
 	s.op.isSetUp = true
 	pods := lists.Map(gjson.Get(s.wantExit(0, question), "remaining.#.name").Array(), gjson.Result.String)
 	s.follow(saveLogs)
-	s.follow(turnOffRollouts)
-	s.op.ledger.watch(func() {
-		s.withoutRestartOf(pods[1:], func() { s.replaceImageUntilRefused("no-such-tag", pods) })
-		s.follow(resumeUpgrade, "TAG="+target, "POD="+pods[0], "PODS="+strings.Join(pods[1:], " "))
+	s.env = map[string]string{"RESTATE_SHUTDOWN_TIMEOUT": "6s"}
+	s.withReadyPods(2, func() {
+		s.op.ledger.watch(func() {
+			s.withoutRestartOf(pods, func() { s.deployHeldBack("no-such-tag") })
+			s.withoutRestartOf(pods[1:], func() {
+				output := s.wantExit(1, "exec 2>&1\n"+s.recipes[replacePods], "PODS="+strings.Join(pods, " "), "READY_SECONDS=10")
+				if want := pods[0] + " did not become ready"; !strings.Contains(output, want) {
+					productFault("the restart ended with %q, want %q", output, want)
+				}
+				s.deployHeldBack(target)
+				s.follow(restartByHand, "POD="+pods[0])
+			})
+			s.follow(replacePods, "PODS="+strings.Join(pods[1:], " "))
+		})
 	})
-	s.withoutRestartOf(pods, func() { s.follow(recordInHelm, "TAG="+target) })
+	s.withoutRestartOf(pods, func() {
+		s.follow(turnOnRollouts)
+		s.deploy(target)
+	})
 	s.awaitAllClear()
 	if answer := s.wantExit(0, question); gjson.Get(answer, "done.#").Int() != 3 {
 		productFault("want three nodes on %s: %s", target, answer)
 	}
+	s.op.await("the new setting on three nodes", showsCount("6s", 3),
+		"sql", "--json", "SELECT value FROM config WHERE key = 'shutdown-timeout'")
 }
 
-// replaceImageUntilRefused runs the gated restart of pods with a tag that cannot be pulled. It
-// interrupts the script once the first pod is stuck, and the gate has refused the second one.
-func (s *statefulSet) replaceImageUntilRefused(tag string, pods []string) {
-	ctx, interrupt := context.WithCancel(s.t.Context())
-	defer interrupt()
-	script := s.shell(ctx, s.recipes[replaceImage], "TAG="+tag, "PODS="+strings.Join(pods, " "))
-	if err := script.Start(); err != nil {
-		s.t.Fatal(err)
-	}
-	s.op.Eventually("see the wrong tag", func() error {
-		_, err := s.run("kubectl get pod " + pods[0] + " | grep ImagePull")
-		return err
-	})
-	for range 2 { // a second answer shows that the script has not acted on the first
-		s.must("rm -f gate.json")
-		s.op.Eventually("see the gate refuse", func() error {
-			answer, err := os.ReadFile(filepath.Join(s.op.dir, "gate.json"))
-			if err == nil && len(gjson.GetBytes(answer, "@dig:obstacle").Array()) == 0 {
-				err = fmt.Errorf("the answer is %s", answer)
-			}
-			return err
-		})
-	}
-	interrupt()
-	_ = script.Wait()
+// deployHeldBack takes steps 1 to 3 of an upgrade.
+func (s *statefulSet) deployHeldBack(tag string) {
+	s.follow(holdRollout)
+	s.deploy(tag)
+	s.follow(checkHold)
 }

@@ -94,7 +94,7 @@ func (op *operator) replaceN1() {
 
 // restartByScript runs docs/rolling-restart.sh on the nodes with the space-separated names.
 func (op *operator) restartByScript(names string) {
-	const kubectl = `kubectl() { if [ "$1" = exec ]; then sh | tee gate.tar; else echo "restart $3"; read -r _; fi; }`
+	const kubectl = `kubectl() { case $1 in exec) sh | tee gate.tar ;; delete) echo "restart $3"; read -r _ ;; esac; }`
 	script := extract(op.t, "docs/rolling-restart.sh", "(?s)(.*)")
 	script = strings.Replace(script, "restate-0 restate-1 restate-2", names, 1)
 	restarted, err := op.runRestartLoop(kubectl + "\n" + script)

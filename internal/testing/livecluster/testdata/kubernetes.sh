@@ -4,7 +4,7 @@
 #   kubernetes.sh STATE obstacle        print why this machine cannot run it, or nothing
 #   kubernetes.sh STATE install         fill the user's cache directory (2 GB), unless that has been done
 #   kubernetes.sh STATE up              start Kubernetes, with its files in the new directory STATE
-#   kubernetes.sh STATE run COMMAND...  run a command on the node, where kubectl, helm3 and helm4 work
+#   kubernetes.sh STATE run COMMAND...  run a command on the node, where kubectl, helm3, helm4 and zsh work
 #   kubernetes.sh STATE down            kill every process, and delete STATE
 #
 # Everything runs in new network, mount, pid, uts and ipc namespaces, without a route out. In there, /sys (with all
@@ -62,8 +62,9 @@ install_programs() {
 	ln -s "$tools/helm3/bin/helm" "$tools/bin/helm3"
 	ln -s "$tools/env/bin/helm" "$tools/bin/helm4"
 	# Unpacked and not installed, so that no service starts.
-	apt-get -qq download containerd runc containernetworking-plugins catatonit busybox-static
+	apt-get -qq download containerd runc containernetworking-plugins catatonit busybox-static zsh-static
 	for deb in *.deb; do dpkg -x "$deb" "$tools/deb"; done
+	cp "$tools/deb/bin/zsh-static" "$tools/bin/zsh"
 	npm install --silent --ignore-scripts --prefix npm @restatedev/restatectl-linux-x64@1.7.12
 	mv npm/node_modules/@restatedev/*/bin/restatectl "$tools/bin"
 }

@@ -1,4 +1,8 @@
 {{- $domain := printf "restate-cluster.%s.svc.cluster.local" .Release.Namespace }}
+{{- $labels := "{app: restate}" }}
+{{- if .Values.likeOperator }}
+{{- $labels = printf "{app.kubernetes.io/name: restate, app.kubernetes.io/instance: %s}" .Release.Namespace }}
+{{- end }}
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: restate}
@@ -15,7 +19,7 @@ data:
 apiVersion: v1
 kind: Service
 metadata: {name: restate-cluster}
-spec: {clusterIP: None, publishNotReadyAddresses: true, selector: {app: restate}, ports: [{port: 5122}]}
+spec: {clusterIP: None, publishNotReadyAddresses: true, selector: {{ $labels }}, ports: [{port: 5122}]}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -25,7 +29,7 @@ spec:
   serviceName: restate-cluster
   podManagementPolicy: Parallel
   updateStrategy: {type: RollingUpdate} # no value changes it
-  selector: {matchLabels: {app: restate}}
+  selector: {matchLabels: {{ $labels }} }
   volumeClaimTemplates:
     - metadata: {name: storage}
       spec:
@@ -33,7 +37,7 @@ spec:
         accessModes: [ReadWriteOnce]
         resources: {requests: {storage: 1Gi}}
   template:
-    metadata: {labels: {app: restate}}
+    metadata: {labels: {{ $labels }} }
     spec:
       securityContext: {runAsUser: 1000, fsGroup: 1000}
       volumes: [{name: tmp, emptyDir: {}}, {name: config, configMap: {name: restate}}]
@@ -41,7 +45,11 @@ spec:
         - name: restate
           image: restate:{{ .Values.image.tag }}
           securityContext: {readOnlyRootFilesystem: true}
+          {{- if .Values.likeOperator }}
+          readinessProbe: {httpGet: {port: 9070, path: /health}, initialDelaySeconds: 30, periodSeconds: 1, timeoutSeconds: 5}
+          {{- else }}
           readinessProbe: {httpGet: {port: 8080, path: /restate/health}, periodSeconds: 1, timeoutSeconds: 5}
+          {{- end }}
           volumeMounts:
             - {name: storage, mountPath: /restate-data}
             - {name: tmp, mountPath: /tmp}
@@ -50,3 +58,6 @@ spec:
             - {name: RESTATE_CONFIG, value: /config/restate.toml}
             - {name: RESTATE_NODE_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: RESTATE_ADVERTISED_ADDRESS, value: "http://$(RESTATE_NODE_NAME).{{ $domain }}:5122"}
+            {{- range $name, $value := .Values.env }}
+            - {name: {{ $name }}, value: {{ quote $value }} }
+            {{- end }}
