@@ -48,6 +48,9 @@ func (u *Unchecked) Outcome() outcome.Outcome {
 //
 // If the result is not nil, no command may pass the capture.
 func WhyUnchecked(s *snapshots.Snapshot) *Unchecked {
+	if s.Origin.HasSeveralClusters {
+		return &Unchecked{outcome.FailedExport, reasonSeveralClusters}
+	}
 	if reason := whyUnreadable(s); reason != "" {
 		return &Unchecked{outcome.Unreadable, reason}
 	}
@@ -95,7 +98,10 @@ func WhyClusterUnchecked(s *snapshots.Snapshot) *Unchecked {
 	return cmp.Or(WhyUnchecked(s), &Unchecked{outcome.PartialExport, reasonMissingDocument})
 }
 
-const reasonMissingDocument = "nodesets need both nodes_config and bifrost_config"
+const (
+	reasonMissingDocument = "nodesets need both nodes_config and bifrost_config"
+	reasonSeveralClusters = "the given addresses answered for more than one cluster"
+)
 
 // whyUncheckedWithoutDocument is WhyUnchecked for a capture that lacks the nodes configuration or
 // the log metadata. Pasted tables can stand in for either.

@@ -43,6 +43,8 @@ type Origin struct {
 	HasOnlySettings bool
 	// NoNodeResponded is set if nodes were queried, and none returned metadata or a table.
 	NoNodeResponded bool
+	// HasSeveralClusters is set if the addresses of the capture answered for more than one cluster.
+	HasSeveralClusters bool
 	// ShowsNodesDown is set if some node was seen as offline or dead, and never as running.
 	ShowsNodesDown bool
 	// HasStatusConflict is set if two outputs of one command, such as `restatectl status`, cannot be

@@ -21,6 +21,13 @@ type Contradiction struct {
 // belong to different clusters, or nil if there is none. It relies on two invariants: a node
 // changes its name and address only when it starts, and its generation never decreases.
 func ClusterMismatch(capture *evidence.Capture) *Contradiction {
+	if capture.Nodes != nil && capture.Record.FoundSeveralClusters() { // an export beside such a record
+		return &Contradiction{
+			Description: "the addresses of the capture answered for several clusters",
+			StoredPos:   capture.Nodes.Document.Pos(capture.Nodes.Document.Offset, ""),
+			ReportedPos: capture.Record.Source.Pos(0, ""),
+		}
+	}
 	if capture.Nodes == nil || capture.Live == nil || capture.IsFromCache(documents.NodesConfig) {
 		return nil
 	}

@@ -35,6 +35,7 @@ var aims = []aim{
 		kinds: []actions.Kind{actions.AcceptReference}},
 	{title: "Find out what keeps {} down", standsApart: true, kinds: []actions.Kind{actions.IdentifyVolume}},
 	{title: "Get the missing evidence", standsApart: true, kinds: []actions.Kind{
+		actions.CaptureOneCluster,
 		actions.CaptureSeparately, actions.RecaptureNodes, actions.CollectDataDirs, actions.RepeatRequest,
 		actions.CheckFullCapture, actions.CaptureOnNode, actions.ReadCaptureError, actions.CaptureNodesets,
 	}},

@@ -32,6 +32,7 @@ var actionsByCaptureFailure = map[evidence.FailureReason][]actions.Kind{
 	evidence.WrongPort:         {actions.CaptureAtOtherAddress},
 	evidence.UnknownHost:       {actions.CaptureAtOtherAddress},
 	evidence.ConnectionClosed:  {actions.CaptureAtOtherAddress},
+	evidence.SeveralClusters:   {actions.CaptureOneCluster},
 	evidence.UnknownReason:     {actions.StartAllServers, actions.CaptureAtOtherAddress},
 }
 

@@ -30,27 +30,20 @@ files() {
 }
 
 capture() {
-	find_nodes "$RESTATECTL_ADDRESS"
-	asked=$RESTATECTL_ADDRESS
-	if [ ! -s "$work/nodes" ]; then # only admin nodes serve SQL; look them up in the nodes configuration
-		restatectl $short_timeouts metadata get --key nodes_config 2>/dev/null </dev/null | sed -n 's/^ *"address": "\([^"]*\)",*$/\1/p' | head -n 16 >"$work/advertised"
-		find_other_clusters
-		find_nodes "$(while read -r address; do is_other_cluster "$address" || printf '%s,' "$address"; done <"$work/advertised")"
-	fi
-	case $RESTATECTL_ADDRESS in
-	https:* | http://localhost:5122/) # the server's Unix socket needs no certificate
-		for socket in "${RESTATE_BASE_DIR:-/restate-data}"/*/fabric.sock; do
-			if [ ! -s "$work/nodes" ] && [ -S "$socket" ]; then
-				RESTATECTL_ADDRESS=unix:$socket asked=unix:$socket
-				find_nodes "$RESTATECTL_ADDRESS"
-			fi
-		done
-		;;
-	esac
-	sed 's/.* //' "$work/nodes" >"$work/advertised"
-	find_other_clusters & # at the same time, so that a silent node costs one timeout
-	query_all_nodes
+	given=$RESTATECTL_ADDRESS
+	identify_given 1 & # at the same time, so that a silent node costs one timeout
+	discover_nodes
 	wait
+	if [ -s "$work/foreign" ]; then identify_given 2; fi # a load balancer may be the reason
+	group_given
+	if [ "$cluster_count" -gt 1 ]; then
+		rm -rf "$work"/capture/* "$work/identity" "$work/foreign" # each response may come from another cluster
+		if ! RESTATECTL_ADDRESS=$(print_given_without_replaced_node); then
+			record_several_clusters
+			return
+		fi
+		discover_nodes
+	fi
 	if has_undetected_failure; then
 		sleep 3
 		query_all_nodes
@@ -77,6 +70,31 @@ capture() {
 	done
 	wait
 	files
+}
+
+# discover_nodes finds the nodes of the cluster at $RESTATECTL_ADDRESS, and queries each of them.
+discover_nodes() {
+	find_nodes "$RESTATECTL_ADDRESS"
+	asked=$RESTATECTL_ADDRESS
+	if [ ! -s "$work/nodes" ]; then # only admin nodes serve SQL; look them up in the nodes configuration
+		restatectl $short_timeouts metadata get --key nodes_config 2>/dev/null </dev/null | sed -n 's/^ *"address": "\([^"]*\)",*$/\1/p' | head -n 16 >"$work/advertised"
+		find_other_clusters
+		find_nodes "$(while read -r address; do is_other_cluster "$address" || printf '%s,' "$address"; done <"$work/advertised")"
+	fi
+	case $RESTATECTL_ADDRESS in
+	https:* | http://localhost:5122/) # the server's Unix socket needs no certificate
+		for socket in "${RESTATE_BASE_DIR:-/restate-data}"/*/fabric.sock; do
+			if [ ! -s "$work/nodes" ] && [ -S "$socket" ]; then
+				RESTATECTL_ADDRESS=unix:$socket asked=unix:$socket
+				find_nodes "$RESTATECTL_ADDRESS"
+			fi
+		done
+		;;
+	esac
+	sed 's/.* //' "$work/nodes" >"$work/advertised"
+	find_other_clusters & # at the same time, so that a silent node costs one timeout
+	query_all_nodes
+	wait
 }
 
 # record_tls_errors sends a query to each https:// address that was given. Other commands print the
@@ -241,14 +259,20 @@ find_other_clusters() (
 )
 
 # print_identity ADDRESS prints lines "KEY VALUE" for the cluster of the server at ADDRESS: its name
-# and fingerprint, which need the metadata store, and the name for each node id, which does not.
+# and fingerprint, which need the metadata store, and the name of each node id and the address of
+# each generation, which do not. It prints nothing if the server is down, or has no cluster yet.
 print_identity() (
 	unset RESTATECTL_ADDRESS
-	within 4 restatectl $short_timeouts $single_address_flag "$1" metadata get --key nodes_config |
-		sed -n 's/^  "cluster_\([a-z]*\)": \(["1-9][^,]*\).*/\1 \2/p' &
+	print_stored_identity "$1" &
 	within 4 restatectl $short_timeouts $single_address_flag "$1" nodes list |
-		awk '$1 ~ /^N[0-9]+$/ && $2 ~ /^[0-9]+$/ { print $1, $3 }'
+		awk '$1 ~ /^N[0-9]+$/ && $2 ~ /^[0-9]+$/ { print $1, $3; if ($4 ~ /^https?:/) print $1 ":" $2, $4 }'
 	wait
+) </dev/null 2>/dev/null
+
+print_stored_identity() (
+	unset RESTATECTL_ADDRESS
+	within 4 restatectl $short_timeouts $single_address_flag "$1" metadata get --key nodes_config |
+		sed -n 's/^  "cluster_\([a-z]*\)": \(["1-9][^,]*\).*/\1 \2/p'
 ) </dev/null 2>/dev/null
 
 # identities_differ FILE FILE succeeds if two outputs of print_identity contradict each other, or
@@ -261,6 +285,76 @@ identities_differ() {
 }
 
 is_other_cluster() { grep -qsxF -e "$1" "$work/foreign"; }
+
+# list_given prints "NUMBER:ADDRESS" for each address that was given.
+list_given() { printf '%s\n' "$given" | tr , '\n' | grep -n .; }
+
+# identify_given ROUND saves the identity of each given address in $work/given-NUMBER-*. A sole
+# address is asked several times, because it may be that of a load balancer.
+identify_given() {
+	list_given | {
+		while IFS=: read -r number address; do
+			print_identity "$address" >"$work/given-$number-$1" &
+			if [ "$address" = "$given" ]; then
+				for sample in 1 2 3 4 5; do print_stored_identity "$address" >"$work/given-$number-$1-$sample" & done
+			fi
+			if [ $((number % 16)) = 0 ]; then wait; fi
+		done
+		wait
+	}
+}
+
+# group_given sorts the results of identify_given into clusters, and sets $cluster_count. It writes
+# the identity of each to $work/cluster-NUMBER, and lines "NUMBER ADDRESS" to $work/answers.
+group_given() {
+	cluster_count=0
+	list_given >"$work/given"
+	while IFS=: read -r number address; do
+		for sample in "$work/given-$number"-*; do
+			if [ ! -s "$sample" ]; then continue; fi
+			cluster=1
+			while [ "$cluster" -le "$cluster_count" ] && identities_differ "$work/cluster-$cluster" "$sample"; do cluster=$((cluster + 1)); done
+			if [ "$cluster" -gt "$cluster_count" ]; then cluster_count=$cluster; fi
+			cat "$sample" >>"$work/cluster-$cluster"
+			printf '%s %s\n' "$cluster" "$address"
+		done
+	done <"$work/given" >"$work/answers"
+}
+
+# print_addresses_of NUMBER prints the given addresses that answered for a cluster, with commas.
+print_addresses_of() { sed -n "s/^$1 //p" "$work/answers" | sort -u | tr '\n' , | sed 's/,$//'; }
+
+# print_given_without_replaced_node succeeds if all given addresses were meant for one cluster, in
+# which a foreign server has replaced one node. It then prints those that still lead to that cluster.
+print_given_without_replaced_node() {
+	[ "$cluster_count" = 2 ] || return
+	owner=$(if has_address_of 1 2; then echo 1; fi; if has_address_of 2 1; then echo 2; fi)
+	{ [ "$owner" = 1 ] || [ "$owner" = 2 ]; } && print_addresses_of "$owner"
+}
+
+# has_address_of OWNER OTHER succeeds if the cluster OTHER answered at one address only, at which
+# OWNER did not, and OWNER has registered that address. The address may have been given under another
+# name, so it also suffices that OWNER has registered the address of the only node of OTHER.
+has_address_of() {
+	awk -v owner="$1" '{ sub(/\/$/, "", $2) }
+		FILENAME == ARGV[1] { if ($1 ~ /:/) registered[$2] = 1; next }
+		FILENAME == ARGV[2] { if ($1 ~ /:/ && $2 != advertised) { advertised = $2; nodes++ } next }
+		$1 == owner { answered[$2] = 1; next }
+		$2 != address { address = $2; addresses++ }
+		END {
+			is_registered = (address in registered) || nodes == 1 && (advertised in registered)
+			exit !(addresses == 1 && !(address in answered) && is_registered)
+		}' "$work/cluster-$1" "$work/cluster-$2" "$work/answers"
+}
+
+# record_several_clusters prepares a manifest without requests, and sets $clusters to its entries.
+record_several_clusters() {
+	RESTATECTL_ADDRESS=$given cluster=0
+	: >"$work/requests"
+	while [ $((cluster += 1)) -le "$cluster_count" ]; do
+		clusters="${clusters:+$clusters, }{\"address\": $(json_string "$(print_addresses_of "$cluster")")}"
+	done
+}
 
 # query_all_nodes asks every node, 16 at a time, for the liveness of its peers, for one setting of
 # every peer, and for a small metadata document. The last two reveal broken links: a node gets no
@@ -710,7 +804,7 @@ main() {
 
 	export LC_ALL=C NO_COLOR=1 settings user_keyed_tables
 	export RESTATECTL_ADDRESS="${address:-${RESTATECTL_ADDRESS:-http://localhost:5122/}}"
-	short_timeouts='--connect-timeout 1000 --request-timeout 3000' single_address_flag=--single-address timeout_seconds=10 via_node='' manifest_command='' node='' captured_at=$(now)
+	short_timeouts='--connect-timeout 1000 --request-timeout 3000' single_address_flag=--single-address timeout_seconds=10 via_node='' manifest_command='' node='' clusters='' captured_at=$(now)
 	# The connect timeout includes the TLS handshake, which can take seconds on a busy machine. One
 	# command may open three connections in a row.
 	handshake_timeout='' tls_seconds=0
@@ -731,6 +825,7 @@ main() {
 		 "address": $(json_string "$RESTATECTL_ADDRESS"),
 		 "node": "$node",
 		 "cluster_name": ${cluster_name:-null},
+		 "several_clusters": [$clusters],
 		 "has_ingress_reads": $(if [ -f "$work/capture/restatectl/ingress-reads.json" ]; then echo true; else echo false; fi),
 		 "final_versions": {$(sort "$work/versions" 2>/dev/null | tr '\n' , | sed 's/,$//; s/,/, /g')},
 		 "asked": [
@@ -742,7 +837,9 @@ main() {
 		echo 'tar failed, so the capture is missing or incomplete. Do not use it.' >&2
 		exit 1
 	fi
-	if ! grep -q '"exit": 0' "$work/requests"; then
+	if [ -n "$clusters" ]; then
+		echo "$cluster_count different clusters answer at $given. The capture records only that: run restate-lint check on it." >&2
+	elif ! grep -q '"exit": 0' "$work/requests"; then
 		echo "No node responded at $RESTATECTL_ADDRESS. Run this script on a node, or use: restate-lint capture --address http://HOST:5122/
 To see why the requests failed, run restate-lint check on this capture." >&2
 		exit 1

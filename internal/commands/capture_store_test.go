@@ -53,9 +53,9 @@ func captureThroughForwardedPort(t *testing.T, restatectl, original string, flag
 	if err := os.WriteFile(filepath.Join(dir, "sleep"), []byte("#!/bin/sh\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	_, script, _ := runCLI(t, nil, append([]string{"capture", "--address", "http://forwarded:5122/"}, flags...)...)
+	_, script, _ := runCLI(t, nil, append([]string{"capture"}, flags...)...)
 	command := exec.Command(shell, "-s")
-	command.Env = append(os.Environ(), "CAPTURE="+original, "PATH="+dir+":"+os.Getenv("PATH"))
+	command.Env = append(os.Environ(), "RESTATECTL_ADDRESS=http://forwarded:5122/", "CAPTURE="+original, "PATH="+dir+":"+os.Getenv("PATH"))
 	command.Dir, command.Stdin = dir, strings.NewReader(script)
 	archive, err := command.Output()
 	if err != nil {
@@ -149,6 +149,73 @@ func TestCaptureScript_LeavesOutOtherClusterAtAdvertisedAddress(t *testing.T) {
 				if content, _ := os.ReadFile(file); bytes.Contains(content, []byte("2222")) {
 					t.Errorf("%s comes from the other cluster", filepath.Base(file))
 				}
+			}
+		})
+	}
+}
+
+// hostsRestatectl imitates restatectl for several clusters of one name. HOSTS stands for the branches
+// of a case statement, which give a host its cluster's fingerprint and the hosts of that cluster's
+// nodes. A host without a fingerprint has no metadata quorum, and any other host is down.
+const hostsRestatectl = `#!/bin/sh
+if [ "$1" = --connect-timeout ]; then shift 4; fi
+case $1 in --*address) RESTATECTL_ADDRESS=$2 && shift 2 ;; esac
+if [ "$1" = --version ]; then exit; fi
+host=${RESTATECTL_ADDRESS#http://} id=0 fingerprint=''
+case ${host%/} in HOSTS ;; *) exit 1 ;; esac
+case "$*" in
+*"address FROM nodes") for node in $nodes; do printf '{"plain_node_id":"N%d","address":"http://%s/"}' $((id += 1)) $node; done ;;
+"nodes list") for node in $nodes; do echo " N$((id += 1)) 1 n$id http://$node/"; done ;;
+"metadata get"*) [ -n "$fingerprint" ] && printf '{\n  "cluster_fingerprint": %s\n}\n' $fingerprint ;;
+*) echo '[{"state":"alive"}]' ;;
+esac`
+
+func TestCaptureScript_TellsClustersAtGivenAddressesApart(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs the capture script in a shell")
+	}
+	const own = "a | b) fingerprint=1 nodes='a b c d'"
+	for _, test := range []struct {
+		name, otherHosts, given string
+		// want has the hosts of each cluster. If it is empty, the cluster with the fingerprint 1 is captured.
+		want string
+	}{
+		{"one node is down", "d) exit 1", "d,a,b", ""},
+		{"one node cannot reach the store", "c) nodes='a b c d'", "c,a", ""},
+		{"second cluster", "x) fingerprint=2 nodes=x", "a,x,b", "a,b x"},
+		{"second cluster without a quorum", "x) nodes='x y'", "a,x", "a x"},
+		{"foreign node at a registered address", "c) fingerprint=2 nodes='c x'", "c,a", ""},
+		{"that address under another name", "c | alias) fingerprint=2 nodes=c", "alias,a", ""},
+		{"another node of that foreign cluster", "c | x) fingerprint=2 nodes='c x'", "a,x", "a x"},
+		{"foreign nodes at two registered addresses", "c | d) fingerprint=2 nodes='c d'", "a,c,d", "a c,d"},
+		{"each has registered the other", "c) fingerprint=2 nodes='a c'", "a,c", "a c"},
+		{"third cluster", "c) fingerprint=2 nodes=c ;; x) fingerprint=3 nodes=x", "a,c,x", "a c x"},
+		{"balancer", `x) fingerprint=1 nodes=a; [ "$1" = metadata ] && { mkdir once || mkdir twice; } && fingerprint=2`, "x", "x x"},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			restatectl := strings.Replace(hostsRestatectl, "HOSTS", own+" ;; "+test.otherHosts, 1)
+			capture := captureThroughForwardedPort(t, restatectl, "", "--no-ingress-reads",
+				"--address", "http://"+strings.ReplaceAll(test.given, ",", ",http://"))
+			manifest, err := os.ReadFile(filepath.Join(capture, "capture.json"))
+			if err != nil {
+				t.Fatal(err)
+			}
+			var clusters []string
+			for _, addresses := range gjson.GetBytes(manifest, "several_clusters.#.address").Array() {
+				clusters = append(clusters, strings.ReplaceAll(addresses.Str, "http://", ""))
+			}
+			if got := strings.Join(clusters, " "); got != test.want {
+				t.Fatalf("the capture of %s records the clusters %q, want %q", test.given, got, test.want)
+			}
+			if test.want != "" {
+				if files, _ := filepath.Glob(filepath.Join(capture, "*")); len(files) > 1 {
+					t.Errorf("the capture has the files %q, want only capture.json", files)
+				}
+				return
+			}
+			nodes, _ := os.ReadFile(filepath.Join(capture, "metadata", "nodes_config.json"))
+			if got := gjson.GetBytes(nodes, "cluster_fingerprint").Int(); got != 1 {
+				t.Errorf("the capture of %s has the fingerprint %d, want 1", test.given, got)
 			}
 		})
 	}

@@ -6,6 +6,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/page"
 	"restate-lint/internal/lists"
@@ -46,6 +47,9 @@ func (e *inputError) Error() string { return e.Capture.String() + ": " + escape.
 
 // newInputError returns the inputError for the capture s, with the reason err.
 func newInputError(capture *evidence.Capture, err error) error {
+	if capture.Record.FoundSeveralClusters() { // the cause of whatever is missing
+		err = errors.New(health.DescribeSeveralClusters(capture.Record).String())
+	}
 	decided := outcome.Combine(analyze.WhyClusterUnchecked(capture.Snapshot).Outcome(), inconclusiveIf(true))
 	return &inputError{analyze.CaptureFailure{Capture: capture.Name, Cause: decided.Cause, Reason: err.Error()}}
 }

@@ -150,6 +150,9 @@ func (c *Capture) NoResponseReason() FailureReason {
 	if c.Nodes != nil || slices.ContainsFunc(c.Documents, isFromNode) {
 		return ""
 	}
+	if c.Record.FoundSeveralClusters() {
+		return SeveralClusters
+	}
 	seen := make(map[FailureReason]bool)
 	for _, observation := range c.Observations {
 		if observation.Target.ID == 0 { // only a node that has no id yet counts

@@ -29,6 +29,10 @@ type CaptureRecord struct {
 	Node cluster.NodeID
 	// Addresses lists the node addresses that were passed to restatectl.
 	Addresses []text.Untrusted
+	// Clusters has, for each cluster that answered at the given addresses, those at which it did.
+	// The address of a load balancer can occur for several. It is empty if the capture script found
+	// one cluster to capture, and has at most 100 entries.
+	Clusters [][]text.Untrusted
 	// Requests lists the documents and tables that were requested from restatectl.
 	Requests []Request
 	// StoreResponses holds the results of reading a small document from the metadata store through
@@ -215,6 +219,13 @@ func parseCaptureRecord(source *text.Source, content []byte) (record *CaptureRec
 	return record, observations
 }
 
+// maxClusters limits CaptureRecord.Clusters.
+const maxClusters = 100
+
+// FoundSeveralClusters reports whether the given addresses answered for more than one cluster. The
+// capture script then saves nothing but this record. The receiver may be nil.
+func (rec *CaptureRecord) FoundSeveralClusters() bool { return rec != nil && len(rec.Clusters) > 1 }
+
 // parseRecordHeader parses the fields of capture.json other than its list of requests.
 func parseRecordHeader(source *text.Source, content []byte) *CaptureRecord {
 	record := &CaptureRecord{
@@ -222,10 +233,12 @@ func parseRecordHeader(source *text.Source, content []byte) *CaptureRecord {
 		nodeFailures:   make(map[cluster.NodeID]FailureReason),
 		failureReasons: make(map[FailureReason]bool),
 	}
-	for address := range strings.SplitSeq(text.Truncate(gjson.GetBytes(content, "address").String(), 300), ",") {
-		if address != "" {
-			record.Addresses = append(record.Addresses, text.Untrusted(address))
+	record.Addresses = parseAddresses(gjson.GetBytes(content, "address"))
+	for _, entry := range gjson.GetBytes(content, "several_clusters").ForEach {
+		if len(record.Clusters) == maxClusters {
+			break
 		}
+		record.Clusters = append(record.Clusters, parseAddresses(entry.Get("address")))
 	}
 	record.Node, _ = cluster.ParseNodeID(gjson.GetBytes(content, "node").String()) // 0 if missing
 	record.clusterName = text.Untrusted(text.Truncate(gjson.GetBytes(content, "cluster_name").Str, 300))
@@ -233,6 +246,16 @@ func parseRecordHeader(source *text.Source, content []byte) *CaptureRecord {
 	record.restatectl = parseRestatectlVersion(gjson.GetBytes(content, "restatectl_version").String())
 	record.finalVersions, record.failedRereads = parseFinalVersions(gjson.GetBytes(content, "final_versions"))
 	return record
+}
+
+// parseAddresses splits the first 300 bytes of a comma-separated list.
+func parseAddresses(list gjson.Result) (addresses []text.Untrusted) {
+	for address := range strings.SplitSeq(text.Truncate(list.String(), 300), ",") {
+		if address != "" {
+			addresses = append(addresses, text.Untrusted(address))
+		}
+	}
+	return addresses
 }
 
 // recordOutcome records when and how request ended.

@@ -77,6 +77,9 @@ const (
 	// NoControlPlane means that some nodes respond, but neither a metadata server nor an admin node
 	// does.
 	NoControlPlane FailureReason = "headless"
+	// SeveralClusters means that the given addresses answered for more than one cluster, so that the
+	// capture script discarded all responses.
+	SeveralClusters FailureReason = "several clusters"
 	// UnknownReason classifies an unrecognized error, which proves nothing about the node's
 	// liveness.
 	UnknownReason FailureReason = "unknown reason"

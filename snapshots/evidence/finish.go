@@ -26,6 +26,7 @@ func (r *Reader) Capture() *Capture {
 	capture.finalizeEvidence()
 
 	capture.Origin.HasOnlySettings = capture.HasOnlySettings()
+	capture.Origin.HasSeveralClusters = capture.Record.FoundSeveralClusters()
 	capture.Origin.NoNodeResponded = capture.NoResponseReason() != ""
 	if capture.Record != nil {
 		gotSegments := func(request Request) bool { return request.Kind == documents.LiveLogs && !request.Failed }

@@ -54,7 +54,7 @@ func (r *Reader) SkipLeftover(name string) bool {
 // of the script did not write it. Such files remain when a capture is extracted over another one.
 // It returns false for a nil, handwritten or redacted record.
 func (rec *CaptureRecord) isLeftover(name string) bool {
-	if rec == nil || len(rec.outputs) == 0 {
+	if rec == nil || len(rec.outputs) == 0 && !rec.FoundSeveralClusters() {
 		return false
 	}
 	dir, _ := path.Split(string(rec.Source.Name))

@@ -5,10 +5,19 @@ package livecluster
 import (
 	"bytes"
 	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/testing/recording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
@@ -79,4 +88,108 @@ func viewsBy(s *evidence.Capture, by cluster.NodeID) (states []evidence.NodeStat
 		}
 	}
 	return states
+}
+
+// Two clusters have the same name, and both have an N1 with the name n1.
+func TestCapture_DoesNotMixClusters(t *testing.T) {
+	own, other := Start(t, "1.8.1", 3, ""), Start(t, "1.7.12", 1, "")
+	unprovisioned := newCluster(nil, t, "1.8.1", 1)
+	unprovisioned.Add("")
+	unprovisioned.Eventually("see the server listen", func() error {
+		connection, err := net.Dial("tcp", hostPort(unprovisioned.node(1)))
+		if err != nil {
+			return err
+		}
+		return connection.Close()
+	})
+	down := &node{host: "127.0.0.1", port: freePort(t)}
+
+	capture := func(t *testing.T, nodes ...*node) []byte {
+		archive, err := own.runScript("sh", os.Getenv("PATH"), (&Cluster{t: t, nodes: nodes}).captureScript())
+		if err != nil {
+			t.Fatal(err)
+		}
+		return archive
+	}
+	t.Run("addresses of both", func(t *testing.T) {
+		wantSeveralClusters(t, capture(t, own.node(1), own.node(2), other.node(1)))
+	})
+	t.Run("both behind a balancer", func(t *testing.T) {
+		wantSeveralClusters(t, capture(t, startBalancer(t, own.node(1), other.node(1))))
+	})
+	t.Run("one behind a balancer", func(t *testing.T) {
+		wantService(t, capture(t, startBalancer(t, own.nodes...)), health.ServiceAvailable)
+	})
+	t.Run("a server is down and one is not provisioned", func(t *testing.T) {
+		wantService(t, capture(t, down, unprovisioned.node(1), own.node(1)), health.ServiceAvailable)
+	})
+
+	own.Stop(3)
+	other.node(1).port = own.node(3).port
+	other.reconfigure(1)
+	other.WaitHealthy()
+	own.settle()
+	t.Run("a foreign node has a registered address", func(t *testing.T) {
+		wantService(t, capture(t, own.node(1)), health.Degraded)
+	})
+	t.Run("that address is given too", func(t *testing.T) {
+		wantService(t, capture(t, own.node(3), own.node(1), own.node(2)), health.Degraded)
+	})
+}
+
+// wantService checks archive, and returns the answer.
+func wantService(t *testing.T, archive []byte, want health.Service) *recording.Answer {
+	t.Helper()
+	answer, err := recording.Ask(archive, check...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := answer.Health.Service; got != want {
+		t.Fatalf("check says %v, want %v: %v", got, want, answer)
+	}
+	return answer
+}
+
+func wantSeveralClusters(t *testing.T, archive []byte) {
+	t.Helper()
+	answer := wantService(t, archive, health.ServiceUnknown)
+	if got, want := answer.Health.Conditions[0].Cause, health.Cause(evidence.SeveralClusters); got != want {
+		t.Errorf("the first condition has the cause %q, want %q", got, want)
+	}
+	got := lists.Map(answer.Steps, func(step recording.Step) actions.Kind { return step.Action })
+	if want := []actions.Kind{actions.CaptureOneCluster}; !slices.Equal(got, want) {
+		t.Errorf("the steps are %v, want %v", got, want)
+	}
+}
+
+func hostPort(n *node) string { return net.JoinHostPort(n.host, fmt.Sprint(n.port)) }
+
+// startBalancer returns an address that passes each TCP connection to the next of backends.
+func startBalancer(t *testing.T, backends ...*node) *node {
+	front := &node{host: "127.0.0.1", port: freePort(t)}
+	listener, err := net.Listen("tcp", hostPort(front))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { listener.Close() })
+	forward := func(to, from net.Conn) {
+		_, _ = io.Copy(to, from)
+		to.Close()
+	}
+	go func() {
+		for turn := 0; ; turn++ {
+			client, err := listener.Accept()
+			if err != nil {
+				return
+			}
+			server, err := net.Dial("tcp", hostPort(backends[turn%len(backends)]))
+			if err != nil {
+				client.Close()
+				continue
+			}
+			go forward(server, client)
+			go forward(client, server)
+		}
+	}()
+	return front
 }

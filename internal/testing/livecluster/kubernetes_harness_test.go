@@ -248,7 +248,7 @@ func (s *statefulSet) containersOf(pods ...string) []string {
 // crash freezes the servers of pods, calls meanwhile, and kills them. So they cannot hand over their
 // work, and the kubelet cannot restart them before meanwhile has returned.
 func (s *statefulSet) crash(pods []string, meanwhile func()) {
-	const signal = `for id in $CONTAINERS; do ctr -n k8s.io tasks kill --signal "$SIGNAL" "$id"; done`
+	const signal = `for id in $(echo "$CONTAINERS"); do ctr -n k8s.io tasks kill --signal "$SIGNAL" "$id"; done`
 	containers := "CONTAINERS=" + strings.Join(s.containersOf(pods...), " ")
 	s.must(signal, containers, "SIGNAL=STOP")
 	meanwhile()
