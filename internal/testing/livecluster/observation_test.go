@@ -65,7 +65,7 @@ func (c *Cluster) waitIdle(version string) (state string) {
 // restatectl.
 func withoutCurl(t *testing.T) string {
 	dir := t.TempDir()
-	for _, name := range strings.Fields("awk cat date grep head mkdir mktemp rm sed sh sleep sort tar timeout tr") {
+	for _, name := range strings.Fields("awk cat date grep head mkdir mkfifo mktemp rm sed sh sleep sort tar timeout tr") {
 		program, err := exec.LookPath(name)
 		if err == nil {
 			err = os.Symlink(program, filepath.Join(dir, name))
