@@ -46,6 +46,8 @@ type installation struct {
 	release        string // of Restate, at first
 	replicas       int
 	isLikeOperator bool // see likeOperator in testdata/chart/values.yaml
+	// lacksDestination leaves out the snapshot destination, as the values of Restate's chart do.
+	lacksDestination bool
 }
 
 // A statefulSet is a Restate cluster in a Kubernetes namespace of its own.
@@ -59,7 +61,8 @@ type statefulSet struct {
 	settings         string            // added to restate.toml
 	env              map[string]string // added to the pod template
 	recipes          []string
-	isPrepared       bool // the start script is in place
+	isPrepared       bool // automatic rollouts are off
+	hasStartScript   bool // the repair has added the start script
 }
 
 func podName(ordinal int) string { return fmt.Sprint("restate-", ordinal) }
@@ -106,8 +109,11 @@ func (s *statefulSet) deploy(tag string) {
 func installChart(t testing.TB, how installation) *statefulSet {
 	s := newStatefulSet(t, how)
 	c := s.op.Cluster
-	repository := newBucket(t, c.serviceHost).settings() + rareSnapshots
-	s.settings = repository
+	bucket := newBucket(t, c.serviceHost)
+	s.settings = bucket.settings() + rareSnapshots
+	if s.lacksDestination {
+		s.settings = `worker.trim-delay-interval = "1s"` + "\n" + bucket.credentials()
+	}
 	t.Cleanup(s.uninstall)
 	s.createVolumes(s.replicas + 2)
 	s.deploy(s.release)
@@ -116,7 +122,7 @@ func installChart(t testing.TB, how installation) *statefulSet {
 	c.provision("--num-partitions", fmt.Sprint(partitions), "--replication", "2")
 	s.connect(firstPods(s.replicas)...)
 	c.WaitHealthy()
-	s.op = newOperator(c, repository)
+	s.op = newOperator(c, s.settings)
 	return s
 }
 

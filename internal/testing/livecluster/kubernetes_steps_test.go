@@ -36,7 +36,7 @@ func (s *statefulSet) prepare() {
 	s.wantExit(0, `test -s "logs/$PEER.log"`)
 	s.follow(turnOffRollouts)
 	s.follow(addStartScript)
-	s.isPrepared = true
+	s.isPrepared, s.hasStartScript = true, true
 }
 
 // finish follows "After the repair", if the repair needed the preparations.
@@ -52,6 +52,9 @@ func (s *statefulSet) finish() {
 // take carries out a step that needs no manual work, with the restatectl of the guide.
 func (s *statefulSet) take(step recording.Step) {
 	s.op.logf("   %s %v %s", step.Action, step.Nodes(), step.Command)
+	if step.Action == actions.AllowEmptyDisk {
+		s.op.checkNodesets(step.Nodes())
+	}
 	switch {
 	case step.IsManual():
 		s.t.Fatalf("the harness cannot carry out the action %s", step.Action)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/tidwall/gjson"
 
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/recording"
@@ -39,7 +40,7 @@ func TestKubernetes(t *testing.T) {
 		{"upgrade-helm3", (*statefulSet).upgradeAfterWrongTag,
 			installation{helm: "helm3", shell: "sh", release: "1.7.12", replicas: 3}},
 		{"lost-volume", (*statefulSet).loseVolume,
-			installation{helm: "helm4", shell: "zsh", release: "1.8.1", replicas: 3}},
+			installation{helm: "helm4", shell: "zsh", release: "1.8.1", replicas: 3, lacksDestination: true}},
 		{"lost-claim-reattached", (*statefulSet).loseOnlyClaim,
 			installation{helm: "helm4", shell: "zsh", release: "1.7.12", replicas: 3}},
 		{"lost-log-store-moved-aside", func(s *statefulSet) { s.loseLogStore(s.moveDataAside) },
@@ -71,17 +72,44 @@ func (s *statefulSet) deleteClaim() {
 	s.must(`kubectl delete pvc "storage-$POD" --wait=false && kubectl delete pod "$POD"`, "POD="+failingPod)
 }
 
-// loseVolume is the usual incident. The operator leaves the new volume alone, and stops nothing.
+// loseVolume is the usual incident. The operator leaves the new volume alone, and restarts
+// the other pods only for the snapshot destination.
 func (s *statefulSet) loseVolume() {
 	s.repairDataLoss(s.deleteClaim, recording.Situation{IsDiskLost: true}, func(step recording.Step) {
 		switch step.Action {
 		case actions.InspectVolume, actions.MoveDataAside:
+		case actions.ConfigureSnapshots:
+			s.addDestination(step)
 		case actions.StartEmpty:
 			s.op.awaitAlive(s.idOf(failingPod))
 		default:
 			s.take(step)
 		}
 	})
+}
+
+// addDestination follows "Restarts that a plan asks for", while failingPod is in a crash loop.
+func (s *statefulSet) addDestination(step recording.Step) {
+	s.op.logf("   %s %v", step.Action, step.Nodes())
+	s.follow(saveLogs)
+	s.follow(turnOffRollouts)
+	s.isPrepared = true
+	s.follow(addSetting, "NAME=RESTATE_WORKER__SNAPSHOTS__DESTINATION", "VALUE=s3://bucket/snapshots")
+	for _, pod := range firstPods(2) {
+		s.op.Eventually("learn from the gate that the plan needs the restart", func() error {
+			s.follow(captureInPod)
+			refusal, _ := s.run(`restate-lint whatif --format text --without "$POD" capture.tar`, "POD="+pod)
+			if !strings.Contains(strings.Join(strings.Fields(refusal), " "), remediation.UngatedRestartInstruction) {
+				return errors.New(refusal)
+			}
+			return nil
+		})
+		s.follow(restartByHand, "POD="+pod)
+		hasReplica := showsNode(s.idOf(pod), ":")
+		s.op.await("its replicas active", func(output string) bool { return hasReplica(output) && showsAllActive(output) },
+			"partitions", "list")
+	}
+	s.must("kubectl delete pod " + failingPod)
 }
 
 // loseOnlyClaim deletes the claim of a volume that is retained. The operator reattaches that volume.
@@ -158,13 +186,17 @@ func (s *statefulSet) repairDataLoss(lose func(), situation recording.Situation,
 	s.op.settle()
 	s.op.isSetUp = true
 
-	s.withoutRestartOf(others, func() {
+	untouched := others
+	if s.lacksDestination {
+		untouched = nil
+	}
+	s.withoutRestartOf(untouched, func() {
 		answer := s.ask(recording.Expectation{Verdict: recording.NotClear, Finding: "log-server-data-loss"})
 		isAllowed := false
 		for _, step := range situation.Plan(answer) {
 			take(step)
 			isAllowed = isAllowed || step.Action == actions.AllowEmptyDisk
-			if !isAllowed && !s.isPrepared {
+			if !isAllowed && !s.hasStartScript {
 				s.awaitWholeStart(failingPod)
 			}
 		}
