@@ -27,7 +27,8 @@ func readFiles(files map[string]string) (*evidence.Capture, error) {
 func TestReader_DetectsServerLogsAfterLeadingNoise(t *testing.T) {
 	const message = "2026-12-22T07:19:38.364189Z  INFO restate_node: My Node ID is N1:1 node_name=n1\n"
 	s, _ := readFiles(map[string]string{
-		"logs/n1.log": strings.Repeat("starting workers\n", 10_000) + message, "logs/n2.log": strings.Repeat("\x00", 100_000) + message,
+		"logs/n1.log":      strings.Repeat("starting workers\n", 10_000) + message,
+		"logs/n2.log":      strings.Repeat("\x00", 100_000) + strings.Replace(message, "N1", "N2", 1),
 		"logs/sidecar.log": "starting workers\n",
 	})
 	if len(s.ServerLogs) != 2 {

@@ -2,6 +2,7 @@ package load_test
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -21,8 +22,9 @@ func TestCollect_FindsLogsAfterLeadingNoise(t *testing.T) {
 		utf16 += string(c) + "\x00"
 	}
 	chdirToTempTree(t, map[string]string{
-		"logs/emptied.log": strings.Repeat("\x00", 200_000) + message, "logs/mixed.log": strings.Repeat(sidecar, 2000) + message,
-		"logs/late.log": strings.Repeat(sidecar, 20_000) + message, "logs/sidecar.log": sidecar, "logs/notes.txt": "restate_node",
+		"logs/emptied.log": strings.Repeat("\x00", 200_000) + message,
+		"logs/mixed.log":   strings.Repeat(sidecar, 2000) + strings.Replace(message, "N1", "N2", 1),
+		"logs/late.log":    strings.Repeat(sidecar, 20_000) + message, "logs/sidecar.log": sidecar, "logs/notes.txt": "restate_node",
 		"logs/powershell.txt": utf16, "logs/db/000004.log": "\x01\x02\x00\x03",
 	})
 	logs, _, err := load.Loader{}.Collect("logs")
@@ -47,9 +49,9 @@ func TestCollect_FindsLogsAfterLeadingNoise(t *testing.T) {
 func TestCollect_ReadsTheLogsOfReleasedCapturesOnce(t *testing.T) {
 	const message = "2026-12-22T07:19:38.364189Z  INFO restate_node: My Node ID is N1:1 node_name=n1 cluster_name=c\n"
 	files := make(map[string]string)
-	for _, capture := range []string{"all/a", "all/b", "all/c/d"} {
+	for i, capture := range []string{"all/a", "all/b", "all/c/d"} {
 		files[capture+"/nodes_config.json"] = "{}"
-		files[capture+"/logs/n1.log"] = message
+		files[capture+"/logs/n1.log"] = strings.Replace(message, "N1", fmt.Sprint("N", i+1), 1)
 	}
 	chdirToTempTree(t, files)
 	logs, captures, err := load.Loader{}.Collect("all")
@@ -73,4 +75,29 @@ func TestRepeatDetector_ComparesNamesAndContents(t *testing.T) {
 			t.Errorf("%s: %v", capture.Name, got)
 		}
 	}
+}
+
+func TestLoader_JoinsCopiesOfALog(t *testing.T) {
+	const log = "2026-12-22T07:19:38.364189Z  INFO restate_node: My Node ID is N1:1 node_name=n1 cluster_name=c\n"
+	chdirToTempTree(t, map[string]string{
+		"c/nodes_config.json": smallNodes, "c/logs/during.log": log, "c/logs/after.log": log,
+	})
+	t.Run("files and standard input", func(t *testing.T) {
+		logs, _, err := load.Loader{Stdin: strings.NewReader(log)}.Collect("c", "-")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(logs) != 1 {
+			t.Errorf("Collect() returned %d logs, want 1", len(logs))
+		}
+	})
+	t.Run("in one capture", func(t *testing.T) {
+		capture, err := load.Open("c")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := len(capture.ServerLogs); got != 1 {
+			t.Errorf("Open() returned %d logs, want 1", got)
+		}
+	})
 }

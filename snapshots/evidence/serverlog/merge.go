@@ -27,13 +27,14 @@ func Merge(logs []*Log) (merged []*Log) {
 		return l.FirstTime
 	}
 	servers := make(map[string]*Log)
+	aliases := aliasesOf(logs)
 	byStart := func(a, b *Log) int { return cmp.Compare(sortKey(a), sortKey(b)) }
 	for _, log := range slices.SortedStableFunc(slices.Values(logs), byStart) {
 		if log.Processes != nil {
 			merged = append(merged, log)
 			continue
 		}
-		key := log.serverKey()
+		key := aliases.resolve(log.serverKey())
 		for servers[key] != nil && servers[key].isDifferentServer(log) {
 			key += "+" // try the next server with this key
 		}
@@ -91,12 +92,14 @@ func (l *Log) absorb(other *Log) {
 	l.PeriodicDroppedBefore = max(l.PeriodicDroppedBefore, other.PeriodicDroppedBefore)
 	l.Fingerprint = cmp.Or(l.Fingerprint, other.Fingerprint)
 	l.Messages = append(l.Messages, other.Messages...)
+	l.lineTimes = append(l.lineTimes, other.lineTimes...)
 }
 
 // findProcesses sorts the messages by time, splits the log into processes at each start, and
 // assigns each message to its process.
 func (l *Log) findProcesses() {
 	slices.SortStableFunc(l.Messages, func(a, b Message) int { return cmp.Compare(a.Time, b.Time) })
+	slices.Sort(l.lineTimes)
 	tracker := processTracker{
 		log:       l,
 		current:   &Process{FirstTime: l.FirstTime},
@@ -107,6 +110,7 @@ func (l *Log) findProcesses() {
 		tracker.apply(&l.Messages[i])
 	}
 	tracker.current.LastTime = l.LastTime
+	l.lineTimes = nil // the processes have their last lines now
 	l.measureReconfigurations()
 	l.Messages = slices.DeleteFunc(l.Messages, func(message Message) bool {
 		// a starting node logs itself as dead
@@ -160,14 +164,20 @@ func (t *processTracker) apply(message *Message) {
 	message.Process = t.current
 }
 
+// maxPreamble is how long before the message about its start a process may write its first line.
+const maxPreamble = 2 * Second
+
 func (t *processTracker) applyStart(message *Message) {
 	started := message.Process
 	isOtherServer := t.current.Name != "" && started.Name != "" && t.current.Name != started.Name
 	if isOtherServer && !t.isExiting {
 		t.log.Interleaved = true
 	}
-	followsOtherProcess := t.current.HasStart || t.isExiting || message.Time > t.log.FirstTime+2*Second
+	followsOtherProcess := t.current.HasStart || t.isExiting || message.Time > t.log.FirstTime+maxPreamble
 	if followsOtherProcess {
+		if lines := t.log.linesBetween(t.current.LastTime, message.Time-maxPreamble); len(lines) > 0 {
+			t.current.LastTime = lines[len(lines)-1]
+		}
 		t.beginProcess(message.Time)
 	}
 	*t.current = *started

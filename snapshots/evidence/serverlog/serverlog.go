@@ -23,6 +23,7 @@ type Log struct {
 	// it.
 	Fingerprint cluster.Fingerprint
 	// Lines counts the parsed messages, known or not. Warnings counts those at level WARN or ERROR.
+	// Both are lower bounds if [Append] has joined copies that each have lines of their own.
 	Lines, Warnings int
 	// FirstTime and LastTime are the timestamps of the earliest and the latest message.
 	FirstTime, LastTime Time
@@ -47,6 +48,12 @@ type Log struct {
 	// the node id that the server last logged as its own; 0 if none
 	ownNodeID      cluster.NodeID
 	lastRepeatable map[repetitionKey]int // index in Messages of the latest message with each key
+	// lineTimes has the sorted timestamps of the lines, known or not. Of a file with more than
+	// maxLineTimes lines, it has at least those of Messages, and the last line before each start.
+	lineTimes       []Time
+	hasMicroseconds bool     // the timestamps are as precise as Restate wrote them
+	isConcatenated  bool     // the file has further logs with the same labels
+	copyKeys        []string // see exclusiveKeys; nil unless Append has joined copies
 }
 
 // A repetitionKey is equal for messages that can be collapsed into one.
@@ -57,6 +64,10 @@ type repetitionKey struct {
 	reason   Reason
 	subject  string
 	segments uint32
+}
+
+func (m *Message) repetitionKey() repetitionKey {
+	return repetitionKey{m.Kind, m.ID, m.Peer.ID, m.Reason, m.Subject, m.Segments}
 }
 
 // IsStderrOnly reports whether the log contains only warnings and errors, as standard error does.
@@ -135,8 +146,7 @@ type Process struct {
 	// does not name one.
 	ConfigPath string
 	Release    cluster.Release
-	// FirstTime and LastTime are the timestamps of the first and last message of the process. For a
-	// process that is followed by another, LastTime considers only known messages.
+	// FirstTime and LastTime are the timestamps of the first and last line of the process.
 	FirstTime, LastTime Time
 	// HasStart is true if the log contains the start of the process.
 	HasStart bool
