@@ -13,6 +13,7 @@ import (
 func (b *builder) findLogCoverage() {
 	for _, node := range b.sortedNodes {
 		if node.HasLog {
+			b.beginsMidRun = b.beginsMidRun || !node.processes[0].HasStart
 			b.lateLogsSince = max(b.lateLogsSince, node.logCoverageStart())
 			continue
 		}
@@ -32,6 +33,9 @@ func (b *builder) findLogCoverage() {
 	}
 	b.unlogged = mergeOverlapping(b.unlogged)
 	b.allLogsSince = max(b.allLogsSince, b.lateLogsSince)
+	b.beginsWithRestart = slices.ContainsFunc(b.sortedNodes, func(n *nodeHistory) bool {
+		return n.HasLog && n.processes[0].HasStart && n.processes[0].isRestart()
+	})
 	b.hasLateLogs = b.lateLogsSince > b.From+timeTolerance
 	b.logsCoverStart = b.allLogsSince <= b.From+timeTolerance
 }

@@ -1,10 +1,11 @@
 // Package timeline reconstructs the history of a cluster from its server logs and captures: when
 // nodes were down, when partitions were unavailable, when each error began and ended, and why.
 //
-// [New] takes the messages that package serverlog parsed. It derives the downtimes of nodes, the
-// gaps in the logs and the leaders of each partition, and from these the outages, the events and a
-// headline. [Printable] renders the result. Read new.go first, which calls these stages in order,
-// and then nodes.go and partitions.go. For captures, begin with history.go.
+// [New] takes the messages that package serverlog parsed. It derives outages from the nodes first,
+// and from the leaders second: nodes.go finds the downtimes, stoppages.go the times in which too
+// few nodes worked, and recovery.go when each partition served again. partitions.go adds what only
+// the leaders show, such as a failover. [Printable] renders the result. Read new.go first, which
+// calls these stages in order. For captures, begin with history.go.
 //
 // [NewPerCluster] also takes a [Series] of captures. It checks them in order, compares neighbours
 // with package statediff, and follows each error through an [ErrorPeriod]. A capture shows only a

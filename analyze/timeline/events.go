@@ -44,7 +44,7 @@ func (b *builder) collectEvents() []Event {
 // new leader.
 func (b *builder) logWritableEvents() (list []Event) {
 	waited := slices.DeleteFunc(unavailabilitiesOf(b.Partitions), func(s unavailability) bool {
-		return s.Explanation != whyAppendBackoff || !s.AtLeast
+		return s.Explanation != whyAppendBackoff || s.endsBy == 0 || s.hasOpenEnd()
 	})
 	for _, group := range groupOutages(waited, Interval.end, timeTolerance) {
 		logs := partitionIDs(group)
@@ -97,18 +97,20 @@ func (b *builder) downtimeEvents(node *nodeHistory, downtime Downtime) (list []E
 	what := causePhrases[downtime.Cause]
 	why := reasonSuffix(downtime.Reason)
 	var backAfter Time
-	switch {
-	case downtime.FailedStarts > 0:
+	if downtime.FailedStarts > 0 {
 		e := node.newEvent(downtime.FirstFailedStart, kindStartFailed, "exited %s%s",
 			wording.Plural(downtime.FailedStarts, "at startup", "at every startup"), why)
 		e.LastTime = max(downtime.To, downtime.FirstFailedStart)
 		e.Count = downtime.FailedStarts
 		list = append(list, e)
 		why = "" // the reason belongs to the failed starts
+	}
+	switch {
+	case downtime.AtLeast && downtime.Cause == Crashed:
+		what = "started after an unobserved crash"
+	case downtime.FailedStarts > 0:
 	case downtime.Cause.ProcessSurvives() && downtime.To != 0:
 		what += " for " + wording.Duration(downtime.length())
-	case downtime.AtLeast:
-		what = "started after an unobserved crash"
 	case downtime.To == 0 && b.To-downtime.From > minute && !node.hasStartedAfter(downtime.From):
 		what += " and did not return"
 	case downtime.length() <= briefDowntime:
@@ -124,6 +126,9 @@ func (b *builder) downtimeEvents(node *nodeHistory, downtime Downtime) (list []E
 	if downtime.To-downtime.From > briefDowntime && !downtime.Cause.ProcessSurvives() {
 		list = append(list, node.newEvent(downtime.To, kindStarted, "started%s",
 			node.releaseChangeSuffix(downtime.To)))
+	}
+	if at := downtime.unprovenStart; at > downtime.From {
+		list = append(list, node.newEvent(at, kindStarted, "started, but nothing shows that it became ready"))
 	}
 	return list
 }
@@ -373,7 +378,7 @@ func (b *builder) hasOwnReasonToSeal(sealed message) bool {
 		return m.Kind == serverlog.AppendWaveFailed
 	}
 	ofPartition := firstMessagesBetween(b.byPartition[sealed.ID], at-episodeGap, at+2*second)
-	earlierSeals := firstMessagesBetween(b.byKind[serverlog.SegmentSealed], at-2*second, at)
+	earlierSeals := firstMessagesBetween(b.sealsByLog[sealed.ID], at-2*second, at)
 	return slices.ContainsFunc(ofPartition, explainsSeal) || slices.ContainsFunc(earlierSeals, explainsSeal)
 }
 

@@ -47,6 +47,7 @@ func TestCause_FailureDuringRestartOfPeer(t *testing.T) {
 		"20.2 INFO restate_server::signal: Received signal, starting shutdown. signal=SIGTERM",
 		"20.9 INFO restate_server: Starting Restate Server 1.8.1 (20efb1b x86_64-unknown-linux-musl 2026-10-21) node_name=n2",
 		"21 INFO restate_node: My Node ID is N2:2 node_name=n2 cluster_name=c",
+		"21.1 INFO restate_node: Restate node roles [worker | log-server] were started",
 		"90 INFO restate_worker: Rebalancing the memory budget")...)
 	if got := timeline.New(logs); !strings.HasPrefix(got.Cause, "n1 stalled while n2 restarted.") {
 		t.Errorf("%s %s", got.Headline, got.Cause)

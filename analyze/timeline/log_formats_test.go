@@ -23,9 +23,15 @@ import (
 type rawMessage struct{ at, server, text string }
 
 // readMessages returns the messages of all servers of an incident, in chronological order.
-func readMessages(t *testing.T, incident string) (all []rawMessage) {
+func readMessages(t *testing.T, incident string) []rawMessage {
 	t.Helper()
-	for _, f := range testincident.ReadFiles(t, incidentsDir+incident+"/logs.tar.gz") {
+	return readMessagesIn(t, incidentsDir+incident+"/logs.tar.gz")
+}
+
+// readMessagesIn is like readMessages, for the logs in a directory or an archive.
+func readMessagesIn(t *testing.T, dir string) (all []rawMessage) {
+	t.Helper()
+	for _, f := range testincident.ReadFiles(t, dir) {
 		for line := range strings.Lines(string(f.Content)) {
 			if at := timestampPattern.FindString(line[:min(len(line), 45)]); at != "" {
 				all = append(all, rawMessage{at: at, server: strings.TrimSuffix(path.Base(f.Name), ".log")})
@@ -48,7 +54,7 @@ func buildTimeline(t *testing.T, messages []rawMessage, save func(i int, m rawMe
 	}
 	var logs []*serverlog.Log
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		logs = append(logs, testincident.File{Name: name, Content: files[name]}.Parse(t)...)
+		logs = serverlog.Append(logs, testincident.File{Name: name, Content: files[name]}.Parse(t)...)
 	}
 	return timeline.New(logs)
 }

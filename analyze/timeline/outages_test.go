@@ -144,23 +144,6 @@ func TestOutageIncidents_LogsEndOnlyTheErrorsOfTheOutage(t *testing.T) {
 	}
 }
 
-func TestSummarize_MentionsAPossibleLastingOutage(t *testing.T) {
-	since := func(at Time) change { return func(tl *Timeline) { tl.Partitions[0].leaderlessSince = at * second } }
-	for name, test := range map[string]struct {
-		change
-		want bool
-	}{
-		"no leader for minutes":  {exportedAt(200), true},
-		"logs end in a failover": {since(295), false},
-		"served since":           {servedAt(200), false},
-	} {
-		tl := concluded(logged(10, 12), since(100), test.change)
-		if got := strings.Contains(tl.Cause, "may have been unavailable"); got != test.want {
-			t.Errorf("%s: mentioned = %t, want %t: %s", name, got, test.want, tl.Cause)
-		}
-	}
-}
-
 // N1 has no log. N2 and N3 have one, unless a row says otherwise.
 func TestDepartureOf_Decisions(t *testing.T) {
 	for _, test := range []struct {
@@ -192,49 +175,6 @@ func TestSelect_OmitsIncidentsFirstSeenLater(t *testing.T) {
 		tl.Select(Selection{Until: until * second})
 		if isMentioned := strings.Contains(tl.Cause, "seen after"); len(tl.Incidents) != want || isMentioned != (want == 0) {
 			t.Errorf("until %d s: got %d incidents, want %d or else a mention: %s", until, len(tl.Incidents), want, tl.Cause)
-		}
-	}
-}
-
-func TestMayRun_WithoutALog(t *testing.T) {
-	for name, test := range map[string]struct {
-		down   Window
-		cause  Cause
-		goneBy Time
-		want   bool
-	}{
-		"just stopped":     {inSeconds(95, 110), Stopped, 0, false},
-		"already back":     {inSeconds(95, 98), Stopped, 0, true},
-		"stopped long ago": {inSeconds(10, 110), Stopped, 0, true},
-		"only unreachable": {inSeconds(95, 110), Unreachable, 0, true},
-		"left permanently": {inSeconds(10, 0), Stopped, 10 * second, false},
-	} {
-		n := nodeHistory{goneBy: test.goneBy}
-		n.Downtimes = []Downtime{{Interval: test.down.interval(), Cause: test.cause}}
-		if got := n.mayRun(100 * second); got != test.want {
-			t.Errorf("%s: mayRun() = %t, want %t", name, got, test.want)
-		}
-	}
-}
-
-// A running node logs nothing after 101 s, and the leader is down from 100 to 120 s.
-func TestMayHideLeader_NeedsAMetadataQuorum(t *testing.T) {
-	endsEarly := &nodeHistory{Node: Node{HasLog: true}, processes: []process{{&serverlog.Process{LastTime: 101 * second}}}}
-	for name, test := range map[string]struct {
-		lost     Window
-		unlogged []Interval
-		want     bool
-	}{
-		"lost throughout":  {inSeconds(100, 0), nil, false},
-		"lost later":       {inSeconds(105, 0), nil, true},
-		"back earlier":     {inSeconds(100, 110), nil, true},
-		"a log is missing": {inSeconds(100, 0), []Interval{{}}, true},
-	} {
-		tl := &Timeline{MetadataQuorumLosses: []Interval{test.lost.interval()}}
-		tl.unlogged = test.unlogged
-		b := &builder{Timeline: tl, sortedNodes: []*nodeHistory{endsEarly}}
-		if got := b.mayHideLeader(inSeconds(100, 120).interval(), nil); got != test.want {
-			t.Errorf("%s: mayHideLeader() = %t, want %t", name, got, test.want)
 		}
 	}
 }

@@ -120,6 +120,8 @@ func (t *Timeline) formatLength(i *Incident) string {
 		return ""
 	case i.Ending == Ongoing:
 		return "ongoing"
+	case i.Ending == Undecided && i.isSeenOnce():
+		return "seen " + t.FormatWindow(Window{i.LastSeen, i.Began.Latest})
 	case i.Ending == Undecided && i.LastSeen != 0:
 		return "last seen " + t.FormatTime(i.LastSeen)
 	case shortest > 0 && longest > 0:

@@ -9,7 +9,6 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
-	"restate-lint/snapshots/cluster"
 )
 
 // summarize sets Headline and Cause. They tell the worst incident. The period of a risk includes
@@ -17,21 +16,19 @@ import (
 func (t *Timeline) summarize() {
 	t.summarizeLogs()
 	logs := wording.JoinNonEmpty(" ", t.Headline, t.Cause)
-	possible := t.describePossibleOutage()
 	hasFault := len(t.Incidents) > 0 && !t.Incidents[0].Suppressed
 	isOutsideInput := t.unselectedLogs.To != 0 && t.Captures.Count == 0
 	areLogsCalm := !hasFault && t.To != 0
 	switch allClear, limits := t.describeAbsenceOfErrors(); {
-	case isOutsideInput, !hasFault && t.Captures.Count == 0:
-		t.Cause = wording.JoinNonEmpty(" ", t.Cause, possible)
+	case isOutsideInput, !hasFault && t.Captures.Count == 0: // the summary of the logs stands
 	case areLogsCalm:
-		t.Cause = wording.JoinNonEmpty(" ", t.Cause, possible, t.describeLogCoverage(), allClear, limits)
+		t.Cause = wording.JoinNonEmpty(" ", t.Cause, t.describeLogCoverage(), allClear, limits)
 	case len(t.Incidents) == 0:
 		t.Headline, t.Cause = allClear, wording.JoinNonEmpty(" ", limits, logs)
 	default:
 		headline, details := t.describeWorst(t.Incidents[0])
 		t.Headline = headline
-		t.Cause = wording.JoinNonEmpty(" ", details, possible, t.describeNewest(), t.describeAvailability(logs))
+		t.Cause = wording.JoinNonEmpty(" ", details, t.describeNewest(), t.describeAvailability(logs))
 	}
 	if count := len(t.seenLater); count > 0 && !hasFault && !isOutsideInput {
 		t.Cause = wording.JoinNonEmpty(" ", t.Cause,
@@ -43,15 +40,16 @@ func (t *Timeline) summarize() {
 func (t *Timeline) describeWorst(worst *Incident) (headline, details string) {
 	switch {
 	case worst.isDatedByLogs() && worst.HasEnded():
-		return t.describeOutage(worst.logged), worst.details + t.recoverySentence()
+		return t.describeOutage(worst), worst.details + t.recoverySentence()
 	case worst.isDatedByLogs():
-		return t.describeOutage(worst.logged), worst.details + t.quorumSentence()
+		return t.describeOutage(worst), worst.details + t.quorumSentence()
 	case worst.Impact == ImpactData:
 		return t.describeRisk(worst)
 	}
 	period := worst.Period
 	period.Title = cmp.Or(worst.symptom, worst.Title)
-	return t.Describe(&period), worst.details
+	isWaiting := worst.logged != nil && !worst.HasEnded()
+	return t.Describe(&period), worst.details + wording.If(isWaiting, t.quorumSentence())
 }
 
 // describeRisk is describeWorst for a risk to data. The data was not safe until the last of the
@@ -96,23 +94,6 @@ func (t *Timeline) risksOverlapping(worst *Incident) []*Incident {
 	spanOf := func(i *Incident) Interval { return i.Certain().interval() }
 	whole := firstOverlap(mergeOverlapping(lists.Map(risks, spanOf)), spanOf(worst))
 	return lists.Filter(risks, func(i *Incident) bool { return whole.overlaps(spanOf(i)) })
-}
-
-// describePossibleOutage returns a sentence on the partitions that may be unavailable at the end of
-// the server logs, unless a capture shows their state. It returns "" if there are none.
-func (t *Timeline) describePossibleOutage() string {
-	var ids []cluster.PartitionID
-	var since Time
-	for _, p := range t.Partitions {
-		isReported := firstOverlap(p.Outages, Interval{From: t.To}) != nil
-		isCaptured := countBefore(t.served, p.leaderlessSince) < len(t.served) ||
-			countBefore(t.capturedOutages, p.leaderlessSince) < len(t.capturedOutages)
-		if p.leaderlessSince != 0 && p.leaderlessSince+briefDowntime < t.To && !isReported && !isCaptured {
-			ids, since = append(ids, p.ID), max(since, p.leaderlessSince)
-		}
-	}
-	return wording.If(len(ids) > 0, t.describeSubject(ids, since)+" may have been unavailable since "+
-		t.FormatTime(since)+": no log in the input shows a working leader after that.")
 }
 
 // describeAvailability returns what the input shows about availability besides the incidents, or
@@ -180,7 +161,11 @@ func (t *Timeline) Describe(period *Period) string {
 		when += ", with no known end"
 	case period.Ending == Undecided:
 		isStartKnown := period.Began.Earliest != 0 || period.Began.Latest < period.LastSeen
-		when = wording.If(isStartKnown, when) + ", last seen at " + t.FormatTime(period.LastSeen)
+		seen := exactly(period.LastSeen)
+		if period.isSeenOnce() {
+			seen.Latest = period.Began.Latest
+		}
+		when = wording.If(isStartKnown, when) + ", last seen at " + t.describeWindow(seen)
 	case period.Impact != ImpactOlderMetadata:
 		when += " until " + t.describeWindow(period.Ended)
 	}

@@ -209,7 +209,7 @@ func TestDescribePartitions_CountsScatteredPartitions(t *testing.T) {
 	for id := range cluster.PartitionID(5) {
 		o = append(o, unavailability{id: 2 * id})
 	}
-	if few, many := o[:4].describePartitions(24), o.describePartitions(24); !strings.Contains(few, "6") || many != "5 of 24 partitions" {
+	if few, many := describePartitions(partitionIDs(o[:4]), 24), describePartitions(partitionIDs(o), 24); !strings.Contains(few, "6") || many != "5 of 24 partitions" {
 		t.Errorf("got %q and %q", few, many)
 	}
 }

@@ -7,11 +7,15 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"testing"
 	"time"
+
+	"restate-lint/internal/testing/testpath"
+	"restate-lint/snapshots/archives"
 )
 
 type jsonObject = map[string]any
@@ -173,5 +177,45 @@ func BenchmarkYearOfExports(b *testing.B) {
 		goldens := b.TempDir()
 		measure(b, command{binary, "golden", "accept", "--force", "--dir", goldens, exports})
 		return command{binary, "golden", "check", "--dir", goldens, exports}
+	})
+}
+
+// BenchmarkSeriesOnTwoCores compares the elapsed time of timeline with commit bfc3b29d, which ran
+// the rules on one core. RESTATE_LINT_BASELINE is the path of a binary of that commit. The machine
+// must be idle.
+func BenchmarkSeriesOnTwoCores(b *testing.B) {
+	baseline := os.Getenv("RESTATE_LINT_BASELINE")
+	if baseline == "" {
+		b.Skip("RESTATE_LINT_BASELINE is not set")
+	}
+	b.Setenv("GOMAXPROCS", "2")
+	program := restateLint(b)[0]
+	compare := func(b *testing.B, series string, aim float64) {
+		run := func(binary string) (elapsed, peakMB float64) {
+			start := time.Now()
+			used := measure(b, command{binary, "timeline", series})
+			return time.Since(start).Seconds(), used.peakMB
+		}
+		for b.Loop() {
+			oldElapsed, oldMB := run(baseline)
+			elapsed, peakMB := run(program)
+			b.ReportMetric(elapsed/oldElapsed, "x-elapsed")
+			b.ReportMetric(peakMB/oldMB, "x-memory")
+			if ratio := elapsed / oldElapsed; ratio > withNoise(aim) {
+				b.Errorf("took %.2f times as long, want at most %.2f", ratio, aim)
+			}
+			if ratio := peakMB / oldMB; ratio > 1.3 {
+				b.Errorf("used %.2f times the memory, want at most 1.3", ratio)
+			}
+		}
+	}
+	b.Run("exports", func(b *testing.B) { compare(b, writeYearOfExports(b), 0.75) })
+	b.Run("full captures", func(b *testing.B) {
+		history := archives.NewFS(os.DirFS(testpath.Captures("history")))
+		capture, err := fs.Sub(history, "single.tar.zst/captures/single-20261231T120350Z.tar")
+		if err != nil {
+			b.Fatal(err)
+		}
+		compare(b, writeDirectories(b, 250, func(int) fs.FS { return capture }), 0.6)
 	})
 }

@@ -249,6 +249,9 @@ func inferNodeIDs(logs []*Log) {
 		// A running node never logs itself as a peer, and does not write two logs at the same time.
 		candidates := maps.Clone(known)
 		for _, message := range log.Messages {
+			if message.Kind == ShuttingDown { // it then receives its own notification
+				break
+			}
 			if message.Kind != PeerAlive {
 				delete(candidates, message.Peer.ID)
 			}
@@ -260,6 +263,30 @@ func inferNodeIDs(logs []*Log) {
 		}
 		if len(known) > 1 && len(candidates) == 1 {
 			log.assignNodeID(slices.Collect(maps.Keys(candidates))[0])
+		}
+	}
+}
+
+// AssignOnlyNode identifies the merged logs of a cluster that has a single node. id is that node if
+// the caller knows it. If id is 0, a log must name the only member of the metadata store. Nothing
+// changes if the logs mention a second node.
+func AssignOnlyNode(logs []*Log, id cluster.NodeID) {
+	for _, log := range logs {
+		for i := range log.Messages {
+			if m := &log.Messages[i]; m.Kind == MetadataMembersChanged && len(m.Nodes) == 1 {
+				id = cmp.Or(id, m.Nodes[0])
+			}
+		}
+	}
+	others := mentionedNodes(logs)
+	delete(others, id)
+	if id == 0 || len(others) > 0 {
+		return
+	}
+	for _, log := range logs {
+		isConcurrent := func(other *Log) bool { return other != log && log.overlaps(other) }
+		if log.NodeID() == 0 && !log.Processes[0].joining && !slices.ContainsFunc(logs, isConcurrent) {
+			log.assignNodeID(id)
 		}
 	}
 }

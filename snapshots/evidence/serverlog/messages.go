@@ -37,6 +37,7 @@ const (
 	PeerDisconnected // a connection to Peer broke
 	ProcessPaused    // the writer has just been paused for Duration
 	PeerClockAhead   // the clock of Peer is more than a second ahead
+	ShutdownComplete // the writer has finished a shutdown that took Duration
 
 	MetadataLeaderElected  // the writer became leader of the metadata store
 	MetadataMembersChanged // the metadata store's members are now Nodes, and Number is the writer's id
@@ -115,6 +116,7 @@ var messagePatterns = map[string]messagePattern{
 	"Restate node roles [":                  {kind: RolesStarted},
 	"Received signal, starting shutdown":    {kind: ShutdownSignal},
 	"** Shutdown requested":                 {kind: ShuttingDown},
+	"Restate has gracefully shutdown in ":   {kind: ShutdownComplete, duration: "shutdown in "},
 	"Shutting down: task ":                  {kind: FatalError},
 	"Restate application failed":            {kind: FatalError},
 

@@ -266,4 +266,157 @@
 - run: timeline incidents.tar.zst/back-off
   exit: [0]
   json:
-    'partitions.#(outages.0.to%"*T06:45:5*")#.partition': [1, 3]
+    'partitions.#(outages.#(to%"*T06:45:5*"))#.partition': [1, 3]
+
+# No server was replaced. Each export was redacted by itself, and so has its own pseudonyms.
+- run: timeline unwitnessed/redacted-exports-look-like-reused-ids.tar.zst/input
+  exit: [0]
+  never: ['DATA AT RISK', 'nodeset-removed-node', '(?i)reused']
+
+# The same input.
+- run: diff unwitnessed/redacted-exports-look-like-reused-ids.tar.zst/input/quiet-20261231T001735Z.tar unwitnessed/redacted-exports-look-like-reused-ids.tar.zst/input/quiet-20261231T001811Z.tar
+  exit: [0, 1]
+  never: ['DATA AT RISK', 'nodeset-removed-node', '(?i)reused']
+
+# The only node (1.8.1) was killed at 00:11:39, and started at 00:11:40. Its log cannot show that it was down so
+# briefly.
+- run: timeline unwitnessed/only-node-crashed-and-all-was-available.tar.zst/input
+  exit: [0]
+  says: ['(?i)outage|unavailable']
+  never: ['All partitions were available', 'starting at 00:11:40']
+
+# The same input.
+- run: timeline --format json unwitnessed/only-node-crashed-and-all-was-available.tar.zst/input
+  exit: [0]
+  says: ['"impact":\s*"outage"']
+
+# The only node (1.8.1, idle) was killed at 11:05:00, and started at 11:06:31. Its last line before that is of
+# 11:04:41.
+- run: timeline unwitnessed/outage-starts-when-the-only-node-returns.tar.zst/input
+  exit: [0]
+  says: ['between 11:04:41 and 11:06:31']
+  never: ['All partitions were available', 'starting at 11:06:3']
+
+# The same input.
+- run: timeline --format json unwitnessed/outage-starts-when-the-only-node-returns.tar.zst/input
+  exit: [0]
+  says: ['"impact":\s*"outage"']
+
+# Two nodes crashed at 00:03:27, and no partition answered for 51 to 73 s. The input has the log of each running
+# process, as after the loss of two pods, and a later capture.
+- run: timeline --format json unwitnessed/outage-in-the-logs-of-new-pods.tar.zst/input
+  exit: [0]
+  says: ['"impact":\s*"outage"', '"headline":\s*"[^"]*00:03:2[6-8]']
+  never: ['"ending":\s*"ongoing"']
+
+# Two of three nodes crashed at 08:25:21, and no partition answered for 42 to 76 s. The logs of all nodes begin
+# after the last election before that, as a query of a calm cluster gives them.
+- run: timeline --format json unwitnessed/outage-in-a-window-of-the-logs.tar.zst/input
+  exit: [0]
+  says: ['"impact":\s*"outage"', '"headline":\s*"[^"]*08:25:2[0-2]']
+  never: ['"ending":\s*"ongoing"']
+
+# Two of three nodes were down, and none of the four partitions answered.
+- run: timeline --format json unwitnessed/total-outage-is-told-as-one-partition.tar.zst/input
+  exit: [0]
+  says: ['(?i)"(headline|cause)":\s*"[^"]*(at least (partition|one|1 )|(all|other|more|further|remaining) partitions|others|partitions (0|1)-3)']
+
+# N4, the only worker, was removed by force. No partition answered.
+- run: timeline --format json unwitnessed/outage-does-not-name-the-removed-node.tar.zst/input
+  exit: [0]
+  says: ['"(headline|cause)":\s*"[^"]*(N4[^".]*removed|remov[^".]*N4)']
+
+# No log was writable in the first capture. In the second, all are, and only partition 3 is unavailable.
+- run: timeline unwitnessed/lasting-outage-keeps-its-first-extent.tar.zst/input
+  exit: [0]
+  says: ['(?i)partition 3\b']
+
+# One real server of 1.8.1 answered at 11:01:50, was killed then, and was started at 11:04:21: an outage of
+# about 154 s. Its last line before the crash is of 11:01:15. before.tar shows it serving after that line.
+- run: timeline unwitnessed/crash-dated-by-the-restart.tar.zst/server.log
+  exit: [0]
+  says: ['11:01:[01]\d|3 min']
+  never: ['(?i)(starting|began|beginning|started) at 11:04:21\.', 'unavailable for 3 to 4 s']
+
+# The same input.
+- run: timeline unwitnessed/crash-dated-by-the-restart.tar.zst/server.log unwitnessed/crash-dated-by-the-restart.tar.zst/before.tar unwitnessed/crash-dated-by-the-restart.tar.zst/after.tar
+  exit: [0]
+  says: ['11:01:[345]\d|[23] min']
+  never: ['(?i)(starting|began|beginning|started) at 11:04:21\.']
+
+# The same input.
+- run: timeline --since 11:02:00 --until 11:04:00 unwitnessed/crash-dated-by-the-restart.tar.zst/server.log
+  exit: [0]
+  never: ['(?m)^All partitions were available']
+
+# One real server of 1.8.1 was stopped at 10:53:16 for 22 s. It was killed at 10:54:34, and served again 10 s
+# later. At 10:55:07 it was stopped, and the log ends.
+- run: timeline unwitnessed/only-node-has-no-failover.tar.zst/server.log
+  exit: [0]
+  says: ['(?i)crash']
+  never: ['under 5 s']
+
+# The same input.
+- run: timeline unwitnessed/only-node-has-no-failover.tar.zst/server.log
+  exit: [0]
+  says: ['\A[^\n]*\n\n(?:[^\n]+\n){0,3}[^\n]*10:55:0[78]']
+
+# crash.log: one real server of 1.6.2 was killed at 11:15:18, and started at 11:16:04. stop.log: another was
+# stopped in order at 11:05:50, for 64 s.
+- run: timeline unwitnessed/crash-of-only-node-called-available.tar.zst/crash.log
+  exit: [0]
+  says: ['(?i)unavailable|outage\b']
+  never: ['(?m)^All partitions were available']
+
+# The same input.
+- run: timeline --since 11:15:30 --until 11:16:00 unwitnessed/crash-of-only-node-called-available.tar.zst/crash.log
+  exit: [0]
+  never: ['(?m)^All partitions were available']
+
+# The same input.
+- run: timeline unwitnessed/crash-of-only-node-called-available.tar.zst/stop.log
+  exit: [0]
+  says: ['6[345] s', '11:05:50']
+  never: ['(?m)^All partitions were available']
+
+# A real server was restarted with a port other than the one that it advertises. It logged "Failed to join", and
+# a request timed out. A second restart repaired it. On 1.6.2 the outage lasted from 11:14:04 to 11:14:47, and
+# on 1.8.1 from 11:12:57 to 11:13:45.
+- run: timeline unwitnessed/node-that-never-joined-called-back.tar.zst/1.6.2.log
+  exit: [0]
+  says: ['\A[^\n]*\n\n(?:[^\n]+\n){0,3}[^\n]*(11:14:0[45]|(?i:unknown))']
+  never: ['(?i)(starting|began|beginning|started) at 11:14:45\.', '(?m)^All partitions were available']
+
+# The same input.
+- run: timeline --since 11:14:10 --until 11:14:40 unwitnessed/node-that-never-joined-called-back.tar.zst/1.6.2.log
+  exit: [0]
+  never: ['(?m)^All partitions were available']
+
+# The same input.
+- run: timeline unwitnessed/node-that-never-joined-called-back.tar.zst/1.8.1.log
+  exit: [0]
+  says: ['4[6-9] s', '\A[^\n]*\n\n(?:[^\n]+\n){0,3}[^\n]*11:12:5[78]']
+
+# One real server of 1.8.1 was killed at 11:26:27, and started at 11:27:08. Edited: the times after that start
+# are five times closer together, so that it takes under a second, as on an idle machine.
+- run: timeline unwitnessed/quick-start-hides-a-crash.tar.zst/server.log
+  exit: [0]
+  says: ['(?i)unavailable|outage\b']
+  never: ['(?m)^All partitions were available', '(?i)(starting|began|beginning|started) at 11:27:08\.']
+
+# All partitions stopped at 00:03:27, and six are still unavailable when the logs end. Edited: each line about
+# one of four partitions was repeated for five further ids.
+- run: timeline unwitnessed/some-of-24-partitions-stay-down.tar.zst/logs
+  exit: [0]
+  says: ['(?i)until the end|ongoing|still (unavailable|down)|(has|have) been unavailable|last seen|(did|had|have) not recover|remain']
+
+# All four partitions stopped at 00:03:27. Each file in during/ is the beginning of the one in after/.
+- run: timeline unwitnessed/logs-saved-during-and-after.tar.zst/during unwitnessed/logs-saved-during-and-after.tar.zst/after
+  exit: [0]
+  says: ['(?i)(all (4 )?partitions|partitions 0-3|4 of 4 partitions) (were )?unavailable']
+  never: ['(?i)lines are missing']
+
+# All four partitions stopped at 00:03:27, and partition 3 for longest. The logs of deleted pods are missing.
+- run: timeline unwitnessed/longest-outage-left-unsaid.tar.zst/logs
+  exit: [0]
+  says: ['(?i)partition 3\b|(all (4 )?partitions|partitions 0-3) (were )?unavailable']

@@ -1,0 +1,177 @@
+package timeline
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence/serverlog"
+	"restate-lint/snapshots/text"
+)
+
+// scriptLines has the log line for each verb of a script. "$" stands for the argument.
+var scriptLines = map[string]string{
+	"line":    "Something else",
+	"start":   "Starting Restate Server 1.8.1 (20efb1b)",
+	"members": "Run as member of the metadata cluster configuration=v1; [$]",
+	"is":      "My Node ID is $",
+	"ready":   "Restate node roles [worker] were started",
+	"leads":   "Processor became leader of epoch $ partition_id=0",
+	"stop":    "Received signal, starting shutdown",
+	"leaves":  "Peer shutdown notification received peer=$",
+	"dead":    "$ transitioned from Alive to Dead (gossip-age=10)",
+	"alive":   "$ transitioned from Dead to Alive (gossip-age=0)",
+	"loses":   "Error while receiving network message from peer peer=$",
+	"exits":   "Restate has gracefully shutdown in $",
+	"fails":   "Failed obtaining new leader epoch partition_id=0",
+}
+
+var scriptStart = time.Date(2026, 12, 22, 7, 0, 0, 0, time.UTC)
+
+// scriptedLogs returns a log for each script, such as "10 stop; 50 start; 51 is N1:4". Each step
+// begins with its time in seconds.
+func scriptedLogs(t *testing.T, scripts ...string) (logs []*serverlog.Log) {
+	t.Helper()
+	for i, script := range scripts {
+		var content []byte
+		for step := range strings.SplitSeq(script, "; ") {
+			words := strings.SplitN(step+" ", " ", 3)
+			after, err := time.ParseDuration(words[0] + "s")
+			if err != nil {
+				t.Fatal(err)
+			}
+			content = fmt.Appendf(content, "%s  INFO restate_node: %s\n", scriptStart.Add(after).Format(time.RFC3339),
+				strings.ReplaceAll(scriptLines[words[1]], "$", strings.TrimSpace(words[2])))
+		}
+		read, err := serverlog.Read(text.FromBytes(fmt.Sprintf("n%d.log", i+1), content))
+		if err != nil {
+			t.Fatal(err)
+		}
+		logs = append(logs, read...)
+	}
+	return logs
+}
+
+func scriptSeconds(at Time) string {
+	if at == 0 {
+		return ""
+	}
+	return fmt.Sprint(int64((at - timeOf(scriptStart)) / second))
+}
+
+func TestFindStoppages_Decisions(t *testing.T) {
+	const (
+		alone    = "50 start; 50 members N1; 51 is N1:4; 52 ready; 53 leads e5"
+		member   = "50 start; 50 members N1, N2, N3; 51 is N1:4; 52 ready; 70 line"
+		peer     = "2 line; 49 start; 51 is N2:4; 52 ready; 70 line"
+		survivor = "1 is N1:3; 11 dead N2:3; 11 dead N3:3; "
+		unnamed  = "1 line; 10 loses N2:3; 10 loses N3:3; 11 dead N2:3; 11 dead N3:3; 15 fails"
+		returned = "40 alive N2:4; 45 alive N3:4"
+	)
+	for _, test := range []struct {
+		name    string
+		scripts []string
+		want    string
+	}{
+		{"only node stops", []string{"10 stop; " + alone}, "all 10-52"},
+		{"only node crashes", []string{"10 line; " + alone}, "all 50-52"},
+		{"its logs have unrelated names", []string{"10 line", alone}, "all 50-52"},
+		{"it starts, but is never ready", []string{"10 stop; 50 start; 50 members N1; 90 line"}, "all 10-"},
+		{"one start fails silently", []string{"10 stop; 20 start; " + alone}, "all 10-52"},
+		{"the log lacks a generation", []string{"1 is N1:2; 10 stop; " + alone}, "all 10-10"},
+		{"nothing shows that it is alone", []string{"1 is N1:3; 10 stop"}, ""},
+		{"one member stops", []string{"10 stop; " + member}, ""},
+		{"its peers stopped before", []string{"8 leaves N2:3; 9 leaves N3:3; 10 stop; " + member}, "all 10-10"},
+		{"one of them is back", []string{"1 leaves N2:3; 8 alive N2:4; 9 leaves N3:3; 10 stop; " + member}, ""},
+		{"its peers are only unreachable", []string{"8 dead N2:3; 9 dead N3:3; 10 stop; " + member}, ""},
+		{"power cut", []string{"1 line; " + member, peer, "3 line; 80 start; 81 is N3:4; 82 ready"}, "all 49-52"},
+		{"power cut, and one never returns", []string{"1 line; " + member, peer, "3 is N3:3"}, "all 49-52"},
+		{"power cut, and one has no log", []string{"1 line; " + member, peer}, ""},
+		{"most crash, and writes fail", []string{survivor + "15 fails; " + returned}, "most 10-40"},
+		{"most crash, and no write fails", []string{survivor + returned}, ""},
+		{"the writer may be the isolated node", []string{survivor + "15 fails"}, ""},
+		{"the logs of its peers fall silent", []string{unnamed, "2 line", "3 line"}, "most 10-"},
+		{"only one of them does", []string{unnamed, "2 line"}, ""},
+		{"most were down before the logs", []string{"1 is N1:3; 5 fails; " + returned,
+			"30 start; 31 is N2:4; 32 ready; 45 alive N3:4", "35 start; 36 is N3:4; 37 ready"}, "most 1-32"},
+		{"a node that shuts down takes its peers for dead", []string{
+			"11 dead N2:3; 11 dead N3:3; 11 loses N2:3; 20 exits 15s; " + member + "; 71 alive N2:4; 71 alive N3:4"}, ""},
+		{"a minority crashes", []string{"1 is N1:3; 2 alive N3:3; 11 dead N2:3; 15 fails; 40 alive N2:4"}, ""},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			got := strings.Join(lists.Map(New(scriptedLogs(t, test.scripts...)).stoppages, func(s stoppage) string {
+				return map[bool]string{true: "all ", false: "most "}[s.isTotal] + scriptSeconds(s.From) + "-" + scriptSeconds(s.To)
+			}), ", ")
+			if got != test.want {
+				t.Errorf("stoppages of %q = %q, want %q", test.scripts, got, test.want)
+			}
+		})
+	}
+}
+
+func TestFindStoppages_WithCaptures_Decisions(t *testing.T) {
+	type ids = []cluster.NodeID
+	const (
+		stops    = "1 is N1:3; 10 stop; 20 start; 90 line"
+		survives = "1 is N1:3; 11 dead N2:3; 11 dead N3:3; 15 fails; 90 line"
+	)
+	for _, test := range []struct {
+		name, script string
+		roster       roster
+		want         string
+	}{
+		{"only node", stops, roster{registered: ids{1}}, "10-"},
+		{"it is alive after its start", stops, roster{registered: ids{1}, alive: ids{1}}, "10-20"},
+		{"second node", stops, roster{registered: ids{1, 2}}, ""},
+		{"second node is dead", stops, roster{registered: ids{1, 2}, dead: ids{2}}, "10-"},
+		{"unreachable peers are dead", survives, roster{registered: ids{1, 2, 3}, dead: ids{2, 3}}, "10-"},
+		{"unreachable peers are alive", survives, roster{registered: ids{1, 2, 3}, alive: ids{2, 3}}, ""},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			b := newBuilder(new(Timeline), serverlog.Merge(scriptedLogs(t, test.script)))
+			test.roster.taken = exactly(timeOf(scriptStart) + 30*second)
+			b.rosters = []roster{test.roster}
+			b.analyzeNodes()
+			got := strings.Join(lists.Map(b.stoppages, func(s stoppage) string {
+				return scriptSeconds(s.From) + "-" + scriptSeconds(s.To)
+			}), ", ")
+			if got != test.want {
+				t.Errorf("stoppages of %q = %q, want %q", test.script, got, test.want)
+			}
+		})
+	}
+}
+
+func TestSummarize_AvailableOnlyWithEvidence_Decisions(t *testing.T) {
+	for _, test := range []struct{ name, script, want string }{
+		{"first start", "1 start; 2 is N1:2; 2 ready; 3 leads e2", "All partitions were available"},
+		{"restart", "1 start; 2 is N1:3; 2 ready; 9 leads e3", "Since 07:00:09, all partitions"},
+		{"restart without a leader", "1 start; 2 is N1:3; 2 ready; 9 fails", "Unknown"},
+		{"crash, and an instant start", "1 start; 2 is N1:2; 2 ready; 3 leads e2; 50 start; 50 is N1:3; 50 ready; 50 leads e3",
+			"OUTAGE from a time between 07:00:03 and 07:00:50 until 07:00:50"},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			if got := New(scriptedLogs(t, test.script)).Headline; !strings.HasPrefix(got, test.want) {
+				t.Errorf("Headline = %q, want it to begin with %q", got, test.want)
+			}
+		})
+	}
+}
+
+// A node without a log left at 100 s, which a caveat says.
+func TestFindUnexplainedUnknown_CaveatAccountsOnlyForItsTime(t *testing.T) {
+	for from, want := range map[Time]Time{50: 0, 150: 150} {
+		t.Run(fmt.Sprint("unknown from ", from), func(t *testing.T) {
+			b := builder{Timeline: &Timeline{
+				unlogged:   []Interval{{To: 100 * second}},
+				Partitions: []Partition{{Unknown: []Interval{inSeconds(from, from+20).interval()}}},
+			}}
+			if _, got := b.findUnexplainedUnknown(); got != want*second {
+				t.Errorf("findUnexplainedUnknown() = %d s, want %d s", got/second, want)
+			}
+		})
+	}
+}
