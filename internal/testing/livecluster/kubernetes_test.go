@@ -95,6 +95,7 @@ func (s *statefulSet) addDestination(step recording.Step) {
 	s.follow(turnOffRollouts)
 	s.isPrepared = true
 	s.follow(addSetting, "NAME=RESTATE_WORKER__SNAPSHOTS__DESTINATION", "VALUE=s3://bucket/snapshots")
+	s.follow(addSetting, "NAME=RESTATE_WORKER__SNAPSHOTS__SNAPSHOT_INTERVAL_NUM_RECORDS", "VALUE=1000000")
 	for _, pod := range firstPods(2) {
 		s.op.Eventually("learn from the gate that the plan needs the restart", func() error {
 			s.follow(captureInPod)
