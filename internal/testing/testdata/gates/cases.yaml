@@ -105,6 +105,9 @@
 - run: check store-may-be-older.tar.gz
   exit: [0]
   says: ['older', 'Do not restart']
+- run: check --config known-store.yaml store-may-be-older.tar.gz
+  exit: [0]
+  says: ['1 suppressed finding', 'Do not restart']
 
 # N2 got SIGTERM late in the capture, and never returned. Stopping N1 would have left one node of three.
 - run: whatif --without N1 peer-dead-at-end.tar.gz

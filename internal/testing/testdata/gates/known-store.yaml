@@ -1,0 +1,3 @@
+version: 1
+suppressions:
+  - {rule: metadata-store-unusable, reason: known}
