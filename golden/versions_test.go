@@ -207,6 +207,10 @@ func TestCompare_TrimOfAnErrorIsAnImprovement(t *testing.T) {
 	if got, want := changesOfRemovedNode(d), []statediff.ChangeKind{statediff.FindingDowngraded}; !slices.Equal(got, want) {
 		t.Errorf("Compare gives the changes %v, want %v", got, want)
 	}
+	d.ApplyFilter(golden.OnlyNew)
+	if got := changesOfRemovedNode(d); len(got) > 0 {
+		t.Errorf("the filter OnlyNew keeps the changes %v, want none", got)
+	}
 }
 
 // The golden files of clusters without an absent member stay as earlier versions wrote them.

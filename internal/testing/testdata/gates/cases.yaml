@@ -23,6 +23,11 @@
   exit: [0]
   says: ['N4', '(?s)\nBefore.*--trim-log']
 
+# Here the trim lacks a write quorum without the removed N3. Its repair must not displace the restarts.
+- run: upgrade --to 1.8.2 ../repairs/trim-needs-write-quorum.tar.gz
+  exit: [0]
+  says: ['(?s)\nBefore.*--trim-log.*\nUpgrade.*causes downtime']
+
 # The bucket had a usable snapshot of each partition, and only N2 lacked the destination. Restarting N2
 # alone repaired the cluster, and no request failed.
 - run: check one-worker-lacks-bucket.tar.gz
