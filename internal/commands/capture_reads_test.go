@@ -54,7 +54,11 @@ func (f *fakeIngresses) serve(node int) string {
 		next, _ := slices.BinarySearch(firstKeys, bits.ReverseBytes64(swapped.Uint64()))
 		switch {
 		case node == 1 && partitionLeaders[next-1] == 2:
-			<-r.Context().Done()
+			// Like a timeout, this ends the request without a status. See withoutTimeLimits.
+			if connection, _, err := http.NewResponseController(w).Hijack(); err == nil {
+				fmt.Fprintln(connection, "no response")
+				connection.Close()
+			}
 		case node == 3:
 			http.NotFound(w, r)
 		case node == 4 && next-1 != 1: // shows that each id is in the key range of its partition
@@ -72,6 +76,21 @@ func (f *fakeIngresses) count(change int) {
 	defer f.lock.Unlock()
 	f.inFlight, f.requests = f.inFlight+change, f.requests+max(change, 0)
 	f.maxInFlight = max(f.maxInFlight, f.inFlight)
+}
+
+// withoutTimeLimits returns the capture script with reads whose results do not depend on the speed of
+// the machine. No read is cut short, and one that ends without a status counts as timed out.
+func withoutTimeLimits(t *testing.T, script string) string {
+	t.Helper()
+	for limit, lifted := range map[string]string{
+		"--connect-timeout 1 --max-time 2": "", " && $4 >= 1.9": "", "read_seconds=20": "read_seconds=600",
+	} {
+		if !strings.Contains(script, limit) {
+			t.Fatalf("the capture script lacks the limit %q", limit)
+		}
+		script = strings.ReplaceAll(script, limit, lifted)
+	}
+	return script
 }
 
 // captureWithIngresses runs the capture script for a fake cluster of five nodes, and returns the
@@ -114,7 +133,7 @@ func captureWithIngresses(t *testing.T, f *fakeIngresses, flags ...string) (resu
 	_, script, _ := runCLI(t, nil, append([]string{"capture"}, flags...)...)
 	command := exec.Command("sh", "-s")
 	command.Env = append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"), "http_proxy=http://127.0.0.1:1/")
-	command.Stdin = strings.NewReader(script)
+	command.Stdin = strings.NewReader(withoutTimeLimits(t, script))
 	archive, err := command.Output()
 	if err != nil {
 		t.Fatal(err)

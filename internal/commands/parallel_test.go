@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/fstest"
+	"testing/synctest"
 	"time"
 
 	"restate-lint/snapshots/evidence"
@@ -70,18 +71,14 @@ func TestProcessCaptures_PreservesInputOrder(t *testing.T) {
 
 // Breaking out of the processCaptures loop must not leak goroutines.
 func TestProcessCaptures_StopsWorkersOnBreak(t *testing.T) {
-	before := runtime.NumGoroutine()
-	env, _, _ := bufferedEnvironment()
-	c := newInvocation(env)
-	c.inputs = make([]load.Capture, 20)
-	for range processCaptures(c, idleReader) {
-		break
-	}
-	for deadline := time.Now().Add(10 * time.Second); runtime.NumGoroutine() > before; time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("%d goroutines became %d", before, runtime.NumGoroutine())
+	synctest.Test(t, func(*testing.T) { // fails if a goroutine stays blocked
+		env, _, _ := bufferedEnvironment()
+		c := newInvocation(env)
+		c.inputs = make([]load.Capture, 20)
+		for range processCaptures(c, idleReader) {
+			break
 		}
-	}
+	})
 }
 
 func TestMapInOrder_PassesPanicToCaller(t *testing.T) {
