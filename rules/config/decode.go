@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"reflect"
 	"unicode/utf8"
 
@@ -45,7 +46,7 @@ func (m *Mistake) Error() string {
 	if m.Line > 0 {
 		position = fmt.Sprintf(":%d:%d", m.Line, m.Column)
 	}
-	return escape.Sanitize(text.Untrusted(m.File).String() + position + ": " + m.Message)
+	return escape.Sanitize(text.Untrusted(filepath.ToSlash(m.File)).String() + position + ": " + m.Message)
 }
 
 func newDecodeMistake(file string, err error) *Mistake {
