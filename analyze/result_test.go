@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/remediation/actions"
@@ -46,8 +48,8 @@ func reversed[T any](list []T) []T {
 
 func TestSortFailures_ByCaptureAndReason(t *testing.T) {
 	want := []CaptureFailure{{Capture: "a", Reason: "y"}, {Capture: "a", Reason: "z"}, {Capture: "b", Reason: "x"}}
-	if got := SortFailures(reversed(want)); !slices.Equal(got, want) {
-		t.Errorf("got %+v, want %+v", got, want)
+	if diff := cmp.Diff(want, SortFailures(reversed(want))); diff != "" {
+		t.Errorf("SortFailures (-want +got):\n%s", diff)
 	}
 }
 

@@ -2,6 +2,8 @@ package commands
 
 import (
 	"cmp"
+	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 
@@ -36,6 +38,9 @@ func (inv *invocation) reorderArgs(root *cli.Command, words []string) ([]string,
 		}
 	}
 	positional := parser.positional
+	if runtime.GOOS == "windows" { // its shells leave wildcards to the program
+		positional = expandWildcards(positional)
+	}
 	hasUnknownCommand := positional != nil && parser.command.Subcommands != nil
 	switch {
 	case parser.errs != nil:
@@ -51,6 +56,18 @@ func (inv *invocation) reorderArgs(root *cli.Command, words []string) ([]string,
 		}
 	}
 	return slices.Concat(parser.commandsAndFlags, []string{"--"}, positional), nil
+}
+
+// expandWildcards replaces each argument that has * or ? with the paths that it matches, if any.
+func expandWildcards(arguments []string) (expanded []string) {
+	for _, argument := range arguments {
+		matches, _ := filepath.Glob(argument) // an invalid pattern matches nothing
+		if len(matches) == 0 || !strings.ContainsAny(argument, "*?") {
+			matches = []string{argument}
+		}
+		expanded = append(expanded, matches...)
+	}
+	return expanded
 }
 
 // An argumentParser sorts the words of a command line into commands, flags and positional
@@ -170,7 +187,7 @@ func isCaptureArgument(argument string) bool {
 	if argument == "-" {
 		return true
 	}
-	return !looksLikeFlag(argument) && pathExists(strings.TrimSuffix(argument, "/..."))
+	return !looksLikeFlag(argument) && pathExists(strings.TrimSuffix(filepath.ToSlash(argument), "/..."))
 }
 
 // looksLikeFlag reports whether argument starts with "-". The exceptions are "-" and "-/PATH",

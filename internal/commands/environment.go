@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"runtime"
 	"runtime/debug"
 	"slices"
@@ -39,7 +40,7 @@ type Environment struct {
 }
 
 // displayName escapes an untrusted name or path for printing on a terminal.
-func displayName(name string) string { return text.Untrusted(name).String() }
+func displayName(name string) string { return text.Untrusted(filepath.ToSlash(name)).String() }
 
 func isTerminal(stream any) bool {
 	file, ok := stream.(*os.File)

@@ -122,7 +122,7 @@ func (inv *invocation) usesColor() bool {
 	case inv.Getenv("FORCE_COLOR") != "":
 		return inv.Getenv("FORCE_COLOR") != "0"
 	}
-	return inv.Getenv("TERM") != "dumb" && isTerminal(inv.Stdout)
+	return inv.Getenv("TERM") != "dumb" && enableColors(inv.Stdout)
 }
 
 // maxNodeListBytes limits the size of an @FILE that lists nodes.

@@ -1,6 +1,9 @@
 package wording
 
-import "strings"
+import (
+	"runtime"
+	"strings"
+)
 
 // shellSafeChars lists the characters that need no quoting in a POSIX shell.
 const shellSafeChars = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_/.:@%=,+-"
@@ -14,11 +17,21 @@ func ShellQuote(word string) string {
 }
 
 // ShellQuotePath is like ShellQuote, but prefixes "./" to a path that a command would parse as an
-// option.
-func ShellQuotePath(path string) string {
+// option. On Windows, it uses slashes and quotes that cmd.exe, PowerShell and Git Bash accept.
+func ShellQuotePath(path string) string { return quotePath(path, runtime.GOOS) }
+
+// quotePath is ShellQuotePath for the operating system goos.
+func quotePath(path, goos string) string {
 	// shell options start with either sign
 	if strings.HasPrefix(path, "-") || strings.HasPrefix(path, "+") {
 		path = "./" + path
+	}
+	if goos == "windows" {
+		path = strings.ReplaceAll(path, `\`, "/")
+		// cmd.exe knows only double quotes, in which one of the shells interprets these characters.
+		if ShellQuote(path) != path && !strings.ContainsAny(path, "\"$`%!“”„") {
+			return `"` + path + `"`
+		}
 	}
 	return ShellQuote(path)
 }
