@@ -44,13 +44,16 @@ func (g grouper) title(findings []*lint.Finding) string {
 }
 
 // titleWithOthers returns the title of the first finding, followed by the subjects of the others,
-// or by their number if they have the same subject.
+// or by their number if they have the same subject, or one that only an id names.
 func titleWithOthers(findings []*lint.Finding) string {
 	firstSubject := formatSubjects(findings[:1])
 	others := lists.Filter(findings[1:], func(f *lint.Finding) bool {
 		return !isNamedByElements(f) || formatSubjects([]*lint.Finding{f}) != firstSubject
 	})
-	if len(others) == 0 {
+	hasOnlyID := func(f *lint.Finding) bool {
+		return !isNamedByElements(f) && f.Subject.Document != "" && f.Subject.DisplayName() == f.Subject.Key()
+	}
+	if len(others) == 0 || slices.ContainsFunc(others, hasOnlyID) {
 		return findings[0].Title + " (and " + wording.Count(len(findings)-1, "similar finding") + ")"
 	}
 	return findings[0].Title + ". Also affected: " + formatSubjects(others)

@@ -6,6 +6,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/outcome"
+	"restate-lint/analyze/statediff"
 )
 
 // A ComparisonState is the outcome of comparing a capture's report with its golden file.
@@ -36,9 +37,14 @@ type Comparison struct {
 	Unchecked *analyze.Unchecked `json:"unchecked,omitempty"`
 	// ReadErr is the error from reading the golden file, or nil.
 	ReadErr error `json:"-"`
+	// NameOrigin is a noun phrase that says what the capture is named after. The caller may set it
+	// for Store.ExplainMissing.
+	NameOrigin string `json:"-"`
 
 	// source is the Source of the capture, and acceptedSource that of its golden file.
 	source, acceptedSource string
+	// identity is that of the captured cluster, after redactions.
+	identity statediff.Identity
 }
 
 // UncheckedComparison returns the result for a capture whose report could not be produced, with the
@@ -74,6 +80,7 @@ func (s Store) Compare(current *Golden, r Redactions) *Comparison {
 		Capture: current.Capture, Golden: relativePath(baseline), Unchecked: current.Unchecked, source: current.Source,
 	}
 	current = r.apply(current)
+	c.identity = current.Stamp().Identity
 	accepted, err := s.Read(baseline)
 	if err == nil {
 		r.apply(accepted) // a redaction whose placeholder is in the file counts as used

@@ -93,7 +93,7 @@ func (b *Builder) Add(d *PendingDocument) {
 // because the two may come from different clusters.
 func (b *Builder) addNodes(d *PendingDocument) {
 	s := b.snapshot
-	nodes := decodeNodes(&d.RawDocument)
+	nodes := decodeNodes(d)
 	discarded := nodes
 	duplicateCount := len(s.Duplicates)
 	if b.keepIfPreferred(d) {
@@ -159,10 +159,10 @@ func (b *Builder) keep(d *PendingDocument) {
 // restate-lint ended the reading.
 func (b *Builder) addGapsOf(d *PendingDocument) {
 	cause := documents.CauseOf(d.ReadErr)
-	for _, reason := range d.Gaps {
-		b.snapshot.Gaps = append(b.snapshot.Gaps, documents.Gap{
-			Key: d.Key(), Kind: d.Kind, Source: d.Source.Name, Reason: reason, Damaged: cause == "", Cause: cause,
-		})
+	for _, gap := range d.Gaps {
+		gap.Key, gap.Kind = d.Key(), d.Kind
+		gap.Damaged, gap.Cause = cause == "", cause
+		b.snapshot.Gaps = append(b.snapshot.Gaps, gap)
 	}
 }
 
@@ -186,6 +186,7 @@ type Supplement struct {
 func (b *Builder) Finish(supplement Supplement) *Snapshot {
 	s := b.snapshot
 	b.sortDocuments()
+	documents.LocateGaps(s.Gaps)
 	s.Size = sizeOfSources(s.Documents)
 	if !s.Origin.ExpectsMetadata() {
 		s.newestRelease = s.Origin.NewestRelease

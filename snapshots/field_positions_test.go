@@ -15,11 +15,11 @@ func TestPosition_Fields(t *testing.T) {
  [1,{"Node":{"name":"a","address":"http://a:5122/","current_generation":[1,2],"roles":["admin"],"location":"eu.a",
   "log_server_config":{"storage_state":"read-only"},"worker_config":{"worker_state":"draining"},
   "metadata_server_config":{"metadata_server_state":"standby"},"binary_version":"1.7.12"}}],
- [2,{"Node":{"name":"b","current_generation":[2,1]}}],
+ [2,{"Node":{"name":"b","roles":null,"current_generation":[2,1]}}],
  [3,"Tombstone"]]}`
 	table := `{"version":1,"num_partitions":0,"partitions":[],"replication":{"limit":"{zone: 2}"}}`
 	epoch := `{"version":3,"leader_metadata":{"node_id":[1,2],"partition_id":4},"current":{"version":1,"replication":"{node: 2}","replica_set":[1,2]},
- "next":{"version":2},"placement_policy":{"freeze":{"reason":"hardware swap"}}}`
+ "next":{"version":2,"replication":null,"replica_set":null},"placement_policy":{"freeze":{"reason":"hardware swap"}}}`
 	s, err := testsnapshot.ReadFiles(map[string]string{"nodes": nodes, "table": table, "epoch": epoch})
 	if err != nil {
 		t.Fatal(err)
@@ -60,8 +60,8 @@ func TestPosition_Fields(t *testing.T) {
 		{e.Leader.Pos, "/leader_metadata/node_id", "[1,2]"},
 		{e.Current.Pos, "/current/replica_set", "[1,2]"},
 		{e.Current.ReplicationPos, "/current/replication", `"{node: 2}"`},
-		{e.Next.Pos, "/next", `{"version":2}`},
-		{e.Next.ReplicationPos, "/next", `{"version":2}`},
+		{e.Next.Pos, "/next", `{"version":2,`},
+		{e.Next.ReplicationPos, "/next", `{"version":2,`},
 		{e.PlacementFreeze.Pos, "/placement_policy/freeze", `{"reason":`},
 	} {
 		if place.at.Pointer != place.pointer {
@@ -97,7 +97,7 @@ func TestRead_PlacementFreeze(t *testing.T) {
 		`null`:                                  nil,
 		`"frozen"`:                              nil,
 	} {
-		s, err := testsnapshot.ReadFiles(map[string]string{"epoch": `{"version":1,"leader_metadata":{"node_id":[1,1],"partition_id":0},"next":null,"placement_policy":` + policy + `}`})
+		s, err := testsnapshot.ReadFiles(map[string]string{"epoch": `{"version":1,"leader_metadata":{"node_id":[1,1],"partition_id":0},"placement_policy":` + policy + `}`})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -33,6 +33,9 @@ func nodesJSON(fields ...string) string {
 	const entry = `[%d,{"Node":{"name":"n%[1]d","current_generation":[%[1]d,1],%s}}]`
 	var entries []string
 	for i, own := range fields {
+		if !strings.Contains(own, `"roles"`) {
+			own += `,"roles":[]`
+		}
 		entries = append(entries, fmt.Sprintf(entry, i+1, own))
 	}
 	return `{"version":5,"cluster_name":"c","cluster_fingerprint":null,"nodes":[` + strings.Join(entries, ",") + `]}`

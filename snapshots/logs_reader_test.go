@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -14,6 +15,9 @@ import (
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
 )
+
+// columnPattern matches the column of a gap, which the space that describeLogs moves can shift.
+var columnPattern = regexp.MustCompile(`column \d+`)
 
 // describeLogs parses a bifrost_config document and formats everything that was decoded, including
 // offsets. If general is set, a space is moved into the parameters of each segment. That changes
@@ -25,7 +29,7 @@ func describeLogs(document []byte, general bool) string {
 	}
 	s := readFiles(map[string]string{"bifrost_config.json": string(document)})
 	var b strings.Builder
-	fmt.Fprintln(&b, s.Gaps)
+	fmt.Fprintln(&b, columnPattern.ReplaceAllString(fmt.Sprint(s.Gaps), ""))
 	if s.Logs != nil && s.Logs.Document.Complete {
 		fmt.Fprintln(&b, s.Logs.Document.CompactSize-evidence.CompactJSONSize(bytes.NewReader(document)))
 	}

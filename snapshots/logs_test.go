@@ -8,7 +8,7 @@ import (
 )
 
 func TestLogsGet_ReturnsFirstLogWithID(t *testing.T) {
-	logs := snapshotOf(`{"logs":[[4,{}],[1,{}],[1,{}],[3,{}]]}`).Logs
+	logs := snapshotOf(`{"logs":[[4,{"chain":[]}],[1,{"chain":[]}],[1,{"chain":[]}],[3,{"chain":[]}]]}`).Logs
 	for id, want := range []string{"", "/logs/1", "", "/logs/3", "/logs/0", ""} {
 		got := ""
 		if log := logs.Get(cluster.LogID(id)); log != nil {

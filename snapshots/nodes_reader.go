@@ -12,7 +12,7 @@ import (
 )
 
 // decodeNodes decodes a nodes_config document.
-func decodeNodes(d *documents.RawDocument) *NodesConfiguration {
+func decodeNodes(d *PendingDocument) *NodesConfiguration {
 	n := &NodesConfiguration{Document: d.Document, FingerprintPos: d.Fields.Pos(), FeaturesPos: d.Fields.Pos()}
 	if !d.HasList("nodes") {
 		d.ReportMissing("list of nodes")
@@ -26,6 +26,14 @@ func decodeNodes(d *documents.RawDocument) *NodesConfiguration {
 		}
 		return ok
 	})
+	for _, entry := range d.skipped {
+		failed++
+		if id, ok := text.ExactUint(entry.Get("0"), math.MaxUint32); ok {
+			node := newNode(cluster.NodeID(id), entry.Find("1").Pos())
+			node.Unreadable = true
+			n.nodes = append(n.nodes, node)
+		}
+	}
 	unread, _ := n.UnreadableIDs()
 	n.allListed = d.ListComplete["nodes"] && failed == len(unread)
 	n.sortAndDeduplicate(d.Fields)
@@ -40,6 +48,7 @@ func decodeNodes(d *documents.RawDocument) *NodesConfiguration {
 	for feature := range d.Fields.Optional("features", "feature", &n.FeaturesPos).Elements(text.MaxElements) {
 		n.Features = append(n.Features, feature.Text().String())
 	}
+	n.LacksNameLookup = d.StoreKey == "" && !d.SeenFields["name_lookup"]
 	for name, entry := range d.Fields.Optional("name_lookup", "name lookup", nil).Object().All() {
 		if id, ok := entry.WithName("id of node " + text.Untrusted(name).Quoted()).UintUpTo(math.MaxUint32); ok {
 			lookup := NameLookup{Name: text.Untrusted(name), Node: cluster.NodeID(id), Pos: entry.Pos()}

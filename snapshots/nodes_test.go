@@ -27,7 +27,7 @@ func readNodeEntries(t *testing.T, entries ...string) *evidence.Capture {
 // undetermined.
 func TestNodes_MalformedEntryIsUndetermined(t *testing.T) {
 	for _, entry := range []string{`{"Foo":{}}`, `null`, `{"Tombstone":null}`, `{"Node":null}`, `{"Node":[]}`, `"Gone"`, `{}`, `[]`, `7`} {
-		s := readNodeEntries(t, `[1,{"Node":{"name":"a","current_generation":[1,2]}}]`, `[3,`+entry+`]`)
+		s := readNodeEntries(t, `[1,{"Node":{"name":"a","roles":[],"current_generation":[1,2]}}]`, `[3,`+entry+`]`)
 		if class := s.Nodes.Class(3); class != cluster.Undetermined {
 			t.Errorf("%s: the class is %v, want %v", entry, class, cluster.Undetermined)
 		}
@@ -38,7 +38,8 @@ func TestNodes_MalformedEntryIsUndetermined(t *testing.T) {
 			!slices.ContainsFunc(s.Gaps, func(g documents.Gap) bool { return g.Kind == documents.NodesConfig && g.Source != "" }) {
 			t.Errorf("%s: the document counts as complete, with the gaps %v", entry, s.Gaps)
 		}
-		if !slices.ContainsFunc(s.Anomalies, func(o snapshots.Anomaly) bool {
+		hasInvalidValue := entry != `{}` // a missing key is only a gap
+		if hasInvalidValue && !slices.ContainsFunc(s.Anomalies, func(o snapshots.Anomaly) bool {
 			return o.Subject == "entry of N3" && o.Kind == text.InvalidValue
 		}) {
 			t.Errorf("%s: no anomaly reported: %v", entry, s.Anomalies)
@@ -50,10 +51,10 @@ func TestNodes_MalformedEntryIsUndetermined(t *testing.T) {
 }
 
 func TestNodes_InvalidGenerationIsZero(t *testing.T) {
-	for _, generation := range []string{``, `,"current_generation":null`, `,"current_generation":7`,
+	for _, generation := range []string{`,"current_generation":null`, `,"current_generation":7`,
 		`,"current_generation":[2,7]`, `,"current_generation":[1,0]`,
 		`,"current_generation":[1]`, `,"current_generation":[1,-1]`} {
-		s := readNodeEntries(t, `[1,{"Node":{"name":"a"`+generation+`}}]`, `[2,{"Node":{"name":"b","current_generation":[2,1]}}]`)
+		s := readNodeEntries(t, `[1,{"Node":{"name":"a","roles":[]`+generation+`}}]`, `[2,{"Node":{"name":"b","roles":[],"current_generation":[2,1]}}]`)
 		if node := s.Nodes.Get(1); node.Generation != (cluster.GenerationalNodeID{}) || s.Nodes.Class(1) != cluster.Registered {
 			t.Errorf("%s: the generation is %v", generation, node.Generation)
 		}
@@ -66,8 +67,8 @@ func TestNodes_InvalidGenerationIsZero(t *testing.T) {
 // Restate prints nodes in arbitrary order, so the entry that wins among duplicates must not depend
 // on the order.
 func TestNodes_DuplicateIDsResolveInAnyOrder(t *testing.T) {
-	const first, second, third = `[1,{"Node":{"name":"a","current_generation":[1,2]}}]`, `[1,{"Node":{"name":"b","current_generation":[1,3]}}]`, `[1,{"Node":{"name":"c","current_generation":[1,3]}}]`
-	const tombstone, odd, fresh = `[1,"Tombstone"]`, `[1,{"Foo":1}]`, `[1,{"Node":{"name":"z","current_generation":null}}]`
+	const first, second, third = `[1,{"Node":{"name":"a","roles":[],"current_generation":[1,2]}}]`, `[1,{"Node":{"name":"b","roles":[],"current_generation":[1,3]}}]`, `[1,{"Node":{"name":"c","roles":[],"current_generation":[1,3]}}]`
+	const tombstone, odd, fresh = `[1,"Tombstone"]`, `[1,{"Foo":1}]`, `[1,{"Node":{"name":"z","roles":[],"current_generation":null}}]`
 	for want, entries := range map[string][]string{
 		"a": {first, tombstone, odd},
 		"b": {first, second, third, tombstone},

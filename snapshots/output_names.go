@@ -30,8 +30,8 @@ func (s *Snapshot) OutputFileName(name string) string {
 	return name
 }
 
-// ExportHint tells the user how to obtain usable input. It ends the error for any input that is not
-// understood.
+// ExportHint tells the user how to obtain usable input. It ends the error for input that is not
+// understood, unless that has a more specific hint.
 const ExportHint = "check the output of `restatectl metadata get -k bifrost_config` " +
 	"and `restatectl metadata get -k nodes_config`, " +
 	"or take a full capture with `restate-lint capture | sh > NEW-CAPTURE`"

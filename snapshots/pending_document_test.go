@@ -39,39 +39,46 @@ func TestReadDocument_DetectsKindFromFields(t *testing.T) {
 	})
 }
 
-func TestWrongShapeReason_NamesWhatEveryEntryLacks(t *testing.T) {
+func TestReadDocument_RejectsWrongShape(t *testing.T) {
 	nodes := func(entries string) string { return `{"version":1,"cluster_name":"c","nodes":[` + entries + `]}` }
-	for _, test := range []struct{ content, want string }{
-		{`{"nodes":[]}`, `"version"`},
-		{`{"version":1,"nodes":[]}`, `"cluster_name"`},
-		{`{"version":1,"cluster_name":"c"}`, `list "nodes"`},
-		{nodes(`{"1":1}`), "not pairs"},
-		{nodes(`[1,{"name":"a"}]`), `"Node" is missing`},
-		{nodes(`[1,{"Node":{}}]`), `"name"`},
-		{nodes(`[1,{"Node":{"name":"a"}}]`), `"current_generation"`},
-		{nodes(`7,[1,{"name":"a"}],[2,{"Node":{"name":"b","current_generation":[2,1]}}]`), ""},
-		{nodes(`[1,"Tombstone"]`), ""},
-		{nodes(`7,damaged`), ""},
-		{nodes(``), ""},
-		{`{"logs":[]}`, `"version"`},
-		{`{"logs":[]`, ""},
-		{`{"version":1,"config":{}}`, `list "logs"`},
-		{`{"version":1,"logs":[]}`, ""},
-		{`{"version":1,"logs":[{}]}`, "not pairs"},
-		{`{"version":1,"logs":[[0,{}]]}`, `"chain" is missing`},
-		{logsJSON(`{}`, `7`), `"kind"`},
-		{logsJSON(`[1,{"params":"0"}]`), `"kind"`},
-		{logsJSON(`[1,{"kind":"local","params":{}}]`), `"params"`},
-		{logsJSON(localSegment, `{}`), ""},
-		{logsJSON(`7`), ""},
+	node := func(fields string) string {
+		return `[1,{"Node":{"name":"a","current_generation":[1,1],` + fields + `}}]`
+	}
+	for name, test := range map[string]struct{ content, want string }{
+		"only nodes":                     {`{"nodes":[]}`, `"version" and "cluster_name" are missing`},
+		"no nodes":                       {`{"version":1,"cluster_name":"c"}`, `"nodes" is missing`},
+		"nodes as an object":             {`{"version":1,"cluster_name":"c","nodes":{}}`, `expected a list of pairs [id, {…}]`},
+		"node without a pair":            {nodes(`{"1":1}`), `expected a pair [id, {"Node": {…}}]`},
+		"node without its variant":       {nodes(`[1,{"name":"a","roles":[]}]`), `"Node" is missing`},
+		"empty node beside a tombstone":  {nodes(`[1,{"Node":{}}],[2,"Tombstone"]`), `"name", "current_generation" and "roles" are missing`},
+		"log server without a state":     {nodes(node(`"roles":["log-server"]`)), `"log_server_config" is missing`},
+		"states that Restate 1.6 writes": {nodes(node(`"roles":["worker","metadata-server"],"binary_version":"1.6.2"`)), `"metadata_server_config" and "worker_config" are missing`},
+		"states that old releases omit":  {nodes(node(`"roles":["worker","metadata-server"]`)), ""},
+		"one valid node":                 {nodes(`7,[2,{"Node":{}}],` + node(`"roles":[]`)), ""},
+		"only a tombstone":               {nodes(`[1,"Tombstone"]`), ""},
+		"only logs":                      {`{"logs":[]}`, `"version" is missing`},
+		"truncated":                      {`{"logs":[]`, ""},
+		"no logs":                        {`{"version":1,"config":{}}`, `"logs" is missing`},
+		"empty logs":                     {`{"version":1,"logs":[]}`, ""},
+		"log without a pair":             {`{"version":1,"logs":[{}]}`, `expected a pair [log id, {"chain": […]}]`},
+		"no chain":                       {`{"version":1,"logs":[[0,{}]]}`, `"chain" is missing`},
+		"empty segment":                  {logsJSON(`[1,{}]`), `"kind" and "params" are missing`},
+		"parameters as an object":        {logsJSON(`[1,{"kind":"local","params":{}}]`), `expected a string with JSON in it as "params"`},
+		"only a nodeset":                 {logsJSON(`[1,{"kind":"replicated","params":"{\"nodeset\":[1]}"}]`), `"loglet_id", "sequencer" and "replication" are missing in "params"`},
+		"one valid segment":              {logsJSON(localSegment, `{}`), ""},
 	} {
-		got := pendingOf(test.content, "").WrongShapeReason()
-		if !strings.Contains(got, test.want) || (got == "") != (test.want == "") {
-			t.Errorf("%s: got %q, want %q", test.content, got, test.want)
-		}
-		if got := pendingOf(test.content, "key").WrongShapeReason(); got != "" {
-			t.Errorf("%s from a store: got %q, want %q", test.content, got, "")
-		}
+		t.Run(name, func(t *testing.T) {
+			got := ""
+			if gap := pendingOf(test.content, "").WrongShape; gap != nil {
+				got = strings.TrimSuffix(gap.Reason, ". "+documents.ExampleHint)
+			}
+			if got != test.want {
+				t.Errorf("ReadDocument(%s).WrongShape = %q, want %q", test.content, got, test.want)
+			}
+			if gap := pendingOf(test.content, "key").WrongShape; gap != nil {
+				t.Errorf("ReadDocument(%s) from a store: WrongShape = %v, want nil", test.content, gap)
+			}
+		})
 	}
 }
 
@@ -86,7 +93,7 @@ func TestPartitionOfEpoch_PrefersKeyThenLeaderThenFileName(t *testing.T) {
 		{"pp_epoch_1", `null`, 1, 0},
 		{"pp_epoch_0", `{}`, 0, 1},
 		{"", `{"partition_id":2}`, 2, 0},
-		{"", `{"partition_id":65536}`, 3, 1},
+		{"", `{"partition_id":65536,"node_id":[1,1]}`, 3, 1},
 		{"", `null`, 3, 0},
 	} {
 		d := pendingOf(`{"version":1,"leader_metadata":`+test.leader+`}`, test.key)

@@ -21,9 +21,9 @@ func TestRead_ValidatesFieldsAfterLogs(t *testing.T) {
 	for suffix, want := range map[string]string{
 		`}`:                                   "",
 		`,"modified_at":7,"new":[{"a":"b"}]}`: "",
-		`,"modified_at":nul}`:                 "modified_at (byte ",
-		`,"new":nul}`:                         "new (byte ",
-		`,"new":{"a" 1}}`:                     "new (byte ",
+		`,"modified_at":nul}`:                 "column 121: not valid JSON",
+		`,"new":nul}`:                         "column 113: not valid JSON",
+		`,"new":{"a" 1}}`:                     "column 116: not valid JSON",
 		`,"version":2}`:                       "twice",
 		`,"logs":[]}`:                         "twice",
 		`,"new":1,"new":2}`:                   "twice",

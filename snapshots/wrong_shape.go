@@ -1,99 +1,126 @@
 package snapshots
 
 import (
-	"fmt"
+	"cmp"
 	"slices"
+	"strconv"
 
 	"github.com/tidwall/gjson"
 
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
 
-// WrongShapeReason returns a gap reason if d resembles a nodes configuration or log metadata, but
-// has a shape that no cluster exports, as hand-written JSON does. Otherwise it returns "". Values
-// from a store and truncated documents are never rejected, and neither are documents in which only
-// some entries are malformed: those may show real corruption.
-func (d *PendingDocument) WrongShapeReason() string {
-	if d.StoreKey != "" || d.ReadErr != nil {
-		return ""
-	}
-	var mismatch string
-	switch {
-	case d.Kind == documents.NodesConfig && d.Complete:
-		mismatch = d.nodesShapeMismatch()
-	case d.Kind == documents.BifrostConfig:
-		mismatch = d.logsShapeMismatch()
-	}
-	if mismatch == "" {
-		return ""
-	}
-	return fmt.Sprintf("not in the format of `restatectl metadata get -k %s`: %s "+
-		"(see snapshots/examples/removed-and-unknown/%[1]s.json in the restate-lint repository)", d.Kind, mismatch)
+// A mismatch is a place at which a file has a shape that Restate never writes, as JSON does that
+// was written or abridged by hand.
+type mismatch struct {
+	offset  int // in bytes, from the start of the source
+	problem string
+	// lacksKeys is set if keys are absent, as opposed to a value of the wrong type.
+	lacksKeys bool
 }
 
-const mismatchNoVersion = `"version" is missing`
-
-func (d *PendingDocument) nodesShapeMismatch() string {
-	entries := d.Lists["nodes"]
-	anyHas := func(path string) bool {
-		return slices.ContainsFunc(entries, func(entry text.Value) bool {
-			return entry.IsArray() && entry.Get(path).Exists()
-		})
+// missingKeys returns the mismatch for the object at offset, which lacks keys, or nil without any.
+func missingKeys(offset int, keys ...string) *mismatch {
+	if len(keys) == 0 {
+		return nil
 	}
-	switch {
-	case !d.SeenFields["version"]:
-		return mismatchNoVersion
-	case !d.HasList("nodes"):
-		return `the list "nodes" is missing`
-	case len(entries) > 0 && !anyHas("1"):
-		return `the entries of "nodes" are not pairs [id, {"Node": …}]`
-	case anyHas("1.name") && !anyHas("1.Node"):
-		return `"Node" is missing in every entry of "nodes"`
-	case anyHas("1.Node") && !anyHas("1.Node.name"):
-		return `"name" is missing in every node`
-	case anyHas("1.Node") && !anyHas("1.Node.current_generation"):
-		return `"current_generation" is missing in every node`
-	case !d.SeenFields["cluster_name"]:
-		return `"cluster_name" is missing`
-	}
-	return ""
+	problem := wording.JoinAnd(lists.Map(keys, strconv.Quote)) + wording.Plural(len(keys), " is", " are") + " missing"
+	return &mismatch{offset: offset, problem: problem, lacksKeys: true}
 }
 
-func (d *PendingDocument) logsShapeMismatch() string {
-	switch {
-	case !d.SeenFields["version"]:
-		return mismatchNoVersion
-	case d.logs == nil:
-		return `the list "logs" is missing`
-	case d.shape.entryCount > 0 && d.shape.pairCount == 0:
-		return `the entries of "logs" are not pairs [id, {"chain": …}]`
-	case d.shape.entryCount > 0 && d.shape.chainCount == 0:
-		return `"chain" is missing in every log`
-	case d.shape.hasSegmentFields && !d.shape.hasSegmentShape:
-		return `"kind" or the string "params" is missing in every segment, ` +
-			`which must be [base LSN, {"kind": …, "params": "…"}]`
+// requireKeys returns a mismatch if v is an object that lacks any of keys, and otherwise nil.
+func requireKeys(v gjson.Result, keys ...string) *mismatch {
+	if !v.IsObject() {
+		return nil
 	}
-	return ""
+	return missingKeys(v.Index, lists.Filter(keys, func(key string) bool { return !v.Get(key).Exists() })...)
 }
 
-// A logsShape records how much of Restate's structure the entries of the log metadata have.
-type logsShape struct {
-	entryCount       int  // elements of "logs"
-	pairCount        int  // entries that are pairs
-	chainCount       int  // entries that have a field "chain"
-	segmentCount     int  // elements of all chains
-	hasSegmentFields bool // at least one segment is an object, or contains one
-	hasSegmentShape  bool // at least one segment has a kind, and a string as its parameters
+// wrongType returns the mismatch for the value at offset, which should look like want.
+func wrongType(offset int, want string) *mismatch {
+	return &mismatch{offset: offset, problem: "expected " + want}
 }
 
-// recordSegment records the structure of a chain element, until one has the shape of a segment.
-func (s *logsShape) recordSegment(element text.Value) {
-	if s.hasSegmentShape {
+// A shapeCheck collects the mismatches in the entries of one document: its nodes, segments or
+// partitions.
+type shapeCheck struct {
+	// isStored is set for a value from a metadata store, in which a mismatch is real corruption.
+	isStored bool
+	// first is the first mismatch, and firstSkipped that of the first entry that is not decoded.
+	first, firstSkipped *mismatch
+	hasValidEntry       bool
+}
+
+// admit records the mismatch of an entry, which may be nil, and reports whether to decode the entry.
+// One that lacks keys is skipped, because their zero values would look like faults of the cluster.
+func (c *shapeCheck) admit(found *mismatch) bool {
+	if found == nil || c.isStored {
+		c.hasValidEntry = true
+		return true
+	}
+	c.first = cmp.Or(c.first, found)
+	if found.lacksKeys {
+		c.firstSkipped = cmp.Or(c.firstSkipped, found)
+	}
+	return !found.lacksKeys
+}
+
+// checkShape sets d.WrongShape, or else replaces the entries that lack keys with one gap.
+func (d *PendingDocument) checkShape() {
+	if d.shape.isStored {
 		return
 	}
-	s.hasSegmentFields = s.hasSegmentFields || element.IsObject() || element.Get("1").IsObject()
-	s.hasSegmentShape = element.Get("1.kind").Exists() && element.Get("1.params").Type == gjson.String
+	switch d.Kind {
+	case documents.NodesConfig:
+		d.admitEntries("nodes", nodeMismatch)
+	case documents.PartitionTable:
+		d.admitEntries("partitions", partitionMismatch)
+	}
+	whole := d.fieldsMismatch()
+	if !d.shape.hasValidEntry && d.ReadErr == nil {
+		whole = cmp.Or(whole, d.shape.first)
+	}
+	if whole != nil {
+		d.WrongShape = new(d.gapFor(whole))
+	} else if d.shape.firstSkipped != nil {
+		d.Complete = false
+		d.Gaps = append(d.Gaps, d.gapFor(d.shape.firstSkipped))
+	}
+}
+
+// admitEntries moves the entries that shapeCheck.admit refuses from the list name to d.skipped.
+func (d *PendingDocument) admitEntries(name string, check func(text.Value) *mismatch) {
+	d.Lists[name] = slices.DeleteFunc(d.Lists[name], func(entry text.Value) bool {
+		isTombstone := entry.Get("1").Str == "Tombstone" // shows nothing of the shape of the others
+		if isTombstone || d.shape.admit(check(entry)) {
+			return false
+		}
+		d.skipped = append(d.skipped, entry)
+		return true
+	})
+}
+
+// gapFor returns the gap that describes found, with a hint.
+func (d *PendingDocument) gapFor(found *mismatch) documents.Gap {
+	hint := "Export the document again with `restatectl metadata get`"
+	if d.Kind == documents.NodesConfig || d.Kind == documents.BifrostConfig {
+		hint = documents.ExampleHint
+	}
+	key := d.Key()
+	if d.Kind == documents.EpochMetadata { // the partition is known only after decoding
+		key = ""
+		if id, isKnown := partitionOfEpoch(&d.RawDocument); isKnown {
+			d.Partition = id
+			key = d.Key()
+		}
+	}
+	return documents.Gap{
+		Key: key, Kind: d.Kind, Source: d.Source.Name, Pos: new(d.Pos(int64(found.offset), "")),
+		Reason: found.problem + ". " + hint, HasHint: true,
+	}
 }
 
 // isPlaceholder reports whether d has version 0 and no entries. A node that started without a

@@ -83,7 +83,7 @@ func TestCapture_LogletHasQuorumsOnlyIfMembersAndReplicationAreKnown(t *testing.
 	} {
 		params := fmt.Sprintf(`{"loglet_id":0,"sequencer":"N1:1","replication":%s,"nodeset":%s}`, test.replication, test.nodeset)
 		s := testcapture.ReadArchive(t, "truncated", txtar.Parse(fmt.Appendf(nil, `-- nodes_config.json --
-{"version":1,"cluster_name":"c","nodes":[[1,{"Node":{"name":"n1","address":"http://n1/","current_generation":[1,1],"roles":["log-server"]}}],[2,
+{"version":1,"cluster_name":"c","nodes":[[1,{"Node":{"name":"n1","address":"http://n1/","current_generation":[1,1],"roles":["log-server"],"log_server_config":{"storage_state":"provisioning"}}}],[2,
 -- bifrost_config.json --
 {"version":1,"logs":[[0,{"chain":[[1,{"index":0,"kind":"replicated","params":%q}]]}]]}
 `, params)))

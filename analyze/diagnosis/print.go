@@ -213,8 +213,26 @@ func addUndecidedSummary(p *page.Page, result *Result) {
 		p.AddLine(lead, command).NoWrap = p.Width == 0
 	case health.HasUnparsedTopology(result.Capture): // live state would not help
 	case lacksLiveState(result) && len(result.Documents) > 0:
-		p.AddLine("Checked the metadata only. For live state, run: ", command).NoWrap = p.Width == 0
+		scope := "Checked the metadata only" + describeNodesetCount(result)
+		p.AddLine(scope, ". For live state, run: ", command).NoWrap = p.Width == 0
 	}
+}
+
+// describeNodesetCount returns a phrase such as " (8 nodesets)" for an all-clear, which has no
+// finding to show what was read, and otherwise "".
+func describeNodesetCount(result *Result) string {
+	if result.Verdict.Severity > 0 || result.Snapshot.Logs == nil {
+		return ""
+	}
+	count := 0
+	for log := range result.Snapshot.Logs.All() {
+		for i := range log.Segments {
+			if log.Segments[i].Placement != nil {
+				count++
+			}
+		}
+	}
+	return " (" + wording.Count(count, "nodeset") + ")"
 }
 
 // addUncheckedSnapshots names the partitions of a healthy cluster that may lack a usable snapshot.

@@ -223,15 +223,22 @@ func selectForComment(runs []fleetRun) []bool {
 func fleetSummary(rows []fleetRow, suppressed string) page.RichText {
 	count := func(matches func(fleetRow) bool) int { return len(lists.Filter(rows, matches)) }
 	summary := page.Join(wording.Count(len(rows), "capture"), ": ")
-	// "No outage" would be an all-clear, which a capture without live state cannot give.
+	separator := "" // is empty until the summary has a statement about the clusters
+	state := func(statement any) {
+		summary = page.Join(summary, separator, statement)
+		separator = ", "
+	}
+	isCheckedCluster := func(row fleetRow) bool {
+		return row.availability != "" && row.outcome.State != outcome.NotChecked
+	}
 	if outages := count(func(row fleetRow) bool { return row.availability == health.Outage }); outages > 0 {
-		summary = page.Join(summary, page.Red.Span(wording.Count(outages, "outage")))
-	} else {
-		summary = page.Join(summary, "no outage found")
+		state(page.Red.Span(wording.Count(outages, "outage")))
+	} else if count(isCheckedCluster) > 0 {
+		state("no outage found") // "no outage" would be an all-clear, which needs live state
 	}
 	add := func(label string, matches func(fleetRow) bool) {
 		if n := count(matches); n > 0 {
-			summary = page.Join(summary, ", ", wording.GroupDigits(n), " ", label)
+			state(wording.GroupDigits(n) + " " + label)
 		}
 	}
 	add("degraded", func(row fleetRow) bool { return row.availability == health.Degraded })
@@ -245,7 +252,7 @@ func fleetSummary(rows []fleetRow, suppressed string) page.RichText {
 		wording.If(failed > 0, wording.GroupDigits(failed)+" failed"),
 		wording.GroupDigits(passed)+" passed",
 		describeUnchecked(rows))
-	return page.Join(summary, ". ", wording.JoinNonEmpty("; ", outcomes, suppressed), ".")
+	return page.Join(summary, wording.If(separator != "", ". "), wording.JoinNonEmpty("; ", outcomes, suppressed), ".")
 }
 
 // describeUnchecked returns "2 not checked (a, b)", or "" if there is no such row.

@@ -93,6 +93,10 @@ func newHTMLMap(result *diagnosis.Result) *htmlMap {
 	}
 	critical := clusterMap.addNodes(result)
 	clusterMap.setSummary(result, critical)
+	if result.Health.Data == health.AtRisk && !result.IsDataRiskSuppressed {
+		clusterMap.Summary = wording.JoinNonEmpty(" ", clusterMap.Summary,
+			"The map shows only availability: data is at risk, so ask restate-lint whatif before you stop a node.")
+	}
 	return clusterMap
 }
 

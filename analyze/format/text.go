@@ -143,10 +143,18 @@ func (p *pagePrinter) resultPage(result *diagnosis.Result) *page.Page {
 	return content
 }
 
+// SeeStandardError stands for the reason of a failure in text on standard output, because the
+// commands have already printed that reason on standard error.
+const SeeStandardError = "not checked: see the error message"
+
 // finish writes the table, the buffered reports and the totals.
 func (p *pagePrinter) finish(total *report.Tally) error {
 	for _, f := range total.Failures {
-		p.rows = append(p.rows, newFailureRow(f))
+		row := newFailureRow(f)
+		if p.isStandardOutput && !p.isComment {
+			row.cause = SeeStandardError
+		}
+		p.rows = append(p.rows, row)
 	}
 	runs := arrangeRows(p.rows, !p.ShowAll)
 	slices.SortFunc(p.reports, func(a, b captureReport) int { return worstFirst(a.row, b.row) })

@@ -19,7 +19,9 @@ func clusterFiles(descriptions ...string) map[string]string {
 	for i, description := range descriptions {
 		words := strings.Fields(description)
 		nodes = append(nodes, fmt.Sprintf(
-			`[%d,{"Node":{"name":"node-%[1]d","current_generation":[%[1]d,1],"binary_version":%q,"roles":["%s"]}}]`,
+			`[%d,{"Node":{"name":"node-%[1]d","current_generation":[%[1]d,1],"binary_version":%q,"roles":["%s"],
+			"log_server_config":{"storage_state":"provisioning"},"worker_config":{"worker_state":"provisioning"},
+			"metadata_server_config":{"metadata_server_state":"provisioning"}}}]`,
 			i+1, words[0], strings.Join(words[1:], `","`)))
 	}
 	return map[string]string{"nodes_config.json": `{"version":1,"cluster_name":"c","nodes":[` + strings.Join(nodes, ",") + `]}`}
@@ -57,7 +59,7 @@ func TestEvaluate_OrdersRolesAndWarnsOfMixedReleases(t *testing.T) {
 }
 
 func TestRollback_RuleBookNeedsTrim(t *testing.T) {
-	const secondWorker = `[2,{"Node":{"name":"n2","current_generation":[2,1],"binary_version":"1.7.12","roles":["worker"]}}]`
+	const secondWorker = `[2,{"Node":{"name":"n2","current_generation":[2,1],"binary_version":"1.7.12","roles":["worker"],"worker_config":{"worker_state":"provisioning"}}}]`
 	for name, c := range map[string]struct {
 		version, trimPoint int
 		uses               []string

@@ -104,6 +104,9 @@ func upgradeVerdict(result *Report) page.RichText {
 		return page.Join(page.Amber.Span("UNKNOWN"), ": it is not known whether ", subject, " can ", change, ".")
 	}
 	scope := wording.If(result.has(Undecided), ", as far as the capture shows")
+	if result.checked != nil && result.checked.Health.Basis == health.MetadataOnly {
+		scope = ", as far as the capture shows, which has no live state"
+	}
 	newer := lists.Filter(result.Done, func(n Node) bool { return n.Release.Compare(result.To) > 0 })
 	if !result.To.IsZero() && len(newer) > 0 {
 		return page.Join(page.Green.Span("GO"), ": only ", wording.JoinAnd(result.Remaining), " of ", subject, " can ",

@@ -410,8 +410,8 @@ func TestEvaluate_EnforcesReleaseOrder(t *testing.T) {
 func TestEvaluate_UnknownReleaseIsUnknown(t *testing.T) {
 	for _, running := range []string{"1.4.0", "1.8.1", "1.9.0", "2.0.0"} {
 		s := snapshotOf(t, map[string]string{"nodes_config.json": `{"version":1,"cluster_name":"c","nodes":[
-[1,{"Node":{"name":"a","current_generation":[1,1],"binary_version":"` + running +
-			`"}}],[2,{"Node":{"name":"b","current_generation":[2,1],"binary_version":"1.8.1"}}]]}`})
+[1,{"Node":{"name":"a","roles":[],"current_generation":[1,1],"binary_version":"` + running +
+			`"}}],[2,{"Node":{"name":"b","roles":[],"current_generation":[2,1],"binary_version":"1.8.1"}}]]}`})
 		for _, request := range []Request{{RollbackTo: compat.Release(8, 1)}, {RollbackTo: compat.Release(7, 14)},
 			{To: compat.Release(8, 1)}, {To: compat.Release(10, 0)}, {To: compat.Release(10, 0), RollbackTo: compat.Release(8, 1)}} {
 			report, err := Evaluate("test", s, rules.All(), request)

@@ -90,6 +90,9 @@ func (o Options) Run(t *testing.T, paths ...string) {
 		})
 	}
 	if !update {
+		for _, explanation := range store.ExplainMissing(comparisons) {
+			t.Log(explanation)
+		}
 		orphans, _ := store.Orphans(paths, comparisons)
 		for _, name := range orphans {
 			t.Errorf("%s: the capture of this golden file no longer exists; to delete the file, run: go test -update",
@@ -160,6 +163,7 @@ func compareAll(store golden.Store, configs *config.Resolver, paths []string) ([
 		if err != nil {
 			return nil, err
 		}
+		comparison.NameOrigin = input.NameOrigin()
 		lineages.Add(comparison)
 		comparisons = append(comparisons, comparison)
 	}

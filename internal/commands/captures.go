@@ -2,7 +2,6 @@ package commands
 
 import (
 	"errors"
-	"fmt"
 	"iter"
 	"math"
 	"slices"
@@ -174,10 +173,19 @@ func (inv *invocation) loadCapture(expectedCount string, arguments ...string) (*
 func (inv *invocation) readCapture(found load.Capture) (*evidence.Capture, error) {
 	capture, err := load.Read(found)
 	if err != nil {
-		return nil, &inputError{analyze.CaptureFailure{Capture: text.Untrusted(found.Name), Reason: err.Error()}}
+		return nil, &inputError{readFailure(found, err)}
 	}
 	inv.recordNewerRelease(capture.NewerRelease())
 	return capture, nil
+}
+
+// readFailure returns the failure of a capture for which load.Read returned err.
+func readFailure(capture load.Capture, err error) analyze.CaptureFailure {
+	failure := analyze.CaptureFailure{Capture: text.Untrusted(capture.Name), Reason: err.Error()}
+	if input, ok := errors.AsType[*evidence.InputError](err); ok {
+		failure.Statements = input.Statements
+	}
+	return failure
 }
 
 // analysisError converts an error from analyzing capture into the command's result: an input error
@@ -213,7 +221,8 @@ func processCaptures[T any](call *invocation, reader seriesReader[T]) iter.Seq2[
 // reportFailure prints why a capture could not be processed, and raises the exit code.
 func (inv *invocation) reportFailure(failure *analyze.CaptureFailure) {
 	if !failure.Crashed {
-		inv.reportIOError(fmt.Errorf("%s: %s", failure.Capture, failure.Reason))
+		inv.raiseExitCode(exitUnreadable)
+		inv.printError("%s", describeFailure(*failure))
 		return
 	}
 	inv.raiseExitCode(exitCrashed)

@@ -10,7 +10,9 @@ import (
 	"slices"
 
 	"restate-lint/internal/safefile"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/text"
 )
 
 // fileError prefixes err with the escaped file name, replacing the path that package os put in the
@@ -63,14 +65,24 @@ func checkOutsideCaptures(captures []load.Capture, paths ...string) error {
 	return nil
 }
 
-// checkNotEvidence returns a usage error if an output at path would replace an export or other
+// checkNotEvidence returns a usage error if an output at path would replace a golden file or
 // evidence. In "check -o *.json", for example, the first export becomes the value of the flag.
 func checkNotEvidence(path string) error {
+	if isGoldenFile(path) {
+		return usageErrorf("%s is a golden file, and is not overwritten; choose another name for the output",
+			displayName(path))
+	}
 	if !load.IsEvidence(path) {
 		return nil
 	}
 	return usageErrorf("%s looks like an input, and is not overwritten; choose another name for the output",
 		displayName(path))
+}
+
+// isGoldenFile reports whether path is a regular file with the content of a golden file.
+func isGoldenFile(path string) bool {
+	source := text.NewSource(os.DirFS(filepath.Dir(path)), filepath.Base(path))
+	return documents.IsGoldenFile(source.Head(documents.SniffSize))
 }
 
 // A fileKey is equal for two descriptions of the same file, and seldom otherwise.

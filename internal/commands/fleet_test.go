@@ -70,7 +70,7 @@ func TestCheck_FleetIsOneTableWithTheWorstFirst(t *testing.T) {
 		`\A  CAPTURE .*\n(.+\n){8}\n8 captures: 1 outage, .* 3 failed, 4 passed, 1 not checked \(c.tar.gz\).*\n\z`,
 		`f.tar.gz +outage .*N3.* and .*N5.* are down\n`,
 		`b.tar.gz +unknown +at risk +1 +nodesets reference N4 \(removed\)\n`,
-		`c.tar.gz +- +- +- +not checked: the archive is truncated\n`,
+		`c.tar.gz +- +- +- +not checked: see the error message\n`,
 		`a.tar.gz +unknown +no loss detected +0 +-\n`,
 	} {
 		if !regexp.MustCompile(pattern).MatchString(table) {

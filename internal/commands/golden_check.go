@@ -43,6 +43,9 @@ func runGoldenCheck(run *goldenRun) error {
 	for _, comparison := range run.comparisons {
 		run.reportComparison(comparison)
 	}
+	for _, explanation := range run.store.ExplainMissing(run.comparisons) {
+		run.printError("%s", explanation)
+	}
 	orphaned, _ := run.orphanedGoldens()
 	run.raiseExitCodeIf(len(orphaned) > 0, exitFindings)
 	run.writeResults(orphaned)
@@ -86,20 +89,23 @@ func (run *goldenRun) writeResults(orphaned []string) {
 		} else if o.format.Name == "json" {
 			run.reportIOError(writeGoldenJSON(o.writer, run.comparisons, orphaned, run.remarks))
 		} else if len(differing) == 0 {
-			o.writer.print(formatUnchecked(listed) + summary + "\n")
+			o.writer.print(run.formatUnchecked(o, listed) + summary + "\n")
 		} else {
 			changes := formatChanges(o.options.Text, differing...) +
 				collectNewProblems(o.options.Text, run.comparisons...).String()
-			o.writer.print(changes + "\n" + formatUnchecked(listed) + summary + "\n")
+			o.writer.print(changes + "\n" + run.formatUnchecked(o, listed) + summary + "\n")
 		}
 	}
 }
 
 // formatUnchecked returns a line for each of results that was not checked, or only in part.
-func formatUnchecked(results []format.GoldenResult) string {
+// On standard output, it does not repeat the errors that standard error has.
+func (run *goldenRun) formatUnchecked(o *output, results []format.GoldenResult) string {
 	var lines strings.Builder
 	for _, r := range results {
-		if !r.Outcome.IsComplete() {
+		if o.options.IsStandardOutput && run.hasPrintedError[r.Capture] {
+			lines.WriteString(displayName(r.Capture) + ": " + format.SeeStandardError + "\n")
+		} else if !r.Outcome.IsComplete() {
 			lines.WriteString(displayName(r.Capture) + ": " + escape.Sanitize(r.Outcome.String()) + "\n")
 		}
 	}

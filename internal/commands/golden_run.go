@@ -2,6 +2,7 @@ package commands
 
 import (
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -15,6 +16,7 @@ import (
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
@@ -64,6 +66,8 @@ type goldenRun struct {
 
 	comparisons []*golden.Comparison
 	remarks     []analyze.ConfigNotice
+	// hasPrintedError has the names of the inputs whose errors are on standard error.
+	hasPrintedError map[string]bool
 	// anyNeedsConsent is true if needsConsent holds for some capture, without the filter.
 	anyNeedsConsent bool
 }
@@ -96,7 +100,7 @@ func (run *goldenRun) openStore(dir string) error {
 	info, err := os.Stat(dir)
 	isFile := err == nil && !info.IsDir()
 	if dir == "" || isFile {
-		return usageErrorf("--dir: %q is not a directory", text.Untrusted(dir))
+		return usageErrorf("--dir: %q is not a directory", text.Untrusted(filepath.ToSlash(dir)))
 	}
 	run.store = golden.Store{Dir: dir}
 	run.baselines = run.store.WithCachedBaselines()
@@ -113,6 +117,11 @@ func (run *goldenRun) openStore(dir string) error {
 // golden files. It passes each comparison to visit, which should drop the parts that the command no
 // longer needs.
 func (run *goldenRun) compareCaptures(visit func(*golden.Comparison)) error {
+	for _, argument := range run.Args().Slice() {
+		if isGoldenFile(argument) {
+			return usageErrorf("%s: %s", displayName(argument), documents.ReasonGoldenFile)
+		}
+	}
 	if err := run.listArgumentCaptures(); err != nil {
 		return err
 	}
@@ -122,15 +131,18 @@ func (run *goldenRun) compareCaptures(visit func(*golden.Comparison)) error {
 	}
 	var errs *multierror.Error
 	var lineages golden.Lineages
+	run.hasPrintedError = make(map[string]bool)
 	for capture, processed := range processCaptures(run.invocation, run.newReader(checker)) {
 		comparison := processed.value
 		errs = multierror.Append(errs, processed.err)
 		if processed.failure != nil {
 			checker.planFor(capture.Name).Suppressor.MarkUnreadable(capture.Name)
 			comparison = golden.UncheckedComparison(capture.Name, processed.failure.Outcome())
+			run.hasPrintedError[capture.Name] = true
 		} else {
 			run.warnIfUnchecked(comparison)
 		}
+		comparison.NameOrigin = capture.NameOrigin()
 		lineages.Add(comparison)
 		if comparison.Difference != nil && len(comparison.Findings) > 0 {
 			comparison.Dir = localDir(capture)
@@ -203,6 +215,7 @@ func (run *goldenRun) warnIfUnchecked(c *golden.Comparison) {
 func (run *goldenRun) addUnusableInputs() {
 	for _, failure := range run.unusable {
 		comparison := golden.UncheckedComparison(string(failure.Capture), failure.Outcome())
+		run.hasPrintedError[comparison.Capture] = true
 		run.comparisons = append(run.comparisons, comparison)
 	}
 	for _, c := range run.baselines.FailedCaptures(run.Args().Slice(), run.comparisons) {

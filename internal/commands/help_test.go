@@ -1,19 +1,25 @@
 package commands
 
 import (
+	"os"
+	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
 
 	"github.com/urfave/cli/v2"
+
+	"restate-lint/internal/testing/testpath"
 )
 
 func TestHelp_FitsEightyColumns(t *testing.T) {
 	fits := func(path []string, command *cli.Command) {
 		_, help, _ := runBuffered(append(path, "--help"))
 		for line := range strings.SplitSeq(help, "\n") {
-			if utf8.RuneCountInString(line) > 80 {
+			canBreak := strings.Contains(strings.TrimSpace(line), " ") // unlike the JSON string in an example
+			if canBreak && utf8.RuneCountInString(line) > 80 {
 				t.Errorf("%q: %q", path, line)
 			}
 		}
@@ -38,4 +44,26 @@ func TestHelp_MentionsOnlyExistingFlags(t *testing.T) {
 	}
 	check(nil, newInvocation(Environment{}).rootCommand())
 	forEachCommand(check)
+}
+
+func TestHelp_PrintsTheSmallestExport(t *testing.T) {
+	_, help, _ := runBuffered([]string{"help", "check"})
+	for _, name := range []string{"nodes_config.json", "bifrost_config.json"} {
+		content, err := os.ReadFile(testpath.Module("snapshots/examples/minimal/" + name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		want := strings.ReplaceAll(name+":\n"+strings.TrimSpace(string(content)), "\n", "\n  ")
+		if !strings.Contains(help, want) {
+			t.Errorf("help check lacks:\n%s", want)
+		}
+	}
+}
+
+func TestExpandWildcards(t *testing.T) {
+	arguments := []string{"completions/?sh", "nothing*", "completions/[z]sh", "-"}
+	want := []string{filepath.FromSlash("completions/zsh"), "nothing*", "completions/[z]sh", "-"}
+	if got := expandWildcards(arguments); !slices.Equal(got, want) {
+		t.Errorf("expandWildcards(%q) = %q, want %q", arguments, got, want)
+	}
 }

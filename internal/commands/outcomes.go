@@ -3,6 +3,7 @@ package commands
 import (
 	"errors"
 	"slices"
+	"strings"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
@@ -43,7 +44,16 @@ func (inv *invocation) writeDecision(answer page.Answer, parts ...outcome.Outcom
 // An inputError ends a command because one of its inputs cannot answer the question.
 type inputError struct{ analyze.CaptureFailure }
 
-func (e *inputError) Error() string { return e.Capture.String() + ": " + escape.Sanitize(e.Reason) }
+func (e *inputError) Error() string { return describeFailure(e.CaptureFailure) }
+
+// describeFailure returns the sanitized message for failure. Several statements get a line each.
+func describeFailure(failure analyze.CaptureFailure) string {
+	if len(failure.Statements) < 2 {
+		return failure.Capture.String() + ": " + escape.Sanitize(failure.Reason)
+	}
+	const indent = "\n  "
+	return failure.Capture.String() + ":" + indent + strings.Join(lists.Map(failure.Statements, escape.Sanitize), indent)
+}
 
 // newInputError returns the inputError for the capture s, with the reason err.
 func newInputError(capture *evidence.Capture, err error) error {

@@ -259,7 +259,7 @@ func TestRedactFile_IgnoresLookalikeFields(t *testing.T) {
 func TestRedactFile_BoundsWork(t *testing.T) {
 	const document = `{"version":1,"cluster_name":"c","name_lookup":{},"nodes":[],`
 	for name, content := range map[string]string{
-		"values.json":    document + `"logs":[` + strings.Repeat("1,", 2000) + "1]}",
+		"values.json":    document + `"features":[` + strings.Repeat("1,", 2000) + "1]}",
 		"messages.json":  document + `"error":"` + strings.Repeat("table", 400) + `"}`,
 		"addresses.json": document + `"address":"[` + strings.Repeat("a,", 1000) + `]"}`,
 		"documents.json": document + `"logs":[]}` + strings.Repeat("\n{}", 200),

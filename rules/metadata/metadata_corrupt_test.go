@@ -14,7 +14,8 @@ import (
 func TestMetadataCorrupt_CountsRepeatedSegmentOnce(t *testing.T) {
 	const segments = 300
 	chain := strings.Repeat(`,[]`, segments)[1:]
-	logs := fmt.Sprintf(`{"version":1,"logs":[[1,{"chain":[%s]}],[0,{"chain":[%[1]s]}]]}`, chain)
+	logs := fmt.Sprintf(`{"version":1,"logs":[[1,{"chain":[%s]}],[0,{"chain":[%[1]s]}],
+		[2,{"chain":[[1,{"kind":"local","params":"0"}]]}]]}`, chain)
 	result, _ := ruletest.Check(t, MetadataCorrupt, fstest.MapFS{"logs.json": {Data: []byte(logs)}}, cluster.Release{}, nil)
 	examples := result.Findings[0].Examples()
 	if len(result.Findings) != 1 || len(examples) != 2 {

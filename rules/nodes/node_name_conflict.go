@@ -39,7 +39,9 @@ func checkNodeNameConflict(pass *diagnosis.Pass) {
 	for _, node := range inspect.RegisteredNodes(pass) {
 		owners[node.Name] = append(owners[node.Name], node)
 	}
-	if len(nodes.NameLookup) == 0 && len(owners) > 0 {
+	if nodes.LacksNameLookup {
+		pass.MarkUndecided(`nodes_config lacks "name_lookup"`)
+	} else if len(nodes.NameLookup) == 0 && len(owners) > 0 {
 		pass.Report(lint.Finding{
 			Subject:  lint.DocumentSubject(documents.NodesConfig, "name_lookup"),
 			Title:    "The nodes configuration maps no name to a node",
@@ -68,7 +70,7 @@ func checkNodeNameConflict(pass *diagnosis.Pass) {
 		switch entry := lookupByName[node.Name]; {
 		case len(owners[node.Name]) > 1:
 			pass.Report(duplicateNameFinding(owners[node.Name]))
-		case len(lookupByName) == 0: // reported above, once for all nodes
+		case len(lookupByName) == 0: // handled above, once for all nodes
 		case entry == nil || entry.Node != node.ID:
 			pass.Report(wrongNameLookupFinding(pass, node, entry))
 		}

@@ -85,7 +85,7 @@ func TestFS_StopsAtDamagedTarHeader(t *testing.T) {
 	for _, text := range [][]byte{packed, makeGzip(t, packed)} {
 		tree := newTestFS(map[string][]byte{"x": text})
 		checkFiles(t, readAllFiles(t, tree), fileMap{"x/a/first": smallFiles["a/first"]})
-		if got, want := formatReadErrors(tree), "x: the archive is damaged: the rest was not read"; got != want {
+		if got, want := formatReadErrors(tree), "x: "+ErrShifted.Error(); got != want {
 			t.Errorf("problems: %s, want %s", got, want)
 		}
 	}

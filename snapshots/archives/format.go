@@ -171,6 +171,9 @@ const (
 	// one call if possible. A streaming decoder would allocate the declared window, which may be
 	// much larger than the whole content.
 	maxOneShotZstdSize = 8 << 10
+	// minOneShotZstdBuffer is the least room in bytes for the content of such data. It holds an empty
+	// tar archive, whose 10 KiB of zeros compress to about 20 bytes.
+	minOneShotZstdBuffer = 16 << 10
 	// defaultZstdWindow is the largest window in bytes that the zstd tool writes by default.
 	defaultZstdWindow = 8 << 20
 	// maxZstdWindow is the largest window in bytes that the zstd tool reads by default.
@@ -193,7 +196,7 @@ func newZstdReader(packed io.Reader, budget *extractionBudget) (io.ReadCloser, e
 		return nil, err
 	}
 	if len(head) < maxOneShotZstdSize {
-		unpacked, err := oneShotDecoder().DecodeAll(head, make([]byte, 0, 64*len(head)))
+		unpacked, err := oneShotDecoder().DecodeAll(head, make([]byte, 0, max(64*len(head), minOneShotZstdBuffer)))
 		switch {
 		case err == nil:
 			return io.NopCloser(bytes.NewReader(unpacked)), nil

@@ -169,7 +169,9 @@ func describeError(err error) error {
 		return errors.New("checksum mismatch: the archive is damaged")
 	case errors.Is(err, gzip.ErrHeader):
 		return errors.New("unexpected data follows the gzip stream")
-	case errors.Is(err, tar.ErrHeader), errors.As(err, &corrupt):
+	case errors.Is(err, tar.ErrHeader):
+		return ErrShifted
+	case errors.As(err, &corrupt):
 		return errors.New("the archive is damaged: the rest was not read")
 	case errors.Is(err, zstd.ErrWindowSizeExceeded), errors.Is(err, zstd.ErrDecoderSizeExceeded):
 		return errLargeWindow

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/text"
 )
 
@@ -17,7 +18,11 @@ type Gap struct {
 	// Source names the file that should have contained the document. It is "" if nothing was
 	// captured.
 	Source text.Untrusted
+	// Pos is the place in Source, or nil. LocateGaps adds its line and column to Reason.
+	Pos    *text.Position
 	Reason string
+	// HasHint is set if Reason ends with what to do, so that no general advice should follow.
+	HasHint bool
 	// KeyNotFound is set if the metadata store did not have the key that was read.
 	KeyNotFound bool
 	// MayBeMistyped is set with KeyNotFound if every cluster has the document, and only the name of
@@ -38,8 +43,44 @@ type Gap struct {
 // Values of Gap.Reason that several readers use.
 const (
 	ReasonKeyNotFound = "null: the key does not exist in the metadata store"
-	ReasonNotDocument = `not a Restate metadata document: it has no field such as "nodes" or "logs"`
+	ReasonNotDocument = `not a Restate metadata document: it has no list "nodes" or "logs" at its top level`
 )
+
+// ExampleHint ends the reason for a file that may have been written by hand.
+const ExampleHint = "See the example in `restate-lint help check`"
+
+// WithHint returns g with HasHint set.
+func (g Gap) WithHint() Gap {
+	g.HasHint = true
+	return g
+}
+
+// LocateGaps puts the line and the column before the reasons of the first MaxGaps gaps that have a
+// Pos. It reads each source once, and leaves the gaps of an unreadable source unchanged.
+func LocateGaps(gaps []Gap) {
+	var placed []*Gap
+	for i := range gaps {
+		if gaps[i].Pos != nil && len(placed) < MaxGaps {
+			placed = append(placed, &gaps[i])
+		}
+	}
+	for _, group := range lists.GroupBy(placed, func(g *Gap) *text.Source { return g.Pos.Source }) {
+		lines, _ := group[0].Pos.Source.Lines(lists.Map(group, func(g *Gap) text.Position { return *g.Pos }))
+		for i, line := range lines {
+			if line.Pos.Line > 0 {
+				group[i].Reason = fmt.Sprintf("line %d, column %d: %s", line.Pos.Line, line.Pos.Column, group[i].Reason)
+			}
+		}
+	}
+}
+
+// GapForError returns a gap, without key and kind, for an error from reading source as JSON.
+func GapForError(source *text.Source, err error) Gap {
+	if syntax, ok := errors.AsType[*text.SyntaxError](err); ok {
+		return Gap{Source: source.Name, Pos: new(source.Pos(syntax.Offset, "")), Reason: "not valid JSON: " + syntax.Msg}
+	}
+	return Gap{Source: source.Name, Reason: err.Error()}
+}
 
 // SkippedInput returns the gap for a file or folder that looks like evidence but was not read.
 func SkippedInput(source text.Untrusted, reason string) Gap {

@@ -36,7 +36,8 @@ type RawDocument struct {
 	ReadErr error
 
 	Anomalies []text.Anomaly
-	Gaps      []string
+	// Gaps describes the unreadable parts. Their Key and Kind may be unset.
+	Gaps []Gap
 }
 
 // A ListReader may consume the scanner's next array, which is the value of the field name. If it
@@ -56,7 +57,7 @@ func (d *RawDocument) Read(scanner *text.Scanner, source *text.Source, readList 
 	start := scanner.CompactOffset()
 	d.ReadErr = d.ReadObject(scanner, d.Fields, d.SeenFields, readList)
 	if d.ReadErr != nil {
-		d.AddGap(d.ReadErr.Error())
+		d.addGap(GapForError(source, d.ReadErr))
 		return
 	}
 	d.Size = scanner.Offset() - d.Offset
@@ -69,7 +70,7 @@ func (d *RawDocument) ReadList(scanner *text.Scanner, name, label string) error 
 	whole := true
 	err := scanner.EachElement('[', text.MaxElements, func(n int) error {
 		index := strconv.Itoa(n)
-		v, ok, err := d.ReadValue(scanner, "/"+name+"/"+index, label, "entry "+index+" of "+name)
+		v, ok, err := d.ReadValue(scanner, "/"+name+"/"+index, label)
 		whole = whole && ok
 		if ok {
 			d.Lists[name] = append(d.Lists[name], v)
@@ -101,7 +102,7 @@ func (d *RawDocument) ReadObject(
 				return err
 			}
 		}
-		v, ok, err := d.ReadValue(scanner, pointer(), name, text.Truncate(name, 80))
+		v, ok, err := d.ReadValue(scanner, pointer(), name)
 		if ok {
 			o.Set(name, v.Result)
 		}
@@ -110,18 +111,16 @@ func (d *RawDocument) ReadObject(
 }
 
 // ReadValue parses the next value and gives it the JSON pointer and the name label. For invalid
-// JSON it records a gap at the described location and returns ok == false. After an error, the rest
-// of the document cannot be read.
-func (d *RawDocument) ReadValue(
-	scanner *text.Scanner, pointer, label, location string,
-) (v text.Value, ok bool, err error) {
+// JSON it records a gap and returns ok == false. After an error, the rest of the document cannot be
+// read.
+func (d *RawDocument) ReadValue(scanner *text.Scanner, pointer, label string) (v text.Value, ok bool, err error) {
 	raw, offset, err := scanner.ReadValue()
 	if err != nil {
 		return v, false, err
 	}
 	v, err = text.Parse(raw, d.Source, offset, pointer, label, &d.Anomalies)
 	if err != nil {
-		d.AddGap(fmt.Sprintf("%s (byte %d): %v", location, offset, err))
+		d.addGap(GapForError(d.Source, text.FindSyntaxError(raw, offset)))
 	}
 	return v, err == nil, nil
 }
@@ -133,17 +132,24 @@ func (d *RawDocument) DecodeList(name string, decode func(text.Value) bool) (fai
 		if !decode(v) {
 			failed++
 			index := path.Base(v.Pointer())
-			d.AddGap(fmt.Sprintf("entry %s of %s (byte %d): cannot be decoded", index, name, v.Pos().Offset))
+			d.AddGapAt(v.Pos().Offset, fmt.Sprintf("entry %s of %s cannot be decoded", index, name))
 		}
 	}
 	return failed
 }
 
 // AddGap records that part of the document is unreadable, and marks the document as incomplete.
-func (d *RawDocument) AddGap(reason string) {
+func (d *RawDocument) AddGap(reason string) { d.addGap(Gap{Source: d.Source.Name, Reason: reason}) }
+
+// AddGapAt is like AddGap for the part that begins at the given byte offset of the source.
+func (d *RawDocument) AddGapAt(offset int64, reason string) {
+	d.addGap(Gap{Source: d.Source.Name, Pos: new(d.Pos(offset, "")), Reason: reason})
+}
+
+func (d *RawDocument) addGap(gap Gap) {
 	d.Complete = false
 	if len(d.Gaps) < MaxGaps {
-		d.Gaps = append(d.Gaps, reason)
+		d.Gaps = append(d.Gaps, gap)
 	}
 }
 

@@ -2,7 +2,6 @@ package evidence
 
 import (
 	"cmp"
-	"errors"
 	"maps"
 	"path"
 	"slices"
@@ -218,9 +217,18 @@ func (c *Capture) CanReadSchema(release cluster.ReleaseRange) bool {
 	return !c.CompactSchema || release.MayHave(cluster.ReadsCompactSchema)
 }
 
-// NoDocumentsError returns an error that explains why the snapshot has no documents, listing each
-// reason once. The message omits the name of the snapshot and, if oneFile is set, that of its only
-// file. livenessSummary is the caller's summary of Observations, or "".
+// An InputError explains why a capture has no documents.
+type InputError struct {
+	// Statements has one entry for each unusable file, or else one for the whole capture.
+	Statements []string
+}
+
+// Error returns the statements in one line.
+func (e *InputError) Error() string { return strings.Join(e.Statements, "; ") }
+
+// NoDocumentsError returns an *InputError that explains why the snapshot has no documents. It omits
+// the name of the snapshot and, if oneFile is set, that of its only file. livenessSummary is the
+// caller's summary of Observations, or "".
 func (c *Capture) NoDocumentsError(oneFile bool, livenessSummary string) error {
 	reasons := c.describeFileGaps(oneFile)
 	if c.Pasted != nil && c.Pasted.HasEffectiveNodesets {
@@ -231,30 +239,31 @@ func (c *Capture) NoDocumentsError(oneFile bool, livenessSummary string) error {
 		reasons = append(reasons, cmp.Or(livenessSummary, reasonPartialOutput))
 	}
 	if len(reasons) == 0 && len(c.ServerLogs) > 0 {
-		return errors.New("contains server logs but no capture: try restate-lint timeline")
+		return &InputError{[]string{"contains server logs but no capture: try restate-lint timeline"}}
 	}
-	message := cmp.Or(strings.Join(reasons, "; "), "contains no Restate metadata")
-	// the hint is no help with a store or a server configuration
-	isInConfig := func(gap documents.Gap) bool { return hasConfigExtension(string(gap.Source)) }
-	needsHint := len(c.Stores) == 0 && !slices.ContainsFunc(c.Gaps, isInConfig)
-	if needsHint && c.Pasted.HasAllNodes() {
-		message += ". " + wording.Capitalize(missingLogsHint)
-	} else if needsHint {
-		message += ". " + wording.Capitalize(snapshots.ExportHint)
+	if len(reasons) == 0 {
+		reasons = []string{"contains no Restate metadata"}
 	}
-	return errors.New(message)
+	// the general hint is no help with a store or a server configuration
+	needsNoHint := func(gap documents.Gap) bool { return gap.HasHint || hasConfigExtension(string(gap.Source)) }
+	if len(c.Stores) == 0 && !slices.ContainsFunc(c.Gaps, needsNoHint) {
+		hint := snapshots.ExportHint
+		if c.Pasted.HasAllNodes() {
+			hint = missingLogsHint
+		}
+		reasons[len(reasons)-1] += ". " + wording.Capitalize(hint)
+	}
+	return &InputError{reasons}
 }
 
-// describeFileGaps describes the gaps that concern a file, once for each file and reason. oneFile
-// is as for NoDocumentsError.
+// describeFileGaps describes the first gap of each file. oneFile is as for NoDocumentsError.
 func (c *Capture) describeFileGaps(oneFile bool) (descriptions []string) {
-	seen := make(map[string]bool)
+	seen := make(map[text.Untrusted]bool)
 	for _, gap := range c.Gaps {
-		key := string(gap.Source) + gap.Reason
-		if gap.Source == "" || seen[key] {
+		if gap.Source == "" || seen[gap.Source] {
 			continue
 		}
-		seen[key] = true
+		seen[gap.Source] = true
 		concernsWholeFile := oneFile || gap.Key == ""
 		if concernsWholeFile && string(gap.Source) == path.Base(string(c.Name)) {
 			descriptions = append(descriptions, gap.Reason)

@@ -2,7 +2,6 @@ package evidence
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
 	"io"
 	"path"
@@ -24,31 +23,36 @@ import (
 // lines.
 const maxAuxiliaryFileSize = 4 << 20
 
-// explainUnrecognizedFile returns the gap reason for a file in which no document was found.
-func explainUnrecognizedFile(file *inputFile) string {
+// explainUnrecognizedFile returns the gap for a file in which no document was found.
+func explainUnrecognizedFile(file *inputFile) documents.Gap {
 	if file.key != "" {
-		return reasonNotJSON
+		return file.newGap(reasonNotJSON)
 	}
 	start := file.Head(512)
 	kind := documents.GapForFile(string(file.Name), "").Kind
 	switch base := path.Base(string(file.Name)); {
 	case isUTF16(start):
-		return reasonUTF16
+		return file.newGap(reasonUTF16).WithHint()
 	case bytes.Contains(start, []byte("# Captures the state of a Restate cluster for restate-lint.")):
-		return "this is the capture script, and not its result: run `restate-lint capture | sh > NEW-CAPTURE`"
+		return file.newGap("this is the capture script, and not its result: " +
+			"run `restate-lint capture | sh > NEW-CAPTURE`").WithHint()
 	case base == "CURRENT" || strings.HasPrefix(base, "MANIFEST-"):
-		return "a single file of a RocksDB database: pass the database directory instead"
+		return file.newGap("a single file of a RocksDB database: pass the database directory instead").WithHint()
 	case restatectlHeadingPattern().Match(text.StripColors(start)):
-		return reasonPartialOutput
+		return file.newGap(reasonPartialOutput)
 	case path.Ext(base) == ".toml" && file.Size <= maxAuxiliaryFileSize:
-		return serverconfig.RejectionReason(file.Source.Head(maxAuxiliaryFileSize))
+		return file.newGap(serverconfig.RejectionReason(file.Source.Head(maxAuxiliaryFileSize)))
 	case kind != "" && path.Ext(base) == "" && !utf8.Valid(start):
 		firstBytes := start[:min(len(start), 8)]
-		return fmt.Sprintf("neither JSON nor a stored Restate value: the file starts with % x", firstBytes)
+		return file.newGap(
+			fmt.Sprintf("neither JSON nor a stored Restate value: the file starts with % x", firstBytes))
 	case kind == "" && path.Ext(base) != ".json":
-		return cmp.Or(resemblance(file.Source), "not Restate metadata, restatectl output or a server configuration")
+		if reason := resemblance(file.Source); reason != "" {
+			return file.newGap(reason).WithHint()
+		}
+		return file.newGap("not Restate metadata, restatectl output or a server configuration")
 	}
-	return reasonNotJSON
+	return file.newGap(reasonNotJSON)
 }
 
 // reasonUTF16 is the reason of a gap for a file in UTF-16.
@@ -156,6 +160,12 @@ func (f *inputFile) addContent(content snapshots.Content) {
 	if !slices.Contains(f.contents, content) {
 		f.contents = append(f.contents, content)
 	}
+}
+
+// lostDocument reports whether a document was rejected, and the file has no other of its kind.
+func (f *inputFile) lostDocument() bool {
+	return f.rejection != nil && f.rejection.Kind.IsStored() &&
+		!slices.Contains(f.contents, snapshots.Content(f.rejection.Kind))
 }
 
 // isJSON reports whether the file starts like JSON.

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"path"
 	"strings"
 
 	"restate-lint/snapshots"
@@ -79,7 +80,7 @@ func (r *Reader) readRemainder(file *inputFile, results *resultReader, start int
 // truncated document.
 func (f *inputFile) hasSyntaxError(start int64, err error) bool {
 	if errors.Is(err, text.ErrTruncated) {
-		content := f.content(maxTextSize)
+		content := f.content(MaxTextSize)
 		line, _, _ := bytes.Cut(content[min(start, int64(len(content))):], []byte("\n"))
 		return len(line) > 0 && !isIncompleteJSON(bytes.TrimRight(line, jsonSpace))
 	}
@@ -131,8 +132,9 @@ func (r *Reader) readValue(file *inputFile, results *resultReader) (recognized b
 func (r *Reader) readDocument(file *inputFile, source *text.Source) (recognized bool, err error) {
 	document := snapshots.ReadDocument(&r.scanner, source, file.key)
 	recognized = r.addIfDocument(file, document)
-	if !recognized && len(document.SeenFields) > 0 {
-		file.rejectBrokenJSON(document.ReadErr)
+	isMeantAsJSON := len(document.SeenFields) > 0 || path.Ext(string(file.Name)) == ".json"
+	if !recognized && isMeantAsJSON {
+		file.rejectBrokenJSON(source, document.ReadErr)
 	}
 	return recognized, document.ReadErr
 }
@@ -143,7 +145,7 @@ func (r *Reader) readRows(file *inputFile, results *resultReader) (recognized bo
 	errorsBefore := len(results.unattributedErrors)
 	recognized, err = results.readArray()
 	if !recognized && isJSON {
-		file.rejectBrokenJSON(err)
+		file.rejectBrokenJSON(results.source, err)
 	}
 	if len(results.unattributedErrors) > errorsBefore { // rows that are too damaged to identify
 		file.hasOtherJSON = true
@@ -152,10 +154,13 @@ func (r *Reader) readRows(file *inputFile, results *resultReader) (recognized bo
 	return recognized, err
 }
 
-// rejectBrokenJSON records err, which may be nil, as the reason why a JSON value is no document.
-func (f *inputFile) rejectBrokenJSON(err error) {
+// rejectBrokenJSON records err, which may be nil, as the reason why a JSON value in source is no
+// document.
+func (f *inputFile) rejectBrokenJSON(source *text.Source, err error) {
 	if err != nil && f.expected && f.rejection == nil {
-		f.rejection = new(f.describeGap(err.Error()))
+		located := documents.GapForError(source, err)
+		f.rejection = new(f.describeGap(located.Reason))
+		f.rejection.Pos = located.Pos
 	}
 }
 
@@ -205,9 +210,8 @@ func (r *Reader) addIfDocument(file *inputFile, document *snapshots.PendingDocum
 	if document.Kind == "" {
 		return false
 	}
-	if reason := document.WrongShapeReason(); reason != "" {
-		gap := &documents.Gap{Key: document.Key(), Kind: document.Kind, Source: file.Name, Reason: reason}
-		file.rejection = cmp.Or(file.rejection, gap)
+	if document.WrongShape != nil {
+		file.rejection = cmp.Or(file.rejection, document.WrongShape)
 		return false
 	}
 	file.addContent(snapshots.Content(document.Kind))

@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	// maxTextSize is the size limit, in bytes, for a file that is searched for documents between
+	// MaxTextSize is the size limit, in bytes, for a file that is searched for documents between
 	// other text. Bare JSON is streamed, and may be larger.
-	maxTextSize = 64 << 20
+	MaxTextSize = 64 << 20
 	// maxWrapperDepth limits the nesting of JSON strings that are searched.
 	maxWrapperDepth = 2
 	// maxWrappedTexts limits the JSON strings with output of restatectl in one file.
@@ -65,13 +65,13 @@ func searchText(file *inputFile, from int64) *transcript {
 	found := new(transcript)
 	limit := int64(maxAuxiliaryFileSize)
 	if file.expected {
-		limit = maxTextSize
+		limit = MaxTextSize
 	}
 	if file.Size > limit {
 		found.tooLarge = true
 		return found
 	}
-	content := file.content(maxTextSize)
+	content := file.content(MaxTextSize)
 	start := min(int(from), len(content))
 	found.findTables(file.Source, content, start)
 	if file.mayContainPastedJSON() {

@@ -75,6 +75,21 @@ type Capture struct {
 	deferred *location           // the root of the search, if Loader.List left this archive unopened
 }
 
+// NameOrigin returns a noun phrase that says where c.Name came from, such as "its directory".
+func (c Capture) NameOrigin() string {
+	switch {
+	case c.Path == "":
+		return "standard input or a pipe, because it has no path"
+	case c.Parts != nil:
+		return "the directory that contains its files"
+	case strings.Contains(c.Name, "/"):
+		return "the end of its path"
+	case c.isLoose || c.loc.archivePath != "" || c.IsUnopened():
+		return "its file"
+	}
+	return "its directory"
+}
+
 // A classifiedFile is one file of a capture, ready to be parsed.
 type classifiedFile struct {
 	// Name is the element of Capture.Files.
@@ -90,7 +105,7 @@ type classifiedFile struct {
 const maxBufferedBytes = 16 << 20
 
 // contents iterates over the files of the capture, except those whose content is never read. It
-// tells builder which files the capture came from, and adds a gap for each Git LFS pointer.
+// tells builder which files the capture came from, and adds a gap for each of unreadableRoles.
 func (c Capture) contents(builder *snapshots.Builder) iter.Seq[classifiedFile] {
 	return func(yield func(classifiedFile) bool) {
 		for _, name := range c.possibleOrigins() {
@@ -102,9 +117,9 @@ func (c Capture) contents(builder *snapshots.Builder) iter.Seq[classifiedFile] {
 			if role == roleSnapshotData || role == roleMinIO {
 				continue
 			}
-			if role == roleLFSPointer {
+			if err := unreadableRoles[role]; err != nil {
 				builder.AddInputFile(name)
-				builder.AddGap(documents.GapForFile(name, errLFSPointer.Error()))
+				builder.AddGap(documents.GapForFile(name, err.Error()).WithHint())
 			}
 			if !yield(classifiedFile{name, role, source}) {
 				return
@@ -159,7 +174,7 @@ func (c Capture) open(name string, bufferBudget *int64) (*text.Source, fileRole)
 	*bufferBudget -= int64(len(buffered))
 	source, head := sniff(c.FS, source)
 	if role == unclassified {
-		role = roleBySignature(c.FS, source, head)
+		role = roleBySignature(c.FS, source, head, c.hasNamedFiles())
 	}
 	if role.isStored() {
 		return nil, role
@@ -193,6 +208,7 @@ func archiveGaps(loc location, files []string) (gaps []documents.Gap) {
 		}
 		gap := documents.GapForFile(source, readErr.Err.Error())
 		gap.Cause = documents.CauseOf(readErr.Err)
+		gap.HasHint = errors.Is(readErr.Err, archives.ErrShifted)
 		gaps = append(gaps, gap)
 	}
 	return gaps

@@ -8,6 +8,7 @@ import (
 
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
 )
@@ -68,13 +69,12 @@ var (
 // print it as a prefix.
 func TestRead_SingleFileErrorOmitsFileName(t *testing.T) {
 	for name, test := range map[string]struct{ text, want string }{
-		"package.json":      {`{"name":"x"}`, "not a Restate metadata document: it has no field such as \"nodes\" or \"logs\""},
-		"nodes_config.json": {`null`, "null: either the key was mistyped, or it does not exist in the metadata store"},
-		"binary":            {"\x7fELF\x00\x00\n{\x00\x01\x02", "not Restate metadata, restatectl output or a server configuration"},
-		"brace.json":        {"{7:8}", "not JSON"},
-		"cut":               {`{"version":`, "truncated in the middle of a value"},
+		"package.json":      {`{"name":"x"}`, documents.ReasonNotDocument + ". " + documents.ExampleHint},
+		"nodes_config.json": {`null`, "null: either the key was mistyped, or it does not exist in the metadata store" + sentenceHint},
+		"binary":            {"\x7fELF\x00\x00\n{\x00\x01\x02", "not Restate metadata, restatectl output or a server configuration" + sentenceHint},
+		"brace.json":        {"{7:8}", "line 1, column 2: not valid JSON: not a field name" + sentenceHint},
+		"cut":               {`{"version":`, "truncated in the middle of a value" + sentenceHint},
 	} {
-		test.want += sentenceHint
 		fsys := newMapFS(map[string]string{name: test.text})
 		if _, err := load.Read((load.Capture{Name: name, Files: []string{name}, FS: fsys})); err == nil || err.Error() != test.want {
 			t.Errorf("%s: got %v, want %s", name, err, test.want)

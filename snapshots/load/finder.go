@@ -28,7 +28,7 @@ type PathError struct {
 
 // Error returns the sanitized path, the reason and the hint, separated by colons.
 func (e *PathError) Error() string {
-	message := text.Untrusted(e.Path).String() + ": " + e.Err.Error()
+	message := text.Untrusted(filepath.ToSlash(e.Path)).String() + ": " + e.Err.Error()
 	if e.Hint != "" {
 		message += ": " + e.Hint
 	}

@@ -86,7 +86,7 @@ func (f *finder) reportDuplicateDocument() bool {
 		for _, key := range file.keys {
 			if first, seen := firstPath[key]; seen {
 				f.reportError(file.loc.displayPath, fmt.Errorf("contains %s, and so does %s: %w",
-					text.Untrusted(key), text.Untrusted(first), ErrDuplicateDocument))
+					text.Untrusted(key), text.Untrusted(filepath.ToSlash(first)), ErrDuplicateDocument))
 				return true
 			}
 			firstPath[key] = file.loc.displayPath

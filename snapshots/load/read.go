@@ -92,7 +92,7 @@ func readTextFiles(
 		}
 		onText(file.Source)
 		switch file.role {
-		case roleLFSPointer: // has a gap already
+		case roleLFSPointer, roleAlteredArchive: // has a gap already
 		case roleStoreSummary:
 			databases := parseStoreSummary(file.Source)
 			if databases == nil {

@@ -9,6 +9,7 @@ import (
 
 	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/internal/rocksdb"
 	"restate-lint/snapshots/internal/storescan"
 	"restate-lint/snapshots/text"
@@ -20,22 +21,23 @@ type fileRole uint8
 
 // The roles from roleStore on make a directory a capture, and are in ascending order of precedence.
 const (
-	unclassified     fileRole = iota
-	roleOther                 // any other file; the reader decides whether to use it
-	roleOutput                // other output of restatectl, such as a SQL table or a failed export
-	roleConfig                // configures or deploys a server
-	roleLog                   // the log of a server
-	roleListing               // lists the objects of a bucket
-	roleRepository            // a description of a partition snapshot
-	roleSnapshotData          // an SST file of a partition snapshot, of which only the size counts
-	roleMinIO                 // an object in MinIO's on-disk format, which cannot be read
-	roleLFSPointer            // stands in for a file that Git LFS has not fetched
-	roleStoreSummary          // describes the stores that a redacted capture came from
-	roleDatabasePart          // named like a file of RocksDB, but no proof of a database
-	roleStore                 // an etcd database, output of etcdctl, or an object of a metadata bucket
-	roleDatabase              // identifies its directory as a RocksDB database
-	roleDocument              // has a metadata document, or a table that mirrors one
-	roleDump                  // a status dump, which is a capture by itself
+	unclassified       fileRole = iota
+	roleOther                   // any other file; the reader decides whether to use it
+	roleOutput                  // other output of restatectl, such as a SQL table or a failed export
+	roleConfig                  // configures or deploys a server
+	roleLog                     // the log of a server
+	roleListing                 // lists the objects of a bucket
+	roleRepository              // a description of a partition snapshot
+	roleSnapshotData            // an SST file of a partition snapshot, of which only the size counts
+	roleMinIO                   // an object in MinIO's on-disk format, which cannot be read
+	roleLFSPointer              // stands in for a file that Git LFS has not fetched
+	roleAlteredArchive          // see archives.IsAltered
+	roleStoreSummary            // describes the stores that a redacted capture came from
+	roleDatabasePart            // named like a file of RocksDB, but no proof of a database
+	roleStore                   // an etcd database, output of etcdctl, or an object of a metadata bucket
+	roleDatabase                // identifies its directory as a RocksDB database
+	roleDocument                // has a metadata document, or a table that mirrors one
+	roleDump                    // a status dump, which is a capture by itself
 )
 
 // definesCapture reports whether a file with the role makes its directory a capture.
@@ -90,9 +92,26 @@ func roleByPath(name string) fileRole {
 	return unclassified
 }
 
-// roleBySignature returns the role of source, a file of fsys that starts with head, if it is a Git
-// LFS pointer or belongs to a store. It returns roleOther for a file that must be read as text.
-func roleBySignature(fsys fs.FS, source *text.Source, head []byte) fileRole {
+// unreadableRoles maps the roles of files that only stand in for evidence to their errors.
+var unreadableRoles = map[fileRole]error{roleLFSPointer: errLFSPointer, roleAlteredArchive: archives.ErrAltered}
+
+// isAlteredArchive is archives.IsAltered for source, which starts with head. named is set for a path
+// argument. Any amount of output may precede an archive, so a file that may be one is searched as far
+// as text is read.
+func isAlteredArchive(source *text.Source, head []byte, named bool) bool {
+	name := string(source.Name)
+	isNamedLikeText := path.Ext(name) == ".json" || path.Ext(name) == ".log"
+	mayBeArchive := named && !isNamedLikeText || archives.TrimExtensions(name) != name
+	if mayBeArchive && source.Size > int64(len(head)) && source.Size <= evidence.MaxTextSize {
+		head = source.Head(source.Size)
+	}
+	return archives.IsAltered(name, head)
+}
+
+// roleBySignature returns the role of source, a file of fsys that starts with head, if it is one of
+// unreadableRoles or belongs to a store. It returns roleOther for a file that must be read as text.
+// named is set for a path argument.
+func roleBySignature(fsys fs.FS, source *text.Source, head []byte, named bool) fileRole {
 	name := string(source.Name)
 	switch {
 	case bytes.HasPrefix(head, []byte(lfsPointerPrefix)):
@@ -105,6 +124,8 @@ func roleBySignature(fsys fs.FS, source *text.Source, head []byte) fileRole {
 		return roleStore
 	case isStoreSummary(head):
 		return roleStoreSummary
+	case isAlteredArchive(source, head, named):
+		return roleAlteredArchive
 	}
 	return roleOther
 }
@@ -131,7 +152,7 @@ func (f *finder) classify(fsys fs.FS, name string, named bool) classification {
 		return classification{role: roleOther, err: text.UnwrapPathError(err)}
 	}
 	source, head := sniff(fsys, source)
-	class := classification{role: roleBySignature(fsys, source, head)}
+	class := classification{role: roleBySignature(fsys, source, head, named)}
 	class.isFailedOutput = isFailedOutput(name, head)
 	if mayBeText(class.role, name, named) {
 		class.role, class.keys = identifyText(source, head, named)
@@ -143,8 +164,8 @@ func (f *finder) classify(fsys fs.FS, name string, named bool) classification {
 		if ok && key != "" {
 			class.keys = []string{key}
 		}
-	case class.role == roleLFSPointer:
-		class.err = errLFSPointer
+	case unreadableRoles[class.role] != nil:
+		class.err = unreadableRoles[class.role]
 	case !class.role.definesCapture() && documents.IsRepositoryPath(name):
 		class.role = roleRepository
 	case class.role == roleOther && !rotatedLogPattern().MatchString(path.Base(name)):

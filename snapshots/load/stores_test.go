@@ -243,7 +243,7 @@ func TestStores_ReportMalformedValues(t *testing.T) {
 		},
 		"value of nothing": {
 			values: map[string]string{"3 bifrost_config": jsonCodecPrefix + `{"version":3}`},
-			gaps:   []string{"bifrost_config (dump#bifrost_config): not a Restate metadata document: it has no field such as \"nodes\" or \"logs\""},
+			gaps:   []string{"bifrost_config (dump#bifrost_config): not a Restate metadata document: it has no list \"nodes\" or \"logs\" at its top level"},
 		},
 		"version that is missing": {
 			values: map[string]string{

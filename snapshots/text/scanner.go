@@ -2,6 +2,7 @@ package text
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -37,6 +38,16 @@ type SyntaxError struct {
 }
 
 func (e *SyntaxError) Error() string { return fmt.Sprintf("byte %d: %s", e.Offset, e.Msg) }
+
+// FindSyntaxError returns the first error in raw, a value at the given byte offset of its source
+// that Parse has rejected. That is a *SyntaxError, or ErrNotJSON if the place is unknown.
+func FindSyntaxError(raw []byte, offset int64) error {
+	if syntax, ok := errors.AsType[*json.SyntaxError](json.Unmarshal(raw, new(json.RawMessage))); ok {
+		at := max(syntax.Offset-1, 0) // the offset counts the offending byte
+		return &SyntaxError{offset + at, syntax.Error()}
+	}
+	return ErrNotJSON
+}
 
 // A Scanner splits a stream into JSON values, buffering at most one value at a time. It checks only
 // strings, brackets and depth; the caller must validate the values that it keeps. Call Reset before
@@ -323,7 +334,10 @@ func (s *Scanner) scanValue(keep bool) (length int, err error) {
 			i++
 			continue
 		case classCloseBracket:
-			if depth == 0 || closers[depth-1] != c {
+			if depth == 0 { // as after a trailing comma
+				return 0, &SyntaxError{s.base + int64(i), fmt.Sprintf("found %q, expected a value", c)}
+			}
+			if closers[depth-1] != c {
 				return 0, &SyntaxError{s.base + int64(i), fmt.Sprintf("unmatched %q", c)}
 			}
 			depth--

@@ -31,7 +31,7 @@ func newPass() *lint.Pass {
 	chain := lists.Map([]int{1, 2, 3}, func(index int) string { return fmt.Sprintf(segment, index) })
 	builder := snapshots.NewBuilder("test")
 	for _, content := range []string{
-		`{"version":1,"nodes":[[1,{"Node":{"log_server_config":{"storage_state":"gone"}}}],[2,"Tombstone"]]}`,
+		`{"version":1,"nodes":[[1,{"Node":{"name":"n1","current_generation":[1,1],"roles":[],"log_server_config":{"storage_state":"gone"}}}],[2,"Tombstone"]]}`,
 		`{"version":1,"logs":[[0,{"chain":[` + strings.Join(chain, ",") + `]}]]}`,
 		`{"version":1,"leader_metadata":{"partition_id":0},"current":{"replica_set":[1]}}`,
 	} {

@@ -1,0 +1,65 @@
+package golden
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"restate-lint/analyze/statediff"
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/text"
+)
+
+// ExplainMissing returns sanitized sentences about the captures among comparisons that have no golden
+// file: where their names came from, and which golden file each may have had under another name.
+func (s Store) ExplainMissing(comparisons []*Comparison) (sentences []string) {
+	missing := lists.Filter(comparisons, func(c *Comparison) bool { return c.State == Missing })
+	if len(missing) == 0 {
+		return nil
+	}
+	for _, group := range lists.GroupBy(missing, func(c *Comparison) string { return c.NameOrigin }) {
+		if first := group[0]; first.NameOrigin != "" {
+			const origin = "a golden file has the name of its capture, and %v is named after %s"
+			sentences = append(sentences, fmt.Sprintf(origin, text.Untrusted(first.Capture), first.NameOrigin))
+		}
+	}
+	printable := func(name string) text.Untrusted { return text.Untrusted(filepath.ToSlash(s.Path(name))) }
+	sameCluster := s.findSameCluster(missing, s.unusedNames(comparisons))
+	for _, c := range missing {
+		if name, ok := sameCluster[c.Capture]; ok {
+			sentences = append(sentences, fmt.Sprintf("%v is of the same cluster: to compare with it, copy it to %v",
+				printable(name), printable(c.Capture)))
+		}
+	}
+	return sentences
+}
+
+// findSameCluster maps the name of each capture in missing to that of a golden of the same cluster,
+// if there is one. It tries the names in preferred first, and the last in a series before the others.
+func (s Store) findSameCluster(missing []*Comparison, preferred []string) map[string]string {
+	all, _ := s.List() // an unreadable store is reported when its files are read
+	found := make(map[string]string)
+	for _, name := range slices.Backward(append(all, preferred...)) {
+		if len(found) == len(missing) {
+			break
+		}
+		accepted, err := s.Read(name)
+		if err != nil {
+			continue
+		}
+		identity := accepted.Stamp().Identity
+		for _, c := range missing {
+			if found[c.Capture] == "" && isSameCluster(identity, c.identity) {
+				found[c.Capture] = name
+			}
+		}
+	}
+	return found
+}
+
+// isSameCluster reports whether both identities are known, and agree.
+func isSameCluster(a, b statediff.Identity) bool {
+	haveFingerprints := a.Fingerprint != "" && b.Fingerprint != ""
+	haveNames := a.Name != "" && b.Name != ""
+	return (haveFingerprints || haveNames) && !a.Contradicts(b)
+}
