@@ -186,6 +186,7 @@ type Supplement struct {
 func (b *Builder) Finish(supplement Supplement) *Snapshot {
 	s := b.snapshot
 	b.sortDocuments()
+	b.requireLocations()
 	documents.LocateGaps(s.Gaps)
 	s.Size = sizeOfSources(s.Documents)
 	if !s.Origin.ExpectsMetadata() {

@@ -24,6 +24,9 @@ func decodeNodes(d *PendingDocument) *NodesConfiguration {
 		if node != nil {
 			n.nodes = append(n.nodes, node)
 		}
+		if ok && !node.Removed && d.StoreKey == "" && !entry.Get("1.Node.location").Exists() {
+			n.withoutLocationKey = append(n.withoutLocationKey, node)
+		}
 		return ok
 	})
 	for _, entry := range d.skipped {

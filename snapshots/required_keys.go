@@ -145,3 +145,36 @@ func segmentMismatch(element text.Value, mayBeFirst bool) *mismatch {
 	}
 	return found
 }
+
+// requireLocations makes the nodes that lack the key "location" unreadable, if another document asks
+// for copies in several zones or regions. Restate 1.2 added both.
+func (b *Builder) requireLocations() {
+	nodes := b.snapshot.Nodes
+	if nodes == nil || len(nodes.withoutLocationKey) == 0 || !b.snapshot.replicatesByLocation() {
+		return
+	}
+	b.AddGap(documents.Gap{
+		Key: nodes.Document.Key(), Kind: documents.NodesConfig, Source: nodes.Document.Source.Name,
+		Pos: new(nodes.withoutLocationKey[0].Pos), HasHint: true,
+		Reason: `"location" is missing, but the replication depends on it. Write "region.zone", or "" for none`,
+	})
+	nodes.Document.Complete = false
+	for _, node := range nodes.withoutLocationKey {
+		*node = *newNode(node.ID, node.Pos)
+		node.Unreadable = true
+	}
+}
+
+// replicatesByLocation reports whether the replication of partitions or logs names zones or regions.
+func (s *Snapshot) replicatesByLocation() bool {
+	byLocation := func(r cluster.Replication) bool { return r.Zone > 0 || r.Region > 0 }
+	for log := range s.Logs.All() {
+		for _, segment := range log.Segments {
+			if p := segment.Placement; p != nil && p.ReplicationErr == nil && byLocation(p.Replication) {
+				return true
+			}
+		}
+	}
+	forPartitions := s.Partitions != nil && byLocation(s.Partitions.Replication)
+	return forPartitions || byLocation(s.Logs.ReplicatedProvider().Replication)
+}

@@ -14,6 +14,7 @@ import (
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 )
 
@@ -70,6 +71,9 @@ var selectorScopes = []cluster.Scope{cluster.ZoneScope, cluster.RegionScope}
 // selected and an entry is unreadable. Any other error lists the selectors that match no node.
 func ResolveNodeSelectors(capture *evidence.Capture, selectors []string) ([]cluster.NodeID, error) {
 	if !listsAllNodes(capture.Nodes) {
+		if i := slices.IndexFunc(capture.Gaps, func(gap documents.Gap) bool { return gap.HasHint }); i >= 0 {
+			return nil, fmt.Errorf("%w: %v", ErrNoNodes, capture.Gaps[i])
+		}
 		return nil, fmt.Errorf("%w, which was not captured", ErrNoNodes)
 	}
 	var ids NodeList

@@ -170,7 +170,8 @@ func (a *assessor) addLogFaults() {
 		return status.Logs.State(id) != Unavailable
 	})
 	status.addIfAny(Condition{Kind: LogsSealed, Logs: reopenable})
-	if !a.isRuledOut((*sim.Scenario).CanPlaceSegment) {
+	unreadable, _ := a.evidence.EffectiveNodes.UnreadableIDs() // any of them may be a log server
+	if len(unreadable) > 0 || !a.isRuledOut((*sim.Scenario).CanPlaceSegment) {
 		return
 	}
 	condition := Condition{Kind: TooFewLogServers, Nodes: a.unlocatedLogServers()}

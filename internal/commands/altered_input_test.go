@@ -147,13 +147,23 @@ func withoutKey(v gjson.Result, key string, count *int) string {
 
 // Each key of a healthy export is deleted at its first place, and at all places.
 func TestMissingKey_IsNoFaultOfTheCluster(t *testing.T) {
-	dir := t.TempDir()
-	if err := os.CopyFS(dir, os.DirFS(testpath.Captures("exports/healthy-3node-1.7.12/metadata"))); err != nil {
-		t.Fatal(err)
-	}
+	t.Run("zones", func(t *testing.T) {
+		dir := t.TempDir()
+		if err := os.CopyFS(dir, os.DirFS(testpath.Captures("exports/zone-aware-1.7.12/0-healthy"))); err != nil {
+			t.Fatal(err)
+		}
+		checkWithoutEachKey(t, dir, "nodes_config", "bifrost_config", "partition_table", "pp_epoch_0", "schema_registry")
+	})
+	t.Run("live state", func(t *testing.T) {
+		dir := testcapture.Extract(t, testpath.Module("snapshots/examples/healthy.tar.gz"))
+		checkWithoutEachKey(t, filepath.Join(dir, "capture"), "nodes_config")
+	})
+}
+
+func checkWithoutEachKey(t *testing.T, dir string, documents ...string) {
 	keyPattern := regexp.MustCompile(`"([A-Za-z_]+)\\?":`)
-	for _, name := range []string{"nodes_config.json", "bifrost_config.json", "partition_table.json", "pp_epoch_0.json"} {
-		file := filepath.Join(dir, name)
+	for _, name := range documents {
+		file := filepath.Join(dir, "metadata", name+".json")
 		intact, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)

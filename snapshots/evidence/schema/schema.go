@@ -236,6 +236,10 @@ func (r *Registry) addDeployment(id text.Untrusted, entry text.Value) bool {
 	}
 	deployment.decodeEndpoint(details.Find("ty"))
 	if protocols := details.Find("supported_protocol_versions"); !protocols.IsNull() {
+		lacksBound := !protocols.Get("start").Exists() || !protocols.Get("end").Exists()
+		if protocols.IsObject() && lacksBound {
+			return false
+		}
 		deployment.ProtocolPos = protocols.Pos()
 		protocol := func(end, what string) uint64 {
 			bound := protocols.Find(end).WithName(what + " protocol of deployment " + deployment.ID.String())
