@@ -97,7 +97,10 @@ func TestRun_OutputIsDeterministic(t *testing.T) {
 			}
 			random := property.Rand(2)
 			for i := range 6 {
-				directory := directories[i%len(directories)]
+				directory, err := filepath.EvalSymlinks(directories[i%len(directories)]) // ".." does not follow a link back
+				if err != nil {
+					t.Fatal(err)
+				}
 				t.Chdir(directory)
 				defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1 + i%3))
 				given := slices.Clone(inputs)

@@ -31,7 +31,7 @@ func (f *finder) locate(arg string) (loc location, isDir bool, err error) {
 	if err != nil {
 		return loc, false, err
 	}
-	absolute, err := filepath.Abs(arg)
+	absolute, err := absolutePath(arg)
 	loc = rootLocation(filepath.ToSlash(absolute), arg)
 	switch {
 	case err != nil:
@@ -49,6 +49,21 @@ func (f *finder) locate(arg string) (loc location, isDir bool, err error) {
 	}
 	loc.fsys = archives.NewFS(newDiskFS(arg, f.progress))
 	return loc, true, nil
+}
+
+// absolutePath is like filepath.Abs. If the working directory was entered through a symbolic link, it
+// takes a leading ".." for the parent of the link's target, as the operating system does.
+func absolutePath(arg string) (string, error) {
+	absolute, err := filepath.Abs(arg)
+	if err != nil || !strings.HasPrefix(filepath.Clean(arg), "..") {
+		return absolute, err
+	}
+	named, _ := os.Stat(arg)
+	if found, _ := os.Stat(absolute); os.SameFile(named, found) {
+		return absolute, nil
+	}
+	workDir, err := os.Getwd()
+	return filepath.Join(realPath(workDir), arg), err
 }
 
 // addressPattern matches the address of a node, with or without a scheme.

@@ -318,3 +318,18 @@ func TestFind_EachDumpIsOwnCapture(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestOpen_FindsParentOfLinkedWorkingDirectory(t *testing.T) {
+	chdirToTempTree(t, map[string]string{"private/n.json": smallNodes, "private/tmp/other": ""})
+	if err := os.Symlink("private/tmp", "tmp"); err != nil || runtime.GOOS == "windows" {
+		t.Skip("needs the symbolic links of Unix")
+	}
+	link, err := filepath.Abs("tmp")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Chdir(link)
+	if _, err := load.Open("../n.json"); err != nil {
+		t.Errorf(`Open("../n.json") = %v, want no error`, err)
+	}
+}
