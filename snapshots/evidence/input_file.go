@@ -142,6 +142,8 @@ type inputFile struct {
 	hasNull, hasEmptyArray, hasOtherJSON bool
 	// rejection is why the first JSON value that may have been meant as a document is none.
 	rejection *documents.Gap
+	// malformedExport is the first rejection of a value that has a version, unlike unrelated JSON.
+	malformedExport *documents.Gap
 	// hasGap is set once a gap was created for the file.
 	hasGap bool
 	// isRepositoryListing is set once the file was read as a text listing of the snapshot
@@ -162,10 +164,9 @@ func (f *inputFile) addContent(content snapshots.Content) {
 	}
 }
 
-// lostDocument reports whether a document was rejected, and the file has no other of its kind.
+// lostDocument reports whether the file has f.malformedExport, and no other document of its kind.
 func (f *inputFile) lostDocument() bool {
-	return f.rejection != nil && f.rejection.Kind.IsStored() &&
-		!slices.Contains(f.contents, snapshots.Content(f.rejection.Kind))
+	return f.malformedExport != nil && !slices.Contains(f.contents, snapshots.Content(f.malformedExport.Kind))
 }
 
 // isJSON reports whether the file starts like JSON.

@@ -191,7 +191,7 @@ func (r *Reader) addDump(file *inputFile, results *resultReader) error {
 	for _, document := range dump.documents {
 		if !r.addIfDocument(file, document) && file.rejection != nil {
 			r.metadata.AddGap(*file.rejection)
-			file.rejection = nil
+			file.rejection, file.malformedExport = nil, nil
 		}
 	}
 	capture.Record = cmp.Or(capture.Record, &dump.record)
@@ -212,6 +212,9 @@ func (r *Reader) addIfDocument(file *inputFile, document *snapshots.PendingDocum
 	}
 	if document.WrongShape != nil {
 		file.rejection = cmp.Or(file.rejection, document.WrongShape)
+		if document.Version > 0 {
+			file.malformedExport = cmp.Or(file.malformedExport, document.WrongShape)
+		}
 		return false
 	}
 	file.addContent(snapshots.Content(document.Kind))
