@@ -382,7 +382,7 @@ func (a *assessor) causeOfFailedRequests(node *sim.Node, flakyCount int) Kind {
 		return FaultUnreachable
 	case node.Flaky:
 		return FaultFlaky
-	case node.UnreachableFromClient:
+	case node.UnreachableFromClient && !node.ClientHasNoRoute:
 		return FaultUnreachableFromClient
 	// a network partition would explain the failure
 	case node.UnexplainedFailure && len(a.status.Components) < 2:

@@ -225,6 +225,7 @@ func (a *assessor) addNodeFaults() {
 		status.add(Condition{Kind: SelfProvisioned, Nodes: []cluster.NodeID{onlyNode}, Name: peers[0]})
 	}
 	status.addIfAny(Condition{Kind: ForeignDisks, Nodes: sortedIDs(a.evidence.Durability.LogStores.Foreign)})
+	status.addIfAny(Condition{Kind: CertificatesExpired, Nodes: a.expiredCertificates()})
 	a.addMissingNodes()
 	a.addHangingIngresses()
 	nodes, partitions := a.unreadyReplicas()
@@ -239,6 +240,12 @@ func (a *assessor) addNodeFaults() {
 	nodes, partitions = a.catchingUpReplicas()
 	status.addIfAny(Condition{Kind: ReplicasCatchingUp, Nodes: nodes, Partitions: partitions})
 	status.addIfAny(Condition{Kind: RemovedVoters, Nodes: a.removedVoters()})
+}
+
+// expiredCertificates returns the registered nodes whose TLS certificates have expired.
+func (a *assessor) expiredCertificates() []cluster.NodeID {
+	isRegistered := func(id cluster.NodeID) bool { return a.evidence.Node(id) != nil }
+	return lists.Filter(a.capture.NodesWithExpiredCertificates(), isRegistered)
 }
 
 // restartedNodes returns the nodes that restarted during the capture, have finished starting, and
@@ -279,6 +286,7 @@ func (a *assessor) addMissingNodes() {
 			lostData = append(lostData, id)
 		case node.Running == sim.Yes:
 			down[causeAssumed] = append(down[causeAssumed], id)
+		case slices.Contains(a.status.NodesWith(CertificatesExpired), id): // it runs, and cannot join
 		case node.Running == sim.Unknown:
 			down[causePossiblyPartitioned] = append(down[causePossiblyPartitioned], id)
 		case a.isPossiblyRunning(node):

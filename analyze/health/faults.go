@@ -48,8 +48,8 @@ const (
 	FaultHanging Kind = "hanging"
 	// FaultFlaky means that the node responds intermittently.
 	FaultFlaky Kind = "flaky"
-	// FaultUnreachableFromClient means that peers reach the node, but the machine that made the
-	// capture does not. The cluster itself may be healthy.
+	// FaultUnreachableFromClient means that the node did not respond at its advertised address,
+	// although the capturing machine has a route to it. Without a route, only evidence is lost.
 	FaultUnreachableFromClient Kind = "unreachable-from-client"
 	// FaultUnexplained means that a request to the node failed with an unrecognized error.
 	FaultUnexplained Kind = "unexplained"
@@ -81,7 +81,7 @@ var faultTexts = []faultText{
 	{FaultStoreUnreachable, "cannot reach the metadata store, although other nodes can", "no metadata access"},
 	{FaultHanging, "{accepts|accept} connections, but requests to {it|them} time out", "timing out"},
 	{FaultFlaky, "{responds|respond} only intermittently", "flaky"},
-	{FaultUnreachableFromClient, "{responds|respond} to other nodes, but did not respond to restatectl",
+	{FaultUnreachableFromClient, "{is|are} running, but did not respond at {its|their} advertised {address|addresses}",
 		"client cannot connect"},
 	{FaultUnexplained, "failed to respond to {a request|requests} for an unknown reason", "request failed"},
 }

@@ -31,8 +31,9 @@ type LostEvidence struct {
 	Command string `json:"command"`
 	// Unknown are the claims that need the result, in the order of Claims.
 	Unknown []Claim `json:"unknown"`
-	// TLSFailure is the reason why the request got no TLS connection, or "" if it failed otherwise.
-	TLSFailure evidence.FailureReason `json:"-"`
+	// Undelivered is the reason why the capturing machine could not ask a node, for lack of a route or
+	// of a TLS connection. It is "" if the request failed otherwise.
+	Undelivered evidence.FailureReason `json:"-"`
 
 	kind            documents.Kind
 	explained       bool // see isExplainedByFault
@@ -41,8 +42,8 @@ type LostEvidence struct {
 
 // Describe returns a clause that names the request and how it failed.
 func (l *LostEvidence) Describe() string {
-	if l.TLSFailure != "" {
-		return l.Request + " got no TLS connection" +
+	if l.Undelivered != "" {
+		return l.Request + " got no " + wording.If(l.Undelivered.IsTLSFailure(), "TLS ") + "connection" +
 			wording.If(len(l.MissingNodes) > 0, " to "+wording.JoinAnd(l.MissingNodes))
 	}
 	if len(l.MissingNodes) > 0 {
@@ -147,7 +148,7 @@ func (st *Status) findLostEvidence() (list []LostEvidence) {
 		return nil // the headline names the one cause of all failed requests
 	}
 	requests := slices.Concat(facts.Capture.FailedRequests(), integrity.FailedRereads(facts.Capture),
-		silentFailures(facts))
+		silentFailures(facts), unaskedServers(facts))
 	for _, requirement := range Requirements {
 		for _, kind := range requirement.Sources {
 			failed := st.firstLoss(requests, kind, requirement)
@@ -210,13 +211,53 @@ func newLostEvidence(facts *sim.ClusterEvidence, failed *evidence.FailedRequest)
 			lost.MissingNodes = append(lost.MissingNodes, id)
 		}
 	}
-	if failed.Reason.IsTLSFailure() {
-		lost.TLSFailure = failed.Reason
+	if isUndelivered(facts, failed) {
+		lost.Undelivered = failed.Reason
 	} else {
 		lost.explained = isExplainedByFault(facts, failed.Kind, lost.MissingNodes)
 	}
 	lost.Request, lost.Command = describeRequest(facts, failed)
 	return lost
+}
+
+// isUndelivered reports whether a request failed only because the capturing machine could not ask a
+// node. Such a failure is never an observation of the cluster, whether a route, a CA or a client
+// certificate is missing.
+func isUndelivered(facts *sim.ClusterEvidence, failed *evidence.FailedRequest) bool {
+	if failed.Reason.IsTLSFailure() {
+		return true
+	}
+	if node := facts.Node(failed.Through); node != nil {
+		return node.ClientHasNoRoute && failed.Reason != ""
+	}
+	return failed.Reason.IsConnectFailure() && len(nodesWithoutRoute(facts)) > 0
+}
+
+// nodesWithoutRoute returns, in ascending order, the running nodes that only the capturing machine
+// cannot reach.
+func nodesWithoutRoute(facts *sim.ClusterEvidence) (ids []cluster.NodeID) {
+	for i := range facts.NodeStates {
+		if node := &facts.NodeStates[i]; node.ClientHasNoRoute {
+			ids = append(ids, node.ID)
+		}
+	}
+	return ids
+}
+
+// routesHideLinks reports whether the missing routes of the capturing machine leave a link between
+// two nodes unseen from both ends. The peers of a single such node show enough about it.
+func routesHideLinks(facts *sim.ClusterEvidence) bool { return len(nodesWithoutRoute(facts)) > 1 }
+
+// unaskedServers returns the request for the states of the metadata servers as failed, if missing
+// routes hide them. restatectl reports success as long as it reaches one server.
+func unaskedServers(facts *sim.ClusterEvidence) []evidence.FailedRequest {
+	voters := lists.Filter(nodesWithoutRoute(facts), facts.IsVoter)
+	if !routesHideLinks(facts) || len(voters) == 0 {
+		return nil
+	}
+	return []evidence.FailedRequest{
+		{Kind: evidence.MetadataServersRequest, Reason: evidence.ConnectFailed, MissingNodes: voters},
+	}
 }
 
 // describeRequest returns the name of a failed request, and the command that repeats it. The

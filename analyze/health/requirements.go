@@ -179,10 +179,7 @@ var Requirements = []Requirement{
 	{
 		Evidence: "which peers each admin node reaches", NeededBy: predictions,
 		Sources: []documents.Kind{evidence.LinkProbe, evidence.LivenessProbe},
-		isLost: func(status *Status, failed *evidence.FailedRequest) bool {
-			return len(failed.MissingNodes) == 0 && len(status.evidence.NodeStates) > 1 &&
-				isSporadic(status.evidence, failed)
-		},
+		isLost:  mayHideBrokenLink,
 	},
 	{
 		Evidence: "that every node reaches an external metadata store", NeededBy: predictions,
@@ -233,6 +230,16 @@ func mayHideNodeState(status *Status, failed *evidence.FailedRequest) bool {
 		return false
 	}
 	return len(status.disputedNodes()) > 0 || len(status.Unresponsive) > 0
+}
+
+// mayHideBrokenLink reports whether a probe failed as a whole that could have shown a broken link.
+func mayHideBrokenLink(status *Status, failed *evidence.FailedRequest) bool {
+	facts := status.evidence
+	if len(failed.MissingNodes) > 0 || len(facts.NodeStates) < 2 {
+		return false
+	}
+	isUnseenFromBothEnds := isUndelivered(facts, failed) && routesHideLinks(facts)
+	return isUnseenFromBothEnds || isSporadic(facts, failed)
 }
 
 // lacksRows reports whether failed lacks the rows of a running node for which hasRows is true. A

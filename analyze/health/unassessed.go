@@ -73,6 +73,9 @@ var captureFailureKinds = map[evidence.FailureReason]Kind{
 	evidence.UnknownHost:       NothingCaptured,
 	evidence.ConnectionClosed:  NothingCaptured,
 	evidence.UnknownReason:     NothingCaptured,
+
+	evidence.ServerCertificateExpired: NothingCaptured,
+	evidence.ClientCertificateExpired: NothingCaptured,
 }
 
 // addCaptureFailure handles a capture in which no node returned metadata. An unlisted reason is

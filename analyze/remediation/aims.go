@@ -38,7 +38,9 @@ var aims = []aim{
 		actions.CaptureOneCluster,
 		actions.CaptureSeparately, actions.RecaptureNodes, actions.CollectDataDirs, actions.RepeatRequest,
 		actions.CheckFullCapture, actions.CaptureOnNode, actions.ReadCaptureError, actions.CaptureNodesets,
+		actions.RenewClientCertificate,
 	}},
+	{title: "Renew the certificate", standsApart: true, kinds: []actions.Kind{actions.RenewCertificate}},
 
 	{title: "Prevent further damage",
 		kinds: []actions.Kind{actions.PreserveCluster, actions.StopWorkers, actions.StopForeignNodes}},

@@ -24,7 +24,6 @@ var actionsByCaptureFailure = map[evidence.FailureReason][]actions.Kind{
 	evidence.Unreachable:       {actions.StartAllServers, actions.CaptureAtOtherAddress, actions.CopyDataDirs},
 	evidence.CaptureTimedOut:   {actions.StartAllServers, actions.CaptureAtOtherAddress},
 	evidence.Unprovisioned:     {actions.ConfigurePeerAddresses, actions.ProvisionCluster},
-	evidence.Joining:           {actions.StartPossiblePeers, actions.ConfigurePeerAddresses, actions.CopyDataDirs},
 	evidence.NotReady:          {actions.StartPossiblePeers, actions.ConfigurePeerAddresses, actions.ProvisionCluster},
 	evidence.TLSRejected:       {actions.CaptureWithCertificates, actions.CaptureThroughSocket},
 	evidence.TLSUnexplained:    {actions.CaptureWithCertificates, actions.CaptureThroughSocket},
@@ -34,6 +33,11 @@ var actionsByCaptureFailure = map[evidence.FailureReason][]actions.Kind{
 	evidence.ConnectionClosed:  {actions.CaptureAtOtherAddress},
 	evidence.SeveralClusters:   {actions.CaptureOneCluster},
 	evidence.UnknownReason:     {actions.StartAllServers, actions.CaptureAtOtherAddress},
+	evidence.Joining: {
+		actions.StartPossiblePeers, actions.ConfigurePeerAddresses, actions.RestoreMemberAddresses, actions.CopyDataDirs,
+	},
+	evidence.ServerCertificateExpired: {actions.RenewCertificate, actions.CaptureThroughSocket},
+	evidence.ClientCertificateExpired: {actions.RenewClientCertificate},
 }
 
 // completeCapture returns the action for input from which no cluster could be assessed.
@@ -85,10 +89,10 @@ func (t *triage) repeatRequests(fault *health.Condition) (list actions.List) {
 	lost := lists.Filter(fault.Requests, func(request health.LostEvidence) bool {
 		return !request.IsExplainedByFault()
 	})
-	lacksTLS := func(request health.LostEvidence) bool { return request.TLSFailure != "" }
-	if i := slices.IndexFunc(lost, lacksTLS); i >= 0 {
-		list = append(list, t.repeatWithTLS(lost[i]))
-		lost = slices.DeleteFunc(lost, lacksTLS)
+	isUndelivered := func(request health.LostEvidence) bool { return request.Undelivered != "" }
+	if i := slices.IndexFunc(lost, isUndelivered); i >= 0 {
+		list = append(list, t.reachNodes(lost[i]))
+		lost = slices.DeleteFunc(lost, isUndelivered)
 	}
 	for i, request := range lost {
 		failedAlike := func(earlier health.LostEvidence) bool {
@@ -104,20 +108,32 @@ func (t *triage) repeatRequests(fault *health.Condition) (list actions.List) {
 	return list
 }
 
-// repeatWithTLS returns the one action for all requests that got no TLS connection. first is one of
-// them.
-func (t *triage) repeatWithTLS(first health.LostEvidence) actions.Action {
-	reason := first.TLSFailure
-	if record := t.snapshot.Record; record != nil {
+// reachNodes returns the one action for all requests that the capturing machine could not deliver.
+// first is one of them.
+func (t *triage) reachNodes(first health.LostEvidence) actions.Action {
+	reason := first.Undelivered
+	if record := t.snapshot.Record; record != nil && reason.IsTLSFailure() {
 		reason = cmp.Or(record.TLSError.Reason, reason)
 	}
-	action := actions.RepeatRequest.Described(certificateAdvice)
-	if reason == evidence.TLSTimedOut {
-		action = actions.RepeatRequest.Described("Capture again on a machine that is less busy. " +
+	switch {
+	case !reason.IsTLSFailure():
+		return actions.Action{Kind: actions.CaptureOnNode}
+	case reason == evidence.TLSTimedOut:
+		return t.repeatWithTLS(first, "Capture again on a machine that is less busy. "+
 			"If the TLS handshake still takes too long there, check whether the node is hung.")
+	case reason == evidence.ClientCertificateExpired:
+		return actions.Action{Kind: actions.RenewClientCertificate}
+	case reason == evidence.ServerCertificateExpired, t.status.Has(health.CertificatesExpired):
+		return actions.RenewCertificate.For(message.Nodes(t.status.NodesWith(health.CertificatesExpired)...))
 	}
+	return t.repeatWithTLS(first, certificateAdvice)
+}
+
+// repeatWithTLS returns the action that gives advice, quotes the TLS error, and repeats request.
+func (t *triage) repeatWithTLS(request health.LostEvidence, advice message.Template) actions.Action {
+	action := actions.RepeatRequest.Described(advice)
 	action.Do = action.Do.Append(t.status.QuoteTLSError()).Append(message.New("This command tests the connection."))
-	action.Command = message.Verbatim(first.Command)
+	action.Command = message.Verbatim(request.Command)
 	return action
 }
 

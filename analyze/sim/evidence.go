@@ -117,8 +117,10 @@ type Node struct {
 	ClockOffsetSeen bool
 	// Flaky is true if the node responds only intermittently.
 	Flaky bool
-	// UnreachableFromClient is true if restatectl could not reach the node although its peers can.
+	// UnreachableFromClient is true if restatectl could not reach the node although it is running.
 	UnreachableFromClient bool
+	// ClientHasNoRoute is true if that failure is a matter of the capturing machine, and not a fault.
+	ClientHasNoRoute bool
 	// HasWrongAddress is true if the node does not listen at the address that it advertises. See
 	// evidence.Capture.HasWrongGuess.
 	HasWrongAddress bool

@@ -97,6 +97,7 @@ func (e *ClusterEvidence) inferNodeLiveness(node *Node, signals nodeSignals, sin
 		node.Flaky = unknownPeerFailed || e.Capture.Record.IsMetadataStoreSlow()
 		node.UnreachableFromClient = clientFailed
 	}
+	node.ClientHasNoRoute = node.UnreachableFromClient && e.isOutOfClientsReach(node, signals)
 }
 
 // isFailingToStart reports whether the capture met node between a start and the exit that must

@@ -40,11 +40,10 @@ func TestCheckClusterStatus_Decisions(t *testing.T) {
 	lacks := func(claim health.Claim) func(*evaluator) {
 		return func(e *evaluator) { e.status.LostEvidence = []health.LostEvidence{{Unknown: []health.Claim{claim}}} }
 	}
-	lacksTLS := func(reason evidence.FailureReason, claims ...health.Claim) func(*evaluator) {
-		lost := health.LostEvidence{TLSFailure: reason, Unknown: append(claims, health.ClaimRestartable)}
+	undelivered := func(reason evidence.FailureReason) func(*evaluator) {
+		lost := health.LostEvidence{Undelivered: reason, Unknown: []health.Claim{health.ClaimRestartable}}
 		return func(e *evaluator) { e.status.LostEvidence = append(e.status.LostEvidence, lost) }
 	}
-	noCertificates := lacksTLS(evidence.TLSRejected)
 	unneeded := func(e *evaluator) { e.unneeded = []cluster.NodeID{5} }
 	twoMembers := given.Metadata("standby", 3, 4, 5)
 	for _, row := range []struct {
@@ -74,17 +73,9 @@ func TestCheckClusterStatus_Decisions(t *testing.T) {
 			nil},
 
 		{"request lost", nil, lacks(health.ClaimRestartable), unknown},
-		{"handshake timed out", nil, lacksTLS(evidence.TLSTimedOut), unknown},
-		{"no certificates", nil, noCertificates, classes{"no-certificates": Undecided}},
-		{"the connections were only reset", nil, func(e *evaluator) {
-			noCertificates(e)
-			e.Record = &evidence.CaptureRecord{TLSError: evidence.TLSError{IsAmbiguous: true}}
-		}, unknown},
-		{"no certificates, data not seen", nil, lacksTLS(evidence.TLSRejected, health.ClaimDataSafe), unknown},
-		{"no certificates, request lost", nil,
-			func(e *evaluator) { lacks(health.ClaimRestartable)(e); noCertificates(e) }, unknown},
-		{"no certificates, degraded", nil,
-			func(e *evaluator) { e.status.Service = health.Degraded; noCertificates(e) }, unknown},
+		{"handshake timed out", nil, undelivered(evidence.TLSTimedOut), unknown},
+		{"no certificates", nil, undelivered(evidence.TLSRejected), unknown},
+		{"no route", nil, undelivered(evidence.Unreachable), unknown},
 		{"metadata store not seen", nil, has(health.ExternalStoreAssumed), unknown},
 		{"availability unknown", nil, func(e *evaluator) { e.status.Service = health.ServiceUnknown }, unknown},
 		{"only metadata", given.OnlyMetadata, nil, classes{healthGate: Undecided}},

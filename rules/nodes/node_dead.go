@@ -71,7 +71,7 @@ func checkNodeDead(pass *diagnosis.Pass) {
 // cluster names it.
 func isDownWithoutFault(pass *diagnosis.Pass, node *snapshots.Node) bool {
 	return pass.Health.IsUnresponsive(node.ID) && node.Lifecycle() != snapshots.Decommissioned &&
-		!hasFault(pass, node, health.NodesDown, health.NodesLostData)
+		!hasFault(pass, node, health.NodesDown, health.NodesLostData, health.CertificatesExpired)
 }
 
 func reportDownNodes(pass *diagnosis.Pass, fault *health.Condition) {

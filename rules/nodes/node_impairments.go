@@ -34,7 +34,8 @@ var (
 	NodeQueryFailed = impairmentRule("node-query-failed", "a node that responds to restatectl",
 		health.FaultUnreachableFromClient, health.FaultUnexplained)
 	NodeUnreachable = impairmentRule("node-unreachable", "a node that all other nodes can connect to",
-		health.FaultUnreachable, health.FaultGenerationReused, health.FaultConsideredDead)
+		health.FaultUnreachable, health.FaultGenerationReused, health.FaultConsideredDead,
+		health.CertificatesExpired)
 )
 
 // impairmentRule returns the rule with the given id, which reports each node that has a fault of
@@ -90,6 +91,10 @@ func reportImpairment(pass *diagnosis.Pass, fault *health.Condition, node *snaps
 		})
 		finding.Observed = "no response from " + wording.NounWithIDs("partition", pass.Health.Ingresses[i].TimedOut)
 		finding.Why = "Client requests take the same route as the test requests of the capture."
+	case health.CertificatesExpired:
+		says = lint.Predicate{One: "has an expired TLS certificate", Many: "have expired TLS certificates"}
+		finding.Observed = "an expired certificate at " + node.Address.String()
+		finding.Why = "Peers cannot open new connections to the node, and it cannot rejoin after a restart."
 	case health.SequencersIsolated:
 		says = lint.Predicate{One: "may be unable to reach enough log servers"}
 		finding.Observed = "sequencers that back off although their log servers are healthy"

@@ -101,10 +101,8 @@ func (c *Capture) HasWrongGuess(node *snapshots.Node) bool {
 		return false
 	}
 	seen := c.Observations.ForTarget(node.ID)
-	respondedThere := slices.Contains(c.Record.RelayingNodes(), node.ID) ||
-		slices.ContainsFunc(seen, func(o Observation) bool { return o.FromClient && o.State.IsRunning() })
 	advertised, _ := cluster.ParseEndpoint(node.Address)
-	if respondedThere || !advertised.IP.IsValid() || advertised.IsHostLocal() {
+	if c.RespondedAtOwnAddress(node.ID) || !advertised.IP.IsValid() || advertised.IsHostLocal() {
 		return false
 	}
 	binding, _ := c.BindingOf(node)
@@ -116,5 +114,29 @@ func (c *Capture) HasWrongGuess(node *snapshots.Node) bool {
 	case binding.IP.IsUnspecified(), binding.isShared, binding.IP == advertised.IP:
 		return false
 	}
-	return slices.ContainsFunc(seen, func(o Observation) bool { return o.Reason.isConnectFailure() })
+	return slices.ContainsFunc(seen, func(o Observation) bool { return o.Reason.IsConnectFailure() })
+}
+
+// RespondedAtOwnAddress reports whether restatectl got a response at the advertised address of the
+// node id.
+func (c *Capture) RespondedAtOwnAddress(id cluster.NodeID) bool {
+	isResponse := func(o Observation) bool { return o.FromClient && o.State.IsRunning() }
+	return slices.Contains(c.Record.RelayingNodes(), id) || slices.ContainsFunc(c.Observations.ForTarget(id), isResponse)
+}
+
+// UsesSocket reports whether the capture was given a Unix socket, and so ran on a node. rec may be
+// nil.
+func (rec *CaptureRecord) UsesSocket() bool {
+	return rec.hasAddress(func(address cluster.Endpoint) bool { return address.Scheme == "unix" })
+}
+
+// UsesLoopback reports whether the capture was given an address of its own machine. It then ran on
+// a node, or through a forwarded port. rec may be nil.
+func (rec *CaptureRecord) UsesLoopback() bool { return rec.hasAddress(cluster.Endpoint.IsHostLocal) }
+
+func (rec *CaptureRecord) hasAddress(match func(cluster.Endpoint) bool) bool {
+	return rec != nil && slices.ContainsFunc(rec.Addresses, func(given text.Untrusted) bool {
+		address, isValid := cluster.ParseEndpoint(given)
+		return isValid && match(address)
+	})
 }

@@ -137,9 +137,9 @@ func (c *Capture) hasOverlappingKeyRanges() bool {
 
 // reasonsBySpecificity orders the reasons for which no node responded, most informative first.
 var reasonsBySpecificity = []FailureReason{
-	Unprovisioned, Joining, NotReady, TLSRejected, TLSTimedOut, WrongPort, TimedOut, ConnectionClosed,
-	ConnectionRefused, ShutDown, Unreachable, ConnectFailed, UnknownHost, CaptureTimedOut, TLSUnexplained,
-	UnknownReason,
+	Unprovisioned, Joining, NotReady, ServerCertificateExpired, ClientCertificateExpired, TLSRejected, TLSTimedOut,
+	WrongPort, TimedOut, ConnectionClosed, ConnectionRefused, ShutDown, Unreachable, ConnectFailed, UnknownHost,
+	CaptureTimedOut, TLSUnexplained, UnknownReason,
 }
 
 // NoResponseReason returns why the capture got no metadata and no table from any node. It returns

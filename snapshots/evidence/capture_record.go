@@ -344,7 +344,7 @@ func hasSlowRequest(starts []time.Time) bool {
 func (rec *CaptureRecord) discardUndeliveredStoreRequests(observations []Observation) {
 	unconnected := make(map[cluster.NodeID]bool)
 	for i := range observations {
-		if observations[i].FromClient && observations[i].Reason.isConnectFailure() {
+		if observations[i].FromClient && observations[i].Reason.IsConnectFailure() {
 			unconnected[observations[i].Target.ID] = true
 		}
 	}

@@ -61,6 +61,11 @@ const (
 	// TLSRejected means that restatectl and the server did not agree on TLS: only one of them uses
 	// it, or a certificate is missing or not accepted.
 	TLSRejected FailureReason = "TLS"
+	// ServerCertificateExpired means that the server presented a certificate that has expired, by the
+	// clock of the capturing machine.
+	ServerCertificateExpired FailureReason = "certificate expired"
+	// ClientCertificateExpired means that the server rejected the certificate of restatectl as expired.
+	ClientCertificateExpired FailureReason = "client certificate expired"
 	// TLSTimedOut means that the handshake of restatectl did not finish in time. A busy capturing
 	// machine and a hung server look the same.
 	TLSTimedOut FailureReason = "TLS timeout"
@@ -85,9 +90,9 @@ const (
 	UnknownReason FailureReason = "unknown reason"
 )
 
-// isConnectFailure reports whether r means that no connection was established, so that the request
+// IsConnectFailure reports whether r means that no connection was established, so that the request
 // never reached the node.
-func (r FailureReason) isConnectFailure() bool {
+func (r FailureReason) IsConnectFailure() bool {
 	return r == UnknownHost || r == Unreachable || r == ConnectFailed || r == ConnectionRefused
 }
 
@@ -159,7 +164,7 @@ func (r FailureReason) ErrorFragment() string {
 // classifyError returns the state of the target node and the failure reason that a restatectl error
 // implies. For an error of restatectl's own connection, try parseTLSError first.
 func classifyError(errorText string) (NodeState, FailureReason) {
-	if parseTLSError(errorText, false).Reason == TLSRejected { // between two nodes
+	if parseTLSError(errorText, false).Reason.isTLSRejection() { // between two nodes
 		return Offline, ConnectFailed
 	}
 	errorText = strings.ToLower(errorText)

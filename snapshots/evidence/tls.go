@@ -7,28 +7,48 @@ import (
 
 	"github.com/tidwall/gjson"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 )
 
 // A TLSError is the reason why restatectl got no TLS connection to a node. The request was never
-// delivered, so the error shows nothing about the node or the metadata store. The zero value means
-// that there was no such error.
+// delivered, so the error shows nothing about the node or the metadata store, unless the node's
+// certificate has expired. The zero value means that there was no such error.
 type TLSError struct {
-	// Reason is TLSRejected, TLSTimedOut or TLSUnexplained.
+	// Reason is one for which IsTLSFailure is true.
 	Reason FailureReason
 	// Text is the part of the error output that states the cause, such as "received fatal alert:
 	// CertificateRequired". It consists of known phrases, and so names no file or host.
 	Text string
-	// IsAmbiguous is true if a node that crashes, or a proxy without a backend, causes the same error.
-	IsAmbiguous bool
 
 	precision int // higher for an error that says more about the cause
 }
 
 // IsTLSFailure reports whether r is the reason of a TLSError.
 func (r FailureReason) IsTLSFailure() bool {
-	return r == TLSRejected || r == TLSTimedOut || r == TLSUnexplained
+	return r.isTLSRejection() || r == TLSTimedOut || r == TLSUnexplained
+}
+
+// isTLSRejection reports whether r means that one side refused the handshake of the other.
+func (r FailureReason) isTLSRejection() bool {
+	return r == TLSRejected || r == ServerCertificateExpired || r == ClientCertificateExpired
+}
+
+// NodesWithExpiredCertificates returns, in ascending order, the nodes at whose advertised addresses
+// restatectl was shown an expired certificate.
+func (c *Capture) NodesWithExpiredCertificates() (ids []cluster.NodeID) {
+	for _, failed := range c.FailedRequests() {
+		if failed.Reason == ServerCertificateExpired && failed.Through != 0 {
+			ids = append(ids, failed.Through)
+		}
+	}
+	for i := range c.Observations {
+		if row := &c.Observations[i]; row.Reason == ServerCertificateExpired {
+			ids = append(ids, row.Target.ID)
+		}
+	}
+	return lists.SortedUnion(ids)
 }
 
 // tlsErrors lists substrings of the errors of restatectl 1.7.12, the most precise first. Those with
@@ -40,6 +60,10 @@ var tlsErrors = []struct {
 	isAmbiguous bool
 	summary     string // replaces part in TLSError.Text
 }{
+	{part: "InvalidCertificate(Expired", reason: ServerCertificateExpired, summary: "invalid peer certificate"},
+	{part: "invalid peer certificate: Expired", reason: ServerCertificateExpired, summary: "invalid peer certificate"},
+	{part: "invalid peer certificate: certificate expired", reason: ServerCertificateExpired},
+	{part: "CertificateExpired", reason: ClientCertificateExpired, summary: "received fatal alert"},
 	{part: "without TLS enabled", reason: TLSRejected, summary: "Connecting to HTTPS without TLS enabled"},
 	{part: "FRAME_SIZE_ERROR", reason: TLSRejected},         // http:// to a TLS port
 	{part: "received corrupt message", reason: TLSRejected}, // https:// to a plain port
@@ -66,7 +90,8 @@ var relayedErrorMarkers = []string{"other error", "grpc request error"}
 
 // certificateFaults are the details that restatectl adds to an alert or to an invalid certificate.
 var certificateFaults = []string{
-	"CertificateRequired", "AccessDenied", "UnknownCA", "UnknownIssuer", "BadSignature", "Expired", "NotValidYet",
+	"CertificateRequired", "CertificateExpired", "AccessDenied", "UnknownCA", "UnknownIssuer", "BadSignature",
+	"Expired", "NotValidYet",
 }
 
 // parseTLSError returns the TLSError in the error output of restatectl, if there is one. isHTTPS is
@@ -90,7 +115,7 @@ func parseTLSError(output string, isHTTPS bool) TLSError {
 		if fault := slices.IndexFunc(certificateFaults, has); fault >= 0 {
 			cause += ": " + certificateFaults[fault]
 		}
-		return TLSError{Reason: known.reason, Text: cause, IsAmbiguous: known.isAmbiguous, precision: len(tlsErrors) - i}
+		return TLSError{Reason: known.reason, Text: cause, precision: len(tlsErrors) - i}
 	}
 	return TLSError{}
 }

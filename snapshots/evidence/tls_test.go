@@ -11,6 +11,7 @@ import (
 // The errors are shortened from those of restatectl 1.7.12.
 func TestTLSError_Decisions(t *testing.T) {
 	const rejected, timedOut = evidence.TLSRejected, evidence.TLSTimedOut
+	const nodeExpired, clientExpired = evidence.ServerCertificateExpired, evidence.ClientCertificateExpired
 	const query = `Error: Failed to run query Caused by: message: "transport error", source: `
 	for _, row := range []struct {
 		name, output        string
@@ -18,6 +19,9 @@ func TestTLSError_Decisions(t *testing.T) {
 	}{
 		{"no CA", "Connecting to HTTPS without TLS enabled", rejected, rejected},
 		{"another CA", query + "invalid peer certificate: UnknownIssuer", rejected, rejected},
+		{"expired node", query + "InvalidCertificate(ExpiredContext { time: UnixTime(2) })", nodeExpired, nodeExpired},
+		{"expired node, short form", query + "invalid peer certificate: certificate expired", nodeExpired, nodeExpired},
+		{"expired client", query + "received fatal alert: CertificateExpired", clientExpired, clientExpired},
 		{"missing CA file", "Error: Failed to open cert file 'ca.pem'", rejected, rejected},
 		{"no client certificate", query + "received fatal alert: CertificateRequired", rejected, rejected},
 		{"no client certificate, alert lost", query + "operation was canceled connection closed", rejected, ""},

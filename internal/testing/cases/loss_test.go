@@ -97,10 +97,6 @@ func checkGatesAgree(t *testing.T, r *diagnosis.Result) {
 		if !isGo || r.Health.Basis != health.Observed || !slices.ContainsFunc(report.Remaining, func(n upgrade.Node) bool { return n.ID == id }) {
 			continue
 		}
-		isUnasked := slices.ContainsFunc(report.Findings, func(f upgrade.Finding) bool { return f.Gate == "no-certificates" })
-		if isUnasked && decision.Obstacle == health.MissingEvidence {
-			continue
-		}
 		if !slices.ContainsFunc(report.Steps, func(step actions.Step) bool { return slices.Contains(step.Interruption.Nodes, id) }) {
 			t.Errorf("the upgrade is a go without downtime, but %v may not stop: %s", id, decision.Obstacle)
 		}

@@ -51,6 +51,8 @@ type operator struct {
 	captureFlags []string
 	// previousServer is the server binary from before a downgrade.
 	previousServer string
+	// formerPort is the port of N1 from before all addresses changed, or 0.
+	formerPort int
 	// killEach makes verifyAllClear kill each node in turn, instead of only one, because a follower
 	// may have a state that differs from its leader's.
 	killEach bool

@@ -344,6 +344,16 @@ var scenarios = []scenario{
 		op.reconfigure(3)
 		op.await("the new address", showsCount(":9/", 1), "metadata", "get", "--key", "nodes_config")
 	}},
+	{name: "all-addresses-changed", nodes: 3, run: repairs("cluster-not-formed"), setUp: func(op *operator) {
+		op.formerPort = op.node(1).port
+		stopped := op.stopTogether()
+		for _, id := range stopped {
+			op.node(id).port = freePort(op.t)
+		}
+		for _, id := range stopped {
+			op.reconfigure(id)
+		}
+	}},
 	{name: "lost-node", nodes: 3, run: repairs("node-dead"), setUp: func(op *operator) { op.loseNode(3) }},
 	{name: "lost-node-in-write-quorum", nodes: 3, run: doesNoHarm("node-dead"), setUp: func(op *operator) {
 		op.setLogReplication(3)

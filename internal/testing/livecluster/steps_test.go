@@ -195,7 +195,9 @@ func (op *operator) workAfterCommand(step recording.Step) bool {
 		op.restoreConnectivity()
 	case actions.FixClock, actions.DiagnoseDeadVerdict:
 		op.synchronizeClocks()
-	case actions.AddMetadataAddresses, actions.ConfigurePeerAddresses, actions.RestoreMemberAddresses: // every node has them already
+	case actions.RestoreMemberAddresses:
+		op.restoreFirstAddress()
+	case actions.AddMetadataAddresses, actions.ConfigurePeerAddresses: // every node has them already
 	default:
 		return false
 	}
@@ -328,6 +330,19 @@ func (op *operator) restoreConnectivity() {
 			n.advertised = ""
 			op.reconfigure(i + 1)
 		}
+	}
+}
+
+// restoreFirstAddress moves N1, and no other node, back to its former port if it has one.
+func (op *operator) restoreFirstAddress() {
+	if op.formerPort == 0 {
+		return
+	}
+	op.Stop(1)
+	op.node(1).port, op.formerPort = op.formerPort, 0
+	op.reconfigure(1)
+	for _, id := range op.nodeIDs() {
+		op.awaitAlive(id)
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
@@ -34,6 +35,12 @@ type certificate struct {
 // newCertificate returns a certificate that issuer has signed, or that of a new CA if issuer is nil.
 func newCertificate(t *testing.T, name string, issuer *certificate) *certificate {
 	t.Helper()
+	return newCertificateUntil(t, name, issuer, time.Now().Add(24*time.Hour))
+}
+
+// newCertificateUntil is like newCertificate, for a certificate that expires at notAfter.
+func newCertificateUntil(t *testing.T, name string, issuer *certificate, notAfter time.Time) *certificate {
+	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		t.Fatal(err)
@@ -43,7 +50,7 @@ func newCertificate(t *testing.T, name string, issuer *certificate) *certificate
 	c.template = &x509.Certificate{
 		Subject:  pkix.Name{CommonName: name},
 		DNSNames: []string{name}, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
-		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(24 * time.Hour),
+		NotBefore: time.Now().Add(-time.Hour), NotAfter: notAfter,
 		BasicConstraintsValid: true, IsCA: issuer == nil,
 	}
 	if issuer == nil {
@@ -102,6 +109,7 @@ func forwardSlowly(listener net.Listener, target string, delay *atomic.Int64) {
 // A tlsCluster has three nodes that require TLS and client certificates. Each advertises a proxy.
 type tlsCluster struct {
 	*Cluster
+	own            *certificate // that of all nodes
 	proxies        []net.Listener
 	handshakeDelay atomic.Int64 // in nanoseconds
 }
@@ -109,14 +117,15 @@ type tlsCluster struct {
 // startWithTLS starts a cluster that accepts the certificates "node" and "operator" of ca.
 func startWithTLS(t *testing.T, ca *certificate) *tlsCluster {
 	c := &tlsCluster{Cluster: newCluster(nil, t, "1.8.1", 3)}
-	own := newCertificate(t, "node", ca)
+	c.own = newCertificate(t, "node", ca)
 	settings := fmt.Sprintf(`tls.mode = "require"
 tls.cert-file = %q
 tls.key-file = %q
 tls.ca-files = [%q]
+tls.refresh-interval = "1s"
 tls.require-client-auth = true
 tls.allowed-subject-names = ["node", "operator"]
-`, own.certFile, own.keyFile, ca.certFile)
+`, c.own.certFile, c.own.keyFile, ca.certFile)
 	var nodes []*node
 	for range 3 {
 		proxy, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", freePort(t)))
@@ -134,6 +143,26 @@ tls.allowed-subject-names = ["node", "operator"]
 	c.provision("--num-partitions", fmt.Sprint(partitions), "--log-replication", "2", "--partition-replication", "2")
 	c.WaitHealthy()
 	return c
+}
+
+// replaceCertificate moves the files of next into the place of those that the nodes use.
+func (c *tlsCluster) replaceCertificate(next *certificate) {
+	if err := errors.Join(os.Rename(next.certFile, c.own.certFile), os.Rename(next.keyFile, c.own.keyFile)); err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+// awaitHandshake waits until restatectl gets a connection to every node, or to none.
+func (c *tlsCluster) awaitHandshake(succeeds bool) {
+	for _, n := range c.nodes {
+		c.Eventually("see the new certificate", func() error {
+			probe := exec.Command(c.restatectl, "--single-address", n.advertised, "metadata", "get", "--key", "nodes_config")
+			if hasSucceeded := probe.Run() == nil; hasSucceeded != succeeds {
+				return fmt.Errorf("a request to %s succeeds: %t, want %t", n.advertised, hasSucceeded, succeeds)
+			}
+			return nil
+		})
+	}
 }
 
 // expect runs a capture script, and fails the test unless check exits with wantExit and prints all
@@ -171,7 +200,16 @@ func TestTLS_ClusterIsJudgedLikeAnyOther(t *testing.T) {
 	c.expect("no client certificate", script, 3, "RESTATECTL_TLS_CERT")
 	useCertificates(t, ca, newCertificate(t, "stranger", ca))
 	c.expect("a name that is not allowed", script, 3, "RESTATECTL_TLS_CERT")
+	aMinuteAgo := time.Now().Add(-time.Minute)
+	useCertificates(t, ca, newCertificateUntil(t, "operator", ca, aMinuteAgo))
+	c.expect("an expired client certificate", script, 3, "RESTATECTL_TLS_CERT")
 	useCertificates(t, ca, operator)
+
+	c.replaceCertificate(newCertificateUntil(t, "node", ca, aMinuteAgo))
+	c.awaitHandshake(false)
+	c.expect("expired certificates on all nodes", script, 3, "Renew the expired TLS certificate", "Do not restart any node")
+	c.replaceCertificate(newCertificate(t, "node", ca))
+	c.awaitHandshake(true)
 
 	c.handshakeDelay.Store(int64(1200 * time.Millisecond))
 	impatient := bytes.ReplaceAll(script, []byte("--connect-timeout 10000"), []byte("--connect-timeout 1000"))

@@ -70,7 +70,7 @@
   exit: [1]
   json: {'findings.#(gate=="tls").class': blocker}
 - run: upgrade --to 1.8 captures.tar.zst/tls/socket
-  exit: [0]
+  exit: [3]
   says: [RESTATECTL_TLS_CA]
 - run: whatif --without N2 captures.tar.zst/tls/socket
   exit: [3]
@@ -107,6 +107,65 @@
 - run: check captures.tar.zst/tls/two-down
   exit: [1]
   says: [OUTAGE, 'N1 and N2 are down', 'The metadata store did not respond']
+
+# Restate 1.7.12 with mutual TLS. The certificate of N3 has expired, and all writes still succeed.
+# After a restart of N1, 3 of 6 writes through N3 timed out. A renewed file was the whole repair.
+- run: check expired-certificate.tar.gz
+  exit: [0]
+  json: {'captures.0.plan.#(stage=="repair")#|#.action': [renew-certificate]}
+  says: ['certificate of N3 has expired', 'Do not restart any node']
+- run: upgrade --to 1.8.1 expired-certificate.tar.gz
+  exit: [1]
+  says: [expired]
+- run: whatif --without N1 expired-certificate.tar.gz
+  exit: [1]
+  json: {obstacle: restart-forbidden}
+# The same, edited so that N3 rejects the certificate of restatectl.
+- run: check expired-certificate.tar.gz
+  edit:
+    - {files: '*.[jt][sx]*', replace: 'InvalidCertificate\(Expired|invalid peer certificate', with: 'AlertReceived(CertificateExpired'}
+  exit: [0]
+  json:
+    captures.0.health.service: available
+    'captures.0.plan.#(stage=="repair")#|#.action': [renew-client-certificate]
+# N3 was restarted too. It runs, and cannot join.
+- run: check expired-certificate-restarted.tar.gz
+  exit: [3]
+  json: {'captures.0.plan.#(stage=="repair")#|#.action': [renew-certificate, repeat-request]}
+  says: ['certificate of N3 has expired']
+  never: ['N3 is down', RESTATECTL_TLS_CA]
+
+# Three healthy nodes on Restate 1.8.1. The capturing machine reaches only HAProxy.
+- run: check behind-a-balancer.tar.gz
+  exit: [0]
+  json:
+    captures.0.health.service: available
+    captures.0.health.fault_tolerance: unknown
+    'captures.0.plan.#(stage=="repair")#|#.action': [capture-on-node]
+- run: upgrade --rollback-to 1.7.12 behind-a-balancer.tar.gz
+  exit: [3]
+  says: ['^UNKNOWN']
+- run: whatif --without N2 behind-a-balancer.tar.gz
+  exit: [3]
+# The capturing machine reaches all nodes but N1, whose peers show enough about it. The cluster
+# survived the loss of N2.
+- run: check ../health/network/operator-cut-off-from-n1.txtar
+  exit: [0]
+  json: {captures.0.health.service: available, captures.0.health.fault_tolerance: any-one-node}
+# It reaches only N1, so it sees no link between the other running nodes. N3 was killed.
+- run: check ../health/network/operator-reaches-one-node-n3-dead.txtar
+  exit: [0]
+  json:
+    captures.0.health.service: degraded
+    captures.0.health.lost_evidence.#.request:
+      ['`restatectl metadata-server list-servers`', the connectivity query to N2, the liveness query to N2]
+
+# Restate 1.8.1. All three nodes were started at new addresses, and got no quorum. The capture has no
+# server log. Starting N1 alone at its old address repaired the cluster.
+- run: check members-at-new-addresses.tar.gz
+  exit: [1]
+  json: {'captures.0.plan.#(action=="restore-member-addresses").stage': repair}
+  says: [OUTAGE, 'One of three is enough']
 
 # N4 was stopped on 1.6.2 and never removed. The others run 1.8.1.
 - run: upgrade --rollback-to 1.7.14 captures.tar.zst/leftover/older

@@ -2,8 +2,8 @@
 # advertised host names.
 - run: check captured-through-one-port/capture.tar.gz
   exit: [0, 3]
-  says: ['the connection from your machine']
-  never: ['OUTAGE([:,.]| as seen by)', 'Restore the metadata store']
+  says: ['this time on a node']
+  never: [DEGRADED, 'OUTAGE([:,.]| as seen by)', 'Restore the metadata store']
 - run: whatif --without N2 captured-through-one-port/capture.tar.gz
   exit: [0, 1, 3]
   says: ['N2']
