@@ -46,7 +46,7 @@ func (op *operator) recoverFromUnsafeStart() {
 	switch {
 	case len(placeholders)+len(registered) > 1:
 		op.giveUp("Any other state")
-	case op.lacksWriteQuorumWithout(slices.Concat(placeholders, registered)):
+	case op.cannotMoveWithout(slices.Concat(placeholders, registered)):
 		op.giveUp("If the logs cannot move")
 	case len(placeholders) == 1:
 		op.coldStart(absent)
@@ -65,11 +65,10 @@ func (op *operator) recoverFromLostDisk() {
 	open := lists.Filter(op.segmentsOn(lost...), func(s segment) bool { return s.isOpen })
 	isDropped := func(id int) bool { return !op.entryOf(id).Exists() || op.storageStateOf(id) == "disabled" }
 	hasDroppedMember := func(s segment) bool { return slices.ContainsFunc(s.Nodeset, isDropped) }
-	hasOneCopy := func(s segment) bool { return max(s.Replication.Node, s.Replication.Zone) == 1 }
 	switch {
 	case slices.ContainsFunc(open, hasDroppedMember):
 		op.recoverFromUnsafeStart()
-	case op.lacksWriteQuorumWithout(lost), slices.ContainsFunc(open, hasOneCopy):
+	case op.cannotMoveWithout(lost):
 		op.giveUp("If the logs cannot move")
 	case len(lost) > 1:
 		op.giveUp("Any other state")
@@ -78,14 +77,16 @@ func (op *operator) recoverFromLostDisk() {
 	}
 }
 
-// lacksWriteQuorumWithout reports whether the other members of an open segment on the lost nodes
-// cannot satisfy its replication.
-func (op *operator) lacksWriteQuorumWithout(lost []int) bool {
+// cannotMoveWithout reports whether the other members of an open segment on the lost nodes
+// cannot satisfy its replication, or cannot find its tail because each record has one copy.
+func (op *operator) cannotMoveWithout(lost []int) bool {
 	return slices.ContainsFunc(op.segmentsOn(lost...), func(s segment) bool {
 		others := lists.Filter(s.Nodeset, func(id int) bool { return !slices.Contains(lost, id) })
 		zones := lists.Map(others, func(id int) string { return op.entryOf(id).Get("location").String() })
 		areTooFew := len(others) < s.Replication.Node || len(lists.SortedUnion(zones)) < s.Replication.Zone
-		return s.isOpen && areTooFew
+		hasOneCopy := max(s.Replication.Node, s.Replication.Zone) == 1
+		isStuck := areTooFew || hasOneCopy
+		return s.isOpen && isStuck
 	})
 }
 

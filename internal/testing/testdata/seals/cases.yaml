@@ -172,6 +172,13 @@
     'captures.0.plan.#(stage=="repair")#|#.action':
       [restore-old-disk, check-again, no-known-repair]
   says: ['Do not start N1 with an empty disk', 'absent-nodes/when-a-disk-is-lost', 'A backup or a volume snapshot']
+# The same, edited as if the operator had already allowed the empty disk.
+- run: check one-copy-empty-start-below-the-snapshot.tar.gz
+  edit: [{files: '*.json', replace: data-loss, with: provisioning}]
+  exit: [1]
+  json:
+    'captures.0.health.conditions.#(kind=="start-unsafe").nodes': [N1]
+    'captures.0.plan.#(action=="restart-nodes")': null
 
 # {zone: 2}. N2, alone in its zone, lost its volume, and the full capture met it during a failing
 # start. A volume snapshot in place of the old disk lost 33 acknowledged writes.
