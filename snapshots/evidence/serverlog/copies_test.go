@@ -38,6 +38,10 @@ func TestAppend_Decisions(t *testing.T) {
 		{"rotated file beside the earlier copy", []string{"a/n.log.1", excerpt(1, 2, exact, leaves),
 			"a/n.log", excerpt(3, 5, exact, leaves), "b/n.log", excerpt(3, 9, exact, leaves)}, counts{1, 9, 9}},
 		{"two servers", []string{"a/n", excerpt(1, 5, exact, leaves), "b/n", excerpt(1, 5, ".123457", leaves)}, counts{2, 10, 10}},
+		{"same name, other seconds", []string{"a/n", excerpt(1, 1, "", "x") + excerpt(9, 9, "", "x"), "b/n", excerpt(3, 7, "", "x")}, counts{2, 7, 0}},
+		{"same name, other milliseconds", []string{"a/n", excerpt(1, 5, ".123", leaves), "b/n", excerpt(1, 5, ".125", leaves)}, counts{2, 10, 10}},
+		{"excerpt of a long log", []string{"a", strings.Repeat(excerpt(0, 0, exact, repeated), maxLineTimes) + excerpt(1, 9, exact, repeated),
+			"b", excerpt(3, 6, exact, repeated)}, counts{1, maxLineTimes + 9, 1}},
 		{"seconds, same name", []string{"a/n", excerpt(1, 5, "", leaves), "b/n", excerpt(1, 9, "", leaves)}, counts{1, 9, 9}},
 		{"seconds, same election", []string{"a", excerpt(1, 5, "", leads), "b", excerpt(1, 9, exact, leads)}, counts{1, 9, 9}},
 		{"seconds, two witnesses", []string{"a", excerpt(1, 5, "", leaves), "b", excerpt(1, 5, "", leaves)}, counts{2, 10, 10}},
@@ -72,5 +76,19 @@ func TestMerge_ProcessEndsWithItsLastLine(t *testing.T) {
 				t.Errorf("LastTime is in second %d, want 20", got)
 			}
 		})
+	}
+}
+
+func TestAppend_CopiesCountTowardsTheLimit(t *testing.T) {
+	read, err := Read(text.FromBytes("a", []byte(excerpt(1, 2, ".123456", "x"))))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var logs []*Log
+	for range maxComparedLogs + 1 {
+		logs = Append(logs, read...)
+	}
+	if len(logs) != 2 {
+		t.Errorf("Append() of %d copies returned %d logs, want 2", maxComparedLogs+1, len(logs))
 	}
 }

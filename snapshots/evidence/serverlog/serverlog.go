@@ -50,9 +50,11 @@ type Log struct {
 	lastRepeatable map[repetitionKey]int // index in Messages of the latest message with each key
 	// lineTimes has the sorted timestamps of the lines, known or not. Of a file with more than
 	// maxLineTimes lines, it has at least those of Messages, and the last line before each start.
+	// It also has the first line of each further second, up to maxSampledSeconds.
 	lineTimes       []Time
 	hasMicroseconds bool     // the timestamps are as precise as Restate wrote them
 	isConcatenated  bool     // the file has further logs with the same labels
+	joinedCopies    int      // the number of further copies that Append has joined into the log
 	copyKeys        []string // see exclusiveKeys; nil unless Append has joined copies
 }
 
