@@ -28,7 +28,8 @@ func Printable(version string, timelines []*Timeline) page.Answer {
 
 func addTimeline(p *page.Page, tl *Timeline) {
 	nodes := wording.If(len(tl.Nodes) > 0, wording.Count(len(tl.Nodes), "node"))
-	span := wording.If(tl.From != 0, tl.FormatTime(tl.From)+" to "+tl.FormatTime(tl.To)+" UTC")
+	coversSelection := tl.From != 0 && tl.From <= tl.To
+	span := wording.If(coversSelection, tl.FormatTime(tl.From)+" to "+tl.FormatTime(tl.To)+" UTC")
 	if tl.Captures.Count > 0 {
 		span = wording.JoinWithDots(wording.Count(tl.Captures.Count, "capture"), tl.FormatSpan())
 	}

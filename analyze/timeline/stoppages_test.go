@@ -149,12 +149,15 @@ func TestSummarize_AvailableOnlyWithEvidence_Decisions(t *testing.T) {
 	for _, test := range []struct{ name, script, want string }{
 		{"first start", "1 start; 2 is N1:2; 2 ready; 3 leads e2", "All partitions were available"},
 		{"restart", "1 start; 2 is N1:3; 2 ready; 9 leads e3", "Since 07:00:09, all partitions"},
+		{"new generation without a start", "1 start; 2 is N1:2; 2 ready; 3 leads e2; 50 members N1; 50 is N1:3; 50 ready", "Unknown"},
+		{"time between two files", "1 start; 1 members N1; 2 is N1:2; 2 ready; 3 leads e2|50 line", "Unknown"},
+		{"adjacent files", "1 start; 1 members N1; 2 is N1:2; 2 ready; 3 leads e2|4 line", "All partitions were available"},
 		{"restart without a leader", "1 start; 2 is N1:3; 2 ready; 9 fails", "Unknown"},
 		{"crash, and an instant start", "1 start; 2 is N1:2; 2 ready; 3 leads e2; 50 start; 50 is N1:3; 50 ready; 50 leads e3",
 			"OUTAGE from a time between 07:00:03 and 07:00:50 until 07:00:50"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			if got := New(scriptedLogs(t, test.script)).Headline; !strings.HasPrefix(got, test.want) {
+			if got := New(scriptedLogs(t, strings.Split(test.script, "|")...)).Headline; !strings.HasPrefix(got, test.want) {
 				t.Errorf("Headline = %q, want it to begin with %q", got, test.want)
 			}
 		})
@@ -173,5 +176,16 @@ func TestFindUnexplainedUnknown_CaveatAccountsOnlyForItsTime(t *testing.T) {
 				t.Errorf("findUnexplainedUnknown() = %d s, want %d s", got/second, want)
 			}
 		})
+	}
+}
+
+func TestUntilRecovery_EndIsUnknownAfterTooManyMessages(t *testing.T) {
+	var messages []message
+	for i := range Time(2 * maxRecoveryMessages) {
+		messages = append(messages, message{&serverlog.Message{Kind: serverlog.AppendFailed, Time: (i + 1) * second}})
+	}
+	got := newBuilder(new(Timeline), nil).untilRecovery(stoppage{Interval: Interval{From: second}}, second, messages)
+	if !got.hasOpenEnd() {
+		t.Errorf("untilRecovery() = %+v, want an open end", got)
 	}
 }

@@ -329,7 +329,13 @@
 # No log was writable in the first capture. In the second, all are, and only partition 3 is unavailable.
 - run: timeline unwitnessed/lasting-outage-keeps-its-first-extent.tar.zst/input
   exit: [0]
-  says: ['(?i)partition 3\b']
+  says: ['(?i)partition 3\b', 'partition 3 remained unavailable']
+
+# The selected time ends before the log begins, so the header has no period.
+- run: timeline --since 10:00:00 --until 10:01:00 unwitnessed/crash-dated-by-the-restart.tar.zst/server.log
+  exit: [0]
+  says: ['the logs do not cover that time']
+  never: ['to 10:01:00 UTC']
 
 # One real server of 1.8.1 answered at 11:01:50, was killed then, and was started at 11:04:21: an outage of
 # about 154 s. Its last line before the crash is of 11:01:15. before.tar shows it serving after that line.
