@@ -34,6 +34,17 @@ func (a *assessor) possiblyStoppedNodes() []cluster.NodeID {
 	})
 }
 
+// nodesCriticalAtEnd returns the nodes whose loss may cause an outage if the possiblyStoppedNodes
+// have stopped.
+func (a *assessor) nodesCriticalAtEnd() []cluster.NodeID {
+	if len(a.possiblyStoppedNodes()) == 0 {
+		return nil
+	}
+	return lists.Filter(a.upNodes(anyNode), func(id cluster.NodeID) bool {
+		return len(a.status.DeadNodesNeededWithout(&a.budget, id)) > 0
+	})
+}
+
 // DeadNodesNeededWithout returns the other nodes that are dead in the newest view of the capture, if
 // the cluster may need them while the nodes ids are down. Otherwise it returns nil.
 func (st *Status) DeadNodesNeededWithout(budget *sim.Budget, ids ...cluster.NodeID) []cluster.NodeID {

@@ -103,7 +103,8 @@ func (list Prohibitions) String() string {
 			continue
 		}
 		sentences = append(sentences, p.Text)
-		if len(p.Nodes) == 0 && p.Condition != SequencerNeeded {
+		allowsJointRestart := p.Repair.Kind == actions.AbandonSnapshots
+		if len(p.Nodes) == 0 && p.Condition != SequencerNeeded && !allowsJointRestart {
 			break
 		}
 	}

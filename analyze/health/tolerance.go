@@ -144,6 +144,7 @@ func (a *assessor) addRedundancy() {
 	case len(a.evidence.NodeStates) == 1 && len(status.Impaired) == 0:
 		status.add(Condition{Kind: SingleNode, Nodes: critical})
 	default:
+		critical = lists.SortedUnion(critical, a.nodesCriticalAtEnd())
 		status.add(Condition{Kind: CriticalNodes, Cause: a.causeOfCriticalNodes(critical), Nodes: critical})
 		a.addSinglePointsOfFailure(service)
 	}

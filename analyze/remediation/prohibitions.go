@@ -34,7 +34,10 @@ func FindProhibitions(status *health.Status, advice actions.List) health.Prohibi
 		return cmp.Or(cmp.Compare(len(a.Nodes), len(b.Nodes)), cmp.Compare(rankOf(&a.Repair), rankOf(&b.Repair)))
 	})
 	wordProhibitions(stated)
-	return slices.Concat(status.Prohibitions(), stated, precautions)
+	all := slices.Concat(status.Prohibitions(), stated, precautions)
+	losesWrites := func(p health.Prohibition) bool { return p.Obstacle == health.UnsafeStart }
+	worst := lists.Filter(all, losesWrites)
+	return slices.Concat(worst, slices.DeleteFunc(all, losesWrites))
 }
 
 // ProhibitionOf returns the prohibition that holds until action is done, without its Text. forbids is
@@ -44,9 +47,12 @@ func ProhibitionOf(action actions.Action) (p health.Prohibition, forbids bool) {
 	risksRestart := cmp.Or(action.Risk, entry.risk) == actions.RiskRestart
 	p = health.Prohibition{
 		Obstacle:           health.RestartForbidden,
-		SparesUnresponsive: !risksRestart,
+		SparesUnresponsive: !risksRestart && entry.forbidsRestart != ofUnresponsiveToo,
 		IsPrecaution:       !risksRestart && entry.prohibition == "",
 		Repair:             action,
+	}
+	if entry.restartLosesWrites {
+		p.Obstacle = health.UnsafeStart
 	}
 	if entry.forbidsRestart == ofOwnNodes || action.Risk == actions.RiskRestart {
 		p.Nodes = action.Args.Nodes

@@ -2,6 +2,7 @@ package remediation
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"restate-lint/analyze/health"
@@ -46,6 +47,7 @@ func TestFindProhibitions_Decisions(t *testing.T) {
 		{"the network is split", nil, onN1(actions.RestoreNetwork), outcome{forbidden, forbidden, true}},
 		{"N1 would not start again", nil, unrepairable(1), outcome{forbidden, "", true}},
 		{"no node would start again", nil, unrepairable(), outcome{forbidden, forbidden, true}},
+		{"snapshots are ahead of the log", nil, onN1(actions.AbandonSnapshots), outcome{unsafe, unsafe, true}},
 		{"the log depends on its sequencer", given.Removed(3), onN1(actions.Inspect), outcome{unsafe, unsafe, true}},
 		{"that, and no node would start again", given.Removed(3), unrepairable(), outcome{unsafe, unsafe, true}},
 	} {
@@ -120,6 +122,48 @@ func TestConfigureSnapshotsAction_NamesTheNodesThatLackTheSetting(t *testing.T) 
 		t.Run(row.name, func(t *testing.T) {
 			if got := ConfigureSnapshotsAction(health.Assess(given.Cluster(t, row.fact))).Args.Nodes; !slices.Equal(got, row.want) {
 				t.Errorf("ConfigureSnapshotsAction names %v, want %v", got, row.want)
+			}
+		})
+	}
+}
+
+func TestFindProhibitions_LostWritesComeFirst(t *testing.T) {
+	advice := actions.List{{Kind: actions.RestoreNetwork}, {Kind: actions.AbandonSnapshots}}
+	const want = "Do not restart single workers, and do not add one. Do not restart a running node while the network is split."
+	if got := FindProhibitions(health.Assess(given.Cluster(t)), advice).String(); got != want {
+		t.Errorf("FindProhibitions says %q, want %q", got, want)
+	}
+}
+
+func TestProhibitionOf_SparesUnresponsive(t *testing.T) {
+	for kind, want := range map[actions.Kind]bool{actions.RestoreNetwork: true, actions.RenewCertificate: false} {
+		t.Run(string(kind), func(t *testing.T) {
+			if p, _ := ProhibitionOf(kind.For(message.Nodes(3))); p.SparesUnresponsive != want {
+				t.Errorf("SparesUnresponsive = %t, want %t", p.SparesUnresponsive, want)
+			}
+		})
+	}
+}
+
+func TestWarnOfSequencers_RepeatsTheVerdict(t *testing.T) {
+	m := modelOf(t, given.Removed(3), nil)
+	if got, want := m.warnOfSequencers().String(), m.status.Prohibitions().String(); got != want {
+		t.Errorf("warnOfSequencers() = %q, want %q", got, want)
+	}
+}
+
+func TestAdviseSettingRepository_WarnsOfOutage(t *testing.T) {
+	for name, row := range map[string]struct {
+		fact given.Fact
+		want bool
+	}{
+		"all nodes are up":     {nil, false},
+		"another node is down": {given.Down(3), true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			advice := modelOf(t, given.All(given.Removed(5), given.SealedOn(1, 2, 5), row.fact), nil).adviseSettingRepository()
+			if got := strings.Contains(string(advice), "outage. "+ungatedRestartWarning); got != row.want {
+				t.Errorf("adviseSettingRepository() = %q, want a warning of an outage: %t", advice, row.want)
 			}
 		})
 	}

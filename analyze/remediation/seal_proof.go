@@ -131,10 +131,7 @@ func (m *model) isFirstToRestOnSequencers(entry *definition) bool {
 	return m.restsOnSequencers(entry) && !slices.ContainsFunc(m.actions, restedOnThem)
 }
 
-// warnOfSequencers returns the sentence that names the sequencers which must keep running.
+// warnOfSequencers returns the prohibition of the verdict, for the logs that no step has moved.
 func (m *model) warnOfSequencers() message.Message {
-	needed := m.status.DependenceOnSequencers(m.coveredLogs())
-	return message.Args{Nodes: needed.Nodes, Logs: needed.Logs}.Format(
-		"Do not stop or restart {any} before there is a new segment in {log names}: " +
-			"without the sequencer, a seal can lose acknowledged writes.")
+	return m.status.WarnOfSequencers(m.coveredLogs())
 }

@@ -59,6 +59,9 @@ func (m *model) adviseSettingRepository() message.Template {
 	if logs, _ := m.status.OpenOnExcludedNodes(); len(logs) > 0 || !m.mayRestartUngated(nil) {
 		return "If not, stop here and check a new capture: setting it takes restarts."
 	}
+	if len(m.status.CriticalNodes()) > 0 || m.status.Has(health.NodesDeadAtEnd) {
+		return setFirst + " As the cluster is now, a restart can cause an outage. " + ungatedRestartWarning
+	}
 	return setFirst + " " + ungatedRestartWarning
 }
 

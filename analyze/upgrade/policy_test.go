@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/internal/testing/given"
 	"restate-lint/internal/testing/invariant"
@@ -173,5 +174,25 @@ func TestGates_Decisions(t *testing.T) {
 		if blocks != slices.Contains(blockers, g.id) || asks != slices.Contains(questions, g.id) {
 			t.Errorf("%s: blocks if detected: %t, undecided without evidence: %t", g.id, blocks, asks)
 		}
+	}
+}
+
+func TestMergeProhibition_Decisions(t *testing.T) {
+	for name, row := range map[string]struct {
+		prohibition health.Prohibition
+		want        int
+	}{
+		"stated":     {health.Prohibition{Text: message.New("Do not restart.")}, 1},
+		"precaution": {health.Prohibition{IsPrecaution: true}, 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e := evaluatorOf(t, nil)
+			e.report.checked.Prohibitions = health.Prohibitions{row.prohibition}
+			e.report.Findings = []Finding{{Class: Blocker, Gate: prohibitionGate}, {Class: Blocker}}
+			e.mergeProhibition()
+			if got := len(e.report.Findings); got != row.want {
+				t.Errorf("mergeProhibition leaves %d blockers, want %d", got, row.want)
+			}
+		})
 	}
 }

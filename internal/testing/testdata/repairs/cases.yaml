@@ -35,7 +35,7 @@
   json:
     'captures.0.plan.#(stage=="repair")#|#.action': [move-log-writes, configure-snapshots, trim-logs]
     'captures.0.findings.#(rule=="no-snapshot-repository").steps': [1, 2, 3]
-  says: ['Do not stop or restart N1 before there is a new segment in log 3']
+  says: ['Do not stop or restart any node before there is a new segment in log 3: without the sequencer on N1']
 - run: removable N3 trim-before-shared-destination.tar.gz
   exit: [1]
   json:
