@@ -203,6 +203,8 @@ type MissingExport struct {
 	Kind documents.Kind
 	// File is a name under which the document can be saved without overwriting an input.
 	File string
+	// IsUnreadable is set if the document was supplied, but could not be read.
+	IsUnreadable bool
 }
 
 // IsPartialExport reports whether the capture consists of exported documents or pasted output, and
@@ -224,7 +226,10 @@ func newCoverage(s *snapshots.Snapshot) Coverage {
 		c.Nodesets = PastedNodesets
 	}
 	addMissing := func(kind documents.Kind) {
-		c.Missing = append(c.Missing, MissingExport{kind, s.OutputFileName(string(kind) + ".json")})
+		isUnreadable := slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool {
+			return gap.Kind == kind && gap.IsUnreadable()
+		})
+		c.Missing = append(c.Missing, MissingExport{kind, s.OutputFileName(string(kind) + ".json"), isUnreadable})
 	}
 	// If nothing was checked, name only the document for which no table stands in.
 	hasNodesTable := s.Partial != nil && s.Partial.HasAllNodes

@@ -1,9 +1,12 @@
 package health
 
 import (
+	"slices"
+
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/serverconfig"
 	"restate-lint/snapshots/evidence/serverlog"
@@ -27,9 +30,15 @@ func (st *Status) addReasonWithoutNodes(capture *evidence.Capture) {
 		}
 		st.add(condition)
 		st.Basis = ConfigFilesOnly
+	} else if slices.ContainsFunc(capture.Gaps, isUnreadableNodesConfig) {
+		st.add(Condition{Kind: NotAssessed, Cause: causeUnreadable})
 	} else {
 		st.add(Condition{Kind: NotAssessed})
 	}
+}
+
+func isUnreadableNodesConfig(gap documents.Gap) bool {
+	return gap.Kind == documents.NodesConfig && gap.IsUnreadable()
 }
 
 func (st *Status) addMembersWithoutQuorum(members []serverlog.Member) {

@@ -56,17 +56,29 @@ func AddMissingMetadata(p *page.Page, c analyze.Coverage) {
 	if len(c.Missing) == 0 {
 		return
 	}
-	var missing, commands []string
+	var missing, unreadable, commands []string
 	for _, export := range c.Missing {
 		kind := text.Untrusted(export.Kind).String()
 		command := message.New("restatectl metadata get -k {}", wording.ShellQuote(kind))
-		missing = append(missing, kind)
+		if export.IsUnreadable {
+			unreadable = append(unreadable, kind)
+		} else {
+			missing = append(missing, kind)
+		}
 		commands = append(commands, command.RedirectTo(text.Untrusted(export.File).String()).String())
 	}
 	scope := "No nodeset was checked: "
 	if c.Nodesets == analyze.PastedNodesets {
 		scope = "Not checked: quorums, and anything that the pasted output omits. "
 	}
-	p.AddLine(scope, wording.ListWithVerb(missing, "is missing", "are missing"), ". Run: ",
-		page.Code.Span(strings.Join(commands, "; "))).NoWrap = true
+	var reasons []string
+	advice := ". Run: "
+	if len(missing) > 0 {
+		reasons = append(reasons, wording.ListWithVerb(missing, "is missing", "are missing"))
+	}
+	if len(unreadable) > 0 {
+		reasons = append(reasons, wording.ListWithVerb(unreadable, "is unreadable", "are unreadable"))
+		advice = ". For a new export, run: "
+	}
+	p.AddLine(scope, strings.Join(reasons, ", and "), advice, page.Code.Span(strings.Join(commands, "; "))).NoWrap = true
 }

@@ -8,6 +8,7 @@ import (
 
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/upgrade/compat"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 )
@@ -76,7 +77,8 @@ func (e *evaluator) checkRange() error {
 	case !e.from.Exact().IsZero(), isOneMinor && !staysInRange:
 		return nil
 	case e.from == cluster.ReleaseRange{}:
-		return fmt.Errorf("%w. Add nodes_config or a .cluster-marker to the capture, or use --from", ErrUnknownRelease)
+		return fmt.Errorf("%w. Add %sa .cluster-marker to the capture, or use --from",
+			ErrUnknownRelease, wording.If(e.Nodes == nil, "nodes_config or "))
 	case e.from.IsBefore(oldestKnown):
 		return fmt.Errorf("%w, only that it is %v. Upgrades are checked from Restate 1.%d on. "+
 			"Until then, follow the release notes, and skip no minor release",
