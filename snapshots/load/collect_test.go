@@ -26,6 +26,7 @@ func TestCollect_FindsLogsAfterLeadingNoise(t *testing.T) {
 		"logs/mixed.log":   strings.Repeat(sidecar, 2000) + strings.Replace(message, "N1", "N2", 1),
 		"logs/late.log":    strings.Repeat(sidecar, 20_000) + message, "logs/sidecar.log": sidecar, "logs/notes.txt": "restate_node",
 		"logs/powershell.txt": utf16, "logs/db/000004.log": "\x01\x02\x00\x03",
+		"logs/db/000005.log": "a value with a tar header: " + strings.Repeat("0", 28) + "\x00ustar\x00",
 	})
 	logs, _, err := load.Loader{}.Collect("logs")
 	var names []string
