@@ -238,7 +238,15 @@ find_nodes() {
 find_other_clusters() (
 	if [ ! -s "$work/advertised" ]; then exit; fi
 	printf '%s\n' "$asked" | tr , '\n' | {
-		while read -r address; do print_identity "$address" & done
+		while read -r address; do
+			if [ "$address" = "$given" ]; then # each answer of a sole address also counts in group_given
+				sample=$(mktemp "$work/given-1-XXXXXX")
+				print_identity "$address" >"$sample"
+				cat "$sample"
+			else
+				print_identity "$address" &
+			fi
+		done
 		wait
 	} >>"$work/identity" &
 	count=0

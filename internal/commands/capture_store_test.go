@@ -191,6 +191,10 @@ func TestCaptureScript_TellsClustersAtGivenAddressesApart(t *testing.T) {
 		{"each has registered the other", "c) fingerprint=2 nodes='a c'", "a,c", "a c"},
 		{"third cluster", "c) fingerprint=2 nodes=c ;; x) fingerprint=3 nodes=x", "a,c,x", "a c x"},
 		{"balancer", `x) fingerprint=1 nodes=a; [ "$1" = metadata ] && { mkdir once || mkdir twice; } && fingerprint=2`, "x", "x x"},
+		{"balancer that switches only for the request after the six samples", `x) fingerprint=1 nodes=a
+			while [ "$1" = sql ] && [ ! -d 6 ]; do sleep 1; done
+			[ "$1" = metadata ] && for n in 1 2 3 4 5 6 7 8; do mkdir $n && break; done
+			[ "$n" = 7 ] && fingerprint=2`, "x", "x x"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			restatectl := strings.Replace(hostsRestatectl, "HOSTS", own+" ;; "+test.otherHosts, 1)
