@@ -17,9 +17,9 @@ var catalog = slices.Concat(
 	finishActions,
 )
 
-// BackupWarning belongs to every step that asks for the old disk of a node. In both measured runs,
+// OldDiskWarning belongs to every step that asks for the old disk of a node. In both measured runs,
 // a member that returned from a volume snapshot lost writes that the other members had.
-const BackupWarning = "A backup or a volume snapshot is not the old disk: it can lose acknowledged writes."
+const OldDiskWarning = "A backup or a volume snapshot is not the old disk: it can lose acknowledged writes."
 
 // Warnings that several actions share.
 const (

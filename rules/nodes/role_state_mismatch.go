@@ -69,7 +69,7 @@ func checkStorageState(pass *diagnosis.Pass, node *snapshots.Node) {
 			Actions: advice.NewRestart([]*snapshots.Node{node},
 				"If {} still has its original disk, restart the node now to make its log server read-write. "+
 					"If the disk was replaced, do not restart the node until no nodeset in `restatectl logs list` has it, "+
-					"and you have trimmed the logs. "+remediation.BackupWarning, node),
+					"and you have trimmed the logs. "+remediation.OldDiskWarning, node),
 		})
 	case node.StorageState.IsProvisioning():
 		reportProvisioning(pass, node, lint.Finding{
