@@ -97,7 +97,7 @@ func TestFindStoppages_Decisions(t *testing.T) {
 		{"only one of them does", []string{unnamed, "2 line"}, ""},
 		{"most were down before the logs", []string{"1 is N1:3; 5 fails; " + returned,
 			"30 start; 31 is N2:4; 32 ready; 45 alive N3:4", "35 start; 36 is N3:4; 37 ready"}, "most 1-32"},
-		{"a node that shuts down takes its peers for dead", []string{
+		{"a node that shuts down considers its peers dead", []string{
 			"11 dead N2:3; 11 dead N3:3; 11 loses N2:3; 20 exits 15s; " + member + "; 71 alive N2:4; 71 alive N3:4"}, ""},
 		{"a minority crashes", []string{"1 is N1:3; 2 alive N3:3; 11 dead N2:3; 15 fails; 40 alive N2:4"}, ""},
 	} {
