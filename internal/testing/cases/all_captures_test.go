@@ -14,10 +14,12 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/format"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/report"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/ruletest"
@@ -37,6 +39,8 @@ type property struct {
 	minCaptures int64
 	// onlyReal leaves out the test cases of the rules, whose clusters are made up.
 	onlyReal bool
+	// oncePerKind restricts a costly property to the first capture of each kind in a set. See kindOf.
+	oncePerKind bool
 
 	applied atomic.Int64
 }
@@ -65,7 +69,8 @@ func newProperties() []*property {
 		{name: "FirstRestartCanBeDone", check: checkFirstRestartCanBeDone, minCaptures: 10},
 		{name: "NoStopReliesOnDeadNodes", check: checkNoStopReliesOnDeadNodes, minCaptures: 20, onlyReal: true},
 		{name: "UnreadLogsGiveUpNoDisk", check: checkUnreadLogsGiveUpNoDisk, minCaptures: 15, onlyReal: true},
-		{name: "GatesSayWhatTheyExitWith", check: checkGatesSayWhatTheyExitWith, minCaptures: 200, onlyReal: true},
+		{name: "GatesSayWhatTheyExitWith", check: checkGatesSayWhatTheyExitWith, minCaptures: 200, onlyReal: true,
+			oncePerKind: true},
 		{name: "CommandsAgreeWithLibrary", check: checkCommandsAgreeWithLibrary, minCaptures: 200, onlyReal: true},
 	}
 	for _, claim := range invariant.Claims {
@@ -101,7 +106,7 @@ func TestAllCaptures(t *testing.T) {
 	t.Cleanup(func() { // which waits for the parallel subtests
 		for _, p := range properties {
 			if p.applied.Load() < p.minCaptures {
-				t.Errorf("%s applies to only %d captures", p.name, p.applied.Load())
+				t.Errorf("%s applies to %d captures, want at least %d", p.name, p.applied.Load(), p.minCaptures)
 			}
 		}
 	})
@@ -117,6 +122,7 @@ func selectsSubtests(flagName string) bool {
 // it affected, and a change of wording affects none.
 func checkRealSet(t *testing.T, set testcapture.Set, properties []*property) {
 	var sheet strings.Builder
+	seenKinds := make(map[string]bool)
 	for _, input := range set.Find(t) {
 		capture, err := load.Open(input.Path)
 		if err != nil {
@@ -126,10 +132,26 @@ func checkRealSet(t *testing.T, set testcapture.Set, properties []*property) {
 		}
 		result := invariant.Check(t, capture, rules.All(), analyze.Options{})
 		fmt.Fprintf(&sheet, "== %s\nexit %d\n%s\n", input.Name, exitCodes[result.Outcome.State], facts.OfResult(result))
-		t.Run(input.Name, func(t *testing.T) { checkProperties(t, result, input.Path, properties) })
+		t.Run(input.Name, func(t *testing.T) {
+			kind := kindOf(result)
+			due := lists.Filter(properties, func(p *property) bool { return !p.oncePerKind || !seenKinds[kind] })
+			seenKinds[kind] = true
+			checkProperties(t, result, input.Path, due)
+		})
 	}
 	sheets := goldie.New(t, goldie.WithFixtureDir(testpath.Captures("facts")), goldie.WithNameSuffix(".txt"))
 	sheets.Assert(t, set.Name, []byte(sheet.String()))
+}
+
+// kindOf returns a key that is equal for results with the same verdict, exit code and set of
+// conditions.
+func kindOf(result *diagnosis.Result) string {
+	var conditions []health.Kind
+	for _, condition := range result.Health.Conditions {
+		conditions = append(conditions, condition.Kind)
+	}
+	slices.Sort(conditions)
+	return fmt.Sprint(result.Verdict.Label, exitCodes[result.Outcome.State], slices.Compact(conditions))
 }
 
 func checkRuleCases(t *testing.T, properties []*property) {
@@ -153,7 +175,7 @@ func checkRuleCases(t *testing.T, properties []*property) {
 // checkProperties tests the properties on one result. path is empty for a test case of a rule.
 func checkProperties(t *testing.T, result *diagnosis.Result, path string, properties []*property) {
 	if result.Outcome.Cause == outcome.Crashed {
-		t.Errorf("%s: %v", result.Name, result.Outcome)
+		t.Errorf("the check of %s has the outcome %v, want no crash", result.Name, result.Outcome)
 	}
 	if len(properties) == 0 {
 		return
