@@ -9,13 +9,13 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"reflect"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/goccy/go-yaml"
+	"github.com/google/go-cmp/cmp"
 	"github.com/tidwall/gjson"
 
 	"restate-lint/internal/commands"
@@ -55,8 +55,11 @@ type answer struct {
 
 func TestCases(t *testing.T) {
 	files, err := filepath.Glob(testpath.Captures("*/cases.yaml"))
-	if err != nil || len(files) == 0 {
-		t.Fatal("no cases", err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(files) == 0 {
+		t.Fatal("found no cases.yaml, want one for each subject")
 	}
 	for _, file := range files {
 		t.Run(filepath.Base(filepath.Dir(file)), func(t *testing.T) {
@@ -87,8 +90,11 @@ func TestCases(t *testing.T) {
 
 func parseCases(t *testing.T, content []byte) (cases []testCase) {
 	t.Helper()
-	if err := yaml.UnmarshalWithOptions(content, &cases, yaml.Strict()); err != nil || len(cases) == 0 {
-		t.Fatal("no valid cases:", err)
+	if err := yaml.UnmarshalWithOptions(content, &cases, yaml.Strict()); err != nil {
+		t.Fatal(err)
+	}
+	if len(cases) == 0 {
+		t.Fatal("the file has no cases, want at least one")
 	}
 	return cases
 }
@@ -145,8 +151,11 @@ func editedCopy(t *testing.T, capture string, edits []edit) string {
 			matched = true
 			return os.WriteFile(file, pattern.ReplaceAll(content, []byte(e.With)), 0o600)
 		})
-		if err != nil || !matched {
-			t.Fatalf("the edit %+v changes nothing: %v", e, err)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !matched {
+			t.Fatalf("the edit %+v changes nothing, want at least one match", e)
 		}
 	}
 	return dir
@@ -180,9 +189,12 @@ func (c testCase) failures(got answer) (failures []string) {
 	}
 	for path, value := range c.JSON {
 		want, err := json.Marshal(value)
-		if found := gjson.Get(got.json, path); err != nil || !reflect.DeepEqual(found.Value(), gjson.ParseBytes(want).Value()) {
+		switch found := gjson.Get(got.json, path); {
+		case err != nil:
+			fail("the wanted value of %s is not JSON: %v", path, err)
+		case !cmp.Equal(found.Value(), gjson.ParseBytes(want).Value()):
 			fail("%s is %s, want %s", path, found.Get("@ugly").Raw, want)
-		} else if value == nil && !gjson.Get(got.json, containerOf(path)).Exists() {
+		case value == nil && !gjson.Get(got.json, containerOf(path)).Exists():
 			fail("%s proves nothing, because the report has no %s", path, containerOf(path))
 		}
 	}
@@ -221,16 +233,22 @@ func containerOf(path string) string {
 
 func TestFailures_ReportEachFalseStatement(t *testing.T) {
 	got := answer{1, "N4 was\n  removed", `{"findings": [{"rule": "a", "logs": [0, 1]}]}`}
-	for statements, want := range map[string]int{
-		`exit: [0, 1], says: [was removed], never: [N5]`:                            0,
-		`exit: [1], json: {findings.0.logs: [0, 1], 'findings.#(rule=="b")': null}`: 0,
-		`says: [N4]`: 1,
-		`exit: [0], says: [N5], never: [was removed]`:                            3,
-		`exit: [1], json: {findings.0.logs: [0], 'findings.#(rule=="a")': null}`: 2,
-		`exit: [1], json: {renamed.logs: null, 'renamed.#(rule=="b")': null}`:    2,
+	for name, test := range map[string]struct {
+		statements   string
+		wantFailures int
+	}{
+		"true of the text":         {`exit: [0, 1], says: [was removed], never: [N5]`, 0},
+		"true of the JSON":         {`exit: [1], json: {findings.0.logs: [0, 1], 'findings.#(rule=="b")': null}`, 0},
+		"no exit code":             {`says: [N4]`, 1},
+		"false of the text":        {`exit: [0], says: [N5], never: [was removed]`, 3},
+		"false of the JSON":        {`exit: [1], json: {findings.0.logs: [0], 'findings.#(rule=="a")': null}`, 2},
+		"null below a missing key": {`exit: [1], json: {renamed.logs: null, 'renamed.#(rule=="b")': null}`, 2},
 	} {
-		if failures := parseCases(t, []byte("- {"+statements+"}"))[0].failures(got); len(failures) != want {
-			t.Errorf("%s: got %q, want %d failures", statements, failures, want)
-		}
+		t.Run(name, func(t *testing.T) {
+			c := parseCases(t, []byte("- {"+test.statements+"}"))[0]
+			if failures := c.failures(got); len(failures) != test.wantFailures {
+				t.Errorf("the failures of {%s} are %q, want %d of them", test.statements, failures, test.wantFailures)
+			}
+		})
 	}
 }

@@ -15,7 +15,7 @@ var exitCodes = map[outcome.State]int{outcome.Passed: 0, outcome.Failed: 1, outc
 func checkExitCode(t *testing.T, path string, state outcome.State) {
 	t.Helper()
 	if got := run("check", "--no-config", path); got.exit != exitCodes[state] {
-		t.Errorf("check exits with %d, but the library says %v:\n%s", got.exit, state, got.text)
+		t.Errorf("check exits with %d, want %d for the outcome %v:\n%s", got.exit, exitCodes[state], state, got.text)
 	}
 }
 
@@ -28,7 +28,7 @@ func checkCommandsAgreeWithLibrary(t *testing.T, r *checkedCapture) bool {
 	current := golden.FromResult(&r.Result.Result)
 	if got := run("golden", "accept", "--no-config", "--dir", store.Dir, r.path); got.exit != 0 {
 		if err := store.Write(current); !errors.Is(err, golden.ErrUnchecked) {
-			t.Errorf("golden accept exits with %d, but the library's error is %v", got.exit, err)
+			t.Errorf("golden accept exits with %d, but Store.Write() = %v, want ErrUnchecked", got.exit, err)
 		}
 		return false
 	}
@@ -40,8 +40,11 @@ func checkCommandsAgreeWithLibrary(t *testing.T, r *checkedCapture) bool {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if difference.HasChanges() || len(difference.AddedFacts) > 0 {
-		t.Errorf("%s; added facts: %q", difference.Summary(), difference.AddedFacts)
+	if difference.HasChanges() {
+		t.Errorf("the library's report differs from the accepted one: %s, want no change", difference.Summary())
+	}
+	if len(difference.AddedFacts) > 0 {
+		t.Errorf("the library's report adds the facts %q to the accepted one, want none", difference.AddedFacts)
 	}
 	return true
 }

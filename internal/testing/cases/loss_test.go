@@ -36,40 +36,81 @@ func checkCommandsAgreeOnLosses(t *testing.T, r *checkedCapture) bool {
 
 // checkLossAgrees compares the loss that the survey has for one node with the other commands.
 func checkLossAgrees(t *testing.T, r *diagnosis.Result, failure whatif.FailureCase) {
-	t.Helper()
 	id, loss := failure.Nodes[0], failure.Loss
-	require := func(agrees bool, command string, got any) {
-		if !agrees {
-			t.Errorf("without %v, the survey loses %q, but %s has %+v", id, loss.Describe(), command, got)
-		}
-	}
 	w, err := whatif.NewWhatIf("", r.Capture, invariant.IdleRules(), []string{id.String()})
 	if err != nil {
 		t.Fatal(err)
 	}
-	require(w.Loss.Describe() == loss.Describe() && (w.Answer != health.Yes || !loss.IsCertain() && !loss.Uncertain), "whatif", w.Decision)
-	require(w.Answer != health.Yes || w.After.Service != health.ServiceUnknown, "the assessment", w.After)
-	require(r.Health.IsCritical(id) == loss.IsCertain() || loss.Uncertain, "check", r.Health.CriticalNodes())
+	want := loss.Describe()
+	if got := w.Loss.Describe(); got != want {
+		t.Errorf("without %v, whatif loses %q, want %q as in the survey", id, got, want)
+	}
+	if mayLose := loss.IsCertain() || loss.Uncertain; mayLose && w.Answer == health.Yes {
+		t.Errorf("whatif lets %v stop, want a refusal because the survey has the loss %+v", id, loss)
+	}
+	if w.Answer == health.Yes && w.After.Service == health.ServiceUnknown {
+		t.Errorf("whatif lets %v stop, want a refusal because the service without it is unknown", id)
+	}
+	if got := r.Health.IsCritical(id); !loss.Uncertain && got != loss.IsCertain() {
+		t.Errorf("IsCritical(%v) = %t, want %t because the survey loses %q", id, got, loss.IsCertain(), want)
+	}
 	i := slices.IndexFunc(r.Layout.Failures, func(f diagnosis.Forecast) bool { return f.Nodes[0] == id })
-	require(r.Layout.Failures[i].Describe() == loss.Describe(), "the map", r.Layout.Failures[i])
-	if r.Health.Service == health.Outage {
-		return // the other commands report the present outage
+	if got := r.Layout.Failures[i].Describe(); got != want {
+		t.Errorf("without %v, the map loses %q, want %q as in the survey", id, got, want)
 	}
-	require(failure.Service == w.After.Service || failure.Service == health.ServiceUnknown && w.Answer != health.Yes, "whatif", w.After.Service)
+	if r.Health.Service != health.Outage { // otherwise these report the present outage
+		checkAssessmentAgrees(t, r, w, failure)
+		checkRemovalAgrees(t, r, failure)
+		checkRestartStepAgrees(t, r, failure)
+	}
+}
+
+// checkAssessmentAgrees compares a failure of the survey with the full assessment in w.
+func checkAssessmentAgrees(t *testing.T, r *diagnosis.Result, w *whatif.WhatIf, failure whatif.FailureCase) {
+	id, loss, after := failure.Nodes[0], failure.Loss, w.After
+	isUndecided := failure.Service == health.ServiceUnknown && w.Answer != health.Yes
+	if !isUndecided && after.Service != failure.Service {
+		t.Errorf("without %v, the service is %v, want %v as in the survey", id, after.Service, failure.Service)
+	}
+	if got := after.Metadata.State == health.Unavailable; got != loss.Metadata {
+		t.Errorf("without %v, the metadata is unavailable: %t, want %t as in the survey", id, got, loss.Metadata)
+	}
 	// Progress can contradict that a log is unwritable. The model then counts it as stopped already.
-	after := w.After
 	logs := slices.DeleteFunc(after.Logs.Unavailable, r.Health.Scenarios.IsLogUnwritable)
-	require((after.Metadata.State == health.Unavailable) == loss.Metadata && slices.Equal(logs, loss.Logs) &&
-		(after.Partitions.Total == 0 || slices.Equal(after.Partitions.Unavailable, loss.Partitions)), "the assessment", after)
-	if removal, err := whatif.NewRemovalReport("", r.Capture, rules.All(), []string{id.String()}); err == nil && removal.Nodes[0].Class == cluster.Registered {
-		blockers := removal.Nodes[0].Blockers
-		stops := slices.ContainsFunc(blockers, func(b whatif.Blocker) bool { return b.Kind == whatif.BlockedByOutage })
-		require(stops == loss.IsCertain(), "removable", blockers)
+	if !slices.Equal(logs, loss.Logs) {
+		t.Errorf("without %v, the logs %v are unavailable, want %v as in the survey", id, logs, loss.Logs)
 	}
+	if got := after.Partitions.Unavailable; after.Partitions.Total != 0 && !slices.Equal(got, loss.Partitions) {
+		t.Errorf("without %v, the partitions %v are unavailable, want %v as in the survey", id, got, loss.Partitions)
+	}
+}
+
+// checkRemovalAgrees compares a failure of the survey with the blockers of the node's removal.
+func checkRemovalAgrees(t *testing.T, r *diagnosis.Result, failure whatif.FailureCase) {
+	id := failure.Nodes[0]
+	removal, err := whatif.NewRemovalReport("", r.Capture, rules.All(), []string{id.String()})
+	if err != nil || removal.Nodes[0].Class != cluster.Registered {
+		return
+	}
+	isOutage := func(b whatif.Blocker) bool { return b.Kind == whatif.BlockedByOutage }
+	if got, want := slices.ContainsFunc(removal.Nodes[0].Blockers, isOutage), failure.Loss.IsCertain(); got != want {
+		t.Errorf("an outage blocks the removal of %v: %t, want %t as in the survey", id, got, want)
+	}
+}
+
+// checkRestartStepAgrees compares a failure of the survey with a step that restarts the node.
+func checkRestartStepAgrees(t *testing.T, r *diagnosis.Result, failure whatif.FailureCase) {
+	id, loss := failure.Nodes[0], failure.Loss
 	restart := remediation.Goal{Actions: actions.List{actions.RestartWithChange.For(message.Nodes(id))}}
-	if steps := remediation.NewPlan(r.Health, restart).Steps; steps[0].Action == actions.RestartWithChange {
-		got := steps[0].Interruption
-		require(got.Quorum == loss.Metadata && slices.Equal(got.Partitions, loss.Partitions), "a restart step", got)
+	step := remediation.NewPlan(r.Health, restart).Steps[0]
+	if step.Action != actions.RestartWithChange {
+		return
+	}
+	if got := step.Interruption.Quorum; got != loss.Metadata {
+		t.Errorf("the restart of %v interrupts the metadata quorum: %t, want %t as in the survey", id, got, loss.Metadata)
+	}
+	if got := step.Interruption.Partitions; !slices.Equal(got, loss.Partitions) {
+		t.Errorf("the restart of %v interrupts the partitions %v, want %v as in the survey", id, got, loss.Partitions)
 	}
 }
 

@@ -25,9 +25,16 @@ func checkStepsAndProblemsAreJoined(t *testing.T, r *checkedCapture) bool {
 		})
 	}
 	for _, step := range plan {
-		isRecheck := step.Action == string(actions.CheckAgain)
-		if step.Goal == "" || isRecheck != (len(step.Problems) == 0) || !lists.All(step.Problems, isListed) {
-			t.Errorf("%s: step %d (%s) has the goal %q for %q", r.Name, step.ID, step.Action, step.Goal, step.Problems)
+		if step.Goal == "" {
+			t.Errorf("step %d (%s) has no goal, want one", step.ID, step.Action)
+		}
+		if isRecheck := step.Action == string(actions.CheckAgain); isRecheck != (len(step.Problems) == 0) {
+			t.Errorf("step %d (%s) has the problems %q, want none exactly if it is the recheck",
+				step.ID, step.Action, step.Problems)
+		}
+		if !lists.All(step.Problems, isListed) {
+			t.Errorf("step %d (%s) has the problems %q, want only listed ones that cannot wait",
+				step.ID, step.Action, step.Problems)
 		}
 	}
 	for _, problem := range r.Problems {
@@ -69,8 +76,11 @@ func checkLettersAreTheSameEverywhere(t *testing.T, r *checkedCapture) bool {
 	if len(outline.Main) < 2 && letters == 0 {
 		return false
 	}
-	if letters == 1 || letters != len(outline.Main) {
-		t.Errorf("%s: %d letters for %d problems in\n%s", r.Name, letters, len(outline.Main), text)
+	if letters == 1 {
+		t.Errorf("the report has one letter, want letters only for several problems:\n%s", text)
+	}
+	if letters != len(outline.Main) {
+		t.Errorf("the report has %d letters, want %d, one for each problem:\n%s", letters, len(outline.Main), text)
 	}
 	for _, formatName := range []string{"text", "markdown", "html"} {
 		printed := strings.ToLower(unwrap(html.UnescapeString(r.report(t, formatName, withNotes))))
@@ -93,13 +103,13 @@ func checkCommandsAndNamesAreVerbatim(t *testing.T, r *checkedCapture) bool {
 	text := r.report(t, "text", withNotes)
 	for _, command := range quotedCommand.FindAllString(text, -1) {
 		if strings.Contains(command, "\n") {
-			t.Errorf("%s: %q is wrapped", r.Name, command)
+			t.Errorf("the report wraps the command %q, want it on one line", command)
 		}
 	}
 	for _, node := range r.NodeNames {
 		name := node.Name.String()
 		if capital := wording.Capitalize(name); capital != name && strings.Contains(text, capital+" ("+node.Node.String()) {
-			t.Errorf("%s: %s is called %s", r.Name, name, capital)
+			t.Errorf("the report calls a node %s, want %s", capital, name)
 		}
 	}
 	return len(r.Steps) > 0

@@ -41,8 +41,11 @@ func checkNoAllClearWithError(t *testing.T, r *checkedCapture) bool {
 	if !hasError(r.Result) {
 		return false
 	}
-	if r.Verdict.Severity != lint.Error || !alarmPattern.MatchString(r.Verdict.Label) {
-		t.Errorf("%s has an error, but the verdict is %+v", r.Name, r.Verdict)
+	if got := r.Verdict.Severity; got != lint.Error {
+		t.Errorf("the verdict has the severity %v, want error like its worst finding", got)
+	}
+	if got := r.Verdict.Label; !alarmPattern.MatchString(got) {
+		t.Errorf("the verdict on a capture with an error is %q, want a match of %s", got, alarmPattern)
 	}
 	for _, f := range format.Formats() {
 		report := r.report(t, f.Name, withNotes)
@@ -102,11 +105,15 @@ func checkNodesetRulesFailLikeFullRun(t *testing.T, full *checkedCapture) bool {
 	if err != nil {
 		t.Fatal(err)
 	}
-	faulty := len(absentMembers(full.Capture, noderefs.Untrimmed)) > 0
-	if fails := hasError(invariant.Check(t, full.Capture, selected, analyze.Options{})); fails != faulty || faulty && !hasError(full.Result) {
-		t.Errorf("%s: absent members: %t, nodeset rules fail: %t, full run fails: %t", full.Name, faulty, fails, hasError(full.Result))
+	absent := absentMembers(full.Capture, noderefs.Untrimmed)
+	isFaulty := len(absent) > 0
+	if got := hasError(invariant.Check(t, full.Capture, selected, analyze.Options{})); got != isFaulty {
+		t.Errorf("the nodeset rules report an error: %t, want %t for the absent members %v", got, isFaulty, absent)
 	}
-	return faulty
+	if isFaulty && !hasError(full.Result) {
+		t.Errorf("the full run reports no error, want one for the absent members %v", absent)
+	}
+	return isFaulty
 }
 
 var countsPattern = regexp.MustCompile(`(?m)^(\d+ (?:error|warning|note).*?) · `)
@@ -118,15 +125,18 @@ func checkCountsAgree(t *testing.T, r *checkedCapture) bool {
 	report := r.report(t, "text", withNotes)
 	found := countsPattern.FindAllStringSubmatch(report, -1)
 	if found == nil {
-		t.Errorf("%s: no counts in\n%s", r.Name, report)
+		t.Errorf("the report has no counts, want them wherever there are findings:\n%s", report)
 		return true
 	}
 	counts := found[len(found)-1][1]
 	report = letterPattern.ReplaceAllString(report, "  ")
 	for _, severity := range []string{"error", "warning", "note"} {
 		listed := strings.Count(report, "\n  "+severity+"  ") + strings.Count(report, "Not shown: 1 "+severity)
-		if listed > 0 != strings.Contains(counts, severity) || listed > 0 && !strings.Contains(" "+counts, fmt.Sprintf(" %d %s", listed, severity)) {
-			t.Errorf("%s: %d problems are listed as %s, but the counts are %q", r.Name, listed, severity, counts)
+		if listed == 0 && strings.Contains(counts, severity) {
+			t.Errorf("the counts are %q, want no %s, since none is listed", counts, severity)
+		}
+		if want := fmt.Sprintf("%d %s", listed, severity); listed > 0 && !strings.Contains(" "+counts, " "+want) {
+			t.Errorf("the counts are %q, want %q as listed", counts, want)
 		}
 	}
 	if all := r.report(t, "text", everything); !strings.Contains(all, "\n"+counts+" · ") {
@@ -173,8 +183,14 @@ func checkSkippingRulesKeepsTheState(t *testing.T, full *checkedCapture) bool {
 		return false
 	}
 	bare := invariant.Check(t, full.Capture, nil, analyze.Options{})
-	if len(bare.Findings) > 0 || bare.Verdict.Severity != lint.Error || !strings.Contains(bare.Verdict.Label, "OUTAGE") {
-		t.Errorf("%s: %s\nwithout rules: %s", full.Name, full.Verdict.Text(), bare.Verdict.Text())
+	if got := len(bare.Findings); got > 0 {
+		t.Errorf("Check without rules has %d findings, want none", got)
+	}
+	if got := bare.Verdict.Severity; got != lint.Error {
+		t.Errorf("Check without rules gives the outage the severity %v, want error", got)
+	}
+	if got := bare.Verdict.Label; !strings.Contains(got, "OUTAGE") {
+		t.Errorf("Check without rules has the verdict %q, want OUTAGE as in %q", got, full.Verdict.Label)
 	}
 	return true
 }
@@ -197,7 +213,7 @@ func checkStepsNameTheirServers(t *testing.T, r *checkedCapture) (applies bool) 
 		named := fmt.Sprintf("%v (%v)", n.Name, n.Node)
 		for _, step := range steps {
 			if strings.Contains(step.Command.String(), named) {
-				t.Errorf("%s: a command has a name: %s", r.Name, step.Command)
+				t.Errorf("the command %q has %q, want only the id", step.Command, named)
 			}
 			prose := inlineCommand.ReplaceAllString(step.Do.String(), "")
 			if !actsOnServer.MatchString(prose) || !id.MatchString(prose) {
@@ -205,7 +221,7 @@ func checkStepsNameTheirServers(t *testing.T, r *checkedCapture) (applies bool) 
 			}
 			applies = true
 			if !strings.Contains(step.Do.String(), named) {
-				t.Errorf("%s: the step lacks %q: %s", r.Name, named, step.Do)
+				t.Errorf("the step is %q, want it to name %q", step.Do, named)
 			}
 		}
 	}
@@ -227,7 +243,7 @@ func checkVerdictExplainsDataRisk(t *testing.T, r *checkedCapture) bool {
 	verdict := r.Verdict.WithCaveats()
 	for _, id := range r.Health.NodesWith(health.NodesLostData, health.UnderReplicated) {
 		if !regexp.MustCompile(`\b` + id.String() + `\b`).MatchString(verdict) {
-			t.Errorf("%s: the verdict omits %v: %s", r.Name, id, verdict)
+			t.Errorf("the verdict is %q, want it to name %v, which lost its copies", verdict, id)
 		}
 	}
 	if deniesLoss.MatchString(verdict) == admitsLoss.MatchString(verdict) {
@@ -254,11 +270,14 @@ func checkNoFactIsLost(t *testing.T, r *checkedCapture) bool {
 	}
 	for _, fact := range facts {
 		if !strings.Contains(all, strings.ToLower(unwrap(escape.Sanitize(fact)))) {
-			t.Errorf("%s: --all lacks %q", r.Name, fact)
+			t.Errorf("the report with --all lacks %q, want every fact of the JSON report", fact)
 		}
 	}
-	if len(asJSON.Findings) != len(r.Findings) || !slices.Equal(asJSON.NodeNames, r.NodeNames) {
-		t.Errorf("%s: JSON lacks findings or names", r.Name)
+	if got, want := len(asJSON.Findings), len(r.Findings); got != want {
+		t.Errorf("the JSON report has %d findings, want %d", got, want)
+	}
+	if got, want := asJSON.NodeNames, r.NodeNames; !slices.Equal(got, want) {
+		t.Errorf("the JSON report has the node names %v, want %v", got, want)
 	}
 	return r.Verdict.Details != "" && strings.Join(facts, "") != ""
 }
@@ -280,7 +299,7 @@ func checkWarningsOfHarmStay(t *testing.T, r *checkedCapture) bool {
 	printed := strings.ToLower(unwrap(r.report(t, "text", withoutNotes)))
 	for _, warning := range warnings {
 		if !strings.Contains(printed, strings.ToLower(unwrap(warning))) {
-			t.Errorf("%s: the report lacks %q", r.Name, warning)
+			t.Errorf("the default report lacks %q, want every warning of harm", warning)
 		}
 	}
 	return r.Verdict.Caveats != "" && strings.Join(warnings, "") != ""

@@ -44,9 +44,12 @@ func checkUnreadLogsGiveUpNoDisk(t *testing.T, r *checkedCapture) bool {
 		}
 		result := invariant.Check(t, capture, rules.All(), analyze.Options{})
 		for _, step := range slices.Concat(result.Steps, result.LaterSteps) {
+			if invariant.GivesUpDisk(step) {
+				t.Errorf("the log metadata is %s, and step %d is %s: want every disk kept", name, step.Number, step.Action)
+			}
 			seals := step.Action == actions.MoveLogWrites || step.Action == actions.StartRemovedNode
-			if isBolder := seals && isStartUnsafe; isBolder || invariant.GivesUpDisk(step) {
-				t.Errorf("the log metadata is %s, and step %d is %s: want it withheld", name, step.Number, step.Action)
+			if seals && isStartUnsafe {
+				t.Errorf("the log metadata is %s, and step %d is %s: want no seal", name, step.Number, step.Action)
 			}
 		}
 	}

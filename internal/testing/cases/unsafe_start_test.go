@@ -71,7 +71,7 @@ func checkNoGatePasses(t *testing.T, r *checkedCapture) {
 	if removals, err := whatif.NewRemovalReport("", r.Capture, rules.All(), nil); err == nil {
 		for _, removal := range removals.Nodes {
 			if removal.Verdict == whatif.RemovalSafe && !r.Health.IsAbsent(removal.Node) {
-				t.Errorf("%v is removable", removal.Node)
+				t.Errorf("%v is removable, want a refusal while a start is unsafe", removal.Node)
 			}
 		}
 	}
@@ -82,7 +82,7 @@ func checkNoGatePasses(t *testing.T, r *checkedCapture) {
 		for _, form := range []string{"--all", "--format=json"} { // the other formats print the page of the text
 			got := run(append(strings.Fields(gate), form, r.path)...)
 			if got.exit != 1 {
-				t.Errorf("%s exits with %d:\n%s", gate, got.exit, got.text)
+				t.Errorf("%s exits with %d, want 1:\n%s", gate, got.exit, got.text)
 			}
 			checkOnlyPreserves(t, gate+" "+form, got.text)
 		}
@@ -94,11 +94,11 @@ func checkOnlyPreserves(t *testing.T, command, output string) {
 	t.Helper()
 	output = foreignNodeStop.ReplaceAllString(strings.Join(strings.Fields(output), " "), "")
 	if at := harmfulAdvice.FindStringIndex(output); at != nil {
-		t.Errorf("%s advises: %.200s", command, output[max(0, at[0]-80):])
+		t.Errorf("%s advises %.200q, want no change to the cluster", command, output[max(0, at[0]-80):])
 	}
 	for _, match := range plannedAction.FindAllStringSubmatch(output, -1) {
 		if kind := actions.Kind(match[1]); !invariant.OnlyLimitsDamage(kind) {
-			t.Errorf("%s has the action %s", command, kind)
+			t.Errorf("%s has the action %s, want only actions that limit the damage", command, kind)
 		}
 	}
 }

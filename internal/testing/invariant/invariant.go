@@ -35,7 +35,7 @@ func Check(t T, capture *evidence.Capture, selected []*lint.Rule, options analyz
 	violations := slices.Concat(checkStates(r), checkClaims(r), checkWorstIsNamed(r),
 		checkFaultsAreFindings(r, selected), checkSuspicions(r, options), checkPlan(r))
 	for _, violation := range violations {
-		t.Errorf("%s: %s\n%s", r.Name, violation, r.Verdict.Text())
+		t.Errorf("the result of %s violates an invariant: %s\n%s", r.Name, violation, r.Verdict.Text())
 	}
 	return r
 }

@@ -22,8 +22,11 @@ var dir = testpath.Captures("recordings")
 func read(t *testing.T, name string) Recording {
 	t.Helper()
 	r, err := Read(filepath.Join(dir, name))
-	if err != nil || len(r) == 0 {
-		t.Fatalf("%s has %d entries: %v", name, len(r), err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(r) == 0 {
+		t.Fatalf("Read(%s) returns no entries, want at least one", name)
 	}
 	return r
 }
@@ -86,7 +89,7 @@ func TestReplay_FailsOnlyOnChangesThatMatter(t *testing.T) {
 			r := read(t, "wiped-disk")[:1]
 			test.edit(r[0])
 			if err := r.Replay(); !errors.Is(err, test.want) {
-				t.Errorf("got %v, want %v", err, test.want)
+				t.Errorf("Replay() = %v, want %v", err, test.want)
 			}
 		})
 	}
@@ -112,10 +115,15 @@ func TestReplay_FailsOnSwappedCaptures(t *testing.T) {
 	r := read(t, "two-killed")
 	outage, healthy := r[0], r[len(r)-1]
 	outage.Capture, healthy.Capture = healthy.Capture, outage.Capture
-	for _, entry := range []*Entry{outage, healthy} {
-		if err := (Recording{entry}).Replay(); !errors.Is(err, ErrRefuted) || !errors.Is(err, ErrUnexpected) {
-			t.Errorf("the client saw %+v, and the replay returns %v", entry.Client, err)
-		}
+	for name, entry := range map[string]*Entry{"missed outage": outage, "false alarm": healthy} {
+		t.Run(name, func(t *testing.T) {
+			err := Recording{entry}.Replay()
+			for _, want := range []error{ErrRefuted, ErrUnexpected} {
+				if !errors.Is(err, want) {
+					t.Errorf("Replay() = %v, want it to include %q", err, want)
+				}
+			}
+		})
 	}
 }
 

@@ -45,7 +45,7 @@ func (c Case) verify(t *testing.T, rule *lint.Rule) {
 	if flag.Lookup("update").Value.String() == "true" && os.Getenv("CI") == "" {
 		c.updateWant(t, got)
 	} else if !slices.Equal(got, c.Want) {
-		t.Errorf("got:\n%s\nwant:\n%s", strings.Join(got, "\n"), strings.Join(c.Want, "\n"))
+		t.Errorf("%s reports:\n%s\nwant:\n%s", rule.ID, strings.Join(got, "\n"), strings.Join(c.Want, "\n"))
 	}
 	output := ""
 	for _, f := range result.Findings {
@@ -124,31 +124,60 @@ func FindingText(f lint.Finding) string {
 // step.
 func CheckFindingComplete(t *testing.T, f lint.Finding) {
 	t.Helper()
-	switch {
-	case f.Title == "", f.Expected == "" && f.Observed == "":
-		t.Errorf("%s: title, observed or expected is missing: %+v", f.Fingerprint, f)
-	case f.Pos.File == "" || f.Pos.Line == 0 || f.Pos.Column == 0:
-		t.Errorf("%s: it has no source position: %+v", f.Fingerprint, f.Pos)
-	case strings.Contains(f.Title, "\n") || strings.HasSuffix(f.Title, ".") || strings.Contains(FindingText(f), "%!"):
-		t.Errorf("%s: bad text: %q", f.Fingerprint, FindingText(f))
+	if !titlePattern.MatchString(f.Title) {
+		t.Errorf("%s has the title %q, want one line without a full stop", f.Fingerprint, f.Title)
+	}
+	if f.Expected == "" && f.Observed == "" {
+		t.Errorf("%s has neither Observed nor Expected, want at least one", f.Fingerprint)
+	}
+	if text := FindingText(f); strings.Contains(text, "%!") {
+		t.Errorf("%s has the text %q, want no formatting error", f.Fingerprint, text)
+	}
+	if f.Pos.File == "" {
+		t.Errorf("%s has the position %+v, want a file", f.Fingerprint, f.Pos)
+	}
+	if f.Pos.Line == 0 {
+		t.Errorf("%s has the position %+v, want a line", f.Fingerprint, f.Pos)
+	}
+	if f.Pos.Column == 0 {
+		t.Errorf("%s has the position %+v, want a column", f.Fingerprint, f.Pos)
 	}
 	for i := range f.Steps {
-		switch step := f.Steps[i].Text(); {
-		case !strings.HasSuffix(step.Do, "."), strings.ToUpper(step.Do[:1]) != step.Do[:1]:
-			t.Errorf("%s: a step must state its action in a sentence: %+v", f.Fingerprint, step)
-		case step.Command != "" && !strings.HasPrefix(step.Command, "restate") &&
-			!strings.HasPrefix(step.Command, "etcdctl "):
-			t.Errorf("%s: not a command: %q", f.Fingerprint, step.Command)
-		case strings.Contains(step.Command, "metadata put"), strings.Contains(step.Command, "metadata patch"),
-			strings.Contains(step.Command, "#"):
-			t.Errorf("%s: it writes metadata by hand, or has to be cut before it can be pasted: %s",
-				f.Fingerprint, step.Command)
+		step := f.Steps[i].Text()
+		if !sentencePattern.MatchString(step.Do) {
+			t.Errorf("%s has the step %q, want a sentence", f.Fingerprint, step.Do)
+		}
+		if step.Command != "" {
+			checkCommand(t, f, step.Command)
 		}
 	}
 	for _, related := range f.Evidence {
-		lacksMessage := related.Message == "" && !related.IsExample()
-		if lacksMessage || related.Pos.Line == 0 {
-			t.Errorf("%s: related position without message or line: %+v", f.Fingerprint, related)
+		if related.Message == "" && !related.IsExample() {
+			t.Errorf("%s has the evidence %+v, want it to have a message", f.Fingerprint, related)
 		}
+		if related.Pos.Line == 0 {
+			t.Errorf("%s has the evidence %+v, want it to have a line", f.Fingerprint, related)
+		}
+	}
+}
+
+var (
+	titlePattern         = regexp.MustCompile(`^.*[^.\n]$`)
+	sentencePattern      = regexp.MustCompile(`(?s)^\P{Ll}.*\.$`)
+	knownProgramPattern  = regexp.MustCompile(`^(restate|etcdctl )`)
+	metadataWritePattern = regexp.MustCompile(`metadata (put|patch)`)
+)
+
+// checkCommand fails the test unless the operator can safely paste command, from a step of f.
+func checkCommand(t *testing.T, f lint.Finding, command string) {
+	t.Helper()
+	if !knownProgramPattern.MatchString(command) {
+		t.Errorf("%s has the command %q, want a program of Restate or etcd", f.Fingerprint, command)
+	}
+	if metadataWritePattern.MatchString(command) {
+		t.Errorf("%s has the command %q, want none that writes metadata by hand", f.Fingerprint, command)
+	}
+	if strings.Contains(command, "#") {
+		t.Errorf("%s has the command %q, want no comment in it", f.Fingerprint, command)
 	}
 }

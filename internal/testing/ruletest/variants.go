@@ -86,8 +86,11 @@ func HasAction(f lint.Finding, kind actions.Kind) bool {
 // OnlyAction returns the single action of the single finding, and fails the test if there are others.
 func OnlyAction(t *testing.T, findings []lint.Finding) actions.Action {
 	t.Helper()
-	if len(findings) != 1 || len(findings[0].Actions) != 1 {
-		t.Fatalf("want one finding with one need: %+v", findings)
+	if len(findings) != 1 {
+		t.Fatalf("the rule reports %d findings, want 1: %+v", len(findings), findings)
+	}
+	if got := findings[0].Actions; len(got) != 1 {
+		t.Fatalf("%s has %d actions, want 1: %+v", findings[0].Fingerprint, len(got), got)
 	}
 	return findings[0].Actions[0]
 }

@@ -39,9 +39,11 @@ func TestCanLose_AgreesWithVectors(t *testing.T) {
 			state, zone, _ := strings.Cut(member, "@")
 			segment.Members = append(segment.Members, sealsearch.Member{State: sealsearch.State(state), Zone: zone})
 		}
-		canLose := vector.Sequencer == "gone" && segment.CanLose()
-		if canLose != vector.CanLose || segment.CanSeal() != vector.CanSeal {
-			t.Errorf("CanSeal() = %t and CanLose() = %t, want %+v", segment.CanSeal(), canLose, vector)
+		if got := segment.CanSeal(); got != vector.CanSeal {
+			t.Errorf("CanSeal() = %t, want %t for %+v", got, vector.CanSeal, vector)
+		}
+		if got := vector.Sequencer == "gone" && segment.CanLose(); got != vector.CanLose {
+			t.Errorf("CanLose() without a sequencer = %t, want %t for %+v", got, vector.CanLose, vector)
 		}
 	}
 	if want := 2927; count != want {

@@ -56,7 +56,7 @@ func TestCore_ImportsOnlyCore(t *testing.T) {
 	})
 	for _, dir := range core {
 		if !exists[dir] {
-			t.Errorf("%s is not a package", dir)
+			t.Errorf("the core lists %s, which is not a package", dir)
 		}
 	}
 }
@@ -78,6 +78,6 @@ func TestRules_AreAllListed(t *testing.T) {
 		}
 	})
 	if checked == 0 {
-		t.Error("found no rule")
+		t.Error("found no declaration of a rule, want at least one")
 	}
 }

@@ -53,9 +53,8 @@ func TestPackages_AreIntroducedInDocFile(t *testing.T) {
 			return
 		}
 		checked[dir] = true
-		source, err := os.ReadFile(path.Join(root, dir, "doc.go"))
-		if err != nil || !strings.Contains(string(source), "// Package "+path.Base(dir)+" ") {
-			t.Errorf("%s has no doc.go with a package comment", dir)
+		if want := "// Package " + path.Base(dir) + " "; !strings.Contains(readModuleFile(t, dir+"/doc.go"), want) {
+			t.Errorf("%s/doc.go has no package comment, want one that begins with %q", dir, want)
 		}
 	})
 }
@@ -96,7 +95,10 @@ func TestDocumentation_LinksResolve(t *testing.T) {
 		}
 		return err
 	})
-	if err != nil || checked == 0 {
-		t.Fatalf("checked %d links: %v", checked, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if checked == 0 {
+		t.Error("found no relative link, want at least one")
 	}
 }

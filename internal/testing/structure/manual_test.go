@@ -17,8 +17,11 @@ func manualPages(t *testing.T) []string {
 	pages := []string{"docs/concepts.md", "docs/limits.md"}
 	for _, pattern := range []string{"docs/guides/*.md", "docs/reference/*.md"} {
 		matches, err := fs.Glob(os.DirFS(root), pattern)
-		if err != nil || len(matches) == 0 {
-			t.Fatalf("%s matches no page: %v", pattern, err)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(matches) == 0 {
+			t.Fatalf("%s matches no page, want at least one", pattern)
 		}
 		pages = append(pages, matches...)
 	}

@@ -28,7 +28,7 @@ func TestReadingOrder_NamesOnlyFunctionsThatTheProgramCalls(t *testing.T) {
 		for _, function := range regexp.MustCompile("`(.*?)`").FindAllStringSubmatch(match[0], -1) {
 			call := path.Base(path.Dir(file)) + "." + function[1] + "("
 			if !strings.Contains(commandLine.String(), call) {
-				t.Errorf("no command calls %s)", call)
+				t.Errorf("the reading order names %s), which no command calls", call)
 			}
 		}
 	}

@@ -59,8 +59,11 @@ func forEachSourceFile(t *testing.T, visit func(name string, source []byte)) {
 		}
 		return err
 	})
-	if err != nil || visited == 0 {
-		t.Fatalf("visited %d files: %v", visited, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if visited == 0 {
+		t.Fatal("found no source file, want at least one")
 	}
 }
 
@@ -101,16 +104,16 @@ func TestProgram_LinksNoTestCode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	testOnly := regexp.MustCompile(`^testing|goldie|go-diff|go-internal|/rapid$|^` + module + `/(internal/testing/|.*test$)`)
+	testOnly := regexp.MustCompile(`^testing|goldie|go-cmp|go-diff|go-internal|/rapid$|^` + module + `/(internal/testing/|.*test$)`)
 	linked := 0
 	packages.Visit(program, nil, func(p *packages.Package) {
 		linked++
 		if testOnly.MatchString(p.PkgPath) {
-			t.Errorf("the program links %s", p.PkgPath)
+			t.Errorf("the program links %s, want it only in tests", p.PkgPath)
 		}
 	})
 	if linked < 100 {
-		t.Errorf("found only %d packages", linked)
+		t.Errorf("the program links %d packages, want at least 100", linked)
 	}
 }
 
@@ -131,7 +134,7 @@ func TestRedirections_AreNotConstant(t *testing.T) {
 	forEachSourceFile(t, func(name string, source []byte) {
 		for line := range strings.Lines(string(source)) {
 			if line = strings.TrimSpace(line); !strings.HasPrefix(name, "internal/") && !strings.HasPrefix(line, "//") && redirection.MatchString(line) {
-				t.Errorf("%s: %s", name, line)
+				t.Errorf("%s has a constant redirection, want RedirectTo or OutputFileName: %s", name, line)
 			}
 		}
 	})

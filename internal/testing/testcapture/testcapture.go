@@ -51,8 +51,11 @@ func ReadAll(t testing.TB) map[string]*evidence.Capture {
 		all[strings.TrimSuffix(filepath.Base(path), ".txtar")] = ReadFile(t, path)
 	}
 	directories, err := load.Find(testpath.Captures("exports/..."))
-	if err != nil || len(archives) == 0 {
-		t.Fatal("no captures", err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(archives) == 0 {
+		t.Fatal("health/captures has no archives, want at least one")
 	}
 	for _, capture := range directories {
 		if all[FlatName(capture.Name)] != nil {

@@ -10,8 +10,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/internal/testing/testpath"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
@@ -28,8 +31,11 @@ func TestCluster_MatchesRestatectlFormat(t *testing.T) {
 	}
 	files := testcluster.Cluster{RemovedNodes: 1, SealedEvery: 2}.FS()
 	paths, err := fs.Glob(files, "metadata/*")
-	if err != nil || len(paths) != 3+4 {
-		t.Fatal(paths, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(paths) != 3+4 {
+		t.Fatalf("FS() has the files %q, want three documents and the epochs of four partitions", paths)
 	}
 	for _, name := range paths {
 		real, err := os.ReadFile(captureDir + path.Base(name))
@@ -54,60 +60,98 @@ func TestCluster_MatchesRestatectlFormat(t *testing.T) {
 			}
 		}
 		var indented bytes.Buffer
-		if err := json.Indent(&indented, text, "", "  "); err != nil || !bytes.Equal(indented.Bytes(), text) {
-			t.Errorf("%s is not indented as it should be: %v", name, err)
+		if err := json.Indent(&indented, text, "", "  "); err != nil {
+			t.Fatalf("%s is not JSON: %v", name, err)
+		}
+		if diff := cmp.Diff(indented.String(), string(text)); diff != "" {
+			t.Errorf("indentation of %s mismatch (-want +got):\n%s", name, diff)
 		}
 	}
 }
 
 // Parsing a generated cluster must yield exactly the configured properties and faults.
 func TestCluster_ParsesAsConfigured(t *testing.T) {
-	for _, c := range []testcluster.Cluster{
-		{},
-		{Seed: 2, Nodes: 1, Logs: 1, Segments: 1},
-		{Seed: 3, Nodes: 9, RemovedNodes: 2, Zones: 3, Logs: 100, Segments: 7, NodesetSize: 5, SealedEvery: 10, UnknownNodeSegments: 20},
-		{Seed: 4, Nodes: 200, Logs: 24, Segments: 40, NodesetSize: 128, UnknownNodeSegments: 1},
+	for name, c := range map[string]testcluster.Cluster{
+		"defaults": {},
+		"smallest": {Seed: 2, Nodes: 1, Logs: 1, Segments: 1},
+		"every option": {
+			Seed: 3, Nodes: 9, RemovedNodes: 2, Zones: 3, Logs: 100, Segments: 7, NodesetSize: 5,
+			SealedEvery: 10, UnknownNodeSegments: 20,
+		},
+		"largest nodesets": {Seed: 4, Nodes: 200, Logs: 24, Segments: 40, NodesetSize: 128, UnknownNodeSegments: 1},
 	} {
-		files := c.FS()
-		paths, err := fs.Glob(files, "metadata/*")
-		if err != nil {
-			t.Fatal(err)
-		}
-		s, err := load.ReadFS("test", files, paths...)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if len(s.Anomalies) > 0 || len(s.Gaps) != 1 || s.Gaps[0].Kind != documents.SchemaRegistry {
-			t.Errorf("%+v: anomalies %v, gaps %v", c, s.Anomalies, s.Gaps)
-		}
-		var next uint64
-		for partition := range s.Partitions.All() {
-			if partition.Start != next {
-				t.Errorf("partition %d starts at %d, want %d", partition.ID, partition.Start, next)
+		t.Run(name, func(t *testing.T) {
+			files := c.FS()
+			paths, err := fs.Glob(files, "metadata/*")
+			if err != nil {
+				t.Fatal(err)
 			}
-			next = partition.End + 1
-		}
-		if next != 0 {
-			t.Errorf("the last partition ends at %d", next-1)
-		}
-		references := make(map[cluster.Class]int)
-		for log := range s.Logs.All() {
-			if len(log.Anomalies)+len(log.Defects) > 0 {
-				t.Errorf("log %d: anomalies %v, defects %v", log.ID, log.Anomalies, log.Defects)
+			capture, err := load.ReadFS("test", files, paths...)
+			if err != nil {
+				t.Fatal(err)
 			}
-			for _, segment := range log.Segments {
-				if segment.Placement != nil {
-					for _, node := range segment.Placement.Nodeset {
-						references[s.Nodes.Class(node)]++
-					}
+			checkPartitionsCoverAllKeys(t, capture.Snapshot)
+			checkIsWellFormed(t, capture.Snapshot)
+			references := countReferences(capture.Snapshot)
+			if got, want := references[cluster.Unknown], c.UnknownNodeSegments; got != want {
+				t.Errorf("nodesets reference unknown nodes %d times, want %d", got, want)
+			}
+			if got, want := references[cluster.Removed] > 0, c.RemovedNodes > 0; got != want {
+				t.Errorf("nodesets reference removed nodes: %t, want %t", got, want)
+			}
+		})
+	}
+}
+
+func checkPartitionsCoverAllKeys(t *testing.T, s *snapshots.Snapshot) {
+	var next uint64
+	for partition := range s.Partitions.All() {
+		if partition.Start != next {
+			t.Errorf("partition %d starts at %d, want %d", partition.ID, partition.Start, next)
+		}
+		next = partition.End + 1
+	}
+	if next != 0 {
+		t.Errorf("the last partition ends at %d, want the highest key", next-1)
+	}
+}
+
+// checkIsWellFormed fails if s has an anomaly or a defect, or lacks more than the schema registry.
+func checkIsWellFormed(t *testing.T, s *snapshots.Snapshot) {
+	if len(s.Anomalies) > 0 {
+		t.Errorf("the snapshot has the anomalies %v, want none", s.Anomalies)
+	}
+	var missing []documents.Kind
+	for _, gap := range s.Gaps {
+		missing = append(missing, gap.Kind)
+	}
+	if diff := cmp.Diff([]documents.Kind{documents.SchemaRegistry}, missing); diff != "" {
+		t.Errorf("gaps mismatch (-want +got):\n%s", diff)
+	}
+	for log := range s.Logs.All() {
+		if len(log.Anomalies) > 0 {
+			t.Errorf("log %d has the anomalies %v, want none", log.ID, log.Anomalies)
+		}
+		if len(log.Defects) > 0 {
+			t.Errorf("log %d has the defects %v, want none", log.ID, log.Defects)
+		}
+	}
+	if !s.IsFullyCaptured(documents.BifrostConfig) {
+		t.Errorf("IsFullyCaptured(BifrostConfig) = false with the gaps %v, want true", s.Gaps)
+	}
+}
+
+// countReferences counts the members of all nodesets by their class.
+func countReferences(s *snapshots.Snapshot) map[cluster.Class]int {
+	references := make(map[cluster.Class]int)
+	for log := range s.Logs.All() {
+		for _, segment := range log.Segments {
+			if segment.Placement != nil {
+				for _, node := range segment.Placement.Nodeset {
+					references[s.Nodes.Class(node)]++
 				}
 			}
 		}
-		if !s.IsFullyCaptured(documents.BifrostConfig) {
-			t.Errorf("gaps %v", s.Gaps)
-		}
-		if references[cluster.Unknown] != c.UnknownNodeSegments || (references[cluster.Removed] > 0) != (c.RemovedNodes > 0) {
-			t.Errorf("%+v: %v", c, references)
-		}
 	}
+	return references
 }

@@ -84,8 +84,11 @@ func ReadFiles(t testing.TB, name string) (files []File) {
 		files = append(files, File{name, content})
 		return err
 	})
-	if err != nil || len(files) == 0 {
-		t.Fatalf("%d logs: %v", len(files), err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(files) == 0 {
+		t.Fatal("the incident has no logs, want at least one")
 	}
 	return files
 }

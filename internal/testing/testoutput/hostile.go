@@ -35,10 +35,11 @@ func AssertTerminalSafe(t *testing.T, text []byte) {
 	}
 	for line := range strings.Lines(string(text)) {
 		for _, r := range strings.TrimSuffix(line, "\n") {
-			isInvisible := r > unicode.MaxASCII && unicode.In(r, unicode.Cf, unicode.Zl, unicode.Zp)
-			if unicode.IsControl(r) || isInvisible {
-				t.Errorf("%U in %q", r, line)
+			if !isPrintableASCII(r) && unicode.In(r, unicode.Cc, unicode.Cf, unicode.Zl, unicode.Zp) {
+				t.Errorf("the line %q has %U, want no control or format character", line, r)
 			}
 		}
 	}
 }
+
+func isPrintableASCII(r rune) bool { return ' ' <= r && r <= '~' }

@@ -91,10 +91,10 @@ func AssertValidJSON(t *testing.T, schema *jsonschema.Schema, text []byte) {
 	t.Helper()
 	document, err := jsonschema.UnmarshalJSON(bytes.NewReader(text))
 	if err != nil {
-		t.Fatalf("%v\n%s", err, text)
+		t.Fatalf("the output is not JSON: %v\n%s", err, text)
 	}
 	if err := schema.Validate(document); err != nil {
-		t.Errorf("%v\n%s", err, text)
+		t.Errorf("the output does not match its schema: %v\n%s", err, text)
 	}
 }
 
