@@ -28,6 +28,6 @@ func TestNameGoals_JoinsNeighboursWithTheSameProblems(t *testing.T) {
 	NameGoals(steps)
 	got := lists.Map(steps, func(step actions.Step) string { return step.Goal })
 	if want := []string{"Bring N1 back", "Bring N1 back", "Repair N2", "No repair is known"}; !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("NameGoals() sets the goals %q, want %q", got, want)
 	}
 }

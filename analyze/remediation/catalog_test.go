@@ -50,19 +50,26 @@ func TestCatalog_RendersSentences(t *testing.T) {
 		for _, nodes := range [][]cluster.NodeID{{1}, {1, 2}} {
 			args := message.Args{
 				Nodes: nodes, Groups: [][]cluster.NodeID{{3, 4}, nodes}, Logs: []cluster.LogID{0},
-				Partitions: []cluster.PartitionID{0}, Document: documents.NodesConfig, Text: "text", Replication: cluster.Replication{Node: 2},
+				Partitions: []cluster.PartitionID{0}, Document: documents.NodesConfig, Text: "text",
+				Replication: cluster.Replication{Node: 2},
 			}
 			if a.kind == actions.RedirectRequests || a.kind == actions.AddMetadataAddresses || a.kind == actions.RestoreNodeName {
 				args.OtherNodes = []cluster.NodeID{3, 4}
 			}
 			step := a.instantiate(&m, &actions.Action{Kind: a.kind, Args: args}).Text()
 			for _, text := range []string{step.Do, step.Warning, step.Verification} {
-				if text != "" && (!sentences.MatchString(text) || label.MatchString(text)) {
-					t.Errorf("action %s: %q is not a plain sentence", a.kind, text)
+				if text != "" && !sentences.MatchString(text) {
+					t.Errorf("action %s has the text %q, want complete sentences", a.kind, text)
+				}
+				if label.MatchString(text) {
+					t.Errorf("action %s has the text %q, want no label in it", a.kind, text)
 				}
 			}
-			if step.Do == "" || strings.ContainsAny(step.Command, "{}") {
-				t.Errorf("action %s has the instruction %q and the command %q", a.kind, step.Do, step.Command)
+			if step.Do == "" {
+				t.Errorf("action %s has no instruction", a.kind)
+			}
+			if strings.ContainsAny(step.Command, "{}") {
+				t.Errorf("action %s has the command %q, want no placeholder in it", a.kind, step.Command)
 			}
 		}
 	}
@@ -76,8 +83,12 @@ func TestCatalog_DeclaresDowntime(t *testing.T) {
 		actions.AddMetadataAddresses, actions.AttachOwnDisks, actions.StartRemovedNode}
 	takesDown := regexp.MustCompile(`\b([Rr]estart|[Ss]top) `)
 	for _, a := range catalog {
-		if want := takesDown.MatchString(string(a.do)) && !slices.Contains(exempt, a.kind); !a.isGeneral && !a.isFixed && want != (a.takesDown != 0) {
-			t.Errorf("action %s has the downtime kind %d, but the instruction %q", a.kind, a.takesDown, a.do)
+		if a.isGeneral || a.isFixed {
+			continue
+		}
+		want := takesDown.MatchString(string(a.do)) && !slices.Contains(exempt, a.kind)
+		if got := a.takesDown != 0; got != want {
+			t.Errorf("action %s declares downtime: %t, want %t for the instruction %q", a.kind, got, want, a.do)
 		}
 	}
 }
@@ -114,13 +125,18 @@ func TestCatalog_KeepsStoppedNodesStopped(t *testing.T) {
 // An action that takes nodes down, or whose command changes the cluster, declares its preconditions
 // and its effect.
 func TestCatalog_DeclaresPreconditionsAndEffects(t *testing.T) {
-	changes := regexp.MustCompile(`restatectl .*(--trim-log|set-\w+-state|config set|(add|remove)-node|nodes remove|reconfigure|unfreeze|unpin|compact)`)
+	changes := regexp.MustCompile(`restatectl .*(--trim-log|set-\w+-state|config set|(add|remove)-node|` +
+		`nodes remove|reconfigure|unfreeze|unpin|compact)`)
 	for _, a := range catalog {
 		if a.isFixed { // a fixed procedure is checked as a whole
 			continue
 		}
-		if (a.takesDown != 0 || changes.MatchString(string(a.command))) && (len(a.requires) == 0 || a.effect == nil) {
-			t.Errorf("action %s has %d preconditions, and an effect: %t", a.kind, len(a.requires), a.effect != nil)
+		changesCluster := a.takesDown != 0 || changes.MatchString(string(a.command))
+		if changesCluster && len(a.requires) == 0 {
+			t.Errorf("action %s changes the cluster, want it to declare preconditions", a.kind)
+		}
+		if changesCluster && a.effect == nil {
+			t.Errorf("action %s changes the cluster, want it to declare an effect", a.kind)
 		}
 		for _, p := range a.requires {
 			if p.obstacle == nil && p.instead == nil && p != livenessIsKnown && p != membersAreObserved {

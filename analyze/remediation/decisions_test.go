@@ -16,11 +16,9 @@ import (
 
 type actionKinds = []actions.Kind
 
-func checkKinds(t *testing.T, name string, list actions.List, want actionKinds) {
-	t.Helper()
-	if got := lists.Map(list, func(a actions.Action) actions.Kind { return a.Kind }); !slices.Equal(got, want) {
-		t.Errorf("%s: got %v, want %v", name, got, want)
-	}
+// kindsOf returns the kind of each action in list.
+func kindsOf(list actions.List) actionKinds {
+	return lists.Map(list, func(a actions.Action) actions.Kind { return a.Kind })
 }
 
 // A sealed segment has two copies on N1 and the removed N5.
@@ -44,9 +42,15 @@ func TestIfTrimFails_Decisions(t *testing.T) {
 		{"another node has the id", given.All(given.SealedOn(1, 4), idTaken(4)), nil,
 			actionKinds{actions.NoKnownRepair}},
 	} {
-		m := modelOf(t, given.All(given.Removed(5), given.SealedOn(1, 5), row.fact), row.change)
-		checkKinds(t, row.name, ifTrimFails(m, message.Logs(0)), row.want)
-		checkKinds(t, row.name+", another log", ifTrimFails(m, message.Logs(1)), nil)
+		t.Run(row.name, func(t *testing.T) {
+			m := modelOf(t, given.All(given.Removed(5), given.SealedOn(1, 5), row.fact), row.change)
+			if got := kindsOf(ifTrimFails(m, message.Logs(0))); !slices.Equal(got, row.want) {
+				t.Errorf("ifTrimFails(log 0) = %v, want %v", got, row.want)
+			}
+			if got := kindsOf(ifTrimFails(m, message.Logs(1))); len(got) > 0 {
+				t.Errorf("ifTrimFails(log 1) = %v, want no action for another log", got)
+			}
+		})
 	}
 }
 
@@ -66,21 +70,28 @@ func TestPreserveCluster_Decisions(t *testing.T) {
 		{"a replica is ahead of the log", given.FollowerAheadOfLog, 0, withoutSnapshot},
 		{"another log is affected", nil, 1, withoutSnapshot},
 	} {
-		status := health.Assess(given.Cluster(t, row.fact))
-		fault := &health.Condition{Kind: health.StartUnsafe, Logs: []cluster.LogID{row.log}}
-		checkKinds(t, row.name, newTriage(status).preserveCluster(fault), row.want)
+		t.Run(row.name, func(t *testing.T) {
+			status := health.Assess(given.Cluster(t, row.fact))
+			fault := &health.Condition{Kind: health.StartUnsafe, Logs: []cluster.LogID{row.log}}
+			if got := kindsOf(newTriage(status).preserveCluster(fault)); !slices.Equal(got, row.want) {
+				t.Errorf("preserveCluster(log %d) = %v, want %v", row.log, got, row.want)
+			}
+		})
 	}
 }
 
 // Any log may select the stand-in for a new segment, so all logs must leave it before its removal.
 func TestStandInProcedure_KeepsTheMeasuredOrder(t *testing.T) {
 	list := standInProcedure(modelOf(t, nil, nil), message.Nodes(5))
-	checkKinds(t, "steps", list, actionKinds{
+	want := actionKinds{
 		actions.StartStandIn, actions.TrimWithStandIn, actions.DrainStandIn,
 		actions.MoveOffStandIn, actions.TrimAfterStandIn, actions.RemoveStandIn,
-	})
+	}
+	if got := kindsOf(list); !slices.Equal(got, want) {
+		t.Fatalf("standInProcedure(N5) = %v, want %v", got, want)
+	}
 	if moved := list[3].Args.Logs; !slices.Equal(moved, []cluster.LogID{0}) {
-		t.Errorf("it moves the logs %v, want %v", moved, []cluster.LogID{0})
+		t.Errorf("standInProcedure(N5) moves the logs %v, want log 0", moved)
 	}
 }
 
@@ -111,10 +122,12 @@ func TestMustForkAt_Decisions(t *testing.T) {
 		{"use a stand-in", on(actions.SnapshotForStandIn, 3), removed, run{}, true},
 		{"accept the reference", on(actions.AcceptReference, 3), removed, run{}, true},
 	} {
-		row.run.model = *modelOf(t, row.fact, nil)
-		if got := row.run.mustForkAt(&row.action); got != row.want {
-			t.Errorf("%s: got %t, want %t", row.name, got, row.want)
-		}
+		t.Run(row.name, func(t *testing.T) {
+			row.run.model = *modelOf(t, row.fact, nil)
+			if got := row.run.mustForkAt(&row.action); got != row.want {
+				t.Errorf("mustForkAt(%s) = %t, want %t", row.action.Kind, got, row.want)
+			}
+		})
 	}
 }
 
@@ -144,18 +157,25 @@ func TestOldDisks_Decisions(t *testing.T) {
 		{"removed, needed to drop the segment", given.All(removed, trimmed, given.SealedOn(1, 5)), noRemedy, false,
 			actions.StartRemovedNode},
 	} {
-		m := modelOf(t, given.All(given.SealedOn(1, 2, 5), row.fact), nil)
-		var oldDisk actions.Kind
-		if list := m.oldDiskActions(); len(list) > 0 {
-			oldDisk = list[len(list)-1].Kind
-			if owners := diskOwners(list); !slices.Equal(owners, nodeList{5}) {
-				t.Errorf("%s: asks for the disks of %v, want %v", row.name, owners, nodeList{5})
+		t.Run(row.name, func(t *testing.T) {
+			m := modelOf(t, given.All(given.SealedOn(1, 2, 5), row.fact), nil)
+			var oldDisk actions.Kind
+			if list := m.oldDiskActions(); len(list) > 0 {
+				oldDisk = list[len(list)-1].Kind
+				if owners := diskOwners(list); !slices.Equal(owners, nodeList{5}) {
+					t.Errorf("oldDiskActions() asks for the disks of %v, want N5", owners)
+				}
 			}
-		}
-		canStart := has(m.deadLogServers(), 5)
-		if m.remedyFor(5) != row.remedy || canStart != row.canStart || oldDisk != row.oldDisk {
-			t.Errorf("%s: got the remedy %d, can start: %t, old disk: %q", row.name, m.remedyFor(5), canStart, oldDisk)
-		}
+			if oldDisk != row.oldDisk {
+				t.Errorf("oldDiskActions() ends with %q, want %q", oldDisk, row.oldDisk)
+			}
+			if got := has(m.deadLogServers(), 5); got != row.canStart {
+				t.Errorf("deadLogServers() has N5: %t, want %t", got, row.canStart)
+			}
+			if got := m.remedyFor(5); got != row.remedy {
+				t.Errorf("remedyFor(N5) = %d, want %d", got, row.remedy)
+			}
+		})
 	}
 }
 
@@ -176,15 +196,17 @@ func TestRestoreEnough_Decisions(t *testing.T) {
 		{"one disk is gone, the other is empty already", given.Storage("data-loss", 5), diskGone(4), 1, nodeList{5}},
 		{"one is removed, both are needed", given.Removed(4), nil, 2, nil},
 	} {
-		m := modelOf(t, given.All(given.Down(4, 5), row.fact), row.change)
-		var got nodeList
-		suffices := func(ids nodeList) bool { return len(ids) >= row.needed }
-		for _, action := range m.restoreEnough(nodeList{4, 5}, suffices) {
-			got = lists.SortedUnion(got, action.Args.Nodes)
-		}
-		if !slices.Equal(got, row.want) {
-			t.Errorf("%s: restores %v, want %v", row.name, got, row.want)
-		}
+		t.Run(row.name, func(t *testing.T) {
+			m := modelOf(t, given.All(given.Down(4, 5), row.fact), row.change)
+			var got nodeList
+			suffices := func(ids nodeList) bool { return len(ids) >= row.needed }
+			for _, action := range m.restoreEnough(nodeList{4, 5}, suffices) {
+				got = lists.SortedUnion(got, action.Args.Nodes)
+			}
+			if !slices.Equal(got, row.want) {
+				t.Errorf("restoreEnough(N4, N5) restores %v, want %v", got, row.want)
+			}
+		})
 	}
 }
 
@@ -204,10 +226,14 @@ func TestStartActions_Decisions(t *testing.T) {
 		"address taken": {func(n *sim.Node) { n.AddressHeldByUnjoinedServer = true },
 			actionKinds{actions.StopUnjoinedServer, actions.StartNodes}},
 	} {
-		status := health.Assess(given.Cluster(t, given.Down(5)))
-		status.Evidence().Node(5).Running = sim.No
-		row.change(status.Evidence().Node(5))
-		checkKinds(t, name, startActions(status, 5), row.want)
+		t.Run(name, func(t *testing.T) {
+			status := health.Assess(given.Cluster(t, given.Down(5)))
+			status.Evidence().Node(5).Running = sim.No
+			row.change(status.Evidence().Node(5))
+			if got := kindsOf(startActions(status, 5)); !slices.Equal(got, row.want) {
+				t.Errorf("startActions(N5) = %v, want %v", got, row.want)
+			}
+		})
 	}
 }
 
@@ -227,9 +253,15 @@ func TestLostDataActions_Decisions(t *testing.T) {
 		"standby, lacks role": {given.All(standby, given.LacksRole("metadata-server", 5)), actionKinds{empty}, nil},
 		"external store":      {given.ExternalStore, actionKinds{empty}, nil},
 	} {
-		m := modelOf(t, given.All(given.Storage("data-loss", 5), row.fact), nil)
-		checkKinds(t, name, LostDataActions(m.status, nil, 5), row.want)
-		checkKinds(t, name+", afterwards", rejoinActions(m, message.Nodes(5)), row.then)
+		t.Run(name, func(t *testing.T) {
+			m := modelOf(t, given.All(given.Storage("data-loss", 5), row.fact), nil)
+			if got := kindsOf(LostDataActions(m.status, nil, 5)); !slices.Equal(got, row.want) {
+				t.Errorf("LostDataActions(N5) = %v, want %v", got, row.want)
+			}
+			if got := kindsOf(rejoinActions(m, message.Nodes(5))); !slices.Equal(got, row.then) {
+				t.Errorf("rejoinActions(N5) = %v, want %v", got, row.then)
+			}
+		})
 	}
 }
 
@@ -249,28 +281,37 @@ func TestWorkerShortageActions_Decisions(t *testing.T) {
 		"a third is drained to leave": {oneDrained, nodeList{3}, actions.LowerPartitionReplication},
 		"single node":                 {given.Removed(2, 3, 4, 5), nil, actions.LowerPartitionReplication},
 	} {
-		got := WorkerShortageActions(given.Cluster(t, row.fact).Nodes, cluster.Replication{Node: 3}, row.leaving...)
-		checkKinds(t, name, got, actionKinds{row.want})
+		t.Run(name, func(t *testing.T) {
+			list := WorkerShortageActions(given.Cluster(t, row.fact).Nodes, cluster.Replication{Node: 3}, row.leaving...)
+			if got := kindsOf(list); !slices.Equal(got, actionKinds{row.want}) {
+				t.Errorf("WorkerShortageActions() = %v, want only %s", got, row.want)
+			}
+		})
 	}
 }
 
 func TestReplicateLogsAction_KeepsTwoCopiesIfItCan(t *testing.T) {
 	for logServers, want := range map[int]int{1: 1, 2: 2, 3: 2} {
 		if got := ReplicateLogsAction(logServers).Args.Replication.Copies(); got != want {
-			t.Errorf("%d log servers: got %d copies", logServers, got)
+			t.Errorf("ReplicateLogsAction(%d) asks for %d copies, want %d", logServers, got, want)
 		}
 	}
 }
 
 func TestRepairDocumentActions_SaveTheCachedCopyFirst(t *testing.T) {
 	want := actionKinds{actions.SaveCachedMetadata, actions.RepairStoredDocument}
-	checkKinds(t, "steps", RepairDocumentActions("nodes_config"), want)
+	if got := kindsOf(RepairDocumentActions("nodes_config")); !slices.Equal(got, want) {
+		t.Errorf("RepairDocumentActions(nodes_config) = %v, want %v", got, want)
+	}
 }
 
 func TestRemedyFor_RepairsImpairedNodeAndRecreatesNoAbsentOne(t *testing.T) {
 	m := modelOf(t, given.Removed(5), both(diskGone(5), withCondition(health.FaultFlaky, 4)))
-	if m.remedyFor(4) != repairNode || m.remedyFor(5) != noRemedy {
-		t.Errorf("got %d and %d", m.remedyFor(4), m.remedyFor(5))
+	if got := m.remedyFor(4); got != repairNode {
+		t.Errorf("remedyFor(the flaky N4) = %d, want repairNode (%d)", got, repairNode)
+	}
+	if got := m.remedyFor(5); got != noRemedy {
+		t.Errorf("remedyFor(the removed N5) = %d, want noRemedy (%d)", got, noRemedy)
 	}
 }
 
@@ -285,9 +326,11 @@ func TestIsMarkedEmpty_Decisions(t *testing.T) {
 		"disabled, disk restored": {given.Storage("disabled", 3), afterStep(actions.EnableLogServerReads, 3), false},
 		"read-only":               {given.Storage("read-only", 3), nil, false},
 	} {
-		if got := modelOf(t, row.fact, row.change).isMarkedEmpty(3); got != row.want {
-			t.Errorf("%s: got %t, want %t", name, got, row.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			if got := modelOf(t, row.fact, row.change).isMarkedEmpty(3); got != row.want {
+				t.Errorf("isMarkedEmpty(N3) = %t, want %t", got, row.want)
+			}
+		})
 	}
 }
 
@@ -306,21 +349,38 @@ func TestUnrepaired_Decisions(t *testing.T) {
 		"members unsteady":              {otherCopiesAreReadable, nil, actions.CaptureAgain},
 		"too few voters are up":         {quorumSurvivesRemoval, nil, actions.CaptureAgain},
 	} {
-		if got := row.failed.unrepaired(modelOf(t, nil, row.change), message.Nodes(5)).Kind; got != row.want {
-			t.Errorf("%s: got %s, want %s", name, got, row.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			if got := row.failed.unrepaired(modelOf(t, nil, row.change), message.Nodes(5)).Kind; got != row.want {
+				t.Errorf("unrepaired(N5) = %s, want %s", got, row.want)
+			}
+		})
 	}
 }
 
 func TestRepositoryActions_Decisions(t *testing.T) {
-	checkKinds(t, "settings not captured", RepositoryActions(modelOf(t, nil, nil).status), nil)
-	checkKinds(t, "no repository", RepositoryActions(modelOf(t, given.NoRepository, nil).status),
-		actionKinds{actions.ConfigureSnapshots})
+	for name, row := range map[string]struct {
+		fact given.Fact
+		want actionKinds
+	}{
+		"settings not captured": {nil, nil},
+		"no repository":         {given.NoRepository, actionKinds{actions.ConfigureSnapshots}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got := kindsOf(RepositoryActions(modelOf(t, row.fact, nil).status)); !slices.Equal(got, row.want) {
+				t.Errorf("RepositoryActions() = %v, want %v", got, row.want)
+			}
+		})
+	}
 }
 
 func TestCompactActions_NeedRestate17(t *testing.T) {
 	for release, want := range map[string]actionKinds{"1.7.12": {actions.CompactStorage}, "1.6.2": nil} {
-		checkKinds(t, release, CompactActions(given.Cluster(t, given.Release(release)), actions.Action{}), want)
+		t.Run(release, func(t *testing.T) {
+			capture := given.Cluster(t, given.Release(release))
+			if got := kindsOf(CompactActions(capture, actions.Action{})); !slices.Equal(got, want) {
+				t.Errorf("CompactActions() = %v, want %v", got, want)
+			}
+		})
 	}
 }
 
@@ -339,8 +399,12 @@ func TestTakenAddressActions_Decisions(t *testing.T) {
 			actionKinds{identify, start, actions.RestoreNodeName, actions.RemoveReplacedNode}},
 		"a newer node has it, drained": {given.All(newer, drained), actionKinds{actions.ContinueRemoval}},
 	} {
-		m := modelOf(t, given.All(given.Down(4), row.fact), nil)
-		checkKinds(t, name, TakenAddressActions(m.status, m.nodes().Get(4)), row.want)
+		t.Run(name, func(t *testing.T) {
+			m := modelOf(t, given.All(given.Down(4), row.fact), nil)
+			if got := kindsOf(TakenAddressActions(m.status, m.nodes().Get(4))); !slices.Equal(got, row.want) {
+				t.Errorf("TakenAddressActions(N4) = %v, want %v", got, row.want)
+			}
+		})
 	}
 }
 
@@ -350,8 +414,11 @@ func TestPlan_TrimsOnceForErrorsAndWarnings(t *testing.T) {
 	}
 	plan := NewPlan(modelOf(t, nil, nil).status, Goal{Actions: trim(0, 2)}, Goal{Actions: trim(0, 1), Stage: Later})
 	steps := slices.Concat(plan.Steps, plan.LaterSteps)
-	if len(steps) != 1 || !slices.Equal(steps[0].Args.Logs, []cluster.LogID{0, 1, 2}) {
-		t.Errorf("the plan is %q, want one trim of logs 0-2", actions.FormatSteps(steps, ""))
+	if len(steps) != 1 {
+		t.Fatalf("the plan is %q, want one trim", actions.FormatSteps(steps, ""))
+	}
+	if got, want := steps[0].Args.Logs, []cluster.LogID{0, 1, 2}; !slices.Equal(got, want) {
+		t.Errorf("the plan trims the logs %v, want %v", got, want)
 	}
 }
 

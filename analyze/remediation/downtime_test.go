@@ -14,16 +14,23 @@ import (
 // The cluster of five nodes survives the loss of N5. Beyond the limit of work, that is not
 // simulated.
 func TestLossWithout_WarnsOfUncertaintyBeyondTheLimitOfWork(t *testing.T) {
-	for work, want := range map[int]string{
-		0:       "",
-		1 << 30: "While the nodes are stopped, part of the cluster may be unavailable.",
+	for name, test := range map[string]struct {
+		work int
+		want string
+	}{
+		"within the limit": {0, ""},
+		"beyond the limit": {1 << 30, "While the nodes are stopped, part of the cluster may be unavailable."},
 	} {
-		m := capturedModel(health.Assess(testcapture.ReadFile(t, testpath.Captures("health/network/five-whole.txtar"))))
-		state := m.stateAfter(m.withRepaired([]cluster.NodeID{1}))
-		m.budget.Reserve(m.status.Evidence(), work)
-		if got := describeJointly(m.interruption(state, actions.Downtime{Nodes: []cluster.NodeID{5}, Together: true})).String(); got != want {
-			t.Errorf("after %d simulations: got %q, want %q", work, got, want)
-		}
+		t.Run(name, func(t *testing.T) {
+			capture := testcapture.ReadFile(t, testpath.Captures("health/network/five-whole.txtar"))
+			m := capturedModel(health.Assess(capture))
+			state := m.stateAfter(m.withRepaired([]cluster.NodeID{1}))
+			m.budget.Reserve(m.status.Evidence(), test.work)
+			interruption := m.interruption(state, actions.Downtime{Nodes: []cluster.NodeID{5}, Together: true})
+			if got := describeJointly(interruption).String(); got != test.want {
+				t.Errorf("the warning for a stop of N5 is %q, want %q", got, test.want)
+			}
+		})
 	}
 }
 
@@ -33,6 +40,6 @@ func TestLossWithout_IncludesPartitionsOfMovedLogs(t *testing.T) {
 	m := capturedModel(health.Assess(testcapture.ReadFile(t, testpath.Captures("health/network/five-whole.txtar")), 5))
 	m.movedLogs = []cluster.LogID{0}
 	if lost := m.lossWithout(m.stateAfter(m.progress), 1, 2, 3, 4); !slices.Contains(lost.Partitions, 0) {
-		t.Errorf("the loss is %+v", lost)
+		t.Errorf("lossWithout(N1 to N4) has the partitions %v, want partition 0 among them", lost.Partitions)
 	}
 }

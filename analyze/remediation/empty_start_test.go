@@ -7,7 +7,6 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
-	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/given"
 	"restate-lint/snapshots/cluster"
 )
@@ -47,8 +46,7 @@ func TestMoveLogsOff_Decisions(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			list := modelOf(t, test.fact, test.change).moveLogsOff(nodeList{3})
-			got := lists.Map(list, func(action actions.Action) actions.Kind { return action.Kind })
+			got := kindsOf(modelOf(t, test.fact, test.change).moveLogsOff(nodeList{3}))
 			if !slices.Equal(got, test.want) {
 				t.Errorf("moveLogsOff(N3) = %v, want %v", got, test.want)
 			}

@@ -29,24 +29,47 @@ func TestPlan_NeverProvisionsAUsedCluster(t *testing.T) {
 {"cluster_name": "c", "max_version": "1.8.1", "current_version": "1.8.1", "min_forward_compatible_version": "1.7.0", "cluster_fingerprint": 7}
 `
 	)
-	for files, want := range map[string]bool{manifest: true, manifest + marker: false} {
-		steps := remediation.Steps(health.Assess(testcapture.ReadArchive(t, "capture", txtar.Parse([]byte(files)))))
-		if len(steps) == 0 || suggestsProvisioning(steps) != want {
-			t.Errorf("the steps for\n%sare %v", files, steps)
-		}
+	for name, test := range map[string]struct {
+		files string
+		want  bool
+	}{
+		"no cluster marker": {manifest, true},
+		"cluster marker":    {manifest + marker, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			capture := testcapture.ReadArchive(t, "capture", txtar.Parse([]byte(test.files)))
+			steps := remediation.Steps(health.Assess(capture))
+			if len(steps) == 0 {
+				t.Fatal("the plan is empty, want steps")
+			}
+			if got := suggestsProvisioning(steps); got != test.want {
+				t.Errorf("the plan %v provisions the cluster: %t, want %t", actionsOf(steps), got, test.want)
+			}
+		})
 	}
 }
 
 func TestPlan_ForbidsRestartsFirstIfTheStoreLacksADocument(t *testing.T) {
-	d := health.Assess(testcapture.ReadFile(t, testpath.Module("rules/metadata/testdata/metadata-store-unusable/partition-table-absent.txtar")))
-	if len(remediation.Steps(d)) == 0 || remediation.Steps(d)[0].Risk != actions.RiskRestart || suggestsProvisioning(remediation.Steps(d)) {
-		t.Errorf("the steps are %v", remediation.Steps(d))
+	path := testpath.Module("rules/metadata/testdata/metadata-store-unusable/partition-table-absent.txtar")
+	steps := remediation.Steps(health.Assess(testcapture.ReadFile(t, path)))
+	if len(steps) == 0 {
+		t.Fatal("the plan is empty, want steps")
+	}
+	if got := steps[0].Risk; got != actions.RiskRestart {
+		t.Errorf("the first step, %s, has the risk %q, want %q", steps[0].Action, got, actions.RiskRestart)
+	}
+	if suggestsProvisioning(steps) {
+		t.Errorf("the plan is %v, want no step that provisions the cluster", actionsOf(steps))
 	}
 }
 
 func TestPlan_EndsMetadataMigration(t *testing.T) {
-	d := health.Assess(testcapture.ReadFile(t, testpath.Module("rules/nodes/testdata/role-missing/metadata-migration.txtar")))
-	if d.Service != health.Outage || findStep(remediation.Steps(d), actions.EndMetadataMigration).Do == nil {
-		t.Errorf("the service is %s, and the steps are %v", d.Service, remediation.Steps(d))
+	path := testpath.Module("rules/nodes/testdata/role-missing/metadata-migration.txtar")
+	status := health.Assess(testcapture.ReadFile(t, path))
+	if status.Service != health.Outage {
+		t.Errorf("the service is %s, want %s", status.Service, health.Outage)
+	}
+	if steps := remediation.Steps(status); findStep(steps, actions.EndMetadataMigration).Do == nil {
+		t.Errorf("the plan is %v, want %s in it", actionsOf(steps), actions.EndMetadataMigration)
 	}
 }

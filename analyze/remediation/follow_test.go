@@ -14,7 +14,6 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/invariant"
@@ -293,7 +292,8 @@ func TestPlan_UsesEveryDiskAndDoesNoHarm(t *testing.T) {
 	})
 }
 
-// The states are those of N1 to N3. Of the procedures and the guide, a plan must have exactly those in want.
+// The states are those of N1 to N3. Of the procedures and the guide, a plan must have exactly those
+// in want.
 func TestPlan_ChoosesProcedureForAbsentMember(t *testing.T) {
 	type nodes = []cluster.NodeID
 	type states = [3]string
@@ -333,16 +333,18 @@ func TestPlan_ChoosesProcedureForAbsentMember(t *testing.T) {
 		"sealed, member down":    {states{working, stopped, removed}, sealed, 5, true, kinds{plain}},
 		"sealed, no survivor":    {states{removed, unknown, removed}, sealed, 5, true, kinds{plain, accept}},
 	} {
-		c := toyCluster{logs: [][]toySegment{test.log}, sequencer: test.sequencer}
-		c.states = [8]string{4: working, working, working, working}
-		copy(c.states[1:], test.states[:])
-		planned := actionsOf(c.check(t, t, test.isFull).Steps)
-		isProcedure := func(kind actions.Kind) bool {
-			return slices.Contains(kinds{guide, plain, standIn, accept}, kind)
-		}
-		if !slices.Equal(lists.Filter(planned, isProcedure), test.want) {
-			t.Errorf("%s: the plan is %v, want %v", name, planned, test.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			c := toyCluster{logs: [][]toySegment{test.log}, sequencer: test.sequencer}
+			c.states = [8]string{4: working, working, working, working}
+			copy(c.states[1:], test.states[:])
+			planned := actionsOf(c.check(t, t, test.isFull).Steps)
+			isProcedure := func(kind actions.Kind) bool {
+				return slices.Contains(kinds{guide, plain, standIn, accept}, kind)
+			}
+			if got := lists.Filter(planned, isProcedure); !slices.Equal(got, test.want) {
+				t.Errorf("the plan %v has the procedures %v, want %v", planned, got, test.want)
+			}
+		})
 	}
 }
 
@@ -372,12 +374,16 @@ func TestNewPlan_OnlyPreservesWhileStartIsUnsafe(t *testing.T) {
 		"edits a manifest":   {actions.Action{Kind: actions.EditConfiguration}, false},
 		"leads to a removal": {actions.Action{Kind: actions.ContinueRemoval}, false},
 	} {
-		planned := actionsOf(remediation.NewPlan(status, remediation.Goal{Actions: actions.List{test.action}}).Steps)
-		others := lists.Filter(planned, func(kind actions.Kind) bool { return kind != test.action.Kind })
-		isKept := len(others) < len(planned)
-		if isKept != test.isKept || !slices.Equal(others, []actions.Kind{actions.PreserveCluster, actions.ReadGuide}) {
-			t.Errorf("an action that %s gives the plan %v", name, planned)
-		}
+		t.Run(name, func(t *testing.T) {
+			planned := actionsOf(stepsFor(status, test.action))
+			if got := slices.Contains(planned, test.action.Kind); got != test.isKept {
+				t.Errorf("the plan %v has %s: %t, want %t", planned, test.action.Kind, got, test.isKept)
+			}
+			others := lists.Filter(planned, func(kind actions.Kind) bool { return kind != test.action.Kind })
+			if want := []actions.Kind{actions.PreserveCluster, actions.ReadGuide}; !slices.Equal(others, want) {
+				t.Errorf("the other steps of the plan are %v, want %v", others, want)
+			}
+		})
 	}
 }
 

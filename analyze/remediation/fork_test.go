@@ -78,7 +78,8 @@ func TestPlan_TriesEveryDiskForAnyMixOfFaults(t *testing.T) {
 				status := assessMembers(t, a, b, c)
 				steps := remediation.Steps(status)
 				for _, violation := range invariant.CheckSteps(status, steps) {
-					t.Errorf("%s, %s, %s: %s in %v", a, b, c, violation, actionsOf(steps))
+					t.Errorf("with N2 %s, N3 %s and N4 %s, the plan %v breaks an invariant: %s",
+						a, b, c, actionsOf(steps), violation)
 				}
 			}
 		}

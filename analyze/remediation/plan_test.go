@@ -139,8 +139,10 @@ func simulatePlan(t rapid.TB, s *evidence.Capture, assumedDown ...cluster.NodeID
 		nodes := slices.Concat(step.Args.Nodes, step.Args.OtherNodes)
 		if step.Action == actions.StartAnyNode {
 			for _, id := range step.Args.Nodes {
-				if repairedState := applyRepair(lint.Repair{Nodes: []cluster.NodeID{id}}, s, assumedDown...); !isFullyAvailable(s, repairedState) {
-					t.Errorf("without %v, %s is not enough", diagnosis.Unresponsive, id)
+				repairedState := applyRepair(lint.Repair{Nodes: []cluster.NodeID{id}}, s, assumedDown...)
+				if !isFullyAvailable(s, repairedState) {
+					t.Errorf("without %v, the plan offers to start only %s, which does not restore service",
+						diagnosis.Unresponsive, id)
 				}
 			}
 		}
@@ -228,8 +230,9 @@ func TestPlan_SnapshotPrecedesRestart(t *testing.T) {
 	snapshot := testcapture.ReadArchive(t, path, txtar.Parse(full))
 	simulatePlan(t, snapshot)
 	steps := remediation.Steps(health.Assess(snapshot))
-	if len(steps) != 2 || steps[0].Action != actions.CreateMissingSnapshots || steps[1].Action != actions.FreeDiskSpace {
-		t.Fatalf("the steps are %q", actions.FormatSteps(steps, ""))
+	want := []actions.Kind{actions.CreateMissingSnapshots, actions.FreeDiskSpace}
+	if got := actionsOf(steps); !slices.Equal(got, want) {
+		t.Fatalf("the plan is %v, want %v", got, want)
 	}
 	if got := steps[1].Interruption.Partitions; !slices.Equal(got, []cluster.PartitionID{1, 3}) {
 		t.Errorf("the restart of N1 interrupts the partitions %v, want %v", got, []cluster.PartitionID{1, 3})
@@ -262,20 +265,26 @@ func TestPlan_LocatesRecordsOfPossiblyWipedNode(t *testing.T) {
 	}
 	lost := testcapture.ReadArchive(t, path, txtar.Parse(data))
 	emptied := sim.NewEvidence(lost).Durability.LogStores.Damaged
-	if len(emptied) != 1 || health.Assess(lost).Data != health.AtRisk {
-		t.Fatalf("wiped log servers are %v, data is %s", emptied, health.Assess(lost).Data)
+	if len(emptied) != 1 {
+		t.Fatalf("the wiped log servers are %v, want one", emptied)
+	}
+	if got := health.Assess(lost).Data; got != health.AtRisk {
+		t.Fatalf("with a wiped sequencer, the data is %s, want %s", got, health.AtRisk)
 	}
 	for id := range emptied {
 		others := regexp.MustCompile(`(sequencer[\\]*": ?[\\]*")`+id.String()+`:`).ReplaceAll(data, []byte("${1}N99:"))
 		// With the rows of all members, too few copies of these two segments would be proved.
 		others = regexp.MustCompile(`(?m)^.*"N1:3","loglet_id":"(2_1|0_0)".*\n`).ReplaceAll(others, nil)
-		c := health.Assess(testcapture.ReadArchive(t, path, txtar.Parse(others)))
-		asks := slices.ContainsFunc(remediation.Steps(c), func(s actions.Step) bool {
+		status := health.Assess(testcapture.ReadArchive(t, path, txtar.Parse(others)))
+		if status.Data != health.DataUnknown {
+			t.Errorf("with another sequencer, the data is %s, want %s", status.Data, health.DataUnknown)
+		}
+		locatesRecords := func(s actions.Step) bool {
 			return slices.Equal(s.Args.Nodes, []cluster.NodeID{id}) &&
 				strings.HasPrefix(s.Command.String(), "restatectl replicated-loglet digest ")
-		})
-		if c.Data != health.DataUnknown || !asks {
-			t.Errorf("data is %s: %+v", c.Data, remediation.Steps(c))
+		}
+		if steps := remediation.Steps(status); !slices.ContainsFunc(steps, locatesRecords) {
+			t.Errorf("the plan is %q, want a loglet digest for %v", actions.FormatSteps(steps, ""), id)
 		}
 	}
 }
@@ -287,15 +296,22 @@ func TestPlan_PossiblyWipedNodeKeepsRestartWarning(t *testing.T) {
 	s.Live.Settings = []evidence.Setting{{Node: 2, Key: evidence.SettingSnapshotDestination, Value: "null"}}
 	diagnosis := health.Assess(s, 1)
 	critical := diagnosis.CriticalNodes()
-	if len(diagnosis.NodesWith(health.PossiblyWiped)) == 0 || len(critical) == 0 {
-		t.Fatalf("want a possibly wiped log server and critical nodes: %s", facts.ConditionTexts(diagnosis))
+	if len(diagnosis.NodesWith(health.PossiblyWiped)) == 0 {
+		t.Fatalf("the conditions are %q, want a possibly wiped log server", facts.ConditionTexts(diagnosis))
 	}
-	if step := findStep(remediation.Steps(diagnosis), actions.ConfigureSnapshots); step.Downtime.IsZero() || step.Warning != nil {
-		t.Errorf("the plan starts N1 first, so want a restart without a warning: %+v", step)
+	if len(critical) == 0 {
+		t.Fatal("CriticalNodes() is empty while N1 is down, want some nodes")
+	}
+	planned := findStep(remediation.Steps(diagnosis), actions.ConfigureSnapshots)
+	if planned.Downtime.IsZero() {
+		t.Errorf("%s has no downtime, want a restart", actions.ConfigureSnapshots)
+	}
+	if planned.Warning != nil {
+		t.Errorf("the restart has the warning %q, want none, because the plan starts N1 first", planned.Warning)
 	}
 	alone := findStep(stepsFor(diagnosis, actions.Action{Kind: actions.ConfigureSnapshots}), actions.ConfigureSnapshots)
 	if !slices.Equal(alone.Interruption.Nodes, critical) {
-		t.Errorf("%v are critical while N1 is down, but the warning is %q", critical, alone.Warning)
+		t.Errorf("while N1 is down, the restart warns of %v, want the critical %v", alone.Interruption.Nodes, critical)
 	}
 }
 
@@ -303,38 +319,51 @@ func TestPlan_PossiblyWipedNodeKeepsRestartWarning(t *testing.T) {
 // server must not narrow that to its own logs.
 func TestPlan_PossiblyWipedNodeKeepsTrimOfAllLogs(t *testing.T) {
 	status := health.Assess(testcapture.ReadFile(t, testpath.Captures("health/network/log-store-emptied.txtar")))
-	for _, hasUnknownMembers := range []bool{false, true} {
-		if hasUnknownMembers {
-			status.Conditions = append(status.Conditions, health.Condition{Kind: health.UnderReplicated, Nodes: []cluster.NodeID{9}})
+	trimmedPartitions := func() []cluster.PartitionID {
+		t.Helper()
+		steps := remediation.Steps(status)
+		trim := findStep(steps, actions.TrimLogs)
+		if trim.Command == nil {
+			t.Fatalf("the plan is %v, want a command that trims logs", actionsOf(steps))
 		}
-		trim := findStep(remediation.Steps(status), actions.TrimLogs)
-		if trim.Command == nil || (len(trim.Args.Partitions) == 0) != hasUnknownMembers {
-			t.Errorf("unknown members: %t, command: %q", hasUnknownMembers, trim.Command)
-		}
+		return trim.Args.Partitions
+	}
+	if len(trimmedPartitions()) == 0 {
+		t.Error("without an unknown member, the plan trims all logs, want only those of the log server")
+	}
+	unknownMember := health.Condition{Kind: health.UnderReplicated, Nodes: []cluster.NodeID{9}}
+	status.Conditions = append(status.Conditions, unknownMember)
+	if got := trimmedPartitions(); len(got) > 0 {
+		t.Errorf("with an unknown member, the plan trims the partitions %v, want all logs", got)
 	}
 }
 
 // N1 and N3 cannot connect to each other. The test puts placeholders into their addresses.
 func TestPlan_CoversEveryUnreachableNode(t *testing.T) {
-	for _, test := range []struct{ unexpanded, others []cluster.NodeID }{
-		{nil, []cluster.NodeID{1, 3}},
-		{[]cluster.NodeID{1}, []cluster.NodeID{3}},
-		{[]cluster.NodeID{3}, []cluster.NodeID{1}},
-		{[]cluster.NodeID{1, 3}, nil},
+	for name, test := range map[string]struct{ unexpanded, others []cluster.NodeID }{
+		"no placeholder": {others: []cluster.NodeID{1, 3}},
+		"on N1":          {unexpanded: []cluster.NodeID{1}, others: []cluster.NodeID{3}},
+		"on N3":          {unexpanded: []cluster.NodeID{3}, others: []cluster.NodeID{1}},
+		"on both":        {unexpanded: []cluster.NodeID{1, 3}},
 	} {
-		s := testcapture.ReadFile(t, testpath.Captures("health/network/link-cut-1-from-outside.txtar"))
-		status := health.Assess(s)
-		for _, id := range test.unexpanded {
-			s.EffectiveMetadata().Nodes.Get(id).Address = text.Untrusted("http://$HOST_" + string(rune('A'+id)) + ":5122/")
-		}
-		diagnosis := status
-		fix, general := findStep(remediation.Steps(diagnosis), actions.FixAddressPlaceholder), findStep(remediation.Steps(diagnosis), actions.FixNodeReachability)
-		if !slices.Equal(fix.Args.Nodes, test.unexpanded) || strings.Count(fix.Do.String(), "$HOST_") != len(test.unexpanded) {
-			t.Errorf("with placeholders on %v, the step for them is %q", test.unexpanded, fix.Do)
-		}
-		if !slices.Equal(general.Args.Nodes, test.others) {
-			t.Errorf("with placeholders on %v, the general step is for %v, want %v", test.unexpanded, general.Args.Nodes, test.others)
-		}
+		t.Run(name, func(t *testing.T) {
+			s := testcapture.ReadFile(t, testpath.Captures("health/network/link-cut-1-from-outside.txtar"))
+			status := health.Assess(s)
+			for _, id := range test.unexpanded {
+				s.EffectiveMetadata().Nodes.Get(id).Address = text.Untrusted("http://$HOST_" + string(rune('A'+id)) + ":5122/")
+			}
+			steps := remediation.Steps(status)
+			fix := findStep(steps, actions.FixAddressPlaceholder)
+			if !slices.Equal(fix.Args.Nodes, test.unexpanded) {
+				t.Errorf("the step for placeholders is for %v, want %v", fix.Args.Nodes, test.unexpanded)
+			}
+			if got := strings.Count(fix.Do.String(), "$HOST_"); got != len(test.unexpanded) {
+				t.Errorf("the step %q quotes %d placeholders, want %d", fix.Do, got, len(test.unexpanded))
+			}
+			if got := findStep(steps, actions.FixNodeReachability).Args.Nodes; !slices.Equal(got, test.others) {
+				t.Errorf("the general step is for %v, want %v", got, test.others)
+			}
+		})
 	}
 }
 
@@ -357,18 +386,27 @@ func TestPlan_JointDowntimeCoversRedundantLogs(t *testing.T) {
 		t.Fatal(err)
 	}
 	restart := stepsFor(health.Assess(s), actions.RestartWithChange.Described("Restart."))[0]
+	if restart.Do == nil {
+		t.Error("the restart has no instruction")
+	}
+	if restart.Warning != nil {
+		t.Errorf("a restart of one node at a time has the warning %q, want none", restart.Warning)
+	}
 	stop := stepsFor(health.Assess(s), actions.StopWorkers.Described("Stop."))[0]
-	if restart.Do == nil || restart.Warning != nil || !slices.Contains(stop.Interruption.Partitions, 0) {
-		t.Errorf("the warning is %q for one node at a time, and %q for all workers together", restart.Warning, stop.Warning)
+	if got := stop.Interruption.Partitions; !slices.Contains(got, 0) {
+		t.Errorf("a stop of all workers interrupts the partitions %v, want partition 0 among them", got)
 	}
 }
 
 func TestQuoteServerLog_NamesTheWriterIfKnown(t *testing.T) {
-	for writer, want := range map[cluster.NodeID]string{0: `A server log reports "full".`, 2: `The server log of N2 reports "full".`} {
+	for writer, want := range map[cluster.NodeID]string{
+		0: `A server log reports "full".`,
+		2: `The server log of N2 reports "full".`,
+	} {
 		m := &serverlog.Message{Process: new(serverlog.Process), Quote: "full"}
 		m.Process.Node.ID = writer
 		if got := remediation.QuoteServerLog(evidence.FromMetadata(new(snapshots.Snapshot)), m).String(); got != want {
-			t.Errorf("got %q, want %q", got, want)
+			t.Errorf("QuoteServerLog(a message of node %d) = %q, want %q", writer, got, want)
 		}
 	}
 }
@@ -387,16 +425,22 @@ func TestPlan_PrefersLoggedErrorOfUnreadyReplica(t *testing.T) {
 		"other error":         {serverlog.PeerDead, "failed", nodes{1, 2}, nodes{1, 2}, nil},
 		"the writer is ready": {serverlog.ProcessorFailed, "failed", nodes{2}, nodes{2}, nil},
 	} {
-		s := testcapture.ReadFile(t, testpath.Captures("health/progress/healthy.txtar"))
-		status := health.Assess(s)
-		m := serverlog.Message{Kind: test.kind, ID: 3, Quote: test.quote, Process: new(serverlog.Process)}
-		m.Process.Node.ID = 1
-		s.UnresolvedErrors, status.Conditions = []serverlog.Message{m}, []health.Condition{{Kind: health.ReplicasUnready, Nodes: test.unready}}
-		d := status
-		if !slices.Equal(findStep(remediation.Steps(d), actions.FixReplicaError).Args.Partitions, test.explained) ||
-			!slices.Equal(findStep(remediation.Steps(d), actions.DiagnoseUnreadyReplicas).Args.Nodes, test.unexplained) {
-			t.Errorf("%s: the steps are %+v", name, remediation.Steps(d))
-		}
+		t.Run(name, func(t *testing.T) {
+			s := testcapture.ReadFile(t, testpath.Captures("health/progress/healthy.txtar"))
+			status := health.Assess(s)
+			m := serverlog.Message{Kind: test.kind, ID: 3, Quote: test.quote, Process: new(serverlog.Process)}
+			m.Process.Node.ID = 1
+			s.UnresolvedErrors = []serverlog.Message{m}
+			status.Conditions = []health.Condition{{Kind: health.ReplicasUnready, Nodes: test.unready}}
+
+			steps := remediation.Steps(status)
+			if got := findStep(steps, actions.FixReplicaError).Args.Partitions; !slices.Equal(got, test.explained) {
+				t.Errorf("the plan fixes the logged error of the partitions %v, want %v", got, test.explained)
+			}
+			if got := findStep(steps, actions.DiagnoseUnreadyReplicas).Args.Nodes; !slices.Equal(got, test.unexplained) {
+				t.Errorf("the plan diagnoses the replicas on %v, want %v", got, test.unexplained)
+			}
+		})
 	}
 }
 
@@ -404,8 +448,9 @@ func TestPlan_PrefersLoggedErrorOfUnreadyReplica(t *testing.T) {
 func TestPlan_StartsServersIfNoControlPlaneResponds(t *testing.T) {
 	status := health.Assess(evidence.FromMetadata(new(snapshots.Snapshot)))
 	status.Conditions = []health.Condition{{Kind: health.NoResponse, Cause: health.Cause(evidence.NoControlPlane)}}
-	if got := actionsOf(remediation.Steps(status)); !slices.Equal(got, []actions.Kind{"start-all-servers", "capture-at-other-address"}) {
-		t.Errorf("the plan is %v", got)
+	want := []actions.Kind{"start-all-servers", "capture-at-other-address"}
+	if got := actionsOf(remediation.Steps(status)); !slices.Equal(got, want) {
+		t.Errorf("the plan is %v, want %v", got, want)
 	}
 }
 
@@ -425,41 +470,47 @@ func TestPlan_ResumesEmptyStartOfUnusedNodeThatRanBefore(t *testing.T) {
 		}, false},
 		"data at risk": {func(_ *snapshots.Node, st *health.Status) { st.Data = health.AtRisk }, false},
 		"outage":       {func(_ *snapshots.Node, st *health.Status) { st.Service = health.Outage }, false},
-		"in a nodeset": {func(_ *snapshots.Node, st *health.Status) { st.Evidence().TailSegment(0).Placement.Nodeset[0] = 5 }, false},
+		"in a nodeset": {func(_ *snapshots.Node, st *health.Status) {
+			st.Evidence().TailSegment(0).Placement.Nodeset[0] = 5
+		}, false},
 	} {
-		s := testcapture.ReadFile(t, testpath.Captures("health/network/five-whole.txtar"))
-		for log := range s.EffectiveMetadata().Logs.All() {
-			for _, segment := range log.Segments {
-				if segment.Placement != nil {
-					segment.Placement.Nodeset = []cluster.NodeID{1, 2, 3, 4}
+		t.Run(name, func(t *testing.T) {
+			s := testcapture.ReadFile(t, testpath.Captures("health/network/five-whole.txtar"))
+			for log := range s.EffectiveMetadata().Logs.All() {
+				for _, segment := range log.Segments {
+					if segment.Placement != nil {
+						segment.Placement.Nodeset = []cluster.NodeID{1, 2, 3, 4}
+					}
 				}
 			}
-		}
-		status := health.Assess(s, 5)
-		node := status.Evidence().EffectiveNodes.Get(5)
-		node.StorageState, node.MetadataServerState = cluster.StorageProvisioning, "standby"
-		test.change(node, status)
-		d := status
-		if got := remediation.Steps(d)[0].Action == actions.StartEmpty; got != test.want {
-			t.Errorf("%s: the plan for %q (%s, %s) is %v", name, facts.ConditionTexts(d), d.Service, d.Data, actionsOf(remediation.Steps(d)))
-		}
+			status := health.Assess(s, 5)
+			node := status.Evidence().EffectiveNodes.Get(5)
+			node.StorageState, node.MetadataServerState = cluster.StorageProvisioning, "standby"
+			test.change(node, status)
+			planned := actionsOf(remediation.Steps(status))
+			if got := planned[0] == actions.StartEmpty; got != test.want {
+				t.Errorf("the plan %v begins with an empty start: %t, want %t", planned, got, test.want)
+			}
+		})
 	}
 }
 
 // If not every failure was simulated, any node may be critical.
 func TestPlan_KeepsAllNodesRunningIfRedundancyIsIncomplete(t *testing.T) {
 	c := testcluster.Cluster{Nodes: 9, NodesetSize: 5}
-	for _, isIncomplete := range []bool{false, true} {
-		s, err := load.ReadFS("generated", c.FS(), c.MetadataFiles()...)
-		if err != nil {
-			t.Fatal(err)
-		}
-		status := health.Assess(s, 9)
-		status.RedundancyIncomplete = isIncomplete
-		got := findStep(remediation.Steps(status), actions.StartNodes).KeepRunning
-		if slices.Equal(got, []cluster.NodeID{1, 2, 3, 4, 5, 6, 7, 8}) != isIncomplete {
-			t.Errorf("incomplete: %t. The nodes to keep running are %v", isIncomplete, got)
-		}
+	for name, isIncomplete := range map[string]bool{"complete": false, "incomplete": true} {
+		t.Run(name, func(t *testing.T) {
+			s, err := load.ReadFS("generated", c.FS(), c.MetadataFiles()...)
+			if err != nil {
+				t.Fatal(err)
+			}
+			status := health.Assess(s, 9)
+			status.RedundancyIncomplete = isIncomplete
+			got := findStep(remediation.Steps(status), actions.StartNodes).KeepRunning
+			if keepsAll := slices.Equal(got, []cluster.NodeID{1, 2, 3, 4, 5, 6, 7, 8}); keepsAll != isIncomplete {
+				t.Errorf("the start of N9 keeps %v running, want all other nodes: %t", got, isIncomplete)
+			}
+		})
 	}
 }
 
@@ -467,32 +518,48 @@ func TestPlan_KeepsAllNodesRunningIfRedundancyIsIncomplete(t *testing.T) {
 // No ingress reaches all leaders.
 func TestPlan_ListsAtMostFiveRoutesThatResponded(t *testing.T) {
 	results := map[rune]string{'r': "responded", 't': "timed-out", 'f': "failed"}
-	for want, reads := range map[string][3]string{
-		"; partition 4 through N2; others through other nodes": {"trrffr", "rtrfrf", "rrtrff"},
-		"; partitions 4-5 through N2":                          {"trrfff", "rtrfrr", "rrtrff"},
-		"":                                                     {"tfffff", "rfffff", "ffffff"},
+	for name, test := range map[string]struct {
+		reads      [3]string
+		wantSuffix string // of the list of routes; empty if the plan must not have the step
+	}{
+		"more than five routes": {
+			reads:      [3]string{"trrffr", "rtrfrf", "rrtrff"},
+			wantSuffix: "; partition 4 through N2; others through other nodes",
+		},
+		"five routes": {reads: [3]string{"trrfff", "rtrfrr", "rrtrff"}, wantSuffix: "; partitions 4-5 through N2"},
+		"no route":    {reads: [3]string{"tfffff", "rfffff", "ffffff"}},
 	} {
-		archive, err := txtar.ParseFile(testpath.Captures("health/progress/healthy.txtar"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		var rows []string
-		for i, letters := range reads {
-			for partition, letter := range letters {
-				rows = append(rows, fmt.Sprintf(`{"plain_node_id":"N%d","partition_id":%d,"ingress_read":%q}`, i+1, partition, results[letter]))
+		t.Run(name, func(t *testing.T) {
+			archive, err := txtar.ParseFile(testpath.Captures("health/progress/healthy.txtar"))
+			if err != nil {
+				t.Fatal(err)
 			}
-		}
-		i := slices.IndexFunc(archive.Files, func(f txtar.File) bool { return f.Name == "restatectl/ingress-reads.json" })
-		archive.Files[i].Data = []byte("[" + strings.Join(rows, ",") + "]")
-		status := health.Assess(testcapture.ReadArchive(t, "reads", archive))
-		if want == "" { // the only partition that responded has no route if it is unavailable
-			status.Partitions.Unavailable = []cluster.PartitionID{0}
-		}
-		d := status
-		step := findStep(remediation.Steps(d), actions.ExpectTimeouts)
-		if len(d.HangingIngresses()) == 0 || (step.Do == nil) != (want == "") || !strings.HasSuffix(step.Args.Text, want) {
-			t.Errorf("%v: requests hang at %v, and the step is %q", reads, d.HangingIngresses(), step.Do)
-		}
+			var rows []string
+			for i, letters := range test.reads {
+				for partition, letter := range letters {
+					const row = `{"plain_node_id":"N%d","partition_id":%d,"ingress_read":%q}`
+					rows = append(rows, fmt.Sprintf(row, i+1, partition, results[letter]))
+				}
+			}
+			i := slices.IndexFunc(archive.Files, func(f txtar.File) bool { return f.Name == "restatectl/ingress-reads.json" })
+			archive.Files[i].Data = []byte("[" + strings.Join(rows, ",") + "]")
+			status := health.Assess(testcapture.ReadArchive(t, "reads", archive))
+			wantStep := test.wantSuffix != ""
+			if !wantStep { // the only partition that responded has no route if it is unavailable
+				status.Partitions.Unavailable = []cluster.PartitionID{0}
+			}
+			if len(status.HangingIngresses()) == 0 {
+				t.Fatal("HangingIngresses() is empty, want an ingress at which requests hang")
+			}
+
+			step := findStep(remediation.Steps(status), actions.ExpectTimeouts)
+			if got := step.Do != nil; got != wantStep {
+				t.Errorf("the plan has %s: %t, want %t", actions.ExpectTimeouts, got, wantStep)
+			}
+			if !strings.HasSuffix(step.Args.Text, test.wantSuffix) {
+				t.Errorf("the routes are %q, want them to end with %q", step.Args.Text, test.wantSuffix)
+			}
+		})
 	}
 }
 
@@ -500,7 +567,8 @@ func TestPlan_ExpectsNothingOfStoppedWorkers(t *testing.T) {
 	status := health.Assess(testcapture.ReadFile(t, testpath.Captures("health/network/log-store-emptied.txtar")))
 	steps := stepsFor(status, actions.Action{Kind: actions.AwaitNewLeaders}, actions.Action{Kind: actions.TrimLogs},
 		actions.StopWorkers.Described("Stop."), actions.NoKnownRepair.Described("A log is missing."))
-	if got := actionsOf(steps); !slices.Equal(got, []actions.Kind{actions.StopWorkers, actions.NoKnownRepair}) {
-		t.Errorf("the plan is %v", got)
+	want := []actions.Kind{actions.StopWorkers, actions.NoKnownRepair}
+	if got := actionsOf(steps); !slices.Equal(got, want) {
+		t.Errorf("the plan is %v, want %v", got, want)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/remediation/retire"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/internal/testing/testpath"
@@ -28,6 +29,12 @@ func actionsOf(steps []actions.Step) (kinds []actions.Kind) {
 		kinds = append(kinds, step.Action)
 	}
 	return kinds
+}
+
+// precedes reports whether planned has both actions, and first comes before second.
+func precedes(planned []actions.Kind, first, second actions.Kind) bool {
+	i := slices.Index(planned, first)
+	return i >= 0 && i < slices.Index(planned, second)
 }
 
 // diagnoseMetadata returns the diagnosis for the metadata of a healthy cluster.
@@ -84,9 +91,11 @@ func TestPlan_MergesActionsAndGivesEachGoalItsPart(t *testing.T) {
 		remediation.Goal{Actions: actions.List{retire.TrimAction(s.Snapshot, 2)}, Stage: remediation.Later},
 	)
 	planned := actionsOf(plan.Steps)
-	move, trim := slices.Index(planned, actions.MoveLogWrites), slices.Index(planned, actions.TrimLogs)
-	if move < 0 || trim < move || !slices.Equal(plan.Steps[trim].Args.Logs, []cluster.LogID{0, 2}) {
-		t.Fatalf("the plan must move log 0, and then trim logs 0 and 2 at once: %+v", plan.Steps)
+	if !precedes(planned, actions.MoveLogWrites, actions.TrimLogs) {
+		t.Fatalf("the plan is %v, want a move and then a trim", planned)
+	}
+	if got := findStep(plan.Steps, actions.TrimLogs).Args.Logs; !slices.Equal(got, []cluster.LogID{0, 2}) {
+		t.Errorf("the first trim is for the logs %v, want 0 and 2 at once", got)
 	}
 	for i, step := range plan.Steps {
 		if step.Number != i+1 {
@@ -94,8 +103,9 @@ func TestPlan_MergesActionsAndGivesEachGoalItsPart(t *testing.T) {
 		}
 	}
 	if len(plan.LaterSteps) > 0 {
-		t.Errorf("an action that is already done has the steps %v", actionsOf(plan.LaterSteps))
+		t.Errorf("an action that is already done has the later steps %v, want none", actionsOf(plan.LaterSteps))
 	}
+	move := slices.Index(planned, actions.MoveLogWrites)
 	withoutMove := slices.Delete(slices.Clone(planned), move, move+1)
 	for request, want := range [][]actions.Kind{withoutMove, planned, withoutMove} {
 		if got := actionsOf(plan.Part(request)); !slices.Equal(got, want) {
@@ -107,8 +117,11 @@ func TestPlan_MergesActionsAndGivesEachGoalItsPart(t *testing.T) {
 // Steps that only prepare an impossible one are left out with it.
 func TestPlan_StatesWhatRemains(t *testing.T) {
 	steps := stepsFor(diagnoseMetadata(t), actions.RemoveNodes.For(message.Nodes(1)))
-	if len(steps) != 1 || steps[0].Action != actions.NoKnownRepair || !strings.Contains(steps[0].Do.String(), "N1") {
-		t.Errorf("the removal of a node that segments need has the steps %+v", steps)
+	if got := actionsOf(steps); !slices.Equal(got, []actions.Kind{actions.NoKnownRepair}) {
+		t.Fatalf("the plan to remove a node that segments need is %v, want only %s", got, actions.NoKnownRepair)
+	}
+	if got := steps[0].Do.String(); !strings.Contains(got, "N1") {
+		t.Errorf("the instruction is %q, want it to name N1", got)
 	}
 }
 
@@ -116,18 +129,17 @@ func TestPlan_KeepsDownANodeThatMustNotStart(t *testing.T) {
 	ban := actions.NoKnownRepair.Described("The metadata is damaged.")
 	ban.Args, ban.Risk, ban.Warning = message.Nodes(2), actions.RiskRestart, message.New("Do not start N2.")
 	steps := stepsFor(diagnoseMetadata(t), actions.StartNodes.For(message.Nodes(1, 2)), ban)
-	i := slices.Index(actionsOf(steps), actions.StartNodes)
-	if i < 0 || !slices.Equal(steps[i].Args.Nodes, []cluster.NodeID{1}) {
-		t.Errorf("the plan must start N1 alone: %+v", steps)
+	if got := findStep(steps, actions.StartNodes).Args.Nodes; !slices.Equal(got, []cluster.NodeID{1}) {
+		t.Errorf("the plan %v starts %v, want only N1", actionsOf(steps), got)
 	}
 }
 
 // Adding a worker establishes a precondition of the higher replication, and does not replace it.
 func TestPlan_KeepsAStepAfterItsPrerequisite(t *testing.T) {
-	live := diagnoseCapture(t)
-	planned := actionsOf(stepsFor(live, actions.RaisePartitionReplication.For(message.Args{Replication: cluster.Replication{Node: 9}})))
-	if add := slices.Index(planned, actions.AddWorker); add < 0 || slices.Index(planned, actions.RaisePartitionReplication) < add {
-		t.Errorf("the plan is %v", planned)
+	raise := actions.RaisePartitionReplication.For(message.Args{Replication: cluster.Replication{Node: 9}})
+	planned := actionsOf(stepsFor(diagnoseCapture(t), raise))
+	if !precedes(planned, actions.AddWorker, raise.Kind) {
+		t.Errorf("the plan is %v, want %s and then %s", planned, actions.AddWorker, raise.Kind)
 	}
 }
 
@@ -137,8 +149,11 @@ func TestPlan_LimitsItsLength(t *testing.T) {
 		list = append(list, actions.Inspect.Described("Inspect part {}.", i))
 	}
 	steps := stepsFor(diagnoseMetadata(t), list...)
-	if len(steps) > 60 || steps[len(steps)-1].Action != actions.CaptureAgain {
-		t.Errorf("the plan has %d steps, and ends with %s", len(steps), steps[len(steps)-1].Action)
+	if len(steps) > 60 {
+		t.Errorf("the plan has %d steps, want at most 60", len(steps))
+	}
+	if got := steps[len(steps)-1].Action; got != actions.CaptureAgain {
+		t.Errorf("the plan ends with %s, want %s", got, actions.CaptureAgain)
 	}
 }
 
@@ -192,8 +207,9 @@ func TestPlan_GoneNodeRejoinsBeforeTrimThatNeedsIt(t *testing.T) {
 	planned := actionsOf(stepsFor(d, actions.StartNodes.For(message.Nodes(2)), actions.TrimLogs.For(message.Logs(0))))
 	want := []actions.Kind{actions.RestoreOldDisk, actions.RemoveMetadataMember, actions.AllowEmptyDisk,
 		actions.StartEmpty, actions.JoinMetadataStore, actions.TrimLogs}
-	if got := slices.DeleteFunc(slices.Clone(planned), func(kind actions.Kind) bool { return !slices.Contains(want, kind) }); !slices.Equal(got, want) {
-		t.Errorf("the plan is %v", planned)
+	got := lists.Filter(planned, func(kind actions.Kind) bool { return slices.Contains(want, kind) })
+	if !slices.Equal(got, want) {
+		t.Errorf("the plan is %v, want it to have %v, each once and in this order", planned, want)
 	}
 }
 
@@ -203,7 +219,7 @@ func TestPlan_DoesNotAwaitAStartThatItLeavesOut(t *testing.T) {
 	planned := actionsOf(stepsFor(d, remediation.LostDataActions(d, nil, 2)...))
 	for _, kind := range []actions.Kind{actions.AllowEmptyDisk, actions.StartEmpty, actions.JoinMetadataStore} {
 		if slices.Contains(planned, kind) {
-			t.Errorf("the plan has %s: %v", kind, planned)
+			t.Errorf("the plan is %v, want no %s", planned, kind)
 		}
 	}
 }
@@ -212,8 +228,8 @@ func TestPlan_DoesNotAwaitAStartThatItLeavesOut(t *testing.T) {
 func TestPlan_AwaitsReplicasAfterTheTrim(t *testing.T) {
 	planned := actionsOf(stepsFor(diagnoseCapture(t),
 		actions.AwaitActiveReplicas.For(message.Partitions(0)), actions.TrimLogs.For(message.Logs(0))))
-	if trim := slices.Index(planned, actions.TrimLogs); trim < 0 || slices.Index(planned, actions.AwaitActiveReplicas) < trim {
-		t.Errorf("the plan is %v", planned)
+	if !precedes(planned, actions.TrimLogs, actions.AwaitActiveReplicas) {
+		t.Errorf("the plan is %v, want %s and then %s", planned, actions.TrimLogs, actions.AwaitActiveReplicas)
 	}
 }
 
@@ -229,12 +245,20 @@ func TestPlan_LeavesOutAStartOfOnlyForbiddenNodes(t *testing.T) {
 // Restate discards a new snapshot while the repository has one with a higher LSN.
 func TestPlan_AbandonsSnapshotsAheadOfLogBeforeTrim(t *testing.T) {
 	for name, want := range map[string]bool{"restored": true, "at-the-tail": false} {
-		d := health.Assess(testcapture.ReadFile(t, testpath.Module("rules/partitions/testdata/snapshot-ahead-of-log/"+name+".txtar")))
-		planned := actionsOf(stepsFor(d, actions.TrimLogs.For(message.Logs(0))))
-		abandon, trim := slices.Index(planned, actions.AbandonSnapshots), slices.Index(planned, actions.TrimLogs)
-		if (abandon >= 0) != want || trim <= abandon {
-			t.Errorf("%s: the plan is %v", name, planned)
-		}
+		t.Run(name, func(t *testing.T) {
+			path := testpath.Module("rules/partitions/testdata/snapshot-ahead-of-log/" + name + ".txtar")
+			status := health.Assess(testcapture.ReadFile(t, path))
+			planned := actionsOf(stepsFor(status, actions.TrimLogs.For(message.Logs(0))))
+			if !slices.Contains(planned, actions.TrimLogs) {
+				t.Errorf("the plan is %v, want a trim", planned)
+			}
+			if got := slices.Contains(planned, actions.AbandonSnapshots); got != want {
+				t.Errorf("the plan %v abandons the snapshots: %t, want %t", planned, got, want)
+			}
+			if precedes(planned, actions.TrimLogs, actions.AbandonSnapshots) {
+				t.Errorf("the plan is %v, want no trim before the snapshots are abandoned", planned)
+			}
+		})
 	}
 }
 
@@ -249,12 +273,15 @@ func TestPlan_NamesLeadershipCommandOfTheRelease(t *testing.T) {
 	}
 }
 
-func TestCompactNeeds_NoneBeforeRestate17(t *testing.T) {
+func TestCompactActions_NoneBeforeRestate17(t *testing.T) {
 	for release, want := range map[string]bool{"1.6.2": false, "1.7.12": true} {
-		s := testcapture.ReadFile(t, testpath.Captures("health/captures/healthy-3node-"+release+".txtar"))
-		if list := remediation.CompactActions(s, retire.TrimAction(s.Snapshot, 0)); list.Has(actions.CompactStorage) != want {
-			t.Errorf("%s: got %+v", release, list)
-		}
+		t.Run(release, func(t *testing.T) {
+			s := testcapture.ReadFile(t, testpath.Captures("health/captures/healthy-3node-"+release+".txtar"))
+			list := remediation.CompactActions(s, retire.TrimAction(s.Snapshot, 0))
+			if got := list.Has(actions.CompactStorage); got != want {
+				t.Errorf("CompactActions() has %s: %t, want %t", actions.CompactStorage, got, want)
+			}
+		})
 	}
 }
 
@@ -265,8 +292,11 @@ func TestPlan_RecreatesNodeAtAddressOfThatATrimNeeds(t *testing.T) {
 	placement.Nodeset, placement.Replication = []cluster.NodeID{1, 3}, cluster.Replication{Node: 2}
 	d := health.Assess(s)
 	steps := stepsFor(d, actions.TrimLogs.For(message.Logs(0)))
-	if !slices.Equal(findStep(steps, actions.RecreateLostNode).Args.Nodes, []cluster.NodeID{3}) || findStep(steps, actions.StartNodes).Do != nil {
-		t.Errorf("the plan is %v", actionsOf(steps))
+	if got := findStep(steps, actions.RecreateLostNode).Args.Nodes; !slices.Equal(got, []cluster.NodeID{3}) {
+		t.Errorf("the plan %v recreates %v, want N3", actionsOf(steps), got)
+	}
+	if planned := actionsOf(steps); slices.Contains(planned, actions.StartNodes) {
+		t.Errorf("the plan is %v, want no %s", planned, actions.StartNodes)
 	}
 }
 
@@ -283,12 +313,24 @@ func withLostRecords(t *testing.T, applied cluster.LSN) *evidence.Capture {
 	return s
 }
 
-func TestProtectDataNeeds_NoRepairIfNoReplicaHasTheRecords(t *testing.T) {
-	for applied, want := range map[cluster.LSN]actions.Kind{150: actions.CreateMissingSnapshots, 50: actions.NoKnownRepair} {
-		list := remediation.ProtectDataActions(sim.NewEvidence(withLostRecords(t, applied)), 0)
-		if len(list) != 1 || list[0].Kind != want || !slices.Equal(list[0].Args.Partitions, []cluster.PartitionID{0}) {
-			t.Errorf("with LSN %d applied: got %+v, want %s", applied, list, want)
-		}
+func TestProtectDataActions_NoRepairIfNoReplicaHasTheRecords(t *testing.T) {
+	for name, test := range map[string]struct {
+		applied cluster.LSN
+		want    actions.Kind
+	}{
+		"replicas are past the lost records": {150, actions.CreateMissingSnapshots},
+		"replicas need the lost records":     {50, actions.NoKnownRepair},
+	} {
+		t.Run(name, func(t *testing.T) {
+			list := remediation.ProtectDataActions(sim.NewEvidence(withLostRecords(t, test.applied)), 0)
+			kinds := lists.Map(list, func(a actions.Action) actions.Kind { return a.Kind })
+			if !slices.Equal(kinds, []actions.Kind{test.want}) {
+				t.Fatalf("ProtectDataActions(0) = %v, want only %s", kinds, test.want)
+			}
+			if got := list[0].Args.Partitions; !slices.Equal(got, []cluster.PartitionID{0}) {
+				t.Errorf("ProtectDataActions(0) names the partitions %v, want partition 0", got)
+			}
+		})
 	}
 }
 
@@ -296,10 +338,11 @@ func TestProtectDataNeeds_NoRepairIfNoReplicaHasTheRecords(t *testing.T) {
 func TestPlan_DoesNotDrainWorkerIfAPartitionCannotBeRebuilt(t *testing.T) {
 	d := health.Assess(withLostRecords(t, 50))
 	steps := stepsFor(d, actions.DrainWorker.For(message.Nodes(2)))
-	explains := func(step actions.Step) bool {
-		return strings.Contains(step.Do.String(), "partition 0 cannot be rebuilt on another node")
+	if planned := actionsOf(steps); slices.Contains(planned, actions.DrainWorker) {
+		t.Errorf("the plan is %v, want no %s", planned, actions.DrainWorker)
 	}
-	if slices.Contains(actionsOf(steps), actions.DrainWorker) || !slices.ContainsFunc(steps, explains) {
-		t.Errorf("the plan is %+v", steps)
+	const reason = "partition 0 cannot be rebuilt on another node"
+	if !slices.ContainsFunc(steps, func(step actions.Step) bool { return strings.Contains(step.Do.String(), reason) }) {
+		t.Errorf("the plan is %q, want an instruction with %q", actions.FormatSteps(steps, ""), reason)
 	}
 }

@@ -75,20 +75,28 @@ type preconditionRow struct {
 	want   sim.Tristate
 }
 
-// checkPrecondition tests p for a step with args. Unless remedy is empty, that action must be
-// offered wherever p fails.
+// checkPrecondition tests p for a step with args, in a subtest for each row. Unless remedy is
+// empty, that action must be offered wherever p fails.
 func checkPrecondition(t *testing.T, p *precondition, args message.Args, remedy actions.Kind, rows []preconditionRow) {
 	t.Helper()
 	for _, row := range rows {
-		m := modelOf(t, row.fact, row.change)
-		switch got := p.holds(m, args); {
-		case got != row.want:
-			t.Errorf("%s: got %v, want %v", row.name, got, row.want)
-		case got == sim.No && remedy != "" && !p.remedy(m, args).Has(remedy):
-			t.Errorf("%s: the remedy %v lacks %s", row.name, p.remedy(m, args), remedy)
-		case got == sim.Unknown && len((&definition{requires: requires(p)}).checks(m, args)) != 1:
-			t.Errorf("%s: the operator is not asked to check", row.name)
-		}
+		t.Run(row.name, func(t *testing.T) {
+			m := modelOf(t, row.fact, row.change)
+			got := p.holds(m, args)
+			if got != row.want {
+				t.Fatalf("holds() = %v, want %v", got, row.want)
+			}
+			if got == sim.No && remedy != "" {
+				if offered := p.remedy(m, args); !offered.Has(remedy) {
+					t.Errorf("remedy() = %v, want %s in it", kindsOf(offered), remedy)
+				}
+			}
+			if got == sim.Unknown {
+				if checks := (&definition{requires: requires(p)}).checks(m, args); len(checks) != 1 {
+					t.Errorf("checks() = %v, want one check for the operator", checks)
+				}
+			}
+		})
 	}
 }
 
@@ -109,10 +117,15 @@ func TestMetadataIsWritable_Decisions(t *testing.T) {
 		{"only metadata", given.OnlyMetadata, nil, sim.Unknown},
 		{"not assessed", notAssessed, nil, sim.Unknown},
 	})
-	remedy := metadataIsWritable.remedy(modelOf(t, noQuorum, nil), message.Args{})
-	if len(remedy) == 0 || remedy.Has(actions.RecreateLostNode) {
-		t.Errorf("only the old disks have votes, but the remedy is %v", remedy)
-	}
+	t.Run("remedy for three down", func(t *testing.T) {
+		remedy := metadataIsWritable.remedy(modelOf(t, noQuorum, nil), message.Args{})
+		if len(remedy) == 0 {
+			t.Error("remedy() is empty, want an action")
+		}
+		if remedy.Has(actions.RecreateLostNode) {
+			t.Errorf("remedy() = %v, want no recreated node, because only the old disks have votes", kindsOf(remedy))
+		}
+	})
 }
 
 func TestRestartPreconditions_Decisions(t *testing.T) {
@@ -140,15 +153,19 @@ func TestRestartPreconditions_Decisions(t *testing.T) {
 		{"a spare peer is yet to start", given.Down(5), willStart, nil},
 		{"a needed peer is yet to start", given.Down(4, 5), willStart, peersAreStarted},
 	} {
-		if got := restart.firstFailed(modelOf(t, row.fact, row.change), message.Nodes(3)); got != row.fails {
-			t.Errorf("%s: precondition %d fails, want %d", row.name,
-				slices.Index(restartPreconditions, got), slices.Index(restartPreconditions, row.fails))
+		t.Run(row.name, func(t *testing.T) {
+			if got := restart.firstFailed(modelOf(t, row.fact, row.change), message.Nodes(3)); got != row.fails {
+				t.Errorf("firstFailed(N3) = precondition %d, want %d (-1 is none)",
+					slices.Index(restartPreconditions, got), slices.Index(restartPreconditions, row.fails))
+			}
+		})
+	}
+	t.Run("only metadata", func(t *testing.T) {
+		got := restart.checks(modelOf(t, given.OnlyMetadata, nil), message.Nodes(3))
+		if !slices.Contains(got, actions.NodesAreUp) {
+			t.Errorf("checks(N3) = %v, want %s among them", got, actions.NodesAreUp)
 		}
-	}
-	got := restart.checks(modelOf(t, given.OnlyMetadata, nil), message.Nodes(3))
-	if !slices.Contains(got, actions.NodesAreUp) {
-		t.Errorf("without liveness data, the checks are %v", got)
-	}
+	})
 }
 
 func TestRepositoryIsShared_Decisions(t *testing.T) {
@@ -385,10 +402,12 @@ func TestSealPreconditions_Decisions(t *testing.T) {
 		{"a replica is ahead of the log", given.FollowerAheadOfLog, nil, logsAreComplete},
 		{"one log server is left", given.Storage("read-only", 2, 3, 4, 5), nil, segmentCanBePlaced},
 	} {
-		if got := seal.firstFailed(modelOf(t, row.fact, row.change), message.Logs(0)); got != row.fails {
-			t.Errorf("%s: precondition %d fails, want %d", row.name,
-				slices.Index(seal.requires, got), slices.Index(seal.requires, row.fails))
-		}
+		t.Run(row.name, func(t *testing.T) {
+			if got := seal.firstFailed(modelOf(t, row.fact, row.change), message.Logs(0)); got != row.fails {
+				t.Errorf("firstFailed(log 0) = precondition %d, want %d (-1 is none)",
+					slices.Index(seal.requires, got), slices.Index(seal.requires, row.fails))
+			}
+		})
 	}
 }
 

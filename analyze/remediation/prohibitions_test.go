@@ -131,7 +131,7 @@ func TestFindProhibitions_LostWritesComeFirst(t *testing.T) {
 	advice := actions.List{{Kind: actions.RestoreNetwork}, {Kind: actions.AbandonSnapshots}}
 	const want = "Do not restart single workers, and do not add one. Do not restart a running node while the network is split."
 	if got := FindProhibitions(health.Assess(given.Cluster(t)), advice).String(); got != want {
-		t.Errorf("FindProhibitions says %q, want %q", got, want)
+		t.Errorf("FindProhibitions() = %q, want %q", got, want)
 	}
 }
 

@@ -13,51 +13,62 @@ import (
 
 func TestRepair_EmptyRepairChangesNothing(t *testing.T) {
 	for _, s := range findSamples(t, "captures", "trials", "gray") {
-		snapshot := s.read(t)
-		now, later := health.Assess(snapshot), applyRepair(lint.Repair{}, snapshot)
-		for log := range snapshot.EffectiveMetadata().Logs.All() {
-			if stopped := slices.Contains(now.Logs.Unavailable, log.ID); later.isLogWritable(log.ID) == stopped {
-				t.Errorf("%s: log %d stopped: %t", s.name, log.ID, stopped)
+		t.Run(s.name, func(t *testing.T) {
+			snapshot := s.read(t)
+			now, later := health.Assess(snapshot), applyRepair(lint.Repair{}, snapshot)
+			for log := range snapshot.EffectiveMetadata().Logs.All() {
+				want := !slices.Contains(now.Logs.Unavailable, log.ID)
+				if got := later.isLogWritable(log.ID); got != want {
+					t.Errorf("isLogWritable(%d) = %t, want %t as before the repair", log.ID, got, want)
+				}
 			}
-		}
-		for partition := range snapshot.EffectiveMetadata().Partitions.All() {
-			if stopped := slices.Contains(now.Partitions.Unavailable, partition.ID); later.isPartitionAvailable(partition.ID) == stopped {
-				t.Errorf("%s: partition %d stopped: %t", s.name, partition.ID, stopped)
+			for partition := range snapshot.EffectiveMetadata().Partitions.All() {
+				want := !slices.Contains(now.Partitions.Unavailable, partition.ID)
+				if got := later.isPartitionAvailable(partition.ID); got != want {
+					t.Errorf("isPartitionAvailable(%d) = %t, want %t as before the repair", partition.ID, got, want)
+				}
 			}
-		}
-		if stopped := now.Metadata.State == health.Unavailable; later.hasMetadataQuorum() == stopped {
-			t.Errorf("%s: metadata stopped: %t", s.name, stopped)
-		}
+			if got, want := later.hasMetadataQuorum(), now.Metadata.State != health.Unavailable; got != want {
+				t.Errorf("hasMetadataQuorum() = %t, want %t as before the repair", got, want)
+			}
+		})
 	}
 }
 
 func TestRepair_RestoresStoppedLog(t *testing.T) {
+	const (
+		twoDead    = "faults-1.8.1-9-n3-n5-dead"
+		impossible = "impossible-replication-1.7.12-1-after-config-set"
+	)
+	all := findSamples(t, "captures", "gray")
 	for _, test := range []struct {
+		name    string
 		capture string
 		repair  lint.Repair
-		writes  bool
+		want    bool
 	}{
-		{"faults-1.8.1-9-n3-n5-dead", lint.Repair{}, false},
-		{"faults-1.8.1-9-n3-n5-dead", lint.Repair{Nodes: []cluster.NodeID{3}}, true},
-		{"faults-1.8.1-9-n3-n5-dead", lint.Repair{Nodes: []cluster.NodeID{5}}, true},
-		{"faults-1.8.1-9-n3-n5-dead", lint.Repair{Nodes: []cluster.NodeID{1, 99}}, false},
-		{"faults-1.8.1-9-n3-n5-dead", lint.Repair{LogReplication: true}, false},
-		// the sequencer of log 0 was waiting for N2
-		{"disk-full-2-n2-dead", lint.Repair{Nodes: []cluster.NodeID{2}}, true},
-		{"stuck-after-return-2-just-back", lint.Repair{LogReplication: true}, false},
-		{"impossible-replication-1.7.12-1-after-config-set", lint.Repair{MetadataQuorum: true}, false},
-		{"impossible-replication-1.7.12-1-after-config-set", lint.Repair{LogReplication: true}, true},
-		{"impossible-replication-1.7.12-1-after-config-set", lint.Repair{PartitionReplication: true}, false},
-		// adds two log servers
-		{"impossible-replication-1.7.12-1-after-config-set", lint.Repair{Nodes: []cluster.NodeID{7, 8}}, true},
+		{"two dead, no repair", twoDead, lint.Repair{}, false},
+		{"two dead, N3 returns", twoDead, lint.Repair{Nodes: []cluster.NodeID{3}}, true},
+		{"two dead, N5 returns", twoDead, lint.Repair{Nodes: []cluster.NodeID{5}}, true},
+		{"two dead, other nodes", twoDead, lint.Repair{Nodes: []cluster.NodeID{1, 99}}, false},
+		{"two dead, log replication", twoDead, lint.Repair{LogReplication: true}, false},
+		{"the sequencer waits for N2", "disk-full-2-n2-dead", lint.Repair{Nodes: []cluster.NodeID{2}}, true},
+		{"stuck, log replication", "stuck-after-return-2-just-back", lint.Repair{LogReplication: true}, false},
+		{"too few servers, metadata quorum", impossible, lint.Repair{MetadataQuorum: true}, false},
+		{"too few servers, log replication", impossible, lint.Repair{LogReplication: true}, true},
+		{"too few servers, partition replication", impossible, lint.Repair{PartitionReplication: true}, false},
+		{"too few servers, two added", impossible, lint.Repair{Nodes: []cluster.NodeID{7, 8}}, true},
 	} {
-		all := findSamples(t, "captures", "gray")
-		s := all[slices.IndexFunc(all, func(s sample) bool { return s.name == test.capture })]
-		later := applyRepair(test.repair, s.read(t))
-		if later.isLogWritable(0) != test.writes || later.isPartitionAvailable(0) != test.writes {
-			t.Errorf("%s with %+v: log 0 takes records: %t, partition 0 answers: %t", test.capture, test.repair,
-				later.isLogWritable(0), later.isPartitionAvailable(0))
-		}
+		t.Run(test.name, func(t *testing.T) {
+			s := all[slices.IndexFunc(all, func(s sample) bool { return s.name == test.capture })]
+			later := applyRepair(test.repair, s.read(t))
+			if got := later.isLogWritable(0); got != test.want {
+				t.Errorf("isLogWritable(0) = %t after the repair, want %t", got, test.want)
+			}
+			if got := later.isPartitionAvailable(0); got != test.want {
+				t.Errorf("isPartitionAvailable(0) = %t after the repair, want %t", got, test.want)
+			}
+		})
 	}
 }
 

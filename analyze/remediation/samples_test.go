@@ -18,8 +18,11 @@ func findSamples(t *testing.T, dirs ...string) (samples []sample) {
 	t.Helper()
 	for _, dir := range dirs {
 		paths, err := filepath.Glob(testpath.Captures("health/" + dir + "/*.txtar"))
-		if err != nil || len(paths) == 0 {
-			t.Fatal("no samples in", dir, err)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(paths) == 0 {
+			t.Fatalf("health/%s has no samples", dir)
 		}
 		for _, path := range paths {
 			samples = append(samples, sample{strings.TrimSuffix(filepath.Base(path), ".txtar"), path})

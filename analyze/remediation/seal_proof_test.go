@@ -32,11 +32,17 @@ func TestSequencersAreSpared_Decisions(t *testing.T) {
 		{"a member is removed", given.Removed(3), nil, sim.No},
 		{"the log has moved", given.Removed(3), afterMove, sim.Yes},
 	}
-	checkPrecondition(t, sequencersAreSpared, message.Args{}, actions.MoveLogWrites, rows)
-	checkPrecondition(t, sequencersAreSpared, message.Nodes(1), actions.MoveLogWrites, append(rows,
-		preconditionRow{"another node is the sequencer", given.All(given.Removed(3), given.Sequencer(2)), nil, sim.No}))
-	checkPrecondition(t, sequencersAreSpared, message.Nodes(5), actions.MoveLogWrites, []preconditionRow{
-		{"the node runs", given.Removed(3), nil, sim.No},
-		{"the node is already down", given.All(given.Removed(3), given.Down(5)), nil, sim.Yes},
+	t.Run("any node", func(t *testing.T) {
+		checkPrecondition(t, sequencersAreSpared, message.Args{}, actions.MoveLogWrites, rows)
+	})
+	t.Run("N1", func(t *testing.T) {
+		checkPrecondition(t, sequencersAreSpared, message.Nodes(1), actions.MoveLogWrites, append(rows,
+			preconditionRow{"another node is the sequencer", given.All(given.Removed(3), given.Sequencer(2)), nil, sim.No}))
+	})
+	t.Run("N5", func(t *testing.T) {
+		checkPrecondition(t, sequencersAreSpared, message.Nodes(5), actions.MoveLogWrites, []preconditionRow{
+			{"the node runs", given.Removed(3), nil, sim.No},
+			{"the node is already down", given.All(given.Removed(3), given.Down(5)), nil, sim.Yes},
+		})
 	})
 }

@@ -22,8 +22,10 @@ func TestIsFirstBlindStart_Decisions(t *testing.T) {
 		"second start":             {noLogs, afterStep(actions.StartNodes, 2), actions.RenewGeneration, false},
 		"nodesets captured":        {given.All(), nil, actions.RenewGeneration, false},
 	} {
-		if got := modelOf(t, row.fact, row.edit).isFirstBlindStart(row.kind); got != row.want {
-			t.Errorf("%s: isFirstBlindStart() = %t, want %t", name, got, row.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			if got := modelOf(t, row.fact, row.edit).isFirstBlindStart(row.kind); got != row.want {
+				t.Errorf("isFirstBlindStart(%s) = %t, want %t", row.kind, got, row.want)
+			}
+		})
 	}
 }

@@ -11,12 +11,12 @@ import (
 
 func TestUnlessEmpty_NeedsSomethingToActOn(t *testing.T) {
 	for _, args := range []message.Args{message.Nodes(1), message.Logs(0), message.Partitions(0)} {
-		if !TrimLogs.UnlessEmpty(args).Has(TrimLogs) {
-			t.Errorf("no action for %+v", args)
+		if got := TrimLogs.UnlessEmpty(args); !got.Has(TrimLogs) {
+			t.Errorf("UnlessEmpty(%+v) = %+v, want a trim", args, got)
 		}
 	}
 	if got := TrimLogs.UnlessEmpty(message.Args{}); got != nil {
-		t.Errorf("got %+v", got)
+		t.Errorf("UnlessEmpty(no arguments) = %+v, want nil", got)
 	}
 }
 
@@ -30,7 +30,7 @@ func TestBranchHeading_IntroducesEachBranchOnce(t *testing.T) {
 	}
 	for i, want := range []string{"", "If kept:", "", "If lost:", "In either case:"} {
 		if got := branchHeading(steps, i); got != want {
-			t.Errorf("step %d: got %q, want %q", i+1, got, want)
+			t.Errorf("branchHeading(step %d) = %q, want %q", i+1, got, want)
 		}
 	}
 }
@@ -43,7 +43,8 @@ func TestFormatSteps_CommentsOutAllButCommands(t *testing.T) {
 		PreconditionCommand: message.New("first"), Command: message.New("second"),
 	}
 	isCommand := func(line string) bool { return !strings.HasPrefix(line, "# ") }
-	if got := lists.Filter(FormatSteps([]Step{step}, "# "), isCommand); !slices.Equal(got, []string{"first", "second"}) {
-		t.Errorf("got the commands %q, want %q", got, []string{"first", "second"})
+	got := lists.Filter(FormatSteps([]Step{step}, "# "), isCommand)
+	if want := []string{"first", "second"}; !slices.Equal(got, want) {
+		t.Errorf("FormatSteps() leaves %q uncommented, want %q", got, want)
 	}
 }

@@ -16,57 +16,81 @@ func TestStep_LabelledLinesWarnBeforeCommand(t *testing.T) {
 	}
 	want := []string{"If lost:", "First: check", "inspect", "do", "Warning: beware", "Run: change", "Verify: confirm"}
 	if got := full.LabelledLines(); !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("LabelledLines() = %q, want %q", got, want)
 	}
 	if got := full.Text().Risk; got != RiskRestart {
 		t.Errorf("the text has the risk %q, want %q", got, RiskRestart)
 	}
 	if got := (Step{}).LabelledLines(); len(got) > 0 {
-		t.Errorf("an empty step has the lines %q", got)
+		t.Errorf("LabelledLines() of an empty step = %q, want none", got)
 	}
 }
 
 func TestStep_EqualIgnoresPositionAndVerification(t *testing.T) {
 	words := message.New("words")
-	for _, step := range []Step{{Action: TrimLogs}, {Do: words}, {Command: words}, {Warning: words}} {
-		moved := step
-		moved.Number = 7
-		moved.Verification = words
-		if step.Equal(Step{}) || !step.Equal(moved) {
-			t.Errorf("%+v must equal only its copy", step)
-		}
+	for name, step := range map[string]Step{
+		"action":      {Action: TrimLogs},
+		"instruction": {Do: words},
+		"command":     {Command: words},
+		"warning":     {Warning: words},
+	} {
+		t.Run(name, func(t *testing.T) {
+			moved := step
+			moved.Number = 7
+			moved.Verification = words
+			if !step.Equal(moved) {
+				t.Error("Equal(a copy with another number and verification) = false, want true")
+			}
+			if step.Equal(Step{}) {
+				t.Error("Equal(an empty step) = true, want false")
+			}
+		})
 	}
 }
 
 func TestDowntime_IsZeroWithoutNodes(t *testing.T) {
-	for _, test := range []struct {
+	for name, test := range map[string]struct {
 		downtime Downtime
 		want     bool
 	}{
-		{Downtime{Permanent: true, Together: true}, true},
-		{Downtime{AnyNode: true}, false},
-		{Downtime{Nodes: []cluster.NodeID{1}}, false},
+		"no node":  {Downtime{Permanent: true, Together: true}, true},
+		"any node": {Downtime{AnyNode: true}, false},
+		"one node": {Downtime{Nodes: []cluster.NodeID{1}}, false},
 	} {
-		if got := test.downtime.IsZero(); got != test.want {
-			t.Errorf("%+v: got %t, want %t", test, got, test.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			if got := test.downtime.IsZero(); got != test.want {
+				t.Errorf("%+v.IsZero() = %t, want %t", test.downtime, got, test.want)
+			}
+		})
 	}
 }
 
 func TestAction_IsWordedByAnyMessage(t *testing.T) {
 	words := message.New("words")
-	for _, action := range []Action{Inspect.Described("a"), {Command: words}, {Warning: words}, {Verification: words}} {
-		if !action.IsWorded() {
-			t.Errorf("%+v is not worded", action)
-		}
-	}
-	if action := TrimLogs.For(message.Logs(1)); action.IsWorded() {
-		t.Errorf("%+v is worded", action)
+	for name, test := range map[string]struct {
+		action Action
+		want   bool
+	}{
+		"description":    {Inspect.Described("a"), true},
+		"command":        {Action{Command: words}, true},
+		"warning":        {Action{Warning: words}, true},
+		"verification":   {Action{Verification: words}, true},
+		"only arguments": {TrimLogs.For(message.Logs(1)), false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got := test.action.IsWorded(); got != test.want {
+				t.Errorf("IsWorded() = %t, want %t", got, test.want)
+			}
+		})
 	}
 }
 
 func TestList_HasOnlyItsKinds(t *testing.T) {
-	if list := (List{Inspect.Described("Look.")}); !list.Has(Inspect) || list.Has(TrimLogs) {
-		t.Errorf("%+v must have only Inspect", list)
+	list := List{Inspect.Described("Look.")}
+	if !list.Has(Inspect) {
+		t.Error("Has(Inspect) = false, want true")
+	}
+	if list.Has(TrimLogs) {
+		t.Error("Has(TrimLogs) = true, want false")
 	}
 }

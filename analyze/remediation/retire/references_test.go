@@ -1,9 +1,10 @@
 package retire_test
 
 import (
-	"reflect"
 	"slices"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
 
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
@@ -13,6 +14,9 @@ import (
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
+
+// exactMessages also distinguishes a nil message from an empty one, which Message.Equal does not.
+var exactMessages = cmp.Comparer(func(a, b message.Message) bool { return (a == nil) == (b == nil) && a.Equal(b) })
 
 func completeLogs() *snapshots.Snapshot {
 	return &snapshots.Snapshot{Documents: []*documents.Document{{Kind: documents.BifrostConfig, Complete: true}}}
@@ -47,11 +51,13 @@ func TestNode_EndsEachKindOfReference(t *testing.T) {
 		"sealed member":    {refs: refs{Nodesets: sealed}, want: actions.List{trim}},
 		"local loglet":     {local: sealed, want: actions.List{trim}},
 	} {
-		test.refs.ID = 4
-		got := retire.Node(completeLogs(), &noderefs.Index{LocalSegments: test.local}, &test.refs)
-		if !reflect.DeepEqual(got, test.want) {
-			t.Errorf("%s: got %+v, want %+v", name, got, test.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			test.refs.ID = 4
+			got := retire.Node(completeLogs(), &noderefs.Index{LocalSegments: test.local}, &test.refs)
+			if diff := cmp.Diff(test.want, got, exactMessages); diff != "" {
+				t.Errorf("Node(N4) mismatch (-want +got):\n%s", diff)
+			}
+		})
 	}
 }
 
@@ -61,18 +67,18 @@ func TestSegments_MovesOpenLogsAndTrimsAll(t *testing.T) {
 		actions.MoveLogWrites.For(message.Logs(3)),
 		actions.TrimLogs.For(message.Args{Logs: []cluster.LogID{1, 3}, Partitions: []cluster.PartitionID{1, 3}}),
 	}
-	if !reflect.DeepEqual(got, want) {
-		t.Errorf("got %+v, want %+v", got, want)
+	if diff := cmp.Diff(want, got, exactMessages); diff != "" {
+		t.Errorf("Segments() mismatch (-want +got):\n%s", diff)
 	}
 	// A trim without logs would mean all logs.
 	if got := retire.Segments(completeLogs(), nil); got != nil {
-		t.Errorf("without segments, got %+v", got)
+		t.Errorf("Segments(nil) = %+v, want nil", got)
 	}
 }
 
 func TestPartitionsOf_SortsAndDeduplicates(t *testing.T) {
 	got := retire.PartitionsOf(completeLogs(), []cluster.LogID{3, 1, 3})
-	if !slices.Equal(got, []cluster.PartitionID{1, 3}) {
-		t.Errorf("got %v, want %v", got, []cluster.PartitionID{1, 3})
+	if want := []cluster.PartitionID{1, 3}; !slices.Equal(got, want) {
+		t.Errorf("PartitionsOf(logs 3, 1, 3) = %v, want %v", got, want)
 	}
 }

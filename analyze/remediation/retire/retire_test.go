@@ -20,19 +20,24 @@ func TestNode_MovesOnlyWhatStillUsesTheNode(t *testing.T) {
 		4:    {actions.TrimLogs},
 		5000: {},
 	} {
-		index := noderefs.ForNodes(snapshot, node)
-		got := lists.Map(retire.Node(snapshot, index, index.Lookup(node)), func(a actions.Action) actions.Kind { return a.Kind })
-		if !slices.Equal(got, want) {
-			t.Errorf("%v: got %v, want %v", node, got, want)
-		}
+		t.Run(node.String(), func(t *testing.T) {
+			index := noderefs.ForNodes(snapshot, node)
+			list := retire.Node(snapshot, index, index.Lookup(node))
+			got := lists.Map(list, func(a actions.Action) actions.Kind { return a.Kind })
+			if !slices.Equal(got, want) {
+				t.Errorf("Node(%v) = %v, want %v", node, got, want)
+			}
+		})
 	}
 }
 
 func TestTrimAction_NamesNoLogIfSomeAreUnknown(t *testing.T) {
 	for name, want := range map[string][]cluster.PartitionID{"metadata": {1, 3}, "metadata/nodes_config.json": nil} {
-		snapshot := testcapture.Open(t, "exports/removed-node-1.7.12/4-tombstone/"+name).Snapshot
-		if got := retire.TrimAction(snapshot, 1, 3).Args.Partitions; !slices.Equal(got, want) {
-			t.Errorf("%s: got %v, want %v", name, got, want)
-		}
+		t.Run(name, func(t *testing.T) {
+			snapshot := testcapture.Open(t, "exports/removed-node-1.7.12/4-tombstone/"+name).Snapshot
+			if got := retire.TrimAction(snapshot, 1, 3).Args.Partitions; !slices.Equal(got, want) {
+				t.Errorf("TrimAction(logs 1, 3) names the partitions %v, want %v", got, want)
+			}
+		})
 	}
 }
