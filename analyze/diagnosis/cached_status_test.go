@@ -41,15 +41,22 @@ func readSampledCapture(t *testing.T, name, part, from, to string) *evidence.Cap
 // Right after a trim, the cached statuses know no snapshot. The later sample proves that one
 // exists. Without it, that is unknown, and never a trim gap.
 func TestCheck_OutdatedStatusesAreNoTrimGap(t *testing.T) {
-	for column, want := range map[string]durability.Safety{"archived_log_lsn": durability.Safe, "omitted": durability.Undecided} {
-		s := readSampledCapture(t, "just-trimmed", "sample-2", "archived_log_lsn", column)
-		result := invariant.Check(t, s, rules.All(), analyze.Options{})
-		if got := result.Health.Evidence().Durability.Partition(0).Safety(); got != want {
-			t.Errorf("with the column %s, the verdict of partition 0 is %d, want %d", column, got, want)
-		}
-		if slices.ContainsFunc(result.Findings, func(f lint.Finding) bool { return f.Severity > lint.Note }) {
-			t.Errorf("with the column %s: %s", column, result.Verdict.Text())
-		}
+	for column, want := range map[string]durability.Safety{
+		"archived_log_lsn": durability.Safe,
+		"omitted":          durability.Undecided,
+	} {
+		t.Run(column, func(t *testing.T) {
+			s := readSampledCapture(t, "just-trimmed", "sample-2", "archived_log_lsn", column)
+			result := invariant.Check(t, s, rules.All(), analyze.Options{})
+			if got := result.Health.Evidence().Durability.Partition(0).Safety(); got != want {
+				t.Errorf("Safety() of partition 0 = %d, want %d", got, want)
+			}
+			for _, f := range result.Findings {
+				if f.Severity > lint.Note {
+					t.Errorf("Check() reports the %v %q, want only notes", f.Severity, f.Title)
+				}
+			}
+		})
 	}
 }
 
@@ -58,19 +65,24 @@ func TestCheck_OutdatedStatusesAreNoTrimGap(t *testing.T) {
 func TestCheck_SampledSnapshotIsNotAheadOfLog(t *testing.T) {
 	s := readSampledCapture(t, "just-trimmed", "sample-2", `_log_lsn":19`, `_log_lsn":80`)
 	p := invariant.Check(t, s, rules.All(), analyze.Options{}).Health.Evidence().Durability.Partition(1)
-	if p.SnapshotLSN != 80 || p.SnapshotAheadOfLog {
-		t.Errorf("the snapshot is at LSN %d, and the log ends at LSN %d", p.SnapshotLSN, p.Tail)
+	if p.SnapshotLSN != 80 {
+		t.Errorf("the snapshot is at LSN %d, want 80", p.SnapshotLSN)
+	}
+	if p.SnapshotAheadOfLog {
+		t.Errorf("SnapshotAheadOfLog = true with the tail at LSN %d, want false", p.Tail)
 	}
 }
 
 func TestCheck_AcceptsCachedSecondLeaderOfSampledPartition(t *testing.T) {
 	s := readSampledCapture(t, "healthy", "sql-partition_state", `"effective_mode":"follower"`, `"effective_mode":"leader"`)
 	isAboutLeaders := func(f lint.Finding) bool { return strings.Contains(f.Title, " leaders") }
-	if result := invariant.Check(t, s, rules.All(), analyze.Options{}); slices.ContainsFunc(result.Findings, isAboutLeaders) {
-		t.Errorf("with samples: %s", result.Verdict.Text())
+	findings := invariant.Check(t, s, rules.All(), analyze.Options{}).Findings
+	if slices.ContainsFunc(findings, isAboutLeaders) {
+		t.Errorf("with samples, Check() reports %q, want nothing about leaders", titlesOf(findings))
 	}
 	s.Progress = nil
-	if result := invariant.Check(t, s, rules.All(), analyze.Options{}); !slices.ContainsFunc(result.Findings, isAboutLeaders) {
-		t.Errorf("without samples: %s", result.Verdict.Text())
+	findings = invariant.Check(t, s, rules.All(), analyze.Options{}).Findings
+	if !slices.ContainsFunc(findings, isAboutLeaders) {
+		t.Errorf("without samples, Check() reports %q, want a finding about leaders", titlesOf(findings))
 	}
 }

@@ -1,6 +1,7 @@
 package diagnosis_test
 
 import (
+	"slices"
 	"testing"
 
 	"restate-lint/analyze"
@@ -13,19 +14,21 @@ import (
 func TestChecker_RerunsOnlyRulesThatReadTheTarget(t *testing.T) {
 	independentRuns := 0
 	checker := diagnosis.NewChecker(evidence.NewReader("empty").Capture(), []*lint.Rule{
-		{ID: "dependent", Severity: lint.Note, Run: func(pass *lint.Pass) { pass.Report(lint.Finding{Title: pass.Target().String()}) }},
+		{ID: "dependent", Severity: lint.Note, Run: func(pass *lint.Pass) {
+			pass.Report(lint.Finding{Title: pass.Target().String()})
+		}},
 		{ID: "independent", Severity: lint.Note, Run: func(pass *lint.Pass) {
 			independentRuns++
 			pass.Report(lint.Finding{Title: "always"})
 		}},
 	}, analyze.Options{})
 	for _, target := range []cluster.Release{{}, {Major: 1, Minor: 7}, {Major: 1, Minor: 8}} {
-		findings := checker.Check(target).Findings
-		if len(findings) != 2 || findings[0].Title != target.String() || findings[1].Title != "always" {
-			t.Errorf("the findings for %v are %+v", target, findings)
+		got := titlesOf(checker.Check(target).Findings)
+		if want := []string{target.String(), "always"}; !slices.Equal(got, want) {
+			t.Errorf("Check(%v) reports %q, want %q", target, got, want)
 		}
 	}
 	if independentRuns != 1 {
-		t.Errorf("the independent rule ran %d times", independentRuns)
+		t.Errorf("the independent rule ran %d times, want once", independentRuns)
 	}
 }

@@ -9,9 +9,9 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
@@ -19,8 +19,14 @@ import (
 	"restate-lint/rules"
 )
 
-func hasFinding(r *diagnosis.Result, fingerprint string) bool {
-	return slices.ContainsFunc(r.Findings, func(f lint.Finding) bool { return f.Fingerprint == fingerprint })
+// titlesOf returns the title of each finding.
+func titlesOf(findings []lint.Finding) []string {
+	return lists.Map(findings, func(f lint.Finding) string { return f.Title })
+}
+
+// reporting returns the body of a rule that always reports one finding with the given title.
+func reporting(title string) func(*lint.Pass) {
+	return func(pass *lint.Pass) { pass.Report(lint.Finding{Title: title}) }
 }
 
 // The clock of N3 is ahead, and N3 lacks the log-server role.
@@ -28,20 +34,28 @@ func TestCheck_NodeHasSeveralFaults(t *testing.T) {
 	s := testcapture.ReadFile(t, testpath.Module("rules/nodes/testdata/node-clock-skew/ahead.txtar"))
 	r := invariant.Check(t, s, rules.All(), analyze.Options{})
 	want := []health.Kind{health.FaultClockSkew, health.FaultNoLogServerRole}
-	if !slices.Equal(r.Health.ImpairmentsOf(3), want) || !hasFinding(r, "node-clock-skew@node/N3") {
-		t.Errorf("the faults are %v: %s", r.Health.Impaired, r.Verdict.Text())
+	if got := r.Health.ImpairmentsOf(3); !slices.Equal(got, want) {
+		t.Errorf("ImpairmentsOf(N3) = %v, want %v", got, want)
+	}
+	fingerprints := lists.Map(r.Findings, func(f lint.Finding) string { return f.Fingerprint })
+	if want := "node-clock-skew@node/N3"; !slices.Contains(fingerprints, want) {
+		t.Errorf("Check() reports %q, want %q among them", fingerprints, want)
 	}
 }
 
 func TestCheck_VerdictPutsHousekeepingLast(t *testing.T) {
 	s := testcapture.ReadFile(t, testpath.Captures("health/network/log-store-emptied.txtar"))
-	housekeeping := &lint.Rule{ID: "untidy", Severity: lint.Warning, Run: func(pass *lint.Pass) { pass.Report(lint.Finding{Title: "Untidy"}) }}
+	housekeeping := &lint.Rule{ID: "untidy", Severity: lint.Warning, Run: reporting("Untidy")}
 	r := invariant.Check(t, s, []*lint.Rule{housekeeping, rules.Find("log-server-data-loss")}, analyze.Options{})
-	if !strings.Contains(r.Verdict.WithCaveats(), "may have lost records") || !strings.HasSuffix(r.Verdict.Text(), "untidy.") {
-		t.Errorf("the verdict is %+v", r.Verdict)
+	if got, want := r.Verdict.WithCaveats(), "may have lost records"; !strings.Contains(got, want) {
+		t.Errorf("Verdict.WithCaveats() = %q, want %q in it", got, want)
 	}
-	if !slices.ContainsFunc(r.Findings, func(f lint.Finding) bool { return health.Kind(f.Fault.Kind) == health.PossiblyWiped }) {
-		t.Error("a log server may have lost records, but there is no finding")
+	if got, want := r.Verdict.Text(), "untidy."; !strings.HasSuffix(got, want) {
+		t.Errorf("Verdict.Text() = %q, want it to end with %q", got, want)
+	}
+	isAboutWipe := func(f lint.Finding) bool { return health.Kind(f.Fault.Kind) == health.PossiblyWiped }
+	if !slices.ContainsFunc(r.Findings, isAboutWipe) {
+		t.Errorf("Check() reports %q, want a finding about a possibly wiped log server", titlesOf(r.Findings))
 	}
 }
 
@@ -64,12 +78,17 @@ func TestCheck_ChangeDuringCaptureIsNoFault(t *testing.T) {
 			{`("partition_table":)1,`, "${1}2,"},
 		}},
 	} {
-		for isChanging, edits := range map[bool][]edit{false: test.edits, true: append(test.edits, changed(test.document))} {
-			r := invariant.Check(t, readEditedCapture(t, capture, edits...), []*lint.Rule{rules.Find(test.rule)}, analyze.Options{})
-			if (len(r.Findings) == 0) != isChanging {
-				t.Errorf("%s: %d findings of %s if the document changed during the capture: %t", name, len(r.Findings), test.rule, isChanging)
+		t.Run(name, func(t *testing.T) {
+			selected := []*lint.Rule{rules.Find(test.rule)}
+			steady := readEditedCapture(t, capture, test.edits...)
+			if got := invariant.Check(t, steady, selected, analyze.Options{}).Findings; len(got) == 0 {
+				t.Errorf("%s reports nothing although %s did not change, want a finding", test.rule, test.document)
 			}
-		}
+			changing := readEditedCapture(t, capture, append(test.edits, changed(test.document))...)
+			if got := invariant.Check(t, changing, selected, analyze.Options{}).Findings; len(got) > 0 {
+				t.Errorf("%s reports %q although %s changed, want nothing", test.rule, titlesOf(got), test.document)
+			}
+		})
 	}
 }
 
@@ -111,32 +130,43 @@ func TestCheck_FaultToleranceIncludesOldSegments(t *testing.T) {
 
 // The two documents alone show whether the absent members may have been a write quorum.
 func TestCheck_VerdictNamesRecordsWithoutCopy(t *testing.T) {
-	for _, test := range []struct {
+	segment := func(index, copies int, nodeset string) string {
+		const params = `{"loglet_id":%d,"sequencer":"N1:1","replication":{"node":%d},"nodeset":%s}`
+		return fmt.Sprintf(`[%d,{"index":%d,"kind":"replicated","params":%q}]`,
+			1+50*index, index, fmt.Sprintf(params, index, copies, nodeset))
+	}
+	node := func(id int) string {
+		return fmt.Sprintf(`[%d,{"Node":{"name":"n%[1]d","address":"http://n%[1]d:5122/","current_generation":[%[1]d,1],`+
+			`"roles":["admin","worker","log-server","http-ingress"],"log_server_config":{"storage_state":"read-write"}}}]`, id)
+	}
+	for name, test := range map[string]struct {
 		copies  int
 		nodeset string
 		want    bool
 	}{
-		{1, "[1,3]", true}, {2, "[1,2,3]", false}, {2, "[1,3,4]", true}, {3, "[1,3,4]", false},
-		{1, "[1,9]", true}, // an erased member may have records
+		"one copy, one member removed":      {1, "[1,3]", true},
+		"two copies, one member removed":    {2, "[1,2,3]", false},
+		"two copies, two members removed":   {2, "[1,3,4]", true},
+		"three copies, two members removed": {3, "[1,3,4]", false},
+		"one copy, one member erased":       {1, "[1,9]", true}, // an erased member may have records
 	} {
-		segment := func(index, copies int, nodeset string) string {
-			params := fmt.Sprintf(`{"loglet_id":%d,"sequencer":"N1:1","replication":{"node":%d},"nodeset":%s}`, index, copies, nodeset)
-			return fmt.Sprintf(`[%d,{"index":%d,"kind":"replicated","params":%q}]`, 1+50*index, index, params)
-		}
-		node := func(id int) string {
-			return fmt.Sprintf(`[%d,{"Node":{"name":"n%[1]d","address":"http://n%[1]d:5122/","current_generation":[%[1]d,1],`+
-				`"roles":["admin","worker","log-server","http-ingress"],"log_server_config":{"storage_state":"read-write"}}}]`, id)
-		}
-		s := testcapture.ReadArchive(t, "capture", txtar.Parse(fmt.Appendf(nil, `-- nodes_config.json --
+		t.Run(name, func(t *testing.T) {
+			s := testcapture.ReadArchive(t, "capture", txtar.Parse(fmt.Appendf(nil, `-- nodes_config.json --
 {"version":5,"cluster_name":"c","name_lookup":{"n1":1,"n2":2},"nodes":[%s,%s,[3,"Tombstone"],[4,"Tombstone"]]}
 -- bifrost_config.json --
 {"version":7,"config":{"default_provider":{"replicated":{"replication_property":"{node: 2}"}}},"logs":[[0,{"chain":[%s,%s]}]]}
 `, node(1), node(2), segment(0, test.copies, test.nodeset), segment(1, 2, "[1,2]"))))
-		r := invariant.Check(t, s, rules.All(), analyze.Options{})
-		verdict := r.Verdict
-		if r.Health.Has(health.LastCopiesMissing) != test.want ||
-			test.want && !strings.Contains(verdict.Text(), r.Health.Find(health.LastCopiesMissing).Text.String()) {
-			t.Errorf("%d copies on %s: %s", test.copies, test.nodeset, verdict.Text())
-		}
+			r := invariant.Check(t, s, rules.All(), analyze.Options{})
+			if got := r.Health.Has(health.LastCopiesMissing); got != test.want {
+				t.Fatalf("Has(LastCopiesMissing) = %t, want %t; the verdict is %q", got, test.want, r.Verdict.Text())
+			}
+			if !test.want {
+				return
+			}
+			want := r.Health.Find(health.LastCopiesMissing).Text.String()
+			if got := r.Verdict.Text(); !strings.Contains(got, want) {
+				t.Errorf("Verdict.Text() = %q, want %q in it", got, want)
+			}
+		})
 	}
 }

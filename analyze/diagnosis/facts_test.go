@@ -10,10 +10,18 @@ import (
 
 func TestAddServiceFacts_RecordsHandlerOfDecodedSubscription(t *testing.T) {
 	table := make(analyze.FactTable)
-	addServiceFacts(table, &schema.Registry{Document: &documents.Document{}, Subscriptions: []schema.Subscription{{ID: "a", Service: "Cart", Handler: "add"}, {ID: "b"}}})
-	decoded := table[analyze.NamedEntity("subscription", "a")]
+	addServiceFacts(table, &schema.Registry{
+		Document:      &documents.Document{},
+		Subscriptions: []schema.Subscription{{ID: "a", Service: "Cart", Handler: "add"}, {ID: "b"}},
+	})
+	if got, want := table[analyze.NamedEntity("subscription", "a")]["handler"].Text, "Cart/add"; got != want {
+		t.Errorf("the decoded subscription has the handler %q, want %q", got, want)
+	}
 	undecoded, exists := table[analyze.NamedEntity("subscription", "b")]
-	if decoded["handler"].Text != "Cart/add" || !exists || len(undecoded) > 0 {
-		t.Errorf("got %v", table)
+	if !exists {
+		t.Errorf("the table is %v, want an entry for the undecoded subscription b", table)
+	}
+	if len(undecoded) > 0 {
+		t.Errorf("the undecoded subscription has the facts %v, want none", undecoded)
 	}
 }

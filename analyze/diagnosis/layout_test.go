@@ -16,19 +16,28 @@ import (
 	"restate-lint/snapshots/load"
 )
 
+// globCaptures returns the paths of the real captures that match pattern. There is at least one.
+func globCaptures(t *testing.T, pattern string) []string {
+	t.Helper()
+	paths, err := filepath.Glob(testpath.Captures(pattern))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(paths) == 0 {
+		t.Fatalf("no capture matches %s", pattern)
+	}
+	return paths
+}
+
 // The layout's forecasts for one and two failed nodes must match a full health assessment without
 // those nodes.
 func TestFillLayout_ForecastsMatchAssessment(t *testing.T) {
-	paths, err := filepath.Glob(testpath.Captures("health/captures/*.txtar"))
-	if err != nil || len(paths) == 0 {
-		t.Fatal("no captures", err)
-	}
-	for _, path := range paths {
+	for _, path := range globCaptures(t, "health/captures/*.txtar") {
 		t.Run(filepath.Base(path), func(t *testing.T) {
 			snapshot := readEditedCapture(t, path)
 			result := invariant.Check(t, snapshot, nil, analyze.Options{})
 			if result.FillLayout(); result.Layout == nil {
-				t.Fatal("no layout")
+				t.Fatal("Layout is nil after FillLayout(), want a layout")
 			}
 			var alone []diagnosis.Forecast
 			for _, f := range result.Layout.Failures {
@@ -56,11 +65,11 @@ func TestFillLayout_ForecastsMatchAssessment(t *testing.T) {
 					want := slices.DeleteFunc(slices.Clone(after.Partitions.Unavailable), func(id cluster.PartitionID) bool {
 						return a.Uncertain && slices.Contains(unknown, id) && !slices.Contains(stops, id)
 					})
-					if majority != (after.Metadata.State != health.Unavailable) {
-						t.Errorf("without %v and %v: majority %v, and the status is %+v", a.Nodes, b.Nodes, majority, after.Metadata)
+					if want := after.Metadata.State != health.Unavailable; majority != want {
+						t.Errorf("without %v and %v, the forecast has a quorum: %t, want %t", a.Nodes, b.Nodes, majority, want)
 					}
 					if after.Partitions.Total > 0 && !slices.Equal(stops, want) {
-						t.Errorf("without %v and %v: %v stop, and the status is %v", a.Nodes, b.Nodes, stops, want)
+						t.Errorf("without %v and %v, the forecast stops partitions %v, want %v", a.Nodes, b.Nodes, stops, want)
 					}
 				}
 			}
@@ -91,7 +100,7 @@ func TestFillLayout_OmitsForecastsForVeryLargeClusters(t *testing.T) {
 		t.Skip("needs a huge input")
 	}
 	if _, forecasts := timeLayout(t, testcluster.Cluster{Nodes: 100, Segments: 1, Logs: 4000}); forecasts > 0 {
-		t.Errorf("a very large cluster has %d forecasts", forecasts)
+		t.Errorf("a very large cluster has %d forecasts, want none", forecasts)
 	}
 }
 
@@ -107,6 +116,6 @@ func BenchmarkLayoutGrowth(b *testing.B) {
 	}
 	b.ReportMetric(float64(many)/float64(few), "x-an-eighth")
 	if many > 32*few {
-		b.Errorf("64 partitions take %v, and 512 take %v", few, many)
+		b.Errorf("64 partitions take %v, and 512 take %v, want at most 32 times as long", few, many)
 	}
 }

@@ -3,8 +3,9 @@ package diagnosis_test
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
@@ -64,12 +65,15 @@ func TestCheck_MergesFindingsWithTheSameCausesAndRemediation(t *testing.T) {
 		"custom-effect@logs#2 [] Logs 2-4 and 6-999 are bad. Repair log 2. These steps are for log 2. Repeat them for logs 3-4 and 6-999.",
 		"custom-effect@logs#3 [] Log 5 is bad. Do not repair log 5.",
 	}
-	if got := summarizeFindings(result); !slices.Equal(got, want) {
-		t.Errorf("got\n%s", strings.Join(got, "\n"))
+	if diff := cmp.Diff(want, summarizeFindings(result)); diff != "" {
+		t.Fatalf("Check() findings mismatch (-want +got):\n%s", diff)
 	}
 	large := &result.Findings[2]
-	if logs := large.Affected.Len(); logs != 997 || len(large.Examples()) != lint.MaxExamples {
-		t.Errorf("got %d logs and %d examples", logs, len(large.Examples()))
+	if got := large.Affected.Len(); got != 997 {
+		t.Errorf("%s affects %d logs, want 997", large.Fingerprint, got)
+	}
+	if got := len(large.Examples()); got != lint.MaxExamples {
+		t.Errorf("%s has %d examples, want %d", large.Fingerprint, got, lint.MaxExamples)
 	}
 }
 
@@ -85,9 +89,15 @@ func TestSuppress_DescribesTheRemainingElements(t *testing.T) {
 		return nil
 	})
 	left := slices.Collect(result.Unsuppressed)
-	if got := summarizeFindings(result)[2]; len(left) != 1 || len(left[0].Examples()) != 1 ||
-		got != "custom-effect@logs#2 [] Logs 2-4 and 6-999 are bad. Repair log 999." {
-		t.Errorf("%d findings are left, and the third is %q", len(left), got)
+	if len(left) != 1 {
+		t.Fatalf("%d findings are not suppressed, want 1", len(left))
+	}
+	if got := len(left[0].Examples()); got != 1 {
+		t.Errorf("the remaining finding has %d examples, want 1", got)
+	}
+	const want = "custom-effect@logs#2 [] Logs 2-4 and 6-999 are bad. Repair log 999."
+	if got := summarizeFindings(result)[2]; got != want {
+		t.Errorf("the third finding is %q, want %q", got, want)
 	}
 }
 
@@ -95,8 +105,13 @@ func TestSuppress_WholeFindingSuppressesEveryElement(t *testing.T) {
 	known := &lint.Suppression{By: lint.ByConfiguration, Reason: "known"}
 	result := checkLogRules(t, func(*lint.Finding) *lint.Suppression { return known })
 	for _, f := range result.Findings {
-		if f.Affected.IsZero() || slices.ContainsFunc(f.Affected.Ranges, func(r lint.Range) bool { return r.Suppressed != known }) {
-			t.Errorf("%s affects %q", f.Fingerprint, f.Affected.Lines())
+		if f.Affected.IsZero() {
+			t.Errorf("%s affects nothing, want it to keep its logs", f.Fingerprint)
+		}
+		for i, r := range f.Affected.Ranges {
+			if r.Suppressed != known {
+				t.Errorf("range %d of %s has the suppression %v, want %v", i, f.Fingerprint, r.Suppressed, known)
+			}
 		}
 	}
 }

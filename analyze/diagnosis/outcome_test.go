@@ -21,77 +21,106 @@ import (
 // A rule that requires no document has still seen nothing of a cluster that did not respond.
 func TestCheck_OutcomeIsIncompleteIfNoNodeResponded(t *testing.T) {
 	rule := &lint.Rule{ID: "needs-nothing", Severity: lint.Note, Run: func(*lint.Pass) {}}
-	for _, observations := range []evidence.Observations{nil, {{Reason: evidence.ConnectionRefused}}} {
-		s := evidence.FromMetadata(&snapshots.Snapshot{Origin: snapshots.Origin{NoNodeResponded: observations != nil}})
-		s.Observations = observations
-		if got := invariant.Check(t, s, []*lint.Rule{rule}, analyze.Options{}).RuleResults[0]; got.Incomplete != (observations != nil) {
-			t.Errorf("with %v: %+v", observations, got)
-		}
+	for name, observations := range map[string]evidence.Observations{
+		"no request failed":  nil,
+		"connection refused": {{Reason: evidence.ConnectionRefused}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			noResponse := observations != nil
+			s := evidence.FromMetadata(&snapshots.Snapshot{Origin: snapshots.Origin{NoNodeResponded: noResponse}})
+			s.Observations = observations
+			outcome := invariant.Check(t, s, []*lint.Rule{rule}, analyze.Options{}).RuleResults[0]
+			if outcome.Incomplete != noResponse {
+				t.Errorf("the outcome has Incomplete = %t, want %t", outcome.Incomplete, noResponse)
+			}
+		})
 	}
 }
 
 func TestVerdict_CrashOrUnreadableInputIsNoAllClear(t *testing.T) {
 	s := testcapture.ReadFile(t, testpath.Captures("health/network/cut-one-node-1-whole.txtar"))
 	crashing := &lint.Rule{ID: "r", Severity: lint.Note, Run: func(*lint.Pass) { panic("broken") }}
-	results := map[string]*diagnosis.Result{
-		"":      diagnosis.Check(s, invariant.IdleRules(), analyze.Options{}),
-		"crash": diagnosis.Check(s, []*lint.Rule{crashing}, analyze.Options{}),
-	}
+	complete := diagnosis.Check(s, invariant.IdleRules(), analyze.Options{})
+	crashed := diagnosis.Check(s, []*lint.Rule{crashing}, analyze.Options{})
 	s.Gaps = append(s.Gaps, documents.Gap{Source: "a.json", Reason: "not understood", Cause: documents.Undecodable})
-	results["unreadable"] = diagnosis.Check(s, invariant.IdleRules(), analyze.Options{})
-	for name, r := range results {
-		if (r.Verdict.Label == "CHECK INCOMPLETE") != (name != "") || (r.Verdict.Severity > 0) != (name != "") {
-			t.Errorf("%q: %+v", name, r.Verdict)
-		}
+	unreadable := diagnosis.Check(s, invariant.IdleRules(), analyze.Options{})
+	for name, test := range map[string]struct {
+		verdict      diagnosis.Verdict
+		isIncomplete bool
+	}{
+		"complete":   {complete.Verdict, false},
+		"crash":      {crashed.Verdict, true},
+		"unreadable": {unreadable.Verdict, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got := test.verdict.Label; (got == "CHECK INCOMPLETE") != test.isIncomplete {
+				t.Errorf("the verdict has the label %q, want CHECK INCOMPLETE: %t", got, test.isIncomplete)
+			}
+			if got := test.verdict.Severity; (got > 0) != test.isIncomplete {
+				t.Errorf("the verdict has the severity %d, want more than 0: %t", got, test.isIncomplete)
+			}
+		})
 	}
 }
 
 func TestResolveNodeSelectors_RejectsZoneIfNoNodeHasOne(t *testing.T) {
 	s := testcapture.ReadFile(t, testpath.Captures("health/network/cut-one-node-1-whole.txtar"))
 	ids, err := diagnosis.ResolveNodeSelectors(s, []string{"zone:eu.a"})
-	if err == nil || !strings.Contains(err.Error(), "no node has a zone") {
-		t.Errorf("got %v, %v", ids, err)
+	if want := "no node has a zone"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("ResolveNodeSelectors(zone:eu.a) = %v, %v, want an error with %q", ids, err, want)
 	}
 }
 
 func TestCheck_OutcomeIsIncompleteIfDocumentIsMissing(t *testing.T) {
 	s := testcapture.ReadFile(t, testpath.Captures("health/network/cut-one-node-1-whole.txtar"))
-	for _, isCaptured := range []bool{true, false} {
-		rule := &lint.Rule{ID: "finds-anyway", Severity: lint.Note, Run: func(pass *lint.Pass) {
-			pass.Require(isCaptured, documents.PartitionTable)
-			pass.Report(lint.Finding{Title: "Found"})
-		}}
-		if got := diagnosis.Check(s, []*lint.Rule{rule}, analyze.Options{}).RuleResults[0]; got.State != analyze.Found || got.Incomplete == isCaptured {
-			t.Errorf("captured: %t, outcome: %+v", isCaptured, got)
-		}
+	for name, isCaptured := range map[string]bool{"captured": true, "missing": false} {
+		t.Run(name, func(t *testing.T) {
+			rule := &lint.Rule{ID: "finds-anyway", Severity: lint.Note, Run: func(pass *lint.Pass) {
+				pass.Require(isCaptured, documents.PartitionTable)
+				pass.Report(lint.Finding{Title: "Found"})
+			}}
+			outcome := diagnosis.Check(s, []*lint.Rule{rule}, analyze.Options{}).RuleResults[0]
+			if outcome.State != analyze.Found {
+				t.Errorf("the outcome is %s, want %s", outcome.State, analyze.Found)
+			}
+			if want := !isCaptured; outcome.Incomplete != want {
+				t.Errorf("the outcome has Incomplete = %t, want %t", outcome.Incomplete, want)
+			}
+		})
 	}
 }
 
 func TestVerdict_LabelWithoutLivenessDataClaimsNoAvailability(t *testing.T) {
-	for _, test := range []struct {
+	for name, test := range map[string]struct {
 		basis health.Basis
 		data  health.Data
 		want  string
 	}{
-		{health.MetadataOnly, health.Lost, "DATA LOST"},
-		{health.MetadataOnly, health.AtRisk, "DATA AT RISK, 1 ERROR"},
-		{health.Observed, health.Lost, "AVAILABLE, DATA LOST"},
+		"only metadata, lost":    {health.MetadataOnly, health.Lost, "DATA LOST"},
+		"only metadata, at risk": {health.MetadataOnly, health.AtRisk, "DATA AT RISK, 1 ERROR"},
+		"observed, lost":         {health.Observed, health.Lost, "AVAILABLE, DATA LOST"},
 	} {
-		rule := &lint.Rule{ID: "custom", Severity: lint.Error, Run: func(pass *lint.Pass) { pass.Report(lint.Finding{Title: "Found"}) }}
-		s := testcapture.ReadFile(t, testpath.Captures("health/network/cut-one-node-1-whole.txtar"))
-		checker := diagnosis.NewChecker(s, []*lint.Rule{rule}, analyze.Options{})
-		checker.Health.Basis, checker.Health.Data = test.basis, test.data
-		if r := checker.Check(cluster.Release{}); r.Verdict.Label != test.want {
-			t.Errorf("%v, %v: got %q, want %q", test.basis, test.data, r.Verdict.Label, test.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			rule := &lint.Rule{ID: "custom", Severity: lint.Error, Run: reporting("Found")}
+			s := testcapture.ReadFile(t, testpath.Captures("health/network/cut-one-node-1-whole.txtar"))
+			checker := diagnosis.NewChecker(s, []*lint.Rule{rule}, analyze.Options{})
+			checker.Health.Basis, checker.Health.Data = test.basis, test.data
+			if r := checker.Check(cluster.Release{}); r.Verdict.Label != test.want {
+				t.Errorf("the verdict has the label %q, want %q", r.Verdict.Label, test.want)
+			}
+		})
 	}
 }
 
 func TestCheck_CustomErrorWithoutActionsHasNoSteps(t *testing.T) {
-	rule := &lint.Rule{ID: "custom-policy", Severity: lint.Error, Run: func(pass *lint.Pass) { pass.Report(lint.Finding{Title: "Found"}) }}
+	rule := &lint.Rule{ID: "custom-policy", Severity: lint.Error, Run: reporting("Found")}
 	s := testcapture.ReadFile(t, testpath.Captures("health/network/cut-one-node-1-whole.txtar"))
-	if r := diagnosis.Check(s, []*lint.Rule{rule}, analyze.Options{}); len(r.Findings) != 1 || len(r.Steps) > 0 {
-		t.Errorf("%d findings, and the steps %v", len(r.Findings), r.Steps)
+	r := diagnosis.Check(s, []*lint.Rule{rule}, analyze.Options{})
+	if len(r.Findings) != 1 {
+		t.Errorf("Check() reports %q, want one finding", titlesOf(r.Findings))
+	}
+	if len(r.Steps) > 0 {
+		t.Errorf("Check() plans the steps %v, want none", r.Steps)
 	}
 }
 
@@ -108,9 +137,11 @@ func TestMayStop_IsUnknownUnlessAllRulesRan(t *testing.T) {
 		{"a rule crashed", []*lint.Rule{crashing}, health.Undecided},
 		{"no rule ran", nil, health.Undecided},
 	} {
-		result := diagnosis.Check(capture, test.selected, analyze.Options{})
-		if got := result.MayStop(new(sim.Budget), 1).Answer; got != test.want {
-			t.Errorf("%s: got %s, want %s", test.name, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			result := diagnosis.Check(capture, test.selected, analyze.Options{})
+			if got := result.MayStop(new(sim.Budget), 1).Answer; got != test.want {
+				t.Errorf("MayStop(N1) = %s, want %s", got, test.want)
+			}
+		})
 	}
 }

@@ -25,7 +25,10 @@ func TestChecks_ReportFaultWithoutRequiredDocument(t *testing.T) {
 		WithModel: diagnosis.Checks{OnFault: diagnosis.Faults{health.NodesDown: report}},
 	}
 	r := diagnosis.Check(testcapture.FindAll(t, twoNodesDown)[0], []*lint.Rule{rule}, analyze.Options{})
-	if len(r.Findings) != 1 || !slices.Equal(r.FaultOf(&r.Findings[0]).Nodes, []cluster.NodeID{3, 5}) {
-		t.Errorf("got %+v", r.Findings)
+	if len(r.Findings) != 1 {
+		t.Fatalf("Check() reports %q, want one finding", titlesOf(r.Findings))
+	}
+	if got, want := r.FaultOf(&r.Findings[0]).Nodes, []cluster.NodeID{3, 5}; !slices.Equal(got, want) {
+		t.Errorf("FaultOf(the finding) has the nodes %v, want %v", got, want)
 	}
 }

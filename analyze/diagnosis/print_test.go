@@ -43,10 +43,13 @@ func TestCouldChangeVerdict(t *testing.T) {
 		"availability is known":   {documents.PartitionTable, unchanged, false},
 		"availability is unknown": {documents.PartitionTable, func(r *result) { r.Health.Service = health.ServiceUnknown }, true},
 	} {
-		r := &result{Health: new(health.Status)}
-		r.Health.Basis, r.Health.Service = health.Observed, health.ServiceAvailable
-		if test.change(r); couldChangeVerdict(r, test.kind) != test.want {
-			t.Errorf("%s: got %t", name, !test.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			r := &result{Health: new(health.Status)}
+			r.Health.Basis, r.Health.Service = health.Observed, health.ServiceAvailable
+			test.change(r)
+			if got := couldChangeVerdict(r, test.kind); got != test.want {
+				t.Errorf("couldChangeVerdict(%s) = %t, want %t", test.kind, got, test.want)
+			}
+		})
 	}
 }

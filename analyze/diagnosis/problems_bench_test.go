@@ -33,7 +33,7 @@ func BenchmarkManyProblems(b *testing.B) {
 		for range 5 {
 			start := time.Now()
 			if found := len(analyze.GroupProblems(result.Findings)); found != problems {
-				b.Fatalf("%d of %d problems", found, problems)
+				b.Fatalf("GroupProblems() returns %d problems, want %d", found, problems)
 			}
 			fastest = min(fastest, time.Since(start))
 		}
@@ -43,7 +43,7 @@ func BenchmarkManyProblems(b *testing.B) {
 		ratio := each(10_000) / each(500)
 		b.ReportMetric(ratio, "x-few")
 		if ratio > 4 {
-			b.Errorf("each of many problems takes %.1f times as long as one of a few", ratio)
+			b.Errorf("each of many problems takes %.1f times as long as one of a few, want at most 4", ratio)
 		}
 	}
 }

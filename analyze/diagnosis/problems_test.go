@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze"
@@ -93,7 +94,7 @@ func TestProblems_TwoInjectedFaultsAreTwoProblems(t *testing.T) {
 				slices.Sort(want)
 				slices.Sort(got)
 				if !slices.Equal(got, want) {
-					t.Errorf("got %v", got)
+					t.Errorf("the root causes are %q, want %q", got, want)
 					for _, p := range result.Problems {
 						for _, f := range p.Findings() {
 							t.Log(p.Rule(), f.Severity, f.Fingerprint, f.Title, f.CausedBy)
@@ -155,9 +156,13 @@ func TestProblems_InjectedFaultIsOneProblem(t *testing.T) {
 		{"two nodes have one name", "node-name-conflict", health.ServiceAvailable, []edit{{`"name":"n3"`, `"name":"n2"`}}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			result := invariant.Check(t, readEditedCapture(t, testpath.Captures("health/captures/faults-1.8.1-0-healthy.txtar"), test.edits...), rules.All(), analyze.Options{})
-			if got := strings.Join(significantCauses(result), ", "); got != test.want || result.Health.Service != test.service {
-				t.Errorf("got %s, %s: %s", got, result.Health.Service, facts.ConditionTexts(result.Health))
+			capture := readEditedCapture(t, testpath.Captures("health/captures/faults-1.8.1-0-healthy.txtar"), test.edits...)
+			result := invariant.Check(t, capture, rules.All(), analyze.Options{})
+			if got := significantCauses(result); !slices.Equal(got, []string{test.want}) {
+				t.Errorf("the root causes are %q, want only %q", got, test.want)
+			}
+			if got := result.Health.Service; got != test.service {
+				t.Errorf("the service is %s, want %s: %s", got, test.service, facts.ConditionTexts(result.Health))
 			}
 		})
 	}
@@ -166,20 +171,31 @@ func TestProblems_InjectedFaultIsOneProblem(t *testing.T) {
 // Partitions 0 and 1 are frozen on N1 and go down with it. Restarting N1 or unfreezing would each
 // help, but the report must show one problem.
 func TestProblems_DeadNodeExplainsFrozenPartition(t *testing.T) {
-	snapshot := readEditedCapture(t, testpath.Captures("health/trials/frozen.txtar"), edit{`("N1:\d","state":)"alive"`, `$1"dead"`},
-		edit{`\{"partition_id":\d+,"plain_node_id":"N1"[^}]*\},?`, ""}, edit{`\{"plain_node_id":"N1"[^}]*"loglet_id"[^}]*\},?`, ""})
-	problems := invariant.Check(t, snapshot, rules.All(), analyze.Options{}).Problems
-	if problems[0].Rule() != "node-dead" || problems[0].Severity != lint.Error || len(problems[0].Causes) != 1 {
-		t.Errorf("got %+v", problems[0])
+	snapshot := readEditedCapture(t, testpath.Captures("health/trials/frozen.txtar"),
+		edit{`("N1:\d","state":)"alive"`, `$1"dead"`},
+		edit{`\{"partition_id":\d+,"plain_node_id":"N1"[^}]*\},?`, ""},
+		edit{`\{"plain_node_id":"N1"[^}]*"loglet_id"[^}]*\},?`, ""})
+	problem := invariant.Check(t, snapshot, rules.All(), analyze.Options{}).Problems[0]
+	if got := problem.Rule(); got != "node-dead" {
+		t.Errorf("the first problem has the root cause %s, want node-dead", got)
+	}
+	if problem.Severity != lint.Error {
+		t.Errorf("the first problem has the severity %v, want error", problem.Severity)
+	}
+	if got := len(problem.Causes); got != 1 {
+		t.Errorf("the first problem has %d causes, want 1", got)
 	}
 	var effects []string
-	for _, f := range problems[0].Findings()[1:] {
+	for _, f := range problem.Findings()[1:] {
 		effects = append(append(effects, f.Fingerprint), f.Affected.Lines()...)
 	}
-	want := "partition-not-working@partitions error: partitions 0-1 policy-frozen@part/placement-freeze error: partitions 0-1 " +
-		"replication-drift@document/partition_table/part/frozen"
-	if got := strings.Join(effects, " "); got != want {
-		t.Errorf("got %s, want %s", got, want)
+	want := []string{
+		"partition-not-working@partitions", "error: partitions 0-1",
+		"policy-frozen@part/placement-freeze", "error: partitions 0-1",
+		"replication-drift@document/partition_table/part/frozen",
+	}
+	if diff := cmp.Diff(want, effects); diff != "" {
+		t.Errorf("effects of the first problem mismatch (-want +got):\n%s", diff)
 	}
 }
 
@@ -222,7 +238,7 @@ func TestProblems_RealCapturesHaveExpectedCause(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			result := invariant.Check(t, s, rules.All(), analyze.Options{})
 			if got := strings.Join(significantCauses(result), ", "); got != wantCausesByCapture[name] {
-				t.Errorf("got %q, want %q", got, wantCausesByCapture[name])
+				t.Errorf("the root causes are %q, want %q", got, wantCausesByCapture[name])
 			}
 		})
 	}
@@ -256,12 +272,15 @@ func TestCheck_LinksCauseOnlyToEffectsInSameLogOrDocument(t *testing.T) {
 		"node and partition table":     {lint.SameDocument, node, document(documents.PartitionTable), false},
 		"cluster and any document":     {lint.SameDocument, about(lint.Subject{}), document(documents.NodesConfig), false},
 	} {
-		r := diagnosis.Check(s, []*lint.Rule{
-			{ID: "cause", Severity: lint.Error, Run: test.cause, Explains: []lint.Explanation{lint.Explain(test.link, "effect")}},
-			{ID: "effect", Severity: lint.Error, Run: test.effect},
-		}, analyze.Options{})
-		if causes := r.Findings[1].CausedBy; (len(causes) > 0) != test.want {
-			t.Errorf("%s: the causes are %q", name, causes)
-		}
+		t.Run(name, func(t *testing.T) {
+			explains := []lint.Explanation{lint.Explain(test.link, "effect")}
+			r := diagnosis.Check(s, []*lint.Rule{
+				{ID: "cause", Severity: lint.Error, Run: test.cause, Explains: explains},
+				{ID: "effect", Severity: lint.Error, Run: test.effect},
+			}, analyze.Options{})
+			if causes := r.Findings[1].CausedBy; (len(causes) > 0) != test.want {
+				t.Errorf("the effect has the causes %q, want a cause: %t", causes, test.want)
+			}
+		})
 	}
 }

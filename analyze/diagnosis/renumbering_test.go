@@ -2,13 +2,13 @@ package diagnosis_test
 
 import (
 	"fmt"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze"
@@ -127,11 +127,7 @@ func TestCheck_RenumberingChangesOnlyIDs(t *testing.T) {
 		t.Skip("runs on many inputs")
 	}
 	operations := testcapture.ExtractAsTxtar(t, testpath.Captures("maintenance/captures.tar.zst"))
-	incidents, err := filepath.Glob(testpath.Captures("health/*/*.txtar"))
-	if err != nil || len(incidents) == 0 {
-		t.Fatal("no captures", err)
-	}
-	for _, path := range append(incidents, operations...) {
+	for _, path := range append(globCaptures(t, "health/*/*.txtar"), operations...) {
 		archive, err := txtar.ParseFile(path)
 		if err != nil {
 			t.Fatal(err)
@@ -144,13 +140,10 @@ func TestCheck_RenumberingChangesOnlyIDs(t *testing.T) {
 		if usesOrderAsAge(original) || usesOrderAsAge(renumbered) {
 			continue
 		}
-		want, got := conclusions(original, reversed), conclusions(renumbered, func(id cluster.NodeID) cluster.NodeID { return id })
+		want := conclusions(original, reversed)
+		got := conclusions(renumbered, func(id cluster.NodeID) cluster.NodeID { return id })
 		if !slices.Equal(want, got) {
-			t.Errorf("%s, with the new ids:\nonly originally: %s\nonly renumbered: %s", path, linesNotIn(want, got), linesNotIn(got, want))
+			t.Errorf("%s: the conclusions differ (-original, with the new ids +renumbered):\n%s", path, cmp.Diff(want, got))
 		}
 	}
-}
-
-func linesNotIn(lines, others []string) string {
-	return strings.Join(slices.DeleteFunc(slices.Clone(lines), func(line string) bool { return slices.Contains(others, line) }), "; ")
 }

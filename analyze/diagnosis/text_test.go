@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
@@ -58,11 +60,13 @@ func TestText_ColoursStates(t *testing.T) {
 
 func TestText_NamesIrrelevantMissingInputOnlyOnRequest(t *testing.T) {
 	if report := textReportOn(t, removedNodeCapture, page.Options{}); strings.Contains(report, "Not checked") {
-		t.Errorf("the missing input cannot change the answer:\n%s", report)
+		t.Errorf("the default report lists input that cannot change the answer, want no \"Not checked\":\n%s", report)
 	}
 	report := textReportOn(t, removedNodeCapture, page.Options{ShowAllMissingDocuments: true})
-	if !strings.Contains(report, "Not checked") || !strings.Contains(report, " --snapshots BUCKET") {
-		t.Errorf("the report does not name the flag that captures the missing input:\n%s", report)
+	for _, want := range []string{"Not checked", " --snapshots BUCKET"} {
+		if !strings.Contains(report, want) {
+			t.Errorf("with ShowAllMissingDocuments, the report lacks %q:\n%s", want, report)
+		}
 	}
 }
 
@@ -77,37 +81,49 @@ func TestText_UnknownReasonNamesOnlyItsOwnParts(t *testing.T) {
 	got := string(testresult.Text(t, page.Options{}, r))
 	for _, want := range []string{"(metadata): A.", "(log 1): B.", "(partition 2): C.", "(data): D."} {
 		if !strings.Contains(got, "Why unknown "+want) {
-			t.Errorf("no %q in\n%s", want, got)
+			t.Errorf("the report lacks the reason %q:\n%s", want, got)
 		}
 	}
 }
 
 // The step for a warning must not compete with the first step of a remediation plan.
 func TestText_DefersStepOfWarningOnlyBehindPlan(t *testing.T) {
-	for _, severity := range []lint.Severity{lint.Warning, lint.Error} {
-		for _, plan := range [][]actions.Step{nil, {{Do: message.New("Start N2.")}}} {
+	plan := []actions.Step{{Do: message.New("Start N2.")}}
+	for name, test := range map[string]struct {
+		severity lint.Severity
+		plan     []actions.Step
+		canWait  bool
+	}{
+		"warning without a plan": {severity: lint.Warning},
+		"warning with a plan":    {severity: lint.Warning, plan: plan, canWait: true},
+		"error without a plan":   {severity: lint.Error},
+		"error with a plan":      {severity: lint.Error, plan: plan},
+	} {
+		t.Run(name, func(t *testing.T) {
 			r := testresult.Small(t)
 			worst, f := testresult.Finding(r, 1, 0), testresult.Finding(r, 0, 0)
 			worst.Severity, worst.Rule = lint.Error, "node-dead"
-			f.Severity, f.Steps = severity, []actions.Step{{Do: message.New("Trim the log.")}}
+			f.Severity, f.Steps = test.severity, []actions.Step{{Do: message.New("Trim the log.")}}
 			testresult.AddFindings(r, worst, f)
-			r.Steps = plan
-			got := string(testresult.Text(t, page.Options{}, r))
-			_, later, _ := strings.Cut(got, "Can wait")
-			if want := severity == lint.Warning && plan != nil; strings.Contains(later, "Trim the log.") != want {
-				t.Errorf("%v, plan %v:\n%s", severity, plan, got)
+			r.Steps = test.plan
+			report := string(testresult.Text(t, page.Options{}, r))
+			_, later, _ := strings.Cut(report, "Can wait")
+			if got := strings.Contains(later, "Trim the log."); got != test.canWait {
+				t.Errorf("the trim is listed under \"Can wait\": %t, want %t:\n%s", got, test.canWait, report)
 			}
-		}
+		})
 	}
 }
 
 func TestText_DataRowDistinguishesLossFromRisk(t *testing.T) {
 	for data, want := range map[health.Data]string{health.AtRisk: "at risk", health.Lost: "records lost"} {
-		r := invariant.Check(t, testcapture.Open(t, "exports/"+outageCapture), nil, analyze.Options{})
-		r.Health.Data = data
-		if got := testresult.Text(t, page.Options{}, r); !regexp.MustCompile(`(?m)^  data +` + want).Match(got) {
-			t.Errorf("%s:\n%s", data, got)
-		}
+		t.Run(want, func(t *testing.T) {
+			r := invariant.Check(t, testcapture.Open(t, "exports/"+outageCapture), nil, analyze.Options{})
+			r.Health.Data = data
+			if got := testresult.Text(t, page.Options{}, r); !regexp.MustCompile(`(?m)^  data +` + want).Match(got) {
+				t.Errorf("the report lacks a data row with %q:\n%s", want, got)
+			}
+		})
 	}
 }
 
@@ -123,7 +139,7 @@ func TestText_HealthyCapture(t *testing.T) {
 NO PROBLEMS FOUND in the metadata.
 Checked the metadata only (6 nodesets). For live state, run: restate-lint capture | sh > capture.tar
 `
-	if text != want {
-		t.Errorf("got\n%s", text)
+	if diff := cmp.Diff(want, text); diff != "" {
+		t.Errorf("text report mismatch (-want +got):\n%s", diff)
 	}
 }
