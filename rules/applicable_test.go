@@ -31,9 +31,10 @@ func TestCheck_ServiceRulesNotApplicableWithoutDeployments(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			outcome := invariant.Check(t, snapshot, []*lint.Rule{rules.Find("deployment-address-local")}, analyze.Options{}).RuleResults[0]
+			selected := []*lint.Rule{rules.Find("deployment-address-local")}
+			outcome := invariant.Check(t, snapshot, selected, analyze.Options{}).RuleResults[0]
 			if outcome.State != test.want {
-				t.Errorf("got %s, want %s", outcome.State, test.want)
+				t.Errorf("the outcome of %s is %s, want %s", outcome.Rule, outcome.State, test.want)
 			}
 		})
 	}

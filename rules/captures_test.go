@@ -16,8 +16,11 @@ var capturesDir = testpath.Captures("exports")
 // The exact findings for these captures are asserted by the golden files of package golden.
 func TestRules_RealCapturesGiveCompleteFindings(t *testing.T) {
 	found, err := load.Find(capturesDir + "/...")
-	if err != nil || len(found) == 0 {
-		t.Fatal("no captures", err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(found) == 0 {
+		t.Fatalf("%s has no captures", capturesDir)
 	}
 	for _, capture := range found {
 		t.Run(capture.Name, func(t *testing.T) {

@@ -15,8 +15,11 @@ func TestExplains_NamesOtherRegisteredRules(t *testing.T) {
 				t.Errorf("%s has an explanation without effects", rule.ID)
 			}
 			for _, id := range explanation.Effects {
-				if rules.Find(id) == nil || id == rule.ID {
-					t.Errorf("%s explains %q, which is not the id of another rule", rule.ID, id)
+				if rules.Find(id) == nil {
+					t.Errorf("%s explains %q, want the id of a registered rule", rule.ID, id)
+				}
+				if id == rule.ID {
+					t.Errorf("%s explains itself, want only other rules", rule.ID)
 				}
 			}
 		}

@@ -1,7 +1,9 @@
 package rules_test
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"restate-lint/analyze"
@@ -14,15 +16,23 @@ import (
 func TestOptions_AreDocumentedAndInRange(t *testing.T) {
 	for _, rule := range rules.All() {
 		for i, o := range rule.Options {
-			if !kebabCasePattern.MatchString(o.Name) || rule.Option(o.Name) != &rule.Options[i] {
-				t.Errorf("%s: %q is not in kebab case, or there twice", rule.ID, o.Name)
-			}
-			if o.Doc == "" || o.Doc[len(o.Doc)-1] != '.' {
-				t.Errorf("%s: %s: the documentation is no sentence: %q", rule.ID, o.Name, o.Doc)
-			}
-			if o.Min > o.Default || o.Default > o.Max || o.Min == o.Max {
-				t.Errorf("%s: %s: the default is not within the range", rule.ID, o.Name)
-			}
+			t.Run(rule.ID+"/"+o.Name, func(t *testing.T) {
+				if !kebabCasePattern.MatchString(o.Name) {
+					t.Errorf("the name is %q, want kebab case", o.Name)
+				}
+				if rule.Option(o.Name) != &rule.Options[i] {
+					t.Errorf("Option(%q) returns another option, want the name to be unique", o.Name)
+				}
+				if !strings.HasSuffix(o.Doc, ".") {
+					t.Errorf("the documentation is %q, want a sentence with a full stop", o.Doc)
+				}
+				if o.Default < o.Min || o.Default > o.Max {
+					t.Errorf("the default is %d, want %d to %d", o.Default, o.Min, o.Max)
+				}
+				if o.Min == o.Max {
+					t.Errorf("the only allowed value is %d, want a range", o.Min)
+				}
+			})
 		}
 	}
 }
@@ -44,10 +54,18 @@ func TestOptions_EachAffectsATestCase(t *testing.T) {
 			}
 		}
 	}
-	for _, c := range cases {
+}
+
+func TestCases_SetOnlyValidOptions(t *testing.T) {
+	for _, c := range loadCases(t) {
 		for name, value := range c.Options {
-			if o := rules.Find(c.Rule).Option(name); o == nil || value < o.Min || value > o.Max {
-				t.Errorf("%s/%s: there is no such option, or it cannot be %d: %s", c.Rule, c.Name, value, name)
+			o := rules.Find(c.Rule).Option(name)
+			if o == nil {
+				t.Errorf("%s/%s sets %s, which is not an option of the rule", c.Rule, c.Name, name)
+				continue
+			}
+			if value < o.Min || value > o.Max {
+				t.Errorf("%s/%s sets %s to %d, want %d to %d", c.Rule, c.Name, name, value, o.Min, o.Max)
 			}
 		}
 	}
@@ -67,7 +85,7 @@ func TestSeverityFor_OverrideDoesNotRaiseMinorFindings(t *testing.T) {
 		{lint.Note, lint.Note, lint.Note},
 	} {
 		if got := rule.SeverityFor(test.stated, lint.Settings{Severity: test.set}); got != test.want {
-			t.Errorf("%v where %v is set is %v, want %v", test.stated, test.set, got, test.want)
+			t.Errorf("SeverityFor(%v) with the override %v = %v, want %v", test.stated, test.set, got, test.want)
 		}
 	}
 }
@@ -79,25 +97,35 @@ func TestSeverityOverride_KeepsFingerprints(t *testing.T) {
 		rule := rules.Find(c.Rule)
 		plain, _ := ruletest.Check(t, rule, c.Files, c.Target, c.Options)
 		for _, severity := range []lint.Severity{lint.Note, lint.Warning, lint.Error} {
-			result := invariant.Check(t, plain.Capture, []*lint.Rule{rule}, analyze.Options{
-				Target:   c.Target,
-				Settings: map[string]lint.Settings{rule.ID: {Severity: severity, Options: c.Options}},
+			t.Run(fmt.Sprintf("%s/%s/%v", c.Rule, c.Name, severity), func(t *testing.T) {
+				result := invariant.Check(t, plain.Capture, []*lint.Rule{rule}, analyze.Options{
+					Target:   c.Target,
+					Settings: map[string]lint.Settings{rule.ID: {Severity: severity, Options: c.Options}},
+				})
+				if got := result.RuleResults[0].Severity; got != severity {
+					t.Errorf("the outcome has the severity %v, want %v", got, severity)
+				}
+				for i, f := range result.Findings {
+					if f.Severity > severity {
+						t.Errorf("%s has the severity %v, want at most %v", f.Fingerprint, f.Severity, severity)
+					}
+					if i > 0 && f.Severity > result.Findings[i-1].Severity {
+						t.Errorf("%s follows a less severe finding, want the most severe first", f.Fingerprint)
+					}
+				}
+				titles := make(map[string]string)
+				for _, f := range result.Findings {
+					titles[f.Fingerprint] = f.Title
+				}
+				if len(titles) != len(plain.Findings) {
+					t.Errorf("there are %d fingerprints, want %d as without the override", len(titles), len(plain.Findings))
+				}
+				for _, f := range plain.Findings {
+					if got := titles[f.Fingerprint]; got != f.Title {
+						t.Errorf("%s has the title %q, want %q as without the override", f.Fingerprint, got, f.Title)
+					}
+				}
 			})
-			if result.RuleResults[0].Severity != severity {
-				t.Errorf("%s/%s: the outcome says %v, want %v", c.Rule, c.Name, result.RuleResults[0].Severity, severity)
-			}
-			byFingerprint := make(map[string]lint.Finding)
-			for i, f := range result.Findings {
-				if f.Severity > severity || i > 0 && f.Severity > result.Findings[i-1].Severity {
-					t.Errorf("%s/%s: %s is too severe, or out of order", c.Rule, c.Name, f.Fingerprint)
-				}
-				byFingerprint[f.Fingerprint] = f
-			}
-			for _, f := range plain.Findings {
-				if other := byFingerprint[f.Fingerprint]; other.Title != f.Title || len(byFingerprint) != len(plain.Findings) {
-					t.Errorf("%s/%s: %s has changed", c.Rule, c.Name, f.Fingerprint)
-				}
-			}
 		}
 	}
 }

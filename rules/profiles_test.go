@@ -26,7 +26,7 @@ func TestProfiles_EveryPatternMatchesARule(t *testing.T) {
 				found = found || ok && err == nil
 			}
 			if !found {
-				t.Errorf("%s: %q is no rule", profile.Name, pattern)
+				t.Errorf("the pattern %q of the profile %s matches no rule", pattern, profile.Name)
 			}
 		}
 	}

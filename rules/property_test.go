@@ -10,6 +10,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze"
@@ -298,13 +299,11 @@ func TestNodesetRules_MatchReferenceModel(t *testing.T) {
 		w := drawModelCluster(t)
 		files := w.render(drawRenderStyle(t, w))
 		result := runRules(t, files, selected)
-		if err := result.ResolvePositions(); err != nil {
-			t.Fatal(err)
-		}
 		var got []string
 		for _, f := range result.Findings {
 			for element := range f.Affected.Elements {
-				got = append(got, fmt.Sprintf("%v %s@%s", element.Severity, f.Rule, f.Subject.WithElement(lint.SegmentUnit, element).Key()))
+				subject := f.Subject.WithElement(lint.SegmentUnit, element)
+				got = append(got, fmt.Sprintf("%v %s@%s", element.Severity, f.Rule, subject.Key()))
 			}
 			if f.Subject.Node == nil {
 				continue
@@ -315,14 +314,14 @@ func TestNodesetRules_MatchReferenceModel(t *testing.T) {
 				}
 				source := string(files[string(o.Pos.File)].Data[o.Pos.Offset:])
 				id := strings.TrimPrefix(f.Subject.Node.String(), "N")
-				if rest, ok := strings.CutPrefix(source, id); !ok || rest[0] >= '0' && rest[0] <= '9' {
-					t.Errorf("%s points at %.20q", o.Subject.Key(), source)
+				if number := source[:len(source)-len(strings.TrimLeft(source, "0123456789"))]; number != id {
+					t.Errorf("%s points at %.20q, want the number %s", o.Subject.Key(), source, id)
 				}
 			}
 		}
 		slices.Sort(got)
 		if want := w.expectedFindings(); !slices.Equal(got, want) {
-			t.Errorf("got:\n%s\nwant:\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+			t.Errorf("findings mismatch (-model +rules):\n%s", cmp.Diff(want, got))
 		}
 	})
 }
@@ -331,7 +330,7 @@ func TestNodesetRules_MatchReferenceModel(t *testing.T) {
 func TestRules_IgnoreOrderAndFormatting(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		w := drawModelCluster(t)
-		renderFindings := func(label string) []string {
+		findingsInRandomStyle := func() []string {
 			var lines []string
 			for _, f := range runRules(t, w.render(drawRenderStyle(t, w)), rules.All()).Findings {
 				lines = append(lines, fmt.Sprintf("%v %s\n  title %s\n  observed %s\n  why %s", f.Severity,
@@ -339,12 +338,8 @@ func TestRules_IgnoreOrderAndFormatting(t *testing.T) {
 			}
 			return lines
 		}
-		one, other := renderFindings("one"), renderFindings("other")
-		for i := range max(len(one), len(other)) {
-			if i >= len(one) || i >= len(other) || one[i] != other[i] {
-				t.Fatalf("finding %d differs:\n%s\n%s", i, strings.Join(one[min(i, len(one)):min(i+1, len(one))], ""),
-					strings.Join(other[min(i, len(other)):min(i+1, len(other))], ""))
-			}
+		if first, second := findingsInRandomStyle(), findingsInRandomStyle(); !slices.Equal(first, second) {
+			t.Fatalf("the findings depend on the style (-first +second):\n%s", cmp.Diff(first, second))
 		}
 	})
 }
@@ -357,12 +352,12 @@ func TestRules_AcceptHealthyCluster(t *testing.T) {
 		}
 		for _, f := range runRules(t, c.Files, rules.All()).Findings {
 			if f.Severity > lint.Note {
-				t.Errorf("%v %s: %s", f.Severity, f.Fingerprint, f.Title)
+				t.Errorf("the rules report the %v %s (%s), want only notes", f.Severity, f.Fingerprint, f.Title)
 			}
 		}
 		return
 	}
-	t.Fatal("there is no case unknown-node/healthy")
+	t.Fatal("there is no case absent-node-referenced/healthy")
 }
 
 // No rule may crash on documents that are null, empty, malformed or truncated. The corruptions
@@ -415,9 +410,16 @@ func TestRules_MergeFindingsWithSharedCause(t *testing.T) {
 	for partition := range c.Logs {
 		all.Write(c.Epoch(partition))
 	}
-	files["epochs.json"] = &fstest.MapFile{Data: []byte(strings.ReplaceAll(all.String(), `"replica_set": [`, `"replica_set": [99,`))}
+	withUnknownReplica := strings.ReplaceAll(all.String(), `"replica_set": [`, `"replica_set": [99,`)
+	if withUnknownReplica == all.String() {
+		t.Fatal("the epochs have no replica set to add N99 to")
+	}
+	files["epochs.json"] = &fstest.MapFile{Data: []byte(withUnknownReplica)}
 	result := runRules(t, files, rules.All())
-	if epochs := len(result.Snapshot.Epochs); epochs != c.Logs || len(result.Findings) > 20 {
-		t.Errorf("%d findings about %d partitions", len(result.Findings), epochs)
+	if got := len(result.Snapshot.Epochs); got != c.Logs {
+		t.Errorf("the capture has the epochs of %d partitions, want %d", got, c.Logs)
+	}
+	if got := len(result.Findings); got > 20 {
+		t.Errorf("the rules report %d findings, want at most 20", got)
 	}
 }

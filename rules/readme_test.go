@@ -26,7 +26,7 @@ func TestReadme_ListsEveryRule(t *testing.T) {
 		for _, rule := range list {
 			page := docsDir + "/" + rule.ID + ".md"
 			if _, err := os.Stat(page); err != nil {
-				t.Error(err)
+				t.Errorf("%s has no page: %v", rule.ID, err)
 			}
 			fmt.Fprintf(&table, "| [`%s`](%s) | %v | %s |\n", rule.ID, page, rule.Severity, rule.Summary)
 		}

@@ -9,7 +9,7 @@ import (
 
 func TestAll_IsValid(t *testing.T) {
 	if err := lint.Validate(All()); err != nil {
-		t.Error(err)
+		t.Errorf("Validate(All()) = %v, want no error", err)
 	}
 }
 

@@ -96,8 +96,11 @@ func TestRules_HavePositiveAndNegativeCases(t *testing.T) {
 				silent++
 			}
 		}
-		if hits == 0 || silent == 0 {
-			t.Errorf("%s: %d cases hit and %d are silent; testdata/%[1]s needs one of each", rule.ID, hits, silent)
+		if hits == 0 {
+			t.Errorf("testdata/%s has no case with a finding, want at least one", rule.ID)
+		}
+		if silent == 0 {
+			t.Errorf("testdata/%s has no case that passes, want at least one", rule.ID)
 		}
 	}
 }
@@ -123,8 +126,11 @@ func TestRules_UndecidedWithoutRequiredDocuments(t *testing.T) {
 				if rule.ChecksFor(result.Model).ReportFaults != nil && len(result.Findings) > 0 {
 					return // other evidence shows the fault
 				}
-				if outcome.State != analyze.Undecided || !slices.Contains(outcome.Missing, kind) {
-					t.Errorf("got %s, missing %q; want undecided for lack of %s", outcome.State, outcome.Missing, kind)
+				if outcome.State != analyze.Undecided {
+					t.Errorf("the outcome is %s, want undecided", outcome.State)
+				}
+				if !slices.Contains(outcome.Missing, kind) {
+					t.Errorf("the missing documents are %q, want %s among them", outcome.Missing, kind)
 				}
 			})
 		}
@@ -139,7 +145,7 @@ func containsDocument(t *testing.T, name string, file *fstest.MapFile, kind docu
 
 var kebabCasePattern = regexp.MustCompile(`^[a-z]+(-[a-z0-9]+)+$`)
 
-func TestRules_AreDocumented(t *testing.T) {
+func TestRules_AreFullyDeclared(t *testing.T) {
 	all := rules.All()
 	for i, rule := range all {
 		if i > 0 && all[i-1].ID == rule.ID {
@@ -148,26 +154,52 @@ func TestRules_AreDocumented(t *testing.T) {
 		if !kebabCasePattern.MatchString(rule.ID) {
 			t.Errorf("%q is not kebab case", rule.ID)
 		}
-		doc := rule.Doc
-		if rule.Severity == 0 || rule.Category == "" || rule.Summary == "" || rule.Run == nil && rule.WithModel == nil ||
-			doc.Checks == "" || doc.Why == "" || doc.WhenHarmless == "" || doc.Fix == "" || len(doc.Evidence) == 0 {
-			t.Errorf("%s: the documentation is incomplete", rule.ID)
+		if rule.Severity == 0 {
+			t.Errorf("%s has no severity", rule.ID)
 		}
-		if strings.HasSuffix(rule.Summary, ".") || strings.Contains(rule.Summary, "\n") {
-			t.Errorf("%s: the summary is one line without a full stop: %q", rule.ID, rule.Summary)
+		if rule.Category == "" {
+			t.Errorf("%s has no category", rule.ID)
 		}
-		for _, text := range []string{doc.Checks, doc.Why, doc.WhenHarmless, doc.Fix} {
-			if !strings.HasSuffix(text, ".") {
-				t.Errorf("%s: a text of the documentation ends without a full stop: …%q", rule.ID, text[max(0, len(text)-20):])
+		if rule.Run == nil && rule.WithModel == nil {
+			t.Errorf("%s has no check, want Run or WithModel", rule.ID)
+		}
+	}
+}
+
+func TestRules_AreDocumented(t *testing.T) {
+	for _, rule := range rules.All() {
+		t.Run(rule.ID, func(t *testing.T) {
+			if rule.Summary == "" {
+				t.Error("Summary is empty, want one line")
 			}
-		}
+			if strings.Contains(rule.Summary, "\n") {
+				t.Errorf("Summary = %q, want one line", rule.Summary)
+			}
+			if strings.HasSuffix(rule.Summary, ".") {
+				t.Errorf("Summary = %q, want no full stop", rule.Summary)
+			}
+			doc := rule.Doc
+			for field, text := range map[string]string{
+				"Checks": doc.Checks, "Why": doc.Why, "WhenHarmless": doc.WhenHarmless, "Fix": doc.Fix,
+			} {
+				if !strings.HasSuffix(text, ".") {
+					t.Errorf("Doc.%s = %q, want text that ends with a full stop", field, text)
+				}
+			}
+			if len(doc.Evidence) == 0 {
+				t.Error("Doc.Evidence is empty, want at least one source")
+			}
+		})
 	}
 }
 
 func TestDocs_EveryPageHasARule(t *testing.T) {
 	pages, err := filepath.Glob("docs/*")
-	if want := len(rules.All()); err != nil || len(pages) != want {
-		t.Errorf("%d pages for %d rules and gates: %v", len(pages), want, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if want := len(rules.All()); len(pages) != want {
+		t.Errorf("docs has %d pages, want one for each of the %d rules", len(pages), want)
 	}
 }
 

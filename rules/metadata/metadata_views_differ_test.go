@@ -17,14 +17,23 @@ func TestMayHaveChangedDuringCapture_NodesConfiguration(t *testing.T) {
 	s := testcapture.ReadFile(t, testpath.Module("rules/partitions/testdata/policy-frozen/pinned-elsewhere.txtar"))
 	modified, _ := s.Nodes.ModifiedAt.Time()
 	for after, want := range map[time.Duration]bool{-time.Second: true, 0: true, time.Second: false} {
-		s.Record = &evidence.CaptureRecord{CapturedAt: modified.Add(after)}
-		if mayHaveChangedDuringCapture(s, documents.NodesConfig) != want || mayHaveChangedDuringCapture(s, documents.PartitionTable) {
-			t.Errorf("captured %v after the modification: want %t", after, want)
+		t.Run("captured after "+after.String(), func(t *testing.T) {
+			s.Record = &evidence.CaptureRecord{CapturedAt: modified.Add(after)}
+			if got := mayHaveChangedDuringCapture(s, documents.NodesConfig); got != want {
+				t.Errorf("mayHaveChangedDuringCapture(nodes configuration) = %t, want %t", got, want)
+			}
+			if mayHaveChangedDuringCapture(s, documents.PartitionTable) {
+				t.Error("mayHaveChangedDuringCapture(partition table) = true, want false")
+			}
+		})
+	}
+	t.Run("unknown modification time", func(t *testing.T) {
+		s.Record = &evidence.CaptureRecord{CapturedAt: modified.Add(time.Second)}
+		s.Nodes.ModifiedAt = 0
+		if !mayHaveChangedDuringCapture(s, documents.NodesConfig) {
+			t.Error("mayHaveChangedDuringCapture(nodes configuration) = false, want true")
 		}
-	}
-	if s.Nodes.ModifiedAt = 0; !mayHaveChangedDuringCapture(s, documents.NodesConfig) {
-		t.Error("an unknown modification time counts as old")
-	}
+	})
 }
 
 func TestKeysChangedAfter_IncludesDeletions(t *testing.T) {
@@ -32,8 +41,8 @@ func TestKeysChangedAfter_IncludesDeletions(t *testing.T) {
 		Values:  []stores.Value{{Key: "a", Revision: 5}, {Key: "b", Revision: 6, Version: 2}},
 		Deleted: []stores.Value{{Key: "c", Revision: 5}, {Key: "d", Revision: 6}},
 	}
-	if got := keysChangedAfter(store, 5); !slices.Equal(got, []string{"b v2", "d deleted"}) {
-		t.Errorf("got %q, want %q", got, []string{"b v2", "d deleted"})
+	if got, want := keysChangedAfter(store, 5), []string{"b v2", "d deleted"}; !slices.Equal(got, want) {
+		t.Errorf("keysChangedAfter(revision 5) = %q, want %q", got, want)
 	}
 }
 
@@ -41,17 +50,23 @@ func TestKeysChangedAfter_IncludesDeletions(t *testing.T) {
 // too many records to be new, shows that the log metadata changed before the capture.
 func TestMayHaveChangedDuringCapture_LogsUnlessUncachedSegmentIsOld(t *testing.T) {
 	path := testpath.Module("rules/partitions/testdata/log-records-lost/end-of-segment.txtar")
-	for _, test := range []struct {
+	for name, test := range map[string]struct {
 		cachedSegments int
 		localTail      evidence.LogletOffset
 		want           bool
-	}{{1, maxRecordsOfNewSegment, true}, {1, maxRecordsOfNewSegment + 1, false}, {2, maxRecordsOfNewSegment + 1, true}} {
-		s, cached := testcapture.ReadFile(t, path), testcapture.ReadFile(t, path).Logs
-		cached.Get(0).Segments = cached.Get(0).Segments[:test.cachedSegments]
-		s.Record, s.Cached.Logs = &evidence.CaptureRecord{CapturedAt: time.Unix(1, 0)}, cached
-		s.Live.Loglets = []evidence.LogletWorker{{Loglet: s.Logs.Get(0).Tail().Loglet, LocalTail: test.localTail}}
-		if got := mayHaveChangedDuringCapture(s, documents.BifrostConfig); got != test.want {
-			t.Errorf("%+v: got %t, want %t", test, got, test.want)
-		}
+	}{
+		"uncached and new": {cachedSegments: 1, localTail: maxRecordsOfNewSegment, want: true},
+		"uncached and old": {cachedSegments: 1, localTail: maxRecordsOfNewSegment + 1, want: false},
+		"cached and old":   {cachedSegments: 2, localTail: maxRecordsOfNewSegment + 1, want: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, cached := testcapture.ReadFile(t, path), testcapture.ReadFile(t, path).Logs
+			cached.Get(0).Segments = cached.Get(0).Segments[:test.cachedSegments]
+			s.Record, s.Cached.Logs = &evidence.CaptureRecord{CapturedAt: time.Unix(1, 0)}, cached
+			s.Live.Loglets = []evidence.LogletWorker{{Loglet: s.Logs.Get(0).Tail().Loglet, LocalTail: test.localTail}}
+			if got := mayHaveChangedDuringCapture(s, documents.BifrostConfig); got != test.want {
+				t.Errorf("mayHaveChangedDuringCapture(log metadata) = %t, want %t", got, test.want)
+			}
+		})
 	}
 }

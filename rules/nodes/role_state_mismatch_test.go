@@ -11,11 +11,15 @@ import (
 // N3 is down, and N1 is running.
 func TestRoleStateMismatch_RestartCannotBringBackDisabledLogServer(t *testing.T) {
 	for id, want := range map[cluster.NodeID]string{1: "cannot restart", 3: "cannot be brought back"} {
-		got := ruletest.FindingsWithChange(t, RoleStateMismatch, "node-dead/one-of-three-down", func(s *evidence.Capture) {
-			s.Nodes.Get(id).StorageState = cluster.StorageDisabled
+		t.Run(id.String(), func(t *testing.T) {
+			disable := func(s *evidence.Capture) { s.Nodes.Get(id).StorageState = cluster.StorageDisabled }
+			findings := ruletest.FindingsWithChange(t, RoleStateMismatch, "node-dead/one-of-three-down", disable)
+			if len(findings) != 1 {
+				t.Fatalf("the rule reports %d findings, want 1: %+v", len(findings), findings)
+			}
+			if !ruletest.HasText(findings, want) {
+				t.Errorf("the finding lacks %q:\n%s", want, ruletest.FindingText(findings[0]))
+			}
 		})
-		if len(got) != 1 || !ruletest.HasText(got, want) {
-			t.Errorf("%v: want %q: %+v", id, want, got)
-		}
 	}
 }

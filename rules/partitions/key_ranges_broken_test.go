@@ -50,10 +50,10 @@ func TestKeyRangesBroken_MatchesBruteForce(t *testing.T) {
 			overlap = overlap || strings.Contains(f.Title, "both own")
 		}
 		if want := slices.Contains(owners[:], 0); hole != want {
-			t.Fatalf("hole %t, want %t: %s", hole, want, table)
+			t.Fatalf("the rule reports a hole: %t, want %t for %s", hole, want, table)
 		}
 		if want := slices.ContainsFunc(owners[:], func(n int) bool { return n > 1 }); overlap != want {
-			t.Fatalf("overlap %t, want %t: %s", overlap, want, table)
+			t.Fatalf("the rule reports an overlap: %t, want %t for %s", overlap, want, table)
 		}
 	})
 }

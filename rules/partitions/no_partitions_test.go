@@ -14,7 +14,10 @@ func TestNoPartitions_DoesNotSetCountDuringMigration(t *testing.T) {
 	migrating := ruletest.FindingsWithText(t, NoPartitions, "no-partitions/zero", `"worker","log-server"]`,
 		`"metadata-server"],"metadata_server_config":{"metadata_server_state":"provisioning"}`)
 	setsCount := func(step actions.Step) bool { return step.Action == actions.SetPartitionCount }
-	if !slices.ContainsFunc(normal[0].Steps, setsCount) || slices.ContainsFunc(migrating[0].Steps, setsCount) {
-		t.Errorf("got %+v, and during a migration %+v", normal[0].Steps, migrating[0].Steps)
+	if steps := normal[0].Steps; !slices.ContainsFunc(steps, setsCount) {
+		t.Errorf("the steps are %q, want one that sets the count", actions.FormatSteps(steps, ""))
+	}
+	if steps := migrating[0].Steps; slices.ContainsFunc(steps, setsCount) {
+		t.Errorf("during a migration, the steps are %q, want none that sets the count", actions.FormatSteps(steps, ""))
 	}
 }

@@ -28,17 +28,27 @@ func logged(m serverlog.Message) func(*evidence.Capture) {
 }
 
 func TestPartitionNotWorking_LoggedErrorSelectsRemediation(t *testing.T) {
-	for reason, want := range map[serverlog.Reason]actions.Kind{
-		serverlog.ReasonDiskFull:         actions.FreeDiskSpace,
-		serverlog.ReasonNewerMetadata:    actions.UndoDowngrade,
-		serverlog.ReasonForeignSnapshots: actions.ChangeSnapshotDestination,
-		"":                               actions.FixReplicaError,
+	for name, test := range map[string]struct {
+		reason   serverlog.Reason
+		want     actions.Kind
+		isQuoted bool
+	}{
+		"disk full":         {reason: serverlog.ReasonDiskFull, want: actions.FreeDiskSpace},
+		"newer metadata":    {reason: serverlog.ReasonNewerMetadata, want: actions.UndoDowngrade},
+		"foreign snapshots": {reason: serverlog.ReasonForeignSnapshots, want: actions.ChangeSnapshotDestination},
+		"unknown reason":    {want: actions.FixReplicaError, isQuoted: true},
 	} {
-		got := ruletest.FindingsWithChange(t, PartitionNotWorking, "partition-not-working/starting",
-			logged(serverlog.Message{Kind: serverlog.ProcessorFailed, Reason: reason, Quote: "the quote"}))
-		if len(got) != 1 || !ruletest.HasAction(got[0], want) || ruletest.HasText(got, "the quote") != (reason == "") {
-			t.Errorf("%q: %+v", reason, got)
-		}
+		t.Run(name, func(t *testing.T) {
+			findings := ruletest.FindingsWithChange(t, PartitionNotWorking, "partition-not-working/starting",
+				logged(serverlog.Message{Kind: serverlog.ProcessorFailed, Reason: test.reason, Quote: "the quote"}))
+			finding := onlyFinding(t, findings)
+			if !ruletest.HasAction(finding, test.want) {
+				t.Errorf("the finding has the actions %v, want %s among them", finding.Actions, test.want)
+			}
+			if got := ruletest.HasText(findings, "the quote"); got != test.isQuoted {
+				t.Errorf("the finding quotes the server log: %t, want %t", got, test.isQuoted)
+			}
+		})
 	}
 }
 
@@ -52,15 +62,18 @@ func TestPartitionNotWorking_SuspectsDowngradeOnlyOnEvidence(t *testing.T) {
 			s.Markers = []*disks.Marker{{Document: s.Nodes.Document, CurrentRelease: s.Release().Exact(), MaxRelease: newer}}
 		},
 	} {
-		series := testcapture.FindAll(t, testpath.Captures("series/faults-1.8.1.txtar"))
-		s := series[slices.IndexFunc(series, func(s *evidence.Capture) bool { return strings.HasSuffix(string(s.Name), "rollback-outage") })]
-		if addEvidence != nil {
-			addEvidence(s)
-		}
-		steps := invariant.Check(t, s, []*lint.Rule{PartitionNotWorking}, analyze.Options{}).Steps
-		advised := slices.ContainsFunc(steps, func(step actions.Step) bool { return step.Action == actions.UndoDowngrade })
-		if advised != (addEvidence != nil) {
-			t.Errorf("evidence: %s; advises a newer release: %t", name, advised)
-		}
+		t.Run(name, func(t *testing.T) {
+			series := testcapture.FindAll(t, testpath.Captures("series/faults-1.8.1.txtar"))
+			isOutage := func(s *evidence.Capture) bool { return strings.HasSuffix(string(s.Name), "rollback-outage") }
+			s := series[slices.IndexFunc(series, isOutage)]
+			if addEvidence != nil {
+				addEvidence(s)
+			}
+			steps := invariant.Check(t, s, []*lint.Rule{PartitionNotWorking}, analyze.Options{}).Steps
+			advised := slices.ContainsFunc(steps, func(step actions.Step) bool { return step.Action == actions.UndoDowngrade })
+			if want := addEvidence != nil; advised != want {
+				t.Errorf("the plan has %s: %t, want %t", actions.UndoDowngrade, advised, want)
+			}
+		})
 	}
 }

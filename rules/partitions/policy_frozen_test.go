@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
@@ -13,7 +12,8 @@ import (
 	"restate-lint/snapshots"
 )
 
-// A frozen election keeps a partition without a leader. All leaders are also pinned to an absent node.
+// A frozen election keeps a partition without a leader. All leaders are also pinned to an absent
+// node.
 func TestPolicyFrozen_PinExplainsNoOutage(t *testing.T) {
 	s := testcapture.ReadFile(t, testpath.Captures("health/gray/leadership-frozen.txtar"))
 	for _, epoch := range s.Epochs {
@@ -26,8 +26,12 @@ func TestPolicyFrozen_PinExplainsNoOutage(t *testing.T) {
 			if f.Subject.Part != "affinity" {
 				continue
 			}
-			if pins++; problem.Severity != lint.Note || health.Kind(f.Fault.Kind) != "" {
-				t.Errorf("%s is part of a problem of severity %v, with the condition %q", f.Fingerprint, problem.Severity, health.Kind(f.Fault.Kind))
+			pins++
+			if problem.Severity != lint.Note {
+				t.Errorf("%s causes a problem of severity %v, want note", f.Fingerprint, problem.Severity)
+			}
+			if f.Fault.Kind != "" {
+				t.Errorf("%s reports the condition %q, want none", f.Fingerprint, f.Fault.Kind)
 			}
 		}
 	}

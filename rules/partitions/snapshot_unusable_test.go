@@ -11,9 +11,13 @@ func TestSnapshotUnusable_DistinguishesFailedReadFromFailedWrite(t *testing.T) {
 	for kind, want := range map[serverlog.Kind]string{
 		serverlog.SnapshotFailed: "cannot write", serverlog.RepositoryUnreadable: "cannot read",
 	} {
-		got := ruletest.FindingsWithChange(t, SnapshotUnusable, "partition-not-working/all-work", logged(serverlog.Message{Kind: kind}))
-		if len(got) != 1 || !ruletest.HasText(got, want) {
-			t.Errorf("want %q: %+v", want, got)
-		}
+		t.Run(want, func(t *testing.T) {
+			findings := ruletest.FindingsWithChange(t, SnapshotUnusable, "partition-not-working/all-work",
+				logged(serverlog.Message{Kind: kind}))
+			finding := onlyFinding(t, findings)
+			if !ruletest.HasText(findings, want) {
+				t.Errorf("the finding lacks %q:\n%s", want, ruletest.FindingText(finding))
+			}
+		})
 	}
 }

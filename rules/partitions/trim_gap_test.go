@@ -14,11 +14,13 @@ import (
 
 func TestTrimGap_ReportsNothingFromTwoClusters(t *testing.T) {
 	for name, want := range map[string]int{"c": 1, "another": 0} {
-		got := ruletest.FindingsWithText(t, TrimGap, "trim-gap/different-destinations",
-			`bucket/b"}`, `bucket/b"},{"plain_node_id":"N2","gen_node_id":"N2:1","key":"cluster-name","value":"`+name+`"}`)
-		if len(got) != want {
-			t.Errorf("N2 belongs to the cluster %s: %+v", name, got)
-		}
+		t.Run("N2 in cluster "+name, func(t *testing.T) {
+			got := ruletest.FindingsWithText(t, TrimGap, "trim-gap/different-destinations",
+				`bucket/b"}`, `bucket/b"},{"plain_node_id":"N2","gen_node_id":"N2:1","key":"cluster-name","value":"`+name+`"}`)
+			if len(got) != want {
+				t.Errorf("the rule reports %d findings, want %d: %+v", len(got), want, got)
+			}
+		})
 	}
 }
 
@@ -31,8 +33,8 @@ func TestTrimGap_CountsMissingRecordsExactly(t *testing.T) {
 	}
 	result := invariant.Check(t, snapshot, []*lint.Rule{TrimGap}, analyze.Options{})
 	const want = "137 records are neither in the log nor in the latest snapshot. "
-	if len(result.Findings) != 1 || !strings.HasPrefix(result.Findings[0].Why, want) {
-		t.Errorf("got %+v, want %q", result.Findings, want)
+	if got := onlyFinding(t, result.Findings).Why; !strings.HasPrefix(got, want) {
+		t.Errorf("the finding has the explanation %q, want it to begin with %q", got, want)
 	}
 	retained := snapshot.Repository.Get(1).Retained
 	if oldest := retained[len(retained)-1].MinAppliedLSN; oldest != 963 {

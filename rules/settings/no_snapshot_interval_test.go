@@ -8,11 +8,16 @@ import (
 
 func TestNoSnapshotInterval_FileNeedsDestinationAndNoInterval(t *testing.T) {
 	const destination = `destination = "s3://bucket/snap"`
-	for _, settings := range []string{
-		"", destination + "\nsnapshot-interval = \"1h\"", destination + "\nsnapshot-interval-num-records = 1000",
+	for name, settings := range map[string]string{
+		"no destination":      "",
+		"interval in time":    destination + "\nsnapshot-interval = \"1h\"",
+		"interval in records": destination + "\nsnapshot-interval-num-records = 1000",
 	} {
-		if got := ruletest.FindingsWithText(t, NoSnapshotInterval, "no-snapshot-interval/file", destination, settings); len(got) > 0 {
-			t.Errorf("%q: %s", settings, got[0].Title)
-		}
+		t.Run(name, func(t *testing.T) {
+			got := ruletest.FindingsWithText(t, NoSnapshotInterval, "no-snapshot-interval/file", destination, settings)
+			if len(got) > 0 {
+				t.Errorf("the rule reports %q, want no finding", got[0].Title)
+			}
+		})
 	}
 }

@@ -12,7 +12,9 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
+// passOn returns a pass over the named capture in the folder "exports".
 func passOn(t *testing.T, name string) *diagnosis.Pass {
+	t.Helper()
 	capture := testcapture.Open(t, "exports/"+name)
 	return &diagnosis.Pass{Pass: &lint.Pass{Snapshot: capture.Snapshot}, Capture: capture}
 }
@@ -24,12 +26,16 @@ func TestNodesAppliedUpTo_CountsOnlyWorkingReplicasThatReachedTheLSN(t *testing.
 	replicas[1].LastAppliedLSN = 90
 	replicas[1].BrokenReason = "ahead_of_log"
 	for lsn, want := range map[cluster.LSN][]cluster.NodeID{50: {replicas[0].Node.ID}, 51: nil} {
-		if got, isCaptured := inspect.NodesAppliedUpTo(pass, 0, lsn); !isCaptured || !slices.Equal(got, want) {
-			t.Errorf("LSN %d: got %v, want %v", lsn, got, want)
+		got, isCaptured := inspect.NodesAppliedUpTo(pass, 0, lsn)
+		if !isCaptured {
+			t.Errorf("NodesAppliedUpTo(partition 0, LSN %d) has isCaptured = false, want true", lsn)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("NodesAppliedUpTo(partition 0, LSN %d) = %v, want %v", lsn, got, want)
 		}
 	}
 	if _, isCaptured := inspect.NodesAppliedUpTo(pass, 999, 1); isCaptured {
-		t.Error("a partition without a status counts as captured")
+		t.Error("NodesAppliedUpTo(a partition without a status) has isCaptured = true, want false")
 	}
 }
 
@@ -37,8 +43,8 @@ func TestIsPartitionReplicationUnsatisfiable_OnThreeWorkers(t *testing.T) {
 	pass := passOn(t, "healthy-3node-1.7.12")
 	for copies, want := range map[uint8]bool{0: false, 3: false, 4: true} {
 		table := &snapshots.Partitions{Replication: cluster.Replication{Node: copies}}
-		if inspect.IsPartitionReplicationUnsatisfiable(pass, table) != want {
-			t.Errorf("%d replicas: want %t", copies, want)
+		if got := inspect.IsPartitionReplicationUnsatisfiable(pass, table); got != want {
+			t.Errorf("IsPartitionReplicationUnsatisfiable(%d replicas) = %t, want %t", copies, got, want)
 		}
 	}
 }
@@ -46,7 +52,7 @@ func TestIsPartitionReplicationUnsatisfiable_OnThreeWorkers(t *testing.T) {
 func TestEffectOfMissingRole_CoversEveryNeededRole(t *testing.T) {
 	for _, role := range cluster.NeededRoles(cluster.Exactly(cluster.Release{Major: 1, Minor: 8}), true) {
 		if inspect.EffectOfMissingRole(role) == "" {
-			t.Errorf("%s has no effect", role)
+			t.Errorf("EffectOfMissingRole(%s) is empty, want a description", role)
 		}
 	}
 }

@@ -55,7 +55,7 @@ func TestWhere_SelectsByClass(t *testing.T) {
 	} {
 		got := Where(newPass(), func(m cluster.Member) bool { return m.Class == class }).ReferencedNodes()
 		if !slices.Equal(got, []cluster.NodeID{want}) {
-			t.Errorf("%v: got %v, want %v", class, got, []cluster.NodeID{want})
+			t.Errorf("Where(the class is %v) selects %v, want only %v", class, got, want)
 		}
 	}
 }
@@ -64,16 +64,16 @@ func TestTo_RequiresDecodedSegmentsOnlyIfNodesAreGiven(t *testing.T) {
 	pass := newPass()
 	nodes := []*snapshots.Node{{ID: 2}}
 	if got := To(pass, nodes).Lookup(2).Nodesets; len(got) != 3 {
-		t.Errorf("got %v", got)
+		t.Errorf("To(N2) finds N2 in %d nodesets, want 3", len(got))
 	}
 	pass.Snapshot.Logs.Get(0).Head().Placement = nil
 	To(pass, nil)
 	if !pass.IsComplete(documents.BifrostConfig) {
-		t.Error("the log metadata is marked as missing without need")
+		t.Error("after To(no nodes), the log metadata is incomplete, want it complete")
 	}
 	To(pass, nodes)
 	if pass.IsComplete(documents.BifrostConfig) {
-		t.Error("the undecodable segment was ignored")
+		t.Error("after To(N2), the log metadata is complete, want it incomplete because of the undecodable segment")
 	}
 }
 
@@ -85,20 +85,38 @@ func TestRelatedMembers_PointsAtEntryOrHighestID(t *testing.T) {
 		2: {"/nodes/1/1", "tombstone"},
 		3: {"/nodes/1/1", "highest id"},
 	} {
-		got := RelatedMembers(pass, members, func(m cluster.Member) bool { return m.Node == id })
-		if len(got) != 1 || got[0].Pos.Pointer != want.pointer || !strings.Contains(got[0].Message, want.fact) {
-			t.Errorf("%v: got %+v", id, got)
-		}
+		t.Run(id.String(), func(t *testing.T) {
+			got := RelatedMembers(pass, members, func(m cluster.Member) bool { return m.Node == id })
+			if len(got) != 1 {
+				t.Fatalf("RelatedMembers() = %+v, want one position", got)
+			}
+			if got[0].Pos.Pointer != want.pointer {
+				t.Errorf("RelatedMembers() points at %s, want %s", got[0].Pos.Pointer, want.pointer)
+			}
+			if !strings.Contains(got[0].Message, want.fact) {
+				t.Errorf("RelatedMembers() has the message %q, want %q in it", got[0].Message, want.fact)
+			}
+		})
 	}
+}
+
+func TestRelatedNode_PointsAtWholeTableThatLacksTheNode(t *testing.T) {
+	pass := newPass()
 	pass.Snapshot.Nodes.Document.Kind = documents.LiveNodes
-	if got := RelatedNode(pass, 3); got[0].Pos.Pointer != "" {
-		t.Errorf("a node that the table lacks: got %+v", got)
+	if got := RelatedNode(pass, 3)[0].Pos.Pointer; got != "" {
+		t.Errorf("RelatedNode(N3) points at %s, want the whole document", got)
 	}
-	for _, nodes := range []*snapshots.NodesConfiguration{nil, {}} {
-		pass.Snapshot.Nodes = nodes
-		if got := RelatedNode(pass, 1); got != nil {
-			t.Errorf("without nodes: got %+v", got)
-		}
+}
+
+func TestRelatedNode_IsNilWithoutNodes(t *testing.T) {
+	for name, nodes := range map[string]*snapshots.NodesConfiguration{"not captured": nil, "empty": {}} {
+		t.Run(name, func(t *testing.T) {
+			pass := newPass()
+			pass.Snapshot.Nodes = nodes
+			if got := RelatedNode(pass, 1); got != nil {
+				t.Errorf("RelatedNode(N1) = %+v, want nil", got)
+			}
+		})
 	}
 }
 
@@ -116,43 +134,61 @@ func TestDescribe_ListsEachKindOfUse(t *testing.T) {
 		"the leadership pin of partition 7":               {noderefs.NodeRefs{PinnedLeaderOf: partition}, 0},
 		"the frozen leadership of partition 7":            {noderefs.NodeRefs{FrozenLeaderOf: partition}, 0},
 	} {
-		if got, evidence := Describe(&test.refs); got != want || len(evidence) != test.evidence {
-			t.Errorf("got %q with %d positions, want %q", got, len(evidence), want)
-		}
+		t.Run(want, func(t *testing.T) {
+			got, evidence := Describe(&test.refs)
+			if got != want {
+				t.Errorf("Describe() = %q, want %q", got, want)
+			}
+			if len(evidence) != test.evidence {
+				t.Errorf("Describe() returns %d positions, want %d", len(evidence), test.evidence)
+			}
+		})
 	}
 }
 
 func TestDescribeOtherUses_OmitsNodesets(t *testing.T) {
 	index := noderefs.ForNodes(newPass().Snapshot, 1, 2)
 	if uses, _ := DescribeOtherUses(index.Lookup(2)); uses != "" {
-		t.Errorf("only a member: got %q, want %q", uses, "")
+		t.Errorf("DescribeOtherUses(a node that is only in nodesets) = %q, want no use", uses)
 	}
 	replica := index.Lookup(1)
 	replica.SequencerOf = nil
-	if uses, at := DescribeOtherUses(replica); uses == "" || at != replica.PartitionPos || replica.Nodesets == nil {
-		t.Errorf("a replica: got %q at %s", uses, at.Pointer)
+	uses, at := DescribeOtherUses(replica)
+	if uses == "" {
+		t.Error("DescribeOtherUses(a replica) is empty, want a use")
+	}
+	if at != replica.PartitionPos {
+		t.Errorf("DescribeOtherUses(a replica) points at %+v, want %+v", at, replica.PartitionPos)
+	}
+	if replica.Nodesets == nil {
+		t.Error("DescribeOtherUses() cleared the nodesets of its argument, want them kept")
 	}
 }
 
 func TestFormatDependents_CountsSegmentsOrElsePartitions(t *testing.T) {
 	segments := segmentsOf(newPass())
 	three := []cluster.PartitionID{0, 1, 2}
-	for refs, want := range map[*noderefs.NodeRefs]string{
-		{Nodesets: segments, CurrentReplicaOf: three}:       "2 log segments",
-		{Nodesets: segments[:1], CurrentReplicaOf: three}:   "3 partitions",
-		{CurrentReplicaOf: three[:1], NextReplicaOf: three}: "3 partitions",
-		{FrozenLeaderOf: three}:                             "3 partitions",
-		{SequencerOf: segments}:                             "1 partition",
+	for name, test := range map[string]struct {
+		refs noderefs.NodeRefs
+		want string
+	}{
+		"member and replica":  {noderefs.NodeRefs{Nodesets: segments, CurrentReplicaOf: three}, "2 log segments"},
+		"trimmed and replica": {noderefs.NodeRefs{Nodesets: segments[:1], CurrentReplicaOf: three}, "3 partitions"},
+		"pending replica":     {noderefs.NodeRefs{CurrentReplicaOf: three[:1], NextReplicaOf: three}, "3 partitions"},
+		"frozen leader":       {noderefs.NodeRefs{FrozenLeaderOf: three}, "3 partitions"},
+		"sequencer":           {noderefs.NodeRefs{SequencerOf: segments}, "1 partition"},
 	} {
-		for missing, prefix := range map[documents.Kind]string{
-			documents.SchemaRegistry: "", documents.BifrostConfig: "at least ", documents.EpochMetadata: "at least ",
-		} {
-			pass := newPass()
-			pass.MarkMissing(missing)
-			if got := FormatDependents(pass, refs, "it"); !strings.HasPrefix(got, prefix+want) {
-				t.Errorf("without %s: got %q, want %q", missing, got, prefix+want)
+		t.Run(name, func(t *testing.T) {
+			for missing, prefix := range map[documents.Kind]string{
+				documents.SchemaRegistry: "", documents.BifrostConfig: "at least ", documents.EpochMetadata: "at least ",
+			} {
+				pass := newPass()
+				pass.MarkMissing(missing)
+				if got, want := FormatDependents(pass, &test.refs, "it"), prefix+test.want; !strings.HasPrefix(got, want) {
+					t.Errorf("without %s, FormatDependents() = %q, want the prefix %q", missing, got, want)
+				}
 			}
-		}
+		})
 	}
 }
 
@@ -161,25 +197,35 @@ func TestFormatNodesetMembership_MentionsIncompleteMetadata(t *testing.T) {
 	incomplete := newPass()
 	incomplete.MarkMissing(documents.BifrostConfig)
 	segments := segmentsOf(incomplete)
-	for want, got := range map[string]string{
-		"of 1 open segment (0_3) and 2 sealed": FormatNodesetMembership(newPass(), segments),
-		"no segment":                           FormatNodesetMembership(newPass(), nil),
-		"at least 1 open":                      FormatNodesetMembership(incomplete, segments),
-		"unreadable":                           FormatNodesetMembership(incomplete, nil),
-		"not captured":                         FormatNodesetMembership(empty, nil),
+	for name, test := range map[string]struct {
+		pass     *lint.Pass
+		segments noderefs.Segments
+		want     string
+	}{
+		"complete, member":      {newPass(), segments, "of 1 open segment (0_3) and 2 sealed"},
+		"complete, no member":   {newPass(), nil, "no segment"},
+		"incomplete, member":    {incomplete, segments, "at least 1 open"},
+		"incomplete, no member": {incomplete, nil, "unreadable"},
+		"no log metadata":       {empty, nil, "not captured"},
 	} {
-		if !strings.Contains(got, want) {
-			t.Errorf("got %q, want %q", got, want)
-		}
+		t.Run(name, func(t *testing.T) {
+			if got := FormatNodesetMembership(test.pass, test.segments); !strings.Contains(got, test.want) {
+				t.Errorf("FormatNodesetMembership() = %q, want %q in it", got, test.want)
+			}
+		})
+	}
+}
+
+func TestWithSegments_HasNoEvidenceWithoutTrimPoint(t *testing.T) {
+	pass := newPass()
+	if got := WithSegments(pass, lint.Finding{}, segmentsOf(pass)[1:]); got.Evidence != nil {
+		t.Errorf("WithSegments() has the evidence %+v, want none", got.Evidence)
 	}
 }
 
 func TestWithSegments_DescribesWorstSegment(t *testing.T) {
 	pass := newPass()
 	segments := segmentsOf(pass)
-	if got := WithSegments(pass, lint.Finding{}, segments[1:]); got.Evidence != nil {
-		t.Errorf("without a trim point: got %+v", got.Evidence)
-	}
 	segments[0].Log.TrimPoint = snapshots.TrimPoint{LSN: 1, Report: new(snapshots.TrimReport)}
 	for name, test := range map[string]struct {
 		segments      noderefs.Segments
@@ -187,21 +233,32 @@ func TestWithSegments_DescribesWorstSegment(t *testing.T) {
 		observed, why string
 		evidence      int
 	}{
-		"trimmed":     {segments[:1], nil, "", "next trim", 1},
-		"untrimmable": {segments[:1], untrimmableModel{0}, "", "cannot be trimmed", 1},
-		"sealed":      {segments[:2], nil, " in log 0, segment 2", "original", 1},
-		"open":        {segments[2:], nil, "", "original", 0},
+		"trimmed":     {segments: segments[:1], why: "next trim", evidence: 1},
+		"untrimmable": {segments: segments[:1], model: untrimmableModel{0}, why: "cannot be trimmed", evidence: 1},
+		"sealed":      {segments: segments[:2], observed: " in log 0, segment 2", why: "original", evidence: 1},
+		"open":        {segments: segments[2:], why: "original"},
 	} {
-		pass.Model = test.model
-		got := WithSegments(pass, lint.Finding{Why: "original"}, test.segments)
-		if got.Observed != test.observed || !strings.Contains(got.Why, test.why) || len(got.Evidence) != test.evidence {
-			t.Errorf("%s: got %+v", name, got)
-		}
-		if got.Affected.Len() != len(test.segments) || !got.Actions.Has(actions.TrimLogs) {
-			t.Errorf("%s: affects %v, with the actions %v", name, got.Affected, got.Actions)
-		}
-		if again := WithSegments(pass, got, test.segments); len(again.Actions) != len(got.Actions) {
-			t.Errorf("%s: the actions are repeated: %v", name, again.Actions)
-		}
+		t.Run(name, func(t *testing.T) {
+			pass.Model = test.model
+			got := WithSegments(pass, lint.Finding{Why: "original"}, test.segments)
+			if got.Observed != test.observed {
+				t.Errorf("WithSegments().Observed = %q, want %q", got.Observed, test.observed)
+			}
+			if !strings.Contains(got.Why, test.why) {
+				t.Errorf("WithSegments().Why = %q, want %q in it", got.Why, test.why)
+			}
+			if len(got.Evidence) != test.evidence {
+				t.Errorf("WithSegments() has %d pieces of evidence, want %d", len(got.Evidence), test.evidence)
+			}
+			if got.Affected.Len() != len(test.segments) {
+				t.Errorf("WithSegments() affects %d segments, want %d", got.Affected.Len(), len(test.segments))
+			}
+			if !got.Actions.Has(actions.TrimLogs) {
+				t.Errorf("WithSegments().Actions = %v, want a trim among them", got.Actions)
+			}
+			if again := WithSegments(pass, got, test.segments); len(again.Actions) != len(got.Actions) {
+				t.Errorf("a second WithSegments() leaves %d actions, want still %d", len(again.Actions), len(got.Actions))
+			}
+		})
 	}
 }

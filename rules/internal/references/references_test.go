@@ -27,7 +27,7 @@ func TestSegmentSet_TrimmedSegmentIsOnlyANote(t *testing.T) {
 		t.Errorf("SegmentSet has the notes %+v, want %+v", notes, want)
 	}
 	if worst := references.WorstSegment(segments); worst.ID() != segments[1].ID() {
-		t.Errorf("the worst segment is %v", worst)
+		t.Errorf("WorstSegment() = %v, want %v", worst.ID(), segments[1].ID())
 	}
 }
 
@@ -35,9 +35,14 @@ func TestSegmentSet_TrimmedSegmentIsOnlyANote(t *testing.T) {
 func TestWhere_LeavesRuleUndecidedOnUndecodableSegment(t *testing.T) {
 	rule := &lint.Rule{Run: func(pass *lint.Pass) { references.Where(pass, func(cluster.Member) bool { return true }) }}
 	for name, isUndecided := range map[string]bool{"exports/healthy-3node-1.7.12": false, "params-not-json": true} {
-		output := rule.Check(testcapture.Open(t, name).Snapshot, nil, lint.Request{})
-		if output.Crash != "" || slices.Contains(output.MissingDocuments, documents.BifrostConfig) != isUndecided {
-			t.Errorf("%s: got %+v", name, output)
-		}
+		t.Run(name, func(t *testing.T) {
+			output := rule.Check(testcapture.Open(t, name).Snapshot, nil, lint.Request{})
+			if output.Crash != "" {
+				t.Fatalf("the rule crashed: %s", output.Crash)
+			}
+			if got := slices.Contains(output.MissingDocuments, documents.BifrostConfig); got != isUndecided {
+				t.Errorf("Where() marks the log metadata as missing: %t, want %t", got, isUndecided)
+			}
+		})
 	}
 }
