@@ -198,8 +198,11 @@ func withReplacement(b *testing.B, files fs.FS, pattern, from, to string) fs.FS 
 		copied[name] = &fstest.MapFile{Data: content}
 		return err
 	})
-	if err != nil || replaced == 0 {
-		b.Fatalf("replaced %s %d times: %v", from, replaced, err)
+	if err != nil {
+		b.Fatal(err)
+	}
+	if replaced == 0 {
+		b.Fatalf("no file that matches %s contains %s", pattern, from)
 	}
 	return copied
 }

@@ -151,7 +151,7 @@ func measure(b *testing.B, c command) (u usage) {
 		_, err = fmt.Sscan(string(output), &u.seconds, &u.peakMB)
 	}
 	if err != nil {
-		b.Fatalf("%v: %v: %s", c, err, output)
+		b.Fatalf("%v failed: %v: %s", c, err, output)
 	}
 	return u
 }

@@ -113,8 +113,14 @@ func BenchmarkYearOfHistory(b *testing.B) {
 	program := restateLint(b)[0]
 	exports := writeYearOfExports(b)
 	answer, err := exec.Command(program, "timeline", exports).Output()
-	if err != nil || bytes.Count(answer, []byte("\n")) > 60 || !bytes.Contains(answer, []byte("nodeset-removed-node")) {
-		b.Fatalf("%v:\n%s", err, answer)
+	if err != nil {
+		b.Fatalf("timeline failed: %v:\n%s", err, answer)
+	}
+	if lines := bytes.Count(answer, []byte("\n")); lines > 60 {
+		b.Fatalf("timeline printed %d lines, want at most 60:\n%s", lines, answer)
+	}
+	if want := "nodeset-removed-node"; !bytes.Contains(answer, []byte(want)) {
+		b.Fatalf("the output of timeline lacks %q:\n%s", want, answer)
 	}
 	reference := measure(b, command{baseline, "timeline", exports})
 	for b.Loop() {
@@ -124,9 +130,11 @@ func BenchmarkYearOfHistory(b *testing.B) {
 		b.Logf("%+v against %+v", subject, reference)
 		b.ReportMetric(timeRatio, "x-time")
 		b.ReportMetric(memoryRatio, "x-memory")
-		if timeRatio > withNoise(0.5) || memoryRatio > withNoise(0.05) {
-			b.Errorf("used %.3g times the time and %.3g times the memory; the aims are 0.5 and 0.05",
-				timeRatio, memoryRatio)
+		if timeRatio > withNoise(0.5) {
+			b.Errorf("timeline used %.3g times the time of the baseline, want at most 0.5", timeRatio)
+		}
+		if memoryRatio > withNoise(0.05) {
+			b.Errorf("timeline used %.3g times the memory of the baseline, want at most 0.05", memoryRatio)
 		}
 	}
 }
@@ -140,7 +148,7 @@ func BenchmarkPackedSeries(b *testing.B) {
 	exports := writeYearOfExports(b)
 	archive := filepath.Join(b.TempDir(), "exports.tar.gz")
 	if output, err := exec.Command("tar", "-czf", archive, "-C", exports, ".").CombinedOutput(); err != nil {
-		b.Fatalf("%v: %s", err, output)
+		b.Fatalf("cannot pack the exports: %v: %s", err, output)
 	}
 	unpacked := command{program, "timeline", exports}
 	b.Run("packed", comparison{subject: command{program, "timeline", archive}, reference: unpacked, maxTime: 1.5}.run)

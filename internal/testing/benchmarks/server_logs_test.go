@@ -5,6 +5,7 @@ package benchmarks
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -102,7 +103,7 @@ func writeLogs(b *testing.B, dir, format string, wrap func(string) string, perHo
 			_, err = f.Write(hour[:end])
 			hour, left = hour[end:], left-end
 		}
-		if err != nil || f.Close() != nil {
+		if err := errors.Join(err, f.Close()); err != nil {
 			b.Fatal("cannot write the logs: ", err)
 		}
 	}

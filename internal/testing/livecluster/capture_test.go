@@ -30,8 +30,11 @@ func timedCapture(t *testing.T, c *Cluster) (*evidence.Capture, time.Duration) {
 	archive := c.Capture("sh")
 	took := time.Since(start)
 	found, err := load.Loader{Stdin: bytes.NewReader(archive)}.Find("-")
-	if err != nil || len(found) != 1 {
-		t.Fatalf("%d captures: %v", len(found), err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(found) != 1 {
+		t.Fatalf("the archive has %d captures, want 1", len(found))
 	}
 	s, err := load.Read(found[0])
 	if err != nil {
@@ -49,9 +52,14 @@ func TestCapture_TimesOutOnceOnHungNodes(t *testing.T) {
 	c := Start(t, "1.8.1", 3, "")
 	healthy, usual := timedCapture(t, c)
 	for id := cluster.NodeID(1); id <= 3; id++ {
-		if views := viewsBy(healthy, id); len(views) < 3 || healthy.Observations.Uptime(id) == 0 ||
-			healthy.Observations.RestartedDuringCapture(id) {
-			t.Errorf("%v saw %v, and runs for %v", id, views, healthy.Observations.Uptime(id))
+		if views := viewsBy(healthy, id); len(views) < 3 {
+			t.Errorf("%v has the views %v, want at least 3", id, views)
+		}
+		if healthy.Observations.Uptime(id) == 0 {
+			t.Errorf("Uptime(%v) = 0, want the time since its start", id)
+		}
+		if healthy.Observations.RestartedDuringCapture(id) {
+			t.Errorf("RestartedDuringCapture(%v) = true, want false", id)
 		}
 	}
 	c.Freeze(2)
@@ -63,11 +71,20 @@ func TestCapture_TimesOutOnceOnHungNodes(t *testing.T) {
 		return nil
 	})
 	s, took := timedCapture(t, c)
-	if took > 5*usual+4*requestTimeout { // the script makes about twenty requests
-		t.Errorf("it took %v, and %v while all nodes answered", took, usual)
+	if limit := 5*usual + 4*requestTimeout; took > limit { // the script makes about twenty requests
+		t.Errorf("the capture took %v, want at most %v (%v while all nodes responded)", took, limit, usual)
 	}
-	if s.Record.Node != 1 || !s.Record.MetadataStoreUnresponsive() || len(viewsBy(s, 1)) < 3 || len(viewsBy(s, 2)) > 0 {
-		t.Errorf("%v answered; N1 saw %v, N2 %v", s.Record.Node, viewsBy(s, 1), viewsBy(s, 2))
+	if s.Record.Node != 1 {
+		t.Errorf("the capture was made through %v, want N1", s.Record.Node)
+	}
+	if !s.Record.MetadataStoreUnresponsive() {
+		t.Error("MetadataStoreUnresponsive() = false while two of three nodes hang, want true")
+	}
+	if views := viewsBy(s, 1); len(views) < 3 {
+		t.Errorf("N1 has the views %v, want at least 3", views)
+	}
+	if views := viewsBy(s, 2); len(views) > 0 {
+		t.Errorf("the hung N2 has the views %v, want none", views)
 	}
 	for _, id := range []cluster.NodeID{2, 3} {
 		hangs := false
@@ -75,7 +92,7 @@ func TestCapture_TimesOutOnceOnHungNodes(t *testing.T) {
 			hangs = hangs || observation.Target.ID == id && observation.Reason == evidence.TimedOut
 		}
 		if !hangs {
-			t.Errorf("nothing says that %v hangs: %+v", id, s.Observations)
+			t.Errorf("the observations are %+v, want a timeout of %v", s.Observations, id)
 		}
 	}
 }
@@ -145,7 +162,7 @@ func wantService(t *testing.T, archive []byte, want health.Service) *recording.A
 		t.Fatal(err)
 	}
 	if got := answer.Health.Service; got != want {
-		t.Fatalf("check says %v, want %v: %v", got, want, answer)
+		t.Fatalf("check reports the service as %v, want %v: %v", got, want, answer)
 	}
 	return answer
 }

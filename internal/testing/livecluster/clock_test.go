@@ -98,8 +98,11 @@ func TestSetClockSkew_ShiftsWallClock(t *testing.T) {
 		if err == nil {
 			_, err = fmt.Sscanf(strings.TrimSpace(printed), `[{"now":%d}]`, &now)
 		}
-		if apart := time.Until(time.Unix(now, 0)) - ahead; err != nil || apart.Abs() > time.Minute {
-			t.Errorf("%v ahead, it says %s: %v", ahead, printed, err)
+		if err != nil {
+			t.Fatalf("with a skew of %v, cannot read the server's time from %q: %v", ahead, printed, err)
+		}
+		if got := time.Until(time.Unix(now, 0)); (got - ahead).Abs() > time.Minute {
+			t.Errorf("the server's clock is %v ahead, want %v within a minute", got, ahead)
 		}
 	}
 }

@@ -28,7 +28,7 @@ func runLint(input []byte, arguments ...string) string {
 func assertAvailable(t *testing.T, c *Cluster, when string) {
 	t.Helper()
 	if failed := c.Load(100); len(failed) > 0 {
-		t.Errorf("%s, no response for %v", when, failed)
+		t.Errorf("%s, the requests for %v failed, want a response for every key", when, failed)
 	}
 }
 
@@ -62,15 +62,15 @@ func TestDiff_IsEmptyUnderLoad(t *testing.T) {
 		}
 	}
 	if failed := <-load; len(failed) > 0 {
-		t.Errorf("no response for %v", failed)
+		t.Errorf("the requests for %v failed, want a response for every key", failed)
 	}
 	if difference := runLint(nil, "diff", "2026-12-20.tar", "2026-12-21.tar"); !strings.Contains(difference, "\nNo difference") &&
 		!strings.Contains(difference, "\nNo significant difference") {
-		t.Errorf("between two captures under load happened\n%s", difference)
+		t.Errorf("diff of two captures under load printed\n%s\nwant no significant difference", difference)
 	}
 	accepted := runLint(nil, "golden", "accept", "--force", "2026-12-20.tar")
 	if checked := runLint(nil, "golden", "check", "2026-12-21.tar"); checked != "1 capture matches its golden file\n" {
-		t.Errorf("%s\nand then\n%s", accepted, checked)
+		t.Errorf("golden check printed\n%s\nwant a match after golden accept printed\n%s", checked, accepted)
 	}
 }
 
@@ -105,7 +105,7 @@ func assertShellsCapture(t *testing.T, cluster *Cluster, when string, want ...st
 			unpack := exec.Command("tar", "-xf", "-", "-C", dir)
 			unpack.Stdin = bytes.NewReader(capture)
 			if output, err := unpack.CombinedOutput(); err != nil {
-				t.Fatalf("%v: %s", err, output)
+				t.Fatalf("cannot unpack the capture: %v: %s", err, output)
 			}
 			piped, unpacked := runLint(capture, "check", "-"), runLint(nil, "check", filepath.Join(dir, "capture"))
 			if piped != unpacked {

@@ -54,8 +54,14 @@ func TestDefaultsOfAllReleases(t *testing.T) {
 		if err := os.WriteFile(defaultsFile, table, 0o644); err != nil {
 			t.Fatal(err)
 		}
-	} else if saved, err := os.ReadFile(defaultsFile); err != nil || !bytes.Equal(saved, table) {
-		t.Errorf("the servers report other defaults: run this test with -update, and review the diff (%v)", err)
+		return
+	}
+	saved, err := os.ReadFile(defaultsFile)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !bytes.Equal(saved, table) {
+		t.Error("the servers report other defaults: run this test with -update, and review the diff")
 	}
 }
 

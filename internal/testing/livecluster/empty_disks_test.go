@@ -92,8 +92,11 @@ func (op *operator) resumeN4() {
 func findsMissingCopies(op *operator) {
 	trimsOutEmptiedNode(op)
 	first, err := recording.Ask(op.recording[0].Capture, check...)
-	if err != nil || first.Health.Data != health.AtRisk {
-		productFault("the first report found no risk: %v, %v", first, err)
+	if err != nil {
+		productFault("cannot get the first report: %v", err)
+	}
+	if first.Health.Data != health.AtRisk {
+		productFault("the first report has the data as %v, want %v: %v", first.Health.Data, health.AtRisk, first)
 	}
 }
 

@@ -24,9 +24,12 @@ import (
 func extract(t testing.TB, file, pattern string) string {
 	t.Helper()
 	text, err := os.ReadFile("../../../" + file)
+	if err != nil {
+		t.Fatal(err)
+	}
 	match := regexp.MustCompile(pattern).FindSubmatch(text)
 	if match == nil {
-		t.Fatalf("%s does not match %q: %v", file, pattern, err)
+		t.Fatalf("%s does not match %q", file, pattern)
 	}
 	return string(match[1])
 }
@@ -107,11 +110,18 @@ func TestCronJob_PushesGauges(t *testing.T) {
 		extract(t, "docs/monitoring/cronjob.yaml", `(?s)- \|\n(.*?exit \$status)`)
 	for _, state := range []string{"available", "outage"} {
 		stdout, stderr, err := op.run(script)
-		if (err == nil) != (state == "available") || len(pushed) == 0 {
-			t.Fatalf("%s: %v\n%s%s", state, err, stdout, stderr)
+		if wantErr := state != "available"; (err != nil) != wantErr {
+			t.Fatalf("%s: the job ended with the error %v, want an error: %t\n%s%s", state, err, wantErr, stdout, stderr)
 		}
-		if request := <-pushed; !strings.HasPrefix(request, "PUT ") || !strings.Contains(request, `state="`+state+`"} 1`) {
-			t.Errorf("want the state %s:\n%s", state, request)
+		if len(pushed) == 0 {
+			t.Fatalf("%s: the job pushed nothing, want metrics\n%s%s", state, stdout, stderr)
+		}
+		method, body, _ := strings.Cut(<-pushed, " ")
+		if method != http.MethodPut {
+			t.Errorf("%s: the job pushed with %s, want PUT", state, method)
+		}
+		if want := `state="` + state + `"} 1`; !strings.Contains(body, want) {
+			t.Errorf("the pushed metrics lack %q:\n%s", want, body)
 		}
 		op.Kill(1)
 	}

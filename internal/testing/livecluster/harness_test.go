@@ -399,7 +399,7 @@ func (c *Cluster) WipePartitionStores(id int) {
 	c.t.Helper()
 	stores, _ := filepath.Glob(filepath.Join(c.Dir(id), "*", "db"))
 	if len(stores) != 1 {
-		c.t.Fatalf("N%d has the partition stores %q", id, stores)
+		c.t.Fatalf("N%d has the partition stores %q, want one", id, stores)
 	}
 	if err := os.RemoveAll(stores[0]); err != nil {
 		c.t.Fatal(err)
@@ -549,7 +549,7 @@ func (c *Cluster) captureScript(flags ...string) []byte {
 		arguments = append(arguments, "--ingress-port", fmt.Sprint(namespaceIngressPort))
 	}
 	if code := commands.Run(arguments, commands.Environment{Stdout: &script, Stderr: &failure, Getenv: os.Getenv}); code != 0 {
-		c.t.Fatalf("restate-lint capture: %s", &failure)
+		c.t.Fatalf("restate-lint capture exits with %d, want 0: %s", code, &failure)
 	}
 	return script.Bytes()
 }

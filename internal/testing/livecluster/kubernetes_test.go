@@ -169,8 +169,11 @@ func (s *statefulSet) replaceVolume() {
 	old := s.volumeOf(failingPod)
 	s.follow(replaceVolume, "POD="+failingPod)
 	policy := s.get(old).Get("spec.persistentVolumeReclaimPolicy").String()
-	if now := s.volumeOf(failingPod); now == old || policy != "Retain" {
-		productFault("the pod has %s, and %s has the policy %s: want a new volume, and Retain", now, old, policy)
+	if s.volumeOf(failingPod) == old {
+		productFault("the pod still has the volume %s, want a new one", old)
+	}
+	if policy != "Retain" {
+		productFault("the old volume %s has the policy %s, want Retain", old, policy)
 	}
 }
 

@@ -96,9 +96,19 @@ func TestCapture_ObservesWithoutWriting(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if st := checkStatus(t, capture); st.Service != health.ServiceAvailable || st.Observed == nil ||
-					len(st.Ingresses) != ingresses || len(st.Observed.Partitions) != observed {
-					t.Errorf("%s: %s (%s), observed %+v, ingresses %+v", when, st.Service, st.Summary(), st.Observed, st.Ingresses)
+				st := checkStatus(t, capture)
+				if st.Service != health.ServiceAvailable {
+					t.Errorf("%s: the service is %s (%s), want available", when, st.Service, st.Summary())
+				}
+				if len(st.Ingresses) != ingresses {
+					t.Errorf("%s: the ingresses are %+v, want %d", when, st.Ingresses, ingresses)
+				}
+				if st.Observed == nil {
+					t.Errorf("%s: Observed is nil, want observations", when)
+					return
+				}
+				if got := len(st.Observed.Partitions); got != observed {
+					t.Errorf("%s: %d partitions were observed, want %d: %+v", when, got, observed, st.Observed)
 				}
 			}
 			before := c.waitIdle(version)
@@ -142,8 +152,11 @@ func TestCapture_CostOfObservations(t *testing.T) {
 		}
 	}
 	t.Logf("without observations: %v and %d bytes; with them: %v and %d bytes", fastest[0], len(captures[0]), fastest[1], len(captures[1]))
-	if fastest[1] > fastest[0]+4*time.Second || 2*len(captures[1]) > 3*len(captures[0]) {
-		t.Error("the observations cost too much")
+	if limit := fastest[0] + 4*time.Second; fastest[1] > limit {
+		t.Errorf("the capture with observations took %v, want at most %v", fastest[1], limit)
+	}
+	if limit := 3 * len(captures[0]) / 2; len(captures[1]) > limit {
+		t.Errorf("the capture with observations has %d bytes, want at most %d", len(captures[1]), limit)
 	}
 	if st := checkStatus(t, captures[0]); st.Observed != nil {
 		t.Error("the baseline has observations")
@@ -153,9 +166,14 @@ func TestCapture_CostOfObservations(t *testing.T) {
 	for _, ingress := range st.Ingresses {
 		nodes = append(nodes, ingress.Node)
 	}
-	if responded := bytes.Count(captures[1], []byte(`"responded"`)); st.Service != health.ServiceAvailable ||
-		!slices.Equal(nodes, []cluster.NodeID{1, 2, 3}) || responded != 3*count {
-		t.Errorf("%s (%s): %d reads responded, through %v", st.Service, st.Summary(), responded, nodes)
+	if st.Service != health.ServiceAvailable {
+		t.Errorf("the service is %s (%s), want available", st.Service, st.Summary())
+	}
+	if want := []cluster.NodeID{1, 2, 3}; !slices.Equal(nodes, want) {
+		t.Errorf("the reads went through %v, want %v", nodes, want)
+	}
+	if got := bytes.Count(captures[1], []byte(`"responded"`)); got != 3*count {
+		t.Errorf("%d reads responded, want %d", got, 3*count)
 	}
 }
 

@@ -191,8 +191,11 @@ func TestOutcomeOf_BlamesTimeouts(t *testing.T) {
 					c.within(-time.Second, "succeed", func() error { return io.EOF })
 				}
 			})
-			if !errors.Is(err, test.want) || attempts != test.attempts {
-				t.Errorf("got %v after %d attempts, want %v after %d", err, attempts, test.want, test.attempts)
+			if !errors.Is(err, test.want) {
+				t.Errorf("the outcome is %v, want %v", err, test.want)
+			}
+			if attempts != test.attempts {
+				t.Errorf("the harness made %d attempts, want %d", attempts, test.attempts)
 			}
 		})
 	}
@@ -219,8 +222,11 @@ func TestScenario_FailsOnPlantedStep(t *testing.T) {
 			if errors.Is(err, errNotRun) {
 				t.Skip(err)
 			}
-			if !errors.Is(err, errProductFault) || !errors.Is(err, test.want) {
-				t.Errorf("got %v, want the product fault %q", err, test.want)
+			if !errors.Is(err, errProductFault) {
+				t.Errorf("the scenario ended with %v, want a product fault", err)
+			}
+			if !errors.Is(err, test.want) {
+				t.Errorf("the scenario ended with %v, want the reason %q", err, test.want)
 			}
 			for _, file := range []string{"n1.log", "capture-01.tar", "recording.ndjson"} {
 				if kept, _ := filepath.Glob(filepath.Join(evidence, t.Name(), "*", file)); len(kept) == 0 {

@@ -98,8 +98,11 @@ func (op *operator) restartByScript(names string) {
 	script := extract(op.t, "docs/rolling-restart.sh", "(?s)(.*)")
 	script = strings.Replace(script, "restate-0 restate-1 restate-2", names, 1)
 	restarted, err := op.runRestartLoop(kubectl + "\n" + script)
-	if err != nil || len(restarted) != len(strings.Fields(names)) {
-		productFault("the script restarted %v, and ended with: %v", restarted, err)
+	if err != nil {
+		productFault("the script failed after it restarted %v: %v", restarted, err)
+	}
+	if len(restarted) != len(strings.Fields(names)) {
+		productFault("the script restarted %v, want one restart for each of %s", restarted, names)
 	}
 }
 
@@ -157,7 +160,7 @@ func (op *operator) judgeRandomCaptures(captures []randomCapture) {
 		productFault("false alarms:\n%w", errors.Join(alarms...))
 	}
 	if len(captures) < minRandomCaptures {
-		op.t.Fatalf("only %d captures were made", len(captures))
+		op.t.Fatalf("%d captures were made, want at least %d", len(captures), minRandomCaptures)
 	}
 }
 

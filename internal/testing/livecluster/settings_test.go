@@ -245,19 +245,22 @@ func TestSettingsMatchServers(t *testing.T) {
 				s := serverconfig.LookupSetting(name)
 				wrong := wrongValue(s, len(name)) // vary the probe
 				reads, _ := o.reads(s, wrong)
-				if reads != s.IsReadBy(release) {
-					t.Errorf("%s: the server reads it: %v (%s)", name, reads, wrong)
+				if got := s.IsReadBy(release); got != reads {
+					t.Errorf("%s: IsReadBy() = %t, want %t as measured with the value %s", name, got, reads, wrong)
 				}
 				ignored, refused := found(name, validValue(s))
-				if refused || ignored == reads && !s.HasNoEffectIn(release) {
-					t.Errorf("%s = %s: ignored %v, refused %v", name, validValue(s), ignored, refused)
+				if refused {
+					t.Errorf("%s = %s is reported as unusable, want it accepted", name, validValue(s))
+				}
+				if ignored == reads && !s.HasNoEffectIn(release) {
+					t.Errorf("%s = %s is reported as ignored: %t, want %t", name, validValue(s), ignored, !reads)
 				}
 				if _, refused := found(name, wrong); refused != reads {
-					t.Errorf("%s = %s: refused %v, want %v", name, wrong, refused, reads)
+					t.Errorf("%s = %s is reported as unusable: %t, want %t", name, wrong, refused, reads)
 				}
 				if other := strings.ReplaceAll(name, "-", "_"); other != name {
 					if ignored, _ := found(other, validValue(s)); !ignored {
-						t.Errorf("%s is not called ignored", other)
+						t.Errorf("the misspelled %s is accepted, want it reported as ignored", other)
 					}
 				}
 			})

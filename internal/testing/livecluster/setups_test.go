@@ -302,8 +302,11 @@ func (op *operator) removeTooEarly() {
 func (op *operator) deleteStore(id int, name string) {
 	op.Kill(id)
 	stores, _ := filepath.Glob(filepath.Join(op.Dir(id), "*", name))
-	if len(stores) != 1 || os.RemoveAll(stores[0]) != nil {
-		op.t.Fatalf("cannot remove %s of N%d: %v", name, id, stores)
+	if len(stores) != 1 {
+		op.t.Fatalf("N%d has the stores %q named %s, want one", id, stores, name)
+	}
+	if err := os.RemoveAll(stores[0]); err != nil {
+		op.t.Fatalf("cannot remove %s of N%d: %v", name, id, err)
 	}
 }
 

@@ -137,7 +137,7 @@ func (trial sealTrial) play(t *testing.T, release string, act func(*operator), w
 	if errors.Is(err, errNotRun) {
 		t.Skip(err)
 	} else if !errors.Is(err, want) {
-		t.Fatalf("got %v, want %v", err, want)
+		t.Fatalf("the scenario ended with %v, want %v", err, want)
 	}
 }
 

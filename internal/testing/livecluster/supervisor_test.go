@@ -155,6 +155,6 @@ func TestUnit_RestartsUntilStopped(t *testing.T) {
 	last := u.current.Load()
 	time.Sleep(100 * time.Millisecond)
 	if u.current.Load() != last {
-		t.Error("got a new process, want none after the stop")
+		t.Error("the supervisor started a new process, want none after the stop")
 	}
 }

@@ -48,7 +48,7 @@ func (w *workload) askGate(from, to cluster.Release) (answer gateAnswer) {
 		output := runLint(w.Capture("sh"), "upgrade", direction, to.String(), "--format", "json", "-")
 		answer = gateAnswer{}
 		if err := json.Unmarshal([]byte(output), &answer); err != nil {
-			w.t.Fatalf("%v: %s", err, output)
+			w.t.Fatalf("cannot decode the output of upgrade: %v: %s", err, output)
 		}
 		isStarting := slices.ContainsFunc(answer.Findings, func(f gateFinding) bool {
 			return f.Class == "blocker" && (f.Gate == "health" || f.Gate == "")
@@ -77,7 +77,7 @@ func runUpgradeTrial(t *testing.T, h history, target cluster.Release, disableFir
 		w.restartOn(h.release.String(), working)
 		options = nil
 		if result = w.await(); result != works {
-			t.Fatalf("%v %s without the options", h.release, result)
+			t.Fatalf("%v without the options: %s, want %s", h.release, result, works)
 		}
 	}
 	w.featureColumns() // waits until the leader reports its features
