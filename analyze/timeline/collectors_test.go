@@ -45,7 +45,7 @@ func TestNew_CollectorOutputMatchesGroundTruth(t *testing.T) {
 			}
 			truth.Check(t, got, true, 1500*time.Millisecond)
 			if len(got.Nodes) != 3 {
-				t.Errorf("found %d nodes", len(got.Nodes))
+				t.Errorf("New() found %d nodes, want 3", len(got.Nodes))
 			}
 		})
 	}

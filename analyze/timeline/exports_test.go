@@ -79,12 +79,12 @@ func TestTimeline_TimesContainTheTruthForAnySubset(t *testing.T) {
 				continue
 			}
 			if truth := commands[commandOf(event)]; !allows(event.Window, truth) {
-				r.Errorf("the true time is %v: %+v", truth, event)
+				r.Errorf("the event %q has the window %v, want it to allow %v", event.Title, event.Window, truth)
 			}
 			for _, bound := range []timeline.Time{event.Window.Earliest, event.Window.Latest} {
 				row := bound.UTC().Format(time.TimeOnly) + ".*" + regexp.QuoteMeta(event.Description[:10])
 				if bound != 0 && !regexp.MustCompile(row).MatchString(printed) {
-					r.Errorf("no %q in\n%s", row, printed)
+					r.Errorf("want a match of %q in the report:\n%s", row, printed)
 				}
 			}
 		}
@@ -121,7 +121,7 @@ func (want answers) assert(t *testing.T, tl *timeline.Timeline, layout string) {
 			got = tl.Headline[:min(len(value), len(tl.Headline))]
 		}
 		if got != value {
-			t.Errorf("%s: got %q, want %q", subject, got, value)
+			t.Errorf("the timeline has %q for %s, want %q", got, subject, value)
 		}
 	}
 }
@@ -192,9 +192,11 @@ func TestTimeline_FollowsAnErrorThroughOddSeries(t *testing.T) {
 	})
 	alternating := series{readOnly, other, readOnly, other}
 	for length, hasEnd := range map[int]bool{2: false, 3: true, 4: false} {
-		if got := everyMinute(alternating[:length]...).Headline; strings.Contains(got, " until ") != hasEnd {
-			t.Errorf("%d alternating exports: got %q", length, got)
-		}
+		t.Run(fmt.Sprint(length, " alternating exports"), func(t *testing.T) {
+			if got := everyMinute(alternating[:length]...).Headline; strings.Contains(got, " until ") != hasEnd {
+				t.Errorf("Headline = %q, want an end in it: %t", got, hasEnd)
+			}
+		})
 	}
 }
 
@@ -226,11 +228,15 @@ func TestTimeline_ModifiedAtOnlyNarrows(t *testing.T) {
 		{"two changes", day + "101530Z", day + "101550Z", twoChanges, "15:30-15:50", false},
 		{"two changes, undated", day + "101530Z", "prod", twoChanges, "15:30-15:40", false},
 	} {
-		tl := timelinesOf(nil, readOnly.named(test.first), test.after.named(test.second))[0]
-		remarks := strings.Count(printedText(tl, false), "modified_at")
-		if got := eventsOf(tl, "error-began", seconds); got != test.want || (remarks == 1) != test.hasConflict {
-			t.Errorf("%s: began at %s with %d remarks, want %s", test.name, got, remarks, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			tl := timelinesOf(nil, readOnly.named(test.first), test.after.named(test.second))[0]
+			if got := eventsOf(tl, "error-began", seconds); got != test.want {
+				t.Errorf("the error began at %s, want %s", got, test.want)
+			}
+			if remarks := strings.Count(printedText(tl, false), "modified_at"); (remarks == 1) != test.hasConflict {
+				t.Errorf("the report has %d remarks on modified_at, want one: %t", remarks, test.hasConflict)
+			}
+		})
 	}
 }
 
@@ -239,12 +245,20 @@ func TestTimeline_NamesInLocalTimeDateNothing(t *testing.T) {
 	for _, hour := range []string{"08", "12"} {
 		toLocal := strings.NewReplacer("T10", "T"+hour, "Z", "")
 		local := lists.Map(exports, func(c capture) capture { return c.named(toLocal.Replace(c.name)) })
-		for _, captures := range []series{local, append(series{exports[lastDisabled]}, local...)} {
-			tl := timelinesOf(nil, captures...)[0]
-			printed := printedText(tl, true)
-			if strings.Contains(printed, " "+hour+":") || tl.Captures.Misdated == "" || len(tl.Errors) != 1 {
-				t.Errorf("the names with the hour %s were believed:\n%s", hour, printed)
-			}
+		mixed := append(series{exports[lastDisabled]}, local...)
+		for name, captures := range map[string]series{"all local": local, "all but one local": mixed} {
+			t.Run(name+" at hour "+hour, func(t *testing.T) {
+				tl := timelinesOf(nil, captures...)[0]
+				if printed := printedText(tl, true); strings.Contains(printed, " "+hour+":") {
+					t.Errorf("want no time with the hour %s in:\n%s", hour, printed)
+				}
+				if tl.Captures.Misdated == "" {
+					t.Error("Captures.Misdated is empty, want a misdated capture")
+				}
+				if len(tl.Errors) != 1 {
+					t.Errorf("the timeline has %d errors, want 1", len(tl.Errors))
+				}
+			})
 		}
 	}
 }
@@ -287,6 +301,6 @@ func TestTimeline_EnablingDatesTheEndWhateverTheLogsDid(t *testing.T) {
 	newerLogs := regexp.MustCompile(`"version": ?`).ReplaceAllString(exports[i].logs, "${0}1")
 	tl := timelinesOf(nil, exports[i-1], export(t, exports[i].nodes, newerLogs).named(exports[i].name))[0]
 	if got := periodsOf(tl, removedRule, seconds) + ","; !strings.Contains(got, "resolved 00:51,") {
-		t.Errorf("got %q, want an error that ends at exactly 00:51", got)
+		t.Errorf("the errors are %q, want one that ends at exactly 00:51", got)
 	}
 }

@@ -1,6 +1,7 @@
 package timeline_test
 
 import (
+	"fmt"
 	"hash/crc32"
 	"math"
 	"slices"
@@ -67,9 +68,14 @@ func TestNew_RandomLogGaps(t *testing.T) {
 				got.Caveats = append(got.Caveats, got.Headline)
 			}
 			diff := truth.Diff(got, false, minDetectableOutage(incident))
-			allClear := strings.HasPrefix(got.Headline, "All partitions were available")
-			if class.namesLeaders && (len(diff.Invented) > 0 || !class.inAllLogs && allClear) {
-				t.Errorf("%+v, %s from %s to %s: %s %q", class, server, since, until, got.Headline, diff.All())
+			if class.namesLeaders {
+				gap := fmt.Sprintf("gap from %s to %s (%s, %+v)", since, until, server, class)
+				if len(diff.Invented) > 0 {
+					t.Errorf("%s: invented outages = %q, want none", gap, diff.Invented)
+				}
+				if !class.inAllLogs && strings.HasPrefix(got.Headline, "All partitions were available") {
+					t.Errorf("%s: Headline = %q, want no all-clear", gap, got.Headline)
+				}
 			}
 			tally := tallies[class]
 			tally.add(diff)
@@ -92,12 +98,15 @@ func TestNew_InventsNoCrashFromGapInAllLogs(t *testing.T) {
 		{"the isolated n1 has just declared both peers dead", "cut-off-1.8.1", "13:51:38.387", "13:52:12.579"},
 		{"n2 has just lost its connections to the stalled n1", "outages-1.7.12", "13:29:08.632", "13:29:54.882"},
 	} {
-		got := buildTimeline(t, slices.DeleteFunc(readMessages(t, c.incident), func(m rawMessage) bool {
-			return m.at[11:] > c.since && m.at[11:] < c.until
-		}), saveUnchanged)
-		if wrong := readGroundTruth(t, c.incident).Diff(got, false, minDetectableOutage(c.incident)).All(); len(wrong) > 0 {
-			t.Errorf("%s: %q\n%s", c.name, wrong, renderTimeline(got))
-		}
+		t.Run(c.name, func(t *testing.T) {
+			got := buildTimeline(t, slices.DeleteFunc(readMessages(t, c.incident), func(m rawMessage) bool {
+				return m.at[11:] > c.since && m.at[11:] < c.until
+			}), saveUnchanged)
+			diff := readGroundTruth(t, c.incident).Diff(got, false, minDetectableOutage(c.incident))
+			if wrong := diff.All(); len(wrong) > 0 {
+				t.Errorf("differences from the ground truth = %q, want none:\n%s", wrong, renderTimeline(got))
+			}
+		})
 	}
 }
 
@@ -107,8 +116,10 @@ func TestNew_FindsOngoingCrashOfMostNodes(t *testing.T) {
 		return m.at[11:] > "13:30:45"
 	}), saveUnchanged)
 	for _, n := range got.Nodes {
-		if last := n.Downtimes[len(n.Downtimes)-1]; (last.To == 0 && last.Cause == timeline.Crashed) != (n.Name != "n2") {
-			t.Errorf("%s: %+v", n.Name, last)
+		last := n.Downtimes[len(n.Downtimes)-1]
+		isOngoingCrash := last.To == 0 && last.Cause == timeline.Crashed
+		if want := n.Name != "n2"; isOngoingCrash != want {
+			t.Errorf("the last downtime of %s is %+v, want an ongoing crash: %t", n.Name, last, want)
 		}
 	}
 }

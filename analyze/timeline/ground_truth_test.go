@@ -48,13 +48,25 @@ func parseIncidentLogs(t *testing.T, incident string) [][]*serverlog.Log {
 func forEachIncident(t *testing.T, test func(t *testing.T, incident string)) {
 	t.Helper()
 	all, err := filepath.Glob(incidentsDir + "*/truth.json")
-	if err != nil || len(all) < 2 {
-		t.Fatalf("%d incidents: %v", len(all), err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(all) < 2 {
+		t.Fatalf("found %d incidents in %s, want at least 2", len(all), incidentsDir)
 	}
 	for _, truth := range all {
 		incident := filepath.Base(filepath.Dir(truth))
 		t.Run(incident, func(t *testing.T) { test(t, incident) })
 	}
+}
+
+// onlyCaveat returns the caveat of tl, and ends the test unless there is exactly one.
+func onlyCaveat(t *testing.T, tl *timeline.Timeline) string {
+	t.Helper()
+	if len(tl.Caveats) != 1 {
+		t.Fatalf("Caveats = %q, want exactly one", tl.Caveats)
+	}
+	return tl.Caveats[0]
 }
 
 // minDetectableOutage returns the shortest outage that a timeline must find in an incident. The
@@ -106,13 +118,15 @@ func TestNew_InventsNoOutageAfterUnloggedHandover(t *testing.T) {
 	var logs []*serverlog.Log
 	for _, f := range testincident.ReadFiles(t, incidentsDir+incident+"/logs.tar.gz") {
 		lines := slices.Collect(strings.Lines(string(f.Content)))
-		if end := slices.IndexFunc(lines, func(line string) bool { return timestampPattern.FindString(line) > until }); end >= 0 {
+		isLater := func(line string) bool { return timestampPattern.FindString(line) > until }
+		if end := slices.IndexFunc(lines, isLater); end >= 0 {
 			f.Content = []byte(strings.Join(lines[:end], ""))
 		}
 		logs = append(logs, f.Parse(t)...)
 	}
-	if diff := readGroundTruth(t, incident).Diff(timeline.New(logs), false, minDetectableOutage(incident)); len(diff.Invented) > 0 {
-		t.Error(diff.Invented)
+	diff := readGroundTruth(t, incident).Diff(timeline.New(logs), false, minDetectableOutage(incident))
+	if len(diff.Invented) > 0 {
+		t.Errorf("invented outages = %q, want none", diff.Invented)
 	}
 }
 
@@ -184,8 +198,11 @@ func TestNew_ReportsLogThatEndsEarly(t *testing.T) {
 	}
 	got := timeline.New(logs)
 	readGroundTruth(t, "orders").Check(t, got, false, minDetectableOutage("orders"))
-	if len(got.Caveats) != 1 || !strings.Contains(got.Caveats[0], "A log ends early") || !strings.Contains(got.Caveats[0], "n1") {
-		t.Errorf("%q", got.Caveats)
+	caveat := onlyCaveat(t, got)
+	for _, want := range []string{"A log ends early", "n1"} {
+		if !strings.Contains(caveat, want) {
+			t.Errorf("the caveat is %q, want %q in it", caveat, want)
+		}
 	}
 }
 
@@ -243,8 +260,10 @@ func TestNew_ReportsWholeSecondTimestamps(t *testing.T) {
 		logs = append(logs, f.Parse(t)...)
 	}
 	got := timeline.New(logs)
-	if !strings.HasPrefix(got.Headline, "All partitions were unavailable starting at 07:22:2") ||
-		!strings.Contains(strings.Join(got.Caveats, " "), "whole seconds") {
-		t.Errorf("%s %q", got.Headline, got.Caveats)
+	if want := "All partitions were unavailable starting at 07:22:2"; !strings.HasPrefix(got.Headline, want) {
+		t.Errorf("Headline = %q, want it to begin with %q", got.Headline, want)
+	}
+	if want := "whole seconds"; !strings.Contains(strings.Join(got.Caveats, " "), want) {
+		t.Errorf("Caveats = %q, want one with %q", got.Caveats, want)
 	}
 }

@@ -141,31 +141,47 @@ func TestNew_IndependentOfLogFormatAndOrder(t *testing.T) {
 			return m.server + ".log", strings.Join(lines, "")
 		},
 	} {
-		if got := renderTimeline(buildTimeline(t, messages, save)); got != want {
-			t.Errorf("%s:\n%s\nwant\n%s", name, got, want)
-		}
+		t.Run(name, func(t *testing.T) {
+			if got := renderTimeline(buildTimeline(t, messages, save)); got != want {
+				t.Errorf("the timeline is\n%s\nwant that of the unchanged logs:\n%s", got, want)
+			}
+		})
 	}
 }
 
 func TestNew_ReportsInterleavedServers(t *testing.T) {
 	got := buildTimeline(t, readMessages(t, "orders"), wrapEachLine("%[1]s"))
-	if !strings.HasPrefix(got.Headline, "Unknown") || !strings.Contains(renderTimeline(got), "Several servers wrote to one log") {
-		t.Error(renderTimeline(got))
+	if !strings.HasPrefix(got.Headline, "Unknown") {
+		t.Errorf("Headline = %q, want it to begin with Unknown", got.Headline)
+	}
+	if rendered, want := renderTimeline(got), "Several servers wrote to one log"; !strings.Contains(rendered, want) {
+		t.Errorf("want %q in the timeline:\n%s", want, rendered)
 	}
 }
 
 func TestNew_CorrectsClockSkew(t *testing.T) {
 	messages, truth := readMessages(t, "orders"), readGroundTruth(t, "orders")
-	for _, ahead := range []map[string]float64{{"n1": 1.5}, {"n2": -1.5}, {"n3": 30}, {"n1": -30}, {"n2": 3600}, {"n2": 20, "n3": -7}} {
-		got := buildTimeline(t, messages, func(_ int, m rawMessage) (string, string) {
-			at, _ := time.Parse(time.RFC3339, m.at)
-			at = at.Add(time.Duration(ahead[m.server] * float64(time.Second)))
-			return m.server + ".log", strings.Replace(m.text, m.at, at.Format("2006-01-02T15:04:05.000000Z"), 1)
+	correction := regexp.MustCompile(`had a clock .* corrected`)
+	for name, ahead := range map[string]map[string]float64{ // in seconds
+		"slightly ahead":  {"n1": 1.5},
+		"slightly behind": {"n2": -1.5},
+		"far ahead":       {"n3": 30},
+		"far behind":      {"n1": -30},
+		"an hour ahead":   {"n2": 3600},
+		"two clocks":      {"n2": 20, "n3": -7},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got := buildTimeline(t, messages, func(_ int, m rawMessage) (string, string) {
+				at, _ := time.Parse(time.RFC3339, m.at)
+				at = at.Add(time.Duration(ahead[m.server] * float64(time.Second)))
+				return m.server + ".log", strings.Replace(m.text, m.at, at.Format("2006-01-02T15:04:05.000000Z"), 1)
+			})
+			truth.Check(t, got, true, minDetectableOutage("orders"))
+			rendered := renderTimeline(got)
+			if corrected := len(correction.FindAllString(rendered, -1)); corrected != len(ahead) {
+				t.Errorf("the timeline reports %d corrected clocks, want %d:\n%s", corrected, len(ahead), rendered)
+			}
 		})
-		truth.Check(t, got, true, minDetectableOutage("orders"))
-		if corrected := regexp.MustCompile(`had a clock .* corrected`).FindAllString(renderTimeline(got), -1); len(corrected) != len(ahead) {
-			t.Errorf("%v: %s", ahead, renderTimeline(got))
-		}
 	}
 }
 
@@ -179,9 +195,11 @@ func TestNew_ReportsLogGapInsteadOfOutage(t *testing.T) {
 					return m.server == server && m.at[11:] > gap[0] && m.at[11:] < gap[1]
 				}), saveUnchanged)
 				truth.Check(t, got, false, minDetectableOutage("orders"))
-				if len(got.Caveats) != 1 || !strings.Contains(got.Caveats[0], "Log lines are missing") ||
-					!strings.Contains(got.Caveats[0], server) {
-					t.Errorf("%q", got.Caveats)
+				caveat := onlyCaveat(t, got)
+				for _, want := range []string{"Log lines are missing", server} {
+					if !strings.Contains(caveat, want) {
+						t.Errorf("the caveat is %q, want %q in it", caveat, want)
+					}
 				}
 			})
 		}
@@ -196,8 +214,9 @@ func TestNew_ReportsMissingLogLevels(t *testing.T) {
 		return m.server + ".log", level.ReplaceAllString(m.text, "")
 	})
 	readGroundTruth(t, "orders").Check(t, got, true, minDetectableOutage("orders"))
-	if len(got.Caveats) != 1 || !strings.Contains(got.Caveats[0], "n1, n2 and n3 have no warnings. The log levels were stripped") {
-		t.Error(renderTimeline(got))
+	const want = "n1, n2 and n3 have no warnings. The log levels were stripped"
+	if caveat := onlyCaveat(t, got); !strings.Contains(caveat, want) {
+		t.Errorf("the caveat is %q, want %q in it", caveat, want)
 	}
 }
 
@@ -206,8 +225,8 @@ func TestNew_HealthyClusterHasNoEvents(t *testing.T) {
 	got := buildTimeline(t, slices.DeleteFunc(readMessages(t, "orders"), func(m rawMessage) bool {
 		return m.at[11:] > "07:20:27"
 	}), saveUnchanged)
-	if renderTimeline(got) != "All partitions were available.\n" {
-		t.Error(renderTimeline(got))
+	if rendered, want := renderTimeline(got), "All partitions were available.\n"; rendered != want {
+		t.Errorf("the timeline is %q, want %q", rendered, want)
 	}
 }
 
@@ -228,9 +247,11 @@ func TestHeadline_NoAllClearFromIncompleteLogs(t *testing.T) {
 		"no node is named":       without(func(m rawMessage) bool { return strings.Contains(m.text, "My Node ID") }),
 		"only warnings":          without(func(m rawMessage) bool { return strings.Contains(m.text, "INFO") }),
 	} {
-		if !strings.HasPrefix(got.Headline, "Unknown") {
-			t.Errorf("%s: %s", name, renderTimeline(got))
-		}
+		t.Run(name, func(t *testing.T) {
+			if !strings.HasPrefix(got.Headline, "Unknown") {
+				t.Errorf("Headline = %q, want it to begin with Unknown", got.Headline)
+			}
+		})
 	}
 }
 
@@ -240,9 +261,12 @@ func TestNew_LateLogCausesNoGapInOthers(t *testing.T) {
 	got := buildTimeline(t, slices.DeleteFunc(readMessages(t, "orders"), func(m rawMessage) bool {
 		return m.server == "n1" && m.at[11:] < "07:20:00"
 	}), saveUnchanged)
-	if rendered := renderTimeline(got); strings.Contains(rendered, "Log lines are missing") ||
-		!strings.Contains(rendered, "0 for at least 74 s") {
-		t.Error(rendered)
+	rendered := renderTimeline(got)
+	if forbidden := "Log lines are missing"; strings.Contains(rendered, forbidden) {
+		t.Errorf("want no %q in the timeline:\n%s", forbidden, rendered)
+	}
+	if want := "0 for at least 74 s"; !strings.Contains(rendered, want) {
+		t.Errorf("want %q in the timeline:\n%s", want, rendered)
 	}
 }
 
@@ -257,16 +281,17 @@ func TestNew_OneLogWithoutWarningsIsNoCaveat(t *testing.T) {
 		at:     "2026-12-22T07:20:27",
 		text:   "2026-12-22T07:20:27.000001Z  INFO restate_node: Rebalancing the memory budget\n",
 	}
-	if got := buildTimeline(t, append(healthy, slices.Repeat([]rawMessage{chatter}, 100)...), saveUnchanged); renderTimeline(got) != "All partitions were available.\n" {
-		t.Error(renderTimeline(got))
+	got := buildTimeline(t, append(healthy, slices.Repeat([]rawMessage{chatter}, 100)...), saveUnchanged)
+	if rendered, want := renderTimeline(got), "All partitions were available.\n"; rendered != want {
+		t.Errorf("the timeline is %q, want %q", rendered, want)
 	}
 }
 
 func TestSelect_LimitsSummaryToSelectedPartitions(t *testing.T) {
 	got := buildTimeline(t, readMessages(t, "orders"), saveUnchanged)
 	got.Select(timeline.Selection{Partitions: []cluster.PartitionID{1}})
-	if !strings.HasSuffix(got.Cause, "Since 07:23:23, the selected partitions have been available.") {
-		t.Error(renderTimeline(got))
+	if want := "Since 07:23:23, the selected partitions have been available."; !strings.HasSuffix(got.Cause, want) {
+		t.Errorf("Cause = %q, want it to end with %q", got.Cause, want)
 	}
 }
 
@@ -278,6 +303,6 @@ func TestTimeline_JSONRoundTrip(t *testing.T) {
 		t.Fatal(err)
 	}
 	if again, _ := json.Marshal(&read); string(again) != string(written) {
-		t.Errorf("%s became %s", written, again)
+		t.Errorf("after a round trip, the JSON is\n%s\nwant\n%s", again, written)
 	}
 }

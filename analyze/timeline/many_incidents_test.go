@@ -98,7 +98,8 @@ func TestTimeline_IsTrueOnAnyMixOfARecording(t *testing.T) {
 		printed, end := printedText(tl, false), tl.Span().Latest
 		for _, told := range tl.Incidents {
 			if !slices.ContainsFunc(trueIncidents, func(truth trueIncident) bool { return truth.isToldBy(told, end) }) {
-				r.Fatalf("%s is false: %s\n%s", formatPeriod(told.Period, seconds), told.Title, printed)
+				r.Fatalf("the period %s of %q contradicts the recording:\n%s",
+					formatPeriod(told.Period, seconds), told.Title, printed)
 			}
 		}
 		for i, truth := range trueIncidents {
@@ -112,25 +113,31 @@ func TestTimeline_IsTrueOnAnyMixOfARecording(t *testing.T) {
 			}
 		}
 		lines := strings.Split(strings.TrimSpace(printed), "\n")
-		if width := slices.Max(lists.Map(lines, page.DisplayWidth)); len(lines) > 65 || width > 110 {
-			r.Fatalf("got %d lines of up to %d columns, want at most 65 and 110:\n%s", len(lines), width, printed)
+		if len(lines) > 65 {
+			r.Fatalf("the report has %d lines, want at most 65:\n%s", len(lines), printed)
+		}
+		if width := slices.Max(lists.Map(lines, page.DisplayWidth)); width > 110 {
+			r.Fatalf("the report has %d columns, want at most 110:\n%s", width, printed)
 		}
 	})
 
 	everything := timelinesOf(logs, slices.Concat(separator, exports, full)...)[0]
-	if got, want := len(everything.Incidents), len(trueIncidents); got != want {
-		t.Errorf("all evidence gives %d incidents, want %d", got, want)
-	}
-	testoutput.AssertGolden(t, "many-incidents.txt", []byte(printedText(everything, false)))
-
-	isChecked := func(c capture) bool { return c.Coverage.Unchecked == nil }
-	withoutFailed := timelinesOf(logs, slices.Concat(separator, exports, lists.Filter(full, isChecked))...)[0]
-	for _, want := range withoutFailed.MetadataChanges {
-		isSame := func(e timeline.Event) bool { return e.Title == want.Title && e.Window == want.Window }
-		if !slices.ContainsFunc(everything.MetadataChanges, isSame) {
-			t.Errorf("a failed capture hides the event %q", want.Title)
+	t.Run("all evidence", func(t *testing.T) {
+		if got, want := len(everything.Incidents), len(trueIncidents); got != want {
+			t.Errorf("all evidence gives %d incidents, want %d", got, want)
 		}
-	}
+		testoutput.AssertGolden(t, "many-incidents.txt", []byte(printedText(everything, false)))
+	})
+	t.Run("a failed capture hides no event", func(t *testing.T) {
+		isChecked := func(c capture) bool { return c.Coverage.Unchecked == nil }
+		withoutFailed := timelinesOf(logs, slices.Concat(separator, exports, lists.Filter(full, isChecked))...)[0]
+		for _, want := range withoutFailed.MetadataChanges {
+			isSame := func(e timeline.Event) bool { return e.Title == want.Title && e.Window == want.Window }
+			if !slices.ContainsFunc(everything.MetadataChanges, isSame) {
+				t.Errorf("a failed capture hides the event %q", want.Title)
+			}
+		}
+	})
 }
 
 func TestTimeline_ReportsAFullStopDespiteAMissingLog(t *testing.T) {

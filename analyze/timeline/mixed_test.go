@@ -112,12 +112,13 @@ func (rec recording) testAnySubsetIsTrue(t *testing.T) {
 			}
 			for _, p := range periods {
 				if !rec.isTruePeriod(p) {
-					r.Fatalf("%s is false: %s\n%s", formatPeriod(p, seconds), p.Title, printedText(tl, true))
+					r.Fatalf("the period %s of %q contradicts the recording:\n%s",
+						formatPeriod(p, seconds), p.Title, printedText(tl, true))
 				}
 			}
 			for _, e := range slices.Concat(tl.Events, tl.MetadataChanges) {
 				if !rec.isTrueEvent(e) {
-					r.Fatalf("%q is false:\n%s", e.Title, printedText(tl, true))
+					r.Fatalf("the event %q contradicts the recording:\n%s", e.Title, printedText(tl, true))
 				}
 			}
 			lasting := rec.after("disabled-again", rec.exports).name
@@ -148,7 +149,7 @@ func (rec recording) testCapturesThatCannotTell(t *testing.T) {
 			open := strings.NewReplacer("ongoing", "undecided")
 			was, is := periodsOf(without, subject, seconds), periodsOf(with, subject, seconds)
 			if open.Replace(was) != open.Replace(is) {
-				r.Fatalf("%s changes %s from %q to %q", extra.name, subject, was, is)
+				r.Fatalf("with %s, the periods of %s are %q, want %q as without it", extra.name, subject, is, was)
 			}
 		}
 	})
@@ -184,12 +185,17 @@ func (rec recording) testExportsAndFullCaptures(t *testing.T) {
 		{"longer outage", series{full("disabled"), down, down, back}, answers{"headline": "OUTAGE from"}},
 		{"change seen twice", series{back, exported("removed"), full("removed")}, answers{"removed": "0-1"}},
 	})
-	// The full capture began at 57:30, and read its documents after the export.
-	during := exported("disabled").named("prod-20261231T015731Z")
-	tl := timelinesOf(nil, up, during)[0]
-	if eventsOf(tl, "older-metadata", seconds) != "" || !tl.Errors[0].HasEnded() {
-		t.Errorf("an export during a full capture counts as the later one:\n%s", printedText(tl, true))
-	}
+	t.Run("export during a full capture is the earlier one", func(t *testing.T) {
+		// The full capture began at 57:30, and read its documents after the export.
+		during := exported("disabled").named("prod-20261231T015731Z")
+		tl := timelinesOf(nil, up, during)[0]
+		if got := eventsOf(tl, "older-metadata", seconds); got != "" {
+			t.Errorf("the timeline reports older metadata at %s, want none", got)
+		}
+		if !tl.Errors[0].HasEnded() {
+			t.Errorf("the error is %s, want it ended:\n%s", tl.Errors[0].Ending, printedText(tl, true))
+		}
+	})
 }
 
 // withError returns c with a further error about the logs 0 to last.
@@ -281,7 +287,10 @@ func TestTimeline_CountsEachEmptySegmentOnce(t *testing.T) {
 	captures := readCaptures(t, testpath.Captures("history/sealed-empty"))
 	after, before := captures[0], captures[1]
 	tl := everyMinute(before, after, after)
-	if got := tl.Incidents[0].SealedEmpty; got != 3 || strings.Contains(eventsOf(tl, "sealed-empty", minutes), "2") {
-		t.Errorf("the worst incident has %d empty segments:\n%s", got, printedText(tl, true))
+	if got := tl.Incidents[0].SealedEmpty; got != 3 {
+		t.Errorf("the worst incident has %d empty segments, want 3:\n%s", got, printedText(tl, true))
+	}
+	if got := eventsOf(tl, "sealed-empty", minutes); strings.Contains(got, "2") {
+		t.Errorf("segments were sealed as empty at the minutes %q, want none at minute 2", got)
 	}
 }

@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
@@ -48,29 +49,38 @@ func TestFollowHealth_EndsOnlyOnEvidence(t *testing.T) {
 	const safe, atRisk = statediff.DataSafe, statediff.DataAtRisk
 	full, export := observed(down, atRisk), exported(down, atRisk)
 	for _, test := range []struct {
-		name                 string
-		first, second        *observation
-		endsOutage, endsRisk bool
+		name                               string
+		first, second                      *observation
+		endsOutage, endsRisk, losesRecords bool
 	}{
-		{"repaired", full, observed(up, safe), true, true},
-		{"unchanged", full, observed(down, atRisk), false, false},
-		{"data lost", full, observed(statediff.Degraded, statediff.DataLost), true, false},
-		{"unknown", full, observed(unknown, unknown), false, false},
-		{"older metadata", full, observed(up, safe).older(statediff.OlderInStore), false, false},
-		{"export", full, exported(up, safe), false, false},
-		{"two exports", export, exported(statediff.Degraded, safe), true, true},
-		{"two exports, unknown", export, exported(unknown, unknown), false, false},
+		{name: "repaired", first: full, second: observed(up, safe), endsOutage: true, endsRisk: true},
+		{name: "unchanged", first: full, second: observed(down, atRisk)},
+		{name: "data lost", first: full, second: observed(statediff.Degraded, statediff.DataLost),
+			endsOutage: true, losesRecords: true},
+		{name: "unknown", first: full, second: observed(unknown, unknown)},
+		{name: "older metadata", first: full, second: observed(up, safe).older(statediff.OlderInStore)},
+		{name: "export", first: full, second: exported(up, safe)},
+		{name: "two exports", first: export, second: exported(statediff.Degraded, safe),
+			endsOutage: true, endsRisk: true},
+		{name: "two exports, unknown", first: export, second: exported(unknown, unknown)},
 	} {
-		h := &historian{builder: &builder{Timeline: &Timeline{}}}
-		for _, now := range []*observation{test.first, test.second} {
-			h.followOutage(now)
-			h.followRisks(now)
-		}
-		outage, risk := h.capturedOutages[0], h.capturedRisks[0]
-		got := [3]bool{outage.HasEnded(), risk.HasEnded(), risk.RecordsLost}
-		if want := [3]bool{test.endsOutage, test.endsRisk, test.name == "data lost"}; got != want {
-			t.Errorf("%s: outage ended, risk ended, records lost = %v, want %v", test.name, got, want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			h := &historian{builder: &builder{Timeline: &Timeline{}}}
+			for _, now := range []*observation{test.first, test.second} {
+				h.followOutage(now)
+				h.followRisks(now)
+			}
+			outage, risk := h.capturedOutages[0], h.capturedRisks[0]
+			if got := outage.HasEnded(); got != test.endsOutage {
+				t.Errorf("outage.HasEnded() = %t, want %t", got, test.endsOutage)
+			}
+			if got := risk.HasEnded(); got != test.endsRisk {
+				t.Errorf("risk.HasEnded() = %t, want %t", got, test.endsRisk)
+			}
+			if risk.RecordsLost != test.losesRecords {
+				t.Errorf("risk.RecordsLost = %t, want %t", risk.RecordsLost, test.losesRecords)
+			}
+		})
 	}
 }
 
@@ -145,9 +155,11 @@ func TestHasTrimmed(t *testing.T) {
 		"the last starts the chain": {lint.Range{First: 3, Last: 5}, false},
 		"the log was not captured":  {lint.Range{Log: 1, First: 3, Last: 4}, false},
 	} {
-		if got := now.hasTrimmed(lint.NewSet(lint.SegmentUnit, test.segments)); got != test.want {
-			t.Errorf("%s: got %t, want %t", name, got, test.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			if got := now.hasTrimmed(lint.NewSet(lint.SegmentUnit, test.segments)); got != test.want {
+				t.Errorf("hasTrimmed(%+v) = %t, want %t", test.segments, got, test.want)
+			}
+		})
 	}
 }
 
@@ -164,11 +176,15 @@ func TestCanReopen(t *testing.T) {
 		{"export of the same version", exported("", ""), false, false},
 		{"overlapping export", exported("", "").withLogsVersion(4).older(statediff.OlderByOverlap), false, false},
 	} {
-		h := &historian{witnesses: []*observation{observed("", ""), exported("", "").withLogsVersion(6)}}
-		data, other := h.canReopen(test.now, true), h.canReopen(test.now, false)
-		if data != test.data || other != test.other {
-			t.Errorf("%s: got %t for data, and %t for other errors", test.name, data, other)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			h := &historian{witnesses: []*observation{observed("", ""), exported("", "").withLogsVersion(6)}}
+			if got := h.canReopen(test.now, true); got != test.data {
+				t.Errorf("canReopen() for an error about data = %t, want %t", got, test.data)
+			}
+			if got := h.canReopen(test.now, false); got != test.other {
+				t.Errorf("canReopen() for another error = %t, want %t", got, test.other)
+			}
+		})
 	}
 }
 
@@ -186,25 +202,29 @@ func TestWindowOf_TakesTheLoggedTimeOfOneVersion(t *testing.T) {
 		{"message with a reason", "segment", 6, 6, "sealed", inSeconds(10, 20)},
 		{"not in the document", "trim point", 6, 6, "", inSeconds(10, 20)},
 	} {
-		before, after := exported("", ""), exported("", "").withLogsVersion(test.captured)
-		before.taken, after.taken = inSeconds(10, 12), inSeconds(18, 20)
-		logged := &serverlog.Message{}
-		logged.Time, logged.Number, logged.Reason = 15*second, uint64(test.logged), test.reason
-		h := &historian{builder: &builder{byKind: messagesByKind{serverlog.LogReconfigured: {{logged}}}}}
-		if got := h.windowOf(newStep(before, after), &statediff.Event{Kind: "log", Fact: test.fact}); got != test.want {
-			t.Errorf("%s: got %v, want %v", test.name, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			before, after := exported("", ""), exported("", "").withLogsVersion(test.captured)
+			before.taken, after.taken = inSeconds(10, 12), inSeconds(18, 20)
+			logged := &serverlog.Message{}
+			logged.Time, logged.Number, logged.Reason = 15*second, uint64(test.logged), test.reason
+			h := &historian{builder: &builder{byKind: messagesByKind{serverlog.LogReconfigured: {{logged}}}}}
+			if got := h.windowOf(newStep(before, after), &statediff.Event{Kind: "log", Fact: test.fact}); got != test.want {
+				t.Errorf("windowOf() = %v, want %v", got, test.want)
+			}
+		})
 	}
 }
 
 func TestIsInStoreHistory(t *testing.T) {
 	h := &historian{storedVersions: map[string]versionRange{string(documents.BifrostConfig): {5, 8}}}
 	for captured, want := range map[versionRange]bool{{5, 8}: true, {4, 8}: false, {5, 9}: false, {6, 6}: false} {
-		diff := newStep(exported("", "").withLogsVersion(captured.first),
-			exported("", "").withLogsVersion(captured.last))
-		if got := h.isInStoreHistory(diff, &statediff.Event{Kind: "log"}); got != want {
-			t.Errorf("%v: got %t, want %t", captured, got, want)
-		}
+		t.Run(fmt.Sprintf("versions %d to %d", captured.first, captured.last), func(t *testing.T) {
+			diff := newStep(exported("", "").withLogsVersion(captured.first),
+				exported("", "").withLogsVersion(captured.last))
+			if got := h.isInStoreHistory(diff, &statediff.Event{Kind: "log"}); got != want {
+				t.Errorf("isInStoreHistory() = %t, want %t", got, want)
+			}
+		})
 	}
 }
 
@@ -215,9 +235,11 @@ func TestBetween(t *testing.T) {
 		"same second":     {inSeconds(10, 10), inSeconds(10, 10), inSeconds(0, 10)},
 		"clocks disagree": {inSeconds(30, 30), inSeconds(18, 20), inSeconds(0, 20)},
 	} {
-		if got := between(test.before, test.after); got != test.want {
-			t.Errorf("%s: got %v, want %v", name, got, test.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			if got := between(test.before, test.after); got != test.want {
+				t.Errorf("between(%v, %v) = %v, want %v", test.before, test.after, got, test.want)
+			}
+		})
 	}
 }
 
@@ -238,10 +260,12 @@ func TestGroupByCluster(t *testing.T) {
 		"only a known series": {of("c", "", 0), []int{1, 1, 2}},
 		"nothing":             {of("x", "", 0), []int{2, 2, 2}},
 	} {
-		clusters := groupByCluster(nil, []*Sample{of("a", "eu", 1), of("b", "us", 2), of("c", "us", 3), test.added})
-		got := lists.Map(clusters, func(c *clusterInputs) int { return len(c.samples) })
-		if !slices.Equal(got, test.want) {
-			t.Errorf("%s: got %v, want %v", name, got, test.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			clusters := groupByCluster(nil, []*Sample{of("a", "eu", 1), of("b", "us", 2), of("c", "us", 3), test.added})
+			got := lists.Map(clusters, func(c *clusterInputs) int { return len(c.samples) })
+			if !slices.Equal(got, test.want) {
+				t.Errorf("groupByCluster() returned groups of %v captures, want %v", got, test.want)
+			}
+		})
 	}
 }

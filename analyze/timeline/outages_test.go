@@ -113,16 +113,18 @@ func TestOutageIncidents_Decisions(t *testing.T) {
 		{"other cause after the logs", []change{logged(100, 0), crash, captured(400, 2)},
 			"0-405 ongoing, 100-100 seen 300"},
 	} {
-		bounds := func(w Window) string { return fmt.Sprintf("%d-%d", w.Earliest/second, w.Latest/second) }
-		got := strings.Join(lists.Map(concluded(test.changes...).Incidents, func(i *Incident) string {
-			return bounds(i.Began) + map[Ending]string{
-				Ongoing: " ongoing", Undecided: fmt.Sprintf(" seen %d", i.LastSeen/second),
-				Resolved: " ended " + bounds(i.Ended),
-			}[i.Ending]
-		}), ", ")
-		if got != test.want {
-			t.Errorf("%s: got %q, want %q", test.name, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			bounds := func(w Window) string { return fmt.Sprintf("%d-%d", w.Earliest/second, w.Latest/second) }
+			got := strings.Join(lists.Map(concluded(test.changes...).Incidents, func(i *Incident) string {
+				return bounds(i.Began) + map[Ending]string{
+					Ongoing: " ongoing", Undecided: fmt.Sprintf(" seen %d", i.LastSeen/second),
+					Resolved: " ended " + bounds(i.Ended),
+				}[i.Ending]
+			}), ", ")
+			if got != test.want {
+				t.Errorf("the incidents are %q, want %q", got, test.want)
+			}
+		})
 	}
 }
 
@@ -135,12 +137,14 @@ func TestOutageIncidents_LogsEndOnlyTheErrorsOfTheOutage(t *testing.T) {
 		"its cause":             {Period{Impact: ImpactOther, Ending: Ongoing}, Ongoing},
 		"seen after the outage": {Period{Impact: ImpactOutage, Ending: Ongoing, LastSeen: 250 * second}, Ongoing},
 	} {
-		period := &ErrorPeriod{Period: test.Period}
-		concluded(logged(100, 200), captured(150),
-			func(tl *Timeline) { tl.capturedOutages[0].errors = []*ErrorPeriod{period} })
-		if period.Ending != test.want {
-			t.Errorf("%s: got %s, want %s", name, period.Ending, test.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			period := &ErrorPeriod{Period: test.Period}
+			concluded(logged(100, 200), captured(150),
+				func(tl *Timeline) { tl.capturedOutages[0].errors = []*ErrorPeriod{period} })
+			if period.Ending != test.want {
+				t.Errorf("the error is %s, want %s", period.Ending, test.want)
+			}
+		})
 	}
 }
 
@@ -171,11 +175,16 @@ func TestDepartureOf_Decisions(t *testing.T) {
 
 func TestSelect_OmitsIncidentsFirstSeenLater(t *testing.T) {
 	for until, want := range map[Time]int{100: 0, 152: 1, 200: 1} {
-		tl := concluded(captured(150))
-		tl.Select(Selection{Until: until * second})
-		if isMentioned := strings.Contains(tl.Cause, "seen after"); len(tl.Incidents) != want || isMentioned != (want == 0) {
-			t.Errorf("until %d s: got %d incidents, want %d or else a mention: %s", until, len(tl.Incidents), want, tl.Cause)
-		}
+		t.Run(fmt.Sprintf("until %d s", until), func(t *testing.T) {
+			tl := concluded(captured(150))
+			tl.Select(Selection{Until: until * second})
+			if len(tl.Incidents) != want {
+				t.Errorf("Select() kept %d incidents, want %d", len(tl.Incidents), want)
+			}
+			if wantMention := want == 0; strings.Contains(tl.Cause, "seen after") != wantMention {
+				t.Errorf("Cause = %q, want a mention of the later incident: %t", tl.Cause, wantMention)
+			}
+		})
 	}
 }
 

@@ -2,6 +2,7 @@ package timeline_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -39,23 +40,47 @@ func readLogOf(t *testing.T, node int, lines ...string) []*serverlog.Log {
 
 const (
 	becameLeaderLine = "10 INFO restate_worker::partition::leadership: Processor became leader of epoch e2 partition_id=0"
+	reelectedLine    = " INFO restate_worker::partition::leadership: Processor became leader of epoch e3 partition_id=0"
 	pauseLine        = "40 WARN restate_node::failure_detector: Severe lag (19.5s) was detected in failure detector internal timer"
 )
 
+// onlyOutage returns the outage of partition 0 in logs, and ends the test unless there is exactly
+// one.
+func onlyOutage(t *testing.T, logs []*serverlog.Log) timeline.Interval {
+	t.Helper()
+	outages := timeline.New(logs).Partitions[0].Outages
+	if len(outages) != 1 {
+		t.Fatalf("Outages = %+v, want exactly one", outages)
+	}
+	return outages[0]
+}
+
+// lengthOf returns the length of outage, or 0 if it is ongoing.
+func lengthOf(outage timeline.Interval) time.Duration {
+	return time.Duration(max(outage.To-outage.From, 0))
+}
+
 // A paused leader resumes at once if no other node replaced it.
 func TestNew_PausedLeaderResumes(t *testing.T) {
-	p := timeline.New(readLog(t, becameLeaderLine, pauseLine, "90 INFO restate_worker: Rebalancing the memory budget")).Partitions[0]
-	if len(p.Outages) != 1 || p.Outages[0].To-p.Outages[0].From != 19500*serverlog.Millisecond {
-		t.Errorf("got %+v", p.Outages)
+	outage := onlyOutage(t, readLog(t, becameLeaderLine, pauseLine, lastLine))
+	if got, want := lengthOf(outage), 19500*time.Millisecond; got != want {
+		t.Errorf("the outage lasts %v, want %v", got, want)
 	}
 }
 
 // Without the new leader's log, the time at which it took over is unknown.
 func TestNew_LeaderWithoutLogIsUnknown(t *testing.T) {
-	p := timeline.New(readLog(t, becameLeaderLine, pauseLine,
-		"41 INFO restate_worker::partition::leadership: Every reign must end. Spent 31s as leader. Conceding to N3:1 at epoch e3 partition_id=0")).Partitions[0]
-	if len(p.Outages) != 0 || len(p.Unknown) == 0 || p.Unknown[0].From.UTC().Second() != 20 {
-		t.Errorf("outages: %+v, unknown: %+v", p.Outages, p.Unknown)
+	const concedes = "41 INFO restate_worker::partition::leadership: Every reign must end. Spent 31s as leader. " +
+		"Conceding to N3:1 at epoch e3 partition_id=0"
+	p := timeline.New(readLog(t, becameLeaderLine, pauseLine, concedes)).Partitions[0]
+	if len(p.Outages) != 0 {
+		t.Errorf("Outages = %+v, want none", p.Outages)
+	}
+	if len(p.Unknown) == 0 {
+		t.Fatal("Unknown is empty, want an interval")
+	}
+	if got := p.Unknown[0].From.UTC().Second(); got != 20 {
+		t.Errorf("the state is unknown from %d s, want 20 s", got)
 	}
 }
 
@@ -63,12 +88,16 @@ func TestNew_LeaderWithoutLogIsUnknown(t *testing.T) {
 func TestNew_InfersLeaderFromReplicaOrder(t *testing.T) {
 	for release, leads := range map[string]string{"1.6.2": "[N1, N2]", "1.7.2": "[N2, N1]", "1.7.12": "neither"} {
 		for _, replicas := range []string{"[N1, N2]", "[N2, N1]"} {
-			logs := readLog(t, pauseLine,
-				"45 INFO restate_admin: Transitioned from partition configuration v1 to v2 partition_id=0 old_replica_set="+replicas+" new_replica_set=[N2, N3]")
-			logs[0].Processes[0].Release, _ = cluster.ParseRelease(release)
-			if outages := timeline.New(logs).Partitions[0].Outages; len(outages) == 1 != (replicas == leads) {
-				t.Errorf("%s, %s: %+v", release, replicas, outages)
-			}
+			t.Run(release+" "+replicas, func(t *testing.T) {
+				logs := readLog(t, pauseLine,
+					"45 INFO restate_admin: Transitioned from partition configuration v1 to v2 partition_id=0 "+
+						"old_replica_set="+replicas+" new_replica_set=[N2, N3]")
+				logs[0].Processes[0].Release, _ = cluster.ParseRelease(release)
+				outages := timeline.New(logs).Partitions[0].Outages
+				if got, want := len(outages) == 1, replicas == leads; got != want {
+					t.Errorf("Outages = %+v, want one for the pause of N1: %t", outages, want)
+				}
+			})
 		}
 	}
 }
@@ -77,37 +106,52 @@ func TestNew_InfersLeaderFromReplicaOrder(t *testing.T) {
 func TestNew_OutageWhenOnlyServerStops(t *testing.T) {
 	got := timeline.New(readLog(t, "20 INFO restate_server::signal: Received signal, starting shutdown. signal=SIGTERM",
 		"20.1 INFO restate_worker: Partition processor stopped partition_id=0"))
-	if got.Headline != "Partition 0 has been unavailable since 07:00:20." {
-		t.Error(got.Headline)
+	if want := "Partition 0 has been unavailable since 07:00:20."; got.Headline != want {
+		t.Errorf("Headline = %q, want %q", got.Headline, want)
 	}
 }
 
 func TestNew_DisabledSchedulerIsAnOutageUntilTheNextLeader(t *testing.T) {
-	disabled := "10.1 WARN restate_worker::partition::leadership: The VQueue scheduler is disabled on this partition processor. " +
+	disabled := "10.1 WARN restate_worker::partition::leadership: " +
+		"The VQueue scheduler is disabled on this partition processor. " +
 		"Unsetting worker.disable-scheduler and re-acquiring leadership is required to enable it."
-	for want, last := range map[timeline.Time]string{
-		0:                     "90 INFO restate_worker: Rebalancing the memory budget",
-		80 * serverlog.Second: "90 INFO restate_worker::partition::leadership: Processor became leader of epoch e3 partition_id=0",
+	for name, test := range map[string]struct {
+		last string
+		want time.Duration
+	}{
+		"ongoing":     {lastLine, 0},
+		"next leader": {"90" + reelectedLine, 80 * time.Second},
 	} {
-		got := timeline.New(readLog(t, becameLeaderLine, disabled, last)).Partitions[0].Outages
-		if len(got) != 1 || max(got[0].To-got[0].From, 0) != want || !strings.Contains(got[0].Explanation, "disable-scheduler") {
-			t.Errorf("want an outage of length %d, got %+v", want, got)
-		}
+		t.Run(name, func(t *testing.T) {
+			outage := onlyOutage(t, readLog(t, becameLeaderLine, disabled, test.last))
+			if got := lengthOf(outage); got != test.want {
+				t.Errorf("the outage lasts %v, want %v", got, test.want)
+			}
+			if want := "disable-scheduler"; !strings.Contains(outage.Explanation, want) {
+				t.Errorf("Explanation = %q, want %q in it", outage.Explanation, want)
+			}
+		})
 	}
 }
 
 // A log whose new segment the metadata store rejects is not writable, even though its leader runs.
 func TestNew_RejectedWriteIsOutage(t *testing.T) {
 	const rejected = ` WARN restate_bifrost::read_stream: Reader failed to seal the chain log_id=0 err=database space exceeded`
-	for last, wantLength := range map[string]serverlog.Time{
-		"32 INFO restate_bifrost::appender: [Auto Recovery] Reconfiguration complete log_id=0": 12 * serverlog.Second,
-		"90 INFO restate_worker: Rebalancing the memory budget":                                10 * serverlog.Second,
-		"31 INFO restate_worker: Rebalancing the memory budget":                                0, // ongoing
+	const reconfigured = " INFO restate_bifrost::appender: [Auto Recovery] Reconfiguration complete log_id=0"
+	for name, test := range map[string]struct {
+		last string
+		want time.Duration
+	}{
+		"reconfigured":     {"32" + reconfigured, 12 * time.Second},
+		"rejections cease": {lastLine, 10 * time.Second},
+		"ongoing":          {"31 INFO restate_worker: Rebalancing the memory budget", 0},
 	} {
-		outages := timeline.New(readLog(t, becameLeaderLine, "20"+rejected, "25"+rejected, "30"+rejected, last)).Partitions[0].Outages
-		if len(outages) != 1 || max(outages[0].To-outages[0].From, 0) != wantLength {
-			t.Errorf("before %q: %+v", last, outages)
-		}
+		t.Run(name, func(t *testing.T) {
+			logs := readLog(t, becameLeaderLine, "20"+rejected, "25"+rejected, "30"+rejected, test.last)
+			if got := lengthOf(onlyOutage(t, logs)); got != test.want {
+				t.Errorf("the outage lasts %v, want %v", got, test.want)
+			}
+		})
 	}
 }
 
@@ -120,20 +164,25 @@ func TestNew_AppendBackoffEndsWithItsSegment(t *testing.T) {
 		sealed       = ` INFO restate_bifrost: Seal task completed on f-majority of nodes otel.name="replicated_loglet: seal" loglet_id=`
 	)
 	for name, test := range map[string]struct {
-		lines   []string
-		wantEnd int // in seconds; 0 if there is no outage
+		lines    []string
+		wantEnds []int // of the outages, in seconds
 	}{
-		"no later segment":          {[]string{wave}, 35},
-		"previous segment replaced": {[]string{"25" + reconfigured + "0", wave}, 35},
-		"segment replaced before":   {[]string{"25" + reconfigured + "1", wave}, 0},
-		"segment sealed":            {[]string{wave, "31" + sealed + "0_1"}, 35},
-		"next segment sealed":       {[]string{wave, "31" + sealed + "0_2"}, 31},
-		"segment of another log":    {[]string{wave, "31" + sealed + "1_2"}, 35},
+		"no later segment":          {[]string{wave}, []int{35}},
+		"previous segment replaced": {[]string{"25" + reconfigured + "0", wave}, []int{35}},
+		"segment replaced before":   {[]string{"25" + reconfigured + "1", wave}, nil},
+		"segment sealed":            {[]string{wave, "31" + sealed + "0_1"}, []int{35}},
+		"next segment sealed":       {[]string{wave, "31" + sealed + "0_2"}, []int{31}},
+		"segment of another log":    {[]string{wave, "31" + sealed + "1_2"}, []int{35}},
 	} {
-		lines := append([]string{becameLeaderLine}, test.lines...)
-		outages := timeline.New(readLog(t, append(lines, "90 INFO restate_worker: Rebalancing the memory budget")...)).Partitions[0].Outages
-		if len(outages) != min(test.wantEnd, 1) || len(outages) == 1 && outages[0].To.UTC().Second() != test.wantEnd {
-			t.Errorf("%s: want the end %d, got %+v", name, test.wantEnd, outages)
-		}
+		t.Run(name, func(t *testing.T) {
+			lines := append([]string{becameLeaderLine}, test.lines...)
+			var ends []int
+			for _, outage := range timeline.New(readLog(t, append(lines, lastLine)...)).Partitions[0].Outages {
+				ends = append(ends, outage.To.UTC().Second())
+			}
+			if !slices.Equal(ends, test.wantEnds) {
+				t.Errorf("the outages end at %v s, want %v s", ends, test.wantEnds)
+			}
+		})
 	}
 }

@@ -25,18 +25,24 @@ func TestListedEvents_KeyEventsBelongToIncidents(t *testing.T) {
 		{"routine", 150, 0, kindManualSnapshot, false},
 		{"start of its node", 150, 1, kindStarted, true},
 	} {
-		event := newCapturedEvent(exactly(test.at*second), test.node, "", test.kind, "")
-		tl := &Timeline{MetadataChanges: []Event{event}}
-		for i := range Time(maxKeyEvents) {
-			tl.MetadataChanges = append(tl.MetadataChanges, newCapturedEvent(exactly(hour+i), 0, "", kindChanged, ""))
-		}
-		if events := tl.ListedEvents(); events[0].IsKey != (test.kind == kindDiskLost) || !events[maxKeyEvents].IsKey {
-			t.Errorf("%s: without an incident, want only alarming and new events", test.name)
-		}
-		period := Period{Impact: ImpactData, Began: inSeconds(100, 100), Ended: inSeconds(200, 200), Ending: Resolved}
-		tl.Incidents = []*Incident{{Period: period, Nodes: []cluster.NodeID{1}}}
-		if got := tl.ListedEvents()[0].IsKey; got != test.want {
-			t.Errorf("%s: IsKey = %t, want %t", test.name, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			event := newCapturedEvent(exactly(test.at*second), test.node, "", test.kind, "")
+			tl := &Timeline{MetadataChanges: []Event{event}}
+			for i := range Time(maxKeyEvents) {
+				tl.MetadataChanges = append(tl.MetadataChanges, newCapturedEvent(exactly(hour+i), 0, "", kindChanged, ""))
+			}
+			events := tl.ListedEvents()
+			if got, want := events[0].IsKey, test.kind == kindDiskLost; got != want {
+				t.Errorf("without an incident, IsKey = %t, want %t", got, want)
+			}
+			if !events[maxKeyEvents].IsKey {
+				t.Error("without an incident, IsKey of the newest event = false, want true")
+			}
+			period := Period{Impact: ImpactData, Began: inSeconds(100, 100), Ended: inSeconds(200, 200), Ending: Resolved}
+			tl.Incidents = []*Incident{{Period: period, Nodes: []cluster.NodeID{1}}}
+			if got := tl.ListedEvents()[0].IsKey; got != test.want {
+				t.Errorf("with the incident, IsKey = %t, want %t", got, test.want)
+			}
+		})
 	}
 }

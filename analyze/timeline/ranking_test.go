@@ -33,7 +33,7 @@ func TestWorstFirst(t *testing.T) {
 	for i, a := range ordered {
 		for k, b := range ordered {
 			if got := worstFirst(&Incident{Period: a.Period}, &Incident{Period: b.Period}); got != cmp.Compare(i, k) {
-				t.Errorf("%s against %s: got %d, want %d", a.name, b.name, got, cmp.Compare(i, k))
+				t.Errorf("worstFirst(%s, %s) = %d, want %d", a.name, b.name, got, cmp.Compare(i, k))
 			}
 		}
 	}
@@ -57,16 +57,18 @@ func TestMarkRepeatedEvents_MarksWhatTheLogsShow(t *testing.T) {
 		{"join", Event{Node: 3, transition: joined, Window: inSeconds(90, 110)}, true},
 		{"other change", Event{Node: 3, Window: inSeconds(90, 110)}, false},
 	} {
-		down := inSeconds(100, 200).interval()
-		tl := &Timeline{
-			downtimes: []Downtime{{Interval: down, node: 1, Cause: Crashed},
-				{Interval: down, node: 2, Cause: Paused}},
-			Events:          []Event{{Node: 3, Kind: kindJoined, Time: down.From}, {Node: 3, Time: down.From}},
-			MetadataChanges: []Event{test.Event},
-		}
-		tl.markRepeatedEvents()
-		if got := tl.MetadataChanges[0].IsRepeated; got != test.want {
-			t.Errorf("%s: got %t, want %t", test.name, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			down := inSeconds(100, 200).interval()
+			tl := &Timeline{
+				downtimes: []Downtime{{Interval: down, node: 1, Cause: Crashed},
+					{Interval: down, node: 2, Cause: Paused}},
+				Events:          []Event{{Node: 3, Kind: kindJoined, Time: down.From}, {Node: 3, Time: down.From}},
+				MetadataChanges: []Event{test.Event},
+			}
+			tl.markRepeatedEvents()
+			if got := tl.MetadataChanges[0].IsRepeated; got != test.want {
+				t.Errorf("IsRepeated = %t, want %t", got, test.want)
+			}
+		})
 	}
 }

@@ -1,9 +1,11 @@
 package timeline
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence/serverlog"
@@ -17,43 +19,60 @@ func (t *Timeline) conclude() {
 
 func TestSummarize_IgnoresServiceOutageBeforeTimeRange(t *testing.T) {
 	for lastError, want := range map[Time]bool{minute - 1: false, minute: true} {
-		timeline := Timeline{From: minute, To: hour, Events: []Event{
-			{Kind: kindServiceDown, Time: second, LastTime: lastError, Description: "shop"},
-		}}
-		if timeline.conclude(); strings.Contains(timeline.Headline, "shop") != want {
-			t.Errorf("last error at %d: %s", lastError, timeline.Headline)
-		}
+		t.Run(fmt.Sprint("last error at ", time.Duration(lastError)), func(t *testing.T) {
+			timeline := Timeline{From: minute, To: hour, Events: []Event{
+				{Kind: kindServiceDown, Time: second, LastTime: lastError, Description: "shop"},
+			}}
+			timeline.conclude()
+			if strings.Contains(timeline.Headline, "shop") != want {
+				t.Errorf("Headline = %q, want the service in it: %t", timeline.Headline, want)
+			}
+		})
 	}
 }
 
 func TestDescribeCause_FailedStartsOutrankOnlyBriefDowntime(t *testing.T) {
 	for length, want := range map[Time]bool{briefDowntime: true, briefDowntime + 1: false} {
-		timeline := Timeline{
-			From: second, To: hour, totalPartitions: 1,
-			Partitions: []Partition{{Outages: []Interval{{From: minute, To: 5 * minute}}}},
-			Events:     []Event{{Kind: kindStartFailed, Time: minute, LastTime: 5 * minute, Description: "no snapshot"}},
-			downtimes:  []Downtime{{Interval: Interval{From: minute, To: minute + length}, Cause: Crashed, name: "n1", node: 1}},
-		}
-		if timeline.conclude(); strings.Contains(timeline.Cause, "snapshot") != want {
-			t.Errorf("a downtime of %d: %s", length, timeline.Cause)
-		}
+		t.Run(fmt.Sprint("down for ", time.Duration(length)), func(t *testing.T) {
+			timeline := Timeline{
+				From: second, To: hour, totalPartitions: 1,
+				Partitions: []Partition{{Outages: []Interval{{From: minute, To: 5 * minute}}}},
+				Events: []Event{
+					{Kind: kindStartFailed, Time: minute, LastTime: 5 * minute, Description: "no snapshot"},
+				},
+				downtimes: []Downtime{
+					{Interval: Interval{From: minute, To: minute + length}, Cause: Crashed, name: "n1", node: 1},
+				},
+			}
+			timeline.conclude()
+			if strings.Contains(timeline.Cause, "snapshot") != want {
+				t.Errorf("Cause = %q, want the reason of the failed starts in it: %t", timeline.Cause, want)
+			}
+		})
 	}
 }
 
 func TestSummarize_NamesWhatMetadataQuorumWaitsFor(t *testing.T) {
 	waiting := serverlog.Member{Name: "n1", IsWaiting: true}
 	for _, test := range []struct {
+		name string
 		peer serverlog.Member
 		want string
 	}{
-		{serverlog.Member{Name: "n2"}, "waits for n2"},
-		{serverlog.Member{Name: "n2", IsWaiting: true}, "wait for each other"},
-		{serverlog.Member{Name: "n2", IsWaiting: true, HasMoved: true}, "n2 at its old address"},
+		{"peer is absent", serverlog.Member{Name: "n2"}, "waits for n2"},
+		{"peer waits too", serverlog.Member{Name: "n2", IsWaiting: true}, "wait for each other"},
+		{"peer has moved", serverlog.Member{Name: "n2", IsWaiting: true, HasMoved: true}, "n2 at its old address"},
 	} {
-		timeline := Timeline{To: hour, membersWithoutQuorum: []serverlog.Member{waiting, test.peer}}
-		if timeline.conclude(); !strings.Contains(timeline.Headline, "no quorum") || !strings.Contains(timeline.Cause, test.want) {
-			t.Errorf("%+v: %s %s", test.peer, timeline.Headline, timeline.Cause)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			timeline := Timeline{To: hour, membersWithoutQuorum: []serverlog.Member{waiting, test.peer}}
+			timeline.conclude()
+			if want := "no quorum"; !strings.Contains(timeline.Headline, want) {
+				t.Errorf("Headline = %q, want %q in it", timeline.Headline, want)
+			}
+			if !strings.Contains(timeline.Cause, test.want) {
+				t.Errorf("Cause = %q, want %q in it", timeline.Cause, test.want)
+			}
+		})
 	}
 }
 
@@ -70,23 +89,30 @@ func TestAnnotateRecovery_ListsFirstTwoAndLastTimes(t *testing.T) {
 			got = append(got, at)
 		}
 	}
-	if !slices.Equal(got, []string{"00:02:00", "00:03:00", "00:06:00"}) {
-		t.Error(timeline.Events[0].Effect)
+	if want := []string{"00:02:00", "00:03:00", "00:06:00"}; !slices.Equal(got, want) {
+		t.Errorf("Effect = %q, want only the times %q in it", timeline.Events[0].Effect, want)
 	}
 }
 
 func TestListedEvents_PluralizesOnlyForSeveralNodes(t *testing.T) {
 	for _, kind := range []string{string(Isolated), string(Slow)} {
-		timeline := Timeline{Events: []Event{
-			{Kind: kind, Time: minute, Name: "n1", Description: "was affected"},
-			{Kind: kind, Time: minute, Name: "n2", Description: "was affected"},
-		}}
-		both := timeline.ListedEvents()
-		timeline.Events = timeline.Events[:1]
-		one := timeline.ListedEvents()
-		if len(both) != 1 || both[0].Title != "n1 and n2 were affected" || one[0].Title != "n1 was affected" {
-			t.Errorf("%s: %+v and %+v", kind, one, both)
-		}
+		t.Run(kind, func(t *testing.T) {
+			timeline := Timeline{Events: []Event{
+				{Kind: kind, Time: minute, Name: "n1", Description: "was affected"},
+				{Kind: kind, Time: minute, Name: "n2", Description: "was affected"},
+			}}
+			both := timeline.ListedEvents()
+			if len(both) != 1 {
+				t.Fatalf("ListedEvents() = %+v, want one event for both nodes", both)
+			}
+			if got, want := both[0].Title, "n1 and n2 were affected"; got != want {
+				t.Errorf("for two nodes, Title = %q, want %q", got, want)
+			}
+			timeline.Events = timeline.Events[:1]
+			if got, want := timeline.ListedEvents()[0].Title, "n1 was affected"; got != want {
+				t.Errorf("for one node, Title = %q, want %q", got, want)
+			}
+		})
 	}
 }
 
@@ -101,34 +127,49 @@ func withOutages(outages ...Interval) *Timeline {
 }
 
 func TestSummarize_ClaimsAvailabilityOnlyWithCompleteLogs(t *testing.T) {
-	for name, change := range map[string]func(*Timeline){
-		"":                  func(*Timeline) {},
-		"a log begins late": func(t *Timeline) { t.logsCoverStart = false },
-		"a caveat":          func(t *Timeline) { t.Caveats = []string{"A log has a gap."} },
+	for name, test := range map[string]struct {
+		change func(*Timeline)
+		want   bool
+	}{
+		"complete logs":     {func(*Timeline) {}, true},
+		"a log begins late": {func(t *Timeline) { t.logsCoverStart = false }, false},
+		"a caveat":          {func(t *Timeline) { t.Caveats = []string{"A log has a gap."} }, false},
 	} {
-		recovered, quiet := withOutages(Interval{From: minute, To: 2 * minute}), withOutages(Interval{})
-		quiet.Partitions[0].Outages = nil
-		for _, timeline := range []*Timeline{recovered, quiet} {
-			change(timeline)
-			timeline.conclude()
-		}
-		if strings.HasPrefix(quiet.Headline, "All") != (name == "") || strings.Contains(recovered.Cause, "00:02:00") != (name == "") {
-			t.Errorf("%q: without an outage %q, after one %q", name, quiet.Headline, recovered.Cause)
-		}
+		t.Run(name, func(t *testing.T) {
+			recovered, quiet := withOutages(Interval{From: minute, To: 2 * minute}), withOutages(Interval{})
+			quiet.Partitions[0].Outages = nil
+			for _, timeline := range []*Timeline{recovered, quiet} {
+				test.change(timeline)
+				timeline.conclude()
+			}
+			if strings.HasPrefix(quiet.Headline, "All") != test.want {
+				t.Errorf("without an outage, Headline = %q, want an all-clear: %t", quiet.Headline, test.want)
+			}
+			if strings.Contains(recovered.Cause, "00:02:00") != test.want {
+				t.Errorf("after an outage, Cause = %q, want the time of recovery: %t", recovered.Cause, test.want)
+			}
+		})
 	}
+}
+
+func TestRecoverySentence_IsEmptyIfFinalStateIsUnknown(t *testing.T) {
 	timeline := withOutages(Interval{From: minute, To: 2 * minute})
-	if timeline.Partitions[0].Unknown = []Interval{{From: 3 * minute}}; timeline.recoverySentence() != "" {
-		t.Error("a partition whose state is unknown at the end counts as available")
+	timeline.Partitions[0].Unknown = []Interval{{From: 3 * minute}}
+	if got := timeline.recoverySentence(); got != "" {
+		t.Errorf("recoverySentence() = %q, want none", got)
 	}
 }
 
 // The logs may simply end during a failover, so a brief ongoing outage is not the worst.
 func TestSummarize_OngoingOutageOutranksLongerOneUnlessBrief(t *testing.T) {
 	for length, want := range map[Time]string{briefDowntime: "Partition 0", briefDowntime + 1: "Partition 1"} {
-		timeline := withOutages(Interval{From: minute, To: 30 * minute}, Interval{From: hour - length})
-		if timeline.conclude(); !strings.HasPrefix(timeline.Headline, want) {
-			t.Errorf("ongoing for %d: %s", length, timeline.Headline)
-		}
+		t.Run(fmt.Sprint("ongoing for ", time.Duration(length)), func(t *testing.T) {
+			timeline := withOutages(Interval{From: minute, To: 30 * minute}, Interval{From: hour - length})
+			timeline.conclude()
+			if !strings.HasPrefix(timeline.Headline, want) {
+				t.Errorf("Headline = %q, want it to begin with %q", timeline.Headline, want)
+			}
+		})
 	}
 }
 
@@ -137,16 +178,23 @@ func TestDescribeCause_BlamesOnlyWhatHappenedAtItsStart(t *testing.T) {
 	for offset, want := range map[Time]bool{
 		-timeTolerance - 1: false, -timeTolerance: true, timeTolerance: true, timeTolerance + 1: false,
 	} {
-		timeline, failure := withOutages(Interval{From: 10 * minute, To: 20 * minute}), Interval{From: 10*minute + offset, To: 20 * minute}
-		timeline.downtimes = []Downtime{{Interval: failure, Cause: Crashed, name: "n7"}}
-		timeline.MetadataQuorumLosses = []Interval{failure}
-		timeline.Events = []Event{{Kind: string(Crashed), Time: failure.From}}
-		timeline.conclude()
-		timeline.annotateEffects()
-		if strings.Contains(timeline.Cause, "n7") != want || strings.Contains(timeline.Cause, "quorum") != want ||
-			timeline.Events[0].CausedOutage != want {
-			t.Errorf("offset %d: %s %+v", offset, timeline.Cause, timeline.Events)
-		}
+		t.Run(fmt.Sprint("offset ", time.Duration(offset)), func(t *testing.T) {
+			timeline := withOutages(Interval{From: 10 * minute, To: 20 * minute})
+			failure := Interval{From: 10*minute + offset, To: 20 * minute}
+			timeline.downtimes = []Downtime{{Interval: failure, Cause: Crashed, name: "n7"}}
+			timeline.MetadataQuorumLosses = []Interval{failure}
+			timeline.Events = []Event{{Kind: string(Crashed), Time: failure.From}}
+			timeline.conclude()
+			timeline.annotateEffects()
+			for _, part := range []string{"n7", "quorum"} {
+				if strings.Contains(timeline.Cause, part) != want {
+					t.Errorf("Cause = %q, want %q in it: %t", timeline.Cause, part, want)
+				}
+			}
+			if got := timeline.Events[0].CausedOutage; got != want {
+				t.Errorf("CausedOutage of the crash = %t, want %t", got, want)
+			}
+		})
 	}
 }
 
@@ -165,10 +213,14 @@ func TestDescribeNodeFailures(t *testing.T) {
 		part         string
 		want         bool
 	}{
-		"within a second":   {nil, []Downtime{down("n1", Crashed, 0, 1), down("n2", Crashed, second, minute)}, "same time", true},
-		"a second apart":    {nil, []Downtime{down("n1", Crashed, 0, 1), down("n2", Crashed, second+1, minute)}, "same time", false},
-		"overlapping":       {nil, []Downtime{down("n1", Crashed, 0, 2*second+1), down("n2", Crashed, 2*second, hour)}, "same time", true},
-		"adjoining":         {nil, []Downtime{down("n1", Crashed, 0, 2*second), down("n2", Crashed, 2*second, minute)}, "same time", false},
+		"within a second": {nil, []Downtime{down("n1", Crashed, 0, 1), down("n2", Crashed, second, minute)},
+			"same time", true},
+		"a second apart": {nil, []Downtime{down("n1", Crashed, 0, 1), down("n2", Crashed, second+1, minute)},
+			"same time", false},
+		"overlapping": {nil, []Downtime{down("n1", Crashed, 0, 2*second+1), down("n2", Crashed, 2*second, hour)},
+			"same time", true},
+		"adjoining": {nil, []Downtime{down("n1", Crashed, 0, 2*second), down("n2", Crashed, 2*second, minute)},
+			"same time", false},
 		"another cause":     {nil, []Downtime{down("n1", Crashed, 0, minute), down("n2", Paused, 1, minute)}, "n2", false},
 		"its own reason":    {nil, []Downtime{withReason(0)}, "REASON", true},
 		"a later reason":    {nil, []Downtime{withReason(1)}, "REASON", false},
@@ -179,10 +231,12 @@ func TestDescribeNodeFailures(t *testing.T) {
 		"during a shutdown": {[]Downtime{down("n2", Stopped, -1, briefDowntime)}, crashed, "n2", false},
 		"during a crash":    {[]Downtime{down("n2", Crashed, -1, 1)}, crashed, "n2", false},
 	} {
-		got := (&Timeline{downtimes: test.before}).describeNodeFailures(test.near, hour)
-		if strings.Contains(got, test.part) != test.want {
-			t.Errorf("%s: %s", name, got)
-		}
+		t.Run(name, func(t *testing.T) {
+			got := (&Timeline{downtimes: test.before}).describeNodeFailures(test.near, hour)
+			if strings.Contains(got, test.part) != test.want {
+				t.Errorf("describeNodeFailures() = %q, want %q in it: %t", got, test.part, test.want)
+			}
+		})
 	}
 }
 
@@ -197,10 +251,13 @@ func TestGroupOutages(t *testing.T) {
 		"ongoing from its end":  {unavailability{Interval: Interval{From: 15}, id: 1}, 1},
 		"ongoing after its end": {unavailability{Interval: Interval{From: 16}, id: 1}, 2},
 	} {
-		got := groupOutages([]unavailability{test.second, {Interval: Interval{From: 10, To: 15}}}, Interval.startTime, 10)
-		if len(got) != test.groups {
-			t.Errorf("%s: %+v", name, got)
-		}
+		t.Run(name, func(t *testing.T) {
+			first := unavailability{Interval: Interval{From: 10, To: 15}}
+			got := groupOutages([]unavailability{test.second, first}, Interval.startTime, 10)
+			if len(got) != test.groups {
+				t.Errorf("groupOutages() = %+v, want %d groups", got, test.groups)
+			}
+		})
 	}
 }
 
@@ -209,7 +266,10 @@ func TestDescribePartitions_CountsScatteredPartitions(t *testing.T) {
 	for id := range cluster.PartitionID(5) {
 		o = append(o, unavailability{id: 2 * id})
 	}
-	if few, many := describePartitions(partitionIDs(o[:4]), 24), describePartitions(partitionIDs(o), 24); !strings.Contains(few, "6") || many != "5 of 24 partitions" {
-		t.Errorf("got %q and %q", few, many)
+	if got := describePartitions(partitionIDs(o[:4]), 24); !strings.Contains(got, "6") {
+		t.Errorf("describePartitions(four ids) = %q, want a list with the last id, 6", got)
+	}
+	if got, want := describePartitions(partitionIDs(o), 24), "5 of 24 partitions"; got != want {
+		t.Errorf("describePartitions(five ids) = %q, want %q", got, want)
 	}
 }

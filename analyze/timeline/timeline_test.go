@@ -11,10 +11,12 @@ func TestPartitionUnion_BeginsWithEarliestLeader(t *testing.T) {
 		"other is earlier":    {own: 20, other: 10, want: 10},
 		"other has no leader": {own: 20, other: 0, want: 0},
 	} {
-		union := Partition{Since: test.own}.Union(&Partition{Since: test.other})
-		if union.Since != test.want {
-			t.Errorf("%s: got %d, want %d", name, union.Since, test.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			union := Partition{Since: test.own}.Union(&Partition{Since: test.other})
+			if union.Since != test.want {
+				t.Errorf("Union().Since = %d, want %d", union.Since, test.want)
+			}
+		})
 	}
 }
 
@@ -23,9 +25,9 @@ func TestPartitionUnion_JoinsOverlappingIntervalsOfOneKind(t *testing.T) {
 	second := Partition{Outages: []Interval{{From: 10, To: 30}}, Unknown: []Interval{{From: 35, To: 60}}}
 	union := first.Union(&second)
 	if want := []Interval{{From: 10, To: 40}}; !slices.Equal(union.Outages, want) {
-		t.Errorf("outages: got %v, want %v", union.Outages, want)
+		t.Errorf("Union().Outages = %v, want %v", union.Outages, want)
 	}
 	if want := []Interval{{From: 35, To: 70}}; !slices.Equal(union.Unknown, want) {
-		t.Errorf("unknown: got %v, want %v", union.Unknown, want)
+		t.Errorf("Union().Unknown = %v, want %v", union.Unknown, want)
 	}
 }
