@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	"github.com/sebdah/goldie/v2"
 	"github.com/tidwall/gjson"
 	"golang.org/x/tools/txtar"
@@ -94,25 +95,31 @@ func loadSeries(t *testing.T) map[string][]seriesStep {
 	return all
 }
 
-// The events between consecutive real captures must reflect the recorded action and its
-// consequences.
 func TestCompare_RealCaptureSeries(t *testing.T) {
 	for series, steps := range loadSeries(t) {
-		var described bytes.Buffer
-		for i := range steps[1:] {
-			before, after := steps[i], steps[i+1]
-			fmt.Fprintf(&described, "== %s: %s ==\n", after.name, after.action)
-			d := statediff.Compare(statediff.StateOf(&before.result.Result), statediff.StateOf(&after.result.Result))
-			for _, event := range d.Events {
-				var entities []string
-				for _, changed := range event.Entities {
-					entities = append(entities, changed.Entity)
-				}
-				fmt.Fprintf(&described, "%s %s: %s\n", event.Kind, strings.Join(entities, ", "), event.Description)
-			}
-		}
-		goldie.New(t, goldie.WithFixtureDir("testdata/series"), goldie.WithNameSuffix(".events.txt")).Assert(t, series, described.Bytes())
+		t.Run(series+"/events", func(t *testing.T) { testEventsOfSeries(t, series, steps) })
+		t.Run(series+"/symmetry", func(t *testing.T) { testSymmetry(t, steps) })
 	}
+}
+
+// The events between consecutive real captures must reflect the recorded action and its
+// consequences.
+func testEventsOfSeries(t *testing.T, series string, steps []seriesStep) {
+	var described bytes.Buffer
+	for i := range steps[1:] {
+		before, after := steps[i], steps[i+1]
+		fmt.Fprintf(&described, "== %s: %s ==\n", after.name, after.action)
+		d := statediff.Compare(statediff.StateOf(&before.result.Result), statediff.StateOf(&after.result.Result))
+		for _, event := range d.Events {
+			var entities []string
+			for _, changed := range event.Entities {
+				entities = append(entities, changed.Entity)
+			}
+			fmt.Fprintf(&described, "%s %s: %s\n", event.Kind, strings.Join(entities, ", "), event.Description)
+		}
+	}
+	golden := goldie.New(t, goldie.WithFixtureDir("testdata/series"), goldie.WithNameSuffix(".events.txt"))
+	golden.Assert(t, series, described.Bytes())
 }
 
 // An entityChange is the change of one fact of one entity, in comparable form.
@@ -133,7 +140,7 @@ var increaseOnlyFacts = []string{"trim point", "snapshot lsn", "applied lsn"}
 
 // Comparing in the reverse direction must yield the inverse changes, if the versions do not show the
 // direction. Health is left out, because an improvement needs more evidence than a decline.
-func TestCompare_IsSymmetric(t *testing.T) {
+func testSymmetry(t *testing.T, steps []seriesStep) {
 	// count returns the number of findings, or of their elements, that changed in one of the ways.
 	count := func(d *statediff.Difference, kinds ...statediff.ChangeKind) (n int) {
 		for _, c := range d.Findings {
@@ -143,30 +150,40 @@ func TestCompare_IsSymmetric(t *testing.T) {
 		}
 		return n
 	}
-	for series, steps := range loadSeries(t) {
-		for _, a := range steps {
-			for _, b := range steps {
-				one, other := statediff.StateOf(&a.result.Result), statediff.StateOf(&b.result.Result)
-				one.Versions, other.Versions = statediff.Versions{}, statediff.Versions{}
-				there, back := statediff.Compare(one, other), statediff.Compare(other, one)
-				exactly := func(c entityChange) bool { return c.kind == "health" || slices.Contains(increaseOnlyFacts, c.fact) }
-				want := slices.DeleteFunc(changesOf(there), exactly)
-				got := slices.DeleteFunc(changesOf(back), exactly)
-				for i := range got {
-					got[i].before, got[i].after = got[i].after, got[i].before
-				}
-				slices.SortFunc(got, func(a, b entityChange) int { return strings.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
-				if !slices.Equal(got, want) {
-					t.Errorf("%s, %s to %s:\n%v\nand back:\n%v", series, a.name, b.name, want, got)
-				}
-				if count(there, statediff.FindingEscalated) != count(back, statediff.FindingDowngraded) ||
-					count(there, statediff.FindingNew, statediff.FindingNewlyVisible) !=
-						count(back, statediff.FindingResolved, statediff.FindingSuperseded, statediff.FindingUndecided) {
-					t.Errorf("%s, %s to %s: the findings do not change in the opposite way in the reverse comparison", series, a.name, b.name)
-				}
-				if a.name == b.name && (there.HasChanges() || len(there.Events) > 0) {
-					t.Errorf("%s, %s differs from itself: %v", series, a.name, there.Events)
-				}
+	isOneWay := func(c entityChange) bool { return c.kind == "health" || slices.Contains(increaseOnlyFacts, c.fact) }
+	for _, a := range steps {
+		for _, b := range steps {
+			one, other := statediff.StateOf(&a.result.Result), statediff.StateOf(&b.result.Result)
+			one.Versions, other.Versions = statediff.Versions{}, statediff.Versions{}
+			there, back := statediff.Compare(one, other), statediff.Compare(other, one)
+			want := slices.DeleteFunc(changesOf(there), isOneWay)
+			got := slices.DeleteFunc(changesOf(back), isOneWay)
+			for i := range got {
+				got[i].before, got[i].after = got[i].after, got[i].before
+			}
+			slices.SortFunc(got, func(a, b entityChange) int { return strings.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
+			if !slices.Equal(got, want) {
+				t.Errorf("%s to %s: the inverse of the way back is\n%v\nwant\n%v", a.name, b.name, got, want)
+			}
+			escalated, downgraded := count(there, statediff.FindingEscalated), count(back, statediff.FindingDowngraded)
+			if downgraded != escalated {
+				t.Errorf("%s to %s: the way back downgrades %d findings, want the %d that escalated",
+					a.name, b.name, downgraded, escalated)
+			}
+			appeared := count(there, statediff.FindingNew, statediff.FindingNewlyVisible)
+			vanished := count(back, statediff.FindingResolved, statediff.FindingSuperseded, statediff.FindingUndecided)
+			if vanished != appeared {
+				t.Errorf("%s to %s: on the way back %d findings vanish, want the %d that appeared",
+					a.name, b.name, vanished, appeared)
+			}
+			if a.name != b.name {
+				continue
+			}
+			if there.HasChanges() {
+				t.Errorf("%s against itself: HasChanges() = true, want false", a.name)
+			}
+			if len(there.Events) > 0 {
+				t.Errorf("%s against itself: Events = %v, want none", a.name, there.Events)
 			}
 		}
 	}
@@ -223,8 +240,9 @@ func TestCompare_DifferencesCompose(t *testing.T) {
 		}
 		for _, c := range want {
 			k := key{c.kind, c.fact, c.entity}
-			if got, known := sum[k]; (!known || got != c) && (c.fact == "" || !away[c.kind+c.entity]) {
-				t.Fatalf("from A to C %v, by way of B %v", c, got)
+			isComposable := c.fact == "" || !away[c.kind+c.entity]
+			if got := sum[k]; isComposable && got != c {
+				t.Fatalf("by way of B, the change is %v, want %v as from A to C", got, c)
 			}
 			delete(sum, k)
 		}
@@ -236,6 +254,15 @@ func TestCompare_DifferencesCompose(t *testing.T) {
 	})
 }
 
+// onlyEvent returns the event of d, and ends the test unless there is exactly one.
+func onlyEvent(t *testing.T, d *statediff.Difference) statediff.Event {
+	t.Helper()
+	if len(d.Events) != 1 {
+		t.Fatalf("Events = %+v, want exactly one", d.Events)
+	}
+	return d.Events[0]
+}
+
 // Any number of partitions that move off one node must form a single event.
 func TestCompare_GroupsManyChangesIntoOneEvent(t *testing.T) {
 	for _, test := range []struct{ before, after, want string }{
@@ -243,19 +270,27 @@ func TestCompare_GroupsManyChangesIntoOneEvent(t *testing.T) {
 		{"N1 N%d", "N1 N2", "moved from other nodes to N2"},
 		{"N%d N1", "N1%d N1", "moved to other nodes"},
 	} {
-		before, after := make(map[string]factTexts), make(map[string]factTexts)
-		for id := range 512 {
-			name, another := fmt.Sprint("partition ", id), fmt.Sprint(3+id%20)
-			before[name] = factTexts{"replicas": strings.ReplaceAll(test.before, "%d", another)}
-			after[name] = before[name]
-			if id < 312 {
-				after[name] = factTexts{"replicas": strings.ReplaceAll(test.after, "%d", another)}
+		t.Run(test.want, func(t *testing.T) {
+			before, after := make(map[string]factTexts), make(map[string]factTexts)
+			for id := range 512 {
+				name, another := fmt.Sprint("partition ", id), fmt.Sprint(3+id%20)
+				before[name] = factTexts{"replicas": strings.ReplaceAll(test.before, "%d", another)}
+				after[name] = before[name]
+				if id < 312 {
+					after[name] = factTexts{"replicas": strings.ReplaceAll(test.after, "%d", another)}
+				}
 			}
-		}
-		events := statediff.Compare(stateFromFacts(before), stateFromFacts(after)).Events
-		if len(events) != 1 || events[0].Description != test.want || len(events[0].Entities) != 312 || events[0].TotalEntities != 512 {
-			t.Errorf("want that 312 of 512 %s, got %d events: %+v", test.want, len(events), events[0].Description)
-		}
+			event := onlyEvent(t, statediff.Compare(stateFromFacts(before), stateFromFacts(after)))
+			if event.Description != test.want {
+				t.Errorf("Description = %q, want %q", event.Description, test.want)
+			}
+			if len(event.Entities) != 312 {
+				t.Errorf("the event lists %d partitions, want 312", len(event.Entities))
+			}
+			if event.TotalEntities != 512 {
+				t.Errorf("TotalEntities = %d, want 512", event.TotalEntities)
+			}
+		})
 	}
 }
 
@@ -280,8 +315,8 @@ func TestCompare_ReportsEditedSegmentsInOrder(t *testing.T) {
 	for _, e := range statediff.Compare(newState(before), newState(after)).Events {
 		got = append(got, e.Description)
 	}
-	if !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("Compare() events mismatch (-want +got):\n%s", diff)
 	}
 }
 
@@ -296,29 +331,38 @@ func TestCompare_DetectsDifferentCluster(t *testing.T) {
 		return stateFromFacts(facts)
 	}
 	for _, test := range []struct {
+		name          string
 		before, after *statediff.State
 		want          string
 	}{
-		{newState("a", "2"), newState("b", "0"),
+		{"new and empty", newState("a", "2"), newState("b", "0"),
 			"This is a new, empty cluster. Do not delete the old volume: it holds the data of the old cluster."},
-		{newState("a", "2"), newState("b", "2"), "This is a different cluster: the cluster fingerprint differs."},
-		{newState("a", "2"), newState("a", "0"), ""},
-		{&statediff.State{}, newState("a", "0"), ""},
+		{"new with services", newState("a", "2"), newState("b", "2"),
+			"This is a different cluster: the cluster fingerprint differs."},
+		{"services removed", newState("a", "2"), newState("a", "0"), ""},
+		{"no earlier state", &statediff.State{}, newState("a", "0"), ""},
 	} {
-		if got := statediff.Compare(test.before, test.after).IdentityWarning; got != test.want {
-			t.Errorf("got %q, want %q", got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			if got := statediff.Compare(test.before, test.after).IdentityWarning; got != test.want {
+				t.Errorf("IdentityWarning = %q, want %q", got, test.want)
+			}
+		})
 	}
 }
 
 // Partitions whose epoch metadata was not captured must not be reported as removed from a golden
 // state.
 func TestCompare_PartiallyCapturedPartitionIsNotRemoved(t *testing.T) {
-	before := stateFromFacts(map[string]factTexts{"cluster": {"partitions": "1"}, "partition 0": {"keys": "0 to 9", "policies": "none"}})
+	before := stateFromFacts(map[string]factTexts{
+		"cluster": {"partitions": "1"}, "partition 0": {"keys": "0 to 9", "policies": "none"},
+	})
 	after := stateFromFacts(map[string]factTexts{"cluster": {"partitions": "1"}, "partition 0": {"keys": "0 to 9"}})
 	d := statediff.Compare(before.DurableState(), after.DurableState())
-	if len(d.Events) > 0 || !slices.Equal(d.NoLongerCaptured, []string{"partition policies"}) {
-		t.Errorf("got %v, and not captured any more: %v", d.Events, d.NoLongerCaptured)
+	if len(d.Events) > 0 {
+		t.Errorf("Events = %v, want none", d.Events)
+	}
+	if want := []string{"partition policies"}; !slices.Equal(d.NoLongerCaptured, want) {
+		t.Errorf("NoLongerCaptured = %q, want %q", d.NoLongerCaptured, want)
 	}
 }
 
@@ -326,32 +370,37 @@ func TestCompare_PartiallyCapturedPartitionIsNotRemoved(t *testing.T) {
 func TestCompare_ComparesSettingsPerNode(t *testing.T) {
 	newState := func(nodes, release string, id, interval factTexts) *statediff.State {
 		return stateFromFacts(map[string]factTexts{
-			"cluster": {"settings": nodes}, "node N2": {"release": release}, "setting force-node-id": id, "setting interval": interval,
+			"cluster": {"settings": nodes}, "node N2": {"release": release},
+			"setting force-node-id": id, "setting interval": interval,
 		})
 	}
 	own := factTexts{"N1": "1", "N2": "2"}
 	before := newState("N1 N2", "1.8.1", own, factTexts{"value": "200"})
 	for _, test := range []struct {
+		name  string
 		after *statediff.State
 		want  string
 	}{
-		{before, ""},
-		{newState("N1", "1.8.1", factTexts{"value": "1"}, factTexts{"value": "200"}), ""},
-		{newState("N1", "1.8.1", factTexts{"value": "1"}, factTexts{"value": "50"}), "200 → 50"},
-		{newState("N1 N2", "1.8.1", own, factTexts{"N1": "50", "N2": "200"}), "200 → 50 on N1"},
-		{newState("N1 N2", "1.8.1", own, factTexts{"N1": "50", "N2": "60"}), "200 → different"},
-		{newState("N1 N2", "1.9.0", own, factTexts{"N1": "200", "N2": "300"}), ""},
-		{newState("N3", "1.8.1", factTexts{"value": "3"}, factTexts{"value": "50"}), ""},
+		{"unchanged", before, ""},
+		{"only N1 reports", newState("N1", "1.8.1", factTexts{"value": "1"}, factTexts{"value": "200"}), ""},
+		{"only N1 reports, and changed", newState("N1", "1.8.1", factTexts{"value": "1"}, factTexts{"value": "50"}),
+			"200 → 50"},
+		{"N1 changed", newState("N1 N2", "1.8.1", own, factTexts{"N1": "50", "N2": "200"}), "200 → 50 on N1"},
+		{"both changed", newState("N1 N2", "1.8.1", own, factTexts{"N1": "50", "N2": "60"}), "200 → different"},
+		{"N2 was upgraded", newState("N1 N2", "1.9.0", own, factTexts{"N1": "200", "N2": "300"}), ""},
+		{"another node reports", newState("N3", "1.8.1", factTexts{"value": "3"}, factTexts{"value": "50"}), ""},
 	} {
-		var described []string
-		for _, event := range statediff.Compare(before, test.after).Events {
-			if event.Kind == "setting" {
-				described = append(described, event.Description)
+		t.Run(test.name, func(t *testing.T) {
+			var described []string
+			for _, event := range statediff.Compare(before, test.after).Events {
+				if event.Kind == "setting" {
+					described = append(described, event.Description)
+				}
 			}
-		}
-		if got := strings.Join(described, ", "); got != test.want {
-			t.Errorf("got %q, want %q", got, test.want)
-		}
+			if got := strings.Join(described, ", "); got != test.want {
+				t.Errorf("the events about settings are %q, want %q", got, test.want)
+			}
+		})
 	}
 }
 
@@ -387,18 +436,24 @@ func TestCompare_ReportsReplacedServer(t *testing.T) {
 	}
 	before := stateWith(5, "n3", 4)
 	for name, test := range map[string]struct {
-		after *statediff.State
-		want  int // nodes
+		after        *statediff.State
+		wantReplaced []cluster.NodeID
+		wantChanges  bool
 	}{
-		"another name":       {stateWith(9, "other", 4), 1},
-		"a lower generation": {stateWith(9, "n3", 1), 1},
-		"a restart":          {stateWith(9, "n3", 5), 0},
-		"an earlier capture": {stateWith(3, "n3", 2), 0},
+		"another name":       {stateWith(9, "other", 4), []cluster.NodeID{3}, true},
+		"a lower generation": {stateWith(9, "n3", 1), []cluster.NodeID{3}, true},
+		"a restart":          {stateWith(9, "n3", 5), nil, false},
+		"an earlier capture": {stateWith(3, "n3", 2), nil, true},
 	} {
-		d := statediff.Compare(before, test.after)
-		if len(d.ReplacedNodes) != test.want || d.HasChanges() == (name == "a restart") {
-			t.Errorf("%s: %v are replaced, and HasChanges is %t", name, d.ReplacedNodes, d.HasChanges())
-		}
+		t.Run(name, func(t *testing.T) {
+			d := statediff.Compare(before, test.after)
+			if !slices.Equal(d.ReplacedNodes, test.wantReplaced) {
+				t.Errorf("ReplacedNodes = %v, want %v", d.ReplacedNodes, test.wantReplaced)
+			}
+			if got := d.HasChanges(); got != test.wantChanges {
+				t.Errorf("HasChanges() = %t, want %t", got, test.wantChanges)
+			}
+		})
 	}
 }
 
@@ -408,10 +463,14 @@ func TestDifference_IsOutageOnlyWhenOutageBegins(t *testing.T) {
 		return statediff.StateOf(&invariant.Check(t, s, nil, analyze.Options{}).Result)
 	}
 	healthy, outage := stateOf("healthy-3node-1.7.12"), stateOf("faults-1.8.1/9-n3-n5-dead")
-	begins, ends, lasts := statediff.Compare(healthy, outage), statediff.Compare(outage, healthy), statediff.Compare(outage, outage)
-	if !begins.IsOutage() || ends.IsOutage() || lasts.IsOutage() {
-		t.Errorf("IsOutage is %t when an outage begins, %t when it ends, and %t while it lasts",
-			begins.IsOutage(), ends.IsOutage(), lasts.IsOutage())
+	if !statediff.Compare(healthy, outage).IsOutage() {
+		t.Error("IsOutage() = false when an outage begins, want true")
+	}
+	if statediff.Compare(outage, healthy).IsOutage() {
+		t.Error("IsOutage() = true when an outage ends, want false")
+	}
+	if statediff.Compare(outage, outage).IsOutage() {
+		t.Error("IsOutage() = true while an outage lasts, want false")
 	}
 }
 
@@ -432,17 +491,26 @@ func TestCompare_ReusedIDDoesNotMakeDataSafe(t *testing.T) {
 		return statediff.StateOf(&invariant.Check(t, s, rules.All(), analyze.Options{}).Result)
 	}
 	for name, want := range map[string]bool{"n3": true, "other": false} {
-		d := statediff.Compare(stateWith(5, "read-write", "n3", "data-loss"), stateWith(9, "read-write", name, "read-write"))
-		if got := hasEvent(d, "data"); got != want {
-			t.Errorf("N3 returns as %s: the safety of the data changes: %t, want %t", name, got, want)
-		}
+		t.Run("N3 returns as "+name, func(t *testing.T) {
+			before, after := stateWith(5, "read-write", "n3", "data-loss"), stateWith(9, "read-write", name, "read-write")
+			if got := hasEvent(statediff.Compare(before, after), "data"); got != want {
+				t.Errorf("the safety of the data changes: %t, want %t", got, want)
+			}
+		})
 	}
 	// A reused id hides neither a new data loss, nor another fact whose value happens to be "safe".
-	d := statediff.Compare(stateWith(5, "read-write", "n3", "read-write"), stateWith(9, "data-loss", "safe", "read-write"))
-	isReused := len(d.ReplacedNodes) > 0
-	if !isReused || !hasEvent(d, "data") || !hasEvent(d, "name") {
-		t.Errorf("the id is reported as reused: %t, and the events are %+v", isReused, d.Events)
-	}
+	t.Run("other events remain", func(t *testing.T) {
+		before, after := stateWith(5, "read-write", "n3", "read-write"), stateWith(9, "data-loss", "safe", "read-write")
+		d := statediff.Compare(before, after)
+		if len(d.ReplacedNodes) == 0 {
+			t.Error("ReplacedNodes is empty, want the reused id")
+		}
+		for _, fact := range []string{"data", "name"} {
+			if !hasEvent(d, fact) {
+				t.Errorf("Events = %+v, want one about the fact %q", d.Events, fact)
+			}
+		}
+	})
 }
 
 func hasEvent(d *statediff.Difference, fact string) bool {
@@ -451,15 +519,18 @@ func hasEvent(d *statediff.Difference, fact string) bool {
 
 func TestCompare_OmitsValuesOnlyIfManyTransitionsDiffer(t *testing.T) {
 	for count, want := range map[int]string{1: "keys: 0-9 → 0-8", 100: "keys changed"} {
-		before, after := make(map[string]factTexts), make(map[string]factTexts)
-		for id := range count {
-			name := fmt.Sprint("partition ", id)
-			before[name] = factTexts{"keys": fmt.Sprintf("%d-%d", 10*id, 10*id+9)}
-			after[name] = factTexts{"keys": fmt.Sprintf("%d-%d", 10*id, 10*id+8)}
-		}
-		if events := statediff.Compare(stateFromFacts(before), stateFromFacts(after)).Events; len(events) != 1 || events[0].Description != want {
-			t.Errorf("%d partitions: got %+v, want %q", count, events, want)
-		}
+		t.Run(fmt.Sprint(count, " partitions"), func(t *testing.T) {
+			before, after := make(map[string]factTexts), make(map[string]factTexts)
+			for id := range count {
+				name := fmt.Sprint("partition ", id)
+				before[name] = factTexts{"keys": fmt.Sprintf("%d-%d", 10*id, 10*id+9)}
+				after[name] = factTexts{"keys": fmt.Sprintf("%d-%d", 10*id, 10*id+8)}
+			}
+			event := onlyEvent(t, statediff.Compare(stateFromFacts(before), stateFromFacts(after)))
+			if event.Description != want {
+				t.Errorf("Description = %q, want %q", event.Description, want)
+			}
+		})
 	}
 }
 
@@ -468,7 +539,11 @@ func TestStateOf_LogWithEmptyChainExistsWithoutFacts(t *testing.T) {
 {"version":7,"logs":[[0,{"chain":[]}]]}
 `)))
 	state := statediff.StateOf(&invariant.Check(t, s, nil, analyze.Options{}).Result)
-	if facts, exists := state.Facts[analyze.NumberedEntity("log", cluster.LogID(0))]; !exists || len(facts) > 0 {
-		t.Errorf("got %v", state.Facts)
+	facts, exists := state.Facts[analyze.NumberedEntity("log", cluster.LogID(0))]
+	if !exists {
+		t.Fatalf("Facts = %v, want an entry for log 0", state.Facts)
+	}
+	if len(facts) > 0 {
+		t.Errorf("log 0 has the facts %v, want none", facts)
 	}
 }

@@ -1,6 +1,7 @@
 package statediff
 
 import (
+	"fmt"
 	"testing"
 
 	"restate-lint/analyze"
@@ -10,21 +11,24 @@ import (
 
 func TestReconfigure_TouchesOnlySegmentsOfReusedIDs(t *testing.T) {
 	for _, test := range []struct {
+		name  string
 		unit  lint.Unit
 		doubt Doubt
 		want  lint.Severity
 	}{
-		{lint.SegmentUnit, DoubtIDRegisteredAgain, lint.Note},
-		{lint.SegmentUnit, DoubtEvidence, 0},
-		{lint.SegmentUnit, DoubtNodesetEdited, lint.Note},
-		{lint.LogUnit, DoubtIDRegisteredAgain, 0},
+		{"segments of a reused id", lint.SegmentUnit, DoubtIDRegisteredAgain, lint.Note},
+		{"segments without evidence", lint.SegmentUnit, DoubtEvidence, 0},
+		{"edited segments", lint.SegmentUnit, DoubtNodesetEdited, lint.Note},
+		{"logs of a reused id", lint.LogUnit, DoubtIDRegisteredAgain, 0},
 	} {
-		set := lint.NewSet(test.unit, lint.Range{Severity: lint.Error, Suppressed: &lint.Suppression{}})
-		d := Difference{Findings: []FindingChange{{Record: Record{Affected: set}, Doubt: test.doubt}}}
-		d.Reconfigure(func(f *lint.Finding) { f.SetSeverity(func(lint.Severity) lint.Severity { return lint.Note }) })
-		if got := d.Findings[0].Affected.Worst().EffectiveSeverity(); got != test.want {
-			t.Errorf("%+v: got %v, want %v", test, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			set := lint.NewSet(test.unit, lint.Range{Severity: lint.Error, Suppressed: &lint.Suppression{}})
+			d := Difference{Findings: []FindingChange{{Record: Record{Affected: set}, Doubt: test.doubt}}}
+			d.Reconfigure(func(f *lint.Finding) { f.SetSeverity(func(lint.Severity) lint.Severity { return lint.Note }) })
+			if got := d.Findings[0].Affected.Worst().EffectiveSeverity(); got != test.want {
+				t.Errorf("after Reconfigure(), the severity is %v, want %v", got, test.want)
+			}
+		})
 	}
 }
 
@@ -43,9 +47,11 @@ func TestMayHaveDocument_PrefersListToFacts(t *testing.T) {
 		{[]documents.Kind{documents.SchemaRegistry}, documents.SchemaRegistry, true},
 		{[]documents.Kind{documents.SchemaRegistry}, documents.PartitionTable, false},
 	} {
-		state := State{Facts: facts, Documents: test.listed}
-		if got := state.mayHaveDocument(test.kind); got != test.want {
-			t.Errorf("%+v: got %v, want %v", test, got, test.want)
-		}
+		t.Run(fmt.Sprintf("%s with the list %v", test.kind, test.listed), func(t *testing.T) {
+			state := State{Facts: facts, Documents: test.listed}
+			if got := state.mayHaveDocument(test.kind); got != test.want {
+				t.Errorf("mayHaveDocument(%s) = %t, want %t", test.kind, got, test.want)
+			}
+		})
 	}
 }

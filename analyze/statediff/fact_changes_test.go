@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/lists"
@@ -75,11 +77,20 @@ func TestCompare_TellsClustersAndServersApart(t *testing.T) {
 		"emptied":       {edits{fingerprint(1)}, edits{fingerprint(2), noServices}, "data of the old cluster."},
 		"never stored":  {edits{fact("node N1", "storage", "provisioning")}, edits{fact("node N1", "name", "b")}, ""},
 	} {
-		got := strings.Join(Compare(stateAfter(test.before...), stateAfter(test.after...)).warnings(), " ")
-		if !strings.HasSuffix(got, test.warning) || (got == "") != (test.warning == "") {
-			t.Errorf("%s: got %q, want the suffix %q", label, got, test.warning)
-		}
+		t.Run(label, func(t *testing.T) {
+			got := strings.Join(Compare(stateAfter(test.before...), stateAfter(test.after...)).warnings(), " ")
+			if test.warning == "" && got != "" {
+				t.Errorf("warnings() = %q, want none", got)
+			}
+			if !strings.HasSuffix(got, test.warning) {
+				t.Errorf("warnings() = %q, want the suffix %q", got, test.warning)
+			}
+		})
 	}
+}
+
+func TestCompare_ReportsChangedFingerprintUnlessRounded(t *testing.T) {
+	fingerprint := func(value cluster.Fingerprint) edit { return fact("cluster", "fingerprint", fmt.Sprint(value)) }
 	runComparisons(t, descriptions, []comparisonTest{
 		{"redacted", edits{fact("cluster", "fingerprint", "[a]")}, edits{fact("cluster", "fingerprint", "[b]")},
 			"fingerprint: [a] → [b]"},
@@ -92,19 +103,31 @@ func TestCompare_ListsDurableFactsThatAreNoLongerCaptured(t *testing.T) {
 		fact("node N1", "release", "1.8.1"), fact("partition 0", "keys", "a"), fact("partition 1", "keys", "b"))
 	want := []string{"node liveness", "node release", "partition"}
 	if got := Compare(before, stateAfter()).NoLongerCaptured; !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("NoLongerCaptured = %q, want %q", got, want)
 	}
 }
 
 func TestCompare_TransientValueIsRoutine(t *testing.T) {
 	transient := stateAfter()
 	transient.nodeFacts(1)["storage"] = analyze.FactValue{Text: "read-only", Transient: true}
-	for state, want := range map[*State]int{transient: 1, transient.DurableState(): 0} {
-		for _, d := range []*Difference{Compare(state, stateAfter()), Compare(stateAfter(), state)} {
-			if len(d.Events) != want || d.HasChanges() {
-				t.Errorf("got %+v, want %d routine events", d.Events, want)
+	for name, test := range map[string]struct {
+		before, after *State
+		wantEvents    int
+	}{
+		"appears":                       {stateAfter(), transient, 1},
+		"vanishes":                      {transient, stateAfter(), 1},
+		"appears in a durable state":    {stateAfter(), transient.DurableState(), 0},
+		"vanishes from a durable state": {transient.DurableState(), stateAfter(), 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := Compare(test.before, test.after)
+			if len(d.Events) != test.wantEvents {
+				t.Errorf("Events = %+v, want %d events", d.Events, test.wantEvents)
 			}
-		}
+			if d.HasChanges() {
+				t.Error("HasChanges() = true, want false")
+			}
+		})
 	}
 }
 
@@ -112,15 +135,21 @@ func TestHasChanges_IgnoresOnlyRoutineAndGrowth(t *testing.T) {
 	event := func(significance Significance) Difference {
 		return Difference{Events: []Event{{Significance: significance}}}
 	}
-	for want, differences := range map[bool][]Difference{
-		false: {event(SignificanceGrowth), event(SignificanceRoutine)},
-		true:  {event(SignificanceManual), event(SignificanceDurable), {Findings: []FindingChange{{}}}},
+	for name, test := range map[string]struct {
+		difference Difference
+		want       bool
+	}{
+		"growth":  {event(SignificanceGrowth), false},
+		"routine": {event(SignificanceRoutine), false},
+		"manual":  {event(SignificanceManual), true},
+		"durable": {event(SignificanceDurable), true},
+		"finding": {Difference{Findings: []FindingChange{{}}}, true},
 	} {
-		for _, d := range differences {
-			if got := d.HasChanges(); got != want {
-				t.Errorf("%+v: got %t, want %t", d, got, want)
+		t.Run(name, func(t *testing.T) {
+			if got := test.difference.HasChanges(); got != test.want {
+				t.Errorf("HasChanges() = %t, want %t", got, test.want)
 			}
-		}
+		})
 	}
 }
 
@@ -134,24 +163,28 @@ func TestCompare_CoarsensLeaderMovesBeyondLimit(t *testing.T) {
 		{maxEventsPerFact + 1, "N1#", "N2", "leader moved to N2"},
 		{maxEventsPerFact + 1, "N1#", "N2#", "leader moved to another node"},
 	} {
-		ledBy := func(pattern string) *State {
-			state := stateAfter()
-			for id := range test.partitions {
-				fact(fmt.Sprint("partition ", id), "leader", strings.ReplaceAll(pattern, "#", fmt.Sprint(id)))(state)
+		t.Run(test.want, func(t *testing.T) {
+			ledBy := func(pattern string) *State {
+				state := stateAfter()
+				for id := range test.partitions {
+					fact(fmt.Sprint("partition ", id), "leader", strings.ReplaceAll(pattern, "#", fmt.Sprint(id)))(state)
+				}
+				return state
 			}
-			return state
-		}
-		if got := descriptions(Compare(ledBy(test.from), ledBy(test.to))); got[0] != test.want {
-			t.Errorf("%+v: got %q", test, got)
-		}
+			if got := descriptions(Compare(ledBy(test.from), ledBy(test.to))); got[0] != test.want {
+				t.Errorf("the events are %q, want %q first", got, test.want)
+			}
+		})
 	}
+}
+
+// secret gives N1 a secret value for the setting "a".
+func secret(state *State) {
+	state.Facts.Of(analyze.NamedEntity("setting", "a"))["N1"] = analyze.FactValue{Text: "x", SecretHash: 1}
 }
 
 func TestCompare_DescribesChangedFact(t *testing.T) {
 	reporting, set := fact("cluster", ReportingNodesFact, "N1 N2"), fact("setting a", "N1", "x")
-	secret := func(state *State) {
-		state.Facts.Of(analyze.NamedEntity("setting", "a"))["N1"] = analyze.FactValue{Text: "x", SecretHash: 1}
-	}
 	replicas := func(nodes string) edits { return edits{fact("partition 0", "replicas", nodes)} }
 	runComparisons(t, descriptions, []comparisonTest{
 		{"setting added", edits{reporting}, edits{reporting, set}, "now set"},
@@ -161,9 +194,13 @@ func TestCompare_DescribesChangedFact(t *testing.T) {
 		{"data", edits{fact("health", DataFact, "safe")}, edits{fact("health", DataFact, "at-risk")},
 			"data: no loss detected → at risk"},
 	})
-	durable := stateAfter(reporting, secret).DurableState()
-	if got := durable.Facts[analyze.NamedEntity("setting", "a")]["N1"]; !got.Equal(analyze.FactValue{Text: "x"}) {
-		t.Errorf("a golden file would get %#v", got)
+}
+
+func TestDurableState_DropsHashOfSecret(t *testing.T) {
+	durable := stateAfter(fact("cluster", ReportingNodesFact, "N1 N2"), secret).DurableState()
+	want := analyze.FactValue{Text: "x"}
+	if got := durable.Facts[analyze.NamedEntity("setting", "a")]["N1"]; !got.Equal(want) {
+		t.Errorf("DurableState() has the value %#v, want %#v", got, want)
 	}
 }
 
@@ -183,15 +220,26 @@ func TestCompare_OrdersEventsBySignificance(t *testing.T) {
 
 func TestCompare_HealthEventsAreOnlyThoseOfHealth(t *testing.T) {
 	for _, name := range []HealthValue{Outage, Unknown} {
-		d := Compare(stateAfter(fact("health", ServiceFact, "outage")),
-			stateAfter(fact("health", ServiceFact, "degraded"), fact("node N1", "name", string(name))))
-		if d.IsOutage() || d.HealthGotWorse() || d.HealthBecameUnknown() {
-			t.Errorf("%q count as a decline", descriptions(d))
-		}
+		t.Run("node renamed to "+string(name), func(t *testing.T) {
+			d := Compare(stateAfter(fact("health", ServiceFact, "outage")),
+				stateAfter(fact("health", ServiceFact, "degraded"), fact("node N1", "name", string(name))))
+			if d.IsOutage() {
+				t.Errorf("IsOutage() = true for %q, want false", descriptions(d))
+			}
+			if d.HealthGotWorse() {
+				t.Errorf("HealthGotWorse() = true for %q, want false", descriptions(d))
+			}
+			if d.HealthBecameUnknown() {
+				t.Errorf("HealthBecameUnknown() = true for %q, want false", descriptions(d))
+			}
+		})
 	}
+}
+
+func TestDifference_IsOutageOnlyIfObserved(t *testing.T) {
 	configured := func(value string) *State { return stateAfter(fact("health", ConfiguredServiceFact, value)) }
 	if Compare(configured("available"), configured("outage")).IsOutage() {
-		t.Error("an outage that was not observed counts")
+		t.Error("IsOutage() = true for an outage that was not observed, want false")
 	}
 }
 
@@ -201,8 +249,12 @@ func TestNodesetEdits_IgnoreOrderAndSealMarkers(t *testing.T) {
 		{Index: 0, Placement: shared}, {Index: 1, Placement: shared}, {Index: 1, Kind: snapshots.SealMarker},
 	}}
 	after := &snapshots.Log{Segments: []snapshots.Segment{segmentOn(0, 1, 2, 1), segmentOn(1, 9, 1, 3)}}
-	if got := nodesetEdits(before, after); len(got) != 1 || got[0].After.Text != "N1 N3" {
-		t.Errorf("got %+v", got)
+	var got []string
+	for _, change := range nodesetEdits(before, after) {
+		got = append(got, change.After.Text)
+	}
+	if want := []string{"N1 N3"}; !slices.Equal(got, want) {
+		t.Errorf("nodesetEdits() returned the new nodesets %q, want %q", got, want)
 	}
 }
 
@@ -212,7 +264,11 @@ func TestDurableState_DropsRoutineFactsAndEntities(t *testing.T) {
 		fact("setting shutdown-timeout", "N1", "1m")) // the default
 	state.Chains = map[cluster.LogID]*snapshots.Log{0: {}}
 	want := stateAfter(fact("cluster", ReportingNodesFact, "N1 N2"), fact("node N1", "release", "1.8.1"))
-	if got := state.DurableState(); !reflect.DeepEqual(got, want) {
-		t.Errorf("got %+v, want %+v", got, want)
+	// FactValue.Equal ignores some fields, so the values are compared as a type without methods.
+	type plainValue analyze.FactValue
+	allFields := cmp.Transformer("plain", func(v analyze.FactValue) plainValue { return plainValue(v) })
+	unexported := cmp.Exporter(func(reflect.Type) bool { return true })
+	if diff := cmp.Diff(want, state.DurableState(), allFields, unexported); diff != "" {
+		t.Errorf("DurableState() mismatch (-want +got):\n%s", diff)
 	}
 }

@@ -3,10 +3,12 @@ package statediff
 import (
 	"errors"
 	"fmt"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
@@ -86,10 +88,12 @@ type comparisonTest struct {
 func runComparisons(t *testing.T, summarize func(*Difference) []string, tests []comparisonTest) {
 	t.Helper()
 	for _, test := range tests {
-		d := Compare(stateAfter(test.before...), stateAfter(test.after...))
-		if got := strings.Join(summarize(d), ", "); got != test.want {
-			t.Errorf("%s: got %q, want %q", test.name, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			d := Compare(stateAfter(test.before...), stateAfter(test.after...))
+			if got := strings.Join(summarize(d), ", "); got != test.want {
+				t.Errorf("Compare() reports %q, want %q", got, test.want)
+			}
+		})
 	}
 }
 
@@ -225,48 +229,61 @@ func TestRecord_EntityIsOutermostOfSubject(t *testing.T) {
 		"cluster":       {Document: "nodes_config", Node: node},
 		"node N4":       {Node: node},
 	} {
-		if got := (Record{Subject: subject}).entity().String(); got != want {
-			t.Errorf("got %s, want %s", got, want)
-		}
+		t.Run(want, func(t *testing.T) {
+			if got := (Record{Subject: subject}).entity().String(); got != want {
+				t.Errorf("entity() = %s, want %s", got, want)
+			}
+		})
 	}
 }
 
 func TestChangeKinds_AreClassified(t *testing.T) {
 	disappearances := []ChangeKind{FindingSealedEmpty, FindingUndecided, FindingSuperseded, FindingResolved}
 	for _, kind := range ChangeKinds {
-		if got := kind.IsDisappearance(); got != slices.Contains(disappearances, kind) {
-			t.Errorf("%s: IsDisappearance is %t", kind, got)
-		}
-		change := FindingChange{Kind: kind, Record: newRecord("a", lint.Error, 0, 1)}
-		if got := change.Key(); got != "a@segments "+string(kind) {
-			t.Errorf("%s: the key is %q", kind, got)
-		}
-		if got := change.IsRegression(); got != (kind == FindingNew || kind == FindingEscalated) {
-			t.Errorf("%s: IsRegression is %t", kind, got)
-		}
-		change.Suppressed = true
-		if change.IsRegression() {
-			t.Errorf("%s: a suppressed finding is a regression", kind)
-		}
+		t.Run(string(kind), func(t *testing.T) {
+			if got, want := kind.IsDisappearance(), slices.Contains(disappearances, kind); got != want {
+				t.Errorf("IsDisappearance() = %t, want %t", got, want)
+			}
+			change := FindingChange{Kind: kind, Record: newRecord("a", lint.Error, 0, 1)}
+			if got, want := change.Key(), "a@segments "+string(kind); got != want {
+				t.Errorf("Key() = %q, want %q", got, want)
+			}
+			if got, want := change.IsRegression(), kind == FindingNew || kind == FindingEscalated; got != want {
+				t.Errorf("IsRegression() = %t, want %t", got, want)
+			}
+			change.Suppressed = true
+			if change.IsRegression() {
+				t.Error("IsRegression() = true for a suppressed finding, want false")
+			}
+		})
 	}
 }
 
 func TestRecord_WithAffectedNarrowsFinding(t *testing.T) {
 	set := lint.NewSet(lint.SegmentUnit, lint.Range{Severity: lint.Note, Suppressed: &lint.Suppression{}})
 	part := newRecord("a", lint.Error, 0, 0, 1).WithAffected(set)
-	if !reflect.DeepEqual(part, RecordOf(part.Finding)) || part.Title() != "Title (here: log 0, segment 0)" {
-		t.Errorf("%+v has the finding %+v", part, part.Finding)
+	sameFinding := cmpopts.EquateComparable(new(lint.Finding))
+	if diff := cmp.Diff(RecordOf(part.Finding), part, sameFinding); diff != "" {
+		t.Errorf("WithAffected() differs from the record of its own finding (-want +got):\n%s", diff)
+	}
+	if got, want := part.Title(), "Title (here: log 0, segment 0)"; got != want {
+		t.Errorf("Title() = %q, want %q", got, want)
 	}
 }
 
 func TestWithoutTransient_KeepsOtherElements(t *testing.T) {
 	for isTransient, want := range map[bool]int{true: 1, false: 2} {
-		later := *newRecord("a", lint.Note, 0, 1, 2).Finding
-		later.IsTransient = isTransient
-		earlier := stateAfter(finding("a", lint.Note, 0, 0, 1))
-		kept, _ := earlier.WithoutTransient(StateOf(&analyze.Result{Findings: []lint.Finding{later}}))
-		if len(kept) != 1 || kept[0].Affected.Len() != want {
-			t.Errorf("got %+v, want %d segments", kept, want)
-		}
+		t.Run(fmt.Sprint("transient=", isTransient), func(t *testing.T) {
+			later := *newRecord("a", lint.Note, 0, 1, 2).Finding
+			later.IsTransient = isTransient
+			earlier := stateAfter(finding("a", lint.Note, 0, 0, 1))
+			kept, _ := earlier.WithoutTransient(StateOf(&analyze.Result{Findings: []lint.Finding{later}}))
+			if len(kept) != 1 {
+				t.Fatalf("WithoutTransient() = %+v, want one record", kept)
+			}
+			if got := kept[0].Affected.Len(); got != want {
+				t.Errorf("WithoutTransient() kept %d segments, want %d", got, want)
+			}
+		})
 	}
 }

@@ -1,6 +1,7 @@
 package statediff
 
 import (
+	"fmt"
 	"testing"
 
 	"restate-lint/analyze"
@@ -21,13 +22,18 @@ func TestDifference_ClassifiesChangesOfHealth(t *testing.T) {
 		{before: Unknown, after: Available},
 		{before: Available, after: Unknown, isUnknown: true},
 	} {
-		change := &FactChange{
-			Before: analyze.FactValue{Text: string(test.before)},
-			After:  analyze.FactValue{Text: string(test.after), Suppressed: test.suppressed},
-		}
-		d := Difference{Events: []Event{{Kind: Health.Kind, Entities: []*FactChange{change}}}}
-		if d.HealthGotWorse() != test.isWorse || d.HealthBecameUnknown() != test.isUnknown {
-			t.Errorf("%+v: got worse %v, unknown %v", test, d.HealthGotWorse(), d.HealthBecameUnknown())
-		}
+		t.Run(fmt.Sprintf("%s to %s", test.before, test.after), func(t *testing.T) {
+			change := &FactChange{
+				Before: analyze.FactValue{Text: string(test.before)},
+				After:  analyze.FactValue{Text: string(test.after), Suppressed: test.suppressed},
+			}
+			d := Difference{Events: []Event{{Kind: Health.Kind, Entities: []*FactChange{change}}}}
+			if got := d.HealthGotWorse(); got != test.isWorse {
+				t.Errorf("HealthGotWorse() = %t, want %t", got, test.isWorse)
+			}
+			if got := d.HealthBecameUnknown(); got != test.isUnknown {
+				t.Errorf("HealthBecameUnknown() = %t, want %t", got, test.isUnknown)
+			}
+		})
 	}
 }

@@ -64,16 +64,18 @@ func TestRelate(t *testing.T) {
 		{"no fingerprint", func(s *Stamp) { s.Identity = NewIdentity("prod", 0) }, "continues"},
 		{"no fingerprint, other name", func(s *Stamp) { s.Identity = NewIdentity("eu", 0) }, "other"},
 	} {
-		after := exportAt(50, same)
-		test.change(&after)
-		continuity := Relate(fullAt(20, same), after)
-		if got := summarizeContinuity(continuity); got != test.want {
-			t.Errorf("%s: got %q, want %q", test.name, got, test.want)
-		}
-		warnings := strings.Join(continuity.Warnings(), " ")
-		if strings.Contains(warnings, "restored") != strings.HasSuffix(test.want, "store") {
-			t.Errorf("%s: the warnings are %q", test.name, warnings)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			after := exportAt(50, same)
+			test.change(&after)
+			continuity := Relate(fullAt(20, same), after)
+			if got := summarizeContinuity(continuity); got != test.want {
+				t.Errorf("Relate() = %q, want %q", got, test.want)
+			}
+			warnings := strings.Join(continuity.Warnings(), " ")
+			if want := strings.HasSuffix(test.want, "store"); strings.Contains(warnings, "restored") != want {
+				t.Errorf("Warnings() = %q, want a mention of a restore: %t", warnings, want)
+			}
+		})
 	}
 }
 
@@ -102,13 +104,15 @@ func TestLineage_RelatesToLastStoredVersions(t *testing.T) {
 		{"after a replacement", []Stamp{high, other, other}, "continues"},
 		{"back from another cluster", []Stamp{high, other, middle}, restored},
 	} {
-		var lineage Lineage
-		var got string
-		for _, stamp := range test.series {
-			got = summarizeContinuity(lineage.Add(stamp))
-		}
-		if got != test.want {
-			t.Errorf("%s: got %q, want %q", test.name, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			var lineage Lineage
+			var got string
+			for _, stamp := range test.series {
+				got = summarizeContinuity(lineage.Add(stamp))
+			}
+			if got != test.want {
+				t.Errorf("Add(last capture) = %q, want %q", got, test.want)
+			}
+		})
 	}
 }

@@ -2,6 +2,7 @@ package statediff
 
 import (
 	"cmp"
+	"fmt"
 	"testing"
 
 	"restate-lint/analyze"
@@ -123,17 +124,22 @@ func TestCompare_UnverifiedDataDiffersOnlyFromRisk(t *testing.T) {
 		before, after      HealthValue
 		isChanged, isWorse bool
 	}{
-		{DataSafe, DataUnverified, false, false},
-		{DataUnverified, DataSafe, false, false},
-		{DataUnverified, DataAtRisk, true, true},
-		{DataAtRisk, DataUnverified, true, false},
-		{DataUnverified, Unknown, true, false},
+		{before: DataSafe, after: DataUnverified},
+		{before: DataUnverified, after: DataSafe},
+		{before: DataUnverified, after: DataAtRisk, isChanged: true, isWorse: true},
+		{before: DataAtRisk, after: DataUnverified, isChanged: true},
+		{before: DataUnverified, after: Unknown, isChanged: true},
 	} {
-		d := Compare(stateAfter(fact("health", DataFact, string(test.before))),
-			stateAfter(fact("health", DataFact, string(test.after))))
-		if d.HasChanges() != test.isChanged || d.HealthGotWorse() != test.isWorse {
-			t.Errorf("%+v: got %+v", test, d.Events)
-		}
+		t.Run(fmt.Sprintf("%s to %s", test.before, test.after), func(t *testing.T) {
+			d := Compare(stateAfter(fact("health", DataFact, string(test.before))),
+				stateAfter(fact("health", DataFact, string(test.after))))
+			if got := d.HasChanges(); got != test.isChanged {
+				t.Errorf("HasChanges() = %t, want %t", got, test.isChanged)
+			}
+			if got := d.HealthGotWorse(); got != test.isWorse {
+				t.Errorf("HealthGotWorse() = %t, want %t", got, test.isWorse)
+			}
+		})
 	}
 }
 
@@ -208,11 +214,13 @@ func TestDoubtAboutError_IgnoresLesserElements(t *testing.T) {
 		{lint.Note, DoubtEvidence, NoDoubt},
 		{lint.Note, DoubtSeverity, DoubtSeverity},
 	} {
-		resolved := FindingChange{Kind: FindingResolved, Record: Record{Severity: lint.Error}}
-		undecided := FindingChange{Kind: FindingUndecided, Record: Record{Severity: test.severity}, Doubt: test.doubt}
-		if got := DoubtAboutError([]FindingChange{resolved, undecided}); got != test.want {
-			t.Errorf("%+v: got %q, want %q", test, got, test.want)
-		}
+		t.Run(fmt.Sprintf("%v with %s", test.severity, test.doubt), func(t *testing.T) {
+			resolved := FindingChange{Kind: FindingResolved, Record: Record{Severity: lint.Error}}
+			undecided := FindingChange{Kind: FindingUndecided, Record: Record{Severity: test.severity}, Doubt: test.doubt}
+			if got := DoubtAboutError([]FindingChange{resolved, undecided}); got != test.want {
+				t.Errorf("DoubtAboutError() = %q, want %q", got, test.want)
+			}
+		})
 	}
 }
 

@@ -1,10 +1,11 @@
 package statediff
 
 import (
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/page"
@@ -111,23 +112,27 @@ func TestPrintableChange_AddsWhatGoldenFileLacks(t *testing.T) {
 
 func TestAddDifference_GivesFewJoinedNodesARowEach(t *testing.T) {
 	for _, test := range []struct {
+		name     string
 		event    Event
 		entities int
 		showAll  bool
 		rows     int
 	}{
-		{Event{Kind: "node"}, MaxNamesShown, false, MaxNamesShown},
-		{Event{Kind: "node"}, MaxNamesShown + 1, false, 1},
-		{Event{Kind: "node"}, MaxNamesShown + 1, true, MaxNamesShown + 1},
-		{Event{Kind: "service"}, 2, false, 1},
-		{Event{Kind: "partition", Significance: SignificanceGrowth}, 1, true, 0},
+		{name: "few nodes", event: Event{Kind: "node"}, entities: MaxNamesShown, rows: MaxNamesShown},
+		{name: "many nodes", event: Event{Kind: "node"}, entities: MaxNamesShown + 1, rows: 1},
+		{name: "many nodes, all shown", event: Event{Kind: "node"}, entities: MaxNamesShown + 1, showAll: true,
+			rows: MaxNamesShown + 1},
+		{name: "services", event: Event{Kind: "service"}, entities: 2, rows: 1},
+		{name: "growth", event: Event{Kind: "partition", Significance: SignificanceGrowth}, entities: 1, showAll: true},
 	} {
-		test.event.Description = "happened"
-		test.event.Entities = slices.Repeat([]*FactChange{{}}, test.entities)
-		got := page.Options{ShowAll: test.showAll}.Render(Printable(&Difference{Events: []Event{test.event}}))
-		if strings.Count(got, "happened") != test.rows {
-			t.Errorf("want %d rows, got\n%s", test.rows, got)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			test.event.Description = "happened"
+			test.event.Entities = slices.Repeat([]*FactChange{{}}, test.entities)
+			got := page.Options{ShowAll: test.showAll}.Render(Printable(&Difference{Events: []Event{test.event}}))
+			if rows := strings.Count(got, "happened"); rows != test.rows {
+				t.Errorf("the event has %d rows, want %d:\n%s", rows, test.rows, got)
+			}
+		})
 	}
 }
 
@@ -140,18 +145,20 @@ func TestEvent_ColumnsDependOnKind(t *testing.T) {
 		"setting":    {"settings", "a, b changed"},
 		"deployment": {"deployments", "a, b changed"},
 	} {
-		entities := []*FactChange{{Entity: "a", ID: 1}, {Entity: "b", ID: 2}}
-		subject, description := (&Event{Kind: kind, Description: "changed", Entities: entities}).Columns()
-		if got := [2]string{subject, description}; got != want {
-			t.Errorf("got %q, want %q", got, want)
-		}
+		t.Run(kind, func(t *testing.T) {
+			entities := []*FactChange{{Entity: "a", ID: 1}, {Entity: "b", ID: 2}}
+			subject, description := (&Event{Kind: kind, Description: "changed", Entities: entities}).Columns()
+			if got := [2]string{subject, description}; got != want {
+				t.Errorf("Columns() = %q, want %q", got, want)
+			}
+		})
 	}
 }
 
 func TestNodeLabel_OmitsNameThatRepeatsID(t *testing.T) {
 	for name, want := range map[text.Untrusted]string{"": "N4", "n4": "N4", "n3": "n3 (N4)"} {
 		if got := NodeLabel(4, name); got != want {
-			t.Errorf("got %q, want %q", got, want)
+			t.Errorf("NodeLabel(4, %q) = %q, want %q", name, got, want)
 		}
 	}
 }
@@ -159,7 +166,7 @@ func TestNodeLabel_OmitsNameThatRepeatsID(t *testing.T) {
 func TestDescribeFacts_GroupsByKind(t *testing.T) {
 	got := DescribeFacts([]string{"cluster name", "health data", "log", "log state", "node liveness", "node release"})
 	if want := "the cluster's name; the cluster's health; logs; the liveness and release of nodes"; got != want {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("DescribeFacts() = %q, want %q", got, want)
 	}
 }
 
@@ -171,7 +178,7 @@ func TestCountListed_CountsCauseAndEffectAsOne(t *testing.T) {
 		d.Findings = append(d.Findings, FindingChange{Kind: FindingNew, Record: RecordOf(f)})
 	}
 	if got := d.CountListed(FindingNew); got != 3 {
-		t.Errorf("got %d, want a stored finding, a problem and a suppressed finding", got)
+		t.Errorf("CountListed() = %d, want 3: a stored finding, a problem and a suppressed finding", got)
 	}
 }
 
@@ -185,7 +192,7 @@ func TestChangesJSON_ConvertsEveryField(t *testing.T) {
 		Affected: report.NewSet(record.Affected), IDRegisteredAgain: true, NodeName: "second",
 		Doubt: "id-registered-again",
 	}, {Kind: "new"}}
-	if !reflect.DeepEqual(got, want) {
-		t.Errorf("got %+v, want %+v", got, want)
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("ChangesJSON() mismatch (-want +got):\n%s", diff)
 	}
 }

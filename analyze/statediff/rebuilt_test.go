@@ -1,6 +1,7 @@
 package statediff
 
 import (
+	"fmt"
 	"testing"
 
 	"restate-lint/analyze"
@@ -34,19 +35,29 @@ func TestWithoutHistory_ComparesOnlyTheShape(t *testing.T) {
 		{service, "", true},
 		{log, "", true},
 	} {
-		next := build()
-		if test.fact == "" {
-			delete(next.Facts, test.entity)
-		} else {
-			next.Facts[test.entity].Add(test.fact, "b")
-		}
-		d := Compare(build().WithoutHistory(), next.WithoutHistory())
-		assumesHistory := d.IsDiscontinuous() || len(d.ReplacedNodes) > 0 || len(d.Findings) > 0
-		if d.HasChanges() != test.differs || assumesHistory {
-			t.Errorf("%v %s: got %+v", test.entity, test.fact, d)
-		}
-		if !Compare(build(), next).HasChanges() {
-			t.Errorf("%v %s: not a change of a lasting cluster", test.entity, test.fact)
-		}
+		t.Run(fmt.Sprintf("%v %s", test.entity, test.fact), func(t *testing.T) {
+			next := build()
+			if test.fact == "" {
+				delete(next.Facts, test.entity)
+			} else {
+				next.Facts[test.entity].Add(test.fact, "b")
+			}
+			d := Compare(build().WithoutHistory(), next.WithoutHistory())
+			if got := d.HasChanges(); got != test.differs {
+				t.Errorf("HasChanges() = %t, want %t", got, test.differs)
+			}
+			if d.IsDiscontinuous() {
+				t.Error("IsDiscontinuous() = true, want false")
+			}
+			if len(d.ReplacedNodes) > 0 {
+				t.Errorf("ReplacedNodes = %v, want none", d.ReplacedNodes)
+			}
+			if len(d.Findings) > 0 {
+				t.Errorf("Findings = %+v, want none", d.Findings)
+			}
+			if !Compare(build(), next).HasChanges() {
+				t.Error("with the history, HasChanges() = false, want true")
+			}
+		})
 	}
 }

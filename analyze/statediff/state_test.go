@@ -1,6 +1,7 @@
 package statediff
 
 import (
+	"fmt"
 	"testing"
 
 	"restate-lint/analyze"
@@ -17,11 +18,16 @@ func TestWithoutTransient_KeepsWhatWasMoreSevere(t *testing.T) {
 		{lint.Warning, lint.Note, 1},
 		{lint.Error, lint.Error, 1},
 	} {
-		earlier := State{Findings: []Record{{Fingerprint: "rule@cluster", Severity: test.before}}}
-		finding := lint.Finding{Fingerprint: "rule@cluster", Severity: test.after, IsTransient: true}
-		kept, hadAny := earlier.WithoutTransient(StateOf(&analyze.Result{Findings: []lint.Finding{finding}}))
-		if len(kept) != test.want || hadAny != (test.want == 0) {
-			t.Errorf("%+v: got %d findings and %v", test, len(kept), hadAny)
-		}
+		t.Run(fmt.Sprintf("%v to %v", test.before, test.after), func(t *testing.T) {
+			earlier := State{Findings: []Record{{Fingerprint: "rule@cluster", Severity: test.before}}}
+			finding := lint.Finding{Fingerprint: "rule@cluster", Severity: test.after, IsTransient: true}
+			kept, hadAny := earlier.WithoutTransient(StateOf(&analyze.Result{Findings: []lint.Finding{finding}}))
+			if len(kept) != test.want {
+				t.Errorf("WithoutTransient() kept %d findings, want %d", len(kept), test.want)
+			}
+			if want := test.want == 0; hadAny != want {
+				t.Errorf("WithoutTransient() reports a dropped finding: %t, want %t", hadAny, want)
+			}
+		})
 	}
 }
