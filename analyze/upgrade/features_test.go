@@ -1,6 +1,7 @@
 package upgrade
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -101,8 +102,13 @@ func TestEvaluate_UnknownNameNeverLeavesGo(t *testing.T) {
 						isNamed := slices.ContainsFunc(report.ofClass(Unknown), func(f Finding) bool {
 							return strings.Contains(f.Title, plainName)
 						})
-						if report.Verdict == VerdictGo || !isNamed {
-							t.Errorf("%s with an unknown %s, %+v: %s, %+v", path, place, request, report.Verdict, report.ofClass(Unknown))
+						if report.Verdict == VerdictGo {
+							t.Errorf("%s with an unknown %s: Evaluate(%+v) = go, want another verdict",
+								path, place, request)
+						}
+						if !isNamed {
+							t.Errorf("%s with an unknown %s: Evaluate(%+v) has the unknowns %q, want one that names %s",
+								path, place, request, findingIDs(report.ofClass(Unknown)), plainName)
 						}
 					}
 				}
@@ -110,7 +116,7 @@ func TestEvaluate_UnknownNameNeverLeavesGo(t *testing.T) {
 		}
 	}
 	if len(changed) != len(unknownNameAdders) {
-		t.Errorf("only these places were tested: %v", changed)
+		t.Errorf("the tested places are %v, want all %d", changed, len(unknownNameAdders))
 	}
 }
 
@@ -161,16 +167,22 @@ func TestEvaluate_JudgesFeaturesOptionsAndMarkers(t *testing.T) {
 		{"1.7.12", "1.8", "", "partition_table.json", `{"version":1,"num_partitions":1,"partitions":[[0,`,
 			VerdictUnknown, "failed-evidence"},
 	} {
-		files := singleNodeFiles(c.running)
-		without := mustEvaluate(t, files, c.to, c.back)
-		files[c.file] = c.content
-		report := mustEvaluate(t, files, c.to, c.back)
-		hasReason := func(r *Report) bool {
-			return slices.Contains(findingIDs(r.ofClass(Blocker, Unknown)), c.reason)
-		}
-		if report.Verdict != c.want || c.reason != "" && (!hasReason(report) || hasReason(without)) {
-			t.Errorf("%+v: %s, blockers %q, unknown %q", c, report.Verdict, findingIDs(report.ofClass(Blocker)), findingIDs(report.ofClass(Unknown)))
-		}
+		t.Run(routeName(c.running, c.to, c.back)+" "+cmp.Or(c.reason, "go"), func(t *testing.T) {
+			files := singleNodeFiles(c.running)
+			without := mustEvaluate(t, files, c.to, c.back)
+			files[c.file] = c.content
+			report := mustEvaluate(t, files, c.to, c.back)
+			assertVerdict(t, report, c.want)
+			if c.reason == "" {
+				return
+			}
+			if got := findingIDs(report.ofClass(Blocker, Unknown)); !slices.Contains(got, c.reason) {
+				t.Errorf("with %s, the reasons are %q, want %s among them", c.file, got, c.reason)
+			}
+			if got := findingIDs(without.ofClass(Blocker, Unknown)); slices.Contains(got, c.reason) {
+				t.Errorf("without %s, the reasons are %q, want no %s", c.file, got, c.reason)
+			}
+		})
 	}
 }
 
@@ -202,12 +214,15 @@ func TestEvaluate_NoGoWithoutWorkingReplicasAndEvidence(t *testing.T) {
 			files["sql-config.json"] = `[{"plain_node_id":"N1","gen_node_id":"N1:1","key":"auto-provision","value":"true"}]`
 		}, VerdictUnknown},
 	} {
-		files := maps.Clone(healthy)
-		c.change(files)
-		report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{To: compat.Release(8, 1)})
-		if err != nil || report.Verdict != c.want {
-			t.Errorf("%s: %v, %+v", name, err, report)
-		}
+		t.Run(name, func(t *testing.T) {
+			files := maps.Clone(healthy)
+			c.change(files)
+			report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{To: compat.Release(8, 1)})
+			if err != nil {
+				t.Fatal(err)
+			}
+			assertVerdict(t, report, c.want)
+		})
 	}
 }
 
@@ -263,22 +278,25 @@ func TestEvaluate_NoGoWithoutMeasurement(t *testing.T) {
 		"feature of a newer patch": {"1.8.1", "1.8.2", "", files{processors: with("byte_offsets")}, VerdictUnknown, "byte-offsets"},
 		"feature already runs":     {"1.8.2", "1.8.3", "", files{processors: with("byte_offsets")}, VerdictGo, ""},
 	} {
-		maps.Copy(c.files, singleNodeFiles(c.running))
-		withoutServices(c.files)
-		report, err := Evaluate("test", snapshotOf(t, c.files), nil, Request{
-			To:         mustParseTarget(t, c.to),
-			RollbackTo: mustParseTarget(t, c.back),
+		t.Run(name, func(t *testing.T) {
+			maps.Copy(c.files, singleNodeFiles(c.running))
+			withoutServices(c.files)
+			report, err := Evaluate("test", snapshotOf(t, c.files), nil, Request{
+				To:         mustParseTarget(t, c.to),
+				RollbackTo: mustParseTarget(t, c.back),
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+			assertVerdict(t, report, c.want)
+			reasons := findingIDs(report.ofClass(Blocker, Unknown))
+			if report.Verdict == VerdictGo {
+				reasons = findingIDs(report.ofClass(Undecided))
+			}
+			if c.reason != "" && !slices.Contains(reasons, c.reason) {
+				t.Errorf("the reasons are %q, want %s among them", reasons, c.reason)
+			}
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		reasons := findingIDs(report.ofClass(Blocker, Unknown))
-		if report.Verdict == VerdictGo {
-			reasons = findingIDs(report.ofClass(Undecided))
-		}
-		if report.Verdict != c.want || c.reason != "" && !slices.Contains(reasons, c.reason) {
-			t.Errorf("%s: %s because of %q, want %s because of %q", name, report.Verdict, reasons, c.want, c.reason)
-		}
 	}
 }
 
@@ -288,33 +306,41 @@ func TestIsFailedEvidence_IgnoresConfigTableOfOldReleases(t *testing.T) {
 		kind   documents.Kind
 		newest string
 		want   bool
-	}{{documents.LiveConfig, "1.6.2", false}, {documents.LiveConfig, "1.7.0", true}, {documents.LiveProcessors, "1.6.2", true}} {
-		e := &evaluator{Capture: snapshotOf(t, singleNodeFiles(c.newest)), newest: mustParseTarget(t, c.newest)}
-		if got := e.isFailedEvidence(documents.Gap{Kind: c.kind, Cause: documents.FailedRequest}); got != c.want {
-			t.Errorf("%+v: got %t, want %t", c, got, c.want)
-		}
+	}{
+		{documents.LiveConfig, "1.6.2", false},
+		{documents.LiveConfig, "1.7.0", true},
+		{documents.LiveProcessors, "1.6.2", true},
+	} {
+		t.Run(fmt.Sprintf("%s on %s", c.kind, c.newest), func(t *testing.T) {
+			e := &evaluator{Capture: snapshotOf(t, singleNodeFiles(c.newest)), newest: mustParseTarget(t, c.newest)}
+			if got := e.isFailedEvidence(documents.Gap{Kind: c.kind, Cause: documents.FailedRequest}); got != c.want {
+				t.Errorf("isFailedEvidence() = %t, want %t", got, c.want)
+			}
+		})
 	}
 }
 
 // Without a replica set in the epoch metadata, the replication determines how many rows a partition
 // must have.
 func TestUnreportedReplicas_CountsRowsWithoutReplicaSet(t *testing.T) {
-	for _, isTooFew := range []bool{false, true} {
-		s := snapshotOf(t, capturedFiles(t, "healthy-3node-1.7.12"))
-		s.Epoch(0).Current = nil
-		s.Partitions.Replication.Node = uint8(len(s.Live.ProcessorsOf(0)))
-		if isTooFew {
-			s.Partitions.Replication.Node++
-		}
-		report, err := Evaluate("test", s, nil, Request{To: compat.Release(8, 1)})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := slices.ContainsFunc(report.ofClass(Unknown), func(f Finding) bool {
-			return strings.HasSuffix(f.Observed, "fewer rows than replicas for partition 0")
-		}); got != isTooFew {
-			t.Errorf("with replication %v: %+v", s.Partitions.Replication, report.ofClass(Unknown))
-		}
+	for name, isTooFew := range map[string]bool{"enough rows": false, "too few rows": true} {
+		t.Run(name, func(t *testing.T) {
+			s := snapshotOf(t, capturedFiles(t, "healthy-3node-1.7.12"))
+			s.Epoch(0).Current = nil
+			s.Partitions.Replication.Node = uint8(len(s.Live.ProcessorsOf(0)))
+			if isTooFew {
+				s.Partitions.Replication.Node++
+			}
+			report, err := Evaluate("test", s, nil, Request{To: compat.Release(8, 1)})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := slices.ContainsFunc(report.ofClass(Unknown), func(f Finding) bool {
+				return strings.HasSuffix(f.Observed, "fewer rows than replicas for partition 0")
+			}); got != isTooFew {
+				t.Errorf("the unknowns are %+v, want one about missing rows: %t", report.ofClass(Unknown), isTooFew)
+			}
+		})
 	}
 }
 
@@ -324,23 +350,26 @@ func TestEvaluate_VariableValueIsKnownOnlyFromEnvironment(t *testing.T) {
 	const variable = "RESTATE_EXPERIMENTAL_ENABLE_VQUEUES"
 	const compose = "services:\n  n1:\n    image: restatedev/restate:1.6.2\n    environment:\n      RESTATE_CLUSTER_NAME: c\n"
 	for _, c := range []struct {
-		file, content string
-		want          Readiness
+		name, file, content string
+		want                Readiness
 	}{
-		{"config/compose.yaml", compose + "      " + variable + ": \"false\"\n", VerdictGo},
-		{"config/compose.yaml", compose, VerdictUnknown},
-		{"restate.toml", "cluster-name = \"c\"\nexperimental-enable-vqueues = false\n", VerdictUnknown},
+		{"false in the environment", "config/compose.yaml", compose + "      " + variable + ": \"false\"\n", VerdictGo},
+		{"not in the environment", "config/compose.yaml", compose, VerdictUnknown},
+		{"false in a file", "restate.toml", "cluster-name = \"c\"\nexperimental-enable-vqueues = false\n", VerdictUnknown},
 	} {
-		files := singleNodeFiles("1.6.2")
-		files["env-names.txt"], files[c.file] = variable+"\n", c.content
-		report := mustEvaluate(t, files, "1.7", "")
-		if unknown := findingIDs(report.ofClass(Unknown)); report.Verdict != c.want ||
-			slices.Contains(unknown, "option-value-unknown") != (c.want == VerdictUnknown) {
-			t.Errorf("%+v: %s because of %q", c, report.Verdict, unknown)
-		}
-		if steps := stepsText(report); c.want == VerdictUnknown && !strings.Contains(steps, "Copy the compose file") {
-			t.Errorf("%+v: the steps are\n%s", c, steps)
-		}
+		t.Run(c.name, func(t *testing.T) {
+			files := singleNodeFiles("1.6.2")
+			files["env-names.txt"], files[c.file] = variable+"\n", c.content
+			report := mustEvaluate(t, files, "1.7", "")
+			assertVerdict(t, report, c.want)
+			wantUnknown := c.want == VerdictUnknown
+			if got := findingIDs(report.ofClass(Unknown)); slices.Contains(got, "option-value-unknown") != wantUnknown {
+				t.Errorf("the unknowns are %q, want option-value-unknown among them: %t", got, wantUnknown)
+			}
+			if steps, want := stepsText(report), "Copy the compose file"; wantUnknown && !strings.Contains(steps, want) {
+				t.Errorf("want %q in the steps:\n%s", want, steps)
+			}
+		})
 	}
 }
 
@@ -353,14 +382,17 @@ func TestRollback_MeasuredOptionNeedsOwnTest(t *testing.T) {
 		{"invoker-yield", "1.6.2", true},
 		{"invoker-yield", "1.7.4", false}, // the target has the option
 	} {
-		files := singleNodeFiles("1.7.12")
-		files["restate.toml"] = "cluster-name = \"c\"\nexperimental-enable-" + c.option + " = true\n"
-		report := mustEvaluate(t, files, "", c.back)
-		got := slices.ContainsFunc(report.ofClass(Undecided), func(f Finding) bool {
-			return strings.Contains(f.Missing, "your own workload") && strings.Contains(f.Title, c.option)
+		t.Run("back to "+c.back, func(t *testing.T) {
+			files := singleNodeFiles("1.7.12")
+			files["restate.toml"] = "cluster-name = \"c\"\nexperimental-enable-" + c.option + " = true\n"
+			report := mustEvaluate(t, files, "", c.back)
+			assertVerdict(t, report, VerdictGo)
+			got := slices.ContainsFunc(report.ofClass(Undecided), func(f Finding) bool {
+				return strings.Contains(f.Missing, "your own workload") && strings.Contains(f.Title, c.option)
+			})
+			if got != c.want {
+				t.Errorf("the report asks for a test of %s: %t, want %t", c.option, got, c.want)
+			}
 		})
-		if got != c.want || report.Verdict != VerdictGo {
-			t.Errorf("%+v: %s, undecided is %+v", c, report.Verdict, report.ofClass(Undecided))
-		}
 	}
 }

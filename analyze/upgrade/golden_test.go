@@ -32,8 +32,11 @@ func TestEvaluate_RealCaptures(t *testing.T) {
 	var all []*evidence.Capture
 	for _, pattern := range []string{testpath.Captures("health/captures/*.txtar"), testpath.Captures("upgrades/*.txtar")} {
 		paths, err := filepath.Glob(pattern)
-		if err != nil || len(paths) == 0 {
-			t.Fatal(pattern, err)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(paths) == 0 {
+			t.Fatalf("no capture matches %s", pattern)
 		}
 		for _, path := range paths {
 			name := strings.TrimSuffix(filepath.Base(path), ".txtar")
@@ -64,9 +67,12 @@ func TestEvaluate_RealCaptures(t *testing.T) {
 		for i, release := range known {
 			for _, request := range []Request{{RollbackTo: release.LatestPatch}, {To: release.LatestPatch}} {
 				report, err := Evaluate("test", s, rules.All(), request)
-				if err != nil || report.To.IsZero() &&
-					(i+1 == len(known) ||
-						!strings.HasPrefix(report.From.String(), fmt.Sprintf("1.%d.", known[i+1].LatestPatch.Minor))) {
+				if err != nil {
+					continue // the request is invalid for this cluster
+				}
+				runsNextMinor := i+1 < len(known) &&
+					strings.HasPrefix(report.From.String(), fmt.Sprintf("1.%d.", known[i+1].LatestPatch.Minor))
+				if report.To.IsZero() && !runsNextMinor {
 					continue
 				}
 				for ; report != nil; report = report.Alternative {
@@ -95,7 +101,8 @@ func summarizeReport(r *Report, now *health.Status, withProse bool) string {
 	var text strings.Builder
 	for mark, items := range [][]Finding{r.ofClass(Blocker), r.ofClass(Warning), r.ofClass(Unknown)} {
 		for _, item := range items {
-			if item.Gate == "skips-release" || item.Gate == "too-far-back" || mark == 1 && item.Gate == "health" {
+			isAboutReleases := item.Gate == "skips-release" || item.Gate == "too-far-back"
+			if isAboutReleases || item.Class == Warning && item.Gate == "health" {
 				item.Observed = item.Title // only these messages vary between captures
 			}
 			fmt.Fprintf(&text, "  %s %s", []string{"blocker", "warning", "unknown"}[mark], cmp.Or(item.Gate, item.Rule))
@@ -114,9 +121,9 @@ func summarizeReport(r *Report, now *health.Status, withProse bool) string {
 	if r.RollbackOutlook != "" {
 		fmt.Fprintf(&text, "  rollback: %s\n", r.RollbackOutlook)
 	}
-	steps := r.Steps
-	if len(remediation.Steps(now)) > 0 && len(steps) >= len(remediation.Steps(now)) && slices.EqualFunc(steps[:len(remediation.Steps(now))], remediation.Steps(now), actions.Step.Equal) {
-		steps = slices.Concat([]actions.Step{{Do: message.New("All steps of the condition.")}}, steps[len(remediation.Steps(now)):])
+	steps, repairs := r.Steps, remediation.Steps(now)
+	if n := len(repairs); n > 0 && len(steps) >= n && slices.EqualFunc(steps[:n], repairs, actions.Step.Equal) {
+		steps = slices.Concat([]actions.Step{{Do: message.New("All steps of the condition.")}}, steps[n:])
 	}
 	for i, step := range steps {
 		fmt.Fprintf(&text, "%3d. %s\n", i+1, strings.Join(actions.FormatSteps([]actions.Step{step}, ""), "\n     "))

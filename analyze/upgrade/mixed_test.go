@@ -45,16 +45,23 @@ func TestEvaluate_OrdersRolesAndWarnsOfMixedReleases(t *testing.T) {
 		"patch":         {dedicated("1.7.10", "1.7.10", "1.7.10"), "1.7.12", "", "[N1 N2 N3 N4]", "[]"},
 		"single node":   {[]string{"1.7.12 worker admin http-ingress"}, "1.8.1", "", "[N1]", "[]"},
 	} {
-		report, err := Evaluate("test", snapshotOf(t, clusterFiles(c.nodes...)), nil,
-			Request{To: mustParseTarget(t, c.to), RollbackTo: mustParseTarget(t, c.back)})
-		if err != nil {
-			t.Fatal(err)
-		}
-		warnings := findingIDs(slices.DeleteFunc(report.ofClass(Warning), func(f Finding) bool { return f.Rule != knownFaultID }))
-		if fmt.Sprint(idsOf(report.Remaining)) != c.order || fmt.Sprint(warnings) != c.warnings ||
-			len(report.Done)+len(report.Remaining) != len(c.nodes) {
-			t.Errorf("%s: done %v, remaining %v, warnings %v", name, report.Done, report.Remaining, warnings)
-		}
+		t.Run(name, func(t *testing.T) {
+			report, err := Evaluate("test", snapshotOf(t, clusterFiles(c.nodes...)), nil,
+				Request{To: mustParseTarget(t, c.to), RollbackTo: mustParseTarget(t, c.back)})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := fmt.Sprint(idsOf(report.Remaining)); got != c.order {
+				t.Errorf("the nodes restart in the order %s, want %s", got, c.order)
+			}
+			if got := len(report.Done) + len(report.Remaining); got != len(c.nodes) {
+				t.Errorf("%d nodes are done or remaining, want all %d", got, len(c.nodes))
+			}
+			faults := slices.DeleteFunc(report.ofClass(Warning), func(f Finding) bool { return f.Rule != knownFaultID })
+			if got := fmt.Sprint(findingIDs(faults)); got != c.warnings {
+				t.Errorf("the warnings of known faults are %s, want %s", got, c.warnings)
+			}
+		})
 	}
 }
 
@@ -74,43 +81,53 @@ func TestRollback_RuleBookNeedsTrim(t *testing.T) {
 		"declared as trimmed":    {1, 99, []string{rulesTrimmed}, VerdictGo},
 		"trimmed up to the rule": {1, 100, nil, VerdictGo},
 	} {
-		files := singleNodeFiles("1.7.12")
-		if name != "one worker" {
-			files["nodes_config.json"] = strings.Replace(files["nodes_config.json"], `"nodes": [`, `"nodes": [`+secondWorker+",", 1)
-		}
-		files["partition_table.json"] = `{"version":1,"num_partitions":1,"replication":{"limit":"{node: 1}"},
+		t.Run(name, func(t *testing.T) {
+			files := singleNodeFiles("1.7.12")
+			if name != "one worker" {
+				files["nodes_config.json"] = strings.Replace(files["nodes_config.json"],
+					`"nodes": [`, `"nodes": [`+secondWorker+",", 1)
+			}
+			files["partition_table.json"] = `{"version":1,"num_partitions":1,"replication":{"limit":"{node: 1}"},
 "partitions":[[0,{"log_id":0,"key_range":{"start":0,"end":18446744073709551615}}]]}`
-		files["bifrost_config.json"] = `{"version":1,"logs":[[0,{"chain":[[1,{"index":0,"kind":"replicated",
+			files["bifrost_config.json"] = `{"version":1,"logs":[[0,{"chain":[[1,{"index":0,"kind":"replicated",
 "params":"{\"loglet_id\":0,\"sequencer\":\"N1:1\",\"replication\":{\"node\":1},\"nodeset\":[1]}"}]]}]]}`
-		files["sql-loglet_workers.json"] = fmt.Sprintf(`[{"plain_node_id":"N1","gen_node_id":"N1:1","log_id":0,"loglet_id":"0_0",
+			files["sql-loglet_workers.json"] = fmt.Sprintf(
+				`[{"plain_node_id":"N1","gen_node_id":"N1:1","log_id":0,"loglet_id":"0_0",
 "local_tail":101,"known_global_tail":101,"trim_point":%d,"sealed":false}]`, c.trimPoint)
-		files["sql-partition_state.json"] = processorRow(fmt.Sprintf(`"applied_log_lsn":100,"durable_log_lsn":100,"archived_log_lsn":100,
+			files["sql-partition_state.json"] = processorRow(fmt.Sprintf(
+				`"applied_log_lsn":100,"durable_log_lsn":100,"archived_log_lsn":100,
 "applied_rule_book_version":%d,"enabled_features":[],"enabled_storage_features":[]`, c.version))
-		report, err := Evaluate("test", snapshotOf(t, files), nil, Request{RollbackTo: compat.Release(6, 2), UsedFeatures: c.uses})
-		if err != nil {
-			t.Fatal(err)
-		}
-		reasons := findingIDs(report.ofClass(Blocker, Unknown))
-		if report.Verdict != c.want || slices.Contains(reasons, "concurrency-rules") != (c.want != VerdictGo) {
-			t.Errorf("%s: %s because of %q", name, report.Verdict, reasons)
-		}
+			request := Request{RollbackTo: compat.Release(6, 2), UsedFeatures: c.uses}
+			report, err := Evaluate("test", snapshotOf(t, files), nil, request)
+			if err != nil {
+				t.Fatal(err)
+			}
+			assertVerdict(t, report, c.want)
+			reasons := findingIDs(report.ofClass(Blocker, Unknown))
+			if want := c.want != VerdictGo; slices.Contains(reasons, "concurrency-rules") != want {
+				t.Errorf("the reasons are %q, want concurrency-rules among them: %t", reasons, want)
+			}
+		})
 	}
 }
 
 // Logs on one disk survive a restart. Logs in memory do not.
 func TestUpgrade_BlocksOnlyWeaknessesThatRestartsWorsen(t *testing.T) {
 	for kind, want := range map[string]Readiness{"local": VerdictGo, "in-memory": VerdictNoGo} {
-		files := clusterFiles("1.7.10 worker admin http-ingress", "1.7.10 worker")
-		files["bifrost_config.json"] = fmt.Sprintf(`{"version":1,"logs":[[0,{"chain":[[1,{"index":0,"kind":%q,"params":"0"}]]}]]}`, kind)
-		singleCopy := slices.DeleteFunc(rules.All(), func(r *lint.Rule) bool { return r.ID != "log-single-copy" })
-		report, err := Evaluate("test", snapshotOf(t, files), singleCopy, Request{To: compat.Release(7, 12)})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if report.Verdict != want || !slices.Contains(findingIDs(report.ofClass(Blocker, Warning)), "log-single-copy") {
-			t.Errorf("%s: %s, blockers %q, warnings %q", kind, report.Verdict,
-				findingIDs(report.ofClass(Blocker)), findingIDs(report.ofClass(Warning)))
-		}
+		t.Run(kind, func(t *testing.T) {
+			files := clusterFiles("1.7.10 worker admin http-ingress", "1.7.10 worker")
+			files["bifrost_config.json"] = fmt.Sprintf(
+				`{"version":1,"logs":[[0,{"chain":[[1,{"index":0,"kind":%q,"params":"0"}]]}]]}`, kind)
+			singleCopy := slices.DeleteFunc(rules.All(), func(r *lint.Rule) bool { return r.ID != "log-single-copy" })
+			report, err := Evaluate("test", snapshotOf(t, files), singleCopy, Request{To: compat.Release(7, 12)})
+			if err != nil {
+				t.Fatal(err)
+			}
+			assertVerdict(t, report, want)
+			if got := findingIDs(report.ofClass(Blocker, Warning)); !slices.Contains(got, "log-single-copy") {
+				t.Errorf("the blockers and warnings are %q, want log-single-copy among them", got)
+			}
+		})
 	}
 }
 
@@ -118,20 +135,28 @@ func TestUpgrade_BlocksOnlyWeaknessesThatRestartsWorsen(t *testing.T) {
 // about a peer on 1.7 is a failure.
 func TestEvaluate_OlderNodeLacksTablesWithoutFailing(t *testing.T) {
 	for release, want := range map[string]bool{"1.6.2": false, "1.7.10": true} {
-		files := clusterFiles("1.7.12 worker admin", release+" worker")
-		files["bifrost_config.json"] = oneLog
-		files["sql-config.json"] = `[{"plain_node_id":"N1","gen_node_id":"N1:1","key":"auto-provision","value":"true"}]`
-		files["capture.json"] = `{"captured_at":"2026-12-26T07:55:11Z","asked":[{"command":"restatectl sql --json SELECT * FROM config",
+		t.Run("N2 on "+release, func(t *testing.T) {
+			files := clusterFiles("1.7.12 worker admin", release+" worker")
+			files["bifrost_config.json"] = oneLog
+			files["sql-config.json"] = `[{"plain_node_id":"N1","gen_node_id":"N1:1","key":"auto-provision","value":"true"}]`
+			files["capture.json"] = `{"captured_at":"2026-12-26T07:55:11Z","asked":[` +
+				`{"command":"restatectl sql --json SELECT * FROM config",
 "seconds":1,"exit":0,"error":"WARNING (partial results): N2: Internal error: Unable to open a remote scanner."}]}`
-		s := snapshotOf(t, files)
-		report, err := Evaluate("test", s, nil, Request{To: compat.Release(7, 12)})
-		if err != nil {
-			t.Fatal(err)
-		}
-		hasGap := slices.ContainsFunc(s.Gaps, func(g documents.Gap) bool { return g.Kind == documents.LiveConfig })
-		if hasGap != want || s.LacksRows(documents.LiveConfig, 2) != want ||
-			slices.Contains(findingIDs(report.ofClass(Unknown)), "failed-evidence") != want {
-			t.Errorf("%s: gaps %v, failed requests %+v, unknown %+v", release, s.Gaps, s.FailedRequests(), report.ofClass(Unknown))
-		}
+			s := snapshotOf(t, files)
+			report, err := Evaluate("test", s, nil, Request{To: compat.Release(7, 12)})
+			if err != nil {
+				t.Fatal(err)
+			}
+			hasGap := slices.ContainsFunc(s.Gaps, func(g documents.Gap) bool { return g.Kind == documents.LiveConfig })
+			if hasGap != want {
+				t.Errorf("Gaps = %v, want one for the table config: %t", s.Gaps, want)
+			}
+			if got := s.LacksRows(documents.LiveConfig, 2); got != want {
+				t.Errorf("LacksRows(config, N2) = %t, want %t", got, want)
+			}
+			if got := findingIDs(report.ofClass(Unknown)); slices.Contains(got, "failed-evidence") != want {
+				t.Errorf("the unknowns are %q, want failed-evidence among them: %t", got, want)
+			}
+		})
 	}
 }

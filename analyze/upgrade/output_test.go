@@ -51,17 +51,23 @@ func TestUpgrade_SanitizesText(t *testing.T) {
 		"marker":   {Data: []byte(`{"cluster_name":"z` + evil + `","max_version":"1.6.2","current_version":"1.6.2"}`)},
 		"a\x1b[2J": {Data: []byte("cluster-name = \"c\"\nrocksdb-max-background-jobs = 1\n")},
 	}, "nodes_config.json", "marker", "a\x1b[2J")
-	for _, request := range []upgrade.Request{{To: cluster.Release{Major: 1, Minor: 7, Patch: 12}},
-		{RollbackTo: cluster.Release{Major: 1, Minor: 5}}} {
-		report, err := upgrade.Evaluate("test", s, rules.All(), request)
-		if err != nil {
-			t.Fatal(err)
-		}
-		var text bytes.Buffer
-		text.WriteString(page.Options{}.Render(upgrade.Printable(report)))
-		if strings.ContainsAny(text.String(), "\x1b\u202e") || !strings.HasPrefix(text.String(), "NO-GO: ") {
-			t.Errorf("%q", text.String())
-		}
+	for name, request := range map[string]upgrade.Request{
+		"upgrade":  {To: cluster.Release{Major: 1, Minor: 7, Patch: 12}},
+		"rollback": {RollbackTo: cluster.Release{Major: 1, Minor: 5}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			report, err := upgrade.Evaluate("test", s, rules.All(), request)
+			if err != nil {
+				t.Fatal(err)
+			}
+			text := page.Options{}.Render(upgrade.Printable(report))
+			if strings.ContainsAny(text, "\x1b\u202e") {
+				t.Errorf("the report is %q, want no control characters", text)
+			}
+			if want := "NO-GO: "; !strings.HasPrefix(text, want) {
+				t.Errorf("the report is %q, want it to begin with %q", text, want)
+			}
+		})
 	}
 }
 
@@ -80,7 +86,7 @@ func TestUpgrade_DoesNotWrapCommands(t *testing.T) {
 		}}}, Steps: step,
 	})))
 	if strings.Count(text.String(), command+"\n") != 2 {
-		t.Errorf("a command is broken:\n%s", text.String())
+		t.Errorf("want the unbroken command twice in the report:\n%s", text.String())
 	}
 	for line := range strings.Lines(text.String()) {
 		if len(line) > 130 && !strings.Contains(line, command) {

@@ -105,8 +105,11 @@ func TestCheckClusterStatus_Decisions(t *testing.T) {
 			for _, f := range e.report.Findings {
 				got[f.Gate] = f.Class
 			}
-			if !maps.Equal(got, row.want) || len(e.report.Findings) != len(row.want) {
-				t.Errorf("got %v, want %v", got, row.want)
+			if !maps.Equal(got, row.want) {
+				t.Errorf("checkClusterStatus() reports the classes %v, want %v", got, row.want)
+			}
+			if len(e.report.Findings) != len(row.want) {
+				t.Errorf("checkClusterStatus() reports %q, want %d findings", findingIDs(e.report.Findings), len(row.want))
 			}
 		})
 	}
@@ -139,19 +142,21 @@ func TestMergeDataRisk_Decisions(t *testing.T) {
 		"the cluster is degraded": {func(s *health.Status, _ *Finding) { s.Service = health.Degraded }, false},
 		"data is lost":            {func(s *health.Status, _ *Finding) { s.Data = health.Lost }, false},
 	} {
-		e := evaluatorOf(t, nil)
-		e.status.Data = health.AtRisk
-		cause := Finding{Class: Blocker, Finding: lint.Finding{
-			Rule:     invariant.IdleRules()[0].ID,
-			Subject:  lint.Subject{Node: new(cluster.NodeID(4))},
-			Affected: lint.NewSet(lint.SegmentUnit, lint.Range{}),
-		}}
-		row.change(e.status, &cause)
-		e.report.Findings = []Finding{{Class: Blocker, Gate: healthGate}, cause}
-		e.mergeDataRisk()
-		if got := findingIDs(e.report.Findings); slices.Contains(got, healthGate) == row.isMerged {
-			t.Errorf("%s: got %v", name, got)
-		}
+		t.Run(name, func(t *testing.T) {
+			e := evaluatorOf(t, nil)
+			e.status.Data = health.AtRisk
+			cause := Finding{Class: Blocker, Finding: lint.Finding{
+				Rule:     invariant.IdleRules()[0].ID,
+				Subject:  lint.Subject{Node: new(cluster.NodeID(4))},
+				Affected: lint.NewSet(lint.SegmentUnit, lint.Range{}),
+			}}
+			row.change(e.status, &cause)
+			e.report.Findings = []Finding{{Class: Blocker, Gate: healthGate}, cause}
+			e.mergeDataRisk()
+			if got := findingIDs(e.report.Findings); slices.Contains(got, healthGate) == row.isMerged {
+				t.Errorf("mergeDataRisk() leaves %q, want %s among them: %t", got, healthGate, !row.isMerged)
+			}
+		})
 	}
 }
 
@@ -167,13 +172,17 @@ func TestGates_Decisions(t *testing.T) {
 		"latest-json-v2", "multi-db-layout", "kafka-clusters", "partition-policies", "schema-in-bilrost-soon",
 	}
 	for _, g := range slices.Concat(upgradeGates, rollbackGates) {
-		e := &evaluator{report: new(Report)}
-		e.reportGate(&g, upgradeBlockedID, detection{}.withDeclaration(g.id))
-		e.reportGate(&g, upgradeBlockedID, detection{missing: "evidence"})
-		blocks, asks := e.report.has(Blocker), e.report.has(Undecided)
-		if blocks != slices.Contains(blockers, g.id) || asks != slices.Contains(questions, g.id) {
-			t.Errorf("%s: blocks if detected: %t, undecided without evidence: %t", g.id, blocks, asks)
-		}
+		t.Run(g.id, func(t *testing.T) {
+			e := &evaluator{report: new(Report)}
+			e.reportGate(&g, upgradeBlockedID, detection{}.withDeclaration(g.id))
+			e.reportGate(&g, upgradeBlockedID, detection{missing: "evidence"})
+			if got, want := e.report.has(Blocker), slices.Contains(blockers, g.id); got != want {
+				t.Errorf("the gate blocks if it is detected: %t, want %t", got, want)
+			}
+			if got, want := e.report.has(Undecided), slices.Contains(questions, g.id); got != want {
+				t.Errorf("the gate is undecided without evidence: %t, want %t", got, want)
+			}
+		})
 	}
 }
 

@@ -13,13 +13,21 @@ func TestLiftAction_KeepsRestrictionIfTargetHasTheFault(t *testing.T) {
 		if fault.Precaution == nil {
 			continue
 		}
-		if fault.Precaution.Activity == "" || fault.Precaution.Until == "" {
-			t.Errorf("%s does not say when its precaution ends", fault.ID())
-		}
-		findings := []Finding{{fault: fault, precaution: fault.Precaution}}
-		affected, fixed := liftAction(findings, fault.Since).Do.String(), liftAction(findings, compat.Release(8, 1)).Do.String()
-		if !strings.HasPrefix(affected, "Do not") || !strings.HasPrefix(fixed, "You may") {
-			t.Errorf("%s: got %q for an affected target, and %q for another", fault.ID(), affected, fixed)
-		}
+		t.Run(fault.ID(), func(t *testing.T) {
+			if fault.Precaution.Activity == "" {
+				t.Error("Precaution.Activity is empty, want the restricted activity")
+			}
+			if fault.Precaution.Until == "" {
+				t.Error("Precaution.Until is empty, want the end of the precaution")
+			}
+			findings := []Finding{{fault: fault, precaution: fault.Precaution}}
+			if got, want := liftAction(findings, fault.Since).Do.String(), "Do not"; !strings.HasPrefix(got, want) {
+				t.Errorf("liftAction(affected release) = %q, want it to begin with %q", got, want)
+			}
+			fixed := compat.Release(8, 1)
+			if got, want := liftAction(findings, fixed).Do.String(), "You may"; !strings.HasPrefix(got, want) {
+				t.Errorf("liftAction(fixed release) = %q, want it to begin with %q", got, want)
+			}
+		})
 	}
 }

@@ -96,6 +96,28 @@ func mustEvaluate(t testing.TB, files map[string]string, to, back string) *Repor
 	return report
 }
 
+// assertVerdict checks the verdict of report. A failure lists the findings that decide it.
+func assertVerdict(t *testing.T, report *Report, want Readiness) {
+	t.Helper()
+	if report.Verdict != want {
+		t.Errorf("Verdict = %s, want %s; the blockers are %q, and the unknowns %q", report.Verdict, want,
+			findingIDs(report.ofClass(Blocker)), findingIDs(report.ofClass(Unknown)))
+	}
+}
+
+// routeName returns the name of a subtest, such as "1.7.12 to 1.8 back to 1.7". to and back may be
+// empty.
+func routeName(from, to, back string) string {
+	name := from
+	if to != "" {
+		name += " to " + to
+	}
+	if back != "" {
+		name += " back to " + back
+	}
+	return name
+}
+
 // findingIDs returns the gate id of each item, or its rule id if it has no gate.
 func findingIDs(items []Finding) (names []string) {
 	for _, item := range items {
@@ -137,22 +159,36 @@ func TestEvaluate_MatchesObservedOutcomes(t *testing.T) {
 		{"faults-1.8.1-20-rollback-outage", "1.8", "", VerdictGo, "", "Upgrade all nodes to Restate 1.8.1"},
 		{"faults-1.8.1-20-rollback-outage", "", "1.7.11", VerdictNoGo, "health", "Upgrade all nodes to Restate 1.8.1"},
 	} {
-		name := fmt.Sprintf("%s to %s%s", c.capture, c.to, c.back)
-		files := withoutServices(capturedFiles(t, c.capture))
-		// all were captured with this restatectl, but some archives omit the file
-		files["capture.json"] = cmp.Or(files["capture.json"], `{"captured_at":"","restatectl_version":"1.7.12"}`)
-		report := mustEvaluate(t, files, c.to, c.back)
-		if report.Verdict != c.want || c.blocker != "" && !slices.Contains(findingIDs(report.ofClass(Blocker)), c.blocker) {
-			t.Errorf("%s: %s, want %s: %q", name, report.Verdict, c.want, findingIDs(report.ofClass(Blocker)))
-		}
-		if text := stepsText(report); !strings.Contains(text, c.step) || c.step == "" && c.want == VerdictGo && text != "" {
-			t.Errorf("%s: the steps are\n%s\nwithout %q", name, text, c.step)
-		}
-		half := strings.HasPrefix(c.capture, "upgrade") || c.capture == "half-rolled-back"
-		if (report.Alternative != nil) != half ||
-			half && (report.Alternative.Verdict != VerdictGo || (report.Alternative.To.IsZero()) != (c.to != "")) {
-			t.Errorf("%s: the other way out is %+v", name, report.Alternative)
-		}
+		t.Run(routeName(c.capture, c.to, c.back), func(t *testing.T) {
+			files := withoutServices(capturedFiles(t, c.capture))
+			// all were captured with this restatectl, but some archives omit the file
+			files["capture.json"] = cmp.Or(files["capture.json"], `{"captured_at":"","restatectl_version":"1.7.12"}`)
+			report := mustEvaluate(t, files, c.to, c.back)
+			assertVerdict(t, report, c.want)
+			if got := findingIDs(report.ofClass(Blocker)); c.blocker != "" && !slices.Contains(got, c.blocker) {
+				t.Errorf("the blockers are %q, want %s among them", got, c.blocker)
+			}
+			steps := stepsText(report)
+			if !strings.Contains(steps, c.step) {
+				t.Errorf("want %q in the steps:\n%s", c.step, steps)
+			}
+			if isDone := c.step == "" && c.want == VerdictGo; isDone && steps != "" {
+				t.Errorf("the steps are %q, want none", steps)
+			}
+
+			// A cluster with mixed releases may also go in the other direction.
+			isMixed := strings.HasPrefix(c.capture, "upgrade") || c.capture == "half-rolled-back"
+			if got := report.Alternative != nil; got != isMixed {
+				t.Fatalf("the report has an alternative: %t, want %t", got, isMixed)
+			}
+			if !isMixed {
+				return
+			}
+			assertVerdict(t, report.Alternative, VerdictGo)
+			if got, want := report.Alternative.To.IsZero(), c.to != ""; got != want {
+				t.Errorf("the alternative is a rollback: %t, want %t", got, want)
+			}
+		})
 	}
 }
 
@@ -174,10 +210,14 @@ func TestUpgrade_RestartsOnlyNodeThatCannotReadRegistry(t *testing.T) {
 	files := capturedFiles(t, "compact-schema")
 	files["metadata/nodes_config.json"] = strings.Replace(files["metadata/nodes_config.json"], `"1.8.1"`, `"1.7.12"`, 1)
 	report := mustEvaluate(t, files, "1.8", "")
-	if report.Verdict != VerdictGo || !strings.Contains(stepsText(report), "Restart n2 (N8) with Restate 1.8.1.") ||
-		report.Alternative.Verdict != VerdictNoGo {
-		t.Errorf("%s\n%s\nor %s", report.Verdict, stepsText(report), report.Alternative.Verdict)
+	assertVerdict(t, report, VerdictGo)
+	if steps, want := stepsText(report), "Restart n2 (N8) with Restate 1.8.1."; !strings.Contains(steps, want) {
+		t.Errorf("want %q in the steps:\n%s", want, steps)
 	}
+	if report.Alternative == nil {
+		t.Fatal("Alternative = nil, want a blocked rollback")
+	}
+	assertVerdict(t, report.Alternative, VerdictNoGo)
 }
 
 // No patch of 1.7 can read the compact schema registry. This must be detected even without liveness
@@ -185,10 +225,13 @@ func TestUpgrade_RestartsOnlyNodeThatCannotReadRegistry(t *testing.T) {
 func TestUpgrade_BlockedIfTargetCannotReadRegistry(t *testing.T) {
 	files := capturedFiles(t, "faults-1.8.1-20-rollback-outage")
 	maps.DeleteFunc(files, func(name, _ string) bool { return strings.Contains(name, "sql-") })
-	report := mustEvaluate(t, files, "1.7", "")
-	if !slices.Equal(findingIDs(report.ofClass(Blocker)), []string{"schema-unreadable"}) ||
-		!slices.ContainsFunc(report.ofClass(Blocker)[0].Steps, func(step actions.Step) bool { return step.Action == actions.StartNewerRelease }) {
-		t.Errorf("%s because of %q:\n%s", report.Verdict, findingIDs(report.ofClass(Blocker)), stepsText(report))
+	blockers := mustEvaluate(t, files, "1.7", "").ofClass(Blocker)
+	if got, want := findingIDs(blockers), []string{"schema-unreadable"}; !slices.Equal(got, want) {
+		t.Fatalf("the blockers are %q, want %q", got, want)
+	}
+	startsNewer := func(step actions.Step) bool { return step.Action == actions.StartNewerRelease }
+	if steps := blockers[0].Steps; !slices.ContainsFunc(steps, startsNewer) {
+		t.Errorf("the blocker has the steps %q, want one that starts a newer release", actions.FormatSteps(steps, ""))
 	}
 }
 
@@ -201,10 +244,13 @@ func TestRollback_RequiresVqueuesSetting(t *testing.T) {
 		"auto-provision":              enableVqueues.Do.String() + "\n\nRestart N1 with Restate 1.7.12. For pods, see `restate-lint explain kubernetes`.\n",
 		"experimental-enable-vqueues": "",
 	} {
-		files["sql-config.json"] = fmt.Sprintf(`[{"plain_node_id":"N1","gen_node_id":"N1:1","key":%q,"value":"true"}]`, setting)
-		if text := stepsText(mustEvaluate(t, files, "", "1.7.12")); text != want {
-			t.Errorf("with %s: %q, want %q", setting, text, want)
-		}
+		t.Run(setting, func(t *testing.T) {
+			files["sql-config.json"] = fmt.Sprintf(
+				`[{"plain_node_id":"N1","gen_node_id":"N1:1","key":%q,"value":"true"}]`, setting)
+			if text := stepsText(mustEvaluate(t, files, "", "1.7.12")); text != want {
+				t.Errorf("the steps are %q, want %q", text, want)
+			}
+		})
 	}
 }
 
@@ -296,10 +342,15 @@ func TestGates_TriggerOnlyWithEvidenceAndRelease(t *testing.T) {
 			}
 			return nil
 		}
+		if got := met(running, there, false); got != nil {
+			t.Errorf("%s reports %q without its evidence, want no finding", h.id, got.Title)
+		}
+		if got := met(past.From, past, true); got != nil {
+			t.Errorf("%s reports %q for a request that does not cross %v, want no finding", h.id, got.Title, h.since)
+		}
 		item := met(running, there, true)
-		if item == nil || met(running, there, false) != nil || met(past.From, past, true) != nil {
-			t.Errorf("%s: with its document %+v, without %+v, elsewhere %+v", h.id, item, met(running, there, false),
-				met(past.From, past, true))
+		if item == nil {
+			t.Errorf("%s reports nothing with its evidence, want a finding", h.id)
 			continue
 		}
 		fmt.Fprintf(&text, "== %s: %s\nfrom %v to %v: %s", h.id, item.Title, running,
@@ -331,13 +382,19 @@ func TestEvaluate_UnsupportedPartitionFeatureBlocks(t *testing.T) {
 		{"1.8.2", "journal_v1_retired", "", "1.8.1", "retired journal v1"},
 		{"1.9.0", "journal_v1_retired", "", "1.8.1", "retired journal v1"},
 	} {
-		files := singleNodeFiles(c.running)
-		files["sql-partition_state.json"] = `[{"partition_id":0,"plain_node_id":"N1","gen_node_id":"N1:1","effective_mode":"leader","replay_status":"active","enabled_features":["` + c.feature + `"]}]`
-		report := mustEvaluate(t, files, c.to, c.back)
-		found := slices.ContainsFunc(report.ofClass(Blocker), func(i Finding) bool { return c.want != "" && strings.Contains(i.Title, c.want) })
-		if found != (c.want != "") || (report.Verdict == VerdictNoGo) != found {
-			t.Errorf("%+v: %s, %+v", c, report.Verdict, report.ofClass(Blocker))
-		}
+		t.Run(c.feature+" from "+routeName(c.running, c.to, c.back), func(t *testing.T) {
+			files := singleNodeFiles(c.running)
+			files["sql-partition_state.json"] = processorRow(`"enabled_features":["` + c.feature + `"]`)
+			report := mustEvaluate(t, files, c.to, c.back)
+			wantBlocked := c.want != ""
+			if (report.Verdict == VerdictNoGo) != wantBlocked {
+				t.Errorf("Verdict = %s, want no-go: %t", report.Verdict, wantBlocked)
+			}
+			namesFeature := func(f Finding) bool { return strings.Contains(f.Title, c.want) }
+			if blockers := report.ofClass(Blocker); wantBlocked && !slices.ContainsFunc(blockers, namesFeature) {
+				t.Errorf("the blockers are %+v, want one with %q in its title", blockers, c.want)
+			}
+		})
 	}
 }
 
@@ -355,11 +412,17 @@ func TestUpgrade_RollbackOutlookRespectsPartitionFeatures(t *testing.T) {
 		{"1.8.1", "byte_offsets", "1.8", ""},
 		{"1.8.1", "tomorrow", "1.8", ""},
 	} {
-		files := singleNodeFiles(c.running)
-		files["sql-partition_state.json"] = `[{"partition_id":0,"plain_node_id":"N1","gen_node_id":"N1:1","effective_mode":"leader","replay_status":"active","enabled_features":["` + c.feature + `"]}]`
-		if got := mustEvaluate(t, files, c.to, "").RollbackOutlook; !strings.HasPrefix(got, c.want) || c.want == "" && got != "" {
-			t.Errorf("%+v: %q", c, got)
-		}
+		t.Run(c.feature+" from "+routeName(c.running, c.to, ""), func(t *testing.T) {
+			files := singleNodeFiles(c.running)
+			files["sql-partition_state.json"] = processorRow(`"enabled_features":["` + c.feature + `"]`)
+			got := mustEvaluate(t, files, c.to, "").RollbackOutlook
+			if c.want == "" && got != "" {
+				t.Errorf("RollbackOutlook = %q, want none", got)
+			}
+			if !strings.HasPrefix(got, c.want) {
+				t.Errorf("RollbackOutlook = %q, want it to begin with %q", got, c.want)
+			}
+		})
 	}
 }
 
@@ -367,10 +430,9 @@ func TestUpgrade_RollbackOutlookRespectsPartitionFeatures(t *testing.T) {
 // show both.
 func TestRollback_IgnoredSettingDoesNotBlock(t *testing.T) {
 	files := singleNodeFiles("1.7.12")
-	files["restate.toml"] = "cluster-name = \"c\"\nexperimental_enable_vqueues = true\n[common]\nexperimental-enable-vqueues = true\n"
-	if report := mustEvaluate(t, files, "", "1.6"); report.Verdict != VerdictGo {
-		t.Errorf("%q", findingIDs(report.ofClass(Blocker)))
-	}
+	files["restate.toml"] = "cluster-name = \"c\"\nexperimental_enable_vqueues = true\n" +
+		"[common]\nexperimental-enable-vqueues = true\n"
+	assertVerdict(t, mustEvaluate(t, files, "", "1.6"), VerdictGo)
 }
 
 func TestEvaluate_EnforcesReleaseOrder(t *testing.T) {
@@ -398,50 +460,76 @@ func TestEvaluate_EnforcesReleaseOrder(t *testing.T) {
 		{"1.7.0", "back 1.5.3", VerdictNoGo, "Choose 1.6.2 as the rollback target."},
 		{"1.6.0", "back 1.5.0", VerdictGo, "Restart N1 with Restate 1.5.0"},
 	} {
-		to, back, _ := strings.Cut(c.to, "back ")
-		report := mustEvaluate(t, withoutServices(singleNodeFiles(c.running)), strings.TrimSpace(to), back)
-		if text := stepsText(report); report.Verdict != c.want || !strings.Contains(text, c.step) {
-			t.Errorf("%s to %s: %s, want %s: %q\n%s", c.running, c.to, report.Verdict, c.want, findingIDs(report.ofClass(Blocker)), text)
-		}
+		t.Run(c.running+" "+c.to, func(t *testing.T) {
+			to, back, _ := strings.Cut(c.to, "back ")
+			report := mustEvaluate(t, withoutServices(singleNodeFiles(c.running)), strings.TrimSpace(to), back)
+			assertVerdict(t, report, c.want)
+			if steps := stepsText(report); !strings.Contains(steps, c.step) {
+				t.Errorf("want %q in the steps:\n%s", c.step, steps)
+			}
+		})
 	}
 }
 
 // An old restate-lint may be run during an upgrade to a release that it does not know.
 func TestEvaluate_UnknownReleaseIsUnknown(t *testing.T) {
+	unknownReleases := []string{"1.9.0", "1.10.0", "2.0.0"}
 	for _, running := range []string{"1.4.0", "1.8.1", "1.9.0", "2.0.0"} {
-		s := snapshotOf(t, map[string]string{"nodes_config.json": `{"version":1,"cluster_name":"c","nodes":[
+		t.Run(running, func(t *testing.T) {
+			s := snapshotOf(t, map[string]string{"nodes_config.json": `{"version":1,"cluster_name":"c","nodes":[
 [1,{"Node":{"name":"a","roles":[],"current_generation":[1,1],"binary_version":"` + running +
-			`"}}],[2,{"Node":{"name":"b","roles":[],"current_generation":[2,1],"binary_version":"1.8.1"}}]]}`})
-		for _, request := range []Request{{RollbackTo: compat.Release(8, 1)}, {RollbackTo: compat.Release(7, 14)},
-			{To: compat.Release(8, 1)}, {To: compat.Release(10, 0)}, {To: compat.Release(10, 0), RollbackTo: compat.Release(8, 1)}} {
-			report, err := Evaluate("test", s, rules.All(), request)
-			if err != nil {
-				continue // the request is invalid for this cluster
-			}
-			for _, r := range []*Report{report, report.Alternative} {
-				if r != nil && (r.To.String() == "1.9.0" || r.To.String() == "2.0.0" || r.To.String() == "1.10.0" ||
-					r.To.IsZero() && running > "1.9") &&
-					(r.Verdict == VerdictGo || !slices.Contains(findingIDs(r.ofClass(Unknown)), "unknown-release")) {
-					t.Errorf("%s to %s, or back to %s: unknown is %q", running, r.To, r.RollbackTo, findingIDs(r.ofClass(Unknown)))
+				`"}}],[2,{"Node":{"name":"b","roles":[],"current_generation":[2,1],"binary_version":"1.8.1"}}]]}`})
+			for _, request := range []Request{
+				{RollbackTo: compat.Release(8, 1)},
+				{RollbackTo: compat.Release(7, 14)},
+				{To: compat.Release(8, 1)},
+				{To: compat.Release(10, 0)},
+				{To: compat.Release(10, 0), RollbackTo: compat.Release(8, 1)},
+			} {
+				report, err := Evaluate("test", s, rules.All(), request)
+				if err != nil {
+					continue // the request is invalid for this cluster
+				}
+				for r := report; r != nil; r = r.Alternative {
+					newest := r.To.String()
+					if r.To.IsZero() { // a rollback
+						newest = running
+					}
+					if !slices.Contains(unknownReleases, newest) {
+						continue
+					}
+					if r.Verdict == VerdictGo {
+						t.Errorf("to %s, back to %s: Verdict = go, want another verdict", r.To, r.RollbackTo)
+					}
+					if got := findingIDs(r.ofClass(Unknown)); !slices.Contains(got, "unknown-release") {
+						t.Errorf("to %s, back to %s: the unknowns are %q, want unknown-release among them",
+							r.To, r.RollbackTo, got)
+					}
 				}
 			}
-		}
+		})
 	}
 }
 
 func TestEvaluate_RejectsInvalidRequests(t *testing.T) {
-	for want, request := range map[string]Request{
-		"specify a release to upgrade to or to roll back to": {},
-		"cannot roll back to 1.8.1: it is newer than 1.7.13": {
-			To:         compat.Release(7, 13),
-			RollbackTo: compat.Release(8, 1),
-		},
-		"the cluster already runs 1.7.12: use --rollback-to to check a rollback to 1.7.3":  {To: compat.Release(7, 3)},
-		"1.8.1 is newer than 1.7.12, which the cluster runs: use --to to check an upgrade": {RollbackTo: compat.Release(8, 1)},
+	for name, test := range map[string]struct {
+		request Request
+		want    string
+	}{
+		"no target": {Request{}, "specify a release to upgrade to or to roll back to"},
+		"rollback beyond the upgrade": {Request{To: compat.Release(7, 13), RollbackTo: compat.Release(8, 1)},
+			"cannot roll back to 1.8.1: it is newer than 1.7.13"},
+		"upgrade to an older release": {Request{To: compat.Release(7, 3)},
+			"the cluster already runs 1.7.12: use --rollback-to to check a rollback to 1.7.3"},
+		"rollback to a newer release": {Request{RollbackTo: compat.Release(8, 1)},
+			"1.8.1 is newer than 1.7.12, which the cluster runs: use --to to check an upgrade"},
 	} {
-		if report, err := Evaluate("test", snapshotOf(t, singleNodeFiles("1.7.12")), rules.All(), request); err == nil || err.Error() != want {
-			t.Errorf("%+v, %v, want %s", report, err, want)
-		}
+		t.Run(name, func(t *testing.T) {
+			_, err := Evaluate("test", snapshotOf(t, singleNodeFiles("1.7.12")), rules.All(), test.request)
+			if err == nil || err.Error() != test.want {
+				t.Errorf("Evaluate() error = %v, want %q", err, test.want)
+			}
+		})
 	}
 }
 
@@ -450,15 +538,21 @@ func TestEvaluate_RejectsInvalidRequests(t *testing.T) {
 func TestEvaluate_InfersReleaseOfOldNodes(t *testing.T) {
 	files := singleNodeFiles("1.7.12")
 	config := strings.Replace(files["nodes_config.json"], `, "binary_version": "1.7.12"`, "", 1)
-	for fingerprint, want := range map[string]string{
-		"7": "1.5.x on N1 (inferred from the metadata)",
-		"0": "1.4.x on N1 (inferred from the metadata)",
+	for fingerprint, want := range map[string]struct{ from, running string }{
+		"7": {"1.5.0", "1.5.x on N1 (inferred from the metadata)"},
+		"0": {"1.4.0", "1.4.x on N1 (inferred from the metadata)"},
 	} {
-		files["nodes_config.json"] = strings.Replace(config, `"cluster_fingerprint": 7`, `"cluster_fingerprint": `+fingerprint, 1)
-		if report := mustEvaluate(t, files, "1.6", ""); wording.Join(report.Running, ";") != want ||
-			report.From.String() != want[:3]+".0" {
-			t.Errorf("%s, and runs %q", report.From, report.Running)
-		}
+		t.Run("fingerprint "+fingerprint, func(t *testing.T) {
+			const key = `"cluster_fingerprint": `
+			files["nodes_config.json"] = strings.Replace(config, key+"7", key+fingerprint, 1)
+			report := mustEvaluate(t, files, "1.6", "")
+			if got := wording.Join(report.Running, ";"); got != want.running {
+				t.Errorf("Running = %q, want %q", got, want.running)
+			}
+			if got := report.From.String(); got != want.from {
+				t.Errorf("From = %s, want %s", got, want.from)
+			}
+		})
 	}
 }
 
@@ -466,9 +560,13 @@ func TestEvaluate_InfersReleaseOfOldNodes(t *testing.T) {
 func TestEvaluate_FromOverridesInferredRelease(t *testing.T) {
 	files := singleNodeFiles("1.7.12")
 	files["nodes_config.json"] = strings.Replace(files["nodes_config.json"], `, "binary_version": "1.7.12"`, "", 1)
-	report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{From: compat.Release(5, 3), To: compat.Release(6, 2)})
-	if err != nil || wording.Join(report.Running, ";") != "1.5.3 on N1" {
-		t.Errorf("%v, and runs %q", err, report.Running)
+	request := Request{From: compat.Release(5, 3), To: compat.Release(6, 2)}
+	report, err := Evaluate("test", snapshotOf(t, files), rules.All(), request)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := wording.Join(report.Running, ";"), "1.5.3 on N1"; got != want {
+		t.Errorf("Running = %q, want %q", got, want)
 	}
 }
 
@@ -477,50 +575,76 @@ func TestUpgrade_DefaultInvocationLimitDoesNotWarn(t *testing.T) {
 	files := singleNodeFiles("1.7.12")
 	files["restate.toml"] = "cluster-name = \"c\"\n[worker.invoker]\nconcurrent-invocations-limit = 60\n"
 	for value, want := range map[string]string{"50": "50 on N1", "1000": "", "24000": ""} {
-		files["sql-config.json"] = fmt.Sprintf(`[{"plain_node_id":"N1","gen_node_id":"N1:1","key":"worker.invoker.concurrent-invocations-limit","value":%q}]`, value)
-		observed := ""
-		for _, warning := range mustEvaluate(t, files, "1.8", "").ofClass(Warning) {
-			if warning.Gate == "invocations-limit" {
-				observed = warning.Observed
+		t.Run("limit "+value, func(t *testing.T) {
+			files["sql-config.json"] = fmt.Sprintf(`[{"plain_node_id":"N1","gen_node_id":"N1:1",`+
+				`"key":"worker.invoker.concurrent-invocations-limit","value":%q}]`, value)
+			observed := ""
+			for _, warning := range mustEvaluate(t, files, "1.8", "").ofClass(Warning) {
+				if warning.Gate == "invocations-limit" {
+					observed = warning.Observed
+				}
 			}
-		}
-		if observed != want {
-			t.Errorf("%s: %q, want %q", value, observed, want)
-		}
+			if observed != want {
+				t.Errorf("invocations-limit observes %q, want %q", observed, want)
+			}
+		})
 	}
 }
 
 func TestEvaluate_RequiresKnownRunningRelease(t *testing.T) {
 	files := map[string]string{"partition_table.json": `{"version":1,"num_partitions":1,
 "partitions":[[0,{"log_id":0,"key_range":{"start":0,"end":18446744073709551615}}]]}`}
-	if report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{To: compat.Release(7, 12)}); !errors.Is(err, ErrUnknownRelease) {
-		t.Errorf("%v, %+v", err, report)
-	}
-	if report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{
-		To:   compat.Release(7, 12),
-		From: compat.Release(6, 2),
-	}); err != nil || report.From != compat.Release(6, 2) || report.Verdict != VerdictUnknown {
-		t.Errorf("%v, %+v", err, report)
-	}
-	files[".cluster-marker"] = `{"cluster_name":"c","max_version":"1.6.2","current_version":"1.6.2"}`
-	if _, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{To: compat.Release(7, 12)}); err != nil {
-		t.Error(err)
-	}
+	from, to := compat.Release(6, 2), compat.Release(7, 12)
+	t.Run("nothing shows it", func(t *testing.T) {
+		_, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{To: to})
+		if !errors.Is(err, ErrUnknownRelease) {
+			t.Errorf("Evaluate() error = %v, want ErrUnknownRelease", err)
+		}
+	})
+	t.Run("the request states it", func(t *testing.T) {
+		report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{From: from, To: to})
+		if err != nil {
+			t.Fatalf("Evaluate() failed: %v", err)
+		}
+		if report.From != from {
+			t.Errorf("From = %v, want %v", report.From, from)
+		}
+		assertVerdict(t, report, VerdictUnknown)
+	})
+	t.Run("a marker shows it", func(t *testing.T) {
+		files := maps.Clone(files)
+		files[".cluster-marker"] = `{"cluster_name":"c","max_version":"1.6.2","current_version":"1.6.2"}`
+		if _, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{To: to}); err != nil {
+			t.Errorf("Evaluate() failed: %v", err)
+		}
+	})
 }
 
 // A setting that is absent from one restate.toml may be set in that of another node.
 func TestRollback_SettingsUndecidedUntilEveryNodeHasConfig(t *testing.T) {
-	files := capturedFiles(t, "healthy-3node-1.7.12")
+	healthy := capturedFiles(t, "healthy-3node-1.7.12")
 	for _, c := range []struct {
-		names []string
-		known bool
-	}{{nil, false}, {[]string{"n1", "n2"}, false}, {[]string{"n1", "n2", "n3"}, true}, {[]string{""}, true}} {
-		for i, name := range c.names {
-			files[fmt.Sprintf("config/%d/restate.toml", i)] = fmt.Sprintf("cluster-name = \"c\"\nnode-name = %q\n", name)
-		}
-		if report := mustEvaluate(t, files, "", "1.6"); slices.Contains(findingIDs(report.ofClass(Undecided)), "options") == c.known {
-			t.Errorf("with those of %q: undecided is %q", c.names, findingIDs(report.ofClass(Undecided)))
-		}
+		name          string
+		nodeNames     []string // one for each restate.toml
+		wantUndecided bool
+	}{
+		{"no file", nil, true},
+		{"two of three nodes", []string{"n1", "n2"}, true},
+		{"all nodes", []string{"n1", "n2", "n3"}, false},
+		{"a shared file", []string{""}, false},
+		{"a shared file and two nodes", []string{"", "n2", "n3"}, false},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			files := maps.Clone(healthy)
+			for i, name := range c.nodeNames {
+				path := fmt.Sprintf("config/%d/restate.toml", i)
+				files[path] = fmt.Sprintf("cluster-name = \"c\"\nnode-name = %q\n", name)
+			}
+			got := findingIDs(mustEvaluate(t, files, "", "1.6").ofClass(Undecided))
+			if slices.Contains(got, "options") != c.wantUndecided {
+				t.Errorf("the undecided checks are %q, want options among them: %t", got, c.wantUndecided)
+			}
+		})
 	}
 }
 
@@ -528,22 +652,28 @@ func TestRollback_SettingsUndecidedUntilEveryNodeHasConfig(t *testing.T) {
 // count as evidence.
 func TestRollback_MissingEvidenceIsUndecided(t *testing.T) {
 	s := snapshotOf(t, singleNodeFiles("1.7.12"))
+	back := compat.Release(6, 2)
 	for _, c := range []struct {
-		request Request
-		want    Readiness
+		name          string
+		request       Request
+		want          Readiness
+		wantUndecided bool
 	}{
-		{Request{RollbackTo: compat.Release(6, 2)}, VerdictGo},
-		{Request{RollbackTo: compat.Release(6, 2), RequireComplete: true}, VerdictUnknown},
-		{Request{RollbackTo: compat.Release(6, 2), UsedFeatures: []string{"vqueues"}}, VerdictNoGo},
-		{Request{RollbackTo: compat.Release(6, 2), UsedFeatures: []string{NoFeature}}, VerdictGo},
+		{"by default", Request{RollbackTo: back}, VerdictGo, true},
+		{"complete evidence required", Request{RollbackTo: back, RequireComplete: true}, VerdictUnknown, true},
+		{"declared to use vqueues", Request{RollbackTo: back, UsedFeatures: []string{"vqueues"}}, VerdictNoGo, true},
+		{"declared to use nothing", Request{RollbackTo: back, UsedFeatures: []string{NoFeature}}, VerdictGo, false},
 	} {
-		report, err := Evaluate("test", s, rules.All(), c.request)
-		if err != nil || report.Verdict != c.want {
-			t.Errorf("%+v: %v, %s, want %s", c.request, err, report.Verdict, c.want)
-		}
-		if none := slices.Contains(c.request.UsedFeatures, NoFeature); none == slices.Contains(findingIDs(report.ofClass(Undecided)), "options") {
-			t.Errorf("%+v: %q", c.request, findingIDs(report.ofClass(Undecided)))
-		}
+		t.Run(c.name, func(t *testing.T) {
+			report, err := Evaluate("test", s, rules.All(), c.request)
+			if err != nil {
+				t.Fatal(err)
+			}
+			assertVerdict(t, report, c.want)
+			if got := findingIDs(report.ofClass(Undecided)); slices.Contains(got, "options") != c.wantUndecided {
+				t.Errorf("the undecided checks are %q, want options among them: %t", got, c.wantUndecided)
+			}
+		})
 	}
 }
 
@@ -563,28 +693,33 @@ func TestUpgrade_BlockedByCapturedFaults(t *testing.T) {
 		"healthy-3node-1.7.12":                                   nil,
 		"upgrade-single-local-1.5.3-to-1.7.12/4-mixed-providers": nil,
 	} {
-		s, err := load.Open(capturesDir + capture)
-		if err != nil {
-			t.Fatal(err)
-		}
-		report, err := Evaluate("test", s, rules.All(), Request{To: compat.Release(8, 1)})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := findingIDs(report.ofClass(Blocker)); !slices.Equal(got, want) {
-			t.Errorf("%s: %q, want %q", capture, got, want)
-		}
-		for _, violation := range invariant.CheckSteps(report.checked.Health, report.Steps) {
-			t.Errorf("%s: %s", capture, violation)
-		}
-		for i, step := range report.Steps {
-			if step.Do.String() == "" || slices.ContainsFunc(report.Steps[:i], step.Equal) {
-				t.Errorf("%s: no actionable step: %+v", capture, step)
+		t.Run(capture, func(t *testing.T) {
+			s, err := load.Open(capturesDir + capture)
+			if err != nil {
+				t.Fatal(err)
 			}
-		}
-		if len(report.Steps) == 0 {
-			t.Errorf("%s: no actionable step", capture)
-		}
+			report, err := Evaluate("test", s, rules.All(), Request{To: compat.Release(8, 1)})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := findingIDs(report.ofClass(Blocker)); !slices.Equal(got, want) {
+				t.Errorf("the blockers are %q, want %q", got, want)
+			}
+			for _, violation := range invariant.CheckSteps(report.checked.Health, report.Steps) {
+				t.Errorf("the steps violate an invariant: %s", violation)
+			}
+			for i, step := range report.Steps {
+				if step.Do.String() == "" {
+					t.Errorf("step %d has no instruction: %+v", i+1, step)
+				}
+				if slices.ContainsFunc(report.Steps[:i], step.Equal) {
+					t.Errorf("step %d repeats an earlier step: %s", i+1, step.Do)
+				}
+			}
+			if len(report.Steps) == 0 {
+				t.Error("the report has no steps, want at least one")
+			}
+		})
 	}
 }
 
@@ -592,27 +727,32 @@ func TestUpgrade_BlockedByCapturedFaults(t *testing.T) {
 // during each restart.
 func TestEvaluate_WarnsOfRestartsWithoutRedundancy(t *testing.T) {
 	for capture, want := range map[string]string{
-		"faults-1.8.1-3-n2-removed": "Restarting N1 or N3 causes a partial outage. The cluster lacks redundancy: the metadata store has only 2 voters: " +
+		"faults-1.8.1-3-n2-removed": "Restarting N1 or N3 causes a partial outage. " +
+			"The cluster lacks redundancy: the metadata store has only 2 voters: " +
 			"unavailable without N1: the metadata store; unavailable without N3: the metadata store and partition 2",
 		"single-node-default-1.5.3-idle": "N1 is the only node. The cluster is unavailable while it restarts.: ",
 		"healthy-3node-1.8.1-1-idle":     "",
 	} {
-		to, back := "", "1.7"
-		if strings.Contains(capture, "1.5.3") {
-			to, back = "1.6", ""
-		}
-		report, got := mustEvaluate(t, withoutServices(capturedFiles(t, capture)), to, back), ""
-		for _, warning := range report.ofClass(Warning) {
-			if strings.Contains(strings.ToLower(warning.Title), "restart") {
-				got += warning.Title + ": " + warning.Observed
+		t.Run(capture, func(t *testing.T) {
+			to, back := "", "1.7"
+			if strings.Contains(capture, "1.5.3") {
+				to, back = "1.6", ""
 			}
-		}
-		if report.Verdict != VerdictGo || got != want {
-			t.Errorf("%s: %s, %q", capture, report.Verdict, got)
-		}
-		if hasLoop := len(report.RestartLoop) > 0; hasLoop != (want == "") {
-			t.Errorf("%s: the loop waits for redundancy, so only a cluster that has it may get one: %q", capture, report.RestartLoop)
-		}
+			report, got := mustEvaluate(t, withoutServices(capturedFiles(t, capture)), to, back), ""
+			for _, warning := range report.ofClass(Warning) {
+				if strings.Contains(strings.ToLower(warning.Title), "restart") {
+					got += warning.Title + ": " + warning.Observed
+				}
+			}
+			assertVerdict(t, report, VerdictGo)
+			if got != want {
+				t.Errorf("the warnings about restarts are %q, want %q", got, want)
+			}
+			// The loop waits for redundancy, so only a cluster that has it may get one.
+			if hasLoop, wantLoop := len(report.RestartLoop) > 0, want == ""; hasLoop != wantLoop {
+				t.Errorf("RestartLoop = %q, want a loop: %t", report.RestartLoop, wantLoop)
+			}
+		})
 	}
 }
 
@@ -621,9 +761,12 @@ func TestUpgrade_MergesSimilarProblemsIntoOneBlocker(t *testing.T) {
 	delete(files, "bifrost_config.json") // it has a log for only one of the partitions
 	files["partition_table.json"] = `{"version":1,"num_partitions":3,"replication":{"limit":"{node: 1}"},"partitions":[[0,{"log_id":0,"key_range":{"start":0,"end":9}}],
 [1,{"log_id":1,"key_range":{"start":8,"end":20}}],[2,{"log_id":2,"key_range":{"start":19,"end":18446744073709551615}}]]}`
-	report := mustEvaluate(t, files, "1.8", "")
-	if len(report.ofClass(Blocker)) != 1 || !strings.HasSuffix(report.ofClass(Blocker)[0].Title, "(restate-lint check lists 1 more)") {
-		t.Errorf("%+v", report.ofClass(Blocker))
+	blockers := mustEvaluate(t, files, "1.8", "").ofClass(Blocker)
+	if len(blockers) != 1 {
+		t.Fatalf("the blockers are %q, want exactly one", findingIDs(blockers))
+	}
+	if got, want := blockers[0].Title, "(restate-lint check lists 1 more)"; !strings.HasSuffix(got, want) {
+		t.Errorf("Title = %q, want it to end with %q", got, want)
 	}
 }
 
@@ -646,17 +789,23 @@ func FuzzEvaluate(f *testing.F) {
 // that it names.
 func TestRollback_DeclarationTriggersItsGate(t *testing.T) {
 	s := snapshotOf(t, singleNodeFiles("1.7.12"))
-	for declared, want := range map[string][]string{"multi-db-layout": {"multi-db-layout"}, "kafka-clusters": nil, NoFeature: nil} {
-		report, err := Evaluate("test", s, nil, Request{RollbackTo: compat.Release(6, 2), UsedFeatures: []string{declared}})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := findingIDs(report.ofClass(Blocker)); !slices.Equal(got, want) {
-			t.Errorf("--uses %s: the blockers are %q, want %q", declared, got, want)
-		}
-		if warns := slices.Contains(findingIDs(report.ofClass(Warning)), "kafka-clusters"); warns != (declared == "kafka-clusters") {
-			t.Errorf("--uses %s: the warnings are %q", declared, findingIDs(report.ofClass(Warning)))
-		}
+	for declared, want := range map[string][]string{
+		"multi-db-layout": {"multi-db-layout"}, "kafka-clusters": nil, NoFeature: nil,
+	} {
+		t.Run(declared, func(t *testing.T) {
+			request := Request{RollbackTo: compat.Release(6, 2), UsedFeatures: []string{declared}}
+			report, err := Evaluate("test", s, nil, request)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := findingIDs(report.ofClass(Blocker)); !slices.Equal(got, want) {
+				t.Errorf("the blockers are %q, want %q", got, want)
+			}
+			wantWarning := declared == "kafka-clusters"
+			if got := findingIDs(report.ofClass(Warning)); slices.Contains(got, "kafka-clusters") != wantWarning {
+				t.Errorf("the warnings are %q, want kafka-clusters among them: %t", got, wantWarning)
+			}
+		})
 	}
 }
 
@@ -669,8 +818,15 @@ func TestEvaluate_ListsOnlyCrashedRules(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := report.CrashedRules; len(got) != 1 || !strings.HasPrefix(got[0], "crashes: ") || !strings.Contains(got[0], "out of range") {
-		t.Errorf("got %q", got)
+	if len(report.CrashedRules) != 1 {
+		t.Fatalf("CrashedRules = %q, want exactly one", report.CrashedRules)
+	}
+	got := report.CrashedRules[0]
+	if want := "crashes: "; !strings.HasPrefix(got, want) {
+		t.Errorf("the crash is %q, want it to begin with %q", got, want)
+	}
+	if want := "out of range"; !strings.Contains(got, want) {
+		t.Errorf("the crash is %q, want %q in it", got, want)
 	}
 }
 
@@ -688,9 +844,14 @@ func TestIsWeakness_ConsidersEffects(t *testing.T) {
 		"stuck replica":  {lint.Finding{Severity: lint.Warning, IsRestartSafe: true, Rule: "replica-not-ready", Subject: onNode}, false},
 		"no node named":  {lint.Finding{Severity: lint.Warning, Rule: "replica-not-ready"}, true},
 	} {
-		p := &analyze.Problem{Causes: []*lint.Finding{{IsRestartSafe: true}}, Effects: []analyze.Group{{Findings: []*lint.Finding{&c.effect}}}}
-		if got := isWeakness(p); got != c.want {
-			t.Errorf("%s: got %t, want %t", name, got, c.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			p := &analyze.Problem{
+				Causes:  []*lint.Finding{{IsRestartSafe: true}},
+				Effects: []analyze.Group{{Findings: []*lint.Finding{&c.effect}}},
+			}
+			if got := isWeakness(p); got != c.want {
+				t.Errorf("isWeakness() = %t, want %t", got, c.want)
+			}
+		})
 	}
 }

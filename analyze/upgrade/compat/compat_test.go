@@ -22,17 +22,28 @@ func TestParseTarget(t *testing.T) {
 		"1.8": "1.8.1", "v1.8": "1.8.1", "v1.8.1": "1.8.1", "1.7.3": "1.7.3", "1.7": "1.7.14", "latest": "1.8.1",
 		"1.8.2": "1.8.2", "1.9": "1.9.0", "2.0": "2.0.0", "1.4": "1.4.0",
 	} {
-		if release, err := ParseTarget(text); err != nil || release.String() != want {
-			t.Errorf("%q: %v, %v", text, release, err)
-		}
+		t.Run(text, func(t *testing.T) {
+			release, err := ParseTarget(text)
+			if err != nil {
+				t.Fatalf("ParseTarget(%q) failed: %v", text, err)
+			}
+			if release.String() != want {
+				t.Errorf("ParseTarget(%q) = %v, want %s", text, release, want)
+			}
+		})
 	}
+}
+
+func TestParseKnownTarget_RejectsUnknownAndMalformedReleases(t *testing.T) {
 	for text, want := range map[string]string{
 		"1.9": "does not know", "2.0": "does not know", "v1.9.0": "does not know", "1.4": "It knows 1.5 to 1.8.1",
 		"1.x": "is not a release such as", "": "is not a release such as", "1.8.1.1": "is not a release such as",
 	} {
-		if release, err := ParseKnownTarget(text); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: %v, %v", text, release, err)
-		}
+		t.Run(text, func(t *testing.T) {
+			if release, err := ParseKnownTarget(text); err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("ParseKnownTarget(%q) = %v, %v, want an error with %q", text, release, err, want)
+			}
+		})
 	}
 }
 
@@ -52,14 +63,18 @@ func TestJudgedAs_AppliesOnlyToNewerPatches(t *testing.T) {
 
 func TestNextRelease_SkipsNoRelease(t *testing.T) {
 	for _, path := range []string{
-		"1.3.2 1.4.0 1.5.3 1.6.2 1.7.14 1.8.1 1.9.0 1.10.3", "1.7.2 1.7.14 1.8.0", "1.7.3 1.8.2", "1.6.1 1.7.2", "1.7.2 1.7.4",
+		"1.3.2 1.4.0 1.5.3 1.6.2 1.7.14 1.8.1 1.9.0 1.10.3",
+		"1.7.2 1.7.14 1.8.0", "1.7.3 1.8.2", "1.6.1 1.7.2", "1.7.2 1.7.4",
 	} {
-		releases := strings.Fields(path)
-		for i, from := range releases[:len(releases)-1] {
-			if next := NextRelease(mustParse(t, from), mustParse(t, releases[len(releases)-1])); next.String() != releases[i+1] {
-				t.Errorf("%s: after %s comes %v", path, from, next)
+		t.Run(path, func(t *testing.T) {
+			releases := strings.Fields(path)
+			target := mustParse(t, releases[len(releases)-1])
+			for i, from := range releases[:len(releases)-1] {
+				if got, want := NextRelease(mustParse(t, from), target), releases[i+1]; got.String() != want {
+					t.Errorf("NextRelease(%s, %v) = %v, want %s", from, target, got, want)
+				}
 			}
-		}
+		})
 	}
 }
 
@@ -82,21 +97,25 @@ func TestLimit_Support(t *testing.T) {
 		"wrong kind":              {FeatureLimit(ClusterFeature, "vqueues"), "", "1.6.2 1.8.1", ""},
 		"unknown option":          {OptionLimit("experimental-enable-tomorrow", Release(8, 1)), "", "1.6.2 1.8.1", ""},
 	} {
-		for want, targets := range map[Support]string{Unsupported: c.unsupported, Unknown: c.unknown, Supported: c.supported} {
-			for target := range strings.FieldsSeq(targets) {
-				if got := c.limit.Support(mustParse(t, target)); got != want {
-					t.Errorf("%s, %s: %v, want %v", name, target, got, want)
+		t.Run(name, func(t *testing.T) {
+			for want, targets := range map[Support]string{
+				Unsupported: c.unsupported, Unknown: c.unknown, Supported: c.supported,
+			} {
+				for target := range strings.FieldsSeq(targets) {
+					if got := c.limit.Support(mustParse(t, target)); got != want {
+						t.Errorf("Support(%s) = %v, want %v", target, got, want)
+					}
 				}
 			}
-		}
+		})
 	}
 }
 
 func TestLimit_EvidenceMarksUnmeasuredAnswers(t *testing.T) {
 	limit := FeatureLimit(PartitionFeature, "preflight_invocation_termination_retention")
-	for target, isMeasured := range map[string]bool{"1.7.6": true, "1.7.7": false} {
-		if evidence := limit.Evidence(mustParse(t, target)); strings.Contains(evidence, "not measured") == isMeasured {
-			t.Errorf("%s: %s", target, evidence)
+	for target, want := range map[string]bool{"1.7.6": false, "1.7.7": true} {
+		if evidence := limit.Evidence(mustParse(t, target)); strings.Contains(evidence, "not measured") != want {
+			t.Errorf("Evidence(%s) = %q, want it marked as not measured: %t", target, evidence, want)
 		}
 	}
 }
@@ -120,12 +139,15 @@ func TestLimits_RejectEveryMeasuredFailure(t *testing.T) {
 		for _, option := range r.options {
 			limits = append(limits, OptionLimit(option, r.release))
 		}
+		oldest := Lookup(r.release).MinRollbackTo
 		for _, tried := range r.trials {
-			if tried.works() || tried.release.Compare(r.release) > 0 || tried.release.Compare(Lookup(r.release).MinRollbackTo) < 0 {
+			isRollbackTarget := tried.release.Compare(oldest) >= 0 && tried.release.Compare(r.release) <= 0
+			if tried.works() || !isRollbackTarget {
 				continue
 			}
 			failures++
-			if !slices.ContainsFunc(limits, func(l Limit) bool { return l.IsKnown() && l.Support(tried.release) != Supported }) {
+			rejects := func(l Limit) bool { return l.IsKnown() && l.Support(tried.release) != Supported }
+			if !slices.ContainsFunc(limits, rejects) {
 				t.Errorf("%v with %q: %s, but all limits allow it", r.release, r.options, tried.describe())
 			}
 		}
@@ -138,7 +160,7 @@ func TestLimits_RejectEveryMeasuredFailure(t *testing.T) {
 func TestParseTable_RejectsMalformedRows(t *testing.T) {
 	for _, row := range []string{"1.8.1\t1.8.1\t-", "x\t1.8.1\t-\t-\t-\t-\t1.8.1=works"} {
 		if _, err := parseTable("header\n" + row); err == nil {
-			t.Errorf("%q is accepted", row)
+			t.Errorf("parseTable(%q) succeeded, want an error", row)
 		}
 	}
 }
