@@ -110,24 +110,27 @@ func TestAnswer_MarkdownAndHTMLContainEveryWordOfText(t *testing.T) {
 	// browsers generate the step numbers
 	word, number := regexp.MustCompile(`[a-z0-9]+`), regexp.MustCompile(`(?m)^ +\d+\. `)
 	for _, q := range answerCases() {
-		out := renderInAllFormats(t, q.answer())
-		wanted := word.FindAllString(strings.ToLower(number.ReplaceAllString(string(out["text"]), "")), -1)
-		if len(wanted) < 40 {
-			t.Errorf("%s says too little: %s", q.name, out["text"])
-		}
-		for name, shown := range map[string]string{
-			"markdown": string(out["markdown"]),
-			"html":     html.UnescapeString(tagPattern.ReplaceAllString(string(withoutUnreviewedContent(out["html"])), " ")),
-		} {
-			have := word.FindAllString(strings.ToLower(shown), -1)
-			for _, w := range wanted {
-				if i := slices.Index(have, w); i >= 0 {
-					have = slices.Delete(have, i, i+1)
-				} else {
-					t.Errorf("%s as %s lacks a %q", q.name, name, w)
+		t.Run(q.name, func(t *testing.T) {
+			out := renderInAllFormats(t, q.answer())
+			wanted := word.FindAllString(strings.ToLower(number.ReplaceAllString(string(out["text"]), "")), -1)
+			if len(wanted) < 40 {
+				t.Errorf("the text has %d words, want at least 40:\n%s", len(wanted), out["text"])
+			}
+			withoutTags := tagPattern.ReplaceAllString(string(withoutUnreviewedContent(out["html"])), " ")
+			for name, shown := range map[string]string{
+				"markdown": string(out["markdown"]),
+				"html":     html.UnescapeString(withoutTags),
+			} {
+				have := word.FindAllString(strings.ToLower(shown), -1)
+				for _, w := range wanted {
+					if i := slices.Index(have, w); i >= 0 {
+						have = slices.Delete(have, i, i+1)
+					} else {
+						t.Errorf("the %s output lacks one %q of the text", name, w)
+					}
 				}
 			}
-		}
+		})
 	}
 }
 
@@ -171,7 +174,7 @@ func markupStructure(t *testing.T, out map[string][]byte) (kinds []string) {
 			return ast.WalkSkipChildren, nil
 		case *ast.Text:
 			if shown := node.Segment.Value(out["markdown"]); mentionPattern.Match(shown) {
-				t.Errorf("a mention in %q", shown)
+				t.Errorf("the Markdown text %q has a mention, want it disarmed", shown)
 			}
 		default:
 			kinds = append(kinds, fmt.Sprint(node.Kind(), entering))
@@ -240,10 +243,15 @@ func TestMarkdown_FleetReportFitsInGitHubComment(t *testing.T) {
 		newReport("1", fleet...)); err != nil {
 		t.Fatal(err)
 	}
+	if out.Len() > 65_536 {
+		t.Errorf("the report has %d bytes, want at most 65,536", out.Len())
+	}
 	// The state of the cluster is a 41st problem.
-	for _, want := range []string{"\n… and 50 more\n", "\n- … and 11 more problems\n", " more captures omitted for length"} {
-		if !strings.Contains(out.String(), want) || out.Len() > 65_536 {
-			t.Errorf("no %q in %d bytes", want, out.Len())
+	for _, want := range []string{
+		"\n… and 50 more\n", "\n- … and 11 more problems\n", " more captures omitted for length",
+	} {
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("the report lacks %q", want)
 		}
 	}
 }

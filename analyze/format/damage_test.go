@@ -111,7 +111,7 @@ func TestFormats_ReportDamagedDocument(t *testing.T) {
 			files[name] = &fstest.MapFile{Data: damages[tried%len(damages)](whole.Data)}
 			result := check()
 			if unchecked := result.Coverage.Unchecked; unchecked == nil || unchecked.Cause != outcome.Unreadable {
-				t.Errorf("%s: %s is damaged, but what is unchecked is %+v", capture, name, unchecked)
+				t.Errorf("%s with a damaged %s: Unchecked = %+v, want it unreadable", capture, name, unchecked)
 			}
 			run := newReport("1", result)
 			for _, f := range format.Formats() {
@@ -123,6 +123,6 @@ func TestFormats_ReportDamagedDocument(t *testing.T) {
 		}
 	}
 	if tried < 100 {
-		t.Errorf("only %d documents were tried", tried)
+		t.Errorf("%d documents were tried, want at least 100", tried)
 	}
 }

@@ -28,8 +28,11 @@ func TestFleetTable_OmitsOnlyCapturesThatPassed(t *testing.T) {
 	all := string(testresult.Text(t, page.Options{MultipleCaptures: true, ShowAll: true}, fleet...))
 	for _, r := range fleet {
 		row := "\n  " + r.Name.String()
-		if strings.Contains(table, row) == (r.Outcome.State == outcome.Passed) || !strings.Contains(all, row) {
-			t.Errorf("%s (%v) is wrongly shown or omitted", r.Name, r.Outcome)
+		if got, want := strings.Contains(table, row), r.Outcome.State != outcome.Passed; got != want {
+			t.Errorf("the table has a row for %s (%v): %t, want %t", r.Name, r.Outcome, got, want)
+		}
+		if !strings.Contains(all, row) {
+			t.Errorf("with ShowAll, the table lacks a row for %s (%v)", r.Name, r.Outcome)
 		}
 	}
 	for _, want := range []string{
@@ -37,7 +40,7 @@ func TestFleetTable_OmitsOnlyCapturesThatPassed(t *testing.T) {
 		"60 failed, 60 passed, 60 not checked (c002, c005, c008, c011, c014 and 55 more).",
 	} {
 		if !strings.Contains(table, want) {
-			t.Errorf("no %q in\n%s", want, table)
+			t.Errorf("want %q in the table:\n%s", want, table)
 		}
 	}
 }
@@ -63,11 +66,15 @@ func TestPrinter_WritesEachResultAtOnce(t *testing.T) {
 		if !slices.Contains([]string{"ndjson", "json", "junit"}, f.Name) {
 			continue
 		}
-		var out strings.Builder
-		err := f.NewPrinter(&out, format.Options{}).Result(testresult.Small(t))
-		if err != nil || !strings.Contains(out.String(), `"small"`) {
-			t.Errorf("%s wrote %q: %v", f.Name, &out, err)
-		}
+		t.Run(f.Name, func(t *testing.T) {
+			var out strings.Builder
+			if err := f.NewPrinter(&out, format.Options{}).Result(testresult.Small(t)); err != nil {
+				t.Fatal(err)
+			}
+			if want := `"small"`; !strings.Contains(out.String(), want) {
+				t.Errorf("Result() wrote %q, want %s in it", &out, want)
+			}
+		})
 	}
 }
 
@@ -82,7 +89,9 @@ func TestFleetTable_AlwaysShowsTheNewestOfASeries(t *testing.T) {
 		series = append(series, &r)
 	}
 	table := string(testresult.Text(t, page.Options{MultipleCaptures: true}, series...))
-	if !strings.Contains(table, "T1059 (newest)") || !strings.Contains(table, "4 more that passed") {
-		t.Error(table)
+	for _, want := range []string{"T1059 (newest)", "4 more that passed"} {
+		if !strings.Contains(table, want) {
+			t.Errorf("want %q in the table:\n%s", want, table)
+		}
 	}
 }

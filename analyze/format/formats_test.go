@@ -136,32 +136,34 @@ func TestFormats_ComprehensiveReport(t *testing.T) {
 		if f.Name == "json" {
 			continue // JSON has its own golden files
 		}
-		var first, second bytes.Buffer
-		for _, out := range []*bytes.Buffer{&first, &second} {
-			options := format.Options{
-				Tool:  report.Tool,
-				Rules: documentedRules,
-				Text:  page.Options{MultipleCaptures: true},
+		t.Run(f.Name, func(t *testing.T) {
+			var first, second bytes.Buffer
+			for _, out := range []*bytes.Buffer{&first, &second} {
+				options := format.Options{
+					Tool:  report.Tool,
+					Rules: documentedRules,
+					Text:  page.Options{MultipleCaptures: true},
+				}
+				if f.Name == "html" {
+					options.Rules = rules.All() // the HTML page documents the rule of each finding
+				}
+				if err := printAll(f.NewPrinter(out, options), report); err != nil {
+					t.Fatal(err)
+				}
 			}
+			if !bytes.Equal(first.Bytes(), second.Bytes()) {
+				t.Errorf("the second output is\n%s\nwant the same as the first:\n%s", &second, &first)
+			}
+			if f.Name == "text" {
+				return // text has its own golden files
+			}
+			got := first.Bytes()
 			if f.Name == "html" {
-				options.Rules = rules.All() // the HTML page documents the rule of each finding
+				got = cspHashPattern.ReplaceAll(withoutUnreviewedContent(got), nil)
 			}
-			if err := printAll(f.NewPrinter(out, options), report); err != nil {
-				t.Fatal(err)
-			}
-		}
-		if f.Name == "text" {
-			continue // text has its own golden files
-		}
-		if !bytes.Equal(first.Bytes(), second.Bytes()) {
-			t.Errorf("%s: other bytes the second time", f.Name)
-		}
-		got := first.Bytes()
-		if f.Name == "html" {
-			got = cspHashPattern.ReplaceAll(withoutUnreviewedContent(got), nil)
-		}
-		testoutput.AssertGolden(t, "everything."+goldenSuffixes[f.Name], got)
-		assertWellFormed(t, f.Name, first.Bytes(), report)
+			testoutput.AssertGolden(t, "everything."+goldenSuffixes[f.Name], got)
+			assertWellFormed(t, f.Name, first.Bytes(), report)
+		})
 	}
 }
 
@@ -289,7 +291,7 @@ var workflowCommandPattern = regexp.MustCompile(`^\s*::[A-Za-z][^: ]*( .*?)?::|#
 func assertNoWorkflowCommand(t *testing.T, out []byte) {
 	for line := range strings.Lines(string(out)) {
 		if (strings.Contains(line, "::") || strings.Contains(line, "##")) && workflowCommandPattern.MatchString(line) {
-			t.Errorf("a workflow command: %q", line)
+			t.Errorf("the output has the workflow command %q, want none", line)
 		}
 	}
 }
@@ -297,29 +299,32 @@ func assertNoWorkflowCommand(t *testing.T, out []byte) {
 func assertWellFormedJSON(t *testing.T, out []byte, _ *checkRun) {
 	var read format.Report
 	if err := json.Unmarshal(out, &read); err != nil {
-		t.Error(err)
+		t.Errorf("the output is not a JSON report: %v", err)
 	}
 }
 
 // assertWellFormedNDJSON checks that every row has all columns and that every finding has a row.
 func assertWellFormedNDJSON(t *testing.T, out []byte, report *checkRun) {
-	findings := 0
+	rows, findings := 0, 0
 	for line := range bytes.Lines(out) {
 		decoder := json.NewDecoder(bytes.NewReader(line))
 		decoder.DisallowUnknownFields()
 		var row format.NDJSONRow
-		if err := decoder.Decode(&row); err != nil || bytes.Count(line, []byte(`":`)) < 13 {
-			t.Errorf("%v in %s", err, line)
+		if err := decoder.Decode(&row); err != nil {
+			t.Errorf("cannot decode the row %s: %v", line, err)
+		}
+		if columns := bytes.Count(line, []byte(`":`)); columns < 13 {
+			t.Errorf("the row has %d columns, want at least 13: %s", columns, line)
 		}
 		if row.Kind == "finding" || row.Kind == "suppressed" {
-			findings++
+			rows++
 		}
 	}
 	for _, r := range report.Captures {
-		findings -= len(r.Findings)
+		findings += len(r.Findings)
 	}
-	if findings != 0 {
-		t.Errorf("%d findings too many", findings)
+	if rows != findings {
+		t.Errorf("the output has %d rows of findings, want %d", rows, findings)
 	}
 }
 
@@ -328,8 +333,9 @@ func assertWellFormedNDJSON(t *testing.T, out []byte, report *checkRun) {
 func assertDecodedTextSafe(t *testing.T, value any) {
 	switch value := value.(type) {
 	case string:
-		if strings.ContainsFunc(value, func(r rune) bool { return r != '\n' && (unicode.IsControl(r) || unicode.Is(unicode.Cf, r)) }) {
-			t.Errorf("%q holds what could do harm", value)
+		isUnsafe := func(r rune) bool { return r != '\n' && (unicode.IsControl(r) || unicode.Is(unicode.Cf, r)) }
+		if strings.ContainsFunc(value, isUnsafe) {
+			t.Errorf("the decoded text is %q, want no control or format characters", value)
 		}
 	case []any:
 		for _, inner := range value {
@@ -346,6 +352,12 @@ func assertDecodedTextSafe(t *testing.T, value any) {
 // Compiled schemas, cached across tests.
 var compiledSARIF, compiledGitLab *jsonschema.Schema
 
+var (
+	uriSchemePattern        = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9+.-]*:`)
+	sarifLinkPattern        = regexp.MustCompile(`(^|[^\\])(\\\\)*\]\(`)
+	sarifPlaceholderPattern = regexp.MustCompile(`(^|[^{])\{[0-9]+\}`)
+)
+
 func assertWellFormedSARIF(t *testing.T, out []byte, report *checkRun) {
 	if compiledSARIF == nil {
 		compiledSARIF = sarifSchema(t)
@@ -355,7 +367,7 @@ func assertWellFormedSARIF(t *testing.T, out []byte, report *checkRun) {
 		t.Fatal(err)
 	}
 	if err := compiledSARIF.Validate(document); err != nil {
-		t.Error(err)
+		t.Errorf("the output violates the SARIF schema: %v", err)
 	}
 	assertDecodedTextSafe(t, document)
 	var log struct {
@@ -370,34 +382,39 @@ func assertWellFormedSARIF(t *testing.T, out []byte, report *checkRun) {
 			}
 		}
 	}
-	if err := json.Unmarshal(out, &log); err != nil || len(log.Runs) != 1 {
-		t.Fatal(len(log.Runs), err)
+	if err := json.Unmarshal(out, &log); err != nil {
+		t.Fatal(err)
 	}
-	results := report.Summary.Error + report.Summary.Warning + report.Summary.Note
-	for _, run := range log.Runs {
-		for _, r := range run.Results {
-			if r.Properties != nil {
-				results--
-			}
-			if len(r.Suppressions) > 0 {
-				t.Errorf("suppressed: %q", r.Message.Text)
-			}
-			for _, l := range slices.Concat(r.Locations, r.RelatedLocations) {
-				if uri := l.PhysicalLocation.ArtifactLocation.URI; strings.HasPrefix(uri, "/") ||
-					strings.Contains("/"+uri+"/", "/../") || regexp.MustCompile(`^[A-Za-z][A-Za-z0-9+.-]*:`).MatchString(uri) {
-					t.Errorf("%q leads elsewhere", uri)
-				}
-			}
-			// The message has one link for each related location, and no other links or
-			// placeholders.
-			links := regexp.MustCompile(`(^|[^\\])(\\\\)*\]\(`).FindAllStringSubmatch(r.Message.Text, -1)
-			if len(links) != len(r.RelatedLocations) || regexp.MustCompile(`(^|[^{])\{[0-9]+\}`).MatchString(r.Message.Text) {
-				t.Errorf("%d links to %d locations, or a placeholder: %q", len(links), len(r.RelatedLocations), r.Message.Text)
+	if len(log.Runs) != 1 {
+		t.Fatalf("the log has %d runs, want 1", len(log.Runs))
+	}
+	findings := 0
+	for _, r := range log.Runs[0].Results {
+		if r.Properties != nil {
+			findings++
+		}
+		if len(r.Suppressions) > 0 {
+			t.Errorf("the result %q is suppressed, want it omitted", r.Message.Text)
+		}
+		for _, l := range slices.Concat(r.Locations, r.RelatedLocations) {
+			switch uri := l.PhysicalLocation.ArtifactLocation.URI; {
+			case strings.HasPrefix(uri, "/"):
+				t.Errorf("the URI %q is absolute, want a relative path", uri)
+			case uriSchemePattern.MatchString(uri):
+				t.Errorf("the URI %q has a scheme, want a relative path", uri)
+			case strings.Contains("/"+uri+"/", "/../"):
+				t.Errorf("the URI %q refers to a parent directory, want a path below the root", uri)
 			}
 		}
+		if got, want := len(sarifLinkPattern.FindAllString(r.Message.Text, -1)), len(r.RelatedLocations); got != want {
+			t.Errorf("the message %q has %d links, want %d, one for each related location", r.Message.Text, got, want)
+		}
+		if sarifPlaceholderPattern.MatchString(r.Message.Text) {
+			t.Errorf("the message %q has a placeholder, want none", r.Message.Text)
+		}
 	}
-	if results != 0 {
-		t.Errorf("%d findings are missing", results)
+	if want := report.Summary.Error + report.Summary.Warning + report.Summary.Note; findings != want {
+		t.Errorf("the log has %d findings, want %d", findings, want)
 	}
 }
 
@@ -442,8 +459,13 @@ func assertWellFormedJUnit(t *testing.T, out []byte, report *checkRun) {
 			for _, attribute := range token.Attr {
 				attributes = append(attributes, attribute.Name.Local)
 			}
-			if holder := inside[len(inside)-1]; !ok || !slices.Contains(kind.in, holder) || !slices.Equal(attributes, kind.attributes) {
-				t.Errorf("an element %q in %q with the attributes %q", token.Name.Local, holder, attributes)
+			switch parent := inside[len(inside)-1]; {
+			case !ok:
+				t.Errorf("the output has <%s>, want only elements of the Jenkins schema", token.Name.Local)
+			case !slices.Contains(kind.in, parent):
+				t.Errorf("<%s> is inside %q, want one of %q", token.Name.Local, parent, kind.in)
+			case !slices.Equal(attributes, kind.attributes):
+				t.Errorf("<%s> has the attributes %q, want %q", token.Name.Local, attributes, kind.attributes)
 			}
 			inside = append(inside, token.Name.Local)
 			if token.Name.Local == "testcase" {
@@ -457,34 +479,47 @@ func assertWellFormedJUnit(t *testing.T, out []byte, report *checkRun) {
 		case xml.CharData:
 			assertDecodedTextSafe(t, string(token))
 		case xml.Comment, xml.Directive:
-			t.Errorf("%T", token)
+			t.Errorf("the output has the %T %q, want only elements and text", token, token)
 		}
 	}
 	if tests != want {
-		t.Errorf("%d tests of %d outcomes and failures", tests, want)
+		t.Errorf("the output has %d test cases, want %d", tests, want)
 	}
 }
+
+// githubSummaryPattern matches the lines of the GitHub format that are not annotations.
+var githubSummaryPattern = regexp.MustCompile(`^(capture |configuration |[0-9]+ captures?: )`)
 
 func assertWellFormedGitHub(t *testing.T, out []byte, report *checkRun) {
 	annotations := 0
 	for line := range strings.Lines(string(out)) {
 		line = strings.TrimSuffix(line, "\n")
 		if !strings.HasPrefix(line, "::") {
-			if workflowCommandPattern.MatchString(line) ||
-				!regexp.MustCompile(`^(capture |configuration |[0-9]+ captures?: )`).MatchString(line) {
-				t.Errorf("the line %q", line)
+			assertNoWorkflowCommand(t, []byte(line))
+			if !githubSummaryPattern.MatchString(line) {
+				t.Errorf("the output has the line %q, want only annotations and summaries", line)
 			}
 			continue
 		}
 		annotations++
-		head, data, ok := strings.Cut(line[2:], "::") // split the command as the GitHub runner does
+		head, data, _ := strings.Cut(line[2:], "::") // split the command as the GitHub runner does
 		name, list, _ := strings.Cut(head, " ")
-		if !ok || !slices.Contains([]string{"error", "warning", "notice"}, name) || !strings.Contains(","+list, ",title=") || data == "" {
-			t.Errorf("the command %q", line)
+		if want := []string{"error", "warning", "notice"}; !slices.Contains(want, name) {
+			t.Errorf("%q is the command %q, want one of %q", line, name, want)
+		}
+		if !strings.Contains(","+list, ",title=") {
+			t.Errorf("the annotation %q lacks a title", line)
+		}
+		if data == "" {
+			t.Errorf("the annotation %q lacks a message", line)
 		}
 		for property := range strings.SplitSeq(list, ",") {
-			if name, value, _ := strings.Cut(property, "="); !slices.Contains([]string{"file", "line", "col", "title"}, name) || value == "" {
-				t.Errorf("the property %q of %q", property, line)
+			name, value, _ := strings.Cut(property, "=")
+			if want := []string{"file", "line", "col", "title"}; !slices.Contains(want, name) {
+				t.Errorf("the annotation %q has the property %q, want only %q", line, name, want)
+			}
+			if value == "" {
+				t.Errorf("the annotation %q lacks a value for %q", line, name)
 			}
 		}
 		unescaped := strings.NewReplacer("%0A", "\n", "%25", "%", "%3A", ":", "%2C", ",").Replace(head + data)
@@ -495,7 +530,7 @@ func assertWellFormedGitHub(t *testing.T, out []byte, report *checkRun) {
 		most += 1 + len(r.Findings) + len(r.RuleResults) + len(r.Gaps)
 	}
 	if annotations == 0 || annotations > most {
-		t.Errorf("%d annotations", annotations)
+		t.Errorf("the output has %d annotations, want 1 to %d", annotations, most)
 	}
 }
 
@@ -557,34 +592,38 @@ func assertWellFormedMarkdown(t *testing.T, out []byte, report *checkRun) {
 		switch node := node.(type) {
 		case *ast.RawHTML, *ast.HTMLBlock, *ast.Link, *ast.Image, *ast.AutoLink, *ast.Blockquote,
 			*tables.Strikethrough, *tables.TaskCheckBox:
-			t.Errorf("%v in line %q", node.Kind(), enclosingBlockText(out, node))
+			t.Errorf("%q has a %v, want no such markup", enclosingBlockText(out, node), node.Kind())
 		case *ast.Heading:
 			headings++
 			if node.Parent() != page {
-				t.Errorf("a heading in a %v", node.Parent().Kind())
+				t.Errorf("a heading is inside a %v, want it at the top level", node.Parent().Kind())
 			}
 		case *ast.List:
-			// Lists nest at most one level deep, and a nested list follows the text of its item.
-			if parent := node.Parent(); parent != page && (parent.Parent().Parent() != page || node.PreviousSibling() == nil) {
-				t.Errorf("a list in a %v", node.Parent().Kind())
+			if parent := node.Parent(); parent != page {
+				if parent.Parent().Parent() != page {
+					t.Errorf("a list is inside a nested %v, want at most one level of nesting", parent.Kind())
+				}
+				if node.PreviousSibling() == nil {
+					t.Errorf("a nested list begins its %v, want text before it", parent.Kind())
+				}
 			}
 		case *ast.CodeBlock:
-			t.Errorf("an indented block of code")
+			t.Errorf("%q is an indented code block, want only fenced blocks", enclosingBlockText(out, node))
 		case *ast.CodeSpan, *ast.FencedCodeBlock:
 			return ast.WalkSkipChildren, nil
 		case *ast.Emphasis:
-			if words := directText(out, node); !statusLabelPattern.MatchString(words) && !emphasizedLabelPattern.MatchString(words) {
-				t.Errorf("emphasis on %q", words)
+			words := directText(out, node)
+			if !statusLabelPattern.MatchString(words) && !emphasizedLabelPattern.MatchString(words) {
+				t.Errorf("%q is emphasized, want emphasis only on labels", words)
 			}
 		case *ast.Text:
-			if segment := string(node.Segment.Value(out)); strings.Contains(segment, "@") ||
-				regexp.MustCompile(`#[0-9]`).MatchString(segment) {
-				t.Errorf("a mention in %q", segment)
+			if shown := node.Segment.Value(out); mentionPattern.Match(shown) {
+				t.Errorf("the text %q has a mention, want it disarmed", shown)
 			}
 		case *tables.Table:
 			width := node.FirstChild().ChildCount()
 			if width != 3 && width != 5 { // the status of a cluster, or several captures
-				t.Errorf("a table of %d columns", width)
+				t.Errorf("a table has %d columns, want 3 or 5", width)
 			}
 		}
 		return ast.WalkContinue, nil
@@ -602,7 +641,7 @@ func assertWellFormedMarkdown(t *testing.T, out []byte, report *checkRun) {
 		}
 		bars := len(regexp.MustCompile(`(^|[^\\])(\\\\)*\|`).FindAllString(strings.ReplaceAll(line, "||", "| |"), -1))
 		if width != 0 && bars != width {
-			t.Errorf("a row of %d bars in a table of %d: %q", bars, width, line)
+			t.Errorf("the row %q has %d separators, want %d like the row before", line, bars, width)
 		}
 		width = bars
 	}
@@ -611,7 +650,7 @@ func assertWellFormedMarkdown(t *testing.T, out []byte, report *checkRun) {
 		most += 4 + len(r.Findings)
 	}
 	if headings == 0 || headings > most {
-		t.Errorf("%d headings", headings)
+		t.Errorf("the output has %d headings, want 1 to %d", headings, most)
 	}
 }
 

@@ -25,7 +25,7 @@ func TestTimelineChart_LastLaneShowsAllItsPartitions(t *testing.T) {
 	partitions[9].Unknown = []timeline.Interval{seconds(90, 95)}
 	lanes := lanesOf(timeline.Timeline{Partitions: partitions})
 	if got, want := lanes[len(lanes)-1], "7-9 unavailable:1-43 unavailable:70-80 unknown:90-95"; got != want {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("the last lane is %q, want %q", got, want)
 	}
 }
 
@@ -35,6 +35,6 @@ func TestTimelineChart_OutageSharesNoLaneWithUnknownState(t *testing.T) {
 	partitions[1].Outages = partitions[0].Unknown
 	want := []string{"1 unavailable:10-20", "2-9", "0 unknown:10-20"}
 	if got := lanesOf(timeline.Timeline{Partitions: partitions}); !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("the lanes are %q, want %q", got, want)
 	}
 }

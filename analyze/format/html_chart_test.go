@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"restate-lint/analyze/timeline"
 	"restate-lint/internal/lists"
@@ -39,27 +40,27 @@ func lanesOf(t timeline.Timeline) (lanes []string) {
 }
 
 func TestTimelineChart_ManyPartitionsShareLanesWorstFirst(t *testing.T) {
-	partitions := make([]timeline.Partition, maxPartitionLanes+2)
-	for i := range partitions {
-		partitions[i].ID = cluster.PartitionID(i)
-	}
+	partitions := morePartitionsThanLanes()
 	partitions[0].Unknown = []timeline.Interval{seconds(5, 15)}
 	partitions[1].Outages = []timeline.Interval{seconds(10, 20)}
 	partitions[2].Outages = partitions[1].Outages
 	partitions[3].Outages = []timeline.Interval{seconds(70, 0)}
 	want := []string{"3 unavailable:70-100", "1-2 unavailable:10-20", "4-9", "0 unknown:5-15"}
 	if got := lanesOf(timeline.Timeline{Partitions: partitions}); !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("the lanes are %q, want %q", got, want)
 	}
 	if got := lanesOf(timeline.Timeline{Partitions: partitions[:maxPartitionLanes]}); len(got) != maxPartitionLanes {
-		t.Errorf("partitions that fit share lanes: %q", got)
+		t.Errorf("the lanes of %d partitions are %q, want one for each", maxPartitionLanes, got)
 	}
 	for i := range partitions {
 		partitions[i].Outages = []timeline.Interval{seconds(1, 90-i)}
 	}
 	got := lanesOf(timeline.Timeline{Partitions: partitions})
-	if len(got) != maxPartitionLanes || !strings.HasPrefix(got[len(got)-1], "7-9 ") {
-		t.Errorf("the last lane does not take the remaining partitions: %q", got)
+	if len(got) != maxPartitionLanes {
+		t.Fatalf("with distinct outages, the lanes are %q, want %d", got, maxPartitionLanes)
+	}
+	if last := got[len(got)-1]; !strings.HasPrefix(last, "7-9 ") {
+		t.Errorf("with distinct outages, the last lane is %q, want the remaining partitions 7-9", last)
 	}
 }
 
@@ -72,24 +73,30 @@ func TestTimelineChart_NodeWithoutLogIsNotShownAsUp(t *testing.T) {
 	nodes[2].Downtimes = []timeline.Downtime{{Interval: seconds(50, 0), Cause: timeline.Crashed}}
 	want := []string{"N2 unresponsive:10-20", "N3 down:50-100", "N4, N5, N6", "N1 unknown:0-100"}
 	if got := lanesOf(timeline.Timeline{Nodes: nodes}); !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("the lanes are %q, want %q", got, want)
 	}
 }
 
 func TestTimelineChart_NumbersKeyEventsWithoutOverlap(t *testing.T) {
 	for count, at := range map[int]int{maxPinsPerRow: 50, 19: 0, 20: 100} {
-		events := append(slices.Repeat([]timeline.Event{{Time: seconds(at, 0).From, IsKey: true}}, count), timeline.Event{})
-		chart := newTimelineChart(&timeline.Timeline{From: seconds(0, 100).From, To: seconds(0, 100).To}, events)
-		if len(chart.Pins) != count || len(chart.OtherEvents) != 1 {
-			t.Fatalf("numbered %d events and listed %d, want %d and 1", len(chart.Pins), len(chart.OtherEvents), count)
-		}
-		freeFrom := make(map[int]float64) // by row
-		for _, pin := range chart.Pins {
-			if pin.LabelOffset < freeFrom[pin.LabelY] || pin.LabelOffset > 100 {
-				t.Errorf("pin %d of %d is at %.1f, want %.1f to 100", pin.Number, count, pin.LabelOffset, freeFrom[pin.LabelY])
+		t.Run(fmt.Sprintf("%d events at %d s", count, at), func(t *testing.T) {
+			key := timeline.Event{Time: seconds(at, 0).From, IsKey: true}
+			events := append(slices.Repeat([]timeline.Event{key}, count), timeline.Event{})
+			chart := newTimelineChart(&timeline.Timeline{From: seconds(0, 100).From, To: seconds(0, 100).To}, events)
+			if len(chart.Pins) != count {
+				t.Errorf("the chart has %d pins, want %d", len(chart.Pins), count)
 			}
-			freeFrom[pin.LabelY] = pin.LabelOffset + 4*float64(len(fmt.Sprint(pin.Number)))
-		}
+			if len(chart.OtherEvents) != 1 {
+				t.Errorf("the chart lists %d other events, want 1", len(chart.OtherEvents))
+			}
+			freeFrom := make(map[int]float64) // by row
+			for _, pin := range chart.Pins {
+				if pin.LabelOffset < freeFrom[pin.LabelY] || pin.LabelOffset > 100 {
+					t.Errorf("pin %d is at %.1f, want %.1f to 100", pin.Number, pin.LabelOffset, freeFrom[pin.LabelY])
+				}
+				freeFrom[pin.LabelY] = pin.LabelOffset + 4*float64(len(fmt.Sprint(pin.Number)))
+			}
+		})
 	}
 }
 
@@ -99,8 +106,15 @@ func TestTimelineChart_LaneEndsWithTheRemoval(t *testing.T) {
 	tl := &timeline.Timeline{From: seconds(0, 100).From, To: seconds(0, 100).To, Nodes: []timeline.Node{node}}
 	lanes := newTimelineChart(tl, nil).Lanes
 	marks := lanes[len(lanes)-1].Marks
-	if last := marks[len(marks)-1]; last.Class != "down" || last.End() != 30 || last.DurationLabel != "" {
-		t.Errorf("the lane ends with %+v, want a downtime until 30 without a label", last)
+	last := marks[len(marks)-1]
+	if last.Class != "down" {
+		t.Errorf("the last mark has the class %q, want down", last.Class)
+	}
+	if last.End() != 30 {
+		t.Errorf("the last mark ends at %v, want 30", last.End())
+	}
+	if last.DurationLabel != "" {
+		t.Errorf("the last mark has the label %q, want none", last.DurationLabel)
 	}
 }
 
@@ -108,29 +122,40 @@ func TestTimelineChart_DropsALabelThatDoesNotFit(t *testing.T) {
 	partition := timeline.Partition{Outages: []timeline.Interval{seconds(70, 72), seconds(95, 97)}}
 	tl := &timeline.Timeline{From: seconds(0, 100).From, To: seconds(0, 100).To, Partitions: []timeline.Partition{partition}}
 	bars := lists.Filter(newTimelineChart(tl, nil).Lanes[1].Marks, laneMark.IsBar)
-	if bars[0].LabelPlacement != "after" || bars[1].LabelPlacement != "" {
-		t.Errorf("got %+v, want only the first label between the bars", bars)
+	if got := bars[0].LabelPlacement; got != "after" {
+		t.Errorf("the label of the first bar is placed %q, want after", got)
+	}
+	if got := bars[1].LabelPlacement; got != "" {
+		t.Errorf("the label of the second bar is placed %q, want no label", got)
 	}
 }
 
 func TestTimelineChart_TicksHaveDistinctLabels(t *testing.T) {
 	for _, length := range []timeline.Time{40 * serverlog.Second, serverlog.Hour, 100 * serverlog.Hour} {
-		ticks := newTimelineChart(&timeline.Timeline{From: 1, To: length}, nil).Ticks
-		if len(ticks) < 2 || ticks[0].Text == ticks[1].Text {
-			t.Errorf("length %d: %v", length, ticks)
-		}
+		t.Run(time.Duration(length).String(), func(t *testing.T) {
+			ticks := newTimelineChart(&timeline.Timeline{From: 1, To: length}, nil).Ticks
+			if len(ticks) < 2 {
+				t.Fatalf("Ticks = %v, want at least two", ticks)
+			}
+			if ticks[0].Text == ticks[1].Text {
+				t.Errorf("the first two ticks are both %q, want distinct labels", ticks[0].Text)
+			}
+		})
 	}
-	if newTimelineChart(&timeline.Timeline{From: 1, To: 1}, nil) != nil {
-		t.Error("an instant has a chart")
+}
+
+func TestTimelineChart_IsNilForAnInstant(t *testing.T) {
+	if got := newTimelineChart(&timeline.Timeline{From: 1, To: 1}, nil); got != nil {
+		t.Errorf("newTimelineChart() = %+v, want nil", got)
 	}
 }
 
 func TestTimelineChart_UnknownStateIsNoOutage(t *testing.T) {
 	interval := []timeline.Interval{seconds(10, 20)}
 	for want, p := range map[bool]timeline.Partition{true: {Outages: interval}, false: {Unknown: interval}} {
-		chart := newTimelineChart(&timeline.Timeline{From: 1, To: seconds(0, 100).To, Partitions: []timeline.Partition{{ID: 1}, p}}, nil)
-		if chart.HasUnavailablePartition() != want {
-			t.Errorf("%+v: got %t", p, !want)
+		tl := &timeline.Timeline{From: 1, To: seconds(0, 100).To, Partitions: []timeline.Partition{{ID: 1}, p}}
+		if got := newTimelineChart(tl, nil).HasUnavailablePartition(); got != want {
+			t.Errorf("with the partition %+v, HasUnavailablePartition() = %t, want %t", p, got, want)
 		}
 	}
 }
@@ -144,6 +169,6 @@ func TestTimelineChart_CountsScatteredPartitionsInLabel(t *testing.T) {
 	}
 	want := []string{"8 of 20 unavailable:10-20", "12 of 20"}
 	if got := lanesOf(timeline.Timeline{Partitions: partitions}); !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("the lanes are %q, want %q", got, want)
 	}
 }

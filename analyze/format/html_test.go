@@ -51,29 +51,37 @@ func withoutUnreviewedContent(page []byte) (kept []byte) {
 // captured text became markup.
 func assertWellFormedHTML(t *testing.T, out []byte, _ *checkRun) {
 	for _, found := range tagPattern.FindAllString(string(withoutUnreviewedContent(out)), -1) {
-		if !allowedTagPattern.MatchString(found) || strings.HasPrefix(found, "<img") {
-			t.Errorf("a tag %q", found)
+		if !allowedTagPattern.MatchString(found) {
+			t.Errorf("the page has %q, want only tags of the template", found)
+		}
+		if strings.HasPrefix(found, "<img") {
+			t.Errorf("the page has %q, want no images", found)
 		}
 	}
-	if want := strings.Count(string(out), "<script"); want != strings.Count(string(out), "</script>") {
-		t.Error("a script that does not end")
+	if got, want := bytes.Count(out, []byte("</script>")), bytes.Count(out, []byte("<script")); got != want {
+		t.Errorf("the page closes %d scripts, want all %d", got, want)
 	}
 }
 
 // The content security policy allows only the page's own script and style, and no network requests.
 func TestHTML_AllowsOnlyItsOwnScript(t *testing.T) {
 	page := string(renderHTML(t, comprehensiveReport(t)))
-	for _, between := range [][2]string{{"<style>", "</style>"}, {"<script>", "</script>"}} {
-		_, content, _ := strings.Cut(page, between[0])
-		content, _, _ = strings.Cut(content, between[1])
-		hash := sha256.Sum256([]byte(content))
-		if policy := "'sha256-" + base64.StdEncoding.EncodeToString(hash[:]) + "'"; content == "" ||
-			!strings.Contains(html.UnescapeString(page[:1000]), policy) {
-			t.Errorf("%s is not allowed: %s", between[0], page[:1000])
-		}
+	for _, element := range []string{"style", "script"} {
+		t.Run(element, func(t *testing.T) {
+			_, content, _ := strings.Cut(page, "<"+element+">")
+			content, _, _ = strings.Cut(content, "</"+element+">")
+			if content == "" {
+				t.Fatalf("the page lacks a <%s> with content", element)
+			}
+			hash := sha256.Sum256([]byte(content))
+			want := "'sha256-" + base64.StdEncoding.EncodeToString(hash[:]) + "'"
+			if head := html.UnescapeString(page[:1000]); !strings.Contains(head, want) {
+				t.Errorf("want %s in the policy:\n%s", want, head)
+			}
+		})
 	}
-	if !strings.Contains(page, `content="default-src 'none'; `) {
-		t.Error("the page may load something")
+	if want := `content="default-src 'none'; `; !strings.Contains(page, want) {
+		t.Errorf("want %s in the policy:\n%s", want, page[:1000])
 	}
 }
 

@@ -49,9 +49,14 @@ func TestJSON_MatchesSchemaForEveryCapture(t *testing.T) {
 		if !bytes.Equal(first.Bytes(), second.Bytes()) {
 			t.Error("the same capture gives another report the second time")
 		}
-		if strings.Contains(first.String(), ": null") || strings.Contains(first.String(), `": ""`) ||
-			!strings.HasSuffix(first.String(), "\n}\n") {
-			t.Errorf("a list is null, a string is empty, or the last line does not end:\n%s", first.Bytes())
+		if strings.Contains(first.String(), ": null") {
+			t.Errorf("want no null in the report:\n%s", &first)
+		}
+		if strings.Contains(first.String(), `": ""`) {
+			t.Errorf("want no empty string in the report:\n%s", &first)
+		}
+		if want := "\n}\n"; !strings.HasSuffix(first.String(), want) {
+			t.Errorf("want %q at the end of the report:\n%s", want, &first)
 		}
 	})
 }
@@ -111,15 +116,15 @@ func TestJSON_EscapingPreservesValues(t *testing.T) {
 		t.Fatal(err)
 	}
 	testoutput.AssertTerminalSafe(t, out.Bytes())
-	if !strings.Contains(out.String(), "<a&b> ä 大 ") {
-		t.Errorf("escaped without need:\n%s", out.Bytes())
+	if want := "<a&b> ä 大 "; !strings.Contains(out.String(), want) {
+		t.Errorf("want %q unescaped in the report:\n%s", want, &out)
 	}
 	var read format.Report
 	if err := json.Unmarshal(out.Bytes(), &read); err != nil {
 		t.Fatal(err)
 	}
 	if read.Captures[0].Name != r.Name {
-		t.Errorf("%q became %q", r.Name, read.Captures[0].Name)
+		t.Errorf("the decoded name is %q, want %q", read.Captures[0].Name, r.Name)
 	}
 }
 
@@ -129,22 +134,32 @@ func TestJSON_ListsStepsOnceAndNoRuleThatPassed(t *testing.T) {
 		c, seen := diagnosis.NewResultJSON(r), make(map[string]bool)
 		for i, step := range c.Plan {
 			content := fmt.Sprint(step.Stage, step.Do, step.Command, step.Warning, step.Args)
-			if step.ID != i+1 || step.Stage == report.Separate && seen[content] {
-				t.Errorf("step %d is repeated or has another id: %+v", i+1, step)
+			if step.ID != i+1 {
+				t.Errorf("Plan[%d].ID = %d, want %d", i, step.ID, i+1)
+			}
+			if step.Stage == report.Separate && seen[content] {
+				t.Errorf("step %d repeats an earlier step: %+v", i+1, step)
 			}
 			seen[content] = true
 		}
 		for i, f := range r.Findings {
 			for k, want := range f.Steps {
-				if got := c.Plan[c.Findings[i].Steps[k]-1]; got.Do != want.Do.String() || got.Command != want.Command.String() {
-					t.Errorf("%s refers to %+v, want %+v", f.Fingerprint, got, want.Text())
+				got := c.Plan[c.Findings[i].Steps[k]-1]
+				if got.Do != want.Do.String() {
+					t.Errorf("%s refers to the instruction %q, want %q", f.Fingerprint, got.Do, want.Do)
+				}
+				if got.Command != want.Command.String() {
+					t.Errorf("%s refers to the command %q, want %q", f.Fingerprint, got.Command, want.Command)
 				}
 			}
 		}
 		for _, o := range r.RuleResults {
 			isListed := slices.ContainsFunc(c.Unchecked, func(u report.UncheckedRule) bool { return u.Rule == o.Rule })
-			if o.State == analyze.Passed && isListed || o.State == analyze.Undecided && !isListed {
-				t.Errorf("%s is %s, and listed as unchecked: %t", o.Rule, o.State, isListed)
+			if o.State == analyze.Passed && isListed {
+				t.Errorf("%s passed, but is listed as unchecked", o.Rule)
+			}
+			if o.State == analyze.Undecided && !isListed {
+				t.Errorf("%s is undecided, but is not listed as unchecked", o.Rule)
 			}
 		}
 	})
@@ -152,14 +167,22 @@ func TestJSON_ListsStepsOnceAndNoRuleThatPassed(t *testing.T) {
 
 func TestSchemas_AreValidJSONSchema(t *testing.T) {
 	files, err := filepath.Glob("*schema.json")
-	if err != nil || len(files) < 8 {
-		t.Fatal(files, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(files) < 8 {
+		t.Fatalf("found the schemas %q, want at least 8", files)
 	}
 	for _, file := range files {
-		text, err := os.ReadFile(file)
-		if err != nil || !bytes.Contains(text, []byte("https://json-schema.org/draft/2020-12/schema")) {
-			t.Errorf("%s does not say what it is: %v", file, err)
-		}
-		testoutput.LoadSchema(t, file)
+		t.Run(file, func(t *testing.T) {
+			text, err := os.ReadFile(file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if want := "https://json-schema.org/draft/2020-12/schema"; !bytes.Contains(text, []byte(want)) {
+				t.Errorf("the schema does not declare the dialect %s", want)
+			}
+			testoutput.LoadSchema(t, file)
+		})
 	}
 }

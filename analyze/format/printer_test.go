@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/format"
@@ -39,21 +41,27 @@ func TestEncodeJSON_MatchesStandardEncoder(t *testing.T) {
 	failing := newReport("1.2.3", all[0])
 	failing.Failures = []analyze.CaptureFailure{{Capture: "a", Reason: "b"}, {Capture: "c", Reason: "d", Crashed: true}}
 	schema := testoutput.LoadSchema(t, "schema.json")
-	for _, run := range []*checkRun{
-		newReport("1.2.3"), newReport("1.2.3", testresult.Small(t)), newReport("1.2.3", all...), failing,
+	for name, run := range map[string]*checkRun{
+		"no capture":    newReport("1.2.3"),
+		"small capture": newReport("1.2.3", testresult.Small(t)),
+		"all exports":   newReport("1.2.3", all...),
+		"failures":      failing,
 	} {
-		var want, got bytes.Buffer
-		encoder := json.NewEncoder(&want)
-		encoder.SetEscapeHTML(false)
-		encoder.SetIndent("", "  ")
-		var read format.Report
-		if err := errors.Join(writeJSON(&got, run), json.Unmarshal(got.Bytes(), &read), encoder.Encode(&read)); err != nil {
-			t.Fatal(err)
-		}
-		if !bytes.Equal(got.Bytes(), want.Bytes()) {
-			t.Errorf("%d captures: got\n%.3000s", len(run.Captures), got.Bytes())
-		}
-		testoutput.AssertValidJSON(t, schema, got.Bytes())
+		t.Run(name, func(t *testing.T) {
+			var want, got bytes.Buffer
+			encoder := json.NewEncoder(&want)
+			encoder.SetEscapeHTML(false)
+			encoder.SetIndent("", "  ")
+			var read format.Report
+			err := errors.Join(writeJSON(&got, run), json.Unmarshal(got.Bytes(), &read), encoder.Encode(&read))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if diff := cmp.Diff(want.String(), got.String()); diff != "" {
+				t.Errorf("the report differs from that of encoding/json (-want +got):\n%s", diff)
+			}
+			testoutput.AssertValidJSON(t, schema, got.Bytes())
+		})
 	}
 }
 
@@ -65,21 +73,23 @@ func TestPrinter_ReportIsWellFormedAfterPanic(t *testing.T) {
 	bad.Findings[1].Severity, bad.Problems[0].Severity = 99, 99
 	input := newReport("1.2.3", good)
 	for _, f := range format.Formats() {
-		var out bytes.Buffer
-		p := f.NewPrinter(&out, format.Options{Tool: input.Tool, Rules: documentedRules})
-		func() {
-			defer func() {
-				if recover() == nil && f.Name != "junit" && f.Name != "gitlab" {
-					t.Errorf("%s: there was no panic", f.Name)
-				}
+		t.Run(f.Name, func(t *testing.T) {
+			var out bytes.Buffer
+			p := f.NewPrinter(&out, format.Options{Tool: input.Tool, Rules: documentedRules})
+			func() {
+				defer func() {
+					if recover() == nil && f.Name != "junit" && f.Name != "gitlab" {
+						t.Error("Result() returned for an invalid severity, want a panic")
+					}
+				}()
+				_ = p.Result(bad)
 			}()
-			_ = p.Result(bad)
-		}()
-		var total report.Tally
-		total.Add(&good.Result)
-		if err := errors.Join(p.Result(good), p.End(&total)); err != nil {
-			t.Fatal(err)
-		}
-		assertWellFormed(t, f.Name, out.Bytes(), input)
+			var total report.Tally
+			total.Add(&good.Result)
+			if err := errors.Join(p.Result(good), p.End(&total)); err != nil {
+				t.Fatal(err)
+			}
+			assertWellFormed(t, f.Name, out.Bytes(), input)
+		})
 	}
 }

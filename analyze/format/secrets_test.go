@@ -59,7 +59,7 @@ func TestTextAndJSON_NeverShowSecrets(t *testing.T) {
 			}
 			result := invariant.Check(t, s, rules.All(), analyze.Options{})
 			if name == "whole" && len(result.Findings) < 6 {
-				t.Errorf("only %d findings", len(result.Findings))
+				t.Errorf("Check() reports %d findings, want at least 6", len(result.Findings))
 			}
 			report := newReport("dev", result)
 			var out bytes.Buffer

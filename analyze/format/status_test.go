@@ -17,51 +17,93 @@ import (
 // impact on users.
 func TestReport_ClaimsOnlyObservedState(t *testing.T) {
 	gray := testpath.Captures("health/gray/")
-	for _, test := range []struct{ capture, text, never, page string }{
-		{"data directories", "LIVE STATE UNKNOWN, 1 WARNING: The capture contains only data directories",
-			"NO PROBLEMS|tolerates the loss", ">3 configured</b><span>Not observed</span>"},
-		{"one of the data directories",
-			"metadata    3 configured   not observed\n  logs        1 configured   not observed\n", "are up|writable", ">1 configured</b>"},
-		{gray + "one-link-cut-3-n2-dead.txtar", "error    N2 and N3 are unresponsive [node-dead]\n", "are down",
-			`<em class="amber">unresponsive</em>`},
-		{gray + "one-link-cut-3-n2-dead.txtar", "OUTAGE as seen by N1: ", "are down", "a restart restores partitions 0, 1, 2 and 3"},
-		{gray + "renamed-node-1-renamed.txtar", "N3 is down.", "are unresponsive", ">partition 3; metadata<"},
-		{gray + "etcd-down.txtar", "\nMETADATA OUTAGE: All partitions are available, ", "\nOUTAGE", "Metadata outage"},
-		{"data directories", "1 partition, no services\n", "are up", "1 partition, no services"},
+	for _, test := range []struct {
+		name       string
+		archive    string // if empty, the capture consists of the data directories of a killed cluster
+		marker     string // replaces the cluster marker of n1
+		text, page string // parts of the text report and of the HTML report
+		never      []string
+	}{
+		{
+			name:  "data directories",
+			text:  "LIVE STATE UNKNOWN, 1 WARNING: The capture contains only data directories",
+			never: []string{"NO PROBLEMS", "tolerates the loss"},
+			page:  ">3 configured</b><span>Not observed</span>",
+		},
+		{
+			name:   "one of the data directories",
+			marker: `{"cluster_name":"torn","max_version":"1.7.12","current_version":"1.7.12"}`,
+			text:   "metadata    3 configured   not observed\n  logs        1 configured   not observed\n",
+			never:  []string{"are up", "writable"},
+			page:   ">1 configured</b>",
+		},
+		{
+			name:    "unresponsive nodes",
+			archive: "one-link-cut-3-n2-dead.txtar",
+			text:    "error    N2 and N3 are unresponsive [node-dead]\n",
+			never:   []string{"are down"},
+			page:    `<em class="amber">unresponsive</em>`,
+		},
+		{
+			name:    "outage seen by one node",
+			archive: "one-link-cut-3-n2-dead.txtar",
+			text:    "OUTAGE as seen by N1: ",
+			never:   []string{"are down"},
+			page:    "a restart restores partitions 0, 1, 2 and 3",
+		},
+		{
+			name:    "node down",
+			archive: "renamed-node-1-renamed.txtar",
+			text:    "N3 is down.",
+			never:   []string{"are unresponsive"},
+			page:    ">partition 3; metadata<",
+		},
+		{
+			name:    "metadata outage",
+			archive: "etcd-down.txtar",
+			text:    "\nMETADATA OUTAGE: All partitions are available, ",
+			never:   []string{"\nOUTAGE"},
+			page:    "Metadata outage",
+		},
+		{
+			name:  "inventory of data directories",
+			text:  "1 partition, no services\n",
+			never: []string{"are up"},
+			page:  "1 partition, no services",
+		},
 	} {
-		folder := t.TempDir()
-		copied := os.DirFS(testpath.Module("snapshots/evidence/stores/datadir/testdata/killed-cluster"))
-		if archive, err := txtar.ParseFile(test.capture); err == nil {
-			if copied, err = txtar.FS(archive); err != nil {
+		t.Run(test.name, func(t *testing.T) {
+			folder := t.TempDir()
+			copied := os.DirFS(testpath.Module("snapshots/evidence/stores/datadir/testdata/killed-cluster"))
+			if test.archive != "" {
+				copied = must(txtar.FS(must(txtar.ParseFile(gray + test.archive))))
+			}
+			if err := os.CopyFS(folder, copied); err != nil {
 				t.Fatal(err)
 			}
-		}
-		if err := os.CopyFS(folder, copied); err != nil {
-			t.Fatal(err)
-		}
-		if test.capture == "one of the data directories" {
-			if err := os.WriteFile(folder+"/n1/.cluster-marker",
-				[]byte(`{"cluster_name":"torn","max_version":"1.7.12","current_version":"1.7.12"}`), 0o600); err != nil {
+			if test.marker != "" {
+				if err := os.WriteFile(folder+"/n1/.cluster-marker", []byte(test.marker), 0o600); err != nil {
+					t.Fatal(err)
+				}
+			}
+			s, err := load.Open(folder)
+			if err != nil {
 				t.Fatal(err)
 			}
-		}
-		s, err := load.Open(folder)
-		if err != nil {
-			t.Fatal(err)
-		}
-		report := checkedReport(t, s)
-		report.Captures[0].FillLayout()
-		text := string(renderReport(t, format.Formats()[0], report))
-		if !strings.Contains(text, test.text) {
-			t.Errorf("%s: want %q in\n%s", test.capture, test.text, text)
-		}
-		for word := range strings.SplitSeq(test.never, "|") {
-			if strings.Contains(text, word) {
-				t.Errorf("%s: %q in\n%s", test.capture, word, text)
+			report := checkedReport(t, s)
+			report.Captures[0].FillLayout()
+			text := string(renderReport(t, format.Formats()[0], report))
+			if !strings.Contains(text, test.text) {
+				t.Errorf("want %q in the report:\n%s", test.text, text)
 			}
-		}
-		if page := html.UnescapeString(string(renderHTML(t, report))); !strings.Contains(page, test.page) {
-			t.Errorf("%s: want %q on the page", test.capture, test.page)
-		}
+			for _, word := range test.never {
+				if strings.Contains(text, word) {
+					t.Errorf("want no %q in the report:\n%s", word, text)
+				}
+			}
+			if page := html.UnescapeString(string(renderHTML(t, report))); !strings.Contains(page, test.page) {
+				t.Errorf("the HTML report lacks %q", test.page)
+			}
+		})
 	}
 }

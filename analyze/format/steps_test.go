@@ -94,7 +94,7 @@ func TestSteps_QuoteSettingValuesVerbatim(t *testing.T) {
 		s := testcapture.ReadArchive(t, sample, txtar.Parse(name.ReplaceAll(must(os.ReadFile(sample)), []byte("${1}N$2"))))
 		for _, found := range value.FindAllStringSubmatch(renderAs(t, "json", newReport("1", checkWithAllRules(t, s))), -1) {
 			if values++; !regexp.MustCompile(`^[\w-]+$`).MatchString(found[1]) {
-				t.Errorf("%s: a step says to type %s", sample, found[0])
+				t.Errorf("%s: a step has the setting %s, want a plain name as its value", sample, found[0])
 			}
 		}
 	}
@@ -107,7 +107,7 @@ func TestSteps_QuoteSettingValuesVerbatim(t *testing.T) {
 func TestPlan_IsTheSameInAllFormats(t *testing.T) {
 	captures := must(filepath.Glob(testpath.Captures("repairs/*.tar.gz")))
 	if len(captures) == 0 {
-		t.Fatal("no captures")
+		t.Fatal("found no capture in repairs, want at least one")
 	}
 	for _, capture := range captures {
 		result := checkWithAllRules(t, must(load.Open(capture)))
