@@ -147,46 +147,47 @@ func TestDescribe_TruncatesLargeCluster(t *testing.T) {
 		append(describeText(t, page.Options{}, s, fullView), describeText(t, page.Options{}, s, viewLog(7))...))
 	all := describeText(t, page.Options{ShowAll: true}, s, fullView)
 	if n := bytes.Count(all, []byte("replicated  ")); n != 500 {
-		t.Errorf("with All, %d of 500 logs are shown", n)
+		t.Errorf("with ShowAll, %d logs are shown, want 500", n)
 	}
 }
 
 func TestDescribe_RejectsUnknownLogOrLoglet(t *testing.T) {
-	log := cluster.LogID(9)
+	whole := openCapture(t, "removed-node-1.7.12/4-tombstone")
+	onlyNodes := openCapture(t, "removed-node-1.7.12/4-tombstone/metadata/nodes_config.json")
 	tests := []struct {
+		name string
 		s    *evidence.Capture
 		view describe.Options
 		want string
 	}{
-		{openCapture(t, "removed-node-1.7.12/4-tombstone"), describe.Options{Log: &log},
-			"log 9 is not in the capture, which has 4 logs"},
-		{openCapture(t, "removed-node-1.7.12/4-tombstone"), viewLoglet(0, 1), "loglet 0_1 is not in the capture: log 0 has 0_0, 0_8 and 0_9"},
-		{openCapture(t, "removed-node-1.7.12/4-tombstone/metadata/nodes_config.json"), viewLoglet(0, 1),
-			"loglet 0_1: no bifrost_config was captured"},
+		{"unknown log", whole, viewLog(9), "log 9 is not in the capture, which has 4 logs"},
+		{"unknown loglet", whole, viewLoglet(0, 1), "loglet 0_1 is not in the capture: log 0 has 0_0, 0_8 and 0_9"},
+		{"no log metadata", onlyNodes, viewLoglet(0, 1), "loglet 0_1: no bifrost_config was captured"},
 	}
 	for _, test := range tests {
-		if _, err := describe.Capture("1", test.s, test.view); err == nil || err.Error() != test.want {
-			t.Errorf("got %v, want %s", err, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			if _, err := describe.Capture("1", test.s, test.view); err == nil || err.Error() != test.want {
+				t.Errorf("Capture() error = %v, want %q", err, test.want)
+			}
+		})
 	}
 }
 
 func TestDescribe_SanitizesHostileText(t *testing.T) {
-	d := mustDescribe(t, openCapture(t, "unknown-node-1.7.12/b-tail-segment"), fullView)
-	log, loglet := mustDescribe(t, openCapture(t, "unknown-node-1.7.12/b-tail-segment"), viewLog(1)), mustDescribe(t,
-		openCapture(t, "unknown-node-1.7.12/b-tail-segment"), viewLoglet(1, 2))
-	d.Log, d.Loglet = log.Log, loglet.Loglet
-	d.ClusterName = testoutput.HostileText
-	d.Nodes[0].Name, d.Nodes[0].Address, d.Nodes[0].Location, d.Nodes[0].StorageState = testoutput.HostileText, testoutput.HostileText, cluster.Location{Region: testoutput.HostileText}, testoutput.HostileText
-	d.Nodes[0].WorkerState, d.Nodes[0].MetadataState, d.Nodes[0].Roles, d.Nodes[0].Release = testoutput.HostileText, testoutput.HostileText, []cluster.Role{testoutput.HostileText}, cluster.Release{
-		Major: 1,
-		Pre:   testoutput.HostileText,
-	}
-	d.Logs[0].Tail.Defect, d.Logs[0].Tail.Replication = testoutput.HostileText, testoutput.HostileText
-	d.Log.Chain[0].Defect = testoutput.HostileText
-	d.Loglet.Defect, d.Loglet.Replication = testoutput.HostileText, testoutput.HostileText
-	d.Loglet.Nodeset[0].Name, d.Loglet.Nodeset[0].Label, d.Loglet.Nodeset[0].Location = testoutput.HostileText, testoutput.HostileText, cluster.Location{Region: testoutput.HostileText}
-	d.Partitions[0].Replication, d.Partitions[0].ReplicaSet[0].Label = testoutput.HostileText, testoutput.HostileText
+	const hostile = testoutput.HostileText
+	s := openCapture(t, "unknown-node-1.7.12/b-tail-segment")
+	d := mustDescribe(t, s, fullView)
+	d.Log, d.Loglet = mustDescribe(t, s, viewLog(1)).Log, mustDescribe(t, s, viewLoglet(1, 2)).Loglet
+	d.ClusterName = hostile
+	node, member := &d.Nodes[0], &d.Loglet.Nodeset[0]
+	node.Name, node.Address, node.Location = hostile, hostile, cluster.Location{Region: hostile}
+	node.StorageState, node.WorkerState, node.MetadataState = hostile, hostile, hostile
+	node.Roles, node.Release = []cluster.Role{hostile}, cluster.Release{Major: 1, Pre: hostile}
+	member.Name, member.Label, member.Location = hostile, hostile, cluster.Location{Region: hostile}
+	d.Logs[0].Tail.Defect, d.Logs[0].Tail.Replication = hostile, hostile
+	d.Log.Chain[0].Defect = hostile
+	d.Loglet.Defect, d.Loglet.Replication = hostile, hostile
+	d.Partitions[0].Replication, d.Partitions[0].ReplicaSet[0].Label = hostile, hostile
 	var text, json bytes.Buffer
 	text.WriteString(page.Options{}.Render(describe.Printable(d)))
 	testoutput.AssertTerminalSafe(t, text.Bytes())
@@ -230,19 +231,24 @@ func TestDescribe_MatchesSchemaForStores(t *testing.T) {
 	for _, store := range []string{"evidence/stores/datadir/testdata/killed-cluster",
 		"internal/rocksdb/testdata/log-server-killed", "internal/rocksdb/testdata/raft-crash",
 		"internal/etcd/testdata/killed.tar.gz", "internal/objectstore/testdata/bucket"} {
-		s, err := load.Open(testpath.Module("snapshots/" + store))
-		if s == nil {
-			t.Fatal(store, err)
-		}
-		d := mustDescribe(t, s, describe.Options{Documents: true})
-		if err := d.HashSources(); err != nil {
-			t.Fatal(err)
-		}
-		var out bytes.Buffer
-		if err := escape.EncodeJSON(&out, d); err != nil || len(d.Stores) == 0 {
-			t.Fatal(store, err)
-		}
-		testoutput.AssertValidJSON(t, schema, out.Bytes())
+		t.Run(store, func(t *testing.T) {
+			s, err := load.Open(testpath.Module("snapshots/" + store))
+			if s == nil {
+				t.Fatalf("Open() returned no capture: %v", err)
+			}
+			d := mustDescribe(t, s, describe.Options{Documents: true})
+			if len(d.Stores) == 0 {
+				t.Fatal("Stores is empty, want a store")
+			}
+			if err := d.HashSources(); err != nil {
+				t.Fatal(err)
+			}
+			var out bytes.Buffer
+			if err := escape.EncodeJSON(&out, d); err != nil {
+				t.Fatal(err)
+			}
+			testoutput.AssertValidJSON(t, schema, out.Bytes())
+		})
 	}
 }
 

@@ -41,28 +41,34 @@ func TestFormat_ExpandsNamedPlaceholders(t *testing.T) {
 func TestFormat_ListsAllComponents(t *testing.T) {
 	got := message.Args{Groups: [][]cluster.NodeID{{1, 2}, {3}, {4}}}.Format("{network partition}").String()
 	if want := "A network partition splits the cluster into 3 groups: [N1, N2], [N3], [N4]."; got != want {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("Format() = %q, want %q", got, want)
 	}
 }
 
 func TestFormat_ChoosesSingularOrPlural(t *testing.T) {
 	one, two := []cluster.NodeID{1}, []cluster.NodeID{1, 2}
 	for _, test := range []struct {
+		name string
 		args message.Args
 		want string
 	}{
-		{message.Args{}, "are"},
-		{message.Args{Count: 1}, "is"},
-		{message.Args{Count: 1, Nodes: two}, "are"},
-		{message.Args{Count: 2, Nodes: one}, "is"},
-		{message.Args{Nodes: two, Partitions: []cluster.PartitionID{4}}, "is"},
+		{"no arguments", message.Args{}, "are"},
+		{"count of one", message.Args{Count: 1}, "is"},
+		{"two nodes outrank the count", message.Args{Count: 1, Nodes: two}, "are"},
+		{"one node outranks the count", message.Args{Count: 2, Nodes: one}, "is"},
+		{"one partition outranks the nodes", message.Args{Nodes: two, Partitions: []cluster.PartitionID{4}}, "is"},
 	} {
-		if got := test.args.Format("{is|are}").String(); got != test.want {
-			t.Errorf("%+v: got %q, want %q", test.args, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			if got := test.args.Format("{is|are}").String(); got != test.want {
+				t.Errorf("Format({is|are}) = %q, want %q", got, test.want)
+			}
+		})
 	}
+}
+
+func TestInflect_AppliesToEveryChoice(t *testing.T) {
 	if got := message.Template("{has|have} {its disk|their disks}").Inflect(2); got != "have their disks" {
-		t.Errorf("Inflect returned %q, want %q", got, "have their disks")
+		t.Errorf("Inflect(2) = %q, want %q", got, "have their disks")
 	}
 }
 
@@ -72,11 +78,21 @@ func TestFormat_WidensOnlyHarmlessRanges(t *testing.T) {
 	for id := range cluster.PartitionID(message.MaxRanges + 1) {
 		args.Partitions = append(args.Partitions, 2*id)
 	}
-	if got := args.Format("{partition args}").String(); strings.Contains(got, "-") || len(strings.Fields(got)) != message.MaxRanges || !args.HasTooManyRanges() {
-		t.Errorf("the exact list is %q", got)
+	got := args.Format("{partition args}").String()
+	if strings.Contains(got, "-") {
+		t.Errorf("Format({partition args}) = %q, want no range", got)
 	}
+	if len(strings.Fields(got)) != message.MaxRanges {
+		t.Errorf("Format({partition args}) = %q, want %d ids", got, message.MaxRanges)
+	}
+	if !args.HasTooManyRanges() {
+		t.Error("HasTooManyRanges() = false, want true")
+	}
+}
+
+func TestRangeArgs_IsEmptyWithoutIDs(t *testing.T) {
 	if got := message.RangeArgs[cluster.LogID](" --log-id ", nil); got != "" {
-		t.Errorf("no ids result in %q, want %q", got, "")
+		t.Errorf("RangeArgs(nil) = %q, want an empty string", got)
 	}
 }
 
@@ -88,11 +104,11 @@ func TestNew_DoesNotInterpretValues(t *testing.T) {
 
 func TestExpand_FillsInText(t *testing.T) {
 	args := message.Args{Nodes: []cluster.NodeID{1}, Text: "etcd"}
-	if got := args.Expand("{nodes} uses {}.").String(); got != "N1 uses etcd." {
-		t.Errorf("got %q, want %q", got, "N1 uses etcd.")
+	if got, want := args.Expand("{nodes} uses {}.").String(), "N1 uses etcd."; got != want {
+		t.Errorf("Expand() = %q, want %q", got, want)
 	}
 	if got := args.Expand(""); got != nil {
-		t.Errorf("the empty template results in %q", got)
+		t.Errorf(`Expand("") = %q, want nil`, got)
 	}
 }
 
@@ -108,32 +124,50 @@ func TestMessage_EqualAndKeyCompareArguments(t *testing.T) {
 		"other values":      {message.New("Wait {}.", 1), message.New("Wait {}.", 2), false},
 		"other template":    {message.New("Wait."), message.Verbatim("Wait."), false},
 	} {
-		if test.a.Equal(test.b) != test.equal || (test.a.Key() == test.b.Key()) != test.equal {
-			t.Errorf("%s: %s and %s: want equal: %t", name, test.a.Key(), test.b.Key(), test.equal)
-		}
+		t.Run(name, func(t *testing.T) {
+			if got := test.a.Equal(test.b); got != test.equal {
+				t.Errorf("Equal() = %t, want %t", got, test.equal)
+			}
+			if a, b := test.a.Key(), test.b.Key(); (a == b) != test.equal {
+				t.Errorf("the keys are %q and %q, want them equal: %t", a, b, test.equal)
+			}
+		})
 	}
 }
 
 func TestMessage_AppendDoesNotShareMemory(t *testing.T) {
 	base := append(make(message.Message, 0, 4), message.New("One.")...)
 	first, second := base.Append(message.New("Two."), nil), base.Append(message.New("Three."))
-	if first.String() != "One. Two." || second.String() != "One. Three." {
-		t.Errorf("got %q and %q", first, second)
+	if want := "One. Two."; first.String() != want {
+		t.Errorf("the first Append() = %q, want %q", first, want)
+	}
+	if want := "One. Three."; second.String() != want {
+		t.Errorf("the second Append() = %q, want %q", second, want)
 	}
 }
 
 func TestMessage_SurvivesJSON(t *testing.T) {
-	for _, original := range []message.Message{nil, message.New("Set {}.", "{nodes}"),
-		message.Nodes(1).Format("{nodes} {is|are} down.")} {
-		encoded, err := json.Marshal(original)
-		if err != nil {
-			t.Fatal(err)
-		}
-		var decoded message.Message
-		if err := json.Unmarshal(encoded, &decoded); err != nil || decoded.String() != original.String() ||
-			(decoded == nil) != (original == nil) {
-			t.Errorf("%s is decoded as %q: %v", encoded, decoded, err)
-		}
+	for name, original := range map[string]message.Message{
+		"nil":                      nil,
+		"value like a placeholder": message.New("Set {}.", "{nodes}"),
+		"named placeholders":       message.Nodes(1).Format("{nodes} {is|are} down."),
+	} {
+		t.Run(name, func(t *testing.T) {
+			encoded, err := json.Marshal(original)
+			if err != nil {
+				t.Fatal(err)
+			}
+			var decoded message.Message
+			if err := json.Unmarshal(encoded, &decoded); err != nil {
+				t.Fatalf("Unmarshal(%s) failed: %v", encoded, err)
+			}
+			if decoded.String() != original.String() {
+				t.Errorf("Unmarshal(%s) = %q, want %q", encoded, decoded, original)
+			}
+			if got, want := decoded == nil, original == nil; got != want {
+				t.Errorf("Unmarshal(%s) yields nil: %t, want %t", encoded, got, want)
+			}
+		})
 	}
 }
 
@@ -143,16 +177,19 @@ func TestIsShellSafeAddress(t *testing.T) {
 		"": false, "http://$HOST:5122/": false, "http://n1/; rm -rf x": false, "http://n1/\n": false,
 		"http://user:secret@n1/": false, "--help": false,
 	} {
-		if message.IsShellSafeAddress(address) != want {
-			t.Errorf("%q: want %t", address, want)
-		}
+		t.Run(address, func(t *testing.T) {
+			if got := message.IsShellSafeAddress(address); got != want {
+				t.Errorf("IsShellSafeAddress(%q) = %t, want %t", address, got, want)
+			}
+		})
 	}
 }
 
 func TestFormat_NamesAtMostEightNodesOfAComponent(t *testing.T) {
 	groups := [][]cluster.NodeID{{1, 2, 3, 4, 5, 6, 7, 8, 9}, {11, 12, 13, 14, 15, 16, 17, 18}, {20}}
 	got := message.Args{Groups: groups}.Format("{network partition}").String()
-	if want := ": [N1, N2, N3, N4, N5, N6, N7, N8, …], [N11, N12, N13, N14, N15, N16, N17, N18], [N20]."; !strings.HasSuffix(got, want) {
-		t.Errorf("got %q, want the suffix %q", got, want)
+	const want = ": [N1, N2, N3, N4, N5, N6, N7, N8, …], [N11, N12, N13, N14, N15, N16, N17, N18], [N20]."
+	if !strings.HasSuffix(got, want) {
+		t.Errorf("Format() = %q, want the suffix %q", got, want)
 	}
 }

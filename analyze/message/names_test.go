@@ -25,12 +25,14 @@ func TestNamer_Apply(t *testing.T) {
 			cluster.NodeID(3), []cluster.NodeID{3}),
 		`Stop "{}{nodes}\n" (N5).`: message.Nodes(5).Format("Stop {nodes}."),
 	} {
-		original := m.String()
-		if got := message.NewNamer(s.Snapshot).Apply(m).String(); got != want {
-			t.Errorf("got %s, want %s", got, want)
-		}
-		if m.String() != original {
-			t.Errorf("Apply changed its argument %q to %q", original, m)
-		}
+		t.Run(want, func(t *testing.T) {
+			original := m.String()
+			if got := message.NewNamer(s.Snapshot).Apply(m).String(); got != want {
+				t.Errorf("Apply(%q) = %q, want %q", original, got, want)
+			}
+			if m.String() != original {
+				t.Errorf("Apply changed its argument %q to %q", original, m)
+			}
+		})
 	}
 }

@@ -29,40 +29,50 @@ func TestExpand_HandlesEdgeCasesOfPlaceholders(t *testing.T) {
 		{message.Args{Count: 1}, "{1|2} {a_|b} {a~|b}", "{1|2} {a_|b} {a~|b}"},
 		{message.Args{Count: 1}, "{node: {count}} {open", "{node: 1} {open"},
 	} {
-		if got := test.args.Expand(test.template).String(); got != test.want {
-			t.Errorf("%s: got %q, want %q", test.template, got, test.want)
-		}
+		t.Run(test.want, func(t *testing.T) {
+			if got := test.args.Expand(test.template).String(); got != test.want {
+				t.Errorf("Expand(%q) = %q, want %q", test.template, got, test.want)
+			}
+		})
 	}
 }
 
 func TestMessage_EqualComparesTemplates(t *testing.T) {
 	start, stop := message.New("Start {}.", 1), message.New("Stop {}.", 1)
-	if start.Equal(stop) || start.Append(stop).Key() == stop.Key() {
-		t.Error("different templates count as equal")
+	if start.Equal(stop) {
+		t.Errorf("%q.Equal(%q) = true, want false", start, stop)
 	}
-	got := start.Append(stop).AppendTemplates([]string{"first"})
-	if !slices.Equal(got, []string{"first", "Start {}.", "Stop {}."}) {
-		t.Errorf("got the templates %q", got)
+	if both := start.Append(stop); both.Key() == stop.Key() {
+		t.Errorf("%q and %q have the key %q, want different keys", both, stop, stop.Key())
+	}
+}
+
+func TestMessage_AppendTemplatesKeepsOrder(t *testing.T) {
+	got := message.New("Start {}.", 1).Append(message.New("Stop {}.", 1)).AppendTemplates([]string{"first"})
+	if want := []string{"first", "Start {}.", "Stop {}."}; !slices.Equal(got, want) {
+		t.Errorf("AppendTemplates() = %q, want %q", got, want)
 	}
 }
 
 func TestNamer_NamesEveryFormOfNode(t *testing.T) {
 	a, b := &snapshots.Node{ID: 1, Name: "a"}, &snapshots.Node{ID: 2, Name: "b"}
 	snapshot := &snapshots.Snapshot{Nodes: new(snapshots.NodesConfiguration).WithNodes(a, b)}
-	for _, m := range []message.Message{
-		message.New("{} and {}", a.ID, b),
-		message.New("{}", []*snapshots.Node{a, b}),
-		message.Args{OtherNodes: []cluster.NodeID{1, 2}}.Format("{other nodes}"),
+	for name, m := range map[string]message.Message{
+		"id and node":   message.New("{} and {}", a.ID, b),
+		"list of nodes": message.New("{}", []*snapshots.Node{a, b}),
+		"other nodes":   message.Args{OtherNodes: []cluster.NodeID{1, 2}}.Format("{other nodes}"),
 	} {
-		namer := message.NewNamer(snapshot)
-		if got := namer.Apply(m).String(); got != "a (N1) and b (N2)" {
-			t.Errorf("the first mention is %q", got)
-		}
-		if got := namer.List(1, 2); got != "N1 and N2" {
-			t.Errorf("the second mention is %q, want %q", got, "N1 and N2")
-		}
-		if got := message.NewNamer(new(snapshots.Snapshot)).Apply(m).String(); got != "N1 and N2" {
-			t.Errorf("without a nodes configuration, got %q, want %q", got, "N1 and N2")
-		}
+		t.Run(name, func(t *testing.T) {
+			namer := message.NewNamer(snapshot)
+			if got, want := namer.Apply(m).String(), "a (N1) and b (N2)"; got != want {
+				t.Errorf("the first mention is %q, want %q", got, want)
+			}
+			if got := namer.List(1, 2); got != "N1 and N2" {
+				t.Errorf("the second mention is %q, want %q", got, "N1 and N2")
+			}
+			if got := message.NewNamer(new(snapshots.Snapshot)).Apply(m).String(); got != "N1 and N2" {
+				t.Errorf("without a nodes configuration, Apply() = %q, want %q", got, "N1 and N2")
+			}
+		})
 	}
 }

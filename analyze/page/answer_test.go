@@ -16,24 +16,30 @@ func TestAnswer_StatesUncheckedInputInTextAndJSON(t *testing.T) {
 		p.AddLine("detail")
 	})
 	for _, test := range []struct {
+		name     string
 		outcome  outcome.Outcome
 		lastLine string
 	}{
-		{outcome.Outcome{}, ""},
-		{outcome.Fail("no"), ""},
-		{outcome.Unchecked(outcome.Unreadable, "cut"), "NOT CHECKED: cut\n"},
+		{"no outcome", outcome.Outcome{}, ""},
+		{"failed", outcome.Fail("no"), ""},
+		{"unchecked", outcome.Unchecked(outcome.Unreadable, "cut"), "NOT CHECKED: cut\n"},
 	} {
-		answer.Outcome = test.outcome
-		if got := (Options{}).Render(answer); got != "YES\\x1b\ndetail\n"+test.lastLine || answer.Summary() != `YES\x1b` {
-			t.Errorf("%v: got %q, summarized as %q", test.outcome, got, answer.Summary())
-		}
-		var encoded bytes.Buffer
-		var decoded struct{ Outcome outcome.Outcome }
-		if err := errors.Join(answer.WriteJSON(&encoded), json.Unmarshal(encoded.Bytes(), &decoded)); err != nil {
-			t.Fatal(err)
-		}
-		if decoded.Outcome != test.outcome {
-			t.Errorf("%v: got %s", test.outcome, &encoded)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			answer.Outcome = test.outcome
+			if got, want := (Options{}).Render(answer), "YES\\x1b\ndetail\n"+test.lastLine; got != want {
+				t.Errorf("Render() = %q, want %q", got, want)
+			}
+			if got, want := answer.Summary(), `YES\x1b`; got != want {
+				t.Errorf("Summary() = %q, want %q", got, want)
+			}
+			var encoded bytes.Buffer
+			var decoded struct{ Outcome outcome.Outcome }
+			if err := errors.Join(answer.WriteJSON(&encoded), json.Unmarshal(encoded.Bytes(), &decoded)); err != nil {
+				t.Fatal(err)
+			}
+			if decoded.Outcome != test.outcome {
+				t.Errorf("WriteJSON() wrote the outcome %+v, want %+v", decoded.Outcome, test.outcome)
+			}
+		})
 	}
 }

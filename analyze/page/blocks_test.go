@@ -71,8 +71,8 @@ func TestAddBlock_NestsUnderOutermostOpenItem(t *testing.T) {
 	p.AddIndented(2, "closes the item")
 	p.AddIndented(4, "follows a paragraph")
 	for i, block := range p.Blocks {
-		if block.IsNested != (block.Body.String() == "nested") {
-			t.Errorf("block %d: IsNested is %t", i, block.IsNested)
+		if want := block.Body.String() == "nested"; block.IsNested != want {
+			t.Errorf("Blocks[%d].IsNested = %t, want %t", i, block.IsNested, want)
 		}
 	}
 }
@@ -80,28 +80,39 @@ func TestAddBlock_NestsUnderOutermostOpenItem(t *testing.T) {
 func TestLabelledBody_SeparatesOnlyALabel(t *testing.T) {
 	for label, want := range map[string]string{"": "body", "a:": "a: body"} {
 		if got := new(Page).AddLabelled(0, label, "body").LabelledBody().String(); got != want {
-			t.Errorf("got %q, want %q", got, want)
+			t.Errorf("with the label %q, LabelledBody() = %q, want %q", label, got, want)
 		}
 	}
 }
 
 func TestPage_TruncatesTablesAndListsBeyondLimit(t *testing.T) {
 	for _, test := range []struct {
+		name    string
 		count   int
 		showAll bool
 		hidden  int
 	}{
-		{MaxTableRows, false, 0}, {MaxTableRows + 2, false, 2}, {MaxTableRows + 2, true, 0},
+		{name: "at the limit", count: MaxTableRows},
+		{name: "beyond the limit", count: MaxTableRows + 2, hidden: 2},
+		{name: "all shown", count: MaxTableRows + 2, showAll: true},
 	} {
-		p := &Page{Options: Options{ShowAll: test.showAll}}
-		items := slices.Repeat([]string{"item"}, test.count)
-		AddTable(p, []string{"A"}, items, func(item *string) []string { return []string{*item} }, "")
-		for _, got := range []string{string(RenderText(p)), strings.Join(p.TruncateList(items, MaxTableRows), " ")} {
-			countsRest := strings.Contains(got, fmt.Sprintf("and %d more", test.hidden))
-			if strings.Count(got, "item") != test.count-test.hidden || countsRest != (test.hidden > 0) {
-				t.Errorf("%+v: got %q", test, got)
+		t.Run(test.name, func(t *testing.T) {
+			p := &Page{Options: Options{ShowAll: test.showAll}}
+			items := slices.Repeat([]string{"item"}, test.count)
+			AddTable(p, []string{"A"}, items, func(item *string) []string { return []string{*item} }, "")
+			for kind, got := range map[string]string{
+				"table": string(RenderText(p)),
+				"list":  strings.Join(p.TruncateList(items, MaxTableRows), " "),
+			} {
+				if shown, want := strings.Count(got, "item"), test.count-test.hidden; shown != want {
+					t.Errorf("the %s shows %d items, want %d", kind, shown, want)
+				}
+				rest := fmt.Sprintf("and %d more", test.hidden)
+				if want := test.hidden > 0; strings.Contains(got, rest) != want {
+					t.Errorf("the %s is %q, want %q in it: %t", kind, got, rest, want)
+				}
 			}
-		}
+		})
 	}
 }
 
@@ -109,7 +120,7 @@ func TestAddTable_DropsEmptyColumnsAndMarksEmptyCells(t *testing.T) {
 	p := new(Page)
 	AddTable(p, []string{"A", "B"}, []string{"", "b"}, func(item *string) []string { return []string{"", *item} }, "")
 	if got, want := string(RenderText(p)), "  B\n  -\n  b\n"; got != want {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("RenderText() = %q, want %q", got, want)
 	}
 }
 
@@ -125,27 +136,37 @@ func TestEscapeMarkdown_DisarmsMarkupLinksAndMentions(t *testing.T) {
 		"12. a":          `12\. a`,
 		"http://a WWW.b": `http\://a WWW\.b`,
 	} {
-		if got := escapeMarkdown(input); got != want {
-			t.Errorf("%q: got %q, want %q", input, got, want)
-		}
+		t.Run(input, func(t *testing.T) {
+			if got := escapeMarkdown(input); got != want {
+				t.Errorf("escapeMarkdown(%q) = %q, want %q", input, got, want)
+			}
+		})
 	}
 }
 
 func TestAnswer_SummaryWithoutHeadlineIsWholePage(t *testing.T) {
 	if got := (Answer{BuildPage: func(p *Page) { p.AddParagraph("list") }}).Summary(); got != "list" {
-		t.Errorf("got %q, want %q", got, "list")
+		t.Errorf("Summary() = %q, want %q", got, "list")
 	}
 }
 
 func TestAnswer_WithJSONReplacesValue(t *testing.T) {
 	var out strings.Builder
 	answer := NewAnswer(new(1), nil)
-	if err := answer.WithJSON(func() any { return 2 }).WriteJSON(&out); err != nil || out.String() != "2\n" {
-		t.Errorf("got %q: %v", out.String(), err)
+	if err := answer.WithJSON(func() any { return 2 }).WriteJSON(&out); err != nil {
+		t.Fatal(err)
 	}
+	if got, want := out.String(), "2\n"; got != want {
+		t.Errorf("WriteJSON() wrote %q, want %q", got, want)
+	}
+}
+
+func TestAnswer_WriteJSONReturnsEncodingError(t *testing.T) {
+	var out strings.Builder
+	answer := NewAnswer(new(1), nil)
 	answer.Outcome = outcome.Pass()
 	if answer.WithJSON(func() any { return make(chan int) }).WriteJSON(&out) == nil {
-		t.Error("a value that cannot be encoded is no error")
+		t.Error("WriteJSON() succeeded for a channel, want an error")
 	}
 }
 
@@ -172,24 +193,46 @@ func TestSanitizedCopy_SharesOnlyWhatIsNeverPrinted(t *testing.T) {
 		Named: &namesCapture{Title: "\x1b"}, Embedding: &embedsOther{Span{Text: "\x1b"}},
 	}
 	got := SanitizedCopy(original)
-	for claim, holds := range map[string]bool{
-		"the input is shared":          got.Source == original.Source && got.Capture == original.Capture,
-		"ids are shared":               &got.IDs[0] == &original.IDs[0] && &got.LSNs[0] == &original.LSNs[0],
-		"nil stays nil":                got.None == nil,
-		"lists keep their elements":    slices.Equal(*SanitizedCopy(&[]string{"a", "\x1b"}), []string{"a", `\x1b`}),
-		"other structs are escaped":    got.Named.Title == `\x1b` && got.Embedding.Text == `\x1b`,
-		"the copy counts as sanitized": IsSanitized(reflect.ValueOf(got)),
-	} {
-		if !holds {
-			t.Errorf("want that %s", claim)
-		}
+	if got.Source != original.Source {
+		t.Error("Source was copied, want it shared")
+	}
+	if got.Capture != original.Capture {
+		t.Error("Capture was copied, want it shared")
+	}
+	if &got.IDs[0] != &original.IDs[0] {
+		t.Error("IDs were copied, want them shared")
+	}
+	if &got.LSNs[0] != &original.LSNs[0] {
+		t.Error("LSNs were copied, want them shared")
+	}
+	if got.None != nil {
+		t.Errorf("None = %#v, want nil", got.None)
+	}
+	const escaped = `\x1b`
+	if got.Named.Title != escaped {
+		t.Errorf("Named.Title = %q, want %q", got.Named.Title, escaped)
+	}
+	if got.Embedding.Text != escaped {
+		t.Errorf("Embedding.Text = %q, want %q", got.Embedding.Text, escaped)
+	}
+	if !IsSanitized(reflect.ValueOf(got)) {
+		t.Error("IsSanitized(copy) = false, want true")
+	}
+}
+
+func TestSanitizedCopy_KeepsElementsOfList(t *testing.T) {
+	if got, want := *SanitizedCopy(&[]string{"a", "\x1b"}), []string{"a", `\x1b`}; !slices.Equal(got, want) {
+		t.Errorf("SanitizedCopy() = %q, want %q", got, want)
 	}
 }
 
 func TestAnswer_WritesEveryJSONValue(t *testing.T) {
 	var out strings.Builder
 	one := func() any { return 1 }
-	if err := (Answer{JSONValues: []func() any{one, one}}).WriteJSON(&out); err != nil || out.String() != "1\n1\n" {
-		t.Errorf("got %q: %v", out.String(), err)
+	if err := (Answer{JSONValues: []func() any{one, one}}).WriteJSON(&out); err != nil {
+		t.Fatal(err)
+	}
+	if got, want := out.String(), "1\n1\n"; got != want {
+		t.Errorf("WriteJSON() wrote %q, want %q", got, want)
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 )
@@ -32,14 +34,14 @@ func TestPlan_ShowsForkAsChoice(t *testing.T) {
   In either case, check
     4. Capture.
 `
-	if got := string(RenderText(p)); got != text {
-		t.Errorf("got the text\n%s", got)
+	if diff := cmp.Diff(text, string(RenderText(p))); diff != "" {
+		t.Errorf("RenderText() mismatch (-want +got):\n%s", diff)
 	}
 	const markdown = "**EITHER, if kept:**\n\n> **Start**\n>\n> 1. n1 starts.\n>\n> B is left.\n\n" +
 		"**OR, if lost:**\n\n> **Trim**\n>\n> 2. Seal.\n> 3. Trim.\n>\n>    Why: Old.\n\n" +
 		"**In either case, check**\n\n4. Capture.\n"
-	if got := string(RenderMarkdown(p)); got != markdown {
-		t.Errorf("got the Markdown\n%s", got)
+	if diff := cmp.Diff(markdown, string(RenderMarkdown(p))); diff != "" {
+		t.Errorf("RenderMarkdown() mismatch (-want +got):\n%s", diff)
 	}
 }
 
@@ -50,6 +52,6 @@ func TestRenderText_NeverWrapsCommands(t *testing.T) {
 	p.AddLine("Run: ", Code.Span(command))
 	p.AddLine("Run: ", Code.Span(command)).NoWrap = true
 	if got := string(RenderText(p)); strings.Count(got, command) != len(p.Blocks) {
-		t.Errorf("got\n%s", got)
+		t.Errorf("want the unbroken command %d times in the text:\n%s", len(p.Blocks), got)
 	}
 }

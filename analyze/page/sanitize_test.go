@@ -17,8 +17,12 @@ func TestSanitizedCopy_SharesTheCapture(t *testing.T) {
 		Capture *evidence.Capture
 	}
 	original := &result{Title: "\x1b", Capture: evidence.FromMetadata(new(snapshots.Snapshot))}
-	if got := page.SanitizedCopy(original); got.Title != `\x1b` || got.Capture != original.Capture {
-		t.Errorf("got %+v from %+v", got, original)
+	got := page.SanitizedCopy(original)
+	if want := `\x1b`; got.Title != want {
+		t.Errorf("Title = %q, want %q", got.Title, want)
+	}
+	if got.Capture != original.Capture {
+		t.Error("Capture was copied, want it shared")
 	}
 }
 
@@ -31,20 +35,28 @@ func TestIsSanitized_FindsWhatSanitizedCopyChanges(t *testing.T) {
 	}
 	const escape = "\x1b"
 	isSanitized := func(v *value) bool { return page.IsSanitized(reflect.ValueOf(v)) }
-	if clean := (&value{Name: escape, List: []string{"a"}}); !isSanitized(clean) || page.SanitizedCopy(clean).Name != escape {
-		t.Error("an untrusted string would be escaped twice")
-	}
+	t.Run("untrusted string is not escaped twice", func(t *testing.T) {
+		clean := &value{Name: escape, List: []string{"a"}}
+		if !isSanitized(clean) {
+			t.Error("IsSanitized() = false, want true")
+		}
+		if got := page.SanitizedCopy(clean).Name; got != escape {
+			t.Errorf("SanitizedCopy().Name = %q, want %q", string(got), escape)
+		}
+	})
 	for place, hostile := range map[string]*value{
 		"field":         {Title: escape},
 		"first element": {List: []string{escape, "a"}},
 		"last element":  {List: []string{"a", escape}},
 		"pointer":       {Next: &value{Title: escape}},
 	} {
-		if !isSanitized(page.SanitizedCopy(hostile)) {
-			t.Errorf("%s: the copy is not sanitized", place)
-		}
-		if isSanitized(hostile) {
-			t.Errorf("%s: the escape was overlooked, or the original was changed", place)
-		}
+		t.Run(place, func(t *testing.T) {
+			if !isSanitized(page.SanitizedCopy(hostile)) {
+				t.Error("IsSanitized(copy) = false, want true")
+			}
+			if isSanitized(hostile) {
+				t.Error("after copying, IsSanitized(original) = true, want false")
+			}
+		})
 	}
 }

@@ -2,6 +2,7 @@ package page
 
 import (
 	"bytes"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -40,15 +41,17 @@ func TestRenderText_WrapsByKindOfBlock(t *testing.T) {
 		"table in a file":       {table(Block{WrapsLastColumn: true}), 0, 30},
 		"prose table in a file": {table(Block{IsProse: true}), 0, 21},
 	} {
-		p := &Page{Options: Options{Width: test.width}}
-		test.build(p)
-		got := 0
-		for line := range bytes.Lines(RenderText(p)) {
-			got = max(got, bytes.Count(line, []byte("abcd")))
-		}
-		if got != test.wordsPerLine {
-			t.Errorf("%s: want %d words per line, got\n%s", name, test.wordsPerLine, RenderText(p))
-		}
+		t.Run(name, func(t *testing.T) {
+			p := &Page{Options: Options{Width: test.width}}
+			test.build(p)
+			got := 0
+			for line := range bytes.Lines(RenderText(p)) {
+				got = max(got, bytes.Count(line, []byte("abcd")))
+			}
+			if got != test.wordsPerLine {
+				t.Errorf("the text has up to %d words per line, want %d:\n%s", got, test.wordsPerLine, RenderText(p))
+			}
+		})
 	}
 }
 
@@ -57,12 +60,14 @@ func TestRenderText_WrapsLastColumnOnlyIfItHasRoom(t *testing.T) {
 	const below = "  A\n  a\n      b: one two three four five six\n"
 	const narrowest = len("  a  ") + minWrappedColumnWidth
 	for width, want := range map[int]string{narrowest: wrapped, narrowest - 1: below, 1: below} {
-		p := &Page{Options: Options{Width: width}}
-		rows := [][]string{{"a", "one two three four five six"}}
-		p.AddBlock(Block{Kind: TableBlock, Header: []string{"A", "B"}, Rows: rows, WrapsLastColumn: true})
-		if got := string(RenderText(p)); got != want {
-			t.Errorf("width %d: got %q, want %q", width, got, want)
-		}
+		t.Run(fmt.Sprint("width ", width), func(t *testing.T) {
+			p := &Page{Options: Options{Width: width}}
+			rows := [][]string{{"a", "one two three four five six"}}
+			p.AddBlock(Block{Kind: TableBlock, Header: []string{"A", "B"}, Rows: rows, WrapsLastColumn: true})
+			if got := string(RenderText(p)); got != want {
+				t.Errorf("RenderText() = %q, want %q", got, want)
+			}
+		})
 	}
 }
 
@@ -79,14 +84,14 @@ func TestRenderText_AlignsEventsAndColoursOutages(t *testing.T) {
 		"  10:00  n1   ran     up\n" +
 		"  11:00  n1   hung\n"
 	if got := string(RenderText(p)); got != want {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("RenderText() = %q, want %q", got, want)
 	}
 }
 
 func TestReplaceHardSpaces_KeepsSpacesUnlessQuoteOverflows(t *testing.T) {
 	for line, want := range map[string]string{`"a b"`: `"a b"`, "abc def": "abc def", `"a bc"`: `"a·bc"`} {
 		if got := replaceHardSpaces(strings.ReplaceAll(line, " ", HardSpace), 5); got != want {
-			t.Errorf("got %q, want %q", got, want)
+			t.Errorf("replaceHardSpaces(%q, 5) = %q, want %q", line, got, want)
 		}
 	}
 }
@@ -97,22 +102,26 @@ func TestRenderText_AtEdgeOfNarrowTerminal(t *testing.T) {
 		rows := eventRows{{Time: "t", Names: []string{"n"}, Description: description, Effect: effect}}
 		return Block{Kind: EventsBlock, Events: rows}
 	}
+	twoNodes := eventRows{{Time: "t", Names: []string{"restate-0", "restate-1"}, Description: "hung"}}
 	for _, test := range []struct {
+		name  string
 		block Block
 		want  string
 	}{
-		{Block{Label: Join("Label:"), Body: Join(word, " more")}, "Label: " + word + "\n       more\n"},
-		{Block{Label: Join(""), Body: Join("body")}, "body\n"},
-		{Block{Kind: StepsBlock, Steps: []actions.Step{{Command: message.New("ls")}}}, "Run:     ls\n"},
-		{events(word, "e"), "  t  n  " + word + "  e\n"}, // exactly 40 columns
-		{Block{Kind: EventsBlock, Events: eventRows{{Time: "t", Names: []string{"restate-0", "restate-1"}, Description: "hung"}}},
+		{"label", Block{Label: Join("Label:"), Body: Join(word, " more")}, "Label: " + word + "\n       more\n"},
+		{"empty label", Block{Label: Join(""), Body: Join("body")}, "body\n"},
+		{"command", Block{Kind: StepsBlock, Steps: []actions.Step{{Command: message.New("ls")}}}, "Run:     ls\n"},
+		{"event of exactly 40 columns", events(word, "e"), "  t  n  " + word + "  e\n"},
+		{"event of two nodes", Block{Kind: EventsBlock, Events: twoNodes},
 			"  t  2 nodes  hung: restate-0 and\n              restate-1\n"},
-		{events(word+" more", ""), "  t  n  " + word + "\n        more\n"},
-		{Block{Kind: TableBlock, Header: []string{"A", "B"}, WrapsLastColumn: true}, "  A  B\n"},
+		{"long event", events(word+" more", ""), "  t  n  " + word + "\n        more\n"},
+		{"empty table", Block{Kind: TableBlock, Header: []string{"A", "B"}, WrapsLastColumn: true}, "  A  B\n"},
 	} {
-		p := &Page{Options: Options{Width: 40}, Blocks: []*Block{&test.block}}
-		if got := string(RenderText(p)); got != test.want {
-			t.Errorf("got %q, want %q", got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			p := &Page{Options: Options{Width: 40}, Blocks: []*Block{&test.block}}
+			if got := string(RenderText(p)); got != test.want {
+				t.Errorf("RenderText() = %q, want %q", got, test.want)
+			}
+		})
 	}
 }

@@ -16,8 +16,10 @@ func TestWrap_FillsLinesByDisplayWidth(t *testing.T) {
 		BindLabels("a N4 (x)"):      {"a", "N4 (x)"},
 		`"abc` + HardSpace + `def"`: {`"abc·def"`},
 	} {
-		if got := Wrap(input, 6); !slices.Equal(got, want) {
-			t.Errorf("%q: got %q, want %q", input, got, want)
-		}
+		t.Run(input, func(t *testing.T) {
+			if got := Wrap(input, 6); !slices.Equal(got, want) {
+				t.Errorf("Wrap(%q, 6) = %q, want %q", input, got, want)
+			}
+		})
 	}
 }
