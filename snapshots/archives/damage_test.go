@@ -33,8 +33,11 @@ func checkPrefixes(t *testing.T, tree *FS, description string) (complete int) {
 		// start of the next zip record
 		text = strings.TrimSuffix(strings.TrimSuffix(strings.TrimSuffix(text, "PK\x07"), "PK"), "P")
 		want, ok := smallFiles[name]
-		if !ok || !strings.HasPrefix(want, text) {
-			t.Fatalf("%s: %s is %.60q", description, name, text)
+		if !ok {
+			t.Fatalf("%s: found the file %q, want only members of the archive", description, name)
+		}
+		if !strings.HasPrefix(want, text) {
+			t.Fatalf("%s: %s is %.60q, want a prefix of %.60q", description, name, text, want)
 		}
 		if text == want {
 			complete++
@@ -45,36 +48,52 @@ func checkPrefixes(t *testing.T, tree *FS, description string) (complete int) {
 
 func TestFS_ReadsPrefixOfTruncatedArchive(t *testing.T) {
 	for name, packed := range archivesInAllFormats(t, smallFiles) {
-		before := 0
-		for end := 0; end < len(packed); end += 1 {
-			tree := newTestFS(map[string][]byte{"x": packed[:end]})
-			whole := checkPrefixes(t, tree, fmt.Sprintf("%s cut at %d", name, end))
-			// a zip is read through its central directory, which truncation removes
-			if whole < before && !strings.HasSuffix(name, "zip") {
-				t.Fatalf("%s cut at %d: %d files are complete, but %d were in a shorter prefix", name, end, whole, before)
+		t.Run(name, func(t *testing.T) {
+			// A zip is read through its central directory, which truncation removes.
+			isZip := strings.HasSuffix(name, "zip")
+			before := 0
+			for end := range len(packed) {
+				tree := newTestFS(map[string][]byte{"x": packed[:end]})
+				whole := checkPrefixes(t, tree, fmt.Sprintf("truncated at %d", end))
+				if whole < before && !isZip {
+					t.Fatalf("truncated at %d: %d files are complete, but %d were in a shorter prefix", end, whole, before)
+				}
+				before = whole
+				if f, _ := detectFormat(tree.index.base, "x", newBudget(1<<20)); f.container == noContainer {
+					continue // too short to be recognized as an archive
+				}
+				if name == "a-tar" && len(packed)-end <= tarBlockSize {
+					continue // one zero block suffices as the end marker of a tar
+				}
+				if formatReadErrors(tree) == "" {
+					t.Fatalf("truncated at %d of %d: ReadErrors() is empty, want an error", end, len(packed))
+				}
 			}
-			before = whole
-			// one zero block suffices as the end marker of a tar
-			if f, _ := detectFormat(tree.index.base, "x", newBudget(1<<20)); f.container != noContainer &&
-				formatReadErrors(tree) == "" && !(name == "a-tar" && len(packed)-end <= tarBlockSize) {
-				t.Fatalf("%s cut at %d of %d: no problem is reported", name, end, len(packed))
+			// The zstd data is a single block.
+			if before != len(smallFiles) && name != "a-tar-zst" && !isZip {
+				t.Errorf("without the last byte, %d files are complete, want %d", before, len(smallFiles))
 			}
-		}
-		// the zstd data is a single block, and a zip needs its trailing directory
-		if before != len(smallFiles) && name != "a-tar-zst" && !strings.HasSuffix(name, "zip") {
-			t.Errorf("%s without its last byte: %d of %d files are whole", name, before, len(smallFiles))
-		}
+		})
 	}
+}
+
+func TestFS_ReadsPrefixOfTruncatedCompressedFile(t *testing.T) {
+	original := smallFiles["c/d/third"]
 	for name, packed := range map[string][]byte{
-		"gzip": makeGzip(t, []byte(smallFiles["c/d/third"])),
-		"zstd": makeZstd(t, []byte(smallFiles["c/d/third"])),
+		"gzip": makeGzip(t, []byte(original)),
+		"zstd": makeZstd(t, []byte(original)),
 	} {
-		for end := 20; end < len(packed); end++ {
-			tree := newTestFS(map[string][]byte{"x": packed[:end]})
-			if text := readAllFiles(t, tree)["x"]; !strings.HasPrefix(smallFiles["c/d/third"], text) || formatReadErrors(tree) == "" {
-				t.Fatalf("%s cut at %d: %q %s", name, end, text, formatReadErrors(tree))
+		t.Run(name, func(t *testing.T) {
+			for end := 20; end < len(packed); end++ {
+				tree := newTestFS(map[string][]byte{"x": packed[:end]})
+				if text := readAllFiles(t, tree)["x"]; !strings.HasPrefix(original, text) {
+					t.Fatalf("truncated at %d: read %q, want a prefix of the original", end, text)
+				}
+				if formatReadErrors(tree) == "" {
+					t.Fatalf("truncated at %d: ReadErrors() is empty, want an error", end)
+				}
 			}
-		}
+		})
 	}
 }
 
@@ -86,7 +105,7 @@ func TestFS_StopsAtDamagedTarHeader(t *testing.T) {
 		tree := newTestFS(map[string][]byte{"x": text})
 		checkFiles(t, readAllFiles(t, tree), fileMap{"x/a/first": smallFiles["a/first"]})
 		if got, want := formatReadErrors(tree), "x: "+ErrShifted.Error(); got != want {
-			t.Errorf("problems: %s, want %s", got, want)
+			t.Errorf("ReadErrors() = %q, want %q", got, want)
 		}
 	}
 }
@@ -100,7 +119,7 @@ func TestFS_ReportsFlippedBits(t *testing.T) {
 			tree := newTestFS(map[string][]byte{"x": damaged})
 			got := readAllFiles(t, tree)
 			if len(got) > 100 {
-				t.Fatalf("%s: byte %d became %q: %d files", name, i, damaged[i], len(got))
+				t.Fatalf("%s: byte %d became %q: read %d files, want at most 100", name, i, damaged[i], len(got))
 			}
 			// Every format but uncompressed tar protects its content with a checksum.
 			for file, text := range got {
@@ -141,18 +160,23 @@ func TestFS_StopsDecompressionBombAtLimit(t *testing.T) {
 		"zst zip": {makeZip(t, zstd.ZipMethodWinZip, first), true, "bytes can be read: " + large},
 		"in zip":  {makeZip(t, zip.Store, fileMap{"1": "fine", "y.gz": string(makeGzip(t, []byte(zeros)))}), true, "x/y: " + large},
 	} {
-		tree := newLimitedFS(test.packed, sizeLimit, 1000)
-		got := readAllFiles(t, tree)
-		total := 0
-		for _, text := range got {
-			total += len(text)
-		}
-		if total > sizeLimit+len(test.packed)*50 || test.firstReadable != (got["x/1"] == "fine") {
-			t.Errorf("%s: %d bytes in %d files", name, total, len(got))
-		}
-		if !strings.Contains(formatReadErrors(tree), test.want) {
-			t.Errorf("%s: problems: %s, want %s", name, formatReadErrors(tree), test.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			tree := newLimitedFS(test.packed, sizeLimit, 1000)
+			files := readAllFiles(t, tree)
+			total := 0
+			for _, text := range files {
+				total += len(text)
+			}
+			if limit := sizeLimit + len(test.packed)*50; total > limit {
+				t.Errorf("read %d bytes, want at most %d", total, limit)
+			}
+			if got := files["x/1"] == "fine"; got != test.firstReadable {
+				t.Errorf("the member before the bomb is readable: %t, want %t", got, test.firstReadable)
+			}
+			if got := formatReadErrors(tree); !strings.Contains(got, test.want) {
+				t.Errorf("ReadErrors() = %q, want it to contain %q", got, test.want)
+			}
+		})
 	}
 }
 
@@ -167,17 +191,25 @@ func TestFS_SizeLimitCoversAllMembers(t *testing.T) {
 		"tar.gz": makeGzip(t, makeTar(t, each)), "zip": makeZip(t, zip.Deflate, each), "gz in tar": makeTar(t, nested),
 		"gz in zip": makeZip(t, zip.Store, nested),
 	} {
-		tree := newLimitedFS(packed, 300_000, 1000)
-		whole, total := 0, 0
-		for _, got := range readAllFiles(t, tree) {
-			total += len(got)
-			if got == text {
-				whole++
+		t.Run(name, func(t *testing.T) {
+			tree := newLimitedFS(packed, 300_000, 1000)
+			whole, total := 0, 0
+			for _, got := range readAllFiles(t, tree) {
+				total += len(got)
+				if got == text {
+					whole++
+				}
 			}
-		}
-		if whole < 3 || whole == 5 || total > 350_000 || !strings.Contains(formatReadErrors(tree), errSizeLimit.Error()) {
-			t.Errorf("%s: %d whole files, %d bytes; %s", name, whole, total, formatReadErrors(tree))
-		}
+			if whole < 3 || whole > 4 {
+				t.Errorf("%d of 5 files are complete, want 3 or 4", whole)
+			}
+			if total > 350_000 {
+				t.Errorf("read %d bytes, want at most 350000", total)
+			}
+			if got := formatReadErrors(tree); !strings.Contains(got, errSizeLimit.Error()) {
+				t.Errorf("ReadErrors() = %q, want it to contain %q", got, errSizeLimit)
+			}
+		})
 	}
 }
 
@@ -190,11 +222,16 @@ func TestFS_LimitsMemberCount(t *testing.T) {
 		"tar": makeTar(t, many), "tar.gz": makeGzip(t, makeTar(t, many)), "zip": makeZip(t, zip.Store, many),
 		"directories": makeTar(t, fileMap{strings.Repeat("d/", 30) + "x": ""}),
 	} {
-		tree := newLimitedFS(packed, 1<<30, 20)
-		if got := len(readAllFiles(t, tree)); got > 20 ||
-			formatReadErrors(tree) != "x: the archive has more than 100,000 files: the rest was not read" {
-			t.Errorf("%s: %d files; %s", name, got, formatReadErrors(tree))
-		}
+		t.Run(name, func(t *testing.T) {
+			tree := newLimitedFS(packed, 1<<30, 20)
+			if got := len(readAllFiles(t, tree)); got > 20 {
+				t.Errorf("read %d files, want at most 20", got)
+			}
+			const want = "x: the archive has more than 100,000 files: the rest was not read"
+			if got := formatReadErrors(tree); got != want {
+				t.Errorf("ReadErrors() = %q, want %q", got, want)
+			}
+		})
 	}
 }
 
@@ -204,8 +241,11 @@ func sparseArchives(t testing.TB) map[string][]byte {
 	t.Helper()
 	found := make(map[string][]byte)
 	paths, err := filepath.Glob("testdata/*.tar.gz")
-	if err != nil || len(paths) == 0 {
-		t.Fatal(err, len(paths))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(paths) == 0 {
+		t.Fatal("testdata has no archives")
 	}
 	for _, path := range paths {
 		text, err := os.ReadFile(path)
@@ -220,13 +260,22 @@ func sparseArchives(t testing.TB) map[string][]byte {
 func TestFS_ReadsSparseFiles(t *testing.T) {
 	whole := strings.Repeat("\x00", 1<<20) + "end\n"
 	for name, packed := range sparseArchives(t) {
-		for _, tree := range []*FS{newLimitedFS(packed, 2<<20, maxMembers), newLimitedFS(gunzip(t, packed), 2<<20, maxMembers)} {
-			got := readAllFiles(t, tree)
-			if strings.HasPrefix(name, "hole") {
-				checkFiles(t, got, fileMap{"x/hole": whole})
-			} else if want := " of 10737418244 bytes can be read: " + errSizeLimit.Error(); len(got["x/huge"]) > 3<<20 || !strings.Contains(formatReadErrors(tree), want) {
-				t.Errorf("%s: %d bytes; %s", name, len(got["x/huge"]), formatReadErrors(tree))
-			}
+		for format, archive := range map[string][]byte{"compressed": packed, "plain": gunzip(t, packed)} {
+			t.Run(name+"/"+format, func(t *testing.T) {
+				tree := newLimitedFS(archive, 2<<20, maxMembers)
+				files := readAllFiles(t, tree)
+				if strings.HasPrefix(name, "hole") {
+					checkFiles(t, files, fileMap{"x/hole": whole})
+					return
+				}
+				if got := len(files["x/huge"]); got > 3<<20 {
+					t.Errorf("read %d bytes of the huge file, want at most 3 MiB", got)
+				}
+				want := " of 10737418244 bytes can be read: " + errSizeLimit.Error()
+				if got := formatReadErrors(tree); !strings.Contains(got, want) {
+					t.Errorf("ReadErrors() = %q, want it to contain %q", got, want)
+				}
+			})
 		}
 	}
 }
@@ -265,7 +314,7 @@ func TestFS_SmallArchiveAllocatesLittle(t *testing.T) {
 		readAllFiles(t, tree)
 		runtime.ReadMemStats(&after)
 		if got := after.TotalAlloc - before.TotalAlloc; got > bound {
-			t.Errorf("%s: %d bytes allocated %d", name, len(packed), got)
+			t.Errorf("%s: reading %d bytes allocated %d, want at most %d", name, len(packed), got, bound)
 		}
 	}
 }
@@ -284,24 +333,20 @@ func FuzzFS(f *testing.F) {
 	const sizeLimit = 8 << 20
 	f.Fuzz(func(t *testing.T, text []byte) {
 		tree := newLimitedFS(text, sizeLimit, 1000)
-		first := readAllFiles(t, tree)
-		total := 0
+		first, again := readAllFiles(t, tree), readAllFiles(t, tree)
 		for name, content := range first {
-			total += len(content)
-			if again := readAllFiles(t, tree)[name]; again != content {
+			if again[name] != content {
 				t.Fatalf("%q differs when it is read again", name)
 			}
-			break
-		}
-		if total > 2*sizeLimit {
-			t.Fatalf("%d bytes", total)
+			if len(content) > 2*sizeLimit {
+				t.Fatalf("%q has %d bytes, want at most %d", name, len(content), 2*sizeLimit)
+			}
 		}
 	})
 }
 
 // A new database is mostly zeros, and a Zstandard window may be larger than the whole content. Both
-// must be readable. An input that needs far more memory than its size justifies is reported as a
-// read error.
+// must be readable.
 func TestFS_ReadsHighlyCompressedData(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs a huge input")
@@ -317,33 +362,51 @@ func TestFS_ReadsHighlyCompressedData(t *testing.T) {
 		"large window": {compressibleText(300), options{zstd.WithWindowSize(64 << 20), zstd.WithSingleSegment(false)}},
 		"two frames":   {compressibleText(3000), options{zstd.WithWindowSize(64 << 20)}},
 	} {
-		packed := makeZstd(t, []byte(test.text), test.options...)
-		if name == "two frames" {
-			packed = append(packed, packed...)
-			test.text += test.text
-		}
-		tree := newTestFS(map[string][]byte{"x": packed})
-		if got := readAllFiles(t, tree)["x"]; got != test.text || formatReadErrors(tree) != "" {
-			t.Errorf("%s: %d bytes of %d packed, %s", name, len(got), len(packed), formatReadErrors(tree))
-		}
+		t.Run(name, func(t *testing.T) {
+			packed := makeZstd(t, []byte(test.text), test.options...)
+			if name == "two frames" {
+				packed = append(packed, packed...)
+				test.text += test.text
+			}
+			tree := newTestFS(map[string][]byte{"x": packed})
+			checkFiles(t, readAllFiles(t, tree), fileMap{"x": test.text})
+			if got := formatReadErrors(tree); got != "" {
+				t.Errorf("ReadErrors() = %q, want none", got)
+			}
+		})
 	}
-	// A compressor that knows the input size declares that size instead of a window.
+}
+
+// A compressor that knows the input size declares that size instead of a window.
+func TestFS_ReadsSingleSegmentFrames(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs a huge input")
+	}
 	single, _ := zstd.NewWriter(nil, zstd.WithSingleSegment(true))
-	database = compressibleText(30000) + compressibleText(20000)
+	database := compressibleText(30000) + compressibleText(20000)
 	for name, text := range map[string]string{
 		"small pack": database + strings.Repeat("\x00", 16<<20),
 		"large pack": compressibleText(300_000),
 	} {
-		packed := single.EncodeAll([]byte(text), nil)
-		tree := newTestFS(map[string][]byte{"x": packed})
-		if got := readAllFiles(t, tree)["x"]; got != text {
-			t.Errorf("%s: %d bytes of %d, %d packed: %s", name, len(got), len(text), len(packed), formatReadErrors(tree))
-		}
+		t.Run(name, func(t *testing.T) {
+			tree := newTestFS(map[string][]byte{"x": single.EncodeAll([]byte(text), nil)})
+			checkFiles(t, readAllFiles(t, tree), fileMap{"x": text})
+		})
+	}
+}
+
+// An input that needs far more memory than its size justifies is reported as a read error.
+func TestFS_RejectsHugeWindowOfTinyFile(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs a huge input")
 	}
 	packed := makeZstd(t, make([]byte, 4<<20), zstd.WithWindowSize(64<<20))
 	tree := newTestFS(map[string][]byte{"x": packed})
-	const wantReadError = "x: decompression needs too much memory: extract the archive first"
-	if got := readAllFiles(t, tree)["x"]; got != "" || formatReadErrors(tree) != wantReadError {
-		t.Errorf("%d bytes of %d packed: %s", len(got), len(packed), formatReadErrors(tree))
+	if got := readAllFiles(t, tree)["x"]; got != "" {
+		t.Errorf("read %d bytes, want none", len(got))
+	}
+	const want = "x: decompression needs too much memory: extract the archive first"
+	if got := formatReadErrors(tree); got != want {
+		t.Errorf("ReadErrors() = %q, want %q", got, want)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/google/go-cmp/cmp"
 	"github.com/klauspost/compress/zstd"
 )
 
@@ -163,6 +164,7 @@ func formatReadErrors(tree *FS) string {
 	return strings.Join(lines, "\n")
 }
 
+// checkFiles reports missing, unexpected and changed files. They may be too large for a diff.
 func checkFiles(t *testing.T, got, want fileMap) {
 	t.Helper()
 	for name := range want {
@@ -174,7 +176,7 @@ func checkFiles(t *testing.T, got, want fileMap) {
 		if expected, ok := want[name]; !ok {
 			t.Errorf("%s should not be there", name)
 		} else if expected != text {
-			t.Errorf("%s: got %d bytes, want %d: %.80q", name, len(text), len(expected), text)
+			t.Errorf("%s is %.80q (%d bytes), want %.80q (%d bytes)", name, text, len(text), expected, len(expected))
 		}
 	}
 }
@@ -201,10 +203,10 @@ func TestFS_ShowsArchivesAsDirectories(t *testing.T) {
 			want["in/file"] = "x"
 			checkFiles(t, readAllFiles(t, tree), want)
 			if got := formatReadErrors(tree); got != "" {
-				t.Errorf("problems: %s, want %q", got, "")
+				t.Errorf("ReadErrors() = %q, want none", got)
 			}
 			if err := fstest.TestFS(tree, slices.Collect(maps.Keys(want))...); err != nil {
-				t.Error(err)
+				t.Errorf("fstest.TestFS() failed: %v", err)
 			}
 		})
 	}
@@ -213,64 +215,69 @@ func TestFS_ShowsArchivesAsDirectories(t *testing.T) {
 // A path into an archive resolves even if no directory was listed before.
 func TestFS_ResolvesPathsIntoArchives(t *testing.T) {
 	inner := makeGzip(t, makeTar(t, fileMap{"deep": "x"}))
-	packed := makeZip(t, zip.Deflate, fileMap{"dir/inner.tar.gz": string(inner), "dir/a.json.gz": string(makeGzip(t, []byte("{}")))})
+	packed := makeZip(t, zip.Deflate, fileMap{
+		"dir/inner.tar.gz": string(inner),
+		"dir/a.json.gz":    string(makeGzip(t, []byte("{}"))),
+	})
+	files := map[string][]byte{
+		"z/outer.zip": packed,
+		"b.json.zst":  makeZstd(t, []byte("[]")),
+		"c.json":      []byte("c"),
+		"c.json.zst":  makeZstd(t, []byte("c")),
+	}
 	for name, want := range map[string]string{
 		"z/outer.zip/dir/inner.tar.gz/deep": "x",
 		"z/outer.zip/dir/a.json":            "{}",
 		"b.json":                            "[]",
 		"c.json.zst":                        "c",
 	} {
-		tree := newTestFS(map[string][]byte{
-			"z/outer.zip": packed,
-			"b.json.zst":  makeZstd(t, []byte("[]")),
-			"c.json":      []byte("c"),
-			"c.json.zst":  makeZstd(t, []byte("c")),
-		})
-		if _, err := fs.Stat(tree, name); err != nil {
-			t.Error(err)
-		}
-		tree = newTestFS(map[string][]byte{
-			"z/outer.zip": packed,
-			"b.json.zst":  makeZstd(t, []byte("[]")),
-			"c.json":      []byte("c"),
-			"c.json.zst":  makeZstd(t, []byte("c")),
-		})
-		if name == "c.json.zst" {
-			// listing detects that the name c.json is taken
-			if _, err := tree.ReadDir("."); err != nil {
-				t.Fatal(err)
+		t.Run(name, func(t *testing.T) {
+			if _, err := fs.Stat(newTestFS(files), name); err != nil {
+				t.Errorf("Stat(%q) failed: %v", name, err)
 			}
-		}
-		if text, err := fs.ReadFile(tree, name); err != nil || string(text) != want {
-			t.Errorf("%s: %q, %v", name, text, err)
-		}
+			tree := newTestFS(files)
+			if name == "c.json.zst" {
+				// listing detects that the name c.json is taken
+				if _, err := tree.ReadDir("."); err != nil {
+					t.Fatal(err)
+				}
+			}
+			text, err := fs.ReadFile(tree, name)
+			if err != nil {
+				t.Fatalf("ReadFile(%q) failed: %v", name, err)
+			}
+			if string(text) != want {
+				t.Errorf("ReadFile(%q) = %q, want %q", name, text, want)
+			}
+		})
 	}
 	tree := newTestFS(map[string][]byte{"z/outer.zip": packed})
 	for _, name := range []string{"z/none", "z/outer.zip/none", "z/outer.zip/dir/a.json/x", "../z"} {
 		if _, err := fs.Stat(tree, name); err == nil {
-			t.Errorf("%s exists, want an error", name)
+			t.Errorf("Stat(%q) succeeded, want an error", name)
 		}
 	}
 }
 
 func TestFS_ReadsNestedArchives(t *testing.T) {
 	small := fileMap{"x": "1", "d/y": "2"}
-	for outerName, outer := range archivesInAllFormats(t, func() fileMap {
-		content := fileMap{"plain": "p", "one.json.gz": string(makeGzip(t, []byte("one")))}
-		for name, text := range archivesInAllFormats(t, small) {
-			content["in/"+name] = string(text)
-		}
-		return content
-	}()) {
-		tree := newTestFS(map[string][]byte{outerName: outer})
-		want := fileMap{outerName + "/plain": "p", outerName + "/one.json": "one"}
-		for name := range archivesInAllFormats(t, small) {
-			maps.Copy(want, withDirPrefix(outerName+"/in/"+name, small))
-		}
-		checkFiles(t, readAllFiles(t, tree), want)
-		if got := formatReadErrors(tree); got != "" {
-			t.Errorf("%s: %s, want %q", outerName, got, "")
-		}
+	inner := archivesInAllFormats(t, small)
+	content := fileMap{"plain": "p", "one.json.gz": string(makeGzip(t, []byte("one")))}
+	for name, text := range inner {
+		content["in/"+name] = string(text)
+	}
+	for outerName, outer := range archivesInAllFormats(t, content) {
+		t.Run(outerName, func(t *testing.T) {
+			tree := newTestFS(map[string][]byte{outerName: outer})
+			want := fileMap{outerName + "/plain": "p", outerName + "/one.json": "one"}
+			for name := range inner {
+				maps.Copy(want, withDirPrefix(outerName+"/in/"+name, small))
+			}
+			checkFiles(t, readAllFiles(t, tree), want)
+			if got := formatReadErrors(tree); got != "" {
+				t.Errorf("ReadErrors() = %q, want none", got)
+			}
+		})
 	}
 }
 
@@ -288,7 +295,7 @@ func TestFS_LimitsNestingDepth(t *testing.T) {
 	})
 	want := "first.tar/second.zip/third.gz: archives nested three levels deep are not opened"
 	if got := formatReadErrors(tree); got != want {
-		t.Errorf("problems:\n%s\nwant\n%s", got, want)
+		t.Errorf("ReadErrors() = %q, want %q", got, want)
 	}
 }
 
@@ -379,7 +386,7 @@ func TestFS_HandlesLinksDevicesAndDuplicates(t *testing.T) {
 			}))
 		for _, file := range []string{"soft", "softly", "null", "disk", "pipe"} {
 			if _, err := tree.Open(name + "/" + file); err == nil || err.Error() != "not a regular file" {
-				t.Errorf("%s: %v", file, err)
+				t.Errorf("Open(%s/%s) error = %v, want that it is not a regular file", name, file, err)
 			}
 		}
 		want := strings.ReplaceAll(`X: "forward" is a link to "later", which does not precede it in the archive
@@ -387,8 +394,8 @@ X: "outward" is a link to "/etc/passwd", which does not precede it in the archiv
 X/a: both a file and a directory in the archive: the file was skipped
 X/a: both a file and a directory in the archive: the file was skipped
 X/twice: occurs more than once in the archive: the last occurrence is used`, "X", name)
-		if got := formatReadErrors(tree); got != want {
-			t.Errorf("problems:\n%s\nwant\n%s", got, want)
+		if diff := cmp.Diff(want, formatReadErrors(tree)); diff != "" {
+			t.Errorf("ReadErrors() mismatch (-want +got):\n%s", diff)
 		}
 	}
 }
@@ -400,7 +407,7 @@ func TestOpenArchive_RejectsUnsupportedFormats(t *testing.T) {
 		"y": "compressed with bzip2, which is not supported: extract the file first", "text": "not an archive",
 	} {
 		if _, _, err := tree.OpenArchive(name); err == nil || err.Error() != want {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("OpenArchive(%q) error = %v, want %q", name, err, want)
 		}
 	}
 	checkFiles(t, readAllFiles(t, tree), fileMap{"x": "\xfd7zXZ\x00...", "y": "BZh91AY&SY", "text": "hello"})
@@ -428,16 +435,33 @@ func TestReadDir_DoesNotProbeTextFiles(t *testing.T) {
 	}
 	// the directory, and c for its format, size, content and the format of the content
 	if base.opened > 5 {
-		t.Errorf("%d files were opened", base.opened)
+		t.Errorf("ReadDir() opened %d files, want at most 5", base.opened)
 	}
 	checkFiles(t, readAllFiles(t, tree), fileMap{"a.json": string(packed), "b.toml": string(packed), "c": "{}"})
 	inside, single, err := tree.OpenArchive("a.json")
-	if err != nil || !single {
-		t.Fatal(single, err)
+	if err != nil {
+		t.Fatalf("OpenArchive(a.json) failed: %v", err)
+	}
+	if !single {
+		t.Error("OpenArchive(a.json) found an archive, want a single compressed file")
 	}
 	checkFiles(t, readAllFiles(t, inside), fileMap{"a.json": "{}"})
-	if !IsCompressed(packed) || IsCompressed([]byte("{}")) || IsCompressed(nil) {
-		t.Error("compressed data is not distinguished from text")
+}
+
+func TestIsCompressed(t *testing.T) {
+	for name, test := range map[string]struct {
+		data []byte
+		want bool
+	}{
+		"gzip":  {makeGzip(t, []byte("{}")), true},
+		"text":  {[]byte("{}"), false},
+		"empty": {nil, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got := IsCompressed(test.data); got != test.want {
+				t.Errorf("IsCompressed(%q) = %t, want %t", test.data, got, test.want)
+			}
+		})
 	}
 }
 
@@ -452,10 +476,10 @@ func TestFS_ReturnsPermissionErrors(t *testing.T) {
 	tree := NewFS(deniedFS{})
 	for _, name := range []string{".", "a", "a/b.tar/c"} {
 		if _, err := tree.ReadDir(name); !errors.Is(err, fs.ErrPermission) {
-			t.Errorf("reading the directory %s: %v", name, err)
+			t.Errorf("ReadDir(%q) error = %v, want %v", name, err, fs.ErrPermission)
 		}
 		if _, err := tree.Stat(name); !errors.Is(err, fs.ErrPermission) {
-			t.Errorf("stat %s: %v", name, err)
+			t.Errorf("Stat(%q) error = %v, want %v", name, err, fs.ErrPermission)
 		}
 	}
 }

@@ -15,6 +15,9 @@ import (
 	"testing"
 	"testing/fstest"
 	"testing/iotest"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 )
 
 // largeFiles returns files around the size up to which a storage keeps members in memory.
@@ -36,22 +39,30 @@ func setTempDir(t *testing.T, dir string) {
 func TestStorage_DecompressesOnce(t *testing.T) {
 	content := largeFiles()
 	for name, packed := range archivesInAllFormats(t, content) {
-		base := &countingFS{FS: fstest.MapFS{"x": {Data: packed}}}
-		kept := &storage{memoryBytes: maxMemoryBytes - maxSmallMemberBytes - 500} // nearly full
-		tree := newFSWith(base, kept)
-		if _, err := tree.ReadDir("x"); err != nil {
-			t.Fatal(err)
-		}
-		base.opened = 0
-		for _, member := range slices.Backward(slices.Sorted(maps.Keys(content))) {
-			checkRandomAccess(t, tree, "x/"+member, content[member])
-		}
-		switch {
-		case name == "a-tar" && kept.file != nil:
-			t.Error("an uncompressed tar was copied")
-		case name != "a-tar" && (base.opened > 0 || kept.memoryBytes > maxMemoryBytes):
-			t.Errorf("%s was opened %d more times, and %d bytes are in memory", name, base.opened, kept.memoryBytes)
-		}
+		t.Run(name, func(t *testing.T) {
+			base := &countingFS{FS: fstest.MapFS{"x": {Data: packed}}}
+			kept := &storage{memoryBytes: maxMemoryBytes - maxSmallMemberBytes - 500} // nearly full
+			tree := newFSWith(base, kept)
+			if _, err := tree.ReadDir("x"); err != nil {
+				t.Fatal(err)
+			}
+			base.opened = 0
+			for _, member := range slices.Backward(slices.Sorted(maps.Keys(content))) {
+				checkRandomAccess(t, tree, "x/"+member, content[member])
+			}
+			if name == "a-tar" {
+				if kept.file != nil {
+					t.Error("an uncompressed tar was copied, want it read in place")
+				}
+				return
+			}
+			if base.opened > 0 {
+				t.Errorf("the archive was opened %d more times, want 0", base.opened)
+			}
+			if kept.memoryBytes > maxMemoryBytes {
+				t.Errorf("%d bytes are in memory, want at most %d", kept.memoryBytes, maxMemoryBytes)
+			}
+		})
 	}
 }
 
@@ -70,10 +81,14 @@ func checkRandomAccess(t *testing.T, tree *FS, name, want string) {
 		t.Fatalf("%s has no ReadAt", name)
 	}
 	if n, _ := at.ReadAt(tail, int64(len(want)-len(tail))); string(tail[:n]) != want[len(want)-len(tail):] {
-		t.Errorf("%s: ReadAt returns other bytes", name)
+		t.Errorf("ReadAt() returned %d bytes, want exactly the last %d bytes of %s", n, len(tail), name)
 	}
-	if all, err := fs.ReadFile(tree, name); err != nil || string(all) != want {
-		t.Errorf("%s: %d bytes, %v", name, len(all), err)
+	all, err := fs.ReadFile(tree, name)
+	if err != nil {
+		t.Fatalf("ReadFile(%q) failed: %v", name, err)
+	}
+	if string(all) != want {
+		t.Errorf("ReadFile(%q) returned %d bytes, want exactly the %d original bytes", name, len(all), len(want))
 	}
 }
 
@@ -98,8 +113,14 @@ func TestStorage_TemporaryFileIsPrivateAndHasNoName(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if entries, _ := os.ReadDir(dir); len(entries) > 0 || info.Mode().Perm() != 0o600 || filepath.Dir(kept.file.Name()) != dir {
-		t.Errorf("%s has the mode %v, and the directory has %v", kept.file.Name(), info.Mode(), entries)
+	if got := filepath.Dir(kept.file.Name()); got != dir {
+		t.Errorf("the temporary file was created in %s, want %s", got, dir)
+	}
+	if got := info.Mode().Perm(); got != 0o600 {
+		t.Errorf("the temporary file has the mode %#o, want 0600", got)
+	}
+	if entries, _ := os.ReadDir(dir); len(entries) > 0 {
+		t.Errorf("the temporary directory contains %v, want nothing", entries)
 	}
 }
 
@@ -108,9 +129,15 @@ func TestStorage_TemporaryFileIsBoundedByExtractionLimit(t *testing.T) {
 	tree := newFSWith(fstest.MapFS{"x": {Data: packed}}, kept)
 	readAllFiles(t, tree)
 	limit := newBudget(int64(len(packed))).bytesLeft.Load()
-	if readErrors := tree.ReadErrors(); len(readErrors) != 1 || !errors.Is(readErrors[0].Err, errors.ErrUnsupported) ||
-		limit > 512<<10 || kept.fileBytes+kept.memoryBytes > limit+256<<10 {
-		t.Errorf("%d bytes were stored with a limit of %d: %v", kept.fileBytes+kept.memoryBytes, limit, readErrors)
+	if limit > 512<<10 {
+		t.Errorf("the extraction limit is %d bytes, want at most 512 KiB", limit)
+	}
+	if stored := kept.fileBytes + kept.memoryBytes; stored > limit+256<<10 {
+		t.Errorf("%d bytes were stored, want at most 256 KiB above the limit of %d", stored, limit)
+	}
+	want := []ReadError{{Path: "x", Err: errors.ErrUnsupported}}
+	if diff := cmp.Diff(want, tree.ReadErrors(), cmpopts.EquateErrors()); diff != "" {
+		t.Errorf("ReadErrors() mismatch (-want +got):\n%s", diff)
 	}
 }
 
@@ -122,16 +149,24 @@ func TestStorage_WorksWithoutTemporaryDirectory(t *testing.T) {
 
 	full := newFSWith(base, &storage{memoryBytes: maxMemoryWithoutFile - 2000})
 	readAllFiles(t, full)
-	if readErrors := full.ReadErrors(); len(readErrors) == 0 || readErrors[0].Path != "x" || !errors.Is(readErrors[0].Err, errNoRoom) {
-		t.Errorf("without room: %v", readErrors)
+	readErrors := full.ReadErrors()
+	if len(readErrors) == 0 {
+		t.Fatalf("with full memory, ReadErrors() is empty, want %v", errNoRoom)
+	}
+	if diff := cmp.Diff(ReadError{Path: "x", Err: errNoRoom}, readErrors[0], cmpopts.EquateErrors()); diff != "" {
+		t.Errorf("with full memory, first read error mismatch (-want +got):\n%s", diff)
 	}
 }
 
 func TestStorage_KeepsBytesBeforeReadError(t *testing.T) {
 	for _, size := range []int{10, maxSmallMemberBytes + 10} {
-		stored, err := new(storage).add(io.MultiReader(bytes.NewReader(make([]byte, size)), iotest.ErrReader(io.ErrUnexpectedEOF)))
-		if stored.size != int64(size) || !errors.Is(err, io.ErrUnexpectedEOF) {
-			t.Errorf("kept %d of %d bytes: %v", stored.size, size, err)
+		failing := io.MultiReader(bytes.NewReader(make([]byte, size)), iotest.ErrReader(io.ErrUnexpectedEOF))
+		stored, err := new(storage).add(failing)
+		if !errors.Is(err, io.ErrUnexpectedEOF) {
+			t.Errorf("add(%d bytes) error = %v, want %v", size, err, io.ErrUnexpectedEOF)
+		}
+		if stored.size != int64(size) {
+			t.Errorf("add(%d bytes) kept %d bytes, want all", size, stored.size)
 		}
 	}
 }
@@ -153,7 +188,7 @@ func TestRelease_ClosesTemporaryFileAndLeavesOtherViews(t *testing.T) {
 
 	tree.Release()
 	if err := file.Close(); !errors.Is(err, os.ErrClosed) {
-		t.Errorf("the temporary file was still open: %v", err)
+		t.Errorf("after Release(), closing the temporary file returned %v, want %v", err, os.ErrClosed)
 	}
 	base.opened = 0
 	for name, want := range content {
@@ -171,12 +206,12 @@ func TestRelease_KeepsExtractionLimitAndReadErrors(t *testing.T) {
 		"fits": makeGzip(t, make([]byte, baseSizeLimit*3/4)),
 		"bomb": makeGzip(t, make([]byte, baseSizeLimit*4)),
 	})
-	for range 3 {
+	want := []ReadError{{Path: "bomb", Err: errSizeLimit}}
+	for i := range 3 {
 		readAllFiles(t, tree)
 		tree.Release()
-		readErrors := tree.View().ReadErrors()
-		if len(readErrors) != 1 || readErrors[0].Path != "bomb" || !errors.Is(readErrors[0].Err, errSizeLimit) {
-			t.Fatalf("got the problems %v", readErrors)
+		if diff := cmp.Diff(want, tree.View().ReadErrors(), cmpopts.EquateErrors()); diff != "" {
+			t.Fatalf("ReadErrors() after %d releases mismatch (-want +got):\n%s", i+1, diff)
 		}
 	}
 }

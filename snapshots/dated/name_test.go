@@ -17,17 +17,25 @@ func TestParse_ReadsTimeAndPrecision(t *testing.T) {
 		"2026-12-01T23:00:05-03:30":        {"2026-12-02 02:30:05", time.Second},
 		"2026-11-30/dump-20261201T120000Z": {"2026-12-01 12:00:00", time.Second},
 	} {
-		got, ok := Parse(name)
-		if !ok || got.Time.UTC().Format(time.DateTime) != want.utc || got.Precision != want.precision {
-			t.Errorf("Parse(%q) = %v, %t, want %v", name, got, ok, want)
-		}
+		t.Run(name, func(t *testing.T) {
+			got, ok := Parse(name)
+			if !ok {
+				t.Fatalf("Parse(%q) found no date, want %s", name, want.utc)
+			}
+			if utc := got.Time.UTC().Format(time.DateTime); utc != want.utc {
+				t.Errorf("Parse(%q).Time = %s UTC, want %s", name, utc, want.utc)
+			}
+			if got.Precision != want.precision {
+				t.Errorf("Parse(%q).Precision = %v, want %v", name, got.Precision, want.precision)
+			}
+		})
 	}
 }
 
 func TestParse_RejectsNameWithoutDate(t *testing.T) {
 	for _, name := range []string{"", "prod-1.8.1", "2026-13-01"} {
 		if got, ok := Parse(name); ok {
-			t.Errorf("Parse(%q) = %v", name, got)
+			t.Errorf("Parse(%q) = %v, want no date", name, got)
 		}
 	}
 }
@@ -36,21 +44,26 @@ func TestParse_GivesEachJobOneSeries(t *testing.T) {
 	first, _ := Parse("prod-2026-12-01")
 	second, _ := Parse("prod-20261202T0730")
 	other, _ := Parse("staging-2026-12-01")
-	if first.Series != second.Series || first.Series == other.Series {
-		t.Errorf("the series are %q, %q and %q", first.Series, second.Series, other.Series)
+	if first.Series != second.Series {
+		t.Errorf("two captures of prod are in the series %q and %q, want one series", first.Series, second.Series)
+	}
+	if first.Series == other.Series {
+		t.Errorf("prod and staging are both in the series %q, want two series", first.Series)
 	}
 }
 
 func TestParse_SubtractsEasternZoneOffset(t *testing.T) {
-	if got, _ := Parse("2026-12-01T12:00:00+05:30"); got.Time.UTC().Format(time.TimeOnly) != "06:30:00" {
-		t.Errorf("got %v", got.Time)
+	const name = "2026-12-01T12:00:00+05:30"
+	if got, _ := Parse(name); got.Time.UTC().Format(time.TimeOnly) != "06:30:00" {
+		t.Errorf("Parse(%q).Time = %v, want 06:30:00 UTC", name, got.Time.UTC())
 	}
 }
 
 func TestSortSeries_OrdersByTimeAcrossLayoutsAndArchives(t *testing.T) {
 	names := []string{"a-2026-12-03", "a-20261201.tar.gz", "undated", "a-20261202.ZIP", "b-2026-01-01"}
 	SortSeries(names, func(name string) string { return name })
-	if want := []string{"a-20261201.tar.gz", "a-20261202.ZIP", "undated", "a-2026-12-03", "b-2026-01-01"}; !slices.Equal(names, want) {
-		t.Errorf("got %q, want %q", names, want)
+	want := []string{"a-20261201.tar.gz", "a-20261202.ZIP", "undated", "a-2026-12-03", "b-2026-01-01"}
+	if !slices.Equal(names, want) {
+		t.Errorf("SortSeries() = %q, want %q", names, want)
 	}
 }

@@ -10,8 +10,14 @@ func TestLookup_AnswersOnlyForMeasuredRelease(t *testing.T) {
 		{"log-server.rocksdb-statistics-level", "1.8.1", "except-detailed-timers"},
 		{"no-such-setting", "1.8.1", ""},
 	} {
-		if got, ok := Lookup(test.name, test.release); got != test.want || ok != (test.want != "") {
-			t.Errorf("%+v: got %q, %t", test, got, ok)
-		}
+		t.Run(test.name+" in "+test.release, func(t *testing.T) {
+			got, ok := Lookup(test.name, test.release)
+			if want := test.want != ""; ok != want {
+				t.Errorf("Lookup() found a default: %t, want %t", ok, want)
+			}
+			if got != test.want {
+				t.Errorf("Lookup() = %q, want %q", got, test.want)
+			}
+		})
 	}
 }

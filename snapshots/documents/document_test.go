@@ -7,21 +7,23 @@ import (
 )
 
 func TestFindDifferent_IgnoresOnlyLayoutAndTopLevelOrder(t *testing.T) {
-	for _, test := range []struct {
+	for name, test := range map[string]struct {
 		a, b    string
 		differs bool
 	}{
-		{`{"a":1,"b":{"c":1,"d":2}}`, `{"b": {"d":2, "c":1}, "a":1}`, false},
-		{`{"a":[1,2]}`, `{"a":[2,1]}`, false},
-		{`{"a":[[1,2]]}`, `{"a":[[2,1]]}`, true},
-		{`{"a":[1]}`, `{"a":[1,1]}`, true},
-		{`{"a":[1]}`, `{"a":1}`, true},
-		{`{"a":1}`, `{"b":1}`, true},
-		{`{"a":9007199254740992}`, `{"a":9007199254740993}`, true},
+		"order of fields":         {`{"a":1,"b":{"c":1,"d":2}}`, `{"b": {"d":2, "c":1}, "a":1}`, false},
+		"order of top-level list": {`{"a":[1,2]}`, `{"a":[2,1]}`, false},
+		"order of nested list":    {`{"a":[[1,2]]}`, `{"a":[[2,1]]}`, true},
+		"repeated element":        {`{"a":[1]}`, `{"a":[1,1]}`, true},
+		"list and number":         {`{"a":[1]}`, `{"a":1}`, true},
+		"name of field":           {`{"a":1}`, `{"b":1}`, true},
+		"equal as float64":        {`{"a":9007199254740992}`, `{"a":9007199254740993}`, true},
 	} {
-		if got := readRaw(test.a).FindDifferent(readRaw(test.b).Document); (len(got) > 0) != test.differs {
-			t.Errorf("%+v: got %v", test, got)
-		}
+		t.Run(name, func(t *testing.T) {
+			if got := len(readRaw(test.a).FindDifferent(readRaw(test.b).Document)) > 0; got != test.differs {
+				t.Errorf("FindDifferent(%s, %s) found a difference: %t, want %t", test.a, test.b, got, test.differs)
+			}
+		})
 	}
 }
 
@@ -33,11 +35,16 @@ func TestFindDifferent_RequiresComparableDocuments(t *testing.T) {
 		"file is gone":    func(d *Document) { d.Source = new(text.Source) },
 		"file is invalid": func(d *Document) { d.Source = text.FromBytes("input", []byte("{x}")) },
 	} {
-		intact, changed := readRaw("{}").Document, readRaw("{}").Document
-		change(changed)
-		if len(intact.FindDifferent(changed)) != 1 || len(changed.FindDifferent(intact)) != 1 {
-			t.Errorf("%s: the documents count as equal", name)
-		}
+		t.Run(name, func(t *testing.T) {
+			intact, changed := readRaw("{}").Document, readRaw("{}").Document
+			change(changed)
+			if got := len(intact.FindDifferent(changed)); got != 1 {
+				t.Errorf("intact.FindDifferent(changed) returned %d documents, want 1", got)
+			}
+			if got := len(changed.FindDifferent(intact)); got != 1 {
+				t.Errorf("changed.FindDifferent(intact) returned %d documents, want 1", got)
+			}
+		})
 	}
 }
 
@@ -47,7 +54,7 @@ func TestDocumentKey_NamesPartitionOfEpoch(t *testing.T) {
 		"pp_epoch_12":  {Kind: EpochMetadata, Partition: 12},
 	} {
 		if got := d.Key(); got != want {
-			t.Errorf("got %s, want %s", got, want)
+			t.Errorf("Key() = %s, want %s", got, want)
 		}
 	}
 }
@@ -56,9 +63,14 @@ func TestKind_DistinguishesStoredFromLive(t *testing.T) {
 	for kind, want := range map[Kind]struct{ stored, live bool }{
 		NodesConfig: {stored: true}, EpochMetadata: {stored: true}, LiveNodes: {live: true}, ClusterMarker: {},
 	} {
-		if kind.IsStored() != want.stored || kind.IsLive() != want.live {
-			t.Errorf("%s: want %+v", kind, want)
-		}
+		t.Run(string(kind), func(t *testing.T) {
+			if got := kind.IsStored(); got != want.stored {
+				t.Errorf("IsStored() = %t, want %t", got, want.stored)
+			}
+			if got := kind.IsLive(); got != want.live {
+				t.Errorf("IsLive() = %t, want %t", got, want.live)
+			}
+		})
 	}
 }
 
@@ -74,9 +86,14 @@ func TestFileNames_IdentifyDocumentsAndSnapshotData(t *testing.T) {
 		"3/1-snap_1/1.sst":             {},
 		"lsn_1-snap_1/1.sst":           {},
 	} {
-		if IsDocumentFileName(name) != want.document || IsSnapshotDataPath(name) != want.data {
-			t.Errorf("%s: want %+v", name, want)
-		}
+		t.Run(name, func(t *testing.T) {
+			if got := IsDocumentFileName(name); got != want.document {
+				t.Errorf("IsDocumentFileName(%q) = %t, want %t", name, got, want.document)
+			}
+			if got := IsSnapshotDataPath(name); got != want.data {
+				t.Errorf("IsSnapshotDataPath(%q) = %t, want %t", name, got, want.data)
+			}
+		})
 	}
 }
 
@@ -88,7 +105,7 @@ func TestGapString_OmitsEmptyParts(t *testing.T) {
 		"nodes_config: empty":                 {Key: "nodes_config", Reason: "empty"},
 	} {
 		if got := gap.String(); got != want {
-			t.Errorf("got %q, want %q", got, want)
+			t.Errorf("String() = %q, want %q", got, want)
 		}
 	}
 }

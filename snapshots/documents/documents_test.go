@@ -27,7 +27,7 @@ func TestGapForFile_InfersKindFromName(t *testing.T) {
 		"n1.toml":                         "",
 	} {
 		if got := GapForFile(name, "").Kind; got != want {
-			t.Errorf("%s: got %q, want %q", name, got, want)
+			t.Errorf("GapForFile(%q).Kind = %q, want %q", name, got, want)
 		}
 	}
 }
@@ -35,7 +35,7 @@ func TestGapForFile_InfersKindFromName(t *testing.T) {
 func TestTableForFile(t *testing.T) {
 	for name, want := range map[string]Kind{"a/sql-nodes.json": LiveNodes, "nodes.json": "", "sql-nodes": "", "sql-x.json": ""} {
 		if got := TableForFile(name); got != want {
-			t.Errorf("%s: got %q, want %q", name, got, want)
+			t.Errorf("TableForFile(%q) = %q, want %q", name, got, want)
 		}
 	}
 }
@@ -50,8 +50,8 @@ func TestGap_IsUnreadableOnlyIfInputWasSupplied(t *testing.T) {
 		{Cause: FailedRequest}:                  false,
 		SkippedInput("notes", ""):               false,
 	} {
-		if gap.IsUnreadable() != want {
-			t.Errorf("%#v: want %t", gap, want)
+		if got := gap.IsUnreadable(); got != want {
+			t.Errorf("%#v.IsUnreadable() = %t, want %t", gap, got, want)
 		}
 	}
 }
@@ -64,13 +64,19 @@ func TestParseRepositoryPath(t *testing.T) {
 		"3/" + folder:            {Partition: 3, Folder: folder},
 		"a/b/3/" + folder + "/":  {Root: "a/b", Partition: 3, Folder: folder},
 	} {
-		if got, ok := ParseRepositoryPath(name); !ok || got != want {
-			t.Errorf("%s: got %+v, %t", name, got, ok)
-		}
+		t.Run(name, func(t *testing.T) {
+			got, ok := ParseRepositoryPath(name)
+			if !ok {
+				t.Fatalf("ParseRepositoryPath(%q) failed, want %+v", name, want)
+			}
+			if got != want {
+				t.Errorf("ParseRepositoryPath(%q) = %+v, want %+v", name, got, want)
+			}
+		})
 	}
 	for _, name := range []string{"latest.json", "x/latest.json", "3/latest.json/", folder, "3/lsn_x-snap_1", "3/lsn_1-x"} {
 		if IsRepositoryPath(name) {
-			t.Errorf("%s is taken for a path in a repository", name)
+			t.Errorf("IsRepositoryPath(%q) = true, want false", name)
 		}
 	}
 }
@@ -82,22 +88,22 @@ func TestIsSecretParameter_FindsEachWordAnywhere(t *testing.T) {
 		want["x-"+strings.ToUpper(word)] = true
 	}
 	for name, isSecret := range want {
-		if IsSecretParameter(name) != isSecret {
-			t.Errorf("%s: want %t", name, isSecret)
+		if got := IsSecretParameter(name); got != isSecret {
+			t.Errorf("IsSecretParameter(%q) = %t, want %t", name, got, isSecret)
 		}
 	}
 }
 
 func TestCauseOf_RecognizesWrappedUnsupportedError(t *testing.T) {
 	if got := CauseOf(errors.Join(io.EOF, errors.ErrUnsupported)); got != Unsupported {
-		t.Errorf("got %q, want %q", got, Unsupported)
+		t.Errorf("CauseOf(wrapped ErrUnsupported) = %q, want %q", got, Unsupported)
 	}
 }
 
 func TestIsSecretName_RequiresWholeWord(t *testing.T) {
 	for _, name := range []string{"partitions", "total-size", "port"} {
 		if IsSecretName(name) {
-			t.Errorf("%s is taken for a secret", name)
+			t.Errorf("IsSecretName(%q) = true, want false", name)
 		}
 	}
 }

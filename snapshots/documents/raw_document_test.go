@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"restate-lint/snapshots/text"
 )
 
@@ -38,36 +40,61 @@ func TestRawDocumentRead_KeepsReadableParts(t *testing.T) {
 		`{"a":1,"b":"`:           {fields: 1, gaps: 1, isTruncated: true},
 		`{"a":1,"a":2,"b":3}`:    {fields: 2, anomalies: 1},
 	} {
-		d := readRaw(content)
-		got := parts{
-			fields:         len(maps.Collect(d.Fields.All())),
-			elements:       len(d.Lists["list"]),
-			gaps:           len(d.Gaps),
-			anomalies:      len(d.Anomalies),
-			hasList:        d.HasList("list"),
-			isListComplete: d.ListComplete["list"],
-			isTruncated:    errors.Is(d.ReadErr, text.ErrTruncated),
-		}
-		if got != want || d.Complete != (want.gaps == 0) || (d.Size == 0) != want.isTruncated {
-			t.Errorf("%s: got %+v in %+v, want %+v", content, got, d.Document, want)
-		}
+		t.Run(content, func(t *testing.T) {
+			d := readRaw(content)
+			got := parts{
+				fields:         len(maps.Collect(d.Fields.All())),
+				elements:       len(d.Lists["list"]),
+				gaps:           len(d.Gaps),
+				anomalies:      len(d.Anomalies),
+				hasList:        d.HasList("list"),
+				isListComplete: d.ListComplete["list"],
+				isTruncated:    errors.Is(d.ReadErr, text.ErrTruncated),
+			}
+			if diff := cmp.Diff(want, got, cmp.AllowUnexported(parts{})); diff != "" {
+				t.Errorf("Read() mismatch (-want +got):\n%s", diff)
+			}
+			if wantComplete := want.gaps == 0; d.Complete != wantComplete {
+				t.Errorf("Complete = %t, want %t", d.Complete, wantComplete)
+			}
+			if (d.Size == 0) != want.isTruncated {
+				t.Errorf("Size = %d, want 0 if and only if the document is truncated", d.Size)
+			}
+		})
 	}
 }
 
 func TestRawDocumentRead_LocatesDocumentInSource(t *testing.T) {
 	const object = `{ "list": [1, 2] }`
 	d := readRaw("log " + object + " {}")
-	if d.Offset != 4 || int(d.Size) != len(object) || int(d.CompactSize) != len(`{"list":[1,2]}`) {
-		t.Errorf("got %+v", d.Document)
+	if d.Offset != 4 {
+		t.Errorf("Offset = %d, want 4", d.Offset)
 	}
-	if got, err := d.Text(); err != nil || string(got) != object {
-		t.Errorf("the text is %s, %v", got, err)
+	if int(d.Size) != len(object) {
+		t.Errorf("Size = %d, want %d", d.Size, len(object))
 	}
-	if got := d.Lists["list"][1].Pos(); got != d.Pos(18, "/list/1") {
-		t.Errorf("the second element is at %+v", got)
+	if want := len(`{"list":[1,2]}`); int(d.CompactSize) != want {
+		t.Errorf("CompactSize = %d, want %d", d.CompactSize, want)
 	}
-	if !d.HasAnyField("other", "list") || d.HasAnyField("other") {
-		t.Errorf("the fields are %v", d.SeenFields)
+	got, err := d.Text()
+	if err != nil {
+		t.Fatalf("Text() failed: %v", err)
+	}
+	if string(got) != object {
+		t.Errorf("Text() = %s, want %s", got, object)
+	}
+	if got, want := d.Lists["list"][1].Pos(), d.Pos(18, "/list/1"); got != want {
+		t.Errorf("the second element is at %+v, want %+v", got, want)
+	}
+}
+
+func TestHasAnyField_IncludesLists(t *testing.T) {
+	d := readRaw(`log { "list": [1, 2] } {}`)
+	if !d.HasAnyField("other", "list") {
+		t.Error("HasAnyField(other, list) = false, want true")
+	}
+	if d.HasAnyField("other") {
+		t.Error("HasAnyField(other) = true, want false")
 	}
 }
 
@@ -76,8 +103,11 @@ func TestRawDocument_TruncationExplainsMissingParts(t *testing.T) {
 		d := readRaw(content)
 		d.Required("name", "name").Text()
 		d.ReportMissing("list")
-		if len(d.Anomalies) != anomalies || len(d.Gaps) != 1 {
-			t.Errorf("%s: anomalies %v, gaps %q", content, d.Anomalies, d.Gaps)
+		if len(d.Anomalies) != anomalies {
+			t.Errorf("%q has the anomalies %v, want %d", content, d.Anomalies, anomalies)
+		}
+		if len(d.Gaps) != 1 {
+			t.Errorf("%q has the gaps %q, want one", content, d.Gaps)
 		}
 	}
 }
@@ -85,8 +115,11 @@ func TestRawDocument_TruncationExplainsMissingParts(t *testing.T) {
 func TestDecodeList_CountsFailuresAndLimitsGaps(t *testing.T) {
 	for failures, gaps := range map[int]int{0: 0, 2: 2, MaxGaps + 1: MaxGaps} {
 		d := readRaw(`{"list":[` + strings.Repeat("false,", failures) + `true]}`)
-		if got := d.DecodeList("list", text.Value.CheckedBool); got != failures || len(d.Gaps) != gaps {
-			t.Errorf("%d failures: got %d, and %d gaps", failures, got, len(d.Gaps))
+		if got := d.DecodeList("list", text.Value.CheckedBool); got != failures {
+			t.Errorf("DecodeList() = %d failures, want %d", got, failures)
+		}
+		if len(d.Gaps) != gaps {
+			t.Errorf("%d failures caused %d gaps, want %d", failures, len(d.Gaps), gaps)
 		}
 	}
 }
@@ -105,27 +138,32 @@ func TestDecode_AcceptsPrintedFormsOnlyInTables(t *testing.T) {
 		inDocument, inTable string
 		anomalies           int
 	}{
-		{`2`, epoch, "e2", "e2", 0},
-		{`"e2"`, epoch, "e0", "e2", 1},
-		{`[1,2]`, node, "N1:2", "", 0},
-		{`"N1:2"`, node, "", "N1:2", 1},
-		{`[1,2,3]`, node, "", "", 1},
-		{`[4294967296,2]`, node, "", "", 1},
-		{`[1,4294967296]`, node, "", "", 1},
+		{raw: `2`, decode: epoch, inDocument: "e2", inTable: "e2"},
+		{raw: `"e2"`, decode: epoch, inDocument: "e0", inTable: "e2", anomalies: 1},
+		{raw: `[1,2]`, decode: node, inDocument: "N1:2"},
+		{raw: `"N1:2"`, decode: node, inTable: "N1:2", anomalies: 1},
+		{raw: `[1,2,3]`, decode: node, anomalies: 1},
+		{raw: `[4294967296,2]`, decode: node, anomalies: 1},
+		{raw: `[1,4294967296]`, decode: node, anomalies: 1},
 	} {
-		content := `{"a":` + test.raw + `}`
-		d := readRaw(content)
-		if got := test.decode(d.Required("a", "")); got != test.inDocument || len(d.Anomalies) != test.anomalies {
-			t.Errorf("%s in a document: got %q, %v", test.raw, got, d.Anomalies)
-		}
-		var scanner text.Scanner
-		scanner.ResetToBytes([]byte(content), 0)
-		var row text.Row
-		if _, err := row.Read(&scanner, d.Source, 0); err != nil {
-			t.Fatal(err)
-		}
-		if got := test.decode(row.Cell("a")); got != test.inTable {
-			t.Errorf("%s in a table: got %q, want %q", test.raw, got, test.inTable)
-		}
+		t.Run(test.raw, func(t *testing.T) {
+			content := `{"a":` + test.raw + `}`
+			d := readRaw(content)
+			if got := test.decode(d.Required("a", "")); got != test.inDocument {
+				t.Errorf("in a document, the value decodes to %q, want %q", got, test.inDocument)
+			}
+			if len(d.Anomalies) != test.anomalies {
+				t.Errorf("the document has the anomalies %v, want %d", d.Anomalies, test.anomalies)
+			}
+			var scanner text.Scanner
+			scanner.ResetToBytes([]byte(content), 0)
+			var row text.Row
+			if _, err := row.Read(&scanner, d.Source, 0); err != nil {
+				t.Fatal(err)
+			}
+			if got := test.decode(row.Cell("a")); got != test.inTable {
+				t.Errorf("in a table, the value decodes to %q, want %q", got, test.inTable)
+			}
+		})
 	}
 }
