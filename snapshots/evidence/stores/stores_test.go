@@ -17,9 +17,11 @@ func TestIsComplete_NeedsAllDocumentsFromAFreshDatabase(t *testing.T) {
 		"no logs":       {Kind: EtcdSnapshot, Values: values[1:]},
 		"no partitions": {Kind: EtcdSnapshot, Values: values[:2]},
 	} {
-		if got := store.IsComplete(); got != (name == "complete") {
-			t.Errorf("%s: got %t", name, got)
-		}
+		t.Run(name, func(t *testing.T) {
+			if got, want := store.IsComplete(), name == "complete"; got != want {
+				t.Errorf("IsComplete() = %t, want %t", got, want)
+			}
+		})
 	}
 }
 
@@ -31,23 +33,32 @@ func TestRecordWrite_KeepsOnlyTheNewestHistory(t *testing.T) {
 		store.RecordWrite(writes[i-1], writes[i])
 	}
 	kept := lists.Map(store.History, func(value Value) uint32 { return value.Version })
-	if !slices.Equal(kept, []uint32{2, 3}) || store.SupersededCount != 3 || len(store.Deleted) != 1 {
-		t.Errorf("kept the versions %v of %d, and %d deletions", kept, store.SupersededCount, len(store.Deleted))
+	if want := []uint32{2, 3}; !slices.Equal(kept, want) {
+		t.Errorf("History has the versions %v, want %v", kept, want)
+	}
+	if store.SupersededCount != 3 {
+		t.Errorf("SupersededCount = %d, want 3", store.SupersededCount)
+	}
+	if len(store.Deleted) != 1 {
+		t.Errorf("recorded %d deletions, want 1", len(store.Deleted))
 	}
 }
 
 func TestIsMetadataKey(t *testing.T) {
 	for key, want := range map[string]bool{"nodes_config": true, "pp_epoch_7": true, "pp_epoch_07": false, "x": false} {
-		if IsMetadataKey(key) != want {
-			t.Errorf("%s: want %t", key, want)
+		if got := IsMetadataKey(key); got != want {
+			t.Errorf("IsMetadataKey(%q) = %t, want %t", key, got, want)
 		}
 	}
 }
 
 func TestEntryID_TermOutranksIndex(t *testing.T) {
 	entry := EntryID{Index: 9, Term: 1}
-	if entry.Compare(EntryID{Index: 3, Term: 2}) >= 0 || entry.Compare(EntryID{Index: 3, Term: 1}) <= 0 {
-		t.Error("entries are not ordered by term, and then by index")
+	if got := entry.Compare(EntryID{Index: 3, Term: 2}); got >= 0 {
+		t.Errorf("Compare(lower index of a later term) = %d, want a negative number", got)
+	}
+	if got := entry.Compare(EntryID{Index: 3, Term: 1}); got <= 0 {
+		t.Errorf("Compare(lower index of the same term) = %d, want a positive number", got)
 	}
 }
 
@@ -55,8 +66,11 @@ func TestHasValidMemberIndexes(t *testing.T) {
 	for index, want := range map[int]bool{-1: false, 0: true, 1: true, 2: false} {
 		source := RaftState{Members: make([]Member, 2), SourceMember: index}
 		conflict := RaftState{Members: make([]Member, 2), Conflicts: []Conflict{{Member: index}}}
-		if source.HasValidMemberIndexes() != want || conflict.HasValidMemberIndexes() != want {
-			t.Errorf("index %d: want %t", index, want)
+		if got := source.HasValidMemberIndexes(); got != want {
+			t.Errorf("with the source member %d, HasValidMemberIndexes() = %t, want %t", index, got, want)
+		}
+		if got := conflict.HasValidMemberIndexes(); got != want {
+			t.Errorf("with a conflict of member %d, HasValidMemberIndexes() = %t, want %t", index, got, want)
 		}
 	}
 }

@@ -10,11 +10,11 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	"go.etcd.io/bbolt"
 	"google.golang.org/protobuf/encoding/protowire"
 	"pgregory.net/rapid"
@@ -30,13 +30,13 @@ func loadFixture(t testing.TB, name string) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if path, ok := strings.CutSuffix(name, ".gz"); ok {
+	if strings.HasSuffix(name, ".gz") {
 		r, err := gzip.NewReader(bytes.NewReader(text))
 		if err != nil {
-			t.Fatal(path, err)
+			t.Fatalf("decompressing %s: %v", name, err)
 		}
 		if text, err = io.ReadAll(r); err != nil {
-			t.Fatal(path, err)
+			t.Fatalf("decompressing %s: %v", name, err)
 		}
 	}
 	return text
@@ -51,21 +51,65 @@ func mustReadDatabase(t testing.TB, database []byte) *stores.Store {
 	return s
 }
 
+func mustReadRangeResponse(t testing.TB, text []byte, size int64) *stores.Store {
+	t.Helper()
+	s, err := ReadRangeResponse("get-prefix.json", bytes.NewReader(text), size)
+	if err != nil {
+		t.Fatalf("ReadRangeResponse() failed: %v", err)
+	}
+	return s
+}
+
+func TestIsDatabase(t *testing.T) {
+	if !IsDatabase(loadFixture(t, "snapshot.db.gz")[:SniffSize]) {
+		t.Error("IsDatabase(snapshot) = false, want true")
+	}
+	if IsDatabase(loadFixture(t, "get-prefix.json")) {
+		t.Error("IsDatabase(output of etcdctl) = true, want false")
+	}
+}
+
+func TestIsRangeResponse(t *testing.T) {
+	for name, test := range map[string]struct {
+		head []byte
+		want bool
+	}{
+		"output of etcdctl": {loadFixture(t, "get-prefix.json")[:4096], true},
+		"snapshot":          {loadFixture(t, "snapshot.db.gz")[:4096], false},
+		"metadata document": {[]byte(`{"version":1,"logs":[]}`), false},
+		"only a count":      {[]byte(`{"count":3}`), false},
+		"another header":    {[]byte(`{"header":{"a":1},"kvs":[]}`), false},
+		"array":             {[]byte(`[{"mod_revision":1}]`), false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got := IsRangeResponse(test.head); got != test.want {
+				t.Errorf("IsRangeResponse() = %t, want %t", got, test.want)
+			}
+		})
+	}
+}
+
 // The fixture holds the same store as an etcd snapshot and as `etcdctl get` output (etcd 3.4.23,
 // Restate 1.7.12).
 func TestReadDatabase_MatchesRangeResponse(t *testing.T) {
-	database, text := loadFixture(t, "snapshot.db.gz"), loadFixture(t, "get-prefix.json")
-	if !IsDatabase(database[:SniffSize]) || IsDatabase(text) || !IsRangeResponse(text[:4096]) || IsRangeResponse(database[:4096]) {
-		t.Fatal("not recognised")
+	snapshot := mustReadDatabase(t, loadFixture(t, "snapshot.db.gz"))
+	text := loadFixture(t, "get-prefix.json")
+	output := mustReadRangeResponse(t, text, int64(len(text)))
+	if len(output.ReadErrors) > 0 {
+		t.Errorf("the range response has the read errors %v, want none", output.ReadErrors)
 	}
-	snapshot := mustReadDatabase(t, database)
-	output, err := ReadRangeResponse("get-prefix.json", bytes.NewReader(text), int64(len(text)))
-	if err != nil {
-		t.Fatal(err)
+	if output.SupersededCount > 0 {
+		t.Errorf("the range response has %d superseded values, want none", output.SupersededCount)
 	}
-	if !reflect.DeepEqual(snapshot.Values, output.Values) || len(output.ReadErrors) > 0 || len(snapshot.ReadErrors) > 0 ||
-		output.SupersededCount > 0 {
-		t.Fatalf("%v\n%v\n%v\n%v", snapshot.Values, output.Values, snapshot.ReadErrors, output.ReadErrors)
+	if diff := cmp.Diff(output.Values, snapshot.Values); diff != "" {
+		t.Errorf("Values mismatch (-range response +snapshot):\n%s", diff)
+	}
+}
+
+func TestReadDatabase_RealSnapshot(t *testing.T) {
+	snapshot := mustReadDatabase(t, loadFixture(t, "snapshot.db.gz"))
+	if len(snapshot.ReadErrors) > 0 {
+		t.Fatalf("ReadErrors = %v, want none", snapshot.ReadErrors)
 	}
 	var keys []string
 	for line := range strings.Lines(string(loadFixture(t, "keys.txt"))) {
@@ -78,18 +122,24 @@ func TestReadDatabase_MatchesRangeResponse(t *testing.T) {
 		got = append(got, v.Key)
 	}
 	if slices.Sort(keys); !slices.Equal(got, keys) {
-		t.Errorf("keys %v, want %v", got, keys)
+		t.Errorf("the keys are %v, want %v", got, keys)
 	}
 	if want := "bbolt, page size 4096, revision 39"; snapshot.Format != want {
-		t.Errorf("format %q, want %q", snapshot.Format, want)
+		t.Errorf("Format = %q, want %q", snapshot.Format, want)
 	}
 	// The store was never compacted, so it has every write since version 1.
 	versions := -len(snapshot.Values)
 	for _, v := range snapshot.Values {
 		versions += int(v.Version)
 	}
-	if snapshot.SupersededCount != versions || versions < 20 || len(snapshot.Deleted) > 0 {
-		t.Errorf("%d older values, want %d", snapshot.SupersededCount, versions)
+	if versions < 20 {
+		t.Errorf("the versions imply %d superseded values, want at least 20", versions)
+	}
+	if snapshot.SupersededCount != versions {
+		t.Errorf("SupersededCount = %d, want %d", snapshot.SupersededCount, versions)
+	}
+	if len(snapshot.Deleted) > 0 {
+		t.Errorf("Deleted = %+v, want none", snapshot.Deleted)
 	}
 }
 
@@ -97,10 +147,7 @@ func TestReadDatabase_MatchesRangeResponse(t *testing.T) {
 // too.
 func TestReadRangeResponse_AcceptsReformattedJSON(t *testing.T) {
 	text := loadFixture(t, "get-prefix.json")
-	want, err := ReadRangeResponse("x", bytes.NewReader(text), 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	want := mustReadRangeResponse(t, text, 0)
 	var parsed any
 	if err := json.Unmarshal(text, &parsed); err != nil {
 		t.Fatal(err)
@@ -112,21 +159,28 @@ func TestReadRangeResponse_AcceptsReformattedJSON(t *testing.T) {
 	quoted := bytes.ReplaceAll(bytes.ReplaceAll(text, []byte(`"mod_revision":38`), []byte(`"mod_revision":"38"`)),
 		[]byte(`"version":1,`), []byte(`"version":"1",`))
 	for name, text := range map[string][]byte{"sorted": sorted, "quoted": quoted} {
-		if !IsRangeResponse(text[:4096]) {
-			t.Errorf("%s: not recognised", name)
-		}
-		if got, err := ReadRangeResponse("x", bytes.NewReader(text), 0); err != nil || !reflect.DeepEqual(got.Values, want.Values) {
-			t.Errorf("%s: %v, %v", name, got, err)
-		}
+		t.Run(name, func(t *testing.T) {
+			if !IsRangeResponse(text[:4096]) {
+				t.Error("IsRangeResponse() = false, want true")
+			}
+			if diff := cmp.Diff(want.Values, mustReadRangeResponse(t, text, 0).Values); diff != "" {
+				t.Errorf("Values mismatch (-want +got):\n%s", diff)
+			}
+		})
 	}
-	for _, other := range []string{`{"version":1,"logs":[]}`, `{"count":3}`, `{"header":{"a":1},"kvs":[]}`, `[{"mod_revision":1}]`} {
-		if IsRangeResponse([]byte(other)) {
-			t.Errorf("%s was misdetected as etcdctl output", other)
-		}
+}
+
+func TestReadRangeResponse_KeepsValidEntryOfDamagedResponse(t *testing.T) {
+	const response = `{"header":{"revision":9},"kvs":[{"key":"!","mod_revision":3},` +
+		`{"key":"bm9kZXNfY29uZmln","mod_revision":4,"version":2,"value":"Ag=="},{"key":"eA=="}],"more":true,"count":7}`
+	s := mustReadRangeResponse(t, []byte(response), 0)
+	// The version in the response is etcd's, and not Restate's.
+	want := []stores.Value{{Key: "nodes_config", Version: 0, Payload: []byte{2}, Revision: 4}}
+	if diff := cmp.Diff(want, s.Values); diff != "" {
+		t.Errorf("Values mismatch (-want +got):\n%s", diff)
 	}
-	s, err := ReadRangeResponse("x", strings.NewReader(`{"header":{"revision":9},"kvs":[{"key":"!","mod_revision":3},{"key":"bm9kZXNfY29uZmln","mod_revision":4,"version":2,"value":"Ag=="},{"key":"eA=="}],"more":true,"count":7}`), 0)
-	if err != nil || len(s.Values) != 1 || s.Values[0].Version != 0 || len(s.ReadErrors) != 3 {
-		t.Errorf("%+v, %v", s, err)
+	if len(s.ReadErrors) != 3 {
+		t.Errorf("ReadErrors = %v, want three", s.ReadErrors)
 	}
 }
 
@@ -158,9 +212,17 @@ func TestReadDatabase_ReportsCorruptSnapshots(t *testing.T) {
 			}
 		}
 	}
-	// The database in a member's data directory has no hash, and may have unused space at the end.
-	if s := mustReadDatabase(t, append(database[:len(database)-32:len(database)-32], make([]byte, 8192)...)); len(s.ReadErrors) > 0 || len(s.Values) != len(intact.Values) {
-		t.Errorf("%v", s.ReadErrors)
+}
+
+// The database in a member's data directory has no hash, and may have unused space at the end.
+func TestReadDatabase_AcceptsDatabaseOfMember(t *testing.T) {
+	snapshot := loadFixture(t, "snapshot.db.gz")
+	s := mustReadDatabase(t, slices.Concat(snapshot[:len(snapshot)-32], make([]byte, 8192)))
+	if len(s.ReadErrors) > 0 {
+		t.Errorf("ReadErrors = %v, want none", s.ReadErrors)
+	}
+	if got, want := len(s.Values), len(mustReadDatabase(t, snapshot).Values); got != want {
+		t.Errorf("read %d values, want %d as in the snapshot", got, want)
 	}
 }
 
@@ -218,9 +280,9 @@ func TestBoltFile_MatchesBboltLibrary(t *testing.T) {
 			return nil
 		})
 		if !IsDatabase(text[:min(SniffSize, len(text))]) {
-			t.Fatal("not recognised")
+			t.Fatal("IsDatabase() = false, want true")
 		}
-		readErr := func(at int64, err error) { t.Fatalf("byte %d: %v", at, err) }
+		readErr := func(at int64, err error) { t.Fatalf("reading byte %d failed: %v", at, err) }
 		f, err := openBoltFile(bytes.NewReader(text), int64(len(text)), readErr)
 		if err != nil {
 			t.Fatal(err)
@@ -230,8 +292,11 @@ func TestBoltFile_MatchesBboltLibrary(t *testing.T) {
 			names = append(names, string(name))
 			got, before := make(map[string][]byte), ""
 			f.walkBucket(value, func(key, value []byte, flags uint32) {
-				if flags != 0 || before != "" && before >= string(key) {
-					t.Fatalf("%q (flags %d) is out of order after %q", key, flags, before)
+				if flags != 0 {
+					t.Fatalf("%q has the flags %d, want 0", key, flags)
+				}
+				if before != "" && before >= string(key) {
+					t.Fatalf("%q is out of order after %q", key, before)
 				}
 				before = string(key)
 				got[before] = append([]byte{}, value...)
@@ -349,17 +414,24 @@ func TestReadDatabase_ReplaysRevisions(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := mustReadDatabase(t, buildEtcdDatabase(t, c.txns...))
-			if fmt.Sprintf("%+v", s.Values) != fmt.Sprintf("%+v", c.values) ||
-				fmt.Sprintf("%+v", s.Deleted) != fmt.Sprintf("%+v", c.deleted) || s.SupersededCount != c.older ||
-				s.UnrelatedKeyCount != c.others {
-				t.Errorf("values %+v\n%d older, deleted %+v\n%d others", s.Values, s.SupersededCount, s.Deleted, s.UnrelatedKeyCount)
+			if diff := cmp.Diff(c.values, s.Values); diff != "" {
+				t.Errorf("Values mismatch (-want +got):\n%s", diff)
+			}
+			if diff := cmp.Diff(c.deleted, s.Deleted); diff != "" {
+				t.Errorf("Deleted mismatch (-want +got):\n%s", diff)
+			}
+			if s.SupersededCount != c.older {
+				t.Errorf("SupersededCount = %d, want %d", s.SupersededCount, c.older)
+			}
+			if s.UnrelatedKeyCount != c.others {
+				t.Errorf("UnrelatedKeyCount = %d, want %d", s.UnrelatedKeyCount, c.others)
 			}
 			var readErrors []string
 			for _, p := range s.ReadErrors {
 				readErrors = append(readErrors, p.Reason)
 			}
 			if !slices.Equal(readErrors, c.readErrors) {
-				t.Errorf("problems %q, want %q", readErrors, c.readErrors)
+				t.Errorf("ReadErrors = %q, want %q", readErrors, c.readErrors)
 			}
 		})
 	}
@@ -375,12 +447,17 @@ func TestReadDatabase_SeveralKeyPrefixes(t *testing.T) {
 		return buildEtcdDatabase(t, writes)
 	}
 	s := mustReadDatabase(t, withPrefixes("", "b/"))
-	if len(s.Values) != 1 || string(s.Values[0].Payload) != "of " || !slices.Equal(s.SkippedPrefixes, []string{"b/"}) {
-		t.Errorf("values %+v, skipped %q", s.Values, s.SkippedPrefixes)
+	want := []stores.Value{{Key: "nodes_config", Version: 1, Payload: []byte("of "), Revision: 2}}
+	if diff := cmp.Diff(want, s.Values); diff != "" {
+		t.Errorf("Values mismatch (-want +got):\n%s", diff)
+	}
+	if want := []string{"b/"}; !slices.Equal(s.SkippedPrefixes, want) {
+		t.Errorf("SkippedPrefixes = %q, want %q", s.SkippedPrefixes, want)
 	}
 	database := withPrefixes("a/", "b/")
-	if _, err := ReadDatabase("db", bytes.NewReader(database), int64(len(database))); !strings.Contains(fmt.Sprint(err), `"a/", "b/"`) {
-		t.Errorf("error %v does not name both prefixes", err)
+	_, err := ReadDatabase("db", bytes.NewReader(database), int64(len(database)))
+	if err == nil || !strings.Contains(err.Error(), `"a/", "b/"`) {
+		t.Errorf("ReadDatabase() error = %v, want it to name both prefixes", err)
 	}
 }
 
@@ -406,7 +483,7 @@ func TestReadDatabase_MalformedPages(t *testing.T) {
 		}
 	}
 	if branch == 0 {
-		t.Fatal("no branch page")
+		t.Fatal("the database has no branch page to damage")
 	}
 	for name, c := range map[string]struct {
 		damage func(b []byte)
@@ -446,7 +523,7 @@ func TestReadDatabase_MalformedPages(t *testing.T) {
 				messages += fmt.Sprint(s.ReadErrors)
 			}
 			if !strings.Contains(messages, c.want) {
-				t.Errorf("%s, want it to contain %s", messages, c.want)
+				t.Errorf("ReadDatabase() reports %q, want it to contain %q", messages, c.want)
 			}
 		})
 	}
@@ -473,8 +550,11 @@ func FuzzReadDatabase(f *testing.F) {
 		for _, v := range s.Values {
 			held += len(v.Payload)
 		}
-		if held > len(text) || len(s.ReadErrors) > maxReadErrors+2*len(s.Values)+2 {
-			t.Errorf("%d bytes hold %d, %d problems", len(text), held, len(s.ReadErrors))
+		if held > len(text) {
+			t.Errorf("the payloads have %d bytes, want at most the %d of the input", held, len(text))
+		}
+		if limit := maxReadErrors + 2*len(s.Values) + 2; len(s.ReadErrors) > limit {
+			t.Errorf("ReadDatabase() reports %d read errors, want at most %d", len(s.ReadErrors), limit)
 		}
 	})
 }
@@ -487,7 +567,7 @@ func FuzzReadRangeResponse(f *testing.F) {
 	f.Add([]byte(`{"header":{"revision":9},"kvs":[{"key":"bm9kZXNfY29uZmln","mod_revision":"4","value":"Ag=="},{"key":1}],"more":true,"count":7}`))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		if s, err := ReadRangeResponse("x", bytes.NewReader(text), int64(len(text))); err == nil && s == nil {
-			t.Error("neither a store nor an error")
+			t.Error("ReadRangeResponse() = nil, nil, want a store or an error")
 		}
 		IsRangeResponse(text)
 		IsDatabase(text)

@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"encoding/hex"
 	"fmt"
-	"reflect"
 	"slices"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
 	"restate-lint/internal/testing/property"
@@ -65,6 +65,15 @@ func decode(v Value, depth int) (any, error) {
 	return nil, nil
 }
 
+// decodeRoot decodes the whole buffer.
+func decodeRoot(buffer []byte) (any, error) {
+	v, err := Root(buffer)
+	if err != nil {
+		return nil, err
+	}
+	return decode(v, 0)
+}
+
 func valueGenerator() *rapid.Generator[any] {
 	scalar := rapid.OneOf(
 		rapid.Just[any](nil), rapid.Bool().AsAny(), rapid.Int64().AsAny(), rapid.Uint64().AsAny(), rapid.Float64().AsAny(),
@@ -87,18 +96,24 @@ func TestRoot_RoundTrip(t *testing.T) {
 			t.Fatal(err)
 		}
 		got, err := decode(v, 0)
-		if err != nil || !reflect.DeepEqual(got, value) {
-			t.Fatalf("%v: %#v, want %#v", err, got, value)
+		if err != nil {
+			t.Fatalf("decoding failed: %v", err)
+		}
+		if diff := cmp.Diff(value, got); diff != "" {
+			t.Fatalf("Root() mismatch (-encoded +decoded):\n%s", diff)
 		}
 		if fields, ok := value.(map[string]any); ok {
 			for key := range fields {
 				found, err := v.Key(v.IndexOf(key))
-				if err != nil || string(found) != key {
-					t.Fatalf("%q is found at %q, %v", key, found, err)
+				if err != nil {
+					t.Fatalf("Key(IndexOf(%q)) failed: %v", key, err)
+				}
+				if string(found) != key {
+					t.Fatalf("Key(IndexOf(%q)) = %q, want the same key", key, found)
 				}
 			}
-			if v.IndexOf("MISSING") >= 0 {
-				t.Fatal("a key was found that is not there")
+			if got := v.IndexOf("MISSING"); got >= 0 {
+				t.Fatalf("IndexOf(MISSING) = %d, want a negative number", got)
 			}
 		}
 	})
@@ -121,14 +136,15 @@ func TestRoot_TypedVectorsAndIndirectScalars(t *testing.T) {
 		"float of 32 bits":     {[]byte{0, 0, 0x20, 0xc0, typeFloat << 2, 4}, -2.5},
 		"indirect float":       {[]byte{0, 0, 0x20, 0xc0, 4, (typeIndirectInt+2)<<2 | 2, 1}, -2.5},
 	} {
-		v, err := Root(c.buffer)
-		if err != nil {
-			t.Errorf("%s: %v", name, err)
-			continue
-		}
-		if got, err := decode(v, 0); err != nil || !reflect.DeepEqual(got, c.want) {
-			t.Errorf("%s: %#v, %v, want %#v", name, got, err, c.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			got, err := decodeRoot(c.buffer)
+			if err != nil {
+				t.Fatalf("decoding failed: %v", err)
+			}
+			if diff := cmp.Diff(c.want, got); diff != "" {
+				t.Errorf("Root() mismatch (-want +got):\n%s", diff)
+			}
+		})
 	}
 }
 
@@ -146,13 +162,11 @@ func TestRoot_RejectsMalformedBuffers(t *testing.T) {
 		"unknown type":                {0, 40 << 2, 1},
 		"old vector of strings":       {1, 0, 1, 15 << 2, 1},
 	} {
-		v, err := Root(buffer)
-		if err == nil {
-			_, err = decode(v, 0)
-		}
-		if err == nil {
-			t.Errorf("%s: was read", name)
-		}
+		t.Run(name, func(t *testing.T) {
+			if got, err := decodeRoot(buffer); err == nil {
+				t.Errorf("%x decodes to %#v, want an error", buffer, got)
+			}
+		})
 	}
 }
 
@@ -165,11 +179,10 @@ func TestRoot_RealEpochMetadata(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := Root(buffer)
+	got, err := decodeRoot(buffer)
 	if err != nil {
-		t.Fatal(err)
+		t.Fatalf("decoding failed: %v", err)
 	}
-	got, err := decode(v, 0)
 	want := map[string]any{
 		"current": map[string]any{
 			"context":     map[string]any{},
@@ -178,10 +191,13 @@ func TestRoot_RealEpochMetadata(t *testing.T) {
 			"replication": "{node: 1}",
 			"version":     uint64(1),
 		},
-		"epoch": uint64(3), "leader_metadata": map[string]any{"node_id": []any{uint64(1), uint64(3)}, "partition_id": uint64(0)}, "next": nil, "version": uint64(3),
+		"epoch":           uint64(3),
+		"leader_metadata": map[string]any{"node_id": []any{uint64(1), uint64(3)}, "partition_id": uint64(0)},
+		"next":            nil,
+		"version":         uint64(3),
 	}
-	if err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("%v\n%#v\nwant\n%#v", err, got, want)
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("Root() mismatch (-want +got):\n%s", diff)
 	}
 }
 

@@ -5,9 +5,11 @@ import (
 	"encoding/binary"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	"github.com/tidwall/gjson"
 	"pgregory.net/rapid"
 
@@ -20,8 +22,11 @@ import (
 func loadBucketFixture(t testing.TB) map[string][]byte {
 	t.Helper()
 	files, err := filepath.Glob("testdata/bucket/*")
-	if err != nil || len(files) != 8 {
-		t.Fatal(files, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(files) != 8 {
+		t.Fatalf("testdata has the objects %q, want 8", files)
 	}
 	objects := make(map[string][]byte)
 	for _, file := range files {
@@ -71,45 +76,72 @@ func encodeCBORObject(envelope string, version uint64, payload []byte, salt uint
 	return appendCBORHead(append(b, payload...), cborUint, salt)
 }
 
+// readObject reads body. It fails the test unless the file is detected as having that encoding, and
+// is valid.
+func readObject(t *testing.T, file string, encoding Encoding, body []byte) stores.Value {
+	t.Helper()
+	if got := DetectEncoding(file, sniffPrefix(body), int64(len(body))); got != encoding {
+		t.Fatalf("DetectEncoding(%s) = %v, want %v", file, got, encoding)
+	}
+	v, err := Read(encoding, bytes.NewReader(body))
+	if err != nil {
+		t.Fatalf("Read(%v) failed: %v", encoding, err)
+	}
+	return v
+}
+
 func TestRead_RealObjects(t *testing.T) {
 	for key, body := range loadBucketFixture(t) {
-		if encoding := DetectEncoding("meta/cluster1/"+key, sniffPrefix(body), int64(len(body))); encoding != Bilrost {
-			t.Fatalf("%s was detected as %v, want %v", key, encoding, Bilrost)
-		}
-		v, err := Read(Bilrost, bytes.NewReader(body))
-		if err != nil {
-			t.Fatalf("%s: %v", key, err)
-		}
-		value, err := valuejson.Render(key, v.Payload)
-		if err != nil || value.Err != nil || uint32(gjson.GetBytes(value.Text, "version").Uint()) != v.Version || v.Version == 0 {
-			t.Errorf("%s: %v, %+v, version %d", key, err, value, v.Version)
-		}
-		older := encodeCBORObject("V1", uint64(v.Version), v.Payload, 1<<63)
-		if encoding := DetectEncoding("x", sniffPrefix(older), int64(len(older))); encoding != CBOR {
-			t.Fatalf("%s in CBOR was detected as %v, want %v", key, encoding, CBOR)
-		}
-		if again, err := Read(CBOR, bytes.NewReader(older)); err != nil || again.Version != v.Version ||
-			!bytes.Equal(again.Payload, v.Payload) {
-			t.Errorf("%s in CBOR: %v, %v", key, again, err)
-		}
-		for name, bare := range map[string][]byte{"bare": v.Payload, "line": append(bytes.Clone(v.Payload), '\n')} {
-			if encoding := DetectEncoding("x", sniffPrefix(bare), int64(len(bare))); encoding != RawValue {
-				t.Fatalf("%s, %s, was detected as %v, want %v", key, name, encoding, RawValue)
+		t.Run(key, func(t *testing.T) {
+			v := readObject(t, "meta/cluster1/"+key, Bilrost, body)
+			value, err := valuejson.Render(key, v.Payload)
+			if err != nil {
+				t.Fatalf("Render() failed: %v", err)
 			}
-			if again, err := Read(RawValue, bytes.NewReader(bare)); err != nil || !bytes.Equal(again.Payload, v.Payload) {
-				t.Errorf("%s, %s: %v, %v", key, name, again, err)
+			if value.Err != nil {
+				t.Fatalf("Render() is partial: %v", value.Err)
 			}
-		}
-		for n := 1; n < len(body); n++ { // every truncated object must be rejected
-			if got, err := Read(Bilrost, bytes.NewReader(body[:n])); err == nil {
-				t.Fatalf("%s cut at %d: %v", key, n, got)
+			if v.Version == 0 {
+				t.Error("Version = 0, want at least 1")
 			}
-		}
-		for n := 1; n < len(older); n++ {
-			if got, err := Read(CBOR, bytes.NewReader(older[:n])); err == nil {
-				t.Fatalf("%s in CBOR cut at %d: %v", key, n, got)
+			if want := uint32(gjson.GetBytes(value.Text, "version").Uint()); v.Version != want {
+				t.Errorf("Version = %d, want %d as in the payload", v.Version, want)
 			}
-		}
+		})
+	}
+}
+
+func TestRead_SameValueInEveryEncoding(t *testing.T) {
+	for key, body := range loadBucketFixture(t) {
+		t.Run(key, func(t *testing.T) {
+			want := readObject(t, key, Bilrost, body)
+			older := encodeCBORObject("V1", uint64(want.Version), want.Payload, 1<<63)
+			if diff := cmp.Diff(want, readObject(t, "x", CBOR, older)); diff != "" {
+				t.Errorf("Read() mismatch (-Bilrost +CBOR):\n%s", diff)
+			}
+			for _, suffix := range []string{"", "\n"} {
+				got := readObject(t, "x", RawValue, append(bytes.Clone(want.Payload), suffix...))
+				if !bytes.Equal(got.Payload, want.Payload) {
+					t.Errorf("Read(raw value + %q) = %x, want %x", suffix, got.Payload, want.Payload)
+				}
+			}
+		})
+	}
+}
+
+func TestRead_RejectsTruncatedObjects(t *testing.T) {
+	for key, body := range loadBucketFixture(t) {
+		t.Run(key, func(t *testing.T) {
+			v := readObject(t, key, Bilrost, body)
+			older := encodeCBORObject("V1", uint64(v.Version), v.Payload, 1<<63)
+			for encoding, object := range map[Encoding][]byte{Bilrost: body, CBOR: older} {
+				for n := 1; n < len(object); n++ {
+					if got, err := Read(encoding, bytes.NewReader(object[:n])); err == nil {
+						t.Fatalf("Read(%v, first %d bytes) = %v, want an error", encoding, n, got)
+					}
+				}
+			}
+		})
 	}
 }
 
@@ -118,20 +150,37 @@ func TestRead_CBORRoundTrip(t *testing.T) {
 		version := rapid.Uint32().Draw(t, "version")
 		payload := rapid.SliceOf(rapid.Byte()).Draw(t, "payload")
 		v, err := Read(CBOR, bytes.NewReader(encodeCBORObject("V1", uint64(version), payload, rapid.Uint64().Draw(t, "salt"))))
-		if err != nil || v.Version != version || !bytes.Equal(v.Payload, payload) {
-			t.Fatalf("%+v, %v", v, err)
+		if err != nil {
+			t.Fatalf("Read() failed: %v", err)
+		}
+		if v.Version != version {
+			t.Fatalf("Read().Version = %d, want %d", v.Version, version)
+		}
+		if !bytes.Equal(v.Payload, payload) {
+			t.Fatalf("Read().Payload = %x, want %x", v.Payload, payload)
 		}
 	})
-	if _, err := Read(CBOR, bytes.NewReader(encodeCBORObject("V2", 1, []byte("x"), 1))); err == nil ||
-		!strings.Contains(err.Error(), `has version "V2"`) {
-		t.Errorf("a newer envelope: %v", err)
-	}
-	if _, err := Read(CBOR, bytes.NewReader(encodeCBORObject("V1", 1<<32, []byte("x"), 1))); err == nil {
-		t.Error("a version of 33 bits was read")
-	}
-	deep := append(appendCBORText(appendCBORHead([]byte{existsMarker}, cborMap, 1), "version"), bytes.Repeat([]byte{0x81}, 1000)...)
-	if _, err := Read(CBOR, bytes.NewReader(deep)); err == nil {
-		t.Error("deeply nested CBOR was accepted")
+}
+
+func TestRead_RejectsUnsupportedCBOR(t *testing.T) {
+	head := appendCBORText(appendCBORHead([]byte{existsMarker}, cborMap, 1), "version")
+	for name, test := range map[string]struct {
+		object []byte
+		want   string // a part of the error, if its text matters
+	}{
+		"newer envelope":     {object: encodeCBORObject("V2", 1, []byte("x"), 1), want: `has version "V2"`},
+		"version of 33 bits": {object: encodeCBORObject("V1", 1<<32, []byte("x"), 1)},
+		"deeply nested":      {object: slices.Concat(head, bytes.Repeat([]byte{0x81}, 1000))},
+	} {
+		t.Run(name, func(t *testing.T) {
+			_, err := Read(CBOR, bytes.NewReader(test.object))
+			if err == nil {
+				t.Fatal("Read() succeeded, want an error")
+			}
+			if !strings.Contains(err.Error(), test.want) {
+				t.Errorf("Read() error = %v, want it to contain %q", err, test.want)
+			}
+		})
 	}
 }
 
@@ -152,10 +201,15 @@ func TestDetectEncoding_AmbiguousFiles(t *testing.T) {
 		"truncated Bilrost":             {"x", "e\x04\x01\x05", UnknownEncoding},
 		"unrelated CBOR":                {"x", "e\xa1\x61x", UnknownEncoding},
 	} {
-		if encoding := DetectEncoding(c.file, sniffPrefix([]byte(c.body)), int64(len(c.body))); encoding != c.want {
-			t.Errorf("%s was detected as %v, want %v", name, encoding, c.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			if got := DetectEncoding(c.file, sniffPrefix([]byte(c.body)), int64(len(c.body))); got != c.want {
+				t.Errorf("DetectEncoding(%q, %q) = %v, want %v", c.file, c.body, got, c.want)
+			}
+		})
 	}
+}
+
+func TestKeyFromFileName(t *testing.T) {
 	for file, want := range map[string]string{
 		"a/nodes_config":        "nodes_config",
 		"pp_epoch_12":           "pp_epoch_12",
@@ -164,7 +218,7 @@ func TestDetectEncoding_AmbiguousFiles(t *testing.T) {
 		"etcd_nodes_config.bin": "",
 	} {
 		if got := KeyFromFileName(file); got != want {
-			t.Errorf("the key of %s is %q, want %q", file, got, want)
+			t.Errorf("KeyFromFileName(%q) = %q, want %q", file, got, want)
 		}
 	}
 }
@@ -191,11 +245,14 @@ func FuzzRead(f *testing.F) {
 	f.Fuzz(func(t *testing.T, file string, body []byte) {
 		for _, encoding := range []Encoding{DetectEncoding(file, sniffPrefix(body), int64(len(body))), CBOR, Bilrost, RawValue} {
 			v, err := Read(encoding, bytes.NewReader(body))
-			if err == nil && len(v.Payload) > len(body) {
-				t.Error("a value is larger than its object")
+			if err != nil {
+				continue
 			}
-			if err == nil && v.Payload == nil && encoding != UnknownEncoding && encoding != Tombstone {
-				t.Errorf("%v: %+v", encoding, stores.Value{})
+			if len(v.Payload) > len(body) {
+				t.Errorf("Read(%v) returned %d bytes, want at most the %d of the object", encoding, len(v.Payload), len(body))
+			}
+			if v.Payload == nil && encoding != UnknownEncoding && encoding != Tombstone {
+				t.Errorf("Read(%v) = %+v, want a payload or an error", encoding, v)
 			}
 		}
 	})

@@ -17,6 +17,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/google/go-cmp/cmp"
 	"github.com/klauspost/compress/zstd"
 
 	_ "restate-lint/internal/testing/lazygc"
@@ -100,7 +101,7 @@ func TestScan_RealDatabases(t *testing.T) {
 					last = e.Key
 				}
 				if n != want {
-					t.Errorf("%s: %d keys, want %d", name, n, want)
+					t.Errorf("Scan(%s) yields %d keys, want %d", name, n, want)
 				}
 			}
 			var readErrors []string
@@ -108,10 +109,10 @@ func TestScan_RealDatabases(t *testing.T) {
 				readErrors = append(readErrors, p.Reason)
 			}
 			if got := strings.Join(readErrors, "; "); got != want.readErrors {
-				t.Errorf("problems: %s, want %s", got, want.readErrors)
+				t.Errorf("ReadErrors() = %q, want %q", got, want.readErrors)
 			}
 			if got := db.FormatVersions(); !slices.Equal(got, []uint32{6}) {
-				t.Errorf("formats %v, want %v", got, []uint32{6})
+				t.Errorf("FormatVersions() = %v, want [6]", got)
 			}
 		})
 	}
@@ -128,10 +129,13 @@ func TestReplayWALs_TruncatedAtEveryByte(t *testing.T) {
 	log := files["db/"+name].Data
 	var ends []int // end offset of each record
 	allWrites := readWAL(log, func(end int64) { ends = append(ends, int(end)) })
-	if len(allWrites) != 13 || ends[len(ends)-1] != len(log) {
-		t.Fatalf("%d records, ending at %v", len(allWrites), ends)
+	if len(allWrites) != 13 {
+		t.Fatalf("the intact WAL has %d writes, want 13", len(allWrites))
 	}
-	for cut := 0; cut < len(log); cut += 1 {
+	if last := ends[len(ends)-1]; last != len(log) {
+		t.Fatalf("the last record of the intact WAL ends at %d, want %d", last, len(log))
+	}
+	for cut := range len(log) {
 		db, err := Open(withFile(fstest.MapFS{}, name, log[:cut]), "db")
 		if err != nil {
 			t.Fatal(err)
@@ -151,7 +155,7 @@ func TestReplayWALs_TruncatedAtEveryByte(t *testing.T) {
 		}
 		// the first record sets the compression type and holds no write
 		if want := max(completeRecords-1, 0); n != want {
-			t.Fatalf("cut at %d: %d writes, want %d", cut, n, want)
+			t.Fatalf("truncated at %d: replayed %d writes, want %d", cut, n, want)
 		}
 		start := 0
 		if completeRecords > 0 {
@@ -160,8 +164,9 @@ func TestReplayWALs_TruncatedAtEveryByte(t *testing.T) {
 		reported := slices.ContainsFunc(db.ReadErrors(), func(p stores.ReadError) bool {
 			return p.TornWrite && p.Source == "db/"+name && p.Offset == int64(start)
 		})
-		if reported != (start != cut) {
-			t.Fatalf("cut at %d, in the record at %d: problems %v", cut, start, db.ReadErrors())
+		if want := start != cut; reported != want {
+			t.Fatalf("truncated at %d: a torn write at %d is reported: %t, want %t; read errors: %v",
+				cut, start, reported, want, db.ReadErrors())
 		}
 	}
 }
@@ -198,7 +203,7 @@ func TestDB_DetectsBitFlips(t *testing.T) {
 		files := loadFixture(t, dir)
 		want, readErrors := dumpDB(t, files)
 		if len(readErrors) > 0 {
-			t.Fatal(readErrors)
+			t.Fatalf("%s has the read errors %v, want none", dir, readErrors)
 		}
 		for _, name := range names {
 			content := files["db/"+name].Data
@@ -210,7 +215,8 @@ func TestDB_DetectsBitFlips(t *testing.T) {
 					t.Fatalf("%s/%s: flipping bit %d of byte %d was not reported", dir, name, i%8, i)
 				}
 				if len(got) < len(want)/8 && name != "CURRENT" {
-					t.Fatalf("%s/%s, byte %d: only %d of %d bytes are left: %v", dir, name, i, len(got), len(want), readErrors)
+					t.Fatalf("%s/%s, byte %d flipped: read %d of %d bytes, want at least an eighth; read errors: %v",
+						dir, name, i, len(got), len(want), readErrors)
 				}
 			}
 		}
@@ -219,43 +225,44 @@ func TestDB_DetectsBitFlips(t *testing.T) {
 
 const missingWALReason = "no write-ahead log from number 28 on: the newest writes are missing"
 
-// If any one file is missing or truncated, a read error names that file and the other files are still
-// read.
+// If any one file is missing or truncated, a read error names that file and the other files are
+// still read.
 func TestDB_ReportsMissingAndTruncatedFiles(t *testing.T) {
 	files := loadFixture(t, "raft-crash")
 	want, _ := dumpDB(t, files)
 	for path, file := range files {
 		name := strings.TrimPrefix(path, "db/")
 		for _, size := range []int{-1, 0, 1, len(file.Data) / 2, len(file.Data) - 1} {
-			var content []byte
-			if size >= 0 {
-				content = append([]byte{}, file.Data[:size]...)
-			}
-			got, readErrors := dumpDB(t, withFile(files, name, content))
-			named := slices.ContainsFunc(readErrors, func(p stores.ReadError) bool {
-				return p.Source == "db/"+name || size < 0 && p.Reason == missingWALReason
+			t.Run(fmt.Sprintf("%s/size %d", name, size), func(t *testing.T) {
+				var content []byte // size -1 removes the file
+				if size >= 0 {
+					content = append([]byte{}, file.Data[:size]...)
+				}
+				got, readErrors := dumpDB(t, withFile(files, name, content))
+				named := slices.ContainsFunc(readErrors, func(p stores.ReadError) bool {
+					return p.Source == "db/"+name || size < 0 && p.Reason == missingWALReason
+				})
+				// only the trailing newline is missing
+				harmless := got == want && name == "CURRENT" && size == len(file.Data)-1
+				// an empty WAL is normal after a restart
+				emptyLog := name == "000032.log" && size == 0
+				if !named && !harmless && !emptyLog {
+					t.Errorf("ReadErrors() = %v, want an error that names the file", readErrors)
+				}
+				if lines, least := strings.Count(got, "\n"), strings.Count(want, "\n")/4; lines < least {
+					t.Errorf("the dump has %d lines, want at least %d", lines, least)
+				}
 			})
-			// only the trailing newline is missing
-			harmless := got == want && name == "CURRENT" && size == len(file.Data)-1
-			// an empty WAL is normal after a restart
-			emptyLog := name == "000032.log" && size == 0
-			if !named && !harmless && !emptyLog {
-				t.Errorf("%s with %d bytes: %v", name, size, readErrors)
-			}
-			if len(readErrors) == 0 && !harmless && !emptyLog {
-				t.Errorf("%s with %d bytes: no problem", name, size)
-			}
-			lines := strings.Count(got, "\n")
-			if lines < strings.Count(want, "\n")/4 {
-				t.Errorf("%s with %d bytes: only %d lines are left", name, size, lines)
-			}
 		}
 	}
+}
+
+func TestOpen_RequiresDatabase(t *testing.T) {
 	if _, err := Open(fstest.MapFS{"db/README": {}}, "db"); err == nil {
-		t.Error("Open accepted a directory without a database")
+		t.Error("Open(directory without a database) succeeded, want an error")
 	}
 	if _, err := Open(fstest.MapFS{}, "db"); err == nil {
-		t.Error("Open accepted a missing directory")
+		t.Error("Open(missing directory) succeeded, want an error")
 	}
 }
 
@@ -263,8 +270,12 @@ func TestDB_ReportsMissingAndTruncatedFiles(t *testing.T) {
 func TestOpen_IgnoresEmptyUnlistedTable(t *testing.T) {
 	files := loadFixture(t, "raft-crash")
 	want, before := dumpDB(t, files)
-	if got, readErrors := dumpDB(t, withFile(files, "999999.sst", []byte{})); got != want || len(readErrors) != len(before) {
-		t.Errorf("problems: %v", readErrors)
+	got, readErrors := dumpDB(t, withFile(files, "999999.sst", []byte{}))
+	if len(readErrors) != len(before) {
+		t.Errorf("ReadErrors() = %v, want %v as without the file", readErrors, before)
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("content mismatch (-want +got):\n%s", diff)
 	}
 }
 
@@ -291,30 +302,38 @@ func TestDB_ReportsUnsupportedFormats(t *testing.T) {
 	unknownChecksum[len(unknownChecksum)-footerSize] = 3
 	unknownMagic := testrocksdb.Table{Format: 5}.Encode(version, nil)
 	unknownMagic[len(unknownMagic)-1] = 0x77
-	for want, files := range map[string]fs.FS{
-		"000020.sst: a table of format version 7, but only versions 5 and 6 are supported": withTable(testrocksdb.Table{Format: 7}),
-		"is not a block-based table, or is truncated (magic number 0x77e241b785f4cff7)": testrocksdb.Database("db",
-			map[uint64][]byte{9: nil}, map[uint64][]byte{20: unknownMagic}, families...),
-		"its checksums are of an unknown kind (3)": testrocksdb.Database("db",
-			map[uint64][]byte{9: nil}, map[uint64][]byte{20: unknownChecksum}, families...),
-		"is compressed in an unknown way (04000000)":          withLog(encodeLogRecord(9, []byte{4, 0, 0, 0})),
-		"a record of unknown type 77":                         withLog(encodeLogRecord(77, nil)),
-		"a write batch has an operation of unknown kind 0x5f": withLog(testrocksdb.Log{}.Encode(append(make([]byte, 12), 0x5f))),
-		"a change of unknown kind 999":                        withManifest([]byte{0xe7, 0x07}),
-		"a table outside the directory": withManifest([]byte{103, 0, 5, 9,
-			0, 0, 0, 0, 65, 1, 3, 1}),
+	withTableBytes := func(table []byte) fstest.MapFS {
+		return testrocksdb.Database("db", map[uint64][]byte{9: nil}, map[uint64][]byte{20: table}, families...)
+	}
+	for name, test := range map[string]struct {
+		files fs.FS
+		want  string
+	}{
+		"table format": {
+			withTable(testrocksdb.Table{Format: 7}),
+			"000020.sst: a table of format version 7, but only versions 5 and 6 are supported",
+		},
+		"magic number": {
+			withTableBytes(unknownMagic),
+			"is not a block-based table, or is truncated (magic number 0x77e241b785f4cff7)",
+		},
+		"checksum":        {withTableBytes(unknownChecksum), "its checksums are of an unknown kind (3)"},
+		"WAL compression": {withLog(encodeLogRecord(9, []byte{4, 0, 0, 0})), "is compressed in an unknown way (04000000)"},
+		"record type":     {withLog(encodeLogRecord(77, nil)), "a record of unknown type 77"},
+		"operation": {
+			withLog(testrocksdb.Log{}.Encode(append(make([]byte, 12), 0x5f))),
+			"a write batch has an operation of unknown kind 0x5f",
+		},
+		"manifest tag": {withManifest([]byte{0xe7, 0x07}), "a change of unknown kind 999"},
+		"table path":   {withManifest([]byte{103, 0, 5, 9, 0, 0, 0, 0, 65, 1, 3, 1}), "a table outside the directory"},
 	} {
-		_, readErrors := dumpDB(t, files)
-		var got []string
-		for _, p := range readErrors {
-			got = append(got, p.Error())
-		}
-		text := strings.Join(got, "\n")
-		for part := range strings.SplitSeq(want, "%") {
-			if !strings.Contains(text, part) {
-				t.Errorf("want %s\ngot  %s", want, text)
+		t.Run(name, func(t *testing.T) {
+			_, readErrors := dumpDB(t, test.files)
+			matches := func(e stores.ReadError) bool { return strings.Contains(e.Error(), test.want) }
+			if !slices.ContainsFunc(readErrors, matches) {
+				t.Errorf("ReadErrors() = %v, want an error that contains %q", readErrors, test.want)
 			}
-		}
+		})
 	}
 }
 
@@ -391,33 +410,36 @@ func tableWithHugeBlockHandles() []byte {
 // Open, Scan and MaxKeyPerPrefix each allocate at most 1 MiB per KiB of input.
 func TestDB_BoundsAllocation(t *testing.T) {
 	// allocates the shared zstd decoder before the measurements
-	if _, err := new(newReadBudget(100)).decompressRecord(nil, testrocksdb.Compress(make([]byte, 1<<20))); !errors.Is(err, errExpansion) {
-		t.Fatal(err)
+	_, err := new(newReadBudget(100)).decompressRecord(nil, testrocksdb.Compress(make([]byte, 1<<20)))
+	if !errors.Is(err, errExpansion) {
+		t.Fatalf("decompressRecord(1 MiB of zeros) error = %v, want %v", err, errExpansion)
 	}
 	for name, files := range decompressionBombs(t) {
-		size := 0
-		_ = fs.WalkDir(files, ".", func(_ string, entry fs.DirEntry, _ error) error {
-			if info, err := entry.Info(); err == nil {
-				size += int(info.Size())
+		t.Run(name, func(t *testing.T) {
+			size := 0
+			_ = fs.WalkDir(files, ".", func(_ string, entry fs.DirEntry, _ error) error {
+				if info, err := entry.Info(); err == nil {
+					size += int(info.Size())
+				}
+				return nil
+			})
+			limit := max(size, 1<<10) << 10
+			bounded := func(what string, do func()) {
+				var before, after runtime.MemStats
+				runtime.ReadMemStats(&before)
+				do()
+				runtime.ReadMemStats(&after)
+				if got := int(after.TotalAlloc - before.TotalAlloc); got > limit {
+					t.Errorf("%s allocated %d bytes for an input of %d, want at most %d", what, got, size, limit)
+				}
 			}
-			return nil
+			var db *DB
+			bounded("Open()", func() { db, _ = Open(files, "db", ColumnFamily{1, "data"}) })
+			if db != nil {
+				bounded("Scan()", func() { count(db.Scan("data")) })
+				bounded("MaxKeyPerPrefix()", func() { count(db.MaxKeyPerPrefix("data", 9)) })
+			}
 		})
-		limit := max(size, 1<<10) << 10
-		bounded := func(what string, do func()) {
-			var before, after runtime.MemStats
-			runtime.ReadMemStats(&before)
-			do()
-			runtime.ReadMemStats(&after)
-			if got := int(after.TotalAlloc - before.TotalAlloc); got > limit {
-				t.Errorf("%s, %s: %d bytes allocated for %d", name, what, got, size)
-			}
-		}
-		var db *DB
-		bounded("opened", func() { db, _ = Open(files, "db", ColumnFamily{1, "data"}) })
-		if db != nil {
-			bounded("scanned", func() { count(db.Scan("data")) })
-			bounded("searched", func() { count(db.MaxKeyPerPrefix("data", 9)) })
-		}
 	}
 }
 
@@ -448,17 +470,20 @@ func TestDB_DoesNotModifyFiles(t *testing.T) {
 		count(db.Scan(name))
 	}
 	if len(db.ReadErrors()) > 0 {
-		t.Error(db.ReadErrors())
+		t.Errorf("ReadErrors() = %v, want none", db.ReadErrors())
 	}
 	after, _ := os.ReadDir(dir)
 	if len(after) != len(entries) {
-		t.Errorf("%d files, there were %d", len(after), len(entries))
+		t.Errorf("the directory has %d files, want %d as before", len(after), len(entries))
 	}
 	for _, entry := range entries {
 		want, _ := os.ReadFile(filepath.Join("testdata/raft-crash", entry.Name()))
 		got, err := os.ReadFile(filepath.Join(dir, entry.Name()))
-		if err != nil || !bytes.Equal(got, want) {
-			t.Errorf("%s has changed: %v", entry.Name(), err)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !bytes.Equal(got, want) {
+			t.Errorf("reading the database changed %s", entry.Name())
 		}
 	}
 }
@@ -468,7 +493,7 @@ func TestDB_ReadsSequentialFiles(t *testing.T) {
 	files := loadFixture(t, "raft-crash")
 	want, _ := dumpDB(t, files)
 	if got, readErrors := dumpDB(t, sequentialFS{files}); got != want {
-		t.Errorf("differs: %v", readErrors)
+		t.Errorf("content mismatch (-random access +sequential):\n%s\nread errors: %v", cmp.Diff(want, got), readErrors)
 	}
 }
 
@@ -502,17 +527,23 @@ func TestDecompressRecord_HighCompressionRatio(t *testing.T) {
 		fmt.Fprintf(&text, "%s%d", strings.Repeat("-", 200), i)
 	}
 	for _, text := range []string{"", "short", text.String()[:3000], text.String()} {
-		var packed bytes.Buffer
-		w, err := zstd.NewWriter(&packed)
-		if err != nil {
-			t.Fatal(err)
-		}
-		_, _ = w.Write([]byte(text))
-		_ = w.Flush()
-		_ = w.Close()
-		if got, err := new(newReadBudget(int64(packed.Len()))).decompressRecord(nil, packed.Bytes()); err != nil || string(got) != text {
-			t.Errorf("%d bytes, %d packed: %d, %v", len(text), packed.Len(), len(got), err)
-		}
+		t.Run(fmt.Sprint(len(text), " bytes"), func(t *testing.T) {
+			var packed bytes.Buffer
+			w, err := zstd.NewWriter(&packed)
+			if err != nil {
+				t.Fatal(err)
+			}
+			_, _ = w.Write([]byte(text))
+			_ = w.Flush()
+			_ = w.Close()
+			got, err := new(newReadBudget(int64(packed.Len()))).decompressRecord(nil, packed.Bytes())
+			if err != nil {
+				t.Fatalf("decompressRecord(%d bytes) failed: %v", packed.Len(), err)
+			}
+			if string(got) != text {
+				t.Errorf("decompressRecord() returned %d bytes, want exactly the %d original bytes", len(got), len(text))
+			}
+		})
 	}
 }
 
@@ -522,7 +553,7 @@ func TestOpen_WithoutCurrentUsesHighestManifestNumber(t *testing.T) {
 		"db/MANIFEST-999999":  {},
 		"db/MANIFEST-1000000": {},
 	})
-	if got := fmt.Sprint(readErrors); !strings.Contains(got, "MANIFEST-1000000 is used") {
-		t.Errorf("got the problems %s, want it to contain %q", got, "MANIFEST-1000000 is used")
+	if got, want := fmt.Sprint(readErrors), "MANIFEST-1000000 is used"; !strings.Contains(got, want) {
+		t.Errorf("ReadErrors() = %s, want it to contain %q", got, want)
 	}
 }

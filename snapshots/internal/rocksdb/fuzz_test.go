@@ -16,8 +16,11 @@ import (
 // half, and a copy with one flipped bit.
 func addSeedFiles(f *testing.F, pattern string) {
 	names, err := filepath.Glob(filepath.Join("testdata", "*", pattern))
-	if err != nil || len(names) == 0 {
-		f.Fatal(pattern, err)
+	if err != nil {
+		f.Fatal(err)
+	}
+	if len(names) == 0 {
+		f.Fatalf("no file in testdata matches %s", pattern)
 	}
 	for _, name := range names {
 		content, err := os.ReadFile(name)
@@ -34,8 +37,8 @@ func addSeedFiles(f *testing.F, pattern string) {
 	}
 }
 
-// checkBoundedRead reads the database in "db" and fails the test if that takes too long, allocates
-// too much for an input of size bytes, or reports a malformed read error.
+// checkBoundedRead reads the database in "db" and fails the test if that allocates too much for an
+// input of size bytes, or reports a malformed read error.
 func checkBoundedRead(t *testing.T, files fs.FS, size int) {
 	t.Helper()
 	var before, after runtime.MemStats
@@ -51,11 +54,17 @@ func checkBoundedRead(t *testing.T, files fs.FS, size int) {
 	runtime.ReadMemStats(&after)
 	// the limit allows for reading the file several times
 	if got, limit := after.TotalAlloc-before.TotalAlloc, uint64(max(size, 1<<10))<<12; got > limit {
-		t.Errorf("%d bytes allocated for %d", got, size)
+		t.Errorf("reading allocated %d bytes for an input of %d, want at most %d", got, size, limit)
 	}
 	for _, p := range db.ReadErrors() {
-		if p.Reason == "" || p.Offset < 0 || p.Offset > int64(size) && p.Source != "db" {
-			t.Errorf("problem %+v", p)
+		if p.Reason == "" {
+			t.Errorf("the read error %#v has no reason", p)
+		}
+		if p.Offset < 0 {
+			t.Errorf("the read error %q is at offset %d, want at least 0", p.Reason, p.Offset)
+		}
+		if p.Source != "db" && p.Offset > int64(size) {
+			t.Errorf("the read error %q is at offset %d, want at most %d", p.Reason, p.Offset, size)
 		}
 	}
 }
@@ -138,19 +147,25 @@ func FuzzBlocks(f *testing.F) {
 		for _, index := range []bool{false, true} {
 			steps := 0
 			_ = decodeBlockEntries(block, internalKeyTrailerSize, index, func(e *blockEntry) {
-				if steps++; steps > len(block) || len(e.key) > len(block) || len(e.value) > len(block) {
-					t.Fatalf("step %d: key of %d bytes, value of %d", steps, len(e.key), len(e.value))
+				if steps++; steps > len(block) {
+					t.Fatalf("decoded %d entries from %d bytes, want at most one per byte", steps, len(block))
+				}
+				if len(e.key) > len(block) {
+					t.Fatalf("key %d has %d bytes, want at most the %d of the block", steps, len(e.key), len(block))
+				}
+				if len(e.value) > len(block) {
+					t.Fatalf("value %d has %d bytes, want at most the %d of the block", steps, len(e.value), len(block))
 				}
 			})
 		}
 		writes := 0
 		if err := decodeWriteBatch(block, func(uint32, keyVersion) { writes++ }); err != nil && writes > 0 {
-			t.Fatal(writes, err)
+			t.Fatalf("decodeWriteBatch() yields %d writes, want none with the error %v", writes, err)
 		}
 		for compression := range byte(9) {
 			limit := newReadBudget(int64(len(block)))
 			if plain, err := new(limit).decompressBlock(nil, block, compression); err == nil && len(plain) > int(limit) {
-				t.Fatalf("%v: %d bytes of %d", compression, len(plain), len(block))
+				t.Fatalf("decompressBlock(compression %d) returned %d bytes, want at most %d", compression, len(plain), limit)
 			}
 		}
 		_ = (&fileInventory{families: make(map[uint32]*familyState)}).applyEdit(block)

@@ -25,8 +25,12 @@ func TestDecompressBlock_LZ4RoundTrip(t *testing.T) {
 			t.Skip("incompressible input")
 		}
 		stored := append(binary.AppendUvarint(nil, uint64(len(content))), block[:n]...)
-		if got, err := new(newReadBudget(1<<20)).decompressBlock(nil, stored, compressionLZ4); err != nil || !bytes.Equal(got, content) {
-			t.Fatalf("%v: %x became %x", err, content, got)
+		got, err := new(newReadBudget(1<<20)).decompressBlock(nil, stored, compressionLZ4)
+		if err != nil {
+			t.Fatalf("decompressBlock(%x) failed: %v", stored, err)
+		}
+		if !bytes.Equal(got, content) {
+			t.Fatalf("decompressBlock() = %x, want %x", got, content)
 		}
 	})
 }

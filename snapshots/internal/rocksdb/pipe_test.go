@@ -19,7 +19,7 @@ func TestDB_DoesNotOpenPipes(t *testing.T) {
 		pipe.Mode = fs.ModeNamedPipe
 		files.MapFS[name] = &pipe
 		if _, readErrors := dumpDB(t, files); len(readErrors) == 0 && name != "db/IDENTITY" {
-			t.Errorf("%s: no problem was reported", name)
+			t.Errorf("with a pipe as %s, ReadErrors() is empty, want an error", name)
 		}
 	}
 }

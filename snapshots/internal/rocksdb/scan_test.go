@@ -9,6 +9,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
 	"restate-lint/internal/testing/property"
@@ -81,17 +82,17 @@ func TestScan_MatchesMapModel(t *testing.T) {
 		}
 		got := slices.Collect(db.Scan("f"))
 		if len(db.ReadErrors()) > 0 {
-			t.Fatal(db.ReadErrors())
+			t.Fatalf("ReadErrors() = %v, want none", db.ReadErrors())
 		}
-		if formatEntries(got) != formatEntries(want) {
-			t.Fatalf("got\n%swant\n%s", formatEntries(got), formatEntries(want))
+		if diff := cmp.Diff(formatEntries(want), formatEntries(got)); diff != "" {
+			t.Fatalf("Scan() mismatch (-model +got):\n%s", diff)
 		}
 		var maxKeys []string
 		for key := range db.MaxKeyPerPrefix("f", 1) {
 			maxKeys = append(maxKeys, string(key))
 		}
 		if wanted := slices.Sorted(maps.Values(highest)); !slices.Equal(maxKeys, wanted) {
-			t.Fatalf("highest keys: got %q, want %q", maxKeys, wanted)
+			t.Fatalf("MaxKeyPerPrefix() = %q, want %q", maxKeys, wanted)
 		}
 	})
 }
@@ -161,13 +162,13 @@ func TestMaxKeyPerPrefix_SkipsBlocks(t *testing.T) {
 		got = append(got, string(key))
 	}
 	if want := []string{"0-000999", "1-001999", "2-002999"}; !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("MaxKeyPerPrefix() = %q, want %q", got, want)
 	}
 	if files.bytesRead > len(table)/4 {
-		t.Errorf("read %d bytes of %d", files.bytesRead, len(table))
+		t.Errorf("read %d bytes of %d, want at most a quarter", files.bytesRead, len(table))
 	}
 	if len(db.ReadErrors()) > 0 {
-		t.Error(db.ReadErrors())
+		t.Errorf("ReadErrors() = %v, want none", db.ReadErrors())
 	}
 }
 
@@ -196,29 +197,46 @@ func (f countingFile) ReadAt(b []byte, offset int64) (int, error) {
 	return n, err
 }
 
+// scanKeys returns the keys that db.Scan yields for a column family.
+func scanKeys(db *DB, family string) (keys []string) {
+	for e := range db.Scan(family) {
+		keys = append(keys, string(e.Key))
+	}
+	return keys
+}
+
 // WALs that follow a truncated WAL are not replayed, because their writes may depend on the lost
 // ones.
 func TestScan_StopsAtTruncatedWAL(t *testing.T) {
 	put := func(key string) testrocksdb.Write { return testrocksdb.Write{Op: testrocksdb.Put, Key: key} }
 	first := testrocksdb.Log{}.Encode(testrocksdb.EncodeBatch(1, put("a")), testrocksdb.EncodeBatch(2, put("b")))
-	for cut, want := range map[int]string{0: "a b c", 3: "a"} {
-		logs := map[uint64][]byte{5: first[:len(first)-cut], 7: testrocksdb.Log{}.Encode(testrocksdb.EncodeBatch(3, put("c")))}
-		db, err := Open(testrocksdb.Database("db", logs, nil, testrocksdb.Family{LogNumber: 5}), "db")
-		if err != nil {
-			t.Fatal(err)
-		}
-		var keys []string
-		for e := range db.Scan("default") {
-			keys = append(keys, string(e.Key))
-		}
-		if got := strings.Join(keys, " "); got != want || len(db.ReadErrors()) != min(cut, 1) {
-			t.Errorf("cut by %d: got %q, want %q, problems %v", cut, got, want, db.ReadErrors())
-		}
-		for _, p := range db.ReadErrors() {
-			if p.TornWrite {
-				t.Errorf("torn write reported for a WAL that is not the newest: %v", p)
+	second := testrocksdb.Log{}.Encode(testrocksdb.EncodeBatch(3, put("c")))
+	for name, test := range map[string]struct {
+		first      []byte
+		keys       []string
+		readErrors int
+	}{
+		"intact":    {first: first, keys: []string{"a", "b", "c"}},
+		"truncated": {first: first[:len(first)-3], keys: []string{"a"}, readErrors: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			logs := map[uint64][]byte{5: test.first, 7: second}
+			db, err := Open(testrocksdb.Database("db", logs, nil, testrocksdb.Family{LogNumber: 5}), "db")
+			if err != nil {
+				t.Fatal(err)
 			}
-		}
+			if got := scanKeys(db, "default"); !slices.Equal(got, test.keys) {
+				t.Errorf("Scan() yields the keys %q, want %q", got, test.keys)
+			}
+			if got := db.ReadErrors(); len(got) != test.readErrors {
+				t.Errorf("ReadErrors() = %v, want %d errors", got, test.readErrors)
+			}
+			for _, p := range db.ReadErrors() {
+				if p.TornWrite {
+					t.Errorf("torn write reported for a WAL that is not the newest: %v", p)
+				}
+			}
+		})
 	}
 }
 
@@ -237,17 +255,13 @@ func TestScan_SkipsFlushedWALs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, want := range map[string]string{"late": `["new"]`, "early": `["both" "more"]`, "none": `[]`} {
-		var keys []string
-		for e := range db.Scan(name) {
-			keys = append(keys, string(e.Key))
-		}
-		if got := fmt.Sprintf("%q", keys); got != want {
-			t.Errorf("%s: got %s, want %s", name, got, want)
+	for family, want := range map[string][]string{"late": {"new"}, "early": {"both", "more"}, "none": nil} {
+		if got := scanKeys(db, family); !slices.Equal(got, want) {
+			t.Errorf("Scan(%s) yields the keys %q, want %q", family, got, want)
 		}
 	}
 	if len(db.ReadErrors()) > 0 {
-		t.Error(db.ReadErrors())
+		t.Errorf("ReadErrors() = %v, want none", db.ReadErrors())
 	}
 }
 
@@ -257,30 +271,34 @@ func TestScan_WALRecordsSpanBlocks(t *testing.T) {
 	for i := range big {
 		big[i] = byte(i * i >> 7)
 	}
-	for _, log := range []testrocksdb.Log{{}, {Number: 9}, {Compressed: true}} {
-		writes := [][]byte{
-			testrocksdb.EncodeBatch(1, testrocksdb.Write{Op: testrocksdb.Put, Key: "a", Value: string(big)}),
-			// ends near a block boundary
-			testrocksdb.EncodeBatch(2, testrocksdb.Write{Op: testrocksdb.Put, Key: "b", Value: string(big[:32<<10-7-7-20])}),
-			testrocksdb.EncodeBatch(3, testrocksdb.Write{Op: testrocksdb.Put, Key: "c", Value: string(big[:70_000])}),
-		}
-		db, err := Open(testrocksdb.Database("db", map[uint64][]byte{9: log.Encode(writes...)}, nil, testrocksdb.Family{}), "db")
-		if err != nil {
-			t.Fatal(err)
-		}
-		sizes := 0
-		for e := range db.Scan("default") {
-			if string(e.Value) != string(big[:len(e.Value)]) {
-				t.Errorf("%+v: %s differs", log, e.Key)
+	for name, log := range map[string]testrocksdb.Log{
+		"plain": {}, "recycled": {Number: 9}, "compressed": {Compressed: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			writes := [][]byte{
+				testrocksdb.EncodeBatch(1, testrocksdb.Write{Op: testrocksdb.Put, Key: "a", Value: string(big)}),
+				// ends near a block boundary
+				testrocksdb.EncodeBatch(2, testrocksdb.Write{Op: testrocksdb.Put, Key: "b", Value: string(big[:32<<10-7-7-20])}),
+				testrocksdb.EncodeBatch(3, testrocksdb.Write{Op: testrocksdb.Put, Key: "c", Value: string(big[:70_000])}),
 			}
-			sizes += len(e.Value)
-		}
-		if want := 170_000 + 32<<10 - 34; sizes != want {
-			t.Errorf("%+v: %d bytes, want %d", log, sizes, want)
-		}
-		if len(db.ReadErrors()) > 0 {
-			t.Error(db.ReadErrors())
-		}
+			db, err := Open(testrocksdb.Database("db", map[uint64][]byte{9: log.Encode(writes...)}, nil, testrocksdb.Family{}), "db")
+			if err != nil {
+				t.Fatal(err)
+			}
+			sizes := 0
+			for e := range db.Scan("default") {
+				if string(e.Value) != string(big[:len(e.Value)]) {
+					t.Errorf("the value of %s differs from the written bytes", e.Key)
+				}
+				sizes += len(e.Value)
+			}
+			if want := 170_000 + 32<<10 - 34; sizes != want {
+				t.Errorf("the values have %d bytes, want %d", sizes, want)
+			}
+			if len(db.ReadErrors()) > 0 {
+				t.Errorf("ReadErrors() = %v, want none", db.ReadErrors())
+			}
+		})
 	}
 }
 
@@ -296,7 +314,7 @@ func TestOpen_AssignsImportedTablesByFamilyName(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if writes := slices.Collect(db.Scan("data-2")); len(writes) != 2 {
-		t.Errorf("the family has the writes %v, and the problems are %v", writes, db.ReadErrors())
+	if got, want := scanKeys(db, "data-2"), []string{"key5", "key9"}; !slices.Equal(got, want) {
+		t.Errorf("Scan(data-2) yields the keys %q, want %q; read errors: %v", got, want, db.ReadErrors())
 	}
 }

@@ -50,14 +50,17 @@ func TestScan_DoesNotHoldLargeValues(t *testing.T) {
 	before, i := liveHeapBytes(), 0
 	for entry := range db.Scan("default") {
 		if string(entry.Value) != valueOf(i) {
-			t.Fatalf("key %s has the value %.10q", entry.Key, entry.Value)
+			t.Fatalf("key %s has the value %.10q…, want %.10q…", entry.Key, entry.Value, valueOf(i))
 		}
 		if i++; i == count/2 && liveHeapBytes()-before > count*size/3 {
-			t.Errorf("the scan holds %d of %d bytes", liveHeapBytes()-before, count*size)
+			t.Errorf("the scan holds %d of %d bytes, want at most a third", liveHeapBytes()-before, count*size)
 		}
 	}
-	if i != count || len(db.ReadErrors()) > 0 {
-		t.Errorf("%d keys, problems %v", i, db.ReadErrors())
+	if len(db.ReadErrors()) > 0 {
+		t.Errorf("ReadErrors() = %v, want none", db.ReadErrors())
+	}
+	if i != count {
+		t.Errorf("Scan() yields %d keys, want %d", i, count)
 	}
 }
 
@@ -91,9 +94,15 @@ func TestDB_TellsLimitsAndUnknownFormatsFromDamage(t *testing.T) {
 			documents.Unsupported,
 		},
 	} {
-		if _, readErrors := dumpDB(t, test.files); len(readErrors) != 1 || readErrors[0].Cause != test.want {
-			t.Errorf("%s: %+v, want one problem with the cause %q", name, readErrors, test.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			_, readErrors := dumpDB(t, test.files)
+			if len(readErrors) != 1 {
+				t.Fatalf("ReadErrors() = %v, want one", readErrors)
+			}
+			if got := readErrors[0]; got.Cause != test.want {
+				t.Errorf("the read error %q has the cause %q, want %q", got.Reason, got.Cause, test.want)
+			}
+		})
 	}
 }
 

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/google/go-cmp/cmp"
+
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/evidence/stores"
 	"restate-lint/snapshots/evidence/stores/valuejson"
@@ -58,44 +60,83 @@ func (f sequentialFile) Read(b []byte) (int, error) { return f.file.Read(b) }
 func (f sequentialFile) Stat() (fs.FileInfo, error) { return f.file.Stat() }
 func (f sequentialFile) Close() error               { return f.file.Close() }
 
+// readIntactStore reads the named files. It fails the test unless they all belong to one store
+// without read errors.
+func readIntactStore(t *testing.T, fsys fs.FS, names []string) *stores.Store {
+	t.Helper()
+	found := Read(fsys, names...)
+	if len(found.Unreadable) > 0 {
+		t.Fatalf("Read().Unreadable = %v, want none", found.Unreadable)
+	}
+	if len(found.OtherFiles) > 0 {
+		t.Fatalf("Read().OtherFiles = %q, want none", found.OtherFiles)
+	}
+	if len(found.Stores) != 1 {
+		t.Fatalf("Read() found %d stores, want 1", len(found.Stores))
+	}
+	s := found.Stores[0]
+	if len(s.ReadErrors) > 0 {
+		t.Errorf("ReadErrors = %v, want none", s.ReadErrors)
+	}
+	return s
+}
+
 // The values in a real store render byte for byte as restatectl printed them for the same cluster.
 func TestRead_MatchesRestatectlOutput(t *testing.T) {
+	etcd := addTree(t, fstest.MapFS{}, testpath.Module("snapshots/internal/etcd/testdata/capture"), ".")
 	for name, c := range map[string]struct {
 		files    fstest.MapFS
 		kind     stores.Kind
 		captured string
 		format   string
 	}{
-		"bucket": {addTree(t, fstest.MapFS{}, testpath.Captures("stores/object-store-metadata-1.7.12/bucket"), "bucket"), stores.ObjectStore,
-			testpath.Captures("stores/object-store-metadata-1.7.12/metadata"), "Bilrost"},
-		"etcdctl": {fstest.MapFS{"dump.json": addTree(t, fstest.MapFS{}, testpath.Module("snapshots/internal/etcd/testdata/capture"), ".")["get-prefix.json"]}, stores.EtcdRange,
-			testpath.Captures("exports/etcd-backend-1.7.12/1-healthy/metadata"), "output of etcdctl, revision 39"},
-		"metadata server": {addTree(t, fstest.MapFS{},
-			testpath.Captures("stores/healthy-3node-1.7.12/replicated-metadata-server"), "n1"), stores.MetadataServer,
-			testpath.Captures("exports/healthy-3node-1.7.12/metadata"), "RocksDB, format version 6"},
+		"bucket": {
+			files:    addTree(t, fstest.MapFS{}, testpath.Captures("stores/object-store-metadata-1.7.12/bucket"), "bucket"),
+			kind:     stores.ObjectStore,
+			captured: testpath.Captures("stores/object-store-metadata-1.7.12/metadata"),
+			format:   "Bilrost",
+		},
+		"etcdctl": {
+			files:    fstest.MapFS{"dump.json": etcd["get-prefix.json"]},
+			kind:     stores.EtcdRange,
+			captured: testpath.Captures("exports/etcd-backend-1.7.12/1-healthy/metadata"),
+			format:   "output of etcdctl, revision 39",
+		},
+		"metadata server": {
+			files: addTree(t, fstest.MapFS{},
+				testpath.Captures("stores/healthy-3node-1.7.12/replicated-metadata-server"), "n1"),
+			kind:     stores.MetadataServer,
+			captured: testpath.Captures("exports/healthy-3node-1.7.12/metadata"),
+			format:   "RocksDB, format version 6",
+		},
 	} {
-		for _, fsys := range []fs.FS{c.files, sequentialFS{c.files}} {
-			found := Read(fsys, sortedNames(c.files)...)
-			if len(found.Stores) != 1 || len(found.Unreadable)+len(found.OtherFiles) > 0 {
-				t.Fatalf("%s: %+v", name, found)
-			}
-			s := found.Stores[0]
-			if s.Kind != c.kind || s.Format != c.format || len(s.ReadErrors) > 0 || s.Size == 0 {
-				t.Errorf("%s: %+v", name, s)
-			}
-			var keys []string
-			for _, v := range s.Values {
-				keys = append(keys, v.Key)
-				got, err := valuejson.Render(v.Key, v.Payload)
-				want, _ := os.ReadFile(path.Join(c.captured, v.Key+".json"))
-				if err != nil || string(got.Text) != string(want) {
-					t.Errorf("%s: %s, %v", name, v.Key, err)
+		for access, fsys := range map[string]fs.FS{"random access": c.files, "sequential": sequentialFS{c.files}} {
+			t.Run(name+"/"+access, func(t *testing.T) {
+				s := readIntactStore(t, fsys, sortedNames(c.files))
+				if s.Kind != c.kind {
+					t.Errorf("Kind = %q, want %q", s.Kind, c.kind)
 				}
-			}
-			// one captured document is null
-			if captured, _ := os.ReadDir(c.captured); len(captured)-len(keys) > 1 {
-				t.Errorf("%s: only %v", name, keys)
-			}
+				if s.Format != c.format {
+					t.Errorf("Format = %q, want %q", s.Format, c.format)
+				}
+				if s.Size == 0 {
+					t.Error("Size = 0, want the size of the files")
+				}
+				for _, v := range s.Values {
+					got, err := valuejson.Render(v.Key, v.Payload)
+					if err != nil {
+						t.Fatalf("Render(%s) failed: %v", v.Key, err)
+					}
+					want, _ := os.ReadFile(path.Join(c.captured, v.Key+".json"))
+					if diff := cmp.Diff(string(want), string(got.Text)); diff != "" {
+						t.Errorf("%s mismatch (-restatectl +got):\n%s", v.Key, diff)
+					}
+				}
+				// one captured document is null
+				if captured, _ := os.ReadDir(c.captured); len(s.Values) < len(captured)-1 {
+					t.Errorf("read %d values, want at least %d", len(s.Values), len(captured)-1)
+				}
+			})
 		}
 	}
 }
@@ -116,21 +157,32 @@ func TestRead_SeparatesStoresFromOtherFiles(t *testing.T) {
 	for _, s := range found.Stores {
 		got = append(got, fmt.Sprint(s.Kind, ": ", s.Name, " ", len(s.Values)))
 	}
-	if text := strings.Join(got, ", "); text != "replicated metadata server: data/n1/replicated-metadata-server 4, log-server store: data/n1/log-store 0, object store: raw 1" {
-		t.Error(text)
+	want := []string{
+		"replicated metadata server: data/n1/replicated-metadata-server 4",
+		"log-server store: data/n1/log-store 0",
+		"object store: raw 1",
 	}
-	if want := append([]string{"lsn_1/000012.sst", "lsn_1/metadata.json"}, append(others, "notes/LOG")...); !slices.Equal(found.OtherFiles, want) {
-		t.Errorf("others %v, want %v", found.OtherFiles, want)
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Fatalf("Stores mismatch (-want +got):\n%s", diff)
 	}
-	if len(found.Unreadable) != 1 || found.Unreadable[0].Source != "dynamo.json" {
-		t.Error(found.Unreadable)
+	if got := found.Stores[2].Values[0].File; got != "raw/value.bin" {
+		t.Errorf("the raw value is from %q, want raw/value.bin", got)
 	}
-	if value := found.Stores[2].Values[0]; value.File != "raw/value.bin" {
-		t.Errorf("%q, want %q", value.File, "raw/value.bin")
+	want = slices.Concat([]string{"lsn_1/000012.sst", "lsn_1/metadata.json"}, others, []string{"notes/LOG"})
+	if diff := cmp.Diff(want, found.OtherFiles); diff != "" {
+		t.Errorf("OtherFiles mismatch (-want +got):\n%s", diff)
 	}
+	if len(found.Unreadable) != 1 {
+		t.Fatalf("Unreadable = %v, want one file", found.Unreadable)
+	}
+	if got := found.Unreadable[0].Source; got != "dynamo.json" {
+		t.Errorf("the unreadable file is %s, want dynamo.json", got)
+	}
+	isStore := map[string]bool{"raw/value.bin": true, "dynamo.json": true}
 	for name, file := range files {
-		if head := file.Data[:min(len(file.Data), SniffSize)]; IsStore(name, head, int64(len(file.Data))) != (name == "raw/value.bin" || name == "dynamo.json") {
-			t.Errorf("IsStore is wrong about %s", name)
+		head := file.Data[:min(len(file.Data), SniffSize)]
+		if got := IsStore(name, head, int64(len(file.Data))); got != isStore[name] {
+			t.Errorf("IsStore(%s) = %t, want %t", name, got, isStore[name])
 		}
 	}
 }
@@ -146,17 +198,33 @@ func TestRead_CorruptValues(t *testing.T) {
 		"schema_registry": {Data: []byte("d")},
 		"pp_epoch_0":      {Data: []byte("e\xa2\x67version\x62V9\x65value\x80")},
 	}, "nodes_config", "pp_epoch_0", "schema_registry")
-	s := found.Stores[0]
-	partial, err := valuejson.Render("nodes_config", s.Values[0].Payload)
-	if err != nil || !strings.HasPrefix(string(partial.Text), "{\n  \"version\": 8") || len(found.Stores) != 2 {
-		t.Errorf("%v %+v", err, found)
+	if len(found.Stores) != 2 {
+		t.Fatalf("Read() found %d stores, want 2", len(found.Stores))
 	}
-	if partial.Err == nil || !strings.Contains(partial.Err.Error(), "not UTF-8") {
-		t.Error(partial.Err)
-	}
-	if s := found.Stores[1]; len(s.Deleted) != 1 || len(s.ReadErrors) != 1 || s.ReadErrors[0].Key != "pp_epoch_0" {
-		t.Errorf("%+v", s)
-	}
+	t.Run("corrupt value", func(t *testing.T) {
+		partial, err := valuejson.Render("nodes_config", found.Stores[0].Values[0].Payload)
+		if err != nil {
+			t.Fatalf("Render() failed: %v", err)
+		}
+		if want := "not UTF-8"; partial.Err == nil || !strings.Contains(partial.Err.Error(), want) {
+			t.Errorf("Render().Err = %v, want it to contain %q", partial.Err, want)
+		}
+		if want := "{\n  \"version\": 8"; !strings.HasPrefix(string(partial.Text), want) {
+			t.Errorf("Render().Text = %q, want it to start with %q", partial.Text, want)
+		}
+	})
+	t.Run("bad envelope", func(t *testing.T) {
+		s := found.Stores[1]
+		if len(s.Deleted) != 1 {
+			t.Errorf("Deleted = %+v, want one value", s.Deleted)
+		}
+		if len(s.ReadErrors) != 1 {
+			t.Fatalf("ReadErrors = %v, want one", s.ReadErrors)
+		}
+		if got := s.ReadErrors[0].Key; got != "pp_epoch_0" {
+			t.Errorf("the read error is about %q, want pp_epoch_0", got)
+		}
+	})
 }
 
 func FuzzRead(f *testing.F) {

@@ -28,10 +28,21 @@ func appendVarint(out []byte, n uint64) []byte {
 func TestBilrostVarint_RoundTrip(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		n := rapid.Uint64().Draw(t, "n")
-		if got, rest, err := BilrostVarint(appendVarint(nil, n)); err != nil || got != n || len(rest) > 0 {
-			t.Fatalf("%d, %v, rest %x", got, err, rest)
+		encoded := appendVarint(nil, n)
+		got, rest, err := BilrostVarint(encoded)
+		if err != nil {
+			t.Fatalf("BilrostVarint(%x) failed: %v", encoded, err)
+		}
+		if got != n {
+			t.Fatalf("BilrostVarint(%x) = %d, want %d", encoded, got, n)
+		}
+		if len(rest) > 0 {
+			t.Fatalf("BilrostVarint(%x) leaves %x, want nothing", encoded, rest)
 		}
 	})
+}
+
+func TestBilrostVarint_KnownEncodings(t *testing.T) {
 	for text, want := range map[string]uint64{
 		"00":                 0,
 		"7f":                 127,
@@ -40,15 +51,27 @@ func TestBilrostVarint_RoundTrip(t *testing.T) {
 		"84d2dcaf9f33":       1795398527364,
 		"fffefefefefefefefe": math.MaxUint64,
 	} {
-		b, _ := hex.DecodeString(text)
-		if got, _, err := BilrostVarint(b); err != nil || got != want || !bytes.Equal(appendVarint(nil, want), b) {
-			t.Errorf("%s: %d, %v, want %d, which is %x", text, got, err, want, appendVarint(nil, want))
-		}
+		t.Run(text, func(t *testing.T) {
+			b, _ := hex.DecodeString(text)
+			got, _, err := BilrostVarint(b)
+			if err != nil {
+				t.Fatalf("BilrostVarint(%s) failed: %v", text, err)
+			}
+			if got != want {
+				t.Errorf("BilrostVarint(%s) = %d, want %d", text, got, want)
+			}
+			if encoded := appendVarint(nil, want); !bytes.Equal(encoded, b) {
+				t.Errorf("appendVarint(%d) = %x, want %s", want, encoded, text)
+			}
+		})
 	}
+}
+
+func TestBilrostVarint_RejectsTruncationAndOverflow(t *testing.T) {
 	for _, text := range []string{"", "80", "ffffffffffffffff", "ffffffffffffffffff", "fffffefefefefefefe"} {
 		b, _ := hex.DecodeString(text)
 		if got, _, err := BilrostVarint(b); err == nil {
-			t.Errorf("%s was read as %d", text, got)
+			t.Errorf("BilrostVarint(%s) = %d, want an error", text, got)
 		}
 	}
 }
@@ -82,20 +105,28 @@ func TestBilrost_RoundTrip(t *testing.T) {
 			}
 			fields = append(fields, f)
 		}
-		if m := Bilrost(message); m.Err() != nil || !slices.EqualFunc(m.fields, fields, same) {
-			t.Fatalf("%+v, %v, want %+v", m.fields, m.Err(), fields)
+		m := Bilrost(message)
+		if err := m.Err(); err != nil {
+			t.Fatalf("Bilrost(%x) failed: %v", message, err)
+		}
+		if !slices.EqualFunc(m.fields, fields, same) {
+			t.Fatalf("Bilrost(%x) = %+v, want %+v", message, m.fields, fields)
 		}
 		for n := range message { // a truncated message yields only a prefix of its fields
 			if got := Bilrost(message[:n]).fields; !slices.EqualFunc(got, fields[:len(got)], same) {
-				t.Fatalf("cut at %d: %+v", n, got)
+				t.Fatalf("Bilrost(first %d bytes) = %+v, want a prefix of %+v", n, got, fields)
 			}
 		}
 	})
 }
 
 func TestBilrost_LimitsFieldCount(t *testing.T) {
-	if m := Bilrost(make([]byte, 2*maxFields+2)); m.Err() == nil || len(m.fields) > maxFields {
-		t.Errorf("%d fields, %v", len(m.fields), m.Err())
+	m := Bilrost(make([]byte, 2*maxFields+2))
+	if m.Err() == nil {
+		t.Error("Err() = nil, want an error")
+	}
+	if len(m.fields) > maxFields {
+		t.Errorf("decoded %d fields, want at most %d", len(m.fields), maxFields)
 	}
 }
 
@@ -107,15 +138,21 @@ func TestBilrost_RealRuleBook(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	book, rules := Bilrost(message), 0
-	for pattern, rule := range book.MapEntries(2) {
-		rules++
-		if string(pattern) != "*" || string(book.ParseNested(rule).Bytes(4)) != "hello" {
-			t.Errorf("%q is %q", pattern, rule)
-		}
+	book := Bilrost(message)
+	version := book.Number(1)
+	type rule struct{ pattern, description string }
+	var rules []rule
+	for pattern, encoded := range book.MapEntries(2) {
+		rules = append(rules, rule{string(pattern), string(book.ParseNested(encoded).Bytes(4))})
 	}
-	if book.Number(1) != 1 || rules != 1 || book.Err() != nil {
-		t.Errorf("version %d, %d rules, %v", book.Number(1), rules, book.Err())
+	if err := book.Err(); err != nil {
+		t.Fatalf("decoding failed: %v", err)
+	}
+	if version != 1 {
+		t.Errorf("the version is %d, want 1", version)
+	}
+	if want := []rule{{"*", "hello"}}; !slices.Equal(rules, want) {
+		t.Errorf("the rules are %+v, want %+v", rules, want)
 	}
 }
 
@@ -137,7 +174,7 @@ func FuzzBilrost(f *testing.F) {
 			size += len(key) + len(value)
 		}
 		if size > len(message) {
-			t.Fatalf("%d bytes hold %d", len(message), size)
+			t.Fatalf("decoded %d bytes, want at most the %d of the message", size, len(message))
 		}
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
@@ -22,17 +23,39 @@ func sampleProtobuf() []byte {
 
 func TestProtobuf_Accessors(t *testing.T) {
 	m := Protobuf(sampleProtobuf())
-	if m.Number(1) != math.MaxUint64 || string(m.Bytes(2)) != "text" || m.Number(3) != 0 || m.Bytes(15) == nil || m.Bytes(9) != nil {
-		t.Errorf("%+v", m)
+	if got := m.Number(1); got != math.MaxUint64 {
+		t.Errorf("Number(1) = %d, want the largest uint64", got)
 	}
-	if got := m.Numbers(16); !slices.Equal(got, []uint64{5, 1, 128}) {
-		t.Error(got)
+	if got := m.Number(3); got != 0 {
+		t.Errorf("Number(3) = %d, want 0 for a fixed32", got)
 	}
-	if m.Message(17).Number(1) != 7 || len(m.Messages(17)) != 1 || m.Message(9).Number(1) != 0 || m.Err() != nil {
-		t.Errorf("%+v", m)
+	for tag, want := range map[uint64][]byte{2: []byte("text"), 15: {}, 9: nil} {
+		if diff := cmp.Diff(want, m.Bytes(tag)); diff != "" {
+			t.Errorf("Bytes(%d) mismatch (-want +got):\n%s", tag, diff)
+		}
 	}
-	if m.Message(2); !errors.Is(m.Err(), errInvalidProtobuf) {
-		t.Error("a string was accepted as a nested message")
+	if got, want := m.Numbers(16), []uint64{5, 1, 128}; !slices.Equal(got, want) {
+		t.Errorf("Numbers(16) = %v, want %v", got, want)
+	}
+	if got := m.Message(17).Number(1); got != 7 {
+		t.Errorf("Message(17).Number(1) = %d, want 7", got)
+	}
+	if got := len(m.Messages(17)); got != 1 {
+		t.Errorf("Messages(17) returned %d messages, want 1", got)
+	}
+	if got := m.Message(9).Number(1); got != 0 {
+		t.Errorf("Message(9).Number(1) = %d, want 0 for a missing message", got)
+	}
+	if err := m.Err(); err != nil {
+		t.Errorf("after all accessors, Err() = %v, want nil", err)
+	}
+}
+
+func TestProtobuf_RejectsStringAsNestedMessage(t *testing.T) {
+	m := Protobuf(sampleProtobuf())
+	m.Message(2)
+	if err := m.Err(); !errors.Is(err, errInvalidProtobuf) {
+		t.Errorf("after Message(2), Err() = %v, want %v", err, errInvalidProtobuf)
 	}
 }
 
@@ -51,9 +74,18 @@ func TestProtobuf_MalformedFields(t *testing.T) {
 		"the end of a group":    "\x0c",
 		"wire type 7":           "\x0f",
 	} {
-		if m := Protobuf([]byte("\x10\x01" + text)); m.Err() == nil || m.Number(2) != 1 || len(m.fields) != 1 {
-			t.Errorf("%s: %+v", name, m)
-		}
+		t.Run(name, func(t *testing.T) {
+			m := Protobuf([]byte("\x10\x01" + text))
+			if m.Err() == nil {
+				t.Error("Err() = nil, want an error")
+			}
+			if got := m.Number(2); got != 1 {
+				t.Errorf("Number(2) = %d, want 1", got)
+			}
+			if len(m.fields) != 1 {
+				t.Errorf("decoded the fields %+v, want one", m.fields)
+			}
+		})
 	}
 }
 
@@ -76,8 +108,15 @@ func FuzzProtobuf(f *testing.F) {
 			m.Numbers(field.tag)
 			m.Messages(field.tag)
 		}
-		if m := Protobuf(again); len(again) > len(message) || m.Err() != nil || len(m.fields) != len(Protobuf(message).fields) {
-			t.Errorf("%x became %x", message, again)
+		m := Protobuf(again)
+		if err := m.Err(); err != nil {
+			t.Fatalf("decoding the re-encoded message %x failed: %v", again, err)
+		}
+		if len(again) > len(message) {
+			t.Errorf("the re-encoded message has %d bytes, want at most %d", len(again), len(message))
+		}
+		if got, want := len(m.fields), len(Protobuf(message).fields); got != want {
+			t.Errorf("the re-encoded message has %d fields, want %d", got, want)
 		}
 	})
 }

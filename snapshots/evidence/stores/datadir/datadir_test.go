@@ -14,6 +14,8 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 	"github.com/tidwall/gjson"
 	"google.golang.org/protobuf/encoding/protowire"
 
@@ -31,10 +33,23 @@ var rocksDBFixtures = os.DirFS(testpath.Module("snapshots/internal/rocksdb/testd
 func readSingleStore(t testing.TB, fsys fs.FS, dirs ...string) *stores.Store {
 	t.Helper()
 	found, unread := Read(fsys, dirs...)
-	if len(unread) > 0 || len(found) != 1 {
-		t.Fatalf("%d stores: %v", len(found), unread)
+	if len(unread) > 0 {
+		t.Fatalf("Read(%q) could not read %v", dirs, unread)
+	}
+	if len(found) != 1 {
+		t.Fatalf("Read(%q) returned %d stores, want 1", dirs, len(found))
 	}
 	return found[0]
+}
+
+// readIntactStore is like readSingleStore, and also fails the test if the store has read errors.
+func readIntactStore(t testing.TB, fsys fs.FS, dirs ...string) *stores.Store {
+	t.Helper()
+	s := readSingleStore(t, fsys, dirs...)
+	if len(s.ReadErrors) > 0 {
+		t.Errorf("Read(%q) has the read errors %v, want none", dirs, s.ReadErrors)
+	}
+	return s
 }
 
 // renderValue returns v as restatectl would print it, and checks that the stored version matches
@@ -43,13 +58,13 @@ func renderValue(t testing.TB, v stores.Value) string {
 	t.Helper()
 	value, err := valuejson.Render(v.Key, v.Payload)
 	if err != nil {
-		t.Fatalf("%s: %v", v.Key, err)
+		t.Fatalf("Render(%s) failed: %v", v.Key, err)
 	}
 	if value.Err != nil {
-		t.Fatalf("%s: %v", v.Key, value.Err)
+		t.Fatalf("Render(%s) is partial: %v", v.Key, value.Err)
 	}
 	if version := uint32(gjson.GetBytes(value.Text, "version").Uint()); version != v.Version {
-		t.Errorf("%s: version %d is stored as %d", v.Key, version, v.Version)
+		t.Errorf("%s is stored as version %d, want version %d as in its payload", v.Key, v.Version, version)
 	}
 	return string(value.Text)
 }
@@ -70,72 +85,109 @@ func summarizeValues(values []stores.Value) string {
 // The directory of a killed server yields the documents that `restatectl metadata get` printed just
 // before the kill.
 func TestRead_KilledMetadataServer(t *testing.T) {
-	s := readSingleStore(t, rocksDBFixtures, "raft-crash")
-	const want = "bifrost_config v17 @52, nodes_config v9 @42, partition_table v1 @4, pp_epoch_0 v4 @44, pp_epoch_1 v4 @43, pp_epoch_2 v7 @51, pp_epoch_3 v4 @45, rule_book v1 @20, schema_registry v1 @19"
-	if got := summarizeValues(s.Values); got != want {
-		t.Errorf("values: %s, want %s", got, want)
-	}
-	for _, v := range s.Values {
-		text, err := os.ReadFile("testdata/raft-crash/" + v.Key + ".json")
-		if err == nil && string(text) != renderValue(t, v) {
-			t.Errorf("%s differs:\n%s", v.Key, renderValue(t, v))
+	s := readIntactStore(t, rocksDBFixtures, "raft-crash")
+	t.Run("values", func(t *testing.T) {
+		const want = "bifrost_config v17 @52, nodes_config v9 @42, partition_table v1 @4, pp_epoch_0 v4 @44, " +
+			"pp_epoch_1 v4 @43, pp_epoch_2 v7 @51, pp_epoch_3 v4 @45, rule_book v1 @20, schema_registry v1 @19"
+		if got := summarizeValues(s.Values); got != want {
+			t.Errorf("Values = %q, want %q", got, want)
 		}
-	}
-	if s.SupersededCount != 39 || len(s.ReadErrors) != 0 {
-		t.Errorf("%d older values, problems %v", s.SupersededCount, s.ReadErrors)
-	}
-	if s.Kind != stores.MetadataServer || s.Name != "raft-crash" || s.Format != "RocksDB, format version 6" || s.Size != 20685 {
-		t.Errorf("%v %s %s %d", s.Kind, s.Name, s.Format, s.Size)
-	}
-	m := s.Raft.Members[0]
-	if m.NodeName != "node-a" || m.NodeID != 1 || m.CommitIndex != 1 ||
-		m.Snapshot != (stores.EntryID{Index: 1, Term: 1}) || m.LastEntry != (stores.EntryID{Index: 52, Term: 5}) {
-		t.Errorf("%+v", m)
-	}
-	if s.Raft.CommitIndex != 52 || !s.Raft.CommitIndexExact { // a single voter is its own majority
-		t.Errorf("%+v", s.Raft)
-	}
+		for _, v := range s.Values {
+			printed, err := os.ReadFile("testdata/raft-crash/" + v.Key + ".json")
+			if err != nil {
+				continue // not every document was printed
+			}
+			if diff := cmp.Diff(string(printed), renderValue(t, v)); diff != "" {
+				t.Errorf("%s mismatch (-printed +read):\n%s", v.Key, diff)
+			}
+		}
+	})
+	t.Run("description", func(t *testing.T) {
+		type description struct {
+			Kind            stores.Kind
+			Name, Format    string
+			Size            int64
+			SupersededCount int
+		}
+		got := description{s.Kind, s.Name, s.Format, s.Size, s.SupersededCount}
+		want := description{
+			Kind: stores.MetadataServer, Name: "raft-crash", Format: "RocksDB, format version 6",
+			Size: 20685, SupersededCount: 39,
+		}
+		if diff := cmp.Diff(want, got); diff != "" {
+			t.Errorf("store mismatch (-want +got):\n%s", diff)
+		}
+	})
+	t.Run("Raft state", func(t *testing.T) {
+		want := &stores.RaftState{
+			Members: []stores.Member{{
+				Directory:   "raft-crash",
+				NodeName:    "node-a",
+				NodeID:      1,
+				Voters:      []uint64{1},
+				CommitIndex: 1,
+				Snapshot:    stores.EntryID{Index: 1, Term: 1},
+				LastEntry:   stores.EntryID{Index: 52, Term: 5},
+			}},
+			CommitIndex:      52, // a single voter is its own majority
+			CommitIndexExact: true,
+		}
+		ignored := cmpopts.IgnoreFields(stores.Member{}, "ClusterName", "Fingerprint", "Size")
+		if diff := cmp.Diff(want, s.Raft, ignored); diff != "" {
+			t.Errorf("Raft mismatch (-want +got):\n%s", diff)
+		}
+	})
 }
 
 // In this three-node cluster, n3 was killed early, n2 was stopped while n1 continued, and then both
 // were killed. The last write of n1 was never replicated.
 func TestRead_ThreeMembers(t *testing.T) {
-	read := func(nodes ...string) *stores.Store {
-		for i := range nodes {
-			nodes[i] += "/replicated-metadata-server"
+	const n1, n2, n3 = "n1/replicated-metadata-server", "n2/replicated-metadata-server", "n3/replicated-metadata-server"
+	files := os.DirFS("testdata/killed-cluster")
+	t.Run("all", func(t *testing.T) {
+		s := readIntactStore(t, files, n3, n1, n2)
+		const wantValues = "bifrost_config v28 @83, nodes_config v31 @93, partition_table v10 @92, pp_epoch_0 v16 @78"
+		if got := summarizeValues(s.Values); got != wantValues {
+			t.Errorf("Values = %q, want %q", got, wantValues)
 		}
-		return readSingleStore(t, os.DirFS("testdata/killed-cluster"), nodes...)
+		voters := []uint64{1, 2, 3}
+		want := &stores.RaftState{
+			Members: []stores.Member{
+				{Directory: n1, NodeID: 1, Voters: voters, LastEntry: stores.EntryID{Index: 93, Term: 8}},
+				{Directory: n2, NodeID: 2, Voters: voters, LastEntry: stores.EntryID{Index: 92, Term: 8}},
+				{Directory: n3, NodeID: 3, Voters: voters, LastEntry: stores.EntryID{Index: 19, Term: 2}},
+			},
+			SourceMember:     0,
+			CommitIndex:      92,
+			CommitIndexExact: true,
+		}
+		ignored := cmpopts.IgnoreFields(stores.Member{},
+			"NodeName", "ClusterName", "Fingerprint", "Size", "CommitIndex", "Snapshot")
+		if diff := cmp.Diff(want, s.Raft, ignored); diff != "" {
+			t.Errorf("Raft mismatch (-want +got):\n%s", diff)
+		}
+	})
+	type commit struct {
+		source string
+		index  uint64
+		exact  bool
 	}
-	s := read("n3", "n1", "n2")
-	if got := summarizeValues(s.Values); got != "bifrost_config v28 @83, nodes_config v31 @93, partition_table v10 @92, pp_epoch_0 v16 @78" {
-		t.Errorf("values: %s", got)
-	}
-	if len(s.ReadErrors) > 0 {
-		t.Error(s.ReadErrors)
-	}
-	r := s.Raft
-	if r.SourceMember != 0 || r.CommitIndex != 92 || !r.CommitIndexExact || len(r.Conflicts) != 0 {
-		t.Errorf("%+v", r)
-	}
-	var lasts []string
-	for _, m := range r.Members {
-		lasts = append(lasts, fmt.Sprintf("%s N%d %d@%d of %v", path.Dir(m.Directory), m.NodeID, m.LastEntry.Index,
-			m.LastEntry.Term, m.Voters))
-	}
-	if got := strings.Join(lasts, ", "); got != "n1 N1 93@8 of [1 2 3], n2 N2 92@8 of [1 2 3], n3 N3 19@2 of [1 2 3]" {
-		t.Error(got)
-	}
-	for dirs, want := range map[string]string{
+	for name, test := range map[string]struct {
+		dirs []string
+		want commit
+	}{
 		// n1's persisted commit index; the other members may have entry 93 too
-		"n1":    "n1 92 false",
-		"n2 n3": "n2 92 true",
-		"n1 n2": "n1 92 false", // n3 could have entry 93
-		"n3":    "n3 19 true",
+		"n1":    {[]string{n1}, commit{source: n1, index: 92}},
+		"n2 n3": {[]string{n2, n3}, commit{source: n2, index: 92, exact: true}},
+		"n1 n2": {[]string{n1, n2}, commit{source: n1, index: 92}}, // n3 could have entry 93
+		"n3":    {[]string{n3}, commit{source: n3, index: 19, exact: true}},
 	} {
-		s := read(strings.Fields(dirs)...)
-		if got := fmt.Sprintf("%s %d %t", path.Dir(s.Name), s.Raft.CommitIndex, s.Raft.CommitIndexExact); got != want {
-			t.Errorf("%s: got %s, want %s", dirs, got, want)
-		}
+		t.Run(name, func(t *testing.T) {
+			s := readSingleStore(t, files, test.dirs...)
+			if got := (commit{s.Name, s.Raft.CommitIndex, s.Raft.CommitIndexExact}); got != test.want {
+				t.Errorf("Read() found the commit index %+v, want %+v", got, test.want)
+			}
+		})
 	}
 }
 
@@ -144,8 +196,11 @@ func TestRead_ThreeMembers(t *testing.T) {
 func checkContainsDocuments(t *testing.T, values []stores.Value, dir string, want int) {
 	t.Helper()
 	names, err := filepath.Glob(dir + "/*.json")
-	if err != nil || len(names) != want {
-		t.Fatalf("%s has %d documents: %v", dir, len(names), err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(names) != want {
+		t.Fatalf("%s has %d documents, want %d", dir, len(names), want)
 	}
 	for _, name := range names {
 		text, err := os.ReadFile(name)
@@ -162,18 +217,25 @@ func checkContainsDocuments(t *testing.T, values []stores.Value, dir string, wan
 // A server whose data is entirely in SST files is read like one with data in its WAL.
 func TestRead_DataOnlyInSSTFiles(t *testing.T) {
 	s := readSingleStore(t, os.DirFS("testdata"), "unknown-node")
-	if v := s.Values[0]; v.Key != "bifrost_config" || v.Version != 18 {
-		t.Errorf("%s v%d", v.Key, v.Version)
+	first := s.Values[0]
+	if first.Key != "bifrost_config" {
+		t.Fatalf("the first value has the key %s, want bifrost_config", first.Key)
+	}
+	if first.Version != 18 {
+		t.Errorf("bifrost_config has version %d, want 18", first.Version)
 	}
 }
 
 // Restate 1.6 uses the same format. The fixture's Raft log was compacted by a snapshot every ten
 // entries.
 func TestRead_Restate16MetadataServer(t *testing.T) {
-	s := readSingleStore(t, os.DirFS("testdata/server-1.6.2"), "replicated-metadata-server")
+	s := readIntactStore(t, os.DirFS("testdata/server-1.6.2"), "replicated-metadata-server")
 	checkContainsDocuments(t, s.Values, "testdata/server-1.6.2-before", 5)
-	if m := s.Raft.Members[0]; m.Snapshot.Index < 10 || len(s.Values) != 5 || len(s.ReadErrors) > 0 {
-		t.Errorf("%+v, %d values, %v", m, len(s.Values), s.ReadErrors)
+	if len(s.Values) != 5 {
+		t.Errorf("Values = %q, want 5 values", summarizeValues(s.Values))
+	}
+	if got := s.Raft.Members[0].Snapshot.Index; got < 10 {
+		t.Errorf("the Raft snapshot is at index %d, want at least 10", got)
 	}
 }
 
@@ -190,17 +252,26 @@ func TestRead_TornWAL(t *testing.T) {
 	}
 	const name = "m/000032.log"
 	whole := files[name].Data
-	last := uint64(0)
+	last := uint64(40) // a longer WAL never has fewer entries
 	for cut := 0; cut <= len(whole); cut += 97 {
 		files[name] = &fstest.MapFile{Data: whole[:cut]}
 		s := readSingleStore(t, files, "m")
 		m := s.Raft.Members[0]
-		if m.LastEntry.Index < last || m.LastEntry.Index < 40 || m.LastEntry.Index > 52 {
-			t.Errorf("cut at %d: the last entry is %d after %d", cut, m.LastEntry.Index, last)
+		if m.LastEntry.Index < last || m.LastEntry.Index > 52 {
+			t.Fatalf("truncated at %d: the last entry is %d, want %d to 52", cut, m.LastEntry.Index, last)
 		}
 		last = m.LastEntry.Index
-		if m.TornWrite == nil && cut > 0 || m.TornWrite != nil && (m.TornWrite.Source != name || m.TornWrite.Offset > int64(cut)) {
-			t.Errorf("cut at %d: torn at %+v", cut, m.TornWrite)
+		if m.TornWrite == nil {
+			if cut > 0 {
+				t.Errorf("truncated at %d: TornWrite = nil, want a torn write", cut)
+			}
+			continue
+		}
+		if m.TornWrite.Source != name {
+			t.Errorf("truncated at %d: the torn write is in %s, want %s", cut, m.TornWrite.Source, name)
+		}
+		if m.TornWrite.Offset > int64(cut) {
+			t.Errorf("truncated at %d: the torn write is at %d, want it within the file", cut, m.TornWrite.Offset)
 		}
 	}
 }
@@ -243,32 +314,42 @@ func TestRead_SkipsWritesWithFailedPrecondition(t *testing.T) {
 		AppendEntry(2, encodeWrite("pp_epoch_0", 0, 4)).      // index 9: delete
 		AppendEntry(2, encodeWrite("pp_epoch_0", 1, -1)).     // index 10
 		AppendEntry(2, encodeWrite("nodes_config", 2, 1))     // index 11
-	s := readSingleStore(t, l.Files("m"), "m")
-	if got := summarizeValues(s.Values); got != "bifrost_config v2 @5, nodes_config v2 @11, pp_epoch_0 v1 @10" {
-		t.Errorf("values: %s", got)
+	s := readIntactStore(t, l.Files("m"), "m")
+	const want = "bifrost_config v2 @5, nodes_config v2 @11, pp_epoch_0 v1 @10"
+	if got := summarizeValues(s.Values); got != want {
+		t.Errorf("Values = %q, want %q", got, want)
 	}
-	if got := summarizeValues(s.Deleted); s.SupersededCount != 3 || got != "pp_epoch_0 v0 @9 deleted" {
-		t.Errorf("%d older values, deleted: %s", s.SupersededCount, got)
+	if got, want := summarizeValues(s.Deleted), "pp_epoch_0 v0 @9 deleted"; got != want {
+		t.Errorf("Deleted = %q, want %q", got, want)
 	}
-	if s.Raft.CommitIndex != 11 || len(s.ReadErrors) > 0 {
-		t.Errorf("%+v, %v", s.Raft, s.ReadErrors)
+	if s.SupersededCount != 3 {
+		t.Errorf("SupersededCount = %d, want 3", s.SupersededCount)
+	}
+	if s.Raft.CommitIndex != 11 {
+		t.Errorf("CommitIndex = %d, want 11", s.Raft.CommitIndex)
 	}
 }
 
-// Entries after a gap in the Raft log are not applied. A malformed write in a readable entry is
-// reported and skipped.
+// Entries after a gap in the Raft log are not applied.
 func TestRead_StopsReplayAtLogGap(t *testing.T) {
 	l := new(serverBuilder).Bootstrap(1, 1, 1, 0, 1).AppendEntry(2, encodeWrite("a", 1, 0))
 	l.LastIndex++ // leave a gap at index 3
 	l.AppendEntry(2, encodeWrite("a", 2, 0)).AppendEntry(2, encodeWrite("a", 3, 0))
 	s := readSingleStore(t, l.Files("m"), "m")
-	if got := summarizeValues(s.Values); got != "a v1 @2, nodes_config v1 @1" {
-		t.Errorf("values: %s, want %q", got, "a v1 @2, nodes_config v1 @1")
+	if got, want := summarizeValues(s.Values), "a v1 @2, nodes_config v1 @1"; got != want {
+		t.Errorf("Values = %q, want %q", got, want)
 	}
-	if len(s.ReadErrors) != 1 || !strings.Contains(s.ReadErrors[0].Reason,
-		"entry 3 of the raft log is missing or cannot be read: the 2 entries from there on are not applied") {
-		t.Error(s.ReadErrors)
+	if len(s.ReadErrors) != 1 {
+		t.Fatalf("ReadErrors = %v, want one", s.ReadErrors)
 	}
+	const want = "entry 3 of the raft log is missing or cannot be read: the 2 entries from there on are not applied"
+	if got := s.ReadErrors[0].Reason; !strings.Contains(got, want) {
+		t.Errorf("the read error is %q, want it to contain %q", got, want)
+	}
+}
+
+// A malformed write in a readable entry is reported and skipped.
+func TestRead_SkipsMalformedWrite(t *testing.T) {
 	for name, data := range map[string][]byte{
 		"truncated write": encodeWrite("a", 1, 0)[:20],
 		"a precondition of unknown kind": concatFields(varintField(2, writePut), bytesField(3, []byte("a")),
@@ -281,17 +362,36 @@ func TestRead_StopsReplayAtLogGap(t *testing.T) {
 		"missing precondition": concatFields(varintField(2, writePut), bytesField(3, []byte("a")),
 			bytesField(7, versionedDummyValue(1))),
 	} {
-		s := readSingleStore(t, new(serverBuilder).Bootstrap(1, 1, 1, 0, 1).AppendEntry(1, data).AppendEntry(1,
-			encodeWrite("b", 1, 0)).Files("m"), "m")
-		if got := summarizeValues(s.Values); got != "b v1 @3, nodes_config v1 @1" || len(s.ReadErrors) != 1 {
-			t.Errorf("%s: %s, %v", name, got, s.ReadErrors)
-		}
+		t.Run(name, func(t *testing.T) {
+			l := new(serverBuilder).Bootstrap(1, 1, 1, 0, 1).AppendEntry(1, data).AppendEntry(1, encodeWrite("b", 1, 0))
+			s := readSingleStore(t, l.Files("m"), "m")
+			if got, want := summarizeValues(s.Values), "b v1 @3, nodes_config v1 @1"; got != want {
+				t.Errorf("Values = %q, want %q", got, want)
+			}
+			if len(s.ReadErrors) != 1 {
+				t.Errorf("ReadErrors = %v, want one", s.ReadErrors)
+			}
+		})
 	}
+}
+
+// readMembers reads the store that members form. Their directories are m1, m2 and so on.
+func readMembers(t *testing.T, members []*serverBuilder) *stores.Store {
+	t.Helper()
+	files := fstest.MapFS{}
+	var dirs []string
+	for i, m := range members {
+		dirs = append(dirs, fmt.Sprintf("m%d", i+1))
+		maps.Copy(files, m.Files(dirs[i]))
+	}
+	return readSingleStore(t, files, dirs...)
 }
 
 func TestRead_CommitIndexAndConflicts(t *testing.T) {
 	member := func(node uint64, commit uint64) *serverBuilder {
-		return new(serverBuilder).Bootstrap(node, 1, 1, commit, 1, 2, 3).AppendEntry(2, encodeWrite("a", 1, 0)).AppendEntry(2, encodeWrite("a", 2, 0))
+		return new(serverBuilder).Bootstrap(node, 1, 1, commit, 1, 2, 3).
+			AppendEntry(2, encodeWrite("a", 1, 0)).
+			AppendEntry(2, encodeWrite("a", 2, 0))
 	}
 	for _, test := range []struct {
 		name    string
@@ -331,13 +431,7 @@ func TestRead_CommitIndexAndConflicts(t *testing.T) {
 			[]*serverBuilder{member(1, 1), new(serverBuilder).Bootstrap(2, 9, 2, 9, 1, 2, 3)}, "m2: committed 9 of 9, settled"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			files := fstest.MapFS{}
-			var dirs []string
-			for i, m := range test.members {
-				dirs = append(dirs, fmt.Sprintf("m%d", i+1))
-				maps.Copy(files, m.Files(dirs[i]))
-			}
-			s := readSingleStore(t, files, dirs...)
+			s := readMembers(t, test.members)
 			r := s.Raft
 			got := fmt.Sprintf("%s: committed %d of %d", s.Name, r.CommitIndex, r.Members[r.SourceMember].LastEntry.Index)
 			if r.CommitIndexExact {
@@ -350,7 +444,7 @@ func TestRead_CommitIndexAndConflicts(t *testing.T) {
 				}
 			}
 			if got != test.want {
-				t.Errorf("got  %s\nwant %s", got, test.want)
+				t.Errorf("the Raft state is %q, want %q", got, test.want)
 			}
 		})
 	}
@@ -361,16 +455,24 @@ func TestRead_CommitIndexAndConflicts(t *testing.T) {
 func TestRead_WALWithoutManifest(t *testing.T) {
 	files := os.DirFS("testdata")
 	for _, dir := range []string{"killed-cluster/n3", "server-1.6.2"} {
-		dir += "/replicated-metadata-server"
-		whole := readSingleStore(t, files, dir)
-		text, err := fs.ReadFile(files, dir+"/000004.log")
-		if err != nil {
-			t.Fatal(err)
-		}
-		alone := readSingleStore(t, fstest.MapFS{"m/000004.log": {Data: text}}, "m")
-		if got, want := summarizeValues(alone.Values), summarizeValues(whole.Values); alone.Kind != stores.MetadataServer || got != want || want == "" {
-			t.Errorf("%s: %v, %s, want %s", dir, alone.Kind, got, want)
-		}
+		t.Run(dir, func(t *testing.T) {
+			dir := dir + "/replicated-metadata-server"
+			want := summarizeValues(readSingleStore(t, files, dir).Values)
+			if want == "" {
+				t.Fatal("the whole directory has no values to compare with")
+			}
+			text, err := fs.ReadFile(files, dir+"/000004.log")
+			if err != nil {
+				t.Fatal(err)
+			}
+			alone := readSingleStore(t, fstest.MapFS{"m/000004.log": {Data: text}}, "m")
+			if alone.Kind != stores.MetadataServer {
+				t.Errorf("Kind = %q, want %q", alone.Kind, stores.MetadataServer)
+			}
+			if got := summarizeValues(alone.Values); got != want {
+				t.Errorf("Values = %q, want %q", got, want)
+			}
+		})
 	}
 }
 
@@ -383,7 +485,12 @@ func TestRead_MemberOfAnotherCluster(t *testing.T) {
 		l.SetSnapshot(index, index, "nodes_config", index, fmt.Appendf(nil, "\x05{\"version\":%d,%s}", index, cluster))
 		return l.AppendEntry(index, encodeWrite("a", 1, 0))
 	}
-	const c, d, renamed, old = `"cluster_fingerprint":9,"cluster_name":"c"`, `"cluster_fingerprint":8,"cluster_name":"c"`, `"cluster_fingerprint":9,"cluster_name":"x"`, `"cluster_name":"old"`
+	const (
+		c       = `"cluster_fingerprint":9,"cluster_name":"c"`
+		d       = `"cluster_fingerprint":8,"cluster_name":"c"`
+		renamed = `"cluster_fingerprint":9,"cluster_name":"x"`
+		old     = `"cluster_name":"old"`
+	)
 	for name, test := range map[string]struct {
 		members []*serverBuilder
 		want    string
@@ -397,31 +504,27 @@ func TestRead_MemberOfAnotherCluster(t *testing.T) {
 		"names": {[]*serverBuilder{memberOf(c, 1, 5), memberOf(old, 2, 900)},
 			"m2 of old 0, agreed on 900, m1 is foreign"},
 	} {
-		files := fstest.MapFS{}
-		var dirs []string
-		for i, m := range test.members {
-			dirs = append(dirs, fmt.Sprintf("m%d", i+1))
-			maps.Copy(files, m.Files(dirs[i]))
-		}
-		r := readSingleStore(t, files, dirs...).Raft
-		used := r.Members[r.SourceMember]
-		got := fmt.Sprintf("%s of %s %d, agreed on %d", used.Directory, used.ClusterName, used.Fingerprint, r.CommitIndex)
-		for _, c := range r.Conflicts {
-			got += fmt.Sprintf(", %s is foreign", r.Members[c.Member].Directory)
-			if !c.OtherCluster {
-				got += " and is not"
+		t.Run(name, func(t *testing.T) {
+			r := readMembers(t, test.members).Raft
+			used := r.Members[r.SourceMember]
+			got := fmt.Sprintf("%s of %s %d, agreed on %d", used.Directory, used.ClusterName, used.Fingerprint, r.CommitIndex)
+			for _, c := range r.Conflicts {
+				got += fmt.Sprintf(", %s is foreign", r.Members[c.Member].Directory)
+				if !c.OtherCluster {
+					t.Errorf("the conflict with %s has OtherCluster = false, want true", r.Members[c.Member].Directory)
+				}
 			}
-		}
-		if got != test.want {
-			t.Errorf("%s: %s, want %s", name, got, test.want)
-		}
+			if got != test.want {
+				t.Errorf("the Raft state is %q, want %q", got, test.want)
+			}
+		})
 	}
 }
 
 // The loglet state on disk matches what the log server reported just before it was killed.
 func TestRead_KilledLogServer(t *testing.T) {
-	s := readSingleStore(t, rocksDBFixtures, "log-server-killed")
-	var rows []struct {
+	s := readIntactStore(t, rocksDBFixtures, "log-server-killed")
+	type row struct {
 		Loglet     string `json:"loglet_id"`
 		LocalTail  uint64 `json:"local_tail"`
 		Sealed     bool   `json:"is_sealed"`
@@ -429,6 +532,7 @@ func TestRead_KilledLogServer(t *testing.T) {
 		GlobalTail uint32 `json:"known_global_tail"`
 		Sequencer  string
 	}
+	var rows []row
 	text, err := os.ReadFile("testdata/log-server-killed.json")
 	if err != nil {
 		t.Fatal(err)
@@ -436,40 +540,62 @@ func TestRead_KilledLogServer(t *testing.T) {
 	if err := json.Unmarshal(text, &rows); err != nil {
 		t.Fatal(err)
 	}
-	// the server reported only the loglets used since it started
-	if len(rows) != 10 || len(s.LogServer.Loglets) != 11 || s.LogServer.NodeID != 1 || len(s.ReadErrors) > 0 {
-		t.Errorf("%d loglets of N%d, the server had %d: %v", len(s.LogServer.Loglets), s.LogServer.NodeID, len(rows), s.ReadErrors)
+	if len(rows) != 10 { // the server reported only the loglets used since it started
+		t.Errorf("the server reported %d loglets, want 10", len(rows))
 	}
-	for _, row := range rows {
-		id, _ := cluster.ParseLogletID(row.Loglet)
-		i := slices.IndexFunc(s.LogServer.Loglets, func(l stores.Loglet) bool { return l.ID == uint64(id) })
-		if i < 0 {
-			// nothing is persisted for a loglet that was only queried
-			if row.LocalTail != 1 || row.Sealed || row.TrimPoint > 0 {
-				t.Errorf("%s is missing", row.Loglet)
+	if got := len(s.LogServer.Loglets); got != 11 {
+		t.Errorf("read %d loglets, want 11", got)
+	}
+	if s.LogServer.NodeID != 1 {
+		t.Errorf("NodeID = %d, want 1", s.LogServer.NodeID)
+	}
+	stored := make(map[cluster.LogletID]stores.Loglet)
+	for _, l := range s.LogServer.Loglets {
+		stored[cluster.LogletID(l.ID)] = l
+	}
+	for _, want := range rows {
+		t.Run(want.Loglet, func(t *testing.T) {
+			id, _ := cluster.ParseLogletID(want.Loglet)
+			l, ok := stored[id]
+			if !ok { // nothing is persisted for a loglet that was only queried
+				l = stores.Loglet{LocalTail: 1}
 			}
-			continue
-		}
-		l := s.LogServer.Loglets[i]
-		sequencer := ""
-		if l.Sequencer.Node > 0 {
-			sequencer = fmt.Sprintf("N%d:%d", l.Sequencer.Node, l.Sequencer.Generation)
-		}
-		if l.LocalTail != row.LocalTail || l.Sealed != row.Sealed || l.TrimPoint != row.TrimPoint || sequencer != row.Sequencer ||
-			// the global tail of an empty loglet is known but not persisted
-			l.KnownGlobalTail != row.GlobalTail && l.KnownGlobalTail != 0 {
-			t.Errorf("%s: %+v, the server said %+v", row.Loglet, l, row)
-		}
+			got := row{
+				Loglet: want.Loglet, LocalTail: l.LocalTail, Sealed: l.Sealed,
+				TrimPoint: l.TrimPoint, GlobalTail: l.KnownGlobalTail,
+			}
+			if l.Sequencer.Node > 0 {
+				got.Sequencer = fmt.Sprintf("N%d:%d", l.Sequencer.Node, l.Sequencer.Generation)
+			}
+			if got.GlobalTail == 0 { // the global tail of an empty loglet is known but not persisted
+				want.GlobalTail = 0
+			}
+			if diff := cmp.Diff(want, got); diff != "" {
+				t.Errorf("loglet mismatch (-reported +on disk):\n%s", diff)
+			}
+		})
 	}
 }
 
 func TestRead_PartialCopyOfLogServer(t *testing.T) {
 	s := readSingleStore(t, rocksDBFixtures, "log-store-clean")
-	if got := fmt.Sprint(s.LogServer); got != "&{1 [{0 true 0 5 5 {1 2}} {1 true 0 1 0 {0 0}} {2 true 0 1 0 {0 0}} {4294967296 true 0 5 5 {1 2}} {8589934592 true 0 5 5 {1 2}} {12884901888 true 0 5 5 {1 2}}]}" {
-		t.Error(got)
+	sequencer := struct{ Node, Generation uint32 }{1, 2}
+	want := &stores.LogServerState{NodeID: 1, Loglets: []stores.Loglet{
+		{ID: 0, Sealed: true, LocalTail: 5, KnownGlobalTail: 5, Sequencer: sequencer},
+		{ID: 1, Sealed: true, LocalTail: 1},
+		{ID: 2, Sealed: true, LocalTail: 1},
+		{ID: 1 << 32, Sealed: true, LocalTail: 5, KnownGlobalTail: 5, Sequencer: sequencer},
+		{ID: 2 << 32, Sealed: true, LocalTail: 5, KnownGlobalTail: 5, Sequencer: sequencer},
+		{ID: 3 << 32, Sealed: true, LocalTail: 5, KnownGlobalTail: 5, Sequencer: sequencer},
+	}}
+	if diff := cmp.Diff(want, s.LogServer); diff != "" {
+		t.Errorf("LogServer mismatch (-want +got):\n%s", diff)
 	}
-	if len(s.ReadErrors) != 2 || !strings.Contains(s.ReadErrors[0].Reason, "no manifest") {
-		t.Error(s.ReadErrors)
+	if len(s.ReadErrors) != 2 {
+		t.Fatalf("ReadErrors = %v, want two", s.ReadErrors)
+	}
+	if got, want := s.ReadErrors[0].Reason, "no manifest"; !strings.Contains(got, want) {
+		t.Errorf("the first read error is %q, want it to contain %q", got, want)
 	}
 }
 
@@ -487,21 +613,29 @@ func TestRead_UsesHighestTrimPoint(t *testing.T) {
 		return testrocksdb.Write{Family: family, Op: op, Key: key, Value: value}
 	}
 	log := testrocksdb.Log{}.Encode(testrocksdb.EncodeBatch(1,
-		put(2, testrocksdb.Put, key('t', 1), offset(5)), put(2, testrocksdb.Merge, key('t', 1), offset(9)), put(2,
-			testrocksdb.Merge, key('t', 1), offset(7)),
+		put(2, testrocksdb.Put, key('t', 1), offset(5)),
+		put(2, testrocksdb.Merge, key('t', 1), offset(9)),
+		put(2, testrocksdb.Merge, key('t', 1), offset(7)),
 		put(2, testrocksdb.Merge, key('t', 2), offset(3)),
-		put(2, testrocksdb.Put, key('t', 3), "odd"), put(2, testrocksdb.Put, key('s', 3), "odd"), put(2,
-			testrocksdb.Put, key('g', 3), "odd"),
-		put(1, testrocksdb.Put, key('d', 2, 10), ""), put(1, testrocksdb.Put, key('d', 2, 11), ""),
+		put(2, testrocksdb.Put, key('t', 3), "odd"),
+		put(2, testrocksdb.Put, key('s', 3), "odd"),
+		put(2, testrocksdb.Put, key('g', 3), "odd"),
+		put(1, testrocksdb.Put, key('d', 2, 10), ""),
+		put(1, testrocksdb.Put, key('d', 2, 11), ""),
 		put(1, testrocksdb.Put, key('d', 4, 1<<40), ""),
 	))
 	families := []testrocksdb.Family{{}, {ID: 1, Name: "data"}, {ID: 2, Name: "metadata"}}
 	s := readSingleStore(t, testrocksdb.Database("log-store", map[uint64][]byte{4: log}, nil, families...), "log-store")
-	if got := fmt.Sprint(s.LogServer.Loglets); got != "[{1 false 9 10 0 {0 0}} {2 false 3 12 0 {0 0}} {3 false 0 1 0 {0 0}}]" {
-		t.Error(got)
+	want := []stores.Loglet{
+		{ID: 1, TrimPoint: 9, LocalTail: 10},
+		{ID: 2, TrimPoint: 3, LocalTail: 12},
+		{ID: 3, LocalTail: 1},
+	}
+	if diff := cmp.Diff(want, s.LogServer.Loglets); diff != "" {
+		t.Errorf("Loglets mismatch (-want +got):\n%s", diff)
 	}
 	if len(s.ReadErrors) != 5 {
-		t.Error(s.ReadErrors)
+		t.Errorf("ReadErrors = %v, want five", s.ReadErrors)
 	}
 }
 
@@ -530,22 +664,29 @@ func TestRead_ClassifiesDirectories(t *testing.T) {
 	for _, s := range found {
 		got = append(got, fmt.Sprintf("%s: %s", s.Kind, s.Name))
 	}
-	if text := strings.Join(got, ", "); text != "replicated metadata server: c/raft-crash, log-server store: c/log-store-clean" {
-		t.Error(text)
+	want := []string{"replicated metadata server: c/raft-crash", "log-server store: c/log-store-clean"}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Fatalf("Read() stores mismatch (-want +got):\n%s", diff)
 	}
 	got = nil
 	for _, p := range unread {
 		got = append(got, p.Source+": "+p.Reason)
 	}
-	const want = `c/notes: not a RocksDB database: no manifest, table or write-ahead log
-c/db: a partition store: this RocksDB database contains no cluster metadata, and is not read
-c/none: file does not exist`
-	// for all that can be read of it, c/other is the metadata server with the newest log
-	if obstacles := stores.Obstacles(found[0].ReadErrors); len(obstacles) != 1 || obstacles[0].Source != "c/other/000020.sst" {
-		t.Errorf("the metadata store has the obstacles %v", obstacles)
+	want = []string{
+		"c/notes: not a RocksDB database: no manifest, table or write-ahead log",
+		"c/db: a partition store: this RocksDB database contains no cluster metadata, and is not read",
+		"c/none: file does not exist",
 	}
-	if text := strings.Join(got, "\n"); text != want {
-		t.Error(text)
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("Read() unreadable directories mismatch (-want +got):\n%s", diff)
+	}
+	// for all that can be read of it, c/other is the metadata server with the newest log
+	obstacles := stores.Obstacles(found[0].ReadErrors)
+	if len(obstacles) != 1 {
+		t.Fatalf("the metadata store has the obstacles %v, want one", obstacles)
+	}
+	if got, want := obstacles[0].Source, "c/other/000020.sst"; got != want {
+		t.Errorf("the obstacle is in %s, want %s", got, want)
 	}
 }
 
@@ -553,11 +694,12 @@ c/none: file does not exist`
 // it.
 func TestRead_ClassifiesByStorageMarker(t *testing.T) {
 	for marker, want := range map[string]stores.Kind{`{"id":"n1"}`: stores.MetadataServer, `{"id":1}`: stores.LogServer} {
-		l := new(serverBuilder)
-		l.Put(2, storageMarkerKey, []byte(marker))
-		s := readSingleStore(t, l.Files("m"), "m")
-		if s.Kind != want || len(s.ReadErrors) > 0 {
-			t.Errorf("%s: %v %v", marker, s.Kind, s.ReadErrors)
-		}
+		t.Run(string(want), func(t *testing.T) {
+			l := new(serverBuilder)
+			l.Put(2, storageMarkerKey, []byte(marker))
+			if got := readIntactStore(t, l.Files("m"), "m").Kind; got != want {
+				t.Errorf("with the marker %s, Kind = %q, want %q", marker, got, want)
+			}
+		})
 	}
 }

@@ -37,16 +37,26 @@ func checkBoundedRead(t *testing.T, files fs.FS, size int) {
 	found, _ := Read(files, "m")
 	runtime.ReadMemStats(&after)
 	if got, limit := after.TotalAlloc-before.TotalAlloc, uint64(max(size, 1<<10))<<10; got > limit {
-		t.Errorf("%d bytes allocated for %d", got, size)
+		t.Errorf("Read() allocated %d bytes for an input of %d, want at most %d", got, size, limit)
 	}
 	for _, s := range found {
 		for _, v := range s.Values {
-			if len(v.Payload) > size || len(v.Key) > size {
-				t.Errorf("a value of %d bytes out of %d", len(v.Payload), size)
+			if len(v.Key) > size {
+				t.Errorf("a key has %d bytes, want at most the %d of the input", len(v.Key), size)
+			}
+			if len(v.Payload) > size {
+				t.Errorf("a payload has %d bytes, want at most the %d of the input", len(v.Payload), size)
 			}
 		}
-		if r := s.Raft; r != nil && (r.SourceMember >= len(r.Members) || r.CommitIndex > r.Members[r.SourceMember].LastEntry.Index) {
-			t.Errorf("%+v", r)
+		r := s.Raft
+		if r == nil {
+			continue
+		}
+		if r.SourceMember >= len(r.Members) {
+			t.Fatalf("SourceMember = %d, want one of the %d members", r.SourceMember, len(r.Members))
+		}
+		if last := r.Members[r.SourceMember].LastEntry.Index; r.CommitIndex > last {
+			t.Errorf("CommitIndex = %d, want at most the last entry, %d", r.CommitIndex, last)
 		}
 	}
 }
@@ -90,7 +100,7 @@ func FuzzLogServer(f *testing.F) {
 		if found, _ := Read(files, "m"); len(found) == 1 && found[0].Kind == stores.LogServer {
 			for _, l := range found[0].LogServer.Loglets {
 				if l.LocalTail <= uint64(l.TrimPoint) {
-					t.Errorf("%+v", l)
+					t.Errorf("loglet %d has the tail %d, want it after the trim point %d", l.ID, l.LocalTail, l.TrimPoint)
 				}
 			}
 		}

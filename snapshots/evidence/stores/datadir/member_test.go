@@ -19,14 +19,19 @@ func TestLoadRaftMetadata_PackedAndUnpackedVoters(t *testing.T) {
 		"invalid protobuf": {"\xff", nil, "conf-state of the raft storage: not a protobuf message"},
 		"without learner":  {"\x08\x01\x1d\x00\x00\x00\x00", []uint64{1}, ""},
 	} {
-		var m replica
-		m.loadRaftMetadata(raftConfStateKey, []byte(test.state))
-		readErr := ""
-		for _, p := range m.store.ReadErrors {
-			readErr += p.Reason
-		}
-		if !slices.Equal(m.Voters, test.voters) || readErr != test.readErr {
-			t.Errorf("%s: %v, %q", name, m.Voters, readErr)
-		}
+		t.Run(name, func(t *testing.T) {
+			var m replica
+			m.loadRaftMetadata(raftConfStateKey, []byte(test.state))
+			readErr := ""
+			for _, p := range m.store.ReadErrors {
+				readErr += p.Reason
+			}
+			if readErr != test.readErr {
+				t.Errorf("the read error is %q, want %q", readErr, test.readErr)
+			}
+			if !slices.Equal(m.Voters, test.voters) {
+				t.Errorf("Voters = %v, want %v", m.Voters, test.voters)
+			}
+		})
 	}
 }

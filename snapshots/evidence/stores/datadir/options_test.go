@@ -13,6 +13,7 @@ import (
 	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence/stores"
 )
 
 // optionFixtures returns the stores of four Restate 1.8.1 servers, each killed after a restart:
@@ -51,21 +52,31 @@ func TestRead_StoresWithOptions(t *testing.T) {
 		"zeros":   {0: 16, 1: 21, log1: 8, log1 + 1: 19},
 		"nowal":   {0: 16, log1: 8},
 	} {
-		dir := name + "/n1/log-store"
-		found, unreadable := Read(files, dir)
-		if len(found) != 1 || len(unreadable)+len(found[0].ReadErrors) > 0 {
-			t.Fatalf("%s: %+v, %v", name, found, unreadable)
-		}
-		got := make(map[cluster.LogletID]uint64)
-		for _, loglet := range found[0].LogServer.Loglets {
-			got[cluster.LogletID(loglet.ID)] = loglet.LocalTail
-		}
-		for id, tail := range tails {
-			if got[id] != tail {
-				t.Errorf("%s: loglet %v has the tail %d, want %d", name, id, got[id], tail)
+		t.Run(name, func(t *testing.T) {
+			got := make(map[cluster.LogletID]uint64)
+			for _, loglet := range readIntactStore(t, files, name+"/n1/log-store").LogServer.Loglets {
+				got[cluster.LogletID(loglet.ID)] = loglet.LocalTail
 			}
-		}
+			for id, tail := range tails {
+				if got[id] != tail {
+					t.Errorf("loglet %v has the tail %d, want %d", id, got[id], tail)
+				}
+			}
+		})
 	}
+}
+
+// damagedFile returns the file that readErrors reports as damaged. It fails the test if there is
+// not exactly one error, or if the error has another cause.
+func damagedFile(t *testing.T, readErrors []stores.ReadError) string {
+	t.Helper()
+	if len(readErrors) != 1 {
+		t.Fatalf("the read errors are %v, want one", readErrors)
+	}
+	if cause := readErrors[0].Cause; cause != "" {
+		t.Errorf("the read error has the cause %q, want none, which means damage", cause)
+	}
+	return readErrors[0].Source
 }
 
 func TestRead_ReportsMissingAndTruncatedBlobFiles(t *testing.T) {
@@ -73,23 +84,27 @@ func TestRead_ReportsMissingAndTruncatedBlobFiles(t *testing.T) {
 	files := optionFixtures(t)
 	delete(files, dir+"/"+obsolete)
 	db, _ := openDBDir(files, dir)
-	if records := slices.Collect(db.db.Scan("data")); len(records) == 0 || len(db.db.ReadErrors()) > 0 {
-		t.Fatalf("without %s: %d records, %v", obsolete, len(records), db.db.ReadErrors())
+	if records := slices.Collect(db.db.Scan("data")); len(records) == 0 {
+		t.Fatalf("without %s, Scan() yields no records, want some", obsolete)
+	}
+	if got := db.db.ReadErrors(); len(got) > 0 {
+		t.Fatalf("without %s, ReadErrors() = %v, want none", obsolete, got)
 	}
 	blobs, _ := fs.Glob(files, dir+"/*.blob")
 	for _, name := range blobs {
 		missing, truncated := maps.Clone(files), maps.Clone(files)
 		delete(missing, name)
 		truncated[name] = &fstest.MapFile{Data: files[name].Data[:100]}
-		for _, damaged := range []fs.FS{missing, truncated} {
-			found, _ := Read(damaged, dir)
-			if readErrors := found[0].ReadErrors; len(readErrors) != 1 || readErrors[0].Source != name || readErrors[0].Cause != "" {
-				t.Errorf("%s: %v", name, readErrors)
-			}
+		for how, damaged := range map[string]fs.FS{"missing": missing, "truncated": truncated} {
+			t.Run(how+" "+path.Base(name), func(t *testing.T) {
+				if got := damagedFile(t, readSingleStore(t, damaged, dir).ReadErrors); got != name {
+					t.Errorf("Read() reports damage in %s, want %s", got, name)
+				}
+			})
 		}
 	}
 	if len(blobs) != 8 {
-		t.Errorf("the fixture has the blob files %v", blobs)
+		t.Errorf("the fixture has the blob files %v, want 8", blobs)
 	}
 }
 
@@ -99,49 +114,55 @@ func TestScan_VerifiesBlobs(t *testing.T) {
 	files[name].Data[500] ^= 1
 	dir, _ := openDBDir(files, path.Dir(name))
 	_ = slices.Collect(dir.db.Scan("data"))
-	if readErrors := dir.db.ReadErrors(); len(readErrors) != 1 || readErrors[0].Source != name || readErrors[0].Cause != "" {
-		t.Errorf("got %v, want damage in %s", readErrors, name)
+	if got := damagedFile(t, dir.db.ReadErrors()); got != name {
+		t.Errorf("Scan() reports damage in %s, want %s", got, name)
 	}
 }
 
 func TestRead_FindsWALDirectory(t *testing.T) {
 	const intact, damaged = "intact", ""
+	fixtures := optionFixtures(t)
 	for _, test := range []struct {
 		name, walDir string
 		otherNode    bool
 		want         documents.GapCause
 	}{
-		{"beside the node", "fast/wal", false, intact},
-		{"beside the node, by its last name", "wal", false, intact},
-		{"in the node's directory", "n1/wal", true, intact},
-		{"in the store", "n1/log-store", true, intact},
-		{"beside two nodes", "wal", true, documents.NotCopied},
-		{"in another node's directory", "n2/wal", true, documents.NotCopied},
-		{"under another name", "logs", false, documents.NotCopied},
-		{"declared lost", "", false, damaged},
+		{name: "beside the node", walDir: "fast/wal", want: intact},
+		{name: "beside the node, by its last name", walDir: "wal", want: intact},
+		{name: "in the node's directory", walDir: "n1/wal", otherNode: true, want: intact},
+		{name: "in the store", walDir: "n1/log-store", otherNode: true, want: intact},
+		{name: "beside two nodes", walDir: "wal", otherNode: true, want: documents.NotCopied},
+		{name: "in another node's directory", walDir: "n2/wal", otherNode: true, want: documents.NotCopied},
+		{name: "under another name", walDir: "logs", want: documents.NotCopied},
+		{name: "declared lost", want: damaged},
 	} {
-		files := fstest.MapFS{}
-		for name, file := range optionFixtures(t) {
-			if name, ok := strings.CutPrefix(name, "plain/n1/"); ok {
-				files["n1/"+name] = file
-				if test.otherNode {
-					files["n2/"+name] = file
+		t.Run(test.name, func(t *testing.T) {
+			files := fstest.MapFS{}
+			for name, file := range fixtures {
+				if name, ok := strings.CutPrefix(name, "plain/n1/"); ok {
+					files["n1/"+name] = file
+					if test.otherNode {
+						files["n2/"+name] = file
+					}
+				}
+				if path.Dir(name) == "plain/fast/wal" && test.walDir != "" {
+					files[path.Join(test.walDir, path.Base(name))] = file
 				}
 			}
-			if path.Dir(name) == "plain/fast/wal" && test.walDir != "" {
-				files[path.Join(test.walDir, path.Base(name))] = file
+			if test.walDir == "" {
+				files["n1/wal"] = &fstest.MapFile{Mode: fs.ModeDir}
 			}
-		}
-		if test.walDir == "" {
-			files["n1/wal"] = &fstest.MapFile{Mode: fs.ModeDir}
-		}
-		found, _ := Read(files, "n1/log-store")
-		got := documents.GapCause(intact)
-		if len(found[0].ReadErrors) > 0 {
-			got = found[0].ReadErrors[0].Cause
-		}
-		if hasNewest := len(found[0].LogServer.Loglets) == 4; got != test.want || hasNewest != (got == intact) {
-			t.Errorf("%s: %d loglets, problems %v", test.name, len(found[0].LogServer.Loglets), found[0].ReadErrors)
-		}
+			s := readSingleStore(t, files, "n1/log-store")
+			got := documents.GapCause(intact)
+			if len(s.ReadErrors) > 0 {
+				got = s.ReadErrors[0].Cause
+			}
+			if got != test.want {
+				t.Errorf("the cause is %q, want %q; read errors: %v", got, test.want, s.ReadErrors)
+			}
+			if loglets := len(s.LogServer.Loglets); (loglets == 4) != (test.want == intact) {
+				t.Errorf("read %d loglets, want all 4 if and only if the store is intact", loglets)
+			}
+		})
 	}
 }

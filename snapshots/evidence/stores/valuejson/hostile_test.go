@@ -40,18 +40,29 @@ func exponentialPayload(n int) []byte {
 }
 
 func TestRender_LimitsExponentialOutput(t *testing.T) {
-	v, err := Render("nodes_config", exponentialPayload(3))
-	if err != nil || v.Err != nil || len(v.Text) < 100 {
-		t.Fatal(v, err)
-	}
-	v, err = Render("nodes_config", exponentialPayload(100))
-	if err != nil || !errors.Is(v.Err, errOutputTooLarge) {
-		t.Fatal(v, err)
-	}
-	v, err = Render("nodes_config", exponentialPayload(maxDepth+10))
-	if err != nil || v.Err == nil || len(v.Text) > 2*maxOutputSize(len(exponentialPayload(maxDepth))) {
-		t.Fatal(v, err)
-	}
+	t.Run("small", func(t *testing.T) {
+		v := mustRender(t, "nodes_config", exponentialPayload(3))
+		if v.Err != nil {
+			t.Errorf("Render().Err = %v, want nil", v.Err)
+		}
+		if len(v.Text) < 100 {
+			t.Errorf("Render() returned %d bytes, want at least 100", len(v.Text))
+		}
+	})
+	t.Run("too large", func(t *testing.T) {
+		if v := mustRender(t, "nodes_config", exponentialPayload(100)); !errors.Is(v.Err, errOutputTooLarge) {
+			t.Errorf("Render().Err = %v, want %v", v.Err, errOutputTooLarge)
+		}
+	})
+	t.Run("too deep", func(t *testing.T) {
+		v := mustRender(t, "nodes_config", exponentialPayload(maxDepth+10))
+		if v.Err == nil {
+			t.Error("Render().Err = nil, want an error")
+		}
+		if limit := 2 * maxOutputSize(len(exponentialPayload(maxDepth))); len(v.Text) > limit {
+			t.Errorf("Render() returned %d bytes, want at most %d", len(v.Text), limit)
+		}
+	})
 }
 
 // Rendering a hostile payload of about 1 KiB allocates at most 1 MiB.
@@ -72,19 +83,20 @@ func TestRender_BoundsAllocation(t *testing.T) {
 		}
 		payloads["damaged "+key] = damaged
 	}
+	valid := map[string]bool{"rules": true, "fields": true, "wide": true}
 	for name, payload := range payloads {
-		var before, after runtime.MemStats
-		runtime.ReadMemStats(&before)
-		_, err := Render(ruleBookKey, payload)
-		runtime.ReadMemStats(&after)
-		if taken := after.TotalAlloc - before.TotalAlloc; taken > 1<<20 {
-			t.Errorf("%s: %d bytes take %d, %v", name, len(payload), taken, err)
-		}
-		if name == "rules" || name == "fields" || name == "wide" {
-			if err != nil {
-				t.Errorf("%s: %v", name, err)
+		t.Run(name, func(t *testing.T) {
+			var before, after runtime.MemStats
+			runtime.ReadMemStats(&before)
+			_, err := Render(ruleBookKey, payload)
+			runtime.ReadMemStats(&after)
+			if err != nil && valid[name] {
+				t.Errorf("Render() failed: %v", err)
 			}
-		}
+			if got := after.TotalAlloc - before.TotalAlloc; got > 1<<20 {
+				t.Errorf("Render() allocated %d bytes for a payload of %d, want at most 1 MiB", got, len(payload))
+			}
+		})
 	}
 }
 
@@ -104,8 +116,10 @@ func TestRender_RejectsInvalidPayloads(t *testing.T) {
 		"bilrost":        {codecBilrost, 4, 1},
 		"bilrost, text":  []byte("\x06nonsense"),
 	} {
-		if v, err := Render("nodes_config", payload); err == nil {
-			t.Errorf("%s: was read: %+v", name, v)
-		}
+		t.Run(name, func(t *testing.T) {
+			if v, err := Render("nodes_config", payload); err == nil {
+				t.Errorf("Render() = %q, want an error", v.Text)
+			}
+		})
 	}
 }

@@ -25,11 +25,11 @@ func TestRender_RejectsTruncatedCompactSchema(t *testing.T) {
 	payload := loadCompactSchema(t)
 	for n := range payload {
 		if v, err := Render("schema_registry", payload[:n]); err == nil {
-			t.Errorf("cut off at %d: %s", n, v.Text)
+			t.Errorf("Render(first %d bytes) = %s, want an error", n, v.Text)
 		}
 	}
 	if _, err := Render("schema_registry", append(payload, '\n')); err != nil {
-		t.Errorf("trailing newline: %v", err)
+		t.Errorf("Render() with a trailing newline failed: %v", err)
 	}
 }
 
@@ -42,8 +42,11 @@ func TestRender_RejectsDecompressionBomb(t *testing.T) {
 	runtime.ReadMemStats(&before)
 	_, err := Render("schema_registry", bomb)
 	runtime.ReadMemStats(&after)
-	if allocated := after.TotalAlloc - before.TotalAlloc; err == nil || allocated > 1<<20 {
-		t.Errorf("%v: %d bytes were allocated for %d", err, allocated, len(bomb))
+	if err == nil {
+		t.Error("Render() succeeded, want an error")
+	}
+	if got := after.TotalAlloc - before.TotalAlloc; got > 1<<20 {
+		t.Errorf("Render() allocated %d bytes for a payload of %d, want at most 1 MiB", got, len(bomb))
 	}
 }
 
@@ -58,8 +61,14 @@ func FuzzCompactSchema(f *testing.F) {
 	f.Add([]byte("\x05\x04\x00\x00\x00\x00"))
 	f.Fuzz(func(t *testing.T, message []byte) { // fuzz the Bilrost message, not the compression
 		v, err := Render("schema_registry", encoder.EncodeAll(message, []byte{CodecCompactSchema}))
-		if err == nil && (!gjson.ValidBytes(v.Text) || len(v.Text) > 100*maxOutputSize(len(message))) {
-			t.Errorf("%d bytes became %d: %.1000s", len(message), len(v.Text), v.Text)
+		if err != nil {
+			return
+		}
+		if !gjson.ValidBytes(v.Text) {
+			t.Errorf("Render() = %.1000s, want valid JSON", v.Text)
+		}
+		if limit := 100 * maxOutputSize(len(message)); len(v.Text) > limit {
+			t.Errorf("Render() returned %d bytes for a message of %d, want at most %d", len(v.Text), len(message), limit)
 		}
 	})
 }

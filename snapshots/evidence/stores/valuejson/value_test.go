@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	"github.com/tidwall/gjson"
 )
 
@@ -17,8 +18,11 @@ import (
 func loadEtcdFixtures(t testing.TB) (values, printed map[string][]byte) {
 	t.Helper()
 	files, err := filepath.Glob("testdata/etcd/*.bin")
-	if err != nil || len(files) != 8 {
-		t.Fatal(files, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(files) != 8 {
+		t.Fatalf("testdata has the values %q, want 8", files)
 	}
 	values, printed = make(map[string][]byte), make(map[string][]byte)
 	for _, file := range files {
@@ -33,16 +37,24 @@ func loadEtcdFixtures(t testing.TB) (values, printed map[string][]byte) {
 	return values, printed
 }
 
+// mustRender renders payload, and fails the test if it is rejected. The result may be partial.
+func mustRender(t *testing.T, key string, payload []byte) *Value {
+	t.Helper()
+	v, err := Render(key, payload)
+	if err != nil {
+		t.Fatalf("Render(%s) failed: %v", key, err)
+	}
+	return v
+}
+
 func TestRender_MatchesRestatectlOutput(t *testing.T) {
 	values, printed := loadEtcdFixtures(t)
 	for key, payload := range values {
-		v, err := Render(key, payload)
-		if err != nil {
-			t.Fatalf("%s: %v", key, err)
-		}
-		if got := string(v.Text); got != string(printed[key]) {
-			t.Errorf("%s is printed as\n%s\nwant\n%s", key, got, printed[key])
-		}
+		t.Run(key, func(t *testing.T) {
+			if diff := cmp.Diff(string(printed[key]), string(mustRender(t, key, payload).Text)); diff != "" {
+				t.Errorf("Render() mismatch (-restatectl +got):\n%s", diff)
+			}
+		})
 	}
 }
 
@@ -55,14 +67,12 @@ func TestRender_NormalizesJSONPayloads(t *testing.T) {
 			"compact":  gjson.GetBytes(text, "@ugly").Raw,
 			"indented": gjson.GetBytes(text, `@pretty:{"indent":"\t","sortKeys":true}`).Raw,
 		} {
-			got, err := Render(key, append([]byte{codecJSON}, layout...))
-			if err != nil || string(got.Text) != string(text) {
-				t.Errorf("%s, %s: %v\n%s", key, name, err, got.Text)
-			}
-		}
-		v, err := Render(key, append([]byte{codecJSON}, text...))
-		if err != nil || len(v.Text) != len(text) {
-			t.Errorf("%s in JSON: %v, %v", key, v, err)
+			t.Run(key+"/"+name, func(t *testing.T) {
+				got := mustRender(t, key, append([]byte{codecJSON}, layout...))
+				if diff := cmp.Diff(string(text), string(got.Text)); diff != "" {
+					t.Errorf("Render() mismatch (-restatectl +got):\n%s", diff)
+				}
+			})
 		}
 	}
 }
@@ -72,10 +82,7 @@ func TestRender_RuleBook(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := Render(ruleBookKey, payload)
-	if err != nil {
-		t.Fatal(err)
-	}
+	v := mustRender(t, ruleBookKey, payload)
 	const want = `{
   "version": 1,
   "rules": [
@@ -94,15 +101,15 @@ func TestRender_RuleBook(t *testing.T) {
   ]
 }
 `
-	if got := string(v.Text); got != want {
-		t.Errorf("got\n%s", got)
+	if diff := cmp.Diff(want, string(v.Text)); diff != "" {
+		t.Errorf("Render() mismatch (-want +got):\n%s", diff)
 	}
-	if !gjson.Valid(want) {
-		t.Error("not JSON")
+	if !gjson.ValidBytes(v.Text) {
+		t.Errorf("Render() = %s, want valid JSON", v.Text)
 	}
 	for n := range len(payload) - 1 {
 		if v, err := Render(ruleBookKey, payload[:n+1]); err == nil && !gjson.Valid(string(v.Text)) {
-			t.Errorf("cut at %d: %s", n, string(v.Text))
+			t.Errorf("Render(first %d bytes) = %s, want valid JSON or an error", n+1, v.Text)
 		}
 	}
 	if _, err := Render("nodes_config", payload); err == nil {
@@ -112,69 +119,98 @@ func TestRender_RuleBook(t *testing.T) {
 
 // The expected strings are the output of Rust's serde_json.
 func TestAppendFloat_MatchesSerdeJSON(t *testing.T) {
-	for f, want := range map[float64]string{
-		0: "0.0", math.Copysign(0, -1): "-0.0", 1: "1.0", 2: "2.0", -2.5: "-2.5", 0.1: "0.1", 0.30000001192092896: "0.30000001192092896",
-		1e15: "1000000000000000.0", 1e16: "1e16", 123456789012345680: "1.2345678901234568e17", 1234567890123456: "1234567890123456.0",
-		0.00001: "0.00001", 0.000001: "1e-6", 0.0000012: "1.2e-6", 0.00012: "0.00012", 5e-324: "5e-324",
-		math.MaxFloat64: "1.7976931348623157e308",
-		math.Inf(1):     "null", math.NaN(): "null",
+	for want, f := range map[string]float64{
+		"0.0":                    0,
+		"-0.0":                   math.Copysign(0, -1),
+		"1.0":                    1,
+		"2.0":                    2,
+		"-2.5":                   -2.5,
+		"0.1":                    0.1,
+		"0.30000001192092896":    0.30000001192092896,
+		"1000000000000000.0":     1e15,
+		"1e16":                   1e16,
+		"1.2345678901234568e17":  123456789012345680,
+		"1234567890123456.0":     1234567890123456,
+		"0.00001":                0.00001,
+		"1e-6":                   0.000001,
+		"1.2e-6":                 0.0000012,
+		"0.00012":                0.00012,
+		"5e-324":                 5e-324,
+		"1.7976931348623157e308": math.MaxFloat64,
 	} {
 		if got := string(appendFloat(nil, f)); got != want {
-			t.Errorf("%g is printed as %s, want %s", f, got, want)
+			t.Errorf("appendFloat(%g) = %s, want %s", f, got, want)
 		}
 	}
+	for _, f := range []float64{math.Inf(1), math.NaN()} {
+		if got := string(appendFloat(nil, f)); got != "null" {
+			t.Errorf("appendFloat(%g) = %s, want null", f, got)
+		}
+	}
+}
+
+func TestAppendNumber_MatchesSerdeJSON(t *testing.T) {
 	for raw, want := range map[string]string{
 		"18446744073709551615": "18446744073709551615", "-9223372036854775808": "-9223372036854775808",
 		"18446744073709551616": "1.8446744073709552e19",
 		"1E2":                  "100.0", "2.50": "2.5", "-0": "-0.0", "1e999": "1e999",
 	} {
 		if got := string(appendNumber(nil, raw)); got != want {
-			t.Errorf("%s is printed as %s, want %s", raw, got, want)
+			t.Errorf("appendNumber(%s) = %s, want %s", raw, got, want)
 		}
 	}
 }
 
 func TestAppendString_MatchesSerdeJSON(t *testing.T) {
-	if got, want := string(appendString(nil, "\x00\x1f\b\t\n\f\r\"\\/\x7f<é\u2028")), `"\u0000\u001f\b\t\n\f\r\"\\/`+
-		"\x7f<é\u2028\""; got != want {
-		t.Errorf("%s, want %s", got, want)
+	const text = "\x00\x1f\b\t\n\f\r\"\\/\x7f<é\u2028"
+	const want = `"\u0000\u001f\b\t\n\f\r\"\\/` + "\x7f<é\u2028\""
+	if got := string(appendString(nil, text)); got != want {
+		t.Errorf("appendString(%q) = %s, want %s", text, got, want)
 	}
 }
 
-// A truncated payload is rejected. After a bit flip, the result is an error, valid JSON, or a
-// partial rendering with Err set.
-func TestRender_CorruptPayloads(t *testing.T) {
-	values, printed := loadEtcdFixtures(t)
+func TestRender_RejectsTruncatedPayloads(t *testing.T) {
+	values, _ := loadEtcdFixtures(t)
 	for key, payload := range values {
 		for n := range payload {
 			if v, err := Render(key, payload[:n]); err == nil {
-				t.Errorf("%s cut at %d of %d is read: %v", key, n, len(payload), v)
+				t.Errorf("Render(first %d bytes of %s) = %s, want an error", n, key, v.Text)
 			}
 		}
-		whole, errors := 0, make(map[string]bool)
-		for i := range payload {
-			for bit := 0; bit < 8; bit += 1 {
+	}
+}
+
+// After a bit flip, the result is an error, valid JSON, or a partial rendering with Err set.
+func TestRender_CorruptPayloads(t *testing.T) {
+	values, printed := loadEtcdFixtures(t)
+	for key, payload := range values {
+		t.Run(key, func(t *testing.T) {
+			whole, reasons := 0, make(map[string]bool)
+			for bit := range 8 * len(payload) {
 				damaged := bytes.Clone(payload)
-				damaged[i] ^= 1 << bit
-				v, err := Render(key, damaged)
-				if err != nil {
-					errors[err.Error()] = true
-					continue
-				}
-				got := string(v.Text)
-				if v.Err == nil {
-					whole++
-					if !gjson.Valid(got) {
-						t.Fatalf("%s, bit %d of byte %d: this is no JSON:\n%s", key, bit, i, got)
+				damaged[bit/8] ^= 1 << (bit % 8)
+				switch v, err := Render(key, damaged); {
+				case err != nil:
+					reasons[err.Error()] = true
+				case v.Err != nil:
+					reasons[v.Err.Error()] = true
+					if bytes.Equal(v.Text, printed[key]) {
+						t.Errorf("bit %d flipped: Render().Err = %v, want nil for the complete text", bit, v.Err)
 					}
-				} else if errors[v.Err.Error()] = true; got == string(printed[key]) {
-					t.Errorf("%s, bit %d of byte %d: everything is printed, and yet %v", key, bit, i, v.Err)
+				default:
+					whole++
+					if !gjson.ValidBytes(v.Text) {
+						t.Fatalf("bit %d flipped: Render() = %s, want valid JSON", bit, v.Text)
+					}
 				}
 			}
-		}
-		if whole == 0 || len(errors) < 3 {
-			t.Errorf("%s: %d whole, errors %v", key, whole, errors)
-		}
+			if whole == 0 {
+				t.Error("every bit flip caused an error, want some complete renderings")
+			}
+			if len(reasons) < 3 {
+				t.Errorf("the bit flips caused the errors %v, want at least 3 different ones", reasons)
+			}
+		})
 	}
 }
 
@@ -195,10 +231,10 @@ func FuzzRender(f *testing.F) {
 			return
 		}
 		if got := string(v.Text); v.Err == nil && !gjson.Valid(got) {
-			t.Errorf("invalid JSON: %s", got)
+			t.Errorf("Render() = %s, want valid JSON", got)
 		}
-		if len(v.Text) > 6*maxOutputSize(len(payload)) {
-			t.Errorf("%d bytes become %d", len(payload), len(v.Text))
+		if limit := 6 * maxOutputSize(len(payload)); len(v.Text) > limit {
+			t.Errorf("Render() returned %d bytes for a payload of %d, want at most %d", len(v.Text), len(payload), limit)
 		}
 	})
 }
