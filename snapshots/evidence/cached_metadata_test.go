@@ -49,7 +49,7 @@ func TestRead_CachedMetadataMatchesStore(t *testing.T) {
 		}
 	}
 	if compared < 10 {
-		t.Errorf("only %d documents compared", compared)
+		t.Errorf("compared %d documents, want at least 10", compared)
 	}
 }
 

@@ -8,6 +8,8 @@ import (
 	"testing/fstest"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
@@ -86,17 +88,16 @@ func TestCaptureRecord_ExplainsMissingDocuments(t *testing.T) {
 				t.Fatal(err)
 			}
 			if want := time.Date(2026, 12, 17, 15, 59, 2, 0, time.UTC); !s.Record.CapturedAt.Equal(want) {
-				t.Errorf("captured at %v, not %v", s.Record.CapturedAt, want)
+				t.Errorf("CapturedAt = %v, want %v", s.Record.CapturedAt, want)
 			}
 			test.want.Source = "capture.json"
 			if !slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { gap.Kind = ""; return gap == test.want }) {
-				t.Errorf("the gaps are %v, without %v", s.Gaps, test.want)
+				t.Errorf("Gaps = %v, want them to include %v", s.Gaps, test.want)
 			}
 			const table = "sql/loglet_workers"
-			if missed := slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool {
-				return gap.Key == table
-			}); missed != (test.want.Key == table) {
-				t.Errorf("%s is missing: %v, in %v", table, missed, s.Gaps)
+			hasGap := slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Key == table })
+			if want := test.want.Key == table; hasGap != want {
+				t.Errorf("%s has a gap: %t, want %t; gaps: %v", table, hasGap, want, s.Gaps)
 			}
 		})
 	}
@@ -106,26 +107,44 @@ func TestCaptureRecord_ExplainsMissingDocuments(t *testing.T) {
 // long as one of these reads succeeds.
 func TestCaptureRecord_RecordsStoreResponsePerNode(t *testing.T) {
 	get := func(node string, seconds, exit int, problem string) string {
-		text := commandResult("--connect-timeout 1000 --request-timeout 3000 --single-address http://10.0.0.1:5122/ metadata get --key nodes_config", exit, problem)
+		const command = "--connect-timeout 1000 --request-timeout 3000 --single-address http://10.0.0.1:5122/ " +
+			"metadata get --key nodes_config"
+		text := commandResult(command, exit, problem)
 		return strings.Replace(text, "{", fmt.Sprintf(`{"through": %q, "seconds": %d, `, node, seconds), 1)
 	}
 	slow := get("N2", 3, 1, "Error: http://10.0.0.1:5122/: The operation was cancelled: Timeout expired")
-	minority := get("N3", 0, 1, "Error: http://10.0.0.1:5122/: The service is currently unavailable: other error: [retryable] [http://10.0.0.3:5122/] The service is currently unavailable: not leader")
-	for unresponsive, answers := range map[bool][]string{false: {get("N1", 0, 0, ""), slow, minority}, true: {slow, minority}} {
-		s, err := load.ReadFS("c", fstest.MapFS{
-			"capture.json": recordFile(answers...),
-			"nodes.json":   {Data: []byte(`[{"plain_node_id":"N1","state":"alive"}]`)},
-		}, "capture.json", "nodes.json")
-		if err != nil {
-			t.Fatal(err)
-		}
-		want := []evidence.StoreResponse{{Node: 2, Latency: 3 * time.Second}, {Node: 3}}
-		if !unresponsive {
-			want = append([]evidence.StoreResponse{{Node: 1, Succeeded: true}}, want...)
-		}
-		if !slices.Equal(s.Record.StoreResponses, want) || s.Record.MetadataStoreUnresponsive() != unresponsive {
-			t.Errorf("store unresponsive: %v, %+v, not %+v", s.Record.MetadataStoreUnresponsive(), s.Record.StoreResponses, want)
-		}
+	minority := get("N3", 0, 1, "Error: http://10.0.0.1:5122/: The service is currently unavailable: other error: "+
+		"[retryable] [http://10.0.0.3:5122/] The service is currently unavailable: not leader")
+	for name, test := range map[string]struct {
+		results      []string
+		want         []evidence.StoreResponse
+		unresponsive bool
+	}{
+		"one read succeeds": {
+			results: []string{get("N1", 0, 0, ""), slow, minority},
+			want:    []evidence.StoreResponse{{Node: 1, Succeeded: true}, {Node: 2, Latency: 3 * time.Second}, {Node: 3}},
+		},
+		"all reads fail": {
+			results:      []string{slow, minority},
+			want:         []evidence.StoreResponse{{Node: 2, Latency: 3 * time.Second}, {Node: 3}},
+			unresponsive: true,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, err := load.ReadFS("c", fstest.MapFS{
+				"capture.json": recordFile(test.results...),
+				"nodes.json":   {Data: []byte(`[{"plain_node_id":"N1","state":"alive"}]`)},
+			}, "capture.json", "nodes.json")
+			if err != nil {
+				t.Fatal(err)
+			}
+			if diff := cmp.Diff(test.want, s.Record.StoreResponses); diff != "" {
+				t.Errorf("StoreResponses mismatch (-want +got):\n%s", diff)
+			}
+			if got := s.Record.MetadataStoreUnresponsive(); got != test.unresponsive {
+				t.Errorf("MetadataStoreUnresponsive() = %t, want %t", got, test.unresponsive)
+			}
+		})
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	"github.com/klauspost/compress/zstd"
 
 	"restate-lint/internal/testing/testdump"
@@ -22,6 +23,16 @@ func statusDump() []byte {
 	return testdump.Dump{RecordsWritten: 3}.FromCapture(os.DirFS(capturedOutage))
 }
 
+// readDump reads content as the file a.json, and fails the test if it is rejected.
+func readDump(t *testing.T, content string) *evidence.Capture {
+	t.Helper()
+	s, err := testsnapshot.ReadFiles(map[string]string{"a.json": content})
+	if err != nil {
+		t.Fatalf("reading the status dump failed: %v", err)
+	}
+	return s
+}
+
 func TestStatusDump_OpensCompressedFile(t *testing.T) {
 	packer, err := zstd.NewWriter(nil)
 	if err != nil {
@@ -32,15 +43,25 @@ func TestStatusDump_OpensCompressedFile(t *testing.T) {
 	if err := os.WriteFile(path, packer.EncodeAll(statusDump(), nil), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for _, given := range []string{path, dir} {
-		s, err := load.Open(given)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if s.Live.Node(3).State != evidence.Dead || len(s.Live.Processors) == 0 || s.Record.CapturedAt.IsZero() ||
-			s.Observations.Uptime(1) == 0 {
-			t.Errorf("%s: %+v", given, s)
-		}
+	for name, given := range map[string]string{"file": path, "directory": dir} {
+		t.Run(name, func(t *testing.T) {
+			s, err := load.Open(given)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := s.Live.Node(3).State; got != evidence.Dead {
+				t.Errorf("N3 is %q, want dead", got)
+			}
+			if len(s.Live.Processors) == 0 {
+				t.Error("Processors is empty, want the processors of the dump")
+			}
+			if s.Record.CapturedAt.IsZero() {
+				t.Error("CapturedAt is zero, want the time of the dump")
+			}
+			if s.Observations.Uptime(1) == 0 {
+				t.Error("Uptime(N1) = 0, want the uptime in the dump")
+			}
+		})
 	}
 }
 
@@ -61,52 +82,62 @@ func TestStatusDump_ToleratesDamagedParts(t *testing.T) {
 		"an unknown field":         {`"format":1`, `"format":1,"more":{"a":[1,{}]}`, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s, err := testsnapshot.ReadFiles(map[string]string{"a.json": strings.Replace(whole, test.from, test.to, 1)})
-			if err != nil || !strings.Contains(whole, test.from) {
-				t.Fatal(err)
+			if !strings.Contains(whole, test.from) {
+				t.Fatalf("the dump has no %s to replace", test.from)
 			}
-			if got := testsnapshot.Dump(t, s, nil) + dumpLive(t, s, true); !strings.Contains(got, test.gap) ||
-				s.Live.Node(3).State != evidence.Dead {
-				t.Error(got)
+			s := readDump(t, strings.Replace(whole, test.from, test.to, 1))
+			if got := testsnapshot.Dump(t, s, nil) + dumpLive(t, s, true); !strings.Contains(got, test.gap) {
+				t.Errorf("the capture lacks the gap %q:\n%s", test.gap, got)
+			}
+			if got := s.Live.Node(3).State; got != evidence.Dead {
+				t.Errorf("N3 is %q, want dead", got)
 			}
 		})
 	}
-	if s, err := testsnapshot.ReadFiles(map[string]string{"a.json": whole[:len(whole)*3/4]}); err != nil || s.Live == nil ||
-		!strings.Contains(testsnapshot.Dump(t, s, nil), "truncated in the middle") {
-		t.Errorf("half of it: %v %v", err, s.Gaps)
-	}
+	t.Run("truncated", func(t *testing.T) {
+		s := readDump(t, whole[:len(whole)*3/4])
+		if s.Live == nil {
+			t.Error("Live = nil, want the tables before the truncation")
+		}
+		if got, want := testsnapshot.Dump(t, s, nil), "truncated in the middle"; !strings.Contains(got, want) {
+			t.Errorf("the capture lacks the gap %q:\n%s", want, got)
+		}
+	})
 }
 
 // restatectl emits many kinds of warnings. Only some of them mean that a node is unreachable.
 func TestStatusDump_OnlyConnectWarningsMarkNodeOffline(t *testing.T) {
+	whole := string(statusDump())
 	for warning, want := range map[string]int{"N1: cannot fetch metadata": 0, "N1: tcp connect error": 1} {
-		s, err := testsnapshot.ReadFiles(map[string]string{"a.json": strings.Replace(string(statusDump()), `"warnings":[]}`,
-			`"warnings":["`+warning+`"]}`, 1)})
-		if err != nil {
-			t.Fatal(err)
-		}
-		unreached := 0
-		for i := range s.Observations {
-			if observation := &s.Observations[i]; observation.Target.ID == 1 && observation.State == evidence.Offline {
-				unreached++
+		t.Run(warning, func(t *testing.T) {
+			s := readDump(t, strings.Replace(whole, `"warnings":[]}`, `"warnings":["`+warning+`"]}`, 1))
+			unreached := 0
+			for i := range s.Observations {
+				if observation := &s.Observations[i]; observation.Target.ID == 1 && observation.State == evidence.Offline {
+					unreached++
+				}
 			}
-		}
-		if unreached != want {
-			t.Errorf("%s: %d nodes were not reached, not %d", warning, unreached, want)
-		}
+			if unreached != want {
+				t.Errorf("%d observations show N1 offline, want %d", unreached, want)
+			}
+		})
 	}
 }
 
 // If a status dump has no tables, node liveness is taken from its first sample.
 func TestStatusDump_FallsBackToSamples(t *testing.T) {
-	whole := string(statusDump())
-	s, err := testsnapshot.ReadFiles(map[string]string{"a.json": strings.Replace(whole, `"tables":{"logs"`, `"other":{"logs"`, 1)})
-	if err != nil {
-		t.Fatal(err)
+	s := readDump(t, strings.Replace(string(statusDump()), `"tables":{"logs"`, `"other":{"logs"`, 1))
+	if got := s.Live.Node(1).State; got != evidence.Alive {
+		t.Errorf("N1 is %q, want alive", got)
 	}
-	if s.Live.Node(3).State != evidence.Dead || s.Live.Node(1).State != evidence.Alive ||
-		len(s.Live.Processors) == 0 || s.Live.ReportedVersion(documents.NodesConfig) != nil {
-		t.Error(dumpLive(t, s, true))
+	if got := s.Live.Node(3).State; got != evidence.Dead {
+		t.Errorf("N3 is %q, want dead", got)
+	}
+	if len(s.Live.Processors) == 0 {
+		t.Error("Processors is empty, want the processors of the first sample")
+	}
+	if got := s.Live.ReportedVersion(documents.NodesConfig); got != nil {
+		t.Errorf("ReportedVersion(nodes_config) = %v, want none without tables", got.Version)
 	}
 }
 
@@ -127,13 +158,10 @@ func FuzzStatusDump(f *testing.F) {
 // Two status dumps describe different moments, so they are never merged.
 func TestStatusDump_SecondDumpInFileIsGap(t *testing.T) {
 	dump := string(statusDump())
-	one, err := testsnapshot.ReadFiles(map[string]string{"a.json": dump})
-	if err != nil {
-		t.Fatal(err)
-	}
-	both, err := testsnapshot.ReadFiles(map[string]string{"a.json": dump + strings.ReplaceAll(dump, `"dead"`, `"alive"`)})
-	if err != nil || dumpLive(t, both, true) != dumpLive(t, one, true)+
-		"gap: a.json: a second status dump, from another time: check it separately\n" {
-		t.Errorf("%v\n%s", err, dumpLive(t, both, true))
+	one := readDump(t, dump)
+	both := readDump(t, dump+strings.ReplaceAll(dump, `"dead"`, `"alive"`))
+	want := dumpLive(t, one, true) + "gap: a.json: a second status dump, from another time: check it separately\n"
+	if diff := cmp.Diff(want, dumpLive(t, both, true)); diff != "" {
+		t.Errorf("live state of two dumps mismatch (-want +got):\n%s", diff)
 	}
 }

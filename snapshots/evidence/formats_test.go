@@ -2,13 +2,16 @@ package evidence_test
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
 
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
 	"restate-lint/internal/testing/testsnapshot"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence/disks"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
@@ -17,15 +20,29 @@ const markerText = `{"cluster_name":"c","cluster_fingerprint":125916870284271251
 
 func TestRead_KeepsEveryClusterMarker(t *testing.T) {
 	s, _ := testsnapshot.ReadFiles(map[string]string{"config/n2/.cluster-marker": markerText, "config/n1/marker": markerText})
-	if len(s.Markers) != 2 || len(s.Duplicates) != 0 || len(s.Documents) != 2 {
-		t.Fatalf("%d markers, %d rivals, %d documents", len(s.Markers), len(s.Duplicates), len(s.Documents))
+	if len(s.Markers) != 2 {
+		t.Fatalf("read %d markers, want 2", len(s.Markers))
+	}
+	if len(s.Documents) != 2 {
+		t.Errorf("read %d documents, want 2", len(s.Documents))
+	}
+	if len(s.Duplicates) != 0 {
+		t.Errorf("found %d duplicates, want none", len(s.Duplicates))
 	}
 	m := s.Markers[0]
-	if m.Document.Source.Name != "config/n1/marker" || m.ClusterName != "c" || m.Fingerprint != 12591687028427125161 || !m.MultiDB ||
-		m.MaxRelease != (cluster.Release{Major: 1, Minor: 7, Patch: 12}) ||
-		m.CurrentRelease != (cluster.Release{Major: 1, Minor: 7, Patch: 11}) ||
-		m.MinCompatibleRelease != (cluster.Release{Major: 1, Minor: 6}) {
-		t.Errorf("%+v", m)
+	if got := m.Document.Source.Name; got != "config/n1/marker" {
+		t.Errorf("the first marker is from %s, want config/n1/marker", got)
+	}
+	want := &disks.Marker{
+		ClusterName:          "c",
+		Fingerprint:          12591687028427125161,
+		MultiDB:              true,
+		MaxRelease:           cluster.Release{Major: 1, Minor: 7, Patch: 12},
+		CurrentRelease:       cluster.Release{Major: 1, Minor: 7, Patch: 11},
+		MinCompatibleRelease: cluster.Release{Major: 1, Minor: 6},
+	}
+	if diff := cmp.Diff(want, m, cmpopts.IgnoreTypes(m.Document, text.Position{})); diff != "" {
+		t.Errorf("first marker mismatch (-want +got):\n%s", diff)
 	}
 	if m.ClusterNamePos.Pointer != "/cluster_name" {
 		t.Errorf("cluster name at %q, want %q", m.ClusterNamePos.Pointer, "/cluster_name")
@@ -33,16 +50,41 @@ func TestRead_KeepsEveryClusterMarker(t *testing.T) {
 }
 
 func TestRead_DamagedMarkerIsGap(t *testing.T) {
-	for _, text := range []string{markerText[:20], markerText[:150], "", "x"} {
-		s, _ := testsnapshot.ReadFiles(map[string]string{".cluster-marker": text})
-		if len(s.Gaps) == 0 || s.Gaps[0].Source != ".cluster-marker" {
-			t.Errorf("%q: gaps %v", text, s.Gaps)
-		}
+	for name, content := range map[string]string{
+		"truncated early": markerText[:20],
+		"truncated late":  markerText[:150],
+		"empty":           "",
+		"not JSON":        "x",
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, _ := testsnapshot.ReadFiles(map[string]string{".cluster-marker": content})
+			if len(s.Gaps) == 0 {
+				t.Fatal("Gaps is empty, want a gap for the marker")
+			}
+			if got := s.Gaps[0].Source; got != ".cluster-marker" {
+				t.Errorf("the first gap is about %q, want .cluster-marker", got)
+			}
+		})
 	}
 }
 
 func TestRead_DetectsServerConfigByContent(t *testing.T) {
-	const config = "# a comment\n\nnode-name = \"n1\"\ndisable-telemetry = false\n[worker.invoker]\nretry-policy = { type = \"none\" }\n[worker.snapshots]\ndestination = 'file:///x'\n[[kafka-clusters]]\nname = \"k\"\nbrokers = [\"a\", 1, \"b\"]\n[metadata-client]\naddresses = [\"a\", 1, \"b\"]\n[common]\nquiet = false\n"
+	const config = `# a comment
+
+node-name = "n1"
+disable-telemetry = false
+[worker.invoker]
+retry-policy = { type = "none" }
+[worker.snapshots]
+destination = 'file:///x'
+[[kafka-clusters]]
+name = "k"
+brokers = ["a", 1, "b"]
+[metadata-client]
+addresses = ["a", 1, "b"]
+[common]
+quiet = false
+`
 	s, _ := testsnapshot.ReadFiles(map[string]string{
 		"config/anything":       config,
 		"config/pyproject.toml": "[project]\nname = \"x\"\n",
@@ -50,26 +92,64 @@ func TestRead_DetectsServerConfigByContent(t *testing.T) {
 		"config/list":           "[1, 2]",
 	})
 	if len(s.Configs) != 1 {
-		t.Fatalf("%d configurations", len(s.Configs))
+		t.Fatalf("read %d configurations, want 1", len(s.Configs))
 	}
 	c := s.Configs[0]
-	var names []string
-	for name := range c.All() {
-		names = append(names, name)
+	if c.NodeName != "n1" {
+		t.Errorf("NodeName = %q, want n1", c.NodeName)
 	}
-	if c.NodeName != "n1" || !c.Has("worker.invoker.retry-policy") || c.Has("worker.invoker.retry") ||
-		!c.Has("kafka-clusters") || c.Strings("kafka-clusters") != nil ||
-		!slices.Equal(names, []string{"common", "disable-telemetry", "kafka-clusters", "metadata-client.addresses",
-			"node-name", "worker.invoker.retry-policy.type", "worker.snapshots.destination"}) ||
-		!slices.Equal(c.Strings("worker.snapshots.destination"), []string{"file:///x"}) ||
-		!slices.Equal(c.Strings("metadata-client.addresses"), []string{"a", "b"}) ||
-		!c.IsDisabled("disable-telemetry") || c.IsDisabled("metadata-client.addresses") {
-		t.Errorf("%+v", c)
-	}
-	lines, err := c.Source.Lines([]text.Position{c.Pos("worker.invoker.retry-policy"), c.Pos("worker.snapshots"), c.Pos("nothing")})
-	if err != nil || lines[0].Pos.Line != 6 || lines[1].Pos.Line != 7 || lines[2].Pos.Line != 1 {
-		t.Errorf("%+v %v", lines, err)
-	}
+	t.Run("All", func(t *testing.T) {
+		var names []string
+		for name := range c.All() {
+			names = append(names, name)
+		}
+		want := []string{"common", "disable-telemetry", "kafka-clusters", "metadata-client.addresses",
+			"node-name", "worker.invoker.retry-policy.type", "worker.snapshots.destination"}
+		if diff := cmp.Diff(want, names); diff != "" {
+			t.Errorf("All() mismatch (-want +got):\n%s", diff)
+		}
+	})
+	t.Run("Has", func(t *testing.T) {
+		for key, want := range map[string]bool{
+			"worker.invoker.retry-policy": true,
+			"worker.invoker.retry":        false,
+			"kafka-clusters":              true,
+		} {
+			if got := c.Has(key); got != want {
+				t.Errorf("Has(%q) = %t, want %t", key, got, want)
+			}
+		}
+	})
+	t.Run("Strings", func(t *testing.T) {
+		for key, want := range map[string][]string{
+			"kafka-clusters":               nil,
+			"worker.snapshots.destination": {"file:///x"},
+			"metadata-client.addresses":    {"a", "b"},
+		} {
+			if diff := cmp.Diff(want, c.Strings(key)); diff != "" {
+				t.Errorf("Strings(%q) mismatch (-want +got):\n%s", key, diff)
+			}
+		}
+	})
+	t.Run("IsDisabled", func(t *testing.T) {
+		for key, want := range map[string]bool{"disable-telemetry": true, "metadata-client.addresses": false} {
+			if got := c.IsDisabled(key); got != want {
+				t.Errorf("IsDisabled(%q) = %t, want %t", key, got, want)
+			}
+		}
+	})
+	t.Run("Pos", func(t *testing.T) {
+		keys := []string{"worker.invoker.retry-policy", "worker.snapshots", "nothing"}
+		lines, err := c.Source.Lines([]text.Position{c.Pos(keys[0]), c.Pos(keys[1]), c.Pos(keys[2])})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i, want := range []int64{6, 7, 1} {
+			if got := lines[i].Pos.Line; got != want {
+				t.Errorf("Pos(%q) is on line %d, want %d", keys[i], got, want)
+			}
+		}
+	})
 }
 
 // A TOML file that would make the decoder slow or recurse deeply is not accepted as a server
@@ -87,8 +167,8 @@ func TestRead_RejectsConfigWithTooManyKeys(t *testing.T) {
 		return text.String()
 	}
 	for name, test := range map[string]struct {
-		text string
-		is   bool
+		text     string
+		accepted bool
 	}{
 		"many settings":      {config + many(8000, "a%d = 1\n"), true},
 		"too many settings":  {config + many(9000, "a%d = 1\n"), false},
@@ -112,42 +192,63 @@ func TestRead_RejectsConfigWithTooManyKeys(t *testing.T) {
 		"no end of a text":    {config + "a = \"\"\"" + strings.Repeat("x", 1<<20), false},
 		"nothing but a table": {"[worker]\n", true},
 	} {
-		s, _ := testsnapshot.ReadFiles(map[string]string{"restate.toml": test.text})
-		for _, c := range s.Configs {
-			c.Pos("worker.nothing")
-		}
-		if is := len(s.Configs) == 1; is != test.is {
-			t.Errorf("%s: %v, want %v", name, is, test.is)
-		}
+		t.Run(name, func(t *testing.T) {
+			s, _ := testsnapshot.ReadFiles(map[string]string{"restate.toml": test.text})
+			for _, c := range s.Configs {
+				c.Pos("worker.nothing")
+			}
+			if got := len(s.Configs) == 1; got != test.accepted {
+				t.Errorf("the file is accepted as a configuration: %t, want %t", got, test.accepted)
+			}
+		})
 	}
 }
 
 func TestRead_DetectsDirectoryListingByContent(t *testing.T) {
-	for name, c := range map[string]struct {
-		text  string
-		nodes int
-		local bool
+	for name, test := range map[string]struct {
+		text          string
+		listings      int
+		hasLocalStore bool
 	}{
-		"find":       {"data/n1\ndata/n1/db\ndata/n1/log-store\ndata/n1/local-metadata-store\ndata/n2/log-store\n", 2, true},
-		"ls -la":     {"total 8\ndrwxr-xr-x 1 root root 10 Nov 23 02:00 .\ndrwxr-xr-x 1 root root 10 Nov 23 02:00 db\n-rw-r--r-- 1 root root 10 Nov 23 02:00 .cluster-marker\ndrwxr-xr-x 1 root root 10 Nov 23 02:00 local-metadata-store/\n", 1, true},
-		"ls -l":      {"total 8\r\ndrwxr-xr-x 1 root root 10 Nov 23 02:00 local-metadata-store\r\ndrwxr-xr-x 1 root root 10 Nov 23 02:00 db\n", 1, true},
-		"ls":         {"db\nlog-store\nreplicated-metadata-server\n", 1, false},
-		"ls -R":      {"/d/n1:\ndb\nlog-store\n\n/d/n1/log-store:\n000.log\n\n/d/n2:\nlocal-metadata-store\n", 2, true},
-		"prose":      {"The directory\nlocal-metadata-store\nis gone.\n", 0, false},
-		"other":      {"main.go\nREADME.md\n", 0, false},
-		"json":       {"{\"log-store\": 1}\n", 0, false},
-		"restatectl": {"Logs v5\nlog-store\n", 0, false},
+		"find": {
+			text:     "data/n1\ndata/n1/db\ndata/n1/log-store\ndata/n1/local-metadata-store\ndata/n2/log-store\n",
+			listings: 1, hasLocalStore: true,
+		},
+		"ls -la": {
+			text: "total 8\n" +
+				"drwxr-xr-x 1 root root 10 Nov 23 02:00 .\n" +
+				"drwxr-xr-x 1 root root 10 Nov 23 02:00 db\n" +
+				"-rw-r--r-- 1 root root 10 Nov 23 02:00 .cluster-marker\n" +
+				"drwxr-xr-x 1 root root 10 Nov 23 02:00 local-metadata-store/\n",
+			listings: 1, hasLocalStore: true,
+		},
+		"ls -l": {
+			text: "total 8\r\n" +
+				"drwxr-xr-x 1 root root 10 Nov 23 02:00 local-metadata-store\r\n" +
+				"drwxr-xr-x 1 root root 10 Nov 23 02:00 db\n",
+			listings: 1, hasLocalStore: true,
+		},
+		"ls -R": {
+			text:     "/d/n1:\ndb\nlog-store\n\n/d/n1/log-store:\n000.log\n\n/d/n2:\nlocal-metadata-store\n",
+			listings: 1, hasLocalStore: true,
+		},
+		"ls":         {text: "db\nlog-store\nreplicated-metadata-server\n", listings: 1},
+		"prose":      {text: "The directory\nlocal-metadata-store\nis gone.\n"},
+		"other":      {text: "main.go\nREADME.md\n"},
+		"json":       {text: "{\"log-store\": 1}\n"},
+		"restatectl": {text: "Logs v5\nlog-store\n"},
 	} {
-		s, _ := testsnapshot.ReadFiles(map[string]string{"listing.txt": c.text})
-		if c.nodes == 0 {
-			if len(s.Listings) != 0 {
-				t.Errorf("%s: mistaken for a listing", name)
+		t.Run(name, func(t *testing.T) {
+			s, _ := testsnapshot.ReadFiles(map[string]string{"listing.txt": test.text})
+			if len(s.Listings) != test.listings {
+				t.Fatalf("read %d listings, want %d", len(s.Listings), test.listings)
 			}
-			continue
-		}
-		if len(s.Listings) != 1 || s.Listings[0].Has("local-metadata-store") != c.local {
-			t.Errorf("%s: %+v", name, s.Listings)
-		}
+			for _, listing := range s.Listings {
+				if got := listing.Has("local-metadata-store"); got != test.hasLocalStore {
+					t.Errorf("Has(local-metadata-store) = %t, want %t", got, test.hasLocalStore)
+				}
+			}
+		})
 	}
 }
 

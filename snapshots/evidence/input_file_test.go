@@ -31,12 +31,12 @@ func TestReader_ReportsNonJSONWithoutQuotingIt(t *testing.T) {
 		for _, gap := range s.Gaps {
 			if string(gap.Source) == test.name {
 				if found = true; gap.Reason != test.want {
-					t.Errorf("%q: got %q, want %q", test.text, gap.Reason, test.want)
+					t.Errorf("the gap for %q has the reason %q, want %q", test.text, gap.Reason, test.want)
 				}
 			}
 		}
 		if !found {
-			t.Errorf("no gap for %q", test.text)
+			t.Errorf("%q caused no gap, want the reason %q", test.text, test.want)
 		}
 	}
 }

@@ -14,8 +14,9 @@ import (
 // Only a limited number of the damaged rows before the first valid row are reported.
 func TestRead_LimitsGapsForDamagedRows(t *testing.T) {
 	s, _ := testsnapshot.ReadFiles(map[string]string{"a.jsonl": strings.Repeat(`{"plain_node_id":"N1","state":x}`+"\n", 1000)})
-	if gaps := slices.DeleteFunc(s.Gaps, func(g documents.Gap) bool { return g.Source == "" }); len(gaps) == 0 || len(gaps) > 20 {
-		t.Errorf("%d gaps", len(gaps))
+	gaps := slices.DeleteFunc(s.Gaps, func(g documents.Gap) bool { return g.Source == "" })
+	if len(gaps) < 1 || len(gaps) > 20 {
+		t.Errorf("1000 damaged rows caused %d gaps, want 1 to 20", len(gaps))
 	}
 }
 

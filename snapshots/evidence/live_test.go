@@ -13,6 +13,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/google/go-cmp/cmp"
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/internal/testing/testpath"
@@ -84,8 +85,11 @@ func dumpLive(t testing.TB, s *evidence.Capture, withPositions bool) string {
 // the case. Its file "want" is the expected output of dumpLive for the other files.
 func TestRead_QueryResults(t *testing.T) {
 	archives, err := filepath.Glob("testdata/live/*.txtar")
-	if err != nil || len(archives) == 0 {
-		t.Fatal("no archives", err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(archives) == 0 {
+		t.Fatal("testdata/live has no archives")
 	}
 	for _, name := range archives {
 		t.Run(strings.TrimSuffix(filepath.Base(name), ".txtar"), func(t *testing.T) {
@@ -110,7 +114,7 @@ func TestRead_QueryResults(t *testing.T) {
 				return
 			}
 			if !*updateLive {
-				t.Fatalf("got\n%s\nwant\n%s", got, want)
+				t.Fatalf("live state mismatch (-want +got):\n%s", cmp.Diff(want, got))
 			}
 			if os.Getenv("CI") != "" {
 				t.Fatal("expectations are not updated in CI")
@@ -128,14 +132,19 @@ func TestRead_QueryResults(t *testing.T) {
 func capturedResults(t testing.TB) map[string][]byte {
 	results := make(map[string][]byte)
 	err := filepath.WalkDir(testpath.Captures("exports"), func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() || !strings.HasPrefix(entry.Name(), "sql-") {
+		if err != nil {
 			return err
 		}
-		results[path], err = os.ReadFile(path)
+		if !entry.IsDir() && strings.HasPrefix(entry.Name(), "sql-") {
+			results[path], err = os.ReadFile(path)
+		}
 		return err
 	})
-	if err != nil || len(results) == 0 {
-		t.Fatal("no query results among the captures", err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(results) == 0 {
+		t.Fatal("no query results among the captures")
 	}
 	return results
 }
@@ -149,7 +158,7 @@ func toJSONLines(array []byte) (lines []byte, ok bool) {
 	}
 	var out bytes.Buffer
 	for _, row := range rows {
-		if len(row) == 0 || row[0] != '{' || json.Compact(&out, row) != nil {
+		if !bytes.HasPrefix(row, []byte("{")) || json.Compact(&out, row) != nil {
 			return nil, false
 		}
 		out.WriteByte('\n')
@@ -161,24 +170,34 @@ func TestRead_JSONAndJSONLinesAreEquivalent(t *testing.T) {
 	for path, data := range capturedResults(t) {
 		lines, ok := toJSONLines(data)
 		if !ok {
-			t.Fatalf("%s is no array of objects", path)
+			t.Fatalf("%s is not an array of objects", path)
 		}
 		array, err := testsnapshot.ReadFiles(map[string]string{"a.json": string(data)})
 		if err != nil {
-			t.Errorf("%s: %v", path, err)
+			t.Errorf("reading %s as JSON failed: %v", path, err)
 			continue
 		}
 		byLine, err := testsnapshot.ReadFiles(map[string]string{"a.jsonl": string(lines)})
 		if err != nil {
-			t.Errorf("%s, one row on a line: %v", path, err)
+			t.Errorf("reading %s as JSON Lines failed: %v", path, err)
 			continue
 		}
 		got, want := dumpLive(t, byLine, false), dumpLive(t, array, false)
-		if got != want || want == "" && array.Documents[0].Kind != documents.LiveReplicaSets {
-			t.Errorf("%s\ngot\n%s\nwant\n%s", path, got, want)
+		if got != want {
+			t.Errorf("%s: live state mismatch (-JSON +JSON Lines):\n%s", path, cmp.Diff(want, got))
 		}
-		if array.Documents[0].Kind != byLine.Documents[0].Kind || !array.Documents[0].Complete || !byLine.Documents[0].Complete {
-			t.Errorf("%s: %+v, %+v", path, array.Documents[0], byLine.Documents[0])
+		kind := array.Documents[0].Kind
+		if want == "" && kind != documents.LiveReplicaSets {
+			t.Errorf("%s: the live state is empty, want rows to compare", path)
+		}
+		if got := byLine.Documents[0].Kind; got != kind {
+			t.Errorf("%s as JSON Lines has the kind %s, want %s", path, got, kind)
+		}
+		if !array.Documents[0].Complete {
+			t.Errorf("%s as JSON is incomplete, want complete", path)
+		}
+		if !byLine.Documents[0].Complete {
+			t.Errorf("%s as JSON Lines is incomplete, want complete", path)
 		}
 	}
 }
@@ -191,11 +210,17 @@ func TestRead_DetectsTableByColumns(t *testing.T) {
 		}
 		s, err := testsnapshot.ReadFiles(map[string]string{"anything.txt": string(data)})
 		if err != nil {
-			t.Errorf("%s: %v", path, err)
+			t.Errorf("reading %s failed: %v", path, err)
 			continue
 		}
-		if got, ok := s.Documents[0].Kind.Table(); len(s.Documents) != 1 || !ok || got != table {
-			t.Errorf("%s was mistaken for %q", path, got)
+		if len(s.Documents) != 1 {
+			t.Errorf("%s has %d documents, want 1", path, len(s.Documents))
+			continue
+		}
+		if got, ok := s.Documents[0].Kind.Table(); !ok {
+			t.Errorf("%s was read as %s, want a table", path, s.Documents[0].Kind)
+		} else if got != table {
+			t.Errorf("%s was read as the table %q, want %q", path, got, table)
 		}
 	}
 }
@@ -221,16 +246,21 @@ func TestRead_LivenessMatchesRecordedNodes(t *testing.T) {
 			NodesRunning []string `json:"nodes_running"`
 		}
 		data, err := fs.ReadFile(capture.FS, "capture.json")
-		if err != nil || json.Unmarshal(data, &about) != nil {
-			t.Fatal(capture.Name, err)
+		if err != nil {
+			t.Fatalf("reading the record of %s: %v", capture.Name, err)
+		}
+		if err := json.Unmarshal(data, &about); err != nil {
+			t.Fatalf("decoding the record of %s: %v", capture.Name, err)
 		}
 		var running []string
 		for node := range s.Nodes.All() {
 			status := s.Live.Node(node.ID)
 			switch {
 			case node.Removed && status == nil:
-			case status == nil || status.Generation != node.Generation.Generation:
-				t.Errorf("%s: of %v, %v, the nodes table has %+v", capture.Name, node.ID, node.Generation, status)
+			case status == nil:
+				t.Errorf("%s: the nodes table lacks %v", capture.Name, node.ID)
+			case status.Generation != node.Generation.Generation:
+				t.Errorf("%s: the nodes table has %v:%d, want %v", capture.Name, node.ID, status.Generation, node.Generation)
 			case status.State == evidence.Alive:
 				running = append(running, string(node.Name))
 			}
@@ -246,22 +276,40 @@ func TestRead_LivenessMatchesRecordedNodes(t *testing.T) {
 }
 
 func TestRead_AbsentQueryResultsAreNotGaps(t *testing.T) {
-	s, err := testsnapshot.ReadFiles(map[string]string{"nodes_config.json": `{"version":1,"cluster_name":"c","name_lookup":{},"nodes":[]}`})
-	if err != nil || s.Live != nil {
-		t.Fatal(err, s.Live)
+	s, err := testsnapshot.ReadFiles(map[string]string{
+		"nodes_config.json": `{"version":1,"cluster_name":"c","name_lookup":{},"nodes":[]}`,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if s.Live != nil {
+		t.Fatalf("Live = %+v, want nil", s.Live)
 	}
 	for _, gap := range s.Gaps {
 		if gap.Kind.IsLive() {
-			t.Errorf("gap: %v", gap)
+			t.Errorf("found the gap %q, want none for a query result", gap)
 		}
 	}
-	if s.IsFullyCaptured(documents.LiveNodes) || s.Live.Node(1) != nil || s.Live.ReportedVersion(documents.NodesConfig) != nil {
-		t.Error("a table that was not captured has data")
+	if s.IsFullyCaptured(documents.LiveNodes) {
+		t.Error("IsFullyCaptured(LiveNodes) = true, want false")
 	}
-	for log := range s.Logs.All() {
-		if log.TrimPoint.Report != nil {
-			t.Error("a trim point is known without a log server")
-		}
+	if got := s.Live.Node(1); got != nil {
+		t.Errorf("Live.Node(1) = %+v, want nil", got)
+	}
+	if got := s.Live.ReportedVersion(documents.NodesConfig); got != nil {
+		t.Errorf("ReportedVersion(nodes_config) = %+v, want nil", got)
+	}
+}
+
+func TestRead_NoTrimPointWithoutQueryResults(t *testing.T) {
+	s, err := testsnapshot.ReadFiles(map[string]string{
+		"bifrost_config.json": `{"version":1,"config":null,"logs":[[0,{"chain":[[1,{"kind":"local","params":"1"}]]}]]}`,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := s.Logs.Get(0).TrimPoint.Report; got != nil {
+		t.Errorf("log 0 has the trim point %+v, want none without a log server", got)
 	}
 }
 
@@ -291,8 +339,8 @@ func TestRead_IsIndependentOfFileOrder(t *testing.T) {
 		t.Fatal(err)
 	}
 	got, want := dumpLive(t, backwards, true), dumpLive(t, forwards, true)
-	if got != want {
-		t.Errorf("got\n%s\nwant\n%s", got, want)
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("live state mismatch (-forwards +backwards):\n%s", diff)
 	}
 	for _, line := range []string{
 		"N1, generation 3, \"dead\", at b.json:1:2 /0",
@@ -300,7 +348,7 @@ func TestRead_IsIndependentOfFileOrder(t *testing.T) {
 		"view of bifrost_config: v4, at f.json:1:2 /0",
 	} {
 		if !strings.Contains(want, line) {
-			t.Errorf("no %q in\n%s", line, want)
+			t.Errorf("the live state lacks %q:\n%s", line, want)
 		}
 	}
 }
@@ -339,8 +387,11 @@ func FuzzReadLive(f *testing.F) {
 			rows = append(rows, s.Live.Loglets[i].Pos())
 		}
 		for _, at := range rows {
-			if at.Offset < 0 || at.Offset >= int64(len(data)) || data[at.Offset] != '{' && data[at.Offset] != '"' {
-				t.Errorf("no row starts at offset %d", at.Offset)
+			if at.Offset < 0 || at.Offset >= int64(len(data)) {
+				t.Fatalf("a row is at offset %d, want it within the %d bytes of the file", at.Offset, len(data))
+			}
+			if first := data[at.Offset]; first != '{' && first != '"' {
+				t.Errorf("the row at offset %d starts with %q, want a brace or a quote", at.Offset, first)
 			}
 		}
 		checkIncreasing(t, s.Live.Nodes, func(a, b evidence.NodeStatus) bool { return a.ID < b.ID })
@@ -353,7 +404,7 @@ func FuzzReadLive(f *testing.F) {
 		for _, d := range s.Documents {
 			damaged := slices.ContainsFunc(s.Gaps, func(g documents.Gap) bool { return g.Kind == d.Kind && g.Source != "" })
 			if d.Kind.IsLive() && d.Complete == damaged {
-				t.Errorf("%s: complete %t, with the gaps %v", d.Key(), d.Complete, s.Gaps)
+				t.Errorf("%s: Complete = %t, want %t with the gaps %v", d.Key(), d.Complete, !damaged, s.Gaps)
 			}
 		}
 	})
@@ -362,7 +413,7 @@ func FuzzReadLive(f *testing.F) {
 func checkIncreasing[T any](t *testing.T, list []T, less func(a, b T) bool) {
 	for i := 1; i < len(list); i++ {
 		if !less(list[i-1], list[i]) {
-			t.Errorf("%+v comes before %+v", list[i-1], list[i])
+			t.Errorf("%+v comes before %+v, want increasing order", list[i-1], list[i])
 		}
 	}
 }

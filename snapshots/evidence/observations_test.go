@@ -8,6 +8,8 @@ import (
 	"testing/fstest"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+
 	"restate-lint/analyze/health"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -49,8 +51,8 @@ func TestObservations_InferObserverFromWarningsAndTables(t *testing.T) {
 	})
 	want := []string{"N1: N1:2 alive", "N1: N2:0 offline shut down", "N1: N2:1 dead", "N1: N3:0 offline no connection", "N1: N3:1 alive"}
 	slices.Sort(got)
-	if !slices.Equal(slices.Compact(got), want) {
-		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+	if diff := cmp.Diff(want, slices.Compact(got)); diff != "" {
+		t.Errorf("Observations mismatch (-want +got):\n%s", diff)
 	}
 }
 
@@ -70,11 +72,11 @@ func TestStatusOutput_ParsesUptimes(t *testing.T) {
 		}
 	}
 	if len(got) != 7 { // the uptime of N4 cannot be parsed
-		t.Errorf("there are %d observations:\n%s", len(got), strings.Join(got, "\n"))
+		t.Errorf("read %d observations, want 7:\n%s", len(got), strings.Join(got, "\n"))
 	}
 	for id, want := range map[cluster.NodeID]time.Duration{1: time.Hour + 2*time.Minute + 3*time.Second, 2: 0, 3: 0, 4: 0} {
 		if uptime := s.Observations.Uptime(id); uptime != want {
-			t.Errorf("%v is up for %v, not %v", id, uptime, want)
+			t.Errorf("Uptime(%v) = %v, want %v", id, uptime, want)
 		}
 	}
 }
@@ -92,25 +94,34 @@ func TestStatusOutput_FindsOfflineNodesInPastedText(t *testing.T) {
 `
 	const down, unclear = "restatectl reports that N3 is offline", "this restatectl output has no nodeset to check"
 	lines := func(mark string) string { return mark + strings.ReplaceAll(status, "\n", "\n"+mark) }
-	for pasted, want := range map[string]string{
-		status: down,
-		strings.NewReplacer("offline", "\x1b[31moffline\x1b[0m", "N3", "\x1b[1mN3\x1b[m", "UPTIME", "\x1b[1mUPTIME\x1b[0m").Replace(status): down,
-		strings.ReplaceAll(status, "offline", "[31moffline[0m"):                                                                             down,
-		strings.ReplaceAll(status, "\n", "\r\n"):                                                                                            down,
-		lines("> "):                                                                                                                         down,
-		lines("│ "):                                                                                                                         down,
-		"$ restatectl status\n" + status + "$ ":                                                                                             down,
-		"```\n" + status + "```\n":                                                                                                          down,
-		strings.ReplaceAll(status, "offline", "*offline*"):                                                                                  unclear,
-		strings.Join(strings.Fields(status), " "):                                                                                           unclear,
-		strings.ReplaceAll(status, "offline", "now"):                                                                                        "restatectl reports that N1 and N3 responded",
-		"Alive partition processors (nodes config v30)\n ID  NODE  MODE\n 0   N1:2  Leader\n\n☠️ Dead nodes\n NODE  LAST-SEEN\n N3    33 seconds ago\n": down,
+	colors := strings.NewReplacer("offline", "\x1b[31moffline\x1b[0m", "N3", "\x1b[1mN3\x1b[m",
+		"UPTIME", "\x1b[1mUPTIME\x1b[0m")
+	const partitions = "Alive partition processors (nodes config v30)\n ID  NODE  MODE\n 0   N1:2  Leader\n\n" +
+		"☠️ Dead nodes\n NODE  LAST-SEEN\n N3    33 seconds ago\n"
+	for name, test := range map[string]struct{ pasted, want string }{
+		"unchanged":          {status, down},
+		"colors":             {colors.Replace(status), down},
+		"colors without ESC": {strings.ReplaceAll(status, "offline", "[31moffline[0m"), down},
+		"CRLF":               {strings.ReplaceAll(status, "\n", "\r\n"), down},
+		"quoted in a mail":   {lines("> "), down},
+		"in a frame":         {lines("│ "), down},
+		"between prompts":    {"$ restatectl status\n" + status + "$ ", down},
+		"code block":         {"```\n" + status + "```\n", down},
+		"emphasized cell":    {strings.ReplaceAll(status, "offline", "*offline*"), unclear},
+		"joined to one line": {strings.Join(strings.Fields(status), " "), unclear},
+		"no offline node":    {strings.ReplaceAll(status, "offline", "now"), "restatectl reports that N1 and N3 responded"},
+		"list of dead nodes": {partitions, down},
 	} {
-		s, err := load.ReadFS("c", fstest.MapFS{"status.txt": {Data: []byte(pasted)}}, "status.txt")
-		if said := s.NoDocumentsError(true, health.SummarizeNodeTable(s.Observations)); err == nil ||
-			!strings.Contains(said.Error(), want) {
-			t.Errorf("%v, not %q, for\n%s", said, want, pasted)
-		}
+		t.Run(name, func(t *testing.T) {
+			s, err := load.ReadFS("c", fstest.MapFS{"status.txt": {Data: []byte(test.pasted)}}, "status.txt")
+			if err == nil {
+				t.Fatal("ReadFS() succeeded, want an error for an input without documents")
+			}
+			got := s.NoDocumentsError(true, health.SummarizeNodeTable(s.Observations)).Error()
+			if !strings.Contains(got, test.want) {
+				t.Errorf("NoDocumentsError() = %q, want it to contain %q", got, test.want)
+			}
+		})
 	}
 }
 
@@ -136,11 +147,14 @@ func TestObservations_AttributedToQueriedNodes(t *testing.T) {
 		"N0: N3:1 alive", "N0: N4:0 offline capture timed out", "N0: N5:0 alive",
 		"N3: N1:2 dead", "N3: N2:1 alive", "N3: N3:1 alive",
 	}
-	if slices.Sort(got); !slices.Equal(got, want) {
-		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+	slices.Sort(got)
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("Observations mismatch (-want +got):\n%s", diff)
 	}
-	if !s.Observations.RestartedDuringCapture(2) || s.Observations.RestartedDuringCapture(1) {
-		t.Errorf("N2 restarted: %v, N1: %v", s.Observations.RestartedDuringCapture(2), s.Observations.RestartedDuringCapture(1))
+	for id, want := range map[cluster.NodeID]bool{1: false, 2: true} {
+		if got := s.Observations.RestartedDuringCapture(id); got != want {
+			t.Errorf("RestartedDuringCapture(%v) = %t, want %t", id, got, want)
+		}
 	}
 }
 
@@ -163,8 +177,9 @@ func TestObservations_RecordPeerReachability(t *testing.T) {
 	})
 	want := []string{"N0: N1:2 alive", "N0: N2:1 dead", "N0: N3:1 alive", "N1: N1:0 alive", "N1: N1:0 alive", "N1: N1:0 alive",
 		"N1: N3:0 alive", "N1: N3:0 alive not ready", "N2: N2:0 alive", "N2: N3:0 offline no connection"}
-	if slices.Sort(got); !slices.Equal(got, want) {
-		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+	slices.Sort(got)
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("Observations mismatch (-want +got):\n%s", diff)
 	}
 }
 
@@ -187,7 +202,7 @@ func TestObservations_ClassifyFailureReasons(t *testing.T) {
 			"nodes.json":   nodesWithN2Dead,
 		})
 		if !slices.Contains(got, strings.TrimSpace("N0: N1:0 "+want)) && !slices.Contains(got, "N0: N1:0  "+want) {
-			t.Errorf("%s: %q, not %s", problem, got, want)
+			t.Errorf("after the error %q, the observations are %q, want N1 to be %q", problem, got, want)
 		}
 	}
 }
@@ -220,16 +235,29 @@ func TestStatusOutput_ParsesMetadataMembers(t *testing.T) {
 func TestObservations_TruncatedErrorDoesNotProveReachability(t *testing.T) {
 	const reaches = "sql --json SELECT 'N1' AS reached_by, count(*) FROM config"
 	stderr := strings.Repeat("WARNING (partial results): N2: External error: handshake failed: tcp connect error ", 4)
-	for asked, want := range map[*fstest.MapFile]bool{
-		recordFile(commandResult(reaches, 0, stderr[:250])):                                             false,
-		recordFile(strings.Replace(commandResult(reaches, 0, stderr[:250]), "{", `{"seconds": 1, `, 1)): true,
+	result := commandResult(reaches, 0, stderr[:250])
+	for name, test := range map[string]struct {
+		result string
+		direct bool
+	}{
+		"older capture": {result, false},
+		"newer capture": {strings.Replace(result, "{", `{"seconds": 1, `, 1), true},
 	} {
-		s, _ := readObservations(t, map[string]string{"capture.json": string(asked.Data), "nodes.json": nodesWithN2Dead})
-		for _, observation := range s.Observations.ForTarget(1) {
-			if observation.Observer == 1 && observation.Target.Generation == 0 && observation.Direct != want {
-				t.Errorf("N1 was asked for all nodes: %v, not %v", observation.Direct, want)
+		t.Run(name, func(t *testing.T) {
+			s, _ := readObservations(t, map[string]string{
+				"capture.json": string(recordFile(test.result).Data),
+				"nodes.json":   nodesWithN2Dead,
+			})
+			var got []bool
+			for _, observation := range s.Observations.ForTarget(1) {
+				if observation.Observer == 1 && observation.Target.Generation == 0 {
+					got = append(got, observation.Direct)
+				}
 			}
-		}
+			if want := []bool{test.direct}; !slices.Equal(got, want) {
+				t.Errorf("N1's observations of itself have Direct = %v, want %v", got, want)
+			}
+		})
 	}
 }
 
@@ -242,8 +270,11 @@ func FuzzStatus(f *testing.F) {
 			return
 		}
 		for _, observation := range s.Observations {
-			if observation.Uptime < 0 || observation.Target.ID == 0 {
-				t.Errorf("%+v", observation)
+			if observation.Uptime < 0 {
+				t.Errorf("%v has the uptime %v, want at least 0", observation.Target, observation.Uptime)
+			}
+			if observation.Target.ID == 0 {
+				t.Errorf("the observation %+v has no target, want a node", observation)
 			}
 		}
 	})

@@ -54,28 +54,48 @@ func TestProgress_OfLeader(t *testing.T) {
 			[]string{leaderRow("N1", 1, 10, 40, "N1:1", 2, 110), pending, leaderRow("N1", 2, 13, 40.5, "N1:1", 2, 110)}, evidence.NotCompared, 0,
 		},
 	} {
-		s, err := testsnapshot.ReadFiles(map[string]string{"logs.json": sampledLogs, "samples.json": "[" + strings.Join(test.rows, ",") + "]"})
-		if err != nil || s.HasDamagedFiles() {
-			t.Fatal(name, err, s.Gaps)
-		}
-		got := s.Progress.OfLeader(0, s.Logs.Get(0), func(observer cluster.NodeID) bool { return observer != 9 })
-		if got.Trend != test.trend || got.Backlog != test.backlog {
-			t.Errorf("%s: the trend is %d with a backlog of %d, want %d and %d", name, got.Trend, got.Backlog, test.trend, test.backlog)
-		}
-		if len(s.Live.Processors)+len(s.Live.Loglets) > 0 {
-			t.Errorf("%s: the samples were read as tables", name)
-		}
+		t.Run(name, func(t *testing.T) {
+			s, err := testsnapshot.ReadFiles(map[string]string{
+				"logs.json":    sampledLogs,
+				"samples.json": "[" + strings.Join(test.rows, ",") + "]",
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if s.HasDamagedFiles() {
+				t.Fatalf("HasDamagedFiles() = true, want false; gaps: %v", s.Gaps)
+			}
+			got := s.Progress.OfLeader(0, s.Logs.Get(0), func(observer cluster.NodeID) bool { return observer != 9 })
+			if got.Trend != test.trend {
+				t.Errorf("OfLeader().Trend = %d, want %d", got.Trend, test.trend)
+			}
+			if got.Backlog != test.backlog {
+				t.Errorf("OfLeader().Backlog = %d, want %d", got.Backlog, test.backlog)
+			}
+			if rows := len(s.Live.Processors) + len(s.Live.Loglets); rows > 0 {
+				t.Errorf("%d rows of the samples were read as rows of tables, want none", rows)
+			}
+		})
 	}
 }
 
 func TestProgress_LimitsSamplesAndObservers(t *testing.T) {
 	var rows []string
 	for i := range 100 {
-		rows = append(rows, leaderRow(fmt.Sprint("N", i+1), 1, 10, 10, "N1:1", 2, 1), leaderRow(fmt.Sprint("N", i+1), 2+i/20*250, 13, 13, "N1:1", 2, 1))
+		observer := fmt.Sprint("N", i+1)
+		rows = append(rows,
+			leaderRow(observer, 1, 10, 10, "N1:1", 2, 1),
+			leaderRow(observer, 2+i/20*250, 13, 13, "N1:1", 2, 1))
 	}
 	s, err := testsnapshot.ReadFiles(map[string]string{"samples.json": strings.Join(rows, "\n")})
-	if err != nil || len(s.Progress.CompleteObservers(false)) != 16 || !s.HasDamagedFiles() {
-		t.Errorf("%v: observers %v, gaps %v", err, s.Progress.CompleteObservers(false), s.Gaps)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := s.Progress.CompleteObservers(false); len(got) != 16 {
+		t.Errorf("CompleteObservers() = %v, want 16 nodes", got)
+	}
+	if !s.HasDamagedFiles() {
+		t.Errorf("HasDamagedFiles() = false, want true; gaps: %v", s.Gaps)
 	}
 }
 
@@ -86,7 +106,7 @@ func FuzzProgress(f *testing.F) {
 		s, _ := testsnapshot.ReadFiles(map[string]string{"logs.json": sampledLogs, "samples.json": data})
 		for _, gap := range s.Gaps {
 			if strings.Contains(gap.Reason, "internal error") {
-				t.Fatal(gap)
+				t.Fatalf("found the gap %q, want no internal error", gap)
 			}
 		}
 		var log *snapshots.Log
@@ -94,8 +114,11 @@ func FuzzProgress(f *testing.F) {
 			log = s.Logs.Get(0)
 		}
 		got := s.Progress.OfLeader(0, log, func(cluster.NodeID) bool { return true })
-		if (got.Backlog > 0) != (got.Trend == evidence.Stalled) || got.Trend != evidence.NotCompared && got.Pos().File != "samples.json" {
-			t.Errorf("%+v", got)
+		if (got.Backlog > 0) != (got.Trend == evidence.Stalled) {
+			t.Errorf("OfLeader() = %+v, want a backlog if and only if the leader is stalled", got)
+		}
+		if got.Trend != evidence.NotCompared && got.Pos().File != "samples.json" {
+			t.Errorf("OfLeader() points to the file %q, want samples.json", got.Pos().File)
 		}
 		reads := s.Progress.ReadsOf(0)
 		for i := 1; i < len(reads); i++ {

@@ -32,6 +32,6 @@ func TestReader_DetectsServerLogsAfterLeadingNoise(t *testing.T) {
 		"logs/sidecar.log": "starting workers\n",
 	})
 	if len(s.ServerLogs) != 2 {
-		t.Errorf("found %d logs", len(s.ServerLogs))
+		t.Errorf("found %d server logs, want 2", len(s.ServerLogs))
 	}
 }

@@ -1,10 +1,13 @@
 package disks_test
 
 import (
-	"fmt"
 	"testing"
 	"testing/fstest"
 
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence/disks"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
@@ -17,20 +20,28 @@ func TestReadListing_FindsEntryInEachStyle(t *testing.T) {
 		{"ls -la", "total 8\n", "drwxr-xr-x 2 root root 4096 Jan  1 00:00 log-store/\r\n"},
 		{"ls -R", "data:\nn1\n\ndata/n1:\n", "log-store\n"},
 	} {
-		listing := disks.ReadListing(source, []byte(test.before+test.line))
-		if listing == nil || !listing.Has("log-store") || listing.Has("local-loglet") {
-			t.Fatalf("%s: got %+v", test.style, listing)
-		}
-		if got := listing.Pos("log-store").Offset; got != int64(len(test.before)) {
-			t.Errorf("%s: the entry is at offset %d", test.style, got)
-		}
+		t.Run(test.style, func(t *testing.T) {
+			listing := disks.ReadListing(source, []byte(test.before+test.line))
+			if listing == nil {
+				t.Fatal("ReadListing() = nil, want a listing")
+			}
+			if !listing.Has("log-store") {
+				t.Error("Has(log-store) = false, want true")
+			}
+			if listing.Has("local-loglet") {
+				t.Error("Has(local-loglet) = true, want false")
+			}
+			if got := listing.Pos("log-store").Offset; got != int64(len(test.before)) {
+				t.Errorf("Pos(log-store).Offset = %d, want %d", got, len(test.before))
+			}
+		})
 	}
 }
 
 func TestReadListing_RejectsOtherText(t *testing.T) {
 	for _, content := range []string{"", "log-store\nis full, says the log\n", "old-log-store\n"} {
 		if listing := disks.ReadListing(nil, []byte(content)); listing != nil {
-			t.Errorf("%q is taken for a listing", content)
+			t.Errorf("ReadListing(%q) returned a listing, want nil", content)
 		}
 	}
 }
@@ -43,8 +54,15 @@ func TestDecodeMarker_KeepsTheReleasesApart(t *testing.T) {
 		t.Fatal(err)
 	}
 	marker := capture.Markers[0]
-	releases := fmt.Sprint(marker.MaxRelease, marker.CurrentRelease, marker.MinCompatibleRelease)
-	if releases != "1.8.1 1.7.12 1.6.0" || marker.ClusterName != "c" || marker.Fingerprint != 77 || !marker.MultiDB {
-		t.Errorf("got %+v", marker)
+	want := &disks.Marker{
+		ClusterName:          "c",
+		Fingerprint:          77,
+		MultiDB:              true,
+		MaxRelease:           cluster.Release{Major: 1, Minor: 8, Patch: 1},
+		CurrentRelease:       cluster.Release{Major: 1, Minor: 7, Patch: 12},
+		MinCompatibleRelease: cluster.Release{Major: 1, Minor: 6},
+	}
+	if diff := cmp.Diff(want, marker, cmpopts.IgnoreTypes(marker.Document, text.Position{})); diff != "" {
+		t.Errorf("marker mismatch (-want +got):\n%s", diff)
 	}
 }

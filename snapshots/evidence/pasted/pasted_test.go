@@ -109,23 +109,37 @@ func TestOutput_ProvesOnlyWhatTheTextShows(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := summarize(parse(test.content)); got != test.want {
-				t.Errorf("got %q, want %q", got, test.want)
+				t.Errorf("the loglets are %q, want %q", got, test.want)
 			}
 		})
 	}
 }
 
-func TestOutput_BoundsLogletsAndNodes(t *testing.T) {
-	var nodes, logs strings.Builder
+func TestOutput_BoundsLoglets(t *testing.T) {
+	var rows strings.Builder
 	for i := range maxEntries + 1 {
-		fmt.Fprintf(&nodes, "N%d 1 a\n", i+1)
-		fmt.Fprintf(&logs, "%d 1 replicated %[1]d_0 {node: 1} N1:1 [N1]\n", i)
+		fmt.Fprintf(&rows, "%d 1 replicated %[1]d_0 {node: 1} N1:1 [N1]\n", i)
 	}
-	if o := parse("L-ID FROM KIND LOGLET-ID REPLICATION SEQUENCER NODESET\n" + logs.String()); !o.Truncated || len(o.Loglets()) != maxEntries {
-		t.Errorf("kept %d loglets, truncated: %t", len(o.Loglets()), o.Truncated)
+	output := parse("L-ID FROM KIND LOGLET-ID REPLICATION SEQUENCER NODESET\n" + rows.String())
+	if !output.Truncated {
+		t.Error("Truncated = false, want true")
 	}
-	if o := parse("Node Configuration (v1)\nNODE GEN NAME\n" + nodes.String()); !o.Truncated || o.Presence(maxEntries+1) != snapshots.Unverified {
-		t.Errorf("the dropped node is %s, truncated: %t", o.Presence(maxEntries+1), o.Truncated)
+	if got := len(output.Loglets()); got != maxEntries {
+		t.Errorf("kept %d loglets, want %d", got, maxEntries)
+	}
+}
+
+func TestOutput_BoundsNodes(t *testing.T) {
+	var rows strings.Builder
+	for i := range maxEntries + 1 {
+		fmt.Fprintf(&rows, "N%d 1 a\n", i+1)
+	}
+	output := parse("Node Configuration (v1)\nNODE GEN NAME\n" + rows.String())
+	if !output.Truncated {
+		t.Error("Truncated = false, want true")
+	}
+	if got := output.Presence(maxEntries + 1); got != snapshots.Unverified {
+		t.Errorf("the dropped node is %s, want %s", got, snapshots.Unverified)
 	}
 }
 
@@ -138,10 +152,10 @@ func FuzzReadTables(f *testing.F) {
 		output := parse(content)
 		for _, loglet := range output.Loglets() {
 			if size := len(loglet.Nodeset); size == 0 || size > cluster.MaxNodesetSize {
-				t.Errorf("loglet %v has %d members", loglet.ID, size)
+				t.Errorf("loglet %v has %d members, want 1 to %d", loglet.ID, size, cluster.MaxNodesetSize)
 			}
 			if loglet.Pos.Offset >= int64(len(content)) {
-				t.Errorf("loglet %v is at byte %d of %d", loglet.ID, loglet.Pos.Offset, len(content))
+				t.Errorf("loglet %v is at byte %d, want less than %d", loglet.ID, loglet.Pos.Offset, len(content))
 			}
 			for _, id := range loglet.Nodeset {
 				if output.Presence(id) == snapshots.Unknown {
@@ -164,8 +178,8 @@ func TestJSONValues_FindsValuesBetweenText(t *testing.T) {
 		for span := range JSONValues([]byte(content), 0) {
 			got = append(got, map[bool]string{true: "broken "}[span.Broken]+content[span.Start:span.End])
 		}
-		if strings.Join(got, " | ") != want {
-			t.Errorf("%q: got %q, want %q", content, got, want)
+		if got := strings.Join(got, " | "); got != want {
+			t.Errorf("JSONValues(%q) = %q, want %q", content, got, want)
 		}
 	}
 }
@@ -177,9 +191,13 @@ func TestMask_RemovesQuerySummary(t *testing.T) {
 		if rows[i-1:i+1] == `{"` {
 			continue // the row is not counted, so the result is reported as damaged
 		}
+		masked := Mask([]byte(rows[:i] + "2 rows. Query took 5ms\r\n" + rows[i:]))
 		var got bytes.Buffer
-		if err := json.Compact(&got, Mask([]byte(rows[:i]+"2 rows. Query took 5ms\r\n"+rows[i:]))); err != nil || got.String() != rows {
-			t.Errorf("summary at byte %d: got %s, %v", i, &got, err)
+		if err := json.Compact(&got, masked); err != nil {
+			t.Fatalf("with the summary at byte %d, Mask() = %q, want valid JSON: %v", i, masked, err)
+		}
+		if got.String() != rows {
+			t.Errorf("with the summary at byte %d, Mask() = %s, want %s", i, &got, rows)
 		}
 	}
 }
@@ -192,8 +210,14 @@ func FuzzJSONValues(f *testing.F) {
 		}
 		end := 0
 		for span := range JSONValues(content, 0) {
-			if span.Start < end || span.End <= span.Start || !span.Broken && !json.Valid(content[span.Start:span.End]) {
-				t.Errorf("%+v after byte %d is not the next value", span, end)
+			if span.Start < end {
+				t.Errorf("the span %+v overlaps the previous one, which ends at byte %d", span, end)
+			}
+			if span.End <= span.Start {
+				t.Fatalf("the span %+v is empty, want at least one byte", span)
+			}
+			if value := content[span.Start:span.End]; !span.Broken && !json.Valid(value) {
+				t.Errorf("the span %+v contains %q, want valid JSON", span, value)
 			}
 			end = span.End
 		}

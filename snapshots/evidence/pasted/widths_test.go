@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots/evidence/pasted"
 	"restate-lint/snapshots/text"
@@ -47,17 +49,17 @@ func readRows(t *testing.T, file string) (rows []string) {
 func TestReadTables_SameRowsAtEveryWidthAndStyle(t *testing.T) {
 	piped, _ := filepath.Glob(testcapture.Extract(t, "testdata/widths.tar.zst") + "/*/*.compact.0.txt")
 	if len(piped) == 0 {
-		t.Fatal("no tables")
+		t.Fatal("widths.tar.zst has no piped output")
 	}
 	for _, file := range piped {
 		want := readRows(t, file)
 		if len(want) == 0 {
-			t.Errorf("%s has no rows", file)
+			t.Errorf("ReadTables(%s) found no rows, want some", file)
 		}
 		for _, form := range []string{"compact.80", "compact.120", "compact.200", "borders.0", "borders.80", "borders.120", "borders.200"} {
 			other := strings.Replace(file, "compact.0", form, 1)
 			if got := readRows(t, other); !slices.Equal(got, want) {
-				t.Errorf("%s:\ngot\n%s\nwant\n%s", other, strings.Join(got, "\n"), strings.Join(want, "\n"))
+				t.Errorf("rows of %s mismatch (-piped +got):\n%s", other, cmp.Diff(want, got))
 			}
 		}
 	}
@@ -71,19 +73,27 @@ func TestReadTables_RowCountDecidesInEveryStyle(t *testing.T) {
 │ 0   ┆ 0_0       ┆ [N1]        ┆ {}     │
 ╰─────┴───────────┴─────────────┴────────╯
 `
-	for _, table := range []string{plain, bordered} {
-		for footer, want := range map[string]bool{
-			"---\n1/1 segments shown.\n":  false,
-			"---\n1/40 segments shown.\n": true,
-			"---\n2/2 segments shown.\n":  true,
-			"":                            true,
-			"$ restatectl logs describe 1\n1/1 segments shown.\n": true,
+	for style, table := range map[string]string{"plain": plain, "bordered": bordered} {
+		for name, test := range map[string]struct {
+			footer  string
+			partial bool
+		}{
+			"all rows shown":           {"---\n1/1 segments shown.\n", false},
+			"some rows shown":          {"---\n1/40 segments shown.\n", true},
+			"row deleted":              {"---\n2/2 segments shown.\n", true},
+			"no count":                 {"", true},
+			"count of another command": {"$ restatectl logs describe 1\n1/1 segments shown.\n", true},
 		} {
-			content := []byte(table + footer)
-			tables, _ := pasted.ReadTables(text.FromBytes("", content), content, 0)
-			if len(tables) != 1 || tables[0].Partial != want {
-				t.Errorf("want one table with Partial = %t in\n%s", want, content)
-			}
+			t.Run(style+"/"+name, func(t *testing.T) {
+				content := []byte(table + test.footer)
+				tables, _ := pasted.ReadTables(text.FromBytes("", content), content, 0)
+				if len(tables) != 1 {
+					t.Fatalf("ReadTables() returned %d tables, want 1", len(tables))
+				}
+				if got := tables[0].Partial; got != test.partial {
+					t.Errorf("Partial = %t, want %t", got, test.partial)
+				}
+			})
 		}
 	}
 }

@@ -2,11 +2,16 @@ package repository_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence/repository"
 	"restate-lint/snapshots/load"
@@ -45,33 +50,52 @@ func readRepository(t *testing.T, files map[string]string) *repository.Repositor
 func TestRepository_ParsesEveryPointerFormat(t *testing.T) {
 	v1 := strings.Replace(latestPointerJSON[:strings.Index(latestPointerJSON, `,"retained`)]+"}",
 		`"V2","partition_id":7,"log_id":9`, `"V1","partition_id":7`, 1)
+	unversioned := strings.Replace(latestPointerJSON, `"version":"V2",`, "", 1)
+	sorted := strings.TrimSuffix(unversioned, "}") + `,"version":"V2"}`
 	for name, file := range map[string]struct {
-		text     string
-		retained int
-		hasLog   bool
-		archived uint64
+		text, format string
+		hasLog       bool
+		retained     []cluster.LSN
 	}{
-		"V2":     {latestPointerJSON, 2, true, 500},
-		"V1":     {v1, 0, false, 921},
-		"sorted": {strings.Replace(latestPointerJSON, `"version":"V2",`, "", 1)[:len(latestPointerJSON)-len(`"version":"V2",`)-1] + `,"version":"V2"}`, 2, true, 500},
+		"V2":     {text: latestPointerJSON, format: "V2", hasLog: true, retained: []cluster.LSN{921, 500}},
+		"V1":     {text: v1, format: "V1"},
+		"sorted": {text: sorted, format: "V2", hasLog: true, retained: []cluster.LSN{921, 500}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			latest := readRepository(t, map[string]string{"any/name.json": file.text}).Get(7)
 			if latest == nil {
-				t.Fatal("not read")
+				t.Fatal("Get(7) = nil, want the latest snapshot")
 			}
-			if latest.MinAppliedLSN != 921 || latest.Path != newerSnapshotDir || latest.ClusterName != "c" ||
-				latest.Fingerprint != 12591687028427125161 || latest.HasPathPartition ||
-				!latest.CreatedAt.Equal(time.Date(2026, 11, 23, 2, 10, 36, 113e6, time.UTC)) {
-				t.Errorf("%+v", latest)
+			if latest.Format != file.format {
+				t.Errorf("Format = %q, want %q", latest.Format, file.format)
 			}
-			oldest := latest.PartitionSnapshot
-			if n := len(latest.Retained); n > 0 { // the newest one comes first
-				oldest = latest.Retained[n-1]
+			want := repository.PartitionSnapshot{
+				ID:            "snap_134PD57Pr1wIREDZAvU3LpL",
+				MinAppliedLSN: 921,
+				Path:          newerSnapshotDir,
+				CreatedAt:     time.Date(2026, 11, 23, 2, 10, 36, 113e6, time.UTC),
 			}
-			if len(latest.Retained) != file.retained || latest.HasLog != file.hasLog ||
-				uint64(oldest.MinAppliedLSN) != file.archived || latest.Format != name && name != "sorted" {
-				t.Errorf("%s: %d retained, log %t, archived %d", latest.Format, len(latest.Retained), latest.HasLog, oldest.MinAppliedLSN)
+			if diff := cmp.Diff(want, latest.PartitionSnapshot, cmpopts.IgnoreFields(want, "Pos")); diff != "" {
+				t.Errorf("latest snapshot mismatch (-want +got):\n%s", diff)
+			}
+			if latest.ClusterName != "c" {
+				t.Errorf("ClusterName = %q, want c", latest.ClusterName)
+			}
+			if latest.Fingerprint != 12591687028427125161 {
+				t.Errorf("Fingerprint = %d, want 12591687028427125161", latest.Fingerprint)
+			}
+			if latest.HasPathPartition {
+				t.Error("HasPathPartition = true, want false for any/name.json")
+			}
+			if latest.HasLog != file.hasLog {
+				t.Errorf("HasLog = %t, want %t", latest.HasLog, file.hasLog)
+			}
+			var retained []cluster.LSN
+			for _, snapshot := range latest.Retained {
+				retained = append(retained, snapshot.MinAppliedLSN)
+			}
+			if !slices.Equal(retained, file.retained) {
+				t.Errorf("the retained snapshots have the LSNs %v, want %v", retained, file.retained)
 			}
 		})
 	}
@@ -105,19 +129,33 @@ func TestRepository_ParsesListingsOfEveryTool(t *testing.T) {
 				"snapshots/listing.txt":             listing.String(),
 				"snapshots/snaps/cl1/7/latest.json": latestPointerJSON,
 			})
-			if !r.HasListing || !r.HasPartition(7) || r.HasPartition(8) {
-				t.Fatalf("listed %t", r.HasListing)
+			if !r.HasListing {
+				t.Fatal("HasListing = false, want true")
 			}
-			one, known := r.Folder(r.Get(7), newerSnapshotDir)
-			if !known || !one.HasMetadata || one.FileCount != 1 {
-				t.Errorf("%+v %t", one, known)
+			for id, want := range map[cluster.PartitionID]bool{7: true, 8: false} {
+				if got := r.HasPartition(id); got != want {
+					t.Fatalf("HasPartition(%d) = %t, want %t", id, got, want)
+				}
 			}
-			if size := one.Sizes["000020.sst"]; strings.Contains(format, "35546") != (size != nil && *size == 35546) {
-				t.Errorf("the size is %v", size)
+			for dir, hasMetadata := range map[string]bool{newerSnapshotDir: true, olderSnapshotDir: false} {
+				folder, known := r.Folder(r.Get(7), dir)
+				if !known {
+					t.Fatalf("Folder(%s) is unknown, want the listed folder", dir)
+				}
+				if folder.HasMetadata != hasMetadata {
+					t.Errorf("Folder(%s).HasMetadata = %t, want %t", dir, folder.HasMetadata, hasMetadata)
+				}
+				if folder.FileCount != 1 {
+					t.Errorf("Folder(%s).FileCount = %d, want 1", dir, folder.FileCount)
+				}
 			}
-			other, known := r.Folder(r.Get(7), olderSnapshotDir)
-			if !known || other.HasMetadata || other.FileCount != 1 {
-				t.Errorf("%+v %t", other, known)
+			newer, _ := r.Folder(r.Get(7), newerSnapshotDir)
+			var size uint64
+			if listed := newer.Sizes["000020.sst"]; listed != nil {
+				size = *listed
+			}
+			if (size == 35546) != strings.Contains(format, "35546") {
+				t.Errorf("000020.sst has %d bytes, want 35546 if and only if the listing shows that size", size)
 			}
 		})
 	}
@@ -140,13 +178,25 @@ func TestRepository_IgnoresOtherText(t *testing.T) {
 
 func TestRepository_IgnoresOtherClustersPrefixes(t *testing.T) {
 	other := strings.Replace(strings.Replace(latestPointerJSON, `"cluster_name":"c"`, `"cluster_name":"other"`, 1), "921", "5000", 1)
-	r := readRepository(t, map[string]string{"snapshots/a/7/latest.json": other, "snapshots/b/7/latest.json": latestPointerJSON})
-	if len(r.Latest) != 1 || r.Get(7).ClusterName != "c" {
-		t.Errorf("%+v", r.Latest)
-	}
-	r = readRepository(t, map[string]string{"snapshots/a/7/latest.json": other})
-	if len(r.Latest) != 1 || r.Get(7).ClusterName != "other" {
-		t.Errorf("the only prefix is left out: %+v", r.Latest)
+	for name, test := range map[string]struct {
+		files map[string]string
+		want  string
+	}{
+		"both clusters": {
+			files: map[string]string{"snapshots/a/7/latest.json": other, "snapshots/b/7/latest.json": latestPointerJSON},
+			want:  "c",
+		},
+		"the only prefix is kept": {files: map[string]string{"snapshots/a/7/latest.json": other}, want: "other"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := readRepository(t, test.files)
+			if len(r.Latest) != 1 {
+				t.Fatalf("read %d latest snapshots, want 1", len(r.Latest))
+			}
+			if got := string(r.Get(7).ClusterName); got != test.want {
+				t.Errorf("Get(7).ClusterName = %q, want %q", got, test.want)
+			}
+		})
 	}
 }
 
@@ -164,7 +214,7 @@ func TestRepository_DamagedPointerIsGap(t *testing.T) {
 			t.Fatal(err)
 		}
 		if s.IsFullyCaptured(documents.SnapshotRepository) {
-			t.Fatalf("cut at byte %d, the repository counts as whole", n)
+			t.Fatalf("truncated at byte %d: IsFullyCaptured() = true, want false", n)
 		}
 	}
 }
@@ -178,8 +228,8 @@ func TestRepository_GarbledListingIsDamaged(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if s.HasDamagedFiles() != damaged {
-			t.Errorf("%q has the gaps %v", text, s.Gaps)
+		if got := s.HasDamagedFiles(); got != damaged {
+			t.Errorf("for %q, HasDamagedFiles() = %t, want %t; gaps: %v", text, got, damaged, s.Gaps)
 		}
 	}
 }

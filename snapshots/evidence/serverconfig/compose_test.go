@@ -13,13 +13,18 @@ func TestParseManifest_ComposeValueWithDollarIsUnknown(t *testing.T) {
 		"a$b":  nil,
 		"a$$b": nil,
 	} {
-		file := []byte(service + "      RESTATE_NODE_NAME: " + written + "\n")
-		servers, err := ParseManifest(text.FromBytes("compose.yml", file), file)
-		if err != nil || len(servers) != 1 {
-			t.Fatalf("%s: got %d servers, error %v", written, len(servers), err)
-		}
-		if got := servers[0].Get("node-name"); got != want {
-			t.Errorf("%s: node-name = %v, want %v", written, got, want)
-		}
+		t.Run(written, func(t *testing.T) {
+			file := []byte(service + "      RESTATE_NODE_NAME: " + written + "\n")
+			servers, err := ParseManifest(text.FromBytes("compose.yml", file), file)
+			if err != nil {
+				t.Fatalf("ParseManifest() failed: %v", err)
+			}
+			if len(servers) != 1 {
+				t.Fatalf("ParseManifest() returned %d servers, want 1", len(servers))
+			}
+			if got := servers[0].Get("node-name"); got != want {
+				t.Errorf("Get(node-name) = %v, want %v", got, want)
+			}
+		})
 	}
 }

@@ -16,7 +16,7 @@ var memoryQuantities = map[string]uint64{
 func TestParseMemoryQuantity(t *testing.T) {
 	for written, want := range memoryQuantities {
 		if got := parseMemoryQuantity(written); got != want {
-			t.Errorf("%q is %d bytes, want %d", written, got, want)
+			t.Errorf("parseMemoryQuantity(%q) = %d, want %d", written, got, want)
 		}
 	}
 }
@@ -27,7 +27,7 @@ func FuzzParseMemoryQuantity(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, written string) {
 		if bytes := parseMemoryQuantity(written); bytes >= 1<<63 {
-			t.Errorf("%q is %d bytes", written, bytes)
+			t.Errorf("parseMemoryQuantity(%q) = %d, want less than 2^63", written, bytes)
 		}
 	})
 }
@@ -56,15 +56,20 @@ func TestParseManifest_NamespacesAndOwners(t *testing.T) {
 		"pod and Deployment":  {[]string{pod("a", "ReplicaSet", "r-5d4f"), owner("Deployment", "a")}, "r:<nil>"},
 		"owner is elsewhere":  {[]string{pod("b", "StatefulSet", "r"), owner("StatefulSet", "a")}, "r-0:<nil> r:<nil>"},
 	} {
-		file := []byte(strings.Join(c.objects, "\n---\n") + "\n")
-		servers, err := ParseManifest(text.FromBytes("all.yaml", file), file)
-		var got []string
-		for _, s := range servers {
-			got = append(got, fmt.Sprintf("%s:%v", s.Container.Name, s.Get("cluster-name")))
-		}
-		if strings.Join(got, " ") != c.want || err != nil {
-			t.Errorf("%s: servers %q (%v), want %s", name, got, err, c.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			file := []byte(strings.Join(c.objects, "\n---\n") + "\n")
+			servers, err := ParseManifest(text.FromBytes("all.yaml", file), file)
+			if err != nil {
+				t.Fatalf("ParseManifest() failed: %v", err)
+			}
+			var got []string
+			for _, s := range servers {
+				got = append(got, fmt.Sprintf("%s:%v", s.Container.Name, s.Get("cluster-name")))
+			}
+			if got := strings.Join(got, " "); got != c.want {
+				t.Errorf("the servers and their cluster names are %q, want %q", got, c.want)
+			}
+		})
 	}
 }
 

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"restate-lint/snapshots/text"
 )
 
@@ -53,30 +55,44 @@ b: 2 of 1.8.1, 0 bytes, open true, lost "", renamed true, nowhere ""
 `,
 		"other.yml": "",
 	} {
-		file, err := os.ReadFile(filepath.Join("testdata", name))
-		if err != nil {
-			t.Fatal(err)
-		}
-		servers, err := ParseManifest(text.FromBytes(name, file), file)
-		if got := summarizeServers(string(file), servers); err != nil || got != want {
-			t.Errorf("%s: %v\n%s\nwant\n%s", name, err, got, want)
-		}
+		t.Run(name, func(t *testing.T) {
+			file, err := os.ReadFile(filepath.Join("testdata", name))
+			if err != nil {
+				t.Fatal(err)
+			}
+			servers, err := ParseManifest(text.FromBytes(name, file), file)
+			if err != nil {
+				t.Fatalf("ParseManifest() failed: %v", err)
+			}
+			if diff := cmp.Diff(want, summarizeServers(string(file), servers)); diff != "" {
+				t.Errorf("ParseManifest() mismatch (-want +got):\n%s", diff)
+			}
+		})
 	}
 }
 
 func TestParseManifest_ComposeKeyMustBelongToAService(t *testing.T) {
-	for file, want := range map[string]error{
-		"services:\n  app:\n    volumes: [./src:/src]\n":                    nil,
-		"# override\n---\nservices:\n  app:\n    ports: !reset []\n":        nil,
-		"x-app: &app\n  build: .\nservices:\n  app:\n    <<: *app\n":        nil,
-		"services:\n" + strings.Repeat("  app:\n    image: app\n", maxKeys): nil,
-		"services:\n  app: 1\nbackup:\n  volumes: [a]\n":                    ErrNotManifest,
-		"services:\n  volumes: [a]\n":                                       ErrNotManifest,
-		"services:\n  app:\n    backup:\n      volumes: [a]\n":              ErrNotManifest,
+	for name, test := range map[string]struct {
+		file string
+		want error
+	}{
+		"key of a service":   {"services:\n  app:\n    volumes: [./src:/src]\n", nil},
+		"override file":      {"# override\n---\nservices:\n  app:\n    ports: !reset []\n", nil},
+		"merged key":         {"x-app: &app\n  build: .\nservices:\n  app:\n    <<: *app\n", nil},
+		"many services":      {"services:\n" + strings.Repeat("  app:\n    image: app\n", maxKeys), nil},
+		"in another section": {"services:\n  app: 1\nbackup:\n  volumes: [a]\n", ErrNotManifest},
+		"one level too high": {"services:\n  volumes: [a]\n", ErrNotManifest},
+		"one level too deep": {"services:\n  app:\n    backup:\n      volumes: [a]\n", ErrNotManifest},
 	} {
-		if servers, err := ParseManifest(text.FromBytes("file", nil), []byte(file)); len(servers) > 0 || !errors.Is(err, want) {
-			t.Errorf("%.80q: %d servers and the error %v, want %v", file, len(servers), err, want)
-		}
+		t.Run(name, func(t *testing.T) {
+			servers, err := ParseManifest(text.FromBytes("file", nil), []byte(test.file))
+			if !errors.Is(err, test.want) {
+				t.Errorf("ParseManifest() error = %v, want %v", err, test.want)
+			}
+			if len(servers) > 0 {
+				t.Errorf("ParseManifest() returned %d servers, want none", len(servers))
+			}
+		})
 	}
 }
 
@@ -93,9 +109,9 @@ func TestParseEnvironment_StripsQuotes(t *testing.T) {
 	} {
 		servers := ParseEnvironment(text.FromBytes("file", nil), []byte(file), false)
 		if len(servers) != 1 {
-			t.Errorf("%s\n%d servers", file, len(servers))
+			t.Errorf("ParseEnvironment(%q) returned %d servers, want 1", file, len(servers))
 		} else if got := fmt.Sprint(maps.Collect(servers[0].All())); got != want {
-			t.Errorf("%s\n%s, want\n%s", file, got, want)
+			t.Errorf("ParseEnvironment(%q) = %s, want %s", file, got, want)
 		}
 	}
 }
@@ -104,7 +120,7 @@ func TestParseEnvironment_StripsQuotes(t *testing.T) {
 func TestParseVariableNames_RejectsAssignments(t *testing.T) {
 	for file, want := range map[string]int{"RESTATE_NODE_NAME RESTATE_ROLES\n": 2, "RESTATE_NODE_NAME=n1\nRESTATE_ROLES=[worker]\n": 0} {
 		if got := len(ParseVariableNames([]byte(file))); got != want {
-			t.Errorf("%s%d names, want %d", file, got, want)
+			t.Errorf("ParseVariableNames(%q) returned %d names, want %d", file, got, want)
 		}
 	}
 }
@@ -119,7 +135,7 @@ func TestParseManifest_RejectsExpensiveYAML(t *testing.T) {
 			"]\nd: [" + strings.Repeat("*c,", 30) + "]\n",
 	} {
 		if servers, _ := ParseManifest(text.FromBytes(name, nil), []byte(file)); len(servers) > 0 {
-			t.Errorf("%s: %d servers", name, len(servers))
+			t.Errorf("ParseManifest(%s) returned %d servers, want none", name, len(servers))
 		}
 	}
 }
@@ -133,11 +149,20 @@ func TestParseManifest_BoundsRepeatedReferences(t *testing.T) {
 			"  volumes:\n  - &v {configMap: {name: c}}\n" + strings.Repeat("  - *v\n", volumes))
 	}
 	if _, err := ParseManifest(text.FromBytes("pod", nil), pod(6000, 6000)); err == nil {
-		t.Error("alias expansion is not bounded")
+		t.Error("ParseManifest(6000 aliases of each) succeeded, want an error")
 	}
 	servers, err := ParseManifest(text.FromBytes("pod", nil), pod(100, 100))
-	if err != nil || !servers[0].Has("roles") || servers[100].Has("roles") || !servers[100].Container.HasExternalSettings {
-		t.Error("the ConfigMap is read for each use", err)
+	if err != nil {
+		t.Fatalf("ParseManifest(100 aliases of each) failed: %v", err)
+	}
+	if !servers[0].Has("roles") {
+		t.Error("the first server has no roles, want those of the ConfigMap")
+	}
+	if servers[100].Has("roles") {
+		t.Error("the last server has roles, want the ConfigMap to be skipped after many uses")
+	}
+	if !servers[100].Container.HasExternalSettings {
+		t.Error("HasExternalSettings = false for the last server, want true")
 	}
 }
 
@@ -151,15 +176,18 @@ func TestParseYAML_RejectsDeepBrackets(t *testing.T) {
 		"a: |\n" + strings.Repeat("  \\033[1m {\n", 10*maxNesting) + strings.Repeat("# [\n", 200): true,
 	} {
 		if got := parseYAML([]byte(file), 0) != nil; got != want {
-			t.Errorf("%.20q: parsed %v, want %v", file, got, want)
+			t.Errorf("parseYAML(%.20q) succeeded: %t, want %t", file, got, want)
 		}
 	}
 }
 
 func FuzzManifest(f *testing.F) {
 	files, err := filepath.Glob("testdata/*.y*ml")
-	if err != nil || len(files) == 0 {
+	if err != nil {
 		f.Fatal(err)
+	}
+	if len(files) == 0 {
+		f.Fatal("testdata has no manifests")
 	}
 	for _, name := range files {
 		file, err := os.ReadFile(name)
@@ -185,8 +213,12 @@ func FuzzManifest(f *testing.F) {
 func TestSetReplicas_GuessesOne(t *testing.T) {
 	for replicas, want := range map[string]int{"0": 0, "3": 3, "-5": 1, "999999999999": 1, "": 1} {
 		var w workload
-		if w.setReplicas(replicas); w.Replicas != want || w.hasReplicaCount != (want != 1) {
-			t.Errorf("%q: got %d (known: %t), want %d", replicas, w.Replicas, w.hasReplicaCount, want)
+		w.setReplicas(replicas)
+		if w.Replicas != want {
+			t.Errorf("after setReplicas(%q), Replicas = %d, want %d", replicas, w.Replicas, want)
+		}
+		if known := want != 1; w.hasReplicaCount != known {
+			t.Errorf("after setReplicas(%q), hasReplicaCount = %t, want %t", replicas, w.hasReplicaCount, known)
 		}
 	}
 }

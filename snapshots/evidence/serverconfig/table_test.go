@@ -2,10 +2,11 @@ package serverconfig
 
 import (
 	"os"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
 
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
@@ -35,7 +36,7 @@ func TestSuggestName(t *testing.T) {
 		"":                                "",
 	} {
 		if got := SuggestName(name, newest); got != want {
-			t.Errorf("%s: got %q, want %q", name, got, want)
+			t.Errorf("SuggestName(%q) = %q, want %q", name, got, want)
 		}
 	}
 }
@@ -54,7 +55,7 @@ func TestMisplacedTable(t *testing.T) {
 		"worker.base-dir":                              {}, // not a table
 	} {
 		if written, right := MisplacedTable(name, nil, newest); [2]string{written, right} != want {
-			t.Errorf("%s: got %q and %q, want %q", name, written, right, want)
+			t.Errorf("MisplacedTable(%q) = %q, %q, want %q, %q", name, written, right, want[0], want[1])
 		}
 	}
 }
@@ -63,15 +64,22 @@ func TestMisplacedTable(t *testing.T) {
 // of each type.
 func TestRejects_MatchesRealServer(t *testing.T) {
 	answers, err := os.ReadFile("testdata/answers.tsv")
-	if err != nil || len(answers) == 0 {
+	if err != nil {
 		t.Fatal(err)
+	}
+	if len(answers) == 0 {
+		t.Fatal("answers.tsv is empty")
 	}
 	for line := range strings.Lines(string(answers)) {
 		fields := strings.Split(strings.TrimSpace(line), "\t")
+		setting, want := fields[0], fields[1] == "refuses"
 		for _, value := range fields[2:] {
 			file, err := decodeTOML([]byte("value = " + value))
-			if err != nil || LookupSetting(fields[0]).Rejects(file["value"]) != (fields[1] == "refuses") {
-				t.Errorf("%s: the server %s %s (%v)", fields[0], fields[1], value, err)
+			if err != nil {
+				t.Fatalf("decoding %s = %s: %v", setting, value, err)
+			}
+			if got := LookupSetting(setting).Rejects(file["value"]); got != want {
+				t.Errorf("LookupSetting(%q).Rejects(%s) = %t, want %t", setting, value, got, want)
 			}
 		}
 	}
@@ -86,8 +94,8 @@ func TestParseEnvValue(t *testing.T) {
 		`[{name="c", brokers=[a:1,b:2]}]`: []any{map[string]any{"name": "c", "brokers": []any{"a:1", "b:2"}}},
 		`[{"name":"c"}]`:                  `[{"name":"c"}]`,
 	} {
-		if got := parseEnvValue(written); !reflect.DeepEqual(got, want) {
-			t.Errorf("%.50s: got %#.50v", written, got)
+		if diff := cmp.Diff(want, parseEnvValue(written)); diff != "" {
+			t.Errorf("parseEnvValue(%.50q) mismatch (-want +got):\n%.1000s", written, diff)
 		}
 	}
 }
@@ -103,7 +111,7 @@ func TestParseFile_DetectsServerConfigBySettings(t *testing.T) {
 		"[worker]\nqueues = 4": false,
 	} {
 		if got := ParseFile(text.FromBytes("any.conf", nil), []byte(file)) != nil; got != want {
-			t.Errorf("%s\ngot %v", file, got)
+			t.Errorf("ParseFile(%q) found a configuration: %t, want %t", file, got, want)
 		}
 	}
 }
@@ -112,25 +120,38 @@ func TestIsReadBy_UntestedReleases(t *testing.T) {
 	tls := LookupSetting("tls") // unknown to 1.7.2, known to 1.7.4
 	for patch, want := range map[int]bool{2: false, 3: true, 6: true, 11: true, 12: true} {
 		if got := tls.IsReadBy(cluster.Release{Major: 1, Minor: 7, Patch: patch}); got != want {
-			t.Errorf("1.7.%d: got %v, want %v", patch, got, want)
+			t.Errorf("IsReadBy(1.7.%d) = %t, want %t", patch, got, want)
 		}
 	}
 }
 
-// Every type in the catalog has a validator and a description, and every required setting exists.
+// Every type in the catalog has a validator and a description.
 func TestCatalog_EverySettingHasKnownType(t *testing.T) {
+	wrong := []any{int64(-1), "§ §", []any{int64(1)}, map[string]any{}}
 	for name, s := range loadCatalog().settings {
-		wrong := []any{int64(-1), "§ §", []any{int64(1)}, map[string]any{}}
-		refused := slices.ContainsFunc(wrong, s.Rejects)
-		if s.Type != "any" && (s.ExpectedValues() == "" || !refused) {
-			t.Errorf("%s: takes %q, refuses a wrong value: %v", name, s.ExpectedValues(), refused)
+		if s.Type == "any" {
+			continue
 		}
+		if s.ExpectedValues() == "" {
+			t.Errorf("%s: ExpectedValues() is empty, want a description of the type %s", name, s.Type)
+		}
+		if !slices.ContainsFunc(wrong, s.Rejects) {
+			t.Errorf("%s accepts all of %v, want at least one rejected", name, wrong)
+		}
+	}
+}
+
+func TestCatalog_RequiredSettingsExist(t *testing.T) {
+	for name, s := range loadCatalog().settings {
 		table, _ := splitName(name)
 		for word, needs := range s.Requires {
 			for _, need := range needs {
-				if beside := table + need; word != "table" && LookupSetting(beside) == nil ||
-					word == "table" && LookupSetting(name+"."+need) == nil {
-					t.Errorf("%s = %s needs %s, which is no setting", name, word, need)
+				required := table + need
+				if word == "table" {
+					required = name + "." + need
+				}
+				if LookupSetting(required) == nil {
+					t.Errorf("%s = %s requires %s, which is not in the catalog", name, word, required)
 				}
 			}
 		}

@@ -7,15 +7,18 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"reflect"
 	"runtime"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/archives"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 )
 
@@ -41,6 +44,31 @@ func readMerged(t testing.TB, content []byte) []*Log {
 		t.Fatal(err)
 	}
 	return Merge(logs)
+}
+
+// readOnlyLog reads content, and fails the test unless it is the log of exactly one server.
+func readOnlyLog(t *testing.T, content []byte) *Log {
+	t.Helper()
+	logs := readMerged(t, content)
+	if len(logs) != 1 {
+		t.Fatalf("read the logs of %d servers, want 1", len(logs))
+	}
+	return logs[0]
+}
+
+// diffLogs returns the differences between two logs, apart from their positions.
+func diffLogs(want, got *Log) string {
+	// Both comparers only save time. Many messages share a process, so each pair is compared once.
+	equal := make(map[[2]*Process]bool)
+	sameProcess := func(a, b *Process) bool {
+		pair := [2]*Process{a, b}
+		if !equal[pair] {
+			equal[pair] = cmp.Equal(a, b, cmp.AllowUnexported(Process{}))
+		}
+		return equal[pair]
+	}
+	return cmp.Diff(withoutPositions(want), withoutPositions(got), cmp.AllowUnexported(Log{}),
+		cmp.Comparer(sameProcess), cmp.Comparer(slices.Equal[[]Time]))
 }
 
 // withoutPositions returns a copy of log without its source, labels and byte offsets.
@@ -129,9 +157,9 @@ var lineWrappers = map[string]func(i int, line string) string{
 func TestRead_IgnoresCollectorWrapping(t *testing.T) {
 	for _, incident := range []string{"orders", "orders-1.7.12"} {
 		for name, content := range readIncidentLogs(t, incident) {
-			want := readMerged(t, content)
-			if len(want) != 1 || len(want[0].Messages) < 40 {
-				t.Fatalf("%s: found %d logs", name, len(want))
+			want := readOnlyLog(t, content)
+			if len(want.Messages) < 40 {
+				t.Fatalf("%s/%s has %d messages, want at least 40", incident, name, len(want.Messages))
 			}
 			for how, wrap := range lineWrappers {
 				t.Run(incident+"/"+name+"/"+how, func(t *testing.T) {
@@ -141,11 +169,10 @@ func TestRead_IgnoresCollectorWrapping(t *testing.T) {
 					}
 					wrapped := []byte(strings.Join(lines, "\n"))
 					if !IsLog(wrapped) {
-						t.Error("IsLog returned false")
+						t.Error("IsLog() = false, want true")
 					}
-					got := readMerged(t, wrapped)
-					if len(got) != 1 || !reflect.DeepEqual(withoutPositions(got[0]), withoutPositions(want[0])) {
-						t.Errorf("differs: %d logs with %+v, want %+v", len(got), got[0], want[0])
+					if diff := diffLogs(want, readOnlyLog(t, wrapped)); diff != "" {
+						t.Errorf("Read() mismatch (-plain +wrapped):\n%s", diff)
 					}
 				})
 			}
@@ -157,30 +184,32 @@ func TestRead_IgnoresCollectorWrapping(t *testing.T) {
 // middle of a line.
 func TestRead_SkipsNULBytes(t *testing.T) {
 	content := readIncidentLogs(t, "orders")["n2.log"]
-	want := withoutPositions(readMerged(t, content)[0])
+	want := readOnlyLog(t, content)
 	for name, before := range map[string]string{
 		"some NULs": "\x00\x00", "many NULs": strings.Repeat("\x00", 3*sniffLength+1),
 		"a line without its end": "2026-12-22T07" + strings.Repeat("\x00", 4096),
 	} {
-		got := readMerged(t, slices.Concat([]byte(before), content))[0]
-		if !reflect.DeepEqual(withoutPositions(got), want) {
-			t.Errorf("%s: got %d lines and %d messages, want %d and %d", name, got.Lines, len(got.Messages), want.Lines, len(want.Messages))
-		}
-		if at := got.Messages[0].Offset; at != int64(len(before)) {
-			t.Errorf("%s: the first message is at %d, want %d", name, at, len(before))
-		}
+		t.Run(name, func(t *testing.T) {
+			got := readOnlyLog(t, slices.Concat([]byte(before), content))
+			if diff := diffLogs(want, got); diff != "" {
+				t.Fatalf("Read() mismatch (-want +got):\n%s", diff)
+			}
+			if at := got.Messages[0].Offset; at != int64(len(before)) {
+				t.Errorf("the first message is at %d, want %d", at, len(before))
+			}
+		})
 	}
 }
 
 // One file may interleave the lines of all servers.
 func TestRead_SeparatesServersInOneFile(t *testing.T) {
 	rest := make(map[string][]string)
-	want := make(map[string]Log)
+	want := make(map[string]*Log)
 	for name, content := range readIncidentLogs(t, "orders") {
 		rest[name] = strings.SplitAfter(string(content), "\n")
-		want[name] = withoutPositions(readMerged(t, content)[0])
+		want[name] = readOnlyLog(t, content)
 	}
-	var prefixed, below strings.Builder // in the styles of docker compose and of tail
+	var prefixed, below strings.Builder
 	for i := 0; len(rest) > 0; i++ {
 		for _, name := range []string{"n1.log", "n2.log", "n3.log"} {
 			if lines := rest[name]; len(lines) > 0 && lines[0] != "" {
@@ -192,35 +221,49 @@ func TestRead_SeparatesServersInOneFile(t *testing.T) {
 			}
 		}
 	}
-	for _, all := range []string{prefixed.String(), below.String()} {
-		got := readMerged(t, []byte(all))
-		if len(got) != 3 {
-			t.Fatalf("found %d servers", len(got))
-		}
-		for _, log := range got {
-			if !reflect.DeepEqual(withoutPositions(log), want[strings.TrimSpace(log.Labels)]) {
-				t.Errorf("%s differs", log.Labels)
+	for style, all := range map[string]string{"docker compose": prefixed.String(), "tail": below.String()} {
+		t.Run(style, func(t *testing.T) {
+			got := readMerged(t, []byte(all))
+			if len(got) != 3 {
+				t.Fatalf("read the logs of %d servers, want 3", len(got))
 			}
-		}
+			for _, log := range got {
+				name := strings.TrimSpace(log.Labels)
+				if want[name] == nil {
+					t.Fatalf("a log has the labels %q, want the name of its file", log.Labels)
+				}
+				if diff := diffLogs(want[name], log); diff != "" {
+					t.Errorf("%s mismatch (-alone +interleaved):\n%s", name, diff)
+				}
+			}
+		})
 	}
 }
 
 func TestRead_CollapsesRepeatedMessages(t *testing.T) {
 	var log bytes.Buffer
 	start := time.Date(2026, 12, 22, 7, 0, 0, 0, time.UTC)
-	count := 100_000
+	const count = 100_000
 	for i := range count {
 		at := start.Add(time.Duration(i) * 100 * time.Millisecond).Format("2006-01-02T15:04:05.000000Z")
-		fmt.Fprintf(&log, "%s  WARN restate_bifrost::appender: Append wave failed, retrying with a new wave after 1s 5ms. Status is [N1(COMMITTED), N2(ERROR(attempts=5, last_err='x'))] log_id=7\n", at)
+		fmt.Fprintf(&log, "%s  WARN restate_bifrost::appender: Append wave failed, retrying with a new wave after "+
+			"1s 5ms. Status is [N1(COMMITTED), N2(ERROR(attempts=5, last_err='x'))] log_id=7\n", at)
 	}
-	logs := readMerged(t, log.Bytes())
-	if len(logs) != 1 || len(logs[0].Messages) != 1 {
-		t.Fatalf("kept %d messages", len(logs[0].Messages))
+	messages := readOnlyLog(t, log.Bytes()).Messages
+	if len(messages) != 1 {
+		t.Fatalf("kept %d messages, want 1", len(messages))
 	}
-	m := logs[0].Messages[0]
-	if m.Kind != AppendWaveFailed || m.ID != 7 || int(m.Count) != count || m.LastTime-m.Time != Time(count-1)*100*Millisecond ||
-		m.Duration != 1005*Millisecond || fmt.Sprint(m.Nodes) != "[N2]" {
-		t.Errorf("got %+v", m)
+	got := messages[0]
+	want := Message{
+		Kind:     AppendWaveFailed,
+		ID:       7,
+		Count:    count,
+		LastTime: got.Time + (count-1)*100*Millisecond,
+		Duration: 1005 * Millisecond,
+		Nodes:    []cluster.NodeID{2},
+	}
+	if diff := cmp.Diff(want, got, cmpopts.IgnoreFields(want, "Time", "Process", "Source", "Offset")); diff != "" {
+		t.Errorf("collapsed message mismatch (-want +got):\n%s", diff)
 	}
 }
 
@@ -231,15 +274,22 @@ func TestPrefilter_KeepsKnownMessages(t *testing.T) {
 	for _, f := range slices.Concat(patternsByFirstByte[:]...) {
 		message := f.prefix + "1 " + f.infix + " " + f.requiredText
 		for shift := range probeStride {
-			if at := indexKnownText([]byte(noise[:1000+shift] + message + noise[:1000])); at < 1000 || at > 1010+len(message) {
-				t.Errorf("%q is found at %d", message, at)
+			at := indexKnownText([]byte(noise[:1000+shift] + message + noise[:1000]))
+			if last := 1010 + len(message); at < 1000 || at > last {
+				t.Errorf("indexKnownText() finds %q at %d, want 1000 to %d", message, at, last)
 			}
 		}
 	}
-	log := readMerged(t, []byte(strings.Repeat(noise+start+"Won metadata cluster leadership\n", 100)+noise))[0]
-	if len(log.Messages) != 100 || log.Messages[99].Offset != int64(100*len(noise)+
-		99*len(start+"Won metadata cluster leadership\n")) || log.Lines > 70_000 {
-		t.Errorf("read %d lines, and found %d messages", log.Lines, len(log.Messages))
+	const known = start + "Won metadata cluster leadership\n"
+	log := readOnlyLog(t, []byte(strings.Repeat(noise+known, 100)+noise))
+	if len(log.Messages) != 100 {
+		t.Fatalf("found %d messages, want 100", len(log.Messages))
+	}
+	if got, want := log.Messages[99].Offset, int64(100*len(noise)+99*len(known)); got != want {
+		t.Errorf("the last message is at %d, want %d", got, want)
+	}
+	if log.Lines > 70_000 {
+		t.Errorf("parsed %d lines, want at most 70000", log.Lines)
 	}
 }
 
@@ -263,7 +313,7 @@ func TestRead_AllocatesLinearly(t *testing.T) {
 		readMerged(t, []byte(message+log))
 		runtime.ReadMemStats(&after)
 		if times := (after.TotalAlloc - before.TotalAlloc) / uint64(len(log)); times > 100 {
-			t.Errorf("%s: allocates %d times its size", name, times)
+			t.Errorf("%s: Read() allocates %d times the size of the log, want at most 100", name, times)
 		}
 	}
 }
@@ -274,7 +324,7 @@ func TestIsLog_RejectsOtherFiles(t *testing.T) {
 		"2026-12-22T07:19:37Z INFO starting another program\n", "2026-12-22 07:19:37 starting restate_node: text\n",
 	} {
 		if IsLog([]byte(head)) {
-			t.Errorf("IsLog(%q) returned true", head)
+			t.Errorf("IsLog(%q) = true, want false", head)
 		}
 	}
 }
@@ -295,17 +345,46 @@ func FuzzRead(f *testing.F) {
 		logs := readMerged(t, bytes.Clone(content))
 		lines := bytes.Count(content, []byte("\n")) + 1
 		for _, log := range logs {
-			if log.Lines > lines || log.Warnings > log.Lines || len(log.Processes) > log.Lines || len(log.Messages) > 64*len(content) {
-				t.Errorf("%d lines have %+v", lines, log)
+			if log.Lines > lines {
+				t.Errorf("Lines = %d, want at most the %d lines of the input", log.Lines, lines)
+			}
+			if log.Warnings > log.Lines {
+				t.Errorf("found %d warnings in %d lines, want at most one per line", log.Warnings, log.Lines)
+			}
+			if len(log.Processes) > log.Lines {
+				t.Errorf("found %d processes in %d lines, want at most one per line", len(log.Processes), log.Lines)
+			}
+			if limit := 64 * len(content); len(log.Messages) > limit {
+				t.Errorf("found %d messages, want at most %d", len(log.Messages), limit)
 			}
 			for _, m := range log.Messages {
-				if m.Time <= 0 || m.LastTime < m.Time || m.Duration < 0 || m.Count < 1 || m.Process == nil ||
-					len(m.Nodes) > maxNodesPerMessage {
-					t.Errorf("got %+v", m)
-				}
+				checkMessageInvariants(t, m)
 			}
 		}
 	})
+}
+
+// checkMessageInvariants checks what holds for every message, whatever the input.
+func checkMessageInvariants(t *testing.T, m Message) {
+	t.Helper()
+	if m.Time <= 0 {
+		t.Errorf("message at byte %d: Time = %d, want a positive time", m.Offset, m.Time)
+	}
+	if m.LastTime < m.Time {
+		t.Errorf("message at byte %d: LastTime = %d, want at least Time = %d", m.Offset, m.LastTime, m.Time)
+	}
+	if m.Duration < 0 {
+		t.Errorf("message at byte %d: Duration = %d, want at least 0", m.Offset, m.Duration)
+	}
+	if m.Count < 1 {
+		t.Errorf("message at byte %d: Count = %d, want at least 1", m.Offset, m.Count)
+	}
+	if m.Process == nil {
+		t.Errorf("message at byte %d: Process = nil, want the process that logged it", m.Offset)
+	}
+	if len(m.Nodes) > maxNodesPerMessage {
+		t.Errorf("message at byte %d names %d nodes, want at most %d", m.Offset, len(m.Nodes), maxNodesPerMessage)
+	}
 }
 
 // The message limit applies to all files together, and the newest messages are kept.
@@ -326,8 +405,18 @@ func TestDropOldMessages_BoundsTotal(t *testing.T) {
 	for _, log := range logs {
 		kept += len(log.Messages)
 	}
-	if kept > 2*maxMessages || len(logs[49].Messages) != 10_001 || len(logs[0].Messages) != 1 || logs[0].DroppedBefore < 40*Hour {
-		t.Errorf("kept %d messages, since %v", kept, logs[0].DroppedBefore)
+	if kept > 2*maxMessages {
+		t.Errorf("kept %d messages, want at most %d", kept, 2*maxMessages)
+	}
+	oldest, newest := logs[0], logs[49]
+	if got := len(newest.Messages); got != 10_001 {
+		t.Errorf("kept %d messages of the newest log, want all 10001", got)
+	}
+	if got := len(oldest.Messages); got != 1 {
+		t.Errorf("kept %d messages of the oldest log, want 1", got)
+	}
+	if oldest.DroppedBefore < 40*Hour {
+		t.Errorf("DroppedBefore of the oldest log = %v, want at least %v", oldest.DroppedBefore, 40*Hour)
 	}
 }
 
@@ -339,21 +428,30 @@ func TestRead_CutsOverlongLine(t *testing.T) {
 	for name, test := range map[string]struct {
 		end      string
 		messages int
-		lost     bool
+		err      error
 	}{
-		"at the end":         {"", 1, false},
-		"before a message":   {"\n" + message, 2, false},
-		"before NUL bytes":   {"\x00\x00" + message, 2, false},
-		"containing another": {message + "\n" + message, 2, true},
+		"at the end":         {end: "", messages: 1},
+		"before a message":   {end: "\n" + message, messages: 2},
+		"before NUL bytes":   {end: "\x00\x00" + message, messages: 2},
+		"containing another": {end: message + "\n" + message, messages: 2, err: errors.ErrUnsupported},
 	} {
-		logs, err := Read(text.FromBytes("n1.log", []byte(long+test.end)))
-		if len(logs) != 1 || len(logs[0].Messages) != test.messages || errors.Is(err, errors.ErrUnsupported) != test.lost ||
-			err != nil && !test.lost {
-			t.Fatalf("%s: %d logs, %v", name, len(logs), err)
-		}
-		if want := int64(len(long+test.end) - len(message)); test.messages == 2 && logs[0].Messages[1].Offset != want {
-			t.Errorf("%s: the last message is at %d, want %d", name, logs[0].Messages[1].Offset, want)
-		}
+		t.Run(name, func(t *testing.T) {
+			content := []byte(long + test.end)
+			logs, err := Read(text.FromBytes("n1.log", content))
+			if !errors.Is(err, test.err) {
+				t.Fatalf("Read() error = %v, want %v", err, test.err)
+			}
+			if len(logs) != 1 {
+				t.Fatalf("Read() returned %d logs, want 1", len(logs))
+			}
+			messages := logs[0].Messages
+			if len(messages) != test.messages {
+				t.Fatalf("Read() found %d messages, want %d", len(messages), test.messages)
+			}
+			if want := int64(len(content) - len(message)); test.messages == 2 && messages[1].Offset != want {
+				t.Errorf("the last message is at %d, want %d", messages[1].Offset, want)
+			}
+		})
 	}
 }
 
@@ -362,8 +460,11 @@ func TestRead_CutsOverlongLine(t *testing.T) {
 func TestPrefilter_KeepsFirstWarning(t *testing.T) {
 	noise := strings.Repeat("2026-12-22T07:19:38.364189Z  INFO restate_node: Rebalancing the memory budget\n", 5000)
 	log := readMerged(t, []byte(noise+"2026-12-22T07:19:38.364189Z  WARN restate_node: Something new\n"+noise))[0]
-	if log.Warnings != 1 || log.Lines > 5000 {
-		t.Errorf("read %d lines, and %d of them warn", log.Lines, log.Warnings)
+	if log.Warnings != 1 {
+		t.Errorf("found %d warnings, want 1", log.Warnings)
+	}
+	if log.Lines > 5000 {
+		t.Errorf("parsed %d lines, want at most 5000", log.Lines)
 	}
 }
 
@@ -371,9 +472,9 @@ func TestPrefilter_KeepsFirstWarning(t *testing.T) {
 // fields.
 func TestRead_IgnoresSealWithoutLogletID(t *testing.T) {
 	const seal = "2026-12-22T07:19:38.364189Z  INFO restate_bifrost: Seal task completed on f-majority of nodes otel.name=\"replicated_loglet: seal\""
-	for want, fields := range []string{"\n", " loglet_id=1_0\n"} {
+	for fields, want := range map[string]int{"\n": 0, " loglet_id=1_0\n": 1} {
 		if got := readMerged(t, []byte(seal+fields))[0].Messages; len(got) != want {
-			t.Errorf("with %q, the messages are %+v", fields, got)
+			t.Errorf("with the fields %q, Read() found %d messages, want %d", fields, len(got), want)
 		}
 	}
 }
