@@ -18,7 +18,7 @@ func TestMayHaveColors_AcceptsEveryColorCode(t *testing.T) {
 			continue
 		}
 		if colored++; !mayHaveColors(line) {
-			t.Fatalf("the prefilter rejects %q", line)
+			t.Fatalf("mayHaveColors(%q) = false, want true", line)
 		}
 	}
 	if colored == 0 {
@@ -30,9 +30,11 @@ func TestStripColors_KeepsOtherBrackets(t *testing.T) {
 	for line, codes := range map[string]int{
 		"[N1] [2]": 0, "\x1b[1m[N1]\x1b(B [2]": 2, "[N1] ^[[K[2]": 1, "[N1] [1;31m[2]": 1,
 	} {
-		stripped := string(StripColors([]byte(line)))
-		if found := FindColors([]byte(line)); stripped != "[N1] [2]" || len(found) != codes {
-			t.Errorf("%q: got %q, with codes at %v", line, stripped, found)
+		if got, want := string(StripColors([]byte(line))), "[N1] [2]"; got != want {
+			t.Errorf("StripColors(%q) = %q, want %q", line, got, want)
+		}
+		if got := FindColors([]byte(line)); len(got) != codes {
+			t.Errorf("FindColors(%q) = %v, want %d codes", line, got, codes)
 		}
 	}
 }

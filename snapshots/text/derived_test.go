@@ -1,8 +1,6 @@
 package text
 
-import (
-	"testing"
-)
+import "testing"
 
 func TestUnquoted_ResolvesPositionsInOriginal(t *testing.T) {
 	const quoted = `"a\nb\"c"`
@@ -16,9 +14,9 @@ func TestUnquoted_ResolvesPositionsInOriginal(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i, column := range []int64{8, 2, 5} {
-		if got := lines[i].Pos; got.Line != 2 || got.Column != column {
-			t.Errorf("got %d:%d, want 2:%d", got.Line, got.Column, column)
+	for i, want := range []lineColumn{{2, 8}, {2, 2}, {2, 5}} {
+		if got := (lineColumn{lines[i].Pos.Line, lines[i].Pos.Column}); got != want {
+			t.Errorf("Lines()[%d] is at %+v, want %+v", i, got, want)
 		}
 	}
 }

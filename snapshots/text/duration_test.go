@@ -11,8 +11,14 @@ func TestCutDuration(t *testing.T) {
 		{"40000d 40000d", "40000d", "40000d"},
 		{"soon", "0s", "soon"},
 	} {
-		if got, rest := CutDuration(test.input); FormatDuration(got) != test.want || rest != test.rest {
-			t.Errorf("%+v: got %s and %q", test, FormatDuration(got), rest)
-		}
+		t.Run(test.input, func(t *testing.T) {
+			duration, rest := CutDuration(test.input)
+			if got := FormatDuration(duration); got != test.want {
+				t.Errorf("CutDuration(%q) = %s, want %s", test.input, got, test.want)
+			}
+			if rest != test.rest {
+				t.Errorf("CutDuration(%q) leaves %q, want %q", test.input, rest, test.rest)
+			}
+		})
 	}
 }

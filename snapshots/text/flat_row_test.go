@@ -19,16 +19,28 @@ func FuzzScanFlatRow(f *testing.F) {
 		}
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		var short, general []any
+		type column struct {
+			name     string
+			kind     gjson.Type
+			raw, str string
+		}
+		var got, want []column
 		length := scanFlatRow([]byte(text), func(name string, value gjson.Result) bool {
-			short = append(short, name, value.Type, value.Raw, value.Str)
+			got = append(got, column{name, value.Type, value.Raw, value.Str})
 			return true
 		})
-		for name, value := range gjson.Parse(text[:length]).ForEach {
-			general = append(general, name.Str, value.Type, value.Raw, value.Str)
+		if length == 0 {
+			return
 		}
-		if length > 0 && (!gjson.Valid(text[:length]) || !slices.Equal(short, general)) {
-			t.Errorf("%q is read as %v, not as %v", text[:length], short, general)
+		accepted := text[:length]
+		if !gjson.Valid(accepted) {
+			t.Fatalf("scanFlatRow() accepted %q, want only valid JSON", accepted)
+		}
+		for name, value := range gjson.Parse(accepted).ForEach {
+			want = append(want, column{name.Str, value.Type, value.Raw, value.Str})
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("scanFlatRow(%q) yields %+v, want %+v", accepted, got, want)
 		}
 	})
 }

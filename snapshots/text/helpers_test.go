@@ -1,19 +1,18 @@
 package text
 
-import (
-	"testing"
-)
+import "testing"
 
-// facts maps the name of each checked result to its actual and its expected value.
-type facts map[string]struct{ got, want any }
+// A lineColumn is the part of a Position that Source.Lines computes.
+type lineColumn struct{ line, column int64 }
 
-func checkFacts(t *testing.T, all facts) {
+// lineAt returns the line of source at pos, or fails the test.
+func lineAt(t *testing.T, source *Source, pos Position) Line {
 	t.Helper()
-	for name, fact := range all {
-		if fact.got != fact.want {
-			t.Errorf("%s: got %#v, want %#v", name, fact.got, fact.want)
-		}
+	lines, err := source.Lines([]Position{pos})
+	if err != nil {
+		t.Fatalf("Lines(offset %d) failed: %v", pos.Offset, err)
 	}
+	return lines[0]
 }
 
 // mustParse parses raw as the value "root", with the pointer "/root", at byte 100 of a source.

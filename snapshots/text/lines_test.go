@@ -2,6 +2,7 @@ package text
 
 import (
 	"bytes"
+	"fmt"
 	"testing"
 	"testing/fstest"
 
@@ -38,15 +39,17 @@ func checkLines(t *testing.T, text []byte, offsets []int64) {
 			continue
 		}
 		number, column, line := naiveLine(text, offsets[i])
-		if got.Pos.Line != number || got.Pos.Column != column {
-			t.Fatalf("offset %d is at %d:%d, want %d:%d", offsets[i], got.Pos.Line, got.Pos.Column, number, column)
+		if at, want := (lineColumn{got.Pos.Line, got.Pos.Column}), (lineColumn{number, column}); at != want {
+			t.Fatalf("offset %d is at %+v, want %+v", offsets[i], at, want)
 		}
 		from := max(column-1-lineContext, 0)
 		to := min(column-1+lineContext, int64(len(line)))
 		want := bytes.TrimSuffix(line[from:to], []byte("\r"))
-		if got.StartColumn != from+1 || !bytes.Equal(got.Text, want) {
-			t.Fatalf("offset %d has the text %q from %d; want %q from %d of %d", offsets[i], got.Text, got.StartColumn,
-				want, from+1, len(line))
+		if got.StartColumn != from+1 {
+			t.Fatalf("the text at offset %d starts in column %d, want %d", offsets[i], got.StartColumn, from+1)
+		}
+		if !bytes.Equal(got.Text, want) {
+			t.Fatalf("the text at offset %d is %q, want %q", offsets[i], got.Text, want)
 		}
 	}
 }
@@ -91,16 +94,22 @@ func FuzzScanner(f *testing.F) {
 		small.Reset(bytes.NewReader(text))
 		large.Reset(bytes.NewReader(text))
 		for {
-			a, at, errA := small.ReadValue()
-			b, atB, errB := large.ReadValue()
-			if !bytes.Equal(a, b) || at != atB || (errA == nil) != (errB == nil) || errA != nil && errA.Error() != errB.Error() {
-				t.Fatalf("%q at %d, %v; and %q at %d, %v", a, at, errA, b, atB, errB)
+			got, at, err := small.ReadValue()
+			want, wantAt, wantErr := large.ReadValue()
+			if fmt.Sprint(err) != fmt.Sprint(wantErr) {
+				t.Fatalf("with a small buffer, ReadValue() error = %v, want %v", err, wantErr)
 			}
-			if errA != nil {
+			if !bytes.Equal(got, want) {
+				t.Fatalf("with a small buffer, ReadValue() = %q, want %q", got, want)
+			}
+			if at != wantAt {
+				t.Fatalf("with a small buffer, %q is at offset %d, want %d", got, at, wantAt)
+			}
+			if err != nil {
 				return
 			}
-			if !bytes.Equal(text[at:int(at)+len(a)], a) {
-				t.Fatalf("%q does not stand at %d", a, at)
+			if input := text[at : int(at)+len(got)]; !bytes.Equal(got, input) {
+				t.Fatalf("ReadValue() = %q at offset %d, want %q as in the input", got, at, input)
 			}
 		}
 	})

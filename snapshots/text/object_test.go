@@ -15,31 +15,67 @@ func TestObject_NamesAndLocatesFields(t *testing.T) {
 	var present, omitted Position
 	list := object.Optional("a/~", "list", &present)
 	_, second, _ := list.Pair()
-	checkFacts(t, facts{
-		"name":                    {list.Name(), "list of N1"},
-		"nested name":             {object.Get("b", "").Object().Get("c", "count").Name(), "count of N1"},
-		"replaced name":           {list.WithName("pair").Name(), "pair"},
-		"offset":                  {present.Offset, int64(107)},
-		"pointer":                 {present.Pointer, "/root/a~1~0"},
-		"pointer in pair":         {second.Pointer(), "/root/a~1~0/1"},
-		"pointer in array":        {slices.Collect(list.Elements(2))[1].Pointer(), "/root/a~1~0/1"},
-		"pointer of path":         {object.Find("b.c").Pointer(), "/root/b/c"},
-		"offset of missing field": {object.Get("x", "").Pos().Offset, int64(100)},
-		"optional null":           {object.Optional("n", "", &omitted).IsOmitted(), true},
-		"required null":           {object.Get("n", "").IsOmitted(), false},
-		"null in optional value":  {list.Find("2").IsOmitted(), false},
-		"number of fields":        {len(maps.Collect(object.All())), 3},
+	t.Run("names", func(t *testing.T) {
+		for want, value := range map[string]Value{
+			"list of N1":  list,
+			"count of N1": object.Get("b", "").Object().Get("c", "count"),
+			"pair":        list.WithName("pair"),
+		} {
+			if got := value.Name(); got != want {
+				t.Errorf("Name() = %q, want %q", got, want)
+			}
+		}
 	})
-	if omitted != (Position{}) || anomalies != nil {
-		t.Errorf("position of the omitted field %v, anomalies %v", omitted, anomalies)
+	t.Run("pointers", func(t *testing.T) {
+		for name, pointer := range map[string]struct{ got, want string }{
+			"a field":                {present.Pointer, "/root/a~1~0"},
+			"an element of a pair":   {second.Pointer(), "/root/a~1~0/1"},
+			"an element of an array": {slices.Collect(list.Elements(2))[1].Pointer(), "/root/a~1~0/1"},
+			"a path":                 {object.Find("b.c").Pointer(), "/root/b/c"},
+		} {
+			if pointer.got != pointer.want {
+				t.Errorf("the pointer of %s is %q, want %q", name, pointer.got, pointer.want)
+			}
+		}
+	})
+	t.Run("offsets", func(t *testing.T) {
+		if present.Offset != 107 {
+			t.Errorf("the list is at offset %d, want 107", present.Offset)
+		}
+		if got := object.Get("x", "").Pos().Offset; got != 100 {
+			t.Errorf("a missing field is at offset %d, want 100 like its object", got)
+		}
+	})
+	t.Run("null", func(t *testing.T) {
+		if !object.Optional("n", "", &omitted).IsOmitted() {
+			t.Error("IsOmitted() = false for an optional field, want true")
+		}
+		if omitted != (Position{}) {
+			t.Errorf("the omitted field is at %+v, want no position", omitted)
+		}
+		if object.Get("n", "").IsOmitted() {
+			t.Error("IsOmitted() = true for a required field, want false")
+		}
+		if list.Find("2").IsOmitted() {
+			t.Error("IsOmitted() = true inside an optional field, want false")
+		}
+	})
+	if got := len(maps.Collect(object.All())); got != 3 {
+		t.Errorf("All() yields %d fields, want 3", got)
+	}
+	if anomalies != nil {
+		t.Errorf("recorded the anomalies %+v, want none", anomalies)
 	}
 }
 
 func TestNewObject_LocatesMissingFieldAtObject(t *testing.T) {
 	source := FromBytes("input", nil)
 	field := NewObject(source, 7, "/a", "", nil).Get("b", "")
-	if field.Pos() != source.Pos(7, "/a/b") || field.IsOmitted() {
-		t.Errorf("got %+v", field)
+	if got, want := field.Pos(), source.Pos(7, "/a/b"); got != want {
+		t.Errorf("Pos() = %+v, want %+v", got, want)
+	}
+	if field.IsOmitted() {
+		t.Error("IsOmitted() = true for a required field, want false")
 	}
 }
 
@@ -49,16 +85,19 @@ func TestAddAnomaly_DefaultsSubjectAndStopsAtLimit(t *testing.T) {
 	for _, subject := range []string{"", "own", "excess"} {
 		value.AddAnomaly(Anomaly{Subject: subject})
 	}
-	added := anomalies[MaxAnomalies-2:]
-	if len(added) != 2 || added[0].Subject != "root" || added[1].Subject != "own" {
-		t.Errorf("got %+v", added)
+	var got []string
+	for _, added := range anomalies[MaxAnomalies-2:] {
+		got = append(got, added.Subject)
+	}
+	if want := []string{"root", "own"}; !slices.Equal(got, want) {
+		t.Errorf("the added anomalies have the subjects %q, want %q", got, want)
 	}
 }
 
 func TestParse_RejectsInvalidJSON(t *testing.T) {
 	for _, raw := range []string{"", "nul", "[1,]", "[\x01]", "[\"\x01\",]"} {
 		if _, err := Parse([]byte(raw), nil, 0, "", "", new([]Anomaly)); !errors.Is(err, ErrNotJSON) {
-			t.Errorf("%q: got %v", raw, err)
+			t.Errorf("Parse(%q) error = %v, want %v", raw, err, ErrNotJSON)
 		}
 	}
 }
@@ -67,7 +106,7 @@ func TestEmbeddedObject_LimitsDepth(t *testing.T) {
 	for depth, want := range map[int]error{maxDepth: nil, maxDepth + 1: errTooDeep} {
 		raw := `"{\"a\":` + strings.Repeat("[", depth-1) + strings.Repeat("]", depth-1) + `}"`
 		if _, err := mustParse(t, raw, nil).EmbeddedObject(); !errors.Is(err, want) {
-			t.Errorf("depth %d: got %v", depth, err)
+			t.Errorf("EmbeddedObject() at depth %d: error = %v, want %v", depth, err, want)
 		}
 	}
 }
@@ -82,7 +121,7 @@ func TestExcerpt_IsCompactAndSafe(t *testing.T) {
 		"[" + digits + "2]": digits + "…",
 	} {
 		if got := Excerpt(mustParse(t, raw, nil).Get("0")); got != want {
-			t.Errorf("first element of %s: got %s, want %s", raw, got, want)
+			t.Errorf("Excerpt(first element of %s) = %s, want %s", raw, got, want)
 		}
 	}
 }
@@ -90,8 +129,14 @@ func TestExcerpt_IsCompactAndSafe(t *testing.T) {
 func TestParse_ReplacesControlCharactersOnlyInStrings(t *testing.T) {
 	var anomalies []Anomaly
 	value := mustParse(t, "[\"a \\\\\",\n\"b\x1b\"]", &anomalies)
-	if got := value.Get("1").Str; got != "b " || len(anomalies) != 1 || anomalies[0].Pos.Offset != 111 {
-		t.Errorf("got %q, %+v", got, anomalies)
+	if got, want := value.Get("1").Str, "b "; got != want {
+		t.Errorf("the second string is %q, want %q", got, want)
+	}
+	if len(anomalies) != 1 {
+		t.Fatalf("recorded the anomalies %+v, want one", anomalies)
+	}
+	if got := anomalies[0].Pos.Offset; got != 111 {
+		t.Errorf("the anomaly is at offset %d, want 111", got)
 	}
 }
 
@@ -103,10 +148,13 @@ func TestValue_RecordsOneAnomalyPerWrongValue(t *testing.T) {
 	ParseString(number, func(string) (int, error) { return 0, errors.ErrUnsupported }, "")
 	ReportRounded(number) // floating-point notation is left to UintUpTo
 	if number.Object().Found {
-		t.Error("a number counts as an object")
+		t.Error("Object().Found = true for a number, want false")
 	}
-	want := []string{"one of up, down", "a string", "an object"}
-	if !slices.EqualFunc(anomalies, want, func(a Anomaly, expected string) bool { return a.Expected == expected }) {
-		t.Errorf("got %+v", anomalies)
+	var got []string
+	for _, anomaly := range anomalies {
+		got = append(got, anomaly.Expected)
+	}
+	if want := []string{"one of up, down", "a string", "an object"}; !slices.Equal(got, want) {
+		t.Errorf("the anomalies expect %q, want %q", got, want)
 	}
 }

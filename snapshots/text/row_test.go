@@ -13,8 +13,11 @@ func readRow(t *testing.T, row *Row, content string) (same bool) {
 	var scanner Scanner
 	scanner.ResetToBytes([]byte(content), 0)
 	same, err := row.Read(&scanner, FromBytes("table", []byte(content)), 3)
-	if err != nil || scanner.Offset() != int64(len(content)) {
-		t.Fatalf("%.80s: stopped at byte %d: %v", content, scanner.Offset(), err)
+	if err != nil {
+		t.Fatalf("Read(%.80s) failed: %v", content, err)
+	}
+	if got := scanner.Offset(); got != int64(len(content)) {
+		t.Fatalf("Read(%.80s) stopped at byte %d, want %d", content, got, len(content))
 	}
 	return same
 }
@@ -34,8 +37,8 @@ func TestRowRead_ComparesColumnsWithPreviousRow(t *testing.T) {
 		if readRow(t, &row, `{"a":1,"b":2}`) {
 			t.Error("the first row has the columns of a previous row")
 		}
-		if readRow(t, &row, next) != want {
-			t.Errorf("%s: want %t", next, want)
+		if got := readRow(t, &row, next); got != want {
+			t.Errorf("Read(%s) found the same columns: %t, want %t", next, got, want)
 		}
 	}
 }
@@ -47,7 +50,7 @@ func TestRowRead_FindsOnlyValidObjects(t *testing.T) {
 		var row Row
 		readRow(t, &row, content)
 		if row.Found != want {
-			t.Errorf("%s: want %t", content, want)
+			t.Errorf("after Read(%s), Found = %t, want %t", content, row.Found, want)
 		}
 	}
 }
@@ -56,15 +59,18 @@ func TestRowRead_ReportsTruncation(t *testing.T) {
 	var scanner Scanner
 	scanner.ResetToBytes([]byte(`{"a":1`), 0)
 	if _, err := new(Row).Read(&scanner, nil, 0); !errors.Is(err, ErrTruncated) {
-		t.Errorf("got %v", err)
+		t.Errorf("Read() error = %v, want %v", err, ErrTruncated)
 	}
 }
 
 func TestRowRead_LimitsColumns(t *testing.T) {
 	var row Row
 	readRow(t, &row, "{"+strings.Repeat(`"a":1,`, maxColumns-1)+`"last":1,"excess":1}`)
-	if row.Cell("last").IsNull() || !row.Cell("excess").IsNull() {
-		t.Errorf("%d columns were read", len(row.fields))
+	if row.Cell("last").IsNull() {
+		t.Error("the last cell within the limit is null, want 1")
+	}
+	if got := row.Cell("excess"); !got.IsNull() {
+		t.Errorf("the cell beyond the limit is %s, want null", got.Raw)
 	}
 }
 
@@ -72,16 +78,30 @@ func TestRow_DecodesLikeNestedDocument(t *testing.T) {
 	row := Row{Columns: ColumnMap{{"", "current"}: "v_current", {"current", "version"}: "v_current"}}
 	readRow(t, &row, `  {"version":1,"v_current":2,"state":"PAUSED"}`)
 	current := row.Get("current", "").Object()
-	checkFacts(t, facts{
-		"unmapped field": {Uint[uint64](row.Get("version", "")), uint64(1)},
-		"mapped field":   {current.Get("version", "").Raw, "2"},
-		"filled cell":    {current.Found, true},
-		"missing cell":   {row.Get("next", "").Object().Found, false},
-		"unknown state":  {Enum(row.Cell("state"), []string{"up"}, "up"), "paused"},
-		"offset":         {current.Pos().Offset, int64(2)},
-		"pointer":        {current.Pos().Pointer, "/3"},
-		"errors":         {len(row.Errors), 0},
-	})
+	if !current.Found {
+		t.Error("Object().Found = false for a filled cell, want true")
+	}
+	if row.Get("next", "").Object().Found {
+		t.Error("Object().Found = true for a missing cell, want false")
+	}
+	if got := Uint[uint64](row.Get("version", "")); got != 1 {
+		t.Errorf("the unmapped field version is %d, want 1", got)
+	}
+	if got := current.Get("version", "").Raw; got != "2" {
+		t.Errorf("the mapped field current.version is %s, want 2", got)
+	}
+	if got := Enum(row.Cell("state"), []string{"up"}, "up"); got != "paused" {
+		t.Errorf("Enum(unknown state) = %q, want paused", got)
+	}
+	if got := current.Pos().Offset; got != 2 {
+		t.Errorf("Pos().Offset = %d, want 2 like the row", got)
+	}
+	if got := current.Pos().Pointer; got != "/3" {
+		t.Errorf("Pos().Pointer = %q, want /3 like the row", got)
+	}
+	if len(row.Errors) > 0 {
+		t.Errorf("Errors = %q, want none", row.Errors)
+	}
 }
 
 func TestRow_CollectsErrorsOfCurrentRow(t *testing.T) {
@@ -96,8 +116,11 @@ func TestRow_CollectsErrorsOfCurrentRow(t *testing.T) {
 		{`{"n":null}`, nil},
 	} {
 		readRow(t, &row, test.content)
-		if n := Uint[uint64](row.Cell("n")); n != 0 || !slices.Equal(row.Errors, test.want) {
-			t.Errorf("%s: got %d, %q", test.content, n, row.Errors)
+		if got := Uint[uint64](row.Cell("n")); got != 0 {
+			t.Errorf("in %s, Uint(n) = %d, want 0", test.content, got)
+		}
+		if !slices.Equal(row.Errors, test.want) {
+			t.Errorf("in %s, Errors = %q, want %q", test.content, row.Errors, test.want)
 		}
 	}
 }

@@ -2,6 +2,7 @@ package text
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"strings"
 	"testing"
@@ -19,10 +20,16 @@ func TestScanner_LocatesSyntaxErrors(t *testing.T) {
 	for document, offset := range map[string]int64{
 		`{1:2}`: 1, `{"\x":2}`: 1, `{"a" 1}`: 5, `{"a":1 "b":2}`: 7, `{"a":[}}`: 6, `{"a":}`: 5, `{"a":,1}`: 5,
 	} {
-		_, err := scanFields(t, document)
-		if syntax, ok := errors.AsType[*SyntaxError](err); !ok || syntax.Offset != offset {
-			t.Errorf("%s: got %v, want an error at byte %d", document, err, offset)
-		}
+		t.Run(document, func(t *testing.T) {
+			_, err := scanFields(t, document)
+			syntax, ok := errors.AsType[*SyntaxError](err)
+			if !ok {
+				t.Fatalf("EachField() error = %v, want a SyntaxError", err)
+			}
+			if syntax.Offset != offset {
+				t.Errorf("the syntax error is at byte %d, want %d", syntax.Offset, offset)
+			}
+		})
 	}
 }
 
@@ -33,19 +40,27 @@ func TestScanner_DistinguishesTruncationFromReadError(t *testing.T) {
 		io.ErrClosedPipe:    {io.ErrClosedPipe, io.ErrClosedPipe},
 		nil:                 {io.ErrNoProgress, io.ErrNoProgress},
 	} {
-		var scanner Scanner
-		scanner.Reset(io.MultiReader(strings.NewReader("[1"), iotest.ErrReader(cause)))
-		if err := scanner.Skip(); !errors.Is(err, want.skip) || !errors.Is(scanner.Err(), want.sticky) {
-			t.Errorf("%v: got %v and %v", cause, err, scanner.Err())
-		}
+		t.Run(fmt.Sprint(cause), func(t *testing.T) {
+			var scanner Scanner
+			scanner.Reset(io.MultiReader(strings.NewReader("[1"), iotest.ErrReader(cause)))
+			if err := scanner.Skip(); !errors.Is(err, want.skip) {
+				t.Errorf("Skip() = %v, want %v", err, want.skip)
+			}
+			if err := scanner.Err(); !errors.Is(err, want.sticky) {
+				t.Errorf("Err() = %v, want %v", err, want.sticky)
+			}
+		})
 	}
 }
 
 func TestScannerSkip_LimitsDepthAndDoesNotBuffer(t *testing.T) {
 	for depth, want := range map[int]error{maxDepth: nil, maxDepth + 1: errTooDeep} {
 		scanner := slowScanner(strings.Repeat("[", depth) + strings.Repeat("]", depth))
-		if err := scanner.Skip(); !errors.Is(err, want) || len(scanner.buf) >= depth {
-			t.Errorf("depth %d: got %v, with a buffer of %d bytes", depth, err, len(scanner.buf))
+		if err := scanner.Skip(); !errors.Is(err, want) {
+			t.Errorf("at depth %d, Skip() = %v, want %v", depth, err, want)
+		}
+		if len(scanner.buf) >= depth {
+			t.Errorf("the buffer has %d bytes, want less than the depth of %d", len(scanner.buf), depth)
 		}
 	}
 }
@@ -56,9 +71,11 @@ func TestScannerCompactOffset_OmitsSpaceBetweenTokens(t *testing.T) {
 		` {"a": 1} 3`:                    `{"a":1}`, // not an array, so it is skipped
 	} {
 		scanner := slowScanner(content)
-		err := scanner.EachElement('[', 2, func(int) error { return scanner.Skip() })
-		if got := scanner.CompactOffset(); err != nil || got != int64(len(compact)) {
-			t.Errorf("%q: got %d, %v", content, got, err)
+		if err := scanner.EachElement('[', 2, func(int) error { return scanner.Skip() }); err != nil {
+			t.Fatalf("EachElement() of %q failed: %v", content, err)
+		}
+		if got := scanner.CompactOffset(); got != int64(len(compact)) {
+			t.Errorf("in %q, CompactOffset() = %d, want %d", content, got, len(compact))
 		}
 	}
 }
@@ -67,7 +84,7 @@ func TestScannerReadLine_KeepsLineEndings(t *testing.T) {
 	scanner := slowScanner("first\r\n\nlast")
 	for _, want := range []string{"first\r\n", "\n", "last", ""} {
 		if got := scanner.ReadLine(); string(got) != want {
-			t.Errorf("got %q, want %q", got, want)
+			t.Errorf("ReadLine() = %q, want %q", got, want)
 		}
 	}
 }

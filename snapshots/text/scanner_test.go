@@ -19,8 +19,11 @@ func scanFields(t *testing.T, document string) (fields []string, err error) {
 		if err != nil {
 			return err
 		}
-		if !strings.HasPrefix(document[nameOffset:], `"`+name) || !strings.HasPrefix(document[offset:], string(raw)) {
-			t.Errorf("%s is not at the offsets %d and %d", name, nameOffset, offset)
+		if rest := document[nameOffset:]; !strings.HasPrefix(rest, `"`+name) {
+			t.Errorf("EachField() points to %q, want the name %q", rest, name)
+		}
+		if rest := document[offset:]; !strings.HasPrefix(rest, string(raw)) {
+			t.Errorf("ReadValue() points to %q, want the value %q", rest, raw)
 		}
 		fields = append(fields, name+"="+string(raw))
 		return nil
@@ -31,12 +34,16 @@ func scanFields(t *testing.T, document string) (fields []string, err error) {
 func TestScanner_FindsTheEndOfEachValue(t *testing.T) {
 	const document = ByteOrderMark + ` {"a": 12 , "b":"}\"\\", "c": [{"d": "]"}, []],"e":null}`
 	want := []string{"a=12", `b="}\"\\"`, `c=[{"d": "]"}, []]`, "e=null"}
-	if got, err := scanFields(t, document); err != nil || !slices.Equal(got, want) {
-		t.Errorf("got %q, %v", got, err)
+	got, err := scanFields(t, document)
+	if err != nil {
+		t.Fatalf("EachField() failed: %v", err)
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("EachField() yields %q, want %q", got, want)
 	}
 	for end := strings.Index(document, "{") + 1; end < len(document); end++ {
 		if _, err := scanFields(t, document[:end]); !errors.Is(err, ErrTruncated) {
-			t.Errorf("%s: got %v", document[:end], err)
+			t.Errorf("EachField() of %q = %v, want %v", document[:end], err, ErrTruncated)
 		}
 	}
 }
@@ -46,7 +53,7 @@ func TestScanner_EachElementStopsAtTheLimit(t *testing.T) {
 		var scanner Scanner
 		scanner.ResetToBytes([]byte(`x[1, [2], "3"]`), 1)
 		if err := scanner.EachElement('[', limit, func(int) error { return scanner.Skip() }); !errors.Is(err, want) {
-			t.Errorf("limit %d: got %v", limit, err)
+			t.Errorf("EachElement(limit %d) = %v, want %v", limit, err, want)
 		}
 	}
 }

@@ -17,9 +17,10 @@ func TestUntrusted_PrintsPlainNamesUnchanged(t *testing.T) {
 		"köln-1", "节点", "my_cluster",
 		"http://restate-cluster-0.restate-cluster.some-namespace.svc.cluster.local:5122/",
 	} {
-		u := Untrusted(name)
-		if got := fmt.Sprintf("%v %s %q", u, u, u); got != fmt.Sprintf("%s %s %q", name, name, name) {
-			t.Errorf("%q becomes %s", name, got)
+		for _, verb := range []string{"%v", "%s", "%q"} {
+			if got, want := fmt.Sprintf(verb, Untrusted(name)), fmt.Sprintf(verb, name); got != want {
+				t.Errorf("with %s, Untrusted(%q) prints as %s, want %s", verb, name, got, want)
+			}
 		}
 	}
 }
@@ -35,8 +36,8 @@ func TestUntrusted_QuotesUnusualStrings(t *testing.T) {
 		strings.Repeat("\x01", 99): `"` + strings.Repeat(`\x01`, 15) + "…" + strings.Repeat(`\x01`, 15) + `"`,
 		strings.Repeat("a", 80) + " " + strings.Repeat("b", 80): `"` + strings.Repeat("a", 60) + "…" + strings.Repeat("b", 60) + `"`,
 	} {
-		if got := Untrusted(text).String(); got != strings.ReplaceAll(want, "_", NoBreakSpace) {
-			t.Errorf("%q becomes %s, want %s", text, got, want)
+		if got, want := Untrusted(text).String(), strings.ReplaceAll(want, "_", NoBreakSpace); got != want {
+			t.Errorf("Untrusted(%q).String() = %s, want %s", text, got, want)
 		}
 	}
 }
@@ -46,12 +47,16 @@ func TestUntrusted_QuotesUnusualStrings(t *testing.T) {
 func TestUntrusted_CannotEscapeQuotes(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		got := Untrusted(rapid.String().Draw(t, "text")).String()
-		if strings.ContainsAny(got, " \n\r\t\x1b$`") || len(got) > maxStringLength {
-			t.Fatalf("got %q", got)
+		if unsafe := " \n\r\t\x1b$`"; strings.ContainsAny(got, unsafe) {
+			t.Fatalf("String() = %q, want none of %q in it", got, unsafe)
 		}
-		if inner, quoted := strings.CutPrefix(got, `"`); quoted &&
-			strings.Contains(strings.ReplaceAll(strings.ReplaceAll(strings.TrimSuffix(inner, `"`), `\\`, ""), `\"`, ""), `"`) {
-			t.Fatalf("%s ends early", got)
+		if len(got) > maxStringLength {
+			t.Fatalf("String() returned %d bytes, want at most %d", len(got), maxStringLength)
+		}
+		inner, quoted := strings.CutPrefix(got, `"`)
+		withoutEscapes := strings.ReplaceAll(strings.ReplaceAll(strings.TrimSuffix(inner, `"`), `\\`, ""), `\"`, "")
+		if quoted && strings.Contains(withoutEscapes, `"`) {
+			t.Fatalf("String() = %s, want every inner quote escaped", got)
 		}
 	})
 }
@@ -63,9 +68,14 @@ func TestUntrusted_TOMLStringRoundTrips(t *testing.T) {
 		name := rapid.OneOf(rapid.StringN(0, 200, -1), rapid.StringMatching("[nN3 $`#\\[\"\\\\]{1,8}")).Draw(t, "name")
 		literal := Untrusted(name).TOMLString()
 		var read struct{ Name string }
-		if err := toml.Unmarshal([]byte("name = "+literal), &read); err != nil || read.Name != name ||
-			strings.ContainsAny(literal, " $`#\n\x1b"+NoBreakSpace) {
-			t.Fatalf("%s is read as %q: %v", literal, read.Name, err)
+		if err := toml.Unmarshal([]byte("name = "+literal), &read); err != nil {
+			t.Fatalf("TOMLString() = %s, want valid TOML: %v", literal, err)
+		}
+		if read.Name != name {
+			t.Fatalf("TOMLString() = %s, which parses as %q, want %q", literal, read.Name, name)
+		}
+		if unsafe := " $`#\n\x1b" + NoBreakSpace; strings.ContainsAny(literal, unsafe) {
+			t.Fatalf("TOMLString() = %q, want none of %q in it", literal, unsafe)
 		}
 	})
 }
@@ -73,27 +83,37 @@ func TestUntrusted_TOMLStringRoundTrips(t *testing.T) {
 func TestTruncate_CutsAtCharacterBoundary(t *testing.T) {
 	for limit, want := range []string{"…", "a…", "a…", "a…", "a€…", "a€b"} {
 		if got := Truncate("a€b", limit); got != want {
-			t.Errorf("limit %d: got %q, want %q", limit, got, want)
+			t.Errorf("Truncate(a€b, %d) = %q, want %q", limit, got, want)
 		}
 	}
 }
 
 func TestUntrusted_ShortensOnlyAboveLimits(t *testing.T) {
 	word := Untrusted(strings.Repeat("a", maxStringLength+1))
-	checkFacts(t, facts{
-		"longest word":      {len(word[1:].String()), maxStringLength},
-		"longer word":       {len(word.String()), maxQuotedLength + len(`"…"`)},
-		"longest quotation": {len(word[:maxQuotedLength].Quoted()), maxQuotedLength + len(`""`)},
-		"stored string":     {CloneUntrusted(string(word)), word[1:] + "…"},
-	})
+	if got := len(word[1:].String()); got != maxStringLength {
+		t.Errorf("at the limit, String() returned %d bytes, want %d", got, maxStringLength)
+	}
+	if got, want := len(word.String()), maxQuotedLength+len(`"…"`); got != want {
+		t.Errorf("above the limit, String() returned %d bytes, want %d", got, want)
+	}
+	if got, want := len(word[:maxQuotedLength].Quoted()), maxQuotedLength+len(`""`); got != want {
+		t.Errorf("at the limit, Quoted() returned %d bytes, want %d", got, want)
+	}
+	if got, want := CloneUntrusted(string(word)), word[1:]+"…"; got != want {
+		t.Errorf("above the limit, CloneUntrusted() = %q, want %q", string(got), string(want))
+	}
 }
 
 func TestUntrusted_QuotesSymbolsButNotLetters(t *testing.T) {
-	checkFacts(t, facts{
-		"upper case":     {Untrusted("N1").String(), "N1"},
-		"symbol":         {Untrusted("a→b").String(), `"a→b"`},
-		"line separator": {Untrusted("a\u2028").String(), `"a\u2028"`},
-		"verb q":         {fmt.Sprintf("%q", Untrusted("$")), `"\x24"`},
-		"TOML":           {Untrusted("n 1").TOMLString(), `"n\u00201"`},
-	})
+	for text, want := range map[string]string{"N1": "N1", "a→b": `"a→b"`, "a\u2028": `"a\u2028"`} {
+		if got := Untrusted(text).String(); got != want {
+			t.Errorf("Untrusted(%q).String() = %s, want %s", text, got, want)
+		}
+	}
+	if got, want := fmt.Sprintf("%q", Untrusted("$")), `"\x24"`; got != want {
+		t.Errorf("with %%q, Untrusted($) prints as %s, want %s", got, want)
+	}
+	if got, want := Untrusted("n 1").TOMLString(), `"n\u00201"`; got != want {
+		t.Errorf("Untrusted(n 1).TOMLString() = %s, want %s", got, want)
+	}
 }

@@ -26,57 +26,65 @@ func TestValue_DecodesOrRecordsAnomaly(t *testing.T) {
 		ReportRounded(slices.Collect(v.Elements(2))...)
 		return nil
 	}
-	for _, test := range []struct {
+	for name, test := range map[string]struct {
 		raw     string
 		decode  func(Value) any
 		want    any
 		anomaly AnomalyKind
 		offset  int64
 	}{
-		{`true`, boolean, true, 0, 0},
-		{`null`, boolean, false, InvalidValue, 0},
-		{`"UP"`, word, "up", 0, 0},
-		{`"down"`, enum, "down", 0, 0},
-		{`"other"`, enum, "other", UnknownValue, 0},
-		{`1`, enum, "", InvalidValue, 0},
-		{`{}`, optional, "up", 0, 0},
-		{`[1,2]`, count, 2, 0, 0},
-		{`[1,2,3]`, count, 2, InvalidValue, 0},
-		{`{}`, count, 0, InvalidValue, 0},
-		{"[\"é\xff\"]", count, 1, InvalidUTF8, 4},
-		{"[\n\"\\\"\x1b\x1b\"]", count, 1, ControlCharacter, 5},
-		{`{"a":65535}`, required, 65535, 0, 0},
-		{`{"a":65536}`, required, 0, InvalidValue, 5},
-		{`{"a":1,"a":2}`, required, 1, DuplicateKey, 7},
-		{`{}`, required, 0, InvalidValue, 0},
-		{`[]`, required, 0, InvalidValue, 0},
-		{`"1s"`, duration, time.Second, 0, 0},
-		{`"soon"`, duration, time.Duration(0), InvalidValue, 0},
-		{`[1,2]`, pair, true, 0, 0},
-		{`[1]`, pair, false, InvalidValue, 0},
-		{`[1,2,1]`, pair, false, InvalidValue, 0},
-		{`{"a":1,"b":2}`, pair, false, InvalidValue, 0},
-		{`"[]"`, embedded, false, 0, 0},
-		{`"{"`, embedded, false, 0, 0},
-		{`"{\"a\":1,\"a\":2}"`, embedded, true, DuplicateKey, 10},
-		{`[9007199254740994,9007199254740992]`, rounded, nil, RoundedNumber, 1},
-		{`[9007199254740994,9007199254740993]`, rounded, nil, 0, 0},
+		"boolean":            {raw: `true`, decode: boolean, want: true},
+		"null as boolean":    {raw: `null`, decode: boolean, want: false, anomaly: InvalidValue},
+		"upper-case word":    {raw: `"UP"`, decode: word, want: "up"},
+		"known enum":         {raw: `"down"`, decode: enum, want: "down"},
+		"unknown enum":       {raw: `"other"`, decode: enum, want: "other", anomaly: UnknownValue},
+		"number as enum":     {raw: `1`, decode: enum, want: "", anomaly: InvalidValue},
+		"omitted enum":       {raw: `{}`, decode: optional, want: "up"},
+		"longest array":      {raw: `[1,2]`, decode: count, want: 2},
+		"too long array":     {raw: `[1,2,3]`, decode: count, want: 2, anomaly: InvalidValue},
+		"object as array":    {raw: `{}`, decode: count, want: 0, anomaly: InvalidValue},
+		"invalid UTF-8":      {raw: "[\"é\xff\"]", decode: count, want: 1, anomaly: InvalidUTF8, offset: 4},
+		"control character":  {raw: "[\n\"\\\"\x1b\x1b\"]", decode: count, want: 1, anomaly: ControlCharacter, offset: 5},
+		"largest number":     {raw: `{"a":65535}`, decode: required, want: 65535},
+		"too large number":   {raw: `{"a":65536}`, decode: required, want: 0, anomaly: InvalidValue, offset: 5},
+		"duplicate key":      {raw: `{"a":1,"a":2}`, decode: required, want: 1, anomaly: DuplicateKey, offset: 7},
+		"missing field":      {raw: `{}`, decode: required, want: 0, anomaly: InvalidValue},
+		"array as object":    {raw: `[]`, decode: required, want: 0, anomaly: InvalidValue},
+		"duration":           {raw: `"1s"`, decode: duration, want: time.Second},
+		"invalid duration":   {raw: `"soon"`, decode: duration, want: time.Duration(0), anomaly: InvalidValue},
+		"pair":               {raw: `[1,2]`, decode: pair, want: true},
+		"too short pair":     {raw: `[1]`, decode: pair, want: false, anomaly: InvalidValue},
+		"too long pair":      {raw: `[1,2,1]`, decode: pair, want: false, anomaly: InvalidValue},
+		"object as pair":     {raw: `{"a":1,"b":2}`, decode: pair, want: false, anomaly: InvalidValue},
+		"embedded array":     {raw: `"[]"`, decode: embedded, want: false},
+		"embedded fragment":  {raw: `"{"`, decode: embedded, want: false},
+		"embedded duplicate": {raw: `"{\"a\":1,\"a\":2}"`, decode: embedded, want: true, anomaly: DuplicateKey, offset: 10},
+		"rounded numbers":    {raw: `[9007199254740994,9007199254740992]`, decode: rounded, anomaly: RoundedNumber, offset: 1},
+		"one exact number":   {raw: `[9007199254740994,9007199254740993]`, decode: rounded},
 	} {
-		var anomalies []Anomaly
-		raw := []byte(test.raw)
-		value, err := Parse(raw, FromBytes("input", raw), 0, "", "value", &anomalies)
-		if err != nil {
-			t.Fatalf("%q: %v", raw, err)
-		}
-		if got := test.decode(value); got != test.want {
-			t.Errorf("%q: got %v, want %v", raw, got, test.want)
-		}
-		var first Anomaly
-		if len(anomalies) > 0 {
-			first = anomalies[0]
-		}
-		if len(anomalies) > 1 || first.Kind != test.anomaly || first.Pos.Offset != test.offset {
-			t.Errorf("%q: got %+v, want kind %d at %d", raw, anomalies, test.anomaly, test.offset)
-		}
+		t.Run(name, func(t *testing.T) {
+			var anomalies []Anomaly
+			raw := []byte(test.raw)
+			value, err := Parse(raw, FromBytes("input", raw), 0, "", "value", &anomalies)
+			if err != nil {
+				t.Fatalf("Parse(%q) failed: %v", raw, err)
+			}
+			if got := test.decode(value); got != test.want {
+				t.Errorf("%q decodes to %v, want %v", raw, got, test.want)
+			}
+			if len(anomalies) > 1 {
+				t.Errorf("recorded the anomalies %+v, want at most one", anomalies)
+			}
+			var first Anomaly
+			if len(anomalies) > 0 {
+				first = anomalies[0]
+			}
+			if first.Kind != test.anomaly {
+				t.Errorf("the anomaly is of kind %d, want %d", first.Kind, test.anomaly)
+			}
+			if first.Pos.Offset != test.offset {
+				t.Errorf("the anomaly is at offset %d, want %d", first.Pos.Offset, test.offset)
+			}
+		})
 	}
 }

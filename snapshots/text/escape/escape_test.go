@@ -32,16 +32,22 @@ func TestSanitize_EscapesUnsafeCharacters(t *testing.T) {
 	}
 	for text, want := range tests {
 		if got := Sanitize(text); got != want {
-			t.Errorf("Clean(%q) = %q, want %q", text, got, want)
+			t.Errorf("Sanitize(%q) = %q, want %q", text, got, want)
 		}
 	}
 }
 
 func TestSanitize_LimitsLength(t *testing.T) {
-	for _, text := range []string{strings.Repeat("a", 1<<20), strings.Repeat("\x1b", 1<<20), strings.Repeat("ä", 1<<20)} {
-		if got := Sanitize(text); len(got) > 4*maxTextBytes+16 || !strings.Contains(got, "…") {
-			t.Errorf("Clean of %d bytes has %d", len(text), len(got))
-		}
+	for name, character := range map[string]string{"ASCII": "a", "escaped": "\x1b", "two bytes": "ä"} {
+		t.Run(name, func(t *testing.T) {
+			got := Sanitize(strings.Repeat(character, 1<<20))
+			if limit := 4*maxTextBytes + 16; len(got) > limit {
+				t.Fatalf("Sanitize() returned %d bytes, want at most %d", len(got), limit)
+			}
+			if !strings.Contains(got, "…") {
+				t.Errorf("Sanitize() = %q, want an ellipsis in it", got)
+			}
+		})
 	}
 }
 
@@ -52,15 +58,18 @@ func FuzzSanitize(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		got := Sanitize(text)
 		if !utf8.ValidString(got) {
-			t.Errorf("%q is not UTF-8", got)
+			t.Errorf("Sanitize(%q) = %q, want valid UTF-8", text, got)
 		}
 		for _, r := range got {
-			if r != ' ' && !unicode.IsGraphic(r) || unicode.Is(unicode.Cf, r) || unicode.Is(unicode.Zl, r) || unicode.Is(unicode.Zp, r) {
-				t.Errorf("%q has %U", got, r)
+			if r != ' ' && !unicode.IsGraphic(r) {
+				t.Errorf("Sanitize(%q) contains %U, want only graphic characters", text, r)
+			}
+			if unicode.In(r, unicode.Cf, unicode.Zl, unicode.Zp) {
+				t.Errorf("Sanitize(%q) contains %U, want no format character or line break", text, r)
 			}
 		}
 		if again := Sanitize(got); again != got && len(got) <= maxTextBytes {
-			t.Errorf("cleaned twice, %q becomes %q", got, again)
+			t.Errorf("Sanitize(%q) = %q, want sanitized text unchanged", got, again)
 		}
 	})
 }
@@ -69,14 +78,15 @@ func TestHasWorkflowCommand(t *testing.T) {
 	for line, want := range map[string]bool{
 		"::error::x": true, "a ::error::": true, "a##[b]": true, "::error": false, "a::b::c": false, "## a": false,
 	} {
-		if HasWorkflowCommand(line) != want {
-			t.Errorf("%q: want %t", line, want)
+		if got := HasWorkflowCommand(line); got != want {
+			t.Errorf("HasWorkflowCommand(%q) = %t, want %t", line, got, want)
 		}
 	}
 }
 
 func TestSanitize_KeepsTextAtLengthLimit(t *testing.T) {
-	if longest := strings.Repeat("ä", maxTextBytes/2); Sanitize(longest) != longest {
-		t.Error("the text was changed")
+	longest := strings.Repeat("ä", maxTextBytes/2)
+	if got := Sanitize(longest); got != longest {
+		t.Errorf("Sanitize(%d bytes) = %q, want the text unchanged", len(longest), got)
 	}
 }

@@ -1,12 +1,21 @@
 package escape
 
 import (
-	"bytes"
 	"encoding/json"
 	"math"
 	"strings"
 	"testing"
 )
+
+// mustMarshal returns the result of MarshalJSON, or fails the test.
+func mustMarshal(t *testing.T, value any, prefix, indent string) string {
+	t.Helper()
+	encoded, err := MarshalJSON(value, prefix, indent)
+	if err != nil {
+		t.Fatalf("MarshalJSON(%q, %q, %q) failed: %v", value, prefix, indent, err)
+	}
+	return string(encoded)
+}
 
 func TestMarshalJSON_EscapesOnlyUnsafeCharacters(t *testing.T) {
 	for value, want := range map[string]string{
@@ -16,8 +25,8 @@ func TestMarshalJSON_EscapesOnlyUnsafeCharacters(t *testing.T) {
 		"\U000e0041":      `"\udb40\udc41"`,
 		"##[a]##[b]":      `"\u0023#[a]\u0023#[b]"`,
 	} {
-		if got, err := MarshalJSON(value, "", ""); err != nil || string(got) != want {
-			t.Errorf("%q: got %s, %v", value, got, err)
+		if got := mustMarshal(t, value, "", ""); got != want {
+			t.Errorf("MarshalJSON(%q) = %s, want %s", value, got, want)
 		}
 	}
 }
@@ -26,21 +35,24 @@ func TestMarshalJSON_IndentsLikeStandardLibrary(t *testing.T) {
 	value := json.RawMessage(`{"a":[1,{},[],{"b":null}],"\",:[{\\":""}`)
 	for _, style := range []struct{ prefix, indent string }{{"", "  "}, {" ", "\t"}, {" ", ""}} {
 		want, _ := json.MarshalIndent(value, style.prefix, style.indent)
-		if got, err := MarshalJSON(value, style.prefix, style.indent); err != nil || !bytes.Equal(got, want) {
-			t.Errorf("%q: got %s, %v", style, got, err)
+		if got := mustMarshal(t, value, style.prefix, style.indent); got != string(want) {
+			t.Errorf("MarshalJSON(prefix %q, indent %q) = %q, want %q", style.prefix, style.indent, got, want)
 		}
 	}
-	if got, err := MarshalJSON(value, "", ""); err != nil || !bytes.Equal(got, value) {
-		t.Errorf("without indentation: got %s, %v", got, err)
+	if got := mustMarshal(t, value, "", ""); got != string(value) {
+		t.Errorf("MarshalJSON() without indentation = %s, want %s", got, value)
 	}
 }
 
 func TestEncodeJSON_WritesWholeValueOrNothing(t *testing.T) {
 	var output strings.Builder
 	if err := EncodeJSON(&output, math.NaN()); err == nil {
-		t.Error("NaN was encoded")
+		t.Error("EncodeJSON(NaN) succeeded, want an error")
 	}
-	if err := EncodeJSON(&output, []int{1}); err != nil || output.String() != "[\n  1\n]\n" {
-		t.Errorf("got %q, %v", output.String(), err)
+	if err := EncodeJSON(&output, []int{1}); err != nil {
+		t.Fatalf("EncodeJSON([1]) failed: %v", err)
+	}
+	if got, want := output.String(), "[\n  1\n]\n"; got != want {
+		t.Errorf("the two calls of EncodeJSON wrote %q, want %q", got, want)
 	}
 }
