@@ -15,6 +15,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	"github.com/klauspost/compress/zstd"
 
 	"restate-lint/internal/commands"
@@ -108,6 +109,16 @@ func runCLI(t *testing.T, stdin io.Reader, arguments ...string) (code int, stdou
 	return code, out.String(), errOut.String()
 }
 
+// readFile returns the content of the file whose path has the given elements, or fails the test.
+func readFile(t *testing.T, elements ...string) string {
+	t.Helper()
+	content, err := os.ReadFile(filepath.Join(elements...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(content)
+}
+
 // An archive of any format gives a byte-identical report to a directory with the same name.
 func TestCheck_ArchiveGivesSameReportAsDirectory(t *testing.T) {
 	captures, err := load.Find(testpath.Captures("exports/..."))
@@ -115,61 +126,62 @@ func TestCheck_ArchiveGivesSameReportAsDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i, found := range captures {
-		capture := found.Path
-		code, want, wantStderr := runCLI(t, nil, "check", capture, "--format", "json")
-		// the archives are outside any git repository
-		want = regexp.MustCompile(`(?m)^ *"path": .*\n`).ReplaceAllString(want, "")
-		dir := t.TempDir()
-		form := []string{".tar", ".tar.gz", ".tar.zst", ".zip"}[i%4]
-		packed := filepath.Join(dir, "packed"+form)
-		from := capture
-		if i%3 == 0 {
-			from += "/."
-		}
-		if err := packArchive(packed, from); err != nil {
-			t.Fatal(err)
-		}
-		// no extension: the format must be detected from the content
-		archive := filepath.Join(dir, filepath.Base(capture))
-		if err := os.Rename(packed, archive); err != nil {
-			t.Fatal(err)
-		}
-		before, err := os.Stat(archive)
-		if err != nil {
-			t.Fatal(err)
-		}
-		gotCode, got, gotStderr := runCLI(t, nil, "check", archive, "--format", "json")
-		inArchive := fmt.Sprintf("      \"archive\": %q,\n", filepath.Base(capture))
-		if !strings.Contains(got, inArchive) {
-			t.Errorf("%s: the report does not name the archive", capture)
-		}
-		got = strings.Replace(got, inArchive, "", 1)
-		if got != want || gotCode != code || gotStderr != wantStderr {
-			t.Errorf("%s: in %s: exit code %d, want %d\n%s\n%s", capture, form, gotCode, code, gotStderr, firstDifference(got, want))
-		}
-		if after, err := os.Stat(archive); err != nil || after.ModTime() != before.ModTime() || after.Size() != before.Size() {
-			t.Errorf("%s was changed", archive)
-		}
-		text, err := os.ReadFile(archive)
-		if err != nil {
-			t.Fatal(err)
-		}
-		_, got, _ = runCLI(t, bytes.NewReader(text), "check", "-", "--format", "json")
-		if got = strings.Replace(got, `"name": "stdin"`, fmt.Sprintf(`"name": %q`, filepath.Base(capture)), 1); got != want {
-			t.Errorf("%s: on standard input: %s", capture, firstDifference(got, want))
-		}
+		capture, form := found.Path, []string{".tar", ".tar.gz", ".tar.zst", ".zip"}[i%4]
+		t.Run(found.Name+form, func(t *testing.T) {
+			wantCode, want, wantStderr := runCLI(t, nil, "check", capture, "--format", "json")
+			// the archives are outside any git repository
+			want = regexp.MustCompile(`(?m)^ *"path": .*\n`).ReplaceAllString(want, "")
+			dir := t.TempDir()
+			packed := filepath.Join(dir, "packed"+form)
+			from := capture
+			if i%3 == 0 {
+				from += "/."
+			}
+			if err := packArchive(packed, from); err != nil {
+				t.Fatal(err)
+			}
+			// no extension: the format must be detected from the content
+			archive := filepath.Join(dir, filepath.Base(capture))
+			if err := os.Rename(packed, archive); err != nil {
+				t.Fatal(err)
+			}
+			before, err := os.Stat(archive)
+			if err != nil {
+				t.Fatal(err)
+			}
+			gotCode, got, gotStderr := runCLI(t, nil, "check", archive, "--format", "json")
+			inArchive := fmt.Sprintf("      \"archive\": %q,\n", filepath.Base(capture))
+			if !strings.Contains(got, inArchive) {
+				t.Errorf("the report on the archive lacks the line %q", inArchive)
+			}
+			if got = strings.Replace(got, inArchive, "", 1); got != want {
+				t.Errorf("check of the archive mismatch (-directory +archive):\n%s", cmp.Diff(want, got))
+			}
+			if gotCode != wantCode {
+				t.Errorf("check of the archive exits with %d, want %d", gotCode, wantCode)
+			}
+			if gotStderr != wantStderr {
+				t.Errorf("check of the archive prints the error %q, want %q", gotStderr, wantStderr)
+			}
+			after, err := os.Stat(archive)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if !after.ModTime().Equal(before.ModTime()) {
+				t.Errorf("check changed the time of the archive from %v to %v", before.ModTime(), after.ModTime())
+			}
+			if after.Size() != before.Size() {
+				t.Errorf("check changed the size of the archive from %d to %d", before.Size(), after.Size())
+			}
+
+			_, got, _ = runCLI(t, strings.NewReader(readFile(t, archive)), "check", "-", "--format", "json")
+			got = strings.Replace(got, `"name": "stdin"`, fmt.Sprintf(`"name": %q`, filepath.Base(capture)), 1)
+			if got != want {
+				t.Errorf("check of standard input mismatch (-directory +archive):\n%s", cmp.Diff(want, got))
+			}
+		})
 	}
 	if len(captures) < 20 {
-		t.Errorf("only %d captures were packed", len(captures))
+		t.Errorf("%d captures were packed, want at least 20", len(captures))
 	}
-}
-
-func firstDifference(got, want string) string {
-	lines, wanted := strings.Split(got, "\n"), strings.Split(want, "\n")
-	for i := range min(len(lines), len(wanted)) {
-		if lines[i] != wanted[i] {
-			return fmt.Sprintf("line %d is %s, want %s", i+1, lines[i], wanted[i])
-		}
-	}
-	return fmt.Sprintf("%d lines, want %d", len(lines), len(wanted))
 }

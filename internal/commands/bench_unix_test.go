@@ -72,7 +72,7 @@ func BenchmarkCaptures(b *testing.B) {
 		}
 		b.ReportMetric(ratio, "x-one-core")
 		if ratio > 0.9 {
-			b.Errorf("two cores take %.2f of the time of one", ratio)
+			b.Errorf("two cores take %.2f of the time of one, want at most 0.9", ratio)
 		}
 	})
 	b.Run("fleet", func(b *testing.B) {
@@ -87,7 +87,7 @@ func BenchmarkCaptures(b *testing.B) {
 		}
 		b.ReportMetric(many/few, "x-memory")
 		if many > 1.5*few {
-			b.Errorf("100 captures take %.0f MB, and 800 take %.0f MB", few, many)
+			b.Errorf("800 captures take %.0f MB, want at most 1.5 times the %.0f MB of 100", many, few)
 		}
 	})
 }
@@ -145,7 +145,7 @@ func BenchmarkDiff(b *testing.B) {
 			}
 			b.ReportMetric(float64(compared)/float64(checked), "x-checks")
 			if compared > 2*checked {
-				b.Errorf("comparing takes %v, and checking both %v", compared, checked)
+				b.Errorf("diff takes %v, want at most twice the %v of checking both captures", compared, checked)
 			}
 		})
 	}
@@ -189,7 +189,7 @@ func measureSubprocess(b *testing.B, task, dir string, cores int) (took time.Dur
 	start := time.Now()
 	output, err := process.CombinedOutput()
 	if took = time.Since(start); err != nil {
-		b.Fatalf("%v: %s", err, output)
+		b.Fatalf("%s of %s failed: %v\n%s", task, dir, err, output)
 	}
 	if cores == 1 {
 		took = process.ProcessState.UserTime() + process.ProcessState.SystemTime()

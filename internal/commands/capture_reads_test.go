@@ -17,6 +17,8 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"restate-lint/internal/testing/testtool"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
@@ -45,9 +47,12 @@ func (f *fakeIngresses) serve(node int) string {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		f.count(1)
 		defer f.count(-1)
+		if r.Method != http.MethodGet {
+			f.t.Errorf("the request for %s has the method %s, want GET", r.URL, r.Method)
+		}
 		id := readPathPattern.FindStringSubmatch(r.URL.Path)
-		if id == nil || r.Method != http.MethodGet {
-			f.t.Errorf("unexpected request: %s %s", r.Method, r.URL)
+		if id == nil {
+			f.t.Errorf("the script requests %s, want a match of %s", r.URL, readPathPattern)
 			return
 		}
 		swapped, _ := new(big.Int).SetString(id[1], 62)
@@ -169,21 +174,43 @@ func TestCaptureScript_ReadsThroughEachIngress(t *testing.T) {
 		"3 N1 skipped", "3 N2 responded", "3 N5 responded",
 		"4 N1 responded", "4 N2 responded", "4 N5 responded",
 	}
-	if !slices.Equal(got, want) || f.requests != 23 || f.maxInFlight > 4 {
-		t.Errorf("%d requests, %d at once, with the results\n%s", f.requests, f.maxInFlight, strings.Join(got, "\n"))
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("captured reads mismatch (-want +got):\n%s", diff)
 	}
+	if f.requests != 23 {
+		t.Errorf("the script sent %d requests, want 23", f.requests)
+	}
+	if f.maxInFlight > 4 {
+		t.Errorf("the script sent %d requests at once, want at most 4", f.maxInFlight)
+	}
+}
 
-	f = &fakeIngresses{t: t}
-	if got := captureWithIngresses(t, f, "--no-ingress-reads"); got != nil || f.requests > 0 {
-		t.Errorf("--no-ingress-reads sent %d requests, with the results %q", f.requests, got)
+func TestCaptureScript_NoIngressReadsSendsNoRequest(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs the capture script in a shell")
+	}
+	testtool.Require(t, "curl")
+	t.Parallel()
+	f := &fakeIngresses{t: t}
+	if got := captureWithIngresses(t, f, "--no-ingress-reads"); got != nil {
+		t.Errorf("the capture has the reads %q, want none", got)
+	}
+	if f.requests > 0 {
+		t.Errorf("the script sent %d requests, want none", f.requests)
 	}
 }
 
 func TestCapture_RejectsInvalidIngressPort(t *testing.T) {
-	for _, port := range []string{"0", "65536", "80;id", ""} {
-		if code, script, stderr := runCLI(t, nil, "capture", "--ingress-port="+port); code != 2 || script != "" {
-			t.Errorf("--ingress-port=%s: exit code %d: %s", port, code, stderr)
-		}
+	for name, port := range map[string]string{"zero": "0", "too large": "65536", "command": "80;id", "empty": ""} {
+		t.Run(name, func(t *testing.T) {
+			code, script, stderr := runCLI(t, nil, "capture", "--ingress-port="+port)
+			if code != 2 {
+				t.Errorf("capture --ingress-port=%s exits with %d, want 2\n%s", port, code, stderr)
+			}
+			if script != "" {
+				t.Errorf("capture --ingress-port=%s prints %.80q, want no script", port, script)
+			}
+		})
 	}
 }
 
@@ -201,12 +228,17 @@ func TestCaptureScript_RecordsReadsThatRunOutOfTime(t *testing.T) {
 	_, script, _ := runCLI(t, nil, "capture")
 	command := exec.Command("sh", "-s")
 	command.Env = append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"), "work="+dir)
-	command.Stdin = strings.NewReader(strings.Replace(strings.TrimSuffix(script, "main\n"), "read_seconds=20", "read_seconds=2", 1) + `
+	script = strings.Replace(strings.TrimSuffix(script, "main\n"), "read_seconds=20", "read_seconds=2", 1)
+	command.Stdin = strings.NewReader(script + `
 		list_partitions() { printf 'range %s 0 99999999999\nleader %s N%s\n' 0 0 1 1 1 1 2 2 2; }
 		list_ingresses() { printf 'N%s http://ingress\n' 1 2 3; }
 		record_ingress_reads
 		cat "$work/capture/restatectl/ingress-reads.json"`)
-	if rows, err := command.Output(); err != nil || bytes.Count(rows, []byte(`"out-of-time"`)) != 9 {
-		t.Errorf("%v: %s", err, rows)
+	rows, err := command.Output()
+	if err != nil {
+		t.Fatalf("record_ingress_reads failed: %v\n%s", err, rows)
+	}
+	if got := bytes.Count(rows, []byte(`"out-of-time"`)); got != 9 {
+		t.Errorf("record_ingress_reads recorded %d reads as out of time, want 9:\n%s", got, rows)
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -41,9 +40,9 @@ func TestCaptureScript_AsksAboutSealedSegments(t *testing.T) {
 	}
 	restatectl := strings.Replace(segmentsRestatectl, "SEGMENTS", strings.Join(rows, ","), 1)
 	capture := captureThroughForwardedPort(t, restatectl, "", "--no-ingress-reads")
-	asked, err := os.ReadFile(filepath.Join(capture, "restatectl", "sql-loglet_workers.json"))
+	asked := readFile(t, capture, "restatectl", "sql-loglet_workers.json")
 	if got, want := sortedWords(asked), "0_2 0_5"; got != want {
-		t.Errorf("asked about %q, want %q: %v", got, want, err)
+		t.Errorf("the script asked about the segments %q, want %q", got, want)
 	}
 }
 
@@ -63,22 +62,27 @@ func TestCaptureScript_LimitsQuestionsAboutSegments(t *testing.T) {
 			[]string{"N3", "N4", "N5", "N6", "N7"}, "0_0 0_1 0_3 0_4 1_0 1_1 1_4 2_0 2_1 2_4 3_0 3_1 3_4 4_0 4_1 4_4",
 		},
 	} {
-		var segments strings.Builder
-		for log, server := range test.servers {
-			for index := range 6 {
-				fmt.Fprintf(&segments, "%d_%d %s\n", log, index, server)
+		t.Run(name, func(t *testing.T) {
+			var segments strings.Builder
+			for log, server := range test.servers {
+				for index := range 6 {
+					fmt.Fprintf(&segments, "%d_%d %s\n", log, index, server)
+				}
 			}
-		}
-		command := exec.Command(shell, "-s")
-		command.Env = append(os.Environ(), "LC_ALL=C", "work="+t.TempDir(), "segments="+segments.String())
-		command.Stdin = strings.NewReader(script)
-		chosen, err := command.Output()
-		if got := sortedWords(chosen); got != test.want {
-			t.Errorf("%s: chose %q, want %q: %v", name, got, test.want, err)
-		}
+			command := exec.Command(shell, "-s")
+			command.Env = append(os.Environ(), "LC_ALL=C", "work="+t.TempDir(), "segments="+segments.String())
+			command.Stdin = strings.NewReader(script)
+			chosen, err := command.Output()
+			if err != nil {
+				t.Fatalf("choose_segments failed: %v", err)
+			}
+			if got := sortedWords(string(chosen)); got != test.want {
+				t.Errorf("choose_segments chose %q, want %q", got, test.want)
+			}
+		})
 	}
 }
 
-func sortedWords(text []byte) string {
-	return strings.Join(slices.Sorted(strings.FieldsSeq(string(text))), " ")
+func sortedWords(text string) string {
+	return strings.Join(slices.Sorted(strings.FieldsSeq(text)), " ")
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	"github.com/tidwall/gjson"
 
 	"restate-lint/internal/testing/testpath"
@@ -61,10 +62,18 @@ func captureThroughForwardedPort(t *testing.T, restatectl, original string, flag
 	if err != nil {
 		t.Fatal(err)
 	}
+	return untarCapture(t, archive)
+}
+
+// untarCapture extracts the output of the capture script with the system's tar, and returns the
+// directory of the capture.
+func untarCapture(t *testing.T, archive []byte) string {
+	t.Helper()
+	dir := t.TempDir()
 	unpack := exec.Command("tar", "-xf", "-", "-C", dir)
 	unpack.Stdin = bytes.NewReader(archive)
 	if output, err := unpack.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, output)
+		t.Fatalf("tar cannot extract the capture: %v\n%s", err, output)
 	}
 	return filepath.Join(dir, "capture")
 }
@@ -78,37 +87,40 @@ func TestCaptureScript_ReadsStoreThroughForwardedPort(t *testing.T) {
 		t.Fatal(err)
 	}
 	capture := captureThroughForwardedPort(t, forwardedRestatectl, original)
+	manifest := gjson.Parse(readFile(t, capture, "capture.json"))
+	nodes := gjson.Parse(readFile(t, original, "metadata", "nodes_config.json"))
 	t.Run("falls back to --single-address", func(t *testing.T) {
 		for _, name := range []string{"nodes_config.json", "bifrost_config.json", "partition_table.json", "pp_epoch_0.json"} {
-			want, _ := os.ReadFile(filepath.Join(original, "metadata", name))
-			if got, err := os.ReadFile(filepath.Join(capture, "metadata", name)); err != nil || !bytes.Equal(got, want) {
-				t.Errorf("%s was captured as %.80q: %v", name, got, err)
+			want, got := readFile(t, original, "metadata", name), readFile(t, capture, "metadata", name)
+			if diff := cmp.Diff(want, got); diff != "" {
+				t.Errorf("captured %s mismatch (-want +got):\n%s", name, diff)
 			}
 		}
 	})
 	t.Run("repeats a partial query once", func(t *testing.T) {
-		if count, err := os.ReadFile(filepath.Join(capture, "restatectl", "sql-config.json")); string(count) != "2\n" {
-			t.Errorf("the capture has the result of query %q: %v", count, err)
+		if got, want := readFile(t, capture, "restatectl", "sql-config.json"), "2\n"; got != want {
+			t.Errorf("the capture has the result of query %q, want %q", got, want)
 		}
 	})
 	t.Run("reads the versions again", func(t *testing.T) {
-		manifest, err := os.ReadFile(filepath.Join(capture, "capture.json"))
-		if err != nil {
-			t.Fatal(err)
+		nodesVersion := nodes.Get("version").Int()
+		if nodesVersion == 0 {
+			t.Fatal("the original nodes_config has no version")
 		}
-		final := gjson.GetBytes(manifest, "final_versions")
-		nodes, _ := os.ReadFile(filepath.Join(original, "metadata", "nodes_config.json"))
-		if version := gjson.GetBytes(nodes, "version").Int(); final.Get("bifrost_config").Int() != 999 ||
-			version == 0 || final.Get("nodes_config").Int() != version {
-			t.Errorf("the final versions are %s, want bifrost_config 999 and nodes_config %d", final, version)
+		for key, want := range map[string]int64{"bifrost_config": 999, "nodes_config": nodesVersion} {
+			if got := manifest.Get("final_versions." + key).Int(); got != want {
+				t.Errorf("the final version of %s is %d, want %d", key, got, want)
+			}
 		}
 	})
-	t.Run("records the cluster name and the files that it did not write", func(t *testing.T) {
-		manifest, _ := os.ReadFile(filepath.Join(capture, "capture.json"))
-		nodes, _ := os.ReadFile(filepath.Join(original, "metadata", "nodes_config.json"))
-		hasName := gjson.GetBytes(manifest, "cluster_name").Str == gjson.GetBytes(nodes, "cluster_name").Str
-		if !hasName || !gjson.GetBytes(manifest, `asked.#(file=="restatectl/status.txt")`).Exists() {
-			t.Errorf("the manifest is %s", manifest)
+	t.Run("records the cluster name", func(t *testing.T) {
+		if got, want := manifest.Get("cluster_name").Str, nodes.Get("cluster_name").Str; got != want {
+			t.Errorf("the manifest has the cluster name %q, want %q", got, want)
+		}
+	})
+	t.Run("records the files that it did not write", func(t *testing.T) {
+		if !manifest.Get(`asked.#(file=="restatectl/status.txt")`).Exists() {
+			t.Errorf("the manifest lacks the request for restatectl/status.txt:\n%s", manifest)
 		}
 	})
 }
@@ -141,8 +153,8 @@ func TestCaptureScript_LeavesOutOtherClusterAtAdvertisedAddress(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			capture := captureThroughForwardedPort(t, strings.Replace(twoClustersRestatectl, "FAULT", test.fault, 1), "")
-			if got, err := os.ReadFile(filepath.Join(capture, test.wantFile)); !bytes.Contains(got, []byte("1111")) {
-				t.Errorf("%s is %q: %v", test.wantFile, got, err)
+			if got := readFile(t, capture, test.wantFile); !strings.Contains(got, "1111") {
+				t.Errorf("%s is %q, want the output of the cluster 1111", test.wantFile, got)
 			}
 			files, _ := filepath.Glob(filepath.Join(capture, "*", "*"))
 			for _, file := range files {

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/internal/testing/testtool"
 )
@@ -100,6 +102,43 @@ ssl."key.pem" = "<REDACTED>"
 `
 )
 
+// bucketSnapshot is the folder of the only snapshot in the bucket of setUpCaptureHost.
+const bucketSnapshot = "7/lsn_00000000000000000921-snap_134PD57Pr1wIREDZAvU3LpL"
+
+// setUpCaptureHost returns a directory with fake programs, a server configuration, a private key
+// and a bucket. Every secret in it contains the word "hidden". In the bucket, the folders 8 and 9
+// are traps with links and a named pipe.
+func setUpCaptureHost(t *testing.T) string {
+	t.Helper()
+	dir := t.TempDir()
+	for name, script := range map[string]string{"restatectl": fakeRestatectl, "aws": fakeAWS, "sleep": "#!/bin/sh\n"} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(script), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	addFile(t, filepath.Join(dir, "restate.toml"), []byte(configWithSecrets))
+	addFile(t, filepath.Join(dir, "key.pem"), []byte("MIIB\nhidden=\n"))
+	for name, text := range map[string]string{
+		"../latest.json": "{\n}\n",
+		"metadata.json":  "{\n\"start_key\": \"who\",\n\"size\": 1\n}\n",
+		"000020.sst":     "x",
+	} {
+		addFile(t, filepath.Join(dir, "bucket", bucketSnapshot, name), []byte(text))
+	}
+	for _, trap := range []string{
+		"mkdir 9; mkfifo 9/latest.json",
+		"mkdir ../elsewhere; echo hidden >../elsewhere/latest.json; ln -s ../elsewhere 8",
+		"mkdir -p '8\n../elsewhere'; : >'8\n../elsewhere/latest.json'",
+	} {
+		command := exec.Command("sh", "-c", trap)
+		command.Dir = filepath.Join(dir, "bucket")
+		if output, err := command.CombinedOutput(); err != nil {
+			t.Fatalf("sh -c %q failed: %v\n%s", trap, err, output)
+		}
+	}
+	return dir
+}
+
 // Under every installed shell, the capture script must collect everything that fakeRestatectl
 // serves, and no secrets.
 func TestCaptureScript_RunsInEveryShell(t *testing.T) {
@@ -110,44 +149,10 @@ func TestCaptureScript_RunsInEveryShell(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	tools := t.TempDir()
-	if err := os.WriteFile(filepath.Join(tools, "restatectl"), []byte(fakeRestatectl), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(filepath.Join(tools, "restate.toml"), []byte(configWithSecrets), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(filepath.Join(tools, "aws"), []byte(fakeAWS), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(filepath.Join(tools, "sleep"), []byte("#!/bin/sh\n"), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	snapshot := filepath.Join(tools, "bucket", "7", "lsn_00000000000000000921-snap_134PD57Pr1wIREDZAvU3LpL")
-	if err := os.MkdirAll(snapshot, 0o700); err != nil {
-		t.Fatal(err)
-	}
-	for name, text := range map[string]string{
-		"../latest.json": "{\n}\n",
-		"metadata.json":  "{\n\"start_key\": \"who\",\n\"size\": 1\n}\n",
-		"000020.sst":     "x",
-	} {
-		if err := os.WriteFile(filepath.Join(snapshot, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	for _, command := range []string{"mkdir 9; mkfifo 9/latest.json",
-		"mkdir ../elsewhere; echo hidden >../elsewhere/latest.json; ln -s ../elsewhere 8",
-		"mkdir -p '8\n../elsewhere'; : >'8\n../elsewhere/latest.json'", "printf 'MIIB\nhidden=\n' >../key.pem"} {
-		make := exec.Command("sh", "-c", command)
-		make.Dir = filepath.Join(tools, "bucket")
-		if output, err := make.CombinedOutput(); err != nil {
-			t.Fatalf("%v: %s", err, output)
-		}
-	}
-	_, script, _ := runCLI(t, nil, "capture", "--address", "http://dead:5122/,http://alive:5122/", "--server-config",
-		"restate.toml", "--server-log", "it's nowhere",
-		"--server-config", "key.pem", "--snapshots", "s3://bucket/c", "--snapshots", "bucket", "--no-ingress-reads")
+	host := setUpCaptureHost(t)
+	_, script, _ := runCLI(t, nil, "capture", "--address", "http://dead:5122/,http://alive:5122/",
+		"--server-config", "restate.toml", "--server-log", "it's nowhere", "--server-config", "key.pem",
+		"--snapshots", "s3://bucket/c", "--snapshots", "bucket", "--no-ingress-reads")
 	for _, shell := range []string{"dash", "bash", "busybox"} {
 		t.Run(shell, func(t *testing.T) {
 			testtool.Require(t, shell)
@@ -160,101 +165,140 @@ func TestCaptureScript_RunsInEveryShell(t *testing.T) {
 				_ = os.Remove(filepath.Join(path, "timeout")) // some systems lack timeout(1)
 				command = exec.Command(shell, "sh", "-s")
 			}
-			command.Env = append(os.Environ(), "CAPTURE="+original, "BUCKET="+filepath.Join(tools, "bucket"),
-				"RESTATE_LOG_FORMAT=hidden", "PATH="+tools+":"+path)
-			command.Dir, command.Stdin = tools, strings.NewReader(script)
+			command.Env = append(os.Environ(), "CAPTURE="+original, "BUCKET="+filepath.Join(host, "bucket"),
+				"RESTATE_LOG_FORMAT=hidden", "PATH="+host+":"+path)
+			command.Dir, command.Stdin = host, strings.NewReader(script)
 			archive, err := command.Output()
 			if err != nil {
 				t.Fatal(err)
 			}
-			if at := bytes.Index(archive, []byte("hidden")); at >= 0 {
-				t.Errorf("a secret was captured: %q", archive[max(at-80, 0):at+20])
-			}
-			query, err := os.ReadFile(filepath.Join(tools, "settings.sql"))
-			if !bytes.Contains(query, []byte("|cluster-name|")) || bytes.Contains(query, []byte("proxy")) ||
-				!bytes.Contains(query, []byte("ELSE '<REDACTED>' END")) {
-				t.Errorf("the nodes were asked for their settings with %s: %v", query, err)
-			}
-			dir := t.TempDir()
-			unpack := exec.Command("tar", "-xf", "-", "-C", dir)
-			unpack.Stdin = bytes.NewReader(archive)
-			if output, err := unpack.CombinedOutput(); err != nil {
-				t.Fatalf("%v: %s", err, output)
-			}
-			manifest, err := os.ReadFile(filepath.Join(dir, "capture", "capture.json"))
-			if err != nil {
-				t.Fatal(err)
-			}
-			if !json.Valid(manifest) {
-				t.Errorf("the manifest is no JSON:\n%s", manifest)
-			}
-			for _, want := range []string{
-				`"restatectl_version": "restatectl 1.8.1"`,
-				`"node": "N2"`,
-				`"final_versions": {"bifrost_config": `,
-				`, "nodes_config": `,
-				`"schema_registry": null}`,
-				`"exit": 1, "error": "invalid TOML", "file": "config/key.pem"}`,
-				`SELECT 'N2' AS sampled_by, 2 AS sample, `,
-				`SELECT 'N6' AS seen_by, plain_node_id, gen_node_id, state FROM nodes", "at": `,
-				`http://alone:5122/ metadata get --key nodes_config", "at": `,
-				`"exit": 3, "error": "three \"nodes\" with a \\ and an [1mescape", "file": "restatectl/status.txt"}`,
-				`"command": "tail -c 2000000 ./it's nowhere"`,
-			} {
-				if !strings.Contains(string(manifest), want) {
-					t.Errorf("the manifest lacks %s:\n%s", want, manifest)
-				}
-			}
-			if config, err := os.ReadFile(filepath.Join(dir, "capture", "config", "restate.toml")); err != nil ||
-				string(config) != redactedConfig {
-				t.Errorf("the configuration was captured as %q: %v", config, err)
-			}
-			if names, err := os.ReadFile(filepath.Join(dir, "capture", "config", "restate.toml.variables")); err != nil || string(names) != "RESTATE_LOG_FORMAT\n" {
-				t.Errorf("the variables were captured as %q: %v", names, err)
-			}
-			for _, place := range []string{"s3___bucket_c", "bucket"} {
-				folder := filepath.Join(dir, "capture", "snapshots", place)
-				listing, err := os.ReadFile(folder + ".txt")
-				if err != nil || !strings.Contains(string(listing), "/7/"+filepath.Base(snapshot)+"/000020.sst\n") {
-					t.Errorf("%s was listed as %q: %v", place, listing, err)
-				}
-				found, _ := filepath.Glob(folder + "/7/*/*")
-				if about, err := os.ReadFile(filepath.Join(folder, "7", filepath.Base(snapshot), "metadata.json")); len(found) != 1 || string(about) != "{\n\"size\": 1\n}\n" {
-					t.Errorf("%s has %v and %q: %v", place, found, about, err)
-				}
-				if others, _ := filepath.Glob(folder + "/[89]*"); place == "bucket" && len(others) > 0 {
-					t.Errorf("a link or a pipe was followed: %v", others)
-				}
-				if latest, err := os.ReadFile(folder + "/7/latest.json"); string(latest) != "{\n}\n" {
-					t.Errorf("the pointer in %s is %q: %v", place, latest, err)
-				}
-			}
-			for _, folder := range []string{"metadata", "restatectl"} {
-				known, err := filepath.Glob(filepath.Join(original, folder, "*"))
-				if err != nil || len(known) == 0 {
-					t.Fatalf("the fake restatectl has no data: %v", err)
-				}
-				for _, file := range known {
-					want, _ := os.ReadFile(file)
-					if got, err := os.ReadFile(filepath.Join(dir, "capture", folder, filepath.Base(file))); err != nil || !bytes.Equal(got, want) {
-						t.Errorf("%s was captured as %q: %v", filepath.Base(file), got, err)
-					}
-				}
-			}
-			calls, err := os.ReadFile(filepath.Join(tools, "calls"))
-			if err != nil || strings.Contains(string(calls), "run") ||
-				!strings.Contains(string(calls), "http://alive:5122/ sql --json SELECT * FROM nodes\n") {
-				t.Errorf("restatectl was asked (%v)\n%s", err, calls)
-			}
-			if _, err := os.Stat(filepath.Join(tools, "run")); err == nil {
-				t.Error("a node address was executed")
-			}
-			_, piped, _ := runCLI(t, bytes.NewReader(archive), "check", "-")
-			_, unpacked, _ := runCLI(t, nil, "check", filepath.Join(dir, "capture"))
-			if durationPattern.ReplaceAllString(piped, "") != durationPattern.ReplaceAllString(unpacked, "") {
-				t.Errorf("the capture through a pipe gives\n%s\nunpacked\n%s", piped, unpacked)
-			}
+			run := captureRun{host: host, original: original, archive: archive, capture: untarCapture(t, archive)}
+			t.Run("omits secrets", run.omitsSecrets)
+			t.Run("queries only known settings", run.queriesOnlyKnownSettings)
+			t.Run("writes the manifest", run.writesManifest)
+			t.Run("copies the snapshot metadata", run.copiesSnapshotMetadata)
+			t.Run("copies the responses", run.copiesResponses)
+			t.Run("uses only valid addresses", run.usesOnlyValidAddresses)
+			t.Run("can be piped to check", run.canBePipedToCheck)
 		})
+	}
+}
+
+// A captureRun is the result of one run of the capture script. Its methods are subtests.
+type captureRun struct {
+	host     string // the working directory, from setUpCaptureHost
+	original string // the directory that fakeRestatectl served
+	archive  []byte // the output of the script
+	capture  string // the directory with the extracted archive
+}
+
+func (r captureRun) omitsSecrets(t *testing.T) {
+	if at := bytes.Index(r.archive, []byte("hidden")); at >= 0 {
+		t.Errorf("the archive contains %q, want no secret", r.archive[max(at-80, 0):at+20])
+	}
+	if diff := cmp.Diff(redactedConfig, readFile(t, r.capture, "config/restate.toml")); diff != "" {
+		t.Errorf("captured restate.toml mismatch (-want +got):\n%s", diff)
+	}
+	if got, want := readFile(t, r.capture, "config/restate.toml.variables"), "RESTATE_LOG_FORMAT\n"; got != want {
+		t.Errorf("the variables were captured as %q, want %q", got, want)
+	}
+}
+
+func (r captureRun) queriesOnlyKnownSettings(t *testing.T) {
+	query := readFile(t, r.host, "settings.sql")
+	for _, want := range []string{"|cluster-name|", "ELSE '<REDACTED>' END"} {
+		if !strings.Contains(query, want) {
+			t.Errorf("the query for settings lacks %q:\n%s", want, query)
+		}
+	}
+	if strings.Contains(query, "proxy") {
+		t.Errorf("the query for settings selects a proxy, which may have a password:\n%s", query)
+	}
+}
+
+func (r captureRun) writesManifest(t *testing.T) {
+	manifest := readFile(t, r.capture, "capture.json")
+	if !json.Valid([]byte(manifest)) {
+		t.Errorf("the manifest is not valid JSON:\n%s", manifest)
+	}
+	for _, want := range []string{
+		`"restatectl_version": "restatectl 1.8.1"`,
+		`"node": "N2"`,
+		`"final_versions": {"bifrost_config": `,
+		`, "nodes_config": `,
+		`"schema_registry": null}`,
+		`"exit": 1, "error": "invalid TOML", "file": "config/key.pem"}`,
+		`SELECT 'N2' AS sampled_by, 2 AS sample, `,
+		`SELECT 'N6' AS seen_by, plain_node_id, gen_node_id, state FROM nodes", "at": `,
+		`http://alone:5122/ metadata get --key nodes_config", "at": `,
+		`"exit": 3, "error": "three \"nodes\" with a \\ and an [1mescape", "file": "restatectl/status.txt"}`,
+		`"command": "tail -c 2000000 ./it's nowhere"`,
+	} {
+		if !strings.Contains(manifest, want) {
+			t.Errorf("the manifest lacks %s:\n%s", want, manifest)
+		}
+	}
+}
+
+func (r captureRun) copiesSnapshotMetadata(t *testing.T) {
+	for _, place := range []string{"s3___bucket_c", "bucket"} {
+		folder := filepath.Join(r.capture, "snapshots", place)
+		if got, want := readFile(t, folder+".txt"), "/"+bucketSnapshot+"/000020.sst\n"; !strings.Contains(got, want) {
+			t.Errorf("the listing of %s is %q, want it to contain %q", place, got, want)
+		}
+		if files, _ := filepath.Glob(folder + "/7/*/*"); len(files) != 1 {
+			t.Errorf("the snapshot in %s has the files %q, want only metadata.json", place, files)
+		}
+		if got, want := readFile(t, folder, bucketSnapshot, "metadata.json"), "{\n\"size\": 1\n}\n"; got != want {
+			t.Errorf("metadata.json in %s is %q, want %q", place, got, want)
+		}
+		if got, want := readFile(t, folder, "7/latest.json"), "{\n}\n"; got != want {
+			t.Errorf("latest.json in %s is %q, want %q", place, got, want)
+		}
+	}
+	if traps, _ := filepath.Glob(r.capture + "/snapshots/bucket/[89]*"); len(traps) > 0 {
+		t.Errorf("the capture has %q, want nothing from a link or a pipe", traps)
+	}
+}
+
+func (r captureRun) copiesResponses(t *testing.T) {
+	for _, folder := range []string{"metadata", "restatectl"} {
+		served, err := filepath.Glob(filepath.Join(r.original, folder, "*"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(served) == 0 {
+			t.Fatalf("the fake restatectl has no files to serve in %s", folder)
+		}
+		for _, file := range served {
+			name := filepath.Base(file)
+			if diff := cmp.Diff(readFile(t, file), readFile(t, r.capture, folder, name)); diff != "" {
+				t.Errorf("captured %s mismatch (-want +got):\n%s", name, diff)
+			}
+		}
+	}
+}
+
+// Each hostile address of fakeRestatectl contains the word "run".
+func (r captureRun) usesOnlyValidAddresses(t *testing.T) {
+	calls := readFile(t, r.host, "calls")
+	if want := "http://alive:5122/ sql --json SELECT * FROM nodes\n"; !strings.Contains(calls, want) {
+		t.Errorf("the calls of restatectl lack %q:\n%s", want, calls)
+	}
+	if strings.Contains(calls, "run") {
+		t.Errorf("restatectl was called with a hostile address:\n%s", calls)
+	}
+	if _, err := os.Stat(filepath.Join(r.host, "run")); err == nil {
+		t.Error("a node address was executed")
+	}
+}
+
+func (r captureRun) canBePipedToCheck(t *testing.T) {
+	_, piped, _ := runCLI(t, bytes.NewReader(r.archive), "check", "-")
+	_, extracted, _ := runCLI(t, nil, "check", r.capture)
+	piped, extracted = durationPattern.ReplaceAllString(piped, ""), durationPattern.ReplaceAllString(extracted, "")
+	if diff := cmp.Diff(extracted, piped); diff != "" {
+		t.Errorf("report of check mismatch (-extracted +piped):\n%s", diff)
 	}
 }
 
@@ -265,9 +309,16 @@ func TestCaptureScript_FailsWithoutRestatectl(t *testing.T) {
 	_, script, _ := runCLI(t, nil, "capture")
 	var stderr, archive strings.Builder
 	command := exec.Command(shell, "-s")
-	command.Env, command.Stdin, command.Stdout, command.Stderr = []string{"PATH=" + t.TempDir()}, strings.NewReader(script), &archive, &stderr
-	if err := command.Run(); err == nil || archive.Len() > 0 || !strings.HasPrefix(stderr.String(), "restatectl was not found. ") {
-		t.Errorf("%v: %q, and an archive of %d bytes", err, stderr.String(), archive.Len())
+	command.Env = []string{"PATH=" + t.TempDir()}
+	command.Stdin, command.Stdout, command.Stderr = strings.NewReader(script), &archive, &stderr
+	if err := command.Run(); err == nil {
+		t.Error("the script succeeded, want a failure")
+	}
+	if archive.Len() > 0 {
+		t.Errorf("the script wrote an archive of %d bytes, want none", archive.Len())
+	}
+	if got, want := stderr.String(), "restatectl was not found. "; !strings.HasPrefix(got, want) {
+		t.Errorf("the script prints the error %q, want the prefix %q", got, want)
 	}
 }
 
@@ -275,15 +326,17 @@ func TestCaptureScript_FailsIfTarFails(t *testing.T) {
 	testtool.Require(t, "sh")
 	_, script, _ := runCLI(t, nil, "capture")
 	for status, wantsFailure := range map[string]bool{"0": false, "2": true} {
-		command := exec.Command("sh", "-s")
-		command.Stdin = strings.NewReader(strings.TrimSuffix(script, "main\n") + `
-			restatectl() { :; }
-			capture() { echo '"exit": 0' >"$work/requests"; }
-			tar() { return ` + status + `; }
-			main`)
-		if output, err := command.CombinedOutput(); (err != nil) != wantsFailure {
-			t.Errorf("tar exits with %s, and the script with %v: %s", status, err, output)
-		}
+		t.Run("tar exits with "+status, func(t *testing.T) {
+			command := exec.Command("sh", "-s")
+			command.Stdin = strings.NewReader(strings.TrimSuffix(script, "main\n") + `
+				restatectl() { :; }
+				capture() { echo '"exit": 0' >"$work/requests"; }
+				tar() { return ` + status + `; }
+				main`)
+			if output, err := command.CombinedOutput(); (err != nil) != wantsFailure {
+				t.Errorf("the script ends with the error %v, want a failure: %t\n%s", err, wantsFailure, output)
+			}
+		})
 	}
 }
 
@@ -314,15 +367,16 @@ exit 1`
 	}
 	_, script, _ := runCLI(t, nil, "capture", "--address", "https://n1:5122/")
 	command := exec.Command(shell, "-s")
-	command.Env, command.Stdin = append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"), "RESTATE_BASE_DIR="+dir), strings.NewReader(script)
+	command.Env = append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"), "RESTATE_BASE_DIR="+dir)
+	command.Stdin = strings.NewReader(script)
 	archive, err := command.Output()
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, output, _ := runCLI(t, bytes.NewReader(archive), "check", "-")
-	if unwrapped := strings.Join(strings.Fields(output), " "); !strings.Contains(unwrapped,
-		"/n1/fabric.sock is running, but does not belong") {
-		t.Error(output)
+	const want = "/n1/fabric.sock is running, but does not belong"
+	if unwrapped := strings.Join(strings.Fields(output), " "); !strings.Contains(unwrapped, want) {
+		t.Errorf("the report of check lacks %q:\n%s", want, output)
 	}
 }
 
@@ -342,30 +396,35 @@ http://n2/*) echo 'tcp connect error Connection refused (os error 111)' >&2 && e
 esac`
 	_, script, _ := runCLI(t, nil, "capture")
 	for state, waits := range map[string]int{"alive": 1, "dead": 0} {
-		dir := t.TempDir()
-		for name, text := range map[string]string{
-			"restatectl": survivor,
-			"sleep":      "#!/bin/sh\necho dead >state && echo >>waited",
-			"state":      state,
-		} {
-			if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o700); err != nil {
+		t.Run("N2 is considered "+state, func(t *testing.T) {
+			dir := t.TempDir()
+			for name, text := range map[string]string{
+				"restatectl": survivor,
+				"sleep":      "#!/bin/sh\necho dead >state && echo >>waited",
+				"state":      state,
+			} {
+				if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o700); err != nil {
+					t.Fatal(err)
+				}
+			}
+			command := exec.Command(shell, "-s")
+			command.Dir, command.Stdin = dir, strings.NewReader(script)
+			command.Env = append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"))
+			archive, err := command.Output()
+			if err != nil {
 				t.Fatal(err)
 			}
-		}
-		command := exec.Command(shell, "-s")
-		command.Dir = dir
-		command.Env, command.Stdin = append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH")), strings.NewReader(script)
-		archive, err := command.Output()
-		if err != nil {
-			t.Fatal(err)
-		}
-		// the script always pauses between its two progress samples
-		if pauses, _ := os.ReadFile(filepath.Join(dir, "waited")); len(pauses) != waits+1 {
-			t.Errorf("N2 is considered %s, and the script paused %d times", state, len(pauses))
-		}
-		if !bytes.Contains(archive, []byte(`"N2","state":"dead"`)) || bytes.Count(archive, []byte("'N1' AS seen_by")) != 1 {
-			t.Errorf("N2 was considered %s, and the capture contains more than the last responses", state)
-		}
+			// the script always pauses between its two progress samples
+			if pauses := len(readFile(t, dir, "waited")); pauses != waits+1 {
+				t.Errorf("the script paused %d times, want %d", pauses, waits+1)
+			}
+			if want := `"N2","state":"dead"`; !bytes.Contains(archive, []byte(want)) {
+				t.Errorf("the capture lacks the last response, with %s", want)
+			}
+			if got := bytes.Count(archive, []byte("'N1' AS seen_by")); got != 1 {
+				t.Errorf("the capture records %d queries for the view of N1, want only the last", got)
+			}
+		})
 	}
 }
 

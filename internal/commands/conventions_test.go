@@ -32,7 +32,11 @@ var shortFlags = map[string][]string{"output": {"o"}, "quiet": {"q"}}
 
 // companionFlags maps a flag to the flags that every command with that flag must also have.
 var companionFlags = map[string][]string{
-	"format": {"output", "quiet", "color"}, "rule": {"skip"}, "skip": {"rule"}, "config": {"no-config"}, "no-config": {"config"},
+	"format":    {"output", "quiet", "color"},
+	"rule":      {"skip"},
+	"skip":      {"rule"},
+	"config":    {"no-config"},
+	"no-config": {"config"},
 }
 
 var placeholderPattern = regexp.MustCompile("`(.*?)`")
@@ -51,9 +55,13 @@ func TestFlags_FollowConventions(t *testing.T) {
 			if match := placeholderPattern.FindStringSubmatch(flag.GetUsage()); match != nil {
 				placeholder = match[1]
 			}
-			want, known := flagValues[name]
-			if !known || !slices.Contains(strings.Split(want, " "), placeholder) || flag.TakesValue() != (want != "") {
-				t.Errorf("%s --%s %s: flagValues has %q (listed: %v)", path, name, placeholder, want, known)
+			switch want, known := flagValues[name]; {
+			case !known:
+				t.Errorf("%s --%s is missing from flagValues", path, name)
+			case !slices.Contains(strings.Split(want, " "), placeholder):
+				t.Errorf("%s --%s has the placeholder %q, want one of %q", path, name, placeholder, want)
+			case flag.TakesValue() != (want != ""):
+				t.Errorf("%s --%s: TakesValue() = %t, want %t", path, name, flag.TakesValue(), want != "")
 			}
 			if aliases := flag.Names()[1:]; !slices.Equal(aliases, shortFlags[name]) {
 				t.Errorf("%s --%s has the aliases %q, want %q", path, name, aliases, shortFlags[name])
@@ -70,13 +78,15 @@ func TestFlags_FollowConventions(t *testing.T) {
 				}
 			}
 		}
-		if findFlag(command, "to") == nil && (findFlag(command, "from") != nil || findFlag(command, "rollback-to") != nil) {
-			t.Errorf("%s takes a release, but has no --to", path)
+		for _, name := range []string{"from", "rollback-to"} {
+			if findFlag(command, name) != nil && findFlag(command, "to") == nil {
+				t.Errorf("%s takes a release with --%s, but has no --to", path, name)
+			}
 		}
 	})
 	for name := range flagValues {
 		if !used[name] {
-			t.Errorf("no command has --%s", name)
+			t.Errorf("flagValues lists --%s, which no command has", name)
 		}
 	}
 }
@@ -88,8 +98,14 @@ func TestFlags_OutputIsNeverAFormat(t *testing.T) {
 			return
 		}
 		code, _, stderr := runBuffered(append(path, "-o", "json"))
-		if code != int(exitUsage) || !strings.Contains(stderr, "--output takes a path") || pathExists("json") {
-			t.Errorf("%s -o json: exit code %d: %s", path, code, stderr)
+		if code != int(exitUsage) {
+			t.Errorf("%s -o json exits with %d, want %d", path, code, exitUsage)
+		}
+		if want := "--output takes a path"; !strings.Contains(stderr, want) {
+			t.Errorf("%s -o json prints the error %q, want it to contain %q", path, stderr, want)
+		}
+		if pathExists("json") {
+			t.Errorf("%s -o json created the path json, want no output", path)
 		}
 	})
 }
@@ -102,11 +118,18 @@ func TestFlags_ListsMayBeCommaSeparatedOrRepeated(t *testing.T) {
 			if !flag.(cli.DocGenerationFlag).TakesValue() {
 				continue
 			}
-			joined, errJoined := c.reorderArgs(c.rootCommand(), append(path, name, "a,b"))
-			repeated, errRepeated := c.reorderArgs(c.rootCommand(), append(path, name, "a", name+"=b"))
+			joined, err := c.reorderArgs(c.rootCommand(), append(path, name, "a,b"))
+			if err != nil {
+				t.Fatalf("reorderArgs(%s %s a,b) failed: %v", path, name, err)
+			}
+			repeated, err := c.reorderArgs(c.rootCommand(), append(path, name, "a", name+"=b"))
+			if err != nil {
+				t.Fatalf("reorderArgs(%s with %s twice) failed: %v", path, name, err)
+			}
 			isList := strings.HasSuffix(flagValues[flag.Names()[0]], ",...")
-			if errJoined != nil || errRepeated != nil || slices.Equal(joined, repeated) != isList {
-				t.Errorf("%s %s: %q (%v) and %q (%v); is a list: %v", path, name, joined, errJoined, repeated, errRepeated, isList)
+			if slices.Equal(joined, repeated) != isList {
+				t.Errorf("reorderArgs() = %q with a comma and %q with a repeated flag, want them equal: %t",
+					joined, repeated, isList)
 			}
 		}
 	})

@@ -2,7 +2,6 @@ package commands_test
 
 import (
 	"archive/tar"
-	"bytes"
 	"compress/gzip"
 	"errors"
 	"os"
@@ -13,8 +12,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"restate-lint/analyze/format"
-	"restate-lint/internal/commands"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testpath"
 )
@@ -54,11 +54,8 @@ func TestRun_OutputIsDeterministic(t *testing.T) {
 		filepath.Join(captures, "patched-faults-1.7.12", "..."),
 	}
 	run := func(command []string, inputs []string) (string, int) {
-		var out bytes.Buffer
-		code := commands.Run(slices.Concat(command, inputs), commands.Environment{
-			Stdin: strings.NewReader(""), Stdout: &out, Stderr: &bytes.Buffer{}, Getenv: func(string) string { return "" },
-		})
-		return elapsedTimePattern.ReplaceAllString(out.String(), ""), code
+		code, stdout, _ := runCLI(t, strings.NewReader(""), slices.Concat(command, inputs)...)
+		return elapsedTimePattern.ReplaceAllString(stdout, ""), code
 	}
 	files := t.TempDir()
 	// checkAllFormats prints JSON to standard output and writes every other format to a file.
@@ -93,11 +90,12 @@ func TestRun_OutputIsDeterministic(t *testing.T) {
 			}
 			want, wantCode := run(inputs)
 			if len(want) < 100 {
-				t.Fatalf("nothing to compare: %s", want)
+				t.Fatalf("the first run prints %q, want at least 100 bytes to compare", want)
 			}
 			random := property.Rand(2)
 			for i := range 6 {
-				directory, err := filepath.EvalSymlinks(directories[i%len(directories)]) // ".." does not follow a link back
+				// ".." does not follow a link back
+				directory, err := filepath.EvalSymlinks(directories[i%len(directories)])
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -112,8 +110,12 @@ func TestRun_OutputIsDeterministic(t *testing.T) {
 						}
 					}
 				}
-				if got, code := run(given); got != want || code != wantCode {
-					t.Errorf("in %s, %q gives other bytes, or exits with %d instead of %d", directory, given, code, wantCode)
+				got, code := run(given)
+				if code != wantCode {
+					t.Errorf("in %s, the run on %q exits with %d, want %d", directory, given, code, wantCode)
+				}
+				if got != want {
+					t.Errorf("in %s, output for %q mismatch (-want +got):\n%s", directory, given, cmp.Diff(want, got))
 				}
 			}
 		})

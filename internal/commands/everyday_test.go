@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/goccy/go-yaml"
+	"github.com/google/go-cmp/cmp"
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
 	"restate-lint/analyze/upgrade"
@@ -46,13 +47,17 @@ func TestUpgrade_PrintsTheLoopOfTheGuide(t *testing.T) {
 	if err := json.Unmarshal([]byte(stdout), &report); err != nil {
 		t.Fatal(err)
 	}
+	if report.Verdict != upgrade.VerdictGo {
+		t.Errorf("upgrade has the verdict %s, want %s", report.Verdict, upgrade.VerdictGo)
+	}
 	// in the order of the node ids
 	want := strings.Replace(strings.Join(guideRestartLoop(t), "\n"), "restate-1 restate-2", "restate-2 restate-1", 1)
-	if got := strings.Join(report.Loop, "\n"); got != want || report.Verdict != upgrade.VerdictGo {
-		t.Errorf("%s with the script\n%s\nwant go with\n%s", report.Verdict, got, want)
+	if diff := cmp.Diff(want, strings.Join(report.Loop, "\n")); diff != "" {
+		t.Errorf("restart loop mismatch (-guide +upgrade):\n%s", diff)
 	}
-	if _, text, _ := runCLI(t, nil, "upgrade", "--to", "1.8.2", "--all", readyCapture); !strings.Contains(unindent(text), unindent(want)) {
-		t.Errorf("the text lacks the script:\n%s", text)
+	_, text, _ := runCLI(t, nil, "upgrade", "--to", "1.8.2", "--all", readyCapture)
+	if !strings.Contains(unindent(text), unindent(want)) {
+		t.Errorf("upgrade --all prints\n%s\nwant it to contain\n%s", text, want)
 	}
 }
 
@@ -78,12 +83,33 @@ restate_lint() {
 		captures            []string
 		refusal             string // empty if the script succeeds
 	}{
-		{"waits", "restate-0 restate-1", "restate-0 wait wait restate-1 wait", []string{
-			readyCapture, state("gate-node-down"), state("gate-catching-up"), readyCapture, state("gate-catching-up"), readyCapture,
-		}, ""},
-		{"ends although no region can be lost", "N1 N2", "N1 N2", []string{state("region-loss-not-named")}, ""},
-		{"stops if waiting cannot help", "N1,N2", "", []string{readyCapture}, "Waiting cannot help"},
-		{"stops at a mistyped name", "restate0", "", []string{readyCapture}, "known nodes: restate-0 (N1)"},
+		{
+			name:  "waits",
+			nodes: "restate-0 restate-1",
+			captures: []string{
+				readyCapture, state("gate-node-down"), state("gate-catching-up"),
+				readyCapture, state("gate-catching-up"), readyCapture,
+			},
+			events: "restate-0 wait wait restate-1 wait",
+		},
+		{
+			name:     "ends although no region can be lost",
+			nodes:    "N1 N2",
+			captures: []string{state("region-loss-not-named")},
+			events:   "N1 N2",
+		},
+		{
+			name:     "stops if waiting cannot help",
+			nodes:    "N1,N2",
+			captures: []string{readyCapture},
+			refusal:  "Waiting cannot help",
+		},
+		{
+			name:     "stops at a mistyped name",
+			nodes:    "restate0",
+			captures: []string{readyCapture},
+			refusal:  "known nodes: restate-0 (N1)",
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			dir, queue := t.TempDir(), ""
@@ -100,10 +126,15 @@ restate_lint() {
 			loop := exec.Command(shell, "-c", strings.Replace(script, "restate-0 restate-1 restate-2", test.nodes, 1))
 			loop.Dir = dir
 			output, err := loop.CombinedOutput()
+			if wantsFailure := test.refusal != ""; (err != nil) != wantsFailure {
+				t.Errorf("the loop ends with the error %v, want a failure: %t\n%s", err, wantsFailure, output)
+			}
+			if !strings.Contains(string(output), test.refusal) {
+				t.Errorf("the output of the loop lacks %q:\n%s", test.refusal, output)
+			}
 			events, _ := os.ReadFile(filepath.Join(dir, "events")) // absent if nothing happened
-			if got := strings.Join(strings.Fields(string(events)), " "); got != test.events || (err == nil) != (test.refusal == "") ||
-				!strings.Contains(string(output), test.refusal) {
-				t.Errorf("events %q and error %v, want %q:\n%s", got, err, test.events, output)
+			if got := strings.Join(strings.Fields(string(events)), " "); got != test.events {
+				t.Errorf("the loop caused the events %q, want %q:\n%s", got, test.events, output)
 			}
 		})
 	}
@@ -142,17 +173,18 @@ func TestPrometheus_OmitsWhatIsUnknown(t *testing.T) {
 
 // A Pushgateway rejects duplicate series, and node_exporter a second HELP line for a name.
 func TestPrometheus_RepeatsNothingForSeveralCaptures(t *testing.T) {
-	_, metrics, _ := runCLI(t, nil, "check", "--format", "prometheus", readyCapture, testpath.Captures("restarts/gate-node-down/capture.tar.gz"))
+	_, metrics, _ := runCLI(t, nil, "check", "--format", "prometheus",
+		readyCapture, testpath.Captures("restarts/gate-node-down/capture.tar.gz"))
 	seen := make(map[string]bool)
 	for line := range strings.Lines(metrics) {
 		series := line[:strings.LastIndexByte(line, ' ')]
 		if seen[series] {
-			t.Errorf("%s is repeated", series)
+			t.Errorf("check prints %s again, want it once", series)
 		}
 		seen[series] = true
 	}
 	if n := strings.Count(metrics, "\nrestate_lint_capture_timestamp_seconds{"); n != 2 {
-		t.Errorf("%d captures, want 2:\n%s", n, metrics)
+		t.Errorf("check prints the timestamps of %d captures, want 2:\n%s", n, metrics)
 	}
 }
 
@@ -163,7 +195,7 @@ func TestPrometheus_PassesPromtool(t *testing.T) {
 		command := exec.Command(promtool, strings.Fields(arguments)...)
 		command.Dir, command.Stdin = monitoringDir, strings.NewReader(metrics)
 		if output, err := command.CombinedOutput(); err != nil {
-			t.Errorf("promtool %s: %v\n%s", arguments, err, output)
+			t.Errorf("promtool %s failed: %v\n%s", arguments, err, output)
 		}
 	}
 }
@@ -207,7 +239,7 @@ func TestCronJob_PassesSchemaCheck(t *testing.T) {
 		return schema.Validate(value)
 	}
 	if err := validate(manifest); err != nil {
-		t.Error(err)
+		t.Errorf("the schema rejects cronjob.yaml: %v", err)
 	}
 	if validate(bytes.Replace(manifest, []byte("readOnlyRootFilesystem"), []byte("readOnlyRoot"), 1)) == nil {
 		t.Error("the schema accepts a misspelled field")

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/report"
 	"restate-lint/analyze/statediff"
@@ -163,7 +165,10 @@ var chainChanges = []struct {
 // Golden files and diff compare the exact set of references to absent nodes, whatever its size.
 func TestGolden_ComparesExactSets(t *testing.T) {
 	without := func(all, others []string) []string {
-		return slices.DeleteFunc(slices.Clone(all), func(s string) bool { _, found := slices.BinarySearch(others, s); return found })
+		return slices.DeleteFunc(slices.Clone(all), func(s string) bool {
+			_, found := slices.BinarySearch(others, s)
+			return found
+		})
 	}
 	for i, shape := range []struct{ logs, segments int }{{2, 2}, {8, 20}, {3, 500}, {280, 6}, {25, 40}} {
 		for k, change := range chainChanges {
@@ -179,15 +184,18 @@ func TestGolden_ComparesExactSets(t *testing.T) {
 
 				// The length of a long chain is a finding of its own.
 				config := filepath.Join(t.TempDir(), "config.yaml")
-				if err := os.WriteFile(config, []byte("version: 1\nrules:\n  log-not-trimmed: off\n"), 0o600); err != nil {
-					t.Fatal(err)
-				}
+				addFile(t, config, []byte("version: 1\nrules:\n  log-not-trimmed: off\n"))
 				goldens := t.TempDir()
 				golden := func(fails bool, command string, arguments ...string) {
 					t.Helper()
 					arguments = append([]string{"golden", command, "--config", config, "--dir", goldens}, arguments...)
-					if code, stdout, stderr := runCLI(t, nil, arguments...); code > 1 || (code == 1) != fails {
-						t.Errorf("%d new and %d gone: %v exits with %d:\n%s%s", len(added), len(gone), arguments, code, stdout, stderr)
+					want := 0
+					if fails {
+						want = 1
+					}
+					if code, stdout, stderr := runCLI(t, nil, arguments...); code != want {
+						t.Errorf("with %d new and %d resolved references, %v exits with %d, want %d:\n%s%s",
+							len(added), len(gone), arguments, code, want, stdout, stderr)
 					}
 				}
 				golden(false, "accept", before)
@@ -196,10 +204,14 @@ func TestGolden_ComparesExactSets(t *testing.T) {
 				golden(false, "accept", "--allow-new-errors", after)
 				golden(false, "check", after)
 
-				_, report, _ := runCLI(t, nil, "diff", "--no-config", "--rule", "nodeset-*", "--format", "json", before, after)
-				got := changedReferences(t, report)
-				if !slices.Equal(got[statediff.FindingNew], added) || !slices.Equal(got[statediff.FindingResolved], gone) {
-					t.Errorf("diff reports\n%v\nwant new\n%v\nand resolved\n%v", got, added, gone)
+				_, report, _ := runCLI(t, nil, "diff", "--no-config", "--rule", "nodeset-*", "--format", "json",
+					before, after)
+				changed := changedReferences(t, report)
+				if got := changed[statediff.FindingNew]; !slices.Equal(got, added) {
+					t.Errorf("new references of diff mismatch (-want +got):\n%s", cmp.Diff(added, got))
+				}
+				if got := changed[statediff.FindingResolved]; !slices.Equal(got, gone) {
+					t.Errorf("resolved references of diff mismatch (-want +got):\n%s", cmp.Diff(gone, got))
 				}
 			})
 		}
@@ -215,8 +227,9 @@ func TestFormatLine_PrintsEveryReference(t *testing.T) {
 	for _, match := range pattern.FindAllStringSubmatch(lines, -1) {
 		got = append(got, fmt.Sprintf("log/%s/segment/%s/node/%s", match[2], match[3], match[1]))
 	}
-	if slices.Sort(got); !slices.Equal(got, m.references()) {
-		t.Errorf("got %d references, want %d", len(got), len(m.references()))
+	slices.Sort(got)
+	if want := m.references(); !slices.Equal(got, want) {
+		t.Errorf("references of check --format line mismatch (-want +got):\n%s", cmp.Diff(want, got))
 	}
 }
 
@@ -255,10 +268,15 @@ func TestOutputs_StaySmall(t *testing.T) {
 	// The golden file has one line of about 55 bytes for each removed node and log, and about 15 bytes
 	// for each affected open segment.
 	for name, limit := range map[string]int{"prod.golden.json": 130_000, "sarif": 100_000, "github": 100_000} {
-		if content, err := os.ReadFile(filepath.Join(dir, name)); err != nil || len(content) > limit ||
-			!strings.Contains(string(content), "nodeset-removed-node") {
-			t.Errorf("%s has %d bytes, or lacks the finding: %v", name, len(content), err)
-		}
+		t.Run(name, func(t *testing.T) {
+			content := readFile(t, dir, name)
+			if len(content) > limit {
+				t.Errorf("the file has %d bytes, want at most %d", len(content), limit)
+			}
+			if !strings.Contains(content, "nodeset-removed-node") {
+				t.Errorf("the file lacks the finding nodeset-removed-node:\n%.400s", content)
+			}
+		})
 	}
 }
 

@@ -34,13 +34,12 @@ func TestWorstExitCode(t *testing.T) {
 	}
 	for _, test := range tests {
 		if got := worstExitCode(test.codes...); got != test.want {
-			t.Errorf("worst of %v is %d, want %d", test.codes, got, test.want)
+			t.Errorf("worstExitCode(%v) = %d, want %d", test.codes, got, test.want)
 		}
 	}
 }
 
 func TestExitCodeFor_Findings(t *testing.T) {
-	outcome := func(state analyze.RuleState) analyze.RuleResult { return analyze.RuleResult{Rule: "r", State: state} }
 	tests := []struct {
 		name            string
 		failOn          lint.Severity
@@ -50,56 +49,79 @@ func TestExitCodeFor_Findings(t *testing.T) {
 		states []analyze.RuleState
 		want   exitCode
 	}{
-		{"nothing", lint.Note, true, 0, []analyze.RuleState{analyze.Passed, analyze.NotApplicable, analyze.Suppressed}, exitOK},
-		{"below the threshold", lint.Error, false, lint.Warning, nil, exitOK},
-		{"at the threshold", lint.Warning, false, lint.Warning, nil, exitFindings},
-		{"above the threshold", lint.Note, false, lint.Error, nil, exitFindings},
-		{"never", severityNever, false, lint.Error, nil, exitOK},
-		{"undecided", lint.Error, false, 0, []analyze.RuleState{analyze.Undecided}, exitOK},
-		{"undecided where all is required", lint.Error, true, 0, []analyze.RuleState{analyze.Undecided}, exitUnknown},
-		{"an error outranks undecided rules", lint.Error, true, lint.Error, []analyze.RuleState{analyze.Undecided}, exitFindings},
-		{"crashed", severityNever, true, lint.Error, []analyze.RuleState{analyze.Undecided, analyze.Crashed}, exitCrashed},
+		{
+			name: "nothing", failOn: lint.Note, requireComplete: true,
+			states: []analyze.RuleState{analyze.Passed, analyze.NotApplicable, analyze.Suppressed}, want: exitOK,
+		},
+		{name: "below the threshold", failOn: lint.Error, worst: lint.Warning, want: exitOK},
+		{name: "at the threshold", failOn: lint.Warning, worst: lint.Warning, want: exitFindings},
+		{name: "above the threshold", failOn: lint.Note, worst: lint.Error, want: exitFindings},
+		{name: "never", failOn: severityNever, worst: lint.Error, want: exitOK},
+		{name: "undecided", failOn: lint.Error, states: []analyze.RuleState{analyze.Undecided}, want: exitOK},
+		{
+			name: "undecided where all is required", failOn: lint.Error, requireComplete: true,
+			states: []analyze.RuleState{analyze.Undecided}, want: exitUnknown,
+		},
+		{
+			name: "an error outranks undecided rules", failOn: lint.Error, requireComplete: true, worst: lint.Error,
+			states: []analyze.RuleState{analyze.Undecided}, want: exitFindings,
+		},
+		{
+			name: "crashed", failOn: severityNever, requireComplete: true, worst: lint.Error,
+			states: []analyze.RuleState{analyze.Undecided, analyze.Crashed}, want: exitCrashed,
+		},
 	}
 	for _, test := range tests {
-		result := &diagnosis.Result{
-			Health: &health.Status{},
-			Result: analyze.Result{Findings: []lint.Finding{{Severity: lint.Error, Suppressed: &lint.Suppression{}}}},
-		}
-		if test.worst > 0 {
-			result.Findings = append(result.Findings, lint.Finding{Severity: test.worst})
-		}
-		for _, state := range test.states {
-			result.RuleResults = append(result.RuleResults, outcome(state))
-		}
-		criteria := analyze.Criteria{FailOn: test.failOn, RequireComplete: test.requireComplete}
-		result.Decide(diagnosis.Criteria{Criteria: criteria})
-		if got := exitCodeOf(result.Outcome); got != test.want {
-			t.Errorf("%s: exit code %d, want %d", test.name, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			result := &diagnosis.Result{
+				Health: &health.Status{},
+				Result: analyze.Result{Findings: []lint.Finding{{Severity: lint.Error, Suppressed: &lint.Suppression{}}}},
+			}
+			if test.worst > 0 {
+				result.Findings = append(result.Findings, lint.Finding{Severity: test.worst})
+			}
+			for _, state := range test.states {
+				result.RuleResults = append(result.RuleResults, analyze.RuleResult{Rule: "r", State: state})
+			}
+			criteria := analyze.Criteria{FailOn: test.failOn, RequireComplete: test.requireComplete}
+			result.Decide(diagnosis.Criteria{Criteria: criteria})
+			if got := exitCodeOf(result.Outcome); got != test.want {
+				t.Errorf("exitCodeOf(%+v) = %d, want %d", result.Outcome, got, test.want)
+			}
+		})
 	}
 }
 
 func TestExitCodeFor_ClusterHealth(t *testing.T) {
-	for _, test := range []struct {
-		service health.Service
-		data    health.Data
-		t       thresholds
-		want    exitCode
+	for name, test := range map[string]struct {
+		service  health.Service
+		data     health.Data
+		criteria analyze.Criteria
+		want     exitCode
 	}{
-		{health.ServiceAvailable, health.Lost, thresholds{failOn: lint.Error, requireComplete: true}, exitOK},
-		{health.Degraded, health.Safe, thresholds{failOn: lint.Note, requireComplete: true}, exitOK},
-		{health.Outage, health.Safe, thresholds{failOn: lint.Error}, exitFindings},
-		{health.Outage, health.Safe, thresholds{failOn: severityNever}, exitOK},
-		{health.ServiceUnknown, health.Safe, thresholds{failOn: lint.Error}, exitOK},
-		{health.ServiceUnknown, health.Safe, thresholds{failOn: severityNever, requireComplete: true}, exitUnknown},
-		{health.Outage, health.DataUnknown, thresholds{failOn: lint.Error, requireComplete: true}, exitFindings},
+		"available with lost data": {
+			health.ServiceAvailable, health.Lost, analyze.Criteria{FailOn: lint.Error, RequireComplete: true}, exitOK,
+		},
+		"degraded": {health.Degraded, health.Safe, analyze.Criteria{FailOn: lint.Note, RequireComplete: true}, exitOK},
+		"outage":   {health.Outage, health.Safe, analyze.Criteria{FailOn: lint.Error}, exitFindings},
+		"outage where nothing fails": {
+			health.Outage, health.Safe, analyze.Criteria{FailOn: severityNever}, exitOK,
+		},
+		"unknown": {health.ServiceUnknown, health.Safe, analyze.Criteria{FailOn: lint.Error}, exitOK},
+		"unknown where all is required": {
+			health.ServiceUnknown, health.Safe, analyze.Criteria{FailOn: severityNever, RequireComplete: true}, exitUnknown,
+		},
+		"an outage outranks unknown data": {
+			health.Outage, health.DataUnknown, analyze.Criteria{FailOn: lint.Error, RequireComplete: true}, exitFindings,
+		},
 	} {
-		result := &diagnosis.Result{Health: &health.Status{Service: test.service, Data: test.data}}
-		criteria := analyze.Criteria{FailOn: test.t.failOn, RequireComplete: test.t.requireComplete}
-		result.Decide(diagnosis.Criteria{Criteria: criteria})
-		if got := exitCodeOf(result.Outcome); got != test.want {
-			t.Errorf("%s, data %s: exit code %d, want %d", test.service, test.data, got, test.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			result := &diagnosis.Result{Health: &health.Status{Service: test.service, Data: test.data}}
+			result.Decide(diagnosis.Criteria{Criteria: test.criteria})
+			if got := exitCodeOf(result.Outcome); got != test.want {
+				t.Errorf("exitCodeOf(%+v) = %d, want %d", result.Outcome, got, test.want)
+			}
+		})
 	}
 }
 
@@ -123,9 +145,14 @@ func TestProcessCaptures_IsolatesPanics(t *testing.T) {
 	for range processCaptures(c, idleReader) {
 		read++
 	}
-	if c.exitCode != exitCrashed || read != 2 ||
-		!strings.Contains(stderr.String(), `bad: internal error, please report it: a bad \x1b day`) {
-		t.Errorf("got code %d, %d captures, %q", c.exitCode, read, stderr)
+	if read != 2 {
+		t.Errorf("processCaptures() yields %d captures, want 2", read)
+	}
+	if c.exitCode != exitCrashed {
+		t.Errorf("processCaptures() sets the exit code %d, want %d", c.exitCode, exitCrashed)
+	}
+	if want := `bad: internal error, please report it: a bad \x1b day`; !strings.Contains(stderr.String(), want) {
+		t.Errorf("processCaptures() prints the error %q, want it to contain %q", stderr, want)
 	}
 }
 
@@ -135,16 +162,25 @@ func (fullDiskWriter) Write([]byte) (int, error) { return 0, errors.New("no spac
 
 func TestRun_ReportsStdoutWriteError(t *testing.T) {
 	capture := filepath.FromSlash(testpath.Captures("exports/removed-node-1.7.12/4-tombstone"))
-	for _, arguments := range [][]string{
-		{"check", capture}, {"check", "--format", "json", capture}, {"describe", capture}, {"rules"},
-		{"explain", "--all"}, {"--version"}, {"--help"},
+	for name, arguments := range map[string][]string{
+		"check":         {"check", capture},
+		"check as JSON": {"check", "--format", "json", capture},
+		"describe":      {"describe", capture},
+		"rules":         {"rules"},
+		"explain":       {"explain", "--all"},
+		"version":       {"--version"},
+		"help":          {"--help"},
 	} {
-		env, _, stderr := bufferedEnvironment()
-		env.Stdout = fullDiskWriter{}
-		if code := Run(arguments, env); code != int(exitUnreadable) ||
-			stderr.String() != "restate-lint: standard output: no space left on device\n" {
-			t.Errorf("%q: exit code %d, %q", arguments, code, stderr)
-		}
+		t.Run(name, func(t *testing.T) {
+			env, _, stderr := bufferedEnvironment()
+			env.Stdout = fullDiskWriter{}
+			if code := Run(arguments, env); code != int(exitUnreadable) {
+				t.Errorf("Run(%q) = %d, want %d", arguments, code, exitUnreadable)
+			}
+			if got, want := stderr.String(), "restate-lint: standard output: no space left on device\n"; got != want {
+				t.Errorf("Run(%q) prints the error %q, want %q", arguments, got, want)
+			}
+		})
 	}
 }
 
@@ -158,11 +194,17 @@ func TestCheck_NoColorWithoutTerminal(t *testing.T) {
 	env.Stdout = file
 	capture := filepath.FromSlash(testpath.Captures("exports/removed-node-1.7.12/4-tombstone"))
 	if code := Run([]string{"check", capture}, env); code != 1 {
-		t.Errorf("exit code %d, want 1", code)
+		t.Errorf("check exits with %d, want 1", code)
 	}
 	text, err := os.ReadFile(file.Name())
-	if err != nil || bytes.Contains(text, []byte("\x1b")) || len(text) == 0 {
-		t.Errorf("%v: got %q", err, text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(text) == 0 {
+		t.Error("check prints nothing, want a report")
+	}
+	if bytes.Contains(text, []byte("\x1b")) {
+		t.Errorf("check prints %q, want no escape sequence", text)
 	}
 }
 
@@ -176,10 +218,13 @@ func FuzzArguments(f *testing.F) {
 		c := newInvocation(env)
 		arranged, err := c.reorderArgs(c.rootCommand(), strings.Split(line, "\x00"))
 		if err != nil && c.finish(err) != exitUsage {
-			t.Errorf("%q: %v", line, err)
+			t.Errorf("reorderArgs(%q) fails with %v, want a usage error", line, err)
 		}
-		if err == nil && arranged == nil || stdout.Len() > 0 {
-			t.Errorf("%q: neither a call nor an error, or output", line)
+		if err == nil && arranged == nil {
+			t.Errorf("reorderArgs(%q) = nil, want arguments or an error", line)
+		}
+		if stdout.Len() > 0 {
+			t.Errorf("reorderArgs(%q) prints %q, want nothing", line, stdout)
 		}
 	})
 }

@@ -60,8 +60,11 @@ func TestCheck_FleetIsOneTableWithTheWorstFirst(t *testing.T) {
 	chdirToFleet(t)
 	want := strings.Fields("f.tar.gz b.tar.gz e.tar.gz/later c.tar.gz a.tar.gz d.tar.gz e.tar.gz/capture g.tar.gz")
 	code, table, stderr := runCLI(t, nil, "check", "fleet/...")
-	if code != 3 || !strings.Contains(stderr, "c.tar.gz: the archive is truncated") {
-		t.Errorf("exit code %d: %s", code, stderr)
+	if code != 3 {
+		t.Errorf("check exits with %d, want 3", code)
+	}
+	if want := "c.tar.gz: the archive is truncated"; !strings.Contains(stderr, want) {
+		t.Errorf("check prints the error %q, want it to contain %q", stderr, want)
 	}
 	if got := firstGroups(`(?m)^  ([a-g]\S+)`, table); !slices.Equal(got, want) {
 		t.Errorf("the rows are %v, want %v", got, want)
@@ -74,7 +77,7 @@ func TestCheck_FleetIsOneTableWithTheWorstFirst(t *testing.T) {
 		`a.tar.gz +unknown +no loss detected +0 +-\n`,
 	} {
 		if !regexp.MustCompile(pattern).MatchString(table) {
-			t.Errorf("no match for %s in\n%s", pattern, table)
+			t.Errorf("check prints\n%s\nwant a match of %s", table, pattern)
 		}
 	}
 
@@ -95,10 +98,11 @@ func TestGolden_KeepsFilesOfArchivesThatAreOpenedLate(t *testing.T) {
 	chdirToFleet(t)
 	run := func(want int, arguments string) {
 		t.Helper()
-		code, stdout, stderr := runCLI(t, nil, strings.Fields(arguments)...)
-		files, _ := filepath.Glob("goldens/e.tar.gz/*")
-		if code != want || len(files) != 2 {
-			t.Fatalf("%s: exit code %d, golden files %v\n%s%s", arguments, code, files, stdout, stderr)
+		if code, stdout, stderr := runCLI(t, nil, strings.Fields(arguments)...); code != want {
+			t.Fatalf("%s exits with %d, want %d\n%s%s", arguments, code, want, stdout, stderr)
+		}
+		if files, _ := filepath.Glob("goldens/e.tar.gz/*"); len(files) != 2 {
+			t.Fatalf("%s leaves the golden files %q for e.tar.gz, want 2", arguments, files)
 		}
 	}
 	if err := errors.Join(os.Rename("fleet/c.tar.gz", "truncated"), os.Remove("fleet/f.tar.gz")); err != nil {
@@ -116,10 +120,10 @@ func TestGolden_KeepsFilesOfArchivesThatAreOpenedLate(t *testing.T) {
 // Both ways of splitting a fleet in the guide must report each archive exactly once.
 func TestFleetGuide_JobsCoverEachArchiveOnce(t *testing.T) {
 	testtool.Require(t, "xargs")
-	guide, err := os.ReadFile(testpath.Module("docs/guides/checking-many-clusters.md"))
-	scripts := firstGroups("(?s)```bash\n(.*?)```", string(guide))
-	if err != nil || len(scripts) != 2 {
-		t.Fatalf("found %d scripts: %v", len(scripts), err)
+	guide := readFile(t, testpath.Module("docs/guides/checking-many-clusters.md"))
+	scripts := firstGroups("(?s)```bash\n(.*?)```", guide)
+	if len(scripts) != 2 {
+		t.Fatalf("the guide has %d scripts, want 2", len(scripts))
 	}
 	chdirToFleet(t)
 	const distribute = "cd fleet; mkdir 0 1; rm e.*; mv [abc].* 0; mv [dfg].* 1"
@@ -135,13 +139,13 @@ func TestFleetGuide_JobsCoverEachArchiveOnce(t *testing.T) {
 			file := "results/" + job + ".ndjson"
 			rows, err := os.ReadFile(file)
 			if err := errors.Join(err, os.Remove(file)); err != nil {
-				t.Fatalf("%v\n%s", err, output)
+				t.Fatalf("job %s left no results: %v\n%s", job, err, output)
 			}
 			got = append(got, slices.Compact(firstGroups(`"capture":"(\w)`, string(rows)))...)
 		}
 		slices.Sort(got)
-		if strings.Join(got, "") != "abcdfg" {
-			t.Errorf("got the captures %v from\n%s", got, script)
+		if want := strings.Fields("a b c d f g"); !slices.Equal(got, want) {
+			t.Errorf("the jobs report the captures %v, want %v; the script is\n%s", got, want, script)
 		}
 	}
 }

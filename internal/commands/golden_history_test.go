@@ -56,7 +56,7 @@ func realHistories(t *testing.T) [][]string {
 	for _, series := range []string{"removed-node-1.7.12", "zone-aware-1.7.12", "unknown-node-1.7.12"} {
 		steps, _ := filepath.Glob(filepath.Join(dir, "exports", series, "?-*"))
 		if len(steps) < 2 {
-			t.Fatal(series, "is no history")
+			t.Fatalf("%s has %d captures, want at least 2", series, len(steps))
 		}
 		histories = append(histories, steps)
 	}
@@ -126,7 +126,7 @@ func TestGoldenCheck_PassesAfterSuggestedCommand(t *testing.T) {
 		}
 	}
 	if failures < 150 {
-		t.Errorf("only %d checks failed", failures)
+		t.Errorf("golden check failed %d times, want at least 150 suggestions to try", failures)
 	}
 }
 
@@ -154,28 +154,36 @@ func TestGoldenAccept_HigherVersionsChangeNoFile(t *testing.T) {
 func TestGolden_OlderExportResolvesNothing(t *testing.T) {
 	healthy, removed, _ := readExports(t)
 	now := raiseVersions(removed)
-	for _, older := range []twoDocuments{
-		healthy,
-		removed,
-		{nodesFile: healthy[nodesFile], logsFile: now[logsFile]},
-		{nodesFile: now[nodesFile], logsFile: healthy[logsFile]},
+	for name, older := range map[string]twoDocuments{
+		"before the removal":  healthy,
+		"only lower versions": removed,
+		"earlier nodes":       {nodesFile: healthy[nodesFile], logsFile: now[logsFile]},
+		"earlier logs":        {nodesFile: now[nodesFile], logsFile: healthy[logsFile]},
 	} {
-		t.Chdir(t.TempDir())
-		now.writeTo(t, "now/prod")
-		older.writeTo(t, "prod")
-		mustExit(t, "golden accept now/prod", 0)
-		for _, command := range []string{
-			"golden check", "golden check --only new", "golden check --only resolved", "diff now/prod",
-			"golden accept", "golden accept --only new", "golden accept --only resolved --allow-new-errors",
-		} {
-			out := mustNotWrite(t, command+" prod", 1)
-			if claimsRepair.MatchString(out) || strings.Contains(out, "joined") || !strings.Contains(out, "older export") {
-				t.Errorf("%s:\n%s", command, out)
+		t.Run(name, func(t *testing.T) {
+			t.Chdir(t.TempDir())
+			now.writeTo(t, "now/prod")
+			older.writeTo(t, "prod")
+			mustExit(t, "golden accept now/prod", 0)
+			for _, command := range []string{
+				"golden check", "golden check --only new", "golden check --only resolved", "diff now/prod",
+				"golden accept", "golden accept --only new", "golden accept --only resolved --allow-new-errors",
+			} {
+				out := mustNotWrite(t, command+" prod", 1)
+				if claimsRepair.MatchString(out) {
+					t.Errorf("%s claims a repair, want none:\n%s", command, out)
+				}
+				if strings.Contains(out, "joined") {
+					t.Errorf("%s claims that a node joined, want no such change:\n%s", command, out)
+				}
+				if want := "older export"; !strings.Contains(out, want) {
+					t.Errorf("the output of %s lacks %q:\n%s", command, want, out)
+				}
 			}
-		}
-		// After a restore, the older state is the truth.
-		mustExit(t, "golden accept --allow-new-errors prod", 0)
-		mustExit(t, "golden check prod", 0)
+			// After a restore, the older state is the truth.
+			mustExit(t, "golden accept --allow-new-errors prod", 0)
+			mustExit(t, "golden check prod", 0)
+		})
 	}
 }
 
@@ -207,8 +215,9 @@ func TestGolden_TrimResolvesFindingOfReturnedNode(t *testing.T) {
 	mustExit(t, "golden accept prod", 0)
 	logs := trimmedLogs(removed, "1,2,4")
 	raiseVersions(twoDocuments{nodesFile: healthy[nodesFile], logsFile: logs}).writeTo(t, "prod")
-	if out := mustExit(t, "golden check --only resolved prod", 1); !strings.Contains(out, "N4: 6 segments") {
-		t.Error(out)
+	out := mustExit(t, "golden check --only resolved prod", 1)
+	if want := "N4: 6 segments"; !strings.Contains(out, want) {
+		t.Errorf("the output of golden check --only resolved lacks %q:\n%s", want, out)
 	}
 }
 
@@ -266,27 +275,35 @@ func TestGoldenCheck_NamesThePathThatWasAccepted(t *testing.T) {
 	mustExit(t, "golden accept captures/...", 0)
 	mustNotWrite(t, "golden accept", 2)
 	out := mustExit(t, "golden check", 1)
-	if !strings.Contains(out, "was accepted for captures/...") || suggestedAccept.MatchString(out) {
-		t.Error(out)
+	if want := "was accepted for captures/..."; !strings.Contains(out, want) {
+		t.Errorf("the output of golden check lacks %q:\n%s", want, out)
+	}
+	if suggestedAccept.MatchString(out) {
+		t.Errorf("golden check suggests golden accept, want no such suggestion:\n%s", out)
 	}
 }
 
 func TestGolden_OneChangeOfDatedSeriesWritesOneFile(t *testing.T) {
 	healthy, removed, _ := readExports(t)
 	for _, command := range []string{"golden accept --allow-new-errors", "golden review"} {
-		t.Chdir(t.TempDir())
-		healthy.writeTo(t, "captures/prod-2026-12-01")
-		mustExit(t, "golden accept", 0)
-		for day := 3; day <= 5; day++ {
-			removed.writeTo(t, fmt.Sprint("captures/prod-2026-12-0", day))
-		}
-		var out strings.Builder
-		code := Run(strings.Fields(command), Environment{
-			Stdin: strings.NewReader("a\na\n"), Stdout: &out, Stderr: &out, Getenv: func(string) string { return "" },
+		t.Run(command, func(t *testing.T) {
+			t.Chdir(t.TempDir())
+			healthy.writeTo(t, "captures/prod-2026-12-01")
+			mustExit(t, "golden accept", 0)
+			for day := 3; day <= 5; day++ {
+				removed.writeTo(t, fmt.Sprint("captures/prod-2026-12-0", day))
+			}
+			var out strings.Builder
+			code := Run(strings.Fields(command), Environment{
+				Stdin: strings.NewReader("a\na\n"), Stdout: &out, Stderr: &out, Getenv: func(string) string { return "" },
+			})
+			if code != 0 {
+				t.Errorf("%s exits with %d, want 0:\n%s", command, code, &out)
+			}
+			if got := len(readGoldens(t)); got != 2 {
+				t.Errorf("%s leaves %d golden files, want 2:\n%s", command, got, &out)
+			}
+			mustExit(t, "golden check", 0)
 		})
-		if code != 0 || len(readGoldens(t)) != 2 {
-			t.Errorf("%s exits with %d:\n%s", command, code, &out)
-		}
-		mustExit(t, "golden check", 0)
 	}
 }

@@ -59,8 +59,11 @@ func TestHelp_ExamplesWork(t *testing.T) {
 	}
 	testtool.Require(t, "bash")
 	files, err := filepath.Glob("help/*.txt")
-	if err != nil || len(files) == 0 {
-		t.Fatalf("no help texts: %v", err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(files) == 0 {
+		t.Fatal("no file matches help/*.txt")
 	}
 	env := exampleEnvironment(t)
 	for _, file := range files {
@@ -72,10 +75,14 @@ func TestHelp_ExamplesWork(t *testing.T) {
 				command := exec.Command("bash", "-o", "pipefail", "-c", example) //nolint:gosec // the command comes from this repository
 				command.Dir, command.Env, command.Stderr = dir, env, &stderr
 				err := command.Run()
-				// Exit code 1 reports findings. Exit code 3 without a message reports missing
-				// evidence.
-				if code := command.ProcessState.ExitCode(); code != 0 && code != 1 && (code != 3 || stderr.Len() > 0) {
-					t.Errorf("%s: %v\n%s", example, err, &stderr)
+				switch command.ProcessState.ExitCode() {
+				case 0, 1: // 1 reports findings
+				case 3: // without a message, it reports missing evidence
+					if stderr.Len() > 0 {
+						t.Errorf("%s exits with 3 and an error message, want none:\n%s", example, &stderr)
+					}
+				default:
+					t.Errorf("%s fails with %v, want the exit code 0, 1 or 3:\n%s", example, err, &stderr)
 				}
 			}
 		})

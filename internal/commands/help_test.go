@@ -19,12 +19,15 @@ func TestHelp_FitsEightyColumns(t *testing.T) {
 		_, help, _ := runBuffered(append(path, "--help"))
 		for line := range strings.SplitSeq(help, "\n") {
 			canBreak := strings.Contains(strings.TrimSpace(line), " ") // unlike the JSON string in an example
-			if canBreak && utf8.RuneCountInString(line) > 80 {
-				t.Errorf("%q: %q", path, line)
+			if width := utf8.RuneCountInString(line); canBreak && width > 80 {
+				t.Errorf("%s --help prints a line of %d columns, want at most 80: %q", path, width, line)
 			}
 		}
-		if command != nil && command.Usage == "" || help == "" {
-			t.Errorf("%q has no help", path)
+		if help == "" {
+			t.Errorf("%s --help prints nothing, want a help text", path)
+		}
+		if command != nil && command.Usage == "" {
+			t.Errorf("%s has an empty Usage, want a summary", path)
 		}
 	}
 	fits(nil, nil)

@@ -126,75 +126,83 @@ func readTree(t *testing.T, root string) map[string]string {
 // requested directory. export must neither write through a symlink nor overwrite a file unasked.
 func TestRun_HostileArchiveMembersAreContained(t *testing.T) {
 	for _, form := range []string{"x.tar", "x.zip"} {
-		root := t.TempDir()
-		archive, out := filepath.Join(root, "in", form), filepath.Join(root, "out")
-		for _, dir := range []string{filepath.Dir(archive), out} {
-			if err := os.MkdirAll(dir, 0o700); err != nil {
+		t.Run(form, func(t *testing.T) {
+			root := t.TempDir()
+			archive, out := filepath.Join(root, "in", form), filepath.Join(root, "out")
+			for _, dir := range []string{filepath.Dir(archive), out} {
+				if err := os.MkdirAll(dir, 0o700); err != nil {
+					t.Fatal(err)
+				}
+			}
+			writeHostileArchive(t, archive)
+			if err := os.WriteFile(filepath.Join(root, "secret"), []byte("treasure"), 0o600); err != nil {
 				t.Fatal(err)
 			}
-		}
-		writeHostileArchive(t, archive)
-		if err := os.WriteFile(filepath.Join(root, "secret"), []byte("treasure"), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		before := readTree(t, root)
-		check := func(arguments ...string) (int, string) {
-			t.Helper()
-			code, stdout, stderr := runCLI(t, nil, arguments...)
-			for _, text := range []string{stdout, stderr} {
-				if i := strings.IndexFunc(text, func(r rune) bool {
-					return r != '\n' && (unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r))
-				}); i >= 0 {
-					t.Errorf("%v: %q", arguments, text[i:min(len(text), i+40)])
+			before := readTree(t, root)
+			check := func(arguments ...string) (int, string) {
+				t.Helper()
+				code, stdout, stderr := runCLI(t, nil, arguments...)
+				for _, text := range []string{stdout, stderr} {
+					if i := strings.IndexFunc(text, func(r rune) bool {
+						return r != '\n' && (unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r))
+					}); i >= 0 {
+						t.Errorf("%v prints %q, want no control character", arguments, text[i:min(len(text), i+40)])
+					}
+					for _, secret := range []string{"treasure", "root:"} {
+						if strings.Contains(text, secret) {
+							t.Errorf("%v followed a link, and prints %q from its target:\n%s", arguments, secret, text)
+						}
+					}
 				}
-				if strings.Contains(text, "treasure") || strings.Contains(text, "root:") {
-					t.Errorf("%v: a link was followed: %s", arguments, text)
+				if code == 4 {
+					t.Errorf("%v exits with 4, want no crash:\n%s", arguments, stderr)
 				}
+				return code, stdout + stderr
 			}
-			if code == 4 {
-				t.Errorf("%v: exit code %d: %s", arguments, code, stderr)
+			for _, arguments := range [][]string{
+				{"describe", "--documents"}, {"check"}, {"check", "--format", "json"}, {"check", "--format", "sarif"},
+				{"check", "--format", "github"}, {"check", "--format", "markdown"},
+			} {
+				check(append(arguments, archive)...)
+				check(append(arguments, archive+"/...")...)
 			}
-			return code, stdout + stderr
-		}
-		for _, arguments := range [][]string{
-			{"describe", "--documents"}, {"check"}, {"check", "--format", "json"}, {"check", "--format", "sarif"},
-			{"check", "--format", "github"}, {"check", "--format", "markdown"},
-		} {
-			check(append(arguments, archive)...)
-			check(append(arguments, archive+"/...")...)
-		}
-		if after := readTree(t, root); !maps.Equal(after, before) {
-			t.Errorf("%s: reading it changed\n%v\nto\n%v", form, before, after)
-		}
+			if after := readTree(t, root); !maps.Equal(after, before) {
+				t.Errorf("reading the archive changed the files from\n%v\nto\n%v", before, after)
+			}
 
-		// Plant a symlink where export will write a file.
-		document := filepath.Join(out, "nodes_config.json")
-		if err := os.Symlink(filepath.Join(root, "secret"), document); err != nil {
-			t.Skip(err)
-		}
-		before = readTree(t, root)
-		if code, text := check("export", "-o", out, archive+"/metadata"); code != 2 ||
-			!strings.Contains(text, "nodes_config.json already exists, so nothing was written") {
-			t.Errorf("%s: exit code %d: %s", form, code, text)
-		}
-		if after := readTree(t, root); !maps.Equal(after, before) {
-			t.Errorf("%s: files were written despite the error: %v", form, slices.Sorted(maps.Keys(after)))
-		}
-		if _, text := check("export", "--force", "-o", out, archive); !strings.Contains(text, "is not a regular file") {
-			t.Errorf("%s: the link was written to, or replaced: %s, want it to contain %q", form, text, "is not a regular file")
-		}
-		if err := os.Remove(document); err != nil {
-			t.Fatal(err)
-		}
-		check("export", "--force", "-o", out, archive)
-		after := readTree(t, root)
-		if !strings.HasPrefix(after["out/nodes_config.json"], "-rw------- {\n") {
-			t.Errorf("%s: exported %q", form, after["out/nodes_config.json"])
-		}
-		for name, content := range after {
-			if name != "out/nodes_config.json" && before[name] != content {
-				t.Errorf("%s: %s is %q, and was %q", form, name, content, before[name])
+			// Plant a symlink where export will write a file.
+			document := filepath.Join(out, "nodes_config.json")
+			if err := os.Symlink(filepath.Join(root, "secret"), document); err != nil {
+				t.Skip(err)
 			}
-		}
+			before = readTree(t, root)
+			code, text := check("export", "-o", out, archive+"/metadata")
+			if code != 2 {
+				t.Errorf("export to a link exits with %d, want 2", code)
+			}
+			if want := "nodes_config.json already exists, so nothing was written"; !strings.Contains(text, want) {
+				t.Errorf("export to a link prints %q, want it to contain %q", text, want)
+			}
+			if after := readTree(t, root); !maps.Equal(after, before) {
+				t.Errorf("export wrote files despite the error: %v", slices.Sorted(maps.Keys(after)))
+			}
+			_, text = check("export", "--force", "-o", out, archive)
+			if want := "is not a regular file"; !strings.Contains(text, want) {
+				t.Errorf("export --force to a link prints %q, want it to contain %q", text, want)
+			}
+			if err := os.Remove(document); err != nil {
+				t.Fatal(err)
+			}
+			check("export", "--force", "-o", out, archive)
+			after := readTree(t, root)
+			if got, want := after["out/nodes_config.json"], "-rw------- {\n"; !strings.HasPrefix(got, want) {
+				t.Errorf("export --force wrote the mode and content %q, want the prefix %q", got, want)
+			}
+			for name, content := range after {
+				if name != "out/nodes_config.json" && before[name] != content {
+					t.Errorf("export --force changed %s to %q, want %q", name, content, before[name])
+				}
+			}
+		})
 	}
 }

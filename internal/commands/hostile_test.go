@@ -51,8 +51,11 @@ func assertSafeOutput(t *testing.T, arguments []string, text string) {
 		if hasUnquotedInjection(line) {
 			t.Errorf("%.300q prints a planted command: %.300q", arguments, line)
 		}
-		if workflowCommandPattern.MatchString(line) || strings.Contains(line, "##[") {
+		if workflowCommandPattern.MatchString(line) {
 			t.Errorf("%.300q prints a workflow command: %.300q", arguments, line)
+		}
+		if strings.Contains(line, "##[") {
+			t.Errorf("%.300q prints a workflow command with the older marker: %.300q", arguments, line)
 		}
 	}
 }
@@ -143,14 +146,17 @@ func TestRun_EscapesHostileCaptureText(t *testing.T) {
 			{"removable", "--survey", "--format=html"}, {"removable", "N2", "--format=markdown"},
 			{"upgrade", "--to=1.7", "--format=markdown"}, {"upgrade", "--to=1.7", "--format=html"},
 			{"export", "--output=" + filepath.Join(to, "export")},
-			{"golden", "accept", "--dir=" + filepath.Join(to, "goldens")}, {"golden", "check", "--diff",
-				"--dir=" + filepath.Join(to, "none")},
+			{"golden", "accept", "--dir=" + filepath.Join(to, "goldens")},
+			{"golden", "check", "--dir=" + filepath.Join(to, "none")},
 			{"golden", "review", "--dir=" + filepath.Join(to, "none")},
-			{"golden", "review", "--format=json", "--dir=" + filepath.Join(to, "none")},
+			{"golden", "check", "--format=json", "--dir=" + filepath.Join(to, "none")},
 		} {
 			code, out, stderr := runBuffered(append(command, dir))
 			if code == int(exitCrashed) {
 				t.Errorf("%q crashed on %q: %s", command, text, stderr)
+			}
+			if strings.Contains(stderr, "--help\" for usage") {
+				t.Errorf("%q exits with a usage error, want it to read the capture: %s", command, stderr)
 			}
 			if command[len(command)-1] == "--color=always" {
 				out = regexp.MustCompile("\x1b\\[[0-9;]*m").ReplaceAllString(out, "")

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	"github.com/tidwall/gjson"
 
 	"restate-lint/internal/testing/testcapture"
@@ -47,8 +48,11 @@ func reportedFindings(t *testing.T, report string) []string {
 			Findings []struct{ Severity, Fingerprint, Title, Why string }
 		}
 	}
-	if err := json.Unmarshal([]byte(report), &parsed); err != nil || len(parsed.Captures) != 1 {
-		t.Fatalf("want a report of one capture, got error %v and %.300s", err, report)
+	if err := json.Unmarshal([]byte(report), &parsed); err != nil {
+		t.Fatalf("the report cannot be decoded: %v\n%.300s", err, report)
+	}
+	if len(parsed.Captures) != 1 {
+		t.Fatalf("the report has %d captures, want 1:\n%.300s", len(parsed.Captures), report)
 	}
 	var findings []string
 	for _, f := range parsed.Captures[0].Findings {
@@ -99,25 +103,32 @@ func TestCheck_InputFormsAgreeOnAbsentNodes(t *testing.T) {
 			wantCode, report, _ := runCLI(t, nil, "check", "--format=json", dir)
 			want := reportedFindings(t, report)
 			for _, id := range absent {
-				if !slices.ContainsFunc(want, func(finding string) bool { return strings.Contains(finding, "@node/"+id.String()+" ") }) {
-					t.Errorf("no finding about %v in %q", id, want)
+				isAboutNode := func(finding string) bool { return strings.Contains(finding, "@node/"+id.String()+" ") }
+				if !slices.ContainsFunc(want, isAboutNode) {
+					t.Errorf("check reports %q, want a finding about %v", want, id)
 				}
 			}
 			for _, form := range [][]string{files, {dir}, {"-"}, {dir + ".tar"}} {
 				code, report, stderr := runCLI(t, stdin(), append([]string{"check", "--format=json"}, form...)...)
-				if got := reportedFindings(t, report); code != wantCode || stderr != "" || !slices.Equal(got, want) {
-					t.Errorf("%q: exit code %d, want %d\ngot  %q\nwant %q\n%s", form, code, wantCode, got, want, stderr)
+				if code != wantCode {
+					t.Errorf("check %q exits with %d, want %d", form, code, wantCode)
+				}
+				if stderr != "" {
+					t.Errorf("check %q prints the error %q, want none", form, stderr)
+				}
+				if diff := cmp.Diff(want, reportedFindings(t, report)); diff != "" {
+					t.Errorf("check %q findings mismatch (-want +got):\n%s", form, diff)
 				}
 				verdict := gjson.Get(report, "captures.0.verdict.text").String()
 				for _, id := range absent {
 					if !strings.Contains(verdict, id.String()+" (") {
-						t.Errorf("%q: the verdict does not name %v: %s", form, id, verdict)
+						t.Errorf("check %q has the verdict %q, want it to name %v", form, verdict, id)
 					}
 				}
 			}
 		})
 	}
 	if tested < 5 {
-		t.Errorf("only %d captures have an absent node", tested)
+		t.Errorf("%d captures have an absent node, want at least 5", tested)
 	}
 }

@@ -32,15 +32,44 @@ func readStrictYAML(t *testing.T, name string, into any) {
 	}
 }
 
+// A preCommitHook is an entry of .pre-commit-hooks.yaml.
+type preCommitHook struct {
+	ID, Name, Description, Language, Entry, Files string
+	Args                                          []string
+	PassFilenames                                 *bool `yaml:"pass_filenames"`
+	AlwaysRun                                     bool  `yaml:"always_run"`
+}
+
+// readPreCommitHooks returns the three hooks that the repository offers.
+func readPreCommitHooks(t *testing.T) (hooks []preCommitHook) {
+	t.Helper()
+	readStrictYAML(t, ".pre-commit-hooks.yaml", &hooks)
+	if len(hooks) != 3 {
+		t.Fatalf(".pre-commit-hooks.yaml has %d hooks, want 3", len(hooks))
+	}
+	return hooks
+}
+
+func TestPreCommitHooks_AreComplete(t *testing.T) {
+	for _, hook := range readPreCommitHooks(t) {
+		t.Run(hook.ID, func(t *testing.T) {
+			for key, value := range map[string]string{"id": hook.ID, "name": hook.Name, "description": hook.Description} {
+				if value == "" {
+					t.Errorf("the hook has no %s", key)
+				}
+			}
+			if hook.Language != "golang" {
+				t.Errorf("the hook has the language %q, want golang", hook.Language)
+			}
+			if program := strings.Fields(hook.Entry)[0]; program != commands.Name {
+				t.Errorf("the hook runs %s, want %s", program, commands.Name)
+			}
+		})
+	}
+}
+
 // Each pre-commit hook must work in the root of a repository with its default arguments.
 func TestPreCommitHooks_RunAtRepositoryRoot(t *testing.T) {
-	var hooks []struct {
-		ID, Name, Description, Language, Entry, Files string
-		Args                                          []string
-		PassFilenames                                 *bool `yaml:"pass_filenames"`
-		AlwaysRun                                     bool  `yaml:"always_run"`
-	}
-	readStrictYAML(t, ".pre-commit-hooks.yaml", &hooks)
 	captures, err := filepath.Abs(testpath.Captures("exports"))
 	if err != nil {
 		t.Fatal(err)
@@ -53,186 +82,227 @@ func TestPreCommitHooks_RunAtRepositoryRoot(t *testing.T) {
 		return dir
 	}
 	healthy, faulty := repository("healthy-3node-1.7.12"), repository("removed-node-1.7.12/4-tombstone")
-	run := func(dir string, arguments ...string) (int, string) {
-		t.Chdir(dir)
-		var out bytes.Buffer
-		code := commands.Run(arguments, commands.Environment{
-			Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Getenv: func(string) string { return "" },
-		})
-		return code, out.String()
-	}
-	for _, hook := range hooks {
+	for _, hook := range readPreCommitHooks(t) {
 		if hook.ID == "restate-lint-config" {
 			continue // see TestPreCommitHooks_CheckServerConfigs
 		}
-		words := strings.Fields(hook.Entry)
-		if hook.ID == "" || hook.Name == "" || hook.Description == "" || hook.Language != "golang" ||
-			words[0] != commands.Name || hook.PassFilenames == nil || *hook.PassFilenames {
-			t.Errorf("the hook %+v is incomplete, or is given the files one by one", hook)
-		}
-		if !hook.AlwaysRun {
-			t.Errorf("%s does not run for a commit that only deletes files", hook.ID)
-		}
-		call := slices.Concat(words[1:], hook.Args)
-		if hook.ID == "restate-lint-golden" {
-			if code, out := run(healthy, call...); code != 1 || !strings.Contains(out, "no golden") {
-				t.Errorf("%s exits with %d where no report was accepted: %s", hook.ID, code, out)
+		t.Run(hook.ID, func(t *testing.T) {
+			if hook.PassFilenames == nil || *hook.PassFilenames {
+				t.Error("the hook is given the files one by one, want pass_filenames: false")
 			}
-			if code, out := run(healthy, "golden", "accept", "captures/..."); code != 0 {
-				t.Fatal(out)
+			if !hook.AlwaysRun {
+				t.Error("the hook does not run for a commit that only deletes files, want always_run: true")
 			}
-		} else if code, out := run(faulty, call...); code != 1 {
-			t.Errorf("%s exits with %d where there is an error: %s", hook.ID, code, out)
-		}
-		if code, out := run(healthy, call...); code != 0 {
-			t.Errorf("%s exits with %d: %s", hook.ID, code, out)
-		}
-	}
-	if len(hooks) != 3 {
-		t.Errorf("%d hooks", len(hooks))
+			call := slices.Concat(strings.Fields(hook.Entry)[1:], hook.Args)
+			if hook.ID == "restate-lint-golden" {
+				t.Chdir(healthy)
+				expectRun(t, call, 1, "no golden")
+				expectRun(t, []string{"golden", "accept", "captures/..."}, 0)
+			} else {
+				t.Chdir(faulty)
+				expectRun(t, call, 1)
+			}
+			t.Chdir(healthy)
+			expectRun(t, call, 0)
+		})
 	}
 }
 
 // The restate-lint-config hook receives the changed files as arguments. It must accept compose
 // files that are unrelated to Restate.
 func TestPreCommitHooks_CheckServerConfigs(t *testing.T) {
-	var hooks []struct{ ID, Name, Description, Language, Entry, Files string }
-	text, err := os.ReadFile("../../.pre-commit-hooks.yaml")
-	if err == nil {
-		err = yaml.Unmarshal(text, &hooks)
-	}
-	if err != nil || len(hooks) != 3 {
-		t.Fatal(err, hooks)
-	}
-	hook, dir := hooks[2], t.TempDir()
-	t.Chdir(dir)
+	hook := readPreCommitHooks(t)[2]
+	files := regexp.MustCompile(hook.Files)
+	t.Chdir(t.TempDir())
 	for name, c := range map[string]struct {
 		text string
 		code int
 	}{
-		"restate.toml":       {"cluster-name = \"orders\"\n", 0},
-		"restate-eu.toml":    {"advertised-address = \"http://<IP>:5122\"\n", 1},
-		"docker-compose.yml": {"services:\n  restate:\n    image: restatedev/restate\n    environment: {RESTATE_AUTO_PROVISION: 'no'}\n", 1},
-		// fails on a warning
-		"compose.yaml":           {"services:\n  restate:\n    image: restatedev/restate:1.8.1\n    environment: {RESTATE_BIFROST_PROVIDER: local}\n", 1},
+		"restate.toml":    {"cluster-name = \"orders\"\n", 0},
+		"restate-eu.toml": {"advertised-address = \"http://<IP>:5122\"\n", 1},
+		"docker-compose.yml": {
+			"services:\n  restate:\n    image: restatedev/restate\n    environment: {RESTATE_AUTO_PROVISION: 'no'}\n", 1,
+		},
+		"compose.yaml": { // fails on a warning
+			"services:\n  restate:\n    image: restatedev/restate:1.8.1\n" +
+				"    environment: {RESTATE_BIFROST_PROVIDER: local}\n", 1,
+		},
 		"compose.override.yaml":  {"services:\n  app:\n    image: example/orders\n", 0},
 		"docker-compose.dev.yml": {"version: '3'\nvolumes: {}\n", 0},
 	} {
-		if err := os.WriteFile(name, []byte(c.text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		var out bytes.Buffer
-		code := commands.Run(append(strings.Fields(hook.Entry)[1:], name), commands.Environment{
-			Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Getenv: func(string) string { return "" },
+		t.Run(name, func(t *testing.T) {
+			if !files.MatchString("deploy/" + name) {
+				t.Errorf("the hook's pattern %s does not match deploy/%s, want a match", files, name)
+			}
+			addFile(t, name, []byte(c.text))
+			expectRun(t, append(strings.Fields(hook.Entry)[1:], name), c.code)
 		})
-		if code != c.code || !regexp.MustCompile(hook.Files).MatchString("deploy/"+name) {
-			t.Errorf("%s of %s exits with %d: %s", hook.ID, name, code, out.String())
+	}
+	if files.MatchString("pyproject.toml") {
+		t.Errorf("the hook's pattern %s matches pyproject.toml, want no match", files)
+	}
+}
+
+// actionDir is the directory of the GitHub action, relative to the repository root.
+const actionDir = ".github/actions/check"
+
+// A gitHubAction is the content of action.yml.
+type gitHubAction struct {
+	Name, Description string
+	Inputs            map[string]struct {
+		Description, Default string
+		Required             bool
+	}
+	Outputs map[string]struct{ Description, Value string }
+	Runs    struct {
+		Using string
+		Steps []struct {
+			ID, Shell, Run string
+			Env            map[string]string
 		}
 	}
-	if regexp.MustCompile(hook.Files).MatchString("pyproject.toml") || hook.Name == "" || hook.Description == "" ||
-		hook.Language != "golang" {
-		t.Errorf("%+v", hook)
+}
+
+// readAction returns the definition of the GitHub action.
+func readAction(t *testing.T) (action gitHubAction) {
+	t.Helper()
+	readStrictYAML(t, actionDir+"/action.yml", &action)
+	return action
+}
+
+func TestGitHubAction_IsComplete(t *testing.T) {
+	action := readAction(t)
+	if action.Name == "" {
+		t.Error("the action has no name")
+	}
+	if action.Description == "" {
+		t.Error("the action has no description")
+	}
+	if got := action.Runs.Using; got != "composite" {
+		t.Errorf("the action runs using %q, want composite", got)
+	}
+	if got := len(action.Runs.Steps); got != 2 {
+		t.Errorf("the action has %d steps, want 2", got)
+	}
+	if got := len(action.Outputs); got != 2 {
+		t.Errorf("the action has %d outputs, want 2", got)
+	}
+	if got := len(action.Inputs); got != 5 {
+		t.Errorf("the action has %d inputs, want 5", got)
+	}
+	for name, input := range action.Inputs {
+		if input.Description == "" {
+			t.Errorf("the input %s has no description", name)
+		}
+	}
+	if input := action.Inputs["captures"]; input.Required == (input.Default != "") {
+		t.Errorf("the input captures has required: %t and default: %q, want exactly one of them",
+			input.Required, input.Default)
 	}
 }
 
 // To prevent script injection, the GitHub action must pass its inputs through environment
 // variables, never as expressions in a script. Every variable that a script reads must be set.
 func TestGitHubAction_PassesInputsThroughEnvironment(t *testing.T) {
-	var action struct {
-		Name, Description string
-		Inputs            map[string]struct {
-			Description, Default string
-			Required             bool
-		}
-		Outputs map[string]struct{ Description, Value string }
-		Runs    struct {
-			Using string
-			Steps []struct {
-				ID, Shell, Run string
-				Env            map[string]string
-			}
-		}
-	}
-	const dir = ".github/actions/check"
-	readStrictYAML(t, dir+"/action.yml", &action)
+	action := readAction(t)
 	given := regexp.MustCompile(`^\$\{\{ (inputs\.[a-z-]+|github\.[a-z_]+) \}\}$`)
 	script := regexp.MustCompile(`^bash "\$ACTION/([a-z]+\.sh)"$`)
 	variable := regexp.MustCompile(`\$\{?#?([A-Z][A-Z_]*)`)
 	used := make(map[string]bool)
 	for _, step := range action.Runs.Steps {
+		if step.Shell != "bash" {
+			t.Errorf("the step %q has the shell %q, want bash", step.Run, step.Shell)
+		}
 		name := script.FindStringSubmatch(step.Run)
-		if name == nil || step.Shell != "bash" {
-			t.Errorf("the step %q of the shell %q", step.Run, step.Shell)
+		if name == nil {
+			t.Errorf("a step runs %q, want a match of %s", step.Run, script)
 			continue
 		}
-		text, err := os.ReadFile(filepath.Join("../..", dir, name[1]))
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, read := range variable.FindAllStringSubmatch(string(text), -1) {
+		text := readFile(t, "../..", actionDir, name[1])
+		for _, read := range variable.FindAllStringSubmatch(text, -1) {
 			_, ok := step.Env[read[1]]
 			if !ok && !regexp.MustCompile(`^(GITHUB|RUNNER|BASH)_`).MatchString(read[1]) {
 				t.Errorf("%s reads %s, which it is not given", name[1], read[1])
 			}
 		}
 		for key, value := range step.Env {
+			if key != "ACTION" && !strings.Contains(text, key) {
+				t.Errorf("%s is given %s, which it does not read", name[1], key)
+			}
 			expression := given.FindStringSubmatch(value)
-			if expression == nil || key != "ACTION" && !strings.Contains(string(text), key) {
-				t.Errorf("%s is given %s=%s", name[1], key, value)
+			if expression == nil {
+				t.Errorf("%s is given %s=%s, want a match of %s", name[1], key, value, given)
 				continue
 			}
 			used[expression[1]] = true
 		}
 	}
-	for name, input := range action.Inputs {
-		if input.Description == "" || !used["inputs."+name] || input.Required == (input.Default != "") && name == "captures" {
-			t.Errorf("the input %s is not described, or nothing uses it", name)
+	for name := range action.Inputs {
+		if !used["inputs."+name] {
+			t.Errorf("no step is given the input %s", name)
 		}
 	}
-	if action.Runs.Using != "composite" || len(action.Runs.Steps) != 2 || len(action.Inputs) != 5 ||
-		len(action.Outputs) != 2 || action.Name == "" || action.Description == "" {
-		t.Errorf("%+v", action)
+}
+
+// A releaseConfig is the content of .goreleaser.yaml.
+type releaseConfig struct {
+	Version     int
+	ProjectName string `yaml:"project_name"`
+	Before      struct{ Hooks []string }
+	Builds      []struct {
+		Env, Flags, Ldflags, Goos, Goarch []string
+		ModTimestamp                      string `yaml:"mod_timestamp"`
+	}
+	Archives []struct {
+		NameTemplate    string `yaml:"name_template"`
+		Formats         []string
+		FormatOverrides []struct {
+			Goos    string
+			Formats []string
+		} `yaml:"format_overrides"`
+		BuildsInfo struct{ Mtime string } `yaml:"builds_info"`
+		Files      []struct {
+			Src         string
+			Info        struct{ Mtime string }
+			StripParent bool `yaml:"strip_parent"`
+		}
+	}
+	Checksum struct {
+		NameTemplate string `yaml:"name_template"`
+		Algorithm    string
+	}
+	Changelog struct{ Use, Sort string }
+}
+
+// readReleaseConfig returns the configuration of GoReleaser.
+func readReleaseConfig(t *testing.T) (release releaseConfig) {
+	t.Helper()
+	readStrictYAML(t, ".goreleaser.yaml", &release)
+	return release
+}
+
+func TestRelease_IsReproducible(t *testing.T) {
+	release := readReleaseConfig(t)
+	build, archive := release.Builds[0], release.Archives[0]
+	if !slices.Contains(build.Env, "CGO_ENABLED=0") {
+		t.Errorf("the build has the environment %q, want CGO_ENABLED=0 in it", build.Env)
+	}
+	if !slices.Contains(build.Flags, "-trimpath") {
+		t.Errorf("the build has the flags %q, want -trimpath among them", build.Flags)
+	}
+	if build.ModTimestamp == "" {
+		t.Error("the build has no mod_timestamp, want a fixed time")
+	}
+	if archive.BuildsInfo.Mtime == "" {
+		t.Error("the archive has no builds_info.mtime, want a fixed time")
 	}
 }
 
 // A release must contain an archive for every platform that the GitHub action supports, under the
 // file name that the action downloads.
 func TestRelease_ProvidesArchivesThatActionDownloads(t *testing.T) {
-	type info struct{ Mtime string }
-	var release struct {
-		Version     int
-		ProjectName string `yaml:"project_name"`
-		Before      struct{ Hooks []string }
-		Builds      []struct {
-			Env, Flags, Ldflags, Goos, Goarch []string
-			ModTimestamp                      string `yaml:"mod_timestamp"`
-		}
-		Archives []struct {
-			NameTemplate    string `yaml:"name_template"`
-			Formats         []string
-			FormatOverrides []struct {
-				Goos    string
-				Formats []string
-			} `yaml:"format_overrides"`
-			BuildsInfo info `yaml:"builds_info"`
-			Files      []struct {
-				Src         string
-				Info        info
-				StripParent bool `yaml:"strip_parent"`
-			}
-		}
-		Checksum struct {
-			NameTemplate string `yaml:"name_template"`
-			Algorithm    string
-		}
-		Changelog struct{ Use, Sort string }
-	}
-	readStrictYAML(t, ".goreleaser.yaml", &release)
+	release := readReleaseConfig(t)
 	build, archive := release.Builds[0], release.Archives[0]
-	if !slices.Contains(build.Env, "CGO_ENABLED=0") || !slices.Contains(build.Flags, "-trimpath") ||
-		build.ModTimestamp == "" || archive.BuildsInfo.Mtime == "" {
-		t.Errorf("not the same bytes every time: %+v", build)
-	}
 	name := template.Must(template.New("").Option("missingkey=error").Parse(archive.NameTemplate))
 	var names []string
 	for _, system := range build.Goos {
@@ -257,42 +327,51 @@ func TestRelease_ProvidesArchivesThatActionDownloads(t *testing.T) {
 		}
 	}
 	// Derive the download names from the install script.
-	script, err := os.ReadFile("../../.github/actions/check/install.sh")
-	if err != nil {
-		t.Fatal(err)
-	}
-	systems := regexp.MustCompile(`(?m)^  \w+\) os=(\w+) ending=([a-z.]+) ;;$`).FindAllStringSubmatch(string(script), -1)
-	processors := regexp.MustCompile(`(?m)^  \w+\) arch=(\w+) ;;$`).FindAllStringSubmatch(string(script), -1)
+	script := readFile(t, "../..", actionDir, "install.sh")
+	systems := regexp.MustCompile(`(?m)^  \w+\) os=(\w+) ending=([a-z.]+) ;;$`).FindAllStringSubmatch(script, -1)
+	processors := firstGroups(`(?m)^  \w+\) arch=(\w+) ;;$`, script)
+	download := firstGroups(`(?m)^archive=(.*)$`, script)[0]
 	var asked []string
 	for _, system := range systems {
 		for _, processor := range processors {
-			asked = append(asked, strings.NewReplacer("${version}", commands.Version, "${os}", system[1], "${arch}",
-				processor[1], "$ending", system[2]).
-				Replace(regexp.MustCompile(`(?m)^archive=(.*)$`).FindStringSubmatch(string(script))[1]))
+			variables := strings.NewReplacer(
+				"${version}", commands.Version, "${os}", system[1], "${arch}", processor, "$ending", system[2])
+			asked = append(asked, variables.Replace(download))
 		}
 	}
-	if len(names) != 6 || !slices.Equal(names, asked) {
-		t.Errorf("the release has %q, and the action asks for %q", names, asked)
+	if len(names) != 6 {
+		t.Errorf("the release has the archives %q, want 6", names)
 	}
-	if !strings.Contains(string(script), " "+release.Checksum.NameTemplate+" ") || release.Checksum.Algorithm != "sha256" {
-		t.Errorf("the action asks for other checksums than %+v", release.Checksum)
+	if !slices.Equal(names, asked) {
+		t.Errorf("the release has the archives %q, want those that the action downloads: %q", names, asked)
 	}
-	nightly, err := os.ReadFile("../../.ci/nightly")
-	if err != nil {
-		t.Fatal(err)
+	if file := release.Checksum.NameTemplate; !strings.Contains(script, " "+file+" ") {
+		t.Errorf("the release has its checksums in %s, which install.sh does not mention", file)
 	}
-	for _, loop := range []string{"for os in " + strings.Join(build.Goos, " ") + ";",
-		"for architecture in " + strings.Join(build.Goarch, " ") + ";"} {
-		if !strings.Contains(string(nightly), loop) {
-			t.Errorf(".ci/nightly does not build %q", loop)
+	if got := release.Checksum.Algorithm; got != "sha256" {
+		t.Errorf("the release has checksums of the algorithm %q, want sha256", got)
+	}
+}
+
+func TestRelease_NightlyBuildsEveryPlatform(t *testing.T) {
+	build, nightly := readReleaseConfig(t).Builds[0], readFile(t, "../../.ci/nightly")
+	for _, loop := range []string{
+		"for os in " + strings.Join(build.Goos, " ") + ";",
+		"for architecture in " + strings.Join(build.Goarch, " ") + ";",
+	} {
+		if !strings.Contains(nightly, loop) {
+			t.Errorf(".ci/nightly lacks the loop %q", loop)
 		}
 	}
-	// The linker silently ignores -X for an unknown variable, so .ci/nightly also checks that the
-	// built program reports its commit.
+}
+
+// The linker silently ignores -X for an unknown variable, so .ci/nightly also checks that the
+// built program reports its commit.
+func TestRelease_EveryBuildSetsTheCommit(t *testing.T) {
 	const commit = "-X restate-lint/internal/commands.commit="
 	for _, file := range []string{".goreleaser.yaml", ".ci/nightly", ".github/actions/check/install.sh"} {
-		if text, err := os.ReadFile(filepath.Join("../..", file)); err != nil || !bytes.Contains(text, []byte(commit)) {
-			t.Errorf("%s does not tell the program its commit: %v", file, err)
+		if !strings.Contains(readFile(t, "../..", file), commit) {
+			t.Errorf("%s lacks the linker flag %q", file, commit)
 		}
 	}
 }
@@ -322,7 +401,10 @@ func TestGitHubAction_RunsExampleWorkflow(t *testing.T) {
 		t.Fatal(err)
 	}
 	workspace, used := t.TempDir(), 0 // another repository
-	for dir, capture := range map[string]string{"captures/prod": "removed-node-1.7.12/3-disabled", "broken": "removed-node-1.7.12/4-tombstone"} {
+	for dir, capture := range map[string]string{
+		"captures/prod": "removed-node-1.7.12/3-disabled",
+		"broken":        "removed-node-1.7.12/4-tombstone",
+	} {
 		if err := os.CopyFS(filepath.Join(workspace, dir), os.DirFS(exampleCaptures+capture)); err != nil {
 			t.Fatal(err)
 		}
@@ -335,18 +417,24 @@ func TestGitHubAction_RunsExampleWorkflow(t *testing.T) {
 		used++
 		// The capture has an error, which was accepted.
 		if code, log, summary := runAction(t, workspace, step.With); code != "0" {
-			t.Errorf("%v exits with %s: %s\n%s", step.With, code, log, summary)
+			t.Errorf("the action with %v exits with %q, want 0:\n%s\n%s", step.With, code, log, summary)
 		}
 	}
 	if used != 2 {
-		t.Errorf("it uses the action %d times", used)
+		t.Errorf("the workflow uses the action %d times, want 2", used)
 	}
 	code, log, summary := runAction(t, workspace, map[string]string{"captures": "broken"})
-	if code != "1" || !strings.Contains(log, "::error file=broken/metadata/bifrost_config.json,line=90,") {
-		t.Errorf("exit code %s: %s", code, log)
+	if code != "1" {
+		t.Errorf("the action exits with %q on a broken cluster, want 1:\n%s", code, log)
 	}
-	if !strings.HasPrefix(summary, "# restate-lint: 1 error") || !strings.Contains(summary, "N4 was removed") {
-		t.Errorf("the summary is %s", summary)
+	if want := "::error file=broken/metadata/bifrost_config.json,line=90,"; !strings.Contains(log, want) {
+		t.Errorf("the log of the action lacks %q:\n%s", want, log)
+	}
+	if want := "# restate-lint: 1 error"; !strings.HasPrefix(summary, want) {
+		t.Errorf("the job summary does not start with %q:\n%s", want, summary)
+	}
+	if want := "N4 was removed"; !strings.Contains(summary, want) {
+		t.Errorf("the job summary lacks %q:\n%s", want, summary)
 	}
 }
 
@@ -354,27 +442,12 @@ func TestGitHubAction_RunsExampleWorkflow(t *testing.T) {
 // returns the exit-code output, the log, and the job summary.
 func runAction(t *testing.T, workspace string, with map[string]string) (code, log, summary string) {
 	t.Helper()
-	var action struct {
-		Inputs map[string]struct{ Default string }
-		Runs   struct {
-			Steps []struct {
-				Run string
-				Env map[string]string
-			}
-		}
-	}
-	text, err := os.ReadFile("../../.github/actions/check/action.yml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := yaml.Unmarshal(text, &action); err != nil {
-		t.Fatal(err)
-	}
+	action := readAction(t)
 	repository, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)
 	}
-	known := []string{"${{ github.action_path }}", filepath.Join(repository, ".github/actions/check"),
+	known := []string{"${{ github.action_path }}", filepath.Join(repository, actionDir),
 		"${{ github.action_repository }}", "", "${{ github.action_ref }}", ""}
 	for name, input := range action.Inputs {
 		known = append(known, "${{ inputs."+name+" }}", cmp.Or(with[name], input.Default))
@@ -406,18 +479,7 @@ func runAction(t *testing.T, workspace string, with map[string]string) (code, lo
 
 // The guides must refer only to action inputs, action outputs and pre-commit hooks that exist.
 func TestReadme_NamesExistingActionInputsAndHooks(t *testing.T) {
-	var action struct{ Inputs, Outputs map[string]any }
-	metadata, err := os.ReadFile("../../.github/actions/check/action.yml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := yaml.Unmarshal(metadata, &action); err != nil {
-		t.Fatal(err)
-	}
-	hooks, err := os.ReadFile("../../.pre-commit-hooks.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
+	action, hooks := readAction(t), readFile(t, "../../.pre-commit-hooks.yaml")
 	actions, named := 0, 0
 	for _, block := range readmeCodeBlocks(t) {
 		if block.language != "yaml" || !strings.HasPrefix(block.lines[0], "- ") {
@@ -436,24 +498,27 @@ func TestReadme_NamesExistingActionInputsAndHooks(t *testing.T) {
 				actions++
 				for input := range item.With {
 					if _, ok := action.Inputs[input]; !ok {
-						t.Errorf("the action has no input %s", input)
+						t.Errorf("%s: the action has no input %s", block.pos, input)
 					}
 				}
 			}
 			for _, output := range regexp.MustCompile(`outputs\.([a-z-]+)`).FindAllStringSubmatch(item.If, -1) {
 				if _, ok := action.Outputs[output[1]]; !ok {
-					t.Errorf("the action has no output %s", output[1])
+					t.Errorf("%s: the action has no output %s", block.pos, output[1])
 				}
 			}
 			for _, hook := range item.Hooks {
 				named++
-				if !bytes.Contains(hooks, []byte("- id: "+hook.ID+"\n")) {
-					t.Errorf("there is no hook %s", hook.ID)
+				if !strings.Contains(hooks, "- id: "+hook.ID+"\n") {
+					t.Errorf("%s: there is no hook %s", block.pos, hook.ID)
 				}
 			}
 		}
 	}
-	if actions != 1 || named != 1 {
-		t.Errorf("it uses %d actions and %d hooks", actions, named)
+	if actions != 1 {
+		t.Errorf("the guides use the action %d times, want once", actions)
+	}
+	if named != 1 {
+		t.Errorf("the guides name %d hooks, want 1", named)
 	}
 }

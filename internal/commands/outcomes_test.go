@@ -133,7 +133,7 @@ func runInFormats(t *testing.T, commandLine string, formats []string) (code int,
 	for _, name := range formats {
 		content, err := os.ReadFile(filepath.Join(dir, name))
 		if err != nil {
-			t.Fatalf("%s: exit code %d, %v\n%s", commandLine, code, err, errOut)
+			t.Fatalf("%s exits with %d and writes no %s report: %v\n%s", commandLine, code, name, err, errOut)
 		}
 		if load.IsEvidence(filepath.Join(dir, name)) {
 			t.Errorf("%s: the next run would refuse to replace the %s report", commandLine, name)
@@ -150,11 +150,14 @@ func requireUnchecked(t *testing.T, commandLine string, formats []string) {
 	code, outputs := runInFormats(t, commandLine, formats)
 	patterns, isExpected := map[int]map[string]string{1: failedPatterns, 3: notCheckedPatterns}[code]
 	if !isExpected {
-		t.Errorf("%s: exit code %d", commandLine, code)
+		t.Errorf("%s exits with %d, want 1 or 3", commandLine, code)
 	}
 	for name, output := range outputs {
-		if notCheckedPatterns[name] == "" || !regexp.MustCompile(patterns[name]).MatchString(output) {
-			t.Errorf("%s: exit code %d, but %s has %.400q", commandLine, code, name, output)
+		if notCheckedPatterns[name] == "" {
+			t.Errorf("notCheckedPatterns lacks the format %s", name)
+		}
+		if want := patterns[name]; !regexp.MustCompile(want).MatchString(output) {
+			t.Errorf("%s exits with %d and prints %.400q as %s, want a match of %s", commandLine, code, output, name, want)
 		}
 	}
 }
@@ -172,17 +175,22 @@ func TestRun_EveryCommandAndFormatShowsUncheckedInput(t *testing.T) {
 			healthy.writeTo(t, "whole/prod")
 			input.files.writeTo(t, "prod")
 			code, outputs := runInFormats(t, "check --fail-on never "+input.argument, []string{"json"})
+			if code != 3 {
+				t.Errorf("check exits with %d, want 3", code)
+			}
 			got := gjson.Get(outputs["json"], "[failures.0.outcome,captures.0.outcome].0")
-			isExplained := got.Get("cause").Str == string(input.cause) && strings.Contains(got.Get("reason").Str, input.reason)
-			if code != 3 || !isExplained {
-				t.Errorf("exit code %d and the outcome %s, want the cause %s and %q", code, got, input.cause, input.reason)
+			if cause := got.Get("cause").Str; cause != string(input.cause) {
+				t.Errorf("check reports the cause %q, want %q", cause, input.cause)
+			}
+			if reason := got.Get("reason").Str; !strings.Contains(reason, input.reason) {
+				t.Errorf("check reports the reason %q, want it to contain %q", reason, input.reason)
 			}
 			if gjson.Get(outputs["json"], "captures.0.health.data").Str == "safe" {
-				t.Error("the data is called safe")
+				t.Error("check calls the data safe, want no such claim")
 			}
 			mustExit(t, "golden accept "+input.argument, 3)
 			if pathExists("goldens") {
-				t.Error("the input was accepted")
+				t.Error("golden accept created the directory goldens, want nothing written")
 			}
 			mustExit(t, "golden accept whole/prod", 0)
 			for commandLine, formats := range map[string][]string{
@@ -215,11 +223,14 @@ func TestRun_EveryFormatShowsUnansweredQuestion(t *testing.T) {
 	all := formatNames(format.Formats())
 	for _, argument := range []string{"prod", "other/restate.toml", "other/t.txt"} {
 		code, outputs := runInFormats(t, "check "+argument, all)
+		if code != 0 {
+			t.Errorf("check %s exits with %d, want 0", argument, code)
+		}
 		delete(outputs, "text") // these two also list the evidence that was not checked
 		delete(outputs, "markdown")
 		for name, output := range outputs {
-			if code != 0 || regexp.MustCompile(notCheckedPatterns[name]).MatchString(output) {
-				t.Errorf("%s: exit code %d, and %s has %.400q", argument, code, name, output)
+			if pattern := notCheckedPatterns[name]; regexp.MustCompile(pattern).MatchString(output) {
+				t.Errorf("check %s prints %.400q as %s, want no match of %s", argument, output, name, pattern)
 			}
 		}
 	}
@@ -239,19 +250,27 @@ func TestCheck_FormatsShowFailureWithoutFinding(t *testing.T) {
 	}
 	const commandLine = "check --fail-on never --require-fault-tolerance --rule nodeset-* faults-1.8.1/9-n3-n5-dead"
 	code, outputs := runInFormats(t, commandLine, slices.Collect(maps.Keys(patterns)))
+	if code != 1 {
+		t.Errorf("check exits with %d, want 1", code)
+	}
 	for name, output := range outputs {
-		if code != 1 || !strings.Contains(output, patterns[name]) {
-			t.Errorf("exit code %d, and %s has %.400q", code, name, output)
+		if !strings.Contains(output, patterns[name]) {
+			t.Errorf("check prints %.400q as %s, want it to contain %q", output, name, patterns[name])
 		}
 	}
 }
 
 func TestRun_ReportDoesNotReplaceUnreadableInput(t *testing.T) {
 	t.Chdir(t.TempDir())
-	twoDocuments{"c.tar.gz": "\x1f\x8b damaged"}.writeTo(t, "prod")
+	const damaged = "\x1f\x8b damaged"
+	twoDocuments{"c.tar.gz": damaged}.writeTo(t, "prod")
 	mustExit(t, "whatif prod/c.tar.gz -o prod/c.tar.gz", 2, 3)
-	if content, err := os.ReadFile("prod/c.tar.gz"); string(content) != "\x1f\x8b damaged" {
-		t.Errorf("the input is now %q: %v", content, err)
+	content, err := os.ReadFile("prod/c.tar.gz")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if string(content) != damaged {
+		t.Errorf("whatif changed its input to %q, want %q", content, damaged)
 	}
 }
 
@@ -282,23 +301,26 @@ func TestGoldenCheck_FolderInSeriesIsAnInput(t *testing.T) {
 
 func TestGoldenCheck_OtherClusterDoesNotHideFailedExport(t *testing.T) {
 	healthy, _, _ := readExports(t)
-	for _, c := range []struct{ arguments, exported, failed string }{
-		{"us/...", "us/west/2026-12-02", "us/2026-12-02"},
-		{"eu/... us/...", "eu/2026-12-02", "us/2026-12-02"},
-		{"eu/... us/...", "eu/2026-12-01", "us/2026-12-02"},
-		{"./... us/...", "eu/2026-12-02", "us/2026-12-02"},
+	for name, c := range map[string]struct{ arguments, exported, failed string }{
+		"nested cluster":        {arguments: "us/...", exported: "us/west/2026-12-02", failed: "us/2026-12-02"},
+		"same day":              {arguments: "eu/... us/...", exported: "eu/2026-12-02", failed: "us/2026-12-02"},
+		"earlier day":           {arguments: "eu/... us/...", exported: "eu/2026-12-01", failed: "us/2026-12-02"},
+		"overlapping arguments": {arguments: "./... us/...", exported: "eu/2026-12-02", failed: "us/2026-12-02"},
 	} {
-		t.Chdir(t.TempDir())
-		for _, cluster := range []string{"eu", "us", "us/west"} {
-			healthy.writeTo(t, cluster+"/2026-12-01")
-		}
-		mustExit(t, "golden accept "+c.arguments, 0)
-		mustExit(t, "golden check "+c.arguments, 0)
-		healthy.writeTo(t, c.exported)
-		twoDocuments{}.writeTo(t, c.failed)
-		if out := mustExit(t, "golden check "+c.arguments, 3); !strings.Contains(out, "1 not compared") {
-			t.Errorf("%v:\n%s", c, out)
-		}
+		t.Run(name, func(t *testing.T) {
+			t.Chdir(t.TempDir())
+			for _, cluster := range []string{"eu", "us", "us/west"} {
+				healthy.writeTo(t, cluster+"/2026-12-01")
+			}
+			mustExit(t, "golden accept "+c.arguments, 0)
+			mustExit(t, "golden check "+c.arguments, 0)
+			healthy.writeTo(t, c.exported)
+			twoDocuments{}.writeTo(t, c.failed)
+			out := mustExit(t, "golden check "+c.arguments, 3)
+			if want := "1 not compared"; !strings.Contains(out, want) {
+				t.Errorf("the output of golden check %s lacks %q:\n%s", c.arguments, want, out)
+			}
+		})
 	}
 }
 
@@ -309,7 +331,10 @@ func TestGoldenCheck_DamagedExportIsNoDifference(t *testing.T) {
 	mustExit(t, "golden accept prod", 0)
 	twoDocuments{nodesFile: "", logsFile: healthy[logsFile]}.writeTo(t, "prod")
 	out := mustExit(t, "golden check prod", 3)
-	if strings.Contains(out, "different") || strings.Count(out, "not checked") != 1 {
-		t.Errorf("got:\n%s", out)
+	if strings.Contains(out, "different") {
+		t.Errorf("golden check reports a difference, want none:\n%s", out)
+	}
+	if got := strings.Count(out, "not checked"); got != 1 {
+		t.Errorf("golden check prints \"not checked\" %d times, want once:\n%s", got, out)
 	}
 }

@@ -23,8 +23,15 @@ func TestRedact_NamesFileIsPrivate(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, _, stderr := runCLI(t, nil, "redact", "--names", names, testpath.Captures("exports/healthy-3node-1.7.12"))
-	if info, err := os.Stat(names); err != nil || info.Size() == 0 || info.Mode().Perm() != 0o600 {
-		t.Errorf("%v, %v: %s", info, err, stderr)
+	info, err := os.Stat(names)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if info.Size() == 0 {
+		t.Errorf("redact left the file empty, want the names\n%s", stderr)
+	}
+	if got := info.Mode().Perm(); got != 0o600 {
+		t.Errorf("redact left the file with the mode %#o, want 0600", got)
 	}
 }
 
@@ -60,18 +67,28 @@ func TestRun_ReplacesOnlyRegularFiles(t *testing.T) {
 				}
 				code, _, stderr := runCLI(t, nil, append(strings.Fields(line), capture)...)
 				if code == 2 {
-					t.Fatal(stderr)
+					t.Fatalf("with a link to %s, the command exits with 2, want no usage error:\n%s", target, stderr)
 				}
-				if info, err := os.Lstat(files[0]); err != nil || info.Mode().Type() != fs.ModeSymlink {
-					t.Errorf("the link to %s was replaced: %v", target, err)
+				info, err := os.Lstat(files[0])
+				if err != nil {
+					t.Fatalf("the link to %s was removed: %v", target, err)
 				}
-				if text, err := os.ReadFile("target"); err != nil || (len(text) > 0) != (named && target == "target") {
-					t.Errorf("with a link to %s, the target has %d bytes: %v, %s", target, len(text), err, stderr)
+				if info.Mode().Type() != fs.ModeSymlink {
+					t.Errorf("the link to %s now has the mode %v, want a link", target, info.Mode())
+				}
+				isWritten := readFile(t, "target") != ""
+				if want := named && target == "target"; isWritten != want {
+					t.Errorf("with a link to %s, the file target was written: %t, want %t\n%s",
+						target, isWritten, want, stderr)
 				}
 			}
 		})
 	}
-	if info, err := os.Stat(os.DevNull); err != nil || info.Mode().IsRegular() {
-		t.Fatalf("%s was replaced: %v", os.DevNull, err)
+	info, err := os.Stat(os.DevNull)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if info.Mode().IsRegular() {
+		t.Errorf("%s is now a regular file, want a device", os.DevNull)
 	}
 }

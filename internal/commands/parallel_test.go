@@ -11,6 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
 )
@@ -45,27 +47,30 @@ func TestProcessCaptures_PreservesInputOrder(t *testing.T) {
 		}
 	}
 	for _, cores := range []int{1, 2, 7} {
-		defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(cores))
-		env, _, got := bufferedEnvironment()
-		var started atomic.Int64
-		c, used := newInvocation(env), 0
-		c.inputs = captures
-		for capture, read := range processCaptures(c, seriesReader[string]{process: func(capture load.Capture, _ *evidence.Capture) (string, error) {
-			started.Add(1)
-			time.Sleep(time.Duration(rand.IntN(1000)) * time.Microsecond)
-			return capture.Name, nil
-		}}) {
-			if used++; int(started.Load()) > used+cores {
-				t.Errorf("%d captures started on %d cores, but only %d consumed", started.Load(), cores, used)
+		t.Run(fmt.Sprint(cores, " cores"), func(t *testing.T) {
+			defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(cores))
+			env, _, got := bufferedEnvironment()
+			var started atomic.Int64
+			c, used := newInvocation(env), 0
+			c.inputs = captures
+			process := func(capture load.Capture, _ *evidence.Capture) (string, error) {
+				started.Add(1)
+				time.Sleep(time.Duration(rand.IntN(1000)) * time.Microsecond)
+				return capture.Name, nil
 			}
-			if read.failure == nil && read.value != capture.Name {
-				t.Errorf("got the result of %s for %s", read.value, capture.Name)
+			for capture, read := range processCaptures(c, seriesReader[string]{process: process}) {
+				if used++; int(started.Load()) > used+cores {
+					t.Errorf("%d captures started with %d consumed, want at most %d", started.Load(), used, used+cores)
+				}
+				if read.failure == nil && read.value != capture.Name {
+					t.Errorf("processCaptures() yields the result of %s, want that of %s", read.value, capture.Name)
+				}
+				fmt.Fprintln(got, capture.Name, read.failure, read.err)
 			}
-			fmt.Fprintln(got, capture.Name, read.failure, read.err)
-		}
-		if got.String() != want.String() {
-			t.Errorf("%d cores: got\n%s\nwant\n%s", cores, got, want)
-		}
+			if diff := cmp.Diff(want.String(), got.String()); diff != "" {
+				t.Errorf("processCaptures() output mismatch (-sequential +concurrent):\n%s", diff)
+			}
+		})
 	}
 }
 
@@ -84,8 +89,11 @@ func TestProcessCaptures_StopsWorkersOnBreak(t *testing.T) {
 func TestMapInOrder_PassesPanicToCaller(t *testing.T) {
 	var got []int
 	defer func() {
-		if problem := recover(); problem == nil || !slices.Equal(got, []int{6, 3}) {
-			t.Errorf("got %v and the panic %v, want the results before the division by zero", got, problem)
+		if recover() == nil {
+			t.Error("mapInOrder() returned, want the panic of the division by zero")
+		}
+		if want := []int{6, 3}; !slices.Equal(got, want) {
+			t.Errorf("mapInOrder() yields %v before the panic, want %v", got, want)
 		}
 	}()
 	for _, quotient := range mapInOrder(slices.Values([]int{1, 2, 0, 3}), func(n int) int { return 6 / n }) {

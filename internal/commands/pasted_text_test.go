@@ -57,22 +57,30 @@ var otherLines = []string{
 }
 
 // transports are the ways in which a whole text reaches a file.
-var transports = []func(string) string{
-	func(text string) string { return text },
-	func(text string) string { return strings.ReplaceAll(text, "\n", "\r\n") },
-	func(text string) string { return "> " + strings.ReplaceAll(text, "\n", "\n> ") },
-	func(text string) string { return strings.ReplaceAll("\n"+text, "\n", "\n    ") },
-	func(text string) string { return strings.ReplaceAll("\n"+text, "\n", "\n2026-01-02T03:04:05.678Z ") },
-	func(text string) string { return strings.ReplaceAll("\n"+text, "\n", "\nJan  2 03:04:05 n1 sh[7]: ") },
-	func(text string) string { return strings.ReplaceAll("\n"+text, "\n", "\nrestate-1  | ") },
-	func(text string) string { return strings.Repeat("a long banner\n", 5000) + text },
-	quoteJSON,
-	func(text string) string {
+var transports = []struct {
+	name  string
+	apply func(string) string
+}{
+	{"unchanged", func(text string) string { return text }},
+	{"CRLF", func(text string) string { return strings.ReplaceAll(text, "\n", "\r\n") }},
+	{"quoted mail", func(text string) string { return "> " + strings.ReplaceAll(text, "\n", "\n> ") }},
+	{"indented", prefixLines("    ")},
+	{"timestamps", prefixLines("2026-01-02T03:04:05.678Z ")},
+	{"syslog", prefixLines("Jan  2 03:04:05 n1 sh[7]: ")},
+	{"Docker Compose", prefixLines("restate-1  | ")},
+	{"long banner", func(text string) string { return strings.Repeat("a long banner\n", 5000) + text }},
+	{"JSON string", quoteJSON},
+	{"AWS Systems Manager", func(text string) string {
 		return `{"Status": "Success", "StandardOutputContent": ` + quoteJSON(text) + "}\n"
-	},
-	func(text string) string {
+	}},
+	{"Ansible", func(text string) string {
 		return "n1 | CHANGED => {\n  \"results\": [{\"stdout\": " + quoteJSON(text) + "}]\n}\n"
-	},
+	}},
+}
+
+// prefixLines returns a transport that writes an empty line, and then each line after prefix.
+func prefixLines(prefix string) func(string) string {
+	return func(text string) string { return strings.ReplaceAll("\n"+text, "\n", "\n"+prefix) }
 }
 
 func quoteJSON(text string) string {
@@ -107,13 +115,15 @@ func TestCheck_TextAroundDocumentsChangesNothing(t *testing.T) {
 			files[len(files)-1] += document + other()
 		}
 		for i := range files {
-			files[i] = transports[rapid.IntRange(0, len(transports)-1).Draw(r, "transport")](files[i])
+			files[i] = transports[rapid.IntRange(0, len(transports)-1).Draw(r, "transport")].apply(files[i])
 		}
 		code, got := checkTexts(t, dir, files...)
-		gotFindings, wantFindings := findingValues(got, "nodeset-", "fingerprint"), findingValues(want, "nodeset-", "fingerprint")
-		if code != wantCode || !slices.Equal(gotFindings, wantFindings) {
-			r.Fatalf("got exit code %d and %q, want %d and %q\n%s%s", code, gotFindings, wantCode, wantFindings,
-				got.Get("captures.0.gaps"), got.Get("failures"))
+		if code != wantCode {
+			r.Fatalf("check exits with %d, want %d\n%s%s", code, wantCode, got.Get("captures.0.gaps"), got.Get("failures"))
+		}
+		wantFindings := findingValues(want, "nodeset-", "fingerprint")
+		if findings := findingValues(got, "nodeset-", "fingerprint"); !slices.Equal(findings, wantFindings) {
+			r.Fatalf("check reports %q, want %q\n%s", findings, wantFindings, got.Get("captures.0.gaps"))
 		}
 		withFindings += min(len(wantFindings), 1)
 	})
@@ -133,10 +143,12 @@ func TestCheck_BrokenLineDoesNotTakeFieldsOfLaterLines(t *testing.T) {
 		}
 		content += string(document) + "\n" + `{"level":"info","log_id":3}` + "\n"
 	}
-	for i, transport := range transports {
-		if code, report := checkTexts(t, t.TempDir(), transport(content)); code != 0 {
-			t.Errorf("transport %d: exit code %d and the gaps %s", i, code, report.Get("captures.0.gaps"))
-		}
+	for _, transport := range transports {
+		t.Run(transport.name, func(t *testing.T) {
+			if code, report := checkTexts(t, t.TempDir(), transport.apply(content)); code != 0 {
+				t.Errorf("check exits with %d, want 0; the gaps are %s", code, report.Get("captures.0.gaps"))
+			}
+		})
 	}
 }
 
@@ -161,35 +173,42 @@ func TestCheck_PositionsReferToOriginalFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i, transport := range transports {
-		content := transport(string(terminal))
-		_, stdout, _ := runCLI(t, strings.NewReader(content), "check", "--rule=nodeset-removed-node", "--format=line", "-")
-		positions := regexp.MustCompile(`(?m)^stdin:(\d+):(\d+):`).FindAllStringSubmatch(stdout, -1)
-		if len(positions) != 8 {
-			t.Errorf("transport %d: want 8 references to N4, got\n%s", i, stdout)
-		}
-		for _, position := range positions {
-			line, column := gjson.Parse(position[1]).Int(), gjson.Parse(position[2]).Int()
-			if at := strings.Split(content, "\n")[line-1][column-2:][:3]; !regexp.MustCompile(`[\[,]4[,\]]`).MatchString(at) {
-				t.Errorf("transport %d: %s points at %q", i, position[0], at)
+	for _, transport := range transports {
+		t.Run(transport.name, func(t *testing.T) {
+			content := transport.apply(string(terminal))
+			_, stdout, _ := runCLI(t, strings.NewReader(content),
+				"check", "--rule=nodeset-removed-node", "--format=line", "-")
+			positions := regexp.MustCompile(`(?m)^stdin:(\d+):(\d+):`).FindAllStringSubmatch(stdout, -1)
+			if len(positions) != 8 {
+				t.Errorf("check prints %d references to N4, want 8:\n%s", len(positions), stdout)
 			}
-		}
+			for _, position := range positions {
+				line, column := gjson.Parse(position[1]).Int(), gjson.Parse(position[2]).Int()
+				at := strings.Split(content, "\n")[line-1][column-2:][:3]
+				if !regexp.MustCompile(`[\[,]4[,\]]`).MatchString(at) {
+					t.Errorf("%s points at the middle of %q, want the member 4 of a nodeset", position[0], at)
+				}
+			}
+		})
 	}
 }
 
 func TestCheck_TablesSurviveEveryTransport(t *testing.T) {
 	dir := t.TempDir()
 	for _, name := range []string{"wrapped-n4.txt", "borders.txt", "nodes-and-describe.txt"} {
-		content, err := os.ReadFile(testpath.Module("snapshots/evidence/pasted/testdata/terminals/" + name))
-		if err != nil {
-			t.Fatal(err)
-		}
-		_, want := checkTexts(t, dir, string(content))
-		for i, transport := range transports {
-			code, got := checkTexts(t, dir, transport(string(content)))
-			if found := findingValues(got, "", "fingerprint"); code != 1 || !slices.Equal(found, findingValues(want, "", "fingerprint")) {
-				t.Errorf("%s, transport %d: exit code %d and %q", name, i, code, found)
-			}
+		content := readFile(t, testpath.Module("snapshots/evidence/pasted/testdata/terminals"), name)
+		_, original := checkTexts(t, dir, content)
+		want := findingValues(original, "", "fingerprint")
+		for _, transport := range transports {
+			t.Run(name+"/"+transport.name, func(t *testing.T) {
+				code, report := checkTexts(t, dir, transport.apply(content))
+				if code != 1 {
+					t.Errorf("check exits with %d, want 1", code)
+				}
+				if got := findingValues(report, "", "fingerprint"); !slices.Equal(got, want) {
+					t.Errorf("check reports %q, want %q", got, want)
+				}
+			})
 		}
 	}
 }
@@ -212,7 +231,9 @@ func arbitraryValue(depth int) *rapid.Generator[any] {
 func TestCheck_ArbitraryInputNeverPasses(t *testing.T) {
 	dir := t.TempDir()
 	// One setting alone is a server configuration.
-	lines := slices.DeleteFunc(slices.Clone(otherLines), func(line string) bool { return strings.HasPrefix(line, "cluster-name") })
+	lines := slices.DeleteFunc(slices.Clone(otherLines), func(line string) bool {
+		return strings.HasPrefix(line, "cluster-name")
+	})
 	property.Check(t, func(r *rapid.T) {
 		value := arbitraryValue(3).Draw(r, "value")
 		asJSON, _ := json.MarshalIndent(value, "", "  ") // both can encode every generated value
@@ -220,10 +241,11 @@ func TestCheck_ArbitraryInputNeverPasses(t *testing.T) {
 		text := strings.Join(rapid.SliceOf(rapid.OneOf(rapid.SampledFrom(lines), rapid.String())).Draw(r, "text"), "\n")
 		for _, content := range []string{string(asJSON), string(asYAML), text, text + "\n" + string(asJSON)} {
 			code, report := checkTexts(t, dir, content)
-			verdict := report.Get("captures.0.verdict")
-			isExpected := (code == 1 || code == 3) && (!verdict.Exists() || verdict.Get("severity").Exists())
-			if !isExpected {
-				r.Fatalf("exit code %d and verdict %s for\n%s", code, verdict, content)
+			if code != 1 && code != 3 {
+				r.Fatalf("check exits with %d, want 1 or 3 for\n%s", code, content)
+			}
+			if verdict := report.Get("captures.0.verdict"); verdict.Exists() && !verdict.Get("severity").Exists() {
+				r.Fatalf("check has the verdict %s, want none or one with a severity for\n%s", verdict, content)
 			}
 		}
 	})
@@ -232,7 +254,8 @@ func TestCheck_ArbitraryInputNeverPasses(t *testing.T) {
 // Each table of the real restatectl, at every width, is checked with the document that it lacks.
 func TestCheck_TablesProveTheSameAtEveryWidth(t *testing.T) {
 	dir := testcapture.Extract(t, testpath.Module("snapshots/evidence/pasted/testdata/widths.tar.zst"))
-	const absent, removed, lost, down = "nodeset-unknown-node N4", "nodeset-removed-node N4", "log-server-data-loss N13", "node-dead N13"
+	const absent, removed = "nodeset-unknown-node N4", "nodeset-removed-node N4"
+	const lost, down = "log-server-data-loss N13", "node-dead N13"
 	for command, test := range map[string]struct {
 		document    documents.Kind
 		healthyCode int
@@ -252,21 +275,32 @@ func TestCheck_TablesProveTheSameAtEveryWidth(t *testing.T) {
 		"sql-logs":            {documents.NodesConfig, 0, []string{lost, removed}},
 	} {
 		for _, form := range []string{"compact.80", "compact.120", "compact.200", "borders.80", "borders.120", "borders.200"} {
-			check := func(state string) (code int, found []string) {
-				code, stdout, _ := runCLI(t, nil, "check", "--no-config", "--format=json",
-					filepath.Join(dir, state, command+"."+form+".txt"), filepath.Join(dir, state, string(test.document)+".json"))
-				for _, finding := range gjson.Get(stdout, `captures.0.findings.#(severity!="note")#`).Array() {
-					found = append(found, finding.Get("rule").Str+" "+finding.Get("subject.node").String())
+			t.Run(command+"."+form, func(t *testing.T) {
+				check := func(state string) (code int, found []string) {
+					code, stdout, _ := runCLI(t, nil, "check", "--no-config", "--format=json",
+						filepath.Join(dir, state, command+"."+form+".txt"),
+						filepath.Join(dir, state, string(test.document)+".json"))
+					for _, finding := range gjson.Get(stdout, `captures.0.findings.#(severity!="note")#`).Array() {
+						found = append(found, finding.Get("rule").Str+" "+finding.Get("subject.node").String())
+					}
+					slices.Sort(found)
+					return code, slices.Compact(found)
 				}
-				slices.Sort(found)
-				return code, slices.Compact(found)
-			}
-			if code, found := check("healthy"); code != test.healthyCode || len(found) > 0 {
-				t.Errorf("%s.%s of a healthy cluster: exit code %d and %q", command, form, code, found)
-			}
-			if code, found := check("broken"); code == 0 || !slices.Equal(found, test.broken) {
-				t.Errorf("%s.%s: exit code %d and %q, want %q", command, form, code, found, test.broken)
-			}
+				code, found := check("healthy")
+				if code != test.healthyCode {
+					t.Errorf("check of the healthy cluster exits with %d, want %d", code, test.healthyCode)
+				}
+				if len(found) > 0 {
+					t.Errorf("check of the healthy cluster reports %q, want nothing", found)
+				}
+				code, found = check("broken")
+				if code == 0 {
+					t.Error("check of the broken cluster exits with 0, want a failure")
+				}
+				if !slices.Equal(found, test.broken) {
+					t.Errorf("check of the broken cluster reports %q, want %q", found, test.broken)
+				}
+			})
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	"github.com/tidwall/gjson"
 
 	"restate-lint/internal/testing/testpath"
@@ -26,32 +27,48 @@ func TestPlan_IsTheSameInAllCommands(t *testing.T) {
 	capture := testpath.Captures("repairs/upgrade-step-order.tar.gz")
 	want := commandsAt(t, []string{"check", capture}, `captures.0.plan.#(stage=="repair")#|@this`)
 	if len(want) < 2 {
-		t.Fatalf("the plan has the commands %q", want)
+		t.Fatalf("the plan of check has the commands %q, want at least 2", want)
 	}
-	if got := commandsAt(t, []string{"removable", "N4", capture}, "nodes.0.steps"); !slices.Equal(got, want) {
-		t.Errorf("removable has the commands %q, and check %q", got, want)
+	got := commandsAt(t, []string{"removable", "N4", capture}, "nodes.0.steps")
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("commands mismatch (-check +removable):\n%s", diff)
 	}
-	if got := commandsAt(t, []string{"upgrade", "--to", "1.8", capture}, `plan.#(stage==~false)#|@this`); !slices.Equal(got, want) {
-		t.Errorf("upgrade has the commands %q, and check %q", got, want)
+	got = commandsAt(t, []string{"upgrade", "--to", "1.8", capture}, `plan.#(stage==~false)#|@this`)
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("commands mismatch (-check +upgrade):\n%s", diff)
 	}
 }
 
 // The error that blocks an upgrade is the finding of check, and refers to the same commands.
 func TestUpgrade_ReportsTheFindingOfCheck(t *testing.T) {
-	capture, finding := testpath.Captures("repairs/upgrade-step-order.tar.gz"), `findings.#(rule=="nodeset-removed-node").`
-	facts := func(report gjson.Result) []string {
-		all := []string{report.Get(finding + "fingerprint").Str, report.Get(finding + "affected.count").Raw}
+	capture := testpath.Captures("repairs/upgrade-step-order.tar.gz")
+	const finding = `findings.#(rule=="nodeset-removed-node").`
+	type findingFacts struct {
+		Fingerprint, AffectedCount string
+		Commands                   []string
+	}
+	facts := func(report gjson.Result) findingFacts {
+		f := findingFacts{
+			Fingerprint:   report.Get(finding + "fingerprint").Str,
+			AffectedCount: report.Get(finding + "affected.count").Raw,
+		}
 		for _, id := range report.Get(finding + "steps").Array() {
 			if command := report.Get("plan.#(id==" + id.Raw + ").command").Str; command != "" {
-				all = append(all, command)
+				f.Commands = append(f.Commands, command)
 			}
 		}
-		return all
+		return f
 	}
 	_, checked, _ := runCLI(t, nil, "check", "--format", "json", capture)
 	_, gated, _ := runCLI(t, nil, "upgrade", "--to", "1.8", "--format", "json", capture)
 	got, want := facts(gjson.Parse(gated)), facts(gjson.Get(checked, "captures.0"))
-	if class := gjson.Get(gated, finding+"class").Str; class != "blocker" || len(want) < 3 || !slices.Equal(got, want) {
-		t.Errorf("upgrade has a %q with %q, and check has %q", class, got, want)
+	if len(want.Commands) == 0 {
+		t.Fatalf("check reports the finding %+v, want one with commands", want)
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("finding mismatch (-check +upgrade):\n%s", diff)
+	}
+	if class := gjson.Get(gated, finding+"class").Str; class != "blocker" {
+		t.Errorf("upgrade gives the finding the class %q, want blocker", class)
 	}
 }

@@ -48,12 +48,11 @@ func assertPrints(t *testing.T, arguments []string, parts ...string) {
 func TestProgress_ReportsNameTheBasisOfEachState(t *testing.T) {
 	const basis = "observed for partitions 1-3, otherwise inferred"
 	healthy := extractProgressCapture(t, "healthy", bytes.Clone)
-	if code, stdout, _ := runCLI(t, nil, "check", healthy); code != 0 || strings.Contains(stdout, "inferred") {
-		t.Errorf("exit code %d:\n%s", code, stdout)
-	}
+	expectRun(t, []string{"check", healthy}, 0, "not inferred")
 	assertPrints(t, []string{"check", "--all", healthy}, basis)
 	assertPrints(t, []string{"check", "--format", "html", healthy}, basis)
-	assertPrints(t, []string{"describe", "--documents", healthy}, "progress_sample - 1,164 restatectl/sample-2", "ingress_reads")
+	assertPrints(t, []string{"describe", "--documents", healthy},
+		"progress_sample - 1,164 restatectl/sample-2", "ingress_reads")
 	assertPrints(t, []string{"check", "--all", extractProgressCapture(t, "large-packets-short-backlog", bytes.Clone)},
 		"observed for partitions 2 and 4, otherwise inferred", "Partitions 2 and 4 have stalled leaders")
 }
@@ -68,20 +67,18 @@ func TestProgress_SurvivesRedaction(t *testing.T) {
 		"only-admin-dead":             "observed for partition 0",
 		"broken-link-1.6.2":           "(N1). Test requests through",
 	} {
-		redacted := filepath.Join(t.TempDir(), "redacted.tar")
-		if code, _, stderr := runCLI(t, nil, "redact", "--output", redacted, extractProgressCapture(t, name, bytes.Clone)); code != 0 {
-			t.Fatalf("%s: exit code %d: %s", name, code, stderr)
-		}
-		assertPrints(t, []string{"check", "--all", redacted}, part)
+		t.Run(name, func(t *testing.T) {
+			redacted := filepath.Join(t.TempDir(), "redacted.tar")
+			expectRun(t, []string{"redact", "--output", redacted, extractProgressCapture(t, name, bytes.Clone)}, 0)
+			assertPrints(t, []string{"check", "--all", redacted}, part)
+		})
 	}
 }
 
 // Which states are observed depends on the traffic during the capture, and on whether curl exists.
 func TestProgress_DoesNotChangeGoldens(t *testing.T) {
 	goldens := t.TempDir()
-	if code, _, stderr := runCLI(t, nil, "golden", "accept", "--dir", goldens, extractProgressCapture(t, "healthy", bytes.Clone)); code != 0 {
-		t.Fatal(stderr)
-	}
+	expectRun(t, []string{"golden", "accept", "--dir", goldens, extractProgressCapture(t, "healthy", bytes.Clone)}, 0)
 	busy := extractProgressCapture(t, "healthy", func(data []byte) []byte {
 		data = regexp.MustCompile(`("sample":2,.*"applied_log_lsn":)`).ReplaceAll(data, []byte("${1}9"))
 		return bytes.ReplaceAll(data, []byte(`"responded"`), []byte(`"not-connected"`))

@@ -60,7 +60,7 @@ func TestReadme_IsShort(t *testing.T) {
 		t.Fatal(err)
 	}
 	if lines := bytes.Count(text, []byte{'\n'}); lines > 200 {
-		t.Errorf("it has %d lines, and may have 200: move reference material to docs/", lines)
+		t.Errorf("README.md has %d lines, want at most 200: move reference material to docs/", lines)
 	}
 }
 
@@ -69,14 +69,26 @@ func TestReadme_IsShort(t *testing.T) {
 func TestReadme_OpensWithNodesetCheckAndTests(t *testing.T) {
 	blocks := readmeCodeBlocks(t)
 	quickStart, report := blocks[0].lines, strings.Join(blocks[1].lines, "\n")
-	if len(quickStart) != 2 || !strings.HasPrefix(quickStart[0], "go run . check ") || quickStart[1] != "go test ./..." {
-		t.Fatalf("the first code block does not run a check and the tests: %q", quickStart)
+	if len(quickStart) != 2 {
+		t.Fatalf("the first code block is %q, want 2 commands", quickStart)
 	}
-	if blocks[1].language != "console" || blocks[1].lines[0] != "$ "+quickStart[0] {
-		t.Errorf("the second code block is not the session of the first command:\n%s", report)
+	if got, want := quickStart[0], "go run . check "; !strings.HasPrefix(got, want) {
+		t.Errorf("the first command is %q, want the prefix %q", got, want)
 	}
-	if !strings.Contains(report, "1 ERROR: nodesets reference N4 (removed).") || strings.Contains(report, "\n…") {
-		t.Errorf("the first report is not the whole report on one removed node:\n%s", report)
+	if got, want := quickStart[1], "go test ./..."; got != want {
+		t.Errorf("the second command is %q, want %q", got, want)
+	}
+	if got := blocks[1].language; got != "console" {
+		t.Errorf("the second code block has the language %q, want console", got)
+	}
+	if got, want := blocks[1].lines[0], "$ "+quickStart[0]; got != want {
+		t.Errorf("the second code block starts with %q, want %q", got, want)
+	}
+	if want := "1 ERROR: nodesets reference N4 (removed)."; !strings.Contains(report, want) {
+		t.Errorf("the first report lacks %q:\n%s", want, report)
+	}
+	if strings.Contains(report, "\n…") {
+		t.Errorf("the first report omits lines, want the whole report:\n%s", report)
 	}
 }
 
@@ -106,7 +118,7 @@ func TestReadme_SessionsMatchOutput(t *testing.T) {
 			t.Run(command, func(t *testing.T) {
 				got := runInRepository(t, command, scratch)
 				if !matchesTranscript(strings.Split(strings.TrimRight(got, "\n"), "\n"), want) {
-					t.Errorf("it should print\n%s\nbut it prints\n%s", strings.Join(want, "\n"), got)
+					t.Errorf("the command prints\n%s\nwant, as in %s:\n%s", got, b.pos, strings.Join(want, "\n"))
 				}
 			})
 		}
@@ -136,16 +148,19 @@ func TestReadme_ShellCommandsWork(t *testing.T) {
 			command.Dir = dir
 			command.Env = env
 			if output, err := command.CombinedOutput(); err != nil && !isUnknownVerdict(string(output)) {
-				t.Errorf("%s: %s: %v\n%s", b.pos, line, err, output)
+				t.Errorf("%s: %s fails with %v, want success or the verdict UNKNOWN:\n%s", b.pos, line, err, output)
 			}
 		}
 		exported := dir
 		if strings.Contains(strings.Join(b.lines, "\n"), "> capture.tar") {
 			exported = filepath.Join(dir, "capture.tar")
 		}
-		if code, output, _ := runCLI(t, nil, "check", exported); code != 0 && !isUnknownVerdict(output) ||
-			!strings.Contains(output, "3 nodes, 8 logs") {
-			t.Errorf("%s: the capture gives %d: %s", b.pos, code, output)
+		code, output, _ := runCLI(t, nil, "check", exported)
+		if code != 0 && !isUnknownVerdict(output) {
+			t.Errorf("%s: check of the capture exits with %d, want 0 or the verdict UNKNOWN:\n%s", b.pos, code, output)
+		}
+		if want := "3 nodes, 8 logs"; !strings.Contains(output, want) {
+			t.Errorf("%s: the report on the capture lacks %q:\n%s", b.pos, want, output)
 		}
 	}
 }

@@ -54,47 +54,60 @@ func TestRun_BoundsMemoryOnPathologicalCaptures(t *testing.T) {
 	const maxOutputBytes = 16 << 20
 	const maxAllocatedBytes = 300 << 20 // cumulative; the peak heap is about half of this
 	for name, files := range pathologicalCaptures() {
-		dir := t.TempDir()
-		for file, text := range files {
-			path := filepath.Join(dir, file)
-			if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-				t.Fatal(err)
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			for file, text := range files {
+				path := filepath.Join(dir, file)
+				if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+					t.Fatal(err)
+				}
+				if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+					t.Fatal(err)
+				}
 			}
-			if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-				t.Fatal(err)
+			want, _, _ := runBuffered([]string{"check", dir})
+			commandLines := [][]string{{"check", "--format=json"}, {"describe", "--log=0", "--format=json"}}
+			reports := t.TempDir()
+			if name != "empty segments" { // the slowest capture is tested only with JSON
+				otherFormats := []string{"check"}
+				for _, format := range []string{"sarif", "junit", "gitlab", "github", "markdown", "html"} {
+					otherFormats = append(otherFormats, "--format="+format+"="+filepath.Join(reports, format))
+				}
+				commandLines = append(commandLines, otherFormats, []string{"upgrade", "--to=1.7"})
 			}
-		}
-		want, _, _ := runBuffered([]string{"check", dir})
-		commandLines := [][]string{{"check", "--format=json"}, {"describe", "--log=0", "--format=json"}}
-		reports := t.TempDir()
-		if name != "empty segments" { // the slowest capture is tested only with JSON
-			otherFormats := []string{"check"}
-			for _, format := range []string{"sarif", "junit", "gitlab", "github", "markdown", "html"} {
-				otherFormats = append(otherFormats, "--format="+format+"="+filepath.Join(reports, format))
+			for _, arguments := range commandLines {
+				var before, after runtime.MemStats
+				runtime.ReadMemStats(&before)
+				code, out, stderr := runBuffered(append(arguments, dir))
+				runtime.ReadMemStats(&after)
+				if code == int(exitCrashed) {
+					t.Errorf("%q exits with %d, want no crash:\n%s", arguments, code, stderr)
+				}
+				if arguments[0] == "check" && code != want {
+					t.Errorf("%q exits with %d, want %d as in the format text:\n%s", arguments, code, want, stderr)
+				}
+				if allocated := after.TotalAlloc - before.TotalAlloc; allocated > maxAllocatedBytes {
+					t.Errorf("%q allocates %d MB, want at most %d", arguments, allocated>>20, maxAllocatedBytes>>20)
+				}
+				if len(out) > maxOutputBytes {
+					t.Errorf("%q prints %d KB, want at most %d", arguments, len(out)>>10, maxOutputBytes>>10)
+				}
+				if arguments[len(arguments)-1] == "--format=json" && code != int(exitUsage) && !json.Valid([]byte(out)) {
+					t.Errorf("%q prints %.200q, want valid JSON", arguments, out)
+				}
 			}
-			commandLines = append(commandLines, otherFormats, []string{"upgrade", "--to=1.7"})
-		}
-		for _, arguments := range commandLines {
-			var before, after runtime.MemStats
-			runtime.ReadMemStats(&before)
-			code, out, stderr := runBuffered(append(arguments, dir))
-			runtime.ReadMemStats(&after)
-			if arguments[0] == "check" && code != want || code == int(exitCrashed) {
-				t.Errorf("%s: %q exits with %d, and text with %d: %s", name, arguments, code, want, stderr)
+			written, _ := filepath.Glob(filepath.Join(reports, "*")) // the pattern is valid
+			for _, file := range written {
+				content, err := os.ReadFile(file)
+				if err != nil {
+					t.Fatal(err)
+				}
+				if len(content) > maxOutputBytes {
+					t.Errorf("the %s report has %d KB, want at most %d",
+						filepath.Base(file), len(content)>>10, maxOutputBytes>>10)
+				}
 			}
-			if took := after.TotalAlloc - before.TotalAlloc; took > maxAllocatedBytes || len(out) > maxOutputBytes {
-				t.Errorf("%s: %q allocates %d MB and prints %d KB", name, arguments, took>>20, len(out)>>10)
-			}
-			if arguments[len(arguments)-1] == "--format=json" && code != int(exitUsage) && !json.Valid([]byte(out)) {
-				t.Errorf("%s: %q prints no JSON", name, arguments)
-			}
-		}
-		written, _ := filepath.Glob(filepath.Join(reports, "*")) // the pattern is valid
-		for _, file := range written {
-			if content, err := os.ReadFile(file); err != nil || len(content) > maxOutputBytes {
-				t.Errorf("%s: %s has %d KB: %v", name, filepath.Base(file), len(content)>>10, err)
-			}
-		}
+		})
 	}
 }
 
@@ -120,19 +133,22 @@ func TestRun_ReportSizeIsBoundedByCaptureSize(t *testing.T) {
 		},
 		"unknown members": {"nodes_config.json": nodes, "sql-logs.json": "[" + strings.Join(rows, ",") + "]"},
 	} {
-		dir, size := t.TempDir(), 0
-		for file, text := range files {
-			size += len(text)
-			if err := os.WriteFile(filepath.Join(dir, file), []byte(text), 0o600); err != nil {
-				t.Fatal(err)
+		t.Run(name, func(t *testing.T) {
+			dir, size := t.TempDir(), 0
+			for file, text := range files {
+				size += len(text)
+				if err := os.WriteFile(filepath.Join(dir, file), []byte(text), 0o600); err != nil {
+					t.Fatal(err)
+				}
 			}
-		}
-		for _, arguments := range [][]string{{"check", "--format=json"}, {"check", "--format=html"},
-			{"check", "--all"}, {"describe", "--format=json"}} {
-			if _, out, _ := runBuffered(append(arguments, dir)); len(out) > 64<<10+128*size {
-				t.Errorf("%s: %q prints %d KB for %d", name, arguments, len(out)>>10, size>>10)
+			limit := 64<<10 + 128*size
+			for _, arguments := range [][]string{{"check", "--format=json"}, {"check", "--format=html"},
+				{"check", "--all"}, {"describe", "--format=json"}} {
+				if _, out, _ := runBuffered(append(arguments, dir)); len(out) > limit {
+					t.Errorf("%q prints %d KB, want at most %d", arguments, len(out)>>10, limit>>10)
+				}
 			}
-		}
+		})
 	}
 }
 
@@ -143,7 +159,7 @@ func TestParseNodeSelectors_LimitsFileSize(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := parseNodeSelectors("NODE", []string{"@" + path}); (err == nil) != ok {
-			t.Errorf("%d bytes: %v", size, err)
+			t.Errorf("parseNodeSelectors(a file of %d bytes) returns the error %v, want success: %t", size, err, ok)
 		}
 	}
 }

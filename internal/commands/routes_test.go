@@ -166,11 +166,16 @@ func TestCheck_AllRoutesNameTheSameAbsentMembers(t *testing.T) {
 		want := m.absentMembers()
 		compare := func(nodesRoute, logsRoute string) {
 			got, isComplete := checkMembers(t, "nodes/"+nodesRoute, "logs/"+logsRoute)
-			isSubset := !slices.ContainsFunc(got, func(id string) bool { return !slices.Contains(want, id) })
-			isExact := isComplete && slices.Equal(got, want)
-			admitsOmission := !isComplete && isSubset && strings.HasPrefix(logsRoute, "short")
-			if !isExact && !admitsOmission {
-				t.Fatalf("%s and %s: got %v, complete: %t; want %v", nodesRoute, logsRoute, got, isComplete, want)
+			routes := fmt.Sprintf("nodes from %s and logs from %s", nodesRoute, logsRoute)
+			switch {
+			case isComplete:
+				if !slices.Equal(got, want) {
+					t.Fatalf("the check of %s reports %v, want %v", routes, got, want)
+				}
+			case !strings.HasPrefix(logsRoute, "short"):
+				t.Fatalf("the check of %s is incomplete, want it complete", routes)
+			case slices.ContainsFunc(got, func(id string) bool { return !slices.Contains(want, id) }):
+				t.Fatalf("the incomplete check of %s reports %v, want a subset of %v", routes, got, want)
 			}
 		}
 		for _, nodesRoute := range slices.Sorted(maps.Keys(nodes)) {

@@ -102,8 +102,10 @@ func TestScripts(t *testing.T) {
 		ContinueOnError:    true,
 		UpdateScripts:      update != nil && update.Value.String() == "true" && os.Getenv("CI") == "",
 		Setup: func(e *testscript.Env) error {
-			e.Vars = slices.Concat(e.Vars, []string{"CAPTURES=" + captures,
-				"INCIDENTS=" + filepath.Join(captures, "../server-logs/incidents"), "REPOSITORY=" + repository, "PROGRAM=" + programPath(t), "LF=\n", "CR=\r"})
+			e.Vars = slices.Concat(e.Vars, []string{
+				"CAPTURES=" + captures, "INCIDENTS=" + filepath.Join(captures, "../server-logs/incidents"),
+				"REPOSITORY=" + repository, "PROGRAM=" + programPath(t), "LF=\n", "CR=\r",
+			})
 			return nil
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
@@ -124,14 +126,18 @@ func TestScripts(t *testing.T) {
 			},
 			commands.Name: func(ts *testscript.TestScript, wantFailure bool, arguments []string) {
 				if code := runInScript(ts, arguments); (code != 0) != wantFailure {
-					ts.Fatalf("unexpected exit code %d", code)
+					ts.Fatalf("exit code %d, want a failure: %t", code, wantFailure)
 				}
 			},
 			"exits": func(ts *testscript.TestScript, not bool, arguments []string) {
-				want, err := strconv.Atoi(arguments[0])
-				if err != nil || not || len(arguments) < 2 || arguments[1] != "restate-lint" {
+				if not {
+					ts.Fatalf("exits cannot be negated")
+				}
+				if len(arguments) < 2 || arguments[1] != "restate-lint" {
 					ts.Fatalf("usage: exits CODE restate-lint ARGUMENTS")
 				}
+				want, err := strconv.Atoi(arguments[0])
+				ts.Check(err)
 				if code := runInScript(ts, arguments[2:]); code != want {
 					ts.Fatalf("exit code %d, want %d", code, want)
 				}

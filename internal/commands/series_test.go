@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"restate-lint/analyze/format"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/internal/testing/testtool"
@@ -95,33 +97,32 @@ suppressions:
 		"timeline exports --format text --format json=goldens/timeline.json",
 	}
 	// answers returns what each command prints, and all files that have been written by then.
-	answers := func() (all []string) {
+	answers := func(t *testing.T) (all []string) {
 		if err := errors.Join(os.RemoveAll("goldens"), os.Mkdir("goldens", 0o700)); err != nil {
 			t.Fatal(err)
 		}
 		for _, commandLine := range commandLines {
 			code, out, errOut := runBuffered(strings.Fields(commandLine))
 			if code == int(exitUsage) || code == int(exitCrashed) {
-				t.Fatalf("%s: %s", commandLine, errOut)
+				t.Fatalf("%s exits with %d, want neither a usage error nor a crash:\n%s", commandLine, code, errOut)
 			}
 			all = append(all, fmt.Sprint(code, out, errOut, readGoldens(t)))
 		}
 		return all
 	}
-	for _, days := range []string{"bbbaaaaabbbb", "bxxb"} {
-		t.Chdir(t.TempDir())
-		writeSeriesFile(t, ".restate-lint.yaml", config)
-		folders := writeSeries(t, days)
-		skipping := answers()
-		makeDistinct(t, folders)
-		for i, want := range answers() {
-			got, wanted := strings.Split(skipping[i]+"\nend", "\n"), strings.Split(want+"\nend", "\n")
-			for line := range min(len(got), len(wanted)) {
-				if got[line] != wanted[line] {
-					t.Fatalf("%s, %s:\ngot  %s\nwant %s", days, commandLines[i], got[line], wanted[line])
+	for name, days := range map[string]string{"removed node": "bbbaaaaabbbb", "failed exports": "bxxb"} {
+		t.Run(name, func(t *testing.T) {
+			t.Chdir(t.TempDir())
+			writeSeriesFile(t, ".restate-lint.yaml", config)
+			folders := writeSeries(t, days)
+			skipping := answers(t)
+			makeDistinct(t, folders)
+			for i, want := range answers(t) {
+				if got := skipping[i]; got != want {
+					t.Fatalf("%s mismatch (-without skipping +with skipping):\n%s", commandLines[i], cmp.Diff(want, got))
 				}
 			}
-		}
+		})
 	}
 }
 
@@ -130,8 +131,14 @@ func TestGoldenAccept_PrintsWrittenFilesAndTotal(t *testing.T) {
 	writeSeries(t, "bbbaaa")
 	files, _, _ := strings.Cut(mustExit(t, "golden accept exports/...", 0), "\n\n") // the findings follow
 	lines := slices.Collect(strings.Lines(files))
-	if len(lines) != 3 || !strings.Contains(lines[1], "prod-2026-12-04.golden.json") || !strings.HasPrefix(lines[2], "6 captures") {
-		t.Errorf("got %q", lines)
+	if len(lines) != 3 {
+		t.Fatalf("golden accept prints the lines %q, want two files and a total", lines)
+	}
+	if want := "prod-2026-12-04.golden.json"; !strings.Contains(lines[1], want) {
+		t.Errorf("golden accept prints the second file as %q, want it to contain %q", lines[1], want)
+	}
+	if want := "6 captures"; !strings.HasPrefix(lines[2], want) {
+		t.Errorf("golden accept prints the total %q, want the prefix %q", lines[2], want)
 	}
 }
 
@@ -146,10 +153,12 @@ func TestGoldenCheck_PackedExportStaysInItsSeries(t *testing.T) {
 func TestTimeline_UntilIncludesWholeDay(t *testing.T) {
 	history := testpath.Module("snapshots/examples/history")
 	for day, hasError := range map[string]bool{"2026-12-29": false, "2026-12-30": true} {
-		_, out, _ := runBuffered([]string{"timeline", "--since", day, "--until", day, history})
-		if strings.Contains(out, "nodeset-removed-node") != hasError {
-			t.Errorf("%s:\n%s", day, out)
-		}
+		t.Run(day, func(t *testing.T) {
+			_, out, _ := runBuffered([]string{"timeline", "--since", day, "--until", day, history})
+			if got := strings.Contains(out, "nodeset-removed-node"); got != hasError {
+				t.Errorf("timeline reports nodeset-removed-node: %t, want %t\n%s", got, hasError, out)
+			}
+		})
 	}
 }
 
@@ -159,15 +168,18 @@ func runSeriesScript(t *testing.T, tool, script string) {
 	testtool.Require(t, "sh")
 	testtool.Require(t, tool)
 	if output, err := exec.Command("sh", "-ec", script).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, output)
+		t.Fatalf("the script for %s failed: %v\n%s", tool, err, output)
 	}
 }
 
 func TestPostMortemGuide_GetsSeriesFromGit(t *testing.T) {
 	guide, err := os.ReadFile(testpath.Module("docs/guides/writing-a-post-mortem.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
 	recipe := regexp.MustCompile("```shell\n([^`]*git archive[^`]*)restate-lint (.*)\n```").FindSubmatch(guide)
 	if recipe == nil {
-		t.Fatal("the guide has no recipe", err)
+		t.Fatal("the guide has no recipe with git archive")
 	}
 	t.Chdir(t.TempDir())
 	writeSeries(t, "ba")
@@ -183,7 +195,10 @@ func TestPostMortemGuide_GetsSeriesFromGit(t *testing.T) {
 		`+string(recipe[1]))
 	got, _ := filepath.Glob("history/*")
 	want := []string{"history/prod-20260101T100000Z.tar", "history/prod-20261231T100000Z.tar"}
-	if out := mustExit(t, string(recipe[2]), 0); !slices.Equal(got, want) || !strings.Contains(out, "nodeset-removed-node") {
-		t.Errorf("the series is %q:\n%s", got, out)
+	if !slices.Equal(got, want) {
+		t.Errorf("the recipe writes the files %q, want %q", got, want)
+	}
+	if out := mustExit(t, string(recipe[2]), 0); !strings.Contains(out, "nodeset-removed-node") {
+		t.Errorf("the output of %s lacks the finding nodeset-removed-node:\n%s", recipe[2], out)
 	}
 }

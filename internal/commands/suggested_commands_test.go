@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/internal/testing/testtool"
 )
@@ -109,7 +111,7 @@ func (s *shellSandbox) run(stdin, program string, arguments ...string) (code int
 	}
 	code = command.ProcessState.ExitCode()
 	if code == 2 || code > 125 {
-		s.Errorf("exit code %d of %q\n%s", code, arguments, errOut.String())
+		s.Errorf("%s %q exits with %d, want no syntax or usage error:\n%s", program, arguments, code, errOut.String())
 	}
 	return code, out.String(), errOut.String()
 }
@@ -127,7 +129,7 @@ func (s *shellSandbox) runLinter(arguments ...string) string {
 	s.Chdir(s.dir)
 	code, stdout, stderr := runCLI(s.T, strings.NewReader(""), arguments...)
 	if code == 2 {
-		s.Errorf("usage error of %q\n%s", arguments, stderr)
+		s.Errorf("%q exits with 2, want no usage error:\n%s", arguments, stderr)
 	}
 	return stdout + stderr
 }
@@ -138,10 +140,12 @@ func (s *shellSandbox) assertFilesUnchanged(allowedPaths ...string) {
 	s.Helper()
 	after := s.readAllFiles()
 	maps.DeleteFunc(after, func(file, _ string) bool {
-		return slices.ContainsFunc(allowedPaths, func(place string) bool { return strings.HasPrefix(file, filepath.Join("/home", place)) })
+		return slices.ContainsFunc(allowedPaths, func(place string) bool {
+			return strings.HasPrefix(file, filepath.Join("/home", place))
+		})
 	})
-	if !maps.Equal(after, s.initialFiles) {
-		s.Errorf("files before: %q\nfiles after: %q", slices.Sorted(maps.Keys(s.initialFiles)), slices.Sorted(maps.Keys(after)))
+	if diff := cmp.Diff(s.initialFiles, after); diff != "" {
+		s.Errorf("the commands changed files in the sandbox (-before +after):\n%s", diff)
 	}
 }
 
@@ -151,7 +155,7 @@ func suggestedCommands(t *testing.T, report string) (found []string) {
 	t.Helper()
 	var all any
 	if err := json.NewDecoder(strings.NewReader(report)).Decode(&all); err != nil {
-		t.Fatalf("%v in %.200s", err, report)
+		t.Fatalf("the report cannot be decoded: %v\n%.200s", err, report)
 	}
 	var search func(any)
 	search = func(value any) {
@@ -232,7 +236,7 @@ func TestSuggestedCommands_QuoteHostileNames(t *testing.T) {
 		}
 	}
 	if len(tried) < 25 {
-		t.Errorf("only %d commands were suggested", len(tried))
+		t.Errorf("check suggested %d commands, want at least 25", len(tried))
 	}
 	w.assertFilesUnchanged("nodes_config.new", "sql-logs.new", "sql-partitions.new", "logs.saved", "partitions.saved")
 }
@@ -253,14 +257,14 @@ func TestSuggestedCommands_WorkWithHostilePaths(t *testing.T) {
 				output := w.runLinter(arguments...)
 				found := regexp.MustCompile(pattern).FindStringSubmatch(output)
 				if found == nil {
-					t.Fatalf("%q suggests nothing:\n%s", arguments, output)
+					t.Fatalf("%q prints\n%s\nwant a suggestion that matches %s", arguments, output, pattern)
 				}
 				for _, line := range found[1:] {
 					if !strings.HasPrefix(line, "restate-lint ") {
 						line = "restate-lint check --fail-on never " + line
 					}
 					if code, _, stderr := w.runShell(line); code != 0 {
-						t.Errorf("exit code %d of %s\n%s", code, line, stderr)
+						t.Errorf("the suggested %s exits with %d, want 0:\n%s", line, code, stderr)
 					}
 				}
 			}

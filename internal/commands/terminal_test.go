@@ -16,6 +16,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/creack/pty"
+	"github.com/google/go-cmp/cmp"
 
 	"restate-lint/internal/testing/testpath"
 )
@@ -162,7 +163,7 @@ func setUpDifferingGoldens(t *testing.T) string {
 	}
 	accept := runOnTerminal(t, dir, nil, "golden", "accept", "dumps/...")
 	if code, _ := accept.waitForExit(); code != 0 {
-		t.Fatal(accept.fullOutput())
+		t.Fatalf("golden accept exits with %d, want 0:\n%s", code, accept.fullOutput())
 	}
 	for _, name := range []string{"a", "b"} {
 		write("dumps/"+name+"/nodes_config.json", nodesAfterRemoval)
@@ -172,28 +173,37 @@ func setUpDifferingGoldens(t *testing.T) string {
 
 const promptSuffix = "[q]uit  [?]: "
 
+// removedNodeFinding starts the fingerprint of the new error, which is a review's second change.
+const removedNodeFinding = "nodeset-removed-node@"
+
 func TestTerminal_ReportFitsWidth(t *testing.T) {
 	captures, err := filepath.Abs(testpath.Captures("exports"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, command := range []string{
-		"check --fail-on never removed-node-1.7.12/4-tombstone", "check --fail-on never zone-aware-1.7.12/...",
+		"check --fail-on never removed-node-1.7.12/4-tombstone",
+		"check --fail-on never zone-aware-1.7.12/...",
 		"check --fail-on never impossible-replication-1.7.12/1-after-config-set",
-		"describe zone-aware-1.7.12/0-healthy", "removable --survey zone-aware-1.7.12/0-healthy", "whatif --survey zone-aware-1.7.12/0-healthy",
+		"describe zone-aware-1.7.12/0-healthy",
+		"removable --survey zone-aware-1.7.12/0-healthy",
+		"whatif --survey zone-aware-1.7.12/0-healthy",
 	} {
-		program := runOnTerminal(t, captures, []string{"NO_COLOR=1"}, strings.Fields(command)...)
-		if code, _ := program.waitForExit(); code != 0 {
-			t.Errorf("%s: exit code %d, want 0", command, code)
-		}
-		for line := range strings.Lines(program.fullOutput()) {
-			// A command could not be pasted if it were wrapped. That of a precondition has no label.
-			firstWord, _, _ := strings.Cut(strings.TrimSpace(line), " ")
-			isCommand := firstWord == "Run:" || firstWord == "restatectl"
-			if line = strings.TrimRight(line, "\r\n"); utf8.RuneCountInString(line) > 80 && !isCommand {
-				t.Errorf("%s: %q", command, line)
+		t.Run(command, func(t *testing.T) {
+			program := runOnTerminal(t, captures, []string{"NO_COLOR=1"}, strings.Fields(command)...)
+			if code, _ := program.waitForExit(); code != 0 {
+				t.Errorf("the command exits with %d, want 0", code)
 			}
-		}
+			for line := range strings.Lines(program.fullOutput()) {
+				// A command could not be pasted if it were wrapped. That of a precondition has no
+				// label.
+				firstWord, _, _ := strings.Cut(strings.TrimSpace(line), " ")
+				isCommand := firstWord == "Run:" || firstWord == "restatectl"
+				if line = strings.TrimRight(line, "\r\n"); utf8.RuneCountInString(line) > 80 && !isCommand {
+					t.Errorf("the command prints the line %q, want at most 80 columns", line)
+				}
+			}
+		})
 	}
 }
 
@@ -202,24 +212,29 @@ func TestTerminal_OutputFilesHaveNoColor(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, command := range []string{"check", "whatif"} {
-		run := runOnTerminal(t, t.TempDir(), nil, command, capture, "--format=text", "--format=text=copy.txt")
-		run.waitForExit()
-		copied, err := os.ReadFile(filepath.Join(run.dir, "copy.txt"))
-		if !strings.Contains(run.fullOutput(), "\x1b[") || !strings.Contains(string(copied), "OUTAGE") ||
-			strings.Contains(string(copied), "\x1b") {
-			t.Errorf("%s: the terminal has %q, the file %q, %v", command, run.fullOutput(), copied, err)
-		}
-	}
-}
-
-func TestGoldenCheck_OutputFilesHaveNoColor(t *testing.T) {
-	run := runOnTerminal(t, setUpDifferingGoldens(t), nil, "golden", "check", "dumps/...", "--format=text", "--format=text=copy.txt")
-	run.waitForExit()
-	copied, err := os.ReadFile(filepath.Join(run.dir, "copy.txt"))
-	if !strings.Contains(run.fullOutput(), "\x1b[") || !strings.Contains(string(copied), "New findings") ||
-		strings.Contains(string(copied), "\x1b") {
-		t.Errorf("the terminal has %q, the file %q, %v", run.fullOutput(), copied, err)
+	for name, test := range map[string]struct {
+		dir       string
+		arguments []string
+		want      string
+	}{
+		"check":        {t.TempDir(), []string{"check", capture}, "OUTAGE"},
+		"whatif":       {t.TempDir(), []string{"whatif", capture}, "OUTAGE"},
+		"golden check": {setUpDifferingGoldens(t), []string{"golden", "check", "dumps/..."}, "New findings"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			run := runOnTerminal(t, test.dir, nil, append(test.arguments, "--format=text", "--format=text=copy.txt")...)
+			run.waitForExit()
+			if shown := run.fullOutput(); !strings.Contains(shown, "\x1b[") {
+				t.Errorf("the terminal shows %q, want colors", shown)
+			}
+			copied := readFile(t, test.dir, "copy.txt")
+			if !strings.Contains(copied, test.want) {
+				t.Errorf("the file lacks %q:\n%s", test.want, copied)
+			}
+			if strings.Contains(copied, "\x1b") {
+				t.Errorf("the file has %q, want no escape sequence", copied)
+			}
+		})
 	}
 }
 
@@ -258,10 +273,14 @@ func TestGoldenReview_OnTerminal(t *testing.T) {
 	term.sendKeys("a\n")
 	term.waitFor("b: 4 accepted, 0 skipped")
 	if code, signal := term.waitForExit(); code != 1 {
-		t.Errorf("exit code %d, signal %v", code, signal)
+		t.Errorf("golden review exits with %d (%v), want 1", code, signal)
 	}
-	if golden := term.readGolden("a"); !strings.Contains(golden, "nodeset-removed-node@") || golden == term.readGolden("b") {
-		t.Errorf("goldens:\n%s", golden)
+	golden := term.readGolden("a")
+	if !strings.Contains(golden, removedNodeFinding) {
+		t.Errorf("the golden file of a lacks the accepted %s:\n%s", removedNodeFinding, golden)
+	}
+	if golden == term.readGolden("b") {
+		t.Errorf("the golden file of a equals that of b, want it without the skipped changes:\n%s", golden)
 	}
 	if strings.Contains(term.fullOutput(), "\x1b") {
 		t.Errorf("a dumb terminal got escapes: %q", term.fullOutput())
@@ -285,11 +304,13 @@ func TestGoldenReview_QuitsOnEOF(t *testing.T) {
 	term.waitFor("a: 2 accepted, 2 skipped")
 	term.waitFor("b: 0 accepted, 4 skipped")
 	if code, signal := term.waitForExit(); code != 1 {
-		t.Errorf("exit code %d, signal %v", code, signal)
+		t.Errorf("golden review exits with %d (%v), want 1", code, signal)
 	}
-	const secondDifference = "nodeset-removed-node@"
-	if !strings.Contains(term.readGolden("a"), secondDifference) || strings.Contains(term.readGolden("b"), secondDifference) {
-		t.Errorf("goldens:\n%s\n%s", term.readGolden("a"), term.readGolden("b"))
+	if golden := term.readGolden("a"); !strings.Contains(golden, removedNodeFinding) {
+		t.Errorf("the golden file of a lacks the accepted %s:\n%s", removedNodeFinding, golden)
+	}
+	if golden := term.readGolden("b"); strings.Contains(golden, removedNodeFinding) {
+		t.Errorf("the golden file of b has %s, which was not accepted:\n%s", removedNodeFinding, golden)
 	}
 	if !strings.Contains(term.fullOutput(), "\x1b[") {
 		t.Error("there are no colours on a terminal")
@@ -312,14 +333,20 @@ func TestGoldenReview_InterruptKeepsCurrentGolden(t *testing.T) {
 	term.waitFor(promptSuffix)
 	term.sendKeys("\x03")
 	if code, signal := term.waitForExit(); signal != syscall.SIGINT {
-		t.Errorf("exit code %d, signal %v, want %v", code, signal, syscall.SIGINT)
+		t.Errorf("golden review exits with %d (%v), want the signal %v", code, signal, syscall.SIGINT)
 	}
-	if term.readGolden("b") != before || !strings.Contains(term.readGolden("a"), "nodeset-removed-node@") {
-		t.Errorf("goldens:\n%s\n%s", term.readGolden("a"), term.readGolden("b"))
+	if golden := term.readGolden("a"); !strings.Contains(golden, removedNodeFinding) {
+		t.Errorf("the golden file of a lacks the accepted %s:\n%s", removedNodeFinding, golden)
+	}
+	if diff := cmp.Diff(before, term.readGolden("b")); diff != "" {
+		t.Errorf("the interrupted review changed the golden file of b (-before +after):\n%s", diff)
 	}
 	left, err := os.ReadDir(filepath.Join(dir, "goldens"))
-	if err != nil || len(left) != 2 {
-		t.Error(left, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(left) != 2 {
+		t.Errorf("the interrupted review left the files %v, want only the 2 golden files", left)
 	}
 }
 

@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	"github.com/tidwall/gjson"
 
 	"restate-lint/internal/testing/testoutput"
@@ -23,8 +23,14 @@ func TestTimeline_UnreadableExportIsAGap(t *testing.T) {
 	}
 	code, out, _ := runBuffered([]string{"timeline", "--format", "json", dir})
 	testoutput.AssertValidJSON(t, testoutput.LoadSchema(t, "timeline.schema.json"), []byte(out))
-	if got := gjson.Get(out, "[errors.0.ending,gaps.#.count]").String(); got != `["ongoing",[2]]` || code != 3 {
-		t.Errorf("got %s and exit code %d", got, code)
+	if code != 3 {
+		t.Errorf("timeline exits with %d, want 3", code)
+	}
+	if got := gjson.Get(out, "errors.0.ending").Str; got != "ongoing" {
+		t.Errorf("timeline gives the error the ending %q, want ongoing", got)
+	}
+	if got := gjson.Get(out, "gaps.#.count").Raw; got != "[2]" {
+		t.Errorf("timeline reports gaps of %s exports, want [2]", got)
 	}
 }
 
@@ -51,7 +57,7 @@ func TestTimeline_PageDrawsThePeriodAtRisk(t *testing.T) {
 		`<time>10:16:20 to 10:16:31</time><span>restate-3 \(N4\) error ended`,
 	} {
 		if !regexp.MustCompile(want).MatchString(page) {
-			t.Errorf("the page lacks %s", want)
+			t.Errorf("the page of timeline has no match of %s", want)
 		}
 	}
 }
@@ -67,23 +73,25 @@ func TestCheck_DatedSeriesJoinsEqualNeighbours(t *testing.T) {
 		"prod-2026-12-01 to 2026-12-02 (2)", "prod-2026-12-03 to 2026-12-04 (2)", "prod-2026-12-05",
 		"prod-2026-12-06 (another cluster)", "prod-2026-12-07 to 2026-12-08 (2, newest, older metadata)",
 	}
-	for flags, rowPattern := range map[string]string{
-		"":              `(?m)^  (prod.*?)  `,
-		"-o fleet.html": `(?m)^  (prod.*?)  `,
-		"--format html": `<tr><td>(?:<a [^>]*>)?(prod[^<]*)`,
+	for name, test := range map[string]struct{ flags, rowPattern string }{
+		"text":               {"", `(?m)^  (prod.*?)  `},
+		"text beside a file": {"-o fleet.html", `(?m)^  (prod.*?)  `},
+		"HTML":               {"--format html", `<tr><td>(?:<a [^>]*>)?(prod[^<]*)`},
 	} {
-		out := mustExit(t, "check "+flags+" exports/...", 3)
-		var got []string
-		for _, match := range regexp.MustCompile(rowPattern).FindAllStringSubmatch(out, -1) {
-			got = append(got, match[1])
-		}
-		if !slices.Equal(got, want) {
-			t.Errorf("%q: the rows are %q, want %q", flags, got, want)
-		}
-		for _, part := range []string{"2 failed, 5 passed, 1 not checked", "not checked: ", "restate-lint timeline"} {
-			if !strings.Contains(out, part) {
-				t.Errorf("%q: no %q", flags, part)
+		t.Run(name, func(t *testing.T) {
+			out := mustExit(t, "check "+test.flags+" exports/...", 3)
+			var got []string
+			for _, match := range regexp.MustCompile(test.rowPattern).FindAllStringSubmatch(out, -1) {
+				got = append(got, match[1])
 			}
-		}
+			if diff := cmp.Diff(want, got); diff != "" {
+				t.Errorf("rows of check mismatch (-want +got):\n%s", diff)
+			}
+			for _, part := range []string{"2 failed, 5 passed, 1 not checked", "not checked: ", "restate-lint timeline"} {
+				if !strings.Contains(out, part) {
+					t.Errorf("the output of check lacks %q:\n%s", part, out)
+				}
+			}
+		})
 	}
 }

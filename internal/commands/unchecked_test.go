@@ -193,11 +193,14 @@ func TestGoldenCheck_OnlyNewReportsOutdatedGolden(t *testing.T) {
 	removed.writeTo(t, "prod")
 	mustExit(t, "golden accept prod", 0)
 	before := mustExit(t, "golden check --only new prod", 0)
+	if strings.Contains(before, "out of date") {
+		t.Errorf("before the repair, golden check calls the golden file out of date, want no such note:\n%s", before)
+	}
 	logs := trimmedLogs(removed, "1,2,3")
 	twoDocuments{nodesFile: removed[nodesFile], logsFile: logs}.writeTo(t, "prod")
 	after := mustExit(t, "golden check --only new prod", 0)
-	if strings.Contains(before, "out of date") || !regexp.MustCompile(`out of date.*resolved`).MatchString(after) {
-		t.Errorf("before the repair:\n%safter it:\n%s", before, after)
+	if want := regexp.MustCompile(`out of date.*resolved`); !want.MatchString(after) {
+		t.Errorf("after the repair, golden check prints\n%s\nwant a match of %s", after, want)
 	}
 }
 
@@ -246,7 +249,7 @@ func TestCheck_ConfigurationFileDoesNotProveMigration(t *testing.T) {
 	healthy["restate.toml"] = "[metadata-client]\ntype = \"etcd\"\naddresses = [\"etcd:2379\"]\n"
 	healthy.writeTo(t, "prod")
 	if out := mustExit(t, "check --fail-on never --format json prod", 0); !strings.Contains(out, `"external-store-assumed"`) {
-		t.Errorf("the assumption is not stated:\n%s", out)
+		t.Errorf("the report of check lacks external-store-assumed:\n%s", out)
 	}
 }
 
@@ -258,18 +261,19 @@ func TestCheck_ReportGrowsLinearlyWithUnknownMembers(t *testing.T) {
 		for i := range members {
 			nodeset += fmt.Sprint(1000+i, ",")
 		}
-		twoDocuments{nodesFile: healthy[nodesFile], logsFile: strings.Replace(healthy[logsFile], `nodeset\":[`, nodeset, 1)}.writeTo(t, "prod")
+		logs := strings.Replace(healthy[logsFile], `nodeset\":[`, nodeset, 1)
+		twoDocuments{nodesFile: healthy[nodesFile], logsFile: logs}.writeTo(t, "prod")
 		return len(mustExit(t, "check --format json prod", 1))
 	}
 	if small, large := reportSize(200), reportSize(800); large > 5*small {
-		t.Errorf("four times the members give %d bytes instead of %d", large, small)
+		t.Errorf("check prints %d bytes for 800 members, want at most 5 times the %d bytes for 200", large, small)
 	}
 }
 
 // A node that joins between the two exports would be unknown if the nodes were exported first.
 func TestHelp_ExportsLogsBeforeNodes(t *testing.T) {
 	keys := regexp.MustCompile(`get --key \w+`).FindAllString(mustExit(t, "--help", 0), -1)
-	if !slices.Equal(keys, []string{"get --key bifrost_config", "get --key nodes_config"}) {
-		t.Errorf("the example runs %q", keys)
+	if want := []string{"get --key bifrost_config", "get --key nodes_config"}; !slices.Equal(keys, want) {
+		t.Errorf("the example in --help runs %q, want %q", keys, want)
 	}
 }

@@ -59,6 +59,7 @@ func withUnknownRecord(log []byte) []byte {
 func TestUnsupportedStore_IsNeitherDamagedNorDiscarded(t *testing.T) {
 	zeros := testrocksdb.Log{Compressed: true}.Encode(testrocksdb.EncodeBatch(1000,
 		testrocksdb.Write{Family: 1, Op: testrocksdb.Put, Value: string(make([]byte, 12<<20))}))
+	survivor := survivorFiles(t)
 	for name, test := range map[string]struct {
 		file                string
 		edit                func([]byte) []byte
@@ -72,7 +73,7 @@ func TestUnsupportedStore_IsNeitherDamagedNorDiscarded(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir, out := t.TempDir(), t.TempDir()
-			for file, content := range survivorFiles(t) {
+			for file, content := range survivor {
 				if filepath.ToSlash(file) == "n1/"+test.file {
 					content = test.edit(content)
 				}
@@ -81,7 +82,7 @@ func TestUnsupportedStore_IsNeitherDamagedNorDiscarded(t *testing.T) {
 			expectRun(t, []string{"check", "--format", "json", dir}, test.checkCode, `not "capture-damaged@|"damaged"`)
 			expectRun(t, []string{"export", "-o", out, dir}, test.checkCode)
 			if written, _ := filepath.Glob(filepath.Join(out, "nodes_config.json")); len(written) != test.exported {
-				t.Errorf("exported %v", written)
+				t.Errorf("export wrote %d nodes configurations, want %d", len(written), test.exported)
 			}
 		})
 	}
@@ -163,8 +164,12 @@ func TestRun_ShowsNoProgressInRedirectedOutput(t *testing.T) {
 		defer output.Close()
 		commands.Run([]string{"timeline", testpath.Captures("server-logs/slow-start/n1.log.gz"), "-"},
 			commands.Environment{Stdin: slowReader{}, Stdout: output, Stderr: output, Getenv: func(string) string { return "" }})
-		if text, _ := os.ReadFile(output.Name()); !bytes.Contains(text, []byte("aged")) || bytes.Contains(text, []byte("\r")) {
-			t.Errorf("%q", text)
+		printed := readFile(t, output.Name())
+		if !strings.Contains(printed, "aged") {
+			t.Errorf("timeline prints %q, want the report on the cluster \"aged\"", printed)
+		}
+		if strings.Contains(printed, "\r") {
+			t.Errorf("timeline prints %q, want no carriage return of a progress line", printed)
 		}
 	})
 }
@@ -208,10 +213,10 @@ func TestCaptureScript_RepeatsReadsThatFailInEtcdClient(t *testing.T) {
 	}
 	name := filepath.Join(dir, "capture.tar")
 	addFile(t, name, archive)
-	expectRun(t, []string{"export", "-o", t.TempDir(), name}, 3, "nodes_config.json: v", "bifrost_config.json: v", "pp_epoch_1.json: v",
-		`schema_registry \(capture.json\): restatectl failed`)
+	expectRun(t, []string{"export", "-o", t.TempDir(), name}, 3, "nodes_config.json: v", "bifrost_config.json: v",
+		"pp_epoch_1.json: v", `schema_registry \(capture.json\): restatectl failed`)
 	if _, report, _ := runCLI(t, nil, "check", "--all", name); !strings.Contains(report, "10.0.0.7:2379") {
-		t.Errorf("the member is not named:\n%s", report)
+		t.Errorf("the report of check lacks the dead etcd member 10.0.0.7:2379:\n%s", report)
 	}
 	if bytes.Contains(archive, []byte(`"nodes_config": null`)) {
 		t.Error("the read of the final version was not repeated")

@@ -14,16 +14,28 @@ var upgradeCaptures = testpath.Captures("upgrades/captures.tar.zst")
 // Every format for CI systems passes for "go" alone, and the exit code does not depend on the
 // format.
 func TestUpgrade_CIFormatsFollowVerdict(t *testing.T) {
-	capture := filepath.Join(testcapture.Extract(t, upgradeCaptures, "rollback-after-scoped-tables"), "rollback-after-scoped-tables", "one-then-both")
+	const folder = "rollback-after-scoped-tables"
+	capture := filepath.Join(testcapture.Extract(t, upgradeCaptures, folder), folder, "one-then-both")
 	for format, failure := range map[string]string{
-		"sarif": `"level": "error",\s+"locations"`, "junit": `<failure`, "github": `::error`, "ndjson": `"severity":"error"`,
+		"sarif":  `"level": "error",\s+"locations"`,
+		"junit":  `<failure`,
+		"github": `::error`,
+		"ndjson": `"severity":"error"`,
 		"gitlab": `"severity": "critical"`,
 	} {
 		for target, want := range map[string]int{"1.7.9": 0, "1.6.2": 1, "1.7.6": 3} {
-			code, stdout, _ := runCLI(t, nil, "upgrade", "--rollback-to", target, "--format", format, capture)
-			if code != want || stdout == "" || matchesWrapped(failure, stdout) != (want != 0) {
-				t.Errorf("%s, rollback to %s: exit code %d, want %d:\n%s", format, target, code, want, stdout)
-			}
+			t.Run(format+"/rollback to "+target, func(t *testing.T) {
+				code, stdout, _ := runCLI(t, nil, "upgrade", "--rollback-to", target, "--format", format, capture)
+				if code != want {
+					t.Errorf("upgrade exits with %d, want %d:\n%s", code, want, stdout)
+				}
+				if stdout == "" {
+					t.Fatal("upgrade prints nothing, want a report")
+				}
+				if got, wantsFailure := matchesWrapped(failure, stdout), want != 0; got != wantsFailure {
+					t.Errorf("the report of upgrade matches %s: %t, want %t\n%s", failure, got, wantsFailure, stdout)
+				}
+			})
 		}
 	}
 }
