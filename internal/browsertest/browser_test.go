@@ -110,8 +110,12 @@ func output(t *testing.T, arguments ...string) []byte {
 	var stderr bytes.Buffer
 	command.Stderr = &stderr
 	out, err := command.Output()
-	if code := command.ProcessState.ExitCode(); err != nil && code != 1 && (code != 3 || stderr.Len() > 0) {
-		t.Fatalf("%v: %v\n%s", arguments, err, stderr.Bytes())
+	switch code := command.ProcessState.ExitCode(); {
+	case err == nil, code == 1:
+	case code != 3:
+		t.Fatalf("%v fails with %v, want the exit code 0, 1 or 3:\n%s", arguments, err, &stderr)
+	case stderr.Len() > 0:
+		t.Fatalf("%v exits with 3 and an error message, want none:\n%s", arguments, &stderr)
 	}
 	return out
 }
@@ -133,16 +137,16 @@ func open(t *testing.T, file string) context.Context {
 		switch event := event.(type) {
 		case *network.EventRequestWillBeSent:
 			if event.Request.URL != "file://"+file {
-				t.Errorf("a request for %s, want %s", event.Request.URL, "file://"+file)
+				t.Errorf("the page requests %s, want only %s", event.Request.URL, "file://"+file)
 			}
 		case *runtime.EventExceptionThrown:
-			t.Errorf("an exception: %v", event.ExceptionDetails)
+			t.Errorf("the page throws %v, want no exception", event.ExceptionDetails)
 		case *runtime.EventConsoleAPICalled:
-			t.Errorf("%s on the console", event.Type)
+			t.Errorf("the page calls console.%s, want no console message", event.Type)
 		case *log.EventEntryAdded:
-			t.Errorf("in the log: %s", event.Entry.Text)
+			t.Errorf("the browser logs %q, want no log entry", event.Entry.Text)
 		case *page.EventJavascriptDialogOpening:
-			t.Errorf("a dialog: %s", event.Message)
+			t.Errorf("the page opens the dialog %q, want none", event.Message)
 		}
 	})
 	if err != nil {
@@ -240,10 +244,12 @@ func TestMap_SimulationAgreesWithWhatIf(t *testing.T) {
 	for name, directory := range captures {
 		t.Run(name, func(t *testing.T) {
 			tab := open(t, pageOf(t, directory))
-			losses := do(t, tab, chromedp.Evaluate[[]string](`[...document.querySelectorAll("[data-node]:not(.down),[data-domain]")].map(e => e.dataset.node || e.dataset.domain)`))
+			losses := do(t, tab, chromedp.Evaluate[[]string](
+				`[...document.querySelectorAll("[data-node]:not(.down),[data-domain]")]
+					.map(e => e.dataset.node || e.dataset.domain)`))
 			nodes := slices.DeleteFunc(slices.Clone(losses), func(loss string) bool { return strings.Contains(loss, ":") })
 			if len(nodes) < 2 {
-				t.Fatalf("the page has the nodes %v", nodes)
+				t.Fatalf("the page has the running nodes %v, want at least 2", nodes)
 			}
 			for _, loss := range append(losses, nodes[0]+","+nodes[1], nodes[1]+","+nodes[len(nodes)-1]) {
 				var answer struct {
@@ -252,23 +258,29 @@ func TestMap_SimulationAgreesWithWhatIf(t *testing.T) {
 						Partitions struct{ Unavailable []int }
 					}
 				}
-				if err := json.Unmarshal(output(t, "whatif", directory, "--without", loss, "--format", "json"), &answer); err != nil {
+				report := output(t, "whatif", directory, "--without", loss, "--format", "json")
+				if err := json.Unmarshal(report, &answer); err != nil {
 					t.Fatal(err)
 				}
 				for part := range strings.SplitSeq(loss, ",") {
-					do(t, tab, chromedp.Click(chromedp.CSS(strings.ReplaceAll(`tr[data-node="?"] button, .chip[data-node="?"], [data-domain="?"]`, "?", part))))
+					const control = `tr[data-node="?"] button, .chip[data-node="?"], [data-domain="?"]`
+					do(t, tab, chromedp.Click(chromedp.CSS(strings.ReplaceAll(control, "?", part))))
 				}
 				sentence := do(t, tab, chromedp.Text(chromedp.CSS(".summary span")))
-				unavailable := do(t, tab,
-					chromedp.Evaluate[[]int](`[...document.querySelectorAll("th.unavailable:not(.metadata), .tiles .unavailable")].map(e => +e.dataset.column)`))
+				unavailable := do(t, tab, chromedp.Evaluate[[]int](
+					`[...document.querySelectorAll("th.unavailable:not(.metadata), .tiles .unavailable")]
+						.map(e => +e.dataset.column)`))
 				hasQuorum := do(t, tab, chromedp.Evaluate[bool](`!document.querySelector("th.metadata.unavailable")`))
 				do(t, tab, chromedp.Click(chromedp.CSS(".clear")))
-				if want := answer.After; !slices.Equal(unavailable, want.Partitions.Unavailable) ||
-					hasQuorum == (want.Metadata.State == "unavailable") {
-					t.Errorf("without %s the page shows %v, %v: %s; whatif says %+v", loss, unavailable, hasQuorum, sentence, want)
+				if want := answer.After.Partitions.Unavailable; !slices.Equal(unavailable, want) {
+					t.Errorf("without %s, the page shows the unavailable partitions %v, want %v", loss, unavailable, want)
 				}
-				if first, _, _ := strings.Cut(strings.Replace(loss, ":", " ", 1), ","); !strings.HasPrefix(sentence, "If "+first) {
-					t.Errorf("the page shows %q", sentence)
+				if want := answer.After.Metadata.State != "unavailable"; hasQuorum != want {
+					t.Errorf("without %s, the page shows a metadata quorum: %t, want %t", loss, hasQuorum, want)
+				}
+				first, _, _ := strings.Cut(strings.Replace(loss, ":", " ", 1), ",")
+				if want := "If " + first; !strings.HasPrefix(sentence, want) {
+					t.Errorf("without %s, the page shows %q, want the prefix %q", loss, sentence, want)
 				}
 			}
 		})
@@ -278,19 +290,25 @@ func TestMap_SimulationAgreesWithWhatIf(t *testing.T) {
 // The largest report must be small enough to attach to a chat, and render quickly.
 func TestPage_LargeReportRendersQuickly(t *testing.T) {
 	file, small := pageOf(t, large(t, 100, 512)), pageOf(t, large(t, 3, 4))
-	if info, err := os.Stat(file); err != nil || info.Size() > 500_000 {
-		t.Errorf("%v, %v", info, err)
+	info, err := os.Stat(file)
+	if err != nil {
+		t.Fatal(err)
 	}
+	if info.Size() > 500_000 {
+		t.Errorf("the large page has %d bytes, want at most 500,000", info.Size())
+	}
+	const firstPaint = `new Promise(done =>
+		new PerformanceObserver(list => done(list.getEntries()[0].startTime)).observe({type: "paint", buffered: true}))`
 	took := func(file string) float64 { // milliseconds to first paint
-		return do(t, open(t, file), chromedp.Evaluate[float64](`new Promise(done => new PerformanceObserver(list => done(list.getEntries()[0].startTime)).observe({type: "paint", buffered: true}))`,
-			chromedp.EvalAwaitPromise))
+		return do(t, open(t, file), chromedp.Evaluate[float64](firstPaint, chromedp.EvalAwaitPromise))
 	}
 	least, leastSmall := math.Inf(1), math.Inf(1)
 	for range 3 { // the machine may be busy
 		least, leastSmall = min(least, took(file)), min(leastSmall, took(small))
 	}
-	if t.Logf("shown after %.0f ms, a small page after %.0f", least, leastSmall); least > 5*leastSmall {
-		t.Errorf("it takes %.0f ms, and a small page %.0f", least, leastSmall)
+	t.Logf("shown after %.0f ms, a small page after %.0f", least, leastSmall)
+	if least > 5*leastSmall {
+		t.Errorf("the large page takes %.0f ms, want at most 5 times the %.0f ms of a small page", least, leastSmall)
 	}
 }
 
@@ -324,17 +342,21 @@ func TestMap_WorksWithKeyboard(t *testing.T) {
 
 func TestPage_FitsPhonesAndPaper(t *testing.T) {
 	for name, directory := range map[string]string{
-		"4 partitions": capture(t, "faults-1.8.1-9-n3-n5-dead"), "24 partitions": large(t, 7, 24), "60 partitions": large(t, 7, 60),
+		"4 partitions":  capture(t, "faults-1.8.1-9-n3-n5-dead"),
+		"24 partitions": large(t, 7, 24),
+		"60 partitions": large(t, 7, 60),
 	} {
-		tab := open(t, pageOf(t, directory))
-		for _, media := range []string{"screen", "print"} {
-			width := map[string]int64{"screen": 320, "print": 720}[media]
-			do(t, tab, chromedp.EmulateViewport(width, 800))
-			call(t, tab, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Media: media})
-			if needs := do(t, tab, chromedp.Evaluate[int64]("document.documentElement.scrollWidth")); needs > width {
-				t.Errorf("%s need %d pixels of %d (%s)", name, needs, width, media)
+		t.Run(name, func(t *testing.T) {
+			tab := open(t, pageOf(t, directory))
+			for _, media := range []string{"screen", "print"} {
+				width := map[string]int64{"screen": 320, "print": 720}[media]
+				do(t, tab, chromedp.EmulateViewport(width, 800))
+				call(t, tab, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Media: media})
+				if needs := do(t, tab, chromedp.Evaluate[int64]("document.documentElement.scrollWidth")); needs > width {
+					t.Errorf("the page is %d pixels wide in the medium %s, want at most %d", needs, media, width)
+				}
 			}
-		}
+		})
 	}
 }
 
@@ -345,24 +367,32 @@ func TestFindings_Filter(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	changed := strings.NewReplacer(`"has_ingress_role":true`, `"has_ingress_role":false`, "10.0.0.3:", "10.0.0.4:").Replace(string(text))
+	changed := strings.NewReplacer(`"has_ingress_role":true`, `"has_ingress_role":false`, "10.0.0.3:", "10.0.0.4:").
+		Replace(string(text))
 	changed = strings.Replace(strings.Replace(changed, `"alive"`, `"dead"`, 1), `"1.8.1"`, `"1.7.2"`, 1)
 	if err := os.WriteFile(file, []byte(changed), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	tab := open(t, pageOf(t, directory))
 	shown := func() []string {
-		return do(t, tab, chromedp.Evaluate[[]string](`[...document.querySelectorAll(".problem:not([hidden]) .title b")].map(e => e.textContent)`))
+		return do(t, tab, chromedp.Evaluate[[]string](
+			`[...document.querySelectorAll(".problem:not([hidden]) .title b")].map(e => e.textContent)`))
 	}
-	all := shown()
+	if all := shown(); len(all) < 4 {
+		t.Fatalf("without a filter, the page shows %q, want at least 4 findings", all)
+	}
 	do(t, tab, chromedp.SendKeys(chromedp.CSS(".filter input"), "n5 address"))
-	if got := shown(); len(all) < 4 || len(got) != 1 || !strings.Contains(got[0], "have the same address") {
-		t.Errorf("of %q %q are about N5", all, got)
+	found := shown()
+	if len(found) != 1 {
+		t.Fatalf("the search for \"n5 address\" shows %q, want 1 finding", found)
+	}
+	if want := "have the same address"; !strings.Contains(found[0], want) {
+		t.Errorf("the search for \"n5 address\" shows %q, want it to contain %q", found[0], want)
 	}
 	do(t, tab, chromedp.SendKeys(chromedp.CSS(".filter input"), strings.Repeat(kb.Backspace, 10)))
 	do(t, tab, chromedp.Click(chromedp.CSS(`.filter [data-severity="error"]`)))
-	if got := shown(); len(got) != 3 || len(all) == 3 {
-		t.Errorf("the errors of %q are %q", all, got)
+	if got := shown(); len(got) != 3 {
+		t.Errorf("the filter for errors shows %q, want 3 findings", got)
 	}
 }
 
@@ -370,12 +400,12 @@ func TestCopyButtons(t *testing.T) {
 	tab := open(t, pageOf(t, capture(t, "removed-node-1.7.12-4-tombstone")))
 	do(t, tab, chromedp.Evaluate[any](`navigator.clipboard.writeText = async text => { document.title = text }; 0`))
 	do(t, tab, chromedp.Click(chromedp.CSS(".remediation .copy")))
-	if got := do(t, tab, chromedp.Title()); !strings.HasPrefix(got, `restatectl sql "SELECT`) {
-		t.Errorf("copied %q", got)
+	if got, want := do(t, tab, chromedp.Title()), `restatectl sql "SELECT`; !strings.HasPrefix(got, want) {
+		t.Errorf("the button of the first step copies %q, want the prefix %q", got, want)
 	}
 	do(t, tab, chromedp.Click(chromedp.CSS(".subtitle .copy")))
-	if got := do(t, tab, chromedp.Title()); !strings.Contains(got, "1 ERROR: nodesets reference N4") {
-		t.Errorf("copied %q, want it to contain %q", got, "1 ERROR: nodesets reference N4")
+	if got, want := do(t, tab, chromedp.Title()), "1 ERROR: nodesets reference N4"; !strings.Contains(got, want) {
+		t.Errorf("the button of the subtitle copies %q, want it to contain %q", got, want)
 	}
 }
 
@@ -385,26 +415,28 @@ func TestPage_HasAccessibleNames(t *testing.T) {
 		"nodeset member, leader": capture(t, "faults-1.8.1-9-n3-n5-dead"),
 		"60 partitions":          large(t, 7, 60),
 	} {
-		tab := open(t, pageOf(t, directory))
-		tree, err := chromedp.Call(tab, accessibility.GetFullAXTree, accessibility.GetFullAXTreeParams{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		var all []string
-		for _, node := range tree.Nodes {
-			if node.Ignored || node.Role == nil || node.Name == nil {
-				continue
+		t.Run(want, func(t *testing.T) {
+			tab := open(t, pageOf(t, directory))
+			tree, err := chromedp.Call(tab, accessibility.GetFullAXTree, accessibility.GetFullAXTreeParams{})
+			if err != nil {
+				t.Fatal(err)
 			}
-			role, name := string(node.Role.Value), string(node.Name.Value)
-			if all = append(all, name); len(name) < 3 &&
-				slices.Contains([]string{`"button"`, `"image"`, `"textbox"`, `"searchbox"`, `"spinbutton"`, `"link"`,
-					`"DisclosureTriangle"`}, role) {
-				t.Errorf("%s without a name", role)
+			var all []string
+			for _, node := range tree.Nodes {
+				if node.Ignored || node.Role == nil || node.Name == nil {
+					continue
+				}
+				role, name := string(node.Role.Value), string(node.Name.Value)
+				if all = append(all, name); len(name) < 3 &&
+					slices.Contains([]string{`"button"`, `"image"`, `"textbox"`, `"searchbox"`, `"spinbutton"`, `"link"`,
+						`"DisclosureTriangle"`}, role) {
+					t.Errorf("an element with the role %s has no accessible name", role)
+				}
 			}
-		}
-		if !strings.Contains(strings.Join(all, "\n"), want) {
-			t.Errorf("nothing has the name %q: %q", want, all)
-		}
+			if !strings.Contains(strings.Join(all, "\n"), want) {
+				t.Errorf("the page has the accessible names %q, want one with %q", all, want)
+			}
+		})
 	}
 }
 
@@ -418,12 +450,12 @@ func TestPage_WorksWithoutScript(t *testing.T) {
 	text := do(t, tab, chromedp.Evaluate[string]("document.body.innerText"))
 	for _, want := range []string{"Outage", "Start N3", "a restart restores partitions 0 and 1", "Evidence"} {
 		if !strings.Contains(text, want) {
-			t.Errorf("%q is not shown", want)
+			t.Errorf("without scripts, the page lacks %q:\n%s", want, text)
 		}
 	}
 	for _, idle := range []string{"Copy", "Select a node"} {
 		if strings.Contains(text, idle) {
-			t.Errorf("%q is shown, and does nothing", idle)
+			t.Errorf("without scripts, the page shows %q, want no control that needs a script", idle)
 		}
 	}
 }
@@ -435,11 +467,11 @@ func TestPage_PrintsAllSections(t *testing.T) {
 	text := do(t, tab, chromedp.Evaluate[string]("document.body.innerText"))
 	for _, want := range []string{"Outage", "Remediation", "Start N3", "Evidence"} {
 		if !strings.Contains(text, want) {
-			t.Errorf("%q is not printed", want)
+			t.Errorf("the printed page lacks %q:\n%s", want, text)
 		}
 	}
 	if len(printed) < 20_000 { // a blank page has about 1,000 bytes
-		t.Errorf("the printed page has only %d bytes", len(printed))
+		t.Errorf("the printed page has %d bytes, want at least 20,000", len(printed))
 	}
 }
 
@@ -453,8 +485,11 @@ func TestPage_EscapesHostileNames(t *testing.T) {
 		`</title><script>alert(3)</script>`,
 		"http://127.0.0.1:30220/", "http://<svg onload=alert(4)>/")))
 	do(t, tab, chromedp.Click(chromedp.CSS(`tr[data-node="N2"] button`)))
-	if do(t, tab, chromedp.Evaluate[bool](`!!document.querySelector("img,svg") || document.scripts.length !== 2`)) {
-		t.Error("a name became markup")
+	if got := do(t, tab, chromedp.Evaluate[int](`document.querySelectorAll("img,svg").length`)); got != 0 {
+		t.Errorf("the page has %d images, want none: a name became markup", got)
+	}
+	if got := do(t, tab, chromedp.Evaluate[int](`document.scripts.length`)); got != 2 {
+		t.Errorf("the page has %d scripts, want only its own 2", got)
 	}
 	if !do(t, tab, chromedp.Evaluate[bool](`document.body.innerText.includes("onerror=alert(1)>")`)) {
 		t.Error("the page does not show the name")

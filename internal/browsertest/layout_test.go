@@ -16,9 +16,11 @@ func TestFindings_ShowNodesetsWithoutClick(t *testing.T) {
 	tab := open(t, pageOf(t, capture(t, "removed-node-1.7.12-4-tombstone")))
 	// innerText omits the content of collapsed elements
 	visible := do(t, tab, chromedp.Evaluate[string](`document.querySelector(".findings").innerText`))
-	if !regexp.MustCompile(`Log \d, segment \d\s+\[.*N4\p{Zs}\(removed\).*\]`).MatchString(visible) ||
-		strings.Contains(visible, "Evidence") {
-		t.Errorf("want collapsed findings with their nodesets, got:\n%s", visible)
+	if want := regexp.MustCompile(`Log \d, segment \d\s+\[.*N4\p{Zs}\(removed\).*\]`); !want.MatchString(visible) {
+		t.Errorf("the findings show\n%s\nwant a nodeset that matches %s", visible, want)
+	}
+	if strings.Contains(visible, "Evidence") {
+		t.Errorf("the findings show their evidence, want it collapsed:\n%s", visible)
 	}
 }
 
@@ -37,8 +39,11 @@ func TestPage_FindingsPrecedeRemediation(t *testing.T) {
 
 func TestHeadlines_FitTwoLinesOnDesktop(t *testing.T) {
 	captures, err := filepath.Glob("../testing/testdata/health/*/*.txtar")
-	if err != nil || len(captures) < 100 {
-		t.Fatalf("found %d captures: %v", len(captures), err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(captures) < 100 {
+		t.Fatalf("found %d captures, want at least 100", len(captures))
 	}
 	for i, archive := range captures {
 		captures[i] = unpack(t, archive)
@@ -59,7 +64,7 @@ func TestHeadlines_FitTwoLinesOnDesktop(t *testing.T) {
 		}
 		for _, headline := range headlines {
 			if headline.Lines < 1 || headline.Lines > 2 {
-				t.Errorf("%q takes %d lines", headline.Text, headline.Lines)
+				t.Errorf("the headline %q takes %d lines, want 1 or 2", headline.Text, headline.Lines)
 			}
 		}
 	}
@@ -101,7 +106,7 @@ func TestTimeline_FitsAPhone(t *testing.T) {
 	tab := open(t, file)
 	do(t, tab, chromedp.EmulateViewport(390, 800))
 	if faults := do(t, tab, chromedp.Evaluate[[]string](timelineFaults)); len(faults) > 0 {
-		t.Errorf("got %q, want nothing that overlaps or overflows", faults)
+		t.Errorf("the timeline has the faults %q, want nothing that overlaps or overflows", faults)
 	}
 }
 
