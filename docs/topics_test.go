@@ -16,7 +16,10 @@ func render(topic docs.Topic) string {
 }
 
 func TestTopic_AddTo(t *testing.T) {
-	topic, _ := docs.Find("absent-nodes")
+	topic, err := docs.Find("absent-nodes")
+	if err != nil {
+		t.Fatal(err)
+	}
 	long := strings.Repeat("word ", 14) + "word"
 	for _, test := range []struct{ name, markdown, want string }{
 		{"emphasis", "**Keep** the\n*disk* of `nodeset-*`.", "Keep the disk of `nodeset-*`."},
@@ -28,28 +31,38 @@ func TestTopic_AddTo(t *testing.T) {
 		{"other page", "[B](../concepts.md)", "B (`restate-lint explain concepts`)"},
 		{"page that is not embedded", "[B](../limits.md#b)", "B (docs/limits.md)"},
 	} {
-		topic.Markdown = test.markdown
-		if got := render(*topic); got != test.want+"\n" {
-			t.Errorf("%s: got\n%swant\n%s", test.name, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			topic.Markdown = test.markdown
+			if got := render(*topic); got != test.want+"\n" {
+				t.Errorf("AddTo() renders %q as\n%swant\n%s", test.markdown, got, test.want)
+			}
+		})
 	}
 }
 
 func TestTopic_SectionEndsAtHeadingOfItsLevel(t *testing.T) {
 	const want = "## A\n```sh\n# comment\n```\n### B\n"
 	sections := docs.Topic{Markdown: "# Page\n" + want + "## C\n"}.Sections()
-	if len(sections) != 3 || sections[0].Markdown != want {
-		t.Errorf("got %q, want three sections, and first %q", sections, want)
+	if len(sections) != 3 {
+		t.Fatalf("Sections() = %q, want 3 sections", sections)
+	}
+	if got := sections[0].Markdown; got != want {
+		t.Errorf("Sections()[0] has the text %q, want %q", got, want)
 	}
 }
 
 func TestFind_TermsLeadToTheirDefinitions(t *testing.T) {
 	normalize := strings.NewReplacer("-", " ", "\n", " ").Replace
 	for _, term := range docs.Terms() {
-		topic, err := docs.Find(term)
-		if topic == nil || !strings.Contains(normalize(strings.ToLower(topic.Markdown)), normalize(term)) {
-			t.Errorf("want a section that mentions %q (error: %v)", term, err)
-		}
+		t.Run(term, func(t *testing.T) {
+			topic, err := docs.Find(term)
+			if topic == nil {
+				t.Fatalf("Find(%q) = nil, %v, want a topic", term, err)
+			}
+			if !strings.Contains(normalize(strings.ToLower(topic.Markdown)), normalize(term)) {
+				t.Errorf("Find(%q) = %s, want a section that mentions the term", term, topic.Name)
+			}
+		})
 	}
 }
 

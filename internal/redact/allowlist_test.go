@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
 	"restate-lint/internal/testing/property"
@@ -128,21 +129,28 @@ func TestRedactFile_OutputIsIndependentOfSecrets(t *testing.T) {
 		one := plain.Replace(content[:at[0]] + secret[0] + content[at[1]:])
 		other := plain.Replace(content[:at[0]] + secret[1] + content[at[1]:])
 		if a, b := redactNormalized(t, name, one), redactNormalized(t, name, other); a != b {
-			t.Errorf("instead of %q:\n%s\n%s", content[at[0]:at[1]], a, b)
+			t.Errorf("redactFile(%s) depends on the secret in place of %q (-%q +%q):\n%s",
+				name, content[at[0]:at[1]], secret[0], secret[1], cmp.Diff(a, b))
 		}
 	})
 }
 
 // File names often contain the names of machines and people, so they are redacted too.
 func TestReplaceFileName_HidesSecrets(t *testing.T) {
+	secrets := rapid.StringMatching(`[0-9]{1,3}(\.[0-9]{1,3}){0,3}|[a-z]{3,9}[-. ][0-9]{2}\.[0-9]{2}\.[0-9]{2}`)
 	property.Check(t, func(t *rapid.T) {
-		secret := rapid.StringMatching(`[0-9]{1,3}(\.[0-9]{1,3}){0,3}|[a-z]{3,9}[-. ][0-9]{2}\.[0-9]{2}\.[0-9]{2}`).Draw(t, "secret")
+		secret := secrets.Draw(t, "secret")
 		folder := rapid.SampledFrom([]string{"", "logs/", "logs/4711/", "4711/"}).Draw(t, "folder")
 		end := rapid.SampledFrom([]string{".log", ".log.1", ".log.12.gz", ".toml"}).Draw(t, "end")
 		names := newPseudonymizer()
-		one, other := names.replaceFileName(folder+secret+end), names.replaceFileName(folder+"n1"+end)
-		if a, b := pseudonymPattern.ReplaceAllString(one, "name"), pseudonymPattern.ReplaceAllString(other, "name"); a != b || !strings.HasSuffix(a, end) {
-			t.Errorf("%s became %s, and n1%s %s", secret+end, a, end, b)
+		file, harmless := folder+secret+end, folder+"n1"+end
+		got := pseudonymPattern.ReplaceAllString(names.replaceFileName(file), "name")
+		want := pseudonymPattern.ReplaceAllString(names.replaceFileName(harmless), "name")
+		if got != want {
+			t.Errorf("replaceFileName(%q) has the form %q, want %q as for %q", file, got, want, harmless)
+		}
+		if !strings.HasSuffix(got, end) {
+			t.Errorf("replaceFileName(%q) has the form %q, want the suffix %q", file, got, end)
 		}
 	})
 }
@@ -233,49 +241,70 @@ func TestRedactJSON_OutputIsIndependentOfSecrets(t *testing.T) {
 func TestRedactFile_IgnoresLookalikeFields(t *testing.T) {
 	const registry = `{"version":1,"deployments_v2":[],"subscriptions":[{"id":"sub_1","metadata":{"a":{"id":4111}}}]}`
 	const logged = "2026-12-22T07:19:38.345291Z  WARN restate_invoker_impl: "
+	secrets := regexp.MustCompile(`4111|table|alive|denied`)
 	for name, content := range map[string]string{
 		"customer.json":        `{"id":4111,"state":"alive"}`,
 		"cut-off.json":         `{"id":4111,"sta`,
 		"nodes_config.json":    "the key is under the table, restatectl 4111.1.1",
 		"schema_registry.json": registry,
-		"restate.toml":         "node-name = 'n1'\nbind-address = '[::1%4111]:5122'\n[db]\npath = 'jo:4111'\n[tracing-headers]\npath = 'jo:4111'\n",
+		"restate.toml": "node-name = 'n1'\nbind-address = '[::1%4111]:5122'\n" +
+			"[db]\npath = 'jo:4111'\n[tracing-headers]\npath = 'jo:4111'\n",
 		"service.log": logged +
 			`Invocation error, retrying error="card Lsn(4111) partition_id=4111 under the table, Permission denied"` + "\n",
 		"partition.log": logged + "Partition processor stopped partition_id=4111111111111111\n",
 	} {
-		r := &rewriter{pseudonymizer: newPseudonymizer()}
-		f, err := r.redactFile(load.File{Name: name, Content: []byte(content)})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if f != nil && regexp.MustCompile(`4111|table|alive|denied`).Match(pseudonymPattern.ReplaceAll(f.Content, nil)) {
-			t.Errorf("%s became %s", name, f.Content)
-		}
+		t.Run(name, func(t *testing.T) {
+			r := &rewriter{pseudonymizer: newPseudonymizer()}
+			f, err := r.redactFile(load.File{Name: name, Content: []byte(content)})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if f != nil && secrets.Match(pseudonymPattern.ReplaceAll(f.Content, nil)) {
+				t.Errorf("redactFile() = %q, want no match of %s", f.Content, secrets)
+			}
+		})
 	}
 }
+
+// openDocument is a nodes configuration that lacks its last field and the closing brace.
+const openDocument = `{"version":1,"cluster_name":"c","name_lookup":{},"nodes":[],`
 
 // Each of these inputs could make a small archive take minutes to redact, and must exhaust the work
 // budget instead.
 func TestRedactFile_BoundsWork(t *testing.T) {
-	const document = `{"version":1,"cluster_name":"c","name_lookup":{},"nodes":[],`
+	const logLine = "2026-12-22T07:19:38.345291Z  WARN restate_bifrost: Append wave failed log_id=1\n"
 	for name, content := range map[string]string{
-		"values.json":    document + `"features":[` + strings.Repeat("1,", 2000) + "1]}",
-		"messages.json":  document + `"error":"` + strings.Repeat("table", 400) + `"}`,
-		"addresses.json": document + `"address":"[` + strings.Repeat("a,", 1000) + `]"}`,
-		"documents.json": document + `"logs":[]}` + strings.Repeat("\n{}", 200),
-		"n1.log":         strings.Repeat("2026-12-22T07:19:38.345291Z  WARN restate_bifrost: Append wave failed log_id=1\n", 200),
+		"values.json":    openDocument + `"features":[` + strings.Repeat("1,", 2000) + "1]}",
+		"messages.json":  openDocument + `"error":"` + strings.Repeat("table", 400) + `"}`,
+		"addresses.json": openDocument + `"address":"[` + strings.Repeat("a,", 1000) + `]"}`,
+		"documents.json": openDocument + `"logs":[]}` + strings.Repeat("\n{}", 200),
+		"n1.log":         strings.Repeat(logLine, 200),
 	} {
-		r := &rewriter{pseudonymizer: newPseudonymizer(), work: maxWork - 1000}
-		f, err := r.redactFile(load.File{Name: name, Content: []byte(content)})
-		if err != nil || r.work <= maxWork || len(f.Content) > len(content)*2/3 {
-			t.Errorf("%s: %d of 1000 was spent, and %d of %d bytes written: %v", name, r.work-maxWork+1000,
-				len(f.Content), len(content), err)
-		}
+		t.Run(name, func(t *testing.T) {
+			r := &rewriter{pseudonymizer: newPseudonymizer(), work: maxWork - 1000}
+			f, err := r.redactFile(load.File{Name: name, Content: []byte(content)})
+			if err != nil {
+				t.Fatalf("redactFile() failed: %v", err)
+			}
+			if r.work <= maxWork {
+				t.Errorf("redactFile() left %d of 1000 units of work, want the budget exceeded", maxWork-r.work)
+			}
+			if limit := len(content) * 2 / 3; len(f.Content) > limit {
+				t.Errorf("redactFile() wrote %d of %d bytes, want at most %d", len(f.Content), len(content), limit)
+			}
+		})
 	}
+}
+
+func TestRedactFile_BoundsDepth(t *testing.T) {
 	r := &rewriter{pseudonymizer: newPseudonymizer()}
-	f, err := r.redactFile(load.File{Name: "deep.json", Content: []byte(document + `"logs":` + strings.Repeat("[", 1<<20))})
-	if err != nil || bytes.Count(f.Content, []byte("[")) > 2*maxJSONDepth {
-		t.Errorf("%d bytes of brackets: %v", len(f.Content), err)
+	content := openDocument + `"logs":` + strings.Repeat("[", 1<<20)
+	f, err := r.redactFile(load.File{Name: "deep.json", Content: []byte(content)})
+	if err != nil {
+		t.Fatalf("redactFile() failed: %v", err)
+	}
+	if got := bytes.Count(f.Content, []byte("[")); got > 2*maxJSONDepth {
+		t.Errorf("redactFile() wrote %d opening brackets, want at most %d", got, 2*maxJSONDepth)
 	}
 }
 
@@ -297,13 +326,16 @@ func TestVerifySameReport_DetectsDifferences(t *testing.T) {
 		return reader.Capture()
 	}
 	if _, err := newPseudonymizer().verifySameReport(read(files), files); err != nil {
-		t.Errorf("the same files: %v", err)
+		t.Errorf("verifySameReport(the same files) = %v, want no error", err)
 	}
-	fewer := slices.DeleteFunc(slices.Clone(files), func(f load.File) bool { return strings.Contains(f.Name, "nodes_config") })
+	fewer := slices.DeleteFunc(slices.Clone(files), func(f load.File) bool {
+		return strings.Contains(f.Name, "nodes_config")
+	})
 	if _, err := newPseudonymizer().verifySameReport(read(files), fewer); err == nil {
-		t.Error("a document is missing, but verification passes")
+		t.Error("verifySameReport(a copy without nodes_config) succeeded, want an error")
 	}
-	if _, err := newPseudonymizer().verifySameReport(read(append(files, load.File{Name: "notes.json", Content: []byte("{cut")})), files); err == nil {
-		t.Error("the damage is gone, but verification passes")
+	damaged := read(append(files, load.File{Name: "notes.json", Content: []byte("{cut")}))
+	if _, err := newPseudonymizer().verifySameReport(damaged, files); err == nil {
+		t.Error("verifySameReport(a copy without the damaged file) succeeded, want an error")
 	}
 }

@@ -28,6 +28,6 @@ func TestNew_RedactsStatusDump(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(redacted.Files) != 2 {
-		t.Errorf("%d files", len(redacted.Files))
+		t.Errorf("New(a status dump) has %d files, want 2", len(redacted.Files))
 	}
 }

@@ -10,7 +10,10 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
 
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/evidence/serverlog"
@@ -41,62 +44,66 @@ func summarizeLog(t *testing.T, name string, content []byte) (lines []string) {
 
 func TestRedactLog_PreservesParsedMessages(t *testing.T) {
 	incidents, err := filepath.Glob(testpath.Captures("server-logs/incidents/*/logs.tar.gz"))
-	if err != nil || len(incidents) == 0 {
+	if err != nil {
 		t.Fatal(err)
 	}
+	if len(incidents) == 0 {
+		t.Fatal("found no incident with server logs")
+	}
 	for _, incident := range incidents {
-		f, err := os.Open(incident)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer f.Close()
-		unpacked, err := gzip.NewReader(f)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for files := tar.NewReader(unpacked); ; {
-			header, err := files.Next()
-			if errors.Is(err, io.EOF) {
-				break
-			} else if err != nil {
-				t.Fatal(err)
-			}
-			content, err := io.ReadAll(files)
+		t.Run(filepath.Base(filepath.Dir(incident)), func(t *testing.T) {
+			f, err := os.Open(incident)
 			if err != nil {
 				t.Fatal(err)
 			}
-			before := summarizeLog(t, header.Name, content)
-			r := &rewriter{pseudonymizer: newPseudonymizer()}
-			redacted, err := r.redactFile(load.File{Name: header.Name, Content: content})
-			if len(before) == 0 {
-				continue
-			} else if err != nil {
+			defer f.Close()
+			unpacked, err := gzip.NewReader(f)
+			if err != nil {
 				t.Fatal(err)
 			}
-			after := summarizeLog(t, header.Name, redacted.Content)
-			for i := range max(len(before), len(after)) {
-				if i == len(before) || i == len(after) || before[i] != after[i] {
-					t.Errorf("%s, %s: message %d of %d and %d:\n%.300s\n%.300s", incident, header.Name, i, len(before),
-						len(after), before[min(i, len(before)-1)], after[min(i, len(after)-1)])
+			for files := tar.NewReader(unpacked); ; {
+				header, err := files.Next()
+				if errors.Is(err, io.EOF) {
 					break
+				} else if err != nil {
+					t.Fatal(err)
+				}
+				content, err := io.ReadAll(files)
+				if err != nil {
+					t.Fatal(err)
+				}
+				before := summarizeLog(t, header.Name, content)
+				r := &rewriter{pseudonymizer: newPseudonymizer()}
+				redacted, err := r.redactFile(load.File{Name: header.Name, Content: content})
+				if len(before) == 0 {
+					continue
+				} else if err != nil {
+					t.Fatal(err)
+				}
+				if after := summarizeLog(t, header.Name, redacted.Content); !slices.Equal(before, after) {
+					t.Errorf("messages of %s mismatch (-original +redacted):\n%s", header.Name, cmp.Diff(before, after))
 				}
 			}
-		}
+		})
 	}
 }
 
 // Of an invocation error, only the service's address is kept, with its host and credentials
 // replaced.
 func TestRedactLog_ReplacesServiceAddress(t *testing.T) {
-	log := `{"timestamp":"2026-12-23T03:25:29.323582Z","level":"WARN","fields":{"message":"Invocation error, retrying in 550ms 647µs.",` +
-		`"error":"error when calling 'http://jo:secret@shop.internal:9080/': h2 pool connection error: Connection refused (os error 111)"},"target":"restate_invoker"}` + "\n"
+	log := `{"timestamp":"2026-12-23T03:25:29.323582Z","level":"WARN",` +
+		`"fields":{"message":"Invocation error, retrying in 550ms 647µs.",` +
+		`"error":"error when calling 'http://jo:secret@shop.internal:9080/': ` +
+		`h2 pool connection error: Connection refused (os error 111)"},"target":"restate_invoker"}` + "\n"
 	r := &rewriter{pseudonymizer: newPseudonymizer()}
 	redacted, err := r.redactFile(load.File{Name: "n1.log", Content: []byte(log)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !regexp.MustCompile(`'http://user:password@name\d+:9080/`).Match(redacted.Content) ||
-		regexp.MustCompile("jo:|secret|shop|internal").Match(redacted.Content) {
-		t.Errorf("it became %s", redacted.Content)
+	if want := regexp.MustCompile(`'http://user:password@name\d+:9080/`); !want.Match(redacted.Content) {
+		t.Errorf("redactFile() = %s, want a match of %s", redacted.Content, want)
+	}
+	if secret := regexp.MustCompile("jo:|secret|shop|internal").Find(redacted.Content); secret != nil {
+		t.Errorf("redactFile() = %s, want it without %q", redacted.Content, secret)
 	}
 }

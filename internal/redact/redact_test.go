@@ -165,14 +165,17 @@ func TestNew_PseudonymsAreRandom(t *testing.T) {
 // that is a common reason to share one.
 func TestNew_AcceptsLogsOfFailingServers(t *testing.T) {
 	for _, why := range []string{"the table of acme is odd", "node has been preempted by acme"} {
-		log := ""
-		for _, at := range []string{"2026-12-22T07:19:3", "2026-12-22T07:19:5"} {
-			log += at + `7.345291Z  INFO restate_server: Starting Restate Server 1.8.1 (20efb1b) node_name="n1"` + "\n" +
-				at + "8.345291Z ERROR restate_server: Restate application failed error=" + why + "\n"
-		}
-		if out := concatFiles(redactedFiles(t, map[string]string{"nodes_config.json": oneNodeConfig, "logs/n1.log": log})); strings.Contains(out, "acme") {
-			t.Error(out)
-		}
+		t.Run(why, func(t *testing.T) {
+			log := ""
+			for _, at := range []string{"2026-12-22T07:19:3", "2026-12-22T07:19:5"} {
+				log += at + `7.345291Z  INFO restate_server: Starting Restate Server 1.8.1 (20efb1b) node_name="n1"` + "\n" +
+					at + "8.345291Z ERROR restate_server: Restate application failed error=" + why + "\n"
+			}
+			out := concatFiles(redactedFiles(t, map[string]string{"nodes_config.json": oneNodeConfig, "logs/n1.log": log}))
+			if strings.Contains(out, "acme") {
+				t.Errorf("New() kept the name acme, want it removed:\n%s", out)
+			}
+		})
 	}
 }
 
@@ -184,7 +187,7 @@ func TestNew_PreservesSizeOfLargeDocument(t *testing.T) {
 	redacted := redactedFiles(t, map[string]string{"nodes_config.json": large}).Files[0].Content
 	want := evidence.CompactJSONSize(strings.NewReader(large))
 	if size := evidence.CompactJSONSize(bytes.NewReader(redacted)); size != want {
-		t.Errorf("%d bytes became %d", want, size)
+		t.Errorf("the redacted document has a compact size of %d bytes, want %d as before", size, want)
 	}
 }
 

@@ -10,15 +10,19 @@ import (
 	"testing"
 )
 
+// contentOf returns the content of the file name, or fails the test.
+func contentOf(t *testing.T, name string) string {
+	t.Helper()
+	content, err := os.ReadFile(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(content)
+}
+
 func TestCreate_ReadersSeeOldOrCompleteContent(t *testing.T) {
 	dir := t.TempDir()
 	name := filepath.Join(dir, "report")
-	assertContent := func(want string) {
-		t.Helper()
-		if got, err := os.ReadFile(name); err != nil || string(got) != want {
-			t.Errorf("content %q, error %v; want %q", got, err, want)
-		}
-	}
 	begin := func() *File {
 		file, err := Create(name, 0o600)
 		if err == nil {
@@ -34,13 +38,21 @@ func TestCreate_ReadersSeeOldOrCompleteContent(t *testing.T) {
 	}
 	begin().Discard()
 	file := begin()
-	assertContent("previous")
+	if got, want := contentOf(t, name), "previous"; got != want {
+		t.Errorf("before Commit(), the file has %q, want %q", got, want)
+	}
 	if err := file.Commit(); err != nil {
 		t.Fatal(err)
 	}
-	assertContent("new")
-	if entries, err := os.ReadDir(dir); err != nil || len(entries) != 1 {
-		t.Errorf("temporary files remain: %v, %v", entries, err)
+	if got, want := contentOf(t, name), "new"; got != want {
+		t.Errorf("after Commit(), the file has %q, want %q", got, want)
+	}
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(entries) != 1 {
+		t.Errorf("Discard() and Commit() left the files %v, want only report", entries)
 	}
 }
 
@@ -59,10 +71,10 @@ func existingFile(t *testing.T, mode os.FileMode) string {
 func TestWritePath_RefusesReadOnlyFile(t *testing.T) {
 	name := existingFile(t, 0o400)
 	if err := WritePath(name, []byte("new"), 0o600); !errors.Is(err, errReadOnly) {
-		t.Errorf("got %v", err)
+		t.Errorf("WritePath(a read-only file) = %v, want %v", err, errReadOnly)
 	}
-	if got, err := os.ReadFile(name); string(got) != "previous" {
-		t.Errorf("content %q, error %v", got, err)
+	if got, want := contentOf(t, name), "previous"; got != want {
+		t.Errorf("after WritePath(), the file has %q, want %q", got, want)
 	}
 }
 
@@ -71,8 +83,12 @@ func TestWritePath_KeepsModeOfExistingFile(t *testing.T) {
 	if err := WritePath(name, []byte("new"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if info, err := os.Stat(name); err != nil || info.Mode() != 0o640 {
-		t.Errorf("got %+v, %v", info, err)
+	info, err := os.Stat(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := info.Mode(), os.FileMode(0o640); got != want {
+		t.Errorf("after WritePath(), the file has the mode %v, want %v", got, want)
 	}
 }
 
@@ -89,11 +105,11 @@ func TestWritePath_WritesInPlaceInReadOnlyDirectory(t *testing.T) {
 	if err := WritePath(name, []byte("new"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := os.ReadFile(name); string(got) != "new" {
-		t.Errorf("content %q, error %v", got, err)
+	if got, want := contentOf(t, name), "new"; got != want {
+		t.Errorf("after WritePath(), the file has %q, want %q", got, want)
 	}
 	if err := WritePath(filepath.Join(dir, "other"), nil, 0o600); !errors.Is(err, os.ErrPermission) {
-		t.Errorf("a new file: got %v", err)
+		t.Errorf("WritePath(a new file) = %v, want %v", err, os.ErrPermission)
 	}
 }
 
@@ -111,8 +127,8 @@ func TestWritePath_WritesThroughSymlink(t *testing.T) {
 	if err := WritePath(link, []byte("new"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := os.ReadFile(target); string(got) != "new" {
-		t.Errorf("content %q, error %v", got, err)
+	if got, want := contentOf(t, target), "new"; got != want {
+		t.Errorf("after WritePath(a link), the target has %q, want %q", got, want)
 	}
 }
 
@@ -123,8 +139,12 @@ func TestWritePath_KeepsModeDespiteUmask(t *testing.T) {
 	if err := WritePath(name, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if info, err := os.Stat(name); err != nil || info.Mode() != 0o666 {
-		t.Errorf("got %+v, %v", info, err)
+	info, err := os.Stat(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := info.Mode(), os.FileMode(0o666); got != want {
+		t.Errorf("after WritePath(), the file has the mode %v, want %v", got, want)
 	}
 }
 
@@ -136,9 +156,13 @@ func TestCommit_RemovesTemporaryFileOnFailure(t *testing.T) {
 		t.Fatal(err)
 	}
 	if file.Commit() == nil {
-		t.Error("a directory was replaced")
+		t.Error("Commit() replaced a directory, want an error")
 	}
-	if entries, err := os.ReadDir(dir); err != nil || len(entries) != 1 {
-		t.Errorf("temporary files remain: %v, %v", entries, err)
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(entries) != 1 {
+		t.Errorf("Commit() left the files %v, want only report", entries)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
@@ -25,7 +26,7 @@ func TestFindConflictMarker(t *testing.T) {
 		"======= and more\n\"=======\"": 0,
 	} {
 		if got := safefile.FindConflictMarker([]byte(text)); got != want {
-			t.Errorf("%q: line %d, want %d", text, got, want)
+			t.Errorf("FindConflictMarker(%q) = %d, want %d", text, got, want)
 		}
 	}
 }
@@ -41,22 +42,57 @@ func openTempRoot(t *testing.T) (*os.Root, string) {
 	return root, dir
 }
 
-func TestRead_LimitsSizeAndStaysInRoot(t *testing.T) {
-	root, dir := openTempRoot(t)
-	if err := os.WriteFile(filepath.Join(dir, "file"), bytes.Repeat([]byte("x"), 1<<20+1), 0o600); err != nil {
+// namesIn returns the sorted names of the entries of dir, or fails the test.
+func namesIn(t *testing.T, dir string) (names []string) {
+	t.Helper()
+	entries, err := os.ReadDir(dir)
+	if err != nil {
 		t.Fatal(err)
 	}
-	if text, err := safefile.Read(root, "file", 1<<20+1); err != nil || len(text) != 1<<20+1 {
-		t.Error(len(text), err)
+	for _, entry := range entries {
+		names = append(names, entry.Name())
 	}
-	if _, err := safefile.Read(root, "file", 1<<20); err == nil || !strings.Contains(err.Error(), "larger than 1024 KiB") {
-		t.Error(err)
+	return names
+}
+
+func TestRead_LimitsSize(t *testing.T) {
+	const size = 1<<20 + 1
+	root, dir := openTempRoot(t)
+	if err := os.WriteFile(filepath.Join(dir, "file"), bytes.Repeat([]byte("x"), size), 0o600); err != nil {
+		t.Fatal(err)
 	}
+	text, err := safefile.Read(root, "file", size)
+	if err != nil {
+		t.Fatalf("Read(a file at the limit) failed: %v", err)
+	}
+	if len(text) != size {
+		t.Errorf("Read(a file at the limit) returns %d bytes, want %d", len(text), size)
+	}
+	const want = "larger than 1024 KiB"
+	if _, err := safefile.Read(root, "file", size-1); err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("Read(a file above the limit) = %v, want an error with %q", err, want)
+	}
+}
+
+func TestRead_ReportsMissingFile(t *testing.T) {
+	root, _ := openTempRoot(t)
 	if _, err := safefile.Read(root, "none", 1); !errors.Is(safefile.StripPath(err), fs.ErrNotExist) {
-		t.Error(err)
+		t.Errorf("Read(a missing file) = %v, want %v", err, fs.ErrNotExist)
 	}
-	if _, err := safefile.Read(root, "../../internal/file", 1); err == nil || strings.Contains(safefile.StripPath(err).Error(), "parent") {
-		t.Error(safefile.StripPath(err))
+}
+
+func TestRead_StaysInRoot(t *testing.T) {
+	root, _ := openTempRoot(t)
+	const outside = "../../internal/file"
+	_, err := safefile.Read(root, outside, 1)
+	if err == nil {
+		t.Fatalf("Read(%q) succeeded, want an error", outside)
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("Read(%q) = %v, want a refusal to search outside the root", outside, err)
+	}
+	if cause := safefile.StripPath(err); strings.Contains(cause.Error(), "parent") {
+		t.Errorf("StripPath(%q) = %q, want a message without the word \"parent\"", err, cause)
 	}
 }
 
@@ -74,22 +110,29 @@ func TestWrite_PreservesAndRespectsPermissions(t *testing.T) {
 			t.Fatal(err)
 		}
 		info, err := os.Stat(path)
-		if err != nil || info.Mode() != mode {
-			t.Errorf("%v became %v, %v", mode, info.Mode(), err)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if info.Mode() != mode {
+			t.Errorf("after Write(), the file has the mode %v, want %v", info.Mode(), mode)
 		}
 	}
 	if err := os.Chmod(path, 0o400); err != nil {
 		t.Fatal(err)
 	}
-	if err := safefile.Write(root, "file", []byte("newer"), 0o600); err == nil || err.Error() != "is read-only" {
-		t.Error(err)
+	const want = "is read-only"
+	if err := safefile.Write(root, "file", []byte("newer"), 0o600); err == nil || err.Error() != want {
+		t.Errorf("Write(a read-only file) = %v, want the error %q", err, want)
 	}
-	if text, err := os.ReadFile(path); err != nil || string(text) != "new" {
-		t.Errorf("%s, %v", text, err)
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
 	}
-	entries, err := os.ReadDir(dir)
-	if err != nil || len(entries) != 1 || entries[0].Name() != "file" {
-		t.Error(entries, err)
+	if got, want := string(text), "new"; got != want {
+		t.Errorf("after Write(), the read-only file has %q, want %q", got, want)
+	}
+	if got, want := namesIn(t, dir), []string{"file"}; !slices.Equal(got, want) {
+		t.Errorf("Write() left the files %q, want %q", got, want)
 	}
 }
 
@@ -99,10 +142,10 @@ func TestWrite_RefusesDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := safefile.Write(root, "file", nil, 0o600); err == nil {
-		t.Error("a directory was replaced")
+		t.Error("Write() replaced a directory, want an error")
 	}
-	if entries, err := os.ReadDir(dir); err != nil || len(entries) != 1 {
-		t.Error(entries, err)
+	if got, want := namesIn(t, dir), []string{"file"}; !slices.Equal(got, want) {
+		t.Errorf("Write() left the files %q, want %q", got, want)
 	}
 }
 
@@ -113,11 +156,16 @@ func TestWrite_RefusesSocket(t *testing.T) {
 		t.Skip(err)
 	}
 	defer func() { _ = socket.Close() }()
-	if err := safefile.Write(root, "socket", []byte("x"), 0o600); err == nil || err.Error() != "is not a regular file" {
-		t.Error(err)
+	const want = "is not a regular file"
+	if err := safefile.Write(root, "socket", []byte("x"), 0o600); err == nil || err.Error() != want {
+		t.Errorf("Write(a socket) = %v, want the error %q", err, want)
 	}
-	if info, err := os.Lstat(filepath.Join(dir, "socket")); err != nil || info.Mode().IsRegular() {
-		t.Errorf("it was replaced: %v", err)
+	info, err := os.Lstat(filepath.Join(dir, "socket"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if info.Mode().IsRegular() {
+		t.Error("Write() replaced the socket with a regular file, want it unchanged")
 	}
 }
 
@@ -135,8 +183,8 @@ func TestCreate_LeavesNothingBeforeCommit(t *testing.T) {
 	if _, err := file.Write([]byte("half")); err != nil {
 		t.Fatal(err)
 	}
-	if entries, err := os.ReadDir(dir); err != nil || len(entries) > 0 {
-		t.Errorf("the directory has %v: %v", entries, err)
+	if got := namesIn(t, dir); len(got) > 0 {
+		t.Errorf("before Commit(), the directory has the files %q, want none", got)
 	}
 }
 
@@ -145,16 +193,18 @@ func TestWrite_CreatesFileButNoDirectory(t *testing.T) {
 	if err := safefile.Write(root, "file", []byte("\ufeffnew"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := safefile.Read(root, "file", 10); err != nil || string(safefile.TrimBOM(got)) != "new" {
-		t.Errorf("got %q, %v", got, err)
+	content, err := safefile.Read(root, "file", 10)
+	if err != nil {
+		t.Fatalf("Read(the new file) failed: %v", err)
 	}
-	for _, err := range []error{
-		safefile.Write(root, "missing/file", nil, 0o600),
-		safefile.WritePath(filepath.Join(dir, "missing/file"), nil, 0o600),
-	} {
-		if !errors.Is(err, fs.ErrNotExist) {
-			t.Errorf("got %v", err)
-		}
+	if got, want := string(safefile.TrimBOM(content)), "new"; got != want {
+		t.Errorf("the new file has %q after TrimBOM(), want %q", got, want)
+	}
+	if err := safefile.Write(root, "missing/file", nil, 0o600); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("Write(missing/file) = %v, want %v", err, fs.ErrNotExist)
+	}
+	if err := safefile.WritePath(filepath.Join(dir, "missing/file"), nil, 0o600); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("WritePath(missing/file) = %v, want %v", err, fs.ErrNotExist)
 	}
 }
 
@@ -167,7 +217,7 @@ func TestRead_RefusesSpecialFiles(t *testing.T) {
 	defer func() { _ = socket.Close() }()
 	for name, want := range map[string]string{".": "is a directory", "s": "is not a regular file"} {
 		if _, err := safefile.Read(root, name, 1<<20); err == nil || err.Error() != want {
-			t.Errorf("%s: got %v", name, err)
+			t.Errorf("Read(%q) = %v, want the error %q", name, err, want)
 		}
 	}
 }
@@ -176,10 +226,10 @@ func TestStripPath_ReturnsCause(t *testing.T) {
 	cause := errors.New("cause")
 	for _, err := range []error{cause, &fs.PathError{Path: "a", Err: cause}, &os.LinkError{Old: "a", Err: cause}} {
 		if got := safefile.StripPath(err); got.Error() != "cause" {
-			t.Errorf("%v: got %v", err, got)
+			t.Errorf("StripPath(%q) = %q, want %q", err, got, cause)
 		}
 	}
 	if err := safefile.StripPath(nil); err != nil {
-		t.Errorf("nil: got %v", err)
+		t.Errorf("StripPath(nil) = %v, want nil", err)
 	}
 }

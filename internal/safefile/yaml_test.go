@@ -1,11 +1,11 @@
 package safefile
 
 import (
-	"reflect"
 	"testing"
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/parser"
+	"github.com/google/go-cmp/cmp"
 )
 
 func TestNumbersAsStrings_KeepsSpellingAtAnyDepth(t *testing.T) {
@@ -14,8 +14,11 @@ func TestNumbersAsStrings_KeepsSpellingAtAnyDepth(t *testing.T) {
 		t.Fatal(err)
 	}
 	var got map[string]any
-	err = yaml.NodeToValue(NumbersAsStrings(file.Docs[0].Body), &got)
-	if want := (map[string]any{"a": "1_0", "b": []any{"1.50", true}}); err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("got %#v, %v", got, err)
+	if err := yaml.NodeToValue(NumbersAsStrings(file.Docs[0].Body), &got); err != nil {
+		t.Fatalf("the result of NumbersAsStrings() cannot be decoded: %v", err)
+	}
+	want := map[string]any{"a": "1_0", "b": []any{"1.50", true}}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("NumbersAsStrings() mismatch (-want +got):\n%s", diff)
 	}
 }

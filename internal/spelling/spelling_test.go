@@ -22,7 +22,7 @@ func TestNearest(t *testing.T) {
 		strings.Repeat("check", 30): "",
 	} {
 		if got := spelling.Nearest(input, candidates); got != want {
-			t.Errorf("%q: got %q, want %q", input, got, want)
+			t.Errorf("Nearest(%q) = %q, want %q", input, got, want)
 		}
 	}
 }
@@ -36,7 +36,7 @@ func TestDidYouMean_LimitsEditDistance(t *testing.T) {
 		"X" + long:     "",
 	} {
 		if got := spelling.DidYouMean(input, []string{"golden", long}); got != want {
-			t.Errorf("%s: got %q, want %q", input, got, want)
+			t.Errorf("DidYouMean(%q) = %q, want %q", input, got, want)
 		}
 	}
 }

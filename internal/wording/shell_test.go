@@ -5,18 +5,31 @@ import (
 )
 
 func TestShellQuote_YieldsOneArgument(t *testing.T) {
-	for _, test := range []struct{ got, want string }{
-		{ShellQuote(""), "''"},
-		{ShellQuote("a/b-1.json"), "a/b-1.json"},
-		{ShellQuote("a b"), "'a b'"},
-		{ShellQuote("a$b"), "'a$b'"},
-		{ShellQuote("'a'"), `''\''a'\'''`},
-		{ShellQuotePath("-a"), "./-a"},
-		{ShellQuotePath("+a b"), "'./+a b'"},
-		{ShellQuotePath("a-"), "a-"},
+	for name, test := range map[string]struct{ text, want string }{
+		"empty":      {"", "''"},
+		"plain path": {"a/b-1.json", "a/b-1.json"},
+		"space":      {"a b", "'a b'"},
+		"variable":   {"a$b", "'a$b'"},
+		"quotes":     {"'a'", `''\''a'\'''`},
 	} {
-		if test.got != test.want {
-			t.Errorf("got %q, want %q", test.got, test.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			if got := ShellQuote(test.text); got != test.want {
+				t.Errorf("ShellQuote(%q) = %q, want %q", test.text, got, test.want)
+			}
+		})
+	}
+}
+
+func TestShellQuotePath_YieldsNoOption(t *testing.T) {
+	for name, test := range map[string]struct{ path, want string }{
+		"leading dash":  {"-a", "./-a"},
+		"leading plus":  {"+a b", "'./+a b'"},
+		"trailing dash": {"a-", "a-"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got := ShellQuotePath(test.path); got != test.want {
+				t.Errorf("ShellQuotePath(%q) = %q, want %q", test.path, got, test.want)
+			}
+		})
 	}
 }
