@@ -35,15 +35,18 @@ func TestFromResult_InvalidRulesNeverPass(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			result := checkExample(t, "before", selected...)
-			if got := result.Outcome; got.State != outcome.NotChecked || got.Cause != outcome.InvalidRules {
-				t.Errorf("the outcome is %#v", got)
+			if got := result.Outcome.State; got != outcome.NotChecked {
+				t.Errorf("the outcome is %v, want %v", got, outcome.NotChecked)
+			}
+			if got := result.Outcome.Cause; got != outcome.InvalidRules {
+				t.Errorf("the cause of the outcome is %v, want %v", got, outcome.InvalidRules)
 			}
 			if result.Verdict.Severity == 0 {
-				t.Errorf("the verdict is an all-clear: %s", result.Verdict.Text())
+				t.Errorf("the verdict %q is an all-clear, want a severity", result.Verdict.Text())
 			}
 			err := golden.Store{Dir: t.TempDir()}.Write(golden.FromResult(&result.Result))
 			if !errors.Is(err, golden.ErrUnchecked) {
-				t.Errorf("Write() = %v", err)
+				t.Errorf("Write() = %v, want ErrUnchecked", err)
 			}
 		})
 	}
@@ -72,7 +75,7 @@ func TestStore_WritesOnlyWhatItReads(t *testing.T) {
 				t.Errorf("Write() = %v, want %v", err, test.want)
 			}
 			if _, err := store.Read(g.Capture); err != nil {
-				t.Error(err)
+				t.Errorf("Read() after the second Write = %v, want a readable file", err)
 			}
 		})
 	}

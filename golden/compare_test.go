@@ -1,25 +1,26 @@
 package golden_test
 
 import (
-	"bytes"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/sebdah/goldie/v2"
+	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/property"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
 
-// exampleGolden returns a new small golden that tests may modify.
+// exampleGolden returns a new small golden that tests may modify. The capture "dump" has the nodes
+// N2 and N10, a degraded service, safe data, and warnings of the rule "finds" on logs 10 and 2.
 func exampleGolden() *golden.Golden {
 	return &golden.Golden{Capture: "dump", State: &statediff.State{
 		Versions: statediff.Versions{Nodes: 5, Logs: 7},
@@ -37,98 +38,98 @@ func exampleGolden() *golden.Golden {
 	}}
 }
 
+// Each row changes a report with a degraded service, safe data, and warnings about logs 10 and 2.
 func TestCompare_ClassifiesChanges(t *testing.T) {
+	setFact := func(entity, name string, value analyze.FactValue) func(*golden.Golden) {
+		return func(g *golden.Golden) { g.Facts[parseEntity(entity)][name] = value }
+	}
+	addFinding := func(finding statediff.Record) func(*golden.Golden) {
+		return func(g *golden.Golden) { g.Findings = append(g.Findings, finding) }
+	}
+	type filters = []golden.ChangeFilter
+	onlyNew, onlyResolved := filters{golden.OnlyNew}, filters{golden.OnlyResolved}
+	both, neither := filters{golden.OnlyNew, golden.OnlyResolved}, filters{}
 	for _, test := range []struct {
-		name      string
-		change    func(*golden.Golden)
-		summary   string
-		new, gone bool // whether the filters OnlyNew and OnlyResolved keep the change
+		name    string
+		change  func(*golden.Golden)
+		summary string
+		keptBy  filters // those that keep the change
 	}{
-		{"nothing", func(*golden.Golden) {}, "no difference", false, false},
-		{"a finding new", func(g *golden.Golden) {
-			g.Findings = append(g.Findings, statediff.Record{Rule: "passes", Fingerprint: "passes@cluster", Severity: lint.Error})
-		}, "findings changed: 1 new", true, false},
-		{"a note new", func(g *golden.Golden) {
-			g.Findings = append(g.Findings, statediff.Record{Rule: "passes", Fingerprint: "passes@cluster", Severity: lint.Note})
-		}, "findings changed: 1 new", false, false},
-		{"a suppressed finding new", func(g *golden.Golden) {
-			g.Findings = append(g.Findings, statediff.Record{Rule: "r", Fingerprint: "r@cluster", Severity: lint.Error, Suppressed: true})
-		}, "findings changed: 1 new", false, false},
+		{"nothing", func(*golden.Golden) {}, "no difference", neither},
+		{"a finding new",
+			addFinding(statediff.Record{Rule: "passes", Fingerprint: "passes@cluster", Severity: lint.Error}),
+			"findings changed: 1 new", onlyNew},
+		{"a note new", addFinding(statediff.Record{Rule: "passes", Fingerprint: "passes@cluster", Severity: lint.Note}),
+			"findings changed: 1 new", neither},
+		{"a suppressed finding new",
+			addFinding(statediff.Record{Rule: "r", Fingerprint: "r@cluster", Severity: lint.Error, Suppressed: true}),
+			"findings changed: 1 new", neither},
 		{"a finding gone", func(g *golden.Golden) { g.Findings = g.Findings[:1] },
-			"findings changed: 1 resolved", false, true},
+			"findings changed: 1 resolved", onlyResolved},
 		{"a finding replaced by an error", func(g *golden.Golden) {
 			g.Findings[1] = statediff.Record{Rule: "worse", Fingerprint: "worse@cluster", Severity: lint.Error}
-		}, "findings changed: 1 new, 1 superseded", true, false},
+		}, "findings changed: 1 new, 1 superseded", onlyNew},
 		{"a finding replaced by another about the same entity", func(g *golden.Golden) {
 			g.Findings[1] = statediff.Record{Rule: "other", Fingerprint: "other@log/2", Severity: lint.Warning}
 			g.Findings[1].Subject.Log = new(cluster.LogID(2))
-		}, "findings changed: 1 new, 1 superseded", true, false},
+		}, "findings changed: 1 new, 1 superseded", onlyNew},
 		{"a finding gone, and an unrelated warning new", func(g *golden.Golden) {
 			g.Findings[1] = statediff.Record{Rule: "other", Fingerprint: "other@node/N2", Severity: lint.Warning}
 			g.Findings[1].Subject.Node = new(cluster.NodeID(2))
-		}, "findings changed: 1 new, 1 resolved", true, true},
+		}, "findings changed: 1 new, 1 resolved", both},
 		{"a finding gone during an outage", func(g *golden.Golden) {
 			g.Findings = g.Findings[:1]
 			g.Facts[parseEntity("health")]["service"] = analyze.FactValue{Text: "outage"}
-		}, "OUTAGE; findings: 1 superseded", true, false},
+		}, "OUTAGE; findings: 1 superseded", onlyNew},
 		{"a finding more severe", func(g *golden.Golden) { g.Findings[0].Severity = lint.Error },
-			"findings changed: 1 more severe", true, false},
+			"findings changed: 1 more severe", onlyNew},
 		{"a finding less severe", func(g *golden.Golden) { g.Findings[0].Severity = lint.Note },
-			"findings changed: 1 less severe", false, true},
+			"findings changed: 1 less severe", onlyResolved},
 		{"a finding suppressed", func(g *golden.Golden) { g.Findings[0].Suppressed = true },
-			"findings changed: 1 less severe", false, true},
-		{"a node gone", func(g *golden.Golden) { delete(g.Facts, parseEntity("node N2")) }, "the cluster changed", false, false},
-		{"a node changed", func(g *golden.Golden) {
-			g.Facts[parseEntity("node N2")]["storage"] = analyze.FactValue{Text: "gone"}
-		}, "the cluster changed", false, false},
-		{"no nodes captured", func(g *golden.Golden) { g.Facts = nil }, "the capture is less complete", true, false},
-		{"service worse", func(g *golden.Golden) {
-			g.Facts[parseEntity("health")]["service"] = analyze.FactValue{Text: "outage"}
-		}, "OUTAGE", true, false},
-		{"service better", func(g *golden.Golden) {
-			g.Facts[parseEntity("health")]["service"] = analyze.FactValue{Text: "available"}
-		}, "the health changed", false, false},
-		{"data worse, but suppressed", func(g *golden.Golden) {
-			g.Facts[parseEntity("health")]["data"] = analyze.FactValue{Text: "at-risk", Suppressed: true}
-		}, "the health changed", false, false},
-		{"data lost", func(g *golden.Golden) {
-			g.Facts[parseEntity("health")]["data"] = analyze.FactValue{Text: "lost"}
-		}, "the health changed", true, false},
-		{"a transient value", func(g *golden.Golden) {
-			g.Facts[parseEntity("health")]["service"] = analyze.FactValue{Transient: true}
-		}, "no difference", false, false},
-		{"a log server renamed", func(g *golden.Golden) {
-			g.Facts[parseEntity("node N2")]["name"] = analyze.FactValue{Text: "other"}
-		}, "the cluster changed", true, false},
-		{"versions rose", func(g *golden.Golden) { g.Versions = statediff.Versions{Nodes: 9, Logs: 9} }, "no difference", false, false},
-		{"versions unknown", func(g *golden.Golden) { g.Versions = statediff.Versions{} }, "no difference", false, false},
-		{"older nodes", func(g *golden.Golden) { g.Versions.Nodes-- }, "an older export", true, true},
+			"findings changed: 1 less severe", onlyResolved},
+		{"a node gone", func(g *golden.Golden) { delete(g.Facts, parseEntity("node N2")) },
+			"the cluster changed", neither},
+		{"a node changed", setFact("node N2", "storage", analyze.FactValue{Text: "gone"}),
+			"the cluster changed", neither},
+		{"no nodes captured", func(g *golden.Golden) { g.Facts = nil }, "the capture is less complete", onlyNew},
+		{"service worse", setFact("health", "service", analyze.FactValue{Text: "outage"}), "OUTAGE", onlyNew},
+		{"service better", setFact("health", "service", analyze.FactValue{Text: "available"}),
+			"the health changed", neither},
+		{"data worse", setFact("health", "data", analyze.FactValue{Text: "at-risk"}), "the health changed", onlyNew},
+		{"data worse, but suppressed", setFact("health", "data", analyze.FactValue{Text: "at-risk", Suppressed: true}),
+			"the health changed", neither},
+		{"data lost", setFact("health", "data", analyze.FactValue{Text: "lost"}), "the health changed", onlyNew},
+		{"a transient value", setFact("health", "service", analyze.FactValue{Transient: true}),
+			"no difference", neither},
+		{"a log server renamed", setFact("node N2", "name", analyze.FactValue{Text: "other"}),
+			"the cluster changed", onlyNew},
+		{"versions rose", func(g *golden.Golden) { g.Versions = statediff.Versions{Nodes: 9, Logs: 9} },
+			"no difference", neither},
+		{"versions unknown", func(g *golden.Golden) { g.Versions = statediff.Versions{} }, "no difference", neither},
+		{"older nodes", func(g *golden.Golden) { g.Versions.Nodes-- }, "an older export", both},
 		{"older logs without a finding", func(g *golden.Golden) {
 			g.Versions.Logs--
 			g.Findings = g.Findings[:1]
-		}, "an older export; findings: 1 undecided", true, true},
-		{"data worse", func(g *golden.Golden) {
-			g.Facts[parseEntity("health")]["data"] = analyze.FactValue{Text: "at-risk"}
-		}, "the health changed", true, false},
+		}, "an older export; findings: 1 undecided", both},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			compare := func(part golden.ChangeFilter) *golden.Difference {
+			compare := func(filter golden.ChangeFilter) *golden.Difference {
 				current := exampleGolden()
 				test.change(current)
 				d := mustCompare(t, exampleGolden(), current)
-				d.ApplyFilter(part)
+				d.ApplyFilter(filter)
 				return d
 			}
-			if got := compare("").Summary(); got != test.summary {
-				t.Errorf("got %s, want %s", got, test.summary)
+			unfiltered := compare("")
+			if got := unfiltered.Summary(); got != test.summary {
+				t.Errorf("Summary() = %q, want %q", got, test.summary)
 			}
-			for part, want := range map[golden.ChangeFilter]bool{
-				"":                  test.summary != "no difference",
-				golden.OnlyNew:      test.new,
-				golden.OnlyResolved: test.gone,
-			} {
-				if d := compare(part); d.HasChanges() != want {
-					t.Errorf("%q: %s", part, d.Summary())
+			if got, want := unfiltered.HasChanges(), test.summary != "no difference"; got != want {
+				t.Errorf("HasChanges() = %t, want %t", got, want)
+			}
+			for _, filter := range both {
+				if got, want := compare(filter).HasChanges(), slices.Contains(test.keptBy, filter); got != want {
+					t.Errorf("HasChanges() after ApplyFilter(%q) = %t, want %t", filter, got, want)
 				}
 			}
 		})
@@ -139,26 +140,39 @@ func TestCompare_ClassifiesChanges(t *testing.T) {
 // lacked input that the baseline had, or for which its live state may have stood in, if it did not
 // run, or if the capture is less complete.
 func TestCompare_FindingIsGoneOnlyIfRuleWasDecided(t *testing.T) {
+	// The accepted report has two findings of the rule "finds", and the current one has none.
 	had, neverHad := []documents.Kind{documents.NodesConfig}, []documents.Kind{documents.PartitionTable}
 	for _, test := range []struct {
-		outcome  analyze.RuleResult
-		hasFacts bool
-		want     string
+		name       string
+		ruleResult analyze.RuleResult
+		hasFacts   bool
+		want       string
 	}{
-		{analyze.RuleResult{Rule: "finds", State: analyze.Passed}, true, "findings changed: 2 resolved"},
-		{analyze.RuleResult{Rule: "finds", State: analyze.Passed}, false, "the capture is less complete; findings: 2 undecided"},
-		{analyze.RuleResult{Rule: "finds", State: analyze.Undecided, Lacked: had}, true, "findings changed: 2 undecided"},
-		{analyze.RuleResult{Rule: "finds", State: analyze.Undecided, Lacked: neverHad}, true, "findings changed: 2 undecided"},
-		{analyze.RuleResult{Rule: "finds", State: analyze.Found, Lacked: had}, true, "findings changed: 2 undecided"},
-		{analyze.RuleResult{Rule: "finds-better", State: analyze.Passed}, true, "no difference"},
+		{"passed", analyze.RuleResult{Rule: "finds", State: analyze.Passed}, true, "findings changed: 2 resolved"},
+		{"passed on a capture without facts",
+			analyze.RuleResult{Rule: "finds", State: analyze.Passed}, false,
+			"the capture is less complete; findings: 2 undecided"},
+		{"lacked a document of the baseline",
+			analyze.RuleResult{Rule: "finds", State: analyze.Undecided, Lacked: had}, true,
+			"findings changed: 2 undecided"},
+		{"lacked a document that the baseline lacked too",
+			analyze.RuleResult{Rule: "finds", State: analyze.Undecided, Lacked: neverHad}, true,
+			"findings changed: 2 undecided"},
+		{"reported findings but lacked a document",
+			analyze.RuleResult{Rule: "finds", State: analyze.Found, Lacked: had}, true,
+			"findings changed: 2 undecided"},
+		{"did not run", analyze.RuleResult{Rule: "finds-better", State: analyze.Passed}, true, "no difference"},
 	} {
-		current := golden.FromResult(&analyze.Result{Name: "dump", RuleResults: []analyze.RuleResult{test.outcome}})
-		if test.hasFacts {
-			current.Facts = exampleGolden().Facts
-		}
-		if got := mustCompare(t, exampleGolden(), current).Summary(); got != test.want {
-			t.Errorf("%+v: got %s, want %s", test, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			result := &analyze.Result{Name: "dump", RuleResults: []analyze.RuleResult{test.ruleResult}}
+			current := golden.FromResult(result)
+			if test.hasFacts {
+				current.Facts = exampleGolden().Facts
+			}
+			if got := mustCompare(t, exampleGolden(), current).Summary(); got != test.want {
+				t.Errorf("Summary() = %q, want %q", got, test.want)
+			}
+		})
 	}
 }
 
@@ -166,19 +180,30 @@ func TestCompare_FindingIsGoneOnlyIfRuleWasDecided(t *testing.T) {
 func TestFromResult_IgnoresRulesWithoutFindings(t *testing.T) {
 	result := analyze.Result{Name: "dump", RuleResults: []analyze.RuleResult{{Rule: "old", State: analyze.Passed}}}
 	more := result
-	more.RuleResults = append(slices.Clone(result.RuleResults), analyze.RuleResult{Rule: "young", State: analyze.Passed},
+	more.RuleResults = append(slices.Clone(result.RuleResults),
+		analyze.RuleResult{Rule: "young", State: analyze.Passed},
 		analyze.RuleResult{Rule: "younger", State: analyze.Undecided, Missing: []documents.Kind{"sql/nodes"}},
 		analyze.RuleResult{Rule: "youngest", State: analyze.NotApplicable})
-	if !bytes.Equal(golden.FromResult(&result).Encode(), golden.FromResult(&more).Encode()) {
-		t.Error(unifiedDiff(golden.FromResult(&result), golden.FromResult(&more)))
+	if diff := fileDiff(golden.FromResult(&result), golden.FromResult(&more)); diff != "" {
+		t.Errorf("rules without findings change the file (-without +with):\n%s", diff)
 	}
 }
 
 func TestEncode_UsesNaturalOrder(t *testing.T) {
 	text := string(exampleGolden().Encode())
-	if strings.Index(text, "finds@log/2") > strings.Index(text, "finds@log/10") ||
-		strings.Index(text, "node N2") > strings.Index(text, "node N10") {
-		t.Errorf("10 sorts before 2:\n%s", text)
+	for _, test := range []struct{ name, first, second string }{
+		{"findings", "finds@log/2", "finds@log/10"},
+		{"nodes", "node N2", "node N10"},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			before, _, found := strings.Cut(text, test.second)
+			if !found {
+				t.Fatalf("Encode() = %s\nwant %q in it", text, test.second)
+			}
+			if !strings.Contains(before, test.first) {
+				t.Errorf("Encode() = %s\nwant %q before %q", text, test.first, test.second)
+			}
+		})
 	}
 }
 
@@ -248,6 +273,7 @@ func changedElements(d *golden.Difference, skipped ...string) (list []string) {
 	return list
 }
 
+// changeKeys returns the keys under which the changes in d can be accepted.
 func changeKeys(d *golden.Difference) (list []string) {
 	if len(d.Events)+len(d.NoLongerCaptured) > 0 {
 		list = append(list, golden.ClusterKey)
@@ -258,13 +284,34 @@ func changeKeys(d *golden.Difference) (list []string) {
 	return list
 }
 
+// effectiveKeys returns the keys whose changes Accept applies to the unfiltered difference d if the
+// caller selects the given ones. The two differ only if the reports are of different clusters.
+func effectiveKeys(d *golden.Difference, selected []string) []string {
+	if !d.IsDiscontinuous() {
+		return selected
+	}
+	keys := slices.Clone(selected)
+	acceptsNewCluster := slices.Contains(selected, golden.ClusterKey)
+	for _, c := range d.Findings {
+		if acceptsNewCluster && c.IsGone() {
+			keys = append(keys, c.Key()) // goes with the old cluster
+		}
+		isImprovement := c.Kind.IsDisappearance() || c.Kind == statediff.FindingDowngraded
+		if !acceptsNewCluster && isImprovement {
+			keys = slices.DeleteFunc(keys, func(key string) bool { return key == c.Key() }) // stays with it
+		}
+	}
+	return keys
+}
+
 // After accepting any subset of changes, exactly the other changes must remain, also after encoding
 // and decoding the new golden.
 func TestAccept_AppliesOnlySelectedChanges(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		accepted, current := drawGolden(t, "accepted"), drawGolden(t, "current")
 		d := mustCompare(t, accepted, current)
-		d.ApplyFilter(rapid.SampledFrom([]golden.ChangeFilter{"", golden.OnlyNew, golden.OnlyResolved}).Draw(t, "part"))
+		filters := []golden.ChangeFilter{"", golden.OnlyNew, golden.OnlyResolved}
+		d.ApplyFilter(rapid.SampledFrom(filters).Draw(t, "filter"))
 		var taken []string
 		for _, key := range changeKeys(d) {
 			if rapid.Bool().Draw(t, "take "+key) {
@@ -272,20 +319,13 @@ func TestAccept_AppliesOnlySelectedChanges(t *testing.T) {
 			}
 		}
 		next := d.Accept(func(key string) bool { return slices.Contains(taken, key) })
-		read, err := golden.Decode(next.Encode())
-		if err != nil || !bytes.Equal(read.Encode(), next.Encode()) {
-			t.Fatal(err, unifiedDiff(next, read))
+		read := throughFile(t, next)
+		if diff := fileDiff(next, read); diff != "" {
+			t.Fatalf("the result of Accept changes in its file (-written +read):\n%s", diff)
 		}
-		for _, c := range mustCompare(t, accepted, current).Findings {
-			if d.IsDiscontinuous() && slices.Contains(taken, golden.ClusterKey) && c.IsGone() {
-				taken = append(taken, c.Key()) // goes with the old cluster
-			}
-			isImprovement := c.Kind.IsDisappearance() || c.Kind == statediff.FindingDowngraded
-			if d.IsDiscontinuous() && !slices.Contains(taken, golden.ClusterKey) && isImprovement {
-				taken = slices.DeleteFunc(taken, func(key string) bool { return key == c.Key() }) // stays with it
-			}
-		}
-		want := changedElements(mustCompare(t, accepted, current), taken...)
+
+		unfiltered := mustCompare(t, accepted, current)
+		want := changedElements(unfiltered, effectiveKeys(unfiltered, taken)...)
 		left := changedElements(mustCompare(t, read, current))
 		if !slices.Equal(left, want) {
 			t.Fatalf("after accepting %v, %v remain, want %v", taken, left, want)
@@ -293,28 +333,24 @@ func TestAccept_AppliesOnlySelectedChanges(t *testing.T) {
 	})
 }
 
-func TestIsNewError(t *testing.T) {
+func TestIsNewError_CountsNewAndEscalatedErrors(t *testing.T) {
 	current := exampleGolden()
-	current.Findings[0].Severity = lint.Error
+	current.Findings[0].Severity = lint.Error // was a warning
 	current.Findings = append(current.Findings, statediff.Record{Rule: "r", Fingerprint: "r@x", Severity: lint.Error},
 		statediff.Record{Rule: "r", Fingerprint: "r@y", Severity: lint.Warning})
-	for accepted, want := range map[*golden.Golden]int{exampleGolden(): 2, nil: 2} {
-		errors := 0
-		d := mustCompare(t, accepted, current)
-		for _, c := range d.Findings {
-			if golden.IsNewError(c) {
-				errors++
+	for name, accepted := range map[string]*golden.Golden{"with a golden file": exampleGolden(), "new report": nil} {
+		t.Run(name, func(t *testing.T) {
+			changes := mustCompare(t, accepted, current).Findings
+			if got := lists.Filter(changes, golden.IsNewError); len(got) != 2 {
+				t.Errorf("IsNewError holds for %+v, want the 2 errors", got)
 			}
-		}
-		if errors != want {
-			t.Errorf("%d new errors, want %d", errors, want)
-		}
+		})
 	}
 }
 
-// unifiedDiff returns a line diff of two encoded goldens, for failure messages.
-func unifiedDiff(a, b *golden.Golden) string {
-	return goldie.Diff(goldie.ColoredDiff, string(a.Encode()), string(b.Encode()))
+// fileDiff returns the difference between the files of two reports, or "" if they are equal.
+func fileDiff(want, got *golden.Golden) string {
+	return cmp.Diff(string(want.Encode()), string(got.Encode()))
 }
 
 // A newer version of the program may record facts and entity kinds that the golden lacks.
@@ -327,13 +363,14 @@ func TestCompare_ListsAddedFacts(t *testing.T) {
 	// the golden lists all nodes, so this node is an event, not an added fact
 	current.Facts[parseEntity("node N3")] = newFacts(factTexts{"name": "n3"})
 	got := fmt.Sprint(mustCompare(t, exampleGolden(), current).AddedFacts)
-	if got != "[node N2: colour queue 1: length]" {
-		t.Errorf("added: %s, want %q", got, "[node N2: colour queue 1: length]")
+	if want := "[node N2: colour queue 1: length]"; got != want {
+		t.Errorf("AddedFacts = %s, want %s", got, want)
 	}
 }
 
 type factTexts = map[string]string
 
+// parseEntity returns the entity that has the given name in a golden file, such as "node N2".
 func parseEntity(name string) (e analyze.Entity) {
 	_ = e.UnmarshalText([]byte(name))
 	return e
@@ -348,22 +385,24 @@ func newFacts(values factTexts) analyze.Facts {
 }
 
 func TestOnlyNew_FailsOnEveryDeclineOfHealth(t *testing.T) {
-	for fact, values := range map[string][]statediff.HealthValue{
+	for fact, bestToWorst := range map[string][]statediff.HealthValue{
 		statediff.ServiceFact:           {statediff.Available, statediff.Degraded, statediff.Outage},
 		statediff.ConfiguredServiceFact: {statediff.Available, statediff.Degraded, statediff.Outage},
 		statediff.DataFact:              {statediff.DataSafe, statediff.DataAtRisk, statediff.DataLost},
 		statediff.ToleranceFact:         {statediff.ToleratesAnyNode, statediff.ToleratesNone},
 	} {
-		for i, was := range values {
-			for k, now := range values {
-				accepted, current := exampleGolden(), exampleGolden()
-				accepted.Facts[statediff.Health].Add(fact, was)
-				current.Facts[statediff.Health].Add(fact, now)
-				d := mustCompare(t, accepted, current)
-				d.ApplyFilter(golden.OnlyNew)
-				if d.HasChanges() != (k > i) {
-					t.Errorf("%s from %s to %s: %s", fact, was, now, d.Summary())
-				}
+		for wasRank, was := range bestToWorst {
+			for nowRank, now := range bestToWorst {
+				t.Run(fmt.Sprintf("%s from %s to %s", fact, was, now), func(t *testing.T) {
+					accepted, current := exampleGolden(), exampleGolden()
+					accepted.Facts[statediff.Health].Add(fact, was)
+					current.Facts[statediff.Health].Add(fact, now)
+					d := mustCompare(t, accepted, current)
+					d.ApplyFilter(golden.OnlyNew)
+					if got, want := d.HasChanges(), nowRank > wasRank; got != want {
+						t.Errorf("HasChanges() = %t (%s), want %t", got, d.Summary(), want)
+					}
+				})
 			}
 		}
 	}
@@ -372,36 +411,41 @@ func TestOnlyNew_FailsOnEveryDeclineOfHealth(t *testing.T) {
 func TestAccept_KeepsValueOfTransientFact(t *testing.T) {
 	current := exampleGolden()
 	current.Facts[statediff.Health][statediff.ServiceFact] = analyze.FactValue{Transient: true}
-	next := mustCompare(t, exampleGolden(), current).Accept(func(string) bool { return true })
-	if !bytes.Equal(next.Encode(), exampleGolden().Encode()) {
-		t.Error(unifiedDiff(exampleGolden(), next))
+	next := mustCompare(t, exampleGolden(), current).Accept(acceptAll)
+	if diff := fileDiff(exampleGolden(), next); diff != "" {
+		t.Errorf("Accept(every key) mismatch (-want +got):\n%s", diff)
 	}
 }
 
+// The accepted report has the settings of N2 only, and two findings. Now their rule finds nothing,
+// but lacks a part of the table of settings. The findings are resolved only if it lacks no more
+// than before.
 func TestCompare_TableThatWasPartialBeforeIsNoLoss(t *testing.T) {
 	table := []documents.Kind{documents.LiveConfig}
 	for _, test := range []struct {
+		name                       string
 		partialBefore, capturedNow []documents.Kind
-		reportingNow               cluster.NodeID
+		reportingNow               cluster.NodeID // the only node whose settings are captured
 		want                       statediff.ChangeKind
 	}{
-		{table, table, 2, statediff.FindingResolved},
-		{table, table, 10, statediff.FindingUndecided},
-		{table, []documents.Kind{documents.NodesConfig}, 2, statediff.FindingUndecided},
-		{nil, table, 2, statediff.FindingUndecided},
+		{"same part as before", table, table, 2, statediff.FindingResolved},
+		{"settings of another node", table, table, 10, statediff.FindingUndecided},
+		{"table no longer captured", table, []documents.Kind{documents.NodesConfig}, 2, statediff.FindingUndecided},
+		{"table was complete before", nil, table, 2, statediff.FindingUndecided},
 	} {
-		accepted := exampleGolden()
-		accepted.Documents, accepted.PartialTables = table, test.partialBefore
-		accepted.Facts[analyze.WholeCluster].Add("settings", "N2")
-		accepted, err := golden.Decode(accepted.Encode())
-		if err != nil {
-			t.Fatal(err)
-		}
-		current := golden.FromResult(&analyze.Result{RuleResults: []analyze.RuleResult{{Rule: "finds", Lacked: table}}})
-		current.Facts, current.Documents = exampleGolden().Facts, test.capturedNow
-		current.Facts[analyze.WholeCluster]["settings"] = analyze.NodeSetValue([]cluster.NodeID{test.reportingNow})
-		if d := mustCompare(t, accepted, current); len(d.FindingsOfKind(test.want)) != 2 {
-			t.Errorf("%+v: %s", test, d.Summary())
-		}
+		t.Run(test.name, func(t *testing.T) {
+			accepted := exampleGolden()
+			accepted.Documents, accepted.PartialTables = table, test.partialBefore
+			accepted.Facts[analyze.WholeCluster].Add("settings", "N2")
+			ruleResults := []analyze.RuleResult{{Rule: "finds", Lacked: table}}
+			current := golden.FromResult(&analyze.Result{RuleResults: ruleResults})
+			current.Facts, current.Documents = exampleGolden().Facts, test.capturedNow
+			current.Facts[analyze.WholeCluster]["settings"] = analyze.NodeSetValue([]cluster.NodeID{test.reportingNow})
+
+			d := mustCompare(t, throughFile(t, accepted), current)
+			if got := len(d.FindingsOfKind(test.want)); got != 2 {
+				t.Errorf("%d findings are %s (%s), want both", got, test.want, d.Summary())
+			}
+		})
 	}
 }

@@ -2,6 +2,7 @@ package golden
 
 import (
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -9,6 +10,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/statediff"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -18,9 +20,10 @@ func TestStoreCompare_DecidesStateAndOutcome(t *testing.T) {
 	unchecked := func(cause outcome.Cause) edit {
 		return func(g *Golden) { g.Unchecked = &analyze.Unchecked{Cause: cause, Reason: "why"} }
 	}
-	partial, other := unchecked(outcome.PartialExport), named("other")
+	partial := unchecked(outcome.PartialExport)
+	other := named("other") // a capture without a golden file
 	const changed, fresh = "failed: findings changed: 1 new", "failed: new report: 0 errors, 1 warning, 0 notes"
-	store := storeOf(t, reportAfter())
+	store := storeOf(t, reportWith())
 	for name, test := range map[string]struct {
 		current   edits
 		filter    ChangeFilter
@@ -38,14 +41,22 @@ func TestStoreCompare_DecidesStateAndOutcome(t *testing.T) {
 		"partial, changed": {edits{partial, warning}, "", Different, changed + "; not checked: why", false},
 		"damaged, changed": {edits{unchecked(outcome.Unreadable), warning}, "", Unreadable, "not checked: why", false},
 	} {
-		c := store.Compare(reportAfter(test.current...), nil)
-		c.ApplyFilter(test.filter)
-		if c.State != test.state || c.Outcome().String() != test.outcome || c.CanAccept() != test.canAccept {
-			t.Errorf("%s: got %s, %q, %t", name, c.State, c.Outcome(), c.CanAccept())
-		}
-		if c.State == Unreadable && c.Difference != nil {
-			t.Errorf("%s: an unreadable capture has a difference", name)
-		}
+		t.Run(name, func(t *testing.T) {
+			c := store.Compare(reportWith(test.current...), nil)
+			c.ApplyFilter(test.filter)
+			if c.State != test.state {
+				t.Errorf("State = %s, want %s", c.State, test.state)
+			}
+			if got := c.Outcome().String(); got != test.outcome {
+				t.Errorf("Outcome() = %q, want %q", got, test.outcome)
+			}
+			if got := c.CanAccept(); got != test.canAccept {
+				t.Errorf("CanAccept() = %t, want %t", got, test.canAccept)
+			}
+			if c.State == Unreadable && c.Difference != nil {
+				t.Errorf("Difference = %+v, want nil for an unreadable capture", c.Difference)
+			}
+		})
 	}
 }
 
@@ -57,86 +68,132 @@ func TestSummary_NamesMostImportantChange(t *testing.T) {
 		{Rule: "c", Fingerprint: "c", Severity: lint.Note, Suppressed: &lint.Suppression{}},
 	}})
 	for _, test := range []struct {
+		name              string
 		accepted, current *Golden
 		want              string
 	}{
-		{reportAfter(clusterFact("name", "a"), log), reportAfter(clusterFact("name", "b")), "a different cluster"},
-		{reportAfter(log), reportAfter(), "logs have vanished"},
-		{reportAfter(service(statediff.Available)), reportAfter(), "the health became unknown"},
-		{nil, findings, "new report: 1 error, 0 warnings, 0 notes · 1 suppressed finding"},
-		{nil, reportAfter(), "new report: 0 errors, 0 warnings, 0 notes"},
+		{"another name and a log gone",
+			reportWith(clusterFact("name", "a"), log), reportWith(clusterFact("name", "b")), "a different cluster"},
+		{"a log gone", reportWith(log), reportWith(), "logs have vanished"},
+		{"health gone", reportWith(serviceHealth(statediff.Available)), reportWith(), "the health became unknown"},
+		{"new report with a cause and its effect",
+			nil, findings, "new report: 1 error, 0 warnings, 0 notes · 1 suppressed finding"},
+		{"new report without findings", nil, reportWith(), "new report: 0 errors, 0 warnings, 0 notes"},
 	} {
-		d := compare(test.accepted, test.current)
-		d.ApplyFilter(OnlyNew) // it keeps all of these
-		if got := d.Summary(); got != test.want || !d.HasChanges() || d.LinterChange != nil {
-			t.Errorf("got %q, want %q: %+v", got, test.want, d.Difference)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			d := compare(test.accepted, test.current)
+			d.ApplyFilter(OnlyNew) // it keeps all of these
+			if got := d.Summary(); got != test.want {
+				t.Errorf("Summary() = %q, want %q", got, test.want)
+			}
+			if !d.HasChanges() {
+				t.Error("HasChanges() = false, want true")
+			}
+			if d.LinterChange != nil {
+				t.Errorf("LinterChange = %+v, want nil", d.LinterChange)
+			}
+		})
 	}
 }
 
+// The accepted report has a warning. Its file is outdated if the warning no longer belongs there,
+// although the comparison shows no change.
 func TestDifference_IsOutdatedIfItHidesAChange(t *testing.T) {
 	transient := FromResult(&analyze.Result{
 		Findings:    []lint.Finding{{Fingerprint: "a@cluster", Severity: lint.Warning, IsTransient: true}},
 		RuleResults: []analyze.RuleResult{{Rule: "a"}},
 	})
-	transient.Facts = reportAfter().Facts
+	transient.Facts = reportWith().Facts
 	laterLinter := func(g *Golden) { g.LinterVersion = "9" }
 	for name, test := range map[string]struct {
 		current                  *Golden
 		filter                   ChangeFilter
 		isOutdated, needsRewrite bool
 	}{
-		"same":               {reportAfter(warning), OnlyNew, false, false},
-		"resolved":           {reportAfter(), OnlyResolved, false, false},
-		"resolved, filtered": {reportAfter(laterLinter), OnlyNew, true, false},
+		"same":               {reportWith(warning), OnlyNew, false, false},
+		"resolved":           {reportWith(), OnlyResolved, false, false},
+		"resolved, filtered": {reportWith(laterLinter), OnlyNew, true, false},
 		"now transient":      {transient, "", true, true},
 	} {
-		d := compare(reportAfter(warning), test.current)
-		d.ApplyFilter(test.filter)
-		if (d.Outdated != "") != test.isOutdated || d.needsRewrite != test.needsRewrite || d.LinterChange != nil {
-			t.Errorf("%s: got %+v", name, d)
-		}
+		t.Run(name, func(t *testing.T) {
+			d := compare(reportWith(warning), test.current)
+			d.ApplyFilter(test.filter)
+			if got := d.Outdated != ""; got != test.isOutdated {
+				t.Errorf("Outdated = %q, want a reason: %t", d.Outdated, test.isOutdated)
+			}
+			if d.needsRewrite != test.needsRewrite {
+				t.Errorf("needsRewrite = %t, want %t", d.needsRewrite, test.needsRewrite)
+			}
+			if d.LinterChange != nil {
+				t.Errorf("LinterChange = %+v, want nil", d.LinterChange)
+			}
+		})
 	}
 }
 
 func TestDescribeAddedFacts_OmitsSettingsAndUnknownHealth(t *testing.T) {
-	current := reportAfter(service(statediff.Unknown))
+	current := reportWith(serviceHealth(statediff.Unknown))
 	current.Facts.Of(analyze.NamedEntity("setting", "a")).Add("value", 1)
 	for id := range cluster.NodeID(2) {
 		current.Facts.Of(analyze.NumberedEntity("node", id)).Add("release", "unknown")
 	}
-	if got, want := compare(reportAfter(), current).DescribeAddedFacts(), "the release of nodes"; got != want {
-		t.Errorf("got %q, want %q", got, want)
+	if got, want := compare(reportWith(), current).DescribeAddedFacts(), "the release of nodes"; got != want {
+		t.Errorf("DescribeAddedFacts() = %q, want %q", got, want)
 	}
 }
 
-func TestCompareResult_ReconfiguresFindingOfReusedID(t *testing.T) {
-	const rule = "nodeset-removed-node"
-	accepted := reportAfter()
-	accepted.Findings = []statediff.Record{
-		{Fingerprint: rule + "@node/N4", Affected: lint.NewSet(lint.SegmentUnit, lint.Range{Severity: lint.Error})},
-	}
+// resultWithN4 returns the result for a capture "prod" in which N4 is registered, and in which the
+// rule nodeset-removed-node finds nothing.
+func resultWithN4() *analyze.Result {
 	nodes := (&snapshots.NodesConfiguration{Document: new(documents.Document)}).WithNodes(&snapshots.Node{ID: 4})
-	result := &analyze.Result{
-		Name: "prod", Snapshot: &snapshots.Snapshot{Nodes: nodes}, RuleResults: []analyze.RuleResult{{Rule: rule}},
+	return &analyze.Result{
+		Name:        "prod",
+		Snapshot:    &snapshots.Snapshot{Nodes: nodes},
+		RuleResults: []analyze.RuleResult{{Rule: "nodeset-removed-node"}},
 	}
-	lower := func(_ string, f *lint.Finding) {
-		f.SetSeverity(func(lint.Severity) lint.Severity { return lint.Warning })
-	}
-	c, err := storeOf(t, accepted).CompareResult(result, filepath.FromSlash("/captures/prod"), nil, Config{Reconfigure: lower})
+}
+
+// lowerToWarning is a Config.Reconfigure that makes every finding a warning.
+func lowerToWarning(_ string, f *lint.Finding) {
+	f.SetSeverity(func(lint.Severity) lint.Severity { return lint.Warning })
+}
+
+// A new node under the id of the removed N4 conceals the accepted error. The comparison still
+// reports that finding, with the severity that is configured now.
+func TestCompareResult_ReconfiguresFindingOfReusedID(t *testing.T) {
+	accepted := reportWith()
+	accepted.Findings = []statediff.Record{{
+		Fingerprint: "nodeset-removed-node@node/N4",
+		Affected:    lint.NewSet(lint.SegmentUnit, lint.Range{Severity: lint.Error}),
+	}}
+	path := filepath.FromSlash("/captures/prod")
+	c, err := storeOf(t, accepted).CompareResult(resultWithN4(), path, nil, Config{Reconfigure: lowerToWarning})
 	if err != nil {
 		t.Fatal(err)
 	}
 	c.ApplyFilter(OnlyNew)
-	if len(c.Findings) != 1 || c.Findings[0].Severity != lint.Warning || c.Current.Source != "captures" {
-		t.Errorf("got %+v from %q", c.Findings, c.Current.Source)
+	got := lists.Map(c.Findings, func(change statediff.FindingChange) lint.Severity { return change.Severity })
+	if want := []lint.Severity{lint.Warning}; !slices.Equal(got, want) {
+		t.Errorf("the changes have the severities %v, want %v", got, want)
 	}
-	result.Coverage.Unchecked = &analyze.Unchecked{Cause: outcome.Unreadable}
-	if c, err := storeOf(t).CompareResult(result, "", nil, Config{Reconfigure: lower}); err != nil || c.State != Unreadable {
-		t.Errorf("a damaged capture is %s: %v", c.State, err)
+	if got, want := c.Current.Source, "captures"; got != want {
+		t.Errorf("Current.Source = %q, want %q", got, want)
 	}
 }
 
+func TestCompareResult_DamagedCaptureIsUnreadable(t *testing.T) {
+	result := resultWithN4()
+	result.Coverage.Unchecked = &analyze.Unchecked{Cause: outcome.Unreadable}
+	c, err := storeOf(t).CompareResult(result, "", nil, Config{Reconfigure: lowerToWarning})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if c.State != Unreadable {
+		t.Errorf("State = %s, want %s", c.State, Unreadable)
+	}
+}
+
+// secretRedactions returns one redaction, which replaces "secret" with "hidden".
 func secretRedactions(t *testing.T) Redactions {
 	t.Helper()
 	redactions, err := decodeRedactions([]byte("redactions: [{match: secret, placeholder: hidden, reason: r}]"))
@@ -148,18 +205,24 @@ func secretRedactions(t *testing.T) Redactions {
 
 func TestStoreCompare_RedactsSourceAndPrintedFinding(t *testing.T) {
 	original := &lint.Finding{Rule: "a", Fingerprint: "a@part/secret", Title: "secret", Severity: lint.Note}
-	current := reportAfter(foundIn("secret"))
+	current := reportWith(foundIn("secret"))
 	current.Findings = []statediff.Record{statediff.RecordOf(original)}
 	c := storeOf(t).Compare(current, secretRedactions(t))
 	printed := c.Findings[0].Finding
-	if got := c.Current.Source + printed.Title + printed.Fingerprint; strings.Contains(got, "secret") {
-		t.Errorf("got %q", got)
+	for field, got := range map[string]string{
+		"source": c.Current.Source, "title": printed.Title, "fingerprint": printed.Fingerprint,
+	} {
+		if strings.Contains(got, "secret") {
+			t.Errorf("the %s is %q, want the secret redacted", field, got)
+		}
 	}
 	if original.Title != "secret" {
-		t.Error("the result of the check was changed")
+		t.Errorf("the title of the original finding is %q, want it unchanged", original.Title)
 	}
 }
 
+// The redaction of "secret" to "hidden" matches nothing in the compared capture. That is an error,
+// unless a golden file has the placeholder, or belongs to a capture that was not compared.
 func TestCheckRedactionsUsed_NeedsAllCapturesOfStore(t *testing.T) {
 	for name, test := range map[string]struct {
 		stored  edits
@@ -169,10 +232,12 @@ func TestCheckRedactionsUsed_NeedsAllCapturesOfStore(t *testing.T) {
 		"placeholder in the file": {edits{clusterFact("name", "hidden")}, false},
 		"another capture":         {edits{named("other")}, false},
 	} {
-		store, redactions := storeOf(t, reportAfter(test.stored...)), secretRedactions(t)
-		err := store.CheckRedactionsUsed(redactions, []*Comparison{store.Compare(reportAfter(), redactions)})
-		if (err != nil) != test.isError {
-			t.Errorf("%s: got %v", name, err)
-		}
+		t.Run(name, func(t *testing.T) {
+			store, redactions := storeOf(t, reportWith(test.stored...)), secretRedactions(t)
+			err := store.CheckRedactionsUsed(redactions, []*Comparison{store.Compare(reportWith(), redactions)})
+			if (err != nil) != test.isError {
+				t.Errorf("CheckRedactionsUsed() = %v, want an error: %t", err, test.isError)
+			}
+		})
 	}
 }

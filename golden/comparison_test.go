@@ -14,16 +14,19 @@ func TestComparison_PassesOnlyIfCheckedAndMatching(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, test := range []struct {
+		name       string
 		comparison *Comparison
 		want       outcome.State
 	}{
-		{&Comparison{State: Matching}, outcome.Passed},
-		{&Comparison{State: Missing}, outcome.Failed},
-		{&Comparison{State: Unreadable, ReadErr: ErrConflict}, outcome.NotChecked},
-		{ofCrash, outcome.NotChecked},
+		{"matching", &Comparison{State: Matching}, outcome.Passed},
+		{"no golden file", &Comparison{State: Missing}, outcome.Failed},
+		{"merge conflict", &Comparison{State: Unreadable, ReadErr: ErrConflict}, outcome.NotChecked},
+		{"crashed rule", ofCrash, outcome.NotChecked},
 	} {
-		if got := test.comparison.Outcome().State; got != test.want {
-			t.Errorf("%+v: got %v, want %v", test, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			if got := test.comparison.Outcome().State; got != test.want {
+				t.Errorf("Outcome().State = %v, want %v", got, test.want)
+			}
+		})
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"restate-lint/golden"
 )
 
+// storeWith returns a new store with the example golden under each of the names.
 func storeWith(t *testing.T, names ...string) golden.Store {
 	t.Helper()
 	store := golden.Store{Dir: t.TempDir()}
@@ -21,32 +22,39 @@ func storeWith(t *testing.T, names ...string) golden.Store {
 func TestBaselineName_IsNewestOfSeriesThatIsNotLater(t *testing.T) {
 	store := storeWith(t, "prod", "prod-20261101", "prod-2026-12-01", "prod-2026-12-05T12:00:00Z", "staging-2026-12-03",
 		"2026/12/01/eu", "2026-12-01-eu.tar", "2026-12-01/dump-20261201T080000Z")
-	for capture, want := range map[string]string{
-		"prod":                             "prod",
-		"prod-2026-10-31":                  "prod-2026-10-31", // none is early enough
-		"prod-2026-11-30":                  "prod-20261101",
-		"prod-20261201":                    "prod-2026-12-01",
-		"prod-2026_12_04":                  "prod-2026-12-01",
-		"prod-20261205-1159":               "prod-2026-12-01",
-		"prod-20261205120001":              "prod-2026-12-05T12:00:00Z",
-		"prod-2026-12-05T12:30:00+01:00":   "prod-2026-12-01",
-		"prod-2026-12-05T11:45:00-0030":    "prod-2026-12-05T12:00:00Z",
-		"test-2026-12-08":                  "test-2026-12-08",
-		"2027/01/01/eu":                    "2026/12/01/eu",
-		"2027/01/01/us":                    "2027/01/01/us",
-		"2026-12-02-eu.tar":                "2026-12-01-eu.tar",
-		"2026-12-02/dump-20261202T070000Z": "2026-12-01/dump-20261201T080000Z",
+	for _, test := range []struct{ name, capture, want string }{
+		{"no date", "prod", "prod"},
+		{"before the first golden", "prod-2026-10-31", "prod-2026-10-31"},
+		{"between two goldens", "prod-2026-11-30", "prod-20261101"},
+		{"same day in another spelling", "prod-20261201", "prod-2026-12-01"},
+		{"underscores", "prod-2026_12_04", "prod-2026-12-01"},
+		{"a minute before a golden", "prod-20261205-1159", "prod-2026-12-01"},
+		{"a second after a golden", "prod-20261205120001", "prod-2026-12-05T12:00:00Z"},
+		{"earlier in UTC", "prod-2026-12-05T12:30:00+01:00", "prod-2026-12-01"},
+		{"later in UTC", "prod-2026-12-05T11:45:00-0030", "prod-2026-12-05T12:00:00Z"},
+		{"another series", "test-2026-12-08", "test-2026-12-08"},
+		{"date as folders", "2027/01/01/eu", "2026/12/01/eu"},
+		{"date as folders of another series", "2027/01/01/us", "2027/01/01/us"},
+		{"date first", "2026-12-02-eu.tar", "2026-12-01-eu.tar"},
+		{"two dates", "2026-12-02/dump-20261202T070000Z", "2026-12-01/dump-20261201T080000Z"},
 	} {
-		if got := store.BaselineName(capture); got != want {
-			t.Errorf("the baseline of %s is %s, want %s", capture, got, want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			if got := store.BaselineName(test.capture); got != test.want {
+				t.Errorf("BaselineName(%q) = %q, want %q", test.capture, got, test.want)
+			}
+		})
 	}
 }
 
+// The only capture is of January 3. Its baseline, of January 2, is in use and supersedes older
+// files.
 func TestOrphans_OfDatedCaptures(t *testing.T) {
 	store := storeWith(t, "prod-2026-01-01", "prod-2026-01-02", "prod-2026-01-04", "staging-2026-01-01")
 	orphans, superseded := store.Orphans([]string{"captures/..."}, []*golden.Comparison{{Capture: "prod-2026-01-03"}})
-	if !slices.Equal(orphans, []string{"prod-2026-01-04", "staging-2026-01-01"}) || !slices.Equal(superseded, []string{"prod-2026-01-01"}) {
-		t.Errorf("got the orphans %q, and %q as superseded", orphans, superseded)
+	if want := []string{"prod-2026-01-04", "staging-2026-01-01"}; !slices.Equal(orphans, want) {
+		t.Errorf("Orphans() returns the orphans %q, want %q", orphans, want)
+	}
+	if want := []string{"prod-2026-01-01"}; !slices.Equal(superseded, want) {
+		t.Errorf("Orphans() returns %q as superseded, want %q", superseded, want)
 	}
 }

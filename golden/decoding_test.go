@@ -6,14 +6,16 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
 	"restate-lint/internal/lists"
 )
 
-func TestDecode_IsInverseOfEncode(t *testing.T) {
-	const file = `{
+// fileWithEveryKey is a golden file that has every top-level key, and every kind of line of facts.
+const fileWithEveryKey = `{
   "golden_version": 6,
   "linter_version": "0.2.0",
   "name": "prod",
@@ -36,68 +38,106 @@ func TestDecode_IsInverseOfEncode(t *testing.T) {
   "findings": []
 }
 `
-	g, err := Decode([]byte(file))
+
+func TestDecode_IsInverseOfEncode(t *testing.T) {
+	g, err := Decode([]byte(fileWithEveryKey))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := string(g.Encode()); got != file {
-		t.Errorf("got\n%s", got)
+	if diff := cmp.Diff(fileWithEveryKey, string(g.Encode())); diff != "" {
+		t.Errorf("Encode(Decode(file)) mismatch (-want +got):\n%s", diff)
 	}
-	for entity, want := range map[analyze.Entity]string{
-		analyze.WholeCluster:            "map[fingerprint:7 logs:all name:c nodes:all settings:N1]",
-		statediff.Health:                "map[data:at-risk]",
-		{Kind: "log", Name: "7", ID: 7}: "map[]",
-		{Kind: "setting", Name: "own"}:  "map[N1:1]",
+}
+
+// A file arranges the facts for review. Decode moves each fact back to its entity.
+func TestDecode_UndoesLayoutOfFile(t *testing.T) {
+	g, err := Decode([]byte(fileWithEveryKey))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, test := range []struct {
+		name   string
+		entity analyze.Entity
+		want   string
+	}{
+		{"complete lists", analyze.WholeCluster, "map[fingerprint:7 logs:all name:c nodes:all settings:N1]"},
+		{"suppressed value", statediff.Health, "map[data:at-risk]"},
+		{"log that only exists", analyze.Entity{Kind: "log", Name: "7", ID: 7}, "map[]"},
+		{"setting of one node", analyze.Entity{Kind: "setting", Name: "own"}, "map[N1:1]"},
 	} {
-		if got, exists := g.Facts[entity]; !exists || fmt.Sprint(got) != want {
-			t.Errorf("%v: got %v, want %s", entity, got, want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			facts, exists := g.Facts[test.entity]
+			if !exists {
+				t.Fatalf("Decode() has no entity %v, want it with the facts %s", test.entity, test.want)
+			}
+			if got := fmt.Sprint(facts); got != test.want {
+				t.Errorf("the facts of %v are %s, want %s", test.entity, got, test.want)
+			}
+		})
 	}
 }
 
 func TestParseOutermostEntity(t *testing.T) {
-	for path, want := range map[string]string{
-		"log/3/segment/0": "log/3", "partition/2#2": "partition/2", "node/N4/part/a": "node/N4",
-		"deployment/dp_1/part/a": "deployment/dp_1", "node/[redacted]": "cluster", "part/7": "cluster",
+	for _, test := range []struct{ name, path, want string }{
+		{"segment of a log", "log/3/segment/0", "log/3"},
+		{"numbered fingerprint", "partition/2#2", "partition/2"},
+		{"part of a node", "node/N4/part/a", "node/N4"},
+		{"part of a deployment", "deployment/dp_1/part/a", "deployment/dp_1"},
+		{"redacted id", "node/[redacted]", "cluster"},
+		{"no entity", "part/7", "cluster"},
 	} {
-		if got := parseOutermostEntity(path).Key(); got != want {
-			t.Errorf("%s: got %s, want %s", path, got, want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			if got := parseOutermostEntity(test.path).Key(); got != test.want {
+				t.Errorf("parseOutermostEntity(%q) = %s, want %s", test.path, got, test.want)
+			}
+		})
 	}
 }
 
 func TestParseSet_RejectsInvalidNumbersAndSeverities(t *testing.T) {
-	for _, line := range []string{
-		"fatal: log 1", "error: log 4294967296, segment 1", "error: logs x-1", "error: logs 0-x",
+	for name, line := range map[string]string{
+		"unknown severity":      "fatal: log 1",
+		"log id beyond 32 bits": "error: log 4294967296, segment 1",
+		"start is not a number": "error: logs x-1",
+		"end is not a number":   "error: logs 0-x",
 	} {
-		if set, err := parseSet([]string{line}); err == nil {
-			t.Errorf("%q is read as %q", line, set.Lines())
-		}
+		t.Run(name, func(t *testing.T) {
+			if set, err := parseSet([]string{line}); err == nil {
+				t.Errorf("parseSet(%q) = %q, want an error", line, set.Lines())
+			}
+		})
 	}
 }
 
+// The rules ghost-node and unknown-node are retired. Only the findings of unknown-node carry over,
+// to a successor that depends on whether they affect segments.
 func TestReplaceRetiredRules_MovesFindingsOfMergedRules(t *testing.T) {
 	for _, test := range []struct {
-		rules string
+		name  string
+		rules string // each has one finding about N4
 		unit  lint.Unit
-		want  string
+		want  string // the fingerprints afterwards
 	}{
-		{"ghost-node", "", ""},
-		{"unknown-node", lint.SegmentUnit, "nodeset-unknown-node@node/N4"},
-		{"unknown-node", "", "absent-node-referenced@node/N4"},
-		{"unknown-node unknown-node", "", "absent-node-referenced@node/N4"},
-		{"unknown-node nodeset-unknown-node", "", "nodeset-unknown-node@node/N4"},
+		{"not merged", "ghost-node", "", ""},
+		{"about segments", "unknown-node", lint.SegmentUnit, "nodeset-unknown-node@node/N4"},
+		{"not about segments", "unknown-node", "", "absent-node-referenced@node/N4"},
+		{"two findings become one", "unknown-node unknown-node", "", "absent-node-referenced@node/N4"},
+		{"successor has the finding already", "unknown-node nodeset-unknown-node", "", "nodeset-unknown-node@node/N4"},
 	} {
-		g := reportAfter()
-		for rule := range strings.FieldsSeq(test.rules) {
-			record := statediff.Record{Rule: rule, Fingerprint: rule + "@node/N4", Affected: lint.Set{Unit: test.unit}}
-			g.Findings = append(g.Findings, record)
-		}
-		g.replaceRetiredRules()
-		got := lists.Map(g.Findings, statediff.Record.Identity)
-		if strings.Join(got, " ") != test.want || len(g.retired) != 1 {
-			t.Errorf("%+v: got %q, and the retired rules %v", test, got, g.retired)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			g := reportWith()
+			for rule := range strings.FieldsSeq(test.rules) {
+				g.Findings = append(g.Findings,
+					statediff.Record{Rule: rule, Fingerprint: rule + "@node/N4", Affected: lint.Set{Unit: test.unit}})
+			}
+			g.replaceRetiredRules()
+			if got := strings.Join(lists.Map(g.Findings, statediff.Record.Identity), " "); got != test.want {
+				t.Errorf("replaceRetiredRules() leaves the findings %q, want %q", got, test.want)
+			}
+			if len(g.retired) != 1 {
+				t.Errorf("replaceRetiredRules() records the retired rules %v, want one", g.retired)
+			}
+		})
 	}
 }
 
@@ -106,35 +146,48 @@ func TestDecode_ReadsVersion5WithByteOrderMark(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !g.hasOldLayout || g.Facts[analyze.WholeCluster]["nodes"].Text != "all" {
-		t.Errorf("got %+v with %v", g, g.Facts)
+	if !g.hasOldLayout {
+		t.Error("hasOldLayout = false, want true")
+	}
+	// In version 5, a count of nodes means that the file lists all of them.
+	if got, want := g.Facts[analyze.WholeCluster]["nodes"].Text, "all"; got != want {
+		t.Errorf("the fact about the nodes is %q, want %q", got, want)
 	}
 }
 
 func TestDecode_RejectsValuesJustOutOfBounds(t *testing.T) {
-	for _, file := range []string{
-		`{"schema_version": 5, "captures": [{"facts": {}}]}`,
-		`{"golden_version": 6, "facts": {"logs 65536": {}}}`,
-		`{"golden_version": 6, "facts": {"logs x": {}}}`,
-		`{"golden_version": 6, "facts": {}, "findings": [{"fingerprint": "rule", "severity": "note"}]}`,
+	for name, file := range map[string]string{
+		"schema_version after its last value": `{"schema_version": 5, "captures": [{"facts": {}}]}`,
+		"group with an id beyond 16 bits":     `{"golden_version": 6, "facts": {"logs 65536": {}}}`,
+		"group without a number":              `{"golden_version": 6, "facts": {"logs x": {}}}`,
+		"fingerprint without a subject": `{"golden_version": 6, "facts": {}, ` +
+			`"findings": [{"fingerprint": "rule", "severity": "note"}]}`,
 	} {
-		if _, err := Decode([]byte(file)); !errors.Is(err, ErrMalformed) {
-			t.Errorf("%s: got %v", file, err)
-		}
+		t.Run(name, func(t *testing.T) {
+			if _, err := Decode([]byte(file)); !errors.Is(err, ErrMalformed) {
+				t.Errorf("Decode(%s) = %v, want ErrMalformed", file, err)
+			}
+		})
 	}
 }
 
 func TestQuoteJSON_EscapesEachUnsafeCharacterAlone(t *testing.T) {
-	for input, want := range map[string]string{`"`: `"\""`, `\`: `"\\"`, "\u202e": `"\u202e"`} {
-		if got := quoteJSON(input); got != want {
-			t.Errorf("got %q, want %q", got, want)
-		}
+	for _, test := range []struct{ name, input, want string }{
+		{"quote", `"`, `"\""`},
+		{"backslash", `\`, `"\\"`},
+		{"right-to-left override", "\u202e", `"\u202e"`},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			if got := quoteJSON(test.input); got != test.want {
+				t.Errorf("quoteJSON(%q) = %q, want %q", test.input, got, test.want)
+			}
+		})
 	}
 }
 
 func TestUniteRecords_DropsNumberOfFingerprint(t *testing.T) {
 	record := statediff.Record{Fingerprint: "a@logs#2", Affected: lint.NewSet(lint.LogUnit, lint.Range{})}
-	if got := uniteRecords([]statediff.Record{record})[0].Fingerprint; got != "a@logs" {
-		t.Errorf("got %s, want %q", got, "a@logs")
+	if got, want := uniteRecords([]statediff.Record{record})[0].Fingerprint, "a@logs"; got != want {
+		t.Errorf("uniteRecords(%q) has the fingerprint %q, want %q", record.Fingerprint, got, want)
 	}
 }

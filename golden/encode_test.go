@@ -12,6 +12,7 @@ import (
 
 func TestDecode_RejectsInvalidGoldens(t *testing.T) {
 	good := string(exampleGolden().Encode())
+	// with returns the valid file after one replacement.
 	with := func(old, replacement string) string {
 		if !strings.Contains(good, old) {
 			t.Fatalf("the example has no %s", old)
@@ -20,7 +21,7 @@ func TestDecode_RejectsInvalidGoldens(t *testing.T) {
 	}
 	for _, test := range []struct {
 		name, text string
-		is         error
+		wraps      error // nil if any error will do
 		message    string
 	}{
 		{"empty", "", golden.ErrMalformed, "line 1: not a golden file: unexpected end of JSON input"},
@@ -41,20 +42,29 @@ func TestDecode_RejectsInvalidGoldens(t *testing.T) {
 			"line 10: contains merge conflict markers"},
 		{"an unknown severity", with(`"warning"`, `"fatal"`), golden.ErrMalformed, `"fatal" is not a severity`},
 		{"no severity", with(`, "severity": "warning"`, ``), golden.ErrMalformed, "has no severity"},
-		{"a fingerprint without a rule", with(`finds@log/2`, `log/2`), golden.ErrMalformed, `"log/2" is not the fingerprint of a finding`},
-		{"a reversed range", with(`"severity"`, `"affected": ["error: log 1, segments 4-2"], "severity"`), golden.ErrMalformed, "is not a list of ranges"},
-		{"a malformed range", with(`"severity"`, `"affected": ["log 1: 4"], "severity"`), golden.ErrMalformed, "is not a list of ranges"},
-		{"two units", with(`"severity"`, `"affected": ["note: log 1", "note: partition 1"], "severity"`), golden.ErrMalformed, "is not a list"},
-		{"too many partitions", with(`"node N2"`, `"partitions 0-65535 7"`), nil, "is not a list of distinct partitions"},
-		{"a finding twice", with(`finds@log/10`, `finds@log/2`), golden.ErrMalformed, `the finding "finds@log/2" is there twice`},
+		{"a fingerprint without a rule", with(`finds@log/2`, `log/2`), golden.ErrMalformed,
+			`"log/2" is not the fingerprint of a finding`},
+		{"a reversed range", with(`"severity"`, `"affected": ["error: log 1, segments 4-2"], "severity"`),
+			golden.ErrMalformed, "is not a list of ranges"},
+		{"a malformed range", with(`"severity"`, `"affected": ["log 1: 4"], "severity"`),
+			golden.ErrMalformed, "is not a list of ranges"},
+		{"two units", with(`"severity"`, `"affected": ["note: log 1", "note: partition 1"], "severity"`),
+			golden.ErrMalformed, "is not a list"},
+		{"too many partitions", with(`"node N2"`, `"partitions 0-65535 7"`), nil,
+			"is not a list of distinct partitions"},
+		{"a finding twice", with(`finds@log/10`, `finds@log/2`), golden.ErrMalformed,
+			`the finding "finds@log/2" is there twice`},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			_, err := golden.Decode([]byte(test.text))
-			if err == nil || test.is != nil && !errors.Is(err, test.is) || !strings.Contains(err.Error(), test.message) {
-				t.Fatalf("got error %q, want %q in it", err, test.message)
+			if err == nil || !strings.Contains(err.Error(), test.message) {
+				t.Fatalf("Decode() = %v, want an error with %q", err, test.message)
+			}
+			if test.wraps != nil && !errors.Is(err, test.wraps) {
+				t.Errorf("Decode() = %q, want it to wrap %q", err, test.wraps)
 			}
 			if strings.Contains(err.Error(), "\n") {
-				t.Errorf("the error has several lines: %q", err)
+				t.Errorf("Decode() = %q, want an error of one line", err)
 			}
 		})
 	}
@@ -62,12 +72,13 @@ func TestDecode_RejectsInvalidGoldens(t *testing.T) {
 
 // Restate's partition ids have 16 bits, so one group can hold 65536 partitions.
 func TestDecode_AcceptsEveryPartitionID(t *testing.T) {
-	g, err := golden.Decode(bytes.Replace(exampleGolden().Encode(), []byte(`"node N2"`), []byte(`"partitions 0-65535"`), 1))
+	file := bytes.Replace(exampleGolden().Encode(), []byte(`"node N2"`), []byte(`"partitions 0-65535"`), 1)
+	g, err := golden.Decode(file)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, found := g.State.Facts[parseEntity("partition 65535")]; !found {
-		t.Error("the last partition is missing")
+		t.Error("Decode() lacks partition 65535, want the whole group")
 	}
 }
 
@@ -81,23 +92,30 @@ func TestDecode_IgnoresWhitespace(t *testing.T) {
 		"indented": pretty.Bytes(),
 		"CRLF":     bytes.ReplaceAll(want, []byte("\n"), []byte("\r\n")),
 	} {
-		g, err := golden.Decode(text)
-		if err != nil {
-			t.Fatal(name, err)
-		}
-		if mustCompare(t, exampleGolden(), g).HasChanges() || !bytes.Equal(g.Encode(), want) {
-			t.Errorf("%s: %s", name, unifiedDiff(exampleGolden(), g))
-		}
+		t.Run(name, func(t *testing.T) {
+			g, err := golden.Decode(text)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if d := mustCompare(t, exampleGolden(), g); d.HasChanges() {
+				t.Errorf("Compare(original, decoded) = %q, want no difference", d.Summary())
+			}
+			if diff := fileDiff(exampleGolden(), g); diff != "" {
+				t.Errorf("Decode() mismatch (-want +got):\n%s", diff)
+			}
+		})
 	}
 }
 
+// Every file that Decode accepts survives another round trip unchanged.
 func FuzzDecode(f *testing.F) {
 	good := exampleGolden().Encode()
 	f.Add(good)
 	f.Add(withAffected(`["error: log 3, segments 0-4, 7", "suppressed note: log 3, segments 2-9"]`))
 	f.Add(good[:len(good)-20])
 	f.Add(bytes.Replace(good, []byte("log/10"), []byte("log/2"), 1))
-	f.Add([]byte(`{"schema_version":4,"captures":[{"name":"\u0000","facts":{"node N1":null,"x":{"\\u0000":""}},"findings":[]}]}`))
+	f.Add([]byte(`{"schema_version":4,"captures":[` +
+		`{"name":"\u0000","facts":{"node N1":null,"x":{"\\u0000":""}},"findings":[]}]}`))
 	f.Add([]byte("<<<<<<< HEAD\n"))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		g, err := golden.Decode(text)
@@ -106,33 +124,39 @@ func FuzzDecode(f *testing.F) {
 		}
 		again, err := golden.Decode(g.Encode())
 		if err != nil {
-			t.Fatalf("what was read cannot be read again: %v\n%s", err, g.Encode())
+			t.Fatalf("Decode(Encode()) = %v, want no error for:\n%s", err, g.Encode())
 		}
-		if d := mustCompare(t, g, again); d.HasChanges() || !bytes.Equal(g.Encode(), again.Encode()) {
-			t.Fatal(d.Summary())
+		if d := mustCompare(t, g, again); d.HasChanges() {
+			t.Errorf("Compare() across a round trip = %q, want no difference", d.Summary())
+		}
+		if diff := fileDiff(g, again); diff != "" {
+			t.Errorf("a round trip changes the file (-before +after):\n%s", diff)
 		}
 	})
 }
 
-// withAffected returns the example golden, with a JSON array of lines as the set of its first finding.
+// withAffected returns the example golden, with a JSON array of lines as the set of its first
+// finding.
 func withAffected(lines string) []byte {
 	return bytes.Replace(exampleGolden().Encode(), []byte(`"severity": "warning"`), []byte(`"affected": `+lines), 1)
 }
 
 func TestDecode_FindingIsDescribedByItsSet(t *testing.T) {
-	for lines, want := range map[string]string{
-		`["error: log 3, segment 7"]`:                                   "log 3, segment 7",
-		`["error: log 3, segments 0-4, 7", "note: log 4, segment 1"]`:   "7 segments of logs 3-4",
-		`["error: partitions 0-1, 7", "note: partition 2"]`:             "partitions 0-2 and 7",
-		`["error: logs 0-4294967295"]`:                                  "logs 0-4294967295",
-		`["error: logs 0, 2, 4, 6, 8, 10, 12, 14, 16, 18, 20, 22, 24"]`: "13 logs",
+	for _, test := range []struct{ name, lines, want string }{
+		{"one segment", `["error: log 3, segment 7"]`, "log 3, segment 7"},
+		{"two logs", `["error: log 3, segments 0-4, 7", "note: log 4, segment 1"]`, "7 segments of logs 3-4"},
+		{"two severities", `["error: partitions 0-1, 7", "note: partition 2"]`, "partitions 0-2 and 7"},
+		{"every log id", `["error: logs 0-4294967295"]`, "logs 0-4294967295"},
+		{"too many ranges to list", `["error: logs 0, 2, 4, 6, 8, 10, 12, 14, 16, 18, 20, 22, 24"]`, "13 logs"},
 	} {
-		g, err := golden.Decode(withAffected(lines))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := g.Findings[0].Title(); got != "finds@log/2: "+want {
-			t.Errorf("%s is %q, want %q", lines, got, want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			g, err := golden.Decode(withAffected(test.lines))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got, want := g.Findings[0].Title(), "finds@log/2: "+test.want; got != want {
+				t.Errorf("Title() = %q, want %q", got, want)
+			}
+		})
 	}
 }

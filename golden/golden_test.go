@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"io/fs"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -14,6 +15,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/golden"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
@@ -38,6 +40,7 @@ func goldenOf(t *testing.T, capture load.Capture) *golden.Golden {
 	return golden.FromResult(&checkCapture(t, capture).Result)
 }
 
+// checkCapture reads a capture and checks it with all rules, none of which may crash.
 func checkCapture(t *testing.T, capture load.Capture) *diagnosis.Result {
 	t.Helper()
 	snapshot, err := load.Read(capture)
@@ -55,10 +58,7 @@ func checkCapture(t *testing.T, capture load.Capture) *diagnosis.Result {
 
 func TestFromResult_IgnoresDocumentLayoutAndOrder(t *testing.T) {
 	captures := findTestCaptures(t)
-	var originals [][]byte
-	for _, capture := range captures {
-		originals = append(originals, goldenOf(t, capture).Encode())
-	}
+	originals := lists.Map(captures, func(capture load.Capture) *golden.Golden { return goldenOf(t, capture) })
 	for _, variant := range []struct {
 		name    string
 		rewrite func(document []byte) []byte
@@ -83,44 +83,43 @@ func TestFromResult_IgnoresDocumentLayoutAndOrder(t *testing.T) {
 			func(document []byte) []byte { return rewriteJSON(document, "", reverseEntries) }},
 	} {
 		t.Run(variant.name, func(t *testing.T) {
-			changed := 0
+			totalChanged := 0
 			for i, capture := range captures {
-				want := originals[i]
-				files := fstest.MapFS{}
-				for _, name := range capture.Files {
-					text, err := fs.ReadFile(capture.FS, name)
-					if err != nil {
-						t.Fatal(err)
-					}
-					rewritten := text
-					if strings.HasSuffix(name, ".json") {
-						rewritten = variant.rewrite(text)
-					}
-					if !bytes.Equal(text, rewritten) {
-						changed++
-					}
-					files[name] = &fstest.MapFile{Data: rewritten}
-				}
-				capture.FS = files
-				if got := goldenOf(t, capture).Encode(); !bytes.Equal(got, want) {
-					t.Errorf("%s: the golden differs:\n%s", capture.Name, diffEncoded(t, want, got))
+				rewritten, changed := rewriteDocuments(t, capture, variant.rewrite)
+				totalChanged += changed
+				if diff := fileDiff(originals[i], goldenOf(t, rewritten)); diff != "" {
+					t.Errorf("the golden of %s differs (-original +rewritten):\n%s", capture.Name, diff)
 				}
 			}
-			if changed == 0 {
-				t.Error("no document was changed by this")
+			if totalChanged == 0 {
+				t.Error("the variant changes no document, want at least one")
 			}
 		})
 	}
 }
 
-func diffEncoded(t *testing.T, want, got []byte) string {
+// rewriteDocuments returns a copy of capture with rewrite applied to each JSON file, and the number
+// of files that this changed.
+func rewriteDocuments(t *testing.T, capture load.Capture, rewrite func([]byte) []byte) (load.Capture, int) {
 	t.Helper()
-	a, errA := golden.Decode(want)
-	b, errB := golden.Decode(got)
-	if errA != nil || errB != nil {
-		t.Fatal(errA, errB)
+	changed := 0
+	files := fstest.MapFS{}
+	for _, name := range capture.Files {
+		text, err := fs.ReadFile(capture.FS, name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		rewritten := text
+		if strings.HasSuffix(name, ".json") {
+			rewritten = rewrite(text)
+		}
+		if !bytes.Equal(text, rewritten) {
+			changed++
+		}
+		files[name] = &fstest.MapFile{Data: rewritten}
 	}
-	return unifiedDiff(a, b)
+	capture.FS = files
+	return capture, changed
 }
 
 // rewriteJSON decodes a document, applies change, and encodes it with sorted keys. Invalid JSON is
@@ -149,17 +148,17 @@ func reverseEntries(value any) {
 	document, _ := value.(map[string]any)
 	for _, name := range []string{"logs", "nodes", "partitions"} {
 		entries, _ := document[name].([]any)
-		for i, k := 0, len(entries)-1; i < k; i, k = i+1, k-1 {
-			entries[i], entries[k] = entries[k], entries[i]
-		}
+		slices.Reverse(entries)
 	}
 }
 
 func TestFromResult_OmitsSourcePositions(t *testing.T) {
 	base := analyze.Result{
-		Name:        "dump",
-		Documents:   []analyze.ListedDocument{{Kind: "bifrost_config", Version: 3}},
-		Gaps:        []analyze.ListedGap{{Kind: "bifrost_config", Source: "a.json", Reason: "log entry 3 (byte 120): not a pair"}},
+		Name:      "dump",
+		Documents: []analyze.ListedDocument{{Kind: "bifrost_config", Version: 3}},
+		Gaps: []analyze.ListedGap{
+			{Kind: "bifrost_config", Source: "a.json", Reason: "log entry 3 (byte 120): not a pair"},
+		},
 		RuleResults: []analyze.RuleResult{{Rule: "r", State: analyze.Found, Findings: 1}},
 		Findings: []lint.Finding{{
 			Rule: "r", Severity: lint.Error, Fingerprint: "r@log/1", Title: "log 1: bad",
@@ -167,17 +166,27 @@ func TestFromResult_OmitsSourcePositions(t *testing.T) {
 		}},
 	}
 	moved := base
-	moved.Documents = []analyze.ListedDocument{{Kind: "bifrost_config", Version: 3, Source: "b.json", SHA256: "00", Bytes: 99}}
-	moved.Gaps = []analyze.ListedGap{{Kind: "bifrost_config", Source: "b.json", Reason: "log entry 14 (byte 7): not a pair"}}
+	moved.Documents = []analyze.ListedDocument{
+		{Kind: "bifrost_config", Version: 3, Source: "b.json", SHA256: "00", Bytes: 99},
+	}
+	moved.Gaps = []analyze.ListedGap{
+		{Kind: "bifrost_config", Source: "b.json", Reason: "log entry 14 (byte 7): not a pair"},
+	}
 	moved.Findings = []lint.Finding{base.Findings[0]}
 	moved.Findings[0].Pos = text.Position{File: "b.json", Line: 30, Column: 40, Pointer: "/logs/7"}
 	if d := mustCompare(t, golden.FromResult(&base), golden.FromResult(&moved)); d.HasChanges() {
-		t.Error(d.Summary())
+		t.Errorf("Compare(base, moved) = %q, want no difference", d.Summary())
 	}
 }
 
-func TestStore_RoundTripsHostileText(t *testing.T) {
-	const hostile = "\x1b[2J\u202e\xff\xfe\u2028\"<script>\u0085\n<<<<<<< HEAD\n=======\n"
+// hostile has terminal escapes, invalid UTF-8, HTML, unusual line breaks and merge conflict
+// markers.
+const hostile = "\x1b[2J\u202e\xff\xfe\u2028\"<script>\u0085\n<<<<<<< HEAD\n=======\n"
+
+// storeWithHostileText returns a report that has hostile in every text, and a new store with its
+// file.
+func storeWithHostileText(t *testing.T) (*golden.Golden, golden.Store) {
+	t.Helper()
 	result := &analyze.Result{
 		Name:        hostile,
 		ClusterName: hostile,
@@ -197,25 +206,36 @@ func TestStore_RoundTripsHostileText(t *testing.T) {
 	if err := store.Write(current); err != nil {
 		t.Fatal(err)
 	}
+	return current, store
+}
+
+func TestStore_RoundTripsHostileText(t *testing.T) {
+	current, store := storeWithHostileText(t)
 	accepted, err := store.Read(current.Capture)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if d := mustCompare(t, accepted, current); d.HasChanges() {
-		t.Errorf("the golden changed in a write and read round trip: %s", d.Summary())
+		t.Errorf("Compare(read, written) = %q, want no difference", d.Summary())
 	}
-	other := golden.FromResult(&analyze.Result{Name: hostile})
-	verdict := store.Compare(other, nil)
-	var asJSON bytes.Buffer
-	if err := escape.EncodeJSON(&asJSON, verdict); err != nil {
+}
+
+func TestEncode_EscapesHostileText(t *testing.T) {
+	accepted, store := storeWithHostileText(t)
+	withoutFindings := golden.FromResult(&analyze.Result{Name: hostile})
+	var comparison bytes.Buffer
+	if err := escape.EncodeJSON(&comparison, store.Compare(withoutFindings, nil)); err != nil {
 		t.Fatal(err)
 	}
+	needsEscape := func(r rune) bool { return r < ' ' && r != '\n' || r >= 0x7f && r != '\ufffd' }
 	for name, text := range map[string]string{
-		"golden": string(current.Encode()),
-		"JSON":   asJSON.String(),
+		"golden file":        string(accepted.Encode()),
+		"comparison as JSON": comparison.String(),
 	} {
-		if i := strings.IndexFunc(text, func(r rune) bool { return r < ' ' && r != '\n' || r >= 0x7f && r != '\ufffd' }); i >= 0 {
-			t.Errorf("%s has the raw character %q:\n%q", name, text[i], text)
-		}
+		t.Run(name, func(t *testing.T) {
+			if i := strings.IndexFunc(text, needsEscape); i >= 0 {
+				t.Errorf("the output has the raw character %q, want it escaped:\n%q", text[i], text)
+			}
+		})
 	}
 }

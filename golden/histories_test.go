@@ -11,6 +11,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze"
@@ -18,6 +19,7 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/invariant"
 	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/property"
@@ -28,9 +30,15 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-type failer interface{ Fatal(...any) }
+// A failer is a *testing.T or a *rapid.T.
+type failer interface {
+	Helper()
+	Fatal(...any)
+}
 
+// mustCompare returns the difference between two reports of checked captures.
 func mustCompare(t failer, accepted, current *golden.Golden) *golden.Difference {
+	t.Helper()
 	d, err := golden.Compare(accepted, current)
 	if err != nil {
 		t.Fatal(err)
@@ -40,6 +48,7 @@ func mustCompare(t failer, accepted, current *golden.Golden) *golden.Difference 
 
 // throughFile returns g as it is read from its golden file.
 func throughFile(t failer, g *golden.Golden) *golden.Golden {
+	t.Helper()
 	read, err := golden.Decode(g.Encode())
 	if err != nil {
 		t.Fatal(err)
@@ -68,6 +77,17 @@ func checkedHistories(t *testing.T) map[string][]*diagnosis.Result {
 	return histories
 }
 
+// newErrorsOfDiff returns the new errors that the command diff reports between two captures. It
+// omits concealed ones, because a golden file stores neither nodesets nor generations: see
+// docs/limits.md.
+func newErrorsOfDiff(before, after *diagnosis.Result) []statediff.FindingChange {
+	return lists.Filter(capturediff.NewDiff("", before, after).Findings, func(c statediff.FindingChange) bool {
+		return golden.IsNewError(c) && c.Concealment == statediff.NoDoubt
+	})
+}
+
+// A golden file has less than its capture. Still, for any two real captures of a cluster, comparing
+// with the file of the first finds every new error that comparing with the capture itself finds.
 func TestOnlyNew_FailsOnEveryNewErrorOfDiff(t *testing.T) {
 	if testing.Short() {
 		t.Skip("compares all pairs of captures of each history")
@@ -83,35 +103,40 @@ func TestOnlyNew_FailsOnEveryNewErrorOfDiff(t *testing.T) {
 			for _, after := range history {
 				d := mustCompare(t, accepted, goldens[after])
 				if before == after && d.HasChanges() {
-					t.Errorf("%s differs from its own file: %s", before.Name, d.Summary())
+					t.Errorf("Compare(%s, its own file) = %q, want no difference", before.Name, d.Summary())
 				}
 				d.ApplyFilter(golden.OnlyNew)
-				for _, change := range capturediff.NewDiff("", before, after).Findings {
-					// A golden file stores neither nodesets nor generations: see docs/limits.md.
-					if !golden.IsNewError(change) || change.Concealment != statediff.NoDoubt {
-						continue
+				kept := lists.Map(d.Findings, statediff.FindingChange.Key)
+				for _, change := range newErrorsOfDiff(before, after) {
+					if !d.HasChanges() {
+						t.Errorf("%s to %s: HasChanges() = false, want true", before.Name, after.Name)
+					}
+					if !slices.Contains(kept, change.Key()) {
+						t.Errorf("%s to %s: OnlyNew keeps %q, want %s too", before.Name, after.Name, kept, change.Key())
 					}
 					if !d.IsDiscontinuous() {
 						countByRule[change.Rule]++
-					}
-					isSame := func(c statediff.FindingChange) bool { return c.Key() == change.Key() }
-					if !d.HasChanges() || !slices.ContainsFunc(d.Findings, isSame) {
-						t.Errorf("%s to %s misses %s: %s", before.Name, after.Name, change.Key(), d.Summary())
 					}
 				}
 			}
 		}
 	}
+	// The captures must exercise the most important errors.
 	t.Log(countByRule)
 	for _, rule := range []string{statediff.FeaturesLostRule, "nodeset-removed-node", "log-not-writable", "node-dead"} {
 		if countByRule[rule] == 0 {
-			t.Errorf("no history has a new error of %s", rule)
+			t.Errorf("no history has a new error of %s, want at least one", rule)
 		}
 	}
 }
 
-// exportWithChain checks an export with the nodes of the step of the example removed-node, and one
-// log.
+// These steps of the example removed-node select the nodes configuration of exportWithChain.
+const (
+	n4Registered = "before"
+	n4Removed    = "after"
+)
+
+// exportWithChain checks an export with the nodes of the given step, and one log with the chain.
 func exportWithChain(t *testing.T, step string, chain ...string) *analyze.Result {
 	t.Helper()
 	nodes, err := os.ReadFile("../snapshots/examples/removed-node/" + step + "/nodes_config.json")
@@ -124,23 +149,28 @@ func exportWithChain(t *testing.T, step string, chain ...string) *analyze.Result
 	return &checkCapture(t, load.Capture{Name: "prod", FS: files, Files: slices.Sorted(maps.Keys(files))}).Result
 }
 
-// segment returns a segment on N1, N2 and the given member.
+// segment returns the entry of a chain for a segment that starts at the LSN base, and whose nodeset
+// is N1, N2 and member.
 func segment(base, index, member int) string {
 	params := fmt.Sprintf(`{"loglet_id":%d,"sequencer":"N1:1","replication":{"node":2},"nodeset":[1,2,%d]}`,
 		index, member)
 	return fmt.Sprintf(`[%d,{"kind":"replicated","index":%d,"params":%q}]`, base, index, params)
 }
 
+// sealMarker returns the entry that ends a sealed chain at the LSN base.
 func sealMarker(base, index int) string {
 	return fmt.Sprintf(`[%d,{"kind":"sealed","index":%d,"params":"{}"}]`, base, index)
 }
 
+// The open segment 5 starts at LSN 50, and has the removed N4 in its nodeset. If another entry
+// starts at 50 later, the segment was sealed as empty. If the chain starts after 50, it was
+// trimmed.
 func TestCompare_TellsEmptySealFromTrim(t *testing.T) {
-	older := segment(20, 4, 3)
-	before := exportWithChain(t, "after", older, segment(50, 5, 4))
+	older := segment(20, 4, 3) // base LSN, index, third member
+	before := exportWithChain(t, n4Removed, older, segment(50, 5, 4))
 	for name, test := range map[string]struct {
 		chain []string
-		want  statediff.ChangeKind
+		want  statediff.ChangeKind // of the finding about N4, or "" for no change
 	}{
 		"replaced":                     {[]string{older, segment(50, 6, 3)}, statediff.FindingSealedEmpty},
 		"replaced twice":               {[]string{older, segment(50, 7, 3)}, statediff.FindingSealedEmpty},
@@ -150,61 +180,81 @@ func TestCompare_TellsEmptySealFromTrim(t *testing.T) {
 		"trimmed up to a marker":       {[]string{sealMarker(51, 5)}, statediff.FindingResolved},
 		"sealed with records":          {[]string{older, segment(50, 5, 4), sealMarker(51, 5)}, ""},
 	} {
-		after := exportWithChain(t, "after", test.chain...)
-		for command, d := range map[string]*statediff.Difference{
-			"diff":   statediff.Compare(statediff.StateOf(before), statediff.StateOf(after)),
-			"golden": mustCompare(t, throughFile(t, golden.FromResult(before)), golden.FromResult(after)).Difference,
-		} {
-			var got statediff.ChangeKind
-			for _, c := range d.Findings {
-				if c.Rule == "nodeset-removed-node" {
-					got += c.Kind
+		t.Run(name, func(t *testing.T) {
+			after := exportWithChain(t, n4Removed, test.chain...)
+			accepted := throughFile(t, golden.FromResult(before))
+			for command, d := range map[string]*statediff.Difference{
+				"diff":   statediff.Compare(statediff.StateOf(before), statediff.StateOf(after)),
+				"golden": mustCompare(t, accepted, golden.FromResult(after)).Difference,
+			} {
+				var got statediff.ChangeKind
+				for _, c := range d.Findings {
+					if c.Rule == "nodeset-removed-node" {
+						got += c.Kind
+					}
+				}
+				if got != test.want {
+					t.Errorf("%s reports the change %q, want %q", command, got, test.want)
 				}
 			}
-			if got != test.want {
-				t.Errorf("%s, %s: got %q, want %q", name, command, got, test.want)
-			}
-		}
+		})
 	}
 }
 
+// Between two exports, N4 is removed, and its open segment at LSN 50 is sealed as empty and
+// replaced. If no older segment references N4, that looks like the orderly removal from an idle
+// cluster.
 func TestCompare_EmptySealBesideRemoval(t *testing.T) {
-	// If no older segment references N4, its removal looks like the orderly one of an idle cluster.
-	for oldMember, want := range map[int]bool{4: true, 3: false} {
-		before := exportWithChain(t, "before", segment(20, 4, oldMember), segment(50, 5, 4))
-		after := exportWithChain(t, "after", segment(20, 4, oldMember), segment(50, 6, 3))
-		d := statediff.Compare(statediff.StateOf(before), statediff.StateOf(after))
-		got := slices.ContainsFunc(d.Events, func(e statediff.Event) bool {
-			return e.Fact == statediff.EmptySegmentFact
+	for _, test := range []struct {
+		name        string
+		olderMember int
+		wantEvent   bool
+	}{
+		{name: "older segment on N4", olderMember: 4, wantEvent: true},
+		{name: "no older segment on N4", olderMember: 3, wantEvent: false},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			older := segment(20, 4, test.olderMember) // base LSN, index, third member
+			before := exportWithChain(t, n4Registered, older, segment(50, 5, 4))
+			after := exportWithChain(t, n4Removed, older, segment(50, 6, 3))
+			d := statediff.Compare(statediff.StateOf(before), statediff.StateOf(after))
+			got := slices.ContainsFunc(d.Events, func(e statediff.Event) bool {
+				return e.Fact == statediff.EmptySegmentFact
+			})
+			if got != test.wantEvent {
+				t.Errorf("Compare() reports an empty segment: %t, want %t", got, test.wantEvent)
+			}
 		})
-		if got != want {
-			t.Errorf("older segment on N%d: reported is %v, want %v", oldMember, got, want)
-		}
 	}
 }
 
 func TestUncheckedCapture_IsNeitherComparedNorWritten(t *testing.T) {
-	good := golden.FromResult(exportWithChain(t, "after", segment(1, 0, 3)))
-	hidden := strings.Replace(segment(1, 0, 4), "nodeset", "members", 1)
-	crashed := exportWithChain(t, "after", segment(1, 0, 3))
+	good := golden.FromResult(exportWithChain(t, n4Removed, segment(1, 0, 3)))
+	withoutNodeset := strings.Replace(segment(1, 0, 4), "nodeset", "members", 1)
+	crashed := exportWithChain(t, n4Removed, segment(1, 0, 3))
 	crashed.RuleResults[0].State = analyze.Crashed
-	for _, result := range []*analyze.Result{exportWithChain(t, "after", hidden), crashed} {
-		bad := golden.FromResult(result)
-		store := golden.Store{Dir: t.TempDir()}
-		errs := map[string]error{"Write": store.Write(bad)}
-		_, errs["Compare current"] = golden.Compare(good, bad)
-		_, errs["Compare accepted"] = golden.Compare(bad, good)
-		_, errs["Compare without a file"] = golden.Compare(nil, bad)
-		_, errs["Decode"] = golden.Decode(bad.Encode())
-		_, errs["Apply"] = store.Apply([]golden.Update{mustCompare(t, nil, good).Update(bad)})
-		for call, err := range errs {
-			if !errors.Is(err, golden.ErrUnchecked) {
-				t.Errorf("%s: %v", call, err)
+	for name, result := range map[string]*analyze.Result{
+		"unreadable nodeset": exportWithChain(t, n4Removed, withoutNodeset),
+		"crashed rule":       crashed,
+	} {
+		t.Run(name, func(t *testing.T) {
+			bad := golden.FromResult(result)
+			store := golden.Store{Dir: t.TempDir()}
+			errs := map[string]error{"Write": store.Write(bad)}
+			_, errs["Compare current"] = golden.Compare(good, bad)
+			_, errs["Compare accepted"] = golden.Compare(bad, good)
+			_, errs["Compare without a file"] = golden.Compare(nil, bad)
+			_, errs["Decode"] = golden.Decode(bad.Encode())
+			_, errs["Apply"] = store.Apply([]golden.Update{mustCompare(t, nil, good).Update(bad)})
+			for call, err := range errs {
+				if !errors.Is(err, golden.ErrUnchecked) {
+					t.Errorf("%s returns %v, want ErrUnchecked", call, err)
+				}
 			}
-		}
-		if names, _ := store.List(); len(names) > 0 {
-			t.Errorf("wrote %v", names)
-		}
+			if names := mustList(t, store); len(names) > 0 {
+				t.Errorf("the store has the files %q, want none", names)
+			}
+		})
 	}
 }
 
@@ -227,7 +277,7 @@ func TestApply_WritesEachChangeOnce(t *testing.T) {
 			if day == 0 || state != states[day-1] {
 				want = append(want, report.Capture)
 			}
-			if day < len(states)-1 && rapid.Bool().Draw(r, "waits") {
+			if isLastDay := day == len(states)-1; !isLastDay && rapid.Bool().Draw(r, "accepts on a later day") {
 				continue
 			}
 			var updates []golden.Update
@@ -239,12 +289,12 @@ func TestApply_WritesEachChangeOnce(t *testing.T) {
 				r.Fatal(err)
 			}
 		}
-		if got, _ := store.List(); !slices.Equal(got, want) {
-			r.Fatalf("wrote %v, want %v", got, want)
+		if got := mustList(r, store); !slices.Equal(got, want) {
+			r.Fatalf("Apply wrote the files %q, want %q", got, want)
 		}
 		for _, report := range reports {
 			if c := store.Compare(report, nil); c.State != golden.Matching {
-				r.Fatalf("%s: %s", report.Capture, c.Summary())
+				r.Fatalf("Compare(%s) = %s, want it to match", report.Capture, c.Outcome())
 			}
 		}
 	})
@@ -260,11 +310,12 @@ func TestEncode_RemovalTouchesOnlyTheLinesOfItsNode(t *testing.T) {
 		}
 		return string(throughFile(t, g).Encode())
 	}
-	const lines = `    "node N3": {"name": "n", "liveness": "alive"},
+	const linesOfN3 = `    "node N3": {"name": "n", "liveness": "alive"},
     "node N3 settings": {"bind-address": "3"},
 `
-	if before, after := encode(2, 3, 10), encode(2, 10); strings.Replace(before, lines, "", 1) != after {
-		t.Errorf("before:\n%s\nafter:\n%s", before, after)
+	want := strings.Replace(encode(2, 3, 10), linesOfN3, "", 1)
+	if diff := cmp.Diff(want, encode(2, 10)); diff != "" {
+		t.Errorf("Encode() without N3 mismatch (-want +got):\n%s", diff)
 	}
 }
 
@@ -279,53 +330,70 @@ func TestCompare_UnknownHealthIsAValue(t *testing.T) {
 		{statediff.Unknown, statediff.DataSafe, false},
 		{statediff.Unknown, statediff.Unknown, false},
 	} {
-		accepted, current := exampleGolden(), exampleGolden()
-		accepted.Facts[statediff.Health].Add(statediff.DataFact, test.was)
-		current.Facts[statediff.Health].Add(statediff.DataFact, test.now)
-		d := mustCompare(t, throughFile(t, accepted), current)
-		if d.HasChanges() != (test.was != test.now) || len(d.NoLongerCaptured) > 0 {
-			t.Errorf("%+v: %s", test, d.Summary())
-		}
-		d.ApplyFilter(golden.OnlyNew)
-		if d.HasChanges() != test.isWorse {
-			t.Errorf("%+v, only new: %s", test, d.Summary())
-		}
+		t.Run(fmt.Sprintf("from %s to %s", test.was, test.now), func(t *testing.T) {
+			accepted, current := exampleGolden(), exampleGolden()
+			accepted.Facts[statediff.Health].Add(statediff.DataFact, test.was)
+			current.Facts[statediff.Health].Add(statediff.DataFact, test.now)
+			d := mustCompare(t, throughFile(t, accepted), current)
+			if got, want := d.HasChanges(), test.was != test.now; got != want {
+				t.Errorf("HasChanges() = %t (%s), want %t", got, d.Summary(), want)
+			}
+			if len(d.NoLongerCaptured) > 0 {
+				t.Errorf("NoLongerCaptured = %v, want none", d.NoLongerCaptured)
+			}
+			d.ApplyFilter(golden.OnlyNew)
+			if got := d.HasChanges(); got != test.isWorse {
+				t.Errorf("HasChanges() after ApplyFilter(OnlyNew) = %t (%s), want %t", got, d.Summary(), test.isWorse)
+			}
+		})
 	}
 }
 
+// Restate extends a sealed chain with the next write, unless the seal is permanent.
 func TestCompare_OnlyLastingSealIsDifference(t *testing.T) {
 	open := segment(1, 0, 3)
 	marker := sealMarker(50, 0)
-	for tail, want := range map[string]bool{
-		marker: false,
-		strings.Replace(marker, "{}", `{\"permanent_seal\":true}`, 1): true,
+	for _, test := range []struct {
+		name, tail  string
+		wantChanges bool
+	}{
+		{"temporary seal", marker, false},
+		{"permanent seal", strings.Replace(marker, "{}", `{\"permanent_seal\":true}`, 1), true},
 	} {
-		before := golden.FromResult(exportWithChain(t, "after", open))
-		after := golden.FromResult(exportWithChain(t, "after", open, tail))
-		for _, d := range []*golden.Difference{
-			mustCompare(t, throughFile(t, before), after), mustCompare(t, throughFile(t, after), before),
-		} {
-			if d.HasChanges() != want {
-				t.Errorf("%s: %s", tail, d.Summary())
+		t.Run(test.name, func(t *testing.T) {
+			unsealed := golden.FromResult(exportWithChain(t, n4Removed, open))
+			sealed := golden.FromResult(exportWithChain(t, n4Removed, open, test.tail))
+			if d := mustCompare(t, throughFile(t, unsealed), sealed); d.HasChanges() != test.wantChanges {
+				t.Errorf("Compare(unsealed, sealed) = %q, want changes: %t", d.Summary(), test.wantChanges)
 			}
-		}
+			if d := mustCompare(t, throughFile(t, sealed), unsealed); d.HasChanges() != test.wantChanges {
+				t.Errorf("Compare(sealed, unsealed) = %q, want changes: %t", d.Summary(), test.wantChanges)
+			}
+		})
 	}
 }
 
+// A seal marker degrades the cluster only until the next write. An accepted finding about a single
+// point of failure must not look resolved in the meantime.
 func TestCompare_SealMarkerKeepsSinglePointOfFailure(t *testing.T) {
 	capture, err := load.Open(testpath.Captures("exports/zone-aware-1.7.12/0-healthy/metadata"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	before := throughFile(t, golden.FromResult(&invariant.Check(t, capture, rules.All(), analyze.Options{}).Result))
+	if file := string(before.Encode()); !strings.Contains(file, "single-point") {
+		t.Fatalf("the golden file is\n%s\nwant a single point of failure in it", file)
+	}
+
 	log := capture.Logs.Get(0)
 	marker := snapshots.Segment{BaseLSN: log.Tail().BaseLSN + 1, Index: log.Tail().Index, Kind: snapshots.SealMarker}
 	log.Segments = append(log.Segments, marker)
 	after := invariant.Check(t, capture, rules.All(), analyze.Options{})
-	if !after.Health.IsDegradedUntilNextWrite() || !strings.Contains(string(before.Encode()), "single-point") {
-		t.Fatal("the capture lacks the seal marker or the single point of failure")
+	if !after.Health.IsDegradedUntilNextWrite() {
+		t.Fatal("IsDegradedUntilNextWrite() = false with a seal marker, want true")
 	}
+
 	if d := mustCompare(t, before, golden.FromResult(&after.Result)); d.HasChanges() {
-		t.Error(d.Summary())
+		t.Errorf("Compare(before, after the seal) = %q, want no difference", d.Summary())
 	}
 }

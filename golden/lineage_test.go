@@ -14,7 +14,7 @@ import (
 func daily(logs ...cluster.Version) (reports []*Golden) {
 	for i, version := range logs {
 		if version > 0 {
-			reports = append(reports, reportAfter(named(fmt.Sprint("prod-2026-01-0", i+1)), versions(1, version)))
+			reports = append(reports, reportWith(named(fmt.Sprint("prod-2026-01-0", i+1)), versions(1, version)))
 		}
 	}
 	return reports
@@ -35,6 +35,9 @@ func compareSeries(store Store, reports []*Golden) (comparisons []*Comparison, f
 	return comparisons, failing
 }
 
+// Versions only rise in a cluster, so a capture fails if its versions are below those of the
+// capture before it. The arguments of daily are the version of the logs on each day, or 0 for no
+// report.
 func TestLineages_FallFailsUntilAccepted(t *testing.T) {
 	edited := func(reports []*Golden, i int, change edit) []*Golden {
 		change(reports[i])
@@ -43,7 +46,7 @@ func TestLineages_FallFailsUntilAccepted(t *testing.T) {
 	for _, test := range []struct {
 		name              string
 		accepted, current []*Golden
-		failing           []int
+		failing           []int // indexes into current
 	}{
 		{"versions rise", daily(5), daily(5, 7, 7), nil},
 		{"logs fall", daily(5), daily(5, 7, 6, 6), []int{2}},
@@ -56,31 +59,39 @@ func TestLineages_FallFailsUntilAccepted(t *testing.T) {
 		{"two series", edited(daily(5, 7), 1, named("eu-2026-01-02")),
 			edited(daily(5, 7, 6), 1, named("eu-2026-01-02")), nil},
 	} {
-		store := storeOf(t, test.accepted...)
-		comparisons, failing := compareSeries(store, test.current)
-		if !slices.Equal(failing, test.failing) {
-			t.Errorf("%s: the captures %v fail, want %v", test.name, failing, test.failing)
-		}
-		var updates []Update
-		for _, c := range comparisons {
-			updates = append(updates, c.Update(c.Accept(everyKey)))
-		}
-		if _, err := store.Apply(updates); err != nil {
-			t.Fatal(err)
-		}
-		if _, failing := compareSeries(store, test.current); failing != nil {
-			t.Errorf("%s: the captures %v fail after they were accepted", test.name, failing)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			store := storeOf(t, test.accepted...)
+			comparisons, failing := compareSeries(store, test.current)
+			if !slices.Equal(failing, test.failing) {
+				t.Errorf("the captures %v fail, want %v", failing, test.failing)
+			}
+
+			var updates []Update
+			for _, c := range comparisons {
+				updates = append(updates, c.Update(c.Accept(everyKey)))
+			}
+			if _, err := store.Apply(updates); err != nil {
+				t.Fatal(err)
+			}
+			if _, failing := compareSeries(store, test.current); failing != nil {
+				t.Errorf("the captures %v fail after they were accepted, want none", failing)
+			}
+		})
 	}
 }
 
+// The first day's warning is gone on the third day, but the version of the logs fell from 7 to 6.
 func TestLineages_FallResolvesNothing(t *testing.T) {
 	reports := daily(5, 7, 6)
 	warning(reports[0])
 	comparisons, _ := compareSeries(storeOf(t, reports[0]), reports)
 	fallen := comparisons[2]
-	rest := fallen.Remaining(fallen.Accept(func(key string) bool { return key != ClusterKey }))
-	if !rest.IsOlder() || len(rest.FindingsOfKind(statediff.FindingUndecided)) != 1 {
-		t.Errorf("after accepting only findings: %s", rest.Summary())
+	onlyFindings := func(key string) bool { return key != ClusterKey }
+	rest := fallen.Remaining(fallen.Accept(onlyFindings))
+	if !rest.IsOlder() {
+		t.Errorf("Remaining() = %q, want an older export", rest.Summary())
+	}
+	if len(rest.FindingsOfKind(statediff.FindingUndecided)) != 1 {
+		t.Errorf("Remaining() = %q, want 1 undecided finding", rest.Summary())
 	}
 }

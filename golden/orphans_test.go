@@ -6,14 +6,16 @@ import (
 )
 
 func TestSourceOf_IsDirectoryAboveName(t *testing.T) {
-	for _, test := range []struct{ name, path, want string }{
-		{"prod", "", "-"},
-		{"eu/prod", "/captures/eu/prod", "captures"},
-		{"all.tar/prod", "/captures/all.tar", "captures"},
-		{"prod", "/captures/preprod", "preprod"},
+	for _, test := range []struct{ name, capture, path, want string }{
+		{"standard input", "prod", "", "-"},
+		{"nested folder", "eu/prod", "/captures/eu/prod", "captures"},
+		{"inside an archive", "all.tar/prod", "/captures/all.tar", "captures"},
+		{"name is only a part of the folder's name", "prod", "/captures/preprod", "preprod"},
 	} {
-		if got := SourceOf(test.name, filepath.FromSlash(test.path)); got != test.want {
-			t.Errorf("%+v: got %v, want %v", test, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			if got := SourceOf(test.capture, filepath.FromSlash(test.path)); got != test.want {
+				t.Errorf("SourceOf(%q, %q) = %q, want %q", test.capture, test.path, got, test.want)
+			}
+		})
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"io"
 	"io/fs"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -23,29 +22,36 @@ import (
 // The golden must not depend on the archive format, or on whether the archive is a file or standard
 // input.
 func TestFromResult_IgnoresArchiveFormat(t *testing.T) {
+	variants := []struct {
+		name string
+		pack func(*testing.T, io.Writer, load.Capture)
+		file string // empty for standard input
+	}{
+		{"tar file", packTar, "dump.tar.gz"},
+		{"zip file", packZip, "dump.zip"},
+		{"tar on standard input", packTar, ""},
+		{"zip on standard input", packZip, ""},
+	}
 	dir := t.TempDir()
 	for i, capture := range findTestCaptures(t) {
-		want := goldenOf(t, capture)
-		again := simulateRecapture(t, capture, property.Rand(uint64(i)))
-		var archive bytes.Buffer
-		find := func() ([]load.Capture, error) {
-			return load.Loader{Stdin: bytes.NewReader(archive.Bytes())}.Find("-")
-		}
-		extension := ".zip"
-		if i%2 == 0 {
-			extension = ".tar.gz"
-			packTar(t, &archive, again)
-		} else {
-			packZip(t, &archive, again)
-		}
-		if i/2%2 == 0 { // the other half is read from standard input
-			file := filepath.Join(dir, "dump"+extension)
-			if err := os.WriteFile(file, archive.Bytes(), 0o600); err != nil {
-				t.Fatal(err)
+		variant := variants[i%len(variants)] // one for each capture, to save time
+		t.Run(capture.Name+" as "+variant.name, func(t *testing.T) {
+			var archive bytes.Buffer
+			variant.pack(t, &archive, simulateRecapture(t, capture, property.Rand(uint64(i))))
+			var got *golden.Golden
+			if variant.file == "" {
+				got = goldenOfStdin(t, archive.Bytes())
+			} else {
+				path := filepath.Join(dir, variant.file)
+				writeFile(t, path, archive.Bytes())
+				got = goldenOfPath(t, path)
 			}
-			find = func() ([]load.Capture, error) { return load.Find(file) }
-		}
-		assertSameGolden(t, capture.Name+" in "+extension, want, goldenOfSoleCapture(t, find))
+			want := goldenOf(t, capture)
+			got.Capture = want.Capture // only the name may differ
+			if diff := fileDiff(want, got); diff != "" {
+				t.Errorf("the golden differs (-folder +archive):\n%s", diff)
+			}
+		})
 	}
 }
 
@@ -53,59 +59,78 @@ func TestFromResult_IgnoresArchiveFormat(t *testing.T) {
 // must give the same golden as separate files.
 func TestFromResult_SameForConcatenatedDocuments(t *testing.T) {
 	for i, capture := range findTestCaptures(t) {
-		documents := fstest.MapFS{}
-		var text bytes.Buffer
-		var names []string
-		for _, name := range capture.Files {
-			if !strings.HasPrefix(name, "metadata/") || !strings.HasSuffix(name, ".json") {
-				continue
-			}
-			document, err := fs.ReadFile(capture.FS, name)
-			if err != nil {
-				t.Fatal(err)
-			}
-			alone := strings.HasPrefix(name, "metadata/pp_epoch_") || string(bytes.TrimSpace(document)) == "null"
-			if alone || len(bytes.TrimSpace(document)) == 0 {
-				continue // this document can be identified only by its file name
-			}
-			documents[name] = &fstest.MapFile{Data: document}
-			names = append(names, name)
-		}
-		random := property.Rand(uint64(i))
-		random.Shuffle(len(names), func(i, k int) { names[i], names[k] = names[k], names[i] })
-		for _, name := range names {
-			text.Write(shuffleJSON(documents[name].Data, random))
-			text.WriteByte('\n')
-		}
+		documents := selfIdentifyingMetadata(t, capture)
 		if len(documents) == 0 {
 			continue
 		}
-		together := load.Capture{Name: "dump", FS: documents, Files: slices.Sorted(maps.Keys(documents))}
-		found := func() ([]load.Capture, error) {
-			return load.Loader{Stdin: bytes.NewReader(text.Bytes())}.Find("-")
+		t.Run(capture.Name, func(t *testing.T) {
+			names := slices.Sorted(maps.Keys(documents))
+			want := goldenOf(t, load.Capture{Name: "dump", FS: documents, Files: slices.Clone(names)})
+
+			random := property.Rand(uint64(i))
+			random.Shuffle(len(names), func(i, k int) { names[i], names[k] = names[k], names[i] })
+			var stream bytes.Buffer
+			for _, name := range names {
+				stream.Write(shuffleJSON(documents[name].Data, random))
+				stream.WriteByte('\n')
+			}
+			got := goldenOfStdin(t, stream.Bytes())
+			got.Capture = want.Capture // only the name may differ
+			if diff := fileDiff(want, got); diff != "" {
+				t.Errorf("the golden differs (-files +stream):\n%s", diff)
+			}
+		})
+	}
+}
+
+// selfIdentifyingMetadata returns the metadata documents of capture that need no file name.
+func selfIdentifyingMetadata(t *testing.T, capture load.Capture) fstest.MapFS {
+	t.Helper()
+	documents := fstest.MapFS{}
+	for _, name := range capture.Files {
+		if !strings.HasPrefix(name, "metadata/") || !strings.HasSuffix(name, ".json") {
+			continue
 		}
-		assertSameGolden(t, capture.Name, goldenOf(t, together), goldenOfSoleCapture(t, found))
+		document, err := fs.ReadFile(capture.FS, name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		content := string(bytes.TrimSpace(document))
+		isEmpty := content == "" || content == "null"
+		if isEmpty || strings.HasPrefix(name, "metadata/pp_epoch_") {
+			continue // this document can be identified only by its file name
+		}
+		documents[name] = &fstest.MapFile{Data: document}
 	}
+	return documents
 }
 
-func goldenOfSoleCapture(t *testing.T, find func() ([]load.Capture, error)) *golden.Golden {
+// goldenOfPath returns the golden of the only capture at path.
+func goldenOfPath(t *testing.T, path string) *golden.Golden {
 	t.Helper()
-	found, err := find()
-	if err != nil || len(found) != 1 {
-		t.Fatalf("%d captures, %v", len(found), err)
-	}
-	return goldenOf(t, found[0])
+	return goldenOf(t, findOnlyCapture(t, load.Loader{}, path))
 }
 
-// assertSameGolden fails the test if two goldens differ in anything but the capture name.
-func assertSameGolden(t *testing.T, what string, want, got *golden.Golden) {
+// goldenOfStdin returns the golden of the only capture in input, which is read as standard input.
+func goldenOfStdin(t *testing.T, input []byte) *golden.Golden {
 	t.Helper()
-	got.Capture = want.Capture
-	if !bytes.Equal(want.Encode(), got.Encode()) {
-		t.Errorf("%s: the golden differs:\n%s", what, unifiedDiff(want, got))
-	}
+	return goldenOf(t, findOnlyCapture(t, load.Loader{Stdin: bytes.NewReader(input)}, "-"))
 }
 
+// findOnlyCapture returns the capture at path, and fails the test unless there is exactly one.
+func findOnlyCapture(t *testing.T, loader load.Loader, path string) load.Capture {
+	t.Helper()
+	found, err := loader.Find(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(found) != 1 {
+		t.Fatalf("Find(%q) returns %d captures, want 1", path, len(found))
+	}
+	return found[0]
+}
+
+// packTar writes the files of capture to w as a gzipped tar archive, in a folder "dump".
 func packTar(t *testing.T, w io.Writer, capture load.Capture) {
 	t.Helper()
 	zipped := gzip.NewWriter(w)
@@ -129,6 +154,7 @@ func packTar(t *testing.T, w io.Writer, capture load.Capture) {
 	}
 }
 
+// packZip writes the files of capture to w as a zip archive.
 func packZip(t *testing.T, w io.Writer, capture load.Capture) {
 	t.Helper()
 	archive := zip.NewWriter(w)

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze/statediff"
@@ -24,26 +25,13 @@ import (
 // None of that may change the golden.
 func TestFromResult_StableAcrossRecaptures(t *testing.T) {
 	all := findTestCaptures(t)
-	// the golden plus volatile facts and nodesets
-	encodeState := func(capture load.Capture) []byte {
-		result := checkCapture(t, capture)
-		g := &golden.Golden{Capture: string(result.Name), State: statediff.StateOf(&result.Result)}
-		nodesets := make(map[cluster.LogletID][]cluster.NodeID)
-		for id, log := range g.Chains {
-			for _, segment := range log.Segments {
-				if segment.Placement != nil {
-					nodesets[cluster.NewLogletID(id, segment.Index)] = slices.Sorted(slices.Values(segment.Placement.Nodeset))
-				}
-			}
-		}
-		return fmt.Appendln(g.Encode(), nodesets)
-	}
-	want := make([][]byte, len(all))
+	want := make([]string, len(all))
 	for i, capture := range all {
-		want[i] = encodeState(capture)
+		want[i] = encodeFullState(t, capture)
 		for seed := range uint64(2) { // cover every capture, before the random sampling below
-			if got := encodeState(simulateRecapture(t, capture, rand.New(rand.NewPCG(seed, uint64(i))))); !bytes.Equal(got, want[i]) {
-				t.Errorf("%s, seed %d: the golden differs:\n%s", capture.Name, seed, diffEncoded(t, want[i], got))
+			got := encodeFullState(t, simulateRecapture(t, capture, rand.New(rand.NewPCG(seed, uint64(i)))))
+			if diff := cmp.Diff(want[i], got); diff != "" {
+				t.Errorf("%s, seed %d: the state differs (-original +recaptured):\n%s", capture.Name, seed, diff)
 			}
 		}
 	}
@@ -53,10 +41,28 @@ func TestFromResult_StableAcrossRecaptures(t *testing.T) {
 	property.Check(t, func(rt *rapid.T) {
 		i := rapid.IntRange(0, len(all)-1).Draw(rt, "capture")
 		seed := rapid.Uint64().Draw(rt, "seed")
-		if got := encodeState(simulateRecapture(t, all[i], rand.New(rand.NewPCG(seed, 0)))); !bytes.Equal(got, want[i]) {
-			rt.Fatalf("%s: the golden differs:\n%s", all[i].Name, diffEncoded(t, want[i], got))
+		got := encodeFullState(t, simulateRecapture(t, all[i], rand.New(rand.NewPCG(seed, 0))))
+		if diff := cmp.Diff(want[i], got); diff != "" {
+			rt.Fatalf("%s: the state differs (-original +recaptured):\n%s", all[i].Name, diff)
 		}
 	})
+}
+
+// encodeFullState returns the golden file of capture, extended by its volatile facts and nodesets.
+func encodeFullState(t *testing.T, capture load.Capture) string {
+	t.Helper()
+	result := checkCapture(t, capture)
+	g := &golden.Golden{Capture: string(result.Name), State: statediff.StateOf(&result.Result)}
+	nodesets := make(map[cluster.LogletID][]cluster.NodeID)
+	for id, log := range g.Chains {
+		for _, segment := range log.Segments {
+			if segment.Placement != nil {
+				members := slices.Sorted(slices.Values(segment.Placement.Nodeset))
+				nodesets[cluster.NewLogletID(id, segment.Index)] = members
+			}
+		}
+	}
+	return string(fmt.Appendln(g.Encode(), nodesets))
 }
 
 // selfIdentifyingFiles are the documents that the loader recognizes by content, whatever the file
@@ -78,7 +84,8 @@ func simulateRecapture(t *testing.T, capture load.Capture, random *rand.Rand) lo
 		if strings.HasSuffix(name, ".json") {
 			text = shuffleJSON(text, random)
 		}
-		if main := strings.TrimPrefix(name, "metadata/"); renamed && slices.Contains(selfIdentifyingFiles, main) && json.Valid(text) {
+		needsNoName := slices.Contains(selfIdentifyingFiles, strings.TrimPrefix(name, "metadata/"))
+		if renamed && needsNoName && json.Valid(text) {
 			name = fmt.Sprintf("metadata/%d.json", random.Uint32())
 		}
 		names = append(names, name)

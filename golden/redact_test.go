@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp/syntax"
+	"slices"
 	"strings"
 	"testing"
 
@@ -14,13 +15,16 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/property"
 )
 
 // mustDecodeRedactions formats list as a redactions file and decodes it.
-func mustDecodeRedactions(t interface{ Fatal(...any) }, list ...golden.Redaction) golden.Redactions {
+func mustDecodeRedactions(t failer, list ...golden.Redaction) golden.Redactions {
+	t.Helper()
 	text := "redactions:\n"
 	for i := range list {
 		text += fmt.Sprintf("- {match: %q, placeholder: %q, reason: internal}\n", list[i].Match, list[i].Placeholder)
@@ -38,74 +42,93 @@ func TestRedactions_ReplaceMatchesEverywhere(t *testing.T) {
 		g.Facts[parseEntity("node N2")]["name"] = analyze.FactValue{Text: "db1.acme.corp"}
 		g.Facts[analyze.WholeCluster]["name"] = analyze.FactValue{Text: "node db1.acme.corp and db2.acme.corp"}
 		g.Findings[1].Fingerprint = "finds@part/db1.acme.corp"
-		g.Findings = append(g.Findings, statediff.Record{Rule: "finds", Fingerprint: "finds@part/db2.acme.corp", Severity: 1})
+		g.Findings = append(g.Findings,
+			statediff.Record{Rule: "finds", Fingerprint: "finds@part/db2.acme.corp", Severity: lint.Note})
 		return g
 	}
 	r := mustDecodeRedactions(t, golden.Redaction{Match: `db\d+\.[a-z.]+`, Placeholder: "[node name]"},
-		golden.Redaction{Match: "emca", Placeholder: "[x]"})
+		golden.Redaction{Match: "emca", Placeholder: "[x]"}) // matches nothing
 	before := report()
 	redacted := string(r.Apply(before).Encode())
+	// A redacted fingerprint ends with a hash of the original, which keeps it distinct.
 	for _, want := range []string{`"name": "[node name]"`, `"node [node name] and [node name]"`,
 		`"finds@part/[node name]~a14f"`, `"finds@part/[node name]~b857"`, `"finds@log/10"`} {
 		if !strings.Contains(redacted, want) {
-			t.Errorf("%s is not in\n%s", want, redacted)
+			t.Errorf("Apply() = %s\nwant %s in it", redacted, want)
 		}
 	}
-	if useless := r.Unused(); len(useless) != 1 || useless[0].Match != "emca" {
-		t.Errorf("these match nothing: %v", useless)
+	var unused []string
+	for _, redaction := range r.Unused() {
+		unused = append(unused, redaction.Match)
 	}
-	if !bytes.Equal(before.Encode(), report().Encode()) {
-		t.Error("the report itself was changed")
+	if want := []string{"emca"}; !slices.Equal(unused, want) {
+		t.Errorf("Unused() = %q, want %q", unused, want)
+	}
+	if diff := fileDiff(report(), before); diff != "" {
+		t.Errorf("Apply modified its argument (-before +after):\n%s", diff)
 	}
 	if _, err := golden.Decode([]byte(redacted)); err != nil {
-		t.Error(err)
+		t.Errorf("Decode(redacted file) = %v, want no error", err)
 	}
 }
 
 func TestRedactions_PlaceholderInGoldenCountsAsUse(t *testing.T) {
 	r := mustDecodeRedactions(t, golden.Redaction{Match: "acme", Placeholder: "[customer]"})
 	r.Apply(exampleGolden())
-	if len(r.Unused()) != 1 {
-		t.Error("a golden without the placeholder marks the redaction as used")
+	if got := r.Unused(); len(got) != 1 {
+		t.Errorf("Unused() after a golden without the placeholder = %v, want the redaction", got)
 	}
 	accepted := exampleGolden()
 	accepted.Facts[analyze.WholeCluster]["name"] = analyze.FactValue{Text: "[customer] said so"}
 	r.Apply(accepted)
-	if len(r.Unused()) != 0 {
-		t.Error(r.Unused())
+	if got := r.Unused(); len(got) != 0 {
+		t.Errorf("Unused() after a golden with the placeholder = %v, want none", got)
 	}
 }
 
 func TestDecodeRedactions_RejectsInvalidEntries(t *testing.T) {
-	for text, want := range map[string]string{
-		`[{match: x, placeholder: "[x]"}]`:                    `redaction 1: "reason" is missing`,
-		`[{match: x, placeholder: "[x]", reason: " "}]`:       `"reason" is missing`,
-		`[{placeholder: "[x]", reason: r}]`:                   `matches the empty string`,
-		`[{match: x, reason: r}]`:                             `"placeholder" is missing`,
-		`[{match: x, placeholder: [x], reason: r}]`:           `[1:`,
-		`[{match: "(", placeholder: "[x]", reason: r}]`:       `match: error parsing regexp`,
-		`[{match: "x*", placeholder: "[x]", reason: r}]`:      `matches the empty string`,
-		`[{match: x, placeholder: "[x]", reasn: x}]`:          `unknown field "reasn"`,
-		"\n- {match: x, placeholder: '[x]', reason: r}\n- {}": `redaction 2: `,
-		`[null]`:                        `redaction 1: the entry is empty`,
-		`{}`:                            `[1:13] `,
-		"[]\nredactions: []":            "already defined",
-		"\n<<<<<<< HEAD\n- {}\n=======": "[3:1] ",
+	for _, test := range []struct{ name, entries, want string }{
+		{"no reason", `[{match: x, placeholder: "[x]"}]`, `redaction 1: "reason" is missing`},
+		{"blank reason", `[{match: x, placeholder: "[x]", reason: " "}]`, `"reason" is missing`},
+		{"no pattern", `[{placeholder: "[x]", reason: r}]`, `matches the empty string`},
+		{"no placeholder", `[{match: x, reason: r}]`, `"placeholder" is missing`},
+		{"unquoted placeholder", `[{match: x, placeholder: [x], reason: r}]`, `[1:`}, // [line:column]
+		{"invalid pattern", `[{match: "(", placeholder: "[x]", reason: r}]`, `match: error parsing regexp`},
+		{"pattern that matches anywhere", `[{match: "x*", placeholder: "[x]", reason: r}]`, `matches the empty string`},
+		{"misspelled key", `[{match: x, placeholder: "[x]", reasn: x}]`, `unknown field "reasn"`},
+		{"second entry", "\n- {match: x, placeholder: '[x]', reason: r}\n- {}", `redaction 2: `},
+		{"null entry", `[null]`, `redaction 1: the entry is empty`},
+		{"not a list", `{}`, `[1:13] `},
+		{"two lists", "[]\nredactions: []", "already defined"},
+		{"merge conflict", "\n<<<<<<< HEAD\n- {}\n=======", "[3:1] "},
 	} {
-		if _, err := golden.DecodeRedactions([]byte("redactions: " + text)); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: got error %v, want %q in it", text, err, want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			text := "redactions: " + test.entries
+			_, err := golden.DecodeRedactions([]byte(text))
+			if err == nil || !strings.Contains(err.Error(), test.want) {
+				t.Errorf("DecodeRedactions(%q) = %v, want an error with %q", text, err, test.want)
+			}
+		})
 	}
-	for _, text := range []string{"redaction: []", "redactions: ["} {
-		if _, err := golden.DecodeRedactions([]byte(text)); err == nil {
-			t.Errorf("no error for %.40q", text)
-		}
-	}
-	for _, text := range []string{"", "redactions: []", "redactions:\n# - {}\n",
-		"redactions:\r\n- {match: 'a  b', placeholder: '[x y]', reason: r}\r\n"} {
-		if _, err := golden.DecodeRedactions([]byte(text)); err != nil {
-			t.Error(err)
-		}
+}
+
+func TestDecodeRedactions_AcceptsOnlyWellFormedFiles(t *testing.T) {
+	for _, test := range []struct {
+		name, text string
+		wantErr    bool
+	}{
+		{name: "misspelled key", text: "redaction: []", wantErr: true},
+		{name: "unclosed list", text: "redactions: [", wantErr: true},
+		{name: "empty file", text: ""},
+		{name: "empty list", text: "redactions: []"},
+		{name: "only a comment", text: "redactions:\n# - {}\n"},
+		{name: "CRLF and spaces", text: "redactions:\r\n- {match: 'a  b', placeholder: '[x y]', reason: r}\r\n"},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			if _, err := golden.DecodeRedactions([]byte(test.text)); (err != nil) != test.wantErr {
+				t.Errorf("DecodeRedactions(%q) = %v, want an error: %t", test.text, err, test.wantErr)
+			}
+		})
 	}
 }
 
@@ -113,44 +136,62 @@ func TestStoreReadRedactions_ReportsAllMistakes(t *testing.T) {
 	store := golden.Store{Dir: t.TempDir()}
 	path := filepath.Join(store.Dir, golden.RedactionsFile)
 	const text = "redactions:\n- {mach: x}\n- {match: x, placeholder: y, reason: z}\n- {match: '('}\n"
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	writeFile(t, path, []byte(text))
 	_, err := store.ReadRedactions()
 	all, ok := errors.AsType[*multierror.Error](err)
-	want := []string{`1: [2:4] unknown field "mach"`, "3: match: error parsing", "3: \"reason\" is missing",
-		"3: \"placeholder\" is missing"}
-	if !ok || len(all.Errors) != len(want) {
-		t.Fatalf("got %v", err)
+	if !ok {
+		t.Fatalf("ReadRedactions() = %v, want a list of errors", err)
+	}
+	want := []string{
+		`redaction 1: [2:4] unknown field "mach"`,
+		`redaction 3: match: error parsing`,
+		`redaction 3: "reason" is missing`,
+		`redaction 3: "placeholder" is missing`,
+	}
+	if len(all.Errors) != len(want) {
+		t.Fatalf("ReadRedactions() = %v, want %d errors", err, len(want))
 	}
 	for i, err := range all.Errors {
-		if !strings.HasPrefix(err.Error(), path+": redaction "+want[i]) {
-			t.Errorf("got %q, want %q", err, want[i])
+		if prefix := path + ": " + want[i]; !strings.HasPrefix(err.Error(), prefix) {
+			t.Errorf("error %d is %q, want the prefix %q", i, err, prefix)
 		}
 	}
 	if _, ok := errors.AsType[*syntax.Error](err); !ok {
-		t.Error("the prefixes hide the wrapped errors")
+		t.Errorf("ReadRedactions() = %v, want it to wrap the syntax error of the pattern", err)
 	}
 }
 
-func TestStoreReadRedactions(t *testing.T) {
+func TestStoreReadRedactions_FileIsOptional(t *testing.T) {
+	r, err := golden.Store{Dir: t.TempDir()}.ReadRedactions()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r != nil {
+		t.Errorf("ReadRedactions() = %v, want nil", r)
+	}
+}
+
+func TestStoreReadRedactions_ReadsFileInStore(t *testing.T) {
 	store := golden.Store{Dir: t.TempDir()}
-	if r, err := store.ReadRedactions(); r != nil || err != nil {
-		t.Error(r, err)
-	}
-	path := filepath.Join(store.Dir, golden.RedactionsFile)
-	if err := os.WriteFile(path, []byte("redactions:\n  - {match: ^c$, placeholder: '[name]', reason: internal}\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	const text = "redactions:\n  - {match: ^c$, placeholder: '[name]', reason: internal}\n"
+	writeFile(t, filepath.Join(store.Dir, golden.RedactionsFile), []byte(text))
 	r, err := store.ReadRedactions()
-	if err != nil || r.Apply(exampleGolden()).Facts[analyze.WholeCluster]["name"].Text != "[name]" {
-		t.Error(r, err)
-	}
-	if err := os.WriteFile(path, bytes.Repeat([]byte("["), 1<<16), 0o600); err != nil {
+	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := store.ReadRedactions(); err == nil || !strings.Contains(err.Error(), path+": is larger than 8 KiB") {
-		t.Error(err)
+	redacted := r.Apply(exampleGolden()) // of a cluster named "c"
+	if got, want := redacted.Facts[analyze.WholeCluster]["name"].Text, "[name]"; got != want {
+		t.Errorf("the redacted cluster name is %q, want %q", got, want)
+	}
+}
+
+func TestStoreReadRedactions_RejectsLargeFile(t *testing.T) {
+	store := golden.Store{Dir: t.TempDir()}
+	path := filepath.Join(store.Dir, golden.RedactionsFile)
+	writeFile(t, path, bytes.Repeat([]byte("["), 64<<10))
+	want := path + ": is larger than 8 KiB"
+	if _, err := store.ReadRedactions(); err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("ReadRedactions() = %v, want an error with %q", err, want)
 	}
 }
 
@@ -170,8 +211,8 @@ func TestDecodeRedactions_AcceptsDocumentedExample(t *testing.T) {
 	}
 	g := exampleGolden()
 	g.Facts[analyze.WholeCluster]["name"] = analyze.FactValue{Text: "on db1.corp.example"}
-	if name := r.Apply(g).Facts[analyze.WholeCluster]["name"].Text; name != "on [host name]" {
-		t.Error(name)
+	if got, want := r.Apply(g).Facts[analyze.WholeCluster]["name"].Text, "on [host name]"; got != want {
+		t.Errorf("the redacted cluster name is %q, want %q", got, want)
 	}
 }
 
@@ -180,8 +221,14 @@ func TestDecodeRedactions_KeepsNumbersVerbatim(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r[0].Match != "1_0" || r[0].Placeholder != "0012" || r[0].Reason != "1.10" {
-		t.Errorf("got %+v", r[0])
+	if got := r[0].Match; got != "1_0" {
+		t.Errorf("Match = %q, want 1_0", got)
+	}
+	if got := r[0].Placeholder; got != "0012" {
+		t.Errorf("Placeholder = %q, want 0012", got)
+	}
+	if got := r[0].Reason; got != "1.10" {
+		t.Errorf("Reason = %q, want 1.10", got)
 	}
 }
 
@@ -195,38 +242,43 @@ func TestRedactions_ApplyIsIdempotent(t *testing.T) {
 		}), 0, 3).Draw(t, "redactions")...)
 		report := drawGolden(t, "report")
 		once := r.Apply(report)
-		if twice := r.Apply(once); !bytes.Equal(twice.Encode(), once.Encode()) {
-			t.Fatal(unifiedDiff(once, twice))
+		if diff := fileDiff(once, r.Apply(once)); diff != "" {
+			t.Fatalf("a second Apply changes the file (-once +twice):\n%s", diff)
 		}
-		if len(once.Findings) != len(report.Findings) {
-			t.Fatal("a finding was lost")
+		if got, want := len(once.Findings), len(report.Findings); got != want {
+			t.Fatalf("Apply() has %d findings, want all %d", got, want)
 		}
-		read, err := golden.Decode(once.Encode())
-		if err != nil || mustCompare(t, read, once).HasChanges() {
-			t.Fatal(err)
+		if d := mustCompare(t, throughFile(t, once), once); d.HasChanges() {
+			t.Fatalf("Compare(redacted file, redacted report) = %q, want no difference", d.Summary())
 		}
 	})
 }
 
 // Findings about different entities must keep different fingerprints after redaction.
 func TestRedactions_KeepFingerprintsDistinct(t *testing.T) {
-	with := func(entities ...string) *golden.Golden {
+	findingsAbout := func(entities ...string) *golden.Golden {
 		g := &golden.Golden{Capture: "s", State: &statediff.State{}}
 		for _, entity := range entities {
-			g.Findings = append(g.Findings, statediff.Record{Rule: "finds", Fingerprint: "finds@part/" + entity, Severity: 1})
+			g.Findings = append(g.Findings,
+				statediff.Record{Rule: "finds", Fingerprint: "finds@part/" + entity, Severity: lint.Note})
 		}
 		return g
 	}
-	for _, match := range []string{"acme-.*", "[a-z]+", ".+"} {
-		r := mustDecodeRedactions(t, golden.Redaction{Match: match, Placeholder: "[node name]"})
-		before, after := r.Apply(with("acme-one", "acme-two")), r.Apply(with("acme-two", "acme-three"))
-		d := mustCompare(t, before, after)
-		if len(d.FindingsOfKind(statediff.FindingNew)) != 1 || len(d.FindingsOfKind(statediff.FindingResolved)) != 1 {
-			t.Errorf("match %q: %s", match, d.Summary())
-		}
-		if text := string(before.Encode()); strings.Contains(text, "acme") {
-			t.Errorf("match %q: %s", match, text)
-		}
+	for name, match := range map[string]string{"the name": "acme-.*", "each word": "[a-z]+", "everything": ".+"} {
+		t.Run(name, func(t *testing.T) {
+			r := mustDecodeRedactions(t, golden.Redaction{Match: match, Placeholder: "[node name]"})
+			before := r.Apply(findingsAbout("acme-one", "acme-two"))
+			after := r.Apply(findingsAbout("acme-two", "acme-three"))
+			d := mustCompare(t, before, after)
+			for _, kind := range []statediff.ChangeKind{statediff.FindingNew, statediff.FindingResolved} {
+				if len(d.FindingsOfKind(kind)) != 1 {
+					t.Errorf("Compare() = %q, want 1 %s finding", d.Summary(), kind)
+				}
+			}
+			if text := string(before.Encode()); strings.Contains(text, "acme") {
+				t.Errorf("Apply() = %s\nwant no acme in it", text)
+			}
+		})
 	}
 }
 
@@ -237,14 +289,13 @@ func TestRedactions_NumberFingerprintsWithEqualHashes(t *testing.T) {
 		{Rule: "finds", Fingerprint: "finds@part/acme-243"},
 	}}}
 	redactions := mustDecodeRedactions(t, golden.Redaction{Match: "acme-[0-9]+", Placeholder: "[name]"})
-	redacted := redactions.Apply(original)
-	for i, want := range []string{"finds@part/[name]~0566", "finds@part/[name]~0566#2"} {
-		if got := redacted.Findings[i].Fingerprint; got != want {
-			t.Errorf("finding %d: got %q, want %q", i, got, want)
-		}
+	got := lists.Map(redactions.Apply(original).Findings, func(r statediff.Record) string { return r.Fingerprint })
+	if want := []string{"finds@part/[name]~0566", "finds@part/[name]~0566#2"}; !slices.Equal(got, want) {
+		t.Errorf("Apply() has the fingerprints %q, want %q", got, want)
 	}
 }
 
+// No valid redaction makes a golden file unreadable.
 func FuzzDecodeRedactions(f *testing.F) {
 	f.Add([]byte("redactions:\n  - match: 'n[0-9]+'\n    placeholder: '[node name]'\n    reason: internal\n"))
 	f.Add([]byte("redactions: []\n"))
@@ -257,7 +308,7 @@ func FuzzDecodeRedactions(f *testing.F) {
 		}
 		once := r.Apply(exampleGolden())
 		if _, err := golden.Decode(once.Encode()); err != nil {
-			t.Fatal(err)
+			t.Fatalf("Decode(redacted file) = %v, want no error", err)
 		}
 	})
 }

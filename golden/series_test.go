@@ -3,9 +3,11 @@ package golden_test
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"restate-lint/golden"
+	"restate-lint/internal/lists"
 )
 
 func TestFailedCaptures_FindsEmptyNestedFolderOfASeries(t *testing.T) {
@@ -17,11 +19,10 @@ func TestFailedCaptures_FindsEmptyNestedFolderOfASeries(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := os.WriteFile(baseline, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	got := store.FailedCaptures([]string{filepath.Join(root, "...")}, nil)
-	if len(got) != 1 || got[0].Capture != failed {
-		t.Errorf("got %+v, want only %s", got, failed)
+	writeFile(t, baseline, nil)
+	comparisons := store.FailedCaptures([]string{filepath.Join(root, "...")}, nil)
+	got := lists.Map(comparisons, func(c *golden.Comparison) string { return c.Capture })
+	if want := []string{failed}; !slices.Equal(got, want) {
+		t.Errorf("FailedCaptures() = %q, want %q", got, want)
 	}
 }

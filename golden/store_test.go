@@ -10,9 +10,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 	"pgregory.net/rapid"
 
 	"restate-lint/golden"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/property"
 )
 
@@ -32,6 +35,35 @@ func listFiles(t *testing.T, dir string) (files []string) {
 	return files
 }
 
+// writeFile creates the file at path, whose directory must exist.
+func writeFile(t *testing.T, path string, content []byte) {
+	t.Helper()
+	if err := os.WriteFile(path, content, 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// readFile returns the content of the file at path.
+func readFile(t *testing.T, path string) []byte {
+	t.Helper()
+	content, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return content
+}
+
+// mustList returns the names of the captures that have a golden file in store.
+func mustList(t failer, store golden.Store) []string {
+	t.Helper()
+	names, err := store.List()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return names
+}
+
+// goldenNamed returns the example golden for a capture with the given name.
 func goldenNamed(name string) *golden.Golden {
 	g := exampleGolden()
 	g.Capture = name
@@ -39,26 +71,28 @@ func goldenNamed(name string) *golden.Golden {
 }
 
 func TestRelativePath_EscapesCaptureName(t *testing.T) {
-	for name, want := range map[string]string{
-		"dump":                     "dump.golden.json",
-		"removed-node/4-tombstone": "removed-node/4-tombstone.golden.json",
-		"größer als 1.7.12":        "größer als 1.7.12.golden.json",
-		"":                         "%2F.golden.json",
-		".":                        "%2E.golden.json",
-		"..":                       "%2E%2E.golden.json",
-		"../../etc/passwd":         "%2E%2E/%2E%2E/etc/passwd.golden.json",
-		"/etc/passwd":              "%2F/etc/passwd.golden.json",
-		"a//b/":                    "a/%2F/b/%2F.golden.json",
-		".git/config":              "%2Egit/config.golden.json",
-		`C:\dump`:                  "C%3A%5Cdump.golden.json",
-		"a\x00b\n\x1b\u202e":       "a%00b%0A%1B%E2%80%AE.golden.json",
-		"50%2F":                    "50%252F.golden.json",
-		"\xff":                     "%FF.golden.json",
-		"ends with. /x ":           "ends with.%20/x%20.golden.json",
+	for _, test := range []struct{ name, capture, want string }{
+		{"plain", "dump", "dump.golden.json"},
+		{"nested", "removed-node/4-tombstone", "removed-node/4-tombstone.golden.json"},
+		{"letters beyond ASCII", "größer als 1.7.12", "größer als 1.7.12.golden.json"},
+		{"empty", "", "%2F.golden.json"},
+		{"current directory", ".", "%2E.golden.json"},
+		{"parent directory", "..", "%2E%2E.golden.json"},
+		{"path traversal", "../../etc/passwd", "%2E%2E/%2E%2E/etc/passwd.golden.json"},
+		{"absolute path", "/etc/passwd", "%2F/etc/passwd.golden.json"},
+		{"empty segments", "a//b/", "a/%2F/b/%2F.golden.json"},
+		{"hidden folder", ".git/config", "%2Egit/config.golden.json"},
+		{"Windows path", `C:\dump`, "C%3A%5Cdump.golden.json"},
+		{"control characters", "a\x00b\n\x1b\u202e", "a%00b%0A%1B%E2%80%AE.golden.json"},
+		{"percent sign", "50%2F", "50%252F.golden.json"},
+		{"invalid UTF-8", "\xff", "%FF.golden.json"},
+		{"trailing spaces", "ends with. /x ", "ends with.%20/x%20.golden.json"},
 	} {
-		if got := golden.RelativePath(name); got != want {
-			t.Errorf("the golden of %q is %q, want %q", name, got, want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			if got := golden.RelativePath(test.capture); got != test.want {
+				t.Errorf("RelativePath(%q) = %q, want %q", test.capture, got, test.want)
+			}
+		})
 	}
 }
 
@@ -71,19 +105,20 @@ func TestRelativePath_IsLocalAndUnique(t *testing.T) {
 			rapid.Map(rapid.SliceOf(rapid.Byte()), func(b []byte) string { return string(b) }),
 		)
 		a, b := names.Draw(t, "a"), names.Draw(t, "b")
-		if !filepath.IsLocal(golden.RelativePath(a)) {
-			t.Fatalf("%q leads to %q", a, golden.RelativePath(a))
+		pathA, pathB := golden.RelativePath(a), golden.RelativePath(b)
+		if !filepath.IsLocal(pathA) {
+			t.Fatalf("RelativePath(%q) = %q, want a path inside the store", a, pathA)
 		}
-		if (a == b) != (golden.RelativePath(a) == golden.RelativePath(b)) {
-			t.Fatalf("%q and %q are both %q", a, b, golden.RelativePath(a))
+		if (a == b) != (pathA == pathB) {
+			t.Fatalf("RelativePath maps %q to %q and %q to %q, want one path for each name", a, pathA, b, pathB)
 		}
 	})
 }
 
 func TestStore_WriteListRead(t *testing.T) {
 	store := golden.Store{Dir: filepath.Join(t.TempDir(), "not", "there", "yet")}
-	if names, err := store.List(); err != nil || len(names) != 0 {
-		t.Error(names, err)
+	if names := mustList(t, store); len(names) != 0 {
+		t.Errorf("List() before the first Write = %q, want none", names)
 	}
 	want := []string{"..", "", "a/b", "a/c 2", "a/c 10", "dump", "größer"}
 	for _, name := range want {
@@ -91,81 +126,87 @@ func TestStore_WriteListRead(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	names, err := store.List()
-	slices.Sort(want)
-	slices.Sort(names)
-	if err != nil || !slices.Equal(names, want) {
-		t.Errorf("%q %v", names, err)
+	if diff := cmp.Diff(want, mustList(t, store), cmpopts.SortSlices(strings.Compare)); diff != "" {
+		t.Errorf("List() mismatch (-want +got):\n%s", diff)
 	}
 	for _, name := range want {
 		g, err := store.Read(name)
-		if err != nil || mustCompare(t, goldenNamed(name), g).HasChanges() {
-			t.Error(g, err)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if d := mustCompare(t, goldenNamed(name), g); d.HasChanges() {
+			t.Errorf("Compare(written, Read(%q)) = %q, want no difference", name, d.Summary())
 		}
 	}
 }
 
 func TestStoreRead_MissingGoldenErrorNamesPathAndCommand(t *testing.T) {
-	dir := t.TempDir()
-	store := golden.Store{Dir: dir}
-	if err := store.Write(goldenNamed("removed-node/4-tombstone")); err != nil {
-		t.Fatal(err)
-	}
+	store := storeWith(t, "removed-node/4-tombstone")
 	_, err := store.Read("4-tombstone")
 	if !errors.Is(err, fs.ErrNotExist) {
-		t.Fatal(err)
+		t.Fatalf("Read() = %v, want fs.ErrNotExist", err)
 	}
-	for _, part := range []string{filepath.Join(dir, "4-tombstone.golden.json"), "restate-lint golden accept --dir " + dir} {
-		if !strings.Contains(err.Error(), part) {
-			t.Errorf("%q is not in %q", part, err)
+	for _, want := range []string{
+		filepath.Join(store.Dir, "4-tombstone.golden.json"),
+		"restate-lint golden accept --dir " + store.Dir,
+	} {
+		if !strings.Contains(err.Error(), want) {
+			t.Errorf("Read() = %q, want %q in the error", err, want)
 		}
 	}
-	if _, err := (golden.Store{Dir: filepath.Join(dir, "none")}).Read("x"); !errors.Is(err, fs.ErrNotExist) {
-		t.Error(err)
+}
+
+func TestStoreRead_MissingDirectoryIsMissingGolden(t *testing.T) {
+	store := golden.Store{Dir: filepath.Join(t.TempDir(), "none")}
+	if _, err := store.Read("x"); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("Read() = %v, want fs.ErrNotExist", err)
 	}
 }
 
 func TestStoreCompare_DistinguishesUnreadableFromMissing(t *testing.T) {
 	store := golden.Store{Dir: t.TempDir()}
-	if err := os.WriteFile(store.Path("dump"), []byte("<<<<<<< HEAD\n"), 0o600); err != nil {
-		t.Fatal(err)
+	path := store.Path("dump")
+	writeFile(t, path, []byte("<<<<<<< HEAD\n"))
+	c := store.Compare(goldenNamed("dump"), nil)
+	if !errors.Is(c.ReadErr, golden.ErrConflict) {
+		t.Fatalf("ReadErr = %v, want ErrConflict", c.ReadErr)
 	}
-	verdict := store.Compare(exampleGolden(), nil)
-	if verdict.State != golden.Unreadable || !errors.Is(verdict.ReadErr, golden.ErrConflict) ||
-		!strings.HasPrefix(verdict.ReadErr.Error(), store.Path("dump")) {
-		t.Errorf("%+v", verdict)
+	if !strings.HasPrefix(c.ReadErr.Error(), path) {
+		t.Errorf("ReadErr = %q, want the prefix %q", c.ReadErr, path)
 	}
-	if strings.Contains(verdict.Problem, store.Dir) {
-		t.Errorf("a verdict depends on where the store is: %s", verdict.Problem)
+	if c.State != golden.Unreadable {
+		t.Errorf("State = %s, want %s", c.State, golden.Unreadable)
+	}
+	if strings.Contains(c.Problem, store.Dir) {
+		t.Errorf("Problem = %q, want it without the location of the store", c.Problem)
 	}
 }
 
-func TestStoreWrite_IsAtomic(t *testing.T) {
-	store := golden.Store{Dir: t.TempDir()}
-	for _, name := range []string{"dump", "folder/dump"} {
-		if err := store.Write(goldenNamed(name)); err != nil {
-			t.Fatal(err)
-		}
+func TestStoreWrite_LeavesNoTemporaryFile(t *testing.T) {
+	store := storeWith(t, "dump", "folder/dump")
+	want := []string{"dump.golden.json", "folder/dump.golden.json"}
+	if got := listFiles(t, store.Dir); !slices.Equal(got, want) {
+		t.Errorf("the store has the files %q, want %q", got, want)
 	}
-	if files := listFiles(t, store.Dir); len(files) != 2 {
-		t.Errorf("more was written than the goldens: %q", files)
-	}
+}
 
-	// Write must fail if the golden's path is a directory, or if its parent is a file.
+func TestStoreWrite_FailureLeavesNothingBehind(t *testing.T) {
+	store := storeWith(t, "dump", "folder/dump")
 	if err := os.MkdirAll(filepath.Join(store.Path("taken"), "x"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(store.Dir, "file"), nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	writeFile(t, filepath.Join(store.Dir, "file"), nil)
 	before := listFiles(t, store.Dir)
-	for _, name := range []string{"taken", "file/below"} {
-		if err := store.Write(goldenNamed(name)); err == nil || !strings.HasPrefix(err.Error(), store.Path(name)) {
-			t.Errorf("%s: %v", name, err)
-		}
-	}
-	if after := listFiles(t, store.Dir); !slices.Equal(after, before) {
-		t.Errorf("a failed write left something behind: %q, want %q", after, before)
+	for name, capture := range map[string]string{"path is a directory": "taken", "parent is a file": "file/below"} {
+		t.Run(name, func(t *testing.T) {
+			err := store.Write(goldenNamed(capture))
+			if path := store.Path(capture); err == nil || !strings.HasPrefix(err.Error(), path) {
+				t.Errorf("Write(%q) = %v, want an error with the prefix %q", capture, err, path)
+			}
+			if after := listFiles(t, store.Dir); !slices.Equal(after, before) {
+				t.Errorf("the store has the files %q, want still %q", after, before)
+			}
+		})
 	}
 }
 
@@ -173,31 +214,29 @@ func TestStore_DoesNotFollowSymlinksOutside(t *testing.T) {
 	outside := t.TempDir()
 	store := golden.Store{Dir: t.TempDir()}
 	secret := filepath.Join(outside, "dump.golden.json")
-	if err := os.WriteFile(secret, goldenNamed("link/dump").Encode(), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	content := goldenNamed("link/dump").Encode()
+	writeFile(t, secret, content)
 	if err := os.Symlink(outside, filepath.Join(store.Dir, "link")); err != nil {
 		t.Skip(err)
 	}
 	if err := os.Symlink(secret, store.Path("dump")); err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{"link/dump", "dump"} {
-		if g, err := store.Read(name); err == nil {
-			t.Errorf("read %v", g)
-		}
-	}
-	if err := store.Write(goldenNamed("link/dump")); err == nil {
-		t.Error("wrote through a link")
-	}
-	if err := store.Write(goldenNamed("dump")); err == nil {
-		t.Error("replaced a link")
-	}
-	if text, err := os.ReadFile(secret); err != nil || !bytes.Equal(text, goldenNamed("link/dump").Encode()) {
-		t.Error("a file outside of the store was changed")
-	}
-	if files := listFiles(t, outside); len(files) != 1 {
-		t.Error(files)
+	for name, capture := range map[string]string{"link to a folder": "link/dump", "link to a file": "dump"} {
+		t.Run(name, func(t *testing.T) {
+			if _, err := store.Read(capture); err == nil {
+				t.Errorf("Read(%q) succeeded, want an error", capture)
+			}
+			if err := store.Write(goldenNamed(capture)); err == nil {
+				t.Errorf("Write(%q) succeeded, want an error", capture)
+			}
+			if got := readFile(t, secret); !bytes.Equal(got, content) {
+				t.Errorf("the file outside the store is\n%s\nwant it unchanged", got)
+			}
+			if files := listFiles(t, outside); len(files) != 1 {
+				t.Errorf("the folder outside the store has %q, want no new file", files)
+			}
+		})
 	}
 }
 
@@ -206,88 +245,102 @@ func TestStoreCompare_RejectsDirectory(t *testing.T) {
 	if err := os.Mkdir(store.Path("folder"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if verdict := store.Compare(goldenNamed("folder"), nil); verdict.State != golden.Unreadable ||
-		!strings.Contains(verdict.Problem, "is a directory") {
-		t.Errorf("%s %s", verdict.State, verdict.Problem)
+	c := store.Compare(goldenNamed("folder"), nil)
+	if c.State != golden.Unreadable {
+		t.Errorf("State = %s, want %s", c.State, golden.Unreadable)
+	}
+	if want := "is a directory"; !strings.Contains(c.Problem, want) {
+		t.Errorf("Problem = %q, want %q in it", c.Problem, want)
 	}
 }
 
 func TestStoreCompare_WritesNothing(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "goldens")
-	if verdict := (golden.Store{Dir: dir}).Compare(exampleGolden(), nil); verdict.State != golden.Missing {
-		t.Error(verdict)
+	if c := (golden.Store{Dir: dir}).Compare(exampleGolden(), nil); c.State != golden.Missing {
+		t.Errorf("State = %s, want %s", c.State, golden.Missing)
 	}
 	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) {
-		t.Error("comparing created the store directory")
+		t.Errorf("Stat(store) after Compare = %v, want fs.ErrNotExist", err)
 	}
 }
 
 func TestStore_RemoveDeletesOnlyEmptyDirectories(t *testing.T) {
-	store := golden.Store{Dir: t.TempDir()}
-	for _, name := range []string{"a/b/c/removed", "a/kept"} {
-		if err := store.Write(goldenNamed(name)); err != nil {
-			t.Fatal(err)
-		}
-	}
+	store := storeWith(t, "a/b/c/removed", "a/kept")
 	if err := store.Remove("a/b/c/removed"); err != nil {
 		t.Fatal(err)
 	}
-	if left, err := os.ReadDir(filepath.Join(store.Dir, "a")); err != nil || len(left) != 1 || left[0].IsDir() {
-		t.Errorf("left %v, %v", left, err)
-	}
-}
-
-func TestStore_ListSkipsForeignNamesButReportsUnreadableDirectory(t *testing.T) {
-	store := golden.Store{Dir: t.TempDir()}
-	file := filepath.Join(store.Dir, "100%"+filepath.Base(store.Path("z")))
-	if err := os.WriteFile(file, nil, 0o600); err != nil {
+	entries, err := os.ReadDir(filepath.Join(store.Dir, "a"))
+	if err != nil {
 		t.Fatal(err)
 	}
-	if names, err := store.List(); err != nil || len(names) > 0 {
-		t.Errorf("got %q, %v", names, err)
-	}
-	if _, err := (golden.Store{Dir: file}).List(); err == nil {
-		t.Error("a file counts as an empty store")
+	if got, want := lists.Map(entries, fs.DirEntry.Name), []string{"kept.golden.json"}; !slices.Equal(got, want) {
+		t.Errorf("Remove leaves %q in the folder a, want %q", got, want)
 	}
 }
 
+// The store writes a percent sign as %25, so this file belongs to no capture.
+func TestStoreList_SkipsForeignNames(t *testing.T) {
+	store := golden.Store{Dir: t.TempDir()}
+	writeFile(t, filepath.Join(store.Dir, "100%z"+golden.FileSuffix), nil)
+	if names := mustList(t, store); len(names) > 0 {
+		t.Errorf("List() = %q, want none", names)
+	}
+}
+
+func TestStoreList_FailsIfDirectoryIsAFile(t *testing.T) {
+	store := golden.Store{Dir: filepath.Join(t.TempDir(), "file")}
+	writeFile(t, store.Dir, nil)
+	if names, err := store.List(); err == nil {
+		t.Errorf("List() = %q, want an error", names)
+	}
+}
+
+// An unreadable file can be replaced only if the comparison has a difference to accept.
 func TestStoreCompare_OffersToReplaceOnlyConflictedGoldens(t *testing.T) {
-	for text, want := range map[string]bool{"<<<<<<< HEAD\n": true, `{"schema_version": 4, "capture": "dump"}`: false, "[]": false} {
-		store := golden.Store{Dir: t.TempDir()}
-		if err := os.WriteFile(store.Path("dump"), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		if verdict := store.Compare(exampleGolden(), nil); (verdict.Difference != nil) != want {
-			t.Errorf("%s: may be replaced: %v", text, !want)
-		}
+	for _, test := range []struct {
+		name, content  string
+		wantDifference bool
+	}{
+		{"merge conflict", "<<<<<<< HEAD\n", true},
+		{"other JSON object", `{"schema_version": 4, "capture": "dump"}`, false},
+		{"JSON array", "[]", false},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			store := golden.Store{Dir: t.TempDir()}
+			writeFile(t, store.Path("dump"), []byte(test.content))
+			c := store.Compare(goldenNamed("dump"), nil)
+			if got := c.Difference != nil; got != test.wantDifference {
+				t.Errorf("Compare() has a difference: %t, want %t", got, test.wantDifference)
+			}
+		})
 	}
 }
 
 // The capture name inside a golden file is ignored, so the file can be renamed with its capture.
 func TestStoreRead_TakesCaptureNameFromFileName(t *testing.T) {
 	store := golden.Store{Dir: t.TempDir()}
-	if err := os.WriteFile(store.Path("other"), exampleGolden().Encode(), 0o600); err != nil {
+	writeFile(t, store.Path("other"), goldenNamed("dump").Encode())
+	g, err := store.Read("other")
+	if err != nil {
 		t.Fatal(err)
 	}
-	if g, err := store.Read("other"); err != nil || g.Capture != "other" {
-		t.Error(g, err)
+	if g.Capture != "other" {
+		t.Errorf("Read(other).Capture = %q, want other", g.Capture)
 	}
 }
 
 func TestStoreRemove_DoesNotFollowSymlinks(t *testing.T) {
 	outside := t.TempDir()
 	victim := filepath.Join(outside, "dump.golden.json")
-	if err := os.WriteFile(victim, exampleGolden().Encode(), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	writeFile(t, victim, exampleGolden().Encode())
 	store := golden.Store{Dir: t.TempDir()}
 	if err := os.Symlink(outside, filepath.Join(store.Dir, "link")); err != nil {
 		t.Skip(err)
 	}
 	if err := store.Remove("link/dump"); err == nil {
-		t.Error("removed through a link")
+		t.Error("Remove(link/dump) succeeded, want an error")
 	}
 	if _, err := os.Stat(victim); err != nil {
-		t.Error(err)
+		t.Errorf("Stat(file outside the store) = %v, want the file to remain", err)
 	}
 }

@@ -29,9 +29,9 @@ func TestUpdate_WritesOnlyForLastingReasons(t *testing.T) {
 	monday, tuesday := named("prod-2026-01-05"), named("prod-2026-01-06")
 	for name, test := range map[string]struct {
 		accepted, current edits
-		want              bool
+		isNeeded          bool // whether accepting everything writes a file
 	}{
-		"header":                {nil, edits{versions(2, 2), captured("a"), allPartial, open}, false},
+		"only the header":       {nil, edits{versions(2, 2), captured("a"), allPartial, open}, false},
 		"source":                {nil, edits{foundIn("a")}, true},
 		"old layout":            {edits{oldLayout}, nil, true},
 		"retired rule":          {edits{hadRetiredRule}, nil, true},
@@ -39,76 +39,112 @@ func TestUpdate_WritesOnlyForLastingReasons(t *testing.T) {
 		"next day, new finding": {edits{monday}, edits{tuesday, warning}, true},
 		"next day, added fact":  {edits{monday}, edits{tuesday, clusterFact("name", "c")}, true},
 	} {
-		d := compare(reportAfter(test.accepted...), reportAfter(test.current...))
-		if got := d.Update(d.Accept(everyKey)).isNeeded; got != test.want {
-			t.Errorf("%s: the update is needed: %t, want %t", name, got, test.want)
-		}
-		if d.Keep().isNeeded {
-			t.Errorf("%s: Keep needs a file", name)
-		}
+		t.Run(name, func(t *testing.T) {
+			d := compare(reportWith(test.accepted...), reportWith(test.current...))
+			if got := d.Update(d.Accept(everyKey)).isNeeded; got != test.isNeeded {
+				t.Errorf("Update().isNeeded = %t, want %t", got, test.isNeeded)
+			}
+			if d.Keep().isNeeded {
+				t.Error("Keep().isNeeded = true, want false")
+			}
+		})
 	}
 }
 
 // A capture of Monday is accepted together with one of Tuesday, and becomes its baseline.
 func TestApply_ComparesAgainWithNewBaseline(t *testing.T) {
 	const sunday, monday, tuesday = "2026-01-04", "2026-01-05", "2026-01-06"
-	added, available := clusterFact("name", "c"), service(statediff.Available)
+	added, available := clusterFact("name", "c"), serviceHealth(statediff.Available)
 	for name, test := range map[string]struct {
 		monday, tuesday edits
-		isWritten       bool
+		writesTuesday   bool
 	}{
 		"same change":   {edits{warning}, edits{warning}, false},
 		"change undone": {edits{warning}, nil, true},
 		"added fact":    {edits{warning}, edits{warning, added}, true},
-		"restart":       {edits{service(statediff.Degraded)}, edits{restarting}, false},
+		"restart":       {edits{serviceHealth(statediff.Degraded)}, edits{restarting}, false},
 	} {
 		for _, baseline := range []string{sunday, monday} {
-			store := storeOf(t, reportAfter(named(baseline), available))
-			update := func(day string, changes edits) Update {
-				c := store.Compare(reportAfter(append(edits{named(day), available}, changes...)...), nil)
-				return c.Update(c.Accept(everyKey))
-			}
-			written, err := store.Apply([]Update{update(tuesday, test.tuesday), update(monday, test.monday)})
-			if err != nil || !written[monday] || written[tuesday] != test.isWritten {
-				t.Errorf("%s, baseline %s: wrote %v: %v", name, baseline, written, err)
-			}
+			t.Run(name+" with a file of "+baseline, func(t *testing.T) {
+				store := storeOf(t, reportWith(named(baseline), available))
+				update := func(day string, changes edits) Update {
+					c := store.Compare(reportWith(append(edits{named(day), available}, changes...)...), nil)
+					return c.Update(c.Accept(everyKey))
+				}
+				written, err := store.Apply([]Update{update(tuesday, test.tuesday), update(monday, test.monday)})
+				if err != nil {
+					t.Fatal(err)
+				}
+				if !written[monday] {
+					t.Errorf("Apply() wrote %v, want the file of Monday among them", written)
+				}
+				if got := written[tuesday]; got != test.writesTuesday {
+					t.Errorf("Apply() wrote the file of Tuesday: %t, want %t", got, test.writesTuesday)
+				}
+			})
 		}
 	}
 }
 
 func TestApply_ReportsFailedWrite(t *testing.T) {
-	notADirectory := storeOf(t, reportAfter()).Path("prod")
-	written, err := Store{Dir: notADirectory}.Apply([]Update{compare(nil, reportAfter()).Update(reportAfter())})
-	if err == nil || len(written) > 0 {
-		t.Errorf("wrote %v: %v", written, err)
+	notADirectory := storeOf(t, reportWith()).Path("prod")
+	written, err := Store{Dir: notADirectory}.Apply([]Update{compare(nil, reportWith()).Update(reportWith())})
+	if err == nil {
+		t.Error("Apply() succeeded, want an error")
+	}
+	if len(written) > 0 {
+		t.Errorf("Apply() reports %v as written, want nothing", written)
+	}
+}
+
+func TestStoreRemove_MissingFileIsNoError(t *testing.T) {
+	if err := storeOf(t).Remove("absent"); err != nil {
+		t.Errorf("Remove(absent) = %v, want no error", err)
 	}
 }
 
 func TestStoreRemove_KeepsForeignFiles(t *testing.T) {
-	for content, isKept := range map[string]bool{"<<<<<<< HEAD\n": false, "notes": true} {
-		store := storeOf(t)
-		if err := errors.Join(store.Remove("absent"), os.WriteFile(store.Path("prod"), []byte(content), 0o600)); err != nil {
-			t.Fatal(err)
-		}
-		err := store.Remove("prod")
-		if names, _ := store.List(); (err != nil) != isKept || slices.Contains(names, "prod") != isKept {
-			t.Errorf("%q: %v are left: %v", content, names, err)
-		}
+	for _, test := range []struct {
+		name, content string
+		isKept        bool
+	}{
+		{"golden file with a merge conflict", "<<<<<<< HEAD\n", false},
+		{"foreign file", "notes", true},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			store := storeOf(t)
+			if err := os.WriteFile(store.Path("prod"), []byte(test.content), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			if err := store.Remove("prod"); (err != nil) != test.isKept {
+				t.Errorf("Remove() = %v, want an error: %t", err, test.isKept)
+			}
+			names, err := store.List()
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := slices.Contains(names, "prod"); got != test.isKept {
+				t.Errorf("Remove() kept the file: %t, want %t", got, test.isKept)
+			}
+		})
 	}
 }
 
 func TestIsCI(t *testing.T) {
 	for value, want := range map[string]bool{"": false, "0": false, "false": false, "1": true, "true": true} {
-		environment := map[string]string{"CI": value}
-		if got := IsCI(func(name string) string { return environment[name] }); got != want {
-			t.Errorf("%q: got %t, want %t", value, got, want)
-		}
+		t.Run("CI="+value, func(t *testing.T) {
+			environment := map[string]string{"CI": value}
+			if got := IsCI(func(name string) string { return environment[name] }); got != want {
+				t.Errorf("IsCI() = %t, want %t", got, want)
+			}
+		})
 	}
 }
 
+// Tuesday's capture was taken during a restart, so its file gets the health of Monday's.
 func TestApply_TakesTransientValueFromNewBaseline(t *testing.T) {
-	monday, tuesday, degraded := named("2026-01-05"), named("2026-01-06"), service(statediff.Degraded)
-	reports := []*Golden{reportAfter(monday, degraded), reportAfter(tuesday, restarting, warning)}
+	monday, tuesday, degraded := named("2026-01-05"), named("2026-01-06"), serviceHealth(statediff.Degraded)
+	reports := []*Golden{reportWith(monday, degraded), reportWith(tuesday, restarting, warning)}
 	updates := lists.Map(reports, func(g *Golden) Update { return compare(nil, g).Update(g) })
 	store := storeOf(t)
 	for _, update := range updates {
@@ -120,29 +156,48 @@ func TestApply_TakesTransientValueFromNewBaseline(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	assertReport(t, got, tuesday, degraded, warning)
+	if diff := fileDiff(reportWith(tuesday, degraded, warning), got); diff != "" {
+		t.Errorf("the file of Tuesday mismatch (-want +got):\n%s", diff)
+	}
 }
 
 func TestApply_BypassesOnlyConflictedBaseline(t *testing.T) {
-	for content, want := range map[string]error{"<<<<<<< HEAD\n": nil, "notes": ErrMalformed} {
-		store, report := storeOf(t), reportAfter(named("2026-01-06"))
-		if err := os.WriteFile(store.Path("2026-01-05"), []byte(content), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		written, err := store.Apply([]Update{compare(nil, report).Update(report)})
-		if !errors.Is(err, want) || written[report.Capture] != (want == nil) {
-			t.Errorf("%q: wrote %v: %v", content, written, err)
-		}
+	for _, test := range []struct {
+		name        string
+		baseline    string // the content of the previous day's file
+		wantErr     error
+		wantWritten bool
+	}{
+		{name: "merge conflict", baseline: "<<<<<<< HEAD\n", wantWritten: true},
+		{name: "foreign file", baseline: "notes", wantErr: ErrMalformed},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			store, report := storeOf(t), reportWith(named("2026-01-06"))
+			if err := os.WriteFile(store.Path("2026-01-05"), []byte(test.baseline), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			written, err := store.Apply([]Update{compare(nil, report).Update(report)})
+			if !errors.Is(err, test.wantErr) {
+				t.Fatalf("Apply() = %v, want %v", err, test.wantErr)
+			}
+			if got := written[report.Capture]; got != test.wantWritten {
+				t.Errorf("Apply() wrote the file: %t, want %t", got, test.wantWritten)
+			}
+		})
 	}
 }
 
 func TestStoreList_HasOnlyGoldenFilesInNaturalOrder(t *testing.T) {
-	store := storeOf(t, reportAfter(named("10")), reportAfter(named("9")))
+	store := storeOf(t, reportWith(named("10")), reportWith(named("9")))
 	err := errors.Join(os.Mkdir(store.Path("folder"), 0o700), os.WriteFile(store.fullPath(redactionsFile), nil, 0o600))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, err := store.List(); err != nil || !slices.Equal(got, []string{"9", "10"}) {
-		t.Errorf("got %q: %v", got, err)
+	got, err := store.List()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if want := []string{"9", "10"}; !slices.Equal(got, want) {
+		t.Errorf("List() = %q, want %q", got, want)
 	}
 }

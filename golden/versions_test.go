@@ -3,91 +3,94 @@ package golden_test
 import (
 	"bytes"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
-	"restate-lint/snapshots/load"
 )
 
 // readVersion returns a file that an earlier restate-lint wrote. Never regenerate these files.
 func readVersion(t *testing.T, version int) []byte {
 	t.Helper()
-	content, err := os.ReadFile(fmt.Sprintf("testdata/versions/%d.json", version))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return content
+	return readFile(t, fmt.Sprintf("testdata/versions/%d.json", version))
 }
 
 // removalReport returns the report of one step of the removal of N4.
 func removalReport(t *testing.T, step string) *golden.Golden {
 	t.Helper()
-	return goldenOfSoleCapture(t, func() ([]load.Capture, error) {
-		return load.Find(testpath.Captures("exports/removed-node-1.7.12/" + step))
-	})
+	return goldenOfPath(t, testpath.Captures("exports/removed-node-1.7.12/"+step))
 }
 
+// The file of each version was written for the capture "4-tombstone", after the removal of N4.
 func TestStore_ComparesAndUpgradesEveryVersion(t *testing.T) {
-	current := removalReport(t, "4-tombstone")
-	for version := 3; version <= golden.FileVersion; version++ {
-		store := golden.Store{Dir: t.TempDir()}
-		if err := os.WriteFile(store.Path(current.Capture), readVersion(t, version), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		c := store.Compare(current, nil)
-		if c.State != golden.Matching {
-			t.Fatalf("version %d: %+v", version, c)
-		}
-		if got := mustCompare(t, c.Accepted, removalReport(t, "2-gone")); len(got.Findings) != 2 {
-			t.Errorf("version %d, another capture: %s", version, got.Summary())
-		}
-		if _, err := store.Apply([]golden.Update{c.Update(c.Accept(func(string) bool { return true }))}); err != nil {
-			t.Fatal(err)
-		}
-		want := current.Encode()
-		if version == golden.FileVersion {
-			want = readVersion(t, version)
-		}
-		if got, _ := os.ReadFile(store.Path(current.Capture)); !bytes.Equal(got, want) {
-			t.Errorf("version %d became:\n%s", version, got)
-		}
+	const oldestVersion = 3
+	current, beforeRemoval := removalReport(t, "4-tombstone"), removalReport(t, "2-gone")
+	for version := oldestVersion; version <= golden.FileVersion; version++ {
+		t.Run(fmt.Sprint("version ", version), func(t *testing.T) {
+			store := golden.Store{Dir: t.TempDir()}
+			path := store.Path(current.Capture)
+			writeFile(t, path, readVersion(t, version))
+			c := store.Compare(current, nil)
+			if c.State != golden.Matching {
+				t.Fatalf("Compare(same capture) = %s, want it to match", c.Outcome())
+			}
+			if d := mustCompare(t, c.Accepted, beforeRemoval); len(d.Findings) != 2 {
+				t.Errorf("Compare(capture before the removal) = %q, want 2 changed findings", d.Summary())
+			}
+
+			if _, err := store.Apply([]golden.Update{c.Update(c.Accept(acceptAll))}); err != nil {
+				t.Fatal(err)
+			}
+			want := current.Encode()
+			if version == golden.FileVersion {
+				want = readVersion(t, version) // needs no upgrade
+			}
+			if diff := cmp.Diff(string(want), string(readFile(t, path))); diff != "" {
+				t.Errorf("the file after Apply mismatch (-want +got):\n%s", diff)
+			}
+		})
 	}
 }
 
 func TestCompare_RetiredRuleNamesItsSuccessor(t *testing.T) {
 	current := removalReport(t, "4-tombstone")
 	for _, test := range []struct {
-		version                  int
-		rule, retired, successor string
+		name          string
+		version       int    // of the golden file
+		rule, retired string // the test renames rule to retired in the file
+		successor     string
 	}{
-		{3, "removed-too-early", "removed-too-early", "nodeset-removed-node"},
-		{3, "removed-too-early", "ghost-node", "node-dead"},
-		{4, "nodeset-removed-node", "removed-too-early", "nodeset-removed-node"},
+		{"as version 3 wrote it", 3, "removed-too-early", "removed-too-early", "nodeset-removed-node"},
+		{"another retired rule", 3, "removed-too-early", "ghost-node", "node-dead"},
+		{"in version 4", 4, "nodeset-removed-node", "removed-too-early", "nodeset-removed-node"},
 	} {
-		accepted, err := golden.Decode(bytes.ReplaceAll(readVersion(t, test.version), []byte(test.rule), []byte(test.retired)))
-		if err != nil {
-			t.Fatal(err)
-		}
-		d := mustCompare(t, accepted, current)
-		if d.HasChanges() || !strings.Contains(d.Outdated, test.retired+" was replaced by "+test.successor) {
-			t.Errorf("%+v: %s, %q", test, d.Summary(), d.Outdated)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			file := bytes.ReplaceAll(readVersion(t, test.version), []byte(test.rule), []byte(test.retired))
+			accepted, err := golden.Decode(file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			d := mustCompare(t, accepted, current)
+			if d.HasChanges() {
+				t.Errorf("Compare() = %q, want no difference", d.Summary())
+			}
+			if want := test.retired + " was replaced by " + test.successor; !strings.Contains(d.Outdated, want) {
+				t.Errorf("Outdated = %q, want %q in it", d.Outdated, want)
+			}
+		})
 	}
 }
 
 // rule-ids.txt lists the ids that golden files in use can have. Add to it with each release.
 func TestRuleIDs_ExistOrAreRetired(t *testing.T) {
-	list, err := os.ReadFile("testdata/versions/rule-ids.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
+	list := readFile(t, "testdata/versions/rule-ids.txt")
 	for id := range strings.FieldsSeq(string(list)) {
 		retired, isRetired := lint.FindRetired(id)
 		if exists := rules.Find(id) != nil; exists == isRetired {
@@ -95,41 +98,72 @@ func TestRuleIDs_ExistOrAreRetired(t *testing.T) {
 		}
 		for _, successor := range retired.Successors {
 			if rules.Find(successor) == nil {
-				t.Errorf("the successor %s of %s is no rule", successor, id)
+				t.Errorf("rules.Find(%q) = nil, want the successor of %s", successor, id)
 			}
 		}
 	}
 }
 
+// currentLinter is the version of restate-lint in the current report of compareAcrossLinters.
+const currentLinter = "2.0.0"
+
+// acceptedLinters are an unknown, an earlier, the current and a later version of restate-lint.
+var acceptedLinters = []string{"", "1.0.0", currentLinter, "3.0.0"}
+
+// reportChanges has one change for each part of the example golden.
+var reportChanges = map[string]func(*golden.Golden){
+	"nothing":  func(*golden.Golden) {},
+	"node":     func(g *golden.Golden) { g.Facts[parseEntity("node N2")].Add("storage", "gone") },
+	"health":   func(g *golden.Golden) { g.Facts[parseEntity("health")].Add("data", "unknown") },
+	"findings": func(g *golden.Golden) { g.Findings = nil },
+}
+
+// compareAcrossLinters compares the example golden, as acceptedLinter wrote it, with the report of
+// currentLinter after change.
+func compareAcrossLinters(t *testing.T, acceptedLinter string, change func(*golden.Golden)) *golden.Difference {
+	t.Helper()
+	accepted, current := exampleGolden(), exampleGolden()
+	accepted.LinterVersion, current.LinterVersion = acceptedLinter, currentLinter
+	change(current)
+	return mustCompare(t, throughFile(t, accepted), current)
+}
+
+// Another version of restate-lint can explain other health or findings, but not a change of a node.
 func TestCompare_NamesLinterOnlyIfConclusionsAndVersionsDiffer(t *testing.T) {
-	for name, test := range map[string]struct {
-		change       func(*golden.Golden)
-		isConclusion bool
-	}{
-		"nothing": {func(*golden.Golden) {}, false},
-		"node":    {func(g *golden.Golden) { g.Facts[parseEntity("node N2")].Add("storage", "gone") }, false},
-		"health":  {func(g *golden.Golden) { g.Facts[parseEntity("health")].Add("data", "unknown") }, true},
-		"finding": {func(g *golden.Golden) { g.Findings = nil }, true},
-	} {
-		for _, version := range []string{"", "1.0.0", "2.0.0", "3.0.0"} {
-			accepted, current := exampleGolden(), exampleGolden()
-			accepted.LinterVersion = version
-			current.LinterVersion = "2.0.0"
-			test.change(current)
-			d := mustCompare(t, throughFile(t, accepted), current)
-			want := test.isConclusion && version != current.LinterVersion
-			if got := d.LinterChange != nil; got != want {
-				t.Errorf("%s, %q: the linter is named: %v, want %v", name, version, got, want)
-			}
-			rest := d.Remaining(d.Accept(func(key string) bool { return key == "finds@log/2" }))
-			if got := rest.LinterChange != nil; got != want {
-				t.Errorf("%s, %q: after accepting one finding, the linter is named: %v, want %v", name, version, got, want)
-			}
-			next := d.Accept(acceptAll)
-			written, err := golden.Store{Dir: t.TempDir()}.Apply([]golden.Update{d.Update(next)})
-			if err != nil || written["dump"] == (name == "nothing") || next.LinterVersion != current.LinterVersion {
-				t.Errorf("%s, %q: wrote %v as version %q: %v", name, version, written, next.LinterVersion, err)
-			}
+	for part, isConclusion := range map[string]bool{"nothing": false, "node": false, "health": true, "findings": true} {
+		for _, version := range acceptedLinters {
+			t.Run(fmt.Sprintf("%s changed since version %q", part, version), func(t *testing.T) {
+				d := compareAcrossLinters(t, version, reportChanges[part])
+				want := isConclusion && version != currentLinter
+				if got := d.LinterChange != nil; got != want {
+					t.Errorf("Compare() names the linter: %t, want %t", got, want)
+				}
+				rest := d.Remaining(d.Accept(func(key string) bool { return key == "finds@log/2" }))
+				if got := rest.LinterChange != nil; got != want {
+					t.Errorf("after accepting one of two findings, Remaining() names the linter: %t, want %t", got, want)
+				}
+			})
+		}
+	}
+}
+
+func TestApply_WritesCurrentLinterOnlyTogetherWithAChange(t *testing.T) {
+	for part, change := range reportChanges {
+		for _, version := range acceptedLinters {
+			t.Run(fmt.Sprintf("%s changed since version %q", part, version), func(t *testing.T) {
+				d := compareAcrossLinters(t, version, change)
+				next := d.Accept(acceptAll)
+				if next.LinterVersion != currentLinter {
+					t.Errorf("Accept().LinterVersion = %q, want %q", next.LinterVersion, currentLinter)
+				}
+				written, err := golden.Store{Dir: t.TempDir()}.Apply([]golden.Update{d.Update(next)})
+				if err != nil {
+					t.Fatal(err)
+				}
+				if got, want := written["dump"], part != "nothing"; got != want {
+					t.Errorf("Apply() wrote the file: %t, want %t", got, want)
+				}
+			})
 		}
 	}
 }
@@ -137,32 +171,24 @@ func TestCompare_NamesLinterOnlyIfConclusionsAndVersionsDiffer(t *testing.T) {
 // The file has the settings of each node in the lines of the settings, counts, and a transient
 // note.
 func TestCompare_FullCaptureMatchesFileOfVersion5(t *testing.T) {
-	content, err := os.ReadFile("testdata/versions/5-settings.json")
+	accepted, err := golden.Decode(readFile(t, "testdata/versions/5-settings.json"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	accepted, err := golden.Decode(content)
-	if err != nil {
-		t.Fatal(err)
-	}
-	current := goldenOfSoleCapture(t, func() ([]load.Capture, error) {
-		return load.Find(testpath.Captures("changes/restarts/after/prod.tar.gz"))
-	})
+	current := goldenOfPath(t, testpath.Captures("changes/restarts/after/prod.tar.gz"))
 	d := mustCompare(t, accepted, current)
 	if d.HasChanges() {
-		t.Error(d.Summary())
+		t.Errorf("Compare() = %q, want no difference", d.Summary())
 	}
-	if next := d.Accept(acceptAll); !bytes.Equal(next.Encode(), current.Encode()) {
-		t.Error(unifiedDiff(current, next))
+	if diff := fileDiff(current, d.Accept(acceptAll)); diff != "" {
+		t.Errorf("Accept(every key) mismatch (-want +got):\n%s", diff)
 	}
 }
 
 // trimReport returns the report of a cluster with a removed member, before or after one trim.
 func trimReport(t *testing.T, name string) *golden.Golden {
 	t.Helper()
-	return goldenOfSoleCapture(t, func() ([]load.Capture, error) {
-		return load.Find(testpath.Captures("gates/" + name + ".tar.gz"))
-	})
+	return goldenOfPath(t, testpath.Captures("gates/"+name+".tar.gz"))
 }
 
 // changesOfRemovedNode returns how the finding about the removed node differs.
@@ -175,6 +201,9 @@ func changesOfRemovedNode(d *golden.Difference) (kinds []statediff.ChangeKind) {
 	return kinds
 }
 
+// Version 0.2.0 stored the trimmed segments of a removed node as a note, without a mark. The
+// finding is more severe now, so such a file differs until it is accepted again. The capture has 6
+// such segments.
 func TestCompare_OldNoteAboutTrimmedSegmentsDiffersOnce(t *testing.T) {
 	current := trimReport(t, "trimmed-once")
 	old := throughFile(t, current)
@@ -185,7 +214,8 @@ func TestCompare_OldNoteAboutTrimmedSegmentsDiffersOnce(t *testing.T) {
 	}))
 
 	d := mustCompare(t, throughFile(t, old), current)
-	if got, want := changesOfRemovedNode(d), []statediff.ChangeKind{statediff.FindingEscalated}; !slices.Equal(got, want) {
+	want := []statediff.ChangeKind{statediff.FindingEscalated}
+	if got := changesOfRemovedNode(d); !slices.Equal(got, want) {
 		t.Errorf("Compare gives the changes %v, want %v", got, want)
 	}
 	if d.LinterChange == nil {
@@ -204,7 +234,8 @@ func TestCompare_OldNoteAboutTrimmedSegmentsDiffersOnce(t *testing.T) {
 
 func TestCompare_TrimOfAnErrorIsAnImprovement(t *testing.T) {
 	d := mustCompare(t, throughFile(t, trimReport(t, "before-trim")), trimReport(t, "trimmed-once"))
-	if got, want := changesOfRemovedNode(d), []statediff.ChangeKind{statediff.FindingDowngraded}; !slices.Equal(got, want) {
+	want := []statediff.ChangeKind{statediff.FindingDowngraded}
+	if got := changesOfRemovedNode(d); !slices.Equal(got, want) {
 		t.Errorf("Compare gives the changes %v, want %v", got, want)
 	}
 	d.ApplyFilter(golden.OnlyNew)

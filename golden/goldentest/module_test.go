@@ -50,8 +50,9 @@ func buildUserTests(t *testing.T, root string) string {
 		return string(content)
 	}
 	dir := t.TempDir()
-	goMod := strings.Replace(read(filepath.Join(root, "go.mod")), "module restate-lint", "module example.com/clusters", 1) +
-		fmt.Sprintf("\nrequire restate-lint v0.0.0\n\nreplace restate-lint => %q\n", root)
+	goMod := read(filepath.Join(root, "go.mod"))
+	goMod = strings.Replace(goMod, "module restate-lint", "module example.com/clusters", 1)
+	goMod += fmt.Sprintf("\nrequire restate-lint v0.0.0\n\nreplace restate-lint => %q\n", root)
 	for name, content := range map[string]string{
 		"go.mod":       goMod,
 		"go.sum":       read(filepath.Join(root, "go.sum")),
@@ -65,7 +66,7 @@ func buildUserTests(t *testing.T, root string) string {
 	build := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-ldflags=-s -w", "-c", "-o", binary)
 	build.Dir, build.Env = dir, append(os.Environ(), "GOPROXY=off", "GOWORK=off")
 	if output, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, output)
+		t.Fatalf("compiling the user's tests: %v\n%s", err, output)
 	}
 	return binary
 }
@@ -76,7 +77,7 @@ func runProgram(ts *testscript.TestScript, wantFailure bool, arguments []string)
 	self, err := os.Executable()
 	ts.Check(err)
 	if err := ts.Exec(self, append([]string{runProgramArgument}, arguments...)...); (err != nil) != wantFailure {
-		ts.Fatalf("unexpected outcome: %v", err)
+		ts.Fatalf("restate-lint %q returned %v, want a failure: %t", arguments, err, wantFailure)
 	}
 }
 
@@ -85,7 +86,8 @@ const runProgramArgument = "run-restate-lint"
 
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == runProgramArgument {
-		os.Exit(commands.Run(os.Args[2:], commands.Environment{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv}))
+		environment := commands.Environment{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv}
+		os.Exit(commands.Run(os.Args[2:], environment))
 	}
 	os.Exit(m.Run())
 }
