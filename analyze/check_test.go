@@ -5,6 +5,9 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/outcome"
 	"restate-lint/internal/lists"
@@ -36,14 +39,15 @@ func (plainModel) Causes(_ []*lint.Rule, findings []*lint.Finding) CauseMap {
 	return causes
 }
 
+// fixedChecks are the checks of a rule that uses the model. They are the same for every model.
 type fixedChecks lint.Checks
 
 func (c fixedChecks) Bind(lint.Model) lint.Checks { return lint.Checks(c) }
 
 func (fixedChecks) IsEmpty() bool { return false }
 
-// completed returns rule with the required fields that it lacks.
-func completed(rule lint.Rule) *lint.Rule {
+// validRule returns rule with the required fields that it lacks.
+func validRule(rule lint.Rule) *lint.Rule {
 	rule.ID, rule.Severity = "rule", lint.Note
 	if rule.Run == nil && rule.WithModel == nil {
 		rule.Run = func(*lint.Pass) {}
@@ -51,6 +55,7 @@ func completed(rule lint.Rule) *lint.Rule {
 	return &rule
 }
 
+// runRules checks the capture s with the given rules and a plainModel.
 func runRules(s *snapshots.Snapshot, options Options, rules ...*lint.Rule) *Result {
 	return NewChecker(s, plainModel{nodes: s.Nodes}, rules, options).Check(cluster.Release{})
 }
@@ -65,6 +70,7 @@ func ruleReporting(id string, findings ...lint.Finding) *lint.Rule {
 }
 
 func TestCheck_ClassifiesRuleResults(t *testing.T) {
+	// The capture is of Restate 1.7.12, and has no partition table.
 	table := []documents.Kind{documents.PartitionTable}
 	finds := func(pass *lint.Pass) { pass.Report(lint.Finding{}) }
 	doubts := func(pass *lint.Pass) { pass.MarkUndecided("why") }
@@ -113,14 +119,17 @@ func TestCheck_ClassifiesRuleResults(t *testing.T) {
 			want: RuleResult{State: NotApplicable, Incomplete: true, Lacked: table},
 		},
 	} {
-		got := runRules(exportWith(t, withOrigin(test.origin)), Options{}, completed(test.rule)).RuleResults[0]
-		test.want.Rule, test.want.Severity = "rule", lint.Note
-		if fmt.Sprint(got) != fmt.Sprint(test.want) {
-			t.Errorf("%s: got %+v, want %+v", name, got, test.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			result := runRules(exportWith(t, withOrigin(test.origin)), Options{}, validRule(test.rule))
+			test.want.Rule, test.want.Severity = "rule", lint.Note
+			if diff := cmp.Diff([]RuleResult{test.want}, result.RuleResults, cmpopts.EquateEmpty()); diff != "" {
+				t.Errorf("Check().RuleResults mismatch (-want +got):\n%s", diff)
+			}
+		})
 	}
 }
 
+// An unknown value is one that a later release of Restate may have added, such as a new state.
 func TestCheck_UnknownValueCountsOnlyIfRulesMayDependOnIt(t *testing.T) {
 	unparsed := func(s *snapshots.Snapshot) { s.UnknownValues = []snapshots.UnknownValue{{IsUnparsed: true}} }
 	doubts := func(pass *lint.Pass) { pass.MarkUndecided("why") }
@@ -135,12 +144,17 @@ func TestCheck_UnknownValueCountsOnlyIfRulesMayDependOnIt(t *testing.T) {
 		"unparsed value":   {unparsed, lint.Rule{}, outcome.NotChecked},
 		"another cause":    {withoutLogs, lint.Rule{}, outcome.NotChecked},
 	} {
-		if got := runRules(exportWith(t, test.edit), Options{}, completed(test.rule)).Outcome; got.State != test.want {
-			t.Errorf("%s: got %v, want %s", name, got, test.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			got := runRules(exportWith(t, test.edit), Options{}, validRule(test.rule)).Outcome
+			if got.State != test.want {
+				t.Errorf("Check().Outcome = %v, want %s", got, test.want)
+			}
+		})
 	}
 }
 
+// All three rules report warnings. The settings make "effect" an error, which raises its causes
+// too.
 func TestCheck_AppliesSettingsAndLinksCauses(t *testing.T) {
 	options := Options{Settings: map[string]lint.Settings{"effect": {Severity: lint.Error}}}
 	result := runRules(exportWith(t), options, ruleReporting("effect", lint.Finding{}),
@@ -154,30 +168,37 @@ func TestCheck_AppliesSettingsAndLinksCauses(t *testing.T) {
 		"error effect@cluster [cause@cluster cause@cluster#2]",
 		"warning another@cluster []",
 	}
-	if !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("Check().Findings mismatch (-want +got):\n%s", diff)
 	}
-	if last := result.RuleResults[2]; last.Rule != "effect" || last.Severity != lint.Error {
-		t.Errorf("the last rule is %+v", last)
+	last := result.RuleResults[2] // they are sorted by rule
+	if last.Rule != "effect" {
+		t.Fatalf("the last rule result is of %q, want effect", last.Rule)
+	}
+	if last.Severity != lint.Error {
+		t.Errorf("the rule effect has the severity %v, want error", last.Severity)
 	}
 }
 
 func TestRaiseSeverities_FollowsChainsOfUnsuppressedFindings(t *testing.T) {
 	for _, test := range []struct {
-		findings []string
-		want     lint.Severity
+		name     string
+		findings []string      // "x < y" means that y causes x, and "-" marks a suppressed finding
+		want     lint.Severity // of the root cause, a@1
 	}{
-		{[]string{"note a@1", "note b@1 < a@1", "error c@1 < b@1"}, lint.Error},
-		{[]string{"error a@1", "note b@1 < a@1"}, lint.Error},
-		{[]string{"-note a@1", "error b@1 < a@1"}, lint.Note},
-		{[]string{"note a@1", "-error b@1 < a@1"}, lint.Note},
+		{"effect of an effect", []string{"note a@1", "note b@1 < a@1", "error c@1 < b@1"}, lint.Error},
+		{"less severe effect", []string{"error a@1", "note b@1 < a@1"}, lint.Error},
+		{"suppressed cause", []string{"-note a@1", "error b@1 < a@1"}, lint.Note},
+		{"suppressed effect", []string{"note a@1", "-error b@1 < a@1"}, lint.Note},
 	} {
-		result := parseFindings(t, test.findings...)
-		result.raiseSeverities()
-		cause := slices.IndexFunc(result.Findings, func(f lint.Finding) bool { return f.Rule == "a" })
-		if got := result.Findings[cause].Severity; got != test.want {
-			t.Errorf("%+v: got %v, want %v", test, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			result := parseFindings(t, test.findings...)
+			result.raiseSeverities()
+			cause := slices.IndexFunc(result.Findings, func(f lint.Finding) bool { return f.Rule == "a" })
+			if got := result.Findings[cause].Severity; got != test.want {
+				t.Errorf("after raiseSeverities, the cause has the severity %v, want %v", got, test.want)
+			}
+		})
 	}
 }
 
@@ -192,18 +213,22 @@ func TestCompareFindings_OrdersByMemberOrFirstElement(t *testing.T) {
 		{Affected: ofLog(2)},
 	}
 	for i, next := range ascending[1:] {
-		if compareFindings(ascending[i], next) >= 0 {
-			t.Errorf("finding %d does not precede the next", i)
+		if got := compareFindings(ascending[i], next); got >= 0 {
+			t.Errorf("compareFindings(ascending[%d], ascending[%d]) = %d, want a negative number", i, i+1, got)
 		}
 	}
 }
 
+// Fingerprints are numbered in the order without settings, in which the error "b" precedes "a".
 func TestCheck_SettingsChangeOrderButNotFingerprints(t *testing.T) {
 	rule := ruleReporting("rule", lint.Finding{Title: "a"}, lint.Finding{Title: "b", Severity: lint.Error})
 	options := Options{Settings: map[string]lint.Settings{"rule": {Severity: lint.Note}}}
 	first := runRules(exportWith(t), options, rule).Findings[0]
-	if first.Title != "a" || first.Fingerprint != "rule@cluster#2" {
-		t.Errorf("the first finding is %+v", first)
+	if first.Title != "a" {
+		t.Errorf("the first finding is %q, want a", first.Title)
+	}
+	if want := "rule@cluster#2"; first.Fingerprint != want {
+		t.Errorf("the first finding has the fingerprint %q, want %q", first.Fingerprint, want)
 	}
 }
 
@@ -213,42 +238,59 @@ func TestCheck_MergedFindingHasDetailsOfMostSevereMember(t *testing.T) {
 	severe.Why = "severe"
 	merged := runRules(exportWith(t), Options{}, ruleReporting("rule", aboutPartition(1), severe)).Findings[0]
 	if merged.Why != severe.Why {
-		t.Errorf("got %+v", merged)
+		t.Errorf("Why of the merged finding = %q, want %q", merged.Why, severe.Why)
 	}
 }
 
 func TestChecker_SharesNoMemoryWithItsCaller(t *testing.T) {
 	rules := []*lint.Rule{ruleReporting("rule", lint.Finding{Evidence: []lint.Evidence{{Message: "original"}}})}
 	checker := NewChecker(exportWith(t), plainModel{}, rules, Options{})
+	// The caller overwrites both its argument and the first result.
 	clear(rules)
 	clear(checker.Check(cluster.Release{}).Findings[0].Evidence)
 	if got := checker.Check(cluster.Release{}).Findings[0].Evidence[0].Message; got != "original" {
-		t.Errorf("got %q, want %q", got, "original")
+		t.Errorf("the second Check() has the evidence %q, want %q", got, "original")
 	}
 }
 
+// A cluster without deployments has no schema registry in its metadata store.
 func TestIsApplicable_MissingSchemaConcernsOnlyItsRules(t *testing.T) {
 	snapshot := exportWith(t, withGap(documents.Gap{Kind: documents.SchemaRegistry, KeyNotFound: true}))
 	for kind, want := range map[documents.Kind]bool{documents.SchemaRegistry: false, documents.NodesConfig: true} {
-		if got := isApplicable(&lint.Rule{Requires: []documents.Kind{kind}}, snapshot); got != want {
-			t.Errorf("%s: got %t, want %t", kind, got, want)
-		}
+		t.Run(string(kind), func(t *testing.T) {
+			if got := isApplicable(&lint.Rule{Requires: []documents.Kind{kind}}, snapshot); got != want {
+				t.Errorf("isApplicable(rule that requires %s) = %t, want %t", kind, got, want)
+			}
+		})
 	}
 }
 
 func TestCheck_InvalidRulesDoNotRun(t *testing.T) {
 	rule := ruleReporting("rule", lint.Finding{})
-	result := runRules(exportWith(t), Options{}, rule, rule)
-	if result.Outcome.Cause != outcome.InvalidRules || len(result.Findings) > 0 {
-		t.Errorf("the outcome is %v, with %d findings", result.Outcome, len(result.Findings))
+	result := runRules(exportWith(t), Options{}, rule, rule) // a rule must not be listed twice
+	if got := result.Outcome.Cause; got != outcome.InvalidRules {
+		t.Errorf("Check().Outcome.Cause = %q, want %q", got, outcome.InvalidRules)
+	}
+	if len(result.Findings) > 0 {
+		t.Errorf("Check().Findings = %+v, want none", result.Findings)
 	}
 }
 
 func TestCheck_ResolvesPositionsUnlessDeferred(t *testing.T) {
-	rule := ruleReporting("rule", lint.Finding{Pos: text.FromBytes("a.json", []byte("[\n1]")).Pos(2, "/0")})
-	for isDeferred, want := range map[bool]int64{false: 2, true: 0} {
-		if got := runRules(exportWith(t), Options{DeferPositions: isDeferred}, rule).Findings[0].Pos.Line; got != want {
-			t.Errorf("deferred: %t: got line %d, want %d", isDeferred, got, want)
-		}
+	startOfLine2 := text.FromBytes("a.json", []byte("[\n1]")).Pos(2, "/0")
+	rule := ruleReporting("rule", lint.Finding{Pos: startOfLine2})
+	for _, test := range []struct {
+		name     string
+		options  Options
+		wantLine int64
+	}{
+		{"by default", Options{}, 2},
+		{"deferred", Options{DeferPositions: true}, 0},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			if got := runRules(exportWith(t), test.options, rule).Findings[0].Pos.Line; got != test.wantLine {
+				t.Errorf("the finding has the line %d, want %d", got, test.wantLine)
+			}
+		})
 	}
 }

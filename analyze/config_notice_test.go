@@ -7,10 +7,19 @@ import (
 )
 
 func TestConfigNotice_StringOmitsUnknownLine(t *testing.T) {
-	for line, want := range []string{"lint.toml: unused", "lint.toml:1: unused"} {
-		notice := analyze.ConfigNotice{File: "lint.toml", Line: line, Message: "unused"}
-		if got := notice.String(); got != want {
-			t.Errorf("got %q, want %q", got, want)
-		}
+	for _, test := range []struct {
+		name string
+		line int
+		want string
+	}{
+		{"unknown line", 0, "lint.toml: unused"},
+		{"first line", 1, "lint.toml:1: unused"},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			notice := analyze.ConfigNotice{File: "lint.toml", Line: test.line, Message: "unused"}
+			if got := notice.String(); got != test.want {
+				t.Errorf("String() = %q, want %q", got, test.want)
+			}
+		})
 	}
 }

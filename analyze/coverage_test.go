@@ -76,6 +76,11 @@ func withPasted(nodeset ...cluster.NodeID) edit {
 	}
 }
 
+// isChecked is the cause in the outcome of a capture that can be checked.
+const isChecked outcome.Cause = ""
+
+// The capture has the nodes configuration and the log metadata. Rows are grouped by the wanted
+// cause.
 func TestWhyUnchecked_ClassifiesDefectsOfBothDocuments(t *testing.T) {
 	duplicateKey := func(kind documents.Kind) []snapshots.Anomaly {
 		return []snapshots.Anomaly{{
@@ -83,7 +88,7 @@ func TestWhyUnchecked_ClassifiesDefectsOfBothDocuments(t *testing.T) {
 		}}
 	}
 	for want, edits := range map[outcome.Cause]map[string]edit{
-		"": {
+		isChecked: {
 			"optional document": withGap(documents.Gap{Kind: documents.PartitionTable}),
 			"unrelated key":     func(s *snapshots.Snapshot) { s.Anomalies = duplicateKey(documents.PartitionTable) },
 			"rounded number": func(s *snapshots.Snapshot) {
@@ -117,20 +122,25 @@ func TestWhyUnchecked_ClassifiesDefectsOfBothDocuments(t *testing.T) {
 		outcome.NotUnderstood: {"unknown value": withUnknownValue},
 	} {
 		for name, change := range edits {
-			snapshot := exportWith(t, change)
-			for _, got := range []*Unchecked{WhyUnchecked(snapshot), WhyClusterUnchecked(snapshot)} {
-				if got.Outcome().Cause != want {
-					t.Errorf("%s: got %+v, want the cause %q", name, got, want)
+			t.Run(name, func(t *testing.T) {
+				snapshot := exportWith(t, change)
+				if got := WhyUnchecked(snapshot); got.Outcome().Cause != want {
+					t.Errorf("WhyUnchecked() = %+v, want the cause %q", got, want)
 				}
-			}
+				if got := WhyClusterUnchecked(snapshot); got.Outcome().Cause != want {
+					t.Errorf("WhyClusterUnchecked() = %+v, want the cause %q", got, want)
+				}
+			})
 		}
 	}
 }
 
+// Rows are grouped by the wanted cause. withPasted adds output of restatectl: the given nodeset,
+// and a table of nodes that lists only N1.
 func TestWhyUnchecked_ClassifiesMissingLogMetadata(t *testing.T) {
 	settings := snapshots.Origin{HasOnlySettings: true, OtherKinds: []documents.Kind{documents.ServerConfigs}}
 	for want, cases := range map[outcome.Cause]map[string][]edit{
-		"": {"pasted nodeset": {withPasted(1)}, "settings": {withoutNodes, withOrigin(settings)}},
+		isChecked: {"pasted nodeset": {withPasted(1)}, "settings": {withoutNodes, withOrigin(settings)}},
 		outcome.PartialExport: {
 			"not requested":         nil,
 			"another null key":      {withGap(documents.Gap{Source: "a", Kind: documents.RuleBook, KeyNotFound: true})},
@@ -153,35 +163,41 @@ func TestWhyUnchecked_ClassifiesMissingLogMetadata(t *testing.T) {
 		outcome.NotUnderstood: {"unknown value": {withPasted(1), withUnknownValue}},
 	} {
 		for name, edits := range cases {
-			snapshot := exportWith(t, append(edits, withoutLogs)...)
-			if got := WhyUnchecked(snapshot); got.Outcome().Cause != want {
-				t.Errorf("%s: got %+v, want the cause %q", name, got, want)
-			}
-			// Nothing stands in for a document in a question about the whole cluster.
-			if got := WhyClusterUnchecked(snapshot); got.Outcome().Cause != cmp.Or(want, outcome.PartialExport) {
-				t.Errorf("%s: got %+v for the cluster", name, got)
-			}
+			t.Run(name, func(t *testing.T) {
+				snapshot := exportWith(t, append(edits, withoutLogs)...)
+				if got := WhyUnchecked(snapshot); got.Outcome().Cause != want {
+					t.Errorf("WhyUnchecked() = %+v, want the cause %q", got, want)
+				}
+				// Nothing stands in for a document in a question about the whole cluster.
+				wantForCluster := cmp.Or(want, outcome.PartialExport)
+				if got := WhyClusterUnchecked(snapshot); got.Outcome().Cause != wantForCluster {
+					t.Errorf("WhyClusterUnchecked() = %+v, want the cause %q", got, wantForCluster)
+				}
+			})
 		}
 	}
 }
 
 func TestWhyUnchecked_PastedNodesStandInForFailedExport(t *testing.T) {
+	// A node that has not loaded a document responds with a placeholder.
 	placeholder := documents.Gap{Source: "a", Kind: documents.NodesConfig, IsPlaceholder: true}
 	snapshot := exportWith(t, withoutNodes, withGap(placeholder))
 	if WhyUnchecked(snapshot) == nil {
-		t.Error("the logs alone pass")
+		t.Error("WhyUnchecked(logs alone) = nil, want a reason")
 	}
 	snapshot.Partial = &snapshots.PartialMetadata{
 		Presence: func(cluster.NodeID) snapshots.Presence { return snapshots.Registered }, LacksNodesets: true,
 	}
 	if got := WhyUnchecked(snapshot); got != nil {
-		t.Errorf("got %+v", got)
+		t.Errorf("WhyUnchecked(logs and pasted nodes) = %+v, want nil", got)
 	}
 	if WhyClusterUnchecked(snapshot) == nil {
-		t.Error("the cluster is checked without its nodes configuration")
+		t.Error("WhyClusterUnchecked(logs and pasted nodes) = nil, want a reason")
 	}
 }
 
+// Only a manual export gets advice on what to export next. withPasted adds output of restatectl:
+// the given nodeset, and a table of nodes that lists only N1.
 func TestNewCoverage_NamesDocumentsToExport(t *testing.T) {
 	const nodes, logs, both = "nodes_config", "bifrost_config", "bifrost_config nodes_config"
 	live := withOrigin(snapshots.Origin{HasLiveState: true})
@@ -206,28 +222,38 @@ func TestNewCoverage_NamesDocumentsToExport(t *testing.T) {
 		"store":           {edits: []edit{withoutLogs, withOrigin(snapshots.Origin{HasStore: true})}},
 		"settings":        {edits: []edit{withoutLogs, withOrigin(snapshots.Origin{HasOnlySettings: true})}},
 	} {
-		result := Result{Coverage: newCoverage(exportWith(t, test.edits...))}
-		missing := lists.Map(result.Coverage.Missing, func(export MissingExport) string { return string(export.Kind) })
-		if result.Coverage.Nodesets != test.nodesets || strings.Join(missing, " ") != test.missing {
-			t.Errorf("%s: got %+v", name, result.Coverage)
-		}
-		if got := result.IsPartialExport(); got != (test.missing != "") {
-			t.Errorf("%s: IsPartialExport is %t", name, got)
-		}
+		t.Run(name, func(t *testing.T) {
+			result := Result{Coverage: newCoverage(exportWith(t, test.edits...))}
+			if got := result.Coverage.Nodesets; got != test.nodesets {
+				t.Errorf("newCoverage().Nodesets = %q, want %q", got, test.nodesets)
+			}
+			missing := lists.Map(result.Coverage.Missing, func(e MissingExport) string { return string(e.Kind) })
+			if got := strings.Join(missing, " "); got != test.missing {
+				t.Errorf("newCoverage().Missing = %q, want %q", got, test.missing)
+			}
+			if got, want := result.IsPartialExport(), test.missing != ""; got != want {
+				t.Errorf("IsPartialExport() = %t, want %t", got, want)
+			}
+		})
 	}
 }
 
 func TestNewCoverage_SuggestsFilesThatOverwriteNoInput(t *testing.T) {
-	for input, want := range map[string][2]string{
-		"capture.tar":         {"capture-2.tar", "bifrost_config.json"},
-		"bifrost_config.json": {"capture.tar", "bifrost_config-2.json"},
+	for _, test := range []struct{ input, wantCapture, wantExport string }{
+		{input: "capture.tar", wantCapture: "capture-2.tar", wantExport: "bifrost_config.json"},
+		{input: "bifrost_config.json", wantCapture: "capture.tar", wantExport: "bifrost_config-2.json"},
 	} {
-		builder := snapshots.NewBuilder("loose")
-		builder.AddInputFile(input)
-		builder.Snapshot().Inputs = []snapshots.Input{{}}
-		result := Result{Coverage: newCoverage(builder.Snapshot())}
-		if got := [2]string{result.CaptureFile(), result.Coverage.Missing[0].File}; got != want {
-			t.Errorf("got %q, want %q", got, want)
-		}
+		t.Run(test.input, func(t *testing.T) {
+			builder := snapshots.NewBuilder("loose")
+			builder.AddInputFile(test.input)
+			builder.Snapshot().Inputs = []snapshots.Input{{}}
+			result := Result{Coverage: newCoverage(builder.Snapshot())}
+			if got := result.CaptureFile(); got != test.wantCapture {
+				t.Errorf("CaptureFile() = %q, want %q", got, test.wantCapture)
+			}
+			if got := result.Coverage.Missing[0].File; got != test.wantExport {
+				t.Errorf("the file for the missing log metadata is %q, want %q", got, test.wantExport)
+			}
+		})
 	}
 }

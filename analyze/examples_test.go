@@ -11,12 +11,14 @@ import (
 	"restate-lint/snapshots/text"
 )
 
+// The finding affects segment 1 of log 0, whose nodeset has N1 and the removed N2. It gets the most
+// precise position that the capture allows, and the nodeset as an example.
 func TestCheck_LocatesExampleOfSegment(t *testing.T) {
 	segment := lint.NewSet(lint.SegmentUnit, lint.Range{First: 1, Last: 1})
 	log := exportWith(t).Logs.Get(0)
 	undecodable := func(s *snapshots.Snapshot) { s.Logs.Get(0).Segments[1].Placement = nil }
 	for name, test := range map[string]struct {
-		node    *cluster.NodeID
+		node    *cluster.NodeID // the subject of the finding
 		edits   []edit
 		pos     text.Position
 		nodeset string
@@ -30,15 +32,22 @@ func TestCheck_LocatesExampleOfSegment(t *testing.T) {
 		"without nodes": {nil, []edit{withoutNodes}, log.SegmentPos(1), "[]"},
 		"without logs":  {nil, []edit{withoutLogs}, text.Position{}, "[]"},
 	} {
-		rule := ruleReporting("rule", lint.Finding{Subject: lint.Subject{Node: test.node}, Affected: segment})
-		finding := runRules(exportWith(t, test.edits...), Options{DeferPositions: true}, rule).Findings[0]
-		test.pos.Source = finding.Pos.Source // each capture has its own
-		if finding.Pos != test.pos || finding.Evidence[0].Nodeset.String() != test.nodeset {
-			t.Errorf("%s: got %+v at %+v", name, finding.Evidence, finding.Pos)
-		}
+		t.Run(name, func(t *testing.T) {
+			rule := ruleReporting("rule", lint.Finding{Subject: lint.Subject{Node: test.node}, Affected: segment})
+			finding := runRules(exportWith(t, test.edits...), Options{DeferPositions: true}, rule).Findings[0]
+			test.pos.Source = finding.Pos.Source // each capture has its own
+			if finding.Pos != test.pos {
+				t.Errorf("the finding is at %#v, want %#v", finding.Pos, test.pos)
+			}
+			if got := finding.Evidence[0].Nodeset.String(); got != test.nodeset {
+				t.Errorf("the example has the nodeset %s, want %s", got, test.nodeset)
+			}
+		})
 	}
 }
 
+// Log 51 is the most severe element that is not suppressed, and the rule gave its own example of
+// it.
 func TestAddExamples_PrefersSevereAndOwnExamples(t *testing.T) {
 	findings := make([]*lint.Finding, maxFindingsWithExamples+1)
 	for i := range findings {
@@ -54,28 +63,45 @@ func TestAddExamples_PrefersSevereAndOwnExamples(t *testing.T) {
 		}
 	}
 	NewLocator(new(snapshots.Snapshot), nil).AddExamples(findings)
-	for i, want := range map[int][]string{
-		maxFindingsWithExamples - 1: slices.Concat([]string{"own"}, make([]string, lint.MaxExamples-1)),
-		maxFindingsWithExamples:     {"own"},
+
+	added := make([]string, lint.MaxExamples-1) // the examples that AddExamples adds have no message
+	for _, test := range []struct {
+		name  string
+		index int
+		want  []string
+	}{
+		{"last finding within the limit", maxFindingsWithExamples - 1,
+			slices.Concat([]string{"own"}, added, []string{"general"})},
+		{"first finding beyond the limit", maxFindingsWithExamples, []string{"own", "general"}},
 	} {
-		got := lists.Map(findings[i].Evidence, func(e lint.Evidence) string { return e.Message })
-		if !slices.Equal(got, append(want, "general")) {
-			t.Errorf("finding %d has the evidence %q", i, got)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			got := lists.Map(findings[test.index].Evidence, func(e lint.Evidence) string { return e.Message })
+			if !slices.Equal(got, test.want) {
+				t.Errorf("the evidence has the messages %q, want %q", got, test.want)
+			}
+		})
 	}
 }
 
 func TestExamples_OmitHugeNodesets(t *testing.T) {
-	for size, want := range map[int]int{maxMembersInExample: maxMembersInExample, maxMembersInExample + 1: 0} {
-		snapshot := exportWith(t)
-		placement := new(snapshots.Placement)
-		for id := range cluster.NodeID(size) {
-			placement.Nodeset = append(placement.Nodeset, id)
-		}
-		snapshot.Logs.Get(0).Segments[0].Placement = placement
-		rule := ruleReporting("rule", lint.Finding{Affected: lint.NewSet(lint.SegmentUnit, lint.Range{})})
-		if got := len(runRules(snapshot, Options{}, rule).Findings[0].Evidence[0].Nodeset); got != want {
-			t.Errorf("the example has %d of %d members, want %d", got, size, want)
-		}
+	for _, test := range []struct {
+		name       string
+		size, want int
+	}{
+		{name: "at the limit", size: maxMembersInExample, want: maxMembersInExample},
+		{name: "beyond the limit", size: maxMembersInExample + 1, want: 0},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			snapshot := exportWith(t)
+			placement := new(snapshots.Placement)
+			for id := range cluster.NodeID(test.size) {
+				placement.Nodeset = append(placement.Nodeset, id)
+			}
+			snapshot.Logs.Get(0).Segments[0].Placement = placement
+			rule := ruleReporting("rule", lint.Finding{Affected: lint.NewSet(lint.SegmentUnit, lint.Range{})})
+			if got := len(runRules(snapshot, Options{}, rule).Findings[0].Evidence[0].Nodeset); got != test.want {
+				t.Errorf("the example has %d of %d members, want %d", got, test.size, test.want)
+			}
+		})
 	}
 }

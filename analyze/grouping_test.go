@@ -1,11 +1,13 @@
 package analyze
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/lists"
 )
 
 // parseFindings builds a result from lines such as "error node-dead@N3 < first@N1": a severity, a
@@ -30,6 +32,21 @@ func parseFindings(t *testing.T, lines ...string) *Result {
 	return r
 }
 
+// formatProblem returns the severity of p, its causes and, after "->", its effects.
+func formatProblem(p *Problem) string {
+	words := []string{p.Severity.String()}
+	for _, f := range p.Causes {
+		words = append(words, f.Fingerprint)
+	}
+	for i, f := range p.Findings()[len(p.Causes):] {
+		if i == 0 {
+			words = append(words, "->")
+		}
+		words = append(words, f.Fingerprint)
+	}
+	return strings.Join(words, " ")
+}
+
 func TestProblems_GroupsEffectsUnderCauses(t *testing.T) {
 	rules := []*lint.Rule{
 		{ID: "log-not-writable", Urgency: lint.Urgency{Topic: lint.TopicOutage}},
@@ -38,11 +55,12 @@ func TestProblems_GroupsEffectsUnderCauses(t *testing.T) {
 	}
 	for _, test := range []struct {
 		name     string
-		findings []string
-		want     string
+		findings []string // "x < y" means that y causes x, and "-" marks a suppressed finding
+		want     string   // "severity causes -> effects" for each problem
 	}{
 		{"nothing", nil, ""},
-		{"findings without a cause", []string{"warning b@1", "error a@1", "note a@2"}, "error a@1; warning b@1; note a@2"},
+		{"findings without a cause", []string{"warning b@1", "error a@1", "note a@2"},
+			"error a@1; warning b@1; note a@2"},
 		{"one cause is as severe as its worst effect",
 			[]string{"error log-not-writable@0 < node-dead@3", "warning b@1", "warning node-dead@3"},
 			"error node-dead@3 -> log-not-writable@0; warning b@1"},
@@ -51,7 +69,8 @@ func TestProblems_GroupsEffectsUnderCauses(t *testing.T) {
 			"error node-dead@3 node-dead@5 -> x@0"},
 		{"an effect belongs to each of its causes", []string{"error x@0 < a@1 b@1", "warning a@1", "warning b@1"},
 			"error a@1 -> x@0; error b@1 -> x@0"},
-		{"effects have effects", []string{"warning c@1 < b@1", "warning b@1 < a@1", "warning a@1"}, "warning a@1 -> c@1 b@1"},
+		{"effects have effects", []string{"warning c@1 < b@1", "warning b@1 < a@1", "warning a@1"},
+			"warning a@1 -> c@1 b@1"},
 		{"the effects of a suppressed cause stay", []string{"warning c@1 < a@1", "warning b@1 < a@1", "-error a@1"},
 			"warning b@1; warning c@1"},
 		{"a suppressed effect hides nothing behind it",
@@ -61,32 +80,26 @@ func TestProblems_GroupsEffectsUnderCauses(t *testing.T) {
 			[]string{"error a@1", "error nodeset-removed-node@4", "warning z@1", "error metadata-quorum@c < z@1"},
 			"error z@1 -> metadata-quorum@c; error nodeset-removed-node@4; error a@1"},
 	} {
-		var got []string
-		for _, p := range (grouper{rules: rules}).problems(parseFindings(t, test.findings...).Findings) {
-			words := []string{p.Severity.String()}
-			for _, f := range p.Causes {
-				words = append(words, f.Fingerprint)
+		t.Run(test.name, func(t *testing.T) {
+			problems := grouper{rules: rules}.problems(parseFindings(t, test.findings...).Findings)
+			if got := strings.Join(lists.Map(problems, formatProblem), "; "); got != test.want {
+				t.Errorf("problems(%q) = %q, want %q", test.findings, got, test.want)
 			}
-			for i, f := range p.Findings()[len(p.Causes):] {
-				if i == 0 {
-					words = append(words, "->")
-				}
-				words = append(words, f.Fingerprint)
-			}
-			got = append(got, strings.Join(words, " "))
-		}
-		if got := strings.Join(got, "; "); got != test.want {
-			t.Errorf("%s:\ngot  %s\nwant %s", test.name, got, test.want)
-		}
+		})
 	}
 }
 
 func TestRaiseSeverities_RaisesOnlyMostSevereRangesOfCause(t *testing.T) {
 	r := parseFindings(t, "warning cause@logs", "error effect@cluster < cause@logs")
-	r.Findings[0].SetAffected(lint.NewSet(lint.LogUnit, lint.Range{Severity: lint.Warning}, lint.Range{First: 1, Last: 1, Severity: lint.Note}))
+	r.Findings[0].SetAffected(lint.NewSet(lint.LogUnit,
+		lint.Range{Severity: lint.Warning}, lint.Range{First: 1, Last: 1, Severity: lint.Note}))
 	r.raiseSeverities()
+	cause := r.Findings[0]
+	if cause.Severity != lint.Error {
+		t.Errorf("the cause has the severity %v, want error", cause.Severity)
+	}
 	want := []lint.Range{{Severity: lint.Error}, {First: 1, Last: 1, Severity: lint.Note}}
-	if cause := r.Findings[0]; cause.Severity != lint.Error || !slices.Equal(cause.Affected.Ranges, want) {
-		t.Errorf("%s is of severity %v, and affects %q", cause.Fingerprint, cause.Severity, cause.Affected.Lines())
+	if diff := cmp.Diff(want, cause.Affected.Ranges); diff != "" {
+		t.Errorf("the ranges of the cause mismatch (-want +got):\n%s", diff)
 	}
 }

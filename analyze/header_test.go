@@ -2,12 +2,12 @@ package analyze
 
 import (
 	"encoding/json"
-	"reflect"
-	"slices"
 	"testing"
 	"time"
 
-	"restate-lint/internal/lists"
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -15,7 +15,7 @@ import (
 )
 
 func TestNewHeader_DescribesCaptureLikeResult(t *testing.T) {
-	snapshot := exportWith(t)
+	snapshot := exportWith(t) // the cluster "c": one log, N1 named "first" on Restate 1.7.12, N2 removed
 	snapshot.Name = "capture"
 	snapshot.Origin.CapturedAt = time.Date(2026, 1, 2, 4, 0, 5, 999, time.FixedZone("", 3600))
 	snapshot.Partitions = &snapshots.Partitions{Count: 24}
@@ -25,7 +25,7 @@ func TestNewHeader_DescribesCaptureLikeResult(t *testing.T) {
 	want := Header{
 		SchemaVersion: SchemaVersion, Tool: Tool{Name: "restate-lint", Version: "1.2.3"},
 		Name: "capture", ClusterName: "c", CapturedAt: time.Date(2026, 1, 2, 3, 0, 5, 0, time.UTC),
-		NodeNames: []NodeName{{1, "first"}},
+		NodeNames: []NodeName{{Node: 1, Name: "first"}}, // the name "n3" only repeats the id
 		Inventory: Inventory{
 			Nodes: 5, Removed: 1, Logs: 1, Partitions: 24,
 			Releases: []cluster.Release{older, newer}, Release: snapshot.Release(),
@@ -36,22 +36,33 @@ func TestNewHeader_DescribesCaptureLikeResult(t *testing.T) {
 		SchemaVersion: SchemaVersion, Tool: want.Tool, Name: result.Name, ClusterName: result.ClusterName,
 		CapturedAt: result.CapturedAt, NodeNames: result.NodeNames, Inventory: result.Inventory,
 	}
-	for _, got := range []Header{NewHeader("1.2.3", snapshot), ofResult} {
-		if !reflect.DeepEqual(got, want) {
-			t.Errorf("got %+v, want %+v", got, want)
-		}
+	exactly := cmpopts.EquateComparable(cluster.ReleaseRange{}, time.Time{}) // the time zone counts
+	if diff := cmp.Diff(want, NewHeader("1.2.3", snapshot), exactly); diff != "" {
+		t.Errorf("NewHeader() mismatch (-want +got):\n%s", diff)
+	}
+	if diff := cmp.Diff(want, ofResult, exactly); diff != "" {
+		t.Errorf("the same fields of Check() mismatch (-want +got):\n%s", diff)
 	}
 }
 
 func TestCountInventory_MarksWhatIsUnknown(t *testing.T) {
+	const unknown = -1
 	oneNode := new(snapshots.NodesConfiguration).WithNodes(&snapshots.Node{ID: 1})
-	for nodes, want := range map[*snapshots.NodesConfiguration]Inventory{
-		nil:     {Nodes: -1, Logs: -1, Partitions: -1},
-		oneNode: {Nodes: 1, Logs: -1, Partitions: -1, ReleasesUnknown: true},
+	for _, test := range []struct {
+		name  string
+		nodes *snapshots.NodesConfiguration
+		want  Inventory
+	}{
+		{"no document", nil, Inventory{Nodes: unknown, Logs: unknown, Partitions: unknown}},
+		{"node without a release", oneNode,
+			Inventory{Nodes: 1, Logs: unknown, Partitions: unknown, ReleasesUnknown: true}},
 	} {
-		if got := countInventory(&snapshots.Snapshot{Nodes: nodes}); !reflect.DeepEqual(got, want) {
-			t.Errorf("got %+v, want %+v", got, want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			got := countInventory(&snapshots.Snapshot{Nodes: test.nodes})
+			if diff := cmp.Diff(test.want, got, cmpopts.EquateComparable(cluster.ReleaseRange{})); diff != "" {
+				t.Errorf("countInventory() mismatch (-want +got):\n%s", diff)
+			}
+		})
 	}
 }
 
@@ -66,11 +77,26 @@ func TestListGaps_SortsByKindAndSource(t *testing.T) {
 		{Kind: "a", Source: "z", Damaged: true},
 		{Kind: "b", Source: "x", Null: true, Reason: "null"},
 	}
-	if !slices.Equal(got, want) {
-		t.Errorf("got %+v, want %+v", got, want)
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("ListGaps() mismatch (-want +got):\n%s", diff)
 	}
-	if unreadable := lists.Filter(got, ListedGap.IsUnreadable); !slices.Equal(unreadable, want[:2]) {
-		t.Errorf("%+v are unreadable", unreadable)
+}
+
+func TestListedGap_IsUnreadable(t *testing.T) {
+	for _, test := range []struct {
+		name string
+		gap  ListedGap
+		want bool
+	}{
+		{"unsupported", ListedGap{Kind: "a", Source: "y", Cause: documents.Unsupported}, true},
+		{"damaged", ListedGap{Kind: "a", Source: "z", Damaged: true}, true},
+		{"not in the metadata store", ListedGap{Kind: "b", Source: "x", Null: true, Reason: "null"}, false},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			if got := test.gap.IsUnreadable(); got != test.want {
+				t.Errorf("IsUnreadable() = %t, want %t", got, test.want)
+			}
+		})
 	}
 }
 
@@ -81,12 +107,15 @@ func TestHashSources_HashesEachDocumentOfAFile(t *testing.T) {
 		{Kind: documents.PartitionTable, Source: source, Version: 5},
 		{Kind: documents.EpochMetadata, Source: source, Partition: 2},
 	}}, Options{})
+	if err := result.HashSources(); err != nil {
+		t.Fatal(err)
+	}
 	want := []ListedDocument{
 		{Kind: "partition_table", Source: "file", SHA256: hash, Bytes: 3, Version: 5},
 		{Kind: "pp_epoch_2", Source: "file", SHA256: hash, Bytes: 3},
 	}
-	if err := result.HashSources(); err != nil || !slices.Equal(result.Documents, want) {
-		t.Errorf("got %+v, want %+v: %v", result.Documents, want, err)
+	if diff := cmp.Diff(want, result.Documents); diff != "" {
+		t.Errorf("the documents after HashSources mismatch (-want +got):\n%s", diff)
 	}
 }
 
@@ -94,7 +123,10 @@ func TestUndecidedParts_EncodeNoNull(t *testing.T) {
 	var parts UndecidedParts
 	parts.Add("logs", "why")
 	got, err := json.Marshal(parts)
-	if want := `[{"part":"logs","missing":[],"reason":"why"}]`; err != nil || string(got) != want {
-		t.Errorf("got %s, want %s: %v", got, want, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if want := `[{"part":"logs","missing":[],"reason":"why"}]`; string(got) != want {
+		t.Errorf("Marshal() = %s, want %s", got, want)
 	}
 }

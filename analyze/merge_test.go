@@ -5,35 +5,48 @@ import (
 	"testing"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 )
 
 func TestMergeFindings_MergesOnlyLogsWithSameCauses(t *testing.T) {
 	cause := &lint.Finding{Rule: "cause"}
-	findings := []*lint.Finding{cause}
 	origins := make(map[*lint.Finding]origin)
-	for id := range cluster.LogID(3) {
+	sealed := func(id cluster.LogID) *lint.Finding {
 		finding := &lint.Finding{Rule: "effect", Title: "Single", Severity: lint.Error, Subject: lint.Subject{Log: &id}}
-		findings = append(findings, finding)
 		origins[finding] = origin{plural: "are sealed"}
+		return finding
 	}
-	merged, causes := mergeFindings(findings, origins, CauseMap{findings[1]: {cause}, findings[3]: {cause}})
-	if len(merged) != 3 {
-		t.Fatalf("got %d findings, want 3", len(merged))
+	log0, log1, log2 := sealed(0), sealed(1), sealed(2)
+	findings := []*lint.Finding{cause, log0, log1, log2}
+
+	merged, causes := mergeFindings(findings, origins, CauseMap{log0: {cause}, log2: {cause}})
+	titles := lists.Map(merged, func(f *lint.Finding) string { return f.Title })
+	if want := []string{cause.Title, "Logs 0 and 2 are sealed", "Single"}; !slices.Equal(titles, want) {
+		t.Fatalf("mergeFindings() has the titles %q, want %q", titles, want)
 	}
-	if !slices.Contains(causes[merged[1]], cause) || len(causes[merged[2]]) > 0 {
-		t.Errorf("wrong causes: %v", causes)
-	}
-	for _, test := range []struct{ got, want string }{
-		{merged[1].Title, "Logs 0 and 2 are sealed"},
-		{merged[1].Entity(), "logs"},
-		{merged[1].Severity.String(), "error"},
-		{merged[1].Examples()[1].Subject.Key(), "log/2"},
-		{merged[2].Title, "Single"},
-		{merged[2].Affected.String(), "log 1"},
-	} {
-		if test.got != test.want {
-			t.Errorf("got %q, want %q", test.got, test.want)
+	t.Run("logs with the same cause", func(t *testing.T) {
+		finding := merged[1]
+		if got := causes[finding]; !slices.Contains(got, cause) {
+			t.Errorf("the causes are %v, want that of both logs", got)
 		}
-	}
+		if got := finding.Entity(); got != "logs" {
+			t.Errorf("Entity() = %q, want logs", got)
+		}
+		if got := finding.Severity.String(); got != "error" {
+			t.Errorf("Severity = %s, want error", got)
+		}
+		if got := finding.Examples()[1].Subject.Key(); got != "log/2" {
+			t.Errorf("the second example is about %s, want log/2", got)
+		}
+	})
+	t.Run("log without a cause", func(t *testing.T) {
+		finding := merged[2]
+		if got := causes[finding]; len(got) > 0 {
+			t.Errorf("the causes are %v, want none", got)
+		}
+		if got := finding.Affected.String(); got != "log 1" {
+			t.Errorf("Affected = %s, want log 1", got)
+		}
+	})
 }

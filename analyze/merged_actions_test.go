@@ -1,10 +1,12 @@
 package analyze
 
 import (
-	"fmt"
 	"reflect"
 	"slices"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
@@ -12,6 +14,22 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
+// everyFieldOfActions makes cmp.Diff compare the unexported fields of actions, including those that
+// Message.Equal ignores.
+var everyFieldOfActions = cmp.Options{
+	cmp.Exporter(func(reflect.Type) bool { return true }),
+	cmp.Transformer("statements", func(m message.Message) (statements []any) {
+		if m != nil {
+			statements = []any{}
+		}
+		for _, statement := range m {
+			statements = append(statements, statement)
+		}
+		return statements
+	}),
+}
+
+// aboutPartition returns a finding about one partition, with the given actions.
 func aboutPartition(id cluster.PartitionID, list ...actions.Action) lint.Finding {
 	return lint.Finding{Subject: lint.Subject{Partition: &id}, Actions: list}
 }
@@ -31,22 +49,25 @@ func TestMergeFindings_KeepsDifferentFindingsApart(t *testing.T) {
 		"command":     func(f *lint.Finding) { f.Actions[0].Command = words },
 		"warning":     func(f *lint.Finding) { f.Actions[0].Warning = words },
 	} {
-		a, b := new(aboutPartition(0, actions.Action{})), new(aboutPartition(1, actions.Action{}))
-		change(b)
-		origins := map[*lint.Finding]origin{a: {plural: "are bad"}, b: {plural: "are bad"}}
-		merged, _ := mergeFindings([]*lint.Finding{a, b}, origins, nil)
-		if isMerged := len(merged) == 1; isMerged != (name == "nothing") {
-			t.Errorf("%s differs: got %d findings", name, len(merged))
-		}
+		t.Run(name+" differs", func(t *testing.T) {
+			a, b := new(aboutPartition(0, actions.Action{})), new(aboutPartition(1, actions.Action{}))
+			change(b)
+			origins := map[*lint.Finding]origin{a: {plural: "are bad"}, b: {plural: "are bad"}}
+			merged, _ := mergeFindings([]*lint.Finding{a, b}, origins, nil)
+			if got, want := len(merged) == 1, name == "nothing"; got != want {
+				t.Errorf("mergeFindings() merges the two findings: %t, want %t", got, want)
+			}
+		})
 	}
 }
 
+// The findings about both partitions are alike, but only one of them explains another finding.
 func TestMergeFindings_KeepsCauseApartFromItsPeers(t *testing.T) {
 	cause, peer, effect := new(aboutPartition(0)), new(aboutPartition(1)), new(lint.Finding)
 	origins := map[*lint.Finding]origin{cause: {plural: "are bad"}, peer: {plural: "are bad"}}
 	merged, _ := mergeFindings([]*lint.Finding{cause, peer, effect}, origins, CauseMap{effect: {cause}})
 	if len(merged) != 3 {
-		t.Errorf("got %d findings, want 3", len(merged))
+		t.Errorf("mergeFindings() returns %d findings, want all 3", len(merged))
 	}
 }
 
@@ -60,46 +81,53 @@ func TestMerge_TurnsMemberIntoExample(t *testing.T) {
 		{Message: "general"},
 		{Subject: member.Subject, Message: "seen", Pos: member.Pos, Nodeset: nodeset},
 	}
-	if got := merge([]*lint.Finding{&member}, "are bad").Evidence; !reflect.DeepEqual(got, want) {
-		t.Errorf("got %+v, want %+v", got, want)
+	got := merge([]*lint.Finding{&member}, "are bad").Evidence
+	if diff := cmp.Diff(want, got, cmpopts.EquateComparable(member.Pos)); diff != "" {
+		t.Errorf("merge().Evidence mismatch (-want +got):\n%s", diff)
 	}
 }
 
+// The planner combines actions of the catalog across partitions, but not those with their own
+// wording.
 func TestMerge_AsksToRepeatWordedActions(t *testing.T) {
 	unpin := func(id cluster.PartitionID) actions.Action { return actions.UnpinLeader.For(message.Partitions(id)) }
 	do := func(id int) actions.Action { return actions.Action{Do: message.New("Fix {}.", id)} }
 	run := func(id int) actions.Action { return actions.Action{Command: message.New("fix {}", id)} }
 	repeat := actions.Inspect.Described("These steps are for {}. Repeat them for {}.", "partition 0", "partition 1")
 	for _, test := range []struct {
-		first, second actions.Action
+		name          string
+		first, second actions.Action // for the partitions 0 and 1
 		want          actions.List
 	}{
-		{unpin(0), unpin(1), actions.List{unpin(0), unpin(1)}},
-		{do(0), do(0), actions.List{do(0)}},
-		{do(0), do(1), actions.List{do(0), repeat}},
-		{run(0), run(1), actions.List{run(0), repeat}},
+		{"actions of the catalog", unpin(0), unpin(1), actions.List{unpin(0), unpin(1)}},
+		{"same instruction", do(0), do(0), actions.List{do(0)}},
+		{"different instructions", do(0), do(1), actions.List{do(0), repeat}},
+		{"different commands", run(0), run(1), actions.List{run(0), repeat}},
 	} {
-		members := []*lint.Finding{new(aboutPartition(0, test.first)), new(aboutPartition(1, test.second))}
-		if got := merge(members, "are bad").Actions; !reflect.DeepEqual(got, test.want) {
-			t.Errorf("got %+v, want %+v", got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			members := []*lint.Finding{new(aboutPartition(0, test.first)), new(aboutPartition(1, test.second))}
+			if diff := cmp.Diff(test.want, merge(members, "are bad").Actions, everyFieldOfActions); diff != "" {
+				t.Errorf("merge().Actions mismatch (-want +got):\n%s", diff)
+			}
+		})
 	}
 }
 
+// Partition 0 and log 0 are suppressed, so only the actions for partition 1 and log 1 remain.
 func TestSuppress_DropsActionsOfSuppressedElements(t *testing.T) {
 	unpin := func(ids ...cluster.PartitionID) actions.Action {
 		return actions.UnpinLeader.For(message.Partitions(ids...))
 	}
 	trim := func(ids ...cluster.LogID) actions.Action { return actions.TrimLogs.For(message.Logs(ids...)) }
 	general, other := actions.Inspect.Described("Read {}.", "this"), actions.Inspect.Described("Read {}.", "that")
-	suppressFirst := Options{Suppress: func(f *lint.Finding) *lint.Suppression {
+	suppressZero := Options{Suppress: func(f *lint.Finding) *lint.Suppression {
 		f.Suppress(func(subject lint.Subject) *lint.Suppression {
-			if _, element := subject.Element(); element != (lint.Range{}) {
-				return nil
+			if _, element := subject.Element(); element == (lint.Range{Log: 0, First: 0, Last: 0}) {
+				return &lint.Suppression{}
 			}
-			return &lint.Suppression{}
+			return nil
 		})
-		return nil
+		return nil // the finding as a whole is not suppressed
 	}}
 	want := actions.List{general, unpin(1), trim(1)}
 	for _, rule := range []*lint.Rule{
@@ -109,17 +137,19 @@ func TestSuppress_DropsActionsOfSuppressedElements(t *testing.T) {
 			Actions:  actions.List{general, unpin(0), trim(0), unpin(0, 1), trim(0, 1)},
 		}),
 	} {
-		got := runRules(exportWith(t), suppressFirst, rule).Findings[0].Actions
-		if fmt.Sprint(got) != fmt.Sprint(want) {
-			t.Errorf("%s: got %+v, want %+v", rule.ID, got, want)
-		}
+		t.Run(rule.ID, func(t *testing.T) {
+			got := runRules(exportWith(t), suppressZero, rule).Findings[0].Actions
+			if diff := cmp.Diff(want, got, everyFieldOfActions); diff != "" {
+				t.Errorf("the actions of the finding mismatch (-want +got):\n%s", diff)
+			}
+		})
 	}
 }
 
 func TestSuppress_WholeFindingIncludesItsRanges(t *testing.T) {
 	all := Options{Suppress: func(*lint.Finding) *lint.Suppression { return &lint.Suppression{} }}
 	got := runRules(exportWith(t), all, ruleReporting("rule", aboutPartition(1))).Findings[0].Affected.Lines()
-	if !slices.Equal(got, []string{"suppressed warning: partition 1"}) {
-		t.Errorf("got %q", got)
+	if want := []string{"suppressed warning: partition 1"}; !slices.Equal(got, want) {
+		t.Errorf("the finding affects %q, want %q", got, want)
 	}
 }

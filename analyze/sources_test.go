@@ -1,7 +1,6 @@
 package analyze
 
 import (
-	"slices"
 	"testing"
 
 	"restate-lint/analyze/lint"
@@ -10,16 +9,19 @@ import (
 
 func TestResolvePositions_CoversFindingsAndEvidence(t *testing.T) {
 	source := text.FromBytes("input", []byte("a\nb\nc"))
-	result := Result{Findings: []lint.Finding{{
-		Pos:      source.Pos(4, ""),
-		Evidence: []lint.Evidence{{}, {Pos: source.Pos(0, "")}},
-	}}}
+	atA, atC := source.Pos(0, ""), source.Pos(4, "")
+	result := Result{Findings: []lint.Finding{{Pos: atC, Evidence: []lint.Evidence{{}, {Pos: atA}}}}}
 	if err := result.ResolvePositions(); err != nil {
 		t.Fatal(err)
 	}
 	finding := result.Findings[0]
-	got := []int64{finding.Pos.Line, finding.Evidence[0].Pos.Line, finding.Evidence[1].Pos.Line}
-	if want := []int64{3, 0, 1}; !slices.Equal(got, want) {
-		t.Errorf("got lines %v, want %v", got, want)
+	if got := finding.Pos.Line; got != 3 {
+		t.Errorf("the finding is on line %d, want 3", got)
+	}
+	if got := finding.Evidence[0].Pos.Line; got != 0 {
+		t.Errorf("the evidence without a position is on line %d, want 0", got)
+	}
+	if got := finding.Evidence[1].Pos.Line; got != 1 {
+		t.Errorf("the evidence with a position is on line %d, want 1", got)
 	}
 }

@@ -1,32 +1,49 @@
 package lint
 
-import (
-	"testing"
-)
+import "testing"
 
 func TestFinding_NarrowsToItsElements(t *testing.T) {
-	active := Range{0, 1, 1, Warning, nil, false}
-	suppressed := Range{0, 2, 2, Error, &Suppression{}, false}
+	active := Range{First: 1, Last: 1, Severity: Warning}
+	suppressed := Range{First: 2, Last: 2, Severity: Error, Suppressed: &Suppression{}}
 	whole := Finding{Title: "Title", Evidence: []Evidence{
 		{Subject: Subject{}.WithElement(LogUnit, active), Message: "first"},
 		{Subject: Subject{}.WithElement(LogUnit, suppressed), Message: "second"},
 		{Message: "general"},
 	}}
 	whole.SetAffected(NewSet(LogUnit, active, suppressed))
-	part := whole.Part(NewSet(LogUnit, suppressed))
-	for _, test := range []struct{ got, want string }{
-		{whole.Elements().String(), "log 1"},
-		{whole.Severity.String(), "warning"},
-		{whole.Entity(), "logs"},
-		{whole.Part(whole.Affected).Title, "Title"},
-		{part.Title, "Title (here: log 2)"},
-		{part.Elements().String(), "log 2"},
-		{part.Severity.String(), "error"},
-		{part.Examples()[0].Message, "second"},
-		{part.OtherEvidence()[0].Message, "general"},
-	} {
-		if test.got != test.want {
-			t.Errorf("got %q, want %q", test.got, test.want)
+
+	t.Run("whole finding omits the suppressed log", func(t *testing.T) {
+		if got := whole.Elements().String(); got != "log 1" {
+			t.Errorf("Elements() = %s, want log 1", got)
 		}
-	}
+		if got := whole.Severity.String(); got != "warning" {
+			t.Errorf("Severity = %s, want warning", got)
+		}
+		if got := whole.Entity(); got != "logs" {
+			t.Errorf("Entity() = %s, want logs", got)
+		}
+	})
+	t.Run("part with both logs", func(t *testing.T) {
+		if got, want := whole.Part(whole.Affected).Title, "Title"; got != want {
+			t.Errorf("Title = %q, want %q", got, want)
+		}
+	})
+	t.Run("part with the suppressed log", func(t *testing.T) {
+		part := whole.Part(NewSet(LogUnit, suppressed))
+		if want := "Title (here: log 2)"; part.Title != want {
+			t.Errorf("Title = %q, want %q", part.Title, want)
+		}
+		if got := part.Elements().String(); got != "log 2" {
+			t.Errorf("Elements() = %s, want log 2", got)
+		}
+		if got := part.Severity.String(); got != "error" {
+			t.Errorf("Severity = %s, want error", got)
+		}
+		if got, want := part.Examples()[0].Message, "second"; got != want {
+			t.Errorf("Examples() begins with %q, want %q", got, want)
+		}
+		if got, want := part.OtherEvidence()[0].Message, "general"; got != want {
+			t.Errorf("OtherEvidence() begins with %q, want %q", got, want)
+		}
+	})
 }

@@ -2,10 +2,12 @@ package lint
 
 import (
 	"encoding/json"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -16,37 +18,50 @@ func TestFinding_IsDescribedBySubjectAndSet(t *testing.T) {
 	node := NodeSubject(&snapshots.Node{ID: 4})
 	segments := NewSet(SegmentUnit, SegmentRange(cluster.NewLogletID(1, 2), Error))
 	for _, test := range []struct {
+		name             string
 		finding          Finding
 		entity, elements string
 		isAboutMember    bool
 	}{
-		{Finding{}, "cluster", "", false},
-		{Finding{Subject: node}, "node/N4", "", false},
-		{Finding{Affected: segments}, "segments", "error: log 1, segment 2", false},
-		{Finding{Subject: node, Affected: segments}, "node/N4", "error: log 1, segment 2", true},
-		{Finding{Subject: Subject{Log: new(cluster.LogID(3))}, Severity: Note}, "log/3", "note: log 3", false},
+		{"cluster", Finding{}, "cluster", "", false},
+		{"node", Finding{Subject: node}, "node/N4", "", false},
+		{"segments", Finding{Affected: segments}, "segments", "error: log 1, segment 2", false},
+		{"member of segments", Finding{Subject: node, Affected: segments}, "node/N4", "error: log 1, segment 2", true},
+		{"log", Finding{Subject: Subject{Log: new(cluster.LogID(3))}, Severity: Note}, "log/3", "note: log 3", false},
 	} {
-		f := &test.finding
-		elements := strings.Join(f.Elements().Lines(), "; ")
-		if f.Entity() != test.entity || elements != test.elements || f.IsAboutMember() != test.isAboutMember {
-			t.Errorf("%+v: got %q, %q, %t", test, f.Entity(), elements, f.IsAboutMember())
-		}
+		t.Run(test.name, func(t *testing.T) {
+			if got := test.finding.Entity(); got != test.entity {
+				t.Errorf("Entity() = %q, want %q", got, test.entity)
+			}
+			if got := strings.Join(test.finding.Elements().Lines(), "; "); got != test.elements {
+				t.Errorf("Elements() = %q, want %q", got, test.elements)
+			}
+			if got := test.finding.IsAboutMember(); got != test.isAboutMember {
+				t.Errorf("IsAboutMember() = %t, want %t", got, test.isAboutMember)
+			}
+		})
 	}
 }
 
 func TestSetSeverity_ChangesFindingAndEachRange(t *testing.T) {
 	raise := func(s Severity) Severity { return s + 1 }
-	plain := Finding{Severity: Note}
-	plain.SetSeverity(raise)
-	if plain.Severity != Warning {
-		t.Errorf("without a set, got %v, want %v", plain.Severity, Warning)
-	}
-	withSet := Finding{Affected: NewSet(LogUnit, Range{Severity: Note}, Range{First: 1, Last: 1, Severity: Warning})}
-	withSet.SetSeverity(raise)
-	got := withSet.Affected.Lines()
-	if withSet.Severity != Error || !slices.Equal(got, []string{"error: log 1", "warning: log 0"}) {
-		t.Errorf("got %v with %q", withSet.Severity, got)
-	}
+	t.Run("without a set", func(t *testing.T) {
+		f := Finding{Severity: Note}
+		f.SetSeverity(raise)
+		if f.Severity != Warning {
+			t.Errorf("Severity = %v, want warning", f.Severity)
+		}
+	})
+	t.Run("with a set", func(t *testing.T) {
+		f := Finding{Affected: NewSet(LogUnit, Range{Severity: Note}, Range{First: 1, Last: 1, Severity: Warning})}
+		f.SetSeverity(raise)
+		if f.Severity != Error {
+			t.Errorf("Severity = %v, want error", f.Severity)
+		}
+		if got, want := f.Affected.Lines(), []string{"error: log 1", "warning: log 0"}; !slices.Equal(got, want) {
+			t.Errorf("Affected = %q, want %q", got, want)
+		}
+	})
 }
 
 func TestSet_StringAbbreviatesLongLists(t *testing.T) {
@@ -58,50 +73,59 @@ func TestSet_StringAbbreviatesLongLists(t *testing.T) {
 		return set
 	}
 	for _, test := range []struct {
+		name string
 		set  Set
 		want string
 	}{
-		{evenLogs(0), ""},
-		{evenLogs(12), "logs 0, 2, 4, 6, 8, 10, 12, 14, 16, 18, 20 and 22"},
-		{evenLogs(13), "13 logs"},
-		{NewSet(SegmentUnit, Range{Log: 1, First: 2, Last: 2}), "log 1, segment 2"},
-		{NewSet(SegmentUnit, Range{Log: 1, Last: 2}, Range{Log: 2}), "4 segments of logs 1-2"},
-		{NewSet(PartitionUnit, Range{}, Range{0, 1, 1, Error, &Suppression{}, false}), "partitions 0-1"},
+		{"empty", evenLogs(0), ""},
+		{"longest full list", evenLogs(12), "logs 0, 2, 4, 6, 8, 10, 12, 14, 16, 18, 20 and 22"},
+		{"one range too many", evenLogs(13), "13 logs"},
+		{"one segment", NewSet(SegmentUnit, Range{Log: 1, First: 2, Last: 2}), "log 1, segment 2"},
+		{"several segments", NewSet(SegmentUnit, Range{Log: 1, Last: 2}, Range{Log: 2}), "4 segments of logs 1-2"},
+		{"adjacent ranges that differ",
+			NewSet(PartitionUnit, Range{}, Range{First: 1, Last: 1, Severity: Error, Suppressed: &Suppression{}}),
+			"partitions 0-1"},
 	} {
-		if got := test.set.String(); got != test.want {
-			t.Errorf("got %q, want %q", got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			if got := test.set.String(); got != test.want {
+				t.Errorf("String() = %q, want %q", got, test.want)
+			}
+		})
 	}
 }
 
 func TestSet_AppendJoinsOnlyEqualSuppressions(t *testing.T) {
-	for reason, want := range map[string]int{"same": 1, "other": 2} {
-		set := NewSet(LogUnit, Range{Suppressed: &Suppression{Reason: "same"}})
-		set.Append(Range{First: 1, Last: 1, Suppressed: &Suppression{Reason: reason}})
-		if len(set.Ranges) != want {
-			t.Errorf("%s reason: got %+v", reason, set)
-		}
+	for reason, wantRanges := range map[string]int{"same": 1, "other": 2} {
+		t.Run(reason+" reason", func(t *testing.T) {
+			set := NewSet(LogUnit, Range{Suppressed: &Suppression{Reason: "same"}})
+			set.Append(Range{First: 1, Last: 1, Suppressed: &Suppression{Reason: reason}})
+			if got := len(set.Ranges); got != wantRanges {
+				t.Errorf("after Append, the set has %d ranges, want %d", got, wantRanges)
+			}
+		})
 	}
 }
 
 func TestSet_FindNeedsSameUnit(t *testing.T) {
 	if got := NewSet(LogUnit, Range{}).Find(&Subject{Partition: new(cluster.PartitionID)}); got != nil {
-		t.Errorf("partition 0 is in the range of logs %+v", got)
+		t.Errorf("Find(partition 0) in the set of log 0 = %+v, want nil", got)
 	}
 }
 
 func TestSubject_WithoutElementKeepsTheRest(t *testing.T) {
 	for _, unit := range []Unit{SegmentUnit, LogUnit, PartitionUnit} {
-		got := Subject{Part: "a"}.WithElement(unit, Range{}).WithoutElement().Path()
-		if !slices.Equal(got, []PathElement{{"part", "a"}}) {
-			t.Errorf("%s: got %v, want %v", unit, got, []PathElement{{"part", "a"}})
-		}
+		t.Run(string(unit), func(t *testing.T) {
+			got := Subject{Part: "a"}.WithElement(unit, Range{}).WithoutElement().Path()
+			if want := []PathElement{{"part", "a"}}; !slices.Equal(got, want) {
+				t.Errorf("WithoutElement().Path() = %v, want %v", got, want)
+			}
+		})
 	}
 }
 
 func TestCompareSubjects_BreaksTiesByPart(t *testing.T) {
 	if got := CompareSubjects(&Subject{Part: "a"}, &Subject{Part: "b"}); got >= 0 {
-		t.Errorf("got %d", got)
+		t.Errorf("CompareSubjects(part a, part b) = %d, want a negative number", got)
 	}
 }
 
@@ -111,7 +135,7 @@ func TestNodesetOf_LabelsAbsentMembers(t *testing.T) {
 		{Node: 4, Class: cluster.Removed},
 	}
 	if got, want := NodesetOf(members).String(), "[N1, N4 (removed)]"; got != want {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("NodesetOf() = %q, want %q", got, want)
 	}
 }
 
@@ -120,8 +144,8 @@ func TestAddEvidence_AppendsFormattedMessage(t *testing.T) {
 	finding := Finding{Evidence: []Evidence{{Message: "first"}}}
 	finding.AddEvidence(pos, "log %d", 2)
 	want := []Evidence{{Message: "first"}, {Message: "log 2", Pos: pos}}
-	if !reflect.DeepEqual(finding.Evidence, want) {
-		t.Errorf("got %+v, want %+v", finding.Evidence, want)
+	if diff := cmp.Diff(want, finding.Evidence, cmpopts.EquateComparable(text.Position{})); diff != "" {
+		t.Errorf("the evidence after AddEvidence mismatch (-want +got):\n%s", diff)
 	}
 }
 
@@ -130,20 +154,31 @@ func TestSeverity_SurvivesJSON(t *testing.T) {
 	if err := json.Unmarshal([]byte(`"warning"`), &severity); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := json.Marshal(severity); err != nil || string(got) != `"warning"` {
-		t.Errorf("got %s: %v", got, err)
+	got, err := json.Marshal(severity)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if want := `"warning"`; string(got) != want {
+		t.Errorf("Marshal() = %s, want %s", got, want)
 	}
 }
 
 func TestNewSet_HandlesRangesThatTouch(t *testing.T) {
 	const maxIndex = 1<<32 - 1
-	for want, ranges := range map[string][]Range{
-		"3 segments of log 0":    {{Last: 1}, {First: 1, Last: 2}},
-		"2 segments of logs 0-1": {{First: maxIndex, Last: maxIndex}, {Log: 1}},
+	for _, test := range []struct {
+		name   string
+		ranges []Range
+		want   string
+	}{
+		{"one segment in common", []Range{{First: 0, Last: 1}, {First: 1, Last: 2}}, "3 segments of log 0"},
+		{"last index of a log and first of the next",
+			[]Range{{First: maxIndex, Last: maxIndex}, {Log: 1}}, "2 segments of logs 0-1"},
 	} {
-		if got := NewSet(SegmentUnit, ranges...).String(); got != want {
-			t.Errorf("got %q, want %q", got, want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			if got := NewSet(SegmentUnit, test.ranges...).String(); got != test.want {
+				t.Errorf("NewSet() = %q, want %q", got, test.want)
+			}
+		})
 	}
 }
 
@@ -151,6 +186,6 @@ func TestSuppress_IgnoresFindingWithoutSet(t *testing.T) {
 	var finding Finding
 	finding.Suppress(func(Subject) *Suppression { return &Suppression{} })
 	if finding.Suppressed != nil {
-		t.Error("the finding is suppressed")
+		t.Errorf("Suppressed = %+v, want nil", finding.Suppressed)
 	}
 }

@@ -20,57 +20,104 @@ func TestSubject_KeyAndOrder(t *testing.T) {
 		{Subject{Deployment: "dp_1"}, "deployment/dp_1", "deployment/dp_1"},
 		{Subject{Partition: new(cluster.PartitionID(0))}, "partition/0", "partition 0"},
 		{Subject{Log: log}, "log/1", "log 1"},
-		{Subject{Log: log, Segment: new(cluster.SegmentIndex(2)), Node: node}, "log/1/segment/2/node/N4", "log 1, segment 2"},
+		{Subject{Log: log, Segment: new(cluster.SegmentIndex(2)), Node: node},
+			"log/1/segment/2/node/N4", "log 1, segment 2"},
 		{Subject{Log: log, Segment: new(cluster.SegmentIndex(10))}, "log/1/segment/10", "log 1, segment 10"},
 	}
 	for i, test := range tests {
-		if key, name := test.subject.Key(), test.subject.DisplayName(); key != test.key || name != test.name {
-			t.Errorf("%s: got %q and %q", test.key, key, name)
-		}
-		for k, other := range tests {
-			if got := CompareSubjects(&test.subject, &other.subject); got != cmp.Compare(i, k) {
-				t.Errorf("comparing %s with %s gives %d", test.key, other.key, got)
+		t.Run(test.name, func(t *testing.T) {
+			if got := test.subject.Key(); got != test.key {
+				t.Errorf("Key() = %q, want %q", got, test.key)
 			}
-		}
+			if got := test.subject.DisplayName(); got != test.name {
+				t.Errorf("DisplayName() = %q, want %q", got, test.name)
+			}
+			for k, other := range tests {
+				if got, want := CompareSubjects(&test.subject, &other.subject), cmp.Compare(i, k); got != want {
+					t.Errorf("CompareSubjects(%s, %s) = %d, want %d", test.key, other.key, got, want)
+				}
+			}
+		})
 	}
 }
 
 func TestSuppress_LeavesTheSeverityOfTheRest(t *testing.T) {
-	var finding Finding
-	finding.SetAffected(NewSet(LogUnit, Range{First: 0, Last: 1, Severity: Error}, Range{First: 2, Last: 2, Severity: Note}))
-	for log, want := range []struct {
+	errorsOfLogs0And1, noteOfLog2 := Range{First: 0, Last: 1, Severity: Error}, Range{First: 2, Last: 2, Severity: Note}
+	for _, test := range []struct {
+		name         string
+		suppress     []cluster.LogID // one in each call
 		severity     Severity
 		active       int
 		isSuppressed bool
-	}{{Error, 2, false}, {Note, 1, false}, {Error, 3, true}} {
-		finding.Suppress(func(element Subject) *Suppression {
-			if int(*element.Log) != log {
-				return nil
+	}{
+		{name: "one error", suppress: []cluster.LogID{0}, severity: Error, active: 2},
+		{name: "both errors", suppress: []cluster.LogID{0, 1}, severity: Note, active: 1},
+		// A finding that is suppressed as a whole describes all its elements again.
+		{name: "everything", suppress: []cluster.LogID{0, 1, 2}, severity: Error, active: 3, isSuppressed: true},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			var finding Finding
+			finding.SetAffected(NewSet(LogUnit, errorsOfLogs0And1, noteOfLog2))
+			for _, log := range test.suppress {
+				finding.Suppress(func(element Subject) *Suppression {
+					if *element.Log != log {
+						return nil
+					}
+					return &Suppression{Reason: "known"}
+				})
 			}
-			return &Suppression{Reason: "known"}
+			if finding.Severity != test.severity {
+				t.Errorf("Severity = %v, want %v", finding.Severity, test.severity)
+			}
+			if got := finding.Active().Len(); got != test.active {
+				t.Errorf("Active() has %d logs, want %d", got, test.active)
+			}
+			if got := finding.Suppressed != nil; got != test.isSuppressed {
+				t.Errorf("the whole finding is suppressed: %t, want %t", got, test.isSuppressed)
+			}
 		})
-		isSuppressed := finding.Suppressed != nil
-		if finding.Severity != want.severity || finding.Active().Len() != want.active || isSuppressed != want.isSuppressed {
-			t.Errorf("after log %d: got %+v", log, finding)
-		}
 	}
 }
 
+// A minor finding is one that its rule reports below the rule's own severity.
 func TestSeverityFor_NeverRaisesAMinorFinding(t *testing.T) {
 	rule := Rule{Severity: Warning}
-	for _, test := range []struct{ reported, override, want Severity }{
-		{Error, 0, Error}, {Warning, Error, Error}, {Note, Error, Note}, {Error, Note, Note},
+	for _, test := range []struct {
+		name                       string
+		reported, configured, want Severity
+	}{
+		{name: "not configured", reported: Error, want: Error},
+		{name: "raised", reported: Warning, configured: Error, want: Error},
+		{name: "minor finding", reported: Note, configured: Error, want: Note},
+		{name: "lowered", reported: Error, configured: Note, want: Note},
 	} {
-		if got := rule.SeverityFor(test.reported, Settings{Severity: test.override}); got != test.want {
-			t.Errorf("%+v: got %v, want %v", test, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			if got := rule.SeverityFor(test.reported, Settings{Severity: test.configured}); got != test.want {
+				t.Errorf("SeverityFor(%v, %q) = %v, want %v", test.reported, test.configured, got, test.want)
+			}
+		})
 	}
 }
 
 func TestParseSeverity(t *testing.T) {
-	for name, want := range map[string]Severity{"note": Note, "error": Error, "": 0, "off": 0} {
-		if got, err := ParseSeverity(name); got != want || (err != nil) != (want == 0) {
-			t.Errorf("%q: got %v, %v", name, got, err)
-		}
+	for _, test := range []struct {
+		name, text string
+		want       Severity
+		wantErr    bool
+	}{
+		{name: "lowest", text: "note", want: Note},
+		{name: "highest", text: "error", want: Error},
+		{name: "empty", text: "", wantErr: true},
+		{name: "value that disables a rule", text: "off", wantErr: true},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			got, err := ParseSeverity(test.text)
+			if (err != nil) != test.wantErr {
+				t.Fatalf("ParseSeverity(%q) returns the error %v, want an error: %t", test.text, err, test.wantErr)
+			}
+			if got != test.want {
+				t.Errorf("ParseSeverity(%q) = %q, want %q", test.text, got, test.want)
+			}
+		})
 	}
 }

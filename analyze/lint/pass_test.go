@@ -19,7 +19,10 @@ func TestRequireDocuments_MarksUsablePartAsMissing(t *testing.T) {
 	canRun := false
 	rule := &lint.Rule{Run: func(pass *lint.Pass) { canRun = pass.RequireDocuments(documents.BifrostConfig) }}
 	output := rule.Check(capture.Snapshot, nil, lint.Request{})
-	if !canRun || !slices.Equal(output.MissingDocuments, []documents.Kind{documents.BifrostConfig}) {
-		t.Errorf("can run %t, output %+v", canRun, output)
+	if !canRun {
+		t.Error("RequireDocuments(incomplete log metadata) = false, want true")
+	}
+	if want := []documents.Kind{documents.BifrostConfig}; !slices.Equal(output.MissingDocuments, want) {
+		t.Errorf("MissingDocuments = %v, want %v", output.MissingDocuments, want)
 	}
 }

@@ -1,9 +1,12 @@
 package lint
 
 import (
-	"reflect"
-	"strings"
+	"fmt"
+	"slices"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
@@ -12,51 +15,73 @@ import (
 	"restate-lint/snapshots/text"
 )
 
+// The rule requires the nodes configuration, and names the log metadata in the call. The first
+// unknown value in either makes it undecided, and an unparsed one also makes the result false.
 func TestRequireUnderstood_CountsOnlyDocumentsOfRule(t *testing.T) {
 	type values = []snapshots.UnknownValue
 	required := snapshots.UnknownValue{Kind: documents.NodesConfig, Reason: "required"}
 	named := snapshots.UnknownValue{Kind: documents.BifrostConfig, Reason: "named", IsUnparsed: true}
 	unrelated := snapshots.UnknownValue{Kind: documents.PartitionTable, Reason: "unrelated", IsUnparsed: true}
 	for _, test := range []struct {
+		name     string
 		values   values
 		reason   string
 		isParsed bool
 	}{
-		{values{unrelated}, "", true},
-		{values{required}, "required", true},
-		{values{named, required}, "named", false},
-		{values{required, named}, "required", false},
+		{"in another document", values{unrelated}, "", true},
+		{"in a required document", values{required}, "required", true},
+		{"unparsed value first", values{named, required}, "named", false},
+		{"unparsed value last", values{required, named}, "required", false},
 	} {
-		pass := Pass{
-			Snapshot: &snapshots.Snapshot{UnknownValues: test.values},
-			rule:     &Rule{Requires: []documents.Kind{documents.NodesConfig}},
-		}
-		isParsed := pass.RequireUnderstood(documents.BifrostConfig)
-		if isParsed != test.isParsed || pass.output.UndecidedReason != test.reason {
-			t.Errorf("%+v: got %t and %q", test, isParsed, pass.output.UndecidedReason)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			pass := Pass{
+				Snapshot: &snapshots.Snapshot{UnknownValues: test.values},
+				rule:     &Rule{Requires: []documents.Kind{documents.NodesConfig}},
+			}
+			if got := pass.RequireUnderstood(documents.BifrostConfig); got != test.isParsed {
+				t.Errorf("RequireUnderstood() = %t, want %t", got, test.isParsed)
+			}
+			if got := pass.output.UndecidedReason; got != test.reason {
+				t.Errorf("UndecidedReason = %q, want %q", got, test.reason)
+			}
+		})
 	}
 }
 
+// snapshotWithNodes returns a capture whose only document is a complete nodes configuration.
 func snapshotWithNodes() *snapshots.Snapshot {
 	return &snapshots.Snapshot{Documents: []*documents.Document{{Kind: documents.NodesConfig, Complete: true}}}
 }
 
-func TestPass_IsCompleteUntilMarkedMissing(t *testing.T) {
+func TestPass_AbsentDocumentIsNotUsable(t *testing.T) {
 	pass := Pass{Snapshot: snapshotWithNodes()}
-	if pass.IsComplete(documents.BifrostConfig) || pass.RequireDocuments(documents.BifrostConfig) {
-		t.Error("an absent document is usable")
+	if pass.IsComplete(documents.BifrostConfig) {
+		t.Error("IsComplete(absent document) = true, want false")
 	}
-	for _, isKnown := range []bool{true, false} {
-		if pass.Require(isKnown, documents.NodesConfig) != isKnown || pass.RequireKnown(isKnown, "why") != isKnown {
-			t.Errorf("the argument %t is not returned", isKnown)
-		}
-		if got := pass.IsComplete(documents.NodesConfig); got != isKnown {
-			t.Errorf("after Require(%t), IsComplete is %t", isKnown, got)
-		}
+	if pass.RequireDocuments(documents.BifrostConfig) {
+		t.Error("RequireDocuments(absent document) = true, want false")
 	}
 }
 
+func TestPass_IsCompleteUntilMarkedMissing(t *testing.T) {
+	for _, isKnown := range []bool{true, false} {
+		t.Run(fmt.Sprintf("known=%t", isKnown), func(t *testing.T) {
+			pass := Pass{Snapshot: snapshotWithNodes()}
+			pass.MarkMissing(documents.BifrostConfig) // does not affect the nodes configuration
+			if got := pass.Require(isKnown, documents.NodesConfig); got != isKnown {
+				t.Errorf("Require(%t) = %t, want its argument", isKnown, got)
+			}
+			if got := pass.RequireKnown(isKnown, "why"); got != isKnown {
+				t.Errorf("RequireKnown(%t) = %t, want its argument", isKnown, got)
+			}
+			if got := pass.IsComplete(documents.NodesConfig); got != isKnown {
+				t.Errorf("IsComplete() after Require(%t) = %t, want %t", isKnown, got, isKnown)
+			}
+		})
+	}
+}
+
+// fixedChecks are the checks of a rule that uses the model. They are the same for every model.
 type fixedChecks Checks
 
 func (c fixedChecks) Bind(Model) Checks { return Checks(c) }
@@ -67,38 +92,61 @@ func TestRule_CheckSelectsFunctionsByDocuments(t *testing.T) {
 	run, partial := reporting("run"), reporting("partial")
 	model := fixedChecks{ReportFaults: reporting("faults"), Run: run, RunPartial: partial}
 	present, absent := []documents.Kind{documents.NodesConfig}, []documents.Kind{documents.BifrostConfig}
-	for want, rule := range map[string]Rule{
-		"run":            {Requires: present, Run: run, RunPartial: partial},
-		"partial":        {Requires: absent, Run: run, RunPartial: partial},
-		"":               {Requires: absent, Run: run},
-		"faults run":     {Requires: present, WithModel: model},
-		"faults partial": {Requires: absent, WithModel: model},
+	for _, test := range []struct {
+		name string
+		rule Rule
+		want []string
+	}{
+		{"document present", Rule{Requires: present, Run: run, RunPartial: partial}, []string{"run"}},
+		{"document absent", Rule{Requires: absent, Run: run, RunPartial: partial}, []string{"partial"}},
+		{"document absent without RunPartial", Rule{Requires: absent, Run: run}, nil},
+		{"document present with a model", Rule{Requires: present, WithModel: model}, []string{"faults", "run"}},
+		{"document absent with a model", Rule{Requires: absent, WithModel: model}, []string{"faults", "partial"}},
 	} {
-		output := rule.Check(snapshotWithNodes(), nil, Request{})
-		titles := lists.Map(output.Findings, func(f Reported) string { return f.Title })
-		if strings.Join(titles, " ") != want || output.Crash != "" {
-			t.Errorf("got %q and the crash %q, want %q", titles, output.Crash, want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			output := test.rule.Check(snapshotWithNodes(), nil, Request{})
+			if output.Crash != "" {
+				t.Fatalf("Check() crashed: %s", output.Crash)
+			}
+			titles := lists.Map(output.Findings, func(f Reported) string { return f.Title })
+			if !slices.Equal(titles, test.want) {
+				t.Errorf("Check() ran the functions %q, want %q", titles, test.want)
+			}
+		})
 	}
 }
 
-func TestReportAs_CompletesFinding(t *testing.T) {
+func TestReportAs_AddsTitleAndCurrentFault(t *testing.T) {
 	pass := Pass{rule: &Rule{Severity: Error}}
 	subject, fault := Subject{Log: new(cluster.LogID(2))}, Fault{Kind: "sealed", Index: 1}
-	pass.ForFault(fault, func() { pass.ReportAs(Predicate{"is sealed", "are sealed"}, Finding{Subject: subject}) })
+	pass.ForFault(fault, func() {
+		pass.ReportAs(Predicate{One: "is sealed", Many: "are sealed"}, Finding{Subject: subject})
+	})
+	pass.Report(Finding{Title: "After the fault"})
+	want := []Reported{
+		{Finding: Finding{Title: "Log 2 is sealed", Subject: subject, Fault: fault}, Plural: "are sealed"},
+		{Finding: Finding{Title: "After the fault"}},
+	}
+	if diff := cmp.Diff(want, pass.output.Findings, cmpopts.EquateComparable(text.Position{})); diff != "" {
+		t.Errorf("the reported findings mismatch (-want +got):\n%s", diff)
+	}
+}
+
+// A range without a severity takes that of the finding, which then takes that of its worst range.
+func TestReport_CompletesSeveritiesAndLimitsEvidence(t *testing.T) {
+	pass := Pass{rule: &Rule{Severity: Error}}
 	pass.Report(Finding{
 		Title: "Own", Severity: Note, Evidence: make([]Evidence, MaxExamples+1),
 		Affected: NewSet(LogUnit, Range{}, Range{First: 1, Last: 1, Severity: Warning}),
 	})
 	want := []Reported{
-		{Finding: Finding{Title: "Log 2 is sealed", Subject: subject, Fault: fault}, Plural: "are sealed"},
 		{Finding: Finding{
 			Title: "Own", Severity: Warning, Evidence: make([]Evidence, MaxExamples),
 			Affected: NewSet(LogUnit, Range{Severity: Note}, Range{First: 1, Last: 1, Severity: Warning}),
 		}},
 	}
-	if got := pass.output.Findings; !reflect.DeepEqual(got, want) {
-		t.Errorf("got %+v, want %+v", got, want)
+	if diff := cmp.Diff(want, pass.output.Findings, cmpopts.EquateComparable(text.Position{})); diff != "" {
+		t.Errorf("the reported findings mismatch (-want +got):\n%s", diff)
 	}
 }
 
@@ -108,22 +156,29 @@ func TestReportOnce_RemembersEveryPosition(t *testing.T) {
 		pass.ReportOnce(Finding{Pos: text.Position{Offset: offset}})
 	}
 	if got := len(pass.output.Findings); got != 2 {
-		t.Errorf("got %d findings, want 2", got)
+		t.Errorf("ReportOnce added %d findings, want one for each of the 2 positions", got)
 	}
 }
 
 func TestWantsDetails_EndsAtLimit(t *testing.T) {
 	for count, want := range map[int]bool{maxDetailedFindings - 1: true, maxDetailedFindings: false} {
-		pass := Pass{output: Output{Findings: make([]Reported, count)}}
-		if got := pass.WantsDetails(); got != want {
-			t.Errorf("after %d findings: got %t, want %t", count, got, want)
-		}
+		t.Run(fmt.Sprintf("after %d findings", count), func(t *testing.T) {
+			pass := Pass{output: Output{Findings: make([]Reported, count)}}
+			if got := pass.WantsDetails(); got != want {
+				t.Errorf("WantsDetails() = %t, want %t", got, want)
+			}
+		})
 	}
 }
 
 func TestCheckRequirements_RunsOnPartialRepository(t *testing.T) {
-	snapshot := &snapshots.Snapshot{Documents: []*documents.Document{{Kind: documents.SnapshotRepository}}}
-	if missing, canRun := CheckRequirements(snapshot, documents.SnapshotRepository); len(missing) != 1 || !canRun {
-		t.Errorf("missing %v, can run %t", missing, canRun)
+	partial := &documents.Document{Kind: documents.SnapshotRepository, Complete: false}
+	snapshot := &snapshots.Snapshot{Documents: []*documents.Document{partial}}
+	missing, canRun := CheckRequirements(snapshot, documents.SnapshotRepository)
+	if want := []documents.Kind{documents.SnapshotRepository}; !slices.Equal(missing, want) {
+		t.Errorf("CheckRequirements() returns %v as missing, want %v", missing, want)
+	}
+	if !canRun {
+		t.Error("CheckRequirements() returns canRun = false, want true")
 	}
 }

@@ -1,6 +1,7 @@
 package lint_test
 
 import (
+	"slices"
 	"testing"
 
 	"golang.org/x/tools/txtar"
@@ -10,6 +11,7 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
+// In a partial nodes configuration, registered nodes would appear unknown.
 func TestCheckRequirements_RunsOnPartialLogsButNotPartialNodes(t *testing.T) {
 	s := testcapture.ReadArchive(t, "partial", txtar.Parse([]byte(`-- nodes_config.json --
 {"version":1,"cluster_name":"c","name_lookup":{},"nodes":[]}
@@ -22,16 +24,23 @@ func TestCheckRequirements_RunsOnPartialLogsButNotPartialNodes(t *testing.T) {
 		d.Complete = false
 	}
 	for _, test := range []struct {
+		name     string
 		required []documents.Kind
 		canRun   bool
 	}{
-		{[]documents.Kind{documents.BifrostConfig, documents.LiveConfig}, true},
-		{[]documents.Kind{documents.NodesConfig, documents.BifrostConfig}, false},
-		{[]documents.Kind{documents.PartitionTable}, false},
-		{[]documents.Kind{documents.SnapshotRepository}, false},
+		{"partial logs and settings", []documents.Kind{documents.BifrostConfig, documents.LiveConfig}, true},
+		{"partial nodes and logs", []documents.Kind{documents.NodesConfig, documents.BifrostConfig}, false},
+		{"absent partition table", []documents.Kind{documents.PartitionTable}, false},
+		{"absent repository", []documents.Kind{documents.SnapshotRepository}, false},
 	} {
-		if missing, canRun := lint.CheckRequirements(s.Snapshot, test.required...); canRun != test.canRun || len(missing) != len(test.required) {
-			t.Errorf("%v: missing %v, can run %t", test.required, missing, canRun)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			missing, canRun := lint.CheckRequirements(s.Snapshot, test.required...)
+			if !slices.Equal(missing, test.required) {
+				t.Errorf("CheckRequirements(%v) returns %v as missing, want all of them", test.required, missing)
+			}
+			if canRun != test.canRun {
+				t.Errorf("CheckRequirements(%v) returns canRun = %t, want %t", test.required, canRun, test.canRun)
+			}
+		})
 	}
 }

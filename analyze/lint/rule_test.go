@@ -1,8 +1,10 @@
 package lint
 
 import (
-	"reflect"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
@@ -12,10 +14,10 @@ func TestRule_CheckKeepsOutputBeforePanic(t *testing.T) {
 	rule := Rule{Severity: Warning, Run: func(p *Pass) {
 		p.RequireKnown(true, "known")
 		p.RequireKnown(false, "first")
-		p.MarkUndecided("second")
+		p.MarkUndecided("second") // only the first reason is kept
 		p.Require(true, documents.BifrostConfig)
-		p.Target()
-		for range 2 {
+		p.Target()    // sets DependsOnTarget
+		for range 2 { // the repetition adds nothing
 			p.Require(false, documents.NodesConfig)
 			p.ReportOnce(Finding{Title: "Title", Affected: NewSet(LogUnit, Range{})})
 		}
@@ -30,8 +32,8 @@ func TestRule_CheckKeepsOutputBeforePanic(t *testing.T) {
 		Crash:            "crash",
 		DependsOnTarget:  true,
 	}
-	if !reflect.DeepEqual(got, want) {
-		t.Errorf("got %+v, want %+v", got, want)
+	if diff := cmp.Diff(want, got, cmpopts.EquateComparable(finding.Pos)); diff != "" {
+		t.Errorf("Check() mismatch (-want +got):\n%s", diff)
 	}
 }
 
@@ -41,8 +43,10 @@ func TestOption_ConfiguredZeroOverridesDefault(t *testing.T) {
 		request: Request{Options: map[string]int64{"set": 0}},
 	}
 	for name, want := range map[string]int64{"unset": 3, "set": 0} {
-		if got := pass.Option(name); got != want {
-			t.Errorf("%s: got %d, want %d", name, got, want)
-		}
+		t.Run(name, func(t *testing.T) {
+			if got := pass.Option(name); got != want {
+				t.Errorf("Option(%q) = %d, want %d", name, got, want)
+			}
+		})
 	}
 }

@@ -1,18 +1,19 @@
 package lint
 
 import (
-	"slices"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
 )
 
 func TestSet_LinesGroupByLogAndSeverity(t *testing.T) {
 	set := NewSet(SegmentUnit,
-		Range{3, 0, 4, Note, nil, false},
-		Range{3, 5, 5, Error, &Suppression{Reason: "a"}, false},
-		Range{3, 6, 6, Error, &Suppression{Reason: "b"}, false},
-		Range{3, 7, 7, Error, nil, false},
-		Range{3, 9, 9, Error, nil, false},
-		Range{4, 1, 1, Error, nil, false},
+		Range{Log: 3, First: 0, Last: 4, Severity: Note},
+		Range{Log: 3, First: 5, Last: 5, Severity: Error, Suppressed: &Suppression{Reason: "a"}},
+		Range{Log: 3, First: 6, Last: 6, Severity: Error, Suppressed: &Suppression{Reason: "b"}},
+		Range{Log: 3, First: 7, Last: 7, Severity: Error},
+		Range{Log: 3, First: 9, Last: 9, Severity: Error},
+		Range{Log: 4, First: 1, Last: 1, Severity: Error},
 	)
 	want := []string{
 		"error: log 3, segments 7, 9",
@@ -20,7 +21,7 @@ func TestSet_LinesGroupByLogAndSeverity(t *testing.T) {
 		"suppressed error: log 3, segments 5-6",
 		"error: log 4, segment 1",
 	}
-	if got := set.Lines(); !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+	if diff := cmp.Diff(want, set.Lines()); diff != "" {
+		t.Errorf("Lines() mismatch (-want +got):\n%s", diff)
 	}
 }

@@ -10,6 +10,6 @@ import (
 func TestDisplayName_NamesTheDocumentOfAPart(t *testing.T) {
 	subject := lint.DocumentSubject(documents.NodesConfig, "features")
 	if got, want := subject.DisplayName(), "document/nodes_config/part/features"; got != want {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("DisplayName() = %q, want %q", got, want)
 	}
 }

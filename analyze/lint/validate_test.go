@@ -5,13 +5,14 @@ import "testing"
 func TestValidate_RejectsEachMistake(t *testing.T) {
 	run := func(*Pass) {}
 	other := &Rule{ID: "other", Severity: Note, WithModel: fixedChecks{Run: run}}
+	// with returns two valid rules, after a change to the second.
 	with := func(change func(*Rule)) []*Rule {
 		rule := &Rule{ID: "custom-1", Severity: Error, Run: run}
 		change(rule)
 		return []*Rule{other, rule}
 	}
 	if err := Validate(with(func(*Rule) {})); err != nil {
-		t.Errorf("valid rules: %v", err)
+		t.Fatalf("Validate(unchanged rules) = %v, want no error", err)
 	}
 	for name, rules := range map[string][]*Rule{
 		"empty list":        nil,
@@ -27,8 +28,10 @@ func TestValidate_RejectsEachMistake(t *testing.T) {
 		"empty WithModel":   with(func(r *Rule) { r.Run, r.WithModel = nil, fixedChecks{} }),
 		"Run and WithModel": with(func(r *Rule) { r.WithModel = other.WithModel }),
 	} {
-		if Validate(rules) == nil {
-			t.Errorf("%s: no error", name)
-		}
+		t.Run(name, func(t *testing.T) {
+			if Validate(rules) == nil {
+				t.Error("Validate() = nil, want an error")
+			}
+		})
 	}
 }

@@ -7,39 +7,61 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/google/go-cmp/cmp"
+
 	"restate-lint/analyze/noderefs"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
 )
 
+// segmentJSON returns the entry of a chain for a replicated segment of log 0.
 func segmentJSON(index int, sequencer, nodeset string) string {
-	params := fmt.Sprintf(`{"loglet_id":%d,"sequencer":%q,"replication":{"node":1},"nodeset":%s}`, index, sequencer, nodeset)
+	params := fmt.Sprintf(`{"loglet_id":%d,"sequencer":%q,"replication":{"node":1},"nodeset":%s}`,
+		index, sequencer, nodeset)
 	return fmt.Sprintf(`[%d,{"kind":"replicated","params":%q,"index":%d}]`, 1+10*index, params, index)
 }
 
 func TestForNodes_FindsEachReferenceOnce(t *testing.T) {
-	chain := []string{segmentJSON(0, "N3:1", "[1,2,1]"), `[11,{"kind":"replicated","params":"?","index":1}]`,
-		segmentJSON(2, "N2:1", "[1,4]")}
+	chain := []string{
+		segmentJSON(0, "N3:1", "[1,2,1]"), // sealed, and lists N1 twice
+		`[11,{"kind":"replicated","params":"?","index":1}]`,
+		segmentJSON(2, "N2:1", "[1,4]"), // open
+	}
 	logs := `{"version":1,"logs":[[0,{"chain":[` + strings.Join(chain, ",") + `]}]]}`
 	s, err := load.ReadFS("", fstest.MapFS{"logs.json": {Data: []byte(logs)}}, "logs.json")
 	if err != nil {
 		t.Fatal(err)
 	}
 	index := noderefs.ForNodes(s.Snapshot, 3, 1, 2, 9)
-	if !slices.Equal(index.ReferencedNodes(), []cluster.NodeID{1, 2, 3}) || index.UndecodableSegments != 1 {
-		t.Errorf("got referenced nodes %v and %d undecodable segments", index.ReferencedNodes(), index.UndecodableSegments)
+	if got, want := index.ReferencedNodes(), []cluster.NodeID{1, 2, 3}; !slices.Equal(got, want) {
+		t.Errorf("ReferencedNodes() = %v, want %v", got, want)
 	}
-	for id, want := range map[cluster.NodeID]string{
-		1: "open [0_2], sealed [0_0], sequences [], needed true",
-		2: "open [], sealed [0_0], sequences [0_2], needed true",
-		3: "open [], sealed [], sequences [0_0], needed false",
-		9: "open [], sealed [], sequences [], needed false",
+	if got := index.UndecodableSegments; got != 1 {
+		t.Errorf("UndecodableSegments = %d, want 1", got)
+	}
+
+	type references struct {
+		OpenNodesets, SealedNodesets, SequencerOf string
+		IsNeeded                                  bool
+	}
+	for id, want := range map[cluster.NodeID]references{
+		1: {OpenNodesets: "0_2", SealedNodesets: "0_0", IsNeeded: true},
+		2: {SealedNodesets: "0_0", SequencerOf: "0_2", IsNeeded: true},
+		3: {SequencerOf: "0_0"}, // a sealed segment needs no sequencer
+		9: {},
 	} {
-		n := index.Lookup(id)
-		got := fmt.Sprintf("open %v, sealed %v, sequences %v, needed %t", n.Nodesets.Filter(noderefs.Open),
-			n.Nodesets.Filter(noderefs.Sealed), n.SequencerOf, n.IsNeeded())
-		if got != want {
-			t.Errorf("%v: %s, want %s", id, got, want)
-		}
+		t.Run(id.String(), func(t *testing.T) {
+			refs := index.Lookup(id)
+			got := references{
+				OpenNodesets:   wording.Join(refs.Nodesets.Filter(noderefs.Open), " "),
+				SealedNodesets: wording.Join(refs.Nodesets.Filter(noderefs.Sealed), " "),
+				SequencerOf:    wording.Join(refs.SequencerOf, " "),
+				IsNeeded:       refs.IsNeeded(),
+			}
+			if diff := cmp.Diff(want, got); diff != "" {
+				t.Errorf("Lookup(%v) mismatch (-want +got):\n%s", id, diff)
+			}
+		})
 	}
 }

@@ -21,19 +21,29 @@ func TestText_NamesOnlyFirstErrorOfEachDamagedFile(t *testing.T) {
 		{Kind: "nodes_config", Source: "b.json", Reason: "error B1", Damaged: true},
 	}
 	got := string(testresult.Text(t, page.Options{}, r))
-	if !strings.Contains(got, "error A1") || strings.Contains(got, "rror A2") || !strings.Contains(got, "error B1") {
-		t.Error(got)
+	for _, want := range []string{"error A1", "error B1"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("the report lacks %q:\n%s", want, got)
+		}
+	}
+	if strings.Contains(got, "A2") {
+		t.Errorf("the report has error A2, want only the first error of a.json:\n%s", got)
 	}
 }
 
 func TestText_PartialExportListsUncheckedRulesOnlyOnRequest(t *testing.T) {
 	s := testresult.Small(t).Capture
-	s.Logs, s.Documents = nil, slices.DeleteFunc(s.Documents, func(d *documents.Document) bool { return d.Kind == documents.BifrostConfig })
-	for _, all := range []bool{false, true} {
-		r := invariant.Check(t, s, rules.All(), analyze.Options{})
-		got := string(testresult.Text(t, page.Options{ShowAllMissingDocuments: all}, r))
-		if strings.Contains(got, "rules that need") != all {
-			t.Errorf("all missing documents %t:\n%s", all, got)
-		}
+	s.Logs = nil
+	s.Documents = slices.DeleteFunc(s.Documents, func(d *documents.Document) bool {
+		return d.Kind == documents.BifrostConfig
+	})
+	r := invariant.Check(t, s, rules.All(), analyze.Options{})
+	for name, isRequested := range map[string]bool{"by default": false, "on request": true} {
+		t.Run(name, func(t *testing.T) {
+			output := string(testresult.Text(t, page.Options{ShowAllMissingDocuments: isRequested}, r))
+			if got := strings.Contains(output, "rules that need"); got != isRequested {
+				t.Errorf("the report lists the unchecked rules: %t, want %t:\n%s", got, isRequested, output)
+			}
+		})
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
@@ -31,7 +33,7 @@ func TestAddFindings_PrintsEachFindingOnceInFull(t *testing.T) {
 		list.AddFindings([]ListedProblem{{Problem: problem}, {Problem: problem}}, []*lint.Finding{suppressed})
 		return string(page.RenderText(list.Page))
 	}
-	assertText(t, render(false), `
+	const want = `
 error[rule]: Title
   --> f:2:4
     |
@@ -44,55 +46,96 @@ error[rule]: Title
 note[rule] (suppressed): Other
     = entity    rule@cluster#2
     = reason    by configuration: known (ops, until 2027-01-31)
-`)
-	if got := render(true); strings.Contains(got, "1, 4]") {
-		t.Errorf("a comment has an excerpt:\n%s", got)
-	}
+`
+	t.Run("on a terminal", func(t *testing.T) {
+		if diff := cmp.Diff(want, render(false)); diff != "" {
+			t.Errorf("AddFindings() mismatch (-want +got):\n%s", diff)
+		}
+	})
+	t.Run("in a comment", func(t *testing.T) {
+		if got := render(true); strings.Contains(got, "1, 4]") {
+			t.Errorf("AddFindings() prints\n%s\nwant no excerpt of the source", got)
+		}
+	})
 }
 
 func TestFindingDetails_OmitsWhatOnlyRepeats(t *testing.T) {
 	seen := []lint.Evidence{{Message: "a"}}
 	oneLog := lint.NewSet(lint.LogUnit, lint.Range{})
 	twoLogs := lint.NewSet(lint.LogUnit, lint.Range{Last: 1, Severity: lint.Note})
-	for want, finding := range map[string]lint.Finding{
-		"observed=a; expected=b; why=c": {Observed: "a", Expected: "b", Why: "c"},
-		"caused by=a, b; fix=c":         {CausedBy: []string{"a", "b"}, Steps: []actions.Step{{Do: message.New("c")}}},
-		"observed=a":                    {Observed: "a", Evidence: seen, Affected: oneLog},
-
-		"affects=note: logs 0-1; observed=a; evidence=a": {Observed: "a", Evidence: seen, Affected: twoLogs},
-		"evidence=log 0, segment 0: nodeset [N4]":        memberFinding(lint.Error),
+	for _, test := range []struct {
+		name    string
+		finding lint.Finding
+		want    string
+	}{
+		{"texts", lint.Finding{Observed: "a", Expected: "b", Why: "c"}, "observed=a; expected=b; why=c"},
+		{"causes and steps", lint.Finding{CausedBy: []string{"a", "b"}, Steps: []actions.Step{{Do: message.New("c")}}},
+			"caused by=a, b; fix=c"},
+		{"evidence repeats the observation", lint.Finding{Observed: "a", Evidence: seen, Affected: oneLog},
+			"observed=a"},
+		{"evidence of one of two logs", lint.Finding{Observed: "a", Evidence: seen, Affected: twoLogs},
+			"affects=note: logs 0-1; observed=a; evidence=a"},
+		{"evidence with a nodeset", memberFinding(lint.Error), "evidence=log 0, segment 0: nodeset [N4]"},
 	} {
-		details := lists.Map(FindingDetails(&finding, " "), func(d [2]string) string { return d[0] + "=" + d[1] })
-		assertText(t, strings.Join(details, "; "), want)
+		t.Run(test.name, func(t *testing.T) {
+			details := lists.Map(FindingDetails(&test.finding, " "), labelAndText)
+			if got := strings.Join(details, "; "); got != test.want {
+				t.Errorf("FindingDetails() = %q, want %q", got, test.want)
+			}
+		})
 	}
 }
 
+// labelAndText returns one entry of FindingDetails as "label=text".
+func labelAndText(detail [2]string) string { return detail[0] + "=" + detail[1] }
+
 func TestFindingDetails_CountsLinesBeyondLimit(t *testing.T) {
-	for extra, want := range map[cluster.LogID]string{0: "log 11", 2: "and 2 more lines"} {
-		finding := lint.Finding{Affected: lint.Set{Unit: lint.SegmentUnit}}
-		for log := range MaxRangeLinesShown + extra {
-			finding.Affected.Append(lint.Range{Log: log})
-		}
-		details := FindingDetails(&finding, " ")
-		if len(details) > MaxRangeLinesShown+1 || !strings.Contains(details[len(details)-1][1], want) {
-			t.Errorf("got %q, want %q in the last line", details, want)
-		}
+	for _, test := range []struct {
+		name     string
+		logs     cluster.LogID // the number of affected logs, each of which takes one line
+		wantLast string
+	}{
+		{"at the limit", MaxRangeLinesShown, "log 11"},
+		{"beyond the limit", MaxRangeLinesShown + 2, "and 2 more lines"},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			finding := lint.Finding{Affected: lint.Set{Unit: lint.SegmentUnit}}
+			for log := range test.logs {
+				finding.Affected.Append(lint.Range{Log: log})
+			}
+			details := FindingDetails(&finding, " ")
+			if got, limit := len(details), MaxRangeLinesShown+1; got > limit {
+				t.Errorf("FindingDetails() has %d lines, want at most %d", got, limit)
+			}
+			if last := labelAndText(details[len(details)-1]); !strings.Contains(last, test.wantLast) {
+				t.Errorf("FindingDetails() ends with %q, want %q in it", last, test.wantLast)
+			}
+		})
 	}
 }
 
 func TestFindingParagraph_HasOnlyFirstNodeset(t *testing.T) {
 	finding := lint.Finding{Title: "a", Observed: "b", Why: "c", Evidence: []lint.Evidence{{Message: "d"}}}
-	assertText(t, FindingParagraph(&finding), "a; b; c")
+	if got, want := FindingParagraph(&finding), "a; b; c"; got != want {
+		t.Errorf("FindingParagraph(no nodeset) = %q, want %q", got, want)
+	}
 	finding.Evidence = memberFinding(lint.Error, lint.Error).Evidence
-	assertText(t, FindingParagraph(&finding), "a; log 0, segment 0: nodeset [N4]; b; c")
+	if got, want := FindingParagraph(&finding), "a; log 0, segment 0: nodeset [N4]; b; c"; got != want {
+		t.Errorf("FindingParagraph(two nodesets) = %q, want %q", got, want)
+	}
 }
 
 func TestFormatSuppression_OmitsAbsentTerms(t *testing.T) {
-	assertText(t, formatSuppression(&lint.Suppression{By: lint.ByConfiguration, Reason: "a"}), "by configuration: a")
+	got := formatSuppression(&lint.Suppression{By: lint.ByConfiguration, Reason: "a"})
+	if want := "by configuration: a"; got != want {
+		t.Errorf("formatSuppression(no owner, no expiry) = %q, want %q", got, want)
+	}
 }
 
 func TestCutExcerpt_KeepsLineThatJustFits(t *testing.T) {
 	want := strings.Repeat("a", excerptWidth)
 	got, _ := CutExcerpt(text.Line{Text: []byte(want), StartColumn: 1, Pos: text.Position{Column: excerptWidth}})
-	assertText(t, got, want)
+	if got != want {
+		t.Errorf("CutExcerpt() = %q, want the whole line of %d columns", got, excerptWidth)
+	}
 }

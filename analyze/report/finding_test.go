@@ -1,40 +1,43 @@
 package report
 
 import (
-	"reflect"
-	"strings"
+	"slices"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 )
 
 func TestNewFinding_ListsObservationOnceAndFirst(t *testing.T) {
 	for _, test := range []struct {
-		observed string
-		want     string
+		name, observed string
+		want           []string
 	}{
-		{"", "listed"},
-		{"listed", "listed"},
-		{"other", "other listed"},
+		{"no observation", "", []string{"listed"}},
+		{"observation is in the evidence", "listed", []string{"listed"}},
+		{"observation is not in the evidence", "other", []string{"other", "listed"}},
 	} {
-		finding := lint.Finding{Observed: test.observed, Evidence: []lint.Evidence{{Message: "listed"}}}
-		var messages []string
-		for _, evidence := range NewFinding(&finding, nil).Evidence {
-			messages = append(messages, evidence.Message)
-		}
-		if got := strings.Join(messages, " "); got != test.want {
-			t.Errorf("%+v: got %v, want %v", test, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			finding := lint.Finding{Observed: test.observed, Evidence: []lint.Evidence{{Message: "listed"}}}
+			got := lists.Map(NewFinding(&finding, nil).Evidence, func(e Evidence) string { return e.Message })
+			if !slices.Equal(got, test.want) {
+				t.Errorf("NewFinding() has the evidence %q, want %q", got, test.want)
+			}
+		})
 	}
 }
 
 func TestNewSet_OnlySegmentsHaveLog(t *testing.T) {
 	for unit, log := range map[lint.Unit]*cluster.LogID{lint.SegmentUnit: new(cluster.LogID), lint.LogUnit: nil} {
-		got := NewSet(lint.NewSet(unit, lint.Range{First: 2, Last: 4, Severity: lint.Note}))
-		want := Set{Unit: unit, Count: 3, Ranges: []Range{{Log: log, First: 2, Last: 4, Severity: lint.Note}}}
-		if !reflect.DeepEqual(got, want) {
-			t.Errorf("got %+v, want %+v", got, want)
-		}
+		t.Run(string(unit), func(t *testing.T) {
+			got := NewSet(lint.NewSet(unit, lint.Range{First: 2, Last: 4, Severity: lint.Note}))
+			want := Set{Unit: unit, Count: 3, Ranges: []Range{{Log: log, First: 2, Last: 4, Severity: lint.Note}}}
+			if diff := cmp.Diff(want, got); diff != "" {
+				t.Errorf("NewSet() mismatch (-want +got):\n%s", diff)
+			}
+		})
 	}
 }

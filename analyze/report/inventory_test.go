@@ -1,7 +1,6 @@
 package report
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -23,64 +22,86 @@ func printed(options page.Options, add func(*page.Page)) string {
 	return strings.Join(strings.Fields(string(page.RenderText(p))), " ")
 }
 
-func assertText(t *testing.T, got, want string) {
-	t.Helper()
-	if got != want {
-		t.Errorf("\ngot  %q\nwant %q", got, want)
-	}
-}
-
 func TestFormatInventory_TellsZeroFromUnknown(t *testing.T) {
 	type inventory = analyze.Inventory
 	release := cluster.Release{Major: 1, Minor: 7, Patch: 2}
 	for _, test := range []struct {
-		counts  inventory
+		name    string
+		counts  inventory // -1 means unknown
 		damaged documents.Kind
 		want    string
 	}{
-		{inventory{}, "", "cluster of unknown name · 0 nodes, 0 logs, 0 partitions"},
-		{inventory{Nodes: -1, Logs: -1, Partitions: -1}, "",
+		{"empty documents", inventory{}, "", "cluster of unknown name · 0 nodes, 0 logs, 0 partitions"},
+		{"no documents", inventory{Nodes: -1, Logs: -1, Partitions: -1}, "",
 			"cluster of unknown name · nodes not captured, logs not captured"},
-		{inventory{Nodes: 3, Removed: 1, Logs: 4, Partitions: 5}, documents.NodesConfig,
+		{"damaged nodes configuration", inventory{Nodes: 3, Removed: 1, Logs: 4, Partitions: 5}, documents.NodesConfig,
 			"Restate version unknown · at least 2 nodes (and 1 removed), 4 logs, 5 partitions"},
-		{inventory{Nodes: 1, Partitions: -1, Release: cluster.Exactly(release)}, documents.BifrostConfig,
+		{"damaged log metadata",
+			inventory{Nodes: 1, Partitions: -1, Release: cluster.Exactly(release)}, documents.BifrostConfig,
 			"Restate 1.7.2 · 1 node, logs unreadable"},
-		{inventory{Nodes: 2, Partitions: -1, Releases: []cluster.Release{release}, ReleasesUnknown: true}, "",
+		{"one release unknown",
+			inventory{Nodes: 2, Partitions: -1, Releases: []cluster.Release{release}, ReleasesUnknown: true}, "",
 			"Restate 1.7.2 and an unknown version · 2 nodes, 0 logs"},
 	} {
-		assertText(t, FormatInventory("", &test.counts, test.damaged), test.want)
+		t.Run(test.name, func(t *testing.T) {
+			if got := FormatInventory("", &test.counts, test.damaged); got != test.want {
+				t.Errorf("FormatInventory() = %q, want %q", got, test.want)
+			}
+		})
 	}
 }
 
 func TestAddInventory_WarnsOnlyOfNewerRelease(t *testing.T) {
-	for release, want := range map[cluster.Release]bool{{}: false, {Major: 9}: true} {
-		counts := &analyze.Inventory{NewerRelease: release}
-		got := printed(page.Options{}, func(p *page.Page) { AddInventory(p, "prod", counts) })
-		if !strings.HasPrefix(got, "prod") || strings.Contains(got, release.String()+" is newer") != want {
-			t.Errorf("%v: got %q", release, got)
-		}
+	for _, test := range []struct {
+		name        string
+		newer       cluster.Release
+		wantWarning bool
+	}{
+		{"known release", cluster.Release{}, false},
+		{"newer release", cluster.Release{Major: 9}, true},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			counts := &analyze.Inventory{NewerRelease: test.newer}
+			got := printed(page.Options{}, func(p *page.Page) { AddInventory(p, "prod", counts) })
+			if !strings.HasPrefix(got, "prod") {
+				t.Errorf("AddInventory() prints %q, want the name of the cluster first", got)
+			}
+			if strings.Contains(got, test.newer.String()+" is newer") != test.wantWarning {
+				t.Errorf("AddInventory() prints %q, want a warning: %t", got, test.wantWarning)
+			}
+		})
 	}
 }
 
 func TestAddLegend_NamesOnlyInvolvedNodesOfLargeCluster(t *testing.T) {
 	const limit = maxNodeNamesShown
+	involved := []cluster.NodeID{2}
 	for _, test := range []struct {
-		nodes   cluster.NodeID
-		showAll bool
-		want    int
+		name      string
+		nodes     cluster.NodeID
+		showAll   bool
+		wantNames int
 	}{
-		{0, false, 0}, {limit, false, limit}, {limit + 1, false, 1}, {limit + 1, true, limit + 1},
+		{name: "no names", nodes: 0, wantNames: 0},
+		{name: "at the limit", nodes: limit, wantNames: limit},
+		{name: "beyond the limit", nodes: limit + 1, wantNames: len(involved)},
+		{name: "beyond the limit with ShowAll", nodes: limit + 1, showAll: true, wantNames: limit + 1},
 	} {
-		var names []analyze.NodeName
-		for id := range test.nodes {
-			names = append(names, analyze.NodeName{Node: id, Name: "name"})
-		}
-		p := &page.Page{Options: page.Options{ShowAll: test.showAll}}
-		AddLegend(p, names, []cluster.NodeID{2})
-		got := string(page.RenderText(p))
-		if strings.Count(got, "=name") != test.want || (got == "") != (test.want == 0) {
-			t.Errorf("%+v: got %q", test, got)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			var names []analyze.NodeName
+			for id := range test.nodes {
+				names = append(names, analyze.NodeName{Node: id, Name: "name"})
+			}
+			p := &page.Page{Options: page.Options{ShowAll: test.showAll}}
+			AddLegend(p, names, involved)
+			got := string(page.RenderText(p))
+			if strings.Count(got, "=name") != test.wantNames {
+				t.Errorf("AddLegend() prints %q, want %d names", got, test.wantNames)
+			}
+			if test.wantNames == 0 && got != "" {
+				t.Errorf("AddLegend() prints %q, want nothing", got)
+			}
+		})
 	}
 }
 
@@ -90,30 +111,40 @@ func TestInvolvedNodes_AreSubjectsAndArgumentsOfSteps(t *testing.T) {
 		{Steps: []actions.Step{{Args: message.Nodes(1, 2)}}},
 		{Subject: lint.Subject{Node: new(cluster.NodeID(4))}, Suppressed: &lint.Suppression{}},
 	}})
-	assertText(t, fmt.Sprint(got), "[N1 N2 N3]")
+	if want := []cluster.NodeID{1, 2, 3}; !slices.Equal(got, want) {
+		t.Errorf("InvolvedNodes() = %v, want %v", got, want)
+	}
 }
 
+// A healthy cluster has no rule book up to Restate 1.7, and no schema registry without deployments.
 func TestAddGaps_ListsAllButExpectedGaps(t *testing.T) {
 	type gap = analyze.ListedGap
 	for _, test := range []struct {
+		name         string
 		gap          gap
 		line         string
 		isUnreadable bool
 	}{
-		{gap{Kind: "rule_book", Source: "f"}, "", false},
-		{gap{Kind: "schema_registry", Source: "f", Null: true}, "", false},
-		{gap{Kind: "schema_registry", Source: "f"}, "schema_registry (f): why", true},
-		{gap{Kind: "nodes_config"}, "not captured: nodes_config", false},
-		{gap{Kind: "nodes_config", Source: "f", Null: true}, "nodes_config (f): why", true},
-		{gap{Kind: "pp_epoch_0", Source: "f", Null: true}, "pp_epoch_0 (f): why", false},
-		{gap{Source: "f"}, "f: why", false},
-		{gap{Source: "f", Damaged: true}, "f: why", true},
+		{"rule book", gap{Kind: "rule_book", Source: "f"}, "", false},
+		{"no deployments", gap{Kind: "schema_registry", Source: "f", Null: true}, "", false},
+		{"unreadable schema registry", gap{Kind: "schema_registry", Source: "f"}, "schema_registry (f): why", true},
+		{"never requested", gap{Kind: "nodes_config"}, "not captured: nodes_config", false},
+		{"required document is null",
+			gap{Kind: "nodes_config", Source: "f", Null: true}, "nodes_config (f): why", true},
+		{"optional document is null", gap{Kind: "pp_epoch_0", Source: "f", Null: true}, "pp_epoch_0 (f): why", false},
+		{"unrelated file", gap{Source: "f"}, "f: why", false},
+		{"damaged file", gap{Source: "f", Damaged: true}, "f: why", true},
 	} {
-		test.gap.Reason = "why"
-		_, line, _ := strings.Cut(printed(page.Options{}, func(p *page.Page) { AddGaps(p, []gap{test.gap}) }), " - ")
-		if line != test.line || IsUnreadable(test.gap) != test.isUnreadable {
-			t.Errorf("%+v: got %q and %t", test, line, IsUnreadable(test.gap))
-		}
+		t.Run(test.name, func(t *testing.T) {
+			test.gap.Reason = "why"
+			output := printed(page.Options{}, func(p *page.Page) { AddGaps(p, []gap{test.gap}) })
+			if _, afterBullet, _ := strings.Cut(output, " - "); afterBullet != test.line {
+				t.Errorf("AddGaps() lists %q, want %q", afterBullet, test.line)
+			}
+			if got := IsUnreadable(test.gap); got != test.isUnreadable {
+				t.Errorf("IsUnreadable() = %t, want %t", got, test.isUnreadable)
+			}
+		})
 	}
 }
 
@@ -122,7 +153,10 @@ func TestAddUndecidedParts_NamesMissingDocuments(t *testing.T) {
 	AddUndecidedParts(p, []analyze.UndecidedPart{
 		{Part: "a", Reason: "why"}, {Part: "b", Reason: "why", Missing: []documents.Kind{"x"}},
 	})
-	assertText(t, string(page.RenderText(p)), "\nundecided a: why\nundecided b: why (x missing or incomplete)\n")
+	const want = "\nundecided a: why\nundecided b: why (x missing or incomplete)\n"
+	if got := string(page.RenderText(p)); got != want {
+		t.Errorf("AddUndecidedParts() prints %q, want %q", got, want)
+	}
 }
 
 func TestAddUndecidedRules_GroupsByDocumentOrReason(t *testing.T) {
@@ -134,15 +168,32 @@ func TestAddUndecidedRules_GroupsByDocumentOrReason(t *testing.T) {
 		{Rule: "e", State: analyze.Undecided, Reason: "why"},
 		{Rule: "f", State: analyze.Found, Reason: "why"},
 	}}
-	for options, rules := range map[page.Options]string{
-		{}: "2 rules", {ShowAll: true}: "d, e", {ShowAllMissingDocuments: true}: "d, e",
+	// A heading, and then each document with the rules that lack it.
+	const byDocument = "Not checked, because this input is missing " + "usual a, b " + "rare a "
+	for _, test := range []struct {
+		name     string
+		options  page.Options
+		byReason string
+	}{
+		{"by default", page.Options{}, "Not checked: 2 rules, because why."},
+		{"ShowAll", page.Options{ShowAll: true}, "Not checked: d, e, because why."},
+		{"ShowAllMissingDocuments", page.Options{ShowAllMissingDocuments: true}, "Not checked: d, e, because why."},
 	} {
-		assertText(t, printed(options, func(p *page.Page) { AddUndecidedRules(p, result) }),
-			"Not checked, because this input is missing usual a, b rare a Not checked: "+rules+", because why.")
+		t.Run(test.name, func(t *testing.T) {
+			got := printed(test.options, func(p *page.Page) { AddUndecidedRules(p, result) })
+			if want := byDocument + test.byReason; got != want {
+				t.Errorf("AddUndecidedRules() prints %q, want %q", got, want)
+			}
+		})
 	}
-	empty := new(page.Page)
-	AddUndecidedRules(empty, new(analyze.Result))
-	assertText(t, string(page.RenderText(empty)), "")
+}
+
+func TestAddUndecidedRules_PrintsNothingForEmptyResult(t *testing.T) {
+	p := new(page.Page)
+	AddUndecidedRules(p, new(analyze.Result))
+	if got := string(page.RenderText(p)); got != "" {
+		t.Errorf("AddUndecidedRules() prints %q, want nothing", got)
+	}
 }
 
 func TestAddInputs_ExplainsAllButPlainDocuments(t *testing.T) {
@@ -150,19 +201,24 @@ func TestAddInputs_ExplainsAllButPlainDocuments(t *testing.T) {
 		return slices.Repeat([]snapshots.Input{{Source: "f", Contents: contents}}, count)
 	}
 	for _, test := range []struct {
+		name    string
 		inputs  []snapshots.Input
 		showAll bool
 		want    string
 	}{
-		{nil, true, ""},
-		{files(1, "nodes_config"), false, ""},
-		{files(1, "nodes_config"), true, "Read: nodes_config from f"},
-		{files(1, "nodes_config", "a"), false, "Read: nodes_config, a from f"},
-		{files(3, "a"), false, "Read: a from f; a from f; a from f"},
-		{files(4, "a", "\x1b"), false, `Read: a, \x1b from 4 files`},
+		{"no files", nil, true, ""},
+		{"plain document", files(1, "nodes_config"), false, ""},
+		{"plain document with ShowAll", files(1, "nodes_config"), true, "Read: nodes_config from f"},
+		{"two contents in one file", files(1, "nodes_config", "a"), false, "Read: nodes_config, a from f"},
+		{"few files", files(3, "a"), false, "Read: a from f; a from f; a from f"},
+		{"too many files to name", files(4, "a", "\x1b"), false, `Read: a, \x1b from 4 files`},
 	} {
-		got := printed(page.Options{ShowAll: test.showAll}, func(p *page.Page) { AddInputs(p, test.inputs) })
-		assertText(t, got, test.want)
+		t.Run(test.name, func(t *testing.T) {
+			got := printed(page.Options{ShowAll: test.showAll}, func(p *page.Page) { AddInputs(p, test.inputs) })
+			if got != test.want {
+				t.Errorf("AddInputs() prints %q, want %q", got, test.want)
+			}
+		})
 	}
 }
 
@@ -172,10 +228,16 @@ func TestAddMissingMetadata_GivesCommandForEachDocument(t *testing.T) {
 	for nodesets, scope := range map[analyze.NodesetCoverage]string{
 		analyze.NoNodesets: "No nodeset was checked", analyze.PastedNodesets: "Not checked: quorums",
 	} {
-		p := new(page.Page)
-		AddMissingMetadata(p, analyze.Coverage{Nodesets: nodesets, Missing: missing})
-		if got := string(page.RenderText(p)); !strings.HasPrefix(got, scope) || !strings.Contains(got, commands) {
-			t.Errorf("%s: got %q", nodesets, got)
-		}
+		t.Run(string(nodesets), func(t *testing.T) {
+			p := new(page.Page)
+			AddMissingMetadata(p, analyze.Coverage{Nodesets: nodesets, Missing: missing})
+			got := string(page.RenderText(p))
+			if !strings.HasPrefix(got, scope) {
+				t.Errorf("AddMissingMetadata() prints %q, want the prefix %q", got, scope)
+			}
+			if !strings.Contains(got, commands) {
+				t.Errorf("AddMissingMetadata() prints %q, want %q in it", got, commands)
+			}
+		})
 	}
 }

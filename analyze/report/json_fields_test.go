@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
@@ -16,15 +18,18 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// assertJSON compares the encoding of value with want, ignoring white space.
-func assertJSON(t *testing.T, value any, want string) {
+// toJSON returns value as a JSON report encodes it, without white space.
+func toJSON(t *testing.T, value any) string {
 	t.Helper()
-	got, err := json.Marshal(value)
+	encoded, err := json.Marshal(value)
 	if err != nil {
 		t.Fatal(err)
 	}
-	assertText(t, string(got), strings.Join(strings.Fields(want), ""))
+	return string(encoded)
 }
+
+// compact returns document without any white space.
+func compact(document string) string { return strings.Join(strings.Fields(document), "") }
 
 func TestNewStep_ConvertsEveryField(t *testing.T) {
 	step := NewStep(actions.Step{
@@ -33,31 +38,43 @@ func TestNewStep_ConvertsEveryField(t *testing.T) {
 		Checks: []actions.Check{actions.NodesAreUp}, Warning: message.New("d"), Risk: actions.RiskRestart,
 		Verification: message.New("e"),
 	})
-	assertJSON(t, step, `{"id": 2, "action": "trim-logs", "args": {"logs": [1]}, "branch": "disk-lost", "when": "a",
+	want := compact(`{"id": 2, "action": "trim-logs", "args": {"logs": [1]}, "branch": "disk-lost", "when": "a",
 		"precondition": "b", "do": "c", "checks": ["nodes-up"], "warning": "d", "risk": "restart",
 		"verification": "e"}`)
+	if diff := cmp.Diff(want, toJSON(t, step)); diff != "" {
+		t.Errorf("NewStep() as JSON mismatch (-want +got):\n%s", diff)
+	}
 	if step.Args.Count != 0 {
-		t.Error("the step has an argument that does not survive JSON")
+		t.Errorf("NewStep().Args.Count = %d, want 0, because it does not survive JSON", step.Args.Count)
 	}
 }
 
-func TestNewFinding_ConvertsEveryField(t *testing.T) {
-	finding := memberFinding(lint.Error)
+func TestNewFinding_ConvertsSubjectExamplesAndSet(t *testing.T) {
+	finding := memberFinding(lint.Error) // about N4, in segment 0 of log 0
 	finding.Affected.Ranges[0].Suppressed = &lint.Suppression{By: "a", Reason: "b"}
-	assertJSON(t, NewFinding(&finding, nil), `{"rule": "", "severity": "error", "fingerprint": "",
+	want := compact(`{"rule": "", "severity": "error", "fingerprint": "",
 		"subject": {"node": "N4"}, "title": "",
 		"evidence": [{"subject": {"log": 0, "segment": 0}, "nodeset": [{"node": "N4"}]}],
 		"affected": {"unit": "segment", "count": 1, "ranges": [
 			{"log": 0, "first": 0, "last": 0, "severity": "error", "suppressed": {"by": "a", "reason": "b"}}]}}`)
-	finding = lint.Finding{
+	if diff := cmp.Diff(want, toJSON(t, NewFinding(&finding, nil))); diff != "" {
+		t.Errorf("NewFinding() as JSON mismatch (-want +got):\n%s", diff)
+	}
+}
+
+func TestNewFinding_ConvertsTextsPositionAndReferences(t *testing.T) {
+	finding := lint.Finding{
 		Rule: "a", Severity: lint.Note, Fingerprint: "b", Title: "c", Why: "d", CausedBy: []string{"e"},
 		Pos:        text.Position{File: "f", Line: 1, Column: 2, Pointer: "/g"},
 		Suppressed: &lint.Suppression{By: "h", Reason: "i"},
 	}
-	assertJSON(t, NewFinding(&finding, []int{3}), `{"rule": "a", "severity": "note", "fingerprint": "b",
+	want := compact(`{"rule": "a", "severity": "note", "fingerprint": "b",
 		"subject": {}, "title": "c", "why": "d",
 		"evidence": [{"location": {"source": "f", "line": 1, "column": 2, "pointer": "/g"}}],
 		"caused_by": ["e"], "steps": [3], "suppressed": {"by": "h", "reason": "i"}}`)
+	if diff := cmp.Diff(want, toJSON(t, NewFinding(&finding, []int{3}))); diff != "" {
+		t.Errorf("NewFinding() as JSON mismatch (-want +got):\n%s", diff)
+	}
 }
 
 func TestNewContent_ConvertsEveryField(t *testing.T) {
@@ -72,12 +89,16 @@ func TestNewContent_ConvertsEveryField(t *testing.T) {
 			Unchecked: &analyze.Unchecked{Cause: "f", Reason: "g"},
 		},
 	}
-	assertJSON(t, NewContent(result, []Step{{ID: 1}}), `{"outcome": {"state": "passed"},
+	plan := []Step{{ID: 1}} // lacks the step of the finding, which becomes step 2
+	want := compact(`{"outcome": {"state": "passed"},
 		"plan": [{"id": 1}, {"id": 2, "stage": "separate"}],
 		"findings": [{"rule": "", "severity": "", "fingerprint": "", "subject": {}, "title": "", "steps": [2]}],
 		"documents": [], "gaps": [],
 		"coverage": {"nodesets": "none", "missing": ["e"], "unchecked": {"cause": "f", "reason": "g"}},
 		"unchecked": [{"rule": "a", "missing": ["b"], "reason": "c", "crash": "d"}]}`)
+	if diff := cmp.Diff(want, toJSON(t, NewContent(result, plan))); diff != "" {
+		t.Errorf("NewContent() as JSON mismatch (-want +got):\n%s", diff)
+	}
 }
 
 func TestNewIdentity_ConvertsEveryField(t *testing.T) {
@@ -86,12 +107,18 @@ func TestNewIdentity_ConvertsEveryField(t *testing.T) {
 		NodeNames: []analyze.NodeName{{Node: 1, Name: "e"}},
 		Inventory: analyze.Inventory{NewerRelease: cluster.Release{Major: 9}},
 	})
-	assertJSON(t, identity, `{"name": "a", "path": "b", "archive": "c", "cluster_name": "d",
+	want := compact(`{"name": "a", "path": "b", "archive": "c", "cluster_name": "d",
 		"captured_at": "1970-01-01T00:00:00Z", "node_names": [{"node": "N1", "name": "e"}], "newer_release": "9.0.0"}`)
+	if diff := cmp.Diff(want, toJSON(t, identity)); diff != "" {
+		t.Errorf("NewIdentity() as JSON mismatch (-want +got):\n%s", diff)
+	}
 }
 
 func TestNewFailure_ConvertsEveryField(t *testing.T) {
 	failure := NewFailure(analyze.CaptureFailure{Capture: "a", Path: "b", Reason: "c", Crashed: true})
-	assertJSON(t, failure, `{"capture": "a", "path": "b", "reason": "c", "crashed": true,
+	want := compact(`{"capture": "a", "path": "b", "reason": "c", "crashed": true,
 		"outcome": {"state": "not-checked", "cause": "crashed", "reason": "c"}}`)
+	if diff := cmp.Diff(want, toJSON(t, failure)); diff != "" {
+		t.Errorf("NewFailure() as JSON mismatch (-want +got):\n%s", diff)
+	}
 }

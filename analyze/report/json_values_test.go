@@ -3,16 +3,19 @@ package report_test
 import (
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/report"
+	"restate-lint/snapshots/cluster"
 )
 
 func TestNewStep_KeepsCommandAndPreconditionApart(t *testing.T) {
-	var step actions.Step
-	step.Command = message.New("change")
-	step.PreconditionCommand = message.New("inspect")
-	if got := report.NewStep(step); got.Command != "change" || got.PreconditionCommand != "inspect" {
-		t.Errorf("the command is %q, and that of the precondition %q", got.Command, got.PreconditionCommand)
+	got := report.NewStep(actions.Step{Command: message.New("change"), PreconditionCommand: message.New("inspect")})
+	want := report.Step{Command: "change", PreconditionCommand: "inspect"}
+	if diff := cmp.Diff(want, got, cmpopts.EquateComparable(cluster.Replication{})); diff != "" {
+		t.Errorf("NewStep() mismatch (-want +got):\n%s", diff)
 	}
 }

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -16,6 +15,8 @@ import (
 	"restate-lint/snapshots/text"
 )
 
+// printedProblems groups findings into problems, and returns what list prints for them, on one
+// line.
 func printedProblems(list ProblemList, findings ...lint.Finding) string {
 	return printed(page.Options{}, func(p *page.Page) {
 		list.Page = p
@@ -41,29 +42,40 @@ func TestAddProblems_ShowsOnlyUsefulDetails(t *testing.T) {
 	line1, line2 := text.Position{File: "f", Line: 1}, text.Position{File: "f", Line: 2, Column: 3}
 	steps := []actions.Step{{Number: 1, Do: message.New("Planned.")}, {Do: message.New("Own.")}}
 	for _, test := range []struct {
+		name    string
 		list    ProblemList
 		finding lint.Finding
-		want    string
+		want    string // what follows the title and the rule
 	}{
-		{finding: lint.Finding{Observed: "x", Pos: line1}},
-		{finding: lint.Finding{ShowObserved: true}},
-		{finding: lint.Finding{Subject: setting}},
-		{finding: lint.Finding{Subject: setting, Pos: line1}, want: " at f"},
-		{finding: lint.Finding{Subject: setting, Pos: line1, Observed: "x", ShowObserved: true}, want: " Found: x"},
-		{finding: partlySuppressed(), want: " suppressed for log 1"},
-		{ProblemList{CaptureDir: "."}, lint.Finding{Pos: line2}, " at f:2:3"},
-		{ProblemList{CaptureDir: "dir"}, lint.Finding{Pos: line2}, " at dir/f:2:3"},
-		{ProblemList{CaptureDir: "dir"}, memberFinding(lint.Error), " log 0, segment 0 [N4]"},
-		{ProblemList{}, lint.Finding{Severity: lint.Warning, Steps: steps}, " Fix: Own."},
-		{ProblemList{}, lint.Finding{Severity: lint.Error, Steps: steps}, " Fix: Own."},
-		{ProblemList{OmitsSteps: true}, lint.Finding{Steps: steps}, ""},
+		{name: "observation on line 1", finding: lint.Finding{Observed: "x", Pos: line1}},
+		{name: "no observation to show", finding: lint.Finding{ShowObserved: true}},
+		{name: "setting without a position", finding: lint.Finding{Subject: setting}},
+		{name: "setting in a file to edit", finding: lint.Finding{Subject: setting, Pos: line1}, want: " at f"},
+		{name: "setting with its value",
+			finding: lint.Finding{Subject: setting, Pos: line1, Observed: "x", ShowObserved: true}, want: " Found: x"},
+		{name: "partly suppressed", finding: partlySuppressed(), want: " suppressed for log 1"},
+		{name: "capture in the working directory", list: ProblemList{CaptureDir: "."},
+			finding: lint.Finding{Pos: line2}, want: " at f:2:3"},
+		{name: "capture in another directory", list: ProblemList{CaptureDir: "dir"},
+			finding: lint.Finding{Pos: line2}, want: " at dir/f:2:3"},
+		{name: "nodeset without a position", list: ProblemList{CaptureDir: "dir"},
+			finding: memberFinding(lint.Error), want: " log 0, segment 0 [N4]"},
+		{name: "steps of a warning", finding: lint.Finding{Severity: lint.Warning, Steps: steps}, want: " Fix: Own."},
+		{name: "steps of an error", finding: lint.Finding{Severity: lint.Error, Steps: steps}, want: " Fix: Own."},
+		{name: "steps omitted", list: ProblemList{OmitsSteps: true}, finding: lint.Finding{Steps: steps}},
 	} {
-		test.finding.Rule = "rule"
-		_, details, _ := strings.Cut(printedProblems(test.list, test.finding), "[rule]")
-		assertText(t, details, test.want)
+		t.Run(test.name, func(t *testing.T) {
+			test.finding.Rule = "rule"
+			_, details, _ := strings.Cut(printedProblems(test.list, test.finding), "[rule]")
+			if details != test.want {
+				t.Errorf("AddProblems() prints the details %q, want %q", details, test.want)
+			}
+		})
 	}
 }
 
+// The problems a and b share an effect with a nodeset, and a command. The problems c and d share
+// only advice, which is repeated.
 func TestAddProblems_RepeatsNeitherEffectsNorCommands(t *testing.T) {
 	command, advice := []actions.Step{{Command: message.New("repair")}}, []actions.Step{{Do: message.New("Wait")}}
 	effect := memberFinding(lint.Error)
@@ -74,71 +86,119 @@ func TestAddProblems_RepeatsNeitherEffectsNorCommands(t *testing.T) {
 		lint.Finding{Rule: "b", Fingerprint: "b", Steps: command},
 		lint.Finding{Rule: "c", Steps: advice}, lint.Finding{Rule: "d", Steps: advice})
 	for phrase, want := range map[string]int{"Consequence": 1, "[N4]": 1, "repair": 1, "same steps": 1, "Wait": 2} {
-		if strings.Count(got, phrase) != want {
-			t.Errorf("want %q %d times in %q", phrase, want, got)
+		if count := strings.Count(got, phrase); count != want {
+			t.Errorf("AddProblems() prints %q %d times, want %d:\n%s", phrase, count, want, got)
 		}
 	}
 }
 
 func TestAddProblems_LimitsOnlyComments(t *testing.T) {
 	problems := slices.Repeat(analyze.GroupProblems([]lint.Finding{{Title: "Title"}}), maxCommentProblems+2)
-	for isComment, want := range map[bool]int{true: maxCommentProblems, false: len(problems)} {
-		list := ProblemList{Page: &page.Page{IsComment: isComment}}
-		list.AddProblems(problems, nil)
-		got := string(page.RenderText(list.Page))
-		if strings.Count(got, "Title") != want || strings.Contains(got, "and 2 more problems") != isComment {
-			t.Errorf("want %d problems, got\n%s", want, got)
-		}
+	for _, test := range []struct {
+		name      string
+		isComment bool
+		want      int
+	}{
+		{"comment", true, maxCommentProblems},
+		{"terminal", false, len(problems)},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			list := ProblemList{Page: &page.Page{IsComment: test.isComment}}
+			list.AddProblems(problems, nil)
+			output := string(page.RenderText(list.Page))
+			if got := strings.Count(output, "Title"); got != test.want {
+				t.Errorf("AddProblems() prints %d problems, want %d", got, test.want)
+			}
+			if got := strings.Contains(output, "and 2 more problems"); got != test.isComment {
+				t.Errorf("AddProblems() counts 2 omitted problems: %t, want %t:\n%s", got, test.isComment, output)
+			}
+		})
 	}
 }
 
+// Segment 0 has a note, which is below the minimum. Segments 1 to 4 have warnings, and 5 has an
+// error. Each call of Next lists up to four segments, and continues where the last one ended.
 func TestNodesetLister_ListsMostSevereFirstAndNothingTwice(t *testing.T) {
 	findings := []*lint.Finding{
 		new(memberFinding(lint.Note, lint.Warning, lint.Warning, lint.Warning, lint.Warning, lint.Error)),
 		new(partlySuppressed()), // of another unit
 	}
 	var lister NodesetLister
-	for _, want := range []string{"[5 1 2 3], 1 more", "[4], 0 more", "[], 0 more"} {
+	for call, want := range []struct {
+		listed []cluster.SegmentIndex
+		left   int
+	}{
+		{listed: []cluster.SegmentIndex{5, 1, 2, 3}, left: 1},
+		{listed: []cluster.SegmentIndex{4}, left: 0},
+		{listed: nil, left: 0},
+	} {
 		rows, rest := lister.Next(findings, lint.SegmentUnit, lint.Warning)
 		indexes := lists.Map(rows, func(e lint.Evidence) cluster.SegmentIndex { return *e.Subject.Segment })
-		assertText(t, fmt.Sprintf("%d, %d more", indexes, rest.Len()), want)
+		if !slices.Equal(indexes, want.listed) {
+			t.Errorf("call %d of Next lists the segments %d, want %d", call+1, indexes, want.listed)
+		}
+		if got := rest.Len(); got != want.left {
+			t.Errorf("call %d of Next leaves %d segments, want %d", call+1, got, want.left)
+		}
 	}
 }
 
-func TestMinSeverity_HidesEffectsAndSuppressedParts(t *testing.T) {
+func TestVisibleProblems_HidesEffectsBelowMinSeverity(t *testing.T) {
 	result := &analyze.Result{Problems: analyze.GroupProblems([]lint.Finding{
 		{Fingerprint: "cause", Severity: lint.Warning},
 		{Rule: "effect", Title: "Title", Severity: lint.Note, CausedBy: []string{"cause"}},
 	})}
 	for severity, want := range map[lint.Severity][]string{lint.Note: {"effect: Title"}, lint.Warning: nil} {
-		options := page.Options{MinSeverity: severity, ShowSuppressed: true}
-		if got := EffectLines(VisibleProblems(options, result)[0]); !slices.Equal(got, want) {
-			t.Errorf("%v: got the effects %q, want %q", severity, got, want)
-		}
-		if got := VisibleSuppressed(options, []lint.Finding{partlySuppressed()}); len(got) != len(want) {
-			t.Errorf("%v: got the suppressed parts %v", severity, got)
-		}
+		t.Run(severity.String(), func(t *testing.T) {
+			options := page.Options{MinSeverity: severity, ShowSuppressed: true}
+			if got := EffectLines(VisibleProblems(options, result)[0]); !slices.Equal(got, want) {
+				t.Errorf("VisibleProblems() has the effects %q, want %q", got, want)
+			}
+		})
+	}
+}
+
+func TestVisibleSuppressed_HidesPartsBelowMinSeverity(t *testing.T) {
+	findings := []lint.Finding{partlySuppressed()} // a warning whose suppressed part is a note
+	for severity, want := range map[lint.Severity]int{lint.Note: 1, lint.Warning: 0} {
+		t.Run(severity.String(), func(t *testing.T) {
+			options := page.Options{MinSeverity: severity, ShowSuppressed: true}
+			if got := len(VisibleSuppressed(options, findings)); got != want {
+				t.Errorf("VisibleSuppressed() returns %d parts, want %d", got, want)
+			}
+		})
 	}
 }
 
 func TestAddProblems_ShowsMessageOfExampleWithoutNodeset(t *testing.T) {
-	finding := memberFinding(lint.Error, lint.Error)
+	finding := memberFinding(lint.Error, lint.Error) // segments 0 and 1, each with the nodeset [N4]
 	finding.Evidence[1].Nodeset = nil
 	finding.Evidence[1].Message = "sealed"
-	if got := printedProblems(ProblemList{}, finding); !strings.HasSuffix(got, "[N4] log 0, segment 1 sealed") {
-		t.Errorf("got %q", got)
-	}
-	finding.Evidence[0].Nodeset = nil
-	if got := printedProblems(ProblemList{}, finding) + FindingParagraph(&finding); strings.Contains(got, "segment") {
-		t.Errorf("without any nodeset, got %q", got)
+	const want = "[N4] log 0, segment 1 sealed"
+	if got := printedProblems(ProblemList{}, finding); !strings.HasSuffix(got, want) {
+		t.Errorf("AddProblems() prints %q, want the suffix %q", got, want)
 	}
 }
 
+func TestExamples_AreOmittedIfNoneHasNodeset(t *testing.T) {
+	finding := memberFinding(lint.Error, lint.Error) // with segments 0 and 1 as examples
+	finding.Evidence[0].Nodeset = nil
+	finding.Evidence[1].Nodeset = nil
+	finding.Evidence[1].Message = "sealed"
+	if got := printedProblems(ProblemList{}, finding); strings.Contains(got, "segment") {
+		t.Errorf("AddProblems() prints %q, want no segment", got)
+	}
+	if got := FindingParagraph(&finding); strings.Contains(got, "segment") {
+		t.Errorf("FindingParagraph() = %q, want no segment", got)
+	}
+}
+
+// An effect shows its nodesets only if it is about one of their members.
 func TestAddProblems_OmitsNodesetsOfOtherEffects(t *testing.T) {
 	effect := memberFinding(lint.Error)
 	effect.Subject.Node = nil
 	effect.CausedBy = []string{"cause"}
 	if got := printedProblems(ProblemList{}, lint.Finding{Fingerprint: "cause"}, effect); strings.Contains(got, "N4") {
-		t.Errorf("got %q", got)
+		t.Errorf("AddProblems() prints %q, want it without the nodeset [N4]", got)
 	}
 }

@@ -5,28 +5,20 @@ import (
 	"testing"
 
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
 )
 
 func TestStepIndex_AddsEachSeparateStepOnce(t *testing.T) {
-	index := StepIndex{Steps: NewPlan([]actions.Step{{Number: 1}}, []actions.Step{{Number: 2}})}
-	for _, test := range []struct {
-		step actions.Step
-		want int
-	}{
-		{actions.Step{Number: 1}, 1},
-		{actions.Step{Action: "a"}, 3},
-		{actions.Step{Action: "b"}, 4},
-		{actions.Step{Action: "a"}, 3},
-	} {
-		if got := index.IDOf(test.step); got != test.want {
-			t.Errorf("%+v: got %v, want %v", test, got, test.want)
-		}
+	repairs, later := []actions.Step{{Number: 1}}, []actions.Step{{Number: 2}}
+	index := StepIndex{Steps: NewPlan(repairs, later)}
+	a, b := actions.Step{Action: "a"}, actions.Step{Action: "b"} // not in the plan
+
+	ids := lists.Map([]actions.Step{repairs[0], a, b, a}, index.IDOf)
+	if want := []int{1, 3, 4, 3}; !slices.Equal(ids, want) {
+		t.Errorf("IDOf returns %v for the repair, a, b and a again, want %v", ids, want)
 	}
-	var stages []Stage
-	for _, step := range index.Steps {
-		stages = append(stages, step.Stage)
-	}
+	stages := lists.Map(index.Steps, func(step Step) Stage { return step.Stage })
 	if want := []Stage{Repair, Later, Separate, Separate}; !slices.Equal(stages, want) {
-		t.Errorf("got %v, want %v", stages, want)
+		t.Errorf("the steps have the stages %v, want %v", stages, want)
 	}
 }

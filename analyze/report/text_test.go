@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/google/go-cmp/cmp"
+
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
@@ -33,22 +35,29 @@ func TestText_TruncatesFindingsWithOneCause(t *testing.T) {
 	r := testresult.Small(t)
 	var findings []lint.Finding
 	for log := range 37 {
-		for segment := range 9 {
-			findings = append(findings, testresult.Finding(r, log, 2*segment*(1+log%2)))
+		stride := 2 * (1 + log%2) // the segments are not adjacent, and differ between logs
+		for i := range 9 {
+			findings = append(findings, testresult.Finding(r, log, i*stride)) // about the removed N4
 		}
 	}
 	testresult.AddFindings(r, findings...)
-	grouped := testresult.Text(t, page.Options{}, r)
-	testoutput.AssertGolden(t, "grouped.txt", grouped)
-	if n := bytes.Count(grouped, []byte("N4 (removed)]")); n != 4 {
-		t.Errorf("%d of their nodesets are shown", n)
-	}
-	all := testresult.Text(t, page.Options{ShowAll: true}, r)
-	if n := bytes.Count(all, []byte("= why ")); n != 37*9 {
-		t.Errorf("with All, %d of %d are shown in full", n, 37*9)
-	}
+	t.Run("by default", func(t *testing.T) {
+		grouped := testresult.Text(t, page.Options{}, r)
+		testoutput.AssertGolden(t, "grouped.txt", grouped)
+		if n := bytes.Count(grouped, []byte("N4 (removed)]")); n != 4 {
+			t.Errorf("the report shows %d nodesets, want 4", n)
+		}
+	})
+	t.Run("ShowAll", func(t *testing.T) {
+		all := testresult.Text(t, page.Options{ShowAll: true}, r)
+		if n := bytes.Count(all, []byte("= why ")); n != len(findings) {
+			t.Errorf("the report explains %d findings, want all %d", n, len(findings))
+		}
+	})
 }
 
+// Forty warnings of one rule, each with only a nodeset, must not crowd out the note of another
+// rule.
 func TestText_TruncatesManyCauses(t *testing.T) {
 	r := testresult.Small(t)
 	for log := range 40 {
@@ -69,9 +78,12 @@ func TestText_FindingWithoutPosition(t *testing.T) {
 	f := testresult.Finding(r, 0, 0)
 	f.Pos, f.Evidence = text.Position{}, []lint.Evidence{{Message: "nowhere"}}
 	testresult.AddFindings(r, f)
-	text := string(testresult.Text(t, page.Options{ShowAll: true}, r))
-	if strings.Contains(text, "-->") || !strings.Contains(text, "    = evidence  nowhere\n") {
-		t.Errorf("got\n%s", text)
+	got := string(testresult.Text(t, page.Options{ShowAll: true}, r))
+	if strings.Contains(got, "-->") {
+		t.Errorf("the report points to a position, want none:\n%s", got)
+	}
+	if want := "    = evidence  nowhere\n"; !strings.Contains(got, want) {
+		t.Errorf("the report lacks %q:\n%s", want, got)
 	}
 }
 
@@ -102,22 +114,26 @@ func TestText_NamesMissingDocuments(t *testing.T) {
 func TestText_NamesNodesThatDidNotRespond(t *testing.T) {
 	r := testresult.Small(t)
 	r.Documents = append(r.Documents, analyze.ListedDocument{Kind: "sql/config", Source: "restatectl/sql-config.json"})
-	for kind, reason := range map[string]string{
-		"sql/config": "no response from N3 (timeout)", "sql/nodes": "restatectl failed: no route",
-		"sql/logs": "row 3 (byte 9): not JSON", "status": "the metadata server of N2 did not respond",
-		"nodes_config": "the metadata store did not respond",
+	for _, gap := range []analyze.ListedGap{
+		{Kind: "sql/config", Reason: "no response from N3 (timeout)"},
+		{Kind: "sql/nodes", Reason: "restatectl failed: no route", Cause: documents.FailedRequest},
+		{Kind: "sql/logs", Reason: "row 3 (byte 9): not JSON"},
+		{Kind: "status", Reason: "the metadata server of N2 did not respond"},
+		{Kind: "nodes_config", Reason: "the metadata store did not respond", Cause: documents.StoreUnresponsive},
 	} {
-		cause := map[string]documents.GapCause{"sql/nodes": documents.FailedRequest, "nodes_config": documents.StoreUnresponsive}[kind]
-		r.Gaps = append(r.Gaps, analyze.ListedGap{Kind: kind, Source: "capture.json", Reason: reason, Cause: cause})
+		gap.Source = "capture.json"
+		r.Gaps = append(r.Gaps, gap)
 	}
-	text := string(testresult.Text(t, page.Options{}, r))
+	got := string(testresult.Text(t, page.Options{}, r))
 	for _, want := range []string{
 		"\nNo response from N3 (timeout), so 1 captured table is incomplete (sql/config).\n",
-		"\nrestatectl failed: no route. These documents could not be read: sql/nodes\n", "sql/logs (capture.json)",
-		"\nThe metadata server of N2 did not respond\n", "\nThe metadata store did not respond. These documents could not be read: nodes_config\n",
+		"\nrestatectl failed: no route. These documents could not be read: sql/nodes\n",
+		"sql/logs (capture.json)",
+		"\nThe metadata server of N2 did not respond\n",
+		"\nThe metadata store did not respond. These documents could not be read: nodes_config\n",
 	} {
-		if !strings.Contains(text, want) {
-			t.Errorf("no %q in\n%s", want, text)
+		if !strings.Contains(got, want) {
+			t.Errorf("the report lacks %q:\n%s", want, got)
 		}
 	}
 }
@@ -128,10 +144,14 @@ func TestText_HidesButCountsFindingsBelowMinSeverity(t *testing.T) {
 	severe.Severity, severe.Rule, severe.Title = lint.Error, "severe-rule", "the severe one"
 	mild.Severity = lint.Note
 	testresult.AddFindings(r, severe, mild)
-	text := string(testresult.Text(t, page.Options{MinSeverity: lint.Warning}, r))
-	if !strings.Contains(text, "the severe one") || strings.Contains(text, "  note ") ||
-		!strings.Contains(text, "\n1 error, 1 note · details: --all, restate-lint explain RULE\n") {
-		t.Errorf("got\n%s", text)
+	got := string(testresult.Text(t, page.Options{MinSeverity: lint.Warning}, r))
+	for _, want := range []string{"the severe one", "\n1 error, 1 note · details: --all, restate-lint explain RULE\n"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("the report lacks %q:\n%s", want, got)
+		}
+	}
+	if strings.Contains(got, "  note ") {
+		t.Errorf("the report lists the note, want it only counted:\n%s", got)
 	}
 }
 
@@ -140,17 +160,32 @@ func TestText_ShowsSuppressedFindingsOnRequest(t *testing.T) {
 	for log := range 9 {
 		testresult.AddFindings(r, testresult.Finding(r, log, 0))
 	}
-	testresult.SuppressFrom(r, 1)
-	text := string(testresult.Text(t, page.Options{}, r))
-	if strings.Contains(text, "log 1,") || strings.Contains(text, "affected too") ||
-		!strings.Contains(text, "\n1 warning · 8 suppressed findings · ") {
-		t.Errorf("got\n%s", text)
+	testresult.SuppressFrom(r, 1) // all but the finding about log 0
+	t.Run("by default", func(t *testing.T) {
+		got := string(testresult.Text(t, page.Options{}, r))
+		for _, unwanted := range []string{"log 1,", "affected too", "Also affected"} {
+			if strings.Contains(got, unwanted) {
+				t.Errorf("the report has %q, want suppressed findings only counted:\n%s", unwanted, got)
+			}
+		}
+		if want := "\n1 warning · 8 suppressed findings · "; !strings.Contains(got, want) {
+			t.Errorf("the report lacks %q:\n%s", want, got)
+		}
+	})
+	t.Run("on request", func(t *testing.T) {
+		testoutput.AssertGolden(t, "suppressed.txt", testresult.Text(t, page.Options{ShowSuppressed: true}, r))
+	})
+}
+
+func TestText_CountsFindingsIfAllAreSuppressed(t *testing.T) {
+	r := testresult.Small(t)
+	for log := range 9 {
+		testresult.AddFindings(r, testresult.Finding(r, log, 0))
 	}
-	testoutput.AssertGolden(t, "suppressed.txt", testresult.Text(t, page.Options{ShowSuppressed: true}, r))
 	testresult.SuppressFrom(r, 0)
-	if text := string(testresult.Text(t, page.Options{}, r)); !strings.Contains(text,
-		"\n9 suppressed findings\n") {
-		t.Errorf("got\n%s", text)
+	got := string(testresult.Text(t, page.Options{}, r))
+	if want := "\n9 suppressed findings\n"; !strings.Contains(got, want) {
+		t.Errorf("the report lacks %q:\n%s", want, got)
 	}
 }
 
@@ -163,10 +198,14 @@ func TestText_ColoursAddOnlyEscapeSequences(t *testing.T) {
 	plain := string(testresult.Text(t, page.Options{}, r))
 	coloured := string(testresult.Text(t, page.Options{Palette: page.Palette{Enabled: true}}, r))
 	if strings.Contains(plain, "\x1b") {
-		t.Error("the plain text has escape sequences")
+		t.Errorf("the plain report has escape sequences, want none:\n%q", plain)
 	}
-	if coloured == plain || regexp.MustCompile("\x1b\\[[0-9;]*m").ReplaceAllString(coloured, "") != plain {
-		t.Errorf("without its colours, this is not the plain text:\n%s", coloured)
+	if coloured == plain {
+		t.Error("the coloured report equals the plain one, want colours")
+	}
+	colourCode := regexp.MustCompile("\x1b\\[[0-9;]*m")
+	if diff := cmp.Diff(plain, colourCode.ReplaceAllString(coloured, "")); diff != "" {
+		t.Errorf("the reports differ in more than colours (-plain +coloured):\n%s", diff)
 	}
 }
 
@@ -184,13 +223,18 @@ func TestText_ToleratesChangedOrDeletedSources(t *testing.T) {
 	}
 	r := invariant.Check(t, s, nil, analyze.Options{})
 	testresult.AddFindings(r, testresult.Finding(r, 0, 0))
+
 	files["metadata/bifrost_config.json"].Data = bytes.Repeat([]byte(testoutput.HostileText), 100)
 	testoutput.AssertTerminalSafe(t, testresult.Text(t, page.Options{}, r))
+
 	delete(files, "metadata/bifrost_config.json")
-	text := testresult.Text(t, page.Options{ShowAll: true}, r)
-	testoutput.AssertTerminalSafe(t, text)
-	if !strings.Contains(string(text), "--> metadata/bifrost_config.json") || strings.Contains(string(text), " | ") {
-		t.Errorf("got\n%s", text)
+	got := testresult.Text(t, page.Options{ShowAll: true}, r)
+	testoutput.AssertTerminalSafe(t, got)
+	if want := "--> metadata/bifrost_config.json"; !bytes.Contains(got, []byte(want)) {
+		t.Errorf("the report lacks %q:\n%s", want, got)
+	}
+	if bytes.Contains(got, []byte(" | ")) {
+		t.Errorf("the report has an excerpt of the deleted file, want none:\n%s", got)
 	}
 }
 
@@ -210,9 +254,12 @@ func setManyFindings(r *diagnosis.Result, n int) {
 
 func TestText_StaysShortWithManyFindings(t *testing.T) {
 	r := testresult.Small(t)
-	setManyFindings(r, 10_000)
-	text := testresult.Text(t, page.Options{}, r)
-	if len(text) > 5000 || !bytes.Contains(text, []byte("and 9,996 more nodesets, of logs 0-624")) {
-		t.Errorf("%d bytes:\n%.6000s", len(text), text)
+	setManyFindings(r, 10_000) // in 625 logs
+	got := string(testresult.Text(t, page.Options{}, r))
+	if len(got) > 5000 {
+		t.Fatalf("the report has %d bytes, want at most 5000:\n%.6000s", len(got), got)
+	}
+	if want := "and 9,996 more nodesets, of logs 0-624"; !strings.Contains(got, want) {
+		t.Errorf("the report lacks %q:\n%s", want, got)
 	}
 }
