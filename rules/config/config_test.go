@@ -1,14 +1,14 @@
 package config_test
 
 import (
-	"bytes"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
-	"reflect"
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	"github.com/hashicorp/go-multierror"
 	"golang.org/x/tools/txtar"
 
@@ -21,6 +21,7 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
+// fullConfig is a valid file with rule settings, profiles and suppressions in each of their forms.
 const fullConfig = `# everything that can be said
 version: 1
 profile: nightly
@@ -57,11 +58,20 @@ suppressions:
 - {rule: "*", entity: "**/node/N5", reason: known}
 `
 
-func TestParse(t *testing.T) {
+// everyFieldOfFile makes cmp.Diff compare the unexported fields of a config.File too.
+var everyFieldOfFile = cmp.AllowUnexported(config.File{})
+
+// parseFullConfig returns fullConfig as a file named "f".
+func parseFullConfig(t *testing.T) *config.File {
+	t.Helper()
 	file, err := config.Parse("f", []byte(fullConfig))
 	if err != nil {
 		t.Fatal(err)
 	}
+	return file
+}
+
+func TestParse_DecodesValuesWithPositions(t *testing.T) {
 	at := func(line, column int) config.Position { return config.Position{Line: line, Column: column} }
 	want := &config.File{
 		Name:    "f",
@@ -84,7 +94,8 @@ func TestParse(t *testing.T) {
 				Rules: []string{"*"}, Skip: []string{"replica-not-ready", "snapshot-*"},
 				Documents: []documents.Kind{documents.NodesConfig, documents.EpochMetadata}, FailOn: "never",
 				Show: "warning", RequireComplete: true}},
-			{Position: at(23, 3), Value: analyze.Profile{Name: "plain", Summary: "everything", FailOn: "error", Show: "note"}},
+			{Position: at(23, 3), Value: analyze.Profile{Name: "plain", Summary: "everything",
+				FailOn: "error", Show: "note"}},
 		},
 		Suppressions: []config.Located[config.Suppression]{
 			{
@@ -101,62 +112,107 @@ func TestParse(t *testing.T) {
 			{Position: at(34, 3), Value: config.Suppression{Rule: "*", Entity: "**/node/N5", Reason: "known"}},
 		},
 	}
-	if !reflect.DeepEqual(file, want) {
-		t.Errorf("got  %+v\nwant %+v", file, want)
+	if diff := cmp.Diff(want, parseFullConfig(t), everyFieldOfFile); diff != "" {
+		t.Errorf("Parse(fullConfig) mismatch (-want +got):\n%s", diff)
 	}
-	if file.FindProfile("nightly") != &file.Profiles[0].Value || file.FindProfile("post-mortem") != analyze.FindProfile("post-mortem") ||
-		file.FindProfile("none") != nil {
-		t.Error("a profile is not found, or one that is not there")
+}
+
+func TestFile_FindProfile(t *testing.T) {
+	file := parseFullConfig(t)
+	for _, test := range []struct {
+		name, profile string
+		want          *analyze.Profile
+	}{
+		{"defined in the file", "nightly", &file.Profiles[0].Value},
+		{"built in", "post-mortem", analyze.FindProfile("post-mortem")},
+		{"unknown", "none", nil},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			if got := file.FindProfile(test.profile); got != test.want {
+				t.Errorf("FindProfile(%q) = %+v, want %+v", test.profile, got, test.want)
+			}
+		})
 	}
-	settings := file.RuleSettings()
-	if s := settings["replica-not-ready"]; s.Severity != 0 || s.Options["max-minutes"] != 7 {
-		t.Errorf("got %+v", s)
+}
+
+func TestFile_RuleSettings(t *testing.T) {
+	want := map[string]lint.Settings{
+		"node-flaky":               {}, // "off" is not a severity
+		"deployment-address-local": {Severity: lint.Note},
+		"log-not-trimmed":          {Severity: lint.Error, Options: map[string]int64{"max-segments": 100}},
+		"replica-not-ready":        {Options: map[string]int64{"max-minutes": 7}},
 	}
-	if s := settings["log-not-trimmed"]; s.Severity != lint.Error {
-		t.Errorf("got %+v", s)
+	if diff := cmp.Diff(want, parseFullConfig(t).RuleSettings()); diff != "" {
+		t.Errorf("RuleSettings() mismatch (-want +got):\n%s", diff)
 	}
-	if !file.IsRuleDisabled("node-flaky") || file.IsRuleDisabled("log-not-trimmed") || file.IsRuleDisabled("trim-gap") {
-		t.Error("the wrong rules are off")
+}
+
+func TestFile_IsRuleDisabled(t *testing.T) {
+	file := parseFullConfig(t)
+	for _, test := range []struct {
+		name, rule string
+		want       bool
+	}{
+		{"set to off", "node-flaky", true},
+		{"set to error", "log-not-trimmed", false},
+		{"not in the file", "trim-gap", false},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			if got := file.IsRuleDisabled(test.rule); got != test.want {
+				t.Errorf("IsRuleDisabled(%q) = %t, want %t", test.rule, got, test.want)
+			}
+		})
 	}
 }
 
 // Line endings, a byte order mark and a document end marker must not affect parsing.
 func TestParse_IgnoresLineEndingsAndBOM(t *testing.T) {
-	want, err := config.Parse("f", []byte(fullConfig))
-	if err != nil {
-		t.Fatal(err)
-	}
+	want := parseFullConfig(t)
 	for name, text := range map[string]string{
 		"CRLF":            strings.ReplaceAll(fullConfig, "\n", "\r\n"),
 		"byte order mark": "\ufeff" + fullConfig,
 		"no last newline": strings.TrimSuffix(fullConfig, "\n"),
 		"marked document": fullConfig + "...\n",
 	} {
-		got, err := config.Parse("f", []byte(text))
-		if err != nil {
-			t.Errorf("%s: %v", name, err)
-		} else if !reflect.DeepEqual(got, want) {
-			t.Errorf("%s: got %+v, want %+v", name, got, want)
-		}
+		t.Run(name, func(t *testing.T) {
+			got, err := config.Parse("f", []byte(text))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if diff := cmp.Diff(want, got, everyFieldOfFile); diff != "" {
+				t.Errorf("Parse() mismatch (-want +got):\n%s", diff)
+			}
+		})
 	}
 }
 
 func TestFile_ZeroValueChangesNothing(t *testing.T) {
 	var none config.File
-	if none.IsRuleDisabled("trim-gap") || len(none.RuleSettings()) != 0 || none.FindProfile("post-mortem") == nil {
-		t.Error("the zero File changes defaults")
+	if none.IsRuleDisabled("trim-gap") {
+		t.Error("IsRuleDisabled(trim-gap) = true, want false")
 	}
+	if got := none.RuleSettings(); len(got) != 0 {
+		t.Errorf("RuleSettings() = %v, want none", got)
+	}
+	if none.FindProfile("post-mortem") == nil {
+		t.Error("FindProfile(post-mortem) = nil, want the built-in profile")
+	}
+}
+
+func TestParse_FileWithoutEntriesSetsNothing(t *testing.T) {
 	for name, text := range map[string][]byte{
 		"starter":        config.StarterFile,
 		"empty sections": []byte("version: 1\nrules:\nprofiles:\nsuppressions:\n"),
 	} {
-		file, err := config.Parse("f", text)
-		if err != nil {
-			t.Fatalf("%s: %v", name, err)
-		}
-		if !reflect.DeepEqual(file, &config.File{Name: "f", Version: 1}) {
-			t.Errorf("%s: it says %+v, want %+v", name, file, &config.File{Name: "f", Version: 1})
-		}
+		t.Run(name, func(t *testing.T) {
+			file, err := config.Parse("f", text)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if diff := cmp.Diff(&config.File{Name: "f", Version: 1}, file, everyFieldOfFile); diff != "" {
+				t.Errorf("Parse() mismatch (-want +got):\n%s", diff)
+			}
+		})
 	}
 }
 
@@ -180,65 +236,105 @@ func TestStarterFile_CommentedExamplesAreValid(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if file.Profile.Value == "" || len(file.Rules) != 3 || len(file.Profiles) != 1 || len(file.Suppressions) != 1 ||
-		file.Suppressions[0].Value.Expires == "" {
-		t.Errorf("got %+v", file)
+	if file.Profile.Value == "" {
+		t.Error("the examples select no profile, want one")
 	}
+	if got := len(file.Rules); got != 3 {
+		t.Errorf("the examples configure %d rules, want 3", got)
+	}
+	if got := len(file.Profiles); got != 1 {
+		t.Errorf("the examples define %d profiles, want 1", got)
+	}
+	if got := len(file.Suppressions); got != 1 {
+		t.Fatalf("the examples have %d suppressions, want 1", got)
+	}
+	if file.Suppressions[0].Value.Expires == "" {
+		t.Error("the example of a suppression never expires, want a date")
+	}
+}
+
+// An invalidCase is an archive in testdata/wrong. Its first file is an invalid configuration, and
+// its second has the expected error messages.
+type invalidCase struct {
+	name, path string
+	*txtar.Archive
+}
+
+// readInvalidCases returns all archives in testdata/wrong.
+func readInvalidCases(t testing.TB) (cases []invalidCase) {
+	t.Helper()
+	paths, err := filepath.Glob("testdata/wrong/*.txtar")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(paths) == 0 {
+		t.Fatal("testdata/wrong has no archive, want some")
+	}
+	for _, path := range paths {
+		archive, err := txtar.ParseFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		cases = append(cases, invalidCase{strings.TrimSuffix(filepath.Base(path), ".txtar"), path, archive})
+	}
+	return cases
 }
 
 // Each archive in testdata/wrong holds an invalid configuration file and the expected error
 // messages.
 func TestParse_ReportsProblemsWithPositions(t *testing.T) {
-	paths, err := filepath.Glob("testdata/wrong/*.txtar")
-	if err != nil || len(paths) == 0 {
-		t.Fatal(err, "no cases")
-	}
-	for _, path := range paths {
-		t.Run(strings.TrimSuffix(filepath.Base(path), ".txtar"), func(t *testing.T) {
-			archive, err := txtar.ParseFile(path)
-			if err != nil {
-				t.Fatal(err)
-			}
-			_, err = config.Parse("my.yaml", archive.Files[0].Data)
+	for _, c := range readInvalidCases(t) {
+		t.Run(c.name, func(t *testing.T) {
+			_, err := config.Parse("my.yaml", c.Files[0].Data)
 			if err == nil {
-				t.Fatal("Parse accepted an invalid file")
+				t.Fatal("Parse() succeeded, want an error")
 			}
+			got := err.Error() + "\n"
 			if shouldUpdate() {
-				archive.Files = append(archive.Files[:1], txtar.File{Name: "problems", Data: []byte(err.Error() + "\n")})
-				if err := os.WriteFile(path, txtar.Format(archive), 0o600); err != nil {
+				c.Files = append(c.Files[:1], txtar.File{Name: "problems", Data: []byte(got)})
+				if err := os.WriteFile(c.path, txtar.Format(c.Archive), 0o600); err != nil {
 					t.Fatal(err)
 				}
 				return
 			}
-			if got, want := err.Error()+"\n", string(archive.Files[1].Data); got != want {
-				t.Errorf("got:\n%s\nwant:\n%s", got, want)
+			if diff := cmp.Diff(string(c.Files[1].Data), got); diff != "" {
+				t.Errorf("the error of Parse() mismatch (-want +got):\n%s", diff)
 			}
 		})
 	}
 }
 
 func TestParse_KeepsNumbersVerbatimInStrings(t *testing.T) {
-	for _, text := range []string{"1_0", "1.10", "0012", "0x1F", "+5", "1e3"} {
-		file, err := config.Parse("f", []byte("version: 1\nsuppressions:\n- {rule: '*', entity: "+text+", reason: "+
-			text+", owner: '"+text+"'}\n"))
-		if err != nil {
-			t.Fatal(text, err)
-		}
-		if s := file.Suppressions[0].Value; s.Entity != text || s.Reason != text || s.Owner != text {
-			t.Errorf("%s: got %+v", text, s)
-		}
+	const entry = "suppressions:\n- {rule: '*', entity: NUMBER, reason: NUMBER, owner: 'NUMBER'}\n"
+	for _, number := range []string{"1_0", "1.10", "0012", "0x1F", "+5", "1e3"} {
+		t.Run(number, func(t *testing.T) {
+			file := mustParse(t, strings.ReplaceAll(entry, "NUMBER", number))
+			want := config.Suppression{Rule: "*", Entity: number, Reason: number, Owner: number}
+			if diff := cmp.Diff(want, file.Suppressions[0].Value); diff != "" {
+				t.Errorf("the parsed suppression mismatch (-want +got):\n%s", diff)
+			}
+		})
 	}
 }
 
 func TestParse_ErrorWrapsProblems(t *testing.T) {
 	_, err := config.Parse("my.yaml", []byte("version: 1\nrules: {x: off}\nprofile: none\n"))
 	all, ok := errors.AsType[*multierror.Error](err)
-	if !ok || len(all.Errors) != 2 {
-		t.Fatalf("got %#v", err)
+	if !ok {
+		t.Fatalf("Parse() = %#v, want a *multierror.Error", err)
 	}
-	var first *config.Mistake
-	if !errors.As(err, &first) || first.File != "my.yaml" || first.Line != 2 {
-		t.Errorf("got %+v", first)
+	if len(all.Errors) != 2 {
+		t.Fatalf("Parse() = %q, want 2 errors: an unknown rule and an unknown profile", all.Errors)
+	}
+	first, ok := errors.AsType[*config.Mistake](err)
+	if !ok {
+		t.Fatalf("Parse() = %#v, want it to wrap a *config.Mistake", err)
+	}
+	if first.File != "my.yaml" {
+		t.Errorf("the first mistake is in %q, want my.yaml", first.File)
+	}
+	if first.Line != 2 {
+		t.Errorf("the first mistake is on line %d, want 2", first.Line)
 	}
 }
 
@@ -246,76 +342,97 @@ func TestParse_CountsProblemsBeyondTheLimit(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs a huge input")
 	}
-	_, err := config.Parse("f", []byte("version: 1\nsuppressions:\n"+strings.Repeat("- x\n", 16000)))
-	if err == nil || strings.Count(err.Error(), "\n") != 20 || !strings.HasSuffix(err.Error(), "\nf: and 15980 more") {
-		t.Errorf("got %v", err)
+	const mistakes, limit = 16000, 20
+	_, err := config.Parse("f", []byte("version: 1\nsuppressions:\n"+strings.Repeat("- x\n", mistakes)))
+	if err == nil {
+		t.Fatal("Parse() succeeded, want an error")
+	}
+	lines := strings.Split(err.Error(), "\n")
+	if len(lines) != limit+1 {
+		t.Fatalf("the error has %d lines, want %d mistakes and a count", len(lines), limit)
+	}
+	if got, want := lines[limit], fmt.Sprintf("f: and %d more", mistakes-limit); got != want {
+		t.Errorf("the last line of the error is %q, want %q", got, want)
 	}
 }
 
 func TestParse_RejectsMalformedFiles(t *testing.T) {
-	for want, text := range map[string][]byte{
-		"is not valid UTF-8":    []byte("version: 1 # \xff"),
-		"is larger than":        bytes.Repeat([]byte("#\n"), 200<<10),
-		"null was used":         []byte("null\n"),
-		"is empty":              {},
-		"nested too deeply":     bytes.Repeat([]byte("["), 50<<10),
-		"merge conflict marker": []byte("version: 1\n<<<<<<< HEAD\nprofile: ci\n=======\n>>>>>>> theirs\n"),
+	for _, test := range []struct{ name, text, want string }{
+		{"invalid UTF-8", "version: 1 # \xff", "is not valid UTF-8"},
+		{"too large", strings.Repeat("#\n", 200<<10), "is larger than"},
+		{"null", "null\n", "null was used"},
+		{"empty", "", "is empty"},
+		{"deep nesting", strings.Repeat("[", 50<<10), "nested too deeply"},
+		{"merge conflict", "version: 1\n<<<<<<< HEAD\nprofile: ci\n=======\n>>>>>>> theirs\n", "merge conflict marker"},
 	} {
-		if _, err := config.Parse("f", text); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("got %v, want %q", err, want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			if _, err := config.Parse("f", []byte(test.text)); err == nil || !strings.Contains(err.Error(), test.want) {
+				t.Errorf("Parse() = %v, want an error with %q", err, test.want)
+			}
+		})
 	}
-	_, err := config.Parse("f\x1b[2J", []byte("version: \x1b[2J1\n"))
-	if err == nil || strings.ContainsRune(err.Error(), '\x1b') {
-		t.Errorf("got %q", err)
+}
+
+func TestParse_ErrorHasNoTerminalEscapes(t *testing.T) {
+	const clearScreen = "\x1b[2J"
+	_, err := config.Parse("f"+clearScreen, []byte("version: "+clearScreen+"1\n"))
+	if err == nil {
+		t.Fatal("Parse() succeeded, want an error")
+	}
+	if strings.ContainsRune(err.Error(), '\x1b') {
+		t.Errorf("Parse() = %q, want an error without the escape character", err)
 	}
 }
 
 // The YAML library panics if a tagged scalar stands in place of a list.
 func TestParse_ReportsLibraryPanicAsInvalidYAML(t *testing.T) {
-	if _, err := config.Parse("f", []byte("version: 1\nprofiles: !!str x\n")); err == nil || err.Error() != "f: is not valid YAML" {
-		t.Errorf("got %v", err)
+	_, err := config.Parse("f", []byte("version: 1\nprofiles: !!str x\n"))
+	if want := "f: is not valid YAML"; err == nil || err.Error() != want {
+		t.Errorf("Parse() = %v, want the error %q", err, want)
 	}
 }
 
 // Each entry is valid on its own, so only decoding the whole document reveals the duplicate.
 func TestParse_RejectsKeyRepeatedByMerge(t *testing.T) {
 	_, err := config.Parse("f", []byte("version: 1\n<<: {version: 1}\n"))
-	if err == nil || !strings.HasSuffix(err.Error(), `: duplicate key "version"`) {
-		t.Errorf("got %v", err)
+	if want := `: duplicate key "version"`; err == nil || !strings.HasSuffix(err.Error(), want) {
+		t.Errorf("Parse() = %v, want an error with the suffix %q", err, want)
 	}
 }
 
+// Parse returns either an error that is safe to print, or a file that is valid and usable.
 func FuzzParse(f *testing.F) {
 	f.Add([]byte(fullConfig))
 	f.Add(config.StarterFile)
 	f.Add(uncommentedStarter())
-	paths, _ := filepath.Glob("testdata/wrong/*.txtar")
-	for _, path := range paths {
-		if archive, err := txtar.ParseFile(path); err == nil {
-			f.Add(archive.Files[0].Data)
-		}
+	for _, c := range readInvalidCases(f) {
+		f.Add(c.Files[0].Data)
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
 		file, err := config.Parse("f", text)
 		if err != nil {
-			message := err.Error()
-			if message == "" || strings.Trim(message, "\x1b\x07\x00\u202e") != message {
-				t.Errorf("got %q", message)
+			if err.Error() == "" {
+				t.Error("Parse() returns an empty error, want a message")
+			}
+			if strings.ContainsAny(err.Error(), "\x1b\x07\x00\u202e") {
+				t.Errorf("Parse() = %q, want an error without control characters", err)
 			}
 			return
 		}
 		for _, s := range file.Suppressions {
-			if s.Value.Reason == "" || s.Line == 0 {
-				t.Errorf("a suppression without reason or line: %+v", s)
+			if s.Value.Reason == "" {
+				t.Errorf("Parse() accepts the suppression %+v, want a reason in it", s)
+			}
+			if s.Line == 0 {
+				t.Errorf("Parse() returns the suppression %+v, want its line too", s)
 			}
 		}
 		finding := lint.Finding{Rule: "nodeset-removed-node", Subject: lint.Subject{Node: new(cluster.NodeID(4))}}
-		config.NewSuppressor(file, "2027-01-01").Apply("snapshot", &finding)
+		config.NewSuppressor(file, "2027-01-01").Apply("snapshot", &finding) // must not panic
 		for id, rule := range file.Rules {
 			for name, value := range rule.Value.Options {
 				if option := rules.Find(id).Option(name); value < option.Min || value > option.Max {
-					t.Errorf("%s: %s is %d", id, name, value)
+					t.Errorf("Parse() accepts %s = %d for %s, want %d to %d", name, value, id, option.Min, option.Max)
 				}
 			}
 		}

@@ -25,12 +25,12 @@ func Example() {
 	}
 	rule := []*lint.Rule{rules.Find("nodeset-removed-node")}
 	for _, today := range []string{"2099-01-31", "2099-02-01"} {
-		account := config.NewSuppressor(file, today)
-		result := account.Check(snapshot, rule, cluster.Release{})
+		suppressor := config.NewSuppressor(file, today)
+		result := suppressor.Check(snapshot, rule, cluster.Release{})
 		var summary analyze.Summary
 		summary.Add(&result.Result)
 		fmt.Println(today, summary.Suppressed, "suppressed")
-		for _, remark := range account.Remarks() {
+		for _, remark := range suppressor.Remarks() {
 			fmt.Println(remark)
 		}
 	}

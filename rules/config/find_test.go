@@ -41,21 +41,32 @@ func resolveIn(dir string) (string, error) {
 
 func TestResolver_SearchesParentDirectories(t *testing.T) {
 	root := makeTree(t, "a/.restate-lint.yaml", "a/b/c/metadata/", "a/b/d/.restate-lint.yaml", "a/.hidden/x")
-	for dir, want := range map[string]string{"a/b/c/metadata": "a", "a/b/d": "a/b/d", "a": "a", "a/.hidden": "a"} {
-		got, err := resolveIn(filepath.Join(root, filepath.FromSlash(dir)))
-		if err != nil || got != filepath.Join(root, filepath.FromSlash(want), ".restate-lint.yaml") {
-			t.Errorf("%s: got %q, %v", dir, got, err)
-		}
-	}
-	if got, err := resolveIn(root); got != "" || err != nil {
-		t.Errorf("got %q, %v where there is none", got, err)
+	fileIn := func(dir string) string { return filepath.Join(root, filepath.FromSlash(dir), ".restate-lint.yaml") }
+	for _, test := range []struct{ name, dir, want string }{
+		{"same directory", "a", fileIn("a")},
+		{"three levels up", "a/b/c/metadata", fileIn("a")},
+		{"nearer of two", "a/b/d", fileIn("a/b/d")},
+		{"above a hidden directory", "a/.hidden", fileIn("a")},
+		{"files only below", ".", ""},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			got, err := resolveIn(filepath.Join(root, filepath.FromSlash(test.dir)))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got != test.want {
+				t.Errorf("Resolve(capture in %s) = %q, want %q", test.dir, got, test.want)
+			}
+		})
 	}
 }
 
-// The search must report a misspelled name, a directory or a symlink instead of silently ignoring it.
+// The search must report a misspelled name, a directory or a symlink instead of silently ignoring
+// it.
 func TestResolver_RejectsLookalikes(t *testing.T) {
 	root := makeTree(t, "yml/.restate-lint.yml", "folder/.restate-lint.yaml/", "link/x", "elsewhere")
-	if err := os.Symlink(filepath.Join(root, "elsewhere"), filepath.Join(root, "link", ".restate-lint.yaml")); err != nil {
+	link := filepath.Join(root, "link", ".restate-lint.yaml")
+	if err := os.Symlink(filepath.Join(root, "elsewhere"), link); err != nil {
 		t.Skip(err)
 	}
 	for dir, want := range map[string]string{
@@ -63,9 +74,11 @@ func TestResolver_RejectsLookalikes(t *testing.T) {
 		"folder": "is not a regular file",
 		"link":   "is a symbolic link",
 	} {
-		if got, err := resolveIn(filepath.Join(root, dir)); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: got %q, %v", dir, got, err)
-		}
+		t.Run(dir, func(t *testing.T) {
+			if got, err := resolveIn(filepath.Join(root, dir)); err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("Resolve() = %q, %v, want an error with %q", got, err, want)
+			}
+		})
 	}
 }
 
@@ -75,19 +88,35 @@ func TestResolver_StopsAtUnsearchableDirectory(t *testing.T) {
 	if err := os.Symlink("loop", filepath.Join(root, "loop")); err != nil {
 		t.Skip(err)
 	}
-	if got, err := resolveIn(filepath.Join(root, "loop")); got != "" || err == nil {
-		t.Errorf("got %q, %v", got, err)
+	got, err := resolveIn(filepath.Join(root, "loop"))
+	if err == nil {
+		t.Error("Resolve(capture in a symlink loop) succeeded, want an error")
+	}
+	if got != "" {
+		t.Errorf("Resolve(capture in a symlink loop) = %q, want no file", got)
 	}
 }
 
-func TestRead(t *testing.T) {
-	root := makeTree(t, "a.yaml", "b/")
-	if file, err := config.Read(filepath.Join(root, "a.yaml"), "a.yaml"); err != nil || file.Name != "a.yaml" {
-		t.Errorf("got %+v, %v", file, err)
+func TestRead_UsesGivenName(t *testing.T) {
+	file, err := config.Read(filepath.Join(makeTree(t, "a.yaml"), "a.yaml"), "a.yaml")
+	if err != nil {
+		t.Fatal(err)
 	}
-	for name, want := range map[string]string{"none.yaml": "none.yaml: no such file or directory", "b": "b: is a directory"} {
-		if _, err := config.Read(filepath.Join(root, name), name); err == nil || err.Error() != want {
-			t.Errorf("got %v", err)
-		}
+	if file.Name != "a.yaml" {
+		t.Errorf("Read().Name = %q, want a.yaml", file.Name)
+	}
+}
+
+func TestRead_ErrorHasNameInsteadOfPath(t *testing.T) {
+	root := makeTree(t, "b/")
+	for _, test := range []struct{ name, file, want string }{
+		{"missing file", "none.yaml", "none.yaml: no such file or directory"},
+		{"directory", "b", "b: is a directory"},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			if _, err := config.Read(filepath.Join(root, test.file), test.file); err == nil || err.Error() != test.want {
+				t.Errorf("Read(%q) = %v, want the error %q", test.file, err, test.want)
+			}
+		})
 	}
 }

@@ -6,9 +6,20 @@ import (
 )
 
 func TestValidatePattern_LimitsMatchingTime(t *testing.T) {
-	for part, limit := range map[string]int{"a": maxPatternBytes, "{a,b}": maxPatternBracePairs} {
-		if validatePattern(strings.Repeat(part, limit)) != nil || validatePattern(strings.Repeat(part, limit+1)) == nil {
-			t.Errorf("the limit for %q is not %d", part, limit)
-		}
+	for _, test := range []struct {
+		name, part string
+		limit      int
+	}{
+		{"length", "a", maxPatternBytes},
+		{"alternatives", "{a,b}", maxPatternBracePairs},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			if err := validatePattern(strings.Repeat(test.part, test.limit)); err != nil {
+				t.Errorf("validatePattern(%d times %q) = %v, want no error", test.limit, test.part, err)
+			}
+			if err := validatePattern(strings.Repeat(test.part, test.limit+1)); err == nil {
+				t.Errorf("validatePattern(%d times %q) = nil, want an error", test.limit+1, test.part)
+			}
+		})
 	}
 }

@@ -20,44 +20,51 @@ func suppresses(s Suppression, capture, rule, entity string) bool {
 	return mark != nil && suppressor.entries[0].coversRuleAndCapture(rule, capture)
 }
 
-func TestSuppression_MatchesByPatterns(t *testing.T) {
+func TestSuppression_MatchesEntityByPattern(t *testing.T) {
 	for _, test := range []struct {
-		pattern, entity string
-		want            bool
+		name, pattern, entity string
+		want                  bool
 	}{
-		{"log/*/segment/*/node/N4", "log/0/segment/12/node/N4", true},
-		{"log/*/segment/*/node/N4", "log/0/segment/12/node/N41", false},
-		{"log/*/segment/*/node/N4", "log/0/node/N4", false},
-		{"log/*", "log/0/segment/1", false},
-		{"log/**", "log/0/segment/1", true},
-		{"**/node/N4", "node/N4", true},
-		{"**", "cluster", true},
-		{"log/{1,2}/**", "log/2/segment/0", true},
-		{"log/{1,2}/**", "log/12/segment/0", false},
-		{"log/[0-3]/**", "log/3/segment/0", true},
-		{"document/pp_epoch_?", "document/pp_epoch_7", true},
-		{"deployment/dp_1?", "deployment/dp_12", true},
-		{"Log/*", "log/1", false},
-		{"log/1", "log/1", true},
+		{"star for each id", "log/*/segment/*/node/N4", "log/0/segment/12/node/N4", true},
+		{"longer node id", "log/*/segment/*/node/N4", "log/0/segment/12/node/N41", false},
+		{"missing elements", "log/*/segment/*/node/N4", "log/0/node/N4", false},
+		{"star stops at a slash", "log/*", "log/0/segment/1", false},
+		{"double star spans slashes", "log/**", "log/0/segment/1", true},
+		{"double star matches no element", "**/node/N4", "node/N4", true},
+		{"double star alone", "**", "cluster", true},
+		{"one of the alternatives", "log/{1,2}/**", "log/2/segment/0", true},
+		{"none of the alternatives", "log/{1,2}/**", "log/12/segment/0", false},
+		{"character class", "log/[0-3]/**", "log/3/segment/0", true},
+		{"question mark in a document", "document/pp_epoch_?", "document/pp_epoch_7", true},
+		{"question mark in a deployment", "deployment/dp_1?", "deployment/dp_12", true},
+		{"other case", "Log/*", "log/1", false},
+		{"literal", "log/1", "log/1", true},
 	} {
-		s := Suppression{Rule: "*", Entity: test.pattern}
-		if got := suppresses(s, "any", "r", test.entity); got != test.want {
-			t.Errorf("%s on %s: %v, want %v", test.pattern, test.entity, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			s := Suppression{Rule: "*", Entity: test.pattern}
+			if got := suppresses(s, "any", "r", test.entity); got != test.want {
+				t.Errorf("the pattern %q suppresses %q: %t, want %t", test.pattern, test.entity, got, test.want)
+			}
+		})
 	}
+}
+
+func TestSuppression_MatchesRuleAndCaptureByPatterns(t *testing.T) {
 	s := Suppression{Rule: "nodeset-*", Entity: "**", Capture: "prod/*"}
 	for _, test := range []struct {
-		snapshot, rule string
-		want           bool
+		name, capture, rule string
+		want                bool
 	}{
-		{"prod/a", "nodeset-removed-node", true},
-		{"prod/a/b", "nodeset-removed-node", false},
-		{"prod/a", "trim-gap", false},
-		{"stage/a", "nodeset-removed-node", false},
+		{"both match", "prod/a", "nodeset-removed-node", true},
+		{"capture one level deeper", "prod/a/b", "nodeset-removed-node", false},
+		{"another rule", "prod/a", "trim-gap", false},
+		{"another capture", "stage/a", "nodeset-removed-node", false},
 	} {
-		if got := suppresses(s, test.snapshot, test.rule, "cluster"); got != test.want {
-			t.Errorf("%+v: %v, want %v", test, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			if got := suppresses(s, test.capture, test.rule, "cluster"); got != test.want {
+				t.Errorf("the entry suppresses %s in %s: %t, want %t", test.rule, test.capture, got, test.want)
+			}
+		})
 	}
 }
 
@@ -65,44 +72,43 @@ func TestSuppression_MatchesByPatterns(t *testing.T) {
 // expression.
 func TestSuppression_AgreesWithEquivalentRegexp(t *testing.T) {
 	word := rapid.SampledFrom([]string{"log", "segment", "node", "N4", "N41", "0", "12", "part", "a b", "é"})
+	wildcard := rapid.SampledFrom([]string{"*", "**", "N*", "*4", "?", "[0-9]*"})
 	property.Check(t, func(t *rapid.T) {
 		entity := strings.Join(rapid.SliceOfN(word, 1, 6).Draw(t, "entity"), "/")
-		steps := rapid.SliceOfN(rapid.OneOf(word, rapid.SampledFrom([]string{"*", "**", "N*", "*4", "?", "[0-9]*"})), 1, 6).Draw(t, "pattern")
+		steps := rapid.SliceOfN(rapid.OneOf(word, wildcard), 1, 6).Draw(t, "pattern")
 		for i := 1; i < len(steps); i++ {
 			if steps[i] == "**" && steps[i-1] == "**" {
-				steps[i] = "*"
-			}
-		}
-		expression := "^"
-		for i, step := range steps {
-			last := i == len(steps)-1
-			switch {
-			case step == "**" && last && i == 0:
-				expression += ".*"
-			case step == "**" && last: // "a/**" also matches "a"
-				expression = strings.TrimSuffix(expression, "/") + "(/.*)?"
-			case step == "**":
-				expression += "([^/]*/)*"
-			default:
-				step = regexp.QuoteMeta(step)
-				for pattern, means := range map[string]string{`\*`: "[^/]*", `\?`: "[^/]", `\[0-9\]`: "[0-9]"} {
-					step = strings.ReplaceAll(step, pattern, means)
-				}
-				if expression += step; !last {
-					expression += "/"
-				}
+				steps[i] = "*" // equivalentRegexp does not support "**/**"
 			}
 		}
 		pattern := strings.Join(steps, "/")
-		if _, err := cluster.ParseNodeID(pattern); err == nil {
-			// a bare node id matches that node in any entity
-			expression = "^([^/]*/)*node/" + pattern
-		} else if pattern == "*" {
-			expression = "^.*"
-		}
-		s := Suppression{Rule: "*", Entity: pattern}
-		if got, want := suppresses(s, "", "r", entity), regexp.MustCompile(expression+"$").MatchString(entity); got != want {
-			t.Fatalf("%s on %s: %v, and %s says %v", pattern, entity, got, expression, want)
+		expression := regexp.MustCompile("^" + equivalentRegexp(pattern) + "$")
+		got := suppresses(Suppression{Rule: "*", Entity: pattern}, "", "r", entity)
+		if want := expression.MatchString(entity); got != want {
+			t.Fatalf("the pattern %q suppresses %q: %t, want %t as for %s", pattern, entity, got, want, expression)
 		}
 	})
+}
+
+// equivalentRegexp translates an entity pattern into a regular expression without anchors.
+func equivalentRegexp(pattern string) (expression string) {
+	if pattern == "*" || pattern == "**" {
+		return ".*"
+	}
+	if _, err := cluster.ParseNodeID(pattern); err == nil {
+		return "([^/]*/)*node/" + pattern // a bare node id matches that node in any entity
+	}
+	wildcards := strings.NewReplacer(`\*`, "[^/]*", `\?`, "[^/]", `\[0-9\]`, "[0-9]")
+	steps := strings.Split(pattern, "/")
+	for i, step := range steps {
+		switch {
+		case step == "**" && i == len(steps)-1: // "a/**" also matches "a"
+			expression = strings.TrimSuffix(expression, "/") + "(/.*)?"
+		case step == "**":
+			expression += "([^/]*/)*"
+		default:
+			expression += wildcards.Replace(regexp.QuoteMeta(step)) + "/"
+		}
+	}
+	return strings.TrimSuffix(expression, "/")
 }

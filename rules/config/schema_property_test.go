@@ -1,6 +1,7 @@
 package config_test
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -28,25 +29,18 @@ func drawObject(t *rapid.T, label string, fields map[string]func() any) any {
 		return wrongTypeValues.draw(t, label)
 	}
 	drawn := make(map[string]any)
-	for _, name := range sortedKeys(fields) {
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
 		switch n := rapid.IntRange(0, 100).Draw(t, label+" "+name); {
 		case n == 100:
 			drawn[name] = wrongTypeValues.draw(t, label+" "+name)
-		case n == 99:
+		case n == 99: // misspelled
 			drawn[name+"s"] = fields[name]()
-		case n != 98:
+		case n == 98: // omitted
+		default:
 			drawn[name] = fields[name]()
 		}
 	}
 	return drawn
-}
-
-func sortedKeys(fields map[string]func() any) (names []string) {
-	for name := range fields {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	return names
 }
 
 // mostlyValid returns a generator that usually draws from valid, sometimes from invalid, and rarely
@@ -63,6 +57,7 @@ func mostlyValid(t *rapid.T, label string, valid, invalid valuePool) func() any 
 	}
 }
 
+// listOf returns a generator of lists with up to two results of the generator one.
 func listOf(t *rapid.T, label string, one func() any) func() any {
 	return func() any {
 		list := []any{}
@@ -73,6 +68,7 @@ func listOf(t *rapid.T, label string, one func() any) func() any {
 	}
 }
 
+// drawConfiguration generates the content of a configuration file, which may have mistakes.
 func drawConfiguration(t *rapid.T) any {
 	severity := mostlyValid(t, "severity", valuePool{"error", "warning", "note", "off"}, valuePool{"Error", "never"})
 	rulePattern := mostlyValid(t, "rule", valuePool{"trim-gap", "nodeset-*"}, valuePool{"trim-gab", "x*", "[", `\`})
@@ -101,9 +97,12 @@ func drawConfiguration(t *rapid.T) any {
 		"rebuilt": listOf(t, "rebuilt", entity),
 		"profiles": listOf(t, "profiles", func() any {
 			return drawObject(t, "profile", map[string]func() any{
-				"name": text, "summary": text, "rules": listOf(t, "rules", rulePattern), "skip": listOf(t, "skip", rulePattern),
-				"documents": listOf(t, "documents", document), "fail_on": mostlyValid(t, "fail_on",
-					valuePool{"error", "never"}, valuePool{"off"}),
+				"name":             text,
+				"summary":          text,
+				"rules":            listOf(t, "rules", rulePattern),
+				"skip":             listOf(t, "skip", rulePattern),
+				"documents":        listOf(t, "documents", document),
+				"fail_on":          mostlyValid(t, "fail_on", valuePool{"error", "never"}, valuePool{"off"}),
 				"show":             mostlyValid(t, "show", valuePool{"note", "error"}, valuePool{"never"}),
 				"require_complete": mostlyValid(t, "require_complete", valuePool{true, false}, valuePool{"yes"}),
 			})
@@ -118,34 +117,42 @@ func drawConfiguration(t *rapid.T) any {
 
 // semanticProblemTexts identify the problems that a JSON Schema cannot detect: patterns that are
 // malformed or match no rule, unknown or duplicate profiles, and invalid dates.
-var semanticProblemTexts = []string{"is not a rule", "is not a valid pattern", "is not a date", "is not a profile", "already"}
+var semanticProblemTexts = []string{
+	"is not a rule", "is not a valid pattern", "is not a date", "is not a profile", "already",
+}
 
 // The schema must accept every file that Parse accepts, and reject every file that Parse rejects,
 // except for semantic problems.
 func TestSchema_AgreesWithParse(t *testing.T) {
 	schema := compileSchema(t)
-	accepted, wrong := 0, 0
+	accepted, rejected := 0, 0
 	property.Check(t, func(t *rapid.T) {
 		text, err := yaml.Marshal(drawConfiguration(t))
 		if err != nil {
 			t.Fatal(err)
 		}
-		refused := validateYAML(schema, text)
-		_, err = config.Parse("f", text)
-		switch {
-		case err == nil && refused != nil:
-			t.Fatalf("%s\nonly the schema refuses this: %v", text, refused)
-		case err == nil:
+		schemaErr := validateYAML(schema, text)
+		_, parseErr := config.Parse("f", text)
+		if parseErr == nil {
 			accepted++
-		case refused == nil && !hasOnlySemanticProblems(err):
-			t.Fatalf("%s\nthe schema accepts this: %v", text, err)
-		default:
-			wrong++
+			if schemaErr != nil {
+				t.Fatalf("the schema rejects a file that Parse accepts: %v\n%s", schemaErr, text)
+			}
+			return
+		}
+		rejected++
+		if schemaErr == nil && !hasOnlySemanticProblems(parseErr) {
+			t.Fatalf("the schema accepts a file that Parse rejects: %v\n%s", parseErr, text)
 		}
 	})
-	// -short may generate too few cases to get both
-	if !testing.Short() && (accepted == 0 || wrong == 0) {
-		t.Errorf("%d were accepted, and %d refused", accepted, wrong)
+	if testing.Short() {
+		return // there may be too few cases to get both outcomes
+	}
+	if accepted == 0 {
+		t.Errorf("Parse rejected all %d generated files, want some valid ones", rejected)
+	}
+	if rejected == 0 {
+		t.Errorf("Parse accepted all %d generated files, want some invalid ones", accepted)
 	}
 }
 

@@ -2,17 +2,18 @@ package config_test
 
 import (
 	"bytes"
-	"path/filepath"
+	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/goccy/go-yaml"
 	"github.com/santhosh-tekuri/jsonschema/v6"
-	"golang.org/x/tools/txtar"
 
 	"restate-lint/rules"
 	"restate-lint/rules/config"
 )
 
+// compileSchema returns a validator for config.Schema that also checks formats, such as dates.
 func compileSchema(t *testing.T) *jsonschema.Schema {
 	t.Helper()
 	document, err := jsonschema.UnmarshalJSON(bytes.NewReader(config.Schema()))
@@ -51,30 +52,28 @@ func TestSchema_AcceptsValidFiles(t *testing.T) {
 		"starter":     config.StarterFile,
 		"uncommented": uncommentedStarter(),
 	} {
-		if err := validateYAML(schema, text); err != nil {
-			t.Errorf("%s: %v", name, err)
-		}
+		t.Run(name, func(t *testing.T) {
+			if err := validateYAML(schema, text); err != nil {
+				t.Errorf("Validate() = %v, want no error", err)
+			}
+		})
 	}
 }
 
 // The schema must reject the files in testdata/wrong, except those whose mistake is YAML syntax
 // that the conversion to JSON hides.
 func TestSchema_RejectsInvalidFiles(t *testing.T) {
-	lenient := map[string]bool{"merge-conflict": false, "bad-patterns": false, "tags": true, "anchors": true, "two-documents": true}
+	hiddenByConversion := []string{"tags", "anchors", "two-documents"}
 	schema := compileSchema(t)
-	paths, err := filepath.Glob("testdata/wrong/*.txtar")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, path := range paths {
-		archive, err := txtar.ParseFile(path)
-		if err != nil {
-			t.Fatal(err)
+	for _, c := range readInvalidCases(t) {
+		if slices.Contains(hiddenByConversion, c.name) {
+			continue
 		}
-		name := filepath.Base(path[:len(path)-len(".txtar")])
-		if validateYAML(schema, archive.Files[0].Data) == nil && !lenient[name] {
-			t.Errorf("%s: the schema accepts it", name)
-		}
+		t.Run(c.name, func(t *testing.T) {
+			if text := c.Files[0].Data; validateYAML(schema, text) == nil {
+				t.Errorf("Validate() = nil, want an error for:\n%s", text)
+			}
+		})
 	}
 }
 
@@ -82,17 +81,21 @@ func TestSchema_CoversEveryRuleAndOption(t *testing.T) {
 	schema := compileSchema(t)
 	for _, rule := range rules.All() {
 		for _, o := range rule.Options {
-			for value, right := range map[int64]bool{o.Min: true, o.Max: true, o.Min - 1: false, o.Max + 1: false} {
-				text, err := yaml.Marshal(map[string]any{"version": 1, "rules": map[string]any{
-					rule.ID: map[string]any{"severity": "off", "options": map[string]int64{o.Name: value}},
-				}})
-				if err != nil {
-					t.Fatal(err)
-				}
-				_, err = config.Parse("f", text)
-				if accepts := validateYAML(schema, text) == nil; accepts != right || (err == nil) != right {
-					t.Errorf("%s: %s: %d: the schema says %v, and reading it %v", rule.ID, o.Name, value, accepts, err)
-				}
+			for value, wantErr := range map[int64]bool{o.Min: false, o.Max: false, o.Min - 1: true, o.Max + 1: true} {
+				t.Run(fmt.Sprintf("%s/%s=%d", rule.ID, o.Name, value), func(t *testing.T) {
+					text, err := yaml.Marshal(map[string]any{"version": 1, "rules": map[string]any{
+						rule.ID: map[string]any{"severity": "off", "options": map[string]int64{o.Name: value}},
+					}})
+					if err != nil {
+						t.Fatal(err)
+					}
+					if err := validateYAML(schema, text); (err != nil) != wantErr {
+						t.Errorf("Validate() = %v, want an error: %t", err, wantErr)
+					}
+					if _, err := config.Parse("f", text); (err != nil) != wantErr {
+						t.Errorf("Parse() = %v, want an error: %t", err, wantErr)
+					}
+				})
 			}
 		}
 	}

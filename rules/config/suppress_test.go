@@ -9,6 +9,8 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze"
@@ -28,6 +30,7 @@ import (
 	"restate-lint/snapshots/text"
 )
 
+// mustParse returns the configuration that consists of the line with the version, and text.
 func mustParse(t testing.TB, text string) *config.File {
 	t.Helper()
 	file, err := config.Parse("f", []byte("version: 1\n"+text))
@@ -48,7 +51,8 @@ func newFinding(rule string, segment uint32, node string) lint.Finding {
 	return lint.Finding{Rule: rule, Severity: lint.Warning, Subject: subject, Fingerprint: rule + "@" + subject.Key()}
 }
 
-// A fakeCapture stands for a capture on which the rules report findings. The other rules end in state.
+// A fakeCapture stands for a capture on which the rules report findings. The other rules end in
+// state.
 type fakeCapture struct {
 	name     string
 	state    analyze.RuleState
@@ -59,7 +63,8 @@ func newCapture(name string, state analyze.RuleState, findings ...lint.Finding) 
 	return fakeCapture{name, state, findings}
 }
 
-func (c fakeCapture) check(a *config.Suppressor) *diagnosis.Result {
+// check runs a stand-in for each built-in rule on the capture, through suppressor.
+func (c fakeCapture) check(suppressor *config.Suppressor) *diagnosis.Result {
 	var selected []*lint.Rule
 	for _, rule := range rules.All() {
 		selected = append(selected, &lint.Rule{ID: rule.ID, Severity: lint.Warning, Run: func(pass *lint.Pass) {
@@ -73,25 +78,29 @@ func (c fakeCapture) check(a *config.Suppressor) *diagnosis.Result {
 			}
 		}})
 	}
-	return a.Check(evidence.FromMetadata(&snapshots.Snapshot{Name: text.Untrusted(c.name)}), selected, cluster.Release{})
+	capture := evidence.FromMetadata(&snapshots.Snapshot{Name: text.Untrusted(c.name)})
+	return suppressor.Check(capture, selected, cluster.Release{})
 }
 
-// suppressionTranscript applies the suppressions of file to captures, and returns one line per
-// suppressed finding and one per remark.
-func suppressionTranscript(file *config.File, today string, captures ...fakeCapture) string {
-	a := config.NewSuppressor(file, today)
-	var lines []string
+// suppressionTranscript applies the suppressions of file to captures. It returns the line "CAPTURE
+// FINGERPRINT: REASON" for each suppressed finding, and then one line for each remark on an entry:
+// "unused REASON", or "expired REASON: N" if N findings are no longer suppressed.
+func suppressionTranscript(file *config.File, today string, captures ...fakeCapture) (lines []string) {
+	suppressor := config.NewSuppressor(file, today)
 	for _, c := range captures {
-		r := c.check(a)
+		r := c.check(suppressor)
 		for _, f := range r.Findings {
 			if f.Suppressed != nil {
 				lines = append(lines, fmt.Sprintf("%s %s: %s", r.Name, f.Fingerprint, f.Suppressed.Reason))
 			}
 		}
 	}
-	for _, remark := range a.Remarks() {
-		i := slices.IndexFunc(file.Suppressions, func(s config.Located[config.Suppression]) bool { return s.Line == remark.Line })
-		line := fmt.Sprintf("%s %s", remark.Kind, file.Suppressions[i].Value.Reason)
+	reasonByLine := make(map[int]string)
+	for _, entry := range file.Suppressions {
+		reasonByLine[entry.Line] = entry.Value.Reason
+	}
+	for _, remark := range suppressor.Remarks() {
+		line := fmt.Sprintf("%s %s", remark.Kind, reasonByLine[remark.Line])
 		if _, counted, ok := strings.Cut(remark.Message, ", so "); ok {
 			n, _, _ := strings.Cut(counted, " ")
 			line += ": " + n
@@ -100,72 +109,110 @@ func suppressionTranscript(file *config.File, today string, captures ...fakeCapt
 		}
 		lines = append(lines, line)
 	}
-	return strings.Join(lines, "\n")
+	return lines
 }
 
-func TestSuppressor(t *testing.T) {
-	file := mustParse(t, `suppressions:
+// fiveSuppressions has entries whose reasons state their order.
+const fiveSuppressions = `suppressions:
 - {rule: nodeset-removed-node, entity: "**/node/N4", reason: first, expires: 2027-01-31}
 - {rule: nodeset-*, entity: "log/0/segment/7/**", reason: second, owner: me}
 - {rule: nodeset-unknown-node, entity: "**", reason: third}
 - {rule: trim-gap, entity: "**", capture: elsewhere, reason: fourth}
 - {rule: trim-gap, entity: "**", reason: fifth, expires: 2026-01-01}
-`)
-	findings := func() []lint.Finding {
-		return []lint.Finding{newFinding("nodeset-removed-node", 6, "N4"), newFinding("nodeset-removed-node", 7, "N4"),
-			newFinding("nodeset-removed-node", 7, "N5")}
-	}
+`
+
+// removedNodesCapture returns a capture "s" with findings about N4 in the segments 6 and 7 of log
+// 0, and about N5 in segment 7.
+func removedNodesCapture() fakeCapture {
+	return newCapture("s", analyze.Passed,
+		newFinding("nodeset-removed-node", 6, "N4"),
+		newFinding("nodeset-removed-node", 7, "N4"),
+		newFinding("nodeset-removed-node", 7, "N5"))
+}
+
+func TestSuppressor_AppliesEntriesAndReportsStaleOnes(t *testing.T) {
+	const beforeAnyExpiry = "2025-01-01"
+	file := mustParse(t, fiveSuppressions)
+	clean := newCapture("s", analyze.Passed)
 	for _, test := range []struct {
-		name    string
-		today   string
-		results []fakeCapture
-		want    string
+		name     string
+		today    string
+		captures []fakeCapture
+		// want has the suppressed findings, and then the remarks. Both name an entry by its reason.
+		// An expired entry has the number of findings that it no longer suppresses.
+		want []string
 	}{
-		{"the first entry that matches suppresses", "2027-01-31", []fakeCapture{newCapture("s", analyze.Passed, findings()...)}, `
-s nodeset-removed-node@log/0/segment/6/node/N4: first
-s nodeset-removed-node@log/0/segment/7/node/N4: first
-s nodeset-removed-node@log/0/segment/7/node/N5: second
-unused third
-expired fifth: 0`},
-		{"an expired entry reports its reactivated findings", "2027-02-01",
-			[]fakeCapture{newCapture("s", analyze.Passed, findings()...)}, `
-s nodeset-removed-node@log/0/segment/7/node/N4: second
-s nodeset-removed-node@log/0/segment/7/node/N5: second
-expired first: 1
-unused third
-expired fifth: 0`},
-		{"nothing is unused where a rule was undecided", "2025-01-01", []fakeCapture{newCapture("s", analyze.Undecided)}, ""},
-		{"nor where it was undecided in one of two captures", "2025-01-01",
-			[]fakeCapture{newCapture("s", analyze.Passed), newCapture("u", analyze.Undecided)}, ""},
-		{"nothing was found, and everything decided", "2025-01-01", []fakeCapture{newCapture("s", analyze.Passed)}, `
-unused first
-unused second
-unused third
-unused fifth`},
-		{"an entry matches in one of two captures", "2025-01-01",
-			[]fakeCapture{newCapture("s", analyze.Passed), newCapture("elsewhere", analyze.Passed, newFinding("trim-gap", 1, ""))}, `
-elsewhere trim-gap@log/0/segment/1: fourth
-unused first
-unused second
-unused third`},
-		{"no capture at all", "2025-01-01", nil, ""},
+		{
+			name:     "the first entry that matches suppresses",
+			today:    "2027-01-31", // the last day of the first entry
+			captures: []fakeCapture{removedNodesCapture()},
+			want: []string{
+				"s nodeset-removed-node@log/0/segment/6/node/N4: first",
+				"s nodeset-removed-node@log/0/segment/7/node/N4: first",
+				"s nodeset-removed-node@log/0/segment/7/node/N5: second",
+				"unused third", "expired fifth: 0",
+			},
+		},
+		{
+			name:     "an expired entry reports its reactivated findings",
+			today:    "2027-02-01",
+			captures: []fakeCapture{removedNodesCapture()},
+			want: []string{
+				"s nodeset-removed-node@log/0/segment/7/node/N4: second",
+				"s nodeset-removed-node@log/0/segment/7/node/N5: second",
+				"expired first: 1", "unused third", "expired fifth: 0",
+			},
+		},
+		{
+			name:     "nothing is unused where a rule was undecided",
+			today:    beforeAnyExpiry,
+			captures: []fakeCapture{newCapture("s", analyze.Undecided)},
+		},
+		{
+			name:     "nothing is unused where a rule was undecided in one of two captures",
+			today:    beforeAnyExpiry,
+			captures: []fakeCapture{clean, newCapture("u", analyze.Undecided)},
+		},
+		{
+			name:     "nothing was found, and everything decided",
+			today:    beforeAnyExpiry,
+			captures: []fakeCapture{clean}, // the fourth entry is for another capture
+			want:     []string{"unused first", "unused second", "unused third", "unused fifth"},
+		},
+		{
+			name:     "an entry matches in one of two captures",
+			today:    beforeAnyExpiry,
+			captures: []fakeCapture{clean, newCapture("elsewhere", analyze.Passed, newFinding("trim-gap", 1, ""))},
+			want: []string{
+				"elsewhere trim-gap@log/0/segment/1: fourth", // the fifth matches too, so it is in use
+				"unused first", "unused second", "unused third",
+			},
+		},
+		{name: "no capture at all", today: beforeAnyExpiry},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			if got := suppressionTranscript(file, test.today, test.results...); got != strings.TrimPrefix(test.want, "\n") {
-				t.Errorf("got:\n%s\nwant:%s", got, test.want)
+			if diff := cmp.Diff(test.want, suppressionTranscript(file, test.today, test.captures...)); diff != "" {
+				t.Errorf("suppressed findings and remarks mismatch (-want +got):\n%s", diff)
 			}
 		})
 	}
-	unread := config.NewSuppressor(file, "2025-01-01")
+}
+
+// No entry matches in the checked capture, but each might have matched in the unreadable one.
+func TestSuppressor_NothingIsUnusedIfACaptureIsUnreadable(t *testing.T) {
+	suppressor := config.NewSuppressor(mustParse(t, fiveSuppressions), "2025-01-01")
 	var concurrent sync.WaitGroup // for the race detector
-	concurrent.Go(func() { newCapture("s", analyze.Passed).check(unread) })
-	concurrent.Go(func() { unread.MarkUnreadable("broken") })
+	concurrent.Go(func() { newCapture("s", analyze.Passed).check(suppressor) })
+	concurrent.Go(func() { suppressor.MarkUnreadable("broken") })
 	concurrent.Wait()
-	for _, remark := range unread.Remarks() {
-		t.Errorf("%s, although a capture could not be read", remark.Message)
+	if got := suppressor.Remarks(); len(got) > 0 {
+		t.Errorf("Remarks() = %v, want none", got)
 	}
-	if got := suppressionTranscript(new(config.File), "", newCapture("s", analyze.Passed, findings()...)); got != "" {
-		t.Errorf("the zero File gives %s, want %q", got, "")
+}
+
+func TestSuppressor_ZeroFileSuppressesNothing(t *testing.T) {
+	if got := suppressionTranscript(new(config.File), "", removedNodesCapture()); len(got) > 0 {
+		t.Errorf("the suppressed findings and remarks are %q, want none", got)
 	}
 }
 
@@ -176,55 +223,42 @@ func TestSuppressor_IgnoresCaptureOrder(t *testing.T) {
 - {rule: "*", entity: "**/segment/1/**", capture: "s*", reason: b}
 - {rule: trim-gap, entity: "**", reason: c}
 `)
-	states := rapid.SampledFrom([]analyze.RuleState{analyze.Passed, analyze.Undecided, analyze.Crashed, analyze.NotApplicable})
 	property.Check(t, func(t *rapid.T) {
-		n := rapid.IntRange(1, 4).Draw(t, "snapshots")
-		var checked []func() fakeCapture
-		for i := range n {
-			state := states.Draw(t, "state")
-			segments := rapid.SliceOfN(rapid.Uint32Range(0, 2), 0, 3).Draw(t, "segments")
-			node := rapid.SampledFrom([]string{"N4", "N5"}).Draw(t, "node")
-			name := rapid.SampledFrom([]string{"s", "t"}).Draw(t, "name") + fmt.Sprint(i)
-			checked = append(checked, func() fakeCapture {
-				var list []lint.Finding
-				for _, segment := range segments {
-					list = append(list, newFinding("nodeset-removed-node", segment, node))
-				}
-				return newCapture(name, state, list...)
-			})
+		var captures []fakeCapture
+		for i := range rapid.IntRange(1, 4).Draw(t, "captures") {
+			captures = append(captures, drawCapture(t, i))
 		}
 		today := rapid.SampledFrom([]string{"2027-01-31", "2027-02-01"}).Draw(t, "today")
-		run := func(order []int) string {
-			var results []fakeCapture
-			for _, i := range order {
-				results = append(results, checked[i]())
-			}
-			lines := strings.Split(suppressionTranscript(file, today, results...), "\n")
-			slices.Sort(lines)
-			return strings.Join(lines, "\n")
-		}
-		order := indices(n)
-		first := run(order)
-		if again := run(rapid.Permutation(order).Draw(t, "order")); again != first {
-			t.Fatalf("got\n%s\nand in another order\n%s", first, again)
+		want := suppressionTranscript(file, today, captures...)
+		got := suppressionTranscript(file, today, rapid.Permutation(captures).Draw(t, "order")...)
+		if diff := cmp.Diff(want, got, cmpopts.SortSlices(strings.Compare)); diff != "" {
+			t.Fatalf("suppressed findings and remarks differ (-in order +permuted):\n%s", diff)
 		}
 	})
 }
 
-// indices returns the integers from 0 to n-1.
-func indices(n int) (list []int) {
-	for i := range n {
-		list = append(list, i)
+// drawCapture generates a capture with up to three findings about N4 or N5. Its name is "s" or "t",
+// followed by number.
+func drawCapture(t *rapid.T, number int) fakeCapture {
+	states := []analyze.RuleState{analyze.Passed, analyze.Undecided, analyze.Crashed, analyze.NotApplicable}
+	state := rapid.SampledFrom(states).Draw(t, "state")
+	segments := rapid.SliceOfN(rapid.Uint32Range(0, 2), 0, 3).Draw(t, "segments")
+	node := rapid.SampledFrom([]string{"N4", "N5"}).Draw(t, "node")
+	name := rapid.SampledFrom([]string{"s", "t"}).Draw(t, "name") + fmt.Sprint(number)
+	var findings []lint.Finding
+	for _, segment := range segments {
+		findings = append(findings, newFinding("nodeset-removed-node", segment, node))
 	}
-	return list
+	return newCapture(name, state, findings...)
 }
 
 func TestSuppressor_MarksRuleOutcomeSuppressed(t *testing.T) {
-	file := mustParse(t, "suppressions: [{rule: trim-gap, entity: '**', reason: known, owner: me, expires: 2027-01-31}]\n")
+	file := mustParse(t,
+		"suppressions: [{rule: trim-gap, entity: '**', reason: known, owner: me, expires: 2027-01-31}]\n")
 	r := newCapture("s", analyze.Passed, newFinding("trim-gap", 1, "")).check(config.NewSuppressor(file, "2026-01-01"))
 	want := lint.Suppression{By: lint.ByConfiguration, Reason: "known", Owner: "me", Expires: "2027-01-31"}
-	if got := r.Findings[0].Suppressed; got == nil || *got != want {
-		t.Errorf("got %+v", got)
+	if diff := cmp.Diff(&want, r.Findings[0].Suppressed); diff != "" {
+		t.Errorf("the suppression of the finding mismatch (-want +got):\n%s", diff)
 	}
 	at := slices.IndexFunc(r.RuleResults, func(o analyze.RuleResult) bool { return o.Rule == "trim-gap" })
 	if r.RuleResults[at].State != analyze.Suppressed {
@@ -238,23 +272,24 @@ func TestSuppressor_ExamplesSilenceRemovedNode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, starter, _ := strings.Cut(string(config.StarterFile), "\nsuppressions:\n")
-	_, documented, _ := strings.Cut(string(example), "\nsuppressions:\n")
-	for name, entries := range map[string]string{"starter": strings.ReplaceAll("\n"+starter, "\n  # ", "\n  "), "example": documented} {
-		entries = regexp.MustCompile(`(?m)^ +capture:.*$`).ReplaceAllString(entries, "")
-		s, err := load.Open(testpath.Captures("exports/removed-node-1.7.12/4-tombstone"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		result := invariant.Check(t, s, rules.All(), analyze.Options{})
-		if result.Verdict.Severity != lint.Error {
-			t.Fatalf("the verdict without suppressions is %q", result.Verdict.Text())
-		}
-		result = config.NewSuppressor(mustParse(t, "suppressions:\n"+entries), "2026-01-01").Check(s, rules.All(), cluster.Release{})
-		for f := range result.Unsuppressed {
-			if f.Severity >= lint.Warning {
-				t.Errorf("%s: %s is not suppressed", name, f.Fingerprint)
+	s, err := load.Open(testpath.Captures("exports/removed-node-1.7.12/4-tombstone"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if verdict := invariant.Check(t, s, rules.All(), analyze.Options{}).Verdict; verdict.Severity != lint.Error {
+		t.Fatalf("the verdict without suppressions is %q, want an error", verdict.Text())
+	}
+	captureKey := regexp.MustCompile(`(?m)^ +capture:.*$`) // it names other captures than this one
+	for name, content := range map[string][]byte{"starter": uncommentedStarter(), "example": example} {
+		t.Run(name, func(t *testing.T) {
+			_, entries, _ := strings.Cut(string(content), "\nsuppressions:\n")
+			file := mustParse(t, "suppressions:\n"+captureKey.ReplaceAllString(entries, ""))
+			result := config.NewSuppressor(file, "2026-01-01").Check(s, rules.All(), cluster.Release{})
+			for f := range result.Unsuppressed {
+				if f.Severity >= lint.Warning {
+					t.Errorf("Check() reports the %v %s, want it suppressed", f.Severity, f.Fingerprint)
+				}
 			}
-		}
+		})
 	}
 }
