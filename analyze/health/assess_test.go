@@ -12,11 +12,13 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/google/go-cmp/cmp"
 	"golang.org/x/tools/txtar"
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcluster"
@@ -41,8 +43,11 @@ type sample struct {
 func loadSamples(t *testing.T, folder string) (list []sample) {
 	t.Helper()
 	paths, err := filepath.Glob(testpath.Captures("health/" + folder + "/*.txtar"))
-	if err != nil || len(paths) == 0 {
-		t.Fatal("no samples", err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(paths) == 0 {
+		t.Fatalf("health/%s has no samples", folder)
 	}
 	for _, path := range paths {
 		archive, err := txtar.ParseFile(path)
@@ -84,6 +89,35 @@ func newSample(t *testing.T, path string, archive *txtar.Archive) *sample {
 	return s
 }
 
+// readSample loads the capture with the given name from health/captures.
+func readSample(t *testing.T, name string) *evidence.Capture {
+	t.Helper()
+	path := testpath.Captures("health/captures/" + name + ".txtar")
+	archive, err := txtar.ParseFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return newSample(t, path, archive).read(t, false)
+}
+
+// firstStep returns the first remediation step for status, and ends the test if there is none.
+func firstStep(t *testing.T, status *health.Status) actions.Step {
+	t.Helper()
+	steps := remediation.Steps(status)
+	if len(steps) == 0 {
+		t.Fatalf("there are no steps, want at least one: %s", facts.ConditionTexts(status))
+	}
+	return steps[0]
+}
+
+// plannedActions returns the action of each remediation step for status, in order.
+func plannedActions(status *health.Status) (kinds []actions.Kind) {
+	for _, step := range remediation.Steps(status) {
+		kinds = append(kinds, step.Action)
+	}
+	return kinds
+}
+
 func TestAssess_RealClusters(t *testing.T) {
 	for _, s := range loadSamples(t, "captures") {
 		t.Run(s.name, func(t *testing.T) {
@@ -95,13 +129,15 @@ func TestAssess_RealClusters(t *testing.T) {
 				t.Errorf("data is %s, want %s: %s", c.Data, want, facts.ConditionTexts(c))
 			}
 			if c.Service == health.Outage && len(remediation.Steps(c)) == 0 {
-				t.Error("an outage without a step")
+				t.Error("the outage has no steps, want at least one")
 			}
-			if want := s.facts["step"]; want != "" && (len(remediation.Steps(c)) == 0 || !strings.Contains(remediation.Steps(c)[0].Command.String(), want)) {
-				t.Errorf("the first step is not %q: %+v", want, remediation.Steps(c))
+			if want := s.facts["step"]; want != "" {
+				if got := firstStep(t, c).Command.String(); !strings.Contains(got, want) {
+					t.Errorf("the first command is %q, want it to contain %q", got, want)
+				}
 			}
-			if a, b := marshalJSON(t, c), marshalJSON(t, health.Assess(s.read(t, true))); a != b {
-				t.Errorf("the order of files matters:\n%s\n%s", a, b)
+			if diff := cmp.Diff(marshalJSON(t, c), marshalJSON(t, health.Assess(s.read(t, true)))); diff != "" {
+				t.Errorf("the status depends on the order of files (-original +reversed):\n%s", diff)
 			}
 		})
 	}
@@ -131,12 +167,14 @@ func TestAssess_MatchesFailureTrials(t *testing.T) {
 				killed = append(killed, id)
 			}
 			c := health.Assess(s.read(t, false), killed...)
-			stopped, undecided := strings.Trim(fmt.Sprint(c.Partitions.Unavailable), "[]"), strings.Trim(fmt.Sprint(c.Partitions.Unknown), "[]")
-			if stopped != s.facts["stopped"] || undecided != s.facts["either"] {
-				t.Errorf("partitions %s stop (undecided: %v), want %s", stopped, c.Partitions.Unknown, s.facts["stopped"])
+			if got, want := formatIDs(c.Partitions.Unavailable), s.facts["stopped"]; got != want {
+				t.Errorf("unavailable partitions are %q, want %q", got, want)
 			}
-			if majority := c.Metadata.State != health.Unavailable; fmt.Sprint(majority) != s.facts["metadata"] {
-				t.Errorf("metadata majority: %t", majority)
+			if got, want := formatIDs(c.Partitions.Unknown), s.facts["either"]; got != want {
+				t.Errorf("unknown partitions are %q, want %q", got, want)
+			}
+			if got, want := fmt.Sprint(c.Metadata.State != health.Unavailable), s.facts["metadata"]; got != want {
+				t.Errorf("the metadata store keeps its quorum: %s, want %s", got, want)
 			}
 		})
 	}
@@ -145,17 +183,24 @@ func TestAssess_MatchesFailureTrials(t *testing.T) {
 // The metadata store could not be read, so the whole assessment rests on the nodes' cached
 // metadata.
 func TestAssess_OutageFromCachedMetadata(t *testing.T) {
-	list := loadSamples(t, "captures")
-	i := slices.IndexFunc(list, func(s sample) bool { return s.name == "faults-1.8.1-9-n3-n5-dead" })
-	c := health.Assess(list[i].read(t, false))
-	if !slices.Equal(c.Logs.Unavailable, []cluster.LogID{0, 1}) ||
-		!slices.Equal(c.Partitions.Unavailable, []cluster.PartitionID{0, 1}) || c.Basis != health.Observed {
-		t.Errorf("got %s", marshalJSON(t, c))
+	c := health.Assess(readSample(t, "faults-1.8.1-9-n3-n5-dead"))
+	if got, want := c.Logs.Unavailable, []cluster.LogID{0, 1}; !slices.Equal(got, want) {
+		t.Errorf("unavailable logs are %v, want %v", got, want)
 	}
+	if got, want := c.Partitions.Unavailable, []cluster.PartitionID{0, 1}; !slices.Equal(got, want) {
+		t.Errorf("unavailable partitions are %v, want %v", got, want)
+	}
+	if c.Basis != health.Observed {
+		t.Errorf("the basis is %s, want observed", c.Basis)
+	}
+	step := firstStep(t, c)
 	want := "Start N3 or n2 (N5) with its existing data directory: " +
 		"one of them is enough to end the outage. Then start the rest. For pods, see `restate-lint explain kubernetes`."
-	if len(remediation.Steps(c)) == 0 || remediation.Steps(c)[0].Do.String() != want || remediation.Steps(c)[0].Warning.String() == "" {
-		t.Errorf("got steps %+v", remediation.Steps(c))
+	if got := step.Do.String(); got != want {
+		t.Errorf("the first step is %q, want %q", got, want)
+	}
+	if step.Warning.String() == "" {
+		t.Error("the first step has no warning, want one")
 	}
 }
 
@@ -248,7 +293,7 @@ func TestAssess_DamagedCaptureHasHeadline(t *testing.T) {
 		}
 		if snapshot, err := load.ReadFS("damaged", damaged, listFiles(damaged)...); err == nil {
 			if c := health.Assess(snapshot, 1); facts.ConditionTexts(c) == "" {
-				t.Error("no headline")
+				t.Error("the headline is empty, want at least one sentence")
 			}
 		}
 	})
@@ -256,21 +301,32 @@ func TestAssess_DamagedCaptureHasHeadline(t *testing.T) {
 
 // Without a nodes configuration, the headline describes what the capture contains instead.
 func TestAssess_WithoutNodesConfiguration(t *testing.T) {
-	for file, want := range map[string]string{
-		"restate.toml":        "This is the configuration of a server, which does not show the state of the cluster.",
-		"bifrost_config.json": "The capture has no nodes configuration.",
+	for _, test := range []struct{ file, content, headline string }{
+		{
+			file:     "restate.toml",
+			content:  "cluster-name = \"c\"\nauto-provision = true\n",
+			headline: "This is the configuration of a server, which does not show the state of the cluster.",
+		},
+		{
+			file: "bifrost_config.json",
+			content: `{"version":2,"config":{"default_provider":{"replicated":{"replication_property":"{node: 2}"}}},` +
+				`"logs":[]}`,
+			headline: "The capture has no nodes configuration.",
+		},
 	} {
-		text := map[string]string{
-			"restate.toml":        "cluster-name = \"c\"\nauto-provision = true\n",
-			"bifrost_config.json": `{"version":2,"config":{"default_provider":{"replicated":{"replication_property":"{node: 2}"}}},"logs":[]}`,
-		}[file]
-		snapshot, err := load.ReadFS("c", fstest.MapFS{file: {Data: []byte(text)}}, file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if c := health.Assess(snapshot); facts.ConditionTexts(c) != want || c.Service != health.ServiceUnknown {
-			t.Errorf("%s: %s: %s", file, c.Service, facts.ConditionTexts(c))
-		}
+		t.Run(test.file, func(t *testing.T) {
+			snapshot, err := load.ReadFS("c", fstest.MapFS{test.file: {Data: []byte(test.content)}}, test.file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			c := health.Assess(snapshot)
+			if got := facts.ConditionTexts(c); got != test.headline {
+				t.Errorf("the headline is %q, want %q", got, test.headline)
+			}
+			if c.Service != health.ServiceUnknown {
+				t.Errorf("service is %s, want unknown", c.Service)
+			}
+		})
 	}
 }
 
@@ -281,24 +337,33 @@ func TestAssess_TruncatedDocumentIsNoOutage(t *testing.T) {
 	for _, cut := range []string{"metadata/nodes_config.json", "metadata/bifrost_config.json",
 		"metadata/partition_table.json", "metadata/pp_epoch_0.json"} {
 		for part := range 20 {
-			damaged := fstest.MapFS{}
-			for _, name := range listFiles(dir) {
-				text, err := fs.ReadFile(dir, name)
+			t.Run(fmt.Sprintf("%s at %d%%", cut, part*5), func(t *testing.T) {
+				damaged := fstest.MapFS{}
+				for _, name := range listFiles(dir) {
+					text, err := fs.ReadFile(dir, name)
+					if err != nil {
+						t.Fatal(err)
+					}
+					if name == cut {
+						text = text[:len(text)*part/20]
+					}
+					damaged[name] = &fstest.MapFile{Data: text}
+				}
+				snapshot, err := load.ReadFS("cut", damaged, listFiles(damaged)...)
 				if err != nil {
 					t.Fatal(err)
 				}
-				if name == cut {
-					text = text[:len(text)*part/20]
+				c := health.Assess(snapshot)
+				if c.Service == health.Outage {
+					t.Errorf("Assess reports an outage, want none: %s", facts.ConditionTexts(c))
 				}
-				damaged[name] = &fstest.MapFile{Data: text}
-			}
-			snapshot, err := load.ReadFS("cut", damaged, listFiles(damaged)...)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if c := health.Assess(snapshot); c.Service == health.Outage || c.Data == health.AtRisk || len(remediation.Steps(c)) > 0 {
-				t.Errorf("%s cut after %d %%: %s, %s: %s", cut, part*5, c.Service, c.Data, facts.ConditionTexts(c))
-			}
+				if c.Data == health.AtRisk {
+					t.Errorf("Assess reports data at risk, want no risk: %s", facts.ConditionTexts(c))
+				}
+				if got := plannedActions(c); len(got) > 0 {
+					t.Errorf("the steps are %v, want none", got)
+				}
+			})
 		}
 	}
 }
@@ -321,18 +386,21 @@ func checkMonotonic(t rapid.TB, fewer, more *health.Status) {
 	worse := []string{"available", "degraded", "unknown", "outage"}
 	states := []health.State{health.Available, health.NoRedundancy, health.Unknown, health.Unavailable}
 	if slices.Index(worse, string(fewer.Service)) > slices.Index(worse, string(more.Service)) {
-		t.Errorf("service is %s without %v and %s without %v", fewer.Service, fewer.Unresponsive, more.Service, more.Unresponsive)
+		t.Errorf("service improves from %s without %v to %s without %v",
+			fewer.Service, fewer.Unresponsive, more.Service, more.Unresponsive)
 	}
 	if fewer.Data != more.Data {
-		t.Errorf("data is %s without %v and %s without %v", fewer.Data, fewer.Unresponsive, more.Data, more.Unresponsive)
+		t.Errorf("data is %s without %v and %s without %v, want no change",
+			fewer.Data, fewer.Unresponsive, more.Data, more.Unresponsive)
 	}
 	if slices.Index(states, fewer.Metadata.State) > slices.Index(states, more.Metadata.State) {
-		t.Errorf("metadata is %s without %v and %s without %v", fewer.Metadata.State, fewer.Unresponsive,
+		t.Errorf("metadata improves from %s without %v to %s without %v", fewer.Metadata.State, fewer.Unresponsive,
 			more.Metadata.State, more.Unresponsive)
 	}
 	for _, id := range fewer.Logs.Unavailable {
 		if !slices.Contains(more.Logs.Unavailable, id) {
-			t.Errorf("log %d is unavailable without %v, but %s without %v", id, fewer.Unresponsive, more.Logs.State(id), more.Unresponsive)
+			t.Errorf("log %d is unavailable without %v, but %s without %v",
+				id, fewer.Unresponsive, more.Logs.State(id), more.Unresponsive)
 		}
 	}
 	if (fewer.Metadata.State == health.Unavailable) != (more.Metadata.State == health.Unavailable) {
@@ -349,48 +417,54 @@ func checkMonotonic(t rapid.TB, fewer, more *health.Status) {
 // N3 and N4 hold both replicas of partition 2, and two of the three copies of its old segment. Its
 // log is still writable.
 func TestAssess_NewReplicasNeedOldRecords(t *testing.T) {
-	all := loadSamples(t, "captures")
-	s := all[slices.IndexFunc(all, func(s sample) bool { return s.name == "removed-node-1.7.12-0-before" })].read(t, false)
-	c := health.Assess(s, 3, 4)
-	if !slices.Equal(c.Logs.Unavailable, []cluster.LogID{0}) || !slices.Equal(c.Partitions.Unavailable, []cluster.PartitionID{0, 2}) {
-		t.Errorf("logs %v and partitions %v are stopped", c.Logs.Unavailable, c.Partitions.Unavailable)
+	c := health.Assess(readSample(t, "removed-node-1.7.12-0-before"), 3, 4)
+	if got, want := c.Logs.Unavailable, []cluster.LogID{0}; !slices.Equal(got, want) {
+		t.Errorf("unavailable logs are %v, want %v", got, want)
+	}
+	if got, want := c.Partitions.Unavailable, []cluster.PartitionID{0, 2}; !slices.Equal(got, want) {
+		t.Errorf("unavailable partitions are %v, want %v", got, want)
 	}
 }
 
 // A data directory that was not captured may be lost, so data safety is undecided.
 func TestAssess_MissingDataDirsLeaveDataUndecided(t *testing.T) {
-	generated := testcluster.Cluster{Nodes: 3, Logs: 4}
-	s, err := load.ReadFS("generated", generated.FS(), listFiles(generated.FS())...)
-	if err != nil {
-		t.Fatal(err)
-	}
+	s := readGenerated(t, testcluster.Cluster{Nodes: 3, Logs: 4}.FS())
 	s.Markers, s.Live = []*disks.Marker{{}}, new(evidence.LiveState)
 	for id := range cluster.NodeID(3) {
 		s.Stores = append(s.Stores, &stores.Store{Kind: stores.LogServer})
 		s.Live.Loglets = append(s.Live.Loglets, evidence.LogletWorker{Node: cluster.GenerationalNodeID{ID: id + 1}})
-		whole := id == 2
-		if c := health.Assess(s); (c.Service == health.ServiceAvailable) != whole || (c.Data == health.Safe) != whole ||
-			strings.Contains(facts.ConditionTexts(c), "lacks the log data of") == whole {
-			t.Errorf("%d disks: %s, data %s: %s", id+1, c.Service, c.Data, facts.ConditionTexts(c))
-		}
+		t.Run(fmt.Sprintf("%d of 3 disks", id+1), func(t *testing.T) {
+			c, complete := health.Assess(s), id == 2
+			if (c.Service == health.ServiceAvailable) != complete {
+				t.Errorf("service is %s, want available: %t", c.Service, complete)
+			}
+			if (c.Data == health.Safe) != complete {
+				t.Errorf("data is %s, want safe: %t", c.Data, complete)
+			}
+			if got := facts.ConditionTexts(c); strings.Contains(got, "lacks the log data of") == complete {
+				t.Errorf("the headline is %q, want it to mention missing log data: %t", got, !complete)
+			}
+		})
 	}
 }
 
 // Failure detection takes a few seconds. An unresponsive metadata store shows that nodes are down
 // even while their peers still consider them alive.
 func TestAssess_UnresponsiveMetadataStoreIsOutage(t *testing.T) {
-	generated := testcluster.Cluster{Nodes: 3, Logs: 4}
-	s, err := load.ReadFS("generated", generated.FS(), listFiles(generated.FS())...)
-	if err != nil {
-		t.Fatal(err)
-	}
+	s := readGenerated(t, testcluster.Cluster{Nodes: 3, Logs: 4}.FS())
 	request := evidence.Request{Key: string(documents.NodesConfig), Kind: documents.NodesConfig}
-	for _, failed := range []bool{false, true} {
-		request.Failed = failed
-		s.Record = &evidence.CaptureRecord{Requests: []evidence.Request{request}}
-		if c := health.Assess(s); (c.Service == health.Outage) != failed || (c.Metadata.State == health.Unavailable) != failed {
-			t.Errorf("the store failed: %v, and the cluster is %s: %s", failed, c.Service, facts.ConditionTexts(c))
-		}
+	for name, failed := range map[string]bool{"store responds": false, "store does not respond": true} {
+		t.Run(name, func(t *testing.T) {
+			request.Failed = failed
+			s.Record = &evidence.CaptureRecord{Requests: []evidence.Request{request}}
+			c := health.Assess(s)
+			if (c.Service == health.Outage) != failed {
+				t.Errorf("service is %s, want an outage: %t; %s", c.Service, failed, facts.ConditionTexts(c))
+			}
+			if (c.Metadata.State == health.Unavailable) != failed {
+				t.Errorf("the metadata store is %s, want unavailable: %t", c.Metadata.State, failed)
+			}
+		})
 	}
 }
 
@@ -398,25 +472,29 @@ func TestAssess_UnresponsiveMetadataStoreIsOutage(t *testing.T) {
 // the quorum.
 func TestAssess_UndecodableNodesLeaveQuorumUndecided(t *testing.T) {
 	generated := testcluster.Cluster{Nodes: 5, Logs: 4}
-	for unreadable, want := range map[int]health.State{0: health.Available, 1: health.Available, 3: health.Unknown, 5: health.Unknown} {
-		fsys := fstest.MapFS{}
-		for _, name := range listFiles(generated.FS()) {
-			data, err := fs.ReadFile(generated.FS(), name)
-			if err != nil {
-				t.Fatal(err)
+	for unreadable, want := range map[int]health.State{
+		0: health.Available, 1: health.Available, 3: health.Unknown, 5: health.Unknown,
+	} {
+		t.Run(fmt.Sprintf("%d of 5 undecodable", unreadable), func(t *testing.T) {
+			fsys := fstest.MapFS{}
+			for _, name := range listFiles(generated.FS()) {
+				data, err := fs.ReadFile(generated.FS(), name)
+				if err != nil {
+					t.Fatal(err)
+				}
+				if strings.Contains(name, "nodes_config") {
+					data = bytes.Replace(data, []byte(`"Node":`), []byte(`"Other":`), unreadable)
+				}
+				fsys[name] = &fstest.MapFile{Data: data}
 			}
-			if strings.Contains(name, "nodes_config") {
-				data = bytes.Replace(data, []byte(`"Node":`), []byte(`"Other":`), unreadable)
+			c := health.Assess(readGenerated(t, fsys))
+			if c.Metadata.State != want {
+				t.Errorf("the metadata store is %s, want %s: %s", c.Metadata.State, want, facts.ConditionTexts(c))
 			}
-			fsys[name] = &fstest.MapFile{Data: data}
-		}
-		s, err := load.ReadFS("generated", fsys, listFiles(fsys)...)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if c := health.Assess(s); c.Metadata.State != want || want == health.Unknown && c.Service != health.ServiceUnknown {
-			t.Errorf("with %d unreadable nodes the metadata store is %s, want %s: %s", unreadable, c.Metadata.State, want, facts.ConditionTexts(c))
-		}
+			if want == health.Unknown && c.Service != health.ServiceUnknown {
+				t.Errorf("service is %s, want unknown: %s", c.Service, facts.ConditionTexts(c))
+			}
+		})
 	}
 }
 
@@ -431,56 +509,76 @@ func TestAssess_MixedClustersAreUndecided(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	in := func(folder string) func(txtar.File) bool {
+	outside := func(folder string) func(txtar.File) bool {
 		return func(f txtar.File) bool { return !strings.HasPrefix(f.Name, folder) }
 	}
-	mixed := &txtar.Archive{Files: slices.Concat(slices.DeleteFunc(stored.Files, in("metadata/")),
-		slices.DeleteFunc(live.Files, in("restatectl/")))}
+	mixed := &txtar.Archive{Files: slices.Concat(slices.DeleteFunc(stored.Files, outside("metadata/")),
+		slices.DeleteFunc(live.Files, outside("restatectl/")))}
 	c := health.Assess(newSample(t, "mixed", mixed).read(t, false), 1)
-	if c.Service != health.ServiceUnknown || c.FaultTolerance == health.ToleratesAnyNode ||
-		!strings.Contains(facts.ConditionTexts(c), "two clusters") || len(remediation.Steps(c)) != 1 {
-		t.Errorf("got %s", marshalJSON(t, c))
+	if c.Service != health.ServiceUnknown {
+		t.Errorf("service is %s, want unknown", c.Service)
+	}
+	if c.FaultTolerance == health.ToleratesAnyNode {
+		t.Error("Assess claims that any node may fail, want no such claim")
+	}
+	if got, want := facts.ConditionTexts(c), "two clusters"; !strings.Contains(got, want) {
+		t.Errorf("the headline is %q, want it to contain %q", got, want)
+	}
+	if got := plannedActions(c); len(got) != 1 {
+		t.Errorf("the steps are %v, want exactly one", got)
 	}
 }
 
 // During any rolling restart, a node may restart while the capture is being made.
 func TestAssess_SingleRestartIsNoCrashLoop(t *testing.T) {
 	for _, test := range []struct {
-		first, last int
+		name        string
+		first, last int    // the generations of N3 during the capture
 		uptime      string // of the first generation
-		restarts    bool
-	}{{4, 4, "2h 5m", false}, {4, 5, "2h 5m", false}, {4, 5, "9s", true}, {4, 6, "2h 5m", true}} {
-		nodes := func(seenBy string, generation int) string {
-			var rows []string
-			for id := 1; id <= 3; id++ {
-				run := 4
-				if id == 3 {
-					run = generation
+		crashLoop   bool
+	}{
+		{name: "no restart", first: 4, last: 4, uptime: "2h 5m"},
+		{name: "one restart after hours", first: 4, last: 5, uptime: "2h 5m"},
+		{name: "one restart after seconds", first: 4, last: 5, uptime: "9s", crashLoop: true},
+		{name: "two restarts", first: 4, last: 6, uptime: "2h 5m", crashLoop: true},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			nodes := func(seenBy string, generation int) string {
+				var rows []string
+				for id := 1; id <= 3; id++ {
+					run := 4
+					if id == 3 {
+						run = generation
+					}
+					rows = append(rows, fmt.Sprintf(`{%s"plain_node_id":"N%d","gen_node_id":"N%d:%d","state":"alive"}`,
+						seenBy, id, id, run))
 				}
-				rows = append(rows, fmt.Sprintf(`{%s"plain_node_id":"N%d","gen_node_id":"N%d:%d","state":"alive"}`, seenBy, id, id, run))
+				return "[" + strings.Join(rows, ",") + "]"
 			}
-			return "[" + strings.Join(rows, ",") + "]"
-		}
-		generated := testcluster.Cluster{Nodes: 3, Logs: 4}
-		fsys := fstest.MapFS{
-			"seen-by-N1.json": {Data: []byte(nodes(`"seen_by":"N1",`, test.first))},
-			"sql-nodes.json":  {Data: []byte(nodes("", test.last))},
-			"status.txt": {Data: fmt.Appendf(nil,
-				" NODE-ID  NAME  UPTIME  ROLES\n N1:4     n1    3h      admin\n N2:4     n2    3h      admin\n N3:%d     n3    %-6s  admin\n", test.first, test.uptime)},
-		}
-		for _, name := range listFiles(generated.FS()) {
-			data, err := fs.ReadFile(generated.FS(), name)
-			if err != nil {
-				t.Fatal(err)
+			generated := testcluster.Cluster{Nodes: 3, Logs: 4}
+			fsys := fstest.MapFS{
+				"seen-by-N1.json": {Data: []byte(nodes(`"seen_by":"N1",`, test.first))},
+				"sql-nodes.json":  {Data: []byte(nodes("", test.last))},
+				"status.txt": {Data: fmt.Appendf(nil, ` NODE-ID  NAME  UPTIME  ROLES
+ N1:4     n1    3h      admin
+ N2:4     n2    3h      admin
+ N3:%d     n3    %-6s  admin
+`, test.first, test.uptime)},
 			}
-			fsys[name] = &fstest.MapFile{Data: data}
-		}
-		s, err := load.ReadFS("generated", fsys, listFiles(fsys)...)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if c := health.Assess(s); c.Has(health.CrashLoop) != test.restarts || !c.IsUp(3) {
-			t.Errorf("N3:%d, up for %s, then N3:%d: %s", test.first, test.uptime, test.last, facts.ConditionTexts(c))
-		}
+			for _, name := range listFiles(generated.FS()) {
+				data, err := fs.ReadFile(generated.FS(), name)
+				if err != nil {
+					t.Fatal(err)
+				}
+				fsys[name] = &fstest.MapFile{Data: data}
+			}
+			c := health.Assess(readGenerated(t, fsys))
+			if got := c.Has(health.CrashLoop); got != test.crashLoop {
+				t.Errorf("Has(CrashLoop) = %t, want %t: %s", got, test.crashLoop, facts.ConditionTexts(c))
+			}
+			if !c.IsUp(3) {
+				t.Errorf("IsUp(N3) = false, want true: %s", facts.ConditionTexts(c))
+			}
+		})
 	}
 }

@@ -8,10 +8,17 @@ import (
 
 func TestKindTable_HasOneRowForEachKind(t *testing.T) {
 	if len(kindIndex) != len(kindTable) {
-		t.Errorf("%d rows define %d kinds", len(kindTable), len(kindIndex))
+		t.Errorf("%d rows define %d kinds, want one row for each kind", len(kindTable), len(kindIndex))
 	}
-	if kind := Kind("made-up"); kind.IsFault() || kind.IsImpairment() {
-		t.Errorf("an unknown kind has the traits %+v", kind.traits())
+}
+
+func TestKind_UnknownKindHasNoTraits(t *testing.T) {
+	const kind = Kind("made-up")
+	if kind.IsFault() {
+		t.Errorf("Kind(%q).IsFault() = true, want false", kind)
+	}
+	if kind.IsImpairment() {
+		t.Errorf("Kind(%q).IsImpairment() = true, want false", kind)
 	}
 }
 
@@ -24,6 +31,6 @@ func TestSayMembersWithoutQuorum_ListsKnownAddresses(t *testing.T) {
 	want := "The metadata store has no quorum: N1 and N3 wait for n2 (N2). " +
 		"The members look for N2 at http://b/ and N3 at http://c/ (it now listens at http://d/)."
 	if got := sayMembersWithoutQuorum(nil, &Condition{members: members}).String(); got != want {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("sayMembersWithoutQuorum() = %q, want %q", got, want)
 	}
 }

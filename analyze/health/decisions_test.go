@@ -104,13 +104,20 @@ func TestDecide_Decisions(t *testing.T) {
 		{"request lost", requestLost, Undecided, MissingEvidence},
 		{"nodesets unchecked", func(q *question) { q.IsUnchecked = true }, Undecided, MissingEvidence},
 	} {
-		q := &question{Status: Assess(given.Cluster(t))}
-		row.change(q)
-		got := q.Decide(q.loss, q.Objections)
-		if got.Answer != row.answer || got.Obstacle != row.obstacle || q.MustWait() != (row.answer == Wait) {
-			t.Errorf("%s: got %s (%s), MustWait %t, want %s (%s)",
-				row.name, got.Answer, got.Obstacle, q.MustWait(), row.answer, row.obstacle)
-		}
+		t.Run(row.name, func(t *testing.T) {
+			q := &question{Status: Assess(given.Cluster(t))}
+			row.change(q)
+			got := q.Decide(q.loss, q.Objections)
+			if got.Answer != row.answer {
+				t.Errorf("Decide().Answer = %s, want %s", got.Answer, row.answer)
+			}
+			if got.Obstacle != row.obstacle {
+				t.Errorf("Decide().Obstacle = %q, want %q", got.Obstacle, row.obstacle)
+			}
+			if got, want := q.MustWait(), row.answer == Wait; got != want {
+				t.Errorf("MustWait() = %t, want %t", got, want)
+			}
+		})
 	}
 }
 
@@ -127,7 +134,7 @@ func TestRequirements_RestartNeedsAllEvidenceOnData(t *testing.T) {
 func TestLossWithout_IsUncertainUnlessAssessed(t *testing.T) {
 	status := Assess(given.Cluster(t, given.Without(given.NodesFile)))
 	if loss := status.LossWithout(new(sim.Budget), 1); !loss.Uncertain {
-		t.Errorf("got %+v", loss)
+		t.Errorf("LossWithout(N1) = %+v, want an uncertain loss", loss)
 	}
 }
 
@@ -239,16 +246,22 @@ func TestData_Decisions(t *testing.T) {
 				UnderReplicated, LastCopiesMissing, RecordsLost, ReplicasParked,
 				ReplicasAhead, LocalLogsLeft, SnapshotsAhead, CannotRebuild,
 			}, status.Has)
-			keep := status.NodesWith(DisksNeeded)
-			if status.Data != row.want || !slices.Equal(got, row.kinds) || !slices.Equal(keep, row.keep) {
-				t.Errorf("got %s %v, keep %v; want %s %v, keep %v", status.Data, got, keep, row.want, row.kinds,
-					row.keep)
+			if !slices.Equal(got, row.kinds) {
+				t.Errorf("the conditions on data are %v, want %v", got, row.kinds)
 			}
-			if len(status.Find(CannotRebuild).Partitions) > 1 {
-				t.Error("the partition is listed twice")
+			if status.Data != row.want {
+				t.Errorf("data is %s, want %s", status.Data, row.want)
 			}
-			if slices.ContainsFunc(status.DataRisks, func(risk DataRisk) bool { return risk.Data != row.want }) {
-				t.Errorf("the risks are %+v", status.DataRisks)
+			if got := status.NodesWith(DisksNeeded); !slices.Equal(got, row.keep) {
+				t.Errorf("the disks to keep are %v, want %v", got, row.keep)
+			}
+			if got := status.Find(CannotRebuild).Partitions; len(got) > 1 {
+				t.Errorf("CannotRebuild lists the partitions %v, want the only partition at most once", got)
+			}
+			for _, risk := range status.DataRisks {
+				if risk.Data != row.want {
+					t.Errorf("the risk %s rates the data as %s, want %s", risk.Cause, risk.Data, row.want)
+				}
 			}
 		})
 	}
@@ -261,16 +274,18 @@ func TestHasMetadataDisk_Decisions(t *testing.T) {
 		fact             given.Fact
 		isStarting, want bool
 	}{
-		"starting with a quorum":    {storeResponds(true), true, true},
-		"running without a quorum":  {storeResponds(false), false, true},
-		"starting without a quorum": {storeResponds(false), true, false},
-		"starting as a member":      {given.All(storeResponds(false), isMember), true, true},
+		"starting with a quorum":    {fact: storeResponds(true), isStarting: true, want: true},
+		"running without a quorum":  {fact: storeResponds(false), isStarting: false, want: true},
+		"starting without a quorum": {fact: storeResponds(false), isStarting: true, want: false},
+		"starting as a member":      {fact: given.All(storeResponds(false), isMember), isStarting: true, want: true},
 	} {
-		a := &assessor{capture: given.Cluster(t, row.fact)}
-		voter := &sim.Node{Node: a.capture.Nodes.Get(5), Starting: row.isStarting}
-		if got := a.hasMetadataDisk(voter); got != row.want {
-			t.Errorf("%s: got %t, want %t", name, got, row.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			a := &assessor{capture: given.Cluster(t, row.fact)}
+			voter := &sim.Node{Node: a.capture.Nodes.Get(5), Starting: row.isStarting}
+			if got := a.hasMetadataDisk(voter); got != row.want {
+				t.Errorf("hasMetadataDisk(N5) = %t, want %t", got, row.want)
+			}
+		})
 	}
 }
 
@@ -394,7 +409,7 @@ func TestRequirements_Decisions(t *testing.T) {
 				}
 			}
 			if !slices.Equal(lost.Unknown, row.want) {
-				t.Errorf("unknown are %v, want %v", lost.Unknown, row.want)
+				t.Errorf("the unknown claims are %v, want %v", lost.Unknown, row.want)
 			}
 		})
 	}
@@ -430,11 +445,13 @@ func TestIsInconclusive_Decisions(t *testing.T) {
 			st.evidence.Capture.Observations = evidence.Observations{{Reason: evidence.ConnectionRefused}}
 		}, true},
 	} {
-		st := Assess(given.Cluster(t, row.fact))
-		row.change(st)
-		if got := st.isInconclusive(); got != row.want {
-			t.Errorf("%s: got %t, want %t", row.name, got, row.want)
-		}
+		t.Run(row.name, func(t *testing.T) {
+			st := Assess(given.Cluster(t, row.fact))
+			row.change(st)
+			if got := st.isInconclusive(); got != row.want {
+				t.Errorf("isInconclusive() = %t, want %t", got, row.want)
+			}
+		})
 	}
 }
 
@@ -463,17 +480,22 @@ func TestIsExplainedByFault_Decisions(t *testing.T) {
 		{"all loglets, an admin runs", documents.LiveLoglets, nil, hasReads, false},
 		{"all loglets, no reads", documents.LiveLoglets, nil, adminDown, false},
 	} {
-		f := sim.NewEvidence(given.Cluster(t, given.LacksRole("admin", 2, 3, 4, 5)))
-		row.change(f)
-		lost := newLostEvidence(f, &evidence.FailedRequest{Kind: row.table, MissingNodes: row.missing})
-		lost.addRequirement(Requirement{NeededBy: Claims})
-		wantUnknown := Claims
-		if row.want {
-			wantUnknown = allButAvailability
-		}
-		if lost.IsExplainedByFault() != row.want || !slices.Equal(lost.Unknown, wantUnknown) {
-			t.Errorf("%s: got %t, and unknown are %v", row.name, lost.IsExplainedByFault(), lost.Unknown)
-		}
+		t.Run(row.name, func(t *testing.T) {
+			f := sim.NewEvidence(given.Cluster(t, given.LacksRole("admin", 2, 3, 4, 5)))
+			row.change(f)
+			lost := newLostEvidence(f, &evidence.FailedRequest{Kind: row.table, MissingNodes: row.missing})
+			lost.addRequirement(Requirement{NeededBy: Claims})
+			if got := lost.IsExplainedByFault(); got != row.want {
+				t.Errorf("IsExplainedByFault() = %t, want %t", got, row.want)
+			}
+			wantUnknown := Claims
+			if row.want {
+				wantUnknown = allButAvailability
+			}
+			if !slices.Equal(lost.Unknown, wantUnknown) {
+				t.Errorf("the unknown claims are %v, want %v", lost.Unknown, wantUnknown)
+			}
+		})
 	}
 }
 
@@ -487,10 +509,12 @@ func TestLacksRowsOf_Decisions(t *testing.T) {
 		"rows of another node": {LostEvidence{kind: documents.LiveLoglets, MissingNodes: ids{4}}, false},
 		"another table":        {LostEvidence{kind: documents.LiveConfig}, false},
 	} {
-		status := &Status{LostEvidence: []LostEvidence{row.lost}}
-		if got := status.LacksRowsOf(documents.LiveLoglets, 5); got != row.want {
-			t.Errorf("%s: got %t, want %t", name, got, row.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			status := &Status{LostEvidence: []LostEvidence{row.lost}}
+			if got := status.LacksRowsOf(documents.LiveLoglets, 5); got != row.want {
+				t.Errorf("LacksRowsOf(loglets, N5) = %t, want %t", got, row.want)
+			}
+		})
 	}
 }
 
@@ -504,11 +528,13 @@ func TestHasAllDataResponses_Decisions(t *testing.T) {
 		"no rows":                {noRows, false},
 		"no rows, no repository": {given.All(noRows, given.NoRepository), true},
 	} {
-		status := Assess(given.Cluster(t, row.fact))
-		status.LostEvidence = nil
-		if got := newAssessor(status, nil).hasAllDataResponses(); got != row.want {
-			t.Errorf("%s: got %t, want %t", name, got, row.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			status := Assess(given.Cluster(t, row.fact))
+			status.LostEvidence = nil
+			if got := newAssessor(status, nil).hasAllDataResponses(); got != row.want {
+				t.Errorf("hasAllDataResponses() = %t, want %t", got, row.want)
+			}
+		})
 	}
 }
 
@@ -532,19 +558,27 @@ func TestLostAvailabilityEvidence_Decisions(t *testing.T) {
 		"prediction":                            {ids{5}, LostEvidence{Unknown: predictions}, 1},
 		"prediction, a fault withheld the rows": {ids{5}, LostEvidence{Unknown: predictions, explained: true}, 0},
 	} {
-		a := newAssessor(Assess(given.Cluster(t)), row.assumedDown)
-		a.status.LostEvidence = []LostEvidence{row.lost}
-		if got := a.lostAvailabilityEvidence(); len(got) != row.want {
-			t.Errorf("%s: got %+v", name, got)
-		}
+		t.Run(name, func(t *testing.T) {
+			a := newAssessor(Assess(given.Cluster(t)), row.assumedDown)
+			a.status.LostEvidence = []LostEvidence{row.lost}
+			if got := a.lostAvailabilityEvidence(); len(got) != row.want {
+				t.Errorf("lostAvailabilityEvidence() = %+v, want %d entries", got, row.want)
+			}
+		})
 	}
 }
 
 func TestFindLostEvidence_UnitesTheRequirementsOfOneRequest(t *testing.T) {
 	capture := given.Cluster(t, given.Without(given.ReplicasFile), given.FailedQueries("SELECT * FROM partition_state"))
 	lost := Assess(capture).LostEvidence
-	if len(lost) != 1 || !slices.Equal(lost[0].Unknown, Claims) || !lost[0].mayRefuteOutage {
-		t.Errorf("got %+v", lost)
+	if len(lost) != 1 {
+		t.Fatalf("the lost evidence is %+v, want one entry", lost)
+	}
+	if !slices.Equal(lost[0].Unknown, Claims) {
+		t.Errorf("the unknown claims are %v, want %v", lost[0].Unknown, Claims)
+	}
+	if !lost[0].mayRefuteOutage {
+		t.Error("mayRefuteOutage = false, want true")
 	}
 }
 
@@ -552,7 +586,7 @@ func TestFirstLoss_AssumesLossBeyondTheLimitOfWork(t *testing.T) {
 	harmless := Requirement{isLost: func(*Status, *evidence.FailedRequest) bool { return false }}
 	for count, want := range map[int]bool{maxFailuresPerKind: false, maxFailuresPerKind + 1: true} {
 		if got := new(Status).firstLoss(make([]evidence.FailedRequest, count), "", harmless) != nil; got != want {
-			t.Errorf("%d failures: got %t, want %t", count, got, want)
+			t.Errorf("firstLoss(%d harmless failures) reports a loss: %t, want %t", count, got, want)
 		}
 	}
 }
@@ -562,7 +596,10 @@ func TestNewLostEvidence_OmitsDeadNodesAndHostileAddresses(t *testing.T) {
 	facts.Node(5).Address = "$(reboot)"
 	failed := &evidence.FailedRequest{Kind: evidence.LinkProbe, Through: 5, MissingNodes: ids{3, 4}}
 	lost := newLostEvidence(facts, failed)
-	if !slices.Equal(lost.MissingNodes, ids{3}) || strings.Contains(lost.Command, "reboot") {
-		t.Errorf("got %+v", lost)
+	if !slices.Equal(lost.MissingNodes, ids{3}) {
+		t.Errorf("the missing nodes are %v, want only N3", lost.MissingNodes)
+	}
+	if strings.Contains(lost.Command, "reboot") {
+		t.Errorf("the command is %q, want it without the address of N5", lost.Command)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/google/go-cmp/cmp"
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze/health"
@@ -69,8 +70,8 @@ func TestAssess_DumpMatchesCapture(t *testing.T) {
 			}
 			dumped := health.Assess(loadAsDump(t, testdump.Dump{Simultaneous: true}, capture))
 			dumped.Observed = nil // only the dump has samples
-			if got, want := marshalJSON(t, dumped), marshalJSON(t, health.Assess(same)); got != want {
-				t.Errorf("got\n%s\nwant\n%s", got, want)
+			if diff := cmp.Diff(marshalJSON(t, health.Assess(same)), marshalJSON(t, dumped)); diff != "" {
+				t.Errorf("status mismatch (-capture +dump):\n%s", diff)
 			}
 		})
 	}
@@ -91,8 +92,9 @@ func TestAssess_LaggingLeaderIsNotStalled(t *testing.T) {
 		"stopped":            {testdump.Dump{RecordsWritten: 1}, all},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if c := health.Assess(loadAsDump(t, test.dump, capture)); !slices.Equal(c.Partitions.Unavailable, test.stopped) {
-				t.Errorf("%v are stopped: %s", c.Partitions.Unavailable, facts.ConditionTexts(c))
+			c := health.Assess(loadAsDump(t, test.dump, capture))
+			if got := c.Partitions.Unavailable; !slices.Equal(got, test.stopped) {
+				t.Errorf("unavailable partitions are %v, want %v: %s", got, test.stopped, facts.ConditionTexts(c))
 			}
 		})
 	}
@@ -100,29 +102,33 @@ func TestAssess_LaggingLeaderIsNotStalled(t *testing.T) {
 
 // A node can respond while its metadata server does not.
 func TestAssess_UnresponsiveMetadataServerDoesNotVote(t *testing.T) {
-	whole := string(testdump.Dump{}.FromCapture(archiveFS(t, testpath.Captures("health/gray/disk-full-4-n3-restarted.txtar"))))
-	for _, test := range []struct {
-		silent, without []cluster.NodeID
+	capture := archiveFS(t, testpath.Captures("health/gray/disk-full-4-n3-restarted.txtar"))
+	whole := string(testdump.Dump{}.FromCapture(capture))
+	type ids = []cluster.NodeID
+	for name, test := range map[string]struct {
+		silent, without ids
 		want            health.State
 	}{
-		{nil, nil, health.Available},
-		{[]cluster.NodeID{2}, nil, health.NoRedundancy},
-		{[]cluster.NodeID{2}, []cluster.NodeID{2}, health.NoRedundancy},
-		{[]cluster.NodeID{2}, []cluster.NodeID{1}, health.Unknown},
-		{[]cluster.NodeID{1, 2, 3}, nil, health.Unknown},
+		"all respond":                  {want: health.Available},
+		"one is silent":                {silent: ids{2}, want: health.NoRedundancy},
+		"one is silent, and fails":     {silent: ids{2}, without: ids{2}, want: health.NoRedundancy},
+		"one is silent, another fails": {silent: ids{2}, without: ids{1}, want: health.Unknown},
+		"all are silent":               {silent: ids{1, 2, 3}, want: health.Unknown},
 	} {
-		dump := whole
-		for _, id := range test.silent {
-			dump = regexp.MustCompile(fmt.Sprintf(`"%d":\{"Ok":"[^"]*"\}`, id)).ReplaceAllString(dump,
-				fmt.Sprintf(`"%d":{"Err":"connect timed out"}`, id))
-		}
-		s, err := load.ReadFS("dump", fstest.MapFS{"a.json": {Data: []byte(dump)}}, "a.json")
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := health.Assess(s, test.without...).Metadata; got.State != test.want {
-			t.Errorf("%v do not answer, without %v: %+v", test.silent, test.without, got)
-		}
+		t.Run(name, func(t *testing.T) {
+			dump := whole
+			for _, id := range test.silent {
+				dump = regexp.MustCompile(fmt.Sprintf(`"%d":\{"Ok":"[^"]*"\}`, id)).ReplaceAllString(dump,
+					fmt.Sprintf(`"%d":{"Err":"connect timed out"}`, id))
+			}
+			s, err := load.ReadFS("dump", fstest.MapFS{"a.json": {Data: []byte(dump)}}, "a.json")
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := health.Assess(s, test.without...).Metadata; got.State != test.want {
+				t.Errorf("the metadata store is %+v, want %s", got, test.want)
+			}
+		})
 	}
 }
 
@@ -131,11 +137,14 @@ func TestAssess_MemoryIsLinearInDisconnectedNodes(t *testing.T) {
 	allocated := func(nodes int) uint64 {
 		var entries, rows, warnings []string
 		for id := 1; id <= nodes; id++ {
-			entries = append(entries, fmt.Sprintf(`[%d,{"Node":{"name":"n%[1]d","current_generation":[%[1]d,1],"roles":["worker"]}}]`, id))
+			entries = append(entries, fmt.Sprintf(
+				`[%d,{"Node":{"name":"n%[1]d","current_generation":[%[1]d,1],"roles":["worker"]}}]`, id))
 			rows = append(rows, fmt.Sprintf(`{"gen_node_id":"N%d:1","plain_node_id":"N%[1]d","state":"alive"}`, id))
 			warnings = append(warnings, fmt.Sprintf(`"N%d: timed out"`, id))
 		}
-		dump := fmt.Sprintf(`{"written_by":"1","nodes_config":{"version":1,"cluster_name":"c","nodes":[%s]},"tables":{"nodes":{"Ok":[%s]}},"warnings":[%s]}`,
+		dump := fmt.Sprintf(
+			`{"written_by":"1","nodes_config":{"version":1,"cluster_name":"c","nodes":[%s]},`+
+				`"tables":{"nodes":{"Ok":[%s]}},"warnings":[%s]}`,
 			strings.Join(entries, ","), strings.Join(rows, ","), strings.Join(warnings, ","))
 		s, err := load.ReadFS("dump", fstest.MapFS{"a.json": {Data: []byte(dump)}}, "a.json")
 		if err != nil {
@@ -146,11 +155,11 @@ func TestAssess_MemoryIsLinearInDisconnectedNodes(t *testing.T) {
 		c := health.Assess(s)
 		runtime.ReadMemStats(&after)
 		if len(c.Impaired) < nodes/2 {
-			t.Errorf("%d of %d nodes are impaired", len(c.Impaired), nodes)
+			t.Errorf("%d of %d nodes are impaired, want at least half", len(c.Impaired), nodes)
 		}
 		return after.TotalAlloc - before.TotalAlloc
 	}
 	if few, many := allocated(500), allocated(2000); many > 8*few {
-		t.Errorf("500 nodes take %d KB, and 2,000 take %d KB", few>>10, many>>10)
+		t.Errorf("500 nodes take %d KB, and 2,000 take %d KB, want at most 8 times as much", few>>10, many>>10)
 	}
 }

@@ -16,7 +16,6 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
-	"restate-lint/analyze/sim"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
@@ -32,25 +31,30 @@ var (
 // not make the cluster look healthy, or cause a running node to be started or killed.
 func TestAssess_UnrecognizedErrorIsNotHealthy(t *testing.T) {
 	for _, s := range loadSamples(t, "network") {
-		known := health.Assess(s.read(t, false))
-		changed := false
-		c := health.Assess(networkSample(t, s.name, func(files fstest.MapFS) {
-			files["capture.json"].Data = errorFieldPattern.ReplaceAllFunc(files["capture.json"].Data, func(errorField []byte) []byte {
-				changed = true
-				return []byte(`"error":"` +
-					strings.Join(append(partialResultPattern.FindAllString(string(errorField), -1), ""), " it is late ") + `it is late"`)
-			})
-		}))
-		if changed && known.Service != health.ServiceAvailable && c.Service == health.ServiceAvailable {
-			t.Errorf("%s: %s\nand with unknown reasons: %s", s.name, facts.ConditionTexts(known), facts.ConditionTexts(c))
-		}
-		for _, step := range remediation.Steps(c) {
-			touches := step.Action == actions.StartNodes || step.Action == actions.StartAnyNode ||
-				step.Action == actions.KillHungProcess
-			if touches && slices.ContainsFunc(step.Args.Nodes, func(id cluster.NodeID) bool { return !known.IsUnresponsive(id) }) {
-				t.Errorf("%s: with unknown reasons a step is: %s", s.name, step.Do)
+		t.Run(s.name, func(t *testing.T) {
+			known := health.Assess(s.read(t, false))
+			changed := false
+			c := health.Assess(networkSample(t, s.name, func(files fstest.MapFS) {
+				record := files["capture.json"]
+				record.Data = errorFieldPattern.ReplaceAllFunc(record.Data, func(errorField []byte) []byte {
+					changed = true
+					warnings := partialResultPattern.FindAllString(string(errorField), -1)
+					return []byte(`"error":"` + strings.Join(append(warnings, ""), " it is late ") + `it is late"`)
+				})
+			}))
+			if changed && known.Service != health.ServiceAvailable && c.Service == health.ServiceAvailable {
+				t.Errorf("unrecognized errors improve the service from %s to available:\nbefore: %s\nafter: %s",
+					known.Service, facts.ConditionTexts(known), facts.ConditionTexts(c))
 			}
-		}
+			startOrKill := []actions.Kind{actions.StartNodes, actions.StartAnyNode, actions.KillHungProcess}
+			for _, step := range remediation.Steps(c) {
+				for _, id := range step.Args.Nodes {
+					if slices.Contains(startOrKill, step.Action) && !known.IsUnresponsive(id) {
+						t.Errorf("%v is running, but a step starts or kills it: %s", id, step.Do)
+					}
+				}
+			}
+		})
 	}
 }
 
@@ -58,25 +62,31 @@ func TestAssess_UnrecognizedErrorIsNotHealthy(t *testing.T) {
 // that they accepted a connection.
 func TestAssess_TimedOutNodesMayBeRunning(t *testing.T) {
 	c := health.Assess(networkSample(t, "two-against-two-1-asked-n1", func(files fstest.MapFS) {
-		files["capture.json"].Data = errorFieldPattern.ReplaceAllFunc(files["capture.json"].Data, func(errorField []byte) []byte {
+		record := files["capture.json"]
+		record.Data = errorFieldPattern.ReplaceAllFunc(record.Data, func(errorField []byte) []byte {
 			if partialResultPattern.Match(errorField) {
 				return errorField
 			}
 			return []byte(`"error":"no answer within 5 seconds"`)
 		})
 	}))
-	if !slices.Equal(c.PossiblyRunning, []cluster.NodeID{3, 4}) || remediation.Steps(c)[0].Action != actions.ProbeNodes {
-		t.Errorf("%v may run: %s", c.PossiblyRunning, renderDiagnosis(c))
+	if got, want := c.PossiblyRunning, []cluster.NodeID{3, 4}; !slices.Equal(got, want) {
+		t.Errorf("possibly running nodes are %v, want %v: %s", got, want, facts.ConditionTexts(c))
+	}
+	if got := firstStep(t, c).Action; got != actions.ProbeNodes {
+		t.Errorf("the first step is %s, want %s", got, actions.ProbeNodes)
 	}
 }
 
 func TestAssess_NodeThatServedMetadataIsRunning(t *testing.T) {
-	const answer = `{"command":"restatectl --single-address http://n3/ metadata get --key nodes_config","at":"2026-12-23T04:00:00Z","through":"N3","exit":0,"seconds":0},`
+	const answer = `{"command":"restatectl --single-address http://n3/ metadata get --key nodes_config",` +
+		`"at":"2026-12-23T04:00:00Z","through":"N3","exit":0,"seconds":0},`
 	c := health.Assess(networkSample(t, "two-against-two-1-asked-n1", func(files fstest.MapFS) {
-		files["capture.json"].Data = bytes.Replace(files["capture.json"].Data, []byte(`"asked":[`), []byte(`"asked":[`+answer), 1)
+		files["capture.json"].Data = bytes.Replace(files["capture.json"].Data,
+			[]byte(`"asked":[`), []byte(`"asked":[`+answer), 1)
 	}))
 	if !slices.Equal(c.Unresponsive, []cluster.NodeID{4}) {
-		t.Errorf("%v are unresponsive: %s", c.Unresponsive, facts.ConditionTexts(c))
+		t.Errorf("%v are unresponsive, want only N4: %s", c.Unresponsive, facts.ConditionTexts(c))
 	}
 }
 
@@ -89,8 +99,14 @@ func TestAssess_MetadataServerReportsStandby(t *testing.T) {
 	c := health.Assess(networkSample(t, "cut-one-node-1-whole", func(files fstest.MapFS) {
 		files["servers.txt"] = &fstest.MapFile{Data: []byte(servers)}
 	}))
-	if len(c.Impaired) != 1 || !slices.Equal(c.ImpairmentsOf(3), []health.Kind{health.FaultMetadataStandby}) || c.FaultTolerance == health.ToleratesAnyNode {
-		t.Errorf("impaired nodes are %v: %s", c.Impaired, facts.ConditionTexts(c))
+	if len(c.Impaired) != 1 {
+		t.Errorf("impaired nodes are %v, want only N3: %s", c.Impaired, facts.ConditionTexts(c))
+	}
+	if got, want := c.ImpairmentsOf(3), []health.Kind{health.FaultMetadataStandby}; !slices.Equal(got, want) {
+		t.Errorf("ImpairmentsOf(N3) = %v, want %v", got, want)
+	}
+	if c.FaultTolerance == health.ToleratesAnyNode {
+		t.Error("Assess claims that any node may fail, want no such claim")
 	}
 }
 
@@ -99,18 +115,29 @@ func TestAssess_MetadataServerReportsStandby(t *testing.T) {
 func TestAssess_UnparsableStandbyDoesNotVote(t *testing.T) {
 	defer func(was bool) { runewidth.DefaultCondition.EastAsianWidth = was }(runewidth.DefaultCondition.EastAsianWidth)
 	runewidth.DefaultCondition.EastAsianWidth = true
-	const head = " NODE-ID  NAME  UPTIME  METADATA  ROLES\n N1:1     n1    24s     Member    admin\n N2:1     n2    24s     Member    admin\n"
-	for row, known := range map[string]bool{
-		" N3:1     узел  12s     Standby   admin\n":        true,
-		" N3:1     a much longer name 12s Standby admin\n": false,
+	const head = ` NODE-ID  NAME  UPTIME  METADATA  ROLES
+ N1:1     n1    24s     Member    admin
+ N2:1     n2    24s     Member    admin
+`
+	for name, test := range map[string]struct {
+		row      string
+		impaired bool
+	}{
+		"name of ambiguous width": {row: " N3:1     узел  12s     Standby   admin\n", impaired: true},
+		"misaligned columns":      {row: " N3:1     a much longer name 12s Standby admin\n"},
 	} {
-		c := health.Assess(networkSample(t, "cut-one-node-1-whole", func(files fstest.MapFS) {
-			files["restatectl/status.txt"] = &fstest.MapFile{Data: []byte(head + row)}
-			delete(files, "restatectl/metadata-servers.txt")
-		}))
-		if c.FaultTolerance == health.ToleratesAnyNode || c.IsImpaired(3) != known {
-			t.Errorf("%s%s", row, facts.ConditionTexts(c))
-		}
+		t.Run(name, func(t *testing.T) {
+			c := health.Assess(networkSample(t, "cut-one-node-1-whole", func(files fstest.MapFS) {
+				files["restatectl/status.txt"] = &fstest.MapFile{Data: []byte(head + test.row)}
+				delete(files, "restatectl/metadata-servers.txt")
+			}))
+			if c.FaultTolerance == health.ToleratesAnyNode {
+				t.Error("Assess claims that any node may fail, want no such claim")
+			}
+			if got := c.IsImpaired(3); got != test.impaired {
+				t.Errorf("IsImpaired(N3) = %t, want %t: %s", got, test.impaired, facts.ConditionTexts(c))
+			}
+		})
 	}
 }
 
@@ -124,8 +151,11 @@ func TestAssess_IsolatedViewProvesNoOutage(t *testing.T) {
 		state := files["restatectl/sql-partition_state.json"]
 		state.Data = bytes.ReplaceAll(state.Data, []byte("last_record_applied_at"), []byte("left_out"))
 	}))
-	if c.Service == health.Outage || c.FaultTolerance == health.ToleratesAnyNode {
-		t.Errorf("%s: %s", c.Service, facts.ConditionTexts(c))
+	if c.Service == health.Outage {
+		t.Errorf("Assess reports an outage, want none: %s", facts.ConditionTexts(c))
+	}
+	if c.FaultTolerance == health.ToleratesAnyNode {
+		t.Error("Assess claims that any node may fail, want no such claim")
 	}
 }
 
@@ -133,8 +163,12 @@ func TestAssess_IsolatedViewProvesNoOutage(t *testing.T) {
 // must still be subtracted from its votes.
 func TestAssess_FailedNodesDoNotVote(t *testing.T) {
 	s := networkSample(t, "loss-everywhere", func(fstest.MapFS) {})
-	if store := health.Assess(s, 1, 2).Metadata; store.State != health.Unavailable || store.Alive != 1 {
-		t.Errorf("with one node left, the metadata store is %+v", store)
+	store := health.Assess(s, 1, 2).Metadata
+	if store.State != health.Unavailable {
+		t.Errorf("without N1 and N2, the metadata store is %s, want unavailable", store.State)
+	}
+	if store.Alive != 1 {
+		t.Errorf("without N1 and N2, %d members are alive, want 1", store.Alive)
 	}
 }
 
@@ -156,9 +190,14 @@ func TestAssess_FrozenPartitionLosesLeaderOnRestart(t *testing.T) {
 		return f.Name == "capture.json" || f.Name == "restatectl/status.txt"
 	})
 	c := health.Assess(newSample(t, path, archive).read(t, false))
-	if len(c.Unresponsive) > 0 || !slices.Equal(c.Partitions.Unavailable, []cluster.PartitionID{1, 2, 3}) ||
-		remediation.Steps(c)[0].Action != actions.UnfreezeLeadership {
-		t.Errorf("partitions %v stop: %s", c.Partitions.Unavailable, renderDiagnosis(c))
+	if len(c.Unresponsive) > 0 {
+		t.Errorf("unresponsive nodes are %v, want none", c.Unresponsive)
+	}
+	if got, want := c.Partitions.Unavailable, []cluster.PartitionID{1, 2, 3}; !slices.Equal(got, want) {
+		t.Errorf("unavailable partitions are %v, want %v: %s", got, want, facts.ConditionTexts(c))
+	}
+	if got := firstStep(t, c).Action; got != actions.UnfreezeLeadership {
+		t.Errorf("the first step is %s, want %s", got, actions.UnfreezeLeadership)
 	}
 }
 
@@ -169,8 +208,14 @@ func TestAssess_UnexplainedFailureIsNotRedundant(t *testing.T) {
 		files["capture.json"].Data = regexp.MustCompile(`"error":"(\\.|[^"])*"`).ReplaceAll(files["capture.json"].Data,
 			[]byte(`"error":"something new"`))
 	}))
-	if !c.IsImpaired(3) || c.FaultTolerance == health.ToleratesAnyNode || !c.IsCritical(2) {
-		t.Errorf("impaired nodes are %v: %s", c.Impaired, facts.ConditionTexts(c))
+	if !c.IsImpaired(3) {
+		t.Errorf("impaired nodes are %v, want N3 among them: %s", c.Impaired, facts.ConditionTexts(c))
+	}
+	if c.FaultTolerance == health.ToleratesAnyNode {
+		t.Error("Assess claims that any node may fail, want no such claim")
+	}
+	if !c.IsCritical(2) {
+		t.Errorf("critical nodes are %v, want N2 among them", c.CriticalNodes())
 	}
 }
 
@@ -179,13 +224,19 @@ func TestAssess_UnexplainedFailureIsNotRedundant(t *testing.T) {
 func TestAssess_MissingTableCausesNoFalseFaults(t *testing.T) {
 	for _, name := range []string{"clock-40s-ahead", "clock-set-back"} {
 		for _, table := range []string{"nodes", "partition_state", "loglet_workers"} {
-			s := networkSample(t, name, func(files fstest.MapFS) { delete(files, "restatectl/sql-"+table+".json") })
-			s.Markers = []*disks.Marker{{}}
-			c := health.Assess(s)
-			if slices.ContainsFunc(c.Evidence().NodeStates, func(n sim.Node) bool { return n.ClockLead > time.Hour }) ||
-				slices.ContainsFunc(remediation.Steps(c), func(step actions.Step) bool { return step.Action == actions.CollectDataDirs }) {
-				t.Errorf("%s without %s: %s", name, table, facts.ConditionTexts(c))
-			}
+			t.Run(name+" without "+table, func(t *testing.T) {
+				s := networkSample(t, name, func(files fstest.MapFS) { delete(files, "restatectl/sql-"+table+".json") })
+				s.Markers = []*disks.Marker{{}}
+				c := health.Assess(s)
+				for _, node := range c.Evidence().NodeStates {
+					if node.ClockLead > time.Hour {
+						t.Errorf("the clock of %v is %v ahead, want at most an hour", node.ID, node.ClockLead)
+					}
+				}
+				if got := plannedActions(c); slices.Contains(got, actions.CollectDataDirs) {
+					t.Errorf("the steps are %v, want no %s", got, actions.CollectDataDirs)
+				}
+			})
 		}
 	}
 }
@@ -193,9 +244,10 @@ func TestAssess_MissingTableCausesNoFalseFaults(t *testing.T) {
 // The warning of a step about one node lists all critical nodes, except those that need a restart.
 func TestSteps_WarningListsCriticalNodes(t *testing.T) {
 	c := health.Assess(networkSample(t, "lossy-node-1-asked-n5", func(fstest.MapFS) {}))
+	warning := firstStep(t, c).Warning.String()
 	for _, node := range c.Evidence().NodeStates {
-		if c.IsCritical(node.ID) != strings.Contains(remediation.Steps(c)[0].Warning.String(), node.ID.String()) {
-			t.Errorf("%v is critical: %v, but the warning is %q", node.ID, c.IsCritical(node.ID), remediation.Steps(c)[0].Warning)
+		if got, want := strings.Contains(warning, node.ID.String()), c.IsCritical(node.ID); got != want {
+			t.Errorf("the warning %q lists %v: %t, want %t", warning, node.ID, got, want)
 		}
 	}
 }
@@ -211,10 +263,11 @@ func TestSteps_NoRejoinWithMajorityOnStandby(t *testing.T) {
 	c := health.Assess(networkSample(t, "cut-one-node-1-whole", func(files fstest.MapFS) {
 		files["servers.txt"] = &fstest.MapFile{Data: []byte(servers)}
 	}))
-	if len(c.Impaired) != 2 || slices.ContainsFunc(remediation.Steps(c), func(step actions.Step) bool {
-		return step.Action == actions.RejoinMetadataStore
-	}) {
-		t.Errorf("%s %+v", facts.ConditionTexts(c), remediation.Steps(c))
+	if len(c.Impaired) != 2 {
+		t.Errorf("impaired nodes are %v, want two: %s", c.Impaired, facts.ConditionTexts(c))
+	}
+	if got := plannedActions(c); slices.Contains(got, actions.RejoinMetadataStore) {
+		t.Errorf("the steps are %v, want no %s", got, actions.RejoinMetadataStore)
 	}
 }
 
@@ -222,21 +275,28 @@ func TestSteps_NoRejoinWithMajorityOnStandby(t *testing.T) {
 // are still lost.
 func TestAssess_NewRecordsDoNotHideWipedLogServer(t *testing.T) {
 	c := health.Assess(networkSample(t, "log-store-emptied", func(files fstest.MapFS) {
-		table, row := files["restatectl/sql-loglet_workers.json"], regexp.MustCompile(`("gen_node_id":"N3:\d+","loglet_id":"0_1",[^}]*"local_tail":)1,`)
+		table := files["restatectl/sql-loglet_workers.json"]
+		row := regexp.MustCompile(`("gen_node_id":"N3:\d+","loglet_id":"0_1",[^}]*"local_tail":)1,`)
 		if !row.Match(table.Data) {
-			t.Fatal("N3 has no such row")
+			t.Fatal("N3 has no row for an empty loglet 0_1")
 		}
 		table.Data = row.ReplaceAll(table.Data, []byte("${1}161,"))
 	}))
-	if c.Data != health.DataUnknown || c.FaultTolerance == health.ToleratesAnyNode {
-		t.Errorf("data is %s: %s", c.Data, facts.ConditionTexts(c))
+	if c.Data != health.DataUnknown {
+		t.Errorf("data is %s, want unknown: %s", c.Data, facts.ConditionTexts(c))
+	}
+	if c.FaultTolerance == health.ToleratesAnyNode {
+		t.Error("Assess claims that any node may fail, want no such claim")
 	}
 }
 
 func TestStatus_NonObservers(t *testing.T) {
 	for name, some := range map[string]bool{"cut-one-node-1-whole": false, "roles-worker-cut-from-log-servers": true} {
-		if ids := health.Assess(networkSample(t, name, func(fstest.MapFS) {})).NonObservers(); (len(ids) > 0) != some {
-			t.Errorf("%s: non-observers are %v", name, ids)
-		}
+		t.Run(name, func(t *testing.T) {
+			got := health.Assess(networkSample(t, name, func(fstest.MapFS) {})).NonObservers()
+			if (len(got) > 0) != some {
+				t.Errorf("NonObservers() = %v, want some nodes: %t", got, some)
+			}
+		})
 	}
 }

@@ -40,7 +40,7 @@ func (s *sample) checkFacts(t *testing.T) {
 	s.checkPartitions(t, c, "")
 	s.checkText(t, c)
 	if want, known := s.facts["reserve"]; known && fmt.Sprint(isFullyRedundant(c)) != want {
-		t.Errorf("want redundancy: %s, got %s", want, facts.ConditionTexts(c))
+		t.Errorf("the cluster is fully redundant: %t, want %s: %s", isFullyRedundant(c), want, facts.ConditionTexts(c))
 	}
 	if want, known := s.facts["data"]; known && !slices.Contains(strings.Fields(want), string(c.Data)) {
 		t.Errorf("data is %s, want %s", c.Data, want)
@@ -83,7 +83,7 @@ func (s *sample) checkPartitions(t *testing.T, c *health.Status, when string) {
 	if !known {
 		return
 	}
-	stopped, undecided, unsure := strings.Fields(want), strings.Fields(s.facts["undecided"+when]), strings.Fields(s.facts["unsure"+when])
+	undecided, unsure := strings.Fields(s.facts["undecided"+when]), strings.Fields(s.facts["unsure"+when])
 	got := make(map[health.State][]string)
 	for _, id := range c.Partitions.Unavailable {
 		if !slices.Contains(unsure, fmt.Sprint(id)) {
@@ -95,10 +95,14 @@ func (s *sample) checkPartitions(t *testing.T, c *health.Status, when string) {
 			got[health.Unknown] = append(got[health.Unknown], fmt.Sprint(id))
 		}
 	}
-	stopped = slices.DeleteFunc(stopped, func(id string) bool { return slices.Contains(undecided, id) || slices.Contains(unsure, id) })
-	if !slices.Equal(got[health.Unavailable], stopped) || !slices.Equal(got[health.Unknown], undecided) {
-		t.Errorf("stopped%s: %v, undecided %v; want %v and %v: %s", when, got[health.Unavailable], got[health.Unknown],
-			stopped, undecided, facts.ConditionTexts(c))
+	stopped := slices.DeleteFunc(strings.Fields(want), func(id string) bool {
+		return slices.Contains(undecided, id) || slices.Contains(unsure, id)
+	})
+	if ids := got[health.Unavailable]; !slices.Equal(ids, stopped) {
+		t.Errorf("unavailable partitions%s are %v, want %v: %s", when, ids, stopped, facts.ConditionTexts(c))
+	}
+	if ids := got[health.Unknown]; !slices.Equal(ids, undecided) {
+		t.Errorf("unknown partitions%s are %v, want %v: %s", when, ids, undecided, facts.ConditionTexts(c))
 	}
 }
 
@@ -108,14 +112,19 @@ func (s *sample) checkPartitions(t *testing.T, c *health.Status, when string) {
 func (s *sample) checkText(t *testing.T, c *health.Status) {
 	t.Helper()
 	first := ""
-	if len(remediation.Steps(c)) > 0 {
-		first = remediation.Steps(c)[0].Do.String() + " " + remediation.Steps(c)[0].Command.String()
+	if steps := remediation.Steps(c); len(steps) > 0 {
+		first = steps[0].Do.String() + " " + steps[0].Command.String()
 	}
-	for fact, want := range s.facts {
+	diagnosis := renderDiagnosis(c)
+	texts := map[string]string{"says": diagnosis, "never": diagnosis, "first": first}
+	for fact, pattern := range s.facts {
 		kind, _, _ := strings.Cut(fact, " ")
-		text, known := map[string]string{"says": renderDiagnosis(c), "never": renderDiagnosis(c), "first": first}[kind]
-		if known && regexp.MustCompile("(?i)"+want).MatchString(text) == (kind == "never") {
-			t.Errorf("%s %q: %s", kind, want, text)
+		text, known := texts[kind]
+		if !known {
+			continue
+		}
+		if got, want := regexp.MustCompile("(?i)"+pattern).MatchString(text), kind != "never"; got != want {
+			t.Errorf("the %q pattern %q matches: %t, want %t, in:\n%s", fact, pattern, got, want, text)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package health_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -25,19 +26,25 @@ func TestAssess_PartitionWithoutActiveLeader(t *testing.T) {
 		{time.Hour, cluster.ReplayStarting, health.Unavailable},
 		{time.Hour, cluster.ReplayActive, health.Unavailable},
 	} {
-		s := testcapture.ReadFile(t, testpath.Captures("health/network/cut-one-node-1-whole.txtar"))
-		for i := range s.Observations {
-			if s.Observations[i].Uptime > 0 {
-				s.Observations[i].Uptime = c.uptime
+		t.Run(fmt.Sprintf("%s after %v", c.status, c.uptime), func(t *testing.T) {
+			s := testcapture.ReadFile(t, testpath.Captures("health/network/cut-one-node-1-whole.txtar"))
+			for i := range s.Observations {
+				if s.Observations[i].Uptime > 0 {
+					s.Observations[i].Uptime = c.uptime
+				}
 			}
-		}
-		replicas := s.Live.ProcessorsOf(0)
-		for i := range replicas {
-			replicas[i].EffectiveMode, replicas[i].ReplayStatus, replicas[i].IdleDuration = cluster.Follower, c.status, 0
-		}
-		st := health.Assess(s)
-		if got := st.Partitions.State(0); got != c.want || st.Service == health.ServiceAvailable || st.Service == health.Degraded {
-			t.Errorf("%s after %v: the partition is %s, want %s: %s", c.status, c.uptime, got, c.want, facts.ConditionTexts(st))
-		}
+			replicas := s.Live.ProcessorsOf(0)
+			for i := range replicas {
+				replica := &replicas[i]
+				replica.EffectiveMode, replica.ReplayStatus, replica.IdleDuration = cluster.Follower, c.status, 0
+			}
+			st := health.Assess(s)
+			if got := st.Partitions.State(0); got != c.want {
+				t.Errorf("partition 0 is %s, want %s: %s", got, c.want, facts.ConditionTexts(st))
+			}
+			if st.Service != health.ServiceUnknown && st.Service != health.Outage {
+				t.Errorf("service is %s, want unknown or an outage", st.Service)
+			}
+		})
 	}
 }

@@ -60,15 +60,16 @@ func TestAssess_UsesMembersReportedByMetadataStore(t *testing.T) {
 	s := networkSample(t, "removed-metadata-member-1-all-run", func(files fstest.MapFS) {
 		files["servers.txt"] = &fstest.MapFile{Data: []byte(servers)}
 	})
-	if now := health.Assess(s).Metadata; now.State != health.NoRedundancy || now.Members != 4 || now.Quorum != 3 {
-		t.Errorf("the metadata store is %+v", now)
+	now := health.Assess(s)
+	if want := (health.Metadata{State: health.NoRedundancy, Alive: 3, Quorum: 3, Members: 4}); now.Metadata != want {
+		t.Errorf("the metadata store is %+v, want %+v", now.Metadata, want)
 	}
-	if headline := facts.ConditionTexts(health.Assess(s)); !strings.Contains(headline,
-		"N4 was removed, but still counts toward the metadata quorum.") {
-		t.Errorf("the headline is %q", headline)
+	const sentence = "N4 was removed, but still counts toward the metadata quorum."
+	if got := facts.ConditionTexts(now); !strings.Contains(got, sentence) {
+		t.Errorf("the headline is %q, want it to contain %q", got, sentence)
 	}
 	if then := health.Assess(s, 3).Metadata; then.State != health.Unavailable {
-		t.Errorf("without N3 it is %+v", then)
+		t.Errorf("without N3, the metadata store is %+v, want unavailable", then)
 	}
 }
 
@@ -79,22 +80,26 @@ func TestAssess_NodeWithoutStoreAccessCannotTakeOver(t *testing.T) {
 		return networkSample(t, "etcd-cut-off-from-n1", func(files fstest.MapFS) {
 			var answers strings.Builder
 			for node, seconds := range map[string]string{"N1": n1Seconds, "N2": "0", "N3": "0"} {
-				answers.WriteString(`{"command":"restatectl metadata get --key nodes_config","at":"2026-12-23T04:00:00Z","through":"` + node + `","exit":0,"seconds":` + seconds + "},")
+				answers.WriteString(`{"command":"restatectl metadata get --key nodes_config",` +
+					`"at":"2026-12-23T04:00:00Z","through":"` + node + `","exit":0,"seconds":` + seconds + "},")
 			}
 			files["capture.json"].Data = bytes.Replace(files["capture.json"].Data, []byte(`"asked":[`),
 				[]byte(`"asked":[`+answers.String()), 1)
 		})
 	}
-	if reached := health.Assess(answeredAfter("0")); facts.ConditionTexts(reached) != toleratesFailureHeadline {
-		t.Errorf("all nodes reach etcd: %s, want %s", facts.ConditionTexts(reached), toleratesFailureHeadline)
+	if got := facts.ConditionTexts(health.Assess(answeredAfter("0"))); got != toleratesFailureHeadline {
+		t.Errorf("if all nodes reach etcd, the headline is %q, want %q", got, toleratesFailureHeadline)
 	}
 	s := answeredAfter("13")
 	now := health.Assess(s)
-	if len(now.Impaired) != 1 || !slices.Equal(now.ImpairmentsOf(1), []health.Kind{health.FaultStoreUnreachable}) {
-		t.Errorf("impaired nodes are %+v", now.Impaired)
+	if len(now.Impaired) != 1 {
+		t.Errorf("impaired nodes are %v, want only N1", now.Impaired)
 	}
-	if then := health.Assess(s, 2); !slices.Equal(then.Partitions.Unavailable, []cluster.PartitionID{1, 3}) {
-		t.Errorf("without N2, partitions %v stop, and %v are undecided", then.Partitions.Unavailable, then.Partitions.Unknown)
+	if got, want := now.ImpairmentsOf(1), []health.Kind{health.FaultStoreUnreachable}; !slices.Equal(got, want) {
+		t.Errorf("ImpairmentsOf(N1) = %v, want %v", got, want)
+	}
+	if got, want := health.Assess(s, 2).Partitions.Unavailable, []cluster.PartitionID{1, 3}; !slices.Equal(got, want) {
+		t.Errorf("without N2, unavailable partitions are %v, want %v", got, want)
 	}
 }
 
@@ -112,11 +117,15 @@ func TestAssess_BoundsWorkForManyBrokenLinks(t *testing.T) {
 		for of := 1; of <= nodes; of++ {
 			state := "alive"
 			if of == by+1 || of == by-1 {
-				state, missed = "dead", append(missed, fmt.Sprintf("WARNING (partial results): N%d: External error: tcp connect error", of))
+				state = "dead"
+				missed = append(missed,
+					fmt.Sprintf("WARNING (partial results): N%d: External error: tcp connect error", of))
 			}
-			rows = append(rows, fmt.Sprintf(`{"seen_by":"N%d","plain_node_id":"N%d","gen_node_id":"N%d:2","state":%q}`, by, of, of, state))
+			rows = append(rows, fmt.Sprintf(`{"seen_by":"N%d","plain_node_id":"N%d","gen_node_id":"N%d:2","state":%q}`,
+				by, of, of, state))
 		}
-		asked = append(asked, fmt.Sprintf(`{"command":"restatectl sql --json SELECT 'N%d' AS reached_by, count(*) FROM config","at":"2026-12-23T02:39:16Z","exit":0,"seconds":1,"error":%q}`,
+		asked = append(asked, fmt.Sprintf(`{"command":"restatectl sql --json SELECT 'N%d' AS reached_by, `+
+			`count(*) FROM config","at":"2026-12-23T02:39:16Z","exit":0,"seconds":1,"error":%q}`,
 			by, strings.Join(missed, " ")))
 	}
 	made["seen.json"] = &fstest.MapFile{Data: []byte("[" + strings.Join(rows, ",\n") + "]")}
@@ -130,10 +139,13 @@ func TestAssess_BoundsWorkForManyBrokenLinks(t *testing.T) {
 	runtime.ReadMemStats(&before)
 	c := health.Assess(s)
 	runtime.ReadMemStats(&after)
-	if allocations := after.Mallocs - before.Mallocs; allocations > 10*nodes*nodes {
-		t.Errorf("it takes %d allocations", allocations)
+	if got, limit := after.Mallocs-before.Mallocs, uint64(10*nodes*nodes); got > limit {
+		t.Errorf("Assess makes %d allocations, want at most %d", got, limit)
 	}
-	if len(c.Impaired) < nodes/2 || c.Service == health.ServiceAvailable {
-		t.Errorf("%d nodes are impaired: %s", len(c.Impaired), facts.ConditionTexts(c))
+	if len(c.Impaired) < nodes/2 {
+		t.Errorf("%d of %d nodes are impaired, want at least half", len(c.Impaired), nodes)
+	}
+	if c.Service == health.ServiceAvailable {
+		t.Errorf("service is available, want degraded or worse: %s", facts.ConditionTexts(c))
 	}
 }

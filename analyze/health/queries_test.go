@@ -17,17 +17,18 @@ import (
 
 // N1 is dead, and has the name n1.
 func TestNodeAtAddressOf_NeedsRunningNodeAtSameKnownAddress(t *testing.T) {
-	for _, test := range []struct {
+	for name, test := range map[string]struct {
 		oldAddress, address, name, state string
 		want                             bool
 	}{
-		{"http://a/", "http://a/", "n2", "alive", true},
-		{"http://a/", "http://b/", "n2", "alive", false},
-		{"http://a/", "http://a/", "n1", "alive", false},
-		{"http://a/", "http://a/", "n2", "dead", false},
-		{"", "", "n2", "alive", false},
+		"same address":  {oldAddress: "http://a/", address: "http://a/", name: "n2", state: "alive", want: true},
+		"other address": {oldAddress: "http://a/", address: "http://b/", name: "n2", state: "alive"},
+		"same name":     {oldAddress: "http://a/", address: "http://a/", name: "n1", state: "alive"},
+		"dead too":      {oldAddress: "http://a/", address: "http://a/", name: "n2", state: "dead"},
+		"no addresses":  {name: "n2", state: "alive"},
 	} {
-		s := testcapture.ReadArchive(t, "renamed", txtar.Parse(fmt.Appendf(nil, `-- nodes_config.json --
+		t.Run(name, func(t *testing.T) {
+			s := testcapture.ReadArchive(t, "renamed", txtar.Parse(fmt.Appendf(nil, `-- nodes_config.json --
 {"version":1,"cluster_name":"c","nodes":[
  [1,{"Node":{"name":"n1","address":%q,"current_generation":[1,1],"roles":["worker"]}}],
  [2,{"Node":{"name":%q,"address":%q,"current_generation":[2,1],"roles":["worker"]}}],
@@ -36,31 +37,37 @@ func TestNodeAtAddressOf_NeedsRunningNodeAtSameKnownAddress(t *testing.T) {
 [{"plain_node_id":"N1","gen_node_id":"N1:1","state":"dead"},{"plain_node_id":"N2","gen_node_id":"N2:1","state":%q},
  {"plain_node_id":"N3","gen_node_id":"N3:1","state":"alive"}]
 `, test.oldAddress, test.name, test.address, test.state)))
-		if got := health.Assess(s).NodeAtAddressOf(s.Nodes.Get(1)); (got != nil) != test.want {
-			t.Errorf("%+v: got %v", test, got)
-		}
+			if got := health.Assess(s).NodeAtAddressOf(s.Nodes.Get(1)); (got != nil) != test.want {
+				t.Errorf("NodeAtAddressOf(N1) = %v, want a node: %t", got, test.want)
+			}
+		})
 	}
 }
 
 // The only node of a cluster is configured with other metadata servers, which never joined it.
 func TestSelfProvisioned_NeedsAutoProvisionAndOtherAddress(t *testing.T) {
-	for _, test := range []struct {
+	for name, test := range map[string]struct {
 		autoProvision, address string
 		want                   bool
 	}{
-		{"true", "http://n2:5122/", true}, {"false", "http://n2:5122/", false},
-		{"true", "http://n1:5122/", false}, {"true", "http://n1:5122", false}, {"true", "http://n2;reboot", false},
+		"other address":             {autoProvision: "true", address: "http://n2:5122/", want: true},
+		"no auto-provision":         {autoProvision: "false", address: "http://n2:5122/"},
+		"own address":               {autoProvision: "true", address: "http://n1:5122/"},
+		"own address without slash": {autoProvision: "true", address: "http://n1:5122"},
+		"hostile address":           {autoProvision: "true", address: "http://n2;reboot"},
 	} {
-		s := testcapture.ReadArchive(t, "alone", txtar.Parse(fmt.Appendf(nil, `-- nodes_config.json --
+		t.Run(name, func(t *testing.T) {
+			s := testcapture.ReadArchive(t, "alone", txtar.Parse(fmt.Appendf(nil, `-- nodes_config.json --
 {"version":1,"cluster_name":"c","nodes":[
  [1,{"Node":{"name":"n1","address":"http://n1:5122/","current_generation":[1,1],"roles":["worker"]}}]]}
 -- sql-config.json --
 [{"plain_node_id":"N1","gen_node_id":"N1:1","key":"auto-provision","value":%q},
  {"plain_node_id":"N1","gen_node_id":"N1:1","key":%q,"value":"[\"%s\"]"}]
 `, test.autoProvision, evidence.SettingMetadataAddresses, test.address)))
-		if got := health.Assess(s).Has(health.SelfProvisioned); got != test.want {
-			t.Errorf("%+v: got %t, want %t", test, got, test.want)
-		}
+			if got := health.Assess(s).Has(health.SelfProvisioned); got != test.want {
+				t.Errorf("Has(SelfProvisioned) = %t, want %t", got, test.want)
+			}
+		})
 	}
 }
 
@@ -95,7 +102,10 @@ func TestAssess_NamesUnobservedPartitionsIfNoLogIsCaptured(t *testing.T) {
 	e.MigratingMetadata = true
 	status := health.AssessEvidence(e)
 	i := slices.IndexFunc(status.Conditions, func(c health.Condition) bool { return c.Kind == health.AvailabilityUnknown })
-	if i < 0 || status.Conditions[i].Cause != "partitions-unobserved" {
-		t.Errorf("the conditions are %+v", status.Conditions)
+	if i < 0 {
+		t.Fatalf("the conditions are %+v, want %s among them", status.Conditions, health.AvailabilityUnknown)
+	}
+	if got := status.Conditions[i].Cause; got != "partitions-unobserved" {
+		t.Errorf("the cause of the unknown availability is %q, want partitions-unobserved", got)
 	}
 }

@@ -33,7 +33,8 @@ func TestAssess_RowsMissingWithoutWarningAreLostEvidence(t *testing.T) {
 		{"all loglets", "loglet_workers", all, health.ClaimDataSafe},
 		{"all processors", "partition_state", all, health.ClaimAvailable},
 		{"loglets of one node", "loglet_workers", ofN2, health.ClaimDataSafe},
-		{"followers", "partition_state", func(r row) bool { return r["effective_mode"] == "follower" }, health.ClaimRestartable},
+		{"followers", "partition_state", func(r row) bool { return r["effective_mode"] == "follower" },
+			health.ClaimRestartable},
 		{"processors of one node", "partition_state", ofN2, health.ClaimRestartable},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -49,8 +50,14 @@ func TestAssess_RowsMissingWithoutWarningAreLostEvidence(t *testing.T) {
 				}
 			}))
 			intact := test.unknown == ""
-			if st.FaultTolerance == health.ToleratesAnyNode != intact || !intact && !st.LacksEvidence(test.unknown) || st.Service == health.Outage {
-				t.Errorf("%s, lost %v: %s", st.Service, st.LostEvidence, facts.ConditionTexts(st))
+			if got := st.FaultTolerance == health.ToleratesAnyNode; got != intact {
+				t.Errorf("any node may fail: %t, want %t: %s", got, intact, facts.ConditionTexts(st))
+			}
+			if !intact && !st.LacksEvidence(test.unknown) {
+				t.Errorf("LacksEvidence(%s) = false, want true; the lost evidence is %v", test.unknown, st.LostEvidence)
+			}
+			if st.Service == health.Outage {
+				t.Errorf("Assess reports an outage, want none: %s", facts.ConditionTexts(st))
 			}
 		})
 	}
@@ -68,7 +75,10 @@ func TestAssess_StatusWithoutARunningNodeIsLostEvidence(t *testing.T) {
 		}
 	}
 	st := health.Assess(testcapture.ReadArchive(t, "edited", archive))
-	if st.FaultTolerance == health.ToleratesAnyNode || !st.LacksEvidence(health.ClaimFaultTolerant) {
-		t.Errorf("lost %v: %s", st.LostEvidence, facts.ConditionTexts(st))
+	if st.FaultTolerance == health.ToleratesAnyNode {
+		t.Error("Assess claims that any node may fail, want no such claim")
+	}
+	if !st.LacksEvidence(health.ClaimFaultTolerant) {
+		t.Errorf("LacksEvidence(ClaimFaultTolerant) = false, want true; the lost evidence is %v", st.LostEvidence)
 	}
 }

@@ -82,11 +82,17 @@ func TestAssess_ImpairedSequencerMakesStartUnsafe(t *testing.T) {
 		{"the sequencer runs without its log server", given.LacksRole("log-server", 1), true},
 		{"a bystander runs without its log server", given.LacksRole("log-server", 5), false},
 	} {
-		capture := given.Cluster(t, given.Nodesets([]int{1, 2, 3, 4}), given.Storage("disabled", 3), given.Down(3), row.fact)
-		status := health.Assess(capture)
-		if got := status.Has(health.StartUnsafe); got != row.want || slices.Contains(status.CoveredLogs(), 0) == row.want {
-			t.Errorf("%s: a start is unsafe: %t, want %t; covered logs: %v", row.name, got, row.want, status.CoveredLogs())
-		}
+		t.Run(row.name, func(t *testing.T) {
+			capture := given.Cluster(t,
+				given.Nodesets([]int{1, 2, 3, 4}), given.Storage("disabled", 3), given.Down(3), row.fact)
+			status := health.Assess(capture)
+			if got := status.Has(health.StartUnsafe); got != row.want {
+				t.Errorf("Has(StartUnsafe) = %t, want %t", got, row.want)
+			}
+			if got := status.CoveredLogs(); slices.Contains(got, 0) == row.want {
+				t.Errorf("CoveredLogs() = %v, want log 0 among them: %t", got, !row.want)
+			}
+		})
 	}
 }
 
@@ -97,13 +103,16 @@ func TestAssess_StartUnsafe(t *testing.T) {
 		change func(*openSegment)
 		want   string // the cause and the nodes, or "" if a start is safe
 	}
+	type states = [6]string
 	node := func(id int, state string) func(*openSegment) { return func(s *openSegment) { s.states[id] = state } }
 	sequencer := func(id string) func(*openSegment) { return func(s *openSegment) { s.sequencer = id } }
 	for name, group := range map[string]struct {
 		base openSegment
 		rows []row
 	}{
-		"one of three members is removed": {openSegment{[6]string{3: "removed"}, "1,2,3", "N1:2", 2, 2, false}, []row{
+		"one of three members is removed": {openSegment{
+			states: states{3: "removed"}, nodeset: "1,2,3", sequencer: "N1:2", copies: 2, liveGeneration: 2,
+		}, []row{
 			{"it was the sequencer", sequencer("N3:2"), "member-missing [N3]"},
 			{"the sequencer has restarted", sequencer("N1:1"), "member-missing [N3]"},
 			{"a second is down", node(2, "down"), "member-missing [N3]"},
@@ -112,60 +121,81 @@ func TestAssess_StartUnsafe(t *testing.T) {
 			{"a second is disabled", node(2, "disabled"), "member-missing [N2 N3]"},
 			{"a second lost its data", node(2, "data-loss"), "member-missing [N3]"},
 			{"records have one copy", func(s *openSegment) { s.copies = 1 }, "member-missing [N3]"},
-			{"the others cannot find the tail", func(s *openSegment) { s.copies, s.sequencer = 3, "N3:2" }, "member-missing [N3]"},
+			{"the others cannot find the tail", func(s *openSegment) { s.copies, s.sequencer = 3, "N3:2" },
+				"member-missing [N3]"},
 			{"a node outside the nodeset is down", node(4, "down"), ""},
 		}},
-		"one of three members lost its data, and the sequencer has restarted": {
-			openSegment{[6]string{3: "data-loss"}, "1,2,3", "N1:1", 2, 2, false}, []row{
-				{"it may start empty", node(3, "provisioning"), "member-missing [N3]"},
-				{"it is disabled", node(3, "disabled"), "member-missing [N3]"},
-				{"it is unknown, and still counts", node(3, "unknown"), ""},
-			}},
-		"the documents show a disabled member": {openSegment{[6]string{3: "disabled"}, "1,2,3", "N1:2", 2, 0, false}, []row{
+		"one of three members lost its data, and the sequencer has restarted": {openSegment{
+			states: states{3: "data-loss"}, nodeset: "1,2,3", sequencer: "N1:1", copies: 2, liveGeneration: 2,
+		}, []row{
+			{"it may start empty", node(3, "provisioning"), "member-missing [N3]"},
+			{"it is disabled", node(3, "disabled"), "member-missing [N3]"},
+			{"it is unknown, and still counts", node(3, "unknown"), ""},
+		}},
+		"the documents show a disabled member": {openSegment{
+			states: states{3: "disabled"}, nodeset: "1,2,3", sequencer: "N1:2", copies: 2,
+		}, []row{
 			{"it is the sequencer", sequencer("N3:2"), "member-missing [N3]"},
 		}},
-		"the documents show an unknown member": {openSegment{[6]string{3: "unknown"}, "1,2,3", "N1:1", 2, 0, false}, []row{
+		"the documents show an unknown member": {openSegment{
+			states: states{3: "unknown"}, nodeset: "1,2,3", sequencer: "N1:1", copies: 2,
+		}, []row{
 			{"they are from a stopped cluster", func(s *openSegment) { s.isFromDataDirs = true }, "member-missing [N3]"},
 		}},
-		"one of three members is disabled": {openSegment{[6]string{3: "disabled"}, "1,2,3", "N1:2", 2, 2, false}, []row{
+		"one of three members is disabled": {openSegment{
+			states: states{3: "disabled"}, nodeset: "1,2,3", sequencer: "N1:2", copies: 2, liveGeneration: 2,
+		}, []row{
 			{"a second is down", node(2, "down"), "member-missing [N3]"},
 			{"a second is disabled", node(2, "disabled"), "member-missing [N2 N3]"},
 		}},
-		"the log writes without two of four": {
-			openSegment{[6]string{2: "down", "removed"}, "1,2,3,4", "N1:2", 2, 2, false}, []row{
-				{"its sequencer is down", sequencer("N2:2"), "member-missing [N3]"},
-				{"its sequencer has restarted", sequencer("N1:1"), "member-missing [N3]"},
-				{"a third is down", node(4, "down"), "member-missing [N3]"},
-			}},
-		"two registered members are down": {openSegment{[6]string{2: "down", "down"}, "1,2,3", "N1:2", 2, 2, false}, []row{
+		"the log writes without two of four": {openSegment{
+			states: states{2: "down", "removed"}, nodeset: "1,2,3,4", sequencer: "N1:2", copies: 2, liveGeneration: 2,
+		}, []row{
+			{"its sequencer is down", sequencer("N2:2"), "member-missing [N3]"},
+			{"its sequencer has restarted", sequencer("N1:1"), "member-missing [N3]"},
+			{"a third is down", node(4, "down"), "member-missing [N3]"},
+		}},
+		"two registered members are down": {openSegment{
+			states: states{2: "down", "down"}, nodeset: "1,2,3", sequencer: "N1:2", copies: 2, liveGeneration: 2,
+		}, []row{
 			{"a node outside the nodeset is removed", node(4, "removed"), ""},
 			{"one is below the sequencer", sequencer("N2:3"), "generation-set-back [N2]"},
 		}},
-		"the documents show a removed member": {openSegment{[6]string{3: "removed"}, "1,2,3", "N1:2", 2, 0, false}, []row{
+		"the documents show a removed member": {openSegment{
+			states: states{3: "removed"}, nodeset: "1,2,3", sequencer: "N1:2", copies: 2,
+		}, []row{
 			{"they show a later generation of the sequencer", sequencer("N1:1"), "member-missing [N3]"},
 			{"they are from a stopped cluster", func(s *openSegment) { s.isFromDataDirs = true }, "member-missing [N3]"},
 		}},
-		"the sequencer restarted between two exports": {openSegment{[6]string{}, "1,2,3", "N1:3", 2, 0, false}, []row{
+		"the sequencer restarted between two exports": {openSegment{
+			nodeset: "1,2,3", sequencer: "N1:3", copies: 2,
+		}, []row{
 			{"live state confirms that", func(s *openSegment) { s.liveGeneration = 3 }, ""},
 			{"data directories refute that", func(s *openSegment) { s.isFromDataDirs = true }, "generation-set-back [N1]"},
 			{"live state refutes that", func(s *openSegment) { s.liveGeneration = 2 }, "generation-set-back [N1]"},
 		}},
 	} {
 		for _, test := range append(group.rows, row{"as it is", func(*openSegment) {}, ""}) {
-			state := group.base
-			test.change(&state)
-			status := health.Assess(state.capture(t))
-			var got string
-			if condition := status.Find(health.StartUnsafe); condition.Kind != "" {
-				got = fmt.Sprintf("%s %v", condition.Cause, condition.Nodes)
-			}
-			if got != test.want || !status.IsAssessed() {
-				t.Errorf("%s, %s: got %q, want %q", name, test.name, got, test.want)
-			}
-			obstacle := status.Decide(sim.Loss{}, health.Objections{}).Obstacle
-			if canLose := test.want != "" || status.Has(health.SequencerNeeded); (obstacle == health.UnsafeStart) != canLose {
-				t.Errorf("%s, %s: the obstacle to a restart is %q", name, test.name, obstacle)
-			}
+			t.Run(name+"/"+test.name, func(t *testing.T) {
+				state := group.base
+				test.change(&state)
+				status := health.Assess(state.capture(t))
+				if !status.IsAssessed() {
+					t.Fatal("IsAssessed() = false, want true")
+				}
+				var got string
+				if condition := status.Find(health.StartUnsafe); condition.Kind != "" {
+					got = fmt.Sprintf("%s %v", condition.Cause, condition.Nodes)
+				}
+				if got != test.want {
+					t.Errorf("the cause and nodes of StartUnsafe are %q, want %q", got, test.want)
+				}
+				obstacle := status.Decide(sim.Loss{}, health.Objections{}).Obstacle
+				wantUnsafe := test.want != "" || status.Has(health.SequencerNeeded)
+				if (obstacle == health.UnsafeStart) != wantUnsafe {
+					t.Errorf("the obstacle to a restart is %q, want %s: %t", obstacle, health.UnsafeStart, wantUnsafe)
+				}
+			})
 		}
 	}
 }

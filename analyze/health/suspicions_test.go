@@ -15,12 +15,20 @@ func TestSuspectedKinds_CreateNoFault(t *testing.T) {
 		if !kind.IsSuspected() {
 			continue
 		}
-		status := new(Status)
-		status.add(Condition{Kind: kind, Nodes: []cluster.NodeID{1}})
-		status.conclude()
-		if status.Service != ServiceAvailable || status.Conditions[0].IsInHeadline() || kind.IsImpairment() {
-			t.Errorf("%s alone gives %s: %v", kind, status.Service, status.Conditions[0].Text)
-		}
+		t.Run(string(kind), func(t *testing.T) {
+			status := new(Status)
+			status.add(Condition{Kind: kind, Nodes: []cluster.NodeID{1}})
+			status.conclude()
+			if status.Service != ServiceAvailable {
+				t.Errorf("service is %s, want available", status.Service)
+			}
+			if status.Conditions[0].IsInHeadline() {
+				t.Errorf("the headline contains %q, want it left out", status.Conditions[0].Text)
+			}
+			if kind.IsImpairment() {
+				t.Error("IsImpairment() = true, want false")
+			}
+		})
 	}
 }
 
@@ -43,15 +51,19 @@ func TestDecide_WaitsForSuspectedCrashLoop(t *testing.T) {
 		"another node is down": {suspects: ids{3}, down: ids{2}, want: Wait},
 		"the suspect is down":  {suspects: ids{3}, down: ids{3}, want: Yes, isStated: true},
 	} {
-		status := &Status{evidence: facts, Unresponsive: test.down}
-		status.addIfAny(Condition{Kind: CrashLoop, Nodes: test.suspects})
-		status.addIfAny(Condition{Kind: NodesDown, Nodes: test.down})
-		status.conclude()
-		suspicion := status.Find(CrashLoop)
-		got := status.Decide(sim.Loss{}, Objections{}).Answer
-		if got != test.want || suspicion.IsInHeadline() != test.isStated {
-			t.Errorf("%s: got %s, and the sentence %q", name, got, suspicion.Text)
-		}
+		t.Run(name, func(t *testing.T) {
+			status := &Status{evidence: facts, Unresponsive: test.down}
+			status.addIfAny(Condition{Kind: CrashLoop, Nodes: test.suspects})
+			status.addIfAny(Condition{Kind: NodesDown, Nodes: test.down})
+			status.conclude()
+			suspicion := status.Find(CrashLoop)
+			if got := status.Decide(sim.Loss{}, Objections{}).Answer; got != test.want {
+				t.Errorf("Decide().Answer = %s, want %s", got, test.want)
+			}
+			if got := suspicion.IsInHeadline(); got != test.isStated {
+				t.Errorf("the suspicion %q is in the headline: %t, want %t", suspicion.Text, got, test.isStated)
+			}
+		})
 	}
 }
 
@@ -66,14 +78,16 @@ func TestAddCaptureFailure_NeedsMoreThanOneSilentAddress(t *testing.T) {
 		"all are ports of ingresses": {evidence.WrongPort, 2, ServiceUnknown},
 		"the server lacks a quorum":  {evidence.Joining, 1, Outage},
 	} {
-		record := new(evidence.CaptureRecord)
-		for range test.addresses {
-			record.Addresses = append(record.Addresses, "http://host:5122/")
-		}
-		status := new(Status)
-		status.addCaptureFailure(&evidence.Capture{Record: record}, test.reason)
-		if got := status.service(); got != test.want {
-			t.Errorf("%s: got %s, want %s", name, got, test.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			record := new(evidence.CaptureRecord)
+			for range test.addresses {
+				record.Addresses = append(record.Addresses, "http://host:5122/")
+			}
+			status := new(Status)
+			status.addCaptureFailure(&evidence.Capture{Record: record}, test.reason)
+			if got := status.service(); got != test.want {
+				t.Errorf("service is %s, want %s", got, test.want)
+			}
+		})
 	}
 }

@@ -1,6 +1,7 @@
 package health_test
 
 import (
+	"fmt"
 	"io/fs"
 	"strings"
 	"testing"
@@ -15,6 +16,7 @@ import (
 	"restate-lint/snapshots/load"
 )
 
+// readGenerated loads all files of a generated cluster, which must be an fstest.MapFS.
 func readGenerated(t *testing.T, files fs.FS) *evidence.Capture {
 	t.Helper()
 	s, err := load.ReadFS("generated", files, listFiles(files.(fstest.MapFS))...)
@@ -28,8 +30,11 @@ func readGenerated(t *testing.T, files fs.FS) *evidence.Capture {
 func TestAssess_CriticalNodesAgreeWithExhaustiveSearch(t *testing.T) {
 	st := health.Assess(readGenerated(t, testcluster.RunningCluster{Nodes: 9, Partitions: 9, BrokenLinks: 1}.FS()))
 	scenarios := st.Scenarios
-	if !scenarios.HasNetworkPartition() || len(st.CriticalNodes()) == 0 {
-		t.Fatal("the cluster has no network partition, or no critical node:", facts.ConditionTexts(st))
+	if !scenarios.HasNetworkPartition() {
+		t.Fatalf("the cluster has no network partition, want one: %s", facts.ConditionTexts(st))
+	}
+	if len(st.CriticalNodes()) == 0 {
+		t.Fatalf("the cluster has no critical node, want at least one: %s", facts.ConditionTexts(st))
 	}
 	for id := cluster.NodeID(1); id <= 9; id++ {
 		var want []cluster.PartitionID
@@ -49,12 +54,18 @@ func TestAssess_StatesThatTheSearchWasBounded(t *testing.T) {
 	if testing.Short() {
 		t.Skip("assesses a cluster of 3,000 nodes")
 	}
-	for _, nodes := range []int{30, 3000} {
-		st := health.Assess(readGenerated(t, testcluster.RunningCluster{Nodes: nodes, Partitions: 400}.FS()))
-		bounded := nodes > 30
-		if st.RedundancyIncomplete != bounded || st.FaultTolerance == health.ToleratesAnyNode == bounded ||
-			strings.Contains(facts.ConditionTexts(st), "too large") != bounded {
-			t.Errorf("%d nodes: incomplete: %t; %s", nodes, st.RedundancyIncomplete, facts.ConditionTexts(st))
-		}
+	for nodes, bounded := range map[int]bool{30: false, 3000: true} {
+		t.Run(fmt.Sprintf("%d nodes", nodes), func(t *testing.T) {
+			st := health.Assess(readGenerated(t, testcluster.RunningCluster{Nodes: nodes, Partitions: 400}.FS()))
+			if st.RedundancyIncomplete != bounded {
+				t.Errorf("RedundancyIncomplete = %t, want %t", st.RedundancyIncomplete, bounded)
+			}
+			if got, want := st.FaultTolerance == health.ToleratesAnyNode, !bounded; got != want {
+				t.Errorf("any node may fail: %t, want %t", got, want)
+			}
+			if got := facts.ConditionTexts(st); strings.Contains(got, "too large") != bounded {
+				t.Errorf("the headline is %q, want it to call the cluster too large: %t", got, bounded)
+			}
+		})
 	}
 }

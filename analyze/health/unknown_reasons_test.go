@@ -12,12 +12,18 @@ import (
 
 func TestAssess_EveryUnknownStateHasAReason(t *testing.T) {
 	unknown := 0
-	for _, s := range testcapture.FindAll(t, testpath.Captures("health/gray/*.txtar"), testpath.Captures("health/network/*.txtar")) {
+	gray, network := testpath.Captures("health/gray/*.txtar"), testpath.Captures("health/network/*.txtar")
+	for _, s := range testcapture.FindAll(t, gray, network) {
 		st := health.Assess(s)
 		check := func(part string, id any, explains func(health.UnknownReason) bool) {
 			unknown++
-			if i := slices.IndexFunc(st.UnknownReasons, explains); i < 0 || strings.Contains(st.UnknownReasons[i].Reason.String(), "{") {
-				t.Errorf("%s: %s %v is unknown, and the reasons are %v", s.Name, part, id, st.UnknownReasons)
+			i := slices.IndexFunc(st.UnknownReasons, explains)
+			if i < 0 {
+				t.Errorf("%s: %s %v is unknown, want a reason for it among %v", s.Name, part, id, st.UnknownReasons)
+				return
+			}
+			if reason := st.UnknownReasons[i].Reason.String(); strings.Contains(reason, "{") {
+				t.Errorf("%s: the reason for %s %v is %q, want no placeholder in it", s.Name, part, id, reason)
 			}
 		}
 		if st.IsAssessed() && st.Metadata.State == health.Unknown {
