@@ -15,10 +15,12 @@ import (
 func TestNewWhatIf_RemovedNodeGetsNoYes(t *testing.T) {
 	capture := given.Cluster(t, given.Removed(5))
 	for nodes, want := range map[string]health.Obstacle{"N4": "", "N5": health.AbsentNode, "N4 N5": health.AbsentNode} {
-		got := must(whatif.NewWhatIf("", capture, invariant.IdleRules(), strings.Fields(nodes)))
-		if got.Obstacle != want {
-			t.Errorf("%s: got %+v, want the obstacle %q", nodes, got.Decision, want)
-		}
+		t.Run(nodes, func(t *testing.T) {
+			got := must(whatif.NewWhatIf("", capture, invariant.IdleRules(), strings.Fields(nodes)))
+			if got.Obstacle != want {
+				t.Errorf("NewWhatIf(%s).Obstacle = %q, want %q", nodes, got.Obstacle, want)
+			}
+		})
 	}
 }
 
@@ -28,17 +30,22 @@ func TestNewReplicationReport_NamesDangerOfAbsentMember(t *testing.T) {
 		down          []string
 		offers, warns bool
 	}{
-		"healthy":                  {[]uint32{1, 2, 3}, nil, true, false},
-		"node down":                {[]uint32{1, 2, 3}, []string{"N2"}, true, false},
-		"member absent":            {[]uint32{1, 2, 7}, nil, true, true},
-		"member absent, node down": {[]uint32{1, 2, 7}, []string{"N2"}, false, true},
+		"healthy":                  {nodeset: []uint32{1, 2, 3}, offers: true},
+		"node down":                {nodeset: []uint32{1, 2, 3}, down: []string{"N2"}, offers: true},
+		"member absent":            {nodeset: []uint32{1, 2, 7}, offers: true, warns: true},
+		"member absent, node down": {nodeset: []uint32{1, 2, 7}, down: []string{"N2"}, warns: true},
 	} {
-		m := smallCluster()
-		m.logs[0][0].nodeset = test.nodeset
-		report := must(whatif.NewReplicationReport("", m.snapshot(t), cluster.Replication{Node: 1}, test.down))
-		text := page.Options{}.Render(whatif.PrintableReplication(report))
-		if strings.Contains(text, "config set") != test.offers || strings.Contains(text, "acknowledged") != test.warns {
-			t.Errorf("%s: got\n%s", name, text)
-		}
+		t.Run(name, func(t *testing.T) {
+			m := smallCluster()
+			m.logs[0][0].nodeset = test.nodeset
+			report := must(whatif.NewReplicationReport("", m.snapshot(t), cluster.Replication{Node: 1}, test.down))
+			text := page.Options{}.Render(whatif.PrintableReplication(report))
+			if got := strings.Contains(text, "config set"); got != test.offers {
+				t.Errorf("the report offers the command: %t, want %t:\n%s", got, test.offers, text)
+			}
+			if got := strings.Contains(text, "acknowledged"); got != test.warns {
+				t.Errorf("the report warns of losing acknowledged writes: %t, want %t:\n%s", got, test.warns, text)
+			}
+		})
 	}
 }

@@ -18,7 +18,6 @@ import (
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
-	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -31,11 +30,7 @@ func TestCommands_AgreeWithHealthStatus(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs on many inputs")
 	}
-	paths, err := filepath.Glob(testpath.Captures("health/*/*.txtar"))
-	if err != nil || len(paths) == 0 {
-		t.Fatal("no captures", err)
-	}
-	for _, path := range paths {
+	for _, path := range realCapturePaths(t) {
 		t.Run(strings.TrimSuffix(filepath.Base(path), ".txtar"), func(t *testing.T) {
 			s := testcapture.ReadFile(t, path)
 			result := invariant.Check(t, s, rules.All(), analyze.Options{})
@@ -57,16 +52,20 @@ func checkRemovalsAgree(t *testing.T, s *evidence.Capture, status *health.Status
 	t.Helper()
 	for _, node := range removals {
 		if slices.Contains(remediation.UnneededNodes(status), node.Node) && node.Verdict != whatif.RemovalSafe {
-			t.Errorf("the plan says that nothing depends on %s, whose removal is %s", node.Node, node.Verdict)
+			t.Errorf("the plan lists %s as unneeded, but its removal is %s, want safe", node.Node, node.Verdict)
 		}
 		if node.Verdict != whatif.RemovalSafe {
 			continue
 		}
 		without := health.Assess(s, node.Node)
-		stops := len(without.Logs.Unavailable) > len(status.Logs.Unavailable) ||
-			len(without.Partitions.Unavailable) > len(status.Partitions.Unavailable) || without.Metadata.State == health.Unavailable
-		if stops {
-			t.Errorf("%s may be removed, and without it: %s", node.Node, facts.ConditionTexts(without))
+		if before, after := status.Logs.Unavailable, without.Logs.Unavailable; len(after) > len(before) {
+			t.Errorf("removing %s is safe, but the unavailable logs grow from %v to %v", node.Node, before, after)
+		}
+		if before, after := status.Partitions.Unavailable, without.Partitions.Unavailable; len(after) > len(before) {
+			t.Errorf("removing %s is safe, but the unavailable partitions grow from %v to %v", node.Node, before, after)
+		}
+		if without.Metadata.State == health.Unavailable {
+			t.Errorf("removing %s is safe, but the metadata store is unavailable without it", node.Node)
 		}
 	}
 }
@@ -128,9 +127,11 @@ func checkStepsAgree(t *testing.T, result *diagnosis.Result, removals []whatif.N
 func checkLogsAgree(t *testing.T, s *evidence.Capture, status *health.Status) {
 	t.Helper()
 	for log := range s.Logs.All() {
-		tail := log.Tail()
-		if used := s.EffectiveMetadata().Logs.Get(log.ID); tail == nil || tail.Placement == nil || used == nil ||
-			used.Tail().Loglet != tail.Loglet || used.Tail().Kind != tail.Kind {
+		tail, used := log.Tail(), s.EffectiveMetadata().Logs.Get(log.ID)
+		if tail == nil || tail.Placement == nil {
+			continue // there is no nodeset to describe
+		}
+		if used == nil || used.Tail().Loglet != tail.Loglet || used.Tail().Kind != tail.Kind {
 			continue // the nodes have cached a newer chain
 		}
 		described, err := describe.Capture("", s, describe.Options{Loglet: &tail.Loglet})
@@ -151,8 +152,12 @@ func checkLogsAgree(t *testing.T, s *evidence.Capture, status *health.Status) {
 			node := s.Nodes.Get(id)
 			return node == nil || node.Removed || !node.IsNodesetCandidate()
 		})
-		if writes := status.Logs.State(log.ID) != health.Unavailable; quorums.Observed.WriteQuorum != writes && !(writes && moves) {
-			t.Errorf("log %d: the open segment takes records: %t, the log: %t", log.ID, quorums.Observed.WriteQuorum, writes)
+		writes := status.Logs.State(log.ID) != health.Unavailable
+		if writes && moves {
+			continue
+		}
+		if got := quorums.Observed.WriteQuorum; got != writes {
+			t.Errorf("the open segment of log %d has a write quorum: %t, want %t as in the status", log.ID, got, writes)
 		}
 	}
 }
@@ -168,10 +173,20 @@ func checkLayoutAgrees(t *testing.T, s *evidence.Capture, status *health.Status)
 			t.Errorf("partition %d is %s in the layout, but %s in the status", p.Partition, p.State, state)
 		}
 	}
+	if status.FaultTolerance != health.ToleratesAnyNode {
+		return
+	}
 	for _, failure := range result.Layout.Failures {
-		if failure.Domain == "" && len(failure.Nodes) == 1 && status.FaultTolerance == health.ToleratesAnyNode &&
-			(failure.Metadata || len(failure.Partitions) > 0) {
-			t.Errorf("without %s partitions %v stop, and the status is: %s", failure.Nodes[0], failure.Partitions, facts.ConditionTexts(status))
+		if failure.Domain != "" || len(failure.Nodes) != 1 {
+			continue
+		}
+		if failure.Metadata {
+			t.Errorf("the status tolerates any failure, but the layout loses the metadata store without %s",
+				failure.Nodes[0])
+		}
+		if len(failure.Partitions) > 0 {
+			t.Errorf("the status tolerates any failure, but the layout loses partitions %v without %s",
+				failure.Partitions, failure.Nodes[0])
 		}
 	}
 }
@@ -179,33 +194,38 @@ func checkLayoutAgrees(t *testing.T, s *evidence.Capture, status *health.Status)
 // N1 cannot open connections to N3. The effect of losing N1 is unknown, and check reports that N1
 // must keep running.
 func TestWhatIf_ClaimsNoMoreToleranceThanCheck(t *testing.T) {
-	w, err := whatif.NewWhatIf("", testcapture.ReadFile(t, testpath.Captures("health/network/one-way-1-asked-n1.txtar")), rules.All(), []string{"N1"})
+	w, err := whatif.NewWhatIf("", healthCapture(t, "network/one-way-1-asked-n1"), rules.All(), []string{"N1"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if w.Answer == health.Yes {
-		t.Errorf("N1 may stop: %s", facts.ConditionTexts(w.After))
+		t.Errorf("NewWhatIf(N1).Answer = yes, want any other answer: %s", facts.ConditionTexts(w.After))
 	}
 }
 
 // Only the link between N1 and N2 is broken. N3 served requests for all partitions, and N1 did not.
 func TestCheck_ReportsSingleBrokenLink(t *testing.T) {
-	r := invariant.Check(t, testcapture.ReadFile(t, testpath.Captures("health/network/one-link-cut-only-admin.txtar")), rules.All(), analyze.Options{})
+	r := invariant.Check(t, healthCapture(t, "network/one-link-cut-only-admin"), rules.All(), analyze.Options{})
 	cause := r.Problems[0].Causes[0]
 	output := strings.Join(append(actions.FormatSteps(slices.Concat(r.Steps, cause.Steps), ""), cause.Title), "\n")
-	if strings.Contains(output, "other nodes") || strings.Count(output, "between N1 and N2") != 2 ||
-		!strings.Contains(output, "send client requests only to N3") {
-		t.Error(output)
+	if strings.Contains(output, "other nodes") {
+		t.Errorf("the report blames other nodes, want only N1 and N2:\n%s", output)
+	}
+	if got := strings.Count(output, "between N1 and N2"); got != 2 {
+		t.Errorf("the report names the broken link %d times, want 2:\n%s", got, output)
+	}
+	if want := "send client requests only to N3"; !strings.Contains(output, want) {
+		t.Errorf("the report lacks %q:\n%s", want, output)
 	}
 }
 
 // The effect of losing N1 is unknown, so the survey must not claim that any one node can be lost.
 func TestSurvey_ClaimsNoMoreToleranceThanCheck(t *testing.T) {
-	v, err := whatif.NewFailureSurvey("", testcapture.ReadFile(t, testpath.Captures("health/network/one-way-1-asked-n1.txtar")), rules.All(), nil)
+	v, err := whatif.NewFailureSurvey("", healthCapture(t, "network/one-way-1-asked-n1"), rules.All(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if gist := whatif.PrintableSurvey(v).Summary(); !strings.HasPrefix(gist, "Losing 1 node") {
-		t.Error(gist)
+	if got, want := whatif.PrintableSurvey(v).Summary(), "Losing 1 node"; !strings.HasPrefix(got, want) {
+		t.Errorf("Summary() = %q, want it to begin with %q", got, want)
 	}
 }

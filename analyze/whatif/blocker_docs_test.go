@@ -25,11 +25,11 @@ func TestBlockerKinds_MatchSchema(t *testing.T) {
 	}
 	slices.Sort(want)
 	if got := whatif.BlockerKinds(); !slices.Equal(got, want) {
-		t.Errorf("documented are %v, want %v", got, want)
+		t.Errorf("BlockerKinds() = %v, want those of the schema, %v", got, want)
 	}
 	for _, kind := range want {
 		if rules.Find(string(kind)) != nil {
-			t.Errorf("%s is also a rule", kind)
+			t.Errorf("the blocker %s has the id of a rule, want an id of its own", kind)
 		}
 	}
 }

@@ -19,8 +19,9 @@ import (
 )
 
 func TestNewReplicationReport_RejectsUnknownNode(t *testing.T) {
-	if _, err := whatif.NewReplicationReport("", smallCluster().snapshot(t), cluster.Replication{Node: 2}, []string{"N99"}); err == nil {
-		t.Error("N99 is accepted")
+	_, err := whatif.NewReplicationReport("", smallCluster().snapshot(t), cluster.Replication{Node: 2}, []string{"N99"})
+	if err == nil {
+		t.Error("NewReplicationReport(N99) succeeded, want an error")
 	}
 }
 
@@ -28,31 +29,43 @@ func TestNewScaleDownReport_NeedsCompleteNodesConfiguration(t *testing.T) {
 	m := smallCluster()
 	m.nodes[0].unreadable = true
 	withoutNodes, _ := load.ReadFS("logs", m.files(), "bifrost_config.json")
-	for _, s := range []*evidence.Capture{withoutNodes, m.snapshot(t)} {
-		if _, err := whatif.NewScaleDownReport("", s, s, rules.All()); !errors.Is(err, diagnosis.ErrNoNodes) {
-			t.Errorf("%s: %v", s.Name, err)
-		}
+	for name, s := range map[string]*evidence.Capture{"only logs": withoutNodes, "unreadable node": m.snapshot(t)} {
+		t.Run(name, func(t *testing.T) {
+			if _, err := whatif.NewScaleDownReport("", s, s, rules.All()); !errors.Is(err, diagnosis.ErrNoNodes) {
+				t.Errorf("NewScaleDownReport() error = %v, want ErrNoNodes", err)
+			}
+		})
 	}
 }
 
 // N4 is drained, and its removal is safe unless the change casts doubt on the evidence.
 func TestRemoval_IsNotSafeWithDoubtfulEvidence(t *testing.T) {
-	s := drainedCluster().snapshot(t)
-	s.Epochs[0].Current = nil
-	if got := removalOf(t, s, 4); got.Verdict == whatif.RemovalSafe {
-		t.Errorf("epoch metadata without replica sets: %+v", got)
-	}
-	files := drainedCluster().files()
-	const settings = `[{"plain_node_id":"N1","gen_node_id":"N1:1","key":"cluster-name","value":"another"}]`
-	files["sql-config.json"] = &fstest.MapFile{Data: []byte(settings)}
-	s, err := load.ReadFS("mixed", files, slices.Sorted(maps.Keys(files))...)
-	if err != nil {
-		t.Fatal(err)
-	}
-	got, err := whatif.NewRemovalReport("", s, rules.All(), []string{"N4"})
-	if err != nil || got.Nodes[0].Verdict == whatif.RemovalSafe || !strings.Contains(fmt.Sprint(got.Undecided), "two clusters") {
-		t.Errorf("documents of two clusters: %+v, %v", got, err)
-	}
+	t.Run("epoch metadata without replica sets", func(t *testing.T) {
+		s := drainedCluster().snapshot(t)
+		s.Epochs[0].Current = nil
+		if got := removalOf(t, s, 4); got.Verdict == whatif.RemovalSafe {
+			t.Error("removing N4 is safe, want any other verdict")
+		}
+	})
+	t.Run("documents of two clusters", func(t *testing.T) {
+		files := drainedCluster().files()
+		const settings = `[{"plain_node_id":"N1","gen_node_id":"N1:1","key":"cluster-name","value":"another"}]`
+		files["sql-config.json"] = &fstest.MapFile{Data: []byte(settings)}
+		s, err := load.ReadFS("mixed", files, slices.Sorted(maps.Keys(files))...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, err := whatif.NewRemovalReport("", s, rules.All(), []string{"N4"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got.Nodes[0].Verdict == whatif.RemovalSafe {
+			t.Error("removing N4 is safe, want any other verdict")
+		}
+		if want := "two clusters"; !strings.Contains(fmt.Sprint(got.Undecided), want) {
+			t.Errorf("Undecided = %+v, want a reason with %q", got.Undecided, want)
+		}
+	})
 }
 
 // An unreadable file may define the servers that seem to be dropped.
@@ -62,18 +75,26 @@ func TestNewScaleDownReport_UnreadableFileDropsNoNode(t *testing.T) {
   n2: {image: "restatedev/restate:1.7.12", environment: {RESTATE_NODE_NAME: n2}}
 `
 	for isDamaged, wantDropped := range map[bool][]cluster.NodeID{false: {3}, true: {}} {
-		manifest, err := load.ReadFS("compose", fstest.MapFS{"compose.yaml": {Data: []byte(compose)}}, "compose.yaml")
-		if err != nil {
-			t.Fatal(err)
-		}
-		manifest.Gaps = append(manifest.Gaps, documents.Gap{Source: ".env", Damaged: isDamaged})
-		got, err := whatif.NewScaleDownReport("", smallCluster().snapshot(t), manifest, rules.All())
-		if err != nil {
-			t.Fatal(err)
-		}
-		if !slices.Equal(got.Manifest.Dropped, wantDropped) || len(got.Nodes) != len(wantDropped) ||
-			strings.Contains(got.Manifest.Unknown, "unreadable") != isDamaged {
-			t.Errorf("a file is damaged: %t, got %+v", isDamaged, got.Manifest)
-		}
+		t.Run(fmt.Sprintf("damaged=%t", isDamaged), func(t *testing.T) {
+			files := fstest.MapFS{"compose.yaml": {Data: []byte(compose)}}
+			manifest, err := load.ReadFS("compose", files, "compose.yaml")
+			if err != nil {
+				t.Fatal(err)
+			}
+			manifest.Gaps = append(manifest.Gaps, documents.Gap{Source: ".env", Damaged: isDamaged})
+			got, err := whatif.NewScaleDownReport("", smallCluster().snapshot(t), manifest, rules.All())
+			if err != nil {
+				t.Fatal(err)
+			}
+			if !slices.Equal(got.Manifest.Dropped, wantDropped) {
+				t.Errorf("Manifest.Dropped = %v, want %v", got.Manifest.Dropped, wantDropped)
+			}
+			if len(got.Nodes) != len(wantDropped) {
+				t.Errorf("the report has %d removals, want %d", len(got.Nodes), len(wantDropped))
+			}
+			if reason := got.Manifest.Unknown; strings.Contains(reason, "unreadable") != isDamaged {
+				t.Errorf("Manifest.Unknown = %q, want it to mention an unreadable file: %t", reason, isDamaged)
+			}
+		})
 	}
 }

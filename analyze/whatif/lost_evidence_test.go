@@ -3,6 +3,7 @@ package whatif_test
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -36,9 +37,9 @@ import (
 // For each real capture, this test loses one piece of evidence at a time: see withEachLoss. Any
 // answer may become unknown, but none may turn into its opposite. -short takes every tenth capture.
 func TestLostEvidence_NeverReversesAnAnswer(t *testing.T) {
-	paths, err := filepath.Glob(testpath.Captures("health/*/*.txtar"))
-	if err != nil || len(paths) < 150 {
-		t.Fatalf("found %d captures: %v", len(paths), err)
+	paths := realCapturePaths(t)
+	if len(paths) < 150 {
+		t.Fatalf("found %d captures, want at least 150", len(paths))
 	}
 	paths = append(paths, testcapture.ExtractAsTxtar(t, testpath.Captures("maintenance/captures.tar.zst"))...)
 	for i, file := range paths {
@@ -79,8 +80,11 @@ func TestLostEvidence_WithoutAnError(t *testing.T) {
 			capture.manifest = nil
 		}
 		whole := answersFor(capture.load(t))
-		if whole.restart[1] != health.Yes || whole.status.FaultTolerance != health.ToleratesAnyNode {
-			t.Fatalf("the whole capture is not healthy: %s", facts.ConditionTexts(whole.status))
+		if got := whole.restart[1]; got != health.Yes {
+			t.Fatalf("with the whole capture, the answer to restarting N1 is %s, want yes", got)
+		}
+		if whole.status.FaultTolerance != health.ToleratesAnyNode {
+			t.Fatalf("the whole capture does not tolerate the loss of any node: %s", facts.ConditionTexts(whole.status))
 		}
 		for _, table := range nodeTables {
 			file := "restatectl/" + table
@@ -89,10 +93,18 @@ func TestLostEvidence_WithoutAnError(t *testing.T) {
 				losses[damage] = capture.withDamagedFile(file, damage)
 			}
 			for name, damaged := range losses {
-				if got := answersFor(damaged.load(t)); got.restart[1] != health.Undecided || got.status.FaultTolerance == health.ToleratesAnyNode ||
-					len(got.status.LostEvidence) != 1 {
-					t.Errorf("%s %s (manifest: %t): restart %s, lost %v", table, name, hasManifest, got.restart[1], got.status.LostEvidence)
-				}
+				t.Run(fmt.Sprintf("manifest=%t/%s %s", hasManifest, table, name), func(t *testing.T) {
+					got := answersFor(damaged.load(t))
+					if got.restart[1] != health.Undecided {
+						t.Errorf("the answer to restarting N1 is %s, want %s", got.restart[1], health.Undecided)
+					}
+					if got.status.FaultTolerance == health.ToleratesAnyNode {
+						t.Error("the status claims that any node may fail, want no such claim")
+					}
+					if len(got.status.LostEvidence) != 1 {
+						t.Errorf("the lost evidence is %v, want one entry", got.status.LostEvidence)
+					}
+				})
 			}
 		}
 	}
@@ -109,14 +121,21 @@ func TestLostEvidence_EveryQueryFailed(t *testing.T) {
 	}
 	s := capture.load(t)
 	result := invariant.Check(t, s, rules.All(), analyze.Options{})
-	repeats := func(step actions.Step) bool { return step.Action == actions.RepeatRequest }
-	if !result.Health.Inconclusive || hasErrorFinding(result) || !strings.HasPrefix(result.Verdict.Label, "UNKNOWN") ||
-		!slices.ContainsFunc(result.Steps, repeats) {
-		t.Errorf("%s\n%v", result.Verdict.Text(), result.Steps)
+	if !result.Health.Inconclusive {
+		t.Error("Inconclusive = false, want true")
+	}
+	if hasErrorFinding(result) {
+		t.Errorf("check reports an error finding, want none: %s", result.Verdict.Text())
+	}
+	if got := result.Verdict.Label; !strings.HasPrefix(got, "UNKNOWN") {
+		t.Errorf("the verdict is %q, want UNKNOWN", got)
+	}
+	if got := actionsOf(result.Steps); !slices.Contains(got, actions.RepeatRequest) {
+		t.Errorf("the steps are %v, want %s among them", got, actions.RepeatRequest)
 	}
 	for id, answer := range answersFor(s).restart {
 		if answer == health.Yes {
-			t.Errorf("%v may be restarted", id)
+			t.Errorf("the answer to restarting %v is yes, want any other answer", id)
 		}
 	}
 }
@@ -126,11 +145,11 @@ func TestLostEvidence_LeavesRemovalUnknown(t *testing.T) {
 	capture := readRecordedCapture(t, testpath.Captures("health/captures/faults-1.8.1-3-n2-removed.txtar"))
 	whole := answersFor(capture.load(t))
 	damaged := capture.withEachLoss(t, whole.status)["restatectl sql --json SELECT * FROM partition_state timed out"]
-	for want, c := range map[whatif.RemovalVerdict]recordedCapture{whatif.RemovalSafe: capture, whatif.RemovalUndecided: damaged} {
-		report, err := whatif.NewRemovalReport("", c.load(t), invariant.IdleRules(), []string{"N2"})
-		if err != nil || report.Nodes[0].Verdict != want {
-			t.Errorf("want the verdict %s, got %+v, %v", want, report, err)
-		}
+	if got := removalOf(t, whole.capture, 2).Verdict; got != whatif.RemovalSafe {
+		t.Errorf("with the whole capture, removing N2 is %s, want %s", got, whatif.RemovalSafe)
+	}
+	if got := removalOf(t, damaged.load(t), 2).Verdict; got != whatif.RemovalUndecided {
+		t.Errorf("after a query timed out, removing N2 is %s, want %s", got, whatif.RemovalUndecided)
 	}
 }
 
@@ -138,9 +157,8 @@ func TestLostEvidence_LeavesRemovalUnknown(t *testing.T) {
 func TestStoreDefect_LeavesRemovalUnknown(t *testing.T) {
 	capture := readRecordedCapture(t, testpath.Captures("health/captures/faults-1.8.1-3-n2-removed.txtar"))
 	capture.files["metadata/partition_table.json"] = &fstest.MapFile{Data: []byte("null\n")}
-	report, err := whatif.NewRemovalReport("", capture.load(t), invariant.IdleRules(), []string{"N2"})
-	if err != nil || report.Nodes[0].Verdict != whatif.RemovalUndecided {
-		t.Errorf("got %+v, %v", report, err)
+	if got := removalOf(t, capture.load(t), 2).Verdict; got != whatif.RemovalUndecided {
+		t.Errorf("removing N2 is %s, want %s", got, whatif.RemovalUndecided)
 	}
 }
 
@@ -152,10 +170,19 @@ func TestLostEvidence_HealthyClustersStayGreen(t *testing.T) {
 		"captures/single-node-default-1.5.3-idle", "captures/healthy-3node-1.6.2", "captures/healthy-3node-1.7.12",
 		"captures/upgrade-3node-1.7.12-to-1.8.1-2-mixed-1.7.12-1.8.1",
 	} {
-		s := readRecordedCapture(t, testpath.Captures("health/"+name+".txtar")).load(t)
-		if st := health.Assess(s); st.Service != health.ServiceAvailable || st.LostEvidence != nil || !passesCheck(s) {
-			t.Errorf("%s: %s, lost %v: %s", name, st.Service, st.LostEvidence, facts.ConditionTexts(st))
-		}
+		t.Run(name, func(t *testing.T) {
+			s := readRecordedCapture(t, testpath.Captures("health/"+name+".txtar")).load(t)
+			st := health.Assess(s)
+			if st.Service != health.ServiceAvailable {
+				t.Errorf("service is %s, want available: %s", st.Service, facts.ConditionTexts(st))
+			}
+			if st.LostEvidence != nil {
+				t.Errorf("LostEvidence = %v, want nil", st.LostEvidence)
+			}
+			if !passesCheck(s) {
+				t.Errorf("check fails or is inconclusive, want it to pass: %s", facts.ConditionTexts(st))
+			}
+		})
 	}
 }
 
@@ -211,13 +238,15 @@ func (whole answers) reversalsIn(got answers) (reversals []string) {
 	report(before.Service != health.Outage && after.Service == health.Outage, "%s became an outage", before.Service)
 	report(atRisk(before) && after.Data == health.Safe, "data at risk became safe")
 	report(!atRisk(before) && atRisk(after), "%s data became %s", before.Data, after.Data)
-	report(len(before.CriticalNodes()) > 0 && after.FaultTolerance == health.ToleratesAnyNode, "critical nodes became dispensable")
+	report(len(before.CriticalNodes()) > 0 && after.FaultTolerance == health.ToleratesAnyNode,
+		"critical nodes became dispensable")
 	if (before.Service == health.Outage || atRisk(before)) && after.Service != health.Outage && !after.Inconclusive {
 		report(passesCheck(got.capture), "check passes")
 	}
 	for id, was := range whole.restart {
 		is := got.restart[id]
-		report(was == health.Yes && is == health.No || was == health.No && is == health.Yes, "without %v: %s became %s", id, was, is)
+		report(was == health.Yes && is == health.No, "without %v: yes became no", id)
+		report(was == health.No && is == health.Yes, "without %v: no became yes", id)
 	}
 	for id, was := range whole.removable {
 		is := got.removable[id]
@@ -269,8 +298,10 @@ func readRecordedCapture(t *testing.T, file string) recordedCapture {
 	for _, f := range archive.Files {
 		if f.Name != "capture.json" {
 			c.files[f.Name] = &fstest.MapFile{Data: f.Data}
-		} else if json.Unmarshal(f.Data, &c.manifest) != nil || json.Unmarshal(f.Data, &recorded) != nil {
-			t.Fatal("capture.json is invalid")
+			continue
+		}
+		if err := errors.Join(json.Unmarshal(f.Data, &c.manifest), json.Unmarshal(f.Data, &recorded)); err != nil {
+			t.Fatalf("decoding capture.json of %s: %v", file, err)
 		}
 	}
 	if c.requests = recorded.Asked; c.requests == nil {

@@ -14,7 +14,6 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/testcapture"
-	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 )
 
@@ -24,17 +23,13 @@ func TestRemoval_StepsPreserveMetadataQuorum(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs on many inputs")
 	}
-	samples, err := filepath.Glob(testpath.Captures("health/*/*.txtar"))
-	if err != nil || len(samples) == 0 {
-		t.Fatal("no samples", err)
-	}
 	var (
 		member  = regexp.MustCompile(`"current_generation":\[(\d+),[^}]*\}?[^}]*"metadata_server_state":"member"`)
 		standby = regexp.MustCompile(`(?m)^ (N\d+)\S* .* Standby `)
 		change  = regexp.MustCompile(`metadata-server (remove|add)-node (N[\dN,]+)`)
 	)
 	asked := 0
-	for _, sample := range samples {
+	for _, sample := range realCapturePaths(t) {
 		archive, err := txtar.ParseFile(sample)
 		if err != nil {
 			t.Fatal(err)
@@ -80,12 +75,13 @@ func TestRemoval_StepsPreserveMetadataQuorum(t *testing.T) {
 					}
 				}
 				if len(left) > 0 && voting <= len(left)/2 {
-					t.Errorf("%s: to remove %s, the metadata store loses its majority: %s\n%v", filepath.Base(sample), node, found[0], left)
+					t.Errorf("%s: to remove %s, the metadata store loses its majority: %s\n%v",
+						filepath.Base(sample), node, found[0], left)
 				}
 			}
 		}
 	}
 	if asked < 100 {
-		t.Errorf("only %d nodes were removed", asked)
+		t.Errorf("the test covered %d removals, want at least 100", asked)
 	}
 }

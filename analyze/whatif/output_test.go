@@ -1,6 +1,7 @@
 package whatif_test
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -36,89 +37,118 @@ func TestReplication_GivesCommandOnlyForPossibleChange(t *testing.T) {
 			r.Logs.Possible, r.Logs.MayBeRejected = false, true
 		}, []string{partitions}},
 	} {
-		r := must(whatif.NewReplicationReport("1", must(load.Open(healthyCapture)), cluster.Replication{Node: test.copies}, nil))
-		if test.change != nil {
-			test.change(r)
-		}
-		var got []string
-		for _, match := range command.FindAllStringSubmatch(page.Options{}.Render(whatif.PrintableReplication(r)), -1) {
-			got = append(got, match[1])
-		}
-		if !slices.Equal(got, test.want) {
-			t.Errorf("%s: got the commands %q, want %q", name, got, test.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			replication := cluster.Replication{Node: test.copies}
+			r := must(whatif.NewReplicationReport("1", must(load.Open(healthyCapture)), replication, nil))
+			if test.change != nil {
+				test.change(r)
+			}
+			var got []string
+			text := page.Options{}.Render(whatif.PrintableReplication(r))
+			for _, match := range command.FindAllStringSubmatch(text, -1) {
+				got = append(got, match[1])
+			}
+			if !slices.Equal(got, test.want) {
+				t.Errorf("the report sets %q, want %q", got, test.want)
+			}
+		})
 	}
 }
 
 func TestReplication_HeadlineNamesEffectOfOneFailure(t *testing.T) {
 	for _, nodes := range []whatif.ToleratedFailures{{}, {Writes: 1}, {Sealing: 1}, {Writes: 1, Sealing: 1}} {
-		answer := whatif.PrintableReplication(&whatif.ReplicationReport{
-			Logs: whatif.NodeSelection{Possible: true, Size: 3, TargetSize: 17, Tolerance: &whatif.ToleranceByScope{Nodes: nodes}},
+		t.Run(fmt.Sprintf("%+v", nodes), func(t *testing.T) {
+			answer := whatif.PrintableReplication(&whatif.ReplicationReport{Logs: whatif.NodeSelection{
+				Possible: true, Size: 3, TargetSize: 17, Tolerance: &whatif.ToleranceByScope{Nodes: nodes},
+			}})
+			got := answer.Summary()
+			if want := nodes.Writes == 0; strings.Contains(got, "writes") != want {
+				t.Errorf("Summary() = %q, want it to mention writes: %t", got, want)
+			}
+			if want := nodes.Sealing == 0; strings.Contains(got, "sealing") != want {
+				t.Errorf("Summary() = %q, want it to mention sealing: %t", got, want)
+			}
+			if text := (page.Options{}).Render(answer); !strings.Contains(text, "17") {
+				t.Errorf("the report lacks the target size 17:\n%s", text)
+			}
 		})
-		got := answer.Summary()
-		if strings.Contains(got, "writes") != (nodes.Writes == 0) || strings.Contains(got, "sealing") != (nodes.Sealing == 0) {
-			t.Errorf("%+v: %s", nodes, got)
-		}
-		if text := (page.Options{}).Render(answer); !strings.Contains(text, "17") {
-			t.Errorf("the target size is missing:\n%s", text)
-		}
 	}
 }
 
 func TestWhatIf_PermitsRestartOnlyForYes(t *testing.T) {
-	for _, test := range []struct {
-		decision           health.Decision
+	r := whatIf(t, must(load.Open(testpath.Captures("health/network/cut-one-node-1-whole.txtar"))), 1)
+	for name, test := range map[string]struct {
+		answer             health.Answer
+		obstacle           health.Obstacle
 		paused             []cluster.PartitionID
 		permits, prohibits bool
 	}{
-		{health.Decision{Answer: health.Yes}, nil, true, false},
-		{health.Decision{Answer: health.Yes}, []cluster.PartitionID{77}, false, false},
-		{health.Decision{Answer: health.No, Obstacle: health.DataAtRisk}, nil, false, true},
-		{health.Decision{Answer: health.No, Obstacle: health.RestartForbidden}, nil, false, true},
-		{health.Decision{Answer: health.No, Obstacle: health.StoreDefect}, nil, false, true},
-		{health.Decision{Answer: health.Undecided, Obstacle: health.MissingEvidence}, nil, false, false},
+		"yes":                {answer: health.Yes, permits: true},
+		"a partition pauses": {answer: health.Yes, paused: []cluster.PartitionID{77}},
+		"data at risk":       {answer: health.No, obstacle: health.DataAtRisk, prohibits: true},
+		"restart forbidden":  {answer: health.No, obstacle: health.RestartForbidden, prohibits: true},
+		"store defect":       {answer: health.No, obstacle: health.StoreDefect, prohibits: true},
+		"missing evidence":   {answer: health.Undecided, obstacle: health.MissingEvidence},
 	} {
-		r := must(whatif.NewWhatIf("1", must(load.Open(testpath.Captures("health/network/cut-one-node-1-whole.txtar"))), invariant.IdleRules(), []string{"N1"}))
-		r.Decision, r.PausedPartitions = test.decision, test.paused
-		got := page.Options{}.Render(whatif.Printable(r))
-		if strings.HasPrefix(got, "YES: you may stop N1") != test.permits || strings.HasPrefix(got, "NO: do not stop N1") != test.prohibits ||
-			strings.Contains(got, "partition 77") != (test.paused != nil) {
-			t.Errorf("%+v:\n%s", test, got)
-		}
+		t.Run(name, func(t *testing.T) {
+			r.Decision, r.PausedPartitions = health.Decision{Answer: test.answer, Obstacle: test.obstacle}, test.paused
+			text := page.Options{}.Render(whatif.Printable(r))
+			if got := strings.HasPrefix(text, "YES: you may stop N1"); got != test.permits {
+				t.Errorf("the report permits the restart: %t, want %t:\n%s", got, test.permits, text)
+			}
+			if got := strings.HasPrefix(text, "NO: do not stop N1"); got != test.prohibits {
+				t.Errorf("the report prohibits the restart: %t, want %t:\n%s", got, test.prohibits, text)
+			}
+			if got, want := strings.Contains(text, "partition 77"), test.paused != nil; got != want {
+				t.Errorf("the report names partition 77: %t, want %t:\n%s", got, want, text)
+			}
+		})
 	}
 }
 
 func TestSurvey_ClaimsToleranceOnlyAsFarAsSimulated(t *testing.T) {
-	for _, test := range []struct {
+	v := must(whatif.NewFailureSurvey("1", must(load.Open(healthyCapture)), invariant.IdleRules(), nil))
+	v.Failures = nil
+	for name, test := range map[string]struct {
 		tried      int
 		service    health.Service
 		incomplete bool
+		wantClaim  bool
 	}{
-		{2, health.ServiceAvailable, false}, {2, health.ServiceAvailable, true},
-		{0, health.ServiceAvailable, true}, {2, health.ServiceUnknown, false},
+		"complete":        {tried: 2, service: health.ServiceAvailable, wantClaim: true},
+		"incomplete":      {tried: 2, service: health.ServiceAvailable, incomplete: true, wantClaim: true},
+		"nothing tried":   {tried: 0, service: health.ServiceAvailable, incomplete: true},
+		"service unknown": {tried: 2, service: health.ServiceUnknown},
 	} {
-		v := must(whatif.NewFailureSurvey("1", must(load.Open(healthyCapture)), invariant.IdleRules(), nil))
-		v.Failures, v.MaxSetSizeTried, v.Before.Service, v.Incomplete = nil, test.tried, test.service, test.incomplete
-		got := page.Options{}.Render(whatif.PrintableSurvey(v))
-		if strings.Contains(got, "would cause no outage") != (test.tried > 0 && test.service == health.ServiceAvailable) ||
-			strings.Contains(got, "--without") != test.incomplete {
-			t.Errorf("%+v:\n%s", test, got)
-		}
+		t.Run(name, func(t *testing.T) {
+			v.MaxSetSizeTried, v.Before.Service, v.Incomplete = test.tried, test.service, test.incomplete
+			text := page.Options{}.Render(whatif.PrintableSurvey(v))
+			if got := strings.Contains(text, "would cause no outage"); got != test.wantClaim {
+				t.Errorf("the survey claims tolerance: %t, want %t:\n%s", got, test.wantClaim, text)
+			}
+			if got := strings.Contains(text, "--without"); got != test.incomplete {
+				t.Errorf("the survey suggests --without: %t, want %t:\n%s", got, test.incomplete, text)
+			}
+		})
 	}
 }
 
 func TestWhatIf_RestartPermissionNamesUnobservedLinks(t *testing.T) {
-	for _, hasOneAdmin := range []bool{false, true} {
-		s := must(load.Open(testpath.Captures("health/network/cut-one-node-1-whole.txtar")))
-		if hasOneAdmin {
-			for _, node := range []*snapshots.Node{s.Nodes.Get(2), s.Nodes.Get(3)} {
-				node.Roles = slices.DeleteFunc(slices.Clone(node.Roles), func(role cluster.Role) bool { return role == cluster.RoleAdmin })
+	for name, hasOneAdmin := range map[string]bool{"all nodes are admins": false, "only N1 is an admin": true} {
+		t.Run(name, func(t *testing.T) {
+			s := must(load.Open(testpath.Captures("health/network/cut-one-node-1-whole.txtar")))
+			if hasOneAdmin {
+				for _, node := range []*snapshots.Node{s.Nodes.Get(2), s.Nodes.Get(3)} {
+					node.Roles = slices.DeleteFunc(slices.Clone(node.Roles),
+						func(role cluster.Role) bool { return role == cluster.RoleAdmin })
+				}
 			}
-		}
-		r := must(whatif.NewWhatIf("1", s, invariant.IdleRules(), []string{"N1"}))
-		r.Decision = health.Decision{Answer: health.Yes}
-		if got := (page.Options{}).Render(whatif.Printable(r)); strings.Contains(got, "This assumes that N2 and N3 can reach") != hasOneAdmin {
-			t.Errorf("only N1 is an admin node: %t\n%s", hasOneAdmin, got)
-		}
+			r := must(whatif.NewWhatIf("1", s, invariant.IdleRules(), []string{"N1"}))
+			r.Decision = health.Decision{Answer: health.Yes}
+			text := page.Options{}.Render(whatif.Printable(r))
+			if got := strings.Contains(text, "This assumes that N2 and N3 can reach"); got != hasOneAdmin {
+				t.Errorf("the report names the unobserved link: %t, want %t:\n%s", got, hasOneAdmin, text)
+			}
+		})
 	}
 }

@@ -1,6 +1,7 @@
 package whatif
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -10,29 +11,38 @@ import (
 
 func TestDescribeRestatectlOutcome_DistinguishesPanicFromRefusals(t *testing.T) {
 	for _, test := range []struct {
+		name           string
 		reason         RestatectlReason
 		refusals       []string
 		word, sentence string
 	}{
-		{ReasonRestatectlPanics, []string{"A"}, "panics", "would panic"},
-		{ReasonUsedByLoglet, []string{"A"}, "refuses", "refuse: A"},
-		{ReasonUsedByLoglet, []string{"A", "B"}, "refuses", "2 loglets: A"},
+		{"panic", ReasonRestatectlPanics, []string{"A"}, "panics", "would panic"},
+		{"one refusal", ReasonUsedByLoglet, []string{"A"}, "refuses", "refuse: A"},
+		{"two refusals", ReasonUsedByLoglet, []string{"A", "B"}, "refuses", "2 loglets: A"},
 	} {
-		word, sentence := describeRestatectlOutcome(&NodeRemoval{
-			Restatectl: RestatectlPrediction{Accepts: new(false), Reason: test.reason, Refusals: test.refusals},
+		t.Run(test.name, func(t *testing.T) {
+			word, sentence := describeRestatectlOutcome(&NodeRemoval{
+				Restatectl: RestatectlPrediction{Accepts: new(false), Reason: test.reason, Refusals: test.refusals},
+			})
+			if word != test.word {
+				t.Errorf("the word for the outcome is %q, want %q", word, test.word)
+			}
+			if !strings.Contains(sentence, test.sentence) {
+				t.Errorf("the sentence is %q, want it to contain %q", sentence, test.sentence)
+			}
 		})
-		if word != test.word || !strings.Contains(sentence, test.sentence) {
-			t.Errorf("%+v: %s, %s", test, word, sentence)
-		}
 	}
 }
 
 func TestNodeRemoval_ExplainsUndeterminedClass(t *testing.T) {
 	for class, want := range map[cluster.Class]bool{cluster.Undetermined: true, cluster.Registered: false} {
-		p := new(page.Page)
-		addNodeRemoval(p, &NodeRemoval{Node: 1, Class: class}, true)
-		if got := string(page.RenderText(p)); strings.Contains(got, "entry in the nodes configuration is unreadable") != want {
-			t.Errorf("%v:\n%s", class, got)
-		}
+		t.Run(fmt.Sprint(class), func(t *testing.T) {
+			p := new(page.Page)
+			addNodeRemoval(p, &NodeRemoval{Node: 1, Class: class}, true)
+			text := string(page.RenderText(p))
+			if got := strings.Contains(text, "entry in the nodes configuration is unreadable"); got != want {
+				t.Errorf("the page calls the entry unreadable: %t, want %t:\n%s", got, want, text)
+			}
+		})
 	}
 }

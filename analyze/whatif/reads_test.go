@@ -111,7 +111,8 @@ func TestNewWhatIf_UnreadableSegmentsMatchBruteForce(t *testing.T) {
 			}
 		}
 		s := testcapture.ReadArchive(outer, "generated", &txtar.Archive{Files: []txtar.File{
-			{Name: "nodes_config.json", Data: fmt.Appendf(nil, `{"version":1,"cluster_name":"c","name_lookup":{},"nodes":[%s]}`, strings.Join(nodes, ","))},
+			{Name: "nodes_config.json", Data: fmt.Appendf(nil,
+				`{"version":1,"cluster_name":"c","name_lookup":{},"nodes":[%s]}`, strings.Join(nodes, ","))},
 			{Name: "bifrost_config.json", Data: fmt.Appendf(nil, `{"version":1,"logs":[%s]}`, strings.Join(logs, ","))},
 		}})
 		w, err := whatif.NewWhatIf("1", s, invariant.IdleRules(), selectors)
@@ -120,16 +121,24 @@ func TestNewWhatIf_UnreadableSegmentsMatchBruteForce(t *testing.T) {
 		}
 		for _, segment := range segments {
 			some, all := segment.readability(zoneOf, intact&^down)
-			certain, possible := slices.Contains(w.Unreadable.Certain, segment.id), slices.Contains(w.Unreadable.Possible, segment.id)
+			certain := slices.Contains(w.Unreadable.Certain, segment.id)
+			possible := slices.Contains(w.Unreadable.Possible, segment.id)
 			// The zone of a removed node is not known, so only there may the answer be too cautious.
 			mayBeCautious := segment.zones > 1 && segment.nodeset&^registered != 0
-			if certain != all || some && !certain && !possible || possible && (certain || !some && !mayBeCautious) {
-				t.Fatalf("%+v: certain %t and possible %t, but some quorum is unreadable: %t, and all are: %t", segment, certain, possible, some, all)
+			switch {
+			case certain != all:
+				t.Fatalf("%+v is listed as certainly unreadable: %t, want %t", segment, certain, all)
+			case certain && possible:
+				t.Fatalf("%+v is listed as certainly and as possibly unreadable, want only the former", segment)
+			case some && !certain && !possible:
+				t.Fatalf("%+v is not listed, although one of its write quorums is unreadable", segment)
+			case possible && !some && !mayBeCautious:
+				t.Fatalf("%+v is listed as possibly unreadable, although each write quorum is readable", segment)
 			}
 			seen[fmt.Sprint(certain, possible)]++
 		}
 	})
 	if len(seen) != 3 {
-		t.Errorf("the generated segments had only the answers %v", seen)
+		t.Errorf("the generated segments had only the answers %v, want all three", seen)
 	}
 }

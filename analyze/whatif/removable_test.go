@@ -1,17 +1,18 @@
 package whatif_test
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
-	"reflect"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
 
+	"github.com/google/go-cmp/cmp"
 	"github.com/sebdah/goldie/v2"
 	"golang.org/x/tools/txtar"
 	"pgregory.net/rapid"
@@ -34,16 +35,25 @@ import (
 	"restate-lint/snapshots/load"
 )
 
+// removalReport returns the report on removing the selected nodes, or on each node if there are no
+// selectors.
+func removalReport(t *testing.T, s *evidence.Capture, selectors ...string) *whatif.RemovalReport {
+	t.Helper()
+	report, err := whatif.NewRemovalReport("", s, invariant.IdleRules(), selectors)
+	if err != nil {
+		t.Fatalf("NewRemovalReport(%q) failed: %v", selectors, err)
+	}
+	return report
+}
+
+// removalOf returns the answer on removing only the node id.
 func removalOf(t *testing.T, s *evidence.Capture, id cluster.NodeID) whatif.NodeRemoval {
 	t.Helper()
-	answer, err := whatif.NewRemovalReport("", s, invariant.IdleRules(), []string{id.String()})
-	if err != nil {
-		t.Fatal(err)
+	report := removalReport(t, s, id.String())
+	if len(report.Nodes) != 1 {
+		t.Fatalf("NewRemovalReport(%v) has %d nodes, want 1", id, len(report.Nodes))
 	}
-	if len(answer.Nodes) != 1 {
-		t.Fatalf("%d answers", len(answer.Nodes))
-	}
-	return answer.Nodes[0]
+	return report.Nodes[0]
 }
 
 // blockerSummaries returns each blocker as its kind followed by its loglets or partitions: "kind",
@@ -82,7 +92,7 @@ func TestRemoval_MatchesRecordedRemoval(t *testing.T) {
 		verdict  whatif.RemovalVerdict
 		blockers []string
 		accepts  bool
-		ground   whatif.RestatectlReason
+		reason   whatif.RestatectlReason
 		printed  []string // messages that restatectl printed
 	}{
 		{"0-before", 4, whatif.RemovalBlocked,
@@ -102,24 +112,32 @@ func TestRemoval_MatchesRecordedRemoval(t *testing.T) {
 		t.Run(fmt.Sprintf("%s/%v", example.step, example.node), func(t *testing.T) {
 			s := openCapture(t, "removed-node-1.7.12/"+example.step)
 			removal := removalOf(t, s, example.node)
-			if removal.Verdict != example.verdict || !slices.Equal(blockerSummaries(removal), example.blockers) {
-				t.Errorf("got %s, blocked by %q\nwant %s, %q", removal.Verdict, blockerSummaries(removal),
-					example.verdict, example.blockers)
+			if removal.Verdict != example.verdict {
+				t.Errorf("the removal is %s, want %s", removal.Verdict, example.verdict)
+			}
+			if got := blockerSummaries(removal); !slices.Equal(got, example.blockers) {
+				t.Errorf("the blockers are %q, want %q", got, example.blockers)
 			}
 			answer := removal.Restatectl
-			if *answer.Accepts != example.accepts || answer.Reason != example.ground {
-				t.Errorf("got %v on ground %q, want %v, %q", *answer.Accepts, answer.Reason, example.accepts, example.ground)
+			if *answer.Accepts != example.accepts {
+				t.Errorf("restatectl accepts: %t, want %t", *answer.Accepts, example.accepts)
+			}
+			if answer.Reason != example.reason {
+				t.Errorf("the reason of restatectl is %q, want %q", answer.Reason, example.reason)
 			}
 			for _, message := range example.printed {
 				if !slices.Contains(answer.Refusals, message) {
-					t.Errorf("restatectl printed %q, got %q", message, answer.Refusals)
+					t.Errorf("the refusals are %q, want %q among them", answer.Refusals, message)
 				}
 			}
-			if example.accepts != (len(answer.Refusals) == 0) || !slices.IsSorted(answer.Refusals) {
-				t.Errorf("accepts %v with refusals %q", example.accepts, answer.Refusals)
+			if example.accepts != (len(answer.Refusals) == 0) {
+				t.Errorf("the refusals are %q, want none: %t", answer.Refusals, example.accepts)
 			}
-			if example.ground == whatif.ReasonUsedByLoglet && len(answer.Refusals) != 4 {
-				t.Errorf("one message for each of four logs may be printed, got %q", answer.Refusals)
+			if !slices.IsSorted(answer.Refusals) {
+				t.Errorf("the refusals are %q, want them sorted", answer.Refusals)
+			}
+			if example.reason == whatif.ReasonUsedByLoglet && len(answer.Refusals) != 4 {
+				t.Errorf("the refusals are %q, want one for each of the four logs", answer.Refusals)
 			}
 		})
 	}
@@ -132,6 +150,30 @@ func openCapture(t *testing.T, name string) *evidence.Capture {
 		t.Fatal(err)
 	}
 	return s
+}
+
+// healthCapture loads a real capture by its path below health, such as "network/renamed".
+func healthCapture(t *testing.T, name string) *evidence.Capture {
+	t.Helper()
+	return testcapture.ReadFile(t, testpath.Captures("health/"+name+".txtar"))
+}
+
+// readFiles loads all files as one capture.
+func readFiles(t *testing.T, files fstest.MapFS) *evidence.Capture {
+	t.Helper()
+	s, err := load.ReadFS("made up", files, slices.Collect(maps.Keys(files))...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+// actionsOf returns the action of each step, in order.
+func actionsOf(steps []actions.Step) (kinds []actions.Kind) {
+	for _, step := range steps {
+		kinds = append(kinds, step.Action)
+	}
+	return kinds
 }
 
 // stepLines returns the removal steps as printed lines.
@@ -159,24 +201,26 @@ func TestRemoval_OrdersCommands(t *testing.T) {
 		"restatectl snapshots create 0-3 --trim-log",
 		"restate-lint removable N4 NEW-CAPTURE",
 	}
-	if !slices.Equal(stepCommands(removal), want) {
-		t.Errorf("got:\n%s", strings.Join(stepLines(removal), "\n"))
+	if diff := cmp.Diff(want, stepCommands(removal)); diff != "" {
+		t.Errorf("commands to remove N4 mismatch (-want +got):\n%s", diff)
 	}
+}
+
+func TestRemoval_NeverForcesOrEditsMetadata(t *testing.T) {
+	dangerous := regexp.MustCompile(`metadata (put|patch)|--force`)
 	for name, s := range map[string]*evidence.Capture{
 		"unknown": openCapture(t, "unknown-node-1.7.12/b-tail-segment"),
 		"zones":   openCapture(t, "zone-aware-1.7.12/0-healthy"),
 	} {
-		answer, err := whatif.NewRemovalReport("", s, invariant.IdleRules(), nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, node := range answer.Nodes {
-			for _, command := range stepLines(removalOf(t, s, node.Node)) {
-				if regexp.MustCompile(`metadata (put|patch)|--force`).MatchString(command) {
-					t.Errorf("%s: %s is told to %s", name, node.Node, command)
+		t.Run(name, func(t *testing.T) {
+			for _, node := range removalReport(t, s).Nodes {
+				for _, command := range stepLines(removalOf(t, s, node.Node)) {
+					if dangerous.MatchString(command) {
+						t.Errorf("a step to remove %s is %q, want no match for %q", node.Node, command, dangerous)
+					}
 				}
 			}
-		}
+		})
 	}
 }
 
@@ -186,7 +230,7 @@ func TestRemoval_BlockedByPartitionPolicies(t *testing.T) {
 	removal := removalOf(t, openCapture(t, "placement-policies-1.7.12/1-policies"), 4)
 	for _, want := range []string{"replica-set 2 3 5", "leadership-pin 3", "leadership-freeze 5"} {
 		if !slices.Contains(blockerSummaries(removal), want) {
-			t.Errorf("%s is missing: %q", want, blockerSummaries(removal))
+			t.Errorf("the blockers are %q, want %q among them", blockerSummaries(removal), want)
 		}
 	}
 	for _, want := range []string{
@@ -195,7 +239,7 @@ func TestRemoval_BlockedByPartitionPolicies(t *testing.T) {
 		"restatectl partitions placement unfreeze 2",
 	} {
 		if !slices.Contains(stepLines(removal), want) {
-			t.Errorf("%s is missing:\n%s", want, strings.Join(stepLines(removal), "\n"))
+			t.Errorf("the steps lack %q:\n%s", want, strings.Join(stepLines(removal), "\n"))
 		}
 	}
 }
@@ -203,26 +247,30 @@ func TestRemoval_BlockedByPartitionPolicies(t *testing.T) {
 // Log ids in a command are merged into ranges. Too many ranges collapse into one that spans them
 // all.
 func TestRemoval_MergesLogIDsIntoRanges(t *testing.T) {
-	for _, example := range []struct {
+	for name, example := range map[string]struct {
 		every, logs int
 		want        string
 	}{
-		{2, 8, "restatectl logs reconfigure --log-id 0 --log-id 2 --log-id 4 --log-id 6"},
-		{1, 8, "restatectl logs reconfigure --log-id 0-7"},
+		"every second log": {
+			every: 2, logs: 8, want: "restatectl logs reconfigure --log-id 0 --log-id 2 --log-id 4 --log-id 6",
+		},
+		"every log": {every: 1, logs: 8, want: "restatectl logs reconfigure --log-id 0-7"},
 	} {
-		m := drainedCluster()
-		segment := m.logs[0][0]
-		m.logs = nil
-		for log := range example.logs {
-			segment.nodeset = []uint32{1, 2, 3}
-			if log%example.every == 0 {
-				segment.nodeset = []uint32{1, 2, 4}
+		t.Run(name, func(t *testing.T) {
+			m := drainedCluster()
+			segment := m.logs[0][0]
+			m.logs = nil
+			for log := range example.logs {
+				segment.nodeset = []uint32{1, 2, 3}
+				if log%example.every == 0 {
+					segment.nodeset = []uint32{1, 2, 4}
+				}
+				m.logs = append(m.logs, []syntheticSegment{segment})
 			}
-			m.logs = append(m.logs, []syntheticSegment{segment})
-		}
-		if got := stepCommands(removalOf(t, m.snapshot(t), 4)); !slices.Contains(got, example.want) {
-			t.Errorf("got %s\nwant %s", got, example.want)
-		}
+			if got := stepCommands(removalOf(t, m.snapshot(t), 4)); !slices.Contains(got, example.want) {
+				t.Errorf("the commands are %q, want %q among them", got, example.want)
+			}
+		})
 	}
 }
 
@@ -244,15 +292,24 @@ func drainedCluster() *syntheticCluster {
 
 func TestRemoval_DrainedNodeIsSafe(t *testing.T) {
 	removal := removalOf(t, drainedCluster().snapshot(t), 4)
-	if removal.Verdict != whatif.RemovalSafe || len(removal.Blockers) > 0 || !*removal.Restatectl.Accepts {
-		t.Errorf("got %+v", removal)
+	if removal.Verdict != whatif.RemovalSafe {
+		t.Errorf("removing N4 is %s, want safe", removal.Verdict)
+	}
+	if got := blockerSummaries(removal); len(got) > 0 {
+		t.Errorf("the blockers are %q, want none", got)
+	}
+	if !*removal.Restatectl.Accepts {
+		t.Errorf("restatectl refuses with %q, want it to accept", removal.Restatectl.Refusals)
 	}
 	want := []string{
-		"# First: Check that all nodes are up (N1, N2, N3 and N4). If not, stop here and check a full capture.", "restatectl status",
+		"# First: Check that all nodes are up (N1, N2, N3 and N4). If not, stop here and check a full capture.",
+		"restatectl status",
 		"# Stop N4, and keep it stopped, so that no supervisor restarts it. For pods, see `restate-lint explain kubernetes`.",
-		"# Remove N4 from the cluster. Then delete its volume: a new server cannot start on the old data.", "restatectl nodes remove --nodes N4"}
-	if !slices.Equal(stepLines(removal), want) {
-		t.Errorf("got %q, want %q", stepLines(removal), want)
+		"# Remove N4 from the cluster. Then delete its volume: a new server cannot start on the old data.",
+		"restatectl nodes remove --nodes N4",
+	}
+	if diff := cmp.Diff(want, stepLines(removal)); diff != "" {
+		t.Errorf("steps to remove N4 mismatch (-want +got):\n%s", diff)
 	}
 }
 
@@ -262,7 +319,8 @@ func TestRemoval_ReportsEveryBlockerKind(t *testing.T) {
 		change func(*syntheticCluster)
 		want   string
 	}{
-		{"storage state", func(m *syntheticCluster) { m.nodes[3].storage = "read-write" }, "storage-state; refuses: " + readWriteRefusal},
+		{"storage state", func(m *syntheticCluster) { m.nodes[3].storage = "read-write" },
+			"storage-state; refuses: " + readWriteRefusal},
 		{"worker state", func(m *syntheticCluster) { m.nodes[3].worker = "active" }, "worker-state; accepts"},
 		{"replica set", func(m *syntheticCluster) { m.replicas[0] = []uint32{1, 4} }, "replica-set 0; accepts"},
 		{"frozen leadership", func(m *syntheticCluster) {
@@ -275,7 +333,8 @@ func TestRemoval_ReportsEveryBlockerKind(t *testing.T) {
 			m.nodes[3].metadata = "member"
 		}, "; accepts"},
 		{"nodeset", func(m *syntheticCluster) { m.logs[0][0].nodeset = []uint32{1, 2, 4} },
-			"nodeset-open 0_0; refuses: log server is part of a node set of loglet 0_0. You need to trim this loglet before disabling the log server"},
+			"nodeset-open 0_0; refuses: log server is part of a node set of loglet 0_0. " +
+				"You need to trim this loglet before disabling the log server"},
 		{"nodeset of a disabled node", func(m *syntheticCluster) {
 			m.logs[0][0].nodeset = []uint32{1, 2, 4}
 			m.nodes[3].storage = "disabled"
@@ -296,22 +355,25 @@ func TestRemoval_ReportsEveryBlockerKind(t *testing.T) {
 			m.nodes[1].storage, m.nodes[2].storage, m.nodes[3].storage = "read-only", "gone", "provisioning"
 		}, "; accepts"},
 	} {
-		m := drainedCluster()
-		example.change(m)
-		removal := removalOf(t, m.snapshot(t), 4)
-		got := strings.Join(blockerSummaries(removal), ", ") + "; "
-		if *removal.Restatectl.Accepts {
-			got += "accepts"
-		} else {
-			got += "refuses: " + strings.Join(removal.Restatectl.Refusals, " or ")
-		}
-		if got != example.want {
-			t.Errorf("%s: got %s\nwant %s", example.name, got, example.want)
-		}
-		mayVote := m.nodes[3].metadata == "member"
-		if (removal.Verdict == whatif.RemovalSafe) != (len(removal.Blockers) == 0 && !mayVote) {
-			t.Errorf("%s: %s with %d blockers", example.name, removal.Verdict, len(removal.Blockers))
-		}
+		t.Run(example.name, func(t *testing.T) {
+			m := drainedCluster()
+			example.change(m)
+			removal := removalOf(t, m.snapshot(t), 4)
+			got := strings.Join(blockerSummaries(removal), ", ") + "; "
+			if *removal.Restatectl.Accepts {
+				got += "accepts"
+			} else {
+				got += "refuses: " + strings.Join(removal.Restatectl.Refusals, " or ")
+			}
+			if got != example.want {
+				t.Errorf("the blockers and the response of restatectl are %q, want %q", got, example.want)
+			}
+			mayVote := m.nodes[3].metadata == "member"
+			wantSafe := len(removal.Blockers) == 0 && !mayVote
+			if (removal.Verdict == whatif.RemovalSafe) != wantSafe {
+				t.Errorf("removing N4 is %s, want safe: %t", removal.Verdict, wantSafe)
+			}
+		})
 	}
 }
 
@@ -320,82 +382,126 @@ func TestRemoval_LocalLogletsBlockEveryNode(t *testing.T) {
 	files := m.files()
 	logs := strings.Replace(string(files["bifrost_config.json"].Data), `"logs":[`, `"logs":[
  [7,{"chain":[[1,{"index":0,"kind":"local","params":"30064771072"}]]}],`, 1)
-	read := func(logs string) whatif.NodeRemoval {
+	removalWith := func(t *testing.T, logs string) whatif.NodeRemoval {
+		t.Helper()
 		files["bifrost_config.json"].Data = []byte(logs)
-		var names []string
-		for name := range files {
-			names = append(names, name)
-		}
-		s, err := load.ReadFS("made up", files, names...)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return removalOf(t, s, 4)
+		return removalOf(t, readFiles(t, files), 4)
 	}
-	removal := read(logs)
-	if got := removal.Restatectl.Refusals; removal.Verdict != whatif.RemovalBlocked ||
-		!slices.Equal(blockerSummaries(removal), []string{"local-loglet 7_0"}) ||
-		!slices.Equal(got, []string{"loglet 7_0 of kind local requires node N4. You need to trim this loglet before disabling the node"}) {
-		t.Errorf("got %+v", removal)
-	}
+	t.Run("local segment", func(t *testing.T) {
+		removal := removalWith(t, logs)
+		if removal.Verdict != whatif.RemovalBlocked {
+			t.Errorf("removing N4 is %s, want blocked", removal.Verdict)
+		}
+		if got, want := blockerSummaries(removal), []string{"local-loglet 7_0"}; !slices.Equal(got, want) {
+			t.Errorf("the blockers are %q, want %q", got, want)
+		}
+		want := []string{
+			"loglet 7_0 of kind local requires node N4. You need to trim this loglet before disabling the node",
+		}
+		if got := removal.Restatectl.Refusals; !slices.Equal(got, want) {
+			t.Errorf("the refusals are %q, want %q", got, want)
+		}
+	})
 	// restatectl reports only one segment of each log.
-	m.logs[0][0].nodeset = []uint32{1, 4}
-	both := strings.Replace(string(m.files()["bifrost_config.json"].Data), `[1,{"index":0,"kind":"replicated"`,
-		`[1,{"index":0,"kind":"local","params":"7"}],[5,{"index":1,"kind":"replicated"`, 1)
-	if got := read(both).Restatectl; got.Reason != whatif.ReasonUsedByLoglet || len(got.Refusals) != 1 {
-		t.Errorf("got %+v", got)
-	}
-	removal = read(regexp.MustCompile(`"default_provider":\{.*?\}\}`).ReplaceAllString(logs, `"default_provider":"local"`))
-	if got := removal.Restatectl; got.Reason != whatif.ReasonDefaultProvider ||
-		!slices.Equal(got.Refusals, []string{"current default loglet provider 'local', does not support disabling nodes"}) {
-		t.Errorf("got %+v", got)
-	}
+	t.Run("local and replicated segment in one log", func(t *testing.T) {
+		m.logs[0][0].nodeset = []uint32{1, 4}
+		both := strings.Replace(string(m.files()["bifrost_config.json"].Data), `[1,{"index":0,"kind":"replicated"`,
+			`[1,{"index":0,"kind":"local","params":"7"}],[5,{"index":1,"kind":"replicated"`, 1)
+		got := removalWith(t, both).Restatectl
+		if got.Reason != whatif.ReasonUsedByLoglet {
+			t.Errorf("the reason of restatectl is %q, want %q", got.Reason, whatif.ReasonUsedByLoglet)
+		}
+		if len(got.Refusals) != 1 {
+			t.Errorf("the refusals are %q, want one", got.Refusals)
+		}
+	})
+	t.Run("local default provider", func(t *testing.T) {
+		provider := regexp.MustCompile(`"default_provider":\{.*?\}\}`)
+		got := removalWith(t, provider.ReplaceAllString(logs, `"default_provider":"local"`)).Restatectl
+		want := whatif.RestatectlPrediction{
+			Accepts:  new(false),
+			Reason:   whatif.ReasonDefaultProvider,
+			Refusals: []string{"current default loglet provider 'local', does not support disabling nodes"},
+		}
+		if diff := cmp.Diff(want, got); diff != "" {
+			t.Errorf("prediction for restatectl mismatch (-want +got):\n%s", diff)
+		}
+	})
 }
 
 func TestRemoval_MissingEvidenceIsNeverSafe(t *testing.T) {
 	for _, document := range []string{"bifrost_config.json", "pp_epoch_0.json", "partition_table.json"} {
-		files := drainedCluster().files()
-		delete(files, document)
-		var names []string
-		for name := range files {
-			names = append(names, name)
-		}
-		s, err := load.ReadFS("made up", files, names...)
-		if err != nil {
-			t.Fatal(err)
-		}
-		answer, err := whatif.NewRemovalReport("", s, invariant.IdleRules(), []string{"N4"})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if removal := answer.Nodes[0]; removal.Verdict != whatif.RemovalUndecided || len(answer.Undecided) == 0 {
-			t.Errorf("without %s: %s, undecided %+v", document, removal.Verdict, answer.Undecided)
-		} else if accepts := removal.Restatectl.Accepts; (accepts == nil) != (document == "bifrost_config.json") {
-			t.Errorf("without %s: restatectl accepts %v", document, accepts)
-		}
+		t.Run("without "+document, func(t *testing.T) {
+			files := drainedCluster().files()
+			delete(files, document)
+			report := removalReport(t, readFiles(t, files), "N4")
+			removal := report.Nodes[0]
+			if removal.Verdict != whatif.RemovalUndecided {
+				t.Errorf("removing N4 is %s, want %s", removal.Verdict, whatif.RemovalUndecided)
+			}
+			if len(report.Undecided) == 0 {
+				t.Error("the report has no undecided part, want at least one")
+			}
+			if got, want := removal.Restatectl.Accepts == nil, document == "bifrost_config.json"; got != want {
+				t.Errorf("the response of restatectl is unknown: %t, want %t", got, want)
+			}
+		})
 	}
 }
 
-func TestRemoval_TombstonesAndUnknownNodes(t *testing.T) {
+func TestRemoval_UnreferencedTombstoneIsSafe(t *testing.T) {
 	m := drainedCluster()
 	m.nodes[3].removed = true
 	removal := removalOf(t, m.snapshot(t), 4)
-	if removal.Verdict != whatif.RemovalSafe || removal.Class != cluster.Removed || len(stepLines(removal)) > 0 ||
-		!*removal.Restatectl.Accepts {
-		t.Errorf("a tombstone that nothing names: %+v", removal)
+	if removal.Verdict != whatif.RemovalSafe {
+		t.Errorf("removing N4 is %s, want safe", removal.Verdict)
 	}
+	if removal.Class != cluster.Removed {
+		t.Errorf("the class of N4 is %v, want removed", removal.Class)
+	}
+	if got := stepLines(removal); len(got) > 0 {
+		t.Errorf("the steps are %q, want none", got)
+	}
+	if !*removal.Restatectl.Accepts {
+		t.Errorf("restatectl refuses with %q, want it to accept", removal.Restatectl.Refusals)
+	}
+}
+
+// removedReplicaCluster returns drainedCluster after N4 was removed while it was still a replica.
+func removedReplicaCluster() *syntheticCluster {
+	m := drainedCluster()
+	m.nodes[3].removed = true
 	m.replicas[0] = []uint32{1, 4}
-	removal = removalOf(t, m.snapshot(t), 4)
-	if removal.Verdict != whatif.RemovedTooEarly || len(stepLines(removal)) == 0 {
-		t.Errorf("a tombstone in a replica set: %+v", removal)
+	return m
+}
+
+func TestRemoval_TombstoneInReplicaSetWasRemovedTooEarly(t *testing.T) {
+	removal := removalOf(t, removedReplicaCluster().snapshot(t), 4)
+	if removal.Verdict != whatif.RemovedTooEarly {
+		t.Errorf("the verdict on N4 is %s, want %s", removal.Verdict, whatif.RemovedTooEarly)
 	}
-	if _, err := whatif.NewRemovalReport("", m.snapshot(t), invariant.IdleRules(), []string{"N9"}); err == nil ||
-		err.Error() != "N9: not in the nodes configuration or in any nodeset; known nodes: n1 (N1), n2 (N2) and n3 (N3)" {
-		t.Errorf("a stranger: %v", err)
+	if len(stepLines(removal)) == 0 {
+		t.Error("there are no steps, want a repair")
 	}
+}
+
+func TestRemoval_RejectsUnreferencedUnknownNode(t *testing.T) {
+	_, err := whatif.NewRemovalReport("", removedReplicaCluster().snapshot(t), invariant.IdleRules(), []string{"N9"})
+	const want = "N9: not in the nodes configuration or in any nodeset; known nodes: n1 (N1), n2 (N2) and n3 (N3)"
+	if err == nil || err.Error() != want {
+		t.Errorf("NewRemovalReport(N9) error = %v, want %q", err, want)
+	}
+}
+
+func TestRemoval_UnknownNodesetMemberWasRemovedTooEarly(t *testing.T) {
+	m := removedReplicaCluster()
 	m.logs[0][0].nodeset = []uint32{1, 9}
-	if removal := removalOf(t, m.snapshot(t), 9); removal.Verdict != whatif.RemovedTooEarly || removal.Class != cluster.Unknown {
-		t.Errorf("an unknown member: %+v", removal)
+	removal := removalOf(t, m.snapshot(t), 9)
+	if removal.Verdict != whatif.RemovedTooEarly {
+		t.Errorf("the verdict on N9 is %s, want %s", removal.Verdict, whatif.RemovedTooEarly)
+	}
+	if removal.Class != cluster.Unknown {
+		t.Errorf("the class of N9 is %v, want unknown", removal.Class)
 	}
 }
 
@@ -404,44 +510,37 @@ func TestRemoval_HostileNamesStayOutOfCommands(t *testing.T) {
 	files := drainedCluster().files()
 	files["nodes_config.json"].Data = []byte(strings.Replace(string(files["nodes_config.json"].Data), `"name":"n4"`,
 		`"name":"n4\nrm -rf $HOME"`, 1))
-	var names []string
-	for name := range files {
-		names = append(names, name)
-	}
-	s, err := load.ReadFS("made up", files, names...)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, command := range stepLines(removalOf(t, s, 4)) {
+	for _, command := range stepLines(removalOf(t, readFiles(t, files), 4)) {
 		if strings.ContainsAny(command, "\n$") {
-			t.Errorf("got %q", command)
+			t.Errorf("a step is %q, want no line break or $ from the node's name", command)
 		}
 	}
 }
 
 // After one of three nodes is removed, both remaining nodes are single points of failure.
 func TestRemoval_WarnsOfLostRedundancy(t *testing.T) {
-	answer, err := whatif.NewRemovalReport("", openCapture(t, "healthy-3node-1.7.12"), invariant.IdleRules(), []string{"n2"})
-	if err != nil {
-		t.Fatal(err)
-	}
+	report := removalReport(t, openCapture(t, "healthy-3node-1.7.12"), "n2")
 	want := &whatif.RemainingRisk{
 		CriticalForWrites: []cluster.NodeID{1, 3}, CriticalForMetadata: []cluster.NodeID{1, 3},
 		Warning: "After the removal, losing N1 or N3 would prevent new log segments. " +
 			"After the removal, losing N1 or N3 would break the metadata quorum. Consider adding a node first.",
 	}
-	if got := answer.Nodes[0].RemainingRisk; !reflect.DeepEqual(got, want) || answer.JointRemoval != nil {
-		t.Errorf("got %+v", got)
+	if diff := cmp.Diff(want, report.Nodes[0].RemainingRisk); diff != "" {
+		t.Errorf("remaining risk without N2 mismatch (-want +got):\n%s", diff)
 	}
-	// a fourth log server, and a worker that stores no logs
-	for _, node := range []string{"N4", "N5"} {
-		answer, err := whatif.NewRemovalReport("", openCapture(t, "removed-node-1.7.12/0-before"), invariant.IdleRules(), []string{node})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := answer.Nodes[0].RemainingRisk; got != nil && got.Warning != "" {
-			t.Errorf("without %s: %+v", node, got)
-		}
+	if report.JointRemoval != nil {
+		t.Errorf("JointRemoval = %+v, want nil for a single node", report.JointRemoval)
+	}
+}
+
+func TestRemoval_DoesNotWarnIfRedundancyRemains(t *testing.T) {
+	s := openCapture(t, "removed-node-1.7.12/0-before")
+	for name, node := range map[string]cluster.NodeID{"fourth log server": 4, "worker that stores no logs": 5} {
+		t.Run(name, func(t *testing.T) {
+			if got := removalOf(t, s, node).RemainingRisk; got != nil && got.Warning != "" {
+				t.Errorf("removing %s has the warning %q, want none", node, got.Warning)
+			}
+		})
 	}
 }
 
@@ -480,14 +579,18 @@ func TestRemoval_AgreesWithNodesetSelection(t *testing.T) {
 			}
 			got := answer.Nodes[0].RemainingRisk
 			if got == nil {
-				if leaves.storage == "read-write" || len(leaves.roles) > 1 {
-					t.Errorf("without %s: nothing is said", name)
+				if leaves.storage == "read-write" {
+					t.Errorf("RemainingRisk of %s = nil, want one for a read-write node", name)
+				}
+				if len(leaves.roles) > 1 {
+					t.Errorf("RemainingRisk of %s = nil, want one for the roles %v", name, leaves.roles)
 				}
 				continue
 			}
 			left := chosen(name)
 			if (got.CriticalForWrites != nil) != left.Possible {
-				t.Errorf("without %s: %+v, but possible %v", name, got, left.Possible)
+				t.Errorf("without %s, CriticalForWrites = %#v, want non-nil: %t",
+					name, got.CriticalForWrites, left.Possible)
 			}
 			for _, other := range m.nodes {
 				word := cluster.NodeID(other.id).String()
@@ -496,7 +599,8 @@ func TestRemoval_AgreesWithNodesetSelection(t *testing.T) {
 				}
 				both := chosen(name, word)
 				if left.Possible && slices.Contains(got.CriticalForWrites, cluster.NodeID(other.id)) == both.Possible {
-					t.Errorf("without %s: %+v, but without %s as well: %v", name, got, word, both.Possible)
+					t.Errorf("without %s, CriticalForWrites = %v, want %s among them: %t",
+						name, got.CriticalForWrites, word, !both.Possible)
 				}
 				pair := [2]string{min(name, word), max(name, word)}
 				if removedTogether[pair] {
@@ -509,10 +613,11 @@ func TestRemoval_AgreesWithNodesetSelection(t *testing.T) {
 				}
 				holds := leaves.storage == "read-write" || other.storage == "read-write" ||
 					slices.Contains(leaves.roles, "log-server") || slices.Contains(other.roles, "log-server")
-				if short := slices.ContainsFunc(together.JointRemoval.Blockers, func(b whatif.Blocker) bool {
+				short := slices.ContainsFunc(together.JointRemoval.Blockers, func(b whatif.Blocker) bool {
 					return b.Kind == whatif.BlockedByLogCapacity
-				}); short != (holds && !both.Possible) {
-					t.Errorf("without %s and %s: %+v, but possible %v", name, word, together.JointRemoval, both.Possible)
+				})
+				if want := holds && !both.Possible; short != want {
+					t.Errorf("log capacity blocks the removal of %s and %s: %t, want %t", name, word, short, want)
 				}
 			}
 			members, votes := 0, 0
@@ -526,7 +631,8 @@ func TestRemoval_AgreesWithNodesetSelection(t *testing.T) {
 				}
 			}
 			if fragile := votes == members/2+1; (len(got.CriticalForMetadata) > 0) != fragile {
-				t.Errorf("without %s: %+v of %d members", name, got, members)
+				t.Errorf("without %s, %d of %d members vote: CriticalForMetadata = %v, want some nodes: %t",
+					name, votes, members, got.CriticalForMetadata, fragile)
 			}
 			if got.Warning == "" {
 				spared++
@@ -535,88 +641,93 @@ func TestRemoval_AgreesWithNodesetSelection(t *testing.T) {
 			}
 		}
 	})
-	if warned == 0 || spared == 0 {
-		t.Errorf("%d warnings, and %d times none", warned, spared)
+	if warned == 0 {
+		t.Error("no generated removal has a warning, want some")
+	}
+	if spared == 0 {
+		t.Error("every generated removal has a warning, want some without")
 	}
 }
 
 // A node can be selected by its name, unless two nodes share that name.
 func TestRemoval_SelectsNodesByName(t *testing.T) {
-	m := drainedCluster()
-	files := m.files()
-	config := string(files["nodes_config.json"].Data)
-	read := func(config string) *evidence.Capture {
-		files["nodes_config.json"].Data = []byte(config)
-		s, err := load.ReadFS("made up", files, "nodes_config.json", "bifrost_config.json", "pp_epoch_0.json", "partition_table.json")
-		if err != nil {
-			t.Fatal(err)
-		}
-		return s
-	}
-	for _, example := range []struct{ config, word, want string }{
-		{config, "n4", "N4"},
-		{strings.Replace(config, `"name":"n4"`, `"name":"N3"`, 1), "N3", "N3"},
-		{strings.Replace(config, `"name":"n4"`, `"name":"1"`, 1), "1", "N1"},
-		{strings.Replace(config, `"name":"n4"`, `"name":"n3"`, 1), "n3",
-			`error: "n3" is the name of N3 and N4: use a node id instead; known nodes: n1 (N1), n2 (N2), n3 (N3) and n3 (N4)`},
-		{config, "zone:eu.a", "N1 N2"},
-		{config, "n5", `error: "n5" is not a node name or a selector such as N3, zone:eu.a, region:eu or @FILE; ` +
-			`known nodes: n1 (N1), n2 (N2), n3 (N3) and n4 (N4)`},
+	for name, example := range map[string]struct{ nameOfN4, selector, want string }{
+		"name":                 {nameOfN4: "n4", selector: "n4", want: "N4"},
+		"id outranks name":     {nameOfN4: "N3", selector: "N3", want: "N3"},
+		"number outranks name": {nameOfN4: "1", selector: "1", want: "N1"},
+		"zone":                 {nameOfN4: "n4", selector: "zone:eu.a", want: "N1 N2"},
+		"shared name": {
+			nameOfN4: "n3", selector: "n3",
+			want: `error: "n3" is the name of N3 and N4: use a node id instead; ` +
+				`known nodes: n1 (N1), n2 (N2), n3 (N3) and n3 (N4)`,
+		},
+		"unknown name": {
+			nameOfN4: "n4", selector: "n5",
+			want: `error: "n5" is not a node name or a selector such as N3, zone:eu.a, region:eu or @FILE; ` +
+				`known nodes: n1 (N1), n2 (N2), n3 (N3) and n4 (N4)`,
+		},
 	} {
-		answer, err := whatif.NewRemovalReport("", read(example.config), invariant.IdleRules(), []string{example.word})
-		var names []string
-		if err != nil {
-			names = append(names, "error: "+err.Error())
-		} else {
-			for _, node := range answer.Nodes {
-				names = append(names, node.Node.String())
+		t.Run(name, func(t *testing.T) {
+			files := drainedCluster().files()
+			config := files["nodes_config.json"]
+			config.Data = bytes.Replace(config.Data, []byte(`"name":"n4"`), []byte(`"name":"`+example.nameOfN4+`"`), 1)
+			s := readFiles(t, files)
+			answer, err := whatif.NewRemovalReport("", s, invariant.IdleRules(), []string{example.selector})
+			var names []string
+			if err != nil {
+				names = append(names, "error: "+err.Error())
+			} else {
+				for _, node := range answer.Nodes {
+					names = append(names, node.Node.String())
+				}
 			}
-		}
-		if got := strings.Join(names, " "); got != example.want {
-			t.Errorf("%s: got %s\nwant %s", example.word, got, example.want)
-		}
+			if got := strings.Join(names, " "); got != example.want {
+				t.Errorf("NewRemovalReport(%q) selects %q, want %q", example.selector, got, example.want)
+			}
+		})
 	}
 }
 
 // Trimming requires snapshots, which require a repository. The setup step appears only if a node
 // reports that it has no repository.
 func TestRemoval_RequiresSnapshotRepositoryForTrimming(t *testing.T) {
-	setsDestination := func(step actions.Step) bool {
-		return step.Action == actions.ConfigureSnapshots
-	}
 	row := func(node int, destination string) string {
-		return fmt.Sprintf(`{"plain_node_id":"N%d","gen_node_id":"N%[1]d:1","key":"worker.snapshots.destination","value":%q}`, node, destination)
+		return fmt.Sprintf(`{"plain_node_id":"N%d","gen_node_id":"N%[1]d:1",`+
+			`"key":"worker.snapshots.destination","value":%q}`, node, destination)
 	}
 	for _, example := range []struct {
+		name    string
 		nodeset []uint32
 		config  string
 		want    bool
 	}{
-		{[]uint32{1, 2, 4}, row(1, "null") + "," + row(2, `"s3://bucket"`) + "," + row(3, "null"), true},
-		{[]uint32{1, 2, 4}, row(1, `"s3://bucket"`), false},
-		{[]uint32{1, 2, 4}, "", false},
-		// no segment needs trimming
-		{[]uint32{1, 2, 3}, row(1, "null") + "," + row(3, "null"), false},
+		{"two nodes have no repository", []uint32{1, 2, 4},
+			row(1, "null") + "," + row(2, `"s3://bucket"`) + "," + row(3, "null"), true},
+		{"repository configured", []uint32{1, 2, 4}, row(1, `"s3://bucket"`), false},
+		{"settings not captured", []uint32{1, 2, 4}, "", false},
+		{"no segment needs trimming", []uint32{1, 2, 3}, row(1, "null") + "," + row(3, "null"), false},
 	} {
-		m := drainedCluster()
-		m.logs[0][0].nodeset = example.nodeset
-		files := m.files()
-		if example.config != "" {
-			files["sql-config.json"] = &fstest.MapFile{Data: []byte("[" + example.config + "]")}
-		}
-		s, err := load.ReadFS("made up", files, slices.Collect(maps.Keys(files))...)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if removal := removalOf(t, s, 4); slices.ContainsFunc(removal.Steps, setsDestination) != example.want {
-			t.Errorf("%v with %s: got\n%s", example.nodeset, example.config, strings.Join(stepLines(removal), "\n"))
-		}
+		t.Run(example.name, func(t *testing.T) {
+			m := drainedCluster()
+			m.logs[0][0].nodeset = example.nodeset
+			files := m.files()
+			if example.config != "" {
+				files["sql-config.json"] = &fstest.MapFile{Data: []byte("[" + example.config + "]")}
+			}
+			got := actionsOf(removalOf(t, readFiles(t, files), 4).Steps)
+			if slices.Contains(got, actions.ConfigureSnapshots) != example.want {
+				t.Errorf("the steps are %v, want %s among them: %t", got, actions.ConfigureSnapshots, example.want)
+			}
+		})
 	}
 }
 
 // A metadata cluster of three members keeps its size if a standby node can replace the leaving one.
 func TestRemoval_ReplacesMetadataMember(t *testing.T) {
-	candidate := syntheticNode{id: 4, storage: "read-write", worker: "active", metadata: "standby", roles: []string{"metadata-server"}}
+	const add, remove = "restatectl metadata-server add-node N4", "restatectl metadata-server remove-node N1"
+	candidate := syntheticNode{
+		id: 4, storage: "read-write", worker: "active", metadata: "standby", roles: []string{"metadata-server"},
+	}
 	for name, change := range map[string]func(*syntheticNode){
 		"candidate": func(*syntheticNode) {},
 		"member":    func(n *syntheticNode) { n.metadata = "member" },
@@ -625,60 +736,73 @@ func TestRemoval_ReplacesMetadataMember(t *testing.T) {
 		"read-only": func(n *syntheticNode) { n.storage = "read-only" },
 		"no server": func(n *syntheticNode) { n.roles = []string{"worker"} },
 	} {
-		m, other := drainedCluster(), candidate
-		change(&other)
-		m.nodes[3] = other
-		for i := range m.nodes[:3] {
-			m.nodes[i].metadata, m.nodes[i].roles = "member", []string{"metadata-server", "worker", "log-server"}
-		}
-		commands := stepCommands(removalOf(t, m.snapshot(t), 1))
-		if slices.Contains(commands, "restatectl metadata-server add-node N4") != (name == "candidate") ||
-			!slices.Contains(commands, "restatectl metadata-server remove-node N1") {
-			t.Errorf("%s: %q", name, commands)
-		}
+		t.Run(name, func(t *testing.T) {
+			m, other := drainedCluster(), candidate
+			change(&other)
+			m.nodes[3] = other
+			for i := range m.nodes[:3] {
+				m.nodes[i].metadata, m.nodes[i].roles = "member", []string{"metadata-server", "worker", "log-server"}
+			}
+			commands := stepCommands(removalOf(t, m.snapshot(t), 1))
+			if want := name == "candidate"; slices.Contains(commands, add) != want {
+				t.Errorf("the commands are %q, want %q among them: %t", commands, add, want)
+			}
+			if !slices.Contains(commands, remove) {
+				t.Errorf("the commands are %q, want %q among them", commands, remove)
+			}
+		})
 	}
 }
 
-// An unreadable node entry may be a node or a tombstone, and an unreadable log may reference any
-// node.
-func TestRemoval_UnreadableMetadataIsUndecided(t *testing.T) {
+// An unreadable node entry may be a node or a tombstone.
+func TestRemoval_UnreadableNodeEntryIsUndecided(t *testing.T) {
 	m := drainedCluster()
 	m.nodes[3].unreadable = true
 	removal := removalOf(t, m.snapshot(t), 4)
-	if want := []string{"# Look up the node in the running cluster.", "restatectl nodes list"}; removal.Verdict != whatif.RemovalUndecided ||
-		removal.Restatectl.Accepts != nil || !slices.Equal(stepLines(removal), want) {
-		t.Errorf("an entry: %+v", removal)
+	if removal.Verdict != whatif.RemovalUndecided {
+		t.Errorf("removing N4 is %s, want %s", removal.Verdict, whatif.RemovalUndecided)
 	}
+	if got := removal.Restatectl.Accepts; got != nil {
+		t.Errorf("restatectl accepts: %t, want unknown", *got)
+	}
+	want := []string{"# Look up the node in the running cluster.", "restatectl nodes list"}
+	if got := stepLines(removal); !slices.Equal(got, want) {
+		t.Errorf("the steps are %q, want %q", got, want)
+	}
+}
+
+// An unreadable log may reference any node.
+func TestRemoval_UnreadableLogIsNeverSafe(t *testing.T) {
 	files := drainedCluster().files()
 	logs := string(files["bifrost_config.json"].Data)
-	for damage, reason := range map[string]string{
-		`"logs":[[1,7],`:            "log entry 0",
-		`"logs":[[1,{"chain":7}],`:  "segments of log 1",
-		`"logs":[[1,{"chain":[]}],`: "segments of log 1",
-		`"logs":[[1,{"chain":[[1,{"index":0,"kind":"replicated","params":"x"}]]}],`: "segments of log 1",
+	for _, test := range []struct {
+		name, entry, reason string
+		want                whatif.RemovalVerdict
+	}{
+		{"log is a number", `[1,7]`, "log entry 0", whatif.RemovalUndecided},
+		{"chain is a number", `[1,{"chain":7}]`, "segments of log 1", whatif.RemovalUndecided},
+		{"chain is empty", `[1,{"chain":[]}]`, "segments of log 1", whatif.RemovalUndecided},
+		// Restate cannot decode the parameters either, so no node may stop.
+		{"invalid parameters", `[1,{"chain":[[1,{"index":0,"kind":"replicated","params":"x"}]]}]`,
+			"segments of log 1", whatif.RemovalBlocked},
 	} {
-		files["bifrost_config.json"].Data = []byte(strings.Replace(logs, `"logs":[`, damage, 1))
-		s, _ := load.ReadFS("made up", files, slices.Collect(maps.Keys(files))...)
-		answer, err := whatif.NewRemovalReport("", s, invariant.IdleRules(), []string{"N4"})
-		if err != nil {
-			t.Fatal(err)
-		}
-		want := whatif.RemovalUndecided
-		if strings.Contains(damage, "params") { // Restate cannot decode that either, so no node may stop
-			want = whatif.RemovalBlocked
-		}
-		if got := answer.Nodes[0].Verdict; got != want {
-			t.Errorf("%s: the removal is %s, want %s", damage, got, want)
-		}
-		if got := answer.Nodes[0].Restatectl.Accepts; got != nil {
-			t.Errorf("%s: restatectl accepts: %t, want unknown", damage, *got)
-		}
-		if len(answer.Undecided) != 1 {
-			t.Fatalf("%s: Undecided = %+v, want one part", damage, answer.Undecided)
-		}
-		if got := answer.Undecided[0].Reason; !strings.Contains(got, reason) {
-			t.Errorf("%s: the reason is %q, want one with %q", damage, got, reason)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			files["bifrost_config.json"].Data = []byte(strings.Replace(logs, `"logs":[`, `"logs":[`+test.entry+",", 1))
+			s, _ := load.ReadFS("made up", files, slices.Collect(maps.Keys(files))...)
+			report := removalReport(t, s, "N4")
+			if got := report.Nodes[0].Verdict; got != test.want {
+				t.Errorf("removing N4 is %s, want %s", got, test.want)
+			}
+			if got := report.Nodes[0].Restatectl.Accepts; got != nil {
+				t.Errorf("restatectl accepts: %t, want unknown", *got)
+			}
+			if len(report.Undecided) != 1 {
+				t.Fatalf("Undecided = %+v, want one part", report.Undecided)
+			}
+			if got := report.Undecided[0].Reason; !strings.Contains(got, test.reason) {
+				t.Errorf("the reason is %q, want one with %q", got, test.reason)
+			}
+		})
 	}
 }
 
@@ -686,9 +810,13 @@ func TestRemoval_UnreadableMetadataIsUndecided(t *testing.T) {
 func TestRemoval_WarnsOfLastNodeInZone(t *testing.T) {
 	m := drainedCluster()
 	m.logReplication = "{zone: 2}"
-	if got := removalOf(t, m.snapshot(t), 4).RemainingRisk; !slices.Equal(got.CriticalForWrites, []cluster.NodeID{3}) ||
-		got.Warning != "With or without the removal, losing N3 would prevent new log segments. Consider adding a node first." {
-		t.Errorf("got %+v", got)
+	risk := removalOf(t, m.snapshot(t), 4).RemainingRisk
+	if !slices.Equal(risk.CriticalForWrites, []cluster.NodeID{3}) {
+		t.Errorf("CriticalForWrites = %v, want only N3", risk.CriticalForWrites)
+	}
+	const want = "With or without the removal, losing N3 would prevent new log segments. Consider adding a node first."
+	if risk.Warning != want {
+		t.Errorf("the warning is %q, want %q", risk.Warning, want)
 	}
 }
 
@@ -698,52 +826,60 @@ func TestRemoval_PartitionReplicationDefaultsToOne(t *testing.T) {
 	m.nodes[1].worker, m.nodes[2].worker = "draining", "disabled"
 	files := m.files()
 	table := string(files["partition_table.json"].Data)
-	for replication, want := range map[string]string{`,"replication":{"limit":"{node: 2}"}`: "partition-capacity", "": ""} {
-		files["partition_table.json"].Data = []byte(regexp.MustCompile(`,"replication".*\}`).ReplaceAllString(table, replication+"}"))
-		s, err := load.ReadFS("made up", files, slices.Collect(maps.Keys(files))...)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := strings.Join(blockerSummaries(removalOf(t, s, 4)), ", "); got != want {
-			t.Errorf("with %q: %q, want %q", replication, got, want)
-		}
+	for name, test := range map[string]struct{ replication, blockers string }{
+		"two replicas":   {replication: `,"replication":{"limit":"{node: 2}"}`, blockers: "partition-capacity"},
+		"no replication": {},
+	} {
+		t.Run(name, func(t *testing.T) {
+			edited := regexp.MustCompile(`,"replication".*\}`).ReplaceAllString(table, test.replication+"}")
+			files["partition_table.json"].Data = []byte(edited)
+			if got := strings.Join(blockerSummaries(removalOf(t, readFiles(t, files), 4)), ", "); got != test.blockers {
+				t.Errorf("the blockers are %q, want %q", got, test.blockers)
+			}
+		})
 	}
 }
 
-// A report on all nodes lists only a few loglets for each blocker, and skips the simulation in very
-// large clusters.
+// A report on all nodes has no steps, and lists only a few loglets for each blocker.
 func TestRemoval_ReportOnAllNodesIsBounded(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs a huge input")
 	}
-	capture := testcapture.ReadFile(t, testpath.Captures("health/captures/many-partitions-128-1.7.12.txtar"))
-	answer, err := whatif.NewRemovalReport("", capture, invariant.IdleRules(), nil)
-	if err != nil {
-		t.Fatal(err)
+	first := removalReport(t, healthCapture(t, "captures/many-partitions-128-1.7.12")).Nodes[0]
+	if first.Verdict != whatif.RemovalBlocked {
+		t.Errorf("removing %v is %s, want blocked", first.Node, first.Verdict)
 	}
-	if first := answer.Nodes[0]; first.Verdict != whatif.RemovalBlocked || len(first.Steps) > 0 {
-		t.Errorf("%v is %s, with %d steps", first.Node, first.Verdict, len(first.Steps))
+	if len(first.Steps) > 0 {
+		t.Errorf("the steps for %v are %v, want none", first.Node, actionsOf(first.Steps))
 	}
-	for _, b := range answer.Nodes[0].Blockers {
+	for _, b := range first.Blockers {
 		if len(b.Loglets) != min(b.Count, 8) && len(b.Partitions) != b.Count {
-			t.Errorf("%s names %d of %d", b.Kind, len(b.Loglets), b.Count)
+			t.Errorf("%s lists %d loglets and %d partitions, want %d loglets or %d partitions",
+				b.Kind, len(b.Loglets), len(b.Partitions), min(b.Count, 8), b.Count)
 		}
 	}
-	for nodes, known := range map[int]bool{5: true, 1100: false} {
-		made := testcluster.Cluster{Nodes: nodes, Logs: 1, Segments: 1}
-		s, err := load.ReadFS("made up", made.FS(), made.MetadataFiles()...)
-		if err != nil {
-			t.Fatal(err)
-		}
-		answer, err := whatif.NewRemovalReport("", s, invariant.IdleRules(), nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if isUndecided := slices.ContainsFunc(answer.Undecided, func(u analyze.UndecidedPart) bool {
-			return strings.HasPrefix(u.Reason, "the cluster is too large")
-		}); isUndecided == known || len(answer.Nodes) != nodes {
-			t.Errorf("%d nodes: undecided %+v", nodes, answer.Undecided)
-		}
+}
+
+func TestRemoval_ReportOnAllNodesSkipsSimulationInHugeCluster(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs a huge input")
+	}
+	isTooLarge := func(u analyze.UndecidedPart) bool { return strings.HasPrefix(u.Reason, "the cluster is too large") }
+	for nodes, want := range map[int]bool{5: false, 1100: true} {
+		t.Run(fmt.Sprintf("%d nodes", nodes), func(t *testing.T) {
+			made := testcluster.Cluster{Nodes: nodes, Logs: 1, Segments: 1}
+			s, err := load.ReadFS("made up", made.FS(), made.MetadataFiles()...)
+			if err != nil {
+				t.Fatal(err)
+			}
+			report := removalReport(t, s)
+			if slices.ContainsFunc(report.Undecided, isTooLarge) != want {
+				t.Errorf("Undecided = %+v, want it to call the cluster too large: %t", report.Undecided, want)
+			}
+			if len(report.Nodes) != nodes {
+				t.Errorf("the report has %d nodes, want %d", len(report.Nodes), nodes)
+			}
+		})
 	}
 }
 
@@ -757,7 +893,8 @@ func TestRemoval_DefersRestartsOfCriticalNodes(t *testing.T) {
 	}
 	// the other tables show that N5 responds
 	archive.Files = slices.DeleteFunc(archive.Files, func(f txtar.File) bool {
-		return !strings.HasPrefix(f.Name, "metadata/") && f.Name != "restatectl/sql-nodes.json" && f.Name != "restatectl/sql-config.json"
+		return !strings.HasPrefix(f.Name, "metadata/") &&
+			f.Name != "restatectl/sql-nodes.json" && f.Name != "restatectl/sql-config.json"
 	})
 	two := filepath.Join(t.TempDir(), "two.txtar")
 	died := strings.NewReplacer(`"N5:1","state":"alive"`, `"N5:1","state":"dead"`, `"N5","gen_node_id":"N5:1","key"`,
@@ -766,20 +903,32 @@ func TestRemoval_DefersRestartsOfCriticalNodes(t *testing.T) {
 		t.Fatal(err)
 	}
 	for path, dead := range map[string]int{path: 1, two: 2} {
-		answer, err := whatif.NewRemovalReport("", testcapture.ReadFile(t, path), invariant.IdleRules(), []string{"N3"})
-		if err != nil {
-			t.Fatal(err)
-		}
-		place := func(part string) int {
-			return slices.IndexFunc(answer.Nodes[0].Steps, func(s actions.Step) bool {
-				return strings.Contains(s.Do.String()+s.Command.String(), part)
-			})
-		}
-		restart := place("restart them one at a time")
-		if len(answer.Status.Unresponsive) != dead || restart < place("logs reconfigure") ||
-			restart > place("--trim-log") || (answer.Nodes[0].Steps[restart].Warning.String() == "") != (dead == 1) {
-			t.Errorf("without %v: the steps are %+v", answer.Status.Unresponsive, answer.Nodes[0].Steps)
-		}
+		t.Run(fmt.Sprintf("%d dead", dead), func(t *testing.T) {
+			report := removalReport(t, testcapture.ReadFile(t, path), "N3")
+			if got := report.Status.Unresponsive; len(got) != dead {
+				t.Errorf("unresponsive nodes are %v, want %d", got, dead)
+			}
+			steps := report.Nodes[0].Steps
+			indexOf := func(part string) int {
+				i := slices.IndexFunc(steps, func(s actions.Step) bool {
+					return strings.Contains(s.Do.String()+s.Command.String(), part)
+				})
+				if i < 0 {
+					t.Fatalf("the steps are %v, want one with %q", actionsOf(steps), part)
+				}
+				return i
+			}
+			restart := indexOf("restart them one at a time")
+			if restart < indexOf("logs reconfigure") {
+				t.Errorf("the steps are %v, want the restart after the reconfiguration", actionsOf(steps))
+			}
+			if restart > indexOf("--trim-log") {
+				t.Errorf("the steps are %v, want the restart before the trim", actionsOf(steps))
+			}
+			if got, want := steps[restart].Warning.String(), dead > 1; (got != "") != want {
+				t.Errorf("the warning of the restart is %q, want a warning: %t", got, want)
+			}
+		})
 	}
 }
 
@@ -860,17 +1009,19 @@ func TestRemoval_RealCaptures(t *testing.T) {
 // The only usable replicas of a partition must not move or stop until a snapshot covers their
 // records.
 func TestRemoval_CreatesMissingSnapshotsFirst(t *testing.T) {
-	removal := removalOf(t, testcapture.ReadFile(t, testpath.Captures("health/gray/gap-and-restart-1-before.txtar")), 1)
-	if got := stepCommands(removal); got[0] != "restatectl snapshots create 1 3" ||
-		!slices.Contains(blockerSummaries(removal), "snapshot-missing 1 3") {
-		t.Errorf("blocked by %q, got:\n%s", blockerSummaries(removal), strings.Join(got, "\n"))
+	removal := removalOf(t, healthCapture(t, "gray/gap-and-restart-1-before"), 1)
+	if got, want := stepCommands(removal), "restatectl snapshots create 1 3"; slices.Index(got, want) != 0 {
+		t.Errorf("the commands are %q, want %q first", got, want)
+	}
+	if got, want := blockerSummaries(removal), "snapshot-missing 1 3"; !slices.Contains(got, want) {
+		t.Errorf("the blockers are %q, want %q among them", got, want)
 	}
 }
 
 // Two of three log servers are lost. No trim can be confirmed until one of them is provisioned
 // again, and restatectl does not report that.
 func TestRemoval_RestoresQuorumBeforeTrimming(t *testing.T) {
-	s := testcapture.ReadFile(t, testpath.Captures("health/gray/two-nodes-replaced-2-trim-never-ends.txtar"))
+	s := healthCapture(t, "gray/two-nodes-replaced-2-trim-never-ends")
 	for _, node := range []cluster.NodeID{3, 4} {
 		want := []string{
 			"restatectl --address http://127.0.0.1:22030/ status; restatectl --address http://127.0.0.1:22040/ status",
@@ -878,58 +1029,60 @@ func TestRemoval_RestoresQuorumBeforeTrimming(t *testing.T) {
 			"restatectl snapshots create 2 --trim-log",
 			"restate-lint removable " + node.String() + " NEW-CAPTURE",
 		}
-		if got := stepCommands(removalOf(t, s, node)); len(got) < len(want) || !slices.Equal(got[:len(want)], want) {
-			t.Errorf("%v: got:\n%s", node, strings.Join(got, "\n"))
+		got := stepCommands(removalOf(t, s, node))
+		if diff := cmp.Diff(want, got[:min(len(got), len(want))]); diff != "" {
+			t.Errorf("first commands to remove %v mismatch (-want +got):\n%s", node, diff)
 		}
 	}
 }
 
 // N4 is unresponsive, so removing two other members would break the metadata quorum.
 func TestRemoval_SeveralNodesKeepMetadataQuorum(t *testing.T) {
-	answer, err := whatif.NewRemovalReport("",
-		testcapture.ReadFile(t, testpath.Captures("health/network/restarted-behind-cut.txtar")), invariant.IdleRules(), []string{"N1", "N2"})
-	if err != nil {
-		t.Fatal(err)
-	}
+	answer := removalReport(t, healthCapture(t, "network/restarted-behind-cut"), "N1", "N2")
 	leave := 0
 	for _, step := range slices.Concat(answer.Nodes[0].Steps, answer.Nodes[1].Steps) {
 		if step.Action == actions.RemoveMetadataMember {
 			leave++
 		}
 	}
-	if leave > 1 || len(answer.JointRemoval.Blockers) == 0 {
-		t.Errorf("%d nodes leave the store, and in the way of both is %v", leave, answer.JointRemoval.Blockers)
+	if leave > 1 {
+		t.Errorf("%d nodes leave the metadata store, want at most one", leave)
+	}
+	if len(answer.JointRemoval.Blockers) == 0 {
+		t.Error("the joint removal has no blocker, want at least one")
 	}
 }
 
 // N2 is down, so N1 alone would have no quorum. The plan mentions the exit, but without its
 // command.
 func TestRemoval_PostponesMetadataExitUntilMembersAreBack(t *testing.T) {
-	steps := removalOf(t, testcapture.ReadFile(t, testpath.Captures("health/captures/faults-1.8.1-1-n2-killed.txtar")), 3).Steps
-	has := func(kind actions.Kind) bool {
-		return slices.ContainsFunc(steps, func(step actions.Step) bool { return step.Action == kind })
+	got := actionsOf(removalOf(t, healthCapture(t, "captures/faults-1.8.1-1-n2-killed"), 3).Steps)
+	if slices.Contains(got, actions.RemoveMetadataMember) {
+		t.Errorf("the steps are %v, want no %s", got, actions.RemoveMetadataMember)
 	}
-	if has(actions.RemoveMetadataMember) || !has(actions.CaptureAgain) {
-		t.Errorf("the steps are %+v", steps)
+	if !slices.Contains(got, actions.CaptureAgain) {
+		t.Errorf("the steps are %v, want %s among them", got, actions.CaptureAgain)
 	}
 }
 
 // With packet loss on every link, it is unknown whether two of the three metadata servers would
 // keep a quorum.
 func TestRemoval_KeepsMetadataMemberIfQuorumIsUncertain(t *testing.T) {
-	steps := removalOf(t, testcapture.ReadFile(t, testpath.Captures("health/network/loss-everywhere.txtar")), 3).Steps
-	if steps[0].Action != actions.DiagnoseFlakyNode ||
-		slices.ContainsFunc(steps, func(step actions.Step) bool { return step.Action == actions.RemoveMetadataMember }) {
-		t.Errorf("the steps are %+v", steps)
+	got := actionsOf(removalOf(t, healthCapture(t, "network/loss-everywhere"), 3).Steps)
+	if slices.Index(got, actions.DiagnoseFlakyNode) != 0 {
+		t.Errorf("the steps are %v, want %s first", got, actions.DiagnoseFlakyNode)
+	}
+	if slices.Contains(got, actions.RemoveMetadataMember) {
+		t.Errorf("the steps are %v, want no %s", got, actions.RemoveMetadataMember)
 	}
 }
 
 // Removing N3 restarts N1 and N2. Unless N3 votes in the metadata cluster again first, those
 // restarts make partitions unavailable.
 func TestRemoval_RejoinsStandbyMetadataServerFirst(t *testing.T) {
-	steps := removalOf(t, testcapture.ReadFile(t, testpath.Captures("health/gray/standby-metadata-server.txtar")), 3).Steps
-	if steps[0].Action != actions.RejoinMetadataStore {
-		t.Errorf("the first step is %s", steps[0].Do)
+	got := actionsOf(removalOf(t, healthCapture(t, "gray/standby-metadata-server"), 3).Steps)
+	if slices.Index(got, actions.RejoinMetadataStore) != 0 {
+		t.Errorf("the steps are %v, want %s first", got, actions.RejoinMetadataStore)
 	}
 }
 
@@ -948,14 +1101,14 @@ func TestRemoval_JointPlanIncludesRemovedNodes(t *testing.T) {
 		{{cluster.Replication{Node: 2}, []uint32{1, 2, 4}}},
 	}
 	m.replicas = [][]uint32{{1, 2}, {1, 2}}
-	answer, err := whatif.NewRemovalReport("", m.snapshot(t), invariant.IdleRules(), []string{"N3", "N4"})
-	if err != nil || answer.JointRemoval == nil {
-		t.Fatalf("got %+v, %v", answer, err)
+	answer := removalReport(t, m.snapshot(t), "N3", "N4")
+	if answer.JointRemoval == nil {
+		t.Fatal("JointRemoval = nil, want a plan for both nodes")
 	}
 	var got []string
 	for _, step := range answer.JointRemoval.Steps {
-		if step.Action == actions.DrainLogServer || step.Action == actions.MoveLogWrites ||
-			step.Action == actions.RecheckRemovable {
+		switch step.Action {
+		case actions.DrainLogServer, actions.MoveLogWrites, actions.RecheckRemovable:
 			got = append(got, fmt.Sprint(step.Args.Nodes, step.Args.Logs))
 		}
 	}
@@ -970,13 +1123,19 @@ func TestRemoval_PredictsPanicOnNonstandardLogletID(t *testing.T) {
 	for storage, want := range map[string]whatif.RestatectlReason{
 		"read-only": whatif.ReasonRestatectlPanics, "disabled": whatif.ReasonStorageDisabled,
 	} {
-		m := drainedCluster()
-		m.nodes[3].storage = storage
-		s := m.snapshot(t)
-		s.Logs.Get(0).Segments[0].Loglet = cluster.NewLogletID(0, 9)
-		if got := removalOf(t, s, 4).Restatectl; got.Reason != want || *got.Accepts != (want == whatif.ReasonStorageDisabled) {
-			t.Errorf("%s: got %+v", storage, got)
-		}
+		t.Run(storage, func(t *testing.T) {
+			m := drainedCluster()
+			m.nodes[3].storage = storage
+			s := m.snapshot(t)
+			s.Logs.Get(0).Segments[0].Loglet = cluster.NewLogletID(0, 9)
+			got := removalOf(t, s, 4).Restatectl
+			if got.Reason != want {
+				t.Errorf("the reason of restatectl is %q, want %q", got.Reason, want)
+			}
+			if wantAccepts := want == whatif.ReasonStorageDisabled; *got.Accepts != wantAccepts {
+				t.Errorf("restatectl accepts: %t, want %t", *got.Accepts, wantAccepts)
+			}
+		})
 	}
 }
 
@@ -987,12 +1146,16 @@ func TestRemoval_BlockedIfNodesetMaySpanTooFewZones(t *testing.T) {
 	m.logReplication = "{region: 2, zone: 3}"
 	for i, location := range []string{"eu.a", "eu.a", "eu.a", "us.a", "us.a", "us.a"} {
 		m.nodes = append(m.nodes, syntheticNode{
-			id: uint32(5 + i), storage: "read-write", worker: "active", metadata: "standby", location: location, roles: []string{"log-server"},
+			id: uint32(5 + i), storage: "read-write", worker: "active", metadata: "standby", location: location,
+			roles: []string{"log-server"},
 		})
 	}
 	removal := removalOf(t, m.snapshot(t), 4)
-	if !slices.Equal(blockerSummaries(removal), []string{"log-capacity"}) ||
-		!strings.Contains(fmt.Sprint(removal.Blockers), "may select the remaining read-write log servers from too few zones") {
-		t.Errorf("got %+v", removal.Blockers)
+	if got, want := blockerSummaries(removal), []string{"log-capacity"}; !slices.Equal(got, want) {
+		t.Fatalf("the blockers are %q, want %q", got, want)
+	}
+	const want = "may select the remaining read-write log servers from too few zones"
+	if got := removal.Blockers[0].Message; !strings.Contains(got, want) {
+		t.Errorf("the blocker is %q, want it to contain %q", got, want)
 	}
 }

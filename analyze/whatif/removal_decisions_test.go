@@ -132,14 +132,19 @@ func TestRemoval_Decisions(t *testing.T) {
 		{"removed, needed to drop a segment", given.All(removed, given.SealedOn(1, 5), trimmedSafely), RemovedTooEarly,
 			blockerKinds{BlockedByTrimmedNodeset}},
 	} {
-		got := reportOnRemoving(t, row.fact, "N5").Nodes[0]
-		if got.Verdict != row.want || !slices.Equal(kindsOf(got.Blockers), row.blockers) {
-			t.Errorf("%s: got %s %v, want %s %v", row.name, got.Verdict, kindsOf(got.Blockers), row.want, row.blockers)
-		}
-		mayRemove := row.want == safe && got.Class == cluster.Registered
-		if hasStep(got.Steps, actions.RemoveNodes) != mayRemove {
-			t.Errorf("%s: a step removes the node: %t", row.name, !mayRemove)
-		}
+		t.Run(row.name, func(t *testing.T) {
+			got := reportOnRemoving(t, row.fact, "N5").Nodes[0]
+			if got.Verdict != row.want {
+				t.Errorf("removing N5 is %s, want %s", got.Verdict, row.want)
+			}
+			if blockers := kindsOf(got.Blockers); !slices.Equal(blockers, row.blockers) {
+				t.Errorf("the blockers are %v, want %v", blockers, row.blockers)
+			}
+			mayRemove := row.want == safe && got.Class == cluster.Registered
+			if removes := hasStep(got.Steps, actions.RemoveNodes); removes != mayRemove {
+				t.Errorf("a step removes the node: %t, want %t", removes, mayRemove)
+			}
+		})
 	}
 }
 
@@ -160,11 +165,15 @@ func TestJointRemoval_Decisions(t *testing.T) {
 		{"quorum not understood", given.All(needed, unparsedNodes), nil, false},
 		{"needed for the quorum", needed, blockerKinds{BlockedByOutage}, false},
 	} {
-		joint := reportOnRemoving(t, given.All(drained(4), row.fact), "N4", "N5").JointRemoval
-		removes := hasStep(joint.Steps, actions.RemoveNodes)
-		if !slices.Equal(kindsOf(joint.Blockers), row.want) || removes != row.mayRemove {
-			t.Errorf("%s: got %v, and a step removes the nodes: %t", row.name, kindsOf(joint.Blockers), removes)
-		}
+		t.Run(row.name, func(t *testing.T) {
+			joint := reportOnRemoving(t, given.All(drained(4), row.fact), "N4", "N5").JointRemoval
+			if got := kindsOf(joint.Blockers); !slices.Equal(got, row.want) {
+				t.Errorf("the joint blockers are %v, want %v", got, row.want)
+			}
+			if got := hasStep(joint.Steps, actions.RemoveNodes); got != row.mayRemove {
+				t.Errorf("a step removes the nodes: %t, want %t", got, row.mayRemove)
+			}
+		})
 	}
 }
 
@@ -200,11 +209,13 @@ func TestRemovalAnswer_Decisions(t *testing.T) {
 		{"health unknown, no node leaves", func(r *report) { r.Status.Inconclusive, r.Nodes = true, nil }, health.Yes},
 		{"logs not captured", func(r *report) { r.Status.Evidence().Capture.Logs = nil }, health.Undecided},
 	} {
-		r := reportOnRemoving(t, nil, "N5")
-		row.change(r)
-		if got, _ := r.Decide(); got != row.want {
-			t.Errorf("%s: got %s, want %s", row.name, got, row.want)
-		}
+		t.Run(row.name, func(t *testing.T) {
+			r := reportOnRemoving(t, nil, "N5")
+			row.change(r)
+			if got, reason := r.Decide(); got != row.want {
+				t.Errorf("Decide() = %s, %q, want %s", got, reason, row.want)
+			}
+		})
 	}
 }
 
@@ -222,12 +233,14 @@ func TestNeedsRepairBeforeDrain_Decisions(t *testing.T) {
 		"another node lacks copies": {health.Condition{Kind: health.UnderReplicated, Nodes: []cluster.NodeID{4}}, true},
 		"the node lacks copies":     {health.Condition{Kind: health.UnderReplicated, Nodes: leaving}, false},
 	} {
-		checker := newRemovalChecker(given.Cluster(t), invariant.IdleRules(), leaving)
-		checker.status.Conditions = []health.Condition{row.condition}
-		checker.checked.Prohibitions = checker.status.Prohibitions()
-		if got := checker.needsRepairBeforeDrain(leaving, leaving); got != row.want {
-			t.Errorf("%s: got %t, want %t", name, got, row.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			checker := newRemovalChecker(given.Cluster(t), invariant.IdleRules(), leaving)
+			checker.status.Conditions = []health.Condition{row.condition}
+			checker.checked.Prohibitions = checker.status.Prohibitions()
+			if got := checker.needsRepairBeforeDrain(leaving, leaving); got != row.want {
+				t.Errorf("needsRepairBeforeDrain(N5) = %t, want %t", got, row.want)
+			}
+		})
 	}
 }
 
@@ -262,9 +275,11 @@ func TestRemovalSteps_Decisions(t *testing.T) {
 		{"one of three members", thirdMember, actions.AddMetadataMember, true},
 		{"one of three, standbys are down", given.All(thirdMember, given.Down(3, 4)), actions.AddMetadataMember, false},
 	} {
-		if got := hasStep(reportOnRemoving(t, row.fact, "N5").Nodes[0].Steps, row.step); got != row.want {
-			t.Errorf("%s: has the step %s: %t, want %t", row.name, row.step, got, row.want)
-		}
+		t.Run(row.name, func(t *testing.T) {
+			if got := hasStep(reportOnRemoving(t, row.fact, "N5").Nodes[0].Steps, row.step); got != row.want {
+				t.Errorf("the plan has the step %s: %t, want %t", row.step, got, row.want)
+			}
+		})
 	}
 }
 
@@ -280,31 +295,40 @@ func TestWorkerStateBlocker_Decisions(t *testing.T) {
 		"request lost":           {nil, lost, true},
 		"impaired, request lost": {[]cluster.NodeID{5}, lost, false},
 	} {
-		checker := newRemovalChecker(given.Cluster(t), invariant.IdleRules(), []cluster.NodeID{5})
-		checker.status.Impaired, checker.status.LostEvidence = row.impaired, row.lost
-		if got := slices.Contains(kindsOf(checker.collectBlockers(5)), BlockedByWorkerState); got != row.want {
-			t.Errorf("%s: got %t, want %t", name, got, row.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			checker := newRemovalChecker(given.Cluster(t), invariant.IdleRules(), []cluster.NodeID{5})
+			checker.status.Impaired, checker.status.LostEvidence = row.impaired, row.lost
+			if got := slices.Contains(kindsOf(checker.collectBlockers(5)), BlockedByWorkerState); got != row.want {
+				t.Errorf("the worker state blocks the removal: %t, want %t", got, row.want)
+			}
+		})
 	}
 }
 
 func TestRemoval_IsUndecidedBeyondTheLimitOfWork(t *testing.T) {
 	ids := []cluster.NodeID{5}
 	capture := given.Cluster(t, drained(5))
-	spent, survey := newRemovalChecker(capture, invariant.IdleRules(), ids), newRemovalChecker(capture, invariant.IdleRules(), ids)
-	spent.budget.Reserve(spent.status.Evidence(), 1<<30)
-	survey.status.RedundancyIncomplete = true
-	for i, got := range []NodeRemoval{spent.evaluateNode(5), survey.surveyRemovals("", ids).Nodes[0]} {
-		if got.Verdict != RemovalUndecided {
-			t.Errorf("case %d: got %s, want %s", i, got.Verdict, RemovalUndecided)
+	t.Run("one node, budget spent", func(t *testing.T) {
+		checker := newRemovalChecker(capture, invariant.IdleRules(), ids)
+		checker.budget.Reserve(checker.status.Evidence(), 1<<30)
+		if got := checker.evaluateNode(5).Verdict; got != RemovalUndecided {
+			t.Errorf("evaluateNode(N5).Verdict = %s, want %s", got, RemovalUndecided)
 		}
-	}
+	})
+	t.Run("survey, redundancy incomplete", func(t *testing.T) {
+		checker := newRemovalChecker(capture, invariant.IdleRules(), ids)
+		checker.status.RedundancyIncomplete = true
+		if got := checker.surveyRemovals("", ids).Nodes[0].Verdict; got != RemovalUndecided {
+			t.Errorf("surveyRemovals(N5) has the verdict %s, want %s", got, RemovalUndecided)
+		}
+	})
 }
 
 func TestNeedsRepairBeforeDrain_HoldsInOutage(t *testing.T) {
 	leaving := []cluster.NodeID{5}
-	if !newRemovalChecker(given.Cluster(t, given.Down(2, 3)), invariant.IdleRules(), leaving).needsRepairBeforeDrain(leaving, leaving) {
-		t.Error("a node may be drained during an outage")
+	checker := newRemovalChecker(given.Cluster(t, given.Down(2, 3)), invariant.IdleRules(), leaving)
+	if !checker.needsRepairBeforeDrain(leaving, leaving) {
+		t.Error("needsRepairBeforeDrain(N5) = false during an outage, want true")
 	}
 }
 
@@ -320,10 +344,12 @@ func TestDependsOnRepairs_Decisions(t *testing.T) {
 		"a needed node is down":        {given.Down(4, 5), nil, true},
 		"the removal causes an outage": {nil, []Blocker{{Kind: BlockedByOutage}}, true},
 	} {
-		checker := newRemovalChecker(given.Cluster(t, row.fact), invariant.IdleRules(), leaving)
-		if got := checker.dependsOnRepairs(leaving, row.blockers); got != row.want {
-			t.Errorf("%s: got %t, want %t", name, got, row.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			checker := newRemovalChecker(given.Cluster(t, row.fact), invariant.IdleRules(), leaving)
+			if got := checker.dependsOnRepairs(leaving, row.blockers); got != row.want {
+				t.Errorf("dependsOnRepairs(N3) = %t, want %t", got, row.want)
+			}
+		})
 	}
 }
 
@@ -344,9 +370,14 @@ func TestPredictRestatectl_Decisions(t *testing.T) {
 		"member, disabled":        {given.All(member, given.Storage("disabled", 5)), ReasonMetadataMember, false},
 		"member without the role": {given.All(member, given.LacksRole("metadata-server", 5)), ReasonNone, true},
 	} {
-		got := reportOnRemoving(t, row.fact, "N5").Nodes[0].Restatectl
-		if got.Reason != row.reason || *got.Accepts != row.accepts {
-			t.Errorf("%s: got %q, accepts: %t", name, got.Reason, *got.Accepts)
-		}
+		t.Run(name, func(t *testing.T) {
+			got := reportOnRemoving(t, row.fact, "N5").Nodes[0].Restatectl
+			if got.Reason != row.reason {
+				t.Errorf("the reason of restatectl is %q, want %q", got.Reason, row.reason)
+			}
+			if *got.Accepts != row.accepts {
+				t.Errorf("restatectl accepts: %t, want %t", *got.Accepts, row.accepts)
+			}
+		})
 	}
 }

@@ -25,8 +25,11 @@ import (
 func realCapturePaths(t *testing.T) []string {
 	t.Helper()
 	all, err := filepath.Glob(testpath.Captures("health/*/*.txtar"))
-	if err != nil || len(all) == 0 {
-		t.Fatal("no captures", err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(all) == 0 {
+		t.Fatal("found no captures below health")
 	}
 	return all
 }
@@ -34,11 +37,7 @@ func realCapturePaths(t *testing.T) []string {
 // whatIf returns the prediction of whatif for the failure of the given nodes.
 func whatIf(t *testing.T, s *evidence.Capture, down ...cluster.NodeID) *whatif.WhatIf {
 	t.Helper()
-	var selectors []string
-	for _, id := range down {
-		selectors = append(selectors, id.String())
-	}
-	w, err := whatif.NewWhatIf("", s, invariant.IdleRules(), selectors)
+	w, err := whatif.NewWhatIf("", s, invariant.IdleRules(), nodeSelectors(down))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,8 +67,14 @@ func TestStartAnyNode_AgreesWithWhatIf(t *testing.T) {
 						if predictions[stillDown] == nil {
 							predictions[stillDown] = whatIf(t, s, stillDown)
 						}
-						if w := predictions[stillDown]; w.After.Service == health.Outage || len(w.After.Partitions.Unknown) > 0 {
-							t.Errorf("%s: starting %v is said to be enough, but without %v: %s", path, started, stillDown, facts.ConditionTexts(w.After))
+						after := predictions[stillDown].After
+						if after.Service == health.Outage {
+							t.Errorf("%s: the plan starts only %v, but whatif predicts an outage without %v: %s",
+								path, started, stillDown, facts.ConditionTexts(after))
+						}
+						if len(after.Partitions.Unknown) > 0 {
+							t.Errorf("%s: the plan starts only %v, but partitions %v are unknown without %v",
+								path, started, after.Partitions.Unknown, stillDown)
 						}
 					}
 				}
@@ -86,12 +91,14 @@ func TestPlan_RestartWarningAgreesWithWhatIf(t *testing.T) {
 	for _, path := range realCapturePaths(t) {
 		s := testcapture.ReadFile(t, path)
 		now := health.Assess(s)
-		if !now.IsAssessed() || now.Partitions.Total == 0 || len(now.StoreDefects) > 0 || len(now.Evidence().NodeStates) == 1 {
+		if !now.IsAssessed() || now.Partitions.Total == 0 ||
+			len(now.StoreDefects) > 0 || len(now.Evidence().NodeStates) == 1 {
 			continue
 		}
 		for _, id := range diagnosis.ResponsiveNodes(s, now) {
 			after := health.AssessEvidence(now.Evidence(), id)
-			steps := remediation.NewPlan(now, remediation.Goal{Actions: actions.RestartWithChange.UnlessEmpty(message.Nodes(id))}).Steps
+			restart := remediation.Goal{Actions: actions.RestartWithChange.UnlessEmpty(message.Nodes(id))}
+			steps := remediation.NewPlan(now, restart).Steps
 			if len(steps) > 1 {
 				continue // other steps change the cluster before the restart
 			}
@@ -100,10 +107,13 @@ func TestPlan_RestartWarningAgreesWithWhatIf(t *testing.T) {
 			losesPartitions := slices.ContainsFunc(after.Partitions.Unavailable, func(p cluster.PartitionID) bool {
 				return !slices.Contains(now.Partitions.Unavailable, p)
 			})
-			if losesQuorum != strings.Contains(warning, "has no quorum") ||
-				losesPartitions != strings.Contains(warning, "restarts, partition") {
-				t.Errorf("%s: without %v, quorum lost: %t, partitions lost: %t, but the warning is %q", path, id,
-					losesQuorum, losesPartitions, warning)
+			if strings.Contains(warning, "has no quorum") != losesQuorum {
+				t.Errorf("%s: the warning for %v is %q, want it to name a lost quorum: %t",
+					path, id, warning, losesQuorum)
+			}
+			if strings.Contains(warning, "restarts, partition") != losesPartitions {
+				t.Errorf("%s: the warning for %v is %q, want it to name lost partitions: %t",
+					path, id, warning, losesPartitions)
 			}
 		}
 	}

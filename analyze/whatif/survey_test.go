@@ -61,14 +61,16 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !equalAsJSON(t, survey.Before, now) {
-			t.Errorf("the survey starts from %+v, want %+v", facts.ConditionTexts(survey.Before), facts.ConditionTexts(now))
+			t.Errorf("the survey starts from %q, want %q",
+				facts.ConditionTexts(survey.Before), facts.ConditionTexts(now))
 		}
 		plan, err := upgrade.Evaluate("", s, rules.All(), upgrade.Request{To: cluster.Release{Major: 1, Minor: 8}})
 		if err != nil && !errors.Is(err, upgrade.ErrUnknownRelease) {
 			t.Fatal(err)
 		}
 		if err == nil && now.Service == health.Outage && plan.Verdict != upgrade.VerdictNoGo {
-			t.Errorf("an upgrade may start: %s", facts.ConditionTexts(now))
+			t.Errorf("the verdict on an upgrade is %v, want no-go in an outage: %s",
+				plan.Verdict, facts.ConditionTexts(now))
 		}
 		stepsNow := remediation.Steps(now)
 		survives := true
@@ -86,8 +88,13 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 					t.Errorf("the steps without %v lack %s: %+v", loss.Nodes, step.Action, w.Steps)
 				}
 			}
-			if !equalAsJSON(t, w.Before, now) || now.Service != health.Outage && (w.After.Service == health.Outage) != (loss.Service == health.Outage) {
-				t.Errorf("without %v: %+v, by the survey %+v", loss.Nodes, facts.ConditionTexts(w.After), loss)
+			if !equalAsJSON(t, w.Before, now) {
+				t.Errorf("whatif for %v starts from %q, want %q",
+					loss.Nodes, facts.ConditionTexts(w.Before), facts.ConditionTexts(now))
+			}
+			if now.Service != health.Outage && (w.After.Service == health.Outage) != (loss.Service == health.Outage) {
+				t.Errorf("without %v, service is %s by whatif and %s by the survey, want an outage in both or neither",
+					loss.Nodes, w.After.Service, loss.Service)
 			}
 			// Partition outages are exempt: a partition that is unavailable because its log cannot
 			// be sealed keeps working if no node attempts the seal.
@@ -104,15 +111,20 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got := r.Nodes[0]; w.After.Service == health.Outage && got.Verdict != whatif.RemovalBlocked {
-				t.Errorf("%s is %s, but without it: %s", got.Node, got.Verdict, facts.ConditionTexts(w.After))
+				t.Errorf("removing %s is %s, want blocked, because without it: %s",
+					got.Node, got.Verdict, facts.ConditionTexts(w.After))
 			}
 		}
 		if strings.Contains(facts.ConditionTexts(now), "tolerates the loss of any one node.") && !survives {
-			t.Errorf("some node cannot be lost: %s", facts.ConditionTexts(now))
+			t.Errorf("whatif predicts an outage for a single failure, but the headline is %q",
+				facts.ConditionTexts(now))
 		}
 	})
-	if outages == 0 || fine == 0 {
-		t.Errorf("%d clusters with an outage, %d without", outages, fine)
+	if outages == 0 {
+		t.Error("no generated cluster has an outage, want some")
+	}
+	if fine == 0 {
+		t.Error("every generated cluster has an outage, want some without")
 	}
 }
 
@@ -130,14 +142,19 @@ func TestWhatIf_NextNodesetIsUnknownIfItDependsOnLeader(t *testing.T) {
 		n.roles = []string{"worker", "metadata-server"}
 	}
 	m.nodes[4].storage = "provisioning"
-	for node, want := range map[string]health.State{"N2": health.Unavailable, "N4": health.Unknown} {
-		w, err := whatif.NewWhatIf("", m.snapshot(t), invariant.IdleRules(), []string{node})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if w.Before.Logs.State(0) != health.Unknown || w.After.Logs.State(0) != want || w.Decision.Answer == health.Yes {
-			t.Errorf("without %s: %+v becomes %+v, %+v", node, w.Before.Logs, w.After.Logs, w.Decision)
-		}
+	for node, want := range map[cluster.NodeID]health.State{2: health.Unavailable, 4: health.Unknown} {
+		t.Run("without "+node.String(), func(t *testing.T) {
+			w := whatIf(t, m.snapshot(t), node)
+			if got := w.Before.Logs.State(0); got != health.Unknown {
+				t.Errorf("before the failure, the log is %s, want unknown", got)
+			}
+			if got := w.After.Logs.State(0); got != want {
+				t.Errorf("after the failure, the log is %s, want %s", got, want)
+			}
+			if w.Answer == health.Yes {
+				t.Error("the answer is yes, want any other answer")
+			}
+		})
 	}
 }
 
@@ -152,17 +169,31 @@ func TestReports_StateTheirLimitsOnHugeCluster(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	isUndecided := func(undecided []analyze.UndecidedPart, part string) bool {
-		return slices.ContainsFunc(undecided, func(u analyze.UndecidedPart) bool { return u.Part == part })
-	}
-	survey, err := whatif.NewFailureSurvey("", s, rules.All(), nil)
-	if err != nil || survey.MaxSetSizeTried == 3 || !survey.Incomplete {
-		t.Errorf("survey: %v, sets of %d tried", err, survey.MaxSetSizeTried)
-	}
-	removable, err := whatif.NewRemovalReport("", s, rules.All(), nil)
-	if err != nil || len(removable.Nodes) != 1200 || !isUndecided(removable.Undecided, "capacity") {
-		t.Errorf("removable: %v, undecided %+v", err, removable.Undecided)
-	}
+	t.Run("survey", func(t *testing.T) {
+		survey, err := whatif.NewFailureSurvey("", s, rules.All(), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if survey.MaxSetSizeTried == 3 {
+			t.Error("MaxSetSizeTried = 3, want fewer")
+		}
+		if !survey.Incomplete {
+			t.Error("Incomplete = false, want true")
+		}
+	})
+	t.Run("removal", func(t *testing.T) {
+		removable, err := whatif.NewRemovalReport("", s, rules.All(), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(removable.Nodes) != made.Nodes {
+			t.Errorf("the report has %d nodes, want %d", len(removable.Nodes), made.Nodes)
+		}
+		isCapacity := func(u analyze.UndecidedPart) bool { return u.Part == "capacity" }
+		if !slices.ContainsFunc(removable.Undecided, isCapacity) {
+			t.Errorf("Undecided = %+v, want capacity among them", removable.Undecided)
+		}
+	})
 }
 
 // Counting spare log servers decides each single failure, but there are too many logs for all pairs.
@@ -175,8 +206,15 @@ func TestSurvey_BoundsWorkForLargeNodesets(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if survey, err := whatif.NewFailureSurvey("", s, rules.All(), nil); err != nil || len(survey.Failures) != 30 || !survey.Incomplete {
-		t.Errorf("%v, tried %d losses of 4,000 nodesets with 30 members", err, len(survey.Failures))
+	survey, err := whatif.NewFailureSurvey("", s, rules.All(), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(survey.Failures) != made.Nodes {
+		t.Errorf("the survey has %d failures, want one for each of %d nodes", len(survey.Failures), made.Nodes)
+	}
+	if !survey.Incomplete {
+		t.Error("Incomplete = false, want true")
 	}
 }
 

@@ -2,6 +2,7 @@ package whatif_test
 
 import (
 	"errors"
+	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -13,7 +14,6 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/whatif"
-	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
@@ -43,60 +43,64 @@ func smallCluster() *syntheticCluster {
 
 func TestWhatIf_ResolvesSelectors(t *testing.T) {
 	for _, example := range []struct {
-		words, want string
+		name, words, want string
 	}{
-		{"N3 N1 N3", "N1 N3"},
-		{"2", "N2"},
-		{"zone:eu.a", "N1 N2"},
-		{"region:eu", "N1 N2 N3"},
-		{"zone:eu.b N1", "N1 N3"},
-		{"N7", "N7"}, // not registered, but referenced by a nodeset
-		{"N8 N9", `error: N8 and N9: not in the nodes configuration or in any nodeset; known nodes: n1 (N1), n2 (N2) and n3 (N3)`},
-		{"zone:a", "error: zone:a: no node is in that zone; known zones: eu.a and eu.b"},
-		{"region:us", "error: region:us: no node is in that region; known regions: eu"},
-		{"n3 n1", "N1 N3"},
-		{"n9 Nx", `error: "n9" is not a node name or a selector such as N3, zone:eu.a, region:eu or @FILE; "Nx" is not a node name or a selector such as N3, zone:eu.a, region:eu or @FILE; known nodes: n1 (N1), n2 (N2) and n3 (N3)`},
+		{"repeated ids", "N3 N1 N3", "N1 N3"},
+		{"number", "2", "N2"},
+		{"zone", "zone:eu.a", "N1 N2"},
+		{"region", "region:eu", "N1 N2 N3"},
+		{"zone and id", "zone:eu.b N1", "N1 N3"},
+		{"id that only a nodeset references", "N7", "N7"},
+		{"unknown ids", "N8 N9", `error: N8 and N9: not in the nodes configuration or in any nodeset; ` +
+			`known nodes: n1 (N1), n2 (N2) and n3 (N3)`},
+		{"unknown zone", "zone:a", "error: zone:a: no node is in that zone; known zones: eu.a and eu.b"},
+		{"unknown region", "region:us", "error: region:us: no node is in that region; known regions: eu"},
+		{"names", "n3 n1", "N1 N3"},
+		{"unknown names", "n9 Nx",
+			`error: "n9" is not a node name or a selector such as N3, zone:eu.a, region:eu or @FILE; ` +
+				`"Nx" is not a node name or a selector such as N3, zone:eu.a, region:eu or @FILE; ` +
+				`known nodes: n1 (N1), n2 (N2) and n3 (N3)`},
 	} {
-		w, err := whatif.NewWhatIf("", smallCluster().snapshot(t), rules.All(), strings.Fields(example.words))
-		got := ""
-		if err != nil {
-			got = "error: " + err.Error()
-		} else {
-			got = strings.Join(nodeSelectors(w.AssumedDown), " ")
-		}
-		if got != example.want {
-			t.Errorf("%q: got %s\nwant %s", example.words, got, example.want)
-		}
+		t.Run(example.name, func(t *testing.T) {
+			w, err := whatif.NewWhatIf("", smallCluster().snapshot(t), rules.All(), strings.Fields(example.words))
+			got := ""
+			if err != nil {
+				got = "error: " + err.Error()
+			} else {
+				got = strings.Join(nodeSelectors(w.AssumedDown), " ")
+			}
+			if got != example.want {
+				t.Errorf("NewWhatIf(%q) selects %q, want %q", example.words, got, example.want)
+			}
+		})
 	}
 }
 
 func TestWhatIf_ReportsMissingEvidence(t *testing.T) {
-	without := func(t *testing.T, documents ...string) (*whatif.WhatIf, error) {
-		t.Helper()
-		files := smallCluster().files()
-		for _, name := range documents {
-			delete(files, name)
-		}
-		var names []string
-		for name := range files {
-			names = append(names, name)
-		}
-		s, err := load.ReadFS("made up", files, names...)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return whatif.NewWhatIf("", s, rules.All(), []string{"N1"})
-	}
-	if _, err := without(t, "nodes_config.json"); !errors.Is(err, diagnosis.ErrNoNodes) {
-		t.Errorf("without nodes: %v", err)
-	}
-	if w, err := without(t); err != nil || whatif.HasUndecidedParts(w.After) {
-		t.Errorf("complete: %v, %+v", err, w)
-	}
-	for _, name := range []string{"bifrost_config.json", "partition_table.json"} {
-		if w, err := without(t, name); err != nil || !whatif.HasUndecidedParts(w.After) {
-			t.Errorf("without %s: %v, %+v", name, err, w)
-		}
+	for name, test := range map[string]struct {
+		without       string
+		wantErr       error
+		wantUndecided bool
+	}{
+		"complete":           {},
+		"no nodes":           {without: "nodes_config.json", wantErr: diagnosis.ErrNoNodes},
+		"no logs":            {without: "bifrost_config.json", wantUndecided: true},
+		"no partition table": {without: "partition_table.json", wantUndecided: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			files := smallCluster().files()
+			delete(files, test.without)
+			w, err := whatif.NewWhatIf("", readFiles(t, files), rules.All(), []string{"N1"})
+			if !errors.Is(err, test.wantErr) {
+				t.Fatalf("NewWhatIf(N1) error = %v, want %v", err, test.wantErr)
+			}
+			if err != nil {
+				return
+			}
+			if got := whatif.HasUndecidedParts(w.After); got != test.wantUndecided {
+				t.Errorf("HasUndecidedParts() = %t, want %t", got, test.wantUndecided)
+			}
+		})
 	}
 }
 
@@ -141,61 +145,55 @@ func TestWhatIf_FrozenPartitionNeedsLastLeader(t *testing.T) {
 }
 
 func TestReplication_SmallCluster(t *testing.T) {
-	for _, example := range []struct {
+	type failures = whatif.ToleratedFailures
+	for name, example := range map[string]struct {
 		replication, without string
-		logs, partitions     bool
+		possible             bool // for both logs and partitions
 		size                 int
 		missing              string
-		survives             whatif.ToleranceByScope
+		survives             failures
 	}{
-		{
-			replication: "1",
-			logs:        true,
-			partitions:  true,
-			size:        2,
-			survives:    whatif.ToleranceByScope{Nodes: whatif.ToleratedFailures{Writes: 1}},
-		},
-		{
-			replication: "2",
-			logs:        true,
-			partitions:  true,
-			size:        3,
-			survives:    whatif.ToleranceByScope{Nodes: whatif.ToleratedFailures{Writes: 1, Sealing: 1}},
-		},
-		{
-			replication: "3",
-			logs:        true,
-			partitions:  true,
-			size:        3,
-			survives:    whatif.ToleranceByScope{Nodes: whatif.ToleratedFailures{Sealing: 2}},
-		},
-		{replication: "4", missing: "3 of 4 nodes"},
-		{replication: "3", without: "N2", missing: "2 of 3 nodes"},
-		{
-			replication: "{zone: 2}",
-			logs:        true,
-			partitions:  true,
-			size:        3,
-			survives:    whatif.ToleranceByScope{Nodes: whatif.ToleratedFailures{Writes: 0, Sealing: 1}},
-		},
-		{replication: "{zone: 2}", without: "N3", missing: "1 of 2 zones"},
-		{replication: "{zone: 3}", missing: "2 of 3 zones"},
-		{replication: "{region: 2}", missing: "1 of 2 regions"},
+		"one copy":     {replication: "1", possible: true, size: 2, survives: failures{Writes: 1}},
+		"two copies":   {replication: "2", possible: true, size: 3, survives: failures{Writes: 1, Sealing: 1}},
+		"three copies": {replication: "3", possible: true, size: 3, survives: failures{Sealing: 2}},
+		"two zones":    {replication: "{zone: 2}", possible: true, size: 3, survives: failures{Sealing: 1}},
+
+		"four copies":             {replication: "4", missing: "3 of 4 nodes"},
+		"three copies, node down": {replication: "3", without: "N2", missing: "2 of 3 nodes"},
+		"two zones, zone down":    {replication: "{zone: 2}", without: "N3", missing: "1 of 2 zones"},
+		"three zones":             {replication: "{zone: 3}", missing: "2 of 3 zones"},
+		"two regions":             {replication: "{region: 2}", missing: "1 of 2 regions"},
 	} {
-		replication, err := cluster.ParseReplication(example.replication)
-		if err != nil {
-			t.Fatal(err)
-		}
-		answer, err := whatif.NewReplicationReport("", smallCluster().snapshot(t), replication, strings.Fields(example.without))
-		if err != nil {
-			t.Fatal(err)
-		}
-		logs := answer.Logs
-		if logs.Possible != example.logs || answer.Partitions.Possible != example.partitions || logs.Size != example.size ||
-			strings.Join(logs.Shortfalls, ", ") != example.missing ||
-			logs.Possible && logs.Tolerance.Nodes != example.survives.Nodes || len(logs.ExampleNodeset) != logs.Size {
-			t.Errorf("%+v:\n got %+v\n and %+v", example, logs, answer.Partitions)
-		}
+		t.Run(name, func(t *testing.T) {
+			replication, err := cluster.ParseReplication(example.replication)
+			if err != nil {
+				t.Fatal(err)
+			}
+			down := strings.Fields(example.without)
+			answer, err := whatif.NewReplicationReport("", smallCluster().snapshot(t), replication, down)
+			if err != nil {
+				t.Fatal(err)
+			}
+			logs := answer.Logs
+			if logs.Possible != example.possible {
+				t.Errorf("Logs.Possible = %t, want %t", logs.Possible, example.possible)
+			}
+			if got := answer.Partitions.Possible; got != example.possible {
+				t.Errorf("Partitions.Possible = %t, want %t", got, example.possible)
+			}
+			if logs.Size != example.size {
+				t.Errorf("the nodeset size is %d, want %d", logs.Size, example.size)
+			}
+			if len(logs.ExampleNodeset) != example.size {
+				t.Errorf("the example nodeset is %v, want %d members", logs.ExampleNodeset, example.size)
+			}
+			if got := strings.Join(logs.Shortfalls, ", "); got != example.missing {
+				t.Errorf("the shortfalls are %q, want %q", got, example.missing)
+			}
+			if logs.Possible && logs.Tolerance.Nodes != example.survives {
+				t.Errorf("the tolerated node failures are %+v, want %+v", logs.Tolerance.Nodes, example.survives)
+			}
+		})
 	}
 }
 
@@ -247,8 +245,9 @@ func TestReplication_ToleranceAgreesWithBruteForce(t *testing.T) {
 		if writes < 0 {
 			return
 		}
-		if got := answer.Logs.Tolerance.Nodes; got.Writes != writes || got.Sealing != seals {
-			t.Errorf("%v of %v: got %+v, want writes %d, sealing %d", r, answer.Logs.ExampleNodeset, got, writes, seals)
+		want := whatif.ToleratedFailures{Writes: writes, Sealing: seals}
+		if got := answer.Logs.Tolerance.Nodes; got != want {
+			t.Errorf("with %v on %v, the tolerated node failures are %+v, want %+v", r, ids, got, want)
 		}
 	})
 }
@@ -257,32 +256,43 @@ func TestReplication_ToleranceAgreesWithBruteForce(t *testing.T) {
 func TestWhatIf_AdviceFollowsDecision(t *testing.T) {
 	operations := testcapture.Extract(t, testpath.Captures("maintenance/captures.tar.zst"), "new-name")
 	drained := testcapture.FindAll(t, filepath.Join(operations, "new-name/3-old-node-drained"))[0]
-	read := func(name string) *evidence.Capture {
-		return testcapture.ReadFile(t, testpath.Captures("health/"+name+".txtar"))
-	}
-	for _, c := range []struct {
-		capture *evidence.Capture
-		node    string
-		want    health.Decision
-		advice  string
+	for name, c := range map[string]struct {
+		capture  *evidence.Capture
+		node     cluster.NodeID
+		answer   health.Answer
+		obstacle health.Obstacle
+		advice   string
 	}{
-		{drained, "N1", health.Decision{Answer: health.Yes}, "YES: you may stop restate-0 (N1)."},
-		{read("network/etcd-cut-off-from-n1"), "N2", health.Decision{Answer: health.Yes},
-			"\nNot checked: whether the other nodes can reach the external metadata store."},
-		{read("gray/gap-and-restart-2-all-restarted"), "N1", health.Decision{Answer: health.Yes},
-			"\nNot checked: the snapshots of partitions 1 and 3."},
-		{read("network/renamed"), "N1", health.Decision{Answer: health.No, Obstacle: health.PredictedOutage}, "For the remediation"},
-		{read("network/two-against-three-three-copies"), "N1", health.Decision{Answer: health.No, Obstacle: health.RestartForbidden},
-			"For the remediation"},
+		"old node drained": {capture: drained, node: 1, answer: health.Yes, advice: "YES: you may stop restate-0 (N1)."},
+		"external store": {
+			capture: healthCapture(t, "network/etcd-cut-off-from-n1"), node: 2, answer: health.Yes,
+			advice: "\nNot checked: whether the other nodes can reach the external metadata store.",
+		},
+		"snapshots unknown": {
+			capture: healthCapture(t, "gray/gap-and-restart-2-all-restarted"), node: 1, answer: health.Yes,
+			advice: "\nNot checked: the snapshots of partitions 1 and 3.",
+		},
+		"node renamed": {
+			capture: healthCapture(t, "network/renamed"), node: 1,
+			answer: health.No, obstacle: health.PredictedOutage, advice: "For the remediation",
+		},
+		"network partition": {
+			capture: healthCapture(t, "network/two-against-three-three-copies"), node: 1,
+			answer: health.No, obstacle: health.RestartForbidden, advice: "For the remediation",
+		},
 	} {
-		w, err := whatif.NewWhatIf("", c.capture, invariant.IdleRules(), []string{c.node})
-		if err != nil {
-			t.Fatal(err)
-		}
-		text := page.Options{}.Render(whatif.Printable(w))
-		if w.Answer != c.want.Answer || w.Obstacle != c.want.Obstacle || !strings.Contains(text, c.advice) {
-			t.Errorf("%s without %s: got %+v, want %+v and %q\n%s", c.capture.Name, c.node, w.Decision, c.want, c.advice, text)
-		}
+		t.Run(name, func(t *testing.T) {
+			w := whatIf(t, c.capture, c.node)
+			if w.Answer != c.answer {
+				t.Errorf("the answer for %v is %s, want %s", c.node, w.Answer, c.answer)
+			}
+			if w.Obstacle != c.obstacle {
+				t.Errorf("the obstacle for %v is %q, want %q", c.node, w.Obstacle, c.obstacle)
+			}
+			if text := (page.Options{}).Render(whatif.Printable(w)); !strings.Contains(text, c.advice) {
+				t.Errorf("the report lacks %q:\n%s", c.advice, text)
+			}
+		})
 	}
 }
 
@@ -290,19 +300,24 @@ func TestWhatIf_AdviceFollowsDecision(t *testing.T) {
 // zones, at most three failures are tried.
 func TestReplication_LimitsZoneFailuresTriedAboveTwelveZones(t *testing.T) {
 	for zones, want := range map[int]int{12: 4, 13: 3} {
-		m := smallCluster()
-		template := m.nodes[0]
-		m.nodes = nil
-		for i := range zones {
-			template.id, template.location = uint32(i+1), "eu."+string(rune('a'+i))
-			m.nodes = append(m.nodes, template)
-		}
-		report, err := whatif.NewReplicationReport("", m.snapshot(t), cluster.Replication{Zone: 5}, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := report.Logs.Tolerance.Zones.Sealing; got != want || report.Logs.Size != zones {
-			t.Errorf("%d zones: a nodeset of %d can be sealed without %d zones, want %d", zones, report.Logs.Size, got, want)
-		}
+		t.Run(fmt.Sprintf("%d zones", zones), func(t *testing.T) {
+			m := smallCluster()
+			template := m.nodes[0]
+			m.nodes = nil
+			for i := range zones {
+				template.id, template.location = uint32(i+1), "eu."+string(rune('a'+i))
+				m.nodes = append(m.nodes, template)
+			}
+			report, err := whatif.NewReplicationReport("", m.snapshot(t), cluster.Replication{Zone: 5}, nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if report.Logs.Size != zones {
+				t.Errorf("the nodeset size is %d, want %d", report.Logs.Size, zones)
+			}
+			if got := report.Logs.Tolerance.Zones.Sealing; got != want {
+				t.Errorf("the nodeset can be sealed without %d zones, want %d", got, want)
+			}
+		})
 	}
 }
