@@ -19,12 +19,16 @@ var captureDir = testpath.Captures("health/")
 // loadedCaptures caches the results of readCapture. The tests do not run in parallel.
 var loadedCaptures = make(map[string]*evidence.Capture)
 
+// loadedObservations has a copy of the observations of each cached capture, from before any use.
+var loadedObservations = make(map[string]evidence.Observations)
+
 // readCapture returns the capture with a name such as "network/renamed". Callers must not modify
 // it.
 func readCapture(t *testing.T, name string) *evidence.Capture {
 	t.Helper()
 	if loadedCaptures[name] == nil {
 		loadedCaptures[name] = testcapture.ReadFile(t, captureDir+name+".txtar")
+		loadedObservations[name] = slices.Clone(loadedCaptures[name].Observations)
 	}
 	return loadedCaptures[name]
 }
@@ -34,8 +38,11 @@ func readCapture(t *testing.T, name string) *evidence.Capture {
 func forEachCapture(t *testing.T, check func(name string, e *ClusterEvidence)) {
 	t.Helper()
 	paths, err := filepath.Glob(captureDir + "*/*.txtar")
-	if err != nil || len(paths) == 0 {
-		t.Fatal("no captures", err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(paths) == 0 {
+		t.Fatalf("found no captures in %s", captureDir)
 	}
 	for _, path := range paths {
 		name := strings.TrimSuffix(strings.TrimPrefix(filepath.ToSlash(path), captureDir), ".txtar")

@@ -18,8 +18,10 @@ func TestShowDeparture(t *testing.T) {
 		"shutting down during a query":  {departureSigns{lostByPeer: true, deadAtEnd: true}, true},
 		"killed, and not yet seen dead": {departureSigns{lostByPeer: true, connectFailed: true}, true},
 	} {
-		if got := test.signs.showDeparture(); got != test.want {
-			t.Errorf("%s: got %t, want %t", name, got, test.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			if got := test.signs.showDeparture(); got != test.want {
+				t.Errorf("showDeparture(%+v) = %t, want %t", test.signs, got, test.want)
+			}
+		})
 	}
 }

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
@@ -22,49 +23,75 @@ func TestFailoverCases(t *testing.T) {
 	noAdmin := func(f *failoverFacts) { f.hasController = false }
 	placementFrozen := func(f *failoverFacts) { f.placementFrozen = true }
 	race := func(f *failoverFacts) { f.failoverRace = true }
+	sequencerUnreachable := func(f *failoverFacts) { f.sequencerUnreachable = true }
+	mayKeepLeader := func(f *failoverFacts) { f.mayKeepLeader = true }
+	leadershipFrozen := func(f *failoverFacts) { f.leadershipFrozen = true }
+	leaderUnknown := func(f *failoverFacts) { f.leaderAlive = Unknown }
+	followerWithoutMetadata := func(f *failoverFacts) { f.ready, f.withoutMetadata = 0, 1 }
+	replicasUnknown := func(f *failoverFacts) { f.dead, f.replicasKnown = 0, false }
+	snapshotUnusable := func(f *failoverFacts) { f.snapshotUnusable = true }
+	oneStarts := func(f *failoverFacts) { f.dead, f.starting = 1, 1 }
 	type changes = []func(*failoverFacts)
 	tested := make(map[string]bool)
-	for i, row := range []struct {
+	for _, row := range []struct {
+		name    string
 		rule    string
 		want    Tristate
 		changes changes
 	}{
-		{"sequencer-lost", No, changes{unsealable, func(f *failoverFacts) { f.sequencerUnreachable = true }}},
-		{"failover-race", Unknown, changes{followerDies, unsealable, tooFewWorkers, race}},
-		{"leader-stays", Yes, nil},
-		{"leader-stays", Yes, changes{unsealable}},
-		{"leader-stays", Yes, changes{followerDies, noAdmin}},
-		{"dead-replica-stays", Yes, changes{followerDies, unsealable, tooFewWorkers}},
-		{"dead-replica-stays", Yes, changes{followerDies, unsealable, noAdmin}},
-		{"dead-replica-stays", Yes, changes{followerDies, unsealable, tooFewWorkers, race, placementFrozen}},
-		{"takeover-without-seal", Yes, changes{leaderDies, unsealable, tooFewWorkers}},
-		{"leader-may-stay", Unknown, changes{followerDies, unsealable, func(f *failoverFacts) { f.mayKeepLeader = true }}},
-		{"seal-blocks-failover", No, changes{followerDies, unsealable}},
-		{"seal-blocks-failover", No, changes{leaderDies, unsealable}},
-		{"no-election", No, changes{leaderDies, noAdmin}},
-		{"no-election", No, changes{leaderDies, func(f *failoverFacts) { f.leadershipFrozen = true }}},
-		{"leader-not-captured", Unknown, changes{noAdmin, func(f *failoverFacts) { f.leaderAlive = Unknown }}},
-		{"ready-replica-leads", Yes, changes{leaderDies}},
-		{"replicas-without-metadata", No, changes{leaderDies, func(f *failoverFacts) { f.ready, f.withoutMetadata = 0, 1 }}},
-		{"replicas-not-captured", Unknown, changes{bothDie, func(f *failoverFacts) { f.dead, f.replicasKnown = 0, false }}},
-		{"snapshot-unusable", No, changes{bothDie, func(f *failoverFacts) { f.snapshotUnusable = true }}},
-		{"no-replacement", No, changes{bothDie, tooFewWorkers}},
-		{"no-replacement", No, changes{bothDie, placementFrozen}},
-		{"new-replica", Yes, changes{bothDie}},
-		{"new-replica", Yes, changes{bothDie, tooFewWorkers, func(f *failoverFacts) { f.dead, f.starting = 1, 1 }}},
+		{"no seal, sequencer unreachable", "sequencer-lost", No, changes{unsealable, sequencerUnreachable}},
+		{"no seal, race", "failover-race", Unknown, changes{followerDies, unsealable, tooFewWorkers, race}},
+		{"healthy", "leader-stays", Yes, nil},
+		{"no seal", "leader-stays", Yes, changes{unsealable}},
+		{"follower dead, no admin", "leader-stays", Yes, changes{followerDies, noAdmin}},
+		{"no seal, no spare worker", "dead-replica-stays", Yes, changes{followerDies, unsealable, tooFewWorkers}},
+		{"no seal, no admin", "dead-replica-stays", Yes, changes{followerDies, unsealable, noAdmin}},
+		{"no seal, race, placement frozen", "dead-replica-stays", Yes,
+			changes{followerDies, unsealable, tooFewWorkers, race, placementFrozen}},
+		{"no seal, leader dead, no spare worker", "takeover-without-seal", Yes,
+			changes{leaderDies, unsealable, tooFewWorkers}},
+		{"no seal, leader may be kept", "leader-may-stay", Unknown, changes{followerDies, unsealable, mayKeepLeader}},
+		{"no seal, follower dead", "seal-blocks-failover", No, changes{followerDies, unsealable}},
+		{"no seal, leader dead", "seal-blocks-failover", No, changes{leaderDies, unsealable}},
+		{"leader dead, no admin", "no-election", No, changes{leaderDies, noAdmin}},
+		{"leader dead and frozen", "no-election", No, changes{leaderDies, leadershipFrozen}},
+		{"leader unknown, no admin", "leader-not-captured", Unknown, changes{noAdmin, leaderUnknown}},
+		{"leader dead", "ready-replica-leads", Yes, changes{leaderDies}},
+		{"follower lacks metadata", "replicas-without-metadata", No, changes{leaderDies, followerWithoutMetadata}},
+		{"replicas unknown", "replicas-not-captured", Unknown, changes{bothDie, replicasUnknown}},
+		{"both dead, snapshot unusable", "snapshot-unusable", No, changes{bothDie, snapshotUnusable}},
+		{"both dead, no spare worker", "no-replacement", No, changes{bothDie, tooFewWorkers}},
+		{"both dead, placement frozen", "no-replacement", No, changes{bothDie, placementFrozen}},
+		{"both dead", "new-replica", Yes, changes{bothDie}},
+		{"leader dead, follower starting", "new-replica", Yes, changes{bothDie, tooFewWorkers, oneStarts}},
 	} {
-		f := failoverFacts{leaderAlive: Yes, ready: 2, replicasKnown: true, canSeal: true, hasController: true, canPlaceReplicas: true}
-		for _, change := range row.changes {
-			change(&f)
-		}
-		if got := matchFailoverCase(f); got.rule.Name != row.rule || got.limit != row.want {
-			t.Errorf("row %d: %s gives %v, want %s and %v", i, got.rule.Name, got.limit, row.rule, row.want)
-		}
+		t.Run(row.name, func(t *testing.T) {
+			f := failoverFacts{
+				leaderAlive: Yes, ready: 2, replicasKnown: true,
+				canSeal: true, hasController: true, canPlaceReplicas: true,
+			}
+			for _, change := range row.changes {
+				change(&f)
+			}
+			got := matchFailoverCase(f)
+			if got.rule.Name != row.rule {
+				t.Errorf("matchFailoverCase(%+v) has the rule %s, want %s", f, got.rule.Name, row.rule)
+			}
+			if got.limit != row.want {
+				t.Errorf("matchFailoverCase(%+v) has the limit %v, want %v", f, got.limit, row.want)
+			}
+		})
 		tested[row.rule] = true
 	}
 	for _, c := range failoverCases {
-		if !tested[c.rule.Name] || c.rule.Source == "" || c.limit == Unknown && c.rule.Doubt == "" {
-			t.Errorf("%s lacks a row, a source or a sentence for its unknown result", c.rule.Name)
+		if !tested[c.rule.Name] {
+			t.Errorf("%s has no row in this test", c.rule.Name)
+		}
+		if c.rule.Source == "" {
+			t.Errorf("%s has no Source", c.rule.Name)
+		}
+		if c.limit == Unknown && c.rule.Doubt == "" {
+			t.Errorf("%s has no Doubt to explain its unknown result", c.rule.Name)
 		}
 	}
 }
@@ -182,9 +209,15 @@ func TestQueryRules(t *testing.T) {
 			s.LeaderStatus(0).ArchivedLSN, s.LeaderStatus(0).DurableLSN = 1, 5000
 			return nodes{s.state.Leader}
 		}},
-		{ruleLocalLoglet, Unknown, func(s subject) nodes { replaceTail(s, snapshots.Segment{Kind: snapshots.Local}); return s.others[:1] }},
+		{ruleLocalLoglet, Unknown, func(s subject) nodes {
+			replaceTail(s, snapshots.Segment{Kind: snapshots.Local})
+			return s.others[:1]
+		}},
 		{ruleNodesetNotCaptured, Unknown, func(s subject) nodes { replaceTail(s, snapshots.Segment{}); return nil }},
-		{ruleUnreliableBackoff, Unknown, func(s subject) nodes { s.sequencerInBackoff[0], s.hasFlakyNode = true, true; return nil }},
+		{ruleUnreliableBackoff, Unknown, func(s subject) nodes {
+			s.sequencerInBackoff[0], s.hasFlakyNode = true, true
+			return nil
+		}},
 		{ruleMaintenanceMode, Unknown, func(s subject) nodes {
 			s.state.Replicas, s.hasDisabledScheduler, s.Node(s.others[0]).SchedulerDisabled = nodes{1, 2, 3}, true, true
 			return nodes{s.state.Leader}
@@ -197,12 +230,19 @@ func TestQueryRules(t *testing.T) {
 			s.state.recentlyApplied = false
 			s.others = slices.DeleteFunc(nodes{1, 2, 3}, func(id cluster.NodeID) bool { return id == s.state.Leader })
 			failing := row.prepare(s)
-			got, decisions := e.Scenarios().Without(failing...)[0].trace(func(s *Scenario) Tristate { return s.PartitionAvailable(0) })
-			if applied := slices.Contains(decisions, decision{row.rule, row.want}); got != row.want || !applied {
-				t.Errorf("got %v (by this rule: %t), want %v", got, applied, row.want)
+			scenario := e.Scenarios().Without(failing...)[0]
+			got, decisions := scenario.trace(func(s *Scenario) Tristate { return s.PartitionAvailable(0) })
+			if got != row.want {
+				t.Errorf("without %v, PartitionAvailable(0) = %v, want %v", failing, got, row.want)
 			}
-			if row.rule.Source == "" || row.want == Unknown && row.rule.Doubt == "" {
-				t.Error("the rule lacks a source or a sentence for its unknown result")
+			if !slices.Contains(decisions, decision{row.rule, row.want}) {
+				t.Errorf("the trace of PartitionAvailable(0) lacks the decision %v by this rule", row.want)
+			}
+			if row.rule.Source == "" {
+				t.Error("the rule has no Source")
+			}
+			if row.want == Unknown && row.rule.Doubt == "" {
+				t.Error("the rule has no Doubt to explain its unknown result")
 			}
 		})
 	}
@@ -219,7 +259,7 @@ func TestSnapshotsReadable_UnknownAfterRepositoryError(t *testing.T) {
 		e.LeaderStatus(0).ArchivedLSN = 1
 		s.UnresolvedErrors = []serverlog.Message{{Kind: kind}}
 		if got := e.snapshotsReadable(0); got != want {
-			t.Errorf("after an error of kind %v: got %v, want %v", kind, got, want)
+			t.Errorf("after an error of kind %v, snapshotsReadable(0) = %v, want %v", kind, got, want)
 		}
 	}
 }
@@ -228,15 +268,20 @@ func TestSnapshotsReadable_UnknownAfterRepositoryError(t *testing.T) {
 // across zones, one log server without a location makes that selection fail.
 func TestNextSegmentWritable_NotWithUnlocatedLogServer(t *testing.T) {
 	for isLocated, want := range map[bool]Tristate{true: Yes, false: No} {
-		s := testcapture.ReadFile(t, captureDir+"network/zones-1-whole.txtar")
-		if !isLocated {
-			s.EffectiveMetadata().Nodes.Get(1).Location = cluster.Location{}
-		}
-		e := NewEvidence(s)
-		scenario := e.Scenarios().Without(1)[0]
-		c := &scenario.components[0]
-		if got := scenario.nextSegmentWritable(c, e.logState(0)); got != want || c.canPlaceSegment != Yes {
-			t.Errorf("N1 has a location: %t. Got %v, want %v. The others suffice: %v", isLocated, got, want, c.canPlaceSegment)
-		}
+		t.Run(fmt.Sprintf("located=%t", isLocated), func(t *testing.T) {
+			s := testcapture.ReadFile(t, captureDir+"network/zones-1-whole.txtar")
+			if !isLocated {
+				s.EffectiveMetadata().Nodes.Get(1).Location = cluster.Location{}
+			}
+			e := NewEvidence(s)
+			scenario := e.Scenarios().Without(1)[0]
+			c := &scenario.components[0]
+			if got := scenario.nextSegmentWritable(c, e.logState(0)); got != want {
+				t.Errorf("without N1, nextSegmentWritable(log 0) = %v, want %v", got, want)
+			}
+			if c.canPlaceSegment != Yes {
+				t.Errorf("canPlaceSegment = %v, want yes, because the other log servers suffice", c.canPlaceSegment)
+			}
+		})
 	}
 }

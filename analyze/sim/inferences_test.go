@@ -97,19 +97,23 @@ func TestInferences(t *testing.T) {
 		tested[row.rule] = true
 		t.Run(row.rule.Name, func(t *testing.T) {
 			if facts := inferredFacts(NewEvidence(row.capture)); !slices.Contains(facts, row.fact) {
-				t.Errorf("%q is not among %q", row.fact, facts)
+				t.Errorf("the inferred facts are %q, want %q among them", facts, row.fact)
 			}
 			if slices.Contains(inferredFacts(evidenceWithout(row.capture, row.rule)), row.fact) {
 				t.Errorf("%q is inferred without the rule too", row.fact)
 			}
-			if release := row.capture.Release().String(); row.rule.MeasuredOn != nil && !slices.Contains(row.rule.MeasuredOn, release) {
+			release := row.capture.Release().String()
+			if row.rule.MeasuredOn != nil && !slices.Contains(row.rule.MeasuredOn, release) {
 				t.Errorf("the capture is of Restate %s, but the rule was measured on %v", release, row.rule.MeasuredOn)
 			}
 		})
 	}
 	for _, step := range inferences {
-		if !tested[step.rule] || step.rule.Source == "" {
-			t.Errorf("%s lacks a row or a source", step.rule.Name)
+		if !tested[step.rule] {
+			t.Errorf("%s has no row in this test", step.rule.Name)
+		}
+		if step.rule.Source == "" {
+			t.Errorf("%s has no Source", step.rule.Name)
 		}
 	}
 }

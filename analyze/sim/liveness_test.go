@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -17,40 +18,52 @@ import (
 func TestToleratedFailures_CountsOnlyForUndisturbedSegment(t *testing.T) {
 	c := testcluster.Cluster{Nodes: 5, Logs: 1, Segments: 1}
 	for name, disturb := range map[string]func(*ClusterEvidence){
-		"":        func(*ClusterEvidence) {},
-		"sealed":  func(e *ClusterEvidence) { e.logState(0).sealedOn = []cluster.NodeID{1} },
-		"backoff": func(e *ClusterEvidence) { e.sequencerInBackoff = map[cluster.LogID]bool{0: true} },
+		"undisturbed": func(*ClusterEvidence) {},
+		"sealed":      func(e *ClusterEvidence) { e.logState(0).sealedOn = []cluster.NodeID{1} },
+		"backoff":     func(e *ClusterEvidence) { e.sequencerInBackoff = map[cluster.LogID]bool{0: true} },
 	} {
-		s, err := load.ReadFS("generated", c.FS(), c.MetadataFiles()...)
-		if err != nil {
-			t.Fatal(err)
-		}
-		e := NewEvidence(s)
-		disturb(e)
-		if got := e.Scenarios().ToleratedFailures(0) > 0; got != (name == "") {
-			t.Errorf("%q: got %t", name, got)
-		}
+		t.Run(name, func(t *testing.T) {
+			s, err := load.ReadFS("generated", c.FS(), c.MetadataFiles()...)
+			if err != nil {
+				t.Fatal(err)
+			}
+			e := NewEvidence(s)
+			disturb(e)
+			if got, wantAny := e.Scenarios().ToleratedFailures(0), name == "undisturbed"; (got > 0) != wantAny {
+				t.Errorf("ToleratedFailures(log 0) = %d, want more than 0: %t", got, wantAny)
+			}
+		})
 	}
 }
 
 // N1 considers both its peers dead, although they served reads. That is a pause of N1 only with
 // respect to the nodes that the last view has as alive.
 func TestDropTransientVerdicts_NeedsBothNodesAliveAtEnd(t *testing.T) {
-	for failed, want := range map[cluster.NodeID][2]Tristate{0: {Yes, Yes}, 1: {No, No}, 3: {Yes, No}} {
-		s := readCapture(t, "progress/reads-time-out")
-		e := NewEvidence(s)
-		clear(e.observed.seenAlive)
-		for i := range e.NodeStates {
-			node := &e.NodeStates[i]
-			node.FailureReason, e.links[0][i] = "", link{canConnect: Yes, considersAlive: No}
-			if s.Live.Node(node.ID).State = evidence.Alive; node.ID == failed {
-				s.Live.Node(node.ID).State = evidence.Dead
+	for name, test := range map[string]struct {
+		deadAtEnd cluster.NodeID
+		want      [2]Tristate // whether N1 considers N2 and N3 alive
+	}{
+		"all are alive":        {want: [2]Tristate{Yes, Yes}},
+		"the observer is dead": {deadAtEnd: 1, want: [2]Tristate{No, No}},
+		"a peer is dead":       {deadAtEnd: 3, want: [2]Tristate{Yes, No}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := testcapture.ReadFile(t, captureDir+"progress/reads-time-out.txtar")
+			e := NewEvidence(s)
+			clear(e.observed.seenAlive)
+			for i := range e.NodeStates {
+				node := &e.NodeStates[i]
+				node.FailureReason, e.links[0][i] = "", link{canConnect: Yes, considersAlive: No}
+				s.Live.Node(node.ID).State = evidence.Alive
+				if node.ID == test.deadAtEnd {
+					s.Live.Node(node.ID).State = evidence.Dead
+				}
 			}
-		}
-		e.dropTransientVerdicts()
-		if got := [2]Tristate{e.links[0][1].considersAlive, e.links[0][2].considersAlive}; got != want {
-			t.Errorf("%v is dead at the end: N1 considers its peers alive: %v, want %v", failed, got, want)
-		}
+			e.dropTransientVerdicts()
+			if got := [2]Tristate{e.links[0][1].considersAlive, e.links[0][2].considersAlive}; got != test.want {
+				t.Errorf("N1 considers N2 and N3 alive: %v, want %v", got, test.want)
+			}
+		})
 	}
 }
 
@@ -65,16 +78,20 @@ func TestHasLoggedClockOffset_ConcernsWriterAndPeer(t *testing.T) {
 		logged(serverlog.PeerClockAhead, 1, 2), logged(serverlog.PeerDead, 1, 3),
 	}}}
 	for id, want := range map[cluster.NodeID]bool{1: true, 2: true, 3: false} {
-		if e.hasLoggedClockOffset(id) != want {
-			t.Errorf("%v: got %t", id, !want)
+		if got := e.hasLoggedClockOffset(id); got != want {
+			t.Errorf("hasLoggedClockOffset(%v) = %t, want %t", id, got, want)
 		}
 	}
 }
 
 func TestEstimateClockLead_UnknownWithoutLiveState(t *testing.T) {
 	e := &ClusterEvidence{Capture: evidence.FromMetadata(new(snapshots.Snapshot))}
-	if lead, known := e.estimateClockLead(1); known || lead != 0 {
-		t.Errorf("got %v, %t", lead, known)
+	lead, known := e.estimateClockLead(1)
+	if known {
+		t.Error("estimateClockLead(N1) reports a known lead, want unknown")
+	}
+	if lead != 0 {
+		t.Errorf("estimateClockLead(N1) = %v, want 0", lead)
 	}
 }
 

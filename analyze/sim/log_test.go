@@ -25,16 +25,18 @@ func TestLogOutlook(t *testing.T) {
 		"no write quorum, sequencer gone": {2, nodes{2, 3}, true, LogOutlook{No, Yes, Unknown, Unknown}},
 		"unreadable replication":          {0, nodes{1, 2, 3}, false, LogOutlook{Unknown, Unknown, Unknown, Unknown}},
 	} {
-		s := testcapture.ReadFile(t, captureDir+"network/cut-one-node-1-whole.txtar")
-		metadata := s.EffectiveMetadata()
-		tail := metadata.Logs.Get(0).Tail()
-		tail.Placement, tail.Sequencer = new(*tail.Placement), metadata.Nodes.Get(1).Generation
-		tail.Placement.Nodeset, tail.Placement.Replication = row.nodeset, cluster.Replication{Node: row.copies}
-		if row.restarted {
-			metadata.Nodes.Get(1).Generation.Generation++
-		}
-		if got := NewEvidence(s).Scenarios().Without(3)[0].LogOutlook(0); got != row.want {
-			t.Errorf("%s: got %+v, want %+v", name, got, row.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			s := testcapture.ReadFile(t, captureDir+"network/cut-one-node-1-whole.txtar")
+			metadata := s.EffectiveMetadata()
+			tail := metadata.Logs.Get(0).Tail()
+			tail.Placement, tail.Sequencer = new(*tail.Placement), metadata.Nodes.Get(1).Generation
+			tail.Placement.Nodeset, tail.Placement.Replication = row.nodeset, cluster.Replication{Node: row.copies}
+			if row.restarted {
+				metadata.Nodes.Get(1).Generation.Generation++
+			}
+			if got := NewEvidence(s).Scenarios().Without(3)[0].LogOutlook(0); got != row.want {
+				t.Errorf("without N3, LogOutlook(0) = %+v, want %+v", got, row.want)
+			}
+		})
 	}
 }

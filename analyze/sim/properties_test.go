@@ -7,9 +7,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/testing/property"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 )
 
 // improvesByException reports whether after, the decisions with one more failed node, include an
@@ -41,8 +45,8 @@ func TestWithout_NeverImprovesConnectedCluster(t *testing.T) {
 					case improvesByException(decisions[fewer], decisions[more]):
 						excepted++
 					default:
-						t.Errorf("%s, %s: %v without %v, but %v without %v", name, q.name, results[fewer], sets[fewer],
-							results[more], sets[more])
+						t.Errorf("%s: %s improves from %v without %v to %v without %v",
+							name, q.name, results[fewer], sets[fewer], results[more], sets[more])
 					}
 				}
 			}
@@ -134,12 +138,17 @@ func TestWhyUnknown_ExplainsExactlyTheUnknownResults(t *testing.T) {
 			for _, q := range questionsAbout(e) {
 				result, reasons := scenarios.Unanimous(q.query), scenarios.WhyUnknown(q.query)
 				if (result == Unknown) != (len(reasons) > 0) {
-					t.Errorf("%s without %v, %s: %v with %d reasons", name, set, q.name, result, len(reasons))
+					t.Errorf("%s without %v: %s is %v with %d reasons, want reasons exactly if it is unknown",
+						name, set, q.name, result, len(reasons))
 				}
 				for _, reason := range reasons {
 					explained++
-					if reason.Rule.Doubt == "" || strings.Contains(reason.Rule.Doubt, "{nodes}") != (len(reason.Nodes) > 0) {
-						t.Errorf("%s: %s has the sentence %q and the nodes %v", name, reason.Rule.Name, reason.Rule.Doubt, reason.Nodes)
+					rule := reason.Rule
+					if rule.Doubt == "" {
+						t.Errorf("%s: %s has no Doubt to explain its unknown result", name, rule.Name)
+					}
+					if want := len(reason.Nodes) > 0; strings.Contains(rule.Doubt, "{nodes}") != want {
+						t.Errorf("%s: the Doubt of %s is %q, want {nodes} in it: %t", name, rule.Name, rule.Doubt, want)
 					}
 				}
 			}
@@ -151,13 +160,19 @@ func TestWhyUnknown_ExplainsExactlyTheUnknownResults(t *testing.T) {
 }
 
 func TestNewEvidence_LeavesObservationsUnchanged(t *testing.T) {
+	allFields := cmp.Options{
+		cmp.Exporter(func(reflect.Type) bool { return true }),
+		// Each observation points to its source document. Comparing their content takes minutes.
+		cmpopts.EquateComparable(new(documents.Document)),
+	}
 	forEachCapture(t, func(name string, e *ClusterEvidence) {
-		raw := slices.Clone(e.Capture.Observations)
-		e = NewEvidence(e.Capture)
 		first := []cluster.NodeID{e.NodeStates[0].ID}
 		e.Scenarios().Without(first...).AfterRepair(&lint.Repair{Nodes: first})
-		if !reflect.DeepEqual(raw, e.Capture.Observations) || !reflect.DeepEqual(e.observed, e.collectObservations()) {
-			t.Errorf("%s: the observations were modified", name)
+		if diff := cmp.Diff(loadedObservations[name], e.Capture.Observations, allFields); diff != "" {
+			t.Errorf("%s: the observations of the capture changed (-want +got):\n%s", name, diff)
+		}
+		if diff := cmp.Diff(e.collectObservations(), e.observed, allFields); diff != "" {
+			t.Errorf("%s: the collected observations changed (-want +got):\n%s", name, diff)
 		}
 	})
 }

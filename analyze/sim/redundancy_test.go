@@ -89,9 +89,13 @@ func TestLogWritable_CountingAgreesWithSimulation(t *testing.T) {
 				}
 				for i := range scenarios {
 					want, _ := references[i].trace(func(s *Scenario) Tristate { return s.LogWritable(log.ID) })
-					if got := scenarios[i].LogWritable(log.ID); got != want || survives && want != Yes {
-						t.Fatalf("cluster %d without %v: log %d is writable: %v, want %v; survives any failure: %t",
-							round, failed, log.ID, got, want, survives)
+					if got := scenarios[i].LogWritable(log.ID); got != want {
+						t.Fatalf("cluster %d without %v: LogWritable(%d) = %v, want %v",
+							round, failed, log.ID, got, want)
+					}
+					if survives && want != Yes {
+						t.Fatalf("cluster %d: ToleratedFailures(%d) > 0, but without %v the log is writable: %v",
+							round, log.ID, failed, want)
 					}
 				}
 			}

@@ -25,14 +25,17 @@ func TestHasServingRoles(t *testing.T) {
 		{"disabled worker", node(2, both, "disabled"), Unknown},
 		{"unreadable entry", `[2,7]`, Unknown},
 	} {
-		config := `{"version":2,"cluster_name":"c","name_lookup":{"n1":1,"n2":2},"nodes":[` +
-			node(1, both, "active") + "," + test.remaining + "]}"
-		capture, err := load.ReadFS("test", fstest.MapFS{"nodes.json": {Data: []byte(config)}}, "nodes.json")
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := NewEvidence(capture).Scenarios().Without(1).Unanimous((*Scenario).HasServingRoles); got != test.want {
-			t.Errorf("%s: got %v, want %v", test.name, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			config := `{"version":2,"cluster_name":"c","name_lookup":{"n1":1,"n2":2},"nodes":[` +
+				node(1, both, "active") + "," + test.remaining + "]}"
+			capture, err := load.ReadFS("test", fstest.MapFS{"nodes.json": {Data: []byte(config)}}, "nodes.json")
+			if err != nil {
+				t.Fatal(err)
+			}
+			got := NewEvidence(capture).Scenarios().Without(1).Unanimous((*Scenario).HasServingRoles)
+			if got != test.want {
+				t.Errorf("without N1, HasServingRoles() = %v, want %v", got, test.want)
+			}
+		})
 	}
 }

@@ -65,7 +65,7 @@ func TestLossWithout_AgreesWithExhaustiveSearch(t *testing.T) {
 				got[effect] = true
 			}
 			if want := exhaustiveEffects(before, scenarios.Without(failed...)); !maps.Equal(got, want) {
-				t.Fatalf("seed %d, without %v: got %v, want %v", seed, failed, got, want)
+				t.Fatalf("seed %d: LossWithout(%v) has the effects %v, want %v", seed, failed, got, want)
 			}
 			if loss.IsCertain() && len(m.affectedParts(m.baseline.Without(failed...), failed)) < len(m.parts) {
 				foundByIndex++
@@ -115,10 +115,21 @@ func TestCandidatePool_SampleDecidesLikeAllCandidates(t *testing.T) {
 
 func TestLossWithout_IsIncompleteBeyondTheBudget(t *testing.T) {
 	m, budget := NewSimulator(NewEvidence(readCapture(t, "network/cut-one-node-1-whole")).Scenarios()), &Budget{maxWork}
-	if loss := m.LossWithout(budget, 1, 2); !loss.Metadata || loss.Incomplete {
-		t.Errorf("within the budget: %+v", loss)
+	within := m.LossWithout(budget, 1, 2) // spends the rest of the budget
+	if !within.Metadata {
+		t.Error("within the budget, LossWithout(N1, N2).Metadata = false, want true")
 	}
-	if loss := m.LossWithout(budget, 3); !loss.Incomplete || !loss.Uncertain || !loss.LeavesUnknown() {
-		t.Errorf("beyond the budget: %+v", loss)
+	if within.Incomplete {
+		t.Error("within the budget, LossWithout(N1, N2).Incomplete = true, want false")
+	}
+	beyond := m.LossWithout(budget, 3)
+	if !beyond.Incomplete {
+		t.Error("beyond the budget, LossWithout(N3).Incomplete = false, want true")
+	}
+	if !beyond.Uncertain {
+		t.Error("beyond the budget, LossWithout(N3).Uncertain = false, want true")
+	}
+	if !beyond.LeavesUnknown() {
+		t.Error("beyond the budget, LossWithout(N3).LeavesUnknown() = false, want true")
 	}
 }
