@@ -104,11 +104,18 @@ func TestSafety_Decisions(t *testing.T) {
 		{"local log of a single node", all(singleNode, local), safe, no, nodeIDs{1}},
 		{"log in memory, moved", all(ofKind(0, snapshots.InMemory), replicaSet(2, 2)), atRisk, yes, nodeIDs{1, 2, 3}},
 	} {
-		p := modelAfter(t, row.change).Partition(0)
-		if p.Safety() != row.want || p.CanRebuild() != row.canRebuild || !slices.Equal(p.DisksToKeep(), row.keep) {
-			t.Errorf("%s: Safety, CanRebuild, DisksToKeep = %v, %v, %v, want %v, %v, %v",
-				row.name, p.Safety(), p.CanRebuild(), p.DisksToKeep(), row.want, row.canRebuild, row.keep)
-		}
+		t.Run(row.name, func(t *testing.T) {
+			p := modelAfter(t, row.change).Partition(0)
+			if got := p.Safety(); got != row.want {
+				t.Errorf("Safety() = %v, want %v", got, row.want)
+			}
+			if got := p.CanRebuild(); got != row.canRebuild {
+				t.Errorf("CanRebuild() = %v, want %v", got, row.canRebuild)
+			}
+			if got := p.DisksToKeep(); !slices.Equal(got, row.keep) {
+				t.Errorf("DisksToKeep() = %v, want %v", got, row.keep)
+			}
+		})
 	}
 }
 
@@ -169,9 +176,11 @@ func TestCovered_Decisions(t *testing.T) {
 		{"gap, single node did not report", all(singleNode, noReplicaRows), unknown},
 		{"gap, last worker of several", all(gap, sequencedBy(0, 3), onlyAdmin(2), onlyAdmin(3)), unknown},
 	} {
-		if got := modelAfter(t, row.change).Partition(0).Trimmed.Covered; got != row.want {
-			t.Errorf("%s: got %v, want %v", row.name, got, row.want)
-		}
+		t.Run(row.name, func(t *testing.T) {
+			if got := modelAfter(t, row.change).Partition(0).Trimmed.Covered; got != row.want {
+				t.Errorf("Trimmed.Covered = %v, want %v", got, row.want)
+			}
+		})
 	}
 }
 
@@ -213,9 +222,11 @@ func TestSnapshotAheadOfLog_Decisions(t *testing.T) {
 		{"far, leader applied one record of the segment", all(far, beginsAt(100)), true},
 		{"far, leader applied no record of the segment", all(far, beginsAt(101)), false},
 	} {
-		if got := modelAfter(t, row.change).Partition(0).SnapshotAheadOfLog; got != row.want {
-			t.Errorf("%s: got %t, want %t", row.name, got, row.want)
-		}
+		t.Run(row.name, func(t *testing.T) {
+			if got := modelAfter(t, row.change).Partition(0).SnapshotAheadOfLog; got != row.want {
+				t.Errorf("SnapshotAheadOfLog = %t, want %t", got, row.want)
+			}
+		})
 	}
 }
 
@@ -242,13 +253,18 @@ func TestMissing_Decisions(t *testing.T) {
 		{"an unreadable snapshot has all", all(snapshotAt(80), destination("null", 3)), 61, 80, nodeIDs{2}},
 		{"the records are trimmed", trimmedTo(80), 0, 0, nil},
 	} {
-		var got durability.Hole
-		if missing := modelAfter(t, recordsLost, row.change).Partition(0).Missing; missing != nil {
-			got = *missing
-		}
-		if got.First != row.first || got.Last != row.last || !slices.Equal(got.Unflushed, row.unflushed) {
-			t.Errorf("%s: got %v, unflushed on %v", row.name, got.Range, got.Unflushed)
-		}
+		t.Run(row.name, func(t *testing.T) {
+			var got durability.Hole
+			if missing := modelAfter(t, recordsLost, row.change).Partition(0).Missing; missing != nil {
+				got = *missing
+			}
+			if want := (durability.Range{First: row.first, Last: row.last}); got.Range != want {
+				t.Errorf("Missing.Range = %v, want %v", got.Range, want)
+			}
+			if !slices.Equal(got.Unflushed, row.unflushed) {
+				t.Errorf("Missing.Unflushed = %v, want %v", got.Unflushed, row.unflushed)
+			}
+		})
 	}
 }
 
@@ -296,9 +312,11 @@ func TestStartOn_Decisions(t *testing.T) {
 		{"local segment is in no snapshot", all(local, repositoryCaptured), fromSnapshot(no, 30)},
 		{"local segment is in the snapshot", all(local, snapshotAt(80)), fromSnapshot(yes, 80)},
 	} {
-		if got := modelAfter(t, row.change).Partition(0).StartOn(3); got != row.want {
-			t.Errorf("%s: got %+v, want %+v", row.name, got, row.want)
-		}
+		t.Run(row.name, func(t *testing.T) {
+			if got := modelAfter(t, row.change).Partition(0).StartOn(3); got != row.want {
+				t.Errorf("StartOn(N3) = %+v, want %+v", got, row.want)
+			}
+		})
 	}
 }
 
@@ -313,9 +331,11 @@ func TestIsActiveOn_Decisions(t *testing.T) {
 		"not reported": {noReplicaRows, false},
 		"foreign disk": {namesSequencer(0, 3, 2), false},
 	} {
-		if got := modelAfter(t, row.change).Partition(0).IsActiveOn(2); got != row.want {
-			t.Errorf("%s: got %t, want %t", name, got, row.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			if got := modelAfter(t, row.change).Partition(0).IsActiveOn(2); got != row.want {
+				t.Errorf("IsActiveOn(N2) = %t, want %t", got, row.want)
+			}
+		})
 	}
 }
 
@@ -336,10 +356,12 @@ func TestNeededSegments_Decisions(t *testing.T) {
 		{"local segment", ofKind(1, snapshots.Local), []int{1, 2}},
 		{"segment in memory", ofKind(1, snapshots.InMemory), []int{2}},
 	} {
-		p := modelAfter(t, threeSegments, snapshotAt(40), row.change).Partition(0)
-		if got := slices.Collect(p.NeededSegments()); !slices.Equal(got, row.want) {
-			t.Errorf("%s: got %v, want %v", row.name, got, row.want)
-		}
+		t.Run(row.name, func(t *testing.T) {
+			p := modelAfter(t, threeSegments, snapshotAt(40), row.change).Partition(0)
+			if got := slices.Collect(p.NeededSegments()); !slices.Equal(got, row.want) {
+				t.Errorf("NeededSegments() = %v, want %v", got, row.want)
+			}
+		})
 	}
 }
 
@@ -361,10 +383,12 @@ func TestCanReadLog_Decisions(t *testing.T) {
 		{"local segment, all workers are up", ofKind(1, snapshots.Local), nodeIDs{1, 2, 3}, yes},
 		{"local segment, a worker is down", ofKind(1, snapshots.Local), nodeIDs{1, 2}, unknown},
 	} {
-		isUp := func(id cluster.NodeID) bool { return slices.Contains(row.up, id) }
-		if got := modelAfter(t, threeSegments, row.change).Partition(0).CanReadLog(isUp); got != row.want {
-			t.Errorf("%s: got %v, want %v", row.name, got, row.want)
-		}
+		t.Run(row.name, func(t *testing.T) {
+			isUp := func(id cluster.NodeID) bool { return slices.Contains(row.up, id) }
+			if got := modelAfter(t, threeSegments, row.change).Partition(0).CanReadLog(isUp); got != row.want {
+				t.Errorf("CanReadLog(%v are up) = %v, want %v", row.up, got, row.want)
+			}
+		})
 	}
 }
 
@@ -373,18 +397,24 @@ func TestMayHaveNoCopy_Decisions(t *testing.T) {
 		change               change
 		mayLack, mayHaveNone bool
 	}{
-		"healthy":               {unchanged, false, false},
-		"one lost":              {markedAsLost(2), true, false},
-		"two lost":              {markedAsLost(2, 3), true, true},
-		"one foreign":           {namesSequencer(0, 3, 2), true, false},
-		"one foreign, one lost": {all(namesSequencer(0, 3, 2), markedAsLost(3)), true, true},
+		"healthy":     {change: unchanged},
+		"one lost":    {change: markedAsLost(2), mayLack: true},
+		"two lost":    {change: markedAsLost(2, 3), mayLack: true, mayHaveNone: true},
+		"one foreign": {change: namesSequencer(0, 3, 2), mayLack: true},
+		"one foreign, one lost": {
+			change: all(namesSequencer(0, 3, 2), markedAsLost(3)), mayLack: true, mayHaveNone: true,
+		},
 	} {
-		model := modelAfter(t, row.change)
-		open := model.Partition(0).Log.Tail()
-		mayLack, mayHaveNone := model.MayLackCopies(open), durability.MayHaveNoCopy(open, model.Members(open))
-		if mayLack != row.mayLack || mayHaveNone != row.mayHaveNone {
-			t.Errorf("%s: MayLackCopies, MayHaveNoCopy = %t, %t", name, mayLack, mayHaveNone)
-		}
+		t.Run(name, func(t *testing.T) {
+			model := modelAfter(t, row.change)
+			open := model.Partition(0).Log.Tail()
+			if got := model.MayLackCopies(open); got != row.mayLack {
+				t.Errorf("MayLackCopies(open segment) = %t, want %t", got, row.mayLack)
+			}
+			if got := durability.MayHaveNoCopy(open, model.Members(open)); got != row.mayHaveNone {
+				t.Errorf("MayHaveNoCopy(open segment) = %t, want %t", got, row.mayHaveNone)
+			}
+		})
 	}
 }
 
@@ -404,9 +434,11 @@ func TestMode_Decisions(t *testing.T) {
 		"one worker trims farther":    {onN2(durability.ReplicaSetOnly), durability.ReplicaSetOnly},
 		"one worker does not trim":    {onN2(durability.NoTrimming), durability.Balanced},
 	} {
-		if got := modelAfter(t, row.change).Mode; got != row.want {
-			t.Errorf("%s: got %s, want %s", name, got, row.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			if got := modelAfter(t, row.change).Mode; got != row.want {
+				t.Errorf("Mode = %s, want %s", got, row.want)
+			}
+		})
 	}
 }
 
@@ -417,7 +449,7 @@ func TestSegmentWith_FindsOnlyStoredRecords(t *testing.T) {
 		30: nil, 31: &chain[0], 41: &chain[1], 100: &chain[2], 101: nil,
 	} {
 		if got := p.SegmentWith(lsn); got != want {
-			t.Errorf("LSN %d: got %+v, want %+v", lsn, got, want)
+			t.Errorf("SegmentWith(%d) = %+v, want %+v", lsn, got, want)
 		}
 	}
 }

@@ -103,26 +103,33 @@ func TestVerdict_MatchesOracleAndNeverImprovesWhenACopyIsDestroyed(t *testing.T)
 				previousData = health.AtRisk
 			}
 			fail := func(problem string) {
-				t.Fatalf("seed %d: %s: verdict %d, data %s, after %q\n%+v", seed, problem, verdict, data, history, *truth)
+				t.Helper()
+				t.Fatalf("seed %d: Safety() = %v and data is %s, but %s, after %q\n%+v",
+					seed, verdict, data, problem, history, *truth)
 			}
+			showsAll := showsSnapshot && showsTail
 			switch {
 			case verdict == durability.Safe && !rebuildable:
 				fail("no replica can be built")
 			case verdict == durability.Lost && !lost:
 				fail("every record still exists")
-			case showsSnapshot && showsTail && (verdict == durability.Undecided || rebuildable && verdict != durability.Safe):
+			case showsAll && verdict == durability.Undecided:
 				fail("the capture shows the answer")
-			case showsSnapshot && showsTail && lost && truth.nodes == len(truth.replicas) && verdict != durability.Lost:
+			case showsAll && rebuildable && verdict != durability.Safe:
+				fail("the capture shows that a replica can be built")
+			case showsAll && lost && truth.nodes == len(truth.replicas) && verdict != durability.Lost:
 				fail("a record exists nowhere, and there is no former replica")
-			case verdict < previous, showsSnapshot && slices.Index(bySeverity, data) < slices.Index(bySeverity, previousData):
-				fail("the verdict improved")
+			case verdict < previous:
+				fail(fmt.Sprintf("Safety() was %v with one more copy", previous))
+			case showsSnapshot && slices.Index(bySeverity, data) < slices.Index(bySeverity, previousData):
+				fail(fmt.Sprintf("data was %s with one more copy", previousData))
 			}
 			seen[verdict]++
 			previous, previousData, history = verdict, data, append(history, truth.destroyCopy(random))
 		}
 	}
 	if len(seen) != 4 {
-		t.Errorf("some verdicts never occurred: %v", seen)
+		t.Errorf("the verdicts occurred with the counts %v, want all four", seen)
 	}
 }
 
@@ -133,10 +140,10 @@ func TestAssess_LossIsProvenOnlyIfStartingReplicaIsOverdue(t *testing.T) {
 		{base: 51, end: 101, sequencer: 1, stored: map[int]int{1: 50, 2: 50}},
 	}}
 	if got := health.Assess(truth.capture(t)).Data; got != health.AtRisk {
-		t.Errorf("without start times: got %s, want %s", got, health.AtRisk)
+		t.Errorf("without start times, data is %s, want %s", got, health.AtRisk)
 	}
 	if got := health.Assess(truth.captureWithStartTimes(t)).Data; got != health.Lost {
-		t.Errorf("with start times: got %s, want %s", got, health.Lost)
+		t.Errorf("with start times, data is %s, want %s", got, health.Lost)
 	}
 }
 
@@ -171,20 +178,22 @@ func TestCheck_HealthyClusterHasNoErrorInAnyMode(t *testing.T) {
 	for _, mode := range modes {
 		for _, nodes := range []int{1, 2, 3} {
 			for _, snapshotEvidence := range []string{"no repository", "archived LSN", "latest.json", "leader restarted"} {
-				truth := healthyGroundTruth(nodes, mode, snapshotEvidence != "no repository")
-				truth.repositoryCaptured = snapshotEvidence == "latest.json"
-				if snapshotEvidence == "leader restarted" {
-					truth.archived = 0
-				}
-				result := invariant.Check(t, truth.capture(t), rules.All(), analyze.Options{})
-				if data := result.Health.Data; data == health.AtRisk || data == health.Lost {
-					t.Errorf("mode %q, %d nodes, %s: %s", mode, nodes, snapshotEvidence, facts.ConditionTexts(result.Health))
-				}
-				for _, f := range result.Findings {
-					if f.Severity == lint.Error {
-						t.Errorf("mode %q, %d nodes, %s: %s", mode, nodes, snapshotEvidence, f.Fingerprint)
+				t.Run(fmt.Sprintf("%s/%d nodes/%s", cmp.Or(mode, "default"), nodes, snapshotEvidence), func(t *testing.T) {
+					truth := healthyGroundTruth(nodes, mode, snapshotEvidence != "no repository")
+					truth.repositoryCaptured = snapshotEvidence == "latest.json"
+					if snapshotEvidence == "leader restarted" {
+						truth.archived = 0
 					}
-				}
+					result := invariant.Check(t, truth.capture(t), rules.All(), analyze.Options{})
+					if data := result.Health.Data; data != health.Safe && data != health.DataUnknown {
+						t.Errorf("data is %s, want safe or unknown: %s", data, facts.ConditionTexts(result.Health))
+					}
+					for _, f := range result.Findings {
+						if f.Severity == lint.Error {
+							t.Errorf("check reports the error %s, want none", f.Fingerprint)
+						}
+					}
+				})
 			}
 		}
 	}
@@ -193,24 +202,40 @@ func TestCheck_HealthyClusterHasNoErrorInAnyMode(t *testing.T) {
 // In the mode replica-set-only, a gap becomes an error as soon as one replica is below it.
 func TestVerdict_NewReplicaEndsTrimmingByDesign(t *testing.T) {
 	truth := healthyGroundTruth(3, durability.ReplicaSetOnly, false)
-	if p := newModel(truth.capture(t)).Partition(0); p.Safety() != durability.Safe || p.CanRebuild() != durability.No {
-		t.Fatalf("verdict is %d, CanRebuild is %d", p.Safety(), p.CanRebuild())
+	before := newModel(truth.capture(t)).Partition(0)
+	if got := before.Safety(); got != durability.Safe {
+		t.Fatalf("before the new replica, Safety() = %v, want %v", got, durability.Safe)
 	}
+	if got := before.CanRebuild(); got != durability.No {
+		t.Fatalf("before the new replica, CanRebuild() = %v, want no", got)
+	}
+
 	truth.replicas[3] = store{}
-	p := newModel(truth.capture(t)).Partition(0)
-	if p.Safety() != durability.AtRisk || !slices.Equal(p.DisksToKeep(), []cluster.NodeID{1, 2}) || p.Trimmed.String() != "LSNs 1 to 20" {
-		t.Errorf("verdict is %d, gap is %+v", p.Safety(), *p.Trimmed)
+	after := newModel(truth.capture(t)).Partition(0)
+	if got := after.Safety(); got != durability.AtRisk {
+		t.Errorf("Safety() = %v, want %v", got, durability.AtRisk)
+	}
+	if got, want := after.DisksToKeep(), []cluster.NodeID{1, 2}; !slices.Equal(got, want) {
+		t.Errorf("DisksToKeep() = %v, want %v", got, want)
+	}
+	if after.Trimmed == nil {
+		t.Fatal("Trimmed = nil, want a gap")
+	}
+	if got, want := after.Trimmed.String(), "LSNs 1 to 20"; got != want {
+		t.Errorf("Trimmed = %s, want %s", got, want)
 	}
 }
 
 // A capture withholds a value that may be a secret, and keeps its hash.
 func TestDestinations_WithheldValuesAreComparedByHash(t *testing.T) {
-	for hash, want := range map[uint64]durability.Destinations{7: durability.SharedDestination, 8: durability.DifferentDestinations} {
+	for hash, want := range map[uint64]durability.Destinations{
+		7: durability.SharedDestination, 8: durability.DifferentDestinations,
+	} {
 		s := healthyGroundTruth(2, durability.Balanced, true).capture(t)
 		settings := s.Live.SettingsOf(evidence.SettingSnapshotDestination)
 		settings[0].Value, settings[0].Hash, settings[1].Value, settings[1].Hash = "", 7, "", hash
 		if got := newModel(s).Destinations; got != want {
-			t.Errorf("with the hashes 7 and %d: got %v, want %v", hash, got, want)
+			t.Errorf("with the hashes 7 and %d, Destinations = %v, want %v", hash, got, want)
 		}
 	}
 }
@@ -218,16 +243,21 @@ func TestDestinations_WithheldValuesAreComparedByHash(t *testing.T) {
 // Both members of the open segment are lost. It begins at LSN 51.
 func TestPartition_OpenSegmentLacksOnlyAppliedRecords(t *testing.T) {
 	for applied, wantMissing := range map[int]bool{50: false, 51: true} {
-		truth := &groundTruth{
-			nodes: 4, dataLoss: map[int]bool{3: true, 4: true}, replicas: map[int]store{1: {applied: applied}},
-			segments: []segment{
-				{base: 1, end: 51, sequencer: 1, stored: map[int]int{1: 50, 2: 50}},
-				{base: 51, end: applied + 1, sequencer: 1, stored: map[int]int{3: 0, 4: 0}},
-			},
-		}
-		p := newModel(truth.capture(t)).Partition(0)
-		if (p.Missing != nil) != wantMissing || p.Safety() != durability.AtRisk {
-			t.Errorf("after LSN %d: missing %v, verdict %d", applied, p.Missing, p.Safety())
-		}
+		t.Run(fmt.Sprintf("applied up to %d", applied), func(t *testing.T) {
+			truth := &groundTruth{
+				nodes: 4, dataLoss: map[int]bool{3: true, 4: true}, replicas: map[int]store{1: {applied: applied}},
+				segments: []segment{
+					{base: 1, end: 51, sequencer: 1, stored: map[int]int{1: 50, 2: 50}},
+					{base: 51, end: applied + 1, sequencer: 1, stored: map[int]int{3: 0, 4: 0}},
+				},
+			}
+			p := newModel(truth.capture(t)).Partition(0)
+			if (p.Missing != nil) != wantMissing {
+				t.Errorf("Missing = %v, want missing records: %t", p.Missing, wantMissing)
+			}
+			if got := p.Safety(); got != durability.AtRisk {
+				t.Errorf("Safety() = %v, want %v", got, durability.AtRisk)
+			}
+		})
 	}
 }

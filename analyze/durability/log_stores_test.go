@@ -1,6 +1,7 @@
 package durability_test
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"testing"
@@ -91,18 +92,23 @@ func TestLogStores_Decisions(t *testing.T) {
 		{"members name two others", all(namesSequencer(1, 2, 2), namesSequencer(1, 3, 3)),
 			defects{2: foreign, 3: foreign}},
 	} {
-		model := modelAfter(t, threeSegments, trimmedTo(0), row.change)
-		got := make(defects)
-		for _, member := range model.Members(&model.Partition(0).Log.Segments[1]) {
-			if member.Defect != 0 {
-				got[member.Node] = member.Defect
+		t.Run(row.name, func(t *testing.T) {
+			model := modelAfter(t, threeSegments, trimmedTo(0), row.change)
+			got := make(defects)
+			for _, member := range model.Members(&model.Partition(0).Log.Segments[1]) {
+				if member.Defect != 0 {
+					got[member.Node] = member.Defect
+				}
 			}
-		}
-		stores := model.LogStores
-		listed := len(stores.Damaged) + len(stores.PossiblyEmptied) + len(stores.Foreign) + len(stores.Short)
-		if !maps.Equal(got, row.want) || listed != len(row.want) {
-			t.Errorf("%s: got %v, want %v: %+v", row.name, got, row.want, stores)
-		}
+			if !maps.Equal(got, row.want) {
+				t.Errorf("the defects of the members are %v, want %v", got, row.want)
+			}
+			stores := model.LogStores
+			listed := len(stores.Damaged) + len(stores.PossiblyEmptied) + len(stores.Foreign) + len(stores.Short)
+			if listed != len(row.want) {
+				t.Errorf("LogStores lists %d defects, want %d: %+v", listed, len(row.want), stores)
+			}
+		})
 	}
 }
 
@@ -123,18 +129,25 @@ func TestPossiblyEmptied_Decisions(t *testing.T) {
 			inCapture(func(c *evidence.Capture) { c.Logs.Get(0).TrimPoint.LSN = 40 })), false},
 		"has the newest": {all(stored(0, 40, 40, 0), stored(1, 40, 40, 0)), true},
 	} {
-		if got := modelAfter(t, fourSegments, row.change).LogStores.PossiblyEmptied[3] != nil; got != row.want {
-			t.Errorf("%s: got %t, want %t", name, got, row.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			if got := modelAfter(t, fourSegments, row.change).LogStores.PossiblyEmptied[3] != nil; got != row.want {
+				t.Errorf("N3 is possibly emptied: %t, want %t", got, row.want)
+			}
+		})
 	}
 }
 
 func TestLogStores_RestoredServerStillKnowsTheSequencer(t *testing.T) {
 	for isRestored, knowledge := range map[bool]change{false: unchanged, true: namesSequencer(0, 1, 1)} {
-		stores := modelAfter(t, stored(0, 50, 100, 100), knowledge).LogStores
-		if stores.Damaged[1] == nil || stores.Restored[1] != isRestored {
-			t.Errorf("restored: %t: got %+v", isRestored, stores)
-		}
+		t.Run(fmt.Sprintf("restored=%t", isRestored), func(t *testing.T) {
+			stores := modelAfter(t, stored(0, 50, 100, 100), knowledge).LogStores
+			if stores.Damaged[1] == nil {
+				t.Errorf("Damaged = %v, want N1 among them", stores.Damaged)
+			}
+			if got := stores.Restored[1]; got != isRestored {
+				t.Errorf("Restored[N1] = %t, want %t", got, isRestored)
+			}
+		})
 	}
 }
 
@@ -149,12 +162,14 @@ func TestDisputed_Decisions(t *testing.T) {
 		"one of them is foreign":          {all(dispute, namesSequencer(0, 2, 2)), nodeIDs{2, 3}},
 		"both are foreign":                {all(dispute, namesSequencer(0, 2, 2), namesSequencer(0, 3, 3)), nil},
 	} {
-		var got nodeIDs
-		for _, disputed := range modelAfter(t, threeSegments, row.change).LogStores.Disputed {
-			got = append(got, disputed.Members...)
-		}
-		if !slices.Equal(got, row.want) {
-			t.Errorf("%s: got %v, want %v", name, got, row.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			var got nodeIDs
+			for _, disputed := range modelAfter(t, threeSegments, row.change).LogStores.Disputed {
+				got = append(got, disputed.Members...)
+			}
+			if !slices.Equal(got, row.want) {
+				t.Errorf("the members that dispute a sequencer are %v, want %v", got, row.want)
+			}
+		})
 	}
 }

@@ -25,35 +25,45 @@ func TestStoreDefects_ReportsOnlyWhatIsProved(t *testing.T) {
 		"write-rejected-long-ago":      "",
 		"write-rejected-then-accepted": "",
 	} {
-		files := ruletest.FindCase(t, "metadata-store-unusable/"+name).Files
-		capture, err := load.ReadFS(name, files, ruletest.FileNames(files)...)
-		if err != nil {
-			t.Fatal(err)
-		}
-		var got integrity.StoreDefectKind
-		if defects := integrity.StoreDefects(capture); len(defects) > 0 {
-			got = defects[0].Kind
-		}
-		if got != want {
-			t.Errorf("%s: got %q, want %q", name, got, want)
-		}
+		t.Run(name, func(t *testing.T) {
+			files := ruletest.FindCase(t, "metadata-store-unusable/"+name).Files
+			capture, err := load.ReadFS(name, files, ruletest.FileNames(files)...)
+			if err != nil {
+				t.Fatal(err)
+			}
+			var got integrity.StoreDefectKind
+			if defects := integrity.StoreDefects(capture); len(defects) > 0 {
+				got = defects[0].Kind
+			}
+			if got != want {
+				t.Errorf("the first of StoreDefects() has the kind %q, want %q", got, want)
+			}
+		})
 	}
 }
 
 func TestOriginMismatch_IgnoresMissingValues(t *testing.T) {
 	capture := testcapture.Open(t, "exports/healthy-3node-1.7.12")
-	for _, test := range []struct {
-		origin            repository.Origin
-		name, fingerprint bool
+	own := repository.Origin{ClusterName: capture.Nodes.ClusterName, Fingerprint: capture.Nodes.Fingerprint}
+	for name, test := range map[string]struct {
+		origin                          repository.Origin
+		nameDiffers, fingerprintDiffers bool
 	}{
-		{repository.Origin{}, false, false},
-		{repository.Origin{ClusterName: capture.Nodes.ClusterName, Fingerprint: capture.Nodes.Fingerprint}, false, false},
-		{repository.Origin{ClusterName: "other"}, true, false},
-		{repository.Origin{Fingerprint: 77}, false, true},
+		"no values":         {},
+		"same cluster":      {origin: own},
+		"other name":        {origin: repository.Origin{ClusterName: "other"}, nameDiffers: true},
+		"other fingerprint": {origin: repository.Origin{Fingerprint: 77}, fingerprintDiffers: true},
 	} {
-		name, fingerprint := integrity.OriginMismatch(capture, &test.origin)
-		if name != test.name || fingerprint != test.fingerprint {
-			t.Errorf("%+v: got %t and %t", test, name, fingerprint)
-		}
+		t.Run(name, func(t *testing.T) {
+			nameDiffers, fingerprintDiffers := integrity.OriginMismatch(capture, &test.origin)
+			if nameDiffers != test.nameDiffers {
+				t.Errorf("OriginMismatch(%+v): the name differs: %t, want %t",
+					test.origin, nameDiffers, test.nameDiffers)
+			}
+			if fingerprintDiffers != test.fingerprintDiffers {
+				t.Errorf("OriginMismatch(%+v): the fingerprint differs: %t, want %t",
+					test.origin, fingerprintDiffers, test.fingerprintDiffers)
+			}
+		})
 	}
 }

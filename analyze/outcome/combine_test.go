@@ -7,17 +7,21 @@ import (
 func TestCombine_KeepsFirstOfEqualPrecedence(t *testing.T) {
 	partial, failedExport := Unchecked(PartialExport, "a"), Unchecked(FailedExport, "b")
 	for _, test := range []struct {
+		name  string
 		parts []Outcome
 		want  Outcome
 	}{
-		{nil, Outcome{State: Passed}},
-		{[]Outcome{Fail("a"), Fail("b")}, Outcome{State: Failed, Reason: "a"}},
-		{[]Outcome{partial, failedExport}, Outcome{NotChecked, PartialExport, "a"}},
-		{[]Outcome{partial, failedExport, Fail("c")}, Outcome{Failed, PartialExport, "c; not checked: a"}},
+		{"no parts", nil, Outcome{State: Passed}},
+		{"two failures", []Outcome{Fail("a"), Fail("b")}, Outcome{State: Failed, Reason: "a"}},
+		{"two unchecked", []Outcome{partial, failedExport}, Outcome{NotChecked, PartialExport, "a"}},
+		{"two unchecked and a failure", []Outcome{partial, failedExport, Fail("c")},
+			Outcome{Failed, PartialExport, "c; not checked: a"}},
 	} {
-		if got := Combine(test.parts...); got != test.want {
-			t.Errorf("%q: got %#v, want %#v", test.parts, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			if got := Combine(test.parts...); got != test.want {
+				t.Errorf("Combine(%q) = %#v, want %#v", test.parts, got, test.want)
+			}
+		})
 	}
 }
 
@@ -26,7 +30,7 @@ func TestOutcome_String(t *testing.T) {
 		"passed": Pass(), "failed: why": Fail("why"), "not checked: why": Unchecked(Crashed, "why"),
 	} {
 		if got := o.String(); got != want {
-			t.Errorf("got %q, want %q", got, want)
+			t.Errorf("%#v.String() = %q, want %q", o, got, want)
 		}
 	}
 }
