@@ -11,91 +11,153 @@ import (
 )
 
 func TestAddGap_MarksOnlyDamage(t *testing.T) {
-	for gap, want := range map[documents.Gap]struct{ damaged, unreadableFile bool }{
-		{Empty: true}:                  {true, true},
-		{KeyNotFound: true}:            {},
-		{CompactEncoding: true}:        {},
-		{Kind: documents.RuleBook}:     {},
-		{Cause: documents.Skipped}:     {},
-		{Cause: documents.Undecodable}: {},
-		{Cause: documents.Unsupported}: {unreadableFile: true},
+	for name, test := range map[string]struct {
+		gap                documents.Gap
+		wantDamaged        bool
+		wantUnreadableFile bool // which may be intact, in an unsupported format
+	}{
+		"empty file":           {gap: documents.Gap{Empty: true}, wantDamaged: true, wantUnreadableFile: true},
+		"key not found":        {gap: documents.Gap{KeyNotFound: true}},
+		"compact encoding":     {gap: documents.Gap{CompactEncoding: true}},
+		"rule book":            {gap: documents.Gap{Kind: documents.RuleBook}},
+		"skipped file":         {gap: documents.Gap{Cause: documents.Skipped}},
+		"undecodable segments": {gap: documents.Gap{Cause: documents.Undecodable}},
+		"unsupported format":   {gap: documents.Gap{Cause: documents.Unsupported}, wantUnreadableFile: true},
 	} {
-		builder := builderOf()
-		builder.AddGap(gap)
-		if s := builder.Snapshot(); s.Gaps[0].Damaged != want.damaged || s.HasDamagedFiles() != want.unreadableFile {
-			t.Errorf("%#v: want %+v", gap, want)
-		}
+		t.Run(name, func(t *testing.T) {
+			builder := builderOf()
+			builder.AddGap(test.gap)
+			s := builder.Snapshot()
+			if got := s.Gaps[0].Damaged; got != test.wantDamaged {
+				t.Errorf("gap.Damaged = %t, want %t", got, test.wantDamaged)
+			}
+			if got := s.HasDamagedFiles(); got != test.wantUnreadableFile {
+				t.Errorf("HasDamagedFiles() = %t, want %t", got, test.wantUnreadableFile)
+			}
+		})
 	}
 }
 
+// A document that exceeds a limit of restate-lint is unreadable, but may be intact.
 func TestAdd_ExceededLimitIsNoDamage(t *testing.T) {
-	for err, want := range map[error]bool{text.ErrTruncated: true, text.ErrTooMany: false} {
-		pending := pendingOf(`{"nodes":[`, "")
-		pending.ReadErr = err
-		builder := builderOf()
-		builder.Add(pending)
-		if gap := builder.Snapshot().Gaps[0]; gap.Damaged != want || !gap.IsUnreadable() {
-			t.Errorf("%v: got %#v", err, gap)
-		}
+	for name, test := range map[string]struct {
+		readErr     error
+		wantDamaged bool
+	}{
+		"truncated":         {readErr: text.ErrTruncated, wantDamaged: true},
+		"too many elements": {readErr: text.ErrTooMany, wantDamaged: false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			incomplete := pendingOf(`{"nodes":[`, "")
+			incomplete.ReadErr = test.readErr
+			builder := builderOf()
+			builder.Add(incomplete)
+
+			gap := builder.Snapshot().Gaps[0]
+			if gap.Damaged != test.wantDamaged {
+				t.Errorf("gap.Damaged = %t, want %t", gap.Damaged, test.wantDamaged)
+			}
+			if !gap.IsUnreadable() {
+				t.Error("gap.IsUnreadable() = false, want true")
+			}
+		})
 	}
 }
 
 func TestAdd_KeepsHighestVersionInAnyOrder(t *testing.T) {
-	for fields, inUse := range map[string]func(*Snapshot) *documents.Document{
-		`"cluster_name":"c","nodes":[]`: func(s *Snapshot) *documents.Document { return s.Nodes.Document },
-		`"logs":[]`:                     func(s *Snapshot) *documents.Document { return s.Logs.Document },
-		`"num_partitions":1`:            func(s *Snapshot) *documents.Document { return s.Partitions.Document },
-		`"services":{}`:                 func(s *Snapshot) *documents.Document { return s.Schema },
-		`"leader_metadata":{"partition_id":0,"node_id":[1,1]}`: func(s *Snapshot) *documents.Document {
-			return s.Epoch(0).Document
+	for kind, test := range map[string]struct {
+		fields string // the JSON fields by which the kind is recognized
+		inUse  func(*Snapshot) *documents.Document
+	}{
+		"nodes":      {`"cluster_name":"c","nodes":[]`, func(s *Snapshot) *documents.Document { return s.Nodes.Document }},
+		"logs":       {`"logs":[]`, func(s *Snapshot) *documents.Document { return s.Logs.Document }},
+		"partitions": {`"num_partitions":1`, func(s *Snapshot) *documents.Document { return s.Partitions.Document }},
+		"schema":     {`"services":{}`, func(s *Snapshot) *documents.Document { return s.Schema }},
+		"epoch": {
+			`"leader_metadata":{"partition_id":0,"node_id":[1,1]}`,
+			func(s *Snapshot) *documents.Document { return s.Epoch(0).Document },
 		},
 	} {
-		older := `{"version":1,"twice":1,"twice":1,` + fields + `}`
-		newer := `{"version":2,` + fields + `}`
-		for _, s := range []*Snapshot{snapshotOf(older, newer, newer), snapshotOf(newer, newer, older)} {
-			t.Run(inUse(s).Key(), func(t *testing.T) {
-				checkFacts(t, facts{
-					"version":          {inUse(s).Version, "v2"},
-					"size":             {s.Size, len(newer)},
-					"anomalies":        {len(s.Anomalies), 0},
-					"duplicates":       {len(s.Duplicates), 2},
-					"differing copies": {len(s.DifferingCopies(inUse(s))), 1},
-				})
+		// The repeated key is an anomaly, which must be discarded together with its document.
+		v1 := `{"version":1,"twice":1,"twice":1,` + test.fields + `}`
+		v2 := `{"version":2,` + test.fields + `}`
+		for order, copies := range map[string][]string{"older first": {v1, v2, v2}, "older last": {v2, v2, v1}} {
+			t.Run(kind+"/"+order, func(t *testing.T) {
+				s := snapshotOf(copies...)
+				kept := test.inUse(s)
+				if kept.Version != 2 {
+					t.Errorf("the version in use is %v, want v2", kept.Version)
+				}
+				if s.Size != int64(len(v2)) {
+					t.Errorf("Size = %d, want %d, the size of the document in use", s.Size, len(v2))
+				}
+				if len(s.Anomalies) > 0 {
+					t.Errorf("Anomalies = %v, want none", s.Anomalies)
+				}
+				if got := len(s.Duplicates); got != 2 {
+					t.Errorf("the snapshot has %d duplicates, want 2", got)
+				}
+				if got := len(s.DifferingCopies(kept)); got != 1 {
+					t.Errorf("DifferingCopies() returned %d documents, want only v1", got)
+				}
 			})
 		}
 	}
 }
 
+// Two documents are captured twice. Discarding their copies must leave a third, and its anomaly,
+// unchanged.
 func TestAdd_DuplicateDoesNotAffectOtherKeys(t *testing.T) {
-	s := snapshotOf(
-		`{"version":1,"leader_metadata":{"partition_id":1,"node_id":"invalid"}}`, epochOfPartition0, epochOfPartition0,
-		`{"version":1,"cluster_name":"old","nodes":[]}`, `{"version":2,"cluster_name":"new","nodes":[]}`,
+	const (
+		invalidEpochOfPartition1 = `{"version":1,"leader_metadata":{"partition_id":1,"node_id":"invalid"}}`
+		oldNodes                 = `{"version":1,"cluster_name":"old","nodes":[]}`
+		newNodes                 = `{"version":2,"cluster_name":"new","nodes":[]}`
 	)
-	other := s.DocumentByKey("pp_epoch_1")
-	checkFacts(t, facts{
-		"documents":              {len(s.Documents), 3},
-		"cluster names":          {s.Duplicates[1].ClusterNames, "[new old]"},
-		"copies of other epoch":  {len(s.DifferingCopies(other)), 0},
-		"other epoch is inexact": {s.HasInexactNumbers(other), true},
-		"nodes are inexact":      {s.HasInexactNumbers(s.Nodes.Document), false},
-	})
+	s := snapshotOf(invalidEpochOfPartition1, epochOfPartition0, epochOfPartition0, oldNodes, newNodes)
+
+	if got := len(s.Documents); got != 3 {
+		t.Errorf("the snapshot has %d documents, want 3", got)
+	}
+	if got, want := s.Duplicates[1].ClusterNames, [2]text.Untrusted{"new", "old"}; got != want {
+		t.Errorf("ClusterNames of the duplicate nodes configuration = %q, want %q", got, want)
+	}
+	invalidEpoch := s.DocumentByKey("pp_epoch_1")
+	if got := s.DifferingCopies(invalidEpoch); len(got) > 0 {
+		t.Errorf("DifferingCopies(pp_epoch_1) = %v, want none", got)
+	}
+	if !s.HasInexactNumbers(invalidEpoch) {
+		t.Error("HasInexactNumbers(pp_epoch_1) = false, want true because of its invalid node id")
+	}
+	if s.HasInexactNumbers(s.Nodes.Document) {
+		t.Error("HasInexactNumbers(nodes_config) = true, want false")
+	}
 }
 
+// Versions count from 1. An empty document of version 0 describes no cluster, and becomes a gap.
 func TestAdd_EmptyVersionZeroIsPlaceholder(t *testing.T) {
-	for content, want := range map[string]bool{
-		`{"version":0,"nodes":[]}`:                         true,
-		`{"version":0,"logs":[]}`:                          true,
-		`{"version":0,"num_partitions":0,"partitions":[]}`: true,
-		`{"version":1,"nodes":[]}`:                         false,
-		`{"version":0,"nodes":[`:                           false,
-		`{"version":0,"nodes":[[1,"Tombstone"]]}`:          false,
-		`{"version":0,"logs":[[0,{"chain":[]}]]}`:          false,
-		`{"version":0,"partitions":[[0,{}]]}`:              false,
-		`{"version":0,"num_partitions":4}`:                 false,
+	for name, test := range map[string]struct {
+		content         string
+		wantPlaceholder bool
+	}{
+		"no nodes":        {`{"version":0,"nodes":[]}`, true},
+		"no logs":         {`{"version":0,"logs":[]}`, true},
+		"no partitions":   {`{"version":0,"num_partitions":0,"partitions":[]}`, true},
+		"version 1":       {`{"version":1,"nodes":[]}`, false},
+		"truncated":       {`{"version":0,"nodes":[`, false},
+		"one tombstone":   {`{"version":0,"nodes":[[1,"Tombstone"]]}`, false},
+		"one log":         {`{"version":0,"logs":[[0,{"chain":[]}]]}`, false},
+		"one partition":   {`{"version":0,"partitions":[[0,{}]]}`, false},
+		"partition count": {`{"version":0,"num_partitions":4}`, false},
 	} {
-		if s := snapshotOf(content); s.Gaps[0].IsPlaceholder != want || (len(s.Documents) == 0) != want {
-			t.Errorf("%s: %d documents, gaps %v", content, len(s.Documents), s.Gaps)
-		}
+		t.Run(name, func(t *testing.T) {
+			s := snapshotOf(test.content)
+			if gap := s.Gaps[0]; gap.IsPlaceholder != test.wantPlaceholder {
+				t.Errorf("IsPlaceholder of the gap %q = %t, want %t", gap, gap.IsPlaceholder, test.wantPlaceholder)
+			}
+			if dropped := len(s.Documents) == 0; dropped != test.wantPlaceholder {
+				t.Errorf("the document was dropped: %t, want %t", dropped, test.wantPlaceholder)
+			}
+		})
 	}
 }
 
@@ -103,97 +165,154 @@ func TestFinish_AddsOneGapPerMissingKey(t *testing.T) {
 	builder := builderOf(nodesJSON(), `{"version":1,"num_partitions":4}`, epochOfPartition0)
 	builder.AddGap(documents.GapForFile("pp_epoch_1.json", "empty"))
 	builder.AddGap(documents.GapForFile("bifrost_config.json", "empty"))
+
 	got := lists.Map(builder.Finish(Supplement{}).Gaps, func(gap documents.Gap) string { return gap.Key })
-	if !slices.Equal(got, []string{"pp_epoch_1", "bifrost_config", "pp_epoch_2-3", "schema_registry"}) {
-		t.Errorf("got %q", got)
+	// The empty files get no second gap, and the remaining epochs share a gap.
+	want := []string{"pp_epoch_1", "bifrost_config", "pp_epoch_2-3", "schema_registry"}
+	if !slices.Equal(got, want) {
+		t.Errorf("Finish() has gaps for %q, want %q", got, want)
 	}
 }
 
 func TestFinish_AddsNoGapsIfNoMetadataIsExpected(t *testing.T) {
-	for _, origin := range []Origin{{HasOnlySettings: true}, {NoNodeResponded: true}} {
-		origin.NewestRelease = cluster.Release{Major: 99}
-		builder := builderOf()
-		builder.Snapshot().Origin = origin
-		if s := builder.Finish(Supplement{}); len(s.Gaps) > 0 || s.NewerRelease() != origin.NewestRelease {
-			t.Errorf("%+v: gaps %v, release %v", origin, s.Gaps, s.NewerRelease())
-		}
+	future := cluster.Release{Major: 99}
+	for name, origin := range map[string]Origin{
+		"only settings":     {HasOnlySettings: true, NewestRelease: future},
+		"no node responded": {NoNodeResponded: true, NewestRelease: future},
+	} {
+		t.Run(name, func(t *testing.T) {
+			builder := builderOf()
+			builder.Snapshot().Origin = origin
+			s := builder.Finish(Supplement{})
+			if len(s.Gaps) > 0 {
+				t.Errorf("Gaps = %v, want none", s.Gaps)
+			}
+			if got := s.NewerRelease(); got != future {
+				t.Errorf("NewerRelease() = %v, want %v even without metadata", got, future)
+			}
+		})
 	}
 }
 
 func TestHasNoSchema_RequiresProofOfAbsence(t *testing.T) {
-	store := Supplement{CompleteStore: "n1"}
-	damaged := builderOf()
-	damaged.AddGap(documents.GapForFile("schema_registry.json", "empty"))
-	registeredLater := builderOf(`{"version":1,"services":{}}`)
-	registeredLater.AddGap(documents.Gap{Kind: documents.SchemaRegistry, KeyNotFound: true})
-	checkFacts(t, facts{
-		"not in complete store": {builderOf().Finish(store).HasNoSchema(), true},
-		"not captured":          {snapshotOf().HasNoSchema(), false},
-		"damaged":               {damaged.Finish(store).HasNoSchema(), false},
-		"registered later":      {registeredLater.Finish(store).HasNoSchema(), false},
-	})
+	for name, test := range map[string]struct {
+		completeStore text.Untrusted // the name of a metadata store of which every key was read
+		documents     []string
+		gaps          []documents.Gap
+		want          bool
+	}{
+		"not in a complete store": {completeStore: "n1", want: true},
+		"not captured":            {want: false},
+		"damaged": {
+			completeStore: "n1",
+			gaps:          []documents.Gap{documents.GapForFile("schema_registry.json", "empty")},
+			want:          false,
+		},
+		"not found at first, but registered later": {
+			completeStore: "n1",
+			gaps:          []documents.Gap{{Kind: documents.SchemaRegistry, KeyNotFound: true}},
+			documents:     []string{`{"version":1,"services":{}}`},
+			want:          false,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			builder := builderOf(test.documents...)
+			for _, gap := range test.gaps {
+				builder.AddGap(gap)
+			}
+			s := builder.Finish(Supplement{CompleteStore: test.completeStore})
+			if got := s.HasNoSchema(); got != test.want {
+				t.Errorf("HasNoSchema() = %t, want %t", got, test.want)
+			}
+		})
+	}
 }
 
 func TestHasNoPartitions_RequiresIntactEmptyTable(t *testing.T) {
-	const empty = `{"version":1,"num_partitions":0}`
-	for content, want := range map[string]bool{
-		empty: true,
-		`{"version":1,"num_partitions":0,"a":1,"a":1}`:                                          true,
-		`{"version":1,"num_partitions":1}`:                                                      false,
-		`{"version":1,"num_partitions":-1}`:                                                     false,
-		`{"version":1,"num_partitions":0,`:                                                      false,
-		`{"version":1,"num_partitions":0,"partitions":[[0,{"key_range":{"start":0,"end":1}}]]}`: false,
-		logsJSON(): false,
+	const emptyTable = `{"version":1,"num_partitions":0}`
+	const partition = `[0,{"key_range":{"start":0,"end":1}}]`
+	for name, test := range map[string]struct {
+		snapshot *Snapshot
+		want     bool
+	}{
+		"empty table":        {snapshotOf(emptyTable), true},
+		"unrelated anomaly":  {snapshotOf(`{"version":1,"num_partitions":0,"a":1,"a":1}`), true},
+		"count of 1":         {snapshotOf(`{"version":1,"num_partitions":1}`), false},
+		"invalid count":      {snapshotOf(`{"version":1,"num_partitions":-1}`), false},
+		"truncated":          {snapshotOf(`{"version":1,"num_partitions":0,`), false},
+		"listed partition":   {snapshotOf(`{"version":1,"num_partitions":0,"partitions":[` + partition + `]}`), false},
+		"no table":           {snapshotOf(logsJSON()), false},
+		"with an epoch":      {snapshotOf(emptyTable, epochOfPartition0), false},
+		"query without rows": {builderOf().Finish(withTables(tableOf(t, documents.LivePartitions, 0))), false},
 	} {
-		if snapshotOf(content).HasNoPartitions() != want {
-			t.Errorf("%s: want %t", content, want)
-		}
+		t.Run(name, func(t *testing.T) {
+			if got := test.snapshot.HasNoPartitions(); got != test.want {
+				t.Errorf("HasNoPartitions() = %t, want %t", got, test.want)
+			}
+		})
 	}
-	noRows := withTables(tableOf(t, documents.LivePartitions, 0))
-	checkFacts(t, facts{
-		"with an epoch":      {snapshotOf(empty, epochOfPartition0).HasNoPartitions(), false},
-		"query without rows": {builderOf().Finish(noRows).HasNoPartitions(), false},
-	})
 }
 
 func TestIsFullyCaptured_GapMakesRepositoryIncomplete(t *testing.T) {
-	for kind, want := range map[documents.Kind]bool{documents.SnapshotRepository: false, documents.NodesConfig: true} {
-		s := Snapshot{Gaps: []documents.Gap{{Kind: kind}}}
-		s.Origin.OtherKinds = []documents.Kind{documents.SnapshotRepository}
-		if s.IsFullyCaptured(documents.SnapshotRepository) != want {
-			t.Errorf("gap in %s: want %t", kind, want)
-		}
+	for name, test := range map[string]struct {
+		gapIn documents.Kind
+		want  bool
+	}{
+		"gap in the repository": {documents.SnapshotRepository, false},
+		"gap elsewhere":         {documents.NodesConfig, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := Snapshot{
+				Origin: Origin{OtherKinds: []documents.Kind{documents.SnapshotRepository}}, // it was captured
+				Gaps:   []documents.Gap{{Kind: test.gapIn}},
+			}
+			if got := s.IsFullyCaptured(documents.SnapshotRepository); got != test.want {
+				t.Errorf("IsFullyCaptured(SnapshotRepository) = %t, want %t", got, test.want)
+			}
+		})
 	}
 }
 
 func TestSnapshot_IdentityPrefersNodesConfiguration(t *testing.T) {
-	for _, test := range []struct {
-		nodes       *NodesConfiguration
-		name        text.Untrusted
-		fingerprint cluster.Fingerprint
+	for name, test := range map[string]struct {
+		nodes           *NodesConfiguration
+		wantName        text.Untrusted
+		wantFingerprint cluster.Fingerprint
 	}{
-		{nil, "origin", 0},
-		{&NodesConfiguration{}, "origin", 0},
-		{&NodesConfiguration{ClusterName: "stored", Fingerprint: 7}, "stored", 7},
+		"no configuration":      {nil, "origin", 0},
+		"unnamed configuration": {&NodesConfiguration{}, "origin", 0},
+		"named configuration":   {&NodesConfiguration{ClusterName: "stored", Fingerprint: 7}, "stored", 7},
 	} {
-		s := Snapshot{Nodes: test.nodes, Origin: Origin{ClusterName: "origin"}}
-		if s.ClusterName() != test.name || s.Fingerprint() != test.fingerprint {
-			t.Errorf("%+v: got %s, %d", test, s.ClusterName(), s.Fingerprint())
-		}
+		t.Run(name, func(t *testing.T) {
+			s := Snapshot{Nodes: test.nodes, Origin: Origin{ClusterName: "origin"}}
+			if got := s.ClusterName(); got != test.wantName {
+				t.Errorf("ClusterName() = %q, want %q", got, test.wantName)
+			}
+			if got := s.Fingerprint(); got != test.wantFingerprint {
+				t.Errorf("Fingerprint() = %d, want %d", got, test.wantFingerprint)
+			}
+		})
 	}
 }
 
+// A suggested command must not overwrite an input, even on a file system that ignores case.
 func TestOutputFileName_NeverNamesInputFile(t *testing.T) {
 	builder := builderOf()
 	for _, file := range []string{"dir/A.json", "b.json", "b-2.json"} {
 		builder.AddInputFile(file)
 	}
-	for name, want := range map[string]string{"a.json": "a-2.json", "B.json": "B-3.json", "c.json": "c.json"} {
-		if got := builder.Snapshot().OutputFileName(name); got != want {
-			t.Errorf("%s: got %s, want %s", name, got, want)
-		}
-		if got := (*Snapshot)(nil).OutputFileName(name); got != name {
-			t.Errorf("%s without a snapshot: got %s", name, got)
-		}
+	for name, test := range map[string]struct{ file, want string }{
+		"taken in another directory":  {"a.json", "a-2.json"},
+		"first alternative taken too": {"B.json", "B-3.json"},
+		"free":                        {"c.json", "c.json"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got := builder.Snapshot().OutputFileName(test.file); got != test.want {
+				t.Errorf("OutputFileName(%q) = %q, want %q", test.file, got, test.want)
+			}
+			if got := (*Snapshot)(nil).OutputFileName(test.file); got != test.file {
+				t.Errorf("OutputFileName(%q) of a nil snapshot = %q, want the same name", test.file, got)
+			}
+		})
 	}
 }

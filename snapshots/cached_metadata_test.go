@@ -9,6 +9,8 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
+// allTables returns the SQL tables nodes (N1 to N3), logs and partitions, as a node returns them
+// that has cached the given version of each document.
 func allTables(t *testing.T, version cluster.Version) Supplement {
 	return withTables(
 		tableOf(t, documents.LiveNodes, version, `{"id":2,"metadata-server":true}`,
@@ -19,112 +21,235 @@ func allTables(t *testing.T, version cluster.Version) Supplement {
 	)
 }
 
+// cachedKinds are the documents that can be reconstructed from SQL tables.
 var cachedKinds = []documents.Kind{
 	documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable, documents.EpochMetadata,
 }
 
 func TestFinish_TablesStandInForMissingDocuments(t *testing.T) {
-	s := builderOf().Finish(allTables(t, 6))
-	log := s.Logs.Get(0)
-	checkFacts(t, facts{
-		"from cache":                 {lists.All(cachedKinds, s.IsFromCache), true},
-		"fully captured":             {lists.All(cachedKinds, s.IsFullyCaptured), true},
-		"version":                    {s.Nodes.Document.Version, "v6"},
-		"generation":                 {s.Nodes.Get(1).Generation, "N1:1"},
-		"roles":                      {s.Nodes.Get(1).Roles, "[log-server]"},
-		"names":                      {len(s.Nodes.NameLookup), 3},
-		"with storage state":         {s.Presence(1), Registered},
-		"without storage state":      {s.Presence(2), Unverified},
-		"without row":                {s.Presence(9), RemovedOrUnknown},
-		"metadata state":             {s.Nodes.Get(1).MetadataServerState, "member"},
-		"omitted state with role":    {s.Nodes.Get(2).MetadataServerState, ""},
-		"omitted state without role": {s.Nodes.Get(3).MetadataServerState, "provisioning"},
-		"logs":                       {s.Logs.Len(), 2},
-		"tail":                       {log.Tail().Loglet, "0_1"},
-		"nodeset":                    {log.Tail().Placement.Nodeset, "[N1 N2]"},
-		"members are counted":        {log.Tail().Placement.MemberCounts.Effective() > 0, true},
-		"replication":                {log.Tail().Placement.FormatReplication(), "{node: 2}"},
-		"row of log":                 {log.Pos().Pointer, "/2"},
-		"row of member":              {log.MemberPos(1, 0).Pointer, "/1"},
-		"partitions":                 {s.Partitions.Count, 2},
-		"partition of log":           {s.Partitions.IDOfLog(7), 0},
-		"partition of unlisted log":  {s.Partitions.IDOfLog(8), 8},
-		"leader epoch":               {s.Epoch(1).Epoch, "e4"},
-		"replicas":                   {s.Epoch(1).Current.ReplicaSet, "[N2 N1]"},
-		"version of epoch":           {s.Epoch(1).Document.Version, "v0"},
-	})
+	const version = 6
+	s := builderOf().Finish(allTables(t, version))
+	for _, kind := range cachedKinds {
+		if !s.IsFromCache(kind) {
+			t.Errorf("IsFromCache(%s) = false, want true", kind)
+		}
+		if !s.IsFullyCaptured(kind) {
+			t.Errorf("IsFullyCaptured(%s) = false, want true", kind)
+		}
+	}
+	if got := s.Nodes.Document.Version; got != version {
+		t.Errorf("the nodes configuration is %v, want v%d like its table", got, version)
+	}
 }
 
-func TestEffectiveMetadata_PrefersCompleteCacheOfOtherVersion(t *testing.T) {
-	for _, test := range []struct {
-		version                cluster.Version
-		isComplete, wantCached bool
-	}{
-		{4, true, true}, {5, true, false}, {6, true, true}, {0, true, false}, {6, false, false},
+func TestFinish_BuildsNodesFromTable(t *testing.T) {
+	const version = 6
+	s := builderOf().Finish(withTables(tableOf(t, documents.LiveNodes, version,
+		`{"id":2,"metadata-server":true}`,
+		`{"id":1,"log-server":true,"storage_state":"read-only","metadata_server_state":"member"}`,
+		`{"id":3}`,
+	)))
+
+	if got := s.Nodes.Get(1).Generation.String(); got != "N1:1" {
+		t.Errorf("Generation of N1 = %s, want N1:1", got)
+	}
+	if got, want := s.Nodes.Get(1).Roles, []cluster.Role{cluster.RoleLogServer}; !slices.Equal(got, want) {
+		t.Errorf("Roles of N1 = %v, want %v", got, want)
+	}
+	if got := len(s.Nodes.NameLookup); got != 3 {
+		t.Errorf("NameLookup has %d entries, want 3", got)
+	}
+	for id, want := range map[cluster.NodeID]Presence{
+		1: Registered,
+		2: Unverified,       // without a storage state, it may be disabled
+		9: RemovedOrUnknown, // the table has no rows for tombstones
 	} {
-		supplement := allTables(t, test.version)
-		for _, table := range supplement.Tables {
-			table.Result.Complete = test.isComplete
+		if got := s.Presence(id); got != want {
+			t.Errorf("Presence(%v) = %v, want %v", id, got, want)
 		}
-		builder := builderOf(nodesJSON(), logsJSON(), `{"version":5,"num_partitions":1}`, epochOfPartition0)
-		s := builder.Finish(supplement)
-		used := s.EffectiveMetadata()
-		for _, d := range []*documents.Document{used.Nodes.Document, used.Logs.Document, used.Partitions.Document} {
-			if d.Kind.IsLive() != test.wantCached {
-				t.Errorf("%+v: %s is used", test, d.Kind)
-			}
-		}
-		if slices.ContainsFunc(cachedKinds, s.IsFromCache) {
-			t.Errorf("%+v: a table replaced a stored document", test)
-		}
-		if got := s.Cached.Nodes.Class(9); (got == cluster.Unlisted) != test.isComplete {
-			t.Errorf("%+v: a node without a row is %v", test, got)
+	}
+	for id, want := range map[cluster.NodeID]cluster.MetadataServerState{
+		1: "member",
+		2: "",             // omitted for a metadata server
+		3: "provisioning", // omitted for a node without that role
+	} {
+		if got := s.Nodes.Get(id).MetadataServerState; got != want {
+			t.Errorf("MetadataServerState of %v = %q, want %q", id, got, want)
 		}
 	}
 }
 
-func TestFinish_MergesStoredAndCachedNodes(t *testing.T) {
-	const stored = `{"version":5,"nodes":[[1,"Tombstone"],[2,"Tombstone"],[3,{"Node":{}}]]}`
-	for version, joined := range map[cluster.Version]int{4: 0, 5: 0, 6: 1} {
-		s := builderOf(stored).Finish(withTables(tableOf(t, documents.LiveNodes, version, `{"id":2}`, `{"id":4}`)))
-		checkFacts(t, facts{
-			"N4 joined in " + version.String(): {s.Nodes.Get(4) != nil, joined > 0},
-			"names":                            {len(s.Nodes.NameLookup), joined},
-			"stored N2":                        {s.Nodes.Class(2), cluster.Removed},
-			"cached N1":                        {s.Cached.Nodes.Class(1), cluster.Removed},
-			"cached N2":                        {s.Cached.Nodes.Class(2), cluster.Registered},
-			"cached N3":                        {s.Cached.Nodes.Class(3), cluster.Unlisted},
+func TestFinish_BuildsLogsFromUnsortedTable(t *testing.T) {
+	const version = 6
+	nodes := tableOf(t, documents.LiveNodes, version, `{"id":1,"log-server":true,"storage_state":"read-only"}`, `{"id":2}`)
+	// Each segment has two copies on the nodeset N1 and N2.
+	logs := tableOf(t, documents.LiveLogs, version,
+		segmentRow(1, 0, 1), // row 0: log 1
+		segmentRow(0, 1, 9), // row 1: the tail of log 0
+		segmentRow(0, 0, 1), // row 2: the head of log 0
+	)
+	s := builderOf().Finish(withTables(nodes, logs))
+
+	if got := s.Logs.Len(); got != 2 {
+		t.Fatalf("Logs.Len() = %d, want 2", got)
+	}
+	log := s.Logs.Get(0)
+	tail := log.Tail()
+	if got := tail.Loglet.String(); got != "0_1" {
+		t.Errorf("the tail is loglet %s, want 0_1", got)
+	}
+	if got, want := tail.Placement.Nodeset, []cluster.NodeID{1, 2}; !slices.Equal(got, want) {
+		t.Errorf("Nodeset = %v, want %v", got, want)
+	}
+	if got := tail.Placement.MemberCounts.Effective(); got <= 0 {
+		t.Errorf("MemberCounts.Effective() = %d, want the members to be counted", got)
+	}
+	if got := tail.Placement.FormatReplication(); got != "{node: 2}" {
+		t.Errorf("FormatReplication() = %s, want {node: 2}", got)
+	}
+	if got := log.Pos().Pointer; got != "/2" {
+		t.Errorf("log 0 is at %s, want /2, the row of its head", got)
+	}
+	if got := log.MemberPos(1, 0).Pointer; got != "/1" {
+		t.Errorf("the first member of the tail is at %s, want /1, the row of the tail", got)
+	}
+}
+
+func TestFinish_BuildsPartitionsAndEpochsFromTable(t *testing.T) {
+	const version = 6
+	s := builderOf().Finish(withTables(tableOf(t, documents.LivePartitions, version,
+		`{"id":1,"epoch":"e4","current":true,"replica_set":"[N2, N1]"}`,
+		`{"id":0,"log_id":7}`,
+	)))
+
+	if got := s.Partitions.Count; got != 2 {
+		t.Errorf("Partitions.Count = %d, want 2", got)
+	}
+	if got := s.Partitions.IDOfLog(7); got != 0 {
+		t.Errorf("IDOfLog(7) = %d, want 0", got)
+	}
+	if got := s.Partitions.IDOfLog(8); got != 8 {
+		t.Errorf("IDOfLog(8) = %d, want 8, the default for an unlisted log", got)
+	}
+	epoch := s.Epoch(1)
+	if got := epoch.Epoch.String(); got != "e4" {
+		t.Errorf("the leader epoch is %s, want e4", got)
+	}
+	if got, want := epoch.Current.ReplicaSet, []cluster.NodeID{2, 1}; !slices.Equal(got, want) {
+		t.Errorf("ReplicaSet = %v, want %v", got, want)
+	}
+	if got := epoch.Document.Version; got != 0 {
+		t.Errorf("the epoch metadata is %v, want v0: the table shows only the version of the partition table", got)
+	}
+}
+
+// The SQL tables show the metadata that a node has cached, and so uses. The stored documents of
+// this test have version 5.
+func TestEffectiveMetadata_PrefersCompleteCacheOfOtherVersion(t *testing.T) {
+	for name, test := range map[string]struct {
+		cachedVersion          cluster.Version
+		isComplete, wantCached bool
+	}{
+		"older cache":      {cachedVersion: 4, isComplete: true, wantCached: true},
+		"same version":     {cachedVersion: 5, isComplete: true, wantCached: false},
+		"newer cache":      {cachedVersion: 6, isComplete: true, wantCached: true},
+		"unknown version":  {cachedVersion: 0, isComplete: true, wantCached: false},
+		"incomplete cache": {cachedVersion: 6, isComplete: false, wantCached: false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			cache := allTables(t, test.cachedVersion)
+			for _, table := range cache.Tables {
+				table.Result.Complete = test.isComplete
+			}
+			s := builderOf(nodesJSON(), logsJSON(), `{"version":5,"num_partitions":1}`, epochOfPartition0).Finish(cache)
+
+			used := s.EffectiveMetadata()
+			for _, d := range []*documents.Document{used.Nodes.Document, used.Logs.Document, used.Partitions.Document} {
+				if isCached := d.Kind.IsLive(); isCached != test.wantCached {
+					t.Errorf("EffectiveMetadata() uses %s: cached = %t, want %t", d.Kind, isCached, test.wantCached)
+				}
+			}
+			if replaced := lists.Filter(cachedKinds, s.IsFromCache); len(replaced) > 0 {
+				t.Errorf("IsFromCache is true for %v, want the snapshot to keep its stored documents", replaced)
+			}
+			if got := s.Cached.Nodes.Class(9); (got == cluster.Unlisted) != test.isComplete {
+				t.Errorf("N9, which has no row, is %v; want unlisted exactly if the table is complete", got)
+			}
 		})
 	}
 }
 
-func TestFinish_TableLogsIsCompleteOnlyWithWholeChains(t *testing.T) {
+// The stored configuration gains the nodes that joined later. The cached one, from the SQL table
+// nodes, gains the tombstones, which that table does not show.
+func TestFinish_MergesStoredAndCachedNodes(t *testing.T) {
+	const stored = `{"version":5,"nodes":[[1,"Tombstone"],[2,"Tombstone"],[3,{"Node":{}}]]}`
 	for name, test := range map[string]struct {
-		rows             []string
+		cachedVersion cluster.Version
+		wantN4        bool
+		wantNames     int
+	}{
+		"older cache":  {cachedVersion: 4},
+		"same version": {cachedVersion: 5},
+		"newer cache":  {cachedVersion: 6, wantN4: true, wantNames: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			cached := tableOf(t, documents.LiveNodes, test.cachedVersion, `{"id":2}`, `{"id":4}`)
+			s := builderOf(stored).Finish(withTables(cached))
+
+			if got := s.Nodes.Get(4) != nil; got != test.wantN4 {
+				t.Errorf("the stored configuration has N4: %t, want %t", got, test.wantN4)
+			}
+			if got := len(s.Nodes.NameLookup); got != test.wantNames {
+				t.Errorf("the stored NameLookup has %d entries, want %d", got, test.wantNames)
+			}
+			if got := s.Nodes.Class(2); got != cluster.Removed {
+				t.Errorf("the stored N2 is %v, want it to stay removed", got)
+			}
+			wantCached := map[cluster.NodeID]cluster.Class{1: cluster.Removed, 2: cluster.Registered, 3: cluster.Unlisted}
+			for id, want := range wantCached {
+				if got := s.Cached.Nodes.Class(id); got != want {
+					t.Errorf("the cached %v is %v, want %v", id, got, want)
+				}
+			}
+		})
+	}
+}
+
+// Rows with the columns of the table logs may come from a filtered query, or from the view
+// logs_tail_segments. They count as complete only with evidence that they do not.
+func TestFinish_TableLogsIsCompleteOnlyWithWholeChains(t *testing.T) {
+	const version = 1
+	for name, test := range map[string]struct {
+		rows             []string // segmentRow(log, segment index, base LSN)
 		queriedAll, want bool
 	}{
-		"new logs":       {rows: []string{segmentRow(0, 0, 1), segmentRow(1, 0, 1)}, want: true},
-		"older segment":  {rows: []string{segmentRow(0, 1, 5), segmentRow(0, 2, 9), segmentRow(1, 2, 9)}, want: true},
-		"only tails":     {rows: []string{segmentRow(0, 2, 9), segmentRow(1, 0, 1)}},
-		"selected logs":  {rows: []string{segmentRow(0, 0, 1), segmentRow(2, 0, 1)}},
-		"recorded query": {rows: []string{segmentRow(0, 2, 9)}, queriedAll: true, want: true},
+		"all logs start at LSN 1": {rows: []string{segmentRow(0, 0, 1), segmentRow(1, 0, 1)}, want: true},
+		"a segment besides the tails": {
+			rows: []string{segmentRow(0, 1, 5), segmentRow(0, 2, 9), segmentRow(1, 2, 9)}, want: true,
+		},
+		"only tails":                  {rows: []string{segmentRow(0, 2, 9), segmentRow(1, 0, 1)}, want: false},
+		"log 1 is missing":            {rows: []string{segmentRow(0, 0, 1), segmentRow(2, 0, 1)}, want: false},
+		"recorded query for all rows": {rows: []string{segmentRow(0, 2, 9)}, queriedAll: true, want: true},
 	} {
-		builder := builderOf()
-		builder.Snapshot().Origin.QueriedAllSegments = test.queriedAll
-		s := builder.Finish(withTables(tableOf(t, documents.LiveLogs, 1, test.rows...)))
-		if s.IsFullyCaptured(documents.BifrostConfig) != test.want {
-			t.Errorf("%s: want %t", name, test.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			builder := builderOf()
+			builder.Snapshot().Origin.QueriedAllSegments = test.queriedAll
+			s := builder.Finish(withTables(tableOf(t, documents.LiveLogs, version, test.rows...)))
+			if got := s.IsFullyCaptured(documents.BifrostConfig); got != test.want {
+				t.Errorf("IsFullyCaptured(BifrostConfig) = %t, want %t", got, test.want)
+			}
+		})
 	}
 }
 
 func TestBuildCachedMetadata_PrefersMoreRowsThenHigherVersion(t *testing.T) {
+	head, tail := segmentRow(0, 0, 1), segmentRow(0, 1, 9)
 	cached := buildCachedMetadata([]*CachedTable{
-		tableOf(t, documents.LiveLogs, 2, segmentRow(0, 0, 1), segmentRow(0, 1, 9)),
-		tableOf(t, documents.LiveLogs, 1, segmentRow(0, 0, 1), segmentRow(0, 1, 9)),
-		tableOf(t, documents.LiveLogs, 3, segmentRow(0, 1, 9)),
+		tableOf(t, documents.LiveLogs, cluster.Version(2), head, tail),
+		tableOf(t, documents.LiveLogs, cluster.Version(1), head, tail),
+		tableOf(t, documents.LiveLogs, cluster.Version(3), tail),
 	})
 	if got := cached.Logs.Document.Version; got != 2 {
-		t.Errorf("got %v, want 2", got)
+		t.Errorf("buildCachedMetadata() chose %v, want v2, the newest table with both rows", got)
 	}
 }

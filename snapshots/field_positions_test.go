@@ -1,10 +1,13 @@
 package snapshots_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
-	"restate-lint/internal/testing/testsnapshot"
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/text"
 )
@@ -18,92 +21,107 @@ func TestPosition_Fields(t *testing.T) {
  [2,{"Node":{"name":"b","roles":null,"current_generation":[2,1]}}],
  [3,"Tombstone"]]}`
 	table := `{"version":1,"num_partitions":0,"partitions":[],"replication":{"limit":"{zone: 2}"}}`
-	epoch := `{"version":3,"leader_metadata":{"node_id":[1,2],"partition_id":4},"current":{"version":1,"replication":"{node: 2}","replica_set":[1,2]},
+	epoch := `{"version":3,"leader_metadata":{"node_id":[1,2],"partition_id":4},
+ "current":{"version":1,"replication":"{node: 2}","replica_set":[1,2]},
  "next":{"version":2,"replication":null,"replica_set":null},"placement_policy":{"freeze":{"reason":"hardware swap"}}}`
-	s, err := testsnapshot.ReadFiles(map[string]string{"nodes": nodes, "table": table, "epoch": epoch})
-	if err != nil {
-		t.Fatal(err)
-	}
-	texts := map[string]string{"nodes": nodes, "table": table, "epoch": epoch}
-	a, b, removed := s.Nodes.Get(1), s.Nodes.Get(2), s.Nodes.Get(3)
-	e := s.Epoch(4)
-	for _, place := range []struct {
-		at      text.Position
-		pointer string
-		text    string // expected text at the position
+	files := map[string]string{"nodes": nodes, "table": table, "epoch": epoch}
+	s := mustRead(t, files)
+	full, sparse, removed := s.Nodes.Get(1), s.Nodes.Get(2), s.Nodes.Get(3)
+	partition := s.Epoch(4)
+	for name, test := range map[string]struct {
+		pos         text.Position
+		wantPointer string
+		wantText    string // at the byte offset of pos
 	}{
-		{s.Nodes.FingerprintPos, "/cluster_fingerprint", "7"},
-		{s.Nodes.FeaturesPos, "/features", `["f"]`},
-		{s.Nodes.NameLookup[0].Pos, "/name_lookup/a", "1"},
-		{a.Pos, "/nodes/0/1", `{"Node":`},
-		{a.NamePos, "/nodes/0/1/Node/name", `"a"`},
-		{a.GenerationPos, "/nodes/0/1/Node/current_generation", "[1,2]"},
-		{a.AddressPos, "/nodes/0/1/Node/address", `"http://a:5122/"`},
-		{a.RolesPos, "/nodes/0/1/Node/roles", `["admin"]`},
-		{a.LocationPos, "/nodes/0/1/Node/location", `"eu.a"`},
-		{a.StorageStatePos, "/nodes/0/1/Node/log_server_config/storage_state", `"read-only"`},
-		{a.WorkerStatePos, "/nodes/0/1/Node/worker_config/worker_state", `"draining"`},
-		{a.MetadataServerStatePos, "/nodes/0/1/Node/metadata_server_config/metadata_server_state", `"standby"`},
-		{a.ReleasePos, "/nodes/0/1/Node/binary_version", `"1.7.12"`},
+		"fingerprint":   {s.Nodes.FingerprintPos, "/cluster_fingerprint", "7"},
+		"features":      {s.Nodes.FeaturesPos, "/features", `["f"]`},
+		"name lookup":   {s.Nodes.NameLookup[0].Pos, "/name_lookup/a", "1"},
+		"node":          {full.Pos, "/nodes/0/1", `{"Node":`},
+		"name":          {full.NamePos, "/nodes/0/1/Node/name", `"a"`},
+		"generation":    {full.GenerationPos, "/nodes/0/1/Node/current_generation", "[1,2]"},
+		"address":       {full.AddressPos, "/nodes/0/1/Node/address", `"http://a:5122/"`},
+		"roles":         {full.RolesPos, "/nodes/0/1/Node/roles", `["admin"]`},
+		"location":      {full.LocationPos, "/nodes/0/1/Node/location", `"eu.a"`},
+		"release":       {full.ReleasePos, "/nodes/0/1/Node/binary_version", `"1.7.12"`},
+		"storage state": {full.StorageStatePos, "/nodes/0/1/Node/log_server_config/storage_state", `"read-only"`},
+		"worker state":  {full.WorkerStatePos, "/nodes/0/1/Node/worker_config/worker_state", `"draining"`},
+		"metadata state": {
+			full.MetadataServerStatePos, "/nodes/0/1/Node/metadata_server_config/metadata_server_state", `"standby"`,
+		},
 
 		// An omitted field has the position of the node's entry.
-		{b.AddressPos, "/nodes/1/1", `{"Node":`},
-		{b.RolesPos, "/nodes/1/1", `{"Node":`},
-		{b.LocationPos, "/nodes/1/1", `{"Node":`},
-		{b.StorageStatePos, "/nodes/1/1", `{"Node":`},
-		{b.WorkerStatePos, "/nodes/1/1", `{"Node":`},
-		{b.MetadataServerStatePos, "/nodes/1/1", `{"Node":`},
-		{b.ReleasePos, "/nodes/1/1", `{"Node":`},
-		{removed.StorageStatePos, "/nodes/2/1", `"Tombstone"`},
+		"omitted address":        {sparse.AddressPos, "/nodes/1/1", `{"Node":`},
+		"null roles":             {sparse.RolesPos, "/nodes/1/1", `{"Node":`},
+		"omitted location":       {sparse.LocationPos, "/nodes/1/1", `{"Node":`},
+		"omitted storage state":  {sparse.StorageStatePos, "/nodes/1/1", `{"Node":`},
+		"omitted worker state":   {sparse.WorkerStatePos, "/nodes/1/1", `{"Node":`},
+		"omitted metadata state": {sparse.MetadataServerStatePos, "/nodes/1/1", `{"Node":`},
+		"omitted release":        {sparse.ReleasePos, "/nodes/1/1", `{"Node":`},
+		"field of a tombstone":   {removed.StorageStatePos, "/nodes/2/1", `"Tombstone"`},
 
-		{s.Partitions.ReplicationPos, "/replication/limit", `"{zone: 2}"`},
-		{e.Leader.Pos, "/leader_metadata/node_id", "[1,2]"},
-		{e.Current.Pos, "/current/replica_set", "[1,2]"},
-		{e.Current.ReplicationPos, "/current/replication", `"{node: 2}"`},
-		{e.Next.Pos, "/next", `{"version":2,`},
-		{e.Next.ReplicationPos, "/next", `{"version":2,`},
-		{e.PlacementFreeze.Pos, "/placement_policy/freeze", `{"reason":`},
+		"partition replication": {s.Partitions.ReplicationPos, "/replication/limit", `"{zone: 2}"`},
+		"leader":                {partition.Leader.Pos, "/leader_metadata/node_id", "[1,2]"},
+		"replica set":           {partition.Current.Pos, "/current/replica_set", "[1,2]"},
+		"replication":           {partition.Current.ReplicationPos, "/current/replication", `"{node: 2}"`},
+		"null replica set":      {partition.Next.Pos, "/next", `{"version":2,`},
+		"null replication":      {partition.Next.ReplicationPos, "/next", `{"version":2,`},
+		"placement freeze":      {partition.PlacementFreeze.Pos, "/placement_policy/freeze", `{"reason":`},
 	} {
-		if place.at.Pointer != place.pointer {
-			t.Errorf("pointer %s, want %s", place.at.Pointer, place.pointer)
-		}
-		if rest := texts[string(place.at.Source.Name)][place.at.Offset:]; !strings.HasPrefix(rest, place.text) {
-			t.Errorf("%s: byte %d starts %.20q, want %q", place.pointer, place.at.Offset, rest, place.text)
-		}
+		t.Run(name, func(t *testing.T) {
+			if test.pos.Pointer != test.wantPointer {
+				t.Errorf("Pointer = %s, want %s", test.pos.Pointer, test.wantPointer)
+			}
+			content := files[string(test.pos.Source.Name)]
+			if got := content[test.pos.Offset:]; !strings.HasPrefix(got, test.wantText) {
+				t.Errorf("the text at byte %d is %.20q, want %q", test.pos.Offset, got, test.wantText)
+			}
+		})
 	}
 }
 
 func TestPosition_MissingFieldPointsAtDocument(t *testing.T) {
-	s, err := testsnapshot.ReadFiles(map[string]string{
+	s := mustRead(t, map[string]string{
 		"nodes": `{"version":1,"cluster_name":"c","name_lookup":{},"nodes":[]}`,
 		"table": `{"version":1,"num_partitions":0,"partitions":[]}`,
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, at := range []text.Position{s.Nodes.FingerprintPos, s.Nodes.FeaturesPos, s.Partitions.ReplicationPos} {
-		if at.Source == nil || at.Offset != 0 || at.Pointer != "" {
-			t.Errorf("%+v, want the document", at)
-		}
+	for field, pos := range map[string]text.Position{
+		"fingerprint":           s.Nodes.FingerprintPos,
+		"features":              s.Nodes.FeaturesPos,
+		"partition replication": s.Partitions.ReplicationPos,
+	} {
+		t.Run(field, func(t *testing.T) {
+			if pos.Source == nil {
+				t.Error("Source = nil, want the file of the document")
+			}
+			if pos.Offset != 0 {
+				t.Errorf("Offset = %d, want 0", pos.Offset)
+			}
+			if pos.Pointer != "" {
+				t.Errorf("Pointer = %q, want the empty pointer of the whole document", pos.Pointer)
+			}
+		})
 	}
 }
 
 func TestRead_PlacementFreeze(t *testing.T) {
-	for policy, want := range map[string]*snapshots.Freeze{
-		`{"freeze":{"reason":"hardware swap"}}`: {Reason: "hardware swap"},
-		`{"freeze":{}}`:                         {},
-		`{"freeze":null}`:                       nil,
-		`{}`:                                    nil,
-		`null`:                                  nil,
-		`"frozen"`:                              nil,
+	const epochWithPolicy = `{"version":1,"leader_metadata":{"node_id":[1,1],"partition_id":0},"placement_policy":%s}`
+	for name, test := range map[string]struct {
+		policy string
+		want   *snapshots.Freeze
+	}{
+		"with a reason":    {`{"freeze":{"reason":"hardware swap"}}`, &snapshots.Freeze{Reason: "hardware swap"}},
+		"without a reason": {`{"freeze":{}}`, &snapshots.Freeze{}},
+		"null freeze":      {`{"freeze":null}`, nil},
+		"empty policy":     {`{}`, nil},
+		"null policy":      {`null`, nil},
+		"invalid policy":   {`"frozen"`, nil},
 	} {
-		s, err := testsnapshot.ReadFiles(map[string]string{"epoch": `{"version":1,"leader_metadata":{"node_id":[1,1],"partition_id":0},"placement_policy":` + policy + `}`})
-		if err != nil {
-			t.Fatal(err)
-		}
-		got := s.Epoch(0).PlacementFreeze
-		if (got == nil) != (want == nil) || got != nil && got.Reason != want.Reason {
-			t.Errorf("%s: got %+v, want %+v", policy, got, want)
-		}
+		t.Run(name, func(t *testing.T) {
+			s := mustRead(t, map[string]string{"epoch": fmt.Sprintf(epochWithPolicy, test.policy)})
+			got := s.Epoch(0).PlacementFreeze
+			if diff := cmp.Diff(test.want, got, cmpopts.IgnoreTypes(text.Position{})); diff != "" {
+				t.Errorf("PlacementFreeze mismatch (-want +got):\n%s", diff)
+			}
+		})
 	}
 }

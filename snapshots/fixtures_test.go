@@ -10,6 +10,7 @@ import (
 	"restate-lint/snapshots/text"
 )
 
+// pendingOf reads one JSON document. storeKey is its key in a metadata store, or "" for a file.
 func pendingOf(content, storeKey string) *PendingDocument {
 	var scanner text.Scanner
 	scanner.ResetToBytes([]byte(content), 0)
@@ -25,6 +26,7 @@ func builderOf(contents ...string) *Builder {
 	return builder
 }
 
+// snapshotOf returns the finished snapshot of a capture that consists of the JSON documents.
 func snapshotOf(contents ...string) *Snapshot { return builderOf(contents...).Finish(Supplement{}) }
 
 // nodesJSON returns version 5 of a nodes configuration with the nodes N1, N2 and so on. Each has
@@ -46,7 +48,8 @@ func logsJSON(chain ...string) string {
 	return `{"version":5,"logs":[[0,{"chain":[` + strings.Join(chain, ",") + `]}]]}`
 }
 
-// segmentJSON returns a replicated segment of log 0. nodeset is a JSON array.
+// segmentJSON returns a replicated segment of log 0, with the base LSN index+1 and the sequencer
+// N1:2. nodeset is a JSON array.
 func segmentJSON(index int, nodeset string) string {
 	params := fmt.Sprintf(`{"loglet_id":%d,"sequencer":"N1:2","replication":{"node":1},"nodeset":%s}`, index, nodeset)
 	return fmt.Sprintf(`[%d,{"index":%d,"kind":"replicated","params":%q}]`, index+1, index, params)
@@ -87,20 +90,8 @@ func segmentRow(log, index, baseLSN int) string {
 		`"replication":"{node: 2}","nodeset":"[N1, N2]"}`, log, index, baseLSN)
 }
 
+// withTables returns the supplement of a capture that has these results of SQL queries.
 func withTables(tables ...*CachedTable) Supplement { return Supplement{Tables: tables} }
-
-// facts maps the name of each checked result to its actual and its expected value. The two are
-// compared as fmt prints them.
-type facts map[string]struct{ got, want any }
-
-func checkFacts(t *testing.T, all facts) {
-	t.Helper()
-	for name, fact := range all {
-		if fmt.Sprint(fact.got) != fmt.Sprint(fact.want) {
-			t.Errorf("%s: got %v, want %v", name, fact.got, fact.want)
-		}
-	}
-}
 
 const (
 	localSegment      = `[1,{"kind":"local","params":"0"}]`

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"reflect"
+	"os"
 	"runtime"
 	"slices"
 	"strings"
@@ -16,8 +16,10 @@ import (
 	"testing/iotest"
 	"time"
 
+	gocmp "github.com/google/go-cmp/cmp"
 	"github.com/tidwall/gjson"
 
+	"restate-lint/internal/lists"
 	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testpath"
@@ -50,6 +52,16 @@ func capturedDocuments(t testing.TB, document string) map[string][]byte {
 	return documents
 }
 
+// documentToDamage returns the file metadata/<name> of damageTargetCapture.
+func documentToDamage(t testing.TB, name string) []byte {
+	t.Helper()
+	document, err := os.ReadFile(testpath.Captures("exports/" + damageTargetCapture + "/metadata/" + name))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return document
+}
+
 // dumpLogs renders each log of s, in document order.
 func dumpLogs(t testing.TB, s *evidence.Capture) (logs []string) {
 	for _, log := range logsInDocumentOrder(s.Logs) {
@@ -62,7 +74,9 @@ func dumpLogs(t testing.TB, s *evidence.Capture) (logs []string) {
 
 // logsInDocumentOrder returns the logs sorted by their offset in the document.
 func logsInDocumentOrder(logs *snapshots.Logs) []*snapshots.Log {
-	return slices.SortedFunc(logs.All(), func(a, b *snapshots.Log) int { return cmp.Compare(a.Pos().Offset, b.Pos().Offset) })
+	return slices.SortedFunc(logs.All(), func(a, b *snapshots.Log) int {
+		return cmp.Compare(a.Pos().Offset, b.Pos().Offset)
+	})
 }
 
 // logEndOffsets returns the byte offset at which each log in a bifrost_config document ends.
@@ -73,29 +87,36 @@ func logEndOffsets(document []byte) (ends []int) {
 	return ends
 }
 
-// A document that is truncated at any point yields all logs before that point, and a gap.
+// A document that is truncated at any point yields a gap. The log metadata also yields all logs
+// before that point.
 func TestRead_TruncationKeepsEarlierLogs(t *testing.T) {
-	for _, name := range []string{"bifrost_config.json", "nodes_config.json", "partition_table.json",
-		"pp_epoch_0.json", "schema_registry.json"} {
-		document := capturedDocuments(t, name)[damageTargetCapture]
-		whole, err := testsnapshot.ReadFiles(map[string]string{name: string(document)})
-		if err != nil || len(whole.Documents) != 1 {
-			t.Fatal(name, err)
-		}
-		logs, ends := dumpLogs(t, whole), logEndOffsets(document)
-		for end := 0; end < len(bytes.TrimSpace(document)); end += 1 + end%3 {
-			s, _ := testsnapshot.ReadFiles(map[string]string{name: string(document[:end])})
-			if len(sourceGaps(s)) == 0 {
-				t.Fatalf("%s cut at %d: no gap names it: %v", name, end, s.Gaps)
+	for _, name := range []string{
+		"bifrost_config.json", "nodes_config.json", "partition_table.json", "pp_epoch_0.json", "schema_registry.json",
+	} {
+		t.Run(name, func(t *testing.T) {
+			document := documentToDamage(t, name)
+			intact := mustRead(t, map[string]string{name: string(document)})
+			if got := len(intact.Documents); got != 1 {
+				t.Fatalf("the intact file has %d documents, want 1", got)
 			}
-			some := dumpLogs(t, s)
-			if len(some) > len(logs) || !slices.Equal(some, logs[:len(some)]) {
-				t.Fatalf("%s cut at %d: the earlier logs differ", name, end)
+			allLogs, logEnds := dumpLogs(t, intact), logEndOffsets(document)
+
+			// Two of every three lengths, to save time.
+			for length := 0; length < len(bytes.TrimSpace(document)); length += 1 + length%3 {
+				s, _ := testsnapshot.ReadFiles(map[string]string{name: string(document[:length])})
+				if len(sourceGaps(s)) == 0 {
+					t.Fatalf("truncated to %d bytes: Gaps = %v, want a gap for the file", length, s.Gaps)
+				}
+				logs := dumpLogs(t, s)
+				if want := allLogs[:min(len(logs), len(allLogs))]; !slices.Equal(logs, want) {
+					t.Fatalf("truncated to %d bytes: the logs are %q, want %q", length, logs, want)
+				}
+				if want, _ := slices.BinarySearch(logEnds, length); len(logs) < want {
+					t.Fatalf("truncated to %d bytes: %d logs were read, want the %d that end earlier",
+						length, len(logs), want)
+				}
 			}
-			if len(some) < len(logs) && ends[len(some)] < end {
-				t.Fatalf("%s cut at %d: the log that ends at %d is missing", name, end, ends[len(some)])
-			}
-		}
+		})
 	}
 }
 
@@ -104,75 +125,98 @@ func TestRead_FlippedBitKeepsEarlierLogs(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs on many inputs")
 	}
-	name, random := "bifrost_config.json", property.Rand(4)
-	document := capturedDocuments(t, name)[damageTargetCapture]
-	whole, _ := testsnapshot.ReadFiles(map[string]string{name: string(document)})
-	logs, ends := dumpLogs(t, whole), logEndOffsets(document)
-	for i := bytes.Index(document, []byte(`"logs"`)) + 8; i < len(document); i += 1 + random.IntN(3) {
+	const name = "bifrost_config.json"
+	document := documentToDamage(t, name)
+	allLogs := dumpLogs(t, mustRead(t, map[string]string{name: string(document)}))
+	logEnds := logEndOffsets(document)
+	startOfLogs := bytes.Index(document, []byte(`"logs"`)) + len(`"logs": `)
+
+	random := property.Rand(4)
+	for offset := startOfLogs; offset < len(document); offset += 1 + random.IntN(3) {
 		damaged := bytes.Clone(document)
-		damaged[i] ^= 1 << random.IntN(8)
+		damaged[offset] ^= 1 << random.IntN(8)
 		s, _ := testsnapshot.ReadFiles(map[string]string{name: string(damaged)})
-		some := dumpLogs(t, s)
-		for k, log := range logs {
-			if ends[k] > i {
-				break
-			}
-			if k >= len(some) || some[k] != log {
-				t.Fatalf("byte %d became %q: the log entry %d before it is missing or different", i, damaged[i], k)
-			}
+
+		logs := dumpLogs(t, s)
+		earlier, _ := slices.BinarySearch(logEnds, offset+1) // the number of logs before the damage
+		if got, want := logs[:min(earlier, len(logs))], allLogs[:earlier]; !slices.Equal(got, want) {
+			t.Fatalf("byte %d became %q: the logs before it are %q, want %q", offset, damaged[offset], got, want)
 		}
 	}
+}
+
+func TestRead_FlippedBitDoesNotPanic(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs on many inputs")
+	}
 	for _, name := range []string{"nodes_config.json", "partition_table.json", "pp_epoch_0.json", "schema_registry.json"} {
-		document := capturedDocuments(t, name)[damageTargetCapture]
-		for i := 0; i < len(document); i += 1 {
-			damaged := bytes.Clone(document)
-			damaged[i] ^= 1 << random.IntN(8)
-			_, _ = testsnapshot.ReadFiles(map[string]string{name: string(damaged)}) // must not panic
-		}
+		t.Run(name, func(t *testing.T) {
+			document, random := documentToDamage(t, name), property.Rand(4)
+			for offset := range document {
+				damaged := bytes.Clone(document)
+				damaged[offset] ^= 1 << random.IntN(8)
+				s, _ := testsnapshot.ReadFiles(map[string]string{name: string(damaged)}) // an error is acceptable
+				if panics := recoveredPanics(s); len(panics) > 0 {
+					t.Fatalf("byte %d became %q: ReadFiles() recovered from %v, want no panic",
+						offset, damaged[offset], panics)
+				}
+			}
+		})
 	}
 }
 
 // Excessive nesting is rejected anywhere in a document, and the data before it is kept.
 func TestRead_RejectsDeepNesting(t *testing.T) {
-	depth := 200_000
-	quoted := strings.NewReplacer(`"`, `\"`)
-	places := map[string]string{
-		"the document":         `%s`,
-		"a field":              `{"version":1,"cluster_name":"c","x":%s,"nodes":[]}`,
-		"a field that is kept": `{"version":1,"cluster_name":%s,"nodes":[]}`,
-		"a list of nodes":      `{"version":1,"cluster_name":"c","nodes":[%s]}`,
-		"a node":               `{"version":1,"cluster_name":"c","nodes":[[1,{"Node":{"name":"a","roles":%s}}]]}`,
-		"a partition":          `{"version":1,"num_partitions":1,"partitions":[[0,{"key_range":%s}]]}`,
-		"an epoch":             `{"version":1,"leader_metadata":{"partition_id":0,"node_id":%s}}`,
-		"a log":                `{"version":1,"logs":[[0,{"chain":[]}],%s]}`,
-		"a segment":            `{"version":1,"logs":[[0,{"chain":[]}],[1,{"chain":[[1,%s]]}]]}`,
-		"behind the logs":      `{"version":1,"logs":[[0,{"chain":[]}]],"x":%s}`,
-		"parameters":           `{"version":1,"logs":[[0,{"chain":[[1,{"kind":"replicated","index":0,"params":"%q"}]]}]]}`,
-		"a seal's context":     `{"version":1,"logs":[[0,{"chain":[[1,{"kind":"sealed","index":0,"params":"{\"context\":%q}"}]]}]]}`,
-		"a nodeset":            `{"version":1,"logs":[[0,{"chain":[[1,{"kind":"replicated","index":0,"params":"{\"loglet_id\":0,\"sequencer\":\"N1:1\",\"replication\":{\"node\":1},\"nodeset\":[1]}"}],[2,{"kind":"replicated","index":0,"params":"{\"loglet_id\":0,\"sequencer\":\"N1:1\",\"replication\":%q,\"nodeset\":[1]}"}]]}]]}`,
-		"a query result":       `[{"plain_node_id":%s}]`,
-		"a row":                `{"plain_node_id":"N1","state":%s}`,
+	const depth = 200_000
+	deepValues := map[string]string{
+		"unclosed arrays": strings.Repeat("[", depth),
+		"arrays":          strings.Repeat("[", depth) + strings.Repeat("]", depth),
+		"objects":         strings.Repeat(`{"a":`, depth) + "1" + strings.Repeat("}", depth),
 	}
-	for place, text := range places {
-		for _, nested := range []string{strings.Repeat("[", depth),
-			strings.Repeat("[", depth) + strings.Repeat("]", depth), strings.Repeat(`{"a":`, depth) + "1" + strings.Repeat("}", depth)} {
-			text := strings.NewReplacer("%s", nested, "%q", quoted.Replace(nested)).Replace(text)
-			s, err := testsnapshot.ReadFiles(map[string]string{"b.json": text})
-			defects, seal, first := 0, false, false
-			for log := range s.Logs.All() {
-				defects += len(log.Defects)
-				seal = seal || log.Seal != nil
-				first = first || log.ID == 0
-			}
-			if err == nil && defects == 0 && !strings.Contains(fmt.Sprint(s.Gaps), "nested") {
-				t.Errorf("%s: nothing is wrong with %.20s…: %v", place, nested, s.Gaps)
-			}
-			if seal {
-				t.Errorf("%s: a seal of such depth was decoded", place)
-			}
-			if strings.Contains(text, `[0,{"chain":[]}]`) && !first {
-				t.Errorf("%s: the log before it is missing", place)
-			}
+	const intactLog0 = `[0,{"chain":[]}]`
+	withChain := func(chain string) string { return `{"version":1,"logs":[[0,{"chain":[` + chain + `]}]]}` }
+	withReplication := func(replication string) string {
+		return `{"kind":"replicated","index":0,"params":` +
+			`"{\"loglet_id\":0,\"sequencer\":\"N1:1\",\"replication\":` + replication + `,\"nodeset\":[1]}"}`
+	}
+	// DEEP stands for the deep value, and ESCAPED for the same value inside a JSON string.
+	for place, template := range map[string]string{
+		"the document":         `DEEP`,
+		"a field":              `{"version":1,"cluster_name":"c","x":DEEP,"nodes":[]}`,
+		"a field that is kept": `{"version":1,"cluster_name":DEEP,"nodes":[]}`,
+		"a list of nodes":      `{"version":1,"cluster_name":"c","nodes":[DEEP]}`,
+		"a node":               `{"version":1,"cluster_name":"c","nodes":[[1,{"Node":{"name":"a","roles":DEEP}}]]}`,
+		"a partition":          `{"version":1,"num_partitions":1,"partitions":[[0,{"key_range":DEEP}]]}`,
+		"an epoch":             `{"version":1,"leader_metadata":{"partition_id":0,"node_id":DEEP}}`,
+		"a log":                `{"version":1,"logs":[` + intactLog0 + `,DEEP]}`,
+		"a segment":            `{"version":1,"logs":[` + intactLog0 + `,[1,{"chain":[[1,DEEP]]}]]}`,
+		"after the logs":       `{"version":1,"logs":[` + intactLog0 + `],"x":DEEP}`,
+		"parameters":           withChain(`[1,{"kind":"replicated","index":0,"params":"ESCAPED"}]`),
+		"a seal's context":     withChain(`[1,{"kind":"sealed","index":0,"params":"{\"context\":ESCAPED}"}]`),
+		"a query result":       `[{"plain_node_id":DEEP}]`,
+		"a row":                `{"plain_node_id":"N1","state":DEEP}`,
+		"the replication after an intact segment": withChain(
+			`[1,` + withReplication(`{\"node\":1}`) + `],[2,` + withReplication(`ESCAPED`) + `]`),
+	} {
+		for shape, deep := range deepValues {
+			t.Run(place+"/"+shape, func(t *testing.T) {
+				content := strings.NewReplacer("DEEP", deep, "ESCAPED", strings.ReplaceAll(deep, `"`, `\"`)).Replace(template)
+				s, err := testsnapshot.ReadFiles(map[string]string{"b.json": content})
+
+				defects := 0
+				for log := range s.Logs.All() {
+					defects += len(log.Defects)
+					if log.Seal != nil {
+						t.Errorf("Seal of log %d = %+v, want nil", log.ID, log.Seal)
+					}
+				}
+				if err == nil && defects == 0 && !strings.Contains(fmt.Sprint(s.Gaps), "nested") {
+					t.Errorf("ReadFiles() has only the gaps %v, want an error, a defect or a gap about nesting", s.Gaps)
+				}
+				if strings.Contains(template, intactLog0) && s.Logs.Get(0) == nil {
+					t.Error("Logs.Get(0) = nil, want the log before the deep value")
+				}
+			})
 		}
 	}
 }
@@ -244,82 +288,115 @@ func TestRead_BoundsMemoryForHugeFiles(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs a huge input")
 	}
-	checkAllocations(t, func(size int64) bool { return size < text.MaxValueSize/5 })
+	for _, file := range hostileFiles() {
+		if file.isNearSizeLimit() {
+			continue // left to BenchmarkRead_ValuesAtSizeLimit
+		}
+		t.Run(file.name, func(t *testing.T) {
+			if got := allocatedMBToRead(file.content); got > file.maxMB {
+				t.Errorf("ReadFS() allocated %d MB, want at most %d", got, file.maxMB)
+			}
+		})
+	}
 }
 
 // BenchmarkRead_ValuesAtSizeLimit is TestRead_BoundsMemoryForHugeFiles for the files whose size is
 // near text.MaxValueSize.
 func BenchmarkRead_ValuesAtSizeLimit(b *testing.B) {
 	for b.Loop() {
-		checkAllocations(b, func(size int64) bool { return size >= text.MaxValueSize/5 })
+		for _, file := range lists.Filter(hostileFiles(), hostileFile.isNearSizeLimit) {
+			if got := allocatedMBToRead(file.content); got > file.maxMB {
+				b.Errorf("ReadFS(%s) allocated %d MB, want at most %d", file.name, got, file.maxMB)
+			}
+		}
 	}
 }
 
-// checkAllocations reads the hostile files whose size in bytes is selected.
-func checkAllocations(t testing.TB, selected func(size int64) bool) {
-	t.Helper()
-	const segment = `[1,{"index":0,"kind":"replicated","params":"{\"loglet_id\":0,\"sequencer\":\"N1:1\",\"replication\":{\"node\":1},\"nodeset\":[1]}"}],`
-	// Allocation limits in MB: for a file of which nothing is retained, for lists at their maximum
-	// length, and for each 4 MB of one value.
-	const little, lists, value = 8, 700, 250
+// allocatedMBToRead returns the total size of the allocations during one reading of content.
+func allocatedMBToRead(content repeatingFS) int {
+	var before, after runtime.MemStats
+	runtime.GC()
+	runtime.ReadMemStats(&before)
+	_, _ = load.ReadFS("huge", content, "b.json") // only the memory matters
+	runtime.ReadMemStats(&after)
+	return int(after.TotalAlloc-before.TotalAlloc) >> 20
+}
+
+// A hostileFile is a huge input, with the memory that reading it may allocate.
+type hostileFile struct {
+	name    string
+	content repeatingFS
+	maxMB   int
+}
+
+func (f hostileFile) isNearSizeLimit() bool { return f.content.size >= text.MaxValueSize/5 }
+
+// hostileFiles returns files in each of which one part of a document repeats for megabytes.
+func hostileFiles() (files []hostileFile) {
+	const nodes, logs = `{"version":1,"cluster_name":"c","nodes":[`, `{"version":1,"config":null,"logs":[`
+	const segment = `[1,{"index":0,"kind":"replicated","params":` +
+		`"{\"loglet_id\":0,\"sequencer\":\"N1:1\",\"replication\":{\"node\":1},\"nodeset\":[1]}"}],`
+	// Allocation limits in MB.
+	const (
+		little   = 8   // for a file of which nothing is retained
+		fullList = 700 // for a list at its maximum length
+		per4MB   = 250 // for each 4 MB of one value
+	)
 	// File sizes in bytes: three that are just long enough for their cases, one just within the
 	// maximum value size, and one just beyond it. Reporting an error per element is slowest, and a
 	// few hundred thousand elements reveal as much as millions.
-	short, long, longer, within, beyond := int64(600<<10), int64(3<<20), int64(8<<20), int64(text.MaxValueSize/10*9), int64(text.MaxValueSize/10*11)
-	tests := []struct {
+	const short, long, longer = 600 << 10, 3 << 20, 8 << 20
+	const within, beyond = text.MaxValueSize / 10 * 9, text.MaxValueSize / 10 * 11
+	patterns := []struct {
 		name             string
 		head, unit, tail string
 		maxMB            int
 		sizes            []int64
 	}{
-		{"one line of garbage", "", "x", "", value, []int64{longer, beyond}},
+		{"one line of garbage", "", "x", "", per4MB, []int64{longer, beyond}},
 		{"lines of garbage", "", "x\n", "", little, []int64{long}},
 		{"white space", "", " ", "", little, []int64{longer}},
 		{"nulls", "", "null\n", "", little, []int64{long}},
-		{"empty objects", "", "{}", "", lists, []int64{long}},
+		{"empty objects", "", "{}", "", fullList, []int64{long}},
 		{"empty arrays", "", "[]", "", little, []int64{long}},
 		{"an array", "[", "1,", "1]", little, []int64{long}},
-		{"a string", `{"version":1,"x":"`, "a", `"}`, value, []int64{longer, beyond}},
-		{"a string that is kept", `{"version":1,"cluster_name":"`, "a", `"}`, value, []int64{within, beyond, longer}},
-		{"a name of a field", `{"`, "a", `":1}`, value, []int64{within, beyond}},
-		{"fields", `{`, `"a":1,`, `"b":1}`, lists, []int64{long}},
-		{"escapes", `{"version":1,"x":"`, `\\`, `"}`, value, []int64{long}},
-		{"numbers", `{"version":`, `1`, `}`, value, []int64{beyond}},
-		{"no nodes", `{"version":1,"cluster_name":"c","nodes":[`, "1,", "1]}", lists, []int64{long}},
-		{"nodes", `{"version":1,"cluster_name":"c","nodes":[`, `[1,"Tombstone"],`, "1]}", lists, []int64{long}},
-		{"a node", `{"version":1,"cluster_name":"c","nodes":[[1,{"Node":{"roles":[`, `7,`, "1]}}]]}", value, []int64{within, beyond}},
-		{"names", `{"version":1,"cluster_name":"c","name_lookup":{`, `"a":1,`, `"b":1},"nodes":[]}`, value, []int64{within / 4, beyond}},
-		{"partitions", `{"version":1,"num_partitions":1,"partitions":[`, `[0,{}],`, "1]}", lists, []int64{long}},
+		{"a string", `{"version":1,"x":"`, "a", `"}`, per4MB, []int64{longer, beyond}},
+		{"a string that is kept", `{"version":1,"cluster_name":"`, "a", `"}`, per4MB, []int64{within, beyond, longer}},
+		{"a name of a field", `{"`, "a", `":1}`, per4MB, []int64{within, beyond}},
+		{"fields", `{`, `"a":1,`, `"b":1}`, fullList, []int64{long}},
+		{"escapes", `{"version":1,"x":"`, `\\`, `"}`, per4MB, []int64{long}},
+		{"numbers", `{"version":`, `1`, `}`, per4MB, []int64{beyond}},
+		{"no nodes", nodes, "1,", "1]}", fullList, []int64{long}},
+		{"nodes", nodes, `[1,"Tombstone"],`, "1]}", fullList, []int64{long}},
+		{"a node", nodes + `[1,{"Node":{"roles":[`, `7,`, "1]}}]]}", per4MB, []int64{within, beyond}},
+		{"names", `{"version":1,"cluster_name":"c","name_lookup":{`, `"a":1,`, `"b":1},"nodes":[]}`,
+			per4MB, []int64{within / 4, beyond}},
+		{"partitions", `{"version":1,"num_partitions":1,"partitions":[`, `[0,{}],`, "1]}", fullList, []int64{long}},
 		{"a replica set", `{"version":1,"leader_metadata":null,"current":{"version":1,"replica_set":[`, `1,`, "1]}}",
-			value, []int64{within, beyond}},
-		{"no logs", `{"version":1,"config":null,"logs":[`, "1,", "1]}", lists, []int64{short}},
-		{"logs", `{"version":1,"config":null,"logs":[`, `[1,{"chain":[]}],`, "1]}", lists, []int64{short}},
-		{"a log", `{"version":1,"config":null,"logs":[[0,{"chain":[`, segment, `[2,{}]]}]]}`, value, []int64{within, beyond, longer}},
-		{"a log of nothing", `{"version":1,"config":null,"logs":[[0,{"chain":[`, `1,`, `1]}]]}`, lists, []int64{short, beyond}},
-		{"a log without end", `{"version":1,"config":null,"logs":[[0,{"chain":[]}],[1,{"chain":[[`, ` `, ``, value, []int64{beyond}},
-		{"parameters", `{"version":1,"config":null,"logs":[[0,{"chain":[[1,{"kind":"replicated","params":"`, `[`,
-			`"}]]}]]}`, value, []int64{within, beyond}},
-		{"documents", "", `{"version":1,"num_partitions":0}`, "", lists, []int64{short}},
+			per4MB, []int64{within, beyond}},
+		{"no logs", logs, "1,", "1]}", fullList, []int64{short}},
+		{"logs", logs, `[1,{"chain":[]}],`, "1]}", fullList, []int64{short}},
+		{"a log", logs + `[0,{"chain":[`, segment, `[2,{}]]}]]}`, per4MB, []int64{within, beyond, longer}},
+		{"a log of nothing", logs + `[0,{"chain":[`, `1,`, `1]}]]}`, fullList, []int64{short, beyond}},
+		{"a log without end", logs + `[0,{"chain":[]}],[1,{"chain":[[`, ` `, ``, per4MB, []int64{beyond}},
+		{"parameters", logs + `[0,{"chain":[[1,{"kind":"replicated","params":"`, `[`,
+			`"}]]}]]}`, per4MB, []int64{within, beyond}},
+		{"documents", "", `{"version":1,"num_partitions":0}`, "", fullList, []int64{short}},
 	}
-	for _, test := range tests {
-		for _, size := range test.sizes {
-			if !selected(size) {
-				continue
+	for _, pattern := range patterns {
+		for _, size := range pattern.sizes {
+			maxMB := pattern.maxMB
+			if maxMB == per4MB {
+				maxMB *= max(1, int(size/(4<<20)))
 			}
-			maxMB := test.maxMB
-			if maxMB == value {
-				maxMB *= max(1, int(size>>22))
-			}
-			var before, after runtime.MemStats
-			runtime.GC()
-			runtime.ReadMemStats(&before)
-			_, _ = load.ReadFS("huge", repeatingFS{test.head, test.unit, test.tail, size}, "b.json") // only the memory matters
-			runtime.ReadMemStats(&after)
-			if allocatedMB := int(after.TotalAlloc-before.TotalAlloc) >> 20; allocatedMB > maxMB {
-				t.Errorf("%s, %d bytes: %d MB were allocated", test.name, size, allocatedMB)
-			}
+			files = append(files, hostileFile{
+				name:    fmt.Sprintf("%s, %d bytes", pattern.name, size),
+				content: repeatingFS{pattern.head, pattern.unit, pattern.tail, size},
+				maxMB:   maxMB,
+			})
 		}
 	}
+	return files
 }
 
 // A wrappedFS passes the reads of every file through wrap.
@@ -346,7 +423,12 @@ func (f *wrappedFile) Read(p []byte) (int, error) { return f.r.Read(p) }
 // The result does not depend on how many bytes each Read call returns.
 func TestRead_ToleratesShortReads(t *testing.T) {
 	readers := map[string]func(io.Reader) io.Reader{
-		"one byte": iotest.OneByteReader, "half": iotest.HalfReader, "the end with the last bytes": iotest.DataErrReader,
+		"one byte":                iotest.OneByteReader,
+		"half":                    iotest.HalfReader,
+		"EOF with the last bytes": iotest.DataErrReader,
+		"all three combined": func(r io.Reader) io.Reader {
+			return iotest.DataErrReader(iotest.HalfReader(iotest.OneByteReader(r)))
+		},
 	}
 	captures, err := load.Find(testpath.Captures("exports/..."))
 	if err != nil {
@@ -356,27 +438,33 @@ func TestRead_ToleratesShortReads(t *testing.T) {
 		s, err := load.Read(c)
 		want := testsnapshot.Dump(t, s, err)
 		for name, wrap := range readers {
-			c.FS = wrappedFS{c.FS, wrap}
-			s, err := load.Read(c)
-			if got := testsnapshot.Dump(t, s, err); got != want {
-				t.Errorf("%s, %s: got\n%s\nwant\n%s", c.Name, name, got, want)
-			}
+			t.Run(c.Name+"/"+name, func(t *testing.T) {
+				wrapped := c
+				wrapped.FS = wrappedFS{c.FS, wrap}
+				s, err := load.Read(wrapped)
+				if diff := gocmp.Diff(want, testsnapshot.Dump(t, s, err)); diff != "" {
+					t.Errorf("Read() mismatch (-full reads +short reads):\n%s", diff)
+				}
+			})
 		}
 	}
 }
 
 // An I/O error in the middle of a file is recorded as a gap.
 func TestRead_IOErrorIsGap(t *testing.T) {
-	broken := errors.New("the disk is gone")
-	document := capturedDocuments(t, "bifrost_config.json")[damageTargetCapture]
-	for _, at := range []int{0, 1, 100, 1000, len(document) - 2} {
-		fsys := wrappedFS{fstest.MapFS{"bifrost_config.json": {Data: document}}, func(r io.Reader) io.Reader {
-			return io.MultiReader(io.LimitReader(r, int64(at)), iotest.ErrReader(broken))
-		}}
-		s, _ := load.ReadFS("test", fsys, "bifrost_config.json")
-		if !strings.Contains(fmt.Sprint(s.Gaps), broken.Error()) {
-			t.Errorf("failing at %d: gaps %v", at, s.Gaps)
-		}
+	const name = "bifrost_config.json"
+	ioErr := errors.New("the disk is gone")
+	document := documentToDamage(t, name)
+	for _, readable := range []int{0, 1, 100, 1000, len(document) - 2} {
+		t.Run(fmt.Sprintf("after %d bytes", readable), func(t *testing.T) {
+			failing := wrappedFS{fstest.MapFS{name: {Data: document}}, func(r io.Reader) io.Reader {
+				return io.MultiReader(io.LimitReader(r, int64(readable)), iotest.ErrReader(ioErr))
+			}}
+			s, _ := load.ReadFS("test", failing, name) // returns the gaps even with an error
+			if !strings.Contains(fmt.Sprint(s.Gaps), ioErr.Error()) {
+				t.Errorf("Gaps = %v, want a gap with %q", s.Gaps, ioErr)
+			}
+		})
 	}
 }
 
@@ -387,50 +475,60 @@ func TestRead_MissingOrSpecialFileIsGap(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var got []string
-	for _, gap := range s.Gaps {
-		if gap.Source != "" {
-			got = append(got, gap.String())
-		}
-	}
 	want := []string{"pipe.json: not a regular file", "dir: not a regular file", "gone.json: file does not exist"}
-	if !reflect.DeepEqual(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+	if got := sourceGaps(s); !slices.Equal(got, want) {
+		t.Errorf("ReadFS() has the gaps %q, want %q", got, want)
 	}
 }
 
 func TestRead_TruncationIsOneGap(t *testing.T) {
-	const text = `{"version":1,"config":null,"logs":[[0,{"chain":[]}],[1,{"chain":[]}]],"modified_at":7}`
-	for end := strings.Index(text, "[["); end < len(text); end++ {
-		s, err := testsnapshot.ReadFiles(map[string]string{"b.json": text[:end]})
-		if got := sourceGaps(s); err != nil || len(got) != 1 || s.IsFullyCaptured(documents.BifrostConfig) {
-			t.Errorf("cut at %d: %v, gaps %q", end, err, got)
-		}
+	const document = `{"version":1,"config":null,"logs":[[0,{"chain":[]}],[1,{"chain":[]}]],"modified_at":7}`
+	for length := strings.Index(document, "[["); length < len(document); length++ {
+		t.Run(fmt.Sprintf("%d bytes", length), func(t *testing.T) {
+			s := mustRead(t, map[string]string{"b.json": document[:length]})
+			if gaps := sourceGaps(s); len(gaps) != 1 {
+				t.Errorf("the file has the gaps %q, want exactly one", gaps)
+			}
+			if s.IsFullyCaptured(documents.BifrostConfig) {
+				t.Error("IsFullyCaptured(BifrostConfig) = true, want false")
+			}
+		})
 	}
 }
 
 // A malformed chain element keeps its index, so that the segment before it is not mistaken for the
 // tail.
 func TestRead_InvalidChainElementKeepsItsIndex(t *testing.T) {
-	const good = `[1,{"kind":"local","index":0,"params":"0_0"}]`
-	for _, element := range []string{`"x"`, `7`, `null`, `{}`, `[]`, `[5]`, `[5,{},6]`, `[5,"x"]`} {
-		for _, chain := range []string{good + "," + element, element + "," + good} {
-			s, _ := testsnapshot.ReadFiles(map[string]string{"b.json": `{"version":1,"config":null,"logs":[[0,{"chain":[` + good +
-				`]}],[1,{"chain":[` + chain + `]}]]}`})
-			for log := range s.Logs.All() {
-				if log.ID == 0 {
-					continue
+	const valid = `[1,{"kind":"local","index":0,"params":"0_0"}]`
+	const withChainOfLog1 = `{"version":1,"config":null,"logs":[[0,{"chain":[` + valid + `]}],[1,{"chain":[%s]}]]}`
+	for _, invalid := range []string{`"x"`, `7`, `null`, `{}`, `[]`, `[5]`, `[5,{},6]`, `[5,"x"]`} {
+		for place, test := range map[string]struct {
+			chain              string
+			validAt, invalidAt int
+			wantOpen           bool
+		}{
+			"first": {chain: invalid + "," + valid, invalidAt: 0, validAt: 1, wantOpen: true},
+			"last":  {chain: valid + "," + invalid, validAt: 0, invalidAt: 1, wantOpen: false},
+		} {
+			t.Run(invalid+" "+place, func(t *testing.T) {
+				log := mustRead(t, map[string]string{"b.json": fmt.Sprintf(withChainOfLog1, test.chain)}).Logs.Get(1)
+				if len(log.Segments) != 2 {
+					t.Fatalf("Segments = %v, want 2 elements", log.Segments)
 				}
-				if len(log.Segments) != 2 || len(log.Defects) != 1 {
-					t.Fatalf("%s: got %v, %v", chain, log.Segments, log.Defects)
+				defective := lists.Map(log.Defects, func(d snapshots.SegmentDefect) int { return d.Segment })
+				if !slices.Equal(defective, []int{test.invalidAt}) {
+					t.Errorf("the elements %v have defects, want only %d", defective, test.invalidAt)
 				}
-				broken := log.Defects[0].Segment
-				sound := 1 - broken
-				if log.Segments[broken].Kind != snapshots.UnknownKind || log.Segments[sound].Kind != snapshots.Local ||
-					log.IsOpen(sound) != strings.HasSuffix(chain, good) {
-					t.Errorf("%s: got %v", chain, log.Segments)
+				if got := log.Segments[test.invalidAt].Kind; got != snapshots.UnknownKind {
+					t.Errorf("Kind of the invalid element = %v, want unknown", got)
 				}
-			}
+				if got := log.Segments[test.validAt].Kind; got != snapshots.Local {
+					t.Errorf("Kind of the valid segment = %v, want local", got)
+				}
+				if got := log.IsOpen(test.validAt); got != test.wantOpen {
+					t.Errorf("IsOpen(%d) = %t, want %t", test.validAt, got, test.wantOpen)
+				}
+			})
 		}
 	}
 }

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/evidence"
@@ -54,21 +56,52 @@ func describeLogs(document []byte, general bool) string {
 	return b.String()
 }
 
-// For real and mutated documents, the segment fast path must produce the same model as the general
-// parser.
+// fastPathDiff returns how the results of the two parsers differ for document, or "" if they agree.
+func fastPathDiff(document []byte) string {
+	return cmp.Diff(describeLogs(document, true), describeLogs(document, false))
+}
+
+// segmentEdits are replacements in the JSON of segments that the fast path could misread.
+var segmentEdits = map[string]struct{ from, to string }{
+	"index with a leading zero":     {`"index": 0`, `"index": 00`},
+	"index with a sign":             {`"index": 0`, `"index": -0`},
+	"index beyond 32 bits":          {`"index": 0`, `"index": 4294967296`},
+	"index with an exponent":        {`"index": 0`, `"index": 1e0`},
+	"null index":                    {`"index": 0`, `"index": null`},
+	"repeated index":                {`"index": 0`, `"index": 0, "index": 1`},
+	"creation time":                 {`"index": 0`, `"index": 0, "created_at": 1`},
+	"negative creation time":        {`"index": 0`, `"index": 0, "created_at": -1`},
+	"unknown field":                 {`"index": 0`, `"index": 0, "new": {}`},
+	"kind with a space":             {`"replicated"`, `"replicated "`},
+	"escaped key":                   {`"kind"`, `"kin\u0064"`},
+	"sequencer with a leading zero": {`N1:`, `N01:`},
+	"sequencer beyond 32 bits":      {`N1:`, `N4294967296:`},
+	"sequencer without an id":       {`N1:`, `N:`},
+	"no generation":                 {`:1\"`, `:\"`},
+	"generation beyond 32 bits":     {`:1\"`, `:4294967296\"`},
+	"member with a leading zero":    {`\"nodeset\":[`, `\"nodeset\":[01,`},
+	"repeated member":               {`\"nodeset\":[`, `\"nodeset\":[1,1,`},
+	"member as a string":            {`\"nodeset\":[`, `\"nodeset\":[\"N1\",`},
+	"empty nodeset":                 {`\"nodeset\":[`, `\"nodeset\":[],\"x\":[`},
+	"member beyond 32 bits":         {`\"nodeset\":[`, `\"nodeset\":[4294967296,`},
+	"member beyond 53 bits":         {`\"nodeset\":[`, `\"nodeset\":[9007199254740993,`},
+	"loglet id around 64 bits":      {`\"loglet_id\":`, `\"loglet_id\":1844674407370955161`},
+	"loglet id with a leading zero": {`\"loglet_id\":`, `\"loglet_id\":0`},
+	"zero copies":                   {`\"replication\":{`, `\"replication\":{\"node\":0,`},
+	"repeated scope":                {`\"replication\":{`, `\"replication\":{\"node\":1,\"node\":2,`},
+	"escaped scope":                 {`\"replication\":{`, `\"replication\":{\"\\u006eode\":1,`},
+	"unknown scope":                 {`\"replication\":{`, `\"replication\":{\"x\":[1],`},
+	"copies beyond 8 bits":          {`\"replication\":{`, `\"replication\":{\"zone\":300,`},
+	"scope with invalid UTF-8":      {`\"replication\":{`, "\\\"replication\\\":{\\\"\xff\\\":1,"},
+	"scope with a control byte":     {`\"replication\":{`, "\\\"replication\\\":{\\\"\x01\\\":1,"},
+	"replication with a space":      {`\"replication\":{`, `\"replication\":{ `},
+}
+
+// The fast path reads a segment by matching it against the text of an earlier one. For real, edited
+// and randomly damaged documents, it must produce the same model as the general parser.
 func TestSegmentTemplate_MatchesGeneralParser(t *testing.T) {
-	files, err := filepath.Glob(testpath.Captures("exports/*/*/metadata/bifrost_config.json"))
-	if err != nil || len(files) == 0 {
-		t.Fatal("no captures", err)
-	}
-	compare := func(document []byte, change string) {
-		t.Helper()
-		if short, general := describeLogs(document, false), describeLogs(document, true); short != general {
-			t.Errorf("%s: the fast path gives\n%.2000s\nand the general parser\n%.2000s", change, short, general)
-		}
-	}
 	random := property.Rand(13)
-	for i, file := range files {
+	for i, file := range filesMatching(t, testpath.Captures("exports/*/*/metadata/bifrost_config.json")) {
 		document, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
@@ -76,36 +109,30 @@ func TestSegmentTemplate_MatchesGeneralParser(t *testing.T) {
 		if bytes.Count(document, []byte(`"params": "{\"loglet_id`)) != bytes.Count(document, []byte(`loglet_id`)) {
 			t.Fatalf("%s is not formatted as describeLogs expects", file)
 		}
-		compare(document, file)
+		if diff := fastPathDiff(document); diff != "" {
+			t.Errorf("%s: logs mismatch (-general parser +fast path):\n%s", file, diff)
+		}
 		if len(document) > 20_000 || i%4 > 0 {
-			continue
+			continue // to save time, only a sample of the small documents is changed
 		}
-		for _, change := range [][2]string{
-			{`"index": 0`, `"index": 00`}, {`"index": 0`, `"index": -0`}, {`"index": 0`, `"index": 4294967296`},
-			{`"index": 0`, `"index": 1e0`}, {`"index": 0`, `"index": null`},
-			{`"index": 0`, `"index": 0, "index": 1`}, {`"index": 0`, `"index": 0, "created_at": 1`}, {`"index": 0`,
-				`"index": 0, "created_at": -1`}, {`"index": 0`, `"index": 0, "new": {}`},
-			{`"replicated"`, `"replicated "`}, {`"kind"`, `"kin\u0064"`}, {`N1:`, `N01:`}, {`N1:`, `N4294967296:`},
-			{`N1:`, `N:`}, {`:1\"`, `:\"`}, {`:1\"`, `:4294967296\"`},
-			{`\"nodeset\":[`, `\"nodeset\":[01,`}, {`\"nodeset\":[`, `\"nodeset\":[1,1,`}, {`\"nodeset\":[`,
-				`\"nodeset\":[\"N1\",`}, {`\"nodeset\":[`, `\"nodeset\":[],\"x\":[`}, {`\"nodeset\":[`, `\"nodeset\":[4294967296,`},
-			{`\"nodeset\":[`, `\"nodeset\":[9007199254740993,`},
-			{`\"loglet_id\":`, `\"loglet_id\":1844674407370955161`}, {`\"loglet_id\":`, `\"loglet_id\":0`},
-			{`\"replication\":{`, `\"replication\":{\"node\":0,`},
-			{`\"replication\":{`, `\"replication\":{\"node\":1,\"node\":2,`}, {`\"replication\":{`,
-				`\"replication\":{\"\\u006eode\":1,`}, {`\"replication\":{`, `\"replication\":{\"x\":[1],`},
-			{`\"replication\":{`, `\"replication\":{\"zone\":300,`},
-			{`\"replication\":{`, "\\\"replication\\\":{\\\"\xff\\\":1,"},
-			{`\"replication\":{`, "\\\"replication\\\":{\\\"\x01\\\":1,"}, {`\"replication\":{`, `\"replication\":{ `},
-		} {
-			compare(bytes.ReplaceAll(document, []byte(change[0]), []byte(change[1])), file+": "+change[1])
+		capture := filepath.Base(filepath.Dir(filepath.Dir(file)))
+		for name, edit := range segmentEdits {
+			t.Run(capture+"/"+name, func(t *testing.T) {
+				if diff := fastPathDiff(bytes.ReplaceAll(document, []byte(edit.from), []byte(edit.to))); diff != "" {
+					t.Errorf("logs mismatch (-general parser +fast path):\n%s", diff)
+				}
+			})
 		}
+		const jsonSyntax = `0123456789"\,:[]{} eN-.`
+		firstChain := bytes.Index(document, []byte(`"chain"`))
 		for range 60 {
-			at, with := bytes.Index(document, []byte(`"chain"`)), `0123456789"\,:[]{} eN-.`[random.IntN(23)]
-			at += random.IntN(len(document) - at)
+			char := jsonSyntax[random.IntN(len(jsonSyntax))]
+			offset := firstChain + random.IntN(len(document)-firstChain)
 			damaged := bytes.Clone(document)
-			damaged[at] = with
-			compare(damaged, fmt.Sprintf("%s: byte %d is %q", file, at, with))
+			damaged[offset] = char
+			if diff := fastPathDiff(damaged); diff != "" {
+				t.Errorf("%s with %q at byte %d: logs mismatch (-general parser +fast path):\n%s", file, char, offset, diff)
+			}
 		}
 	}
 }
@@ -123,11 +150,12 @@ func BenchmarkLongNodesets(b *testing.B) {
 			params := `{"loglet_id":0,"sequencer":"N1:1","replication":{"node":2},"nodeset":[` + strings.Join(ids, ",") + `]}`
 			chain = append(chain, fmt.Sprintf(`[%d,{"kind":"replicated","params":%q}]`, i+1, params))
 		}
-		source := text.FromBytes("bifrost_config.json", []byte(`{"version":1,"logs":[[0,{"chain":[`+strings.Join(chain, ",")+`]}]]}`))
+		document := `{"version":1,"logs":[[0,{"chain":[` + strings.Join(chain, ",") + `]}]]}`
+		source := text.FromBytes("bifrost_config.json", []byte(document))
 		start, r := time.Now(), evidence.NewReader("")
 		r.ReadFile(source, "", true)
 		if got := r.Capture().Logs.Get(0).Tail().Placement.MemberCounts.Distinct; got != 100_000/nodesets {
-			b.Fatalf("%d members", got)
+			b.Fatalf("the last nodeset has %d members, want %d", got, 100_000/nodesets)
 		}
 		return time.Since(start)
 	}
@@ -139,17 +167,14 @@ func BenchmarkLongNodesets(b *testing.B) {
 	}
 	b.ReportMetric(float64(one)/float64(many), "x-short-ones")
 	if one > 5*many {
-		b.Errorf("one nodeset takes %v, and a thousand %v", one, many)
+		b.Errorf("one nodeset takes %v, want at most 5 times the %v of a thousand", one, many)
 	}
 }
 
 // The size that the scanner counts while it reads must equal that of a separate pass.
 func TestDocument_CompactSizeOmitsWhiteSpace(t *testing.T) {
-	files, err := filepath.Glob(testpath.Captures("exports/*/*/metadata/[bn]*_config.json"))
-	if err != nil || len(files) == 0 {
-		t.Fatal("no captures", err)
-	}
-	for _, file := range files {
+	// The pattern matches bifrost_config.json and nodes_config.json.
+	for _, file := range filesMatching(t, testpath.Captures("exports/*/*/metadata/[bn]*_config.json")) {
 		document, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)

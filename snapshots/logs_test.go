@@ -9,39 +9,65 @@ import (
 
 func TestLogsGet_ReturnsFirstLogWithID(t *testing.T) {
 	logs := snapshotOf(`{"logs":[[4,{"chain":[]}],[1,{"chain":[]}],[1,{"chain":[]}],[3,{"chain":[]}]]}`).Logs
-	for id, want := range []string{"", "/logs/1", "", "/logs/3", "/logs/0", ""} {
-		got := ""
-		if log := logs.Get(cluster.LogID(id)); log != nil {
-			got = log.Pos().Pointer
-		}
-		if got != want {
-			t.Errorf("log %d: got %q, want %q", id, got, want)
-		}
+	for name, test := range map[string]struct {
+		id   cluster.LogID
+		want string // the JSON pointer of the log, or "" for nil
+	}{
+		"below the lowest id":  {0, ""},
+		"listed twice":         {1, "/logs/1"},
+		"between two ids":      {2, ""},
+		"listed last":          {3, "/logs/3"},
+		"listed first":         {4, "/logs/0"},
+		"above the highest id": {5, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got := ""
+			if log := logs.Get(test.id); log != nil {
+				got = log.Pos().Pointer
+			}
+			if got != test.want {
+				t.Errorf("Get(%d) returned the log at %q, want %q", test.id, got, test.want)
+			}
+		})
 	}
 }
 
 func TestReplicatedProvider_IsZeroForOtherProviders(t *testing.T) {
 	replicated := Provider{Kind: Replicated, TargetNodesetSize: 5}
-	for logs, want := range map[*Logs]Provider{
-		nil: {}, {}: {}, {DefaultProvider: &Provider{Kind: Local}}: {}, {DefaultProvider: &replicated}: replicated,
+	for name, test := range map[string]struct {
+		logs *Logs
+		want Provider
+	}{
+		"no log metadata": {nil, Provider{}},
+		"no provider":     {&Logs{}, Provider{}},
+		"local":           {&Logs{DefaultProvider: &Provider{Kind: Local}}, Provider{}},
+		"replicated":      {&Logs{DefaultProvider: &replicated}, replicated},
 	} {
-		if got := logs.ReplicatedProvider(); got != want {
-			t.Errorf("%+v: got %+v, want %+v", logs, got, want)
-		}
+		t.Run(name, func(t *testing.T) {
+			if got := test.logs.ReplicatedProvider(); got != test.want {
+				t.Errorf("ReplicatedProvider() = %+v, want %+v", got, test.want)
+			}
+		})
 	}
 }
 
+// A defect in the middle of a chain does not affect the segments before and after it.
 func TestLog_LocatesDefectiveSegment(t *testing.T) {
-	for _, defective := range []string{
-		segmentJSON(1, `"N1"`),
-		segmentJSON(1, `[-1]`),
-		strings.Replace(segmentJSON(1, `[1]`), "replicated", "sealed", 1),
+	for name, defective := range map[string]string{
+		"nodeset is a string":        segmentJSON(1, `"N1"`),
+		"negative node id":           segmentJSON(1, `[-1]`),
+		"seal marker with a nodeset": strings.Replace(segmentJSON(1, `[1]`), "replicated", "sealed", 1),
 	} {
-		log := snapshotOf(logsJSON(localSegment, defective, segmentJSON(2, "[1]"))).Logs.Get(0)
-		for i, want := range []bool{false, true, false} {
-			if log.Segments[i].IsUndecodable() != want || (log.DefectReason(i) != "") != want {
-				t.Errorf("%s: segment %d is %+v, defect %q", defective, i, log.Segments[i], log.DefectReason(i))
+		t.Run(name, func(t *testing.T) {
+			log := snapshotOf(logsJSON(localSegment, defective, segmentJSON(2, "[1]"))).Logs.Get(0)
+			for i, wantDefect := range []bool{false, true, false} {
+				if got := log.Segments[i].IsUndecodable(); got != wantDefect {
+					t.Errorf("Segments[%d].IsUndecodable() = %t, want %t", i, got, wantDefect)
+				}
+				if reason := log.DefectReason(i); (reason != "") != wantDefect {
+					t.Errorf("DefectReason(%d) = %q, want a reason: %t", i, reason, wantDefect)
+				}
 			}
-		}
+		})
 	}
 }

@@ -8,21 +8,22 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// N1 is ordinary, N2 unknown, N3 disabled and N4 removed. N9 lies beyond the highest id.
+// N1 is ordinary, N2 unknown, N3 disabled and N4 removed. N5 and N9 lie beyond the highest id.
 func TestMemberCounts_CountEachMemberOnce(t *testing.T) {
 	const node = `[%d,{"Node":{"name":"n%[1]d","current_generation":[%[1]d,1],"address":"http://n%[1]d/",` +
 		`"roles":["log-server"],"log_server_config":{"storage_state":%q}}}]`
 	const segment = `[%d,{"index":%[1]d,"kind":"replicated","params":` +
 		`"{\"loglet_id\":%[1]d,\"sequencer\":\"N1:1\",\"replication\":{\"node\":1},\"nodeset\":[%s]}"}]`
 	tests := []struct {
-		nodeset string
-		want    cluster.MemberCounts
+		name, nodeset string
+		want          cluster.MemberCounts
 	}{
-		{"1,1", cluster.MemberCounts{Distinct: 1}},
-		{"9,1,5,9", cluster.MemberCounts{Distinct: 3, Unknown: 2, Lost: 2}},
-		{"4,1,4", cluster.MemberCounts{Distinct: 2, Removed: 1, Lost: 1}},
-		{"2,3,4", cluster.MemberCounts{Distinct: 3, Unknown: 1, Disabled: 1, Removed: 1, Lost: 3}},
+		{"ordinary node twice", "1,1", cluster.MemberCounts{Distinct: 1}},
+		{"unknown node twice", "9,1,5,9", cluster.MemberCounts{Distinct: 3, Unknown: 2, Lost: 2}},
+		{"removed node twice", "4,1,4", cluster.MemberCounts{Distinct: 2, Removed: 1, Lost: 1}},
+		{"each kind of loss", "2,3,4", cluster.MemberCounts{Distinct: 3, Unknown: 1, Disabled: 1, Removed: 1, Lost: 3}},
 	}
+	// Each row is a segment of the same log, to show that no count carries over to the next segment.
 	var chain []string
 	for i, test := range tests {
 		chain = append(chain, fmt.Sprintf(segment, i+1, test.nodeset))
@@ -34,11 +35,14 @@ func TestMemberCounts_CountEachMemberOnce(t *testing.T) {
 	withNodes := readFiles(files).Logs.Get(0)
 
 	for i, test := range tests {
-		if got := *withNodes.Segments[i].Placement.MemberCounts; got != test.want {
-			t.Errorf("[%s]: got %+v, want %+v", test.nodeset, got, test.want)
-		}
-		if got := *withoutNodes.Segments[i].Placement.MemberCounts; got != (cluster.MemberCounts{Distinct: test.want.Distinct}) {
-			t.Errorf("[%s] without nodes: got %+v", test.nodeset, got)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			if got := *withNodes.Segments[i].Placement.MemberCounts; got != test.want {
+				t.Errorf("MemberCounts = %+v, want %+v", got, test.want)
+			}
+			onlyDistinct := cluster.MemberCounts{Distinct: test.want.Distinct}
+			if got := *withoutNodes.Segments[i].Placement.MemberCounts; got != onlyDistinct {
+				t.Errorf("MemberCounts without a nodes configuration = %+v, want %+v", got, onlyDistinct)
+			}
+		})
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 )
@@ -19,103 +18,181 @@ func nodesOf(entries ...*Node) *NodesConfiguration {
 	return new(NodesConfiguration).WithNodes(entries...)
 }
 
+// The states of a node's roles show how far its removal has come.
 func TestNodeLifecycle(t *testing.T) {
-	for i, test := range []struct {
+	for name, test := range map[string]struct {
 		node Node
 		want Lifecycle
 	}{
-		{Node{StorageState: "read-write", WorkerState: "active"}, InService},
-		{Node{StorageState: "data-loss"}, InService},
-		{Node{StorageState: "read-write", WorkerState: "draining"}, Draining},
-		{Node{StorageState: "read-write", WorkerState: "disabled"}, Draining},
-		{Node{StorageState: "read-only"}, Draining},
-		{Node{StorageState: "read-only", WorkerState: "draining"}, Drained},
-		{Node{StorageState: "read-only", Roles: metadataRole, MetadataServerState: "standby"}, Drained},
-		{Node{StorageState: "read-only", Roles: metadataRole, MetadataServerState: "member"}, Draining},
-		{Node{StorageState: "disabled", WorkerState: "active"}, Draining},
-		{Node{StorageState: "disabled", MetadataServerState: "member"}, Draining},
-		{Node{StorageState: "disabled"}, Decommissioned},
-		{Node{StorageState: "gone", WorkerState: "draining"}, Decommissioned},
-		{Node{Roles: metadataRole}, InService},
-		{Node{Roles: metadataRole, UsesExternalStore: true}, Decommissioned},
-		{Node{Roles: cluster.Roles, UsesExternalStore: true}, InService},
+		"active":          {Node{StorageState: "read-write", WorkerState: "active"}, InService},
+		"lost its data":   {Node{StorageState: "data-loss"}, InService},
+		"draining worker": {Node{StorageState: "read-write", WorkerState: "draining"}, Draining},
+		"disabled worker": {Node{StorageState: "read-write", WorkerState: "disabled"}, Draining},
+
+		"read-only":           {Node{StorageState: "read-only"}, Draining},
+		"read-only, draining": {Node{StorageState: "read-only", WorkerState: "draining"}, Drained},
+		"read-only, standby": {
+			Node{StorageState: "read-only", Roles: metadataRole, MetadataServerState: "standby"}, Drained,
+		},
+		"read-only, voting": {
+			Node{StorageState: "read-only", Roles: metadataRole, MetadataServerState: "member"}, Draining,
+		},
+
+		"disabled, active worker": {Node{StorageState: "disabled", WorkerState: "active"}, Draining},
+		"disabled, voting":        {Node{StorageState: "disabled", MetadataServerState: "member"}, Draining},
+		"disabled":                {Node{StorageState: "disabled"}, Decommissioned},
+		"gone, draining":          {Node{StorageState: "gone", WorkerState: "draining"}, Decommissioned},
+
+		"only a metadata server":                 {Node{Roles: metadataRole}, InService},
+		"only a metadata server, external store": {Node{Roles: metadataRole, UsesExternalStore: true}, Decommissioned},
+		"all roles, external store":              {Node{Roles: cluster.Roles, UsesExternalStore: true}, InService},
 	} {
-		if got := test.node.Lifecycle(); got != test.want {
-			t.Errorf("case %d: got %d, want %d", i, got, test.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			if got := test.node.Lifecycle(); got != test.want {
+				t.Errorf("Lifecycle() = %d, want %d", got, test.want)
+			}
+		})
 	}
 }
 
-func TestNode_Predicates(t *testing.T) {
+// An omitted state meant member in old releases, whose nodes do not record their release.
+func TestNode_IsMetadataMember(t *testing.T) {
 	recent := cluster.RecordsRelease.Since()
-	longName := text.Untrusted(strings.Repeat("a", 64))
 	for name, test := range map[string]struct {
-		predicate func(*Node) bool
-		yes, no   []*Node
+		node *Node
+		want bool
 	}{
-		"IsMetadataMember": {
-			predicate: (*Node).IsMetadataMember,
-			yes:       []*Node{{MetadataServerState: "member", Release: recent}, {Roles: metadataRole}},
-			no: []*Node{
-				{Roles: workerRole},
-				{Roles: metadataRole, Release: recent},
-				{Roles: metadataRole, MetadataServerState: "standby"},
-				{MetadataServerState: "member", UsesExternalStore: true},
-				{MetadataServerState: "member", IsKnownNonMember: true},
-			},
-		},
-		"CanJoinMetadataStore": {
-			predicate: (*Node).CanJoinMetadataStore,
-			yes:       []*Node{{Roles: cluster.Roles, MetadataServerState: "standby"}},
-			no: []*Node{
-				{Roles: workerRole, MetadataServerState: "standby"},
-				{Roles: cluster.Roles, MetadataServerState: "member"},
-				{Roles: cluster.Roles, MetadataServerState: "standby", UsesExternalStore: true},
-				{Roles: cluster.Roles, MetadataServerState: "standby", WorkerState: "draining"},
-			},
-		},
-		"IsNodesetCandidate": {
-			predicate: (*Node).IsNodesetCandidate,
-			yes:       []*Node{{StorageState: "read-write"}, {StorageState: "paused"}},
-			no:        []*Node{{StorageState: "read-only"}, {StorageState: "provisioning"}, {Removed: true}},
-		},
-		"IsWorkerLeaving": {
-			predicate: (*Node).IsWorkerLeaving,
-			yes:       []*Node{{Roles: workerRole, WorkerState: "draining"}},
-			no:        []*Node{{Roles: workerRole, WorkerState: "active"}, {WorkerState: "draining"}, nil},
-		},
-		"HasLoopbackAddress": {
-			predicate: (*Node).HasLoopbackAddress,
-			yes:       []*Node{{Address: "http://127.0.0.1:5122/"}},
-			no:        []*Node{{Address: "http://n1:5122/"}, {}, nil},
-		},
-		"HasDistinctName": {
-			predicate: (*Node).HasDistinctName,
-			yes:       []*Node{{ID: 3, Name: "n2"}, {Name: longName[1:]}},
-			no:        []*Node{{ID: 3, Name: "n3"}, {Name: longName}, {}},
-		},
+		"member":                    {&Node{MetadataServerState: "member", Release: recent}, true},
+		"no state, old release":     {&Node{Roles: metadataRole}, true},
+		"no state, recent release":  {&Node{Roles: metadataRole, Release: recent}, false},
+		"no state, other role":      {&Node{Roles: workerRole}, false},
+		"standby":                   {&Node{Roles: metadataRole, MetadataServerState: "standby"}, false},
+		"external store":            {&Node{MetadataServerState: "member", UsesExternalStore: true}, false},
+		"not listed by the servers": {&Node{MetadataServerState: "member", IsKnownNonMember: true}, false},
 	} {
-		if i := slices.Index(lists.Map(test.yes, test.predicate), false); i >= 0 {
-			t.Errorf("%s is false for yes[%d]", name, i)
-		}
-		if i := slices.IndexFunc(test.no, test.predicate); i >= 0 {
-			t.Errorf("%s is true for no[%d]", name, i)
-		}
+		t.Run(name, func(t *testing.T) {
+			if got := test.node.IsMetadataMember(); got != test.want {
+				t.Errorf("IsMetadataMember() = %t, want %t", got, test.want)
+			}
+		})
 	}
 }
 
-func TestReplicaCandidateFilter_AcceptsAllWorkersIfNoneHasState(t *testing.T) {
-	for state, want := range map[cluster.WorkerState][]cluster.NodeID{
-		"provisioning": {1, 2}, "active": {1}, "paused": {1}, "draining": nil,
+func TestNode_CanJoinMetadataStore(t *testing.T) {
+	for name, test := range map[string]struct {
+		node *Node
+		want bool
+	}{
+		"standby":          {&Node{Roles: cluster.Roles, MetadataServerState: "standby"}, true},
+		"lacks the role":   {&Node{Roles: workerRole, MetadataServerState: "standby"}, false},
+		"already a member": {&Node{Roles: cluster.Roles, MetadataServerState: "member"}, false},
+		"external store":   {&Node{Roles: cluster.Roles, MetadataServerState: "standby", UsesExternalStore: true}, false},
+		"being removed":    {&Node{Roles: cluster.Roles, MetadataServerState: "standby", WorkerState: "draining"}, false},
 	} {
-		nodes := nodesOf(
-			&Node{ID: 1, Roles: workerRole, WorkerState: state},
-			&Node{ID: 2, Roles: workerRole, WorkerState: "provisioning"},
-			&Node{ID: 3, Roles: metadataRole, WorkerState: "active"},
-		)
-		if got := cluster.IDs(nodes.Candidates(nodes.ReplicaCandidateFilter())); !slices.Equal(got, want) {
-			t.Errorf("N1 is %s: got %v, want %v", state, got, want)
-		}
+		t.Run(name, func(t *testing.T) {
+			if got := test.node.CanJoinMetadataStore(); got != test.want {
+				t.Errorf("CanJoinMetadataStore() = %t, want %t", got, test.want)
+			}
+		})
+	}
+}
+
+func TestNode_IsNodesetCandidate(t *testing.T) {
+	for name, test := range map[string]struct {
+		node *Node
+		want bool
+	}{
+		"read-write":                           {&Node{StorageState: "read-write"}, true},
+		"unknown state, which may be writable": {&Node{StorageState: "paused"}, true},
+		"read-only":                            {&Node{StorageState: "read-only"}, false},
+		"provisioning":                         {&Node{StorageState: "provisioning"}, false},
+		"removed":                              {&Node{Removed: true}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got := test.node.IsNodesetCandidate(); got != test.want {
+				t.Errorf("IsNodesetCandidate() = %t, want %t", got, test.want)
+			}
+		})
+	}
+}
+
+func TestNode_IsWorkerLeaving(t *testing.T) {
+	for name, test := range map[string]struct {
+		node *Node
+		want bool
+	}{
+		"draining":       {&Node{Roles: workerRole, WorkerState: "draining"}, true},
+		"active":         {&Node{Roles: workerRole, WorkerState: "active"}, false},
+		"lacks the role": {&Node{WorkerState: "draining"}, false},
+		"nil":            {nil, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got := test.node.IsWorkerLeaving(); got != test.want {
+				t.Errorf("IsWorkerLeaving() = %t, want %t", got, test.want)
+			}
+		})
+	}
+}
+
+func TestNode_HasLoopbackAddress(t *testing.T) {
+	for name, test := range map[string]struct {
+		node *Node
+		want bool
+	}{
+		"loopback":   {&Node{Address: "http://127.0.0.1:5122/"}, true},
+		"host name":  {&Node{Address: "http://n1:5122/"}, false},
+		"no address": {&Node{}, false},
+		"nil":        {nil, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got := test.node.HasLoopbackAddress(); got != test.want {
+				t.Errorf("HasLoopbackAddress() = %t, want %t", got, test.want)
+			}
+		})
+	}
+}
+
+// Reports print a name beside the id only if it adds something and is no longer than a DNS label.
+func TestNode_HasDistinctName(t *testing.T) {
+	for name, test := range map[string]struct {
+		node *Node
+		want bool
+	}{
+		"differs from the id": {&Node{ID: 3, Name: "n2"}, true},
+		"repeats the id":      {&Node{ID: 3, Name: "n3"}, false},
+		"63 bytes":            {&Node{Name: text.Untrusted(strings.Repeat("a", 63))}, true},
+		"64 bytes":            {&Node{Name: text.Untrusted(strings.Repeat("a", 64))}, false},
+		"no name":             {&Node{}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got := test.node.HasDistinctName(); got != test.want {
+				t.Errorf("HasDistinctName() = %t, want %t", got, test.want)
+			}
+		})
+	}
+}
+
+// Up to Restate 1.3, workers have no state, which reads as provisioning.
+func TestReplicaCandidateFilter_AcceptsAllWorkersIfNoneHasState(t *testing.T) {
+	for name, test := range map[string]struct {
+		stateOfN1 cluster.WorkerState
+		want      []cluster.NodeID
+	}{
+		"no worker has a state":   {"provisioning", []cluster.NodeID{1, 2}},
+		"N1 is active":            {"active", []cluster.NodeID{1}},
+		"N1 has an unknown state": {"paused", []cluster.NodeID{1}},
+		"N1 is draining":          {"draining", nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			nodes := nodesOf(
+				&Node{ID: 1, Roles: workerRole, WorkerState: test.stateOfN1},
+				&Node{ID: 2, Roles: workerRole, WorkerState: "provisioning"},
+				&Node{ID: 3, Roles: metadataRole, WorkerState: "active"},
+			)
+			if got := cluster.IDs(nodes.Candidates(nodes.ReplicaCandidateFilter())); !slices.Equal(got, test.want) {
+				t.Errorf("ReplicaCandidateFilter() accepts %v, want %v", got, test.want)
+			}
+		})
 	}
 }
 
@@ -134,37 +211,69 @@ func TestMembers_DescribesEachNodeOnce(t *testing.T) {
 		{Node: 3, Class: cluster.Registered, Defect: cluster.StateNotShown},
 		{Node: 4, Class: cluster.Registered}, // omitted roles prove nothing
 	}
-	if got := nodes.Members([]cluster.NodeID{9, 1, 2, 1, 3, 4}); !slices.Equal(got, want) {
-		t.Errorf("got %+v, want %+v", got, want)
+	nodeset := []cluster.NodeID{9, 1, 2, 1, 3, 4}
+	if got := nodes.Members(nodeset); !slices.Equal(got, want) {
+		t.Errorf("Members(%v) = %+v, want %+v", nodeset, got, want)
 	}
 }
 
 func TestWithNodes_ReplacesEntriesInCopyOnly(t *testing.T) {
 	original := nodesOf(&Node{ID: 1}, &Node{ID: 2})
 	changed := original.WithNodes(&Node{ID: 1, Removed: true})
+
+	if original.Get(1).Removed {
+		t.Error("N1 is removed in the original, want it unchanged")
+	}
+	if got := changed.Len(); got != 2 {
+		t.Errorf("Len() of the copy = %d, want 2", got)
+	}
 	registered := changed.Registered(func(*Node) bool { return true })
-	if original.Get(1).Removed || changed.Len() != 2 || !slices.Equal(registered, []*Node{original.Get(2)}) {
-		t.Errorf("N1 was %v and is %v; %v are registered", original.Class(1), changed.Class(1), registered)
+	if want := []*Node{original.Get(2)}; !slices.Equal(registered, want) {
+		t.Errorf("Registered() of the copy = %v, want %v", registered, want)
 	}
 }
 
+// N2 to N12 are registered at the end of the capture, but not in its nodes configuration. At most
+// maxJoinedNodes of them are assumed to have joined in between.
 func TestFinish_NodesThatJoinedDuringCaptureAreUndetermined(t *testing.T) {
 	builder := builderOf(`{"version":1,"nodes":[[1,"Tombstone"]]}`)
 	nodes := builder.Finish(Supplement{NodesAtEnd: []cluster.NodeID{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12}}).Nodes
-	for id, want := range map[cluster.NodeID]cluster.Class{
-		1: cluster.Removed, 1 + maxJoinedNodes: cluster.Undetermined, 2 + maxJoinedNodes: cluster.Unknown,
+	for name, test := range map[string]struct {
+		id   cluster.NodeID
+		want cluster.Class
+	}{
+		"in the configuration":  {1, cluster.Removed},
+		"last within the limit": {1 + maxJoinedNodes, cluster.Undetermined},
+		"beyond the limit":      {2 + maxJoinedNodes, cluster.Unknown},
 	} {
-		if got := nodes.Class(id); got != want {
-			t.Errorf("%v: got %v, want %v", id, got, want)
-		}
+		t.Run(name, func(t *testing.T) {
+			if got := nodes.Class(test.id); got != test.want {
+				t.Errorf("Class(%v) = %v, want %v", test.id, got, test.want)
+			}
+		})
 	}
 }
 
 func TestUnreadableIDs_AllListedUnlessIDIsLost(t *testing.T) {
-	for rest, want := range map[string]bool{`]}`: true, `,7]}`: false, `,["x",{}]]}`: false, `,x]}`: false, ``: false} {
-		ids, allListed := snapshotOf(`{"nodes":[[1,"Tombstone"],[2,7]` + rest).Nodes.UnreadableIDs()
-		if !slices.Equal(ids, []cluster.NodeID{2}) || allListed != want {
-			t.Errorf("%s: got %v, %t", rest, ids, allListed)
-		}
+	const upToUnreadableN2 = `{"nodes":[[1,"Tombstone"],[2,7]`
+	for name, test := range map[string]struct {
+		rest          string
+		wantAllListed bool
+	}{
+		"no further entry":         {`]}`, true},
+		"entry without an id":      {`,7]}`, false},
+		"entry with an invalid id": {`,["x",{}]]}`, false},
+		"invalid JSON":             {`,x]}`, false},
+		"truncated":                {``, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			ids, allListed := snapshotOf(upToUnreadableN2 + test.rest).Nodes.UnreadableIDs()
+			if !slices.Equal(ids, []cluster.NodeID{2}) {
+				t.Errorf("UnreadableIDs() = %v, want [N2]", ids)
+			}
+			if allListed != test.wantAllListed {
+				t.Errorf("UnreadableIDs() returned allListed = %t, want %t", allListed, test.wantAllListed)
+			}
+		})
 	}
 }

@@ -1,11 +1,12 @@
 package snapshots_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
-	"restate-lint/internal/testing/testsnapshot"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -13,12 +14,17 @@ import (
 	"restate-lint/snapshots/text"
 )
 
+// nodesDocument returns a nodes configuration whose entries are the JSON pairs [id, node].
+func nodesDocument(entries ...string) string {
+	return `{"version":1,"cluster_name":"c","name_lookup":{},"nodes":[` + strings.Join(entries, ",") + `]}`
+}
+
+// readNodeEntries reads a capture that consists of nodesDocument(entries...).
 func readNodeEntries(t *testing.T, entries ...string) *evidence.Capture {
 	t.Helper()
-	s, err := testsnapshot.ReadFiles(map[string]string{"n.json": `{"version":1,"cluster_name":"c","name_lookup":{},"nodes":[` +
-		strings.Join(entries, ",") + `]}`})
-	if err != nil || s.Nodes == nil {
-		t.Fatal(err)
+	s := mustRead(t, map[string]string{"n.json": nodesDocument(entries...)})
+	if s.Nodes == nil {
+		t.Fatalf("Nodes = nil with the gaps %v, want a nodes configuration", s.Gaps)
 	}
 	return s
 }
@@ -26,77 +32,127 @@ func readNodeEntries(t *testing.T, entries ...string) *evidence.Capture {
 // An entry that parses as neither a node nor a tombstone could be either, so its class is
 // undetermined.
 func TestNodes_MalformedEntryIsUndetermined(t *testing.T) {
-	for _, entry := range []string{`{"Foo":{}}`, `null`, `{"Tombstone":null}`, `{"Node":null}`, `{"Node":[]}`, `"Gone"`, `{}`, `[]`, `7`} {
-		s := readNodeEntries(t, `[1,{"Node":{"name":"a","roles":[],"current_generation":[1,2]}}]`, `[3,`+entry+`]`)
-		if class := s.Nodes.Class(3); class != cluster.Undetermined {
-			t.Errorf("%s: the class is %v, want %v", entry, class, cluster.Undetermined)
-		}
-		if member := s.Nodes.Member(3); member != (cluster.Member{Node: 3}) {
-			t.Errorf("%s: as a member it is %+v", entry, member)
-		}
-		if s.IsFullyCaptured(documents.NodesConfig) ||
-			!slices.ContainsFunc(s.Gaps, func(g documents.Gap) bool { return g.Kind == documents.NodesConfig && g.Source != "" }) {
-			t.Errorf("%s: the document counts as complete, with the gaps %v", entry, s.Gaps)
-		}
-		hasInvalidValue := entry != `{}` // a missing key is only a gap
-		if hasInvalidValue && !slices.ContainsFunc(s.Anomalies, func(o snapshots.Anomaly) bool {
-			return o.Subject == "entry of N3" && o.Kind == text.InvalidValue
-		}) {
-			t.Errorf("%s: no anomaly reported: %v", entry, s.Anomalies)
-		}
-		if s.Nodes.Class(1) != cluster.Registered || s.Nodes.Class(2) != cluster.Unknown || s.Nodes.MaxID() != 3 {
-			t.Errorf("%s: the other nodes are different", entry)
-		}
+	const validN1 = `[1,{"Node":{"name":"a","roles":[],"current_generation":[1,2]}}]`
+	wantClasses := map[cluster.NodeID]cluster.Class{1: cluster.Registered, 2: cluster.Unknown, 3: cluster.Undetermined}
+	isGapInFile := func(g documents.Gap) bool { return g.Kind == documents.NodesConfig && g.Source != "" }
+	isInvalidN3 := func(a snapshots.Anomaly) bool { return a.Subject == "entry of N3" && a.Kind == text.InvalidValue }
+
+	for _, entryOfN3 := range []string{
+		`{"Foo":{}}`, `null`, `{"Tombstone":null}`, `{"Node":null}`, `{"Node":[]}`, `"Gone"`, `{}`, `[]`, `7`,
+	} {
+		t.Run(entryOfN3, func(t *testing.T) {
+			s := readNodeEntries(t, validN1, `[3,`+entryOfN3+`]`)
+			for id, want := range wantClasses {
+				if got := s.Nodes.Class(id); got != want {
+					t.Errorf("Class(%v) = %v, want %v", id, got, want)
+				}
+			}
+			if got := s.Nodes.Member(3); got != (cluster.Member{Node: 3}) {
+				t.Errorf("Member(N3) = %+v, want only the id", got)
+			}
+			if got := s.Nodes.MaxID(); got != 3 {
+				t.Errorf("MaxID() = %v, want N3", got)
+			}
+			if s.IsFullyCaptured(documents.NodesConfig) {
+				t.Error("IsFullyCaptured(NodesConfig) = true, want false")
+			}
+			if !slices.ContainsFunc(s.Gaps, isGapInFile) {
+				t.Errorf("Gaps = %v, want a gap in the nodes configuration", s.Gaps)
+			}
+			hasInvalidValue := entryOfN3 != `{}` // a missing key is only a gap
+			if hasInvalidValue && !slices.ContainsFunc(s.Anomalies, isInvalidN3) {
+				t.Errorf("Anomalies = %v, want an invalid value in the entry of N3", s.Anomalies)
+			}
+		})
 	}
 }
 
+// A valid generation is a pair of the node's own id and a number from 1.
 func TestNodes_InvalidGenerationIsZero(t *testing.T) {
-	for _, generation := range []string{`,"current_generation":null`, `,"current_generation":7`,
-		`,"current_generation":[2,7]`, `,"current_generation":[1,0]`,
-		`,"current_generation":[1]`, `,"current_generation":[1,-1]`} {
-		s := readNodeEntries(t, `[1,{"Node":{"name":"a","roles":[]`+generation+`}}]`, `[2,{"Node":{"name":"b","roles":[],"current_generation":[2,1]}}]`)
-		if node := s.Nodes.Get(1); node.Generation != (cluster.GenerationalNodeID{}) || s.Nodes.Class(1) != cluster.Registered {
-			t.Errorf("%s: the generation is %v", generation, node.Generation)
-		}
-		if len(s.Anomalies) != 1 || !s.IsFullyCaptured(documents.NodesConfig) {
-			t.Errorf("%s: oddities %v", generation, s.Anomalies)
-		}
+	for name, generation := range map[string]string{
+		"null":               `null`,
+		"not a pair":         `7`,
+		"id of another node": `[2,7]`,
+		"zero":               `[1,0]`,
+		"only the id":        `[1]`,
+		"negative":           `[1,-1]`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := readNodeEntries(t,
+				`[1,{"Node":{"name":"a","roles":[],"current_generation":`+generation+`}}]`,
+				`[2,{"Node":{"name":"b","roles":[],"current_generation":[2,1]}}]`,
+			)
+			if got := s.Nodes.Class(1); got != cluster.Registered {
+				t.Fatalf("Class(N1) = %v, want registered", got)
+			}
+			if got := s.Nodes.Get(1).Generation; got != (cluster.GenerationalNodeID{}) {
+				t.Errorf("Generation of N1 = %v, want the zero value", got)
+			}
+			if len(s.Anomalies) != 1 {
+				t.Errorf("Anomalies = %v, want exactly one", s.Anomalies)
+			}
+			if !s.IsFullyCaptured(documents.NodesConfig) {
+				t.Error("IsFullyCaptured(NodesConfig) = false, want true")
+			}
+		})
 	}
 }
 
 // Restate prints nodes in arbitrary order, so the entry that wins among duplicates must not depend
-// on the order.
+// on the order. Each of the other entries gets an anomaly.
 func TestNodes_DuplicateIDsResolveInAnyOrder(t *testing.T) {
-	const first, second, third = `[1,{"Node":{"name":"a","roles":[],"current_generation":[1,2]}}]`, `[1,{"Node":{"name":"b","roles":[],"current_generation":[1,3]}}]`, `[1,{"Node":{"name":"c","roles":[],"current_generation":[1,3]}}]`
-	const tombstone, odd, fresh = `[1,"Tombstone"]`, `[1,{"Foo":1}]`, `[1,{"Node":{"name":"z","roles":[],"current_generation":null}}]`
-	for want, entries := range map[string][]string{
-		"a": {first, tombstone, odd},
-		"b": {first, second, third, tombstone},
-		"z": {tombstone, fresh, odd},
-		"":  {odd, tombstone},
+	const (
+		olderA        = `[1,{"Node":{"name":"a","roles":[],"current_generation":[1,2]}}]`
+		newerB        = `[1,{"Node":{"name":"b","roles":[],"current_generation":[1,3]}}]`
+		newerC        = `[1,{"Node":{"name":"c","roles":[],"current_generation":[1,3]}}]`
+		noGenerationZ = `[1,{"Node":{"name":"z","roles":[],"current_generation":null}}]`
+		tombstone     = `[1,"Tombstone"]`
+		unreadable    = `[1,{"Foo":1}]`
+	)
+	for name, test := range map[string]struct {
+		entries  []string
+		winner   string
+		wantName text.Untrusted
+	}{
+		"node over tombstone":          {[]string{olderA, tombstone, unreadable}, olderA, "a"},
+		"newest generation, then name": {[]string{olderA, newerB, newerC, tombstone}, newerB, "b"},
+		"node without a generation":    {[]string{tombstone, noGenerationZ, unreadable}, noGenerationZ, "z"},
+		"tombstone over unreadable":    {[]string{unreadable, tombstone}, tombstone, ""},
 	} {
-		for range entries {
-			entries = append(entries[1:], entries[0])
-			s := readNodeEntries(t, entries...)
-			if node := s.Nodes.Get(1); s.Nodes.Len() != 1 || string(node.Name) != want || node.Unreadable {
-				t.Errorf("%v: got %+v, want %q", entries, node, want)
-			}
-			var places []string
-			text := `{"version":1,"cluster_name":"c","name_lookup":{},"nodes":[` + strings.Join(entries, ",") + `]}`
-			for _, oddity := range s.Anomalies {
-				if oddity.Value == "registered twice" {
-					places = append(places, strings.SplitAfter(text[oddity.Pos.Offset:], "]")[0])
+		for shift := range test.entries {
+			t.Run(fmt.Sprintf("%s/rotated by %d", name, shift), func(t *testing.T) {
+				entries := slices.Concat(test.entries[shift:], test.entries[:shift])
+				s := readNodeEntries(t, entries...)
+				if got := s.Nodes.Len(); got != 1 {
+					t.Fatalf("Len() = %d, want 1", got)
 				}
-			}
-			if len(places) != len(entries)-1 {
-				t.Errorf("%v: %d entries have an anomaly", entries, len(places))
-			}
-			slices.Sort(places)
-			for i, place := range places {
-				if i > 0 && place == places[i-1] || want != "" && strings.Contains(place, `"name":"`+want+`"`) {
-					t.Errorf("%v: the entries with an anomaly are %q", entries, places)
+				if got := s.Nodes.Get(1).Name; got != test.wantName {
+					t.Errorf("Name of N1 = %q, want %q", got, test.wantName)
 				}
+				if s.Nodes.Get(1).Unreadable {
+					t.Error("N1 is unreadable, want a readable entry to win")
+				}
+				losers := lists.Filter(entries, func(entry string) bool { return entry != test.winner })
+				if got := entriesReportedAsDuplicates(s, entries); !slices.Equal(got, losers) {
+					t.Errorf("the entries reported as duplicates are %s, want %s", got, losers)
+				}
+			})
+		}
+	}
+}
+
+// entriesReportedAsDuplicates returns each of the entries from which s was read once for each
+// anomaly "registered twice" that points into it.
+func entriesReportedAsDuplicates(s *evidence.Capture, entries []string) (reported []string) {
+	document := nodesDocument(entries...)
+	for _, entry := range entries {
+		start := strings.Index(document, entry)
+		for _, anomaly := range s.Anomalies {
+			offset := int(anomaly.Pos.Offset)
+			if anomaly.Value == "registered twice" && start <= offset && offset < start+len(entry) {
+				reported = append(reported, entry)
 			}
 		}
 	}
+	return reported
 }

@@ -1,6 +1,7 @@
 package snapshots
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -9,6 +10,7 @@ import (
 )
 
 func TestReadDocument_DetectsKindFromFields(t *testing.T) {
+	// Each case lists the field names of one JSON object. The kind "" is not a Restate document.
 	for want, cases := range map[documents.Kind][]string{
 		documents.NodesConfig: {
 			"nodes", "version cluster_name", "cluster_name max_version current_version nodes",
@@ -27,45 +29,75 @@ func TestReadDocument_DetectsKindFromFields(t *testing.T) {
 		},
 	} {
 		for _, fields := range cases {
-			content := `{"` + strings.ReplaceAll(fields, " ", `":[],"`) + `":[]}`
-			if got := pendingOf(content, "").Kind; got != want {
-				t.Errorf("%s: got %q, want %q", content, got, want)
-			}
+			t.Run(fields, func(t *testing.T) {
+				content := `{"` + strings.ReplaceAll(fields, " ", `":[],"`) + `":[]}` // {"a":[],"b":[]}
+				if got := pendingOf(content, "").Kind; got != want {
+					t.Errorf("ReadDocument(%s).Kind = %q, want %q", content, got, want)
+				}
+			})
 		}
 	}
-	checkFacts(t, facts{
-		"key ranges": {pendingOf(`{"partitions":[[0,{"key_range":{}}]]}`, "").Kind, documents.PartitionTable},
-		"store key":  {pendingOf(`{}`, "rule_book").Kind, documents.RuleBook},
-	})
 }
 
+// A scheduling plan has a list of partitions too, but no key ranges.
+func TestReadDocument_DetectsPartitionTableFromKeyRanges(t *testing.T) {
+	const content = `{"partitions":[[0,{"key_range":{}}]]}`
+	if got := pendingOf(content, "").Kind; got != documents.PartitionTable {
+		t.Errorf("ReadDocument(%s).Kind = %q, want %q", content, got, documents.PartitionTable)
+	}
+}
+
+func TestReadDocument_DetectsRuleBookFromStoreKey(t *testing.T) {
+	const storeKey = "rule_book"
+	if got := pendingOf(`{}`, storeKey).Kind; got != documents.RuleBook {
+		t.Errorf("ReadDocument({}, %q).Kind = %q, want %q", storeKey, got, documents.RuleBook)
+	}
+}
+
+// A file in a shape that no cluster exports, such as hand-written JSON, is rejected with a reason.
+// An empty reason means that it is accepted, as every value from a metadata store is.
 func TestReadDocument_RejectsWrongShape(t *testing.T) {
 	nodes := func(entries string) string { return `{"version":1,"cluster_name":"c","nodes":[` + entries + `]}` }
 	node := func(fields string) string {
 		return `[1,{"Node":{"name":"a","current_generation":[1,1],` + fields + `}}]`
 	}
 	for name, test := range map[string]struct{ content, want string }{
-		"only nodes":                     {`{"nodes":[]}`, `"version" and "cluster_name" are missing`},
-		"no nodes":                       {`{"version":1,"cluster_name":"c"}`, `"nodes" is missing`},
-		"nodes as an object":             {`{"version":1,"cluster_name":"c","nodes":{}}`, `expected a list of pairs [id, {…}]`},
-		"node without a pair":            {nodes(`{"1":1}`), `expected a pair [id, {"Node": {…}}]`},
-		"node without its variant":       {nodes(`[1,{"name":"a","roles":[]}]`), `"Node" is missing`},
-		"empty node beside a tombstone":  {nodes(`[1,{"Node":{}}],[2,"Tombstone"]`), `"name", "current_generation" and "roles" are missing`},
-		"log server without a state":     {nodes(node(`"roles":["log-server"]`)), `"log_server_config" is missing`},
-		"states that Restate 1.6 writes": {nodes(node(`"roles":["worker","metadata-server"],"binary_version":"1.6.2"`)), `"metadata_server_config" and "worker_config" are missing`},
-		"states that old releases omit":  {nodes(node(`"roles":["worker","metadata-server"]`)), ""},
-		"one valid node":                 {nodes(`7,[2,{"Node":{}}],` + node(`"roles":[]`)), ""},
-		"only a tombstone":               {nodes(`[1,"Tombstone"]`), ""},
-		"only logs":                      {`{"logs":[]}`, `"version" is missing`},
-		"truncated":                      {`{"logs":[]`, ""},
-		"no logs":                        {`{"version":1,"config":{}}`, `"logs" is missing`},
-		"empty logs":                     {`{"version":1,"logs":[]}`, ""},
-		"log without a pair":             {`{"version":1,"logs":[{}]}`, `expected a pair [log id, {"chain": […]}]`},
-		"no chain":                       {`{"version":1,"logs":[[0,{}]]}`, `"chain" is missing`},
-		"empty segment":                  {logsJSON(`[1,{}]`), `"kind" and "params" are missing`},
-		"parameters as an object":        {logsJSON(`[1,{"kind":"local","params":{}}]`), `expected a string with JSON in it as "params"`},
-		"only a nodeset":                 {logsJSON(`[1,{"kind":"replicated","params":"{\"nodeset\":[1]}"}]`), `"loglet_id", "sequencer" and "replication" are missing in "params"`},
-		"one valid segment":              {logsJSON(localSegment, `{}`), ""},
+		"only nodes": {`{"nodes":[]}`, `"version" and "cluster_name" are missing`},
+		"no nodes":   {`{"version":1,"cluster_name":"c"}`, `"nodes" is missing`},
+		"nodes as an object": {
+			`{"version":1,"cluster_name":"c","nodes":{}}`,
+			`expected a list of pairs [id, {…}]`,
+		},
+		"node without a pair":      {nodes(`{"1":1}`), `expected a pair [id, {"Node": {…}}]`},
+		"node without its variant": {nodes(`[1,{"name":"a","roles":[]}]`), `"Node" is missing`},
+		"empty node beside a tombstone": {
+			nodes(`[1,{"Node":{}}],[2,"Tombstone"]`),
+			`"name", "current_generation" and "roles" are missing`,
+		},
+		"log server without a state": {nodes(node(`"roles":["log-server"]`)), `"log_server_config" is missing`},
+		"states that Restate 1.6 writes": {
+			nodes(node(`"roles":["worker","metadata-server"],"binary_version":"1.6.2"`)),
+			`"metadata_server_config" and "worker_config" are missing`,
+		},
+		"states that old releases omit": {nodes(node(`"roles":["worker","metadata-server"]`)), ""},
+		"one valid node":                {nodes(`7,[2,{"Node":{}}],` + node(`"roles":[]`)), ""},
+		"only a tombstone":              {nodes(`[1,"Tombstone"]`), ""},
+		"only logs":                     {`{"logs":[]}`, `"version" is missing`},
+		"truncated":                     {`{"logs":[]`, ""},
+		"no logs":                       {`{"version":1,"config":{}}`, `"logs" is missing`},
+		"empty logs":                    {`{"version":1,"logs":[]}`, ""},
+		"log without a pair":            {`{"version":1,"logs":[{}]}`, `expected a pair [log id, {"chain": […]}]`},
+		"no chain":                      {`{"version":1,"logs":[[0,{}]]}`, `"chain" is missing`},
+		"empty segment":                 {logsJSON(`[1,{}]`), `"kind" and "params" are missing`},
+		"parameters as an object": {
+			logsJSON(`[1,{"kind":"local","params":{}}]`),
+			`expected a string with JSON in it as "params"`,
+		},
+		"only a nodeset": {
+			logsJSON(`[1,{"kind":"replicated","params":"{\"nodeset\":[1]}"}]`),
+			`"loglet_id", "sequencer" and "replication" are missing in "params"`,
+		},
+		"one valid segment": {logsJSON(localSegment, `{}`), ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := ""
@@ -82,34 +114,54 @@ func TestReadDocument_RejectsWrongShape(t *testing.T) {
 	}
 }
 
+// Three things can name the partition of an epoch document. The file name is that of partition 3.
 func TestPartitionOfEpoch_PrefersKeyThenLeaderThenFileName(t *testing.T) {
-	for _, test := range []struct {
-		key, leader string
-		want        cluster.PartitionID
-		anomalies   int
+	for name, test := range map[string]struct {
+		storeKey, leader string
+		want             cluster.PartitionID
+		wantAnomalies    int
 	}{
-		{"pp_epoch_1", `{"partition_id":1}`, 1, 0},
-		{"pp_epoch_1", `{"partition_id":2}`, 1, 1},
-		{"pp_epoch_1", `null`, 1, 0},
-		{"pp_epoch_0", `{}`, 0, 1},
-		{"", `{"partition_id":2}`, 2, 0},
-		{"", `{"partition_id":65536,"node_id":[1,1]}`, 3, 1},
-		{"", `null`, 3, 0},
+		"key and leader agree":  {storeKey: "pp_epoch_1", leader: `{"partition_id":1}`, want: 1},
+		"key and leader differ": {storeKey: "pp_epoch_1", leader: `{"partition_id":2}`, want: 1, wantAnomalies: 1},
+		"key without a leader":  {storeKey: "pp_epoch_1", leader: `null`, want: 1},
+		"key and empty leader":  {storeKey: "pp_epoch_0", leader: `{}`, want: 0, wantAnomalies: 1},
+		"leader without a key":  {leader: `{"partition_id":2}`, want: 2},
+		"id beyond 16 bits":     {leader: `{"partition_id":65536,"node_id":[1,1]}`, want: 3, wantAnomalies: 1},
+		"only the file name":    {leader: `null`, want: 3},
 	} {
-		d := pendingOf(`{"version":1,"leader_metadata":`+test.leader+`}`, test.key)
-		d.Source.Name = "pp_epoch_3.json"
-		if got, ok := partitionOfEpoch(&d.RawDocument); !ok || got != test.want || len(d.Anomalies) != test.anomalies {
-			t.Errorf("%+v: got %d, %t, %v", test, got, ok, d.Anomalies)
-		}
+		t.Run(name, func(t *testing.T) {
+			d := pendingOf(`{"version":1,"leader_metadata":`+test.leader+`}`, test.storeKey)
+			d.Source.Name = "pp_epoch_3.json"
+			got, ok := partitionOfEpoch(&d.RawDocument)
+			if !ok {
+				t.Fatalf("partitionOfEpoch() found no partition, want %d", test.want)
+			}
+			if got != test.want {
+				t.Errorf("partitionOfEpoch() = %d, want %d", got, test.want)
+			}
+			if len(d.Anomalies) != test.wantAnomalies {
+				t.Errorf("Anomalies = %v, want %d of them", d.Anomalies, test.wantAnomalies)
+			}
+		})
 	}
 }
 
 func TestDecodeEpoch_LeadershipPolicy(t *testing.T) {
-	for affinity, want := range map[string]any{
-		`{"Node":4}`: "N4", `{"Location":"eu.a"}`: "location eu.a", `{"Node":-1}`: nil, `null`: nil,
+	for name, test := range map[string]struct{ affinity, want string }{
+		"node":         {`{"Node":4}`, "N4"},
+		"location":     {`{"Location":"eu.a"}`, "location eu.a"},
+		"invalid node": {`{"Node":-1}`, "<nil>"},
+		"no affinity":  {`null`, "<nil>"},
 	} {
-		epoch := snapshotOf(`{"version":1,"leader_metadata":{"partition_id":0},` +
-			`"leadership_policy":{"freeze":{"reason":"swap"},"affinity":` + affinity + `}}`).Epoch(0)
-		checkFacts(t, facts{affinity: {epoch.Affinity, want}, "freeze": {epoch.LeadershipFreeze.Reason, "swap"}})
+		t.Run(name, func(t *testing.T) {
+			epoch := snapshotOf(`{"version":1,"leader_metadata":{"partition_id":0},` +
+				`"leadership_policy":{"freeze":{"reason":"swap"},"affinity":` + test.affinity + `}}`).Epoch(0)
+			if got := fmt.Sprint(epoch.Affinity); got != test.want {
+				t.Errorf("Affinity = %s, want %s", got, test.want)
+			}
+			if got := epoch.LeadershipFreeze.Reason; got != "swap" {
+				t.Errorf(`LeadershipFreeze.Reason = %q, want "swap"`, got)
+			}
+		})
 	}
 }

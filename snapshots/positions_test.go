@@ -5,14 +5,15 @@ import (
 	"encoding/json"
 	"fmt"
 	"io/fs"
-	"regexp"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"testing/fstest"
 
 	"restate-lint/internal/testing/testpath"
-	"restate-lint/internal/testing/testsnapshot"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
@@ -24,103 +25,124 @@ func TestPosition_UnknownNodesetMember(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	found := false
-	for log := range s.Logs.All() {
-		tail := len(log.Segments) - 1
-		if log.ID != 1 {
-			continue
-		}
-		for k, member := range log.Segments[tail].Placement.Nodeset {
-			if member != 9 {
-				continue
-			}
-			found = true
-			at := log.MemberPos(tail, k)
-			lines, err := at.Source.Lines([]text.Position{at})
-			if err != nil {
-				t.Fatal(err)
-			}
-			line := lines[0]
-			if at.Source.Name != "metadata/bifrost_config.json" || line.Pos.Line != 40 ||
-				!bytes.HasPrefix(line.Text[line.Pos.Column-line.StartColumn:], []byte("9]")) {
-				t.Errorf("found at %s:%d:%d %s", at.Source.Name, line.Pos.Line, line.Pos.Column,
-					line.Text[line.Pos.Column-line.StartColumn:])
-			}
-			if want := fmt.Sprintf("%s/1/chain/%d/1/params", log.Pos().Pointer, tail); at.Pointer != want {
-				t.Errorf("pointer %s, want %s", at.Pointer, want)
-			}
-		}
+	log := s.Logs.Get(1)
+	tail := len(log.Segments) - 1
+	nodeset := log.Segments[tail].Placement.Nodeset
+	member := slices.Index(nodeset, 9)
+	if member < 0 {
+		t.Fatalf("the tail has the nodeset %v, want N9 in it", nodeset)
 	}
-	if !found {
-		t.Error("N9 is not there")
+
+	pos := log.MemberPos(tail, member)
+	if got, want := string(pos.Source.Name), "metadata/bifrost_config.json"; got != want {
+		t.Errorf("MemberPos() is in %s, want %s", got, want)
+	}
+	if want := fmt.Sprintf("%s/1/chain/%d/1/params", log.Pos().Pointer, tail); pos.Pointer != want {
+		t.Errorf("MemberPos().Pointer = %s, want %s", pos.Pointer, want)
+	}
+	lines, err := pos.Source.Lines([]text.Position{pos})
+	if err != nil {
+		t.Fatal(err)
+	}
+	line := lines[0]
+	if line.Pos.Line != 40 {
+		t.Errorf("MemberPos() is in line %d, want 40", line.Pos.Line)
+	}
+	if got := line.Text[line.Pos.Column-line.StartColumn:]; !bytes.HasPrefix(got, []byte("9]")) {
+		t.Errorf(`the text at column %d is %q, want "9]"`, line.Pos.Column, got)
 	}
 }
 
-// In every capture, the position of each segment field equals the position that a line-by-line
-// regexp search finds.
+// In every real capture, the position of each segment field equals the position that a plain text
+// search finds. restatectl prints the parameters of each segment on one line.
 func TestPosition_SegmentFields(t *testing.T) {
-	params := regexp.MustCompile(`^ *"params": (.*)$`)
-	fields := map[string]*regexp.Regexp{
-		"loglet id":   regexp.MustCompile(`\\"loglet_id\\":()`),
-		"sequencer":   regexp.MustCompile(`\\"sequencer\\":()`),
-		"replication": regexp.MustCompile(`\\"replication\\":()`),
-	}
-	nodeset := regexp.MustCompile(`\\"nodeset\\":\[([0-9,]*)\]`)
-	for name, document := range capturedDocuments(t, "bifrost_config.json") {
-		s, err := testsnapshot.ReadFiles(map[string]string{"b.json": string(document)})
-		if err != nil || s.Logs == nil {
-			t.Errorf("%s: no logs", name)
-			continue
-		}
-		var decoded map[string]any
-		if err := json.Unmarshal(document, &decoded); err != nil {
-			t.Fatal(name, err)
-		}
-		lines := strings.Split(string(document), "\n")
-		next := 0 // index of the first line after the previous segment
-		check := func(what string, at text.Position, column int) {
-			t.Helper()
-			got, err := at.Source.Lines([]text.Position{at})
-			if err != nil {
-				t.Fatal(err)
+	for capture, document := range capturedDocuments(t, "bifrost_config.json") {
+		t.Run(capture, func(t *testing.T) {
+			s := mustRead(t, map[string]string{"b.json": string(document)})
+			if s.Logs == nil {
+				t.Fatalf("Logs = nil with the gaps %v, want the log metadata", s.Gaps)
 			}
-			if got[0].Pos.Line != int64(next+1) || got[0].Pos.Column != int64(column+1) {
-				t.Errorf("%s: %s at %d:%d, want %d:%d", name, what, got[0].Pos.Line, got[0].Pos.Column, next+1, column+1)
-			}
-		}
-		for _, log := range logsInDocumentOrder(s.Logs) {
-			for i, segment := range log.Segments {
-				for !params.MatchString(lines[next]) {
-					next++
-				}
-				line := lines[next]
-				at := log.ParamsPos(i)
-				check("parameters", at, params.FindStringSubmatchIndex(line)[2])
-				var want any
-				if err := json.Unmarshal([]byte(params.FindStringSubmatch(line)[1]), &want); err != nil {
-					t.Fatal(name, err)
-				}
-				if got := resolveJSONPointer(t, decoded, at.Pointer); got != want {
-					t.Errorf("%s: %s leads to %v, want %v", name, at.Pointer, got, want)
-				}
-				if segment.Placement != nil {
-					for what, at := range map[string]text.Position{
-						"loglet id":   log.LogletPos(i),
-						"sequencer":   log.SequencerPos(i),
-						"replication": log.ReplicationPos(i),
-					} {
-						check(what, at, fields[what].FindStringSubmatchIndex(line)[2])
+			decoded := decodeJSON(t, string(document))
+			lines := paramsLines(string(document))
+			for _, log := range logsInDocumentOrder(s.Logs) {
+				for i := range log.Segments {
+					line := lines[0]
+					lines = lines[1:]
+					if got, want := fieldPositions(t, log, i), line.searchFields(); !maps.Equal(got, want) {
+						t.Errorf("the fields of log %d, segment %d are at %v, want %v", log.ID, i, got, want)
 					}
-					column := nodeset.FindStringSubmatchIndex(line)[2]
-					for k, member := range segment.Placement.Nodeset {
-						check(fmt.Sprint(member), log.MemberPos(i, k), column)
-						column += len(strconv.Itoa(int(member))) + 1
+					pointer := log.ParamsPos(i).Pointer
+					if got, want := resolveJSONPointer(t, decoded, pointer), decodeJSON(t, line.params); got != want {
+						t.Errorf("the pointer %s leads to %v, want %v", pointer, got, want)
 					}
 				}
-				next++
 			}
+		})
+	}
+}
+
+// fieldPositions returns "line:column" for each field of segment i, according to the model.
+func fieldPositions(t *testing.T, log *snapshots.Log, i int) map[string]string {
+	t.Helper()
+	format := func(pos text.Position) string {
+		pos = resolvePosition(t, pos)
+		return fmt.Sprintf("%d:%d", pos.Line, pos.Column)
+	}
+	positions := map[string]string{"params": format(log.ParamsPos(i))}
+	if placement := log.Segments[i].Placement; placement != nil {
+		positions["loglet_id"] = format(log.LogletPos(i))
+		positions["sequencer"] = format(log.SequencerPos(i))
+		positions["replication"] = format(log.ReplicationPos(i))
+		for k := range placement.Nodeset {
+			positions[fmt.Sprint("member ", k)] = format(log.MemberPos(i, k))
 		}
 	}
+	return positions
+}
+
+// A paramsLine is the line of a document that holds the parameters of one segment.
+type paramsLine struct {
+	number, column int    // where params starts, counted from 1
+	params         string // a JSON string with JSON in it
+}
+
+// paramsLines returns the line of each segment, in document order.
+func paramsLines(document string) (lines []paramsLine) {
+	for i, line := range strings.Split(document, "\n") {
+		if _, params, found := strings.Cut(line, `"params": `); found {
+			lines = append(lines, paramsLine{number: i + 1, column: len(line) - len(params) + 1, params: params})
+		}
+	}
+	return lines
+}
+
+// searchFields is like fieldPositions, but searches the text of the line.
+func (l paramsLine) searchFields() map[string]string {
+	format := func(offset int) string { return fmt.Sprintf("%d:%d", l.number, l.column+offset) }
+	positions := map[string]string{"params": format(0)}
+	_, rest, isReplicated := strings.Cut(l.params, `\"nodeset\":[`)
+	if !isReplicated {
+		return positions
+	}
+	for _, field := range []string{"loglet_id", "sequencer", "replication"} {
+		key := `\"` + field + `\":`
+		positions[field] = format(strings.Index(l.params, key) + len(key))
+	}
+	offset := len(l.params) - len(rest)
+	nodeset, _, _ := strings.Cut(rest, "]")
+	for k, member := range strings.Split(nodeset, ",") {
+		positions[fmt.Sprint("member ", k)] = format(offset)
+		offset += len(member) + len(",")
+	}
+	return positions
+}
+
+func decodeJSON(t *testing.T, content string) (value any) {
+	t.Helper()
+	if err := json.Unmarshal([]byte(content), &value); err != nil {
+		t.Fatal(err)
+	}
+	return value
 }
 
 // resolveJSONPointer returns the value in v that a JSON pointer refers to.
@@ -132,8 +154,11 @@ func resolveJSONPointer(t *testing.T, v any, pointer string) any {
 			v = container[strings.NewReplacer("~1", "/", "~0", "~").Replace(step)]
 		case []any:
 			i, err := strconv.Atoi(step)
-			if err != nil || i >= len(container) {
-				t.Fatalf("%s does not resolve", pointer)
+			if err != nil {
+				t.Fatalf("%s does not resolve: %v", pointer, err)
+			}
+			if i >= len(container) {
+				t.Fatalf("%s does not resolve: the array has only %d elements", pointer, len(container))
 			}
 			v = container[i]
 		default:
@@ -146,34 +171,43 @@ func resolveJSONPointer(t *testing.T, v any, pointer string) any {
 // Positions inside a segment's params string are correct after any escape sequences. A missing
 // field has the position of the string itself.
 func TestPosition_AfterEscapeSequences(t *testing.T) {
-	for _, params := range []string{
-		`{\"loglet_id\":0,\"sequencer\":\"N1:1\",\"replication\":{\"node\":1},\"nodeset\":[9]}`,
-		`{\u0022a\u0022:\"\u00e4\\n\\\"\\u00e4\",\"b\":\"ä€\",\n \"loglet_id\":0,\"sequencer\":\"N1:1\",\"replication\":{\"node\":1},\"nodeset\":[9]}`,
-		`{\"\ud83d\ude00\":1,\"loglet_id\":0,\"sequencer\":\"N1:1\",\"replication\":{\"node\":1},\"nodeset\":[9]}`,
+	const fields = `\"loglet_id\":0,\"sequencer\":\"N1:1\",\"replication\":{\"node\":1},\"nodeset\":[9]`
+	for name, params := range map[string]string{
+		"only escaped quotes":      `{` + fields + `}`,
+		"nested escapes and UTF-8": `{\u0022a\u0022:\"\u00e4\\n\\\"\\u00e4\",\"b\":\"ä€\",\n ` + fields + `}`,
+		"surrogate pair":           `{\"\ud83d\ude00\":1,` + fields + `}`,
 	} {
-		document := `{"version":1,"logs":[[0,{"chain":["x",[1,{"kind":"replicated","index":0,"params":"` + params + `"}]]}]]}`
-		s, _ := testsnapshot.ReadFiles(map[string]string{"b.json": document})
-		for log := range s.Logs.All() {
-			if len(log.Segments) != 2 || log.Segments[1].Placement == nil {
-				t.Fatalf("%s: got %v, %v", params, log.Segments, log.Defects)
+		t.Run(name, func(t *testing.T) {
+			// The first element of the chain is not a segment, but keeps its index.
+			const segment = 1
+			chain := `"x",[1,{"kind":"replicated","index":0,"params":"` + params + `"}]`
+			document := `{"version":1,"logs":[[0,{"chain":[` + chain + `]}]]}`
+			log := mustRead(t, map[string]string{"b.json": document}).Logs.Get(0)
+			if len(log.Segments) != 2 {
+				t.Fatalf("Segments = %v, want 2 elements", log.Segments)
 			}
-			for name, at := range map[string]text.Position{
-				"9]":      log.MemberPos(1, 0),
-				`\"N1:1`:  log.SequencerPos(1),
-				`{\"node`: log.ReplicationPos(1),
+			if log.Segments[segment].Placement == nil {
+				t.Fatalf("Placement = nil with the defects %v, want decoded parameters", log.Defects)
+			}
+
+			for want, pos := range map[string]text.Position{
+				`[1,{"kind"`: log.SegmentPos(segment),
+				`9]`:         resolvePosition(t, log.MemberPos(segment, 0)),
+				`\"N1:1`:     resolvePosition(t, log.SequencerPos(segment)),
+				`{\"node`:    resolvePosition(t, log.ReplicationPos(segment)),
 			} {
-				if exact := resolvePosition(t, at); !strings.HasPrefix(document[exact.Offset:], name) {
-					t.Errorf("%s: found %.20s, want %s", params, document[exact.Offset:], name)
+				if got := document[pos.Offset:]; !strings.HasPrefix(got, want) {
+					t.Errorf("the text at byte %d is %.20s, want %s", pos.Offset, got, want)
 				}
 			}
-			if at := log.SegmentPos(1).WithinField("1.params", "missing"); resolvePosition(t, at) != resolvePosition(t, log.ParamsPos(1)) {
-				t.Errorf("what is missing is at %v", at)
+			if got, want := log.SegmentPos(segment).Pointer, "/logs/0/1/chain/1"; got != want {
+				t.Errorf("SegmentPos().Pointer = %s, want %s", got, want)
 			}
-			// The first element of the chain is not a segment, but keeps its index.
-			if at := log.SegmentPos(1); at.Pointer != "/logs/0/1/chain/1" || document[at.Offset] != '[' {
-				t.Errorf("the segment is at %v", at)
+			missing := log.SegmentPos(segment).WithinField("1.params", "missing")
+			if got, want := resolvePosition(t, missing), resolvePosition(t, log.ParamsPos(segment)); got != want {
+				t.Errorf("a missing field is at %v, want %v", got, want)
 			}
-		}
+		})
 	}
 }
 
@@ -192,13 +226,14 @@ func resolvePosition(t testing.TB, at text.Position) text.Position {
 func FuzzRead(f *testing.F) {
 	for _, name := range []string{"bifrost_config.json", "nodes_config.json", "partition_table.json",
 		"pp_epoch_0.json", "schema_registry.json"} {
-		document := capturedDocuments(f, name)[damageTargetCapture]
+		document := documentToDamage(f, name)
 		f.Add(document, name)
 		f.Add(document[:len(document)/2], "x")
 		f.Add(append(bytes.Clone(document), document...), "x.json")
 	}
 	const snapshotDir = "lsn_00000000000000000921-snap_1"
-	const reference = `"snapshot_id":"snap_1","min_applied_lsn":921,"created_at":"2026-11-23T02:10:36.113Z","path":"` + snapshotDir + `"`
+	const reference = `"snapshot_id":"snap_1","min_applied_lsn":921,"created_at":"2026-11-23T02:10:36.113Z",` +
+		`"path":"` + snapshotDir + `"`
 	const pointer = `{"version":"V2","partition_id":7,"log_id":9,"cluster_name":"c","node_name":"n1",` + reference +
 		`,"retained_snapshots":[{` + reference + `}]}`
 	f.Add([]byte(pointer), "snapshots/c/7/latest.json")
@@ -210,19 +245,20 @@ func FuzzRead(f *testing.F) {
 		}
 		s, err := load.ReadFS("test", fstest.MapFS{name: {Data: content}}, name)
 		if (err == nil) != (len(s.Documents) > 0 || s.HasOnlySettings()) {
-			t.Errorf("%d documents, error %v", len(s.Documents), err)
+			t.Errorf("ReadFS() = %d documents, %v; want an error exactly if nothing was read", len(s.Documents), err)
 		}
-		for _, gap := range s.Gaps {
-			if strings.Contains(gap.Reason, "crash") {
-				t.Error(gap)
-			}
+		if panics := recoveredPanics(s); len(panics) > 0 {
+			t.Errorf("ReadFS() recovered from %v, want no panic", panics)
 		}
 		inside := func(at text.Position) bool {
 			return at.Source != nil && at.Offset >= 0 && at.Offset < int64(len(content))
 		}
-		for _, oddity := range s.Anomalies {
-			if oddity.Document == nil || !inside(oddity.Pos) {
-				t.Errorf("anomaly outside the file: %+v", oddity)
+		for _, anomaly := range s.Anomalies {
+			if anomaly.Document == nil {
+				t.Errorf("the anomaly %+v has no document", anomaly)
+			}
+			if !inside(anomaly.Pos) {
+				t.Errorf("an anomaly is at %+v, want it within the file of %d bytes", anomaly.Pos, len(content))
 			}
 		}
 		for _, log := range logsInDocumentOrder(s.Logs) {
@@ -233,7 +269,7 @@ func FuzzRead(f *testing.F) {
 				}
 				for _, at := range places {
 					if at = resolvePosition(t, at); !inside(at) {
-						t.Errorf("position outside the file: %+v", at)
+						t.Errorf("a segment field is at %+v, want it within the file of %d bytes", at, len(content))
 					}
 				}
 			}

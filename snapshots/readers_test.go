@@ -8,6 +8,7 @@ import (
 	"restate-lint/snapshots/text"
 )
 
+// An anomaly is a value that Restate would not have written. A gap is a part that is unreadable.
 func TestRead_RecordsAnomaliesAndGaps(t *testing.T) {
 	provider := func(value string) string {
 		return `{"version":1,"logs":[],"config":{"default_provider":` + value + `}}`
@@ -18,87 +19,79 @@ func TestRead_RecordsAnomaliesAndGaps(t *testing.T) {
 	repeatsKey := strings.Replace(segmentJSON(0, "[1]"), `"kind"`, `"a":1,"a":1,"kind"`, 1)
 	rounded := strings.Replace(segmentJSON(0, "[1]"), `id\":0`, `id\":1e18`, 1)
 	type counts struct{ logs, anomalies, gaps int }
-	for _, test := range []struct {
+	for name, test := range map[string]struct {
 		content string
 		want    counts
 	}{
-		{provider(`{"replicated":{"target_nodeset_size":128}}`), counts{}},
-		{provider(`{"replicated":{"target_nodeset_size":129}}`), counts{anomalies: 1}},
-		{provider(`{"other":{}}`), counts{anomalies: 1}},
-		{replication(`{"node":255,"zone":2}`), counts{}},
-		{replication(`{"node":257}`), counts{anomalies: 1}},
-		{replication(`{"node":1,"zone":2}`), counts{anomalies: 1}},
-		{`{"version":1,"cluster_name":"c"}`, counts{gaps: 1}},
-		{`{"version":1,"config":{}}`, counts{gaps: 1}},
-		{`{"version":1,"logs":[[0,7],[1,{"chain":[]},{}]]}`, counts{gaps: 2}},
-		{`{"version":1,"logs":[[0,{"other":[7],"chain":[]}]]}`, counts{logs: 1}},
-		{logsJSON(localSegment, "damaged"), counts{gaps: 1}}, // the first segment would seem open
-		{logsJSON(repeatsKey, repeatsKey), counts{logs: 1, anomalies: 2}},
-		{logsJSON(rounded), counts{logs: 1, anomalies: 1}},
-		{`{"version":-1,"partitions":[damaged]}`, counts{}}, // a scheduling plan is not checked
-		{`{"snapshot_id":1,"snapshot_id":2,"min_applied_lsn":1}`, counts{anomalies: 1}},
+		"largest nodeset size":   {provider(`{"replicated":{"target_nodeset_size":128}}`), counts{}},
+		"nodeset size too large": {provider(`{"replicated":{"target_nodeset_size":129}}`), counts{anomalies: 1}},
+		"unknown provider":       {provider(`{"other":{}}`), counts{anomalies: 1}},
+		"most copies":            {replication(`{"node":255,"zone":2}`), counts{}},
+		"too many copies":        {replication(`{"node":257}`), counts{anomalies: 1}},
+		"more zones than nodes":  {replication(`{"node":1,"zone":2}`), counts{anomalies: 1}},
+		"no list of nodes":       {`{"version":1,"cluster_name":"c"}`, counts{gaps: 1}},
+		"no list of logs":        {`{"version":1,"config":{}}`, counts{gaps: 1}},
+		"two malformed logs":     {`{"version":1,"logs":[[0,7],[1,{"chain":[]},{}]]}`, counts{gaps: 2}},
+		"unknown field in a log": {`{"version":1,"logs":[[0,{"other":[7],"chain":[]}]]}`, counts{logs: 1}},
+		"repeated segment keys":  {logsJSON(repeatsKey, repeatsKey), counts{logs: 1, anomalies: 2}},
+		"rounded loglet id":      {logsJSON(rounded), counts{logs: 1, anomalies: 1}},
+		"repeated snapshot id":   {`{"snapshot_id":1,"snapshot_id":2,"min_applied_lsn":1}`, counts{anomalies: 1}},
+
+		// The log is dropped, because its first segment would seem open.
+		"invalid JSON in a chain": {logsJSON(localSegment, "damaged"), counts{gaps: 1}},
+		// No rule inspects a scheduling plan.
+		"damaged scheduling plan": {`{"version":-1,"partitions":[damaged]}`, counts{}},
 	} {
-		s := builderOf(test.content).Snapshot()
-		got := counts{s.Logs.Len(), len(s.Anomalies), len(s.Gaps)}
-		for log := range s.Logs.All() {
-			got.anomalies += len(log.Anomalies)
-		}
-		if got != test.want {
-			t.Errorf("%s: got %+v, want %+v", test.content, got, test.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			s := builderOf(test.content).Snapshot()
+			got := counts{logs: s.Logs.Len(), anomalies: len(s.Anomalies), gaps: len(s.Gaps)}
+			for log := range s.Logs.All() {
+				got.anomalies += len(log.Anomalies)
+			}
+			if got != test.want {
+				t.Errorf("Add(%s) recorded %+v, want %+v", test.content, got, test.want)
+			}
+		})
 	}
 }
 
 func TestRead_DefectsAffectOnlyTheirDocument(t *testing.T) {
-	s := snapshotOf(
-		`{"version":1,"cluster_name":"c","nodes":[[1,"Tombstone"],[1,"Tombstone"]],`,
-		`{"version":1,"num_partitions":1,"partitions":[[0,{"key_range":{"start":0,"end":1e18}}]]}`,
-		logsJSON(localSegment),
-	)
-	checkFacts(t, facts{
-		"duplicate ids":     {s.Nodes.HasDuplicateIDs, true},
-		"rounded key":       {s.HasInexactNumbers(s.Partitions.Document), true},
-		"logs are exact":    {!s.HasInexactNumbers(s.Logs.Document), true},
-		"logs are complete": {s.IsFullyCaptured(documents.BifrostConfig), true},
-		"seal of open log":  {s.Logs.Get(0).Seal, nil},
-	})
+	const truncatedNodesWithDuplicate = `{"version":1,"cluster_name":"c","nodes":[[1,"Tombstone"],[1,"Tombstone"]],`
+	const roundedPartitions = `{"version":1,"num_partitions":1,"partitions":[[0,{"key_range":{"start":0,"end":1e18}}]]}`
+	intactLogs := logsJSON(localSegment)
+	s := snapshotOf(truncatedNodesWithDuplicate, roundedPartitions, intactLogs)
+
+	if !s.Nodes.HasDuplicateIDs {
+		t.Error("Nodes.HasDuplicateIDs = false, want true")
+	}
+	if !s.HasInexactNumbers(s.Partitions.Document) {
+		t.Error("HasInexactNumbers(partitions) = false, want true")
+	}
+	if s.HasInexactNumbers(s.Logs.Document) {
+		t.Error("HasInexactNumbers(logs) = true, want false")
+	}
+	if !s.IsFullyCaptured(documents.BifrostConfig) {
+		t.Error("IsFullyCaptured(BifrostConfig) = false, want true")
+	}
+	if got := s.Logs.Get(0).Seal; got != nil {
+		t.Errorf("Seal of the open log = %+v, want nil", got)
+	}
 }
 
 func TestDecodeEpoch_ModificationTimeIsInMilliseconds(t *testing.T) {
 	epoch := snapshotOf(`{"version":1,"leader_metadata":{"partition_id":0},` +
 		`"current":{"modified_at":2000},"next":{}}`).Epoch(0)
-	if epoch.Current.ModifiedAt.Unix() != 2 || !epoch.Next.ModifiedAt.IsZero() {
-		t.Errorf("got %v and %v", epoch.Current.ModifiedAt, epoch.Next.ModifiedAt)
+	if got := epoch.Current.ModifiedAt.Unix(); got != 2 {
+		t.Errorf("Current.ModifiedAt.Unix() = %d, want 2", got)
+	}
+	if got := epoch.Next.ModifiedAt; !got.IsZero() {
+		t.Errorf("Next.ModifiedAt = %v, want the zero time for an omitted field", got)
 	}
 }
 
 func TestSizeOfSources_CountsSharedFileOnce(t *testing.T) {
 	shared, own := &text.Source{Size: 10}, &text.Source{Size: 1}
 	if got := sizeOfSources([]*documents.Document{{Source: shared}, {Source: own}, {Source: shared}}); got != 11 {
-		t.Errorf("got %d, want 11", got)
-	}
-}
-
-// A template that never matches would only make reading slow, which no comparison of results shows.
-func TestSegmentTemplate_MatchesNextSegment(t *testing.T) {
-	first := *snapshotOf(logsJSON(segmentJSON(1, "[1]"))).Logs.Get(0).Head()
-	var template segmentTemplate
-	template.learn(segmentJSON(1, "[1]"), 0, &first)
-	next := strings.Replace(segmentJSON(90, "[10,9]"), "N1:2", "N4294967295:0", 1)
-	got, length := template.match([]byte(next))
-	if length != len(next) {
-		t.Fatalf("%d of %d bytes match", length, len(next))
-	}
-	checkFacts(t, facts{
-		"base LSN":  {got.BaseLSN, 91},
-		"index":     {got.Index, 90},
-		"loglet":    {got.Loglet, "0_90"},
-		"sequencer": {got.Sequencer, "N4294967295:0"},
-		"nodeset":   {got.Placement.Nodeset, "[N10 N9]"},
-	})
-	for _, index := range []string{"", "01", "-1", "1e0", "4294967296", "18446744073709551617"} {
-		if _, length := template.match([]byte(strings.Replace(next, "90", index, 1))); length > 0 {
-			t.Errorf("the index %q matches", index)
-		}
+		t.Errorf("sizeOfSources() = %d, want 11", got)
 	}
 }

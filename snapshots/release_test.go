@@ -3,39 +3,48 @@ package snapshots_test
 import (
 	"fmt"
 	"testing"
-
-	"restate-lint/internal/testing/testsnapshot"
 )
 
+// Nodes record their release since Restate 1.6. Older releases are recognized by what they write:
+// worker states since 1.4, a fingerprint since 1.5, and a state for each chain only in 1.3 and 1.4.
 func TestRelease_IsTheRangeThatFitsTheCapture(t *testing.T) {
-	const active, added = `,"worker_config":{"worker_state":"active"}`, `,"worker_config":{"worker_state":"provisioning"}`
-	for _, c := range []struct{ name, fingerprint, fields, marker, want string }{
-		{"no worker state", "null", "", "", "1.3 or older"},
-		{"field added by a newer restatectl", "null", added, "", "1.3 or older"},
-		{"worker state", "null", active, "", "1.4.x"},
-		{"fingerprint", "7", active, "", "1.5.x"},
-		{"fingerprint without a worker state", "7", "", "", "1.5 or older"},
-		{"rolled back", "7", active, "", "1.4 to 1.5"},
-		{"recorded", "7", active + `,"binary_version":"1.7.12"`, "1.5.3", "1.7.12"},
-		{"invalid release", "7", active + `,"binary_version":"next"`, "", "unknown"},
-		{"marker", "7", active, "1.5.3", "1.5.3"},
-		{"marker of another release", "null", "", "1.5.3", "1.3 or older"},
+	const (
+		active         = `,"worker_config":{"worker_state":"active"}`
+		provisioning   = `,"worker_config":{"worker_state":"provisioning"}`
+		withChainState = `{"version":1,"logs":[[0,{"chain":[[1,{"kind":"local","params":"0"}]],"state":"Open"}]]}`
+		nodesFormat    = `{"version":1,"cluster_name":"c","cluster_fingerprint":%s,"name_lookup":{},
+			"nodes":[[1,{"Node":{"name":"n","current_generation":[1,1],"roles":["worker"]%s}}]]}`
+		markerFormat = `{"cluster_name":"c","max_version":%q,"current_version":%[1]q}`
+	)
+	for name, test := range map[string]struct {
+		fingerprint, nodeFields, logs string
+		marker                        string // the release that last used the data directory
+		want                          string
+	}{
+		"no worker state":               {fingerprint: "null", want: "1.3 or older"},
+		"default of a newer restatectl": {fingerprint: "null", nodeFields: provisioning, want: "1.3 or older"},
+		"worker state":                  {fingerprint: "null", nodeFields: active, want: "1.4.x"},
+		"fingerprint and worker state":  {fingerprint: "7", nodeFields: active, want: "1.5.x"},
+		"only a fingerprint":            {fingerprint: "7", want: "1.5 or older"},
+		"rolled back":                   {fingerprint: "7", nodeFields: active, logs: withChainState, want: "1.4 to 1.5"},
+		"marker":                        {fingerprint: "7", nodeFields: active, marker: "1.5.3", want: "1.5.3"},
+		"marker of another release":     {fingerprint: "null", marker: "1.5.3", want: "1.3 or older"},
+		"recorded release": {
+			fingerprint: "7", nodeFields: active + `,"binary_version":"1.7.12"`, marker: "1.5.3", want: "1.7.12",
+		},
+		"invalid release": {fingerprint: "7", nodeFields: active + `,"binary_version":"next"`, want: "unknown"},
 	} {
-		files := map[string]string{"nodes_config.json": fmt.Sprintf(
-			`{"version":1,"cluster_name":"c","cluster_fingerprint":%s,"name_lookup":{},
-			"nodes":[[1,{"Node":{"name":"n","current_generation":[1,1],"roles":["worker"]%s}}]]}`, c.fingerprint, c.fields)}
-		if c.marker != "" {
-			files[".cluster-marker"] = fmt.Sprintf(`{"cluster_name":"c","max_version":%q,"current_version":%[1]q}`, c.marker)
-		}
-		if c.name == "rolled back" {
-			files["bifrost_config.json"] = `{"version":1,"logs":[[0,{"chain":[[1,{"kind":"local","params":"0"}]],"state":"Open"}]]}`
-		}
-		s, err := testsnapshot.ReadFiles(files)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := s.Release().String(); got != c.want {
-			t.Errorf("%s: release %s, want %s", c.name, got, c.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			files := map[string]string{"nodes_config.json": fmt.Sprintf(nodesFormat, test.fingerprint, test.nodeFields)}
+			if test.marker != "" {
+				files[".cluster-marker"] = fmt.Sprintf(markerFormat, test.marker)
+			}
+			if test.logs != "" {
+				files["bifrost_config.json"] = test.logs
+			}
+			if got := mustRead(t, files).Release().String(); got != test.want {
+				t.Errorf("Release() = %s, want %s", got, test.want)
+			}
+		})
 	}
 }

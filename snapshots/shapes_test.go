@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/internal/testing/testsnapshot"
@@ -18,11 +19,7 @@ var updateShapes = flag.Bool("update-shapes", false, "write what is read into th
 // Each txtar file in testdata/shapes is one capture, with a comment that describes the case. Its
 // file "want" is the expected output of testsnapshot.Dump for the other files.
 func TestRead_DocumentShapes(t *testing.T) {
-	archives, err := filepath.Glob("testdata/shapes/*.txtar")
-	if err != nil || len(archives) == 0 {
-		t.Fatal("no archives", err)
-	}
-	for _, name := range archives {
+	for _, name := range filesMatching(t, "testdata/shapes/*.txtar") {
 		t.Run(strings.TrimSuffix(filepath.Base(name), ".txtar"), func(t *testing.T) {
 			files := readTxtar(t, name)
 			want := files["want"]
@@ -33,26 +30,33 @@ func TestRead_DocumentShapes(t *testing.T) {
 				return
 			}
 			if !*updateShapes {
-				t.Fatalf("got\n%s\nwant\n%s", got, want)
+				t.Fatalf("ReadFiles() mismatch (-want +got), which -update-shapes accepts:\n%s", cmp.Diff(want, got))
 			}
-			if os.Getenv("CI") != "" {
-				t.Fatal("expectations are not updated in CI")
-			}
-			text, err := os.ReadFile(name)
-			if err != nil {
-				t.Fatal(err)
-			}
-			before, _, _ := bytes.Cut(text, []byte("-- want --\n"))
-			if err := os.WriteFile(name, append(before, "-- want --\n"+got...), 0o644); err != nil {
-				t.Fatal(err)
-			}
+			updateWant(t, name, got)
 		})
+	}
+}
+
+// updateWant replaces the file "want", which is the last of the txtar archive name.
+func updateWant(t *testing.T, name, want string) {
+	t.Helper()
+	if os.Getenv("CI") != "" {
+		t.Fatal("expectations are not updated in CI")
+	}
+	archive, err := os.ReadFile(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	inputs, _, _ := bytes.Cut(archive, []byte("-- want --\n"))
+	if err := os.WriteFile(name, append(inputs, "-- want --\n"+want...), 0o644); err != nil {
+		t.Fatal(err)
 	}
 }
 
 // readTxtar returns the files of the txtar archive name, and fails the test if the archive has no
 // comment.
 func readTxtar(t testing.TB, name string) map[string]string {
+	t.Helper()
 	archive, err := txtar.ParseFile(name)
 	if err != nil {
 		t.Fatal(err)

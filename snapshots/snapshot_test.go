@@ -3,15 +3,16 @@ package snapshots_test
 import (
 	"bytes"
 	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
 	"io"
-	"reflect"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
 	"time"
 
+	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/internal/testing/testsnapshot"
 	"restate-lint/snapshots"
@@ -22,182 +23,254 @@ import (
 
 // A kind of document counts as captured only if it is complete. Otherwise a part missing from the
 // capture could be mistaken for one that does not exist in the cluster.
-func TestCaptured_RequiresCompleteDocuments(t *testing.T) {
-	const table = `{"version":1,"num_partitions":2,"partitions":[[0,{"key_range":{"start":0,"end":9}}],[1,{"key_range":{"start":10,"end":18446744073709551615}}]]}`
+func TestIsFullyCaptured_RequiresCompleteDocuments(t *testing.T) {
+	const table = `{"version":1,"num_partitions":2,"partitions":[[0,{"key_range":{"start":0,"end":9}}],` +
+		`[1,{"key_range":{"start":10,"end":18446744073709551615}}]]}`
 	epoch := func(id int) string {
 		return fmt.Sprintf(`{"version":1,"leader_metadata":{"partition_id":%d,"node_id":[1,1]}}`, id)
 	}
-	tests := []struct {
-		name  string
-		files map[string]string
+	truncatedNodes := smallNodes[:len(smallNodes)-3]
+	type files = map[string]string
+	for name, test := range map[string]struct {
+		files files
 		kind  documents.Kind
 		want  bool
 	}{
-		{"a whole document", map[string]string{"n": smallNodes}, documents.NodesConfig, true},
-		{"a document that ends early", map[string]string{"n": smallNodes[:len(smallNodes)-3], "p": table}, documents.NodesConfig, false},
-		{"no document", map[string]string{"p": table}, documents.NodesConfig, false},
-		{"a null beside others", map[string]string{"p": table, "schema_registry.json": "null"}, documents.SchemaRegistry, false},
-		{"every epoch", map[string]string{"p": table, "a": epoch(0), "b": epoch(1)}, documents.EpochMetadata, true},
-		{"not every epoch", map[string]string{"p": table, "a": epoch(0)}, documents.EpochMetadata, false},
-		{"epochs without a table", map[string]string{"a": epoch(0)}, documents.EpochMetadata, true},
-		{"a damaged copy beside a whole one", map[string]string{"a": smallNodes, "b": smallNodes[:len(smallNodes)-3]},
-			documents.NodesConfig, true},
-	}
-	for _, test := range tests {
-		s, err := testsnapshot.ReadFiles(test.files)
-		if err != nil {
-			t.Fatal(test.name, err)
-		}
-		if got := s.IsFullyCaptured(test.kind); got != test.want {
-			t.Errorf("%s: captured is %t; gaps %v", test.name, got, s.Gaps)
-		}
+		"whole document":           {files{"n": smallNodes}, documents.NodesConfig, true},
+		"truncated document":       {files{"n": truncatedNodes, "p": table}, documents.NodesConfig, false},
+		"whole and truncated copy": {files{"a": smallNodes, "b": truncatedNodes}, documents.NodesConfig, true},
+		"no document":              {files{"p": table}, documents.NodesConfig, false},
+		"null document":            {files{"p": table, "schema_registry.json": "null"}, documents.SchemaRegistry, false},
+		"every epoch":              {files{"p": table, "a": epoch(0), "b": epoch(1)}, documents.EpochMetadata, true},
+		"not every epoch":          {files{"p": table, "a": epoch(0)}, documents.EpochMetadata, false},
+		"epochs without a table":   {files{"a": epoch(0)}, documents.EpochMetadata, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := mustRead(t, test.files)
+			if got := s.IsFullyCaptured(test.kind); got != test.want {
+				t.Errorf("IsFullyCaptured(%s) = %t, want %t; gaps: %v", test.kind, got, test.want, s.Gaps)
+			}
+		})
 	}
 }
 
+const unsortedNodes = `{"version":1,"cluster_name":"prod","name_lookup":{},"nodes":[[7,"Tombstone"],
+	[2,{"Node":{"name":"b","current_generation":[2,1],"address":"a","roles":[],"binary_version":"1.7.12"}}],
+	[9,{"Node":{"name":"c","current_generation":[9,1],"address":"a","roles":[],"binary_version":"1.6.2"}}]]}`
+
 func TestNodes_LookupByID(t *testing.T) {
-	text := `{"version":1,"cluster_name":"prod","name_lookup":{},"nodes":[[7,"Tombstone"],
-		[2,{"Node":{"name":"b","current_generation":[2,1],"address":"a","roles":[],"binary_version":"1.7.12"}}],
-		[9,{"Node":{"name":"c","current_generation":[9,1],"address":"a","roles":[],"binary_version":"1.6.2"}}]]}`
-	s, err := testsnapshot.ReadFiles(map[string]string{"n": text})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for id, want := range map[cluster.NodeID]cluster.Class{
-		1:  cluster.Unknown,
-		2:  cluster.Registered,
-		3:  cluster.Unknown,
-		7:  cluster.Removed,
-		9:  cluster.Registered,
-		10: cluster.Unknown,
+	nodes := mustRead(t, map[string]string{"n": unsortedNodes}).Nodes
+	for name, test := range map[string]struct {
+		id   cluster.NodeID
+		want cluster.Class
+	}{
+		"below the lowest id":  {1, cluster.Unknown},
+		"lowest id":            {2, cluster.Registered},
+		"between two ids":      {3, cluster.Unknown},
+		"tombstone":            {7, cluster.Removed},
+		"highest id":           {9, cluster.Registered},
+		"above the highest id": {10, cluster.Unknown},
 	} {
-		if got := s.Nodes.Class(id); got != want {
-			t.Errorf("%v is %v, want %v", id, got, want)
-		}
-		if node := s.Nodes.Get(id); (node != nil) != (want != cluster.Unknown) || node != nil && node.ID != id {
-			t.Errorf("%v is found as %+v", id, node)
-		}
-	}
-	if s.Nodes.MaxID() != 9 || s.Nodes.Len() != 3 || s.ClusterName() != "prod" || s.Release().String() != "1.6.2" {
-		t.Errorf("newest %v of %d, cluster %q, release %v", s.Nodes.MaxID(), s.Nodes.Len(), s.ClusterName(), s.Release())
-	}
-	for node := range s.Nodes.All() {
-		if node.ID != 2 {
-			t.Errorf("the first is %v, want 2", node.ID)
-		}
-		break
+		t.Run(name, func(t *testing.T) {
+			if got := nodes.Class(test.id); got != test.want {
+				t.Errorf("Class(%v) = %v, want %v", test.id, got, test.want)
+			}
+			node := nodes.Get(test.id)
+			if wantEntry := test.want != cluster.Unknown; (node != nil) != wantEntry {
+				t.Errorf("Get(%v) = %v, want an entry: %t", test.id, node, wantEntry)
+			}
+			if node != nil && node.ID != test.id {
+				t.Errorf("Get(%v) = %v, want the same id", test.id, node)
+			}
+		})
 	}
 }
+
+func TestNodes_AreSortedByID(t *testing.T) {
+	nodes := mustRead(t, map[string]string{"n": unsortedNodes}).Nodes
+	ids := lists.Map(slices.Collect(nodes.All()), func(node *snapshots.Node) cluster.NodeID { return node.ID })
+	if want := []cluster.NodeID{2, 7, 9}; !slices.Equal(ids, want) {
+		t.Errorf("All() yields %v, want %v", ids, want)
+	}
+	if got := nodes.Len(); got != 3 {
+		t.Errorf("Len() = %d, want 3", got)
+	}
+	if got := nodes.MaxID(); got != 9 {
+		t.Errorf("MaxID() = %v, want N9", got)
+	}
+}
+
+func TestSnapshot_TakesNameAndReleaseFromNodes(t *testing.T) {
+	s := mustRead(t, map[string]string{"n": unsortedNodes})
+	if got := s.ClusterName(); got != "prod" {
+		t.Errorf("ClusterName() = %s, want prod", got)
+	}
+	if got := s.Release().String(); got != "1.6.2" {
+		t.Errorf("Release() = %s, want 1.6.2, the oldest that a node runs", got)
+	}
+}
+
+const unsortedPartitions = `{"version":1,"num_partitions":3,"partitions":[
+	[5,{"key_range":{"start":1,"end":2},"log_id":8}],
+	[0,{"key_range":{"start":0,"end":0}}],
+	[2,{"key_range":{"start":3,"end":4}}]]}`
 
 // Partitions are ordered by numeric id rather than by document order, and the ids need not be
 // contiguous.
 func TestPartitions_LookupByID(t *testing.T) {
-	files := map[string]string{"p": `{"version":1,"num_partitions":3,"partitions":[[5,{"key_range":{"start":1,"end":2},"log_id":8}],[0,{"key_range":{"start":0,"end":0}}],[2,{"key_range":{"start":3,"end":4}}]]}`}
-	for _, id := range []int{5, 0, 2} {
-		files[fmt.Sprintf("e%d", id)] = fmt.Sprintf(`{"version":%d,"leader_metadata":{"partition_id":%d,"node_id":[1,1]}}`, id+1, id)
+	partitions := mustRead(t, map[string]string{"p": unsortedPartitions}).Partitions
+	ids := lists.Map(slices.Collect(partitions.All()), func(p *snapshots.Partition) cluster.PartitionID { return p.ID })
+	if want := []cluster.PartitionID{0, 2, 5}; !slices.Equal(ids, want) {
+		t.Errorf("All() yields %v, want %v", ids, want)
 	}
-	s, err := testsnapshot.ReadFiles(files)
-	if err != nil {
-		t.Fatal(err)
+	if got := partitions.Get(1); got != nil {
+		t.Errorf("Get(1) = %+v, want nil", got)
 	}
-	var ids []cluster.PartitionID
-	for partition := range s.Partitions.All() {
-		ids = append(ids, partition.ID)
-		if e := s.Epoch(partition.ID); e == nil || int(e.Document.Version) != int(partition.ID)+1 {
-			t.Errorf("the epoch of %d is %+v", partition.ID, e)
+	last := partitions.Get(5)
+	if last == nil {
+		t.Fatal("Get(5) = nil, want a partition")
+	}
+	if last.Log != 8 {
+		t.Errorf("Get(5).Log = %d, want 8", last.Log)
+	}
+}
+
+func TestEpoch_LookupByPartitionID(t *testing.T) {
+	s := mustRead(t, map[string]string{
+		"p":  unsortedPartitions,
+		"e0": `{"version":1,"leader_metadata":{"partition_id":0,"node_id":[1,1]}}`,
+		"e2": `{"version":3,"leader_metadata":{"partition_id":2,"node_id":[1,1]}}`,
+		"e5": `{"version":6,"leader_metadata":{"partition_id":5,"node_id":[1,1]}}`,
+	})
+	versions := make(map[cluster.PartitionID]cluster.Version)
+	for id := range cluster.PartitionID(6) {
+		if epoch := s.Epoch(id); epoch != nil {
+			versions[id] = epoch.Document.Version
 		}
 	}
-	if !reflect.DeepEqual(ids, []cluster.PartitionID{0, 2, 5}) {
-		t.Errorf("the order is %v, want %v", ids, []cluster.PartitionID{0, 2, 5})
+	if want := (map[cluster.PartitionID]cluster.Version{0: 1, 2: 3, 5: 6}); !maps.Equal(versions, want) {
+		t.Errorf("Epoch() returns the versions %v by partition, want %v", versions, want)
 	}
-	if p := s.Partitions.Get(5); p == nil || p.Log != 8 || s.Partitions.Get(1) != nil || s.Epoch(1) != nil {
-		t.Errorf("partition 5 is %+v", p)
+	first := s.Document(documents.EpochMetadata)
+	if first == nil {
+		t.Fatal("Document(EpochMetadata) = nil, want pp_epoch_0")
 	}
-	if d := s.Document(documents.EpochMetadata); d == nil || d.Key() != "pp_epoch_0" {
-		t.Errorf("the first epoch is %+v", d)
+	if got := first.Key(); got != "pp_epoch_0" {
+		t.Errorf("Document(EpochMetadata) = %s, want pp_epoch_0", got)
 	}
 }
 
 func TestLog_HeadAndTail(t *testing.T) {
-	s, err := testsnapshot.ReadFiles(map[string]string{"b": `{"version":1,"logs":[[0,{"chain":[]}],
+	logs := mustRead(t, map[string]string{"b": `{"version":1,"logs":[[0,{"chain":[]}],
 		[1,{"chain":[[1,{"kind":"local","index":0,"params":"1"}],[5,{"kind":"local","index":1,"params":"2"}]]}],
-		[2,{"chain":[[1,{"kind":"local","index":0,"params":"1"}],[5,{"kind":"sealed","index":0,"params":"{}"}]]}]]}`})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for log := range s.Logs.All() {
-		switch log.ID {
-		case 0:
-			if log.Head() != nil || log.Tail() != nil {
-				t.Error("an empty chain has ends")
-			}
-		case 1:
-			if log.Head().BaseLSN != 1 || log.Tail().BaseLSN != 5 || log.IsOpen(0) || !log.IsOpen(1) {
-				t.Errorf("head %+v, tail %+v, open %t %t", log.Head(), log.Tail(), log.IsOpen(0), log.IsOpen(1))
-			}
-		case 2:
-			if log.Tail().Kind != snapshots.SealMarker || log.IsOpen(1) || log.IsOpen(0) {
-				t.Errorf("tail %+v", log.Tail())
-			}
+		[2,{"chain":[[1,{"kind":"local","index":0,"params":"1"}],[5,{"kind":"sealed","index":0,"params":"{}"}]]}]]}`}).Logs
+
+	t.Run("empty chain", func(t *testing.T) {
+		log := logs.Get(0)
+		if got := log.Head(); got != nil {
+			t.Errorf("Head() = %+v, want nil", got)
 		}
+		if got := log.Tail(); got != nil {
+			t.Errorf("Tail() = %+v, want nil", got)
+		}
+	})
+	t.Run("open chain", func(t *testing.T) {
+		log := logs.Get(1)
+		if got := log.Head().BaseLSN; got != 1 {
+			t.Errorf("Head().BaseLSN = %d, want 1", got)
+		}
+		if got := log.Tail().BaseLSN; got != 5 {
+			t.Errorf("Tail().BaseLSN = %d, want 5", got)
+		}
+		if open := lists.Filter([]int{0, 1}, log.IsOpen); !slices.Equal(open, []int{1}) {
+			t.Errorf("IsOpen is true for the segments %v, want only 1", open)
+		}
+	})
+	t.Run("sealed chain", func(t *testing.T) {
+		log := logs.Get(2)
+		if got := log.Tail().Kind; got != snapshots.SealMarker {
+			t.Errorf("Tail().Kind = %v, want the seal marker", got)
+		}
+		if open := lists.Filter([]int{0, 1}, log.IsOpen); len(open) > 0 {
+			t.Errorf("IsOpen is true for the segments %v, want none", open)
+		}
+	})
+}
+
+// unseekableSource returns a source whose file can only be read from its start.
+func unseekableSource(content string) *text.Source {
+	unchanged := func(r io.Reader) io.Reader { return r }
+	return text.NewSource(wrappedFS{testsnapshot.MapFS(map[string]string{"x": content}), unchanged}, "x")
+}
+
+func TestSource_SHA256(t *testing.T) {
+	content := strings.Repeat("some text\n", 1000)
+	got, err := unseekableSource(content).SHA256()
+	if err != nil {
+		t.Fatalf("SHA256() failed: %v", err)
+	}
+	if want := fmt.Sprintf("%x", sha256.Sum256([]byte(content))); got != want {
+		t.Errorf("SHA256() = %s, want %s", got, want)
 	}
 }
 
-func TestSource_HashAndOpenAtOffset(t *testing.T) {
-	content := strings.Repeat("some text\n", 1000)
-	want := sha256.Sum256([]byte(content))
-	for _, fsys := range []wrappedFS{{testsnapshot.MapFS(map[string]string{"x": content}), func(r io.Reader) io.Reader { return r }}} {
-		source := text.NewSource(fsys, "x")
-		if got, err := source.SHA256(); err != nil || got != hex.EncodeToString(want[:]) {
-			t.Errorf("got %s, %v", got, err)
-		}
-		r, err := source.Open(9990)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if rest, err := io.ReadAll(r); err != nil || string(rest) != content[9990:] {
-			t.Errorf("read from the offset: %q, %v", rest, err)
-		}
-		if _, err := source.Open(20_000); err == nil {
-			t.Error("an offset beyond the end can be opened")
-		}
+func TestSource_OpensAtOffsetWithoutSeeking(t *testing.T) {
+	source := unseekableSource(strings.Repeat("some text\n", 1000)) // 10,000 bytes
+	r, err := source.Open(9990)
+	if err != nil {
+		t.Fatalf("Open(9990) failed: %v", err)
 	}
-	for _, open := range []func(s *text.Source) error{
-		func(s *text.Source) error { _, err := s.SHA256(); return err },
-		func(s *text.Source) error { _, err := s.Lines([]text.Position{{Offset: 1}}); return err },
-	} {
-		if err := open(text.NewSource(fstest.MapFS{}, "gone.json")); err == nil || err.Error() != "gone.json: file does not exist" {
-			t.Errorf("a missing file gives %v", err)
-		}
+	rest, err := io.ReadAll(r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if want := "some text\n"; string(rest) != want {
+		t.Errorf("Open(9990) reads %q, want %q", rest, want)
+	}
+	if _, err := source.Open(20_000); err == nil {
+		t.Error("Open(20000) succeeded, want an error for an offset beyond the end")
+	}
+}
+
+func TestSource_ErrorNamesMissingFile(t *testing.T) {
+	const want = "gone.json: file does not exist"
+	missing := func() *text.Source { return text.NewSource(fstest.MapFS{}, "gone.json") }
+	if _, err := missing().SHA256(); err == nil || err.Error() != want {
+		t.Errorf("SHA256() error = %v, want %q", err, want)
+	}
+	if _, err := missing().Lines([]text.Position{{Offset: 1}}); err == nil || err.Error() != want {
+		t.Errorf("Lines() error = %v, want %q", err, want)
 	}
 }
 
 // Documents are compared by content, regardless of whitespace and of the order of fields and nodes.
 func TestDocument_ComparisonIgnoresLayout(t *testing.T) {
-	document := func(text string) *documents.Document {
-		s, err := testsnapshot.ReadFiles(map[string]string{"x": text})
-		if err != nil {
-			t.Fatal(err)
-		}
-		return s.Documents[0]
-	}
-	const text = `{"version":1,"cluster_name":"c","nodes":[[1,"Tombstone"],[2,"Tombstone"]],"name_lookup":{}}`
-	base := document(text)
-	for other, want := range map[string]bool{
-		text: true,
-		`{"nodes":[[2, "Tombstone"], [1, "Tombstone"]], "version": 1, "name_lookup":{ }, "cluster_name":"c"}`: true,
-		strings.Replace(text, `"c"`, `"d"`, 1):                         false,
-		strings.Replace(text, `[2,"Tombstone"]`, `[3,"Tombstone"]`, 1): false,
-		strings.Replace(text, `[2,"Tombstone"]`, `[1,"Tombstone"]`, 1): false,
-		strings.Replace(text, `,[2,"Tombstone"]`, ``, 1):               false,
-		strings.Replace(text, `"version":1`, `"version":2`, 1):         false,
-		strings.Replace(text, `"name_lookup":{}`, `"x":1`, 1):          false,
-		text[:len(text)-5]: false,
-		`{"version":1,"cluster_name":"c","nodes":[],"name_lookup":{}}`: false,
-		`{"version":1,"num_partitions":4}`:                             false,
+	const original = `{"version":1,"cluster_name":"c","nodes":[[1,"Tombstone"],[2,"Tombstone"]],"name_lookup":{}}`
+	const reordered = `{"nodes":[[2, "Tombstone"], [1, "Tombstone"]], "version": 1, "name_lookup":{ }, "cluster_name":"c"}`
+	edited := func(from, to string) string { return strings.Replace(original, from, to, 1) }
+	base := mustRead(t, map[string]string{"x": original}).Documents[0]
+	for name, test := range map[string]struct {
+		content       string
+		wantDifferent bool
+	}{
+		"same text":     {original, false},
+		"other layout":  {reordered, false},
+		"other name":    {edited(`"c"`, `"d"`), true},
+		"other node":    {edited(`[2,"Tombstone"]`, `[3,"Tombstone"]`), true},
+		"repeated node": {edited(`[2,"Tombstone"]`, `[1,"Tombstone"]`), true},
+		"missing node":  {edited(`,[2,"Tombstone"]`, ``), true},
+		"no nodes":      {edited(`[1,"Tombstone"],[2,"Tombstone"]`, ``), true},
+		"other version": {edited(`"version":1`, `"version":2`), true},
+		"other field":   {edited(`"name_lookup":{}`, `"x":1`), true},
+		"truncated":     {original[:len(original)-5], true},
+		"other kind":    {`{"version":1,"num_partitions":4}`, true},
 	} {
-		if got := len(base.FindDifferent(document(other))) == 0; got != want {
-			t.Errorf("same is %t for %s", got, other)
-		}
+		t.Run(name, func(t *testing.T) {
+			other := mustRead(t, map[string]string{"x": test.content}).Documents[0]
+			if got := len(base.FindDifferent(other)) > 0; got != test.wantDifferent {
+				t.Errorf("FindDifferent(%s) found a difference: %t, want %t", test.content, got, test.wantDifferent)
+			}
+		})
 	}
 }
 
@@ -208,50 +281,95 @@ func TestRead_FindsDuplicateKeysInLargeObjects(t *testing.T) {
 		names = append(names, fmt.Sprintf(`"node/%d~":%d`, i, i))
 	}
 	names = append(names, `"node/3~":7`, `"node/99~":8`)
-	s, err := testsnapshot.ReadFiles(map[string]string{"n": `{"version":1,"cluster_name":"c","nodes":[],"name_lookup":{` +
-		strings.Join(names, ",") + `}}`})
-	if err != nil || len(s.Nodes.NameLookup) != 100 {
-		t.Fatal(err, len(s.Nodes.NameLookup))
+	s := mustRead(t, map[string]string{
+		"n": `{"version":1,"cluster_name":"c","nodes":[],"name_lookup":{` + strings.Join(names, ",") + `}}`,
+	})
+
+	if got := len(s.Nodes.NameLookup); got != 100 {
+		t.Errorf("NameLookup has %d entries, want 100", got)
 	}
-	if len(s.Anomalies) != 2 || s.Anomalies[0].Pos.Pointer != "/name_lookup/node~13~0" || s.Anomalies[1].Value != `"node/99~"` {
-		t.Errorf("got %+v", s.Anomalies)
+	if len(s.Anomalies) != 2 {
+		t.Fatalf("Anomalies = %+v, want one for each of the 2 duplicates", s.Anomalies)
+	}
+	// A JSON pointer escapes "/" as "~1", and "~" as "~0".
+	if got, want := s.Anomalies[0].Pos.Pointer, "/name_lookup/node~13~0"; got != want {
+		t.Errorf("the first anomaly is at %s, want %s", got, want)
+	}
+	if got, want := s.Anomalies[1].Value, `"node/99~"`; got != want {
+		t.Errorf("the second anomaly has the value %s, want %s", got, want)
 	}
 }
 
-// readEpochs reads a partition table with an epoch document for each partition, and then with one
-// for a single partition. It returns how long that takes.
-func readEpochs(t testing.TB, partitions int) time.Duration {
-	t.Helper()
+// partitionFiles returns two captures of a partition table: with the epoch metadata of every
+// partition, and with that of partition 7 alone.
+func partitionFiles(partitions int) (withAllEpochs, withOneEpoch map[string]string) {
 	c := testcluster.Cluster{Logs: partitions}
 	table := string(c.PartitionTable())
 	var epochs bytes.Buffer
-	for id := range c.Logs {
+	for id := range partitions {
 		epochs.Write(c.Epoch(id))
 	}
+	return map[string]string{"p": table, "e": epochs.String()}, map[string]string{"p": table, "e": string(c.Epoch(7))}
+}
+
+func TestRead_EpochsOfManyPartitions(t *testing.T) {
+	const partitions = 512
+	withAllEpochs, withOneEpoch := partitionFiles(partitions)
+
+	t.Run("all are read from one file", func(t *testing.T) {
+		s := mustRead(t, withAllEpochs)
+		if got := len(s.Epochs); got != partitions {
+			t.Errorf("the snapshot has %d epochs, want %d", got, partitions)
+		}
+		if got := len(s.Duplicates); got > 0 {
+			t.Errorf("the snapshot has %d duplicates, want none", got)
+		}
+		if !s.IsFullyCaptured(documents.EpochMetadata) {
+			t.Error("IsFullyCaptured(EpochMetadata) = false, want true")
+		}
+	})
+	t.Run("missing ones share a gap", func(t *testing.T) {
+		s := mustRead(t, withOneEpoch)
+		if got := len(s.Gaps); got != 4 {
+			t.Errorf("the snapshot has %d gaps, want 4: for the epochs, the nodes, the logs and the schema", got)
+		}
+		if s.IsFullyCaptured(documents.EpochMetadata) {
+			t.Error("IsFullyCaptured(EpochMetadata) = true, want false")
+		}
+	})
+}
+
+// timeToReadEpochs returns how long it takes to read and query both captures of partitionFiles.
+func timeToReadEpochs(b *testing.B, partitions int) time.Duration {
+	b.Helper()
+	withAllEpochs, withOneEpoch := partitionFiles(partitions)
 	start := time.Now()
-	s, err := testsnapshot.ReadFiles(map[string]string{"p": table, "e": epochs.String()})
-	if err != nil || len(s.Epochs) != c.Logs || !s.IsFullyCaptured(documents.EpochMetadata) || len(s.Duplicates) > 0 {
-		t.Errorf("%d epochs, %v", len(s.Epochs), err)
-	}
-	s, err = testsnapshot.ReadFiles(map[string]string{"p": table, "e": string(c.Epoch(7))})
-	if err != nil || len(s.Gaps) != 4 || s.IsFullyCaptured(documents.EpochMetadata) {
-		t.Errorf("%d gaps, %v", len(s.Gaps), err)
+	all, one := mustRead(b, withAllEpochs), mustRead(b, withOneEpoch)
+	switch {
+	case len(all.Epochs) != partitions:
+		b.Fatalf("read %d epochs, want %d", len(all.Epochs), partitions)
+	case len(all.Duplicates) > 0:
+		b.Fatalf("read %d duplicates, want none", len(all.Duplicates))
+	case !all.IsFullyCaptured(documents.EpochMetadata):
+		b.Fatal("IsFullyCaptured(EpochMetadata) = false with all epochs, want true")
+	case len(one.Gaps) != 4:
+		b.Fatalf("the capture with one epoch has %d gaps, want 4", len(one.Gaps))
+	case one.IsFullyCaptured(documents.EpochMetadata):
+		b.Fatal("IsFullyCaptured(EpochMetadata) = true with one epoch, want false")
 	}
 	return time.Since(start)
 }
-
-func TestRead_SummarizesMissingEpochsOfManyPartitions(t *testing.T) { readEpochs(t, 512) }
 
 // BenchmarkEpochGrowth fails if eight times as many partitions take more than 32 times as long.
 func BenchmarkEpochGrowth(b *testing.B) {
 	few, many := time.Hour, time.Hour
 	for b.Loop() {
 		for range 3 {
-			few, many = min(few, readEpochs(b, 2048)), min(many, readEpochs(b, 16_384))
+			few, many = min(few, timeToReadEpochs(b, 2048)), min(many, timeToReadEpochs(b, 16_384))
 		}
 	}
 	b.ReportMetric(float64(many)/float64(few), "x-an-eighth")
 	if many > 32*few {
-		b.Errorf("2,048 partitions take %v, and 16,384 take %v", few, many)
+		b.Errorf("16,384 partitions take %v, want at most 32 times the %v of 2,048", many, few)
 	}
 }

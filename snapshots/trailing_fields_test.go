@@ -2,95 +2,137 @@ package snapshots_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
-	"restate-lint/internal/testing/testsnapshot"
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
 
-const logsHead, logsList = `{"version":%d,"config":null,`, `"logs":[[0,{"chain":[]}],[1,{"chain":[]}],[2,{"chain":[]}],[3,{"chain":[]}]]`
-
-func logsDocument(version int, suffix string) string {
-	return fmt.Sprintf(logsHead, version) + logsList + suffix
+// logsEndingWith returns log metadata in which ending follows the list of logs. The ending "}"
+// completes the document.
+func logsEndingWith(version int, ending string) string {
+	const logs = `[[0,{"chain":[]}],[1,{"chain":[]}],[2,{"chain":[]}],[3,{"chain":[]}]]`
+	return fmt.Sprintf(`{"version":%d,"config":null,"logs":%s%s`, version, logs, ending)
 }
 
 // The fields that follow the list of logs in bifrost_config are validated too.
 func TestRead_ValidatesFieldsAfterLogs(t *testing.T) {
-	for suffix, want := range map[string]string{
-		`}`:                                   "",
-		`,"modified_at":7,"new":[{"a":"b"}]}`: "",
-		`,"modified_at":nul}`:                 "column 121: not valid JSON",
-		`,"new":nul}`:                         "column 113: not valid JSON",
-		`,"new":{"a" 1}}`:                     "column 116: not valid JSON",
-		`,"version":2}`:                       "twice",
-		`,"logs":[]}`:                         "twice",
-		`,"new":1,"new":2}`:                   "twice",
-		`,7:8}`:                               "not a field name",
-		`,"new"}`:                             "expected ':'",
-		`,"new":1`:                            "truncated in the middle",
-		``:                                    "truncated in the middle",
+	for name, test := range map[string]struct {
+		ending            string
+		wantGaps          []string // a part of the text of each
+		wantDuplicateKeys int
+	}{
+		"no field":            {ending: `}`},
+		"valid fields":        {ending: `,"modified_at":7,"new":[{"a":"b"}]}`},
+		"invalid known field": {ending: `,"modified_at":nul}`, wantGaps: []string{"column 121: not valid JSON"}},
+		"invalid new field":   {ending: `,"new":nul}`, wantGaps: []string{"column 113: not valid JSON"}},
+		"invalid object":      {ending: `,"new":{"a" 1}}`, wantGaps: []string{"column 116: not valid JSON"}},
+		"version twice":       {ending: `,"version":2}`, wantDuplicateKeys: 1},
+		"logs twice":          {ending: `,"logs":[]}`, wantDuplicateKeys: 1},
+		"new field twice":     {ending: `,"new":1,"new":2}`, wantDuplicateKeys: 1},
+		"number as a key":     {ending: `,7:8}`, wantGaps: []string{"not a field name"}},
+		"key without a value": {ending: `,"new"}`, wantGaps: []string{"expected ':'"}},
+		"ends after a field":  {ending: `,"new":1`, wantGaps: []string{"truncated in the middle"}},
+		"ends after the logs": {ending: ``, wantGaps: []string{"truncated in the middle"}},
 	} {
-		s, err := testsnapshot.ReadFiles(map[string]string{"b.json": logsDocument(1, suffix)})
-		if err != nil {
-			t.Fatal(err)
-		}
-		gaps := sourceGaps(s)
-		for _, oddity := range s.Anomalies {
-			if oddity.Kind == text.DuplicateKey {
-				gaps = append(gaps, "twice")
+		t.Run(name, func(t *testing.T) {
+			s := mustRead(t, map[string]string{"b.json": logsEndingWith(1, test.ending)})
+			if gaps := sourceGaps(s); !slices.EqualFunc(gaps, test.wantGaps, strings.Contains) {
+				t.Errorf("the file has the gaps %q, want gaps with %q", gaps, test.wantGaps)
 			}
-		}
-		if want == "" && len(gaps) > 0 || want != "" && (len(gaps) != 1 || !strings.Contains(gaps[0], want)) {
-			t.Errorf("%s: got %q, want %q", suffix, gaps, want)
-		}
+			duplicates := lists.Filter(s.Anomalies, func(a snapshots.Anomaly) bool { return a.Kind == text.DuplicateKey })
+			if len(duplicates) != test.wantDuplicateKeys {
+				t.Errorf("the file has %d duplicate keys, want %d", len(duplicates), test.wantDuplicateKeys)
+			}
+		})
 	}
 }
 
 // A truncated document loses to a complete copy, even one with a lower version, in either file
 // order.
 func TestRead_PrefersCompleteOverTruncatedDocument(t *testing.T) {
-	for _, cut := range []string{``, `,"x":`, `,"modified_at":nul}`} {
-		for _, names := range [][2]string{{"a.json", "b.json"}, {"b.json", "a.json"}} {
-			s, err := testsnapshot.ReadFiles(map[string]string{
-				names[0]: logsDocument(9, cut),
-				names[1]: logsDocument(3, `}`),
-				"c.json": logsDocument(2, `}`),
+	v2, v3 := logsEndingWith(2, `}`), logsEndingWith(3, `}`)
+	for damage, damagedV9 := range map[string]string{
+		"ends after the logs": logsEndingWith(9, ``),
+		"ends after a key":    logsEndingWith(9, `,"x":`),
+		"invalid last field":  logsEndingWith(9, `,"modified_at":nul}`),
+	} {
+		for order, files := range map[string]map[string]string{
+			"read first":  {"a.json": damagedV9, "b.json": v3, "c.json": v2},
+			"read second": {"a.json": v3, "b.json": damagedV9, "c.json": v2},
+		} {
+			t.Run(damage+"/"+order, func(t *testing.T) {
+				s := mustRead(t, files)
+				if got := s.Logs.Document.Version; got != 3 {
+					t.Errorf("the version in use is %v, want v3", got)
+				}
+				if got := s.Document(documents.BifrostConfig); got != s.Logs.Document {
+					t.Errorf("Document(BifrostConfig) = %+v, want the document in use", got)
+				}
+				if !s.IsFullyCaptured(documents.BifrostConfig) {
+					t.Error("IsFullyCaptured(BifrostConfig) = false, want true")
+				}
+				if got := len(s.Duplicates); got != 2 {
+					t.Errorf("the snapshot has %d duplicates, want 2", got)
+				}
+				if gaps := sourceGaps(s); len(gaps) != 1 {
+					t.Errorf("the files have the gaps %q, want only that of the damaged file", gaps)
+				}
 			})
-			if err != nil || len(s.Duplicates) != 2 {
-				t.Fatal(err, s.Duplicates)
-			}
-			if s.Logs.Document.Version != 3 || !s.IsFullyCaptured(documents.BifrostConfig) ||
-				s.Document(documents.BifrostConfig) != s.Logs.Document {
-				t.Errorf("%q in %s: kept %v, complete %t", cut, names[0], s.Logs.Document.Version, s.Logs.Document.Complete)
-			}
-			if gaps := sourceGaps(s); len(gaps) != 1 {
-				t.Errorf("%q in %s: gaps %q", cut, names[0], gaps)
-			}
 		}
 	}
-	s, _ := testsnapshot.ReadFiles(map[string]string{"a.json": logsDocument(3, `,"x":`)})
-	if gaps := sourceGaps(s); len(gaps) != 1 {
-		t.Errorf("gaps %q", gaps)
-	}
-	s, _ = testsnapshot.ReadFiles(map[string]string{"a.json": logsDocument(3, `,"x":`), "b.json": logsDocument(2, `,"x":`)})
-	if gaps := sourceGaps(s); len(gaps) != 2 || s.Logs.Document.Version != 3 || s.IsFullyCaptured(documents.BifrostConfig) {
-		t.Errorf("both cut: kept %v, gaps %q", s.Logs.Document.Version, gaps)
+}
+
+func TestRead_KeepsHighestVersionIfAllCopiesAreTruncated(t *testing.T) {
+	truncatedV2, truncatedV3 := logsEndingWith(2, `,"x":`), logsEndingWith(3, `,"x":`)
+	for name, files := range map[string]map[string]string{
+		"one copy":   {"a.json": truncatedV3},
+		"two copies": {"a.json": truncatedV3, "b.json": truncatedV2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := mustRead(t, files)
+			if got := s.Logs.Document.Version; got != 3 {
+				t.Errorf("the version in use is %v, want v3", got)
+			}
+			if s.IsFullyCaptured(documents.BifrostConfig) {
+				t.Error("IsFullyCaptured(BifrostConfig) = true, want false")
+			}
+			if gaps := sourceGaps(s); len(gaps) != len(files) {
+				t.Errorf("the files have the gaps %q, want one for each file", gaps)
+			}
+		})
 	}
 }
 
 // A field that the model ignores must still be valid JSON.
 func TestRead_ValidatesUnknownFields(t *testing.T) {
-	const head = `{"version":1,"cluster_name":"c","nodes":[],"x":`
-	for value, sound := range map[string]bool{
-		`1`: true, `"a"`: true, `{"a":[null]}`: true, "\"a\x01b\"": true, `nul`: false, `{"a":nul}`: false,
-		`[1,,2]`: false, `{"a":1,}`: false,
-		`"` + strings.Repeat("a", 1<<20) + `"`: true,
+	const withUnknownField = `{"version":1,"cluster_name":"c","nodes":[],"x":%s}`
+	for name, test := range map[string]struct {
+		value        string
+		wantAccepted bool
+	}{
+		"number":             {`1`, true},
+		"string":             {`"a"`, true},
+		"object":             {`{"a":[null]}`, true},
+		"control character":  {"\"a\x01b\"", true},
+		"string of 1 MB":     {`"` + strings.Repeat("a", 1<<20) + `"`, true},
+		"misspelled null":    {`nul`, false},
+		"nested misspelling": {`{"a":nul}`, false},
+		"missing element":    {`[1,,2]`, false},
+		"trailing comma":     {`{"a":1,}`, false},
 	} {
-		s, err := testsnapshot.ReadFiles(map[string]string{"n.json": head + value + `}`})
-		if gaps := sourceGaps(s); err != nil || s.IsFullyCaptured(documents.NodesConfig) != sound || (len(gaps) == 0) != sound {
-			t.Errorf("%.40s: %v, gaps %q", value, err, gaps)
-		}
+		t.Run(name, func(t *testing.T) {
+			s := mustRead(t, map[string]string{"n.json": fmt.Sprintf(withUnknownField, test.value)})
+			if got := s.IsFullyCaptured(documents.NodesConfig); got != test.wantAccepted {
+				t.Errorf("IsFullyCaptured(NodesConfig) = %t, want %t", got, test.wantAccepted)
+			}
+			if gaps := sourceGaps(s); (len(gaps) == 0) != test.wantAccepted {
+				t.Errorf("the file has the gaps %q, want a gap: %t", gaps, !test.wantAccepted)
+			}
+		})
 	}
 }
