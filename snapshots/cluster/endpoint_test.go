@@ -7,37 +7,55 @@ import (
 )
 
 func TestParseEndpoint_Normalizes(t *testing.T) {
-	for address, want := range map[string][3]string{
-		"HTTP://Node:5122/":   {"http", "node", "5122"},
-		"node:5122":           {"http", "node", "5122"},
-		"http://node":         {"http", "node", "80"},
-		"https://node":        {"https", "node", "443"},
-		"[::ffff:10.0.0.1]:1": {"http", "10.0.0.1", "1"},
-		"unix:/run/socket":    {"unix", "", ""},
-		"http://:5122":        {},
-		"node:port":           {},
+	type parts struct{ scheme, host, port string }
+	for name, test := range map[string]struct {
+		address string
+		want    parts
+		wantOK  bool
+	}{
+		"upper case":          {"HTTP://Node:5122/", parts{"http", "node", "5122"}, true},
+		"default scheme":      {"node:5122", parts{"http", "node", "5122"}, true},
+		"default HTTP port":   {"http://node", parts{"http", "node", "80"}, true},
+		"default HTTPS port":  {"https://node", parts{"https", "node", "443"}, true},
+		"IPv4 mapped to IPv6": {"[::ffff:10.0.0.1]:1", parts{"http", "10.0.0.1", "1"}, true},
+		"Unix socket":         {"unix:/run/socket", parts{scheme: "unix"}, true},
+		"no host":             {"http://:5122", parts{}, false},
+		"invalid port":        {"node:port", parts{}, false},
 	} {
-		got, ok := cluster.ParseEndpoint(address)
-		if [3]string{got.Scheme, got.Host, got.Port} != want || ok != (want[0] != "") {
-			t.Errorf("%s: got %+v, %t", address, got, ok)
-		}
+		t.Run(name, func(t *testing.T) {
+			endpoint, ok := cluster.ParseEndpoint(test.address)
+			if ok != test.wantOK {
+				t.Fatalf("ParseEndpoint(%q) returned ok = %t, want %t", test.address, ok, test.wantOK)
+			}
+			if got := (parts{endpoint.Scheme, endpoint.Host, endpoint.Port}); got != test.want {
+				t.Errorf("ParseEndpoint(%q) = %+v, want %+v", test.address, got, test.want)
+			}
+		})
 	}
 }
 
 func TestEndpoint_Reachability(t *testing.T) {
 	for address, want := range map[string]struct{ loopback, hostLocal bool }{
-		"unix:/socket": {true, true},
-		"127.0.0.2":    {true, true},
-		"[::1]":        {true, true},
-		"localhost":    {true, true},
-		"n1.localhost": {true, true},
-		"0.0.0.0":      {false, true},
+		"unix:/socket": {loopback: true, hostLocal: true},
+		"127.0.0.2":    {loopback: true, hostLocal: true},
+		"[::1]":        {loopback: true, hostLocal: true},
+		"localhost":    {loopback: true, hostLocal: true},
+		"n1.localhost": {loopback: true, hostLocal: true},
+		"0.0.0.0":      {hostLocal: true},
 		"notlocalhost": {},
 		"10.0.0.1":     {},
 	} {
-		endpoint, _ := cluster.ParseEndpoint(address)
-		if endpoint.IsLoopback() != want.loopback || endpoint.IsHostLocal() != want.hostLocal {
-			t.Errorf("%s: want %+v", address, want)
-		}
+		t.Run(address, func(t *testing.T) {
+			endpoint, ok := cluster.ParseEndpoint(address)
+			if !ok {
+				t.Fatalf("ParseEndpoint(%q) failed", address)
+			}
+			if got := endpoint.IsLoopback(); got != want.loopback {
+				t.Errorf("IsLoopback() = %t, want %t", got, want.loopback)
+			}
+			if got := endpoint.IsHostLocal(); got != want.hostLocal {
+				t.Errorf("IsHostLocal() = %t, want %t", got, want.hostLocal)
+			}
+		})
 	}
 }

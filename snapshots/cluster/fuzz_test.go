@@ -55,15 +55,17 @@ func fuzzRoundTrip[Value interface {
 	f.Fuzz(func(t *testing.T, input string) {
 		value, err := parse(input)
 		if err != nil {
-			if !strings.Contains(err.Error(), quoted(input)) {
-				t.Fatalf("error %q does not quote %q", err, input)
+			if !strings.Contains(err.Error(), strconv.Quote(input)) {
+				t.Fatalf("parse(%q) error = %q, want it to quote the input", input, err)
 			}
 			return
 		}
-		if again, err := parse(value.String()); err != nil || again != value {
-			t.Fatalf("%q: %q reads as %v, error %v", input, value, again, err)
+		again, err := parse(value.String())
+		if err != nil {
+			t.Fatalf("%q is printed as %q, which does not parse: %v", input, value, err)
+		}
+		if again != value {
+			t.Errorf("parse(%q) = %#v, want %#v as for %q", value, again, value, input)
 		}
 	})
 }
-
-func quoted(input string) string { return strconv.Quote(input) }

@@ -3,107 +3,153 @@ package cluster
 import (
 	"slices"
 	"testing"
+
+	"restate-lint/internal/lists"
 )
 
+// The Holding of a nodeset member is whether it still has its copies of the records. Its Label is
+// the reason, as reports print it.
 func TestMemberHolding(t *testing.T) {
-	for _, test := range []struct {
-		class  Class
-		state  StorageState
-		defect Defect
+	const noDefect = 0
+	registered := func(state StorageState, defect Defect) Member {
+		return Member{Class: Registered, State: state, Defect: defect}
+	}
+	for wantLabel, test := range map[string]struct {
+		member Member
 		want   Holding
-		label  string
 	}{
-		{Undetermined, "", 0, MayHoldCopies, "not captured"},
-		{Removed, "", 0, LostCopies, "removed"},
-		{Unknown, "", 0, LostCopies, "unknown"},
-		{Unlisted, "", 0, LostCopies, "removed or unknown"},
-		{Registered, StorageReadWrite, 0, HoldsCopies, "registered"},
-		{Registered, StorageReadOnly, 0, HoldsCopies, "read-only"},
-		{Registered, StorageProvisioning, 0, MayHoldCopies, "provisioning"},
-		{Registered, StorageGone, 0, LostCopies, "gone"},
-		{Registered, StorageDataLoss, NoRecords, LostCopies, "data-loss"},
-		{Registered, StorageDisabled, LacksRole, LostCopies, "disabled"},
-		{Registered, "paused", 0, MayHoldCopies, `"paused"`},
-		{Registered, StorageProvisioning, LacksRole, LostCopies, "id taken by another node"},
-		{Registered, StorageProvisioning, StateNotShown, MayHoldCopies, "no storage state"},
-		{Registered, StorageReadWrite, LacksRole, MayHoldCopies, "no log-server role"},
-		{Registered, StorageReadWrite, ForeignDisk, LostCopies, "foreign disk"},
-		{Registered, StorageReadWrite, EmptiedDisk, LostCopies, "lost its disk"},
-		{Registered, StorageReadWrite, ShortTail, LostCopies, "lacks records"},
-		{Registered, StorageReadWrite, NoRecords, HasNoCopies, "no records"},
+		"not captured":             {Member{Class: Undetermined}, MayHoldCopies},
+		"removed":                  {Member{Class: Removed}, LostCopies},
+		"unknown":                  {Member{Class: Unknown}, LostCopies},
+		"removed or unknown":       {Member{Class: Unlisted}, LostCopies},
+		"registered":               {registered(StorageReadWrite, noDefect), HoldsCopies},
+		"read-only":                {registered(StorageReadOnly, noDefect), HoldsCopies},
+		"provisioning":             {registered(StorageProvisioning, noDefect), MayHoldCopies},
+		"gone":                     {registered(StorageGone, noDefect), LostCopies},
+		"data-loss":                {registered(StorageDataLoss, NoRecords), LostCopies},
+		"disabled":                 {registered(StorageDisabled, LacksRole), LostCopies},
+		`"paused"`:                 {registered("paused", noDefect), MayHoldCopies}, // an unknown state
+		"id taken by another node": {registered(StorageProvisioning, LacksRole), LostCopies},
+		"no storage state":         {registered(StorageProvisioning, StateNotShown), MayHoldCopies},
+		"no log-server role":       {registered(StorageReadWrite, LacksRole), MayHoldCopies},
+		"foreign disk":             {registered(StorageReadWrite, ForeignDisk), LostCopies},
+		"lost its disk":            {registered(StorageReadWrite, EmptiedDisk), LostCopies},
+		"lacks records":            {registered(StorageReadWrite, ShortTail), LostCopies},
+		"no records":               {registered(StorageReadWrite, NoRecords), HasNoCopies},
 	} {
-		member := Member{Class: test.class, State: test.state, Defect: test.defect}
-		if got, _ := member.Holding(); got != test.want || member.Label() != test.label {
-			t.Errorf("%+v: got %d, %s", test, got, member.Label())
-		}
-		mayHaveCopies := test.want == HoldsCopies || test.want == MayHoldCopies
-		if member.IsLost() != (test.want == LostCopies) || member.MayHaveCopies() != mayHaveCopies {
-			t.Errorf("%+v: lost %t, may have copies %t", test, member.IsLost(), member.MayHaveCopies())
-		}
+		t.Run(wantLabel, func(t *testing.T) {
+			if got, _ := test.member.Holding(); got != test.want {
+				t.Errorf("Holding() = %d, want %d", got, test.want)
+			}
+			if got := test.member.Label(); got != wantLabel {
+				t.Errorf("Label() = %q, want %q", got, wantLabel)
+			}
+			if got, want := test.member.IsLost(), test.want == LostCopies; got != want {
+				t.Errorf("IsLost() = %t, want %t", got, want)
+			}
+			mayHaveCopies := test.want == HoldsCopies || test.want == MayHoldCopies
+			if got := test.member.MayHaveCopies(); got != mayHaveCopies {
+				t.Errorf("MayHaveCopies() = %t, want %t", got, mayHaveCopies)
+			}
+		})
 	}
 }
 
 func TestMemberHasUnknownState(t *testing.T) {
-	for member, want := range map[Member]bool{
-		{Class: Removed}: false,
-		{Class: Registered, State: StorageProvisioning}:                        false,
-		{Class: Registered, State: StorageProvisioning, Defect: StateNotShown}: true,
-		{Class: Registered, State: "paused"}:                                   true,
+	for name, test := range map[string]struct {
+		member Member
+		want   bool
+	}{
+		"removed":            {Member{Class: Removed}, false},
+		"known state":        {Member{Class: Registered, State: StorageProvisioning}, false},
+		"state not shown":    {Member{Class: Registered, State: StorageProvisioning, Defect: StateNotShown}, true},
+		"unrecognized state": {Member{Class: Registered, State: "paused"}, true},
 	} {
-		if member.HasUnknownState() != want {
-			t.Errorf("%+v: want %t", member, want)
-		}
+		t.Run(name, func(t *testing.T) {
+			if got := test.member.HasUnknownState(); got != test.want {
+				t.Errorf("HasUnknownState() = %t, want %t", got, test.want)
+			}
+		})
 	}
 }
 
 func TestMemberCounts_UnlistedMemberIsLostAndNotEffective(t *testing.T) {
-	got := MemberCounts{Distinct: 2}
-	got.Add(Member{Class: Unlisted})
-	got.Add(Member{Class: Registered, State: StorageReadWrite})
-	if got != (MemberCounts{Distinct: 2, Unlisted: 1, Lost: 1}) || got.Effective() != 1 {
-		t.Errorf("got %+v, %d effective", got, got.Effective())
+	counts := MemberCounts{Distinct: 2} // Add does not set this field
+	counts.Add(Member{Class: Unlisted})
+	counts.Add(Member{Class: Registered, State: StorageReadWrite})
+	if want := (MemberCounts{Distinct: 2, Unlisted: 1, Lost: 1}); counts != want {
+		t.Errorf("the counts after Add are %+v, want %+v", counts, want)
+	}
+	if got := counts.Effective(); got != 1 {
+		t.Errorf("Effective() = %d, want 1", got)
 	}
 }
 
+// RemoveDuplicates switches from a linear search to a map above 32 members.
 func TestRemoveDuplicates_KeepsFirstAtAnySize(t *testing.T) {
-	var first, second []Member
+	var originals, duplicates []Member
 	for id := range NodeID(40) {
-		first = append(first, Member{Node: id, Class: Registered})
-		second = append(second, Member{Node: id})
-		if got := RemoveDuplicates(slices.Concat(first, second)); !slices.Equal(got, first) {
-			t.Fatalf("got %v, want %v", got, first)
+		originals = append(originals, Member{Node: id, Class: Registered})
+		duplicates = append(duplicates, Member{Node: id})
+		if got := RemoveDuplicates(slices.Concat(originals, duplicates)); !slices.Equal(got, originals) {
+			t.Fatalf("RemoveDuplicates(%d members twice) = %v, want %v", len(originals), got, originals)
 		}
 	}
 }
 
-// checkHoldsFor fails the test unless want lists exactly those of all that satisfy predicate.
-func checkHoldsFor[T comparable](t *testing.T, all []T, predicate func(T) bool, want ...T) {
-	t.Helper()
-	for _, value := range all {
-		if got := predicate(value); got != slices.Contains(want, value) {
-			t.Errorf("%v: got %t", value, got)
-		}
+func TestClass_Predicates(t *testing.T) {
+	all := []Class{Undetermined, Registered, Removed, Unknown, Unlisted}
+	if got, want := lists.Filter(all, Class.MayBeRemoved), []Class{Removed, Unlisted}; !slices.Equal(got, want) {
+		t.Errorf("MayBeRemoved is true for %q, want %q", got, want)
+	}
+	if got, want := lists.Filter(all, Class.IsAbsent), []Class{Removed, Unknown, Unlisted}; !slices.Equal(got, want) {
+		t.Errorf("IsAbsent is true for %q, want %q", got, want)
 	}
 }
 
-func TestStates_PredicatesSelectDocumentedValues(t *testing.T) {
-	classes := []Class{Undetermined, Registered, Removed, Unknown, Unlisted}
-	checkHoldsFor(t, classes, Class.MayBeRemoved, Removed, Unlisted)
-	checkHoldsFor(t, classes, Class.IsAbsent, Removed, Unknown, Unlisted)
+func TestStorageState_Predicates(t *testing.T) {
+	all := append([]StorageState{"paused"}, StorageStates...) // with an unknown state
+	for name, test := range map[string]struct {
+		predicate func(StorageState) bool
+		want      []StorageState
+	}{
+		"IsProvisioning": {StorageState.IsProvisioning, []StorageState{StorageProvisioning}},
+		"IsActive":       {StorageState.IsActive, []StorageState{StorageReadWrite}},
+		"IsDraining":     {StorageState.IsDraining, []StorageState{StorageReadOnly}},
+		"IsRetired":      {StorageState.IsRetired, []StorageState{StorageGone, StorageDisabled}},
+		"HasLostData":    {StorageState.HasLostData, []StorageState{StorageGone, StorageDataLoss}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got := lists.Filter(all, test.predicate); !slices.Equal(got, test.want) {
+				t.Errorf("%s is true for %v, want %v", name, got, test.want)
+			}
+		})
+	}
+}
 
-	storage := append([]StorageState{"paused"}, StorageStates...)
-	checkHoldsFor(t, storage, StorageState.IsProvisioning, StorageProvisioning)
-	checkHoldsFor(t, storage, StorageState.IsActive, StorageReadWrite)
-	checkHoldsFor(t, storage, StorageState.IsDraining, StorageReadOnly)
-	checkHoldsFor(t, storage, StorageState.IsRetired, StorageGone, StorageDisabled)
-	checkHoldsFor(t, storage, StorageState.HasLostData, StorageGone, StorageDataLoss)
+func TestWorkerState_Predicates(t *testing.T) {
+	all := append([]WorkerState{"paused"}, WorkerStates...) // with an unknown state
+	for name, test := range map[string]struct {
+		predicate func(WorkerState) bool
+		want      []WorkerState
+	}{
+		"IsProvisioning": {WorkerState.IsProvisioning, []WorkerState{WorkerProvisioning}},
+		"IsActive":       {WorkerState.IsActive, []WorkerState{WorkerActive}},
+		"IsDraining":     {WorkerState.IsDraining, []WorkerState{WorkerDraining}},
+		"IsLeaving":      {WorkerState.IsLeaving, []WorkerState{WorkerDraining, WorkerDisabled}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got := lists.Filter(all, test.predicate); !slices.Equal(got, test.want) {
+				t.Errorf("%s is true for %v, want %v", name, got, test.want)
+			}
+		})
+	}
+}
 
-	workers := append([]WorkerState{"paused"}, WorkerStates...)
-	checkHoldsFor(t, workers, WorkerState.IsProvisioning, WorkerProvisioning)
-	checkHoldsFor(t, workers, WorkerState.IsActive, WorkerActive)
-	checkHoldsFor(t, workers, WorkerState.IsDraining, WorkerDraining)
-	checkHoldsFor(t, workers, WorkerState.IsLeaving, WorkerDraining, WorkerDisabled)
-
-	metadata := append([]MetadataServerState{"paused"}, MetadataServerStates...)
-	checkHoldsFor(t, metadata, MetadataServerState.IsVoter, MetadataMember)
+func TestMetadataServerState_OnlyMemberVotes(t *testing.T) {
+	all := append([]MetadataServerState{"paused"}, MetadataServerStates...) // with an unknown state
+	got := lists.Filter(all, MetadataServerState.IsVoter)
+	if want := []MetadataServerState{MetadataMember}; !slices.Equal(got, want) {
+		t.Errorf("IsVoter is true for %v, want %v", got, want)
+	}
 }

@@ -1,6 +1,7 @@
 package cluster_test
 
 import (
+	"fmt"
 	"math"
 	"testing"
 
@@ -8,26 +9,32 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
+// An IDMap stores small ids in a slice and large ones in a map, so the ranges cover both.
 func TestIDMap_BehavesLikeMap(t *testing.T) {
 	random := property.Rand(2)
 	for _, limit := range []uint32{100, 300, 2000, math.MaxUint32} {
-		var got cluster.IDMap[cluster.NodeID, int]
-		want := make(map[cluster.NodeID]int)
-		for value := range 1000 {
-			id := cluster.NodeID(random.Uint32N(limit))
-			if got.Get(id) != want[id] {
-				t.Fatalf("ids below %d: the value of %v is %d, want %d", limit, id, got.Get(id), want[id])
+		t.Run(fmt.Sprint("ids below ", limit), func(t *testing.T) {
+			var idMap cluster.IDMap[cluster.NodeID, int]
+			reference := make(map[cluster.NodeID]int)
+			for value := 1; value <= 1000; value++ {
+				id := cluster.NodeID(random.Uint32N(limit))
+				if got := idMap.Get(id); got != reference[id] {
+					t.Fatalf("Get(%v) = %d, want %d", id, got, reference[id])
+				}
+				idMap.Set(id, value)
+				reference[id] = value
 			}
-			got.Set(id, value+1)
-			want[id] = value + 1
-		}
-		clone := got.Clone()
-		for id, value := range want {
-			before := clone.Get(id)
-			clone.Set(id, -1)
-			if before != value || got.Get(id) != value {
-				t.Fatalf("ids below %d: the value of %v is %d, and %d in a clone; want %d", limit, id, got.Get(id), before, value)
+
+			clone := idMap.Clone()
+			for id, want := range reference {
+				if got := clone.Get(id); got != want {
+					t.Fatalf("Get(%v) of the clone = %d, want %d", id, got, want)
+				}
+				clone.Set(id, -1)
+				if got := idMap.Get(id); got != want {
+					t.Fatalf("Get(%v) = %d after a change to the clone, want %d", id, got, want)
+				}
 			}
-		}
+		})
 	}
 }

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -8,129 +9,155 @@ import (
 	"restate-lint/internal/testing/property"
 )
 
-// The lowered replication must be satisfiable, and no permissible proposal may be stricter. A
-// proposal is permissible if no factor exceeds the requested one, and no lowered factor exceeds the
-// recommendation for the available domains.
+// If the nodes cannot satisfy a replication, a lower one is proposed. The proposal must be
+// satisfiable, and no other permissible and satisfiable proposal may be stricter.
 func TestLowerReplication_IsStrictestSatisfiable(t *testing.T) {
-	proposals := 0
-	property.Check(t, func(r *rapid.T) {
-		labels := []Location{{Region: "r1", Zone: "a"}, {Region: "r1", Zone: "b"}, {Region: "r1", Zone: "c"},
-			{Region: "r2", Zone: "a"}, {Region: "r3", Zone: "a"}, {}}
-		if rapid.IntRange(0, 3).Draw(r, "unlocated") > 0 {
-			labels = labels[:5]
-		}
-		var members []Member
-		for i, location := range rapid.SliceOfN(rapid.SampledFrom(labels), 1, 9).Draw(r, "locations") {
-			members = append(members, Member{Node: NodeID(i + 1), Class: Registered, State: StorageReadWrite, Location: location})
-		}
-		factor := rapid.Uint8Range(0, 12)
-		asked := Replication{Node: factor.Draw(r, "node"), Zone: factor.Draw(r, "zone"), Region: factor.Draw(r, "region")}
-		if asked.Validate() != nil {
-			r.Skip("not a property")
-		}
-		for _, kind := range []struct {
-			lower    func(Replication, []Member) (Replication, bool)
-			possible func(Replication) bool
-			most     func(int) int
-		}{
-			{LowerForLogs, func(p Replication) bool {
-				selection := SelectNodeset(members, p, 0)
-				return selection.Possible() && !selection.MayBeRejected
-			}, MaxRecommendedCopies},
-			{LowerForPartitions, func(p Replication) bool { return SelectReplicas(members, p).Possible() }, maxPartitionCopies},
-		} {
-			if kind.possible(asked) {
-				continue
-			}
-			proposed, ok := kind.lower(asked, members)
-			if !ok {
-				continue
-			}
-			proposals++
-			if proposed.Validate() != nil || !kind.possible(proposed) {
-				r.Fatalf("%v is proposed for %v, and cannot be met", proposed, asked)
-			}
-			// Upper bounds for a permissible proposal, by scope.
-			zones := len(DomainsAt(ZoneScope, members))
-			regions := len(DomainsAt(RegionScope, members))
-			limit := func(wanted, have int) int {
-				if wanted > have {
-					return kind.most(have)
+	for name, test := range map[string]struct {
+		lower         func(Replication, []Member) (Replication, bool)
+		isSatisfiable func(Replication, []Member) bool
+		recommended   func(domains int) (factor int)
+	}{
+		"logs":       {LowerForLogs, canSelectNodeset, MaxRecommendedCopies},
+		"partitions": {LowerForPartitions, canSelectReplicas, maxPartitionCopies},
+	} {
+		t.Run(name, func(t *testing.T) {
+			proposals := 0
+			property.Check(t, func(t *rapid.T) {
+				members, asked := drawServers(t), drawValidReplication(t)
+				if test.isSatisfiable(asked, members) {
+					return
 				}
-				return wanted
-			}
-			zone, region := max(int(asked.Zone), int(asked.Region)), int(asked.Region)
-			node := asked.Copies()
-			for n := 1; n <= node; n++ {
-				for z := 1; z <= n && z <= zone; z++ {
-					for g := 1; g <= z && g <= region; g++ {
-						stricter := Replication{Node: uint8(n), Zone: uint8(z), Region: uint8(g)}
-						above := !stricter.IsWeakerThan(proposed) && proposed.IsWeakerThan(stricter)
-						within := g <= limit(region, regions) && (z <= limit(zone, zones) || z <= g) &&
-							(n <= limit(node, len(members)) || n <= z)
-						if above && within && kind.possible(stricter) {
-							r.Fatalf("%v is proposed for %v, and %v could be met", proposed, asked, stricter)
-						}
+				proposed, ok := test.lower(asked, members)
+				if !ok {
+					return
+				}
+				proposals++
+				if err := proposed.Validate(); err != nil {
+					t.Fatalf("%v is lowered to the invalid %v: %v", asked, proposed, err)
+				}
+				if !test.isSatisfiable(proposed, members) {
+					t.Fatalf("%v is lowered to %v, want a satisfiable replication", asked, proposed)
+				}
+				for _, other := range permissibleProposals(asked, members, test.recommended) {
+					isStricter := proposed.IsWeakerThan(other) && !other.IsWeakerThan(proposed)
+					if isStricter && test.isSatisfiable(other, members) {
+						t.Fatalf("%v is lowered to %v, want the stricter %v", asked, proposed, other)
 					}
 				}
+			})
+			if proposals == 0 {
+				t.Error("no random case led to a proposal, want some")
 			}
-		}
-	})
-	if proposals == 0 {
-		t.Error("nothing was ever proposed")
+		})
 	}
 }
 
+func canSelectNodeset(replication Replication, servers []Member) bool {
+	selection := SelectNodeset(servers, replication, 0)
+	return selection.Possible() && !selection.MayBeRejected
+}
+
+func canSelectReplicas(replication Replication, workers []Member) bool {
+	return SelectReplicas(workers, replication).Possible()
+}
+
+// drawServers draws one to nine read-write members. In most draws, all of them have a location.
+func drawServers(t *rapid.T) (members []Member) {
+	locations := []Location{{"r1", "a"}, {"r1", "b"}, {"r1", "c"}, {"r2", "a"}, {"r3", "a"}}
+	if rapid.IntRange(0, 3).Draw(t, "unlocated") == 0 {
+		locations = append(locations, Location{})
+	}
+	for _, location := range rapid.SliceOfN(rapid.SampledFrom(locations), 1, 9).Draw(t, "locations") {
+		members = append(members, Member{Class: Registered, State: StorageReadWrite, Location: location})
+	}
+	return numbered(members...)
+}
+
+func drawValidReplication(t *rapid.T) Replication {
+	factor := rapid.Uint8Range(0, 12)
+	drawn := Replication{Node: factor.Draw(t, "node"), Zone: factor.Draw(t, "zone"), Region: factor.Draw(t, "region")}
+	if drawn.Validate() != nil {
+		t.Skip("invalid replication")
+	}
+	return drawn
+}
+
+// permissibleProposals returns the replications in which no factor exceeds that of asked, and no
+// lowered factor exceeds the recommendation for the available domains, unless a larger scope
+// implies it.
+func permissibleProposals(asked Replication, members []Member, recommended func(domains int) int) (all []Replication) {
+	limit := func(scope Scope, factor int) int {
+		if available := len(DomainsAt(scope, members)); factor > available {
+			return recommended(available)
+		}
+		return factor
+	}
+	maxRegions := limit(RegionScope, int(asked.Region))
+	maxZones := limit(ZoneScope, int(max(asked.Zone, asked.Region)))
+	maxNodes := limit(NodeScope, asked.Copies())
+	for regions := 1; regions <= maxRegions; regions++ {
+		for zones := regions; zones <= max(maxZones, regions); zones++ {
+			for nodes := zones; nodes <= max(maxNodes, zones); nodes++ {
+				all = append(all, Replication{Node: uint8(nodes), Zone: uint8(zones), Region: uint8(regions)})
+			}
+		}
+	}
+	return all
+}
+
+// A satisfiable factor is kept. Any other is lowered: for logs so that one domain may fail, and for
+// partitions to two.
 func TestLowerReplication_KeepsScopes(t *testing.T) {
-	zones := func(names ...string) (members []Member) {
-		for i, name := range names {
-			location, err := ParseLocation(name)
+	at := func(locations ...string) (members []Member) {
+		for _, name := range locations {
+			region, zone, _ := strings.Cut(name, ".")
+			members = append(members, Member{Class: Registered, State: StorageReadWrite, Location: Location{region, zone}})
+		}
+		return numbered(members...)
+	}
+	format := func(lowered Replication, ok bool) string {
+		if !ok {
+			return "impossible"
+		}
+		return lowered.String()
+	}
+	sixInThreeZones := at("eu.a", "eu.a", "eu.b", "eu.b", "eu.c", "eu.c")
+	for name, test := range map[string]struct {
+		asked                    string
+		members                  []Member
+		wantLogs, wantPartitions string
+	}{
+		"too few nodes":        {"9", sixInThreeZones, "{node: 3, zone: 2}", "{zone: 2}"},
+		"regions become zones": {"{region: 2}", sixInThreeZones, "{zone: 2}", "{zone: 2}"},
+		"only regions lacking": {"{region: 2, node: 4}", sixInThreeZones, "{node: 4, zone: 2}", "{node: 4, zone: 2}"},
+		"only zones lacking":   {"{zone: 4, node: 5}", sixInThreeZones, "{node: 5, zone: 2}", "{node: 5, zone: 2}"},
+		"only nodes lacking":   {"{zone: 3, node: 9}", sixInThreeZones, "{zone: 3}", "{zone: 3}"},
+		"two zones":            {"{zone: 3}", at("eu.a", "eu.a", "eu.b"), "{node: 3, zone: 2}", "{node: 3, zone: 2}"},
+		"one zone":             {"{zone: 3}", at("eu.a", "eu.a", "eu.a"), "{node: 3}", "{node: 3}"},
+		"no locations":         {"5", at("", "", ""), "{node: 2}", "{node: 2}"},
+		"one located node":     {"5", at("", "", "eu.a"), "{node: 2}", "{node: 2}"},
+		"two nodes":            {"3", at("", ""), "{node: 2}", "{node: 2}"},
+		"one node":             {"2", at(""), "{node: 1}", "{node: 1}"},
+		"no node":              {"2", nil, "impossible", "impossible"},
+		"a nodeset of 7 of 8 servers may miss one of 4 zones": {
+			"{region: 4}", at("eu.a", "eu.a", "eu.a", "eu.a", "eu.a", "eu.b", "eu.c", "us.a"),
+			"{node: 4, zone: 3, region: 2}", "{zone: 4, region: 2}",
+		},
+		"a log server without a zone prevents selection by zone": {
+			"{zone: 4}", append(at("eu"), sixInThreeZones...), "impossible", "{node: 4, zone: 2}",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			asked, err := ParseReplication(test.asked)
 			if err != nil {
 				t.Fatal(err)
 			}
-			members = append(members, Member{Node: NodeID(i + 1), Class: Registered, State: StorageReadWrite, Location: location})
-		}
-		return members
-	}
-	six := zones("eu.a", "eu.a", "eu.b", "eu.b", "eu.c", "eu.c")
-	for _, example := range []struct {
-		asked            string
-		members          []Member
-		logs, partitions string
-	}{
-		{"9", six, "{node: 3, zone: 2}", "{zone: 2}"},
-		{"{region: 2}", six, "{zone: 2}", "{zone: 2}"},
-		{"{region: 2, node: 4}", six, "{node: 4, zone: 2}", "{node: 4, zone: 2}"},
-		{"{zone: 4, node: 5}", six, "{node: 5, zone: 2}", "{node: 5, zone: 2}"},
-		{"{zone: 3, node: 9}", six, "{zone: 3}", "{zone: 3}"},
-		{"{zone: 3}", zones("eu.a", "eu.a", "eu.b"), "{node: 3, zone: 2}", "{node: 3, zone: 2}"},
-		{"{zone: 3}", zones("eu.a", "eu.a", "eu.a"), "{node: 3}", "{node: 3}"},
-		{"5", zones("", "", ""), "{node: 2}", "{node: 2}"},
-		{"5", zones("", "", "eu.a"), "{node: 2}", "{node: 2}"},
-		{"3", zones("", ""), "{node: 2}", "{node: 2}"},
-		{"2", zones(""), "{node: 1}", "{node: 1}"},
-		{"2", nil, "", ""},
-		// a nodeset has 7 of these 8 servers, so it spans at least 3 of the 4 zones
-		{"{region: 4}", zones("eu.a", "eu.a", "eu.a", "eu.a", "eu.a", "eu.b", "eu.c", "us.a"),
-			"{node: 4, zone: 3, region: 2}", "{zone: 4, region: 2}"},
-		// a log server without a zone makes selection by zone fail
-		{"{zone: 4}", append(zones("eu"), six...), "", "{node: 4, zone: 2}"},
-	} {
-		asked, err := ParseReplication(example.asked)
-		if err != nil {
-			t.Fatal(err)
-		}
-		show := func(lowered Replication, ok bool) string {
-			if !ok {
-				return ""
+			if got := format(LowerForLogs(asked, test.members)); got != test.wantLogs {
+				t.Errorf("LowerForLogs(%v) = %s, want %s", asked, got, test.wantLogs)
 			}
-			return lowered.String()
-		}
-		if got := show(LowerForLogs(asked, example.members)); got != example.logs {
-			t.Errorf("%s of %d log servers: %q, want %q", example.asked, len(example.members), got, example.logs)
-		}
-		if got := show(LowerForPartitions(asked, example.members)); got != example.partitions {
-			t.Errorf("%s of %d workers: %q, want %q", example.asked, len(example.members), got, example.partitions)
-		}
+			if got := format(LowerForPartitions(asked, test.members)); got != test.wantPartitions {
+				t.Errorf("LowerForPartitions(%v) = %s, want %s", asked, got, test.wantPartitions)
+			}
+		})
 	}
 }

@@ -5,120 +5,196 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"restate-lint/snapshots/cluster"
 )
 
-func TestChecker_WriteAndSealVerdicts(t *testing.T) {
-	member := func(id cluster.NodeID, state cluster.StorageState) cluster.Member {
-		return cluster.Member{Node: id, Class: cluster.Registered, State: state}
+// nodesetVerdicts is what follows from a nodeset and its replication if all its nodes are running.
+type nodesetVerdicts struct {
+	Members   string // without duplicates, and with their marks
+	Effective int    // the members over which Restate computes quorums
+
+	Undetermined, Unknown, Removed, Disabled int
+
+	Writable bool
+	Seal     cluster.FMajority
+	TooSmall bool // the effective members span fewer failure domains than the replication needs
+}
+
+// verdictsOf collects the results of MemberCounts and Checker. It fails the test if the two disagree
+// on the number of effective members.
+func verdictsOf(
+	t *testing.T, members []cluster.Member, replication cluster.Replication, release cluster.Release,
+) nodesetVerdicts {
+	t.Helper()
+	distinct := cluster.Distinct(members)
+	counts := cluster.MemberCounts{Distinct: len(distinct)}
+	for _, member := range distinct {
+		counts.Add(member)
 	}
-	in := func(member cluster.Member, region, zone string) cluster.Member {
-		member.Location = cluster.Location{Region: region, Zone: zone}
-		return member
+	checker := cluster.NewChecker(members, replication)
+	if got, want := len(checker.Effective()), counts.Effective(); got != want {
+		t.Errorf("Checker.Effective() has %d members, want %d like MemberCounts", got, want)
 	}
-	const readWrite = cluster.StorageReadWrite
-	old := cluster.Release{Major: 1, Minor: 4, Patch: 2}
-	for _, example := range []struct {
-		name        string
-		members     []cluster.Member
-		replication cluster.Replication
-		release     cluster.Release
-		want        string
+	return nodesetVerdicts{
+		Members:      formatMembers(distinct),
+		Effective:    counts.Effective(),
+		Undetermined: counts.Undetermined,
+		Unknown:      counts.Unknown,
+		Removed:      counts.Removed,
+		Disabled:     counts.Disabled,
+		Writable:     isWritable(checker, release),
+		Seal:         checker.FMajority(cluster.Member.CanRespond),
+		TooSmall:     len(checker.Shortfalls()) > 0,
+	}
+}
+
+func inState(id cluster.NodeID, state cluster.StorageState) cluster.Member {
+	return cluster.Member{Node: id, Class: cluster.Registered, State: state}
+}
+
+func readWrite(id cluster.NodeID) cluster.Member { return inState(id, cluster.StorageReadWrite) }
+
+func removed(id cluster.NodeID) cluster.Member {
+	return cluster.Member{Node: id, Class: cluster.Removed}
+}
+
+// A write needs as many members as there are copies. A seal needs an f-majority: all effective
+// members but copies-1. Removed and disabled members are not effective, but unknown ones are.
+func TestChecker_VerdictsByClass(t *testing.T) {
+	for name, test := range map[string]struct {
+		members []cluster.Member
+		copies  uint8
+		want    nodesetVerdicts
 	}{
-		{
-			"healthy", []cluster.Member{member(1, readWrite), member(2, readWrite), member(3, readWrite)},
-			cluster.Replication{Node: 2}, cluster.Release{},
-			"[N1, N2, N3] 3 effective, writable true, seal success, short false",
-		}, {
-			"one removed", []cluster.Member{member(3, readWrite), {Node: 4, Class: cluster.Removed}, member(1, readWrite)}, cluster.Replication{Node: 2}, cluster.Release{},
-			"[N3, N4 (removed), N1] 2 effective, 1 removed, writable true, seal success, short false",
-		}, {
-			"two of three removed", []cluster.Member{member(1, readWrite), {Node: 2, Class: cluster.Removed},
-				{Node: 3, Class: cluster.Removed}}, cluster.Replication{Node: 2}, cluster.Release{},
-			"[N1, N2 (removed), N3 (removed)] 1 effective, 2 removed, writable false, seal success, short true",
-		}, {
-			"one unknown raises the f-majority",
-			[]cluster.Member{member(1, readWrite), {Node: 9, Class: cluster.Unknown}}, cluster.Replication{Node: 1}, cluster.Release{},
-			"[N1, N9 (unknown)] 2 effective, 1 unknown, writable true, seal none, short false",
-		}, {
-			"the same as a removed one would not",
-			[]cluster.Member{member(1, readWrite), {Node: 9, Class: cluster.Removed}}, cluster.Replication{Node: 1}, cluster.Release{},
-			"[N1, N9 (removed)] 1 effective, 1 removed, writable true, seal success, short false",
-		}, {
-			"nobody left", []cluster.Member{{Node: 1, Class: cluster.Removed}, member(2, cluster.StorageDisabled)},
-			cluster.Replication{Node: 1}, cluster.Release{},
-			"[N1 (removed), N2 (disabled)] 0 effective, 1 removed, 1 disabled, writable false, seal best-effort, short true",
-		}, {
-			"two lost their data", []cluster.Member{member(1, readWrite), member(2, cluster.StorageDataLoss),
-				member(3, cluster.StorageDataLoss)}, cluster.Replication{Node: 2}, cluster.Release{},
-			"[N1, N2 (data-loss), N3 (data-loss)] 3 effective, writable false, seal best-effort, short false",
-		}, {
-			"one gone of two, one copy", []cluster.Member{member(1, readWrite), member(2, cluster.StorageGone)},
-			cluster.Replication{Node: 1}, cluster.Release{},
-			"[N1, N2 (gone)] 2 effective, writable true, seal none, short false",
-		}, {
-			"read-only since 1.4.3", []cluster.Member{member(1, readWrite), member(2, cluster.StorageReadOnly)},
-			cluster.Replication{Node: 2}, cluster.Release{Major: 1, Minor: 4, Patch: 3},
-			"[N1, N2 (read-only)] 2 effective, writable true, seal success, short false",
-		}, {
-			"read-only before 1.4.3", []cluster.Member{member(1, readWrite), member(2, cluster.StorageReadOnly)},
-			cluster.Replication{Node: 2}, old,
-			"[N1, N2 (read-only)] 2 effective, writable false, seal success, short false",
-		}, {
-			"never started", []cluster.Member{member(1, cluster.StorageProvisioning)}, cluster.Replication{Node: 1}, cluster.Release{},
-			"[N1 (provisioning)] 1 effective, writable false, seal success, short false",
-		}, {
-			"a state of a newer Restate", []cluster.Member{member(1, "melting\n")}, cluster.Replication{Node: 1}, cluster.Release{},
-			`[N1 ("melting\n")] 1 effective, writable true, seal success, short false`,
-		}, {
-			"not captured", []cluster.Member{{Node: 1}, member(2, readWrite)}, cluster.Replication{Node: 2}, cluster.Release{},
-			"[N1 (not captured), N2] 2 effective, 1 undetermined, writable false, seal success, short false",
-		}, {
-			"both copies in one zone", []cluster.Member{in(member(1, readWrite), "r", "a"),
-				in(member(2, readWrite), "r", "a"), member(3, readWrite)},
-			cluster.Replication{Node: 3, Zone: 2, Region: 2}, cluster.Release{},
-			"[N1, N2, N3] 3 effective, writable false, seal success, short true",
-		}, {
-			"no scope given", []cluster.Member{member(1, readWrite)}, cluster.Replication{}, cluster.Release{},
-			"[N1] 1 effective, writable false, seal none, short false",
-		}, {
-			"listed twice", []cluster.Member{member(1, readWrite), member(1, readWrite), {Node: 1, Class: cluster.Removed}}, cluster.Replication{Node: 2}, cluster.Release{},
-			"[N1] 1 effective, writable false, seal success, short true",
-		}, {
-			"empty", nil, cluster.Replication{Zone: 2}, cluster.Release{},
-			"[] 0 effective, writable false, seal best-effort, short true",
+		"healthy": {
+			members: []cluster.Member{readWrite(1), readWrite(2), readWrite(3)}, copies: 2,
+			want: nodesetVerdicts{Members: "[N1, N2, N3]", Effective: 3, Writable: true, Seal: cluster.Success},
+		},
+		"one removed": {
+			members: []cluster.Member{readWrite(3), removed(4), readWrite(1)}, copies: 2,
+			want: nodesetVerdicts{
+				Members: "[N3, N4 (removed), N1]", Effective: 2, Removed: 1, Writable: true, Seal: cluster.Success,
+			},
+		},
+		"two of three removed": {
+			members: []cluster.Member{readWrite(1), removed(2), removed(3)}, copies: 2,
+			want: nodesetVerdicts{
+				Members: "[N1, N2 (removed), N3 (removed)]", Effective: 1, Removed: 2, Seal: cluster.Success, TooSmall: true,
+			},
+		},
+		"an unknown member raises the f-majority": {
+			members: []cluster.Member{readWrite(1), {Node: 9, Class: cluster.Unknown}}, copies: 1,
+			want: nodesetVerdicts{
+				Members: "[N1, N9 (unknown)]", Effective: 2, Unknown: 1, Writable: true, Seal: cluster.NoFMajority,
+			},
+		},
+		"a removed member does not raise the f-majority": {
+			members: []cluster.Member{readWrite(1), removed(9)}, copies: 1,
+			want: nodesetVerdicts{
+				Members: "[N1, N9 (removed)]", Effective: 1, Removed: 1, Writable: true, Seal: cluster.Success,
+			},
+		},
+		"no effective member": {
+			members: []cluster.Member{removed(1), inState(2, cluster.StorageDisabled)}, copies: 1,
+			want: nodesetVerdicts{
+				Members: "[N1 (removed), N2 (disabled)]", Removed: 1, Disabled: 1, Seal: cluster.BestEffort, TooSmall: true,
+			},
+		},
+		"not captured": {
+			members: []cluster.Member{{Node: 1}, readWrite(2)}, copies: 2,
+			want: nodesetVerdicts{Members: "[N1 (not captured), N2]", Effective: 2, Undetermined: 1, Seal: cluster.Success},
+		},
+		"of duplicates, the first counts": {
+			members: []cluster.Member{readWrite(1), readWrite(1), removed(1)}, copies: 2,
+			want: nodesetVerdicts{Members: "[N1]", Effective: 1, Seal: cluster.Success, TooSmall: true},
 		},
 	} {
-		t.Run(example.name, func(t *testing.T) {
-			if got := describeVerdicts(example.members, example.replication, example.release); got != example.want {
-				t.Errorf("got  %s\nwant %s", got, example.want)
+		t.Run(name, func(t *testing.T) {
+			got := verdictsOf(t, test.members, cluster.Replication{Node: test.copies}, cluster.Release{})
+			if diff := cmp.Diff(test.want, got); diff != "" {
+				t.Errorf("Checker verdicts mismatch (-want +got):\n%s", diff)
 			}
 		})
 	}
 }
 
-func describeVerdicts(members []cluster.Member, replication cluster.Replication, release cluster.Release) string {
-	count := cluster.MemberCounts{Distinct: len(cluster.Distinct(members))}
-	for _, member := range cluster.Distinct(members) {
-		count.Add(member)
+// The storage state decides whether an effective member accepts writes, and responds to a seal.
+func TestChecker_VerdictsByStorageState(t *testing.T) {
+	for name, test := range map[string]struct {
+		members []cluster.Member
+		copies  uint8
+		release cluster.Release
+		want    nodesetVerdicts
+	}{
+		"two lost their data": {
+			members: []cluster.Member{readWrite(1), inState(2, "data-loss"), inState(3, "data-loss")}, copies: 2,
+			want: nodesetVerdicts{Members: "[N1, N2 (data-loss), N3 (data-loss)]", Effective: 3, Seal: cluster.BestEffort},
+		},
+		"a gone member may have had the only copy": {
+			members: []cluster.Member{readWrite(1), inState(2, "gone")}, copies: 1,
+			want: nodesetVerdicts{Members: "[N1, N2 (gone)]", Effective: 2, Writable: true, Seal: cluster.NoFMajority},
+		},
+		"read-only accepts writes since 1.4.3": {
+			members: []cluster.Member{readWrite(1), inState(2, "read-only")}, copies: 2,
+			release: cluster.Release{Major: 1, Minor: 4, Patch: 3},
+			want:    nodesetVerdicts{Members: "[N1, N2 (read-only)]", Effective: 2, Writable: true, Seal: cluster.Success},
+		},
+		"read-only refuses writes before 1.4.3": {
+			members: []cluster.Member{readWrite(1), inState(2, "read-only")}, copies: 2,
+			release: cluster.Release{Major: 1, Minor: 4, Patch: 2},
+			want:    nodesetVerdicts{Members: "[N1, N2 (read-only)]", Effective: 2, Seal: cluster.Success},
+		},
+		"never started": {
+			members: []cluster.Member{inState(1, "provisioning")}, copies: 1,
+			want: nodesetVerdicts{Members: "[N1 (provisioning)]", Effective: 1, Seal: cluster.Success},
+		},
+		"a state of a newer Restate": {
+			members: []cluster.Member{inState(1, "melting\n")}, copies: 1,
+			want: nodesetVerdicts{Members: `[N1 ("melting\n")]`, Effective: 1, Writable: true, Seal: cluster.Success},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got := verdictsOf(t, test.members, cluster.Replication{Node: test.copies}, test.release)
+			if diff := cmp.Diff(test.want, got); diff != "" {
+				t.Errorf("Checker verdicts mismatch (-want +got):\n%s", diff)
+			}
+		})
 	}
-	checker := cluster.NewChecker(members, replication)
-	printed := fmt.Sprintf("%s %d effective", formatMembers(cluster.Distinct(members)), count.Effective())
-	for _, some := range []struct {
-		name  string
-		value int
-	}{{"undetermined", count.Undetermined}, {"unknown", count.Unknown}, {"removed", count.Removed}, {"disabled", count.Disabled}} {
-		if some.value > 0 {
-			printed += fmt.Sprintf(", %d %s", some.value, some.name)
-		}
-	}
-	if count.Effective() != len(checker.Effective()) {
-		printed += " or not"
-	}
-	return printed + fmt.Sprintf(", writable %v, seal %s, short %v", isWritable(checker, release),
-		checker.FMajority(cluster.Member.CanRespond), len(checker.Shortfalls()) > 0)
 }
 
+// None of these nodesets is writable, although no member has failed.
+func TestChecker_VerdictsForUnsatisfiableReplication(t *testing.T) {
+	for name, test := range map[string]struct {
+		locations   []string
+		replication cluster.Replication
+		want        nodesetVerdicts
+	}{
+		"only one zone": {
+			locations:   []string{"r.a", "r.a", ""},
+			replication: cluster.Replication{Node: 3, Zone: 2, Region: 2},
+			want:        nodesetVerdicts{Members: "[N1, N2, N3]", Effective: 3, Seal: cluster.Success, TooSmall: true},
+		},
+		"empty replication": {
+			locations: []string{""},
+			want:      nodesetVerdicts{Members: "[N1]", Effective: 1, Seal: cluster.NoFMajority},
+		},
+		"empty nodeset": {
+			replication: cluster.Replication{Zone: 2},
+			want:        nodesetVerdicts{Members: "[]", Seal: cluster.BestEffort, TooSmall: true},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got := verdictsOf(t, membersAt(t, test.locations...), test.replication, cluster.Release{})
+			if diff := cmp.Diff(test.want, got); diff != "" {
+				t.Errorf("Checker verdicts mismatch (-want +got):\n%s", diff)
+			}
+		})
+	}
+}
+
+// isWritable reports whether the members that accept writes in release form a write quorum.
 func isWritable(checker *cluster.Checker, release cluster.Release) bool {
 	return checker.WriteQuorum(func(member cluster.Member) bool { return member.AcceptsWrites(cluster.Exactly(release)) })
 }
@@ -149,31 +225,44 @@ func formatMembers(members []cluster.Member) string {
 }
 
 func TestMayBeWriteQuorum_UnlocatedMemberMayBeAnywhere(t *testing.T) {
-	for _, test := range []struct {
+	for name, test := range map[string]struct {
 		locations   []string
 		replication cluster.Replication
 		want        bool
 	}{
-		{[]string{""}, cluster.Replication{Node: 2}, false},
-		{[]string{"", ""}, cluster.Replication{Node: 2}, true},
-		{[]string{"eu.a", "eu.a"}, cluster.Replication{Zone: 2}, false},
-		{[]string{"eu.a", "eu.b"}, cluster.Replication{Zone: 2}, true},
-		{[]string{"eu.a", "eu"}, cluster.Replication{Zone: 2}, true},
-		{[]string{"eu.a", "eu"}, cluster.Replication{Region: 2}, false},
-		{[]string{"", ""}, cluster.Replication{Region: 2}, true},
+		"too few nodes":   {[]string{""}, cluster.Replication{Node: 2}, false},
+		"enough nodes":    {[]string{"", ""}, cluster.Replication{Node: 2}, true},
+		"same zone":       {[]string{"eu.a", "eu.a"}, cluster.Replication{Zone: 2}, false},
+		"two zones":       {[]string{"eu.a", "eu.b"}, cluster.Replication{Zone: 2}, true},
+		"unknown zone":    {[]string{"eu.a", "eu"}, cluster.Replication{Zone: 2}, true},
+		"same region":     {[]string{"eu.a", "eu"}, cluster.Replication{Region: 2}, false},
+		"unknown regions": {[]string{"", ""}, cluster.Replication{Region: 2}, true},
 	} {
-		if got := cluster.MayBeWriteQuorum(membersAt(t, test.locations...), test.replication); got != test.want {
-			t.Errorf("%+v: got %t, want %t", test, got, test.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			if got := cluster.MayBeWriteQuorum(membersAt(t, test.locations...), test.replication); got != test.want {
+				t.Errorf("MayBeWriteQuorum(%q, %v) = %t, want %t", test.locations, test.replication, got, test.want)
+			}
+		})
 	}
 }
 
-func TestMajority_AndRecommendedCopies(t *testing.T) {
-	for nodes, want := range map[int]struct{ majority, copies int }{
-		1: {1, 1}, 2: {2, 2}, 3: {2, 2}, 4: {3, 2}, 5: {3, 3}, 6: {4, 3},
-	} {
-		if cluster.Majority(nodes) != want.majority || cluster.MaxRecommendedCopies(nodes) != want.copies {
-			t.Errorf("%d nodes: want %+v", nodes, want)
-		}
+func TestMajority(t *testing.T) {
+	for voters, want := range map[int]int{1: 1, 2: 2, 3: 2, 4: 3, 5: 3, 6: 4} {
+		t.Run(fmt.Sprint(voters, " voters"), func(t *testing.T) {
+			if got := cluster.Majority(voters); got != want {
+				t.Errorf("Majority(%d) = %d, want %d", voters, got, want)
+			}
+		})
+	}
+}
+
+// The recommendation is half of the servers, rounded up, but two copies wherever that is possible.
+func TestMaxRecommendedCopies(t *testing.T) {
+	for servers, want := range map[int]int{1: 1, 2: 2, 3: 2, 4: 2, 5: 3, 6: 3} {
+		t.Run(fmt.Sprint(servers, " servers"), func(t *testing.T) {
+			if got := cluster.MaxRecommendedCopies(servers); got != want {
+				t.Errorf("MaxRecommendedCopies(%d) = %d, want %d", servers, got, want)
+			}
+		})
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/property"
 	"restate-lint/snapshots/cluster"
 )
@@ -19,11 +20,15 @@ func randomServers(t *testing.T, random *rand.Rand) ([]cluster.Member, cluster.R
 	for i := range locations {
 		locations[i] = choices[random.IntN(len(choices))]
 	}
-	return membersAt(t, locations...),
-		cluster.Replication{Node: uint8(random.IntN(4)), Zone: uint8(random.IntN(3)), Region: uint8(random.IntN(2) * random.IntN(3))}
+	return membersAt(t, locations...), cluster.Replication{
+		Node:   uint8(random.IntN(4)),
+		Zone:   uint8(random.IntN(3)),
+		Region: uint8(random.IntN(2) * random.IntN(3)),
+	}
 }
 
-// toleratedByTrial tries every set of failures among members, whose ids must be 1 to 7.
+// toleratedByTrial returns how many of members may fail without the loss of the write quorum, or -1
+// if there is none. It tries every set of failures, so the ids must be 1 to 7.
 func toleratedByTrial(members []cluster.Member, replication cluster.Replication) int {
 	checker, fewestFatal := cluster.NewChecker(members, replication), 8
 	for failed := range uint(1 << 7) {
@@ -44,61 +49,81 @@ func TestPool_ToleratedFailuresMatchExhaustiveSearch(t *testing.T) {
 			for i := range nodeset {
 				nodeset[i] = cluster.NodeID(1 + random.IntN(8))
 			}
-			members := slices.DeleteFunc(slices.Clone(servers), func(m cluster.Member) bool { return !slices.Contains(nodeset, m.Node) })
-			if got, want := pool.ToleratedFailures(nodeset, replication), toleratedByTrial(members, replication); got != want {
-				t.Fatalf("%v of %v with %v tolerates %d failures, want %d", nodeset, servers, replication, got, want)
+			members := lists.Filter(servers, func(m cluster.Member) bool { return slices.Contains(nodeset, m.Node) })
+			want := toleratedByTrial(members, replication)
+			if got := pool.ToleratedFailures(nodeset, replication); got != want {
+				t.Fatalf("ToleratedFailures(%v, %v) = %d in the pool %v, want %d", nodeset, replication, got, servers, want)
 			}
 		}
 	}
 }
 
+// The order of the servers decides which nodeset is selected. Each must tolerate as many failures
+// as the selection promises.
 func TestSelection_ToleratedFailuresHoldForEveryNodeset(t *testing.T) {
-	random, redundant := property.Rand(4), 0
+	random := property.Rand(4)
+	casesWithRedundancy := 0
 	for range 500 {
 		servers, replication := randomServers(t, random)
-		target := random.IntN(6)
-		promised := cluster.SelectNodeset(servers, replication, target).ToleratedFailures(replication)
+		targetSize := random.IntN(6)
+		promised := cluster.SelectNodeset(servers, replication, targetSize).ToleratedFailures(replication)
 		if promised > 0 {
-			redundant++
+			casesWithRedundancy++
 		}
 		for range 4 {
 			random.Shuffle(len(servers), func(i, j int) { servers[i], servers[j] = servers[j], servers[i] })
-			if nodeset := cluster.SelectNodeset(servers, replication, target).Nodeset(); toleratedByTrial(nodeset, replication) < promised {
-				t.Fatalf("%v of %v with %v tolerates fewer than %d failures", nodeset, servers, replication, promised)
+			nodeset := cluster.SelectNodeset(servers, replication, targetSize).Nodeset()
+			if actual := toleratedByTrial(nodeset, replication); actual < promised {
+				t.Fatalf("ToleratedFailures(%v) = %d for %v, want at most the %d of the nodeset %v",
+					replication, promised, servers, actual, cluster.IDs(nodeset))
 			}
 		}
 	}
-	if redundant < 50 {
-		t.Errorf("only %d selections tolerate a failure", redundant)
+	if casesWithRedundancy < 50 {
+		t.Errorf("%d random selections tolerate a failure, want at least 50", casesWithRedundancy)
 	}
 }
 
+// randomZoneOutage returns a set of failed servers: most at one location, and a few elsewhere.
+func randomZoneOutage(random *rand.Rand, servers []cluster.Member) map[cluster.NodeID]bool {
+	failed := make(map[cluster.NodeID]bool)
+	for _, server := range servers {
+		failsWithZone := server.Location == servers[0].Location && random.IntN(4) > 0
+		if failsWithZone || random.IntN(8) == 0 {
+			failed[server.Node] = true
+		}
+	}
+	return failed
+}
+
+// The order of the servers decides which nodeset is selected. If the selection promises a write
+// quorum despite some failures, each nodeset must have it.
 func TestSelection_AlwaysHasWriteQuorumHoldsForEveryNodeset(t *testing.T) {
-	random, beyondCounting := property.Rand(6), 0
+	random := property.Rand(6)
+	hardCases := 0 // the quorum survives only because of where the failures are
 	for range 3000 {
 		servers, replication := randomServers(t, random)
-		target, failed := random.IntN(10), make(map[cluster.NodeID]bool)
-		for _, server := range servers {
-			if server.Location == servers[0].Location && random.IntN(4) > 0 || random.IntN(8) == 0 {
-				failed[server.Node] = true
-			}
-		}
+		targetSize := random.IntN(10)
+		failed := randomZoneOutage(random, servers)
 		responds := func(m cluster.Member) bool { return !failed[m.Node] }
-		selection := cluster.SelectNodeset(servers, replication, target)
+
+		selection := cluster.SelectNodeset(servers, replication, targetSize)
 		if !selection.AlwaysHasWriteQuorum(replication, responds) {
 			continue
 		}
 		if len(failed) > selection.ToleratedFailures(replication) {
-			beyondCounting++
+			hardCases++
 		}
 		for range 8 {
 			random.Shuffle(len(servers), func(i, j int) { servers[i], servers[j] = servers[j], servers[i] })
-			if nodeset := cluster.SelectNodeset(servers, replication, target).Nodeset(); !cluster.NewChecker(nodeset, replication).WriteQuorum(responds) {
-				t.Fatalf("%v of %v with %v has no write quorum without %v", nodeset, servers, replication, failed)
+			nodeset := cluster.SelectNodeset(servers, replication, targetSize).Nodeset()
+			if !cluster.NewChecker(nodeset, replication).WriteQuorum(responds) {
+				t.Fatalf("AlwaysHasWriteQuorum(%v) = true for %v without %v, want false because of the nodeset %v",
+					replication, servers, failed, cluster.IDs(nodeset))
 			}
 		}
 	}
-	if beyondCounting < 30 {
-		t.Errorf("only %d selections survive more failures than they tolerate in general", beyondCounting)
+	if hardCases < 30 {
+		t.Errorf("%d random selections survive more failures than they tolerate in general, want at least 30", hardCases)
 	}
 }

@@ -1,7 +1,7 @@
 package cluster_test
 
 import (
-	"bufio"
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -9,199 +9,199 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
+	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/property"
 	"restate-lint/snapshots/cluster"
 )
 
-// Each line of the file is one random cluster with the answers that Restate's own checker gave for
-// the tagged members.
+// A vector is a random cluster, with the results of Restate's own checker for the tagged members.
+type vector struct {
+	Nodes []struct {
+		ID           cluster.NodeID       `json:"id"`
+		Tombstone    bool                 `json:"tombstone"`
+		StorageState cluster.StorageState `json:"storage_state"`
+		Location     cluster.Location     `json:"location"`
+	} `json:"nodes"`
+	Nodeset     []cluster.NodeID    `json:"nodeset"`
+	Replication cluster.Replication `json:"replication"`
+	Tagged      []cluster.NodeID    `json:"tagged"`
+	FMajority   string              `json:"f_majority"`
+	WriteQuorum bool                `json:"write_quorum"`
+}
+
+// member returns node id as the nodes configuration of v describes it.
+func (v vector) member(id cluster.NodeID) cluster.Member {
+	for _, node := range v.Nodes {
+		if node.ID != id {
+			continue
+		}
+		if node.Tombstone {
+			return removed(id)
+		}
+		return cluster.Member{Node: id, Class: cluster.Registered, State: node.StorageState, Location: node.Location}
+	}
+	return cluster.Member{Node: id, Class: cluster.Unknown}
+}
+
+// oneOf returns a predicate for the members with the given ids.
+func oneOf(ids []cluster.NodeID) func(cluster.Member) bool {
+	return func(member cluster.Member) bool { return slices.Contains(ids, member.Node) }
+}
+
+// Each line of the file is one random cluster, with the results of Restate's own checker.
 func TestChecker_AgreesWithRestate(t *testing.T) {
-	file, err := os.Open("testdata/vectors.jsonl")
+	content, err := os.ReadFile("testdata/vectors.jsonl")
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer file.Close()
-	lines := bufio.NewScanner(file)
-	count := 0
-	for lines.Scan() {
-		count++
-		var vector struct {
-			Nodes []struct {
-				ID           cluster.NodeID       `json:"id"`
-				Tombstone    bool                 `json:"tombstone"`
-				StorageState cluster.StorageState `json:"storage_state"`
-				Location     string               `json:"location"`
-			} `json:"nodes"`
-			Nodeset     []cluster.NodeID `json:"nodeset"`
-			Replication string           `json:"replication"`
-			Tagged      []cluster.NodeID `json:"tagged"`
-			FMajority   string           `json:"f_majority"`
-			WriteQuorum bool             `json:"write_quorum"`
-		}
-		if err := json.Unmarshal(lines.Bytes(), &vector); err != nil {
-			t.Fatalf("line %d: %v", count, err)
-		}
-		nodes := map[cluster.NodeID]cluster.Member{}
-		for _, node := range vector.Nodes {
-			location, err := cluster.ParseLocation(node.Location)
-			if err != nil {
-				t.Fatalf("line %d: %v", count, err)
-			}
-			nodes[node.ID] = cluster.Member{Node: node.ID, Class: cluster.Registered, State: node.StorageState, Location: location}
-			if node.Tombstone {
-				nodes[node.ID] = cluster.Member{Node: node.ID, Class: cluster.Removed}
-			}
-		}
-		var members []cluster.Member
-		for _, id := range vector.Nodeset {
-			member, registered := nodes[id]
-			if !registered {
-				member = cluster.Member{Node: id, Class: cluster.Unknown}
-			}
-			members = append(members, member)
-		}
-		replication, err := cluster.ParseReplication(vector.Replication)
-		if err != nil {
-			t.Fatalf("line %d: %v", count, err)
-		}
-		tagged := func(member cluster.Member) bool { return slices.Contains(vector.Tagged, member.Node) }
-		checker := cluster.NewChecker(members, replication)
-		majority, writable := checker.FMajority(tagged), checker.WriteQuorum(tagged)
-		if majority.String() != vector.FMajority || writable != vector.WriteQuorum {
-			t.Errorf("line %d: got f-majority %s, write quorum %v\n%s", count, majority, writable, lines.Text())
-		}
+	lines := slices.Collect(bytes.Lines(content))
+	if len(lines) != 3000 {
+		t.Fatalf("the file has %d clusters, want 3000", len(lines))
 	}
-	if err := lines.Err(); err != nil || count != 3000 {
-		t.Fatalf("%d clusters, error %v", count, err)
+	for i, line := range lines {
+		var v vector
+		if err := json.Unmarshal(line, &v); err != nil {
+			t.Fatalf("line %d: %v", i+1, err)
+		}
+		checker := cluster.NewChecker(lists.Map(v.Nodeset, v.member), v.Replication)
+		if got := checker.FMajority(oneOf(v.Tagged)).String(); got != v.FMajority {
+			t.Errorf("line %d: FMajority(%v) = %s, want %s in\n%s", i+1, v.Tagged, got, v.FMajority, line)
+		}
+		if got := checker.WriteQuorum(oneOf(v.Tagged)); got != v.WriteQuorum {
+			t.Errorf("line %d: WriteQuorum(%v) = %t, want %t in\n%s", i+1, v.Tagged, got, v.WriteQuorum, line)
+		}
 	}
 }
 
+// A set of members is a write quorum if it satisfies the replication. It is an f-majority if the
+// other members cannot form a write quorum.
 func TestChecker_WorkedExamples(t *testing.T) {
-	flat := func(count int) (members []cluster.Member) {
-		for id := range count {
-			members = append(members, cluster.Member{
-				Node:  cluster.NodeID(id + 1),
-				Class: cluster.Registered,
-				State: cluster.StorageReadWrite,
-			})
-		}
-		return members
+	type ids = []cluster.NodeID
+	byNode := func(copies uint8, members ...cluster.Member) *cluster.Checker {
+		return cluster.NewChecker(members, cluster.Replication{Node: copies})
 	}
-	zones := func(count int) []cluster.Member {
-		members := flat(count)
-		for i := range members {
-			members[i].Location = cluster.Location{Region: "r", Zone: string(rune('a' + i/2))}
-		}
-		return members
-	}
-	with := func(members []cluster.Member, change func([]cluster.Member)) []cluster.Member {
-		change(members)
-		return members
-	}
-	for _, example := range []struct {
-		name        string
-		members     []cluster.Member
-		replication cluster.Replication
-		set         []cluster.NodeID
-		writable    bool
-		majority    cluster.FMajority
+	n1, n2, n3, n4, n5 := readWrite(1), readWrite(2), readWrite(3), readWrite(4), readWrite(5)
+	threeZones := cluster.NewChecker(
+		membersAt(t, "r.a", "r.a", "r.b", "r.b", "r.c", "r.c"), cluster.Replication{Node: 3, Zone: 2})
+	twoZones := membersAt(t, "r.a", "r.a", "r.b", "r.b")
+	twoZones[1].State = cluster.StorageDataLoss
+	twoZonesWithLossOnN2 := cluster.NewChecker(twoZones, cluster.Replication{Node: 2, Zone: 2})
+
+	for name, test := range map[string]struct {
+		checker         *cluster.Checker
+		set             ids
+		wantWriteQuorum bool
+		wantFMajority   cluster.FMajority
 	}{
-		{"two of five", flat(5), cluster.Replication{Node: 3}, []cluster.NodeID{1, 2}, false, cluster.NoFMajority},
-		{"three of five", flat(5), cluster.Replication{Node: 3}, []cluster.NodeID{2, 4, 5}, true, cluster.Success},
-		{"one of two", flat(2), cluster.Replication{Node: 2}, []cluster.NodeID{1}, false, cluster.Success},
-		{"one zone of three", zones(6), cluster.Replication{Node: 3, Zone: 2}, []cluster.NodeID{1, 2}, false, cluster.NoFMajority},
-		{"a zone and a half", zones(6), cluster.Replication{Node: 3, Zone: 2}, []cluster.NodeID{1, 2, 3}, true, cluster.NoFMajority},
-		{"two zones of three", zones(6), cluster.Replication{Node: 3, Zone: 2}, []cluster.NodeID{1, 2, 3, 4}, true, cluster.Success},
-		{"half of each zone", zones(6), cluster.Replication{Node: 3, Zone: 2}, []cluster.NodeID{1, 3, 5}, true, cluster.NoFMajority},
-		{"half of two zones and all of one", zones(6), cluster.Replication{Node: 3, Zone: 2},
-			[]cluster.NodeID{1, 3, 5, 6}, true, cluster.Success},
-		{"the last effective member", with(flat(3), func(members []cluster.Member) {
-			members[1].Class, members[2].State = cluster.Removed, cluster.StorageDisabled
-		}), cluster.Replication{Node: 2}, []cluster.NodeID{1}, false, cluster.Success},
-		{"no effective member", with(flat(2), func(members []cluster.Member) {
-			members[0].Class, members[1].State = cluster.Removed, cluster.StorageDisabled
-		}), cluster.Replication{Node: 2}, nil, false, cluster.BestEffort},
-		{"a zone that lost half of its data", with(zones(4), func(members []cluster.Member) {
-			members[1].State = cluster.StorageDataLoss
-		}), cluster.Replication{Node: 2, Zone: 2}, []cluster.NodeID{1, 2}, false, cluster.NoFMajority},
-		{"a nodeset of nobody", nil, cluster.Replication{Node: 1}, nil, false, cluster.BestEffort},
-		{"a member that lost its data", with(flat(3), func(members []cluster.Member) {
-			members[0].State = cluster.StorageDataLoss
-		}), cluster.Replication{Node: 2}, []cluster.NodeID{1, 2}, true, cluster.SuccessWithRisk},
-		{"no scope given", flat(1), cluster.Replication{}, []cluster.NodeID{1}, false, cluster.NoFMajority},
-		{"a node listed twice", append(flat(2), flat(2)...), cluster.Replication{Node: 2}, []cluster.NodeID{1}, false, cluster.Success},
+		"two of five":           {byNode(3, n1, n2, n3, n4, n5), ids{1, 2}, false, cluster.NoFMajority},
+		"three of five":         {byNode(3, n1, n2, n3, n4, n5), ids{2, 4, 5}, true, cluster.Success},
+		"one of two":            {byNode(2, n1, n2), ids{1}, false, cluster.Success},
+		"nodes listed twice":    {byNode(2, n1, n2, n1, n2), ids{1}, false, cluster.Success},
+		"last effective member": {byNode(2, n1, removed(2), inState(3, "disabled")), ids{1}, false, cluster.Success},
+		"no effective member":   {byNode(2, removed(1), inState(2, "disabled")), nil, false, cluster.BestEffort},
+		"member with data loss": {byNode(2, inState(1, "data-loss"), n2, n3), ids{1, 2}, true, cluster.SuccessWithRisk},
+		"empty nodeset":         {byNode(1), nil, false, cluster.BestEffort},
+		"empty replication":     {byNode(0, n1), ids{1}, false, cluster.NoFMajority},
+
+		"one zone of three":                 {threeZones, ids{1, 2}, false, cluster.NoFMajority},
+		"a zone and a half":                 {threeZones, ids{1, 2, 3}, true, cluster.NoFMajority},
+		"two zones of three":                {threeZones, ids{1, 2, 3, 4}, true, cluster.Success},
+		"half of each zone":                 {threeZones, ids{1, 3, 5}, true, cluster.NoFMajority},
+		"half of two zones and all of one":  {threeZones, ids{1, 3, 5, 6}, true, cluster.Success},
+		"a zone that lost half of its data": {twoZonesWithLossOnN2, ids{1, 2}, false, cluster.NoFMajority},
 	} {
-		t.Run(example.name, func(t *testing.T) {
-			in := func(member cluster.Member) bool { return slices.Contains(example.set, member.Node) }
-			checker := cluster.NewChecker(example.members, example.replication)
-			if got := checker.WriteQuorum(in); got != example.writable {
-				t.Errorf("write quorum: got %v, want %v", got, example.writable)
+		t.Run(name, func(t *testing.T) {
+			if got := test.checker.WriteQuorum(oneOf(test.set)); got != test.wantWriteQuorum {
+				t.Errorf("WriteQuorum(%v) = %t, want %t", test.set, got, test.wantWriteQuorum)
 			}
-			if got := checker.FMajority(in); got != example.majority {
-				t.Errorf("f-majority: got %s, want %s", got, example.majority)
+			if got := test.checker.FMajority(oneOf(test.set)); got != test.wantFMajority {
+				t.Errorf("FMajority(%v) = %s, want %s", test.set, got, test.wantFMajority)
 			}
 		})
 	}
 }
 
+// Like Restate, the checker keeps an unknown member as a provisioning node without a location,
+// whatever its fields are. It drops removed and disabled members.
 func TestChecker_TreatsUnknownMembersAsProvisioning(t *testing.T) {
+	zoneA, zoneB := cluster.Location{Region: "r", Zone: "a"}, cluster.Location{Region: "r", Zone: "b"}
 	checker := cluster.NewChecker([]cluster.Member{
-		{Node: 1, Class: cluster.Unknown, State: cluster.StorageDisabled, Location: cluster.Location{Region: "r", Zone: "a"}},
-		{Node: 2, Class: cluster.Registered, State: cluster.StorageReadWrite, Location: cluster.Location{Region: "r", Zone: "b"}},
+		{Node: 1, Class: cluster.Unknown, State: cluster.StorageDisabled, Location: zoneA},
+		{Node: 2, Class: cluster.Registered, State: cluster.StorageReadWrite, Location: zoneB},
 		{Node: 3, Class: cluster.Removed, State: cluster.StorageReadWrite},
 		{Node: 4, Class: cluster.Registered, State: cluster.StorageDisabled},
 	}, cluster.Replication{Node: 2, Zone: 1})
 	want := []cluster.Member{
 		{Node: 1, Class: cluster.Unknown, State: cluster.StorageProvisioning},
-		{Node: 2, Class: cluster.Registered, State: cluster.StorageReadWrite, Location: cluster.Location{Region: "r", Zone: "b"}},
+		{Node: 2, Class: cluster.Registered, State: cluster.StorageReadWrite, Location: zoneB},
 	}
-	if got := checker.Effective(); !slices.Equal(got, want) {
-		t.Errorf("got %+v, want %+v", got, want)
-	}
-	for scope, want := range map[cluster.Scope]int{
-		cluster.NodeScope:   2,
-		cluster.ZoneScope:   1,
-		cluster.RegionScope: 1,
-		cluster.Scope(9):    0,
-	} {
-		if got := len(cluster.DomainsAt(scope, checker.Effective())); got != want {
-			t.Errorf("%s: %d domains, want %d", scope, got, want)
-		}
+	if diff := cmp.Diff(want, checker.Effective()); diff != "" {
+		t.Errorf("Effective() mismatch (-want +got):\n%s", diff)
 	}
 }
 
+func TestDomainsAt_UnlocatedMemberCountsOnlyAsNode(t *testing.T) {
+	members := []cluster.Member{
+		{Node: 1, Class: cluster.Unknown, State: cluster.StorageProvisioning},
+		{Node: 2, Class: cluster.Registered, State: "read-write", Location: cluster.Location{Region: "r", Zone: "b"}},
+	}
+	for name, test := range map[string]struct {
+		scope cluster.Scope
+		want  int
+	}{
+		"nodes":         {cluster.NodeScope, 2},
+		"zones":         {cluster.ZoneScope, 1},
+		"regions":       {cluster.RegionScope, 1},
+		"invalid scope": {cluster.Scope(9), 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got := cluster.DomainsAt(test.scope, members); len(got) != test.want {
+				t.Errorf("DomainsAt(%s) = %v, want %d domains", test.scope, got, test.want)
+			}
+		})
+	}
+}
+
+// With 65 copies on 130 nodes, an f-majority needs 66: the other 64 are then no write quorum.
 func TestChecker_MajorityOfLargeNodeset(t *testing.T) {
 	var members []cluster.Member
-	for id := range 130 {
-		members = append(members, cluster.Member{Node: cluster.NodeID(id), Class: cluster.Registered, State: cluster.StorageReadWrite})
+	for id := range cluster.NodeID(130) {
+		members = append(members, readWrite(id))
 	}
 	checker := cluster.NewChecker(members, cluster.Replication{Node: 65})
-	even := func(member cluster.Member) bool { return member.Node%2 == 0 }
-	if !checker.WriteQuorum(even) || checker.FMajority(even).Passed() {
-		t.Error("65 of 130 are a write quorum and no f-majority")
+	half := func(member cluster.Member) bool { return member.Node%2 == 0 }
+	halfAndOne := func(member cluster.Member) bool { return half(member) || member.Node == 129 }
+
+	if !checker.WriteQuorum(half) {
+		t.Error("WriteQuorum(65 members) = false, want true")
 	}
-	if !checker.FMajority(func(member cluster.Member) bool { return even(member) || member.Node == 129 }).Passed() {
-		t.Error("66 of 130 are an f-majority")
+	if got := checker.FMajority(half); got.Passed() {
+		t.Errorf("FMajority(65 members) = %s, want it to fail", got)
+	}
+	if got := checker.FMajority(halfAndOne); !got.Passed() {
+		t.Errorf("FMajority(66 members) = %s, want it to pass", got)
 	}
 }
 
 func TestChecker_HandlesHugeNodesets(t *testing.T) {
-	var members []cluster.Member
-	for id := range 50_000 {
-		location := cluster.Location{Region: fmt.Sprint("region-", id%1000), Zone: fmt.Sprint(id)}
-		members = append(members, cluster.Member{
-			Node:     cluster.NodeID(id),
-			Class:    cluster.Registered,
-			State:    cluster.StorageReadWrite,
-			Location: location,
-		})
+	members := make([]cluster.Member, 50_000)
+	for i := range members {
+		members[i] = readWrite(cluster.NodeID(i))
+		members[i].Location = cluster.Location{Region: fmt.Sprint("region-", i%1000), Zone: fmt.Sprint(i)}
 	}
 	checker := cluster.NewChecker(members, cluster.Replication{Node: 255, Zone: 255, Region: 255})
-	if seal := checker.FMajority(cluster.Member.CanRespond); !isWritable(checker, cluster.Release{}) ||
-		seal != cluster.Success || len(checker.Effective()) != len(members) {
-		t.Errorf("got writable %v, seal %s, effective %d", isWritable(checker, cluster.Release{}), seal, len(checker.Effective()))
+
+	if got := len(checker.Effective()); got != len(members) {
+		t.Errorf("Effective() has %d members, want all %d", got, len(members))
+	}
+	if !isWritable(checker, cluster.Release{}) {
+		t.Error("WriteQuorum(all members) = false, want true")
+	}
+	if got := checker.FMajority(cluster.Member.CanRespond); got != cluster.Success {
+		t.Errorf("FMajority(all members) = %s, want success", got)
 	}
 }
 
@@ -211,12 +211,12 @@ func drawNodeset(t *rapid.T) []cluster.Member {
 	states := append(slices.Clone(cluster.StorageStates), cluster.StorageReadWrite, cluster.StorageReadWrite,
 		cluster.StorageReadWrite, "melting")
 	locations := []cluster.Location{{}, {"a", ""}, {"a", "1"}, {"a", "2"}, {"b", "1"}, {"b", "2"}}
+	classes := append(slices.Repeat([]cluster.Class{cluster.Registered}, 4), cluster.Removed, cluster.Unknown)
 	var members []cluster.Member
 	for id := range rapid.IntRange(0, 6).Draw(t, "size") {
 		members = append(members, cluster.Member{
-			Node: cluster.NodeID(id + 1),
-			Class: rapid.SampledFrom([]cluster.Class{cluster.Registered, cluster.Registered, cluster.Registered, cluster.Registered,
-				cluster.Removed, cluster.Unknown}).Draw(t, "class"),
+			Node:     cluster.NodeID(id + 1),
+			Class:    rapid.SampledFrom(classes).Draw(t, "class"),
 			State:    rapid.SampledFrom(states).Draw(t, "state"),
 			Location: rapid.SampledFrom(locations).Draw(t, "location"),
 		})
@@ -224,11 +224,15 @@ func drawNodeset(t *rapid.T) []cluster.Member {
 	return members
 }
 
+// drawReplication draws factors up to 3, of which at least one is set. They need not be valid.
 func drawReplication(t *rapid.T) cluster.Replication {
 	factor := rapid.Uint8Range(0, 3)
+	hasScope := func(replication cluster.Replication) bool { return replication != cluster.Replication{} }
 	return rapid.Custom(func(t *rapid.T) cluster.Replication {
-		return cluster.Replication{Node: factor.Draw(t, "node"), Zone: factor.Draw(t, "zone"), Region: factor.Draw(t, "region")}
-	}).Filter(func(replication cluster.Replication) bool { return replication != cluster.Replication{} }).Draw(t, "replication")
+		return cluster.Replication{
+			Node: factor.Draw(t, "node"), Zone: factor.Draw(t, "zone"), Region: factor.Draw(t, "region"),
+		}
+	}).Filter(hasScope).Draw(t, "replication")
 }
 
 // oracle decides quorums from their definitions, by trying every subset. It shares only the type
@@ -248,7 +252,8 @@ func newOracle(members []cluster.Member, replication cluster.Replication) oracle
 			result.members = append(result.members, member)
 		}
 	}
-	for scope, factor := range map[string]uint8{"region": replication.Region, "zone": replication.Zone, "node": replication.Node} {
+	factors := map[string]uint8{"region": replication.Region, "zone": replication.Zone, "node": replication.Node}
+	for scope, factor := range factors {
 		if factor > 0 {
 			result.factors[scope] = int(factor)
 		}
@@ -265,7 +270,9 @@ func newOracle(members []cluster.Member, replication cluster.Replication) oracle
 func (o oracle) domains(scope string) map[string][]int {
 	result := map[string][]int{}
 	for position, member := range o.members {
-		name := map[string]string{"node": member.Node.String(), "zone": member.Location.Zone, "region": member.Location.Region}[scope]
+		name := map[string]string{
+			"node": member.Node.String(), "zone": member.Location.Zone, "region": member.Location.Region,
+		}[scope]
 		if name != "" {
 			result[member.Location.Region+"/"+name] = append(result[member.Location.Region+"/"+name], position)
 		}
@@ -333,78 +340,103 @@ func (o oracle) mayReject(set int) bool {
 	return true
 }
 
+// inSet returns a predicate for the members in set, a bit mask of member indexes.
+func (o oracle) inSet(set int) func(cluster.Member) bool {
+	return func(member cluster.Member) bool {
+		index := slices.IndexFunc(o.members, func(other cluster.Member) bool { return other.Node == member.Node })
+		return index >= 0 && set>>index&1 == 1
+	}
+}
+
+// meetsEveryQuorum reports whether set shares a member with each write quorum. quorums is the
+// result of oracle.quorums.
+func meetsEveryQuorum(set int, quorums []bool) bool {
+	for other, isQuorum := range quorums {
+		if isQuorum && other&set == 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// For every subset of a random nodeset, the checker agrees with an exhaustive search. An f-majority
+// shares a member with every write quorum, but Restate conservatively rejects some such sets.
 func TestFMajority_LeavesNoWriteQuorumOutside(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		members, replication := drawNodeset(t), drawReplication(t)
 		oracle, checker := newOracle(members, replication), cluster.NewChecker(members, replication)
 		quorums := oracle.quorums()
-		for set := range quorums {
-			outside := len(quorums) - 1 - set
-			ruledOut := true
-			for subset := range quorums {
-				ruledOut = ruledOut && !(subset&^outside == 0 && quorums[subset])
+		for set, isQuorum := range quorums { // set is a bit mask of members
+			if got := checker.WriteQuorum(oracle.inSet(set)); got != isQuorum {
+				t.Fatalf("WriteQuorum(%b) = %t, want %t", set, got, isQuorum)
 			}
-			in := memberFilter(oracle, set)
-			if got := checker.WriteQuorum(in); got != quorums[set] {
-				t.Fatalf("write quorum of %b is %v, want %v", set, got, quorums[set])
-			}
-			passed := checker.FMajority(in).Passed()
-			switch {
-			case passed && !ruledOut:
-				t.Fatalf("%b passed, but leaves a write quorum outside", set)
-			case !passed && ruledOut && !oracle.mayReject(set):
-				t.Fatalf("%b did not pass, but leaves no write quorum outside", set)
-			case passed && oracle.mayReject(set):
-				t.Fatalf("%b passed, although Restate is said to be conservative about it", set)
+			want := meetsEveryQuorum(set, quorums) && !oracle.mayReject(set)
+			if got := checker.FMajority(oracle.inSet(set)).Passed(); got != want {
+				t.Fatalf("FMajority(%b).Passed() = %t, want %t (conservative case: %t)",
+					set, got, want, oracle.mayReject(set))
 			}
 		}
 	})
 }
 
+// Adding a member to a set never takes away its write quorum or its f-majority.
 func TestChecker_IsMonotonicInMembers(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		members, replication := drawNodeset(t), drawReplication(t)
 		oracle, checker := newOracle(members, replication), cluster.NewChecker(members, replication)
-		for set := range 1 << len(oracle.members) {
+		for set := range 1 << len(oracle.members) { // each subset, as a bit mask
 			for added := range oracle.members {
-				fewer, more := memberFilter(oracle, set), memberFilter(oracle, set|1<<added)
-				if checker.WriteQuorum(fewer) && !checker.WriteQuorum(more) {
-					t.Fatalf("%b is a write quorum, with %d more it is not", set, added)
+				larger := set | 1<<added
+				if checker.WriteQuorum(oracle.inSet(set)) && !checker.WriteQuorum(oracle.inSet(larger)) {
+					t.Fatalf("WriteQuorum(%b) = false, want true as for its subset %b", larger, set)
 				}
-				before, after := checker.FMajority(fewer), checker.FMajority(more)
-				if before.Passed() && !after.Passed() || before == cluster.BestEffort && after < cluster.BestEffort {
-					t.Fatalf("%b is %s, with %d more %s", set, before, added, after)
+				before, after := checker.FMajority(oracle.inSet(set)), checker.FMajority(oracle.inSet(larger))
+				if before.Passed() && !after.Passed() {
+					t.Fatalf("FMajority(%b) = %s, want it to pass like its subset %b", larger, after, set)
+				}
+				if before == cluster.BestEffort && after < cluster.BestEffort {
+					t.Fatalf("FMajority(%b) = %s, want at least best-effort like its subset %b", larger, after, set)
 				}
 			}
 		}
 	})
 }
 
-func memberFilter(oracle oracle, set int) func(cluster.Member) bool {
-	return func(member cluster.Member) bool {
-		return slices.ContainsFunc(oracle.members, func(other cluster.Member) bool { return other.Node == member.Node }) &&
-			set>>slices.IndexFunc(oracle.members, func(other cluster.Member) bool { return other.Node == member.Node })&1 == 1
+// drawArbitraryMember draws a member whose fields need not make sense together. Its state may
+// contain the escape character of terminals.
+func drawArbitraryMember(t *rapid.T) cluster.Member {
+	states := []cluster.StorageState{"", "read-write", "disabled", "melting\x1b"}
+	label := rapid.StringN(0, 2, -1)
+	return cluster.Member{
+		Node:     cluster.NodeID(rapid.Uint32Range(0, 9).Draw(t, "node")),
+		Class:    cluster.Class(rapid.Uint8Range(0, uint8(cluster.Unknown)).Draw(t, "class")),
+		State:    rapid.SampledFrom(states).Draw(t, "state"),
+		Location: cluster.Location{Region: label.Draw(t, "region"), Zone: label.Draw(t, "zone")},
 	}
 }
 
+// On arbitrary input, the checker neither panics nor contradicts itself.
 func TestChecker_NeverPanics(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
-		members := rapid.SliceOf(rapid.Custom(func(t *rapid.T) cluster.Member {
-			return cluster.Member{
-				Node:     cluster.NodeID(rapid.Uint32Range(0, 9).Draw(t, "node")),
-				Class:    cluster.Class(rapid.Uint8Range(0, uint8(cluster.Unknown)).Draw(t, "class")),
-				State:    cluster.StorageState(rapid.SampledFrom([]string{"", "read-write", "disabled", "melting\x1b"}).Draw(t, "state")),
-				Location: cluster.Location{rapid.StringN(0, 2, -1).Draw(t, "region"), rapid.StringN(0, 2, -1).Draw(t, "zone")},
-			}
-		})).Draw(t, "members")
-		replication := cluster.Replication{rapid.Uint8().Draw(t, "node"), rapid.Uint8().Draw(t, "zone"), rapid.Uint8().Draw(t, "region")}
-		checker := cluster.NewChecker(members, replication)
+		members := rapid.SliceOf(rapid.Custom(drawArbitraryMember)).Draw(t, "members")
+		factor := rapid.Uint8()
+		checker := cluster.NewChecker(members, cluster.Replication{
+			Node: factor.Draw(t, "node"), Zone: factor.Draw(t, "zone"), Region: factor.Draw(t, "region"),
+		})
 		checker.FMajority(cluster.Member.CanRespond)
-		if strings.Contains(formatMembers(members), "\x1b") {
-			t.Fatal("a state from the capture is printed as it is")
-		}
 		if isWritable(checker, cluster.Release{}) && len(checker.Shortfalls()) > 0 {
-			t.Fatal("writable although domains are missing")
+			t.Fatalf("Shortfalls() = %v, want none for a writable nodeset", checker.Shortfalls())
+		}
+	})
+}
+
+// A storage state comes from the capture, and must not be able to control the terminal.
+func TestMemberHolding_MarkHasNoEscapeCharacter(t *testing.T) {
+	property.Check(t, func(t *rapid.T) {
+		for _, member := range rapid.SliceOf(rapid.Custom(drawArbitraryMember)).Draw(t, "members") {
+			if _, mark := member.Holding(); strings.Contains(mark, "\x1b") {
+				t.Fatalf("Holding() has the mark %q, want no raw escape character", mark)
+			}
 		}
 	})
 }

@@ -2,73 +2,122 @@ package cluster_test
 
 import (
 	"slices"
-	"strings"
 	"testing"
 
 	"restate-lint/snapshots/cluster"
 )
 
-func TestReleaseRange_Bounds(t *testing.T) {
-	const since14, since15, since16 = cluster.ReplicaSets, cluster.CreatesFingerprint, cluster.RecordsRelease
-	var all cluster.ReleaseRange
-	for name, test := range map[string]struct {
-		releases        cluster.ReleaseRange
-		inside, outside string
-		has, mayHave    bool // the feature of 1.5
-	}{
-		"unknown":      {cluster.Exactly(cluster.Release{Pre: "unknown"}), "1.0.0 9.0.0", "", false, true},
-		"1.5.0":        {cluster.Exactly(since15.Since()), "1.5.0", "1.4.9 1.5.1", true, true},
-		"1.5.x":        {all.With(since15).Without(since16), "1.5.0 1.5.99", "1.4.9 1.6.0", true, true},
-		"1.4 to 1.5":   {all.With(since14).Without(since16), "1.4.0 1.5.99", "1.3.9 1.6.0", false, true},
-		"1.4 or older": {all.Without(since15), "1.0.0 1.4.99", "1.5.0", false, false},
-		"1.6 or newer": {all.With(since16), "1.6.0 9.0.0", "1.5.99", true, true},
+// Features stand for the releases that introduced them.
+const since14, since15, since16 = cluster.ReplicaSets, cluster.CreatesFingerprint, cluster.RecordsRelease
+
+// rangesByName has one range of each form, by the text that it prints as.
+var rangesByName = map[string]cluster.ReleaseRange{
+	"unknown":      cluster.Exactly(cluster.Release{Pre: "unknown"}),
+	"1.5.0":        cluster.Exactly(since15.Since()),
+	"1.5.x":        cluster.ReleaseRange{}.With(since15).Without(since16),
+	"1.4 to 1.5":   cluster.ReleaseRange{}.With(since14).Without(since16),
+	"1.4 or older": cluster.ReleaseRange{}.Without(since15),
+	"1.6 or newer": cluster.ReleaseRange{}.With(since16),
+}
+
+func TestReleaseRange_String(t *testing.T) {
+	for want, releases := range rangesByName {
+		t.Run(want, func(t *testing.T) {
+			if got := releases.String(); got != want {
+				t.Errorf("String() = %q, want %q", got, want)
+			}
+		})
+	}
+}
+
+func TestReleaseRange_ExactIsZeroForSeveralReleases(t *testing.T) {
+	for name, want := range map[string]cluster.Release{
+		"1.5.0":   {Major: 1, Minor: 5},
+		"unknown": {}, "1.5.x": {}, "1.4 to 1.5": {}, "1.4 or older": {}, "1.6 or newer": {},
 	} {
-		got := test.releases
-		if got.String() != name || got.Has(since15) != test.has || got.MayHave(since15) != test.mayHave {
-			t.Errorf("%s: got %v, has %t, may have %t", name, got, got.Has(since15), got.MayHave(since15))
-		}
-		if want, _ := cluster.ParseRelease(name); got.Exact() != want {
-			t.Errorf("%s: the exact release is %v, want %v", name, got.Exact(), want)
-		}
-		for want, releases := range map[bool]string{true: test.inside, false: test.outside} {
-			for release := range strings.FieldsSeq(releases) {
-				if got.Contains(mustParseRelease(t, release)) != want {
-					t.Errorf("%s contains %s: want %t", name, release, want)
+		t.Run(name, func(t *testing.T) {
+			if got := rangesByName[name].Exact(); got != want {
+				t.Errorf("Exact() = %v, want %v", got, want)
+			}
+		})
+	}
+}
+
+// Has requires the feature in every release of the range, and MayHave in some release.
+func TestReleaseRange_HasFeature(t *testing.T) {
+	for name, want := range map[string]struct{ has, mayHave bool }{
+		"unknown":      {mayHave: true},
+		"1.5.0":        {has: true, mayHave: true},
+		"1.5.x":        {has: true, mayHave: true},
+		"1.4 to 1.5":   {mayHave: true},
+		"1.4 or older": {},
+		"1.6 or newer": {has: true, mayHave: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got := rangesByName[name].Has(since15); got != want.has {
+				t.Errorf("Has(a feature of 1.5) = %t, want %t", got, want.has)
+			}
+			if got := rangesByName[name].MayHave(since15); got != want.mayHave {
+				t.Errorf("MayHave(a feature of 1.5) = %t, want %t", got, want.mayHave)
+			}
+		})
+	}
+}
+
+func TestReleaseRange_Contains(t *testing.T) {
+	for name, releases := range map[string]map[string]bool{
+		"unknown":      {"1.0.0": true, "9.0.0": true},
+		"1.5.0":        {"1.4.9": false, "1.5.0": true, "1.5.1": false},
+		"1.5.x":        {"1.4.9": false, "1.5.0": true, "1.5.99": true, "1.6.0": false},
+		"1.4 to 1.5":   {"1.3.9": false, "1.4.0": true, "1.5.99": true, "1.6.0": false},
+		"1.4 or older": {"1.0.0": true, "1.4.99": true, "1.5.0": false},
+		"1.6 or newer": {"1.5.99": false, "1.6.0": true, "9.0.0": true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for release, want := range releases {
+				if got := rangesByName[name].Contains(mustParseRelease(t, release)); got != want {
+					t.Errorf("Contains(%s) = %t, want %t", release, got, want)
 				}
 			}
-		}
+		})
 	}
 }
 
 func TestReleaseMayHave_IncludesUnknownRelease(t *testing.T) {
-	for release, want := range map[string]bool{"0.0.0": true, "0.9.0": false, "1.5.9": false, "1.6.0": true} {
-		if mustParseRelease(t, release).MayHave(cluster.RecordsRelease) != want {
-			t.Errorf("%s: want %t", release, want)
-		}
+	const unknown = "0.0.0"
+	for release, want := range map[string]bool{unknown: true, "0.9.0": false, "1.5.9": false, "1.6.0": true} {
+		t.Run(release, func(t *testing.T) {
+			if got := mustParseRelease(t, release).MayHave(since16); got != want {
+				t.Errorf("MayHave(a feature of 1.6) = %t, want %t", got, want)
+			}
+		})
 	}
 }
 
 func TestFeatures_AreOrderedByRelease(t *testing.T) {
 	for feature := cluster.ReplicaSets; feature < cluster.WritesCompactSchema; feature++ {
 		if next := (feature + 1).Since(); !next.Has(feature) {
-			t.Errorf("feature %d of %v precedes one of %v", feature, feature.Since(), next)
+			t.Errorf("feature %d is from %v, want %v or newer like the one before it", feature+1, next, feature.Since())
 		}
 	}
 }
 
+// Up to Restate 1.4, workers also run the ingress, which needs a role of its own since 1.5.
 func TestNeededRoles(t *testing.T) {
-	for _, test := range []struct {
+	for name, test := range map[string]struct {
 		release           string
 		hasReplicatedLogs bool
 		want              []cluster.Role
 	}{
-		{"0.0.0", false, []cluster.Role{"worker", "admin"}},
-		{"1.4.9", true, []cluster.Role{"log-server", "worker", "admin"}},
-		{"1.5.0", false, []cluster.Role{"worker", "admin", "http-ingress"}},
+		"unknown release":          {"0.0.0", false, []cluster.Role{"worker", "admin"}},
+		"1.4 with replicated logs": {"1.4.9", true, []cluster.Role{"log-server", "worker", "admin"}},
+		"1.5":                      {"1.5.0", false, []cluster.Role{"worker", "admin", "http-ingress"}},
 	} {
-		got := cluster.NeededRoles(cluster.Exactly(mustParseRelease(t, test.release)), test.hasReplicatedLogs)
-		if !slices.Equal(got, test.want) {
-			t.Errorf("%+v: got %v, want %v", test, got, test.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			got := cluster.NeededRoles(cluster.Exactly(mustParseRelease(t, test.release)), test.hasReplicatedLogs)
+			if !slices.Equal(got, test.want) {
+				t.Errorf("NeededRoles(%s, %t) = %v, want %v", test.release, test.hasReplicatedLogs, got, test.want)
+			}
+		})
 	}
 }

@@ -18,6 +18,7 @@ var membersByState = map[sealsearch.State]Member{
 	sealsearch.Unknown:  {Class: Unknown},
 }
 
+// numbered gives the members the ids N1, N2 and so on.
 func numbered(members ...Member) []Member {
 	for i := range members {
 		members[i].Node = NodeID(i + 1)
@@ -25,6 +26,7 @@ func numbered(members ...Member) []Member {
 	return members
 }
 
+// asConfigured returns a nodeset of the search as the nodes configuration shows it.
 func asConfigured(nodeset []sealsearch.Member) (members []Member) {
 	for _, actual := range nodeset {
 		member := membersByState[actual.State]
@@ -55,6 +57,8 @@ func visitNodesets(zones []string, visit func([]sealsearch.Member)) {
 	extend(nil, kinds)
 }
 
+// A segment is sealed short if it ends before an acknowledged record. Package sealsearch finds such
+// losses by exhaustive search. Without zones, MaySealShort must agree on every small nodeset.
 func TestMaySealShort_EqualsSearchWithoutZones(t *testing.T) {
 	states := 0
 	visitNodesets([]string{""}, func(nodeset []sealsearch.Member) {
@@ -66,11 +70,13 @@ func TestMaySealShort_EqualsSearchWithoutZones(t *testing.T) {
 			}
 		}
 	})
-	if want := 3465; states != want {
+	if want := 3465; states != want { // guards against an enumeration that skips cases
 		t.Errorf("compared %d states, want %d", states, want)
 	}
 }
 
+// With zones, MaySealShort may warn about a safe nodeset. But if it returns false, the exhaustive
+// search of package sealsearch must find no seal that loses an acknowledged record.
 func TestMaySealShort_MissesNoLossWithZones(t *testing.T) {
 	proved := 0
 	visitNodesets([]string{"a", "b", "c"}, func(nodeset []sealsearch.Member) {
@@ -86,12 +92,14 @@ func TestMaySealShort_MissesNoLossWithZones(t *testing.T) {
 			}
 		}
 	})
-	if want := 30000; proved < want {
+	if want := 30000; proved < want { // or always returning true would pass
 		t.Errorf("%d states are proved safe, want at least %d", proved, want)
 	}
 }
 
-// The rows have the members for which the search has no state of their own.
+// A seal can lose an acknowledged record if a member may respond from an empty disk, or if Restate
+// no longer counts it where it was. Each nodeset has intact members in the zones a and b, and a
+// third in a state that the exhaustive search does not cover.
 func TestMaySealShort_Decisions(t *testing.T) {
 	in := func(zone string, member Member) Member {
 		member.Location = Location{Region: "eu", Zone: zone}
@@ -99,6 +107,9 @@ func TestMaySealShort_Decisions(t *testing.T) {
 	}
 	intact := Member{Class: Registered, State: StorageReadWrite}
 	provisioning := Member{Class: Registered, State: StorageProvisioning}
+	foreignDisk := Member{Class: Registered, State: StorageReadWrite, Defect: ForeignDisk}
+	noLogServer := Member{Class: Registered, State: StorageProvisioning, Defect: StateNotShown}
+	// A placeholder has the id of an erased log server, but not the role, so it never responds.
 	placeholder := Member{Class: Registered, State: StorageProvisioning, Defect: LacksRole}
 	byNode, byZone := Replication{Node: 2}, Replication{Node: 2, Zone: 2}
 	for name, row := range map[string]struct {
@@ -110,16 +121,18 @@ func TestMaySealShort_Decisions(t *testing.T) {
 		"may start empty":             {provisioning, byNode, true},
 		"removed or unknown":          {Member{Class: Unlisted}, byNode, true},
 		"marked as gone":              {Member{Class: Registered, State: StorageGone}, byNode, false},
-		"foreign disk":                {Member{Class: Registered, State: StorageReadWrite, Defect: ForeignDisk}, byNode, true},
-		"runs without a log server":   {Member{Class: Registered, State: StorageProvisioning, Defect: StateNotShown}, byNode, false},
+		"foreign disk":                {foreignDisk, byNode, true},
+		"runs without a log server":   {noLogServer, byNode, false},
 		"placeholder":                 {placeholder, byNode, false},
 		"placeholder without a zone":  {placeholder, byZone, true},
 		"placeholder in another zone": {in("a", placeholder), byZone, true},
 		"placeholder in its own zone": {in("c", placeholder), byZone, false},
 	} {
-		members := numbered(in("a", intact), in("b", intact), row.third)
-		if got := MaySealShort(members, row.replication); got != row.want {
-			t.Errorf("%s: MaySealShort() = %t, want %t", name, got, row.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			members := numbered(in("a", intact), in("b", intact), row.third)
+			if got := MaySealShort(members, row.replication); got != row.want {
+				t.Errorf("MaySealShort(%v, %v) = %t, want %t", members, row.replication, got, row.want)
+			}
+		})
 	}
 }

@@ -8,39 +8,59 @@ import (
 )
 
 func TestSelectionNodeset_TakesOneNodePerRegionInTurn(t *testing.T) {
+	const targetSize = 4
 	replication := cluster.Replication{Region: 2}
-	selection := cluster.SelectNodeset(membersAt(t, "eu", "eu", "eu", "us", "us"), replication, 4)
-	if got := cluster.IDs(selection.Nodeset()); !slices.Equal(got, []cluster.NodeID{1, 2, 4, 5}) {
-		t.Errorf("got %v, want %v", got, []cluster.NodeID{1, 2, 4, 5})
+	selection := cluster.SelectNodeset(membersAt(t, "eu", "eu", "eu", "us", "us"), replication, targetSize)
+
+	twoOfEachRegion := []cluster.NodeID{1, 2, 4, 5}
+	if got := cluster.IDs(selection.Nodeset()); !slices.Equal(got, twoOfEachRegion) {
+		t.Errorf("Nodeset() = %v, want %v", got, twoOfEachRegion)
 	}
 	if got := selection.ToleratedFailures(replication); got != 1 {
-		t.Errorf("%d failures are tolerated", got)
+		t.Errorf("ToleratedFailures() = %d, want 1", got)
 	}
 }
 
+// With a region factor, Restate ignores zones while it selects a nodeset, and then rejects its own
+// choice if that spans too few zones. The nodeset for two copies has three members.
 func TestSelectNodeset_MayBeRejectedIfOneZoneCanFillIt(t *testing.T) {
-	servers := membersAt(t, "eu.a", "eu.b", "eu.b", "eu.b") // a nodeset has three
-	for count, want := range map[int]bool{3: false, 4: true} {
-		if cluster.SelectNodeset(servers[:count], cluster.Replication{Zone: 2, Region: 1}, 0).MayBeRejected != want {
-			t.Errorf("%d servers: want %t", count, want)
-		}
+	replication := cluster.Replication{Zone: 2, Region: 1}
+	for name, test := range map[string]struct {
+		locations []string
+		want      bool
+	}{
+		"two servers in one zone":   {[]string{"eu.a", "eu.b", "eu.b"}, false},
+		"three servers in one zone": {[]string{"eu.a", "eu.b", "eu.b", "eu.b"}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			selection := cluster.SelectNodeset(membersAt(t, test.locations...), replication, automaticSize)
+			if got := selection.MayBeRejected; got != test.want {
+				t.Errorf("SelectNodeset(%q).MayBeRejected = %t, want %t", test.locations, got, test.want)
+			}
+		})
 	}
 }
 
+// If the number of copies must be lowered, the remaining ones should at least not share a zone.
 func TestLowerForLogs_AddsZonesOnlyToLoweredFactorOfLocatedServers(t *testing.T) {
-	for _, test := range []struct {
+	for name, test := range map[string]struct {
 		locations []string
 		copies    uint8
 		want      string
 	}{
-		{[]string{"eu.a", "eu.b", "eu.c"}, 4, "{zone: 2}"},
-		{[]string{"eu.a", "eu.b", "eu.c"}, 3, "{node: 3}"},
-		{[]string{"eu.a", "eu.b", "eu"}, 4, "{node: 2}"},
-		{[]string{"eu.a"}, 2, "{node: 1}"},
+		"lowered":                 {[]string{"eu.a", "eu.b", "eu.c"}, 4, "{zone: 2}"},
+		"not lowered":             {[]string{"eu.a", "eu.b", "eu.c"}, 3, "{node: 3}"},
+		"a server without a zone": {[]string{"eu.a", "eu.b", "eu"}, 4, "{node: 2}"},
+		"a single server":         {[]string{"eu.a"}, 2, "{node: 1}"},
 	} {
-		got, ok := cluster.LowerForLogs(cluster.Replication{Node: test.copies}, membersAt(t, test.locations...))
-		if !ok || got.String() != test.want {
-			t.Errorf("%+v: got %v, %t", test, got, ok)
-		}
+		t.Run(name, func(t *testing.T) {
+			got, ok := cluster.LowerForLogs(cluster.Replication{Node: test.copies}, membersAt(t, test.locations...))
+			if !ok {
+				t.Fatalf("LowerForLogs(%d copies) found no replication, want %s", test.copies, test.want)
+			}
+			if got.String() != test.want {
+				t.Errorf("LowerForLogs(%d copies) = %v, want %s", test.copies, got, test.want)
+			}
+		})
 	}
 }

@@ -2,9 +2,12 @@ package cluster_test
 
 import (
 	"fmt"
+	"math"
 	"math/rand/v2"
+	"strings"
 	"testing"
 
+	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/property"
 	"restate-lint/snapshots/cluster"
 )
@@ -31,113 +34,128 @@ func membersAt(t *testing.T, locations ...string) []cluster.Member {
 
 func emptyLocations(n int) []string { return make([]string, n) }
 
-func TestSelectNodeset(t *testing.T) {
-	sixInThreeZones := []string{"eu.a", "eu.a", "eu.b", "eu.b", "eu.c", "eu.c"}
-	for _, example := range []struct {
-		name        string
-		locations   []string
-		replication string
-		target      int
-		want        string
+// automaticSize is the target size that leaves the size of a nodeset to Restate.
+const automaticSize = 0
+
+var sixInThreeZones = []string{"eu.a", "eu.a", "eu.b", "eu.b", "eu.c", "eu.c"}
+
+// Restate aims for 2*copies-1 nodes, and at least copies+1. A target size can only raise that.
+func TestSelectNodeset_SizeWithoutLocations(t *testing.T) {
+	for name, test := range map[string]struct {
+		servers    int
+		copies     uint8
+		targetSize int
+		want       string
 	}{
-		{"one copy takes two nodes", emptyLocations(5), "1", 0, "2"},
-		{"one copy on a single node", emptyLocations(1), "1", 0, "1"},
-		{"two copies", emptyLocations(5), "2", 0, "3"},
-		{"three copies", emptyLocations(9), "3", 0, "5"},
-		{"four copies", emptyLocations(9), "4", 0, "7"},
-		{"no more than there are", emptyLocations(2), "2", 0, "2"},
-		{"a target above what is needed", emptyLocations(9), "2", 6, "6"},
-		{"a target below what is needed", emptyLocations(9), "3", 2, "5"},
-		{"never more than 128", emptyLocations(200), "100", 0, "128"},
-		{"too few nodes", emptyLocations(3), "5", 0, "0, missing [{node 3 5}]"},
-		{"nobody", nil, "1", 0, "0, missing [{node 0 1}]"},
-
-		// The sizes that Restate 1.7.12 chose in a real cluster.
-		{"two nodes of each zone", sixInThreeZones, "{node: 3, zone: 2}", 0, "6"},
-		{"one node of each zone", sixInThreeZones, "{node: 2, zone: 2}", 0, "3"},
-		{"locations do not matter to flat replication", sixInThreeZones, "{node: 3}", 0, "5"},
-		{"a factor of one region", sixInThreeZones, "{region: 1, zone: 2, node: 3}", 0, "5"},
-		{"uneven zones", []string{"eu.a", "eu.a", "eu.b", "eu.b", "eu.a", "eu.c"}, "{node: 4, zone: 3}", 0, "6"},
-
-		{"zones that are too big are not emptied", []string{"eu.a", "eu.a", "eu.a", "eu.a", "eu.b"}, "{zone: 2}", 0, "3"},
-		{"too few zones", sixInThreeZones, "{zone: 4}", 0, "0, missing [{zone 3 4}]"},
-		{"too few nodes for the zones", []string{"eu.a", "eu.b"}, "{zone: 2, node: 3}", 0, "0, missing [{node 2 3}]"},
-		{"zones of one name in two regions are two", []string{"eu.a", "us.a"}, "{zone: 2}", 0, "2"},
-		{"too few regions", sixInThreeZones, "{region: 2}", 0, "0, missing [{region 1 2}]"},
-		{"a single node without a zone spoils it", append([]string{"eu"}, sixInThreeZones...), "{zone: 2}", 0, "0, unlocated [1]"},
-		{"so does one without a location", append([]string{""}, sixInThreeZones...), "{region: 1, node: 2}", 0, "0, unlocated [1]"},
-		{"a region is enough where regions count", []string{"eu", "us", "eu"}, "{region: 2}", 0, "3"},
+		"one copy takes two nodes":      {servers: 5, copies: 1, want: "size 2"},
+		"one copy on a single node":     {servers: 1, copies: 1, want: "size 1"},
+		"two copies":                    {servers: 5, copies: 2, want: "size 3"},
+		"three copies":                  {servers: 9, copies: 3, want: "size 5"},
+		"four copies":                   {servers: 9, copies: 4, want: "size 7"},
+		"no more than there are":        {servers: 2, copies: 2, want: "size 2"},
+		"a target above what is needed": {servers: 9, copies: 2, targetSize: 6, want: "size 6"},
+		"a target below what is needed": {servers: 9, copies: 3, targetSize: 2, want: "size 5"},
+		"never more than 128":           {servers: 200, copies: 100, want: "size 128"},
+		"too few servers":               {servers: 3, copies: 5, want: "size 0, only 3 of 5 nodes"},
+		"no server":                     {servers: 0, copies: 1, want: "size 0, only 0 of 1 node"},
+		"empty replication":             {servers: 3, copies: 0, want: "size 0"},
 	} {
-		t.Run(example.name, func(t *testing.T) {
-			replication, err := cluster.ParseReplication(example.replication)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if got := formatSelection(cluster.SelectNodeset(membersAt(t, example.locations...), replication, example.target)); got != example.want {
-				t.Errorf("got %s, want %s", got, example.want)
+		t.Run(name, func(t *testing.T) {
+			servers := membersAt(t, emptyLocations(test.servers)...)
+			selection := cluster.SelectNodeset(servers, cluster.Replication{Node: test.copies}, test.targetSize)
+			if got := formatSelection(selection); got != test.want {
+				t.Errorf("SelectNodeset() = %q, want %q", got, test.want)
 			}
 		})
 	}
-	if got := formatSelection(cluster.SelectNodeset(membersAt(t, emptyLocations(3)...), cluster.Replication{}, 0)); got != "0" {
-		t.Errorf("without a scope: got %s, want 0", got)
-	}
-	twice := append(membersAt(t, "", ""), membersAt(t, "")...)
-	if got := cluster.SelectNodeset(twice, cluster.Replication{Node: 3}, 0).Possible(); got {
-		t.Error("a candidate that is given twice was counted twice")
+}
+
+// Each zone or region contributes as many nodes as it may have to hold copies. A single server
+// without the required label makes the selection fail, which gives the size 0.
+func TestSelectNodeset_SizeWithLocations(t *testing.T) {
+	sixAnd := func(location string) []string { return append([]string{location}, sixInThreeZones...) }
+	for name, test := range map[string]struct {
+		locations         []string
+		replication, want string
+	}{
+		// The sizes that Restate 1.7.12 chose in a real cluster.
+		"two nodes of each zone": {sixInThreeZones, "{node: 3, zone: 2}", "size 6"},
+		"one node of each zone":  {sixInThreeZones, "{node: 2, zone: 2}", "size 3"},
+		"replication by node":    {sixInThreeZones, "{node: 3}", "size 5"},
+		"a factor of one region": {sixInThreeZones, "{region: 1, zone: 2, node: 3}", "size 5"},
+		"uneven zones":           {[]string{"eu.a", "eu.a", "eu.b", "eu.b", "eu.a", "eu.c"}, "{node: 4, zone: 3}", "size 6"},
+
+		"only part of a large zone":  {[]string{"eu.a", "eu.a", "eu.a", "eu.a", "eu.b"}, "{zone: 2}", "size 3"},
+		"one zone name, two regions": {[]string{"eu.a", "us.a"}, "{zone: 2}", "size 2"},
+		"regions need no zones":      {[]string{"eu", "us", "eu"}, "{region: 2}", "size 3"},
+		"too few nodes":              {[]string{"eu.a", "eu.b"}, "{zone: 2, node: 3}", "size 0, only 2 of 3 nodes"},
+		"too few zones":              {sixInThreeZones, "{zone: 4}", "size 0, only 3 of 4 zones"},
+		"too few regions":            {sixInThreeZones, "{region: 2}", "size 0, only 1 of 2 regions"},
+		"a node without a zone":      {sixAnd("eu"), "{zone: 2}", "size 0, unlocated [N1]"},
+		"a node without a region":    {sixAnd(""), "{region: 1, node: 2}", "size 0, unlocated [N1]"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			servers, replication := membersAt(t, test.locations...), mustParseReplication(t, test.replication)
+			if got := formatSelection(cluster.SelectNodeset(servers, replication, automaticSize)); got != test.want {
+				t.Errorf("SelectNodeset(%q, %v) = %q, want %q", test.locations, replication, got, test.want)
+			}
+		})
 	}
 }
 
+func TestSelectNodeset_CountsRepeatedCandidateOnce(t *testing.T) {
+	candidates := []cluster.Member{readWrite(1), readWrite(2), readWrite(1)}
+	if cluster.SelectNodeset(candidates, cluster.Replication{Node: 3}, automaticSize).Possible() {
+		t.Error("SelectNodeset([N1 N2 N1], 3 copies).Possible() = true, want false")
+	}
+}
+
+// formatSelection returns a text such as "size 0, only 2 of 3 nodes, unlocated [N2]".
 func formatSelection(selection cluster.Selection) string {
-	text := fmt.Sprint(selection.Size)
+	formatted := fmt.Sprint("size ", selection.Size)
 	if selection.Shortfalls != nil {
-		text += fmt.Sprintf(", missing %v", selection.Shortfalls)
+		formatted += ", only " + strings.Join(cluster.FormatShortfalls(selection.Shortfalls), " and ")
 	}
 	if selection.Unlocated != nil {
-		text += ", unlocated ["
-		for i, node := range selection.Unlocated {
-			if i > 0 {
-				text += " "
-			}
-			text += fmt.Sprint(uint32(node))
-		}
-		text += "]"
+		formatted += fmt.Sprint(", unlocated ", selection.Unlocated)
 	}
-	return text
+	return formatted
 }
 
+// A replica set has one worker for each copy. The size 0 means that the selection fails.
 func TestSelectReplicas(t *testing.T) {
-	for _, example := range []struct {
-		name        string
-		locations   []string
-		replication string
-		want        string
+	for name, test := range map[string]struct {
+		locations         []string
+		replication, want string
 	}{
-		{"as many as there are copies", emptyLocations(5), "2", "2"},
-		{"too few workers", emptyLocations(1), "2", "0, missing [{node 1 2}]"},
-		{"a worker without a zone is passed over", []string{"eu.a", "", "eu.b"}, "{zone: 2}", "2, unlocated [2]"},
-		{"and is then missing", []string{"eu.a", "eu", "eu.b"}, "{zone: 2, node: 3}", "0, missing [{node 2 3}], unlocated [2]"},
-		{"one region", []string{"eu.a", "eu.b"}, "{region: 2}", "0, missing [{region 1 2}]"},
-		{"regions and zones", []string{"eu.a", "eu.b", "us.a"}, "{region: 2, zone: 3}", "3"},
+		"one for each copy": {emptyLocations(5), "2", "size 2"},
+		"too few workers":   {emptyLocations(1), "2", "size 0, only 1 of 2 nodes"},
+		"too few regions":   {[]string{"eu.a", "eu.b"}, "{region: 2}", "size 0, only 1 of 2 regions"},
+		"regions and zones": {[]string{"eu.a", "eu.b", "us.a"}, "{region: 2, zone: 3}", "size 3"},
+		"a worker without a zone is skipped": {
+			[]string{"eu.a", "", "eu.b"}, "{zone: 2}", "size 2, unlocated [N2]",
+		},
+		"the skipped worker would be needed": {
+			[]string{"eu.a", "eu", "eu.b"}, "{zone: 2, node: 3}", "size 0, only 2 of 3 nodes, unlocated [N2]",
+		},
 	} {
-		t.Run(example.name, func(t *testing.T) {
-			replication, err := cluster.ParseReplication(example.replication)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if got := formatSelection(cluster.SelectReplicas(membersAt(t, example.locations...), replication)); got != example.want {
-				t.Errorf("got %s, want %s", got, example.want)
+		t.Run(name, func(t *testing.T) {
+			workers, replication := membersAt(t, test.locations...), mustParseReplication(t, test.replication)
+			if got := formatSelection(cluster.SelectReplicas(workers, replication)); got != test.want {
+				t.Errorf("SelectReplicas(%q, %v) = %q, want %q", test.locations, replication, got, test.want)
 			}
 		})
 	}
 }
 
-func randomCluster(random *rand.Rand, most int) ([]cluster.Member, cluster.Replication) {
+// randomCluster returns up to maxNodes members, and a valid replication that they may not satisfy.
+func randomCluster(random *rand.Rand, maxNodes int) ([]cluster.Member, cluster.Replication) {
 	labels := []cluster.Location{{}, {Region: "r1"}, {Region: "r1", Zone: "a"}, {Region: "r1", Zone: "b"},
 		{Region: "r2", Zone: "a"}, {Region: "r2", Zone: "c"}}
 	if random.IntN(2) == 0 {
 		labels = labels[2:] // give every node a location, or almost no selection succeeds
 	}
-	members := make([]cluster.Member, 1+random.IntN(most))
+	members := make([]cluster.Member, 1+random.IntN(maxNodes))
 	for i := range members {
 		members[i] = cluster.Member{
 			Node:     cluster.NodeID(i + 1),
@@ -156,148 +174,191 @@ func randomCluster(random *rand.Rand, most int) ([]cluster.Member, cluster.Repli
 	return members, replication
 }
 
-// The reference follows Restate: it picks nodes one at a time from the least-used domain, until the
-// nodeset is large enough and every domain with nodes left has contributed its share.
+// SelectNodeset computes the size with a formula. The reference picks node by node, like Restate.
 func TestSelectNodeset_SizeMatchesGreedyReference(t *testing.T) {
+	const maxNodes = 12
 	random := property.Rand(2)
-	possible := 0
+	compared := 0
 	for range 20_000 {
-		members, replication := randomCluster(random, 12)
-		target := random.IntN(8)
-		selection := cluster.SelectNodeset(members, replication, target)
+		members, replication := randomCluster(random, maxNodes)
+		targetSize := random.IntN(8)
+		selection := cluster.SelectNodeset(members, replication, targetSize)
 		if !selection.Possible() {
 			continue
 		}
-		possible++
-		across, share := cluster.NodeScope, replication.Copies()
-		for _, scope := range []cluster.Scope{cluster.ZoneScope, cluster.RegionScope} {
-			if factor, constrained := replication.Factor(scope); constrained {
-				across, share = scope, replication.Copies()-factor+1
-			}
-		}
-		left, taken := make(map[cluster.Location]int), make(map[cluster.Location]int)
-		for _, member := range members {
-			domain, _ := member.Location.Domain(across)
-			left[domain]++
-		}
-		size := 0
-		for {
-			var next cluster.Location
-			found := false
-			for domain, nodes := range left {
-				if nodes > 0 && (!found || taken[domain] < taken[next]) {
-					next, found = domain, true
-				}
-			}
-			if !found || taken[next] >= share && size >= cluster.NodesetSize(replication, target) {
-				break
-			}
-			left[next]--
-			taken[next]++
-			size++
-		}
-		if selection.Size != size {
-			t.Fatalf("%v for %v, target %d: size %d, want %d", members, replication, target, selection.Size, size)
+		compared++
+		if want := greedyNodesetSize(members, replication, targetSize); selection.Size != want {
+			t.Fatalf("SelectNodeset(%v, %v, %d).Size = %d, want %d", members, replication, targetSize, selection.Size, want)
 		}
 	}
-	if possible < 5_000 {
-		t.Errorf("only %d of 20,000 clusters had a choice", possible)
+	if compared < 5_000 {
+		t.Errorf("%d random clusters had a nodeset, want at least 5000", compared)
 	}
 }
 
-// A replica set is possible exactly if some set of as many located workers as there are copies
-// meets the property.
+// greedyNodesetSize picks nodes one at a time from the least-used domain, until the nodeset is
+// large enough and every domain with nodes left has contributed its share.
+func greedyNodesetSize(members []cluster.Member, replication cluster.Replication, targetSize int) int {
+	largestScope, share := cluster.NodeScope, replication.Copies()
+	for _, scope := range []cluster.Scope{cluster.ZoneScope, cluster.RegionScope} {
+		if factor, constrained := replication.Factor(scope); constrained {
+			largestScope, share = scope, replication.Copies()-factor+1
+		}
+	}
+	left, taken := make(map[cluster.Location]int), make(map[cluster.Location]int)
+	for _, member := range members {
+		domain, _ := member.Location.Domain(largestScope)
+		left[domain]++
+	}
+	for size := range len(members) {
+		var leastUsed cluster.Location
+		fewest := math.MaxInt
+		for domain, nodes := range left {
+			if nodes > 0 && taken[domain] < fewest {
+				leastUsed, fewest = domain, taken[domain]
+			}
+		}
+		if fewest >= share && size >= cluster.NodesetSize(replication, targetSize) {
+			return size
+		}
+		left[leastUsed]--
+		taken[leastUsed]++
+	}
+	return len(members)
+}
+
 func TestSelectReplicas_MatchesExhaustiveSearch(t *testing.T) {
+	const maxNodes = 7
 	random := property.Rand(4)
 	for range 5_000 {
-		members, replication := randomCluster(random, 7)
-		exists := false
-		for subset := range 1 << len(members) {
-			var chosen []cluster.Member
-			for i, member := range members {
-				_, zone := member.Location.Domain(cluster.ZoneScope)
-				_, region := member.Location.Domain(cluster.RegionScope)
-				if subset>>i&1 == 1 && (zone || replication.Zone == 0) && (region || replication.Region == 0) {
-					chosen = append(chosen, member)
-				}
-			}
-			everybody := func(cluster.Member) bool { return true }
-			if len(chosen) == replication.Copies() && cluster.NewChecker(chosen, replication).WriteQuorum(everybody) {
-				exists = true
-			}
-		}
-		if got := cluster.SelectReplicas(members, replication).Possible(); got != exists {
-			t.Fatalf("%v for %v: possible %v, want %v", members, replication, got, exists)
+		workers, replication := randomCluster(random, maxNodes)
+		want := replicaSetExists(workers, replication)
+		if got := cluster.SelectReplicas(workers, replication).Possible(); got != want {
+			t.Fatalf("SelectReplicas(%v, %v).Possible() = %t, want %t", workers, replication, got, want)
 		}
 	}
 }
 
+// replicaSetExists reports whether some set of located workers, one for each copy, satisfies
+// replication. It tries every subset.
+func replicaSetExists(workers []cluster.Member, replication cluster.Replication) bool {
+	located := lists.Filter(workers, func(worker cluster.Member) bool {
+		_, hasZone := worker.Location.Domain(cluster.ZoneScope)
+		_, hasRegion := worker.Location.Domain(cluster.RegionScope)
+		return (hasZone || replication.Zone == 0) && (hasRegion || replication.Region == 0)
+	})
+	all := func(cluster.Member) bool { return true }
+	for subset := range 1 << len(located) {
+		var chosen []cluster.Member
+		for i, worker := range located {
+			if subset>>i&1 == 1 {
+				chosen = append(chosen, worker)
+			}
+		}
+		if len(chosen) == replication.Copies() && cluster.NewChecker(chosen, replication).WriteQuorum(all) {
+			return true
+		}
+	}
+	return false
+}
+
+// A replication is weaker if it guarantees less at any scope, so two can be weaker than each other.
 func TestReplicationIsWeakerThan(t *testing.T) {
-	for _, example := range []struct {
-		mine, other string
-		want        bool
+	type factors = cluster.Replication
+	for name, test := range map[string]struct {
+		a, b factors
+		want bool
 	}{
-		{"2", "2", false},
-		{"1", "2", true},
-		{"3", "2", false},
-		{"3", "{zone: 2, node: 3}", true},
-		{"{zone: 2, node: 2}", "{zone: 2, node: 3}", true},
-		{"{region: 1, zone: 2, node: 3}", "{zone: 2, node: 3}", false},
-		{"{zone: 2, node: 3}", "{region: 1, zone: 2, node: 3}", false},
-		{"{region: 2}", "{zone: 2}", false},
-		{"{zone: 2}", "{region: 2}", true},
-		{"{zone: 2}", "2", false},
-		{"4", "{zone: 2}", true},
-		{"{zone: 2}", "4", true},
+		"equal":                      {factors{Node: 2}, factors{Node: 2}, false},
+		"fewer copies":               {factors{Node: 1}, factors{Node: 2}, true},
+		"more copies":                {factors{Node: 3}, factors{Node: 2}, false},
+		"same copies, fewer zones":   {factors{Node: 3}, factors{Zone: 2, Node: 3}, true},
+		"same zones, fewer copies":   {factors{Zone: 2, Node: 2}, factors{Zone: 2, Node: 3}, true},
+		"one region is explicit":     {factors{Region: 1, Zone: 2, Node: 3}, factors{Zone: 2, Node: 3}, false},
+		"one region is implied":      {factors{Zone: 2, Node: 3}, factors{Region: 1, Zone: 2, Node: 3}, false},
+		"regions imply zones":        {factors{Region: 2}, factors{Zone: 2}, false},
+		"zones do not imply regions": {factors{Zone: 2}, factors{Region: 2}, true},
+		"zones imply copies":         {factors{Zone: 2}, factors{Node: 2}, false},
+		"more copies, fewer zones":   {factors{Node: 4}, factors{Zone: 2}, true},
+		"more zones, fewer copies":   {factors{Zone: 2}, factors{Node: 4}, true},
+		"both empty":                 {factors{}, factors{}, false},
+		"empty":                      {factors{}, factors{Node: 1}, true},
 	} {
-		mine, _ := cluster.ParseReplication(example.mine)
-		other, _ := cluster.ParseReplication(example.other)
-		if got := mine.IsWeakerThan(other); got != example.want {
-			t.Errorf("%s weaker than %s: got %v, want %v", example.mine, example.other, got, example.want)
-		}
-	}
-	if (cluster.Replication{}).IsWeakerThan(cluster.Replication{}) || !(cluster.Replication{}).IsWeakerThan(cluster.Replication{Node: 1}) {
-		t.Error("a property without a scope is weaker than every other one, and not than itself")
+		t.Run(name, func(t *testing.T) {
+			if got := test.a.IsWeakerThan(test.b); got != test.want {
+				t.Errorf("%v.IsWeakerThan(%v) = %t, want %t", test.a, test.b, got, test.want)
+			}
+		})
 	}
 }
 
-// Restate takes the nodes of a region in any order, so the oracle tries every order of candidates.
+// Restate takes the nodes of a region in any order, and rejects its own choice if that spans too
+// few zones. MayBeRejected must be true exactly if some order has that result.
 func TestSelectNodeset_MayBeRejectedMatchesAllOrders(t *testing.T) {
-	random, rejected := rand.New(rand.NewPCG(1, 2)), 0
+	random := rand.New(rand.NewPCG(1, 2))
+	rejected := 0
 	for range 300 {
-		locations := make([]string, 2+random.IntN(5))
-		for i := range locations {
-			locations[i] = fmt.Sprintf("r%d.z%d", random.IntN(2), random.IntN(3))
-		}
-		members, region := membersAt(t, locations...), 1+random.IntN(2)
-		replication := cluster.Replication{Region: uint8(region), Zone: uint8(region + random.IntN(2))}
-		selection, want := cluster.SelectNodeset(members, replication, 0), false
-		var permute func(from int)
-		permute = func(from int) {
-			if from == len(members) {
-				nodeset := cluster.SelectNodeset(members, replication, 0).Nodeset()
-				want = want || len(cluster.NewChecker(nodeset, replication).Shortfalls()) > 0
-			}
-			for i := from; i < len(members) && !want; i++ {
-				members[from], members[i] = members[i], members[from]
-				permute(from + 1)
-				members[from], members[i] = members[i], members[from]
-			}
-		}
-		if selection.Possible() {
-			permute(0)
-		}
+		servers, replication := randomRegionalCluster(t, random)
+		selection := cluster.SelectNodeset(servers, replication, automaticSize)
+		want := selection.Possible() && holdsInSomeOrder(servers, 0, func(order []cluster.Member) bool {
+			nodeset := cluster.SelectNodeset(order, replication, automaticSize).Nodeset()
+			return len(cluster.NewChecker(nodeset, replication).Shortfalls()) > 0
+		})
 		if selection.MayBeRejected != want {
-			t.Fatalf("%v on %v: MayBeRejected is %t, want %t", replication, locations, selection.MayBeRejected, want)
-		} else if !want {
-			continue
+			t.Fatalf("SelectNodeset(%v, %v).MayBeRejected = %t, want %t", servers, replication, selection.MayBeRejected, want)
 		}
-		rejected++
-		if lowered, ok := cluster.LowerForLogs(replication, members); !ok || cluster.SelectNodeset(members, lowered, 0).MayBeRejected {
-			t.Errorf("%v on %v is lowered to %v, which may be rejected too", replication, locations, lowered)
+		if want {
+			rejected++
 		}
 	}
 	if rejected == 0 {
-		t.Error("no selection was rejected")
+		t.Error("no random selection may be rejected, want some")
 	}
+}
+
+// If Restate may reject its own choice of a nodeset, the proposed replication removes that risk.
+func TestLowerForLogs_AvoidsRejectedNodesets(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2)) // the clusters of the previous test, which include such cases
+	for range 300 {
+		servers, replication := randomRegionalCluster(t, random)
+		if !cluster.SelectNodeset(servers, replication, automaticSize).MayBeRejected {
+			continue
+		}
+		lowered, ok := cluster.LowerForLogs(replication, servers)
+		if !ok {
+			t.Fatalf("LowerForLogs(%v, %v) found no replication, want one", replication, servers)
+		}
+		if cluster.SelectNodeset(servers, lowered, automaticSize).MayBeRejected {
+			t.Errorf("LowerForLogs(%v, %v) = %v, want a replication that is never rejected", replication, servers, lowered)
+		}
+	}
+}
+
+// randomRegionalCluster returns two to six servers in up to two regions of three zones, and a
+// replication that constrains both scopes.
+func randomRegionalCluster(t *testing.T, random *rand.Rand) ([]cluster.Member, cluster.Replication) {
+	t.Helper()
+	locations := make([]string, 2+random.IntN(5))
+	for i := range locations {
+		locations[i] = fmt.Sprintf("r%d.z%d", random.IntN(2), random.IntN(3))
+	}
+	regions := 1 + random.IntN(2)
+	return membersAt(t, locations...), cluster.Replication{Region: uint8(regions), Zone: uint8(regions + random.IntN(2))}
+}
+
+// holdsInSomeOrder reports whether holds is true for some permutation of members that leaves the
+// first fixed of them in place. It restores the order before it returns.
+func holdsInSomeOrder(members []cluster.Member, fixed int, holds func([]cluster.Member) bool) bool {
+	if fixed == len(members) {
+		return holds(members)
+	}
+	for i := fixed; i < len(members); i++ {
+		members[fixed], members[i] = members[i], members[fixed]
+		found := holdsInSomeOrder(members, fixed+1, holds)
+		members[fixed], members[i] = members[i], members[fixed]
+		if found {
+			return true
+		}
+	}
+	return false
 }

@@ -1,98 +1,125 @@
 package cluster_test
 
 import (
+	"slices"
 	"testing"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 )
 
+// An unrecognized state counts as fully capable, so that no finding rests on a guess. A node is
+// authoritative if the absence of a record proves that the node never stored it.
 func TestStorageState_CapabilitiesMatchRestate(t *testing.T) {
-	old, recent := cluster.Release{Major: 1, Minor: 4, Patch: 2}, cluster.Release{Major: 1, Minor: 4, Patch: 3}
-	type abilities struct{ known, empty, authoritative, writesOld, writesRecent, writesUnknownRelease, answers bool }
-	for state, want := range map[cluster.StorageState]abilities{
-		cluster.StorageProvisioning: {known: true, authoritative: true, answers: true},
-		cluster.StorageReadWrite: {
-			known:                true,
-			authoritative:        true,
-			writesOld:            true,
-			writesRecent:         true,
-			writesUnknownRelease: true,
-			answers:              true,
-		},
-		cluster.StorageReadOnly: {known: true, authoritative: true, writesRecent: true, writesUnknownRelease: true, answers: true},
-		cluster.StorageGone:     {known: true, authoritative: true},
-		cluster.StorageDataLoss: {known: true},
-		cluster.StorageDisabled: {known: true, empty: true, authoritative: true},
-		"melting":               {authoritative: true, writesOld: true, writesRecent: true, writesUnknownRelease: true, answers: true},
-		"":                      {authoritative: true, writesOld: true, writesRecent: true, writesUnknownRelease: true, answers: true},
+	type capabilities struct{ known, holdsNoData, authoritative, canRespond bool }
+	for state, want := range map[cluster.StorageState]capabilities{
+		cluster.StorageProvisioning: {known: true, authoritative: true, canRespond: true},
+		cluster.StorageReadWrite:    {known: true, authoritative: true, canRespond: true},
+		cluster.StorageReadOnly:     {known: true, authoritative: true, canRespond: true},
+		cluster.StorageGone:         {known: true, authoritative: true},
+		cluster.StorageDataLoss:     {known: true},
+		cluster.StorageDisabled:     {known: true, authoritative: true, holdsNoData: true},
+		"melting":                   {authoritative: true, canRespond: true},
+		"":                          {authoritative: true, canRespond: true},
 	} {
-		got := abilities{
-			state.Known(), state.HoldsNoData(), state.Authoritative(),
-			state.AcceptsWrites(cluster.Exactly(old)), state.AcceptsWrites(cluster.Exactly(recent)),
-			state.AcceptsWrites(cluster.ReleaseRange{}), state.CanRespond(),
-		}
-		if got != want {
-			t.Errorf("%q: got %+v, want %+v", state, got, want)
-		}
+		t.Run("state "+string(state), func(t *testing.T) {
+			got := capabilities{state.Known(), state.HoldsNoData(), state.Authoritative(), state.CanRespond()}
+			if got != want {
+				t.Errorf("%q has the capabilities %+v, want %+v", state, got, want)
+			}
+		})
+	}
+}
+
+// Since Restate 1.4.3, a read-only node accepts writes for the nodesets that already name it. The
+// unrecognized states "melting" and "" count as writable.
+func TestStorageState_AcceptsWrites(t *testing.T) {
+	all := []cluster.StorageState{"provisioning", "read-write", "read-only", "gone", "data-loss", "disabled", "melting", ""}
+	for release, want := range map[string][]cluster.StorageState{
+		"1.4.2":         {"read-write", "melting", ""},
+		"1.4.3":         {"read-write", "read-only", "melting", ""},
+		"0.0.0-unknown": {"read-write", "read-only", "melting", ""},
+	} {
+		t.Run(release, func(t *testing.T) {
+			releases := cluster.Exactly(mustParseRelease(t, release))
+			got := lists.Filter(all, func(state cluster.StorageState) bool { return state.AcceptsWrites(releases) })
+			if !slices.Equal(got, want) {
+				t.Errorf("AcceptsWrites(%v) is true for %q, want %q", releases, got, want)
+			}
+		})
 	}
 }
 
 func TestStorageState_IsOutOfService(t *testing.T) {
-	for state, want := range map[cluster.StorageState]bool{
-		cluster.StorageProvisioning: false,
-		cluster.StorageReadWrite:    false,
-		cluster.StorageReadOnly:     false,
-		cluster.StorageGone:         true,
-		cluster.StorageDataLoss:     true,
-		cluster.StorageDisabled:     true,
-		"melting":                   false,
-	} {
-		if got := state.IsOutOfService(); got != want {
-			t.Errorf("%q: got %v, want %v", state, got, want)
-		}
+	all := append([]cluster.StorageState{"melting"}, cluster.StorageStates...) // with an unknown state
+	want := []cluster.StorageState{cluster.StorageGone, cluster.StorageDataLoss, cluster.StorageDisabled}
+	if got := lists.Filter(all, cluster.StorageState.IsOutOfService); !slices.Equal(got, want) {
+		t.Errorf("IsOutOfService is true for %v, want %v", got, want)
 	}
 }
 
 func TestKnown_AcceptsAllListedValues(t *testing.T) {
-	checkAllKnown(t, cluster.StorageStates, 6)
-	checkAllKnown(t, cluster.WorkerStates, 4)
-	checkAllKnown(t, cluster.Roles, 5)
-	if cluster.WorkerState("").Known() || cluster.Role("metadata").Known() {
-		t.Error("a foreign spelling is known")
-	}
-}
-
-func checkAllKnown[Value interface{ Known() bool }](t *testing.T, values []Value, count int) {
-	t.Helper()
-	if len(values) != count {
-		t.Errorf("%d values, want %d", len(values), count)
-	}
-	for _, value := range values {
-		if !value.Known() {
-			t.Errorf("%v is not known", value)
-		}
-	}
-}
-
-func TestRole_AcceptsLegacyMetadataStoreName(t *testing.T) {
-	old := cluster.Role("metadata-store")
-	if !old.Known() || old.Canonical() != cluster.RoleMetadataServer || cluster.RoleAdmin.Canonical() != cluster.RoleAdmin {
-		t.Error("metadata-store is not read as metadata-server")
-	}
-}
-
-func TestClass_ZeroValueIsNotActive(t *testing.T) {
-	var class cluster.Class
-	if class == cluster.Registered || class.String() != "not captured" {
-		t.Errorf("got %s", class)
-	}
-	for class, want := range map[cluster.Class]string{
-		cluster.Registered: "registered",
-		cluster.Removed:    "removed",
-		cluster.Unknown:    "unknown",
+	for list, test := range map[string]struct {
+		known   []bool // the result of Known for each listed value
+		wantLen int
+	}{
+		"StorageStates": {lists.Map(cluster.StorageStates, cluster.StorageState.Known), 6},
+		"WorkerStates":  {lists.Map(cluster.WorkerStates, cluster.WorkerState.Known), 4},
+		"Roles":         {lists.Map(cluster.Roles, cluster.Role.Known), 5},
 	} {
-		if class.String() != want {
-			t.Errorf("got %s, want %s", class, want)
-		}
+		t.Run(list, func(t *testing.T) {
+			if got := len(test.known); got != test.wantLen {
+				t.Errorf("len(%s) = %d, want %d", list, got, test.wantLen)
+			}
+			if i := slices.Index(test.known, false); i >= 0 {
+				t.Errorf("%s[%d].Known() = false, want true", list, i)
+			}
+		})
+	}
+}
+
+func TestKnown_RejectsOtherSpellings(t *testing.T) {
+	if cluster.WorkerState("").Known() {
+		t.Error(`WorkerState("").Known() = true, want false`)
+	}
+	if cluster.Role("metadata").Known() {
+		t.Error(`Role("metadata").Known() = true, want false`)
+	}
+}
+
+// Up to Restate 1.2, the role metadata-server was called metadata-store.
+func TestRole_AcceptsLegacyMetadataStoreName(t *testing.T) {
+	legacy := cluster.Role("metadata-store")
+	if !legacy.Known() {
+		t.Error("Known() of metadata-store = false, want true")
+	}
+	if got := legacy.Canonical(); got != cluster.RoleMetadataServer {
+		t.Errorf("Canonical() of metadata-store = %s, want metadata-server", got)
+	}
+	if got := cluster.RoleAdmin.Canonical(); got != cluster.RoleAdmin {
+		t.Errorf("Canonical() of admin = %s, want admin", got)
+	}
+}
+
+// A node whose class was never set must not pass for a registered one.
+func TestClass_ZeroValueIsUndetermined(t *testing.T) {
+	var zero cluster.Class
+	if zero != cluster.Undetermined {
+		t.Errorf("the zero Class is %q, want %q", zero, cluster.Undetermined)
+	}
+}
+
+func TestClass_String(t *testing.T) {
+	for class, want := range map[cluster.Class]string{
+		cluster.Undetermined: "not captured",
+		cluster.Registered:   "registered",
+		cluster.Removed:      "removed",
+		cluster.Unknown:      "unknown",
+	} {
+		t.Run(want, func(t *testing.T) {
+			if got := class.String(); got != want {
+				t.Errorf("String() = %q, want %q", got, want)
+			}
+		})
 	}
 }
