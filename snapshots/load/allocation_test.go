@@ -7,15 +7,16 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"path"
 	"runtime"
 	"strings"
 	"testing"
 	"testing/fstest"
 
+	"github.com/google/go-cmp/cmp"
 	"github.com/klauspost/compress/zstd"
 
+	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/internal/testing/testrocksdb"
 	"restate-lint/snapshots/evidence"
@@ -32,18 +33,30 @@ func measureAllocated(do func()) int {
 	return int(after.TotalAlloc - before.TotalAlloc)
 }
 
-// readFromStdin passes text as standard input, once as "-" and once as "-/...", and reads every
-// capture that is found.
-func readFromStdin(text []byte) (all []*evidence.Capture, errs []error) {
-	for _, given := range []string{"-", "-" + "/..."} {
-		captures, err := load.Loader{Stdin: bytes.NewReader(text)}.Find(given)
-		errs = append(errs, err)
-		for _, c := range captures {
-			s, err := load.Read(c)
-			all, errs = append(all, s), append(errs, err)
+// readFromStdin passes input as standard input, once as "-" and once as "-/...", and reads every
+// capture that is found. It ignores errors, which hostile input is expected to cause. It also
+// returns the bytes that were allocated, as the average of the two passes.
+func readFromStdin(input []byte) (all []*evidence.Capture, allocated int) {
+	paths := []string{"-", "-/..."}
+	total := measureAllocated(func() {
+		for _, arg := range paths {
+			captures, _ := load.Loader{Stdin: bytes.NewReader(input)}.Find(arg)
+			for _, c := range captures {
+				s, _ := load.Read(c)
+				all = append(all, s)
+			}
 		}
+	})
+	return all, total / len(paths)
+}
+
+// skipAllocationTestIfShort skips a test that counts allocations in the short runs, which include
+// the run under the race detector.
+func skipAllocationTestIfShort(t *testing.T) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("allocation counts are unreliable under the race detector, which drops sync.Pool items")
 	}
-	return all, errs
 }
 
 func makeGzip(text []byte) []byte {
@@ -80,7 +93,7 @@ func hostileArchives(t testing.TB) map[string][]byte {
 		return []byte(makeArchive(t, name, files))
 	}
 	document := []byte(makeArchive(t, "x.json",
-		map[string]string{"x": `{"version":1,"num_partitions":1,"replication":{"limit":1},"partitions":[]}`}))
+		fileTree{"x": `{"version":1,"num_partitions":1,"replication":{"limit":1},"partitions":[]}`}))
 	all := map[string][]byte{
 		"zeros.gz":    makeGzip([]byte(zeros[:1<<20])),
 		"zeros.gz.gz": makeGzip(makeGzip([]byte(zeros))),
@@ -93,36 +106,32 @@ func hostileArchives(t testing.TB) map[string][]byte {
 		"member.tar.zst": zeroArchive("x.tar.zst", "nodes_config.json"),
 		"members.zip":    zeroArchive("x.zip", "a", "b", "nodes_config.json"),
 		"zip in zip": []byte(makeArchive(t, "x.zip",
-			map[string]string{"a": string(zeroArchive("y.zip", "a", "b", "c", "d", "e", "nodes_config.json"))})),
+			fileTree{"a": string(zeroArchive("y.zip", "a", "b", "c", "d", "e", "nodes_config.json"))})),
 		"zip in tar.gz": []byte(makeArchive(t, "x.tar.gz",
-			map[string]string{"a": string(zeroArchive("y.zip", "a", "b", "c", "d", "e", "nodes_config.json"))})),
+			fileTree{"a": string(zeroArchive("y.zip", "a", "b", "c", "d", "e", "nodes_config.json"))})),
 		"tables.tar.gz": zeroArchive("x.tar.gz", "m/000001.sst", "m/000002.log", "m/CURRENT"),
 		"braces.gz":     makeGzip([]byte(strings.Repeat("{", 400_000))),
 		"brackets.gz":   makeGzip([]byte(strings.Repeat("[", 400_000))),
 		"strings.gz":    makeGzip([]byte(`{"version":1,"cluster_name":"` + strings.Repeat("a", 400_000))),
 	}
-	// Archives with very many members and with huge PAX headers.
-	var many, large bytes.Buffer
-	for _, w := range []struct {
-		to     *bytes.Buffer
-		header tar.Header
-		times  int
-	}{
-		{&many, tar.Header{Name: "a", Typeflag: tar.TypeReg}, 1800},
-		{&large, tar.Header{Name: "a", Typeflag: tar.TypeReg, PAXRecords: map[string]string{"restate.comment": zeros[:400_000]}}, 2},
-	} {
-		for range w.times {
-			one := tar.NewWriter(w.to)
-			if w.header.PAXRecords != nil {
-				w.header.PAXRecords["restate.comment"] = strings.Repeat("a", 400_000)
-			}
-			if err := one.WriteHeader(&w.header); err != nil {
-				t.Fatal(err)
-			}
+	header := tar.Header{Name: "a", Typeflag: tar.TypeReg}
+	all["many.tar.gz"] = makeGzip(bytes.Repeat(tarHeaders(t, header), 1800))
+	header.PAXRecords = fileTree{"restate.comment": strings.Repeat("a", 400_000)}
+	all["large headers.tar.gz"] = makeGzip(tarHeaders(t, header, header))
+	return all
+}
+
+// tarHeaders returns a tar archive of members without content, and without the end marker.
+func tarHeaders(t testing.TB, headers ...tar.Header) []byte {
+	t.Helper()
+	var archive bytes.Buffer
+	w := tar.NewWriter(&archive)
+	for _, header := range headers {
+		if err := w.WriteHeader(&header); err != nil {
+			t.Fatal(err)
 		}
 	}
-	all["many.tar.gz"], all["large headers.tar.gz"] = makeGzip(many.Bytes()), makeGzip(large.Bytes())
-	return all
+	return archive.Bytes()
 }
 
 // hostileStores returns store directories of about 1 KB that declare or expand to far larger sizes.
@@ -137,6 +146,7 @@ func hostileStores(t testing.TB) map[string]fstest.MapFS {
 		}
 		return b
 	}
+	// A meta page with the magic number, format 2, a page size of 1 MB and huge page numbers.
 	bolt := page(4, 0xED0CDAED|2<<32, 1<<20|0<<32, 1<<40, 0, 1<<40, 9)
 	log := func(frames func([]byte) []byte, record []byte) fstest.MapFS {
 		families := []testrocksdb.Family{{}, {ID: 1, Name: "data"}, {ID: 2, Name: "metadata"}}
@@ -159,12 +169,13 @@ func hostileStores(t testing.TB) map[string]fstest.MapFS {
 		"etcd":           file("db", bolt),
 		"etcdctl":        file("x.json", []byte(kvs+strings.Repeat(`{"mod_revision":1},`, 45)+`{}]}`)),
 		"etcdctl, zeros": file("x.json", []byte(kvs+`{"key":"`+strings.Repeat("AAAA", 220)+`","mod_revision":1}]}`)),
-		"object": file("nodes_config",
-			append([]byte("e\xa2gversioneV1evalue\x82\xa2gversion\x01evalue\x5b"), 0x7f, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff)),
-		"object, bilrost": file("nodes_config", append([]byte{'e', 4, 1, 5, 0xff, 0xff, 0xff, 0xff, 0x7f, 4, 1, 5}, zeros[:900]...)),
-		"bare value":      file("nodes_config", deep),
-		"log of zeros":    log(nil, zeros),
-		"log of writes":   log(nil, testrocksdb.EncodeBatch(2, writes...)),
+		"object": file("nodes_config", // CBOR with a byte string of the greatest length
+			[]byte("e\xa2gversioneV1evalue\x82\xa2gversion\x01evalue\x5b\x7f\xff\xff\xff\xff\xff\xff\xff")),
+		"object, bilrost": file("nodes_config",
+			append([]byte{'e', 4, 1, 5, 0xff, 0xff, 0xff, 0xff, 0x7f, 4, 1, 5}, zeros[:900]...)),
+		"bare value":    file("nodes_config", deep),
+		"log of zeros":  log(nil, zeros),
+		"log of writes": log(nil, testrocksdb.EncodeBatch(2, writes...)),
 		"manifest": {
 			"m/CURRENT":    {Data: []byte("MANIFEST-7\n")},
 			"m/MANIFEST-7": {Data: testrocksdb.Log{Compressed: true}.Encode(zeros)},
@@ -182,32 +193,37 @@ func hostileStores(t testing.TB) map[string]fstest.MapFS {
 	}
 }
 
-// An input of about 1 KB never causes more than 4 MB of allocations, whatever sizes it declares.
-func TestRead_SmallInputAllocatesLittle(t *testing.T) {
-	if testing.Short() {
-		t.Skip("allocation counts are unreliable under the race detector, which drops sync.Pool items")
-	}
+// An archive causes at most 4 MB of allocations for each KB, whatever sizes it declares.
+func TestRead_SmallArchiveAllocatesLittle(t *testing.T) {
+	skipAllocationTestIfShort(t)
 	archives := hostileArchives(t)
-	readFromStdin(archives["window.zst"]) // warm up the shared decoder
-	for name, text := range archives {
-		// readFromStdin reads the input twice
-		took := measureAllocated(func() { readFromStdin(text) }) / 2
-		t.Logf("%s: %d bytes took %d", name, len(text), took)
-		if limit := max(len(text), 1<<10) << 12; took > limit {
-			t.Errorf("%s: %d bytes took %d", name, len(text), took)
-		}
+	readFromStdin(archives["window.zst"]) // warms up the shared decoder
+	for name, archive := range archives {
+		t.Run(name, func(t *testing.T) {
+			_, allocated := readFromStdin(archive)
+			if limit := 4096 * max(len(archive), 1024); allocated > limit {
+				t.Errorf("reading %d bytes allocated %d, want at most %d", len(archive), allocated, limit)
+			}
+		})
 	}
+}
+
+// A store causes at most 1 MB of allocations for each KB, whatever sizes it declares.
+func TestRead_SmallStoreAllocatesLittle(t *testing.T) {
+	skipAllocationTestIfShort(t)
 	for name, files := range hostileStores(t) {
-		size := 0
-		for _, file := range files {
-			size += len(file.Data)
-		}
-		readMapFS(t, files)
-		took := measureAllocated(func() { readMapFS(t, files) })
-		t.Logf("%s: %d bytes took %d", name, size, took)
-		if limit := max(size, 1<<10) << 10; took > limit {
-			t.Errorf("%s: %d bytes took %d", name, size, took)
-		}
+		t.Run(name, func(t *testing.T) {
+			size := 0
+			for _, file := range files {
+				size += len(file.Data)
+			}
+			read := func() { _, _ = readAll(files) } // only the memory matters
+			read()                                   // warms up the shared buffers
+			allocated := measureAllocated(read)
+			if limit := 1024 * max(size, 1024); allocated > limit {
+				t.Errorf("reading %d bytes allocated %d, want at most %d", size, allocated, limit)
+			}
+		})
 	}
 }
 
@@ -223,31 +239,19 @@ var hostileNames = []string{
 // seedArchives returns the fuzzing seeds: real documents and stores in every archive format, and
 // archives with malicious names and links.
 func seedArchives(t testing.TB) (all [][]byte) {
-	document := func(name string) string {
-		text, err := os.ReadFile(testpath.Captures("exports/removed-node-1.7.12/4-tombstone/metadata/" + name + ".json"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		return string(text)
+	metadata := testpath.Captures("exports/removed-node-1.7.12/4-tombstone/metadata")
+	files := fileTree{
+		"cap/metadata/partition_table.json": string(readFixture(t, metadata+"/partition_table.json")),
+		"cap/metadata/pp_epoch_0.json":      string(readFixture(t, metadata+"/pp_epoch_0.json")),
 	}
-	files := map[string]string{
-		"cap/metadata/partition_table.json": document("partition_table"),
-		"cap/metadata/pp_epoch_0.json":      document("pp_epoch_0"),
-	}
-	stores := map[string]string{"bucket/nodes_config": "", "m/CURRENT": ""}
-	for name := range stores {
-		text, err := os.ReadFile(map[string]string{
-			"bucket/nodes_config": testpath.Module("snapshots/internal/objectstore/testdata/bucket/nodes_config"),
-			"m/CURRENT":           killedMetadataServer + "/CURRENT",
-		}[name])
-		if err != nil {
-			t.Fatal(err)
-		}
-		stores[name] = string(text)
+	bucket := testpath.Module("snapshots/internal/objectstore/testdata/bucket")
+	stores := fileTree{
+		"bucket/nodes_config": string(readFixture(t, bucket+"/nodes_config")),
+		"m/CURRENT":           string(readFixture(t, killedMetadataServer+"/CURRENT")),
 	}
 	for _, name := range []string{"x.tar", "x.tar.gz", "x.tar.zst", "x.zip"} {
 		all = append(all, []byte(makeArchive(t, name, files)), []byte(makeArchive(t, name, stores)))
-		all = append(all, []byte(makeArchive(t, name, map[string]string{
+		all = append(all, []byte(makeArchive(t, name, fileTree{
 			"in.tar.gz": makeArchive(t, "x.tar.gz", files),
 			"in.zip":    makeArchive(t, "x.zip", files),
 		})))
@@ -256,24 +260,14 @@ func seedArchives(t testing.TB) (all [][]byte) {
 	for _, name := range hostileNames {
 		hostile[name] = files["cap/metadata/pp_epoch_0.json"]
 	}
-	links := []tar.Header{
-		{Name: "nodes_config.json", Typeflag: tar.TypeSymlink, Linkname: "/etc/passwd"}, {
-			Name:     "bifrost_config.json",
-			Typeflag: tar.TypeLink,
-			Linkname: "../x",
-		},
-		{Name: "partition_table.json", Typeflag: tar.TypeChar}, {Name: "pp_epoch_0.json", Typeflag: tar.TypeFifo},
-		{Name: "metadata", Typeflag: tar.TypeSymlink, Linkname: "."},
-	}
-	var linked bytes.Buffer
-	w := tar.NewWriter(&linked)
-	for i := range links {
-		if err := w.WriteHeader(&links[i]); err != nil {
-			t.Fatal(err)
-		}
-	}
-	all = append(all, linked.Bytes(), []byte(makeArchive(t, "x.zip", hostile)))
-	return all
+	specialFiles := tarHeaders(t,
+		tar.Header{Name: "nodes_config.json", Typeflag: tar.TypeSymlink, Linkname: "/etc/passwd"},
+		tar.Header{Name: "bifrost_config.json", Typeflag: tar.TypeLink, Linkname: "../x"},
+		tar.Header{Name: "partition_table.json", Typeflag: tar.TypeChar},
+		tar.Header{Name: "pp_epoch_0.json", Typeflag: tar.TypeFifo},
+		tar.Header{Name: "metadata", Typeflag: tar.TypeSymlink, Linkname: "."},
+	)
+	return append(all, specialFiles, []byte(makeArchive(t, "x.zip", hostile)))
 }
 
 // formatSources renders the gaps of s and the origin of each of its documents.
@@ -306,25 +300,26 @@ func FuzzFind(f *testing.F) {
 			f.Add([]byte(makeZstdBomb('{', window)))
 		}
 	}
-	f.Fuzz(func(t *testing.T, text []byte) {
-		if len(text) > 1<<20 {
-			t.Skip()
+	f.Fuzz(func(t *testing.T, input []byte) {
+		if len(input) > 1<<20 {
+			t.Skip("the input is too large to fuzz quickly")
 		}
-		var found []*evidence.Capture
-		if took := measureAllocated(func() { found, _ = readFromStdin(text) }); took/2 > max(len(text), 1<<10)<<13 {
-			t.Errorf("%d bytes took %d", len(text), took)
+		found, allocated := readFromStdin(input)
+		if limit := maxAllocatedPerByte * max(len(input), 1024); allocated > limit {
+			t.Errorf("reading %d bytes allocated %d, want at most %d", len(input), allocated, limit)
 		}
-		again, _ := readFromStdin(text)
-		if len(again) != len(found) {
-			t.Fatalf("%d snapshots, and %d the next time", len(found), len(again))
+		again, _ := readFromStdin(input)
+		if diff := cmp.Diff(lists.Map(found, formatSources), lists.Map(again, formatSources)); diff != "" {
+			t.Errorf("two readings differ (-first +second):\n%s", diff)
 		}
-		for i, s := range found {
-			if got, want := formatSources(again[i]), formatSources(s); got != want {
-				t.Errorf("the second read gives\n%s\nand the first gave\n%s", got, want)
-			}
+		for _, s := range found {
 			for _, d := range s.Documents {
-				if name := d.Source.Name; path.IsAbs(string(name)) || name == ".." || strings.HasPrefix(string(name), "../") {
-					t.Errorf("a document is called %q", name)
+				name := string(d.Source.Name)
+				if path.IsAbs(name) {
+					t.Errorf("a source is called %q, want a relative path", name)
+				}
+				if first, _, _ := strings.Cut(name, "/"); first == ".." {
+					t.Errorf("a source is called %q, want a path inside the archive", name)
 				}
 			}
 		}

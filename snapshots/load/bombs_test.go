@@ -36,51 +36,41 @@ func makeZipOfBombs(t testing.TB) []byte {
 	return []byte(makeArchive(t, "x.zip", files))
 }
 
+// maxAllocatedPerByte is how many bytes may be allocated for each byte of any input.
+const maxAllocatedPerByte = 8 << 10
+
 // Nested compressed files are charged to the budget of the outermost archive, however large the
 // intermediate layer is.
 func TestFind_BoundsMemoryForBombsInArchive(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs a huge input")
-	}
-	if testing.Short() {
-		t.Skip("allocation counts are unreliable under the race detector, which drops sync.Pool items")
-	}
-	text := makeZipOfBombs(t)
-	// readFromStdin reads the input twice
-	took := measureAllocated(func() { readFromStdin(text) }) / 2
-	t.Logf("%d bytes took %d", len(text), took)
-	if took > len(text)<<13 {
-		t.Errorf("%d bytes took %d", len(text), took)
+	skipAllocationTestIfShort(t)
+	archive := makeZipOfBombs(t)
+	_, allocated := readFromStdin(archive)
+	if limit := maxAllocatedPerByte * len(archive); allocated > limit {
+		t.Errorf("reading %d bytes allocated %d, want at most %d", len(archive), allocated, limit)
 	}
 }
 
-// Each file in a directory has a budget of its own. Together they may allocate 8 KiB per input
-// byte.
+// Each file in a directory has a budget of its own, so the total is proportional to the input too.
 func TestFind_BoundsMemoryForBombsInDirectory(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs a huge input")
-	}
-	if testing.Short() {
-		t.Skip("allocation counts are unreliable under the race detector, which drops sync.Pool items")
-	}
-	files, size := make(map[string]string), 0
-	for i := range 4 {
-		name := fmt.Sprintf("d/%d/nodes_config.json.zst", i)
-		files[name] = makeZstdBomb('{', 23)
-		size += len(files[name])
+	skipAllocationTestIfShort(t)
+	const count, windowOf8MB = 4, 23
+	bomb := makeZstdBomb('{', windowOf8MB)
+	files := make(fileTree)
+	for i := range count {
+		files[fmt.Sprintf("d/%d/nodes_config.json.zst", i)] = bomb
 	}
 	chdirToTempTree(t, files)
-	took := measureAllocated(func() {
-		captures, err := load.Find("d/...")
-		if len(captures) != 4 {
-			t.Fatal(captures, err)
+
+	allocated := measureAllocated(func() {
+		captures := mustFind(t, "d/...")
+		if len(captures) != count {
+			t.Fatalf("Find(d/...) = %q, want %d captures", formatCaptures(captures), count)
 		}
 		for _, c := range captures {
 			_, _ = load.Read(c) // fails, because the file has no document
 		}
 	})
-	t.Logf("%d bytes took %d", size, took)
-	if took > size<<13 {
-		t.Errorf("%d bytes took %d", size, took)
+	if limit := maxAllocatedPerByte * count * len(bomb); allocated > limit {
+		t.Errorf("reading %d bytes allocated %d, want at most %d", count*len(bomb), allocated, limit)
 	}
 }

@@ -2,85 +2,105 @@ package load_test
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	multierror "github.com/hashicorp/go-multierror"
 
 	"restate-lint/snapshots/load"
 )
 
+// serverLogOf returns the shortest log of a Restate server, such as "N1".
+func serverLogOf(node string) string {
+	return "2026-12-22T07:19:38.364189Z  INFO restate_node: My Node ID is " + node + ":1 node_name=n1 cluster_name=c\n"
+}
+
 func TestCollect_FindsLogsAfterLeadingNoise(t *testing.T) {
-	const (
-		message = "2026-12-22T07:19:38.364189Z  INFO restate_node: My Node ID is N1:1 node_name=n1 cluster_name=c\n"
-		sidecar = "[2026-12-22 07:19:38.364][1][info] all dependencies initialized. starting workers\n"
-	)
-	utf16 := "\xff\xfe"
-	for _, c := range message {
-		utf16 += string(c) + "\x00"
+	const sidecarLine = "[2026-12-22 07:19:38.364][1][info] all dependencies initialized. starting workers\n"
+	logInUTF16 := "\xff\xfe"
+	for _, c := range serverLogOf("N1") {
+		logInUTF16 += string(c) + "\x00"
 	}
-	chdirToTempTree(t, map[string]string{
-		"logs/emptied.log": strings.Repeat("\x00", 200_000) + message,
-		"logs/mixed.log":   strings.Repeat(sidecar, 2000) + strings.Replace(message, "N1", "N2", 1),
-		"logs/late.log":    strings.Repeat(sidecar, 20_000) + message, "logs/sidecar.log": sidecar, "logs/notes.txt": "restate_node",
-		"logs/powershell.txt": utf16, "logs/db/000004.log": "\x01\x02\x00\x03",
+	chdirToTempTree(t, fileTree{
+		// These are read.
+		"logs/emptied.log": strings.Repeat("\x00", 200_000) + serverLogOf("N1"),
+		"logs/mixed.log":   strings.Repeat(sidecarLine, 2000) + serverLogOf("N2"),
+		// These are reported.
+		"logs/late.log":       strings.Repeat(sidecarLine, 20_000) + serverLogOf("N1"), // beyond the searched part
+		"logs/sidecar.log":    sidecarLine,
+		"logs/powershell.txt": logInUTF16,
+		// These are ignored: a note, and write-ahead logs of RocksDB.
+		"logs/notes.txt":     "restate_node",
+		"logs/db/000004.log": "\x01\x02\x00\x03",
 		"logs/db/000005.log": "a value with a tar header: " + strings.Repeat("0", 28) + "\x00ustar\x00",
 	})
+
 	logs, _, err := load.Loader{}.Collect("logs")
-	var names []string
-	for _, log := range logs {
-		names = append(names, string(log.Source.Name))
+	readErrors, ok := errors.AsType[*multierror.Error](err)
+	if !ok {
+		t.Fatalf("Collect() error = %v, want a *multierror.Error", err)
 	}
-	if !slices.Equal(names, []string{"emptied.log", "mixed.log"}) {
-		t.Errorf("read %q, want %q", names, []string{"emptied.log", "mixed.log"})
-	}
-	want := []string{
+	wantErrors := []string{
 		"logs/late.log: skipped: contains no Restate server messages",
 		"logs/powershell.txt: encoded as UTF-16, as PowerShell writes by default: save the file as UTF-8",
 		"logs/sidecar.log: skipped: contains no Restate server messages",
 	}
-	var readErrors *multierror.Error
-	if !errors.As(err, &readErrors) || !slices.Equal(strings.Split(readErrors.Error(), "\n"), want) {
-		t.Errorf("got %v, want %q", err, want)
+	if diff := cmp.Diff(wantErrors, strings.Split(readErrors.Error(), "\n")); diff != "" {
+		t.Errorf("Collect() errors mismatch (-want +got):\n%s", diff)
+	}
+	var names []string
+	for _, log := range logs {
+		names = append(names, string(log.Source.Name))
+	}
+	if want := []string{"emptied.log", "mixed.log"}; !slices.Equal(names, want) {
+		t.Errorf("Collect() read %q, want %q", names, want)
 	}
 }
 
+// A search that finds several captures forgets their files early, to save memory. Their logs must
+// be read before that, and not again at the end.
 func TestCollect_ReadsTheLogsOfReleasedCapturesOnce(t *testing.T) {
-	const message = "2026-12-22T07:19:38.364189Z  INFO restate_node: My Node ID is N1:1 node_name=n1 cluster_name=c\n"
-	files := make(map[string]string)
-	for i, capture := range []string{"all/a", "all/b", "all/c/d"} {
-		files[capture+"/nodes_config.json"] = "{}"
-		files[capture+"/logs/n1.log"] = strings.Replace(message, "N1", fmt.Sprint("N", i+1), 1)
-	}
-	chdirToTempTree(t, files)
+	chdirToTempTree(t, fileTree{
+		"all/a/nodes_config.json": "{}", "all/a/logs/n1.log": serverLogOf("N1"),
+		"all/b/nodes_config.json": "{}", "all/b/logs/n1.log": serverLogOf("N2"),
+		"all/c/d/nodes_config.json": "{}", "all/c/d/logs/n1.log": serverLogOf("N3"),
+	})
 	logs, captures, err := load.Loader{}.Collect("all")
-	if len(logs) != 3 || len(captures) != 3 || err != nil {
-		t.Errorf("got %d logs, %d captures and %v", len(logs), len(captures), err)
+	if err != nil {
+		t.Fatalf("Collect() failed: %v", err)
+	}
+	if len(logs) != 3 {
+		t.Errorf("Collect() returned %d logs, want 3", len(logs))
+	}
+	if len(captures) != 3 {
+		t.Errorf("Collect() returned %d captures, want 3", len(captures))
 	}
 }
 
+// A capture is a repeat if its files have the names and the contents of the capture before it.
 func TestRepeatDetector_ComparesNamesAndContents(t *testing.T) {
-	chdirToTempTree(t, map[string]string{
-		"2026-12-01/nodes_config.json": "1", "2026-12-02/nodes_config.json": "1",
-		"2026-12-03/nodes_config.json": "2", "2026-12-04/bifrost_config.json": "2",
+	chdirToTempTree(t, fileTree{
+		"2026-12-01/nodes_config.json":   "1",
+		"2026-12-02/nodes_config.json":   "1", // the same
+		"2026-12-03/nodes_config.json":   "2", // other content
+		"2026-12-04/bifrost_config.json": "2", // another name
 	})
-	captures, err := load.Find("./...")
-	if err != nil || len(captures) != 4 {
-		t.Fatal(captures, err)
-	}
 	var detector load.RepeatDetector
-	for _, capture := range captures {
-		if got := detector.IsRepeat(capture); got != (capture.Name == "2026-12-02") {
-			t.Errorf("%s: %v", capture.Name, got)
-		}
+	got := make(map[string]bool)
+	for _, capture := range mustFind(t, "./...") {
+		got[capture.Name] = detector.IsRepeat(capture)
+	}
+	want := map[string]bool{"2026-12-01": false, "2026-12-02": true, "2026-12-03": false, "2026-12-04": false}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("IsRepeat() mismatch (-want +got):\n%s", diff)
 	}
 }
 
 func TestLoader_JoinsCopiesOfALog(t *testing.T) {
-	const log = "2026-12-22T07:19:38.364189Z  INFO restate_node: My Node ID is N1:1 node_name=n1 cluster_name=c\n"
-	chdirToTempTree(t, map[string]string{
+	log := serverLogOf("N1")
+	chdirToTempTree(t, fileTree{
 		"c/nodes_config.json": smallNodes, "c/logs/during.log": log, "c/logs/after.log": log,
 	})
 	t.Run("files and standard input", func(t *testing.T) {

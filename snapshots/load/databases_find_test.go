@@ -1,107 +1,147 @@
 package load_test
 
 import (
-	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 	"testing/fstest"
 
+	"github.com/google/go-cmp/cmp"
+
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/stores"
 	"restate-lint/snapshots/load"
 )
 
-// A metadata server's database yields the documents that restatectl printed for the same cluster,
-// and null for the absent key.
+// A metadata server's database yields the documents that restatectl printed for the same cluster.
+// The cluster has no schema registry, for which restatectl printed null.
 func TestRead_MetadataServerMatchesRestatectlOutput(t *testing.T) {
-	s := readMapFS(t, addDirFiles(t, fstest.MapFS{}, testpath.Captures("stores/healthy-3node-1.7.12/replicated-metadata-server"), "."))
-	want := readFixtureDir(t, testpath.Captures("exports/healthy-3node-1.7.12/metadata"))
+	want := exportedDocuments(t, testpath.Captures("exports/healthy-3node-1.7.12/metadata"))
+	if got := want["schema_registry"]; got != "null\n" {
+		t.Fatalf("the exported schema registry is %q, want null", got)
+	}
+	delete(want, "schema_registry")
+
+	s := mustReadAll(t, readFixtureDir(t, testpath.Captures("stores/healthy-3node-1.7.12/replicated-metadata-server")))
+	if got := onlyStore(t, s).Kind; got != stores.MetadataServer {
+		t.Errorf("Kind of the store = %v, want %v", got, stores.MetadataServer)
+	}
+	if diff := cmp.Diff(want, printedDocuments(t, s)); diff != "" {
+		t.Errorf("documents mismatch (-restatectl +database):\n%s", diff)
+	}
 	for _, d := range s.Documents {
-		if got := printToString(t, d); got != string(want[d.Key()+".json"].Data) || string(d.Source.Name) != "cap#"+d.Key() {
-			t.Errorf("%s of %s is printed as\n%s", d.Key(), d.Source.Name, got)
+		// The database is the whole capture, and takes its name.
+		if got, want := string(d.Source.Name), "cap#"+d.Key(); got != want {
+			t.Errorf("a source is called %s, want %s", got, want)
 		}
-		delete(want, d.Key()+".json")
 	}
-	if len(want) != 1 || string(want["schema_registry.json"].Data) != "null\n" ||
-		!slices.Equal(sourceGaps(s), []string{"schema_registry (cap): " + "null: the key does not exist in the metadata store"}) {
-		t.Errorf("not read: %v, gaps %q", want, sourceGaps(s))
+	wantGaps := []string{"schema_registry (cap): null: the key does not exist in the metadata store"}
+	if got := sourceGaps(s); !slices.Equal(got, wantGaps) {
+		t.Errorf("the database has the gaps %q, want %q", got, wantGaps)
 	}
-	if len(s.Stores) != 1 || s.Stores[0].Kind != stores.MetadataServer || len(s.Anomalies) > 0 {
-		t.Errorf("%+v, oddities %v", s.Stores, s.Anomalies)
+	if len(s.Anomalies) > 0 {
+		t.Errorf("Anomalies = %v, want none", s.Anomalies)
 	}
 }
 
-// Loglet state from a log server's disk is attributed to the disk, not to the server, and is
-// ignored if the capture has the server's own response.
+// logletSources returns where the state of each loglet comes from, as reports name it.
+func logletSources(s *evidence.Capture) (labels []string) {
+	for _, loglet := range s.Live.Loglets {
+		labels = append(labels, loglet.SourceLabel())
+	}
+	return labels
+}
+
+// Loglet state from a log server's disk is attributed to the disk, not to the running server.
 func TestRead_AttributesLogStoreDataToDisk(t *testing.T) {
-	files := addDirFiles(t, fstest.MapFS{}, killedLogServer, "n1/log-store")
-	s := readMapFS(t, files)
-	for _, w := range s.Live.Loglets {
-		if !strings.HasPrefix(w.SourceLabel(), "the disk of ") || w.SourceLabel() != "the disk of N1" {
-			t.Errorf("%v: says %s", w.Loglet, w.SourceLabel())
-		}
+	s := mustReadAll(t, fixtureAt(t, "n1/log-store", killedLogServer))
+	if got, want := slices.Compact(logletSources(s)), []string{"the disk of N1"}; !slices.Equal(got, want) {
+		t.Errorf("the loglets are attributed to %q, want %q", got, want)
 	}
-	if d := s.Document(documents.LogStore); d == nil || d.Kind.IsLive() || len(s.Documents) != 1 {
-		t.Errorf("%+v", s.Documents)
+	if got := len(s.Documents); got != 1 {
+		t.Errorf("the capture has %d documents, want only that of the log store", got)
 	}
-	files["sql.json"] = &fstest.MapFile{Data: []byte(`[{"plain_node_id":"N1","gen_node_id":"N1:2","loglet_id":"7_0","local_tail":4,"is_sealed":false,"trim_point":2,"known_global_tail":4}]`)}
-	s = readMapFS(t, files)
-	if len(s.Live.Loglets) != 1 || strings.HasPrefix(s.Live.Loglets[0].SourceLabel(), "the disk of ") ||
-		s.Live.Loglets[0].SourceLabel() != "N1" || len(s.Stores) != 1 || s.Document(documents.LogStore) != nil {
-		t.Errorf("%+v", s.Live.Loglets)
+	if documentOf(t, s, documents.LogStore).Kind.IsLive() {
+		t.Error("IsLive() of the log store's document = true, want false")
+	}
+}
+
+func TestRead_PrefersLogServerResponseToItsDisk(t *testing.T) {
+	const responseOfN1 = `[{"plain_node_id":"N1","gen_node_id":"N1:2","loglet_id":"7_0",` +
+		`"local_tail":4,"is_sealed":false,"trim_point":2,"known_global_tail":4}]`
+	files := fixtureAt(t, "n1/log-store", killedLogServer)
+	files["sql.json"] = &fstest.MapFile{Data: []byte(responseOfN1)}
+	s := mustReadAll(t, files)
+
+	if got, want := logletSources(s), []string{"N1"}; !slices.Equal(got, want) {
+		t.Errorf("the loglets are attributed to %q, want %q", got, want)
+	}
+	if got := s.Document(documents.LogStore); got != nil {
+		t.Errorf("Document(LogStore) = %+v, want nil", got)
+	}
+	if got := len(s.Stores); got != 1 {
+		t.Errorf("the capture has %d stores, want the log store to remain listed", got)
 	}
 }
 
 // The databases of one cluster's metadata servers form one capture, whatever their directories are
-// called.
+// called. A recursive search joins them only if they have the layout of data directories.
 func TestFind_GroupsMetadataServerDatabases(t *testing.T) {
-	here, err := os.Getwd()
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Chdir(t.TempDir())
+	root := t.TempDir()
 	for _, node := range []string{"n1", "n2", "n3"} {
-		for _, to := range []string{"members/" + node, "base/" + node + "/replicated-metadata-server"} {
-			if err := os.CopyFS(to, os.DirFS(here+"/"+killedCluster+"/"+node+"/replicated-metadata-server")); err != nil {
-				t.Fatal(err)
+		database := killedCluster + "/" + node + "/replicated-metadata-server"
+		copyDir(t, root+"/members/"+node, database)
+		copyDir(t, root+"/base/"+node+"/replicated-metadata-server", database)
+	}
+	t.Chdir(root)
+
+	for name, test := range map[string]struct {
+		path string
+		want []int // the number of databases in each capture
+	}{
+		"renamed databases":           {"members", []int{3}},
+		"one renamed database":        {"members/n1", []int{1}},
+		"search of renamed databases": {"members/...", []int{1, 1, 1}},
+		"data directories":            {"base", []int{3}},
+		"one data directory":          {"base/n2", []int{1}},
+		"one database":                {"base/n3/replicated-metadata-server", []int{1}},
+		"search of data directories":  {"base/...", []int{3}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var got []int
+			for _, c := range mustFind(t, test.path) {
+				raft := onlyStore(t, mustRead(t, c)).Raft
+				if raft == nil {
+					t.Fatalf("Raft of %s = nil, want the state of metadata servers", c.Name)
+				}
+				got = append(got, len(raft.Members))
 			}
-		}
+			if !slices.Equal(got, test.want) {
+				t.Errorf("Find(%s) returned captures with %v databases, want %v", test.path, got, test.want)
+			}
+		})
 	}
-	for _, to := range []string{"tables", "partition/lsn_1"} {
-		if err := os.CopyFS(to, os.DirFS(here+"/"+partialLogServer)); err != nil {
-			t.Fatal(err)
-		}
+}
+
+func TestOpen_ReadsLogStoreFromTablesAlone(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "tables")
+	copyDir(t, dir, logStoreWithoutManifest)
+	if store := onlyStore(t, mustOpen(t, dir)); store.LogServer == nil {
+		t.Errorf("Open() found a store of the kind %v without log server state, want a log store", store.Kind)
 	}
-	if err := os.WriteFile("partition/lsn_1/metadata.json", []byte("{}"), 0o600); err != nil {
+}
+
+// A partition snapshot also consists of RocksDB tables, but has a metadata.json beside them.
+func TestFind_PartitionSnapshotIsNotDatabase(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "partition")
+	copyDir(t, dir+"/lsn_1", logStoreWithoutManifest)
+	if err := os.WriteFile(dir+"/lsn_1/metadata.json", []byte("{}"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if s, err := load.Open("tables"); err != nil || len(s.Stores) != 1 || s.Stores[0].LogServer == nil {
-		t.Errorf("tables alone: %v", err)
-	}
-	if captures, err := load.Find("partition/..."); err == nil {
-		t.Errorf("a partition snapshot is mistaken for %s", formatCaptures(captures))
-	}
-	for path, want := range map[string]string{
-		"members": "3", "members/n1": "1", "members/...": "1 1 1",
-		"base": "3", "base/n2": "1", "base/n3/replicated-metadata-server": "1", "base/...": "3",
-	} {
-		captures, err := load.Find(path)
-		if err != nil {
-			t.Errorf("%s: %v", path, err)
-		}
-		var members []string
-		for _, c := range captures {
-			s, err := load.Read(c)
-			if err != nil || len(s.Stores) != 1 || s.Stores[0].Raft == nil {
-				t.Fatalf("%s: %v, %+v", path, err, s.Stores)
-			}
-			members = append(members, fmt.Sprint(len(s.Stores[0].Raft.Members)))
-		}
-		if got := strings.Join(members, " "); got != want {
-			t.Errorf("%s: members %s, want %s", path, got, want)
-		}
+	if captures, err := load.Find(dir + "/..."); err == nil {
+		t.Errorf("Find(partition/...) = %q, want an error", formatCaptures(captures))
 	}
 }

@@ -1,11 +1,11 @@
 package load_test
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"slices"
@@ -13,52 +13,49 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/google/go-cmp/cmp"
+
+	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/stores"
-	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
 
 // Paths of databases from real Restate 1.7.12 servers, and of the documents that restatectl printed
 // while the servers were running.
 var (
-	killedMetadataServer  = testpath.Module("snapshots/internal/rocksdb/testdata/raft-crash")
-	killedServerDocuments = testpath.Module("snapshots/evidence/stores/datadir/testdata/raft-crash")
-	killedCluster         = testpath.Module("snapshots/evidence/stores/datadir/testdata/killed-cluster")
-	killedLogServer       = testpath.Module("snapshots/internal/rocksdb/testdata/log-server-killed")
-	partialLogServer      = testpath.Module("snapshots/internal/rocksdb/testdata/log-store-clean")
+	killedMetadataServer    = testpath.Module("snapshots/internal/rocksdb/testdata/raft-crash")
+	killedServerDocuments   = testpath.Module("snapshots/evidence/stores/datadir/testdata/raft-crash")
+	killedCluster           = testpath.Module("snapshots/evidence/stores/datadir/testdata/killed-cluster")
+	killedLogServer         = testpath.Module("snapshots/internal/rocksdb/testdata/log-server-killed")
+	logStoreWithoutManifest = testpath.Module("snapshots/internal/rocksdb/testdata/log-store-clean")
 )
 
-// addDirFiles copies the files of the directory dir into files, under targetDir, and returns files.
-func addDirFiles(t testing.TB, files fstest.MapFS, dir, targetDir string) fstest.MapFS {
+// fixtureAt returns an in-memory file system that has the files of fixtureDir in targetDir.
+func fixtureAt(t *testing.T, targetDir, fixtureDir string) fstest.MapFS {
 	t.Helper()
-	for name, file := range readFixtureDir(t, dir) {
-		files[path.Join(targetDir, path.Base(name))] = file
+	files := make(fstest.MapFS)
+	for name, file := range readFixtureDir(t, fixtureDir) {
+		files[path.Join(targetDir, name)] = file
 	}
 	return files
 }
 
-// readMapFS reads all files as one capture, in name order. It only logs an error.
-func readMapFS(t testing.TB, files fstest.MapFS) *evidence.Capture {
+// copyDir copies fixtureDir, with its subdirectories, to targetDir on disk.
+func copyDir(t *testing.T, targetDir, fixtureDir string) {
 	t.Helper()
-	var names []string
-	for name := range files {
-		names = append(names, name)
+	if err := os.CopyFS(targetDir, os.DirFS(fixtureDir)); err != nil {
+		t.Fatal(err)
 	}
-	slices.Sort(names)
-	s, err := load.ReadFS("cap", files, names...)
-	if err != nil {
-		t.Log(err)
-	}
-	return s
 }
 
-func documentText(t testing.TB, d *documents.Document) string {
+// sourceText returns the content of source from the byte offset on.
+func sourceText(t *testing.T, source *text.Source, offset int64) string {
 	t.Helper()
-	f, err := d.Source.Open(0)
+	f, err := source.Open(offset)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,97 +68,140 @@ func documentText(t testing.TB, d *documents.Document) string {
 }
 
 // The database of a killed metadata server yields the documents that restatectl printed before the
-// kill.
+// kill. The fixture has that output for three of its nine documents.
 func TestRead_KilledMetadataServerDatabase(t *testing.T) {
-	files := addDirFiles(t, fstest.MapFS{}, killedMetadataServer, "n1/replicated-metadata-server")
-	s := readMapFS(t, files)
-	if len(s.Documents) != 9 || len(s.Stores) != 1 || s.Stores[0].Raft == nil {
-		t.Fatalf("%d documents, stores %v", len(s.Documents), s.Stores)
+	s := mustReadAll(t, fixtureAt(t, "n1/replicated-metadata-server", killedMetadataServer))
+	if len(s.Gaps) > 0 {
+		t.Errorf("Gaps = %v, want none", s.Gaps)
+	}
+	if onlyStore(t, s).Raft == nil {
+		t.Error("Raft of the store = nil, want the state of the metadata server")
+	}
+	if got := len(s.Documents); got != 9 {
+		t.Fatalf("the database has %d documents, want 9", got)
 	}
 	for _, key := range []string{"bifrost_config", "nodes_config", "pp_epoch_2"} {
 		want := string(readFixture(t, killedServerDocuments+"/"+key+".json"))
-		i := slices.IndexFunc(s.Documents, func(d *documents.Document) bool { return d.Key() == key })
-		if got := documentText(t, s.Documents[i]); got != want {
-			t.Errorf("%s differs: %s, want %s", key, got, want)
+		if diff := cmp.Diff(want, sourceText(t, s.DocumentByKey(key).Source, 0)); diff != "" {
+			t.Errorf("%s mismatch (-restatectl +database):\n%s", key, diff)
 		}
-	}
-	for _, gap := range s.Gaps {
-		t.Errorf("gap: %v", gap)
 	}
 }
 
-// Ordinary files in a database directory are still read.
+// Ordinary files in a database directory are still read. The exported documents include the nodes
+// configuration, but not the partition table.
 func TestRead_DatabaseAmongOtherFiles(t *testing.T) {
-	files := addDirFiles(t, fstest.MapFS{}, killedMetadataServer, "d")
-	addDirFiles(t, files, killedServerDocuments, "d")
-	files["d/notes.log"] = &fstest.MapFile{Data: []byte("text")}
-	s := readMapFS(t, files)
-	if d := s.Document(documents.NodesConfig); d == nil || d.Source.Name != "d/nodes_config.json" {
-		t.Errorf("%+v", d)
+	files := fixtureAt(t, "d", killedMetadataServer)
+	maps.Copy(files, fixtureAt(t, "d", killedServerDocuments))
+	files["d/notes.log"] = &fstest.MapFile{Data: []byte("text")} // has the extension of a write-ahead log
+	s := mustReadAll(t, files)
+
+	if got := documentOf(t, s, documents.NodesConfig).Source.Name; got != "d/nodes_config.json" {
+		t.Errorf("the nodes configuration is from %s, want the file d/nodes_config.json", got)
 	}
-	if d := s.Document(documents.PartitionTable); d == nil || d.Source.Name != "d#partition_table" {
-		t.Errorf("%+v", d)
+	if got := documentOf(t, s, documents.PartitionTable).Source.Name; got != "d#partition_table" {
+		t.Errorf("the partition table is from %s, want the stored value d#partition_table", got)
 	}
+}
+
+// readKilledLogServer reads the log store of N1, which has 11 loglets, beside exported documents.
+func readKilledLogServer(t *testing.T) *evidence.Capture {
+	t.Helper()
+	files := fixtureAt(t, "n1/log-store", killedLogServer)
+	maps.Copy(files, fixtureAt(t, "metadata", killedServerDocuments))
+	s := mustReadAll(t, files)
+	if got := countLoglets(s); got != 11 {
+		t.Fatalf("the log store has %d loglets, want 11", got)
+	}
+	return s
+}
+
+func countLoglets(s *evidence.Capture) int {
+	if s.Live == nil {
+		return 0
+	}
+	return len(s.Live.Loglets)
 }
 
 // A log server's database yields the rows that the server would have returned for the
-// loglet_workers table.
+// loglet_workers table. The test checks one of them.
 func TestRead_LogServerDatabase(t *testing.T) {
-	files := addDirFiles(t, fstest.MapFS{}, killedLogServer, "n1/log-store")
-	addDirFiles(t, files, killedServerDocuments, "metadata")
-	s := readMapFS(t, files)
-	if s.Live == nil || len(s.Live.Loglets) != 11 {
-		t.Fatalf("%+v", s.Live)
+	s := readKilledLogServer(t)
+	if gaps := sourceGaps(s); len(gaps) > 0 {
+		t.Errorf("the log store has the gaps %q, want none", gaps)
 	}
-	w := s.Live.Loglets[3]
-	if w.Loglet != cluster.NewLogletID(0, 3) || w.Node.ID != 1 || w.LocalTail != 6 || w.GlobalTail != 6 || w.TrimPoint != 5 || !w.Sealed {
-		t.Errorf("%+v", w)
+	type row struct {
+		Loglet                           string
+		Node                             cluster.NodeID
+		LocalTail, GlobalTail, TrimPoint int
+		Sealed                           bool
 	}
-	d := s.Document(documents.LogStore)
-	if d == nil || d.Source.Name != "n1/log-store#loglet_workers" || !d.Complete || s.StoreOf(d.Source) != s.Stores[0] {
-		t.Fatalf("%+v", d)
-	}
-	content := documentText(t, d)
-	if int64(len(content)) != d.Source.Size || !strings.HasPrefix(content[w.Pos().Offset:], `{"plain_node_id":"N1","loglet_id":"0_3",`) {
-		t.Errorf("%d bytes of %d, and at %d: %.60s", len(content), d.Source.Size, w.Pos().Offset, content[w.Pos().Offset:])
-	}
-	lines, err := d.Source.Lines([]text.Position{w.Pos()})
-	if err != nil || lines[0].Pos.Line != 4 {
-		t.Errorf("line %d: %v", lines[0].Pos.Line, err)
-	}
-	for _, gap := range s.Gaps {
-		if gap.Source != "" {
-			t.Errorf("gap: %v", gap)
-		}
+	l := s.Live.Loglets[3]
+	got := row{l.Loglet.String(), l.Node.ID, int(l.LocalTail), int(l.GlobalTail), int(l.TrimPoint), l.Sealed}
+	want := row{Loglet: "0_3", Node: 1, LocalTail: 6, GlobalTail: 6, TrimPoint: 5, Sealed: true}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("Loglets[3] mismatch (-want +got):\n%s", diff)
 	}
 }
 
-// Files missing from a copied database are gaps, and so is a database of an unknown kind.
+// So that findings can quote them, the loglets of a log store are rendered as a document with one
+// line of JSON for each.
+func TestRead_RendersLogStoreAsDocument(t *testing.T) {
+	s := readKilledLogServer(t)
+	d := documentOf(t, s, documents.LogStore)
+	content := sourceText(t, d.Source, 0)
+
+	t.Run("source", func(t *testing.T) {
+		if got, want := string(d.Source.Name), "n1/log-store#loglet_workers"; got != want {
+			t.Errorf("Source.Name = %s, want %s", got, want)
+		}
+		if d.Source.Size != int64(len(content)) {
+			t.Errorf("Source.Size = %d, want %d", d.Source.Size, len(content))
+		}
+		if !d.Complete {
+			t.Error("Complete = false, want true")
+		}
+		if got := s.StoreOf(d.Source); got != s.Stores[0] {
+			t.Errorf("StoreOf(Source) = %v, want the log store", got)
+		}
+	})
+	t.Run("position of the fourth loglet", func(t *testing.T) {
+		pos := s.Live.Loglets[3].Pos()
+		if got, want := content[pos.Offset:], `{"plain_node_id":"N1","loglet_id":"0_3",`; !strings.HasPrefix(got, want) {
+			t.Errorf("the text at byte %d is %.60s, want %s", pos.Offset, got, want)
+		}
+		lines, err := d.Source.Lines([]text.Position{pos})
+		if err != nil {
+			t.Fatalf("Lines() failed: %v", err)
+		}
+		if got := lines[0].Pos.Line; got != 4 {
+			t.Errorf("the loglet is in line %d, want 4", got)
+		}
+	})
+}
+
+// Files missing from a copied database are gaps, and so is a database of an unknown kind. Here
+// log-store has only tables, m has only its manifest, and db has only the name of a manifest.
 func TestRead_IncompleteDatabasesAreGaps(t *testing.T) {
-	files := addDirFiles(t, fstest.MapFS{}, partialLogServer, "log-store")
+	files := fixtureAt(t, "log-store", logStoreWithoutManifest)
 	files["db/CURRENT"] = &fstest.MapFile{Data: []byte("MANIFEST-000005\n")}
 	files["m/CURRENT"] = &fstest.MapFile{Data: []byte("MANIFEST-000033\n")}
 	files["m/MANIFEST-000033"] = &fstest.MapFile{Data: readFixture(t, killedMetadataServer+"/MANIFEST-000033")}
-	s := readMapFS(t, files)
-	var gaps []string
-	for _, gap := range s.Gaps {
-		if gap.Source != "" {
-			gaps = append(gaps, gap.String())
-		}
-	}
-	slices.Sort(gaps)
+	s := mustReadAll(t, files)
+
+	gaps := strings.Join(sourceGaps(s), "\n")
 	for _, want := range []string{
 		"db: not a RocksDB database: no manifest, table or write-ahead log",
 		"log-store: no manifest: all tables are read, so deleted keys may reappear",
 		"m: a RocksDB database whose readable part belongs to neither a metadata server",
 		"m/000010.sst: is listed in the manifest but missing",
 	} {
-		if !slices.ContainsFunc(gaps, func(gap string) bool { return strings.Contains(gap, want) }) {
-			t.Errorf("no gap contains %q: %s", want, strings.Join(gaps, "\n"))
+		if !strings.Contains(gaps, want) {
+			t.Errorf("the gaps are\n%s\nwant one with %q", gaps, want)
 		}
 	}
-	if s.Live == nil || len(s.Live.Loglets) != 6 {
-		t.Errorf("%+v", s.Live)
+	if got := countLoglets(s); got != 6 {
+		t.Errorf("the tables of log-store yield %d loglets, want 6", got)
 	}
 }
 
@@ -169,44 +209,41 @@ func TestRead_IncompleteDatabasesAreGaps(t *testing.T) {
 // modify them.
 func TestFind_NodeDatabases(t *testing.T) {
 	root := t.TempDir()
-	for targetDir, dir := range map[string]string{
-		"cluster": killedCluster, "cluster/n1/log-store": killedLogServer, "alone": killedMetadataServer,
-	} {
-		if err := os.CopyFS(path.Join(root, targetDir), os.DirFS(dir)); err != nil {
-			t.Fatal(err)
-		}
-	}
+	copyDir(t, root+"/alone", killedMetadataServer)
+	copyDir(t, root+"/cluster", killedCluster) // the metadata servers of n1 to n3
+	copyDir(t, root+"/cluster/n1/log-store", killedLogServer)
 	before := fingerprintFiles(t, root)
-	captures, err := load.Find(root + "/...")
-	if err != nil || len(captures) != 2 {
-		t.Fatalf("%v: %v", captures, err)
+
+	type summary struct {
+		Name                       string
+		Documents, MetadataServers int
+		Stores                     []stores.Kind
 	}
-	for i, want := range []struct {
-		documents int
-		kinds     []stores.Kind
-		members   int
-	}{{9, []stores.Kind{stores.MetadataServer}, 1}, {5, []stores.Kind{stores.MetadataServer, stores.LogServer}, 3}} {
-		s, err := load.Read(captures[i])
-		if err != nil {
-			t.Fatal(err)
+	var got []summary
+	for _, c := range mustFind(t, root+"/...") {
+		s := mustRead(t, c)
+		kinds := lists.Map(s.Stores, func(store *stores.Store) stores.Kind { return store.Kind })
+		if slices.Index(kinds, stores.MetadataServer) != 0 {
+			t.Fatalf("%s has the stores %v, want the metadata servers first", c.Name, kinds)
 		}
-		var kinds []stores.Kind
-		for _, store := range s.Stores {
-			kinds = append(kinds, store.Kind)
-		}
-		if len(s.Documents) != want.documents || !slices.Equal(kinds, want.kinds) || len(s.Stores[0].Raft.Members) != want.members {
-			t.Errorf("%s: %d documents, %v", captures[i].Name, len(s.Documents), kinds)
-		}
+		got = append(got, summary{c.Name, len(s.Documents), len(s.Stores[0].Raft.Members), kinds})
 	}
-	if after := fingerprintFiles(t, root); !bytes.Equal(before, after) {
-		t.Errorf("the files have changed:\n%s\n%s", before, after)
+	want := []summary{
+		{Name: "alone", Documents: 9, MetadataServers: 1, Stores: []stores.Kind{stores.MetadataServer}},
+		{Name: "cluster", Documents: 5, MetadataServers: 3, Stores: []stores.Kind{stores.MetadataServer, stores.LogServer}},
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("Find() mismatch (-want +got):\n%s", diff)
+	}
+	if diff := cmp.Diff(before, fingerprintFiles(t, root)); diff != "" {
+		t.Errorf("reading changed the files (-before +after):\n%s", diff)
 	}
 }
 
 // fingerprintFiles lists every file under root with its hash, modification time and mode.
-func fingerprintFiles(t testing.TB, root string) []byte {
+func fingerprintFiles(t testing.TB, root string) string {
 	t.Helper()
-	var b bytes.Buffer
+	var b strings.Builder
 	err := fs.WalkDir(os.DirFS(root), ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err
@@ -221,5 +258,5 @@ func fingerprintFiles(t testing.TB, root string) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return b.Bytes()
+	return b.String()
 }

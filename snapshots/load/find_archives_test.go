@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"compress/gzip"
 	"errors"
-	"fmt"
 	"io"
 	"maps"
 	"os"
@@ -17,24 +16,26 @@ import (
 	"testing/fstest"
 	"testing/iotest"
 
+	"github.com/google/go-cmp/cmp"
 	"github.com/klauspost/compress/zstd"
 
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/text"
 )
 
 // makeArchive packs files in the format that the extension of name indicates. For a name without
 // .tar or .zip, files must have one entry.
-func makeArchive(t testing.TB, name string, files map[string]string) string {
+func makeArchive(t testing.TB, name string, files fileTree) string {
 	t.Helper()
-	var text bytes.Buffer
+	var packed bytes.Buffer
 	must := func(err error) {
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	var out io.Writer = &text
+	var out io.Writer = &packed
 	var closers []io.Closer
 	inner := name
 	switch ext := filepath.Ext(name); ext {
@@ -72,347 +73,440 @@ func makeArchive(t testing.TB, name string, files map[string]string) string {
 	for _, closer := range slices.Backward(closers) {
 		must(closer.Close())
 	}
-	return text.String()
+	return packed.String()
 }
 
-func TestFind_InArchives(t *testing.T) {
-	capture := map[string]string{
-		"metadata/nodes_config.json": smallNodes,
-		"metadata/pp_epoch_0.json":   smallEpoch,
-		"restatectl/sql-nodes.json":  queryResult,
-		"notes/x":                    "x",
+// compress returns content in the format of extension, which is ".gz" or ".zst".
+func compress(t testing.TB, extension, content string) string {
+	t.Helper()
+	return makeArchive(t, extension, fileTree{"": content})
+}
+
+// captureAt returns a copy of a small capture under each of the path prefixes.
+func captureAt(prefixes ...string) fileTree {
+	files := make(fileTree)
+	for _, prefix := range prefixes {
+		files[prefix+"metadata/nodes_config.json"] = smallNodes
+		files[prefix+"metadata/pp_epoch_0.json"] = smallEpoch
+		files[prefix+"restatectl/sql-nodes.json"] = queryResult
+		files[prefix+"notes/x"] = "x" // not part of the capture
 	}
-	moved := func(prefix string, files ...map[string]string) map[string]string {
-		all := make(map[string]string)
-		for i, files := range files {
-			for name, text := range files {
-				all[strings.ReplaceAll(prefix, "#", fmt.Sprint(i))+name] = text
-			}
+	return files
+}
+
+// allFiles is how formatCaptures lists the files of a capture from captureAt.
+const allFiles = "metadata/nodes_config.json, metadata/pp_epoch_0.json, restatectl/sql-nodes.json"
+
+// runAndRead is like run. Each capture must also have documents, and a Path that exists on disk.
+func (test findCase) runAndRead(t *testing.T) {
+	t.Helper()
+	for _, c := range test.run(t) {
+		if len(mustRead(t, c).Documents) == 0 {
+			t.Errorf("Read(%s) returned no documents, want some", c.Name)
 		}
-		return all
+		if _, err := os.Stat(c.Path); err != nil {
+			t.Errorf("Path of %s = %s, want an existing path: %v", c.Name, c.Path, err)
+		}
 	}
-	const members = "metadata/nodes_config.json, metadata/pp_epoch_0.json, restatectl/sql-nodes.json"
-	tests := []struct {
-		name       string
-		files      map[string]string
-		paths      string
-		want       string
-		readErrors string
-	}{
-		{
-			"an archive is treated like a directory",
-			map[string]string{
-				"a.tar": makeArchive(t, ".tar", capture),
-				"b.tgz": makeArchive(t, ".tar.gz", capture),
-				"c":     makeArchive(t, ".tar.zst", capture),
-				"d.zip": makeArchive(t, ".zip", capture),
+}
+
+// An archive stands for the only capture in it. Captures are listed as "name: file, file".
+func TestFind_InArchives(t *testing.T) {
+	for name, test := range map[string]findCase{
+		"every format, whatever its extension": {
+			files: fileTree{
+				"a.tar": makeArchive(t, ".tar", captureAt("")),
+				"b.tgz": makeArchive(t, ".tar.gz", captureAt("")),
+				"c":     makeArchive(t, ".tar.zst", captureAt("")),
+				"d.zip": makeArchive(t, ".zip", captureAt("")),
 			},
-			"a.tar b.tgz c d.zip",
-			"a.tar: " + members + "\nb.tgz: " + members + "\nc: " + members + "\nd.zip: " + members, "",
-		}, {
-			"a folder at the top does not matter",
-			map[string]string{
-				"a.tar.gz": makeArchive(t, ".tar.gz", moved("./deep/er/", capture)),
-				"b.zip":    makeArchive(t, ".zip", moved(`win\`, capture)),
+			args:         "a.tar b.tgz c d.zip",
+			wantCaptures: []string{"a.tar: " + allFiles, "b.tgz: " + allFiles, "c: " + allFiles, "d.zip: " + allFiles},
+		},
+		"a folder at the top does not matter": {
+			files: fileTree{
+				"a.tar.gz": makeArchive(t, ".tar.gz", captureAt("./deep/er/")),
+				"b.zip":    makeArchive(t, ".zip", captureAt(`win\`)),
 			},
-			"a.tar.gz b.zip",
-			"a.tar.gz: " + members + "\nb.zip: " + members, "",
-		}, {
-			"an archive of several captures needs a path to one",
-			map[string]string{"a.tar": makeArchive(t, ".tar", moved("#/", capture, capture))},
-			"a.tar a.tar/1 a.tar/1/metadata/nodes_config.json",
-			"1: " + members + "\nnodes_config.json: nodes_config.json",
-			"a.tar: contains 2 captures: name one of them, such as a.tar/0, or all of them: a.tar/...",
-		}, {
-			"an archive can be searched recursively",
-			map[string]string{
-				"a.tar": makeArchive(t, ".tar", moved("x/#/", capture, capture)),
-				"b.tar": makeArchive(t, ".tar", moved("x/", capture)),
+			args:         "a.tar.gz b.zip",
+			wantCaptures: []string{"a.tar.gz: " + allFiles, "b.zip: " + allFiles},
+		},
+		"an archive of several captures needs a path to one": {
+			files:        fileTree{"a.tar": makeArchive(t, ".tar", captureAt("0/", "1/"))},
+			args:         "a.tar a.tar/1 a.tar/1/metadata/nodes_config.json",
+			wantCaptures: []string{"1: " + allFiles, "nodes_config.json: nodes_config.json"},
+			wantErrors: []string{
+				"a.tar: contains 2 captures: name one of them, such as a.tar/0, or all of them: a.tar/...",
 			},
-			"a.tar/... b.tar/...",
-			"b.tar: " + members + "\nx/0: " + members + "\nx/1: " + members, "",
-		}, {
-			"a location is returned once",
-			map[string]string{"a.tar": makeArchive(t, ".tar", moved("x/", capture))},
-			"a.tar ./a.tar/... a.tar/x",
-			"x: " + members, "",
-		}, {
-			"archives are found below a directory",
-			map[string]string{"c/one.tar.gz": makeArchive(t, ".tar.gz", moved("top/", capture)),
-				"c/two.zip": makeArchive(t, ".zip", moved("#/", capture, capture)),
-				"c/plain/n": smallNodes, "c/other.zip": makeArchive(t, ".zip", map[string]string{"x": "y"}),
-				"c/in/out.tar": makeArchive(t, ".tar", map[string]string{"d/in.zip": makeArchive(t, ".zip", capture)})},
-			"c/...",
-			"in/out.tar: " + members + "\none.tar.gz: " + members + "\nplain: n\ntwo.zip/0: " + members + "\ntwo.zip/1: " + members, "",
-		}, {
-			"a path may lead through nested archives",
-			map[string]string{"out.tar": makeArchive(t, ".tar",
-				map[string]string{"d/in.zip": makeArchive(t, ".zip", moved("#/", capture, capture))})},
-			"out.tar/d/in.zip/1",
-			"1: " + members, "",
-		}, {
-			"a compressed file is a file",
-			map[string]string{"n.json.gz": makeArchive(t, ".gz", map[string]string{"": smallNodes})},
-			"n.json.gz",
-			"n.json.gz: n.json", "",
-		}, {
-			"a compressed file needs no extension",
-			map[string]string{"x": makeArchive(t, ".zst", map[string]string{"": smallNodes})},
-			"x",
-			"x: x", "",
-		}, {
-			"compressed files and archives belong to a capture like files and directories",
-			map[string]string{"c/nodes_config.json.gz": makeArchive(t, ".gz", map[string]string{"": smallNodes}),
-				"c/metadata.tar.gz": makeArchive(t, ".tar.gz", map[string]string{"e": smallEpoch}),
-				"c/config/all.zip":  makeArchive(t, ".zip", map[string]string{"n1.toml": "x"}),
-				"c/more.zip":        makeArchive(t, ".zip", map[string]string{"e": smallEpoch})},
-			"c",
-			"c: config/all.zip/n1.toml, metadata.tar.gz/e, nodes_config.json", "",
-		}, {
-			"unusable paths are reported",
-			map[string]string{
+		},
+		"a path may lead through nested archives": {
+			files: fileTree{
+				"out.tar": makeArchive(t, ".tar", fileTree{"d/in.zip": makeArchive(t, ".zip", captureAt("0/", "1/"))}),
+			},
+			args:         "out.tar/d/in.zip/1",
+			wantCaptures: []string{"1: " + allFiles},
+		},
+	} {
+		t.Run(name, test.runAndRead)
+	}
+}
+
+// The only capture in an archive is named after the archive, and each of several after its folder.
+// Captures are listed as "name: file, file".
+func TestFind_SearchesArchivesRecursively(t *testing.T) {
+	for name, test := range map[string]findCase{
+		"archives as arguments": {
+			files: fileTree{
+				"a.tar": makeArchive(t, ".tar", captureAt("x/0/", "x/1/")),
+				"b.tar": makeArchive(t, ".tar", captureAt("x/")),
+			},
+			args:         "a.tar/... b.tar/...",
+			wantCaptures: []string{"b.tar: " + allFiles, "x/0: " + allFiles, "x/1: " + allFiles},
+		},
+		"a location is returned once": {
+			files:        fileTree{"a.tar": makeArchive(t, ".tar", captureAt("x/"))},
+			args:         "a.tar ./a.tar/... a.tar/x",
+			wantCaptures: []string{"x: " + allFiles},
+		},
+		"archives below a directory": {
+			files: fileTree{
+				"c/in/out.tar": makeArchive(t, ".tar", fileTree{"d/in.zip": makeArchive(t, ".zip", captureAt(""))}),
+				"c/one.tar.gz": makeArchive(t, ".tar.gz", captureAt("top/")),
+				"c/other.zip":  makeArchive(t, ".zip", fileTree{"x": "y"}),
+				"c/plain/n":    smallNodes,
+				"c/two.zip":    makeArchive(t, ".zip", captureAt("0/", "1/")),
+			},
+			args: "c/...",
+			wantCaptures: []string{
+				"in/out.tar: " + allFiles, "one.tar.gz: " + allFiles, "plain: n",
+				"two.zip/0: " + allFiles, "two.zip/1: " + allFiles,
+			},
+		},
+	} {
+		t.Run(name, test.runAndRead)
+	}
+}
+
+// A compressed file appears without its extension. Captures are listed as "name: file, file".
+func TestFind_CompressedFiles(t *testing.T) {
+	for name, test := range map[string]findCase{
+		"a compressed file is a file": {
+			files:        fileTree{"n.json.gz": compress(t, ".gz", smallNodes)},
+			args:         "n.json.gz",
+			wantCaptures: []string{"n.json.gz: n.json"},
+		},
+		"a compressed file needs no extension": {
+			files:        fileTree{"x": compress(t, ".zst", smallNodes)},
+			args:         "x",
+			wantCaptures: []string{"x: x"},
+		},
+		"compressed files and archives belong to a capture like files and directories": {
+			files: fileTree{
+				"c/nodes_config.json.gz": compress(t, ".gz", smallNodes),
+				"c/metadata.tar.gz":      makeArchive(t, ".tar.gz", fileTree{"e": smallEpoch}),
+				"c/config/all.zip":       makeArchive(t, ".zip", fileTree{"n1.toml": "x"}),
+				"c/more.zip":             makeArchive(t, ".zip", fileTree{"e": smallEpoch}), // may be another capture
+			},
+			args:         "c",
+			wantCaptures: []string{"c: config/all.zip/n1.toml, metadata.tar.gz/e, nodes_config.json"},
+		},
+	} {
+		t.Run(name, test.runAndRead)
+	}
+}
+
+// xzSignature begins a file that is compressed with xz, which is not supported.
+const xzSignature = "\xfd7zXZ\x00"
+
+func TestFind_ReportsUnusableArchives(t *testing.T) {
+	for name, test := range map[string]findCase{
+		"unusable paths beside a usable one": {
+			files: fileTree{
 				"text":  "hello",
 				"c/n":   smallNodes,
-				"x.xz":  "\xfd7zXZ\x00",
-				"a.zip": makeArchive(t, ".zip", map[string]string{"x": "y"}),
-				"e.tar": makeArchive(t, ".tar", map[string]string{"n": smallNodes}),
+				"x.xz":  xzSignature,
+				"a.zip": makeArchive(t, ".zip", fileTree{"x": "y"}),
+				"e.tar": makeArchive(t, ".tar", fileTree{"n": smallNodes}),
 			},
-			"text/... text/x c/n/... x.xz a.zip e.tar/none e.tar/n/... e.tar",
-			"e.tar: n", `text/...: neither a directory nor an archive
-text/x: neither a directory nor an archive
-c/n/...: neither a directory nor an archive
-x.xz: compressed with xz, which is not supported: extract the file first
-a.zip: contains no Restate metadata` + pathHint + `
-e.tar/none: file does not exist
-e.tar/n/...: neither a directory nor an archive`,
-		}, {
-			"an unreadable archive reports the reason",
-			map[string]string{
-				"a.tar.gz": makeArchive(t, ".tar.gz", map[string]string{"x": strings.Repeat("text", 9999)})[:100],
-				"c/b.zip":  makeArchive(t, ".zip", moved("long/", capture))[:20],
+			args:         "text/... text/x c/n/... x.xz a.zip e.tar/none e.tar/n/... e.tar",
+			wantCaptures: []string{"e.tar: n"},
+			wantErrors: []string{
+				"text/...: neither a directory nor an archive",
+				"text/x: neither a directory nor an archive",
+				"c/n/...: neither a directory nor an archive",
+				"x.xz: compressed with xz, which is not supported: extract the file first",
+				"a.zip: contains no Restate metadata" + exportHintOfFind,
+				"e.tar/none: file does not exist",
+				"e.tar/n/...: neither a directory nor an archive",
 			},
-			"a.tar.gz c/...",
-			"", `a.tar.gz: contains no Restate metadata: the archive is truncated
-c/b.zip: the zip archive has no central directory: it is truncated or damaged`,
 		},
-	}
-	for _, test := range tests {
-		t.Run(test.name, func(t *testing.T) {
-			chdirToTempTree(t, test.files)
-			paths := strings.Fields(test.paths)
-			captures, err := load.Find(paths...)
-			if got := formatCaptures(captures); got != test.want {
-				t.Errorf("found\n%s\nwant\n%s", got, test.want)
-			}
-			if got := fmt.Sprint(err); got != test.readErrors && (err != nil || test.readErrors != "") {
-				t.Errorf("problems\n%s\nwant\n%s", got, test.readErrors)
-			}
-			for _, c := range captures {
-				if s, err := load.Read(c); err != nil || len(s.Documents) == 0 {
-					t.Errorf("%s: %v", c.Name, err)
-				}
-				if _, err := os.Stat(c.Path); err != nil {
-					t.Errorf("%s: its path is %s: %v", c.Name, c.Path, err)
-				}
-			}
-			slices.Reverse(paths)
-			again, _ := load.Find(paths...)
-			if got := formatCaptures(again); got != test.want {
-				t.Errorf("in reverse order found\n%s\nwant\n%s", got, test.want)
-			}
-		})
+		"truncated archives": {
+			files: fileTree{
+				"a.tar.gz": makeArchive(t, ".tar.gz", fileTree{"x": strings.Repeat("text", 9999)})[:100],
+				"c/b.zip":  makeArchive(t, ".zip", captureAt("long/"))[:20],
+			},
+			args: "a.tar.gz c/...",
+			wantErrors: []string{
+				"a.tar.gz: contains no Restate metadata: the archive is truncated",
+				"c/b.zip: the zip archive has no central directory: it is truncated or damaged",
+			},
+		},
+	} {
+		t.Run(name, test.runAndRead)
 	}
 }
 
 // A compressed document is decompressed on reading even if it has the extension of a text file.
 func TestRead_DecompressesFilesWithoutExtension(t *testing.T) {
-	packed := makeArchive(t, ".gz", map[string]string{"": smallNodes})
-	chdirToTempTree(t, map[string]string{"c/metadata/nodes_config.json": packed, "c/metadata/pp_epoch_0.json": packed[:20]})
-	captures, err := load.Find("c")
+	compressed := compress(t, ".gz", smallNodes)
+	truncated := compressed[:20]
+	chdirToTempTree(t, fileTree{"c/metadata/nodes_config.json": compressed, "c/metadata/pp_epoch_0.json": truncated})
+	s := mustOpen(t, "c")
+
+	source := nodesOf(t, s).Document.Source
+	if source.Size != int64(len(smallNodes)) {
+		t.Errorf("Size = %d, want the uncompressed %d", source.Size, len(smallNodes))
+	}
+	if got := hashOf(t, source); len(got) != 64 {
+		t.Errorf("SHA256() = %q, want 64 digits", got)
+	}
+	const wantGap = "pp_epoch_0 (metadata/pp_epoch_0.json): truncated in the middle of a value"
+	if gaps := sourceGaps(s); !slices.Contains(gaps, wantGap) {
+		t.Errorf("the files have the gaps %q, want %q among them", gaps, wantGap)
+	}
+}
+
+// hashOf returns the SHA-256 of source in hexadecimal. It fails the test on an error.
+func hashOf(t *testing.T, source *text.Source) string {
+	t.Helper()
+	hash, err := source.SHA256()
 	if err != nil {
-		t.Fatal(err)
+		t.Fatalf("SHA256() of %s failed: %v", source.Name, err)
 	}
-	s, err := load.Read(captures[0])
-	if err != nil || s.Nodes == nil || s.Nodes.Document.Source.Size != int64(len(smallNodes)) {
-		t.Fatal(s, err)
-	}
-	if hash, err := s.Nodes.Document.Source.SHA256(); err != nil || len(hash) != 64 {
-		t.Error(hash, err)
-	}
-	if got := sourceGaps(s); !slices.Contains(got, "pp_epoch_0 (metadata/pp_epoch_0.json): truncated in the middle of a value") {
-		t.Errorf("gaps: %q", got)
-	}
-	twice := makeArchive(t, ".gz", map[string]string{"": packed})
-	if s, err := load.ReadFS("x", fstest.MapFS{"x.json": {Data: []byte(twice)}}, "x.json"); err == nil {
-		t.Errorf("read %v", s.Documents)
+	return hash
+}
+
+func TestRead_DecompressesOnlyOnce(t *testing.T) {
+	compressedTwice := compress(t, ".gz", compress(t, ".gz", smallNodes))
+	if s, err := load.ReadFS("x", newMapFS(fileTree{"x.json": compressedTwice}), "x.json"); err == nil {
+		t.Errorf("ReadFS() returned %d documents, want an error", len(s.Documents))
 	}
 }
 
 // A read error with an archive is a gap only in the captures that it affects.
 func TestRead_DamagedArchiveIsGap(t *testing.T) {
-	files := map[string]string{
+	capturesAAndB := makeArchive(t, ".tar", fileTree{
 		"a/metadata/nodes_config.json": smallNodes,
 		"b/metadata/nodes_config.json": smallNodes,
 		"b/metadata/pp_epoch_0.json":   smallEpoch,
 		"b/x":                          strings.Repeat("x", 2000),
-	}
-	whole := makeArchive(t, ".tar", files)
-	chdirToTempTree(t, map[string]string{"cut.tar": whole[:len(whole)-2500],
-		"d/one.json.gz":                 makeArchive(t, ".gz", map[string]string{"": smallNodes}),
-		"d/metadata/pp_epoch_0.json.gz": makeArchive(t, ".gz", map[string]string{"": smallEpoch})[:40],
-		"d/other.tar":                   whole[:len(whole)-2500]})
-	captures, err := load.Find("cut.tar/...", "d")
-	if err != nil {
-		t.Fatal(err)
+	})
+	truncated := capturesAAndB[:len(capturesAAndB)-2500] // ends within b/x
+	chdirToTempTree(t, fileTree{
+		"cut.tar":                       truncated,
+		"d/one.json.gz":                 compress(t, ".gz", smallNodes),
+		"d/metadata/pp_epoch_0.json.gz": compress(t, ".gz", smallEpoch)[:40],
+		"d/other.tar":                   truncated, // not part of d, so its damage is not reported
+	})
+
+	got := make(map[string][]string)
+	for _, c := range mustFind(t, "cut.tar/...", "d") {
+		got[c.Name] = sourceGaps(mustRead(t, c))
 	}
 	want := map[string][]string{
 		"a": {"cut.tar: the archive is truncated"},
-		"b": {"cut.tar: the archive is truncated",
-			"x: only 572 of 2000 bytes can be read: the archive is truncated"},
-		"d": {"pp_epoch_0 (metadata/pp_epoch_0.json): truncated in the middle of a value",
+		"b": {"cut.tar: the archive is truncated", "x: only 572 of 2000 bytes can be read: the archive is truncated"},
+		"d": {
+			"pp_epoch_0 (metadata/pp_epoch_0.json): truncated in the middle of a value",
 			"pp_epoch_0 (metadata/pp_epoch_0.json): the archive is truncated",
-			"other.tar: may be a separate capture: pass it as an argument of its own"},
+			"other.tar: may be a separate capture: pass it as an argument of its own",
+		},
 	}
-	for _, c := range captures {
-		s, err := load.Read(c)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := sourceGaps(s); !slices.Equal(got, want[c.Name]) {
-			t.Errorf("%s: gaps %q, want %q", c.Name, got, want[c.Name])
-		}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("gaps by capture mismatch (-want +got):\n%s", diff)
 	}
 }
 
-// A source in an archive can be opened repeatedly and at any offset, and has the size and hash of
-// the uncompressed member.
+// A document in an archive has the content, the size and the hash of the plain file.
 func TestSource_InArchive(t *testing.T) {
-	name := testpath.Captures("exports/healthy-3node-1.7.12/metadata/bifrost_config.json")
-	document := readFixture(t, name)
-	files := map[string]string{"c/metadata/bifrost_config.json": string(document)}
-	plain, err := load.ReadFS("c", fstest.MapFS{"f": {Data: document}}, "f")
-	if err != nil {
-		t.Fatal(err)
-	}
-	want := slices.Collect(plain.Logs.All())
-	hash, _ := plain.Logs.Document.Source.SHA256()
-	for _, form := range []string{"x.tar", "x.tar.gz", "x.tar.zst", "x.zip", "y.tar"} {
-		content := makeArchive(t, form, files)
-		if form == "y.tar" {
-			content = makeArchive(t, form, map[string]string{"x.zip": makeArchive(t, ".zip", files)})
-		}
-		if err := os.WriteFile(filepath.Join(t.TempDir(), form), []byte(content), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		captures, err := load.Loader{Stdin: strings.NewReader(content)}.Find("-")
-		if err != nil || len(captures) != 1 {
-			t.Fatal(form, err)
-		}
-		s, err := load.Read(captures[0])
-		if err != nil {
-			t.Fatal(form, err)
-		}
-		source := s.Logs.Document.Source
-		if got := slices.Collect(s.Logs.All()); len(got) != len(want) || !s.IsFullyCaptured(documents.BifrostConfig) {
-			t.Errorf("%s: %s: %d logs, want %d; gaps %v", name, form, len(got), len(want), s.Gaps)
-		}
-		if found, err := source.SHA256(); err != nil || found != hash || source.Size != int64(len(document)) ||
-			source.Name != "metadata/bifrost_config.json" {
-			t.Errorf("%s: %s: %s has %d bytes and the hash %s, %v", name, form, source.Name, source.Size, found, err)
-		}
+	const name = "metadata/bifrost_config.json"
+	document := readFixture(t, testpath.Captures("exports/healthy-3node-1.7.12/"+name))
+	plain := mustReadAll(t, fstest.MapFS{"f": {Data: document}}).Logs
+	files := fileTree{"c/" + name: string(document)}
+	for format, archive := range map[string]string{
+		"tar":        makeArchive(t, ".tar", files),
+		"tar.gz":     makeArchive(t, ".tar.gz", files),
+		"tar.zst":    makeArchive(t, ".tar.zst", files),
+		"zip":        makeArchive(t, ".zip", files),
+		"zip in tar": makeArchive(t, ".tar", fileTree{"x.zip": makeArchive(t, ".zip", files)}),
+	} {
+		t.Run(format, func(t *testing.T) {
+			found, err := load.Loader{Stdin: strings.NewReader(archive)}.FindOne("-")
+			if err != nil {
+				t.Fatalf("FindOne(-) failed: %v", err)
+			}
+			s := mustRead(t, found)
+			if !s.IsFullyCaptured(documents.BifrostConfig) {
+				t.Fatalf("IsFullyCaptured(BifrostConfig) = false with the gaps %v, want true", s.Gaps)
+			}
+			if got, want := s.Logs.Len(), plain.Len(); got != want {
+				t.Errorf("Logs.Len() = %d, want %d", got, want)
+			}
+			source := s.Logs.Document.Source
+			if source.Name != name {
+				t.Errorf("Name = %s, want %s", source.Name, name)
+			}
+			if source.Size != int64(len(document)) {
+				t.Errorf("Size = %d, want %d", source.Size, len(document))
+			}
+			if got, want := hashOf(t, source), hashOf(t, plain.Document.Source); got != want {
+				t.Errorf("SHA256() = %s, want %s", got, want)
+			}
+		})
 	}
 }
 
-func TestFindWithStdin(t *testing.T) {
-	files := map[string]string{"metadata/nodes_config.json": smallNodes, "metadata/pp_epoch_0.json": smallEpoch}
-	chdirToTempTree(t, map[string]string{"file": "##" + smallNodes, "dir/x": ""})
-	file, err := os.Open("file")
+// openFile opens a file or a directory until the end of the test.
+func openFile(t *testing.T, name string) *os.File {
+	t.Helper()
+	file, err := os.Open(name)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer file.Close()
-	if _, err := file.Seek(2, io.SeekStart); err != nil {
+	t.Cleanup(func() { _ = file.Close() })
+	return file
+}
+
+// The path "-" is standard input, which is read like a file called "stdin".
+func TestFind_ReadsStdin(t *testing.T) {
+	chdirToTempTree(t, fileTree{"file": "##" + smallNodes})
+	partlyReadFile := openFile(t, "file")
+	if _, err := partlyReadFile.Seek(int64(len("##")), io.SeekStart); err != nil {
 		t.Fatal(err)
 	}
-	dir, err := os.Open("dir")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer dir.Close()
+	// Without a file name, the epoch belongs to no partition, so it does not count as a document.
+	threeObjects := smallNodes + "\n" + smallEpoch + `{"version":3,"num_partitions":1,"partitions":[]}`
+	oneCapture := makeArchive(t, ".tar.gz",
+		fileTree{"metadata/nodes_config.json": smallNodes, "metadata/pp_epoch_0.json": smallEpoch})
+	twoCaptures := makeArchive(t, ".zip", fileTree{"a/n": smallNodes, "b/n": smallNodes})
+
 	for name, test := range map[string]struct {
-		in      io.Reader
-		paths   string
-		want    string
-		docs    int
-		readErr string
+		stdin         io.Reader
+		path          string
+		wantCaptures  []string // each as "name: file, file"
+		wantDocuments int      // in each capture
 	}{
-		"a document": {strings.NewReader(smallNodes), "-", "stdin: stdin", 1, ""},
-		"documents": {iotest.OneByteReader(strings.NewReader(smallNodes + "\n" + smallEpoch +
-			`{"version":3,"num_partitions":1,"partitions":[]}`)), "-", "stdin: stdin", 2, ""},
-		"a file from somewhere": {file, "-", "stdin: stdin", 1, ""},
-		"an archive": {strings.NewReader(makeArchive(t, ".tar.gz", files)), "-",
-			"stdin: metadata/nodes_config.json, metadata/pp_epoch_0.json", 2, ""},
-		"all of an archive": {strings.NewReader(makeArchive(t, ".zip",
-			map[string]string{"a/n": smallNodes, "b/n": smallNodes})), "-/...", "a: n\nb: n", 1, ""},
-		"one of an archive": {strings.NewReader(makeArchive(t, ".zip",
-			map[string]string{"a/n": smallNodes, "b/n": smallNodes})), "-/b", "b: n", 1, ""},
-		"several in an archive": {strings.NewReader(makeArchive(t, ".zip",
-			map[string]string{"a/n": smallNodes, "b/n": smallNodes})), "-", "", 0,
-			"-: contains 2 captures: name one of them, such as -/a, or all of them: -/..."},
-		"a compressed document": {strings.NewReader(makeArchive(t, ".zst", map[string]string{"": smallNodes})), "-", "stdin: stdin", 1, ""},
-		"a directory":           {dir, "-", "", 0, "-: is a directory"},
-		"a broken pipe":         {iotest.ErrReader(errors.New("broken")), "-", "", 0, "-: broken"},
-		"twice":                 {strings.NewReader(smallNodes), "- -", "stdin: stdin", 1, "-: no such file or directory"},
+		"a document":         {strings.NewReader(smallNodes), "-", []string{"stdin: stdin"}, 1},
+		"several documents":  {iotest.OneByteReader(strings.NewReader(threeObjects)), "-", []string{"stdin: stdin"}, 2},
+		"the rest of a file": {partlyReadFile, "-", []string{"stdin: stdin"}, 1},
+		"a compressed file":  {strings.NewReader(compress(t, ".zst", smallNodes)), "-", []string{"stdin: stdin"}, 1},
+		"all of an archive":  {strings.NewReader(twoCaptures), "-/...", []string{"a: n", "b: n"}, 1},
+		"part of an archive": {strings.NewReader(twoCaptures), "-/b", []string{"b: n"}, 1},
+		"an archive": {
+			strings.NewReader(oneCapture), "-", []string{"stdin: metadata/nodes_config.json, metadata/pp_epoch_0.json"}, 2,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			captures, err := load.Loader{Stdin: test.in}.Find(strings.Fields(test.paths)...)
-			if got := formatCaptures(captures); got != test.want {
-				t.Errorf("found %s, want %s", got, test.want)
+			captures, err := load.Loader{Stdin: test.stdin}.Find(test.path)
+			if err != nil {
+				t.Fatalf("Find(%s) failed: %v", test.path, err)
 			}
-			if (test.readErr != "" || err != nil) && fmt.Sprint(err) != test.readErr {
-				t.Errorf("the problem is %v", err)
+			if got := formatCaptures(captures); !slices.Equal(got, test.wantCaptures) {
+				t.Errorf("Find(%s) = %q, want %q", test.path, got, test.wantCaptures)
 			}
 			for _, c := range captures {
-				s, err := load.Read(c)
-				if err != nil || len(s.Documents) != test.docs || c.Path != "" {
-					t.Errorf("%s: %d documents, %v", c.Name, len(s.Documents), err)
+				if c.Path != "" {
+					t.Errorf("Path of %s = %q, want none", c.Name, c.Path)
+				}
+				if got := len(mustRead(t, c).Documents); got != test.wantDocuments {
+					t.Errorf("Read(%s) returned %d documents, want %d", c.Name, got, test.wantDocuments)
 				}
 			}
 		})
+	}
+}
+
+func TestFind_ReportsUnusableStdin(t *testing.T) {
+	for name, test := range map[string]struct {
+		stdin   io.Reader
+		wantErr string
+	}{
+		"a directory":   {openFile(t, t.TempDir()), "-: is a directory"},
+		"a broken pipe": {iotest.ErrReader(errors.New("broken")), "-: broken"},
+		"several captures": {
+			strings.NewReader(makeArchive(t, ".zip", fileTree{"a/n": smallNodes, "b/n": smallNodes})),
+			"-: contains 2 captures: name one of them, such as -/a, or all of them: -/...",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			captures, err := load.Loader{Stdin: test.stdin}.Find("-")
+			if errorText(err) != test.wantErr {
+				t.Errorf("Find(-) error = %v, want %q", err, test.wantErr)
+			}
+			if len(captures) > 0 {
+				t.Errorf("Find(-) = %q, want no captures", formatCaptures(captures))
+			}
+		})
+	}
+}
+
+// A second "-" is an ordinary file name, and does not affect the capture from the first.
+func TestFind_ReadsStdinOnlyOnce(t *testing.T) {
+	captures, err := load.Loader{Stdin: strings.NewReader(smallNodes)}.Find("-", "-")
+	if want := "-: no such file or directory"; errorText(err) != want {
+		t.Errorf("Find(-, -) error = %v, want %q", err, want)
+	}
+	if got, want := formatCaptures(captures), []string{"stdin: stdin"}; !slices.Equal(got, want) {
+		t.Fatalf("Find(-, -) = %q, want %q", got, want)
+	}
+	if got := captures[0].Path; got != "" {
+		t.Errorf("Path = %q, want none", got)
+	}
+	if got := len(mustRead(t, captures[0]).Documents); got != 1 {
+		t.Errorf("Read() returned %d documents, want 1", got)
 	}
 }
 
 // A hint repeats the user's paths, so it is kept separate from the reason, which appears in
 // reports.
 func TestPathError_KeepsHintOutOfReason(t *testing.T) {
-	dir := t.TempDir()
-	two := filepath.Join(dir, "two.zip")
-	must := func(err error) {
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	must(os.WriteFile(two, []byte(makeArchive(t, "x.zip", map[string]string{"a/n": smallNodes, "b/n": smallNodes})), 0o600))
-	must(os.MkdirAll(filepath.Join(dir, "above", "one"), 0o700))
-	must(os.WriteFile(filepath.Join(dir, "above", "one", "nodes_config.json"), []byte(smallNodes), 0o600))
-	for given, want := range map[string]string{
-		two:                         "contains 2 captures",
-		filepath.Join(dir, "above"): "is not a capture, but has captures below it",
+	chdirToTempTree(t, fileTree{
+		"two.zip":                     makeArchive(t, ".zip", fileTree{"a/n": smallNodes, "b/n": smallNodes}),
+		"above/one/nodes_config.json": smallNodes,
+	})
+	for name, wantReason := range map[string]string{
+		"two.zip": "contains 2 captures",
+		"above":   "is not a capture, but has captures below it",
 	} {
-		_, err := load.Find(given)
-		pathErr := (*load.PathError)(nil)
-		if !errors.As(err, &pathErr) || pathErr.Err.Error() != want || !strings.Contains(pathErr.Hint, given) ||
-			err.Error() != given+": "+want+": "+pathErr.Hint {
-			t.Errorf("%s: %v", given, err)
-		}
+		t.Run(name, func(t *testing.T) {
+			path, err := filepath.Abs(name)
+			if err != nil {
+				t.Fatal(err)
+			}
+			_, err = load.Find(path)
+			pathErr, ok := errors.AsType[*load.PathError](err)
+			if !ok {
+				t.Fatalf("Find(%s) error = %v, want a *PathError", path, err)
+			}
+			if got := pathErr.Err.Error(); got != wantReason {
+				t.Errorf("Err = %q, want %q", got, wantReason)
+			}
+			if !strings.Contains(pathErr.Hint, path) {
+				t.Errorf("Hint = %q, want it to contain %s", pathErr.Hint, path)
+			}
+			if got, want := err.Error(), path+": "+wantReason+": "+pathErr.Hint; got != want {
+				t.Errorf("Error() = %q, want %q", got, want)
+			}
+		})
 	}
 }
 
 func TestReadStream_RefusesInputBeyondLimit(t *testing.T) {
 	const limit = 1 << 20
-	for size, wantError := range map[int]bool{limit: false, limit + 1: true} {
-		if _, err := load.ReadStream("stdin", bytes.NewReader(make([]byte, size)), limit); (err != nil) != wantError {
-			t.Errorf("%d bytes: the error is %v", size, err)
-		}
+	if _, err := load.ReadStream("stdin", bytes.NewReader(make([]byte, limit)), limit); err != nil {
+		t.Errorf("ReadStream(input at the limit) failed: %v", err)
+	}
+	if _, err := load.ReadStream("stdin", bytes.NewReader(make([]byte, limit+1)), limit); err == nil {
+		t.Error("ReadStream(one byte more) succeeded, want an error")
 	}
 }

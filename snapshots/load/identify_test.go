@@ -8,7 +8,9 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-func TestIsEvidence_TellsTablesFromReports(t *testing.T) {
+// The output of restatectl and of the capture script is evidence. The reports of restate-lint are
+// not, even if they look similar.
+func TestIsEvidence_DistinguishesTablesFromReports(t *testing.T) {
 	dir := t.TempDir()
 	for name, test := range map[string]struct {
 		content string
@@ -22,12 +24,14 @@ func TestIsEvidence_TellsTablesFromReports(t *testing.T) {
 		"describe.txt":   {"NODE  NAME  CLASS       GEN\nN1    n1    registered  2\n", false},
 		"gitlab.json":    {"[]\n", false},
 	} {
-		path := filepath.Join(dir, name)
-		if err := os.WriteFile(path, []byte(test.content), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		if got := load.IsEvidence(path); got != test.want {
-			t.Errorf("%s: got %t, want %t", name, got, test.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			path := filepath.Join(dir, name)
+			if err := os.WriteFile(path, []byte(test.content), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			if got := load.IsEvidence(path); got != test.want {
+				t.Errorf("IsEvidence(%s) = %t, want %t", name, got, test.want)
+			}
+		})
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"maps"
 	"slices"
 	"testing"
-	"testing/fstest"
 
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
@@ -13,18 +12,16 @@ import (
 
 // readTexts reads files, given by name, as one capture. It need not have a document.
 func readTexts(files map[string]string) *evidence.Capture {
-	fsys := make(fstest.MapFS)
-	for name, content := range files {
-		fsys[name] = &fstest.MapFile{Data: []byte(content)}
-	}
 	names := slices.Sorted(maps.Keys(files))
 	slices.Reverse(names) // capture.json need not be the first
-	capture, _ := load.ReadFS("test", fsys, names...)
+	capture, _ := load.ReadFS("test", newMapFS(files), names...)
 	return capture
 }
 
+// The capture script records its requests in capture.json. A file that is named like its output,
+// but has no successful request, is left over from an earlier capture in the same directory.
 func TestRead_SkipsFilesOfEarlierCapture(t *testing.T) {
-	const script = `"restatectl_version": "restatectl 1.8.1",`
+	const script = `"restatectl_version": "restatectl 1.8.1",` // shows that the script wrote the record
 	const asked = `"asked": [
 		{"command": "restatectl status", "exit": 0},
 		{"command": "restatectl sql --json SELECT * FROM partitions", "exit": 0},
@@ -34,10 +31,10 @@ func TestRead_SkipsFilesOfEarlierCapture(t *testing.T) {
 		{"command": "restatectl sql --json SELECT 'N1' AS sampled_by, 2 AS sample, now()", "exit": 0, "through": "N1"},
 		{"command": "tail -c 2000000 /a.log", "exit": 1, "file": "logs/a.log"}]`
 	for _, test := range []struct {
-		name, fields, file string
-		isSkipped          bool
+		name, recordFields, file string
+		wantSkipped              bool
 	}{
-		{"answered", script, "restatectl/status.txt", false},
+		{"succeeded", script, "restatectl/status.txt", false},
 		{"failed", script, "restatectl/sql-logs.json", true},
 		{"not requested", script, "metadata/pp_epoch_7.json", true},
 		{"failed after a probe", script, "metadata/nodes_config.json", true},
@@ -50,45 +47,68 @@ func TestRead_SkipsFilesOfEarlierCapture(t *testing.T) {
 		{"added document", script, "nodes_config.json", false},
 		{"handwritten record", "", "metadata/pp_epoch_7.json", false},
 	} {
-		record := `{"captured_at": "2026-12-01T10:00:00Z",` + test.fields + asked + "}"
-		gaps := readTexts(map[string]string{"capture.json": record, test.file: "[]\n"}).Gaps
-		isSkipped := slices.ContainsFunc(gaps, func(gap documents.Gap) bool { return gap.Cause == documents.Skipped })
-		if isSkipped != test.isSkipped {
-			t.Errorf("%s: the gaps are %v", test.name, gaps)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			record := `{"captured_at": "2026-12-01T10:00:00Z",` + test.recordFields + asked + "}"
+			gaps := readTexts(fileTree{"capture.json": record, test.file: "[]\n"}).Gaps
+			skipped := slices.ContainsFunc(gaps, func(gap documents.Gap) bool { return gap.Cause == documents.Skipped })
+			if skipped != test.wantSkipped {
+				t.Errorf("Read() skipped %s: %t, want %t; gaps: %v", test.file, skipped, test.wantSkipped, gaps)
+			}
+		})
 	}
 }
 
 func TestRead_TakesClusterNameFromCaptureRecord(t *testing.T) {
 	record := `{"captured_at": "2026-12-01T10:00:00Z", "cluster_name": "prod"}`
-	if name := readTexts(map[string]string{"capture.json": record}).Origin.ClusterName; name != "prod" {
-		t.Errorf("the name is %q, want %q", name, "prod")
+	if name := readTexts(fileTree{"capture.json": record}).Origin.ClusterName; name != "prod" {
+		t.Errorf("Origin.ClusterName = %q, want %q", name, "prod")
 	}
 }
 
+// Two outputs of `restatectl status` conflict if they differ in which nodes are down. Only one is
+// used: that of the capture script, or else the later one, as the uptime of N1 shows.
 func TestRead_UsesOneStatus(t *testing.T) {
 	status := func(uptimeOfN1, uptimeOfN2 string) string {
 		return "NODE-ID  UPTIME\nN1:1     " + uptimeOfN1 + "\nN2       " + uptimeOfN2 + "\n\n"
 	}
-	type files = map[string]string
-	up, down := status("2h", "1h"), status("2h", "offline")
-	for _, test := range []struct {
-		name            string
-		files           files
-		conflicts, down int
+	upAt2h, downAt2h := status("2h", "1h"), status("2h", "offline")
+	for name, test := range map[string]struct {
+		files                   fileTree
+		wantConflicts, wantDown int
 	}{
-		{"no change", files{"a.txt": up, "b.txt": status("3h", "2h")}, 0, 0},
-		{"stopped later", files{"a.txt": up, "b.txt": status("3h", "offline")}, 1, 1},
-		{"started later", files{"a.txt": up, "b.txt": status("1h", "offline")}, 1, 0},
-		{"unknown order", files{"a.txt": down, "b.txt": up}, 1, 1},
-		{"one terminal session", files{"a.txt": down + up}, 1, 0},
-		{"beside the script's", files{"capture.json": `{"captured_at": ""}`, "restatectl/status.txt": down,
-			"a.txt": status("3h", "1s")}, 1, 1},
+		"no change": {
+			files: fileTree{"a.txt": upAt2h, "b.txt": status("3h", "2h")}, wantConflicts: 0, wantDown: 0,
+		},
+		"N2 stopped later": {
+			files: fileTree{"a.txt": upAt2h, "b.txt": status("3h", "offline")}, wantConflicts: 1, wantDown: 1,
+		},
+		"N2 started later": {
+			files: fileTree{"a.txt": upAt2h, "b.txt": status("1h", "offline")}, wantConflicts: 1, wantDown: 0,
+		},
+		"unknown order": {
+			files: fileTree{"a.txt": downAt2h, "b.txt": upAt2h}, wantConflicts: 1, wantDown: 1,
+		},
+		"the last in one file counts": {
+			files: fileTree{"a.txt": downAt2h + upAt2h}, wantConflicts: 1, wantDown: 0,
+		},
+		"the output of the script counts": {
+			files: fileTree{
+				"capture.json": `{"captured_at": ""}`, "restatectl/status.txt": downAt2h, "a.txt": status("3h", "1s"),
+			},
+			wantConflicts: 1, wantDown: 1,
+		},
 	} {
-		capture := readTexts(test.files)
-		conflicts, down := len(capture.StatusConflicts), len(capture.ReportedDown())
-		if conflicts != test.conflicts || down != test.down || capture.Origin.HasStatusConflict != (conflicts > 0) {
-			t.Errorf("%s: %d conflicts, and %d nodes are down", test.name, conflicts, down)
-		}
+		t.Run(name, func(t *testing.T) {
+			capture := readTexts(test.files)
+			if got := len(capture.StatusConflicts); got != test.wantConflicts {
+				t.Errorf("the capture has %d conflicts, want %d", got, test.wantConflicts)
+			}
+			if got, want := capture.Origin.HasStatusConflict, test.wantConflicts > 0; got != want {
+				t.Errorf("HasStatusConflict = %t, want %t", got, want)
+			}
+			if got := capture.ReportedDown(); len(got) != test.wantDown {
+				t.Errorf("ReportedDown() = %v, want %d nodes", got, test.wantDown)
+			}
+		})
 	}
 }

@@ -12,22 +12,20 @@ import (
 
 // Opening a named pipe would block, so one that is named like a document becomes a gap.
 func TestFind_DoesNotOpenNamedPipes(t *testing.T) {
-	chdirToTempTree(t, map[string]string{"c/metadata/partition_table.json": "{}"})
+	chdirToTempTree(t, fileTree{"c/metadata/partition_table.json": "{}"})
 	for _, pipe := range []string{"c/metadata/nodes_config.json", "c/metadata/pipe", "c/pp_epoch_0"} {
 		if err := syscall.Mkfifo(pipe, 0o600); err != nil {
 			t.Skip(err)
 		}
 	}
-	captures, err := load.Find("c/...")
+	capture := mustFindOne(t, "c/...")
 	want := []string{"metadata/nodes_config.json", "metadata/partition_table.json", "pp_epoch_0"}
-	if err != nil || len(captures) != 1 {
-		t.Fatal(err, captures)
+	if got := slices.Sorted(slices.Values(capture.Files)); !slices.Equal(got, want) {
+		t.Errorf("Find() returned the files %q, want %q", got, want)
 	}
-	if got := slices.Sorted(slices.Values(captures[0].Files)); !slices.Equal(got, want) {
-		t.Errorf("the files are %q, want %q", got, want)
-	}
-	s, _ := load.Read(captures[0])
-	if got := sourceGaps(s); !slices.Contains(got, "nodes_config (metadata/nodes_config.json): not a regular file") {
-		t.Errorf("gaps: %q", got)
+	s, _ := load.Read(capture) // fails for lack of a document, but returns the gaps
+	const wantGap = "nodes_config (metadata/nodes_config.json): not a regular file"
+	if gaps := sourceGaps(s); !slices.Contains(gaps, wantGap) {
+		t.Errorf("Read() has the gaps %q, want %q among them", gaps, wantGap)
 	}
 }

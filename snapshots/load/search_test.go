@@ -11,11 +11,18 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/google/go-cmp/cmp"
+
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
 )
 
-const lfsPointer = "version https://git-lfs.github.com/spec/v1\noid sha256:4d7a214614ab2935c943f9e0ff69d22eadbb8f32b1258daaa5e2ca24d17e2393\nsize 12345\n"
+// lfsPointer is what a checkout without Git LFS has in place of a large file.
+const lfsPointer = "version https://git-lfs.github.com/spec/v1\n" +
+	"oid sha256:4d7a214614ab2935c943f9e0ff69d22eadbb8f32b1258daaa5e2ca24d17e2393\nsize 12345\n"
 
+// symlink creates the link name, which points to target. It skips the test if that is impossible.
 func symlink(t *testing.T, target, name string) {
 	t.Helper()
 	if err := os.Symlink(target, name); err != nil {
@@ -23,120 +30,173 @@ func symlink(t *testing.T, target, name string) {
 	}
 }
 
+// aroundStaging lists directories above, beside, at and below the capture c/staging.
+var aroundStaging = []string{"c", "c/eu/west", "c/staging", "c/staging/old"}
+
+func captureNames(captures []load.Capture) []string {
+	return lists.Map(captures, func(c load.Capture) string { return c.Name })
+}
+
+// A search must not silently omit a cluster. Wherever an unreadable file lies, Find reports it, and
+// still returns the readable capture "staging".
 func TestFind_ReportsWhatMayBeCaptureButIsUnreadable(t *testing.T) {
-	const xz = "\xfd7zXZ\x00"
-	nested := makeArchive(t, ".zip", map[string]string{"n": smallNodes})
+	tripleZip := makeArchive(t, ".zip", fileTree{"n": smallNodes})
 	for range 2 {
-		nested = makeArchive(t, ".zip", map[string]string{"inner.zip": nested})
+		tripleZip = makeArchive(t, ".zip", fileTree{"inner.zip": tripleZip})
 	}
-	for _, c := range []struct{ name, content, reason string }{
-		{"restate-status-prod.json.zst", lfsPointer, "Git LFS pointer"},
-		{"prod", lfsPointer, "Git LFS pointer"},
-		{"prod.json", lfsPointer, "Git LFS pointer"},
-		{"prod.tar.gz", lfsPointer, "Git LFS pointer"},
-		{"CURRENT", lfsPointer, "Git LFS pointer"},
-		{"prod.zip", makeArchive(t, ".zip", map[string]string{"snapshot.db": lfsPointer}), "Git LFS pointer"},
-		{"prod.tar.xz", xz, "xz"},
-		{"prod.tar", "", "empty or damaged"},
-		{"prod.json.zst", "", "empty or damaged"},
-		{"restate-status-prod.json", "", "empty"},
-		{"prod.gz", makeArchive(t, ".gz", map[string]string{"": smallNodes})[:12], "truncated"},
-		{"prod.tar", makeArchive(t, ".tar", map[string]string{"a": strings.Repeat("x", 999), "n": smallNodes})[:900], "truncated"},
-		{"prod.zip", nested, "archive"},
-		{"n1.log.1.xz", xz, ""},
-		{"empty.json", "", ""},
+	truncatedTar := makeArchive(t, ".tar", fileTree{"a": strings.Repeat("x", 999), "n": smallNodes})[:900]
+	for name, test := range map[string]struct{ file, content, wantReason string }{
+		"pointer to a dump":     {"restate-status-prod.json.zst", lfsPointer, "Git LFS pointer"},
+		"pointer to any file":   {"prod", lfsPointer, "Git LFS pointer"},
+		"pointer to JSON":       {"prod.json", lfsPointer, "Git LFS pointer"},
+		"pointer to an archive": {"prod.tar.gz", lfsPointer, "Git LFS pointer"},
+		"pointer in a database": {"CURRENT", lfsPointer, "Git LFS pointer"},
+		"pointer in an archive": {"prod.zip", makeArchive(t, ".zip", fileTree{"snapshot.db": lfsPointer}), "Git LFS pointer"},
+		"unsupported format":    {"prod.tar.xz", xzSignature, "xz"},
+		"empty archive":         {"prod.tar", "", "empty or damaged"},
+		"empty compressed file": {"prod.json.zst", "", "empty or damaged"},
+		"empty dump":            {"restate-status-prod.json", "", "empty"},
+		"truncated gzip":        {"prod.gz", compress(t, ".gz", smallNodes)[:12], "truncated"},
+		"truncated tar":         {"prod.tar", truncatedTar, "truncated"},
+		"nested too deeply":     {"prod.zip", tripleZip, "archive"},
 	} {
-		for _, dir := range []string{"c", "c/eu/west", "c/staging", "c/staging/old"} {
-			name := path.Join(dir, c.name)
-			t.Run(name, func(t *testing.T) {
-				chdirToTempTree(t, map[string]string{"c/staging/n": smallNodes, name: c.content})
+		for _, dir := range aroundStaging {
+			t.Run(name+" in "+dir, func(t *testing.T) {
+				file := path.Join(dir, test.file)
+				chdirToTempTree(t, fileTree{"c/staging/n": smallNodes, file: test.content})
 				captures, err := load.Find("c/...")
-				if len(captures) != 1 || captures[0].Name != "staging" {
-					t.Errorf("found %s", formatCaptures(captures))
+				// A compressed file may be named without its extension.
+				reason, namesFile := strings.CutPrefix(errorText(err), strings.TrimSuffix(file, ".gz"))
+				if !namesFile {
+					t.Fatalf("Find() error = %v, want an error for %s", err, file)
 				}
-				if (err != nil) != (c.reason != "") ||
-					err != nil && !(strings.HasPrefix(err.Error(), strings.TrimSuffix(name, ".gz")) && strings.Contains(err.Error(), c.reason)) {
-					t.Errorf("the error is %v, want %q", err, c.reason)
+				if !strings.Contains(reason, test.wantReason) {
+					t.Errorf("Find() error = %v, want the reason %q", err, test.wantReason)
+				}
+				if got := captureNames(captures); !slices.Equal(got, []string{"staging"}) {
+					t.Errorf("Find() = %q, want only staging", got)
 				}
 			})
 		}
 	}
 }
 
-func TestRead_LFSPointerInCaptureIsGap(t *testing.T) {
-	for name, isUnreadable := range map[string]bool{
-		"bifrost_config.json": true, "logs.json": true, "etcd/snapshot.db": true, "old.tar": false, "notes/diagram.png": false,
+func TestFind_IgnoresUnreadableFileThatCannotBeCapture(t *testing.T) {
+	for name, test := range map[string]struct{ file, content string }{
+		"rotated log":     {"n1.log.1.xz", xzSignature},
+		"empty JSON file": {"empty.json", ""},
 	} {
-		chdirToTempTree(t, map[string]string{"c/n": smallNodes, "c/" + name: lfsPointer})
-		s, err := load.Open("c")
-		if err != nil {
-			t.Fatal(err)
+		for _, dir := range aroundStaging {
+			t.Run(name+" in "+dir, func(t *testing.T) {
+				chdirToTempTree(t, fileTree{"c/staging/n": smallNodes, path.Join(dir, test.file): test.content})
+				if got := mustFindOne(t, "c/...").Name; got != "staging" {
+					t.Errorf("Find() = %s, want staging", got)
+				}
+			})
 		}
-		var got []bool
-		for _, gap := range s.Gaps {
-			if string(gap.Source) == name && gap.Reason == load.ErrLFSPointer.Error() {
-				got = append(got, gap.IsUnreadable())
+	}
+}
+
+// Every Git LFS pointer is a gap. It counts as unreadable if its path makes it a part of the
+// capture, and is otherwise only skipped.
+func TestRead_LFSPointerInCaptureIsGap(t *testing.T) {
+	for file, wantUnreadable := range map[string]bool{
+		"bifrost_config.json": true,
+		"logs.json":           true,
+		"etcd/snapshot.db":    true,
+		"old.tar":             false,
+		"notes/diagram.png":   false,
+	} {
+		t.Run(file, func(t *testing.T) {
+			chdirToTempTree(t, fileTree{"c/n": smallNodes, "c/" + file: lfsPointer})
+			s := mustOpen(t, "c")
+			gaps := lists.Filter(s.Gaps, func(gap documents.Gap) bool {
+				return string(gap.Source) == file && gap.Reason == load.ErrLFSPointer.Error()
+			})
+			if len(gaps) != 1 {
+				t.Fatalf("Gaps = %v, want exactly one for the pointer", s.Gaps)
 			}
-		}
-		if !slices.Equal(got, []bool{isUnreadable}) {
-			t.Errorf("%s: gaps %+v", name, s.Gaps)
-		}
+			if got := gaps[0].IsUnreadable(); got != wantUnreadable {
+				t.Errorf("IsUnreadable() = %t, want %t", got, wantUnreadable)
+			}
+		})
 	}
 }
 
 func TestFind_FollowsLinkedDirectories(t *testing.T) {
-	chdirToTempTree(t, map[string]string{
-		"c/a/metadata/n": smallNodes, "c/b": "/", "c/eu": "/", "c/.store/n": smallNodes, "far/x/n": smallNodes,
+	chdirToTempTree(t, fileTree{
+		"c/a/metadata/n": smallNodes, "c/.store/n": smallNodes, "far/x/n": smallNodes,
+		"c/b": emptyDir, "c/eu": emptyDir,
 	})
-	for name, target := range map[string]string{
+	for link, target := range map[string]string{
+		// Each of these adds a capture.
 		"c/eu/prod": "../../far/x", "c/b/metadata": "../a/metadata", "c/shown": ".store",
-		"c/latest": "a", "c/up": "..", "far/x/self": ".", "far/x/back": "../../c", // searched anyway
+		// These would repeat a part of the search.
+		"c/latest": "a", "c/up": "..", "far/x/self": ".", "far/x/back": "../../c",
+		// This one is broken.
 		"c/gone": "../nowhere",
 	} {
-		symlink(t, target, name)
+		symlink(t, target, link)
 	}
+
 	captures, err := load.Find("c/...")
-	if got, want := formatCaptures(captures), "a: metadata/n\nb: metadata/n\neu/prod: n\nshown: n"; got != want {
-		t.Errorf("found\n%s\nwant\n%s", got, want)
+	if want := "c/gone: no such file or directory"; errorText(err) != want {
+		t.Errorf("Find() error = %v, want %q", err, want)
 	}
-	if fmt.Sprint(err) != "c/gone: no such file or directory" {
-		t.Errorf("the error is %v", err)
+	want := []string{"a: metadata/n", "b: metadata/n", "eu/prod: n", "shown: n"}
+	if diff := cmp.Diff(want, formatCaptures(captures)); diff != "" {
+		t.Errorf("Find() mismatch (-want +got):\n%s", diff)
 	}
 }
 
-// Each level has 50 links to the next, so there are 50^6 paths to the last.
+// The link c/maze leads to the directories 0 to 6. Each has 50 links to the next, so there are 50^6
+// paths to the last. The search gives up on the maze, and still returns the capture beside it.
 func TestFind_BoundsWhatLinksReach(t *testing.T) {
-	files := map[string]string{"c/a/n": smallNodes}
-	for level := range 7 {
-		files[fmt.Sprint(level)] = "/"
+	const lastLevel, linksPerLevel = 6, 50
+	files := fileTree{"c/a/n": smallNodes}
+	for level := range lastLevel {
+		files[fmt.Sprint(level)] = emptyDir
 	}
-	for i := range 500 {
-		files[fmt.Sprint("6/.", i)] = ""
+	for i := range 500 { // hidden files, which make the search reach its limit sooner
+		files[fmt.Sprintf("%d/.%d", lastLevel, i)] = ""
 	}
 	chdirToTempTree(t, files)
 	symlink(t, "../0", "c/maze")
-	for i := range 6 * 50 {
-		symlink(t, fmt.Sprint("../", i/50+1), fmt.Sprint(i/50, "/", i))
+	for level := range lastLevel {
+		for link := range linksPerLevel {
+			symlink(t, fmt.Sprintf("../%d", level+1), fmt.Sprintf("%d/%d", level, link))
+		}
 	}
-	if captures, err := load.Find("c/..."); len(captures) != 1 || fmt.Sprint(err) != "c/maze: "+load.ErrLinkTooLarge.Error() {
-		t.Errorf("found %s, %v", formatCaptures(captures), err)
+
+	captures, err := load.Find("c/...")
+	if want := "c/maze: " + load.ErrLinkTooLarge.Error(); errorText(err) != want {
+		t.Errorf("Find() error = %v, want %q", err, want)
+	}
+	if got := captureNames(captures); !slices.Equal(got, []string{"a"}) {
+		t.Errorf("Find() = %q, want only a", got)
 	}
 }
 
+// An archive of an etcd database yields the same capture whether it is the argument, or is found by
+// a recursive search.
 func TestFind_ArchiveHasSameFilesAtAnyDepth(t *testing.T) {
 	database := string(etcdSnapshot(t))
 	for _, member := range []string{"snapshot.db", "m1/member/snap/db", "top/m1/member/snap/db", "a/b/c/snapshot.db"} {
-		archive := makeArchive(t, ".tar.gz", map[string]string{member: database})
+		archive := makeArchive(t, ".tar.gz", fileTree{member: database})
 		for _, name := range []string{"prod.tgz", "eu/prod.tgz", "eu/west/1/prod.tgz"} {
-			chdirToTempTree(t, map[string]string{"c/" + name: archive})
-			want, _ := load.Find("c/" + name)
-			got, err := load.Find("c/...")
-			if err != nil || len(got) != 1 || len(want) != 1 || got[0].Name != name || !slices.Equal(got[0].Files, want[0].Files) {
-				t.Fatalf("%s in %s: found %s, %v; want %s", member, name, formatCaptures(got), err, formatCaptures(want))
-			}
-			if s, err := load.Read(got[0]); err != nil || s.Nodes == nil {
-				t.Errorf("%s in %s: %v", member, name, err)
-			}
+			t.Run(member+" in "+name, func(t *testing.T) {
+				chdirToTempTree(t, fileTree{"c/" + name: archive})
+				direct, searched := mustFindOne(t, "c/"+name), mustFindOne(t, "c/...")
+				if searched.Name != name {
+					t.Errorf("Find(c/...) named the capture %s, want %s", searched.Name, name)
+				}
+				if !slices.Equal(searched.Files, direct.Files) {
+					t.Errorf("Find(c/...) returned the files %q, want %q", searched.Files, direct.Files)
+				}
+				if s := mustRead(t, searched); s.Nodes == nil {
+					t.Errorf("Nodes = nil with the gaps %v, want the configuration from the database", s.Gaps)
+				}
+			})
 		}
 	}
 }
@@ -167,9 +227,10 @@ func TestSearch_OpensEachFileAtMostOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	if want := map[string]int{"notes.txt": 1, "a/b/c/notes.txt": 1}; !maps.Equal(fsys.opens, want) {
-		t.Errorf("opened %v, want %v", fsys.opens, want)
+		t.Errorf("the search opened %v, want %v", fsys.opens, want)
 	}
-	if skipped := found[0].Gaps(); len(skipped) != 1 || skipped[0].Source != "vendor" {
-		t.Errorf("skipped %v", skipped)
+	skipped := lists.Map(found[0].Gaps(), func(gap documents.Gap) string { return string(gap.Source) })
+	if want := []string{"vendor"}; !slices.Equal(skipped, want) {
+		t.Errorf("the search skipped %q, want %q", skipped, want)
 	}
 }

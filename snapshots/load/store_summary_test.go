@@ -10,6 +10,7 @@ import (
 	"restate-lint/snapshots/load"
 )
 
+// A redacted capture has a summary in place of its stores. Version 1 had no field SchemaVersion.
 func TestRead_RejectsStoreSummaryOfSchemaVersion1(t *testing.T) {
 	files := fstest.MapFS{
 		"nodes_config.json":   {Data: []byte(`{"version": 1, "cluster_name": "a", "name_lookup": {}, "nodes": []}`)},
@@ -19,10 +20,12 @@ func TestRead_RejectsStoreSummaryOfSchemaVersion1(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	explained := slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool {
-		return gap.Damaged && strings.Contains(gap.Reason, "run `restate-lint redact` on the original capture again")
-	})
-	if !explained || len(s.Stores) > 0 {
-		t.Errorf("gaps %+v, %d stores", s.Gaps, len(s.Stores))
+	const advice = "run `restate-lint redact` on the original capture again"
+	isDamageWithAdvice := func(gap documents.Gap) bool { return gap.Damaged && strings.Contains(gap.Reason, advice) }
+	if !slices.ContainsFunc(s.Gaps, isDamageWithAdvice) {
+		t.Errorf("Gaps = %v, want a damaged file with the advice %q", s.Gaps, advice)
+	}
+	if got := len(s.Stores); got > 0 {
+		t.Errorf("ReadFS() returned %d stores, want none", got)
 	}
 }
