@@ -90,6 +90,34 @@ func TestAlteredArchive_IsRefusedWithAdvice(t *testing.T) {
 	}
 }
 
+// Only the start of a file decides its role, so the archive lies beyond that.
+func TestAlteredArchive_IsRefusedUnderAnyName(t *testing.T) {
+	const logLine = "2026-12-30T10:15:04.000000Z  WARN restate_core::network: slow\n"
+	altered := strings.Repeat("+ restatectl status\n", 5000) + packedRecording(t, "loss-everywhere", ".tar")
+	for name, content := range map[string]string{
+		"output":          altered,
+		"output.txt":      altered,
+		"output.log":      altered,
+		"output.json":     altered,
+		"after-log.log":   logLine + altered,
+		"after-json.json": `{"level":"warning"}` + "\n" + altered,
+	} {
+		t.Run(name, func(t *testing.T) {
+			path := filepath.Join(t.TempDir(), name)
+			if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			code, stdout, stderr := runCLI(t, nil, "check", path)
+			if code != 3 {
+				t.Errorf("check exits with %d, want 3", code)
+			}
+			if !strings.Contains(stdout+stderr, "cmd.exe") {
+				t.Errorf("check prints:\n%s%s\nwant the advice on how to capture again", stdout, stderr)
+			}
+		})
+	}
+}
+
 func TestAlteredArchive_IsRefusedOrGivesTheSameReport(t *testing.T) {
 	for _, recording := range []string{"loss-everywhere", "log-server-that-nobody-asked"} {
 		t.Run(recording, func(t *testing.T) {

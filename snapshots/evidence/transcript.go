@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence/pasted"
 	"restate-lint/snapshots/text"
@@ -32,6 +33,8 @@ type transcript struct {
 	warnings []Observation
 	// tooLarge is set if the text exceeds a limit, so that some output may be missing.
 	tooLarge bool
+	// isAlteredArchive is set if the text has the remains of an archive. It is then not searched.
+	isAlteredArchive bool
 
 	wrappedTexts int
 }
@@ -48,10 +51,11 @@ type pastedValue struct {
 	isFiltered bool
 }
 
-// hasEvidence reports whether the text has anything that only restatectl prints.
+// hasEvidence reports whether the text has anything that only restatectl prints, or an archive
+// that may have been a capture.
 func (t *transcript) hasEvidence() bool {
 	hasContent := func(value pastedValue) bool { return !value.isEmpty }
-	return len(t.tables)+len(t.warnings) > 0 || slices.ContainsFunc(t.values, hasContent)
+	return t.isAlteredArchive || len(t.tables)+len(t.warnings) > 0 || slices.ContainsFunc(t.values, hasContent)
 }
 
 // mayContainPastedJSON reports whether JSON between other text in f counts as input. In a
@@ -72,6 +76,10 @@ func searchText(file *inputFile, from int64) *transcript {
 		return found
 	}
 	content := file.content(MaxTextSize)
+	if archives.IsAltered("", content) { // whatever its name
+		found.isAlteredArchive = true
+		return found
+	}
 	start := min(int(from), len(content))
 	found.findTables(file.Source, content, start)
 	if file.mayContainPastedJSON() {
@@ -206,6 +214,11 @@ func (r *Reader) addTranscript(file *inputFile, found *transcript, results *resu
 		if _, err := r.readValue(file, results); errors.Is(err, errTooManyValues) {
 			break
 		}
+	}
+	if found.isAlteredArchive {
+		gap := file.newGap(archives.ErrAltered.Error())
+		gap.HasHint = true
+		r.metadata.AddGap(gap)
 	}
 	if found.tooLarge {
 		gap := file.newGap("too large for pasted text: export each document to a file of its own")

@@ -174,7 +174,7 @@ func (c Capture) open(name string, bufferBudget *int64) (*text.Source, fileRole)
 	*bufferBudget -= int64(len(buffered))
 	source, head := sniff(c.FS, source)
 	if role == unclassified {
-		role = roleBySignature(c.FS, source, head, c.hasNamedFiles())
+		role = roleBySignature(c.FS, source, head)
 	}
 	if role.isStored() {
 		return nil, role

@@ -95,14 +95,13 @@ func roleByPath(name string) fileRole {
 // unreadableRoles maps the roles of files that only stand in for evidence to their errors.
 var unreadableRoles = map[fileRole]error{roleLFSPointer: errLFSPointer, roleAlteredArchive: archives.ErrAltered}
 
-// isAlteredArchive is archives.IsAltered for source, which starts with head. named is set for a path
-// argument. Any amount of output may precede an archive, so a file that may be one is searched as far
-// as text is read.
-func isAlteredArchive(source *text.Source, head []byte, named bool) bool {
+// isAlteredArchive is archives.IsAltered for source, which starts with head. Any amount of output may
+// precede an archive, so a file with the name of one is searched as far as text is read. Other files
+// are examined in full when they are read as text.
+func isAlteredArchive(source *text.Source, head []byte) bool {
 	name := string(source.Name)
-	isNamedLikeText := path.Ext(name) == ".json" || path.Ext(name) == ".log"
-	mayBeArchive := named && !isNamedLikeText || archives.TrimExtensions(name) != name
-	if mayBeArchive && source.Size > int64(len(head)) && source.Size <= evidence.MaxTextSize {
+	hasArchiveName := archives.TrimExtensions(name) != name
+	if hasArchiveName && source.Size > int64(len(head)) && source.Size <= evidence.MaxTextSize {
 		head = source.Head(source.Size)
 	}
 	return archives.IsAltered(name, head)
@@ -110,8 +109,7 @@ func isAlteredArchive(source *text.Source, head []byte, named bool) bool {
 
 // roleBySignature returns the role of source, a file of fsys that starts with head, if it is one of
 // unreadableRoles or belongs to a store. It returns roleOther for a file that must be read as text.
-// named is set for a path argument.
-func roleBySignature(fsys fs.FS, source *text.Source, head []byte, named bool) fileRole {
+func roleBySignature(fsys fs.FS, source *text.Source, head []byte) fileRole {
 	name := string(source.Name)
 	switch {
 	case bytes.HasPrefix(head, []byte(lfsPointerPrefix)):
@@ -124,7 +122,7 @@ func roleBySignature(fsys fs.FS, source *text.Source, head []byte, named bool) f
 		return roleStore
 	case isStoreSummary(head):
 		return roleStoreSummary
-	case isAlteredArchive(source, head, named):
+	case isAlteredArchive(source, head):
 		return roleAlteredArchive
 	}
 	return roleOther
@@ -152,7 +150,7 @@ func (f *finder) classify(fsys fs.FS, name string, named bool) classification {
 		return classification{role: roleOther, err: text.UnwrapPathError(err)}
 	}
 	source, head := sniff(fsys, source)
-	class := classification{role: roleBySignature(fsys, source, head, named)}
+	class := classification{role: roleBySignature(fsys, source, head)}
 	class.isFailedOutput = isFailedOutput(name, head)
 	if mayBeText(class.role, name, named) {
 		class.role, class.keys = identifyText(source, head, named)
