@@ -381,3 +381,30 @@ func TestPredictRestatectl_Decisions(t *testing.T) {
 		})
 	}
 }
+
+// N4 and N5 are drained. Without both, N2 has the only ingress.
+func TestJointRemoval_NeedsTheRemainingNodesUp_Decisions(t *testing.T) {
+	layout := given.All(drained(4), given.LacksRole(cluster.RoleHTTPIngress, 1, 3))
+	deadAtEnd := given.Capture(func(c *evidence.Capture) {
+		c.Live.Nodes = []evidence.NodeStatus{{ID: 2, State: evidence.Dead}}
+	})
+	one, both := []string{"N4"}, []string{"N4", "N5"}
+	for name, row := range map[string]struct {
+		fact    given.Fact
+		leaving []string
+		want    health.Answer
+	}{
+		"N2 is up, and both leave":              {nil, both, health.Yes},
+		"N2 is down, and one leaves":            {given.Down(2), one, health.Yes},
+		"N2 is down, and both leave":            {given.Down(2), both, health.No},
+		"N2 is dead at the end, and one leaves": {deadAtEnd, one, health.Yes},
+		"N2 is dead at the end, and both leave": {deadAtEnd, both, health.Undecided},
+	} {
+		t.Run(name, func(t *testing.T) {
+			report := reportOnRemoving(t, given.All(layout, row.fact), row.leaving...)
+			if got, reason := report.Decide(); got != row.want {
+				t.Errorf("Decide() = %s (%s), want %s", got, reason, row.want)
+			}
+		})
+	}
+}
