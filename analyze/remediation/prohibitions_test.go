@@ -152,6 +152,14 @@ func TestWarnOfSequencers_RepeatsTheVerdict(t *testing.T) {
 	}
 }
 
+func TestAdviseSettingRepository_KeepsTheOnlyReplicasRunning(t *testing.T) {
+	trimmedBeyondSnapshot := given.All(given.TrimPoint(100), given.Snapshot(50))
+	advice := modelOf(t, trimmedBeyondSnapshot, nil).adviseSettingRepository()
+	if !strings.Contains(string(advice), "stop here") {
+		t.Errorf("adviseSettingRepository() = %q, want it to stop before any restart", advice)
+	}
+}
+
 func TestAdviseSettingRepository_WarnsOfOutage(t *testing.T) {
 	for name, row := range map[string]struct {
 		fact given.Fact

@@ -59,6 +59,10 @@ func (m *model) adviseSettingRepository() message.Template {
 	if logs, _ := m.status.OpenOnExcludedNodes(); len(logs) > 0 || !m.mayRestartUngated(nil) {
 		return "If not, stop here and check a new capture: setting it takes restarts."
 	}
+	// Running replicas have the only copies, so a restart needs the warnings of a step of its own.
+	if len(m.status.DataRisks) > 0 {
+		return "If not, stop here and check a capture that has the settings: changing them takes restarts."
+	}
 	if len(m.status.CriticalNodes()) > 0 || m.status.Has(health.NodesDeadAtEnd) {
 		return setFirst + " As the cluster is now, a restart can cause an outage. " + ungatedRestartWarning
 	}
