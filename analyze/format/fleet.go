@@ -77,10 +77,13 @@ func newFleetRow(result *diagnosis.Result) fleetRow {
 // its reason unless the other columns imply them.
 func describeCause(result *diagnosis.Result) string {
 	cause := wording.If(result.Verdict.Severity > 0, result.Verdict.Cause)
-	if result.Prohibitions.Has(health.StartUnsafe) {
+	switch stated := result.Prohibitions.Stated(); {
+	case stated.Has(health.StartUnsafe):
 		cause += "; do not start or restart any node"
-	} else if result.Prohibitions.Has(health.SequencerNeeded) {
+	case stated.Has(health.SequencerNeeded):
 		cause += "; do not stop or restart any node"
+	case len(stated) > 0:
+		cause += "; a restart is forbidden"
 	}
 	failedOnError := result.Outcome.State == outcome.Failed && result.Verdict.Severity == lint.Error
 	switch {

@@ -17,8 +17,8 @@ const (
 	// stay readable, if any single node fails. If the replication spreads copies over zones or
 	// regions, the cluster also stays available without any one of those.
 	ToleratesAnyNode FaultTolerance = "any-one-node"
-	// ToleratesNone means that the capture shows an outage, data at risk, or a node, zone or
-	// region whose failure causes an outage or leaves needed records unreadable.
+	// ToleratesNone means that the capture shows an outage, data at risk, a forbidden restart, or
+	// a node, zone or region whose failure causes an outage or leaves needed records unreadable.
 	ToleratesNone FaultTolerance = "none"
 	// TolerancePending means that the cluster is available and still recovering from a restart. No
 	// node should stop until a later capture has another answer. Status.Awaited has the reasons.
@@ -33,6 +33,21 @@ func (st *Status) ObservedFaultTolerance() FaultTolerance {
 		return ToleranceUnknown
 	}
 	return st.FaultTolerance
+}
+
+// WithRestartForbidden returns the status of the same cluster if a rule forbids the restart of a
+// running node. Such a cluster is not fault-tolerant, because that node may not return from a failure.
+// The receiver is not modified, and is returned unless it has ToleratesAnyNode.
+func (st *Status) WithRestartForbidden() *Status {
+	if st.FaultTolerance != ToleratesAnyNode {
+		return st
+	}
+	lowered := *st
+	lowered.FaultTolerance = ToleratesNone
+	lowered.Conditions = lists.Filter(st.Conditions, func(c Condition) bool { return c.Kind != FaultTolerant })
+	lowered.addAllAvailable()
+	lowered.wordConditions()
+	return &lowered
 }
 
 // catchingUpReplicas returns the partitions that have at most one active replica and are about to
@@ -201,7 +216,13 @@ func (a *assessor) addScope() {
 	}
 	if status.Basis == MetadataOnly {
 		status.add(Condition{Kind: LivenessUnknown})
-	} else if !slices.ContainsFunc(status.Conditions, status.hasSentence) {
-		status.add(Condition{Kind: AllAvailable})
+	}
+	status.addAllAvailable()
+}
+
+// addAllAvailable adds that condition if no other one has a sentence.
+func (st *Status) addAllAvailable() {
+	if st.Basis != MetadataOnly && !slices.ContainsFunc(st.Conditions, st.hasSentence) {
+		st.add(Condition{Kind: AllAvailable})
 	}
 }

@@ -130,8 +130,7 @@ func checkGatesAgree(t *testing.T, r *diagnosis.Result) {
 		if strict.Outcome.State == outcome.Passed {
 			t.Errorf("check --require-fault-tolerance passes, but %v may not stop: %s", id, decision.Obstacle)
 		}
-		// The status does not know the prohibitions of rules.
-		isTolerant := r.Health.ObservedFaultTolerance() == health.ToleratesAnyNode && decision.Obstacle != health.RestartForbidden
+		isTolerant := r.Health.ObservedFaultTolerance() == health.ToleratesAnyNode
 		if isTolerant && !r.Health.Inconclusive && r.Coverage.Unchecked == nil {
 			t.Errorf("the cluster is fault-tolerant, but %v may not stop: %s", id, decision.Obstacle)
 		}

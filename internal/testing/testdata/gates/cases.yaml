@@ -109,7 +109,11 @@
   says: ['older', 'Do not restart']
 - run: check store-may-be-older.tar.gz
   exit: [0]
+  json: {captures.0.health.fault_tolerance: none}
   says: ['older', 'Do not restart']
+- run: check store-may-be-older.tar.gz unfinished-trim.tar.gz
+  exit: [0]
+  says: ['; a restart is forbidden']
 - run: check --config known-store.yaml store-may-be-older.tar.gz
   exit: [0]
   says: ['1 suppressed finding', 'Do not restart']
