@@ -47,7 +47,7 @@ func StyledVerdict(v Verdict) page.RichText {
 func AddLabelledVerdict(p *page.Page, label string, v Verdict) *page.Block {
 	if v.Punctuation == ':' {
 		v.Punctuation = '.'
-		v.Explanation = startSentence(v.Explanation)
+		v.Explanation = wording.Capitalize(v.Explanation)
 	}
 	return p.AddLabelled(0, label+":", StyledVerdict(v), " ", v.Caveats)
 }

@@ -93,7 +93,7 @@ func newHTMLMap(result *diagnosis.Result) *htmlMap {
 	}
 	critical := clusterMap.addNodes(result)
 	clusterMap.setSummary(result, critical)
-	if result.Health.Data == health.AtRisk && !result.IsDataRiskSuppressed {
+	if result.Health.IsDataAtRisk() && !result.IsDataRiskSuppressed {
 		clusterMap.Summary = wording.JoinNonEmpty(" ", clusterMap.Summary,
 			"The map shows only availability: data is at risk, so ask restate-lint whatif before you stop a node.")
 	}

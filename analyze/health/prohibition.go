@@ -103,8 +103,8 @@ func (list Prohibitions) String() string {
 			continue
 		}
 		sentences = append(sentences, p.Text)
-		allowsJointRestart := p.Repair.Kind == actions.AbandonSnapshots
-		if len(p.Nodes) == 0 && p.Condition != SequencerNeeded && !allowsJointRestart {
+		concernsAllNodes := len(p.Nodes) == 0 && !p.SparesUnresponsive
+		if concernsAllNodes && p.Condition != SequencerNeeded {
 			break
 		}
 	}

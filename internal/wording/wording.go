@@ -145,8 +145,12 @@ func Uncapitalize(text string) string {
 	return strings.ToLower(text[:first]) + text[first:]
 }
 
-// Capitalize converts the first letter of text, which must be ASCII, to upper case.
+// Capitalize converts the first letter of text, which must be ASCII, to upper case. It leaves a text
+// unchanged that begins with an identifier such as nodes_config.
 func Capitalize(text string) string {
+	if word, _, _ := strings.Cut(text, " "); strings.Contains(word, "_") {
+		return text
+	}
 	first := min(len(text), 1)
 	return strings.ToUpper(text[:first]) + text[first:]
 }

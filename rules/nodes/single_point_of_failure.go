@@ -115,7 +115,7 @@ func checkSingleIngress(pass *diagnosis.Pass, nodes []*snapshots.Node) {
 // fault.
 func isSettled(status *health.Status) bool {
 	isAvailable := status.Service == health.ServiceAvailable || status.IsDegradedUntilNextWrite()
-	return isAvailable && !status.MustWait() && status.Data != health.AtRisk && status.Data != health.Lost
+	return isAvailable && !status.MustWait() && !status.IsDataAtRisk()
 }
 
 func reportCriticalNodes(pass *diagnosis.Pass, fault *health.Condition) {

@@ -82,9 +82,14 @@ func (member Member) respondsToSeal() bool { return member.CanRespond() && !memb
 // mayRespondEmpty reports whether the member has lost its records and still responds to a seal, or
 // is allowed to start with an empty disk.
 func (member Member) mayRespondEmpty() bool {
-	mayStartEmpty := member.State.IsProvisioning() && member.Defect != StateNotShown // that one has no log server
-	mayBeEmpty := !member.MayHaveCopies() || mayStartEmpty
-	return member.respondsToSeal() && mayBeEmpty
+	isEmpty := member.respondsToSeal() && !member.MayHaveCopies()
+	return isEmpty || member.MayStartEmpty()
+}
+
+// MayStartEmpty reports whether the member is a registered log server that an operator has allowed to
+// start without its records, by setting its storage state to provisioning.
+func (member Member) MayStartEmpty() bool {
+	return member.respondsToSeal() && member.State.IsProvisioning() && !member.HasUnknownState()
 }
 
 // mayHaveOldDisk reports whether the records that the member received may still be on a disk, even
