@@ -4,6 +4,7 @@ package livecluster
 
 import (
 	"os"
+	"os/exec"
 	"regexp"
 	"strings"
 	"testing"
@@ -66,6 +67,35 @@ func readRecipes(t testing.TB) (commands []string) {
 }
 
 func TestRecipes_MatchGuide(t *testing.T) { readRecipes(t) }
+
+// Without its variables, each of these recipes would release the pods that are kept stopped. Shell
+// functions that print their arguments stand in for the cluster.
+func TestKubernetesGuide_StopsOnUnsetVariable(t *testing.T) {
+	const functions = `kubectl() { echo "$@"; }; set_variable() { echo "$@"; }; ` +
+		`has_variable() { true; }; rollouts_are_off() { true; }; `
+	for name, test := range map[string]struct {
+		recipe    recipe
+		variables []string
+		unset     string
+	}{
+		"stop without a pod":         {keepStopped, []string{}, "POD"},
+		"start without a pod":        {letStart, []string{}, "POD"},
+		"cold start without a pod":   {startWithoutWorkers, []string{"IDS=restate-1:2"}, "POD"},
+		"cold start without the ids": {startWithoutWorkers, []string{"POD=restate-0"}, "IDS"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			shell := exec.Command("sh", "-c", functions+readRecipes(t)[test.recipe])
+			shell.Env = test.variables
+			output, _ := shell.CombinedOutput()
+			if !strings.Contains(string(output), test.unset+": parameter") {
+				t.Errorf("the recipe prints %q, want an error about %s", output, test.unset)
+			}
+			if strings.Contains(string(output), "KEEP_STOPPED") {
+				t.Errorf("the recipe runs %q, want KEEP_STOPPED left as it is", output)
+			}
+		})
+	}
+}
 
 // Each row makes one assumption of a recipe false, as Restate's operator or a deployment can. The
 // recipe must then fail before it deletes or adds a pod. No server runs, because the image does not exist.
