@@ -62,10 +62,13 @@ func (op *operator) passesChecks(step recording.Step) bool {
 // checkNodesets is the precondition of an empty start. It is a product fault if the steps before it
 // have left one of the nodes in the nodeset of an open segment.
 func (op *operator) checkNodesets(nodes []int) {
+	hasNodesets := regexp.MustCompile(`\bN\d+[,\]]`).MatchString
 	for _, id := range nodes {
 		isMember := showsNode(id, `[,\]]`) // a sequencer is followed by its generation
 		err := retry(commandPatience, func() error {
-			return op.expect("restatectl logs list", func(output string) bool { return !isMember(output) })
+			return op.expect("restatectl logs list", func(output string) bool {
+				return hasNodesets(output) && !isMember(output)
+			})
 		})
 		if err != nil {
 			productFault("an open segment still names N%d: %w", id, err)
