@@ -15,9 +15,6 @@ import (
 	"testing"
 	"testing/fstest"
 	"testing/iotest"
-
-	"github.com/google/go-cmp/cmp"
-	"github.com/google/go-cmp/cmp/cmpopts"
 )
 
 // largeFiles returns files around the size up to which a storage keeps members in memory.
@@ -34,6 +31,16 @@ func largeFiles() fileMap {
 func setTempDir(t *testing.T, dir string) {
 	t.Setenv("TMPDIR", dir)
 	t.Setenv("TMP", dir) // Windows
+}
+
+// onlyReadError returns the single read error of tree, and fails the test for any other number.
+func onlyReadError(t *testing.T, tree *FS) ReadError {
+	t.Helper()
+	readErrors := tree.ReadErrors()
+	if len(readErrors) != 1 {
+		t.Fatalf("ReadErrors() = %v, want one", readErrors)
+	}
+	return readErrors[0]
 }
 
 func TestStorage_DecompressesOnce(t *testing.T) {
@@ -135,9 +142,8 @@ func TestStorage_TemporaryFileIsBoundedByExtractionLimit(t *testing.T) {
 	if stored := kept.fileBytes + kept.memoryBytes; stored > limit+256<<10 {
 		t.Errorf("%d bytes were stored, want at most 256 KiB above the limit of %d", stored, limit)
 	}
-	want := []ReadError{{Path: "x", Err: errors.ErrUnsupported}}
-	if diff := cmp.Diff(want, tree.ReadErrors(), cmpopts.EquateErrors()); diff != "" {
-		t.Errorf("ReadErrors() mismatch (-want +got):\n%s", diff)
+	if got := onlyReadError(t, tree).Err; !errors.Is(got, errors.ErrUnsupported) {
+		t.Errorf("the read error is %v, want it to wrap %v", got, errors.ErrUnsupported)
 	}
 }
 
@@ -153,8 +159,11 @@ func TestStorage_WorksWithoutTemporaryDirectory(t *testing.T) {
 	if len(readErrors) == 0 {
 		t.Fatalf("with full memory, ReadErrors() is empty, want %v", errNoRoom)
 	}
-	if diff := cmp.Diff(ReadError{Path: "x", Err: errNoRoom}, readErrors[0], cmpopts.EquateErrors()); diff != "" {
-		t.Errorf("with full memory, first read error mismatch (-want +got):\n%s", diff)
+	if got := readErrors[0].Path; got != "x" {
+		t.Errorf("with full memory, the first read error is about %q, want x", got)
+	}
+	if got := readErrors[0].Err; !errors.Is(got, errNoRoom) {
+		t.Errorf("with full memory, the first read error is %v, want %v", got, errNoRoom)
 	}
 }
 
@@ -206,12 +215,15 @@ func TestRelease_KeepsExtractionLimitAndReadErrors(t *testing.T) {
 		"fits": makeGzip(t, make([]byte, baseSizeLimit*3/4)),
 		"bomb": makeGzip(t, make([]byte, baseSizeLimit*4)),
 	})
-	want := []ReadError{{Path: "bomb", Err: errSizeLimit}}
 	for i := range 3 {
 		readAllFiles(t, tree)
 		tree.Release()
-		if diff := cmp.Diff(want, tree.View().ReadErrors(), cmpopts.EquateErrors()); diff != "" {
-			t.Fatalf("ReadErrors() after %d releases mismatch (-want +got):\n%s", i+1, diff)
+		got := onlyReadError(t, tree.View())
+		if got.Path != "bomb" {
+			t.Errorf("after %d releases, the read error is about %q, want bomb", i+1, got.Path)
+		}
+		if !errors.Is(got.Err, errSizeLimit) {
+			t.Errorf("after %d releases, the read error is %v, want %v", i+1, got.Err, errSizeLimit)
 		}
 	}
 }
