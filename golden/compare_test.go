@@ -285,7 +285,7 @@ func changeKeys(d *golden.Difference) (list []string) {
 }
 
 // effectiveKeys returns the keys whose changes Accept applies to the unfiltered difference d if the
-// caller selects the given ones. The two differ only if the reports are of different clusters.
+// caller selects the given ones. The two differ only if d is discontinuous.
 func effectiveKeys(d *golden.Difference, selected []string) []string {
 	if !d.IsDiscontinuous() {
 		return selected

@@ -41,7 +41,7 @@ func goldenOf(t *testing.T, capture load.Capture) *golden.Golden {
 }
 
 // checkCapture reads a capture and checks it with all rules, none of which may crash.
-func checkCapture(t *testing.T, capture load.Capture) *diagnosis.Result {
+func checkCapture(t failer, capture load.Capture) *diagnosis.Result {
 	t.Helper()
 	snapshot, err := load.Read(capture)
 	if err != nil {

@@ -32,7 +32,7 @@ import (
 
 // A failer is a *testing.T or a *rapid.T.
 type failer interface {
-	Helper()
+	invariant.T
 	Fatal(...any)
 }
 

@@ -38,18 +38,18 @@ func TestFromResult_StableAcrossRecaptures(t *testing.T) {
 	if t.Failed() {
 		return
 	}
-	property.Check(t, func(rt *rapid.T) {
-		i := rapid.IntRange(0, len(all)-1).Draw(rt, "capture")
-		seed := rapid.Uint64().Draw(rt, "seed")
+	property.Check(t, func(t *rapid.T) {
+		i := rapid.IntRange(0, len(all)-1).Draw(t, "capture")
+		seed := rapid.Uint64().Draw(t, "seed")
 		got := encodeFullState(t, simulateRecapture(t, all[i], rand.New(rand.NewPCG(seed, 0))))
 		if diff := cmp.Diff(want[i], got); diff != "" {
-			rt.Fatalf("%s: the state differs (-original +recaptured):\n%s", all[i].Name, diff)
+			t.Fatalf("%s: the state differs (-original +recaptured):\n%s", all[i].Name, diff)
 		}
 	})
 }
 
 // encodeFullState returns the golden file of capture, extended by its volatile facts and nodesets.
-func encodeFullState(t *testing.T, capture load.Capture) string {
+func encodeFullState(t failer, capture load.Capture) string {
 	t.Helper()
 	result := checkCapture(t, capture)
 	g := &golden.Golden{Capture: string(result.Name), State: statediff.StateOf(&result.Result)}
@@ -71,7 +71,7 @@ var selfIdentifyingFiles = []string{"nodes_config.json", "bifrost_config.json", 
 
 // simulateRecapture returns an equivalent capture with shuffled files, lists and keys, different
 // whitespace, and possibly renamed files.
-func simulateRecapture(t *testing.T, capture load.Capture, random *rand.Rand) load.Capture {
+func simulateRecapture(t failer, capture load.Capture, random *rand.Rand) load.Capture {
 	t.Helper()
 	files := fstest.MapFS{}
 	var names []string

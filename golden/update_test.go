@@ -157,7 +157,7 @@ func TestApply_TakesTransientValueFromNewBaseline(t *testing.T) {
 		t.Fatal(err)
 	}
 	if diff := fileDiff(reportWith(tuesday, degraded, warning), got); diff != "" {
-		t.Errorf("the file of Tuesday mismatch (-want +got):\n%s", diff)
+		t.Errorf("the file of Tuesday differs (-want +got):\n%s", diff)
 	}
 }
 

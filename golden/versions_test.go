@@ -53,7 +53,7 @@ func TestStore_ComparesAndUpgradesEveryVersion(t *testing.T) {
 				want = readVersion(t, version) // needs no upgrade
 			}
 			if diff := cmp.Diff(string(want), string(readFile(t, path))); diff != "" {
-				t.Errorf("the file after Apply mismatch (-want +got):\n%s", diff)
+				t.Errorf("the file after Apply differs (-want +got):\n%s", diff)
 			}
 		})
 	}

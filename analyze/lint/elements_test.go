@@ -145,7 +145,7 @@ func TestAddEvidence_AppendsFormattedMessage(t *testing.T) {
 	finding.AddEvidence(pos, "log %d", 2)
 	want := []Evidence{{Message: "first"}, {Message: "log 2", Pos: pos}}
 	if diff := cmp.Diff(want, finding.Evidence, cmpopts.EquateComparable(text.Position{})); diff != "" {
-		t.Errorf("the evidence after AddEvidence mismatch (-want +got):\n%s", diff)
+		t.Errorf("the evidence after AddEvidence differs (-want +got):\n%s", diff)
 	}
 }
 

@@ -298,7 +298,7 @@ func TestParse_ReportsProblemsWithPositions(t *testing.T) {
 				return
 			}
 			if diff := cmp.Diff(string(c.Files[1].Data), got); diff != "" {
-				t.Errorf("the error of Parse() mismatch (-want +got):\n%s", diff)
+				t.Errorf("Parse() error mismatch (-want +got):\n%s", diff)
 			}
 		})
 	}
@@ -311,7 +311,7 @@ func TestParse_KeepsNumbersVerbatimInStrings(t *testing.T) {
 			file := mustParse(t, strings.ReplaceAll(entry, "NUMBER", number))
 			want := config.Suppression{Rule: "*", Entity: number, Reason: number, Owner: number}
 			if diff := cmp.Diff(want, file.Suppressions[0].Value); diff != "" {
-				t.Errorf("the parsed suppression mismatch (-want +got):\n%s", diff)
+				t.Errorf("Parse() suppression mismatch (-want +got):\n%s", diff)
 			}
 		})
 	}

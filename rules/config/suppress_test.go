@@ -258,7 +258,7 @@ func TestSuppressor_MarksRuleOutcomeSuppressed(t *testing.T) {
 	r := newCapture("s", analyze.Passed, newFinding("trim-gap", 1, "")).check(config.NewSuppressor(file, "2026-01-01"))
 	want := lint.Suppression{By: lint.ByConfiguration, Reason: "known", Owner: "me", Expires: "2027-01-31"}
 	if diff := cmp.Diff(&want, r.Findings[0].Suppressed); diff != "" {
-		t.Errorf("the suppression of the finding mismatch (-want +got):\n%s", diff)
+		t.Errorf("the suppression of the finding differs (-want +got):\n%s", diff)
 	}
 	at := slices.IndexFunc(r.RuleResults, func(o analyze.RuleResult) bool { return o.Rule == "trim-gap" })
 	if r.RuleResults[at].State != analyze.Suppressed {
