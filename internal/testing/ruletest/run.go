@@ -163,7 +163,7 @@ func CheckFindingComplete(t *testing.T, f lint.Finding) {
 
 var (
 	titlePattern         = regexp.MustCompile(`^.*[^.\n]$`)
-	sentencePattern      = regexp.MustCompile(`(?s)^\P{Ll}.*\.$`)
+	sentencePattern      = regexp.MustCompile(`(?s)^[^a-z[:^ascii:]].*\.$`)
 	knownProgramPattern  = regexp.MustCompile(`^(restate|etcdctl )`)
 	metadataWritePattern = regexp.MustCompile(`metadata (put|patch)`)
 )
