@@ -120,9 +120,9 @@ func readingProblems(s *snapshots.Snapshot) (problems []string) {
 	for _, gap := range s.Gaps {
 		switch {
 		case gap.Kind == documents.SchemaRegistry && strings.HasPrefix(gap.Reason, "null"):
-		// The key does not exist until the first deployment.
+			// The key does not exist until the first deployment.
 		case gap.Key == "rule_book" && gap.Reason == "empty":
-		// restatectl cannot print the rule book.
+			// restatectl cannot print the rule book.
 		default:
 			problems = append(problems, gap.String())
 		}

@@ -133,6 +133,7 @@ func TestNodes_DuplicateIDsResolveInAnyOrder(t *testing.T) {
 					t.Error("N1 is unreadable, want a readable entry to win")
 				}
 				losers := lists.Filter(entries, func(entry string) bool { return entry != test.winner })
+				slices.Sort(losers)
 				if got := entriesReportedAsDuplicates(s, entries); !slices.Equal(got, losers) {
 					t.Errorf("the entries reported as duplicates are %s, want %s", got, losers)
 				}
@@ -141,18 +142,23 @@ func TestNodes_DuplicateIDsResolveInAnyOrder(t *testing.T) {
 	}
 }
 
-// entriesReportedAsDuplicates returns each of the entries from which s was read once for each
-// anomaly "registered twice" that points into it.
+// entriesReportedAsDuplicates returns, sorted, the entry into which each anomaly "registered twice"
+// points, or its offset if it points into none. s must have been read from entries.
 func entriesReportedAsDuplicates(s *evidence.Capture, entries []string) (reported []string) {
 	document := nodesDocument(entries...)
-	for _, entry := range entries {
-		start := strings.Index(document, entry)
-		for _, anomaly := range s.Anomalies {
-			offset := int(anomaly.Pos.Offset)
-			if anomaly.Value == "registered twice" && start <= offset && offset < start+len(entry) {
-				reported = append(reported, entry)
+	entryAt := func(offset int) string {
+		for _, entry := range entries {
+			if start := strings.Index(document, entry); start <= offset && offset < start+len(entry) {
+				return entry
 			}
 		}
+		return fmt.Sprint("byte ", offset)
 	}
+	for _, anomaly := range s.Anomalies {
+		if anomaly.Value == "registered twice" {
+			reported = append(reported, entryAt(int(anomaly.Pos.Offset)))
+		}
+	}
+	slices.Sort(reported)
 	return reported
 }

@@ -93,8 +93,8 @@ func fieldPositions(t *testing.T, log *snapshots.Log, i int) map[string]string {
 		positions["loglet_id"] = format(log.LogletPos(i))
 		positions["sequencer"] = format(log.SequencerPos(i))
 		positions["replication"] = format(log.ReplicationPos(i))
-		for k := range placement.Nodeset {
-			positions[fmt.Sprint("member ", k)] = format(log.MemberPos(i, k))
+		for k, member := range placement.Nodeset {
+			positions[fmt.Sprintf("member %d (%v)", k, member)] = format(log.MemberPos(i, k))
 		}
 	}
 	return positions
@@ -131,7 +131,7 @@ func (l paramsLine) searchFields() map[string]string {
 	offset := len(l.params) - len(rest)
 	nodeset, _, _ := strings.Cut(rest, "]")
 	for k, member := range strings.Split(nodeset, ",") {
-		positions[fmt.Sprint("member ", k)] = format(offset)
+		positions[fmt.Sprintf("member %d (N%s)", k, member)] = format(offset)
 		offset += len(member) + len(",")
 	}
 	return positions

@@ -11,9 +11,9 @@ import (
 
 // An IDMap stores small ids in a slice and large ones in a map, so the ranges cover both.
 func TestIDMap_BehavesLikeMap(t *testing.T) {
-	random := property.Rand(2)
 	for _, limit := range []uint32{100, 300, 2000, math.MaxUint32} {
 		t.Run(fmt.Sprint("ids below ", limit), func(t *testing.T) {
+			random := property.Rand(2)
 			var idMap cluster.IDMap[cluster.NodeID, int]
 			reference := make(map[cluster.NodeID]int)
 			for value := 1; value <= 1000; value++ {

@@ -318,12 +318,14 @@ func TestSelectNodeset_MayBeRejectedMatchesAllOrders(t *testing.T) {
 
 // If Restate may reject its own choice of a nodeset, the proposed replication removes that risk.
 func TestLowerForLogs_AvoidsRejectedNodesets(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 2)) // the clusters of the previous test, which include such cases
+	random := rand.New(rand.NewPCG(1, 2))
+	rejected := 0
 	for range 300 {
 		servers, replication := randomRegionalCluster(t, random)
 		if !cluster.SelectNodeset(servers, replication, automaticSize).MayBeRejected {
 			continue
 		}
+		rejected++
 		lowered, ok := cluster.LowerForLogs(replication, servers)
 		if !ok {
 			t.Fatalf("LowerForLogs(%v, %v) found no replication, want one", replication, servers)
@@ -331,6 +333,9 @@ func TestLowerForLogs_AvoidsRejectedNodesets(t *testing.T) {
 		if cluster.SelectNodeset(servers, lowered, automaticSize).MayBeRejected {
 			t.Errorf("LowerForLogs(%v, %v) = %v, want a replication that is never rejected", replication, servers, lowered)
 		}
+	}
+	if rejected == 0 {
+		t.Error("no random selection may be rejected, want some")
 	}
 }
 

@@ -116,7 +116,7 @@ func hostileArchives(t testing.TB) map[string][]byte {
 	}
 	header := tar.Header{Name: "a", Typeflag: tar.TypeReg}
 	all["many.tar.gz"] = makeGzip(bytes.Repeat(tarHeaders(t, header), 1800))
-	header.PAXRecords = fileTree{"restate.comment": strings.Repeat("a", 400_000)}
+	header.PAXRecords = map[string]string{"restate.comment": strings.Repeat("a", 400_000)}
 	all["large headers.tar.gz"] = makeGzip(tarHeaders(t, header, header))
 	return all
 }
