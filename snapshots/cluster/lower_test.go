@@ -92,7 +92,7 @@ func permissibleProposals(asked Replication, members []Member, recommended func(
 		}
 		return factor
 	}
-	maxRegions := limit(RegionScope, int(asked.Region))
+	maxRegions := max(1, limit(RegionScope, int(asked.Region))) // one region is always implied
 	maxZones := limit(ZoneScope, int(max(asked.Zone, asked.Region)))
 	maxNodes := limit(NodeScope, asked.Copies())
 	for regions := 1; regions <= maxRegions; regions++ {
