@@ -71,6 +71,8 @@ func parseFullConfig(t *testing.T) *config.File {
 	return file
 }
 
+// fullConfig is a YAML file with each kind of setting. Every entry is decoded together with the
+// line and the column at which its value begins there.
 func TestParse_DecodesValuesWithPositions(t *testing.T) {
 	at := func(line, column int) config.Position { return config.Position{Line: line, Column: column} }
 	want := &config.File{
@@ -95,7 +97,7 @@ func TestParse_DecodesValuesWithPositions(t *testing.T) {
 				Documents: []documents.Kind{documents.NodesConfig, documents.EpochMetadata}, FailOn: "never",
 				Show: "warning", RequireComplete: true}},
 			{Position: at(23, 3), Value: analyze.Profile{Name: "plain", Summary: "everything",
-				FailOn: "error", Show: "note"}},
+				FailOn: "error", Show: "note"}}, // the defaults
 		},
 		Suppressions: []config.Located[config.Suppression]{
 			{
@@ -135,9 +137,10 @@ func TestFile_FindProfile(t *testing.T) {
 	}
 }
 
+// RuleSettings returns the severity and the options of the four rules that fullConfig configures.
 func TestFile_RuleSettings(t *testing.T) {
 	want := map[string]lint.Settings{
-		"node-flaky":               {}, // "off" is not a severity
+		"node-flaky":               {}, // set to "off", which is not a severity
 		"deployment-address-local": {Severity: lint.Note},
 		"log-not-trimmed":          {Severity: lint.Error, Options: map[string]int64{"max-segments": 100}},
 		"replica-not-ready":        {Options: map[string]int64{"max-minutes": 7}},
@@ -231,6 +234,9 @@ func uncommentedStarter() []byte {
 	return []byte(strings.Join(lines, "\n"))
 }
 
+// The starter file has its examples in comments. With the comment signs removed, it must parse and
+// yield them all: a selected profile, three rules, a profile definition and an expiring
+// suppression.
 func TestStarterFile_CommentedExamplesAreValid(t *testing.T) {
 	file, err := config.Parse("f", uncommentedStarter())
 	if err != nil {
@@ -317,6 +323,8 @@ func TestParse_KeepsNumbersVerbatimInStrings(t *testing.T) {
 	}
 }
 
+// The file has an unknown rule on line 2 and an unknown profile on line 3. A caller can extract
+// both the list of mistakes and the first mistake, with its position, from the error.
 func TestParse_ErrorWrapsProblems(t *testing.T) {
 	_, err := config.Parse("my.yaml", []byte("version: 1\nrules: {x: off}\nprofile: none\n"))
 	all, ok := errors.AsType[*multierror.Error](err)

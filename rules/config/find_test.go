@@ -39,6 +39,7 @@ func resolveIn(dir string) (string, error) {
 	return resolution.Path, err
 }
 
+// The nearest configuration file in or above the directory of a capture applies.
 func TestResolver_SearchesParentDirectories(t *testing.T) {
 	root := makeTree(t, "a/.restate-lint.yaml", "a/b/c/metadata/", "a/b/d/.restate-lint.yaml", "a/.hidden/x")
 	fileIn := func(dir string) string { return filepath.Join(root, filepath.FromSlash(dir), ".restate-lint.yaml") }
@@ -47,7 +48,7 @@ func TestResolver_SearchesParentDirectories(t *testing.T) {
 		{"three levels up", "a/b/c/metadata", fileIn("a")},
 		{"nearer of two", "a/b/d", fileIn("a/b/d")},
 		{"above a hidden directory", "a/.hidden", fileIn("a")},
-		{"files only below", ".", ""},
+		{"no file applies if all are below", ".", ""},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			got, err := resolveIn(filepath.Join(root, filepath.FromSlash(test.dir)))
@@ -82,7 +83,8 @@ func TestResolver_RejectsLookalikes(t *testing.T) {
 	}
 }
 
-// A directory that cannot be searched may hold a configuration file that overrides its parent's.
+// A directory that cannot be searched may hold a configuration file that overrides its parent's. So
+// Resolve fails instead of using the parent's file. A link to itself stands for such a directory.
 func TestResolver_StopsAtUnsearchableDirectory(t *testing.T) {
 	root := makeTree(t, ".restate-lint.yaml")
 	if err := os.Symlink("loop", filepath.Join(root, "loop")); err != nil {

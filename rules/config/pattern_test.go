@@ -5,6 +5,8 @@ import (
 	"testing"
 )
 
+// To keep matching fast, the length of a pattern and its number of brace pairs are limited. A
+// pattern at the limit is valid, and one more repetition of the part is not.
 func TestValidatePattern_LimitsMatchingTime(t *testing.T) {
 	for _, test := range []struct {
 		name, part string

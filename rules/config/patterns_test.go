@@ -42,7 +42,7 @@ func TestSuppression_MatchesEntityByPattern(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			s := Suppression{Rule: "*", Entity: test.pattern}
-			if got := suppresses(s, "any", "r", test.entity); got != test.want {
+			if got := suppresses(s, "any-capture", "any-rule", test.entity); got != test.want {
 				t.Errorf("the pattern %q suppresses %q: %t, want %t", test.pattern, test.entity, got, test.want)
 			}
 		})
@@ -83,7 +83,7 @@ func TestSuppression_AgreesWithEquivalentRegexp(t *testing.T) {
 		}
 		pattern := strings.Join(steps, "/")
 		expression := regexp.MustCompile("^" + equivalentRegexp(pattern) + "$")
-		got := suppresses(Suppression{Rule: "*", Entity: pattern}, "", "r", entity)
+		got := suppresses(Suppression{Rule: "*", Entity: pattern}, "", "any-rule", entity)
 		if want := expression.MatchString(entity); got != want {
 			t.Fatalf("the pattern %q suppresses %q: %t, want %t as for %s", pattern, entity, got, want, expression)
 		}

@@ -122,7 +122,7 @@ var semanticProblemTexts = []string{
 }
 
 // The schema must accept every file that Parse accepts, and reject every file that Parse rejects,
-// except for semantic problems.
+// except for semantic problems, such as an unknown profile, which a JSON Schema cannot detect.
 func TestSchema_AgreesWithParse(t *testing.T) {
 	schema := compileSchema(t)
 	accepted, rejected := 0, 0

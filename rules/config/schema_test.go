@@ -77,6 +77,8 @@ func TestSchema_RejectsInvalidFiles(t *testing.T) {
 	}
 }
 
+// For every option of every rule, both the schema and Parse accept the minimum and the maximum, and
+// reject the values just outside that range.
 func TestSchema_CoversEveryRuleAndOption(t *testing.T) {
 	schema := compileSchema(t)
 	for _, rule := range rules.All() {

@@ -84,7 +84,7 @@ func (c fakeCapture) check(suppressor *config.Suppressor) *diagnosis.Result {
 
 // suppressionTranscript applies the suppressions of file to captures. It returns the line "CAPTURE
 // FINGERPRINT: REASON" for each suppressed finding, and then one line for each remark on an entry:
-// "unused REASON", or "expired REASON: N" if N findings are no longer suppressed.
+// "unused REASON", or "expired REASON, findings reactivated: N".
 func suppressionTranscript(file *config.File, today string, captures ...fakeCapture) (lines []string) {
 	suppressor := config.NewSuppressor(file, today)
 	for _, c := range captures {
@@ -103,43 +103,44 @@ func suppressionTranscript(file *config.File, today string, captures ...fakeCapt
 		line := fmt.Sprintf("%s %s", remark.Kind, reasonByLine[remark.Line])
 		if _, counted, ok := strings.Cut(remark.Message, ", so "); ok {
 			n, _, _ := strings.Cut(counted, " ")
-			line += ": " + n
+			line += ", findings reactivated: " + n
 		} else if strings.HasSuffix(remark.Message, "can be removed") {
-			line += ": 0"
+			line += ", findings reactivated: 0"
 		}
 		lines = append(lines, line)
 	}
 	return lines
 }
 
-// fiveSuppressions has entries whose reasons state their order.
-const fiveSuppressions = `suppressions:
-- {rule: nodeset-removed-node, entity: "**/node/N4", reason: first, expires: 2027-01-31}
-- {rule: nodeset-*, entity: "log/0/segment/7/**", reason: second, owner: me}
-- {rule: nodeset-unknown-node, entity: "**", reason: third}
-- {rule: trim-gap, entity: "**", capture: elsewhere, reason: fourth}
-- {rule: trim-gap, entity: "**", reason: fifth, expires: 2026-01-01}
-`
-
-// removedNodesCapture returns a capture "s" with findings about N4 in the segments 6 and 7 of log
-// 0, and about N5 in segment 7.
+// removedNodesCapture returns a capture "prod" with findings about N4 in the segments 6 and 7 of
+// log 0, and about N5 in segment 7.
 func removedNodesCapture() fakeCapture {
-	return newCapture("s", analyze.Passed,
+	return newCapture("prod", analyze.Passed,
 		newFinding("nodeset-removed-node", 6, "N4"),
 		newFinding("nodeset-removed-node", 7, "N4"),
 		newFinding("nodeset-removed-node", 7, "N5"))
 }
 
+// The first unexpired entry that matches a finding suppresses it. An expired entry is always
+// reported. An entry is reported as unused if it matched nothing, although it covers a checked
+// capture and its rules were decided in every such capture. removedNodesCapture is called "prod",
+// and has findings about N4 in the segments 6 and 7, and about N5 in segment 7.
 func TestSuppressor_AppliesEntriesAndReportsStaleOnes(t *testing.T) {
 	const beforeAnyExpiry = "2025-01-01"
-	file := mustParse(t, fiveSuppressions)
-	clean := newCapture("s", analyze.Passed)
+	file := mustParse(t, `suppressions:
+- {rule: nodeset-removed-node, entity: "**/node/N4", reason: first, expires: 2027-01-31}
+- {rule: nodeset-*, entity: "log/0/segment/7/**", reason: second, owner: me}
+- {rule: nodeset-unknown-node, entity: "**", reason: third}
+- {rule: trim-gap, entity: "**", capture: elsewhere, reason: fourth}
+- {rule: trim-gap, entity: "**", reason: fifth, expires: 2026-01-01}
+`)
+	clean := newCapture("prod", analyze.Passed)
 	for _, test := range []struct {
 		name     string
 		today    string
 		captures []fakeCapture
-		// want has the suppressed findings, and then the remarks. Both name an entry by its reason.
-		// An expired entry has the number of findings that it no longer suppresses.
+		// want has "CAPTURE FINDING: ENTRY" for each suppressed finding, and then the stale entries.
+		// An entry is named by its reason.
 		want []string
 	}{
 		{
@@ -147,10 +148,10 @@ func TestSuppressor_AppliesEntriesAndReportsStaleOnes(t *testing.T) {
 			today:    "2027-01-31", // the last day of the first entry
 			captures: []fakeCapture{removedNodesCapture()},
 			want: []string{
-				"s nodeset-removed-node@log/0/segment/6/node/N4: first",
-				"s nodeset-removed-node@log/0/segment/7/node/N4: first",
-				"s nodeset-removed-node@log/0/segment/7/node/N5: second",
-				"unused third", "expired fifth: 0",
+				"prod nodeset-removed-node@log/0/segment/6/node/N4: first",
+				"prod nodeset-removed-node@log/0/segment/7/node/N4: first",
+				"prod nodeset-removed-node@log/0/segment/7/node/N5: second",
+				"unused third", "expired fifth, findings reactivated: 0",
 			},
 		},
 		{
@@ -158,20 +159,20 @@ func TestSuppressor_AppliesEntriesAndReportsStaleOnes(t *testing.T) {
 			today:    "2027-02-01",
 			captures: []fakeCapture{removedNodesCapture()},
 			want: []string{
-				"s nodeset-removed-node@log/0/segment/7/node/N4: second",
-				"s nodeset-removed-node@log/0/segment/7/node/N5: second",
-				"expired first: 1", "unused third", "expired fifth: 0",
+				"prod nodeset-removed-node@log/0/segment/7/node/N4: second",
+				"prod nodeset-removed-node@log/0/segment/7/node/N5: second",
+				"expired first, findings reactivated: 1", "unused third", "expired fifth, findings reactivated: 0",
 			},
 		},
 		{
 			name:     "nothing is unused where a rule was undecided",
 			today:    beforeAnyExpiry,
-			captures: []fakeCapture{newCapture("s", analyze.Undecided)},
+			captures: []fakeCapture{newCapture("prod", analyze.Undecided)},
 		},
 		{
 			name:     "nothing is unused where a rule was undecided in one of two captures",
 			today:    beforeAnyExpiry,
-			captures: []fakeCapture{clean, newCapture("u", analyze.Undecided)},
+			captures: []fakeCapture{clean, newCapture("staging", analyze.Undecided)},
 		},
 		{
 			name:     "nothing was found, and everything decided",
@@ -188,7 +189,7 @@ func TestSuppressor_AppliesEntriesAndReportsStaleOnes(t *testing.T) {
 				"unused first", "unused second", "unused third",
 			},
 		},
-		{name: "no capture at all", today: beforeAnyExpiry},
+		{name: "nothing is unused if no capture was checked", today: beforeAnyExpiry},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			if diff := cmp.Diff(test.want, suppressionTranscript(file, test.today, test.captures...)); diff != "" {
@@ -200,9 +201,17 @@ func TestSuppressor_AppliesEntriesAndReportsStaleOnes(t *testing.T) {
 
 // No entry matches in the checked capture, but each might have matched in the unreadable one.
 func TestSuppressor_NothingIsUnusedIfACaptureIsUnreadable(t *testing.T) {
-	suppressor := config.NewSuppressor(mustParse(t, fiveSuppressions), "2025-01-01")
+	const beforeAnyExpiry = "2025-01-01"
+	file := mustParse(t, `suppressions:
+- {rule: nodeset-removed-node, entity: "**/node/N4", reason: first, expires: 2027-01-31}
+- {rule: nodeset-*, entity: "log/0/segment/7/**", reason: second, owner: me}
+- {rule: nodeset-unknown-node, entity: "**", reason: third}
+- {rule: trim-gap, entity: "**", capture: elsewhere, reason: fourth}
+- {rule: trim-gap, entity: "**", reason: fifth, expires: 2026-01-01}
+`)
+	suppressor := config.NewSuppressor(file, beforeAnyExpiry)
 	var concurrent sync.WaitGroup // for the race detector
-	concurrent.Go(func() { newCapture("s", analyze.Passed).check(suppressor) })
+	concurrent.Go(func() { newCapture("prod", analyze.Passed).check(suppressor) })
 	concurrent.Go(func() { suppressor.MarkUnreadable("broken") })
 	concurrent.Wait()
 	if got := suppressor.Remarks(); len(got) > 0 {
@@ -252,10 +261,12 @@ func drawCapture(t *rapid.T, number int) fakeCapture {
 	return newCapture(name, state, findings...)
 }
 
-func TestSuppressor_MarksRuleOutcomeSuppressed(t *testing.T) {
+// A suppressed finding carries the reason, the owner and the expiry date of its entry. If it is the
+// only finding of its rule, the state of the rule is Suppressed too.
+func TestSuppressor_MarksFindingAndRuleAsSuppressed(t *testing.T) {
 	file := mustParse(t,
 		"suppressions: [{rule: trim-gap, entity: '**', reason: known, owner: me, expires: 2027-01-31}]\n")
-	r := newCapture("s", analyze.Passed, newFinding("trim-gap", 1, "")).check(config.NewSuppressor(file, "2026-01-01"))
+	r := newCapture("prod", analyze.Passed, newFinding("trim-gap", 1, "")).check(config.NewSuppressor(file, "2026-01-01"))
 	want := lint.Suppression{By: lint.ByConfiguration, Reason: "known", Owner: "me", Expires: "2027-01-31"}
 	if diff := cmp.Diff(&want, r.Findings[0].Suppressed); diff != "" {
 		t.Errorf("the suppression of the finding differs (-want +got):\n%s", diff)
@@ -266,7 +277,9 @@ func TestSuppressor_MarksRuleOutcomeSuppressed(t *testing.T) {
 	}
 }
 
-// The documented examples must silence a removed node completely.
+// The starter file and the example configuration both show how to suppress the findings about a
+// removed node. On a real capture with such a node, their suppressions must leave no warning or
+// error.
 func TestSuppressor_ExamplesSilenceRemovedNode(t *testing.T) {
 	example, err := os.ReadFile("../../snapshots/examples/restate-lint.yaml")
 	if err != nil {
@@ -279,7 +292,7 @@ func TestSuppressor_ExamplesSilenceRemovedNode(t *testing.T) {
 	if verdict := invariant.Check(t, s, rules.All(), analyze.Options{}).Verdict; verdict.Severity != lint.Error {
 		t.Fatalf("the verdict without suppressions is %q, want an error", verdict.Text())
 	}
-	captureKey := regexp.MustCompile(`(?m)^ +capture:.*$`) // it names other captures than this one
+	captureKey := regexp.MustCompile(`(?m)^ +capture:.*$`) // removed, so that the entries cover any capture
 	for name, content := range map[string][]byte{"starter": uncommentedStarter(), "example": example} {
 		t.Run(name, func(t *testing.T) {
 			_, entries, _ := strings.Cut(string(content), "\nsuppressions:\n")

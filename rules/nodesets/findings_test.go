@@ -87,36 +87,53 @@ func withNodesVersionInUse(version cluster.Version) func(*snapshots.Snapshot) {
 	return func(s *snapshots.Snapshot) { s.Origin.NodesVersionInUse = version }
 }
 
-// Each row names a phrase that the text of the only finding must have, and one that it must not.
-func TestFindings_StateAbsenceAndCounts(t *testing.T) {
+// In both captures, N3 is one of three members of a nodeset. In disabledMember, one segment lists
+// it. In removedMember, three segments list it, of which two are trimmed.
+func TestRemovedNode_DescribesAbsenceAndCountsSegments(t *testing.T) {
 	for _, test := range []struct {
 		name           string
-		rule           *lint.Rule
 		capture        string
 		change         func(*snapshots.Snapshot)
-		want, unwanted string
+		want, unwanted string // phrases in the text of the finding
 	}{
-		{"disabled member", RemovedNode, disabledMember, unchanged, "disabled, but 1 log segment", "force-node-id"},
-		{"removed member", RemovedNode, removedMember, unchanged, "removed, but 1 log segment", "also referenced"},
-		{"members left after a removal", RemovedNode, removedMember, unchanged, "2 of 3 members", "at least"},
-		{"evidence of a removal", RemovedNode, removedMember, unchanged, "tombstone", "unknown"},
-		{"incomplete log metadata",
-			RemovedNode, removedMember, withIncompleteLogs, "at least 1 log segment", "trimmed log"},
-		{"only trimmed segments", RemovedNode, removedMember, withAllTrimmed, "3 trimmed log segments", "still need"},
-		{"removed member is a sequencer too",
-			RemovedNode, removedMember, withN3AsSequencer, "as sequencer (0_3)", "replica set"},
-		{"members left beside an unknown one", UnknownNode, unknownMember, unchanged, "2 of 3 members", "reused"},
-		{"warning against reusing the id", UnknownNode, unknownMember, unchanged, "force-node-id = 4", "erased"},
-		{"unknown member may be new", UnknownNode, unknownMember, unchanged, "joined after", "tombstone"},
-		{"members left beside a reused id", UnknownNode, unknownMember, withN4AsWorker, "2 of 3 members", "joined"},
-		{"id reused by a worker", UnknownNode, unknownMember, withN4AsWorker, "erased", "force-node-id"},
-		{"removed replica", AbsentNodeReferenced, removedReplica, unchanged, "1 partition", "unknown"},
-		{"sequencer of sealed segments", AbsentNodeReferenced, unknownSequencer, unchanged, "2 logs", "waits"},
-		{"sequencer of the open segment",
-			AbsentNodeReferenced, unknownSequencer, withN4AsSequencer, "1 open segment", "needs no sequencer"},
+		{
+			name:    "a disabled node keeps its id, so there is no warning against reusing it",
+			capture: disabledMember, change: unchanged,
+			want: "disabled, but 1 log segment", unwanted: "force-node-id",
+		},
+		{
+			name:    "only the untrimmed segment counts, and N3 has no other use",
+			capture: removedMember, change: unchanged,
+			want: "removed, but 1 log segment", unwanted: "also referenced",
+		},
+		{
+			name:    "complete metadata gives exact counts",
+			capture: removedMember, change: unchanged,
+			want: "2 of 3 members", unwanted: "at least",
+		},
+		{
+			name:    "the tombstone proves that the node is removed and not unknown",
+			capture: removedMember, change: unchanged,
+			want: "tombstone", unwanted: "unknown",
+		},
+		{
+			name:    "incomplete log metadata gives a lower bound of the untrimmed segments",
+			capture: removedMember, change: withIncompleteLogs,
+			want: "at least 1 log segment", unwanted: "trimmed log",
+		},
+		{
+			name:    "trimmed segments list the node, but do not need it",
+			capture: removedMember, change: withAllTrimmed,
+			want: "3 trimmed log segments", unwanted: "still need",
+		},
+		{
+			name:    "N3 is also the sequencer of loglet 0_3, but not a replica",
+			capture: removedMember, change: withN3AsSequencer,
+			want: "as sequencer (0_3)", unwanted: "replica set",
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			got := ruletest.FindingText(onlyFinding(t, checkChanged(t, test.rule, test.capture, test.change)))
+			got := ruletest.FindingText(onlyFinding(t, checkChanged(t, RemovedNode, test.capture, test.change)))
 			if !strings.Contains(got, test.want) {
 				t.Errorf("the finding lacks %q:\n%s", test.want, got)
 			}
@@ -127,6 +144,91 @@ func TestFindings_StateAbsenceAndCounts(t *testing.T) {
 	}
 }
 
+// N4 is one of three members of a nodeset, but is not in the nodes configuration. If a worker is
+// registered as N4, then the log server N4 was erased, and the worker has reused its id.
+func TestUnknownNode_DistinguishesUnknownFromReusedID(t *testing.T) {
+	for _, test := range []struct {
+		name           string
+		change         func(*snapshots.Snapshot)
+		want, unwanted string // phrases in the text of the finding
+	}{
+		{
+			name:   "an unknown member cannot respond, and its id is not reused",
+			change: unchanged,
+			want:   "2 of 3 members", unwanted: "reused",
+		},
+		{
+			name:   "an unknown node is not called erased, and the finding warns against taking its id",
+			change: unchanged,
+			want:   "force-node-id = 4", unwanted: "erased",
+		},
+		{
+			name:   "an unknown node has no tombstone, and may have joined after the export",
+			change: unchanged,
+			want:   "joined after", unwanted: "tombstone",
+		},
+		{
+			name:   "the worker cannot respond as a log server, and did not join after the export",
+			change: withN4AsWorker,
+			want:   "2 of 3 members", unwanted: "joined",
+		},
+		{
+			name:   "the log server is called erased, and it is too late to warn against taking its id",
+			change: withN4AsWorker,
+			want:   "erased", unwanted: "force-node-id",
+		},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			got := ruletest.FindingText(onlyFinding(t, checkChanged(t, UnknownNode, unknownMember, test.change)))
+			if !strings.Contains(got, test.want) {
+				t.Errorf("the finding lacks %q:\n%s", test.want, got)
+			}
+			if strings.Contains(got, test.unwanted) {
+				t.Errorf("the finding has %q, want it omitted:\n%s", test.unwanted, got)
+			}
+		})
+	}
+}
+
+// In removedReplica, the removed N3 is a replica of one partition. In unknownSequencer, the unknown
+// N4 is the sequencer of sealed segments in two logs.
+func TestAbsentNodeReferenced_DescribesWhatNeedsTheNode(t *testing.T) {
+	for _, test := range []struct {
+		name           string
+		capture        string
+		change         func(*snapshots.Snapshot)
+		want, unwanted string // phrases in the text of the finding
+	}{
+		{
+			name:    "a removed replica is not called unknown",
+			capture: removedReplica, change: unchanged,
+			want: "1 partition", unwanted: "unknown",
+		},
+		{
+			name:    "Restate does not wait for the sequencer of sealed segments",
+			capture: unknownSequencer, change: unchanged,
+			want: "2 logs", unwanted: "waits",
+		},
+		{
+			name:    "an open segment needs its sequencer",
+			capture: unknownSequencer, change: withN4AsSequencer,
+			want: "1 open segment", unwanted: "needs no sequencer",
+		},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			got := ruletest.FindingText(onlyFinding(t, checkChanged(t, AbsentNodeReferenced, test.capture, test.change)))
+			if !strings.Contains(got, test.want) {
+				t.Errorf("the finding lacks %q:\n%s", test.want, got)
+			}
+			if strings.Contains(got, test.unwanted) {
+				t.Errorf("the finding has %q, want it omitted:\n%s", test.unwanted, got)
+			}
+		})
+	}
+}
+
+// In the capture, the disabled node N3 has the name "n3", and is in the nodeset of the only
+// segment.
 func TestRemovedNode_NamesNodeAndPointsAtNodeset(t *testing.T) {
 	finding := onlyFinding(t, checkChanged(t, RemovedNode, disabledMember, unchanged))
 	if got := finding.Subject.NodeName; got != "n3" {
@@ -146,20 +248,53 @@ func TestFindings_AskOnlyForActionsThatApply(t *testing.T) {
 		capture string
 		change  func(*snapshots.Snapshot)
 		action  actions.Kind
-		want    bool
+		want    bool // whether the finding asks for the action
 	}{
-		{"disabled member", RemovedNode, disabledMember, unchanged, actions.EnableLogServerReads, true},
-		{"removed member", RemovedNode, removedMember, unchanged, actions.EnableLogServerReads, false},
-		{"disabled member of trimmed segments",
-			RemovedNode, removedMember, withN3DisabledAndTrimmed, actions.EnableLogServerReads, false},
-		{"export of unknown age", UnknownNode, unknownMember, unchanged, actions.RecaptureNodes, true},
-		{"current export",
-			UnknownNode, unknownMember, withNodesVersionInUse(exportedVersion), actions.RecaptureNodes, false},
-		{"outdated export",
-			UnknownNode, unknownMember, withNodesVersionInUse(exportedVersion + 1), actions.RecaptureNodes, true},
-		{"removed replica", AbsentNodeReferenced, removedReplica, unchanged, actions.AwaitPartitionsMoved, true},
-		{"unknown replica", AbsentNodeReferenced, removedReplica, withN4AsReplica, actions.Inspect, true},
-		{"unknown sequencer", AbsentNodeReferenced, unknownSequencer, unchanged, actions.TrimLogs, true},
+		{
+			name: "a disabled member can be made readable again",
+			rule: RemovedNode, capture: disabledMember, change: unchanged,
+			action: actions.EnableLogServerReads, want: true,
+		},
+		{
+			name: "a removed member cannot be made readable again",
+			rule: RemovedNode, capture: removedMember, change: unchanged,
+			action: actions.EnableLogServerReads, want: false,
+		},
+		{
+			name: "a disabled member of only trimmed segments need not be readable",
+			rule: RemovedNode, capture: removedMember, change: withN3DisabledAndTrimmed,
+			action: actions.EnableLogServerReads, want: false,
+		},
+		{
+			name: "an unknown member may have joined after an export of unknown age",
+			rule: UnknownNode, capture: unknownMember, change: unchanged,
+			action: actions.RecaptureNodes, want: true,
+		},
+		{
+			name: "an unknown member cannot have joined after an export that is still current",
+			rule: UnknownNode, capture: unknownMember, change: withNodesVersionInUse(exportedVersion),
+			action: actions.RecaptureNodes, want: false,
+		},
+		{
+			name: "an unknown member may have joined after an outdated export",
+			rule: UnknownNode, capture: unknownMember, change: withNodesVersionInUse(exportedVersion + 1),
+			action: actions.RecaptureNodes, want: true,
+		},
+		{
+			name: "partitions must move away from a removed replica",
+			rule: AbsentNodeReferenced, capture: removedReplica, change: unchanged,
+			action: actions.AwaitPartitionsMoved, want: true,
+		},
+		{
+			name: "partitions with an unknown replica must be inspected",
+			rule: AbsentNodeReferenced, capture: removedReplica, change: withN4AsReplica,
+			action: actions.Inspect, want: true,
+		},
+		{
+			name: "segments with an unknown sequencer must be trimmed",
+			rule: AbsentNodeReferenced, capture: unknownSequencer, change: unchanged,
+			action: actions.TrimLogs, want: true,
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			finding := onlyFinding(t, checkChanged(t, test.rule, test.capture, test.change))
@@ -193,6 +328,9 @@ func TestNodesetRules_AreUndecidedOnUnknownStateOfMember(t *testing.T) {
 	}
 }
 
+// In pasted restatectl output, RemovedNode reports the members that are known to be removed or
+// disabled, and UnknownNode the other absent ones. Neither reports the registered N1, or N2, about
+// which nothing was captured. "At least" counts the loglets that list the node.
 func TestNodesetRules_DivideAbsentMembersOfPastedOutput(t *testing.T) {
 	presences := map[cluster.NodeID]snapshots.Presence{
 		1: snapshots.Registered, 2: snapshots.Unverified,
@@ -221,7 +359,8 @@ func TestNodesetRules_DivideAbsentMembersOfPastedOutput(t *testing.T) {
 }
 
 // The SQL table "nodes" shows no tombstones. If it stands in for the nodes configuration, the
-// removed N3 cannot be distinguished from a node that never existed.
+// removed N3 cannot be distinguished from a node that never existed. So the title must state that
+// N3 "was removed or is unknown".
 func TestFindings_DoNotClaimRemovalOfUnlistedNode(t *testing.T) {
 	const table = `[
 {"plain_node_id":"N1","gen_node_id":"N1:1","name":"n1","state":"alive","location":"",

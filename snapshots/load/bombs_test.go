@@ -39,8 +39,8 @@ func makeZipOfBombs(t testing.TB) []byte {
 // maxAllocatedPerByte is how many bytes may be allocated for each byte of any input.
 const maxAllocatedPerByte = 8 << 10
 
-// Nested compressed files are charged to the budget of the outermost archive, however large the
-// intermediate layer is.
+// The input is a zip of 2 KB with 12 compressed files that expand to 128 MiB each. The memory for
+// reading it is limited by the size of the zip, and not by the sizes of the files in it.
 func TestFind_BoundsMemoryForBombsInArchive(t *testing.T) {
 	skipAllocationTestIfShort(t)
 	archive := makeZipOfBombs(t)
@@ -50,7 +50,8 @@ func TestFind_BoundsMemoryForBombsInArchive(t *testing.T) {
 	}
 }
 
-// Each file in a directory has a budget of its own, so the total is proportional to the input too.
+// Each bomb is a file of 20 KB that expands to 128 MiB. The memory for reading a directory of them
+// is limited by the sum of their compressed sizes.
 func TestFind_BoundsMemoryForBombsInDirectory(t *testing.T) {
 	skipAllocationTestIfShort(t)
 	const count, windowOf8MB = 4, 23

@@ -26,7 +26,8 @@ func (n noSpecialOpenFS) Open(name string) (fs.File, error) {
 	return n.MapFS.Open(name)
 }
 
-// Opening a pipe or a device may block forever. noSpecialOpenFS fails the test on any attempt.
+// Opening a pipe or a device may block forever. noSpecialOpenFS fails the test on any attempt. Such
+// a file is an error if a search finds it, and merely has no known role if the user names it.
 func TestClassify_NeverOpensSpecialFiles(t *testing.T) {
 	fsys := noSpecialOpenFS{fstest.MapFS{
 		"pp_epoch_0.json":   {Mode: fs.ModeNamedPipe},

@@ -17,7 +17,10 @@ func serverLogOf(node string) string {
 	return "2026-12-22T07:19:38.364189Z  INFO restate_node: My Node ID is " + node + ":1 node_name=n1 cluster_name=c\n"
 }
 
-func TestCollect_FindsLogsAfterLeadingNoise(t *testing.T) {
+// A file is a server log even if NUL bytes, or up to 1 MiB of other lines, precede the first
+// message. Collect reports the files that look like logs but cannot be used, and ignores all
+// others.
+func TestCollect_ReadsNoisyLogsAndReportsUnusableOnes(t *testing.T) {
 	const sidecarLine = "[2026-12-22 07:19:38.364][1][info] all dependencies initialized. starting workers\n"
 	logInUTF16 := "\xff\xfe"
 	for _, c := range serverLogOf("N1") {
@@ -28,7 +31,7 @@ func TestCollect_FindsLogsAfterLeadingNoise(t *testing.T) {
 		"logs/emptied.log": strings.Repeat("\x00", 200_000) + serverLogOf("N1"),
 		"logs/mixed.log":   strings.Repeat(sidecarLine, 2000) + serverLogOf("N2"),
 		// These are reported.
-		"logs/late.log":       strings.Repeat(sidecarLine, 20_000) + serverLogOf("N1"), // beyond the searched part
+		"logs/late.log":       strings.Repeat(sidecarLine, 20_000) + serverLogOf("N1"), // after more than 1 MiB
 		"logs/sidecar.log":    sidecarLine,
 		"logs/powershell.txt": logInUTF16,
 		// These are ignored: a note, and write-ahead logs of RocksDB.

@@ -17,7 +17,8 @@ import (
 )
 
 // A metadata server's database yields the documents that restatectl printed for the same cluster.
-// The cluster has no schema registry, for which restatectl printed null.
+// The cluster has no schema registry, for which restatectl printed null. The database has a gap in
+// its place.
 func TestRead_MetadataServerMatchesRestatectlOutput(t *testing.T) {
 	want := exportedDocuments(t, testpath.Captures("exports/healthy-3node-1.7.12/metadata"))
 	if got := want["schema_registry"]; got != "null\n" {
@@ -33,7 +34,7 @@ func TestRead_MetadataServerMatchesRestatectlOutput(t *testing.T) {
 		t.Errorf("documents mismatch (-restatectl +database):\n%s", diff)
 	}
 	for _, d := range s.Documents {
-		// The database is the whole capture, and takes its name.
+		// A stored value is called STORE#KEY. Here the store is the whole capture, called "cap".
 		if got, want := string(d.Source.Name), "cap#"+d.Key(); got != want {
 			t.Errorf("a source is called %s, want %s", got, want)
 		}
@@ -69,6 +70,8 @@ func TestRead_AttributesLogStoreDataToDisk(t *testing.T) {
 	}
 }
 
+// If the running N1 reported its loglets, the loglets in its log store are dropped, along with the
+// document that lists them. They would be attributed to "the disk of N1".
 func TestRead_PrefersLogServerResponseToItsDisk(t *testing.T) {
 	const responseOfN1 = `[{"plain_node_id":"N1","gen_node_id":"N1:2","loglet_id":"7_0",` +
 		`"local_tail":4,"is_sealed":false,"trim_point":2,"known_global_tail":4}]`
@@ -134,7 +137,8 @@ func TestOpen_ReadsLogStoreFromTablesAlone(t *testing.T) {
 	}
 }
 
-// A partition snapshot also consists of RocksDB tables, but has a metadata.json beside them.
+// A partition snapshot also consists of RocksDB tables, but has a metadata.json beside them. With
+// that file, the tables of a log store are no longer a database, so Find has no capture to return.
 func TestFind_PartitionSnapshotIsNotDatabase(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "partition")
 	copyDir(t, dir+"/lsn_1", logStoreWithoutManifest)

@@ -88,8 +88,9 @@ func TestRead_KilledMetadataServerDatabase(t *testing.T) {
 	}
 }
 
-// Ordinary files in a database directory are still read. The exported documents include the nodes
-// configuration, but not the partition table.
+// Ordinary files in a database directory are still read, and an exported document is preferred to
+// the stored value. The exported files include the nodes configuration, but not the partition
+// table.
 func TestRead_DatabaseAmongOtherFiles(t *testing.T) {
 	files := fixtureAt(t, "d", killedMetadataServer)
 	maps.Copy(files, fixtureAt(t, "d", killedServerDocuments))
@@ -124,7 +125,7 @@ func countLoglets(s *evidence.Capture) int {
 }
 
 // A log server's database yields the rows that the server would have returned for the
-// loglet_workers table. The test checks one of them.
+// loglet_workers table. The test checks the fourth of the 11 loglets in a real log store of N1.
 func TestRead_LogServerDatabase(t *testing.T) {
 	s := readKilledLogServer(t)
 	if gaps := sourceGaps(s); len(gaps) > 0 {
@@ -181,7 +182,8 @@ func TestRead_RendersLogStoreAsDocument(t *testing.T) {
 }
 
 // Files missing from a copied database are gaps, and so is a database of an unknown kind. Here
-// log-store has only tables, m has only its manifest, and db has only the name of a manifest.
+// log-store has only tables, m has only its manifest, and db has only the name of a manifest. The
+// six loglets in the tables of log-store are read nevertheless.
 func TestRead_IncompleteDatabasesAreGaps(t *testing.T) {
 	files := fixtureAt(t, "log-store", logStoreWithoutManifest)
 	files["db/CURRENT"] = &fstest.MapFile{Data: []byte("MANIFEST-000005\n")}
@@ -205,9 +207,10 @@ func TestRead_IncompleteDatabasesAreGaps(t *testing.T) {
 	}
 }
 
-// Databases are found both in the data directories of nodes and on their own, and reading does not
-// modify them.
-func TestFind_NodeDatabases(t *testing.T) {
+// A database on its own is a capture, and the data directories of several nodes together are
+// another, in which the metadata servers form one store. The two fixtures are from different
+// clusters, and yield 9 and 5 documents. Reading must not modify any file.
+func TestFind_ReadsNodeDatabasesWithoutModifyingThem(t *testing.T) {
 	root := t.TempDir()
 	copyDir(t, root+"/alone", killedMetadataServer)
 	copyDir(t, root+"/cluster", killedCluster) // the metadata servers of n1 to n3

@@ -110,7 +110,8 @@ func (test findCase) runAndRead(t *testing.T) {
 	}
 }
 
-// An archive stands for the only capture in it. Captures are listed as "name: file, file".
+// An archive stands for the only capture in it. captureAt puts a capture, which consists of
+// allFiles, into each of the given folders. Captures are listed as "name: file, file".
 func TestFind_InArchives(t *testing.T) {
 	for name, test := range map[string]findCase{
 		"every format, whatever its extension": {
@@ -152,7 +153,8 @@ func TestFind_InArchives(t *testing.T) {
 }
 
 // The only capture in an archive is named after the archive, and each of several after its folder.
-// Captures are listed as "name: file, file".
+// captureAt puts a capture, which consists of allFiles, into each of the given folders. Captures
+// are listed as "name: file, file".
 func TestFind_SearchesArchivesRecursively(t *testing.T) {
 	for name, test := range map[string]findCase{
 		"archives as arguments": {
@@ -163,7 +165,7 @@ func TestFind_SearchesArchivesRecursively(t *testing.T) {
 			args:         "a.tar/... b.tar/...",
 			wantCaptures: []string{"b.tar: " + allFiles, "x/0: " + allFiles, "x/1: " + allFiles},
 		},
-		"a location is returned once": {
+		"a capture is returned once, under the name of its folder if an argument names that": {
 			files:        fileTree{"a.tar": makeArchive(t, ".tar", captureAt("x/"))},
 			args:         "a.tar ./a.tar/... a.tar/x",
 			wantCaptures: []string{"x: " + allFiles},
@@ -173,12 +175,12 @@ func TestFind_SearchesArchivesRecursively(t *testing.T) {
 				"c/in/out.tar": makeArchive(t, ".tar", fileTree{"d/in.zip": makeArchive(t, ".zip", captureAt(""))}),
 				"c/one.tar.gz": makeArchive(t, ".tar.gz", captureAt("top/")),
 				"c/other.zip":  makeArchive(t, ".zip", fileTree{"x": "y"}),
-				"c/plain/n":    smallNodes,
+				"c/plain/doc":  smallNodes,
 				"c/two.zip":    makeArchive(t, ".zip", captureAt("0/", "1/")),
 			},
 			args: "c/...",
 			wantCaptures: []string{
-				"in/out.tar: " + allFiles, "one.tar.gz: " + allFiles, "plain: n",
+				"in/out.tar: " + allFiles, "one.tar.gz: " + allFiles, "plain: doc",
 				"two.zip/0: " + allFiles, "two.zip/1: " + allFiles,
 			},
 		},
@@ -187,10 +189,11 @@ func TestFind_SearchesArchivesRecursively(t *testing.T) {
 	}
 }
 
-// A compressed file appears without its extension. Captures are listed as "name: file, file".
+// Among the files of a capture, a compressed file appears without the extension .gz, and an archive
+// appears as a directory. Captures are listed as "name: file, file".
 func TestFind_CompressedFiles(t *testing.T) {
 	for name, test := range map[string]findCase{
-		"a compressed file is a file": {
+		"a compressed document as the argument": {
 			files:        fileTree{"n.json.gz": compress(t, ".gz", smallNodes)},
 			args:         "n.json.gz",
 			wantCaptures: []string{"n.json.gz: n.json"},
@@ -205,7 +208,7 @@ func TestFind_CompressedFiles(t *testing.T) {
 				"c/nodes_config.json.gz": compress(t, ".gz", smallNodes),
 				"c/metadata.tar.gz":      makeArchive(t, ".tar.gz", fileTree{"e": smallEpoch}),
 				"c/config/all.zip":       makeArchive(t, ".zip", fileTree{"n1.toml": "x"}),
-				"c/more.zip":             makeArchive(t, ".zip", fileTree{"e": smallEpoch}), // may be another capture
+				"c/more.zip":             makeArchive(t, ".zip", fileTree{"e": smallEpoch}), // left out: may be a capture
 			},
 			args:         "c",
 			wantCaptures: []string{"c: config/all.zip/n1.toml, metadata.tar.gz/e, nodes_config.json"},
@@ -218,26 +221,28 @@ func TestFind_CompressedFiles(t *testing.T) {
 // xzSignature begins a file that is compressed with xz, which is not supported.
 const xzSignature = "\xfd7zXZ\x00"
 
+// Each unusable argument has its own error, in the order of the arguments. That includes a path
+// that continues below a plain file, as if the file were an archive.
 func TestFind_ReportsUnusableArchives(t *testing.T) {
 	for name, test := range map[string]findCase{
 		"unusable paths beside a usable one": {
 			files: fileTree{
 				"text":  "hello",
-				"c/n":   smallNodes,
+				"c/doc": smallNodes,
 				"x.xz":  xzSignature,
 				"a.zip": makeArchive(t, ".zip", fileTree{"x": "y"}),
-				"e.tar": makeArchive(t, ".tar", fileTree{"n": smallNodes}),
+				"e.tar": makeArchive(t, ".tar", fileTree{"doc": smallNodes}),
 			},
-			args:         "text/... text/x c/n/... x.xz a.zip e.tar/none e.tar/n/... e.tar",
-			wantCaptures: []string{"e.tar: n"},
+			args:         "text/... text/x c/doc/... x.xz a.zip e.tar/none e.tar/doc/... e.tar",
+			wantCaptures: []string{"e.tar: doc"},
 			wantErrors: []string{
 				"text/...: neither a directory nor an archive",
 				"text/x: neither a directory nor an archive",
-				"c/n/...: neither a directory nor an archive",
+				"c/doc/...: neither a directory nor an archive",
 				"x.xz: compressed with xz, which is not supported: extract the file first",
 				"a.zip: contains no Restate metadata" + exportHintOfFind,
 				"e.tar/none: file does not exist",
-				"e.tar/n/...: neither a directory nor an archive",
+				"e.tar/doc/...: neither a directory nor an archive",
 			},
 		},
 		"truncated archives": {
@@ -256,11 +261,10 @@ func TestFind_ReportsUnusableArchives(t *testing.T) {
 	}
 }
 
-// A compressed document is decompressed on reading even if it has the extension of a text file.
-func TestRead_DecompressesFilesWithoutExtension(t *testing.T) {
-	compressed := compress(t, ".gz", smallNodes)
-	truncated := compressed[:20]
-	chdirToTempTree(t, fileTree{"c/metadata/nodes_config.json": compressed, "c/metadata/pp_epoch_0.json": truncated})
+// A compressed document is decompressed on reading even if it has the extension of a text file. Its
+// source has the uncompressed size, and can be hashed.
+func TestRead_DecompressesFileNamedJSON(t *testing.T) {
+	chdirToTempTree(t, fileTree{"c/metadata/nodes_config.json": compress(t, ".gz", smallNodes)})
 	s := mustOpen(t, "c")
 
 	source := nodesOf(t, s).Document.Source
@@ -270,6 +274,14 @@ func TestRead_DecompressesFilesWithoutExtension(t *testing.T) {
 	if got := hashOf(t, source); len(got) != 64 {
 		t.Errorf("SHA256() = %q, want 64 digits", got)
 	}
+}
+
+func TestRead_TruncatedGzipNamedJSONIsGap(t *testing.T) {
+	intact := compress(t, ".gz", smallNodes)
+	truncated := intact[:20]
+	chdirToTempTree(t, fileTree{"c/metadata/nodes_config.json": intact, "c/metadata/pp_epoch_0.json": truncated})
+	s := mustOpen(t, "c")
+
 	const wantGap = "pp_epoch_0 (metadata/pp_epoch_0.json): truncated in the middle of a value"
 	if gaps := sourceGaps(s); !slices.Contains(gaps, wantGap) {
 		t.Errorf("the files have the gaps %q, want %q among them", gaps, wantGap)
@@ -286,14 +298,16 @@ func hashOf(t *testing.T, source *text.Source) string {
 	return hash
 }
 
-func TestRead_DecompressesOnlyOnce(t *testing.T) {
+func TestRead_RejectsFileThatIsCompressedTwice(t *testing.T) {
 	compressedTwice := compress(t, ".gz", compress(t, ".gz", smallNodes))
 	if s, err := load.ReadFS("x", newMapFS(fileTree{"x.json": compressedTwice}), "x.json"); err == nil {
 		t.Errorf("ReadFS() returned %d documents, want an error", len(s.Documents))
 	}
 }
 
-// A read error with an archive is a gap only in the captures that it affects.
+// A truncated archive is a gap in each capture that has files from it, and the member in which it
+// ends is a second gap. The captures a and b are in the truncated cut.tar. The capture d is a
+// directory with a truncated epoch document.
 func TestRead_DamagedArchiveIsGap(t *testing.T) {
 	capturesAAndB := makeArchive(t, ".tar", fileTree{
 		"a/metadata/nodes_config.json": smallNodes,
@@ -301,7 +315,7 @@ func TestRead_DamagedArchiveIsGap(t *testing.T) {
 		"b/metadata/pp_epoch_0.json":   smallEpoch,
 		"b/x":                          strings.Repeat("x", 2000),
 	})
-	truncated := capturesAAndB[:len(capturesAAndB)-2500] // ends within b/x
+	truncated := capturesAAndB[:len(capturesAAndB)-2500] // ends after 572 bytes of b/x
 	chdirToTempTree(t, fileTree{
 		"cut.tar":                       truncated,
 		"d/one.json.gz":                 compress(t, ".gz", smallNodes),
@@ -377,7 +391,8 @@ func openFile(t *testing.T, name string) *os.File {
 	return file
 }
 
-// The path "-" is standard input, which is read like a file called "stdin".
+// The path "-" is standard input, which is read like a file called "stdin". If it is an archive,
+// the path may continue inside it. Its captures have no Path, because they are not on disk.
 func TestFind_ReadsStdin(t *testing.T) {
 	chdirToTempTree(t, fileTree{"file": "##" + smallNodes})
 	partlyReadFile := openFile(t, "file")
@@ -388,7 +403,7 @@ func TestFind_ReadsStdin(t *testing.T) {
 	threeObjects := smallNodes + "\n" + smallEpoch + `{"version":3,"num_partitions":1,"partitions":[]}`
 	oneCapture := makeArchive(t, ".tar.gz",
 		fileTree{"metadata/nodes_config.json": smallNodes, "metadata/pp_epoch_0.json": smallEpoch})
-	twoCaptures := makeArchive(t, ".zip", fileTree{"a/n": smallNodes, "b/n": smallNodes})
+	twoCaptures := makeArchive(t, ".zip", fileTree{"a/doc": smallNodes, "b/doc": smallNodes})
 
 	for name, test := range map[string]struct {
 		stdin         io.Reader
@@ -396,14 +411,33 @@ func TestFind_ReadsStdin(t *testing.T) {
 		wantCaptures  []string // each as "name: file, file"
 		wantDocuments int      // in each capture
 	}{
-		"a document":         {strings.NewReader(smallNodes), "-", []string{"stdin: stdin"}, 1},
-		"several documents":  {iotest.OneByteReader(strings.NewReader(threeObjects)), "-", []string{"stdin: stdin"}, 2},
-		"the rest of a file": {partlyReadFile, "-", []string{"stdin: stdin"}, 1},
-		"a compressed file":  {strings.NewReader(compress(t, ".zst", smallNodes)), "-", []string{"stdin: stdin"}, 1},
-		"all of an archive":  {strings.NewReader(twoCaptures), "-/...", []string{"a: n", "b: n"}, 1},
-		"part of an archive": {strings.NewReader(twoCaptures), "-/b", []string{"b: n"}, 1},
+		"a document": {
+			stdin: strings.NewReader(smallNodes), path: "-",
+			wantCaptures: []string{"stdin: stdin"}, wantDocuments: 1,
+		},
+		"several documents": {
+			stdin: iotest.OneByteReader(strings.NewReader(threeObjects)), path: "-",
+			wantCaptures: []string{"stdin: stdin"}, wantDocuments: 2,
+		},
+		"the rest of a file": {
+			stdin: partlyReadFile, path: "-",
+			wantCaptures: []string{"stdin: stdin"}, wantDocuments: 1,
+		},
+		"a compressed file": {
+			stdin: strings.NewReader(compress(t, ".zst", smallNodes)), path: "-",
+			wantCaptures: []string{"stdin: stdin"}, wantDocuments: 1,
+		},
+		"all of an archive": {
+			stdin: strings.NewReader(twoCaptures), path: "-/...",
+			wantCaptures: []string{"a: doc", "b: doc"}, wantDocuments: 1,
+		},
+		"part of an archive": {
+			stdin: strings.NewReader(twoCaptures), path: "-/b",
+			wantCaptures: []string{"b: doc"}, wantDocuments: 1,
+		},
 		"an archive": {
-			strings.NewReader(oneCapture), "-", []string{"stdin: metadata/nodes_config.json, metadata/pp_epoch_0.json"}, 2,
+			stdin: strings.NewReader(oneCapture), path: "-",
+			wantCaptures: []string{"stdin: metadata/nodes_config.json, metadata/pp_epoch_0.json"}, wantDocuments: 2,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -434,7 +468,7 @@ func TestFind_ReportsUnusableStdin(t *testing.T) {
 		"a directory":   {openFile(t, t.TempDir()), "-: is a directory"},
 		"a broken pipe": {iotest.ErrReader(errors.New("broken")), "-: broken"},
 		"several captures": {
-			strings.NewReader(makeArchive(t, ".zip", fileTree{"a/n": smallNodes, "b/n": smallNodes})),
+			strings.NewReader(makeArchive(t, ".zip", fileTree{"a/doc": smallNodes, "b/doc": smallNodes})),
 			"-: contains 2 captures: name one of them, such as -/a, or all of them: -/...",
 		},
 	} {
@@ -471,7 +505,7 @@ func TestFind_ReadsStdinOnlyOnce(t *testing.T) {
 // reports.
 func TestPathError_KeepsHintOutOfReason(t *testing.T) {
 	chdirToTempTree(t, fileTree{
-		"two.zip":                     makeArchive(t, ".zip", fileTree{"a/n": smallNodes, "b/n": smallNodes}),
+		"two.zip":                     makeArchive(t, ".zip", fileTree{"a/doc": smallNodes, "b/doc": smallNodes}),
 		"above/one/nodes_config.json": smallNodes,
 	})
 	for name, wantReason := range map[string]string{

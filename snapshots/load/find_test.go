@@ -47,7 +47,9 @@ func (test findCase) run(t *testing.T) []load.Capture {
 	return captures
 }
 
-// A directory is a capture if a file in it has the content or the name of a document.
+// A directory is a capture if a file in it has the content of a metadata document, or the name of a
+// document that every complete capture has. The files beside it then belong to the capture too.
+// Captures are listed as "name: file, file".
 func TestFind_RecognizesDocuments(t *testing.T) {
 	for name, test := range map[string]findCase{
 		"documents may have any name": {
@@ -61,7 +63,12 @@ func TestFind_RecognizesDocuments(t *testing.T) {
 			wantCaptures: []string{"c: metadata/nodes_config.json", "d: pp_epoch_7.json"},
 		},
 		"a document name with another extension is ignored": {
-			files:      fileTree{"c/nodes_config.go": "package x", "c/rule_book.json": ""},
+			files:      fileTree{"c/nodes_config.go": "package x"},
+			args:       "c",
+			wantErrors: []string{"c: contains no Restate metadata" + exportHintOfFind},
+		},
+		"the name of an optional document is not enough": {
+			files:      fileTree{"c/rule_book.json": ""},
 			args:       "c",
 			wantErrors: []string{"c: contains no Restate metadata" + exportHintOfFind},
 		},
@@ -79,15 +86,17 @@ func TestFind_RecognizesDocuments(t *testing.T) {
 			wantCaptures: []string{"c: n.json"},
 		},
 		"a byte order mark does not hide a document": {
-			files:        fileTree{"c/n": "\xef\xbb\xbf" + smallNodes},
+			files:        fileTree{"c/doc": "\xef\xbb\xbf" + smallNodes},
 			args:         "c",
-			wantCaptures: []string{"c: n"},
+			wantCaptures: []string{"c: doc"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) { test.run(t) })
 	}
 }
 
+// Each argument must itself be a capture: a file, or a directory together with the subdirectories
+// that an export has, such as metadata, config and sql. Captures are listed as "name: file, file".
 func TestFind_GroupsFilesIntoCaptures(t *testing.T) {
 	for name, test := range map[string]findCase{
 		"a file is a capture, whatever it contains": {
@@ -100,7 +109,7 @@ func TestFind_GroupsFilesIntoCaptures(t *testing.T) {
 				"c/capture.json":              "{}",
 				"c/config/n1.toml":            "x",
 				"c/metadata/old/n.json":       smallNodes,
-				"c/misc/b.json":               "{}", // left out
+				"c/misc/b.json":               "{}", // left out, because an export has no directory misc
 				"c/restatectl/sql-nodes.json": queryResult,
 				"c/snapshots/0/latest.json":   snapshotMetadata,
 				"c/sql/a.json":                queryResult,
@@ -111,7 +120,9 @@ func TestFind_GroupsFilesIntoCaptures(t *testing.T) {
 		},
 		"a snapshot repository is a capture, but one of its partitions is not": {
 			files: fileTree{
-				"c/0/latest.json": snapshotMetadata, "c/latest.json": snapshotMetadata, "c/metadata.json": snapshotMetadata,
+				"c/0/latest.json": snapshotMetadata, // of partition 0
+				// These are left out, because they are not in the directory of a partition.
+				"c/latest.json": snapshotMetadata, "c/metadata.json": snapshotMetadata,
 			},
 			args:         "c c/0",
 			wantCaptures: []string{"c: 0/latest.json"},
@@ -127,26 +138,27 @@ func TestFind_GroupsFilesIntoCaptures(t *testing.T) {
 	}
 }
 
-// DIR/... stands for every capture in DIR and below.
+// DIR/... stands for every capture in DIR and below. The subdirectories metadata and restatectl are
+// parts of a capture, and not captures of their own. Captures are listed as "name: file, file".
 func TestFind_SearchesRecursively(t *testing.T) {
 	for name, test := range map[string]findCase{
 		"everything except hidden directories": {
 			files: fileTree{
-				"c/a/metadata/n":                   smallNodes,
+				"c/a/metadata/doc":                 smallNodes,
 				"c/a/restatectl/nodes_config.json": smallNodes,
-				"c/a/later/n":                      smallNodes,
-				"c/b/1/n":                          smallNodes,
-				"c/.hidden/n":                      smallNodes,
+				"c/a/later/doc":                    smallNodes,
+				"c/b/1/doc":                        smallNodes,
+				"c/.hidden/doc":                    smallNodes,
 				"c/empty":                          emptyDir,
 				"c/notes.md":                       "hello",
 			},
 			args:         "c/...",
-			wantCaptures: []string{"a: metadata/n, restatectl/nodes_config.json", "a/later: n", "b/1: n"},
+			wantCaptures: []string{"a: metadata/doc, restatectl/nodes_config.json", "a/later: doc", "b/1: doc"},
 		},
-		"the working directory root is included": {
-			files:        fileTree{"n": smallNodes, "a/n": smallNodes},
+		"the working directory, which is called root, is included": {
+			files:        fileTree{"doc": smallNodes, "a/doc": smallNodes},
 			args:         "./... ...",
-			wantCaptures: []string{"a: n", "root: n"},
+			wantCaptures: []string{"a: doc", "root: doc"},
 		},
 		"nothing below a directory": {
 			files:      fileTree{"c/a/notes.txt": "hello"},
@@ -158,27 +170,31 @@ func TestFind_SearchesRecursively(t *testing.T) {
 	}
 }
 
+// A capture is named after its directory, with as many parents as it takes to make the name unique.
+// Captures are listed as "name: file, file".
 func TestFind_NamesCapturesUniquely(t *testing.T) {
 	for name, test := range map[string]findCase{
-		"a dot is named after the working directory root": {
-			files:        fileTree{"n": smallNodes},
+		"a dot is named after the working directory, which is called root": {
+			files:        fileTree{"doc": smallNodes},
 			args:         ".",
-			wantCaptures: []string{"root: n"},
+			wantCaptures: []string{"root: doc"},
 		},
 		"equal names get parents until they differ": {
-			files:        fileTree{"a/x/metadata/n": smallNodes, "b/x/metadata/n": smallNodes, "b/y/metadata/n": smallNodes},
+			files: fileTree{
+				"a/x/metadata/doc": smallNodes, "b/x/metadata/doc": smallNodes, "b/y/metadata/doc": smallNodes,
+			},
 			args:         "a/x/metadata b/x/metadata b/y",
-			wantCaptures: []string{"a/x/metadata: n", "b/x/metadata: n", "y: metadata/n"},
+			wantCaptures: []string{"a/x/metadata: doc", "b/x/metadata: doc", "y: metadata/doc"},
 		},
 		"equal names below two directories": {
-			files:        fileTree{"a/x/n": smallNodes, "b/x/n": smallNodes},
+			files:        fileTree{"a/x/doc": smallNodes, "b/x/doc": smallNodes},
 			args:         "b/... a/...",
-			wantCaptures: []string{"a/x: n", "b/x: n"},
+			wantCaptures: []string{"a/x: doc", "b/x: doc"},
 		},
-		"a location is returned once": {
-			files:        fileTree{"a/x/n": smallNodes},
+		"four paths to one directory yield one name": {
+			files:        fileTree{"a/x/doc": smallNodes},
 			args:         "a/x ./a/x/ a/... a/../a/x",
-			wantCaptures: []string{"x: n"},
+			wantCaptures: []string{"x: doc"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) { test.run(t) })
@@ -187,29 +203,31 @@ func TestFind_NamesCapturesUniquely(t *testing.T) {
 
 func TestFind_BadPathDoesNotHideOthers(t *testing.T) {
 	findCase{
-		files:        fileTree{"a/n": smallNodes, "f": "x"},
-		args:         "missing a f/... missing/...",
-		wantCaptures: []string{"a: n"},
+		files:        fileTree{"good/doc": smallNodes, "file": "x"},
+		args:         "missing good file/... missing/...",
+		wantCaptures: []string{"good: doc"},
 		wantErrors: []string{
 			"missing: no such file or directory",
-			"f/...: neither a directory nor an archive",
+			"file/...: neither a directory nor an archive",
 			"missing/...: no such file or directory",
 		},
 	}.run(t)
 }
 
-// A search follows a link to a file, but not a link to a directory that it visits anyway.
+// A search follows a link to a file, but not a link to a directory that it visits anyway. A link
+// that is the argument is always followed. The working directory is called root. Captures are
+// listed as "name: file, file".
 func TestFind_VisitsLinkedDirectoryOnce(t *testing.T) {
-	chdirToTempTree(t, fileTree{"a/metadata/n": smallNodes, "b/n": smallNodes, "far": smallNodes})
-	symlink(t, "../far", "a/linked.json")
+	chdirToTempTree(t, fileTree{"a/metadata/doc": smallNodes, "b/doc": smallNodes, "far": smallNodes})
+	symlink(t, "../far", "a/linked.json") // as in ln -s, the target comes first
 	symlink(t, "../b", "a/sub")
 	symlink(t, ".", "loop")
 	for name, test := range map[string]struct {
 		path string
 		want []string
 	}{
-		"search of the working directory root": {"./...", []string{"a: linked.json, metadata/n", "b: n", "root: far"}},
-		"link as the argument":                 {"a/sub", []string{"sub: n"}},
+		"recursive search":     {"./...", []string{"a: linked.json, metadata/doc", "b: doc", "root: far"}},
+		"link as the argument": {"a/sub", []string{"sub: doc"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := formatCaptures(mustFind(t, test.path)); !slices.Equal(got, test.want) {
@@ -226,17 +244,19 @@ func TestFind_RejectsDevice(t *testing.T) {
 	}
 }
 
+// Every path that reaches the unreadable c/a yields the same error. The search of c still returns
+// the readable capture b.
 func TestFind_ReportsUnreadableDirectory(t *testing.T) {
 	if runtime.GOOS == "windows" || os.Getuid() == 0 {
 		t.Skip("permissions do not keep this user out")
 	}
-	chdirToTempTree(t, fileTree{"c/a/n": smallNodes, "c/b/n": smallNodes})
+	chdirToTempTree(t, fileTree{"c/a/doc": smallNodes, "c/b/doc": smallNodes})
 	if err := os.Chmod("c/a", 0); err != nil {
 		t.Fatal(err)
 	}
 	defer os.Chmod("c/a", 0o755)
 
-	for path, wantCaptures := range map[string][]string{"c/...": {"b: n"}, "c/a": nil, "c/a/...": nil} {
+	for path, wantCaptures := range map[string][]string{"c/...": {"b: doc"}, "c/a": nil, "c/a/...": nil} {
 		t.Run(path, func(t *testing.T) {
 			captures, err := load.Find(path)
 			if want := "c/a: permission denied"; errorText(err) != want {
@@ -250,18 +270,18 @@ func TestFind_ReportsUnreadableDirectory(t *testing.T) {
 }
 
 func TestOpen_NamesSourcesRelativeToCapture(t *testing.T) {
-	chdirToTempTree(t, fileTree{"c/metadata/n": smallNodes})
+	chdirToTempTree(t, fileTree{"c/metadata/doc": smallNodes})
 	s := mustOpen(t, "c")
 	if s.Name != "c" {
 		t.Errorf("Open(c).Name = %s, want c", s.Name)
 	}
-	if got := nodesOf(t, s).Document.Source.Name; got != "metadata/n" {
-		t.Errorf("the source of the nodes is called %s, want metadata/n", got)
+	if got := nodesOf(t, s).Document.Source.Name; got != "metadata/doc" {
+		t.Errorf("the source of the nodes is called %s, want metadata/doc", got)
 	}
 }
 
 func TestOpen_RequiresExactlyOneCapture(t *testing.T) {
-	chdirToTempTree(t, fileTree{"d/a/n": smallNodes, "d/b/n": smallNodes, "text": "hello"})
+	chdirToTempTree(t, fileTree{"d/a/doc": smallNodes, "d/b/doc": smallNodes, "text": "hello"})
 	for name, test := range map[string]struct{ path, wantErr string }{
 		"two captures": {"d/...", "d/...: contains 2 captures instead of one"},
 		"their parent": {"d", "d: is not a capture, but has captures below it: try d/..."},
@@ -331,23 +351,24 @@ func TestOpen_ReadsClusterMarkersButNoOtherHiddenFiles(t *testing.T) {
 }
 
 // A status dump is a whole capture in one file. Two dumps in one directory describe different
-// moments, so they are never merged.
+// moments, so they are never merged. Captures are listed as "name: file, file".
 func TestFind_EachDumpIsOwnCapture(t *testing.T) {
 	dump := string(testdump.Dump{}.FromCapture(os.DirFS(testpath.Captures("exports/faults-1.8.1/9-n3-n5-dead"))))
 	chdirToTempTree(t, fileTree{
 		"c/1.json": dump, "c/2.json": dump, "c/n1.toml": "x",
-		"d/1.json": dump, "d/2.json": dump, "d/metadata/n": smallNodes,
-		"e/1.json": dump, "e/n": smallNodes,
+		"d/1.json": dump, "d/2.json": dump, "d/metadata/doc": smallNodes,
+		"e/1.json": dump, "e/doc": smallNodes,
 	})
 	want := []string{
-		"c/1.json: 1.json", "c/2.json: 2.json",
-		"d: metadata/n", "d/1.json: 1.json", "d/2.json: 2.json", // the document is a third capture
-		"e: 1.json, n", // a single dump stays with its neighbors
+		"c/1.json: 1.json", "c/2.json: 2.json", // n1.toml is not a document, so it is left out
+		"d: metadata/doc", "d/1.json: 1.json", "d/2.json: 2.json", // the document is a third capture
+		"e: 1.json, doc", // a single dump stays with its neighbors
 	}
 	if diff := cmp.Diff(want, formatCaptures(mustFind(t, "c/...", "d/...", "e"))); diff != "" {
 		t.Errorf("Find() mismatch (-want +got):\n%s", diff)
 	}
 
+	// Without "/...", a directory must stand for one capture, which two dumps are not.
 	wantErr := "c: contains 2 captures: name one of them, such as " + filepath.Join("c", "1.json")
 	if _, err := load.Find("c"); !strings.Contains(errorText(err), wantErr) {
 		t.Errorf("Find(c) error = %v, want %q", err, wantErr)

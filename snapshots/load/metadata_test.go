@@ -7,6 +7,8 @@ import (
 	"restate-lint/snapshots/text"
 )
 
+// The document is recognized despite its arbitrary name and its byte order mark. The notes beside
+// it begin like JSON, but do not count as a damaged document.
 func TestOpen_ReadsMetadataInArchive(t *testing.T) {
 	const name = "export.tar.gz"
 	files := fileTree{"x/a.json": text.ByteOrderMark + smallNodes, "x/notes.txt": "{ no JSON"}

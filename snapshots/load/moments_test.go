@@ -21,7 +21,7 @@ func readTexts(files map[string]string) *evidence.Capture {
 // The capture script records its requests in capture.json. A file that is named like its output,
 // but has no successful request, is left over from an earlier capture in the same directory.
 func TestRead_SkipsFilesOfEarlierCapture(t *testing.T) {
-	const script = `"restatectl_version": "restatectl 1.8.1",` // shows that the script wrote the record
+	const byScript = `"restatectl_version": "restatectl 1.8.1",` // shows that the script wrote the record
 	const asked = `"asked": [
 		{"command": "restatectl status", "exit": 0},
 		{"command": "restatectl sql --json SELECT * FROM partitions", "exit": 0},
@@ -31,21 +31,59 @@ func TestRead_SkipsFilesOfEarlierCapture(t *testing.T) {
 		{"command": "restatectl sql --json SELECT 'N1' AS sampled_by, 2 AS sample, now()", "exit": 0, "through": "N1"},
 		{"command": "tail -c 2000000 /a.log", "exit": 1, "file": "logs/a.log"}]`
 	for _, test := range []struct {
-		name, recordFields, file string
-		wantSkipped              bool
+		name, file   string
+		recordFields string // the fields of capture.json beside the time and the requests
+		wantSkipped  bool
 	}{
-		{"succeeded", script, "restatectl/status.txt", false},
-		{"failed", script, "restatectl/sql-logs.json", true},
-		{"not requested", script, "metadata/pp_epoch_7.json", true},
-		{"failed after a probe", script, "metadata/nodes_config.json", true},
-		{"sample", script, "restatectl/sample-2-by-N1-leaders.json", false},
-		{"sample of another observer", script, "restatectl/sample-2-by-N2-leaders.json", true},
-		{"reads of an older script", script, "restatectl/ingress-reads.json", false},
-		{"no reads", script + `"has_ingress_reads": false,`, "restatectl/ingress-reads.json", true},
-		{"local file that failed", script, "logs/a.log", true},
-		{"added log", script, "logs/b.log", false},
-		{"added document", script, "nodes_config.json", false},
-		{"handwritten record", "", "metadata/pp_epoch_7.json", false},
+		{
+			name: "its request succeeded",
+			file: "restatectl/status.txt", recordFields: byScript, wantSkipped: false,
+		},
+		{
+			name: "its request failed",
+			file: "restatectl/sql-logs.json", recordFields: byScript, wantSkipped: true,
+		},
+		{
+			name: "it was not requested",
+			file: "metadata/pp_epoch_7.json", recordFields: byScript, wantSkipped: true,
+		},
+		{
+			name: "the later of its two requests failed",
+			file: "metadata/nodes_config.json", recordFields: byScript, wantSkipped: true,
+		},
+		{
+			name: "sample 2 was requested through N1",
+			file: "restatectl/sample-2-by-N1-leaders.json", recordFields: byScript, wantSkipped: false,
+		},
+		{
+			name: "sample 2 was not requested through N2",
+			file: "restatectl/sample-2-by-N2-leaders.json", recordFields: byScript, wantSkipped: true,
+		},
+		{
+			name: "without has_ingress_reads, the successful query of partitions implies ingress reads",
+			file: "restatectl/ingress-reads.json", recordFields: byScript, wantSkipped: false,
+		},
+		{
+			name: "the record denies ingress reads",
+			file: "restatectl/ingress-reads.json", recordFields: byScript + `"has_ingress_reads": false,`,
+			wantSkipped: true,
+		},
+		{
+			name: "copying the log failed",
+			file: "logs/a.log", recordFields: byScript, wantSkipped: true,
+		},
+		{
+			name: "the user added a log",
+			file: "logs/b.log", recordFields: byScript, wantSkipped: false,
+		},
+		{
+			name: "the user added a document outside the script's folders",
+			file: "nodes_config.json", recordFields: byScript, wantSkipped: false,
+		},
+		{
+			name: "a handwritten record need not list every request",
+			file: "metadata/pp_epoch_7.json", recordFields: "", wantSkipped: false,
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			record := `{"captured_at": "2026-12-01T10:00:00Z",` + test.recordFields + asked + "}"
@@ -66,11 +104,13 @@ func TestRead_TakesClusterNameFromCaptureRecord(t *testing.T) {
 }
 
 // Two outputs of `restatectl status` conflict if they differ in which nodes are down. Only one is
-// used: that of the capture script, or else the later one, as the uptime of N1 shows.
+// used: that of the capture script, or else the later one, as the uptime of N1 shows. If the order
+// is unknown, the output that shows a node as down is used.
 func TestRead_UsesOneStatus(t *testing.T) {
 	status := func(uptimeOfN1, uptimeOfN2 string) string {
 		return "NODE-ID  UPTIME\nN1:1     " + uptimeOfN1 + "\nN2       " + uptimeOfN2 + "\n\n"
 	}
+	// N2 is up, or down, when N1 has run for two hours.
 	upAt2h, downAt2h := status("2h", "1h"), status("2h", "offline")
 	for name, test := range map[string]struct {
 		files                   fileTree

@@ -10,7 +10,8 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// Opening a named pipe would block, so one that is named like a document becomes a gap.
+// Opening a named pipe would block. One that is named like a document is listed in the capture, and
+// becomes a gap on reading. Any other pipe is left out.
 func TestFind_DoesNotOpenNamedPipes(t *testing.T) {
 	chdirToTempTree(t, fileTree{"c/metadata/partition_table.json": "{}"})
 	for _, pipe := range []string{"c/metadata/nodes_config.json", "c/metadata/pipe", "c/pp_epoch_0"} {

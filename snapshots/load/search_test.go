@@ -40,11 +40,11 @@ func captureNames(captures []load.Capture) []string {
 // A search must not silently omit a cluster. Wherever an unreadable file lies, Find reports it, and
 // still returns the readable capture "staging".
 func TestFind_ReportsWhatMayBeCaptureButIsUnreadable(t *testing.T) {
-	tripleZip := makeArchive(t, ".zip", fileTree{"n": smallNodes})
+	tripleZip := makeArchive(t, ".zip", fileTree{"doc": smallNodes})
 	for range 2 {
 		tripleZip = makeArchive(t, ".zip", fileTree{"inner.zip": tripleZip})
 	}
-	truncatedTar := makeArchive(t, ".tar", fileTree{"a": strings.Repeat("x", 999), "n": smallNodes})[:900]
+	truncatedTar := makeArchive(t, ".tar", fileTree{"a": strings.Repeat("x", 999), "doc": smallNodes})[:900]
 	for name, test := range map[string]struct{ file, content, wantReason string }{
 		"pointer to a dump":     {"restate-status-prod.json.zst", lfsPointer, "Git LFS pointer"},
 		"pointer to any file":   {"prod", lfsPointer, "Git LFS pointer"},
@@ -63,7 +63,7 @@ func TestFind_ReportsWhatMayBeCaptureButIsUnreadable(t *testing.T) {
 		for _, dir := range aroundStaging {
 			t.Run(name+" in "+dir, func(t *testing.T) {
 				file := path.Join(dir, test.file)
-				chdirToTempTree(t, fileTree{"c/staging/n": smallNodes, file: test.content})
+				chdirToTempTree(t, fileTree{"c/staging/doc": smallNodes, file: test.content})
 				captures, err := load.Find("c/...")
 				// A compressed file may be named without its extension.
 				reason, namesFile := strings.CutPrefix(errorText(err), strings.TrimSuffix(file, ".gz"))
@@ -81,6 +81,8 @@ func TestFind_ReportsWhatMayBeCaptureButIsUnreadable(t *testing.T) {
 	}
 }
 
+// Neither file can be read, because xz is not supported and the JSON is empty. Their names do not
+// suggest a capture, so they cause no error above, beside, in or below the capture "staging".
 func TestFind_IgnoresUnreadableFileThatCannotBeCapture(t *testing.T) {
 	for name, test := range map[string]struct{ file, content string }{
 		"rotated log":     {"n1.log.1.xz", xzSignature},
@@ -88,7 +90,7 @@ func TestFind_IgnoresUnreadableFileThatCannotBeCapture(t *testing.T) {
 	} {
 		for _, dir := range aroundStaging {
 			t.Run(name+" in "+dir, func(t *testing.T) {
-				chdirToTempTree(t, fileTree{"c/staging/n": smallNodes, path.Join(dir, test.file): test.content})
+				chdirToTempTree(t, fileTree{"c/staging/doc": smallNodes, path.Join(dir, test.file): test.content})
 				if got := mustFindOne(t, "c/...").Name; got != "staging" {
 					t.Errorf("Find() = %s, want staging", got)
 				}
@@ -102,13 +104,13 @@ func TestFind_IgnoresUnreadableFileThatCannotBeCapture(t *testing.T) {
 func TestRead_LFSPointerInCaptureIsGap(t *testing.T) {
 	for file, wantUnreadable := range map[string]bool{
 		"bifrost_config.json": true,
-		"logs.json":           true,
+		"logs.json":           true, // any JSON file directly in the capture
 		"etcd/snapshot.db":    true,
-		"old.tar":             false,
+		"old.tar":             false, // may be another capture
 		"notes/diagram.png":   false,
 	} {
 		t.Run(file, func(t *testing.T) {
-			chdirToTempTree(t, fileTree{"c/n": smallNodes, "c/" + file: lfsPointer})
+			chdirToTempTree(t, fileTree{"c/doc": smallNodes, "c/" + file: lfsPointer})
 			s := mustOpen(t, "c")
 			gaps := lists.Filter(s.Gaps, func(gap documents.Gap) bool {
 				return string(gap.Source) == file && gap.Reason == load.ErrLFSPointer.Error()
@@ -123,9 +125,11 @@ func TestRead_LFSPointerInCaptureIsGap(t *testing.T) {
 	}
 }
 
+// A recursive search follows a link to a directory, even a hidden or distant one, unless that would
+// repeat a part of the search. It reports a broken link. Captures are listed as "name: file, file".
 func TestFind_FollowsLinkedDirectories(t *testing.T) {
 	chdirToTempTree(t, fileTree{
-		"c/a/metadata/n": smallNodes, "c/.store/n": smallNodes, "far/x/n": smallNodes,
+		"c/a/metadata/doc": smallNodes, "c/.store/doc": smallNodes, "far/x/doc": smallNodes,
 		"c/b": emptyDir, "c/eu": emptyDir,
 	})
 	for link, target := range map[string]string{
@@ -143,7 +147,7 @@ func TestFind_FollowsLinkedDirectories(t *testing.T) {
 	if want := "c/gone: no such file or directory"; errorText(err) != want {
 		t.Errorf("Find() error = %v, want %q", err, want)
 	}
-	want := []string{"a: metadata/n", "b: metadata/n", "eu/prod: n", "shown: n"}
+	want := []string{"a: metadata/doc", "b: metadata/doc", "eu/prod: doc", "shown: doc"}
 	if diff := cmp.Diff(want, formatCaptures(captures)); diff != "" {
 		t.Errorf("Find() mismatch (-want +got):\n%s", diff)
 	}
@@ -153,7 +157,7 @@ func TestFind_FollowsLinkedDirectories(t *testing.T) {
 // paths to the last. The search gives up on the maze, and still returns the capture beside it.
 func TestFind_BoundsWhatLinksReach(t *testing.T) {
 	const lastLevel, linksPerLevel = 6, 50
-	files := fileTree{"c/a/n": smallNodes}
+	files := fileTree{"c/a/doc": smallNodes}
 	for level := range lastLevel {
 		files[fmt.Sprint(level)] = emptyDir
 	}
@@ -178,7 +182,8 @@ func TestFind_BoundsWhatLinksReach(t *testing.T) {
 }
 
 // An archive of an etcd database yields the same capture whether it is the argument, or is found by
-// a recursive search.
+// a recursive search. The search names the capture by the path of the archive, and the database in
+// it is readable.
 func TestFind_ArchiveHasSameFilesAtAnyDepth(t *testing.T) {
 	database := string(etcdSnapshot(t))
 	for _, member := range []string{"snapshot.db", "m1/member/snap/db", "top/m1/member/snap/db", "a/b/c/snapshot.db"} {
@@ -212,8 +217,9 @@ func (c countingFS) Open(name string) (fs.File, error) {
 	return c.MapFS.Open(name)
 }
 
-// The search opens a file once, and only if its path does not decide where it belongs. It does not
-// look into a large unrelated folder.
+// The search opens a file once, and only if its path does not decide where it belongs, as it does
+// in metadata and sql. It opens nothing in a large unrelated folder, here vendor, and records that
+// folder as a gap.
 func TestSearch_OpensEachFileAtMostOnce(t *testing.T) {
 	fsys := countingFS{fstest.MapFS{}, make(map[string]int)}
 	for _, name := range []string{"metadata/nodes_config.json", "sql/x.json", "notes.txt", "a/b/c/notes.txt"} {

@@ -101,15 +101,22 @@ func (s sequentialFS) Stat(n string) (fs.FileInfo, error) { return fs.Stat(s.FS,
 func TestStores_MatchRestatectlOutput(t *testing.T) {
 	for name, test := range map[string]struct {
 		files    fstest.MapFS
-		export   string
+		export   string // has the output of restatectl in its folder "metadata"
 		wantKind stores.Kind
-		wantName string // the file of the store, or the capture if the store is all of it
+		wantName string // of the store: its file, or the capture "snapshot" if the store is all of it
 	}{
 		"etcd snapshot": {
-			fstest.MapFS{"a/any.name": {Data: etcdSnapshot(t)}}, capturedEtcd, stores.EtcdSnapshot, "a/any.name",
+			files: fstest.MapFS{"a/any.name": {Data: etcdSnapshot(t)}}, export: capturedEtcd,
+			wantKind: stores.EtcdSnapshot, wantName: "a/any.name",
 		},
-		"etcd output": {fstest.MapFS{"dump": {Data: etcdOutput(t)}}, capturedEtcd, stores.EtcdRange, "dump"},
-		"bucket":      {readFixtureDir(t, bucketObjects), capturedBucket, stores.ObjectStore, "snapshot"},
+		"etcd output": {
+			files: fstest.MapFS{"dump": {Data: etcdOutput(t)}}, export: capturedEtcd,
+			wantKind: stores.EtcdRange, wantName: "dump",
+		},
+		"bucket": {
+			files: readFixtureDir(t, bucketObjects), export: capturedBucket,
+			wantKind: stores.ObjectStore, wantName: "snapshot",
+		},
 	} {
 		want := wantedValues(test.wantName, exportedDocuments(t, test.export+"/metadata"))
 		for access, fsys := range map[string]fs.FS{"random access": test.files, "stream": sequentialFS{test.files}} {
@@ -196,7 +203,7 @@ func wantedValues(storeName string, exported map[string]string) (values []render
 // The stores and the exported documents of one cluster have the same content, and the exported copy
 // is preferred.
 func TestStores_AgreeWithExportedDocuments(t *testing.T) {
-	const keys = 10
+	const keys = 10 // in the export, and in each of the two stores
 	files := readFixtureDir(t, capturedEtcd+"/metadata")
 	files["etcd/snapshot.db"] = &fstest.MapFile{Data: etcdSnapshot(t)}
 	files["etcd/get-prefix.json"] = &fstest.MapFile{Data: etcdOutput(t)}
@@ -285,6 +292,8 @@ func readEtcdctlOutput(t *testing.T, values etcdValues) storeResult {
 	return result
 }
 
+// Each valid value in etcd yields the document of its key, without gaps or anomalies. A payload is
+// one byte that identifies the codec, followed by the encoded document.
 func TestStores_ReadValidValues(t *testing.T) {
 	const leaderless = jsonCodec + `{"version":1,"epoch":1,"leader_metadata":null,"current":null,"next":null}`
 	const ruleBookV1 = bilrostCodec + "\x04\x01" + // followed by one rule
@@ -369,7 +378,7 @@ func TestStores_ReportMalformedValues(t *testing.T) {
 		"undecodable values beside a valid one": {
 			values: etcdValues{
 				"nodes_config":    {version: 3, payload: storedNodesV3},
-				"bifrost_config":  {version: 1, payload: "\x02\x09"},
+				"bifrost_config":  {version: 1, payload: "\x02\x09"}, // codec 2 needs a longer length prefix
 				"pp_epoch_7":      {version: 1, payload: "\x01x"},
 				"schema_registry": {version: 1, payload: ""},
 			},
@@ -401,6 +410,9 @@ func TestStores_ReportMalformedValues(t *testing.T) {
 	}
 }
 
+// A key that should be in etcd but is not is a gap in the store, here the file "dump". Each value
+// needs a second key, KEY::version. A store with nodes, logs and partitions should also have the
+// schema registry, and an epoch for each partition.
 func TestStores_ReportMissingKeys(t *testing.T) {
 	const twoPartitions = jsonCodec + `{"version":1,"num_partitions":2,"partitions":` +
 		`[[0,{"key_range":{"start":0,"end":1}}],[1,{"key_range":{"start":2,"end":3}}]]}`
@@ -412,7 +424,7 @@ func TestStores_ReportMissingKeys(t *testing.T) {
 		"the version beside a value": {
 			values: etcdValues{
 				"nodes_config":    {version: 3, payload: storedNodesV3},
-				"partition_table": {payload: jsonCodec + `{"version":1,"num_partitions":1}`},
+				"partition_table": {payload: jsonCodec + `{"version":1,"num_partitions":1}`}, // no version key
 			},
 			want: storeResult{Documents: []string{"nodes_config", "partition_table"}, Gaps: []string{
 				"partition_table (dump): there is no partition_table::version: " +
@@ -544,7 +556,9 @@ func TestStores_UnreadableStoreIsGap(t *testing.T) {
 	}
 }
 
-// Captures are listed as "name: file, file". The argument "..." searches the working directory.
+// An etcd database is a capture, or a part of one. In a folder "etcd" or in the data directory of
+// an etcd member, a search assigns it to the directory above. The argument "..." searches the
+// working directory. Captures are listed as "name: file, file".
 func TestFind_EtcdDatabases(t *testing.T) {
 	database := string(etcdSnapshot(t))
 	for name, test := range map[string]findCase{
@@ -569,7 +583,7 @@ func TestFind_EtcdDatabases(t *testing.T) {
 			wantCaptures: []string{"c: etcd/a/snapshot.db"},
 		},
 		"data directory of a member": {
-			files:        fileTree{"c/member/snap/db": database, "c/member/wal/0.wal": "x"},
+			files:        fileTree{"c/member/snap/db": database, "c/member/wal/0.wal": "x"}, // the WAL is not read
 			args:         "c",
 			wantCaptures: []string{"c: member/snap/db"},
 		},
@@ -583,8 +597,9 @@ func TestFind_EtcdDatabases(t *testing.T) {
 	}
 }
 
-// A directory with exactly one store somewhere below it is a capture. Captures are listed as
-// "name: file, file". The argument "..." searches the working directory.
+// A directory that is an argument is a capture if it has exactly one store somewhere below it. The
+// argument "..." searches the working directory: there each store is a capture, except that a
+// folder "bucket" belongs to its parent. Captures are listed as "name: file, file".
 func TestFind_ObjectStores(t *testing.T) {
 	object := string(readFixture(t, bucketObjects+"/nodes_config"))
 	twoStores := fileTree{"c/meta/c1/nodes_config": object, "c/meta/c2/nodes_config": object}
@@ -613,7 +628,9 @@ func TestFind_ObjectStores(t *testing.T) {
 }
 
 // A RocksDB database is recognized by its file CURRENT, which names a manifest. A node's database
-// "db" holds its partitions, and is not read. Captures are listed as "name: file, file".
+// "db" holds its partitions, and is not read. The data directories of nodes form one capture at
+// their parent, unless they have exported documents. The argument "..." searches the working
+// directory. Captures are listed as "name: file, file".
 func TestFind_RocksDBDatabases(t *testing.T) {
 	const current = "MANIFEST-000005\n"
 	for name, test := range map[string]findCase{
