@@ -10,19 +10,22 @@ import (
 	"restate-lint/snapshots/text"
 )
 
+// A gap is data that is missing or unreadable. It counts as damage unless an intact capture can
+// have it too: restatectl cannot print the rule book or a schema in the compact encoding, for
+// example. HasDamagedFiles also counts a file that may be intact, but has an unsupported format.
 func TestAddGap_MarksOnlyDamage(t *testing.T) {
 	for name, test := range map[string]struct {
-		gap                documents.Gap
-		wantDamaged        bool
-		wantUnreadableFile bool // which may be intact, in an unsupported format
+		gap              documents.Gap
+		wantDamaged      bool
+		wantDamagedFiles bool
 	}{
-		"empty file":           {gap: documents.Gap{Empty: true}, wantDamaged: true, wantUnreadableFile: true},
-		"key not found":        {gap: documents.Gap{KeyNotFound: true}},
-		"compact encoding":     {gap: documents.Gap{CompactEncoding: true}},
-		"rule book":            {gap: documents.Gap{Kind: documents.RuleBook}},
-		"skipped file":         {gap: documents.Gap{Cause: documents.Skipped}},
-		"undecodable segments": {gap: documents.Gap{Cause: documents.Undecodable}},
-		"unsupported format":   {gap: documents.Gap{Cause: documents.Unsupported}, wantUnreadableFile: true},
+		"empty file":           {gap: documents.Gap{Empty: true}, wantDamaged: true, wantDamagedFiles: true},
+		"key not found":        {gap: documents.Gap{KeyNotFound: true}, wantDamaged: false},
+		"compact encoding":     {gap: documents.Gap{CompactEncoding: true}, wantDamaged: false},
+		"rule book":            {gap: documents.Gap{Kind: documents.RuleBook}, wantDamaged: false},
+		"skipped file":         {gap: documents.Gap{Cause: documents.Skipped}, wantDamaged: false},
+		"undecodable segments": {gap: documents.Gap{Cause: documents.Undecodable}, wantDamaged: false},
+		"unsupported format":   {gap: documents.Gap{Cause: documents.Unsupported}, wantDamaged: false, wantDamagedFiles: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			builder := builderOf()
@@ -31,8 +34,8 @@ func TestAddGap_MarksOnlyDamage(t *testing.T) {
 			if got := s.Gaps[0].Damaged; got != test.wantDamaged {
 				t.Errorf("gap.Damaged = %t, want %t", got, test.wantDamaged)
 			}
-			if got := s.HasDamagedFiles(); got != test.wantUnreadableFile {
-				t.Errorf("HasDamagedFiles() = %t, want %t", got, test.wantUnreadableFile)
+			if got := s.HasDamagedFiles(); got != test.wantDamagedFiles {
+				t.Errorf("HasDamagedFiles() = %t, want %t", got, test.wantDamagedFiles)
 			}
 		})
 	}
@@ -64,6 +67,8 @@ func TestAdd_ExceededLimitIsNoDamage(t *testing.T) {
 	}
 }
 
+// Each kind of document is added three times: once in version 1, and twice in version 2. The two
+// discarded copies are listed as duplicates, and add neither their size nor their anomalies.
 func TestAdd_KeepsHighestVersionInAnyOrder(t *testing.T) {
 	for kind, test := range map[string]struct {
 		fields string // the JSON fields by which the kind is recognized
@@ -105,8 +110,8 @@ func TestAdd_KeepsHighestVersionInAnyOrder(t *testing.T) {
 	}
 }
 
-// Two documents are captured twice. Discarding their copies must leave a third, and its anomaly,
-// unchanged.
+// The epoch of partition 0 and the nodes configuration are each captured twice. After their copies
+// are discarded, the epoch of partition 1 must still be there, with its invalid node id on record.
 func TestAdd_DuplicateDoesNotAffectOtherKeys(t *testing.T) {
 	const (
 		invalidEpochOfPartition1 = `{"version":1,"leader_metadata":{"partition_id":1,"node_id":"invalid"}}`
@@ -118,9 +123,6 @@ func TestAdd_DuplicateDoesNotAffectOtherKeys(t *testing.T) {
 	if got := len(s.Documents); got != 3 {
 		t.Errorf("the snapshot has %d documents, want 3", got)
 	}
-	if got, want := s.Duplicates[1].ClusterNames, [2]text.Untrusted{"new", "old"}; got != want {
-		t.Errorf("ClusterNames of the duplicate nodes configuration = %q, want %q", got, want)
-	}
 	invalidEpoch := s.DocumentByKey("pp_epoch_1")
 	if got := s.DifferingCopies(invalidEpoch); len(got) > 0 {
 		t.Errorf("DifferingCopies(pp_epoch_1) = %v, want none", got)
@@ -130,6 +132,17 @@ func TestAdd_DuplicateDoesNotAffectOtherKeys(t *testing.T) {
 	}
 	if s.HasInexactNumbers(s.Nodes.Document) {
 		t.Error("HasInexactNumbers(nodes_config) = true, want false")
+	}
+}
+
+// The name in the kept configuration comes first, then the name in the discarded one.
+func TestAdd_DuplicateNodesRecordBothClusterNames(t *testing.T) {
+	s := snapshotOf(
+		epochOfPartition0, epochOfPartition0, // Duplicates[0]
+		`{"version":1,"cluster_name":"old","nodes":[]}`, `{"version":2,"cluster_name":"new","nodes":[]}`,
+	)
+	if got, want := s.Duplicates[1].ClusterNames, [2]text.Untrusted{"new", "old"}; got != want {
+		t.Errorf("ClusterNames of the duplicate nodes configuration = %q, want %q", got, want)
 	}
 }
 
@@ -161,6 +174,8 @@ func TestAdd_EmptyVersionZeroIsPlaceholder(t *testing.T) {
 	}
 }
 
+// A capture should have the nodes, the logs (bifrost_config), the partition table, the schema
+// registry, and an epoch (pp_epoch_ID) for each partition, of which there are four here.
 func TestFinish_AddsOneGapPerMissingKey(t *testing.T) {
 	builder := builderOf(nodesJSON(), `{"version":1,"num_partitions":4}`, epochOfPartition0)
 	builder.AddGap(documents.GapForFile("pp_epoch_1.json", "empty"))
@@ -175,7 +190,7 @@ func TestFinish_AddsOneGapPerMissingKey(t *testing.T) {
 }
 
 func TestFinish_AddsNoGapsIfNoMetadataIsExpected(t *testing.T) {
-	future := cluster.Release{Major: 99}
+	future := cluster.Release{Major: 99} // an unknown release is not a gap either
 	for name, origin := range map[string]Origin{
 		"only settings":     {HasOnlySettings: true, NewestRelease: future},
 		"no node responded": {NoNodeResponded: true, NewestRelease: future},
@@ -187,6 +202,20 @@ func TestFinish_AddsNoGapsIfNoMetadataIsExpected(t *testing.T) {
 			if len(s.Gaps) > 0 {
 				t.Errorf("Gaps = %v, want none", s.Gaps)
 			}
+		})
+	}
+}
+
+func TestNewerRelease_ComesFromOriginIfNoMetadataIsExpected(t *testing.T) {
+	future := cluster.Release{Major: 99}
+	for name, origin := range map[string]Origin{
+		"only settings":     {HasOnlySettings: true, NewestRelease: future},
+		"no node responded": {NoNodeResponded: true, NewestRelease: future},
+	} {
+		t.Run(name, func(t *testing.T) {
+			builder := builderOf()
+			builder.Snapshot().Origin = origin
+			s := builder.Finish(Supplement{})
 			if got := s.NewerRelease(); got != future {
 				t.Errorf("NewerRelease() = %v, want %v even without metadata", got, future)
 			}
@@ -235,15 +264,15 @@ func TestHasNoPartitions_RequiresIntactEmptyTable(t *testing.T) {
 		snapshot *Snapshot
 		want     bool
 	}{
-		"empty table":        {snapshotOf(emptyTable), true},
-		"unrelated anomaly":  {snapshotOf(`{"version":1,"num_partitions":0,"a":1,"a":1}`), true},
-		"count of 1":         {snapshotOf(`{"version":1,"num_partitions":1}`), false},
-		"invalid count":      {snapshotOf(`{"version":1,"num_partitions":-1}`), false},
-		"truncated":          {snapshotOf(`{"version":1,"num_partitions":0,`), false},
-		"listed partition":   {snapshotOf(`{"version":1,"num_partitions":0,"partitions":[` + partition + `]}`), false},
-		"no table":           {snapshotOf(logsJSON()), false},
-		"with an epoch":      {snapshotOf(emptyTable, epochOfPartition0), false},
-		"query without rows": {builderOf().Finish(withTables(tableOf(t, documents.LivePartitions, 0))), false},
+		"empty table":              {snapshotOf(emptyTable), true},
+		"unrelated repeated key":   {snapshotOf(`{"version":1,"num_partitions":0,"a":1,"a":1}`), true},
+		"count of 1":               {snapshotOf(`{"version":1,"num_partitions":1}`), false},
+		"invalid count":            {snapshotOf(`{"version":1,"num_partitions":-1}`), false},
+		"truncated":                {snapshotOf(`{"version":1,"num_partitions":0,`), false},
+		"listed partition":         {snapshotOf(`{"version":1,"num_partitions":0,"partitions":[` + partition + `]}`), false},
+		"no table":                 {snapshotOf(logsJSON()), false},
+		"a partition has an epoch": {snapshotOf(emptyTable, epochOfPartition0), false},
+		"SQL table without rows":   {builderOf().Finish(withTables(tableOf(t, documents.LivePartitions, 0))), false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := test.snapshot.HasNoPartitions(); got != test.want {
@@ -273,15 +302,19 @@ func TestIsFullyCaptured_GapMakesRepositoryIncomplete(t *testing.T) {
 	}
 }
 
+// The name and the fingerprint identify a cluster. If the nodes configuration has no name, the name
+// comes from Origin, which describes the rest of the capture. The fingerprint 0 means unknown.
 func TestSnapshot_IdentityPrefersNodesConfiguration(t *testing.T) {
 	for name, test := range map[string]struct {
 		nodes           *NodesConfiguration
 		wantName        text.Untrusted
 		wantFingerprint cluster.Fingerprint
 	}{
-		"no configuration":      {nil, "origin", 0},
-		"unnamed configuration": {&NodesConfiguration{}, "origin", 0},
-		"named configuration":   {&NodesConfiguration{ClusterName: "stored", Fingerprint: 7}, "stored", 7},
+		"no configuration":      {nodes: nil, wantName: "origin", wantFingerprint: 0},
+		"unnamed configuration": {nodes: &NodesConfiguration{}, wantName: "origin", wantFingerprint: 0},
+		"named configuration": {
+			nodes: &NodesConfiguration{ClusterName: "stored", Fingerprint: 7}, wantName: "stored", wantFingerprint: 7,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := Snapshot{Nodes: test.nodes, Origin: Origin{ClusterName: "origin"}}
@@ -310,9 +343,14 @@ func TestOutputFileName_NeverNamesInputFile(t *testing.T) {
 			if got := builder.Snapshot().OutputFileName(test.file); got != test.want {
 				t.Errorf("OutputFileName(%q) = %q, want %q", test.file, got, test.want)
 			}
-			if got := (*Snapshot)(nil).OutputFileName(test.file); got != test.file {
-				t.Errorf("OutputFileName(%q) of a nil snapshot = %q, want the same name", test.file, got)
-			}
 		})
+	}
+}
+
+func TestOutputFileName_NilSnapshotKeepsName(t *testing.T) {
+	for _, file := range []string{"a.json", "B.json", "c.json"} {
+		if got := (*Snapshot)(nil).OutputFileName(file); got != file {
+			t.Errorf("OutputFileName(%q) = %q, want the same name", file, got)
+		}
 	}
 }

@@ -26,6 +26,8 @@ var cachedKinds = []documents.Kind{
 	documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable, documents.EpochMetadata,
 }
 
+// The capture has no documents, only the SQL tables nodes, logs and partitions. These show the
+// metadata that a node has cached, from which each document of cachedKinds is reconstructed.
 func TestFinish_TablesStandInForMissingDocuments(t *testing.T) {
 	const version = 6
 	s := builderOf().Finish(allTables(t, version))
@@ -42,6 +44,8 @@ func TestFinish_TablesStandInForMissingDocuments(t *testing.T) {
 	}
 }
 
+// Without the document, the nodes configuration is built from the rows of the SQL table nodes,
+// which has a boolean column for each role. tableOf gives every node the generation 1.
 func TestFinish_BuildsNodesFromTable(t *testing.T) {
 	const version = 6
 	s := builderOf().Finish(withTables(tableOf(t, documents.LiveNodes, version,
@@ -79,9 +83,12 @@ func TestFinish_BuildsNodesFromTable(t *testing.T) {
 	}
 }
 
+// Without the document, the chains are built from the SQL table logs, which has a row for each
+// segment. The segments are sorted, but their positions still point at their rows.
 func TestFinish_BuildsLogsFromUnsortedTable(t *testing.T) {
 	const version = 6
 	nodes := tableOf(t, documents.LiveNodes, version, `{"id":1,"log-server":true,"storage_state":"read-only"}`, `{"id":2}`)
+	// The arguments of segmentRow are the log, the segment index and the base LSN.
 	// Each segment has two copies on the nodeset N1 and N2.
 	logs := tableOf(t, documents.LiveLogs, version,
 		segmentRow(1, 0, 1), // row 0: log 1
@@ -96,7 +103,7 @@ func TestFinish_BuildsLogsFromUnsortedTable(t *testing.T) {
 	log := s.Logs.Get(0)
 	tail := log.Tail()
 	if got := tail.Loglet.String(); got != "0_1" {
-		t.Errorf("the tail is loglet %s, want 0_1", got)
+		t.Errorf("the tail is loglet %s, want 0_1 (log 0, segment 1)", got)
 	}
 	if got, want := tail.Placement.Nodeset, []cluster.NodeID{1, 2}; !slices.Equal(got, want) {
 		t.Errorf("Nodeset = %v, want %v", got, want)
@@ -115,6 +122,8 @@ func TestFinish_BuildsLogsFromUnsortedTable(t *testing.T) {
 	}
 }
 
+// A row of the SQL table partitions describes both a partition and its epoch metadata. IDOfLog
+// returns the partition that uses a log, which by default has the same id.
 func TestFinish_BuildsPartitionsAndEpochsFromTable(t *testing.T) {
 	const version = 6
 	s := builderOf().Finish(withTables(tableOf(t, documents.LivePartitions, version,
@@ -143,8 +152,20 @@ func TestFinish_BuildsPartitionsAndEpochsFromTable(t *testing.T) {
 	}
 }
 
-// The SQL tables show the metadata that a node has cached, and so uses. The stored documents of
-// this test have version 5.
+// storedAndCached returns a snapshot with version 5 of the stored nodes, logs and partitions, an
+// epoch, and allTables in cachedVersion. isComplete applies to the tables.
+func storedAndCached(t *testing.T, cachedVersion cluster.Version, isComplete bool) *Snapshot {
+	t.Helper()
+	cache := allTables(t, cachedVersion)
+	for _, table := range cache.Tables {
+		table.Result.Complete = isComplete
+	}
+	return builderOf(nodesJSON(), logsJSON(), `{"version":5,"num_partitions":1}`, epochOfPartition0).Finish(cache)
+}
+
+// EffectiveMetadata returns the metadata that the nodes use. That is their cache, as the SQL tables
+// show it, if the tables are complete and their version is known to differ from the stored one. The
+// stored documents of this test have version 5.
 func TestEffectiveMetadata_PrefersCompleteCacheOfOtherVersion(t *testing.T) {
 	for name, test := range map[string]struct {
 		cachedVersion          cluster.Version
@@ -157,30 +178,64 @@ func TestEffectiveMetadata_PrefersCompleteCacheOfOtherVersion(t *testing.T) {
 		"incomplete cache": {cachedVersion: 6, isComplete: false, wantCached: false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			cache := allTables(t, test.cachedVersion)
-			for _, table := range cache.Tables {
-				table.Result.Complete = test.isComplete
-			}
-			s := builderOf(nodesJSON(), logsJSON(), `{"version":5,"num_partitions":1}`, epochOfPartition0).Finish(cache)
-
-			used := s.EffectiveMetadata()
+			used := storedAndCached(t, test.cachedVersion, test.isComplete).EffectiveMetadata()
 			for _, d := range []*documents.Document{used.Nodes.Document, used.Logs.Document, used.Partitions.Document} {
-				if isCached := d.Kind.IsLive(); isCached != test.wantCached {
+				if isCached := d.Kind.IsLive(); isCached != test.wantCached { // SQL tables are live kinds
 					t.Errorf("EffectiveMetadata() uses %s: cached = %t, want %t", d.Kind, isCached, test.wantCached)
 				}
-			}
-			if replaced := lists.Filter(cachedKinds, s.IsFromCache); len(replaced) > 0 {
-				t.Errorf("IsFromCache is true for %v, want the snapshot to keep its stored documents", replaced)
-			}
-			if got := s.Cached.Nodes.Class(9); (got == cluster.Unlisted) != test.isComplete {
-				t.Errorf("N9, which has no row, is %v; want unlisted exactly if the table is complete", got)
 			}
 		})
 	}
 }
 
-// The stored configuration gains the nodes that joined later. The cached one, from the SQL table
-// nodes, gains the tombstones, which that table does not show.
+// The capture has both the stored documents, in version 5, and the SQL tables that show the cache
+// of a node. IsFromCache is true only for a document that had to be reconstructed from a table.
+func TestFinish_TablesNeverReplaceStoredDocuments(t *testing.T) {
+	for name, test := range map[string]struct {
+		cachedVersion cluster.Version
+		isComplete    bool
+	}{
+		"older cache":      {cachedVersion: 4, isComplete: true},
+		"same version":     {cachedVersion: 5, isComplete: true},
+		"newer cache":      {cachedVersion: 6, isComplete: true},
+		"unknown version":  {cachedVersion: 0, isComplete: true},
+		"incomplete cache": {cachedVersion: 6, isComplete: false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := storedAndCached(t, test.cachedVersion, test.isComplete)
+			if replaced := lists.Filter(cachedKinds, s.IsFromCache); len(replaced) > 0 {
+				t.Errorf("IsFromCache is true for %v, want the snapshot to keep its stored documents", replaced)
+			}
+		})
+	}
+}
+
+// N9 has no row in the SQL table nodes. Unlisted means that a node is certainly not registered,
+// which only a complete table proves, whatever its version. The stored configuration has version 5.
+func TestCachedNodes_NodeWithoutRowIsUnlistedOnlyIfTableIsComplete(t *testing.T) {
+	for name, test := range map[string]struct {
+		cachedVersion cluster.Version
+		isComplete    bool
+		want          cluster.Class
+	}{
+		"older cache":      {cachedVersion: 4, isComplete: true, want: cluster.Unlisted},
+		"same version":     {cachedVersion: 5, isComplete: true, want: cluster.Unlisted},
+		"newer cache":      {cachedVersion: 6, isComplete: true, want: cluster.Unlisted},
+		"unknown version":  {cachedVersion: 0, isComplete: true, want: cluster.Unlisted},
+		"incomplete cache": {cachedVersion: 6, isComplete: false, want: cluster.Unknown},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := storedAndCached(t, test.cachedVersion, test.isComplete)
+			if got := s.Cached.Nodes.Class(9); got != test.want {
+				t.Errorf("Class(N9) = %v, want %v", got, test.want)
+			}
+		})
+	}
+}
+
+// The stored configuration gains N4 and its name only from a newer cache, because N4 has then
+// joined later. The cached configuration, from the SQL table nodes, always gains the stored
+// tombstones, which that table does not show.
 func TestFinish_MergesStoredAndCachedNodes(t *testing.T) {
 	const stored = `{"version":5,"nodes":[[1,"Tombstone"],[2,"Tombstone"],[3,{"Node":{}}]]}`
 	for name, test := range map[string]struct {
@@ -188,8 +243,8 @@ func TestFinish_MergesStoredAndCachedNodes(t *testing.T) {
 		wantN4        bool
 		wantNames     int
 	}{
-		"older cache":  {cachedVersion: 4},
-		"same version": {cachedVersion: 5},
+		"older cache":  {cachedVersion: 4, wantN4: false, wantNames: 0},
+		"same version": {cachedVersion: 5, wantN4: false, wantNames: 0},
 		"newer cache":  {cachedVersion: 6, wantN4: true, wantNames: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -205,7 +260,11 @@ func TestFinish_MergesStoredAndCachedNodes(t *testing.T) {
 			if got := s.Nodes.Class(2); got != cluster.Removed {
 				t.Errorf("the stored N2 is %v, want it to stay removed", got)
 			}
-			wantCached := map[cluster.NodeID]cluster.Class{1: cluster.Removed, 2: cluster.Registered, 3: cluster.Unlisted}
+			wantCached := map[cluster.NodeID]cluster.Class{
+				1: cluster.Removed,    // the stored tombstone is copied
+				2: cluster.Registered, // a row wins over a stored tombstone
+				3: cluster.Unlisted,   // a stored node is not copied
+			}
 			for id, want := range wantCached {
 				if got := s.Cached.Nodes.Class(id); got != want {
 					t.Errorf("the cached %v is %v, want %v", id, got, want)
@@ -215,8 +274,10 @@ func TestFinish_MergesStoredAndCachedNodes(t *testing.T) {
 	}
 }
 
-// Rows with the columns of the table logs may come from a filtered query, or from the view
-// logs_tail_segments. They count as complete only with evidence that they do not.
+// Rows of the SQL table logs look like those of a filtered query, or of the view that has only the
+// last segment (the tail) of each log. They count as complete if the capture recorded a query for
+// all rows. Otherwise no log id may be skipped, and either some row is not a tail, or every log
+// starts at LSN 1.
 func TestFinish_TableLogsIsCompleteOnlyWithWholeChains(t *testing.T) {
 	const version = 1
 	for name, test := range map[string]struct {

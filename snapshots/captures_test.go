@@ -19,7 +19,7 @@ import (
 
 // The model of each real capture matches the counts in its capture.json, which were derived
 // independently when the capture was taken.
-func TestRead_RealCapturesMatchRecordedCounts(t *testing.T) {
+func TestRead_RealCapturesAreIntactAndMatchRecordedCounts(t *testing.T) {
 	captures, err := load.Find(testpath.Captures("exports/..."))
 	if err != nil {
 		t.Fatal(err)

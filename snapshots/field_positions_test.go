@@ -103,6 +103,7 @@ func TestPosition_MissingFieldPointsAtDocument(t *testing.T) {
 	}
 }
 
+// The epoch metadata of a partition can freeze the placement of its replicas. nil means not frozen.
 func TestRead_PlacementFreeze(t *testing.T) {
 	const epochWithPolicy = `{"version":1,"leader_metadata":{"node_id":[1,1],"partition_id":0},"placement_policy":%s}`
 	for name, test := range map[string]struct {

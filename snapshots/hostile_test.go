@@ -89,7 +89,7 @@ func logEndOffsets(document []byte) (ends []int) {
 
 // A document that is truncated at any point yields a gap. The log metadata also yields all logs
 // before that point.
-func TestRead_TruncationKeepsEarlierLogs(t *testing.T) {
+func TestRead_TruncationIsGapAndKeepsEarlierLogs(t *testing.T) {
 	for _, name := range []string{
 		"bifrost_config.json", "nodes_config.json", "partition_table.json", "pp_epoch_0.json", "schema_registry.json",
 	} {
@@ -99,7 +99,7 @@ func TestRead_TruncationKeepsEarlierLogs(t *testing.T) {
 			if got := len(intact.Documents); got != 1 {
 				t.Fatalf("the intact file has %d documents, want 1", got)
 			}
-			allLogs, logEnds := dumpLogs(t, intact), logEndOffsets(document)
+			allLogs, logEnds := dumpLogs(t, intact), logEndOffsets(document) // empty except for bifrost_config
 
 			// Two of every three lengths, to save time.
 			for length := 0; length < len(bytes.TrimSpace(document)); length += 1 + length%3 {
@@ -108,9 +108,11 @@ func TestRead_TruncationKeepsEarlierLogs(t *testing.T) {
 					t.Fatalf("truncated to %d bytes: Gaps = %v, want a gap for the file", length, s.Gaps)
 				}
 				logs := dumpLogs(t, s)
+				// The logs that were read are the first logs of the intact document, unchanged.
 				if want := allLogs[:min(len(logs), len(allLogs))]; !slices.Equal(logs, want) {
 					t.Fatalf("truncated to %d bytes: the logs are %q, want %q", length, logs, want)
 				}
+				// They include every log that ends before the truncation.
 				if want, _ := slices.BinarySearch(logEnds, length); len(logs) < want {
 					t.Fatalf("truncated to %d bytes: %d logs were read, want the %d that end earlier",
 						length, len(logs), want)
@@ -165,7 +167,8 @@ func TestRead_FlippedBitDoesNotPanic(t *testing.T) {
 	}
 }
 
-// Excessive nesting is rejected anywhere in a document, and the data before it is kept.
+// Excessive nesting is rejected anywhere in a document. Depending on the place, the rejection is an
+// error, a defect of a segment, or a gap. An intact log before the deep value is kept.
 func TestRead_RejectsDeepNesting(t *testing.T) {
 	const depth = 200_000
 	deepValues := map[string]string{
@@ -206,7 +209,7 @@ func TestRead_RejectsDeepNesting(t *testing.T) {
 				defects := 0
 				for log := range s.Logs.All() {
 					defects += len(log.Defects)
-					if log.Seal != nil {
+					if log.Seal != nil { // a seal marker with a deep context must not be decoded
 						t.Errorf("Seal of log %d = %+v, want nil", log.ID, log.Seal)
 					}
 				}
@@ -283,7 +286,9 @@ func (f *repeatingFile) ModTime() time.Time         { return time.Time{} }
 func (f *repeatingFile) IsDir() bool                { return false }
 func (f *repeatingFile) Sys() any                   { return nil }
 
-// Reading terminates with bounded allocations, whatever the size and content of the file.
+// In each hostile file, one part of a document, such as a string or a list, repeats for up to
+// several megabytes. Reading must terminate, and allocate no more than the limit given for that
+// file.
 func TestRead_BoundsMemoryForHugeFiles(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs a huge input")
@@ -505,7 +510,7 @@ func TestRead_InvalidChainElementKeepsItsIndex(t *testing.T) {
 		for place, test := range map[string]struct {
 			chain              string
 			validAt, invalidAt int
-			wantOpen           bool
+			wantOpen           bool // of the valid segment: only the tail of a chain is open
 		}{
 			"first": {chain: invalid + "," + valid, invalidAt: 0, validAt: 1, wantOpen: true},
 			"last":  {chain: valid + "," + invalid, validAt: 0, invalidAt: 1, wantOpen: false},

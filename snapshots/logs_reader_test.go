@@ -123,6 +123,7 @@ func TestSegmentTemplate_MatchesGeneralParser(t *testing.T) {
 				}
 			})
 		}
+		// Overwrite one random byte at a time, from the first chain on.
 		const jsonSyntax = `0123456789"\,:[]{} eN-.`
 		firstChain := bytes.Index(document, []byte(`"chain"`))
 		for range 60 {

@@ -8,7 +8,9 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// N1 is ordinary, N2 unknown, N3 disabled and N4 removed. N5 and N9 lie beyond the highest id.
+// In the nodes configuration, N1 is ordinary, N3 disabled and N4 removed. N2, N5 and N9 have no
+// entry, and so are unknown. Disabled, removed and unknown members also count as lost. Without a
+// nodes configuration, only the distinct members can be counted.
 func TestMemberCounts_CountEachMemberOnce(t *testing.T) {
 	const node = `[%d,{"Node":{"name":"n%[1]d","current_generation":[%[1]d,1],"address":"http://n%[1]d/",` +
 		`"roles":["log-server"],"log_server_config":{"storage_state":%q}}}]`

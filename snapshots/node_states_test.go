@@ -18,7 +18,10 @@ func nodesOf(entries ...*Node) *NodesConfiguration {
 	return new(NodesConfiguration).WithNodes(entries...)
 }
 
-// The states of a node's roles show how far its removal has come.
+// The states of a node's roles show how far its removal has come. It is Draining once its log
+// server or its worker gets no new work. The later stages require that it does not vote in the
+// metadata store. It is Drained if it is read-only, and also a standby or a draining worker. It is
+// Decommissioned if its storage is disabled or gone, and its worker is not active.
 func TestNodeLifecycle(t *testing.T) {
 	for name, test := range map[string]struct {
 		node Node
@@ -43,6 +46,7 @@ func TestNodeLifecycle(t *testing.T) {
 		"disabled":                {Node{StorageState: "disabled"}, Decommissioned},
 		"gone, draining":          {Node{StorageState: "gone", WorkerState: "draining"}, Decommissioned},
 
+		// With an external metadata store, a metadata server has no work left.
 		"only a metadata server":                 {Node{Roles: metadataRole}, InService},
 		"only a metadata server, external store": {Node{Roles: metadataRole, UsesExternalStore: true}, Decommissioned},
 		"all roles, external store":              {Node{Roles: cluster.Roles, UsesExternalStore: true}, InService},
@@ -172,7 +176,9 @@ func TestNode_HasDistinctName(t *testing.T) {
 	}
 }
 
-// Up to Restate 1.3, workers have no state, which reads as provisioning.
+// A worker may get new replicas if it is active, or in an unknown state that may mean active. Up to
+// Restate 1.3, workers have no state, which reads as provisioning: if all workers are provisioning,
+// all are accepted. N2 is always a provisioning worker, and N3 is not a worker.
 func TestReplicaCandidateFilter_AcceptsAllWorkersIfNoneHasState(t *testing.T) {
 	for name, test := range map[string]struct {
 		stateOfN1 cluster.WorkerState
@@ -196,6 +202,8 @@ func TestReplicaCandidateFilter_AcceptsAllWorkersIfNoneHasState(t *testing.T) {
 	}
 }
 
+// Members keeps the order of the nodeset, which here lists N1 twice. A Defect is a reason why a
+// registered member may not serve its copies, such as the lack of the log-server role.
 func TestMembers_DescribesEachNodeOnce(t *testing.T) {
 	eu := cluster.Location{Region: "eu"}
 	nodes := nodesOf(
@@ -254,6 +262,8 @@ func TestFinish_NodesThatJoinedDuringCaptureAreUndetermined(t *testing.T) {
 	}
 }
 
+// The entry of N2 is unreadable, but its id is known. allListed is true if the id of every entry is
+// known, which depends on the rest of the document.
 func TestUnreadableIDs_AllListedUnlessIDIsLost(t *testing.T) {
 	const upToUnreadableN2 = `{"nodes":[[1,"Tombstone"],[2,7]`
 	for name, test := range map[string]struct {

@@ -29,9 +29,10 @@ func readNodeEntries(t *testing.T, entries ...string) *evidence.Capture {
 	return s
 }
 
-// An entry that parses as neither a node nor a tombstone could be either, so its class is
-// undetermined.
-func TestNodes_MalformedEntryIsUndetermined(t *testing.T) {
+// The entry of N3 parses as neither a node nor a tombstone. It could be either, so only its id is
+// known, and the document is reported as incomplete. That affects neither the valid N1, nor N2,
+// which has no entry.
+func TestNodes_MalformedEntryIsUndeterminedAndReported(t *testing.T) {
 	const validN1 = `[1,{"Node":{"name":"a","roles":[],"current_generation":[1,2]}}]`
 	wantClasses := map[cluster.NodeID]cluster.Class{1: cluster.Registered, 2: cluster.Unknown, 3: cluster.Undetermined}
 	isGapInFile := func(g documents.Gap) bool { return g.Kind == documents.NodesConfig && g.Source != "" }
@@ -67,7 +68,8 @@ func TestNodes_MalformedEntryIsUndetermined(t *testing.T) {
 	}
 }
 
-// A valid generation is a pair of the node's own id and a number from 1.
+// A valid generation is a pair of the node's own id and a number from 1. Any other value is
+// recorded as an anomaly, but the node stays registered and the document complete.
 func TestNodes_InvalidGenerationIsZero(t *testing.T) {
 	for name, generation := range map[string]string{
 		"null":               `null`,
@@ -98,8 +100,9 @@ func TestNodes_InvalidGenerationIsZero(t *testing.T) {
 	}
 }
 
-// Restate prints nodes in arbitrary order, so the entry that wins among duplicates must not depend
-// on the order. Each of the other entries gets an anomaly.
+// Of several entries with one id, a node wins over a tombstone, and a tombstone over an unreadable
+// entry. Among nodes, the newest generation wins, then the first name in the alphabet. The other
+// entries are reported. Restate prints nodes in arbitrary order, so the order must not matter.
 func TestNodes_DuplicateIDsResolveInAnyOrder(t *testing.T) {
 	const (
 		olderA        = `[1,{"Node":{"name":"a","roles":[],"current_generation":[1,2]}}]`
@@ -114,10 +117,14 @@ func TestNodes_DuplicateIDsResolveInAnyOrder(t *testing.T) {
 		winner   string
 		wantName text.Untrusted
 	}{
-		"node over tombstone":          {[]string{olderA, tombstone, unreadable}, olderA, "a"},
-		"newest generation, then name": {[]string{olderA, newerB, newerC, tombstone}, newerB, "b"},
-		"node without a generation":    {[]string{tombstone, noGenerationZ, unreadable}, noGenerationZ, "z"},
-		"tombstone over unreadable":    {[]string{unreadable, tombstone}, tombstone, ""},
+		"node over tombstone": {entries: []string{olderA, tombstone, unreadable}, winner: olderA, wantName: "a"},
+		"newest generation, then name": {
+			entries: []string{olderA, newerB, newerC, tombstone}, winner: newerB, wantName: "b",
+		},
+		"node without a generation": {
+			entries: []string{tombstone, noGenerationZ, unreadable}, winner: noGenerationZ, wantName: "z",
+		},
+		"tombstone over unreadable": {entries: []string{unreadable, tombstone}, winner: tombstone, wantName: ""},
 	} {
 		for shift := range test.entries {
 			t.Run(fmt.Sprintf("%s/rotated by %d", name, shift), func(t *testing.T) {

@@ -55,8 +55,10 @@ func TestReadDocument_DetectsRuleBookFromStoreKey(t *testing.T) {
 }
 
 // A file in a shape that no cluster exports, such as hand-written JSON, is rejected with a reason.
-// An empty reason means that it is accepted, as every value from a metadata store is.
-func TestReadDocument_RejectsWrongShape(t *testing.T) {
+// It is accepted if one of its entries is valid, or if it is merely truncated. The same content is
+// never rejected as a value from a metadata store.
+func TestReadDocument_RejectsWrongShapeOnlyInFiles(t *testing.T) {
+	const accepted = ""
 	nodes := func(entries string) string { return `{"version":1,"cluster_name":"c","nodes":[` + entries + `]}` }
 	node := func(fields string) string {
 		return `[1,{"Node":{"name":"a","current_generation":[1,1],` + fields + `}}]`
@@ -79,13 +81,13 @@ func TestReadDocument_RejectsWrongShape(t *testing.T) {
 			nodes(node(`"roles":["worker","metadata-server"],"binary_version":"1.6.2"`)),
 			`"metadata_server_config" and "worker_config" are missing`,
 		},
-		"states that old releases omit": {nodes(node(`"roles":["worker","metadata-server"]`)), ""},
-		"one valid node":                {nodes(`7,[2,{"Node":{}}],` + node(`"roles":[]`)), ""},
-		"only a tombstone":              {nodes(`[1,"Tombstone"]`), ""},
+		"states that old releases omit": {nodes(node(`"roles":["worker","metadata-server"]`)), accepted},
+		"one valid node":                {nodes(`7,[2,{"Node":{}}],` + node(`"roles":[]`)), accepted},
+		"only a tombstone":              {nodes(`[1,"Tombstone"]`), accepted},
 		"only logs":                     {`{"logs":[]}`, `"version" is missing`},
-		"truncated":                     {`{"logs":[]`, ""},
+		"truncated":                     {`{"logs":[]`, accepted},
 		"no logs":                       {`{"version":1,"config":{}}`, `"logs" is missing`},
-		"empty logs":                    {`{"version":1,"logs":[]}`, ""},
+		"empty logs":                    {`{"version":1,"logs":[]}`, accepted},
 		"log without a pair":            {`{"version":1,"logs":[{}]}`, `expected a pair [log id, {"chain": […]}]`},
 		"no chain":                      {`{"version":1,"logs":[[0,{}]]}`, `"chain" is missing`},
 		"empty segment":                 {logsJSON(`[1,{}]`), `"kind" and "params" are missing`},
@@ -97,24 +99,26 @@ func TestReadDocument_RejectsWrongShape(t *testing.T) {
 			logsJSON(`[1,{"kind":"replicated","params":"{\"nodeset\":[1]}"}]`),
 			`"loglet_id", "sequencer" and "replication" are missing in "params"`,
 		},
-		"one valid segment": {logsJSON(localSegment, `{}`), ""},
+		"one valid segment": {logsJSON(localSegment, `{}`), accepted},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got := ""
+			got := accepted
 			if gap := pendingOf(test.content, "").WrongShape; gap != nil {
 				got = strings.TrimSuffix(gap.Reason, ". "+documents.ExampleHint)
 			}
 			if got != test.want {
 				t.Errorf("ReadDocument(%s).WrongShape = %q, want %q", test.content, got, test.want)
 			}
-			if gap := pendingOf(test.content, "key").WrongShape; gap != nil {
+			if gap := pendingOf(test.content, "key").WrongShape; gap != nil { // with a store key
 				t.Errorf("ReadDocument(%s) from a store: WrongShape = %v, want nil", test.content, gap)
 			}
 		})
 	}
 }
 
-// Three things can name the partition of an epoch document. The file name is that of partition 3.
+// The partition of an epoch document comes from its key in the metadata store, its leader, or its
+// file name, which is pp_epoch_3.json in every row. A leader whose partition id is missing, invalid
+// or different from the key is an anomaly.
 func TestPartitionOfEpoch_PrefersKeyThenLeaderThenFileName(t *testing.T) {
 	for name, test := range map[string]struct {
 		storeKey, leader string
@@ -146,6 +150,8 @@ func TestPartitionOfEpoch_PrefersKeyThenLeaderThenFileName(t *testing.T) {
 	}
 }
 
+// A leadership policy has an affinity, which is where the leader should run, and a freeze. The
+// freeze is decoded even if the affinity is absent or invalid.
 func TestDecodeEpoch_LeadershipPolicy(t *testing.T) {
 	for name, test := range map[string]struct{ affinity, want string }{
 		"node":         {`{"Node":4}`, "N4"},

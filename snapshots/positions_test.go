@@ -190,6 +190,7 @@ func TestPosition_AfterEscapeSequences(t *testing.T) {
 				t.Fatalf("Placement = nil with the defects %v, want decoded parameters", log.Defects)
 			}
 
+			// Each key is the text that must start at the position.
 			for want, pos := range map[string]text.Position{
 				`[1,{"kind"`: log.SegmentPos(segment),
 				`9]`:         resolvePosition(t, log.MemberPos(segment, 0)),
@@ -203,10 +204,12 @@ func TestPosition_AfterEscapeSequences(t *testing.T) {
 			if got, want := log.SegmentPos(segment).Pointer, "/logs/0/1/chain/1"; got != want {
 				t.Errorf("SegmentPos().Pointer = %s, want %s", got, want)
 			}
-			missing := log.SegmentPos(segment).WithinField("1.params", "missing")
-			if got, want := resolvePosition(t, missing), resolvePosition(t, log.ParamsPos(segment)); got != want {
-				t.Errorf("a missing field is at %v, want %v", got, want)
-			}
+			t.Run("missing field points at the params string", func(t *testing.T) {
+				missing := log.SegmentPos(segment).WithinField("1.params", "missing")
+				if got, want := resolvePosition(t, missing), resolvePosition(t, log.ParamsPos(segment)); got != want {
+					t.Errorf("a missing field is at %v, want %v", got, want)
+				}
+			})
 		})
 	}
 }

@@ -9,6 +9,7 @@ import (
 )
 
 // An anomaly is a value that Restate would not have written. A gap is a part that is unreadable.
+// Restate allows nodesets of up to 128 nodes, and up to 255 copies.
 func TestRead_RecordsAnomaliesAndGaps(t *testing.T) {
 	provider := func(value string) string {
 		return `{"version":1,"logs":[],"config":{"default_provider":` + value + `}}`
@@ -18,7 +19,7 @@ func TestRead_RecordsAnomaliesAndGaps(t *testing.T) {
 	}
 	repeatsKey := strings.Replace(segmentJSON(0, "[1]"), `"kind"`, `"a":1,"a":1,"kind"`, 1)
 	rounded := strings.Replace(segmentJSON(0, "[1]"), `id\":0`, `id\":1e18`, 1)
-	type counts struct{ logs, anomalies, gaps int }
+	type counts struct{ logs, anomalies, gaps int } // logs counts the logs that were read
 	for name, test := range map[string]struct {
 		content string
 		want    counts
@@ -55,6 +56,8 @@ func TestRead_RecordsAnomaliesAndGaps(t *testing.T) {
 	}
 }
 
+// The defects of the nodes configuration and of the partition table are recorded, but the log
+// metadata in the same capture stays exact and complete.
 func TestRead_DefectsAffectOnlyTheirDocument(t *testing.T) {
 	const truncatedNodesWithDuplicate = `{"version":1,"cluster_name":"c","nodes":[[1,"Tombstone"],[1,"Tombstone"]],`
 	const roundedPartitions = `{"version":1,"num_partitions":1,"partitions":[[0,{"key_range":{"start":0,"end":1e18}}]]}`
@@ -73,6 +76,10 @@ func TestRead_DefectsAffectOnlyTheirDocument(t *testing.T) {
 	if !s.IsFullyCaptured(documents.BifrostConfig) {
 		t.Error("IsFullyCaptured(BifrostConfig) = false, want true")
 	}
+}
+
+func TestRead_OpenLogHasNoSeal(t *testing.T) {
+	s := snapshotOf(logsJSON(localSegment))
 	if got := s.Logs.Get(0).Seal; got != nil {
 		t.Errorf("Seal of the open log = %+v, want nil", got)
 	}

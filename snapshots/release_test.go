@@ -7,6 +7,8 @@ import (
 
 // Nodes record their release since Restate 1.6. Older releases are recognized by what they write:
 // worker states since 1.4, a fingerprint since 1.5, and a state for each chain only in 1.3 and 1.4.
+// A fingerprint outlasts a rollback, and the default state provisioning counts as no worker state.
+// The marker in a data directory gives the exact release, if that lies in the range.
 func TestRelease_IsTheRangeThatFitsTheCapture(t *testing.T) {
 	const (
 		active         = `,"worker_config":{"worker_state":"active"}`

@@ -23,7 +23,9 @@ func templateLearnedFrom(segment string) *segmentTemplate {
 const nextSegment = `[91,{"index":90,"kind":"replicated","params":` +
 	`"{\"loglet_id\":90,\"sequencer\":\"N4294967295:0\",\"replication\":{\"node\":1},\"nodeset\":[10,9]}"}]`
 
-// A template that never matches would only make reading slow, which no comparison of results shows.
+// The fast path learns a template from the text of one segment, and reads later segments that
+// differ only in their numbers. The wanted values are the numbers in nextSegment. Other tests would
+// not notice a template that never matches, because the general parser then takes over.
 func TestSegmentTemplate_MatchesNextSegment(t *testing.T) {
 	got, length := templateLearnedFrom(segmentJSON(1, "[1]")).match([]byte(nextSegment))
 	if length != len(nextSegment) {

@@ -22,7 +22,8 @@ import (
 )
 
 // A kind of document counts as captured only if it is complete. Otherwise a part missing from the
-// capture could be mistaken for one that does not exist in the cluster.
+// capture could be mistaken for one that does not exist in the cluster. Epoch metadata needs a
+// document for each partition in the partition table, if that was captured.
 func TestIsFullyCaptured_RequiresCompleteDocuments(t *testing.T) {
 	const table = `{"version":1,"num_partitions":2,"partitions":[[0,{"key_range":{"start":0,"end":9}}],` +
 		`[1,{"key_range":{"start":10,"end":18446744073709551615}}]]}`
@@ -36,14 +37,26 @@ func TestIsFullyCaptured_RequiresCompleteDocuments(t *testing.T) {
 		kind  documents.Kind
 		want  bool
 	}{
-		"whole document":           {files{"n": smallNodes}, documents.NodesConfig, true},
-		"truncated document":       {files{"n": truncatedNodes, "p": table}, documents.NodesConfig, false},
-		"whole and truncated copy": {files{"a": smallNodes, "b": truncatedNodes}, documents.NodesConfig, true},
-		"no document":              {files{"p": table}, documents.NodesConfig, false},
-		"null document":            {files{"p": table, "schema_registry.json": "null"}, documents.SchemaRegistry, false},
-		"every epoch":              {files{"p": table, "a": epoch(0), "b": epoch(1)}, documents.EpochMetadata, true},
-		"not every epoch":          {files{"p": table, "a": epoch(0)}, documents.EpochMetadata, false},
-		"epochs without a table":   {files{"a": epoch(0)}, documents.EpochMetadata, true},
+		"whole document": {files: files{"nodes": smallNodes}, kind: documents.NodesConfig, want: true},
+		"truncated document": {
+			files: files{"nodes": truncatedNodes, "table": table}, kind: documents.NodesConfig, want: false,
+		},
+		"whole and truncated copy": {
+			files: files{"nodes": smallNodes, "nodes2": truncatedNodes}, kind: documents.NodesConfig, want: true,
+		},
+		"no document": {files: files{"table": table}, kind: documents.NodesConfig, want: false},
+		"null document": {
+			files: files{"table": table, "schema_registry.json": "null"}, kind: documents.SchemaRegistry, want: false,
+		},
+		"every epoch": {
+			files: files{"table": table, "epoch0": epoch(0), "epoch1": epoch(1)},
+			kind:  documents.EpochMetadata,
+			want:  true,
+		},
+		"not every epoch": {
+			files: files{"table": table, "epoch0": epoch(0)}, kind: documents.EpochMetadata, want: false,
+		},
+		"epochs without a table": {files: files{"epoch0": epoch(0)}, kind: documents.EpochMetadata, want: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := mustRead(t, test.files)
@@ -58,26 +71,28 @@ const unsortedNodes = `{"version":1,"cluster_name":"prod","name_lookup":{},"node
 	[2,{"Node":{"name":"b","current_generation":[2,1],"address":"a","roles":[],"binary_version":"1.7.12"}}],
 	[9,{"Node":{"name":"c","current_generation":[9,1],"address":"a","roles":[],"binary_version":"1.6.2"}}]]}`
 
+// unsortedNodes has the nodes N2 and N9, and a tombstone for N7.
 func TestNodes_LookupByID(t *testing.T) {
-	nodes := mustRead(t, map[string]string{"n": unsortedNodes}).Nodes
+	nodes := mustRead(t, map[string]string{"nodes": unsortedNodes}).Nodes
 	for name, test := range map[string]struct {
-		id   cluster.NodeID
-		want cluster.Class
+		id        cluster.NodeID
+		wantClass cluster.Class
+		wantEntry bool
 	}{
-		"below the lowest id":  {1, cluster.Unknown},
-		"lowest id":            {2, cluster.Registered},
-		"between two ids":      {3, cluster.Unknown},
-		"tombstone":            {7, cluster.Removed},
-		"highest id":           {9, cluster.Registered},
-		"above the highest id": {10, cluster.Unknown},
+		"below the lowest id":  {id: 1, wantClass: cluster.Unknown, wantEntry: false},
+		"lowest id":            {id: 2, wantClass: cluster.Registered, wantEntry: true},
+		"between two ids":      {id: 3, wantClass: cluster.Unknown, wantEntry: false},
+		"tombstone":            {id: 7, wantClass: cluster.Removed, wantEntry: true},
+		"highest id":           {id: 9, wantClass: cluster.Registered, wantEntry: true},
+		"above the highest id": {id: 10, wantClass: cluster.Unknown, wantEntry: false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := nodes.Class(test.id); got != test.want {
-				t.Errorf("Class(%v) = %v, want %v", test.id, got, test.want)
+			if got := nodes.Class(test.id); got != test.wantClass {
+				t.Errorf("Class(%v) = %v, want %v", test.id, got, test.wantClass)
 			}
 			node := nodes.Get(test.id)
-			if wantEntry := test.want != cluster.Unknown; (node != nil) != wantEntry {
-				t.Errorf("Get(%v) = %v, want an entry: %t", test.id, node, wantEntry)
+			if hasEntry := node != nil; hasEntry != test.wantEntry {
+				t.Errorf("Get(%v) = %v, want an entry: %t", test.id, node, test.wantEntry)
 			}
 			if node != nil && node.ID != test.id {
 				t.Errorf("Get(%v) = %v, want the same id", test.id, node)
@@ -86,8 +101,9 @@ func TestNodes_LookupByID(t *testing.T) {
 	}
 }
 
+// unsortedNodes lists a tombstone for N7, and then the nodes N2 and N9.
 func TestNodes_AreSortedByID(t *testing.T) {
-	nodes := mustRead(t, map[string]string{"n": unsortedNodes}).Nodes
+	nodes := mustRead(t, map[string]string{"nodes": unsortedNodes}).Nodes
 	ids := lists.Map(slices.Collect(nodes.All()), func(node *snapshots.Node) cluster.NodeID { return node.ID })
 	if want := []cluster.NodeID{2, 7, 9}; !slices.Equal(ids, want) {
 		t.Errorf("All() yields %v, want %v", ids, want)
@@ -100,8 +116,10 @@ func TestNodes_AreSortedByID(t *testing.T) {
 	}
 }
 
+// unsortedNodes describes the cluster "prod", whose nodes run 1.7.12 and 1.6.2. The release of a
+// cluster is the oldest that a node runs.
 func TestSnapshot_TakesNameAndReleaseFromNodes(t *testing.T) {
-	s := mustRead(t, map[string]string{"n": unsortedNodes})
+	s := mustRead(t, map[string]string{"nodes": unsortedNodes})
 	if got := s.ClusterName(); got != "prod" {
 		t.Errorf("ClusterName() = %s, want prod", got)
 	}
@@ -115,10 +133,9 @@ const unsortedPartitions = `{"version":1,"num_partitions":3,"partitions":[
 	[0,{"key_range":{"start":0,"end":0}}],
 	[2,{"key_range":{"start":3,"end":4}}]]}`
 
-// Partitions are ordered by numeric id rather than by document order, and the ids need not be
-// contiguous.
-func TestPartitions_LookupByID(t *testing.T) {
-	partitions := mustRead(t, map[string]string{"p": unsortedPartitions}).Partitions
+// unsortedPartitions lists the partitions 5, 0 and 2, of which 5 uses log 8.
+func TestPartitions_AreSortedAndFoundByID(t *testing.T) {
+	partitions := mustRead(t, map[string]string{"table": unsortedPartitions}).Partitions
 	ids := lists.Map(slices.Collect(partitions.All()), func(p *snapshots.Partition) cluster.PartitionID { return p.ID })
 	if want := []cluster.PartitionID{0, 2, 5}; !slices.Equal(ids, want) {
 		t.Errorf("All() yields %v, want %v", ids, want)
@@ -135,12 +152,13 @@ func TestPartitions_LookupByID(t *testing.T) {
 	}
 }
 
+// Only the partitions 0, 2 and 5 exist. The version identifies the document that a lookup returns.
 func TestEpoch_LookupByPartitionID(t *testing.T) {
 	s := mustRead(t, map[string]string{
-		"p":  unsortedPartitions,
-		"e0": `{"version":1,"leader_metadata":{"partition_id":0,"node_id":[1,1]}}`,
-		"e2": `{"version":3,"leader_metadata":{"partition_id":2,"node_id":[1,1]}}`,
-		"e5": `{"version":6,"leader_metadata":{"partition_id":5,"node_id":[1,1]}}`,
+		"table":  unsortedPartitions,
+		"epoch0": `{"version":1,"leader_metadata":{"partition_id":0,"node_id":[1,1]}}`,
+		"epoch2": `{"version":3,"leader_metadata":{"partition_id":2,"node_id":[1,1]}}`,
+		"epoch5": `{"version":6,"leader_metadata":{"partition_id":5,"node_id":[1,1]}}`,
 	})
 	versions := make(map[cluster.PartitionID]cluster.Version)
 	for id := range cluster.PartitionID(6) {
@@ -151,6 +169,15 @@ func TestEpoch_LookupByPartitionID(t *testing.T) {
 	if want := (map[cluster.PartitionID]cluster.Version{0: 1, 2: 3, 5: 6}); !maps.Equal(versions, want) {
 		t.Errorf("Epoch() returns the versions %v by partition, want %v", versions, want)
 	}
+}
+
+func TestDocument_ReturnsEpochOfLowestPartition(t *testing.T) {
+	s := mustRead(t, map[string]string{
+		"table":  unsortedPartitions,
+		"epoch0": `{"version":1,"leader_metadata":{"partition_id":0,"node_id":[1,1]}}`,
+		"epoch2": `{"version":3,"leader_metadata":{"partition_id":2,"node_id":[1,1]}}`,
+		"epoch5": `{"version":6,"leader_metadata":{"partition_id":5,"node_id":[1,1]}}`,
+	})
 	first := s.Document(documents.EpochMetadata)
 	if first == nil {
 		t.Fatal("Document(EpochMetadata) = nil, want pp_epoch_0")
@@ -160,8 +187,10 @@ func TestEpoch_LookupByPartitionID(t *testing.T) {
 	}
 }
 
-func TestLog_HeadAndTail(t *testing.T) {
-	logs := mustRead(t, map[string]string{"b": `{"version":1,"logs":[[0,{"chain":[]}],
+// A chain lists pairs of a base LSN and a segment. Its head is the first segment, and its tail the
+// last. Only the tail is open, unless it is a seal marker.
+func TestLog_HeadTailAndOpenSegment(t *testing.T) {
+	logs := mustRead(t, map[string]string{"logs": `{"version":1,"logs":[[0,{"chain":[]}],
 		[1,{"chain":[[1,{"kind":"local","index":0,"params":"1"}],[5,{"kind":"local","index":1,"params":"2"}]]}],
 		[2,{"chain":[[1,{"kind":"local","index":0,"params":"1"}],[5,{"kind":"sealed","index":0,"params":"{}"}]]}]]}`}).Logs
 
@@ -312,6 +341,8 @@ func partitionFiles(partitions int) (withAllEpochs, withOneEpoch map[string]stri
 	return map[string]string{"p": table, "e": epochs.String()}, map[string]string{"p": table, "e": string(c.Epoch(7))}
 }
 
+// Both captures consist of a partition table and one file of epoch metadata. The missing nodes,
+// logs and schema are one gap each.
 func TestRead_EpochsOfManyPartitions(t *testing.T) {
 	const partitions = 512
 	withAllEpochs, withOneEpoch := partitionFiles(partitions)

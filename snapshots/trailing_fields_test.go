@@ -19,7 +19,9 @@ func logsEndingWith(version int, ending string) string {
 	return fmt.Sprintf(`{"version":%d,"config":null,"logs":%s%s`, version, logs, ending)
 }
 
-// The fields that follow the list of logs in bifrost_config are validated too.
+// The fields that follow the list of logs in bifrost_config are validated too. Invalid JSON is a
+// gap, whose column counts from the start of the one-line document. A repeated key is only an
+// anomaly.
 func TestRead_ValidatesFieldsAfterLogs(t *testing.T) {
 	for name, test := range map[string]struct {
 		ending            string
@@ -108,7 +110,8 @@ func TestRead_KeepsHighestVersionIfAllCopiesAreTruncated(t *testing.T) {
 	}
 }
 
-// A field that the model ignores must still be valid JSON.
+// A field that the model ignores must still be valid JSON. Otherwise the document is incomplete,
+// and has a gap. A raw control character in a string is tolerated.
 func TestRead_ValidatesUnknownFields(t *testing.T) {
 	const withUnknownField = `{"version":1,"cluster_name":"c","nodes":[],"x":%s}`
 	for name, test := range map[string]struct {
@@ -130,7 +133,8 @@ func TestRead_ValidatesUnknownFields(t *testing.T) {
 			if got := s.IsFullyCaptured(documents.NodesConfig); got != test.wantAccepted {
 				t.Errorf("IsFullyCaptured(NodesConfig) = %t, want %t", got, test.wantAccepted)
 			}
-			if gaps := sourceGaps(s); (len(gaps) == 0) != test.wantAccepted {
+			gaps := sourceGaps(s)
+			if accepted := len(gaps) == 0; accepted != test.wantAccepted {
 				t.Errorf("the file has the gaps %q, want a gap: %t", gaps, !test.wantAccepted)
 			}
 		})

@@ -9,7 +9,9 @@ import (
 )
 
 // A new name for a state, a role or a provider is an unknown value in any release. A value that
-// does not parse is merely damage in a known release, but may be a new format in a newer one.
+// does not parse is merely damage in a known release, but may be a new format in a newer one. There
+// it counts as unparsed, which takes precedence: only one value is recorded for a document. A new
+// role beside all known roles is harmless, because it cannot be a renamed one.
 func TestUnknownValues_InDocuments(t *testing.T) {
 	const knownRoles = `"admin","worker","log-server","metadata-server","http-ingress"`
 	const none, unknown, unparsed = "no unknown value", "an unknown value", "an unparsed value"
@@ -58,6 +60,9 @@ func TestUnknownValues_InDocuments(t *testing.T) {
 	}
 }
 
+// A state or a kind in an SQL table is an unknown value if its name is new. So is an omitted
+// storage state, but only for a member of a nodeset. The value is attributed to the table, and
+// never to the stored log metadata.
 func TestUnknownValues_InTables(t *testing.T) {
 	const version = 1
 	logsWithNodesetN1 := logsJSON(localSegment, segmentJSON(1, "[1]"))
@@ -85,8 +90,11 @@ func TestUnknownValues_InTables(t *testing.T) {
 	}
 }
 
+// The release of the cluster is the oldest that a node records. A node that records none gets the
+// oldest release in the markers of the data directories. NewerRelease is the newest release in the
+// stored or the cached nodes, if restate-lint does not know it yet.
 func TestReleases_OfMixedCluster(t *testing.T) {
-	const n1, n2, n3 = `"binary_version":"98.0.0"`, `"binary_version":"1.6.2"`, `"roles":[]`
+	const n1, n2, n3 = `"binary_version":"98.0.0"`, `"binary_version":"1.6.2"`, `"roles":[]` // N3 records none
 	cachedNodes := tableOf(t, documents.LiveNodes, cluster.Version(5), `{"id":1,"binary_version":"99.0.0"}`)
 	s := builderOf(nodesJSON(n1, n2, n3)).Finish(Supplement{
 		Tables: []*CachedTable{cachedNodes},
@@ -108,18 +116,20 @@ func TestReleases_OfMixedCluster(t *testing.T) {
 	}
 }
 
-// Restate creates a fingerprint since 1.5. Its absence proves an older release only if the nodes
-// configuration is intact.
+// Restate creates a fingerprint since 1.5. A null fingerprint, which nodesJSON writes, proves an
+// older release only if the nodes configuration is intact and lists a node.
 func TestRelease_IsInferredOnlyFromExactNodes(t *testing.T) {
 	nullFingerprint := nodesJSON(storageJSON("paused")) // an unknown state is not damage
 	for name, test := range map[string]struct {
 		snapshot *Snapshot
 		want     string
 	}{
-		"damage elsewhere": {snapshotOf(nullFingerprint, `{"version":-1,"logs":[]}`), "1.4 or older"},
-		"no nodes":         {snapshotOf(nodesJSON()), "unknown"},
-		"truncated":        {snapshotOf(strings.TrimSuffix(nullFingerprint, "}")), "unknown"},
-		"abridged":         {snapshotOf(strings.Replace(nullFingerprint, `"cluster_fingerprint":null,`, "", 1)), "unknown"},
+		"only the logs are damaged": {snapshotOf(nullFingerprint, `{"version":-1,"logs":[]}`), "1.4 or older"},
+		"no nodes":                  {snapshotOf(nodesJSON()), "unknown"},
+		"truncated":                 {snapshotOf(strings.TrimSuffix(nullFingerprint, "}")), "unknown"},
+		"fingerprint key omitted": {
+			snapshotOf(strings.Replace(nullFingerprint, `"cluster_fingerprint":null,`, "", 1)), "unknown",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := test.snapshot.Release().String(); got != test.want {
@@ -130,14 +140,16 @@ func TestRelease_IsInferredOnlyFromExactNodes(t *testing.T) {
 }
 
 // Only Restate 1.3 and 1.4 write a state for each chain. Worker states exist since 1.4. The
-// fingerprint exists since 1.5, and outlasts a rollback.
+// fingerprint exists since 1.5, and outlasts a rollback. All three together therefore suggest a
+// rollback from 1.5 to 1.4. The state provisioning counts as no worker state. No range reaches 1.6,
+// whose nodes record their release.
 func TestRelease_ChainStateShowsRollbackOnlyBesideNewerValues(t *testing.T) {
 	const withChainState = `{"version":1,"logs":[[0,{"chain":[],"state":"Open"}]]}`
 	for name, test := range map[string]struct{ fingerprint, workerState, logs, want string }{
-		"rolled back":     {"7", "active", withChainState, "1.4 to 1.5"},
-		"no chain state":  {"7", "active", logsJSON(), "1.5.x"},
-		"no fingerprint":  {"null", "active", withChainState, "1.4.x"},
-		"no worker state": {"7", "provisioning", withChainState, "1.5 or older"},
+		"rolled back":     {fingerprint: "7", workerState: "active", logs: withChainState, want: "1.4 to 1.5"},
+		"no chain state":  {fingerprint: "7", workerState: "active", logs: logsJSON(), want: "1.5.x"},
+		"no fingerprint":  {fingerprint: "null", workerState: "active", logs: withChainState, want: "1.4.x"},
+		"no worker state": {fingerprint: "7", workerState: "provisioning", logs: withChainState, want: "1.5 or older"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			nodes := nodesJSON(`"roles":["worker"],"worker_config":{"worker_state":"` + test.workerState + `"}`)

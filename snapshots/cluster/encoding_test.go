@@ -76,7 +76,7 @@ func TestFormatShortfalls(t *testing.T) {
 }
 
 func TestLocationCompare_OrdersByRegionFirst(t *testing.T) {
-	ascending := []Location{{}, {"eu", "a"}, {"eu", "b"}, {"us", "a"}}
+	ascending := []Location{{}, {Region: "eu", Zone: "a"}, {Region: "eu", Zone: "b"}, {Region: "us", Zone: "a"}}
 	for i, next := range ascending[1:] {
 		if got := ascending[i].Compare(next); got >= 0 {
 			t.Errorf("%q.Compare(%q) = %d, want a negative number", ascending[i], next, got)

@@ -34,6 +34,8 @@ func TestParseEndpoint_Normalizes(t *testing.T) {
 	}
 }
 
+// An endpoint is host-local if other machines cannot connect to it: a loopback address, which
+// includes Unix sockets and localhost names, or the unspecified address.
 func TestEndpoint_Reachability(t *testing.T) {
 	for address, want := range map[string]struct{ loopback, hostLocal bool }{
 		"unix:/socket": {loopback: true, hostLocal: true},
@@ -41,9 +43,9 @@ func TestEndpoint_Reachability(t *testing.T) {
 		"[::1]":        {loopback: true, hostLocal: true},
 		"localhost":    {loopback: true, hostLocal: true},
 		"n1.localhost": {loopback: true, hostLocal: true},
-		"0.0.0.0":      {hostLocal: true},
-		"notlocalhost": {},
-		"10.0.0.1":     {},
+		"0.0.0.0":      {loopback: false, hostLocal: true},
+		"notlocalhost": {loopback: false, hostLocal: false},
+		"10.0.0.1":     {loopback: false, hostLocal: false},
 	} {
 		t.Run(address, func(t *testing.T) {
 			endpoint, ok := cluster.ParseEndpoint(address)

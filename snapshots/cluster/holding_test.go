@@ -7,9 +7,11 @@ import (
 	"restate-lint/internal/lists"
 )
 
-// The Holding of a nodeset member is whether it still has its copies of the records. Its Label is
-// the reason, as reports print it.
-func TestMemberHolding(t *testing.T) {
+// The Holding of a nodeset member is whether it still has its copies of the records. MayHoldCopies
+// means that the input cannot tell, and HasNoCopies that it may never have received any. IsLost and
+// MayHaveCopies follow from the Holding. The name of each row is the wanted Label, which reports
+// print as the reason. A storage state that means loss takes precedence over a defect.
+func TestMember_HoldingAndLabel(t *testing.T) {
 	const noDefect = 0
 	registered := func(state StorageState, defect Defect) Member {
 		return Member{Class: Registered, State: state, Defect: defect}
@@ -28,8 +30,8 @@ func TestMemberHolding(t *testing.T) {
 		"gone":                     {registered(StorageGone, noDefect), LostCopies},
 		"data-loss":                {registered(StorageDataLoss, NoRecords), LostCopies},
 		"disabled":                 {registered(StorageDisabled, LacksRole), LostCopies},
-		`"paused"`:                 {registered("paused", noDefect), MayHoldCopies}, // an unknown state
-		"id taken by another node": {registered(StorageProvisioning, LacksRole), LostCopies},
+		`"paused"`:                 {registered("paused", noDefect), MayHoldCopies},          // an unknown state
+		"id taken by another node": {registered(StorageProvisioning, LacksRole), LostCopies}, // never a log server
 		"no storage state":         {registered(StorageProvisioning, StateNotShown), MayHoldCopies},
 		"no log-server role":       {registered(StorageReadWrite, LacksRole), MayHoldCopies},
 		"foreign disk":             {registered(StorageReadWrite, ForeignDisk), LostCopies},
@@ -73,6 +75,8 @@ func TestMemberHasUnknownState(t *testing.T) {
 	}
 }
 
+// An unlisted member is either removed or unknown. The effective members are those over which
+// Restate is known to compute quorums.
 func TestMemberCounts_UnlistedMemberIsLostAndNotEffective(t *testing.T) {
 	counts := MemberCounts{Distinct: 2} // Add does not set this field
 	counts.Add(Member{Class: Unlisted})
@@ -97,6 +101,8 @@ func TestRemoveDuplicates_KeepsFirstAtAnySize(t *testing.T) {
 	}
 }
 
+// Unknown means that the nodes configuration has not even a tombstone. Unlisted means removed or
+// unknown, and Undetermined that the capture does not show the class.
 func TestClass_Predicates(t *testing.T) {
 	all := []Class{Undetermined, Registered, Removed, Unknown, Unlisted}
 	if got, want := lists.Filter(all, Class.MayBeRemoved), []Class{Removed, Unlisted}; !slices.Equal(got, want) {

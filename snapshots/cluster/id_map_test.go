@@ -10,7 +10,7 @@ import (
 )
 
 // An IDMap stores small ids in a slice and large ones in a map, so the ranges cover both.
-func TestIDMap_BehavesLikeMap(t *testing.T) {
+func TestIDMap_BehavesLikeMapAndClonesIndependently(t *testing.T) {
 	for _, limit := range []uint32{100, 300, 2000, math.MaxUint32} {
 		t.Run(fmt.Sprint("ids below ", limit), func(t *testing.T) {
 			random := property.Rand(2)

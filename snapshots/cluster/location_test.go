@@ -31,6 +31,8 @@ func TestLocationDomain_SameZoneNameInTwoRegions(t *testing.T) {
 	}
 }
 
+// Domain returns the zone or the region of a location as a failure domain. A zone needs both
+// labels. No other scope has a domain.
 func TestLocationDomain_RequiresLabel(t *testing.T) {
 	full, onlyRegion := cluster.Location{Region: "eu", Zone: "1"}, cluster.Location{Region: "eu"}
 	for name, test := range map[string]struct {
@@ -39,14 +41,14 @@ func TestLocationDomain_RequiresLabel(t *testing.T) {
 		want     string
 		wantOK   bool
 	}{
-		"zone":                  {full, cluster.ZoneScope, "eu.1", true},
-		"region":                {full, cluster.RegionScope, "eu", true},
-		"node scope":            {full, cluster.NodeScope, "", false},
-		"invalid scope":         {full, cluster.Scope(9), "", false},
-		"missing zone":          {onlyRegion, cluster.ZoneScope, "", false},
-		"region without a zone": {onlyRegion, cluster.RegionScope, "eu", true},
-		"zone without a region": {cluster.Location{Zone: "1"}, cluster.ZoneScope, "", false},
-		"no location":           {cluster.Location{}, cluster.RegionScope, "", false},
+		"zone":                  {location: full, scope: cluster.ZoneScope, want: "eu.1", wantOK: true},
+		"region":                {location: full, scope: cluster.RegionScope, want: "eu", wantOK: true},
+		"node scope":            {location: full, scope: cluster.NodeScope, want: "", wantOK: false},
+		"invalid scope":         {location: full, scope: cluster.Scope(9), want: "", wantOK: false},
+		"missing zone":          {location: onlyRegion, scope: cluster.ZoneScope, want: "", wantOK: false},
+		"region without a zone": {location: onlyRegion, scope: cluster.RegionScope, want: "eu", wantOK: true},
+		"zone without a region": {location: cluster.Location{Zone: "1"}, scope: cluster.ZoneScope, want: "", wantOK: false},
+		"no location":           {location: cluster.Location{}, scope: cluster.RegionScope, want: "", wantOK: false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, ok := test.location.Domain(test.scope)

@@ -10,7 +10,9 @@ import (
 )
 
 // If the nodes cannot satisfy a replication, a lower one is proposed. The proposal must be
-// satisfiable, and no other permissible and satisfiable proposal may be stricter.
+// satisfiable, and no other permissible and satisfiable proposal may be stricter. A proposal is
+// permissible if it raises no factor, and lowers each unsatisfiable factor to at most the
+// recommended one.
 func TestLowerReplication_IsStrictestSatisfiable(t *testing.T) {
 	for name, test := range map[string]struct {
 		lower         func(Replication, []Member) (Replication, bool)
@@ -105,9 +107,11 @@ func permissibleProposals(asked Replication, members []Member, recommended func(
 	return all
 }
 
-// A satisfiable factor is kept. Any other is lowered: for logs so that one domain may fail, and for
-// partitions to two.
-func TestLowerReplication_KeepsScopes(t *testing.T) {
+// A satisfiable factor is kept, even an implied one: {zone: 3} also asks for three nodes. Any other
+// factor is lowered to two, or for logs to half of the available nodes, zones or regions if that is
+// more. With only one available, it becomes one. A lowered plain number of copies gains a zone
+// factor if every node has a zone. Results omit implied factors. Locations are REGION.ZONE.
+func TestLowerReplication_KeepsSatisfiableFactors(t *testing.T) {
 	at := func(locations ...string) (members []Member) {
 		for _, name := range locations {
 			region, zone, _ := strings.Cut(name, ".")
@@ -127,24 +131,63 @@ func TestLowerReplication_KeepsScopes(t *testing.T) {
 		members                  []Member
 		wantLogs, wantPartitions string
 	}{
-		"too few nodes":        {"9", sixInThreeZones, "{node: 3, zone: 2}", "{zone: 2}"},
-		"regions become zones": {"{region: 2}", sixInThreeZones, "{zone: 2}", "{zone: 2}"},
-		"only regions lacking": {"{region: 2, node: 4}", sixInThreeZones, "{node: 4, zone: 2}", "{node: 4, zone: 2}"},
-		"only zones lacking":   {"{zone: 4, node: 5}", sixInThreeZones, "{node: 5, zone: 2}", "{node: 5, zone: 2}"},
-		"only nodes lacking":   {"{zone: 3, node: 9}", sixInThreeZones, "{zone: 3}", "{zone: 3}"},
-		"two zones":            {"{zone: 3}", at("eu.a", "eu.a", "eu.b"), "{node: 3, zone: 2}", "{node: 3, zone: 2}"},
-		"one zone":             {"{zone: 3}", at("eu.a", "eu.a", "eu.a"), "{node: 3}", "{node: 3}"},
-		"no locations":         {"5", at("", "", ""), "{node: 2}", "{node: 2}"},
-		"one located node":     {"5", at("", "", "eu.a"), "{node: 2}", "{node: 2}"},
-		"two nodes":            {"3", at("", ""), "{node: 2}", "{node: 2}"},
-		"one node":             {"2", at(""), "{node: 1}", "{node: 1}"},
-		"no node":              {"2", nil, "impossible", "impossible"},
-		"a nodeset of 7 of 8 servers may miss one of 4 zones": {
-			"{region: 4}", at("eu.a", "eu.a", "eu.a", "eu.a", "eu.a", "eu.b", "eu.c", "us.a"),
-			"{node: 4, zone: 3, region: 2}", "{zone: 4, region: 2}",
+		"too few nodes": {
+			asked: "9", members: sixInThreeZones, wantLogs: "{node: 3, zone: 2}", wantPartitions: "{zone: 2}",
+		},
+		"regions become zones": {
+			asked: "{region: 2}", members: sixInThreeZones, wantLogs: "{zone: 2}", wantPartitions: "{zone: 2}",
+		},
+		"only regions lacking": {
+			asked:          "{region: 2, node: 4}",
+			members:        sixInThreeZones,
+			wantLogs:       "{node: 4, zone: 2}",
+			wantPartitions: "{node: 4, zone: 2}",
+		},
+		"only zones lacking": {
+			asked:          "{zone: 4, node: 5}",
+			members:        sixInThreeZones,
+			wantLogs:       "{node: 5, zone: 2}",
+			wantPartitions: "{node: 5, zone: 2}",
+		},
+		"only nodes lacking": {
+			asked: "{zone: 3, node: 9}", members: sixInThreeZones, wantLogs: "{zone: 3}", wantPartitions: "{zone: 3}",
+		},
+		"two zones": {
+			asked:          "{zone: 3}",
+			members:        at("eu.a", "eu.a", "eu.b"),
+			wantLogs:       "{node: 3, zone: 2}",
+			wantPartitions: "{node: 3, zone: 2}",
+		},
+		"one zone": {
+			asked: "{zone: 3}", members: at("eu.a", "eu.a", "eu.a"), wantLogs: "{node: 3}", wantPartitions: "{node: 3}",
+		},
+		"no locations": {
+			asked: "5", members: at("", "", ""), wantLogs: "{node: 2}", wantPartitions: "{node: 2}",
+		},
+		"one located node": {
+			asked: "5", members: at("", "", "eu.a"), wantLogs: "{node: 2}", wantPartitions: "{node: 2}",
+		},
+		"two nodes": {
+			asked: "3", members: at("", ""), wantLogs: "{node: 2}", wantPartitions: "{node: 2}",
+		},
+		"one node": {
+			asked: "2", members: at(""), wantLogs: "{node: 1}", wantPartitions: "{node: 1}",
+		},
+		"no node": {
+			asked: "2", members: nil, wantLogs: "impossible", wantPartitions: "impossible",
+		},
+		// A nodeset takes 7 of these 8 servers, and so may miss one of the 4 zones.
+		"logs get only the zones that every nodeset spans": {
+			asked:          "{region: 4}",
+			members:        at("eu.a", "eu.a", "eu.a", "eu.a", "eu.a", "eu.b", "eu.c", "us.a"),
+			wantLogs:       "{node: 4, zone: 3, region: 2}",
+			wantPartitions: "{zone: 4, region: 2}",
 		},
 		"a log server without a zone prevents selection by zone": {
-			"{zone: 4}", append(at("eu"), sixInThreeZones...), "impossible", "{node: 4, zone: 2}",
+			asked:          "{zone: 4}",
+			members:        append(at("eu"), sixInThreeZones...),
+			wantLogs:       "impossible",
+			wantPartitions: "{node: 4, zone: 2}",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -60,8 +60,11 @@ func removed(id cluster.NodeID) cluster.Member {
 	return cluster.Member{Node: id, Class: cluster.Removed}
 }
 
-// A write needs as many members as there are copies. A seal needs an f-majority: all effective
-// members but copies-1. Removed and disabled members are not effective, but unknown ones are.
+// Restate computes quorums over the effective members: all but the removed and disabled ones. A
+// nodeset is TooSmall with fewer effective members than copies, and Writable with a read-write
+// member for each copy. A seal needs responses from an f-majority: all effective members but
+// copies-1, and at least one. Only registered members respond. Without any effective member, the
+// seal is BestEffort.
 func TestChecker_VerdictsByClass(t *testing.T) {
 	for name, test := range map[string]struct {
 		members []cluster.Member
@@ -103,7 +106,7 @@ func TestChecker_VerdictsByClass(t *testing.T) {
 			},
 		},
 		"not captured": {
-			members: []cluster.Member{{Node: 1}, readWrite(2)}, copies: 2,
+			members: []cluster.Member{{Node: 1, Class: cluster.Undetermined}, readWrite(2)}, copies: 2,
 			want: nodesetVerdicts{Members: "[N1 (not captured), N2]", Effective: 2, Undetermined: 1, Seal: cluster.Success},
 		},
 		"of duplicates, the first counts": {
@@ -120,7 +123,10 @@ func TestChecker_VerdictsByClass(t *testing.T) {
 	}
 }
 
-// The storage state decides whether an effective member accepts writes, and responds to a seal.
+// A write needs one writable member for each copy, and a seal needs responses from all members but
+// copies-1. Members in the states gone and data-loss count as members, but neither write nor
+// respond. A provisioning member only responds, and one in an unknown state is assumed to do both.
+// A seal with too few responses is BestEffort if only data-loss members are missing.
 func TestChecker_VerdictsByStorageState(t *testing.T) {
 	for name, test := range map[string]struct {
 		members []cluster.Member
@@ -130,7 +136,9 @@ func TestChecker_VerdictsByStorageState(t *testing.T) {
 	}{
 		"two lost their data": {
 			members: []cluster.Member{readWrite(1), inState(2, "data-loss"), inState(3, "data-loss")}, copies: 2,
-			want: nodesetVerdicts{Members: "[N1, N2 (data-loss), N3 (data-loss)]", Effective: 3, Seal: cluster.BestEffort},
+			want: nodesetVerdicts{
+				Members: "[N1, N2 (data-loss), N3 (data-loss)]", Effective: 3, Writable: false, Seal: cluster.BestEffort,
+			},
 		},
 		"a gone member may have had the only copy": {
 			members: []cluster.Member{readWrite(1), inState(2, "gone")}, copies: 1,
@@ -144,11 +152,11 @@ func TestChecker_VerdictsByStorageState(t *testing.T) {
 		"read-only refuses writes before 1.4.3": {
 			members: []cluster.Member{readWrite(1), inState(2, "read-only")}, copies: 2,
 			release: cluster.Release{Major: 1, Minor: 4, Patch: 2},
-			want:    nodesetVerdicts{Members: "[N1, N2 (read-only)]", Effective: 2, Seal: cluster.Success},
+			want:    nodesetVerdicts{Members: "[N1, N2 (read-only)]", Effective: 2, Writable: false, Seal: cluster.Success},
 		},
 		"never started": {
 			members: []cluster.Member{inState(1, "provisioning")}, copies: 1,
-			want: nodesetVerdicts{Members: "[N1 (provisioning)]", Effective: 1, Seal: cluster.Success},
+			want: nodesetVerdicts{Members: "[N1 (provisioning)]", Effective: 1, Writable: false, Seal: cluster.Success},
 		},
 		"a state of a newer Restate": {
 			members: []cluster.Member{inState(1, "melting\n")}, copies: 1,
@@ -164,25 +172,29 @@ func TestChecker_VerdictsByStorageState(t *testing.T) {
 	}
 }
 
-// None of these nodesets is writable, although no member has failed.
+// None of these nodesets is writable, although no member has failed. TooSmall means that the
+// members span fewer nodes, zones or regions than the replication needs. That does not prevent a
+// seal, but an empty replication does, and without members a seal is only BestEffort.
 func TestChecker_VerdictsForUnsatisfiableReplication(t *testing.T) {
 	for name, test := range map[string]struct {
-		locations   []string
+		locations   []string // REGION.ZONE of each member, or "" for none
 		replication cluster.Replication
 		want        nodesetVerdicts
 	}{
 		"only one zone": {
 			locations:   []string{"r.a", "r.a", ""},
 			replication: cluster.Replication{Node: 3, Zone: 2, Region: 2},
-			want:        nodesetVerdicts{Members: "[N1, N2, N3]", Effective: 3, Seal: cluster.Success, TooSmall: true},
+			want: nodesetVerdicts{
+				Members: "[N1, N2, N3]", Effective: 3, Writable: false, Seal: cluster.Success, TooSmall: true,
+			},
 		},
 		"empty replication": {
 			locations: []string{""},
-			want:      nodesetVerdicts{Members: "[N1]", Effective: 1, Seal: cluster.NoFMajority},
+			want:      nodesetVerdicts{Members: "[N1]", Effective: 1, Writable: false, Seal: cluster.NoFMajority},
 		},
 		"empty nodeset": {
 			replication: cluster.Replication{Zone: 2},
-			want:        nodesetVerdicts{Members: "[]", Seal: cluster.BestEffort, TooSmall: true},
+			want:        nodesetVerdicts{Members: "[]", Writable: false, Seal: cluster.BestEffort, TooSmall: true},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -226,7 +238,7 @@ func formatMembers(members []cluster.Member) string {
 
 func TestMayBeWriteQuorum_UnlocatedMemberMayBeAnywhere(t *testing.T) {
 	for name, test := range map[string]struct {
-		locations   []string
+		locations   []string // of each member: REGION.ZONE, only REGION, or "" for unknown
 		replication cluster.Replication
 		want        bool
 	}{

@@ -39,6 +39,9 @@ func toleratedByTrial(members []cluster.Member, replication cluster.Replication)
 	return fewestFatal - 1
 }
 
+// ToleratedFailures is how many members of a nodeset may fail before it loses its write quorum.
+// Only members in the pool count. toleratedByTrial finds that number by trying every set of
+// failures.
 func TestPool_ToleratedFailuresMatchExhaustiveSearch(t *testing.T) {
 	random := property.Rand(2)
 	for range 500 {

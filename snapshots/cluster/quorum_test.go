@@ -51,7 +51,8 @@ func oneOf(ids []cluster.NodeID) func(cluster.Member) bool {
 	return func(member cluster.Member) bool { return slices.Contains(ids, member.Node) }
 }
 
-// Each line of the file is one random cluster, with the results of Restate's own checker.
+// Each line of the file is one random cluster with a set of tagged nodes. It records whether
+// Restate's own checker found that set to be an f-majority, and a write quorum.
 func TestChecker_AgreesWithRestate(t *testing.T) {
 	content, err := os.ReadFile("testdata/vectors.jsonl")
 	if err != nil {
@@ -77,13 +78,16 @@ func TestChecker_AgreesWithRestate(t *testing.T) {
 }
 
 // A set of members is a write quorum if it satisfies the replication. It is an f-majority if the
-// other members cannot form a write quorum.
+// other members cannot form a write quorum. That is a Success, or a SuccessWithRisk if it depends
+// on a member that lost its data. Removed and disabled members are not effective, and without any
+// effective member the result is BestEffort.
 func TestChecker_WorkedExamples(t *testing.T) {
 	type ids = []cluster.NodeID
-	byNode := func(copies uint8, members ...cluster.Member) *cluster.Checker {
+	withCopies := func(copies uint8, members ...cluster.Member) *cluster.Checker {
 		return cluster.NewChecker(members, cluster.Replication{Node: copies})
 	}
 	n1, n2, n3, n4, n5 := readWrite(1), readWrite(2), readWrite(3), readWrite(4), readWrite(5)
+	// N1 and N2 are in zone a, N3 and N4 in zone b, and N5 and N6 in zone c.
 	threeZones := cluster.NewChecker(
 		membersAt(t, "r.a", "r.a", "r.b", "r.b", "r.c", "r.c"), cluster.Replication{Node: 3, Zone: 2})
 	twoZones := membersAt(t, "r.a", "r.a", "r.b", "r.b")
@@ -96,22 +100,68 @@ func TestChecker_WorkedExamples(t *testing.T) {
 		wantWriteQuorum bool
 		wantFMajority   cluster.FMajority
 	}{
-		"two of five":           {byNode(3, n1, n2, n3, n4, n5), ids{1, 2}, false, cluster.NoFMajority},
-		"three of five":         {byNode(3, n1, n2, n3, n4, n5), ids{2, 4, 5}, true, cluster.Success},
-		"one of two":            {byNode(2, n1, n2), ids{1}, false, cluster.Success},
-		"nodes listed twice":    {byNode(2, n1, n2, n1, n2), ids{1}, false, cluster.Success},
-		"last effective member": {byNode(2, n1, removed(2), inState(3, "disabled")), ids{1}, false, cluster.Success},
-		"no effective member":   {byNode(2, removed(1), inState(2, "disabled")), nil, false, cluster.BestEffort},
-		"member with data loss": {byNode(2, inState(1, "data-loss"), n2, n3), ids{1, 2}, true, cluster.SuccessWithRisk},
-		"empty nodeset":         {byNode(1), nil, false, cluster.BestEffort},
-		"empty replication":     {byNode(0, n1), ids{1}, false, cluster.NoFMajority},
+		"two of five": {
+			checker:         withCopies(3, n1, n2, n3, n4, n5),
+			set:             ids{1, 2},
+			wantWriteQuorum: false,
+			wantFMajority:   cluster.NoFMajority,
+		},
+		"three of five": {
+			checker:         withCopies(3, n1, n2, n3, n4, n5),
+			set:             ids{2, 4, 5},
+			wantWriteQuorum: true,
+			wantFMajority:   cluster.Success,
+		},
+		"one of two": {
+			checker: withCopies(2, n1, n2), set: ids{1}, wantWriteQuorum: false, wantFMajority: cluster.Success,
+		},
+		"nodes listed twice": {
+			checker: withCopies(2, n1, n2, n1, n2), set: ids{1}, wantWriteQuorum: false, wantFMajority: cluster.Success,
+		},
+		"last effective member": {
+			checker:         withCopies(2, n1, removed(2), inState(3, "disabled")),
+			set:             ids{1},
+			wantWriteQuorum: false,
+			wantFMajority:   cluster.Success,
+		},
+		"no effective member": {
+			checker:         withCopies(2, removed(1), inState(2, "disabled")),
+			set:             nil,
+			wantWriteQuorum: false,
+			wantFMajority:   cluster.BestEffort,
+		},
+		"member with data loss": {
+			checker:         withCopies(2, inState(1, "data-loss"), n2, n3),
+			set:             ids{1, 2},
+			wantWriteQuorum: true,
+			wantFMajority:   cluster.SuccessWithRisk,
+		},
+		"empty nodeset": {
+			checker: withCopies(1), set: nil, wantWriteQuorum: false, wantFMajority: cluster.BestEffort,
+		},
+		"empty replication": {
+			checker: withCopies(0, n1), set: ids{1}, wantWriteQuorum: false, wantFMajority: cluster.NoFMajority,
+		},
 
-		"one zone of three":                 {threeZones, ids{1, 2}, false, cluster.NoFMajority},
-		"a zone and a half":                 {threeZones, ids{1, 2, 3}, true, cluster.NoFMajority},
-		"two zones of three":                {threeZones, ids{1, 2, 3, 4}, true, cluster.Success},
-		"half of each zone":                 {threeZones, ids{1, 3, 5}, true, cluster.NoFMajority},
-		"half of two zones and all of one":  {threeZones, ids{1, 3, 5, 6}, true, cluster.Success},
-		"a zone that lost half of its data": {twoZonesWithLossOnN2, ids{1, 2}, false, cluster.NoFMajority},
+		"one zone of three": {
+			checker: threeZones, set: ids{1, 2}, wantWriteQuorum: false, wantFMajority: cluster.NoFMajority,
+		},
+		"a zone and a half": {
+			checker: threeZones, set: ids{1, 2, 3}, wantWriteQuorum: true, wantFMajority: cluster.NoFMajority,
+		},
+		"two zones of three": {
+			checker: threeZones, set: ids{1, 2, 3, 4}, wantWriteQuorum: true, wantFMajority: cluster.Success,
+		},
+		"half of each zone": {
+			checker: threeZones, set: ids{1, 3, 5}, wantWriteQuorum: true, wantFMajority: cluster.NoFMajority,
+		},
+		"half of two zones and all of one": {
+			checker: threeZones, set: ids{1, 3, 5, 6}, wantWriteQuorum: true, wantFMajority: cluster.Success,
+		},
+		// Like Restate, the checker never counts a zone in which only some members lost their data.
+		"a zone that lost half of its data": {
+			checker: twoZonesWithLossOnN2, set: ids{1, 2}, wantWriteQuorum: false, wantFMajority: cluster.NoFMajority,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := test.checker.WriteQuorum(oneOf(test.set)); got != test.wantWriteQuorum {
@@ -359,9 +409,10 @@ func meetsEveryQuorum(set int, quorums []bool) bool {
 	return true
 }
 
-// For every subset of a random nodeset, the checker agrees with an exhaustive search. An f-majority
-// shares a member with every write quorum, but Restate conservatively rejects some such sets.
-func TestFMajority_LeavesNoWriteQuorumOutside(t *testing.T) {
+// For every subset of a random nodeset, the checker agrees with the oracle, an exhaustive search. A
+// set is an f-majority if it shares a member with every write quorum, except for the sets that
+// Restate conservatively rejects (mayReject).
+func TestChecker_QuorumsMatchExhaustiveSearch(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		members, replication := drawNodeset(t), drawReplication(t)
 		oracle, checker := newOracle(members, replication), cluster.NewChecker(members, replication)
@@ -379,7 +430,8 @@ func TestFMajority_LeavesNoWriteQuorumOutside(t *testing.T) {
 	})
 }
 
-// Adding a member to a set never takes away its write quorum or its f-majority.
+// Adding a member to a set never takes away its write quorum or its f-majority. Nor does it weaken
+// a best-effort result. The oracle only translates bit masks into sets of members.
 func TestChecker_IsMonotonicInMembers(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		members, replication := drawNodeset(t), drawReplication(t)
@@ -415,15 +467,16 @@ func drawArbitraryMember(t *rapid.T) cluster.Member {
 	}
 }
 
-// On arbitrary input, the checker neither panics nor contradicts itself.
-func TestChecker_NeverPanics(t *testing.T) {
+// A shortfall means that the members span too few nodes, zones or regions for the replication, so a
+// writable nodeset cannot have one.
+func TestChecker_NeitherPanicsNorContradictsItself(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		members := rapid.SliceOf(rapid.Custom(drawArbitraryMember)).Draw(t, "members")
 		factor := rapid.Uint8()
 		checker := cluster.NewChecker(members, cluster.Replication{
 			Node: factor.Draw(t, "node"), Zone: factor.Draw(t, "zone"), Region: factor.Draw(t, "region"),
 		})
-		checker.FMajority(cluster.Member.CanRespond)
+		checker.FMajority(cluster.Member.CanRespond) // must not panic
 		if isWritable(checker, cluster.Release{}) && len(checker.Shortfalls()) > 0 {
 			t.Fatalf("Shortfalls() = %v, want none for a writable nodeset", checker.Shortfalls())
 		}

@@ -20,6 +20,7 @@ var rangesByName = map[string]cluster.ReleaseRange{
 	"1.6 or newer": cluster.ReleaseRange{}.With(since16),
 }
 
+// The keys of rangesByName are the wanted texts, such as "1.5.x", "1.4 to 1.5" and "1.6 or newer".
 func TestReleaseRange_String(t *testing.T) {
 	for want, releases := range rangesByName {
 		t.Run(want, func(t *testing.T) {
@@ -43,14 +44,15 @@ func TestReleaseRange_ExactIsZeroForSeveralReleases(t *testing.T) {
 	}
 }
 
-// Has requires the feature in every release of the range, and MayHave in some release.
+// Has requires the feature in every release of the range, and MayHave in some release. Each row is
+// a range, and the feature exists since 1.5.0.
 func TestReleaseRange_HasFeature(t *testing.T) {
 	for name, want := range map[string]struct{ has, mayHave bool }{
-		"unknown":      {mayHave: true},
+		"unknown":      {has: false, mayHave: true},
 		"1.5.0":        {has: true, mayHave: true},
 		"1.5.x":        {has: true, mayHave: true},
-		"1.4 to 1.5":   {mayHave: true},
-		"1.4 or older": {},
+		"1.4 to 1.5":   {has: false, mayHave: true},
+		"1.4 or older": {has: false, mayHave: false},
 		"1.6 or newer": {has: true, mayHave: true},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -94,24 +96,31 @@ func TestReleaseMayHave_IncludesUnknownRelease(t *testing.T) {
 	}
 }
 
+// The Feature constants are declared in the order of the releases that introduced them.
 func TestFeatures_AreOrderedByRelease(t *testing.T) {
-	for feature := cluster.ReplicaSets; feature < cluster.WritesCompactSchema; feature++ {
+	const first, last = cluster.ReplicaSets, cluster.WritesCompactSchema
+	for feature := first; feature < last; feature++ {
 		if next := (feature + 1).Since(); !next.Has(feature) {
 			t.Errorf("feature %d is from %v, want %v or newer like the one before it", feature+1, next, feature.Since())
 		}
 	}
 }
 
-// Up to Restate 1.4, workers also run the ingress, which needs a role of its own since 1.5.
+// A cluster always needs a worker and an admin node, and a log server if its logs are replicated.
+// The ingress needs a role of its own only if the release is known to be 1.5 or newer.
 func TestNeededRoles(t *testing.T) {
 	for name, test := range map[string]struct {
 		release           string
 		hasReplicatedLogs bool
 		want              []cluster.Role
 	}{
-		"unknown release":          {"0.0.0", false, []cluster.Role{"worker", "admin"}},
-		"1.4 with replicated logs": {"1.4.9", true, []cluster.Role{"log-server", "worker", "admin"}},
-		"1.5":                      {"1.5.0", false, []cluster.Role{"worker", "admin", "http-ingress"}},
+		"unknown release": {release: "0.0.0", hasReplicatedLogs: false, want: []cluster.Role{"worker", "admin"}},
+		"1.4 with replicated logs": {
+			release: "1.4.9", hasReplicatedLogs: true, want: []cluster.Role{"log-server", "worker", "admin"},
+		},
+		"1.5": {
+			release: "1.5.0", hasReplicatedLogs: false, want: []cluster.Role{"worker", "admin", "http-ingress"},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := cluster.NeededRoles(cluster.Exactly(mustParseRelease(t, test.release)), test.hasReplicatedLogs)

@@ -40,6 +40,8 @@ func mustParseReplication(t *testing.T, input string) cluster.Replication {
 	return replication
 }
 
+// The node factor is the number of copies. If it is not given, it equals the zone factor, or else
+// the region factor.
 func TestReplicationFactor_NodeDefaultsToSmallestScope(t *testing.T) {
 	// A wanted factor of 0 means that the scope is not constrained.
 	for replication, want := range map[cluster.Replication]struct{ node, zone, region int }{

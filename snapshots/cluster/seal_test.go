@@ -97,9 +97,10 @@ func TestMaySealShort_MissesNoLossWithZones(t *testing.T) {
 	}
 }
 
-// A seal can lose an acknowledged record if a member may respond from an empty disk, or if Restate
-// no longer counts it where it was. Each nodeset has intact members in the zones a and b, and a
-// third in a state that the exhaustive search does not cover.
+// MaySealShort reports whether a seal can lose an acknowledged record. Each nodeset has intact
+// members in the zones a and b, and a third member. The result is true if the third may respond
+// without its records, or if Restate may no longer count it, or its former zone, towards a quorum.
+// A member that still counts but never responds is safe.
 func TestMaySealShort_Decisions(t *testing.T) {
 	in := func(zone string, member Member) Member {
 		member.Location = Location{Region: "eu", Zone: zone}
@@ -120,12 +121,12 @@ func TestMaySealShort_Decisions(t *testing.T) {
 		"intact":                      {intact, byNode, false},
 		"may start empty":             {provisioning, byNode, true},
 		"removed or unknown":          {Member{Class: Unlisted}, byNode, true},
-		"marked as gone":              {Member{Class: Registered, State: StorageGone}, byNode, false},
-		"foreign disk":                {foreignDisk, byNode, true},
+		"gone, so it never responds":  {Member{Class: Registered, State: StorageGone}, byNode, false},
+		"disk of another cluster":     {foreignDisk, byNode, true},
 		"runs without a log server":   {noLogServer, byNode, false},
 		"placeholder":                 {placeholder, byNode, false},
 		"placeholder without a zone":  {placeholder, byZone, true},
-		"placeholder in another zone": {in("a", placeholder), byZone, true},
+		"placeholder shares a zone":   {in("a", placeholder), byZone, true},
 		"placeholder in its own zone": {in("c", placeholder), byZone, false},
 	} {
 		t.Run(name, func(t *testing.T) {

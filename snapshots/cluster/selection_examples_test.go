@@ -7,6 +7,7 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
+// N1 to N3 are in the region eu, and N4 and N5 in us.
 func TestSelectionNodeset_TakesOneNodePerRegionInTurn(t *testing.T) {
 	const targetSize = 4
 	replication := cluster.Replication{Region: 2}
@@ -16,6 +17,14 @@ func TestSelectionNodeset_TakesOneNodePerRegionInTurn(t *testing.T) {
 	if got := cluster.IDs(selection.Nodeset()); !slices.Equal(got, twoOfEachRegion) {
 		t.Errorf("Nodeset() = %v, want %v", got, twoOfEachRegion)
 	}
+}
+
+// The nodeset has two nodes in each of two regions. A write needs both regions, so a second failure
+// may be one too many.
+func TestSelectionToleratedFailures_LeavesOneNodeInEachRequiredRegion(t *testing.T) {
+	const targetSize = 4
+	replication := cluster.Replication{Region: 2}
+	selection := cluster.SelectNodeset(membersAt(t, "eu", "eu", "eu", "us", "us"), replication, targetSize)
 	if got := selection.ToleratedFailures(replication); got != 1 {
 		t.Errorf("ToleratedFailures() = %d, want 1", got)
 	}
@@ -41,17 +50,19 @@ func TestSelectNodeset_MayBeRejectedIfOneZoneCanFillIt(t *testing.T) {
 	}
 }
 
-// If the number of copies must be lowered, the remaining ones should at least not share a zone.
+// More copies than servers are lowered, to two copies for three servers. The remaining copies
+// should then not share a zone, which requires that every server has one. Locations are
+// REGION.ZONE.
 func TestLowerForLogs_AddsZonesOnlyToLoweredFactorOfLocatedServers(t *testing.T) {
 	for name, test := range map[string]struct {
 		locations []string
 		copies    uint8
 		want      string
 	}{
-		"lowered":                 {[]string{"eu.a", "eu.b", "eu.c"}, 4, "{zone: 2}"},
-		"not lowered":             {[]string{"eu.a", "eu.b", "eu.c"}, 3, "{node: 3}"},
-		"a server without a zone": {[]string{"eu.a", "eu.b", "eu"}, 4, "{node: 2}"},
-		"a single server":         {[]string{"eu.a"}, 2, "{node: 1}"},
+		"lowered":                 {locations: []string{"eu.a", "eu.b", "eu.c"}, copies: 4, want: "{zone: 2}"},
+		"not lowered":             {locations: []string{"eu.a", "eu.b", "eu.c"}, copies: 3, want: "{node: 3}"},
+		"a server without a zone": {locations: []string{"eu.a", "eu.b", "eu"}, copies: 4, want: "{node: 2}"},
+		"a single server":         {locations: []string{"eu.a"}, copies: 2, want: "{node: 1}"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, ok := cluster.LowerForLogs(cluster.Replication{Node: test.copies}, membersAt(t, test.locations...))

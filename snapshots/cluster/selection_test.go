@@ -70,8 +70,11 @@ func TestSelectNodeset_SizeWithoutLocations(t *testing.T) {
 	}
 }
 
-// Each zone or region contributes as many nodes as it may have to hold copies. A single server
-// without the required label makes the selection fail, which gives the size 0.
+// At the largest scope of the replication, each zone or region contributes up to copies-factor+1
+// nodes: 2 for {node: 3, zone: 2}. The nodeset is then filled up to 2*copies-1 nodes, if there are
+// that many. The size 0 means that the selection fails, for which one server without the required
+// label is enough. Locations are REGION.ZONE, and sixInThreeZones has two servers in each zone of
+// one region.
 func TestSelectNodeset_SizeWithLocations(t *testing.T) {
 	sixAnd := func(location string) []string { return append([]string{location}, sixInThreeZones...) }
 	for name, test := range map[string]struct {
@@ -227,6 +230,8 @@ func greedyNodesetSize(members []cluster.Member, replication cluster.Replication
 	return len(members)
 }
 
+// A selection is possible exactly if some subset of the workers, one for each copy, has the
+// required location labels and satisfies the replication.
 func TestSelectReplicas_MatchesExhaustiveSearch(t *testing.T) {
 	const maxNodes = 7
 	random := property.Rand(4)
@@ -300,10 +305,11 @@ func TestSelectNodeset_MayBeRejectedMatchesAllOrders(t *testing.T) {
 	for range 300 {
 		servers, replication := randomRegionalCluster(t, random)
 		selection := cluster.SelectNodeset(servers, replication, automaticSize)
-		want := selection.Possible() && holdsInSomeOrder(servers, 0, func(order []cluster.Member) bool {
+		spansTooFewZones := func(order []cluster.Member) bool {
 			nodeset := cluster.SelectNodeset(order, replication, automaticSize).Nodeset()
 			return len(cluster.NewChecker(nodeset, replication).Shortfalls()) > 0
-		})
+		}
+		want := selection.Possible() && holdsInSomeOrder(servers, 0, spansTooFewZones)
 		if selection.MayBeRejected != want {
 			t.Fatalf("SelectNodeset(%v, %v).MayBeRejected = %t, want %t", servers, replication, selection.MayBeRejected, want)
 		}
