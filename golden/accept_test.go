@@ -75,46 +75,26 @@ func everyKey(string) bool { return true }
 // fileDiff returns the difference between the files of two reports, or "" if they are equal.
 func fileDiff(want, got *Golden) string { return cmp.Diff(string(want.Encode()), string(got.Encode())) }
 
-func TestAccept_CombinesBothReports(t *testing.T) {
-	type bases = map[cluster.LogletID]cluster.LSN
-	const lossKey = statediff.FeaturesLostRule + "@document/nodes_config/part/features"
-	small, large := clusterFact("nodeset size", "3"), clusterFact("nodeset size", "5")
-	features, noFeatures := clusterFact("features", "x"), clusterFact("features", "none")
-	// The version of the nodes configuration falls from newer to older, which begins a new history.
-	newer, older := edits{versions(5, 5), foundIn("a"), warning}, edits{versions(4, 6), foundIn("b")}
-	degraded := serviceHealth(statediff.Degraded)
-	// The evidence of a report is the documents and the open segments on which its findings rest.
-	evidence := edits{captured("b"), allPartial, openSegments(bases{1: 20, 2: 30})}
-	for _, test := range []struct {
-		name              string
-		accepted, current edits
-		key               string // of the only change that is accepted, or "" for none
-		want              edits
-	}{
-		{"versions rise", edits{versions(1, 2)}, older, "", older},
-		{"versions unknown", edits{versions(1, 2)}, nil, "", edits{versions(1, 2)}},
-		{"added fact", nil, edits{small}, "", edits{small}},
-		{"changed fact", edits{small}, edits{large, foundIn("b")}, "", edits{small, foundIn("b")}},
-		{"old history", newer, older, warningKey, newer},
-		{"less severe in older export", newer, edits{versions(4, 4), warning, asNote}, warningKey, newer},
-		{"new history", newer, older, ClusterKey, older},
-		{"loss refused", edits{features, small}, edits{noFeatures, large}, ClusterKey, edits{features, large}},
-		{"loss accepted", edits{features, small}, edits{noFeatures, large}, lossKey, edits{noFeatures, small}},
-		{"evidence replaced", edits{warning, captured("a")}, evidence, warningKey, evidence},
-		{"evidence kept", edits{warning, captured("a"), openSegments(bases{1: 10})}, evidence, "",
-			edits{warning, captured("a", "b"), openSegments(bases{1: 10, 2: 30})}},
-		{"evidence unknown", edits{warning}, edits{captured("b")}, "", edits{warning}},
-		{"health kept", edits{degraded}, edits{restarting}, "", edits{degraded}},
-		{"health of a finding", edits{degraded, warning}, edits{restarting}, warningKey, edits{restarting}},
-		{"health of a retired rule", edits{degraded, hadRetiredRule}, edits{restarting}, "", edits{restarting}},
-		{"health of the old history", edits{degraded, versions(2, 2)}, edits{restarting, versions(1, 1)}, ClusterKey,
-			edits{restarting, versions(1, 1)}},
-	} {
+// An acceptCase has two reports, and the report that Accept must make of them.
+type acceptCase struct {
+	name              string
+	accepted, current edits
+	acceptKey         string // of the only change that is accepted, or noKey
+	want              edits
+}
+
+// noKey is the key of no change.
+const noKey = ""
+
+// runAcceptCases checks the result of Accept for each case, and that it modifies neither report.
+func runAcceptCases(t *testing.T, tests []acceptCase) {
+	t.Helper()
+	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			accepted, current := reportWith(test.accepted...), reportWith(test.current...)
-			next := compare(accepted, current).Accept(func(key string) bool { return key == test.key })
+			next := compare(accepted, current).Accept(func(key string) bool { return key == test.acceptKey })
 			if diff := fileDiff(reportWith(test.want...), next); diff != "" {
-				t.Errorf("Accept(%q) mismatch (-want +got):\n%s", test.key, diff)
+				t.Errorf("Accept(%q) mismatch (-want +got):\n%s", test.acceptKey, diff)
 			}
 			if diff := fileDiff(reportWith(test.accepted...), accepted); diff != "" {
 				t.Errorf("Accept modified the accepted report (-before +after):\n%s", diff)
@@ -126,8 +106,95 @@ func TestAccept_CombinesBothReports(t *testing.T) {
 	}
 }
 
-// The current export has lower versions, so it does not prove that the warning is resolved.
-func TestAccept_OnlyResolvedNeverBeginsNewHistory(t *testing.T) {
+// Higher document versions, added facts and another source directory are not changes, so Accept
+// takes them from the current report even if no change is accepted.
+func TestAccept_TakesOverWhatIsNotAChange(t *testing.T) {
+	size3, size5 := clusterFact("nodeset size", "3"), clusterFact("nodeset size", "5")
+	runAcceptCases(t, []acceptCase{
+		{name: "higher versions and the source are taken",
+			accepted: edits{versions(1, 2)}, current: edits{versions(4, 6), foundIn("b")},
+			acceptKey: noKey, want: edits{versions(4, 6), foundIn("b")}},
+		{name: "unknown versions do not replace known ones",
+			accepted: edits{versions(1, 2)}, current: edits{}, acceptKey: noKey, want: edits{versions(1, 2)}},
+		{name: "added fact is taken",
+			accepted: edits{}, current: edits{size3}, acceptKey: noKey, want: edits{size3}},
+		{name: "changed fact is not taken, but the source is",
+			accepted: edits{size3}, current: edits{size5, foundIn("b")},
+			acceptKey: noKey, want: edits{size3, foundIn("b")}},
+	})
+}
+
+// An export in which the version of a document fell proves no repair. Accepting the change of a
+// finding therefore has no effect. Only ClusterKey, which accepts the fall, replaces the report.
+func TestAccept_TakesOlderExportOnlyWithClusterKey(t *testing.T) {
+	newer := edits{versions(5, 5), foundIn("a"), warning}
+	olderWithoutWarning := edits{versions(4, 6), foundIn("b")}
+	olderWithNote := edits{versions(4, 4), warning, asNote}
+	runAcceptCases(t, []acceptCase{
+		{name: "accepting that the warning is gone",
+			accepted: newer, current: olderWithoutWarning, acceptKey: warningKey, want: newer},
+		{name: "accepting that the warning became a note",
+			accepted: newer, current: olderWithNote, acceptKey: warningKey, want: newer},
+		{name: "accepting the fall",
+			accepted: newer, current: olderWithoutWarning, acceptKey: ClusterKey, want: olderWithoutWarning},
+	})
+}
+
+// The cluster lost its features, and its nodeset size changed. ClusterKey accepts changed facts,
+// but not the loss, which is an error.
+func TestAccept_LossOfFeaturesNeedsItsOwnKey(t *testing.T) {
+	const lossKey = statediff.FeaturesLostRule + "@document/nodes_config/part/features"
+	size3, size5 := clusterFact("nodeset size", "3"), clusterFact("nodeset size", "5")
+	features, noFeatures := clusterFact("features", "x"), clusterFact("features", "none")
+	before, after := edits{features, size3}, edits{noFeatures, size5}
+	runAcceptCases(t, []acceptCase{
+		{name: "ClusterKey accepts only the size",
+			accepted: before, current: after, acceptKey: ClusterKey, want: edits{features, size5}},
+		{name: "key of the loss accepts only the loss",
+			accepted: before, current: after, acceptKey: lossKey, want: edits{noFeatures, size3}},
+	})
+}
+
+// A report records the evidence for its findings: the captured documents and the open segments.
+// The accepted warning is no longer reported. If that change is accepted, the current evidence
+// replaces the old. Otherwise both are merged, the old wins a conflict, and no table is partial.
+func TestAccept_KeepsOldEvidenceWhileOldFindingStays(t *testing.T) {
+	type baseLSNs = map[cluster.LogletID]cluster.LSN
+	newEvidence := edits{captured("new"), allPartial, openSegments(baseLSNs{1: 20, 2: 30})}
+	runAcceptCases(t, []acceptCase{
+		{name: "warning goes, and the evidence is replaced",
+			accepted: edits{warning, captured("earlier")}, current: newEvidence,
+			acceptKey: warningKey, want: newEvidence},
+		{name: "warning stays, and the evidence is merged",
+			accepted: edits{warning, captured("earlier"), openSegments(baseLSNs{1: 10})}, current: newEvidence,
+			acceptKey: noKey, want: edits{warning, captured("earlier", "new"), openSegments(baseLSNs{1: 10, 2: 30})}},
+		{name: "warning stays, and its unknown documents stay unknown",
+			accepted: edits{warning}, current: edits{captured("new")}, acceptKey: noKey, want: edits{warning}},
+	})
+}
+
+// A capture that is taken during a restart has no settled health. Accept then keeps the accepted
+// health, unless that may have followed from something that the report no longer has.
+func TestAccept_KeepsHealthDuringRestartUnlessItsCauseMayBeGone(t *testing.T) {
+	degraded := serviceHealth(statediff.Degraded)
+	runAcceptCases(t, []acceptCase{
+		{name: "nothing is gone",
+			accepted: edits{degraded}, current: edits{restarting}, acceptKey: noKey, want: edits{degraded}},
+		{name: "a warning is gone",
+			accepted: edits{degraded, warning}, current: edits{restarting},
+			acceptKey: warningKey, want: edits{restarting}},
+		{name: "the finding of a retired rule is gone",
+			accepted: edits{degraded, hadRetiredRule}, current: edits{restarting},
+			acceptKey: noKey, want: edits{restarting}},
+		{name: "an export with lower versions replaces the report",
+			accepted: edits{degraded, versions(2, 2)}, current: edits{restarting, versions(1, 1)},
+			acceptKey: ClusterKey, want: edits{restarting, versions(1, 1)}},
+	})
+}
+
+// The current export has lower document versions, so it does not prove that the warning is
+// resolved. With the filter OnlyResolved, even accepting everything leaves the report as it was.
+func TestAccept_OnlyResolvedTakesNothingFromOlderExport(t *testing.T) {
 	d := compare(reportWith(versions(2, 2), warning), reportWith(versions(1, 1)))
 	d.ApplyFilter(OnlyResolved)
 	if diff := fileDiff(reportWith(versions(2, 2), warning), d.Accept(everyKey)); diff != "" {
@@ -135,9 +202,11 @@ func TestAccept_OnlyResolvedNeverBeginsNewHistory(t *testing.T) {
 	}
 }
 
-// N3 and N4 were removed, and new nodes have registered under their ids. That conceals their
-// absence, and its effects too: the data loss and a warning. Accepting both absences also accepts
-// the effects.
+// The accepted report has errors about the removed nodes N3 and N4, and their effects: lost data
+// and a warning. Now new nodes have registered under both ids, which conceals all of that.
+//
+// Accepting that an error is gone drops that error. Only when both are accepted do the effects go
+// too: the warning always, and the data loss if the current data is safe.
 func TestAccept_ConcealedAbsenceTakesItsEffectsAlong(t *testing.T) {
 	key := func(id cluster.NodeID) string { return "nodeset-removed-node@node/" + id.String() }
 	absent := func(id cluster.NodeID) edit {
@@ -158,27 +227,30 @@ func TestAccept_ConcealedAbsenceTakesItsEffectsAlong(t *testing.T) {
 	}
 	safe, lost := data(statediff.DataSafe), data(statediff.DataLost)
 	for _, test := range []struct {
-		name string
-		keys []string // of the accepted changes
-		data edit     // the current health of the data
-		want edits
+		name        string
+		acceptKeys  []string
+		currentData edit
+		want        edits
 	}{
-		{"all accepted", []string{key(3), key(4)}, safe, edits{safe}},
-		{"one left", []string{key(3)}, safe, edits{lost, warning, absent(4)}},
-		{"none accepted", nil, safe, edits{lost, warning, absent(3), absent(4)}},
-		{"a risk remains", []string{key(3), key(4)}, data(statediff.DataAtRisk), edits{lost}},
+		{name: "both accepted", acceptKeys: []string{key(3), key(4)}, currentData: safe, want: edits{safe}},
+		{name: "only N3 accepted",
+			acceptKeys: []string{key(3)}, currentData: safe, want: edits{lost, warning, absent(4)}},
+		{name: "none accepted", acceptKeys: nil, currentData: safe, want: edits{lost, warning, absent(3), absent(4)}},
+		{name: "both accepted, but the data is at risk",
+			acceptKeys: []string{key(3), key(4)}, currentData: data(statediff.DataAtRisk), want: edits{lost}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			d := compare(reportWith(lost, warning, absent(3), absent(4)), reportWith(registered, test.data))
+			d := compare(reportWith(lost, warning, absent(3), absent(4)), reportWith(registered, test.currentData))
 			d.ApplyFilter(OnlyNew)
-			next := d.Accept(func(key string) bool { return slices.Contains(test.keys, key) })
+			next := d.Accept(func(key string) bool { return slices.Contains(test.acceptKeys, key) })
 			if diff := fileDiff(reportWith(test.want...), next); diff != "" {
-				t.Errorf("Accept(%q) mismatch (-want +got):\n%s", test.keys, diff)
+				t.Errorf("Accept(%q) mismatch (-want +got):\n%s", test.acceptKeys, diff)
 			}
 		})
 	}
 }
 
+// A capture without a golden file gets the running version, even if its finding is not accepted.
 func TestAccept_NewReportHasVersionOfLinter(t *testing.T) {
 	current := FromResult(&analyze.Result{Findings: []lint.Finding{{Severity: lint.Note}}})
 	if got := compare(nil, current).Accept(func(string) bool { return false }).LinterVersion; got != analyze.Version {
@@ -186,6 +258,7 @@ func TestAccept_NewReportHasVersionOfLinter(t *testing.T) {
 	}
 }
 
+// The warning became a note, but in an export with lower document versions, which proves no repair.
 func TestApplyFilter_OlderExportImprovesNothing(t *testing.T) {
 	d := compare(reportWith(versions(2, 2), warning), reportWith(versions(1, 1), warning, asNote))
 	d.ApplyFilter(OnlyResolved)

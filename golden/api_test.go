@@ -24,6 +24,8 @@ func checkExample(t *testing.T, name string, selected ...*lint.Rule) *diagnosis.
 	return diagnosis.Check(capture, selected, analyze.Options{})
 }
 
+// Even a healthy capture counts as not checked if the list of rules is invalid. It gets no
+// all-clear, and its report cannot become a golden file.
 func TestFromResult_InvalidRulesNeverPass(t *testing.T) {
 	for name, selected := range map[string][]*lint.Rule{
 		"empty list":    nil,
@@ -41,7 +43,7 @@ func TestFromResult_InvalidRulesNeverPass(t *testing.T) {
 			if got := result.Outcome.Cause; got != outcome.InvalidRules {
 				t.Errorf("the cause of the outcome is %v, want %v", got, outcome.InvalidRules)
 			}
-			if result.Verdict.Severity == 0 {
+			if isAllClear := result.Verdict.Severity == 0; isAllClear {
 				t.Errorf("the verdict %q is an all-clear, want a severity", result.Verdict.Text())
 			}
 			err := golden.Store{Dir: t.TempDir()}.Write(golden.FromResult(&result.Result))
@@ -52,7 +54,9 @@ func TestFromResult_InvalidRulesNeverPass(t *testing.T) {
 	}
 }
 
-func TestStore_WritesOnlyWhatItReads(t *testing.T) {
+// Each row writes a valid report with a finding, changes it, and writes it again. A refused Write
+// must leave a readable file behind.
+func TestStoreWrite_RefusesReportThatReadWouldReject(t *testing.T) {
 	for _, test := range []struct {
 		name   string
 		change func(*golden.Golden)

@@ -38,8 +38,13 @@ func exampleGolden() *golden.Golden {
 	}}
 }
 
-// Each row changes a report with a degraded service, safe data, and warnings about logs 10 and 2.
-func TestCompare_ClassifiesChanges(t *testing.T) {
+// Each row changes a report with the log server N2, a degraded service, safe data, and warnings
+// about logs 10 and 2, in that order. A finding that is gone is "resolved", but "superseded" if a
+// new problem may hide it, and "undecided" if the export is older.
+//
+// OnlyNew keeps what may be a regression, unless it is a note or suppressed. OnlyResolved keeps
+// findings that are resolved or less severe. Neither filter hides that an export is older.
+func TestCompare_SummarizesAndFiltersEachKindOfChange(t *testing.T) {
 	setFact := func(entity, name string, value analyze.FactValue) func(*golden.Golden) {
 		return func(g *golden.Golden) { g.Facts[parseEntity(entity)][name] = value }
 	}
@@ -56,12 +61,12 @@ func TestCompare_ClassifiesChanges(t *testing.T) {
 		keptBy  filters // those that keep the change
 	}{
 		{"nothing", func(*golden.Golden) {}, "no difference", neither},
-		{"a finding new",
-			addFinding(statediff.Record{Rule: "passes", Fingerprint: "passes@cluster", Severity: lint.Error}),
+		{"a new error",
+			addFinding(statediff.Record{Rule: "other", Fingerprint: "other@cluster", Severity: lint.Error}),
 			"findings changed: 1 new", onlyNew},
-		{"a note new", addFinding(statediff.Record{Rule: "passes", Fingerprint: "passes@cluster", Severity: lint.Note}),
+		{"a new note", addFinding(statediff.Record{Rule: "other", Fingerprint: "other@cluster", Severity: lint.Note}),
 			"findings changed: 1 new", neither},
-		{"a suppressed finding new",
+		{"a new suppressed error",
 			addFinding(statediff.Record{Rule: "r", Fingerprint: "r@cluster", Severity: lint.Error, Suppressed: true}),
 			"findings changed: 1 new", neither},
 		{"a finding gone", func(g *golden.Golden) { g.Findings = g.Findings[:1] },
@@ -91,7 +96,7 @@ func TestCompare_ClassifiesChanges(t *testing.T) {
 			"the cluster changed", neither},
 		{"a node changed", setFact("node N2", "storage", analyze.FactValue{Text: "gone"}),
 			"the cluster changed", neither},
-		{"no nodes captured", func(g *golden.Golden) { g.Facts = nil }, "the capture is less complete", onlyNew},
+		{"no facts captured", func(g *golden.Golden) { g.Facts = nil }, "the capture is less complete", onlyNew},
 		{"service worse", setFact("health", "service", analyze.FactValue{Text: "outage"}), "OUTAGE", onlyNew},
 		{"service better", setFact("health", "service", analyze.FactValue{Text: "available"}),
 			"the health changed", neither},
@@ -101,13 +106,13 @@ func TestCompare_ClassifiesChanges(t *testing.T) {
 		{"data lost", setFact("health", "data", analyze.FactValue{Text: "lost"}), "the health changed", onlyNew},
 		{"a transient value", setFact("health", "service", analyze.FactValue{Transient: true}),
 			"no difference", neither},
-		{"a log server renamed", setFact("node N2", "name", analyze.FactValue{Text: "other"}),
+		{"a log server renamed, so possibly replaced", setFact("node N2", "name", analyze.FactValue{Text: "other"}),
 			"the cluster changed", onlyNew},
 		{"versions rose", func(g *golden.Golden) { g.Versions = statediff.Versions{Nodes: 9, Logs: 9} },
 			"no difference", neither},
 		{"versions unknown", func(g *golden.Golden) { g.Versions = statediff.Versions{} }, "no difference", neither},
-		{"older nodes", func(g *golden.Golden) { g.Versions.Nodes-- }, "an older export", both},
-		{"older logs without a finding", func(g *golden.Golden) {
+		{"older nodes configuration", func(g *golden.Golden) { g.Versions.Nodes-- }, "an older export", both},
+		{"older log metadata, and a finding gone", func(g *golden.Golden) {
 			g.Versions.Logs--
 			g.Findings = g.Findings[:1]
 		}, "an older export; findings: 1 undecided", both},
@@ -124,8 +129,9 @@ func TestCompare_ClassifiesChanges(t *testing.T) {
 			if got := unfiltered.Summary(); got != test.summary {
 				t.Errorf("Summary() = %q, want %q", got, test.summary)
 			}
-			if got, want := unfiltered.HasChanges(), test.summary != "no difference"; got != want {
-				t.Errorf("HasChanges() = %t, want %t", got, want)
+			wantChanges := test.summary != "no difference"
+			if got := unfiltered.HasChanges(); got != wantChanges {
+				t.Errorf("HasChanges() = %t, want %t", got, wantChanges)
 			}
 			for _, filter := range both {
 				if got, want := compare(filter).HasChanges(), slices.Contains(test.keptBy, filter); got != want {
@@ -136,11 +142,10 @@ func TestCompare_ClassifiesChanges(t *testing.T) {
 	}
 }
 
-// A finding counts as gone only if its rule ran with sufficient evidence. It does not if the rule
-// lacked input that the baseline had, or for which its live state may have stood in, if it did not
-// run, or if the capture is less complete.
+// The accepted report has two findings of the rule "finds", and the current one has none. They are
+// resolved if the rule passed on an equally complete capture. They are undecided if the rule
+// lacked a document or the capture lacks facts, and are not compared if the rule did not run.
 func TestCompare_FindingIsGoneOnlyIfRuleWasDecided(t *testing.T) {
-	// The accepted report has two findings of the rule "finds", and the current one has none.
 	had, neverHad := []documents.Kind{documents.NodesConfig}, []documents.Kind{documents.PartitionTable}
 	for _, test := range []struct {
 		name       string
@@ -148,20 +153,24 @@ func TestCompare_FindingIsGoneOnlyIfRuleWasDecided(t *testing.T) {
 		hasFacts   bool
 		want       string
 	}{
-		{"passed", analyze.RuleResult{Rule: "finds", State: analyze.Passed}, true, "findings changed: 2 resolved"},
-		{"passed on a capture without facts",
-			analyze.RuleResult{Rule: "finds", State: analyze.Passed}, false,
-			"the capture is less complete; findings: 2 undecided"},
-		{"lacked a document of the baseline",
-			analyze.RuleResult{Rule: "finds", State: analyze.Undecided, Lacked: had}, true,
-			"findings changed: 2 undecided"},
-		{"lacked a document that the baseline lacked too",
-			analyze.RuleResult{Rule: "finds", State: analyze.Undecided, Lacked: neverHad}, true,
-			"findings changed: 2 undecided"},
-		{"reported findings but lacked a document",
-			analyze.RuleResult{Rule: "finds", State: analyze.Found, Lacked: had}, true,
-			"findings changed: 2 undecided"},
-		{"did not run", analyze.RuleResult{Rule: "finds-better", State: analyze.Passed}, true, "no difference"},
+		{name: "passed",
+			ruleResult: analyze.RuleResult{Rule: "finds", State: analyze.Passed}, hasFacts: true,
+			want: "findings changed: 2 resolved"},
+		{name: "passed on a capture without facts",
+			ruleResult: analyze.RuleResult{Rule: "finds", State: analyze.Passed}, hasFacts: false,
+			want: "the capture is less complete; findings: 2 undecided"},
+		{name: "lacked a document of the baseline",
+			ruleResult: analyze.RuleResult{Rule: "finds", State: analyze.Undecided, Lacked: had}, hasFacts: true,
+			want: "findings changed: 2 undecided"},
+		{name: "lacked a document that the baseline lacked too",
+			ruleResult: analyze.RuleResult{Rule: "finds", State: analyze.Undecided, Lacked: neverHad}, hasFacts: true,
+			want: "findings changed: 2 undecided"},
+		{name: "reported findings but lacked a document",
+			ruleResult: analyze.RuleResult{Rule: "finds", State: analyze.Found, Lacked: had}, hasFacts: true,
+			want: "findings changed: 2 undecided"},
+		{name: "only another rule ran",
+			ruleResult: analyze.RuleResult{Rule: "finds-better", State: analyze.Passed}, hasFacts: true,
+			want: "no difference"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			result := &analyze.Result{Name: "dump", RuleResults: []analyze.RuleResult{test.ruleResult}}
@@ -189,6 +198,7 @@ func TestFromResult_IgnoresRulesWithoutFindings(t *testing.T) {
 	}
 }
 
+// Numbers in names are sorted by value, so 2 comes before 10.
 func TestEncode_UsesNaturalOrder(t *testing.T) {
 	text := string(exampleGolden().Encode())
 	for _, test := range []struct{ name, first, second string }{
@@ -325,7 +335,10 @@ func TestAccept_AppliesOnlySelectedChanges(t *testing.T) {
 		}
 
 		unfiltered := mustCompare(t, accepted, current)
-		want := changedElements(unfiltered, effectiveKeys(unfiltered, taken)...)
+		// If the reports are of different clusters, findings go or improve only with ClusterKey.
+		// effectiveKeys adjusts the selection for that.
+		applied := effectiveKeys(unfiltered, taken)
+		want := changedElements(unfiltered, applied...) // all but the applied changes
 		left := changedElements(mustCompare(t, read, current))
 		if !slices.Equal(left, want) {
 			t.Fatalf("after accepting %v, %v remain, want %v", taken, left, want)
@@ -362,9 +375,9 @@ func TestCompare_ListsAddedFacts(t *testing.T) {
 	current.Facts[parseEntity("queue 1")] = newFacts(factTexts{"length": "3"})
 	// the golden lists all nodes, so this node is an event, not an added fact
 	current.Facts[parseEntity("node N3")] = newFacts(factTexts{"name": "n3"})
-	got := fmt.Sprint(mustCompare(t, exampleGolden(), current).AddedFacts)
-	if want := "[node N2: colour queue 1: length]"; got != want {
-		t.Errorf("AddedFacts = %s, want %s", got, want)
+	got := mustCompare(t, exampleGolden(), current).AddedFacts
+	if want := []string{"node N2: colour", "queue 1: length"}; !slices.Equal(got, want) {
+		t.Errorf("AddedFacts = %q, want %q", got, want)
 	}
 }
 
@@ -399,8 +412,9 @@ func TestOnlyNew_FailsOnEveryDeclineOfHealth(t *testing.T) {
 					current.Facts[statediff.Health].Add(fact, now)
 					d := mustCompare(t, accepted, current)
 					d.ApplyFilter(golden.OnlyNew)
-					if got, want := d.HasChanges(), nowRank > wasRank; got != want {
-						t.Errorf("HasChanges() = %t (%s), want %t", got, d.Summary(), want)
+					isWorse := nowRank > wasRank
+					if got := d.HasChanges(); got != isWorse {
+						t.Errorf("HasChanges() = %t (%s), want %t", got, d.Summary(), isWorse)
 					}
 				})
 			}
@@ -408,6 +422,8 @@ func TestOnlyNew_FailsOnEveryDeclineOfHealth(t *testing.T) {
 	}
 }
 
+// A fact is transient if the capture cannot settle it, as during a restart. Accept then keeps the
+// value of the accepted report.
 func TestAccept_KeepsValueOfTransientFact(t *testing.T) {
 	current := exampleGolden()
 	current.Facts[statediff.Health][statediff.ServiceFact] = analyze.FactValue{Transient: true}
@@ -417,9 +433,9 @@ func TestAccept_KeepsValueOfTransientFact(t *testing.T) {
 	}
 }
 
-// The accepted report has the settings of N2 only, and two findings. Now their rule finds nothing,
-// but lacks a part of the table of settings. The findings are resolved only if it lacks no more
-// than before.
+// The accepted report has two findings, and a table of settings that covers only N2. Now their rule
+// finds nothing, but reports that this table is incomplete. The findings are resolved only if the
+// table was partial before too, and still covers the same node. Otherwise they are undecided.
 func TestCompare_TableThatWasPartialBeforeIsNoLoss(t *testing.T) {
 	table := []documents.Kind{documents.LiveConfig}
 	for _, test := range []struct {
@@ -428,10 +444,15 @@ func TestCompare_TableThatWasPartialBeforeIsNoLoss(t *testing.T) {
 		reportingNow               cluster.NodeID // the only node whose settings are captured
 		want                       statediff.ChangeKind
 	}{
-		{"same part as before", table, table, 2, statediff.FindingResolved},
-		{"settings of another node", table, table, 10, statediff.FindingUndecided},
-		{"table no longer captured", table, []documents.Kind{documents.NodesConfig}, 2, statediff.FindingUndecided},
-		{"table was complete before", nil, table, 2, statediff.FindingUndecided},
+		{name: "same part as before",
+			partialBefore: table, capturedNow: table, reportingNow: 2, want: statediff.FindingResolved},
+		{name: "settings of another node",
+			partialBefore: table, capturedNow: table, reportingNow: 10, want: statediff.FindingUndecided},
+		{name: "table no longer captured",
+			partialBefore: table, capturedNow: []documents.Kind{documents.NodesConfig}, reportingNow: 2,
+			want: statediff.FindingUndecided},
+		{name: "table was complete before",
+			partialBefore: nil, capturedNow: table, reportingNow: 2, want: statediff.FindingUndecided},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			accepted := exampleGolden()

@@ -16,39 +16,67 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
+// The store has a golden file without findings. A capture passes if no change is left after the
+// filter. It can be accepted unless it was not checked, or the filter is OnlyResolved and it has no
+// golden file.
+//
+// Partial and damaged exports are not checked, so they never match. A new finding still counts as a
+// difference in a partial export, but not in a damaged one.
 func TestStoreCompare_DecidesStateAndOutcome(t *testing.T) {
 	unchecked := func(cause outcome.Cause) edit {
 		return func(g *Golden) { g.Unchecked = &analyze.Unchecked{Cause: cause, Reason: "why"} }
 	}
-	partial := unchecked(outcome.PartialExport)
-	other := named("other") // a capture without a golden file
-	const changed, fresh = "failed: findings changed: 1 new", "failed: new report: 0 errors, 1 warning, 0 notes"
+	partial, damaged := unchecked(outcome.PartialExport), unchecked(outcome.Unreadable)
+	withoutFile := named("other")
 	store := storeOf(t, reportWith())
 	for name, test := range map[string]struct {
-		current   edits
-		filter    ChangeFilter
-		state     ComparisonState
-		outcome   string
-		canAccept bool
+		current     edits
+		filter      ChangeFilter
+		wantState   ComparisonState
+		wantOutcome string
+		canAccept   bool
 	}{
-		"same":             {nil, OnlyResolved, Matching, "passed", true},
-		"changed":          {edits{warning}, "", Different, changed, true},
-		"change filtered":  {edits{warning}, OnlyResolved, Matching, "passed", true},
-		"new":              {edits{other, warning}, OnlyNew, Missing, fresh, true},
-		"new, filtered":    {edits{other}, OnlyResolved, Missing, "failed: no golden file", false},
-		"partial":          {edits{partial}, "", Unreadable, "not checked: why", false},
-		"partial, new":     {edits{partial, other}, "", Unreadable, "not checked: why", false},
-		"partial, changed": {edits{partial, warning}, "", Different, changed + "; not checked: why", false},
-		"damaged, changed": {edits{unchecked(outcome.Unreadable), warning}, "", Unreadable, "not checked: why", false},
+		"no change": {
+			filter: OnlyResolved, wantState: Matching, wantOutcome: "passed", canAccept: true,
+		},
+		"new warning": {
+			current:   edits{warning},
+			wantState: Different, wantOutcome: "failed: findings changed: 1 new", canAccept: true,
+		},
+		"new warning that the filter hides": {
+			current: edits{warning}, filter: OnlyResolved, wantState: Matching, wantOutcome: "passed", canAccept: true,
+		},
+		"no golden file": {
+			current: edits{withoutFile, warning}, filter: OnlyNew,
+			wantState: Missing, wantOutcome: "failed: new report: 0 errors, 1 warning, 0 notes", canAccept: true,
+		},
+		"no golden file, with OnlyResolved": {
+			current: edits{withoutFile}, filter: OnlyResolved,
+			wantState: Missing, wantOutcome: "failed: no golden file", canAccept: false,
+		},
+		"partial export": {
+			current: edits{partial}, wantState: Unreadable, wantOutcome: "not checked: why", canAccept: false,
+		},
+		"partial export without a golden file": {
+			current:   edits{partial, withoutFile},
+			wantState: Unreadable, wantOutcome: "not checked: why", canAccept: false,
+		},
+		"partial export with a new warning": {
+			current:   edits{partial, warning},
+			wantState: Different, wantOutcome: "failed: findings changed: 1 new; not checked: why", canAccept: false,
+		},
+		"damaged export with a new warning": {
+			current: edits{damaged, warning}, wantState: Unreadable, wantOutcome: "not checked: why", canAccept: false,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := store.Compare(reportWith(test.current...), nil)
 			c.ApplyFilter(test.filter)
-			if c.State != test.state {
-				t.Errorf("State = %s, want %s", c.State, test.state)
+			if c.State != test.wantState {
+				t.Errorf("State = %s, want %s", c.State, test.wantState)
 			}
-			if got := c.Outcome().String(); got != test.outcome {
-				t.Errorf("Outcome() = %q, want %q", got, test.outcome)
+			if got := c.Outcome().String(); got != test.wantOutcome {
+				t.Errorf("Outcome() = %q, want %q", got, test.wantOutcome)
 			}
 			if got := c.CanAccept(); got != test.canAccept {
 				t.Errorf("CanAccept() = %t, want %t", got, test.canAccept)
@@ -60,29 +88,36 @@ func TestStoreCompare_DecidesStateAndOutcome(t *testing.T) {
 	}
 }
 
+// Another cluster name outranks a vanished log. Without an accepted report, the summary counts the
+// findings instead, and a cause with its effect counts once. Each row is a change that the filter
+// OnlyNew keeps, and that is not attributed to another version of the linter.
 func TestSummary_NamesMostImportantChange(t *testing.T) {
 	log := func(g *Golden) { g.Facts.Of(analyze.NumberedEntity("log", cluster.LogID(0))) }
 	findings := FromResult(&analyze.Result{Findings: []lint.Finding{
-		{Rule: "a", Fingerprint: "a", Severity: lint.Error},
-		{Rule: "b", Fingerprint: "b", Severity: lint.Warning, CausedBy: []string{"a"}},
-		{Rule: "c", Fingerprint: "c", Severity: lint.Note, Suppressed: &lint.Suppression{}},
+		{Rule: "cause", Fingerprint: "cause", Severity: lint.Error},
+		{Rule: "effect", Fingerprint: "effect", Severity: lint.Warning, CausedBy: []string{"cause"}},
+		{Rule: "suppressed", Fingerprint: "suppressed", Severity: lint.Note, Suppressed: &lint.Suppression{}},
 	}})
 	for _, test := range []struct {
 		name              string
 		accepted, current *Golden
 		want              string
 	}{
-		{"another name and a log gone",
-			reportWith(clusterFact("name", "a"), log), reportWith(clusterFact("name", "b")), "a different cluster"},
-		{"a log gone", reportWith(log), reportWith(), "logs have vanished"},
-		{"health gone", reportWith(serviceHealth(statediff.Available)), reportWith(), "the health became unknown"},
-		{"new report with a cause and its effect",
-			nil, findings, "new report: 1 error, 0 warnings, 0 notes · 1 suppressed finding"},
-		{"new report without findings", nil, reportWith(), "new report: 0 errors, 0 warnings, 0 notes"},
+		{name: "another name and a log gone",
+			accepted: reportWith(clusterFact("name", "a"), log), current: reportWith(clusterFact("name", "b")),
+			want: "a different cluster"},
+		{name: "a log gone", accepted: reportWith(log), current: reportWith(), want: "logs have vanished"},
+		{name: "health gone",
+			accepted: reportWith(serviceHealth(statediff.Available)), current: reportWith(),
+			want: "the health became unknown"},
+		{name: "new report with a cause and its effect",
+			accepted: nil, current: findings, want: "new report: 1 error, 0 warnings, 0 notes · 1 suppressed finding"},
+		{name: "new report without findings",
+			accepted: nil, current: reportWith(), want: "new report: 0 errors, 0 warnings, 0 notes"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			d := compare(test.accepted, test.current)
-			d.ApplyFilter(OnlyNew) // it keeps all of these
+			d.ApplyFilter(OnlyNew)
 			if got := d.Summary(); got != test.want {
 				t.Errorf("Summary() = %q, want %q", got, test.want)
 			}
@@ -97,10 +132,12 @@ func TestSummary_NamesMostImportantChange(t *testing.T) {
 }
 
 // The accepted report has a warning. Its file is outdated if the warning no longer belongs there,
-// although the comparison shows no change.
+// although the comparison shows no change. The file also needs a rewrite if the warning became
+// transient, because golden files do not store such findings. A hidden change is not attributed to
+// another version of the linter.
 func TestDifference_IsOutdatedIfItHidesAChange(t *testing.T) {
 	transient := FromResult(&analyze.Result{
-		Findings:    []lint.Finding{{Fingerprint: "a@cluster", Severity: lint.Warning, IsTransient: true}},
+		Findings:    []lint.Finding{{Fingerprint: warningKey, Severity: lint.Warning, IsTransient: true}},
 		RuleResults: []analyze.RuleResult{{Rule: "a"}},
 	})
 	transient.Facts = reportWith().Facts
@@ -110,10 +147,16 @@ func TestDifference_IsOutdatedIfItHidesAChange(t *testing.T) {
 		filter                   ChangeFilter
 		isOutdated, needsRewrite bool
 	}{
-		"same":               {reportWith(warning), OnlyNew, false, false},
-		"resolved":           {reportWith(), OnlyResolved, false, false},
-		"resolved, filtered": {reportWith(laterLinter), OnlyNew, true, false},
-		"now transient":      {transient, "", true, true},
+		"warning remains": {
+			current: reportWith(warning), filter: OnlyNew, isOutdated: false, needsRewrite: false,
+		},
+		"warning resolved, and the filter shows that": {
+			current: reportWith(), filter: OnlyResolved, isOutdated: false, needsRewrite: false,
+		},
+		"warning resolved under a later linter, and the filter hides that": {
+			current: reportWith(laterLinter), filter: OnlyNew, isOutdated: true, needsRewrite: false,
+		},
+		"warning became transient": {current: transient, isOutdated: true, needsRewrite: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := compare(reportWith(warning), test.current)
@@ -131,6 +174,8 @@ func TestDifference_IsOutdatedIfItHidesAChange(t *testing.T) {
 	}
 }
 
+// The current report adds an unknown health, a setting and the releases of two nodes. Only the
+// releases count as added facts, although their value is "unknown" too.
 func TestDescribeAddedFacts_OmitsSettingsAndUnknownHealth(t *testing.T) {
 	current := reportWith(serviceHealth(statediff.Unknown))
 	current.Facts.Of(analyze.NamedEntity("setting", "a")).Add("value", 1)
@@ -176,6 +221,14 @@ func TestCompareResult_ReconfiguresFindingOfReusedID(t *testing.T) {
 	if want := []lint.Severity{lint.Warning}; !slices.Equal(got, want) {
 		t.Errorf("the changes have the severities %v, want %v", got, want)
 	}
+}
+
+func TestCompareResult_SourceIsDirectoryOfCapture(t *testing.T) {
+	result := resultWithN4() // of a capture named "prod"
+	c, err := storeOf(t, reportWith()).CompareResult(result, filepath.FromSlash("/captures/prod"), nil, Config{})
+	if err != nil {
+		t.Fatal(err)
+	}
 	if got, want := c.Current.Source, "captures"; got != want {
 		t.Errorf("Current.Source = %q, want %q", got, want)
 	}
@@ -203,6 +256,8 @@ func secretRedactions(t *testing.T) Redactions {
 	return redactions
 }
 
+// CI may publish a comparison, so the redaction of "secret" applies to its texts too. Compare
+// redacts a copy, and leaves the caller's finding unchanged.
 func TestStoreCompare_RedactsSourceAndPrintedFinding(t *testing.T) {
 	original := &lint.Finding{Rule: "a", Fingerprint: "a@part/secret", Title: "secret", Severity: lint.Note}
 	current := reportWith(foundIn("secret"))
@@ -228,9 +283,11 @@ func TestCheckRedactionsUsed_NeedsAllCapturesOfStore(t *testing.T) {
 		stored  edits
 		isError bool
 	}{
-		"unused":                  {nil, true},
-		"placeholder in the file": {edits{clusterFact("name", "hidden")}, false},
-		"another capture":         {edits{named("other")}, false},
+		"file without the placeholder": {stored: nil, isError: true},
+		"file with the placeholder": {
+			stored: edits{clusterFact("name", "hidden")}, isError: false,
+		},
+		"file of another capture": {stored: edits{named("other")}, isError: false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			store, redactions := storeOf(t, reportWith(test.stored...)), secretRedactions(t)

@@ -19,6 +19,8 @@ func storeWith(t *testing.T, names ...string) golden.Store {
 	return store
 }
 
+// A series is the names that are equal apart from their date, however that is spelled. If the
+// series has no golden at or before the time of the capture, the result is the capture's own name.
 func TestBaselineName_IsNewestOfSeriesThatIsNotLater(t *testing.T) {
 	store := storeWith(t, "prod", "prod-20261101", "prod-2026-12-01", "prod-2026-12-05T12:00:00Z", "staging-2026-12-03",
 		"2026/12/01/eu", "2026-12-01-eu.tar", "2026-12-01/dump-20261201T080000Z")
@@ -46,8 +48,9 @@ func TestBaselineName_IsNewestOfSeriesThatIsNotLater(t *testing.T) {
 	}
 }
 
-// The only capture is of January 3. Its baseline, of January 2, is in use and supersedes older
-// files.
+// The only capture is of "prod" on January 3. It is compared with the file of January 2, which is
+// thus in use, and in neither list. An older file of "prod" is superseded. A later file, and a file
+// of another series, have lost their captures, and are orphans.
 func TestOrphans_OfDatedCaptures(t *testing.T) {
 	store := storeWith(t, "prod-2026-01-01", "prod-2026-01-02", "prod-2026-01-04", "staging-2026-01-01")
 	orphans, superseded := store.Orphans([]string{"captures/..."}, []*golden.Comparison{{Capture: "prod-2026-01-03"}})

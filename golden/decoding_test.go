@@ -60,9 +60,14 @@ func TestDecode_UndoesLayoutOfFile(t *testing.T) {
 		entity analyze.Entity
 		want   string
 	}{
-		{"complete lists", analyze.WholeCluster, "map[fingerprint:7 logs:all name:c nodes:all settings:N1]"},
+		// The file has "lists_all": ["logs", "nodes"], a line "node N1 settings", and
+		// "cluster": {"name": "c", "cluster fingerprint": "7"}.
+		{"cluster", analyze.WholeCluster, "map[fingerprint:7 logs:all name:c nodes:all settings:N1]"},
+		// The file has "health": {"data": "at-risk (suppressed)"}.
 		{"suppressed value", statediff.Health, "map[data:at-risk]"},
-		{"log that only exists", analyze.Entity{Kind: "log", Name: "7", ID: 7}, "map[]"},
+		// The file has "logs 0-2 7": {"exists": "yes"}.
+		{"log without facts", analyze.Entity{Kind: "log", Name: "7", ID: 7}, "map[]"},
+		// The file has "node N1 settings": {"own": "1"}.
 		{"setting of one node", analyze.Entity{Kind: "setting", Name: "own"}, "map[N1:1]"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -77,6 +82,8 @@ func TestDecode_UndoesLayoutOfFile(t *testing.T) {
 	}
 }
 
+// The path is the part of a fingerprint after the "@". Its subject is the node, log, partition or
+// deployment with which it begins, and otherwise the whole cluster.
 func TestParseOutermostEntity(t *testing.T) {
 	for _, test := range []struct{ name, path, want string }{
 		{"segment of a log", "log/3/segment/0", "log/3"},
@@ -109,8 +116,10 @@ func TestParseSet_RejectsInvalidNumbersAndSeverities(t *testing.T) {
 	}
 }
 
-// The rules ghost-node and unknown-node are retired. Only the findings of unknown-node carry over,
-// to a successor that depends on whether they affect segments.
+// The rules ghost-node and unknown-node are retired, and each row must record its retired rule
+// once. Findings of ghost-node are dropped. unknown-node was merged into two successors: a finding
+// about segments moves to nodeset-unknown-node, and any other to absent-node-referenced, unless
+// either successor already reports the node.
 func TestReplaceRetiredRules_MovesFindingsOfMergedRules(t *testing.T) {
 	for _, test := range []struct {
 		name  string
@@ -118,11 +127,12 @@ func TestReplaceRetiredRules_MovesFindingsOfMergedRules(t *testing.T) {
 		unit  lint.Unit
 		want  string // the fingerprints afterwards
 	}{
-		{"not merged", "ghost-node", "", ""},
-		{"about segments", "unknown-node", lint.SegmentUnit, "nodeset-unknown-node@node/N4"},
-		{"not about segments", "unknown-node", "", "absent-node-referenced@node/N4"},
-		{"two findings become one", "unknown-node unknown-node", "", "absent-node-referenced@node/N4"},
-		{"successor has the finding already", "unknown-node nodeset-unknown-node", "", "nodeset-unknown-node@node/N4"},
+		{name: "finding of ghost-node is dropped", rules: "ghost-node", want: ""},
+		{name: "about segments", rules: "unknown-node", unit: lint.SegmentUnit, want: "nodeset-unknown-node@node/N4"},
+		{name: "not about segments", rules: "unknown-node", want: "absent-node-referenced@node/N4"},
+		{name: "two findings become one", rules: "unknown-node unknown-node", want: "absent-node-referenced@node/N4"},
+		{name: "successor has the finding already",
+			rules: "unknown-node nodeset-unknown-node", want: "nodeset-unknown-node@node/N4"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			g := reportWith()
@@ -155,7 +165,9 @@ func TestDecode_ReadsVersion5WithByteOrderMark(t *testing.T) {
 	}
 }
 
-func TestDecode_RejectsValuesJustOutOfBounds(t *testing.T) {
+// Version 4 was the last format with the key schema_version. A group, such as "logs 0-2", lists
+// ids of 16 bits. A fingerprint has the form rule@subject.
+func TestDecode_RejectsInvalidVersionGroupOrFingerprint(t *testing.T) {
 	for name, file := range map[string]string{
 		"schema_version after its last value": `{"schema_version": 5, "captures": [{"facts": {}}]}`,
 		"group with an id beyond 16 bits":     `{"golden_version": 6, "facts": {"logs 65536": {}}}`,
@@ -185,6 +197,8 @@ func TestQuoteJSON_EscapesEachUnsafeCharacterAlone(t *testing.T) {
 	}
 }
 
+// A suffix such as "#2" distinguishes findings of one rule about one subject. A golden file unites
+// their affected sets in one record, which needs no suffix.
 func TestUniteRecords_DropsNumberOfFingerprint(t *testing.T) {
 	record := statediff.Record{Fingerprint: "a@logs#2", Affected: lint.NewSet(lint.LogUnit, lint.Range{})}
 	if got, want := uniteRecords([]statediff.Record{record})[0].Fingerprint, "a@logs"; got != want {

@@ -10,6 +10,8 @@ import (
 	"restate-lint/golden"
 )
 
+// Each error names the mistake in a single line. The valid file has the cluster name "c" in line 8,
+// "node N2" in line 10, and the warnings finds@log/2 and finds@log/10.
 func TestDecode_RejectsInvalidGoldens(t *testing.T) {
 	good := string(exampleGolden().Encode())
 	// with returns the valid file after one replacement.
@@ -141,6 +143,9 @@ func withAffected(lines string) []byte {
 	return bytes.Replace(exampleGolden().Encode(), []byte(`"severity": "warning"`), []byte(`"affected": `+lines), 1)
 }
 
+// A golden file stores no titles, so the title of a decoded finding is its fingerprint, here
+// finds@log/2, and a summary of its "affected" lines. The summary ignores severities. It gives a
+// count in place of a list for segments of several logs, and for too many ranges.
 func TestDecode_FindingIsDescribedByItsSet(t *testing.T) {
 	for _, test := range []struct{ name, lines, want string }{
 		{"one segment", `["error: log 3, segment 7"]`, "log 3, segment 7"},

@@ -152,6 +152,8 @@ func reverseEntries(value any) {
 	}
 }
 
+// The two results differ only in where their content was read: file names, sizes, hashes and
+// positions.
 func TestFromResult_OmitsSourcePositions(t *testing.T) {
 	base := analyze.Result{
 		Name:      "dump",
@@ -220,6 +222,9 @@ func TestStore_RoundTripsHostileText(t *testing.T) {
 	}
 }
 
+// Every text of the report has terminal escapes, invalid UTF-8 and unusual line breaks. The golden
+// file, and the JSON of a comparison that quotes its finding, may contain only printable ASCII,
+// newlines and the replacement character U+FFFD.
 func TestEncode_EscapesHostileText(t *testing.T) {
 	accepted, store := storeWithHostileText(t)
 	withoutFindings := golden.FromResult(&analyze.Result{Name: hostile})

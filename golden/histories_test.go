@@ -86,13 +86,14 @@ func newErrorsOfDiff(before, after *diagnosis.Result) []statediff.FindingChange 
 	})
 }
 
-// A golden file has less than its capture. Still, for any two real captures of a cluster, comparing
-// with the file of the first finds every new error that comparing with the capture itself finds.
+// A golden file stores less than its capture. Still, for any two real captures of a cluster,
+// comparing with the file of the first, under the filter OnlyNew, finds every new error that the
+// command diff finds between the captures. As a control, each capture matches its own file.
 func TestOnlyNew_FailsOnEveryNewErrorOfDiff(t *testing.T) {
 	if testing.Short() {
 		t.Skip("compares all pairs of captures of each history")
 	}
-	countByRule := make(map[string]int)
+	countByRule := make(map[string]int) // new errors, in pairs that go forward in time
 	for _, history := range checkedHistories(t) {
 		goldens := make(map[*diagnosis.Result]*golden.Golden)
 		for _, result := range history {
@@ -149,36 +150,61 @@ func exportWithChain(t *testing.T, step string, chain ...string) *analyze.Result
 	return &checkCapture(t, load.Capture{Name: "prod", FS: files, Files: slices.Sorted(maps.Keys(files))}).Result
 }
 
-// segment returns the entry of a chain for a segment that starts at the LSN base, and whose nodeset
-// is N1, N2 and member.
-func segment(base, index, member int) string {
+// A segment is a replicated segment whose nodeset is N1, N2 and thirdMember.
+type segment struct{ baseLSN, index, thirdMember int }
+
+// entry returns the JSON of s in a chain.
+func (s segment) entry() string {
 	params := fmt.Sprintf(`{"loglet_id":%d,"sequencer":"N1:1","replication":{"node":2},"nodeset":[1,2,%d]}`,
-		index, member)
-	return fmt.Sprintf(`[%d,{"kind":"replicated","index":%d,"params":%q}]`, base, index, params)
+		s.index, s.thirdMember)
+	return fmt.Sprintf(`[%d,{"kind":"replicated","index":%d,"params":%q}]`, s.baseLSN, s.index, params)
 }
 
-// sealMarker returns the entry that ends a sealed chain at the LSN base.
-func sealMarker(base, index int) string {
-	return fmt.Sprintf(`[%d,{"kind":"sealed","index":%d,"params":"{}"}]`, base, index)
+// A sealMarker ends a sealed chain.
+type sealMarker struct{ baseLSN, index int }
+
+// entry returns the JSON of m in a chain.
+func (m sealMarker) entry() string {
+	return fmt.Sprintf(`[%d,{"kind":"sealed","index":%d,"params":"{}"}]`, m.baseLSN, m.index)
 }
 
-// The open segment 5 starts at LSN 50, and has the removed N4 in its nodeset. If another entry
-// starts at 50 later, the segment was sealed as empty. If the chain starts after 50, it was
-// trimmed.
-func TestCompare_TellsEmptySealFromTrim(t *testing.T) {
-	older := segment(20, 4, 3) // base LSN, index, third member
-	before := exportWithChain(t, n4Removed, older, segment(50, 5, 4))
+// The open segment starts at LSN 50, and has the removed N4 in its nodeset. Each row is the chain
+// of a later export. If another entry starts at 50, the segment was sealed as empty, and records
+// may be lost. If the chain starts after 50, the segment was trimmed, which resolves the finding.
+// The commands diff and golden must agree on that.
+func TestCompare_DistinguishesEmptySealFromTrim(t *testing.T) {
+	older := segment{baseLSN: 20, index: 4, thirdMember: 3}.entry()
+	openOnN4 := segment{baseLSN: 50, index: 5, thirdMember: 4}.entry()
+	before := exportWithChain(t, n4Removed, older, openOnN4)
+	const noChange = ""
 	for name, test := range map[string]struct {
 		chain []string
-		want  statediff.ChangeKind // of the finding about N4, or "" for no change
+		want  statediff.ChangeKind // of the finding about N4
 	}{
-		"replaced":                     {[]string{older, segment(50, 6, 3)}, statediff.FindingSealedEmpty},
-		"replaced twice":               {[]string{older, segment(50, 7, 3)}, statediff.FindingSealedEmpty},
-		"replaced by a marker":         {[]string{older, sealMarker(50, 5)}, statediff.FindingSealedEmpty},
-		"replaced, older ones trimmed": {[]string{segment(50, 6, 3)}, statediff.FindingSealedEmpty},
-		"trimmed":                      {[]string{segment(51, 6, 3)}, statediff.FindingResolved},
-		"trimmed up to a marker":       {[]string{sealMarker(51, 5)}, statediff.FindingResolved},
-		"sealed with records":          {[]string{older, segment(50, 5, 4), sealMarker(51, 5)}, ""},
+		"replaced": {
+			chain: []string{older, segment{baseLSN: 50, index: 6, thirdMember: 3}.entry()},
+			want:  statediff.FindingSealedEmpty,
+		},
+		"replaced twice": {
+			chain: []string{older, segment{baseLSN: 50, index: 7, thirdMember: 3}.entry()},
+			want:  statediff.FindingSealedEmpty,
+		},
+		"replaced by a marker": {
+			chain: []string{older, sealMarker{baseLSN: 50, index: 5}.entry()}, want: statediff.FindingSealedEmpty,
+		},
+		"replaced, older ones trimmed": {
+			chain: []string{segment{baseLSN: 50, index: 6, thirdMember: 3}.entry()},
+			want:  statediff.FindingSealedEmpty,
+		},
+		"trimmed": {
+			chain: []string{segment{baseLSN: 51, index: 6, thirdMember: 3}.entry()}, want: statediff.FindingResolved,
+		},
+		"trimmed up to a marker": {
+			chain: []string{sealMarker{baseLSN: 51, index: 5}.entry()}, want: statediff.FindingResolved,
+		},
+		"sealed with records": {
+			chain: []string{older, openOnN4, sealMarker{baseLSN: 51, index: 5}.entry()}, want: noChange,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			after := exportWithChain(t, n4Removed, test.chain...)
@@ -202,9 +228,9 @@ func TestCompare_TellsEmptySealFromTrim(t *testing.T) {
 }
 
 // Between two exports, N4 is removed, and its open segment at LSN 50 is sealed as empty and
-// replaced. If no older segment references N4, that looks like the orderly removal from an idle
-// cluster.
-func TestCompare_EmptySealBesideRemoval(t *testing.T) {
+// replaced. That is an event if an older segment still references N4, which shows that the removal
+// came too early. Otherwise it looks like the orderly removal from an idle cluster.
+func TestCompare_ReportsEmptySealOnlyIfMemberWasRemovedTooEarly(t *testing.T) {
 	for _, test := range []struct {
 		name        string
 		olderMember int
@@ -214,9 +240,9 @@ func TestCompare_EmptySealBesideRemoval(t *testing.T) {
 		{name: "no older segment on N4", olderMember: 3, wantEvent: false},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			older := segment(20, 4, test.olderMember) // base LSN, index, third member
-			before := exportWithChain(t, n4Registered, older, segment(50, 5, 4))
-			after := exportWithChain(t, n4Removed, older, segment(50, 6, 3))
+			older := segment{baseLSN: 20, index: 4, thirdMember: test.olderMember}.entry()
+			before := exportWithChain(t, n4Registered, older, segment{baseLSN: 50, index: 5, thirdMember: 4}.entry())
+			after := exportWithChain(t, n4Removed, older, segment{baseLSN: 50, index: 6, thirdMember: 3}.entry())
 			d := statediff.Compare(statediff.StateOf(before), statediff.StateOf(after))
 			got := slices.ContainsFunc(d.Events, func(e statediff.Event) bool {
 				return e.Fact == statediff.EmptySegmentFact
@@ -229,9 +255,9 @@ func TestCompare_EmptySealBesideRemoval(t *testing.T) {
 }
 
 func TestUncheckedCapture_IsNeitherComparedNorWritten(t *testing.T) {
-	good := golden.FromResult(exportWithChain(t, n4Removed, segment(1, 0, 3)))
-	withoutNodeset := strings.Replace(segment(1, 0, 4), "nodeset", "members", 1)
-	crashed := exportWithChain(t, n4Removed, segment(1, 0, 3))
+	good := golden.FromResult(exportWithChain(t, n4Removed, segment{baseLSN: 1, index: 0, thirdMember: 3}.entry()))
+	withoutNodeset := strings.Replace(segment{baseLSN: 1, index: 0, thirdMember: 4}.entry(), "nodeset", "members", 1)
+	crashed := exportWithChain(t, n4Removed, segment{baseLSN: 1, index: 0, thirdMember: 3}.entry())
 	crashed.RuleResults[0].State = analyze.Crashed
 	for name, result := range map[string]*analyze.Result{
 		"unreadable nodeset": exportWithChain(t, n4Removed, withoutNodeset),
@@ -258,8 +284,9 @@ func TestUncheckedCapture_IsNeitherComparedNorWritten(t *testing.T) {
 	}
 }
 
-// However the captures of a series are split among calls of Apply, and in whatever order each call
-// gets them, there is one file for each change.
+// A cluster is captured daily. On random days, and on the last, all captures so far are accepted in
+// random order. Only the first day, and each day on which the storage state of N2 changed, must get
+// a file: a restart is not a change. In the end, every capture matches the store.
 func TestApply_WritesEachChangeOnce(t *testing.T) {
 	property.Check(t, func(r *rapid.T) {
 		store := golden.Store{Dir: t.TempDir()}
@@ -319,24 +346,27 @@ func TestEncode_RemovalTouchesOnlyTheLinesOfItsNode(t *testing.T) {
 	}
 }
 
+// A move of the data health to or from "unknown" is an ordinary change, and not a fact that is no
+// longer captured. The filter OnlyNew keeps it if it may be for the worse: the health became
+// unknown, or turned out to be at risk.
 func TestCompare_UnknownHealthIsAValue(t *testing.T) {
 	for _, test := range []struct {
-		was, now statediff.HealthValue
-		isWorse  bool
+		was, now          statediff.HealthValue
+		isChange, isWorse bool
 	}{
-		{statediff.DataSafe, statediff.Unknown, true},
-		{statediff.DataAtRisk, statediff.Unknown, true},
-		{statediff.Unknown, statediff.DataAtRisk, true},
-		{statediff.Unknown, statediff.DataSafe, false},
-		{statediff.Unknown, statediff.Unknown, false},
+		{was: statediff.DataSafe, now: statediff.Unknown, isChange: true, isWorse: true},
+		{was: statediff.DataAtRisk, now: statediff.Unknown, isChange: true, isWorse: true},
+		{was: statediff.Unknown, now: statediff.DataAtRisk, isChange: true, isWorse: true},
+		{was: statediff.Unknown, now: statediff.DataSafe, isChange: true, isWorse: false},
+		{was: statediff.Unknown, now: statediff.Unknown, isChange: false, isWorse: false},
 	} {
 		t.Run(fmt.Sprintf("from %s to %s", test.was, test.now), func(t *testing.T) {
 			accepted, current := exampleGolden(), exampleGolden()
 			accepted.Facts[statediff.Health].Add(statediff.DataFact, test.was)
 			current.Facts[statediff.Health].Add(statediff.DataFact, test.now)
 			d := mustCompare(t, throughFile(t, accepted), current)
-			if got, want := d.HasChanges(), test.was != test.now; got != want {
-				t.Errorf("HasChanges() = %t (%s), want %t", got, d.Summary(), want)
+			if got := d.HasChanges(); got != test.isChange {
+				t.Errorf("HasChanges() = %t (%s), want %t", got, d.Summary(), test.isChange)
 			}
 			if len(d.NoLongerCaptured) > 0 {
 				t.Errorf("NoLongerCaptured = %v, want none", d.NoLongerCaptured)
@@ -351,14 +381,15 @@ func TestCompare_UnknownHealthIsAValue(t *testing.T) {
 
 // Restate extends a sealed chain with the next write, unless the seal is permanent.
 func TestCompare_OnlyLastingSealIsDifference(t *testing.T) {
-	open := segment(1, 0, 3)
-	marker := sealMarker(50, 0)
+	open := segment{baseLSN: 1, index: 0, thirdMember: 3}.entry()
+	marker := sealMarker{baseLSN: 50, index: 0}.entry()
 	for _, test := range []struct {
 		name, tail  string
 		wantChanges bool
 	}{
-		{"temporary seal", marker, false},
-		{"permanent seal", strings.Replace(marker, "{}", `{\"permanent_seal\":true}`, 1), true},
+		{name: "temporary seal", tail: marker, wantChanges: false},
+		{name: "permanent seal",
+			tail: strings.Replace(marker, "{}", `{\"permanent_seal\":true}`, 1), wantChanges: true},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			unsealed := golden.FromResult(exportWithChain(t, n4Removed, open))

@@ -1,7 +1,6 @@
 package golden
 
 import (
-	"fmt"
 	"slices"
 	"testing"
 
@@ -9,61 +8,72 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// daily returns the reports of consecutive days with the given versions of the logs. It skips the
-// days with the version 0.
-func daily(logs ...cluster.Version) (reports []*Golden) {
-	for i, version := range logs {
-		if version > 0 {
-			reports = append(reports, reportWith(named(fmt.Sprint("prod-2026-01-0", i+1)), versions(1, version)))
-		}
-	}
-	return reports
-}
-
-// compareSeries returns the comparisons of the reports, and the indexes of those that fail.
-func compareSeries(store Store, reports []*Golden) (comparisons []*Comparison, failing []int) {
+// compareSeries returns the comparisons of the reports, and the names of those that fail.
+func compareSeries(store Store, reports []*Golden) (comparisons []*Comparison, failing []string) {
 	var lineages Lineages
-	for i, report := range reports {
+	for _, report := range reports {
 		c := store.Compare(report, nil)
 		lineages.Add(c)
 		c.ApplyFilter(OnlyNew)
 		comparisons = append(comparisons, c)
 		if c.State != Matching {
-			failing = append(failing, i)
+			failing = append(failing, c.Capture)
 		}
 	}
 	return comparisons, failing
 }
 
-// Versions only rise in a cluster, so a capture fails if its versions are below those of the
-// capture before it. The arguments of daily are the version of the logs on each day, or 0 for no
-// report.
+// Document versions only rise in a cluster. A capture therefore fails if a version is below that of
+// the previous capture of its series, unless a golden file has been accepted since. After accepting
+// all captures, none fails.
 func TestLineages_FallFailsUntilAccepted(t *testing.T) {
-	edited := func(reports []*Golden, i int, change edit) []*Golden {
-		change(reports[i])
-		return reports
+	const mon, tue, wed, thu, fri = "2026-01-05", "2026-01-06", "2026-01-07", "2026-01-08", "2026-01-09"
+	report := func(name string, nodesVersion, logsVersion cluster.Version) *Golden {
+		return reportWith(named(name), versions(nodesVersion, logsVersion))
 	}
+	prod := func(day string, logsVersion cluster.Version) *Golden { return report("prod-"+day, 1, logsVersion) }
+	type reports = []*Golden
 	for _, test := range []struct {
 		name              string
-		accepted, current []*Golden
-		failing           []int // indexes into current
+		accepted, current reports
+		wantFailing       []string
 	}{
-		{"versions rise", daily(5), daily(5, 7, 7), nil},
-		{"logs fall", daily(5), daily(5, 7, 6, 6), []int{2}},
-		{"nodes fall", daily(5), edited(daily(5, 5, 5), 1, versions(2, 5)), []int{2}},
-		{"fall accepted", daily(5, 0, 6), daily(5, 7, 6), nil},
-		{"accepted capture deleted", daily(5, 0, 6), daily(5, 7, 0, 6), nil},
-		{"second fall", daily(5, 0, 6), daily(5, 7, 6, 8, 7), []int{4}},
-		{"no golden files", nil, daily(5, 7, 6), []int{0, 1, 2}},
-		{"out of order", daily(5), slices.Concat(daily(0, 0, 7), daily(0, 6)), nil},
-		{"two series", edited(daily(5, 7), 1, named("eu-2026-01-02")),
-			edited(daily(5, 7, 6), 1, named("eu-2026-01-02")), nil},
+		{name: "versions rise",
+			accepted: reports{prod(mon, 5)},
+			current:  reports{prod(mon, 5), prod(tue, 7), prod(wed, 7)}},
+		{name: "version of the logs falls",
+			accepted:    reports{prod(mon, 5)},
+			current:     reports{prod(mon, 5), prod(tue, 7), prod(wed, 6), prod(thu, 6)},
+			wantFailing: []string{"prod-" + wed}},
+		{name: "version of the nodes falls from 2 to 1",
+			accepted:    reports{prod(mon, 5)},
+			current:     reports{prod(mon, 5), report("prod-"+tue, 2, 5), prod(wed, 5)},
+			wantFailing: []string{"prod-" + wed}},
+		{name: "fall was accepted",
+			accepted: reports{prod(mon, 5), prod(wed, 6)},
+			current:  reports{prod(mon, 5), prod(tue, 7), prod(wed, 6)}},
+		{name: "fall was accepted, and its capture deleted",
+			accepted: reports{prod(mon, 5), prod(wed, 6)},
+			current:  reports{prod(mon, 5), prod(tue, 7), prod(thu, 6)}},
+		{name: "second fall after an accepted one",
+			accepted:    reports{prod(mon, 5), prod(wed, 6)},
+			current:     reports{prod(mon, 5), prod(tue, 7), prod(wed, 6), prod(thu, 8), prod(fri, 7)},
+			wantFailing: []string{"prod-" + fri}},
+		{name: "without golden files, every capture fails",
+			current:     reports{prod(mon, 5), prod(tue, 7), prod(wed, 6)},
+			wantFailing: []string{"prod-" + mon, "prod-" + tue, "prod-" + wed}},
+		{name: "earlier capture that is compared later is not a fall",
+			accepted: reports{prod(mon, 5)},
+			current:  reports{prod(wed, 7), prod(tue, 6)}},
+		{name: "higher version in another series does not count",
+			accepted: reports{prod(mon, 5), report("eu-"+tue, 1, 7)},
+			current:  reports{prod(mon, 5), report("eu-"+tue, 1, 7), prod(wed, 6)}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			store := storeOf(t, test.accepted...)
 			comparisons, failing := compareSeries(store, test.current)
-			if !slices.Equal(failing, test.failing) {
-				t.Errorf("the captures %v fail, want %v", failing, test.failing)
+			if !slices.Equal(failing, test.wantFailing) {
+				t.Errorf("the captures %v fail, want %v", failing, test.wantFailing)
 			}
 
 			var updates []Update
@@ -80,10 +90,15 @@ func TestLineages_FallFailsUntilAccepted(t *testing.T) {
 	}
 }
 
-// The first day's warning is gone on the third day, but the version of the logs fell from 7 to 6.
+// The first day's warning is gone on the third day, but the version of the logs fell from 7 to 6,
+// so that export proves no repair. After accepting only its findings, it still differs as an older
+// export, and the warning is undecided.
 func TestLineages_FallResolvesNothing(t *testing.T) {
-	reports := daily(5, 7, 6)
-	warning(reports[0])
+	reports := []*Golden{
+		reportWith(named("prod-2026-01-01"), versions(1, 5), warning),
+		reportWith(named("prod-2026-01-02"), versions(1, 7)),
+		reportWith(named("prod-2026-01-03"), versions(1, 6)),
+	}
 	comparisons, _ := compareSeries(storeOf(t, reports[0]), reports)
 	fallen := comparisons[2]
 	onlyFindings := func(key string) bool { return key != ClusterKey }

@@ -10,16 +10,17 @@ import (
 	"restate-lint/internal/lists"
 )
 
-// Of four captures with golden files, only "prod" is still found. The file of "any" names no
-// directory.
+// Of four captures with golden files, only "prod" is still found. Another file is an orphan if the
+// directory that it records was searched, with a path DIR/..., even under a new name. The file of
+// "any" records no directory, so it is an orphan of every search.
 func TestOrphans_AreOnlyFromSearchedDirectories(t *testing.T) {
-	store := storeOf(t, reportWith(foundIn("eu")), reportWith(named("any")),
+	store := storeOf(t, reportWith(named("prod"), foundIn("eu")), reportWith(named("any")),
 		reportWith(named("paris"), foundIn("eu")), reportWith(named("ohio"), foundIn("us")))
 	for _, test := range []struct{ name, path, sourceOfProd, want string }{
-		{"no directory searched", "eu/prod", "eu", ""},
-		{"directory of prod", "eu/...", "eu", "any paris"},
-		{"another directory", "us/...", "eu", "any ohio"},
-		{"directory of prod was renamed", "renamed/...", "renamed", "any paris"},
+		{name: "no directory searched", path: "eu/prod", sourceOfProd: "eu", want: ""},
+		{name: "directory of prod", path: "eu/...", sourceOfProd: "eu", want: "any paris"},
+		{name: "another directory", path: "us/...", sourceOfProd: "eu", want: "any ohio"},
+		{name: "directory of prod was renamed", path: "renamed/...", sourceOfProd: "renamed", want: "any paris"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			found := []*Comparison{store.Compare(reportWith(foundIn(test.sourceOfProd)), nil)}
@@ -30,7 +31,9 @@ func TestOrphans_AreOnlyFromSearchedDirectories(t *testing.T) {
 	}
 }
 
-// A job that fails to capture a cluster leaves an empty folder, for which a golden file exists.
+// A job that fails to capture a cluster leaves an empty folder. A folder below an argument DIR/...
+// is such a failed capture, with the state Unreadable, if a golden file expects a capture there and
+// the search found none in it.
 func TestFailedCaptures_AreExpectedFoldersWithoutInput(t *testing.T) {
 	root := filepath.Join(t.TempDir(), "root")
 	for _, folder := range []string{"eu/prod", "eu/dump.gz", "eu/2026-01-02", "us"} {
@@ -39,37 +42,45 @@ func TestFailedCaptures_AreExpectedFoldersWithoutInput(t *testing.T) {
 		}
 	}
 	t.Chdir(root)
-	// A capture is written as its source directory, a colon and its name.
+	type capture struct{ dir, name string } // the name is relative to the directory
+	euProd, compressed := capture{dir: "eu", name: "prod"}, capture{dir: "eu", name: "dump.gz"}
+	// Only a search with several arguments can give a capture a name that begins above DIR.
+	longName := capture{dir: "root", name: "eu/prod"}
 	for name, test := range map[string]struct {
-		paths  string // the arguments of the search
-		stored string // the capture that has a golden file
-		found  string // the capture that the search found, if any
-		want   string // the name of the failed capture, if any
+		paths      string    // the arguments of the search
+		stored     capture   // has a golden file
+		found      []capture // by the search
+		wantFailed string    // the name of the failed capture, if any
 	}{
-		"empty":              {"eu/...", "eu:prod", "", "prod"},
-		"found":              {"eu/...", "eu:prod", "eu:prod", ""},
-		"found below":        {"eu/...", "eu:prod", ":prod/inner", ""},
-		"found decompressed": {"eu/...", "eu:dump.gz", "eu:dump", ""},
-		"found compressed":   {"eu/...", "eu:dump.gz", "eu:dump.gz", ""},
-		"found elsewhere":    {"eu/... us/...", "eu:prod", "us:prod", "prod"},
-		"not searched":       {"eu/prod", "eu:prod", "", ""},
-		"expected elsewhere": {"eu/...", "us:prod", "", ""},
-		"longer name":        {"eu/... us/...", "root:eu/prod", "", "eu/prod"},
-		"longer name, found": {"eu/... us/...", "root:eu/prod", "root:eu/prod", ""},
-		"one argument":       {"eu/...", "root:eu/prod", "", ""},
-		"dated parent":       {"eu/...", "eu:2026-01-01/a", "", "2026-01-02"},
+		"nothing found":                {paths: "eu/...", stored: euProd, wantFailed: "prod"},
+		"capture found":                {paths: "eu/...", stored: euProd, found: []capture{euProd}},
+		"capture found in a subfolder": {paths: "eu/...", stored: euProd, found: []capture{{name: "prod/inner"}}},
+		"found without the suffix .gz": {
+			paths: "eu/...", stored: compressed, found: []capture{{dir: "eu", name: "dump"}},
+		},
+		"found with the suffix .gz": {paths: "eu/...", stored: compressed, found: []capture{compressed}},
+		"same name found only in another directory": {
+			paths: "eu/... us/...", stored: euProd, found: []capture{{dir: "us", name: "prod"}}, wantFailed: "prod",
+		},
+		"argument is not a search":      {paths: "eu/prod", stored: euProd},
+		"expected in another directory": {paths: "eu/...", stored: capture{dir: "us", name: "prod"}},
+		"long name, nothing found":      {paths: "eu/... us/...", stored: longName, wantFailed: "eu/prod"},
+		"long name, capture found":      {paths: "eu/... us/...", stored: longName, found: []capture{longName}},
+		"long name, only one argument":  {paths: "eu/...", stored: longName},
+		"file of a dated folder expects a capture in the next one too": {
+			paths: "eu/...", stored: capture{dir: "eu", name: "2026-01-01/a"}, wantFailed: "2026-01-02",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			source, capture, _ := strings.Cut(test.stored, ":")
-			store := storeOf(t, reportWith(named(capture), foundIn(source)))
+			store := storeOf(t, reportWith(named(test.stored.name), foundIn(test.stored.dir)))
 			var found []*Comparison
-			if source, capture, ok := strings.Cut(test.found, ":"); ok {
-				found = append(found, &Comparison{Capture: capture, source: source})
+			for _, c := range test.found {
+				found = append(found, &Comparison{Capture: c.name, source: c.dir})
 			}
 			failed := store.FailedCaptures(strings.Fields(test.paths), found)
 			got := lists.Map(failed, func(c *Comparison) string { return c.Capture })
-			if strings.Join(got, " ") != test.want {
-				t.Errorf("FailedCaptures(%q) = %q, want %q", test.paths, got, test.want)
+			if strings.Join(got, " ") != test.wantFailed {
+				t.Errorf("FailedCaptures(%q) = %q, want %q", test.paths, got, test.wantFailed)
 			}
 			for _, c := range failed {
 				if c.State != Unreadable {
@@ -80,7 +91,8 @@ func TestFailedCaptures_AreExpectedFoldersWithoutInput(t *testing.T) {
 	}
 }
 
-// The search reports a capture under the name of its folder, and not under that of a link to it.
+// With a dated golden file, every dated folder in which the search found nothing is a failed
+// capture. A link is not, because the search reports its capture under the name of the target.
 func TestFailedCaptures_IgnoresSymlinkToFoundCapture(t *testing.T) {
 	const captured, link, empty = "2026-01-01", "2026-01-02", "2026-01-03"
 	root := t.TempDir()

@@ -5,6 +5,8 @@ import (
 	"testing"
 )
 
+// The source is the last element that is left of the path after cutting off the capture's name, in
+// whole elements. Standard input has no path, and the source "-".
 func TestSourceOf_IsDirectoryAboveName(t *testing.T) {
 	for _, test := range []struct{ name, capture, path, want string }{
 		{"standard input", "prod", "", "-"},

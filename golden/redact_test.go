@@ -36,7 +36,9 @@ func mustDecodeRedactions(t failer, list ...golden.Redaction) golden.Redactions 
 	return r
 }
 
-func TestRedactions_ReplaceMatchesEverywhere(t *testing.T) {
+// Host names are in two facts and two fingerprints of the report. A third finding, finds@log/10,
+// has none.
+func TestRedactions_Apply(t *testing.T) {
 	report := func() *golden.Golden {
 		g := exampleGolden()
 		g.Facts[parseEntity("node N2")]["name"] = analyze.FactValue{Text: "db1.acme.corp"}
@@ -50,26 +52,32 @@ func TestRedactions_ReplaceMatchesEverywhere(t *testing.T) {
 		golden.Redaction{Match: "emca", Placeholder: "[x]"}) // matches nothing
 	before := report()
 	redacted := string(r.Apply(before).Encode())
-	// A redacted fingerprint ends with a hash of the original, which keeps it distinct.
-	for _, want := range []string{`"name": "[node name]"`, `"node [node name] and [node name]"`,
-		`"finds@part/[node name]~a14f"`, `"finds@part/[node name]~b857"`, `"finds@log/10"`} {
-		if !strings.Contains(redacted, want) {
-			t.Errorf("Apply() = %s\nwant %s in it", redacted, want)
+
+	t.Run("replaces every match", func(t *testing.T) {
+		// A redacted fingerprint ends with a hash of the original, which keeps it distinct.
+		for _, want := range []string{`"name": "[node name]"`, `"node [node name] and [node name]"`,
+			`"finds@part/[node name]~a14f"`, `"finds@part/[node name]~b857"`, `"finds@log/10"`} {
+			if !strings.Contains(redacted, want) {
+				t.Errorf("Apply() = %s\nwant %s in it", redacted, want)
+			}
 		}
-	}
-	var unused []string
-	for _, redaction := range r.Unused() {
-		unused = append(unused, redaction.Match)
-	}
-	if want := []string{"emca"}; !slices.Equal(unused, want) {
-		t.Errorf("Unused() = %q, want %q", unused, want)
-	}
-	if diff := fileDiff(report(), before); diff != "" {
-		t.Errorf("Apply modified its argument (-before +after):\n%s", diff)
-	}
-	if _, err := golden.Decode([]byte(redacted)); err != nil {
-		t.Errorf("Decode(redacted file) = %v, want no error", err)
-	}
+	})
+	t.Run("leaves the redaction without a match unused", func(t *testing.T) {
+		unused := lists.Map(r.Unused(), func(redaction *golden.Redaction) string { return redaction.Match })
+		if want := []string{"emca"}; !slices.Equal(unused, want) {
+			t.Errorf("Unused() = %q, want %q", unused, want)
+		}
+	})
+	t.Run("does not modify its argument", func(t *testing.T) {
+		if diff := fileDiff(report(), before); diff != "" {
+			t.Errorf("Apply modified its argument (-before +after):\n%s", diff)
+		}
+	})
+	t.Run("gives a valid golden file", func(t *testing.T) {
+		if _, err := golden.Decode([]byte(redacted)); err != nil {
+			t.Errorf("Decode(redacted file) = %v, want no error", err)
+		}
+	})
 }
 
 func TestRedactions_PlaceholderInGoldenCountsAsUse(t *testing.T) {
@@ -86,13 +94,14 @@ func TestRedactions_PlaceholderInGoldenCountsAsUse(t *testing.T) {
 	}
 }
 
+// A wanted text such as "[1:13]" is the line and column with which the YAML parser begins an error.
 func TestDecodeRedactions_RejectsInvalidEntries(t *testing.T) {
 	for _, test := range []struct{ name, entries, want string }{
 		{"no reason", `[{match: x, placeholder: "[x]"}]`, `redaction 1: "reason" is missing`},
 		{"blank reason", `[{match: x, placeholder: "[x]", reason: " "}]`, `"reason" is missing`},
 		{"no pattern", `[{placeholder: "[x]", reason: r}]`, `matches the empty string`},
 		{"no placeholder", `[{match: x, reason: r}]`, `"placeholder" is missing`},
-		{"unquoted placeholder", `[{match: x, placeholder: [x], reason: r}]`, `[1:`}, // [line:column]
+		{"unquoted placeholder", `[{match: x, placeholder: [x], reason: r}]`, `[1:`},
 		{"invalid pattern", `[{match: "(", placeholder: "[x]", reason: r}]`, `match: error parsing regexp`},
 		{"pattern that matches anywhere", `[{match: "x*", placeholder: "[x]", reason: r}]`, `matches the empty string`},
 		{"misspelled key", `[{match: x, placeholder: "[x]", reasn: x}]`, `unknown field "reasn"`},
@@ -132,6 +141,8 @@ func TestDecodeRedactions_AcceptsOnlyWellFormedFiles(t *testing.T) {
 	}
 }
 
+// The first entry has a misspelled key, the second is valid, and the third has only an invalid
+// pattern. Each mistake is an error of its own, which begins with the path and wraps its cause.
 func TestStoreReadRedactions_ReportsAllMistakes(t *testing.T) {
 	store := golden.Store{Dir: t.TempDir()}
 	path := filepath.Join(store.Dir, golden.RedactionsFile)
@@ -195,6 +206,7 @@ func TestStoreReadRedactions_RejectsLargeFile(t *testing.T) {
 	}
 }
 
+// The example in the guide replaces hosts in corp.example with "[host name]".
 func TestDecodeRedactions_AcceptsDocumentedExample(t *testing.T) {
 	guide, err := os.ReadFile("../docs/guides/checking-in-ci.md")
 	if err != nil {
@@ -232,8 +244,9 @@ func TestDecodeRedactions_KeepsNumbersVerbatim(t *testing.T) {
 	}
 }
 
-// Redaction must be idempotent, because it is also applied to golden files.
-func TestRedactions_ApplyIsIdempotent(t *testing.T) {
+// Redactions are also applied to golden files, so a second Apply must change nothing, even if a
+// pattern matches a placeholder. The redacted report keeps all findings, and matches its own file.
+func TestRedactions_ApplyIsIdempotentAndLosesNoFinding(t *testing.T) {
 	matches := rapid.SampledFrom([]string{"n", "e+", `\d`, "[a-z]+", `\w+`, ".+", "na", "g/4", `"`})
 	placeholders := rapid.SampledFrom([]string{"[name]", "[node name]", "[n]", "[entry 1]"})
 	property.Check(t, func(t *rapid.T) {
@@ -254,8 +267,9 @@ func TestRedactions_ApplyIsIdempotent(t *testing.T) {
 	})
 }
 
-// Findings about different entities must keep different fingerprints after redaction.
-func TestRedactions_KeepFingerprintsDistinct(t *testing.T) {
+// All names are replaced with the same placeholder, however much the pattern matches. A comparison
+// must still find that one finding is resolved (acme-one), and that one is new (acme-three).
+func TestRedactions_HideNamesButKeepFingerprintsDistinct(t *testing.T) {
 	findingsAbout := func(entities ...string) *golden.Golden {
 		g := &golden.Golden{Capture: "s", State: &statediff.State{}}
 		for _, entity := range entities {

@@ -10,6 +10,8 @@ import (
 	"restate-lint/internal/lists"
 )
 
+// The golden file of January 1 makes the store expect a capture in the folder of January 2 too.
+// Only the name of that file matters.
 func TestFailedCaptures_FindsEmptyNestedFolderOfASeries(t *testing.T) {
 	const failed = "production/2026-01-02"
 	store, root := golden.Store{Dir: t.TempDir()}, t.TempDir()

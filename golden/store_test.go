@@ -70,6 +70,8 @@ func goldenNamed(name string) *golden.Golden {
 	return g
 }
 
+// A character is percent-encoded if it could hide the file, leave the store, or be rejected by a
+// file system, and so is the percent sign. An empty element of the path becomes %2F.
 func TestRelativePath_EscapesCaptureName(t *testing.T) {
 	for _, test := range []struct{ name, capture, want string }{
 		{"plain", "dump", "dump.golden.json"},
@@ -109,7 +111,7 @@ func TestRelativePath_IsLocalAndUnique(t *testing.T) {
 		if !filepath.IsLocal(pathA) {
 			t.Fatalf("RelativePath(%q) = %q, want a path inside the store", a, pathA)
 		}
-		if (a == b) != (pathA == pathB) {
+		if sameName, samePath := a == b, pathA == pathB; samePath != sameName {
 			t.Fatalf("RelativePath maps %q to %q and %q to %q, want one path for each name", a, pathA, b, pathB)
 		}
 	})
@@ -163,7 +165,9 @@ func TestStoreRead_MissingDirectoryIsMissingGolden(t *testing.T) {
 	}
 }
 
-func TestStoreCompare_DistinguishesUnreadableFromMissing(t *testing.T) {
+// The error has the full path of the file. Problem, which goes into reports, omits the directory of
+// the store.
+func TestStoreCompare_ReportsFileWithMergeConflictAsUnreadable(t *testing.T) {
 	store := golden.Store{Dir: t.TempDir()}
 	path := store.Path("dump")
 	writeFile(t, path, []byte("<<<<<<< HEAD\n"))
@@ -295,15 +299,16 @@ func TestStoreList_FailsIfDirectoryIsAFile(t *testing.T) {
 	}
 }
 
-// An unreadable file can be replaced only if the comparison has a difference to accept.
+// None of these files can be read. One with a merge conflict may be replaced, so the comparison has
+// a Difference to accept. Any other may not be a golden file at all, and must not be overwritten.
 func TestStoreCompare_OffersToReplaceOnlyConflictedGoldens(t *testing.T) {
 	for _, test := range []struct {
 		name, content  string
 		wantDifference bool
 	}{
-		{"merge conflict", "<<<<<<< HEAD\n", true},
-		{"other JSON object", `{"schema_version": 4, "capture": "dump"}`, false},
-		{"JSON array", "[]", false},
+		{name: "merge conflict", content: "<<<<<<< HEAD\n", wantDifference: true},
+		{name: "other JSON object", content: `{"schema_version": 4, "capture": "dump"}`, wantDifference: false},
+		{name: "JSON array", content: "[]", wantDifference: false},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			store := golden.Store{Dir: t.TempDir()}

@@ -23,6 +23,10 @@ func storeOf(t *testing.T, reports ...*Golden) Store {
 	return store
 }
 
+// Accepting everything writes a file for a new finding or fact. It also rewrites the capture's own
+// file if that has another source directory, an old layout or a retired rule. Versions, documents
+// and open segments change in normal operation, and are not a reason to write. Keep, the update
+// that accepts nothing, is never needed.
 func TestUpdate_WritesOnlyForLastingReasons(t *testing.T) {
 	oldLayout := func(g *Golden) { g.hasOldLayout = true }
 	open := openSegments(map[cluster.LogletID]cluster.LSN{1: 1})
@@ -31,13 +35,21 @@ func TestUpdate_WritesOnlyForLastingReasons(t *testing.T) {
 		accepted, current edits
 		isNeeded          bool // whether accepting everything writes a file
 	}{
-		"only the header":       {nil, edits{versions(2, 2), captured("a"), allPartial, open}, false},
-		"source":                {nil, edits{foundIn("a")}, true},
-		"old layout":            {edits{oldLayout}, nil, true},
-		"retired rule":          {edits{hadRetiredRule}, nil, true},
-		"next day":              {edits{monday, oldLayout}, edits{tuesday}, false},
-		"next day, new finding": {edits{monday}, edits{tuesday, warning}, true},
-		"next day, added fact":  {edits{monday}, edits{tuesday, clusterFact("name", "c")}, true},
+		"other versions, documents and open segments": {
+			current: edits{versions(2, 2), captured("a"), allPartial, open}, isNeeded: false,
+		},
+		"another source directory": {current: edits{foundIn("a")}, isNeeded: true},
+		"old layout":               {accepted: edits{oldLayout}, isNeeded: true},
+		"retired rule":             {accepted: edits{hadRetiredRule}, isNeeded: true},
+		"old layout, but in the previous day's file": {
+			accepted: edits{monday, oldLayout}, current: edits{tuesday}, isNeeded: false,
+		},
+		"next day, new finding": {
+			accepted: edits{monday}, current: edits{tuesday, warning}, isNeeded: true,
+		},
+		"next day, added fact": {
+			accepted: edits{monday}, current: edits{tuesday, clusterFact("name", "c")}, isNeeded: true,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := compare(reportWith(test.accepted...), reportWith(test.current...))
@@ -51,7 +63,9 @@ func TestUpdate_WritesOnlyForLastingReasons(t *testing.T) {
 	}
 }
 
-// A capture of Monday is accepted together with one of Tuesday, and becomes its baseline.
+// The captures of Monday and Tuesday are both compared with a file without findings, and accepted
+// together. Monday differs, so its file is written, and becomes the baseline of Tuesday. Tuesday
+// then gets a file only if it differs from Monday or adds a fact.
 func TestApply_ComparesAgainWithNewBaseline(t *testing.T) {
 	const sunday, monday, tuesday = "2026-01-04", "2026-01-05", "2026-01-06"
 	added, available := clusterFact("name", "c"), serviceHealth(statediff.Available)
@@ -59,10 +73,14 @@ func TestApply_ComparesAgainWithNewBaseline(t *testing.T) {
 		monday, tuesday edits
 		writesTuesday   bool
 	}{
-		"same change":   {edits{warning}, edits{warning}, false},
-		"change undone": {edits{warning}, nil, true},
-		"added fact":    {edits{warning}, edits{warning, added}, true},
-		"restart":       {edits{serviceHealth(statediff.Degraded)}, edits{restarting}, false},
+		"same change":   {monday: edits{warning}, tuesday: edits{warning}, writesTuesday: false},
+		"change undone": {monday: edits{warning}, tuesday: nil, writesTuesday: true},
+		"added fact": {
+			monday: edits{warning}, tuesday: edits{warning, added}, writesTuesday: true,
+		},
+		"health during a restart is not a difference": {
+			monday: edits{serviceHealth(statediff.Degraded)}, tuesday: edits{restarting}, writesTuesday: false,
+		},
 	} {
 		for _, baseline := range []string{sunday, monday} {
 			t.Run(name+" with a file of "+baseline, func(t *testing.T) {
@@ -103,13 +121,15 @@ func TestStoreRemove_MissingFileIsNoError(t *testing.T) {
 	}
 }
 
+// Remove deletes a golden file even if it has a merge conflict. If the file at that path has other
+// content, Remove keeps it and returns an error.
 func TestStoreRemove_KeepsForeignFiles(t *testing.T) {
 	for _, test := range []struct {
 		name, content string
 		isKept        bool
 	}{
-		{"golden file with a merge conflict", "<<<<<<< HEAD\n", false},
-		{"foreign file", "notes", true},
+		{name: "golden file with a merge conflict", content: "<<<<<<< HEAD\n", isKept: false},
+		{name: "foreign file", content: "notes", isKept: true},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			store := storeOf(t)
@@ -161,6 +181,8 @@ func TestApply_TakesTransientValueFromNewBaseline(t *testing.T) {
 	}
 }
 
+// Before Apply writes the file of a dated capture, it reads the previous day's file. If that has a
+// merge conflict, Apply writes the new file anyway. If it is not a golden file, Apply fails.
 func TestApply_BypassesOnlyConflictedBaseline(t *testing.T) {
 	for _, test := range []struct {
 		name        string

@@ -28,7 +28,10 @@ func removalReport(t *testing.T, step string) *golden.Golden {
 	return goldenOfPath(t, testpath.Captures("exports/removed-node-1.7.12/"+step))
 }
 
-// The file of each version was written for the capture "4-tombstone", after the removal of N4.
+// There is a file in each version of the format, written for the capture "4-tombstone", after the
+// removal of N4. Each must still match that capture. It differs from a capture before the removal
+// in two findings: that capture has log-server-data-loss in place of nodeset-removed-node.
+// Accepting rewrites a file of an older version in the current format.
 func TestStore_ComparesAndUpgradesEveryVersion(t *testing.T) {
 	const oldestVersion = 3
 	current, beforeRemoval := removalReport(t, "4-tombstone"), removalReport(t, "2-gone")
@@ -59,6 +62,8 @@ func TestStore_ComparesAndUpgradesEveryVersion(t *testing.T) {
 	}
 }
 
+// An old golden file has a finding of a rule that has since been retired. The file still matches
+// its capture, but is reported as outdated, with the rule that took over.
 func TestCompare_RetiredRuleNamesItsSuccessor(t *testing.T) {
 	current := removalReport(t, "4-tombstone")
 	for _, test := range []struct {
@@ -67,9 +72,12 @@ func TestCompare_RetiredRuleNamesItsSuccessor(t *testing.T) {
 		rule, retired string // the test renames rule to retired in the file
 		successor     string
 	}{
-		{"as version 3 wrote it", 3, "removed-too-early", "removed-too-early", "nodeset-removed-node"},
-		{"another retired rule", 3, "removed-too-early", "ghost-node", "node-dead"},
-		{"in version 4", 4, "nodeset-removed-node", "removed-too-early", "nodeset-removed-node"},
+		{name: "as version 3 wrote it",
+			version: 3, rule: "removed-too-early", retired: "removed-too-early", successor: "nodeset-removed-node"},
+		{name: "another retired rule",
+			version: 3, rule: "removed-too-early", retired: "ghost-node", successor: "node-dead"},
+		{name: "in version 4",
+			version: 4, rule: "nodeset-removed-node", retired: "removed-too-early", successor: "nodeset-removed-node"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			file := bytes.ReplaceAll(readVersion(t, test.version), []byte(test.rule), []byte(test.retired))
@@ -88,7 +96,8 @@ func TestCompare_RetiredRuleNamesItsSuccessor(t *testing.T) {
 	}
 }
 
-// rule-ids.txt lists the ids that golden files in use can have. Add to it with each release.
+// rule-ids.txt lists the ids that golden files in use can have. Add to it with each release. Each
+// id is either a rule or retired, never both, and the successors of a retired rule must exist.
 func TestRuleIDs_ExistOrAreRetired(t *testing.T) {
 	list := readFile(t, "testdata/versions/rule-ids.txt")
 	for id := range strings.FieldsSeq(string(list)) {
@@ -128,7 +137,9 @@ func compareAcrossLinters(t *testing.T, acceptedLinter string, change func(*gold
 	return mustCompare(t, throughFile(t, accepted), current)
 }
 
-// Another version of restate-lint can explain other health or findings, but not a change of a node.
+// Health and findings are conclusions of restate-lint, but the state of a node is not. If a
+// conclusion changed, and another or an unknown version wrote the file, LinterChange names the
+// linter as a possible cause. Accepting only one of the two findings does not alter that.
 func TestCompare_NamesLinterOnlyIfConclusionsAndVersionsDiffer(t *testing.T) {
 	for part, isConclusion := range map[string]bool{"nothing": false, "node": false, "health": true, "findings": true} {
 		for _, version := range acceptedLinters {
@@ -147,6 +158,9 @@ func TestCompare_NamesLinterOnlyIfConclusionsAndVersionsDiffer(t *testing.T) {
 	}
 }
 
+// Whichever version of restate-lint wrote the file, accepting everything gives a report with the
+// current version. That alone does not rewrite the file: a node, the health or the findings must
+// have changed.
 func TestApply_WritesCurrentLinterOnlyTogetherWithAChange(t *testing.T) {
 	for part, change := range reportChanges {
 		for _, version := range acceptedLinters {
@@ -160,16 +174,18 @@ func TestApply_WritesCurrentLinterOnlyTogetherWithAChange(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if got, want := written["dump"], part != "nothing"; got != want {
-					t.Errorf("Apply() wrote the file: %t, want %t", got, want)
+				hasChanged := part != "nothing"
+				if got := written[exampleGolden().Capture]; got != hasChanged {
+					t.Errorf("Apply() wrote the file: %t, want %t", got, hasChanged)
 				}
 			})
 		}
 	}
 }
 
-// The file has the settings of each node in the lines of the settings, counts, and a transient
-// note.
+// 5-settings.json was written for this capture in version 5 of the format, which arranged settings
+// differently, and stored counts and a transient note. None of that is a difference, and accepting
+// gives the same file as the capture does today.
 func TestCompare_FullCaptureMatchesFileOfVersion5(t *testing.T) {
 	accepted, err := golden.Decode(readFile(t, "testdata/versions/5-settings.json"))
 	if err != nil {
@@ -201,9 +217,10 @@ func changesOfRemovedNode(d *golden.Difference) (kinds []statediff.ChangeKind) {
 	return kinds
 }
 
-// Version 0.2.0 stored the trimmed segments of a removed node as a note, without a mark. The
-// finding is more severe now, so such a file differs until it is accepted again. The capture has 6
-// such segments.
+// In the capture, 6 trimmed segments reference a removed node. Version 0.2.0 stored them as a note,
+// and did not mark them as trimmed. The finding is more severe now, so such a file differs, with
+// the linter as a possible cause, until it is accepted again. TrimmedSegments recognizes the
+// segments in both the old and the updated file.
 func TestCompare_OldNoteAboutTrimmedSegmentsDiffersOnce(t *testing.T) {
 	current := trimReport(t, "trimmed-once")
 	old := throughFile(t, current)
@@ -232,6 +249,8 @@ func TestCompare_OldNoteAboutTrimmedSegmentsDiffersOnce(t *testing.T) {
 	}
 }
 
+// Segments reference a removed node, which is an error. After one trim, they are still in the chain
+// but no longer needed. The finding is then less severe, which the filter OnlyNew ignores.
 func TestCompare_TrimOfAnErrorIsAnImprovement(t *testing.T) {
 	d := mustCompare(t, throughFile(t, trimReport(t, "before-trim")), trimReport(t, "trimmed-once"))
 	want := []statediff.ChangeKind{statediff.FindingDowngraded}
@@ -244,7 +263,9 @@ func TestCompare_TrimOfAnErrorIsAnImprovement(t *testing.T) {
 	}
 }
 
-// The golden files of clusters without an absent member stay as earlier versions wrote them.
+// The report has a finding about a removed node in trimmed segments, which a file marks with
+// "trimmed segment". Under any other kind of rule, the same finding gets no mark, so that the files
+// of clusters without an absent member stay as earlier versions wrote them.
 func TestEncode_MarksTrimmedSegmentsOnlyForAbsentMembers(t *testing.T) {
 	g := trimReport(t, "trimmed-once")
 	g.Findings[slices.IndexFunc(g.Findings, statediff.Record.IsAboutAbsentMember)].Rule = "segment-under-replicated"
