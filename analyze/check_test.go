@@ -1,7 +1,6 @@
 package analyze
 
 import (
-	"fmt"
 	"slices"
 	"testing"
 
@@ -69,24 +68,26 @@ func ruleReporting(id string, findings ...lint.Finding) *lint.Rule {
 	}}
 }
 
+// The capture is of Restate 1.7.12, and has no partition table. A rule that crashes or lacks input
+// is Incomplete. Lacked always lists the documents that it lacked, and Missing lists them only if
+// the rule is undecided or crashed.
 func TestCheck_ClassifiesRuleResults(t *testing.T) {
-	// The capture is of Restate 1.7.12, and has no partition table.
 	table := []documents.Kind{documents.PartitionTable}
 	finds := func(pass *lint.Pass) { pass.Report(lint.Finding{}) }
-	doubts := func(pass *lint.Pass) { pass.MarkUndecided("why") }
+	cannotDecide := func(pass *lint.Pass) { pass.MarkUndecided("why") }
 	future := cluster.Release{Major: 9}
 	for name, test := range map[string]struct {
 		rule   lint.Rule
 		origin snapshots.Origin
 		want   RuleResult
 	}{
-		"passes":  {want: RuleResult{State: Passed}},
-		"too new": {rule: lint.Rule{Since: future, Run: finds}, want: RuleResult{State: NotApplicable}},
-		"too new, but the model has a fault": {
+		"finds nothing":       {want: RuleResult{State: Passed}},
+		"for a later release": {rule: lint.Rule{Since: future, Run: finds}, want: RuleResult{State: NotApplicable}},
+		"for a later release, but the model has a fault": {
 			rule: lint.Rule{Since: future, WithModel: fixedChecks{ReportFaults: finds}},
 			want: RuleResult{State: Found, UsesModel: true, Findings: 1},
 		},
-		"marks a document": {
+		"marks a document as missing": {
 			rule: lint.Rule{Run: func(pass *lint.Pass) { pass.MarkMissing(documents.PartitionTable) }},
 			want: RuleResult{State: Undecided, Incomplete: true, Lacked: table, Missing: table},
 		},
@@ -102,19 +103,19 @@ func TestCheck_ClassifiesRuleResults(t *testing.T) {
 			rule: lint.Rule{Requires: table, RunPartial: func(*lint.Pass) { panic("bug") }},
 			want: RuleResult{State: Crashed, Incomplete: true, Crash: "bug", Lacked: table, Missing: table},
 		},
-		"doubts without a document": {
-			rule: lint.Rule{Requires: table, RunPartial: doubts},
+		"cannot decide without a document": {
+			rule: lint.Rule{Requires: table, RunPartial: cannotDecide},
 			want: RuleResult{State: Undecided, Incomplete: true, Reason: "why", Lacked: table, Missing: table},
 		},
-		"no response": {
+		"no node responded": {
 			origin: snapshots.Origin{NoNodeResponded: true},
 			want:   RuleResult{State: Undecided, Incomplete: true, Reason: "no node responded"},
 		},
-		"doubts settings": {
-			rule: lint.Rule{Run: doubts}, origin: snapshots.Origin{HasOnlySettings: true},
+		"cannot decide on a capture of only settings": {
+			rule: lint.Rule{Run: cannotDecide}, origin: snapshots.Origin{HasOnlySettings: true},
 			want: RuleResult{State: Undecided, Incomplete: true, Reason: "why"},
 		},
-		"needs more than settings": {
+		"needs a document, but the capture has only settings": {
 			rule: lint.Rule{Requires: table}, origin: snapshots.Origin{HasOnlySettings: true},
 			want: RuleResult{State: NotApplicable, Incomplete: true, Lacked: table},
 		},
@@ -129,7 +130,9 @@ func TestCheck_ClassifiesRuleResults(t *testing.T) {
 	}
 }
 
-// An unknown value is one that a later release of Restate may have added, such as a new state.
+// An unknown value is one that a later release of Restate may have added, such as a new state. It
+// leaves the capture unchecked if a rule uses the model or is undecided, or if the value did not
+// even parse. Missing log metadata leaves the capture unchecked whichever rules run.
 func TestCheck_UnknownValueCountsOnlyIfRulesMayDependOnIt(t *testing.T) {
 	unparsed := func(s *snapshots.Snapshot) { s.UnknownValues = []snapshots.UnknownValue{{IsUnparsed: true}} }
 	doubts := func(pass *lint.Pass) { pass.MarkUndecided("why") }
@@ -138,11 +141,11 @@ func TestCheck_UnknownValueCountsOnlyIfRulesMayDependOnIt(t *testing.T) {
 		rule lint.Rule
 		want outcome.State
 	}{
-		"independent rule": {withUnknownValue, lint.Rule{}, outcome.Passed},
-		"model":            {withUnknownValue, lint.Rule{WithModel: fixedChecks{}}, outcome.NotChecked},
-		"undecided rule":   {withUnknownValue, lint.Rule{Run: doubts}, outcome.NotChecked},
-		"unparsed value":   {unparsed, lint.Rule{}, outcome.NotChecked},
-		"another cause":    {withoutLogs, lint.Rule{}, outcome.NotChecked},
+		"independent rule":         {withUnknownValue, lint.Rule{}, outcome.Passed},
+		"rule that uses the model": {withUnknownValue, lint.Rule{WithModel: fixedChecks{}}, outcome.NotChecked},
+		"undecided rule":           {withUnknownValue, lint.Rule{Run: doubts}, outcome.NotChecked},
+		"unparsed value":           {unparsed, lint.Rule{}, outcome.NotChecked},
+		"missing log metadata":     {withoutLogs, lint.Rule{}, outcome.NotChecked},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := runRules(exportWith(t, test.edit), Options{}, validRule(test.rule)).Outcome
@@ -153,20 +156,26 @@ func TestCheck_UnknownValueCountsOnlyIfRulesMayDependOnIt(t *testing.T) {
 	}
 }
 
-// All three rules report warnings. The settings make "effect" an error, which raises its causes
+// All three rules report warnings. In the model of runRules, both findings of the rule "cause"
+// explain that of the rule "effect". The settings make "effect" an error, which raises its causes
 // too.
 func TestCheck_AppliesSettingsAndLinksCauses(t *testing.T) {
 	options := Options{Settings: map[string]lint.Settings{"effect": {Severity: lint.Error}}}
 	result := runRules(exportWith(t), options, ruleReporting("effect", lint.Finding{}),
 		ruleReporting("cause", lint.Finding{}, lint.Finding{}), ruleReporting("another", lint.Finding{}))
-	got := lists.Map(result.Findings, func(f lint.Finding) string {
-		return fmt.Sprintf("%v %s %v", f.Severity, f.Fingerprint, f.CausedBy)
+	type finding struct {
+		Severity    lint.Severity
+		Fingerprint string
+		CausedBy    []string
+	}
+	got := lists.Map(result.Findings, func(f lint.Finding) finding {
+		return finding{f.Severity, f.Fingerprint, f.CausedBy}
 	})
-	want := []string{
-		"error cause@cluster []",
-		"error cause@cluster#2 []",
-		"error effect@cluster [cause@cluster cause@cluster#2]",
-		"warning another@cluster []",
+	want := []finding{
+		{Severity: lint.Error, Fingerprint: "cause@cluster"},
+		{Severity: lint.Error, Fingerprint: "cause@cluster#2"},
+		{Severity: lint.Error, Fingerprint: "effect@cluster", CausedBy: []string{"cause@cluster", "cause@cluster#2"}},
+		{Severity: lint.Warning, Fingerprint: "another@cluster"},
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("Check().Findings mismatch (-want +got):\n%s", diff)
@@ -180,37 +189,72 @@ func TestCheck_AppliesSettingsAndLinksCauses(t *testing.T) {
 	}
 }
 
+// A cause becomes at least as severe as its direct and indirect effects. A suppressed finding is
+// not raised, and does not raise its cause.
 func TestRaiseSeverities_FollowsChainsOfUnsuppressedFindings(t *testing.T) {
+	suppressed := &lint.Suppression{}
 	for _, test := range []struct {
-		name     string
-		findings []string      // "x < y" means that y causes x, and "-" marks a suppressed finding
-		want     lint.Severity // of the root cause, a@1
+		name        string
+		findings    []lint.Finding
+		wantOfCause lint.Severity
 	}{
-		{"effect of an effect", []string{"note a@1", "note b@1 < a@1", "error c@1 < b@1"}, lint.Error},
-		{"less severe effect", []string{"error a@1", "note b@1 < a@1"}, lint.Error},
-		{"suppressed cause", []string{"-note a@1", "error b@1 < a@1"}, lint.Note},
-		{"suppressed effect", []string{"note a@1", "-error b@1 < a@1"}, lint.Note},
+		{
+			name: "effect of an effect",
+			findings: []lint.Finding{
+				{Severity: lint.Note, Fingerprint: "cause"},
+				{Severity: lint.Note, Fingerprint: "effect", CausedBy: []string{"cause"}},
+				{Severity: lint.Error, Fingerprint: "indirect-effect", CausedBy: []string{"effect"}},
+			},
+			wantOfCause: lint.Error,
+		},
+		{
+			name: "less severe effect",
+			findings: []lint.Finding{
+				{Severity: lint.Error, Fingerprint: "cause"},
+				{Severity: lint.Note, Fingerprint: "effect", CausedBy: []string{"cause"}},
+			},
+			wantOfCause: lint.Error,
+		},
+		{
+			name: "suppressed cause",
+			findings: []lint.Finding{
+				{Severity: lint.Note, Fingerprint: "cause", Suppressed: suppressed},
+				{Severity: lint.Error, Fingerprint: "effect", CausedBy: []string{"cause"}},
+			},
+			wantOfCause: lint.Note,
+		},
+		{
+			name: "suppressed effect",
+			findings: []lint.Finding{
+				{Severity: lint.Note, Fingerprint: "cause"},
+				{Severity: lint.Error, Fingerprint: "effect", CausedBy: []string{"cause"}, Suppressed: suppressed},
+			},
+			wantOfCause: lint.Note,
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			result := parseFindings(t, test.findings...)
+			result := resultWith(test.findings)
 			result.raiseSeverities()
-			cause := slices.IndexFunc(result.Findings, func(f lint.Finding) bool { return f.Rule == "a" })
-			if got := result.Findings[cause].Severity; got != test.want {
-				t.Errorf("after raiseSeverities, the cause has the severity %v, want %v", got, test.want)
+			cause := slices.IndexFunc(result.Findings, func(f lint.Finding) bool { return f.Fingerprint == "cause" })
+			if got := result.Findings[cause].Severity; got != test.wantOfCause {
+				t.Errorf("after raiseSeverities, the cause has the severity %v, want %v", got, test.wantOfCause)
 			}
 		})
 	}
 }
 
 func TestCompareFindings_OrdersByMemberOrFirstElement(t *testing.T) {
-	ofLog := func(log cluster.LogID) lint.Set { return lint.NewSet(lint.SegmentUnit, lint.Range{Log: log}) }
+	segmentOfLog := func(log cluster.LogID) lint.Set { return lint.NewSet(lint.SegmentUnit, lint.Range{Log: log}) }
 	ascending := []*lint.Finding{
+		// Findings about the whole cluster come first. The observed value breaks their tie.
 		{Observed: "a"},
 		{Observed: "b"},
-		{Subject: lint.Subject{Node: new(cluster.NodeID(1))}, Affected: ofLog(9)},
-		{Subject: lint.Subject{Node: new(cluster.NodeID(2))}, Affected: ofLog(8)},
-		{Affected: ofLog(1)},
-		{Affected: ofLog(2)},
+		// Findings about a nodeset member are ordered by that node, whichever segments they affect.
+		{Subject: lint.Subject{Node: new(cluster.NodeID(1))}, Affected: segmentOfLog(9)},
+		{Subject: lint.Subject{Node: new(cluster.NodeID(2))}, Affected: segmentOfLog(8)},
+		// Other findings are ordered by their first segment.
+		{Affected: segmentOfLog(1)},
+		{Affected: segmentOfLog(2)},
 	}
 	for i, next := range ascending[1:] {
 		if got := compareFindings(ascending[i], next); got >= 0 {
@@ -219,7 +263,8 @@ func TestCompareFindings_OrdersByMemberOrFirstElement(t *testing.T) {
 	}
 }
 
-// Fingerprints are numbered in the order without settings, in which the error "b" precedes "a".
+// Without settings, the error "b" precedes the warning "a", so the fingerprint of "a" ends in "#2".
+// The settings make both notes. Then "a" comes first by its title, but keeps that fingerprint.
 func TestCheck_SettingsChangeOrderButNotFingerprints(t *testing.T) {
 	rule := ruleReporting("rule", lint.Finding{Title: "a"}, lint.Finding{Title: "b", Severity: lint.Error})
 	options := Options{Settings: map[string]lint.Settings{"rule": {Severity: lint.Note}}}
@@ -232,6 +277,7 @@ func TestCheck_SettingsChangeOrderButNotFingerprints(t *testing.T) {
 	}
 }
 
+// The rule reports a warning about partition 1 and an error about partition 2, which Check merges.
 func TestCheck_MergedFindingHasDetailsOfMostSevereMember(t *testing.T) {
 	severe := aboutPartition(2)
 	severe.Severity = lint.Error
@@ -253,7 +299,8 @@ func TestChecker_SharesNoMemoryWithItsCaller(t *testing.T) {
 	}
 }
 
-// A cluster without deployments has no schema registry in its metadata store.
+// A cluster without deployments has no schema registry in its metadata store. A rule that requires
+// the registry is then not applicable, but other rules are.
 func TestIsApplicable_MissingSchemaConcernsOnlyItsRules(t *testing.T) {
 	snapshot := exportWith(t, withGap(documents.Gap{Kind: documents.SchemaRegistry, KeyNotFound: true}))
 	for kind, want := range map[documents.Kind]bool{documents.SchemaRegistry: false, documents.NodesConfig: true} {
@@ -282,7 +329,7 @@ func TestCheck_ResolvesPositionsUnlessDeferred(t *testing.T) {
 	for _, test := range []struct {
 		name     string
 		options  Options
-		wantLine int64
+		wantLine int64 // 0 if the position is not resolved
 	}{
 		{"by default", Options{}, 2},
 		{"deferred", Options{DeferPositions: true}, 0},

@@ -1,7 +1,6 @@
 package analyze
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 	"testing"
@@ -79,8 +78,10 @@ func withPasted(nodeset ...cluster.NodeID) edit {
 // isChecked is the cause in the outcome of a capture that can be checked.
 const isChecked outcome.Cause = ""
 
-// The capture has the nodes configuration and the log metadata. Rows are grouped by the wanted
-// cause.
+// Each row edits a capture that has the nodes configuration and the log metadata. Damaged or
+// ambiguous input is Unreadable, and a document that may omit nodes or logs is a FailedExport. A
+// defect that can hide neither a node nor a nodeset leaves the capture checked. Rows are grouped by
+// the wanted cause, which is the same for WhyClusterUnchecked.
 func TestWhyUnchecked_ClassifiesDefectsOfBothDocuments(t *testing.T) {
 	duplicateKey := func(kind documents.Kind) []snapshots.Anomaly {
 		return []snapshots.Anomaly{{
@@ -89,8 +90,10 @@ func TestWhyUnchecked_ClassifiesDefectsOfBothDocuments(t *testing.T) {
 	}
 	for want, edits := range map[outcome.Cause]map[string]edit{
 		isChecked: {
-			"optional document": withGap(documents.Gap{Kind: documents.PartitionTable}),
-			"unrelated key":     func(s *snapshots.Snapshot) { s.Anomalies = duplicateKey(documents.PartitionTable) },
+			"no partition table": withGap(documents.Gap{Kind: documents.PartitionTable}),
+			"duplicate key in the partition table": func(s *snapshots.Snapshot) {
+				s.Anomalies = duplicateKey(documents.PartitionTable)
+			},
 			"rounded number": func(s *snapshots.Snapshot) {
 				s.Anomalies = duplicateKey(documents.NodesConfig)
 				s.Anomalies[0].Kind = text.RoundedNumber
@@ -101,23 +104,25 @@ func TestWhyUnchecked_ClassifiesDefectsOfBothDocuments(t *testing.T) {
 			},
 		},
 		outcome.Unreadable: {
-			"damaged file":  withGap(documents.Gap{Damaged: true}),
-			"second status": withOrigin(snapshots.Origin{HasStatusConflict: true}),
-			"duplicate id":  func(s *snapshots.Snapshot) { s.Nodes.HasDuplicateIDs = true },
-			"duplicate key": func(s *snapshots.Snapshot) { s.Anomalies = duplicateKey(documents.NodesConfig) },
-			"empty chain":   func(s *snapshots.Snapshot) { s.Logs.Get(0).Segments = nil },
+			"damaged file":            withGap(documents.Gap{Damaged: true}),
+			"conflicting node status": withOrigin(snapshots.Origin{HasStatusConflict: true}),
+			"duplicate node id":       func(s *snapshots.Snapshot) { s.Nodes.HasDuplicateIDs = true },
+			"duplicate key in the nodes": func(s *snapshots.Snapshot) {
+				s.Anomalies = duplicateKey(documents.NodesConfig)
+			},
+			"log without segments": func(s *snapshots.Snapshot) { s.Logs.Get(0).Segments = nil },
 			"duplicate key in a log": func(s *snapshots.Snapshot) {
 				s.Logs.Get(0).Anomalies = duplicateKey(documents.BifrostConfig)
 			},
-			"differing copy": func(s *snapshots.Snapshot) {
+			"two differing copies of the nodes": func(s *snapshots.Snapshot) {
 				other := &documents.Document{Kind: documents.NodesConfig}
 				s.Duplicates = []snapshots.DuplicateDocument{{Discarded: other}}
 			},
 		},
 		outcome.FailedExport: {
-			"some nodes": func(s *snapshots.Snapshot) { s.Nodes.Document.Complete = false },
-			"some logs":  func(s *snapshots.Snapshot) { s.Logs.Document.Complete = false },
-			"no log":     func(s *snapshots.Snapshot) { s.Logs = new(snapshots.Logs) },
+			"incomplete list of nodes": func(s *snapshots.Snapshot) { s.Nodes.Document.Complete = false },
+			"incomplete list of logs":  func(s *snapshots.Snapshot) { s.Logs.Document.Complete = false },
+			"empty list of logs":       func(s *snapshots.Snapshot) { s.Logs = new(snapshots.Logs) },
 		},
 		outcome.NotUnderstood: {"unknown value": withUnknownValue},
 	} {
@@ -135,49 +140,92 @@ func TestWhyUnchecked_ClassifiesDefectsOfBothDocuments(t *testing.T) {
 	}
 }
 
-// Rows are grouped by the wanted cause. withPasted adds output of restatectl: the given nodeset,
-// and a table of nodes that lists only N1.
-func TestWhyUnchecked_ClassifiesMissingLogMetadata(t *testing.T) {
-	settings := snapshots.Origin{HasOnlySettings: true, OtherKinds: []documents.Kind{documents.ServerConfigs}}
-	for want, cases := range map[outcome.Cause]map[string][]edit{
-		isChecked: {"pasted nodeset": {withPasted(1)}, "settings": {withoutNodes, withOrigin(settings)}},
+// Each capture lacks the log metadata. That is a failed export if the capture shows an attempt to
+// get the nodes or the logs, and otherwise a partial export. WhyClusterUnchecked gives the same
+// cause.
+func TestWhyUnchecked_DistinguishesFailedFromPartialExport(t *testing.T) {
+	type gap = documents.Gap
+	for want, edits := range map[outcome.Cause]map[string]edit{
 		outcome.PartialExport: {
-			"not requested":         nil,
-			"another null key":      {withGap(documents.Gap{Source: "a", Kind: documents.RuleBook, KeyNotFound: true})},
-			"no file":               {withGap(documents.Gap{Kind: documents.BifrostConfig})},
-			"unrelated file":        {withGap(documents.Gap{Source: "a"})},
-			"first member unlisted": {withoutNodes, withPasted(9, 1)},
-			"last member unlisted":  {withoutNodes, withPasted(1, 9)},
-			"segments omitted":      {withPasted(1), func(s *snapshots.Snapshot) { s.Partial.LacksNodesets = true }},
-			"nodes down":            {withPasted(1), withOrigin(snapshots.Origin{ShowsNodesDown: true})},
+			"logs not requested":       func(*snapshots.Snapshot) {},
+			"another document is null": withGap(gap{Source: "file", Kind: documents.RuleBook, KeyNotFound: true}),
+			"no file for the logs":     withGap(gap{Kind: documents.BifrostConfig}),
+			"unrelated file":           withGap(gap{Source: "file"}),
 		},
 		outcome.FailedExport: {
-			"placeholder":       {withGap(documents.Gap{IsPlaceholder: true})},
-			"null file":         {withGap(documents.Gap{Source: "a", KeyNotFound: true})},
-			"file of the logs":  {withGap(documents.Gap{Source: "a", Kind: documents.BifrostConfig})},
-			"file of the nodes": {withGap(documents.Gap{Source: "a", Kind: documents.NodesConfig})},
-			"capture script":    {withOrigin(snapshots.Origin{HasCaptureRecord: true})},
-			"no response":       {withOrigin(snapshots.Origin{NoNodeResponded: true})},
+			"node returned a placeholder":   withGap(gap{IsPlaceholder: true}),
+			"file of unknown kind is null":  withGap(gap{Source: "file", KeyNotFound: true}),
+			"logs file without a document":  withGap(gap{Source: "file", Kind: documents.BifrostConfig}),
+			"nodes file without a document": withGap(gap{Source: "file", Kind: documents.NodesConfig}),
+			"capture script ran":            withOrigin(snapshots.Origin{HasCaptureRecord: true}),
+			"no node responded":             withOrigin(snapshots.Origin{NoNodeResponded: true}),
 		},
-		outcome.NoServer:      {"manifest": {withOrigin(snapshots.Origin{HasOnlySettings: true})}},
-		outcome.NotUnderstood: {"unknown value": {withPasted(1), withUnknownValue}},
 	} {
-		for name, edits := range cases {
+		for name, change := range edits {
 			t.Run(name, func(t *testing.T) {
-				snapshot := exportWith(t, append(edits, withoutLogs)...)
+				snapshot := exportWith(t, change, withoutLogs)
 				if got := WhyUnchecked(snapshot); got.Outcome().Cause != want {
 					t.Errorf("WhyUnchecked() = %+v, want the cause %q", got, want)
 				}
-				// Nothing stands in for a document in a question about the whole cluster.
-				wantForCluster := cmp.Or(want, outcome.PartialExport)
-				if got := WhyClusterUnchecked(snapshot); got.Outcome().Cause != wantForCluster {
-					t.Errorf("WhyClusterUnchecked() = %+v, want the cause %q", got, wantForCluster)
+				if got := WhyClusterUnchecked(snapshot); got.Outcome().Cause != want {
+					t.Errorf("WhyClusterUnchecked() = %+v, want the cause %q", got, want)
 				}
 			})
 		}
 	}
 }
 
+// A nodeset pasted from the output of restatectl, or the settings of a server, can be checked
+// without the log metadata. For a question about the whole cluster, they are a partial export.
+func TestWhyUnchecked_AcceptsPastedNodesetOrSettingsExceptForWholeCluster(t *testing.T) {
+	settings := snapshots.Origin{HasOnlySettings: true, OtherKinds: []documents.Kind{documents.ServerConfigs}}
+	for name, snapshot := range map[string]*snapshots.Snapshot{
+		"pasted nodeset of the registered N1": exportWith(t, withPasted(1), withoutLogs),
+		"settings of a server":                exportWith(t, withoutNodes, withOrigin(settings), withoutLogs),
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got := WhyUnchecked(snapshot); got != nil {
+				t.Errorf("WhyUnchecked() = %+v, want nil", got)
+			}
+			if got := WhyClusterUnchecked(snapshot); got.Outcome().Cause != outcome.PartialExport {
+				t.Errorf("WhyClusterUnchecked() = %+v, want the cause %q", got, outcome.PartialExport)
+			}
+		})
+	}
+}
+
+// Each capture has pasted output or settings in place of the log metadata, with one defect that
+// prevents the check. WhyClusterUnchecked gives the same cause. withPasted adds the given nodeset,
+// and a table of nodes that lists only N1.
+func TestWhyUnchecked_RejectsInsufficientPastedOutputOrSettings(t *testing.T) {
+	omitSegments := func(s *snapshots.Snapshot) { s.Partial.LacksNodesets = true }
+	nodesDown := withOrigin(snapshots.Origin{ShowsNodesDown: true})
+	for _, test := range []struct {
+		name  string
+		edits []edit
+		want  outcome.Cause
+	}{
+		{"first member is not in the table", []edit{withoutNodes, withPasted(9, 1)}, outcome.PartialExport},
+		{"last member is not in the table", []edit{withoutNodes, withPasted(1, 9)}, outcome.PartialExport},
+		{"output omits segments", []edit{withPasted(1), omitSegments}, outcome.PartialExport},
+		{"output shows nodes that are down", []edit{withPasted(1), nodesDown}, outcome.PartialExport},
+		{"unknown value", []edit{withPasted(1), withUnknownValue}, outcome.NotUnderstood},
+		{"settings without a server", []edit{withOrigin(snapshots.Origin{HasOnlySettings: true})}, outcome.NoServer},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			snapshot := exportWith(t, append(test.edits, withoutLogs)...)
+			if got := WhyUnchecked(snapshot); got.Outcome().Cause != test.want {
+				t.Errorf("WhyUnchecked() = %+v, want the cause %q", got, test.want)
+			}
+			if got := WhyClusterUnchecked(snapshot); got.Outcome().Cause != test.want {
+				t.Errorf("WhyClusterUnchecked() = %+v, want the cause %q", got, test.want)
+			}
+		})
+	}
+}
+
+// The export of the nodes failed. A table of nodes pasted from the output of restatectl is enough
+// to check the nodesets, but not to answer a question about the whole cluster.
 func TestWhyUnchecked_PastedNodesStandInForFailedExport(t *testing.T) {
 	// A node that has not loaded a document responds with a placeholder.
 	placeholder := documents.Gap{Source: "a", Kind: documents.NodesConfig, IsPlaceholder: true}
@@ -196,48 +244,71 @@ func TestWhyUnchecked_PastedNodesStandInForFailedExport(t *testing.T) {
 	}
 }
 
-// Only a manual export gets advice on what to export next. withPasted adds output of restatectl:
-// the given nodeset, and a table of nodes that lists only N1.
+// The coverage of a partial export states which nodesets were checked, and what to export next. If
+// none was checked, it asks only for the documents that no pasted table replaces. If a pasted
+// nodeset was checked, it asks for every absent document. withPasted adds the given nodeset, of
+// which only N1 can be checked.
 func TestNewCoverage_NamesDocumentsToExport(t *testing.T) {
 	const nodes, logs, both = "nodes_config", "bifrost_config", "bifrost_config nodes_config"
-	live := withOrigin(snapshots.Origin{HasLiveState: true})
-	loose := func(s *snapshots.Snapshot) { s.Inputs = []snapshots.Input{{}} }
+	liveState := withOrigin(snapshots.Origin{HasLiveState: true})
+	looseFile := func(s *snapshots.Snapshot) { s.Inputs = []snapshots.Input{{}} }
 	nodesTable := func(s *snapshots.Snapshot) { s.Partial = &snapshots.PartialMetadata{HasAllNodes: true} }
 	for name, test := range map[string]struct {
-		edits    []edit
-		nodesets NodesetCoverage
-		missing  string
+		edits       []edit
+		wantChecked NodesetCoverage
+		wantMissing string
 	}{
-		"both documents":  {},
-		"only nodes":      {[]edit{withoutLogs}, NoNodesets, logs},
-		"only logs":       {[]edit{withoutNodes}, NoNodesets, nodes},
-		"pasted nodes":    {[]edit{withoutNodes, withoutLogs, nodesTable}, NoNodesets, logs},
-		"pasted nodeset":  {[]edit{withoutNodes, withoutLogs, withPasted(9)}, NoNodesets, nodes},
-		"partly verified": {[]edit{withoutNodes, withoutLogs, withPasted(1, 9)}, PastedNodesets, both},
-		"both pasted":     {[]edit{withoutNodes, withoutLogs, withPasted(1)}, PastedNodesets, both},
-		"loose tables":    {[]edit{withoutNodes, withoutLogs, live, loose}, NoNodesets, both},
-		"no export":       {edits: []edit{withoutNodes, withoutLogs}},
-		"live state":      {edits: []edit{withoutLogs, live}},
-		"capture script":  {edits: []edit{withoutLogs, withOrigin(snapshots.Origin{HasCaptureRecord: true})}},
-		"store":           {edits: []edit{withoutLogs, withOrigin(snapshots.Origin{HasStore: true})}},
-		"settings":        {edits: []edit{withoutLogs, withOrigin(snapshots.Origin{HasOnlySettings: true})}},
+		"only nodes":                     {[]edit{withoutLogs}, NoNodesets, logs},
+		"only logs":                      {[]edit{withoutNodes}, NoNodesets, nodes},
+		"pasted table of nodes":          {[]edit{withoutNodes, withoutLogs, nodesTable}, NoNodesets, logs},
+		"pasted nodeset, not checked":    {[]edit{withoutNodes, withoutLogs, withPasted(9)}, NoNodesets, nodes},
+		"pasted nodeset, partly checked": {[]edit{withoutNodes, withoutLogs, withPasted(1, 9)}, PastedNodesets, both},
+		"pasted nodeset, fully checked":  {[]edit{withoutNodes, withoutLogs, withPasted(1)}, PastedNodesets, both},
+		"loose file with live state":     {[]edit{withoutNodes, withoutLogs, liveState, looseFile}, NoNodesets, both},
 	} {
 		t.Run(name, func(t *testing.T) {
 			result := Result{Coverage: newCoverage(exportWith(t, test.edits...))}
-			if got := result.Coverage.Nodesets; got != test.nodesets {
-				t.Errorf("newCoverage().Nodesets = %q, want %q", got, test.nodesets)
+			if got := result.Coverage.Nodesets; got != test.wantChecked {
+				t.Errorf("newCoverage().Nodesets = %q, want %q", got, test.wantChecked)
 			}
 			missing := lists.Map(result.Coverage.Missing, func(e MissingExport) string { return string(e.Kind) })
-			if got := strings.Join(missing, " "); got != test.missing {
-				t.Errorf("newCoverage().Missing = %q, want %q", got, test.missing)
+			if got := strings.Join(missing, " "); got != test.wantMissing {
+				t.Errorf("newCoverage().Missing = %q, want %q", got, test.wantMissing)
 			}
-			if got, want := result.IsPartialExport(), test.missing != ""; got != want {
-				t.Errorf("IsPartialExport() = %t, want %t", got, want)
+			if !result.IsPartialExport() {
+				t.Error("IsPartialExport() = false, want true")
 			}
 		})
 	}
 }
 
+// A partial export is one that the operator made by hand, and that lacks the nodes or the logs.
+func TestNewCoverage_AsksForNothingUnlessExportIsPartial(t *testing.T) {
+	for name, edits := range map[string][]edit{
+		"export of both documents":    nil,
+		"nothing exported":            {withoutNodes, withoutLogs},
+		"directory with live state":   {withoutLogs, withOrigin(snapshots.Origin{HasLiveState: true})},
+		"taken by the capture script": {withoutLogs, withOrigin(snapshots.Origin{HasCaptureRecord: true})},
+		"copy of a store":             {withoutLogs, withOrigin(snapshots.Origin{HasStore: true})},
+		"only settings":               {withoutLogs, withOrigin(snapshots.Origin{HasOnlySettings: true})},
+	} {
+		t.Run(name, func(t *testing.T) {
+			result := Result{Coverage: newCoverage(exportWith(t, edits...))}
+			if got := result.Coverage.Nodesets; got != "" {
+				t.Errorf("newCoverage().Nodesets = %q, want it unset", got)
+			}
+			if got := result.Coverage.Missing; len(got) > 0 {
+				t.Errorf("newCoverage().Missing = %+v, want none", got)
+			}
+			if result.IsPartialExport() {
+				t.Error("IsPartialExport() = true, want false")
+			}
+		})
+	}
+}
+
+// The only input is a loose file without any document. The report suggests file names for a new
+// capture and for an export of the log metadata, and adds "-2" to the name that the input has.
 func TestNewCoverage_SuggestsFilesThatOverwriteNoInput(t *testing.T) {
 	for _, test := range []struct{ input, wantCapture, wantExport string }{
 		{input: "capture.tar", wantCapture: "capture-2.tar", wantExport: "bifrost_config.json"},

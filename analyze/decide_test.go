@@ -7,6 +7,9 @@ import (
 	"restate-lint/analyze/outcome"
 )
 
+// An unsuppressed finding fails the check if it has at least the severity FailOn, by default error.
+// A crashed rule always leaves the capture unchecked, and an undecided rule does so only with
+// RequireComplete.
 func TestDecide_AppliesCriteria(t *testing.T) {
 	for _, test := range []struct {
 		name     string

@@ -11,44 +11,49 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// The finding affects segment 1 of log 0, whose nodeset has N1 and the removed N2. It gets the most
-// precise position that the capture allows, and the nodeset as an example.
+// The finding affects segment 1 of log 0, whose nodeset has N1 and the removed N2. It gets that
+// nodeset as an example, and the most precise position that the capture allows: that of its node in
+// the nodeset, else that of the replication property, else that of the segment.
 func TestCheck_LocatesExampleOfSegment(t *testing.T) {
 	segment := lint.NewSet(lint.SegmentUnit, lint.Range{First: 1, Last: 1})
 	log := exportWith(t).Logs.Get(0)
 	undecodable := func(s *snapshots.Snapshot) { s.Logs.Get(0).Segments[1].Placement = nil }
+	firstMember, secondMember := log.MemberPos(1, 0), log.MemberPos(1, 1)
+	const nodeset = "[N1, N2 (removed)]"
 	for name, test := range map[string]struct {
-		node    *cluster.NodeID // the subject of the finding
-		edits   []edit
-		pos     text.Position
-		nodeset string
+		node        *cluster.NodeID // the subject of the finding
+		edits       []edit
+		wantPos     text.Position
+		wantNodeset string
 	}{
-		"first member":  {new(cluster.NodeID(1)), nil, log.MemberPos(1, 0), "[N1, N2 (removed)]"},
-		"second member": {new(cluster.NodeID(2)), nil, log.MemberPos(1, 1), "[N1, N2 (removed)]"},
-		"no member":     {new(cluster.NodeID(9)), nil, log.ReplicationPos(1), "[N1, N2 (removed)]"},
-		"no node":       {nil, nil, log.ReplicationPos(1), "[N1, N2 (removed)]"},
-		"pasted":        {nil, []edit{withPasted()}, log.MemberPos(1, 0), "[N1, N2 (removed)]"},
-		"undecodable":   {nil, []edit{undecodable}, log.SegmentPos(1), "[]"},
-		"without nodes": {nil, []edit{withoutNodes}, log.SegmentPos(1), "[]"},
-		"without logs":  {nil, []edit{withoutLogs}, text.Position{}, "[]"},
+		"about the first member":  {node: new(cluster.NodeID(1)), wantPos: firstMember, wantNodeset: nodeset},
+		"about the second member": {node: new(cluster.NodeID(2)), wantPos: secondMember, wantNodeset: nodeset},
+		"about another node":      {node: new(cluster.NodeID(9)), wantPos: log.ReplicationPos(1), wantNodeset: nodeset},
+		"about no node":           {wantPos: log.ReplicationPos(1), wantNodeset: nodeset},
+		"undecodable segment":     {edits: []edit{undecodable}, wantPos: log.SegmentPos(1), wantNodeset: "[]"},
+		"without nodes":           {edits: []edit{withoutNodes}, wantPos: log.SegmentPos(1), wantNodeset: "[]"},
+		"without logs":            {edits: []edit{withoutLogs}, wantPos: text.Position{}, wantNodeset: "[]"},
+		// If the capture has pasted tables, the position is always the start of the nodeset.
+		"with pasted tables": {edits: []edit{withPasted()}, wantPos: firstMember, wantNodeset: nodeset},
 	} {
 		t.Run(name, func(t *testing.T) {
 			rule := ruleReporting("rule", lint.Finding{Subject: lint.Subject{Node: test.node}, Affected: segment})
 			finding := runRules(exportWith(t, test.edits...), Options{DeferPositions: true}, rule).Findings[0]
-			test.pos.Source = finding.Pos.Source // each capture has its own
-			if finding.Pos != test.pos {
-				t.Errorf("the finding is at %#v, want %#v", finding.Pos, test.pos)
+			test.wantPos.Source = finding.Pos.Source // each capture has its own
+			if finding.Pos != test.wantPos {
+				t.Errorf("the finding is at %#v, want %#v", finding.Pos, test.wantPos)
 			}
-			if got := finding.Evidence[0].Nodeset.String(); got != test.nodeset {
-				t.Errorf("the example has the nodeset %s, want %s", got, test.nodeset)
+			if got := finding.Evidence[0].Nodeset.String(); got != test.wantNodeset {
+				t.Errorf("the example has the nodeset %s, want %s", got, test.wantNodeset)
 			}
 		})
 	}
 }
 
-// Log 51 is the most severe element that is not suppressed, and the rule gave its own example of
-// it.
-func TestAddExamples_PrefersSevereAndOwnExamples(t *testing.T) {
+// Log 51 is the most severe log that is not suppressed, so the rule's own example of it comes
+// first. Examples of other logs follow, up to MaxExamples, and then the general evidence. After
+// maxFindingsWithExamples findings of a rule, each further finding gets only the first example.
+func TestAddExamples_OrdersAndLimitsExamples(t *testing.T) {
 	findings := make([]*lint.Finding, maxFindingsWithExamples+1)
 	for i := range findings {
 		findings[i] = &lint.Finding{

@@ -7,6 +7,7 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
+// Each call of MarkComplete adds one fact to Of(WholeCluster).
 func TestFactTable_OfKeepsEarlierFacts(t *testing.T) {
 	table := make(FactTable)
 	table.MarkComplete("node")
@@ -16,6 +17,7 @@ func TestFactTable_OfKeepsEarlierFacts(t *testing.T) {
 	}
 }
 
+// Nodes and partitions are numbered, but services are not. Without a number, the id stays 0.
 func TestEntity_OnlyNumberedKindsParseAnID(t *testing.T) {
 	for name, want := range map[string]uint32{"node N4": 4, "partition 4": 4, "service 4": 0, "node four": 0} {
 		t.Run(name, func(t *testing.T) {

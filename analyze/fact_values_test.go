@@ -20,6 +20,7 @@ func TestFactTable_IsCompleteOnlyForMarkedKinds(t *testing.T) {
 	}
 }
 
+// An empty value adds no fact, invalid UTF-8 is replaced, and a counter has both text and number.
 func TestFacts_HaveCanonicalValues(t *testing.T) {
 	facts := make(Facts)
 	facts.AddIfNotEmpty("unknown", "")

@@ -1,6 +1,7 @@
 package analyze
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -10,87 +11,142 @@ import (
 	"restate-lint/internal/lists"
 )
 
-// parseFindings builds a result from lines such as "error node-dead@N3 < first@N1": a severity, a
-// fingerprint and, after "<", the causes. A leading "-" marks a suppressed finding.
-func parseFindings(t *testing.T, lines ...string) *Result {
-	t.Helper()
-	r := &Result{}
-	for _, line := range lines {
-		line, suppressed := strings.CutPrefix(line, "-")
-		line, by, _ := strings.Cut(line, " < ")
-		severity, fingerprint, _ := strings.Cut(line, " ")
-		rule, _, _ := strings.Cut(fingerprint, "@")
-		f := lint.Finding{Rule: rule, Fingerprint: fingerprint, CausedBy: strings.Fields(by)}
-		if err := f.Severity.UnmarshalText([]byte(severity)); err != nil {
-			t.Fatal(err)
-		}
-		if suppressed {
-			f.Suppressed = &lint.Suppression{}
-		}
-		r.Findings = append(r.Findings, f)
+// resultWith returns a result with the findings. It sets the rule of each finding to the part of
+// its fingerprint before any "@".
+func resultWith(findings []lint.Finding) *Result {
+	for i := range findings {
+		findings[i].Rule, _, _ = strings.Cut(findings[i].Fingerprint, "@")
 	}
-	return r
+	return &Result{Findings: findings}
 }
 
-// formatProblem returns the severity of p, its causes and, after "->", its effects.
-func formatProblem(p *Problem) string {
-	words := []string{p.Severity.String()}
-	for _, f := range p.Causes {
-		words = append(words, f.Fingerprint)
+// describeProblem returns the severity of p and the fingerprints of its findings, as in "error:
+// dead@N3 with the effects lag, stall".
+func describeProblem(p *Problem) string {
+	fingerprints := lists.Map(p.Findings(), func(f *lint.Finding) string { return f.Fingerprint })
+	causes, effects := fingerprints[:len(p.Causes)], fingerprints[len(p.Causes):]
+	description := p.Severity.String() + ": " + strings.Join(causes, ", ")
+	if len(effects) > 0 {
+		description += " with the effects " + strings.Join(effects, ", ")
 	}
-	for i, f := range p.Findings()[len(p.Causes):] {
-		if i == 0 {
-			words = append(words, "->")
-		}
-		words = append(words, f.Fingerprint)
-	}
-	return strings.Join(words, " ")
+	return description
 }
 
+// A problem consists of the root causes that one rule reports, and all their effects. A fingerprint
+// is the name of the rule, followed by "@" and a node where the node matters.
 func TestProblems_GroupsEffectsUnderCauses(t *testing.T) {
-	rules := []*lint.Rule{
-		{ID: "log-not-writable", Urgency: lint.Urgency{Topic: lint.TopicOutage}},
-		{ID: "metadata-quorum", Urgency: lint.Urgency{Topic: lint.TopicOutage}},
-		{ID: "nodeset-removed-node", Urgency: lint.Urgency{Topic: lint.TopicData, Priority: 40}},
-	}
+	rules := []*lint.Rule{{ID: "log-not-writable", Urgency: lint.Urgency{Topic: lint.TopicOutage}}}
+	suppressed := &lint.Suppression{}
 	for _, test := range []struct {
 		name     string
-		findings []string // "x < y" means that y causes x, and "-" marks a suppressed finding
-		want     string   // "severity causes -> effects" for each problem
+		findings []lint.Finding
+		want     []string // one for each problem
 	}{
-		{"nothing", nil, ""},
-		{"findings without a cause", []string{"warning b@1", "error a@1", "note a@2"},
-			"error a@1; warning b@1; note a@2"},
-		{"one cause is as severe as its worst effect",
-			[]string{"error log-not-writable@0 < node-dead@3", "warning b@1", "warning node-dead@3"},
-			"error node-dead@3 -> log-not-writable@0; warning b@1"},
-		{"causes of one rule are one problem",
-			[]string{"error x@0 < node-dead@3 node-dead@5", "warning node-dead@3", "warning node-dead@5"},
-			"error node-dead@3 node-dead@5 -> x@0"},
-		{"an effect belongs to each of its causes", []string{"error x@0 < a@1 b@1", "warning a@1", "warning b@1"},
-			"error a@1 -> x@0; error b@1 -> x@0"},
-		{"effects have effects", []string{"warning c@1 < b@1", "warning b@1 < a@1", "warning a@1"},
-			"warning a@1 -> c@1 b@1"},
-		{"the effects of a suppressed cause stay", []string{"warning c@1 < a@1", "warning b@1 < a@1", "-error a@1"},
-			"warning b@1; warning c@1"},
-		{"a suppressed effect hides nothing behind it",
-			[]string{"warning c@1 < b@1", "-warning b@1 < a@1", "warning a@1"}, "warning a@1 -> c@1"},
-		{"a cause that is not in the report", []string{"warning c@1 < b@1"}, "warning c@1"},
-		{"an outage comes first, then node failures",
-			[]string{"error a@1", "error nodeset-removed-node@4", "warning z@1", "error metadata-quorum@c < z@1"},
-			"error z@1 -> metadata-quorum@c; error nodeset-removed-node@4; error a@1"},
+		{name: "no findings"},
+		{
+			name: "unrelated findings stay apart, and so does a note without effects",
+			findings: []lint.Finding{
+				{Severity: lint.Warning, Fingerprint: "lag"},
+				{Severity: lint.Error, Fingerprint: "dead@N1"},
+				{Severity: lint.Note, Fingerprint: "dead@N2"},
+			},
+			want: []string{"error: dead@N1", "warning: lag", "note: dead@N2"},
+		},
+		{
+			name: "a problem is as severe as its worst effect",
+			findings: []lint.Finding{
+				{Severity: lint.Error, Fingerprint: "log-not-writable", CausedBy: []string{"dead@N3"}},
+				{Severity: lint.Warning, Fingerprint: "backlog"},
+				{Severity: lint.Warning, Fingerprint: "dead@N3"},
+			},
+			want: []string{"error: dead@N3 with the effects log-not-writable", "warning: backlog"},
+		},
+		{
+			name: "causes of one rule are one problem",
+			findings: []lint.Finding{
+				{Severity: lint.Error, Fingerprint: "stall", CausedBy: []string{"dead@N3", "dead@N5"}},
+				{Severity: lint.Warning, Fingerprint: "dead@N3"},
+				{Severity: lint.Warning, Fingerprint: "dead@N5"},
+			},
+			want: []string{"error: dead@N3, dead@N5 with the effects stall"},
+		},
+		{
+			name: "an effect belongs to each of its causes",
+			findings: []lint.Finding{
+				{Severity: lint.Error, Fingerprint: "stall", CausedBy: []string{"dead", "lag"}},
+				{Severity: lint.Warning, Fingerprint: "dead"},
+				{Severity: lint.Warning, Fingerprint: "lag"},
+			},
+			want: []string{"error: dead with the effects stall", "error: lag with the effects stall"},
+		},
+		{
+			name: "an indirect effect belongs to the root cause",
+			findings: []lint.Finding{
+				{Severity: lint.Warning, Fingerprint: "stall", CausedBy: []string{"lag"}},
+				{Severity: lint.Warning, Fingerprint: "lag", CausedBy: []string{"dead"}},
+				{Severity: lint.Warning, Fingerprint: "dead"},
+			},
+			want: []string{"warning: dead with the effects stall, lag"},
+		},
+		{
+			name: "the effects of a suppressed cause become problems",
+			findings: []lint.Finding{
+				{Severity: lint.Warning, Fingerprint: "stall", CausedBy: []string{"dead"}},
+				{Severity: lint.Warning, Fingerprint: "lag", CausedBy: []string{"dead"}},
+				{Severity: lint.Error, Fingerprint: "dead", Suppressed: suppressed},
+			},
+			want: []string{"warning: lag", "warning: stall"},
+		},
+		{
+			name: "a suppressed effect does not hide its own effects",
+			findings: []lint.Finding{
+				{Severity: lint.Warning, Fingerprint: "stall", CausedBy: []string{"lag"}},
+				{Severity: lint.Warning, Fingerprint: "lag", CausedBy: []string{"dead"}, Suppressed: suppressed},
+				{Severity: lint.Warning, Fingerprint: "dead"},
+			},
+			want: []string{"warning: dead with the effects stall"},
+		},
+		{
+			name: "an effect whose cause is not in the report becomes a problem",
+			findings: []lint.Finding{
+				{Severity: lint.Warning, Fingerprint: "stall", CausedBy: []string{"lag"}},
+			},
+			want: []string{"warning: stall"},
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			problems := grouper{rules: rules}.problems(parseFindings(t, test.findings...).Findings)
-			if got := strings.Join(lists.Map(problems, formatProblem), "; "); got != test.want {
-				t.Errorf("problems(%q) = %q, want %q", test.findings, got, test.want)
+			problems := grouper{rules: rules}.problems(resultWith(test.findings).Findings)
+			if got := lists.Map(problems, describeProblem); !slices.Equal(got, test.want) {
+				t.Errorf("problems() = %q, want %q", got, test.want)
 			}
 		})
 	}
 }
 
+func TestProblems_OrdersOutageFirstAndThenByPriority(t *testing.T) {
+	rules := []*lint.Rule{
+		{ID: "outage", Urgency: lint.Urgency{Topic: lint.TopicOutage}},
+		{ID: "high-priority", Urgency: lint.Urgency{Topic: lint.TopicData, Priority: 40}},
+	}
+	result := resultWith([]lint.Finding{
+		{Severity: lint.Error, Fingerprint: "default-priority"},
+		{Severity: lint.Error, Fingerprint: "high-priority"},
+		{Severity: lint.Warning, Fingerprint: "root-cause"},
+		{Severity: lint.Error, Fingerprint: "outage", CausedBy: []string{"root-cause"}},
+	})
+	got := lists.Map(grouper{rules: rules}.problems(result.Findings), describeProblem)
+	want := []string{"error: root-cause with the effects outage", "error: high-priority", "error: default-priority"}
+	if !slices.Equal(got, want) {
+		t.Errorf("problems() = %q, want %q", got, want)
+	}
+}
+
+// The cause of an error is a warning for log 0 and a note for log 1. Only log 0 becomes an error.
 func TestRaiseSeverities_RaisesOnlyMostSevereRangesOfCause(t *testing.T) {
-	r := parseFindings(t, "warning cause@logs", "error effect@cluster < cause@logs")
+	r := resultWith([]lint.Finding{
+		{Severity: lint.Warning, Fingerprint: "cause@logs"},
+		{Severity: lint.Error, Fingerprint: "effect@cluster", CausedBy: []string{"cause@logs"}},
+	})
 	r.Findings[0].SetAffected(lint.NewSet(lint.LogUnit,
 		lint.Range{Severity: lint.Warning}, lint.Range{First: 1, Last: 1, Severity: lint.Note}))
 	r.raiseSeverities()

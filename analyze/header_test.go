@@ -14,6 +14,8 @@ import (
 	"restate-lint/snapshots/text"
 )
 
+// NewHeader and Check describe a capture in the same way: its time in UTC and whole seconds, the
+// number of all nodes including the removed and unreadable ones, and each release once.
 func TestNewHeader_DescribesCaptureLikeResult(t *testing.T) {
 	snapshot := exportWith(t) // the cluster "c": one log, N1 named "first" on Restate 1.7.12, N2 removed
 	snapshot.Name = "capture"
@@ -72,7 +74,7 @@ func TestListGaps_SortsByKindAndSource(t *testing.T) {
 		{Key: "a", Source: "z", Damaged: true},
 		{Key: "a", Source: "y", Cause: documents.Unsupported},
 	}})
-	want := []ListedGap{
+	want := []ListedGap{ // Key becomes Kind, and KeyNotFound becomes Null
 		{Kind: "a", Source: "y", Cause: documents.Unsupported},
 		{Kind: "a", Source: "z", Damaged: true},
 		{Kind: "b", Source: "x", Null: true, Reason: "null"},

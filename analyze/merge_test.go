@@ -9,6 +9,8 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
+// Three logs are sealed. Logs 0 and 2 have the same cause, and become one finding with a title in
+// the plural and an example of each. Log 1 has no cause, and keeps its own finding and title.
 func TestMergeFindings_MergesOnlyLogsWithSameCauses(t *testing.T) {
 	cause := &lint.Finding{Rule: "cause"}
 	origins := make(map[*lint.Finding]origin)

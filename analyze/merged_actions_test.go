@@ -34,10 +34,21 @@ func aboutPartition(id cluster.PartitionID, list ...actions.Action) lint.Finding
 	return lint.Finding{Subject: lint.Subject{Partition: &id}, Actions: list}
 }
 
+// The findings about partitions 0 and 1 merge if they are otherwise alike. Each row changes one
+// property of the second finding, which must prevent that.
 func TestMergeFindings_KeepsDifferentFindingsApart(t *testing.T) {
+	countAfterMerging := func(change func(*lint.Finding)) int {
+		first, second := new(aboutPartition(0, actions.Action{})), new(aboutPartition(1, actions.Action{}))
+		change(second)
+		origins := map[*lint.Finding]origin{first: {plural: "are bad"}, second: {plural: "are bad"}}
+		merged, _ := mergeFindings([]*lint.Finding{first, second}, origins, nil)
+		return len(merged)
+	}
+	if got := countAfterMerging(func(*lint.Finding) {}); got != 1 {
+		t.Errorf("mergeFindings(unchanged findings) returns %d findings, want 1", got)
+	}
 	words := message.New("words")
 	for name, change := range map[string]func(*lint.Finding){
-		"nothing":     func(*lint.Finding) {},
 		"rule":        func(f *lint.Finding) { f.Rule = "other" },
 		"fault":       func(f *lint.Finding) { f.Fault.Kind = "other" },
 		"unit":        func(f *lint.Finding) { f.Subject = lint.Subject{Log: new(cluster.LogID)} },
@@ -50,12 +61,8 @@ func TestMergeFindings_KeepsDifferentFindingsApart(t *testing.T) {
 		"warning":     func(f *lint.Finding) { f.Actions[0].Warning = words },
 	} {
 		t.Run(name+" differs", func(t *testing.T) {
-			a, b := new(aboutPartition(0, actions.Action{})), new(aboutPartition(1, actions.Action{}))
-			change(b)
-			origins := map[*lint.Finding]origin{a: {plural: "are bad"}, b: {plural: "are bad"}}
-			merged, _ := mergeFindings([]*lint.Finding{a, b}, origins, nil)
-			if got, want := len(merged) == 1, name == "nothing"; got != want {
-				t.Errorf("mergeFindings() merges the two findings: %t, want %t", got, want)
+			if got := countAfterMerging(change); got != 2 {
+				t.Errorf("mergeFindings() returns %d findings, want both", got)
 			}
 		})
 	}
@@ -71,6 +78,8 @@ func TestMergeFindings_KeepsCauseApartFromItsPeers(t *testing.T) {
 	}
 }
 
+// A member is one of the findings that are merged. Its subject, observed value, position and
+// nodeset become one piece of evidence, which follows the general evidence.
 func TestMerge_TurnsMemberIntoExample(t *testing.T) {
 	member := aboutPartition(1)
 	member.Observed = "seen"
@@ -87,8 +96,9 @@ func TestMerge_TurnsMemberIntoExample(t *testing.T) {
 	}
 }
 
-// The planner combines actions of the catalog across partitions, but not those with their own
-// wording.
+// A merged finding keeps the predefined actions of both partitions, because the planner combines
+// them later. Of actions with their own wording it keeps only the first, and asks the operator to
+// repeat it if the second differs.
 func TestMerge_AsksToRepeatWordedActions(t *testing.T) {
 	unpin := func(id cluster.PartitionID) actions.Action { return actions.UnpinLeader.For(message.Partitions(id)) }
 	do := func(id int) actions.Action { return actions.Action{Do: message.New("Fix {}.", id)} }
@@ -113,14 +123,17 @@ func TestMerge_AsksToRepeatWordedActions(t *testing.T) {
 	}
 }
 
-// Partition 0 and log 0 are suppressed, so only the actions for partition 1 and log 1 remain.
+// Partition 0 and log 0 are suppressed, so only the general action and those for partition 1 and
+// log 1 remain. That holds for a finding that is merged from one for each partition, and for a
+// single finding about segments of both logs.
 func TestSuppress_DropsActionsOfSuppressedElements(t *testing.T) {
 	unpin := func(ids ...cluster.PartitionID) actions.Action {
 		return actions.UnpinLeader.For(message.Partitions(ids...))
 	}
 	trim := func(ids ...cluster.LogID) actions.Action { return actions.TrimLogs.For(message.Logs(ids...)) }
-	general, other := actions.Inspect.Described("Read {}.", "this"), actions.Inspect.Described("Read {}.", "that")
-	suppressZero := Options{Suppress: func(f *lint.Finding) *lint.Suppression {
+	general := actions.Inspect.Described("Read {}.", "this")
+	onlyOfPartition0 := actions.Inspect.Described("Read {}.", "that")
+	suppressPartitionAndLog0 := Options{Suppress: func(f *lint.Finding) *lint.Suppression {
 		f.Suppress(func(subject lint.Subject) *lint.Suppression {
 			if _, element := subject.Element(); element == (lint.Range{Log: 0, First: 0, Last: 0}) {
 				return &lint.Suppression{}
@@ -131,14 +144,16 @@ func TestSuppress_DropsActionsOfSuppressedElements(t *testing.T) {
 	}}
 	want := actions.List{general, unpin(1), trim(1)}
 	for _, rule := range []*lint.Rule{
-		ruleReporting("merged", aboutPartition(0, other, unpin(0), trim(0)), aboutPartition(1, want...)),
+		ruleReporting("merged",
+			aboutPartition(0, onlyOfPartition0, unpin(0), trim(0)),
+			aboutPartition(1, general, unpin(1), trim(1))),
 		ruleReporting("segments", lint.Finding{
 			Affected: lint.NewSet(lint.SegmentUnit, lint.Range{Log: 0}, lint.Range{Log: 1}),
 			Actions:  actions.List{general, unpin(0), trim(0), unpin(0, 1), trim(0, 1)},
 		}),
 	} {
 		t.Run(rule.ID, func(t *testing.T) {
-			got := runRules(exportWith(t), suppressZero, rule).Findings[0].Actions
+			got := runRules(exportWith(t), suppressPartitionAndLog0, rule).Findings[0].Actions
 			if diff := cmp.Diff(want, got, everyFieldOfActions); diff != "" {
 				t.Errorf("the actions of the finding mismatch (-want +got):\n%s", diff)
 			}

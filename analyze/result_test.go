@@ -3,7 +3,6 @@ package analyze
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -17,14 +16,19 @@ import (
 
 func TestSummary_CountsEachSeverity(t *testing.T) {
 	var got Summary
-	got.Add(parseFindings(t, "warning a@1", "note a@2", "note a@3", "-note a@4")) // "-" means suppressed
+	got.Add(&Result{Findings: []lint.Finding{
+		{Severity: lint.Warning},
+		{Severity: lint.Note},
+		{Severity: lint.Note},
+		{Severity: lint.Note, Suppressed: &lint.Suppression{}},
+	}})
 	if want := (Summary{Warning: 1, Note: 2, Suppressed: 1}); got != want {
 		t.Errorf("the summary after Add is %+v, want %+v", got, want)
 	}
 }
 
 func TestDecide_JudgesWorstFindingAndKeepsCriteria(t *testing.T) {
-	result := parseFindings(t, "note a@1", "warning a@2", "note a@3")
+	result := Result{Findings: []lint.Finding{{Severity: lint.Note}, {Severity: lint.Warning}, {Severity: lint.Note}}}
 	criteria := Criteria{FailOn: lint.Warning}
 	result.Decide(criteria)
 	if result.Outcome.State != outcome.Failed {
@@ -66,11 +70,11 @@ func TestSortFailures_ByCaptureAndReason(t *testing.T) {
 	}
 }
 
-func TestSortConfigNotices_IgnoresDirectories(t *testing.T) {
+func TestSortConfigNotices_OrdersByEachFieldButNotByDirectory(t *testing.T) {
 	want := []ConfigNotice{
-		// Each field outranks the one before it.
+		// Notices sort by Source, File, Line, Entry, Kind and Message. An empty field comes first.
 		{}, {Message: "a"}, {Kind: UnusedEntry}, {Entry: "a"}, {Line: 1}, {File: "z"},
-		// Only the base name of a path counts, with either separator.
+		// NewConfigNotice sets Source, and keeps only the base name, with either separator.
 		NewConfigNotice(UnusedEntry, `z\a.toml`), NewConfigNotice(UnusedEntry, "a/b.toml"),
 	}
 	got := SortConfigNotices(reversed(want))
@@ -79,6 +83,8 @@ func TestSortConfigNotices_IgnoresDirectories(t *testing.T) {
 	}
 }
 
+// A profile selects a rule that matches Rules, does not match Skip, and requires only documents
+// that are in Documents. An empty list is no restriction.
 func TestProfile_Selects(t *testing.T) {
 	rule := &lint.Rule{ID: "node-dead", Requires: []documents.Kind{"a", "b"}}
 	for _, test := range []struct {
@@ -113,7 +119,8 @@ func TestFindProfile_FindsOnlyBuiltinProfiles(t *testing.T) {
 	}
 }
 
-// Of four findings of one rule, one has no fix, and the others set the values a, b and a.
+// Of four findings of one rule, one has no fix, and the others set the values a, b and a. Findings
+// about a setting form one problem for each fix: none, a and b. Other findings stay together.
 func TestGroupProblems_SeparatesSettingsByTheirFix(t *testing.T) {
 	for _, test := range []struct {
 		name         string
@@ -136,82 +143,106 @@ func TestGroupProblems_SeparatesSettingsByTheirFix(t *testing.T) {
 	}
 }
 
-// An error and a note of the rule a cause a warning and a note of the rule b, which is about
-// outages.
-func TestProblems_TreatLesserSeveritiesApart(t *testing.T) {
-	g := grouper{rules: []*lint.Rule{{ID: "b", Urgency: lint.Urgency{Topic: lint.TopicOutage}}}}
-	problems := g.problems(parseFindings(t, "error a@1", "note a@2", "warning b@1 < a@1", "note b@2 < a@2").Findings)
-	if len(problems) != 1 {
-		t.Fatalf("problems() returns %d problems, want 1: a note with effects joins its rule", len(problems))
+// One rule reports an error and a note. They cause a warning and a note of a rule about outages.
+func TestProblems_OfFindingsWithMixedSeverities(t *testing.T) {
+	g := grouper{rules: []*lint.Rule{{ID: "outage", Urgency: lint.Urgency{Topic: lint.TopicOutage}}}}
+	problems := g.problems([]lint.Finding{
+		{Rule: "cause", Severity: lint.Error, Fingerprint: "cause@N1"},
+		{Rule: "cause", Severity: lint.Note, Fingerprint: "cause@N2"},
+		{Rule: "outage", Severity: lint.Warning, Fingerprint: "outage@N1", CausedBy: []string{"cause@N1"}},
+		{Rule: "outage", Severity: lint.Note, Fingerprint: "outage@N2", CausedBy: []string{"cause@N2"}},
+	})
+	if len(problems) == 0 {
+		t.Fatal("problems() returns nothing, want a problem")
 	}
-	if problems[0].Outage {
-		t.Error("Outage = true, want false: a warning is not an outage")
-	}
-	if got := len(problems[0].Effects); got != 2 {
-		t.Errorf("a warning and a note form %d groups, want 2", got)
-	}
+	t.Run("a note that has effects shares a problem with the error of its rule", func(t *testing.T) {
+		if got := len(problems); got != 1 {
+			t.Errorf("problems() returns %d problems, want 1", got)
+		}
+	})
+	t.Run("a problem is not an outage unless the rule about outages reports an error", func(t *testing.T) {
+		if problems[0].Outage {
+			t.Error("Outage = true, want false")
+		}
+	})
+	t.Run("among the effects, the note is grouped apart from the warning", func(t *testing.T) {
+		if got := len(problems[0].Effects); got != 2 {
+			t.Errorf("the effects form %d groups, want 2", got)
+		}
+	})
 }
 
+// Findings report the same problem if they have the same plural, such as "lag". TitleOf names the
+// nodes if all have the same problem, or the partitions that have the problem of the first.
+// Otherwise, and always for logs, it returns the title of the first finding, "Title 0".
 func TestTitleOf_NamesAllNodesOrPartitionsWithSameProblem(t *testing.T) {
 	for _, test := range []struct {
 		name     string
-		subjects string   // one for each finding: "N1" is a node, "p1" a partition and "1" a log
-		plurals  []string // the predicate of each finding for several subjects
+		subjects []lint.Subject // one for each finding
+		plurals  []string       // one for each finding
 		want     string
 	}{
-		{"nodes with one problem", "N1 N2", []string{"lag", "lag"}, "N1 and N2 lag"},
-		{"nodes with different problems", "N1 N2", []string{"lag", "hang"}, "Title 0"},
-		{"nodes without a plural", "N1 N2", []string{"", ""}, "Title 0"},
-		{"some partitions with one problem", "p1 p2 p3", []string{"lag", "hang", "lag"}, "Partitions 1 and 3 lag"},
-		{"partitions with different problems", "p1 p2", []string{"lag", "hang"}, "Title 0"},
-		{"partitions without a plural", "p1 p2", []string{"", ""}, "Title 0"},
-		{"logs with one problem", "1 2", []string{"lag", "lag"}, "Title 0"},
+		{"nodes with one problem", nodeSubjects(1, 2), []string{"lag", "lag"}, "N1 and N2 lag"},
+		{"nodes with different problems", nodeSubjects(1, 2), []string{"lag", "hang"}, "Title 0"},
+		{"nodes without a plural", nodeSubjects(1, 2), []string{"", ""}, "Title 0"},
+		{"some partitions with one problem", partitionSubjects(1, 2, 3), []string{"lag", "hang", "lag"},
+			"Partitions 1 and 3 lag"},
+		{"partitions with different problems", partitionSubjects(1, 2), []string{"lag", "hang"}, "Title 0"},
+		{"partitions without a plural", partitionSubjects(1, 2), []string{"", ""}, "Title 0"},
+		{"logs with one problem", logSubjects(1, 2), []string{"lag", "lag"}, "Title 0"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			result := Result{grouper: grouper{origins: make(map[string]origin)}}
 			var findings []*lint.Finding
-			for i, subject := range parseSubjects(t, test.subjects) {
+			for i, subject := range test.subjects {
 				f := &lint.Finding{Title: fmt.Sprint("Title ", i), Fingerprint: fmt.Sprint(i), Subject: subject}
 				f.Affected = f.Elements()
 				findings = append(findings, f)
 				result.grouper.origins[f.Fingerprint] = origin{plural: test.plurals[i]}
 			}
 			if got := result.TitleOf(findings); got != test.want {
-				t.Errorf("TitleOf(%s) = %q, want %q", test.subjects, got, test.want)
+				t.Errorf("TitleOf() = %q, want %q", got, test.want)
 			}
 		})
 	}
 }
 
+// The findings have the titles "Title 0", "Title 1" and so on. Nodes that do not all have the same
+// problem take one sentence each, and partitions take one for each problem. If that makes more than
+// three, only the first title remains, followed by the other subjects.
 func TestTitle_JoinsAtMostThreeSentences(t *testing.T) {
 	for _, test := range []struct {
 		name     string
-		subjects string // one for each finding: "N1" is a node, and "p1" a partition
-		plurals  string // the predicate of each finding for several subjects
+		subjects []lint.Subject // one for each finding
+		problems []string       // one for each finding, as a verb in the plural
 		want     string
 	}{
-		{"three nodes", "N1 N2 N3", "a a b", "Title 0. Title 1. Title 2"},
-		{"four nodes", "N1 N2 N3 N4", "a a b c", "Title 0. Also affected: N2, N3 and N4"},
-		{"partitions with three problems", "p1 p2 p3 p4", "lag lag b c", "Partitions 1-2 lag. Title 2. Title 3"},
-		{"partitions with four problems", "p1 p2 p3 p4", "a b c d", "Title 0. Also affected: partitions 2-4"},
+		{"three nodes", nodeSubjects(1, 2, 3), []string{"lag", "lag", "hang"},
+			"Title 0. Title 1. Title 2"},
+		{"four nodes", nodeSubjects(1, 2, 3, 4), []string{"lag", "lag", "hang", "fail"},
+			"Title 0. Also affected: N2, N3 and N4"},
+		{"partitions with three problems", partitionSubjects(1, 2, 3, 4), []string{"lag", "lag", "hang", "fail"},
+			"Partitions 1-2 lag. Title 2. Title 3"},
+		{"partitions with four problems", partitionSubjects(1, 2, 3, 4), []string{"lag", "hang", "fail", "stall"},
+			"Title 0. Also affected: partitions 2-4"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			g := grouper{origins: make(map[string]origin)}
 			var findings []*lint.Finding
-			for i, subject := range parseSubjects(t, test.subjects) {
+			for i, subject := range test.subjects {
 				id := fmt.Sprint(i)
 				findings = append(findings, &lint.Finding{Title: "Title " + id, Fingerprint: id, Subject: subject})
-				g.origins[id] = origin{plural: strings.Fields(test.plurals)[i]}
+				g.origins[id] = origin{plural: test.problems[i]}
 			}
 			if got := g.title(findings); got != test.want {
-				t.Errorf("title(%s) = %q, want %q", test.subjects, got, test.want)
+				t.Errorf("title() = %q, want %q", got, test.want)
 			}
 		})
 	}
 }
 
 func TestFormatSubjects_NamesMemberInsteadOfItsSegments(t *testing.T) {
-	member := &lint.Finding{Subject: parseSubjects(t, "N4")[0], Affected: lint.NewSet(lint.SegmentUnit, lint.Range{})}
+	member := &lint.Finding{Subject: nodeSubjects(4)[0], Affected: lint.NewSet(lint.SegmentUnit, lint.Range{})}
 	if got := formatSubjects([]*lint.Finding{member}); got != "N4" {
 		t.Errorf("formatSubjects() = %q, want N4", got)
 	}

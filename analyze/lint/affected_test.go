@@ -2,6 +2,8 @@ package lint
 
 import "testing"
 
+// The finding is a warning for log 1 and a suppressed error for log 2. As a whole, it describes
+// only log 1. Part narrows its title, severity and examples to the given logs.
 func TestFinding_NarrowsToItsElements(t *testing.T) {
 	active := Range{First: 1, Last: 1, Severity: Warning}
 	suppressed := Range{First: 2, Last: 2, Severity: Error, Suppressed: &Suppression{}}

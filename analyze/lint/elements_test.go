@@ -14,6 +14,9 @@ import (
 	"restate-lint/snapshots/text"
 )
 
+// The entity of a finding is its subject or, without one, the unit of its affected set. Its
+// elements are the segments or logs in either. It is about a nodeset member if it has both a node
+// and segments.
 func TestFinding_IsDescribedBySubjectAndSet(t *testing.T) {
 	node := NodeSubject(&snapshots.Node{ID: 4})
 	segments := NewSet(SegmentUnit, SegmentRange(cluster.NewLogletID(1, 2), Error))
@@ -23,11 +26,14 @@ func TestFinding_IsDescribedBySubjectAndSet(t *testing.T) {
 		entity, elements string
 		isAboutMember    bool
 	}{
-		{"cluster", Finding{}, "cluster", "", false},
-		{"node", Finding{Subject: node}, "node/N4", "", false},
-		{"segments", Finding{Affected: segments}, "segments", "error: log 1, segment 2", false},
-		{"member of segments", Finding{Subject: node, Affected: segments}, "node/N4", "error: log 1, segment 2", true},
-		{"log", Finding{Subject: Subject{Log: new(cluster.LogID(3))}, Severity: Note}, "log/3", "note: log 3", false},
+		{name: "cluster", finding: Finding{}, entity: "cluster"},
+		{name: "node", finding: Finding{Subject: node}, entity: "node/N4"},
+		{name: "segments", finding: Finding{Affected: segments},
+			entity: "segments", elements: "error: log 1, segment 2"},
+		{name: "member of segments", finding: Finding{Subject: node, Affected: segments},
+			entity: "node/N4", elements: "error: log 1, segment 2", isAboutMember: true},
+		{name: "log", finding: Finding{Subject: Subject{Log: new(cluster.LogID(3))}, Severity: Note},
+			entity: "log/3", elements: "note: log 3"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			if got := test.finding.Entity(); got != test.entity {
@@ -44,7 +50,7 @@ func TestFinding_IsDescribedBySubjectAndSet(t *testing.T) {
 }
 
 func TestSetSeverity_ChangesFindingAndEachRange(t *testing.T) {
-	raise := func(s Severity) Severity { return s + 1 }
+	raise := func(s Severity) Severity { return s + 1 } // note to warning, and warning to error
 	t.Run("without a set", func(t *testing.T) {
 		f := Finding{Severity: Note}
 		f.SetSeverity(raise)
@@ -53,7 +59,8 @@ func TestSetSeverity_ChangesFindingAndEachRange(t *testing.T) {
 		}
 	})
 	t.Run("with a set", func(t *testing.T) {
-		f := Finding{Affected: NewSet(LogUnit, Range{Severity: Note}, Range{First: 1, Last: 1, Severity: Warning})}
+		f := Finding{Affected: NewSet(LogUnit,
+			Range{First: 0, Last: 0, Severity: Note}, Range{First: 1, Last: 1, Severity: Warning})}
 		f.SetSeverity(raise)
 		if f.Severity != Error {
 			t.Errorf("Severity = %v, want error", f.Severity)
@@ -64,6 +71,8 @@ func TestSetSeverity_ChangesFindingAndEachRange(t *testing.T) {
 	})
 }
 
+// String lists up to 12 ranges of logs, and only counts the logs beyond that. It always counts
+// several segments. It joins adjacent ranges whatever their severity and suppression.
 func TestSet_StringAbbreviatesLongLists(t *testing.T) {
 	evenLogs := func(count uint32) Set {
 		set := Set{Unit: LogUnit}
@@ -81,9 +90,11 @@ func TestSet_StringAbbreviatesLongLists(t *testing.T) {
 		{"longest full list", evenLogs(12), "logs 0, 2, 4, 6, 8, 10, 12, 14, 16, 18, 20 and 22"},
 		{"one range too many", evenLogs(13), "13 logs"},
 		{"one segment", NewSet(SegmentUnit, Range{Log: 1, First: 2, Last: 2}), "log 1, segment 2"},
-		{"several segments", NewSet(SegmentUnit, Range{Log: 1, Last: 2}, Range{Log: 2}), "4 segments of logs 1-2"},
+		{"several segments", NewSet(SegmentUnit, Range{Log: 1, First: 0, Last: 2}, Range{Log: 2, First: 0, Last: 0}),
+			"4 segments of logs 1-2"},
 		{"adjacent ranges that differ",
-			NewSet(PartitionUnit, Range{}, Range{First: 1, Last: 1, Severity: Error, Suppressed: &Suppression{}}),
+			NewSet(PartitionUnit, Range{First: 0, Last: 0},
+				Range{First: 1, Last: 1, Severity: Error, Suppressed: &Suppression{}}),
 			"partitions 0-1"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -94,6 +105,7 @@ func TestSet_StringAbbreviatesLongLists(t *testing.T) {
 	}
 }
 
+// The suppressed logs 0 and 1 are adjacent, and become one range if their reasons are the same.
 func TestSet_AppendJoinsOnlyEqualSuppressions(t *testing.T) {
 	for reason, wantRanges := range map[string]int{"same": 1, "other": 2} {
 		t.Run(reason+" reason", func(t *testing.T) {
@@ -107,7 +119,8 @@ func TestSet_AppendJoinsOnlyEqualSuppressions(t *testing.T) {
 }
 
 func TestSet_FindNeedsSameUnit(t *testing.T) {
-	if got := NewSet(LogUnit, Range{}).Find(&Subject{Partition: new(cluster.PartitionID)}); got != nil {
+	log0 := NewSet(LogUnit, Range{First: 0, Last: 0})
+	if got := log0.Find(&Subject{Partition: new(cluster.PartitionID(0))}); got != nil {
 		t.Errorf("Find(partition 0) in the set of log 0 = %+v, want nil", got)
 	}
 }
@@ -163,6 +176,7 @@ func TestSeverity_SurvivesJSON(t *testing.T) {
 	}
 }
 
+// A segment that is in two ranges counts once, and ranges of different logs are never joined.
 func TestNewSet_HandlesRangesThatTouch(t *testing.T) {
 	const maxIndex = 1<<32 - 1
 	for _, test := range []struct {
@@ -172,7 +186,8 @@ func TestNewSet_HandlesRangesThatTouch(t *testing.T) {
 	}{
 		{"one segment in common", []Range{{First: 0, Last: 1}, {First: 1, Last: 2}}, "3 segments of log 0"},
 		{"last index of a log and first of the next",
-			[]Range{{First: maxIndex, Last: maxIndex}, {Log: 1}}, "2 segments of logs 0-1"},
+			[]Range{{Log: 0, First: maxIndex, Last: maxIndex}, {Log: 1, First: 0, Last: 0}},
+			"2 segments of logs 0-1"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			if got := NewSet(SegmentUnit, test.ranges...).String(); got != test.want {

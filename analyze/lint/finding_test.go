@@ -7,8 +7,9 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// Keys are stored in golden files and suppressions. The subjects are in ascending order.
-func TestSubject_KeyAndOrder(t *testing.T) {
+// Keys are stored in golden files and suppressions, and display names appear in reports. The rows
+// are in ascending order, so any two subjects must compare as their row numbers do.
+func TestSubject_KeyDisplayNameAndOrder(t *testing.T) {
 	log, node := new(cluster.LogID(1)), new(cluster.NodeID(4))
 	tests := []struct {
 		subject   Subject
@@ -24,7 +25,7 @@ func TestSubject_KeyAndOrder(t *testing.T) {
 			"log/1/segment/2/node/N4", "log 1, segment 2"},
 		{Subject{Log: log, Segment: new(cluster.SegmentIndex(10))}, "log/1/segment/10", "log 1, segment 10"},
 	}
-	for i, test := range tests {
+	for row, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			if got := test.subject.Key(); got != test.key {
 				t.Errorf("Key() = %q, want %q", got, test.key)
@@ -32,8 +33,9 @@ func TestSubject_KeyAndOrder(t *testing.T) {
 			if got := test.subject.DisplayName(); got != test.name {
 				t.Errorf("DisplayName() = %q, want %q", got, test.name)
 			}
-			for k, other := range tests {
-				if got, want := CompareSubjects(&test.subject, &other.subject), cmp.Compare(i, k); got != want {
+			for otherRow, other := range tests {
+				want := cmp.Compare(row, otherRow)
+				if got := CompareSubjects(&test.subject, &other.subject); got != want {
 					t.Errorf("CompareSubjects(%s, %s) = %d, want %d", test.key, other.key, got, want)
 				}
 			}
@@ -79,7 +81,8 @@ func TestSuppress_LeavesTheSeverityOfTheRest(t *testing.T) {
 	}
 }
 
-// A minor finding is one that its rule reports below the rule's own severity.
+// The configured severity replaces the reported one, but does not raise a minor finding: one that
+// its rule reports below the rule's own severity.
 func TestSeverityFor_NeverRaisesAMinorFinding(t *testing.T) {
 	rule := Rule{Severity: Warning}
 	for _, test := range []struct {

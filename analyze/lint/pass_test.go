@@ -11,7 +11,8 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-func TestRequireDocuments_MarksUsablePartAsMissing(t *testing.T) {
+// A rule can check the logs that were captured, but its output must record that others may exist.
+func TestRequireDocuments_AllowsIncompleteLogsButMarksThemMissing(t *testing.T) {
 	capture := testcapture.ReadArchive(t, "partial", txtar.Parse([]byte(`-- bifrost_config.json --
 {"version":1,"logs":[]}
 `)))

@@ -15,34 +15,35 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// The rule requires the nodes configuration, and names the log metadata in the call. The first
-// unknown value in either makes it undecided, and an unparsed one also makes the result false.
+// The rule requires the nodes configuration, and passes the log metadata to RequireUnderstood. The
+// first unknown value in either document gives the reason why the rule is undecided. The call
+// returns false if any unknown value in them did not even parse.
 func TestRequireUnderstood_CountsOnlyDocumentsOfRule(t *testing.T) {
 	type values = []snapshots.UnknownValue
-	required := snapshots.UnknownValue{Kind: documents.NodesConfig, Reason: "required"}
-	named := snapshots.UnknownValue{Kind: documents.BifrostConfig, Reason: "named", IsUnparsed: true}
-	unrelated := snapshots.UnknownValue{Kind: documents.PartitionTable, Reason: "unrelated", IsUnparsed: true}
+	inNodes := snapshots.UnknownValue{Kind: documents.NodesConfig, Reason: "nodes"}
+	unparsedInLogs := snapshots.UnknownValue{Kind: documents.BifrostConfig, Reason: "logs", IsUnparsed: true}
+	unparsedElsewhere := snapshots.UnknownValue{Kind: documents.PartitionTable, Reason: "unrelated", IsUnparsed: true}
 	for _, test := range []struct {
-		name     string
-		values   values
-		reason   string
-		isParsed bool
+		name       string
+		values     values
+		wantReason string
+		want       bool
 	}{
-		{"in another document", values{unrelated}, "", true},
-		{"in a required document", values{required}, "required", true},
-		{"unparsed value first", values{named, required}, "named", false},
-		{"unparsed value last", values{required, named}, "required", false},
+		{name: "in another document", values: values{unparsedElsewhere}, wantReason: "", want: true},
+		{name: "in a required document", values: values{inNodes}, wantReason: "nodes", want: true},
+		{name: "unparsed value first", values: values{unparsedInLogs, inNodes}, wantReason: "logs", want: false},
+		{name: "unparsed value last", values: values{inNodes, unparsedInLogs}, wantReason: "nodes", want: false},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			pass := Pass{
 				Snapshot: &snapshots.Snapshot{UnknownValues: test.values},
 				rule:     &Rule{Requires: []documents.Kind{documents.NodesConfig}},
 			}
-			if got := pass.RequireUnderstood(documents.BifrostConfig); got != test.isParsed {
-				t.Errorf("RequireUnderstood() = %t, want %t", got, test.isParsed)
+			if got := pass.RequireUnderstood(documents.BifrostConfig); got != test.want {
+				t.Errorf("RequireUnderstood() = %t, want %t", got, test.want)
 			}
-			if got := pass.output.UndecidedReason; got != test.reason {
-				t.Errorf("UndecidedReason = %q, want %q", got, test.reason)
+			if got := pass.output.UndecidedReason; got != test.wantReason {
+				t.Errorf("UndecidedReason = %q, want %q", got, test.wantReason)
 			}
 		})
 	}
@@ -63,21 +64,30 @@ func TestPass_AbsentDocumentIsNotUsable(t *testing.T) {
 	}
 }
 
+// Require(false, kind) marks the document of that kind as missing.
 func TestPass_IsCompleteUntilMarkedMissing(t *testing.T) {
+	pass := Pass{Snapshot: snapshotWithNodes()}
+	pass.MarkMissing(documents.BifrostConfig) // does not affect the nodes configuration
+	pass.Require(true, documents.NodesConfig)
+	pass.RequireKnown(true, "why")
+	if !pass.IsComplete(documents.NodesConfig) {
+		t.Error("IsComplete() after Require(true) = false, want true")
+	}
+	pass.Require(false, documents.NodesConfig)
+	if pass.IsComplete(documents.NodesConfig) {
+		t.Error("IsComplete() after Require(false) = true, want false")
+	}
+}
+
+func TestPass_RequireAndRequireKnownReturnTheirArgument(t *testing.T) {
 	for _, isKnown := range []bool{true, false} {
-		t.Run(fmt.Sprintf("known=%t", isKnown), func(t *testing.T) {
-			pass := Pass{Snapshot: snapshotWithNodes()}
-			pass.MarkMissing(documents.BifrostConfig) // does not affect the nodes configuration
-			if got := pass.Require(isKnown, documents.NodesConfig); got != isKnown {
-				t.Errorf("Require(%t) = %t, want its argument", isKnown, got)
-			}
-			if got := pass.RequireKnown(isKnown, "why"); got != isKnown {
-				t.Errorf("RequireKnown(%t) = %t, want its argument", isKnown, got)
-			}
-			if got := pass.IsComplete(documents.NodesConfig); got != isKnown {
-				t.Errorf("IsComplete() after Require(%t) = %t, want %t", isKnown, got, isKnown)
-			}
-		})
+		pass := Pass{Snapshot: snapshotWithNodes()}
+		if got := pass.Require(isKnown, documents.NodesConfig); got != isKnown {
+			t.Errorf("Require(%t) = %t, want its argument", isKnown, got)
+		}
+		if got := pass.RequireKnown(isKnown, "why"); got != isKnown {
+			t.Errorf("RequireKnown(%t) = %t, want its argument", isKnown, got)
+		}
 	}
 }
 
@@ -87,6 +97,8 @@ type fixedChecks Checks
 func (c fixedChecks) Bind(Model) Checks { return Checks(c) }
 func (c fixedChecks) IsEmpty() bool     { return c.Run == nil }
 
+// Check calls Run if the required document is present, and otherwise RunPartial. For a rule that
+// uses the model, it calls ReportFaults before either.
 func TestRule_CheckSelectsFunctionsByDocuments(t *testing.T) {
 	reporting := func(title string) func(*Pass) { return func(p *Pass) { p.Report(Finding{Title: title}) } }
 	run, partial := reporting("run"), reporting("partial")

@@ -11,7 +11,9 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-// In a partial nodes configuration, registered nodes would appear unknown.
+// Every partial or absent document is returned as missing. A rule can still run on partial logs and
+// settings. It cannot run without a document, or on a partial nodes configuration, in which
+// registered nodes would appear unknown.
 func TestCheckRequirements_RunsOnPartialLogsButNotPartialNodes(t *testing.T) {
 	s := testcapture.ReadArchive(t, "partial", txtar.Parse([]byte(`-- nodes_config.json --
 {"version":1,"cluster_name":"c","name_lookup":{},"nodes":[]}

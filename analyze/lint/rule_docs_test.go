@@ -52,12 +52,14 @@ func TestFindRetired_NamesSuccessors(t *testing.T) {
 	}
 }
 
+// The list of retired rules mentions node-dead, but only as a replacement.
 func TestFindRetired_SuccessorIsNotRetired(t *testing.T) {
 	if rule, ok := lint.FindRetired("node-dead"); ok {
 		t.Errorf("FindRetired(node-dead) = %q, want nothing", rule)
 	}
 }
 
+// Only the line breaks within a paragraph or a list item become spaces.
 func TestWithDocs_KeepsParagraphsAndLists(t *testing.T) {
 	page := "# summary\n\n## What to do\n\nA.\nB:\n\n- C.\n  D.\n- E.\n\nF.\n"
 	rule := lint.WithDocs(testsnapshot.MapFS(map[string]string{"docs/r.md": page}), lint.Rule{ID: "r"})

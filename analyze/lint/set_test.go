@@ -54,7 +54,9 @@ func isCanonical(s Set) bool {
 	return true
 }
 
-// Each operation on ranges gives the same elements as that operation on maps of single elements.
+// A set stores ranges of segments. drawSet returns a random set, and a map with one entry for each
+// of its segments. Find and each set operation must agree with the same operation on the maps, and
+// the resulting ranges must be sorted, disjoint and joined wherever possible.
 func TestSet_AgreesWithAMap(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		a, inA := drawSet(t)

@@ -14,9 +14,10 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// Each row is the epoch metadata of partition 7, and the references to N4 in it. Pos is that of the
-// first reference, and PartitionPos that of the first one in a replica set or leadership policy.
-func TestFind_RecordsReferencesOfEpoch(t *testing.T) {
+// Each row has the epoch metadata of partition 7, and the wanted references to N4. N1 is a replica
+// too, but is not requested and must not be recorded. Pos is the position of the first reference,
+// and PartitionPos that of the first one in a replica set, a pin or a leadership freeze.
+func TestFind_RecordsReferencesOfEpochToRequestedNode(t *testing.T) {
 	type epoch = snapshots.Epoch
 	source := text.FromBytes("epoch", nil)
 	first, second := source.Pos(1, ""), source.Pos(2, "")
@@ -24,24 +25,33 @@ func TestFind_RecordsReferencesOfEpoch(t *testing.T) {
 	replicas := &snapshots.PartitionConfiguration{ReplicaSet: []cluster.NodeID{1, 4, 4}, Pos: first}
 	pin := &snapshots.Affinity{Node: 4, Pos: second}
 	freeze := &snapshots.Freeze{Pos: second}
-	ids := []cluster.PartitionID{7}
+	partition7 := []cluster.PartitionID{7}
 	for name, test := range map[string]struct {
 		epoch epoch
 		want  NodeRefs
 	}{
-		"leader":  {epoch{Leader: leader, PlacementFreeze: freeze}, NodeRefs{LeaderOf: ids, Pos: first}},
-		"replica": {epoch{Current: replicas}, NodeRefs{CurrentReplicaOf: ids, Pos: first, PartitionPos: first}},
-		"pin":     {epoch{Affinity: pin}, NodeRefs{PinnedLeaderOf: ids, Pos: second, PartitionPos: second}},
+		"leader, which a placement freeze does not freeze": {
+			epoch{Leader: leader, PlacementFreeze: freeze},
+			NodeRefs{LeaderOf: partition7, Pos: first},
+		},
+		"replica that is listed twice": {
+			epoch{Current: replicas},
+			NodeRefs{CurrentReplicaOf: partition7, Pos: first, PartitionPos: first},
+		},
+		"pin": {
+			epoch{Affinity: pin},
+			NodeRefs{PinnedLeaderOf: partition7, Pos: second, PartitionPos: second},
+		},
 		"pinned next replica": {
 			epoch{Next: replicas, Affinity: pin},
-			NodeRefs{NextReplicaOf: ids, PinnedLeaderOf: ids, Pos: first, PartitionPos: first},
+			NodeRefs{NextReplicaOf: partition7, PinnedLeaderOf: partition7, Pos: first, PartitionPos: first},
 		},
 		"frozen leader": {
 			epoch{Leader: leader, LeadershipFreeze: freeze},
-			NodeRefs{LeaderOf: ids, FrozenLeaderOf: ids, Pos: first, PartitionPos: second},
+			NodeRefs{LeaderOf: partition7, FrozenLeaderOf: partition7, Pos: first, PartitionPos: second},
 		},
-		"freeze without a leader": {epoch: epoch{LeadershipFreeze: freeze}},
-		"pin to a location":       {epoch: epoch{Affinity: &snapshots.Affinity{Node: 4, Location: "eu"}}},
+		"freeze without a leader": {epoch{LeadershipFreeze: freeze}, NodeRefs{}},
+		"pin to a location":       {epoch{Affinity: &snapshots.Affinity{Node: 4, Location: "eu"}}, NodeRefs{}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			test.epoch.Partition = 7
@@ -67,6 +77,8 @@ func readDocument(t *testing.T, content string) *snapshots.Snapshot {
 	return capture.Snapshot
 }
 
+// The epoch metadata of partitions 0 and 1 pins their leaders to N4. Only a partition table that is
+// complete and not empty proves that partition 1 does not exist.
 func TestFind_IgnoresEpochOnlyIfPartitionIsKnownAbsent(t *testing.T) {
 	const onlyPartition0 = `[0,{"key_range":{"start":0,"end":9}}]`
 	for _, test := range []struct {
@@ -75,9 +87,9 @@ func TestFind_IgnoresEpochOnlyIfPartitionIsKnownAbsent(t *testing.T) {
 		isComplete bool
 		want       []cluster.PartitionID
 	}{
-		{"complete table", onlyPartition0, true, []cluster.PartitionID{0}},
-		{"incomplete table", onlyPartition0, false, []cluster.PartitionID{0, 1}},
-		{"empty table", "", true, []cluster.PartitionID{0, 1}},
+		{name: "complete table", entries: onlyPartition0, isComplete: true, want: []cluster.PartitionID{0}},
+		{name: "incomplete table", entries: onlyPartition0, isComplete: false, want: []cluster.PartitionID{0, 1}},
+		{name: "empty table", entries: "", isComplete: true, want: []cluster.PartitionID{0, 1}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			snapshot := readDocument(t, `{"version":1,"num_partitions":0,"partitions":[`+test.entries+`]}`)
@@ -103,11 +115,21 @@ func TestFind_ClassifiesSegments(t *testing.T) {
 		chain chain
 		want  counts
 	}{
-		"empty chain":      {nil, counts{undecodable: 1}},
-		"single node":      {chain{{Kind: snapshots.Local}, {Kind: snapshots.InMemory}}, counts{local: 2}},
-		"seal marker":      {chain{{Kind: snapshots.SealMarker}}, counts{}},
-		"shared placement": {chain{{Placement: other}, {Placement: onN4}, {Placement: onN4}}, counts{members: 2}},
-		"other loglet id":  {chain{{Placement: other, Loglet: 9}, {Placement: other}}, counts{isNonstandard: true}},
+		"empty chain is corrupt": {
+			nil, counts{undecodable: 1},
+		},
+		"local and in-memory segments are local": {
+			chain{{Kind: snapshots.Local}, {Kind: snapshots.InMemory}}, counts{local: 2},
+		},
+		"seal marker is not counted": {
+			chain{{Kind: snapshots.SealMarker}}, counts{},
+		},
+		"segments that share a placement count separately": {
+			chain{{Placement: other}, {Placement: onN4}, {Placement: onN4}}, counts{members: 2},
+		},
+		"loglet id 9 in segment 0 is nonstandard": {
+			chain{{Placement: other, Loglet: 9}, {Placement: other}}, counts{isNonstandard: true},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			snapshot := readDocument(t, `{"version":1,"logs":[[0,{"chain":[]}]]}`)
@@ -124,8 +146,10 @@ func TestFind_ClassifiesSegments(t *testing.T) {
 	}
 }
 
-// N4 is the second member of both segments, and N5 the sequencer of the last.
-func TestFind_UsesTrimPointAndFirstPosition(t *testing.T) {
+// The log has two segments, and is trimmed up to the end of the first. N4 is the second member of
+// both nodesets, and N5 the sequencer of the last segment. Log.MemberPos takes the index of a
+// segment and that of a member.
+func TestFind_RecordsTrimmedSegmentsAndPositionsOfReferences(t *testing.T) {
 	snapshot := readDocument(t, `{"version":1,"logs":[[0,{"chain":[]}]]}`)
 	log := snapshot.Logs.Get(0)
 	placement := &snapshots.Placement{Nodeset: []cluster.NodeID{1, 4}}
@@ -153,6 +177,8 @@ func TestFind_UsesTrimPointAndFirstPosition(t *testing.T) {
 	}
 }
 
+// The chain has an empty segment and then a seal marker. An entry is trimmed once the trim point
+// reaches its end, which only the next entry defines. A trim point of 0 means that there is none.
 func TestNewSegment_NeedsTrimPointAndSuccessorToBeTrimmed(t *testing.T) {
 	log := &snapshots.Log{Segments: []snapshots.Segment{{BaseLSN: 1}, {BaseLSN: 1, Kind: snapshots.SealMarker}}}
 	for _, test := range []struct {
@@ -173,9 +199,9 @@ func TestNewSegment_NeedsTrimPointAndSuccessorToBeTrimmed(t *testing.T) {
 
 func TestSegments_ListsIDsAndDistinctLogs(t *testing.T) {
 	chain := []snapshots.Segment{{Index: 5}, {Index: 6}}
-	low, high := &snapshots.Log{ID: 1, Segments: chain}, &snapshots.Log{ID: 3, Segments: chain}
-	list := Segments{{Log: high}, {Log: low}, {Log: high, ChainIndex: 1}}
-	if got, want := fmt.Sprint(list.IDs()), "[3_5 1_5 3_6]"; got != want { // log_index
+	log1, log3 := &snapshots.Log{ID: 1, Segments: chain}, &snapshots.Log{ID: 3, Segments: chain}
+	list := Segments{{Log: log3, ChainIndex: 0}, {Log: log1, ChainIndex: 0}, {Log: log3, ChainIndex: 1}}
+	if got, want := fmt.Sprint(list.IDs()), "[3_5 1_5 3_6]"; got != want { // "3_5" is segment 5 of log 3
 		t.Errorf("IDs() = %s, want %s", got, want)
 	}
 	if got, want := list.Logs(), []cluster.LogID{1, 3}; !slices.Equal(got, want) {

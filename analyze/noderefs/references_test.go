@@ -22,11 +22,13 @@ func segmentJSON(index int, sequencer, nodeset string) string {
 	return fmt.Sprintf(`[%d,{"kind":"replicated","params":%q,"index":%d}]`, 1+10*index, params, index)
 }
 
+// The index has the requested nodes that a segment names: neither N4, which is not requested, nor
+// N9, which no segment names. It only counts the undecodable segment. "0_2" is segment 2 of log 0.
 func TestForNodes_FindsEachReferenceOnce(t *testing.T) {
 	chain := []string{
-		segmentJSON(0, "N3:1", "[1,2,1]"), // sealed, and lists N1 twice
-		`[11,{"kind":"replicated","params":"?","index":1}]`,
-		segmentJSON(2, "N2:1", "[1,4]"), // open
+		segmentJSON(0, "N3:1", "[1,2,1]"),                   // sealed, sequencer N3, lists N1 twice
+		`[11,{"kind":"replicated","params":"?","index":1}]`, // undecodable
+		segmentJSON(2, "N2:1", "[1,4]"),                     // open, sequencer N2
 	}
 	logs := `{"version":1,"logs":[[0,{"chain":[` + strings.Join(chain, ",") + `]}]]}`
 	s, err := load.ReadFS("", fstest.MapFS{"logs.json": {Data: []byte(logs)}}, "logs.json")

@@ -7,6 +7,8 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
+// A sealed segment is trimmed once the trim point reaches its last record. The open segment stays
+// open wherever the trim point is.
 func TestNewSegment_IsTrimmedFromItsLastRecordOn(t *testing.T) {
 	log := &snapshots.Log{Segments: []snapshots.Segment{{BaseLSN: 1}, {BaseLSN: 10}}}
 	for _, test := range []struct {
@@ -31,24 +33,26 @@ func TestNewSegment_IsTrimmedFromItsLastRecordOn(t *testing.T) {
 	}
 }
 
-// A node is needed if the cluster depends on it. It is also in use while a trimmed segment lists
-// it. A leader or a pin does not count unless elections are frozen, because another worker takes
-// over.
-func TestNodeRefs_IsNeeded(t *testing.T) {
+// A node is needed as a member of an untrimmed segment, as the sequencer of an open segment, or as
+// a replica. A leader is needed only if elections are frozen, because otherwise another worker
+// takes over. A node is in use if it is needed, or while a trimmed segment lists it.
+func TestNodeRefs_IsNeededAndIsInUse(t *testing.T) {
 	partitions := []cluster.PartitionID{0}
 	for name, test := range map[string]struct {
 		refs              NodeRefs
 		isNeeded, isInUse bool
 	}{
-		"open member":      {NodeRefs{Nodesets: Segments{{State: Open}}}, true, true},
-		"sealed member":    {NodeRefs{Nodesets: Segments{{State: Sealed}}}, true, true},
-		"trimmed member":   {NodeRefs{Nodesets: Segments{{State: Trimmed}}}, false, true},
-		"open sequencer":   {NodeRefs{SequencerOf: Segments{{State: Open}}}, true, true},
-		"sealed sequencer": {NodeRefs{SequencerOf: Segments{{State: Sealed}}}, false, false},
-		"replica":          {NodeRefs{CurrentReplicaOf: partitions}, true, true},
-		"next replica":     {NodeRefs{NextReplicaOf: partitions}, true, true},
-		"frozen leader":    {NodeRefs{FrozenLeaderOf: partitions}, true, true},
-		"pinned leader":    {NodeRefs{PinnedLeaderOf: partitions, LeaderOf: partitions}, false, false},
+		"open member":      {refs: NodeRefs{Nodesets: Segments{{State: Open}}}, isNeeded: true, isInUse: true},
+		"sealed member":    {refs: NodeRefs{Nodesets: Segments{{State: Sealed}}}, isNeeded: true, isInUse: true},
+		"trimmed member":   {refs: NodeRefs{Nodesets: Segments{{State: Trimmed}}}, isNeeded: false, isInUse: true},
+		"open sequencer":   {refs: NodeRefs{SequencerOf: Segments{{State: Open}}}, isNeeded: true, isInUse: true},
+		"sealed sequencer": {refs: NodeRefs{SequencerOf: Segments{{State: Sealed}}}, isNeeded: false, isInUse: false},
+		"replica":          {refs: NodeRefs{CurrentReplicaOf: partitions}, isNeeded: true, isInUse: true},
+		"next replica":     {refs: NodeRefs{NextReplicaOf: partitions}, isNeeded: true, isInUse: true},
+		"frozen leader":    {refs: NodeRefs{FrozenLeaderOf: partitions}, isNeeded: true, isInUse: true},
+		"pinned leader": {
+			refs: NodeRefs{PinnedLeaderOf: partitions, LeaderOf: partitions}, isNeeded: false, isInUse: false,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := test.refs.IsNeeded(); got != test.isNeeded {

@@ -16,6 +16,8 @@ import (
 	"restate-lint/snapshots/text"
 )
 
+// With ShowAll, a finding is printed with all its details, and only once although its problem is
+// listed twice. The suppressed finding follows. A pull request comment omits the source excerpt.
 func TestAddFindings_PrintsEachFindingOnceInFull(t *testing.T) {
 	finding := &lint.Finding{
 		Rule: "rule", Severity: lint.Error, Title: "Title", Fingerprint: "rule@node/N4",
@@ -28,8 +30,9 @@ func TestAddFindings_PrintsEachFindingOnceInFull(t *testing.T) {
 		Suppressed: &lint.Suppression{By: lint.ByConfiguration, Reason: "known", Owner: "ops", Expires: "2027-01-31"},
 	}
 	problem := &analyze.Problem{Causes: []*lint.Finding{finding}}
-	render := func(isComment bool) string {
-		list := ProblemList{Page: &page.Page{Options: page.Options{ShowAll: true}, IsComment: isComment}}
+	render := func(p *page.Page) string {
+		p.ShowAll = true
+		list := ProblemList{Page: p}
 		list.AddFindings([]ListedProblem{{Problem: problem}, {Problem: problem}}, []*lint.Finding{suppressed})
 		return string(page.RenderText(list.Page))
 	}
@@ -48,17 +51,20 @@ note[rule] (suppressed): Other
     = reason    by configuration: known (ops, until 2027-01-31)
 `
 	t.Run("on a terminal", func(t *testing.T) {
-		if diff := cmp.Diff(want, render(false)); diff != "" {
+		if diff := cmp.Diff(want, render(&page.Page{})); diff != "" {
 			t.Errorf("AddFindings() mismatch (-want +got):\n%s", diff)
 		}
 	})
 	t.Run("in a comment", func(t *testing.T) {
-		if got := render(true); strings.Contains(got, "1, 4]") {
+		if got := render(&page.Page{IsComment: true}); strings.Contains(got, "1, 4]") {
 			t.Errorf("AddFindings() prints\n%s\nwant no excerpt of the source", got)
 		}
 	})
 }
 
+// Each field of a finding becomes a detail, written here as "label=text". If the finding affects
+// only one log or segment, the details omit that set, and evidence that only repeats the observed
+// value. memberFinding has one piece of evidence: the nodeset [N4] of log 0, segment 0.
 func TestFindingDetails_OmitsWhatOnlyRepeats(t *testing.T) {
 	seen := []lint.Evidence{{Message: "a"}}
 	oneLog := lint.NewSet(lint.LogUnit, lint.Range{})
@@ -95,7 +101,7 @@ func TestFindingDetails_CountsLinesBeyondLimit(t *testing.T) {
 		logs     cluster.LogID // the number of affected logs, each of which takes one line
 		wantLast string
 	}{
-		{"at the limit", MaxRangeLinesShown, "log 11"},
+		{"at the limit", MaxRangeLinesShown, "log 11"}, // the last of 12 logs
 		{"beyond the limit", MaxRangeLinesShown + 2, "and 2 more lines"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -115,12 +121,12 @@ func TestFindingDetails_CountsLinesBeyondLimit(t *testing.T) {
 }
 
 func TestFindingParagraph_HasOnlyFirstNodeset(t *testing.T) {
-	finding := lint.Finding{Title: "a", Observed: "b", Why: "c", Evidence: []lint.Evidence{{Message: "d"}}}
-	if got, want := FindingParagraph(&finding), "a; b; c"; got != want {
+	finding := lint.Finding{Title: "title", Observed: "seen", Why: "why", Evidence: []lint.Evidence{{Message: "other"}}}
+	if got, want := FindingParagraph(&finding), "title; seen; why"; got != want {
 		t.Errorf("FindingParagraph(no nodeset) = %q, want %q", got, want)
 	}
-	finding.Evidence = memberFinding(lint.Error, lint.Error).Evidence
-	if got, want := FindingParagraph(&finding), "a; log 0, segment 0: nodeset [N4]; b; c"; got != want {
+	finding.Evidence = memberFinding(lint.Error, lint.Error).Evidence // the nodesets of segments 0 and 1
+	if got, want := FindingParagraph(&finding), "title; log 0, segment 0: nodeset [N4]; seen; why"; got != want {
 		t.Errorf("FindingParagraph(two nodesets) = %q, want %q", got, want)
 	}
 }

@@ -31,10 +31,13 @@ func TestNewFinding_ListsObservationOnceAndFirst(t *testing.T) {
 }
 
 func TestNewSet_OnlySegmentsHaveLog(t *testing.T) {
-	for unit, log := range map[lint.Unit]*cluster.LogID{lint.SegmentUnit: new(cluster.LogID), lint.LogUnit: nil} {
+	for unit, wantLog := range map[lint.Unit]*cluster.LogID{
+		lint.SegmentUnit: new(cluster.LogID(0)), // segments 2 to 4 of log 0
+		lint.LogUnit:     nil,                   // logs 2 to 4
+	} {
 		t.Run(string(unit), func(t *testing.T) {
 			got := NewSet(lint.NewSet(unit, lint.Range{First: 2, Last: 4, Severity: lint.Note}))
-			want := Set{Unit: unit, Count: 3, Ranges: []Range{{Log: log, First: 2, Last: 4, Severity: lint.Note}}}
+			want := Set{Unit: unit, Count: 3, Ranges: []Range{{Log: wantLog, First: 2, Last: 4, Severity: lint.Note}}}
 			if diff := cmp.Diff(want, got); diff != "" {
 				t.Errorf("NewSet() mismatch (-want +got):\n%s", diff)
 			}

@@ -22,6 +22,9 @@ func printed(options page.Options, add func(*page.Page)) string {
 	return strings.Join(strings.Fields(string(page.RenderText(p))), " ")
 }
 
+// An unknown count is never printed as 0. A count from a damaged document is a lower bound, or
+// "unreadable" if it is 0. The cluster has no name here, which the line mentions only if there are
+// no nodes, and hence no release to print.
 func TestFormatInventory_TellsZeroFromUnknown(t *testing.T) {
 	type inventory = analyze.Inventory
 	release := cluster.Release{Major: 1, Minor: 7, Patch: 2}
@@ -51,22 +54,24 @@ func TestFormatInventory_TellsZeroFromUnknown(t *testing.T) {
 	}
 }
 
-func TestAddInventory_WarnsOnlyOfNewerRelease(t *testing.T) {
+// NewerRelease is set if the cluster runs a release that is newer than all known ones.
+func TestAddInventory_NamesClusterAndWarnsOnlyOfNewerRelease(t *testing.T) {
 	for _, test := range []struct {
 		name        string
-		newer       cluster.Release
+		inventory   analyze.Inventory
 		wantWarning bool
 	}{
-		{"known release", cluster.Release{}, false},
-		{"newer release", cluster.Release{Major: 9}, true},
+		{name: "known release", inventory: analyze.Inventory{}, wantWarning: false},
+		{name: "newer release",
+			inventory: analyze.Inventory{NewerRelease: cluster.Release{Major: 9}}, wantWarning: true},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			counts := &analyze.Inventory{NewerRelease: test.newer}
-			got := printed(page.Options{}, func(p *page.Page) { AddInventory(p, "prod", counts) })
+			got := printed(page.Options{}, func(p *page.Page) { AddInventory(p, "prod", &test.inventory) })
 			if !strings.HasPrefix(got, "prod") {
 				t.Errorf("AddInventory() prints %q, want the name of the cluster first", got)
 			}
-			if strings.Contains(got, test.newer.String()+" is newer") != test.wantWarning {
+			hasWarning := strings.Contains(got, test.inventory.NewerRelease.String()+" is newer")
+			if hasWarning != test.wantWarning {
 				t.Errorf("AddInventory() prints %q, want a warning: %t", got, test.wantWarning)
 			}
 		})
@@ -105,6 +110,7 @@ func TestAddLegend_NamesOnlyInvolvedNodesOfLargeCluster(t *testing.T) {
 	}
 }
 
+// N4 is not involved, because its finding is suppressed.
 func TestInvolvedNodes_AreSubjectsAndArgumentsOfSteps(t *testing.T) {
 	got := InvolvedNodes(&analyze.Result{Findings: []lint.Finding{
 		{Subject: lint.Subject{Node: new(cluster.NodeID(3))}, Steps: []actions.Step{{Args: message.Nodes(2)}}},
@@ -116,33 +122,58 @@ func TestInvolvedNodes_AreSubjectsAndArgumentsOfSteps(t *testing.T) {
 	}
 }
 
-// A healthy cluster has no rule book up to Restate 1.7, and no schema registry without deployments.
+// A gap is input that is missing or unreadable. Two gaps are expected in a healthy cluster: it has
+// no rule book up to Restate 1.7, and its schema registry is null without deployments.
 func TestAddGaps_ListsAllButExpectedGaps(t *testing.T) {
 	type gap = analyze.ListedGap
+	const notListed = ""
 	for _, test := range []struct {
-		name         string
-		gap          gap
-		line         string
-		isUnreadable bool
+		name string
+		gap  gap
+		want string
 	}{
-		{"rule book", gap{Kind: "rule_book", Source: "f"}, "", false},
-		{"no deployments", gap{Kind: "schema_registry", Source: "f", Null: true}, "", false},
-		{"unreadable schema registry", gap{Kind: "schema_registry", Source: "f"}, "schema_registry (f): why", true},
-		{"never requested", gap{Kind: "nodes_config"}, "not captured: nodes_config", false},
-		{"required document is null",
-			gap{Kind: "nodes_config", Source: "f", Null: true}, "nodes_config (f): why", true},
-		{"optional document is null", gap{Kind: "pp_epoch_0", Source: "f", Null: true}, "pp_epoch_0 (f): why", false},
-		{"unrelated file", gap{Source: "f"}, "f: why", false},
-		{"damaged file", gap{Source: "f", Damaged: true}, "f: why", true},
+		{"rule book", gap{Kind: "rule_book", Source: "file"}, notListed},
+		{"null schema registry", gap{Kind: "schema_registry", Source: "file", Null: true}, notListed},
+		{"unreadable schema registry", gap{Kind: "schema_registry", Source: "file"}, "schema_registry (file): why"},
+		{"never requested", gap{Kind: "nodes_config"}, "not captured: nodes_config"},
+		{"null required document", gap{Kind: "nodes_config", Source: "file", Null: true}, "nodes_config (file): why"},
+		{"null optional document", gap{Kind: "pp_epoch_0", Source: "file", Null: true}, "pp_epoch_0 (file): why"},
+		{"unrelated file", gap{Source: "file"}, "file: why"},
+		{"damaged file", gap{Source: "file", Damaged: true}, "file: why"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			test.gap.Reason = "why"
 			output := printed(page.Options{}, func(p *page.Page) { AddGaps(p, []gap{test.gap}) })
-			if _, afterBullet, _ := strings.Cut(output, " - "); afterBullet != test.line {
-				t.Errorf("AddGaps() lists %q, want %q", afterBullet, test.line)
+			if _, afterBullet, _ := strings.Cut(output, " - "); afterBullet != test.want {
+				t.Errorf("AddGaps() lists %q, want %q", afterBullet, test.want)
 			}
-			if got := IsUnreadable(test.gap); got != test.isUnreadable {
-				t.Errorf("IsUnreadable() = %t, want %t", got, test.isUnreadable)
+		})
+	}
+}
+
+// A gap is unreadable if its file is damaged, or if the file of a known document did not yield that
+// document. The exceptions are a null document that is optional, and the rule book, which does not
+// exist up to Restate 1.7.
+func TestIsUnreadable_CountsDamagedFilesAndFailedDocuments(t *testing.T) {
+	type gap = analyze.ListedGap
+	for _, test := range []struct {
+		name string
+		gap  gap
+		want bool
+	}{
+		{name: "unreadable schema registry", gap: gap{Kind: "schema_registry", Source: "file"}, want: true},
+		{name: "null required document", gap: gap{Kind: "nodes_config", Source: "file", Null: true}, want: true},
+		{name: "damaged file", gap: gap{Source: "file", Damaged: true}, want: true},
+		{name: "rule book", gap: gap{Kind: "rule_book", Source: "file"}, want: false},
+		{name: "null schema registry", gap: gap{Kind: "schema_registry", Source: "file", Null: true}, want: false},
+		{name: "never requested", gap: gap{Kind: "nodes_config"}, want: false},
+		{name: "null optional document", gap: gap{Kind: "pp_epoch_0", Source: "file", Null: true}, want: false},
+		{name: "unrelated file", gap: gap{Source: "file"}, want: false},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			test.gap.Reason = "why"
+			if got := IsUnreadable(test.gap); got != test.want {
+				t.Errorf("IsUnreadable() = %t, want %t", got, test.want)
 			}
 		})
 	}
@@ -159,25 +190,31 @@ func TestAddUndecidedParts_NamesMissingDocuments(t *testing.T) {
 	}
 }
 
+// Only undecided rules are listed. They are named under each document that they lack, and the
+// document with the most rules comes first. Rules that lack no document are counted by reason, and
+// named only on request.
 func TestAddUndecidedRules_GroupsByDocumentOrReason(t *testing.T) {
 	result := &analyze.Result{RuleResults: []analyze.RuleResult{
-		{Rule: "a", State: analyze.Undecided, Missing: []documents.Kind{"rare", "usual"}},
-		{Rule: "b", State: analyze.Undecided, Missing: []documents.Kind{"usual"}},
-		{Rule: "c", State: analyze.Crashed, Missing: []documents.Kind{"rare"}},
-		{Rule: "d", State: analyze.Undecided, Reason: "why"},
-		{Rule: "e", State: analyze.Undecided, Reason: "why"},
-		{Rule: "f", State: analyze.Found, Reason: "why"},
+		{Rule: "lacks-both", State: analyze.Undecided, Missing: []documents.Kind{"logs", "nodes"}},
+		{Rule: "lacks-one", State: analyze.Undecided, Missing: []documents.Kind{"nodes"}},
+		{Rule: "crashed", State: analyze.Crashed, Missing: []documents.Kind{"logs"}},
+		{Rule: "unsure-1", State: analyze.Undecided, Reason: "why"},
+		{Rule: "unsure-2", State: analyze.Undecided, Reason: "why"},
+		{Rule: "found", State: analyze.Found, Reason: "why"},
 	}}
 	// A heading, and then each document with the rules that lack it.
-	const byDocument = "Not checked, because this input is missing " + "usual a, b " + "rare a "
+	const byDocument = "Not checked, because this input is missing " +
+		"nodes lacks-both, lacks-one " +
+		"logs lacks-both "
 	for _, test := range []struct {
 		name     string
 		options  page.Options
 		byReason string
 	}{
 		{"by default", page.Options{}, "Not checked: 2 rules, because why."},
-		{"ShowAll", page.Options{ShowAll: true}, "Not checked: d, e, because why."},
-		{"ShowAllMissingDocuments", page.Options{ShowAllMissingDocuments: true}, "Not checked: d, e, because why."},
+		{"ShowAll", page.Options{ShowAll: true}, "Not checked: unsure-1, unsure-2, because why."},
+		{"ShowAllMissingDocuments", page.Options{ShowAllMissingDocuments: true},
+			"Not checked: unsure-1, unsure-2, because why."},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			got := printed(test.options, func(p *page.Page) { AddUndecidedRules(p, result) })
@@ -196,9 +233,12 @@ func TestAddUndecidedRules_PrintsNothingForEmptyResult(t *testing.T) {
 	}
 }
 
+// AddInputs states what was read from each file, and only counts the files if there are more than
+// three. Unless ShowAll is set, it prints nothing for a plain document: a file that has exactly one
+// metadata document.
 func TestAddInputs_ExplainsAllButPlainDocuments(t *testing.T) {
 	files := func(count int, contents ...snapshots.Content) []snapshots.Input {
-		return slices.Repeat([]snapshots.Input{{Source: "f", Contents: contents}}, count)
+		return slices.Repeat([]snapshots.Input{{Source: "file", Contents: contents}}, count)
 	}
 	for _, test := range []struct {
 		name    string
@@ -206,12 +246,16 @@ func TestAddInputs_ExplainsAllButPlainDocuments(t *testing.T) {
 		showAll bool
 		want    string
 	}{
-		{"no files", nil, true, ""},
-		{"plain document", files(1, "nodes_config"), false, ""},
-		{"plain document with ShowAll", files(1, "nodes_config"), true, "Read: nodes_config from f"},
-		{"two contents in one file", files(1, "nodes_config", "a"), false, "Read: nodes_config, a from f"},
-		{"few files", files(3, "a"), false, "Read: a from f; a from f; a from f"},
-		{"too many files to name", files(4, "a", "\x1b"), false, `Read: a, \x1b from 4 files`},
+		{name: "no files", showAll: true, want: ""},
+		{name: "plain document", inputs: files(1, "nodes_config"), want: ""},
+		{name: "plain document with ShowAll", inputs: files(1, "nodes_config"), showAll: true,
+			want: "Read: nodes_config from file"},
+		{name: "two contents in one file", inputs: files(1, "nodes_config", "table"),
+			want: "Read: nodes_config, table from file"},
+		{name: "three files", inputs: files(3, "table"),
+			want: "Read: table from file; table from file; table from file"},
+		{name: "four files, with a control character to escape", inputs: files(4, "table", "\x1b"),
+			want: `Read: table, \x1b from 4 files`},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			got := printed(page.Options{ShowAll: test.showAll}, func(p *page.Page) { AddInputs(p, test.inputs) })
@@ -222,18 +266,19 @@ func TestAddInputs_ExplainsAllButPlainDocuments(t *testing.T) {
 	}
 }
 
-func TestAddMissingMetadata_GivesCommandForEachDocument(t *testing.T) {
-	const commands = "a and b are missing. Run: restatectl metadata get -k a > x; restatectl metadata get -k b > y"
-	missing := []analyze.MissingExport{{Kind: "a", File: "x"}, {Kind: "b", File: "y"}}
-	for nodesets, scope := range map[analyze.NodesetCoverage]string{
+func TestAddMissingMetadata_StatesWhatIsUncheckedAndHowToExportIt(t *testing.T) {
+	const commands = "logs and nodes are missing. " +
+		"Run: restatectl metadata get -k logs > logs.json; restatectl metadata get -k nodes > nodes.json"
+	missing := []analyze.MissingExport{{Kind: "logs", File: "logs.json"}, {Kind: "nodes", File: "nodes.json"}}
+	for nodesets, wantPrefix := range map[analyze.NodesetCoverage]string{
 		analyze.NoNodesets: "No nodeset was checked", analyze.PastedNodesets: "Not checked: quorums",
 	} {
 		t.Run(string(nodesets), func(t *testing.T) {
 			p := new(page.Page)
 			AddMissingMetadata(p, analyze.Coverage{Nodesets: nodesets, Missing: missing})
 			got := string(page.RenderText(p))
-			if !strings.HasPrefix(got, scope) {
-				t.Errorf("AddMissingMetadata() prints %q, want the prefix %q", got, scope)
+			if !strings.HasPrefix(got, wantPrefix) {
+				t.Errorf("AddMissingMetadata() prints %q, want the prefix %q", got, wantPrefix)
 			}
 			if !strings.Contains(got, commands) {
 				t.Errorf("AddMissingMetadata() prints %q, want %q in it", got, commands)

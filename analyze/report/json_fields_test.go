@@ -31,6 +31,7 @@ func toJSON(t *testing.T, value any) string {
 // compact returns document without any white space.
 func compact(document string) string { return strings.Join(strings.Fields(document), "") }
 
+// The exception is Args.Count, which only fills in the wording of a step. NewStep clears it.
 func TestNewStep_ConvertsEveryField(t *testing.T) {
 	step := NewStep(actions.Step{
 		Number: 2, Action: actions.TrimLogs, Args: message.Args{Logs: []cluster.LogID{1}, Count: 3},

@@ -37,29 +37,36 @@ func memberFinding(severities ...lint.Severity) lint.Finding {
 	return f
 }
 
+// AddProblems prints the details of a problem after its title and rule. A row without want has
+// none.
 func TestAddProblems_ShowsOnlyUsefulDetails(t *testing.T) {
 	setting := lint.SettingSubject("roles")
-	line1, line2 := text.Position{File: "f", Line: 1}, text.Position{File: "f", Line: 2, Column: 3}
+	line1, line2 := text.Position{File: "file", Line: 1}, text.Position{File: "file", Line: 2, Column: 3}
 	steps := []actions.Step{{Number: 1, Do: message.New("Planned.")}, {Do: message.New("Own.")}}
 	for _, test := range []struct {
 		name    string
 		list    ProblemList
 		finding lint.Finding
-		want    string // what follows the title and the rule
+		want    string
 	}{
+		// An observed value needs ShowObserved. Line 1 is omitted, as much JSON has only one line.
 		{name: "observation on line 1", finding: lint.Finding{Observed: "x", Pos: line1}},
 		{name: "no observation to show", finding: lint.Finding{ShowObserved: true}},
+		// A setting shows its value if requested, and otherwise the file to edit.
 		{name: "setting without a position", finding: lint.Finding{Subject: setting}},
-		{name: "setting in a file to edit", finding: lint.Finding{Subject: setting, Pos: line1}, want: " at f"},
+		{name: "setting in a file to edit", finding: lint.Finding{Subject: setting, Pos: line1}, want: " at file"},
 		{name: "setting with its value",
 			finding: lint.Finding{Subject: setting, Pos: line1, Observed: "x", ShowObserved: true}, want: " Found: x"},
-		{name: "partly suppressed", finding: partlySuppressed(), want: " suppressed for log 1"},
+		// A suppressed part is named.
+		{name: "log 1 of two logs is suppressed", finding: partlySuppressed(), want: " suppressed for log 1"},
+		// The directory of the capture precedes a position, if there is one.
 		{name: "capture in the working directory", list: ProblemList{CaptureDir: "."},
-			finding: lint.Finding{Pos: line2}, want: " at f:2:3"},
+			finding: lint.Finding{Pos: line2}, want: " at file:2:3"},
 		{name: "capture in another directory", list: ProblemList{CaptureDir: "dir"},
-			finding: lint.Finding{Pos: line2}, want: " at dir/f:2:3"},
+			finding: lint.Finding{Pos: line2}, want: " at dir/file:2:3"},
 		{name: "nodeset without a position", list: ProblemList{CaptureDir: "dir"},
 			finding: memberFinding(lint.Error), want: " log 0, segment 0 [N4]"},
+		// A step with a number is left to the remediation plan.
 		{name: "steps of a warning", finding: lint.Finding{Severity: lint.Warning, Steps: steps}, want: " Fix: Own."},
 		{name: "steps of an error", finding: lint.Finding{Severity: lint.Error, Steps: steps}, want: " Fix: Own."},
 		{name: "steps omitted", list: ProblemList{OmitsSteps: true}, finding: lint.Finding{Steps: steps}},
@@ -74,43 +81,48 @@ func TestAddProblems_ShowsOnlyUsefulDetails(t *testing.T) {
 	}
 }
 
-// The problems a and b share an effect with a nodeset, and a command. The problems c and d share
-// only advice, which is repeated.
+// Two problems share an effect with the nodeset [N4], and a command. These are printed once, and
+// the second problem refers to the "same steps". Two other problems share advice without a command,
+// which is printed for both.
 func TestAddProblems_RepeatsNeitherEffectsNorCommands(t *testing.T) {
 	command, advice := []actions.Step{{Command: message.New("repair")}}, []actions.Step{{Do: message.New("Wait")}}
 	effect := memberFinding(lint.Error)
 	effect.Title = "Consequence"
-	effect.CausedBy = []string{"a", "b"}
+	effect.CausedBy = []string{"cause-1", "cause-2"}
 	got := printedProblems(ProblemList{}, effect,
-		lint.Finding{Rule: "a", Fingerprint: "a", Steps: command},
-		lint.Finding{Rule: "b", Fingerprint: "b", Steps: command},
-		lint.Finding{Rule: "c", Steps: advice}, lint.Finding{Rule: "d", Steps: advice})
-	for phrase, want := range map[string]int{"Consequence": 1, "[N4]": 1, "repair": 1, "same steps": 1, "Wait": 2} {
-		if count := strings.Count(got, phrase); count != want {
-			t.Errorf("AddProblems() prints %q %d times, want %d:\n%s", phrase, count, want, got)
+		lint.Finding{Rule: "cause-1", Fingerprint: "cause-1", Steps: command},
+		lint.Finding{Rule: "cause-2", Fingerprint: "cause-2", Steps: command},
+		lint.Finding{Rule: "other-1", Steps: advice}, lint.Finding{Rule: "other-2", Steps: advice})
+	for phrase, wantCount := range map[string]int{
+		"Consequence": 1, "[N4]": 1, "repair": 1, "same steps": 1, "Wait": 2,
+	} {
+		if count := strings.Count(got, phrase); count != wantCount {
+			t.Errorf("AddProblems() prints %q %d times, want %d:\n%s", phrase, count, wantCount, got)
 		}
 	}
 }
 
+// A pull request comment lists up to maxCommentProblems problems, and counts the rest.
 func TestAddProblems_LimitsOnlyComments(t *testing.T) {
 	problems := slices.Repeat(analyze.GroupProblems([]lint.Finding{{Title: "Title"}}), maxCommentProblems+2)
 	for _, test := range []struct {
-		name      string
-		isComment bool
-		want      int
+		name            string
+		isComment       bool
+		wantListed      int
+		wantRestCounted bool
 	}{
-		{"comment", true, maxCommentProblems},
-		{"terminal", false, len(problems)},
+		{name: "comment", isComment: true, wantListed: maxCommentProblems, wantRestCounted: true},
+		{name: "terminal", wantListed: len(problems)},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			list := ProblemList{Page: &page.Page{IsComment: test.isComment}}
 			list.AddProblems(problems, nil)
 			output := string(page.RenderText(list.Page))
-			if got := strings.Count(output, "Title"); got != test.want {
-				t.Errorf("AddProblems() prints %d problems, want %d", got, test.want)
+			if got := strings.Count(output, "Title"); got != test.wantListed {
+				t.Errorf("AddProblems() prints %d problems, want %d", got, test.wantListed)
 			}
-			if got := strings.Contains(output, "and 2 more problems"); got != test.isComment {
-				t.Errorf("AddProblems() counts 2 omitted problems: %t, want %t:\n%s", got, test.isComment, output)
+			if got := strings.Contains(output, "and 2 more problems"); got != test.wantRestCounted {
+				t.Errorf("AddProblems() counts 2 omitted problems: %t, want %t:\n%s", got, test.wantRestCounted, output)
 			}
 		})
 	}
@@ -121,7 +133,7 @@ func TestAddProblems_LimitsOnlyComments(t *testing.T) {
 func TestNodesetLister_ListsMostSevereFirstAndNothingTwice(t *testing.T) {
 	findings := []*lint.Finding{
 		new(memberFinding(lint.Note, lint.Warning, lint.Warning, lint.Warning, lint.Warning, lint.Error)),
-		new(partlySuppressed()), // of another unit
+		new(partlySuppressed()), // ignored, because it affects logs and not segments
 	}
 	var lister NodesetLister
 	for call, want := range []struct {
@@ -195,8 +207,8 @@ func TestExamples_AreOmittedIfNoneHasNodeset(t *testing.T) {
 
 // An effect shows its nodesets only if it is about one of their members.
 func TestAddProblems_OmitsNodesetsOfOtherEffects(t *testing.T) {
-	effect := memberFinding(lint.Error)
-	effect.Subject.Node = nil
+	effect := memberFinding(lint.Error) // about N4, in a segment with the nodeset [N4]
+	effect.Subject.Node = nil           // now about the segment alone
 	effect.CausedBy = []string{"cause"}
 	if got := printedProblems(ProblemList{}, lint.Finding{Fingerprint: "cause"}, effect); strings.Contains(got, "N4") {
 		t.Errorf("AddProblems() prints %q, want it without the nodeset [N4]", got)

@@ -8,6 +8,8 @@ import (
 	"restate-lint/internal/lists"
 )
 
+// The plan has the steps 1 and 2, which keep their numbers. IDOf appends any other step with the
+// next id and the stage Separate, and returns that id again for the same step.
 func TestStepIndex_AddsEachSeparateStepOnce(t *testing.T) {
 	repairs, later := []actions.Step{{Number: 1}}, []actions.Step{{Number: 2}}
 	index := StepIndex{Steps: NewPlan(repairs, later)}

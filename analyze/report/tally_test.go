@@ -15,28 +15,52 @@ func partlySuppressed() lint.Finding {
 	return f
 }
 
+// The findings of each row are of one rule. An error and a warning then form one problem, which
+// counts as an error, while a note is a problem of its own. The argument of FormatFindings is the
+// lowest severity that the report shows.
 func TestTally_CountsProblems(t *testing.T) {
-	note, severe := lint.Finding{Severity: lint.Note}, lint.Finding{Severity: lint.Error}
 	for _, test := range []struct {
-		name             string
-		findings         []lint.Finding
-		counts, grouping string
+		name     string
+		findings []lint.Finding
+		want     string
 	}{
-		{"nothing", nil, "no findings", ""},
-		{"note below the minimum", []lint.Finding{severe, note}, "1 error, 1 note (1 not shown)", ""},
-		{"two findings of one rule",
-			[]lint.Finding{severe, {Severity: lint.Warning}}, "1 error", "grouped from 2 findings"},
-		{"suppressed", []lint.Finding{{Suppressed: &lint.Suppression{}}}, "1 suppressed finding", ""},
-		{"partly suppressed", []lint.Finding{partlySuppressed()}, "1 warning · 1 partly suppressed finding", ""},
+		{"nothing", nil, "no findings"},
+		{"error and note", []lint.Finding{{Severity: lint.Error}, {Severity: lint.Note}},
+			"1 error, 1 note (1 not shown)"},
+		{"error and warning", []lint.Finding{{Severity: lint.Error}, {Severity: lint.Warning}}, "1 error"},
+		{"suppressed finding", []lint.Finding{{Suppressed: &lint.Suppression{}}}, "1 suppressed finding"},
+		{"partly suppressed warning", []lint.Finding{partlySuppressed()}, "1 warning · 1 partly suppressed finding"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			var tally Tally
 			tally.Add(&analyze.Result{Findings: test.findings, Problems: analyze.GroupProblems(test.findings)})
-			if got := tally.FormatFindings(lint.Warning).String(); got != test.counts {
-				t.Errorf("FormatFindings(warning) = %q, want %q", got, test.counts)
+			if got := tally.FormatFindings(lint.Warning).String(); got != test.want {
+				t.Errorf("FormatFindings(warning) = %q, want %q", got, test.want)
 			}
-			if got := tally.FormatGrouping(); got != test.grouping {
-				t.Errorf("FormatGrouping() = %q, want %q", got, test.grouping)
+		})
+	}
+}
+
+// The findings of each row are of one rule. An error and a warning then form one problem, while a
+// note is a problem of its own.
+func TestTally_MentionsGroupingOnlyIfFindingsShareAProblem(t *testing.T) {
+	for _, test := range []struct {
+		name     string
+		findings []lint.Finding
+		want     string
+	}{
+		{"nothing", nil, ""},
+		{"error and note", []lint.Finding{{Severity: lint.Error}, {Severity: lint.Note}}, ""},
+		{"error and warning", []lint.Finding{{Severity: lint.Error}, {Severity: lint.Warning}},
+			"grouped from 2 findings"},
+		{"suppressed finding", []lint.Finding{{Suppressed: &lint.Suppression{}}}, ""},
+		{"partly suppressed warning", []lint.Finding{partlySuppressed()}, ""},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			var tally Tally
+			tally.Add(&analyze.Result{Findings: test.findings, Problems: analyze.GroupProblems(test.findings)})
+			if got := tally.FormatGrouping(); got != test.want {
+				t.Errorf("FormatGrouping() = %q, want %q", got, test.want)
 			}
 		})
 	}
@@ -60,6 +84,8 @@ func TestTally_RemembersUnreadInput(t *testing.T) {
 	}
 }
 
+// With several captures, each rule runs several times, so the total counts "checks" and not
+// "rules".
 func TestTally_SumsRuleStatesOfCaptures(t *testing.T) {
 	result := &analyze.Result{RuleResults: []analyze.RuleResult{{State: analyze.Found}, {State: analyze.Passed}}}
 	var tally Tally

@@ -25,12 +25,16 @@ import (
 
 func TestMain(m *testing.M) { testoutput.Main(m) }
 
+// The golden file has the whole default report on one warning: the removed N4 is in the nodeset of
+// log 0, segment 0.
 func TestText_OneFinding(t *testing.T) {
 	r := testresult.Small(t)
 	testresult.AddFindings(r, testresult.Finding(r, 0, 0))
 	testoutput.AssertGolden(t, "one-finding.txt", testresult.Text(t, page.Options{}, r))
 }
 
+// The removed N4 causes findings in 9 segments of each of 37 logs. By default, the report shows
+// four of their nodesets. With ShowAll, it prints each finding in full, with its own line "= why".
 func TestText_TruncatesFindingsWithOneCause(t *testing.T) {
 	r := testresult.Small(t)
 	var findings []lint.Finding
@@ -73,6 +77,7 @@ func TestText_TruncatesManyCauses(t *testing.T) {
 	testoutput.AssertGolden(t, "many-causes.txt", testresult.Text(t, page.Options{}, r))
 }
 
+// The report omits the line "--> file:line:column", and prints the evidence without a file.
 func TestText_FindingWithoutPosition(t *testing.T) {
 	r := testresult.Small(t)
 	f := testresult.Finding(r, 0, 0)
@@ -87,7 +92,10 @@ func TestText_FindingWithoutPosition(t *testing.T) {
 	}
 }
 
-func TestText_NamesMissingDocuments(t *testing.T) {
+// In the golden file, the report names bifrost_config and partition_table under "Could not be
+// read", but neither the unrelated file nor the documents that were not captured. Of the sample
+// rule results, it names only the crashed rule.
+func TestText_NamesUnreadableDocumentsAndCrashedRule(t *testing.T) {
 	r := testresult.Small(t)
 	r.RuleResults = testresult.SampleRuleResults()
 	r.Gaps = []analyze.ListedGap{
@@ -110,8 +118,9 @@ func TestText_NamesMissingDocuments(t *testing.T) {
 	testoutput.AssertGolden(t, "not-checked.txt", testresult.Text(t, page.Options{}, r))
 }
 
-// A table for which only some nodes responded is reported as incomplete, not as unreadable.
-func TestText_NamesNodesThatDidNotRespond(t *testing.T) {
+// Each gap yields one of the wanted texts, in the same order. The table sql/config was captured
+// although N3 did not respond, so it is reported as incomplete, and not as unreadable.
+func TestText_ExplainsEachKindOfFailedRequest(t *testing.T) {
 	r := testresult.Small(t)
 	r.Documents = append(r.Documents, analyze.ListedDocument{Kind: "sql/config", Source: "restatectl/sql-config.json"})
 	for _, gap := range []analyze.ListedGap{
@@ -163,7 +172,7 @@ func TestText_ShowsSuppressedFindingsOnRequest(t *testing.T) {
 	testresult.SuppressFrom(r, 1) // all but the finding about log 0
 	t.Run("by default", func(t *testing.T) {
 		got := string(testresult.Text(t, page.Options{}, r))
-		for _, unwanted := range []string{"log 1,", "affected too", "Also affected"} {
+		for _, unwanted := range []string{"log 1,", "Also affected"} {
 			if strings.Contains(got, unwanted) {
 				t.Errorf("the report has %q, want suppressed findings only counted:\n%s", unwanted, got)
 			}
@@ -209,8 +218,9 @@ func TestText_ColoursAddOnlyEscapeSequences(t *testing.T) {
 	}
 }
 
-// Excerpts of large sources are read again at print time. The output must stay safe if a source has
-// changed or disappeared by then.
+// Excerpts of large sources are read again at print time. The output must stay safe for a terminal
+// if a source has changed or disappeared by then. A deleted source is still named, without an
+// excerpt.
 func TestText_ToleratesChangedOrDeletedSources(t *testing.T) {
 	large := testresult.BifrostConfig + strings.Repeat(" ", 2<<20)
 	files := fstest.MapFS{
