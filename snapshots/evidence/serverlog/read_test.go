@@ -472,9 +472,17 @@ func TestPrefilter_KeepsFirstWarning(t *testing.T) {
 // fields.
 func TestRead_IgnoresSealWithoutLogletID(t *testing.T) {
 	const seal = "2026-12-22T07:19:38.364189Z  INFO restate_bifrost: Seal task completed on f-majority of nodes otel.name=\"replicated_loglet: seal\""
-	for fields, want := range map[string]int{"\n": 0, " loglet_id=1_0\n": 1} {
-		if got := readMerged(t, []byte(seal+fields))[0].Messages; len(got) != want {
-			t.Errorf("with the fields %q, Read() found %d messages, want %d", fields, len(got), want)
-		}
+	for name, test := range map[string]struct {
+		line string
+		want int
+	}{
+		"without the id": {seal + "\n", 0},
+		"with the id":    {seal + " loglet_id=1_0\n", 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got := readMerged(t, []byte(test.line))[0].Messages; len(got) != test.want {
+				t.Errorf("Read() found %d messages, want %d", len(got), test.want)
+			}
+		})
 	}
 }
