@@ -118,6 +118,17 @@ func TestAlteredArchive_IsRefusedUnderAnyName(t *testing.T) {
 	}
 }
 
+func TestAlteredArchive_InStrayFileDoesNotFailTheCapture(t *testing.T) {
+	dir := testcapture.Unpack(t, testpath.Captures("health/network/cut-one-node-1-whole.txtar"))
+	stray := strings.Repeat("+ restatectl status\n", 5000) + packedRecording(t, "loss-everywhere", ".tar")
+	if err := os.WriteFile(filepath.Join(dir, "notes.txt"), []byte(stray), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if code, stdout, stderr := runCLI(t, nil, "check", dir); code != 0 {
+		t.Errorf("check exits with %d, want 0 for the healthy capture:\n%s%s", code, stdout, stderr)
+	}
+}
+
 func TestAlteredArchive_IsRefusedOrGivesTheSameReport(t *testing.T) {
 	for _, recording := range []string{"loss-everywhere", "log-server-that-nobody-asked"} {
 		t.Run(recording, func(t *testing.T) {

@@ -33,7 +33,7 @@ type transcript struct {
 	warnings []Observation
 	// tooLarge is set if the text exceeds a limit, so that some output may be missing.
 	tooLarge bool
-	// isAlteredArchive is set if the text has the remains of an archive. It is then not searched.
+	// isAlteredArchive is set if an expected file has the remains of an archive.
 	isAlteredArchive bool
 
 	wrappedTexts int
@@ -64,7 +64,8 @@ func (f *inputFile) mayContainPastedJSON() bool {
 	return f.expected || path.Ext(string(f.Name)) == ".txt"
 }
 
-// searchText returns the output of restatectl in file, from the byte offset from on.
+// searchText returns the output of restatectl in file, from the byte offset from on. It takes
+// nothing from an altered archive, whatever the name of the file.
 func searchText(file *inputFile, from int64) *transcript {
 	found := new(transcript)
 	limit := int64(maxAuxiliaryFileSize)
@@ -76,8 +77,8 @@ func searchText(file *inputFile, from int64) *transcript {
 		return found
 	}
 	content := file.content(MaxTextSize)
-	if archives.IsAltered("", content) { // whatever its name
-		found.isAlteredArchive = true
+	if archives.IsAltered("", content) {
+		found.isAlteredArchive = file.expected // a stray file in a capture is merely not read
 		return found
 	}
 	start := min(int(from), len(content))
