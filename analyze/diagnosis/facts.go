@@ -10,6 +10,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
@@ -25,6 +26,9 @@ import (
 func (m model) AddFacts(table analyze.FactTable, result *analyze.Result) {
 	capture := m.Evidence().Capture
 	diagnosed := &Result{Result: *result, Capture: capture, Health: m.Status}
+	if m.Basis == health.Observed { // only then is the fault tolerance a fact
+		diagnosed.addProhibitions()
+	}
 	diagnosed.addHealthFacts(table.Of(statediff.Health))
 	diagnosed.markTransientSeals(table)
 	if nodes := capture.EffectiveMetadata().Nodes; nodes != nil {
@@ -92,12 +96,20 @@ func (r *Result) toleranceFact() analyze.FactValue {
 		return analyze.FactValue{Text: string(statediff.ToleratesAnyNode)}
 	case health.ToleratesNone:
 		isAboutLayout := func(k health.Kind) bool { return k == health.CriticalNodes || k == health.CriticalDomain }
-		isSuppressed := r.suppressesDegradation() || r.suppressesDataRisk() || r.suppressesAll(isAboutLayout)
+		isSuppressed := r.suppressesDegradation() || r.suppressesDataRisk() || r.suppressesAll(isAboutLayout) ||
+			r.suppressesProhibitions()
 		return healthFact(statediff.ToleratesNone, isSuppressed)
 	case health.TolerancePending:
 		return analyze.FactValue{Transient: true}
 	}
 	return analyze.FactValue{Text: string(statediff.Unknown)}
+}
+
+// suppressesProhibitions reports whether findings forbid a restart, and all of those are suppressed.
+func (r *Result) suppressesProhibitions() bool {
+	forbids := func(f lint.Finding) bool { return slices.ContainsFunc(f.Actions, forbidsRestart) }
+	forbidding := lists.Filter(r.Findings, forbids)
+	return len(forbidding) > 0 && lists.All(forbidding, func(f lint.Finding) bool { return f.Suppressed != nil })
 }
 
 // suppressesDegradation reports whether lasting faults degrade the cluster, and all are suppressed.
