@@ -61,7 +61,8 @@ func (m *model) adviseSettingRepository() message.Template {
 	}
 	// Running replicas have the only copies, so a restart needs the warnings of a step of its own.
 	if len(m.status.DataRisks) > 0 {
-		return "If not, stop here and check a capture that has the settings: changing them takes restarts."
+		return "If not, stop here and check a capture that has the workers' settings (before Restate 1.7, add " +
+			"their configuration files): changing them takes restarts."
 	}
 	if len(m.status.CriticalNodes()) > 0 || m.status.Has(health.NodesDeadAtEnd) {
 		return setFirst + " As the cluster is now, a restart can cause an outage. " + ungatedRestartWarning
