@@ -85,19 +85,22 @@ func runningNodesRestartedBy(r *checkedCapture, step actions.Step) []cluster.Nod
 	})
 }
 
-// checkNoForbiddenRestart fails if a step restarts a node before the repair of a prohibition.
+// checkNoForbiddenRestart fails if a step restarts a node before the repair of a prohibition, in either
+// branch of the plan. It skips defects of the metadata store, whose repair is not a single action.
 func checkNoForbiddenRestart(t *testing.T, command string, stated health.Prohibitions, r *checkedCapture, steps []actions.Step) {
 	t.Helper()
-	isDone := make(map[actions.Kind]bool)
-	for _, step := range steps {
-		for _, id := range runningNodesRestartedBy(r, step) {
-			for _, repair := range stated.Against(id).Repairs() {
-				if !isDone[repair.Kind] {
-					t.Errorf("%s restarts %v in the step %s, which %s forbids", command, id, step.Action, repair.Kind)
+	for _, skipped := range []actions.Branch{actions.DiskKept, actions.DiskLost} {
+		isDone := make(map[actions.Kind]bool)
+		for _, step := range lists.Filter(steps, func(step actions.Step) bool { return step.Branch != skipped }) {
+			for _, id := range runningNodesRestartedBy(r, step) {
+				for _, p := range stated.Against(id) {
+					if p.Obstacle != health.StoreDefect && !isDone[p.Repair.Kind] {
+						t.Errorf("%s restarts %v in the step %s, want it to obey %q", command, id, step.Action, p.Text)
+					}
 				}
 			}
+			isDone[step.Action] = step.Action != actions.NoKnownRepair
 		}
-		isDone[step.Action] = step.Action != actions.NoKnownRepair
 	}
 }
 
