@@ -48,7 +48,7 @@ func (g grouper) title(findings []*lint.Finding) string {
 func titleWithOthers(findings []*lint.Finding) string {
 	firstSubject := formatSubjects(findings[:1])
 	others := lists.Filter(findings[1:], func(f *lint.Finding) bool {
-		return !isNamedByElements(f) || formatSubjects([]*lint.Finding{f}) != firstSubject
+		return formatSubjects([]*lint.Finding{f}) != firstSubject
 	})
 	hasOnlyID := func(f *lint.Finding) bool {
 		return !isNamedByElements(f) && f.Subject.Document != "" && f.Subject.DisplayName() == f.Subject.Key()

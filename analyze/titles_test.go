@@ -82,7 +82,7 @@ func TestTitle_StatesAllFindings(t *testing.T) {
 		{
 			name: "same node many times", subjects: slices.Repeat(nodeSubjects(1), 99),
 			titles: slices.Repeat([]string{"N1 is dead"}, 99),
-			want:   "N1 is dead. Also affected: N1",
+			want:   "N1 is dead (and 98 similar findings)",
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
