@@ -68,9 +68,9 @@ func ruleReporting(id string, findings ...lint.Finding) *lint.Rule {
 	}}
 }
 
-// The capture is of Restate 1.7.12, and has no partition table. A rule that crashes or lacks input
-// is Incomplete. Lacked always lists the documents that it lacked, and Missing lists them only if
-// the rule is undecided or crashed.
+// The capture is of Restate 1.7.12, and has no partition table. A rule that crashes, lacks input or
+// cannot decide is Incomplete. Lacked always lists the documents that it lacked, and Missing lists
+// them only if the rule is undecided or crashed.
 func TestCheck_ClassifiesRuleResults(t *testing.T) {
 	table := []documents.Kind{documents.PartitionTable}
 	finds := func(pass *lint.Pass) { pass.Report(lint.Finding{}) }

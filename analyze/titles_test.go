@@ -12,7 +12,7 @@ import (
 
 // Findings that all have the same plural, such as "are dead", share one sentence. Otherwise, up to
 // three findings about nodes keep their distinct titles. In the remaining cases, the first title is
-// followed by the other subjects, or by a count if all are about the same partition.
+// followed by the other subjects, or by a count if all are about the same subject.
 func TestTitle_StatesAllFindings(t *testing.T) {
 	for _, test := range []struct {
 		name     string

@@ -145,7 +145,7 @@ func withAffected(lines string) []byte {
 
 // A golden file stores no titles, so the title of a decoded finding is its fingerprint, here
 // finds@log/2, and a summary of its "affected" lines. The summary ignores severities. It gives a
-// count in place of a list for segments of several logs, and for too many ranges.
+// count in place of a list for several segments, and for too many ranges.
 func TestDecode_FindingIsDescribedByItsSet(t *testing.T) {
 	for _, test := range []struct{ name, lines, want string }{
 		{"one segment", `["error: log 3, segment 7"]`, "log 3, segment 7"},

@@ -10,7 +10,7 @@ import (
 )
 
 // Presence is what the capture proves about a node. A complete nodes configuration decides it.
-// Pasted output changes the result only if that document is truncated or missing.
+// Pasted output changes the result only if that document is incomplete or missing.
 func TestPresence_UsesPastedOutputOnlyIfDocumentIsUndecided(t *testing.T) {
 	// The operator pasted output of restatectl that does not list N1.
 	pasted := &PartialMetadata{Presence: func(cluster.NodeID) Presence { return RemovedOrUnknown }}

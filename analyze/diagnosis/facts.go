@@ -105,7 +105,7 @@ func (r *Result) toleranceFact() analyze.FactValue {
 	return analyze.FactValue{Text: string(statediff.Unknown)}
 }
 
-// suppressesProhibitions reports whether findings forbid a restart, and all of those are suppressed.
+// suppressesProhibitions reports whether findings forbid a restart, and all are suppressed.
 func (r *Result) suppressesProhibitions() bool {
 	forbids := func(f lint.Finding) bool { return slices.ContainsFunc(f.Actions, forbidsRestart) }
 	forbidding := lists.Filter(r.Findings, forbids)

@@ -121,10 +121,10 @@ func removedNodesCapture() fakeCapture {
 		newFinding("nodeset-removed-node", 7, "N5"))
 }
 
-// The first unexpired entry that matches a finding suppresses it. An expired entry is always
-// reported. An entry is reported as unused if it matched nothing, although it covers a checked
-// capture and its rules were decided in every such capture. removedNodesCapture is called "prod",
-// and has findings about N4 in the segments 6 and 7, and about N5 in segment 7.
+// The first unexpired entry that matches a finding suppresses it. An expired entry is reported.
+// An entry is reported as unused if it matched nothing, although it covers a checked capture and
+// its rules were decided in every such capture. removedNodesCapture is called "prod", and has
+// findings about N4 in the segments 6 and 7, and about N5 in segment 7.
 func TestSuppressor_AppliesEntriesAndReportsStaleOnes(t *testing.T) {
 	const beforeAnyExpiry = "2025-01-01"
 	file := mustParse(t, `suppressions:
@@ -139,8 +139,8 @@ func TestSuppressor_AppliesEntriesAndReportsStaleOnes(t *testing.T) {
 		name     string
 		today    string
 		captures []fakeCapture
-		// want has "CAPTURE FINDING: ENTRY" for each suppressed finding, and then the stale entries.
-		// An entry is named by its reason.
+		// want has "CAPTURE FINDING: ENTRY" for each suppressed finding, and then the stale
+		// entries. An entry is named by its reason.
 		want []string
 	}{
 		{

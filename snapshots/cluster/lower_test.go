@@ -108,9 +108,10 @@ func permissibleProposals(asked Replication, members []Member, recommended func(
 }
 
 // A satisfiable factor is kept, even an implied one: {zone: 3} also asks for three nodes. Any other
-// factor is lowered to two, or for logs to half of the available nodes, zones or regions if that is
-// more. With only one available, it becomes one. A lowered plain number of copies gains a zone
-// factor if every node has a zone. Results omit implied factors. Locations are REGION.ZONE.
+// factor is lowered to two, or for logs to half of the available nodes, zones or regions, rounded
+// up, if that is more. With only one available, it becomes one. A lowered plain number of copies
+// gains a zone factor if every node has a zone. Results omit implied factors. Locations are
+// REGION.ZONE.
 func TestLowerReplication_KeepsSatisfiableFactors(t *testing.T) {
 	at := func(locations ...string) (members []Member) {
 		for _, name := range locations {

@@ -85,8 +85,9 @@ func runningNodesRestartedBy(r *checkedCapture, step actions.Step) []cluster.Nod
 	})
 }
 
-// checkNoForbiddenRestart fails if a step restarts a node before the repair of a prohibition, in either
-// branch of the plan. It skips defects of the metadata store, whose repair is not a single action.
+// checkNoForbiddenRestart fails if a step restarts a node before the repair of a prohibition, in
+// either branch of the plan. It skips defects of the metadata store, whose repair is not a single
+// action.
 func checkNoForbiddenRestart(t *testing.T, command string, stated health.Prohibitions, r *checkedCapture, steps []actions.Step) {
 	t.Helper()
 	for _, skipped := range []actions.Branch{actions.DiskKept, actions.DiskLost} {
