@@ -80,8 +80,9 @@ const isChecked outcome.Cause = ""
 
 // Each row edits a capture that has the nodes configuration and the log metadata. Damaged or
 // ambiguous input is Unreadable, and a document that may omit nodes or logs is a FailedExport. A
-// defect that can hide neither a node nor a nodeset leaves the capture checked. Rows are grouped by
-// the wanted cause, which is the same for WhyClusterUnchecked.
+// defect that can hide neither a node nor a nodeset leaves the capture checked. Each partition has a
+// log, so the list of logs may be empty only if there are no partitions. Rows are grouped by the
+// wanted cause, which is the same for WhyClusterUnchecked.
 func TestWhyUnchecked_ClassifiesDefectsOfBothDocuments(t *testing.T) {
 	duplicateKey := func(kind documents.Kind) []snapshots.Anomaly {
 		return []snapshots.Anomaly{{

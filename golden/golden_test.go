@@ -211,6 +211,8 @@ func storeWithHostileText(t *testing.T) (*golden.Golden, golden.Store) {
 	return current, store
 }
 
+// The store has written a report with terminal escapes, invalid UTF-8 and merge conflict markers in
+// every text, including its name. What it reads back must not differ from that report.
 func TestStore_RoundTripsHostileText(t *testing.T) {
 	current, store := storeWithHostileText(t)
 	accepted, err := store.Read(current.Capture)

@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/statediff"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 )
 
 // storeOf returns a new store with the reports.
@@ -23,43 +24,59 @@ func storeOf(t *testing.T, reports ...*Golden) Store {
 	return store
 }
 
-// Accepting everything writes a file for a new finding or fact. It also rewrites the capture's own
-// file if that has another source directory, an old layout or a retired rule. Versions, documents
-// and open segments change in normal operation, and are not a reason to write. Keep, the update
-// that accepts nothing, is never needed.
-func TestUpdate_WritesOnlyForLastingReasons(t *testing.T) {
-	oldLayout := func(g *Golden) { g.hasOldLayout = true }
-	open := openSegments(map[cluster.LogletID]cluster.LSN{1: 1})
+func inOldFileFormat(g *Golden) { g.hasOldLayout = true }
+
+// An updateCase has the edits that turn one report into the accepted and the current one.
+type updateCase struct {
+	accepted, current edits
+	wantWrite         bool
+}
+
+// run checks whether accepting every difference asks for a write. Accepting none never does.
+func (c updateCase) run(t *testing.T) {
+	d := compare(reportWith(c.accepted...), reportWith(c.current...))
+	if got := d.Update(d.Accept(everyKey)).isNeeded; got != c.wantWrite {
+		t.Errorf("Update().isNeeded = %t, want %t", got, c.wantWrite)
+	}
+	if d.Keep().isNeeded {
+		t.Error("Keep().isNeeded = true, want false")
+	}
+}
+
+// Accepting a capture without new findings rewrites its golden file only if the file is outdated.
+// What changes in normal operation is not a reason to write.
+func TestUpdate_RewritesOwnFileOnlyIfOutdated(t *testing.T) {
+	otherVersions := versions(2, 2)
+	otherTables := captured(documents.LiveNodes)
+	otherOpenSegments := openSegments(map[cluster.LogletID]cluster.LSN{1: 1})
+	for name, test := range map[string]updateCase{
+		"normal operation": {
+			current: edits{otherVersions, otherTables, allPartial, otherOpenSegments}, wantWrite: false,
+		},
+		"the capture has moved":         {current: edits{foundIn("exports")}, wantWrite: true},
+		"the file has an older format":  {accepted: edits{inOldFileFormat}, wantWrite: true},
+		"the file names a retired rule": {accepted: edits{hadRetiredRule}, wantWrite: true},
+	} {
+		t.Run(name, test.run)
+	}
+}
+
+// A capture with a date in its name is compared with the golden file of an earlier day. Accepting it
+// writes a file of its own only if it shows something that the earlier file lacks.
+func TestUpdate_WritesFileOfNextDayOnlyIfItAddsSomething(t *testing.T) {
 	monday, tuesday := named("prod-2026-01-05"), named("prod-2026-01-06")
-	for name, test := range map[string]struct {
-		accepted, current edits
-		isNeeded          bool // whether accepting everything writes a file
-	}{
-		"other versions, documents and open segments": {
-			current: edits{versions(2, 2), captured("a"), allPartial, open}, isNeeded: false,
+	for name, test := range map[string]updateCase{
+		"only the format of the earlier file is old": {
+			accepted: edits{monday, inOldFileFormat}, current: edits{tuesday}, wantWrite: false,
 		},
-		"another source directory": {current: edits{foundIn("a")}, isNeeded: true},
-		"old layout":               {accepted: edits{oldLayout}, isNeeded: true},
-		"retired rule":             {accepted: edits{hadRetiredRule}, isNeeded: true},
-		"old layout, but in the previous day's file": {
-			accepted: edits{monday, oldLayout}, current: edits{tuesday}, isNeeded: false,
+		"new finding": {
+			accepted: edits{monday}, current: edits{tuesday, warning}, wantWrite: true,
 		},
-		"next day, new finding": {
-			accepted: edits{monday}, current: edits{tuesday, warning}, isNeeded: true,
-		},
-		"next day, added fact": {
-			accepted: edits{monday}, current: edits{tuesday, clusterFact("name", "c")}, isNeeded: true,
+		"the cluster name is now known": {
+			accepted: edits{monday}, current: edits{tuesday, clusterFact("name", "prod")}, wantWrite: true,
 		},
 	} {
-		t.Run(name, func(t *testing.T) {
-			d := compare(reportWith(test.accepted...), reportWith(test.current...))
-			if got := d.Update(d.Accept(everyKey)).isNeeded; got != test.isNeeded {
-				t.Errorf("Update().isNeeded = %t, want %t", got, test.isNeeded)
-			}
-			if d.Keep().isNeeded {
-				t.Error("Keep().isNeeded = true, want false")
-			}
-		})
+		t.Run(name, test.run)
 	}
 }
 

@@ -51,7 +51,7 @@ func TestPresence_IsAbsentIfDisabledOrNotRegistered(t *testing.T) {
 
 // PastedLoglets returns the loglets to check in a capture with pasted output of restatectl, and nil
 // in any other capture. If the log metadata was captured too, its replicated segments replace the
-// pasted loglets. A loglet id prints as LOG_SEGMENT.
+// pasted loglets. A loglet stores one segment, and its id prints as LOG_SEGMENT.
 func TestPastedLoglets_PrefersLogMetadata(t *testing.T) {
 	// Log 0 has a local segment, segment 1 on N1, and the open segment 2 on N2.
 	logs := snapshotOf(logsJSON(localSegment, segmentJSON(1, "[1]"), segmentJSON(2, "[2]"))).Logs

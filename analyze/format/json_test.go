@@ -75,7 +75,7 @@ func TestJSON_EmptyReportMatchesSchema(t *testing.T) {
 func TestJSON_EveryRuleOutcome(t *testing.T) {
 	r := testresult.Small(t)
 	testresult.AddFindings(r, testresult.Finding(r, 0, 0), testresult.Finding(r, 1, 0))
-	testresult.SuppressFrom(r, 1)
+	testresult.SuppressFromLog(r, 1)
 	r.RuleResults = append(r.RuleResults, testresult.SampleRuleResults()...)
 	for i := range r.RuleResults {
 		if r.RuleResults[i].Missing == nil {

@@ -169,7 +169,7 @@ func TestText_ShowsSuppressedFindingsOnRequest(t *testing.T) {
 	for log := range 9 {
 		testresult.AddFindings(r, testresult.Finding(r, log, 0))
 	}
-	testresult.SuppressFrom(r, 1) // all but the finding about log 0
+	testresult.SuppressFromLog(r, 1) // all but the finding about log 0
 	t.Run("by default", func(t *testing.T) {
 		got := string(testresult.Text(t, page.Options{}, r))
 		for _, unwanted := range []string{"log 1,", "Also affected"} {
@@ -186,12 +186,13 @@ func TestText_ShowsSuppressedFindingsOnRequest(t *testing.T) {
 	})
 }
 
+// Each of nine logs has a finding about its segment 0, and all nine are suppressed.
 func TestText_CountsFindingsIfAllAreSuppressed(t *testing.T) {
 	r := testresult.Small(t)
 	for log := range 9 {
 		testresult.AddFindings(r, testresult.Finding(r, log, 0))
 	}
-	testresult.SuppressFrom(r, 0)
+	testresult.SuppressFromLog(r, 0)
 	got := string(testresult.Text(t, page.Options{}, r))
 	if want := "\n9 suppressed findings\n"; !strings.Contains(got, want) {
 		t.Errorf("the report lacks %q:\n%s", want, got)

@@ -9,10 +9,10 @@ import (
 	"restate-lint/internal/testing/property"
 )
 
-// If the nodes cannot satisfy a replication, a lower one is proposed. The proposal must be
-// satisfiable, and no other permissible and satisfiable proposal may be stricter. A proposal is
-// permissible if it raises no factor, and lowers each unsatisfiable factor to at most the
-// recommended one.
+// If the nodes cannot satisfy a replication, such as {node: 5} on three servers, a lower one is
+// proposed. The proposal must be satisfiable, and no satisfiable alternative may be stricter. An
+// alternative counts only if it raises no factor (the number for nodes, zones or regions), and lowers
+// each unsatisfiable factor to at most the recommended one.
 func TestLowerReplication_IsStrictestSatisfiable(t *testing.T) {
 	for name, test := range map[string]struct {
 		lower         func(Replication, []Member) (Replication, bool)

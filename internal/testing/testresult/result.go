@@ -195,8 +195,8 @@ func Text(t *testing.T, options page.Options, results ...*diagnosis.Result) []by
 	return out.Bytes()
 }
 
-// SuppressFrom suppresses the findings about logs whose id is at least log.
-func SuppressFrom(r *diagnosis.Result, log int) {
+// SuppressFromLog suppresses the findings about logs whose id is at least log.
+func SuppressFromLog(r *diagnosis.Result, log int) {
 	for f := range r.Unsuppressed {
 		if *f.Subject.Log < cluster.LogID(log) {
 			continue
