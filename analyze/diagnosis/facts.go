@@ -26,9 +26,6 @@ import (
 func (m model) AddFacts(table analyze.FactTable, result *analyze.Result) {
 	capture := m.Evidence().Capture
 	diagnosed := &Result{Result: *result, Capture: capture, Health: m.Status}
-	if m.Basis == health.Observed { // only then is the fault tolerance a fact
-		diagnosed.addProhibitions()
-	}
 	diagnosed.addHealthFacts(table.Of(statediff.Health))
 	diagnosed.markTransientSeals(table)
 	if nodes := capture.EffectiveMetadata().Nodes; nodes != nil {
@@ -76,7 +73,8 @@ func (r *Result) addHealthFacts(facts analyze.Facts) {
 		facts[statediff.DataFact] = healthFact(dataValues[status.Data], isSuppressed)
 	}
 	if status.Basis == health.Observed {
-		facts[statediff.ToleranceFact] = r.toleranceFact()
+		r.addProhibitions()
+		facts[statediff.ToleranceFact] = r.toleranceFact(status.FaultTolerance)
 	}
 }
 
@@ -89,15 +87,17 @@ func healthFact(value statediff.HealthValue, isSuppressed bool) analyze.FactValu
 }
 
 // toleranceFact returns the fault tolerance of the cluster as a fact. A lack of it is suppressed if
-// one of its possible causes is.
-func (r *Result) toleranceFact() analyze.FactValue {
+// one of its possible causes is. assessed is the value from before the prohibitions of the findings.
+func (r *Result) toleranceFact(assessed health.FaultTolerance) analyze.FactValue {
 	switch r.Health.FaultTolerance {
 	case health.ToleratesAnyNode:
 		return analyze.FactValue{Text: string(statediff.ToleratesAnyNode)}
 	case health.ToleratesNone:
+		if assessed == health.ToleratesAnyNode {
+			return healthFact(statediff.ToleratesNone, r.suppressesProhibitions())
+		}
 		isAboutLayout := func(k health.Kind) bool { return k == health.CriticalNodes || k == health.CriticalDomain }
-		isSuppressed := r.suppressesDegradation() || r.suppressesDataRisk() || r.suppressesAll(isAboutLayout) ||
-			r.suppressesProhibitions()
+		isSuppressed := r.suppressesDegradation() || r.suppressesDataRisk() || r.suppressesAll(isAboutLayout)
 		return healthFact(statediff.ToleratesNone, isSuppressed)
 	case health.TolerancePending:
 		return analyze.FactValue{Transient: true}
