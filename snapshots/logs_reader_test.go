@@ -149,7 +149,7 @@ func BenchmarkLongNodesets(b *testing.B) {
 				ids = append(ids, fmt.Sprint(10_000+i+id))
 			}
 			params := `{"loglet_id":0,"sequencer":"N1:1","replication":{"node":2},"nodeset":[` + strings.Join(ids, ",") + `]}`
-			chain = append(chain, fmt.Sprintf(`[%d,{"kind":"replicated","params":%q}]`, i+1, params))
+			chain = append(chain, fmt.Sprintf(`[%d,{"index":%d,"kind":"replicated","params":%q}]`, i+1, i, params))
 		}
 		document := `{"version":1,"logs":[[0,{"chain":[` + strings.Join(chain, ",") + `]}]]}`
 		source := text.FromBytes("bifrost_config.json", []byte(document))
