@@ -163,17 +163,17 @@ func testSymmetry(t *testing.T, steps []seriesStep) {
 			}
 			slices.SortFunc(got, func(a, b entityChange) int { return strings.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
 			if !slices.Equal(got, want) {
-				t.Errorf("%s to %s: the inverse of the way back is\n%v\nwant\n%v", a.name, b.name, got, want)
+				t.Errorf("%s to %s: the inverse of the reverse comparison is\n%v\nwant\n%v", a.name, b.name, got, want)
 			}
 			escalated, downgraded := count(there, statediff.FindingEscalated), count(back, statediff.FindingDowngraded)
 			if downgraded != escalated {
-				t.Errorf("%s to %s: the way back downgrades %d findings, want the %d that escalated",
+				t.Errorf("%s to %s: the reverse comparison downgrades %d findings, want the %d that escalated",
 					a.name, b.name, downgraded, escalated)
 			}
 			appeared := count(there, statediff.FindingNew, statediff.FindingNewlyVisible)
 			vanished := count(back, statediff.FindingResolved, statediff.FindingSuperseded, statediff.FindingUndecided)
 			if vanished != appeared {
-				t.Errorf("%s to %s: on the way back %d findings vanish, want the %d that appeared",
+				t.Errorf("%s to %s: in the reverse comparison, %d findings vanish, want the %d that appeared",
 					a.name, b.name, vanished, appeared)
 			}
 			if a.name != b.name {

@@ -30,8 +30,8 @@ func TestNearest(t *testing.T) {
 func TestDidYouMean_LimitsEditDistance(t *testing.T) {
 	long := strings.Repeat("a", 100)
 	for input, want := range map[string]string{
-		"golXXX":       "; did you mean golden?",
-		"goXXXX":       "",
+		"gol123":       "; did you mean golden?",
+		"go1234":       "",
 		"X" + long[1:]: "; did you mean " + long + "?",
 		"X" + long:     "",
 	} {

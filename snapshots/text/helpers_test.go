@@ -15,10 +15,10 @@ func lineAt(t *testing.T, source *Source, pos Position) Line {
 	return lines[0]
 }
 
-// mustParse parses raw as the value "root", with the pointer "/root", at byte 100 of a source.
+// mustParse parses raw as the value "root", with the pointer "/document", at byte 100 of a source.
 func mustParse(t *testing.T, raw string, anomalies *[]Anomaly) Value {
 	t.Helper()
-	value, err := Parse([]byte(raw), FromBytes("input", nil), 100, "/root", "root", anomalies)
+	value, err := Parse([]byte(raw), FromBytes("input", nil), 100, "/document", "root", anomalies)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -28,10 +28,10 @@ func TestObject_NamesAndLocatesFields(t *testing.T) {
 	})
 	t.Run("pointers", func(t *testing.T) {
 		for name, pointer := range map[string]struct{ got, want string }{
-			"a field":                {present.Pointer, "/root/a~1~0"},
-			"an element of a pair":   {second.Pointer(), "/root/a~1~0/1"},
-			"an element of an array": {slices.Collect(list.Elements(2))[1].Pointer(), "/root/a~1~0/1"},
-			"a path":                 {object.Find("b.c").Pointer(), "/root/b/c"},
+			"a field":                {present.Pointer, "/document/a~1~0"},
+			"an element of a pair":   {second.Pointer(), "/document/a~1~0/1"},
+			"an element of an array": {slices.Collect(list.Elements(2))[1].Pointer(), "/document/a~1~0/1"},
+			"a path":                 {object.Find("b.c").Pointer(), "/document/b/c"},
 		} {
 			if pointer.got != pointer.want {
 				t.Errorf("the pointer of %s is %q, want %q", name, pointer.got, pointer.want)
