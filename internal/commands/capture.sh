@@ -56,7 +56,7 @@ capture() {
 		record_tls_errors
 	fi
 
-	# Two samples, at least 3 seconds apart, show which partitions apply records and which are stalled.
+	# Two samples, at least 3 seconds apart, show which partitions are stalled and which followers keep up.
 	choose_observers
 	if [ -s "$work/observers" ]; then { record_sample 1 && sleep 3; } & fi
 	record_state
@@ -522,14 +522,14 @@ choose_observers() {
 	fi
 } >"$work/observers"
 
-# record_sample 1|2 asks each observer for the applied and archived LSN of every leader. The first sample
+# record_sample 1|2 asks each observer for the applied and archived LSN of every replica. The first sample
 # also has the last record that any log server has stored for each loglet.
 record_sample() (
 	timeout_seconds=10
 	while read -r RESTATECTL_ADDRESS via_node; do
 		name=restatectl/sample-$1${via_node:+-by-$via_node} select="SELECT '$via_node' AS sampled_by, $1 AS sample, now() AS sampled_at"
 		record "$name-leaders.json" restatectl sql --json "$select, partition_id, gen_node_id, leader_epoch, applied_log_lsn, updated_at,
-			archived_log_lsn FROM partition_state WHERE lower(effective_mode) = 'leader'" &
+			archived_log_lsn, effective_mode FROM partition_state" &
 		if [ "$1" = 1 ]; then
 			record "$name-tails.json" restatectl sql --json "$select, log_id, loglet_id, max(local_tail) AS local_tail
 				FROM loglet_workers GROUP BY log_id, loglet_id" &

@@ -18,7 +18,7 @@ type LogletOffset uint32
 func (o LogletOffset) LSN(base cluster.LSN) cluster.LSN { return base + cluster.LSN(o) - 1 }
 
 // Progress holds what a capture observed of the partitions at work: samples of the applied LSNs of
-// their leaders, and reads through the ingresses. All methods accept a nil receiver.
+// their replicas, and reads through the ingresses. All methods accept a nil receiver.
 type Progress struct {
 	// series holds the samples of each observer by their number, which increases with time. The
 	// observer is 0 if it is unknown.
@@ -28,11 +28,15 @@ type Progress struct {
 	rowCount  int
 }
 
-// A progressSample holds the state of the leaders and logs, as one observer saw it at one time.
+// A progressSample holds the state of the replicas and logs, as one observer saw it at one time.
 type progressSample struct {
 	time    time.Time // by the observer's clock; zero if unknown
 	leaders map[cluster.PartitionID]leaderSample
 	tails   map[cluster.LogletID]LogletOffset // the highest local tail of any log server
+	// replicas has the applied LSN of every replica, and highest their maximum for each partition.
+	// Both are nil if the sample lists only leaders, as those of restate-lint 0.5 and older do.
+	replicas map[replicaID]cluster.LSN
+	highest  map[cluster.PartitionID]cluster.LSN
 }
 
 // A leaderSample is the status of a partition's leader in a progressSample.
@@ -221,6 +225,9 @@ type LeaderProgress struct {
 	Applied cluster.LSN
 	// Backlog is the number of records that waited. It is 0 unless Trend is Stalled.
 	Backlog cluster.LSN
+	// Rate is the number of records that the leader applied per second. It is 0 unless Trend is
+	// Advancing.
+	Rate float64
 }
 
 // minSampleInterval is the shortest time between two samples that are compared.
@@ -284,6 +291,7 @@ func compareSamples(earlier, later *progressSample, id cluster.PartitionID, log 
 	switch stored := earlier.lastStoredLSN(log); {
 	case after.applied > before.applied:
 		progress.Trend = Advancing
+		progress.Rate = float64(after.applied-before.applied) / later.time.Sub(earlier.time).Seconds()
 	case !isFresh || after.applied < before.applied:
 		return LeaderProgress{}
 	// A slow query can read the tails long after it began, but not within minSampleInterval of the

@@ -20,7 +20,7 @@ const (
 // sampleQueryPattern matches a query for a progress sample, and captures the observer, if any.
 var sampleQueryPattern = text.LazyRegexp(`SELECT '(N\d+)?' AS ` + sampledByColumn)
 
-// addSampleRow adds a row of a progress sample: either the status of a leader or the tail of a
+// addSampleRow adds a row of a progress sample: either the status of a replica or the tail of a
 // loglet.
 func (l *LiveState) addSampleRow(row *rowCells) bool {
 	observer, err := cluster.ParseNodeID(row.Cell(sampledByColumn).Str)
@@ -29,11 +29,11 @@ func (l *LiveState) addSampleRow(row *rowCells) bool {
 	}
 	loglet, logletErr := cluster.ParseLogletID(row.Cell("loglet_id").Str)
 	var partition cluster.PartitionID
-	leader, isLeader := documents.DecodeGenerationalNodeID(row.Cell("gen_node_id"))
-	if isLeader {
-		partition, isLeader = row.partitionID()
+	node, isReplica := documents.DecodeGenerationalNodeID(row.Cell("gen_node_id"))
+	if isReplica {
+		partition, isReplica = row.partitionID()
 	}
-	if logletErr != nil && !isLeader {
+	if logletErr != nil && !isReplica {
 		return false
 	}
 	sample := l.progress.sample(observer, text.Uint[uint64](row.Cell("sample")))
@@ -46,19 +46,32 @@ func (l *LiveState) addSampleRow(row *rowCells) bool {
 	if at := row.sampleTime(); at.After(sample.time) {
 		sample.time = at
 	}
-	if !isLeader {
+	if !isReplica {
 		sample.addTail(loglet, text.Uint[LogletOffset](row.Cell("local_tail")))
 		return true
 	}
-	sample.addLeader(partition, leaderSample{
-		rowRef:   row.rowRef,
-		node:     leader,
-		epoch:    documents.DecodeLeaderEpoch(row.Cell("leader_epoch")),
-		applied:  text.Uint[cluster.LSN](row.Cell("applied_log_lsn")),
-		reported: row.time("updated_at"),
-		archived: text.Uint[cluster.LSN](row.Cell("archived_log_lsn")),
-	})
+	sample.addReplicaRow(partition, node, row)
 	return true
+}
+
+// addReplicaRow adds the status of the replica of partition id on node. A row without a mode is from
+// a query that selected only leaders.
+func (s *progressSample) addReplicaRow(id cluster.PartitionID, node cluster.GenerationalNodeID, row *rowCells) {
+	applied := text.Uint[cluster.LSN](row.Cell("applied_log_lsn"))
+	mode := cluster.ProcessorMode(row.Cell("effective_mode").LowerWord())
+	if mode != "" {
+		s.addReplica(id, node.ID, applied)
+	}
+	if mode == "" || mode == cluster.Leader {
+		s.addLeader(id, leaderSample{
+			rowRef:   row.rowRef,
+			node:     node,
+			epoch:    documents.DecodeLeaderEpoch(row.Cell("leader_epoch")),
+			applied:  applied,
+			reported: row.time("updated_at"),
+			archived: text.Uint[cluster.LSN](row.Cell("archived_log_lsn")),
+		})
+	}
 }
 
 // adoptSampledLSNs completes the status of each leader from the progress samples.
@@ -112,7 +125,9 @@ func (s *progressSample) addTables(tables *LiveState) {
 		s.addTail(tables.Loglets[i].Loglet, tables.Loglets[i].LocalTail)
 	}
 	for i := range tables.Processors {
-		if p := &tables.Processors[i]; p.EffectiveMode == cluster.Leader {
+		p := &tables.Processors[i]
+		s.addReplica(p.Partition, p.Node.ID, p.LastAppliedLSN)
+		if p.EffectiveMode == cluster.Leader {
 			s.addLeader(p.Partition, leaderSample{
 				rowRef: p.rowRef, node: p.Node, epoch: p.LeaderEpoch, applied: p.LastAppliedLSN, reported: p.ReportTime,
 			})

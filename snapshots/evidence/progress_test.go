@@ -36,20 +36,21 @@ func TestProgress_OfLeader(t *testing.T) {
 		trend   evidence.Trend
 		backlog cluster.LSN
 	}{
-		"applies a record":     {[]string{first, pending, leaderRow("N1", 2, 13, 12.5, "N1:1", 2, 111)}, evidence.Advancing, 0},
-		"one record waits":     {[]string{first, pending, unchanged}, evidence.Stalled, 1},
-		"nothing waits":        {[]string{first, tailRow("N1", "0_1", 11), unchanged}, evidence.Idle, 0},
-		"no tails":             {[]string{first, unchanged}, evidence.Idle, 0},
-		"in an older segment":  {[]string{first, tailRow("N1", "0_0", 200), unchanged}, evidence.Idle, 0},
-		"one sample":           {[]string{first, pending}, evidence.NotCompared, 0},
-		"too close":            {[]string{first, pending, leaderRow("N1", 2, 12.9, 12.5, "N1:1", 2, 110)}, evidence.NotCompared, 0},
-		"outdated status":      {[]string{first, pending, leaderRow("N1", 2, 13, 10.9, "N1:1", 2, 110)}, evidence.NotCompared, 0},
-		"slow query of tails":  {[]string{first, pending, leaderRow("N1", 2, 18, 14, "N1:1", 2, 110)}, evidence.NotCompared, 0},
-		"two observers":        {[]string{first, leaderRow("N2", 2, 13, 12.5, "N1:1", 2, 111)}, evidence.NotCompared, 0},
-		"new epoch":            {[]string{first, leaderRow("N1", 2, 13, 12.5, "N1:1", 3, 111)}, evidence.NotCompared, 0},
-		"replaced leader":      {[]string{first, pending, unchanged, leaderRow("N2", 2, 13, 13, "N2:1", 3, 112)}, evidence.NotCompared, 0},
-		"unknown observer":     {[]string{leaderRow("", 1, 10, 9, "N1:1", 2, 1), leaderRow("", 2, 13, 12, "N1:1", 2, 2)}, evidence.Advancing, 0},
-		"observer not trusted": {[]string{leaderRow("N9", 1, 10, 9, "N1:1", 2, 1), leaderRow("N9", 2, 13, 12, "N1:1", 2, 2)}, evidence.NotCompared, 0},
+		"applies a record":        {[]string{first, pending, leaderRow("N1", 2, 13, 12.5, "N1:1", 2, 111)}, evidence.Advancing, 0},
+		"one record waits":        {[]string{first, pending, unchanged}, evidence.Stalled, 1},
+		"nothing waits":           {[]string{first, tailRow("N1", "0_1", 11), unchanged}, evidence.Idle, 0},
+		"only a follower applies": {[]string{first, unchanged, replicaRow("N1", 2, "N2:1", "follower", 111)}, evidence.Idle, 0},
+		"no tails":                {[]string{first, unchanged}, evidence.Idle, 0},
+		"in an older segment":     {[]string{first, tailRow("N1", "0_0", 200), unchanged}, evidence.Idle, 0},
+		"one sample":              {[]string{first, pending}, evidence.NotCompared, 0},
+		"too close":               {[]string{first, pending, leaderRow("N1", 2, 12.9, 12.5, "N1:1", 2, 110)}, evidence.NotCompared, 0},
+		"outdated status":         {[]string{first, pending, leaderRow("N1", 2, 13, 10.9, "N1:1", 2, 110)}, evidence.NotCompared, 0},
+		"slow query of tails":     {[]string{first, pending, leaderRow("N1", 2, 18, 14, "N1:1", 2, 110)}, evidence.NotCompared, 0},
+		"two observers":           {[]string{first, leaderRow("N2", 2, 13, 12.5, "N1:1", 2, 111)}, evidence.NotCompared, 0},
+		"new epoch":               {[]string{first, leaderRow("N1", 2, 13, 12.5, "N1:1", 3, 111)}, evidence.NotCompared, 0},
+		"replaced leader":         {[]string{first, pending, unchanged, leaderRow("N2", 2, 13, 13, "N2:1", 3, 112)}, evidence.NotCompared, 0},
+		"unknown observer":        {[]string{leaderRow("", 1, 10, 9, "N1:1", 2, 1), leaderRow("", 2, 13, 12, "N1:1", 2, 2)}, evidence.Advancing, 0},
+		"observer not trusted":    {[]string{leaderRow("N9", 1, 10, 9, "N1:1", 2, 1), leaderRow("N9", 2, 13, 12, "N1:1", 2, 2)}, evidence.NotCompared, 0},
 		"clock of the leader is ahead": {
 			[]string{leaderRow("N1", 1, 10, 40, "N1:1", 2, 110), pending, leaderRow("N1", 2, 13, 40.5, "N1:1", 2, 110)}, evidence.NotCompared, 0,
 		},
@@ -79,6 +80,56 @@ func TestProgress_OfLeader(t *testing.T) {
 	}
 }
 
+// replicaRow returns a row of a sample that lists all replicas of partition 0. Samples are 4 s apart.
+func replicaRow(observer string, sample int, node, mode string, applied int) string {
+	row := leaderRow(observer, sample, float64(4*sample), float64(4*sample), node, 2, applied)
+	return strings.Replace(row, "}", fmt.Sprintf(`,"effective_mode":%q}`, mode), 1)
+}
+
+func TestProgress_PaceOf(t *testing.T) {
+	leader := func(sample, applied int) string { return replicaRow("N1", sample, "N1:1", "leader", applied) }
+	follower := func(sample, applied int) string { return replicaRow("N1", sample, "N2:1", "follower", applied) }
+	behindFor := func(observer string) string {
+		return replicaRow(observer, 1, "N1:1", "leader", 100) + "," + replicaRow(observer, 2, "N2:1", "follower", 90)
+	}
+	for _, test := range []struct {
+		name string
+		rows []string
+		pace evidence.Pace
+		lag  cluster.LSN
+	}{
+		{"has the earlier records", []string{leader(1, 100), leader(2, 200), follower(2, 100)}, evidence.PaceKeepsUp, 0},
+		{"lacks an earlier record", []string{leader(1, 100), leader(2, 200), follower(2, 99)}, evidence.PaceBehind, 101},
+		{"has become the leader", []string{leader(1, 100), replicaRow("N1", 2, "N2:1", "leader", 101)},
+			evidence.PaceKeepsUp, 0},
+		{"no leader at first", []string{replicaRow("N1", 1, "N1:1", "candidate", 100), follower(2, 90)},
+			evidence.PaceBehind, 10},
+		{"missing from the last sample", []string{leader(1, 100), follower(1, 100), leader(2, 100)},
+			evidence.PaceUnreported, 0},
+		{"previous sample is too recent", []string{leader(1, 100), leaderRow("N1", 2, 10, 10, "N1:1", 2, 200),
+			follower(3, 150)}, evidence.PaceKeepsUp, 0},
+		{"one sample", []string{leader(2, 200), follower(2, 1)}, evidence.PaceNotSampled, 0},
+		{"only leaders were sampled", []string{leader(1, 100), leaderRow("N1", 2, 9, 9, "N1:1", 2, 200)},
+			evidence.PaceNotSampled, 0},
+		{"observers disagree", []string{leader(1, 80), follower(2, 90), behindFor("N3")}, evidence.PaceBehind, 10},
+		{"observer not trusted", []string{behindFor("N9")}, evidence.PaceNotSampled, 0},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			s, err := testsnapshot.ReadFiles(map[string]string{"samples.json": "[" + strings.Join(test.rows, ",") + "]"})
+			if err != nil {
+				t.Fatal(err)
+			}
+			pace, lag := s.Progress.PaceOf(0, 2, func(observer cluster.NodeID) bool { return observer != 9 })
+			if pace != test.pace {
+				t.Errorf("PaceOf(N2) has the pace %d, want %d", pace, test.pace)
+			}
+			if lag != test.lag {
+				t.Errorf("PaceOf(N2) has the lag %d, want %d", lag, test.lag)
+			}
+		})
+	}
+}
+
 func TestProgress_LimitsSamplesAndObservers(t *testing.T) {
 	var rows []string
 	for i := range 100 {
@@ -102,6 +153,7 @@ func TestProgress_LimitsSamplesAndObservers(t *testing.T) {
 func FuzzProgress(f *testing.F) {
 	f.Add(leaderRow("N1", 1, 10, 9, "N1:1", 2, 110) + "\n" + tailRow("N1", "0_1", 12) + "\n" + leaderRow("N1", 2, 13, 13, "N1:1", 2, 110))
 	f.Add(`[{"plain_node_id":"N1","partition_id":0,"ingress_read":"responded"},{"plain_node_id":"N1","partition_id":0,"ingress_read":"timed-out"}]`)
+	f.Add(replicaRow("N1", 1, "N1:1", "leader", 100) + "\n" + replicaRow("N1", 2, "N2:1", "follower", 90))
 	f.Fuzz(func(t *testing.T, data string) {
 		s, _ := testsnapshot.ReadFiles(map[string]string{"logs.json": sampledLogs, "samples.json": data})
 		for _, gap := range s.Gaps {
@@ -119,6 +171,10 @@ func FuzzProgress(f *testing.F) {
 		}
 		if got.Trend != evidence.NotCompared && got.Pos().File != "samples.json" {
 			t.Errorf("OfLeader() points to the file %q, want samples.json", got.Pos().File)
+		}
+		pace, lag := s.Progress.PaceOf(0, 2, func(cluster.NodeID) bool { return true })
+		if (lag > 0) != (pace == evidence.PaceBehind) {
+			t.Errorf("PaceOf() = %d, %d, want a lag if and only if the replica is behind", pace, lag)
 		}
 		reads := s.Progress.ReadsOf(0)
 		for i := 1; i < len(reads); i++ {
