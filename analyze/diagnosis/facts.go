@@ -74,7 +74,7 @@ func (r *Result) addHealthFacts(facts analyze.Facts) {
 	}
 	if status.Basis == health.Observed {
 		r.addProhibitions()
-		facts[statediff.ToleranceFact] = r.toleranceFact(status.FaultTolerance)
+		facts[statediff.ToleranceFact] = r.toleranceFact(status.SettledTolerance)
 	}
 }
 
@@ -89,7 +89,7 @@ func healthFact(value statediff.HealthValue, isSuppressed bool) analyze.FactValu
 // toleranceFact returns the fault tolerance of the cluster as a fact. A lack of it is suppressed if
 // one of its possible causes is. assessed is the value from before the prohibitions of the findings.
 func (r *Result) toleranceFact(assessed health.FaultTolerance) analyze.FactValue {
-	switch r.Health.FaultTolerance {
+	switch r.Health.SettledTolerance {
 	case health.ToleratesAnyNode:
 		return analyze.FactValue{Text: string(statediff.ToleratesAnyNode)}
 	case health.ToleratesNone:

@@ -227,8 +227,8 @@ func (p *Partition) processorOn(node cluster.NodeID) *evidence.ProcessorStatus {
 	return &p.processors[i]
 }
 
-// IsActiveOn reports whether a node reported a replica of the partition that has caught up with the
-// log.
+// IsActiveOn reports whether a node reported a replica of the partition that has finished its
+// first replay of the log. Under traffic, such a replica can still be far behind its leader.
 func (p *Partition) IsActiveOn(node cluster.NodeID) bool {
 	processor := p.processorOn(node)
 	return processor != nil && processor.BrokenReason == "" && processor.ReplayStatus == cluster.ReplayActive

@@ -237,8 +237,7 @@ func (a *assessor) addNodeFaults() {
 	status.addIfAny(Condition{Kind: NodesRestarted, Nodes: a.restartedNodes()})
 	status.addIfAny(Condition{Kind: NodesDeadAtEnd, Nodes: a.possiblyStoppedNodes()})
 	status.addIfAny(Condition{Kind: CrashLoop, Nodes: a.oftenRestartedNodes()})
-	nodes, partitions = a.catchingUpReplicas()
-	status.addIfAny(Condition{Kind: ReplicasCatchingUp, Nodes: nodes, Partitions: partitions})
+	status.addIfAny(AboutReplicas(ReplicasCatchingUp, a.catchingUpReplicas()))
 	status.addIfAny(Condition{Kind: RemovedVoters, Nodes: a.removedVoters()})
 }
 

@@ -11,14 +11,24 @@ import (
 
 // A capture takes seconds, and reads the table of nodes last. A node that is dead there may have
 // answered every earlier request, so the scenarios count it as running. It may have stopped, or have
-// paused, or have a wrong clock. That proves no outage, but no stop may rely on such a node.
+// paused, or have a wrong clock. That proves no outage, but no stop may rely on such a node. The
+// same holds for a node that has announced its shutdown there.
 
-// findDeadAtEnd returns the nodes that count as up, although the newest view has them as dead.
+// findDeadAtEnd returns the nodes that count as up, although the newest view has them as dead or
+// as shutting down.
 func (a *assessor) findDeadAtEnd() []cluster.NodeID {
 	return a.nodesWhere(func(n *sim.Node) bool {
 		newest := a.capture.Live.Node(n.ID)
-		return a.evidence.HasLivenessData && newest != nil && newest.State == evidence.Dead && a.status.IsUp(n.ID)
+		isDead := newest != nil && newest.State == evidence.Dead
+		mayBeGone := isDead || a.status.isShuttingDown(n.ID)
+		return a.evidence.HasLivenessData && mayBeGone && a.status.IsUp(n.ID)
 	})
+}
+
+// isShuttingDown reports whether node id has announced its shutdown in the newest view.
+func (st *Status) isShuttingDown(id cluster.NodeID) bool {
+	newest := st.evidence.Capture.Live.Node(id)
+	return newest != nil && newest.State == evidence.FailingOver
 }
 
 // possiblyStoppedNodes returns the nodes in service that are dead at the end of the capture, and for

@@ -29,6 +29,9 @@ type Status struct {
 	// FaultTolerance says whether the cluster survives the failure of one more node, and of one
 	// zone or region if its replication asks for that.
 	FaultTolerance FaultTolerance
+	// SettledTolerance is what FaultTolerance would be without the condition SparesBehind. Golden
+	// files store it, because the lag of a follower comes and goes with the traffic.
+	SettledTolerance FaultTolerance
 	// Inconclusive is true if the capture tried to determine the availability of the cluster and
 	// could not, or if lost evidence leaves the safety of its data unknown. Input that was never
 	// requested, or that the release cannot provide, does not make a status inconclusive.
@@ -91,6 +94,7 @@ type Status struct {
 	evidence           *sim.ClusterEvidence
 	dataEvidence       dataEvidence
 	deadAtEnd          []cluster.NodeID      // the result of findDeadAtEnd
+	unsettledSets      [][]Replica           // the result of findUnsettledReplicaSets
 	hasAssumedFailures bool                  // the caller assumed a running node to be down
 	withoutWriteQuorum func() []LogPlacement // see SegmentsWithoutWriteQuorum; nil unless assessed
 	simulator          *sim.Simulator        // nil unless assessed

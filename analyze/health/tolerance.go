@@ -20,8 +20,8 @@ const (
 	// ToleratesNone means that the capture shows an outage, data at risk, a forbidden restart, or
 	// a node, zone or region whose failure causes an outage or leaves needed records unreadable.
 	ToleratesNone FaultTolerance = "none"
-	// TolerancePending means that the cluster is available and still recovering from a restart. No
-	// node should stop until a later capture has another answer. Status.Awaited has the reasons.
+	// TolerancePending means that the cluster is available, but is still recovering from a restart
+	// or has the condition SparesBehind. A later capture may have another answer.
 	TolerancePending FaultTolerance = "pending"
 	ToleranceUnknown FaultTolerance = "unknown"
 )
@@ -37,43 +37,20 @@ func (st *Status) ObservedFaultTolerance() FaultTolerance {
 
 // WithRestartForbidden returns the status of the same cluster if a rule forbids the restart of a
 // running node. Such a cluster is not fault-tolerant, because that node may not return from a failure.
-// The receiver is not modified, and is returned unless it has ToleratesAnyNode.
+// The receiver is not modified, and is returned unless its SettledTolerance is ToleratesAnyNode.
 func (st *Status) WithRestartForbidden() *Status {
-	if st.FaultTolerance != ToleratesAnyNode {
+	if st.SettledTolerance != ToleratesAnyNode {
 		return st
 	}
 	lowered := *st
-	lowered.FaultTolerance = ToleratesNone
+	lowered.FaultTolerance, lowered.SettledTolerance = ToleratesNone, ToleratesNone
 	lowered.Conditions = lists.Filter(st.Conditions, func(c Condition) bool { return c.Kind != FaultTolerant })
 	lowered.addAllAvailable()
 	lowered.wordConditions()
 	return &lowered
 }
 
-// catchingUpReplicas returns the partitions that have at most one active replica and are about to
-// get another, and the nodes of those replicas. Measured with Restate 1.8.1: a partition whose
-// spare was 10,000 records behind was silent for 3.6 s after its leader stopped, the others for
-// 0.7 s.
-func (a *assessor) catchingUpReplicas() (nodes []cluster.NodeID, partitions []cluster.PartitionID) {
-	if a.status.hasAssumedFailures || a.status.service() == Outage {
-		return nil, nil
-	}
-	for i := range a.evidence.EffectivePartitions {
-		id := a.evidence.EffectivePartitions[i].ID
-		active, catchingUp := a.evidence.ReplicaProgress(id)
-		active = lists.Filter(active, a.status.IsUp)
-		catchingUp = slices.DeleteFunc(catchingUp, a.isDownOrImpaired)
-		hasSpare := len(active) > 1
-		willHaveSpare := len(active)+len(catchingUp) > 1
-		if !hasSpare && willHaveSpare {
-			nodes = append(nodes, catchingUp...)
-			partitions = append(partitions, id)
-		}
-	}
-	return lists.SortedUnion(nodes), partitions
-}
-
-// faultTolerance decides Status.FaultTolerance. It requires that each node may stop. Unlike a
+// faultTolerance decides Status.SettledTolerance. It requires that each node may stop. Unlike a
 // restart, a failure can be permanent and can hit a whole zone, so it also requires that all needed
 // records stay readable, and that the cluster survives at the scope of its replication.
 func (a *assessor) faultTolerance() FaultTolerance {
@@ -98,6 +75,14 @@ func (a *assessor) faultTolerance() FaultTolerance {
 	readable := a.keepsRecordsReadable()
 	survives := a.survivesAtReplicationScope()
 	return toleranceByAnswer[min(readable, survives)]
+}
+
+// presentTolerance decides Status.FaultTolerance.
+func (st *Status) presentTolerance() FaultTolerance {
+	if st.Has(SparesBehind) {
+		return TolerancePending
+	}
+	return st.SettledTolerance
 }
 
 // answersForStoppingEachNode decides for each node that is up whether it may stop, and returns the

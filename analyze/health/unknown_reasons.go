@@ -39,7 +39,8 @@ var ruleReleaseTooOld = &sim.ModelRule{
 	Name:   "release-too-old",
 	Source: "The epoch metadata of Restate 1.3 and older has no replica sets.",
 	Doubt: "The metadata has no replica sets, as in Restate 1.3 and older, which is too old to predict a failover. " +
-		"Before a restart, run `restatectl partitions list`, and check that each partition is active on another node.",
+		"Before a restart, run `restatectl partitions list`, " +
+		"and check that each partition has caught up on another node.",
 }
 
 // explainUnknownPredictions adds the reasons why the model leaves states unknown to

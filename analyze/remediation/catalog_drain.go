@@ -163,7 +163,7 @@ var drainActions = []definition{
 		command: "restatectl nodes set-worker-state --nodes {ids} --worker-state draining",
 
 		requires: requires(hasDrainCommands, metadataIsWritable, localSegmentsAreTrimmed, partitionsCanBeRebuilt,
-			sparesAreActive, workersSuffice),
+			sparesAreReady, workersSuffice),
 		effect: drainsWorkers,
 	},
 	// UnpinLeader applies to Args.Partitions, whose leader is pinned to a node that is being

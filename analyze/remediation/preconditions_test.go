@@ -248,11 +248,12 @@ func TestPartitionsCanBeRebuilt_Decisions(t *testing.T) {
 	})
 }
 
-func TestSparesAreActive_Decisions(t *testing.T) {
+func TestSparesAreReady_Decisions(t *testing.T) {
 	catchingUp := withCondition(health.ReplicasCatchingUp, 2)
-	checkPrecondition(t, sparesAreActive, message.Nodes(1), actions.AwaitActiveReplicas, []preconditionRow{
+	checkPrecondition(t, sparesAreReady, message.Nodes(1), actions.AwaitActiveReplicas, []preconditionRow{
 		{"healthy", nil, nil, sim.Yes},
 		{"own replica is catching up", nil, withCondition(health.ReplicasCatchingUp, 1), sim.Yes},
+		{"spare is active, but behind", given.Samples([]int{900, 1}, []int{900, 2}), nil, sim.No},
 		{"spare is catching up", nil, catchingUp, sim.No},
 		{"spare is catching up, awaited", nil, both(catchingUp, afterStep(actions.AwaitActiveReplicas)), sim.Yes},
 	})

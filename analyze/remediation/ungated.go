@@ -18,7 +18,12 @@ import (
 
 // UngatedRestartInstruction says how to carry out a step for which actions.Step.IsUngated is true.
 const UngatedRestartInstruction = "Stop one node at a time, cleanly, and start it on the same disk. " +
-	"Before the next, wait until `restatectl partitions list` shows its replicas as active."
+	"Before the next, let the replicas catch up. " + CatchUpInstruction
+
+// CatchUpInstruction says how to wait for followers where no gate can say yes. Restate calls a replica
+// active even if it is minutes behind, so the operator compares LSNs as the gates do.
+const CatchUpInstruction = "Note each leader's applied LSN in `restatectl partitions list`, and repeat " +
+	"until its followers reach such a value within seconds. If a replica does not advance, check a new capture."
 
 const ungatedRestartWarning = "`restate-lint whatif` refuses each restart while data is at risk, " +
 	"so restart without it. " + UngatedRestartInstruction

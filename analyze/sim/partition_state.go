@@ -281,29 +281,3 @@ func timeSincePlacement(capture *evidence.Capture, id cluster.PartitionID, node 
 	}
 	return max(capture.Live.Time.Sub(placedAt), time.Nanosecond)
 }
-
-// ReplicaProgress returns the members of a partition's replica set that are active, and those that
-// are on their way: starting, replaying the log, or on a node that started too recently to run
-// them. Replicas that are parked or overdue are in neither list. Only a replica that reports the
-// status active is known to be ready.
-func (e *ClusterEvidence) ReplicaProgress(id cluster.PartitionID) (active, catchingUp []cluster.NodeID) {
-	state := e.PartitionState(id)
-	processors := e.Capture.Live.ProcessorsOf(id)
-	if len(processors) == 0 {
-		return nil, nil
-	}
-	for _, node := range state.Replicas {
-		switch i := slices.IndexFunc(processors, func(p evidence.ProcessorStatus) bool { return p.Node.ID == node }); {
-		case i < 0:
-			if isWithin(e.Capture.Observations.Uptime(node), gossipSettleTime) {
-				catchingUp = append(catchingUp, node)
-			}
-		case processors[i].BrokenReason != "", slices.Contains(state.OverdueReplicas, node):
-		case processors[i].ReplayStatus == cluster.ReplayActive:
-			active = append(active, node)
-		default:
-			catchingUp = append(catchingUp, node)
-		}
-	}
-	return active, catchingUp
-}

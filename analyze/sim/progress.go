@@ -87,10 +87,10 @@ func (e *ClusterEvidence) ObservedAvailability(id cluster.PartitionID) Tristate 
 // LeaderProgress returns what the progress samples show of the leader of partition, without the
 // samples of observers in a minority.
 func (e *ClusterEvidence) LeaderProgress(partition *snapshots.Partition) evidence.LeaderProgress {
-	return e.Capture.Progress.OfLeader(partition.ID, e.logState(partition.Log).Log, func(observer cluster.NodeID) bool {
-		return !e.IsInMinority(observer)
-	})
+	return e.Capture.Progress.OfLeader(partition.ID, e.logState(partition.Log).Log, e.isTrustedObserver)
 }
+
+func (e *ClusterEvidence) isTrustedObserver(id cluster.NodeID) bool { return !e.IsInMinority(id) }
 
 // RespondedToRead reports whether partition id responded to a read through an ingress that is not
 // in a minority.

@@ -294,13 +294,14 @@ func idsOf(nodes []Node) (ids []cluster.NodeID) {
 func (e *evaluator) addRestartStep(target cluster.Release) {
 	ids := idsOf(e.report.Remaining)
 	hasRedundancy := len(e.status.CriticalNodes()) == 0
-	precaution := "wait for a yes from"
+	const gate = "`restate-lint whatif --without NODE` on a new capture"
+	precaution := "wait for a yes from " + gate + "."
 	if !hasRedundancy { // the answer may never be yes
-		precaution = "wait until all replicas are active, and check the downtime with"
+		precaution = "check the downtime with " + gate + ", and let the replicas catch up. " +
+			remediation.CatchUpInstruction
 	}
 	var nodeList any = ids // the planner adds the names
-	ordering := ", one at a time and in this order. Before each, " + precaution +
-		" `restate-lint whatif --without NODE` on a new capture."
+	ordering := ", one at a time and in this order. Before each, " + precaution
 	switch len(ids) {
 	case 0:
 		nodeList = "all nodes"

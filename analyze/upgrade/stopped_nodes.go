@@ -30,7 +30,7 @@ func (e *evaluator) findUnneededNodes() []cluster.NodeID {
 		if e.predatesRollbackTarget(node) {
 			return false
 		}
-		isMissed := e.status.FaultTolerance != health.ToleratesAnyNode && addsRedundancy(node, running)
+		isMissed := e.status.SettledTolerance != health.ToleratesAnyNode && addsRedundancy(node, running)
 		return isMissed || e.mayHaveFailedInChange(node, running)
 	})
 }

@@ -4,7 +4,9 @@ import (
 	"maps"
 	"slices"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/page"
+	"restate-lint/analyze/remediation"
 )
 
 // BlockerKinds returns all kinds of blockers, sorted by id.
@@ -44,8 +46,9 @@ var blockerDocs = map[BlockerKind]struct{ meaning, remedy string }{
 		remedy:  "Create a snapshot of the partition while the node still runs.",
 	},
 	BlockedByInactiveReplica: {
-		meaning: "A replica on another node is not active yet, so that replica cannot take over.",
-		remedy:  "Wait until `restatectl partitions list` shows all replicas as active.",
+		meaning: "A replica on another node has not started or does not keep up with its leader, " +
+			"so that replica cannot take over. The status Active does not show that a replica has caught up.",
+		remedy: remediation.CatchUpInstruction + " " + health.SlowFollowerAdvice,
 	},
 	BlockedByStorageState: {
 		meaning: "The log server is read-write, so Restate still selects it for new nodesets.",

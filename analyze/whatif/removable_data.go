@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -24,8 +25,9 @@ type partitionData struct {
 	unrebuildable []cluster.PartitionID
 	// unproven are the partitions that need a snapshot which the capture does not show.
 	unproven []cluster.PartitionID
-	// inactive maps partitions to the members of their replica sets that are not active.
-	inactive map[cluster.PartitionID][]cluster.NodeID
+	// unready are the replicas that could not take over. A dead replica is not among them, because it
+	// is replaced anyway. Lost rows leave the removal undecided, not blocked.
+	unready []health.Replica
 }
 
 func newPartitionData(status *health.Status) partitionData {
@@ -33,25 +35,11 @@ func newPartitionData(status *health.Status) partitionData {
 	canRebuild := func(want sim.Tristate) []cluster.PartitionID {
 		return evidence.Durability.PartitionsWhere(func(p *durability.Partition) bool { return p.CanRebuild() == want })
 	}
-	data := partitionData{
+	return partitionData{
 		unrebuildable: canRebuild(sim.No),
 		unproven:      canRebuild(sim.Unknown),
-		inactive:      make(map[cluster.PartitionID][]cluster.NodeID),
+		unready:       status.UnreadyReplicas(),
 	}
-	if evidence.Capture.Live == nil || len(evidence.Capture.Live.Processors) == 0 {
-		return data
-	}
-	for _, p := range evidence.Durability.Partitions() {
-		for _, id := range evidence.PartitionState(p.ID).Replicas {
-			// A dead replica is replaced anyway, and is no replacement itself. Lost rows leave the
-			// removal undecided, not blocked.
-			if node := evidence.Node(id); node != nil && node.Running != sim.No && !p.IsActiveOn(id) &&
-				!status.LacksRowsOf(documents.LiveProcessors, id) {
-				data.inactive[p.ID] = append(data.inactive[p.ID], id)
-			}
-		}
-	}
-	return data
 }
 
 // addDataBlockers adds the blockers that keep the partition stores of a worker in use.
@@ -61,20 +49,16 @@ func (r *removalChecker) addDataBlockers(blockers *blockerSummaries, node *snaps
 	}
 	blockers.addPartitions(BlockedByMissingSnapshot, r.data.unrebuildable,
 		"the node may have the last copy: no new replica can be built of")
-	blockers.addPartitions(BlockedByInactiveReplica, r.awaitedPartitions(node.ID),
-		"a replica on another node is not active yet for")
+	awaited := r.awaitedReplicas(node.ID)
+	lag := wording.If(awaited.Lag > 0, " (up to "+awaited.DescribeLag()+")")
+	blockers.addPartitions(BlockedByInactiveReplica, awaited.Partitions,
+		"a replica on another node"+lag+" has not caught up yet for")
 }
 
-// awaitedPartitions returns the partitions that have an inactive replica on a node other than
-// leaving, in ascending order.
-func (r *removalChecker) awaitedPartitions(leaving cluster.NodeID) (ids []cluster.PartitionID) {
-	for id, nodes := range r.data.inactive {
-		if slices.ContainsFunc(nodes, func(node cluster.NodeID) bool { return node != leaving }) {
-			ids = append(ids, id)
-		}
-	}
-	slices.Sort(ids)
-	return ids
+// awaitedReplicas summarizes the unready replicas on nodes other than leaving.
+func (r *removalChecker) awaitedReplicas(leaving cluster.NodeID) health.Condition {
+	remains := func(replica health.Replica) bool { return replica.Node != leaving }
+	return health.AboutReplicas(health.SparesBehind, lists.Filter(r.data.unready, remains))
 }
 
 // recordMissingDataEvidence records what the capture lacks to show that the partition stores of the
@@ -94,5 +78,6 @@ func (r *removalChecker) dataActions(node *snapshots.Node) actions.List {
 	unprotected := slices.Concat(r.data.unrebuildable, r.data.unproven)
 	slices.Sort(unprotected)
 	list := remediation.ProtectDataActions(r.status.Evidence(), unprotected...)
-	return append(list, actions.AwaitActiveReplicas.UnlessEmpty(message.Partitions(r.awaitedPartitions(node.ID)...))...)
+	awaited := message.Partitions(r.awaitedReplicas(node.ID).Partitions...)
+	return append(list, actions.AwaitActiveReplicas.UnlessEmpty(awaited)...)
 }

@@ -11,19 +11,24 @@ import (
 
 // restartLoop is the script of RestartLoop. docs/guides/restarting-nodes.md shows the same.
 const restartLoop = `set -e
-gate() { # asks up to 60 times, unless waiting cannot help
-  for _ in $(seq 60); do
+give_up() { echo "Gave up at $node: $1. Nodes left to restart: ${left:-none}" >&2; exit "${2:-1}"; }
+gate() { # asks for up to GATE_SECONDS, unless waiting cannot help
+  deadline=$(($(date +%s) + ${GATE_SECONDS:-3600}))
+  while : >gate.json; do
     restate-lint capture | sh | restate-lint "$@" --format text --format json=gate.json - && return
-    [ $? -eq 2 ] && return 2 # such as a mistyped name
-    grep -q '"obstacle": "` + string(health.TooLittleRedundancy) + `"' gate.json && return 1
+    [ $? -eq 2 ] && give_up "wrong usage" 2 # such as a mistyped name
+    grep -q '"obstacle": "` + string(health.TooLittleRedundancy) + `"' gate.json && give_up "too little redundancy"
+    [ "$(date +%s)" -lt "$deadline" ] || break
     sleep 5
   done
-  return 1
+  give_up "no yes within GATE_SECONDS, for the reason in the last report"
 }
 set -- NODES
+left=$*
 for node in "$@"; do
   gate whatif --without "$node"
   restart "$node" # your command; it must not return before the old process has exited
+  left=${left#"$node"} && left=${left# }
 done
 for node in "$@"; do gate whatif --without "$node"; done # until the cluster has recovered`
 

@@ -68,9 +68,11 @@ func TestReadme_RestartLoopWaitsAndEnds(t *testing.T) {
 	}
 	shell := testtool.Require(t, "sh")
 	state := func(name string) string { return testpath.Captures("restarts/" + name + "/capture.tar.gz") }
-	// The shell functions stand in for the cluster. A capture takes the next line of the file queue.
+	// The shell functions stand in for the cluster. A capture takes the next line of the file queue,
+	// and each wait takes 15 minutes.
 	const prelude = `restart() { echo "$1" >>events; }
-sleep() { echo wait >>events; }
+sleep() { echo wait >>events; now=$((now + 900)); }
+date() { echo $((now)); }
 restate_lint() {
   if [ "$1" != capture ]; then command restate-lint "$@"; return; fi
   echo "cat '$(head -n 1 queue)'"
@@ -97,6 +99,13 @@ restate_lint() {
 			nodes:    "N1 N2",
 			captures: []string{state("region-loss-not-named")},
 			events:   "N1 N2",
+		},
+		{
+			name:     "gives up after an hour",
+			nodes:    "restate-0 restate-1 restate-2",
+			captures: []string{readyCapture, state("gate-catching-up")},
+			events:   "restate-0 wait wait wait wait",
+			refusal:  "Nodes left to restart: restate-1 restate-2\n",
 		},
 		{
 			name:     "stops if waiting cannot help",

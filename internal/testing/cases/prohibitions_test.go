@@ -144,7 +144,7 @@ func checkNoStopReliesOnDeadNodes(t *testing.T, r *checkedCapture) bool {
 	}
 	dead := lists.Filter(diagnosis.ConfiguredNodes(r.Capture), func(id cluster.NodeID) bool {
 		newest := r.Capture.Live.Node(id)
-		return newest != nil && newest.State == evidence.Dead
+		return newest != nil && slices.Contains([]evidence.NodeState{evidence.Dead, evidence.FailingOver}, newest.State)
 	})
 	if len(dead) == 0 {
 		return false

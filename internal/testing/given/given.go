@@ -230,6 +230,35 @@ func Records(count int, ids ...int) Fact {
 	return func(d *draft) { d.files["restatectl/sql-loglet_workers.json"] = rows }
 }
 
+// Samples adds two progress samples, 4 s apart. Each lists the applied LSNs of the leader on N1, and of
+// the followers on N2 and so on.
+func Samples(first, second []int) Fact {
+	var rows []any
+	for number, sample := range [][]int{first, second} {
+		mode := "leader"
+		for i, applied := range sample {
+			columns := sampleRow(number+1, i+1, applied)
+			columns["effective_mode"], mode = mode, "follower"
+			rows = append(rows, columns)
+		}
+	}
+	return func(d *draft) { d.files[samplesFile] = rows }
+}
+
+// LeaderSamples is like Samples for an older capture script, which sampled only the leader.
+func LeaderSamples(first, second int) Fact {
+	return func(d *draft) { d.files[samplesFile] = []any{sampleRow(1, 1, first), sampleRow(2, 1, second)} }
+}
+
+const samplesFile = "restatectl/samples.json"
+
+func sampleRow(number, node, applied int) object {
+	return row(node, object{
+		"sampled_by": "N1", "sample": number, "sampled_at": fmt.Sprintf("2026-12-24T00:00:%02dZ", 4*number),
+		"partition_id": 0, "leader_epoch": 1, "applied_log_lsn": applied,
+	})
+}
+
 // Setting makes all nodes report one setting.
 func Setting(key, value string) Fact {
 	var rows []any

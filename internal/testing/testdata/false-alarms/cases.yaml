@@ -107,11 +107,12 @@
   exit: [0]
 
 # All nodes have the same settings, but the query lost some rows of N2 and N3.
+# The follower of partition 0 has just moved to N2, which has not started it yet.
 - run: check partial-settings/capture.tar.gz
   exit: [3]
   json:
     captures.0.health.service: available
-    captures.0.health.fault_tolerance: unknown
+    captures.0.health.fault_tolerance: pending
     'captures.0.findings.#(rule=="settings-differ")': null
 - run: check --all partial-settings/capture.tar.gz
   exit: [3]

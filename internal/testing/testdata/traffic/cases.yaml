@@ -1,0 +1,83 @@
+# N1 had been away for 100 s, and its replica of partition 1 is active, but two minutes of traffic behind.
+# After a clean stop of the leader N4, the partition acknowledged nothing for 39 s (Restate 1.8.1).
+- run: whatif --without N4 active-spare-is-far-behind/capture.tar.gz
+  exit: [1]
+  json:
+    answer: wait
+    obstacle: recovering
+    before.fault_tolerance: pending
+  says: ['Partition 1 has no spare', '1\d,\d\d\d records behind', 'less traffic or more resources']
+
+# The replica of partition 0 on N3 is active, and 147,000 records behind. A clean stop of the leader N1
+# cost 66 s (Restate 1.7.12, 900 requests per second).
+- run: whatif --without N1 spare-is-minutes-behind/capture.tar.gz
+  exit: [1]
+  json:
+    answer: wait
+    'before.conditions.#(kind=="spares-behind").nodes': [N3]
+    'before.conditions.#(kind=="spares-behind").partitions': [0]
+
+# No partition relies on that follower, so its own node may stop.
+- run: whatif --without N3 spare-is-minutes-behind/capture.tar.gz
+  exit: [0]
+
+# An upgrade restarts the leader too.
+- run: upgrade --to 1.7.14 spare-is-minutes-behind/capture.tar.gz
+  exit: [1]
+  says: ['WAIT', 'Partition 0 has no spare', 'records behind']
+
+# A drain would hand the partition to that follower.
+- run: removable N1 spare-is-minutes-behind/capture.tar.gz
+  exit: [1]
+  json:
+    'nodes.0.blockers.#(kind=="replica-not-active").partitions': [0]
+
+# The cluster serves all requests, so the lag fails a check only on request.
+- run: check spare-is-minutes-behind/capture.tar.gz
+  exit: [0]
+  json:
+    captures.0.health.fault_tolerance: pending
+- run: check --require-fault-tolerance spare-is-minutes-behind/capture.tar.gz
+  exit: [1]
+
+# N3 is short of CPU time, and lacks only 600 records, but each has 300 KB. After a stop of N1, the
+# partition acknowledged nothing for over 40 s. The samples have the followers' rows.
+- run: whatif --without N1 spare-lacks-few-large-records/capture.tar.gz
+  exit: [1]
+  json:
+    answer: wait
+    'before.conditions.#(kind=="spares-behind").lag': 596
+
+# A drain has just put N4 into the replica set of partition 1, and N4 does not report that replica yet.
+# It was ready four minutes later.
+- run: whatif --without N1 spare-without-a-row/capture.tar.gz
+  exit: [1]
+  json:
+    answer: wait
+
+# Edited by hand: the last table of nodes has N2 as failing-over. Without N1, one of three nodes would be left.
+- run: whatif --without N1 peer-is-shutting-down/capture.tar.gz
+  exit: [1]
+  json:
+    answer: wait
+  says: ['N2 was shutting down']
+
+# With 24 partitions, the follower of the busiest is less than two seconds of traffic behind.
+- run: whatif --without N4 ordinary-lag-is-no-obstacle/capture.tar.gz
+  exit: [0]
+
+# One key gets 770 requests per second. Its follower keeps pace at a distance of 1,850 records.
+- run: whatif --without N1 settled-hot-partition/capture.tar.gz
+  exit: [0]
+
+# The table has a follower 1,012 records behind an idle leader. In the second sample, it has them.
+- run: whatif --without N1 settled-after-a-burst/capture.tar.gz
+  exit: [0]
+
+# Many keys share 900 requests per second, and none failed.
+- run: whatif --without N1 settled-spread-traffic/capture.tar.gz
+  exit: [0]
+
+# At one request per second, the status of a follower is one record older than its leader's.
+- run: whatif --without N1 settled-rare-requests/capture.tar.gz
+  exit: [0]
