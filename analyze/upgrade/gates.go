@@ -150,7 +150,8 @@ var upgradeGates = []gate{
 	{
 		id: "vqueues-migration", since: compat.Release(8, 0), detect: detectPendingMigration, isInSteps: true,
 		downtime: "Each partition is unavailable once, while it migrates to vqueues, the invocation queues of 1.8, " +
-			"unless it has done so already.",
+			"unless it has done so already. " +
+			"As a rough guide, 7,000 to 10,000 invocations migrated per second in tests.",
 		message: "Each partition migrates to vqueues once, when it gets its first leader on 1.8. " +
 			"The partition is unavailable during the migration, which takes long if it stores many invocations. " +
 			"For an upgrade in two stages, first run 1.7.11 or newer with experimental-enable-vqueues = true and " +
@@ -159,12 +160,13 @@ var upgradeGates = []gate{
 		plannedActions: actions.List{{
 			Kind: actions.Inspect,
 			Do: message.New("Count the stored invocations, which determine how long the migration to vqueues takes. " +
-				"If a partition has more than 10 million, upgrade in two stages: " +
+				"Expect about two minutes of downtime for each million in a partition. " +
+				"If that is too long, and most of them are completed, upgrade in two stages: " +
 				"see `restate-lint explain upgrade-caveat`."),
 			Command: message.New(`restate sql "SELECT status, count(*) FROM sys_invocation_status ` +
 				`WHERE vqueue_id IS NULL GROUP BY status"`),
 		}},
-		evidence: "Restate release notes 1.8.0; not measured",
+		evidence: "Restate release notes 1.8.0; measured in two upgrades from 1.7.12 to 1.8.1",
 	},
 	{
 		id: "state-changes-dropped", since: compat.Release(8, 0), detect: detectPendingMigration, isFollowUp: true,
