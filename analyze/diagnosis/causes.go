@@ -259,11 +259,10 @@ func (m causeMap) linkByRepair(scenarios sim.Scenarios, rules []*lint.Rule, caus
 func combinedRepair(rules []*lint.Rule, findings ...*lint.Finding) *lint.Repair {
 	repair := new(lint.Repair)
 	for _, f := range findings {
-		if f.Subject.Node != nil {
-			repair.Nodes = append(repair.Nodes, *f.Subject.Node)
-		}
 		if simulate := analyze.FindRule(rules, f.Rule).SimulateRepair; simulate != nil {
 			simulate(f, repair)
+		} else if f.Subject.Node != nil {
+			repair.Nodes = append(repair.Nodes, *f.Subject.Node)
 		}
 	}
 	return repair

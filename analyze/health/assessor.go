@@ -407,6 +407,8 @@ func (a *assessor) causeOfIsolation(node *sim.Node) Kind {
 	switch components := a.networkGroups; {
 	case a.evidence.IsVoter(node.ID) && a.capture.Observations.IsUnprovisioned(node.ID):
 		return FaultUnprovisioned
+	case node.AwaitsStore:
+		return FaultAwaitingStore
 	case node.GenerationReused:
 		return FaultGenerationReused
 	case node.HasWrongAddress && a.evidence.HasLivenessData && len(a.evidence.NodeStates) > 1:

@@ -44,6 +44,9 @@ const (
 	// FaultStoreUnreachable means that the node cannot reach the external metadata store, while
 	// other nodes can.
 	FaultStoreUnreachable Kind = "store-unreachable"
+	// FaultAwaitingStore means that the node has restarted, and has not joined the cluster because it
+	// cannot read the metadata store, while other nodes can.
+	FaultAwaitingStore Kind = "awaiting-store"
 	// FaultHanging means that the node accepts connections, but some or all requests time out.
 	FaultHanging Kind = "hanging"
 	// FaultFlaky means that the node responds intermittently.
@@ -78,6 +81,7 @@ var faultTexts = []faultText{
 	{FaultReadOnlyOption, "{rejects|reject} log writes because of the option log-server.read-only", "read-only option"},
 	{FaultNoLogServerRole, "{lacks|lack} the log-server role, but nodesets still reference {it|them}", "no log server"},
 	{FaultMetadataStandby, "{is|are} on standby and {does|do} not vote in the metadata store", "metadata standby"},
+	{FaultAwaitingStore, "{is|are} running, but cannot reach the metadata store to join the cluster", "not joined"},
 	{FaultStoreUnreachable, "cannot reach the metadata store, although other nodes can", "no metadata access"},
 	{FaultHanging, "{accepts|accept} connections, but requests to {it|them} time out", "timing out"},
 	{FaultFlaky, "{responds|respond} only intermittently", "flaky"},

@@ -80,13 +80,19 @@ func (st *Status) HasOutageIn(scenarios sim.Scenarios) bool {
 // restart. An unreachable node may need one to correct its address, unless only one link is broken.
 func (st *Status) NodesToKeepRunning() []cluster.NodeID {
 	restarted := st.NodesWith(FaultWritesRejected, FaultGenerationReused, FaultNoLogServerRole,
-		FaultReadOnlyOption, FaultUnprovisioned)
+		FaultReadOnlyOption, FaultUnprovisioned, FaultAwaitingStore)
 	for _, id := range st.NodesWith(FaultUnreachable) {
 		if len(st.UnreachablePeers(id)) != 1 {
 			restarted = append(restarted, id)
 		}
 	}
 	return slices.DeleteFunc(st.CriticalNodes(), func(id cluster.NodeID) bool { return slices.Contains(restarted, id) })
+}
+
+// IsServing reports whether node id is up, has finished starting, and is still alive in the newest
+// view of the capture.
+func (st *Status) IsServing(id cluster.NodeID) bool {
+	return st.IsUp(id) && !st.evidence.Node(id).Starting && !slices.Contains(st.deadAtEnd, id)
 }
 
 // HasForeignSnapshots reports whether a server logged that it found snapshots of another cluster.

@@ -87,6 +87,9 @@ type Repair struct {
 	// Nodes are assumed to run again, with their data and cluster membership, and to reach all
 	// peers. They may currently be dead, wiped, draining, removed or unregistered.
 	Nodes []cluster.NodeID
+	// Undrained are registered nodes that are assumed to be read-write and active again. Their
+	// processes stay as they are.
+	Undrained []cluster.NodeID
 	// Logs are assumed to get a new segment, which ends their sequencer's backoff.
 	Logs []cluster.LogID
 	// MetadataQuorum assumes that the metadata store has a quorum.

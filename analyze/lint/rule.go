@@ -45,8 +45,7 @@ type Rule struct {
 	// Explains declares the findings of other rules that this rule's findings cause.
 	Explains []Explanation
 	// SimulateRepair adds to repair the change that resolves the finding f, for explanations with
-	// the link FixedByRepair. It may be nil: the engine already restores the node that is the
-	// subject of f.
+	// the link FixedByRepair. If it is nil, the engine restores the node that is the subject of f.
 	SimulateRepair func(f *Finding, repair *Repair)
 	// Run checks one capture. If it panics, the engine reports the rule as crashed and continues.
 	Run func(*Pass)

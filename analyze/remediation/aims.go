@@ -54,7 +54,7 @@ var aims = []aim{
 	}},
 	{title: "Replace {}", kinds: []actions.Kind{actions.SetAsideCorruptData}},
 	{title: "Bring {} back", phases: []phase{phaseStartNodes, phaseUseOldDisks},
-		kinds: []actions.Kind{actions.AttachOwnDisks, actions.RenewGeneration}},
+		kinds: []actions.Kind{actions.AttachOwnDisks, actions.RenewGeneration, actions.FixMetadataAddresses}},
 	{title: "Restore connectivity", phases: []phase{phaseRestoreConnectivity, phaseFixReachability}},
 	{title: "Repair {}", phases: []phase{phaseRepairNodes}, kinds: []actions.Kind{actions.FixClock}},
 	{title: "Let the logs use {} again", kinds: []actions.Kind{actions.RestoreWritable}},

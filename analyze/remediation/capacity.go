@@ -5,10 +5,12 @@ import (
 	"slices"
 
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence/repository"
 )
 
 // A Shortage is a replication property that the remaining nodes cannot satisfy, with the selection
@@ -69,4 +71,18 @@ func shortageOf(replication cluster.Replication, selection cluster.Selection) *S
 		return nil
 	}
 	return &Shortage{replication, selection}
+}
+
+// NewReplicaLosesWrites reports whether a new replica of some partition would start from a snapshot
+// that does not belong to its log, and so lack acknowledged writes.
+func NewReplicaLosesWrites(status *health.Status) bool {
+	capture := status.Evidence().Capture
+	isBeyondSeal := func(latest *repository.LatestSnapshot) bool {
+		return integrity.LogSealedBefore(capture, latest) != nil
+	}
+	if capture.Repository != nil && slices.ContainsFunc(capture.Repository.Latest, isBeyondSeal) {
+		return true
+	}
+	captured := capturedModel(status)
+	return status.IsAssessed() && len(captured.snapshotsAhead()) > 0
 }

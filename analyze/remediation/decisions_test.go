@@ -10,6 +10,8 @@ import (
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/given"
+	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 )
@@ -19,6 +21,24 @@ type actionKinds = []actions.Kind
 // kindsOf returns the kind of each action in list.
 func kindsOf(list actions.List) actionKinds {
 	return lists.Map(list, func(a actions.Action) actions.Kind { return a.Kind })
+}
+
+func TestNewReplicaLosesWrites_Decisions(t *testing.T) {
+	beyondSeal := testpath.Module("rules/partitions/testdata/snapshot-unusable/ahead.txtar")
+	for name, row := range map[string]struct {
+		capture *evidence.Capture
+		want    bool
+	}{
+		"snapshot within the log":      {given.Cluster(t, given.Snapshot(100)), false},
+		"snapshot beyond an open log":  {given.Cluster(t, given.Snapshot(9000)), true},
+		"snapshot beyond a sealed log": {testcapture.ReadFile(t, beyondSeal), true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got := NewReplicaLosesWrites(health.Assess(row.capture)); got != row.want {
+				t.Errorf("NewReplicaLosesWrites() = %t, want %t", got, row.want)
+			}
+		})
+	}
 }
 
 // A sealed segment has two copies on N1 and the removed N5.

@@ -205,18 +205,22 @@ func showsNewerRelease(capture *evidence.Capture) bool {
 	return len(capture.Nodes.Registered(runsNewer)) > 0 || slices.ContainsFunc(capture.Markers, ranNewer)
 }
 
-// restoreLeaders returns the actions for those of the stopped partitions that are stalled or whose
-// leader election is frozen.
+// restoreLeaders returns the actions for those of the stopped partitions that are stalled or
+// delayed, or whose leader election is frozen.
 func (t *triage) restoreLeaders(stopped []cluster.PartitionID) actions.List {
 	var stalledNodes []cluster.NodeID
 	var frozen []cluster.PartitionID
+	var list actions.List
 	for _, id := range stopped {
+		wait := t.awaitTakeover(id)
 		switch state := t.evidence.PartitionState(id); {
 		case t.status.IsBlockedByFreeze(id):
 			frozen = append(frozen, id)
 		case !state.Stalled && t.evidence.ObservedAvailability(id) != sim.No: // no sign of a stall
 		case state.Leader == sim.NoNode && state.LeadershipFrozen: // a restart would not elect a leader
 			frozen = append(frozen, id)
+		case wait != nil:
+			list = append(list, wait...)
 		case state.Leader == sim.NoNode:
 			isRegistered := func(replica cluster.NodeID) bool { return !t.status.IsAbsent(replica) }
 			stalledNodes = append(stalledNodes, lists.Filter(state.Replicas, isRegistered)...)
@@ -224,7 +228,7 @@ func (t *triage) restoreLeaders(stopped []cluster.PartitionID) actions.List {
 			stalledNodes = append(stalledNodes, state.Leader)
 		}
 	}
-	list := actions.UnfreezeLeadership.UnlessEmpty(message.Partitions(frozen...))
+	list = append(list, actions.UnfreezeLeadership.UnlessEmpty(message.Partitions(frozen...))...)
 	if len(stalledNodes) > 0 {
 		list = append(list, actions.RestartNodes.For(message.Nodes(lists.SortedUnion(stalledNodes)...)))
 	}

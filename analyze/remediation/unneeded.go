@@ -35,8 +35,8 @@ func UnusedDownNodes(status *health.Status) []cluster.NodeID {
 }
 
 // UnneededNodes returns those of UnusedDownNodes that the cluster can lose permanently: it keeps
-// their roles and enough capacity, and can rebuild every partition. The operator may start or
-// remove them.
+// their roles, enough capacity and a metadata address for every node, and can rebuild every
+// partition. The operator may start or remove them.
 func UnneededNodes(status *health.Status) []cluster.NodeID {
 	facts := status.Evidence()
 	unused := lists.Filter(UnusedDownNodes(status), func(id cluster.NodeID) bool {
@@ -50,6 +50,11 @@ func UnneededNodes(status *health.Status) []cluster.NodeID {
 	AddRemovalUnknowns(&unknowns, status)
 	if len(unknowns) > 0 {
 		return nil
+	}
+	for _, client := range facts.Capture.MetadataClients() {
+		if isSubset(client.Servers, unused) {
+			unused = excluding(unused, client.Servers)
+		}
 	}
 	logServerShortage, workerShortage := RemovalShortages(status, unused...)
 	isNeeded := map[cluster.Role]bool{

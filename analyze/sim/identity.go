@@ -92,6 +92,9 @@ func (e *ClusterEvidence) markJustStartedNodes() {
 // generation 1, and stays dead for its peers until it restarts. A node that shut down during the
 // capture differs in that it still considered a peer alive that the cluster accepts. Returned
 // nodes accept only each other (Restate 1.7.12).
+//
+// A process gets its generation from the metadata store. Until it has read the store, peers report
+// the same shutdown, but mean the previous process.
 func (e *ClusterEvidence) markReusedGenerations() {
 	for i := range e.links {
 		node := &e.NodeStates[i]
@@ -101,8 +104,21 @@ func (e *ClusterEvidence) markReusedGenerations() {
 			return o.Target.Generation == node.Generation.Generation && o.State == evidence.Dead
 		})
 		isRejected := deadForPeer && e.observed.nodes[i].reportedShutDown && !e.seesAcceptedPeer(i)
-		node.GenerationReused = isRunning && isRejected && !node.recentlyStarted && !node.departed
+		if isRunning && isRejected && !node.recentlyStarted && !node.departed {
+			node.AwaitsStore = e.MayAwaitStore(node.ID)
+			node.GenerationReused = !node.AwaitsStore
+		}
 	}
+}
+
+// MayAwaitStore reports whether node id failed to read the metadata store, which other nodes can
+// read, and no view of the cluster shows that it has joined. Seen with Restate 1.8.1 and a wrong
+// metadata-client.addresses: an admin node looks as if it were starting, and any other node looks
+// isolated, unless its previous process shut down gracefully.
+func (e *ClusterEvidence) MayAwaitStore(id cluster.NodeID) bool {
+	showsJoined := func(o evidence.Observation) bool { return !o.FromClient && o.State == evidence.Alive }
+	return e.Capture.Record.StoreFailedThrough(id) &&
+		!slices.ContainsFunc(e.Capture.Observations.ForTarget(id), showsJoined)
 }
 
 // seesAcceptedPeer reports whether the node at index observer considers another node alive whose

@@ -248,7 +248,7 @@ func (e *ClusterEvidence) dropTransientVerdicts() {
 		for peer, forward := range outgoing {
 			node := &e.NodeStates[peer]
 			deadButReachable := forward == link{canConnect: Yes, considersAlive: No}
-			if deadButReachable && node.FailureReason == "" && servedRead[node.ID] && !e.showsClockOffset(node.ID) {
+			if deadButReachable && node.FailureReason == "" && servedRead[node.ID] && !e.mayHaveClockOffset(node.ID) {
 				responsive = append(responsive, peer)
 			}
 		}
@@ -409,12 +409,45 @@ func (e *ClusterEvidence) showsClockSkew(i int) bool {
 	return deadForPeer
 }
 
-// showsClockOffset reports whether timestamps or a server log show that the clock of a node differs
-// from those of its peers.
+// mayHaveClockOffset reports whether timestamps or a server log suggest that the clock of a node
+// differs from those of its peers. That withholds an all-clear, but does not establish a cause.
+func (e *ClusterEvidence) mayHaveClockOffset(id cluster.NodeID) bool {
+	lead, _ := e.estimateClockLead(id)
+	return lead.Abs() >= time.Second || e.hasLoggedClockOffset(id)
+}
+
+// maxStatusDelay is how old the status of a working processor can be. Measured with Restate 1.7.12
+// on a busy machine.
+const maxStatusDelay = 4 * time.Second
+
+// showsClockOffset reports whether a server log, or timestamps that overload does not explain, show
+// that the clock of a node differs from those of its peers. Measured with Restate 1.8.1: an
+// overloaded node reports late and misses the gossip of its peers, whereas a node with clock skew
+// still considers them alive.
 func (e *ClusterEvidence) showsClockOffset(id cluster.NodeID) bool {
-	lead, known := e.estimateClockLead(id)
-	timestampsDiffer := known && lead.Abs() >= time.Second
-	return timestampsDiffer || e.hasLoggedClockOffset(id)
+	switch lead, _ := e.estimateClockLead(id); {
+	case e.hasLoggedClockOffset(id), lead > maxTolerableClockLead:
+		return true
+	case e.consideredAllPeersDead(id):
+		return false
+	case lead < -maxStatusDelay: // a clock that is behind affects every timestamp of its node
+		latest := latestTimestamps{node: id}
+		latest.addStatuses(e.Capture.Live)
+		latest.addRequests(e.Capture.Live)
+		return latest.lead() < -maxStatusDelay
+	default:
+		return lead >= time.Second
+	}
+}
+
+// consideredAllPeersDead reports whether node id considered each running peer dead at some time
+// during the capture.
+func (e *ClusterEvidence) consideredAllPeersDead(id cluster.NodeID) bool {
+	isDeadVerdict := func(o evidence.Observation) bool { return o.Observer == id && o.State == evidence.Dead }
+	return !slices.ContainsFunc(e.NodeStates, func(peer Node) bool {
+		isRunningPeer := peer.ID != id && peer.Running == Yes
+		return isRunningPeer && !slices.ContainsFunc(e.Capture.Observations.ForTarget(peer.ID), isDeadVerdict)
+	})
 }
 
 // estimateClockLead returns how far the clock of a node is ahead of its peers. It compares the
@@ -426,18 +459,14 @@ func (e *ClusterEvidence) estimateClockLead(id cluster.NodeID) (lead time.Durati
 		return 0, false
 	}
 	latest := latestTimestamps{node: id}
-	for i := range live.Processors {
-		latest.add(live.Processors[i].Node.ID, live.Processors[i].ReportTime)
-	}
+	latest.addStatuses(live)
 	if !latest.hasBoth() {
-		for i := range live.Loglets {
-			latest.add(live.Loglets[i].Node.ID, live.Loglets[i].LastRequestTime)
-		}
+		latest.addRequests(live)
 	}
 	if !latest.hasBoth() {
 		return 0, false
 	}
-	return latest.own.Sub(latest.ofPeers), true
+	return latest.lead(), true
 }
 
 // latestTimestamps holds the latest timestamp that node reported, and the latest of all its peers.
@@ -454,6 +483,20 @@ func (l *latestTimestamps) add(reporter cluster.NodeID, timestamp time.Time) {
 		l.ofPeers = timestamp
 	}
 }
+
+func (l *latestTimestamps) addStatuses(live *evidence.LiveState) {
+	for i := range live.Processors {
+		l.add(live.Processors[i].Node.ID, live.Processors[i].ReportTime)
+	}
+}
+
+func (l *latestTimestamps) addRequests(live *evidence.LiveState) {
+	for i := range live.Loglets {
+		l.add(live.Loglets[i].Node.ID, live.Loglets[i].LastRequestTime)
+	}
+}
+
+func (l *latestTimestamps) lead() time.Duration { return l.own.Sub(l.ofPeers) }
 
 func (l *latestTimestamps) hasBoth() bool { return !l.own.IsZero() && !l.ofPeers.IsZero() }
 

@@ -3,7 +3,9 @@ package sim
 import (
 	"slices"
 	"testing"
+	"time"
 
+	"restate-lint/internal/testing/given"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots"
@@ -104,5 +106,40 @@ func TestHasBrokenLink_ConcernsBothRunningEnds(t *testing.T) {
 		if !slices.Equal(got, want) {
 			t.Errorf("N2 is running: %v. %v have a broken link, want %v", running, got, want)
 		}
+	}
+}
+
+func TestShowsClockOffset_Decisions(t *testing.T) {
+	now := time.Date(2026, 12, 24, 0, 0, 0, 0, time.UTC)
+	recentRequest := given.All(given.Records(1, 1),
+		given.Capture(func(c *evidence.Capture) { c.Live.Loglets[0].LastRequestTime = now }))
+	for _, row := range []struct {
+		name        string
+		lead        time.Duration // of the status of N1
+		fact        given.Fact
+		missesPeers bool
+		want        bool
+	}{
+		{"ahead", 2 * time.Second, nil, false, true},
+		{"ahead of peers that it considers dead", 2 * time.Second, nil, true, false},
+		{"far ahead of peers that it considers dead", time.Minute, nil, true, true},
+		{"as late as on a busy machine", -3 * time.Second, nil, false, false},
+		{"behind", -time.Minute, nil, false, true},
+		{"late, but its log server is on time", -time.Minute, recentRequest, false, false},
+		{"late, and considers its peers dead", -time.Minute, nil, true, false},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			capture := given.Cluster(t, row.fact)
+			e := NewEvidence(capture)
+			capture.Live.Processors[0].ReportTime, capture.Live.Processors[1].ReportTime = now.Add(row.lead), now
+			for i, observation := range capture.Observations {
+				if row.missesPeers && observation.Target.ID != 1 {
+					capture.Observations[i].State = evidence.Dead
+				}
+			}
+			if got := e.showsClockOffset(1); got != row.want {
+				t.Errorf("showsClockOffset(N1) = %t, want %t", got, row.want)
+			}
+		})
 	}
 }

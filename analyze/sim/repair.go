@@ -30,6 +30,9 @@ func (s *Scenario) afterRepair(repair *lint.Repair) *Scenario {
 	if len(repair.Nodes) > 0 {
 		next.restoreNodes(repair.Nodes)
 	}
+	if len(repair.Undrained) > 0 {
+		evidence.undrain(repair.Undrained)
+	}
 	evidence.sequencerInBackoff = maps.Clone(s.evidence.sequencerInBackoff)
 	evidence.partitionStates = s.evidence.partitionStates.Clone()
 	maps.DeleteFunc(evidence.sequencerInBackoff, func(id cluster.LogID, _ bool) bool {
@@ -72,10 +75,29 @@ func (s *Scenario) restoreNodes(ids []cluster.NodeID) {
 	s.evidence.NodeStates = nodes
 	s.evidence.indexByID = index
 	s.restoreLinks(ids)
-	s.evidence.EffectiveNodes = s.evidence.EffectiveNodes.WithNodes(entries...)
-	s.evidence.quorums = make(map[*snapshots.Placement]*nodesetQuorum)
-	s.evidence.selector = s.evidence.newNodesetSelector()
-	s.evidence.roster = s.evidence.newRoster()
+	s.evidence.replaceEntries(entries)
+}
+
+// undrain makes those of the given nodes that are registered read-write and active. e must be a
+// private copy.
+func (e *ClusterEvidence) undrain(ids []cluster.NodeID) {
+	e.NodeStates = slices.Clone(e.NodeStates)
+	var entries []*snapshots.Node
+	for _, id := range ids {
+		if node := e.Node(id); node != nil {
+			node.Node = e.restoredEntry(id)
+			entries = append(entries, node.Node)
+		}
+	}
+	e.replaceEntries(entries)
+}
+
+// replaceEntries puts entries into the nodes configuration, and renews what is derived from it.
+func (e *ClusterEvidence) replaceEntries(entries []*snapshots.Node) {
+	e.EffectiveNodes = e.EffectiveNodes.WithNodes(entries...)
+	e.quorums = make(map[*snapshots.Placement]*nodesetQuorum)
+	e.selector = e.newNodesetSelector()
+	e.roster = e.newRoster()
 }
 
 // restoredEntry returns the entry in the nodes configuration of node id once it is back in service.
@@ -129,8 +151,10 @@ func (s *Scenario) partitionAfterRepair(partition *snapshots.Partition, repair *
 	state.releaseStranded(repair.Nodes)
 	repairsLog := slices.Contains(repair.Logs, partition.Log)
 	unfreezes := slices.Contains(repair.Unfrozen, partition.ID)
+	// A drain stops no process, so it explains only an outage that the model predicts.
+	mayBeDueToDrain := len(repair.Undrained) > 0 && s.inferAvailability(partition) == No
 	// any of these repairs may remove the cause of what was observed
-	if repair.MetadataQuorum || len(repair.Nodes) > 0 || repairsLog || unfreezes {
+	if repair.MetadataQuorum || len(repair.Nodes) > 0 || repairsLog || unfreezes || mayBeDueToDrain {
 		state.observed = verdict{}
 	}
 	// the failure was reported from the other side of a network partition

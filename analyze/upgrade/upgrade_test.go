@@ -155,7 +155,7 @@ func TestEvaluate_MatchesObservedOutcomes(t *testing.T) {
 		{"healthy-3node-1.8.1-1-idle", "", "1.6", VerdictNoGo, "too-far-back", ""},
 		{"healthy-3node-1.8.1-1-idle", "1.8.1", "", VerdictGo, "", ""},
 		{"compact-schema", "", "1.7", VerdictNoGo, "schema-in-bilrost", ""},
-		{"../gray/copies-without-bucket-1-n4-back", "", "1.7", VerdictNoGo, "health", "Search the server log of N4 for the error"},
+		{"../gray/copies-without-bucket-1-n4-back", "", "1.7", VerdictNoGo, "health", "Search the server log of N4 for an error"},
 		{"faults-1.8.1-20-rollback-outage", "1.8", "", VerdictGo, "", "Upgrade all nodes to Restate 1.8.1"},
 		{"faults-1.8.1-20-rollback-outage", "", "1.7.11", VerdictNoGo, "health", "Upgrade all nodes to Restate 1.8.1"},
 	} {

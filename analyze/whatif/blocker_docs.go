@@ -88,6 +88,11 @@ var blockerDocs = map[BlockerKind]struct{ meaning, remedy string }{
 			"restatectl refuses to remove such a node.",
 		remedy: "Start the node once without the metadata-server role.",
 	},
+	BlockedByMetadataAddress: {
+		meaning: "Another node has no metadata server of its own, and its `metadata-client.addresses` lists only " +
+			"servers that are leaving. That node would keep running, but could not rejoin after a restart.",
+		remedy: "Add the addresses of the remaining metadata servers to that setting, and restart that node.",
+	},
 	BlockedByReplicaSet: {
 		meaning: "The node hosts a replica of a partition.",
 		remedy:  "Set its worker state to draining, and wait until its partitions have moved.",
@@ -109,8 +114,8 @@ var blockerDocs = map[BlockerKind]struct{ meaning, remedy string }{
 		remedy:  "Set its worker state to draining.",
 	},
 	BlockedByLastOfRole: {
-		meaning: "No remaining node has one of the node's roles.",
-		remedy:  "Give the role to another node first.",
+		meaning: "No remaining node has one of the node's roles, or none of those that have it is running.",
+		remedy:  "First start another node that has the role, or give the role to another node.",
 	},
 	BlockedByLogCapacity: {
 		meaning: "The remaining log servers cannot satisfy the log replication, so logs could get no new segment.",

@@ -108,6 +108,9 @@ func TestRemoval_Decisions(t *testing.T) {
 		{"trimmed without a snapshot, no worker", given.All(noSnapshot, noWorker), safe, nil},
 
 		{"last admin", given.LacksRole("admin", 1, 2, 3, 4), blocked, blockerKinds{BlockedByLastOfRole}},
+		{"one admin remains", given.LacksRole("admin", 1, 2, 3), safe, nil},
+		{"last running admin", given.All(given.LacksRole("admin", 1, 2, 3), given.Down(4)), blocked,
+			blockerKinds{BlockedByLastOfRole}},
 		{"one worker remains", fewWorkers, blocked, blockerKinds{BlockedByPartitionCapacity}},
 		{"one worker remains, no worker", given.All(fewWorkers, noWorker), safe, nil},
 		{"one log server remains", fewServers, blocked, blockerKinds{BlockedByLogCapacity}},

@@ -6,6 +6,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -130,7 +131,8 @@ func NewReplicationReport(
 	}
 	var obstacle health.Obstacle
 	var excluded []cluster.NodeID
-	if status := health.Assess(capture, down...); status.Has(health.StartUnsafe) {
+	status := health.Assess(capture, down...)
+	if status.Has(health.StartUnsafe) || remediation.NewReplicaLosesWrites(status) {
 		obstacle = health.UnsafeStart
 	} else if status.Basis == health.MetadataOnly {
 		excluded = status.ExcludedMembers()

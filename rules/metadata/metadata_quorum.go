@@ -26,8 +26,11 @@ var MetadataQuorum = &lint.Rule{
 	Requires: []documents.Kind{documents.NodesConfig},
 	Urgency:  lint.Urgency{Topic: lint.TopicOutage},
 	Explains: []lint.Explanation{explains.BlocksReconfiguration},
-	SimulateRepair: func(_ *lint.Finding, repair *lint.Repair) {
+	SimulateRepair: func(finding *lint.Finding, repair *lint.Repair) {
 		repair.MetadataQuorum = true
+		if removedVoter := finding.Subject.Node; removedVoter != nil {
+			repair.Nodes = append(repair.Nodes, *removedVoter)
+		}
 	},
 	WithModel: diagnosis.Checks{
 		OnFault: diagnosis.Faults{

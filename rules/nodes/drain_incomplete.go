@@ -19,12 +19,15 @@ import (
 
 // DrainIncomplete reports that a node is being drained, but logs or partitions still need it.
 var DrainIncomplete = &lint.Rule{
-	ID:        "drain-incomplete",
-	Severity:  lint.Warning,
-	Category:  lint.Nodes,
-	Requires:  []documents.Kind{documents.NodesConfig},
-	Urgency:   lint.Urgency{Topic: lint.TopicRedundancy, Priority: 20},
-	Explains:  []lint.Explanation{explains.NodeLossCausesOutage, explains.NodeLossAffectsNodesets},
+	ID:       "drain-incomplete",
+	Severity: lint.Warning,
+	Category: lint.Nodes,
+	Requires: []documents.Kind{documents.NodesConfig},
+	Urgency:  lint.Urgency{Topic: lint.TopicRedundancy, Priority: 20},
+	Explains: []lint.Explanation{explains.NodeLossCausesOutage, explains.NodeLossAffectsNodesets},
+	SimulateRepair: func(finding *lint.Finding, repair *lint.Repair) {
+		repair.Undrained = append(repair.Undrained, *finding.Subject.Node)
+	},
 	WithModel: diagnosis.Checks{Run: checkDrainIncomplete},
 }
 

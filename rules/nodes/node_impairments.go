@@ -28,7 +28,7 @@ var (
 	NodeMetadataStandby = impairmentRule("node-metadata-standby", "a metadata server that votes",
 		health.FaultMetadataStandby, health.FaultUnprovisioned)
 	NodeMetadataUnreachable = impairmentRule("node-metadata-unreachable", "a node that reaches the metadata store",
-		health.FaultStoreUnreachable)
+		health.FaultStoreUnreachable, health.FaultAwaitingStore)
 	NodeNetworkPartition = impairmentRule("node-network-partition", "a node that reaches all other nodes",
 		health.FaultPartitioned, health.SequencersIsolated)
 	NodeQueryFailed = impairmentRule("node-query-failed", "a node that responds to restatectl",

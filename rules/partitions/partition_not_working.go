@@ -89,8 +89,9 @@ func checkLeader(pass *diagnosis.Pass, partition *snapshots.Partition) {
 	sampled := pass.Health.Evidence().LeaderProgress(partition)
 	log := pass.Snapshot.EffectiveMetadata().Logs.Get(partition.Log)
 	stalled, backlog := pass.Capture.Live.StalledLeader(partition.ID, log)
+	isReplaying := stalled != nil && pass.Health.Evidence().DelayOf(stalled) == sim.Replaying
 	switch {
-	case stalled != nil && sampled.Trend == evidence.NotCompared:
+	case stalled != nil && sampled.Trend == evidence.NotCompared && !isReplaying:
 		says = explainStall(stalled.Node.ID, stalled.LastAppliedLSN, backlog, &finding)
 		finding.Pos = stalled.Pos()
 	case sampled.Trend == evidence.Stalled && pass.Health.Logs.State(partition.Log) != health.Unavailable:
@@ -144,6 +145,7 @@ func explainUnavailable(
 	if len(processors) == 0 && epoch != nil && epoch.Current != nil {
 		finding.Observed = "replicas: " + phrases.NodeIDs(epoch.Current.ReplicaSet)
 	}
+	delay, delayed := pass.Health.Evidence().TakeoverDelay(partition.ID)
 	switch state := pass.Health.Evidence().PartitionState(partition.ID); {
 	case slices.ContainsFunc(processors, inspect.IsAheadOfLog):
 		says.One = "is unavailable: some records of its log can no longer be read"
@@ -182,6 +184,14 @@ func explainUnavailable(
 		says.One = "is unavailable: no node accepts requests"
 		says.Many = "are unavailable: no node accepts requests"
 		finding.Why = "No node with the http-ingress role is up."
+	case delay == sim.Migrating:
+		says.One = "is unavailable: it appears to be migrating to vqueues"
+		says.Many = "are unavailable: they appear to be migrating to vqueues"
+		finding.Why += fmt.Sprintf(" %v cannot lead before it has migrated the stored invocations.", delayed)
+	case delay == sim.Replaying:
+		says.One = "is unavailable: its leader is still replaying the log"
+		says.Many = "are unavailable: their leaders are still replaying the logs"
+		finding.Why += fmt.Sprintf(" %v has a backlog of records, and is applying them.", delayed)
 	}
 	return says
 }

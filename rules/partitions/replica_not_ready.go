@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/wording"
@@ -91,12 +92,23 @@ func checkReplicaSetExists(pass *diagnosis.Pass, epoch *snapshots.Epoch) {
 
 func reportPendingReplicas(pass *diagnosis.Pass, epoch *snapshots.Epoch, wait time.Duration) {
 	waited := fmt.Sprintf(" waited %s for new replicas", wording.Count(int(wait.Minutes()), "minute"))
-	reportUnready(pass, epoch.Partition, 0, lint.Predicate{One: "has" + waited, Many: "have" + waited}, lint.Finding{
+	finding := lint.Finding{
 		Observed: "pending: " + phrases.NodeIDs(epoch.Next.ReplicaSet),
 		Why: "The new replicas are not becoming ready. " +
 			"They may have no snapshot to start from, or may not be running.",
 		Pos: epoch.Next.Pos,
-	})
+	}
+	facts := pass.Health.Evidence()
+	for _, processor := range pass.Capture.Live.ProcessorsOf(epoch.Partition) {
+		node, delay := processor.Node.ID, facts.DelayOf(&processor)
+		isNew := !slices.Contains(facts.PartitionState(epoch.Partition).Replicas, node)
+		isAtWork := delay == sim.Replaying || delay == sim.Migrating
+		if isNew && isAtWork && slices.Contains(epoch.Next.ReplicaSet, node) {
+			finding.Why = "A new replica is still catching up."
+			finding.Actions = append(finding.Actions, remediation.DelayActions(delay, epoch.Partition, node)...)
+		}
+	}
+	reportUnready(pass, epoch.Partition, 0, lint.Predicate{One: "has" + waited, Many: "have" + waited}, finding)
 }
 
 // checkWorkerRoles reports the current and pending replicas on nodes without the worker role.
@@ -197,14 +209,27 @@ func reportUnready(
 ) {
 	finding.Subject = lint.Subject{Partition: &id}
 	finding.Expected = "replicas that are ready on all assigned nodes"
-	finding.Actions = actions.List{advice.ListPartitions}
+	if finding.Actions == nil {
+		finding.Actions = actions.List{advice.ListPartitions}
+	}
 	if node != 0 {
 		finding.Subject.Node = new(node)
-		finding.Actions = append(finding.Actions,
-			inspect.ReadLog(node, message.New("Look for the reason why the replica does not start.")))
+		finding.Actions = append(finding.Actions, inspect.ReadLog(node, logHint(pass, id, node)))
 		inspect.AddLogEvidence(pass, &finding, node, &id)
 	}
 	pass.ReportAs(says, finding)
+}
+
+// logHint says what to look for in the server log of node, whose replica of partition id is not
+// ready.
+func logHint(pass *diagnosis.Pass, id cluster.PartitionID, node cluster.NodeID) message.Message {
+	for _, processor := range pass.Capture.Live.ProcessorsOf(id) {
+		if processor.Node.ID == node && pass.Health.Evidence().DelayOf(&processor) == sim.MayBeDownloading {
+			return message.New("Look for an error, and check that the node can read the snapshot repository. " +
+				remediation.DownloadAdvice)
+		}
+	}
+	return message.New("Look for the reason why the replica does not start.")
 }
 
 // captureTime returns the latest timestamp in the capture, which is a lower bound for the time when

@@ -12,7 +12,6 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/rules/internal/advice"
 	"restate-lint/rules/internal/explains"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence/repository"
@@ -159,13 +158,8 @@ func keyRangeMismatchFinding(
 func snapshotAheadOfLogFinding(
 	pass *diagnosis.Pass, latest *repository.LatestSnapshot,
 ) (says lint.Predicate, finding lint.Finding) {
-	id := cluster.LogID(latest.Partition) // by default, log and partition have the same id
-	if partition := pass.Snapshot.Partitions.Get(latest.Partition); partition != nil {
-		id = partition.Log
-	}
-	log := pass.Snapshot.Logs.Get(id)
-	isSealed := log != nil && log.Tail() != nil && log.Tail().Kind == snapshots.SealMarker
-	if !isSealed || latest.MinAppliedLSN < log.Tail().BaseLSN {
+	log := integrity.LogSealedBefore(pass.Capture, latest)
+	if log == nil {
 		return says, finding
 	}
 	if pass.Capture.ChangedDuringCapture(documents.BifrostConfig) {

@@ -5,15 +5,13 @@ import (
 
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
-	"restate-lint/rules/internal/advice"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/text"
 )
 
 // MetadataAddressSingle reports that a node can join the cluster through only one metadata server.
@@ -29,7 +27,8 @@ func checkMetadataAddressSingle(pass *diagnosis.Pass) {
 	nodes := pass.Snapshot.Nodes
 	members := nodes.Registered((*snapshots.Node).IsMetadataMember)
 	reported := pass.Capture.Live.SettingsOf(evidence.SettingMetadataAddresses)
-	if len(members) < 2 {
+	servers := nodes.Registered(func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleMetadataServer) })
+	if len(members) == 0 || len(servers) < 2 {
 		return
 	}
 	isLikeFirst := func(s *evidence.Setting) bool { return s.Hash == reported[0].Hash }
@@ -41,26 +40,21 @@ func checkMetadataAddressSingle(pass *diagnosis.Pass) {
 			continue
 		}
 		setting = cmp.Or(setting, reported[0])
-		addresses := setting.StringList()
-		if len(addresses) != 1 {
+		listed := pass.Capture.MetadataServersIn(setting)
+		if len(listed) != 1 {
 			continue
 		}
-		only := lists.FindFirst(members, func(n *snapshots.Node) bool {
-			return isSameEndpoint(n.Address, text.Untrusted(addresses[0]))
-		})
-		if only == nil {
-			continue // the address may resolve to several servers
+		if others := lists.Filter(members, func(n *snapshots.Node) bool { return n != listed[0] }); len(others) > 0 {
+			reportSingleAddress(pass, node, listed[0], others, setting)
 		}
-		reportSingleAddress(pass, node, only, members, setting)
 	}
 }
 
-// reportSingleAddress reports a node whose setting lists only one of the members of the metadata
-// store.
+// reportSingleAddress reports a node whose setting lists the metadata server only, which may have
+// left the store already, and none of the members others.
 func reportSingleAddress(
-	pass *diagnosis.Pass, node, only *snapshots.Node, members []*snapshots.Node, setting *evidence.Setting,
+	pass *diagnosis.Pass, node, only *snapshots.Node, others []*snapshots.Node, setting *evidence.Setting,
 ) {
-	others := lists.Filter(members, func(n *snapshots.Node) bool { return n != only })
 	says := lint.Predicate{
 		One:  "cannot rejoin the cluster after a restart unless " + only.String() + " is up",
 		Many: "cannot rejoin the cluster after a restart unless " + only.String() + " is up",
@@ -71,20 +65,11 @@ func reportSingleAddress(
 		Expected: "the addresses of all metadata servers",
 		Why:      "If the node restarts while " + only.ID.String() + " is down, it cannot rejoin the cluster.",
 		Pos:      setting.Pos(),
-		Actions: actions.List{advice.Restart(
-			message.New("Add the addresses of {} to metadata-client.addresses of {}, and restart that node.",
-				others, node), node)},
+		Actions:  actions.List{remediation.ExtendMetadataAddresses(diagnosis.NodeIDs(others), node.ID)},
 	}
 	if pass.Health.IsUnresponsive(node.ID) && pass.Health.IsUnresponsive(only.ID) {
 		finding.Why = only.ID.String() + " is down. If " + node.ID.String() + " is running, it is waiting for " +
 			only.ID.String() + "."
 	}
 	pass.ReportAs(says, finding)
-}
-
-// isSameEndpoint reports whether two addresses are valid and have the same host and port.
-func isSameEndpoint(a, b text.Untrusted) bool {
-	first, isFirstValid := cluster.ParseEndpoint(a)
-	second, isSecondValid := cluster.ParseEndpoint(b)
-	return isFirstValid && isSecondValid && first.Host == second.Host && first.Port == second.Port
 }

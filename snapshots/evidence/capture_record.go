@@ -503,6 +503,15 @@ func (rec *CaptureRecord) NodesWithoutStoreAccess() (nodes []cluster.NodeID) {
 	return nodes
 }
 
+// StoreFailedThrough reports whether reading from the metadata store failed through node id, and
+// succeeded through another node. The receiver may be nil.
+func (rec *CaptureRecord) StoreFailedThrough(id cluster.NodeID) bool {
+	succeeded := func(r StoreResponse) bool { return r.Succeeded }
+	succeededThroughNode := func(r StoreResponse) bool { return r.Succeeded && r.Node == id }
+	return rec.QueriedStoreThrough(id) && slices.ContainsFunc(rec.StoreResponses, succeeded) &&
+		!slices.ContainsFunc(rec.StoreResponses, succeededThroughNode)
+}
+
 // RelayingNodes returns the nodes that themselves relayed a response from the metadata store, when
 // addressed with --single-address. The receiver may be nil.
 func (rec *CaptureRecord) RelayingNodes() []cluster.NodeID {

@@ -385,21 +385,11 @@ func (l *LiveState) lastRecordLSN(log *snapshots.Log) (last cluster.LSN) {
 func (l *LiveState) StalledLeader(
 	id cluster.PartitionID, log *snapshots.Log,
 ) (leader *ProcessorStatus, backlog cluster.LSN) {
-	processors := l.ProcessorsOf(id)
-	leader = newestLeader(processors)
+	leader = newestLeader(l.ProcessorsOf(id))
 	if leader == nil || leader.LastAppliedLSN == cluster.InvalidLSN {
 		return nil, 0
 	}
-	last := cluster.LSN(0)
-	for i := range processors {
-		last = max(last, processors[i].LastAppliedLSN)
-	}
-	behindReplicas := last - leader.LastAppliedLSN
-	if log != nil {
-		last = max(last, l.lastRecordLSN(log))
-	}
-	backlog = last - leader.LastAppliedLSN
-	hasWork := backlog >= minBacklogInLog || behindReplicas >= minLagBehindReplicas
+	backlog, hasWork := l.Backlog(leader, log)
 	idlesDespiteWork := hasWork && leader.IdleDuration >= time.Minute
 	if backlog >= stalledBacklog || idlesDespiteWork {
 		return leader, backlog
@@ -407,7 +397,23 @@ func (l *LiveState) StalledLeader(
 	return nil, 0
 }
 
-// The thresholds of StalledLeader, in records.
+// Backlog returns the number of records that processor has yet to apply, according to the other
+// replicas and to the log servers. log is the partition's log, or nil if unknown. hasWork is false
+// if the backlog is so short that the order of the queries may explain it.
+func (l *LiveState) Backlog(processor *ProcessorStatus, log *snapshots.Log) (backlog cluster.LSN, hasWork bool) {
+	last := processor.LastAppliedLSN
+	for _, replica := range l.ProcessorsOf(processor.Partition) {
+		last = max(last, replica.LastAppliedLSN)
+	}
+	behindReplicas := last - processor.LastAppliedLSN
+	if log != nil {
+		last = max(last, l.lastRecordLSN(log))
+	}
+	backlog = last - processor.LastAppliedLSN
+	return backlog, backlog >= minBacklogInLog || behindReplicas >= minLagBehindReplicas
+}
+
+// The thresholds of StalledLeader and Backlog, in records.
 const (
 	// minLagBehindReplicas and minBacklogInLog show that a leader has work. The second is higher,
 	// because log servers are queried a few seconds after processors, and have newer records.

@@ -1,0 +1,85 @@
+package whatif
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"restate-lint/internal/lists"
+	"restate-lint/internal/testing/given"
+	"restate-lint/internal/testing/invariant"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
+)
+
+// listsAddresses makes all nodes report the addresses of the nodes ids as their metadata addresses.
+// An id that is not registered stands for a load balancer.
+func listsAddresses(t *testing.T, ids ...cluster.NodeID) given.Fact {
+	t.Helper()
+	nodes := given.Cluster(t).Nodes
+	addresses := lists.Map(ids, func(id cluster.NodeID) string {
+		if node := nodes.Get(id); node != nil {
+			return fmt.Sprintf("%q", node.Address)
+		}
+		return `"http://balancer.example:5122/"`
+	})
+	return given.Setting(evidence.SettingMetadataAddresses, "["+strings.Join(addresses, ",")+"]")
+}
+
+var clientN3 = given.All(given.LacksRole("metadata-server", 3), given.Metadata("standby", 3))
+
+// N3 is the only node without a metadata server.
+func TestAddressBlocker_Decisions(t *testing.T) {
+	onlyN5 := listsAddresses(t, 5)
+	unreported := given.Capture(func(c *evidence.Capture) {
+		c.Live.Settings = slices.DeleteFunc(c.Live.Settings, func(s evidence.Setting) bool { return s.Node == 3 })
+	})
+	for _, row := range []struct {
+		name    string
+		fact    given.Fact
+		leaving string
+		want    bool
+	}{
+		{"only address", onlyN5, "N5", true},
+		{"only address, down", given.All(onlyN5, given.Down(5)), "N5", true},
+		{"beside the address of the client", listsAddresses(t, 3, 5), "N5", true},
+		{"another server", listsAddresses(t, 1), "N5", false},
+		{"one of two servers", listsAddresses(t, 4, 5), "N5", false},
+		{"both of two servers", listsAddresses(t, 4, 5), "N4 N5", true},
+		{"beside a load balancer", listsAddresses(t, 5, 9), "N5", false},
+		{"the client leaves too", onlyN5, "N3 N5", false},
+		{"the client did not report", given.All(onlyN5, unreported), "N5", false},
+		{"settings not captured", nil, "N5", false},
+		{"external store", given.All(onlyN5, given.ExternalStore), "N5", false},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			nodes := reportOnRemoving(t, given.All(clientN3, row.fact), strings.Fields(row.leaving)...).Nodes
+			blockers := kindsOf(nodes[len(nodes)-1].Blockers)
+			if got := slices.Contains(blockers, BlockedByMetadataAddress); got != row.want {
+				t.Errorf("N5 has the blockers %v, want %s: %t", blockers, BlockedByMetadataAddress, row.want)
+			}
+		})
+	}
+}
+
+func TestEvaluateRoleLosses_ConsidersOtherNodes(t *testing.T) {
+	for role, row := range map[cluster.Role]struct {
+		fact given.Fact
+		want BlockerKind
+	}{
+		cluster.RoleMetadataServer: {given.All(clientN3, listsAddresses(t, 5)), BlockedByMetadataAddress},
+		cluster.RoleAdmin:          {given.All(given.LacksRole("admin", 1, 2, 3), given.Down(4)), BlockedByLastOfRole},
+	} {
+		t.Run(string(role), func(t *testing.T) {
+			match := ManifestMatch{
+				Started: []cluster.NodeID{1, 2, 3, 4, 5}, LostRoles: []RoleLoss{{Node: 5, Roles: []cluster.Role{role}}},
+			}
+			capture := given.Cluster(t, drained(5), row.fact)
+			newRemovalChecker(capture, invariant.IdleRules(), []cluster.NodeID{5}).evaluateRoleLosses(&match)
+			if got := kindsOf(match.LostRoles[0].Blockers); !slices.Equal(got, blockerKinds{row.want}) {
+				t.Errorf("the blockers are %v, want %s", got, row.want)
+			}
+		})
+	}
+}
