@@ -490,11 +490,11 @@ func TestCompare_ReusedIDDoesNotMakeDataSafe(t *testing.T) {
 			fmt.Sprintf(segment, 1, 0, 3), fmt.Sprintf(segment, 11, 1, 1))))
 		return statediff.StateOf(&invariant.Check(t, s, rules.All(), analyze.Options{}).Result)
 	}
-	for name, want := range map[string]bool{"n3": true, "other": false} {
+	for _, name := range []string{"n3", "other"} {
 		t.Run("N3 returns as "+name, func(t *testing.T) {
 			before, after := stateWith(5, "read-write", "n3", "data-loss"), stateWith(9, "read-write", name, "read-write")
-			if got := hasEvent(statediff.Compare(before, after), "data"); got != want {
-				t.Errorf("the safety of the data changes: %t, want %t", got, want)
+			if d := statediff.Compare(before, after); hasEvent(d, "data") {
+				t.Errorf("Events = %+v, want none about the safety of the data", d.Events)
 			}
 		})
 	}

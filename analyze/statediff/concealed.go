@@ -16,7 +16,7 @@ import (
 // concealmentAdvice stands in for the plan of check, which cannot see a concealed member.
 const concealmentAdvice = "Keep the old disk, and do not remove another log server, until these segments are trimmed."
 
-// ReturnedDiskCaveat is the sentence for DoubtIDRegisteredAgain that says why it is only a doubt.
+// ReturnedDiskCaveat says why DoubtIDRegisteredAgain and DoubtCopies are only doubts.
 const ReturnedDiskCaveat = "The exports cannot tell whether the old disk has returned."
 
 // isConcealed reports whether c is about an absent member that the later state does not show.

@@ -102,6 +102,11 @@ func isReplaced(log *snapshots.Log, index cluster.SegmentIndex, base cluster.LSN
 	})
 }
 
+// SealedEmptyCaveat is the sentence that accompanies each report of segments that were sealed as
+// empty. The metadata shows neither whether a segment had records, nor whether its sequencer ran.
+const SealedEmptyCaveat = "An empty segment is normal if its log was idle and its sequencer was running, " +
+	"but otherwise its records may be lost, so keep the disks of its absent members."
+
 // EmptySegmentFact is the fact of the event for logs whose open segment was sealed as empty, while
 // a member of it was removed too early between the same two states. The order of the two is
 // unknown. FactChange.Before has the index of the segment as its Number, and FactChange.After has

@@ -33,6 +33,9 @@ const (
 	// DoubtNodesetEdited means that an edit of the metadata took the absent node out of the nodeset.
 	// That copies no record (measured with Restate 1.8.1).
 	DoubtNodesetEdited Doubt = "nodeset-edited"
+	// DoubtCopies means that a log server is no longer marked as having lost its data, while segments
+	// from before the loss still name it. A start with an empty disk looks the same as a repair.
+	DoubtCopies Doubt = "unproven-copies"
 )
 
 var doubtClauses = map[Doubt]string{
@@ -42,6 +45,7 @@ var doubtClauses = map[Doubt]string{
 	DoubtHidden:            "no longer reported, but possibly hidden by a worse problem",
 	DoubtIDRegisteredAgain: "the id is registered again, but only the node's old disk has the records",
 	DoubtNodesetEdited:     "the nodeset was edited in place, which copies no records",
+	DoubtCopies:            "the storage state changed, but nothing shows that the node has its old records",
 }
 
 // Clause returns the doubt in words, in lower case and without a full stop.
@@ -49,7 +53,9 @@ func (d Doubt) Clause() string { return doubtClauses[d] }
 
 // ConcealsAbsence reports whether the metadata no longer shows an absent member, although nothing
 // is known to have restored its copies.
-func (d Doubt) ConcealsAbsence() bool { return d == DoubtIDRegisteredAgain || d == DoubtNodesetEdited }
+func (d Doubt) ConcealsAbsence() bool {
+	return d == DoubtIDRegisteredAgain || d == DoubtNodesetEdited || d == DoubtCopies
+}
 
 // DoubtAboutError returns why the later state cannot tell about an error, or about some of its
 // elements. changes are all changes of that finding.
@@ -92,6 +98,9 @@ func (c *comparer) addDisappeared(list []disappearance) {
 		if c.isIDRegisteredAgain(&f.Record) {
 			doubtful := c.after.withoutTrimmed(f.gone.Without(regressions.mayHide(*f)))
 			c.settle(f, doubtful, FindingUndecided, DoubtIDRegisteredAgain)
+		}
+		if c.mayStillLackCopies(f.Record) {
+			c.settle(f, f.gone, FindingUndecided, DoubtCopies)
 		}
 	}
 	// What conceals an absent member also hides the effects of its absence.

@@ -236,3 +236,30 @@ func TestCompare_EnabledMemberIsNotHiddenByAnother(t *testing.T) {
 		{"without its records", before, after("data-loss", 2), "new, hidden"},
 	})
 }
+
+func TestCompare_EmptiedLogServer_Decisions(t *testing.T) {
+	storage := func(value string) edit { return fact("node N1", StorageFact, value) }
+	segmentOn := func(id cluster.NodeID) edit {
+		return func(state *State) {
+			segment := snapshots.Segment{Placement: &snapshots.Placement{Nodeset: []cluster.NodeID{id}}}
+			state.Chains = map[cluster.LogID]*snapshots.Log{0: {Segments: []snapshots.Segment{segment}}}
+		}
+	}
+	lost := func(changes ...edit) edits {
+		return append(edits{asExport, storage("data-loss"), finding(dataLossRule, lint.Error, 1)}, changes...)
+	}
+	back := func(changes ...edit) edits { return append(edits{asExport, storage("read-write")}, changes...) }
+	trimmed := func(state *State) { state.untrimmed = new(lint.Set) }
+	withRows, safe := captured(documents.NodesConfig, documents.LiveLoglets), fact("health", DataFact, "safe")
+	partial := func(state *State) { state.PartialTables = []documents.Kind{documents.LiveLoglets} }
+	runComparisons(t, doubts, []comparisonTest{
+		{"old segment names it", lost(segmentOn(1)), back(safe), "unproven-copies"},
+		{"allowed to start empty", lost(segmentOn(1)), back(storage("provisioning")), "unproven-copies"},
+		{"old segment is trimmed", lost(segmentOn(1)), back(trimmed), "resolved"},
+		{"old segment names another node", lost(segmentOn(2)), back(), "resolved"},
+		{"log servers show the copies", lost(segmentOn(1)), back(withRows, safe), "resolved"},
+		{"their rows prove nothing", lost(segmentOn(1)), back(withRows), "unproven-copies"},
+		{"one of them does not respond", lost(segmentOn(1)), back(withRows, safe, partial), "unproven-copies"},
+		{"golden file", lost(), back(), "resolved"},
+	})
+}

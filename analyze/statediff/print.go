@@ -105,6 +105,10 @@ func AddDifference(p *page.Page, d *Difference) {
 			addChangedFindings(p, list, c.Kind, records)
 		}
 	}
+	hasEmptySegment := slices.ContainsFunc(d.Events, func(e Event) bool { return e.Fact == EmptySegmentFact })
+	if hasEmptySegment && len(d.FindingsOfKind(FindingSealedEmpty)) == 0 { // their section has the caveat
+		p.AddParagraph(SealedEmptyCaveat)
+	}
 	addAbsentNodes(p, d)
 	if len(d.NoLongerCaptured) > 0 {
 		p.AddBlankLine()
@@ -188,8 +192,7 @@ func addEmptySegments(p *page.Page, records []Record) {
 	for _, line := range p.TruncateList(lines, MaxNamesShown) {
 		p.AddIndented(2, line)
 	}
-	p.AddIndented(2, "Such a segment may really have been empty. If not, the log has lost its records. "+
-		"Keep the disks of its absent members.")
+	p.AddIndented(2, SealedEmptyCaveat)
 }
 
 // DescribeFacts puts sorted keys, as in Difference.NoLongerCaptured, into words: "logs; the

@@ -82,7 +82,7 @@ func TestPrintable_ListsFindingByKindOfChange(t *testing.T) {
 		{FindingSuperseded, located, []string{"Title", "!f:2:3"}},
 		{FindingResolved, suppressed, []string{"error a@node/N1 (suppressed)"}},
 		{FindingSealedEmpty, newRecord(removedRule, lint.Error, 2, 1, 2, 5),
-			[]string{"N2 was an absent member of segments 0_1 to 0_2, 0_5 [", "Keep the disks", "!Title"}},
+			[]string{"N2 was an absent member of segments 0_1 to 0_2, 0_5 [", "keep the disks", "!Title"}},
 		{FindingSealedEmpty, newRecord("a", lint.Error, 2, 1), []string{"No longer reported for segment 0_1 [a]"}},
 	} {
 		d := &Difference{Dir: "dir", Findings: []FindingChange{{Kind: test.kind, Record: test.record}}}
