@@ -25,8 +25,10 @@ type CaptureFailure struct {
 	// Path has the same meaning as Result.Path.
 	Path   string
 	Reason string
-	// Statements divides Reason into one statement for each file. It may be nil.
+	// Statements and Advice divide Reason into one statement for each file, and the sentence on what
+	// to do. Both may be empty.
 	Statements []string
+	Advice     string
 	// Cause classifies Reason, unless Crashed is set. The zero value means outcome.Unreadable.
 	Cause outcome.Cause
 	// Crashed is true if the failure is a bug in restate-lint.

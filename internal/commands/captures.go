@@ -183,7 +183,7 @@ func (inv *invocation) readCapture(found load.Capture) (*evidence.Capture, error
 func readFailure(capture load.Capture, err error) analyze.CaptureFailure {
 	failure := analyze.CaptureFailure{Capture: text.Untrusted(capture.Name), Reason: err.Error()}
 	if input, ok := errors.AsType[*evidence.InputError](err); ok {
-		failure.Statements = input.Statements
+		failure.Statements, failure.Advice = input.Statements, input.Advice
 	}
 	return failure
 }

@@ -11,6 +11,7 @@ import (
 	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/page"
 	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/serverconfig"
 	"restate-lint/snapshots/text/escape"
@@ -52,7 +53,8 @@ func describeFailure(failure analyze.CaptureFailure) string {
 		return failure.Capture.String() + ": " + escape.Sanitize(failure.Reason)
 	}
 	const indent = "\n  "
-	return failure.Capture.String() + ":" + indent + strings.Join(lists.Map(failure.Statements, escape.Sanitize), indent)
+	statements := strings.Join(lists.Map(failure.Statements, escape.Sanitize), indent)
+	return failure.Capture.String() + ":" + indent + wording.JoinNonEmpty(". ", statements, failure.Advice)
 }
 
 // newInputError returns the inputError for the capture s, with the reason err.

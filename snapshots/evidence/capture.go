@@ -221,10 +221,14 @@ func (c *Capture) CanReadSchema(release cluster.ReleaseRange) bool {
 type InputError struct {
 	// Statements has one entry for each unusable file, or else one for the whole capture.
 	Statements []string
+	// Advice is a sentence without a full stop on how to get usable input. It may be empty.
+	Advice string
 }
 
-// Error returns the statements in one line.
-func (e *InputError) Error() string { return strings.Join(e.Statements, "; ") }
+// Error returns the statements and the advice in one line.
+func (e *InputError) Error() string {
+	return wording.JoinNonEmpty(". ", strings.Join(e.Statements, "; "), e.Advice)
+}
 
 // NoDocumentsError returns an *InputError that explains why the snapshot has no documents. It omits
 // the name of the snapshot and, if oneFile is set, that of its only file. livenessSummary is the
@@ -239,7 +243,7 @@ func (c *Capture) NoDocumentsError(oneFile bool, livenessSummary string) error {
 		reasons = append(reasons, cmp.Or(livenessSummary, reasonPartialOutput))
 	}
 	if len(reasons) == 0 && len(c.ServerLogs) > 0 {
-		return &InputError{[]string{"contains server logs but no capture: try restate-lint timeline"}}
+		return &InputError{Statements: []string{"contains server logs but no capture: try restate-lint timeline"}}
 	}
 	if len(reasons) == 0 {
 		reasons = []string{"contains no Restate metadata"}
@@ -251,9 +255,9 @@ func (c *Capture) NoDocumentsError(oneFile bool, livenessSummary string) error {
 		if c.Pasted.HasAllNodes() {
 			hint = missingLogsHint
 		}
-		reasons[len(reasons)-1] += ". " + wording.Capitalize(hint)
+		return &InputError{Statements: reasons, Advice: wording.Capitalize(hint)}
 	}
-	return &InputError{reasons}
+	return &InputError{Statements: reasons}
 }
 
 // describeFileGaps describes the first gap of each file. oneFile is as for NoDocumentsError.
