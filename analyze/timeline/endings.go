@@ -148,7 +148,8 @@ func (p *ErrorPeriod) setEnding(captures pair, changes []Event, isTrimmed bool) 
 
 // describeEnding returns the sentences on how the error ended, or on why that is undecided, or "".
 func (p *ErrorPeriod) describeEnding() string {
-	mayHaveReturned := p.Ending == Undecided && p.doubt == statediff.DoubtIDRegisteredAgain
+	mayHaveReturned := p.Ending == Undecided &&
+		(p.doubt == statediff.DoubtIDRegisteredAgain || p.doubt == statediff.DoubtCopies)
 	return wording.If(p.Resolution != "", wording.Capitalize(p.Resolution)+".") +
 		wording.If(mayHaveReturned, " "+statediff.ReturnedDiskCaveat)
 }

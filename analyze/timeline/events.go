@@ -35,6 +35,7 @@ func (b *builder) collectEvents() []Event {
 		list = append(list, b.nodeEvents(n)...)
 	}
 	list = append(list, b.episodeEvents()...)
+	list = append(list, b.migrationEvents()...)
 	list = append(list, b.brokenLinkEvents()...)
 	list = append(list, b.logWritableEvents()...)
 	return append(list, b.metadataDepartureEvents()...)
@@ -106,12 +107,14 @@ func (b *builder) downtimeEvents(node *nodeHistory, downtime Downtime) (list []E
 		why = "" // the reason belongs to the failed starts
 	}
 	switch {
+	case downtime.AtLeast && downtime.Cause == Crashed && downtime.FailedStarts > 0: // they have their own event
+		what = "had crashed unobserved"
 	case downtime.AtLeast && downtime.Cause == Crashed:
 		what = "started after an unobserved crash"
-	case downtime.FailedStarts > 0:
+	case downtime.FailedStarts > 0, downtime.runningBy != 0:
 	case downtime.Cause.ProcessSurvives() && downtime.To != 0:
 		what += " for " + wording.Duration(downtime.length())
-	case downtime.To == 0 && b.To-downtime.From > minute && !node.hasStartedAfter(downtime.From):
+	case downtime.To == 0 && b.To-downtime.From > minute && !b.hasRunAfter(node, downtime.From):
 		what += " and did not return"
 	case downtime.length() <= briefDowntime:
 		what = describeRestart(downtime.Cause, downtime.length(), downtime.length())
@@ -123,12 +126,20 @@ func (b *builder) downtimeEvents(node *nodeHistory, downtime Downtime) (list []E
 	began := node.newEvent(downtime.From, string(downtime.Cause), "%s%s", what, why)
 	began.backAfter = backAfter
 	list = append(list, began)
-	if downtime.To-downtime.From > briefDowntime && !downtime.Cause.ProcessSurvives() {
-		list = append(list, node.newEvent(downtime.To, kindStarted, "started%s",
-			node.releaseChangeSuffix(downtime.To)))
+	return append(list, node.returnEvents(downtime)...)
+}
+
+// returnEvents returns the events of the starts that ended a downtime of n, or may have.
+func (n *nodeHistory) returnEvents(downtime Downtime) (list []Event) {
+	if at := downtime.runningBy; at != 0 {
+		list = append(list, n.newEvent(at, kindStarted, "was running again, but no log shows its start"))
+	}
+	isLong := downtime.To-downtime.From > briefDowntime
+	if isLong && !downtime.Cause.ProcessSurvives() && downtime.To != downtime.runningBy {
+		list = append(list, n.newEvent(downtime.To, kindStarted, "started%s", n.releaseChangeSuffix(downtime.To)))
 	}
 	if at := downtime.unprovenStart; at > downtime.From {
-		list = append(list, node.newEvent(at, kindStarted, "started, but nothing shows that it became ready"))
+		list = append(list, n.newEvent(at, kindStarted, "started, but nothing shows that it became ready"))
 	}
 	return list
 }
@@ -137,8 +148,10 @@ func describeRestart(cause Cause, shortest, longest Time) string {
 	return causePhrases[cause] + ", back after " + wording.DurationRange(shortest, longest)
 }
 
-func (n *nodeHistory) hasStartedAfter(at Time) bool {
-	return len(startingBetween(n.processes, at+1, endOfTime)) > 0
+// hasRunAfter reports whether a log or a capture shows a process of n after a downtime that began at
+// the given time, and that lasts to the end of the logs.
+func (b *builder) hasRunAfter(n *nodeHistory, at Time) bool {
+	return len(startingBetween(n.processes, at+1, endOfTime)) > 0 || b.isCapturedAlive(n, Interval{From: b.To})
 }
 
 // startEvents returns an event for each start of n that found no metadata quorum, and for each
@@ -271,6 +284,9 @@ func (b *builder) episodeEvent(episode []message) Event {
 	}
 	subject := key.name + wording.NounWithIDs(template.noun, ids)
 	verb := wording.Plural(cmp.Or(len(ids), count), template.singular, cmp.Or(template.plural, template.singular))
+	if episode[0].Process.IsBlocked && b.node(key.node).HasLog { // the node itself did not exit
+		verb = "had a further process that " + verb
+	}
 	what := strings.TrimSpace(subject + " " + verb)
 	event := b.node(key.node).newEvent(span.From, template.kind, "%s%s", what, reasonSuffix(key.reason))
 	event.LastTime = span.To
@@ -311,8 +327,9 @@ func (b *builder) isEpisodeMessage(entry message, snapshotLSNs, nextSegments map
 	case serverlog.PeerClockAhead: // a paused process sees all other clocks as ahead
 		writer := b.node(entry.Process.Node.ID)
 		return !writer.isDown(entry.Time, timeTolerance) || writer.lastDowntime(entry.Time).Cause != Paused
-	case serverlog.FatalError: // for an identified node, the failure is reported as a downtime
-		return entry.Process.Node.ID == 0
+	case serverlog.FatalError: // otherwise the failure is a part of a downtime
+		id := entry.Process.Node.ID
+		return id == 0 || entry.Process.IsBlocked && !b.node(id).hasFailedStartAt(entry.Time)
 	// with identified logs, these are reported as partition outages
 	case serverlog.AppendWaveFailed, serverlog.LeaderElectionFailed:
 		return entry.Time <= b.unidentifiedUntil || b.lateLogsSince == endOfTime
@@ -398,7 +415,8 @@ func (b *builder) linkFailures() (failures []linkFailure) {
 	add := func(entry message, target cluster.NodeID, from Time) {
 		writer := b.node(entry.Process.Node.ID)
 		peer := b.node(target)
-		areBothUp := writer.ID != 0 && peer.ID != 0 && !writer.isDown(entry.Time, 0) &&
+		// Warnings alone do not show when a node was down.
+		areBothUp := writer.HasLog && peer.HasLog && !writer.isDown(entry.Time, 0) &&
 			!peer.isDown(entry.Time+timeTolerance, timeTolerance+briefDowntime)
 		if areBothUp {
 			span := Interval{From: from, To: entry.LastTime}

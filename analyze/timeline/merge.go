@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"cmp"
 	"slices"
 	"sort"
 
@@ -111,17 +112,29 @@ func (times nodeEventTimes) last(event nodeEvent, during Window) Time {
 	return list[end-1]
 }
 
+// A nodeStart identifies a process by its node and the time of its first line.
+type nodeStart struct {
+	node cluster.NodeID
+	at   Time
+}
+
+// loggedNodeEvents returns the transitions that the server logs show. A start is also listed at the
+// time of its registration, which is what captures show, and which can be many seconds later.
 func (t *Timeline) loggedNodeEvents() nodeEventTimes {
 	times := make(nodeEventTimes)
+	addWithRegistration := func(node cluster.NodeID, what transition, at Time) {
+		times.add(node, what, at)
+		times.add(node, what, t.registeredAt[nodeStart{node, at}])
+	}
 	for _, downtime := range t.downtimes {
 		times.add(downtime.node, wentDown, downtime.From)
 		times.add(downtime.node, cameBack, downtime.To)
 		if !downtime.Cause.ProcessSurvives() {
-			times.add(downtime.node, restarted, downtime.To)
+			addWithRegistration(downtime.node, restarted, cmp.Or(downtime.To, downtime.unprovenStart))
 		}
 	}
 	for _, e := range t.Events {
-		times.add(cluster.NodeID(e.Node), loggedTransitions[e.Kind], e.Time)
+		addWithRegistration(cluster.NodeID(e.Node), loggedTransitions[e.Kind], e.Time)
 	}
 	return times
 }

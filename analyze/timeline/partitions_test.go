@@ -102,12 +102,12 @@ func TestNew_InfersLeaderFromReplicaOrder(t *testing.T) {
 	}
 }
 
-// If no node runs, a partition is unavailable regardless of its last leader.
-func TestNew_OutageWhenOnlyServerStops(t *testing.T) {
+// The only node that a log names need not be the only replica.
+func TestNew_StopOfOnlyNamedServerIsNoOutage(t *testing.T) {
 	got := timeline.New(readLog(t, "20 INFO restate_server::signal: Received signal, starting shutdown. signal=SIGTERM",
 		"20.1 INFO restate_worker: Partition processor stopped partition_id=0"))
-	if want := "Partition 0 has been unavailable since 07:00:20."; got.Headline != want {
-		t.Errorf("Headline = %q, want %q", got.Headline, want)
+	if want := "Unknown"; !strings.HasPrefix(got.Headline, want) {
+		t.Errorf("Headline = %q, want it to begin with %q", got.Headline, want)
 	}
 }
 

@@ -1,10 +1,12 @@
 package timeline
 
 import (
+	"cmp"
 	"slices"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/statediff"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence/serverlog"
@@ -85,6 +87,27 @@ func (b *builder) unmentionedNodes(at Time) (ids []cluster.NodeID) {
 	}
 	slices.Sort(ids)
 	return slices.Compact(ids)
+}
+
+// findJointPauses attributes pauses in logs without a node id. If as many processes resumed together
+// as the captures have nodes, each node was paused, whichever log is whose. jointPauses then maps
+// the shortest of these pauses to the nodes whose logs are not identified.
+func (b *builder) findJointPauses() {
+	b.jointPauses = make(map[message][]*nodeHistory)
+	resumption := func(m message) (serverlog.Kind, Interval) { return m.Kind, Interval{From: m.Time, To: m.Time} }
+	for _, pauses := range groupConsecutive(b.byKind[serverlog.ProcessPaused], second, resumption) {
+		rosters := b.rostersAround(pauses[0].Time)
+		nodes := lists.SortedUnion(lists.Map(rosters, func(r roster) []cluster.NodeID { return r.registered })...)
+		if len(lists.GroupBy(pauses, func(m message) *serverlog.Process { return m.Process })) != len(nodes) {
+			continue
+		}
+		shortest := slices.MinFunc(pauses, func(a, b message) int { return cmp.Compare(a.Duration, b.Duration) })
+		for _, id := range nodes {
+			if !slices.ContainsFunc(pauses, func(m message) bool { return m.Process.Node.ID == id }) {
+				b.jointPauses[shortest] = append(b.jointPauses[shortest], b.getOrAddNode(id))
+			}
+		}
+	}
 }
 
 // peerDiscovery is how long after its roles have started a node has logged each running peer as

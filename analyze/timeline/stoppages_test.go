@@ -14,19 +14,30 @@ import (
 
 // scriptLines has the log line for each verb of a script. "$" stands for the argument.
 var scriptLines = map[string]string{
-	"line":    "Something else",
-	"start":   "Starting Restate Server 1.8.1 (20efb1b)",
-	"members": "Run as member of the metadata cluster configuration=v1; [$]",
-	"is":      "My Node ID is $",
-	"ready":   "Restate node roles [worker] were started",
-	"leads":   "Processor became leader of epoch $ partition_id=0",
-	"stop":    "Received signal, starting shutdown",
-	"leaves":  "Peer shutdown notification received peer=$",
-	"dead":    "$ transitioned from Alive to Dead (gossip-age=10)",
-	"alive":   "$ transitioned from Dead to Alive (gossip-age=0)",
-	"loses":   "Error while receiving network message from peer peer=$",
-	"exits":   "Restate has gracefully shutdown in $",
-	"fails":   "Failed obtaining new leader epoch partition_id=0",
+	"line":     "Something else",
+	"start":    "Starting Restate Server 1.8.1 (20efb1b)",
+	"members":  "Run as member of the metadata cluster configuration=v1; [$]",
+	"is":       "My Node ID is $",
+	"ready":    "Restate node roles [worker] were started",
+	"leads":    "Processor became leader of epoch $ partition_id=0",
+	"stop":     "Received signal, starting shutdown",
+	"leaves":   "Peer shutdown notification received peer=$",
+	"dead":     "$ transitioned from Alive to Dead (gossip-age=10)",
+	"alive":    "$ transitioned from Dead to Alive (gossip-age=0)",
+	"loses":    "Error while receiving network message from peer peer=$",
+	"exits":    "Restate has gracefully shutdown in $",
+	"quits":    "** Shutdown requested",
+	"drops":    "Partition processor stopped partition_id=0",
+	"locked":   "Restate application failed error=While lock file: LOCK: Resource temporarily unavailable",
+	"unbound":  "Restate application failed error=failed binding to address",
+	"full":     "Restate application failed error=No space left on device",
+	"waits":    "Failed to join the cluster",
+	"lags":     "Severe lag ($) was detected",
+	"misses":   "$ transitioned from Alive to Dead (gossip-age=300)",
+	"wins":     "Processor transitioned into becoming_leader. partition_id=0 leader_epoch=$",
+	"concedes": "Every reign must end. Conceding to $ partition_id=0",
+	"migrates": "[VQueues Migration Progress] total=1 partition_id=0",
+	"fails":    "Failed obtaining new leader epoch partition_id=0",
 }
 
 var scriptStart = time.Date(2026, 12, 22, 7, 0, 0, 0, time.UTC)
@@ -140,6 +151,44 @@ func TestFindStoppages_WithCaptures_Decisions(t *testing.T) {
 			}), ", ")
 			if got != test.want {
 				t.Errorf("stoppages of %q = %q, want %q", test.script, got, test.want)
+			}
+		})
+	}
+}
+
+func TestFindStoppages_AllNodesInAnExcerpt_Decisions(t *testing.T) {
+	type ids = []cluster.NodeID
+	const (
+		paused = "40 lags 30s; 41 is N1:2|40 lags 30s; 41 is N2:1|40 lags 30s; 41 is N3:1"
+		cut    = "1 is N1:2; 11 dead N2:1; 11 dead N3:1; 20 line|1 is N2:1; 11 dead N1:2; 11 dead N3:1; 20 line|" +
+			"1 is N3:1; 11 dead N1:2; 11 dead N2:1; 20 line"
+	)
+	for _, test := range []struct {
+		name, scripts string
+		registered    ids
+		want          string
+	}{
+		{"all are paused", paused, ids{1, 2, 3}, "10-40"},
+		{"a fourth node is not paused", paused, ids{1, 2, 3, 4}, ""},
+		{"nothing shows that the paused nodes are all", paused, nil, ""},
+		{"their logs have no node ids", "40 lags 30s|41 lags 32s", ids{1, 2}, "10-40"},
+		{"fewer such logs than nodes", "40 lags 30s|41 lags 32s", ids{1, 2, 3}, ""},
+		{"the logs begin with the isolation", "11 dead N2:1; 11 dead N3:1; 12 loses N2:1; 20 fails|" +
+			"12 dead N1:2; 12 dead N3:1; 20 line|12 dead N1:2; 12 dead N2:1; 21 line", ids{1, 2, 3}, "10-"},
+		{"all are isolated", cut + "; 21 fails", ids{1, 2, 3}, "9-"},
+		{"no write fails", cut, ids{1, 2, 3}, ""},
+		{"a fourth node is not isolated", cut + "; 21 fails", ids{1, 2, 3, 4}, ""},
+		{"nothing shows that the isolated nodes are all", cut + "; 21 fails", nil, ""},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			b := newBuilder(new(Timeline), serverlog.Merge(scriptedLogs(t, strings.Split(test.scripts, "|")...)))
+			if test.registered != nil {
+				b.rosters = []roster{{registered: test.registered}}
+			}
+			b.analyzeNodes()
+			got := strings.Join(lists.Map(b.stoppages, func(s stoppage) string { return scriptInterval(s.Interval) }), ", ")
+			if got != test.want {
+				t.Errorf("stoppages of %q = %q, want %q", test.scripts, got, test.want)
 			}
 		})
 	}

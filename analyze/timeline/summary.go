@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/statediff"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 )
@@ -27,8 +28,11 @@ func (t *Timeline) summarize() {
 		t.Headline, t.Cause = allClear, wording.JoinNonEmpty(" ", limits, logs)
 	default:
 		headline, details := t.describeWorst(t.Incidents[0])
+		hasSealedEmpty := t.Incidents[0].SealedEmpty > 0 ||
+			slices.ContainsFunc(t.MetadataChanges, func(e Event) bool { return e.Kind == kindSealedEmpty })
 		t.Headline = headline
-		t.Cause = wording.JoinNonEmpty(" ", details, t.describeNewest(), t.describeAvailability(logs))
+		t.Cause = wording.JoinNonEmpty(" ", details, wording.If(hasSealedEmpty, statediff.SealedEmptyCaveat),
+			t.describeNewest(), t.describeAvailability(logs))
 	}
 	if count := len(t.seenLater); count > 0 && !hasFault && !isOutsideInput {
 		t.Cause = wording.JoinNonEmpty(" ", t.Cause,
@@ -77,7 +81,7 @@ func (t *Timeline) describeRisk(worst *Incident) (headline, details string) {
 		wording.If(worst.RecordsLost, "Records were lost."),
 		wording.If(!sealed.IsZero(), "Records may be lost: "+
 			wording.CountWithVerb(sealed.Len(), "segment", "was", "were")+
-			" sealed as empty while a member was absent. Keep the disk of that member."),
+			" sealed as empty while a member was absent."),
 		wording.If(len(risks) == 1 || !worst.HasEnded(), worst.details),
 		wording.If(len(risks) > 1, "That period includes "+wording.Count(len(risks)-1, "overlapping risk")+"."))
 }

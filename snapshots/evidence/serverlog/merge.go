@@ -95,117 +95,6 @@ func (l *Log) absorb(other *Log) {
 	l.lineTimes = append(l.lineTimes, other.lineTimes...)
 }
 
-// findProcesses sorts the messages by time, splits the log into processes at each start, and
-// assigns each message to its process.
-func (l *Log) findProcesses() {
-	slices.SortStableFunc(l.Messages, func(a, b Message) int { return cmp.Compare(a.Time, b.Time) })
-	slices.Sort(l.lineTimes)
-	tracker := processTracker{
-		log:       l,
-		current:   &Process{FirstTime: l.FirstTime},
-		memberIDs: make(map[*Process]cluster.NodeID),
-	}
-	l.Processes = []*Process{tracker.current}
-	for i := range l.Messages {
-		tracker.apply(&l.Messages[i])
-	}
-	tracker.current.LastTime = l.LastTime
-	l.lineTimes = nil // the processes have their last lines now
-	l.measureReconfigurations()
-	l.Messages = slices.DeleteFunc(l.Messages, func(message Message) bool {
-		// a starting node logs itself as dead
-		isOwnDeath := message.Kind == PeerDead && message.Peer == message.Process.Node
-		return message.Kind == listening || isOwnDeath
-	})
-	for _, p := range l.Processes { // a metadata server knows its node id before it joins
-		if id := tracker.memberIDs[p]; p.Node.ID == 0 && !p.rolesStarted && id != 0 {
-			p.Node.ID = id
-			l.ownNodeID = cmp.Or(l.ownNodeID, id)
-		}
-	}
-	l.assignNodeID(l.ownNodeID)
-}
-
-// A processTracker builds the Processes of a log from its messages, in order of time.
-type processTracker struct {
-	log       *Log
-	current   *Process
-	isExiting bool // a shutdown or a fatal error was logged since the last start
-	// memberIDs holds the node id that the metadata server of each process logged.
-	memberIDs map[*Process]cluster.NodeID
-}
-
-// apply updates the current process from message, or begins the next, and assigns message to it.
-func (t *processTracker) apply(message *Message) {
-	switch message.Kind {
-	case ServerStarting:
-		t.applyStart(message)
-	case JoinedCluster:
-		t.applyJoin(message)
-	case RolesStarted:
-		t.current.rolesStarted = true
-		t.current.joining = false
-	case JoinFailed:
-		t.current.joining = true
-	case listening:
-		t.current.ListenAddress = message.Subject
-	case MetadataMembersChanged:
-		t.current.members = message.Nodes
-		t.memberIDs[t.current] = cluster.NodeID(message.Number)
-	case MetadataLeaderElected:
-		t.current.members = nil
-	case FatalError: // the process had another problem than its quorum
-		t.isExiting = true
-		t.current.members = nil
-	case ShuttingDown:
-		t.isExiting = true
-	}
-	t.current.LastTime = max(t.current.LastTime, message.LastTime)
-	message.Process = t.current
-}
-
-// maxPreamble is how long before the message about its start a process may write its first line.
-const maxPreamble = 2 * Second
-
-func (t *processTracker) applyStart(message *Message) {
-	started := message.Process
-	isOtherServer := t.current.Name != "" && started.Name != "" && t.current.Name != started.Name
-	if isOtherServer && !t.isExiting {
-		t.log.Interleaved = true
-	}
-	followsOtherProcess := t.current.HasStart || t.isExiting || message.Time > t.log.FirstTime+maxPreamble
-	if followsOtherProcess {
-		if lines := t.log.linesBetween(t.current.LastTime, message.Time-maxPreamble); len(lines) > 0 {
-			t.current.LastTime = lines[len(lines)-1]
-		}
-		t.beginProcess(message.Time)
-	}
-	*t.current = *started
-	t.current.FirstTime = message.Time
-	t.current.HasStart = true
-	t.isExiting = false
-}
-
-func (t *processTracker) applyJoin(message *Message) {
-	joined := message.Process
-	if t.current.Node.ID != 0 && t.current.Node != joined.Node { // the log lacks the start of this process
-		t.beginProcess(message.Time)
-	}
-	t.current.Node = joined.Node
-	t.current.Name = cmp.Or(joined.Name, t.current.Name)
-	t.current.Cluster = joined.Cluster
-	t.current.AdvertisedAddress = message.Subject
-	t.current.joining = false
-	t.log.ownNodeID = joined.Node.ID
-}
-
-// beginProcess ends the current process no later than start, and adds a new one.
-func (t *processTracker) beginProcess(start Time) {
-	t.current.LastTime = min(max(t.current.FirstTime, t.current.LastTime), start)
-	t.current = &Process{FirstTime: start}
-	t.log.Processes = append(t.log.Processes, t.current)
-}
-
 // measureReconfigurations sets the Duration of each message that ends a reconfiguration. The
 // messages must be sorted by time.
 func (l *Log) measureReconfigurations() {
@@ -306,10 +195,21 @@ func mentionedNodes(logs []*Log) map[cluster.NodeID]bool {
 }
 
 // overlaps reports whether two logs overlap in time by more than a second. A log of only standard
-// error overlaps with no other.
+// error overlaps with no other, and neither do the blocked starts with which a log begins.
 func (l *Log) overlaps(other *Log) bool {
 	return !l.IsStderrOnly() && !other.IsStderrOnly() &&
-		l.FirstTime+Second < other.LastTime && other.FirstTime+Second < l.LastTime
+		l.runningSince()+Second < other.LastTime && other.runningSince()+Second < l.LastTime
+}
+
+// runningSince returns the time of the first line that no blocked process wrote, or forever.
+func (l *Log) runningSince() Time {
+	if len(l.Processes) == 0 || !l.Processes[0].IsBlocked {
+		return l.FirstTime
+	}
+	if first := l.FirstRun(); first != nil {
+		return first.FirstTime
+	}
+	return forever
 }
 
 // clockTolerance is the largest difference between two logs' timestamps of one event that is not
@@ -367,6 +267,10 @@ func estimateClockOffset(points, agreed map[syncPoint]Time) (offset Time, hasMaj
 	return offset, len(near) >= 2 && 2*len(near) > len(differences)
 }
 
+// jointStartWindow is how long after its own start a node may first hear of a peer that was already
+// running.
+const jointStartWindow = 3 * Second
+
 // syncPoints returns the time at which each sync point first appears in the log.
 func (l *Log) syncPoints() map[syncPoint]Time {
 	first := make(map[syncPoint]Time)
@@ -380,7 +284,10 @@ func (l *Log) syncPoints() map[syncPoint]Time {
 		// Only a peer's first transition to alive marks its start. If the log lacks the writer's
 		// own start, an earlier transition may be missing.
 		died[message.Peer] = died[message.Peer] || message.Kind == PeerDead
-		isPeerStart := message.Kind == PeerAlive && l.Processes[0].HasStart && !died[message.Peer]
+		// The writer must also have been ready by then, or the transition dates its own start.
+		readyAt := first[syncPoint{node: message.Process.Node}]
+		wasWatching := readyAt != 0 && message.Time-message.Duration > readyAt+jointStartWindow
+		isPeerStart := message.Kind == PeerAlive && l.Processes[0].HasStart && !died[message.Peer] && wasWatching
 		isSyncPoint := point.isShutdown || message.Kind == RolesStarted || isPeerStart
 		if isSyncPoint && point.node.Generation != 0 {
 			first[point] = cmp.Or(first[point], message.Time-message.Duration)
@@ -445,9 +352,9 @@ func (m *Message) IsRepositoryError() bool {
 // ones, and has a Reason or a Quote.
 func UnresolvedErrors(logs []*Log) (errs []Message) {
 	for _, log := range logs {
-		final := log.Processes[len(log.Processes)-1]
+		final := log.lastWriter()
 		continuesNode := func(other *Log) bool {
-			p := other.Processes[len(other.Processes)-1]
+			p := other.lastWriter()
 			return p.FirstTime > final.FirstTime && p.isSameNode(final)
 		}
 		if !slices.ContainsFunc(logs, continuesNode) {

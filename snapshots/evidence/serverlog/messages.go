@@ -43,7 +43,10 @@ const (
 	MetadataMembersChanged // the metadata store's members are now Nodes, and Number is the writer's id
 	PeerDiskReplaced       // Peer came back without its metadata storage
 
-	BecameLeader          // the writer leads and serves partition ID from epoch Number
+	// the writer leads and serves partition ID from epoch Number, Duration after BecomingLeader
+	BecameLeader
+	BecomingLeader        // the writer won epoch Number of partition ID, but does not serve it yet
+	Migrating             // the writer migrates its replica of partition ID to vqueues
 	LeadershipConceded    // Peer leads partition ID from epoch Number
 	LeaderElectionFailed  // partition ID gets no leader, because the metadata store is unavailable
 	ProcessorStopped      // the writer no longer runs partition ID
@@ -87,6 +90,12 @@ func (k Kind) hasPartitionID() bool {
 // automatic snapshot, or for a job that requests snapshots and trims.
 func (k Kind) IsPeriodic() bool {
 	return k == SnapshotAvailable || k == SnapshotRequested || k == TrimRequested
+}
+
+// IsPartitionWork reports whether a message of kind k shows that its writer takes up work on a
+// partition, which a process does neither before it is ready nor late in its shutdown.
+func (k Kind) IsPartitionWork() bool {
+	return k == BecameLeader || k == BecomingLeader || k == ProcessorStarted || k == ProcessorCaughtUp
 }
 
 // hasLogID reports whether the server logs a log id or loglet id with messages of kind k.
@@ -133,7 +142,12 @@ var messagePatterns = map[string]messagePattern{
 	"w…registered before with a different storage id": {kind: PeerDiskReplaced, peer: "Node '"},
 
 	// from 1.7.4 on; "leader" is lowercase in 1.8
-	"Processor became …eader of epoch e": {kind: BecameLeader, number: "of epoch "},
+	"Processor became …eader of epoch e": {kind: BecameLeader, number: "of epoch ", duration: ". Spent "},
+	// seen with 1.8.1
+	"Processor transitioned into becoming_leader": {kind: BecomingLeader, number: "leader_epoch"},
+	// seen with 1.7.12 and 1.8.1; also logged by followers
+	"Starting migration to vqueues": {kind: Migrating},
+	"[VQueues Migration ":           {kind: Migrating},
 	// 1.6 to 1.7.2, if the log filter enables it
 	"Won the leadership campaign. Becoming the strong leader now": {kind: BecameLeader, number: "leader_epoch"},
 
@@ -231,6 +245,8 @@ const (
 	// that once, and does not start the partition again until its store is replaced.
 	ReasonAheadOfLog Reason = "a replica is ahead of the log"
 	// The operator can fix the following causes.
+	ReasonAddressInUse     Reason = "its address is already in use"
+	ReasonDirectoryLocked  Reason = "another process uses its data directory"
 	ReasonDiskFull         Reason = "the disk is full"
 	ReasonForeignSnapshots Reason = "the snapshots belong to another cluster"
 	ReasonNewerMetadata    Reason = "this release cannot read metadata that a newer one wrote"
@@ -245,6 +261,10 @@ const (
 // IsRejectedWrite reports whether the reason is a limit of the metadata store, which no retry and
 // no restart overcomes.
 func (r Reason) IsRejectedWrite() bool { return r == ReasonWriteTooLarge || r == ReasonStoreFull }
+
+// IsContention reports whether the reason is another process that holds the port or the data
+// directory of the server.
+func (r Reason) IsContention() bool { return r == ReasonAddressInUse || r == ReasonDirectoryLocked }
 
 // reasonTable maps substrings of error messages to reasons. The first match wins, so causes are
 // listed before their symptoms.
@@ -265,10 +285,10 @@ var reasonTable = []struct {
 	{"failed to decode Bilrost", ReasonNewerMetadata},
 	{"node has been preempted", ReasonPreempted},
 	{"has lost its data", "its log server lost its data"},
-	{"failed binding to address", "its address is already in use"},
-	{"Address already in use", "its address is already in use"},
-	{"lock hold by current process", "another process uses its data directory"},
-	{"Resource temporarily unavailable", "another process uses its data directory"},
+	{"failed binding to address", ReasonAddressInUse},
+	{"Address already in use", ReasonAddressInUse},
+	{"lock hold by current process", ReasonDirectoryLocked},
+	{"Resource temporarily unavailable", ReasonDirectoryLocked},
 	{"Permission denied", "it may not open its files"},
 	{"Too many open files", "it has too many open files"},
 	{"it was created by another node", ReasonOtherNodesStore},

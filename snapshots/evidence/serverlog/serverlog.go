@@ -152,6 +152,12 @@ type Process struct {
 	FirstTime, LastTime Time
 	// HasStart is true if the log contains the start of the process.
 	HasStart bool
+	// HasExited is true if the log shows the end of the process: a complete shutdown, or a failed
+	// start. Otherwise the process may have run on after LastTime, because a calm server is silent.
+	HasExited bool
+	// IsBlocked is true if the process failed to start because another one held its port or its data
+	// directory. It never acted as the node, and may overlap in time with the process that did.
+	IsBlocked bool
 	// AdvertisedAddress is the host and port that the process registered when it joined the cluster,
 	// and ListenAddress those of its node port, unless that is a wildcard address. Either may be empty.
 	AdvertisedAddress, ListenAddress string
@@ -166,6 +172,9 @@ type Process struct {
 // LacksQuorum reports whether the process is a member of an existing metadata store, and waited in
 // vain for the other members until its log ends. Restate 1.8.1 then logs only that it cannot join.
 func (p *Process) LacksQuorum() bool { return p.joining && len(p.members) > 1 }
+
+// IsJoining reports whether the process was still trying to join a cluster when its log ends.
+func (p *Process) IsJoining() bool { return p.joining }
 
 // MovedFrom returns the addresses of an earlier process of the same node and of p, if they are
 // known to differ, and empty strings otherwise.

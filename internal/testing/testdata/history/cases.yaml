@@ -426,3 +426,130 @@
 - run: timeline unwitnessed/longest-outage-left-unsaid.tar.zst/logs
   exit: [0]
   says: ['(?i)partition 3\b|(all (4 )?partitions|partitions 0-3) (were )?unavailable']
+
+# Restate 1.8.1: idle logs were moved off the removed N3 while their sequencers ran. The replaced segments had no records.
+- run: timeline calm/idle-logs-moved.tar.zst
+  exit: [0]
+  says: ['normal if its log was idle']
+  json:
+    'errors.0.sealed_empty': 5
+
+# The same two exports.
+- run: diff calm/idle-logs-moved.tar.zst/shop-20261231T192012Z calm/idle-logs-moved.tar.zst/shop-20261231T192020Z
+  exit: [0, 1]
+  says: ['normal if its log was idle']
+
+# Three nodes on one machine became ready within three seconds.
+- run: timeline calm/one-clock.tar.zst
+  exit: [0]
+  json:
+    'events.#(kind=="clock-skew")': null
+    'nodes.#': 3
+
+# Three nodes on one machine, of which N3 joined a second after the others.
+- run: timeline calm/late-start-is-no-clock-skew.tar.zst
+  exit: [0]
+  json:
+    'events.#(kind=="clock-skew")': null
+    'nodes.#': 3
+
+# Four periodic exports left empty files while the cluster was down.
+- run: timeline calm/exports-during-an-outage.tar.zst
+  exit: [3]
+  says: ['get -k bifrost_config']
+  never: ['(?s)(get -k bifrost_config.*){2}']
+  json:
+    'gaps.#.count': [4]
+
+# The node restate-0 handed over a partition.
+- run: timeline calm/name-keeps-its-case.tar.zst
+  exit: [0]
+  says: ['restate-0 gave up leadership']
+  never: ['Restate-\d']
+
+# An excerpt of a scale-up, with a capture from eight minutes earlier. Partition 0 changed its leader, and no request failed.
+- run: timeline calm/handover-told-as-long-outage.tar.zst
+  exit: [0]
+  says: ['unavailable for 1\.5 s, starting at 23:42:18']
+  never: ['OUTAGE']
+
+# The only node stopped at 12:01:09. Its start at 12:01:51 was rotated out of the log, which goes on with 13 elections.
+- run: timeline calm/running-node-did-not-return.tar.zst
+  exit: [0]
+  json:
+    'incidents.#.impact': [outage]
+    'incidents.0.ending': undecided
+    'nodes.0.downtimes.#.to': ['2026-12-31T12:01:54.200Z']
+
+# The drained N1 was stopped, and all requests succeeded. It is the only node that these excerpts name.
+- run: timeline calm/drained-node-stop-called-outage.tar.zst
+  exit: [0]
+  says: ['Unknown']
+  json:
+    'incidents': null
+
+# Excerpts in which all three nodes were paused from 19:13:58 to 19:14:28. Requests to all partitions failed.
+- run: timeline calm/pause-of-all-nodes-is-no-outage.tar.zst
+  exit: [0]
+  says: ['unavailable for 30 s, starting at 19:13:58']
+  json:
+    'incidents.0.partitions.#': 24
+
+# With gossip-failure-threshold = 450, restate-2 was killed at 19:30:24, and declared dead at 19:31:28. No node stalled.
+- run: timeline calm/patient-gossip-invents-outage.tar.zst
+  exit: [0]
+  says: ['19:30:24 restate-2 crashed']
+  never: ['All partitions were unavailable']
+  json:
+    'nodes.#.downtimes.#.cause': [[], [stopped], [crashed]]
+    'metadata_quorum_losses': []
+
+# Whole logs at the level warn, with a pause and two crashes. No link was broken.
+- run: timeline calm/warn-logs-ask-for-a-longer-excerpt.tar.zst
+  exit: [0]
+  says: ['log level info']
+  never: ['longer excerpt']
+  json:
+    'events.#(kind=="broken-link")': null
+
+# A second pod exited three times on the locked data directory of the only node, which served all 257 requests.
+- run: timeline calm/second-pod-called-crash.tar.zst
+  exit: [0]
+  says: ['another process uses its data directory']
+  json:
+    'incidents': null
+    'nodes.0.downtimes': []
+    'events.#.count': [3]
+
+# Excerpts in which no pod reached another from 06:44:30. The partitions were unavailable for 67 to 87 s.
+- run: timeline calm/all-nodes-isolated-is-no-incident.tar.zst
+  exit: [0]
+  says: ['OUTAGE from 06:44:30']
+  json:
+    'incidents.#.ending': [resolved]
+    'incidents.0.nodes.#': 3
+
+# An upgrade from 1.7.12 to 1.8.1. Partition 0 acknowledged nothing for 40 s, while its new leader migrated it.
+- run: timeline calm/timeline-misses-the-migration.tar.zst
+  exit: [0]
+  says: ['partition 0 was unavailable for 38 s']
+  json:
+    'events.#(kind=="migration")#.partitions': [[0]]
+
+# N2 lost its data. The later export was edited by hand, as after a start with an empty disk and without a trim.
+- run: diff calm/emptied-server-called-resolved.tar.zst/before calm/emptied-server-called-resolved.tar.zst/after
+  exit: [0, 1]
+  says: ['Undecided: the storage state changed']
+  never: ['Resolved']
+
+# The same two exports.
+- run: timeline calm/emptied-server-called-resolved.tar.zst/before calm/emptied-server-called-resolved.tar.zst/after
+  exit: [0]
+  json:
+    'errors.#.ending': [undecided]
+
+# Real exports of such a repair, after which all old segments were trimmed.
+- run: diff calm/emptied-server-called-resolved.tar.zst/trimmed/before calm/emptied-server-called-resolved.tar.zst/trimmed/after
+  exit: [0, 1]
+  says: ['Resolved']
+  never: ['Undecided']
