@@ -239,7 +239,8 @@ func describeNodesetCount(result *Result) string {
 func addUncheckedSnapshots(p *page.Page, status *health.Status) {
 	if unknown := status.SnapshotCoverage.Unknown; StatusRank(status) == 0 && len(unknown) > 0 {
 		notice := "Not checked: whether a usable snapshot exists for " + wording.NounWithIDs("partition", unknown)
-		create := page.Code.Span("restatectl snapshots create" + message.RangeArgs(" ", unknown))
+		create := page.Code.Span("restatectl snapshots create" + message.RangeArgs(" ", unknown) +
+			" " + remediation.SnapshotTimeoutOption)
 		p.AddLine(notice+". To create new snapshots, run: ", create).NoWrap = p.Width == 0
 	}
 }

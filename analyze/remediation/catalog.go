@@ -37,7 +37,8 @@ const (
 // fail, so the operator has to read their output.
 const (
 	verifyReconfigured   = "The output has no ERROR. The command exits with 0 even if it fails."
-	verifySnapshotted    = `Look for "Snapshot created" for each partition. The command exits with 0 even if it fails.`
+	verifySnapshotted    = `Expect "Snapshot created" for each partition: errors exit with 0. ` + awaitUpload
+	awaitUpload          = `On "export in progress", wait.`
 	verifyNewReplication = "`restatectl logs list` soon shows the new replication for each log."
 	verifyNoFault        = "The report on a new capture shows no fault of {nodes}."
 	verifyAllHaveLeaders = "`restatectl partitions list` shows a leader for each partition."
@@ -49,7 +50,9 @@ const (
 	destinationQuery = `restatectl sql "SELECT plain_node_id, value FROM config ` +
 		`WHERE key = 'worker.snapshots.destination'"`
 	peerQuery           = "restatectl --address {} sql 'SELECT plain_node_id, state FROM nodes'"
-	trimCommand         = "restatectl snapshots create{partition args} --trim-log"
+	snapshotAllCommand  = "restatectl snapshots create " + SnapshotTimeoutOption
+	snapshotCommand     = "restatectl snapshots create{partition args} " + SnapshotTimeoutOption
+	trimCommand         = "restatectl snapshots create{partition args} --trim-log " + SnapshotTimeoutOption
 	describeLogsCommand = "restatectl logs describe --all"
 	// listNodesetsCommand also shows removed members, which describeLogsCommand omits.
 	listNodesetsCommand = "restatectl sql 'SELECT log_id, base_lsn, nodeset FROM logs ORDER BY 1, 2'"

@@ -1,6 +1,10 @@
 package remediation
 
-import "restate-lint/analyze/remediation/actions"
+import (
+	"slices"
+
+	"restate-lint/analyze/remediation/actions"
+)
 
 // drainActions add capacity, and move the work off departing nodes.
 var drainActions = []definition{
@@ -47,12 +51,13 @@ var drainActions = []definition{
 	// destination or different ones. It restarts Args.Nodes: see ConfigureSnapshotsAction.
 	{
 		kind: actions.ConfigureSnapshots, phase: phasePrepareRemoval,
-		do: "Set worker.snapshots.destination to the same bucket URL on all workers, " +
-			"and restart them one at a time.",
+		do: "Restart the workers one at a time, each with the same bucket URL as worker.snapshots.destination. " +
+			"Choose a prefix that no other cluster uses or has used.",
 		reason: "Snapshots and trims need one repository that all workers share.",
 
-		vary:      varyConfigureSnapshots,
-		requires:  append(requires(noLogIsStuck), restartPreconditions...),
+		vary: varyConfigureSnapshots,
+		requires: slices.Concat(requires(noLogIsStuck), restartPreconditions,
+			requires(nodesetsHaveReturnedNodes, returnIsComplete)),
 		effect:    sharesRepository,
 		isDone:    isRepositoryShared,
 		takesDown: restartsNodes,

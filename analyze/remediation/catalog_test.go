@@ -127,6 +127,7 @@ func TestCatalog_KeepsStoppedNodesStopped(t *testing.T) {
 func TestCatalog_DeclaresPreconditionsAndEffects(t *testing.T) {
 	changes := regexp.MustCompile(`restatectl .*(--trim-log|set-\w+-state|config set|(add|remove)-node|` +
 		`nodes remove|reconfigure|unfreeze|unpin|compact)`)
+	neverFailing := requires(livenessIsKnown, membersAreObserved, repositoryIsInUse, returnIsComplete)
 	for _, a := range catalog {
 		if a.isFixed { // a fixed procedure is checked as a whole
 			continue
@@ -139,7 +140,7 @@ func TestCatalog_DeclaresPreconditionsAndEffects(t *testing.T) {
 			t.Errorf("action %s changes the cluster, want it to declare an effect", a.kind)
 		}
 		for _, p := range a.requires {
-			if p.obstacle == nil && p.instead == nil && p != livenessIsKnown && p != membersAreObserved {
+			if p.obstacle == nil && p.instead == nil && !slices.Contains(neverFailing, p) {
 				t.Errorf("a precondition of %s has no obstacle", a.kind)
 			}
 		}

@@ -9,8 +9,11 @@ import (
 
 // repairStore returns the actions for defects of the metadata store. No node may restart until
 // they are done.
-func (*triage) repairStore(fault *health.Condition) (list actions.List) {
-	for _, defect := range fault.Defects {
+func (*triage) repairStore(fault *health.Condition) actions.List { return storeRepairs(fault.Defects) }
+
+// storeRepairs returns the actions for each of defects, in the order in which they are done.
+func storeRepairs(defects []integrity.StoreDefect) (list actions.List) {
+	for _, defect := range defects {
 		switch defect.Kind {
 		case integrity.StoreDocumentUndecodable:
 			list = append(list, RepairDocumentActions(defect.Document)...)

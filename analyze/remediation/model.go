@@ -28,6 +28,8 @@ type model struct {
 	faults func() []Goal
 	// prohibitions returns those of the captured cluster.
 	prohibitions func() health.Prohibitions
+	// showsRepositoryInUse caches durability.Model.ShowsRepositoryInUse.
+	showsRepositoryInUse func() bool
 	// actions are those of the steps so far.
 	actions []actions.Kind
 	// checked are the checks of the steps so far.
@@ -54,8 +56,8 @@ type model struct {
 	keptStopped, inspected, movedAside []cluster.NodeID
 	// mayStartEmpty are the nodes that were allowed to start with an empty disk.
 	mayStartEmpty []cluster.NodeID
-	// joinedMetadata are the nodes that were added to the metadata store.
-	joinedMetadata []cluster.NodeID
+	// returningFirst are the nodes whose empty start precedes the trim: see return_first.go.
+	returningFirst []cluster.NodeID
 	// drainedWorkers are the workers that were told to give up their partitions.
 	drainedWorkers []cluster.NodeID
 	// logReplication is the default replication that a step has set, or zero.
@@ -69,6 +71,8 @@ type model struct {
 
 	// starts are the actions of the current stage that start nodes.
 	starts actions.List
+	// awaitedEmptyStarts are the nodes that the current stage is to start with empty disks.
+	awaitedEmptyStarts []cluster.NodeID
 }
 
 // A selection is a set of ids, or all ids. The zero value is empty.
@@ -97,6 +101,8 @@ func capturedModel(status *health.Status) model {
 		faults:       sync.OnceValue(func() []Goal { return Goals(status) }),
 		prohibitions: sync.OnceValue(func() health.Prohibitions { return FindProhibitions(status, nil) }),
 		destinations: status.Evidence().Durability.Destinations,
+
+		showsRepositoryInUse: sync.OnceValue(status.Evidence().Durability.ShowsRepositoryInUse),
 	}
 }
 
@@ -109,8 +115,11 @@ func (m *model) expect(queue []queuedAction, mustStayDown ...cluster.NodeID) (al
 			mustStayDown = append(mustStayDown, p.Nodes...)
 		}
 	}
-	m.starts = nil
+	m.starts, m.awaitedEmptyStarts = nil, nil
 	for _, action := range queue {
+		if action.Kind == actions.StartEmpty {
+			m.awaitedEmptyStarts = action.Args.Nodes
+		}
 		if definitionOf(action.Kind).phase == phaseStartNodes {
 			hadNodes := len(action.Args.Nodes) > 0
 			action.Action = withoutStartOf(action.Action, mustStayDown)
@@ -260,7 +269,7 @@ func joinsMetadataStore(model *model, args message.Args) {
 // them.
 func drainsLogServers(model *model, args message.Args) {
 	model.drained = lists.SortedUnion(model.drained, args.Nodes)
-	model.movedLogs = nil
+	model.movedLogs, model.widenedLogs = nil, nil
 }
 
 func drainsWorkers(model *model, args message.Args) {
@@ -278,6 +287,10 @@ func movesLogs(model *model, args message.Args) {
 	if model.hasLogServers || model.isPlacementCertain() {
 		model.sealed = model.sealed.with(args.Logs)
 	}
+}
+
+func widensNodesets(model *model, args message.Args) {
+	model.widenedLogs = lists.SortedUnion(model.widenedLogs, args.Logs)
 }
 
 func matchesLogServers(model *model, _ message.Args) {

@@ -6,6 +6,7 @@ import (
 
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
@@ -134,7 +135,10 @@ func TestRestartPreconditions_Decisions(t *testing.T) {
 		return advised(action)
 	}
 	corrupt := advised(RepairDocumentActions("nodes_config")...)
-	repaired := both(afterStep(actions.SaveCachedMetadata), afterStep(actions.RepairStoredDocument))
+	asked := both(afterStep(actions.SaveCachedMetadata), afterStep(actions.RepairStoredDocument))
+	defect := func(kind integrity.StoreDefectKind, done ...actions.Kind) change {
+		return func(m *model) { m.status.StoreDefects, m.actions = []integrity.StoreDefect{{Kind: kind}}, done }
+	}
 	willStart := func(m *model) { m.starts = actions.List{actions.StartNodes.For(message.Nodes(5))} }
 	restart := &definition{requires: restartPreconditions}
 	for _, row := range []struct {
@@ -145,7 +149,14 @@ func TestRestartPreconditions_Decisions(t *testing.T) {
 	}{
 		{"healthy", nil, nil, nil},
 		{"metadata corrupt", nil, corrupt, restartIsAllowed},
-		{"metadata corrupt, repaired", nil, both(corrupt, repaired), nil},
+		{"metadata corrupt, developers asked", nil, both(corrupt, asked), restartIsAllowed},
+		{"store outdated, developers asked", nil,
+			defect(integrity.StoreOutdated, actions.SaveNodeState, actions.ReconnectOriginalStore), restartIsAllowed},
+		{"document too large, developers asked", nil,
+			defect(integrity.StoreDocumentTooLarge, actions.ShrinkStoredDocument), restartIsAllowed},
+		{"etcd full, only compacted", nil, defect(integrity.StoreFull, actions.CompactEtcd), restartIsAllowed},
+		{"etcd full, alarm cleared", nil,
+			defect(integrity.StoreFull, actions.CompactEtcd, actions.DefragmentEtcd, actions.DisarmEtcdAlarm), nil},
 		{"the node would not start again", nil, deadEnd(3), restartIsAllowed},
 		{"another node would not start again", nil, deadEnd(4), nil},
 		{"snapshot ahead", given.Snapshot(9000), nil, snapshotsMatchLogs},

@@ -82,7 +82,7 @@ var restartIsAllowed = &precondition{
 		return yesIf(len(model.pendingRepairs(args.Nodes)) == 0)
 	},
 	establish: func(model *model, args message.Args) actions.List {
-		if pending := model.pendingRepairs(args.Nodes); !pending.Has(actions.NoKnownRepair) {
+		if pending := model.pendingRepairs(args.Nodes); !slices.ContainsFunc(pending, leavesProhibition) {
 			return pending
 		}
 		return nil
@@ -94,13 +94,16 @@ var restartIsAllowed = &precondition{
 // pendingRepairs returns the repairs of the prohibitions against nodes that no step has ended yet. An
 // empty list of nodes means any node.
 func (m *model) pendingRepairs(nodes []cluster.NodeID) actions.List {
-	return lists.Filter(m.prohibitions().Against(nodes...).Repairs(), func(repair actions.Action) bool {
-		switch repair.Kind {
-		case actions.NoKnownRepair:
-			return true
-		case actions.MoveLogWrites, actions.AbandonSnapshots:
+	// The prohibition for a defective store has no Repair, because that takes several actions.
+	repairs := slices.Concat(m.prohibitions().Against(nodes...).Repairs(), storeRepairs(m.status.StoreDefects))
+	return lists.Filter(repairs, func(repair actions.Action) bool {
+		if repair.Kind == actions.MoveLogWrites || repair.Kind == actions.AbandonSnapshots {
 			return false // sequencersAreSpared and snapshotsMatchLogs ask for these, and not only before restarts
 		}
-		return !m.hasCovered(&repair)
+		return leavesProhibition(repair) || !m.hasCovered(&repair)
 	})
+}
+
+func leavesProhibition(action actions.Action) bool {
+	return definitionOf(action.Kind).leavesProhibition
 }

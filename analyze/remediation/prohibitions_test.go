@@ -152,15 +152,15 @@ func TestWarnOfSequencers_RepeatsTheVerdict(t *testing.T) {
 	}
 }
 
-func TestAdviseSettingRepository_KeepsTheOnlyReplicasRunning(t *testing.T) {
+func TestAdviseRepositoryRestarts_KeepsTheOnlyReplicasRunning(t *testing.T) {
 	trimmedBeyondSnapshot := given.All(given.TrimPoint(100), given.Snapshot(50))
-	advice := modelOf(t, trimmedBeyondSnapshot, nil).adviseSettingRepository()
+	advice := modelOf(t, trimmedBeyondSnapshot, nil).adviseRepositoryRestarts(actions.RepositoryIsShared)
 	if !strings.Contains(string(advice), "stop here") {
-		t.Errorf("adviseSettingRepository() = %q, want it to stop before any restart", advice)
+		t.Errorf("adviseRepositoryRestarts() = %q, want it to stop before any restart", advice)
 	}
 }
 
-func TestAdviseSettingRepository_WarnsOfOutage(t *testing.T) {
+func TestAdviseRepositoryRestarts_WarnsOfOutage(t *testing.T) {
 	for name, row := range map[string]struct {
 		fact given.Fact
 		want bool
@@ -169,10 +169,19 @@ func TestAdviseSettingRepository_WarnsOfOutage(t *testing.T) {
 		"another node is down": {given.Down(3), true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			advice := modelOf(t, given.All(given.Removed(5), given.SealedOn(1, 2, 5), row.fact), nil).adviseSettingRepository()
+			advice := modelOf(t, given.All(given.Removed(5), given.SealedOn(1, 2, 5), row.fact), nil).adviseRepositoryRestarts(actions.RepositoryIsShared)
 			if got := strings.Contains(string(advice), "outage. "+ungatedRestartWarning); got != row.want {
-				t.Errorf("adviseSettingRepository() = %q, want a warning of an outage: %t", advice, row.want)
+				t.Errorf("adviseRepositoryRestarts() = %q, want a warning of an outage: %t", advice, row.want)
 			}
 		})
+	}
+}
+
+// A server that has not joined has no cached metadata to lose, and its restart is the repair.
+func TestNewPlan_RestartsUnjoinedServerUnderProhibition(t *testing.T) {
+	goal := Goal{Actions: append(RepairDocumentActions("nodes_config"), actionsOf(actions.ConfigurePeerAddresses)...)}
+	steps := NewPlan(health.Assess(given.Cluster(t)), goal).Steps
+	if got := steps[len(steps)-1].Action; got != actions.ConfigurePeerAddresses {
+		t.Errorf("the last step is %s, want %s", got, actions.ConfigurePeerAddresses)
 	}
 }

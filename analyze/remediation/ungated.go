@@ -18,7 +18,7 @@ import (
 
 // UngatedRestartInstruction says how to carry out a step for which actions.Step.IsUngated is true.
 const UngatedRestartInstruction = "Stop one node at a time, cleanly, and start it on the same disk. " +
-	"Before the next, let the replicas catch up. " + CatchUpInstruction
+	"Before each stop, let the replicas on all running nodes catch up. " + CatchUpInstruction
 
 // CatchUpInstruction says how to wait for followers where no gate can say yes. Restate calls a replica
 // active even if it is minutes behind, so the operator compares LSNs as the gates do.
@@ -49,30 +49,6 @@ func (m *model) mayRestartUngated(nodes []cluster.NodeID) bool {
 	}
 	isForbidden := m.prohibitions().Against(nodes...).OutlastMove() || len(m.pendingRepairs(nodes)) > 0
 	return !isForbidden && len(m.coveredLogs())+len(m.logsOpenOnExcludedNodes()) == 0
-}
-
-// adviseSettingRepository says what to do if the operator finds that the workers lack a snapshot
-// destination, which the capture does not show.
-func (m *model) adviseSettingRepository() message.Template {
-	const setFirst = "If not, set it first. That takes restarts: " + surveyHint
-	if len(m.coveredLogs())+len(m.pendingRepairs(nil)) > 0 {
-		return "If not, skip this step for now: setting it takes restarts."
-	}
-	if !m.isGateClosedByRisk() {
-		return setFirst
-	}
-	if logs, _ := m.status.OpenOnExcludedNodes(); len(logs) > 0 || !m.mayRestartUngated(nil) {
-		return "If not, stop here and check a new capture: setting it takes restarts."
-	}
-	// Running replicas have the only copies, so a restart needs the warnings of a step of its own.
-	if len(m.status.DataRisks) > 0 {
-		return "If not, stop here and check a capture that has the workers' settings (before Restate 1.7, add " +
-			"their configuration files): changing them takes restarts."
-	}
-	if len(m.status.CriticalNodes()) > 0 || m.status.Has(health.NodesDeadAtEnd) {
-		return setFirst + " As the cluster is now, a restart can cause an outage. " + ungatedRestartWarning
-	}
-	return setFirst + " " + ungatedRestartWarning
 }
 
 // logsOpenOnExcludedNodes returns the logs that still write to a segment with an absent or disabled

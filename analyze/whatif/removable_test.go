@@ -198,7 +198,7 @@ func TestRemoval_OrdersCommands(t *testing.T) {
 		"restatectl nodes set-worker-state --nodes N4 --worker-state draining",
 		"restatectl partitions list",
 		"restatectl logs reconfigure --log-id 0 --log-id 3",
-		"restatectl snapshots create 0-3 --trim-log",
+		"restatectl snapshots create 0-3 --trim-log --request-timeout 3600000",
 		"restate-lint removable N4 NEW-CAPTURE",
 	}
 	if diff := cmp.Diff(want, stepCommands(removal)); diff != "" {
@@ -918,7 +918,7 @@ func TestRemoval_DefersRestartsOfCriticalNodes(t *testing.T) {
 				}
 				return i
 			}
-			restart := indexOf("restart them one at a time")
+			restart := indexOf("Restart the workers one at a time")
 			if restart < indexOf("logs reconfigure") {
 				t.Errorf("the steps are %v, want the restart after the reconfiguration", actionsOf(steps))
 			}
@@ -1010,7 +1010,7 @@ func TestRemoval_RealCaptures(t *testing.T) {
 // records.
 func TestRemoval_CreatesMissingSnapshotsFirst(t *testing.T) {
 	removal := removalOf(t, healthCapture(t, "gray/gap-and-restart-1-before"), 1)
-	if got, want := stepCommands(removal), "restatectl snapshots create 1 3"; slices.Index(got, want) != 0 {
+	if got, want := stepCommands(removal), "restatectl snapshots create 1 3 --request-timeout 3600000"; slices.Index(got, want) != 0 {
 		t.Errorf("the commands are %q, want %q first", got, want)
 	}
 	if got, want := blockerSummaries(removal), "snapshot-missing 1 3"; !slices.Contains(got, want) {
@@ -1026,7 +1026,7 @@ func TestRemoval_RestoresQuorumBeforeTrimming(t *testing.T) {
 		want := []string{
 			"restatectl --address http://127.0.0.1:22030/ status; restatectl --address http://127.0.0.1:22040/ status",
 			"restatectl nodes set-storage-state --nodes N3 --storage-state provisioning --force",
-			"restatectl snapshots create 2 --trim-log",
+			"restatectl snapshots create 2 --trim-log --request-timeout 3600000",
 			"restate-lint removable " + node.String() + " NEW-CAPTURE",
 		}
 		got := stepCommands(removalOf(t, s, node))

@@ -71,7 +71,9 @@ const (
 	NodesAreUp         Check = "nodes-up"          // no node is down, apart from those that the report names
 	MembersAreUp       Check = "members-up"        // the same, for the members of a segment that is to be sealed
 	NoRestarts         Check = "no-restarts"       // all nodes are up, and none has restarted since the export
-	RepositoryIsShared Check = "shared-repository" // all workers have one snapshot destination
+	RepositoryIsShared Check = "shared-repository" // all workers were started with one snapshot destination
+	RepositoryIsInUse  Check = "repository-in-use" // each worker has started since it got the destination that it shows
+	NodesHaveRejoined  Check = "nodes-rejoined"    // returned nodes have their votes, and are in the open nodesets
 )
 
 // A Branch is one outcome of a choice that a capture cannot decide. The operator follows the steps

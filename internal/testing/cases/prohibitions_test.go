@@ -6,6 +6,7 @@ import (
 
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
@@ -28,6 +29,10 @@ func checkGatesObeyProhibitions(t *testing.T, r *checkedCapture) bool {
 		t.Errorf("the verdict %q has no prohibition, want one for %s", r.Verdict.Text(), stated.Worst())
 	}
 	checkNoForbiddenRestart(t, "check", stated, r, slices.Concat(r.Steps, r.LaterSteps))
+	for _, finding := range r.Findings {
+		unnumbered := lists.Filter(finding.Steps, func(step actions.Step) bool { return step.Number == 0 })
+		checkNoForbiddenRestart(t, finding.Rule, stated, r, slices.Concat(r.Steps, r.LaterSteps, unnumbered))
+	}
 	forbidden := lists.Filter(diagnosis.ResponsiveNodes(r.Capture, r.Health), func(id cluster.NodeID) bool {
 		return len(stated.Against(id)) > 0
 	})
@@ -86,8 +91,7 @@ func runningNodesRestartedBy(r *checkedCapture, step actions.Step) []cluster.Nod
 }
 
 // checkNoForbiddenRestart fails if a step restarts a node before the repair of a prohibition, in
-// either branch of the plan. It skips defects of the metadata store, whose repair is not a single
-// action.
+// either branch of the plan.
 func checkNoForbiddenRestart(t *testing.T, command string, stated health.Prohibitions, r *checkedCapture, steps []actions.Step) {
 	t.Helper()
 	for _, skipped := range []actions.Branch{actions.DiskKept, actions.DiskLost} {
@@ -95,14 +99,31 @@ func checkNoForbiddenRestart(t *testing.T, command string, stated health.Prohibi
 		for _, step := range lists.Filter(steps, func(step actions.Step) bool { return step.Branch != skipped }) {
 			for _, id := range runningNodesRestartedBy(r, step) {
 				for _, p := range stated.Against(id) {
-					if p.Obstacle != health.StoreDefect && !isDone[p.Repair.Kind] {
+					if !hasEnded(p, r.Health, isDone) {
 						t.Errorf("%s restarts %v in the step %s, want it to obey %q", command, id, step.Action, p.Text)
 					}
 				}
 			}
-			isDone[step.Action] = step.Action != actions.NoKnownRepair
+			isDone[step.Action] = true
 		}
 	}
+}
+
+// lastStoreRepairs has the action that completes the repair of each defect that an operator can repair
+// without Restate's developers.
+var lastStoreRepairs = map[integrity.StoreDefectKind]actions.Kind{
+	integrity.StoreFull:         actions.DisarmEtcdAlarm,
+	integrity.StoreLostEncoding: actions.RestoreContentEncoding,
+	integrity.StoreRejectsWrite: actions.MakeRoomForLogMetadata,
+}
+
+// hasEnded reports whether the actions in isDone have ended the prohibition p of the cluster status.
+func hasEnded(p health.Prohibition, status *health.Status, isDone map[actions.Kind]bool) bool {
+	if p.Obstacle == health.StoreDefect {
+		return lists.All(status.StoreDefects, func(d integrity.StoreDefect) bool { return isDone[lastStoreRepairs[d.Kind]] })
+	}
+	repairNothing := []actions.Kind{actions.NoKnownRepair, actions.SaveCachedMetadata, actions.SaveNodeState}
+	return isDone[p.Repair.Kind] && !slices.Contains(repairNothing, p.Repair.Kind)
 }
 
 // The prohibitions are decided before the plan, so the planner must not add a step with a new one.

@@ -73,13 +73,20 @@ func (s *statefulSet) deleteClaim() {
 }
 
 // loseVolume is the usual incident. The operator leaves the new volume alone, and restarts
-// the other pods only for the snapshot destination.
+// the other pods only for the snapshot settings, once the node has returned.
 func (s *statefulSet) loseVolume() {
 	s.repairDataLoss(s.deleteClaim, recording.Situation{IsDiskLost: true}, func(step recording.Step) {
 		switch step.Action {
 		case actions.InspectVolume, actions.MoveDataAside:
+		case actions.AllowEmptyDisk:
+			s.addDestination()
+			s.take(step)
 		case actions.ConfigureSnapshots:
-			s.addDestination(step)
+			s.restartSurvivors()
+		case actions.TrimLogs:
+			step.Command += " --single-address http://localhost:5122"
+			s.take(step)
+			s.addSnapshotInterval()
 		case actions.StartEmpty:
 			s.op.awaitAlive(s.idOf(failingPod))
 		default:
@@ -88,29 +95,42 @@ func (s *statefulSet) loseVolume() {
 	})
 }
 
-// addDestination follows "Restarts that a plan asks for", while failingPod is in a crash loop.
-func (s *statefulSet) addDestination(step recording.Step) {
-	s.op.logf("   %s %v", step.Action, step.Nodes())
+// addDestination puts the destination into the pod template, and gives it to failingPod, which is in a
+// crash loop.
+func (s *statefulSet) addDestination() {
 	s.follow(saveLogs)
 	s.follow(turnOffRollouts)
 	s.isPrepared = true
 	s.follow(addSetting, "NAME=RESTATE_WORKER__SNAPSHOTS__DESTINATION", "VALUE=s3://bucket/snapshots")
-	s.follow(addSetting, "NAME=RESTATE_WORKER__SNAPSHOTS__SNAPSHOT_INTERVAL_NUM_RECORDS", "VALUE=1000000")
+	s.must("kubectl delete pod " + failingPod)
+}
+
+// restartSurvivors follows "Restarts that a plan asks for", once failingPod has rejoined. The gate may
+// agree, because an emptied node can look like an intact one.
+func (s *statefulSet) restartSurvivors() {
+	returned := s.idOf(failingPod)
+	s.op.await("its vote", showsNode(returned, `:.* Member `), "status")
+	s.op.await("it in all nodesets", showsCount(fmt.Sprintf(`\bN%d[,\]]`, returned), partitions), "logs", "list")
 	for _, pod := range firstPods(2) {
-		s.op.Eventually("learn from the gate that the plan needs the restart", func() error {
+		s.op.await("all replicas active", showsAllActive, "partitions", "list")
+		s.op.Eventually("learn from the gate that the pod may restart", func() error {
 			s.follow(captureInPod)
-			refusal, _ := s.run(`restate-lint whatif --format text --without "$POD" capture.tar`, "POD="+pod)
-			if !strings.Contains(strings.Join(strings.Fields(refusal), " "), remediation.UngatedRestartInstruction) {
-				return errors.New(refusal)
+			answer, err := s.run(`restate-lint whatif --format text --without "$POD" capture.tar`, "POD="+pod)
+			isNeeded := strings.Contains(strings.Join(strings.Fields(answer), " "), remediation.UngatedRestartInstruction)
+			if err != nil && !isNeeded {
+				return errors.New(answer)
 			}
 			return nil
 		})
 		s.follow(restartByHand, "POD="+pod)
-		hasReplica := showsNode(s.idOf(pod), ":")
-		s.op.await("its replicas active", func(output string) bool { return hasReplica(output) && showsAllActive(output) },
-			"partitions", "list")
+		s.op.awaitAlive(s.idOf(pod))
 	}
-	s.must("kubectl delete pod " + failingPod)
+}
+
+// addSnapshotInterval is the second round of restarts, which goes through the gate.
+func (s *statefulSet) addSnapshotInterval() {
+	s.follow(addSetting, "NAME=RESTATE_WORKER__SNAPSHOTS__SNAPSHOT_INTERVAL_NUM_RECORDS", "VALUE=1000000")
+	s.follow(restartOutdated)
 }
 
 // loseOnlyClaim deletes the claim of a volume that is retained. The operator reattaches that volume.

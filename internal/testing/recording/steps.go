@@ -80,11 +80,11 @@ func (s Step) IsCheck() bool {
 func (s Step) IsManual() bool { return !s.HasChangingCommand() && !s.IsCheck() && s.Question() == nil }
 
 // Changes returns what steps do to the cluster, in order: the command of each, or for a manual step
-// its action and nodes. It omits checks and immediate repeats.
+// its action and nodes. It omits checks, immediate repeats, and how long a command waits for its answer.
 func Changes(steps []Step) (changes []string) {
 	for _, step := range steps {
 		if step.HasChangingCommand() {
-			changes = append(changes, step.Command)
+			changes = append(changes, strings.TrimSuffix(step.Command, " "+remediation.SnapshotTimeoutOption))
 		} else if !step.IsCheck() {
 			changes = append(changes, fmt.Sprintf("%s %v", step.Action, step.Nodes()))
 		}

@@ -12,7 +12,7 @@
       - 'restatectl metadata-server remove-node N4,N5'
       - 'restatectl nodes set-storage-state --nodes N4,N5 --storage-state read-only'
       - 'restatectl logs reconfigure --log-id 0-3'
-      - 'restatectl snapshots create 0-3 --trim-log'
+      - 'restatectl snapshots create 0-3 --trim-log --request-timeout 3600000'
 - run: removable N3 captures.tar.zst/scaled-down/1-two-stopped
   exit: [0, 1]
   says: ['(?s)Start N4 .* --nodes N3 --storage-state read-only']
@@ -213,7 +213,7 @@
       - 'restatectl metadata-server remove-node N2'
       - 'restatectl nodes set-storage-state --nodes N2 --storage-state provisioning --force'
       - 'restatectl metadata-server add-node N2'
-      - 'restatectl snapshots create 0-3 --trim-log'
+      - 'restatectl snapshots create 0-3 --trim-log --request-timeout 3600000'
 
 # Done: A running N3 with all its data forced to data-loss, then to provisioning.
 # Measured: All partitions are available. A restart of N3 made it read-write.
@@ -290,7 +290,7 @@
     'captures.0.findings.#(rule=="trim-gap").rule': trim-gap
 - run: removable N4 captures.tar.zst/hand-trim/1-logs-trimmed
   exit: [1]
-  says: ['snapshot-missing', '(?s)worker.snapshots.destination .* snapshots create 0-3 .* --worker-state draining']
+  says: ['snapshot-missing', '(?s)worker.snapshots.destination.* snapshots create 0-3 .* --worker-state draining']
   never: ['(?s)--worker-state draining .* snapshots create']
 
 # Done: The printed step run: N4 draining.

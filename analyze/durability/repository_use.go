@@ -1,0 +1,57 @@
+package durability
+
+import (
+	"slices"
+	"time"
+
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/cluster"
+)
+
+// maxStartSpread is the largest difference between the uptimes of nodes that count as started together.
+const maxStartSpread = 5 * time.Second
+
+// ShowsRepositoryInUse reports whether snapshots or trims show that the workers use their snapshot
+// destination. The setting alone does not. Measured with Restate 1.7.12 and 1.8.1: the table config
+// shows an edited file within seconds, but a server opens its repository only when it starts.
+func (m *Model) ShowsRepositoryInUse() bool {
+	partitions := m.Partitions()
+	wasTrimmedToSnapshot := func(p *Partition) bool { return p.Trimmed != nil && m.Mode != ReplicaSetOnly }
+	hasSnapshot := func(p *Partition) bool { return p.SnapshotLSN > 0 || wasTrimmedToSnapshot(p) }
+	if !slices.ContainsFunc(partitions, hasSnapshot) {
+		return false
+	}
+	isUser := m.repositoryUsers()
+	unproven := lists.Filter(m.Workers, func(id cluster.NodeID) bool { return !isUser[id] })
+	if len(unproven) == 0 || lists.All(partitions, wasTrimmedToSnapshot) {
+		return true
+	}
+	// Only leaders report snapshots. A worker that leads nothing may still await its restart if it has
+	// been running for longer than all those that do.
+	var longestUse time.Duration
+	for id := range isUser {
+		longestUse = max(longestUse, m.capture.Observations.Uptime(id))
+	}
+	startedEarlier := func(id cluster.NodeID) bool { return m.capture.Observations.Uptime(id) > longestUse+maxStartSpread }
+	return lists.All(partitions, hasSnapshot) && !slices.ContainsFunc(unproven, startedEarlier)
+}
+
+// repositoryUsers returns the set of nodes that have a replica with an archived LSN.
+func (m *Model) repositoryUsers() map[cluster.NodeID]bool {
+	users := make(map[cluster.NodeID]bool)
+	for _, partition := range m.Partitions() {
+		for i := range partition.processors {
+			if replica := &partition.processors[i]; replica.ArchivedLSN > 0 {
+				users[replica.Node.ID] = true
+			}
+		}
+	}
+	return users
+}
+
+// MayHaveLostSnapshot reports whether the newest snapshot of the partition is defective, or its log
+// was trimmed although no usable snapshot is known to cover the trimmed records.
+func (p *Partition) MayHaveLostSnapshot() bool {
+	isUncovered := p.Trimmed != nil && p.Trimmed.Covered != Yes && !p.TrimmedByDesign
+	return isUncovered || p.hasDefectiveSnapshot()
+}

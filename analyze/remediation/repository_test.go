@@ -1,0 +1,104 @@
+package remediation
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/sim"
+	"restate-lint/internal/testing/given"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
+)
+
+var withDestination = given.Setting(evidence.SettingSnapshotDestination, "s3://bucket")
+
+// withDestinationExcept is withDestination, but the node id reports value.
+func withDestinationExcept(t *testing.T, id cluster.NodeID, value string) given.Fact {
+	settings := given.Cluster(t, given.Setting(evidence.SettingSnapshotDestination, value)).Live.Settings
+	return given.All(withDestination, given.Capture(func(c *evidence.Capture) { c.Live.Settings[id-1] = settings[id-1] }))
+}
+
+func TestRepositoryIsInUse_Decisions(t *testing.T) {
+	used := given.All(withDestination, given.Snapshot(800))
+	onlyLeaderRestarted := given.Capture(func(c *evidence.Capture) {
+		for i := range c.Observations {
+			c.Observations[i].Uptime = time.Hour
+			if c.Observations[i].Target.ID == 1 {
+				c.Observations[i].Uptime = 5 * time.Minute
+			}
+		}
+	})
+	configured := afterStep(actions.ConfigureSnapshots)
+	checkPrecondition(t, repositoryIsInUse, message.Args{}, "", []preconditionRow{
+		{"a snapshot exists", used, nil, sim.Yes},
+		{"no snapshot is known", withDestination, nil, sim.Unknown},
+		{"no snapshot is known, but the log was trimmed", given.All(withDestination, given.TrimPoint(100)), nil, sim.Yes},
+		{"only the leader has restarted", given.All(used, onlyLeaderRestarted), nil, sim.Unknown},
+		{"a step has restarted all workers", given.NoRepository, configured, sim.Yes},
+		{"a step has restarted the one without the setting", withDestinationExcept(t, 2, "null"), configured, sim.Unknown},
+		{"a step has abandoned the snapshots", withDestination, afterStep(actions.AbandonSnapshots), sim.Yes},
+		{"the check of the destination asks for it", nil, nil, sim.Yes},
+	})
+}
+
+// A worker has not restarted since it got its destination.
+func TestAdviseRepositoryRestarts_Decisions(t *testing.T) {
+	atRisk := given.All(given.Removed(5), given.SealedOn(1, 2, 5))
+	awaitsReturn := func(m *model) { m.awaitedEmptyStarts = nodeList{3} }
+	for _, row := range []struct {
+		name   string
+		fact   given.Fact
+		change change
+		want   string
+	}{
+		{"the gate works", nil, nil, "Ask `restate-lint whatif`"},
+		{"data is at risk", atRisk, nil, UngatedRestartInstruction},
+		{"a node would not start again", atRisk, advised(unrepairable(2)), "stop here"},
+		{"the developers were asked", nil,
+			both(advised(RepairDocumentActions("nodes_config")...), afterStep(actions.SaveCachedMetadata)), "stop here"},
+		{"the log depends on its sequencer", given.Removed(3), nil, "stop here"},
+		{"one of three nodes has lost its volume", given.All(threeNodes, lostVolume), awaitsReturn, "moving-the-logs-first"},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			m := modelOf(t, row.fact, row.change)
+			if got := m.adviseRepositoryRestarts(actions.RepositoryIsInUse); !strings.Contains(string(got), row.want) {
+				t.Errorf("adviseRepositoryRestarts() = %q, want %q in it", got, row.want)
+			}
+		})
+	}
+}
+
+func TestVaryConfigureSnapshots_Decisions(t *testing.T) {
+	for _, row := range []struct {
+		name string
+		fact given.Fact
+		want string
+	}{
+		{"no worker has a destination", given.NoRepository, "no other cluster"},
+		{"several workers restart", given.NoRepository, "interval only in a second round"},
+		{"the release has a default interval", given.All(given.NoRepository, given.Release("1.8.2")), "durability-mode"},
+		{"one worker", given.All(given.NoRepository, given.LacksRole(cluster.RoleWorker, 2, 3, 4, 5)), "Also set a snapshot interval"},
+		{"one lacks the destination", withDestinationExcept(t, 2, "null"), "destination of the other workers"},
+		{"one has another destination", withDestinationExcept(t, 2, "s3://other"), "Keep the repository"},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			status := modelOf(t, row.fact, nil).status
+			got := NewPlan(status, Goal{Actions: RepositoryActions(status)}).Steps[0].Do.String()
+			if !strings.Contains(got, row.want) {
+				t.Errorf("the instruction is %q, want %q in it", got, row.want)
+			}
+		})
+	}
+}
+
+func TestCatalog_GivesSnapshotsEnoughTime(t *testing.T) {
+	for _, entry := range catalog {
+		command := string(entry.command)
+		if strings.Contains(command, "snapshots create") && !strings.HasSuffix(command, SnapshotTimeoutOption) {
+			t.Errorf("action %s has the command %q, want it to end with %s", entry.kind, command, SnapshotTimeoutOption)
+		}
+	}
+}
