@@ -180,6 +180,9 @@ func decodeRedactions(text []byte) (r Redactions, err error) {
 			err = errors.New("not valid YAML")
 		}
 	}()
+	if errs := safefile.RejectTags(text); errs != nil {
+		return nil, multierror.Append(newErrorList(), errs...)
+	}
 	var file struct{ Redactions Redactions }
 	if err := yaml.UnmarshalWithOptions(text, &file, yaml.Strict()); err != nil {
 		return nil, err

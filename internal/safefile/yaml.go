@@ -1,6 +1,11 @@
 package safefile
 
-import "github.com/goccy/go-yaml/ast"
+import (
+	"github.com/goccy/go-yaml"
+	"github.com/goccy/go-yaml/ast"
+	"github.com/goccy/go-yaml/lexer"
+	"github.com/goccy/go-yaml/token"
+)
 
 // NumbersAsStrings replaces the number nodes in a YAML tree with string nodes, in place, and
 // returns the new root. Otherwise decoding 1_0 into a string field would give "10".
@@ -18,4 +23,17 @@ func NumbersAsStrings(value ast.Node) ast.Node {
 		}
 	}
 	return value
+}
+
+// RejectTags returns a *yaml.SyntaxError for each tag in text. YAML reads an unquoted "!prod"
+// as a tag on an empty value, so the text that the user wrote would be dropped.
+func RejectTags(text []byte) (errs []error) {
+	for _, current := range lexer.Tokenize(string(text) + "\n") { // a tag ends only at white space
+		if current.Type == token.TagType {
+			const message = "YAML tags are not supported, and ! does not negate a pattern; " +
+				"quote a value that starts with !"
+			errs = append(errs, &yaml.SyntaxError{Message: message, Token: current})
+		}
+	}
+	return errs
 }

@@ -96,6 +96,25 @@ type Suppression struct {
 	Expires string `json:"expires,omitempty"`
 }
 
+// UnmarshalYAML decodes a suppression strictly. A key that limits the suppression must have a value,
+// because an empty one, as an unset variable leaves it in a template, would remove the limit.
+func (s *Suppression) UnmarshalYAML(node ast.Node) error {
+	type plain Suppression
+	if err := yaml.NodeToValue(safefile.NumbersAsStrings(node), (*plain)(s), yaml.Strict()); err != nil {
+		return err
+	}
+	limits := map[string]string{"entity": s.Entity, "capture": s.Capture, "expires": s.Expires}
+	for _, entry := range ast.Filter(ast.MappingValueType, node) {
+		key := entry.(*ast.MappingValueNode).Key.GetToken()
+		if value, isLimit := limits[key.Value]; isLimit && strings.TrimSpace(value) == "" {
+			message := fmt.Sprintf("%q is empty; give it a value, or remove the key to suppress without this limit",
+				key.Value)
+			return &yaml.SyntaxError{Message: message, Token: key}
+		}
+	}
+	return nil
+}
+
 // Parse decodes and validates a configuration file. name identifies the file in messages.
 // customRules are the caller's own rules, which the file may configure like built-in rules. Without
 // any, entries for ids that start with lint.CustomRulePrefix are accepted and have no effect.

@@ -393,9 +393,9 @@ func TestParse_ErrorHasNoTerminalEscapes(t *testing.T) {
 }
 
 // The YAML library panics if a tagged scalar stands in place of a list.
-func TestParse_ReportsLibraryPanicAsInvalidYAML(t *testing.T) {
+func TestParse_RejectsTagBeforeLibraryPanics(t *testing.T) {
 	_, err := config.Parse("f", []byte("version: 1\nprofiles: !!str x\n"))
-	if want := "f: is not valid YAML"; err == nil || err.Error() != want {
+	if want := "f:2:11: YAML tags"; err == nil || !strings.HasPrefix(err.Error(), want) {
 		t.Errorf("Parse() = %v, want the error %q", err, want)
 	}
 }
@@ -445,4 +445,29 @@ func FuzzParse(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestParse_RejectsValuesThatWouldWidenASuppression(t *testing.T) {
+	for entry, want := range map[string]string{
+		"capture: !prod":      "YAML tags",
+		"capture: !prod\n":    "YAML tags",
+		"capture: ! prod\n":   "YAML tags",
+		"entity: !!null N4\n": "YAML tags",
+		`capture: ""`:         `f:5:5: "capture" is empty`,
+		`"capture": ' '`:      `"capture" is empty`,
+		"capture: ~":          `"capture" is empty`,
+		"entity:":             `"entity" is empty`,
+		"entity: #N4\n":       `"entity" is empty`,
+		"expires: null":       `"expires" is empty`,
+	} {
+		t.Run(entry, func(t *testing.T) {
+			_, err := config.Parse("f", []byte("version: 1\nsuppressions:\n  - rule: trim-gap\n    reason: known!\n    "+entry))
+			if err == nil {
+				t.Fatal("Parse() succeeded, want an error")
+			}
+			if !strings.Contains(err.Error(), want) {
+				t.Errorf("Parse() error = %v, want %q in it", err, want)
+			}
+		})
+	}
 }

@@ -92,7 +92,7 @@ func decode(text []byte, file *File) (usable bool, errs []error) {
 	}()
 	// the YAML parser miscounts lines that end in CRLF
 	text = bytes.ReplaceAll(safefile.TrimBOM(text), []byte("\r\n"), []byte("\n"))
-	if errs := checkTokenLimits(lexer.Tokenize(string(text))); errs != nil {
+	if errs := append(checkTokenLimits(lexer.Tokenize(string(text))), safefile.RejectTags(text)...); errs != nil {
 		return false, errs
 	}
 	decoder := yaml.NewDecoder(bytes.NewReader(text), yaml.Strict())
