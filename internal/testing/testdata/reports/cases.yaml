@@ -243,3 +243,8 @@
   exit: [0]
   says: ['Take a full capture to check these: - Whether all nodes are up']
   never: ['missing: sql']
+
+# Written by hand: the open segment has one of its three members left. What is known comes first.
+- run: check finding-before-doubt
+  exit: [1]
+  says: ['(?s)1 ERROR: nodesets reference N2.*The capture does not show.*Do not start']
