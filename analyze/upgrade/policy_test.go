@@ -84,7 +84,9 @@ func TestCheckClusterStatus_Decisions(t *testing.T) {
 			classes{healthGate: Undecided}},
 		{"too large to simulate", nil, func(e *evaluator) { e.status.RedundancyIncomplete = true }, warned},
 
-		{"single node", nil, func(e *evaluator) { e.nodes = e.nodes[:1] }, warned},
+		{"single node", nil, func(e *evaluator) { e.nodes = e.nodes[:1] }, classes{onlyNodeGate: Warning}},
+		{"single node, only metadata", given.OnlyMetadata, func(e *evaluator) { e.nodes = e.nodes[:1] },
+			classes{onlyNodeGate: Warning, healthGate: Undecided}},
 		{"replica unready", nil, has(health.ReplicasUnready), nil},
 		{"sequencer disputed", nil, has(health.SequencerDisputed), unknown},
 		{"replicas not seen", nil, func(e *evaluator) { e.status.PartitionsUnobserved = true }, nil},
