@@ -104,6 +104,10 @@ type axisTick struct {
 	Text   string
 }
 
+// IsAtEdge reports whether the centered label of t may reach beyond the screen of a phone. There,
+// half a label takes up to 11% of the axis, and the margin of the page has room for 4%.
+func (t axisTick) IsAtEdge() bool { return t.Offset > 93 }
+
 // Row heights of the chart in pixels, which must match page.css, and limits on its content.
 const (
 	laneHeight    = 26

@@ -90,12 +90,12 @@ const unexplainedMarks = `(() => {
 	return unexplained.map(e => e.outerHTML);
 })()`
 
-// timelineFaults lists the labels of a chart that overlap another, and the tables that must be
-// scrolled.
+// timelineFaults lists the labels of a chart that overlap another or leave the screen, and the
+// tables that must be scrolled.
 const timelineFaults = `(() => {
 	const labels = [...document.querySelectorAll('.lanes text')].map(e => [e.textContent, e.getBoundingClientRect()]);
 	const overlap = (a, b) => a.left < b.right && b.left < a.right && a.top + 3 < b.bottom && b.top + 3 < a.bottom;
-	const overlapping = labels.filter(([, a], i) => labels.some(([, b], k) => k < i && overlap(a, b)));
+	const overlapping = labels.filter(([, a], i) => a.right > innerWidth || labels.some(([, b], k) => k < i && overlap(a, b)));
 	const wide = [document.documentElement, document.querySelector('.table')].filter(e => e.scrollWidth > e.clientWidth);
 	return [...overlapping.map(([text]) => 'label ' + text), ...wide.map(e => 'width of ' + e.tagName)];
 })()`
