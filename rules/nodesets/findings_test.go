@@ -64,8 +64,12 @@ func withIncompleteLogs(s *snapshots.Snapshot) { s.Logs.Document.Complete = fals
 // withAllTrimmed trims the log of removedMember up to its open segment, which starts at LSN 70.
 func withAllTrimmed(s *snapshots.Snapshot) { s.Logs.Get(0).TrimPoint.LSN = 69 }
 
-func withN3DisabledAndTrimmed(s *snapshots.Snapshot) {
+func withN3Disabled(s *snapshots.Snapshot) {
 	s.Nodes = s.Nodes.WithNodes(&snapshots.Node{ID: 3, StorageState: cluster.StorageDisabled})
+}
+
+func withN3DisabledAndTrimmed(s *snapshots.Snapshot) {
+	withN3Disabled(s)
 	withAllTrimmed(s)
 }
 
@@ -205,6 +209,11 @@ func TestAbsentNodeReferenced_DescribesWhatNeedsTheNode(t *testing.T) {
 			want: "1 partition", unwanted: "unknown",
 		},
 		{
+			name:    "a removed sequencer is needed by its log",
+			capture: "absent-node-referenced/sequencer-alone", change: unchanged,
+			want: "log 0 still needs it as the sequencer", unwanted: "1 partition",
+		},
+		{
 			name:    "Restate does not wait for the sequencer of sealed segments",
 			capture: unknownSequencer, change: unchanged,
 			want: "2 logs", unwanted: "waits",
@@ -253,6 +262,11 @@ func TestFindings_AskOnlyForActionsThatApply(t *testing.T) {
 		{
 			name: "a disabled member can be made readable again",
 			rule: RemovedNode, capture: disabledMember, change: unchanged,
+			action: actions.EnableLogServerReads, want: true,
+		},
+		{
+			name: "a disabled member of a sealed segment must be readable until the trim",
+			rule: RemovedNode, capture: removedMember, change: withN3Disabled,
 			action: actions.EnableLogServerReads, want: true,
 		},
 		{

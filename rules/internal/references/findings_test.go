@@ -176,7 +176,6 @@ func TestFormatDependents_CountsSegmentsOrElsePartitions(t *testing.T) {
 		"trimmed and replica": {noderefs.NodeRefs{Nodesets: segments[:1], CurrentReplicaOf: three}, "3 partitions"},
 		"pending replica":     {noderefs.NodeRefs{CurrentReplicaOf: three[:1], NextReplicaOf: three}, "3 partitions"},
 		"frozen leader":       {noderefs.NodeRefs{FrozenLeaderOf: three}, "3 partitions"},
-		"sequencer":           {noderefs.NodeRefs{SequencerOf: segments}, "1 partition"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for missing, prefix := range map[documents.Kind]string{

@@ -52,14 +52,17 @@ func DescribeOtherUses(refs *noderefs.NodeRefs) (uses string, at text.Position) 
 }
 
 // FormatDependents returns a phrase such as "6 log segments still need it", with pronoun as its
-// object. The phrase begins with "at least" if the metadata is incomplete.
+// object. A count begins with "at least" if the metadata is incomplete.
 func FormatDependents(pass *lint.Pass, refs *noderefs.NodeRefs, pronoun string) string {
 	count := refs.Nodesets.Count(noderefs.Untrimmed)
 	noun := "log segment"
 	if count == 0 {
-		count = cmp.Or(max(len(refs.CurrentReplicaOf), len(refs.NextReplicaOf), len(refs.FrozenLeaderOf)),
-			refs.SequencerOf.Count(noderefs.Open))
+		count = max(len(refs.CurrentReplicaOf), len(refs.NextReplicaOf), len(refs.FrozenLeaderOf))
 		noun = "partition"
+	}
+	if logs := refs.SequencerOf.Filter(noderefs.Open).Logs(); count == 0 && len(logs) > 0 {
+		verb := wording.Plural(len(logs), " still needs ", " still need ")
+		return wording.NounWithIDs("log", logs) + verb + pronoun + " as the sequencer"
 	}
 	phrase := wording.CountWithVerb(count, noun, "still needs ", "still need ") + pronoun
 	if !pass.IsComplete(documents.BifrostConfig) || !pass.IsComplete(documents.EpochMetadata) {
