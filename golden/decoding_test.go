@@ -107,6 +107,7 @@ func TestParseSet_RejectsInvalidNumbersAndSeverities(t *testing.T) {
 		"log id beyond 32 bits": "error: log 4294967296, segment 1",
 		"start is not a number": "error: logs x-1",
 		"end is not a number":   "error: logs 0-x",
+		"end is missing":        "error: logs 7-",
 	} {
 		t.Run(name, func(t *testing.T) {
 			if set, err := parseSet([]string{line}); err == nil {

@@ -54,7 +54,7 @@ func SourceLines(findings []*lint.Finding) map[text.Position]text.Line {
 // much JSON is a single long line whose columns help no reader.
 func FormatPos(at *text.Position) string {
 	if at.Line > 1 {
-		return fmt.Sprintf("%s:%d:%d", at.File, at.Line, at.Column)
+		return at.String()
 	}
 	return at.File.String()
 }

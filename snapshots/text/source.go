@@ -212,3 +212,11 @@ type Position struct {
 	// Source.Lines because most positions are never displayed.
 	field, inner string
 }
+
+// String returns "file:line:column", or only the file while the line has not been resolved.
+func (p Position) String() string {
+	if p.Line == 0 {
+		return p.File.String()
+	}
+	return fmt.Sprintf("%s:%d:%d", p.File, p.Line, p.Column)
+}

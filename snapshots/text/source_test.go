@@ -239,3 +239,14 @@ func TestUnquoted_PositionBeyondEndHasNoLine(t *testing.T) {
 		t.Errorf("offset 1000 is on line %d, want 0", got)
 	}
 }
+
+func TestPosition_StringHasLineOnceResolved(t *testing.T) {
+	for want, pos := range map[string]Position{
+		"a.json":     {File: "a.json", Offset: 40},
+		"a.json:3:7": {File: "a.json", Line: 3, Column: 7},
+	} {
+		if got := pos.String(); got != want {
+			t.Errorf("String() = %q, want %q", got, want)
+		}
+	}
+}
