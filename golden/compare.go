@@ -186,10 +186,23 @@ func (d *Difference) summarizeClusterChanges() string {
 	return ""
 }
 
-// summarizeNewReport counts problems as the report of check does: a cause with its effects is one.
-func summarizeNewReport(records []statediff.Record) string {
-	active := lists.Filter(records, func(r statediff.Record) bool { return !r.Suppressed })
-	findings, stored := statediff.SplitRecords(active)
+// countAcceptedErrors returns the number of errors that both the golden file and the current report
+// have.
+func (d *Difference) countAcceptedErrors() int {
+	isAccepted := make(map[string]bool)
+	for _, r := range d.Accepted.Findings {
+		isAccepted[r.Identity()] = true
+	}
+	remaining := lists.Filter(d.Current.Findings, func(r statediff.Record) bool {
+		return !r.Suppressed && isAccepted[r.Identity()]
+	})
+	return countProblems(remaining)[lint.Error]
+}
+
+// countProblems counts records by severity as the report of check does: a cause with its effects is
+// one problem.
+func countProblems(records []statediff.Record) map[lint.Severity]int {
+	findings, stored := statediff.SplitRecords(records)
 	counts := make(map[lint.Severity]int)
 	for _, problem := range analyze.GroupProblems(findings) {
 		counts[problem.Severity]++
@@ -197,6 +210,13 @@ func summarizeNewReport(records []statediff.Record) string {
 	for _, r := range stored { // a golden file does not store causes
 		counts[r.Severity]++
 	}
+	return counts
+}
+
+// summarizeNewReport counts the problems and the suppressed findings among records.
+func summarizeNewReport(records []statediff.Record) string {
+	active := lists.Filter(records, func(r statediff.Record) bool { return !r.Suppressed })
+	counts := countProblems(active)
 	text := fmt.Sprintf("new report: %s, %s, %s", wording.Count(counts[lint.Error], "error"),
 		wording.Count(counts[lint.Warning], "warning"), wording.Count(counts[lint.Note], "note"))
 	if suppressed := len(records) - len(active); suppressed > 0 {

@@ -30,6 +30,9 @@ type Comparison struct {
 	State  ComparisonState `json:"state"`
 	// Problem explains the states Missing and Unreadable.
 	Problem string `json:"problem,omitempty"`
+	// AcceptedErrors counts the unsuppressed errors of the capture that its golden file has too. A
+	// cause with its effects is one error.
+	AcceptedErrors int `json:"accepted_errors,omitempty"`
 	// Difference is nil if no comparison was possible.
 	*Difference
 	// Unchecked is the reason why the capture was not checked, or nil. Such a capture can differ from
@@ -86,6 +89,7 @@ func (s Store) Compare(current *Golden, r Redactions) *Comparison {
 		r.apply(accepted) // a redaction whose placeholder is in the file counts as used
 		c.acceptedSource = accepted.Source
 		c.Difference = compare(accepted, current)
+		c.AcceptedErrors = c.countAcceptedErrors()
 	}
 	if err == nil || c.Unchecked != nil {
 		c.decideState()

@@ -8,7 +8,9 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/statediff"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/text/escape"
 )
 
@@ -18,7 +20,8 @@ type Golden struct {
 	// Capture is the name of the capture.
 	Capture string
 	// Source is the base name of the directory in which the capture was found (see SourceOf), or
-	// empty if that is unknown. A different source is not a change.
+	// empty if that is unknown. It is "." for a capture that is the working directory. A different
+	// source is not a change.
 	Source string
 	// LinterVersion is the version of restate-lint that reached the findings and the health. It is
 	// empty for a file from before version 0.2.0. A different version is not a change.
@@ -36,11 +39,26 @@ type Golden struct {
 func FromResult(result *analyze.Result) *Golden {
 	g := &Golden{Capture: toValidUTF8(string(result.Name)), State: statediff.StateOf(result).DurableState()}
 	g.LinterVersion = analyze.Version
-	g.Unchecked = cmp.Or(result.RuleFailure(), g.Unchecked)
+	g.Unchecked = cmp.Or(result.RuleFailure(), whyAmbiguous(result.Snapshot), g.Unchecked)
 	for i, f := range g.Findings {
 		g.Findings[i].Fingerprint = toValidUTF8(f.Fingerprint)
 	}
 	return g
+}
+
+// whyAmbiguous returns nil unless a second capture inside s was skipped. That one may be the new
+// export, while s still matches its golden file. s may be nil.
+func whyAmbiguous(s *snapshots.Snapshot) *analyze.Unchecked {
+	if s == nil {
+		return nil
+	}
+	for _, gap := range s.Gaps {
+		if gap.MayBeCapture {
+			reason := gap.Source.String() + " may be a second capture"
+			return &analyze.Unchecked{Cause: outcome.Unreadable, Reason: reason}
+		}
+	}
+	return nil
 }
 
 // ErrUnchecked is wrapped by the error for comparing or writing the report of a capture that was

@@ -24,12 +24,19 @@ func (s Store) ExplainMissing(comparisons []*Comparison) (sentences []string) {
 		}
 	}
 	printable := func(name string) text.Untrusted { return text.Untrusted(filepath.ToSlash(s.Path(name))) }
-	sameCluster := s.findSameCluster(missing, s.unusedNames(comparisons))
+	unused := s.unusedNames(comparisons)
+	sameCluster := s.findSameCluster(missing, unused)
 	for _, c := range missing {
-		if name, ok := sameCluster[c.Capture]; ok {
-			sentences = append(sentences, fmt.Sprintf("%v is of the same cluster: to compare with it, copy it to %v",
-				printable(name), printable(c.Capture)))
+		name, ok := sameCluster[c.Capture]
+		if !ok {
+			continue
 		}
+		advice := fmt.Sprintf("copy it to %v", printable(c.Capture))
+		if slices.Contains(unused, name) { // a copy would leave a golden file without a capture
+			advice = fmt.Sprintf("rename it to %v, or copy it if its own capture still exists", printable(c.Capture))
+		}
+		sentences = append(sentences,
+			fmt.Sprintf("%v is of the same cluster: to compare with it, %s", printable(name), advice))
 	}
 	return sentences
 }

@@ -1,6 +1,8 @@
 package golden
 
 import (
+	"path/filepath"
+
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 )
@@ -31,6 +33,9 @@ func (s Store) CompareResult(
 		current.State = current.WithoutHistory()
 	}
 	current.Source = SourceOf(name, path)
+	if workDir, err := filepath.Abs("."); err == nil && path == workDir {
+		current.Source = "." // the directory above differs between machines, and may be named after a user
+	}
 	comparison := s.Compare(current, redactions)
 	if comparison.Difference == nil {
 		return comparison, nil

@@ -49,6 +49,10 @@ func ReadDocument(scanner *text.Scanner, source *text.Source, storeKey string) *
 	return d
 }
 
+// ResemblesExport reports whether d has a valid version or a valid entry. If d has a WrongShape,
+// that tells an edited export from the JSON of another program.
+func (d *PendingDocument) ResemblesExport() bool { return d.Version > 0 || d.shape.hasValidEntry }
+
 // decodeVersion decodes the version of a metadata document. It returns 0 for an invalid one.
 func decodeVersion(v text.Value) cluster.Version {
 	version, ok := v.UintUpTo(math.MaxUint32)
@@ -78,7 +82,8 @@ func (d *PendingDocument) detectKind() documents.Kind {
 	// The files of the snapshot repository have a cluster name and a version too.
 	startsLikeNodes := has["cluster_name"] && has["version"] &&
 		!d.HasAnyField("snapshot_id", "node_name", "partition_id")
-	startsLikeLogs := has["config"] && has["version"]
+	// A package.json can have these two keys as well, but its version is a string.
+	startsLikeLogs := has["config"] && has["version"] && d.Fields.Optional("version", "version", nil).Str == ""
 	partitions := d.Lists["partitions"]
 	hasKeyRanges := len(partitions) > 0 && partitions[0].Get("1.key_range").Exists()
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/internal/sorted"
@@ -185,4 +186,9 @@ func (s *Snapshot) HasNoPartitions() bool {
 	// A damaged table may look empty too.
 	d := table.Document
 	return d.Complete && d.Version > 0 && !s.HasInexactNumbers(d)
+}
+
+// SkippedInputs returns the gaps for the files and folders that look like evidence, but were not read.
+func (s *Snapshot) SkippedInputs() []documents.Gap {
+	return lists.Filter(s.Gaps, func(gap documents.Gap) bool { return gap.Cause == documents.Skipped })
 }

@@ -11,7 +11,6 @@ import (
 	"restate-lint/analyze/report"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/documents"
 )
 
 var answerStyles = map[health.Answer]page.Style{
@@ -27,7 +26,7 @@ func AddGateAnswer(p *page.Page, answer health.Answer, reason string) {
 // names of the involved nodes. The answer of a gate holds only for that moment.
 func AddGateFooter(p *page.Page, h *analyze.Header, gaps []analyze.ListedGap, involved []cluster.NodeID) {
 	report.AddGaps(p, slices.DeleteFunc(slices.Clone(gaps), func(gap analyze.ListedGap) bool {
-		return !p.ShowAll && !gap.IsUnreadable() && gap.Cause != documents.Skipped
+		return !p.ShowAll && !gap.IsUnreadable()
 	}))
 	captured := wording.If(!h.CapturedAt.IsZero(), " · captured "+FormatGateTime(h.CapturedAt))
 	p.AddParagraph(report.FormatInventory(h.ClusterName, &h.Inventory), captured).NoWrap = p.Width == 0

@@ -5,10 +5,16 @@ import (
 	"io"
 	"strings"
 
+	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/statediff"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots/dated"
+	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/text/escape"
 )
 
@@ -16,6 +22,10 @@ import (
 type GoldenResult struct {
 	Capture string
 	Outcome outcome.Outcome
+	// Path and Archive locate the capture, as the fields of analyze.Result do.
+	Path, Archive string
+	// AcceptedErrors counts the errors that both the capture and its golden file have.
+	AcceptedErrors int
 	// Difference holds the changes from the golden file to the capture, or nil if the two could not
 	// be compared.
 	*statediff.Difference
@@ -54,22 +64,71 @@ func writeGoldenMarkdown(options page.Options, w io.Writer, results []GoldenResu
 	return err
 }
 
-// writeGoldenGitHub writes an error annotation for each mismatch, followed by a summary line.
-func writeGoldenGitHub(options page.Options, w io.Writer, results []GoldenResult) error {
-	var lines []string
+// SummarizeMatches returns the summary line for results that all match their golden files, with the
+// number of accepted errors. Of a dated series, which must be in the order of time, only the last
+// capture shows which errors remain.
+func SummarizeMatches(results []GoldenResult) string {
+	remaining := 0
+	bySeries := make(map[string]int)
 	for _, result := range results {
-		if result.problem() != "" {
-			message := escape.Sanitize(result.Capture+": "+result.problem()) + "\n" + plainDifference(options, result)
-			lines = append(lines, githubCommand("error", "", "golden", strings.TrimSpace(message)))
+		if name, isDated := dated.Parse(result.Capture); isDated {
+			bySeries[name.Series] = result.AcceptedErrors
+		} else {
+			remaining += result.AcceptedErrors
 		}
 	}
+	for _, count := range bySeries {
+		remaining += count
+	}
 	summary := wording.CountWithVerb(len(results), "capture", "matches its golden file", "match their golden files")
-	if len(lines) > 0 {
+	if remaining > 0 {
+		summary += "; " + wording.CountWithVerb(remaining, "accepted error", "remains", "remain")
+	}
+	return summary
+}
+
+// writeGoldenGitHub writes an error annotation for each mismatch, then those of the new findings,
+// and a summary line.
+func writeGoldenGitHub(options page.Options, w io.Writer, results []GoldenResult) error {
+	var lines []string
+	failed := lists.Filter(results, func(result GoldenResult) bool { return result.problem() != "" })
+	for _, result := range failed {
+		message := escape.Sanitize(result.Capture+": "+result.problem()) + "\n" + plainDifference(options, result)
+		lines = append(lines, githubCommand("error", "", "golden", strings.TrimSpace(message)))
+	}
+	for _, result := range failed {
+		lines = append(lines, annotateNewFindings(result)...)
+	}
+	summary := SummarizeMatches(results)
+	if len(failed) > 0 {
 		comparisons := wording.Count(len(results), "golden file comparison")
-		summary = wording.GroupDigits(len(lines)) + " of " + comparisons + " failed"
+		summary = wording.GroupDigits(len(failed)) + " of " + comparisons + " failed"
 	}
 	_, err := fmt.Fprintln(w, strings.Join(lines, "")+summary)
 	return err
+}
+
+// annotateNewFindings returns a GitHub annotation, with the file and the line, for each problem of
+// result that is new or more severe.
+func annotateNewFindings(result GoldenResult) (lines []string) {
+	if result.Difference == nil {
+		return nil
+	}
+	var findings []lint.Finding
+	for _, change := range result.Findings {
+		if change.IsRegression() && change.Finding != nil {
+			findings = append(findings, *change.Finding)
+		}
+	}
+	capture := new(diagnosis.Result)
+	capture.Name, capture.Path, capture.Archive = text.Untrusted(result.Capture), result.Path, result.Archive
+	for _, problem := range analyze.GroupProblems(findings) {
+		cause := problem.Causes[0]
+		location := githubLocation(capture, cause.Pos)
+		message := escape.Sanitize(problem.Title + archivePosSuffix(capture, cause))
+		lines = append(lines, githubCommand(githubCommands[problem.Severity], location, cause.Rule, message))
+	}
+	return lines
 }
 
 // writeGoldenJUnit writes a JUnit test case for each capture, which fails on a mismatch.

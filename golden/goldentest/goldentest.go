@@ -11,6 +11,7 @@ import (
 
 	"github.com/sebdah/goldie/v2"
 
+	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/page"
@@ -33,7 +34,7 @@ type Options struct {
 	ConfigFile string
 	// Rules are custom rules that run in addition to the built-in rules. Their ids must be unique
 	// and start with lint.CustomRulePrefix. The command line leaves their findings in a golden
-	// file unchanged.
+	// file unchanged. A capture fails if it lacks the evidence that one of them needs.
 	Rules []*lint.Rule
 	// FailOnAddedFacts fails a capture whose report has facts that its golden file lacks, as may
 	// happen after upgrading restate-lint. By default they are only logged.
@@ -49,7 +50,8 @@ func Run(t *testing.T, paths ...string) {
 // Run checks the captures at paths and compares each report with its golden file, in a subtest
 // named after the capture. paths are as on the command line: "captures/..." means every capture
 // below that directory. The test also fails for a golden file whose capture has vanished from such
-// a directory, and for a capture that is unreadable or a failed export.
+// a directory, and for a capture that is unreadable, is a failed export, or has a second capture
+// inside it that paths do not name.
 //
 // With -update, Run instead writes the golden files, new errors included, and deletes those whose
 // captures have vanished. It refuses to do so in CI (see golden.IsCI).
@@ -67,7 +69,7 @@ func (o Options) Run(t *testing.T, paths ...string) {
 	}
 	store := golden.Store{Dir: cmp.Or(o.Dir, golden.DefaultDir)}
 	configs := &config.Resolver{Path: o.ConfigFile, CustomRules: o.Rules}
-	comparisons, err := compareAll(store.WithCachedBaselines(), configs, paths)
+	comparisons, err := compareAll(t, store.WithCachedBaselines(), configs, paths)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -130,8 +132,12 @@ func validateCustomRules(rules []*lint.Rule) error {
 }
 
 // compareAll returns a comparison for each capture at paths. It returns an error for a path without
-// captures, an invalid configuration file, and a redaction that matches nothing.
-func compareAll(store golden.Store, configs *config.Resolver, paths []string) ([]*golden.Comparison, error) {
+// captures, an invalid configuration file, and a redaction that matches nothing. It logs the input
+// that was skipped.
+func compareAll(
+	t *testing.T, store golden.Store, configs *config.Resolver, paths []string,
+) ([]*golden.Comparison, error) {
+	t.Helper()
 	captures, err := load.Find(paths...)
 	if err != nil {
 		return nil, err
@@ -152,7 +158,13 @@ func compareAll(store golden.Store, configs *config.Resolver, paths []string) ([
 			resolved.Suppressor.MarkUnreadable(input.Name)
 			return golden.UncheckedComparison(input.Name, outcome.Unchecked(outcome.Unreadable, err.Error())), nil
 		}
+		for _, notice := range input.SkipNotices(capture.SkippedInputs()) {
+			t.Log(notice)
+		}
 		result := resolved.Suppressor.Check(capture, resolved.File.EnabledRules(nil), cluster.Release{})
+		if reason := whyCustomRuleUndecided(result.RuleResults); reason != "" && result.Coverage.Unchecked == nil {
+			return golden.UncheckedComparison(input.Name, outcome.Unchecked(outcome.Inconclusive, reason)), nil
+		}
 		cfg := golden.Config{Reconfigure: resolved.Suppressor.Apply, IsRebuilt: resolved.IsRebuilt(input.Name)}
 		return store.CompareResult(&result.Result, input.Path, redactions, cfg)
 	}
@@ -172,6 +184,18 @@ func compareAll(store golden.Store, configs *config.Resolver, paths []string) ([
 		return comparisons, nil // a redaction may be meant for a capture that could not be checked
 	}
 	return comparisons, store.CheckRedactionsUsed(redactions, comparisons)
+}
+
+// whyCustomRuleUndecided describes the first custom rule among results that lacked its evidence, or
+// returns "". Many built-in rules are undecided on any export, but a custom rule was written for
+// these captures.
+func whyCustomRuleUndecided(results []analyze.RuleResult) string {
+	for _, r := range results {
+		if r.State == analyze.Undecided && strings.HasPrefix(r.Rule, lint.CustomRulePrefix) {
+			return "the rule " + r.Rule + " is undecided (" + r.WhyUndecided() + ")"
+		}
+	}
+	return ""
 }
 
 const updateHint = "to accept the report, run: go test -update"

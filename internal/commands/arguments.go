@@ -32,6 +32,7 @@ var flagAliases = map[string]string{
 func (inv *invocation) reorderArgs(root *cli.Command, words []string) ([]string, error) {
 	isCompletion := len(words) > 0 && words[len(words)-1] == completionFlag && !slices.Contains(words, "--")
 	parser := &argumentParser{root: root, command: root, remaining: words, isCompletion: isCompletion}
+	parser.values = make(map[string]string)
 	for len(parser.remaining) > 0 {
 		if err := parser.parseWord(); err != nil {
 			return nil, err
@@ -81,6 +82,7 @@ type argumentParser struct {
 	path             []string     // the names that lead from root to command
 	commandsAndFlags []string
 	positional       []string
+	values           map[string]string // of the flags that take one value, by their long names
 	wantsHelp        bool
 	errs             *multierror.Error // the errors after which parsing can continue
 }
@@ -148,13 +150,14 @@ func (p *argumentParser) parseFlag(word string) error {
 	case flag == nil:
 		p.errs = multierror.Append(p.errs, unknownFlagError(p.command, p.path, word))
 	case !flag.TakesValue():
+		p.recordValue(flag, cmp.Or(value, "true"))
 		p.commandsAndFlags = append(p.commandsAndFlags, word)
 	case hasValue:
-		p.commandsAndFlags = appendFlag(p.commandsAndFlags, flag, name, value)
+		p.addFlag(flag, name, value)
 	case len(p.remaining) == 0 || looksLikeFlag(p.remaining[0]):
 		p.errs = multierror.Append(p.errs, usageErrorf("the flag %s needs a value%s", word, helpHint(Name, p.path...)))
 	default:
-		p.commandsAndFlags = appendFlag(p.commandsAndFlags, flag, name, p.takeWord())
+		p.addFlag(flag, name, p.takeWord())
 	}
 	return nil
 }
@@ -169,16 +172,31 @@ func isFlagOfSubcommand(parent *cli.Command, word string) bool {
 // defaultCaptures names every capture in the current directory and its subdirectories.
 const defaultCaptures = "./..."
 
-// appendFlag appends name=value to arguments. The value of a listFlag is split at commas, and the
-// flag is repeated for each element.
-func appendFlag(arguments []string, flag cli.Flag, name, value string) []string {
-	if _, isList := flag.(listFlag); !isList {
-		return append(arguments, name+"="+value)
+// addFlag adds name=value to the flags. The value of a listFlag is split at commas, and the flag is
+// repeated for each element.
+func (p *argumentParser) addFlag(flag cli.Flag, name, value string) {
+	p.recordValue(flag, value)
+	elements := []string{value}
+	if _, isList := flag.(listFlag); isList {
+		elements = lists.Map(strings.Split(value, ","), strings.TrimSpace)
 	}
-	for element := range strings.SplitSeq(value, ",") {
-		arguments = append(arguments, name+"="+strings.TrimSpace(element))
+	for _, element := range elements {
+		p.commandsAndFlags = append(p.commandsAndFlags, name+"="+element)
 	}
-	return arguments
+}
+
+// recordValue adds an error if flag takes one value, and already has another. urfave/cli would
+// silently keep the last.
+func (p *argumentParser) recordValue(flag cli.Flag, value string) {
+	if repeatable, ok := flag.(cli.DocGenerationSliceFlag); ok && repeatable.IsSliceFlag() {
+		return
+	}
+	name := flag.Names()[0]
+	if earlier, isSet := p.values[name]; isSet && earlier != value {
+		p.errs = multierror.Append(p.errs,
+			usageErrorf("--%s takes one value, but was given %q and %q", name, earlier, value))
+	}
+	p.values[name] = value
 }
 
 // isCaptureArgument reports whether argument is "-" or an existing path, optionally followed by
@@ -225,6 +243,7 @@ func unknownFlagError(command *cli.Command, path []string, word string) error {
 // commandSynonyms maps command names that are common in other tools to the command to suggest.
 var commandSynonyms = map[string]string{
 	"status": "check", "lint": "check", "health": "check", "doctor": "check", "nodes": "describe", "show": "describe",
+	"analyze": "check", "analyse": "check", "validate": "check", "verify": "check",
 	"compare": "diff", "history": "timeline", "logs": "timeline",
 	"update": "accept",
 }

@@ -176,6 +176,7 @@ func (inv *invocation) readCapture(found load.Capture) (*evidence.Capture, error
 		return nil, &inputError{readFailure(found, err)}
 	}
 	inv.recordNewerRelease(capture.NewerRelease())
+	inv.recordSkipped(found, capture.SkippedInputs())
 	return capture, nil
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/internal/lists"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text/escape"
 )
 
@@ -114,6 +115,7 @@ func (inv *invocation) buildCommand(parentPath string, spec commandSpec) *cli.Co
 		Action: func(context *cli.Context) error {
 			inv.Context = context
 			defer inv.reportNewerRelease(spec)
+			defer inv.reportSkipped()
 			return inv.runCommand(spec)
 		},
 	}
@@ -133,6 +135,9 @@ func (inv *invocation) runCommand(spec commandSpec) (err error) {
 	case spec.run == nil:
 		names := lists.Map(spec.subcommands, func(sub commandSpec) string { return sub.name })
 		return usageErrorf("%s needs a command: %s", spec.name, strings.Join(names, ", "))
+	case findFlag(inv.Command, "address") != nil && load.NodeURL(inv.Args().First()) != "":
+		return usageErrorf("%s takes no arguments; did you mean --address %s?",
+			spec.name, displayName(load.NodeURL(inv.Args().First())))
 	case spec.argsUsage == "" && inv.NArg() == 1 && writesFixedFormat:
 		return usageErrorf("%s takes no arguments; did you mean --output %s?",
 			spec.name, displayName(inv.Args().First()))

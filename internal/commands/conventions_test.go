@@ -123,8 +123,9 @@ func TestFlags_ListsMayBeCommaSeparatedOrRepeated(t *testing.T) {
 				t.Fatalf("reorderArgs(%s %s a,b) failed: %v", path, name, err)
 			}
 			repeated, err := c.reorderArgs(c.rootCommand(), append(path, name, "a", name+"=b"))
-			if err != nil {
-				t.Fatalf("reorderArgs(%s with %s twice) failed: %v", path, name, err)
+			_, addsUp := flag.(cli.DocGenerationSliceFlag)
+			if (err == nil) != addsUp {
+				t.Fatalf("reorderArgs(%s with %s twice) error = %v, want an error: %t", path, name, err, !addsUp)
 			}
 			isList := strings.HasSuffix(flagValues[flag.Names()[0]], ",...")
 			if slices.Equal(joined, repeated) != isList {

@@ -53,7 +53,9 @@ func runExport(call *invocation) error {
 	}
 	for _, gap := range capture.Gaps {
 		mayBeStored := gap.Kind == "" || gap.Kind.IsStored()
-		if gap.Source != "" && !gap.KeyNotFound && mayBeStored {
+		if gap.Cause == documents.Skipped { // reportSkipped names it
+			call.raiseExitCode(exitUnreadable)
+		} else if gap.Source != "" && !gap.KeyNotFound && mayBeStored {
 			call.reportIOError(errors.New(gap.String()))
 		}
 	}

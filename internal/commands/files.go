@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"restate-lint/internal/lists"
 	"restate-lint/internal/safefile"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
@@ -53,13 +54,27 @@ func isDir(path string) bool {
 func checkOutsideCaptures(captures []load.Capture, paths ...string) error {
 	outputs := existingAncestors(paths)
 	for _, capture := range splitLooseCaptures(captures...) {
-		for _, input := range filesOnDisk(capture) {
-			for _, output := range outputs[keyOf(input)] {
-				if os.SameFile(input, output.info) {
-					return usageErrorf("%s is inside the capture %s, which is never modified; choose another path",
-						displayName(output.path), displayName(capture.Name))
-				}
-			}
+		if err := outputs.checkOutside(capture.Name, filesOnDisk(capture)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkReportPaths is checkOutsideCaptures for reports and golden files. These may lie beside the
+// files of a plain export, unless their names would make them a part of it.
+func checkReportPaths(captures []load.Capture, paths ...string) error {
+	if slices.ContainsFunc(lists.Map(paths, filepath.ToSlash), documents.IsInputFileName) {
+		return checkOutsideCaptures(captures, paths...)
+	}
+	outputs := existingAncestors(paths)
+	for _, capture := range splitLooseCaptures(captures...) {
+		err := outputs.checkOutside(capture.Name, filesOnDisk(capture))
+		if err != nil && capture.IsPlainExport() { // asked last, because it opens files
+			err = outputs.checkOutside(capture.Name, statExisting(capture.Path, capture.EvidencePaths()))
+		}
+		if err != nil {
+			return err
 		}
 	}
 	return nil
@@ -94,9 +109,26 @@ type outputAncestor struct {
 	info fs.FileInfo
 }
 
+// outputAncestors holds the ancestors of some output paths.
+type outputAncestors map[fileKey][]outputAncestor
+
+// checkOutside returns a usage error if an output is at or below one of inputs, which belong to the
+// named capture.
+func (ancestors outputAncestors) checkOutside(capture string, inputs []fs.FileInfo) error {
+	for _, input := range inputs {
+		for _, output := range ancestors[keyOf(input)] {
+			if os.SameFile(input, output.info) {
+				return usageErrorf("%s is inside the capture %s, which is never modified; choose another path",
+					displayName(output.path), displayName(capture))
+			}
+		}
+	}
+	return nil
+}
+
 // existingAncestors returns the files and directories that exist at or above paths.
-func existingAncestors(paths []string) map[fileKey][]outputAncestor {
-	ancestors := make(map[fileKey][]outputAncestor)
+func existingAncestors(paths []string) outputAncestors {
+	ancestors := make(outputAncestors)
 	visited := make(map[string]bool)
 	for _, path := range paths {
 		// The two spellings lead to different files if ".." follows a symlink.
@@ -129,8 +161,13 @@ func filesOnDisk(capture load.Capture) []fs.FileInfo {
 	if !top.IsDir() {
 		return files
 	}
-	for _, name := range capture.Files {
-		if info, err := os.Stat(filepath.Join(capture.Path, filepath.FromSlash(name))); err == nil {
+	return append(files, statExisting(capture.Path, capture.Files)...)
+}
+
+// statExisting describes those of the slash-separated paths names that exist below dir.
+func statExisting(dir string, names []string) (files []fs.FileInfo) {
+	for _, name := range names {
+		if info, err := os.Stat(filepath.Join(dir, filepath.FromSlash(name))); err == nil {
 			files = append(files, info)
 		}
 	}

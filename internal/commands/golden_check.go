@@ -14,6 +14,7 @@ import (
 	"restate-lint/analyze/report"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text/escape"
 )
@@ -40,12 +41,7 @@ func runGoldenCheck(run *goldenRun) error {
 	if err := run.openOutputs(format.Options{Text: run.textStyle()}); err != nil {
 		return err
 	}
-	for _, comparison := range run.comparisons {
-		run.reportComparison(comparison)
-	}
-	for _, explanation := range run.store.ExplainMissing(run.comparisons) {
-		run.printError("%s", explanation)
-	}
+	run.reportComparisons()
 	orphaned, _ := run.orphanedGoldens()
 	run.raiseExitCodeIf(len(orphaned) > 0, exitFindings)
 	run.writeResults(orphaned)
@@ -58,13 +54,35 @@ func runGoldenCheck(run *goldenRun) error {
 	return nil
 }
 
+// reportComparisons calls reportComparison for each capture, and explains missing golden files. If
+// the captures were accepted under another path, it only names that path.
+func (run *goldenRun) reportComparisons() {
+	acceptedDir := run.pendingChanges().acceptedDir
+	if acceptedDir != "" {
+		run.raiseExitCode(exitFindings)
+		run.printError("%s", run.describeAcceptedDir(acceptedDir))
+	}
+	reported := lists.Filter(run.comparisons, func(c *golden.Comparison) bool {
+		return acceptedDir == "" || c.State != golden.Missing
+	})
+	for _, comparison := range reported {
+		run.reportComparison(comparison)
+	}
+	for _, explanation := range run.store.ExplainMissing(reported) {
+		run.printError("%s", explanation)
+	}
+}
+
 // listResults returns a result for each comparison and each orphaned golden file, and the
 // comparisons that have changes to print.
 func (run *goldenRun) listResults(orphaned []string) (listed []format.GoldenResult, differing []*golden.Comparison) {
 	for _, comparison := range run.comparisons {
-		entry := format.GoldenResult{Capture: comparison.Capture, Outcome: comparison.Outcome()}
+		entry := format.GoldenResult{
+			Capture: comparison.Capture, Outcome: comparison.Outcome(), AcceptedErrors: comparison.AcceptedErrors,
+		}
 		if comparison.State != golden.Matching && comparison.Difference != nil {
 			entry.Difference = comparison.Difference.Difference
+			entry.Path, entry.Archive = reportPaths("", run.changedCaptures[comparison.Capture])
 			differing = append(differing, comparison)
 		}
 		listed = append(listed, entry)
@@ -78,7 +96,7 @@ func (run *goldenRun) listResults(orphaned []string) (listed []format.GoldenResu
 // writeResults writes the comparisons and the names of the orphaned golden files to all outputs.
 func (run *goldenRun) writeResults(orphaned []string) {
 	listed, differing := run.listResults(orphaned)
-	summary := summarizeComparisons(run.comparisons)
+	summary := summarizeComparisons(run.comparisons, listed)
 	if len(orphaned) > 0 {
 		summary += "; " + wording.CountWithVerb(len(orphaned), "golden file", "has no capture", "have no capture")
 	}
@@ -134,14 +152,15 @@ var comparisonLabels = []struct {
 	{golden.Unreadable, "not compared"},
 }
 
-// summarizeComparisons returns a line such as "3 captures: 1 matching, 2 different".
-func summarizeComparisons(comparisons []*golden.Comparison) string {
+// summarizeComparisons returns a line such as "3 captures: 1 matching, 2 different". results are
+// from listResults.
+func summarizeComparisons(comparisons []*golden.Comparison, results []format.GoldenResult) string {
 	counts := countComparisons(comparisons)
 	switch len(comparisons) {
 	case 0:
 		return "nothing to compare"
 	case counts[golden.Matching]:
-		return wording.CountWithVerb(len(comparisons), "capture", "matches its golden file", "match their golden files")
+		return format.SummarizeMatches(results[:len(comparisons)])
 	}
 	var parts []string
 	for _, label := range comparisonLabels {
@@ -200,8 +219,9 @@ func (run *goldenRun) suggestAcceptance(hasOrphans bool) {
 	}
 	accept := run.suggestCommand(acceptFlags{allowNewErrors: needsConsent, prune: hasOrphans}.command(), flags...)
 	switch {
-	case pending.acceptedDir != "":
-		run.printError("%s", run.describeAcceptedDir(pending.acceptedDir))
+	case pending.acceptedDir != "": // reportComparisons has named the path to pass
+	case run.checkGoldenPaths() != nil:
+		run.printError("to accept anything, choose a directory outside the captures with --dir")
 	case pending.isBlocked:
 		run.printError("to accept anything, first repair or remove the files that could not be read or checked")
 	case pending.hasDifference:

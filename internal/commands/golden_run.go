@@ -66,6 +66,8 @@ type goldenRun struct {
 
 	comparisons []*golden.Comparison
 	remarks     []analyze.ConfigNotice
+	// changedCaptures has the captures whose findings differ, by name.
+	changedCaptures map[string]load.Capture
 	// hasPrintedError has the names of the inputs whose errors are on standard error.
 	hasPrintedError map[string]bool
 	// anyNeedsConsent is true if needsConsent holds for some capture, without the filter.
@@ -131,6 +133,7 @@ func (run *goldenRun) compareCaptures(visit func(*golden.Comparison)) error {
 	}
 	var errs *multierror.Error
 	var lineages golden.Lineages
+	run.changedCaptures = make(map[string]load.Capture)
 	run.hasPrintedError = make(map[string]bool)
 	for capture, processed := range processCaptures(run.invocation, run.newReader(checker)) {
 		comparison := processed.value
@@ -146,6 +149,7 @@ func (run *goldenRun) compareCaptures(visit func(*golden.Comparison)) error {
 		lineages.Add(comparison)
 		if comparison.Difference != nil && len(comparison.Findings) > 0 {
 			comparison.Dir = localDir(capture)
+			run.changedCaptures[comparison.Capture] = capture
 		}
 		run.raiseExitCode(exitCodeOf(comparison.Unchecked.Outcome()))
 		if comparison.CanAccept() && run.needsConsent(comparison.Difference) {
@@ -170,8 +174,7 @@ func (run *goldenRun) checkStoreUsage() error {
 		if err := run.checkDefaultPath(); err != nil {
 			return err
 		}
-		paths := lists.Map(run.comparisons, func(c *golden.Comparison) string { return run.store.Path(c.Capture) })
-		if err := checkOutsideCaptures(run.inputs, paths...); err != nil {
+		if err := run.checkGoldenPaths(); err != nil {
 			return err
 		}
 	}
@@ -179,6 +182,12 @@ func (run *goldenRun) checkStoreUsage() error {
 		return nil
 	}
 	return usageErrors("", run.store.CheckRedactionsUsed(run.redactions, run.comparisons))
+}
+
+// checkGoldenPaths returns a usage error if writing a golden file would change a capture.
+func (run *goldenRun) checkGoldenPaths() error {
+	paths := lists.Map(run.comparisons, func(c *golden.Comparison) string { return run.store.Path(c.Capture) })
+	return checkReportPaths(run.inputs, paths...)
 }
 
 // checkDefaultPath returns a usage error if the default argument would give a capture a second

@@ -13,6 +13,7 @@ import (
 	"restate-lint/analyze/report"
 	"restate-lint/internal/safefile"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text/escape"
 )
@@ -39,7 +40,7 @@ type invocation struct {
 	*cli.Context
 	Environment
 	commandLine []string // program name and arguments, before reordering
-	// inputs are the captures found so far. Commands refuse to write files into them.
+	// inputs are the captures found so far. Commands refuse to overwrite their files.
 	inputs []load.Capture
 	// unusable has a failure for each path that should have yielded a capture, as the user typed
 	// it.
@@ -49,6 +50,8 @@ type invocation struct {
 	exitCode exitCode
 	// newerRelease is the newest result of snapshots.Snapshot.NewerRelease for the captures so far.
 	newerRelease cluster.Release
+	// skipNotices name the input that the captures so far leave out. They may repeat.
+	skipNotices []string
 	// readProgress and progress are nil unless progress is shown; see loader.
 	readProgress *load.Progress
 	progress     *progressLine
@@ -123,6 +126,22 @@ func (inv *invocation) reportNewerRelease(spec commandSpec) {
 	isStated := spec.statesRelease && len(inv.inputs) == 1 && !inv.IsSet("format")
 	if !inv.newerRelease.IsZero() && !isStated {
 		inv.printError("%s", report.NewerReleaseNotice(inv.newerRelease))
+	}
+}
+
+// recordSkipped records the input that was skipped in capture, for reportSkipped.
+func (inv *invocation) recordSkipped(capture load.Capture, skipped []documents.Gap) {
+	inv.skipNotices = append(inv.skipNotices, capture.SkipNotices(skipped)...)
+}
+
+// reportSkipped prints what was skipped, whatever the command and its formats are.
+func (inv *invocation) reportSkipped() {
+	printed := make(map[string]bool) // timeline reads each capture twice
+	for _, notice := range inv.skipNotices {
+		if !printed[notice] {
+			printed[notice] = true
+			inv.printError("%s", notice)
+		}
 	}
 }
 

@@ -1,7 +1,9 @@
 package commands_test
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -9,6 +11,8 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/analyze/format"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/testpath"
 )
 
@@ -90,5 +94,58 @@ func TestRun_ReplacesOnlyRegularFiles(t *testing.T) {
 	}
 	if info.Mode().IsRegular() {
 		t.Errorf("%s is now a regular file, want a device", os.DevNull)
+	}
+}
+
+// twoExports returns the two files of the README, by name, for a cluster with a removed member.
+func twoExports(t *testing.T) map[string]string {
+	t.Helper()
+	files := make(map[string]string)
+	for _, name := range []string{"nodes_config.json", "bifrost_config.json"} {
+		files[name] = readFile(t, "../../snapshots/examples/removed-node/after", name)
+	}
+	return files
+}
+
+// The second round finds the reports of the first beside the exports. With --all, a report quotes
+// lines of the exports, which are whole documents if the JSON is compact.
+func TestRun_OutputBesideInputDoesNotChangeTheNextReport(t *testing.T) {
+	exports := twoExports(t)
+	fileOf := map[string]string{
+		"text": "txt", "markdown": "md", "junit": "xml", "gitlab": "gitlab.json", "github": "log", "line": "line.txt",
+	}
+	var lines []string
+	for _, f := range format.Formats() {
+		extension := cmp.Or(fileOf[f.Name], f.Name)
+		lines = append(lines, "check --all --format "+f.Name+" -o check."+extension)
+		if f.Name == "text" || f.Name == "json" || format.GoldenResultFormats[f.Name] != nil {
+			lines = append(lines, "golden check --all --format "+f.Name+" -o golden."+extension)
+		}
+	}
+	for layout, lineBreak := range map[string]string{"as exported": "\n", "compact": ""} {
+		t.Run(layout, func(t *testing.T) {
+			t.Chdir(t.TempDir())
+			for name, content := range exports {
+				if err := os.WriteFile(name, []byte(strings.ReplaceAll(content, "\n", lineBreak)), 0o600); err != nil {
+					t.Fatal(err)
+				}
+			}
+			run := func(line string) string {
+				words := strings.Fields(line)
+				code, stdout, stderr := runCLI(t, nil, words...)
+				return fmt.Sprintln(code, stdout, stderr, readFile(t, words[len(words)-1]))
+			}
+			first := lists.Map(lines, run)
+			for range 2 {
+				if code, _, stderr := runCLI(t, nil, "golden", "accept", "--dir", "."); code != 0 {
+					t.Fatalf("golden accept exits with %d, want 0:\n%s", code, stderr)
+				}
+			}
+			for i, line := range lines {
+				if second := run(line); second != first[i] {
+					t.Errorf("%s gives\n%.2000s\nwant, as in the first round,\n%.2000s", line, second, first[i])
+				}
+			}
+		})
 	}
 }

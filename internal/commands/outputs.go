@@ -174,7 +174,7 @@ func formatForFile(file string) string {
 	return format.Formats()[0].Name
 }
 
-// openOutputs creates the output files, after checking that none is inside a capture. It reports
+// openOutputs creates the output files, after checking that none changes a capture. It reports
 // every file that cannot be opened, and then changes none. commitOutputs replaces them. Files
 // do not inherit the colors and width of a terminal on standard output.
 func (inv *invocation) openOutputs(options format.Options) error {
@@ -209,7 +209,7 @@ func (inv *invocation) checkOutputsOutsideInputs() error {
 	var errs *multierror.Error
 	for _, out := range inv.outputs {
 		if out.path != "" {
-			errs = multierror.Append(errs, cmp.Or(checkOutsideCaptures(inputs, out.path), checkNotEvidence(out.path)))
+			errs = multierror.Append(errs, cmp.Or(checkReportPaths(inputs, out.path), checkNotEvidence(out.path)))
 		}
 	}
 	return errs.ErrorOrNil()

@@ -287,3 +287,46 @@ func TestSuggestedCommands_WorkWithHostilePaths(t *testing.T) {
 		})
 	}
 }
+
+// The README exports two files into the working directory. Each row brings that folder into a
+// state, in which every command that a hint prints must succeed.
+func TestSuggestedCommands_WorkBesideTheTwoExports(t *testing.T) {
+	examples, err := filepath.Abs("../../snapshots/examples/removed-node")
+	if err != nil {
+		t.Fatal(err)
+	}
+	hint := regexp.MustCompile(`(?m)run: (restate-lint .*)$`)
+	for name, test := range map[string]struct{ accepted, command string }{
+		"check":                       {"", "check"},
+		"no golden file":              {"", "golden check"},
+		"no golden file, files named": {"", "golden check nodes_config.json bifrost_config.json"},
+		"new error":                   {"before", "golden check"},
+		"new error, folder named":     {"before", "golden check --only new ."},
+		"new error is not accepted":   {"before", "golden accept"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newShellSandbox(t)
+			w.dir = filepath.Join(w.dir, "exports")
+			export := func(moment string) {
+				for _, file := range []string{"nodes_config.json", "bifrost_config.json"} {
+					w.writeFile(filepath.Join(w.dir, file), readFile(t, examples, moment, file))
+				}
+			}
+			if test.accepted != "" {
+				export(test.accepted)
+				w.runLinter("golden", "accept")
+			}
+			export("after")
+			output := w.runLinter(strings.Fields(test.command)...)
+			hints := hint.FindAllStringSubmatch(output, -1)
+			if len(hints) == 0 {
+				t.Fatalf("%s suggests no command:\n%s", test.command, output)
+			}
+			for _, found := range hints {
+				if code, _, stderr := w.run(strings.Repeat("a\n", 20), "sh", "-c", found[1]); code != 0 {
+					t.Errorf("the suggested %s exits with %d, want 0:\n%s", found[1], code, stderr)
+				}
+			}
+		})
+	}
+}

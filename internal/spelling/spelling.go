@@ -27,7 +27,10 @@ func Nearest(input string, candidates []string) string {
 		if len(input) > 100 {
 			continue
 		}
-		if distance := smetrics.WagnerFischer(input, word, 1, 1, 1); distance < bestDistance {
+		distance := smetrics.WagnerFischer(input, word, 1, 1, 1)
+		// A word with another first letter, of which half differs, is no misspelling: "yaml" and "html".
+		isOtherWord := 2*distance >= len(input) && !strings.HasPrefix(word, input[:min(len(input), 1)])
+		if distance < bestDistance && !isOtherWord {
 			best, bestDistance = word, distance
 		}
 	}

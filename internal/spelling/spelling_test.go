@@ -16,6 +16,8 @@ func TestNearest(t *testing.T) {
 		"supressions":               "suppressions",
 		"rul":                       "rules",
 		"ruls":                      "rules",
+		"pile":                      "",
+		"rlue":                      "rule",
 		"golden":                    "",
 		"":                          "",
 		"x":                         "",

@@ -3,6 +3,7 @@ package archives
 import (
 	"bytes"
 	"errors"
+	"slices"
 	"unicode/utf8"
 )
 
@@ -27,6 +28,21 @@ func IsAltered(name string, head []byte) bool {
 	isNamedBinary := isBinary && hasArchiveExtension(name)
 	hasTraces := isNamedBinary || hasTarHeader(head) || isBinary && hasMagicAfterText(head)
 	return hasTraces && matchMagic(head) == format{} && !isTarHeader(head[:min(len(head), tarBlockSize)])
+}
+
+// packageMagics begin a script, a Debian package, an RPM package, and the executables of Linux,
+// Windows and macOS.
+var packageMagics = []string{"#!", "!<arch>\n", "\xed\xab\xee\xdb", "\x7fELF", "MZ", "\xcf\xfa\xed\xfe"}
+
+// IsSoftwarePackage reports whether the file name, which starts with head, is a package or a program,
+// such as a self-extracting installer. IsAltered may be true for it, because it has an archive
+// behind its own header. The result is false if the name or the content suggests a capture.
+func IsSoftwarePackage(name string, head []byte) bool {
+	hasMagic := slices.ContainsFunc(packageMagics, func(magic string) bool {
+		return bytes.HasPrefix(head, []byte(magic))
+	})
+	return hasMagic && !hasArchiveExtension(name) &&
+		!bytes.Contains(head, []byte("restatectl")) && !bytes.Contains(head, []byte("_config.json"))
 }
 
 // tarMagics is the magic of a tar header in ASCII, UTF-16 and UTF-32, of either byte order.

@@ -18,6 +18,12 @@ func IsDocumentFileName(name string) bool {
 	return slices.Contains(ExpectedKinds, KindOf(KeyFromFileName(name))) || path.Base(name) == MarkerFile
 }
 
+// IsInputFileName reports whether the name of a file makes it an input of the capture in its
+// directory, whatever its content.
+func IsInputFileName(name string) bool {
+	return IsDocumentFileName(name) || TableForFile(name) != "" || path.Base(name) == CaptureRecordFile
+}
+
 // SniffSize is the number of leading bytes from which the content of a file is identified.
 const SniffSize = 64 << 10
 

@@ -30,6 +30,8 @@ type Gap struct {
 	MayBeMistyped bool
 	// IsPlaceholder is set if a node returned an empty value, because it has not loaded the document.
 	IsPlaceholder bool
+	// MayBeCapture is set if Source was skipped, and is or may be a capture of its own.
+	MayBeCapture bool
 	// Empty is set for an empty file. CompactEncoding is set if restatectl could not decode the
 	// schema registry because of the compact encoding of Restate 1.8.
 	Empty, CompactEncoding bool

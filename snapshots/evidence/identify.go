@@ -21,8 +21,8 @@ const (
 	UnrelatedFile FileClass = iota
 	// DumpFile was written by `restatectl status --dump`, and is a capture by itself.
 	DumpFile
-	// DocumentFile identifies a capture. It has a metadata document, a table that is derived from
-	// one, or the results of the capture script's requests.
+	// DocumentFile identifies a capture. It has a metadata document, even one that is refused, a
+	// table that is derived from one, or the results of the capture script's requests.
 	DocumentFile
 	// ListingFile lists or describes the objects of a bucket, possibly in an unsupported format.
 	ListingFile
@@ -57,7 +57,8 @@ func (r *Reader) Identify(source *text.Source, head []byte, named bool) (class F
 		head = []byte{}
 	}
 	r.reset("")
-	r.ReadFile(text.FromBytes(name, head), "", named)
+	file := newInputFile(text.FromBytes(name, head), "", named)
+	r.read(file)
 	capture := r.capture
 	keys = capture.uniqueKeys(name)
 	isFailedExport := func(gap documents.Gap) bool { return gap.KeyNotFound || gap.Kind.IsStored() }
@@ -66,7 +67,7 @@ func (r *Reader) Identify(source *text.Source, head []byte, named bool) (class F
 	})
 	hasOutput := len(capture.Documents)+len(capture.Observations) > 0 || capture.Record != nil || capture.Pasted != nil
 	switch {
-	case slices.ContainsFunc(capture.Documents, identifiesCapture):
+	case slices.ContainsFunc(capture.Documents, identifiesCapture), file.isRefusedDocument:
 		return DocumentFile, keys
 	case isSkipped && hasConfigExtension(name):
 		return ConfigFile, nil

@@ -142,8 +142,10 @@ type inputFile struct {
 	hasNull, hasEmptyArray, hasOtherJSON bool
 	// rejection is why the first JSON value that may have been meant as a document is none.
 	rejection *documents.Gap
-	// malformedExport is the first rejection of a value that has a version, unlike unrelated JSON.
+	// malformedExport is the first rejection of a value that resembles an export.
 	malformedExport *documents.Gap
+	// isRefusedDocument is set if nothing was read from the file, and resemblesDocument holds.
+	isRefusedDocument bool
 	// hasGap is set once a gap was created for the file.
 	hasGap bool
 	// isRepositoryListing is set once the file was read as a text listing of the snapshot
@@ -164,10 +166,20 @@ func (f *inputFile) addContent(content snapshots.Content) {
 	}
 }
 
-// lostDocument reports whether the file has f.malformedExport, and no other document of its kind.
-func (f *inputFile) lostDocument() bool {
-	return f.malformedExport != nil && !slices.Contains(f.contents, snapshots.Content(f.malformedExport.Kind))
+// resemblesDocument reports whether the file, from which nothing could be read, was meant as a
+// metadata document. It may lack keys, be wrapped in other JSON, or be encoded as UTF-16.
+func (f *inputFile) resemblesDocument() bool {
+	head := f.Head(documents.SniffSize)
+	if isUTF16(head) {
+		head = bytes.ReplaceAll(head[2:], []byte{0}, nil)
+	}
+	mayBeDocument := f.rejection != nil || startsLikeJSON(head) && documentListPattern().Match(head)
+	return mayBeDocument && documents.HasMetadataTerms(head) &&
+		!documents.IsOwnOutput(head) && !documents.IsGoldenFile(head)
 }
+
+// documentListPattern matches the key under which a metadata document has its entries.
+var documentListPattern = text.LazyRegexp(`"(?:nodes|logs|partitions)"\s*:`)
 
 // isJSON reports whether the file starts like JSON.
 func (f *inputFile) isJSON() bool { return startsLikeJSON(f.scanner.Lookahead(shortSniffSize)) }

@@ -212,7 +212,7 @@ func (r *Reader) addIfDocument(file *inputFile, document *snapshots.PendingDocum
 	}
 	if document.WrongShape != nil {
 		file.rejection = cmp.Or(file.rejection, document.WrongShape)
-		if document.Version > 0 {
+		if document.ResemblesExport() {
 			file.malformedExport = cmp.Or(file.malformedExport, document.WrongShape)
 		}
 		return false

@@ -69,18 +69,23 @@ func absolutePath(arg string) (string, error) {
 // addressPattern matches the address of a node, with or without a scheme.
 var addressPattern = text.LazyRegexp(`^https?://|^[\w.-]+:\d{4,5}/?$`)
 
+// NodeURL returns arg with a scheme if it looks like the address of a node, and otherwise "".
+func NodeURL(arg string) string {
+	if !addressPattern().MatchString(arg) {
+		return ""
+	}
+	return wording.If(!strings.Contains(arg, "://"), "http://") + arg
+}
+
 // addressError returns a *PathError if arg is the address of a node instead of an existing path.
 func addressError(arg string) error {
-	if _, err := os.Lstat(arg); err == nil || !addressPattern().MatchString(arg) {
+	if _, err := os.Lstat(arg); err == nil || NodeURL(arg) == "" {
 		return nil
-	}
-	if !strings.Contains(arg, "://") {
-		arg = "http://" + arg
 	}
 	return &PathError{
 		Err: errors.New("restate-lint reads files, and does not connect to a cluster"),
 		Hint: "take a capture with `restate-lint capture --address " +
-			wording.ShellQuote(text.Untrusted(arg).String()) + " | sh > NEW-CAPTURE`",
+			wording.ShellQuote(text.Untrusted(NodeURL(arg)).String()) + " | sh > NEW-CAPTURE`",
 	}
 }
 

@@ -3,6 +3,7 @@ package load
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"io/fs"
 	"iter"
 	"path"
@@ -10,10 +11,12 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/text/escape"
 )
 
 // Subdirectories of a capture. Documents in metadataDir make its parent directory a capture.
@@ -73,6 +76,8 @@ type Capture struct {
 	roles    map[string]fileRole // of those Files that the search has classified
 	shared   *sharedFS           // what Release frees; may be nil
 	deferred *location           // the root of the search, if Loader.List left this archive unopened
+
+	secondCaptures []secondCapture // those that no other argument names
 }
 
 // NameOrigin returns a noun phrase that says where c.Name came from, such as "its directory".
@@ -143,7 +148,8 @@ func isCaptureRecord(name string) bool { return path.Base(name) == documents.Cap
 // Gaps returns the damage in the capture's archives, and the evidence near the capture that is not
 // read. Call it after reading the files, because some damage shows only then.
 func (c Capture) Gaps() []documents.Gap {
-	skipped := slices.Clone(c.skipped)
+	skipped := lists.Map(c.secondCaptures, func(second secondCapture) documents.Gap { return second.gap })
+	skipped = append(skipped, c.skipped...)
 	for _, name := range c.Files {
 		if path.Base(name) == minIOFileName {
 			folder, _, _ := strings.Cut(name, "/")
@@ -151,6 +157,28 @@ func (c Capture) Gaps() []documents.Gap {
 		}
 	}
 	return append(archiveGaps(c.loc, c.Files), slices.Compact(skipped)...)
+}
+
+// maxNamesPerNotice limits the skipped files and folders that one notice lists.
+const maxNamesPerNotice = 20
+
+// SkipNotices returns sanitized messages that name what was skipped in c, one for each reason.
+// skipped is the result of Snapshot.SkippedInputs for c. The messages may repeat paths as the user
+// gave them, so they must not appear in reports.
+func (c Capture) SkipNotices(skipped []documents.Gap) (notices []string) {
+	add := func(message string) { notices = append(notices, escape.Sanitize(c.Name+": "+message)) }
+	for _, group := range lists.GroupBy(skipped, func(gap documents.Gap) string { return gap.Reason }) {
+		listed := group[:min(len(group), maxNamesPerNotice)]
+		names := lists.Map(listed, func(gap documents.Gap) string { return gap.Source.String() })
+		if omitted := len(group) - len(listed); omitted > 0 {
+			names = append(names, fmt.Sprintf("and %d more", omitted))
+		}
+		add("Not read: " + strings.Join(names, ", ") + ": " + group[0].Reason)
+	}
+	if len(c.secondCaptures) > 0 {
+		add(c.secondCaptureHint())
+	}
+	return notices
 }
 
 // siblingFS returns the file system in which to resolve the paths that the capture's files refer

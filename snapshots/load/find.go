@@ -31,9 +31,9 @@ type Loader struct {
 //   - Any other file, such as a status dump, a store or a server configuration, is one capture.
 //   - A pipe from a shell's process substitution (/dev/fd/N) is buffered and treated like a file.
 //   - A directory is one capture if a file in it or under its metadata subdirectory contains a
-//     Restate metadata document or is named like one. The files under the other export
-//     subdirectories (config, logs, restatectl, snapshots, sql) then belong to the capture too. So
-//     do stores: files in the directory itself, files under its subdirectories etcd, bucket and
+//     Restate metadata document, even a malformed one, or is named like one. The files under the
+//     other export subdirectories (config, logs, restatectl, snapshots, sql) then belong to it too.
+//     So do stores: files in the directory itself, files under its subdirectories etcd, bucket and
 //     object-store, and the databases of Restate nodes and etcd members whose data directory it is
 //     or contains. A directory with nothing but one store somewhere below it is also a capture.
 //   - Subdirectories of any other name belong to a capture if they hold partition snapshots, bucket
@@ -174,14 +174,14 @@ func (s *search) noCaptureError() error {
 func (s *search) onlyCapture(found []*candidate) (*candidate, error) {
 	all := QuoteArg(recursivePattern(s.root.displayPath))
 	matches := lists.Filter(found, func(c *candidate) bool { return c.loc.dir == s.root.dir })
-	onDisk := lists.Filter(found, func(c *candidate) bool { return c.loc.archivePath == "" })
+	onDisk := lists.Filter(found, func(c *candidate) bool { return c.loc.isOnDisk() })
 	switch {
 	case len(matches) > 0: // the root itself is a capture
 	case s.root.isArchive:
 		matches = found
 	case len(onDisk) == 1 && onDisk[0].loc.dir == scriptArchiveDir: // extracted, possibly beside its archive
 		matches = onDisk
-		found = lists.Filter(found, func(c *candidate) bool { return isAtOrBelow(c.loc.dir, scriptArchiveDir) })
+		found = lists.Filter(found, func(c *candidate) bool { return !s.isExtractedFrom(onDisk[0], c) })
 	default:
 		return nil, &PathError{Err: errors.New("is not a capture, but has captures below it"), Hint: "try " + all}
 	}
@@ -203,7 +203,7 @@ func (s *search) skipSurroundings(only *candidate, found []*candidate) {
 	for _, other := range found {
 		if other != only {
 			name := only.loc.entryToward(other.loc.dir)
-			only.skip(name, "may be a separate capture: pass it as an argument of its own")
+			s.skipCapture(only, other.loc, name, "may be a separate capture: pass it as an argument of its own")
 		}
 	}
 	for _, f := range s.freeFiles(s.root) {

@@ -51,17 +51,13 @@ func IsEvidence(path string) bool {
 		return true
 	}
 	head := text.NewSource(loc.fsys, loc.dir).Head(documents.SniffSize)
-	if len(head) == 0 || reportPattern().Match(head) {
+	if len(head) == 0 {
 		return false
 	}
 	class := f.classify(loc.fsys, loc.dir, false)
 	return class.role.definesCapture() || len(class.keys) > 0 || class.role == roleConfig || class.role == roleLog ||
 		evidence.HasTable(head)
 }
-
-// reportPattern matches how the reports in JSON and NDJSON begin. They have keys such as "nodes",
-// for which the lenient readers would take them for damaged documents.
-var reportPattern = text.LazyRegexp(`^\{\s*"(?:schema_version|capture)":`)
 
 // isStoreFileName reports whether the file at a path is named like a part of a copied store.
 func isStoreFileName(name string) bool {

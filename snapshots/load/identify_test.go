@@ -36,6 +36,10 @@ func TestIsEvidence_DistinguishesTablesFromReports(t *testing.T) {
 			file: "sql-report.txt", want: false,
 			content: "AVAILABLE: no findings.\n",
 		},
+		"restate-lint's description in JSON": {
+			file: "describe.json", want: false,
+			content: `{"schema_version":4,"tool":{},"nodes":[{"id":1}],"logs":[{"nodeset":[1]}]}`,
+		},
 		"restate-lint's table of nodes": {
 			file: "describe.txt", want: false,
 			content: "NODE  NAME  CLASS       GEN\nN1    n1    registered  2\n",

@@ -30,6 +30,9 @@ func isAtOrBelow(name, dir string) bool {
 	return dir == "." || name == dir || strings.HasPrefix(name, dir+"/")
 }
 
+// isOnDisk reports whether loc is in no archive.
+func (loc location) isOnDisk() bool { return loc.archivePath == "" }
+
 // place returns the absPath of the outermost archive that contains loc, or else that of loc.
 func (loc location) place() string { return cmp.Or(loc.archivePath, loc.absPath) }
 

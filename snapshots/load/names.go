@@ -73,6 +73,9 @@ func (f *finder) sortedCaptures() []Capture {
 	captures := make([]Capture, 0, len(sorted))
 	for _, named := range sorted {
 		capture := named.capture
+		capture.secondCaptures = slices.DeleteFunc(capture.secondCaptures, func(second secondCapture) bool {
+			return f.captures[second.loc.absPath] != nil
+		})
 		if capture.shared != nil {
 			capture.shared.users.Add(1)
 		}

@@ -96,15 +96,15 @@ func roleByPath(name string) fileRole {
 var unreadableRoles = map[fileRole]error{roleLFSPointer: errLFSPointer, roleAlteredArchive: archives.ErrAltered}
 
 // isAlteredArchive is archives.IsAltered for source, which starts with head. Any amount of output may
-// precede an archive, so a file with the name of one is searched as far as text is read. Other files
-// are examined in full when they are read as text.
+// precede an archive, so a file with the name of one is searched as far as text is read. Other files,
+// and software packages, are examined in full when they are read as text.
 func isAlteredArchive(source *text.Source, head []byte) bool {
 	name := string(source.Name)
 	hasArchiveName := archives.TrimExtensions(name) != name
 	if hasArchiveName && source.Size > int64(len(head)) && source.Size <= evidence.MaxTextSize {
 		head = source.Head(source.Size)
 	}
-	return archives.IsAltered(name, head)
+	return archives.IsAltered(name, head) && !archives.IsSoftwarePackage(name, head)
 }
 
 // roleBySignature returns the role of source, a file of fsys that starts with head, if it is one of

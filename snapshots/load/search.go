@@ -2,7 +2,6 @@ package load
 
 import (
 	"cmp"
-	"errors"
 	"path"
 	"slices"
 	"strings"
@@ -30,6 +29,8 @@ type candidate struct {
 	kind    fileRole // the role with the highest precedence among files
 	files   []*file
 	skipped []documents.Gap // evidence near the capture that is not among files
+	// secondCaptures is empty unless the path argument stands for this capture alone.
+	secondCaptures []secondCapture
 
 	// names and roles replace files when the candidate is settled. See Capture.Files and
 	// Capture.roles.
@@ -125,7 +126,7 @@ func isVisited(dir *folder) bool { return dir.isVisited }
 // visitSubfolder visits sub, a folder in dir, and records the result in sub. isCapture is set if
 // dir is a capture, and isInCapture if a folder above dir is one.
 func (s *search) visitSubfolder(dir, sub *folder, isCapture, isInCapture bool) {
-	if isCapture && !isInCapture && !s.isRecursive {
+	if isCapture && !isInCapture && !s.isRecursive && !s.hasExports(sub) {
 		s.dropIfTooLarge(sub)
 	}
 	sub.found = s.visit(sub, isCapture || isInCapture)
@@ -305,11 +306,14 @@ func (c *candidate) skip(name, reason string) {
 // Everything else becomes an error.
 func (s *search) reportUnreadable(only *candidate) (hasErrors bool) {
 	for _, found := range s.findUnreadable() {
-		if only == nil || found.isInCapture {
-			loc := s.root.child(s.root.relative(found.path))
+		loc := s.root.child(s.root.relative(found.path))
+		switch {
+		case only == nil || found.isInCapture:
 			s.reportError(loc.displayPath, &PathError{Err: found.err, Depth: s.depth(loc)})
 			hasErrors = true
-		} else if !errors.Is(found.err, errFailedExport) { // it has no evidence that the capture lacks
+		case found.looksLikeCapture():
+			s.skipCapture(only, loc, only.loc.relative(found.path), found.err.Error())
+		default:
 			only.skip(only.loc.relative(found.path), found.err.Error())
 		}
 	}
@@ -400,5 +404,8 @@ func (s *search) capture(c *candidate) Capture {
 		return Capture{loc: c.loc, deferred: new(s.root.location)}
 	}
 	s.settle(c)
-	return Capture{FS: subFS(c.loc.fsys, c.loc.dir), Files: c.names, loc: c.loc, skipped: c.skipped, roles: c.roles}
+	return Capture{
+		FS: subFS(c.loc.fsys, c.loc.dir), Files: c.names,
+		loc: c.loc, roles: c.roles, skipped: c.skipped, secondCaptures: c.secondCaptures,
+	}
 }

@@ -53,9 +53,6 @@ type folder struct {
 
 func (f *folder) name() string { return path.Base(f.dir) }
 
-// isOnDisk reports whether f is a directory that is in no archive.
-func (f *folder) isOnDisk() bool { return f.archivePath == "" }
-
 // list reads the entries of dir, unless it has done so before, and returns dir. It omits hidden
 // entries other than the cluster marker. A special file, such as a named pipe, is listed only if it
 // is named like a document, so that it becomes a gap. It is never opened.

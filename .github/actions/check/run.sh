@@ -28,7 +28,11 @@ page=$RUNNER_TEMP/restate-lint/page.md
 rm -f "$page"
 case $COMMAND in
   check)
-    command=(check --format=github "--format=markdown=$page" "--root=$GITHUB_WORKSPACE")
+    command=(check --format=github "--format=markdown=$page")
+    case $'\n'$ARGUMENTS in
+      *$'\n--root'*) ;; # a second value would be a usage error
+      *) command+=("--root=$GITHUB_WORKSPACE") ;;
+    esac
     if [ -n "$SARIF" ]; then command+=("--format=sarif=$SARIF"); fi
     ;;
   "golden check")

@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/golden/goldentest"
+	"restate-lint/snapshots/documents"
 )
 
 func TestCaptures(t *testing.T) {
@@ -42,4 +43,15 @@ func TestCrashingRule(t *testing.T) {
 
 func TestFailOnAddedFacts(t *testing.T) {
 	goldentest.Options{FailOnAddedFacts: true}.Run(t, "captures/...")
+}
+
+func TestOneCapture(t *testing.T) {
+	goldentest.Run(t, "captures/prod")
+}
+
+func TestUndecidedRule(t *testing.T) {
+	rule := &lint.Rule{
+		ID: "custom-table", Severity: lint.Error, Requires: []documents.Kind{documents.PartitionTable}, Run: func(*lint.Pass) {},
+	}
+	goldentest.Options{Rules: []*lint.Rule{rule}}.Run(t, "captures/...")
 }

@@ -1,0 +1,68 @@
+package load
+
+import (
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/documents"
+)
+
+// IsPlainExport reports whether c is an ordinary directory on disk into which documents were
+// exported, so that a report may be written beside them. It is false for a data directory, a copy of
+// a bucket and an unpacked full capture, which must stay as they are. It may open each file of c.
+func (c Capture) IsPlainExport() bool {
+	isExported := func(name string) bool {
+		return path.Dir(name) == "." && (hasDocumentName(name) || c.roles[name] >= roleDocument)
+	}
+	isCopied := func(name string) bool {
+		_, role := c.open(name, new(int64))
+		return role == roleStore || role == roleDatabase || role == roleMinIO || role.isSnapshot() ||
+			isCaptureRecord(name)
+	}
+	info, err := os.Stat(c.Path)
+	isDir := err == nil && info.IsDir() && !c.isLoose
+	if !isDir || !slices.ContainsFunc(c.Files, isExported) {
+		return false
+	}
+	return !slices.ContainsFunc(c.Files, isCopied) && !isPartOfCopy(filepath.Clean(realPath(c.Path)))
+}
+
+// isPartOfCopy reports whether the directory dir belongs to a full capture or to a data directory,
+// although the files that are read from it do not show that.
+func isPartOfCopy(dir string) bool {
+	parent := filepath.Dir(dir)
+	_, err := os.Stat(filepath.Join(parent, documents.CaptureRecordFile))
+	isInFullCapture := err == nil && slices.Contains(exportDirs, filepath.Base(dir))
+	return isInFullCapture || isNodeDir(dir) || isNodeDir(parent)
+}
+
+// isNodeDir reports whether the directory dir has the cluster marker and a database of a node.
+func isNodeDir(dir string) bool {
+	if _, err := os.Stat(filepath.Join(dir, documents.MarkerFile)); err != nil {
+		return false
+	}
+	entries, _ := os.ReadDir(dir) // the search reports an unreadable directory
+	return slices.ContainsFunc(entries, func(entry fs.DirEntry) bool {
+		return isUnreadDatabaseName(entry.Name()) || slices.Contains(nodeDatabaseDirs, entry.Name())
+	})
+}
+
+// EvidencePaths returns the files and folders of a plain export that hold evidence, whether it is
+// read or skipped. Unlike Files, it omits earlier reports and unrelated files. The paths are
+// slash-separated, and relative to Path.
+func (c Capture) EvidencePaths() []string {
+	return append(c.inputFiles(), lists.Map(c.Gaps(), func(gap documents.Gap) string { return string(gap.Source) })...)
+}
+
+// inputFiles returns those of c.Files that contribute to a report, if only an error.
+func (c Capture) inputFiles() []string {
+	f := Loader{}.newFinder()
+	return lists.Filter(c.Files, func(name string) bool {
+		class := f.classify(c.FS, name, false)
+		return class.role != roleOther || class.err != nil || class.isFailedOutput
+	})
+}

@@ -1,0 +1,86 @@
+package load
+
+import (
+	"bytes"
+	"errors"
+	"path"
+	"path/filepath"
+	"strings"
+
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/archives"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
+)
+
+// A secondCapture lies below a path argument that stands for another capture, so it is not read.
+// `cp -r export prod` leaves one if prod exists.
+type secondCapture struct {
+	loc      location
+	argument string // as the user gave it
+	gap      documents.Gap
+}
+
+// skipCapture records that only, for which the root of the search stands, leaves out the capture at
+// loc. name and reason are as for candidate.skip.
+func (s *search) skipCapture(only *candidate, loc location, name, reason string) {
+	gap := documents.SkippedInput(text.Untrusted(name), reason)
+	gap.MayBeCapture = true
+	only.secondCaptures = append(only.secondCaptures, secondCapture{loc: loc, argument: s.root.displayPath, gap: gap})
+}
+
+// looksLikeCapture reports whether u is an archive, or what a failed export leaves. A broken link or
+// a large folder, in contrast, shows no sign of a capture.
+func (u unreadablePath) looksLikeCapture() bool {
+	hasArchiveName := archives.TrimExtensions(u.path) != u.path
+	return hasArchiveName || errors.Is(u.err, archives.ErrAltered) ||
+		errors.Is(u.err, errFailedDump) || errors.Is(u.err, errFailedExport)
+}
+
+// isExtractedFrom reports whether packed is in an archive, and extracted has all its JSON files. It
+// compares their starts, which have the time of the capture and the versions. It settles packed.
+func (s *search) isExtractedFrom(extracted, packed *candidate) bool {
+	if packed.loc.isOnDisk() {
+		return false
+	}
+	s.settle(packed)
+	names := lists.Filter(packed.names, func(name string) bool { return path.Ext(name) == ".json" })
+	head := func(c *candidate, name string) []byte {
+		return text.NewSource(c.loc.fsys, path.Join(c.loc.dir, name)).Head(documents.SniffSize)
+	}
+	return len(names) > 0 && lists.All(names, func(name string) bool {
+		return bytes.Equal(head(extracted, name), head(packed, name))
+	})
+}
+
+// secondCaptureHint names the arguments that select c, the first of c.secondCaptures, or both.
+func (c Capture) secondCaptureHint() string {
+	inner := c.secondCaptures[0]
+	forOuter := "move the inner one away"
+	if files := c.fileArguments(); files != "" {
+		forOuter = "pass " + files
+	}
+	return "for all captures, pass " + QuoteArg(recursivePattern(inner.argument)) +
+		"; for the inner one, pass " + QuoteArg(inner.loc.displayPath) + "; for the outer one, " + forOuter
+}
+
+// maxFileArguments limits the files that a hint lists one by one.
+const maxFileArguments = 4
+
+// fileArguments returns shell words that name the files of c. It returns "" if the files would not
+// form the same capture, with the same name.
+func (c Capture) fileArguments() string {
+	if !c.IsPlainExport() {
+		return ""
+	}
+	files := c.inputFiles()
+	isLooseJSON := func(name string) bool { return path.Dir(name) == "." && path.Ext(name) == ".json" }
+	switch {
+	case len(files) < 2 || !lists.All(files, isLooseJSON):
+		return ""
+	case len(files) > maxFileArguments:
+		return QuoteArg(filepath.Clean(c.loc.displayPath)) + "/*.json"
+	}
+	quote := func(name string) string { return QuoteArg(c.loc.child(name).displayPath) }
+	return strings.Join(lists.Map(files, quote), " ")
+}
