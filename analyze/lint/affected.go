@@ -1,6 +1,10 @@
 package lint
 
-import "restate-lint/internal/lists"
+import (
+	"cmp"
+
+	"restate-lint/internal/lists"
+)
 
 // Active returns the unsuppressed part of Affected, or all of it if the finding is suppressed.
 func (f *Finding) Active() Set {
@@ -75,4 +79,25 @@ func (f *Finding) SetSeverity(change func(Severity) Severity) {
 		return
 	}
 	f.SetAffected(f.Affected.Map(func(r *Range) { r.Severity = change(r.Severity) }))
+}
+
+// IsAbsentMemberRule reports whether the rule with this id reports the segments that reference a
+// removed, disabled or unknown node.
+func IsAbsentMemberRule(id string) bool {
+	return id == "nodeset-removed-node" || id == "nodeset-unknown-node"
+}
+
+// MarkTrimmed records that the segments of r, which the rule with the given id reports, lie below
+// the trim point, and lowers their severity. A severity of 0 counts as the highest.
+//
+// Such segments are a note, because their records are no longer needed. With an absent member they
+// are a warning, because the repair is unfinished while the chain lists them: an export does not show
+// the trim point, and a log server no longer reports it after a restart.
+func (r *Range) MarkTrimmed(rule string) {
+	limit := Note
+	if IsAbsentMemberRule(rule) {
+		limit = Warning
+	}
+	r.IsTrimmed = true
+	r.Severity = min(cmp.Or(r.Severity, limit), limit)
 }

@@ -25,6 +25,14 @@ type Pass struct {
 	reportedPositions map[text.Position]bool // by ReportOnce
 }
 
+// RuleID returns the id of the rule that runs, or "" for a Pass that Rule.Check did not create.
+func (p *Pass) RuleID() string {
+	if p.rule == nil {
+		return ""
+	}
+	return p.rule.ID
+}
+
 // Output is what a finished Pass hands to the engine.
 type Output struct {
 	// Findings are in the order of reporting, and include those reported before a panic.

@@ -43,9 +43,7 @@ func (state *State) WithTrimmed(trimmed lint.Set) *State {
 		if f.Affected.Unit != lint.SegmentUnit || !state.IsAboutData(f.Rule) {
 			continue
 		}
-		marked := f.Affected.Intersect(trimmed).Map(func(r *lint.Range) {
-			r.IsTrimmed, r.Severity = true, min(r.Severity, f.severityIfTrimmed())
-		})
+		marked := f.Affected.Intersect(trimmed).Map(func(r *lint.Range) { r.MarkTrimmed(f.Rule) })
 		if !marked.IsZero() {
 			informed.Findings[i] = f.WithAffected(lint.Union(f.Affected.Without(marked), marked))
 			isHarmless[f.Fingerprint] = informed.Findings[i].Affected.IsTrimmed()
@@ -65,14 +63,6 @@ func (state *State) WithTrimmed(trimmed lint.Set) *State {
 		informed.Facts.Of(Health)[DataFact] = analyze.FactValue{Text: string(DataUnverified)}
 	}
 	return &informed
-}
-
-// severityIfTrimmed returns the severity that the rule of r gives to a trimmed segment.
-func (r Record) severityIfTrimmed() lint.Severity {
-	if r.IsAboutAbsentMember() {
-		return lint.Warning
-	}
-	return lint.Note
 }
 
 func (state *State) hasDataError() bool {

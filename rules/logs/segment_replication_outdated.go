@@ -99,7 +99,7 @@ func reportOutdated(pass *diagnosis.Pass, segments noderefs.Segments, says lint.
 	}
 	wanted := inspect.DefaultReplication(pass)
 	first := segments[0]
-	finding.Title = references.SegmentsTitle(references.SegmentSet(segments), says.One, says.Many)
+	finding.Title = references.SegmentsTitle(references.SegmentSet(pass.Pass, segments), says.One, says.Many)
 	finding.Observed = fmt.Sprintf("replication %v", first.Metadata().Placement.Replication)
 	finding.Expected = "the default replication " + wanted.String()
 	finding.Pos = first.Log.ReplicationPos(first.ChainIndex)

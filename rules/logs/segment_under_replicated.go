@@ -60,7 +60,7 @@ func checkSegmentUnderReplicated(pass *diagnosis.Pass) {
 // replication. Either all or none of them must have an intact member.
 func underReplicatedFinding(pass *diagnosis.Pass, segments noderefs.Segments) lint.Finding {
 	segment := references.WorstSegment(segments)
-	set := references.SegmentSet(segments)
+	set := references.SegmentSet(pass.Pass, segments)
 	placement := segment.Metadata().Placement
 	members := references.MembersOf(pass.Pass, segment)
 	intact := slices.DeleteFunc(slices.Clone(members), cluster.Member.IsLost)

@@ -135,19 +135,19 @@ func reportCorruptChains(pass *diagnosis.Pass) {
 		}
 	}
 	if len(corrupt) > 0 {
-		pass.Report(corruptSegmentsFinding(pass.Capture, corrupt))
+		pass.Report(corruptSegmentsFinding(pass, corrupt))
 	}
 }
 
 // corruptSegmentsFinding returns the finding for segments that violate invariants of their chains.
-func corruptSegmentsFinding(capture *evidence.Capture, corrupt noderefs.Segments) lint.Finding {
+func corruptSegmentsFinding(pass *diagnosis.Pass, corrupt noderefs.Segments) lint.Finding {
 	first := corrupt[0].Metadata()
 	finding := lint.Finding{
-		Affected: references.SegmentSet(corrupt),
+		Affected: references.SegmentSet(pass.Pass, corrupt),
 		Observed: fmt.Sprintf("base LSN %d, index %d, kind %s", first.BaseLSN, first.Index, first.Kind),
 		Expected: "a valid log chain",
 		Why:      corruptSegmentImpact(corrupt[0].Log, corrupt[0].ChainIndex),
-		Actions:  chainRepairActions(capture),
+		Actions:  chainRepairActions(pass.Capture),
 	}
 	for _, segment := range corrupt[:min(len(corrupt), lint.MaxExamples)] {
 		found := validateSegment(segment.Log, segment.ChainIndex)

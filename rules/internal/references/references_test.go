@@ -18,7 +18,7 @@ func TestSegmentSet_TrimmedSegmentIsOnlyANote(t *testing.T) {
 	segments := noderefs.ForNodes(snapshot, 4).Lookup(4).Nodesets
 	segments[0].State = noderefs.Trimmed
 
-	set := references.SegmentSet(segments)
+	set := references.SegmentSet(new(lint.Pass), segments)
 	notes := lists.Filter(set.Ranges, func(r lint.Range) bool { return r.Severity == lint.Note })
 	if got := set.Len(); got != 6 {
 		t.Errorf("SegmentSet has %d segments, want 6", got)

@@ -31,13 +31,13 @@ func RelatedMembers(pass *lint.Pass, members []cluster.Member, want func(cluster
 }
 
 // SegmentSet returns segments as the value of lint.Finding.Affected. A segment that lies entirely
-// below the trim point is only a note, because its records are no longer needed.
-func SegmentSet(segments noderefs.Segments) lint.Set {
+// below the trim point is less severe; see lint.Range.MarkTrimmed.
+func SegmentSet(pass *lint.Pass, segments noderefs.Segments) lint.Set {
 	ranges := make([]lint.Range, len(segments))
 	for i, segment := range segments {
 		ranges[i] = lint.SegmentRange(segment.ID(), 0)
 		if segment.State == noderefs.Trimmed {
-			ranges[i].IsTrimmed, ranges[i].Severity = true, lint.Note
+			ranges[i].MarkTrimmed(pass.RuleID())
 		}
 	}
 	return lint.NewSet(lint.SegmentUnit, ranges...)
@@ -62,7 +62,7 @@ func WorstSegment(segments noderefs.Segments) noderefs.Segment {
 // WorstSegment. It adds the affected set, the trim point, and the action to retire the segments.
 func WithSegments(pass *lint.Pass, finding lint.Finding, segments noderefs.Segments) lint.Finding {
 	worst := WorstSegment(segments)
-	finding.Affected = SegmentSet(segments)
+	finding.Affected = SegmentSet(pass, segments)
 	if len(segments) > 1 {
 		finding.Observed += fmt.Sprintf(" in log %d, segment %d", worst.Log.ID, worst.Metadata().Index)
 	}
