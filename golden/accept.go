@@ -31,27 +31,47 @@ func (d *Difference) Accept(isAccepted func(key string) bool) *Golden {
 	if acceptsCluster {
 		next.Facts = d.settledFacts()
 	}
-	source := d.Current.Source
 	changes := lists.Filter(d.Findings, func(c statediff.FindingChange) bool { return isAccepted(c.Key()) })
 	switch {
 	case !d.IsDiscontinuous():
-		next.Versions.Nodes = cmp.Or(d.Current.Versions.Nodes, next.Versions.Nodes)
-		next.Versions.Logs = cmp.Or(d.Current.Versions.Logs, next.Versions.Logs)
-		if d.acceptsConcealedAbsences(changes) {
-			changes = append(slices.DeleteFunc(changes, isConcealed), lists.Filter(d.disappeared, isConcealed)...)
-			next.Facts = d.withoutDataRisk(next.Facts)
-		}
+		return d.continueHistory(next, changes)
 	case acceptsCluster:
-		// A new history begins. The old findings go, or a later capture would resolve them.
-		next.Versions = d.Current.Versions
-		changes = append(changes, d.disappeared...)
-	default:
-		// The file goes on describing the old history, in which this capture proves no repair.
-		source = d.Accepted.Source
-		changes = slices.DeleteFunc(changes, func(c statediff.FindingChange) bool {
-			return c.Kind.IsDisappearance() || c.Kind == statediff.FindingDowngraded
-		})
+		return d.beginNewHistory(next, changes)
 	}
+	return d.keepOldHistory(next, changes)
+}
+
+// continueHistory is Accept for a later capture of the accepted cluster. next and changes are as for
+// applyChanges.
+func (d *Difference) continueHistory(next *statediff.State, changes []statediff.FindingChange) *Golden {
+	next.Versions.Nodes = cmp.Or(d.Current.Versions.Nodes, next.Versions.Nodes)
+	next.Versions.Logs = cmp.Or(d.Current.Versions.Logs, next.Versions.Logs)
+	if d.acceptsConcealedAbsences(changes) {
+		changes = append(slices.DeleteFunc(changes, isConcealed), lists.Filter(d.disappeared, isConcealed)...)
+		next.Facts = d.withoutDataRisk(next.Facts)
+	}
+	return d.applyChanges(next, changes, d.Current.Source)
+}
+
+// beginNewHistory is Accept for a discontinuity that is accepted, such as another cluster. It drops
+// the old findings, because a later capture would otherwise seem to resolve them.
+func (d *Difference) beginNewHistory(next *statediff.State, changes []statediff.FindingChange) *Golden {
+	next.Versions = d.Current.Versions
+	return d.applyChanges(next, append(changes, d.disappeared...), d.Current.Source)
+}
+
+// keepOldHistory is Accept for a discontinuity that is not accepted. The file goes on describing the
+// old history, in which this capture does not prove any repair.
+func (d *Difference) keepOldHistory(next *statediff.State, changes []statediff.FindingChange) *Golden {
+	changes = slices.DeleteFunc(changes, func(c statediff.FindingChange) bool {
+		return c.Kind.IsDisappearance() || c.Kind == statediff.FindingDowngraded
+	})
+	return d.applyChanges(next, changes, d.Accepted.Source)
+}
+
+// applyChanges completes next, which has the facts and the versions to store, with the accepted
+// findings after changes. It returns next as a Golden with the given Source.
+func (d *Difference) applyChanges(next *statediff.State, changes []statediff.FindingChange, source string) *Golden {
 	if d.losesFeatures {
 		next.Facts = d.withFeatures(next.Facts, slices.ContainsFunc(changes, statediff.FindingChange.IsFeatureLoss))
 		changes = slices.DeleteFunc(changes, statediff.FindingChange.IsFeatureLoss)

@@ -287,6 +287,8 @@ func lowerReplication(replication Replication, members []Member, maxFactor func(
 	region := clamp(int(replication.Region), regions)
 	zone := max(clamp(max(int(replication.Zone), int(replication.Region)), zones), region)
 	copies := replication.Copies()
+	// More copies than nodes would have reached every zone. Fewer copies could all lie in one zone,
+	// so the result asks for zones although replication did not.
 	if replication.Zone == 0 && replication.Region == 0 && allHaveZones && copies > nodes {
 		zone = min(maxFactor(zones), maxFactor(nodes))
 	}

@@ -74,6 +74,10 @@ func (s *search) withRole(files []*file, roles ...fileRole) []*file {
 
 // visit returns the captures at and below dir. isInCapture is set if a folder above dir is a
 // capture.
+//
+// It decides on dir before its subfolders, because a capture takes folders such as metadata, which
+// would otherwise count as captures of their own. It combines the results afterwards, because only
+// then is it known whether a store below dir is the only one.
 func (s *search) visit(dir *folder, isInCapture bool) []*candidate {
 	own := s.ownCapture(dir, isInCapture)
 	if own != nil || isInCapture {
@@ -210,7 +214,9 @@ func (s *search) takeWALDirs(capture *candidate, dir *folder) {
 }
 
 // kindOf returns the role with the highest precedence among files. It checks the names first,
-// because that needs no I/O.
+// because that needs no I/O. A name such as nodes_config without an extension counts only after the
+// content, because it may be an object of a bucket. If that content is not recognized, the name still
+// makes a capture, so that a failed export is reported.
 func (s *search) kindOf(files []*file) (kind fileRole) {
 	if slices.ContainsFunc(files, isExport) {
 		return roleDocument
