@@ -2,11 +2,13 @@ package ruledocs
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/page"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -39,8 +41,14 @@ func PrintableList(profile *analyze.Profile, list []*lint.Rule, total int) page.
 		if profile != nil {
 			addProfile(p, page.SanitizedCopy(profile), len(list), total)
 		}
-		addRuleList(p, list)
+		addRuleList(p, nodesetRulesFirst(list))
 	}}
+}
+
+// nodesetRulesFirst returns rules with those of the main job at the front, and otherwise in order.
+func nodesetRulesFirst(rules []*lint.Rule) []*lint.Rule {
+	isMain := func(rule *lint.Rule) bool { return lint.IsAbsentMemberRule(rule.ID) }
+	return append(lists.Filter(rules, isMain), slices.DeleteFunc(slices.Clone(rules), isMain)...)
 }
 
 // addRuleList adds the id, the severity and the summary of each rule, in aligned columns.

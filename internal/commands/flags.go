@@ -45,6 +45,13 @@ func newListFlag(name, usage string) cli.Flag {
 type enumFlag struct {
 	*cli.StringFlag
 	values []string
+	// description is the usage text without the values, which only the manual page needs there.
+	description string
+}
+
+// String returns the two lines of the flag in the help text, separated by a tab.
+func (f enumFlag) String() string {
+	return fmt.Sprintf("--%s %s\t%s (default: %s)", f.Name, strings.Join(f.values, "|"), f.description, f.values[0])
 }
 
 func newEnumFlag(name, usage string, values ...string) cli.Flag {
@@ -55,7 +62,7 @@ func newEnumFlag(name, usage string, values ...string) cli.Flag {
 		}
 		return invalidChoiceError("--"+name+": unknown value", word, values)
 	}
-	return enumFlag{flag, values}
+	return enumFlag{flag, values, usage}
 }
 
 // validateFlags runs the actions of all flags that are set, and returns all their errors.

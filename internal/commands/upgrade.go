@@ -2,8 +2,6 @@ package commands
 
 import (
 	"slices"
-	"strings"
-	"sync"
 
 	"github.com/hashicorp/go-multierror"
 
@@ -18,9 +16,6 @@ import (
 	"restate-lint/snapshots/text/escape"
 )
 
-// featureNames caches the values of --uses, which are derived from the table of measurements.
-var featureNames = sync.OnceValue(upgrade.FeatureNames)
-
 func upgradeCommand() commandSpec {
 	var request upgrade.Request
 	var root string
@@ -32,8 +27,8 @@ func upgradeCommand() commandSpec {
 			"check a rollback to `RELEASE`: from the release of --to, or else from the running release",
 			&request.RollbackTo, compat.ParseTarget),
 		newListFlag("uses",
-			"declare that the cluster uses the features `FEATURE,...`: "+strings.Join(featureNames(), ", ")+
-				". Add \"none\" to declare that it uses no others"),
+			"declare that the cluster uses the features `FEATURE,...`, and with \"none\", that it uses no others. "+
+				"For their names, see \""+Name+" explain upgrading-a-cluster/declaring-features\""),
 		boolFlag("require-complete", "report unknown if anything could not be checked"),
 		boolFlag("all", "also print the evidence, and a script for the restarts"),
 		rootFlag(&root),
@@ -81,7 +76,7 @@ func runUpgrade(call *invocation, request upgrade.Request, root string) error {
 
 // validateFeatures returns a usage error for each unknown value of --uses.
 func validateFeatures(features []string) error {
-	known := append(slices.Clone(featureNames()), upgrade.NoFeature)
+	known := append(upgrade.FeatureNames(), upgrade.NoFeature)
 	var errs *multierror.Error
 	for _, feature := range features {
 		if !slices.Contains(known, feature) {

@@ -2,8 +2,10 @@ package commands_test
 
 import (
 	"path/filepath"
+	"strings"
 	"testing"
 
+	"restate-lint/analyze/upgrade"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
 )
@@ -44,5 +46,15 @@ func TestUpgrade_AnnotationStatesHealth(t *testing.T) {
 	_, stdout, _ := runCLI(t, nil, "upgrade", "--to", "1.8", "--format", "github", testpath.Captures("repairs/upgrade-step-order.tar.gz"))
 	if !matchesWrapped(`title=health::upgrade-step-order\.tar\.gz: \w`, stdout) {
 		t.Errorf("the annotation lacks the state of the cluster:\n%s", stdout)
+	}
+}
+
+// The help of --uses refers to this section instead of listing the names.
+func TestExplain_ListsEveryFeatureOfUpgrade(t *testing.T) {
+	_, section, _ := runCLI(t, nil, "explain", "upgrading-a-cluster/declaring-features")
+	for _, name := range upgrade.FeatureNames() {
+		if !strings.Contains(section, name) {
+			t.Errorf("the section lacks the feature %s", name)
+		}
 	}
 }
