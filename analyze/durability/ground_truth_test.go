@@ -22,6 +22,8 @@ type groundTruth struct {
 	mode      string // worker.durability-mode, or "" for the default
 	segments  []segment
 	trimPoint int
+	// otherLogs are the segments of logs 1, 2 and so on, which have no partition.
+	otherLogs [][]segment
 	// dataLoss marks the log servers that are in the storage state data-loss.
 	dataLoss map[int]bool
 	// replicas are the stores in the replica set, and formerStores the LSNs of all other stores.
@@ -45,6 +47,8 @@ type segment struct {
 	base, end, sequencer int
 	// stored maps each member of the nodeset to the number of records that it has, from base on.
 	stored map[int]int
+	// unreported is a member that has no row for the segment, or 0.
+	unreported int
 }
 
 type store struct{ applied, durable int }
@@ -90,48 +94,22 @@ func row(node int, columns object) object {
 // capture returns what a capture of the groundTruth shows, with any extra files.
 func (truth *groundTruth) capture(t *testing.T, extra ...txtar.File) *evidence.Capture {
 	t.Helper()
-	encode := func(value any) []byte {
-		data, err := json.Marshal(value)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return data
-	}
-	var chain, loglets []any
-	for i, s := range truth.segments {
-		if s.end-1 <= truth.trimPoint && i+1 < len(truth.segments) {
-			continue // a trimmed segment leaves the chain
-		}
-		var nodeset []int
-		trimmed := max(truth.trimPoint-s.base+1, 0)
-		for node := 1; node <= truth.nodes; node++ {
-			stored, isMember := s.stored[node]
-			if isMember {
-				nodeset = append(nodeset, node)
-			}
-			if isMember && !truth.dataLoss[node] {
-				loglets = append(loglets, row(node, object{
-					"loglet_id": fmt.Sprint("0_", i), "local_tail": stored + 1, "known_global_tail": s.end - s.base + 1,
-					"trim_point": min(trimmed, stored), "is_sealed": i+1 < len(truth.segments),
-				}))
-			}
-		}
-		params := object{
-			"loglet_id": i, "sequencer": fmt.Sprintf("N%d:1", s.sequencer),
-			"replication": object{"node": min(truth.nodes, 2)}, "nodeset": nodeset,
-		}
-		chain = append(chain, []any{s.base, object{"index": i, "kind": "replicated", "params": string(encode(params))}})
+	var logs, loglets []any
+	for log, segments := range append([][]segment{truth.segments}, truth.otherLogs...) {
+		chain, rows := truth.chainAndRows(t, log, segments)
+		logs = append(logs, []any{log, object{"chain": chain}})
+		loglets = append(loglets, rows...)
 	}
 	archive := &txtar.Archive{Files: extra}
 	add := func(name string, value any) {
-		archive.Files = append(archive.Files, txtar.File{Name: name, Data: encode(value)})
+		archive.Files = append(archive.Files, txtar.File{Name: name, Data: encodeJSON(t, value)})
 	}
 	names := object{}
 	for node := 1; node <= truth.nodes; node++ {
 		names[fmt.Sprint("n", node)] = node
 	}
 	add("nodes_config.json", object{"version": 5, "cluster_name": "c", "name_lookup": names, "nodes": truth.nodeEntries()})
-	add("bifrost_config.json", object{"version": 7, "logs": []any{[]any{0, object{"chain": chain}}}})
+	add("bifrost_config.json", object{"version": 7, "logs": logs})
 	add("partition_table.json", object{"version": 1, "num_partitions": 1, "partitions": []any{
 		[]any{0, object{"key_range": object{"start": 0, "end": ^uint64(0)}, "log_id": 0}},
 	}})
@@ -151,6 +129,45 @@ func (truth *groundTruth) capture(t *testing.T, extra ...txtar.File) *evidence.C
 		edit(capture)
 	}
 	return capture
+}
+
+// chainAndRows returns the chain of a log with the given segments, and its rows of loglet_workers.
+func (truth *groundTruth) chainAndRows(t *testing.T, log int, segments []segment) (chain, loglets []any) {
+	t.Helper()
+	for i, s := range segments {
+		if s.end-1 <= truth.trimPoint && i+1 < len(segments) {
+			continue // a trimmed segment leaves the chain
+		}
+		var nodeset []int
+		trimmed := max(truth.trimPoint-s.base+1, 0)
+		for node := 1; node <= truth.nodes; node++ {
+			stored, isMember := s.stored[node]
+			if isMember {
+				nodeset = append(nodeset, node)
+			}
+			if isMember && !truth.dataLoss[node] && node != s.unreported {
+				loglets = append(loglets, row(node, object{
+					"loglet_id": fmt.Sprint(log, "_", i), "local_tail": stored + 1, "known_global_tail": s.end - s.base + 1,
+					"trim_point": min(trimmed, stored), "is_sealed": i+1 < len(segments),
+				}))
+			}
+		}
+		params := object{
+			"loglet_id": uint64(log)<<32 | uint64(i), "sequencer": fmt.Sprintf("N%d:1", s.sequencer),
+			"replication": object{"node": min(truth.nodes, 2)}, "nodeset": nodeset,
+		}
+		chain = append(chain, []any{s.base, object{"index": i, "kind": "replicated", "params": string(encodeJSON(t, params))}})
+	}
+	return chain, loglets
+}
+
+func encodeJSON(t *testing.T, value any) []byte {
+	t.Helper()
+	data, err := json.Marshal(value)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return data
 }
 
 // captureWithStartTimes is like capture, but also shows that every replica has had an hour to

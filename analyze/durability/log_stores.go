@@ -90,14 +90,43 @@ type storeHistory struct {
 	// the server is known to lack the older segments of that log too.
 	mayBeNeeded    bool
 	sequencedEmpty bool // the node sequenced one of the segments in empty
-	hasOldRecords  bool // the server has records of a log that are older than all that it lacks
 	restored       bool // the server still knows the start of a segment in truncated
+	// oldestRecords is the age of the oldest records that the server has of any sealed segment.
+	oldestRecords recordAge
+	// emptyAtStart counts the segments in empty before which the server has no record of their log.
+	emptyAtStart int
 	// foreign is a row whose sequencer is not that of the segment, which never changes.
 	foreign *evidence.LogletWorker
 }
 
-// looksEmptied reports whether the server lacks several sealed segments, and has no older record.
-func (h *storeHistory) looksEmptied() bool { return !h.hasOldRecords && len(h.empty) > 1 }
+// A recordAge says whether records that a log server has are older than those that it lacks. Only
+// older records show that it has kept its disk. Segments carry no time, so only their positions in
+// a chain can date them.
+type recordAge int
+
+const (
+	// newerRecords follow a segment of their log that the server lacks. It is also the age of none.
+	newerRecords recordAge = iota
+	// undatedRecords may have arrived after a loss: the earlier segments of their log were not
+	// reported, are trimmed, or have other members.
+	undatedRecords
+	// olderRecords are the first that their log ever had, or precede all that the server lacks of it.
+	olderRecords
+)
+
+// looksEmptied reports whether the server lacks several sealed segments, and has only newer records.
+func (h *storeHistory) looksEmptied() bool {
+	return h.oldestRecords == newerRecords && len(h.empty) > 1
+}
+
+// mayBeEmptied is like looksEmptied, but also holds for a server with undated records, if it lacks
+// several of its oldest segments.
+func (h *storeHistory) mayBeEmptied() bool {
+	if h.oldestRecords == undatedRecords {
+		return h.emptyAtStart > 1
+	}
+	return h.looksEmptied()
+}
 
 // inspectLogStores compares what each log server holds with what it must have held.
 //
@@ -106,7 +135,7 @@ func (h *storeHistory) looksEmptied() bool { return !h.hasOldRecords && len(h.em
 // servers. A server that has no record of any sealed segment was therefore emptied or absent, and
 // it cannot have been absent if it sequenced one of them. A single segment proves nothing, since
 // sealing does not wait for the last server, and neither do segments with a replication factor of
-// 1. Newer records do not clear a server, which may have received them after the loss. A server
+// 1. Only older records clear a server, which may have received all others after the loss. A server
 // that may have been absent is under suspicion only if the others may lack the copies that are
 // required.
 func inspectLogStores(capture *evidence.Capture) LogStores {
@@ -155,7 +184,7 @@ func (stores *LogStores) classify(id cluster.NodeID, history *storeHistory) {
 		stores.Restored[id] = true
 	case len(history.truncated) > 0, history.looksEmptied() && history.sequencedEmpty:
 		stores.Damaged[id] = lists.SortedUnion(history.truncated, history.empty)
-	case history.looksEmptied() && history.mayBeNeeded:
+	case history.mayBeEmptied() && history.mayBeNeeded, history.mayBeEmptied() && history.sequencedEmpty:
 		stores.PossiblyEmptied[id] = lists.SortedUnion(history.empty)
 	}
 }
@@ -199,6 +228,7 @@ func (stores *LogStores) inspectLog(
 		trimPoint:      TrimPoint(log),
 		histories:      histories,
 		neverRestarted: neverRestarted,
+		hasOldest:      make(map[cluster.NodeID]bool),
 		lacksOlder:     make(map[cluster.NodeID]bool),
 		mayHaveOlder:   make(map[cluster.NodeID]bool),
 		sequencers:     make(map[cluster.GenerationalNodeID]bool),
@@ -225,6 +255,7 @@ type logInspection struct {
 	neverRestarted map[cluster.NodeID]bool
 
 	// The remaining fields describe the segments so far.
+	hasOldest    map[cluster.NodeID]bool // the members with records of their oldest segment
 	lacksOlder   map[cluster.NodeID]bool // the members without records of some segment
 	mayHaveOlder map[cluster.NodeID]bool // the restarted members without a row for some segment
 	sequencers   map[cluster.GenerationalNodeID]bool
@@ -249,10 +280,10 @@ func (in *logInspection) addSegment(i int, rows []*evidence.LogletWorker) {
 		rows = appendImpliedRows(rows, segment, in.neverRestarted)
 		in.noteUnreportedMembers(segment, rows)
 		in.noteTruncatedMembers(segment, records, rows)
-		in.noteOldRecords(rows)
+		in.noteRecords(segment, rows)
 		in.noteEmptyMembers(segment, records, rows)
 	default: // the segment is trimmed or empty, so no member has to have its records
-		in.noteOldRecords(rows)
+		in.noteRecords(segment, rows)
 	}
 }
 
@@ -279,13 +310,22 @@ func (in *logInspection) noteTruncatedMembers(segment *snapshots.Segment, sealed
 	}
 }
 
-// noteOldRecords records the servers that have records according to the rows of a sealed segment,
-// and lack no earlier segment.
-func (in *logInspection) noteOldRecords(rows []*evidence.LogletWorker) {
+// noteRecords dates the records that the servers have according to the rows of a sealed segment.
+func (in *logInspection) noteRecords(segment *snapshots.Segment, rows []*evidence.LogletWorker) {
 	for _, row := range rows {
-		if row.LocalTail > emptyTail && !in.lacksOlder[row.Node.ID] {
-			in.histories[row.Node.ID].hasOldRecords = true
+		id := row.Node.ID
+		if row.LocalTail <= emptyTail || in.lacksOlder[id] {
+			continue
 		}
+		if !in.mayHaveOlder[id] {
+			in.hasOldest[id] = true
+		}
+		age := undatedRecords
+		if segment.BaseLSN == cluster.OldestLSN {
+			age = olderRecords
+		}
+		history := in.histories[id]
+		history.oldestRecords = max(history.oldestRecords, age)
 	}
 }
 
@@ -309,8 +349,12 @@ func (in *logInspection) noteEmptyMembers(segment *snapshots.Segment, records Ra
 		in.lacksOlder[id] = true
 		history := in.histories[id]
 		history.empty = append(history.empty, segment.Loglet)
-		if !in.mayHaveOlder[id] && !isReplicated() {
-			history.mayBeNeeded = true
+		switch {
+		case in.hasOldest[id]:
+			history.oldestRecords = olderRecords
+		case !in.mayHaveOlder[id]:
+			history.emptyAtStart++
+			history.mayBeNeeded = history.mayBeNeeded || !isReplicated()
 		}
 		if segment.Sequencer.ID == id {
 			history.sequencedEmpty = true

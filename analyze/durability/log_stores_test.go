@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 
+	"restate-lint/analyze/durability"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -135,6 +137,80 @@ func TestPossiblyEmptied_Decisions(t *testing.T) {
 			}
 		})
 	}
+}
+
+// Each word describes a log, with a letter for each sealed segment: see captureOfChains.
+func TestAgeOfRecords_Decisions(t *testing.T) {
+	const emptied, suspected = cluster.EmptiedDisk, cluster.NoRecords
+	for _, row := range []struct {
+		name, logs string
+		want       cluster.Defect
+	}{
+		{"has the first records of a log", "e e R", 0},
+		{"has records after an unreported segment", "e e ?R", suspected},
+		{"has records of a log that it joined later", "e e -R", suspected},
+		{"has records of a trimmed log", "e e tR", suspected},
+		{"has records of all logs but an untrimmed one", "ee tR tR", suspected},
+		{"has records from before a downtime", "te te tRe", 0},
+		{"was down after records of an unknown age", "e e ?Re", suspected},
+		{"lacks only one of its oldest segments", "e ?e ?R", 0},
+		{"lacks only recent segments, and sequenced one", "?e ?s ?R", 0},
+		{"lacks short segments that it sequenced", "s s", emptied},
+		{"lacks them, and has records of an unknown age", "s s ?R", suspected},
+		{"lacks the end of a segment, like a peer", "e p ?R", emptied},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			capture := captureOfChains(t, strings.Fields(row.logs))
+			model := durability.New(capture, func(cluster.PartitionID, cluster.NodeID) bool { return false })
+			chain := capture.Logs.Get(0).Segments
+			if got := model.Members(&chain[len(chain)-2])[2].Defect; got != row.want {
+				t.Errorf("the defect of N3 is %v, want %v", got, row.want)
+			}
+		})
+	}
+}
+
+// captureOfChains returns a capture of three restarted log servers. Each log has an open segment, and
+// before it a sealed one for each letter, which says what N3 has of it:
+//
+//	R  all records
+//	e  no record
+//	s  no record, although N3 sequenced the few that there are
+//	p  no record, and N2 lacks the last
+//	?  no row
+//	-  nothing, because N3 is no member
+//	t  nothing, because the segment is trimmed
+func captureOfChains(t *testing.T, logs []string) *evidence.Capture {
+	t.Helper()
+	truth := healthyGroundTruth(3, durability.Balanced, true)
+	truth.trimPoint = 0
+	var chains [][]segment
+	for _, letters := range logs {
+		var chain []segment
+		base := 1
+		for _, letter := range letters + "R" {
+			s := segment{base: base, end: base + 40, sequencer: 1, stored: map[int]int{1: 40, 2: 40, 3: 0}}
+			switch letter {
+			case 'R':
+				s.stored[3] = 40
+			case 's':
+				s.end, s.sequencer, s.stored[1], s.stored[2] = base+5, 3, 5, 5
+			case 'p':
+				s.stored[2]--
+			case '?':
+				s.unreported = 3
+			case '-':
+				delete(s.stored, 3)
+			}
+			if letter != 't' {
+				chain = append(chain, s)
+			}
+			base = s.end
+		}
+		chains = append(chains, chain)
+	}
+	truth.segments, truth.otherLogs = chains[0], chains[1:]
+	return truth.capture(t)
 }
 
 func TestLogStores_RestoredServerStillKnowsTheSequencer(t *testing.T) {

@@ -68,13 +68,13 @@ func shortMembers(
 	return short
 }
 
-// addShortfalls attributes each shortfall to those of its short members that are damaged or have no
-// older record at all. If there are none, it lists all short members in stores.Short.
+// addShortfalls attributes each shortfall to those of its short members that are damaged or may have
+// been emptied. If there are none, it lists all short members in stores.Short.
 func (stores *LogStores) addShortfalls(shortfalls []shortfall, histories map[cluster.NodeID]*storeHistory) {
 	emptied := make(map[cluster.NodeID][]cluster.LogletID)
 	for _, segment := range shortfalls {
 		damaged := lists.Filter(segment.short, func(id cluster.NodeID) bool { return stores.Damaged[id] != nil })
-		empty := lists.Filter(segment.short, func(id cluster.NodeID) bool { return histories[id].looksEmptied() })
+		empty := lists.Filter(segment.short, func(id cluster.NodeID) bool { return histories[id].mayBeEmptied() })
 		addTo := func(loglets map[cluster.NodeID][]cluster.LogletID, ids []cluster.NodeID) {
 			for _, id := range ids {
 				loglets[id] = append(loglets[id], segment.loglet)
