@@ -155,7 +155,7 @@ ask_restarted_log_servers() (
 	if [ -z "$node" ] || [ -z "$store" ] || [ -s "$work/foreign" ]; then exit; fi
 	timeout_seconds=10
 	list_responsive_nodes >"$work/responsive"
-	print_rows 'SELECT loglet_id, nodeset FROM logs ORDER BY log_id, base_lsn' >"$work/segments"
+	print_rows 'SELECT loglet_id, base_lsn, sequencer, nodeset FROM logs ORDER BY log_id, base_lsn' >"$work/segments"
 	if [ -z "$(choose_segments </dev/null)" ]; then exit; fi # saves a query that waits for all nodes
 	print_rows 'SELECT loglet_id, plain_node_id FROM loglet_workers' | choose_segments >"$work/chosen"
 	unset RESTATECTL_ADDRESS
@@ -177,37 +177,52 @@ list_responsive_nodes() {
 		}' "$work/stores" "$work/nodes" RS='}' "$work/capture/restatectl/seen-by-$node.json"
 }
 
-# print_rows QUERY prints a line "LOGLET NODE..." for each row of the result that has a loglet id.
+# print_rows QUERY prints the ids and numbers of each row of the result that begins with a loglet id.
 print_rows() {
 	within "$timeout_seconds" restatectl $short_timeouts sql --json "$1" </dev/null 2>/dev/null | tr '{' '\n' |
 		sed -n '/^"loglet_id":"[0-9]\{1,10\}_[0-9]\{1,10\}"/ { s/"[a-z_]*"://g; s/[^N0-9_]/ /g; p; }'
 }
 
 # choose_segments reads the existing rows "LOGLET NODE", and prints at most 16 sealed segments to ask
-# about: for each restarted server in turn, the 4 oldest and the 4 newest without a row. The oldest
-# show an empty disk, and the newest may have been written while a member was down. All members must
-# respond: restatectl waits for a silent one, and fails on an unknown one.
+# about. For each restarted server in turn, it takes these segments without a row:
+#   - the 4 oldest, which suggest an empty disk;
+#   - 2 that its node sequenced, from its earliest generations, which prove one. Those with over 16
+#     records come first, because an intact server may lack that many;
+#   - the 4 newest, which may have been written while a member was down.
 choose_segments() {
+	list_unreported_segments >"$work/unreported"
+	{
+		sort -n "$work/unreported" | awk '{ segment[$3, ++count[$3]] = $2 }
+			END {
+				for (server in count) for (i = 1; i <= 4 && i <= count[server]; i++) {
+					print 3 * i - 2, segment[server, i]
+					print 3 * i, segment[server, count[server] + 1 - i]
+				}
+			}'
+		awk '$3 == $4 { print ($6 <= 16), $5, $1, $2, $3 }' "$work/unreported" | sort -k 1,1n -k 2,2n -k 3,3n |
+			awk '++count[$5] <= 2 { print 3 * count[$5] - 1, $4 }'
+	} | sort -n | awk '!seen[$2]++ && ++calls <= 16 { print $2 }'
+}
+
+# list_unreported_segments reads the existing rows "LOGLET NODE", and prints "POSITION LOGLET MEMBER
+# SEQUENCER GENERATION RECORDS" for each restarted member of a sealed segment that has no row for it.
+# All members must respond: restatectl waits for a silent one, and fails on an unknown one.
+# The lines of $work/segments are "LOGLET BASE-LSN SEQUENCER GENERATION MEMBER...".
+list_unreported_segments() {
 	awk 'FILENAME == ARGV[1] { generation[$1] = $2; next }
 		FILENAME != ARGV[3] { has_row[$1, $2] = 1; next }
 		{
 			split($1, id, "_")
-			age = chain_length[id[1]]++
-			if (age > 0) printf "%s", candidates # of the previous segment, which is therefore sealed
-			candidates = ""
-			for (i = 2; i <= NF; i++) if (!($i in generation)) next
-			for (i = 2; i <= NF; i++) {
-				if (generation[$i] > 1 && !(($1, $i) in has_row)) candidates = candidates age " " $1 " " $i "\n"
+			position = chain_length[id[1]]++
+			# The candidates are those of the previous segment, which is therefore sealed.
+			if (position > 0) for (i = 1; i <= count; i++) print candidate[i], $2 - base_lsn
+			count = 0
+			base_lsn = $2
+			for (i = 5; i <= NF; i++) if (!($i in generation)) next
+			for (i = 5; i <= NF; i++) {
+				if (generation[$i] > 1 && !(($1, $i) in has_row)) candidate[++count] = position " " $1 " " $i " " $3 " " $4
 			}
-		}' "$work/responsive" - "$work/segments" |
-		sort -n | awk '{ segment[$3, ++count[$3]] = $2 }
-			END {
-				for (server in count) for (i = 1; i <= 4 && i <= count[server]; i++) {
-					print 2 * i - 1, segment[server, i]
-					print 2 * i, segment[server, count[server] + 1 - i]
-				}
-			}' |
-		sort -n | awk '!seen[$2]++ && ++calls <= 16 { print $2 }'
+		}' "$work/responsive" - "$work/segments"
 }
 
 # find_nodes ADDRESS,... selects the first node that responds, and writes the ids and addresses of

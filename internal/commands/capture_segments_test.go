@@ -35,7 +35,8 @@ func TestCaptureScript_AsksAboutSealedSegments(t *testing.T) {
 	var rows []string
 	for log, nodesets := range [][]string{{"N1", "N1, N2", "N2, N8", "N2, N9", "N2, N77", "N1, N2", "N1, N2"}, {"N3"}} {
 		for index, nodeset := range nodesets {
-			rows = append(rows, fmt.Sprintf(`{"loglet_id":"%d_%d","nodeset":"[%s]"}`, log, index, nodeset))
+			const row = `{"loglet_id":"%d_%d","base_lsn":%d,"sequencer":"N1:1","nodeset":"[%s]"}`
+			rows = append(rows, fmt.Sprintf(row, log, index, 1+100*index, nodeset))
 		}
 	}
 	restatectl := strings.Replace(segmentsRestatectl, "SEGMENTS", strings.Join(rows, ","), 1)
@@ -47,12 +48,6 @@ func TestCaptureScript_AsksAboutSealedSegments(t *testing.T) {
 }
 
 func TestCaptureScript_LimitsQuestionsAboutSegments(t *testing.T) {
-	shell := testtool.Require(t, "sh")
-	_, script, _ := runCLI(t, nil, "capture")
-	script = strings.TrimSuffix(script, "main\n") + `
-		printf 'N%s 2\n' 3 4 5 6 7 >"$work/responsive"
-		printf %s "$segments" >"$work/segments"
-		choose_segments </dev/null`
 	for name, test := range map[string]struct {
 		servers []string // by log, the restarted log server that stores its six segments
 		want    string
@@ -66,21 +61,64 @@ func TestCaptureScript_LimitsQuestionsAboutSegments(t *testing.T) {
 			var segments strings.Builder
 			for log, server := range test.servers {
 				for index := range 6 {
-					fmt.Fprintf(&segments, "%d_%d %s\n", log, index, server)
+					fmt.Fprintf(&segments, "%d_%d %d N1 1 %s\n", log, index, 1+100*index, server)
 				}
 			}
-			command := exec.Command(shell, "-s")
-			command.Env = append(os.Environ(), "LC_ALL=C", "work="+t.TempDir(), "segments="+segments.String())
-			command.Stdin = strings.NewReader(script)
-			chosen, err := command.Output()
-			if err != nil {
-				t.Fatalf("choose_segments failed: %v", err)
-			}
-			if got := sortedWords(string(chosen)); got != test.want {
+			if got := chooseSegments(t, segments.String()); got != test.want {
 				t.Errorf("choose_segments chose %q, want %q", got, test.want)
 			}
 		})
 	}
+}
+
+// N3 stores twelve sealed segments. The four in the middle are neither its oldest nor its newest.
+func TestCaptureScript_AsksAboutSegmentsThatTheServerSequenced(t *testing.T) {
+	type segment struct {
+		sequencer string // the node and its generation
+		records   int
+	}
+	other := segment{"N1 1", 100}
+	for name, test := range map[string]struct {
+		middle []segment
+		want   string
+	}{
+		"sequenced none":       {[]segment{other, other, other, other}, ""},
+		"the two oldest":       {[]segment{other, {"N3 1", 100}, {"N3 1", 100}, {"N3 1", 100}}, "0_5 0_6"},
+		"earliest generations": {[]segment{{"N3 10", 100}, {"N3 9", 100}, other, {"N3 2", 100}}, "0_5 0_7"},
+		"long segments first":  {[]segment{{"N3 1", 16}, {"N3 1", 17}, {"N3 1", 1}, {"N3 2", 100}}, "0_5 0_7"},
+		"only a short segment": {[]segment{other, other, {"N3 1", 1}, other}, "0_6"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var segments strings.Builder
+			others, baseLSN := slices.Repeat([]segment{other}, 5), 1
+			for index, s := range slices.Concat(others[:4], test.middle, others) {
+				fmt.Fprintf(&segments, "0_%d %d %s N3\n", index, baseLSN, s.sequencer)
+				baseLSN += s.records
+			}
+			want := sortedWords("0_0 0_1 0_2 0_3 0_8 0_9 0_10 0_11 " + test.want)
+			if got := chooseSegments(t, segments.String()); got != want {
+				t.Errorf("choose_segments chose %q, want %q", got, want)
+			}
+		})
+	}
+}
+
+// chooseSegments returns the sorted loglets that the script chooses among the lines of segments, if
+// N3 to N7 have restarted and have no rows.
+func chooseSegments(t *testing.T, segments string) string {
+	t.Helper()
+	_, script, _ := runCLI(t, nil, "capture")
+	command := exec.Command(testtool.Require(t, "sh"), "-s")
+	command.Env = append(os.Environ(), "LC_ALL=C", "work="+t.TempDir(), "segments="+segments)
+	command.Stdin = strings.NewReader(strings.TrimSuffix(script, "main\n") + `
+		printf 'N%s 11\n' 3 4 5 6 7 >"$work/responsive"
+		printf %s "$segments" >"$work/segments"
+		choose_segments </dev/null`)
+	chosen, err := command.Output()
+	if err != nil {
+		t.Fatalf("choose_segments failed: %v", err)
+	}
+	return sortedWords(string(chosen))
 }
 
 func sortedWords(text string) string {
