@@ -14,7 +14,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        step: [properties, fuzzing, benchmarks, tables, upgrades, faults, absences, guide, capture, scenarios]
+        step: [properties, fuzzing, benchmarks, tables, upgrades, faults, absences, guide, repository, capture, scenarios]
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
