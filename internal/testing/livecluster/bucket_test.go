@@ -10,10 +10,13 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
+	"time"
 )
 
 // A bucket is an in-memory object store that implements the part of the S3 API that Restate uses.
@@ -22,6 +25,9 @@ type bucket struct {
 	lock      sync.Mutex
 	objects   map[string][]byte
 	encodings map[string]string // Content-Encoding by object name
+	// slowObjects matches the names whose upload takes slowUploadTime. Nil matches none.
+	slowObjects atomic.Pointer[regexp.Regexp]
+	slowUploads atomic.Int64 // number of such uploads so far
 }
 
 func newBucket(t testing.TB, host string) *bucket {
@@ -30,10 +36,20 @@ func newBucket(t testing.TB, host string) *bucket {
 	return b
 }
 
+// slowUploadTime exceeds the 13 s for which restatectl waits by default.
+const slowUploadTime = 16 * time.Second
+
+// delaySnapshotsOf makes each snapshot of a partition take slowUploadTime, as if it were large.
+func (b *bucket) delaySnapshotsOf(partition int) {
+	b.slowObjects.Store(regexp.MustCompile(fmt.Sprintf(`/%d/[^/]+/metadata\.json$`, partition)))
+}
+
+// shortTrimDelay is the TOML that lets Restate trim a log soon after a snapshot, instead of 10 minutes later.
+const shortTrimDelay = "worker.trim-delay-interval = \"1s\"\n"
+
 // settings returns the TOML that makes a node store partition snapshots in the bucket.
 func (b *bucket) settings() string {
-	return `worker.trim-delay-interval = "1s"
-worker.snapshots.destination = "s3://bucket/snapshots"
+	return shortTrimDelay + `worker.snapshots.destination = "s3://bucket/snapshots"
 ` + b.credentials()
 }
 
@@ -51,6 +67,10 @@ func (b *bucket) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
 		return
+	}
+	if slow := b.slowObjects.Load(); slow != nil && r.Method == http.MethodPut && slow.MatchString(r.URL.Path) {
+		b.slowUploads.Add(1)
+		time.Sleep(slowUploadTime)
 	}
 	b.lock.Lock()
 	defer b.lock.Unlock()

@@ -22,6 +22,10 @@ func init() {
 			setUp: (*operator).restartEmptied, run: findsMissingCopies,
 		},
 		scenario{
+			name: "emptied-sequencer-restarted", nodes: 3,
+			setUp: (*operator).restartEmptiedSequencer, run: findsMissingCopies,
+		},
+		scenario{
 			name: "restarted-log-server-intact", start: startWithThreeLogServers,
 			setUp: (*operator).restartIntact, run: clearsAfterAsking,
 		},
@@ -78,6 +82,30 @@ func (op *operator) restartEmptied() {
 	op.Wipe(4)
 	op.mustRun("nodes set-storage-state --nodes N4 --storage-state provisioning --force")
 	op.resumeN4()
+}
+
+// restartEmptiedSequencer empties N4, lets it store new records, and restarts it again. The segment that
+// it sequenced before the loss is neither among its oldest nor among its newest.
+func (op *operator) restartEmptiedSequencer() {
+	addSegments := func() {
+		for range 5 {
+			op.mustRun("logs reconfigure --log-id 0-3")
+			op.writeTo(4)
+		}
+	}
+	op.mustRun("partitions placement freeze 0-3 --reason test") // so that N4 leads nothing at first
+	op.addNode()
+	op.mustRun("config set --log-default-nodeset-size 4")
+	addSegments()
+	op.writeAsSequencer(4, func() {})
+	op.mustRun("partitions placement unfreeze 0-3")
+	op.Wipe(4)
+	op.settle()
+	op.mustRun("nodes set-storage-state --nodes N4 --storage-state data-loss --force")
+	op.moveLogsOff(4)
+	op.startEmpty(4)
+	addSegments()
+	op.restartInTurn([]int{4}, op.repository)
 }
 
 // resumeN4 starts N4, and writes until it stores records again.

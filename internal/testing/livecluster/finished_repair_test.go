@@ -4,7 +4,6 @@ package livecluster
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -23,10 +22,19 @@ func startWithDefaults(t testing.TB, _ string) *Cluster {
 }
 
 // finishesRepair is the run for a removed N4. Once the reports print no more repair, neither an export
-// nor a restart may bring the error back.
+// nor a restart may bring the error back. The snapshots of one partition outlast the default timeout of
+// restatectl, and the operator edits all configuration files before any restart.
 func finishesRepair(op *operator) {
 	op.isLiteral = true
+	op.useDefaultTrimDelay()
+	op.bucket.delaySnapshotsOf(op.segmentsOn(4)[0].log)
+	advises(actions.ConfigureSnapshots)(op)
+	op.askGateHowToRestart()
+	op.editAllFiles()
 	repairs("nodeset-removed-node")(op)
+	if op.bucket.slowUploads.Load() == 0 {
+		op.t.Fatal("the bucket delayed no snapshot")
+	}
 	op.startIfDown(op.nodeIDs()...) // the test of the all-clear has killed a node
 	op.WaitHealthy()
 
@@ -41,49 +49,42 @@ func finishesRepair(op *operator) {
 	op.logf("all %d writes are present after the restarts", op.ledger.count())
 }
 
-// literalSteps replace the usual way to take a step, which knows more than the report says: it restarts
-// without asking the gate, and trims until restatectl shows no old segment.
-var literalSteps = map[actions.Kind]func(*operator, recording.Step){
-	actions.ConfigureSnapshots: (*operator).restartUngated,
-	actions.TrimLogs:           (*operator).trimOnce,
-}
-
-// restartUngated gives the nodes of step the repository. Before each restart, the gate must refuse, and
-// must say how to go on.
-func (op *operator) restartUngated(step recording.Step) {
-	for _, id := range op.nodeIDs() {
-		isNamed := len(step.Nodes()) == 0 || slices.Contains(step.Nodes(), id)
-		if !isNamed || !op.hasProcess(id) {
-			continue
+// askGateHowToRestart requires that the gate refuses a restart, and says how to go on.
+func (op *operator) askGateHowToRestart() {
+	op.Eventually("learn from the gate how to restart", func() error {
+		output, _, err := op.run("restate-lint capture | sh | restate-lint whatif --without N1 --format text -")
+		answer := strings.Join(strings.Fields(string(output)), " ")
+		if err == nil {
+			productFault("the gate allows a stop while data is at risk: %s", answer)
 		}
-		op.Eventually("learn from the gate how to restart", func() error {
-			output, _, err := op.run(fmt.Sprintf("restate-lint capture | sh | restate-lint whatif --without N%d --format text -", id))
-			answer := strings.Join(strings.Fields(string(output)), " ")
-			if err == nil {
-				productFault("the gate allows a stop while data is at risk: %s", answer)
-			}
-			if !strings.Contains(answer, remediation.UngatedRestartInstruction) {
-				return fmt.Errorf("the refusal has no instruction: %s", answer)
-			}
-			op.logf("      %s", answer)
-			return nil
-		})
-		op.Stop(id)
-		op.node(id).settings = op.repository
-		op.configure(id)
-		op.Restart(id)
-		op.Eventually("see its replicas active", func() error {
-			return op.expect("restatectl partitions list", func(output string) bool {
-				return showsNode(id, `:`)(output) && showsAllActive(output)
-			})
-		})
-	}
+		if !strings.Contains(answer, remediation.UngatedRestartInstruction) {
+			return fmt.Errorf("the refusal has no instruction: %s", answer)
+		}
+		return nil
+	})
 }
 
-// trimOnce runs the command of step through N1. Only the next report can ask for a repeat.
+// editAllFiles adds the destination to all configuration files, and waits until the running nodes show
+// it. They do not use it before they restart.
+func (op *operator) editAllFiles() {
+	for _, id := range op.nodeIDs() {
+		op.editFile(id, op.destination())
+	}
+	op.await("the destination on all nodes", showsCount("s3://", len(op.running())),
+		"sql", "--json", "SELECT value FROM config WHERE key = 'worker.snapshots.destination'")
+}
+
+// trimOnce runs the command of step through N1, until it has created all snapshots. Only the next report
+// can ask for another trim.
 func (op *operator) trimOnce(step recording.Step) {
-	op.Eventually("write to all partitions", op.ledger.offer)
 	throughN1 := "env -u RESTATECTL_ADDRESS restatectl --single-address " + op.node(1).address()
-	op.runChange(strings.Replace(step.Command, "restatectl", throughN1, 1))
+	op.Eventually("create the snapshots", func() error {
+		op.writeRounds(1)
+		_, err := op.runChecked(strings.Replace(step.Command, "restatectl", throughN1, 1))
+		if err != nil && strings.Contains(err.Error(), "Timeout expired") {
+			productFault("the command does not wait for its snapshots: %w", err)
+		}
+		return err
+	})
 	time.Sleep(2 * time.Second) // the chain is shortened in the background
 }

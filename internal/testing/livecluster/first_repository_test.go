@@ -53,8 +53,7 @@ func TestFirstRepository_IntervalNeedsDestinationOnAllWorkers(t *testing.T) {
 				}
 
 				op.restartWithRepository(follower)
-				op.settle()
-				op.logf("before the last restart:\n%s", op.mustRun("partitions list"))
+				op.awaitReplicas()
 				op.restartWithRepository(third)
 				op.WaitHealthy()
 			})

@@ -11,6 +11,7 @@ import (
 
 	"github.com/tidwall/gjson"
 
+	"restate-lint/analyze/remediation"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/recording"
 )
@@ -289,12 +290,27 @@ func (op *operator) replaceLostDisks(ids ...int) {
 	})
 	op.checkNodesets(marked)
 
-	// Step 5.
-	for _, id := range ids {
-		op.startEmpty(id)
+	// Step 5. In these small clusters, a restart without the lost member would cause an outage.
+	needsRestarts := slices.ContainsFunc(op.workersWithoutRepository(), op.hasProcess)
+	returnsFirst := needsRestarts || retry(stepPatience, op.ledger.offer) != nil
+	if !returnsFirst {
+		op.trimUntilGone(old)
 	}
 
 	// Step 6.
+	for _, id := range ids {
+		op.startEmpty(id)
+	}
+	if !returnsFirst {
+		return
+	}
+
+	// Step 7.
+	op.runChange(fmt.Sprint("restatectl logs reconfigure --log-id 0-", op.numPartitions()-1))
+	op.awaitRejoined(ids)
+	op.restartInTurn(op.workersWithoutRepository(), op.destination())
+
+	// Step 8.
 	op.trimUntilGone(old)
 }
 
@@ -304,7 +320,7 @@ func (op *operator) hasReturnedEmpty(id int) bool {
 	return err == nil && op.node(id).diskLost && op.storageStateOf(id) == "read-write"
 }
 
-// startEmpty takes step 5 of "Moving the logs first".
+// startEmpty takes step 6 of "Moving the logs first".
 func (op *operator) startEmpty(id int) {
 	op.Kill(id)
 	if op.hasReturnedEmpty(id) {
@@ -354,7 +370,7 @@ func (op *operator) trimUntilGone(old []segment) {
 	isOld := func(s segment) bool { return s.isAmong(old) }
 	op.Eventually("trim the old segments", func() error {
 		op.writeRounds(1)
-		op.runChange("restatectl snapshots create --trim-log")
+		op.runChange("restatectl snapshots create --trim-log " + remediation.SnapshotTimeoutOption)
 		if left := lists.Filter(op.segmentsOn(op.nodeIDs()...), isOld); len(left) > 0 {
 			return fmt.Errorf("these segments are left: %+v", left)
 		}

@@ -71,6 +71,7 @@ type node struct {
 	renamed              string   // node-name of a server that runs without force-node-id
 	roles                []string // nil means all roles
 	isWorkerSuspended    bool     // the node runs without its worker role
+	hasPendingEdit       bool     // the configuration file has changed since the process started
 	frozen               bool
 	diskLost             bool          // the data that the cluster expects on this node no longer exists
 	isVolumeNew          bool          // nothing is left of that data directory
@@ -310,7 +311,7 @@ func (c *Cluster) Restart(id int, flags ...string) {
 	if err := server.spawn(); err != nil {
 		c.t.Fatal(err)
 	}
-	n.server, n.frozen = server, false
+	n.server, n.frozen, n.hasPendingEdit = server, false, false
 	if c.isSupervised {
 		server.supervise(c.t, restartDelay)
 	}

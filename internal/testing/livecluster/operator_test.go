@@ -38,6 +38,7 @@ type operator struct {
 	lost       map[int]bool // nodes that are permanently lost
 	note       string       // see recording.Situation
 	repository string       // TOML for the snapshot repository
+	bucket     *bucket      // holds that repository; nil outside of a scenario
 	// hasDocumentsOnly makes the operator export the two documents, until a step asks for a full capture.
 	hasDocumentsOnly bool
 	// mustProgress makes it a product fault if two reports in a row ask for the same changes, or if a
@@ -60,12 +61,17 @@ type operator struct {
 	lateMember int
 	// hasGivenUp is true once the guide has said that no procedure is known.
 	hasGivenUp bool
-	// isLiteral makes the operator take the steps of literalSteps exactly as they are worded.
+	// isLiteral makes the operator trim only as often, and restart only in the way, that a report says.
 	isLiteral bool
 	// isSlow makes the operator wait for a restart of each failing node after each step.
 	isSlow bool
 	// mustRepairAtOnce makes it a product fault if a second report asks for changes.
 	mustRepairAtOnce bool
+	// hasBucketAtHand makes the operator give a node the snapshot destination before its empty start,
+	// if the step offers that.
+	hasBucketAtHand bool
+	// invariant is called after each step, and while restartInTurn has a node down. It may be nil.
+	invariant func()
 }
 
 // rareSnapshots is the TOML for a snapshot interval that no test reaches. Without an interval, a
@@ -172,6 +178,8 @@ func (op *operator) follow(question []string, expected recording.Expectation) (i
 			entry.Expected.Verdict = recording.Clear
 			op.verifyAllClear(answer)
 			return true
+		case len(plan) == 0 && slices.Contains(answer.Rules("warning"), "no-snapshot-interval"):
+			op.addSnapshotInterval() // this fix can wait, so it is not a numbered step
 		case len(plan) == 0 && !answer.MustWait():
 			productFault("a problem is left, and no step: %v", answer)
 		case !isCheck && answer.IsClear:
@@ -244,10 +252,17 @@ func (op *operator) take(step recording.Step) recording.Step {
 	if op.isSlow {
 		op.awaitRestarts()
 	}
+	op.checkInvariant()
 	if !step.IsCheck() && op.ledger != nil {
 		_, _ = op.ledger.offer(), op.ledger.verify() // the outage may not be over
 	}
 	return step
+}
+
+func (op *operator) checkInvariant() {
+	if op.invariant != nil {
+		op.invariant()
+	}
 }
 
 // verifyRebuild deletes all partition stores. The logs and the snapshots must restore every write.
@@ -326,7 +341,7 @@ func (op *operator) installRestateLint() {
 
 // run executes command in a shell that can reach restate-lint, restatectl and the cluster.
 func (op *operator) run(command string) (output, failure []byte, err error) {
-	ctx, cancel := context.WithTimeout(op.t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(op.t.Context(), waitTimeout)
 	defer cancel()
 	shell := exec.CommandContext(ctx, "sh", "-c", command)
 	shell.Env = op.environment()

@@ -71,7 +71,8 @@ func TestRecordings_HaveScenarios(t *testing.T) {
 // play runs the scenario, and returns its outcome. If it passed, play also returns its recording.
 func (s scenario) play(t *testing.T) (recorded recording.Recording, err error) {
 	err = outcomeOf(t, func(t testing.TB) {
-		repository := newBucket(t, "127.0.0.1").settings() + rareSnapshots + s.settings
+		bucket := newBucket(t, "127.0.0.1")
+		repository := bucket.settings() + rareSnapshots + s.settings
 		var cluster *Cluster
 		if s.start != nil {
 			cluster = s.start(t, repository)
@@ -80,6 +81,7 @@ func (s scenario) play(t *testing.T) (recorded recording.Recording, err error) {
 		}
 		cluster.Supervise()
 		op := newOperator(cluster, repository)
+		op.bucket = bucket
 		if s.setUp != nil {
 			s.setUp(op)
 		}

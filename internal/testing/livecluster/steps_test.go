@@ -26,12 +26,10 @@ const commandPatience = 15 * time.Second
 
 // execute carries out a step, and waits until restatectl shows its effect.
 func (op *operator) execute(step recording.Step) {
-	if !op.passesChecks(step) {
-		op.restartAllGracefully(op.repository)
-	}
+	op.meetChecks(step)
 	switch {
-	case op.isLiteral && literalSteps[step.Action] != nil:
-		literalSteps[step.Action](op, step)
+	case step.Action == actions.TrimLogs && op.isLiteral:
+		op.trimOnce(step)
 		return
 	case step.Action == actions.TrimLogs && op.mayTrimFail:
 		op.trimAgain(step)
@@ -51,12 +49,6 @@ func (op *operator) execute(step recording.Step) {
 		op.t.Fatalf("the harness cannot carry out the action %s", step.Action)
 	}
 	op.awaitEffect(step)
-}
-
-// passesChecks reports whether the workers share a snapshot repository, if the step asks for that.
-func (op *operator) passesChecks(step recording.Step) bool {
-	return !slices.Contains(step.Checks, string(actions.RepositoryIsShared)) ||
-		!slices.ContainsFunc(op.running(), func(n *node) bool { return n.settings != op.repository })
 }
 
 // checkNodesets is the precondition of an empty start. It is a product fault if the steps before it
@@ -110,6 +102,11 @@ func (op *operator) workBeforeCommand(step recording.Step) bool {
 		}
 	case actions.AllowEmptyDisk, actions.RecreateLostNode:
 		op.checkNodesets(step.Nodes())
+		if op.hasBucketAtHand && strings.Contains(step.Precondition, "snapshot destination") {
+			for _, id := range step.Nodes() {
+				op.editFile(id, op.destination())
+			}
+		}
 	case actions.StartRemovedNode:
 		for _, id := range step.Nodes() {
 			if id <= len(op.nodes) && op.hasUnusedDisk(id) {
@@ -173,7 +170,7 @@ func (op *operator) workAfterCommand(step recording.Step) bool {
 			}
 		}
 	case actions.ConfigureSnapshots:
-		op.restartAllGracefully(op.repository)
+		op.configureSnapshots(step)
 	case actions.UndoDowngrade, actions.StartNewerRelease:
 		if op.previousServer != "" {
 			op.server, op.previousServer = op.previousServer, ""
@@ -246,7 +243,7 @@ func (op *operator) awaitEffect(step recording.Step) {
 
 // isTrimmed reports whether the logs of a step that trims have only one segment each.
 func (op *operator) isTrimmed(step recording.Step) bool {
-	logs := strings.TrimSuffix(strings.TrimPrefix(step.Command, "restatectl snapshots create"), " --trim-log")
+	logs, _, _ := strings.Cut(strings.TrimPrefix(step.Command, "restatectl snapshots create"), " --trim-log")
 	return nil == op.expect("restatectl logs describe --all"+logs, func(output string) bool {
 		count := strings.Count(output, " segments shown")
 		return count > 0 && strings.Count(output, "\n1/1 segments") == count

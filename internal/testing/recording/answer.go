@@ -91,7 +91,7 @@ func (a *Answer) addCapture(result *diagnosis.ResultJSON) {
 			Checks:  s.Checks,
 			Args:    StepArgs{Nodes: s.Args.Nodes, OtherNodes: s.Args.OtherNodes},
 		}
-		step.PreconditionCommand = s.PreconditionCommand
+		step.Precondition, step.PreconditionCommand = s.Precondition, s.PreconditionCommand
 		if s.Args.Replication != (cluster.Replication{}) {
 			step.Args.Replication = s.Args.Replication.String()
 		}

@@ -18,6 +18,8 @@ type Step struct {
 	Args    StepArgs       `json:"args,omitzero"`
 	Branch  actions.Branch `json:"branch,omitempty"`
 	Checks  []string       `json:"checks,omitempty"`
+	// Precondition is the text of the checks before the step. A recording does not keep it.
+	Precondition string `json:"-"`
 	// PreconditionCommand shows whether the step applies. A recording does not keep it.
 	PreconditionCommand string `json:"-"`
 	// WasNeedless is true in a recording if the condition of a step did not hold, so that the

@@ -1,0 +1,118 @@
+//go:build live && unix
+
+package livecluster
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/testing/recording"
+)
+
+// This file carries out the steps and the checks that give the workers a snapshot repository.
+
+// stepPatience is the minute after which some steps say to stop waiting.
+const stepPatience = time.Minute
+
+// destination returns the TOML for the snapshot repository, without a snapshot interval.
+func (op *operator) destination() string { return strings.Replace(op.repository, rareSnapshots, "", 1) }
+
+// useDefaultTrimDelay keeps Restate from trimming by itself during a scenario, which would hide a
+// printed trim that has no effect. It applies to the nodes that get the repository later.
+func (op *operator) useDefaultTrimDelay() {
+	op.repository = strings.Replace(op.repository, shortTrimDelay, "", 1)
+}
+
+// editFile changes the configuration file of a node, and does not restart it.
+func (op *operator) editFile(id int, settings string) {
+	n := op.node(id)
+	n.settings, n.hasPendingEdit = settings, op.hasProcess(id)
+	op.configure(id)
+}
+
+// workersWithoutRepository returns the workers that have not been started with the repository.
+func (op *operator) workersWithoutRepository() []int {
+	return lists.Filter(op.nodeIDs(), func(id int) bool {
+		n := op.node(id)
+		isConfigured := n.settings == op.destination() || strings.HasPrefix(n.settings, op.repository)
+		isInUse := isConfigured && !n.hasPendingEdit
+		return n.hasRole("worker") && !isInUse
+	})
+}
+
+// meetChecks does what the checks before a step ask for.
+func (op *operator) meetChecks(step recording.Step) {
+	for _, check := range step.Checks {
+		switch actions.Check(check) {
+		case actions.NodesHaveRejoined:
+			op.awaitRejoined(lists.Filter(op.nodeIDs(), op.hasProcess))
+		case actions.RepositoryIsShared, actions.RepositoryIsInUse:
+			pending := op.workersWithoutRepository()
+			saysHow := strings.Contains(step.Precondition, remediation.UngatedRestartInstruction)
+			if op.isLiteral && !saysHow && slices.ContainsFunc(pending, op.hasProcess) {
+				productFault("the check fails, and does not say how to restart: %s", step.Precondition)
+			}
+			op.restartInTurn(pending, op.destination())
+		}
+	}
+}
+
+// awaitRejoined waits until the nodes are members of all open nodesets and, if they have that role, of
+// the metadata store.
+func (op *operator) awaitRejoined(ids []int) {
+	for _, id := range ids {
+		if op.node(id).hasRole("metadata-server") {
+			op.within(stepPatience, "see the node vote", func() error {
+				return op.expect("restatectl status", showsNode(id, `:.* Member `))
+			})
+		}
+		op.within(stepPatience, "see the node in all nodesets", func() error {
+			return op.expect("restatectl logs list", showsCount(fmt.Sprintf(`\bN%d[,\]]`, id), op.numPartitions()))
+		})
+	}
+}
+
+// configureSnapshots gives the destination to the workers of a step that do not use it yet. A step
+// without nodes is about all workers.
+func (op *operator) configureSnapshots(step recording.Step) {
+	isNamed := func(id int) bool { return len(step.Nodes()) == 0 || slices.Contains(step.Nodes(), id) }
+	op.restartInTurn(lists.Filter(op.workersWithoutRepository(), isNamed), op.destination())
+}
+
+// addSnapshotInterval is the second round, for the workers that have only the destination.
+func (op *operator) addSnapshotInterval() {
+	lacksInterval := func(id int) bool { return op.node(id).settings == op.destination() }
+	op.restartInTurn(lists.Filter(op.nodeIDs(), lacksInterval), op.repository)
+}
+
+// restartInTurn restarts the nodes cleanly and one at a time, while the client writes. Each gets the
+// settings only at its own restart. A node that is down gets them without a start.
+func (op *operator) restartInTurn(ids []int, settings string) {
+	for _, id := range ids {
+		if !op.hasProcess(id) {
+			op.editFile(id, settings)
+			continue
+		}
+		op.awaitReplicas()
+		began, generation := time.Now(), op.generationOf(id)
+		op.ledger.watch(func() {
+			op.Stop(id)
+			op.checkInvariant()
+			op.editFile(id, settings)
+			op.Restart(id)
+			op.awaitRow(fmt.Sprintf("nodes WHERE state = 'alive' AND gen_node_id = 'N%d:%d'", id, op.awaitGeneration(id, generation)))
+			op.awaitReplicas()
+		})
+		op.logf("      restarted N%d; the longest pause was %v", id, op.ledger.longestPause(began, time.Now()).Round(time.Second))
+	}
+}
+
+// awaitReplicas waits until the replicas on all running nodes are active.
+func (op *operator) awaitReplicas() {
+	op.Eventually("see all replicas active", func() error { return op.expect("restatectl partitions list", showsAllActive) })
+}
