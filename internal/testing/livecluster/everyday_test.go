@@ -34,12 +34,6 @@ func extract(t testing.TB, file, pattern string) string {
 	return string(match[1])
 }
 
-// restartByReadme restarts every node under load, with the loop of the README.
-func (op *operator) restartByReadme() {
-	op.withoutFailedWrite(func() { op.restartThroughGate(op.nodeIDs()) })
-	staysHealthy(op)
-}
-
 // restartThroughGate runs the loop of the guide, which must restart the nodes want.
 func (op *operator) restartThroughGate(want []int) {
 	began := time.Now()
@@ -53,12 +47,14 @@ func (op *operator) restartThroughGate(want []int) {
 }
 
 // runRestartLoop runs the guide's script on the three nodes, and returns those that it restarted.
-// The script's restart command asks the test for each restart, and waits for its reply.
+// The script's restart command asks the test for each restart, and waits for its reply. Each yes is
+// compared with the test's own queries, from before the capture and from after the answer.
 func (op *operator) runRestartLoop(script string) (restarted []int, err error) {
 	const restart = `restart() { echo "restart $1"; read -r _; }` + "\n"
-	ctx, cancel := context.WithTimeout(op.t.Context(), 5*time.Minute)
+	ctx, cancel := context.WithTimeout(op.t.Context(), 10*time.Minute)
 	defer cancel()
-	script = strings.NewReplacer("restate-0 restate-1 restate-2", "n1 n2 n3", "| sh |", "| sh | tee gate.tar |").Replace(script)
+	script = strings.NewReplacer("restate-0 restate-1 restate-2", "n1 n2 n3", "| sh |", "| sh | tee gate.tar |",
+		"restate-lint capture", "echo capture; read -r _; restate-lint capture").Replace(script)
 	shell := exec.CommandContext(ctx, "sh", "-c", restart+script)
 	shell.Dir, shell.Env = op.dir, op.environment()
 	replies, err := shell.StdinPipe()
@@ -73,18 +69,20 @@ func (op *operator) runRestartLoop(script string) (restarted []int, err error) {
 	if err := shell.Start(); err != nil {
 		return nil, err
 	}
+	var beforeCapture []replicaStatus
 	for lines := bufio.NewScanner(output); lines.Scan(); {
-		op.t.Log(lines.Text())
+		op.logf("%s", lines.Text())
+		if lines.Text() == "capture" {
+			if op.beforeGateCapture != nil {
+				op.beforeGateCapture()
+			}
+			beforeCapture = op.replicaStatuses()
+			_, _ = fmt.Fprintln(replies)
+		}
 		var id int
 		if _, err := fmt.Sscanf(lines.Text(), "restart n%d", &id); err == nil {
-			capture, err := os.ReadFile(filepath.Join(op.dir, "gate.tar"))
-			if err != nil {
-				op.t.Fatal(err)
-			}
-			op.judge(&recording.Entry{
-				Question: []string{"whatif", "--without", fmt.Sprint("n", id)}, Capture: capture,
-				Expected: recording.Expectation{Verdict: recording.Clear},
-			})
+			op.requireSpares(id, beforeCapture)
+			op.judgeGate(id, recording.Clear)
 			op.Stop(id)
 			op.Restart(id)
 			restarted = append(restarted, id)
@@ -92,6 +90,18 @@ func (op *operator) runRestartLoop(script string) (restarted []int, err error) {
 		}
 	}
 	return restarted, shell.Wait()
+}
+
+// judgeGate records the last capture of runRestartLoop, on which the stop of node id must get want.
+func (op *operator) judgeGate(id int, want recording.Verdict) {
+	capture, err := os.ReadFile(filepath.Join(op.dir, "gate.tar"))
+	if err != nil {
+		op.t.Fatal(err)
+	}
+	op.judge(&recording.Entry{
+		Question: []string{"whatif", "--without", fmt.Sprint("n", id)}, Capture: capture,
+		Expected: recording.Expectation{Verdict: want},
+	})
 }
 
 // The script of the CronJob pushes the gauges of a healthy cluster, and of one that does not respond.

@@ -50,6 +50,8 @@ type operator struct {
 	blocked []segment
 	// captureFlags are passed to restate-lint capture.
 	captureFlags []string
+	// beforeGateCapture, if set, is called before each capture of runRestartLoop.
+	beforeGateCapture func()
 	// previousServer is the server binary from before a downgrade.
 	previousServer string
 	// formerPort is the port of N1 from before all addresses changed, or 0.

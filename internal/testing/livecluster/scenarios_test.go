@@ -192,11 +192,7 @@ var scenarios = []scenario{
 	{name: "unknown-node", nodes: 3, run: repairs("nodeset-unknown-node"), setUp: (*operator).patchInUnknownNode},
 	{name: "wiped-disk", nodes: 3, run: repairsCrashLoop, setUp: func(op *operator) { op.restartWiped(3) }},
 	{name: "scale-down", nodes: 4, run: func(op *operator) { op.withoutFailedWrite(func() { removes("N4")(op) }) }},
-	{name: "rolling-restart", nodes: 3, run: (*operator).restartByReadme, setUp: func(op *operator) {
-		op.Stop(3) // so that the loop begins while its replicas catch up
-		op.Load(1000)
-		op.Restart(3)
-	}},
+	{name: "rolling-restart", start: startThreeWithDefaults, run: (*operator).restartUnderTraffic},
 	{name: "upgrade-and-back", nodes: 3, release: "1.7.12", run: (*operator).upgradeAndRollBack, setUp: (*operator).trimLogs},
 
 	// Absent nodes.

@@ -225,7 +225,7 @@ func (op *operator) awaitEffect(step recording.Step) {
 			await(step.Command, func(output string) bool { return !showsNode(id, `:`)(output) })
 		}
 	case actions.AwaitActiveReplicas:
-		await(step.Command, showsAllActive)
+		op.awaitFollowers()
 	case actions.RaiseReplication: // one line for each log, and the default
 		await("restatectl logs list", showsCount(regexp.QuoteMeta(step.Args.Replication), partitions+1))
 	case actions.RejoinMetadataStore:
