@@ -425,19 +425,18 @@ const maxStatusDelay = 4 * time.Second
 // overloaded node reports late and misses the gossip of its peers, whereas a node with clock skew
 // still considers them alive.
 func (e *ClusterEvidence) showsClockOffset(id cluster.NodeID) bool {
-	switch lead, _ := e.estimateClockLead(id); {
-	case e.hasLoggedClockOffset(id), lead > maxTolerableClockLead:
+	lead, isKnown := e.estimateClockLead(id)
+	if e.hasLoggedClockOffset(id) || lead > maxTolerableClockLead {
 		return true
-	case e.consideredAllPeersDead(id):
-		return false
-	case lead < -maxStatusDelay: // a clock that is behind affects every timestamp of its node
-		latest := latestTimestamps{node: id}
-		latest.addStatuses(e.Capture.Live)
-		latest.addRequests(e.Capture.Live)
-		return latest.lead() < -maxStatusDelay
-	default:
-		return lead >= time.Second
 	}
+	if !isKnown || e.consideredAllPeersDead(id) {
+		return false
+	}
+	// A late status makes its node seem behind, and the peers ahead. A clock affects every timestamp.
+	all := latestTimestamps{node: id}
+	all.addStatuses(e.Capture.Live)
+	all.addRequests(e.Capture.Live)
+	return min(lead, all.lead()) >= time.Second || max(lead, all.lead()) < -maxStatusDelay
 }
 
 // consideredAllPeersDead reports whether node id considered each running peer dead at some time

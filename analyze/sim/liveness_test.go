@@ -121,6 +121,9 @@ func TestShowsClockOffset_Decisions(t *testing.T) {
 		want        bool
 	}{
 		{"ahead", 2 * time.Second, nil, false, true},
+		{"ahead of a late status, but not of that peer's log server", 2 * time.Second, given.All(given.Records(1, 2),
+			given.Capture(func(c *evidence.Capture) { c.Live.Loglets[0].LastRequestTime = now.Add(2 * time.Second) })),
+			false, false},
 		{"ahead of peers that it considers dead", 2 * time.Second, nil, true, false},
 		{"far ahead of peers that it considers dead", time.Minute, nil, true, true},
 		{"as late as on a busy machine", -3 * time.Second, nil, false, false},
