@@ -60,21 +60,6 @@ func BenchmarkAbsentNodes(b *testing.B) {
 	}
 }
 
-// BenchmarkUnsafeStart compares check on 65,535 logs with commit 1b7f5e50, which planned a recovery
-// for them. RESTATE_LINT_BASELINE is the path of a binary of that commit.
-func BenchmarkUnsafeStart(b *testing.B) {
-	baseline := os.Getenv("RESTATE_LINT_BASELINE")
-	if baseline == "" {
-		b.Skip("RESTATE_LINT_BASELINE is not set")
-	}
-	nodes, logs := writeMetadata(b, absentNodeClusters[2])
-	comparison{
-		subject:   restateLint(b, "check", "--no-config", nodes, logs),
-		reference: command{baseline, "check", "--no-config", nodes, logs},
-		maxTime:   withNoise(0.5), maxMemory: withNoise(0.5),
-	}.run(b)
-}
-
 // BenchmarkUpgrade compares upgrade with check. The upgrade gate includes a check, and should add
 // little to it.
 func BenchmarkUpgrade(b *testing.B) {

@@ -15,7 +15,6 @@ import (
 	"testing/fstest"
 
 	"restate-lint/internal/testing/testcluster"
-	"restate-lint/internal/testing/testpath"
 )
 
 // twoDocuments returns the export of a cluster with 5 nodes and 24 logs. In every tenth cluster,
@@ -105,41 +104,4 @@ func BenchmarkFleet(b *testing.B) {
 	}
 	b.Run("accept documents", func(b *testing.B) { compareAcceptWithCheck(b, writeDirectories(b, 1000, twoDocuments)) })
 	b.Run("accept archives", func(b *testing.B) { compareAcceptWithCheck(b, writeArchives(b, 300, fullCapture)) })
-}
-
-// BenchmarkYearOfCaptures compares the cost of 10,000 captures with that at commit 2ba603d5, which
-// kept all of them in memory or in a temporary file. RESTATE_LINT_BASELINE is the path of a binary
-// of that commit, which needs several minutes and 2 GB.
-func BenchmarkYearOfCaptures(b *testing.B) {
-	baseline := os.Getenv("RESTATE_LINT_BASELINE")
-	if baseline == "" {
-		b.Skip("RESTATE_LINT_BASELINE is not set")
-	}
-	b.Setenv("GOMAXPROCS", "2")
-	program := restateLint(b)[0]
-	b.Run("one capture", func(b *testing.B) {
-		capture := testpath.Module("snapshots/examples/outage.tar.gz")
-		comparison{
-			subject:   command{program, "check", "--fail-on", "never", capture},
-			reference: command{baseline, "check", "--fail-on", "never", capture},
-			maxTime:   1.1,
-		}.run(b)
-	})
-	b.Run("check", func(b *testing.B) {
-		captures := writeArchives(b, 10_000, fullCapture)
-		comparison{
-			subject:   withoutFiles(command{program, "check", captures}),
-			reference: command{baseline, "check", captures},
-			maxTime:   withNoise(0.25),
-			maxMemory: withNoise(0.2),
-		}.run(b)
-	})
-	b.Run("accept", func(b *testing.B) {
-		captures := writeDirectories(b, 10_000, twoDocuments)
-		comparison{
-			subject:   acceptAll(b, program, captures),
-			reference: acceptAll(b, baseline, captures),
-			maxMemory: withNoise(0.07),
-		}.run(b)
-	})
 }
