@@ -24,7 +24,7 @@ type readiness int
 const (
 	replicaReady      readiness = iota
 	replicaLagging              // is active, but does not keep up with its leader
-	replicaLeaving              // is active, but its node is shutting down, or the last sample lacks it
+	replicaInDoubt              // is active, but its node is shutting down, or its samples are missing
 	replicaCatchingUp           // has not started, is starting, or replays the log
 	replicaBlocked              // is parked, or has had enough time to start
 	replicaUnobserved           // is on a node that is down, or whose rows the capture lacks
@@ -45,12 +45,12 @@ func (r Replica) isReady() bool { return r.readiness == replicaReady }
 
 // isActive reports whether Restate calls the replica active.
 func (r Replica) isActive() bool {
-	return r.isReady() || r.readiness == replicaLagging || r.readiness == replicaLeaving
+	return r.isReady() || r.readiness == replicaLagging || r.readiness == replicaInDoubt
 }
 
 // isAwaited reports whether the replica is not ready, and a later capture may show it as ready.
 func (r Replica) isAwaited() bool {
-	return r.readiness == replicaLagging || r.readiness == replicaLeaving || r.readiness == replicaCatchingUp
+	return r.readiness == replicaLagging || r.readiness == replicaInDoubt || r.readiness == replicaCatchingUp
 }
 
 // readinessOf decides, for all gates, whether the member of the replica set of partition on node id
@@ -72,10 +72,10 @@ func (a *assessor) readinessOf(partition *snapshots.Partition, id cluster.NodeID
 		return replicaCatchingUp, 0
 	}
 	switch pace, lag := a.evidence.PaceOf(partition, &processors[i]); {
-	case pace == evidence.PaceUnreported, a.status.isShuttingDown(id):
-		return replicaLeaving, 0
 	case pace == evidence.PaceBehind:
 		return replicaLagging, lag
+	case pace != evidence.PaceKeepsUp, a.status.isShuttingDown(id):
+		return replicaInDoubt, 0
 	}
 	return replicaReady, 0
 }

@@ -62,6 +62,8 @@ func TestSpares_Decisions(t *testing.T) {
 			given.All(behind, given.LacksRole(cluster.RoleHTTPIngress, 2, 3, 4, 5)), ids{1}, Wait},
 		{"lacks one record, data at risk", given.All(behind, given.SealedOn(1, 2, 5), given.Removed(5)), ids{1}, No},
 		{"lacks one record, leader has left the replica set", given.All(behind, replicaSet(2)), ids{1}, Wait},
+		{"second sample lost", given.All(applied(901, 900), given.Samples(lsns{900, 900}, nil)), ids{1}, Wait},
+		{"second sample lost, no lag in the table", given.Samples(lsns{900, 900}, nil), ids{1}, Yes},
 		{"missing from the second sample", given.Samples(lsns{900, 900}, lsns{900}), ids{1}, Wait},
 
 		{"not sampled, 1,000 records behind", applied(1900, 900), ids{1}, Yes},
@@ -114,7 +116,7 @@ func TestUnreadyReplicas_Decisions(t *testing.T) {
 		{"follower behind", applied(9000, 900), []Replica{{Node: 2, Lag: 8100, readiness: replicaLagging}}},
 		{"follower parked", given.FollowerAheadOfLog, []Replica{{Node: 2, readiness: replicaBlocked}}},
 		{"follower not started", newMember, []Replica{{Node: 3, readiness: replicaCatchingUp}}},
-		{"follower shutting down", shuttingDown, []Replica{{Node: 2, readiness: replicaLeaving}}},
+		{"follower shutting down", shuttingDown, []Replica{{Node: 2, readiness: replicaInDoubt}}},
 		{"follower down", given.Down(2), nil},
 		{"only metadata", given.OnlyMetadata, nil},
 	} {

@@ -15,9 +15,11 @@ type Pace int8
 
 // The values of Pace. If observers disagree, the last one listed wins.
 const (
-	// PaceNotSampled means that no observer has two samples, minSampleInterval apart, of which the
-	// later lists all replicas.
+	// PaceNotSampled means that the samples list only leaders, or are not minSampleInterval apart.
 	PaceNotSampled Pace = iota
+	// PaceSampleLost means that the capture sampled all replicas, but lacks one of the two samples, or
+	// the leader in the earlier one.
+	PaceSampleLost
 	// PaceUnreported means that the last sample lists the running replicas, but not this one.
 	PaceUnreported
 	// PaceKeepsUp means that the replica has applied every record that its leader had applied earlier.
@@ -30,26 +32,14 @@ const (
 func (s *progressSample) addReplica(id cluster.PartitionID, node cluster.NodeID, applied cluster.LSN) {
 	if s.replicas == nil {
 		s.replicas = make(map[replicaID]cluster.LSN)
-		s.highest = make(map[cluster.PartitionID]cluster.LSN)
 	}
 	s.replicas[replicaID{id, node}] = applied
-	s.highest[id] = max(s.highest[id], applied)
 }
 
 // A replicaID identifies the replica of a partition on one node.
 type replicaID struct {
 	partition cluster.PartitionID
 	node      cluster.NodeID
-}
-
-// leadingLSN returns the applied LSN of the leader of partition id or, between two leaders, the
-// highest of any replica. isSampled is false if the sample has no row of the partition.
-func (s *progressSample) leadingLSN(id cluster.PartitionID) (lsn cluster.LSN, isSampled bool) {
-	if leader, hasLeader := s.leaders[id]; hasLeader {
-		return leader.applied, true
-	}
-	lsn, isSampled = s.highest[id]
-	return lsn, isSampled
 }
 
 // PaceOf returns whether the replica of partition id on node keeps up with its leader, according to
@@ -73,23 +63,28 @@ func (p *Progress) PaceOf(
 // paceIn is like Progress.PaceOf for the samples of one observer.
 func paceIn(samples map[uint8]*progressSample, replica replicaID) (pace Pace, lag cluster.LSN) {
 	earlier, last := lastPair(samples)
-	if earlier == nil || last.replicas == nil {
+	switch {
+	case last == nil || last.replicas == nil:
+		return PaceNotSampled, 0
+	case len(samples) == 1:
+		return PaceSampleLost, 0
+	case earlier == nil:
 		return PaceNotSampled, 0
 	}
-	target, hasTarget := earlier.leadingLSN(replica.partition)
+	leader, hasLeader := earlier.leaders[replica.partition]
 	switch applied, isListed := last.replicas[replica]; {
 	case !isListed:
 		return PaceUnreported, 0
-	case !hasTarget:
-		return PaceNotSampled, 0
-	case applied < target:
-		return PaceBehind, max(target, last.highest[replica.partition]) - applied
+	case !hasLeader:
+		return PaceSampleLost, 0
+	case applied < leader.applied:
+		return PaceBehind, max(leader.applied, last.leaders[replica.partition].applied) - applied
 	}
 	return PaceKeepsUp, 0
 }
 
-// lastPair returns the last of samples, and the newest that is minSampleInterval older. Both are nil
-// if there is no such pair.
+// lastPair returns the last of samples, and the newest that is minSampleInterval older. Either is nil
+// if there is no such sample with a time.
 func lastPair(samples map[uint8]*progressSample) (earlier, last *progressSample) {
 	for _, number := range slices.Backward(slices.Sorted(maps.Keys(samples))) {
 		switch sample := samples[number]; {
@@ -100,5 +95,5 @@ func lastPair(samples map[uint8]*progressSample) (earlier, last *progressSample)
 			return sample, last
 		}
 	}
-	return nil, nil
+	return nil, last
 }
