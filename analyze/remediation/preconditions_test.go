@@ -265,6 +265,8 @@ func TestSparesAreReady_Decisions(t *testing.T) {
 		{"healthy", nil, nil, sim.Yes},
 		{"own replica is catching up", nil, withCondition(health.ReplicasCatchingUp, 1), sim.Yes},
 		{"spare is active, but behind", given.Samples([]int{900, 1}, []int{900, 2}), nil, sim.No},
+		{"spare is behind, data at risk",
+			given.All(given.Samples([]int{900, 1}, []int{900, 2}), given.SealedOn(1, 2, 5), given.Removed(5)), nil, sim.No},
 		{"spare is catching up", nil, catchingUp, sim.No},
 		{"spare is catching up, awaited", nil, both(catchingUp, afterStep(actions.AwaitActiveReplicas)), sim.Yes},
 	})

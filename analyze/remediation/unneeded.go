@@ -67,7 +67,8 @@ func UnneededNodes(status *health.Status) []cluster.NodeID {
 }
 
 // mayNeedFormerReplica reports whether some partition may depend on the store of a former replica,
-// because it is not known to be rebuildable, or a replica on a running node is not active.
+// because it is not known to be rebuildable, or a replica on a running node is not active. An
+// active replica has its state, so its lag is left to the gate, and changes no finding.
 func mayNeedFormerReplica(status *health.Status) bool {
 	facts := status.Evidence()
 	return slices.ContainsFunc(facts.Durability.Partitions(), func(p *durability.Partition) bool {

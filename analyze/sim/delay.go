@@ -116,8 +116,8 @@ func (e *ClusterEvidence) isMigrationDue(processor *evidence.ProcessorStatus) bo
 func hasVqueues(p evidence.ProcessorStatus) bool { return slices.Contains(p.Features, "vqueues") }
 
 // isWorkingOffBacklog reports whether processor, which applied a record recently, has more to apply,
-// and the samples do not show that it has stopped since. A recent record alone is not enough,
-// because every election appends one.
+// and is not a leader that the samples show to have stopped since. A recent record alone is not
+// enough, because every election appends one.
 func (e *ClusterEvidence) isWorkingOffBacklog(processor *evidence.ProcessorStatus) bool {
 	partition := e.Capture.EffectiveMetadata().Partitions.Get(processor.Partition)
 	sampled := e.LeaderProgress(partition)
