@@ -32,8 +32,11 @@ func (m *Model) ShowsRepositoryInUse() bool {
 	for id := range isUser {
 		longestUse = max(longestUse, m.capture.Observations.Uptime(id))
 	}
-	startedEarlier := func(id cluster.NodeID) bool { return m.capture.Observations.Uptime(id) > longestUse+maxStartSpread }
-	return lists.All(partitions, hasSnapshot) && !slices.ContainsFunc(unproven, startedEarlier)
+	mayHaveStartedEarlier := func(id cluster.NodeID) bool {
+		uptime := m.capture.Observations.Uptime(id)
+		return uptime == 0 || uptime > longestUse+maxStartSpread
+	}
+	return lists.All(partitions, hasSnapshot) && !slices.ContainsFunc(unproven, mayHaveStartedEarlier)
 }
 
 // repositoryUsers returns the set of nodes that have a replica with an archived LSN.

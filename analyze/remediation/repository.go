@@ -89,7 +89,8 @@ func (m *model) adviseSnapshotInterval(nodes []cluster.NodeID) message.Message {
 		return nil
 	case m.snapshot().Release().Has(cluster.DefaultSnapshotInterval):
 		return message.New(`This release has a default snapshot interval, so set worker.durability-mode = "none" ` +
-			"until a second round: an automatic trim can break replicas on a worker without the destination.")
+			"for now, and remove that in a second round: " +
+			"an automatic trim can break replicas on a worker without the destination. This is untested.")
 	}
 	return message.New("Add a snapshot interval only in a second round: " +
 		"its automatic trims can break replicas on a worker without the destination.")
@@ -105,7 +106,8 @@ func (m *model) workersAmong(ids []cluster.NodeID) []cluster.NodeID {
 func (m *model) adviseRepositoryRestarts(check actions.Check) message.Template {
 	advice := message.Template("If not, set it first. That takes restarts: " + surveyHint)
 	if check == actions.RepositoryIsInUse {
-		advice = "If not, restart those workers first, or the trim can break their replicas."
+		advice = "If not, restart those workers first, or the trim can break their replicas. " +
+			"To find out, see `" + guideCommand + "/if-a-worker-has-not-restarted`."
 	}
 	switch {
 	case m.isStartUnsafe():

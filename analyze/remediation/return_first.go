@@ -166,7 +166,7 @@ func (m *model) describeRejoinCheck() message.Message {
 func explainEarlyReturn(entry *definition, model *model) {
 	entry.reason = "The trim needs restarts, which would cause an outage without {nodes}, so the trim comes later."
 	if len(model.workersAmong(model.returningFirst)) > 0 {
-		entry.check += " If you have a bucket at hand, give {nodes} the snapshot destination now, as described " +
-			"below and without an interval. That saves a restart, but do not wait for a bucket."
+		entry.check += " A later step sets worker.snapshots.destination. If you have a bucket at hand, " +
+			"give {nodes} that setting now, without an interval. That saves a restart, but do not wait for a bucket."
 	}
 }

@@ -26,7 +26,7 @@ const CatchUpInstruction = "Note each leader's applied LSN in `restatectl partit
 	"until its followers reach such a value within seconds. If a replica does not advance, check a new capture."
 
 const ungatedRestartWarning = "`restate-lint whatif` refuses each restart while data is at risk, " +
-	"so restart without it. " + UngatedRestartInstruction
+	"so do not wait for a yes. " + UngatedRestartInstruction
 
 // isGateClosedByRisk reports whether the cluster serves, and has a risk to its data that no step so
 // far is expected to end.

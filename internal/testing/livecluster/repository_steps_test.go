@@ -98,7 +98,7 @@ func (op *operator) restartInTurn(ids []int, settings string) {
 			op.editFile(id, settings)
 			continue
 		}
-		op.awaitReplicas()
+		op.awaitFollowers()
 		began, generation := time.Now(), op.generationOf(id)
 		op.ledger.watch(func() {
 			op.Stop(id)

@@ -13,7 +13,7 @@
   json:
     captures.0.plan.0.action: trim-logs
     captures.0.plan.0.checks: [repository-in-use]
-  says: ['restart without it', 'on all running nodes', 'does not advance, check a new capture']
+  says: ['do not wait for a yes', 'on all running nodes', 'does not advance, check a new capture']
 
 # N3 came back on a new volume, and there is no repository. Before its return, each restart of a survivor
 # stopped all partitions and the metadata store for about 40 s.
