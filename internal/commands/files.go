@@ -11,6 +11,7 @@ import (
 
 	"restate-lint/internal/lists"
 	"restate-lint/internal/safefile"
+	"restate-lint/rules/config"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
@@ -49,6 +50,16 @@ func isDir(path string) bool {
 	return err == nil && info.IsDir()
 }
 
+// regularFileOf describes the regular file to which w writes. It returns nil for any other writer.
+func regularFileOf(w io.Writer) fs.FileInfo {
+	if file, ok := w.(*os.File); ok {
+		if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
+			return info
+		}
+	}
+	return nil
+}
+
 // checkOutsideCaptures returns a usage error if any of the output paths is inside one of the
 // captures or is one of their files, after resolving symlinks.
 func checkOutsideCaptures(captures []load.Capture, paths ...string) error {
@@ -80,14 +91,15 @@ func checkReportPaths(captures []load.Capture, paths ...string) error {
 	return nil
 }
 
-// checkNotEvidence returns a usage error if an output at path would replace a golden file or
-// evidence. In "check -o *.json", for example, the first export becomes the value of the flag.
+// checkNotEvidence returns a usage error if an output at path would replace a golden file, the
+// configuration or evidence. In "check -o *.json", for example, the first export becomes the value
+// of the flag.
 func checkNotEvidence(path string) error {
 	if isGoldenFile(path) {
 		return usageErrorf("%s is a golden file, and is not overwritten; choose another name for the output",
 			displayName(path))
 	}
-	if !load.IsEvidence(path) {
+	if !load.IsEvidence(path) && filepath.Base(path) != config.FileName {
 		return nil
 	}
 	return usageErrorf("%s looks like an input, and is not overwritten; choose another name for the output",

@@ -149,3 +149,21 @@ func TestRun_OutputBesideInputDoesNotChangeTheNextReport(t *testing.T) {
 		})
 	}
 }
+
+func TestRun_DoesNotOverwriteTheConfiguration(t *testing.T) {
+	const configFile, configText = ".restate-lint.yaml", "version: 1\n"
+	files := twoExports(t)
+	files[configFile] = configText
+	t.Chdir(t.TempDir())
+	for name, content := range files {
+		if err := os.WriteFile(name, []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if code, _, stderr := runCLI(t, nil, "check", "--format", "json", "-o", configFile); code != 2 {
+		t.Errorf("check exits with %d, want 2:\n%s", code, stderr)
+	}
+	if got := readFile(t, configFile); got != configText {
+		t.Errorf("the configuration is now %.100q, want %q", got, configText)
+	}
+}

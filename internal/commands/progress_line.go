@@ -46,7 +46,7 @@ func (inv *invocation) loader() load.Loader {
 			inv.stdout.beforeWrite = inv.progress.stop
 		}
 	}
-	return load.Loader{Stdin: inv.Stdin, Progress: inv.readProgress}
+	return load.Loader{Stdin: inv.Stdin, Progress: inv.readProgress, Output: regularFileOf(inv.Stdout)}
 }
 
 // startProgressLine returns a line that appears on terminal after progressDelay. A width of 0

@@ -167,15 +167,28 @@ func (f *inputFile) addContent(content snapshots.Content) {
 }
 
 // resemblesDocument reports whether the file, from which nothing could be read, was meant as a
-// metadata document. It may lack keys, be wrapped in other JSON, or be encoded as UTF-16.
+// metadata document. It may lack keys, be wrapped in other JSON, have the single quotes that Python
+// prints, or be encoded as UTF-16.
 func (f *inputFile) resemblesDocument() bool {
 	head := f.Head(documents.SniffSize)
 	if isUTF16(head) {
-		head = bytes.ReplaceAll(head[2:], []byte{0}, nil)
+		head = head[2:]
 	}
-	mayBeDocument := f.rejection != nil || startsLikeJSON(head) && documentListPattern().Match(head)
-	return mayBeDocument && documents.HasMetadataTerms(head) &&
-		!documents.IsOwnOutput(head) && !documents.IsGoldenFile(head)
+	head = bytes.ReplaceAll(head, []byte{0}, nil) // UTF-16 need not have a byte order mark
+	head = bytes.ReplaceAll(head, []byte("'"), []byte(`"`))
+	return f.rejection != nil && hasExportedMetadata(head) || containsDocument(head)
+}
+
+// containsDocument reports whether content starts like JSON, and has the entries of a metadata
+// document at any depth.
+func containsDocument(content []byte) bool {
+	return startsLikeJSON(content) && documentListPattern().Match(content) && hasExportedMetadata(content)
+}
+
+// hasExportedMetadata reports whether content has the terms of Restate's metadata, and is neither a
+// report nor a golden file.
+func hasExportedMetadata(content []byte) bool {
+	return documents.HasMetadataTerms(content) && !documents.IsOwnOutput(content) && !documents.IsGoldenFile(content)
 }
 
 // documentListPattern matches the key under which a metadata document has its entries.

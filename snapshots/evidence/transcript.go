@@ -35,6 +35,8 @@ type transcript struct {
 	tooLarge bool
 	// isAlteredArchive is set if an expected file has the remains of an archive.
 	isAlteredArchive bool
+	// hasNestedDocument is set if other JSON encloses a metadata document, which is then not read.
+	hasNestedDocument bool
 
 	wrappedTexts int
 }
@@ -133,6 +135,7 @@ func (t *transcript) findValues(source *text.Source, content []byte, from, depth
 			t.values = append(t.values, found)
 			previousEnd = span.End
 		case !span.Broken && depth < maxWrapperDepth:
+			t.hasNestedDocument = t.hasNestedDocument || containsDocument(value[:min(len(value), documents.SniffSize)])
 			for offset, quoted := range pasted.JSONStrings(value) {
 				start := span.Start + offset // masking damages the escaped color codes in a string
 				t.searchString(source, unmasked[start:start+len(quoted)], start, depth+1)
@@ -215,6 +218,10 @@ func (r *Reader) addTranscript(file *inputFile, found *transcript, results *resu
 		if _, err := r.readValue(file, results); errors.Is(err, errTooManyValues) {
 			break
 		}
+	}
+	if found.hasNestedDocument && file.malformedExport == nil {
+		const reason = "has a document inside other JSON: export each document to a file of its own"
+		file.malformedExport = new(file.describeGap(reason).WithHint())
 	}
 	if found.isAlteredArchive {
 		gap := file.newGap(archives.ErrAltered.Error())

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"path"
 	"strings"
 
@@ -20,6 +21,9 @@ type Loader struct {
 	Stdin io.Reader
 	// Progress, if not nil, counts what is read from disk, also later through the captures' FS.
 	Progress *Progress
+	// Output, if not nil, is the file to which a shell has redirected the report. A search omits it
+	// while it is empty, because it would look like a failed export.
+	Output fs.FileInfo
 }
 
 // Find locates the captures at the given paths. It reads at most the beginning of some files. Each
@@ -93,6 +97,7 @@ func (l Loader) newFinder() *finder {
 	return &finder{
 		stdin:     l.Stdin,
 		progress:  l.Progress,
+		output:    l.Output,
 		captures:  make(map[string]*namedCapture),
 		errs:      &multierror.Error{ErrorFormat: formatErrorLines},
 		reported:  make(map[string]bool),

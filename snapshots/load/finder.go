@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"io"
+	"io/fs"
 	"path"
 	"path/filepath"
 	"strings"
@@ -49,6 +50,7 @@ func (e *PathError) Unwrap() error { return e.Err }
 type finder struct {
 	stdin      io.Reader                // nil if absent or already consumed
 	progress   *Progress                // may be nil
+	output     fs.FileInfo              // see Loader.Output
 	captures   map[string]*namedCapture // keyed by absolute path
 	looseFiles []looseFile              // in the order of the arguments
 	errs       *multierror.Error

@@ -7,6 +7,7 @@ import (
 
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverlog"
 	"restate-lint/snapshots/internal/objectstore"
 	"restate-lint/snapshots/internal/rocksdb"
 	"restate-lint/snapshots/text"
@@ -50,9 +51,13 @@ func IsEvidence(path string) bool {
 	if isArchive {
 		return true
 	}
-	head := text.NewSource(loc.fsys, loc.dir).Head(documents.SniffSize)
+	source := text.NewSource(loc.fsys, loc.dir)
+	head := source.Head(documents.SniffSize)
 	if len(head) == 0 {
 		return false
+	}
+	if rotatedLogPattern().MatchString(loc.dir) && serverlog.HasLog(source) {
+		return true // its first message may lie beyond head
 	}
 	class := f.classify(loc.fsys, loc.dir, false)
 	return class.role.definesCapture() || len(class.keys) > 0 || class.role == roleConfig || class.role == roleLog ||

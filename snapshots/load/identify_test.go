@@ -3,6 +3,7 @@ package load_test
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"restate-lint/snapshots/load"
@@ -31,6 +32,11 @@ func TestIsEvidence_DistinguishesTablesFromReports(t *testing.T) {
 		"the capture script's sample of log tails": {
 			file: "sample.json", want: true,
 			content: `[{"sampled_by":"N1","sample":1,"log_id":1,"loglet_id":"1_5","local_tail":6}]`,
+		},
+		"a server log after much other output": {
+			file: "n1.log", want: true,
+			content: strings.Repeat("waiting\n", 10_000) +
+				"2026-01-01T10:00:00.000000Z  INFO restate_server: Starting Restate Server 1.7.12\n",
 		},
 		"restate-lint's report, named like a SQL table": {
 			file: "sql-report.txt", want: false,

@@ -3,6 +3,7 @@ package load_test
 import (
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -25,6 +26,8 @@ func TestFind_RefusedDocumentMakesItsFolderACapture(t *testing.T) {
 		"joined with jq -s": "[" + smallNodes + "]",
 		"wrapped":           `{"export":` + smallNodes + "}",
 		"UTF-16LE":          "\xff\xfe" + strings.Join(strings.Split(smallNodes, ""), "\x00") + "\x00",
+		"UTF-16, no mark":   strings.Join(strings.Split(smallNodes, ""), "\x00") + "\x00",
+		"single quotes":     strings.ReplaceAll(smallNodes, `"`, "'"),
 		"UTF-16BE":          "\xfe\xff\x00" + strings.Join(strings.Split(smallNodes, ""), "\x00"),
 	} {
 		for _, file := range []string{"export.json", "export.txt", "export"} {
@@ -46,6 +49,8 @@ func TestFind_RefusedDocumentMakesItsFolderACapture(t *testing.T) {
 func TestRead_RefusedDocumentAfterValidOneIsUnreadable(t *testing.T) {
 	for name, second := range map[string]string{
 		"abridged node": abridgedNodes,
+		"in an array":   "[" + smallNodes + "]",
+		"wrapped":       `{"export":` + smallNodes + "}",
 		"no version":    `{"cluster_name":"c","nodes":[[1,{"Node":{"name":"n1","current_generation":[1,1],"roles":[]}}]]}`,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -144,6 +149,8 @@ func TestFind_MarksSecondCapture(t *testing.T) {
 		"refused export":        {files: beside("new/doc", abridgedNodes), want: "new"},
 		"archive":               {files: beside("new.tar", archive), want: "new.tar"},
 		"damaged archive":       {files: beside("new.tar", "hello\n"+archive), want: "new.tar"},
+		"unsupported archive":   {files: beside("new.tar.xz", "\xfd7zXZ\x00data"), want: "new.tar.xz"},
+		"compressed core dump":  {files: beside("core.xz", "\xfd7zXZ\x00data")},
 		"hidden folder":         {files: beside(".old/doc", smallNodes)},
 		"picture in Git LFS":    {files: beside("map.png", lfsPointer)},
 		"folder that is named":  {files: beside("new/doc", smallNodes), alsoNamed: "c/new"},
@@ -189,6 +196,28 @@ func TestIsPlainExport_Decisions(t *testing.T) {
 			chdirToTempTree(t, files)
 			if got := mustFindOne(t, "metadata").IsPlainExport(); got != test.want {
 				t.Errorf("IsPlainExport() = %t, want %t", got, test.want)
+			}
+		})
+	}
+}
+
+func TestFind_OmitsRedirectedOutput(t *testing.T) {
+	files := fileTree{"doc": smallNodes, "report.json": "", "failed.json": "", "bifrost_config.json": ""}
+	for output, omitted := range map[string]string{"report.json": "report.json", "doc": "", "bifrost_config.json": ""} {
+		t.Run(output, func(t *testing.T) {
+			chdirToTempTree(t, files)
+			info, err := os.Stat(output)
+			if err != nil {
+				t.Fatal(err)
+			}
+			found, err := load.Loader{Output: info}.Find(".")
+			if err != nil {
+				t.Fatal(err)
+			}
+			for name := range files {
+				if got, want := slices.Contains(found[0].Files, name), name != omitted; got != want {
+					t.Errorf("the capture has %s: %t, want %t", name, got, want)
+				}
 			}
 		})
 	}

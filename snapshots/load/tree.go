@@ -3,6 +3,7 @@ package load
 import (
 	"errors"
 	"io/fs"
+	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -81,6 +82,16 @@ func (s *search) list(dir *folder) *folder {
 	return dir
 }
 
+// isRedirectedOutput reports whether the file name in dir is Loader.Output, and is neither written
+// yet nor named like an input.
+func (s *search) isRedirectedOutput(dir *folder, name string) bool {
+	if s.output == nil || !dir.isOnDisk() || documents.IsInputFileName(name) {
+		return false
+	}
+	info, err := os.Stat(dir.child(name).absPath)
+	return err == nil && info.Size() == 0 && os.SameFile(info, s.output)
+}
+
 // addEntry adds the directory entry with the given name and type to dir.
 func (s *search) addEntry(dir *folder, name string, mode fs.FileMode) {
 	entryPath := path.Join(dir.dir, name)
@@ -92,7 +103,7 @@ func (s *search) addEntry(dir *folder, name string, mode fs.FileMode) {
 		}
 	}
 	if !mode.IsDir() {
-		if mode.IsRegular() || documents.IsDocumentFileName(name) {
+		if mode.IsRegular() && !s.isRedirectedOutput(dir, name) || documents.IsDocumentFileName(name) {
 			dir.files = append(dir.files, &file{path: entryPath, isOnDisk: dir.isOnDisk()})
 		}
 		return
