@@ -96,6 +96,14 @@ func (m *model) adviseSnapshotInterval(nodes []cluster.NodeID) message.Message {
 		"its automatic trims can break replicas on a worker without the destination.")
 }
 
+// mayReturnWithoutDestination reports whether one of the stopped nodes ids may have been left out when
+// the other workers got a repository that they have not used yet. It could not start its replicas after a
+// trim.
+func (m *model) mayReturnWithoutDestination(ids []cluster.NodeID) bool {
+	return intersect(ids, m.status.Evidence().Durability.WorkersLackingDestination()) &&
+		!m.hasDone(actions.ConfigureSnapshots) && !m.showsRepositoryInUse()
+}
+
 // workersAmong returns those of ids that have the worker role.
 func (m *model) workersAmong(ids []cluster.NodeID) []cluster.NodeID {
 	return lists.Filter(ids, func(id cluster.NodeID) bool { return has(m.status.Evidence().Durability.Workers, id) })
@@ -116,7 +124,7 @@ func (m *model) adviseRepositoryRestarts(check actions.Check) message.Template {
 		return checkFullCaptureOtherwise
 	case len(m.coveredLogs())+len(m.pendingRepairs(nil)) > 0:
 		return "If not, stop here: correcting that takes restarts, which are not safe now."
-	case m.returnShortensDowntime(excluding(m.awaitedEmptyStarts, m.repaired)):
+	case m.returnShortensDowntime(excluding(m.awaitedEmptyStarts, m.repaired), m.status.Evidence().Durability.Workers):
 		return "If not, do not trim or restart yet: a restart would cause an outage. Bring the lost node back " +
 			"first, as in `" + guideCommand + "/moving-the-logs-first`."
 	case !m.isGateClosedByRisk() && check == actions.RepositoryIsInUse:

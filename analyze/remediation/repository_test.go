@@ -61,6 +61,8 @@ func TestAdviseRepositoryRestarts_Decisions(t *testing.T) {
 			both(advised(RepairDocumentActions("nodes_config")...), afterStep(actions.SaveCachedMetadata)), "stop here"},
 		{"the log depends on its sequencer", given.Removed(3), nil, "stop here"},
 		{"one of three nodes has lost its volume", given.All(threeNodes, lostVolume), awaitsReturn, "moving-the-logs-first"},
+		{"the files of the survivors were edited after that loss", given.All(threeNodes, lostVolumeWith(withDestination)),
+			awaitsReturn, "moving-the-logs-first"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			m := modelOf(t, row.fact, row.change)
@@ -100,5 +102,53 @@ func TestCatalog_GivesSnapshotsEnoughTime(t *testing.T) {
 		if strings.Contains(command, "snapshots create") && !strings.HasSuffix(command, SnapshotTimeoutOption) {
 			t.Errorf("action %s has the command %q, want it to end with %s", entry.kind, command, SnapshotTimeoutOption)
 		}
+	}
+}
+
+func TestMayReturnWithoutDestination_Decisions(t *testing.T) {
+	for _, row := range []struct {
+		name   string
+		fact   given.Fact
+		change change
+		want   bool
+	}{
+		{"the repository is new", withDestination, nil, true},
+		{"the repository is in use", given.All(withDestination, given.TrimPoint(100)), nil, false},
+		{"a step has covered the node", withDestination, afterStep(actions.ConfigureSnapshots), false},
+		{"no repository", given.NoRepository, nil, false},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			m := modelOf(t, lostVolumeWith(row.fact), row.change)
+			if got := m.mayReturnWithoutDestination(nodeList{3}); got != row.want {
+				t.Errorf("mayReturnWithoutDestination(N3) = %t, want %t", got, row.want)
+			}
+		})
+	}
+}
+
+// N1 leads the only partition, and N2 follows it.
+func TestWarnOfUnreadySpares_Decisions(t *testing.T) {
+	behind := given.Samples([]int{900, 800}, []int{950, 850})
+	atRisk := given.All(given.Removed(5), given.SealedOn(1, 2, 5))
+	round := actions.ConfigureSnapshots.For(message.Args{})
+	for _, row := range []struct {
+		name   string
+		fact   given.Fact
+		action actions.Action
+		want   int
+	}{
+		{"the spare keeps up", nil, ExtendMetadataAddresses(nodeList{3}, 1), 0},
+		{"the spare is behind", behind, ExtendMetadataAddresses(nodeList{3}, 1), 1},
+		{"the node of that spare restarts", behind, ExtendMetadataAddresses(nodeList{3}, 2), 0},
+		{"all workers get a destination", given.NoRepository, round, 1},
+		{"they get it while data is at risk", given.All(given.NoRepository, atRisk), round, 1},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			plan := NewPlan(modelOf(t, row.fact, nil).status, Goal{Actions: actions.List{row.action}})
+			warning := plan.Steps[0].Warning.String()
+			if got := strings.Count(warning, CatchUpInstruction); got != row.want {
+				t.Errorf("the warning %q has the wait %d times, want %d", warning, got, row.want)
+			}
+		})
 	}
 }

@@ -60,20 +60,20 @@ func (m *model) needsRepositoryRestarts(kind actions.Kind) bool {
 // workers restart. In a capture that was taken halfway, only the vote or the nodesets are left.
 func (m *model) precedesRestarts(action *actions.Action) bool {
 	if action.Kind == actions.StartEmpty {
-		return m.returnShortensDowntime(action.Args.Nodes)
+		return m.returnShortensDowntime(action.Args.Nodes, ConfigureSnapshotsAction(m.status).Args.Nodes)
 	}
 	return action.Kind == actions.JoinMetadataStore || action.Kind == actions.UseAllLogServers
 }
 
-// returnShortensDowntime reports whether the restarts for a snapshot destination cause downtime, and
-// cause less once the nodes ids have returned empty. It is false if some records may have no copy left on
-// the log servers, because a snapshot has to save those first.
-func (m *model) returnShortensDowntime(ids []cluster.NodeID) bool {
+// returnShortensDowntime reports whether restarts of workers cause downtime, and cause less once the
+// nodes ids have returned empty. An empty list of workers means all nodes. The result is false if some
+// records may have no copy left on the log servers, because a snapshot has to save those first.
+func (m *model) returnShortensDowntime(ids, workers []cluster.NodeID) bool {
 	if len(ids) == 0 || !m.isAssessed() || m.mayLackRecords() {
 		return false
 	}
 	now := m.stateAfter(m.progress)
-	survivors := excluding(m.nodesTakenDown(now, restartOf(ConfigureSnapshotsAction(m.status).Args.Nodes...)), ids)
+	survivors := excluding(m.nodesTakenDown(now, restartOf(workers...)), ids)
 	restarts := actions.Downtime{Nodes: survivors}
 	if lost := m.interruption(now, restarts); !lost.Quorum && len(lost.Partitions) == 0 {
 		return false

@@ -18,7 +18,9 @@ import (
 
 // UngatedRestartInstruction says how to carry out a step for which actions.Step.IsUngated is true.
 const UngatedRestartInstruction = "Stop one node at a time, cleanly, and start it on the same disk. " +
-	"Before each stop, let the replicas on all running nodes catch up. " + CatchUpInstruction
+	catchUpBeforeEachStop
+
+const catchUpBeforeEachStop = "Before each stop, let the replicas on all running nodes catch up. " + CatchUpInstruction
 
 // CatchUpInstruction says how to wait for followers where no gate can say yes. Restate calls a replica
 // active even if it is minutes behind, so the operator compares LSNs as the gates do.
@@ -99,5 +101,22 @@ func (m *model) explainUngatedRestart(step *actions.Step) {
 		step.Precondition = step.Precondition.Append(message.Nodes(excluding(members, m.restoredDisks)...).Format(
 			"Check that no nodeset in `restatectl logs list` has {any}. " +
 				"If one does, stop here: a restart could lose acknowledged writes."))
+	}
+}
+
+// warnOfUnreadySpares adds the wait for the replicas to a step that restarts nodes of a serving cluster,
+// if a restart needs a spare that is behind. In the round for a snapshot destination, each restart leaves
+// such spares for the next. An ungated step already has that wait.
+func (m *model) warnOfUnreadySpares(step *actions.Step) {
+	if step.IsUngated || !m.isAssessed() || m.status.Service == health.Outage {
+		return
+	}
+	nodes := m.nodesTakenDown(m.stateAfter(m.progress), step.Downtime)
+	isRound := step.Action == actions.ConfigureSnapshots && len(nodes) > 1
+	needsLaggingSpare := func(id cluster.NodeID) bool {
+		return slices.ContainsFunc(m.status.SparesAwaitedWithout(id), func(r health.Replica) bool { return r.Lag > 0 })
+	}
+	if isRound || slices.ContainsFunc(nodes, needsLaggingSpare) {
+		step.Warning = step.Warning.Append(message.New(catchUpBeforeEachStop))
 	}
 }

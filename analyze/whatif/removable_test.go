@@ -925,8 +925,8 @@ func TestRemoval_DefersRestartsOfCriticalNodes(t *testing.T) {
 			if restart > indexOf("--trim-log") {
 				t.Errorf("the steps are %v, want the restart before the trim", actionsOf(steps))
 			}
-			if got, want := steps[restart].Warning.String(), dead > 1; (got != "") != want {
-				t.Errorf("the warning of the restart is %q, want a warning: %t", got, want)
+			if got, want := steps[restart].Warning.String(), dead > 1; (len(steps[restart].Interruption.Nodes) > 0) != want {
+				t.Errorf("the warning of the restart is %q, want downtime: %t", got, want)
 			}
 		})
 	}
