@@ -100,10 +100,12 @@ func (a *assessor) findUnsettledReplicaSets() (sets [][]Replica) {
 }
 
 // UnreadyReplicas returns the replicas of which the capture shows that they could not lead at once,
-// by ascending partition and in a new slice. It omits those on nodes that are down.
+// by ascending partition and in a new slice. It omits those on nodes that are down, or whose rows the
+// capture lacks.
 func (st *Status) UnreadyReplicas() []Replica {
 	return lists.Filter(slices.Concat(st.unsettledSets...), func(r Replica) bool {
-		return r.isAwaited() || r.readiness == replicaBlocked
+		isUnready := r.isAwaited() || r.readiness == replicaBlocked
+		return isUnready && !st.LacksRowsOf(documents.LiveProcessors, r.Node)
 	})
 }
 

@@ -71,11 +71,11 @@ func paceIn(samples map[uint8]*progressSample, replica replicaID) (pace Pace, la
 	case earlier == nil:
 		return PaceNotSampled, 0
 	}
-	leader, hasLeader := earlier.leaders[replica.partition]
+	leader := earlier.leaders[replica.partition]
 	switch applied, isListed := last.replicas[replica]; {
 	case !isListed:
 		return PaceUnreported, 0
-	case !hasLeader:
+	case leader.applied == cluster.InvalidLSN:
 		return PaceSampleLost, 0
 	case applied < leader.applied:
 		return PaceBehind, max(leader.applied, last.leaders[replica.partition].applied) - applied
