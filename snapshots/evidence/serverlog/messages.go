@@ -288,7 +288,7 @@ var reasonTable = []struct {
 	{"failed binding to address", ReasonAddressInUse},
 	{"Address already in use", ReasonAddressInUse},
 	{"lock hold by current process", ReasonDirectoryLocked},
-	{"Resource temporarily unavailable", ReasonDirectoryLocked},
+	{"LOCK: Resource temporarily unavailable", ReasonDirectoryLocked},
 	{"Permission denied", "it may not open its files"},
 	{"Too many open files", "it has too many open files"},
 	{"it was created by another node", ReasonOtherNodesStore},
