@@ -23,6 +23,11 @@ func withDestinationExcept(t *testing.T, id cluster.NodeID, value string) given.
 
 func TestRepositoryIsInUse_Decisions(t *testing.T) {
 	used := given.All(withDestination, given.Snapshot(800))
+	startedTogether := given.Capture(func(c *evidence.Capture) {
+		for i := range c.Observations {
+			c.Observations[i].Uptime = time.Hour
+		}
+	})
 	onlyLeaderRestarted := given.Capture(func(c *evidence.Capture) {
 		for i := range c.Observations {
 			c.Observations[i].Uptime = time.Hour
@@ -33,7 +38,8 @@ func TestRepositoryIsInUse_Decisions(t *testing.T) {
 	})
 	configured := afterStep(actions.ConfigureSnapshots)
 	checkPrecondition(t, repositoryIsInUse, message.Args{}, "", []preconditionRow{
-		{"a snapshot exists", used, nil, sim.Yes},
+		{"a snapshot exists", given.All(used, startedTogether), nil, sim.Yes},
+		{"a snapshot exists, but the uptimes are unknown", used, nil, sim.Unknown},
 		{"no snapshot is known", withDestination, nil, sim.Unknown},
 		{"no snapshot is known, but the log was trimmed", given.All(withDestination, given.TrimPoint(100)), nil, sim.Yes},
 		{"only the leader has restarted", given.All(used, onlyLeaderRestarted), nil, sim.Unknown},

@@ -47,4 +47,4 @@
   exit: [1]
   json:
     'captures.0.plan.#.action': [save-cached-metadata, repair-stored-document, no-known-repair]
-    'captures.0.findings.#(rule=="no-snapshot-repository").steps.#.action': [no-known-repair]
+    'captures.0.findings.#(rule=="no-snapshot-repository").steps': [3]
