@@ -159,7 +159,7 @@ func addUnreadableSummary(p *page.Page, result *Result) {
 	for _, reason := range truncate(slices.Sorted(maps.Keys(gaps.missingByReason))) {
 		p.AddLine(reason, strings.Join(truncate(gaps.missingByReason[reason]), ", "))
 	}
-	if p.IsComment { // its reader does not see standard error, where every command names these
+	if p.IsComment || p.Width == 0 { // only a terminal shows standard error, where every command names these
 		for _, line := range truncate(gaps.skipped) {
 			p.AddLine("Not read: ", line)
 		}
