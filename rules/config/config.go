@@ -105,11 +105,12 @@ func (s *Suppression) UnmarshalYAML(node ast.Node) error {
 	}
 	limits := map[string]string{"entity": s.Entity, "capture": s.Capture, "expires": s.Expires}
 	for _, entry := range ast.Filter(ast.MappingValueType, node) {
-		key := entry.(*ast.MappingValueNode).Key.GetToken()
-		if value, isLimit := limits[key.Value]; isLimit && strings.TrimSpace(value) == "" {
-			message := fmt.Sprintf("%q is empty; give it a value, or remove the key to suppress without this limit",
-				key.Value)
-			return &yaml.SyntaxError{Message: message, Token: key}
+		key := entry.(*ast.MappingValueNode).Key
+		var name string
+		_ = yaml.NodeToValue(key, &name) // a key that is not a string is not a limit
+		if value, isLimit := limits[name]; isLimit && strings.TrimSpace(value) == "" {
+			message := fmt.Sprintf("%q is empty; give it a value, or remove the key to suppress without this limit", name)
+			return &yaml.SyntaxError{Message: message, Token: key.GetToken()}
 		}
 	}
 	return nil

@@ -455,6 +455,8 @@ func TestParse_RejectsValuesThatWouldWidenASuppression(t *testing.T) {
 		"entity: !!null N4\n": "YAML tags",
 		`capture: ""`:         `f:5:5: "capture" is empty`,
 		`"capture": ' '`:      `"capture" is empty`,
+		`&a capture: ""`:      `"capture" is empty`,
+		"? capture\n":         `"capture" is empty`,
 		"capture: ~":          `"capture" is empty`,
 		"entity:":             `"entity" is empty`,
 		"entity: #N4\n":       `"entity" is empty`,
