@@ -201,6 +201,9 @@ func (inv *invocation) openOutputs(options format.Options) error {
 // or replace other evidence.
 func (inv *invocation) checkOutputsOutsideInputs() error {
 	inputs := slices.Clip(inv.inputs)
+	if path := inv.String("config"); path != "" {
+		inputs = append(inputs, load.Capture{Name: path, Path: resolvePath(path)})
+	}
 	for _, failure := range inv.unusable {
 		if pathExists(failure.Path) && !isDir(failure.Path) { // a damaged file is evidence too
 			inputs = append(inputs, load.Capture{Name: string(failure.Capture), Path: resolvePath(failure.Path)})
