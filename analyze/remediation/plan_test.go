@@ -306,8 +306,8 @@ func TestPlan_PossiblyWipedNodeKeepsRestartWarning(t *testing.T) {
 	if planned.Downtime.IsZero() {
 		t.Errorf("%s has no downtime, want a restart", actions.ConfigureSnapshots)
 	}
-	if planned.Warning != nil {
-		t.Errorf("the restart has the warning %q, want none, because the plan starts N1 first", planned.Warning)
+	if got := planned.Interruption.Nodes; len(got) > 0 {
+		t.Errorf("the restart warns of %v, want no node, because the plan starts N1 first", got)
 	}
 	alone := findStep(stepsFor(diagnosis, actions.Action{Kind: actions.ConfigureSnapshots}), actions.ConfigureSnapshots)
 	if !slices.Equal(alone.Interruption.Nodes, critical) {
