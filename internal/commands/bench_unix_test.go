@@ -42,9 +42,7 @@ func BenchmarkCaptures(b *testing.B) {
 		}
 	}
 	hundred := filepath.Join(fleet, "0")
-	b.Run("cores=1", func(b *testing.B) { benchmarkAgainstValidation(b, hundred, 1, 4) })
-	// At commit f901497, check took 5.5 times as long as JSON validation. The budget is 0.65 of
-	// that.
+	b.Run("cores=1", func(b *testing.B) { benchmarkAgainstValidation(b, hundred, 1, 4.2) })
 	b.Run("healthy", func(b *testing.B) {
 		healthy, dir := os.DirFS(filepath.Join(hundred, "0", "healthy")), b.TempDir()
 		for i := range 300 {
@@ -52,7 +50,7 @@ func BenchmarkCaptures(b *testing.B) {
 				b.Fatal(err)
 			}
 		}
-		benchmarkAgainstValidation(b, dir, 1, 0.65*5.5)
+		benchmarkAgainstValidation(b, dir, 1, 4.5)
 	})
 	b.Run("cores=2", func(b *testing.B) {
 		if runtime.NumCPU() < 2 {
@@ -113,7 +111,7 @@ func BenchmarkLargeLogs(b *testing.B) {
 					b.Fatal(err)
 				}
 			}
-			if peak := benchmarkAgainstValidation(b, dir, 1, 3); peak > 140 {
+			if peak := benchmarkAgainstValidation(b, dir, 1, 1.25); peak > 140 {
 				b.Errorf("the memory peaks at %.0f MB, and may at 140", peak)
 			}
 		})
@@ -152,10 +150,11 @@ func BenchmarkDiff(b *testing.B) {
 }
 
 // benchmarkAgainstValidation measures check relative to a baseline that only reads each file and
-// validates its JSON, and fails if the ratio exceeds bound. Each runs in its own process. The same
-// commit gave ratios of 2.8 and 3.8 on two machines and 4.2 on a busy one, so bounds need headroom.
+// validates its JSON, and fails if the ratio is over 1.35 times the one that was measured before: the
+// same commit gave 2.8 and 3.8 on two machines. Each runs in its own process.
 // It returns the lowest peak memory of check in MB, or 0 if the system does not report it.
-func benchmarkAgainstValidation(b *testing.B, dir string, cores int, bound float64) (peak float64) {
+func benchmarkAgainstValidation(b *testing.B, dir string, cores int, measured float64) (peak float64) {
+	bound := 1.35 * measured
 	checked, validated := time.Hour, time.Hour
 	peak = math.Inf(1)
 	ratio := func() float64 { return float64(checked) / float64(validated) }

@@ -51,30 +51,30 @@ func BenchmarkCommands(b *testing.B) {
 		name, arguments, capture string
 		// accepted is the capture whose golden files the command finds, if any.
 		accepted string
-		target   float64
+		measured float64
 	}{
-		{"golden check", "golden check --dir goldens", "broken/large", "broken/large", 1.5},
-		{"golden check, all new", "golden check --dir goldens", "broken/large", "healthy/large", 2.5},
-		{"golden accept, first", "golden accept --force --dir goldens", "broken/large", "", 1.5},
+		{"golden check", "golden check --dir goldens", "broken/large", "broken/large", 1.2},
+		{"golden check, all new", "golden check --dir goldens", "broken/large", "healthy/large", 1.2},
+		{"golden accept, first", "golden accept --force --dir goldens", "broken/large", "", 1.3},
 		{"golden accept, unchanged", "golden accept --force --dir goldens", "broken/large", "broken/large", 1.5},
-		{"golden accept --key", "golden accept --force --key nodeset-removed-node --dir goldens", "broken/medium", "healthy/medium", 2},
-		{"golden check, dated", "golden check --dir goldens", "new/...", "old/...", 2},
-		{"diff", "diff broken/large", "broken/large", "", 2.5},
-		{"300 suppressions", "check --config suppressions.yaml", "broken/partitions", "", 2},
-		{"github", "check --format github", "broken/large", "", 1.5},
-		{"sarif", "check --format sarif", "broken/large", "", 1.5},
-		{"json", "check --format json", "broken/large", "", 3.5},
-		{"html", "check --format html", "broken/large", "", 4.5},
-		{"survey, many logs", "whatif --survey", "broken/large", "", 15},
-		{"survey, long chains", "whatif --survey", "broken/long", "", 3},
-		{"redact", "redact", "broken/partitions", "", 12},
+		{"golden accept --key", "golden accept --force --key nodeset-removed-node --dir goldens", "broken/medium", "healthy/medium", 1.2},
+		{"golden check, dated", "golden check --dir goldens", "new/...", "old/...", 1},
+		{"diff", "diff broken/large", "broken/large", "", 1.9},
+		{"300 suppressions", "check --config suppressions.yaml", "broken/partitions", "", 2.3},
+		{"github", "check --format github", "broken/large", "", 1},
+		{"sarif", "check --format sarif", "broken/large", "", 1},
+		{"json", "check --format json", "broken/large", "", 1.1},
+		{"html", "check --format html", "broken/large", "", 1.2},
+		{"survey, many logs", "whatif --survey", "broken/large", "", 2.9},
+		{"survey, long chains", "whatif --survey", "broken/long", "", 1.4},
+		{"redact", "redact", "broken/partitions", "", 4.8},
 	} {
 		b.Run(work.name, func(b *testing.B) {
 			subject := restateLint(b, append(strings.Fields(work.arguments), work.capture)...)
 			reference := restateLint(b, "check", work.capture)
 			accept := restateLint(b, "golden", "accept", "--force", "--dir", "goldens", work.accepted)
 			b.Chdir(dir)
-			comparison{subject: subject, reference: reference, maxTime: withNoise(work.target), prepare: func() {
+			comparison{subject: subject, reference: reference, maxTime: withNoise(work.measured), prepare: func() {
 				if err := os.RemoveAll(filepath.Join(dir, "goldens")); err != nil {
 					b.Fatal(err)
 				} else if work.accepted != "" {

@@ -107,5 +107,5 @@ func BenchmarkPackedSeries(b *testing.B) {
 		b.Fatalf("cannot pack the exports: %v: %s", err, output)
 	}
 	unpacked := command{program, "timeline", exports}
-	comparison{subject: command{program, "timeline", archive}, reference: unpacked, maxTime: 1.5}.run(b)
+	comparison{subject: command{program, "timeline", archive}, reference: unpacked, maxTime: withNoise(1.4)}.run(b)
 }

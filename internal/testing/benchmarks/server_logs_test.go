@@ -128,16 +128,16 @@ func BenchmarkLogFormats(b *testing.B) {
 		name, format   string
 		wrap           func(string) string
 		perHour, files int
-		maxTime        float64
+		measured       float64
 	}{
-		{"pretty", "pretty", nil, usual, 1, 2},
-		{"json", "json", nil, usual, 1, 2},
-		{"compact", "compact", nil, usual, 1, 2},
-		{"200 files", "compact", nil, usual, 200, 2},
-		{"docker, pretty", "pretty", dockerLine, usual, 1, 2},
-		{"docker, json", "json", dockerLine, usual, 1, 2},
-		{"kubectl, json", "json", kubectlLine, usual, 1, 2},
-		{"only incidents", "json", nil, 0, 1, 9},
+		{"pretty", "pretty", nil, usual, 1, 0.5},
+		{"json", "json", nil, usual, 1, 0.5},
+		{"compact", "compact", nil, usual, 1, 0.4},
+		{"200 files", "compact", nil, usual, 200, 0.75},
+		{"docker, pretty", "pretty", dockerLine, usual, 1, 0.6},
+		{"docker, json", "json", dockerLine, usual, 1, 0.5},
+		{"kubectl, json", "json", kubectlLine, usual, 1, 0.4},
+		{"only incidents", "json", nil, 0, 1, 6.4},
 	} {
 		b.Run(logs.name, func(b *testing.B) {
 			dir := b.TempDir()
@@ -145,7 +145,7 @@ func BenchmarkLogFormats(b *testing.B) {
 			comparison{
 				subject:   restateLint(b, "timeline", dir),
 				reference: append(command{"env", "LC_ALL=C", grep, "-c", "-F", "-f", "testdata/log-messages.txt"}, files...),
-				maxTime:   logs.maxTime, maxMB: 100,
+				maxTime:   withNoise(logs.measured), maxMB: 100,
 			}.run(b)
 		})
 	}

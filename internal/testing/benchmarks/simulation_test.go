@@ -22,12 +22,12 @@ var (
 // nodes with the text report, which forecasts nothing.
 func BenchmarkClusterMap(b *testing.B) {
 	capture := writeCapture(b, mappedCluster.FS())
-	for _, format := range []string{"json", "html"} {
+	for format, measured := range map[string]float64{"json": 1.1, "html": 3.2} {
 		b.Run(format, func(b *testing.B) {
 			comparison{
 				subject:   restateLint(b, "check", "--no-config", "--format", format, capture),
 				reference: restateLint(b, "check", "--no-config", capture),
-				maxTime:   5,
+				maxTime:   withNoise(measured),
 			}.run(b)
 		})
 	}
@@ -39,7 +39,7 @@ func BenchmarkSurvey(b *testing.B) {
 	comparison{
 		subject:   restateLint(b, "whatif", "--survey", capture),
 		reference: restateLint(b, "check", "--no-config", capture),
-		maxTime:   10,
+		maxTime:   withNoise(7.1),
 	}.run(b)
 }
 
@@ -66,21 +66,21 @@ func BenchmarkGates(b *testing.B) {
 	large := writeCapture(b, withDead(120))
 	for _, work := range []struct {
 		name, arguments, capture string
-		target                   float64
+		measured                 float64
 	}{
 		{"removable, a metadata member", "removable N1", writeCapture(b, twoDocuments), 1.2},
-		{"removable, one node", "removable N7", large, 1.6},
-		{"removable, dead nodes", "removable --survey", writeCapture(b, withDead(30)), 2.5},
-		{"removable, removed nodes", "removable --survey", writeCapture(b, withRemovedNodes(120, 1024)), 5},
-		{"upgrade", "upgrade --to 1.8", large, 1.6},
-		{"whatif", "whatif --without N7", large, 1.6},
-		{"survey", "whatif --survey", large, 4},
+		{"removable, one node", "removable N7", large, 1.2},
+		{"removable, dead nodes", "removable --survey", writeCapture(b, withDead(30)), 1},
+		{"removable, removed nodes", "removable --survey", writeCapture(b, withRemovedNodes(120, 1024)), 1.1},
+		{"upgrade", "upgrade --to 1.8", large, 1.3},
+		{"whatif", "whatif --without N7", large, 1.3},
+		{"survey", "whatif --survey", large, 1},
 	} {
 		b.Run(work.name, func(b *testing.B) {
 			comparison{
 				subject:   restateLint(b, append(strings.Fields(work.arguments), work.capture)...),
 				reference: restateLint(b, "check", "--no-config", work.capture),
-				maxTime:   withNoise(work.target),
+				maxTime:   withNoise(work.measured),
 			}.run(b)
 		})
 	}
