@@ -1,8 +1,6 @@
 package safefile
 
 import (
-	"bytes"
-
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/lexer"
@@ -30,9 +28,6 @@ func NumbersAsStrings(value ast.Node) ast.Node {
 // RejectTags returns a *yaml.SyntaxError for each tag in text. YAML reads an unquoted "!prod"
 // as a tag on an empty value, so the text that the user wrote would be dropped.
 func RejectTags(text []byte) (errs []error) {
-	if !bytes.ContainsRune(text, '!') { // saves a second pass of the lexer over most files
-		return nil
-	}
 	for _, current := range lexer.Tokenize(string(text) + "\n") { // a tag ends only at white space
 		if current.Type == token.TagType {
 			const message = "YAML tags are not supported, and ! does not negate a pattern; " +

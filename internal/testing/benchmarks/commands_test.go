@@ -60,7 +60,7 @@ func BenchmarkCommands(b *testing.B) {
 		{"golden accept --key", "golden accept --force --key nodeset-removed-node --dir goldens", "broken/medium", "healthy/medium", 1.2},
 		{"golden check, dated", "golden check --dir goldens", "new/...", "old/...", 1},
 		{"diff", "diff broken/large", "broken/large", "", 1.9},
-		{"300 suppressions", "check --config suppressions.yaml", "broken/partitions", "", 2.3},
+		{"300 suppressions", "check --config suppressions.yaml", "broken/partitions", "", 2.6},
 		{"github", "check --format github", "broken/large", "", 1},
 		{"sarif", "check --format sarif", "broken/large", "", 1},
 		{"json", "check --format json", "broken/large", "", 1.1},
