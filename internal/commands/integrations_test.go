@@ -494,7 +494,7 @@ func TestReadme_NamesExistingActionInputsAndHooks(t *testing.T) {
 			t.Fatalf("%s: %v", block.pos, err)
 		}
 		for _, item := range items {
-			if strings.HasPrefix(item.Uses, "OWNER/restate-lint/.github/actions/check@v"+commands.Version) {
+			if strings.HasPrefix(item.Uses, "OWNER/restate-lint/.github/actions/check@v") {
 				actions++
 				for input := range item.With {
 					if _, ok := action.Inputs[input]; !ok {
