@@ -153,3 +153,33 @@ func TestKubernetesGuide_StopsOnFalseAssumption(t *testing.T) {
 		})
 	}
 }
+
+// A finalizer stands in for a server that is slow to stop. It is released only when the function
+// sleeps, so the old pod remains if the function does not wait.
+func TestKubernetesGuide_DeleteAllPodsAwaitsOldPods(t *testing.T) {
+	skipWithoutKubernetes(t)
+	t.Parallel()
+	const (
+		hold    = `kubectl patch pod restate-1 --patch 'metadata: {finalizers: [example.com/hold]}'`
+		release = `kubectl patch pod restate-1 --patch 'metadata: {finalizers: null}' || true`
+	)
+	for _, shell := range []string{"sh", "zsh"} {
+		t.Run(shell, func(t *testing.T) {
+			s := newStatefulSet(t, installation{helm: "helm4", shell: shell, replicas: 2})
+			defer s.uninstall()
+			s.deploy("no-such-tag")
+			s.awaitPods(2)
+			s.must(hold)
+			defer s.must(release)
+			oldPods := s.get("pods").Get("items.#.metadata.uid").Array()
+
+			s.must("sleep() { " + release + "; }\ndelete_all_pods")
+			remaining := s.get("pods").Get("items.#.metadata.uid").String()
+			for _, uid := range oldPods {
+				if strings.Contains(remaining, uid.String()) {
+					t.Errorf("the old pod %s still exists, want it gone", uid)
+				}
+			}
+		})
+	}
+}
