@@ -538,7 +538,8 @@ choose_observers() {
 } >"$work/observers"
 
 # record_sample 1|2 asks each observer for the applied and archived LSN of every replica. The first sample
-# also has the last record that any log server has stored for each loglet.
+# also has the last record that any log server has stored for each loglet. restate-lint recognizes
+# the query for the replicas by its end, so effective_mode must remain the last column.
 record_sample() (
 	timeout_seconds=10
 	while read -r RESTATECTL_ADDRESS via_node; do

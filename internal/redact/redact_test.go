@@ -219,6 +219,18 @@ func TestNew_KeepsQueryWithoutRows(t *testing.T) {
 	}
 }
 
+func TestNew_KeepsRequestForSampleOfReplicas(t *testing.T) {
+	const queryEnd = `effective_mode FROM partition_state"`
+	redacted := redactedFiles(t, map[string]string{
+		"nodes_config.json": oneNodeConfig,
+		"capture.json": `{"captured_at": "2026-12-22T07:04:22Z",
+			"asked": [{"exit": 124, "command": "restatectl sql --json SELECT 'N1' AS sampled_by, ` + queryEnd + `}]}`,
+	})
+	if got := concatFiles(redacted); !strings.Contains(got, queryEnd) {
+		t.Errorf("the copy lacks %q:\n%s", queryEnd, got)
+	}
+}
+
 // New fails if the report changes, which here depends on TLS errors and on the family of addresses.
 func TestNew_KeepsTLSErrorsAndIPv6(t *testing.T) {
 	dir := testcapture.Unpack(t, testpath.Captures("deployed/captures.tar.zst"))

@@ -57,6 +57,8 @@ type CaptureRecord struct {
 
 	nodeFailures map[cluster.NodeID]FailureReason // why each node did not respond
 	storeSlow    bool                             // a metadata store request was slow
+	// the capture asked for a progress sample of all replicas, successfully or not
+	hasReplicaSampleRequest bool
 	// some command had no output, so its file is empty
 	hasEmptyOutput bool
 	anySucceeded   bool // at least one restatectl command succeeded
@@ -197,6 +199,7 @@ func parseCaptureRecord(source *text.Source, content []byte) (record *CaptureRec
 		record.recordFailure(request, entry)
 		record.recordEtcdConnectFailures(source, entry)
 		if entry.isSample {
+			record.hasReplicaSampleRequest = record.hasReplicaSampleRequest || entry.selectsAllReplicas()
 			continue // its warnings repeat those of the observer's link probe
 		}
 		if request.tlsFailure == "" && len(observations) < text.MaxElements {

@@ -52,6 +52,12 @@ func (e *recordEntry) latency() time.Duration {
 	return time.Duration(min(e.seconds.Uint(), 3600)) * time.Second
 }
 
+// selectsAllReplicas reports whether the query for a progress sample asked for all replicas. A
+// query that the server's release cannot answer does not count, because no retry would succeed.
+func (e *recordEntry) selectsAllReplicas() bool {
+	return strings.HasSuffix(e.command.Str, allReplicasQueryEnd) && !strings.Contains(e.error.Str, unknownColumnError)
+}
+
 // isEmptyListing reports whether the command listed the snapshot repository and found no files.
 func (e *recordEntry) isEmptyListing() bool {
 	command := e.command.String()

@@ -20,6 +20,10 @@ const (
 // sampleQueryPattern matches a query for a progress sample, and captures the observer, if any.
 var sampleQueryPattern = text.LazyRegexp(`SELECT '(N\d+)?' AS ` + sampledByColumn)
 
+// allReplicasQueryEnd ends the query for a sample of all replicas. The query of restate-lint 0.5
+// and older selects only the leaders.
+const allReplicasQueryEnd = "effective_mode FROM partition_state"
+
 // addSampleRow adds a row of a progress sample: either the status of a replica or the tail of a
 // loglet.
 func (l *LiveState) addSampleRow(row *rowCells) bool {

@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -15,10 +16,10 @@ type Pace int8
 
 // The values of Pace. If observers disagree, the last one listed wins.
 const (
-	// PaceNotSampled means that the samples list only leaders, or are not minSampleInterval apart.
+	// PaceNotSampled means that the capture did not try to take comparable samples of all replicas.
 	PaceNotSampled Pace = iota
-	// PaceSampleLost means that the capture sampled all replicas, but lacks one of the two samples, or
-	// the leader in the earlier one.
+	// PaceSampleLost means that the capture tried, but lacks a sample, or the leader in the earlier
+	// one.
 	PaceSampleLost
 	// PaceUnreported means that the last sample lists the running replicas, but not this one.
 	PaceUnreported
@@ -45,22 +46,23 @@ type replicaID struct {
 // PaceOf returns whether the replica of partition id on node keeps up with its leader, according to
 // the observers for which isTrusted is true. For PaceBehind, lag is the number of records that the
 // replica lacked in the last sample. It is 0 otherwise.
-func (p *Progress) PaceOf(
+func (c *Capture) PaceOf(
 	id cluster.PartitionID, node cluster.NodeID, isTrusted func(observer cluster.NodeID) bool,
 ) (pace Pace, lag cluster.LSN) {
-	if p == nil {
-		return PaceNotSampled, 0
+	if c.Record != nil && c.Record.hasReplicaSampleRequest {
+		pace = PaceSampleLost // unless an observer has the samples
 	}
-	for _, observer := range p.observers {
+	progress := cmp.Or(c.Progress, new(Progress))
+	for _, observer := range progress.observers {
 		if isTrusted(observer) {
-			observedPace, observedLag := paceIn(p.series[observer], replicaID{id, node})
+			observedPace, observedLag := paceIn(progress.series[observer], replicaID{id, node})
 			pace, lag = max(pace, observedPace), max(lag, observedLag)
 		}
 	}
 	return pace, lag
 }
 
-// paceIn is like Progress.PaceOf for the samples of one observer.
+// paceIn is like Capture.PaceOf for the samples of one observer.
 func paceIn(samples map[uint8]*progressSample, replica replicaID) (pace Pace, lag cluster.LSN) {
 	earlier, last := lastPair(samples)
 	switch {

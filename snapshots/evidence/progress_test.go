@@ -86,7 +86,33 @@ func replicaRow(observer string, sample int, node, mode string, applied int) str
 	return strings.Replace(row, "}", fmt.Sprintf(`,"effective_mode":%q}`, mode), 1)
 }
 
-func TestProgress_PaceOf(t *testing.T) {
+func TestCapture_PaceOfWithoutSamples(t *testing.T) {
+	const allReplicas = "effective_mode FROM partition_state"
+	for name, test := range map[string]struct {
+		queryEnd, errorText string
+		want                evidence.Pace
+	}{
+		"request for all replicas failed": {allReplicas, "timeout", evidence.PaceSampleLost},
+		"release lacks a column":          {allReplicas, "No field named leader_epoch", evidence.PaceNotSampled},
+		"request for the leaders failed": {
+			"updated_at FROM partition_state WHERE lower(effective_mode) = 'leader'", "timeout", evidence.PaceNotSampled,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			record := fmt.Sprintf(`{"captured_at": "2026-12-24T00:00:00Z", "asked": [{"exit": 1, "error": %q,
+				"command": "restatectl sql --json SELECT 'N1' AS sampled_by, %s"}]}`, test.errorText, test.queryEnd)
+			s, err := testsnapshot.ReadFiles(map[string]string{"capture.json": record})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if pace, _ := s.PaceOf(0, 2, func(cluster.NodeID) bool { return true }); pace != test.want {
+				t.Errorf("PaceOf(N2) has the pace %d, want %d", pace, test.want)
+			}
+		})
+	}
+}
+
+func TestCapture_PaceOf(t *testing.T) {
 	leader := func(sample, applied int) string { return replicaRow("N1", sample, "N1:1", "leader", applied) }
 	follower := func(sample, applied int) string { return replicaRow("N1", sample, "N2:1", "follower", applied) }
 	behindFor := func(observer string) string {
@@ -118,7 +144,7 @@ func TestProgress_PaceOf(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			pace, lag := s.Progress.PaceOf(0, 2, func(observer cluster.NodeID) bool { return observer != 9 })
+			pace, lag := s.PaceOf(0, 2, func(observer cluster.NodeID) bool { return observer != 9 })
 			if pace != test.pace {
 				t.Errorf("PaceOf(N2) has the pace %d, want %d", pace, test.pace)
 			}
@@ -171,7 +197,7 @@ func FuzzProgress(f *testing.F) {
 		if got.Trend != evidence.NotCompared && got.Pos().File != "samples.json" {
 			t.Errorf("OfLeader() points to the file %q, want samples.json", got.Pos().File)
 		}
-		pace, lag := s.Progress.PaceOf(0, 2, func(cluster.NodeID) bool { return true })
+		pace, lag := s.PaceOf(0, 2, func(cluster.NodeID) bool { return true })
 		if (lag > 0) != (pace == evidence.PaceBehind) {
 			t.Errorf("PaceOf() = %d, %d, want a lag if and only if the replica is behind", pace, lag)
 		}

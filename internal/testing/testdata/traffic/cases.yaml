@@ -48,6 +48,15 @@
     answer: wait
     'before.conditions.#(kind=="spares-behind").lag': 596
 
+# Without its samples, that capture must not get the more lenient limits for an older script.
+- run: whatif --without N1 spare-lacks-few-large-records/capture.tar.gz
+  edit:
+    - {files: 'sample-*-leaders.json', replace: '(?s).+', with: ''}
+    - {files: capture.json, replace: '(effective_mode FROM partition_state.*"exit": )0', with: '${1}124'}
+  exit: [1]
+  json:
+    answer: wait
+
 # A drain has just put N4 into the replica set of partition 1, and N4 does not report that replica yet.
 # It was ready four minutes later.
 - run: whatif --without N1 spare-without-a-row/capture.tar.gz
