@@ -137,6 +137,12 @@ func (st *Status) SparesAwaitedWithout(ids ...cluster.NodeID) (awaited []Replica
 	return awaited
 }
 
+// ActiveSparesAwaitedWithout returns the replicas of SparesAwaitedWithout that are already active.
+// They only need time, whereas the others may be waiting for a repair.
+func (st *Status) ActiveSparesAwaitedWithout(ids ...cluster.NodeID) []Replica {
+	return lists.Filter(st.SparesAwaitedWithout(ids...), Replica.isActive)
+}
+
 // awaitedAmong is like SparesAwaitedWithout for the members of one replica set.
 func (st *Status) awaitedAmong(members []Replica, stopped []cluster.NodeID) []Replica {
 	// During a move, the leader may have left the replica set already.

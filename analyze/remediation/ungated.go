@@ -105,7 +105,7 @@ func (m *model) explainUngatedRestart(step *actions.Step) {
 }
 
 // warnOfUnreadySpares adds the wait for the replicas to a step that restarts nodes of a serving cluster,
-// if a restart needs a spare that is behind. In the round for a snapshot destination, each restart leaves
+// if a restart needs a spare that may be behind. In the round for a snapshot destination, each restart leaves
 // such spares for the next. An ungated step already has that wait.
 func (m *model) warnOfUnreadySpares(step *actions.Step) {
 	if step.IsUngated || !m.isAssessed() || m.status.Service == health.Outage {
@@ -113,10 +113,8 @@ func (m *model) warnOfUnreadySpares(step *actions.Step) {
 	}
 	nodes := m.nodesTakenDown(m.stateAfter(m.progress), step.Downtime)
 	isRound := step.Action == actions.ConfigureSnapshots && len(nodes) > 1
-	needsLaggingSpare := func(id cluster.NodeID) bool {
-		return slices.ContainsFunc(m.status.SparesAwaitedWithout(id), func(r health.Replica) bool { return r.Lag > 0 })
-	}
-	if isRound || slices.ContainsFunc(nodes, needsLaggingSpare) {
+	needsUnreadySpare := func(id cluster.NodeID) bool { return len(m.status.ActiveSparesAwaitedWithout(id)) > 0 }
+	if isRound || slices.ContainsFunc(nodes, needsUnreadySpare) {
 		step.Warning = step.Warning.Append(message.New(catchUpBeforeEachStop))
 	}
 }

@@ -57,6 +57,16 @@
   json:
     answer: wait
 
+# With one sample, the lag is unknown. The plan waits for that follower before it drains the leader.
+- run: removable N1 spare-lacks-few-large-records/capture.tar.gz
+  edit:
+    - {files: 'sample-2-*-leaders.json', replace: '(?s).+', with: ''}
+    - {files: capture.json, replace: '(2 AS sample.*"exit": )0', with: '${1}124'}
+  exit: [1]
+  json:
+    nodes.0.steps.2.action: await-active-replicas
+    nodes.0.steps.3.action: drain-worker
+
 # A drain has just put N4 into the replica set of partition 1, and N4 does not report that replica yet.
 # It was ready four minutes later.
 - run: whatif --without N1 spare-without-a-row/capture.tar.gz
