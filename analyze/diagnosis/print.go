@@ -159,7 +159,7 @@ func addUnreadableSummary(p *page.Page, result *Result) {
 	for _, reason := range truncate(slices.Sorted(maps.Keys(gaps.missingByReason))) {
 		p.AddLine(reason, strings.Join(truncate(gaps.missingByReason[reason]), ", "))
 	}
-	if p.IsComment || p.Width == 0 { // only a terminal shows standard error, where every command names these
+	if namesSkippedInput(p) {
 		for _, line := range truncate(gaps.skipped) {
 			p.AddLine("Not read: ", line)
 		}
@@ -168,6 +168,10 @@ func addUnreadableSummary(p *page.Page, result *Result) {
 		p.AddLine(cacheNotice)
 	}
 }
+
+// namesSkippedInput reports whether the short report on p lists the input that was not read. Every
+// command names that input on standard error, but only a terminal shows both streams together.
+func namesSkippedInput(p *page.Page) bool { return p.IsComment || p.Width == 0 }
 
 // explainsPartialResponses reports whether the verdict already names the nodes that did not respond
 // to a query, or what is unknown without their rows.

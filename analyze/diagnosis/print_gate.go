@@ -1,7 +1,6 @@
 package diagnosis
 
 import (
-	"slices"
 	"strings"
 	"time"
 
@@ -9,8 +8,10 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/report"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 )
 
 var answerStyles = map[health.Answer]page.Style{
@@ -25,8 +26,9 @@ func AddGateAnswer(p *page.Page, answer health.Answer, reason string) {
 // AddGateFooter adds the unreadable input, the inventory with the time of the capture, and the
 // names of the involved nodes. The answer of a gate holds only for that moment.
 func AddGateFooter(p *page.Page, h *analyze.Header, gaps []analyze.ListedGap, involved []cluster.NodeID) {
-	report.AddGaps(p, slices.DeleteFunc(slices.Clone(gaps), func(gap analyze.ListedGap) bool {
-		return !p.ShowAll && !gap.IsUnreadable()
+	report.AddGaps(p, lists.Filter(gaps, func(gap analyze.ListedGap) bool {
+		isNamedAsSkipped := gap.Cause == documents.Skipped && namesSkippedInput(p)
+		return p.ShowAll || gap.IsUnreadable() || isNamedAsSkipped
 	}))
 	captured := wording.If(!h.CapturedAt.IsZero(), " · captured "+FormatGateTime(h.CapturedAt))
 	p.AddParagraph(report.FormatInventory(h.ClusterName, &h.Inventory), captured).NoWrap = p.Width == 0
