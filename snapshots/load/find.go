@@ -208,7 +208,8 @@ func (s *search) skipSurroundings(only *candidate, found []*candidate) {
 	for _, other := range found {
 		if other != only {
 			name := only.loc.entryToward(other.loc.dir)
-			s.skipCapture(only, other.loc, name, "may be a separate capture: pass it as an argument of its own")
+			const reason = "may be a separate capture: pass it as an argument of its own"
+			s.skipCapture(only, secondCapture{loc: other.loc}, name, reason)
 		}
 	}
 	for _, f := range s.freeFiles(s.root) {

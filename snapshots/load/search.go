@@ -318,7 +318,8 @@ func (s *search) reportUnreadable(only *candidate) (hasErrors bool) {
 			s.reportError(loc.displayPath, &PathError{Err: found.err, Depth: s.depth(loc)})
 			hasErrors = true
 		case found.looksLikeCapture():
-			s.skipCapture(only, loc, only.loc.relative(found.path), found.err.Error())
+			second := secondCapture{loc: loc, isUnreadable: true}
+			s.skipCapture(only, second, only.loc.relative(found.path), found.err.Error())
 		default:
 			only.skip(only.loc.relative(found.path), found.err.Error())
 		}

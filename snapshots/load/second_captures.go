@@ -19,14 +19,17 @@ type secondCapture struct {
 	loc      location
 	argument string // as the user gave it
 	gap      documents.Gap
+	// isUnreadable is set if the capture cannot be read as an argument of its own either.
+	isUnreadable bool
 }
 
-// skipCapture records that only, for which the root of the search stands, leaves out the capture at
-// loc. name and reason are as for candidate.skip.
-func (s *search) skipCapture(only *candidate, loc location, name, reason string) {
-	gap := documents.SkippedInput(text.Untrusted(name), reason)
-	gap.MayBeCapture = true
-	only.secondCaptures = append(only.secondCaptures, secondCapture{loc: loc, argument: s.root.displayPath, gap: gap})
+// skipCapture records that only, for which the root of the search stands, leaves out second. It
+// sets the argument and the gap of second. name and reason are as for candidate.skip.
+func (s *search) skipCapture(only *candidate, second secondCapture, name, reason string) {
+	second.argument = s.root.displayPath
+	second.gap = documents.SkippedInput(text.Untrusted(name), reason)
+	second.gap.MayBeCapture = true
+	only.secondCaptures = append(only.secondCaptures, second)
 }
 
 // looksLikeCapture reports whether u is an archive, or what a failed export leaves. A broken link or
@@ -62,6 +65,9 @@ func (c Capture) secondCaptureHint() string {
 	forOuter := "move the inner one away"
 	if files := c.fileArguments(); files != "" {
 		forOuter = "pass " + files
+	}
+	if inner.isUnreadable {
+		return "for the outer capture alone, " + forOuter
 	}
 	return "for all captures, pass " + QuoteArg(recursivePattern(inner.argument)) +
 		"; for the inner one, pass " + QuoteArg(inner.loc.displayPath) + "; for the outer one, " + forOuter
