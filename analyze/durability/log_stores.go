@@ -105,7 +105,8 @@ type storeHistory struct {
 type recordAge int
 
 const (
-	// newerRecords follow a segment of their log that the server lacks. It is also the age of none.
+	// newerRecords follow a segment of their log that the server lacks. This is also the value for
+	// a server without records.
 	newerRecords recordAge = iota
 	// undatedRecords may have arrived after a loss: the earlier segments of their log were not
 	// reported, are trimmed, or have other members.
@@ -176,6 +177,7 @@ func inspectLogStores(capture *evidence.Capture) LogStores {
 
 // classify lists log server id under the most severe defect that its history shows, if any.
 func (stores *LogStores) classify(id cluster.NodeID, history *storeHistory) {
+	lossWouldMatter := history.mayBeNeeded || history.sequencedEmpty
 	switch {
 	case history.foreign != nil:
 		stores.Foreign[id] = history.foreign
@@ -184,7 +186,7 @@ func (stores *LogStores) classify(id cluster.NodeID, history *storeHistory) {
 		stores.Restored[id] = true
 	case len(history.truncated) > 0, history.looksEmptied() && history.sequencedEmpty:
 		stores.Damaged[id] = lists.SortedUnion(history.truncated, history.empty)
-	case history.mayBeEmptied() && history.mayBeNeeded, history.mayBeEmptied() && history.sequencedEmpty:
+	case history.mayBeEmptied() && lossWouldMatter:
 		stores.PossiblyEmptied[id] = lists.SortedUnion(history.empty)
 	}
 }

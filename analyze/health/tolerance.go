@@ -77,7 +77,8 @@ func (a *assessor) faultTolerance() FaultTolerance {
 	return toleranceByAnswer[min(readable, survives)]
 }
 
-// presentTolerance decides Status.FaultTolerance.
+// presentTolerance decides Status.FaultTolerance. As in the gates, a spare that is behind takes
+// precedence over a lack of redundancy, which Status.SettledTolerance still shows.
 func (st *Status) presentTolerance() FaultTolerance {
 	if st.Has(SparesBehind) {
 		return TolerancePending

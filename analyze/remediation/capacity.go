@@ -74,7 +74,9 @@ func shortageOf(replication cluster.Replication, selection cluster.Selection) *S
 }
 
 // NewReplicaLosesWrites reports whether a new replica of some partition would start from a snapshot
-// that does not belong to its log, and so lack acknowledged writes.
+// that does not belong to its log, and so lack acknowledged writes. If the logs changed during the
+// capture, the rules leave that undecided. This function still returns true, because a gate must
+// not agree while in doubt.
 func NewReplicaLosesWrites(status *health.Status) bool {
 	capture := status.Evidence().Capture
 	isBeyondSeal := func(latest *repository.LatestSnapshot) bool {

@@ -327,8 +327,8 @@ func awaitedAbsentNodes(facts *sim.ClusterEvidence, id cluster.PartitionID) []cl
 	return nil
 }
 
-// waitsForAbsentNodes reports whether partition has replicas, none of which has caught up with a
-// log whose records may be only on absent nodes.
+// waitsForAbsentNodes reports whether partition has replicas, none of which is active, while
+// records of its log may be only on absent nodes.
 func waitsForAbsentNodes(facts *sim.ClusterEvidence, partition *durability.Partition) bool {
 	hasReplicas := len(facts.Capture.Live.ProcessorsOf(partition.ID)) > 0
 	return hasReplicas && !hasActiveReplica(facts, partition) && len(soleHolders(facts, partition)) > 0

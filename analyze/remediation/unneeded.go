@@ -52,7 +52,7 @@ func UnneededNodes(status *health.Status) []cluster.NodeID {
 		return nil
 	}
 	for _, client := range facts.Capture.MetadataClients() {
-		if isSubset(client.Servers, unused) {
+		if client.ListsOnly(unused) {
 			unused = excluding(unused, client.Servers)
 		}
 	}

@@ -75,6 +75,7 @@ func (e *ClusterEvidence) delayByStatus(processor *evidence.ProcessorStatus) Del
 		return NoDelay
 	}
 	isCurrent := e.Capture.Live.Time.Sub(processor.ReportTime) < replicaStartTimeout
+	// The replica was still advancing when its status stopped being updated.
 	pausedInReplay := processor.EffectiveMode != cluster.Leader && isAdvancing(processor) && !isCurrent
 	fitsMigration := processor.EffectiveMode.IsBecomingLeader() || pausedInReplay
 	switch {

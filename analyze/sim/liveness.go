@@ -436,7 +436,9 @@ func (e *ClusterEvidence) showsClockOffset(id cluster.NodeID) bool {
 	all := latestTimestamps{node: id}
 	all.addStatuses(e.Capture.Live)
 	all.addRequests(e.Capture.Live)
-	return min(lead, all.lead()) >= time.Second || max(lead, all.lead()) < -maxStatusDelay
+	isAhead := min(lead, all.lead()) >= time.Second
+	isBehind := max(lead, all.lead()) < -maxStatusDelay
+	return isAhead || isBehind
 }
 
 // consideredAllPeersDead reports whether node id considered each running peer dead at some time

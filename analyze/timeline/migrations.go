@@ -63,11 +63,18 @@ func (e election) lastMigrating(migrations []message) (last Time) {
 	count := countBefore(migrations, e.end()+1)
 	for _, m := range migrations[max(0, count-maxMessagesPerQuery):count] {
 		isWinner := m.Process == e.process || e.node != 0 && m.Process.Node.ID == e.node
+		if !isWinner || m.LastTime < e.From {
+			continue
+		}
 		// A node that loses the epoch while it is becoming the leader does not log that, and may
-		// migrate as a follower later.
+		// migrate as a follower later. So after a silence, the migration counts only if the node
+		// went on to serve, and if the migration may have been long enough to explain the delay.
 		followsAtOnce := m.Time <= max(e.From, last)+minNotableOutage
-		mayBeLong := m.LastTime-m.Time >= minNotableOutage || last != 0 || m.Process.FirstTime > e.From
-		if isWinner && m.LastTime >= e.From && (followsAtOnce || e.hasServed && mayBeLong) {
+		isLong := m.LastTime-m.Time >= minNotableOutage
+		continuesEarlierMessage := last != 0
+		logBeginsLate := m.Process.FirstTime > e.From
+		explainsDelay := e.hasServed && (isLong || continuesEarlierMessage || logBeginsLate)
+		if followsAtOnce || explainsDelay {
 			last = max(last, m.LastTime)
 		}
 	}

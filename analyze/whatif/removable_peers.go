@@ -52,9 +52,10 @@ func (r *removalChecker) selectLeaving(removed, demoted []cluster.NodeID) {
 // addAddressBlocker adds a blocker if a node that stays could not start without the metadata server
 // id.
 func (r *removalChecker) addAddressBlocker(blockers *blockerSummaries, id cluster.NodeID) {
+	leaving := append([]cluster.NodeID{id}, r.leavingServers...)
 	var clients []cluster.NodeID
 	for _, client := range r.metadataClients {
-		if client.Needs(id, r.leavingServers) {
+		if slices.Contains(client.Servers, id) && client.ListsOnly(leaving) {
 			clients = append(clients, client.Node)
 		}
 	}

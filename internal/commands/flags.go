@@ -45,7 +45,8 @@ func newListFlag(name, usage string) cli.Flag {
 type enumFlag struct {
 	*cli.StringFlag
 	values []string
-	// description is the usage text without the values, which only the manual page needs there.
+	// description is the text for the help, without the values. The manual page uses Usage, which
+	// lists them.
 	description string
 }
 

@@ -50,26 +50,26 @@ func checkMetadataAddressSingle(pass *diagnosis.Pass) {
 	}
 }
 
-// reportSingleAddress reports a node whose setting lists the metadata server only, which may have
-// left the store already, and none of the members others.
+// reportSingleAddress reports a node whose setting has one metadata server, listed, which may have
+// left the store already. unlisted are the other members of the store.
 func reportSingleAddress(
-	pass *diagnosis.Pass, node, only *snapshots.Node, others []*snapshots.Node, setting *evidence.Setting,
+	pass *diagnosis.Pass, node, listed *snapshots.Node, unlisted []*snapshots.Node, setting *evidence.Setting,
 ) {
 	says := lint.Predicate{
-		One:  "cannot rejoin the cluster after a restart unless " + only.String() + " is up",
-		Many: "cannot rejoin the cluster after a restart unless " + only.String() + " is up",
+		One:  "cannot rejoin the cluster after a restart unless " + listed.String() + " is up",
+		Many: "cannot rejoin the cluster after a restart unless " + listed.String() + " is up",
 	}
 	finding := lint.Finding{
 		Subject:  lint.NodeSubject(node),
 		Observed: "metadata-client.addresses lists only one metadata server",
 		Expected: "the addresses of all metadata servers",
-		Why:      "If the node restarts while " + only.ID.String() + " is down, it cannot rejoin the cluster.",
+		Why:      "If the node restarts while " + listed.ID.String() + " is down, it cannot rejoin the cluster.",
 		Pos:      setting.Pos(),
-		Actions:  actions.List{remediation.ExtendMetadataAddresses(diagnosis.NodeIDs(others), node.ID)},
+		Actions:  actions.List{remediation.ExtendMetadataAddresses(diagnosis.NodeIDs(unlisted), node.ID)},
 	}
-	if pass.Health.IsUnresponsive(node.ID) && pass.Health.IsUnresponsive(only.ID) {
-		finding.Why = only.ID.String() + " is down. If " + node.ID.String() + " is running, it is waiting for " +
-			only.ID.String() + "."
+	if pass.Health.IsUnresponsive(node.ID) && pass.Health.IsUnresponsive(listed.ID) {
+		finding.Why = listed.ID.String() + " is down. If " + node.ID.String() + " is running, it is waiting for " +
+			listed.ID.String() + "."
 	}
 	pass.ReportAs(says, finding)
 }

@@ -63,9 +63,7 @@ func (c *Capture) MetadataClients() (clients []MetadataClient) {
 	return clients
 }
 
-// Needs reports whether the client lists server, and has no other once the servers alsoLeaving are
-// gone.
-func (m MetadataClient) Needs(server cluster.NodeID, alsoLeaving []cluster.NodeID) bool {
-	isLeaving := func(id cluster.NodeID) bool { return id == server || slices.Contains(alsoLeaving, id) }
-	return slices.Contains(m.Servers, server) && lists.All(m.Servers, isLeaving)
+// ListsOnly reports whether the client would have no metadata server left without those in leaving.
+func (m MetadataClient) ListsOnly(leaving []cluster.NodeID) bool {
+	return lists.All(m.Servers, func(id cluster.NodeID) bool { return slices.Contains(leaving, id) })
 }

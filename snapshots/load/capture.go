@@ -89,7 +89,7 @@ func (c Capture) NameOrigin() string {
 		return "the directory that contains its files"
 	case strings.Contains(c.Name, "/"):
 		return "the end of its path"
-	case c.isLoose || c.loc.archivePath != "" || c.IsUnopened():
+	case c.isLoose || !c.loc.isOnDisk() || c.IsUnopened():
 		return "its file"
 	}
 	return "its directory"

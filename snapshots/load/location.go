@@ -48,7 +48,7 @@ func (loc location) diskPath() string {
 // fullName returns Capture.FullName for a capture at loc.
 func (loc location) fullName() string {
 	name := loc.absPath
-	if loc.archivePath != "" && loc.namePath != name { // the only capture in its archive or folder
+	if !loc.isOnDisk() && loc.namePath != name { // the only capture in its archive or folder
 		name = loc.archivePath
 		if isAtOrBelow(loc.namePath, name) {
 			name = loc.namePath

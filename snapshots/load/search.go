@@ -46,7 +46,7 @@ func (c *candidate) isFinal() bool { return c.kind >= roleDocument }
 
 // search returns the captures at and below the directory or archive loc.
 func (f *finder) search(loc location, isRecursive bool) (*search, []*candidate) {
-	s := &search{finder: f, root: &folder{location: loc, isArchive: loc.archivePath != ""}, isRecursive: isRecursive}
+	s := &search{finder: f, root: &folder{location: loc, isArchive: !loc.isOnDisk()}, isRecursive: isRecursive}
 	return s, s.visit(s.root, false)
 }
 

@@ -267,7 +267,7 @@ func estimateClockOffset(points, agreed map[syncPoint]Time) (offset Time, hasMaj
 	return offset, len(near) >= 2 && 2*len(near) > len(differences)
 }
 
-// jointStartWindow is how long after its own start a node may first hear of a peer that was already
+// jointStartWindow is how long after its own start a node may first receive gossip from a peer that was already
 // running.
 const jointStartWindow = 3 * Second
 
