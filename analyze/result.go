@@ -25,8 +25,8 @@ type CaptureFailure struct {
 	// Path has the same meaning as Result.Path.
 	Path   string
 	Reason string
-	// Statements and Advice divide Reason into one statement for each file, and the sentence on what
-	// to do. Both may be empty.
+	// Statements and Advice divide Reason into one statement for each file, and the sentence on
+	// what to do. Both may be empty.
 	Statements []string
 	Advice     string
 	// Cause classifies Reason, unless Crashed is set. The zero value means outcome.Unreadable.

@@ -41,8 +41,8 @@ func (d *Difference) Accept(isAccepted func(key string) bool) *Golden {
 	return d.keepOldHistory(next, changes)
 }
 
-// continueHistory is Accept for a later capture of the accepted cluster. next and changes are as for
-// applyChanges.
+// continueHistory is Accept for a later capture of the accepted cluster. next and changes are as
+// for applyChanges.
 func (d *Difference) continueHistory(next *statediff.State, changes []statediff.FindingChange) *Golden {
 	next.Versions.Nodes = cmp.Or(d.Current.Versions.Nodes, next.Versions.Nodes)
 	next.Versions.Logs = cmp.Or(d.Current.Versions.Logs, next.Versions.Logs)
@@ -60,8 +60,8 @@ func (d *Difference) beginNewHistory(next *statediff.State, changes []statediff.
 	return d.applyChanges(next, append(changes, d.disappeared...), d.Current.Source)
 }
 
-// keepOldHistory is Accept for a discontinuity that is not accepted. The file goes on describing the
-// old history, in which this capture does not prove any repair.
+// keepOldHistory is Accept for a discontinuity that is not accepted. The file goes on describing
+// the old history, in which this capture does not prove any repair.
 func (d *Difference) keepOldHistory(next *statediff.State, changes []statediff.FindingChange) *Golden {
 	changes = slices.DeleteFunc(changes, func(c statediff.FindingChange) bool {
 		return c.Kind.IsDisappearance() || c.Kind == statediff.FindingDowngraded

@@ -188,7 +188,8 @@ func (s *Snapshot) HasNoPartitions() bool {
 	return d.Complete && d.Version > 0 && !s.HasInexactNumbers(d)
 }
 
-// SkippedInputs returns the gaps for the files and folders that look like evidence, but were not read.
+// SkippedInputs returns the gaps for the files and folders that look like evidence, but were not
+// read.
 func (s *Snapshot) SkippedInputs() []documents.Gap {
 	return lists.Filter(s.Gaps, func(gap documents.Gap) bool { return gap.Cause == documents.Skipped })
 }

@@ -111,11 +111,13 @@ const (
 	// undatedRecords may have arrived after a loss: the earlier segments of their log were not
 	// reported, are trimmed, or have other members.
 	undatedRecords
-	// olderRecords are the first that their log ever had, or precede all that the server lacks of it.
+	// olderRecords are the first that their log ever had, or precede all that the server lacks of
+	// it.
 	olderRecords
 )
 
-// looksEmptied reports whether the server lacks several sealed segments, and has only newer records.
+// looksEmptied reports whether the server lacks several sealed segments, and has only newer
+// records.
 func (h *storeHistory) looksEmptied() bool {
 	return h.oldestRecords == newerRecords && len(h.empty) > 1
 }

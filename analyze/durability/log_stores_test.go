@@ -170,8 +170,8 @@ func TestAgeOfRecords_Decisions(t *testing.T) {
 	}
 }
 
-// captureOfChains returns a capture of three restarted log servers. Each log has an open segment, and
-// before it a sealed one for each letter, which says what N3 has of it:
+// captureOfChains returns a capture of three restarted log servers. Each log has an open segment,
+// and before it a sealed one for each letter, which says what N3 has of it:
 //
 //	R  all records
 //	e  no record

@@ -8,7 +8,8 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// maxStartSpread is the largest difference between the uptimes of nodes that count as started together.
+// maxStartSpread is the largest difference between the uptimes of nodes that count as started
+// together.
 const maxStartSpread = 5 * time.Second
 
 // ShowsRepositoryInUse reports whether snapshots or trims show that the workers use their snapshot
@@ -26,8 +27,8 @@ func (m *Model) ShowsRepositoryInUse() bool {
 	if len(unproven) == 0 || lists.All(partitions, wasTrimmedToSnapshot) {
 		return true
 	}
-	// Only leaders report snapshots. A worker that leads nothing may still await its restart if it has
-	// been running for longer than all those that do.
+	// Only leaders report snapshots. A worker that leads nothing may still await its restart if it
+	// has been running for longer than all those that do.
 	var longestUse time.Duration
 	for id := range isUser {
 		longestUse = max(longestUse, m.capture.Observations.Uptime(id))

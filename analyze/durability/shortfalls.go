@@ -68,8 +68,8 @@ func shortMembers(
 	return short
 }
 
-// addShortfalls attributes each shortfall to those of its short members that are damaged or may have
-// been emptied. If there are none, it lists all short members in stores.Short.
+// addShortfalls attributes each shortfall to those of its short members that are damaged or may
+// have been emptied. If there are none, it lists all short members in stores.Short.
 func (stores *LogStores) addShortfalls(shortfalls []shortfall, histories map[cluster.NodeID]*storeHistory) {
 	emptied := make(map[cluster.NodeID][]cluster.LogletID)
 	for _, segment := range shortfalls {

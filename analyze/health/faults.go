@@ -44,8 +44,8 @@ const (
 	// FaultStoreUnreachable means that the node cannot reach the external metadata store, while
 	// other nodes can.
 	FaultStoreUnreachable Kind = "store-unreachable"
-	// FaultAwaitingStore means that the node has restarted, and has not joined the cluster because it
-	// cannot read the metadata store, while other nodes can.
+	// FaultAwaitingStore means that the node has restarted, and has not joined the cluster because
+	// it cannot read the metadata store, while other nodes can.
 	FaultAwaitingStore Kind = "awaiting-store"
 	// FaultHanging means that the node accepts connections, but some or all requests time out.
 	FaultHanging Kind = "hanging"

@@ -15,8 +15,9 @@ import (
 // whether the failover would be prompt, which takes a spare: a replica that can lead at once.
 //
 // The status active does not show that. Restate reports it when a replica has reached the tail that
-// its log had at the replica's start. Measured with Restate 1.8.1 and 1.7.12: with the only follower
-// active, but 19,000 and 147,000 records behind, a clean stop of the leader cost 39 and 66 s.
+// its log had at the replica's start. Measured with Restate 1.8.1 and 1.7.12: with the only
+// follower active, but 19,000 and 147,000 records behind, a clean stop of the leader cost 39 and
+// 66 s.
 
 // A readiness states whether a member of a replica set can lead its partition at once.
 type readiness int
@@ -100,8 +101,8 @@ func (a *assessor) findUnsettledReplicaSets() (sets [][]Replica) {
 }
 
 // UnreadyReplicas returns the replicas of which the capture shows that they could not lead at once,
-// by ascending partition and in a new slice. It omits those on nodes that are down, or whose rows the
-// capture lacks.
+// by ascending partition and in a new slice. It omits those on nodes that are down, or whose rows
+// the capture lacks.
 func (st *Status) UnreadyReplicas() []Replica {
 	return lists.Filter(slices.Concat(st.unsettledSets...), func(r Replica) bool {
 		isUnready := r.isAwaited() || r.readiness == replicaBlocked
@@ -109,8 +110,9 @@ func (st *Status) UnreadyReplicas() []Replica {
 	})
 }
 
-// catchingUpReplicas returns the replicas that are about to become active, of the running partitions
-// that have at most one active replica. The cluster is then recovering, and no node should stop.
+// catchingUpReplicas returns the replicas that are about to become active, of the running
+// partitions that have at most one active replica. The cluster is then recovering, and no node
+// should stop.
 func (a *assessor) catchingUpReplicas() (replicas []Replica) {
 	if a.status.hasAssumedFailures || a.status.service() == Outage {
 		return nil

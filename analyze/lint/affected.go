@@ -91,8 +91,8 @@ func IsAbsentMemberRule(id string) bool {
 // the trim point, and lowers their severity. A severity of 0 counts as the highest.
 //
 // Such segments are a note, because their records are no longer needed. With an absent member they
-// are a warning, because the repair is unfinished while the chain lists them: an export does not show
-// the trim point, and a log server no longer reports it after a restart.
+// are a warning, because the repair is unfinished while the chain lists them: an export does not
+// show the trim point, and a log server no longer reports it after a restart.
 func (r *Range) MarkTrimmed(rule string) {
 	limit := Note
 	if IsAbsentMemberRule(rule) {

@@ -9,8 +9,8 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// ExtendMetadataAddresses returns the action that adds servers to the metadata addresses of the nodes
-// clients.
+// ExtendMetadataAddresses returns the action that adds servers to the metadata addresses of the
+// nodes clients.
 func ExtendMetadataAddresses(servers []cluster.NodeID, clients ...cluster.NodeID) actions.Action {
 	action := actions.RestartWithChange.For(message.Nodes(clients...))
 	action.Do = message.Args{Nodes: clients, OtherNodes: servers}.Expand(
@@ -19,12 +19,12 @@ func ExtendMetadataAddresses(servers []cluster.NodeID, clients ...cluster.NodeID
 	return action
 }
 
-// unjoinedNodeActions are the remedies for the faults that a node appears to have while it waits for
-// the metadata store.
+// unjoinedNodeActions are the remedies for the faults that a node appears to have while it waits
+// for the metadata store.
 var unjoinedNodeActions = []actions.Kind{actions.AwaitStartup, actions.FixNodeReachability, actions.RestoreNetwork}
 
-// suspectMetadataAddresses returns a notice for the step of action, if its nodes may only be waiting
-// for the metadata store.
+// suspectMetadataAddresses returns a notice for the step of action, if its nodes may only be
+// waiting for the metadata store.
 func (m *model) suspectMetadataAddresses(action *actions.Action) []message.Message {
 	if !m.isAssessed() || !slices.Contains(unjoinedNodeActions, action.Kind) {
 		return nil

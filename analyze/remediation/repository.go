@@ -15,16 +15,16 @@ import (
 // This file has the steps and the checks that get all workers to use one snapshot repository.
 
 // SnapshotTimeoutOption ends every `restatectl snapshots create`, and allows an hour for each
-// partition. Measured with Restate 1.8.1: after restatectl's default of 13 seconds, the upload went on,
-// but the trim was dropped.
+// partition. Measured with Restate 1.8.1: after restatectl's default of 13 seconds, the upload went
+// on, but the trim was dropped.
 const SnapshotTimeoutOption = "--request-timeout 3600000"
 
 // seeSnapshotGuide names the section that has the details of the steps on snapshots and trims.
 const seeSnapshotGuide = "See `" + guideCommand + "/taking-snapshots`."
 
 // repositoryIsInUse requires that each worker has started since it got its snapshot destination.
-// Measured with Restate 1.7.12: with only the leaders restarted, a trim broke the followers of 6 of 7
-// partitions.
+// Measured with Restate 1.7.12: with only the leaders restarted, a trim broke the followers of 6 of
+// 7 partitions.
 var repositoryIsInUse = &precondition{
 	holds: func(model *model, args message.Args) sim.Tristate {
 		isPartOfOtherCheck := repositoryIsShared.holds(model, args) != sim.Yes
@@ -36,7 +36,8 @@ var repositoryIsInUse = &precondition{
 	check: actions.RepositoryIsInUse,
 }
 
-// hasRestartedAllWorkers reports whether a step has started every worker with a snapshot destination.
+// hasRestartedAllWorkers reports whether a step has started every worker with a snapshot
+// destination.
 func (m *model) hasRestartedAllWorkers() bool {
 	configuredAll := m.hasDone(actions.ConfigureSnapshots) && !m.keepsRepository()
 	return configuredAll || m.hasDone(actions.AbandonSnapshots, actions.ChangeSnapshotDestination)
@@ -47,9 +48,9 @@ func (m *model) keepsRepository() bool {
 	return len(m.status.Evidence().Durability.WorkersLackingDestination()) > 0
 }
 
-// varyConfigureSnapshots keeps a repository that workers already have, and covers the workers that are
-// down or have just returned. It warns if the logs may have been trimmed beyond the snapshots that a
-// worker can read.
+// varyConfigureSnapshots keeps a repository that workers already have, and covers the workers that
+// are down or have just returned. It warns if the logs may have been trimmed beyond the snapshots
+// that a worker can read.
 func varyConfigureSnapshots(entry *definition, model *model, args *message.Args) message.Message {
 	switch {
 	case len(args.Nodes) > 0 && model.keepsRepository():
@@ -77,9 +78,10 @@ func varyConfigureSnapshots(entry *definition, model *model, args *message.Args)
 	return addition.Append(message.New(seeSnapshotGuide))
 }
 
-// adviseSnapshotInterval says when to set a snapshot interval, in a step that gives nodes a destination.
-// An empty list means all workers. Measured with Restate 1.8.1: the first worker with both settings trimmed
-// its logs by itself, which broke a replica that then moved to a worker without the destination.
+// adviseSnapshotInterval says when to set a snapshot interval, in a step that gives nodes a
+// destination. An empty list means all workers. Measured with Restate 1.8.1: the first worker with
+// both settings trimmed its logs by itself, which broke a replica that then moved to a worker
+// without the destination.
 func (m *model) adviseSnapshotInterval(nodes []cluster.NodeID) message.Message {
 	isOnlyWorker := len(m.status.Evidence().Durability.Workers) == 1
 	switch {
@@ -96,9 +98,9 @@ func (m *model) adviseSnapshotInterval(nodes []cluster.NodeID) message.Message {
 		"its automatic trims can break replicas on a worker without the destination.")
 }
 
-// mayReturnWithoutDestination reports whether one of the stopped nodes ids may have been left out when
-// the other workers got a repository that they have not used yet. It could not start its replicas after a
-// trim.
+// mayReturnWithoutDestination reports whether one of the stopped nodes ids may have been left out
+// when the other workers got a repository that they have not used yet. It could not start its
+// replicas after a trim.
 func (m *model) mayReturnWithoutDestination(ids []cluster.NodeID) bool {
 	return intersect(ids, m.status.Evidence().Durability.WorkersLackingDestination()) &&
 		!m.hasDone(actions.ConfigureSnapshots) && !m.showsRepositoryInUse()
@@ -109,8 +111,8 @@ func (m *model) workersAmong(ids []cluster.NodeID) []cluster.NodeID {
 	return lists.Filter(ids, func(id cluster.NodeID) bool { return has(m.status.Evidence().Durability.Workers, id) })
 }
 
-// adviseRepositoryRestarts says what to do if check, which is RepositoryIsShared or RepositoryIsInUse,
-// fails. Either way, workers have to restart, and the plan has no step for that.
+// adviseRepositoryRestarts says what to do if check, which is RepositoryIsShared or
+// RepositoryIsInUse, fails. Either way, workers have to restart, and the plan has no step for that.
 func (m *model) adviseRepositoryRestarts(check actions.Check) message.Template {
 	advice := message.Template("If not, set it first. That takes restarts: " + surveyHint)
 	if check == actions.RepositoryIsInUse {
@@ -135,14 +137,15 @@ func (m *model) adviseRepositoryRestarts(check actions.Check) message.Template {
 	return m.adviseUngatedRestarts(check, advice)
 }
 
-// adviseUngatedRestarts is adviseRepositoryRestarts for an assessed cluster whose data is at risk. advice
-// is the sentence that asks for the restarts.
+// adviseUngatedRestarts is adviseRepositoryRestarts for an assessed cluster whose data is at risk.
+// advice is the sentence that asks for the restarts.
 func (m *model) adviseUngatedRestarts(check actions.Check, advice message.Template) message.Template {
 	switch openOnExcluded, _ := m.status.OpenOnExcludedNodes(); {
 	case len(openOnExcluded) > 0 || !m.mayRestartUngated(nil):
 		return "If not, stop here and check a new capture: correcting that takes restarts."
 	case len(m.status.DataRisks) > 0 && check == actions.RepositoryIsShared:
-		// Running replicas have the only copies, so a restart needs the warnings of a step of its own.
+		// Running replicas have the only copies, so a restart needs the warnings of a step of its
+		// own.
 		return "If not, stop here and check a capture that has the workers' settings (before Restate 1.7, add " +
 			"their configuration files): changing them takes restarts."
 	case len(m.status.CriticalNodes()) > 0 || m.status.Has(health.NodesDeadAtEnd):
@@ -151,9 +154,9 @@ func (m *model) adviseUngatedRestarts(check actions.Check, advice message.Templa
 	return advice + " " + ungatedRestartWarning
 }
 
-// adviseRequestsIfIdle returns a sentence for a step that may have to replace a lost snapshot of one of
-// the partitions ids, and otherwise nil. Measured with Restate 1.8.1: for an idle partition, the command
-// printed the id of the lost snapshot, and repaired nothing.
+// adviseRequestsIfIdle returns a sentence for a step that may have to replace a lost snapshot of
+// one of the partitions ids, and otherwise nil. Measured with Restate 1.8.1: for an idle partition,
+// the command printed the id of the lost snapshot, and repaired nothing.
 func (m *model) adviseRequestsIfIdle(ids []cluster.PartitionID) message.Message {
 	captured := m.status.Evidence().Durability
 	lost := captured.PartitionsWhere((*durability.Partition).MayHaveLostSnapshot)

@@ -12,15 +12,16 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// This file decides whether a node that has lost its disk returns before or after the trim. The trim
-// normally comes first, because a replica can stall on an old segment with an emptied member. But a
-// trim may need restarts, for the snapshot destination, and the cluster may be unable to spare a second
-// node. Measured on three nodes with Restate 1.7.12 and 1.8.1: each restart stopped all partitions
-// before the return, and none once the node had its vote and was in the open nodesets again.
+// This file decides whether a node that has lost its disk returns before or after the trim. The
+// trim normally comes first, because a replica can stall on an old segment with an emptied member.
+// But a trim may need restarts, for the snapshot destination, and the cluster may be unable to
+// spare a second node. Measured on three nodes with Restate 1.7.12 and 1.8.1: each restart stopped
+// all partitions before the return, and none once the node had its vote and was in the open
+// nodesets again.
 
-// planReturnBeforeRestarts adds the steps of a queued return ahead of the first queued action, if that
-// action needs restarts whose downtime the return reduces. It reports whether it has changed the run. If
-// a precondition of the return cannot be established yet, the order stays as it is.
+// planReturnBeforeRestarts adds the steps of a queued return ahead of the first queued action, if
+// that action needs restarts whose downtime the return reduces. It reports whether it has changed
+// the run. If a precondition of the return cannot be established yet, the order stays as it is.
 func (r *run) planReturnBeforeRestarts() bool {
 	if r.hasEnded || !r.model.needsRepositoryRestarts(r.queue[0].Kind) {
 		return false
@@ -41,23 +42,23 @@ func (r *run) planReturnBeforeRestarts() bool {
 	return true
 }
 
-// canTrimAfterReturn reports whether the queued trim, if there is one, will get a step. Otherwise an
-// early return would hide missing copies that the plan does not repair.
+// canTrimAfterReturn reports whether the queued trim, if there is one, will get a step. Otherwise
+// an early return would hide missing copies that the plan does not repair.
 func (r *run) canTrimAfterReturn() bool {
 	i := slices.IndexFunc(r.queue, func(action queuedAction) bool { return action.Kind == actions.TrimLogs })
 	return i < 0 || r.clone().place(r.queue[i], 0) == nil
 }
 
-// needsRepositoryRestarts reports whether an action of the given kind is known to need restarts that set
-// the snapshot destination.
+// needsRepositoryRestarts reports whether an action of the given kind is known to need restarts
+// that set the snapshot destination.
 func (m *model) needsRepositoryRestarts(kind actions.Kind) bool {
 	needsRepository := kind == actions.TrimLogs || kind == actions.CreateMissingSnapshots ||
 		kind == actions.ConfigureSnapshots
 	return needsRepository && repositoryIsShared.holds(m, message.Args{}) == sim.No
 }
 
-// precedesRestarts reports whether action is a part of a node's return that is worth doing before the
-// workers restart. In a capture that was taken halfway, only the vote or the nodesets are left.
+// precedesRestarts reports whether action is a part of a node's return that is worth doing before
+// the workers restart. In a capture that was taken halfway, only the vote or the nodesets are left.
 func (m *model) precedesRestarts(action *actions.Action) bool {
 	if action.Kind == actions.StartEmpty {
 		return m.returnShortensDowntime(action.Args.Nodes, ConfigureSnapshotsAction(m.status).Args.Nodes)
@@ -65,9 +66,10 @@ func (m *model) precedesRestarts(action *actions.Action) bool {
 	return action.Kind == actions.JoinMetadataStore || action.Kind == actions.UseAllLogServers
 }
 
-// returnShortensDowntime reports whether restarts of workers cause downtime, and cause less once the
-// nodes ids have returned empty. An empty list of workers means all nodes. The result is false if some
-// records may have no copy left on the log servers, because a snapshot has to save those first.
+// returnShortensDowntime reports whether restarts of workers cause downtime, and cause less once
+// the nodes ids have returned empty. An empty list of workers means all nodes. The result is false
+// if some records may have no copy left on the log servers, because a snapshot has to save those
+// first.
 func (m *model) returnShortensDowntime(ids, workers []cluster.NodeID) bool {
 	if len(ids) == 0 || !m.isAssessed() || m.mayLackRecords() {
 		return false
@@ -90,9 +92,9 @@ func (m *model) mayLackRecords() bool {
 	return m.status.Has(health.LastCopiesMissing) || len(m.status.DataRisks) > 0
 }
 
-// nodesetsHaveReturnedNodes requires that the logs use the log servers that have returned empty, if they
-// need them for their redundancy. Restate adds such a node by itself, but not at once: in one run, an
-// immediate restart stopped 2 of 6 partitions.
+// nodesetsHaveReturnedNodes requires that the logs use the log servers that have returned empty, if
+// they need them for their redundancy. Restate adds such a node by itself, but not at once: in one
+// run, an immediate restart stopped 2 of 6 partitions.
 var nodesetsHaveReturnedNodes = &precondition{
 	holds: func(model *model, _ message.Args) sim.Tristate {
 		return yesIf(len(model.spreadOverReturnedNodes()) == 0)
@@ -102,8 +104,8 @@ var nodesetsHaveReturnedNodes = &precondition{
 	mayPass:   true,
 }
 
-// spreadOverReturnedNodes returns the action that establishes nodesetsHaveReturnedNodes, or nil if it is
-// not needed or would need other steps first.
+// spreadOverReturnedNodes returns the action that establishes nodesetsHaveReturnedNodes, or nil if
+// it is not needed or would need other steps first.
 func (m *model) spreadOverReturnedNodes() actions.List {
 	if len(m.widenedLogs) > 0 || len(m.returnedMembers()) == 0 {
 		return nil
@@ -115,8 +117,8 @@ func (m *model) spreadOverReturnedNodes() actions.List {
 	return actions.UseAllLogServers.UnlessEmpty(logs)
 }
 
-// returnedMembers returns the log servers that a step has started empty, and without which a new nodeset
-// would be smaller. Restate selects each of them for every new segment.
+// returnedMembers returns the log servers that a step has started empty, and without which a new
+// nodeset would be smaller. Restate selects each of them for every new segment.
 func (m *model) returnedMembers() []cluster.NodeID {
 	returned := lists.Filter(m.mayStartEmpty, m.isRestoredLogServer)
 	if len(returned) == 0 {
@@ -132,8 +134,8 @@ func (m *model) returnedMembers() []cluster.NodeID {
 	return lists.Filter(returned, func(id cluster.NodeID) bool { return sizeWithout(id) < sizeWithout() })
 }
 
-// returnIsComplete requires that the steps which gave nodes their votes and their places in the nodesets
-// have taken effect. Only the operator can see that.
+// returnIsComplete requires that the steps which gave nodes their votes and their places in the
+// nodesets have taken effect. Only the operator can see that.
 var returnIsComplete = &precondition{
 	holds: func(model *model, _ message.Args) sim.Tristate {
 		if model.hasDone(actions.JoinMetadataStore, actions.UseAllLogServers) {
@@ -161,8 +163,9 @@ func (m *model) describeRejoinCheck() message.Message {
 		"Until then, a restart can cause an outage. If that takes over a minute, check a new capture."))
 }
 
-// explainEarlyReturn adds the reason for the order to the step that lets nodes return before the trim.
-// Under a supervisor that step is their start, so it is the last chance to save them a restart.
+// explainEarlyReturn adds the reason for the order to the step that lets nodes return before the
+// trim. Under a supervisor that step is their start, so it is the last chance to save them a
+// restart.
 func explainEarlyReturn(entry *definition, model *model) {
 	entry.reason = "The trim needs restarts, which would cause an outage without {nodes}, so the trim comes later."
 	if len(model.workersAmong(model.returningFirst)) > 0 {

@@ -22,8 +22,8 @@ const UngatedRestartInstruction = "Stop one node at a time, cleanly, and start i
 
 const catchUpBeforeEachStop = "Before each stop, let the replicas on all running nodes catch up. " + CatchUpInstruction
 
-// CatchUpInstruction says how to wait for followers where no gate can say yes. Restate calls a replica
-// active even if it is minutes behind, so the operator compares LSNs as the gates do.
+// CatchUpInstruction says how to wait for followers where no gate can say yes. Restate calls a
+// replica active even if it is minutes behind, so the operator compares LSNs as the gates do.
 const CatchUpInstruction = "Note each leader's applied LSN in `restatectl partitions list`, and repeat " +
 	"until its followers reach such a value within seconds. If a replica does not advance, check a new capture."
 
@@ -104,9 +104,9 @@ func (m *model) explainUngatedRestart(step *actions.Step) {
 	}
 }
 
-// warnOfUnreadySpares adds the wait for the replicas to a step that restarts nodes of a serving cluster,
-// if a restart needs a spare that may be behind. In the round for a snapshot destination, each restart leaves
-// such spares for the next. An ungated step already has that wait.
+// warnOfUnreadySpares adds the wait for the replicas to a step that restarts nodes of a serving
+// cluster, if a restart needs a spare that may be behind. In the round for a snapshot destination,
+// each restart leaves such spares for the next. An ungated step already has that wait.
 func (m *model) warnOfUnreadySpares(step *actions.Step) {
 	if step.IsUngated || !m.isAssessed() || m.status.Service == health.Outage {
 		return

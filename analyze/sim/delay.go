@@ -18,8 +18,8 @@ type Delay int
 const (
 	// NoDelay means that the status of the replica fits none of the other values.
 	NoDelay Delay = iota
-	// MayBeDownloading means that the replica is starting. One that downloads a snapshot has the same
-	// status as one that cannot read the repository (Restate 1.8.1).
+	// MayBeDownloading means that the replica is starting. One that downloads a snapshot has the
+	// same status as one that cannot read the repository (Restate 1.8.1).
 	MayBeDownloading
 	// Replaying means that the replica has a backlog, and is applying it.
 	Replaying
@@ -38,8 +38,8 @@ func (e *ClusterEvidence) DelayOf(processor *evidence.ProcessorStatus) Delay {
 	return delay
 }
 
-// mayHaveLoggedError reports whether the partition of processor has an unresolved error in the server
-// log of its node, or in an excerpt that does not show its writer.
+// mayHaveLoggedError reports whether the partition of processor has an unresolved error in the
+// server log of its node, or in an excerpt that does not show its writer.
 func (e *ClusterEvidence) mayHaveLoggedError(processor *evidence.ProcessorStatus) bool {
 	logged := e.Capture.ProcessorError(processor.Partition, 0)
 	if logged == nil {
@@ -116,9 +116,9 @@ func (e *ClusterEvidence) isMigrationDue(processor *evidence.ProcessorStatus) bo
 
 func hasVqueues(p evidence.ProcessorStatus) bool { return slices.Contains(p.Features, "vqueues") }
 
-// isWorkingOffBacklog reports whether processor, which applied a record recently, has more to apply,
-// and is not a leader that the samples show to have stopped since. A recent record alone is not
-// enough, because every election appends one.
+// isWorkingOffBacklog reports whether processor, which applied a record recently, has more to
+// apply, and is not a leader that the samples show to have stopped since. A recent record alone is
+// not enough, because every election appends one.
 func (e *ClusterEvidence) isWorkingOffBacklog(processor *evidence.ProcessorStatus) bool {
 	partition := e.Capture.EffectiveMetadata().Partitions.Get(processor.Partition)
 	sampled := e.LeaderProgress(partition)

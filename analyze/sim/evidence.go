@@ -134,8 +134,8 @@ type Node struct {
 	// GenerationReused is true if the node runs under a generation whose shutdown its peers have
 	// recorded, so that they refuse its connections.
 	GenerationReused bool
-	// AwaitsStore is true if the node was shut down, and its next process has not joined the cluster
-	// because it cannot read the metadata store.
+	// AwaitsStore is true if the node was shut down, and its next process has not joined the
+	// cluster because it cannot read the metadata store.
 	AwaitsStore bool
 	// AddressHeldByUnjoinedServer is true if the node is dead and shares its address with other
 	// dead nodes, while one server that has not joined the cluster responds there.

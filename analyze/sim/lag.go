@@ -18,8 +18,9 @@ const (
 
 // PaceOf returns whether the replica that reported processor keeps up with the leader of partition.
 // The results are those of [evidence.Capture.PaceOf], but never evidence.PaceNotSampled. Where the
-// samples do not decide, PaceOf compares the statuses in the table partition_state. A sample is most
-// often lost under load, so evidence.PaceSampleLost then remains unless the table shows no lag at all.
+// samples do not decide, PaceOf compares the statuses in the table partition_state. A sample is
+// most often lost under load, so evidence.PaceSampleLost then remains unless the table shows no lag
+// at all.
 func (e *ClusterEvidence) PaceOf(
 	partition *snapshots.Partition, processor *evidence.ProcessorStatus,
 ) (pace evidence.Pace, lag cluster.LSN) {

@@ -432,7 +432,8 @@ func (e *ClusterEvidence) showsClockOffset(id cluster.NodeID) bool {
 	if !isKnown || e.consideredAllPeersDead(id) {
 		return false
 	}
-	// A late status makes its node seem behind, and the peers ahead. A clock affects every timestamp.
+	// A late status makes its node seem behind, and the peers ahead. A clock affects every
+	// timestamp.
 	all := latestTimestamps{node: id}
 	all.addStatuses(e.Capture.Live)
 	all.addRequests(e.Capture.Live)

@@ -26,9 +26,9 @@ func (ss Scenarios) WithVoters(ids ...cluster.NodeID) Scenarios {
 	})
 }
 
-// WithWideNodesets returns the scenarios in which the open segments of logs have every read-write log
-// server as a member. Restate may select fewer servers in a large cluster, so the result is suitable
-// only for simulating the failure of one node.
+// WithWideNodesets returns the scenarios in which the open segments of logs have every read-write
+// log server as a member. Restate may select fewer servers in a large cluster, so the result is
+// suitable only for simulating the failure of one node.
 func (ss Scenarios) WithWideNodesets(logs ...cluster.LogID) Scenarios {
 	return lists.Map(ss, func(s *Scenario) *Scenario {
 		evidence := *s.evidence
@@ -46,7 +46,8 @@ func (ss Scenarios) WithWideNodesets(logs ...cluster.LogID) Scenarios {
 	})
 }
 
-// withMembers returns a copy of l whose open segment, which must be replicated, also has the members ids.
+// withMembers returns a copy of l whose open segment, which must be replicated, also has the
+// members ids.
 func (l logState) withMembers(ids []cluster.NodeID) *logState {
 	placement := *l.tail().Placement
 	placement.Nodeset = lists.SortedUnion(placement.Nodeset, ids)

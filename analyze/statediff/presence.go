@@ -33,8 +33,9 @@ const (
 	// DoubtNodesetEdited means that an edit of the metadata took the absent node out of the nodeset.
 	// That copies no record (measured with Restate 1.8.1).
 	DoubtNodesetEdited Doubt = "nodeset-edited"
-	// DoubtCopies means that a log server is no longer marked as having lost its data, while segments
-	// from before the loss still name it. A start with an empty disk looks the same as a repair.
+	// DoubtCopies means that a log server is no longer marked as having lost its data, while
+	// segments from before the loss still name it. A start with an empty disk looks the same as a
+	// repair.
 	DoubtCopies Doubt = "unproven-copies"
 )
 

@@ -148,8 +148,8 @@ func describeRestart(cause Cause, shortest, longest Time) string {
 	return causePhrases[cause] + ", back after " + wording.DurationRange(shortest, longest)
 }
 
-// hasRunAfter reports whether a log or a capture shows a process of n after a downtime that began at
-// the given time, and that lasts to the end of the logs.
+// hasRunAfter reports whether a log or a capture shows a process of n after a downtime that began
+// at the given time, and that lasts to the end of the logs.
 func (b *builder) hasRunAfter(n *nodeHistory, at Time) bool {
 	return len(startingBetween(n.processes, at+1, endOfTime)) > 0 || b.isCapturedAlive(n, Interval{From: b.To})
 }

@@ -72,7 +72,8 @@ func TestNew_ExcerptOfPlannedOperationsRaisesNoAlarm(t *testing.T) {
 	}
 }
 
-// checkOnlyHandovers fails if an incident has no end, or if the headline calls a short one an OUTAGE.
+// checkOnlyHandovers fails if an incident has no end, or if the headline calls a short one an
+// OUTAGE.
 func checkOnlyHandovers(t *testing.T, tl *timeline.Timeline) {
 	t.Helper()
 	for i, incident := range tl.Incidents {

@@ -89,9 +89,9 @@ func (b *builder) unmentionedNodes(at Time) (ids []cluster.NodeID) {
 	return slices.Compact(ids)
 }
 
-// findJointPauses attributes pauses in logs without a node id. If as many processes resumed together
-// as the captures have nodes, each node was paused, whichever log is whose. jointPauses then maps
-// the shortest of these pauses to the nodes whose logs are not identified.
+// findJointPauses attributes pauses in logs without a node id. If as many processes resumed
+// together as the captures have nodes, each node was paused, whichever log is whose. jointPauses
+// then maps the shortest of these pauses to the nodes whose logs are not identified.
 func (b *builder) findJointPauses() {
 	b.jointPauses = make(map[message][]*nodeHistory)
 	resumption := func(m message) (serverlog.Kind, Interval) { return m.Kind, Interval{From: m.Time, To: m.Time} }

@@ -35,7 +35,8 @@ func (b *builder) findSignsOfLife() (signs []signOfLife) {
 	}
 	for _, r := range b.rosters {
 		for _, id := range r.alive {
-			// The clock of a capture is not that of the node, so a logged start nearby takes precedence.
+			// The clock of a capture is not that of the node, so a logged start nearby takes
+			// precedence.
 			n := b.node(id)
 			starts := startingBetween(n.ownMessages[serverlog.ServerStarting], r.taken.Earliest, r.taken.Latest+minute)
 			if r.taken.isBounded() && len(starts) == 0 {

@@ -25,8 +25,8 @@ type partitionData struct {
 	unrebuildable []cluster.PartitionID
 	// unproven are the partitions that need a snapshot which the capture does not show.
 	unproven []cluster.PartitionID
-	// unready are the replicas that could not take over. A dead replica is not among them, because it
-	// is replaced anyway. Lost rows leave the removal undecided, not blocked.
+	// unready are the replicas that could not take over. A dead replica is not among them, because
+	// it is replaced anyway. Lost rows leave the removal undecided, not blocked.
 	unready []health.Replica
 }
 

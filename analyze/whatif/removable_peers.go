@@ -16,8 +16,8 @@ import (
 
 // This file has the blockers that only a change of another node resolves.
 
-// statelessRoles are needed although no metadata references their nodes. Measured with Restate 1.8.1:
-// without a running admin node, partitions stayed available only until a worker restarted.
+// statelessRoles are needed although no metadata references their nodes. Measured with Restate
+// 1.8.1: without a running admin node, partitions stayed available only until a worker restarted.
 var statelessRoles = []cluster.Role{cluster.RoleAdmin, cluster.RoleHTTPIngress}
 
 // addLastRunningBlocker adds a blocker if one of the nodes leaving runs with role, and other nodes

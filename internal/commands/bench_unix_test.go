@@ -150,9 +150,9 @@ func BenchmarkDiff(b *testing.B) {
 }
 
 // benchmarkAgainstValidation measures check relative to a baseline that only reads each file and
-// validates its JSON, and fails if the ratio is over 1.35 times the one that was measured before: the
-// same commit gave 2.8 and 3.8 on two machines. Each runs in its own process.
-// It returns the lowest peak memory of check in MB, or 0 if the system does not report it.
+// validates its JSON, and fails if the ratio is over 1.35 times the one that was measured before:
+// the same commit gave 2.8 and 3.8 on two machines. Each runs in its own process. It returns the
+// lowest peak memory of check in MB, or 0 if the system does not report it.
 func benchmarkAgainstValidation(b *testing.B, dir string, cores int, measured float64) (peak float64) {
 	bound := 1.35 * measured
 	checked, validated := time.Hour, time.Hour

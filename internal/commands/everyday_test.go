@@ -68,8 +68,8 @@ func TestReadme_RestartLoopWaitsAndEnds(t *testing.T) {
 	}
 	shell := testtool.Require(t, "sh")
 	state := func(name string) string { return testpath.Captures("restarts/" + name + "/capture.tar.gz") }
-	// The shell functions stand in for the cluster. A capture takes the next line of the file queue,
-	// and each wait takes 15 minutes.
+	// The shell functions stand in for the cluster. A capture takes the next line of the file
+	// queue, and each wait takes 15 minutes.
 	const prelude = `restart() { echo "$1" >>events; }
 sleep() { echo wait >>events; now=$((now + 900)); }
 date() { echo $((now)); }

@@ -96,8 +96,9 @@ type Suppression struct {
 	Expires string `json:"expires,omitempty"`
 }
 
-// UnmarshalYAML decodes a suppression strictly. A key that limits the suppression must have a value,
-// because an empty one, as an unset variable leaves it in a template, would remove the limit.
+// UnmarshalYAML decodes a suppression strictly. A key that limits the suppression must have a
+// value, because an empty one, as an unset variable leaves it in a template, would remove the
+// limit.
 func (s *Suppression) UnmarshalYAML(node ast.Node) error {
 	type plain Suppression
 	if err := yaml.NodeToValue(safefile.NumbersAsStrings(node), (*plain)(s), yaml.Strict()); err != nil {

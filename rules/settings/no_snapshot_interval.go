@@ -56,7 +56,8 @@ func checkNoSnapshotInterval(pass *diagnosis.Pass) {
 		finding.Subject = lint.DocumentSubject(documents.NodesConfig, "snapshots")
 		finding.Pos = destinations[0].Pos()
 		finding.Observed = "a destination without an interval on " + phrases.NodeIDs(nodes)
-		// The interval starts automatic trims, which do not wait for a worker without the repository.
+		// The interval starts automatic trims, which do not wait for a worker without the
+		// repository.
 		finding.Actions = advice.New(actions.EditConfiguration,
 			"Set {} or {} on all workers, but only once each of them has been started with the destination.",
 			evidence.SettingSnapshotIntervalTime, evidence.SettingSnapshotIntervalRecords)

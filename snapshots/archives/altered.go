@@ -34,9 +34,9 @@ func IsAltered(name string, head []byte) bool {
 // Windows and macOS.
 var packageMagics = []string{"#!", "!<arch>\n", "\xed\xab\xee\xdb", "\x7fELF", "MZ", "\xcf\xfa\xed\xfe"}
 
-// IsSoftwarePackage reports whether the file name, which starts with head, is a package or a program,
-// such as a self-extracting installer. IsAltered may be true for it, because it has an archive
-// behind its own header. The result is false if the name or the content suggests a capture.
+// IsSoftwarePackage reports whether the file name, which starts with head, is a package or a
+// program, such as a self-extracting installer. IsAltered may be true for it, because it has an
+// archive behind its own header. The result is false if the name or the content suggests a capture.
 func IsSoftwarePackage(name string, head []byte) bool {
 	hasMagic := slices.ContainsFunc(packageMagics, func(magic string) bool {
 		return bytes.HasPrefix(head, []byte(magic))

@@ -257,8 +257,8 @@ const (
 // with Restate 1.8.1.
 const Candidate ProcessorMode = "candidate"
 
-// IsBecomingLeader reports whether the processor has won its election, and prepares its store before
-// it leads. Restate 1.7 spells the mode without an underscore.
+// IsBecomingLeader reports whether the processor has won its election, and prepares its store
+// before it leads. Restate 1.7 spells the mode without an underscore.
 func (mode ProcessorMode) IsBecomingLeader() bool {
 	return mode == "becoming_leader" || mode == "becomingleader"
 }

@@ -9,8 +9,8 @@ import (
 )
 
 // MetadataServersIn returns the registered metadata servers that setting, a value of
-// SettingMetadataAddresses, lists. It returns nil if the store is external, or if some address is not
-// that of a registered node, because a load balancer or a DNS name may lead to any server.
+// SettingMetadataAddresses, lists. It returns nil if the store is external, or if some address is
+// not that of a registered node, because a load balancer or a DNS name may lead to any server.
 func (c *Capture) MetadataServersIn(setting *Setting) []*snapshots.Node {
 	if c.MetadataStore.IsExternal {
 		return nil
@@ -41,8 +41,9 @@ func hostAndPortOf(address string) hostAndPort {
 }
 
 // A MetadataClient is a node without a metadata server of its own, whose settings name the only
-// servers through which it can join the cluster. Measured with Restate 1.8.1: such a node follows the
-// members of the store while it runs, but does not join after a restart once those servers are gone.
+// servers through which it can join the cluster. Measured with Restate 1.8.1: such a node follows
+// the members of the store while it runs, but does not join after a restart once those servers are
+// gone.
 type MetadataClient struct {
 	Node    cluster.NodeID
 	Servers []cluster.NodeID // not empty

@@ -58,8 +58,8 @@ func (l *LiveState) addSampleRow(row *rowCells) bool {
 	return true
 }
 
-// addReplicaRow adds the status of the replica of partition id on node. A row without a mode is from
-// a query that selected only leaders.
+// addReplicaRow adds the status of the replica of partition id on node. A row without a mode is
+// from a query that selected only leaders.
 func (s *progressSample) addReplicaRow(id cluster.PartitionID, node cluster.GenerationalNodeID, row *rowCells) {
 	applied := text.Uint[cluster.LSN](row.Cell("applied_log_lsn"))
 	mode := cluster.ProcessorMode(row.Cell("effective_mode").LowerWord())

@@ -23,7 +23,8 @@ const (
 	PaceSampleLost
 	// PaceUnreported means that the last sample lists the running replicas, but not this one.
 	PaceUnreported
-	// PaceKeepsUp means that the replica has applied every record that its leader had applied earlier.
+	// PaceKeepsUp means that the replica has applied every record that its leader had applied
+	// earlier.
 	PaceKeepsUp
 	// PaceBehind means that the replica lacks such a record.
 	PaceBehind
@@ -85,8 +86,8 @@ func paceIn(samples map[uint8]*progressSample, replica replicaID) (pace Pace, la
 	return PaceKeepsUp, 0
 }
 
-// lastPair returns the last of samples, and the newest that is minSampleInterval older. Either is nil
-// if there is no such sample with a time.
+// lastPair returns the last of samples, and the newest that is minSampleInterval older. Either is
+// nil if there is no such sample with a time.
 func lastPair(samples map[uint8]*progressSample) (earlier, last *progressSample) {
 	for _, number := range slices.Backward(slices.Sorted(maps.Keys(samples))) {
 		switch sample := samples[number]; {

@@ -80,7 +80,8 @@ func TestProgress_OfLeader(t *testing.T) {
 	}
 }
 
-// replicaRow returns a row of a sample that lists all replicas of partition 0. Samples are 4 s apart.
+// replicaRow returns a row of a sample that lists all replicas of partition 0. Samples are 4 s
+// apart.
 func replicaRow(observer string, sample int, node, mode string, applied int) string {
 	row := leaderRow(observer, sample, float64(4*sample), float64(4*sample), node, 2, applied)
 	return strings.Replace(row, "}", fmt.Sprintf(`,"effective_mode":%q}`, mode), 1)

@@ -12,8 +12,9 @@ import (
 )
 
 // IsPlainExport reports whether c is an ordinary directory on disk into which documents were
-// exported, so that a report may be written beside them. It is false for a data directory, a copy of
-// a bucket and an unpacked full capture, which must stay as they are. It may open each file of c.
+// exported, so that a report may be written beside them. It is false for a data directory, a copy
+// of a bucket and an unpacked full capture, which must stay as they are. It may open each file of
+// c.
 func (c Capture) IsPlainExport() bool {
 	isExported := func(name string) bool {
 		return path.Dir(name) == "." && (hasDocumentName(name) || c.roles[name] >= roleDocument)

@@ -96,8 +96,8 @@ func roleByPath(name string) fileRole {
 var unreadableRoles = map[fileRole]error{roleLFSPointer: errLFSPointer, roleAlteredArchive: archives.ErrAltered}
 
 // isAlteredArchive is archives.IsAltered for source, which starts with head. Any amount of output may
-// precede an archive, so a file with the name of one is searched as far as text is read. Other files,
-// and software packages, are examined in full when they are read as text.
+// precede an archive, so a file with the name of one is searched as far as text is read. Other
+// files, and software packages, are examined in full when they are read as text.
 func isAlteredArchive(source *text.Source, head []byte) bool {
 	name := string(source.Name)
 	hasArchiveName := archives.TrimExtensions(name) != name

@@ -215,8 +215,8 @@ func (s *search) takeWALDirs(capture *candidate, dir *folder) {
 
 // kindOf returns the role with the highest precedence among files. It checks the names first,
 // because that needs no I/O. A name such as nodes_config without an extension counts only after the
-// content, because it may be an object of a bucket. If that content is not recognized, the name still
-// makes a capture, so that a failed export is reported.
+// content, because it may be an object of a bucket. If that content is not recognized, the name
+// still makes a capture, so that a failed export is reported.
 func (s *search) kindOf(files []*file) (kind fileRole) {
 	if slices.ContainsFunc(files, isExport) {
 		return roleDocument

@@ -32,15 +32,16 @@ func (s *search) skipCapture(only *candidate, second secondCapture, name, reason
 	only.secondCaptures = append(only.secondCaptures, second)
 }
 
-// looksLikeCapture reports whether u is an archive, or what a failed export leaves. A broken link or
-// a large folder, in contrast, shows no sign of a capture.
+// looksLikeCapture reports whether u is an archive, or what a failed export leaves. A broken link
+// or a large folder, in contrast, shows no sign of a capture.
 func (u unreadablePath) looksLikeCapture() bool {
 	hasArchiveName := archives.TrimExtensions(u.path) != u.path || unsupportedArchivePattern().MatchString(u.path)
 	return hasArchiveName || errors.Is(u.err, archives.ErrAltered) ||
 		errors.Is(u.err, errFailedDump) || errors.Is(u.err, errFailedExport)
 }
 
-// unsupportedArchivePattern matches the names of archives and exports whose compression is not read.
+// unsupportedArchivePattern matches the names of archives and exports whose compression is not
+// read.
 var unsupportedArchivePattern = text.LazyRegexp(`(?i)\.(?:(?:tar|json)\.(?:xz|bz2|lz4)|txz|tbz2?|7z|rar)$`)
 
 // isExtractedFrom reports whether packed is in an archive, and extracted has all its JSON files. It

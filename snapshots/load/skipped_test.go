@@ -108,7 +108,8 @@ func TestFind_MinIOFilesInCaptureAreOneGap(t *testing.T) {
 	}
 }
 
-// withManyEpochs adds more epoch documents to dir in files than an unrelated folder may have entries.
+// withManyEpochs adds more epoch documents to dir in files than an unrelated folder may have
+// entries.
 func withManyEpochs(files fileTree, dir string) fileTree {
 	for i := range load.MaxUnrelatedEntries + 1 {
 		files[fmt.Sprintf("%s/pp_epoch_%d.json", dir, i)] = smallEpoch

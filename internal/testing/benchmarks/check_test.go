@@ -30,8 +30,8 @@ var absentNodeClusters = []testcluster.Cluster{
 	{Nodes: 97, AbsentNodes: 3, Zones: 3, NodesetSize: 9, SegmentsPerNodeset: 2, Logs: 65535, Segments: 2},
 }
 
-// withNoise returns the limit for a measured ratio. Ratios vary between runs and between machines, so
-// only a larger rise counts as a regression.
+// withNoise returns the limit for a measured ratio. Ratios vary between runs and between machines,
+// so only a larger rise counts as a regression.
 func withNoise(measured float64) float64 { return 1.35 * measured }
 
 // writeMetadata writes the nodes configuration and the log metadata of c into a temporary

@@ -109,15 +109,16 @@ func checkNoForbiddenRestart(t *testing.T, command string, stated health.Prohibi
 	}
 }
 
-// lastStoreRepairs has the action that completes the repair of each defect that an operator can repair
-// without Restate's developers.
+// lastStoreRepairs has the action that completes the repair of each defect that an operator can
+// repair without Restate's developers.
 var lastStoreRepairs = map[integrity.StoreDefectKind]actions.Kind{
 	integrity.StoreFull:         actions.DisarmEtcdAlarm,
 	integrity.StoreLostEncoding: actions.RestoreContentEncoding,
 	integrity.StoreRejectsWrite: actions.MakeRoomForLogMetadata,
 }
 
-// hasEnded reports whether the actions in isDone have ended the prohibition p of the cluster status.
+// hasEnded reports whether the actions in isDone have ended the prohibition p of the cluster
+// status.
 func hasEnded(p health.Prohibition, status *health.Status, isDone map[actions.Kind]bool) bool {
 	if p.Obstacle == health.StoreDefect {
 		return lists.All(status.StoreDefects, func(d integrity.StoreDefect) bool { return isDone[lastStoreRepairs[d.Kind]] })

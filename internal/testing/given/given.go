@@ -230,8 +230,8 @@ func Records(count int, ids ...int) Fact {
 	return func(d *draft) { d.files["restatectl/sql-loglet_workers.json"] = rows }
 }
 
-// Samples adds two progress samples, 4 s apart. Each lists the applied LSNs of the leader on N1, and of
-// the followers on N2 and so on.
+// Samples adds two progress samples, 4 s apart. Each lists the applied LSNs of the leader on N1,
+// and of the followers on N2 and so on.
 func Samples(first, second []int) Fact {
 	var rows []any
 	for number, sample := range [][]int{first, second} {

@@ -44,7 +44,8 @@ func (b *bucket) delaySnapshotsOf(partition int) {
 	b.slowObjects.Store(regexp.MustCompile(fmt.Sprintf(`/%d/[^/]+/metadata\.json$`, partition)))
 }
 
-// shortTrimDelay is the TOML that lets Restate trim a log soon after a snapshot, instead of 10 minutes later.
+// shortTrimDelay is the TOML that lets Restate trim a log soon after a snapshot, instead of 10
+// minutes later.
 const shortTrimDelay = "worker.trim-delay-interval = \"1s\"\n"
 
 // settings returns the TOML that makes a node store partition snapshots in the bucket.

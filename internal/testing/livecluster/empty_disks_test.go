@@ -84,8 +84,8 @@ func (op *operator) restartEmptied() {
 	op.resumeN4()
 }
 
-// restartEmptiedSequencer empties N4, lets it store new records, and restarts it again. The segment that
-// it sequenced before the loss is neither among its oldest nor among its newest.
+// restartEmptiedSequencer empties N4, lets it store new records, and restarts it again. The segment
+// that it sequenced before the loss is neither among its oldest nor among its newest.
 func (op *operator) restartEmptiedSequencer() {
 	addSegments := func() {
 		for range 5 {

@@ -22,8 +22,8 @@ func startWithDefaults(t testing.TB, _ string) *Cluster {
 }
 
 // finishesRepair is the run for a removed N4. Once the reports print no more repair, neither an export
-// nor a restart may bring the error back. The snapshots of one partition outlast the default timeout of
-// restatectl, and the operator edits all configuration files before any restart.
+// nor a restart may bring the error back. The snapshots of one partition outlast the default
+// timeout of restatectl, and the operator edits all configuration files before any restart.
 func finishesRepair(op *operator) {
 	op.isLiteral = true
 	op.useDefaultTrimDelay()
@@ -64,8 +64,8 @@ func (op *operator) askGateHowToRestart() {
 	})
 }
 
-// editAllFiles adds the destination to all configuration files, and waits until the running nodes show
-// it. They do not use it before they restart.
+// editAllFiles adds the destination to all configuration files, and waits until the running nodes
+// show it. They do not use it before they restart.
 func (op *operator) editAllFiles() {
 	for _, id := range op.nodeIDs() {
 		op.editFile(id, op.destination())
@@ -74,8 +74,8 @@ func (op *operator) editAllFiles() {
 		"sql", "--json", "SELECT value FROM config WHERE key = 'worker.snapshots.destination'")
 }
 
-// trimOnce runs the command of step through N1, until it has created all snapshots. Only the next report
-// can ask for another trim.
+// trimOnce runs the command of step through N1, until it has created all snapshots. Only the next
+// report can ask for another trim.
 func (op *operator) trimOnce(step recording.Step) {
 	throughN1 := "env -u RESTATECTL_ADDRESS restatectl --single-address " + op.node(1).address()
 	op.Eventually("create the snapshots", func() error {

@@ -18,7 +18,8 @@ const frequentSnapshots = "worker.snapshots.snapshot-interval = \"10s\"\n"
 // A leader with a snapshot interval trims its log without waiting for the other workers to get the
 // repository. The next restart then moves a replica to a worker that cannot fetch the snapshot. For
 // this reason, plans add the interval only after all workers have restarted with the destination.
-// The trim delay is 1 s instead of 10 minutes, which stands for a round that takes longer than that.
+// The trim delay is 1 s instead of 10 minutes, which stands for a round that takes longer than
+// that.
 func TestFirstRepository_IntervalNeedsDestinationOnAllWorkers(t *testing.T) {
 	for _, test := range []struct {
 		name, release      string
@@ -62,7 +63,8 @@ func TestFirstRepository_IntervalNeedsDestinationOnAllWorkers(t *testing.T) {
 	}
 }
 
-// workersOfFirstPartition returns the two replicas of partition 0, and the remaining one of three nodes.
+// workersOfFirstPartition returns the two replicas of partition 0, and the remaining one of three
+// nodes.
 func (c *Cluster) workersOfFirstPartition() (first, second, other int) {
 	replicas := gjson.Get(c.mustRun("metadata get --key pp_epoch_0"), "current.replica_set").Array()
 	if len(replicas) != 2 {

@@ -17,8 +17,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// holdBack starves the replica of partition on node id of CPU time, until release is called. The rest
-// of the node keeps its speed, because Restate 1.8.1 runs each replica in a thread of its own.
+// holdBack starves the replica of partition on node id of CPU time, until release is called. The
+// rest of the node keeps its speed, because Restate 1.8.1 runs each replica in a thread of its own.
 func (c *Cluster) holdBack(id, partition int) (release func()) {
 	c.t.Helper()
 	thread, err := findThread(c.node(id).process().Pid, fmt.Sprint("rt:pp-", partition))

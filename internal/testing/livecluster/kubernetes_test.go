@@ -95,8 +95,8 @@ func (s *statefulSet) loseVolume() {
 	})
 }
 
-// addDestination puts the destination into the pod template, and gives it to failingPod, which is in a
-// crash loop.
+// addDestination puts the destination into the pod template, and gives it to failingPod, which is
+// in a crash loop.
 func (s *statefulSet) addDestination() {
 	s.follow(saveLogs)
 	s.follow(turnOffRollouts)
@@ -105,8 +105,8 @@ func (s *statefulSet) addDestination() {
 	s.must("kubectl delete pod " + failingPod)
 }
 
-// restartSurvivors follows "Restarts that a plan asks for", once failingPod has rejoined. The gate may
-// agree, because an emptied node can look like an intact one.
+// restartSurvivors follows "Restarts that a plan asks for", once failingPod has rejoined. The gate
+// may agree, because an emptied node can look like an intact one.
 func (s *statefulSet) restartSurvivors() {
 	returned := s.idOf(failingPod)
 	s.op.await("its vote", showsNode(returned, `:.* Member `), "status")

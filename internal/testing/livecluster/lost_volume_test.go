@@ -33,7 +33,8 @@ func init() {
 	)
 }
 
-// loseVolumeBesideStaleNode writes records that only N1 and N3 have, and then empties the volume of N3.
+// loseVolumeBesideStaleNode writes records that only N1 and N3 have, and then empties the volume of
+// N3.
 func (op *operator) loseVolumeBesideStaleNode() {
 	op.useDefaultTrimDelay()
 	op.writeTo(3)
@@ -45,8 +46,9 @@ func (op *operator) loseVolumeBesideStaleNode() {
 	op.restartWiped(3)
 }
 
-// repairsWithoutOutage is the run for the lost volume of N3. The first plan must trim all segments that
-// N3 has lost, and keep a majority running. Every write must survive a rebuild of the partition stores.
+// repairsWithoutOutage is the run for the lost volume of N3. The first plan must trim all segments
+// that N3 has lost, and keep a majority running. Every write must survive a rebuild of the
+// partition stores.
 func repairsWithoutOutage(op *operator) {
 	lost := op.segmentsOn(3)
 	op.invariant = op.requireMajority
@@ -67,8 +69,8 @@ func repairsWithoutOutage(op *operator) {
 	}
 }
 
-// requireMajority makes it a product fault unless two nodes run, the metadata store has a quorum, and
-// all partitions accept writes once they have failed over.
+// requireMajority makes it a product fault unless two nodes run, the metadata store has a quorum,
+// and all partitions accept writes once they have failed over.
 func (op *operator) requireMajority() {
 	if count := len(op.running()); count < 2 {
 		productFault("the plan leaves %d of 3 nodes running", count)

@@ -63,14 +63,15 @@ type operator struct {
 	lateMember int
 	// hasGivenUp is true once the guide has said that no procedure is known.
 	hasGivenUp bool
-	// isLiteral makes the operator trim only as often, and restart only in the way, that a report says.
+	// isLiteral makes the operator trim only as often, and restart only in the way, that a report
+	// says.
 	isLiteral bool
 	// isSlow makes the operator wait for a restart of each failing node after each step.
 	isSlow bool
 	// mustRepairAtOnce makes it a product fault if a second report asks for changes.
 	mustRepairAtOnce bool
-	// hasBucketAtHand makes the operator give a node the snapshot destination before its empty start,
-	// if the step offers that.
+	// hasBucketAtHand makes the operator give a node the snapshot destination before its empty
+	// start, if the step offers that.
 	hasBucketAtHand bool
 	// invariant is called after each step, and while restartInTurn has a node down. It may be nil.
 	invariant func()

@@ -62,8 +62,8 @@ func (op *operator) meetChecks(step recording.Step) {
 	}
 }
 
-// awaitRejoined waits until the nodes are members of all open nodesets and, if they have that role, of
-// the metadata store.
+// awaitRejoined waits until the nodes are members of all open nodesets and, if they have that role,
+// of the metadata store.
 func (op *operator) awaitRejoined(ids []int) {
 	for _, id := range ids {
 		if op.node(id).hasRole("metadata-server") {
@@ -90,8 +90,8 @@ func (op *operator) addSnapshotInterval() {
 	op.restartInTurn(lists.Filter(op.nodeIDs(), lacksInterval), op.repository)
 }
 
-// restartInTurn restarts the nodes cleanly and one at a time, while the client writes. Each gets the
-// settings only at its own restart. A node that is down gets them without a start.
+// restartInTurn restarts the nodes cleanly and one at a time, while the client writes. Each gets
+// the settings only at its own restart. A node that is down gets them without a start.
 func (op *operator) restartInTurn(ids []int, settings string) {
 	for _, id := range ids {
 		if !op.hasProcess(id) {

@@ -24,8 +24,8 @@ const (
 	hotRequestInterval = 40 * time.Millisecond
 )
 
-// withHotPartition runs procedure while clients send delayed one-way calls to partition. Each client
-// has one request in flight, so that they do not saturate a slow machine.
+// withHotPartition runs procedure while clients send delayed one-way calls to partition. Each
+// client has one request in flight, so that they do not saturate a slow machine.
 func (op *operator) withHotPartition(partition int, procedure func()) {
 	var (
 		clients  sync.WaitGroup
@@ -85,8 +85,8 @@ func (c *Cluster) findReplica(statuses []replicaStatus, matches func(replicaStat
 	return statuses[i]
 }
 
-// followersBehind returns the replicas that lack, after a few seconds, a record that their leaders have
-// applied now.
+// followersBehind returns the replicas that lack, after a few seconds, a record that their leaders
+// have applied now.
 func (c *Cluster) followersBehind() []replicaStatus {
 	noted := c.replicaStatuses()
 	time.Sleep(3 * time.Second)
@@ -104,8 +104,8 @@ func (c *Cluster) awaitFollowers() {
 	})
 }
 
-// requireSpares makes it a product fault if node id leads a partition that has no other replica with
-// the records that its leader had in the statuses earlier.
+// requireSpares makes it a product fault if node id leads a partition that has no other replica
+// with the records that its leader had in the statuses earlier.
 func (c *Cluster) requireSpares(id int, earlier []replicaStatus) {
 	now := c.replicaStatuses()
 	for _, leader := range now {
@@ -124,8 +124,9 @@ func startThreeWithDefaults(t testing.TB, _ string) *Cluster {
 	return startWithPartitions(t, "1.8.1", 3, defaultPartitions, "")
 }
 
-// restartUnderTraffic restarts every node with the loop of the guide, while all partitions get writes.
-// N1 restarts first, and leads a hot partition whose follower is held back until the loop has asked twice.
+// restartUnderTraffic restarts every node with the loop of the guide, while all partitions get
+// writes. N1 restarts first, and leads a hot partition whose follower is held back until the loop
+// has asked twice.
 func (op *operator) restartUnderTraffic() {
 	op.settle()
 	statuses := op.replicaStatuses()
@@ -162,9 +163,9 @@ func (c *Cluster) awaitLag(partition int) {
 	}
 }
 
-// The cluster of the scenario rolling-restart is captured 30 times while it is settled. No capture may
-// differ from the golden file of the first. The number of needless waits is only logged, because it
-// depends on the machine.
+// The cluster of the scenario rolling-restart is captured 30 times while it is settled. No capture
+// may differ from the golden file of the first. The number of needless waits is only logged,
+// because it depends on the machine.
 func TestCapture_SettledUnderTraffic(t *testing.T) {
 	const captures = 30
 	op := newOperator(startThreeWithDefaults(t, ""), "")

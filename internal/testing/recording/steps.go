@@ -82,7 +82,8 @@ func (s Step) IsCheck() bool {
 func (s Step) IsManual() bool { return !s.HasChangingCommand() && !s.IsCheck() && s.Question() == nil }
 
 // Changes returns what steps do to the cluster, in order: the command of each, or for a manual step
-// its action and nodes. It omits checks, immediate repeats, and how long a command waits for its answer.
+// its action and nodes. It omits checks, immediate repeats, and how long a command waits for its
+// answer.
 func Changes(steps []Step) (changes []string) {
 	for _, step := range steps {
 		if step.HasChangingCommand() {

@@ -1,7 +1,8 @@
 package serverlog
 
-// A charset is a lookup table of ASCII characters. It replaces strings.TrimLeft and strings.IndexAny
-// in code that runs for each word of a log, because those functions rebuild their table in each call.
+// A charset is a lookup table of ASCII characters. It replaces strings.TrimLeft and
+// strings.IndexAny in code that runs for each word of a log, because those functions rebuild their
+// table in each call.
 type charset [256]bool
 
 var (

@@ -267,8 +267,8 @@ func estimateClockOffset(points, agreed map[syncPoint]Time) (offset Time, hasMaj
 	return offset, len(near) >= 2 && 2*len(near) > len(differences)
 }
 
-// jointStartWindow is how long after its own start a node may first receive gossip from a peer that was already
-// running.
+// jointStartWindow is how long after its own start a node may first receive gossip from a peer that
+// was already running.
 const jointStartWindow = 3 * Second
 
 // syncPoints returns the time at which each sync point first appears in the log.

@@ -66,7 +66,8 @@ func (l *Log) lastWriter() *Process {
 }
 
 const (
-	// maxPreamble is how long before the message about its start a process may write its first line.
+	// maxPreamble is how long before the message about its start a process may write its first
+	// line.
 	maxPreamble = 2 * Second
 	// maxEpilogue is how long after the message about its exit a process may write its last line.
 	maxEpilogue = 3 * Second
@@ -205,8 +206,8 @@ func (t *processTracker) splitBefore(message *Message) {
 	}
 }
 
-// splitAfterExit begins a process with the first line after the exit of the current one, if there is
-// such a line up to the time until.
+// splitAfterExit begins a process with the first line after the exit of the current one, if there
+// is such a line up to the time until.
 func (t *processTracker) splitAfterExit(until Time) {
 	if !t.current.HasExited {
 		return

@@ -155,8 +155,9 @@ type Process struct {
 	// HasExited is true if the log shows the end of the process: a complete shutdown, or a failed
 	// start. Otherwise the process may have run on after LastTime, because a calm server is silent.
 	HasExited bool
-	// IsBlocked is true if the process failed to start because another one held its port or its data
-	// directory. It never acted as the node, and may overlap in time with the process that did.
+	// IsBlocked is true if the process failed to start because another one held its port or its
+	// data directory. It never acted as the node, and may overlap in time with the process that
+	// did.
 	IsBlocked bool
 	// AdvertisedAddress is the host and port that the process registered when it joined the cluster,
 	// and ListenAddress those of its node port, unless that is a wildcard address. Either may be empty.
