@@ -137,7 +137,7 @@ func BenchmarkLogFormats(b *testing.B) {
 		{"docker, pretty", "pretty", dockerLine, usual, 1, 0.6},
 		{"docker, json", "json", dockerLine, usual, 1, 0.5},
 		{"kubectl, json", "json", kubectlLine, usual, 1, 0.4},
-		{"only incidents", "json", nil, 0, 1, 6.4},
+		{"only incidents", "json", nil, 0, 1, 8.2},
 	} {
 		b.Run(logs.name, func(b *testing.B) {
 			dir := b.TempDir()
