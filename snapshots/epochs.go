@@ -65,6 +65,19 @@ type Affinity struct {
 	Pos      text.Position
 }
 
+// Matches reports whether the affinity prefers node. It is false if node is nil or removed.
+func (a *Affinity) Matches(node *Node) bool {
+	if node == nil || node.Removed {
+		return false
+	}
+	if a.Location == "" {
+		return node.ID == a.Node
+	}
+	wanted, err := cluster.ParseLocation(string(a.Location))
+	isInZone := wanted.Zone == "" || node.Location.Zone == wanted.Zone
+	return err == nil && node.Location.Region == wanted.Region && isInZone
+}
+
 // String formats the affinity as "N4" or "location eu.a".
 func (a *Affinity) String() string {
 	if a.Location != "" {

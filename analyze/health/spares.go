@@ -12,7 +12,8 @@ import (
 )
 
 // The scenarios predict whether a partition is available once a failover is over. This file decides
-// whether the failover would be prompt, which takes a spare: a replica that can lead at once.
+// whether the failover would be prompt, which takes a spare: the replica that Restate will elect
+// must be able to lead at once.
 //
 // The status active does not show that. Restate reports it when a replica has reached the tail that
 // its log had at the replica's start. Measured with Restate 1.8.1 and 1.7.12: with the only
@@ -25,7 +26,7 @@ type readiness int
 const (
 	replicaReady      readiness = iota
 	replicaLagging              // is active, but does not keep up with its leader
-	replicaInDoubt              // is active, but its node is shutting down, or its samples are missing
+	replicaInDoubt              // is active, but its node is shutting down, or its pace is unknown
 	replicaCatchingUp           // has not started, is starting, or replays the log
 	replicaBlocked              // is parked, or has had enough time to start
 	replicaUnobserved           // is on a node that is down, or whose rows the capture lacks
@@ -44,8 +45,9 @@ type Replica struct {
 
 func (r Replica) isReady() bool { return r.readiness == replicaReady }
 
-// isActive reports whether Restate calls the replica active.
-func (r Replica) isActive() bool {
+// IsActive reports whether Restate calls the replica active. Such a replica only needs time to
+// become ready, whereas another may be waiting for a repair.
+func (r Replica) IsActive() bool {
 	return r.isReady() || r.readiness == replicaLagging || r.readiness == replicaInDoubt
 }
 
@@ -82,14 +84,14 @@ func (a *assessor) readinessOf(partition *snapshots.Partition, id cluster.NodeID
 }
 
 // findUnsettledReplicaSets returns the replica sets that have a member which is not ready, by
-// ascending partition. It requires Status.LostEvidence.
+// ascending partition and each in the order of election. It requires Status.LostEvidence.
 func (a *assessor) findUnsettledReplicaSets() (sets [][]Replica) {
 	if !a.hasProcessorRows() {
 		return nil
 	}
 	for i := range a.evidence.EffectivePartitions {
 		partition := &a.evidence.EffectivePartitions[i]
-		members := lists.Map(a.evidence.PartitionState(partition.ID).Replicas, func(id cluster.NodeID) Replica {
+		members := lists.Map(a.evidence.ElectionOrder(partition.ID), func(id cluster.NodeID) Replica {
 			readiness, lag := a.readinessOf(partition, id)
 			return Replica{Partition: partition.ID, Node: id, Lag: lag, readiness: readiness}
 		})
@@ -100,16 +102,6 @@ func (a *assessor) findUnsettledReplicaSets() (sets [][]Replica) {
 	return sets
 }
 
-// UnreadyReplicas returns the replicas of which the capture shows that they could not lead at once,
-// by ascending partition and in a new slice. It omits those on nodes that are down, or whose rows
-// the capture lacks.
-func (st *Status) UnreadyReplicas() []Replica {
-	return lists.Filter(slices.Concat(st.unsettledSets...), func(r Replica) bool {
-		isUnready := r.isAwaited() || r.readiness == replicaBlocked
-		return isUnready && !st.LacksRowsOf(documents.LiveProcessors, r.Node)
-	})
-}
-
 // catchingUpReplicas returns the replicas that are about to become active, of the running
 // partitions that have at most one active replica. The cluster is then recovering, and no node
 // should stop.
@@ -118,7 +110,7 @@ func (a *assessor) catchingUpReplicas() (replicas []Replica) {
 		return nil
 	}
 	for _, members := range a.status.unsettledSets {
-		active := lists.Filter(members, func(r Replica) bool { return r.isActive() && a.status.IsUp(r.Node) })
+		active := lists.Filter(members, func(r Replica) bool { return r.IsActive() && a.status.IsUp(r.Node) })
 		catchingUp := lists.Filter(members, func(r Replica) bool {
 			return r.readiness == replicaCatchingUp && !a.isDownOrImpaired(r.Node)
 		})
@@ -130,36 +122,56 @@ func (a *assessor) catchingUpReplicas() (replicas []Replica) {
 	return replicas
 }
 
-// SparesAwaitedWithout returns the replicas that are not ready yet, but of which one would have to
-// take over if the nodes ids stopped. They are sorted by partition, and none is on those nodes.
-func (st *Status) SparesAwaitedWithout(ids ...cluster.NodeID) (awaited []Replica) {
+// A Departure is a way in which nodes give up their replicas.
+type Departure int
+
+const (
+	// Stop means that the nodes keep their disks and return. Other members of the same replica sets
+	// lead meanwhile.
+	Stop Departure = iota
+	// Drain means that the nodes leave for good. Restate then chooses new replica sets, so any
+	// replica may have to lead, and one that is blocked has to be repaired first.
+	Drain
+)
+
+// AwaitedSpares returns the replicas that are not ready, but may have to lead after the departure of
+// the nodes ids. They are sorted by partition. None is on those nodes, or on a node that is down.
+// All gates and plans take from here which replicas to wait for.
+func (st *Status) AwaitedSpares(departure Departure, ids ...cluster.NodeID) (awaited []Replica) {
+	blocksDrain := func(r Replica) bool {
+		isUnready := r.isAwaited() || r.readiness == replicaBlocked
+		return isUnready && !slices.Contains(ids, r.Node) && !st.LacksRowsOf(documents.LiveProcessors, r.Node)
+	}
 	for _, members := range st.unsettledSets {
-		awaited = append(awaited, st.awaitedAmong(members, ids)...)
+		if departure == Drain {
+			awaited = append(awaited, lists.Filter(members, blocksDrain)...)
+		} else {
+			awaited = append(awaited, lists.Filter(st.successors(members, ids), Replica.isAwaited)...)
+		}
 	}
 	return awaited
 }
 
-// ActiveSparesAwaitedWithout returns the replicas of SparesAwaitedWithout that are already active.
-// They only need time, whereas the others may be waiting for a repair.
-func (st *Status) ActiveSparesAwaitedWithout(ids ...cluster.NodeID) []Replica {
-	return lists.Filter(st.SparesAwaitedWithout(ids...), Replica.isActive)
-}
-
-// awaitedAmong is like SparesAwaitedWithout for the members of one replica set.
-func (st *Status) awaitedAmong(members []Replica, stopped []cluster.NodeID) []Replica {
-	// During a move, the leader may have left the replica set already.
-	stopsLeader := slices.Contains(stopped, st.evidence.PartitionState(members[0].Partition).Leader)
+// successors returns the members of one replica set that may be elected in place of the stopped
+// nodes. members must be sorted as by sim.ClusterEvidence.ElectionOrder.
+func (st *Status) successors(members []Replica, stopped []cluster.NodeID) []Replica {
+	partition := members[0].Partition
+	leader := st.evidence.PartitionState(partition).Leader // may have left the replica set during a move
 	isReadyAndStopped := func(r Replica) bool { return r.isReady() && slices.Contains(stopped, r.Node) }
-	if !stopsLeader && !slices.ContainsFunc(members, isReadyAndStopped) {
-		return nil
-	}
 	remaining := lists.Filter(members, func(r Replica) bool {
 		return st.IsUp(r.Node) && !slices.Contains(stopped, r.Node)
 	})
-	if slices.ContainsFunc(remaining, Replica.isReady) {
+	isAffected := slices.Contains(stopped, leader) || slices.ContainsFunc(members, isReadyAndStopped)
+	keepsLeader := slices.ContainsFunc(remaining, func(r Replica) bool { return r.Node == leader && r.isReady() })
+	if !isAffected || keepsLeader {
 		return nil
 	}
-	return lists.Filter(remaining, Replica.isAwaited)
+	// A preferred member that is still replaying counts too: it is elected as soon as it turns active.
+	isElectable := func(r Replica) bool { return r.isReady() || r.readiness == replicaLagging }
+	if next := slices.IndexFunc(remaining, isElectable); next >= 0 && st.evidence.ShowsElectionOrder(partition) {
+		return remaining[:next+1]
+	}
+	return remaining
 }
 
 // sparesBehind returns the replicas for which the stop of some node has to wait, unless every stop
@@ -170,7 +182,7 @@ func (a *assessor) sparesBehind() (behind []Replica) {
 		return nil
 	}
 	for _, id := range a.upNodes(anyNode) {
-		awaited := status.SparesAwaitedWithout(id)
+		awaited := status.AwaitedSpares(Stop, id)
 		if len(awaited) == 0 {
 			continue
 		}

@@ -1,6 +1,7 @@
 package health
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 	"restate-lint/internal/testing/given"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 )
 
@@ -85,9 +87,54 @@ func TestSpares_Decisions(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			status := Assess(given.Cluster(t, row.fact))
 			loss := status.LossWithout(new(sim.Budget), row.stopped...)
-			got := status.Decide(loss, Objections{AwaitedSpares: status.SparesAwaitedWithout(row.stopped...)})
+			got := status.Decide(loss, Objections{AwaitedSpares: status.AwaitedSpares(Stop, row.stopped...)})
 			if got.Answer != row.want {
 				t.Errorf("Decide().Answer = %s (%s), want %s", got.Answer, got.Obstacle, row.want)
+			}
+		})
+	}
+}
+
+// N1 leads, N2 is behind, and N3 keeps up, unless a row says otherwise.
+func TestAwaitedSpares_Election_Decisions(t *testing.T) {
+	pin := func(affinity snapshots.Affinity) given.Fact {
+		return given.Epoch(func(e *snapshots.Epoch) { e.Affinity = &affinity })
+	}
+	replaying := given.Follower(func(p *evidence.ProcessorStatus) { p.ReplayStatus = cluster.ReplayCatchingUp })
+	bothBehind := given.Samples([]int{900}, []int{950, 899, 899})
+	n2IsNext := replicaSet(3, 2, 1)
+	zones := given.All(given.Location("eu.a", 1, 2), given.Location("eu.b", 3, 4, 5))
+	for _, row := range []struct {
+		name    string
+		fact    given.Fact
+		stopped cluster.NodeID
+		want    ids
+	}{
+		{"N3 is next", nil, 1, nil},
+		{"N2 is next", n2IsNext, 1, ids{2}},
+		{"N2 is next, but the leader stays", n2IsNext, 3, nil},
+		{"N2 is next, but parked", given.All(n2IsNext, given.FollowerAheadOfLog), 1, nil},
+		{"N2 is next once it is active", given.All(n2IsNext, replaying), 1, ids{2}},
+		{"N2 is neither next nor active", replaying, 1, nil},
+		{"both are behind", bothBehind, 1, ids{3}},
+		{"pinned to N2", pin(snapshots.Affinity{Node: 2}), 1, ids{2}},
+		{"pinned to N3", given.All(n2IsNext, pin(snapshots.Affinity{Node: 3})), 1, nil},
+		{"pinned to the leader", pin(snapshots.Affinity{Node: 1}), 1, nil},
+		{"pinned to the zone of N2", given.All(zones, pin(snapshots.Affinity{Location: "eu.a"})), 1, ids{2}},
+		{"pinned to the region of all", given.All(zones, pin(snapshots.Affinity{Location: "eu"})), 1, nil},
+		{"another replica set is pending", given.PendingReplicas(4, 2, 1), 1, ids{2}},
+		{"epoch is partly unreadable", given.Epoch(func(e *snapshots.Epoch) { e.Document.Complete = false }), 1, ids{2}},
+		{"replica set is from a table",
+			given.Epoch(func(e *snapshots.Epoch) { e.Document.Kind = documents.LivePartitions }), 1, ids{2}},
+		{"Restate 1.6", given.Release("1.6.2"), 1, ids{2}},
+		{"Restate 1.6, the leader stays", given.Release("1.6.2"), 3, nil},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			status := Assess(given.Cluster(t, thirdReplica(cluster.ReplayActive), replicaSet(2, 3, 1),
+				given.Samples([]int{900}, []int{950, 899, 950}), row.fact))
+			got := AboutReplicas(SparesBehind, status.AwaitedSpares(Stop, row.stopped)).Nodes
+			if !slices.Equal(got, row.want) {
+				t.Errorf("AwaitedSpares(Stop, %v) are on %v, want %v", row.stopped, got, row.want)
 			}
 		})
 	}
@@ -103,7 +150,7 @@ func TestAssess_LagMakesOnlyThePresentTolerancePending(t *testing.T) {
 	}
 }
 
-func TestUnreadyReplicas_Decisions(t *testing.T) {
+func TestAwaitedSpares_Drain_Decisions(t *testing.T) {
 	shuttingDown := given.Capture(func(c *evidence.Capture) {
 		c.Live.Nodes = []evidence.NodeStatus{{ID: 2, State: evidence.FailingOver}}
 	})
@@ -121,9 +168,9 @@ func TestUnreadyReplicas_Decisions(t *testing.T) {
 		{"only metadata", given.OnlyMetadata, nil},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			got := Assess(given.Cluster(t, row.fact)).UnreadyReplicas()
+			got := Assess(given.Cluster(t, row.fact)).AwaitedSpares(Drain, 1)
 			if diff := cmp.Diff(row.want, got, cmp.AllowUnexported(Replica{})); diff != "" {
-				t.Errorf("UnreadyReplicas() mismatch (-want +got):\n%s", diff)
+				t.Errorf("AwaitedSpares(Drain, 1) mismatch (-want +got):\n%s", diff)
 			}
 		})
 	}

@@ -13,6 +13,7 @@ import (
 	"restate-lint/internal/testing/given"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/serverlog"
 )
 
@@ -260,15 +261,18 @@ func TestPartitionsCanBeRebuilt_Decisions(t *testing.T) {
 }
 
 func TestSparesAreReady_Decisions(t *testing.T) {
-	catchingUp := withCondition(health.ReplicasCatchingUp, 2)
+	catchingUp := given.Follower(func(p *evidence.ProcessorStatus) { p.ReplayStatus = cluster.ReplayCatchingUp })
+	checkPrecondition(t, sparesAreReady, message.Nodes(2), actions.AwaitActiveReplicas, []preconditionRow{
+		{"own replica is catching up", catchingUp, nil, sim.Yes},
+	})
 	checkPrecondition(t, sparesAreReady, message.Nodes(1), actions.AwaitActiveReplicas, []preconditionRow{
 		{"healthy", nil, nil, sim.Yes},
-		{"own replica is catching up", nil, withCondition(health.ReplicasCatchingUp, 1), sim.Yes},
+		{"spare waits for a repair", given.FollowerAheadOfLog, nil, sim.Yes},
 		{"spare is active, but behind", given.Samples([]int{900, 1}, []int{900, 2}), nil, sim.No},
 		{"spare is behind, data at risk",
 			given.All(given.Samples([]int{900, 1}, []int{900, 2}), given.SealedOn(1, 2, 5), given.Removed(5)), nil, sim.No},
-		{"spare is catching up", nil, catchingUp, sim.No},
-		{"spare is catching up, awaited", nil, both(catchingUp, afterStep(actions.AwaitActiveReplicas)), sim.Yes},
+		{"spare is catching up", catchingUp, nil, sim.No},
+		{"spare is catching up, awaited", catchingUp, afterStep(actions.AwaitActiveReplicas), sim.Yes},
 	})
 }
 

@@ -113,7 +113,9 @@ func (m *model) warnOfUnreadySpares(step *actions.Step) {
 	}
 	nodes := m.nodesTakenDown(m.stateAfter(m.progress), step.Downtime)
 	isRound := step.Action == actions.ConfigureSnapshots && len(nodes) > 1
-	needsUnreadySpare := func(id cluster.NodeID) bool { return len(m.status.ActiveSparesAwaitedWithout(id)) > 0 }
+	needsUnreadySpare := func(id cluster.NodeID) bool {
+		return slices.ContainsFunc(m.status.AwaitedSpares(health.Stop, id), health.Replica.IsActive)
+	}
 	if isRound || slices.ContainsFunc(nodes, needsUnreadySpare) {
 		step.Warning = step.Warning.Append(message.New(catchUpBeforeEachStop))
 	}

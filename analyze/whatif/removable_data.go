@@ -9,7 +9,6 @@ import (
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
-	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -25,9 +24,6 @@ type partitionData struct {
 	unrebuildable []cluster.PartitionID
 	// unproven are the partitions that need a snapshot which the capture does not show.
 	unproven []cluster.PartitionID
-	// unready are the replicas that could not take over. A dead replica is not among them, because
-	// it is replaced anyway. Lost rows leave the removal undecided, not blocked.
-	unready []health.Replica
 }
 
 func newPartitionData(status *health.Status) partitionData {
@@ -38,7 +34,6 @@ func newPartitionData(status *health.Status) partitionData {
 	return partitionData{
 		unrebuildable: canRebuild(sim.No),
 		unproven:      canRebuild(sim.Unknown),
-		unready:       status.UnreadyReplicas(),
 	}
 }
 
@@ -55,10 +50,9 @@ func (r *removalChecker) addDataBlockers(blockers *blockerSummaries, node *snaps
 		"a replica on another node"+lag+" has not caught up yet for")
 }
 
-// awaitedReplicas summarizes the unready replicas on nodes other than leaving.
+// awaitedReplicas summarizes the replicas for which the drain of the node leaving has to wait.
 func (r *removalChecker) awaitedReplicas(leaving cluster.NodeID) health.Condition {
-	remains := func(replica health.Replica) bool { return replica.Node != leaving }
-	return health.AboutReplicas(health.SparesBehind, lists.Filter(r.data.unready, remains))
+	return health.AboutReplicas(health.SparesBehind, r.status.AwaitedSpares(health.Drain, leaving))
 }
 
 // recordMissingDataEvidence records what the capture lacks to show that the partition stores of the

@@ -109,7 +109,8 @@ func unavailability(pass *diagnosis.Pass, id cluster.PartitionID) lint.Predicate
 func checkLeaderPin(pass *diagnosis.Pass, epoch *snapshots.Epoch) {
 	replicas := epoch.Replicas()
 	pin := epoch.Affinity
-	if len(replicas) == 0 || canSatisfyAffinity(pass.Snapshot.Nodes, pin, replicas) {
+	matches := func(id cluster.NodeID) bool { return pin.Matches(pass.Snapshot.Nodes.Get(id)) }
+	if len(replicas) == 0 || slices.ContainsFunc(replicas, matches) {
 		return
 	}
 	id := epoch.Partition
@@ -134,22 +135,6 @@ func freezeFinding(id cluster.PartitionID, freeze *snapshots.Freeze, part string
 		Pos:      freeze.Pos,
 		Actions:  actions.List{unfreeze.For(message.Partitions(id))},
 	}
-}
-
-// canSatisfyAffinity reports whether any of the replicas matches the node or the location to which
-// leadership is pinned.
-func canSatisfyAffinity(nodes *snapshots.NodesConfiguration, pin *snapshots.Affinity, replicas []cluster.NodeID) bool {
-	if pin.Location == "" {
-		return slices.Contains(replicas, pin.Node) && nodes.Class(pin.Node) == cluster.Registered
-	}
-	wanted, err := cluster.ParseLocation(string(pin.Location))
-	return err == nil && slices.ContainsFunc(replicas, func(id cluster.NodeID) bool {
-		node := nodes.Get(id)
-		if node == nil || node.Removed || node.Location.Region != wanted.Region {
-			return false
-		}
-		return wanted.Zone == "" || node.Location.Zone == wanted.Zone
-	})
 }
 
 // leaderLossReason returns a phrase that explains why the partition's last leader can no longer

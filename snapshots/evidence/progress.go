@@ -33,9 +33,9 @@ type progressSample struct {
 	time    time.Time // by the observer's clock; zero if unknown
 	leaders map[cluster.PartitionID]leaderSample
 	tails   map[cluster.LogletID]LogletOffset // the highest local tail of any log server
-	// replicas has the applied LSN of every replica. It is nil if the sample lists only leaders, as
+	// replicas has the status of every replica. It is nil if the sample lists only leaders, as
 	// those of restate-lint 0.5 and older do.
-	replicas map[replicaID]cluster.LSN
+	replicas map[replicaID]replicaSample
 }
 
 // A leaderSample is the status of a partition's leader in a progressSample.

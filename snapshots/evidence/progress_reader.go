@@ -63,8 +63,9 @@ func (l *LiveState) addSampleRow(row *rowCells) bool {
 func (s *progressSample) addReplicaRow(id cluster.PartitionID, node cluster.GenerationalNodeID, row *rowCells) {
 	applied := text.Uint[cluster.LSN](row.Cell("applied_log_lsn"))
 	mode := cluster.ProcessorMode(row.Cell("effective_mode").LowerWord())
+	reported := row.time("updated_at")
 	if mode != "" {
-		s.addReplica(id, node.ID, applied)
+		s.addReplica(id, replicaSample{node: node, mode: mode, applied: applied, reported: reported})
 	}
 	if mode == "" || mode == cluster.Leader {
 		s.addLeader(id, leaderSample{
@@ -72,7 +73,7 @@ func (s *progressSample) addReplicaRow(id cluster.PartitionID, node cluster.Gene
 			node:     node,
 			epoch:    documents.DecodeLeaderEpoch(row.Cell("leader_epoch")),
 			applied:  applied,
-			reported: row.time("updated_at"),
+			reported: reported,
 			archived: text.Uint[cluster.LSN](row.Cell("archived_log_lsn")),
 		})
 	}
@@ -130,7 +131,9 @@ func (s *progressSample) addTables(tables *LiveState) {
 	}
 	for i := range tables.Processors {
 		p := &tables.Processors[i]
-		s.addReplica(p.Partition, p.Node.ID, p.LastAppliedLSN)
+		s.addReplica(p.Partition, replicaSample{
+			node: p.Node, mode: p.EffectiveMode, applied: p.LastAppliedLSN, reported: p.ReportTime,
+		})
 		if p.EffectiveMode == cluster.Leader {
 			s.addLeader(p.Partition, leaderSample{
 				rowRef: p.rowRef, node: p.Node, epoch: p.LeaderEpoch, applied: p.LastAppliedLSN, reported: p.ReportTime,

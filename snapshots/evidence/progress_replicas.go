@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"time"
 
 	"restate-lint/snapshots/cluster"
 )
@@ -26,16 +27,38 @@ const (
 	// PaceKeepsUp means that the replica has applied every record that its leader had applied
 	// earlier.
 	PaceKeepsUp
-	// PaceBehind means that the replica lacks such a record.
+	// PaceStale means that the status of the replica has stood still, while its leader went on to
+	// apply further records.
+	PaceStale
+	// PaceBehind means that the replica lacks a record that its leader had applied earlier.
 	PaceBehind
 )
 
-// addReplica records the applied LSN of the replica of partition id on node, whatever its mode.
-func (s *progressSample) addReplica(id cluster.PartitionID, node cluster.NodeID, applied cluster.LSN) {
+// maxStatusAgeDifference is how much older than its leader's the status of a working follower can be
+// in one sample. Both are renewed about once a second. The status of a follower that was migrating
+// to vqueues was 13 s older (Restate 1.7.12).
+const maxStatusAgeDifference = 5 * time.Second
+
+// A replicaSample is the status of a replica in a progressSample.
+type replicaSample struct {
+	node     cluster.GenerationalNodeID
+	mode     cluster.ProcessorMode
+	applied  cluster.LSN
+	reported time.Time // by the clock of node; zero if unknown
+}
+
+// isStaleBeside reports whether the status is much older than that of leader, and lacks records.
+func (r replicaSample) isStaleBeside(leader leaderSample) bool {
+	isOld := !r.reported.IsZero() && leader.reported.Sub(r.reported) > maxStatusAgeDifference
+	return isOld && r.applied < leader.applied
+}
+
+// addReplica records the status of a replica of partition id, whatever its mode.
+func (s *progressSample) addReplica(id cluster.PartitionID, replica replicaSample) {
 	if s.replicas == nil {
-		s.replicas = make(map[replicaID]cluster.LSN)
+		s.replicas = make(map[replicaID]replicaSample)
 	}
-	s.replicas[replicaID{id, node}] = applied
+	s.replicas[replicaID{id, replica.node.ID}] = replica
 }
 
 // A replicaID identifies the replica of a partition on one node.
@@ -74,14 +97,16 @@ func paceIn(samples map[uint8]*progressSample, replica replicaID) (pace Pace, la
 	case earlier == nil:
 		return PaceNotSampled, 0
 	}
-	leader := earlier.leaders[replica.partition]
-	switch applied, isListed := last.replicas[replica]; {
+	before, after := earlier.leaders[replica.partition], last.leaders[replica.partition]
+	switch status, isListed := last.replicas[replica]; {
 	case !isListed:
 		return PaceUnreported, 0
-	case leader.applied == cluster.InvalidLSN:
+	case status.applied < before.applied:
+		return PaceBehind, max(before.applied, after.applied) - status.applied
+	case status.isStaleBeside(after):
+		return PaceStale, 0
+	case before.applied == cluster.InvalidLSN:
 		return PaceSampleLost, 0
-	case applied < leader.applied:
-		return PaceBehind, max(leader.applied, last.leaders[replica.partition].applied) - applied
 	}
 	return PaceKeepsUp, 0
 }

@@ -116,6 +116,11 @@ func TestCapture_PaceOfWithoutSamples(t *testing.T) {
 func TestCapture_PaceOf(t *testing.T) {
 	leader := func(sample, applied int) string { return replicaRow("N1", sample, "N1:1", "leader", applied) }
 	follower := func(sample, applied int) string { return replicaRow("N1", sample, "N2:1", "follower", applied) }
+	// lastSample has a follower at LSN 100, whose status is older than the leader's by age seconds.
+	lastSample := func(leaderApplied int, age float64) string {
+		return leaderRow("N1", 2, 30, 29, "N1:1", 2, leaderApplied) + "," +
+			strings.Replace(leaderRow("N1", 2, 30, 29-age, "N2:1", 2, 100), "{", `{"effective_mode":"follower",`, 1)
+	}
 	behindFor := func(observer string) string {
 		return replicaRow(observer, 1, "N1:1", "leader", 100) + "," + replicaRow(observer, 2, "N2:1", "follower", 90)
 	}
@@ -127,6 +132,10 @@ func TestCapture_PaceOf(t *testing.T) {
 	}{
 		{"has the earlier records", []string{leader(1, 100), leader(2, 200), follower(2, 100)}, evidence.PaceKeepsUp, 0},
 		{"lacks an earlier record", []string{leader(1, 100), leader(2, 200), follower(2, 99)}, evidence.PaceBehind, 101},
+		{"status is a little older", []string{leader(1, 100), lastSample(200, 5)}, evidence.PaceKeepsUp, 0},
+		{"status stands still", []string{leader(1, 100), lastSample(200, 6)}, evidence.PaceStale, 0},
+		{"status stands still, no leader at first", []string{follower(1, 100), lastSample(200, 6)}, evidence.PaceStale, 0},
+		{"status stands still, no traffic", []string{leader(1, 100), lastSample(100, 20)}, evidence.PaceKeepsUp, 0},
 		{"has become the leader", []string{leader(1, 100), replicaRow("N1", 2, "N2:1", "leader", 101)},
 			evidence.PaceKeepsUp, 0},
 		{"no leader at first", []string{follower(1, 80), leader(2, 200), follower(2, 90)}, evidence.PaceSampleLost, 0},

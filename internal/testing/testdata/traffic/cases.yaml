@@ -100,3 +100,37 @@
 # At one request per second, the status of a follower is one record older than its leader's.
 - run: whatif --without N1 settled-rare-requests/capture.tar.gz
   exit: [0]
+
+# Partition 0 has the replicas [3,1,2]. N2 leads, N3 keeps up, and N1 was held back by 15,000 records.
+# After the stop of N2, Restate 1.7.12 elected N1, and the partition did not respond for 51 s.
+- run: whatif --without N2 next-in-line-lags/capture.tar.gz
+  exit: [1]
+  json:
+    answer: wait
+    'before.conditions.#(kind=="spares-behind").nodes': [N1]
+  says: ['replica on N1']
+- run: whatif --without N1 next-in-line-lags/capture.tar.gz
+  exit: [0]
+- run: whatif --without N3 next-in-line-lags/capture.tar.gz
+  exit: [0]
+- run: check next-in-line-lags/capture.tar.gz
+  exit: [0]
+
+# In the same replica set, N3 is 11,000 records behind. After the stop of N2, N1 led within 1.5 s.
+- run: whatif --without N2 lagging-follower-is-not-next/capture.tar.gz
+  exit: [0]
+
+# N1 finished the migration of partition 0 between the samples. Its only follower N3 was still migrating,
+# and has the same status in both.
+- run: whatif --without N1 follower-is-still-migrating/capture.tar.gz
+  exit: [1]
+  json:
+    answer: wait
+- run: whatif --without N2 follower-is-still-migrating/capture.tar.gz
+  exit: [0]
+
+# A settled cluster with 24 partitions gets bursts of requests, with 1.5 ms of network delay each way.
+- run: whatif --without N4 bursts-with-delay-keep-their-yes/capture.tar.gz
+  exit: [0]
+- run: whatif --without N3 bursts-with-delay-keep-their-yes/capture.tar.gz
+  exit: [0]
