@@ -1,7 +1,7 @@
 # Hooks for pre-commit. The first two check the captures under captures/; for another directory, set
 # "args: [DIR/...]". They always run, because pre-commit matches no pattern against deleted files.
 # The third checks server configuration files; override "files:" to add others, such as Kubernetes
-# manifests.
+# manifests. Your own "args:" replace --fail-on=warning, so repeat it if warnings should fail.
 - id: restate-lint
   name: restate-lint check
   description: check captures of Restate cluster metadata
@@ -22,5 +22,6 @@
   name: restate-lint check of configurations
   description: check restate.toml and compose files before they are deployed
   language: golang
-  entry: restate-lint check --fail-on warning --skip-unrelated
+  entry: restate-lint check --skip-unrelated
+  args: [--fail-on=warning]
   files: '(^|/)(restate[^/]*\.toml|(docker-)?compose[^/]*\.ya?ml)$'

@@ -135,9 +135,11 @@ func TestPreCommitHooks_CheckServerConfigs(t *testing.T) {
 				t.Errorf("the hook's pattern %s does not match deploy/%s, want a match", files, name)
 			}
 			addFile(t, name, []byte(c.text))
-			expectRun(t, append(strings.Fields(hook.Entry)[1:], name), c.code)
+			expectRun(t, slices.Concat(strings.Fields(hook.Entry)[1:], hook.Args, []string{name}), c.code)
 		})
 	}
+	// The user's args replace those of the hook.
+	expectRun(t, append(strings.Fields(hook.Entry)[1:], "--fail-on", "error", "compose.yaml"), 0)
 	if files.MatchString("pyproject.toml") {
 		t.Errorf("the hook's pattern %s matches pyproject.toml, want no match", files)
 	}
