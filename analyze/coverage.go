@@ -54,6 +54,11 @@ func WhyUnchecked(s *snapshots.Snapshot) *Unchecked {
 	if reason := whyUnreadable(s); reason != "" {
 		return &Unchecked{outcome.Unreadable, reason}
 	}
+	for _, gap := range s.Gaps {
+		if gap.MayBeCapture { // `cp -r export prod` puts the new export inside the old one
+			return &Unchecked{outcome.SecondCapture, `"` + gap.Source.String() + `" may be a second capture`}
+		}
+	}
 	switch {
 	case s.Origin.HasOnlySettings && !s.IsFullyCaptured(documents.ServerConfigs):
 		return &Unchecked{outcome.NoServer, "no Restate server was recognized"}

@@ -110,10 +110,12 @@ func (s Store) Compare(current *Golden, r Redactions) *Comparison {
 
 // decideState sets the state of a comparison without a ReadErr.
 func (c *Comparison) decideState() {
-	// What is missing from a damaged file is no change of the cluster.
-	isReadable := c.Unchecked.Outcome().Cause != outcome.Unreadable
+	// What is missing from a damaged file is no change of the cluster, and neither is the state of a
+	// capture that a second one may have replaced.
+	cause := c.Unchecked.Outcome().Cause
+	isComparable := cause != outcome.Unreadable && cause != outcome.SecondCapture
 	switch {
-	case isReadable && c.Difference != nil && c.HasChanges():
+	case isComparable && c.Difference != nil && c.HasChanges():
 		c.State = Different
 	case c.Unchecked != nil:
 		c.State, c.Problem = Unreadable, "not checked: "+c.Unchecked.Reason

@@ -8,9 +8,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/statediff"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/text/escape"
 )
 
@@ -39,26 +37,11 @@ type Golden struct {
 func FromResult(result *analyze.Result) *Golden {
 	g := &Golden{Capture: toValidUTF8(string(result.Name)), State: statediff.StateOf(result).DurableState()}
 	g.LinterVersion = analyze.Version
-	g.Unchecked = cmp.Or(result.RuleFailure(), whyAmbiguous(result.Snapshot), g.Unchecked)
+	g.Unchecked = cmp.Or(result.RuleFailure(), g.Unchecked)
 	for i, f := range g.Findings {
 		g.Findings[i].Fingerprint = toValidUTF8(f.Fingerprint)
 	}
 	return g
-}
-
-// whyAmbiguous returns nil unless a second capture inside s was skipped. That one may be the new
-// export, while s still matches its golden file. s may be nil.
-func whyAmbiguous(s *snapshots.Snapshot) *analyze.Unchecked {
-	if s == nil {
-		return nil
-	}
-	for _, gap := range s.Gaps {
-		if gap.MayBeCapture {
-			reason := gap.Source.String() + " may be a second capture"
-			return &analyze.Unchecked{Cause: outcome.Unreadable, Reason: reason}
-		}
-	}
-	return nil
 }
 
 // ErrUnchecked is wrapped by the error for comparing or writing the report of a capture that was

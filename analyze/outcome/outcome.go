@@ -31,6 +31,8 @@ const (
 	InvalidRules Cause = "invalid-rules"
 	// Unreadable means that input was supplied, but could not be read or understood.
 	Unreadable Cause = "unreadable"
+	// SecondCapture means that another capture, which may be newer, lies inside the input.
+	SecondCapture Cause = "second-capture"
 	// FailedExport means that the nodes or the logs were requested, and not all were returned.
 	FailedExport Cause = "failed-export"
 	// PartialExport means that the nodes or the logs were not requested, as far as the input shows.

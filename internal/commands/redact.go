@@ -9,6 +9,8 @@ import (
 	"github.com/hashicorp/go-multierror"
 	"github.com/urfave/cli/v2"
 
+	"restate-lint/analyze"
+	"restate-lint/analyze/outcome"
 	"restate-lint/internal/redact"
 	"restate-lint/internal/safefile"
 	"restate-lint/internal/wording"
@@ -92,8 +94,13 @@ func printRedactionSummary(call *invocation, redacted *redact.Capture) {
 // loadRedactedCapture loads and redacts the command's only capture. keep lists the kinds of names
 // to leave unchanged.
 func loadRedactedCapture(call *invocation, keep ...string) (*redact.Capture, error) {
-	if _, err := call.loadSoleCapture(); err != nil {
+	capture, err := call.loadSoleCapture()
+	if err != nil {
 		return nil, err
+	}
+	// The redacted archive would lack the second capture, and so pass where the original does not.
+	if input := analyze.WhyUnchecked(capture.Snapshot).Outcome(); input.Cause == outcome.SecondCapture {
+		return nil, fmt.Errorf("%s: nothing was written: %s", displayName(call.inputs[0].Name), input.Reason)
 	}
 	r, err := redact.New(call.inputs[0], Name+" "+Version, keep...)
 	if err != nil {
