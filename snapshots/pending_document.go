@@ -86,6 +86,8 @@ func (d *PendingDocument) detectKind() documents.Kind {
 	startsLikeLogs := has["config"] && has["version"] && d.Fields.Optional("version", "version", nil).Str == ""
 	partitions := d.Lists["partitions"]
 	hasKeyRanges := len(partitions) > 0 && partitions[0].Get("1.key_range").Exists()
+	// The SDKs of AWS and the tools of Kafka have a list "partitions" too, but not of pairs.
+	hasForeignPartitions := d.StoreKey == "" && len(partitions) > 0 && !partitions[0].IsArray()
 
 	switch {
 	case d.StoreKey == string(documents.RuleBook):
@@ -100,7 +102,7 @@ func (d *PendingDocument) detectKind() documents.Kind {
 		return documents.BifrostConfig
 	case has["num_partitions"] || hasKeyRanges:
 		return documents.PartitionTable
-	case d.HasList("partitions"):
+	case d.HasList("partitions") && !hasForeignPartitions:
 		return documents.SchedulingPlan
 	case has["version"] && d.HasAnyField("deployments_v2", "deployments", "services", "subscriptions"):
 		return documents.SchemaRegistry

@@ -1,21 +1,42 @@
 package documents
 
-import "restate-lint/snapshots/text"
+import (
+	"bytes"
+	"slices"
 
-// IsOwnOutput reports whether head, the start of a file, begins a golden file or a report in JSON,
-// NDJSON or SARIF. These share keys such as "nodes" with the documents, and may lie beside them.
-func IsOwnOutput(head []byte) bool { return ownOutputPattern().Match(head[:min(len(head), 512)]) }
+	"github.com/tidwall/gjson"
 
-var ownOutputPattern = text.LazyRegexp(`^\{\s*(?:"golden_version":|"schema_version":\s*\d+,\s*"(?:tool|captures)":|` +
-	`"capture":"[^"]*","cluster":|"\$schema":\s*"[^"]*/sarif-)`)
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/text"
+)
 
-// HasMetadataTerms reports whether content has a key or a structure that is typical of the nodes
-// configuration, the log metadata or the partition table. Keys such as "version" and "nodes" do not
-// suffice, because the files of many other programs have them too.
+// ownOutputKeys has the top-level keys that identify each sort of JSON that restate-lint writes.
+var ownOutputKeys = [][]string{
+	{"golden_version"},
+	{"captures.0.facts"}, // an early golden file
+	{"schema_version", "tool"},
+	{"schema_version", "captures"},
+	{"capture", "cluster", "fingerprint"}, // NDJSON
+	{"$schema", "runs"},                   // SARIF
+}
+
+// IsOwnOutput reports whether content is a golden file, or a report in JSON, NDJSON or SARIF. These
+// share keys such as "nodes" with the documents, and may lie beside them. The start of a file
+// suffices, unless another program has reordered its keys.
+func IsOwnOutput(content []byte) bool {
+	content = bytes.TrimSpace(bytes.TrimPrefix(content, []byte(text.ByteOrderMark)))
+	has := func(key string) bool { return gjson.GetBytes(content, key).Exists() }
+	hasAll := func(keys []string) bool { return lists.All(keys, has) }
+	return bytes.HasPrefix(content, []byte("{")) && slices.ContainsFunc(ownOutputKeys, hasAll)
+}
+
+// HasMetadataTerms reports whether content has a key or a structure that is typical of a metadata
+// document. Keys such as "version" and "nodes" do not suffice, because the files of many other
+// programs have them too.
 func HasMetadataTerms(content []byte) bool { return metadataTermPattern().Match(content) }
 
 var metadataTermPattern = text.LazyRegexp(`\[\s*\d+\s*,\s*"Tombstone"|"(?:` +
-	`(?:name_lookup|current_generation|log_server_config|replication_property)"|` +
+	`(?:name_lookup|current_generation|log_server_config|replication_property|leader_metadata|deployments_v2)"|` +
 	`nodeset\\?"\s*:\s*\[|` +
 	`(?:nodes|logs|chain|partitions)"\s*:\s*\[\s*\[\s*\d+\s*,\s*\{|` +
 	`version"\s*:\s*\d+\s*,\s*"(?:cluster_name|num_partitions)")`)

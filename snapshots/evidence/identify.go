@@ -6,9 +6,11 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence/pasted"
 	"restate-lint/snapshots/evidence/repository"
+	"restate-lint/snapshots/evidence/serverlog"
 	"restate-lint/snapshots/text"
 )
 
@@ -21,8 +23,8 @@ const (
 	UnrelatedFile FileClass = iota
 	// DumpFile was written by `restatectl status --dump`, and is a capture by itself.
 	DumpFile
-	// DocumentFile identifies a capture. It has a metadata document, even one that is refused, a
-	// table that is derived from one, or the results of the capture script's requests.
+	// DocumentFile makes its folder a capture: it passes Reader.isExport, or has the results of the
+	// capture script's requests.
 	DocumentFile
 	// ListingFile lists or describes the objects of a bucket, possibly in an unsupported format.
 	ListingFile
@@ -48,9 +50,12 @@ func (r *Reader) Identify(source *text.Source, head []byte, named bool) (class F
 	}
 	name := path.Base(string(source.Name))
 	isCut := source.Size > int64(len(head))
-	if isCut && hasConfigExtension(name) { // a part of a configuration cannot be parsed
+	switch {
+	case isCut && hasConfigExtension(name): // a part of a configuration cannot be parsed
 		head = source.Head(maxAuxiliaryFileSize)
-	} else if isCut && !named {
+	case isCut && !named && mayBeLongSession(name, head):
+		head = source.Head(maxAuxiliaryFileSize)
+	case isCut && !named:
 		head = repository.ListingHead(source.Head)
 	}
 	if head == nil { // the file cannot be opened
@@ -66,8 +71,11 @@ func (r *Reader) Identify(source *text.Source, head []byte, named bool) (class F
 		return gap.Cause == documents.Skipped
 	})
 	hasOutput := len(capture.Documents)+len(capture.Observations) > 0 || capture.Record != nil || capture.Pasted != nil
+	isExport := r.isExport(file, isCut)
 	switch {
-	case slices.ContainsFunc(capture.Documents, identifiesCapture), file.isRefusedDocument:
+	case isExport && isCut && !slices.ContainsFunc(capture.Documents, hasVersion) && isOwnOutput(source):
+		return UnrelatedFile, nil
+	case isExport:
 		return DocumentFile, keys
 	case isSkipped && hasConfigExtension(name):
 		return ConfigFile, nil
@@ -113,13 +121,63 @@ func (c *Capture) uniqueKeys(name string) (keys []string) {
 	return keys
 }
 
-// identifiesCapture reports whether d is a metadata document, or a table that is derived from one.
-func identifiesCapture(d *documents.Document) bool {
-	switch d.Kind {
-	case documents.LiveNodes, documents.LiveLogs, documents.LivePartitions:
-		return true
+// exportedTables are the tables of restatectl that list the nodes configuration or the log metadata.
+var exportedTables = []pasted.Command{
+	pasted.NodesList, pasted.SQLNodes,
+	pasted.LogsList, pasted.LogsDescribe, pasted.LogsDescribeExtra, pasted.SQLLogs,
+}
+
+// isExport decides whether the content of file, the only one that r has read, makes its folder a
+// capture: it gave Restate's metadata, as a document or as a table, or was refused as such a
+// document. isCut is set if file is only the start of a longer one.
+func (r *Reader) isExport(file *inputFile, isCut bool) bool {
+	isMetadata := func(d *documents.Document) bool {
+		switch d.Kind {
+		case documents.LiveNodes, documents.LiveLogs, documents.LivePartitions:
+			return true
+		case documents.NodesConfig, documents.BifrostConfig:
+			if !isCut { // the reader has checked its shape
+				return true
+			}
+		}
+		// The kind rests on keys such as "services", which the JSON of other programs has too.
+		return d.Kind.IsStored() && (file.mustBeInput() || documents.HasMetadataTerms(file.Head(file.Size)))
 	}
-	return d.Kind.IsStored()
+	isInFile := func(table pasted.Command) bool { return slices.Contains(file.contents, snapshots.Content(table)) }
+	hasTable := slices.ContainsFunc(exportedTables, isInFile) || r.capture.HasPastedEvidence()
+	hasSavedTable := hasTable && file.mayBeTranscript()
+	return hasSavedTable || file.isRefusedDocument || slices.ContainsFunc(r.capture.Documents, isMetadata)
+}
+
+// resemblesExport reports whether head, the start of content that could not be read, was meant as a
+// metadata document. It may lack keys, be wrapped in other JSON, have the single quotes that Python
+// prints, or be encoded as UTF-16. isRejected is set if the reader found a malformed JSON value.
+func resemblesExport(head []byte, isRejected bool) bool {
+	if isUTF16(head) {
+		head = head[2:]
+	}
+	head = bytes.ReplaceAll(head, []byte{0}, nil) // UTF-16 need not have a byte order mark
+	head = bytes.ReplaceAll(head, []byte("'"), []byte(`"`))
+	hasEntries := startsLikeJSON(head) && documentListPattern().Match(head)
+	return (isRejected || hasEntries) && documents.HasMetadataTerms(head) && !documents.IsOwnOutput(head)
+}
+
+// documentListPattern matches the key under which a metadata document has its entries.
+var documentListPattern = text.LazyRegexp(`"(?:nodes|logs|partitions)"\s*:`)
+
+// isOwnOutput reports whether source is a report or a golden file, even with its keys sorted. It
+// reads the whole file.
+func isOwnOutput(source *text.Source) bool {
+	return source.Size <= MaxTextSize && documents.IsOwnOutput(source.Head(source.Size))
+}
+
+func hasVersion(d *documents.Document) bool { return d.Version > 0 }
+
+// mayBeLongSession reports whether the file name, which starts with head, may be a terminal session
+// whose exports begin after head.
+func mayBeLongSession(name string, head []byte) bool {
+	suggestsSession := path.Ext(name) == ".txt" || bytes.Contains(head, []byte("restatectl "))
+	return suggestsSession && !startsLikeJSON(head) && !serverlog.IsLog(head) && !repository.IsListing(head)
 }
 
 // hasConfigExtension reports whether name has the extension of a TOML or YAML file, and so may be a

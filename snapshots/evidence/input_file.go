@@ -144,7 +144,7 @@ type inputFile struct {
 	rejection *documents.Gap
 	// malformedExport is the first rejection of a value that resembles an export.
 	malformedExport *documents.Gap
-	// isRefusedDocument is set if nothing was read from the file, and resemblesDocument holds.
+	// isRefusedDocument is set if nothing was read from the file, and resemblesExport holds.
 	isRefusedDocument bool
 	// hasGap is set once a gap was created for the file.
 	hasGap bool
@@ -166,33 +166,10 @@ func (f *inputFile) addContent(content snapshots.Content) {
 	}
 }
 
-// resemblesDocument reports whether the file, from which nothing could be read, was meant as a
-// metadata document. It may lack keys, be wrapped in other JSON, have the single quotes that Python
-// prints, or be encoded as UTF-16.
-func (f *inputFile) resemblesDocument() bool {
-	head := f.Head(documents.SniffSize)
-	if isUTF16(head) {
-		head = head[2:]
-	}
-	head = bytes.ReplaceAll(head, []byte{0}, nil) // UTF-16 need not have a byte order mark
-	head = bytes.ReplaceAll(head, []byte("'"), []byte(`"`))
-	return f.rejection != nil && hasExportedMetadata(head) || containsDocument(head)
+// mustBeInput reports whether the user or the name of the file declares it as input.
+func (f *inputFile) mustBeInput() bool {
+	return f.named || f.key != "" || documents.IsInputFileName(string(f.Name))
 }
-
-// containsDocument reports whether content starts like JSON, and has the entries of a metadata
-// document at any depth.
-func containsDocument(content []byte) bool {
-	return startsLikeJSON(content) && documentListPattern().Match(content) && hasExportedMetadata(content)
-}
-
-// hasExportedMetadata reports whether content has the terms of Restate's metadata, and is neither a
-// report nor a golden file.
-func hasExportedMetadata(content []byte) bool {
-	return documents.HasMetadataTerms(content) && !documents.IsOwnOutput(content) && !documents.IsGoldenFile(content)
-}
-
-// documentListPattern matches the key under which a metadata document has its entries.
-var documentListPattern = text.LazyRegexp(`"(?:nodes|logs|partitions)"\s*:`)
 
 // isJSON reports whether the file starts like JSON.
 func (f *inputFile) isJSON() bool { return startsLikeJSON(f.scanner.Lookahead(shortSniffSize)) }

@@ -58,7 +58,7 @@ func (r *Reader) readJSON(file *inputFile) {
 // readRemainder reads file from the byte offset start on, where its content stops being JSON from
 // Restate. err is the error in the JSON value at start, or nil.
 func (r *Reader) readRemainder(file *inputFile, results *resultReader, start int64, err error) {
-	if file.key == "" && file.mayContainPastedJSON() {
+	if file.key == "" && file.mayBeTranscript() {
 		found := searchText(file, start)
 		if len(found.values)+len(file.contents)+len(results.results) > 0 || found.hasEvidence() {
 			r.addTranscript(file, found, results)

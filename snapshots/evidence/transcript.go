@@ -60,10 +60,12 @@ func (t *transcript) hasEvidence() bool {
 	return t.isAlteredArchive || len(t.tables)+len(t.warnings) > 0 || slices.ContainsFunc(t.values, hasContent)
 }
 
-// mayContainPastedJSON reports whether JSON between other text in f counts as input. In a
-// directory, it may be an example in documentation or in source code.
-func (f *inputFile) mayContainPastedJSON() bool {
-	return f.expected || path.Ext(string(f.Name)) == ".txt"
+// mayBeTranscript reports whether output of restatectl between other text in f counts as an export.
+// In documentation, source code and configurations, it is an example unless the user names the file.
+func (f *inputFile) mayBeTranscript() bool {
+	name := string(f.Name)
+	mayQuoteExamples := documents.IsMarkup(name) || documents.IsSourceCode(name) || hasConfigExtension(name)
+	return f.expected || !mayQuoteExamples
 }
 
 // searchText returns the output of restatectl in file, from the byte offset from on. It takes
@@ -85,10 +87,22 @@ func searchText(file *inputFile, from int64) *transcript {
 	}
 	start := min(int(from), len(content))
 	found.findTables(file.Source, content, start)
-	if file.mayContainPastedJSON() {
+	if file.mayBeTranscript() {
 		found.findValues(file.Source, content, start, 0)
 	}
+	// Build files and templates quote JSON with keys such as "version" and "nodes" too.
+	isDeclaredText := file.expected || path.Ext(string(file.Name)) == ".txt"
+	if !isDeclaredText && len(found.values) > 0 && !isSavedOutput(content) {
+		found.values = nil
+	}
 	return found
+}
+
+// isSavedOutput reports whether content has a shell prompt or the terms of Restate's metadata, and
+// is not an HTML report, which may quote both.
+func isSavedOutput(content []byte) bool {
+	isHTML := bytes.HasPrefix(content, []byte("<!doctype html"))
+	return !isHTML && (pasted.HasPrompt(content) || documents.HasMetadataTerms(content))
 }
 
 // findTables adds the tables and warnings in content, the text of source, from the byte offset from
@@ -135,7 +149,9 @@ func (t *transcript) findValues(source *text.Source, content []byte, from, depth
 			t.values = append(t.values, found)
 			previousEnd = span.End
 		case !span.Broken && depth < maxWrapperDepth:
-			t.hasNestedDocument = t.hasNestedDocument || containsDocument(value[:min(len(value), documents.SniffSize)])
+			if resemblesExport(value[:min(len(value), documents.SniffSize)], false) && !documents.IsOwnOutput(value) {
+				t.hasNestedDocument = true
+			}
 			for offset, quoted := range pasted.JSONStrings(value) {
 				start := span.Start + offset // masking damages the escaped color codes in a string
 				t.searchString(source, unmasked[start:start+len(quoted)], start, depth+1)

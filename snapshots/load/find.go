@@ -35,7 +35,8 @@ type Loader struct {
 //   - Any other file, such as a status dump, a store or a server configuration, is one capture.
 //   - A pipe from a shell's process substitution (/dev/fd/N) is buffered and treated like a file.
 //   - A directory is one capture if a file in it or under its metadata subdirectory contains a
-//     Restate metadata document, even a malformed one, or is named like one. The files under the
+//     Restate metadata document, even a malformed one, or is named like one, or has saved tables of
+//     the nodes or the logs. Source code does not count. The files under the
 //     other export subdirectories (config, logs, restatectl, snapshots, sql) then belong to it too.
 //     So do stores: files in the directory itself, files under its subdirectories etcd, bucket and
 //     object-store, and the databases of Restate nodes and etcd members whose data directory it is
@@ -51,9 +52,9 @@ type Loader struct {
 //   - In a directory with only server configuration files, each file is a capture.
 //   - In a directory with only partition snapshots, their files are one capture.
 //   - DIR/... stands for every capture in DIR and below, including those in archives. Hidden
-//     directories and the export subdirectories of a capture are not searched. Anything else that
-//     may be a capture but cannot be read is an error: a Git LFS pointer, a broken link, or an
-//     archive that is damaged or in an unsupported format.
+//     directories, node_modules and the export subdirectories of a capture are not searched.
+//     Anything else that may be a capture but cannot be read is an error: a Git LFS pointer, a
+//     broken link, or an archive that is damaged or in an unsupported format.
 //
 // Symbolic links on disk are followed, unless they lead to a directory that is searched anyway.
 //

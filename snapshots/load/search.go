@@ -2,6 +2,7 @@ package load
 
 import (
 	"cmp"
+	"errors"
 	"path"
 	"slices"
 	"strings"
@@ -53,6 +54,10 @@ func (f *finder) search(loc location, isRecursive bool) (*search, []*candidate) 
 // role returns the role of entry, which it classifies on the first call.
 func (s *search) role(entry *file) fileRole {
 	if entry.role != unclassified {
+		return entry.role
+	}
+	if documents.IsSourceCode(entry.path) { // a capture in the same folder still reads the file
+		entry.role = roleOther
 		return entry.role
 	}
 	entry.classification = s.classify(s.root.fsys, entry.path, false)
@@ -318,7 +323,7 @@ func (s *search) reportUnreadable(only *candidate) (hasErrors bool) {
 			s.reportError(loc.displayPath, &PathError{Err: found.err, Depth: s.depth(loc)})
 			hasErrors = true
 		case found.looksLikeCapture():
-			second := secondCapture{loc: loc, isUnreadable: true}
+			second := secondCapture{loc: loc, isUnreadable: !errors.Is(found.err, errManyExports)}
 			s.skipCapture(only, second, only.loc.relative(found.path), found.err.Error())
 		default:
 			only.skip(only.loc.relative(found.path), found.err.Error())

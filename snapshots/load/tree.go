@@ -25,6 +25,7 @@ const (
 
 var (
 	errTooLarge     = errors.New("too large to search: move any evidence in it into the capture's directory")
+	errManyExports  = errors.New("too large to search, and seems to contain other captures")
 	errLinkTooLarge = errors.New("a symbolic link to more files than are searched: pass it as an argument of its own")
 )
 
@@ -54,9 +55,15 @@ type folder struct {
 
 func (f *folder) name() string { return path.Base(f.dir) }
 
-// list reads the entries of dir, unless it has done so before, and returns dir. It omits hidden
-// entries other than the cluster marker. A special file, such as a named pipe, is listed only if it
-// is named like a document, so that it becomes a gap. It is never opened.
+// isNeverSearched reports whether a directory entry is hidden, or holds the packages of npm.
+func isNeverSearched(name string) bool {
+	isHidden := strings.HasPrefix(name, ".") && name != documents.MarkerFile
+	return isHidden || name == "node_modules"
+}
+
+// list reads the entries of dir, unless it has done so before, and returns dir. It omits the
+// entries that are never searched. A special file, such as a named pipe, is listed only if it is
+// named like a document, so that it becomes a gap. It is never opened.
 func (s *search) list(dir *folder) *folder {
 	if dir.isListed {
 		return dir
@@ -75,7 +82,7 @@ func (s *search) list(dir *folder) *folder {
 		s.linkedEntries += len(entries)
 	}
 	for _, entry := range entries {
-		if name := entry.Name(); !strings.HasPrefix(name, ".") || name == documents.MarkerFile {
+		if name := entry.Name(); !isNeverSearched(name) {
 			s.addEntry(dir, name, entry.Type())
 		}
 	}
@@ -134,8 +141,8 @@ func (s *search) isSearchedAnyway(link *folder) bool {
 		}
 	}
 	below, isInside := strings.CutPrefix(target, realPath(s.root.absPath))
-	isHidden := strings.Contains("/"+below, "/.")
-	return isInside && !isHidden && !link.isNamedLikePart()
+	isOmitted := slices.ContainsFunc(strings.Split(below, "/"), isNeverSearched)
+	return isInside && !isOmitted && !link.isNamedLikePart()
 }
 
 // realPath returns the slash-separated path dir without symbolic links, and with a trailing slash.
@@ -223,8 +230,19 @@ func (s *search) dropIfTooLarge(dir *folder) {
 		}
 	}
 	if count > maxUnrelatedEntries {
+		dir.err = errTooLarge
+		if dir.listsExport() {
+			dir.err = errManyExports
+		}
 		dir.files = nil
 		dir.folders = nil
-		dir.err = errTooLarge
 	}
+}
+
+// listsExport reports whether the names that were listed so far, in and below f, suggest a capture.
+func (f *folder) listsExport() bool {
+	isScriptOutput := !f.isOnDisk() && f.name() == scriptArchiveDir
+	suggestsCapture := func(entry *file) bool { return isExport(entry) || isCaptureRecord(entry.path) }
+	return isScriptOutput || slices.ContainsFunc(f.files, suggestsCapture) ||
+		slices.ContainsFunc(f.folders, (*folder).listsExport)
 }

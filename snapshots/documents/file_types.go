@@ -1,0 +1,26 @@
+package documents
+
+import (
+	"path"
+	"slices"
+	"strings"
+)
+
+// sourceExtensions are those of programs and of what their compilers write. They omit ".sql", under
+// which the result of a query may be saved.
+var sourceExtensions = strings.Fields(`
+	.js .cjs .mjs .jsx .ts .cts .mts .tsx .map .vue .svelte .css .scss .wasm
+	.java .kt .kts .scala .groovy .gradle .class .py .pyi .pyc .rb .php .cs .swift
+	.go .s .c .h .cc .cpp .hpp .o .rs .rlib .rmeta .proto .tf .sh .bash .ps1 .patch .diff .txtar`)
+
+var markupExtensions = strings.Fields(".md .mdx .markdown .rst .adoc .org .tex .html .htm .xml .svg")
+
+// IsSourceCode reports whether the file name has the extension of source code.
+func IsSourceCode(name string) bool { return hasExtension(name, sourceExtensions) }
+
+// IsMarkup reports whether the file name has the extension of Markdown, HTML or a similar format.
+func IsMarkup(name string) bool { return hasExtension(name, markupExtensions) }
+
+func hasExtension(name string, extensions []string) bool {
+	return slices.Contains(extensions, strings.ToLower(path.Ext(name)))
+}

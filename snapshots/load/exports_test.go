@@ -1,0 +1,151 @@
+package load_test
+
+import (
+	"fmt"
+	"os"
+	"path"
+	"slices"
+	"strings"
+	"testing"
+
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/load"
+)
+
+const (
+	savedNodesList = `Node Configuration (v24)
+ NODE  GEN  NAME  ADDRESS                  ROLES
+ N1    2    n1    http://127.0.0.1:22110/  log-server
+`
+	session = "$ restatectl metadata get -k nodes_config\n" + smallNodes + "\n"
+)
+
+// beyondHead repeats element until the result is longer than the part of a file that a search reads.
+func beyondHead(element string) string {
+	return strings.Repeat(element, documents.SniffSize/len(element)+1)
+}
+
+// sortedReport returns a report after `jq -S`, with filler among its findings.
+func sortedReport(filler string) string {
+	return `{"captures":[{"nodes":[1],"nodeset":[1]},` + filler + `{}],"schema_version":4,"tool":{}}`
+}
+
+func TestFind_WhatMakesAFolderACapture(t *testing.T) {
+	for name, test := range map[string]struct {
+		file, content string
+		want          bool
+	}{
+		"document":                  {"members.out", smallNodes, true},
+		"partition table":           {"table.json", `{"version":1,"num_partitions":1}`, true},
+		"name of a document":        {"nodes_config.json", "", true},
+		"saved table":               {"nodes.txt", savedNodesList, true},
+		"saved table, no extension": {"nodes", savedNodesList, true},
+		"session":                   {"session.log", session, true},
+		"long session":              {"session.txt", beyondHead("other output\n") + session, true},
+		"wrapped like a report":     {"all.json", `{"captures":[` + smallNodes + "]}", true},
+
+		"table in a runbook":   {"runbook.md", savedNodesList, false},
+		"session in a runbook": {"runbook.md", session, false},
+		"source code":          {"nodes_config.js", smallNodes, false},
+		"package of npm":       {"node_modules/a/nodes_config.json", smallNodes, false},
+		"partitions of AWS":    {"partitions.json", `{"partitions":[{"id":"aws"}],"version":"1.1"}`, false},
+		"partitions of Kafka":  {"move.json", `{"version":1,"partitions":[{"topic":"t"}]}`, false},
+		"no partitions":        {"disk.json", `{"version":1,"partitions":[]}`, false},
+		"services":             {"app.json", `{"version":3,"services":{}}`, false},
+		"large graph":          {"graph.json", `{"version":1,"nodes":[` + beyondHead(`{"id":1},`) + "{}]}", false},
+		"JSON in a build file": {"Makefile", "all:\n" + `{"version":1,"logs":[]}`, false},
+		"sorted report":        {"monday.json", sortedReport(""), false},
+		"large sorted report":  {"monday.json", sortedReport(beyondHead("{},")), false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			chdirToTempTree(t, fileTree{"c/prod/doc": smallNodes, "c/other/" + test.file: test.content})
+			if got := len(mustFind(t, "c/...")) == 2; got != test.want {
+				t.Errorf("the folder is a capture: %t, want %t", got, test.want)
+			}
+		})
+	}
+}
+
+func TestRead_IgnoresOtherJSONBesideAnExport(t *testing.T) {
+	for name, content := range map[string]string{
+		"partitions of AWS":   `{"partitions":[{"id":"aws"}],"version":"1.1"}`,
+		"large sorted report": sortedReport(beyondHead("{},")),
+		"sorted answer":       `{"nodes":[` + beyondHead(`{"id":1},`) + `{}],"schema_version":4,"tool":{}}`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			chdirToTempTree(t, fileTree{"c/doc": smallNodes, "c/other.json": content})
+			capture := mustOpen(t, "c")
+			if gaps := sourceGaps(capture); len(gaps) > 0 {
+				t.Errorf("the capture has the gaps %q, want none", gaps)
+			}
+			if got := len(capture.Documents); got != 1 {
+				t.Errorf("the capture has %d documents, want 1", got)
+			}
+		})
+	}
+}
+
+func TestOpen_ReadsSourceCodeThatIsNamedOrInACapture(t *testing.T) {
+	chdirToTempTree(t, fileTree{
+		"src/nodes.js": smallNodes, "node_modules/a/doc": smallNodes,
+		"mixed/nodes.js": smallNodes, "mixed/pp_epoch_0.json": smallEpoch,
+	})
+	for _, argument := range []string{"src/nodes.js", "node_modules/a", "node_modules/...", "mixed/..."} {
+		t.Run(argument, func(t *testing.T) { nodesOf(t, mustOpen(t, argument)) })
+	}
+}
+
+func TestFind_FollowsLinkIntoNodeModules(t *testing.T) {
+	chdirToTempTree(t, fileTree{"node_modules/a/doc": smallNodes})
+	if err := os.Symlink("node_modules/a", "prod"); err != nil {
+		t.Skip(err)
+	}
+	mustFindOne(t, "./...")
+}
+
+func TestFind_LargeFolderMayBeCaptureOnlyWithExports(t *testing.T) {
+	for file, want := range map[string]bool{"nodes_config.json": true, "notes.txt": false} {
+		t.Run(file, func(t *testing.T) {
+			files := fileTree{"doc": smallNodes}
+			for i := range load.MaxUnrelatedEntries {
+				files[fmt.Sprintf("history/%d/%s", i, file)] = ""
+			}
+			found, err := load.Loader{}.FindInFS(newMapFS(files))
+			if err != nil {
+				t.Fatal(err)
+			}
+			got := slices.ContainsFunc(found[0].Gaps(), func(gap documents.Gap) bool { return gap.MayBeCapture })
+			if got != want {
+				t.Errorf("the folder may be a capture: %t, want %t", got, want)
+			}
+		})
+	}
+}
+
+func TestFind_DoesNotMergeASecondStore(t *testing.T) {
+	store := string(etcdSnapshot(t))
+	for name, files := range map[string]fileTree{
+		"the capture has a store": {"c/snapshot.db": store, "c/old/a/snapshot.db": store},
+		"beside another capture":  {"c/doc": smallNodes, "c/old/a/snapshot.db": store, "c/old/b/doc": smallNodes},
+	} {
+		t.Run(name, func(t *testing.T) {
+			chdirToTempTree(t, files)
+			got := lists.Map(mustFind(t, "c/..."), func(c load.Capture) string { return c.Name })
+			if !slices.Contains(got, "old/a") {
+				t.Errorf("Find() = %q, want old/a among them", got)
+			}
+		})
+	}
+}
+
+func TestCollect_FolderOfNamedLogIsItsDirectory(t *testing.T) {
+	chdirToTempTree(t, fileTree{"monday/n1.log": serverLogOf("N1")})
+	logs, _, err := load.Loader{}.Collect("monday/n1.log")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := path.Base(logs[0].Folder); got != "monday" {
+		t.Errorf("Folder ends in %q, want monday", got)
+	}
+}
