@@ -32,7 +32,7 @@ type logSegment struct {
 
 // AddNode decodes the row of node id in the table nodes. pos is the position of the row.
 func (t *CachedTable) AddNode(id cluster.GenerationalNodeID, row *text.Row, pos text.Position) {
-	node := newNode(id.ID, pos)
+	node := NewNode(id.ID, pos)
 	node.decode(&row.Object)
 	node.Generation = id
 	node.lacksStorageState = row.Cell("storage_state").IsNull()

@@ -32,7 +32,7 @@ func decodeNodes(d *PendingDocument) *NodesConfiguration {
 	for _, entry := range d.skipped {
 		failed++
 		if id, ok := text.ExactUint(entry.Get("0"), math.MaxUint32); ok {
-			node := newNode(cluster.NodeID(id), entry.Find("1").Pos())
+			node := NewNode(cluster.NodeID(id), entry.Find("1").Pos())
 			node.Unreadable = true
 			n.nodes = append(n.nodes, node)
 		}
@@ -106,7 +106,7 @@ func decodeNode(entry text.Value) (node *Node, ok bool) {
 	if !ok {
 		return nil, false
 	}
-	node = newNode(cluster.NodeID(id), config.Pos())
+	node = NewNode(cluster.NodeID(id), config.Pos())
 	config = config.WithName("entry of " + node.ID.String())
 	switch {
 	case config.Str == "Tombstone":

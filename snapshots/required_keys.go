@@ -160,7 +160,7 @@ func (b *Builder) requireLocations() {
 	})
 	nodes.Document.Complete = false
 	for _, node := range nodes.withoutLocationKey {
-		*node = *newNode(node.ID, node.Pos)
+		*node = *NewNode(node.ID, node.Pos)
 		node.Unreadable = true
 	}
 }

@@ -89,7 +89,7 @@ func reportRemovedVoter(pass *diagnosis.Pass, node *snapshots.Node) {
 	pass.ReportAs(lint.Predicate{One: "was removed, but still counts toward the metadata quorum"}, lint.Finding{
 		Severity: lint.Warning,
 		Subject:  lint.NodeSubject(node),
-		Observed: "a tombstone for a member of the metadata store",
+		Observed: "a member of the metadata store that is not registered",
 		Expected: "only registered nodes as members",
 		Why:      "The node never votes, so the metadata store tolerates one failure fewer.",
 		Pos:      node.Pos,

@@ -30,7 +30,7 @@ func reportUnformed(observed string) func(*diagnosis.Pass, *health.Condition) {
 			Title:    inspect.TitleOf(pass, fault),
 			Observed: observed,
 			Expected: "servers that form one cluster",
-			Pos:      capturePos(pass.Capture),
+			Pos:      inspect.CapturePos(pass.Capture),
 		})
 	}
 }

@@ -1,7 +1,6 @@
 package nodes
 
 import (
-	"cmp"
 	"slices"
 
 	"restate-lint/analyze/diagnosis"
@@ -78,10 +77,7 @@ func reportDownNodes(pass *diagnosis.Pass, fault *health.Condition) {
 	if fault.Kind == health.NodesLostData && pass.Health.Basis == health.MetadataOnly {
 		return // only inferred from the storage state
 	}
-	dead := lists.Map(fault.Nodes, func(id cluster.NodeID) *snapshots.Node {
-		// an outage can hide the nodes configuration
-		return cmp.Or(inspect.NodeEntry(pass, id), &snapshots.Node{ID: id, Pos: capturePos(pass.Capture)})
-	})
+	dead := lists.Map(fault.Nodes, func(id cluster.NodeID) *snapshots.Node { return inspect.NodeEntry(pass, id) })
 	reportDeadNodes(pass, dead, fault.Name)
 }
 

@@ -6,12 +6,16 @@ import (
 
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/text"
 )
 
 // ForEachNode returns a function for diagnosis.Faults that calls report for each node of the fault.
-// It suits the faults of an assessed cluster, whose nodes all have an entry.
+// The node is the result of NodeEntry, and so is never nil.
 func ForEachNode(report func(*diagnosis.Pass, *snapshots.Node)) func(*diagnosis.Pass, *health.Condition) {
 	return func(pass *diagnosis.Pass, fault *health.Condition) {
 		for _, id := range fault.Nodes {
@@ -20,9 +24,27 @@ func ForEachNode(report func(*diagnosis.Pass, *snapshots.Node)) func(*diagnosis.
 	}
 }
 
-// NodeEntry returns the stored entry of a node, or else the one that the nodes have cached, or nil.
+// NodeEntry returns the stored entry of the node id, or else the one that the nodes have cached. It
+// never returns nil. A referenced node can lack an entry, because the table nodes omits removed nodes
+// and an outage can hide the nodes configuration. The result then has only the id, at CapturePos.
 func NodeEntry(pass *diagnosis.Pass, id cluster.NodeID) *snapshots.Node {
-	return cmp.Or(pass.Snapshot.Nodes.Get(id), pass.Snapshot.EffectiveMetadata().Nodes.Get(id))
+	if node := cmp.Or(pass.Snapshot.Nodes.Get(id), pass.Snapshot.EffectiveMetadata().Nodes.Get(id)); node != nil {
+		return node
+	}
+	return snapshots.NewNode(id, CapturePos(pass.Capture))
+}
+
+// CapturePos returns the position for a finding about the capture as a whole. It may be zero.
+func CapturePos(capture *evidence.Capture) text.Position {
+	switch {
+	case len(capture.Documents) > 0:
+		return lint.DocumentPos(cmp.Or(capture.Document(documents.NodesConfig), capture.Documents[0]))
+	case len(capture.Gaps) > 0:
+		return text.Position{File: capture.Gaps[0].Source}
+	case capture.Record != nil && capture.Record.Source != nil:
+		return capture.Record.Source.Pos(0, "")
+	}
+	return text.Position{}
 }
 
 // TitleOf returns the sentence of a fault as the title of a finding.
