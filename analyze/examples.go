@@ -123,15 +123,16 @@ func (l *Locator) locateSegment(e *lint.Evidence) {
 	}
 	segment := &log.Segments[i]
 	e.Pos = log.SegmentPos(i)
-	if segment.Placement == nil || s.Nodes == nil {
+	hasNodeset := segment.Placement != nil || segment.Nodeset() != nil
+	if !hasNodeset || s.Nodes == nil {
 		return
 	}
 	e.Pos = log.ReplicationPos(i)
-	if len(segment.Placement.Nodeset) <= maxMembersInExample {
+	if len(segment.Nodeset()) <= maxMembersInExample {
 		e.Nodeset = lint.NodesetOf(l.model.Members(segment))
 	}
 	if subject.Node != nil {
-		if k := slices.Index(segment.Placement.Nodeset, *subject.Node); k >= 0 {
+		if k := slices.Index(segment.Nodeset(), *subject.Node); k >= 0 {
 			e.Pos = log.MemberPos(i, k)
 		}
 	}

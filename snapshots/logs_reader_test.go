@@ -43,12 +43,11 @@ func describeLogs(document []byte, general bool) string {
 		for _, anomaly := range log.Anomalies {
 			fmt.Fprintln(&b, anomaly.Kind, anomaly.Pos.Pointer, anomaly.Subject, anomaly.Value, anomaly.Expected)
 		}
-		for _, segment := range log.Segments {
-			placement := segment.Placement
-			segment.Placement = nil
-			fmt.Fprintf(&b, "%+v", segment)
-			if placement != nil {
-				fmt.Fprint(&b, placement.Replication, placement.ReplicationErr, placement.Nodeset)
+		for i, segment := range log.Segments {
+			fmt.Fprint(&b, segment.BaseLSN, segment.Index, segment.Kind, segment.Loglet, segment.Sequencer,
+				segment.Nodeset(), log.SegmentPos(i).Offset)
+			if placement := segment.Placement; placement != nil {
+				fmt.Fprint(&b, placement.Replication, placement.ReplicationErr)
 			}
 			fmt.Fprintln(&b)
 		}

@@ -56,6 +56,10 @@ type Origin struct {
 // no cluster, or if one cause explains the absence of all documents.
 func (o *Origin) ExpectsMetadata() bool { return !o.HasOnlySettings && !o.NoNodeResponded }
 
+// HasOnlyExports reports whether the capture has nothing that only a real cluster produces, so that
+// its documents may have been written by hand.
+func (o *Origin) HasOnlyExports() bool { return !o.HasCaptureRecord && !o.HasStore && !o.HasLiveState }
+
 // An Input is a file that was read, with what was recognized in it.
 type Input struct {
 	Source text.Untrusted `json:"source"`

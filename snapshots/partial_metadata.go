@@ -30,16 +30,19 @@ func (s *Snapshot) PastedLoglets() (loglets []*Loglet) {
 	}
 	for log := range s.Logs.All() {
 		for i, segment := range log.Segments {
-			if placement := segment.Placement; placement != nil {
-				loglets = append(loglets, &Loglet{
-					ID:          cluster.NewLogletID(log.ID, segment.Index),
-					Sealed:      !log.IsOpen(i),
-					Sequencer:   segment.Sequencer,
-					Replication: placement.Replication,
-					Nodeset:     placement.Nodeset,
-					Pos:         log.MemberPos(i, 0),
-				})
+			if segment.Nodeset() == nil {
+				continue
 			}
+			loglet := &Loglet{
+				ID:      cluster.NewLogletID(log.ID, segment.Index),
+				Sealed:  !log.IsOpen(i),
+				Nodeset: segment.Nodeset(),
+				Pos:     log.MemberPos(i, 0),
+			}
+			if segment.Placement != nil {
+				loglet.Sequencer, loglet.Replication = segment.Sequencer, segment.Placement.Replication
+			}
+			loglets = append(loglets, loglet)
 		}
 	}
 	return loglets

@@ -124,7 +124,7 @@ func decodeReplicationObject(result gjson.Result) (property cluster.Replication,
 		case scope == nil:
 			err = fmt.Errorf("%s is not a scope (node, zone, region)", text.Excerpt(key))
 		case !ok || n < 1:
-			err = fmt.Errorf("factor %s of scope %s is not 1 to 255", text.Excerpt(factor), key.Str)
+			err = fmt.Errorf("factor %s of scope %s is not a number from 1 to 255", text.Excerpt(factor), key.Str)
 		default:
 			*scope = uint8(n)
 		}

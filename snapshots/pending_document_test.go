@@ -93,7 +93,7 @@ func TestReadDocument_RejectsWrongShapeOnlyInFiles(t *testing.T) {
 		"empty segment":                 {logsJSON(`[1,{}]`), `"kind" and "params" are missing`},
 		"parameters as an object": {
 			logsJSON(`[1,{"kind":"local","params":{}}]`),
-			`expected a string with JSON in it as "params"`,
+			`"params" must be a string with JSON in it`,
 		},
 		"only a nodeset": {
 			logsJSON(`[1,{"kind":"replicated","params":"{\"nodeset\":[1]}"}]`),

@@ -126,7 +126,7 @@ func segmentMismatch(element text.Value, mayBeFirst bool) *mismatch {
 	}
 	params := segment.Get("params")
 	if params.Type != gjson.String {
-		return wrongType(params.Index, `a string with JSON in it as "params"`)
+		return &mismatch{offset: params.Index, problem: `"params" must be a string with JSON in it`}
 	}
 	if parseLogletKind(segment.Get("kind").Str) != Replicated {
 		return nil

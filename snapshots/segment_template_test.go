@@ -38,7 +38,7 @@ func TestSegmentTemplate_MatchesNextSegment(t *testing.T) {
 		BaseLSN: 91, Index: 90, Kind: Replicated, Loglet: 90,
 		Sequencer: cluster.GenerationalNodeID{ID: 4294967295, Generation: 0},
 	}
-	if diff := cmp.Diff(want, got, cmpopts.IgnoreFields(Segment{}, "Placement", "row", "offset")); diff != "" {
+	if diff := cmp.Diff(want, got, cmpopts.IgnoreFields(Segment{}, "Placement", "row", "offset", "bareNodeset")); diff != "" {
 		t.Errorf("match() mismatch (-want +got):\n%s", diff)
 	}
 }

@@ -83,12 +83,25 @@ func (d *PendingDocument) checkShape() {
 	if !d.shape.hasValidEntry && d.ReadErr == nil {
 		whole = cmp.Or(whole, d.shape.first)
 	}
-	if whole != nil {
+	switch {
+	case d.hasOtherFormat():
+		d.WrongShape = &documents.Gap{
+			Key: d.Key(), Kind: d.Kind, Source: d.Source.Name, Reason: documents.ReasonOtherFormat, HasHint: true,
+		}
+	case whole != nil:
 		d.WrongShape = new(d.gapFor(whole))
-	} else if d.shape.firstSkipped != nil {
+	case d.shape.firstSkipped != nil:
 		d.Complete = false
 		d.Gaps = append(d.Gaps, d.gapFor(d.shape.firstSkipped))
 	}
+}
+
+// hasOtherFormat reports whether d lists nodes or logs, but neither its top level nor any of its
+// entries has the shape of an export. Naming its first mismatch would not help.
+func (d *PendingDocument) hasOtherFormat() bool {
+	isCompared := d.Kind == documents.NodesConfig || d.Kind == documents.BifrostConfig
+	hasOnlyForeignEntries := d.shape.first != nil && !d.shape.hasValidEntry
+	return isCompared && hasOnlyForeignEntries && d.fieldsMismatch() != nil
 }
 
 // admitEntries moves the entries that shapeCheck.admit refuses from the list name to d.skipped.

@@ -46,15 +46,16 @@ func TestVerdict_CrashOrUnreadableInputIsNoAllClear(t *testing.T) {
 	unreadable := diagnosis.Check(s, invariant.IdleRules(), analyze.Options{})
 	for name, test := range map[string]struct {
 		verdict      diagnosis.Verdict
+		wantLabel    string
 		isIncomplete bool
 	}{
-		"complete":   {complete.Verdict, false},
-		"crash":      {crashed.Verdict, true},
-		"unreadable": {unreadable.Verdict, true},
+		"complete":   {complete.Verdict, "AVAILABLE", false},
+		"crash":      {crashed.Verdict, "CHECK INCOMPLETE", true},
+		"unreadable": {unreadable.Verdict, "NOT CHECKED", true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := test.verdict.Label; (got == "CHECK INCOMPLETE") != test.isIncomplete {
-				t.Errorf("the verdict has the label %q, want CHECK INCOMPLETE: %t", got, test.isIncomplete)
+			if got := test.verdict.Label; got != test.wantLabel {
+				t.Errorf("the verdict has the label %q, want %q", got, test.wantLabel)
 			}
 			if got := test.verdict.Severity; (got > 0) != test.isIncomplete {
 				t.Errorf("the verdict has the severity %d, want more than 0: %t", got, test.isIncomplete)

@@ -111,9 +111,10 @@ func summarizeGaps(result *Result, usesCache bool) gapSummary {
 			reason = wording.Capitalize(reason)
 		}
 		switch {
+		case gap.Cause == documents.Undecodable && result.reportsInvalidValue(): // the finding is more exact
 		case gap.IsUnreadable() && !slices.Contains(damagedSources, source):
 			damagedSources = append(damagedSources, source)
-			summary.damaged = append(summary.damaged, source+": "+gap.Reason)
+			summary.damaged = append(summary.damaged, gap.Source.String()+": "+gap.Reason)
 		case gap.Cause == documents.Skipped:
 			summary.skipped = append(summary.skipped, source+": "+gap.Reason)
 		case gap.IsUnreadable(): // a further error in a damaged file
@@ -136,14 +137,40 @@ func summarizeGaps(result *Result, usesCache bool) gapSummary {
 	return summary
 }
 
+// addReadErrors adds the first error in each of the files that the verdict calls unreadable. The full
+// report lists all gaps at its end instead.
+func addReadErrors(p *page.Page, result *Result) {
+	if !result.Verdict.namesUnreadableInput || p.ShowAll {
+		return
+	}
+	for _, description := range p.TruncateList(summarizeGaps(result, false).damaged, maxDocumentsShown) {
+		p.AddIndented(2, description)
+	}
+}
+
+// AddMissingMetadata ends the report with the documents that the nodeset check lacks, and the commands
+// that export them. It does not repeat a verdict that names them as unreadable.
+func AddMissingMetadata(p *page.Page, result *Result) {
+	isUnreadable := func(export analyze.MissingExport) bool { return export.IsUnreadable }
+	if !result.Verdict.namesUnreadableInput || !lists.All(result.Coverage.Missing, isUnreadable) {
+		report.AddMissingMetadata(p, result.Coverage)
+		return
+	}
+	for _, export := range result.Coverage.Missing {
+		p.AddLine("For a new export, run: ", page.Code.Span(report.ExportCommand(export)))
+	}
+}
+
 // addUnreadableSummary lists the documents that could not be read: each damaged file with its
 // first error, and the others grouped by reason where a request failed.
 func addUnreadableSummary(p *page.Page, result *Result) {
 	truncate := func(list []string) []string { return p.TruncateList(list, maxDocumentsShown) }
 	cacheNotice := cachedMetadataNotice(result)
 	gaps := summarizeGaps(result, cacheNotice != "")
-	for _, description := range truncate(gaps.damaged) {
-		p.AddLine("Could not be read: ", description)
+	if !result.Verdict.namesUnreadableInput { // see addReadErrors
+		for _, description := range truncate(gaps.damaged) {
+			p.AddLine("Could not be read: ", description)
+		}
 	}
 	for _, reason := range truncate(slices.Sorted(maps.Keys(gaps.incompleteByReason))) {
 		if tables := gaps.incompleteByReason[reason]; len(tables) > 0 {
@@ -217,7 +244,7 @@ func addUndecidedSummary(p *page.Page, result *Result) {
 			lead, command = "To get the missing input, capture as before, and add: ", page.Code.Span(options)
 		}
 		p.AddLine(lead, command).NoWrap = p.Width == 0
-	case health.HasUnparsedTopology(result.Capture): // live state would not help
+	case health.HasUnparsedTopology(result.Capture), result.Verdict.namesUnreadableInput: // live state would not help
 	case lacksLiveState(result) && len(result.Documents) > 0:
 		scope := "Checked the metadata only" + describeNodesetCount(result)
 		p.AddLine(scope, ". For live state, run: ", command).NoWrap = p.Width == 0
@@ -343,13 +370,7 @@ func CaptureSummary(name text.Untrusted, result *Result) string {
 	if result.Health.Basis == health.ConfigFilesOnly {
 		return wording.JoinWithDots(name.String(), result.Name.String())
 	}
-	var damaged []documents.Kind
-	for _, gap := range result.Gaps {
-		if gap.IsUnreadable() {
-			damaged = append(damaged, documents.Kind(gap.Kind))
-		}
-	}
-	text := report.FormatInventory(name, &result.Inventory, damaged...)
+	text := report.FormatInventory(name, &result.Inventory, report.UnreadableKinds(result.Gaps)...)
 	if len(result.Documents) == 0 {
 		text = "no metadata captured"
 	}

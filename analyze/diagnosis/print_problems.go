@@ -81,6 +81,7 @@ func (b *reportBody) hasFindings() bool { return len(b.main)+len(b.minor)+len(b.
 // addTo adds the verdict, the main problems, the status, the plan, and what can wait.
 func (b *reportBody) addTo(p *page.Page) {
 	addVerdict(p, b.result.Verdict)
+	addReadErrors(p, b.result)
 	list := &report.ProblemList{Page: p}
 	if len(b.main)+len(b.suppressed) > 0 && !p.ShowAll {
 		p.AddSection("Findings")

@@ -11,13 +11,13 @@ import (
 // Members returns the distinct members of the nodeset of a replicated segment, each with all that
 // the capture shows about its copies. See [cluster.Member.Holding].
 func (m *Model) Members(segment *snapshots.Segment) []cluster.Member {
-	return m.MembersInto(make([]cluster.Member, 0, len(segment.Placement.Nodeset)), segment)
+	return m.MembersInto(make([]cluster.Member, 0, len(segment.Nodeset())), segment)
 }
 
 // MembersInto is like Members, but overwrites buffer, which may be nil. It is meant for loops over
 // all segments.
 func (m *Model) MembersInto(buffer []cluster.Member, segment *snapshots.Segment) []cluster.Member {
-	members := m.nodes.MembersInto(buffer, segment.Placement.Nodeset)
+	members := m.nodes.MembersInto(buffer, segment.Nodeset())
 	if m.LogStores.isEmpty() {
 		return members
 	}

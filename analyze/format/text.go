@@ -139,7 +139,7 @@ func (p *pagePrinter) resultPage(result *diagnosis.Result) *page.Page {
 		content.AddHeading(2, page.Bold.TerminalSpan("== "), name, page.Bold.TerminalSpan(" =="))
 	}
 	diagnosis.AddResult(content, result)
-	report.AddMissingMetadata(content, result.Coverage)
+	diagnosis.AddMissingMetadata(content, result)
 	return content
 }
 

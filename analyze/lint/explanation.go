@@ -60,7 +60,8 @@ const (
 type Urgency struct {
 	// Topic is what the rule's findings endanger. The zero value means TopicHousekeeping.
 	// With TopicOutage, an error means that a part of the cluster is unavailable, and its
-	// problem is listed before all others.
+	// problem is listed before all others. With TopicUnknown, a finding is about an invalid value in
+	// the metadata, and the verdict states it instead of what that value leaves unknown.
 	Topic Topic
 	// Priority orders problems of equal severity by the rule of their root cause, highest first.
 	// Rules about failed nodes set it, so that they precede rules about configuration, which have

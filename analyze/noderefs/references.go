@@ -22,8 +22,10 @@ type Index struct {
 	// restatectl derives from its log id and segment index.
 	HasNonstandardLogletID bool
 
-	want  func(cluster.NodeID) bool
-	nodes map[cluster.NodeID]*NodeRefs
+	want func(cluster.NodeID) bool
+	// readsMalformed is set by FindIncludingMalformed.
+	readsMalformed bool
+	nodes          map[cluster.NodeID]*NodeRefs
 	// unwanted is the latest placement without a wanted member. Consecutive segments often share it.
 	unwanted *snapshots.Placement
 }
@@ -56,7 +58,19 @@ func ForNodes(s *snapshots.Snapshot, nodes ...cluster.NodeID) *Index {
 // Find returns the references in s to the nodes for which want returns true, including nodes that
 // are not in the nodes configuration.
 func Find(s *snapshots.Snapshot, want func(cluster.NodeID) bool) *Index {
-	index := &Index{want: want, nodes: make(map[cluster.NodeID]*NodeRefs)}
+	return (&Index{want: want}).fill(s)
+}
+
+// FindIncludingMalformed is like Find, but also searches the readable nodesets of segments that have
+// a malformed parameter. Such a segment has no Placement, and never counts as trimmed. The result is
+// for reporting references, and not for deciding on quorums or repairs.
+func FindIncludingMalformed(s *snapshots.Snapshot, want func(cluster.NodeID) bool) *Index {
+	return (&Index{want: want, readsMalformed: true}).fill(s)
+}
+
+// fill adds the references in s to an empty index, and returns the index.
+func (index *Index) fill(s *snapshots.Snapshot) *Index {
+	index.nodes = make(map[cluster.NodeID]*NodeRefs)
 	for log := range s.Logs.All() {
 		index.addLog(log, log.TrimPoint)
 	}
@@ -114,6 +128,9 @@ func (index *Index) addLog(log *snapshots.Log, trimmed snapshots.TrimPoint) {
 			index.LocalSegments = append(index.LocalSegments, NewSegment(log, i, trimmed))
 		case segment.IsUndecodable():
 			index.UndecodableSegments++
+			if index.readsMalformed {
+				index.addMembers(NewSegment(log, i, snapshots.TrimPoint{}))
+			}
 		case segment.Placement != nil:
 			index.addSegment(NewSegment(log, i, trimmed))
 		}
@@ -124,19 +141,26 @@ func (index *Index) addSegment(ref Segment) {
 	segment := ref.Metadata()
 	index.HasNonstandardLogletID = index.HasNonstandardLogletID || segment.Loglet != ref.ID()
 	if segment.Placement != index.unwanted {
-		index.unwanted = segment.Placement
-		for k, id := range segment.Placement.Nodeset {
-			if index.want(id) {
-				n := index.getOrAdd(id, func() text.Position { return ref.Log.MemberPos(ref.ChainIndex, k) })
-				n.Nodesets = appendOnce(n.Nodesets, ref)
-				index.unwanted = nil
-			}
+		if found := index.addMembers(ref); !found {
+			index.unwanted = segment.Placement
 		}
 	}
 	if id := segment.Sequencer.ID; index.want(id) {
 		n := index.getOrAdd(id, func() text.Position { return ref.Log.SequencerPos(ref.ChainIndex) })
 		n.SequencerOf = append(n.SequencerOf, ref)
 	}
+}
+
+// addMembers records ref for each wanted member of its nodeset, and reports whether there is one.
+func (index *Index) addMembers(ref Segment) (found bool) {
+	for k, id := range ref.Metadata().Nodeset() {
+		if index.want(id) {
+			n := index.getOrAdd(id, func() text.Position { return ref.Log.MemberPos(ref.ChainIndex, k) })
+			n.Nodesets = appendOnce(n.Nodesets, ref)
+			found = true
+		}
+	}
+	return found
 }
 
 func (index *Index) addEpoch(epoch *snapshots.Epoch) {

@@ -50,7 +50,7 @@ func (s Segment) String() string { return s.ID().String() }
 
 // MemberPos returns the source position of node id in the segment's nodeset.
 func (s Segment) MemberPos(id cluster.NodeID) text.Position {
-	return s.Log.MemberPos(s.ChainIndex, slices.Index(s.Metadata().Placement.Nodeset, id))
+	return s.Log.MemberPos(s.ChainIndex, slices.Index(s.Metadata().Nodeset(), id))
 }
 
 // Segments is a list of segments, ordered by log and then by position in the chain.
@@ -75,6 +75,12 @@ func (list Segments) Count(states SegmentState) (count int) {
 		}
 	}
 	return count
+}
+
+// HasUndecodable reports whether one of the segments has a malformed parameter. See
+// FindIncludingMalformed.
+func (list Segments) HasUndecodable() bool {
+	return slices.ContainsFunc(list, func(s Segment) bool { return s.Metadata().IsUndecodable() })
 }
 
 // IDs returns the loglet ids of the segments.

@@ -59,13 +59,12 @@ func AddMissingMetadata(p *page.Page, c analyze.Coverage) {
 	var missing, unreadable, commands []string
 	for _, export := range c.Missing {
 		kind := text.Untrusted(export.Kind).String()
-		command := message.New("restatectl metadata get -k {}", wording.ShellQuote(kind))
 		if export.IsUnreadable {
 			unreadable = append(unreadable, kind)
 		} else {
 			missing = append(missing, kind)
 		}
-		commands = append(commands, command.RedirectTo(text.Untrusted(export.File).String()).String())
+		commands = append(commands, ExportCommand(export))
 	}
 	scope := "No nodeset was checked: "
 	if c.Nodesets == analyze.PastedNodesets {
@@ -81,4 +80,10 @@ func AddMissingMetadata(p *page.Page, c analyze.Coverage) {
 		advice = ". For a new export, run: "
 	}
 	p.AddLine(scope, strings.Join(reasons, ", and "), advice, page.Code.Span(strings.Join(commands, "; "))).NoWrap = true
+}
+
+// ExportCommand returns the shell command that saves the document of export to its file.
+func ExportCommand(export analyze.MissingExport) string {
+	command := message.New("restatectl metadata get -k {}", wording.ShellQuote(text.Untrusted(export.Kind).String()))
+	return command.RedirectTo(text.Untrusted(export.File).String()).String()
 }

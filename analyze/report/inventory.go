@@ -15,9 +15,9 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// AddInventory adds a line with the cluster's name, Restate releases and size.
-func AddInventory(p *page.Page, clusterName text.Untrusted, counts *analyze.Inventory) {
-	p.AddLine(FormatInventory(clusterName, counts))
+// AddInventory adds the line of FormatInventory, and the notice of a newer release.
+func AddInventory(p *page.Page, clusterName text.Untrusted, counts *analyze.Inventory, damaged ...documents.Kind) {
+	p.AddLine(FormatInventory(clusterName, counts, damaged...))
 	AddNewerRelease(p, counts)
 }
 
@@ -98,6 +98,16 @@ func FormatInventory(clusterName text.Untrusted, counts *analyze.Inventory, dama
 	logs := formatCapturedCount(counts.Logs, "log", slices.Contains(damaged, documents.BifrostConfig))
 	return wording.JoinWithDots(name, restate, wording.JoinNonEmpty(", ", nodes, logs,
 		wording.If(counts.Partitions >= 0, wording.Count(counts.Partitions, "partition"))))
+}
+
+// UnreadableKinds returns the kind of document of each unreadable gap.
+func UnreadableKinds(gaps []analyze.ListedGap) (kinds []documents.Kind) {
+	for _, gap := range gaps {
+		if gap.IsUnreadable() {
+			kinds = append(kinds, documents.Kind(gap.Kind))
+		}
+	}
+	return kinds
 }
 
 // formatCapturedCount returns a count such as "3 nodes", or "nodes not captured" if n is negative.

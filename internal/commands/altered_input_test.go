@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"unicode/utf16"
@@ -229,5 +230,30 @@ func checkWithoutEachKey(t *testing.T, dir string, documents ...string) {
 				})
 			}
 		}
+	}
+}
+
+func TestCheck_PassesOnlyTheCleanHandwrittenExport(t *testing.T) {
+	dir := testcapture.Unpack(t, "testdata/handwritten.txtar")
+	exports, err := os.ReadDir(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	vagueHeadline := regexp.MustCompile(`(?m)^[A-Z0-9, ]+: The capture does not show whether`)
+	for _, export := range exports {
+		t.Run(export.Name(), func(t *testing.T) {
+			files, _ := filepath.Glob(filepath.Join(dir, export.Name(), "*"))
+			code, stdout, stderr := runCLI(t, nil, append([]string{"check"}, files...)...)
+			want := []int{1, 3}
+			if export.Name() == "state-clean" {
+				want = []int{0}
+			}
+			if !slices.Contains(want, code) {
+				t.Errorf("check exits with %d, want one of %v:\n%s%s", code, want, stdout, stderr)
+			}
+			if vagueHeadline.MatchString(stdout) {
+				t.Errorf("the headline does not begin with the mistake:\n%s", stdout)
+			}
+		})
 	}
 }

@@ -25,9 +25,11 @@ import (
 
 // MetadataCorrupt reports that a metadata document contains a value that Restate would never write.
 var MetadataCorrupt = &lint.Rule{
-	ID:        "metadata-corrupt",
-	Severity:  lint.Error,
-	Category:  lint.Metadata,
+	ID:       "metadata-corrupt",
+	Severity: lint.Error,
+	Category: lint.Metadata,
+	// Every other finding may rest on the corrupt value, so this one comes first.
+	Urgency:   lint.Urgency{Topic: lint.TopicUnknown, Priority: 70},
 	Explains:  []lint.Explanation{explains.SplitsMetadataViews},
 	WithModel: diagnosis.Checks{Run: checkMetadataCorrupt},
 }
@@ -42,6 +44,37 @@ func checkMetadataCorrupt(pass *diagnosis.Pass) {
 	reportCorruptChains(pass)
 }
 
+// titlePrefix returns the start of a title about document. It names the file if the reader may have
+// written it, and otherwise the key in the metadata store.
+func titlePrefix(pass *diagnosis.Pass, document *documents.Document) string {
+	if pass.Snapshot.Origin.HasOnlyExports() {
+		return "In " + document.Source.Name.String() + ", "
+	}
+	return "In " + document.Key() + ", "
+}
+
+// correctOrExportAgain returns the action that rules out a mistake in the file of document.
+func correctOrExportAgain(pass *diagnosis.Pass, document *documents.Document) actions.Action {
+	action := advice.ExportAgain(document)
+	if pass.Snapshot.Origin.HasOnlyExports() {
+		action.Do = message.New(remediation.CorrectHandwrittenFile+
+			"Otherwise, export {} again, to rule out a damaged export.", document.Key())
+	}
+	return action
+}
+
+// invalidValueActions returns the remediation for an invalid value in document. Exported log metadata
+// gets that of a corrupt chain, so that no repair of a log rests on the value.
+func invalidValueActions(pass *diagnosis.Pass, document *documents.Document) actions.List {
+	if document.Kind == documents.BifrostConfig && pass.Snapshot.Origin.HasOnlyExports() {
+		return chainRepairActions(pass.Capture)
+	}
+	return actions.List{
+		correctOrExportAgain(pass, document),
+		advice.ForbidRestarts(advice.Unrepairable("The metadata is corrupt."), nil),
+	}
+}
+
 func reportInvalidValues(pass *diagnosis.Pass) {
 	forEachAnomaly(pass, func(anomaly snapshots.Anomaly, subject lint.Subject) {
 		if subject.Log != nil && len(pass.Snapshot.Logs.Get(*subject.Log).Defects) > 0 {
@@ -53,7 +86,7 @@ func reportInvalidValues(pass *diagnosis.Pass) {
 			Expected: anomaly.Expected,
 			Pos:      anomaly.Pos,
 		}
-		what := subject.Document + ": " + anomaly.Subject
+		what := titlePrefix(pass, anomaly.Document) + "the " + anomaly.Subject
 		isNewer := !pass.Snapshot.NewerRelease().IsZero()
 		switch {
 		case anomaly.Kind != text.InvalidValue && anomaly.Kind != text.UnknownValue:
@@ -64,8 +97,7 @@ func reportInvalidValues(pass *diagnosis.Pass) {
 		case anomaly.Kind == text.InvalidValue:
 			finding.Title = what + " is " + anomaly.Value + ", expected " + anomaly.Expected
 			finding.Why = "No server can decode this document. Running servers keep using their cached older version."
-			finding.Actions = actions.List{advice.ExportAgain(anomaly.Document),
-				advice.ForbidRestarts(advice.Unrepairable("The metadata is corrupt."), nil)}
+			finding.Actions = invalidValueActions(pass, anomaly.Document)
 		default:
 			finding.Severity = lint.Warning
 			finding.Title = what + " is " + anomaly.Value + ", which is an unknown value"
@@ -77,7 +109,7 @@ func reportInvalidValues(pass *diagnosis.Pass) {
 					Do: message.New(
 						"If the cluster runs a newer Restate release, check the capture with a newer restate-lint."),
 				},
-				advice.ExportAgain(anomaly.Document),
+				correctOrExportAgain(pass, anomaly.Document),
 			}
 		}
 		pass.Report(finding)
@@ -158,15 +190,22 @@ func corruptSegmentsFinding(pass *diagnosis.Pass, corrupt noderefs.Segments) lin
 		})
 	}
 	finding.Pos = finding.Evidence[0].Pos
-	finding.Title = references.SegmentsTitle(finding.Affected,
-		"is corrupt: "+finding.Evidence[0].Message, "are corrupt")
+	state := "is corrupt"
+	if first.IsUndecodable() {
+		state = "cannot be read"
+	}
+	finding.Title = titlePrefix(pass, pass.Snapshot.Logs.Document) +
+		fmt.Sprintf("log %d, segment %d %s: %s", corrupt[0].Log.ID, first.Index, state, finding.Evidence[0].Message)
+	if finding.Affected.Len() > 1 {
+		finding.Title += fmt.Sprintf(". In all, %v are corrupt", finding.Affected)
+	}
 	return finding
 }
 
 func corruptLogFinding(pass *diagnosis.Pass, log *snapshots.Log, part, observed, expected string) lint.Finding {
 	return lint.Finding{
 		Subject:  lint.Subject{Log: &log.ID, Part: part},
-		Title:    fmt.Sprintf("The metadata of log %d is corrupt: %s", log.ID, observed),
+		Title:    titlePrefix(pass, pass.Snapshot.Logs.Document) + fmt.Sprintf("log %d is corrupt: %s", log.ID, observed),
 		Observed: observed,
 		Expected: expected,
 		Why:      "Restate and restatectl panic when they read this log.",
@@ -226,7 +265,7 @@ func validateSegment(log *snapshots.Log, i int) (found violations) {
 		found.checkOrder(log, &log.Segments[i-1], segment)
 	}
 	if defect := log.DefectReason(i); defect != "" {
-		found.add(log.ParamsPos, "its parameters cannot be decoded (%s)", defect)
+		found.add(log.ParamsPos, "%s", defect)
 	}
 	if segment.Placement != nil {
 		found.checkReplicated(log, segment)

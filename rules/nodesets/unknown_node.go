@@ -50,14 +50,13 @@ func checkUnknownNode(pass *lint.Pass) {
 // nodes configuration has no log server.
 func reportUnknownMember(pass *lint.Pass, refs *noderefs.NodeRefs) {
 	segment := references.WorstSegment(refs.Nodesets)
-	placement := segment.Metadata().Placement
-	responsive := lists.Filter(references.MembersOf(pass, segment), func(m cluster.Member) bool {
-		return m.CanRespond() && !m.WasNeverLogServer()
-	})
-	finding := lint.Finding{
-		Observed: fmt.Sprintf("%d of %s can respond, replication %v", len(responsive),
-			wording.Count(placement.MemberCounts.Effective(), "member"), placement.Replication),
-		Expected: "a nodeset of registered nodes",
+	finding := lint.Finding{Expected: "a nodeset of registered nodes"}
+	if placement := segment.Metadata().Placement; placement != nil {
+		responsive := lists.Filter(references.MembersOf(pass, segment), func(m cluster.Member) bool {
+			return m.CanRespond() && !m.WasNeverLogServer()
+		})
+		finding.Observed = fmt.Sprintf("%d of %s can respond, replication %v", len(responsive),
+			wording.Count(placement.MemberCounts.Effective(), "member"), placement.Replication)
 	}
 	if pass.Snapshot.Nodes.Class(refs.ID) == cluster.Registered {
 		finding.Why = "The log server with this id was erased from the nodes configuration. Its copies are lost."

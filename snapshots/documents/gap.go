@@ -46,6 +46,9 @@ type Gap struct {
 const (
 	ReasonKeyNotFound = "null: the key does not exist in the metadata store"
 	ReasonNotDocument = `not a Restate metadata document: it has no list "nodes" or "logs" at its top level`
+	// ReasonOtherFormat is for JSON that no correction of a single field would turn into an export.
+	ReasonOtherFormat = "not in the format of `restatectl metadata get`. " +
+		"The check needs two documents: nodes_config and bifrost_config. " + ExampleHint
 )
 
 // ExampleHint ends the reason for a file that may have been written by hand.

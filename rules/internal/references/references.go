@@ -26,7 +26,8 @@ func To(pass *lint.Pass, nodes []*snapshots.Node) *noderefs.Index {
 }
 
 // Where is like To, for the nodes for which want is true, including those that
-// are not in the nodes configuration.
+// are not in the nodes configuration. It also searches the readable nodesets of malformed segments,
+// which have no Placement.
 func Where(pass *lint.Pass, want func(cluster.Member) bool) *noderefs.Index {
 	nodes := pass.Snapshot.Nodes
 	// The search asks about each member of each segment, so decide the known nodes in advance.
@@ -35,7 +36,7 @@ func Where(pass *lint.Pass, want func(cluster.Member) bool) *noderefs.Index {
 		unwanted.Set(node.ID, !want(nodes.Member(node.ID)))
 	}
 	isWanted := func(id cluster.NodeID) bool { return !unwanted.Get(id) && want(nodes.Member(id)) }
-	index := noderefs.Find(pass.Snapshot, isWanted)
+	index := noderefs.FindIncludingMalformed(pass.Snapshot, isWanted)
 	pass.Require(index.UndecodableSegments == 0, documents.BifrostConfig)
 	return index
 }

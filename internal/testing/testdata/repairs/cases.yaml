@@ -230,7 +230,7 @@
 - run: removable N1 ../params-not-json
   exit: [3]
   json:
-    'nodes.0.steps.#.action': [save-cached-metadata, repair-stored-document, recheck-removable]
+    'nodes.0.steps.#.action': [save-cached-metadata, repair-stored-document]
 - run: removable N1 old-disk-not-offered.tar.gz
   exit: [1]
   json:

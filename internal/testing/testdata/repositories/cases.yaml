@@ -46,5 +46,5 @@
 - run: check restart-after-asking-the-developers.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#.action': [save-cached-metadata, repair-stored-document, no-known-repair]
-    'captures.0.findings.#(rule=="no-snapshot-repository").steps': [3]
+    'captures.0.plan.#.action': [save-cached-metadata, repair-stored-document]
+    'captures.0.findings.#(rule=="no-snapshot-repository").steps': [2]
