@@ -2,9 +2,12 @@ package describe
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
@@ -21,7 +24,7 @@ func (d *describer) findPastedLoglet(id cluster.LogletID) *Loglet {
 	described := &Loglet{
 		Loglet: id, RawID: uint64(id), Kind: snapshots.Replicated,
 		Uses:    []LogletUse{{Log: id.Log(), Segment: id.Index(), State: OpenSegment}},
-		Nodeset: d.describeNodeset(&snapshots.Placement{Nodeset: loglet.Nodeset}),
+		Nodeset: lists.Map(loglet.Nodeset, d.describeMember),
 	}
 	if loglet.Sealed {
 		described.Uses[0].State = SealedSegment
@@ -54,16 +57,68 @@ var pastedClasses = map[snapshots.Presence]cluster.Class{
 	snapshots.RemovedOrUnknown: cluster.Unlisted,
 }
 
-// markAbsentMembers adds a warning to described for each distinct nodeset member whose copies are
-// out of reach, and completes the members' classes and labels from pasted restatectl output.
-func (d *describer) markAbsentMembers(described *Loglet) {
+// describeMember describes the nodeset member id by the nodes configuration or, if that does not
+// determine its class, by pasted restatectl output.
+func (d *describer) describeMember(id cluster.NodeID) Member {
+	if member := diagnosis.LookupMember(d.snapshot, id); member.Class != cluster.Undetermined {
+		return Member{Node: id, Class: member.Class, Label: member.Label(), StorageState: member.State}
+	}
+	presence := d.snapshot.Presence(id)
+	return Member{Node: id, Class: pastedClasses[presence], Label: string(presence)}
+}
+
+// findAbsentMembers returns the value of Description.AbsentMembers for the selected logs.
+func (d *describer) findAbsentMembers(isSelected func(cluster.LogID) bool) (found []AbsentMembers) {
+	isAbsent := func(id cluster.NodeID) bool {
+		return d.snapshot.Presence(id).IsAbsent() || d.snapshot.Nodes.Member(id).WasNeverLogServer()
+	}
+	for _, state := range []SegmentLabel{OpenSegment, SealedSegment} {
+		var nodes []cluster.NodeID
+		var loglets []cluster.LogletID
+		for id, nodeset := range d.nodesets(state) {
+			if absent := lists.Filter(nodeset, isAbsent); len(absent) > 0 && isSelected(id.Log()) {
+				nodes = append(nodes, absent...)
+				loglets = append(loglets, id)
+			}
+		}
+		if len(loglets) > 0 {
+			found = append(found, AbsentMembers{state, lists.Map(lists.SortedUnion(nodes), d.describeMember), loglets})
+		}
+	}
+	return found
+}
+
+// nodesets iterates over the nodesets of the open or of the sealed segments, which come from the log
+// metadata or else from pasted output.
+func (d *describer) nodesets(state SegmentLabel) iter.Seq2[cluster.LogletID, []cluster.NodeID] {
+	wantsOpen := state == OpenSegment
+	return func(yield func(cluster.LogletID, []cluster.NodeID) bool) {
+		if d.snapshot.Logs == nil {
+			for _, loglet := range d.snapshot.PastedLoglets() {
+				if loglet.Sealed != wantsOpen && !yield(loglet.ID, loglet.Nodeset) {
+					return
+				}
+			}
+		}
+		for log := range d.snapshot.Logs.All() {
+			for i := range log.Segments {
+				segment := &log.Segments[i]
+				if log.IsOpen(i) == wantsOpen && !yield(cluster.NewLogletID(log.ID, segment.Index), segment.Nodeset()) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// completeMembers adds the names and locations of the nodeset members to described, and a warning
+// for each distinct member whose copies are out of reach.
+func (d *describer) completeMembers(described *Loglet) {
 	warned := make(map[cluster.NodeID]bool)
 	for i := range described.Nodeset {
 		member := &described.Nodeset[i]
-		if member.Class == cluster.Undetermined {
-			presence := d.snapshot.Presence(member.Node)
-			member.Class = pastedClasses[presence]
-			member.Label = string(presence)
+		if node := d.snapshot.Nodes.Get(member.Node); node != nil {
+			member.Name, member.Location = node.Name, node.Location
 		}
 		warning := d.memberWarning(member.Node)
 		if warning != "" && !warned[member.Node] && len(warned) < cluster.MaxNodesetSize {

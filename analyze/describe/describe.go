@@ -2,6 +2,7 @@ package describe
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -16,6 +17,9 @@ import (
 	"restate-lint/snapshots/evidence"
 )
 
+// ErrUnreadable means that a log or loglet was not found in a capture with unreadable input.
+var ErrUnreadable = errors.New("the input could not be read")
+
 // HashSources fills in the SHA-256 hash of every document's source file, and returns the joined
 // errors of the sources that could not be read.
 func (d *Description) HashSources() error {
@@ -23,21 +27,32 @@ func (d *Description) HashSources() error {
 }
 
 // Capture returns the parts of the capture that options selects. version is that of
-// restate-lint. If the requested log or loglet is not in the capture, Capture returns an error
-// along with the description built so far.
+// restate-lint. If pasted output shows a single loglet, that loglet stands in for the list of logs.
+//
+// If the requested log or loglet is not in the capture, Capture returns an error along with the
+// description built so far. The error wraps ErrUnreadable if unreadable input may be the reason.
 func Capture(version string, capture *evidence.Capture, options Options) (*Description, error) {
 	description := &Description{
 		Header:    analyze.NewHeader(version, capture.Snapshot),
 		Documents: analyze.ListDocuments(capture.Snapshot),
 		Gaps:      analyze.ListGaps(capture.Snapshot),
 		snapshot:  capture,
+		selected:  options,
 	}
 	builder := &describer{
 		snapshot:     capture,
 		evidence:     sim.NewEvidence(capture),
 		nodesetCache: make(map[*snapshots.Placement][]Member),
 	}
+	if options.Logs && capture.Logs == nil && len(capture.PastedLoglets()) == 1 {
+		options.Logs = false
+		options.Loglet = cmp.Or(options.Loglet, &capture.PastedLoglets()[0].ID)
+	}
 	builder.addOverview(description, options)
+	if options.Logs || options.Log != nil {
+		isSelected := func(id cluster.LogID) bool { return options.Logs || id == *options.Log }
+		description.AbsentMembers = builder.findAbsentMembers(isSelected)
+	}
 	if options.Log != nil {
 		log := capture.Logs.Get(*options.Log)
 		if log == nil {
@@ -53,7 +68,7 @@ func Capture(version string, capture *evidence.Capture, options Options) (*Descr
 		if description.Loglet == nil {
 			return description, logletNotFoundError(capture, *options.Loglet)
 		}
-		builder.markAbsentMembers(description.Loglet)
+		builder.completeMembers(description.Loglet)
 		builder.warnOfUnsafeStart(description.Loglet, options.Loglet.Log())
 	}
 	return description, nil
@@ -92,7 +107,7 @@ func (d *describer) addOverview(description *Description, options Options) {
 // any.
 func logletNotFoundError(capture *evidence.Capture, id cluster.LogletID) error {
 	var loglets []cluster.LogletID
-	if log := capture.Logs.Get(id.Log()); log != nil && capture.IsFullyCaptured(documents.BifrostConfig) {
+	if log := capture.Logs.Get(id.Log()); log != nil && log.IsParsed() && capture.IsFullyCaptured(documents.BifrostConfig) {
 		for i := range log.Segments {
 			if segment := &log.Segments[i]; segment.Placement != nil {
 				loglets = append(loglets, segment.Loglet)
@@ -108,6 +123,12 @@ func logletNotFoundError(capture *evidence.Capture, id cluster.LogletID) error {
 // notFoundError returns the error for a requested log or loglet that the capture does not contain.
 // missing names it, as in "log 3".
 func notFoundError(capture *evidence.Capture, missing string) error {
+	for _, gap := range capture.Gaps {
+		mayHideLogs := capture.Logs == nil || gap.Kind == capture.Logs.Document.Kind
+		if gap.IsUnreadable() && mayHideLogs {
+			return fmt.Errorf("%s: %w: %v: %s", missing, ErrUnreadable, gap.Source, gap.Reason)
+		}
+	}
 	switch {
 	case capture.Logs == nil && capture.Pasted != nil:
 		return fmt.Errorf("%s: not in the pasted output, and no %s was captured", missing, documents.BifrostConfig)

@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -65,6 +66,8 @@ func (d *describer) describeSegment(log *snapshots.Log, i int) Segment {
 		described.Replication = segment.Placement.FormatReplication()
 		described.Sequencer = d.describeGeneration(segment.Sequencer)
 		described.Nodeset = d.describeNodeset(segment.Placement)
+	} else if nodeset := segment.Nodeset(); nodeset != nil {
+		described.Nodeset = lists.Map(nodeset, d.describeMember)
 	}
 	return described
 }
@@ -82,8 +85,11 @@ func hasLogletID(log *snapshots.Log, i int) bool {
 // describeGeneration compares a node generation, as named by a segment or an epoch, with the
 // generation in the nodes configuration.
 func (d *describer) describeGeneration(id cluster.GenerationalNodeID) *Generation {
-	if class := diagnosis.LookupMember(d.snapshot, id.ID).Class; class != cluster.Registered {
+	if class := d.describeMember(id.ID).Class; class != cluster.Registered {
 		return &Generation{Node: id, Relation: GenerationRelation(class.String())}
+	}
+	if d.snapshot.Nodes.Class(id.ID) != cluster.Registered { // only pasted output lists the node
+		return &Generation{Node: id, Relation: undeterminedGeneration}
 	}
 	switch configured := d.snapshot.Nodes.Get(id.ID).Generation; {
 	case id.Generation < configured.Generation:
@@ -98,8 +104,7 @@ func (d *describer) describeNodeset(placement *snapshots.Placement) []Member {
 	if d.nodesetCache[placement] == nil {
 		described := make([]Member, len(placement.Nodeset))
 		for i, id := range placement.Nodeset {
-			member := diagnosis.LookupMember(d.snapshot, id)
-			described[i] = Member{Node: id, Class: member.Class, Label: member.Label(), StorageState: member.State}
+			described[i] = d.describeMember(id)
 		}
 		d.nodesetCache[placement] = described
 	}
@@ -183,10 +188,6 @@ func (d *describer) evaluateNodeset(described *Loglet, log *snapshots.Log, i int
 		entry.Effective = new(slices.Contains(effective, entry.Node))
 		entry.AcceptsWrites = new(acceptsWrites(member))
 		entry.MayRespond = new(member.CanRespond())
-		if member.Class == cluster.Registered {
-			entry.Name = d.snapshot.Nodes.Get(id).Name
-			entry.Location = member.Location
-		}
 	}
 	if areAllKnown && placement.ReplicationErr == nil {
 		described.Quorums = &Quorum{

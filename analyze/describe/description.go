@@ -5,6 +5,7 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
 )
@@ -17,6 +18,23 @@ type Options struct {
 	Documents bool
 	Log       *cluster.LogID
 	Loglet    *cluster.LogletID
+}
+
+// Overview returns the options for all nodes, logs, partitions and services that a capture has.
+func Overview() Options { return Options{Nodes: true, Logs: true, Partitions: true, Services: true} }
+
+// needs reports whether the selected parts are incomplete without a document of the given kind. The
+// overview needs only the two documents of the nodeset check.
+func (o Options) needs(kind documents.Kind) bool {
+	switch {
+	case o.Documents, kind == documents.NodesConfig, kind == documents.BifrostConfig:
+		return true
+	case o == Overview():
+		return false
+	case kind == documents.SchemaRegistry:
+		return o.Services
+	}
+	return o.Partitions
 }
 
 // A Description presents the content of a capture. Apart from node classes and quorums, it
@@ -43,8 +61,21 @@ type Description struct {
 	Options []ServerOption `json:"options,omitempty"`
 	Log     *Log           `json:"log,omitempty"`
 	Loglet  *Loglet        `json:"loglet,omitempty"`
+	// AbsentMembers covers the whole chains of Logs, or else that of Log. It has at most one entry
+	// for the open segments, and one for the sealed segments.
+	AbsentMembers []AbsentMembers `json:"absent_members,omitempty"`
 
 	snapshot *evidence.Capture
+	selected Options
+}
+
+// AbsentMembers lists the segments in one state whose nodesets have a member that was removed, is
+// disabled, or is not in the nodes configuration.
+type AbsentMembers struct {
+	State SegmentLabel `json:"state"`
+	// Members is sorted by node id, and Loglets by log and position in the chain.
+	Members []Member           `json:"members"`
+	Loglets []cluster.LogletID `json:"loglets"`
 }
 
 // A Provider describes the default loglet provider, which determines how new segments
@@ -106,6 +137,8 @@ const (
 	OlderGeneration   GenerationRelation = "older generation"
 	// newer than the captured nodes configuration
 	NewerGeneration GenerationRelation = "newer generation"
+	// undeterminedGeneration means that the capture has no readable entry to compare with.
+	undeterminedGeneration GenerationRelation = "not captured"
 )
 
 // A Generation describes the node generation that is a segment's sequencer or a

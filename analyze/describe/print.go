@@ -8,8 +8,10 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/report"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -23,7 +25,10 @@ func Printable(description *Description) page.Answer {
 }
 
 func addDescription(p *page.Page, description *Description) {
-	report.AddInventory(p, description.ClusterName, &description.Inventory)
+	if description.Loglet != nil && !description.hasOverview() && !p.ShowAll {
+		p.Width = cmp.Or(p.Width, logletWidth)
+	}
+	report.AddInventory(p, description.ClusterName, &description.Inventory, report.UnreadableKinds(description.Gaps)...)
 	if description.Sources != nil {
 		addSources(p, description)
 	}
@@ -36,27 +41,40 @@ func addDescription(p *page.Page, description *Description) {
 	if description.Logs != nil {
 		addLogTable(p, description)
 	}
+	if description.Log != nil {
+		addLogChain(p, description.Log)
+	}
+	addWarnings(p, lists.Map(description.AbsentMembers, describeAbsentMembers))
 	if description.Partitions != nil {
 		addPartitionTable(p, description)
 	}
 	if len(description.Services) > 0 {
 		addServiceTable(p, description)
 	}
-	if description.Log != nil {
-		addLogChain(p, description.Log)
-	}
 	if description.Loglet != nil {
 		addLoglet(p, description.Loglet)
 	}
-	gaps := description.Gaps
-	// the view of one log or loglet depends only on the nodes and logs configurations
-	if !description.hasOverview() {
-		gaps = slices.DeleteFunc(slices.Clone(gaps), func(gap analyze.ListedGap) bool {
-			affectsLogs := gap.Kind == string(documents.NodesConfig) || gap.Kind == string(documents.BifrostConfig)
-			return gap.Source == "" && !affectsLogs
-		})
+	report.AddGaps(p, lists.Filter(description.Gaps, func(gap analyze.ListedGap) bool {
+		wasRequested := gap.Source != ""
+		return wasRequested || description.selected.needs(documents.Kind(gap.Kind))
+	}))
+}
+
+// describeAbsentMembers returns a warning of bounded length, such as "2 sealed segments name N4
+// (removed): 0_0 and 1_0", with the command that gives the repair.
+func describeAbsentMembers(absent AbsentMembers) string {
+	segments := wording.CountWithVerb(len(absent.Loglets), string(absent.State)+" segment", "names", "name")
+	return fmt.Sprintf("%s %s: %s. Run `restate-lint check`.",
+		segments, wording.JoinAnd(lists.Map(absent.Members, markMember)), wording.JoinAnd(absent.Loglets))
+}
+
+func addWarnings(p *page.Page, warnings []string) {
+	if len(warnings) > 0 {
+		p.AddBlankLine()
 	}
-	report.AddGaps(p, gaps)
+	for _, warning := range warnings {
+		p.AddItem(0, len("Warning:"), page.Red.Span("Warning:"), warning)
+	}
 }
 
 // hasOverview reports whether d describes more than one log or loglet.
@@ -204,18 +222,29 @@ func addLogChain(p *page.Page, log *Log) {
 // segmentCells returns the cells that all segment tables share: state, kind, loglet, replication,
 // sequencer and nodeset.
 func segmentCells(p *page.Page, s *Segment) []string {
-	nodeset := cmp.Or(wording.If(s.Defect != "", "cannot be decoded: "+s.Defect), formatMembers(p, s.Nodeset))
+	nodeset := wording.JoinNonEmpty("; ", formatMembers(p, s.Nodeset), wording.If(s.Defect != "", "unreadable: "+s.Defect))
 	return page.FormatCells(s.State, s.Kind, s.Loglet, s.Replication, formatNodeGeneration(s.Sequencer), nodeset)
 }
 
-// formatNodeGeneration returns "N1:2" for the current generation of a node, a labelled form such as
-// "N1:2 (older generation)" otherwise, and "" for nil.
+// formatNodeGeneration returns "N1:2", with a label such as "(older generation)" if that is known not
+// to be the current generation of the node. It returns "" for nil.
 func formatNodeGeneration(s *Generation) string {
 	if s == nil {
 		return ""
 	}
-	return s.Node.String() + wording.If(s.Relation != CurrentGeneration, wording.Parenthesize(string(s.Relation)))
+	isUnusual := s.Relation != CurrentGeneration && s.Relation != undeterminedGeneration
+	return s.Node.String() + wording.If(isUnusual, wording.Parenthesize(string(s.Relation)))
 }
+
+// markMember returns m as a finding would list it. An ordinary member has no state, and neither has
+// one about which the capture shows nothing.
+func markMember(m Member) lint.Member {
+	isUnusual := m.Class != cluster.Undetermined && m.Label != cluster.Registered.String()
+	return lint.Member{Node: m.Node, State: wording.If(isUnusual, m.Label)}
+}
+
+// undeterminedLabel describes a member whose entry was not captured, or could not be read.
+const undeterminedLabel = "undetermined"
 
 // maxMembersShown limits the nodeset members in a table cell. Of a larger nodeset, only the members
 // with a label such as "removed" are listed.
@@ -227,15 +256,15 @@ func formatMembers(p *page.Page, members []Member) string {
 		return ""
 	}
 	// "Undetermined" is worth a label only if the class of another member is known.
-	hasKnownClass := func(m Member) bool { return m.Class != cluster.Undetermined && m.Class != cluster.Unlisted }
-	usual := cluster.Undetermined
-	if slices.ContainsFunc(members, hasKnownClass) {
-		usual = cluster.Registered
-	}
+	hasKnownClass := slices.ContainsFunc(members, func(m Member) bool {
+		return m.Class != cluster.Undetermined && m.Class != cluster.Unlisted
+	})
 	var list []string
 	for _, member := range members {
-		isUnusual := member.Label != usual.String() && member.Label != cluster.Registered.String()
-		label := wording.If(isUnusual, wording.Parenthesize(member.Label))
+		label := wording.Parenthesize(markMember(member).State)
+		if member.Class == cluster.Undetermined && hasKnownClass {
+			label = wording.Parenthesize(undeterminedLabel)
+		}
 		isWanted := label != "" || len(members) <= maxMembersShown
 		fits := isWanted && len(list) < maxMembersShown
 		if p.ShowAll || fits {
@@ -273,123 +302,4 @@ func formatPolicies(described *Policy) string {
 		frozen("placement", described.PlacementFrozen),
 		frozen("leadership", described.LeadershipFrozen),
 		wording.If(described.LeaderPinnedTo != "", "leader pinned to "+described.LeaderPinnedTo))
-}
-
-// fieldNameWidth aligns the values in the description of a loglet.
-const fieldNameWidth = len("write quorum")
-
-func addLoglet(p *page.Page, loglet *Loglet) {
-	p.AddSection("loglet "+loglet.Loglet.String(), fmt.Sprintf(" (stored as loglet_id %d)", loglet.RawID))
-	addField := func(name, text string) { p.AddField(fieldNameWidth, name, page.BindLabels(text)) }
-	for _, use := range loglet.Uses {
-		addField("used in", fmt.Sprintf("log %d, segment %d, %s, %s", use.Log, use.Segment, use.State, formatLSNs(use)))
-	}
-	addField("kind", loglet.Kind.String())
-	sequencer := formatNodeGeneration(loglet.Sequencer)
-	if loglet.Sequencer != nil && loglet.Sequencer.Configured.Generation > 0 {
-		sequencer += ", the nodes configuration has " + loglet.Sequencer.Configured.String()
-	}
-	addField("sequencer", sequencer)
-	addField("replication", loglet.Replication)
-	addField("nodeset", formatMembers(p, loglet.Nodeset))
-	addField("undecodable", loglet.Defect)
-	if len(loglet.Nodeset) > 0 {
-		p.AddBlankLine()
-		addMemberTable(p, loglet.Nodeset)
-	}
-	if loglet.Quorums != nil {
-		addQuorums(p, loglet)
-	}
-	if len(loglet.Warnings) > 0 {
-		p.AddBlankLine()
-	}
-	for _, warning := range loglet.Warnings {
-		p.AddItem(0, len("Warning:"), page.Red.Span("Warning:"), warning)
-	}
-}
-
-func formatLSNs(use LogletUse) string {
-	switch {
-	case use.ToLSN == nil && use.FromLSN == 0:
-		return "LSNs not captured"
-	case use.ToLSN == nil:
-		return fmt.Sprintf("LSN %d to …", use.FromLSN)
-	case *use.ToLSN < use.FromLSN:
-		return fmt.Sprintf("empty at LSN %d", use.FromLSN)
-	}
-	return fmt.Sprintf("LSN %d to %d", use.FromLSN, *use.ToLSN)
-}
-
-// addMemberTable never truncates its table, because a nodeset has at most 128 members.
-func addMemberTable(p *page.Page, nodeset []Member) {
-	untruncated := &page.Page{Options: page.Options{ShowAll: true}}
-	header := []string{"MEMBER", "CLASS", "NAME", "STORAGE", "LOCATION",
-		"COUNTS-IN-QUORUMS", "ACCEPTS-WRITES", "RESPONDS-IF-UP"}
-	page.AddTable(untruncated, header, nodeset, func(m *Member) []string {
-		return page.FormatCells(m.Node, memberClass(m), m.Name, m.StorageState, m.Location,
-			m.Effective, m.AcceptsWrites, m.MayRespond)
-	}, "")
-	p.Blocks = append(p.Blocks, untruncated.Blocks...)
-}
-
-// memberClass returns the class of a nodeset member. For a member that is not registered it returns
-// the label, which may be more precise: "removed or unknown".
-func memberClass(m *Member) string {
-	if m.Class == cluster.Registered {
-		return m.Class.String()
-	}
-	return m.Label
-}
-
-// fMajorityDescriptions explain what each result of the f-majority check means for a loglet.
-var fMajorityDescriptions = map[cluster.FMajority]string{
-	cluster.Success:         "possible: the loglet can be sealed",
-	cluster.SuccessWithRisk: "possible only by counting members that lost data: records may be missed",
-	cluster.BestEffort: "not possible, although every member that may have records can respond: " +
-		"the loglet cannot be sealed",
-	cluster.NoFMajority: "not possible: the loglet cannot be sealed",
-}
-
-var tailDescriptions = map[TailOutlook]string{
-	TailFound:          "can be found",
-	TailNeedsSequencer: "is sure to be found only while the sequencer runs: the members do not form a write quorum",
-	TailUnknown: "may not be found: " +
-		"without the sequencer, that can take a write quorum as well as an f-majority",
-	TailNotFound: "cannot be found",
-}
-
-func addQuorums(p *page.Page, loglet *Loglet) {
-	quorums := loglet.Quorums
-	addField := func(name string, good bool, text string) {
-		if good {
-			p.AddField(fieldNameWidth, name, text)
-		} else if text != "" {
-			p.AddItem(2, fieldNameWidth, name, page.Red.Span(text))
-		}
-	}
-	if now := quorums.Observed; now != nil {
-		p.AddParagraph("as captured:")
-		possibility := map[bool]string{true: "possible", false: "not possible"}
-		writers := wording.CountWithVerb(len(now.WritableMembers), "member", "accepts writes", "accept writes")
-		addField("write quorum", now.WriteQuorum, possibility[now.WriteQuorum]+": "+writers)
-		addField("f-majority", now.FMajority, possibility[now.FMajority])
-	}
-	p.AddParagraph("by configuration, if every registered member is up:")
-	addField("members", len(quorums.Shortfalls) == 0,
-		fmt.Sprintf("%d of %d count in quorums: %s", len(quorums.Effective), len(loglet.Nodeset),
-			cmp.Or(wording.JoinAnd(quorums.Effective), "none")))
-	if len(quorums.Shortfalls) > 0 {
-		shortfalls := strings.Join(quorums.Shortfalls, ", ")
-		addField("missing", false, fmt.Sprintf("replication %s cannot be met: %s", loglet.Replication, shortfalls))
-	}
-	writes := "possible"
-	if !quorums.WriteQuorum {
-		writes = "not possible: no record can be written"
-	}
-	addField("write quorum", quorums.WriteQuorum, writes)
-	addField("f-majority", quorums.FMajority == cluster.Success, fMajorityDescriptions[quorums.FMajority])
-	if quorums.FindTail != "" {
-		p.AddParagraph("to open the next segment:")
-		addField("tail", quorums.FindTail == TailFound, tailDescriptions[quorums.FindTail])
-	}
 }

@@ -2,6 +2,7 @@ package commands
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -11,6 +12,7 @@ import (
 
 	"restate-lint/analyze/describe"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 )
 
 func describeCommand() commandSpec {
@@ -51,6 +53,9 @@ func runDescribe(call *invocation) error {
 		return err
 	}
 	description, err := describe.Capture(Version, capture, view)
+	if errors.Is(err, describe.ErrUnreadable) {
+		return newInputError(capture, err)
+	}
 	if err != nil {
 		// A small number is a loglet of log 0, but was more likely meant as a log.
 		if log, parseErr := strconv.ParseUint(loglet, 10, 32); parseErr == nil {
@@ -62,6 +67,9 @@ func runDescribe(call *invocation) error {
 		if err := description.HashSources(); err != nil {
 			return err
 		}
+	}
+	if slices.ContainsFunc(capture.Gaps, documents.Gap.IsUnreadable) {
+		call.raiseExitCode(exitUnreadable) // the description has the reason
 	}
 	return call.writeAnswer(describe.Printable(description))
 }
@@ -116,7 +124,7 @@ func parseDescribeView(call *invocation, logletArgument string) (describe.Option
 		view.Log = new(cluster.LogID(n))
 	}
 	if view == (describe.Options{}) {
-		view = describe.Options{Nodes: true, Logs: true, Partitions: true, Services: true}
+		view = describe.Overview()
 	}
 	return view, nil
 }

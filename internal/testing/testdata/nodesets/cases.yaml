@@ -145,7 +145,7 @@
   says: ['sequencer N1:4 is gone']
 - run: describe data-loss-member-blocks-seal.tar.gz 0_2
   exit: [0]
-  says: ['as captured: write quorum not possible']
+  says: ['As captured: write quorum not possible']
 
 # Some records of a {node: 1} segment went to N2 alone, which was then removed. The only replica
 # stopped before them, and logged nothing.

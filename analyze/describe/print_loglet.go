@@ -1,0 +1,200 @@
+package describe
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze/page"
+	"restate-lint/analyze/report"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+const (
+	// logletWidth is the width in columns of a loglet's description outside a terminal, so that it
+	// can be pasted into a ticket.
+	logletWidth = 80
+	// fieldNameWidth aligns the values in the description of a loglet.
+	fieldNameWidth = len("write quorum")
+)
+
+func addLoglet(p *page.Page, loglet *Loglet) {
+	p.AddSection("Loglet "+loglet.Loglet.String(), ": ", formatUse(loglet.Uses[0]))
+	for _, use := range loglet.Uses[1:] {
+		p.AddField(fieldNameWidth, "also used in", formatUse(use))
+	}
+	if p.ShowAll {
+		p.AddField(fieldNameWidth, "loglet_id", fmt.Sprint(loglet.RawID))
+	}
+	if p.ShowAll || loglet.Kind != snapshots.Replicated {
+		p.AddField(fieldNameWidth, "kind", loglet.Kind.String())
+	}
+	if loglet.Defect != "" {
+		addRatedField(p, "unreadable", false, loglet.Defect)
+	}
+	if loglet.Sequencer != nil {
+		p.AddItem(2, fieldNameWidth, "sequencer", styledSequencer(loglet.Sequencer))
+	}
+	p.AddField(fieldNameWidth, "replication", loglet.Replication)
+	if loglet.Nodeset != nil {
+		p.AddItem(2, fieldNameWidth, "nodeset", report.StyledNodeset(lists.Map(loglet.Nodeset, markMember), page.HardSpace))
+	}
+	if len(loglet.Nodeset) > 0 {
+		p.AddBlankLine()
+		addMemberTable(p, loglet.Nodeset)
+	}
+	addWarnings(p, loglet.Warnings)
+	if loglet.Quorums != nil {
+		addConfiguredQuorums(p, loglet)
+		addObservedQuorums(p, loglet.Quorums)
+		addTailOutlook(p, loglet.Quorums.FindTail)
+	}
+}
+
+// addRatedField adds a name and its value, which is red unless isGood is set.
+func addRatedField(p *page.Page, name string, isGood bool, text string) {
+	style := page.Red
+	if isGood {
+		style = page.Plain
+	}
+	p.AddItem(2, fieldNameWidth, name, style.Span(text))
+}
+
+func formatUse(use LogletUse) string {
+	return fmt.Sprintf("log %d, segment %d, %s, %s", use.Log, use.Segment, use.State, formatLSNs(use))
+}
+
+func formatLSNs(use LogletUse) string {
+	switch {
+	case use.ToLSN == nil && use.FromLSN == 0:
+		return "LSNs not captured"
+	case use.ToLSN == nil:
+		return fmt.Sprintf("LSN %d to …", use.FromLSN)
+	case *use.ToLSN < use.FromLSN:
+		return fmt.Sprintf("empty at LSN %d", use.FromLSN)
+	}
+	return fmt.Sprintf("LSN %d to %d", use.FromLSN, *use.ToLSN)
+}
+
+// styledSequencer is like formatNodeGeneration, with the label of an absent node in red.
+func styledSequencer(sequencer *Generation) page.RichText {
+	switch sequencer.Relation {
+	case CurrentGeneration, undeterminedGeneration:
+		return page.Join(sequencer.Node.String())
+	case OlderGeneration, NewerGeneration:
+		configured := ", the nodes configuration has " + sequencer.Configured.String()
+		return page.Join(formatNodeGeneration(sequencer), wording.If(sequencer.Configured.Generation > 0, configured))
+	}
+	return page.Join(sequencer.Node.String(), " ", page.Red.Span("("+string(sequencer.Relation)+")"))
+}
+
+// addMemberTable never truncates its table, because a nodeset has at most 128 members.
+func addMemberTable(p *page.Page, nodeset []Member) {
+	const stateColumn = "STATE"
+	header := []string{"MEMBER", "NAME", stateColumn, "LOCATION"}
+	if p.ShowAll {
+		header = append(header, "COUNTS-IN-QUORUMS", "ACCEPTS-WRITES", "RESPONDS-IF-UP")
+	}
+	untruncated := &page.Page{Options: page.Options{ShowAll: true}}
+	page.AddTable(untruncated, header, nodeset, func(m *Member) []string {
+		cells := page.FormatCells(m.Node, m.Name, memberState(*m), m.Location, m.Effective, m.AcceptsWrites, m.MayRespond)
+		return cells[:len(header)]
+	}, "")
+	table := p.AddBlock(*untruncated.Blocks[0])
+	for _, member := range nodeset {
+		styles := make([]page.Style, len(table.Header))
+		if markMember(member).State != "" {
+			styles[slices.Index(table.Header, stateColumn)] = page.Red
+		}
+		table.CellStyles = append(table.CellStyles, styles)
+	}
+}
+
+// memberState returns what is unusual about a nodeset member, or else its storage state.
+func memberState(m Member) string {
+	if m.Class == cluster.Undetermined {
+		return undeterminedLabel
+	}
+	return cmp.Or(markMember(m).State, string(m.StorageState), m.Class.String())
+}
+
+// fMajorityDescriptions explain what each result of the f-majority check means for a loglet.
+var fMajorityDescriptions = map[cluster.FMajority]string{
+	cluster.Success:         "possible: the loglet can be sealed",
+	cluster.SuccessWithRisk: "possible only by counting members that lost data: records may be missed",
+	cluster.BestEffort: "not possible, although every member that may have records can respond: " +
+		"the loglet cannot be sealed",
+	cluster.NoFMajority: "not possible: the loglet cannot be sealed",
+}
+
+var tailDescriptions = map[TailOutlook]string{
+	TailFound:          "can be found",
+	TailNeedsSequencer: "is sure to be found only while the sequencer runs: the members do not form a write quorum",
+	TailUnknown: "may not be found: " +
+		"without the sequencer, that can take a write quorum as well as a seal",
+	TailNotFound: "cannot be found",
+}
+
+// sealFieldName returns the name of the field that says whether a loglet can be sealed. Only the
+// full view uses Restate's term for the quorum of a seal.
+func sealFieldName(p *page.Page) string {
+	if p.ShowAll {
+		return "f-majority"
+	}
+	return "seal"
+}
+
+// addConfiguredQuorums adds the quorums that the loglet has if its registered members are up. If it
+// has all of them, the short view says so in one sentence.
+func addConfiguredQuorums(p *page.Page, loglet *Loglet) {
+	quorums := loglet.Quorums
+	canSealSafely := quorums.FMajority == cluster.Success
+	if quorums.WriteQuorum && canSealSafely && !p.ShowAll {
+		responders := lists.Filter(loglet.Nodeset, func(m Member) bool { return *m.MayRespond })
+		ids := lists.SortedUnion(lists.Map(responders, func(m Member) cluster.NodeID { return m.Node }))
+		p.AddParagraph("If ", wording.ListWithVerb(ids, "is up, it is", "are up, they are"),
+			" enough for a write quorum and for a seal.")
+		return
+	}
+	p.AddParagraph("If every registered member is up:")
+	addRatedField(p, "members", len(quorums.Shortfalls) == 0, fmt.Sprintf("%d of %d count in quorums: %s",
+		len(quorums.Effective), len(loglet.Nodeset), wording.JoinAnd(quorums.Effective)))
+	if len(quorums.Shortfalls) > 0 {
+		shortfalls := strings.Join(quorums.Shortfalls, ", ")
+		addRatedField(p, "missing", false, fmt.Sprintf("replication %s cannot be met: %s", loglet.Replication, shortfalls))
+	}
+	addRatedField(p, "write quorum", quorums.WriteQuorum,
+		formatPossibility(quorums.WriteQuorum)+wording.If(!quorums.WriteQuorum, ": no record can be written"))
+	addRatedField(p, sealFieldName(p), canSealSafely, fMajorityDescriptions[quorums.FMajority])
+}
+
+// addObservedQuorums adds the quorums at the time of the capture. The short view has them only if
+// they differ from the configured ones.
+func addObservedQuorums(p *page.Page, quorums *Quorum) {
+	now := quorums.Observed
+	if now == nil {
+		return
+	}
+	canSeal := quorums.FMajority == cluster.Success || quorums.FMajority == cluster.SuccessWithRisk
+	if now.WriteQuorum == quorums.WriteQuorum && now.FMajority == canSeal && !p.ShowAll {
+		return
+	}
+	p.AddParagraph("As captured:")
+	writers := wording.CountWithVerb(len(now.WritableMembers), "member", "accepts writes", "accept writes")
+	addRatedField(p, "write quorum", now.WriteQuorum, formatPossibility(now.WriteQuorum)+": "+writers)
+	addRatedField(p, sealFieldName(p), now.FMajority, formatPossibility(now.FMajority))
+}
+
+func formatPossibility(isPossible bool) string { return wording.If(!isPossible, "not ") + "possible" }
+
+// addTailOutlook adds whether the end of an open segment can be found. outlook is "" for a sealed one.
+func addTailOutlook(p *page.Page, outlook TailOutlook) {
+	if outlook != "" {
+		p.AddParagraph("To open the next segment:")
+		addRatedField(p, "tail", outlook == TailFound, tailDescriptions[outlook])
+	}
+}
