@@ -53,7 +53,7 @@ type Finding struct {
 
 	// fault is the known fault that the finding is about, or nil.
 	fault *knownfaults.Fault
-	// precaution is what the operator must avoid while the nodes restart, or nil. A step states it.
+	// precaution is what the operator must avoid while the nodes restart, or nil.
 	precaution *knownfaults.Precaution
 	// downtime is what the change interrupts. It replaces the title in the default text report.
 	downtime string

@@ -39,6 +39,20 @@ var preparations = map[int]actions.List{
 	}},
 }
 
+// backUpAction returns the first action of an upgrade. hasBegun is set if some nodes are done.
+func backUpAction(hasBegun bool) actions.Action {
+	verb := "Back up"
+	if hasBegun {
+		verb = "Unless you did so before the first node, back up"
+	}
+	return actions.Action{
+		Kind: actions.Inspect,
+		Do: message.New("{} all data directories, the snapshot repository, and any external metadata store. "+
+			"A capture is not a backup.", verb),
+		Warning: message.New("Starting one node from a backup can lose acknowledged writes."),
+	}
+}
+
 // enableVqueues is required before rolling back to Restate 1.7 once a partition has migrated.
 var enableVqueues = actions.Action{
 	Kind: actions.EditConfiguration,
@@ -149,9 +163,8 @@ var upgradeGates = []gate{
 	},
 	{
 		id: "vqueues-migration", since: compat.Release(8, 0), detect: detectPendingMigration, isInSteps: true,
-		downtime: "Each partition is unavailable once, while it migrates to vqueues, the invocation queues of 1.8, " +
-			"unless it has done so already. " +
-			"As a rough guide, 7,000 to 10,000 invocations migrated per second in tests.",
+		downtime: "Each partition that has not migrated to vqueues, the invocation queues of 1.8, is unavailable " +
+			"once: for about 2 minutes for each million invocations that it stores.",
 		message: "Each partition migrates to vqueues once, when it gets its first leader on 1.8. " +
 			"The partition is unavailable during the migration, which takes long if it stores many invocations. " +
 			"For an upgrade in two stages, first run 1.7.11 or newer with experimental-enable-vqueues = true and " +
@@ -159,8 +172,7 @@ var upgradeGates = []gate{
 			"Continue to 1.8 when most completed invocations have expired, at completed_at + completion_retention.",
 		plannedActions: actions.List{{
 			Kind: actions.Inspect,
-			Do: message.New("Count the stored invocations, which determine how long the migration to vqueues takes. " +
-				"Expect about two minutes of downtime for each million in a partition. " +
+			Do: message.New("Count the stored invocations, to estimate the downtime. " +
 				"If that is too long, and most of them are completed, upgrade in two stages: " +
 				"see `restate-lint explain upgrade-caveat`."),
 			Command: message.New(`restate sql "SELECT status, count(*) FROM sys_invocation_status ` +
@@ -171,10 +183,9 @@ var upgradeGates = []gate{
 	{
 		id: "state-changes-dropped", since: compat.Release(8, 0), detect: detectPendingMigration, isFollowUp: true,
 		precaution: &knownfaults.Precaution{
-			Rule:     knownfaults.EditNoState,
-			Reason:   "Until the upgrade is complete, the migration drops pending state changes.",
-			Activity: "edit state",
-			Until:    "the upgrade is complete",
+			Rule:   knownfaults.EditNoState,
+			Reason: "The migration drops pending state changes.",
+			Until:  "the migration is complete",
 		},
 		message: "The migration drops state changes from the admin API that are pending, " +
 			"so do not make any until the upgrade is complete.",

@@ -2,6 +2,7 @@ package upgrade
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -24,12 +25,17 @@ func Printable(result *Report) page.Answer {
 }
 
 func addUpgrade(p *page.Page, result *Report) {
-	p.AddHeading(3, upgradeVerdict(result)).IsHeadline = true
+	p.AddHeading(3, upgradeVerdict(result), describeProgress(result)).IsHeadline = true
 	for _, item := range lists.Filter(result.Findings, qualifiesVerdict) {
 		p.AddLine(page.Amber.Span(item.Title))
 	}
 	addUpgradeDetails(p, result)
-	p.AddBlankLine()
+	if len(result.Running) > 0 || !result.CapturedAt.IsZero() {
+		p.AddBlankLine()
+	}
+	if result.Verdict == VerdictGo && result.isHalfUpgraded() { // the headline lacks the name
+		p.AddField(8, "cluster", result.ClusterName.String())
+	}
 	p.AddField(8, "running", wording.Join(result.Running, "; "))
 	addUpgradeProgress(p, result)
 	p.AddField(8, "captured", diagnosis.FormatGateTime(result.CapturedAt))
@@ -39,25 +45,76 @@ func addUpgrade(p *page.Page, result *Report) {
 	} else if len(result.RestartLoop) > 0 {
 		p.AddLine(page.Code.Span("--all"), " adds the evidence, and a script for the restarts.")
 	}
-	if other := result.Alternative; other != nil {
-		p.AddSection("Alternative: ", upgradeVerdict(other))
-		if p.ShowAll {
-			addUpgradeProgress(p, other)
-			addUpgradeDetails(p, other)
-		} else {
-			p.AddLine("Read its steps and warnings first, with ", page.Code.Span("--all"), ".")
-		}
+	if result.Alternative != nil {
+		addAlternative(p, result.Alternative)
 	}
+}
+
+// addAlternative adds the answer for the opposite direction. Its report needs ShowAll.
+func addAlternative(p *page.Page, other *Report) {
+	if p.ShowAll {
+		p.AddSection("Alternative: ", upgradeVerdict(other), describeProgress(other))
+		addUpgradeProgress(p, other)
+		addUpgradeDetails(p, other)
+		return
+	}
+	change := "The upgrade to " + other.To.String()
+	if other.To.IsZero() {
+		change = "A rollback to " + other.RollbackTo.String()
+	}
+	answer := " is blocked. See why with "
+	switch {
+	case other.Verdict == VerdictGo:
+		answer = " is still possible" + describeScope(other) + ". Read its steps and warnings first, with "
+	case other.Verdict == VerdictUnknown:
+		answer = " is not known to be safe. See why with "
+	case other.mustOnlyWait():
+		answer = " has to wait. See why with "
+	}
+	p.AddBlankLine()
+	p.AddLine(change, answer, page.Code.Span("--all"), ".")
+}
+
+// isHalfUpgraded reports whether some nodes run exactly the target of an upgrade, and all others
+// still have to restart.
+func (r *Report) isHalfUpgraded() bool {
+	runsTarget := func(n Node) bool { return n.Release.Compare(r.To) == 0 }
+	return !r.To.IsZero() && len(r.Done) > 0 && len(r.Remaining) > 0 && lists.All(r.Done, runsTarget)
+}
+
+// describeProgress returns the sentences that follow the verdict halfway through a change, with a
+// leading space, or "". It names no next node while a blocker needs more than time.
+func describeProgress(result *Report) string {
+	done := len(result.Done)
+	share := fmt.Sprintf(" %d of %d nodes", done, done+len(result.Remaining))
+	switch {
+	case done == 0 || len(result.Remaining) == 0:
+		return ""
+	case result.isHalfUpgraded():
+		return share + wording.Plural(done, " runs ", " run ") + result.To.String() + "." +
+			wording.If(result.mustOnlyWait(), " After the wait, "+result.Remaining[0].String()+" is next.")
+	case result.To.IsZero() && result.Verdict == VerdictGo:
+		return share + wording.Plural(done, " needs", " need") + " no restart. " +
+			result.Remaining[0].String() + " is next, with the steps below."
+	}
+	return ""
+}
+
+// describeScope returns the clause that limits a "go", with a leading comma, or "".
+func describeScope(result *Report) string {
+	if result.checked != nil && result.checked.Health.Basis == health.MetadataOnly {
+		return ", as far as the capture shows, which has no live state"
+	}
+	return wording.If(result.has(Undecided), ", as far as the capture shows")
 }
 
 // qualifiesVerdict reports whether f is printed directly below the verdict, and not with its class.
 func qualifiesVerdict(f Finding) bool { return f.Gate == unwritableLogsGate }
 
-// addUpgradeProgress names the nodes that are done, and the node that restarts next. Before the
-// first restart, that would only repeat the steps.
+// addUpgradeProgress lists the nodes that are done, and the others in their order. That needs
+// ShowAll, because it repeats the headline and the steps.
 func addUpgradeProgress(p *page.Page, result *Report) {
-	isWanted := len(result.Done) > 0 || p.ShowAll
-	if len(result.Remaining) == 0 || !isWanted {
+	if len(result.Remaining) == 0 || !p.ShowAll {
 		return
 	}
 	if len(result.Done) > 0 {
@@ -103,9 +160,10 @@ func upgradeVerdict(result *Report) page.RichText {
 	case result.Verdict == VerdictUnknown:
 		return page.Join(page.Amber.Span("UNKNOWN"), ": it is not known whether ", subject, " can ", change, ".")
 	}
-	scope := wording.If(result.has(Undecided), ", as far as the capture shows")
-	if result.checked != nil && result.checked.Health.Basis == health.MetadataOnly {
-		scope = ", as far as the capture shows, which has no live state"
+	scope := describeScope(result)
+	if result.isHalfUpgraded() {
+		rollback := wording.If(!hasOneTarget, " A rollback to "+result.RollbackTo.String()+" remains possible.")
+		return page.Join(page.Green.Span("GO"), ": continue with ", result.Remaining[0].String(), scope, ".", rollback)
 	}
 	newer := lists.Filter(result.Done, func(n Node) bool { return n.Release.Compare(result.To) > 0 })
 	if !result.To.IsZero() && len(newer) > 0 {
@@ -155,6 +213,7 @@ func addObstacles(p *page.Page, result *Report) {
 		item.Steps = nil
 		addUpgradeItem(p, page.Amber.Span("unknown"), item)
 	}
+	addPrecautions(p, result.Precautions)
 	p.AddStepsSection("Remediation", result.Steps)
 	if !p.ShowAll {
 		return
@@ -166,9 +225,12 @@ func addObstacles(p *page.Page, result *Report) {
 	}
 }
 
-// addProcedure adds the body of a "go": what it costs, its steps, and the faults and warnings that
-// no step states. ShowAll prints each fault and warning with its evidence instead.
+// addProcedure adds the body of a "go": what it costs, the faults and warnings that no step states,
+// the precautions, and the steps. ShowAll prints each fault and warning with its evidence instead.
 func addProcedure(p *page.Page, result *Report) {
+	if result.SaferRelease != "" {
+		p.AddLabelled(0, "Safer:", result.SaferRelease).LabelWidth = len("Downtime:")
+	}
 	var faults, warnings []Finding
 	for _, item := range result.ofClass(Warning) {
 		if item.downtime != "" {
@@ -179,29 +241,28 @@ func addProcedure(p *page.Page, result *Report) {
 		case p.ShowAll:
 			warnings = append(warnings, item)
 		case item.downtime != "", item.precaution != nil && !hasOwnSteps, item.repeatsStep():
-			// the line on downtime or a numbered step states it
+			// the line on downtime, a precaution or a numbered step states it
 		case item.fault != nil:
 			faults = append(faults, item)
 		default:
 			warnings = append(warnings, item)
 		}
 	}
-	if result.SaferRelease != "" {
-		p.AddLabelled(0, "Safer:", result.SaferRelease).LabelWidth = len("Downtime:")
-	}
 	addRollback(p, result)
-	unread := wording.JoinNonEmpty(" and ",
-		wording.If(len(faults) > 0, wording.Count(len(faults), "known fault")),
-		wording.If(len(warnings) > 0, wording.Count(len(warnings), "warning")))
-	if unread != "" && len(result.Steps) > 0 {
-		p.AddLine("Before you start, read the ", unread, " below the steps.")
-	}
+	addKnownFaults(p, faults)
+	addWarnings(p, warnings)
+	addPrecautions(p, result.Precautions)
 	for _, steps := range lists.Runs(result.Steps, func(a, b actions.Step) bool { return a.Goal == b.Goal }) {
 		p.AddStepsSection(steps[0].Goal, steps)
 	}
 	p.AddListSection("Afterwards, if you have just upgraded from the previous minor release", result.Reminders)
-	addKnownFaults(p, faults)
-	addWarnings(p, warnings)
+}
+
+// addPrecautions adds the block of what not to do meanwhile. precautions may be nil.
+func addPrecautions(p *page.Page, precautions *Precautions) {
+	if precautions != nil {
+		p.AddListSection("Until "+precautions.Until, precautions.Rules)
+	}
 }
 
 func isOutsidePlan(step actions.Step) bool { return step.Number == 0 }

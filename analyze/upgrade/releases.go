@@ -17,9 +17,21 @@ import (
 // neither the capture nor the request shows.
 var ErrUnknownRelease = errors.New("the capture does not show which release the cluster runs")
 
-// determineReleases determines the release of each node, from the capture and Request.From. It
-// returns an error if that leaves a range for which no single answer holds.
-func (e *evaluator) determineReleases() error {
+// unknownReleaseID is the id of the gate for a release that is not shown, or not known.
+const unknownReleaseID = "unknown-release"
+
+// oldestCheckedRelease returns the first release from which upgrades are checked.
+func oldestCheckedRelease() cluster.Release {
+	return compat.Release(compat.KnownReleases()[0].LatestPatch.Minor, 0)
+}
+
+func describeCheckedReleases() string {
+	return fmt.Sprintf("Upgrades are checked from Restate 1.%d on.", oldestCheckedRelease().Minor)
+}
+
+// determineReleases determines the release of each node, from the capture and Request.From. That
+// may leave a range for which no single answer holds: see checkRange.
+func (e *evaluator) determineReleases() {
 	for _, marker := range e.Markers {
 		e.newestEver = maxRelease(e.newestEver, marker.MaxRelease)
 	}
@@ -33,7 +45,6 @@ func (e *evaluator) determineReleases() error {
 	e.newest = running[len(running)-1].Release.Oldest()
 	e.newestEver = maxRelease(e.newestEver, e.newest)
 	e.report.From = e.oldest
-	return e.checkRange()
 }
 
 // recordNodeReleases sets e.members and Report.Running, each with the oldest release first.
@@ -72,17 +83,16 @@ func (e *evaluator) withDeclaredRelease(inferred cluster.ReleaseRange) cluster.R
 func (e *evaluator) checkRange() error {
 	isOneMinor := !e.oldest.IsZero() && e.from.IsBefore(compat.Release(e.oldest.Minor+1, 0))
 	staysInRange := e.from.Contains(e.newest) && e.from.Contains(cmp.Or(e.request.To, e.request.RollbackTo))
-	oldestKnown := compat.Release(compat.KnownReleases()[0].LatestPatch.Minor, 0)
 	switch {
 	case !e.from.Exact().IsZero(), isOneMinor && !staysInRange:
 		return nil
 	case e.from == cluster.ReleaseRange{}:
 		return fmt.Errorf("%w. Add %sa .cluster-marker to the capture, or use --from",
 			ErrUnknownRelease, wording.If(e.Nodes == nil, "nodes_config or "))
-	case e.from.IsBefore(oldestKnown):
-		return fmt.Errorf("%w, only that it is %v. Upgrades are checked from Restate 1.%d on. "+
+	case e.from.IsBefore(oldestCheckedRelease()):
+		return fmt.Errorf("%w, only that it is %v. %s "+
 			"Until then, follow the release notes, and skip no minor release",
-			ErrUnknownRelease, e.from, oldestKnown.Minor)
+			ErrUnknownRelease, e.from, describeCheckedReleases())
 	}
 	return fmt.Errorf("%w, only that it is %v. Name the release of the oldest node with --from",
 		ErrUnknownRelease, e.from)

@@ -69,7 +69,7 @@ type Report struct {
 	// NewerRelease is the result of snapshots.Snapshot.NewerRelease.
 	NewerRelease cluster.Release `json:"newer_release,omitzero"`
 	// From is the oldest release that any node may run. Running groups the nodes by release, oldest
-	// first.
+	// first. From is zero and Running is empty if nothing is known about the release.
 	From       cluster.Release `json:"from"`
 	Running    []ReleaseGroup  `json:"running"`
 	To         cluster.Release `json:"to,omitzero"`
@@ -84,6 +84,8 @@ type Report struct {
 	SaferRelease string `json:"safer_release,omitempty"`
 	// RollbackOutlook describes which rollback remains possible after the upgrade. It may be empty.
 	RollbackOutlook string `json:"rollback_outlook,omitempty"`
+	// Precautions is nil if there are none, or if Steps restarts no node.
+	Precautions *Precautions `json:"precautions,omitempty"`
 	// Findings are sorted by class.
 	Findings []Finding `json:"-"`
 	// Steps are the operator's actions in order: first those that clear the blockers, then the
@@ -103,6 +105,14 @@ type Report struct {
 	CrashedRules []string `json:"-"`
 
 	checked *diagnosis.Result // the result of the lint rules for the running releases
+}
+
+// Precautions are what the operator must not do during an upgrade or a rollback.
+type Precautions struct {
+	// Until is a clause, such as "all nodes run 1.8.1". A rule that lasts longer says so.
+	Until string `json:"until"`
+	// Rules has each prohibition with its reasons, in whole sentences.
+	Rules []string `json:"rules"`
 }
 
 // A Node is a registered node and the release that it runs.

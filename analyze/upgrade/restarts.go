@@ -36,8 +36,6 @@ func (e *evaluator) planRestarts(target cluster.Release) {
 		}
 		return node.Release.Compare(target) > 0 || e.missingVqueues[node.ID]
 	}
-	e.report.Done = []Node{}
-	e.report.Remaining = []Node{}
 	for _, node := range e.members {
 		if mustRestart(node) {
 			e.report.Remaining = append(e.report.Remaining, node)
@@ -203,39 +201,38 @@ func (e *evaluator) exposure(fault *knownfaults.Fault) (observed string, missing
 	return observed, output.MissingDocuments
 }
 
-// addPrecautionSteps adds one step before the restarts for each rule that the operator must keep
-// meanwhile, with all its reasons, and one after them that lifts the rule. It adds none if the plan
-// restarts no node.
-func (e *evaluator) addPrecautionSteps() {
-	if len(e.changes) == 0 {
+// listPrecautions sets Report.Precautions, unless the plan restarts no node. Each rule appears once,
+// with all its reasons.
+func (e *evaluator) listPrecautions() {
+	findings := lists.Filter(e.report.Findings, func(f Finding) bool { return f.precaution != nil })
+	if len(e.changes) == 0 || len(findings) == 0 {
 		return
 	}
-	findings := lists.Filter(e.report.Findings, func(f Finding) bool { return f.precaution != nil })
-	var list, lifts actions.List
-	for _, group := range lists.GroupBy(findings, func(f Finding) message.Template { return f.precaution.Rule }) {
-		action := actions.Inspect.Described(group[0].precaution.Rule)
-		for _, finding := range group {
-			action.Do = action.Do.Append(message.New(finding.precaution.Reason))
+	ends := []string{"the rollback is complete"}
+	if to := e.request.To; !to.IsZero() {
+		ends[0] = "all nodes run " + to.String() + wording.If(to.Compare(e.newest) < 0, " or newer")
+	}
+	var rules []string
+	for _, group := range lists.GroupBy(findings, func(f Finding) string { return f.precaution.Rule }) {
+		rule := group[0].precaution.Rule
+		for _, f := range group {
+			rule += " " + f.precaution.Reason
+			switch {
+			case f.fault == nil: // the harm comes from the change itself, and not from a release
+				ends = append(ends, f.precaution.Until)
+			case e.report.remainsAffected(f.fault):
+				rule += " This also applies afterwards, until " + f.precaution.Until + "."
+			}
 		}
-		list = append(list, action)
-		lifts = append(lifts, liftAction(group, cmp.Or(e.request.To, e.request.RollbackTo)))
+		rules = append(rules, rule)
 	}
-	if len(list) > 0 {
-		e.changes = slices.Insert(e.changes, 0, remediation.Goal{Actions: list, Stage: remediation.Change})
-		e.addChange(remediation.FollowUp, lifts...)
-	}
+	e.report.Precautions = &Precautions{Until: wording.JoinAnd(ends), Rules: rules}
 }
 
-// liftAction returns the action that says when the common precaution of findings ends. It outlasts
-// the restarts if target is affected too.
-func liftAction(findings []Finding, target cluster.Release) actions.Action {
-	activity := findings[0].precaution.Activity
-	clauses := lists.Map(findings, func(f Finding) string { return f.precaution.Until })
-	until := wording.JoinAnd(lists.SortedUnion(clauses))
-	if slices.ContainsFunc(findings, func(f Finding) bool { return f.fault != nil && f.fault.Affects(target) }) {
-		return actions.Inspect.Described("Do not {} on Restate {} either: wait until {}.", activity, target, until)
-	}
-	return actions.Inspect.Described("You may {} once {}.", activity, until)
+// remainsAffected reports whether a node will run a release with fault after the last restart.
+func (r *Report) remainsAffected(fault *knownfaults.Fault) bool {
+	isAffected := func(n Node) bool { return fault.Affects(n.Release) }
+	return fault.Affects(cmp.Or(r.To, r.RollbackTo)) || slices.ContainsFunc(r.Done, isAffected)
 }
 
 // recallFollowUps sets Report.Reminders for a cluster that has reached target. The capture does not

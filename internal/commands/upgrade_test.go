@@ -1,6 +1,7 @@
 package commands_test
 
 import (
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -50,10 +51,14 @@ func TestUpgrade_AnnotationStatesHealth(t *testing.T) {
 }
 
 // The help of --uses refers to this section instead of listing the names.
-func TestExplain_ListsEveryFeatureOfUpgrade(t *testing.T) {
-	_, section, _ := runCLI(t, nil, "explain", "upgrading-a-cluster/declaring-features")
+func TestReference_ExplainsEveryFeatureOfUpgrade(t *testing.T) {
+	reference, err := os.ReadFile(testpath.Module("docs/reference/gates.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, section, _ := strings.Cut(string(reference), "## Features that you can declare")
 	for _, name := range upgrade.FeatureNames() {
-		if !strings.Contains(section, name) {
+		if !strings.Contains(section, "\n| `"+name+"` |") {
 			t.Errorf("the section lacks the feature %s", name)
 		}
 	}

@@ -7,7 +7,6 @@ import (
 
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
@@ -47,18 +46,16 @@ type Fault struct {
 
 // A Precaution is something that the operator must avoid while the nodes restart.
 type Precaution struct {
-	// Rule is the instruction. Precautions with the same rule share one step.
-	Rule message.Template
-	// Reason states the harm, and how long it can occur if Rule does not.
-	Reason message.Template
-	// Activity is what Rule forbids, as in "You may edit state". Until is the clause that says when
-	// the harm can no longer occur.
-	Activity, Until string
+	// Rule is the prohibition, as a sentence. A report states equal rules once.
+	Rule string
+	// Reason is a sentence that states the harm.
+	Reason string
+	// Until is a clause that says when the harm can no longer occur.
+	Until string
 }
 
 // EditNoState is the rule against manual changes to the state of objects.
-const EditNoState message.Template = "Stop editing state, whether with `restate state edit`, `patch` or `clear`, " +
-	"or through the admin API."
+const EditNoState = "Do not edit state (`restate state edit`, `patch` or `clear`, or the admin API)."
 
 // OfReleases returns the faults that a release has by itself.
 func OfReleases() []*Fault {

@@ -19,11 +19,9 @@ func advice(sentence message.Template) actions.List {
 }
 
 var againstLostWrites = &Precaution{
-	Rule: EditNoState,
-	Reason: "While a worker runs a release from 1.7.0 to 1.7.12, " +
-		"an edit can undo acknowledged writes (Restate issue #5416).",
-	Activity: "edit state",
-	Until:    "no worker runs a release from 1.7.0 to 1.7.12",
+	Rule:   EditNoState,
+	Reason: "An edit can undo acknowledged writes (Restate issue #5416).",
+	Until:  "no worker runs a release from 1.7.0 to 1.7.12",
 }
 
 var table = []*Fault{
@@ -162,10 +160,9 @@ var table = []*Fault{
 		titleFormat: "Workers on %s cannot decode concurrency rules in the log",
 		Why:         "A replica that has to replay a rule does not start.",
 		Precaution: &Precaution{
-			Rule:     "Do not set a concurrency rule while a worker runs Restate 1.6.",
-			Reason:   "A replica that has to replay the rule does not start.",
-			Activity: "set concurrency rules",
-			Until:    "no worker runs Restate 1.6",
+			Rule:   "Do not set a concurrency rule.",
+			Reason: "A replica on Restate 1.6 that has to replay the rule does not start.",
+			Until:  "no worker runs Restate 1.6",
 		},
 		observation: "observed with 1.6.2 and 1.7.12",
 	},
@@ -193,10 +190,9 @@ var table = []*Fault{
 		Why: "After the migration to vqueues, such a scope ignores its limit, " +
 			"and its objects have lost their lock.",
 		Precaution: &Precaution{
-			Rule:     "Do not start using scopes until all workers run Restate 1.8.",
-			Reason:   "The scopes would lose their limits and locks.",
-			Activity: "use scopes",
-			Until:    "all workers run Restate 1.8",
+			Rule:   "Do not start using scopes.",
+			Reason: "They would lose their limits and locks.",
+			Until:  "all workers run Restate 1.8",
 		},
 		Exposure:    describePendingMigration,
 		observation: "observed with 1.7.12 and 1.8.1",

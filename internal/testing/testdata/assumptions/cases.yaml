@@ -41,9 +41,11 @@
   exit: [1]
   says: [No node has the http-ingress role]
 
-# The capture shows 1.5, but not its patch.
+# The capture shows 1.5, but not its patch. The outage is a blocker on every patch.
 - run: upgrade --to 1.5.3 no-ingress-on-1.5/capture.tar.gz
-  exit: [3]
+  exit: [1]
+  json:
+    'findings.#(class=="unknown").gate': unknown-release
 
 # A healthy cluster on 1.8.1 that began on 1.3.2. The workers N4 to N6 have the state member, and never
 # voted. With N3 stopped, a metadata write succeeded.

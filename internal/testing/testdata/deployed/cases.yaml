@@ -7,7 +7,7 @@
 # Eight seconds after the second restart of a correct upgrade. Eight seconds later, the answer was GO.
 - run: upgrade --to 1.8 captures.tar.zst/catching-up
   exit: [1]
-  says: ['^WAIT', 'Alternative: WAIT']
+  says: ['^WAIT.* of \d nodes runs? 1\.8\.1\. After the wait, N\d is next', 'A rollback to \S+ has to wait']
 
 # Three nodes that were bound to 0.0.0.0 went from 1.6.2 to 1.7.12, and advertised IPv6 addresses.
 # After the last, no write succeeded although all processes ran. advertised-host ended the outage.

@@ -82,7 +82,7 @@
   json:
     'findings.#(gate=="vqueues-migration").rule': upgrade-caveat
     restart_loop.0: set -e
-  says: ['\AGO', 'Possible to 1\.7\.12', 'can undo acknowledged writes', 'can fire a timer', 'unavailable once, while it migrates', 'Not checked']
+  says: ['\AGO', 'Possible to 1\.7\.12', 'can undo acknowledged writes', 'can fire a timer', 'unavailable once', 'Not checked']
   never: ['upgrade-blocked', 'gate whatif', 'migrates to vqueues once', 'snapshot-unusable']
 - run: upgrade --all --to 1.8.1 ../exports/healthy-3node-1.7.12
   exit: [0]
@@ -231,7 +231,7 @@
 # A go lifts each restriction that it imposes.
 - run: upgrade --to 1.8.1 ../exports/healthy-3node-1.7.12
   exit: [0]
-  says: ['(?s)\nBefore\n.*\nUpgrade\n.*Stop editing state.*using scopes.*Restart N.*\nAfterwards\n.*You may edit state.*You may use scopes']
+  says: ['(?s)\nUntil all nodes run 1\.8\.1 and the migration .*Do not edit state.*using scopes.*\nBefore\n.*\nUpgrade\n.*Restart N.*\nAfterwards\n']
 
 # All nodes run 1.8.1. The capture does not show whether the step after the restarts was taken.
 - run: upgrade --to 1.8.1 ../health/captures/faults-1.8.1-0-healthy.txtar

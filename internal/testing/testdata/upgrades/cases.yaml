@@ -99,7 +99,7 @@
 # All nodes were healthy halfway from 1.7.12 to 1.6.2, and the change lost no write.
 - run: upgrade --rollback-to 1.6.2 --uses none captures.tar.zst/halfway-to-1.6/capture
   exit: [0]
-  says: ['done N3 next N1, then N2']
+  says: ['1 of 3 nodes needs no restart', 'N1 is next']
   never: ['node-query-failed', 'failed to respond']
 
 # The node on 1.6 that was queried does not show whether concurrency rules were set.
@@ -111,7 +111,7 @@
   says: ['already run 1\.7\.12 or older']
 - run: upgrade --to 1.7.12 captures.tar.zst/halfway-to-1.6/capture
   exit: [0]
-  says: ['next N3', 'Alternative: UNKNOWN', 'Do not set a concurrency rule']
+  says: ['\AGO: continue with N3', '2 of 3 nodes run 1\.7\.12', 'A rollback to \S+ is not known to be safe', 'Do not set a concurrency rule']
   never: ['failed to respond']
 - run: check captures.tar.zst/halfway-to-1.6/capture
   exit: [0]
@@ -144,14 +144,14 @@
 # The canary had led no partition, and went back without the option for vqueues.
 - run: upgrade --rollback-to 1.7.12 captures.tar.zst/canary/capture
   exit: [0]
-  says: ['next N3', 'Only if one has']
+  says: ['N3 is next', 'Only if one has']
   never: ['has migrated partitions', 'Do not start Restate 1\.7 without']
 
 # A follower on 1.7.12 applied a state change again when it became the leader.
 - run: upgrade --rollback-to 1.7.12 captures.tar.zst/migrated/capture
   exit: [0]
   says: ['has migrated partitions', 'do not edit state', 'Choose 1\.7\.13', '#5416']
-  never: ['using scopes until']
+  never: ['start using scopes']
 - run: upgrade --rollback-to 1.7.13 captures.tar.zst/migrated/capture
   exit: [0]
   never: ['#5416']
@@ -162,7 +162,7 @@
   says: ['warning Each record has only one copy', 'causes downtime']
 - run: upgrade --to 1.8.1 captures.tar.zst/single-copy/halfway
   exit: [0]
-  says: ['Restart N2, N3 and N4', '#5416', 'using scopes until']
+  says: ['Restart N2, N3 and N4', '#5416', 'start using scopes']
   never: ['\d\. Start a third node']
 
 # 1.7.4 ran on partition stores that 1.8.1 had created.
@@ -185,8 +185,8 @@
 - run: upgrade --to 1.8.1 fix-and-pause/capture.tar.gz
   exit: [0]
   says: &decision
-    - '(?s)^GO: .*\nDowntime: [^\n]*migrates.*\nSafer: [^\n]*1\.7\.13.*\nRollback: .*\nBefore\n'
-    - '(?s)\d\. Stop editing state.*pending state changes.*#5416.*\d\. Restart .*\d\. Search the server logs'
+    - '(?s)^GO: .*\nSafer: [^\n]*1\.7\.13.*\nDowntime: [^\n]*migrated.*\nRollback: .*\nBefore\n'
+    - '(?s)Do not edit state.*pending state changes.*#5416.*1\. Back up .*one node from a backup can lose.*\d\. Restart .*\d\. Search the server logs'
     - delayed calls that fall due within one second
 - run: upgrade --to 1.8.1 fix-and-pause/documents
   exit: [0]
@@ -239,3 +239,8 @@
   exit: [0]
   json: {safer_release: null}
   says: [has an outage now]
+
+# Halfway, two exported documents do not show that the restarted node is up.
+- run: upgrade --to 1.8.1 captures.tar.zst/canary/capture/metadata
+  exit: [0]
+  says: ['\AGO: continue with N\d, as far as the capture shows, which has no live state\. 1 of', '(?i)all nodes are up']
