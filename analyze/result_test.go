@@ -85,42 +85,6 @@ func TestSortConfigNotices_OrdersByEachFieldButNotByDirectory(t *testing.T) {
 
 // A profile selects a rule that matches Rules, does not match Skip, and requires only documents
 // that are in Documents. An empty list is no restriction.
-func TestProfile_Selects(t *testing.T) {
-	rule := &lint.Rule{ID: "node-dead", Requires: []documents.Kind{"a", "b"}}
-	for _, test := range []struct {
-		name    string
-		profile Profile
-		want    bool
-	}{
-		{"no restriction", Profile{}, true},
-		{"one pattern matches", Profile{Rules: []string{"x", "node-*"}}, true},
-		{"no pattern matches", Profile{Rules: []string{"log-*"}}, false},
-		{"other rules skipped", Profile{Skip: []string{"log-*"}}, true},
-		{"rule skipped", Profile{Skip: []string{"node-*"}}, false},
-		{"all required documents", Profile{Documents: []documents.Kind{"a", "b"}}, true},
-		{"one of two required documents", Profile{Documents: []documents.Kind{"a"}}, false},
-	} {
-		t.Run(test.name, func(t *testing.T) {
-			if got := test.profile.Selects(rule); got != test.want {
-				t.Errorf("Selects(%s) = %t, want %t", rule.ID, got, test.want)
-			}
-		})
-	}
-}
-
-func TestFindProfile_FindsOnlyBuiltinProfiles(t *testing.T) {
-	for _, want := range Profiles() {
-		if diff := cmp.Diff(&want, FindProfile(want.Name)); diff != "" {
-			t.Errorf("FindProfile(%q) mismatch (-want +got):\n%s", want.Name, diff)
-		}
-	}
-	if got := FindProfile("other"); got != nil {
-		t.Errorf("FindProfile(other) = %+v, want nil", got)
-	}
-}
-
-// Of four findings of one rule, one has no fix, and the others set the values a, b and a. Findings
-// about a setting form one problem for each fix: none, a and b. Other findings stay together.
 func TestGroupProblems_SeparatesSettingsByTheirFix(t *testing.T) {
 	for _, test := range []struct {
 		name         string

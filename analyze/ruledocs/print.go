@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/page"
 	"restate-lint/internal/lists"
@@ -25,22 +24,17 @@ type ruleJSON struct {
 	Doc      lint.Doc         `json:"doc"`
 }
 
-// PrintableList formats a list of rules. If profile is not nil, its settings come first, with how
-// many of the total rules it selects. The JSON form includes each rule's documentation.
-func PrintableList(profile *analyze.Profile, list []*lint.Rule, total int) page.Answer {
+// PrintableList formats a list of rules. The JSON form includes each rule's documentation.
+func PrintableList(list []*lint.Rule) page.Answer {
 	all := []ruleJSON{}
 	for _, rule := range list {
 		all = append(all, ruleJSON{rule.ID, rule.Severity, rule.Category, rule.Summary,
 			append([]documents.Kind{}, rule.Requires...), rule.Since, rule.Options, rule.Doc})
 	}
 	value := struct {
-		Profile *analyze.Profile `json:"profile,omitempty"`
-		Rules   []ruleJSON       `json:"rules"`
-	}{profile, all}
+		Rules []ruleJSON `json:"rules"`
+	}{all}
 	return page.Answer{JSONValues: []func() any{func() any { return value }}, BuildPage: func(p *page.Page) {
-		if profile != nil {
-			addProfile(p, page.SanitizedCopy(profile), len(list), total)
-		}
 		addRuleList(p, nodesetRulesFirst(list))
 	}}
 }
@@ -63,23 +57,6 @@ func addRuleList(p *page.Page, rules []*lint.Rule) {
 		severity := page.SeverityStyles[rule.Severity].Span(rule.Severity.String())
 		p.AddItem(0, idWidth+severityWidth, page.Join(page.PadRight(rule.ID, idWidth), severity), rule.Summary)
 	}
-}
-
-// addProfile adds the settings of a profile that selects chosen of total rules.
-func addProfile(p *page.Page, profile *analyze.Profile, chosen, total int) {
-	p.AddLine(page.Bold.Span(profile.Name), ": ", profile.Summary).NoWrap = true
-	p.AddBlankLine()
-	addField := func(name string, words ...string) {
-		p.AddField(len("require-complete "), name, strings.Join(words, ", "))
-	}
-	addField("fail-on", profile.FailOn)
-	addField("show", profile.Show)
-	addField("require-complete", fmt.Sprint(profile.RequireComplete))
-	addField("rules", profile.Rules...)
-	addField("skip", profile.Skip...)
-	addField("documents", wording.Join(profile.Documents, ", "))
-	addField("selects", fmt.Sprintf("%d of %d rules", chosen, total))
-	p.AddBlankLine()
 }
 
 // PrintableReference formats a table of the rules followed by their documentation. It is meant for

@@ -54,8 +54,8 @@ func TestPrintable_ListAndExplanationGoldens(t *testing.T) {
 		golden, format string
 		answer         page.Answer
 	}{
-		{"rules.txt", "text", ruledocs.PrintableList(nil, sampleRules, len(sampleRules))},
-		{"rules.json", "json", ruledocs.PrintableList(nil, sampleRules, len(sampleRules))},
+		{"rules.txt", "text", ruledocs.PrintableList(sampleRules)},
+		{"rules.json", "json", ruledocs.PrintableList(sampleRules)},
 		{"explain.txt", "text", ruledocs.Printable(sampleRules[0])}, {"explain.md", "markdown", ruledocs.Printable(sampleRules[0])},
 	} {
 		formats := format.AnswerFormats()

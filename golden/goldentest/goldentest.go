@@ -161,7 +161,7 @@ func compareAll(
 		for _, notice := range input.SkipNotices(capture.SkippedInputs()) {
 			t.Log(notice)
 		}
-		result := resolved.Suppressor.Check(capture, resolved.File.EnabledRules(nil), cluster.Release{})
+		result := resolved.Suppressor.Check(capture, resolved.File.EnabledRules(), cluster.Release{})
 		if reason := whyCustomRuleUndecided(result.RuleResults); reason != "" && result.Coverage.Unchecked == nil {
 			return golden.UncheckedComparison(input.Name, outcome.Unchecked(outcome.Inconclusive, reason)), nil
 		}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/docs"
@@ -81,10 +80,6 @@ func flagValueCompletions(flag cli.DocGenerationFlag) (candidates []string) {
 	switch flag.Names()[0] {
 	case "rule", "skip":
 		return ruleCompletions(rules.All())
-	case "profile":
-		for _, profile := range analyze.Profiles() {
-			candidates = append(candidates, profile.Name+":"+profile.Summary)
-		}
 	}
 	return candidates
 }

@@ -19,7 +19,6 @@ import (
 func configCommand() commandSpec {
 	showFlags := formatFlags(textAnd("json"),
 		boolFlag("all", "show every severity and option, also those that are as usual"),
-		profileFlag("show it with a profile: "),
 	)
 	return commandSpec{name: "config", subcommands: []commandSpec{
 		{name: "init", run: runConfigInit, flags: []cli.Flag{
@@ -83,10 +82,9 @@ func runConfigShow(call *invocation) error {
 
 // effectiveConfigs groups call.inputs by their configurations, which are in the same order.
 func effectiveConfigs(call *invocation, configurations []*resolvedConfig) []*config.EffectiveConfig {
-	profileSource := wording.If(call.IsSet("profile"), "--profile")
 	all := []*config.EffectiveConfig{}
 	for i, cfg := range configurations {
-		effective := config.NewEffectiveConfig(cfg.File, cfg.profile, profileSource, config.Today(), call.Bool("all"))
+		effective := config.NewEffectiveConfig(cfg.File, config.Today(), call.Bool("all"))
 		effective.Origin = cfg.Origin
 		isSame := func(other *config.EffectiveConfig) bool {
 			return other.File == effective.File && other.Origin == effective.Origin

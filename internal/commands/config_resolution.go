@@ -6,7 +6,6 @@ import (
 	"github.com/hashicorp/go-multierror"
 	"github.com/urfave/cli/v2"
 
-	"restate-lint/analyze"
 	"restate-lint/rules/config"
 	"restate-lint/snapshots/load"
 )
@@ -24,10 +23,9 @@ func withConfigFlags(flags ...cli.Flag) []cli.Flag {
 	)
 }
 
-// A resolvedConfig is the configuration file and profile that apply to a capture.
+// A resolvedConfig is the configuration file that applies to a capture.
 type resolvedConfig struct {
 	config.Resolution
-	profile *analyze.Profile // nil if no profile applies
 	// bundledWithCapture is true if the file is in the capture's own directory, and so may come
 	// from an untrusted party.
 	bundledWithCapture bool
@@ -49,11 +47,9 @@ func (inv *invocation) resolveConfigs(captures []load.Capture) (all []*resolvedC
 		resolution, err := resolver.Resolve(capture.Path)
 		switch {
 		case err == nil:
-			profile, err := inv.selectedProfile(resolution.File)
-			errs = multierror.Append(errs, err)
 			isBundled := explicitPath == "" && capture.Path != "" && capture.Parts == nil &&
 				resolution.Path == filepath.Join(capture.Path, config.FileName)
-			all = append(all, &resolvedConfig{resolution, profile, isBundled})
+			all = append(all, &resolvedConfig{resolution, isBundled})
 		case resolution.Path == "":
 			errs = multierror.Append(errs, usageErrorf("%v", err))
 		case !isReported[resolution.Path]:

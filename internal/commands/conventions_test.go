@@ -15,7 +15,7 @@ import (
 var flagValues = map[string]string{
 	"format": "FORMAT[=FILE]", "output": "FILE DIR", "quiet": "", "color": "auto|always|never", "all": "", "force": "",
 	"to": "RELEASE", "target-version": "RELEASE", "from": "RELEASE", "rollback-to": "RELEASE", "uses": "FEATURE,...",
-	"rule": "RULE,...", "skip": "RULE,...", "profile": "NAME", "config": "FILE", "no-config": "",
+	"rule": "RULE,...", "skip": "RULE,...", "config": "FILE", "no-config": "",
 	"fail-on": "error|warning|note|never", "show": "warning|note|error", "show-suppressed": "", "require-complete": "", "root": "DIR",
 	"require-fault-tolerance": "", "skip-unrelated": "",
 	"without": "NODE,...", "node": "NODE,...", "partition": "ID,...", "since": "TIME", "until": "TIME",

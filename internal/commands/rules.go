@@ -6,7 +6,6 @@ import (
 
 	"github.com/hashicorp/go-multierror"
 
-	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/ruledocs"
@@ -15,28 +14,18 @@ import (
 	"restate-lint/docs"
 	"restate-lint/rules"
 	"restate-lint/rules/config"
-	"restate-lint/snapshots/load"
 )
 
 func rulesCommand() commandSpec {
-	flags := append(ruleFlags("list"), profileFlag("list only the rules of a profile, with its thresholds: "))
-	return commandSpec{name: "rules", run: runRules, flags: formatFlags(textAnd("json"), flags...)}
+	return commandSpec{name: "rules", run: runRules, flags: formatFlags(textAnd("json"), ruleFlags("list")...)}
 }
 
 func runRules(call *invocation) error {
-	profile := analyze.FindProfile(call.String("profile"))
-	if profile == nil && call.IsSet("profile") {
-		configurations, err := call.resolveConfigs([]load.Capture{{}})
-		if err != nil {
-			return err
-		}
-		profile = configurations[0].profile
-	}
-	selected, err := call.selectedRules(profile, new(config.File))
+	selected, err := call.selectedRules(new(config.File))
 	if err != nil {
 		return err
 	}
-	return call.writeAnswer(ruledocs.PrintableList(profile, selected, len(rules.All())))
+	return call.writeAnswer(ruledocs.PrintableList(selected))
 }
 
 func explainCommand() commandSpec {

@@ -18,7 +18,6 @@ import (
 	"github.com/goccy/go-yaml/ast"
 	"github.com/hashicorp/go-multierror"
 
-	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/safefile"
@@ -41,19 +40,18 @@ type File struct {
 	// Name identifies the file in messages.
 	Name    string `yaml:"-"`
 	Version int
-	// Profile names the profile to use when the command line selects none. It may be empty.
-	Profile Located[string]
 	// Rules holds the per-rule settings, keyed by rule id.
 	Rules map[string]Located[RuleConfig]
-	// Profiles are user-defined profiles in addition to analyze.Profiles. All profile names are
-	// unique.
-	Profiles []Located[analyze.Profile]
 	// Suppressions are tried in order; the first unexpired entry that matches a finding suppresses
 	// it.
 	Suppressions []Located[Suppression]
 	// Rebuilt has doublestar.Match patterns for the names of the captures whose cluster is built
 	// anew in each run.
 	Rebuilt []Located[string]
+	// RemovedProfile and RemovedProfiles are decoded only to explain that these keys were removed.
+	// They are zero in a parsed file. An empty key is accepted, because "config init" wrote one.
+	RemovedProfile  Located[string] `yaml:"profile"`
+	RemovedProfiles []Located[any]  `yaml:"profiles"`
 
 	customRules []*lint.Rule // passed to Parse
 }
@@ -141,9 +139,6 @@ func Parse(name string, text []byte, customRules ...*lint.Rule) (*File, error) {
 	for id, rule := range file.Rules {
 		checker.checkRule(id, rule)
 	}
-	for i := range file.Profiles {
-		checker.checkProfile(i)
-	}
 	for i := range file.Suppressions {
 		checker.checkSuppression(&file.Suppressions[i])
 	}
@@ -151,9 +146,7 @@ func Parse(name string, text []byte, customRules ...*lint.Rule) (*File, error) {
 		checker.checkRequired(pattern.Position, "rebuilt", pattern.Value)
 		checker.checkPattern(pattern.Position, pattern.Value)
 	}
-	if file.Profile.Value != "" && file.FindProfile(file.Profile.Value) == nil {
-		checker.checkOneOf(file.Profile.Position, file.Profile.Value, "a profile", file.ProfileNames())
-	}
+	checker.rejectProfiles()
 	if len(checker.mistakes) > 0 {
 		return nil, checker.err()
 	}
@@ -242,43 +235,21 @@ func (v *validator) checkRulePattern(pos Position, pattern string) {
 	}
 }
 
-// checkProfile validates the profile at index i and fills in its default thresholds.
-func (v *validator) checkProfile(i int) {
-	pos := v.file.Profiles[i].Position
-	profile := &v.file.Profiles[i].Value
-	v.checkRequired(pos, "name", profile.Name)
-	v.checkRequired(pos, "summary", profile.Summary)
-	profile.Summary = collapseWhitespace(profile.Summary)
-	profile.FailOn = cmp.Or(profile.FailOn, "error")
-	profile.Show = cmp.Or(profile.Show, "note")
-	v.checkOneOf(pos, profile.FailOn, "a threshold", []string{"error", "warning", "note", "never"})
-	v.checkOneOf(pos, profile.Show, "a threshold", []string{"error", "warning", "note"})
-	for _, pattern := range slices.Concat(profile.Rules, profile.Skip) {
-		v.checkRulePattern(pos, pattern)
+// rejectProfiles adds a mistake if the file selects or defines a profile, as versions up to 0.6 could.
+func (v *validator) rejectProfiles() {
+	const message = "profiles were removed; delete %q, and use the flags --rule, --skip, --fail-on, --show " +
+		"and --require-complete instead"
+	if selected := v.file.RemovedProfile; selected.Value != "" {
+		v.addMistake(selected.Position, message, "profile")
 	}
-	for _, kind := range profile.Documents {
-		v.checkOneOf(pos, string(kind), "a document", requiredDocumentKinds())
-	}
-	earlierNames := v.file.ProfileNames()[:len(analyze.Profiles())+i]
-	if slices.Contains(earlierNames, profile.Name) {
-		v.addMistake(pos, "the profile %q is already defined", profile.Name)
+	if defined := v.file.RemovedProfiles; len(defined) > 0 {
+		v.addMistake(defined[0].Position, message, "profiles")
 	}
 }
 
 // collapseWhitespace trims text and replaces each run of whitespace, including line breaks, with
 // one space.
 func collapseWhitespace(text string) string { return strings.Join(strings.Fields(text), " ") }
-
-// requiredDocumentKinds returns the sorted document kinds that at least one rule requires.
-func requiredDocumentKinds() (kinds []string) {
-	for _, rule := range rules.All() {
-		for _, kind := range rule.Requires {
-			kinds = append(kinds, string(kind))
-		}
-	}
-	slices.Sort(kinds)
-	return slices.Compact(kinds)
-}
 
 // checkSuppression records the mistakes in entry, and collapses the white space in its reason and
 // owner.
@@ -325,26 +296,6 @@ func validatePattern(pattern string) error {
 	return nil
 }
 
-// FindProfile returns the user-defined or built-in profile with the given name, or nil.
-func (f *File) FindProfile(name string) *analyze.Profile {
-	hasName := func(p Located[analyze.Profile]) bool { return p.Value.Name == name }
-	if i := slices.IndexFunc(f.Profiles, hasName); i >= 0 {
-		return &f.Profiles[i].Value
-	}
-	return analyze.FindProfile(name)
-}
-
-// ProfileNames returns the names of the built-in profiles, followed by those that the file defines.
-func (f *File) ProfileNames() (names []string) {
-	for _, p := range analyze.Profiles() {
-		names = append(names, p.Name)
-	}
-	for _, p := range f.Profiles {
-		names = append(names, p.Value.Name)
-	}
-	return names
-}
-
 // RuleSettings returns the file's severity and option overrides, keyed by rule id, for use in
 // analyze.Options.
 func (f *File) RuleSettings() map[string]lint.Settings {
@@ -360,13 +311,10 @@ func (f *File) RuleSettings() map[string]lint.Settings {
 // IsRuleDisabled reports whether the file sets the severity of the rule with this id to "off".
 func (f *File) IsRuleDisabled(id string) bool { return f.Rules[id].Value.Severity == severityOff }
 
-// EnabledRules returns the rules that profile selects and the file does not disable: the
-// built-in rules sorted by id, followed by the custom rules. A nil profile selects all rules.
-func (f *File) EnabledRules(profile *analyze.Profile) []*lint.Rule {
-	return slices.DeleteFunc(f.knownRules(), func(rule *lint.Rule) bool {
-		isSelected := profile == nil || profile.Selects(rule)
-		return !isSelected || f.IsRuleDisabled(rule.ID)
-	})
+// EnabledRules returns the rules that the file does not disable: the built-in rules sorted by id,
+// followed by the custom rules.
+func (f *File) EnabledRules() []*lint.Rule {
+	return slices.DeleteFunc(f.knownRules(), func(rule *lint.Rule) bool { return f.IsRuleDisabled(rule.ID) })
 }
 
 // FileName is the name of the configuration file that a Resolver searches for.

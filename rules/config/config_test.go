@@ -12,19 +12,17 @@ import (
 	"github.com/hashicorp/go-multierror"
 	"golang.org/x/tools/txtar"
 
-	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/rules"
 	"restate-lint/rules/config"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/documents"
 )
 
-// fullConfig is a valid file with rule settings, profiles and suppressions in each of their forms.
+// fullConfig is a valid file with rule settings and suppressions in each of their forms.
 const fullConfig = `# everything that can be said
 version: 1
-profile: nightly
+
 rules:
   node-flaky: off
   deployment-address-local: note
@@ -35,17 +33,6 @@ rules:
     options:
       # a comment
       max-minutes: 7
-profiles:
-- name: nightly
-  summary: what the job looks at
-  rules: ["*"]
-  skip: [replica-not-ready, snapshot-*]
-  documents: [nodes_config, pp_epoch_N]
-  fail_on: never
-  show: warning
-  require_complete: true
-- name: plain
-  summary: everything
 suppressions:
 - rule: nodeset-*
   entity: log/*/segment/*/node/N4
@@ -78,7 +65,6 @@ func TestParse_DecodesValuesWithPositions(t *testing.T) {
 	want := &config.File{
 		Name:    "f",
 		Version: 1,
-		Profile: config.Located[string]{Value: "nightly", Position: at(3, 10)},
 		Rules: map[string]config.Located[config.RuleConfig]{
 			"node-flaky":               {Position: at(5, 15), Value: config.RuleConfig{Severity: "off"}},
 			"deployment-address-local": {Position: at(6, 29), Value: config.RuleConfig{Severity: "note"}},
@@ -91,17 +77,9 @@ func TestParse_DecodesValuesWithPositions(t *testing.T) {
 				Value:    config.RuleConfig{Options: map[string]int64{"max-minutes": 7}},
 			},
 		},
-		Profiles: []config.Located[analyze.Profile]{
-			{Position: at(15, 3), Value: analyze.Profile{Name: "nightly", Summary: "what the job looks at",
-				Rules: []string{"*"}, Skip: []string{"replica-not-ready", "snapshot-*"},
-				Documents: []documents.Kind{documents.NodesConfig, documents.EpochMetadata}, FailOn: "never",
-				Show: "warning", RequireComplete: true}},
-			{Position: at(23, 3), Value: analyze.Profile{Name: "plain", Summary: "everything",
-				FailOn: "error", Show: "note"}}, // the defaults
-		},
 		Suppressions: []config.Located[config.Suppression]{
 			{
-				Position: at(26, 3),
+				Position: at(15, 3),
 				Value: config.Suppression{
 					Rule:    "nodeset-*",
 					Entity:  "log/*/segment/*/node/N4",
@@ -111,29 +89,11 @@ func TestParse_DecodesValuesWithPositions(t *testing.T) {
 					Expires: "2027-01-31",
 				},
 			},
-			{Position: at(34, 3), Value: config.Suppression{Rule: "*", Entity: "**/node/N5", Reason: "known"}},
+			{Position: at(23, 3), Value: config.Suppression{Rule: "*", Entity: "**/node/N5", Reason: "known"}},
 		},
 	}
 	if diff := cmp.Diff(want, parseFullConfig(t), everyFieldOfFile); diff != "" {
 		t.Errorf("Parse(fullConfig) mismatch (-want +got):\n%s", diff)
-	}
-}
-
-func TestFile_FindProfile(t *testing.T) {
-	file := parseFullConfig(t)
-	for _, test := range []struct {
-		name, profile string
-		want          *analyze.Profile
-	}{
-		{"defined in the file", "nightly", &file.Profiles[0].Value},
-		{"built in", "post-mortem", analyze.FindProfile("post-mortem")},
-		{"unknown", "none", nil},
-	} {
-		t.Run(test.name, func(t *testing.T) {
-			if got := file.FindProfile(test.profile); got != test.want {
-				t.Errorf("FindProfile(%q) = %+v, want %+v", test.profile, got, test.want)
-			}
-		})
 	}
 }
 
@@ -197,9 +157,6 @@ func TestFile_ZeroValueChangesNothing(t *testing.T) {
 	if got := none.RuleSettings(); len(got) != 0 {
 		t.Errorf("RuleSettings() = %v, want none", got)
 	}
-	if none.FindProfile("post-mortem") == nil {
-		t.Error("FindProfile(post-mortem) = nil, want the built-in profile")
-	}
 }
 
 func TestParse_FileWithoutEntriesSetsNothing(t *testing.T) {
@@ -227,7 +184,7 @@ func uncommentedStarter() []byte {
 		body = body || line == "version: 1"
 		indent := line[:len(line)-len(strings.TrimLeft(line, " "))]
 		rest, isComment := strings.CutPrefix(strings.TrimLeft(line, " "), "# ")
-		if body && isComment && (indent != "" || strings.HasPrefix(rest, "profile: ")) {
+		if body && isComment && indent != "" {
 			lines[i] = indent + rest
 		}
 	}
@@ -235,21 +192,14 @@ func uncommentedStarter() []byte {
 }
 
 // The starter file has its examples in comments. With the comment signs removed, it must parse and
-// yield them all: a selected profile, three rules, a profile definition and an expiring
-// suppression.
+// yield them all: three rules and an expiring suppression.
 func TestStarterFile_CommentedExamplesAreValid(t *testing.T) {
 	file, err := config.Parse("f", uncommentedStarter())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if file.Profile.Value == "" {
-		t.Error("the examples select no profile, want one")
-	}
 	if got := len(file.Rules); got != 3 {
 		t.Errorf("the examples configure %d rules, want 3", got)
-	}
-	if got := len(file.Profiles); got != 1 {
-		t.Errorf("the examples define %d profiles, want 1", got)
 	}
 	if got := len(file.Suppressions); got != 1 {
 		t.Fatalf("the examples have %d suppressions, want 1", got)
@@ -323,7 +273,7 @@ func TestParse_KeepsNumbersVerbatimInStrings(t *testing.T) {
 	}
 }
 
-// The file has an unknown rule on line 2 and an unknown profile on line 3. A caller can extract
+// The file has an unknown rule on line 2 and a removed key on line 3. A caller can extract
 // both the list of mistakes and the first mistake, with its position, from the error.
 func TestParse_ErrorWrapsProblems(t *testing.T) {
 	_, err := config.Parse("my.yaml", []byte("version: 1\nrules: {x: off}\nprofile: none\n"))
@@ -332,7 +282,7 @@ func TestParse_ErrorWrapsProblems(t *testing.T) {
 		t.Fatalf("Parse() = %#v, want a *multierror.Error", err)
 	}
 	if len(all.Errors) != 2 {
-		t.Fatalf("Parse() = %q, want 2 errors: an unknown rule and an unknown profile", all.Errors)
+		t.Fatalf("Parse() = %q, want 2 errors: an unknown rule and a removed key", all.Errors)
 	}
 	first, ok := errors.AsType[*config.Mistake](err)
 	if !ok {
@@ -371,7 +321,7 @@ func TestParse_RejectsMalformedFiles(t *testing.T) {
 		{"null", "null\n", "null was used"},
 		{"empty", "", "is empty"},
 		{"deep nesting", strings.Repeat("[", 50<<10), "nested too deeply"},
-		{"merge conflict", "version: 1\n<<<<<<< HEAD\nprofile: ci\n=======\n>>>>>>> theirs\n", "merge conflict marker"},
+		{"merge conflict", "version: 1\n<<<<<<< HEAD\nrebuilt: [ci]\n=======\n>>>>>>> theirs\n", "merge conflict marker"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			if _, err := config.Parse("f", []byte(test.text)); err == nil || !strings.Contains(err.Error(), test.want) {

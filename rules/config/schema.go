@@ -28,7 +28,7 @@ func Schema() []byte {
 	tmpl := template.Must(template.New("").Funcs(template.FuncMap{"json": encode}).Parse(schemaTemplate))
 	var filled, indented bytes.Buffer
 	var schema any
-	err := tmpl.Execute(&filled, map[string]any{"Rules": rules.All(), "Documents": requiredDocumentKinds()})
+	err := tmpl.Execute(&filled, map[string]any{"Rules": rules.All()})
 	if err := cmp.Or(err, json.Unmarshal(filled.Bytes(), &schema), escape.EncodeJSON(&indented, &schema)); err != nil {
 		panic(err) // only a bug in the embedded template gets here
 	}

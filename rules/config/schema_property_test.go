@@ -73,12 +73,10 @@ func drawConfiguration(t *rapid.T) any {
 	severity := mostlyValid(t, "severity", valuePool{"error", "warning", "note", "off"}, valuePool{"Error", "never"})
 	rulePattern := mostlyValid(t, "rule", valuePool{"trim-gap", "nodeset-*"}, valuePool{"trim-gab", "x*", "[", `\`})
 	text := mostlyValid(t, "text", valuePool{"text", "two words", "nightly", "weekly"}, valuePool{"post-mortem"})
-	document := mostlyValid(t, "document", valuePool{"nodes_config"}, valuePool{"nodes_confg"})
 	day := mostlyValid(t, "day", valuePool{"2027-01-31"}, valuePool{"2027-02-30", "soon", "2027-1-31"})
 	entity := mostlyValid(t, "entity", valuePool{"**", "log/*/segment/[0-9]", "log/{1,2}"}, valuePool{"[", `x\`})
 	return drawObject(t, "file", map[string]func() any{
 		"version": mostlyValid(t, "version", valuePool{1}, valuePool{2}),
-		"profile": mostlyValid(t, "profile", valuePool{"post-mortem"}, valuePool{"nightly", "cy"}),
 		"rules": func() any {
 			return drawObject(t, "rules", map[string]func() any{
 				"trim-gap": severity,
@@ -95,18 +93,6 @@ func drawConfiguration(t *rapid.T) any {
 			})
 		},
 		"rebuilt": listOf(t, "rebuilt", entity),
-		"profiles": listOf(t, "profiles", func() any {
-			return drawObject(t, "profile", map[string]func() any{
-				"name":             text,
-				"summary":          text,
-				"rules":            listOf(t, "rules", rulePattern),
-				"skip":             listOf(t, "skip", rulePattern),
-				"documents":        listOf(t, "documents", document),
-				"fail_on":          mostlyValid(t, "fail_on", valuePool{"error", "never"}, valuePool{"off"}),
-				"show":             mostlyValid(t, "show", valuePool{"note", "error"}, valuePool{"never"}),
-				"require_complete": mostlyValid(t, "require_complete", valuePool{true, false}, valuePool{"yes"}),
-			})
-		}),
 		"suppressions": listOf(t, "suppressions", func() any {
 			return drawObject(t, "suppression", map[string]func() any{
 				"rule": rulePattern, "entity": entity, "capture": entity, "reason": text, "owner": text, "expires": day,
@@ -116,13 +102,13 @@ func drawConfiguration(t *rapid.T) any {
 }
 
 // semanticProblemTexts identify the problems that a JSON Schema cannot detect: patterns that are
-// malformed or match no rule, unknown or duplicate profiles, and invalid dates.
+// malformed or match no rule, and invalid dates.
 var semanticProblemTexts = []string{
-	"is not a rule", "is not a valid pattern", "is not a date", "is not a profile", "already",
+	"is not a rule", "is not a valid pattern", "is not a date",
 }
 
 // The schema must accept every file that Parse accepts, and reject every file that Parse rejects,
-// except for semantic problems, such as an unknown profile, which a JSON Schema cannot detect.
+// except for semantic problems, such as an invalid date, which a JSON Schema cannot detect.
 func TestSchema_AgreesWithParse(t *testing.T) {
 	schema := compileSchema(t)
 	accepted, rejected := 0, 0

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"cmp"
 	_ "embed"
 	"fmt"
 	"slices"
@@ -9,7 +8,6 @@ import (
 	"text/tabwriter"
 	"text/template"
 
-	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/rules"
 	"restate-lint/snapshots/text"
@@ -32,14 +30,12 @@ type EffectiveConfig struct {
 type Setting struct {
 	// Rule is the id of the rule that the setting belongs to, or empty for a global setting.
 	Rule string `json:"rule,omitempty"`
-	// Name is "profile", "rules", "rebuilt", a threshold such as "fail-on", "severity", or the name
-	// of an option.
+	// Name is "rebuilt", "severity", or the name of an option.
 	Name  string `json:"name"`
 	Value string `json:"value"`
-	// Default is the value that applies without a configuration file or profile.
+	// Default is the value that applies without a configuration file.
 	Default string `json:"default"`
-	// Source is where the value was set: a position such as ".restate-lint.yaml:7", a flag,
-	// "profile post-mortem", or "default".
+	// Source is where the value was set: a position such as ".restate-lint.yaml:7", or "default".
 	Source string `json:"source"`
 }
 
@@ -50,17 +46,13 @@ type EffectiveSuppression struct {
 	Source  string `json:"source"`
 }
 
-// NewEffectiveConfig returns the configuration that results from file and profile, which may be
-// nil. profileSource is the flag that selected the profile, or empty if the file did. today
-// (YYYY-MM-DD) determines which suppressions have expired. Settings that nothing overrides are
-// omitted unless includeDefaults is true. The caller fills in Origin and Captures.
-func NewEffectiveConfig(
-	file *File, profile *analyze.Profile, profileSource string, today string, includeDefaults bool,
-) *EffectiveConfig {
+// NewEffectiveConfig returns the configuration that results from file. today (YYYY-MM-DD) determines
+// which suppressions have expired. Settings that nothing overrides are omitted unless includeDefaults
+// is true. The caller fills in Origin and Captures.
+func NewEffectiveConfig(file *File, today string, includeDefaults bool) *EffectiveConfig {
 	effective := &EffectiveConfig{
 		File:         file.Name,
 		Captures:     []string{},
-		Settings:     profileSettings(file, profile, profileSource),
 		Suppressions: []EffectiveSuppression{},
 	}
 	for _, pattern := range file.Rebuilt {
@@ -106,35 +98,6 @@ func settingsOfRule(file *File, rule *lint.Rule) (settings []Setting) {
 func (f *File) formatPosition(p Position) string { return fmt.Sprintf("%s:%d", f.Name, p.Line) }
 
 const sourceDefault = "default"
-
-// profileSettings returns the settings that profile determines, or their defaults if it is nil.
-// profileSource is the flag that selected the profile, or empty if the file did.
-func profileSettings(file *File, profile *analyze.Profile, profileSource string) []Setting {
-	all := len(rules.All())
-	enabled := all
-	source := sourceDefault
-	if profile == nil {
-		profile = &analyze.Profile{Name: "none", FailOn: "error", Show: "note"}
-		profileSource = sourceDefault
-	} else {
-		enabled = len(file.EnabledRules(profile))
-		source = "profile " + profile.Name
-	}
-	for _, p := range file.Profiles {
-		if p.Value.Name == profile.Name {
-			source = file.formatPosition(p.Position)
-		}
-	}
-	profileSource = cmp.Or(profileSource, file.formatPosition(file.Profile.Position))
-	ofAll := func(count int) string { return fmt.Sprintf("%d of %d", count, all) }
-	return []Setting{
-		{Name: "profile", Value: profile.Name, Default: "none", Source: profileSource},
-		{Name: "rules", Value: ofAll(enabled), Default: ofAll(all), Source: source},
-		{Name: "fail-on", Value: profile.FailOn, Default: "error", Source: source},
-		{Name: "show", Value: profile.Show, Default: "note", Source: source},
-		{Name: "require-complete", Value: fmt.Sprint(profile.RequireComplete), Default: "false", Source: source},
-	}
-}
 
 // showTemplate renders an EffectiveConfig as text, with tabs between columns.
 //

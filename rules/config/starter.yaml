@@ -3,9 +3,6 @@
 
 version: 1
 
-# The default profile, used without --profile: post-mortem, or a profile defined below.
-# profile: nightly
-
 # The captures whose cluster is built anew in each run, as names or patterns. Their golden files omit the cluster's
 # history. Do not list a cluster that should keep its data: the check would pass after it has lost its volumes.
 # rebuilt: [ci, "preview-*"]
@@ -18,16 +15,6 @@ rules:
   #   severity: error
   #   options:
   #     max-segments: 100
-
-# Your own profiles. "restate-lint rules --profile nightly" lists the rules that a profile selects.
-profiles:
-  # - name: nightly
-  #   summary: the checks of the nightly job
-  #   skip: [replica-not-ready, "snapshot-*"]
-  #   documents: [nodes_config, bifrost_config, partition_table]
-  #   fail_on: warning         # error, warning, note or never
-  #   show: warning            # note, warning or error
-  #   require_complete: true   # exit with 3 when a rule is undecided
 
 # Findings to exclude from the exit code. They remain in the report, marked. Quote a pattern that starts with *.
 suppressions:
