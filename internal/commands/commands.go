@@ -77,8 +77,8 @@ func (inv *invocation) rootCommand() *cli.Command {
 				return nil
 			}
 			call.raiseExitCode(exitUsage)
-			call.App.Writer = call.Stderr
-			return cli.ShowAppHelp(call.Context)
+			cli.HelpPrinter(call.Stderr, overviewTemplate, call.App)
+			return nil
 		},
 	})
 }

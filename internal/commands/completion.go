@@ -10,7 +10,9 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/upgrade"
+	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/docs"
+	"restate-lint/internal/lists"
 	"restate-lint/rules"
 )
 
@@ -56,6 +58,9 @@ func printCompletions(context *cli.Context, words []string) {
 		candidates = ruleCompletions(slices.Concat(rules.All(), upgrade.GateRules()))
 		for _, topic := range docs.Pages() {
 			candidates = append(candidates, topic.Name+":"+topic.Title)
+			for _, section := range topic.Sections() {
+				candidates = append(candidates, section.Name+":"+section.Title)
+			}
 		}
 		candidates = append(candidates, docs.Terms()...)
 	case last == "completion":
@@ -80,6 +85,8 @@ func flagValueCompletions(flag cli.DocGenerationFlag) (candidates []string) {
 	switch flag.Names()[0] {
 	case "rule", "skip":
 		return ruleCompletions(rules.All())
+	case "to", "from", "rollback-to", "target-version":
+		return lists.Map(compat.KnownReleases(), func(minor compat.Minor) string { return minor.LatestPatch.String() })
 	}
 	return candidates
 }

@@ -9,7 +9,8 @@ import (
 )
 
 // helpFiles holds the help text of each command. The first line of each file is the summary. It is
-// followed by an introductory paragraph and a paragraph of examples, which a test runs.
+// followed by an introductory paragraph and a paragraph of examples, which a test runs. The flags
+// are printed after the examples.
 //
 //go:embed help
 var helpFiles embed.FS
@@ -19,10 +20,17 @@ var helpFiles embed.FS
 //go:embed help/template
 var helpTemplate string
 
+// overviewTemplate is what the program prints without arguments. It fits a screen of 24 rows.
+//
+//go:embed help/overview
+var overviewTemplate string
+
 // urfave/cli wraps help text only if the template function wrapAt is defined.
 func init() {
 	cli.HelpPrinter = func(w io.Writer, template string, command any) {
-		functions := map[string]any{"wrapAt": func() int { return 78 }, "split": strings.Split}
+		functions := map[string]any{
+			"wrapAt": func() int { return 78 }, "split": strings.Split, "hasPrefix": strings.HasPrefix,
+		}
 		cli.HelpPrinterCustom(w, template, command, functions)
 	}
 }
