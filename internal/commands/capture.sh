@@ -839,6 +839,7 @@ main() {
 	if ! restatectl $short_timeouts --version >/dev/null 2>&1; then short_timeouts='' handshake_timeout='' timeout_seconds=5; fi
 	if ! restatectl $single_address_flag http://localhost --version >/dev/null 2>&1; then single_address_flag=--address; fi
 	if ! timeout 1 true 2>/dev/null; then timeout() { shift && "$@"; }; fi
+	if [ -t 2 ]; then echo "Capturing through $RESTATECTL_ADDRESS ..." >&2; fi
 	capture
 
 	cat >"$work/capture/capture.json" <<-END
@@ -867,6 +868,18 @@ main() {
 		echo "No node responded at $RESTATECTL_ADDRESS. Run this script on a node, or use: restate-lint capture --address http://HOST:5122/
 To see why the requests failed, run restate-lint check on this capture." >&2
 		exit 1
+	elif [ -t 2 ]; then
+		print_summary >&2
+	fi
+}
+
+# print_summary says how many nodes responded at their own addresses. That is none behind a forwarded port.
+print_summary() {
+	responded=$(sed -n 's/.*"exit": 0, "through": "\(N[0-9]*\)".*/\1/p' "$work/requests" | sort -u | grep -c .)
+	if [ "$responded" = 0 ]; then
+		echo 'Done. Run restate-lint check on the capture.'
+	else
+		echo "Done: $responded of $(grep -c . "$work/nodes") nodes responded."
 	fi
 }
 

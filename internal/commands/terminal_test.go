@@ -5,6 +5,7 @@ package commands_test
 import (
 	"bytes"
 	"errors"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -19,6 +20,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"restate-lint/internal/testing/testpath"
+	"restate-lint/internal/testing/testtool"
 )
 
 // A terminalSession runs the program with all standard streams attached to a pseudo-terminal.
@@ -371,4 +373,27 @@ func TestTerminal_CaptureEndsWithHowToRunIt(t *testing.T) {
 	term.waitFor("\nmain\r\n")
 	term.waitFor("restate-lint capture | sh > capture.tar")
 	term.waitFor("restate-lint capture | kubectl exec")
+}
+
+func TestTerminal_CaptureScriptSaysThatItBeganAndHowItEnded(t *testing.T) {
+	testtool.Require(t, "sh")
+	_, script, _ := runCLI(t, nil, "capture", "--no-ingress-reads")
+	shell := exec.Command("sh")
+	shell.Dir = setUpCaptureHost(t) // without $CAPTURE, the dead node responds to no request
+	shell.Env = []string{"PATH=" + shell.Dir + ":" + os.Getenv("PATH")}
+	shell.Stdin = strings.NewReader(script)
+	shell.Stdout = io.Discard
+	terminal, err := pty.StartWithAttrs(shell, nil, nil) // only standard error is left to attach
+	if err != nil {
+		t.Skipf("no pseudo terminal here: %v", err)
+	}
+	defer func() { _ = terminal.Close() }()
+	output, _ := io.ReadAll(terminal) // Linux ends the output with an error
+	if err := shell.Wait(); err != nil {
+		t.Fatalf("the script failed: %v\n%s", err, output)
+	}
+	const want = "Capturing through http://localhost:5122/ ...\r\nDone: 2 of 3 nodes responded.\r\n"
+	if string(output) != want {
+		t.Errorf("the script prints %q, want %q", output, want)
+	}
 }
