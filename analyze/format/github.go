@@ -75,6 +75,9 @@ func githubLines(options Options, result *diagnosis.Result, notes []captureNote)
 		all = append(all, githubLine{severity, urgency, command})
 	}
 	for _, n := range notes {
+		if n.kind == undecidedNote && n.severity == 0 && !listsUndecidedRules(options) {
+			continue
+		}
 		message := result.Name.String() + ": " + n.text
 		if n.severity == 0 {
 			all = append(all, githubLine{text: "capture " + message + "\n"})
@@ -100,6 +103,12 @@ func githubLines(options Options, result *diagnosis.Result, notes []captureNote)
 	return all
 }
 
+// listsUndecidedRules reports whether the log names each rule that lacked input. Otherwise it only
+// counts them, because two exported documents leave most rules undecided.
+func listsUndecidedRules(options Options) bool {
+	return options.Text.ShowAll || options.Text.ShowAllMissingDocuments
+}
+
 // writeGitHub writes the annotations by descending severity, followed by a summary line.
 func writeGitHub(w io.Writer, options Options, lines []githubLine, total *report.Tally) error {
 	slices.SortStableFunc(lines, func(a, b githubLine) int {
@@ -113,9 +122,9 @@ func writeGitHub(w io.Writer, options Options, lines []githubLine, total *report
 		fmt.Fprintf(&out, "configuration %s\n", remark)
 	}
 	if total.Undecided > 0 {
-		out.WriteString(githubCommand("notice", "", "restate-lint",
-			wording.Count(total.Undecided, "check")+
-				" could not run, because input is missing. The log names the missing documents"))
+		notice := wording.CountWithVerb(total.Undecided, wording.Plural(total.Captures, "rule", "check"), "needs", "need") +
+			" more input" + wording.If(!listsUndecidedRules(options), ": --all lists them")
+		out.WriteString(githubCommand("notice", "", "restate-lint", notice))
 	}
 	if total.Captures > 0 {
 		fmt.Fprintf(&out, "%s: %s · %s\n", wording.Count(total.Captures, "capture"),

@@ -26,6 +26,8 @@ type GoldenResult struct {
 	Path, Archive string
 	// AcceptedErrors counts the errors that both the capture and its golden file have.
 	AcceptedErrors int
+	// IgnoresImprovements is set if the comparison counted only what got worse.
+	IgnoresImprovements bool
 	// Difference holds the changes from the golden file to the capture, or nil if the two could not
 	// be compared.
 	*statediff.Difference
@@ -81,6 +83,9 @@ func SummarizeMatches(results []GoldenResult) string {
 		remaining += count
 	}
 	summary := wording.CountWithVerb(len(results), "capture", "matches its golden file", "match their golden files")
+	if len(results) > 0 && results[0].IgnoresImprovements {
+		summary = wording.Count(len(results), "capture") + ": nothing got worse"
+	}
 	if remaining > 0 {
 		summary += "; " + wording.CountWithVerb(remaining, "accepted error", "remains", "remain")
 	}

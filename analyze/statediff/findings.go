@@ -87,6 +87,12 @@ func (c FindingChange) Key() string {
 // IsGone reports whether only the earlier state reports the elements of the change.
 func (c FindingChange) IsGone() bool { return c.Kind.IsDisappearance() && c.Doubt != DoubtSeverity }
 
+// HasRemediation reports whether c is a new or worse error or warning for which a check of the later
+// capture gives the steps.
+func (c FindingChange) HasRemediation() bool {
+	return c.IsRegression() && c.Severity > lint.Note && !c.IsFromComparison
+}
+
 // IsRegression reports whether the finding is unsuppressed, and is new or more severe than before.
 func (c FindingChange) IsRegression() bool {
 	isWorse := c.Kind == FindingNew || c.Kind == FindingEscalated

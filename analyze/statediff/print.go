@@ -121,10 +121,7 @@ func AddDifference(p *page.Page, d *Difference) {
 		isReuse := func(c FindingChange) bool { return c.Concealment == DoubtIDRegisteredAgain }
 		p.AddParagraph(wording.If(slices.ContainsFunc(d.Findings, isReuse), ReturnedDiskCaveat+" "), concealmentAdvice)
 	}
-	needsRepair := func(c FindingChange) bool {
-		return c.IsRegression() && c.Severity > lint.Note && !c.IsFromComparison
-	}
-	if slices.ContainsFunc(d.Findings, needsRepair) {
+	if slices.ContainsFunc(d.Findings, FindingChange.HasRemediation) {
 		p.AddParagraph(report.PlanPointer)
 	}
 }

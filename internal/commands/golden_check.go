@@ -10,6 +10,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/report"
 	"restate-lint/analyze/statediff"
@@ -50,6 +51,7 @@ func runGoldenCheck(run *goldenRun) error {
 		run.reportOrphans(orphaned)
 		run.suggestAcceptance(len(orphaned) > 0)
 		run.reportOutdated()
+		run.suggestRepair()
 	}
 	return nil
 }
@@ -79,6 +81,7 @@ func (run *goldenRun) listResults(orphaned []string) (listed []format.GoldenResu
 	for _, comparison := range run.comparisons {
 		entry := format.GoldenResult{
 			Capture: comparison.Capture, Outcome: comparison.Outcome(), AcceptedErrors: comparison.AcceptedErrors,
+			IgnoresImprovements: run.filter == golden.OnlyNew,
 		}
 		if comparison.State != golden.Matching && comparison.Difference != nil {
 			entry.Difference = comparison.Difference.Difference
@@ -235,6 +238,26 @@ func (run *goldenRun) suggestAcceptance(hasOrphans bool) {
 	default:
 		run.printError("to delete golden files without a capture, run: %s", accept)
 	}
+}
+
+// suggestRepair prints the command that gives the remediation, if a capture has a new error. It is
+// the last hint, because accepting an error is the exception.
+func (run *goldenRun) suggestRepair() {
+	isNewError := func(c statediff.FindingChange) bool { return c.HasRemediation() && c.Severity == lint.Error }
+	failing := lists.Filter(run.comparisons, func(c *golden.Comparison) bool {
+		return c.State == golden.Different && slices.ContainsFunc(c.Findings, isNewError)
+	})
+	if len(failing) == 0 {
+		return
+	}
+	// Without --all, check prints only a table for several captures.
+	command := "check" + wording.If(len(run.comparisons) > 1, " --all")
+	arguments := run.Args().Slice()
+	namesFiles := slices.ContainsFunc(arguments, func(path string) bool { return pathExists(path) && !isDir(path) })
+	if only := failing[0]; len(failing) == 1 && only.Dir != "" && !namesFiles {
+		command, arguments = "check", []string{only.Dir}
+	}
+	run.printError("to repair the new errors, run: %s", run.formatCommand(command, nil, arguments))
 }
 
 // suggestOneRule prints the command that accepts the first rule whose findings may differ only

@@ -363,8 +363,14 @@ func (f acceptFlags) command() string {
 // suggestCommand returns a shell command line that runs another golden subcommand on the same
 // captures. It repeats --dir, --config, --no-config and the named flags if they are set.
 func (run *goldenRun) suggestCommand(command string, flags ...string) string {
-	words := []string{Name, "golden", command}
-	for _, flag := range append(flags, "dir", "config") {
+	return run.formatCommand("golden "+command, append(flags, "dir"), run.Args().Slice())
+}
+
+// formatCommand returns the shell command line for command and the captures in arguments. It repeats
+// --config, --no-config and the named flags if they are set.
+func (run *goldenRun) formatCommand(command string, flags, arguments []string) string {
+	words := []string{Name, command}
+	for _, flag := range append(flags, "config") {
 		if run.IsSet(flag) {
 			words = append(words, "--"+flag, wording.ShellQuotePath(run.String(flag)))
 		}
@@ -372,7 +378,7 @@ func (run *goldenRun) suggestCommand(command string, flags ...string) string {
 	if run.Bool("no-config") {
 		words = append(words, "--no-config")
 	}
-	for _, argument := range run.Args().Slice() {
+	for _, argument := range arguments {
 		words = append(words, load.QuoteArg(argument))
 	}
 	return strings.Join(words, " ")
