@@ -61,7 +61,10 @@ func (state *State) IsServiceObserved() bool {
 // IsServing reports whether the capture observed that no part of the cluster is unavailable.
 func (state *State) IsServing() bool {
 	service := state.HealthOf(ServiceFact)
-	return service == Available || service == Degraded || state.Facts[Health][ServiceFact].Transient
+	// If the only fault is a sealed log that the next write reopens, the fact is transient and has no
+	// value. Such a cluster serves requests too.
+	isDegradedUntilNextWrite := state.Facts[Health][ServiceFact].Transient
+	return service == Available || service == Degraded || isDegradedUntilNextWrite
 }
 
 // ShowsNoRisk reports whether v, a value of DataFact, is DataSafe or DataUnverified.

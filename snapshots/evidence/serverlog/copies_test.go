@@ -17,40 +17,140 @@ func excerpt(first, last int, fraction, line string) (log string) {
 	return log
 }
 
+// Each row has files that are either copies of one server's log, or the logs of two servers.
 func TestAppend_Decisions(t *testing.T) {
+	const microseconds, wholeSeconds = ".123456", "" // the precision of timestamps
 	const (
-		exact    = ".123456"
-		leaves   = "Peer shutdown notification received peer=N3:1"
-		leads    = "Processor became leader of epoch e2 partition_id=0"
-		repeated = "Failed obtaining new leader epoch partition_id=0"
+		peerShutdown = "Peer shutdown notification received peer=N3:1"      // every server logs this
+		election     = "Processor became leader of epoch e2 partition_id=0" // only one server does
+		retry        = "Failed obtaining new leader epoch partition_id=0"   // repetitions form one message
+		unknown      = "a line that is no known message"
 	)
+	type file struct{ name, content string }
+	// Of overlapping copies, only the longer one counts toward lines.
 	type counts struct{ logs, lines, messages int }
 	for _, test := range []struct {
 		name  string
-		files []string // names and contents
+		files []file
 		want  counts
 	}{
-		{"saved twice", []string{"a", excerpt(1, 5, exact, leaves), "b", excerpt(1, 9, exact, leaves)}, counts{1, 9, 9}},
-		{"overlapping", []string{"a", excerpt(4, 9, exact, leaves), "b", excerpt(1, 5, exact, leaves)}, counts{1, 6, 9}},
-		{"in one file", []string{"a", excerpt(1, 8, exact, leaves) + excerpt(1, 9, exact, leaves)}, counts{1, 9, 9}},
-		{"no known message", []string{"a", excerpt(3, 3, exact, "x"), "b", excerpt(1, 9, exact, "x")}, counts{1, 9, 0}},
-		{"repetitions", []string{"a", excerpt(3, 5, exact, repeated), "b", excerpt(1, 9, exact, repeated)}, counts{1, 9, 1}},
-		{"rotated file beside the earlier copy", []string{"a/n.log.1", excerpt(1, 2, exact, leaves),
-			"a/n.log", excerpt(3, 5, exact, leaves), "b/n.log", excerpt(3, 9, exact, leaves)}, counts{1, 9, 9}},
-		{"two servers", []string{"a/n", excerpt(1, 5, exact, leaves), "b/n", excerpt(1, 5, ".123457", leaves)}, counts{2, 10, 10}},
-		{"same name, other seconds", []string{"a/n", excerpt(1, 1, "", "x") + excerpt(9, 9, "", "x"), "b/n", excerpt(3, 7, "", "x")}, counts{2, 7, 0}},
-		{"same name, other milliseconds", []string{"a/n", excerpt(1, 5, ".123", leaves), "b/n", excerpt(1, 5, ".125", leaves)}, counts{2, 10, 10}},
-		{"excerpt of a long log", []string{"a", strings.Repeat(excerpt(0, 0, exact, repeated), maxLineTimes) + excerpt(1, 9, exact, repeated),
-			"b", excerpt(3, 6, exact, repeated)}, counts{1, maxLineTimes + 9, 1}},
-		{"seconds, same name", []string{"a/n", excerpt(1, 5, "", leaves), "b/n", excerpt(1, 9, "", leaves)}, counts{1, 9, 9}},
-		{"seconds, same election", []string{"a", excerpt(1, 5, "", leads), "b", excerpt(1, 9, exact, leads)}, counts{1, 9, 9}},
-		{"seconds, two witnesses", []string{"a", excerpt(1, 5, "", leaves), "b", excerpt(1, 5, "", leaves)}, counts{2, 10, 10}},
-		{"seconds, other messages", []string{"a/n", excerpt(1, 5, "", leaves), "b/n", excerpt(1, 5, "", leads)}, counts{2, 10, 10}},
+		{
+			name: "a log saved twice is one log",
+			files: []file{
+				{"a", excerpt(1, 5, microseconds, peerShutdown)},
+				{"b", excerpt(1, 9, microseconds, peerShutdown)},
+			},
+			want: counts{logs: 1, lines: 9, messages: 9},
+		},
+		{
+			name: "overlapping copies are one log",
+			files: []file{
+				{"a", excerpt(4, 9, microseconds, peerShutdown)},
+				{"b", excerpt(1, 5, microseconds, peerShutdown)},
+			},
+			want: counts{logs: 1, lines: 6, messages: 9},
+		},
+		{
+			name: "two copies in one file are one log",
+			files: []file{
+				{"a", excerpt(1, 8, microseconds, peerShutdown) + excerpt(1, 9, microseconds, peerShutdown)},
+			},
+			want: counts{logs: 1, lines: 9, messages: 9},
+		},
+		{
+			name: "copies without a known message are one log",
+			files: []file{
+				{"a", excerpt(3, 3, microseconds, unknown)},
+				{"b", excerpt(1, 9, microseconds, unknown)},
+			},
+			want: counts{logs: 1, lines: 9, messages: 0},
+		},
+		{
+			name: "a repeated message in two copies counts once",
+			files: []file{
+				{"a", excerpt(3, 5, microseconds, retry)},
+				{"b", excerpt(1, 9, microseconds, retry)},
+			},
+			want: counts{logs: 1, lines: 9, messages: 1},
+		},
+		{
+			name: "a rotated file joins the copies of its log",
+			files: []file{
+				{"a/n.log.1", excerpt(1, 2, microseconds, peerShutdown)},
+				{"a/n.log", excerpt(3, 5, microseconds, peerShutdown)},
+				{"b/n.log", excerpt(3, 9, microseconds, peerShutdown)},
+			},
+			want: counts{logs: 1, lines: 9, messages: 9},
+		},
+		{
+			name: "times that differ by a microsecond show two servers",
+			files: []file{
+				{"a/n", excerpt(1, 5, microseconds, peerShutdown)},
+				{"b/n", excerpt(1, 5, ".123457", peerShutdown)},
+			},
+			want: counts{logs: 2, lines: 10, messages: 10},
+		},
+		{
+			name: "lines in other seconds show two servers despite one file name",
+			files: []file{
+				{"a/n", excerpt(1, 1, wholeSeconds, unknown) + excerpt(9, 9, wholeSeconds, unknown)},
+				{"b/n", excerpt(3, 7, wholeSeconds, unknown)},
+			},
+			want: counts{logs: 2, lines: 7, messages: 0},
+		},
+		{
+			name: "lines in other milliseconds show two servers despite one file name",
+			files: []file{
+				{"a/n", excerpt(1, 5, ".123", peerShutdown)},
+				{"b/n", excerpt(1, 5, ".125", peerShutdown)},
+			},
+			want: counts{logs: 2, lines: 10, messages: 10},
+		},
+		{
+			name: "an excerpt beyond the recorded line times is a copy",
+			files: []file{
+				{"a", strings.Repeat(excerpt(0, 0, microseconds, retry), maxLineTimes) + excerpt(1, 9, microseconds, retry)},
+				{"b", excerpt(3, 6, microseconds, retry)},
+			},
+			want: counts{logs: 1, lines: maxLineTimes + 9, messages: 1},
+		},
+		{
+			name: "with whole seconds, the same file name shows a copy",
+			files: []file{
+				{"a/n", excerpt(1, 5, wholeSeconds, peerShutdown)},
+				{"b/n", excerpt(1, 9, wholeSeconds, peerShutdown)},
+			},
+			want: counts{logs: 1, lines: 9, messages: 9},
+		},
+		{
+			name: "with whole seconds, the same election shows a copy",
+			files: []file{
+				{"a", excerpt(1, 5, wholeSeconds, election)},
+				{"b", excerpt(1, 9, microseconds, election)},
+			},
+			want: counts{logs: 1, lines: 9, messages: 9},
+		},
+		{
+			name: "with whole seconds, the same message about a peer shows no copy",
+			files: []file{
+				{"a", excerpt(1, 5, wholeSeconds, peerShutdown)},
+				{"b", excerpt(1, 5, wholeSeconds, peerShutdown)},
+			},
+			want: counts{logs: 2, lines: 10, messages: 10},
+		},
+		{
+			name: "with whole seconds, different messages show two servers",
+			files: []file{
+				{"a/n", excerpt(1, 5, wholeSeconds, peerShutdown)},
+				{"b/n", excerpt(1, 5, wholeSeconds, election)},
+			},
+			want: counts{logs: 2, lines: 10, messages: 10},
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			var logs []*Log
-			for i := 0; i < len(test.files); i += 2 {
-				read, err := Read(text.FromBytes(test.files[i], []byte(test.files[i+1])))
+			for _, file := range test.files {
+				read, err := Read(text.FromBytes(file.name, []byte(file.content)))
 				if err != nil {
 					t.Fatal(err)
 				}
