@@ -2,6 +2,7 @@ package commands_test
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"io/fs"
 	"os"
@@ -99,7 +100,9 @@ var durationPattern = regexp.MustCompile(` · (below )?[0-9.]+ (µs|ms|s)\b`)
 // text.
 func TestReadme_SessionsMatchOutput(t *testing.T) {
 	sessions, scratch := 0, filepath.ToSlash(t.TempDir()) // later sessions read the files of earlier ones
+	workDirs := make(map[string]string)                   // by page, after a cd
 	for _, b := range readmeCodeBlocks(t) {
+		page, _, _ := strings.Cut(b.pos, ":")
 		if b.language != "console" {
 			continue
 		}
@@ -115,8 +118,13 @@ func TestReadme_SessionsMatchOutput(t *testing.T) {
 				i++
 			}
 			sessions++
+			if dir, isCd := strings.CutPrefix(command, "cd /tmp/"); isCd {
+				workDirs[page] = filepath.Join(scratch, dir)
+				continue
+			}
 			t.Run(command, func(t *testing.T) {
-				got := runInRepository(t, command, scratch)
+				t.Chdir(cmp.Or(workDirs[page], "../.."))
+				got := runSessionLine(t, command, scratch)
 				if !matchesTranscript(strings.Split(strings.TrimRight(got, "\n"), "\n"), want) {
 					t.Errorf("the command prints\n%s\nwant, as in %s:\n%s", got, b.pos, strings.Join(want, "\n"))
 				}
@@ -165,22 +173,27 @@ func TestReadme_ShellCommandsWork(t *testing.T) {
 	}
 }
 
-// runInRepository runs a README command line in the repository root and returns its output. A
+// runSessionLine runs a README command line in the working directory and returns its output. A
 // trailing "; echo $?" appends the exit code, as in a shell. The directory
 // scratch stands for /tmp.
-func runInRepository(t *testing.T, line, scratch string) string {
+func runSessionLine(t *testing.T, line, scratch string) string {
 	t.Helper()
-	t.Chdir("../..")
 	line, echo := strings.CutSuffix(line, "; echo $?")
 	arguments := strings.Fields(line)
-	inScratch := func(path string) string { return filepath.Join(scratch, strings.TrimPrefix(path, "/tmp/")) }
+	inScratch := func(path string) string {
+		resolved, _ := filepath.Abs(strings.Replace(path, "/tmp/", scratch+"/", 1))
+		if !strings.HasPrefix(filepath.ToSlash(resolved), scratch+"/") {
+			t.Fatalf("%s writes outside /tmp", line)
+		}
+		return resolved
+	}
 	switch {
-	case strings.HasPrefix(line, "mkdir -p /tmp/"):
+	case strings.HasPrefix(line, "mkdir -p "):
 		if err := os.MkdirAll(inScratch(arguments[2]), 0o700); err != nil {
 			t.Fatal(err)
 		}
 		return ""
-	case strings.HasPrefix(line, "rm -r /tmp/"):
+	case strings.HasPrefix(line, "rm -r "):
 		if err := os.RemoveAll(inScratch(arguments[2])); err != nil {
 			t.Fatal(err)
 		}
