@@ -90,6 +90,8 @@ func TestVerdict_MatchesOracleAndNeverImprovesWhenACopyIsDestroyed(t *testing.T)
 			verdict, data := previous, previousData
 			if state := fmt.Sprint(*truth); state != assessed { // destroyCopy often finds nothing to destroy
 				s := truth.captureWithStartTimes(t)
+				// The sequencer keeps running. Otherwise the replicas could be waiting for a seal.
+				s.Logs.Get(0).Tail().Sequencer = s.Nodes.Get(1).Generation
 				verdict, data = newModel(s).Partition(0).Safety(), health.Assess(s).Data
 				assessed = state
 			}

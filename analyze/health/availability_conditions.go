@@ -217,6 +217,13 @@ func (st *Status) HasStoreDefect(kind integrity.StoreDefectKind) bool {
 	return slices.ContainsFunc(st.StoreDefects, func(d integrity.StoreDefect) bool { return d.Kind == kind })
 }
 
+// RejectsNewSegment reports whether a defect of the metadata store keeps log id from getting a new
+// segment.
+func (st *Status) RejectsNewSegment(id cluster.LogID) bool {
+	return st.HasStoreDefect(integrity.StoreRejectsWrite) ||
+		len(st.StoreDefects) > 0 && st.evidence.Capture.RejectedWrite(id) != nil
+}
+
 // addNodeFaults adds the conditions about nodes and their replicas.
 func (a *assessor) addNodeFaults() {
 	status := a.status
@@ -227,7 +234,6 @@ func (a *assessor) addNodeFaults() {
 	status.addIfAny(Condition{Kind: ForeignDisks, Nodes: sortedIDs(a.evidence.Durability.LogStores.Foreign)})
 	status.addIfAny(Condition{Kind: CertificatesExpired, Nodes: a.expiredCertificates()})
 	a.addMissingNodes()
-	a.addHangingIngresses()
 	nodes, partitions := a.unreadyReplicas()
 	status.addIfAny(Condition{Kind: ReplicasUnready, Nodes: nodes, Partitions: partitions})
 	status.addIfAny(Condition{Kind: SchedulerDisabled, Nodes: a.disabledSchedulers()})
@@ -235,6 +241,7 @@ func (a *assessor) addNodeFaults() {
 	status.addIfAny(Condition{Kind: SequencersBackingOff, Logs: a.backoffLogs()})
 	status.addIfAny(Condition{Kind: NodesStarting, Nodes: a.startingNodes()})
 	status.addIfAny(Condition{Kind: NodesRestarted, Nodes: a.restartedNodes()})
+	a.addHangingIngresses()
 	status.addIfAny(Condition{Kind: NodesDeadAtEnd, Nodes: a.possiblyStoppedNodes()})
 	status.addIfAny(Condition{Kind: CrashLoop, Nodes: a.oftenRestartedNodes()})
 	status.addIfAny(AboutReplicas(ReplicasCatchingUp, a.catchingUpReplicas()))
@@ -347,10 +354,23 @@ func (c *Condition) BrokenLink() []cluster.NodeID {
 	return lists.SortedUnion(c.Nodes, c.Peers)
 }
 
-// addHangingIngresses adds the ingresses that miss a leader, unless the fault of a node or the lack
-// of logs explains that.
+// isExplainedByStart reports whether each read that timed out through ingress met a start that the
+// status reports.
+func (a *assessor) isExplainedByStart(ingress Ingress) bool {
+	started := a.status.NodesWith(NodesStarting, NodesRestarted)
+	return slices.Contains(started, ingress.Node) ||
+		len(started) > 0 && lists.All(ingress.TimedOut, a.evidence.IsSettling)
+}
+
+// addHangingIngresses adds the ingresses that miss a leader, unless a start, the fault of a node or
+// the lack of logs explains that.
 func (a *assessor) addHangingIngresses() {
-	hanging := a.status.HangingIngresses()
+	var hanging []cluster.NodeID
+	for _, ingress := range a.status.Ingresses {
+		if len(ingress.TimedOut) > 0 && !a.isExplainedByStart(ingress) {
+			hanging = append(hanging, ingress.Node)
+		}
+	}
 	if len(hanging) == 0 || len(a.status.Impaired) > 0 || a.status.Has(LogsNotCreated) {
 		return
 	}

@@ -157,13 +157,17 @@ func (st *Status) AwaitedSpares(departure Departure, ids ...cluster.NodeID) (awa
 func (st *Status) successors(members []Replica, stopped []cluster.NodeID) []Replica {
 	partition := members[0].Partition
 	leader := st.evidence.PartitionState(partition).Leader // may have left the replica set during a move
-	isReadyAndStopped := func(r Replica) bool { return r.isReady() && slices.Contains(stopped, r.Node) }
+	// After an election during the capture, any active member may be the leader.
+	isLeaderCurrent := !st.evidence.PartitionState(partition).LeaderChanged
+	isNeededAndStopped := func(r Replica) bool {
+		return slices.Contains(stopped, r.Node) && (r.isReady() || r.IsActive() && !isLeaderCurrent)
+	}
 	remaining := lists.Filter(members, func(r Replica) bool {
 		return st.IsUp(r.Node) && !slices.Contains(stopped, r.Node)
 	})
-	isAffected := slices.Contains(stopped, leader) || slices.ContainsFunc(members, isReadyAndStopped)
+	isAffected := slices.Contains(stopped, leader) || slices.ContainsFunc(members, isNeededAndStopped)
 	keepsLeader := slices.ContainsFunc(remaining, func(r Replica) bool { return r.Node == leader && r.isReady() })
-	if !isAffected || keepsLeader {
+	if !isAffected || keepsLeader && isLeaderCurrent {
 		return nil
 	}
 	// A preferred member that is still replaying counts too: it is elected as soon as it turns active.

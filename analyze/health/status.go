@@ -159,7 +159,8 @@ func (st *Status) Evidence() *sim.ClusterEvidence { return st.evidence }
 // coverage counts as intact, because few captures include the snapshot repository.
 func (st *Status) IsDataIntact() bool {
 	if st.Data == DataUnknown && len(st.SnapshotCoverage.Unknown) > 0 {
-		return st.dataEvidence.conclude(durability.Safe) == Safe
+		isHidden := slices.ContainsFunc(st.evidence.Durability.Partitions(), (*durability.Partition).IsHiddenUntilSeal)
+		return !isHidden && st.dataEvidence.conclude(durability.Safe) == Safe
 	}
 	return st.Data == Safe
 }

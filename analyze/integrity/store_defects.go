@@ -37,8 +37,8 @@ const (
 	// StoreFull means that etcd has raised the alarm NOSPACE and rejects writes. The defect's
 	// document is the nodes configuration, which every node writes when it starts.
 	StoreFull StoreDefectKind = "full"
-	// StoreRejectsWrite means that a server log shows that the store rejects a document as too
-	// large. A partition gets no new leader without a write of the log metadata.
+	// StoreRejectsWrite means that the log metadata has no room to grow, as its size or a server log
+	// shows. A partition gets no new leader without a write of that document.
 	StoreRejectsWrite StoreDefectKind = "rejects-write"
 	// StoreLostEncoding means that a document's object in a bucket has lost its Content-Encoding
 	// header, without which Restate decodes it in the wrong format.
@@ -61,6 +61,8 @@ type StoreDefect struct {
 	Used   uint64 `json:"used_version,omitempty"`
 	// Key is the metadata key, which differs from Document for epoch metadata.
 	Key string `json:"-"`
+	// Limit is the limit that binds. It is set for StoreRejectsWrite only.
+	Limit SizeLimit `json:"-"`
 	// Pos is the position of the stored document or, if it was not captured, of the best evidence.
 	// UsedPos is the row in which a node contradicts the store, or zero.
 	Pos     text.Position `json:"-"`
@@ -89,7 +91,11 @@ func StoreDefects(capture *evidence.Capture) (defects []StoreDefect) {
 	rejected := capture.RejectedWrite()
 	optionalDocuments := []documents.Kind{documents.SchemaRegistry, documents.EpochMetadata}
 	for _, kind := range slices.Concat(requiredDocuments, optionalDocuments) {
-		if defect, found := findDocumentDefect(capture, kind, leads, rejected); found {
+		defect, found := findDocumentDefect(capture, kind, leads, rejected)
+		if !found && kind == documents.BifrostConfig {
+			defect, found = findFullLogMetadata(capture)
+		}
+		if found {
 			defect.Pos = cmp.Or(defect.Pos, documentPos(capture, kind))
 			defects = append(defects, defect)
 		}
@@ -105,16 +111,12 @@ func findDocumentDefect(
 	defect = StoreDefect{Document: kind, Key: string(kind)}
 	isRequired := slices.Contains(requiredDocuments, kind)
 	isFull := func(store *stores.Store) bool { return store.NoSpace }
-	wasRejectedFor := func(reason serverlog.Reason) bool { return rejected != nil && rejected.Reason == reason }
 	provenLead := slices.IndexFunc(leads, func(l versionLead) bool { return l.Document == kind && l.proven })
 	switch {
 	case kind == documents.NodesConfig && slices.ContainsFunc(capture.Stores, isFull):
 		defect.Kind = StoreFull
-	case kind == documents.NodesConfig && wasRejectedFor(serverlog.ReasonStoreFull):
+	case kind == documents.NodesConfig && rejected != nil && rejected.Reason == serverlog.ReasonStoreFull:
 		defect.Kind = StoreFull
-		defect.Pos = rejected.Source.Pos(rejected.Offset, "")
-	case kind == documents.BifrostConfig && wasRejectedFor(serverlog.ReasonWriteTooLarge):
-		defect.Kind = StoreRejectsWrite
 		defect.Pos = rejected.Source.Pos(rejected.Offset, "")
 	case capture.Record.FirstWithLostEncoding() == kind:
 		defect.Kind = StoreLostEncoding

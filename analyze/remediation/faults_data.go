@@ -119,8 +119,9 @@ func (t *triage) admitUnusableReplicas(fault *health.Condition) actions.List {
 		return nil
 	}
 	unusable := lists.Filter(fault.Partitions, func(id cluster.PartitionID) bool {
-		gap := t.evidence.Durability.Partition(id).LastHole()
-		isUncovered := gap != nil && gap.Covered == sim.No
+		partition := t.evidence.Durability.Partition(id)
+		gap := partition.LastHole()
+		isUncovered := gap != nil && gap.Covered == sim.No && !partition.IsHiddenUntilSeal()
 		return t.status.Partitions.State(id) == health.Unavailable && isUncovered &&
 			len(gap.Holders) == 0 && len(drainingWorkers(t.evidence, gap.PossibleHolders)) == 0
 	})

@@ -45,7 +45,7 @@ func (t *triage) repairPartitions(fault *health.Condition) actions.List {
 			return false // the absent members are faults of their own
 		}
 		// repairStore has the actions for a rejected write
-		if has(stoppedLogs, log) || status.MayLackTail(log) || t.snapshot.RejectedWrite(log) != nil {
+		if has(stoppedLogs, log) || status.MayLackTail(log) || status.RejectsNewSegment(log) {
 			return false
 		}
 		return state.LeadershipFrozen || has(stoppedPartitions, id)
@@ -221,6 +221,9 @@ func (t *triage) restoreLeaders(stopped []cluster.PartitionID) actions.List {
 			frozen = append(frozen, id)
 		case wait != nil:
 			list = append(list, wait...)
+		case t.evidence.IsSettling(id):
+			list = append(list, actions.AwaitNewLeaders.Described(
+				"Wait a minute for new leaders: the capture was taken during a start or an election."))
 		case state.Leader == sim.NoNode:
 			isRegistered := func(replica cluster.NodeID) bool { return !t.status.IsAbsent(replica) }
 			stalledNodes = append(stalledNodes, lists.Filter(state.Replicas, isRegistered)...)

@@ -9,7 +9,12 @@ import (
 
 // repairStore returns the actions for defects of the metadata store. No node may restart until
 // they are done.
-func (*triage) repairStore(fault *health.Condition) actions.List { return storeRepairs(fault.Defects) }
+func (t *triage) repairStore(fault *health.Condition) actions.List {
+	if fault.Cause == health.Cause(integrity.StoreRejectsWrite) {
+		return MakeRoomActions(t.status)
+	}
+	return storeRepairs(fault.Defects)
+}
 
 // storeRepairs returns the actions for each of defects, in the order in which they are done.
 func storeRepairs(defects []integrity.StoreDefect) (list actions.List) {

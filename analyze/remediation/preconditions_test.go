@@ -155,6 +155,8 @@ func TestRestartPreconditions_Decisions(t *testing.T) {
 			defect(integrity.StoreOutdated, actions.SaveNodeState, actions.ReconnectOriginalStore), restartIsAllowed},
 		{"document too large, developers asked", nil,
 			defect(integrity.StoreDocumentTooLarge, actions.ShrinkStoredDocument), restartIsAllowed},
+		{"log metadata full, limit raised", nil,
+			defect(integrity.StoreRejectsWrite, actions.MakeRoomForLogMetadata), restartIsAllowed},
 		{"etcd full, only compacted", nil, defect(integrity.StoreFull, actions.CompactEtcd), restartIsAllowed},
 		{"etcd full, alarm cleared", nil,
 			defect(integrity.StoreFull, actions.CompactEtcd, actions.DefragmentEtcd, actions.DisarmEtcdAlarm), nil},
@@ -257,6 +259,22 @@ func TestPartitionsCanBeRebuilt_Decisions(t *testing.T) {
 		{"no repository", given.All(trimmed, given.NoRepository), nil, sim.No},
 		{"snapshot not seen", trimmed, nil, sim.No},
 		{"snapshot not seen, created", trimmed, afterStep(actions.CreateMissingSnapshots), sim.Yes},
+	})
+}
+
+func TestReplicasShowTheirData_Decisions(t *testing.T) {
+	restarted := given.Capture(func(c *evidence.Capture) {
+		for i := range c.Live.Processors {
+			p := &c.Live.Processors[i]
+			p.Node.Generation++
+			p.EffectiveMode, p.ReplayStatus = cluster.Follower, cluster.ReplayStarting
+			p.LastAppliedLSN, p.DurableLSN, p.ArchivedLSN = 0, 0, 0
+		}
+	})
+	checkPrecondition(t, replicasShowTheirData, message.Args{}, "", []preconditionRow{
+		{"trimmed", given.TrimPoint(50), nil, sim.Yes},
+		{"trimmed, log awaits its seal", given.All(given.TrimPoint(50), restarted), nil, sim.No},
+		{"complete log awaits its seal", restarted, nil, sim.Yes},
 	})
 }
 

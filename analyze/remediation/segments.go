@@ -222,6 +222,19 @@ var snapshotsCanCoverLogs = logsPrecondition(
 		return model.logsWhere(func(p *durability.Partition) bool { return waitsForAbsentNodes(facts, p) })
 	})
 
+// replicasShowTheirData requires that no partition of Args.Logs has data that stays unknown until
+// its log is sealed.
+var replicasShowTheirData = logsPrecondition(
+	"{Log names} must not be trimmed yet, because the replicas do not show which data they have.",
+	func(model *model) []cluster.LogID { return model.logsWhere((*durability.Partition).IsHiddenUntilSeal) },
+).untilNextCapture()
+
+// untilNextCapture returns a copy of p whose obstacle other steps may remove.
+func (p precondition) untilNextCapture() *precondition {
+	p.mayPass = true
+	return &p
+}
+
 // onlyMembersHaveRecords requires that no sealed segment of Args.Logs has an emptied server as its
 // only member. Measured with Restate 1.8.1: ten trims reported success, and such a segment stayed.
 var onlyMembersHaveRecords = logsPrecondition(

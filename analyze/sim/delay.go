@@ -53,7 +53,7 @@ func (e *ClusterEvidence) mayHaveLoggedError(processor *evidence.ProcessorStatus
 // NoNode if there is no delay.
 func (e *ClusterEvidence) TakeoverDelay(id cluster.PartitionID) (Delay, cluster.NodeID) {
 	processors := e.Capture.Live.ProcessorsOf(id)
-	isElected := func(p evidence.ProcessorStatus) bool { return p.EffectiveMode != cluster.Follower }
+	isElected := func(p evidence.ProcessorStatus) bool { return p.NewestMode() != cluster.Follower }
 	// Before Restate 1.7.3, an elected replica reports that it follows until it leads.
 	if slices.ContainsFunc(processors, isElected) {
 		processors = lists.Filter(processors, isElected)
@@ -76,8 +76,8 @@ func (e *ClusterEvidence) delayByStatus(processor *evidence.ProcessorStatus) Del
 	}
 	isCurrent := e.Capture.Live.Time.Sub(processor.ReportTime) < replicaStartTimeout
 	// The replica was still advancing when its status stopped being updated.
-	pausedInReplay := processor.EffectiveMode != cluster.Leader && isAdvancing(processor) && !isCurrent
-	fitsMigration := processor.EffectiveMode.IsBecomingLeader() || pausedInReplay
+	pausedInReplay := processor.NewestMode() != cluster.Leader && isAdvancing(processor) && !isCurrent
+	fitsMigration := processor.NewestMode().IsBecomingLeader() || pausedInReplay
 	switch {
 	case processor.ReplayStatus == cluster.ReplayStarting:
 		if e.Durability.Destinations != durability.NoDestination {

@@ -87,3 +87,43 @@ func TestDelayOf_DownloadNeedsRepository(t *testing.T) {
 		})
 	}
 }
+
+func TestIsSettling_Decisions(t *testing.T) {
+	uptime := func(id cluster.NodeID, uptime time.Duration) given.Fact {
+		return given.Capture(func(c *evidence.Capture) { c.Observations.ForTarget(id)[0].Uptime = uptime })
+	}
+	started := uptime(2, 7*time.Second)
+	logsError := given.Capture(func(c *evidence.Capture) {
+		c.UnresolvedErrors = []serverlog.Message{{Kind: serverlog.ProcessorFailed, Process: new(serverlog.Process)}}
+	})
+	starting := func(n *Node) { n.Starting = true }
+	for _, row := range []struct {
+		name string
+		fact given.Fact
+		onN2 func(*Node)
+		want bool
+	}{
+		{"a replica has just started", started, nil, true},
+		{"a log server has just started", uptime(3, 7*time.Second), nil, true},
+		{"an uninvolved node has just started", uptime(5, 7*time.Second), nil, false},
+		{"the start is over", uptime(2, 30*time.Second), nil, false},
+		{"the start is slow", uptime(2, 30*time.Second), starting, true},
+		{"the start does not end", uptime(2, time.Hour), starting, false},
+		{"restart during the capture", nil, func(n *Node) { n.Restarted = true }, true},
+		{"crash loop", started, func(n *Node) { n.RestartsOften = true }, false},
+		{"a replica has logged an error", given.All(started, logsError), nil, false},
+		{"the node has logged its exit", given.All(started, given.FatalError(2, serverlog.ReasonDiskFull)), nil, false},
+		{"a replica is parked", given.All(started, given.FollowerAheadOfLog), nil, false},
+		{"no worker runs", given.All(started, given.LacksRole(cluster.RoleWorker, 1, 2, 3)), nil, false},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			facts := NewEvidence(given.Cluster(t, row.fact))
+			if row.onN2 != nil {
+				row.onN2(facts.Node(2))
+			}
+			if got := facts.IsSettling(0); got != row.want {
+				t.Errorf("IsSettling(0) = %t, want %t", got, row.want)
+			}
+		})
+	}
+}

@@ -301,6 +301,8 @@ type PartitionState struct {
 	CannotStart bool
 	// Stalled is true if the partition runs but has no leader, or if its leader makes no progress.
 	Stalled bool
+	// LeaderChanged is true if the progress samples show an election, so that Leader may be outdated.
+	LeaderChanged bool
 	// StartingReplicas are the replicas that cannot lead yet: they are starting, are parked, or are
 	// behind the log and not seen to catch up.
 	StartingReplicas []cluster.NodeID

@@ -252,6 +252,7 @@ func (e *ClusterEvidence) applyProgress() {
 		log := e.logState(partition.Log)
 		trend := e.LeaderProgress(&partition).Trend
 		reads := e.summarizeReads(partition.ID, hanging)
+		state.LeaderChanged = e.Capture.Leadership(partition.ID).IsChangeSampled
 		state.leaderResponded = reads.respondedInMajority > 0
 		state.observed = judgeProgress(trend, reads, ingresses)
 		if state.observed.rule == nil {

@@ -14,6 +14,9 @@ import (
 
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/internal/testing/testtool"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/load"
 )
 
 // fakeRestatectl is a shell script that imitates restatectl 1.8, serving the capture in the
@@ -176,6 +179,7 @@ func TestCaptureScript_RunsInEveryShell(t *testing.T) {
 			t.Run("omits secrets", run.omitsSecrets)
 			t.Run("queries only known settings", run.queriesOnlyKnownSettings)
 			t.Run("writes the manifest", run.writesManifest)
+			t.Run("samples all replicas", run.samplesAllReplicas)
 			t.Run("copies the snapshot metadata", run.copiesSnapshotMetadata)
 			t.Run("copies the responses", run.copiesResponses)
 			t.Run("uses only valid addresses", run.usesOnlyValidAddresses)
@@ -237,6 +241,18 @@ func (r captureRun) writesManifest(t *testing.T) {
 		if !strings.Contains(manifest, want) {
 			t.Errorf("the manifest lacks %s:\n%s", want, manifest)
 		}
+	}
+}
+
+// The loader must recognize the script's query in the manifest. Otherwise a capture that has lost its
+// samples gets the more lenient limits for a script that samples only the leaders.
+func (r captureRun) samplesAllReplicas(t *testing.T) {
+	capture, err := load.ReadFS("capture", os.DirFS(r.capture), "capture.json", "metadata/nodes_config.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if pace, _ := capture.PaceOf(0, 1, func(cluster.NodeID) bool { return true }); pace != evidence.PaceSampleLost {
+		t.Errorf("without the samples, PaceOf(N1) has the pace %d, want %d", pace, evidence.PaceSampleLost)
 	}
 }
 

@@ -9,28 +9,19 @@ import (
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/remediation/retire"
 	"restate-lint/internal/wording"
-	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/serverconfig"
 )
 
 const (
-	// defaultMessageLimit is the default size limit for a metadata document in Restate 1.6 and
-	// later, in bytes.
-	defaultMessageLimit = 32 << 20
-	// legacyMessageLimit is the fixed limit of earlier releases.
-	legacyMessageLimit = 4 << 20
 	// defaultEtcdRequestLimit is the default of etcd's --max-request-bytes.
 	defaultEtcdRequestLimit = 1536 << 10
-	// dynamoDBItemLimit is the largest item that DynamoDB stores. No setting changes it.
-	dynamoDBItemLimit = 400 << 10
-	// Restate warns from 80% of the message size limit, and refuses to write from 95%.
+	// Restate warns from 80% of the message size limit.
 	sizeWarningPercent = 80
-	sizeErrorPercent   = 95
 )
 
 // MetadataOversize reports that a metadata document is close to a size limit.
@@ -90,7 +81,7 @@ type sizeLimit struct {
 	bytes int64
 	// name completes "80% of", and why describes the effect of exceeding the limit.
 	name, why string
-	// maxSeverity is the severity from sizeErrorPercent on.
+	// maxSeverity is the severity from integrity.FullPercent on.
 	maxSeverity lint.Severity
 	// plannedActions follow those that shrink the document.
 	plannedActions actions.List
@@ -99,7 +90,7 @@ type sizeLimit struct {
 // severityAt returns the severity of a document of size bytes, or 0 if it is well below the limit.
 func (l sizeLimit) severityAt(size int64) lint.Severity {
 	switch percent := size * 100 / l.bytes; {
-	case percent >= sizeErrorPercent:
+	case percent >= integrity.FullPercent:
 		return l.maxSeverity
 	case percent >= sizeWarningPercent:
 		return lint.Warning
@@ -110,7 +101,7 @@ func (l sizeLimit) severityAt(size int64) lint.Severity {
 // sizeLimits returns the limits that apply to the cluster, smallest first. There is at least one.
 func sizeLimits(pass *diagnosis.Pass) []sizeLimit {
 	limits := []sizeLimit{{
-		bytes:       cmp.Or(pass.Option("limit-mib")<<20, messageSizeLimit(pass.Capture)),
+		bytes:       cmp.Or(pass.Option("limit-mib")<<20, integrity.MessageSizeLimit(pass.Capture).Bytes),
 		name:        "the message size limit",
 		why:         "Above the limit, Restate can neither write the document nor send it to the nodes.",
 		maxSeverity: lint.Error,
@@ -120,7 +111,7 @@ func sizeLimits(pass *diagnosis.Pass) []sizeLimit {
 		limits = append(limits, etcdLimits(pass)...)
 	case evidence.DynamoDB:
 		limits = append(limits, sizeLimit{
-			bytes:       dynamoDBItemLimit,
+			bytes:       integrity.DynamoDBItemLimit,
 			name:        "DynamoDB's item size limit",
 			maxSeverity: lint.Error,
 			why:         "Above the limit, DynamoDB rejects every change to the document. The limit cannot be raised.",
@@ -161,36 +152,6 @@ func etcdLimits(pass *diagnosis.Pass) (limits []sizeLimit) {
 	return limits
 }
 
-// messageSizeLimit returns the smallest message size limit of any node, in bytes. It prefers the
-// values that running nodes report to those in configuration files.
-func messageSizeLimit(capture *evidence.Capture) int64 {
-	if capture.Nodes != nil && !capture.Release().Has(cluster.RecordsRelease) {
-		return legacyMessageLimit
-	}
-	var reported, configured []int64
-	add := func(sizes []int64, value string) []int64 {
-		if size, ok := serverconfig.ParseSize(value); ok && size > 0 {
-			return append(sizes, int64(size))
-		}
-		return sizes
-	}
-	for _, name := range []string{"networking.message-size-limit", "metadata-client.message-size-limit"} {
-		for _, setting := range capture.Live.SettingsOf(name) {
-			reported = add(reported, setting.Value)
-		}
-		for _, config := range capture.Configs {
-			configured = add(configured, config.FormatValue(name))
-		}
-	}
-	switch {
-	case len(reported) > 0:
-		return slices.Min(reported)
-	case len(configured) > 0:
-		return slices.Min(configured)
-	}
-	return defaultMessageLimit
-}
-
 // exceedsEtcdDefault reports whether a stored document proves that etcd's request limit was raised.
 // An estimated size has to exceed the default by a tenth.
 func exceedsEtcdDefault(capture *evidence.Capture) bool {
@@ -223,6 +184,9 @@ func oversizeFinding(
 		Pos:      lint.DocumentPos(document),
 	}
 	finding.Actions = append(shrinkActions(pass, document.Kind), limit.plannedActions...)
+	if document.Kind == documents.BifrostConfig && pass.Health.HasStoreDefect(integrity.StoreRejectsWrite) {
+		finding.Actions = remediation.MakeRoomActions(pass.Health)
+	}
 	return finding
 }
 

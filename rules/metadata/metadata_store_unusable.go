@@ -104,6 +104,10 @@ func storeDefectFinding(defect *integrity.StoreDefect) lint.Finding {
 	case integrity.StoreRejectsWrite:
 		finding.Title = "The metadata store rejects " + defect.Key + " as too large"
 		finding.Observed = "rejected writes at the end of a server log"
+		if defect.Limit.Bytes > 0 {
+			finding.Title = defect.Key + " has no room for new log segments"
+			finding.Observed = "a document at the limit of " + formatSize(defect.Limit.Bytes)
+		}
 		finding.Expected = "a document below the store's size limit"
 		finding.Why = "No log can get a new segment, so a partition that loses its leader stays unavailable. " +
 			"A restart does not help."

@@ -160,7 +160,7 @@ func explainUnavailable(
 			}),
 			{Kind: actions.NoKnownRepair, Args: message.Partitions(partition.ID)},
 		}
-	case pass.Capture.RejectedWrite(partition.Log) != nil:
+	case pass.Health.RejectsNewSegment(partition.Log) && pass.Capture.RejectedWrite(partition.Log) != nil:
 		rejected := pass.Capture.RejectedWrite(partition.Log)
 		says.One = "is unavailable: its log cannot get a new segment, because " + string(rejected.Reason)
 		says.Many = "are unavailable: their logs cannot get a new segment, because " + string(rejected.Reason)

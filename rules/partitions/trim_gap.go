@@ -68,7 +68,7 @@ func trimGapFinding(pass *diagnosis.Pass, partition *durability.Partition) (lint
 			wording.ListWithVerb(gap.Holders, "has the only usable replica", "have the only usable replicas"),
 			partition.ID)
 		finding.Observed += ", usable only on " + wording.JoinAnd(gap.Holders)
-	case len(capture.Live.ProcessorsOf(partition.ID)) > 0:
+	case len(capture.Live.ProcessorsOf(partition.ID)) > 0 && !partition.IsHiddenUntilSeal():
 		finding.Title = fmt.Sprintf("No node has a usable replica of partition %d", partition.ID)
 		says.Many = "have no usable replica on any node"
 	}

@@ -130,6 +130,14 @@ type ProcessorStatus struct {
 	// RuleBookVersion and SchemaVersion are the versions of the rule book and of the schema
 	// registry that the processor has applied, or 0 if none (since Restate 1.7).
 	RuleBookVersion, SchemaVersion cluster.Version
+
+	sampledMode cluster.ProcessorMode // of the newest sample, if that is newer than this row
+}
+
+// NewestMode returns the mode of the processor in the newest progress sample, or EffectiveMode if no
+// sample is newer than this row. The two differ after an election during the capture.
+func (p *ProcessorStatus) NewestMode() cluster.ProcessorMode {
+	return cmp.Or(p.sampledMode, p.EffectiveMode)
 }
 
 // IsAheadOfLog reports whether the processor is parked because it has applied records that its log
@@ -527,6 +535,7 @@ func (l *LiveState) finalize() {
 	l.mergeNodes()
 	l.mergeProcessors()
 	l.adoptSampledLSNs()
+	l.adoptSampledModes()
 	l.mergeLoglets()
 	l.mergeSettings()
 	l.summarizeLogServers()

@@ -36,6 +36,8 @@ type progressSample struct {
 	// replicas has the status of every replica. It is nil if the sample lists only leaders, as
 	// those of restate-lint 0.5 and older do.
 	replicas map[replicaID]replicaSample
+	// reporters is the set of the nodes in replicas.
+	reporters map[cluster.NodeID]bool
 }
 
 // A leaderSample is the status of a partition's leader in a progressSample.
@@ -151,6 +153,9 @@ type Leadership struct {
 	// epoch metadata names another node than all samples. Observers that merely disagree, as they
 	// do across a network partition, show no change.
 	HasChanged bool
+	// IsChangeSampled is true if one observer saw the change: its samples have different leaders, or
+	// a leader in only some of them.
+	IsChangeSampled bool
 }
 
 // Leadership returns who led partition id during the capture.
@@ -158,9 +163,13 @@ func (c *Capture) Leadership(id cluster.PartitionID) (result Leadership) {
 	var common cluster.GenerationalNodeID
 	for _, samples := range cmp.Or(c.Progress, new(Progress)).series {
 		terms := splitByLeader(samples, id)
-		result.HasChanged = result.HasChanged || len(terms) > 1
+		result.IsChangeSampled = result.IsChangeSampled || len(terms) > 1
 		for _, term := range terms {
-			if process := term[0].leaders[id].node; !result.IsSampled {
+			process := term[0].leaders[id].node
+			for _, sample := range samples {
+				result.IsChangeSampled = result.IsChangeSampled || sample.showsVacancy(id, process.ID)
+			}
+			if !result.IsSampled {
 				common = process
 				result.IsSampled = true
 			} else if process != common {
@@ -168,7 +177,7 @@ func (c *Capture) Leadership(id cluster.PartitionID) (result Leadership) {
 			}
 		}
 	}
-	result.Node = common.ID
+	result.Node, result.HasChanged = common.ID, result.IsChangeSampled
 	if epoch := c.Epoch(id); epoch != nil && epoch.Leader != nil {
 		if !result.IsSampled {
 			result.Node = epoch.Leader.Node.ID

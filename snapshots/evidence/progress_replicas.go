@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -30,6 +31,8 @@ const (
 	// PaceStale means that the status of the replica has stood still, while its leader went on to
 	// apply further records.
 	PaceStale
+	// PaceLeaderless means that the leader has stepped down, and the last sample has no new one.
+	PaceLeaderless
 	// PaceBehind means that the replica lacks a record that its leader had applied earlier.
 	PaceBehind
 )
@@ -57,8 +60,37 @@ func (r replicaSample) isStaleBeside(leader leaderSample) bool {
 func (s *progressSample) addReplica(id cluster.PartitionID, replica replicaSample) {
 	if s.replicas == nil {
 		s.replicas = make(map[replicaID]replicaSample)
+		s.reporters = make(map[cluster.NodeID]bool)
 	}
+	s.reporters[replica.node.ID] = true
 	s.replicas[replicaID{id, replica.node.ID}] = replica
+}
+
+// showsVacancy reports whether partition id has no leader in the sample, although the sample has
+// rows of the node leader, which led it at another time.
+func (s *progressSample) showsVacancy(id cluster.PartitionID, leader cluster.NodeID) bool {
+	_, hasLeader := s.leaders[id]
+	return !hasLeader && s.reporters[leader]
+}
+
+// adoptSampledModes sets the result of NewestMode for each processor.
+func (l *LiveState) adoptSampledModes() {
+	var samples []*progressSample // in a fixed order, which breaks ties
+	for _, series := range lists.SortedEntries(l.progress.series) {
+		for _, sample := range lists.SortedEntries(series) {
+			samples = append(samples, sample)
+		}
+	}
+	for i := range l.Processors {
+		processor := &l.Processors[i]
+		newest := processor.ReportTime
+		for _, sample := range samples {
+			status := sample.replicas[replicaID{processor.Partition, processor.Node.ID}]
+			if status.node == processor.Node && status.reported.After(newest) {
+				newest, processor.sampledMode = status.reported, status.mode
+			}
+		}
+	}
 }
 
 // A replicaID identifies the replica of a partition on one node.
@@ -105,6 +137,8 @@ func paceIn(samples map[uint8]*progressSample, replica replicaID) (pace Pace, la
 		return PaceBehind, max(before.applied, after.applied) - status.applied
 	case status.isStaleBeside(after):
 		return PaceStale, 0
+	case last.showsVacancy(replica.partition, before.node.ID):
+		return PaceLeaderless, 0
 	case before.applied == cluster.InvalidLSN:
 		return PaceSampleLost, 0
 	}

@@ -114,7 +114,6 @@ func checkNoForbiddenRestart(t *testing.T, command string, stated health.Prohibi
 var lastStoreRepairs = map[integrity.StoreDefectKind]actions.Kind{
 	integrity.StoreFull:         actions.DisarmEtcdAlarm,
 	integrity.StoreLostEncoding: actions.RestoreContentEncoding,
-	integrity.StoreRejectsWrite: actions.MakeRoomForLogMetadata,
 }
 
 // hasEnded reports whether the actions in isDone have ended the prohibition p of the cluster

@@ -1,0 +1,63 @@
+package durability
+
+import (
+	"slices"
+
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverlog"
+)
+
+// A starting replica reports no LSN until it has found the tail of its log, whatever is on its
+// disk. If the sequencer cannot supply the tail, the replica has to seal the log first, and that
+// takes enough log servers and a write of the log metadata (Restate 1.7.12 and 1.8.1).
+
+// IsHiddenUntilSeal reports whether records of the partition may exist only in replicas that cannot
+// show their stores, because the log awaits its seal.
+func (p *Partition) IsHiddenUntilSeal() bool {
+	hole := p.LastHole()
+	return p.awaitsSeal && hole != nil && hole.Covered != Yes && len(hole.Holders) == 0
+}
+
+// logNeedsSeal reports whether a starting replica may be waiting for a seal of the open segment. If
+// the partition has a leader, the tail has been found, and the captured chain is merely outdated.
+func (p *Partition) logNeedsSeal() bool {
+	isLeader := func(replica evidence.ProcessorStatus) bool { return replica.EffectiveMode == cluster.Leader }
+	isOpen := p.Log != nil && p.Log.Tail() != nil && p.Log.Tail().Placement != nil
+	if !isOpen || len(p.processors) == 0 || slices.ContainsFunc(p.processors, isLeader) {
+		return false
+	}
+	isBegun := len(p.model.capture.Live.NodesWithSealedTail(p.Log)) > 0
+	return isBegun || p.hasExited(p.Log.Tail().Sequencer) && !p.couldAllMembersSeal()
+}
+
+// couldAllMembersSeal reports whether every member of the open segment reports it, and accepts
+// writes. If none has sealed it, no replica has asked for a seal. Measured with Restate 1.8.1:
+// replicas that lacked trimmed records stayed in the state starting, and sealed nothing.
+func (p *Partition) couldAllMembersSeal() bool {
+	canSeal := make(map[cluster.NodeID]bool)
+	for _, row := range p.model.capture.Live.LogletWorkers(p.Log.Tail()) {
+		canSeal[row.Node.ID] = !row.RejectsWrites
+	}
+	return lists.All(p.Log.Tail().Placement.Nodeset, func(id cluster.NodeID) bool { return canSeal[id] })
+}
+
+// hasExited reports whether the node of process has restarted, is dead, or is not registered.
+func (p *Partition) hasExited(process cluster.GenerationalNodeID) bool {
+	if replica := p.processorOn(process.ID); replica != nil {
+		return replica.Node.Generation > process.Generation
+	}
+	node, seen := p.model.nodes.Get(process.ID), p.model.capture.Live.Node(process.ID)
+	isDead := seen != nil && seen.State != evidence.Alive
+	return isDead || node == nil || node.Removed || node.Generation.Generation > process.Generation
+}
+
+// showsLostStore reports whether there is evidence, apart from the status of its replica, that node
+// has no usable store of the partition: it has lost its disk, or has logged a trim gap.
+func (p *Partition) showsLostStore(node cluster.NodeID) bool {
+	logged := p.model.capture.ProcessorError(p.ID, node)
+	hasMetTrimGap := logged != nil &&
+		(logged.Reason == serverlog.ReasonGapWithoutRepository || logged.Reason == serverlog.ReasonGapWithoutSnapshot)
+	return hasMetTrimGap || p.model.LogStores.Damaged[node] != nil
+}

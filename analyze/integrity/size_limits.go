@@ -1,0 +1,133 @@
+package integrity
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverconfig"
+	"restate-lint/snapshots/evidence/serverlog"
+)
+
+const (
+	// defaultMessageLimit is the default size limit for a metadata document in Restate 1.6 and
+	// later, in bytes.
+	defaultMessageLimit = 32 << 20
+	// legacyMessageLimit is the fixed limit of earlier releases.
+	legacyMessageLimit = 4 << 20
+	// DynamoDBItemLimit is the largest item that DynamoDB stores. No setting changes it.
+	DynamoDBItemLimit = 400 << 10
+	// FullPercent is the share of the message size limit from which Restate refuses to write.
+	FullPercent = 95
+)
+
+// The values of SizeLimit.Setting. EtcdRequestLimitFlag belongs to etcd, the others to Restate.
+const (
+	EtcdRequestLimitFlag = "--max-request-bytes"
+	networkLimitSetting  = "networking.message-size-limit"
+	clientLimitSetting   = "metadata-client.message-size-limit"
+)
+
+// A SizeLimit is a limit on the stored size of a metadata document.
+type SizeLimit struct {
+	// Bytes is 0 if only a rejected write shows the limit.
+	Bytes int64
+	// Setting raises the limit. It is empty if the limit is fixed.
+	Setting string
+	// IsAssumed is true if Bytes is a default that the capture does not confirm.
+	IsAssumed bool
+}
+
+// MessageSizeLimit returns the smallest message size limit of any node. It prefers the values that
+// running nodes report to those in configuration files.
+func MessageSizeLimit(capture *evidence.Capture) SizeLimit {
+	if release := capture.Release(); capture.Nodes != nil && !release.Has(cluster.RecordsRelease) {
+		return SizeLimit{Bytes: legacyMessageLimit, IsAssumed: release.MayHave(cluster.RecordsRelease)}
+	}
+	var reported, configured []SizeLimit
+	for _, name := range []string{networkLimitSetting, clientLimitSetting} { // the first wins a tie
+		add := func(limits []SizeLimit, value string) []SizeLimit {
+			if size, ok := serverconfig.ParseSize(value); ok && int64(size) > 0 {
+				return append(limits, SizeLimit{Bytes: int64(size), Setting: name})
+			}
+			return limits
+		}
+		for _, setting := range capture.Live.SettingsOf(name) {
+			reported = add(reported, setting.Value)
+		}
+		for _, config := range capture.Configs {
+			configured = add(configured, config.FormatValue(name))
+		}
+	}
+	bySize := func(a, b SizeLimit) int { return cmp.Compare(a.Bytes, b.Bytes) }
+	switch {
+	case len(reported) > 0:
+		return slices.MinFunc(reported, bySize)
+	case len(configured) > 0:
+		return slices.MinFunc(configured, bySize)
+	}
+	return SizeLimit{Bytes: defaultMessageLimit, Setting: networkLimitSetting, IsAssumed: true}
+}
+
+// findFullLogMetadata returns the defect StoreRejectsWrite if the log metadata has reached a known
+// limit, or a server log shows that a write of it was too large.
+func findFullLogMetadata(capture *evidence.Capture) (defect StoreDefect, found bool) {
+	defect = StoreDefect{
+		Kind: StoreRejectsWrite, Document: documents.BifrostConfig, Key: string(documents.BifrostConfig),
+	}
+	messageLimit := MessageSizeLimit(capture)
+	document := capture.Document(documents.BifrostConfig)
+	isReached := func(limit SizeLimit) bool {
+		if document == nil || limit.IsAssumed {
+			return false
+		}
+		size, _ := capture.StoredSize(document, limit.Bytes/2)
+		return size*100/limit.Bytes >= FullPercent
+	}
+	limits := append(fixedStoreLimits(capture), messageLimit) // a higher setting cannot lift a fixed limit
+	reached := slices.IndexFunc(limits, isReached)
+	rejected := capture.RejectedWrite()
+	switch {
+	case reached >= 0:
+		defect.Limit = limits[reached]
+	case rejected == nil || rejected.Reason == serverlog.ReasonStoreFull:
+		return StoreDefect{}, false
+	case rejected.Reason == serverlog.ReasonAboveMessageLimit:
+		showsRoom := document != nil && document.Complete && !messageLimit.IsAssumed
+		if showsRoom && rejected.LastTime.UTC().Before(captureStart(capture)) {
+			return StoreDefect{}, false
+		}
+		defect.Limit.Setting = cmp.Or(messageLimit.Setting, networkLimitSetting)
+	case capture.MetadataStore.Type != evidence.DynamoDB:
+		defect.Limit.Setting = EtcdRequestLimitFlag
+	}
+	if rejected != nil {
+		defect.Pos = rejected.Source.Pos(rejected.Offset, "")
+	}
+	return defect, true
+}
+
+// fixedStoreLimits returns the limits of the metadata store that no setting changes.
+func fixedStoreLimits(capture *evidence.Capture) []SizeLimit {
+	switch capture.MetadataStore.Type {
+	case evidence.Etcd:
+		return []SizeLimit{{Bytes: EtcdReadLimit}}
+	case evidence.DynamoDB:
+		return []SizeLimit{{Bytes: DynamoDBItemLimit}}
+	}
+	return nil
+}
+
+// captureStart returns when the capture began, or the zero time if it does not show that.
+func captureStart(capture *evidence.Capture) time.Time {
+	switch {
+	case capture.Record != nil:
+		return capture.Record.CapturedAt
+	case capture.Live != nil:
+		return capture.Live.Time
+	}
+	return time.Time{}
+}
