@@ -50,7 +50,7 @@ func (c *timelineChart) Legend() (legend []laneMark) {
 		{Class: "unavailable", Title: "partition unavailable"},
 		{Class: "down", Title: "node down, or no metadata quorum"},
 		{Class: "starting", Title: "starting"},
-		{Class: "unresponsive", Title: "paused or isolated"},
+		{Class: "unresponsive", Title: "paused or out of contact"},
 		{Class: "unknown", Title: "unknown"},
 	} {
 		same := func(drawn laneMark) bool { return drawn.Class == mark.Class }
@@ -317,7 +317,7 @@ func (c *timelineChart) addPartitionLanes() {
 		lane := chartLane{Label: wording.IDRanges(group.ids), Title: wording.NounWithIDs("partition", group.ids)}
 		if len(lane.Label) > maxLabelBytes {
 			lane.Detail = lane.Label
-			lane.Label = fmt.Sprintf("%d of %d", len(group.ids), len(c.Partitions))
+			lane.Label = fmt.Sprintf("%d and %d more", group.ids[0], len(group.ids)-1)
 		}
 		description := wording.Capitalize(lane.Title) +
 			wording.Plural(len(group.ids), " was unavailable", " were unavailable")
@@ -330,11 +330,25 @@ func (c *timelineChart) addPartitionLanes() {
 				Class: "unknown",
 				From:  c.offsetOf(u.From),
 				Width: c.offsetOf(cmp.Or(u.To, c.To)) - c.offsetOf(u.From),
-				Title: "Unknown: the leader's server log is missing",
+				Title: "Unknown: the server logs do not show whether requests were served",
 			})
 		}
-		c.addLane(lane, cmp.Or(group.drawn.Since, c.From), marks)
+		c.addLane(lane, cmp.Or(group.drawn.Since, c.From), c.withCapturedOutages(marks, group.ids))
 	}
+}
+
+// withCapturedOutages adds a tick to marks for each capture that shows any of the partitions ids as
+// unavailable, unless a bar covers that time.
+func (c *timelineChart) withCapturedOutages(marks []laneMark, ids []cluster.PartitionID) []laneMark {
+	for _, at := range c.CapturedUnavailable(ids) {
+		from := min(c.offsetOf(at), 100-tickWidth)
+		covers := func(m laneMark) bool { return m.IsBar() && m.From <= from && from <= m.End() }
+		if !slices.ContainsFunc(marks, covers) {
+			title := "Unavailable in the capture of " + c.FormatTime(at)
+			marks = append(marks, laneMark{Class: "unavailable", Title: title, From: from, Width: tickWidth})
+		}
+	}
+	return marks
 }
 
 // addNodeLanes adds a lane for each node. Above maxNodeLanes, the nodes that were never down share
@@ -373,6 +387,9 @@ func (c *timelineChart) addNodeLane(node timeline.Node) {
 		class, description := "down", id+" was down"
 		if downtime.Cause.ProcessSurvives() {
 			class, description = "unresponsive", id+" was unresponsive"
+		}
+		if downtime.Cause == timeline.Slow {
+			description = id + " had lost contact with other nodes"
 		}
 		if downtime.To == 0 && node.RemovedBy != 0 {
 			description += " until it was removed"

@@ -38,3 +38,19 @@ func TestTimelineChart_OutageSharesNoLaneWithUnknownState(t *testing.T) {
 		t.Errorf("the lanes are %q, want %q", got, want)
 	}
 }
+
+func TestTimelineChart_EachErrorHasItsOwnLabelAndATick(t *testing.T) {
+	at := seconds(50, 0).From
+	seenOnce := timeline.Period{Ending: timeline.Resolved, Began: timeline.Window{Earliest: at, Latest: at}}
+	seenOnce.Ended = seenOnce.Began
+	got := lanesOf(timeline.Timeline{Captures: timeline.CaptureSummary{Count: 1}, Errors: []*timeline.ErrorPeriod{
+		{Fingerprint: "a", Node: 2, NodeState: "down", Period: seenOnce},
+		{Fingerprint: "b", Node: 2, NodeState: "removed", Period: seenOnce},
+		{Fingerprint: "c", Rule: "rule", Period: seenOnce},
+		{Fingerprint: "d", Rule: "rule", Period: seenOnce},
+	}})[:4]
+	want := []string{"N2 down faulty:50-51", "N2 removed faulty:50-51", "rule faulty:50-51", "(2) rule faulty:50-51"}
+	if !slices.Equal(got, want) {
+		t.Errorf("the lanes are %q, want %q", got, want)
+	}
+}

@@ -167,7 +167,7 @@ func TestTimelineChart_CountsScatteredPartitionsInLabel(t *testing.T) {
 			partitions[i].Outages = []timeline.Interval{seconds(10, 20)}
 		}
 	}
-	want := []string{"8 of 20 unavailable:10-20", "12 of 20"}
+	want := []string{"1 and 7 more unavailable:10-20", "0 and 11 more"}
 	if got := lanesOf(timeline.Timeline{Partitions: partitions}); !slices.Equal(got, want) {
 		t.Errorf("the lanes are %q, want %q", got, want)
 	}

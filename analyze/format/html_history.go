@@ -2,11 +2,13 @@ package format
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"restate-lint/analyze/timeline"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots/cluster"
 )
 
 // maxErrorLanes limits the lanes of errors. The last one takes all that remain.
@@ -18,9 +20,13 @@ func (c *timelineChart) addCaptureLanes() {
 	causes := lists.Filter(c.Errors, func(p *timeline.ErrorPeriod) bool { return len(p.CausedBy) == 0 })
 	effects := lists.Filter(c.Errors, func(p *timeline.ErrorPeriod) bool { return len(p.CausedBy) > 0 })
 	groups := lists.GroupBy(append(causes, effects...), func(p *timeline.ErrorPeriod) string { return p.Fingerprint })
+	uses := make(map[string]int)
 	for i, periods := range groups[:min(len(groups), maxErrorLanes)] {
-		first := periods[0]
-		lane := chartLane{Label: cmp.Or(first.Name, first.Rule), Title: first.Fingerprint, Height: laneHeight}
+		lane := chartLane{Label: errorLabel(periods[0]), Title: periods[0].Fingerprint, Height: laneHeight}
+		uses[lane.Label]++
+		if count := uses[lane.Label]; count > 1 { // the end of a long label is cut off
+			lane.Label = fmt.Sprintf("(%d) %s", count, lane.Label)
+		}
 		if i == maxErrorLanes-1 && len(groups) > maxErrorLanes {
 			periods = slices.Concat(groups[i:]...)
 			lane = chartLane{Label: wording.Count(len(periods), "more error"), Height: laneHeight}
@@ -33,6 +39,17 @@ func (c *timelineChart) addCaptureLanes() {
 	c.addCoverageLane()
 }
 
+// errorLabel returns the label for the lane of an error, such as "N2 down".
+func errorLabel(p *timeline.ErrorPeriod) string {
+	if p.Node == 0 {
+		return p.Rule
+	}
+	return cluster.NodeID(p.Node).String() + " " + cmp.Or(p.NodeState, p.Rule)
+}
+
+// tickWidth is the width of the bar for what only one capture shows, in percent.
+const tickWidth = 0.6
+
 // errorMarks returns a bar for the time between the captures that have an error, on top of a pale
 // one for the time in which it may have existed.
 func (c *timelineChart) errorMarks(period *timeline.ErrorPeriod, isLabelled bool) []laneMark {
@@ -43,6 +60,9 @@ func (c *timelineChart) errorMarks(period *timeline.ErrorPeriod, isLabelled bool
 		return marks
 	}
 	certain := laneMark{Class: "faulty", Title: title, From: c.offsetOf(from), Width: c.offsetOf(to) - c.offsetOf(from)}
+	if certain.Width < tickWidth && from <= c.span.Latest && to >= c.span.Earliest {
+		certain.From, certain.Width = min(certain.From, 100-tickWidth), tickWidth
+	}
 	if period.Impact == timeline.ImpactData {
 		certain.Class = "at-risk"
 	}

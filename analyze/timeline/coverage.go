@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"cmp"
 	"slices"
 
 	"restate-lint/internal/lists"
@@ -33,11 +34,22 @@ func (b *builder) findLogCoverage() {
 	}
 	b.unlogged = mergeOverlapping(b.unlogged)
 	b.allLogsSince = max(b.allLogsSince, b.lateLogsSince)
-	b.beginsWithRestart = slices.ContainsFunc(b.sortedNodes, func(n *nodeHistory) bool {
-		return n.HasLog && n.processes[0].HasStart && n.processes[0].isRestart()
-	})
+	b.findInitialRestarts()
 	b.hasLateLogs = b.lateLogsSince > b.From+timeTolerance
 	b.logsCoverStart = b.allLogsSince <= b.From+timeTolerance
+}
+
+// findInitialRestarts sets beginsWithRestart and unloggedRestart.
+func (b *builder) findInitialRestarts() {
+	for _, n := range b.sortedNodes {
+		if !n.HasLog || !n.processes[0].HasStart || !n.processes[0].isRestart() {
+			continue
+		}
+		b.beginsWithRestart = true
+		if at := n.processes[0].FirstTime; n.lastDowntime(at) == nil {
+			b.unloggedRestart = min(cmp.Or(b.unloggedRestart, at), at)
+		}
+	}
 }
 
 // hasAllLogs reports whether the input has the log of each node that may have run during span.

@@ -4,8 +4,9 @@
 // [New] takes the messages that package serverlog parsed. It derives outages from the nodes first,
 // and from the leaders second: nodes.go finds the downtimes, stoppages.go the times in which too
 // few nodes worked, and recovery.go when each partition served again. partitions.go adds what only
-// the leaders show, such as a failover. [Printable] renders the result. Read new.go first, which
-// calls these stages in order. For captures, begin with history.go.
+// the leaders show, such as a failover, and campaigns.go the slow elections. [Printable] renders
+// the result. Read new.go first, which calls these stages in order. For captures, begin with
+// history.go.
 //
 // [NewPerCluster] also takes a [Series] of captures. It checks them in order, compares neighbours
 // with package statediff, and follows each error through an [ErrorPeriod]. A capture shows only a

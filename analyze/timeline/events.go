@@ -97,7 +97,7 @@ func (b *builder) nodeEvents(node *nodeHistory) (list []Event) {
 func (b *builder) downtimeEvents(node *nodeHistory, downtime Downtime) (list []Event) {
 	what := causePhrases[downtime.Cause]
 	why := reasonSuffix(downtime.Reason)
-	var backAfter Time
+	var backAfter, upgradedAt Time
 	if downtime.FailedStarts > 0 {
 		e := node.newEvent(downtime.FirstFailedStart, kindStartFailed, "exited %s%s",
 			wording.Plural(downtime.FailedStarts, "at startup", "at every startup"), why)
@@ -118,13 +118,19 @@ func (b *builder) downtimeEvents(node *nodeHistory, downtime Downtime) (list []E
 		what += " and did not return"
 	case downtime.length() <= briefDowntime:
 		what = describeRestart(downtime.Cause, downtime.length(), downtime.length())
-		why = node.releaseChangeSuffix(downtime.To) + why
+		if change := node.releaseChangeSuffix(downtime.To); change != "" {
+			why, upgradedAt = change+why, downtime.To
+		}
 		if why == "" {
 			backAfter = downtime.length()
 		}
 	}
 	began := node.newEvent(downtime.From, string(downtime.Cause), "%s%s", what, why)
-	began.backAfter = backAfter
+	began.backAfter, began.upgradedAt = backAfter, upgradedAt
+	isShortPause := downtime.Cause == Paused && downtime.length() <= briefDowntime
+	if isLate := downtime.Cause == Slow && downtime.To != 0; isLate || isShortPause {
+		began.stalledFor = downtime.length()
+	}
 	list = append(list, began)
 	return append(list, node.returnEvents(downtime)...)
 }
@@ -136,7 +142,12 @@ func (n *nodeHistory) returnEvents(downtime Downtime) (list []Event) {
 	}
 	isLong := downtime.To-downtime.From > briefDowntime
 	if isLong && !downtime.Cause.ProcessSurvives() && downtime.To != downtime.runningBy {
-		list = append(list, n.newEvent(downtime.To, kindStarted, "started%s", n.releaseChangeSuffix(downtime.To)))
+		change := n.releaseChangeSuffix(downtime.To)
+		started := n.newEvent(downtime.To, kindStarted, "started%s", change)
+		if change != "" {
+			started.upgradedAt = downtime.To
+		}
+		list = append(list, started)
 	}
 	if at := downtime.unprovenStart; at > downtime.From {
 		list = append(list, n.newEvent(at, kindStarted, "started, but nothing shows that it became ready"))
@@ -196,7 +207,7 @@ type eventTemplate struct{ kind, noun, singular, plural string }
 
 var eventTemplates = map[serverlog.Kind]eventTemplate{
 	serverlog.TrimRequested:     {kindLogTrimmed, "log", "trimmed manually beyond the latest snapshot", ""},
-	serverlog.SegmentSealed:     {kindLogReconfigured, "log", "reconfigured manually", ""},
+	serverlog.SegmentSealed:     {kindLogReconfigured, "log", "reconfigured", ""},
 	serverlog.SealRequested:     {"log-sealed", "log", "sealed manually", ""},
 	serverlog.SnapshotRequested: {kindManualSnapshot, "snapshot of partition", "created manually", ""},
 	serverlog.SnapshotRequestFailed: {
@@ -319,7 +330,7 @@ func (b *builder) isEpisodeMessage(entry message, snapshotLSNs, nextSegments map
 		// otherwise a node is catching up on a seal that it missed
 		isNew := entry.Number >= nextSegments[entry.ID]
 		nextSegments[entry.ID] = max(nextSegments[entry.ID], entry.Number+1)
-		return isNew && b.isManualSeal(entry)
+		return isNew && b.isUnexplainedSeal(entry)
 	case serverlog.ReconfigurationFailed:
 		return entry.LastTime-entry.Time+entry.Duration >= briefDowntime/3
 	case serverlog.ProcessorFailed:
@@ -354,10 +365,10 @@ func overlapsAny(messages []message, partition uint32, during Interval) bool {
 	})
 }
 
-// isManualSeal reports whether an operator caused the SegmentSealed message. Servers seal logs
-// automatically after failures, and log the cause within milliseconds of the seal. It returns false
-// unless the logs of all nodes cover that time.
-func (b *builder) isManualSeal(sealed message) bool {
+// isUnexplainedSeal reports whether no other event accounts for the SegmentSealed message. That
+// does not show an operator: a slow automatic seal reads like that of `restatectl logs
+// reconfigure`. It returns false unless the logs of all nodes cover that time.
+func (b *builder) isUnexplainedSeal(sealed message) bool {
 	at := sealed.Time
 	around := Interval{From: at - episodeGap, To: at + timeTolerance}
 	if at-briefDowntime < b.allLogsSince || firstOverlap(b.logGaps, around) != nil {

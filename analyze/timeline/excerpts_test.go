@@ -3,6 +3,7 @@ package timeline_test
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -84,5 +85,65 @@ func checkOnlyHandovers(t *testing.T, tl *timeline.Timeline) {
 		if i == 0 && isShort && strings.HasPrefix(tl.Headline, "OUTAGE") {
 			t.Errorf("Headline = %q, want the length of the handover", tl.Headline)
 		}
+	}
+}
+
+// busyOperations is a recording of a rolling restart, an upgrade and a replacement under traffic.
+// The .tsv file has a row for each time that a partition was silent for 3 s or more.
+const busyOperations = "history/busy/busy-upgrade-and-replacement"
+
+func readSilences(t *testing.T) map[cluster.PartitionID][]timeline.Interval {
+	t.Helper()
+	rows, err := os.ReadFile(testpath.Captures(busyOperations + ".tsv"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	silences := make(map[cluster.PartitionID][]timeline.Interval)
+	for row := range strings.Lines(string(rows)) {
+		var id cluster.PartitionID
+		var from, to timeline.Time // in Unix milliseconds
+		if _, err := fmt.Sscan(row, &id, &from, &to); err != nil {
+			t.Fatal(err)
+		}
+		from, to = from*serverlog.Millisecond, to*serverlog.Millisecond
+		if last := len(silences[id]) - 1; last >= 0 && from-silences[id][last].To < serverlog.Second {
+			silences[id][last].To = to // one late response does not end an outage
+		} else {
+			silences[id] = append(silences[id], timeline.Interval{From: from, To: to})
+		}
+	}
+	return silences
+}
+
+func TestNew_WindowOfBusyClusterTellsOnlyRealOutages(t *testing.T) {
+	messages, silences := readMessagesIn(t, testpath.Captures(busyOperations+".tar.zst")), readSilences(t)
+	for _, window := range [][2]string{
+		{"03:26:25", "03:27:20"}, {"03:27:45", "03:28:15"}, {"03:28:45", "03:29:10"},
+		{"03:31:25", "03:31:45"}, {"03:31:45", "03:32:15"}, {"03:35:30", "03:36:05"}, {"03:39:40", "03:40:10"},
+		{"03:22:00", "03:41:00"},
+	} {
+		t.Run(window[0]+" to "+window[1], func(t *testing.T) {
+			got := buildTimeline(t, lists.Filter(messages, func(m rawMessage) bool {
+				return "2027-01-01T"+window[0] <= m.at && m.at < "2027-01-01T"+window[1]
+			}), saveUnchanged)
+			const tolerance = 3 * serverlog.Second
+			isLong := func(i timeline.Interval) bool { return i.To-i.From >= 5*serverlog.Second }
+			count := 0
+			for _, p := range got.Partitions {
+				for _, outage := range lists.Filter(p.Outages, isLong) {
+					count++
+					covers := func(s timeline.Interval) bool {
+						return s.From-tolerance < outage.From && outage.To < s.To+tolerance
+					}
+					if !slices.ContainsFunc(silences[p.ID], covers) {
+						t.Errorf("partition %v responded in its outage from %v to %v",
+							p.ID, outage.From.UTC(), outage.To.UTC())
+					}
+				}
+			}
+			if count == 0 {
+				t.Errorf("Headline = %q, want an outage of 5 s or more", got.Headline)
+			}
+		})
 	}
 }

@@ -193,7 +193,7 @@ func TestTimeline_FollowsAnErrorThroughOddSeries(t *testing.T) {
 	alternating := series{readOnly, other, readOnly, other}
 	for length, hasEnd := range map[int]bool{2: false, 3: true, 4: false} {
 		t.Run(fmt.Sprint(length, " alternating exports"), func(t *testing.T) {
-			if got := everyMinute(alternating[:length]...).Headline; strings.Contains(got, " until ") != hasEnd {
+			if got := everyMinute(alternating[:length]...).Headline; strings.Contains(got, " for at most ") != hasEnd {
 				t.Errorf("Headline = %q, want an end in it: %t", got, hasEnd)
 			}
 		})
@@ -275,7 +275,8 @@ func TestSelect_KeepsTheHistoryOfThatTime(t *testing.T) {
 	}{
 		"before": {timeline.Selection{Until: at(0)},
 			answers{"headline": "The checked captures show no", "removed": ""}},
-		"during": {timeline.Selection{Since: at(2), Until: at(2)}, answers{"headline": "DATA AT RISK", "removed": ""}},
+		"during": {timeline.Selection{Since: at(2), Until: at(2)},
+			answers{"headline": "DATA WAS AT RISK", "removed": ""}},
 		"after":  {timeline.Selection{Since: at(3)}, answers{"headline": "OLDER METADATA", removedRule: ""}},
 		"beyond": {timeline.Selection{Since: at(9)}, answers{"headline": "Unknown"}},
 		"N4":     {timeline.Selection{Nodes: []string{"restate-3"}}, answers{"removed": "1-2"}},

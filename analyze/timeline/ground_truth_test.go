@@ -260,7 +260,8 @@ func TestNew_ReportsWholeSecondTimestamps(t *testing.T) {
 		logs = append(logs, f.Parse(t)...)
 	}
 	got := timeline.New(logs)
-	if want := "All partitions were unavailable starting at 07:22:2"; !strings.HasPrefix(got.Headline, want) {
+	const want = "All partitions were unavailable, some for at least 73 s, starting at 07:22:2"
+	if !strings.HasPrefix(got.Headline, want) {
 		t.Errorf("Headline = %q, want it to begin with %q", got.Headline, want)
 	}
 	if want := "whole seconds"; !strings.Contains(strings.Join(got.Caveats, " "), want) {

@@ -113,7 +113,7 @@ func TestNew_NamesRootCause(t *testing.T) {
 			forbidden: []string{"isolated", "manually"},
 		},
 		"incidents/faults/logs": {
-			want:      []string{"was too slow to gossip with its peers", "exited at startup: its log server lost its data"},
+			want:      []string{"lost contact with other nodes", "exited at startup: its log server lost its data"},
 			forbidden: []string{"isolated"},
 		},
 	} {

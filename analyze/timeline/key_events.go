@@ -16,6 +16,10 @@ const (
 	maxKeyEvents = 20
 	// maxLeadTime is how long before an incident an event may be its cause.
 	maxLeadTime = 5 * second
+	// maxPreferredEvents limits the events of one kind that take precedence over those of incidents.
+	maxPreferredEvents = 3
+	// maxStallGap is the longest time between two stalls of a node that share a row.
+	maxStallGap = 5 * minute
 )
 
 // ListedEvents returns the events of the server logs and of the captures in the order of time, with
@@ -26,16 +30,40 @@ func (t *Timeline) ListedEvents() []Event {
 		if e.backAfter > 0 { // the lengths may differ
 			return e.Kind, Interval{From: e.Time, To: e.Time + max(0, min(e.backAfter, timeTolerance)-second)}
 		}
-		return e.Kind + e.Description, Interval{From: e.Time, To: e.Time}
+		return e.Kind + e.Description + wording.If(e.IsDetail, " (detail)"), Interval{From: e.Time, To: e.Time}
 	}
 	isSameChange := func(a, b Event) bool {
 		return a.Node != b.Node && a.Error == "" && a.Window == b.Window && a.Description == b.Description &&
 			a.IsDetail == b.IsDetail
 	}
-	groups := append(groupConsecutive(t.Events, second, keyAndSpan), lists.Runs(changes, isSameChange)...)
+	groups := append(groupConsecutive(t.withStallsFolded(), second, keyAndSpan), lists.Runs(changes, isSameChange)...)
 	events := lists.Map(groups, t.mergeSimultaneous)
 	slices.SortStableFunc(events, comparePositions)
 	t.markKeyEvents(events)
+	return events
+}
+
+// withStallsFolded returns a copy of Events in which the longest of the repeated stalls of a node
+// stands for all of them. The others are details.
+func (t *Timeline) withStallsFolded() []Event {
+	events := slices.Clone(t.Events)
+	var stalls []*Event
+	for i := range events {
+		if events[i].stalledFor > 0 {
+			stalls = append(stalls, &events[i])
+		}
+	}
+	keyAndSpan := func(e *Event) (string, Interval) { return e.Kind + e.Name, e.span() }
+	for _, same := range groupConsecutive(stalls, maxStallGap, keyAndSpan) {
+		longest := slices.MaxFunc(same, func(a, b *Event) int { return cmp.Compare(a.stalledFor, b.stalledFor) })
+		for _, e := range same {
+			e.IsDetail = e != longest
+		}
+		if len(same) > 1 {
+			longest.Description += ", the longest of " + wording.Count(len(same), "time") + " from " +
+				t.FormatWindow(Window{same[0].Time, same[len(same)-1].Time})
+		}
+	}
 	return events
 }
 
@@ -65,8 +93,8 @@ func (t *Timeline) mergeSimultaneous(same []Event) Event {
 }
 
 // markKeyEvents sets IsKey in all events but details, if they are few. Otherwise it takes the
-// events of the worst incidents, or the newest that are not routine if there is no incident beyond
-// failovers.
+// newest removals of nodes and gaps, and then the events of the worst incidents, or the newest that
+// are not routine if there is no incident beyond failovers.
 func (t *Timeline) markKeyEvents(events []Event) {
 	room := maxKeyEvents
 	mark := func(order iter.Seq2[int, Event], matches func(*Event) bool) {
@@ -80,6 +108,10 @@ func (t *Timeline) markKeyEvents(events []Event) {
 	if len(lists.Filter(events, func(e Event) bool { return !e.IsDetail })) <= maxKeyEvents {
 		mark(slices.All(events), func(*Event) bool { return true })
 		return
+	}
+	for _, kind := range []string{kindRemoved, kindGap} {
+		reserved := room - maxPreferredEvents
+		mark(slices.Backward(events), func(e *Event) bool { return e.Kind == kind && room > reserved })
 	}
 	notable := t.notableIncidents()
 	hasTable := len(notable) > 1
@@ -136,7 +168,7 @@ func (e *Event) isRoutine() bool {
 // isAlarming reports whether the event may be the only sign of an incident, for lack of a capture or
 // of the leaders' logs.
 func (e *Event) isAlarming() bool {
-	kinds := []string{kindLogTrimmed, kindDiskLost, kindWritesRejected, kindStartFailed}
+	kinds := []string{kindLogTrimmed, kindDiskLost, kindWritesRejected, kindStartFailed, kindRemoved}
 	return e.hasLostQuorum || slices.Contains(kinds, e.Kind)
 }
 

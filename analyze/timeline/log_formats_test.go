@@ -225,7 +225,8 @@ func TestNew_HealthyClusterHasNoEvents(t *testing.T) {
 	got := buildTimeline(t, slices.DeleteFunc(readMessages(t, "orders"), func(m rawMessage) bool {
 		return m.at[11:] > "07:20:27"
 	}), saveUnchanged)
-	if rendered, want := renderTimeline(got), "All partitions were available.\n"; rendered != want {
+	const want = "All partitions were available as far as the logs show. The logs end at 07:19:57.\n"
+	if rendered := renderTimeline(got); rendered != want {
 		t.Errorf("the timeline is %q, want %q", rendered, want)
 	}
 }
@@ -265,7 +266,7 @@ func TestNew_LateLogCausesNoGapInOthers(t *testing.T) {
 	if forbidden := "Log lines are missing"; strings.Contains(rendered, forbidden) {
 		t.Errorf("want no %q in the timeline:\n%s", forbidden, rendered)
 	}
-	if want := "0 for at least 74 s"; !strings.Contains(rendered, want) {
+	if want := "some for at least 74 s"; !strings.Contains(rendered, want) {
 		t.Errorf("want %q in the timeline:\n%s", want, rendered)
 	}
 }
@@ -282,7 +283,8 @@ func TestNew_OneLogWithoutWarningsIsNoCaveat(t *testing.T) {
 		text:   "2026-12-22T07:20:27.000001Z  INFO restate_node: Rebalancing the memory budget\n",
 	}
 	got := buildTimeline(t, append(healthy, slices.Repeat([]rawMessage{chatter}, 100)...), saveUnchanged)
-	if rendered, want := renderTimeline(got), "All partitions were available.\n"; rendered != want {
+	const want = "All partitions were available as far as the logs show. The logs end at 07:20:27.\n"
+	if rendered := renderTimeline(got); rendered != want {
 		t.Errorf("the timeline is %q, want %q", rendered, want)
 	}
 }
@@ -290,7 +292,8 @@ func TestNew_OneLogWithoutWarningsIsNoCaveat(t *testing.T) {
 func TestSelect_LimitsSummaryToSelectedPartitions(t *testing.T) {
 	got := buildTimeline(t, readMessages(t, "orders"), saveUnchanged)
 	got.Select(timeline.Selection{Partitions: []cluster.PartitionID{1}})
-	if want := "Since 07:23:23, the selected partitions have been available."; !strings.HasSuffix(got.Cause, want) {
+	if want := "Since 07:23:23, the selected partitions have been available as far as the logs show. " +
+		"The logs end at 07:24:17."; !strings.HasSuffix(got.Cause, want) {
 		t.Errorf("Cause = %q, want it to end with %q", got.Cause, want)
 	}
 }

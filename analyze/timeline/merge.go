@@ -58,6 +58,7 @@ const (
 	restarted
 	joined
 	changedAddress
+	changedRelease
 	leftMetadataStore
 )
 
@@ -74,6 +75,8 @@ func transitionOf(changed fact, change *statediff.FactChange) transition {
 		return joined
 	case changed == fact{"node", "address"}:
 		return changedAddress
+	case changed == fact{"node", "release"}:
+		return changedRelease
 	case changed == nodeMetadata && change.Before.Text == "member":
 		return leftMetadataStore
 	}
@@ -124,7 +127,10 @@ func (t *Timeline) loggedNodeEvents() nodeEventTimes {
 	times := make(nodeEventTimes)
 	addWithRegistration := func(node cluster.NodeID, what transition, at Time) {
 		times.add(node, what, at)
-		times.add(node, what, t.registeredAt[nodeStart{node, at}])
+		if logged := t.registeredAt[nodeStart{node, at}]; logged != 0 {
+			times.add(node, what, max(at, logged-timeTolerance)) // a busy node logs it late
+			times.add(node, what, logged)
+		}
 	}
 	for _, downtime := range t.downtimes {
 		times.add(downtime.node, wentDown, downtime.From)
@@ -135,6 +141,7 @@ func (t *Timeline) loggedNodeEvents() nodeEventTimes {
 	}
 	for _, e := range t.Events {
 		addWithRegistration(cluster.NodeID(e.Node), loggedTransitions[e.Kind], e.Time)
+		addWithRegistration(cluster.NodeID(e.Node), changedRelease, e.upgradedAt)
 	}
 	return times
 }

@@ -181,7 +181,7 @@ func (rec recording) testExportsAndFullCaptures(t *testing.T) {
 		{"risk outlasts an outage", series{down, full("removed")}, answers{"headline": "DATA AT RISK since"}},
 		{"outage and risk last", series{full("removed"), full("killed-again")}, answers{"headline": "OUTAGE since"}},
 		{"longer risk", series{full("disabled"), full("disabled"), down, back},
-			answers{"headline": "DATA AT RISK from"}},
+			answers{"headline": "DATA WAS AT RISK"}},
 		{"longer outage", series{full("disabled"), down, down, back}, answers{"headline": "OUTAGE from"}},
 		{"change seen twice", series{back, exported("removed"), full("removed")}, answers{"removed": "0-1"}},
 	})
@@ -225,9 +225,9 @@ func (rec recording) testWhichCaptureEndsAnError(t *testing.T) {
 		{"an export shows a part", series{full.withError(rule, 1), oneLog, exported}, answers{rule: "-0 ongoing"}},
 		{"refuted by a full capture", series{oneLog, full, oneLog}, answers{rule: "-0 resolved 0-1"}},
 		{"again in newer metadata", series{oneLog, full, later}, answers{rule: "1-2 ongoing, -0 resolved 0-1"}},
-		{"outlasts its outage", series{down, back.withError(rule, 1)}, answers{"headline": "ERROR since"}},
-		{"suppressed", series{suppressed, exported}, answers{"headline": "DATA AT RISK (suppressed)"}},
-		{"suppressed later", series{atRisk, suppressed}, answers{"headline": "DATA AT RISK since"}},
+		{"outlasts its outage", series{down, back.withError(rule, 1)}, answers{"headline": "ERROR, ongoing"}},
+		{"suppressed", series{suppressed, exported}, answers{"headline": "DATA WAS AT RISK (suppressed)"}},
+		{"suppressed later", series{atRisk, suppressed}, answers{"headline": "DATA AT RISK, ongoing"}},
 	})
 }
 
@@ -237,7 +237,7 @@ func (rec recording) testEachEventOnce(t *testing.T) {
 		rec.after("started", rec.exports), rec.after("started", rec.full),
 	}
 	alone, withLogs := timelinesOf(nil, captures...)[0], timelinesOf(parseAll(t, rec.logs), captures...)[0]
-	if want := timeline.New(parseAll(t, rec.logs)).Headline; withLogs.Headline != want {
+	if want := timeline.New(parseAll(t, rec.logs)).Headline; !strings.EqualFold(withLogs.Headline, want) {
 		t.Errorf("the captures change the headline %q to %q", want, withLogs.Headline)
 	}
 	answers{"outage": "57:37 resolved 58:06"}.assert(t, withLogs, seconds)

@@ -35,10 +35,7 @@ func addTimeline(p *page.Page, tl *Timeline) {
 	}
 	p.AddLine(wording.JoinWithDots(tl.Cluster, nodes, span))
 	p.AddBlankLine()
-	p.AddLine(page.Bold.Span(tl.Headline)).IsHeadline = true
-	if tl.Cause != "" {
-		p.AddLine(tl.Cause)
-	}
+	addSummary(p, tl)
 	addIncidents(p, tl)
 	all := tl.ListedEvents()
 	events := lists.Filter(all, func(e Event) bool { return e.IsKey || p.ShowAll })
@@ -56,7 +53,7 @@ func addTimeline(p *page.Page, tl *Timeline) {
 			wording.If(omitted > maxKeyEvents, ", and --since and --until select a time"))
 	}
 	caveats := slices.Concat(tl.Caveats, tl.captureCaveats())
-	if at := tl.periodicDroppedBefore; at != 0 {
+	if at := tl.periodicDroppedBefore; at > tl.From {
 		caveats = append(caveats,
 			"There are too many snapshots and trims. Those before "+tl.FormatTime(at)+" are omitted.")
 	}
@@ -65,6 +62,26 @@ func addTimeline(p *page.Page, tl *Timeline) {
 	}
 	for _, caveat := range caveats {
 		p.AddLabelled(0, "Incomplete:", caveat)
+	}
+}
+
+// addSummary adds the headline, a line for each of its uncertain times, and the remarks.
+func addSummary(p *page.Page, tl *Timeline) {
+	s := tl.Summary
+	headline := page.Join(page.Bold.Span(s.Verdict + s.Statement))
+	if s.Verdict != "" && tl.Incidents[0].rank() < rankBrief {
+		headline = page.Join(page.Red.Span(s.Verdict), s.Statement)
+	}
+	p.AddLine(headline, wording.If(s.Why != "", " "+s.Why)).IsHeadline = true
+	width := 0
+	for _, bound := range s.Bounds {
+		width = max(width, len(bound.Verb)+1)
+	}
+	for _, bound := range s.Bounds {
+		p.AddItem(2, width, bound.Verb, bound.When)
+	}
+	if s.Remarks != "" {
+		p.AddLine(s.Remarks)
 	}
 }
 
@@ -78,7 +95,9 @@ func addIncidents(p *page.Page, tl *Timeline) {
 		listed = slices.Clone(tl.Incidents)
 	}
 	briefCount := len(tl.Incidents) - len(listed)
-	brief := wording.Count(briefCount, "outage") + " of under " + wording.Duration(minNotableOutage)
+	mayBeLonger := slices.ContainsFunc(tl.Incidents, func(i *Incident) bool { return i.isBrief() && i.mayBePart() })
+	brief := wording.Count(briefCount, "outage") + " of " + wording.If(mayBeLonger, "which the logs show ") +
+		"under " + wording.Duration(minNotableOutage)
 	if len(listed) < 2 {
 		if briefCount > 1 {
 			p.AddLine("There were ", brief, ".")
@@ -115,8 +134,7 @@ func addIncidents(p *page.Page, tl *Timeline) {
 
 // formatLength returns how long an incident lasted, as far as the input shows that.
 func (t *Timeline) formatLength(i *Incident) string {
-	shortest, longest := i.Certain().length(), i.possible().length()
-	switch {
+	switch length := i.describeLength(); {
 	case i.Impact == ImpactOlderMetadata:
 		return ""
 	case i.Ending == Ongoing:
@@ -125,17 +143,18 @@ func (t *Timeline) formatLength(i *Incident) string {
 		return "seen " + t.FormatWindow(Window{i.LastSeen, i.Began.Latest})
 	case i.Ending == Undecided && i.LastSeen != 0:
 		return "last seen " + t.FormatTime(i.LastSeen)
-	case shortest > 0 && longest > 0:
-		return wording.DurationRange(shortest, longest)
-	case longest > 0:
-		return "at most " + wording.Duration(longest)
-	case shortest > 0:
-		return "at least " + wording.Duration(shortest)
+	case i.mayBePart():
+		return "at least " + wording.Duration(i.Certain().length())
+	case length != "":
+		return length
 	case i.Ended.Latest != 0:
 		return "over by " + t.FormatTime(i.Ended.Latest)
 	}
 	return "unknown"
 }
+
+// mayBePart reports whether the server logs date an outage that may be the end of a longer one.
+func (i *Incident) mayBePart() bool { return i.isDatedByLogs() && i.logged.followsUnknown }
 
 // An eventList is the page.EventList of a timeline. The HTML template draws its chart from the
 // fields.

@@ -36,6 +36,11 @@ var scriptLines = map[string]string{
 	"misses":   "$ transitioned from Alive to Dead (gossip-age=300)",
 	"wins":     "Processor transitioned into becoming_leader. partition_id=0 leader_epoch=$",
 	"concedes": "Every reign must end. Conceding to $ partition_id=0",
+	"defeated": "Lost leadership campaign. Conceding to $ partition_id=0",
+	"relapses": "$ transitioned from Suspect(since 1s ago) to Dead (gossip-age=10)",
+	"retries":  "Append wave failed, retrying with a new wave after 10s. Status is $",
+	"emptied":  "Shutting down: task 6 failed with: it has detected that it has lost its data",
+	"rejects":  "Node '$' has registered before with a different storage id",
 	"migrates": "[VQueues Migration Progress] total=1 partition_id=0",
 	"fails":    "Failed obtaining new leader epoch partition_id=0",
 }
@@ -203,7 +208,7 @@ func TestSummarize_AvailableOnlyWithEvidence_Decisions(t *testing.T) {
 		{"adjacent files", "1 start; 1 members N1; 2 is N1:2; 2 ready; 3 leads e2|4 line", "All partitions were available"},
 		{"restart without a leader", "1 start; 2 is N1:3; 2 ready; 9 fails", "Unknown"},
 		{"crash, and an instant start", "1 start; 2 is N1:2; 2 ready; 3 leads e2; 50 start; 50 is N1:3; 50 ready; 50 leads e3",
-			"OUTAGE from a time between 07:00:03 and 07:00:50 until 07:00:50"},
+			"OUTAGE from about 07:00 for at most 47 s"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			if got := New(scriptedLogs(t, strings.Split(test.script, "|")...)).Headline; !strings.HasPrefix(got, test.want) {
@@ -214,15 +219,15 @@ func TestSummarize_AvailableOnlyWithEvidence_Decisions(t *testing.T) {
 }
 
 // A node without a log left at 100 s, which a caveat says.
-func TestFindUnexplainedUnknown_CaveatAccountsOnlyForItsTime(t *testing.T) {
-	for from, want := range map[Time]Time{50: 0, 150: 150} {
+func TestUnexplainedUnknowns_CaveatAccountsOnlyForItsTime(t *testing.T) {
+	for from, want := range map[Time]int{50: 0, 150: 1} {
 		t.Run(fmt.Sprint("unknown from ", from), func(t *testing.T) {
 			b := builder{Timeline: &Timeline{
 				unlogged:   []Interval{{To: 100 * second}},
 				Partitions: []Partition{{Unknown: []Interval{inSeconds(from, from+20).interval()}}},
 			}}
-			if _, got := b.findUnexplainedUnknown(); got != want*second {
-				t.Errorf("findUnexplainedUnknown() = %d s, want %d s", got/second, want)
+			if got := b.unexplainedUnknowns(); len(got) != want {
+				t.Errorf("unexplainedUnknowns() = %v, want %d", got, want)
 			}
 		})
 	}

@@ -12,53 +12,89 @@ import (
 	"restate-lint/internal/wording"
 )
 
-// summarize sets Headline and Cause. They tell the worst incident. The period of a risk includes
-// the risks that overlap it: see describeRisk.
+// A Summary is the beginning of a report. Verdict, Statement and Why form the headline.
+type Summary struct {
+	// Verdict is the first words of the headline if they name a harm, and otherwise empty.
+	// Statement is the rest of that sentence, with any space between the two.
+	Verdict, Statement string
+	// Why has sentences on the cause of an outage, or is empty.
+	Why string
+	// Bounds are the times of the worst incident that the headline omits because they are uncertain.
+	Bounds []Bound
+	// Remarks are sentences on what else the input shows.
+	Remarks string
+}
+
+// A Bound is a line such as "began" "between 03:12:40 and 03:12:49".
+type Bound struct{ Verb, When string }
+
+func (s *Summary) addRemarks(sentences ...string) {
+	s.Remarks = wording.JoinNonEmpty(" ", append([]string{s.Remarks}, sentences...)...)
+}
+
+func (s *Summary) headline() string { return wording.JoinNonEmpty(" ", s.Verdict+s.Statement, s.Why) }
+
+// Details returns Bounds and Remarks as sentences.
+func (s *Summary) Details() string {
+	clauses := lists.Map(s.Bounds, func(b Bound) string { return b.Verb + " " + b.When })
+	return wording.JoinNonEmpty(" ", wording.If(len(clauses) > 0, "It "+strings.Join(clauses, ", and ")+"."), s.Remarks)
+}
+
+// summarize sets Summary, Headline and Cause. They tell the worst incident.
 func (t *Timeline) summarize() {
-	t.summarizeLogs()
-	logs := wording.JoinNonEmpty(" ", t.Headline, t.Cause)
+	s := t.summarizeLogs()
+	logs := wording.JoinNonEmpty(" ", s.Statement, s.Remarks)
 	hasFault := len(t.Incidents) > 0 && !t.Incidents[0].Suppressed
-	isOutsideInput := t.unselectedLogs.To != 0 && t.Captures.Count == 0
+	isOutsideInput := t.To < t.From && t.Captures.Count == 0
 	areLogsCalm := !hasFault && t.To != 0
 	switch allClear, limits := t.describeAbsenceOfErrors(); {
 	case isOutsideInput, !hasFault && t.Captures.Count == 0: // the summary of the logs stands
 	case areLogsCalm:
-		t.Cause = wording.JoinNonEmpty(" ", t.Cause, t.describeLogCoverage(), allClear, limits)
+		s.addRemarks(t.describeLogCoverage(), allClear, limits)
 	case len(t.Incidents) == 0:
-		t.Headline, t.Cause = allClear, wording.JoinNonEmpty(" ", limits, logs)
+		s = Summary{Statement: allClear, Remarks: wording.JoinNonEmpty(" ", limits, logs)}
 	default:
-		headline, details := t.describeWorst(t.Incidents[0])
+		s = t.summarizeWorst(t.Incidents[0])
 		hasSealedEmpty := t.Incidents[0].SealedEmpty > 0 ||
 			slices.ContainsFunc(t.MetadataChanges, func(e Event) bool { return e.Kind == kindSealedEmpty })
-		t.Headline = headline
-		t.Cause = wording.JoinNonEmpty(" ", details, wording.If(hasSealedEmpty, statediff.SealedEmptyCaveat),
+		s.addRemarks(wording.If(hasSealedEmpty, statediff.SealedEmptyCaveat),
 			t.describeNewest(), t.describeAvailability(logs))
 	}
+	s.addRemarks(t.describeUnloggedRestart())
 	if count := len(t.seenLater); count > 0 && !hasFault && !isOutsideInput {
-		t.Cause = wording.JoinNonEmpty(" ", t.Cause,
-			"The input does not show the start of "+wording.Count(count, "incident")+" seen after the selected time.")
+		s.addRemarks("The input does not show the start of " + wording.Count(count, "incident") +
+			" seen after the selected time.")
 	}
+	t.Summary, t.Headline, t.Cause = s, s.headline(), wording.JoinNonEmpty(" ", s.Why, s.Details())
 }
 
-// describeWorst returns the headline for an incident, and the sentences below it.
-func (t *Timeline) describeWorst(worst *Incident) (headline, details string) {
+// summarizeWorst returns the summary of an incident.
+func (t *Timeline) summarizeWorst(worst *Incident) (s Summary) {
 	switch {
-	case worst.isDatedByLogs() && worst.HasEnded():
-		return t.describeOutage(worst), worst.details + t.recoverySentence()
 	case worst.isDatedByLogs():
-		return t.describeOutage(worst), worst.details + t.quorumSentence()
+		s = t.summarizeLoggedOutage(worst)
 	case worst.Impact == ImpactData:
-		return t.describeRisk(worst)
+		return t.summarizeRisk(worst)
+	default:
+		period := worst.Period
+		period.Title = cmp.Or(worst.symptom, worst.Title)
+		if worst.logged != nil && worst.logged.followsUnknown && !t.showsRecoveryOfAll(worst.logged) {
+			period.Ended.Latest = 0 // further partitions may have recovered later
+		}
+		s = t.summarizePeriod(&period)
 	}
-	period := worst.Period
-	period.Title = cmp.Or(worst.symptom, worst.Title)
-	isWaiting := worst.logged != nil && !worst.HasEnded()
-	return t.Describe(&period), worst.details + wording.If(isWaiting, t.quorumSentence())
+	s.Why, s.Remarks = worst.why, worst.details
+	if worst.isDatedByLogs() && worst.HasEnded() {
+		s.addRemarks(t.recoverySentence())
+	} else if worst.logged != nil && !worst.HasEnded() {
+		s.addRemarks(t.quorumSentence())
+	}
+	return s
 }
 
-// describeRisk is describeWorst for a risk to data. The data was not safe until the last of the
+// summarizeRisk is summarizeWorst for a risk to data. The data was not safe until the last of the
 // overlapping risks had ended, so the period includes them. A loss keeps its own period.
-func (t *Timeline) describeRisk(worst *Incident) (headline, details string) {
+func (t *Timeline) summarizeRisk(worst *Incident) Summary {
 	period := worst.Period
 	var sealed lint.Set
 	risks := t.risksOverlapping(worst)
@@ -77,13 +113,15 @@ func (t *Timeline) describeRisk(worst *Incident) (headline, details string) {
 			sealed = lint.Union(sealed, p.sealed)
 		}
 	}
-	return t.Describe(&period), wording.JoinNonEmpty(" ",
+	s := t.summarizePeriod(&period)
+	s.addRemarks(
 		wording.If(worst.RecordsLost, "Records were lost."),
 		wording.If(!sealed.IsZero(), "Records may be lost: "+
 			wording.CountWithVerb(sealed.Len(), "segment", "was", "were")+
 			" sealed as empty while a member was absent."),
 		wording.If(len(risks) == 1 || !worst.HasEnded(), worst.details),
 		wording.If(len(risks) > 1, "That period includes "+wording.Count(len(risks)-1, "overlapping risk")+"."))
+	return s
 }
 
 // risksOverlapping returns worst with the risks that captures show at the same time as it, or as
@@ -155,26 +193,71 @@ func (t *Timeline) hasCheckedSelectedTime() bool {
 	return checked != Window{} && t.historySpan != Window{} && checked.interval().overlaps(t.historySpan.interval())
 }
 
-// Describe returns a sentence with the impact, the time and the title of a period.
+// Describe returns sentences with the impact, the title and the times of a period.
 func (t *Timeline) Describe(period *Period) string {
-	when := " from " + t.describeWindow(period.Began)
-	switch {
-	case period.Ending == Ongoing:
-		when = " since " + t.describeWindow(period.Began)
-	case period.Ending == Undecided && period.LastSeen == 0:
-		when += ", with no known end"
-	case period.Ending == Undecided:
-		isStartKnown := period.Began.Earliest != 0 || period.Began.Latest < period.LastSeen
-		seen := exactly(period.LastSeen)
-		if period.isSeenOnce() {
-			seen.Latest = period.Began.Latest
-		}
-		when = wording.If(isStartKnown, when) + ", last seen at " + t.describeWindow(seen)
-	case period.Impact != ImpactOlderMetadata:
-		when += " until " + t.describeWindow(period.Ended)
+	s := t.summarizePeriod(period)
+	return wording.JoinNonEmpty(" ", s.headline(), s.Details())
+}
+
+// summarizePeriod returns a headline with the impact, the length and the title of a period, and
+// with its start if that is known to a minute. Uncertain times are in the bounds.
+func (t *Timeline) summarizePeriod(p *Period) Summary {
+	s := Summary{Verdict: strings.ToUpper(impacts[p.Impact].label)}
+	if p.Impact == ImpactData && p.HasEnded() {
+		s.Verdict = "DATA WAS AT RISK"
 	}
-	label := strings.ToUpper(impacts[period.Impact].label) + wording.If(period.Suppressed, " (suppressed)")
-	return label + when + ": " + period.Title + "."
+	addBound := func(verb string, w Window) { s.Bounds = append(s.Bounds, Bound{verb, t.describeWindow(w)}) }
+	start := t.formatStart(p.Began)
+	if !p.Began.isOneSecond() {
+		addBound("began", p.Began)
+	}
+	length := wording.If(p.HasEnded() || p.Certain().length() > sameMoment, p.describeLength())
+	when := wording.If(start != "", " from "+start) + wording.If(length != "", " for "+length)
+	switch {
+	case p.Ending == Ongoing && start != "":
+		when = " since " + start
+	case p.Ending == Ongoing:
+		when = ", ongoing" + when
+	case p.Ending == Undecided && p.isSeenOnce():
+		when += ", with no known end"
+		addBound("was seen", Window{p.LastSeen, p.Began.Latest})
+	case p.Ending == Undecided && p.LastSeen == 0:
+		when += ", with no known end"
+	case p.Ending == Undecided:
+		when += ", last seen at " + t.FormatTime(p.LastSeen)
+	case p.Impact != ImpactOlderMetadata:
+		when += wording.If(length == "", " for an unknown time")
+		addBound("ended", p.Ended)
+	}
+	s.Statement = wording.If(p.Suppressed, " (suppressed)") + when + ": " + p.Title + "."
+	return s
+}
+
+// formatStart formats an exact time, or a window of up to a minute as "about 23:58". It returns ""
+// for any other window.
+func (t *Timeline) formatStart(w Window) string {
+	switch {
+	case w.isOneSecond():
+		return t.FormatTime(w.Latest)
+	case w.isBounded() && w.length() <= minute:
+		middle := t.FormatTime(w.Earliest + w.length()/2)
+		return "about " + middle[:len(middle)-len(":00")]
+	}
+	return ""
+}
+
+// describeLength returns the bounds of the length of the period, or "" if the input shows none.
+func (p *Period) describeLength() string {
+	shortest, longest := p.Certain().length(), p.possible().length()
+	switch {
+	case p.Impact == ImpactOlderMetadata:
+		return ""
+	case !p.HasEnded() || longest == 0:
+		return wording.If(shortest > 0, "at least "+wording.Duration(shortest))
+	case shortest > 0:
+		return wording.DurationRange(shortest, longest)
+	}
+	return "at most " + wording.Duration(longest)
 }
 
 // describeNewest returns a sentence on the state at the end of the series, or "".
@@ -190,19 +273,14 @@ func (t *Timeline) describeNewest() string {
 		return ""
 	case t.newestReportsErrors:
 		return "The newest capture has only errors whose end a fuller capture has shown."
+	case t.isNewestExport && len(t.Incidents) > 0 && t.Incidents[0].Impact == ImpactOutage:
+		return ""
 	}
-	return "The newest " + wording.If(len(t.Gaps) > 0, "checked ") + "capture has no error."
+	return "The newest capture has no error."
 }
 
-// captureCaveats returns a sentence for each way in which the series of captures is incomplete.
+// captureCaveats returns a sentence for each way in which the times of the captures conflict.
 func (t *Timeline) captureCaveats() (caveats []string) {
-	unchecked := 0
-	for _, gap := range t.Gaps {
-		unchecked += gap.Count
-	}
-	if unchecked > 0 {
-		caveats = append(caveats, wording.Count(unchecked, "capture")+" could not be checked: errors may be missing.")
-	}
 	if name := t.Captures.Misdated; name != "" {
 		caveats = append(caveats, "The time in the name "+name+
 			" contradicts the metadata, and may not be in UTC. Names were used only to order the captures.")

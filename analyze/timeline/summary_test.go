@@ -95,7 +95,7 @@ func TestAnnotateRecovery_ListsFirstTwoAndLastTimes(t *testing.T) {
 }
 
 func TestListedEvents_PluralizesOnlyForSeveralNodes(t *testing.T) {
-	for _, kind := range []string{string(Isolated), string(Slow)} {
+	for _, kind := range []string{string(Isolated), string(Unreachable)} {
 		t.Run(kind, func(t *testing.T) {
 			timeline := Timeline{Events: []Event{
 				{Kind: kind, Time: minute, Name: "n1", Description: "was affected"},
@@ -133,7 +133,7 @@ func TestSummarize_ClaimsAvailabilityOnlyWithCompleteLogs(t *testing.T) {
 	}{
 		"complete logs":     {func(*Timeline) {}, true},
 		"a log begins late": {func(t *Timeline) { t.logsCoverStart = false }, false},
-		"a caveat":          {func(t *Timeline) { t.Caveats = []string{"A log has a gap."} }, false},
+		"a caveat":          {func(t *Timeline) { t.defects = []defect{{instances: []defectInstance{{}}}} }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			recovered, quiet := withOutages(Interval{From: minute, To: 2 * minute}), withOutages(Interval{})
@@ -271,5 +271,27 @@ func TestDescribePartitions_CountsScatteredPartitions(t *testing.T) {
 	}
 	if got, want := describePartitions(partitionIDs(o), 24), "5 of 24 partitions"; got != want {
 		t.Errorf("describePartitions(five ids) = %q, want %q", got, want)
+	}
+}
+
+func TestFindLostDisks_EachLossIsOneRisk(t *testing.T) {
+	for _, test := range []struct{ name, n1, n2, want string }{
+		{"another failed start", "", "50 stop; 60 start; 61 full", "[]"},
+		{"the node logs the loss", "", "50 stop; 60 start; 61 emptied", "[N2]"},
+		{"a metadata server logs it", "61 rejects N2:9ccc", "", "[N2]"},
+		{"both do, in a crash loop", "61 rejects N2:9ccc",
+			"50 stop; 60 start; 61 emptied; 160 start; 161 emptied", "[N2]"},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			var nodes []cluster.NodeID
+			for _, incident := range scriptedTrio(t, test.n1, test.n2, "").Incidents {
+				if incident.Impact == ImpactData {
+					nodes = append(nodes, incident.Nodes...)
+				}
+			}
+			if got := fmt.Sprint(nodes); got != test.want {
+				t.Errorf("the risks name the nodes %s, want %s", got, test.want)
+			}
+		})
 	}
 }

@@ -24,6 +24,9 @@ func (w Window) interval() Interval { return Interval{From: w.Earliest, To: w.La
 // isBounded reports whether both bounds are known.
 func (w Window) isBounded() bool { return w.Earliest != 0 && w.Latest != 0 }
 
+// isOneSecond reports whether both bounds are known, and are printed as the same time.
+func (w Window) isOneSecond() bool { return w.isBounded() && w.Earliest/second == w.Latest/second }
+
 // length returns the time between the bounds. It is 0 unless both are known and in order.
 func (w Window) length() Time {
 	if !w.isBounded() {
@@ -52,6 +55,14 @@ func between(before, after Window) Window {
 	return Window{before.Earliest, after.Latest}
 }
 
+// narrowedTo returns the times that both w and other allow, or w if there are none.
+func (w Window) narrowedTo(other Window) Window {
+	if !w.interval().overlaps(other.interval()) {
+		return w
+	}
+	return Window{max(w.Earliest, other.Earliest), zeroIfEndless(min(w.interval().end(), other.interval().end()))}
+}
+
 // including returns the smallest window that contains w and those of times that are known.
 func (w Window) including(times ...Time) Window {
 	for _, at := range times {
@@ -76,7 +87,7 @@ func (t *Timeline) FormatWindow(w Window) string {
 	switch {
 	case w == Window{}:
 		return "undated"
-	case w.IsExact():
+	case w.isOneSecond():
 		return t.FormatTime(w.Latest)
 	case w.Earliest == 0:
 		return "by " + t.FormatTime(w.Latest)
@@ -96,19 +107,17 @@ func (t *Timeline) formatLatest(w Window) string {
 
 func isSameDay(a, b Time) bool { return a/(24*hour) == b/(24*hour) }
 
-// describeWindow formats w to follow "from", "since" or "until".
+// describeWindow formats w to follow a verb such as "began".
 func (t *Timeline) describeWindow(w Window) string {
 	switch {
 	case w == Window{}:
-		return "an unknown time"
-	case w.IsExact():
-		return t.FormatTime(w.Latest)
-	case w.Earliest == 0:
-		return t.FormatTime(w.Latest) + " or earlier"
-	case w.Latest == 0:
-		return "a time after " + t.FormatTime(w.Earliest)
+		return "at an unknown time"
+	case !w.isBounded():
+		return t.FormatWindow(w)
+	case w.isOneSecond():
+		return "at " + t.FormatTime(w.Latest)
 	}
-	return "a time between " + t.FormatTime(w.Earliest) + " and " + t.formatLatest(w)
+	return "between " + t.FormatTime(w.Earliest) + " and " + t.formatLatest(w)
 }
 
 // Span returns the time that the server logs and the captures cover together. It is zero if neither

@@ -214,8 +214,7 @@ func (run *goldenRun) describeAcceptedDir(dir string) string {
 // warnIfUnchecked prints why the capture of c was not checked, unless the text report on standard
 // output will.
 func (run *goldenRun) warnIfUnchecked(c *golden.Comparison) {
-	isPrintedText := func(o *output) bool { return o.path == "" && o.format.Name == "text" }
-	if run.Bool("quiet") || !slices.ContainsFunc(run.outputs, isPrintedText) {
+	if run.Bool("quiet") || !slices.ContainsFunc(run.outputs, (*output).isPrintedText) {
 		run.reportUnchecked(c.Capture, c.Unchecked)
 	}
 }

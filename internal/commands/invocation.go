@@ -45,9 +45,11 @@ type invocation struct {
 	// unusable has a failure for each path that should have yielded a capture, as the user typed
 	// it.
 	unusable []analyze.CaptureFailure
-	outputs  []*output
-	stdout   *stickyErrorWriter
-	exitCode exitCode
+	// deferredErrors are the messages about unusable captures that timeline has not printed yet.
+	deferredErrors []error
+	outputs        []*output
+	stdout         *stickyErrorWriter
+	exitCode       exitCode
 	// newerRelease is the newest result of snapshots.Snapshot.NewerRelease for the captures so far.
 	newerRelease cluster.Release
 	// skipNotices name the input that the captures so far leave out. They may repeat.
@@ -66,6 +68,9 @@ type output struct {
 	writer  *stickyErrorWriter
 	options format.Options
 }
+
+// isPrintedText reports whether o is the text report on standard output.
+func (o *output) isPrintedText() bool { return o.path == "" && o.format.Name == "text" }
 
 // A stickyErrorWriter wraps standard output or an output file. It records the first write error and
 // discards later writes; invocation.finish reports the error.

@@ -67,7 +67,7 @@
 # Restate 1.8.1: N2 and N3 were killed at 07:22:21. The captures are minutes apart.
 - run: timeline mixed.tar.zst/logged-outage/captures mixed.tar.zst/logged-outage/logs.tar
   exit: [0]
-  says: ['UTC All partitions were unavailable starting at 07:22:21']
+  says: ['UTC All partitions were unavailable, some for at least 74 s, starting at 07:22:21']
   never: ['went down|came back up|restarted']
 
 # Restate 1.8.1: logs 1 and 3 were trimmed beyond their snapshots. Then all nodes restarted.
@@ -111,7 +111,7 @@
 # segments, which stayed in the chains. Only the full capture shows that.
 - run: timeline mixed.tar.zst/trim-point
   exit: [0]
-  says: ['UTC DATA AT RISK from a time between 23:58:34 and 23:58:41']
+  says: ['UTC DATA WAS AT RISK from about 23:58', 'began between 23:58:34 and 23:58:41']
   json: {'errors.#.ending': [downgraded, downgraded]}
 
 # That full capture, and the export after it.
@@ -133,7 +133,7 @@
 # N6 and N7 were removed too early. The segments of N6 were trimmed first.
 - run: timeline mixed.tar.zst/two-removals
   exit: [0]
-  says: ['UTC DATA AT RISK [^.]*until a time between 00:02:04 and 00:02:25']
+  says: ['UTC DATA WAS AT RISK', 'ended between 00:02:04 and 00:02:25']
 
 # The metadata was restored from a backup.
 - run: timeline mixed.tar.zst/restore
@@ -254,12 +254,12 @@
 # n2 and n3 were killed at 07:22:21. The lines of nine days of automatic snapshots were added by hand.
 - run: timeline logs/routine-snapshots.tar.zst
   exit: [0]
-  says: ['UTC All partitions were unavailable starting at 22 Dec 07:22:21']
+  says: ['UTC All partitions were unavailable, some for at least 74 s, starting at 22 Dec 07:22:21']
 
 # The day of that outage.
 - run: timeline --until 2026-12-22 logs/routine-snapshots.tar.zst
   exit: [0]
-  says: ['UTC All partitions were unavailable starting at 07:22:21']
+  says: ['UTC All partitions were unavailable, some for at least 74 s, starting at 07:22:21']
 
 # Restate 1.8.1: no pod could reach another from 06:44:30 to 06:45:35. Partitions 0 and 2 responded by
 # 06:45:45, but 1 and 3 only between 06:45:51 and 06:46:00, after the back-off of their sequencers.
@@ -532,7 +532,7 @@
 # An upgrade from 1.7.12 to 1.8.1. Partition 0 acknowledged nothing for 40 s, while its new leader migrated it.
 - run: timeline calm/timeline-misses-the-migration.tar.zst
   exit: [0]
-  says: ['partition 0 was unavailable for 38 s']
+  says: ['partition 0 unavailable for 38 s']
   json:
     'events.#(kind=="migration")#.partitions': [[0]]
 
@@ -553,3 +553,172 @@
   exit: [0, 1]
   says: ['Resolved']
   never: ['Undecided']
+
+# An upgrade from 1.7.12 to 1.8.1 under traffic. Partition 0 was silent for 21 s, during a won campaign.
+- run: timeline --partition 0 --since 03:35:45 --until 03:35:55 busy/busy-upgrade-and-replacement.tar.zst/logs
+  exit: [0]
+  says: ['for 21 s, starting at 03:35:39']
+  json:
+    'incidents.#.impact': [outage]
+
+# It was also silent from 03:39:41 to 03:40:00, during a lost campaign.
+- run: timeline --partition 0 --since 03:39:45 --until 03:39:55 busy/busy-upgrade-and-replacement.tar.zst/logs
+  exit: [0]
+  json:
+    'incidents.#.impact': [outage]
+
+# The failover after the stop of n1 took 40 s.
+- run: timeline --partition 19 --since 03:26:40 --until 03:26:50 busy/busy-upgrade-and-replacement.tar.zst/logs
+  exit: [0]
+  json:
+    'incidents.#.impact': [outage]
+
+# The migration took 16 s.
+- run: timeline --partition 0 --since 03:31:25 --until 03:31:30 busy/busy-upgrade-and-replacement.tar.zst/logs
+  exit: [0]
+  says: ['finish the migration']
+  json:
+    'incidents.#.impact': [outage]
+
+# Nothing happened in this time.
+- run: timeline --partition 0 --since 03:23:00 --until 03:26:20 busy/busy-upgrade-and-replacement.tar.zst/logs
+  exit: [0]
+  says: ['were available as far as the logs show', 'The logs end at 03:40:08']
+  json:
+    'incidents': null
+
+# Restate itself sealed two logs at 03:27:06.
+- run: timeline --until 03:30:00 busy/busy-upgrade-and-replacement.tar.zst/logs
+  exit: [0]
+  says: ['logs 10 and 17 reconfigured']
+  never: ['manual']
+
+# N1 was drained and removed properly. The newest capture is an export, which cannot show an outage.
+- run: timeline busy/busy-upgrade-and-replacement.tar.zst
+  exit: [0]
+  says: ['N1 removed from the cluster']
+  never: ['newest capture', 'N1 restarted']
+  json:
+    'incidents.#(impact!="outage")#': []
+    'metadata_changes.#(description%"Restate: *")#.repeated': [true, true, true]
+
+# The host was short of CPU, and gossip was late. Partitions 1-3 acknowledged all requests.
+- run: timeline --partition 2 --since 03:46:08 --until 03:46:14 busy/late-gossip-is-no-outage.tar.zst
+  exit: [0]
+  json:
+    'incidents': null
+
+# The same, half a minute later.
+- run: timeline --partition 1 --since 03:46:38 --until 03:46:43 busy/late-gossip-is-no-outage.tar.zst
+  exit: [0]
+  json:
+    'incidents': null
+
+# Partition 0 was silent in that time.
+- run: timeline --partition 0 --since 03:46:10 --until 03:46:40 busy/late-gossip-is-no-outage.tar.zst
+  exit: [0]
+  json:
+    'incidents.#.impact': [outage]
+
+# It was also silent during a lost campaign.
+- run: timeline --partition 0 --since 03:43:51 --until 03:43:53 busy/late-gossip-is-no-outage.tar.zst
+  exit: [0]
+  json:
+    'incidents.#.impact': [outage]
+
+# A won campaign followed.
+- run: timeline --partition 0 --since 03:43:57 --until 03:44:02 busy/late-gossip-is-no-outage.tar.zst
+  exit: [0]
+  json:
+    'incidents.#.impact': [outage]
+
+# The network never failed, and two of three metadata servers always ran.
+- run: timeline busy/late-gossip-is-no-outage.tar.zst
+  exit: [0]
+  says: ['n3 lost contact with other nodes for 18 s, the longest of 6 times']
+  never: ['(?s)n3 lost contact.*n3 lost contact']
+  json:
+    'events.#(kind=="isolated")#': []
+    'metadata_quorum_losses': []
+
+# Gossip was on time from then on.
+- run: timeline --since 03:48:00 busy/late-gossip-is-no-outage.tar.zst
+  exit: [0]
+  json:
+    'caveats': []
+
+# A window of the logs without the earlier elections. Partition 15 was silent for 12 s.
+- run: timeline --partition 15 --since 03:27:54 --until 03:27:57 busy/slow-failover-in-a-window.tar.zst
+  exit: [0]
+  says: ['for at least 11 s']
+  json:
+    'incidents.#.impact': [outage]
+
+# Partitions were silent for up to 41 s from 03:26:30. The window shows only a part of that.
+- run: timeline busy/end-of-an-outage-told-as-all.tar.zst
+  exit: [0]
+  says: ['OUTAGE for at least 17 s']
+  json:
+    'partitions.0.outages.#.at_least': [true]
+
+# Leaders stopped 8 s before the logs end, and requests failed until after that end.
+- run: timeline busy/logs-end-without-a-leader.tar.zst
+  exit: [0]
+  says: ['served after 19:17:40']
+  never: ['(were|have been) available']
+  json:
+    'incidents.0.impact': outage
+
+# Only the running containers. All partitions had been down for 85 s, and a handover followed.
+- run: timeline busy/restart-hidden-by-a-handover.tar.zst
+  exit: [0]
+  says: ['The logs begin with a restart']
+  json:
+    'incidents.0.impact': outage
+
+# After a handover of 2 s, n2 was killed and started on an empty volume.
+- run: timeline busy/lost-disk-is-no-incident.tar.zst
+  exit: [0]
+  json:
+    'incidents.#.impact': [data-at-risk, outage]
+    'incidents.0.records_lost': null
+    'events.#(kind=="disk-lost")#.name': [n2]
+
+# Two of three log servers were down from 03:16:54 to 03:17:14. The idle leader of partition 0 logged nothing.
+- run: timeline --partition 0 --since 03:16:30 busy/idle-partition-called-available.tar.zst/logs
+  exit: [0]
+  says: ['Unknown']
+  json:
+    'partitions.0.unknown.#': 1
+
+# Before that, only one node was down at a time.
+- run: timeline --partition 0 --since 03:14:10 --until 03:16:30 busy/idle-partition-called-available.tar.zst/logs
+  exit: [0]
+  says: ['were available']
+  json:
+    'partitions.0.unknown': null
+    'partitions.0.outages': []
+
+# A capture was taken while both were down.
+- run: check busy/idle-partition-called-available.tar.zst/outage.tar.gz
+  exit: [1]
+  says: ['4 of 4']
+
+# That capture alone does not show their return.
+- run: timeline busy/idle-partition-called-available.tar.zst/outage.tar.gz
+  exit: [0]
+  json:
+    'errors.#(rule=="node-dead")#.ending': [ongoing, ongoing]
+
+# The capture adds partition 0 to the outage, and the logs bound its errors.
+- run: timeline busy/idle-partition-called-available.tar.zst
+  exit: [0]
+  json:
+    'caveats': []
+    'incidents.0.partitions': [0, 1, 2, 3]
+    'errors.#(began.earliest%"*T03:16:5*")#.ending': [resolved, resolved, resolved, resolved, resolved]
+
+# Those bounds also hold for partition 0 alone, although only the capture shows its outage.
+- run: timeline --partition 0 --since 03:14:10 busy/idle-partition-called-available.tar.zst
+  exit: [0]
+  says: ['OUTAGE from about 03:17 for at most 30 s']

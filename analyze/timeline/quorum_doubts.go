@@ -1,0 +1,68 @@
+package timeline
+
+import (
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence/serverlog"
+)
+
+// An idle leader does not log that it cannot write (Restate 1.8.1), and server logs do not list the
+// nodesets. So while any log may lack a write quorum, a silent partition is not known to serve.
+
+// findQuorumDoubts returns the times in which a log may have had no write quorum, in order: no
+// majority of the nodes worked, or appends to some log failed for lack of a node that was down.
+// failures is the result of findAbsences.
+func (b *builder) findQuorumDoubts(failures []Time) (doubts []Interval) {
+	for _, at := range failures {
+		c := b.takeCensus(at)
+		servers := lists.Filter(c.nodes, func(id cluster.NodeID) bool { return !b.node(id).mayBeRetiredAt(at) })
+		until := max(b.majorityDownUntil(c), c.downUntil(servers, len(servers)-cluster.Majority(len(servers))+1))
+		if until > at && len(c.down) < len(c.nodes) {
+			doubts = append(doubts, Interval{From: at, To: zeroIfEndless(until)})
+		}
+	}
+	for _, wave := range lists.Filter(b.byKind[serverlog.AppendWaveFailed], b.isFailedWrite) {
+		doubt := Interval{To: wave.LastTime + wave.Duration}
+		for _, id := range wave.Nodes {
+			if a := b.node(id).absenceAt(wave.Time); a != nil {
+				doubt.From, doubt.To = max(doubt.From, a.From, wave.Time-briefDowntime), min(doubt.To, a.end())
+			}
+		}
+		if doubt.To > b.To {
+			doubt.To = 0
+		}
+		if doubt.From != 0 {
+			doubts = append(doubts, doubt)
+		}
+	}
+	return mergeOverlapping(doubts)
+}
+
+// mayBeRetiredAt reports whether n never returns from a downtime that began on request, or more
+// than a minute before the given time. The logs have then probably moved to other nodes.
+func (n *nodeHistory) mayBeRetiredAt(at Time) bool {
+	last := n.lastDowntime(at)
+	return last != nil && last.To == 0 && (last.Cause == Stopped || last.From < at-minute)
+}
+
+// applyQuorumDoubts marks partition as unknown in each of quorumDoubts, until its messages or a
+// capture show that it serves.
+func (b *builder) applyQuorumDoubts(partition *Partition, messages []message) {
+	doubts := b.quorumDoubts
+	if excess := len(doubts) - max(1, maxStoppageIntervals/len(b.byPartition)); excess > 0 {
+		partition.addUnknown(Interval{From: doubts[0].From, To: doubts[excess-1].To})
+		doubts = doubts[excess:]
+	}
+	for _, doubt := range doubts {
+		lastFailure := doubt.From
+		if failures := startingBetween(b.downtimes, doubt.From, doubt.end()); len(failures) > 0 {
+			lastFailure = failures[len(failures)-1].From
+		}
+		exited := lastFailure + briefDowntime // a log server stores records while it shuts down
+		served, _ := b.nextService(messages, exited)
+		if captures := startingBetween(b.served, exited, served); len(captures) > 0 {
+			served = captures[0].Earliest
+		}
+		partition.addUnknown(Interval{From: doubt.From, To: zeroIfEndless(min(served, doubt.end()))})
+	}
+}
