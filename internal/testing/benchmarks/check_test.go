@@ -76,15 +76,17 @@ func BenchmarkUpgrade(b *testing.B) {
 }
 
 // BenchmarkScatteredFaults compares the JSON report for 100 MB of log metadata with merely
-// validating the input. Restate cannot send more than 32 to 64 MB of log metadata.
+// validating and hashing the input. Restate cannot send more than 32 to 64 MB of log metadata. The
+// report has the SHA-256 hash of each file, whose cost depends on the instructions of the processor,
+// so the reference must compute it too.
 func BenchmarkScatteredFaults(b *testing.B) {
 	nodes, logs := writeMetadata(b, testcluster.Cluster{
 		Nodes: 24, Zones: 3, NodesetSize: 9, SegmentsPerNodeset: 5, Logs: 6400, Segments: 49, UnknownNodeSegments: 1000,
 	})
 	comparison{
 		subject:   restateLint(b, "check", "--no-config", "--format", "json", nodes, logs),
-		reference: helper("validate", nodes, logs),
-		maxTime:   withNoise(2.3), maxMB: 130,
+		reference: helper("validate-and-hash", nodes, logs),
+		maxTime:   withNoise(1.9), maxMB: 130,
 	}.run(b)
 }
 

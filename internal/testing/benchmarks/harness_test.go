@@ -7,7 +7,10 @@
 package benchmarks
 
 import (
+	"crypto/sha256"
+	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -23,7 +26,9 @@ import (
 const helperEnv = "RESTATE_LINT_BENCHMARK_HELPER"
 
 // helpers holds the small programs that the test binary can act as, by name.
-var helpers = map[string]func(arguments []string) error{"launch": launch, "validate": validateJSON}
+var helpers = map[string]func(arguments []string) error{
+	"launch": launch, "validate": validateJSON, "validate-and-hash": validateAndHash,
+}
 
 // buildDir is the temporary directory that holds the program under test.
 var buildDir string
@@ -171,4 +176,19 @@ func launch(arguments []string) error {
 	}
 	_, err = fmt.Println((state.UserTime() + state.SystemTime()).Seconds(), peakBytes/(1<<20))
 	return err
+}
+
+// validateAndHash is validateJSON for the named files, and also computes the SHA-256 hash of each.
+func validateAndHash(files []string) error {
+	for _, name := range files {
+		file, err := os.Open(name)
+		if err != nil {
+			return err
+		}
+		_, err = io.Copy(sha256.New(), file)
+		if err := errors.Join(err, file.Close()); err != nil {
+			return err
+		}
+	}
+	return validateJSON(files)
 }
