@@ -50,7 +50,7 @@ func (w *terminalWriter) writeBlock(b *Block) {
 		w.writePlan(prefix, b.Plan)
 	case b.Kind == EventsBlock:
 		w.writeEvents(b.Events.Rows())
-	case b.NoWrap, b.Kind == HeadingBlock:
+	case b.NoWrap, b.Kind == HeadingBlock && w.Width == 0:
 		w.writeLine(strings.TrimRight(prefix+text, " "))
 	default:
 		w.writeWrapped(prefix, text)
