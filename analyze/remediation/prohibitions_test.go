@@ -179,7 +179,7 @@ func TestAdviseRepositoryRestarts_WarnsOfOutage(t *testing.T) {
 
 // A server that has not joined has no cached metadata to lose, and its restart is the repair.
 func TestNewPlan_RestartsUnjoinedServerUnderProhibition(t *testing.T) {
-	goal := Goal{Actions: append(RepairDocumentActions("nodes_config"), actionsOf(actions.ConfigurePeerAddresses)...)}
+	goal := Goal{Actions: actionsOf(actions.SaveNodeState, actions.ConfigurePeerAddresses)}
 	steps := NewPlan(health.Assess(given.Cluster(t)), goal).Steps
 	if got := steps[len(steps)-1].Action; got != actions.ConfigurePeerAddresses {
 		t.Errorf("the last step is %s, want %s", got, actions.ConfigurePeerAddresses)
