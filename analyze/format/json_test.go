@@ -145,8 +145,8 @@ func TestJSON_ListsStepsOnceAndNoRuleThatPassed(t *testing.T) {
 		for i, f := range r.Findings {
 			for k, want := range f.Steps {
 				got := c.Plan[c.Findings[i].Steps[k]-1]
-				if got.Do != want.Do.String() {
-					t.Errorf("%s refers to the instruction %q, want %q", f.Fingerprint, got.Do, want.Do)
+				if got.Do != want.FullInstruction() {
+					t.Errorf("%s refers to the instruction %q, want %q", f.Fingerprint, got.Do, want.FullInstruction())
 				}
 				if got.Command != want.Command.String() {
 					t.Errorf("%s refers to the command %q, want %q", f.Fingerprint, got.Command, want.Command)

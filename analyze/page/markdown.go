@@ -49,9 +49,7 @@ func markdownBlock(b *Block) (lines []string) {
 		return markdownTable([]string{"", "", ""}, rows)
 	case StepsBlock:
 		for i, step := range b.Steps {
-			parts := step.Text()
-			parts.Do = wording.JoinNonEmpty(" ", b.LabelOf(i), parts.Do)
-			lines = append(lines, markdownStep("- ", step.PreconditionLabel(), parts)...)
+			lines = append(lines, markdownStep("- ", b.LabelOf(i), step)...)
 		}
 		return lines
 	case PlanBlock:
@@ -109,11 +107,9 @@ func markdownTable(head []string, rows [][]string) (lines []string) {
 func markdownPlan(plan Plan, isNested bool) (lines []string) {
 	for _, part := range plan {
 		body := markdownGoals(part)
-		if check := part.Precondition; check.Text != "" {
-			lines = append(lines, "", "**"+check.Label+"** "+escapeMarkdown(check.Text))
-			if check.Command != "" {
-				lines = append(append(lines, ""), fencedCodeBlock(check.Command)...)
-			}
+		if shared := part.Precondition; len(shared.Checks) > 0 {
+			lines = append(lines, "", "**"+shared.Label+"**", "")
+			lines = append(lines, markdownInstructions("- ", shared.Checks)...)
 		}
 		if part.Choice != "" {
 			lines = append(lines, "", "**"+escapeMarkdown(part.Choice)+"**")
@@ -137,7 +133,7 @@ func markdownGoals(part PlanPart) (lines []string) {
 		}
 		lines = append(lines, "")
 		for _, step := range goal.Steps {
-			lines = append(lines, markdownStep(stepMark(step), step.PreconditionLabel(), step.Text())...)
+			lines = append(lines, markdownStep(stepMark(step), "", step)...)
 		}
 	}
 	if part.Remark != "" {
@@ -148,7 +144,10 @@ func markdownGoals(part PlanPart) (lines []string) {
 
 // markdownStep renders a remediation step as a list item that starts with mark, with a paragraph
 // for each part. The precondition precedes the instruction, and the warning the command.
-func markdownStep(mark, preconditionLabel string, step actions.StepText) (lines []string) {
+// instructionLabel may be empty.
+func markdownStep(mark, instructionLabel string, source actions.Step) (lines []string) {
+	step := source.Text()
+	step.Do = wording.JoinNonEmpty(" ", instructionLabel, step.Do)
 	add := func(text string, part ...string) {
 		if strings.TrimSpace(text) == "" {
 			return
@@ -161,14 +160,37 @@ func markdownStep(mark, preconditionLabel string, step actions.StepText) (lines 
 			mark = strings.Repeat(" ", len(mark))
 		}
 	}
-	add(step.Precondition, "**"+preconditionLabel+"** "+escapeMarkdown(step.Precondition))
-	add(step.PreconditionCommand, fencedCodeBlock(step.PreconditionCommand)...)
+	checks := source.Preconditions.Prose()
+	add(checks, "**"+source.PreconditionLabel()+"**")
+	add(checks, markdownInstructions("- ", source.Preconditions)...)
 	add(step.Do, escapeMarkdown(step.Do))
 	add(step.Reason, "Why: "+escapeMarkdown(step.Reason))
 	add(step.Warning, "**Warning:** "+escapeMarkdown(step.Warning))
+	round := source.Round.Title.String()
+	add(round, escapeMarkdown(round))
+	add(round, markdownInstructions("1. ", source.Round.Items)...)
 	add(step.Command, "Run:")
 	add(step.Command, fencedCodeBlock(step.Command)...)
 	add(step.Verification, "Verify: "+escapeMarkdown(step.Verification))
+	add(step.Then, "Then: "+escapeMarkdown(step.Then))
+	return lines
+}
+
+// markdownInstructions renders a list in which each item starts with mark.
+func markdownInstructions(mark string, list actions.Instructions) (lines []string) {
+	for _, item := range list {
+		var rest []string
+		if item.Command != nil {
+			rest = fencedCodeBlock(item.Command.String())
+		}
+		if item.Outcome != nil {
+			rest = append(rest, escapeMarkdown(item.Outcome.String()))
+		}
+		lines = append(lines, mark+escapeMarkdown(item.Text.String()))
+		for _, line := range rest {
+			lines = append(lines, blankPrefix(mark)+line)
+		}
+	}
 	return lines
 }
 

@@ -25,12 +25,15 @@ type PlanPart struct {
 	Remark string
 }
 
-// A Precondition is a check as it is printed, before the steps that depend on it. It is empty if
-// Text is. Command may be empty.
-type Precondition struct{ Label, Text, Command string }
+// A Precondition holds checks as they are printed, before the steps that depend on them. It is
+// empty if Checks is.
+type Precondition struct {
+	Label  string
+	Checks actions.Instructions
+}
 
 func preconditionOf(step actions.Step) Precondition {
-	return Precondition{step.PreconditionLabel(), step.Precondition.String(), step.PreconditionCommand.String()}
+	return Precondition{step.PreconditionLabel(), step.Preconditions}
 }
 
 // splitSharedPrecondition returns the precondition with which both branches begin, and a copy of
@@ -43,12 +46,12 @@ func splitSharedPrecondition(steps []actions.Step) (Precondition, []actions.Step
 		return Precondition{}, steps
 	}
 	shared, other := preconditionOf(steps[kept]), preconditionOf(steps[lost])
-	if shared.Text != other.Text || shared.Command != other.Command {
+	if shared.Checks.Prose() != other.Checks.Prose() || shared.Checks.CommandLine() != other.Checks.CommandLine() {
 		return Precondition{}, steps
 	}
 	steps = slices.Clone(steps)
 	for _, i := range []int{kept, lost} {
-		steps[i].Precondition, steps[i].PreconditionCommand = nil, nil
+		steps[i].Preconditions = nil
 	}
 	shared.Label = "Before you choose:"
 	return shared, steps

@@ -34,11 +34,18 @@ func everyBlock(options page.Options) *page.Page {
 	page.AddTable(p, []string{"LOG", "EMPTY", "OPEN", "CAUSE"}, []int{1, 20}, row, page.ShowAllHint)
 	p.AddStepsSection("Remediation", []actions.Step{{
 		Number: 1, Do: message.New("Trim the logs."),
-		Precondition: message.New("Check the nodes."), PreconditionCommand: message.New("restatectl status"),
+		Preconditions: actions.Instructions{
+			{Text: message.New("Check the nodes."), Command: message.New("restatectl status"), Outcome: message.New("If not, stop.")},
+			{Text: message.New("Check the disk.")},
+		},
+		Then:    message.New("Repeat it."),
 		Warning: message.New("Keep the disk."), Command: message.New("restatectl snapshots create --trim-log"),
 		Verification: message.New("The segments are gone."),
 	}, {
 		Number: 2, Do: message.New("Start N4."), Branch: actions.DiskKept, When: message.New("If the disk exists"),
+		Round: actions.Round{Title: message.New("To restart N4:"), Items: actions.Instructions{
+			{Text: message.New("Start it.")}, {Text: message.New("Wait."), Command: message.New("restatectl status")},
+		}},
 	}})
 	p.AddScriptSection("Script", []string{"for node in n1 n2; do", "  restart $node", "done"})
 	p.AddBlock(page.Block{Kind: page.EventsBlock, Events: events{

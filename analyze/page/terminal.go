@@ -44,7 +44,7 @@ func (w *terminalWriter) writeBlock(b *Block) {
 	case b.Kind == StepsBlock:
 		for i, step := range b.Steps {
 			w.writePrecondition(prefix, preconditionOf(step))
-			w.writeStep(prefix, b.LabelOf(i), step.Text())
+			w.writeStep(prefix, b.LabelOf(i), step)
 		}
 	case b.Kind == PlanBlock:
 		w.writePlan(prefix, b.Plan)
@@ -189,7 +189,7 @@ func (w *terminalWriter) writePlan(prefix string, plan Plan) {
 		if i > 0 {
 			w.writeLine("")
 		}
-		if part.Precondition.Text != "" {
+		if len(part.Precondition.Checks) > 0 {
 			w.writePrecondition(prefix, part.Precondition)
 			w.writeLine("")
 		}
@@ -198,7 +198,7 @@ func (w *terminalWriter) writePlan(prefix string, plan Plan) {
 			inGoal := writeTitle(inPart, Bold, goal.Title)
 			for _, step := range goal.Steps {
 				w.writePrecondition(inGoal, preconditionOf(step))
-				w.writeStep(inGoal+stepMark(step), "", step.Text())
+				w.writeStep(inGoal+stepMark(step), "", step)
 			}
 		}
 		if part.Remark != "" {
@@ -210,21 +210,47 @@ func (w *terminalWriter) writePlan(prefix string, plan Plan) {
 // StepLabelWidth is the width of the column for the labels of a step.
 const StepLabelWidth = len("Warning: ")
 
-// writePrecondition writes check, unless it is empty. Its command is never wrapped.
-func (w *terminalWriter) writePrecondition(prefix string, check Precondition) {
-	if check.Text == "" {
+// writePrecondition writes the checks of precondition as a list, unless there are none.
+func (w *terminalWriter) writePrecondition(prefix string, precondition Precondition) {
+	if len(precondition.Checks) == 0 {
 		return
 	}
-	prefix += PadRight(w.Palette.paint(Amber, check.Label)+" ", StepLabelWidth)
-	w.writeWrapped(prefix, check.Text)
-	if check.Command != "" {
-		w.writeLine(blankPrefix(prefix) + w.Palette.paint(Bold, check.Command))
+	w.writeLine(prefix + w.Palette.paint(Amber, precondition.Label))
+	for _, check := range precondition.Checks {
+		w.writeInstruction(blankPrefix(prefix)+"   - ", check)
+	}
+}
+
+// writeInstruction writes an item of a list. prefix ends with the mark of the item.
+func (w *terminalWriter) writeInstruction(prefix string, item actions.Instruction) {
+	if item.Command == nil {
+		w.writeWrapped(prefix, item.Text.Append(item.Outcome).String())
+		return
+	}
+	w.writeWrapped(prefix, item.Text.String())
+	w.writeCommand(blankPrefix(prefix)+"  ", item.Command.String())
+	if item.Outcome != nil {
+		w.writeWrapped(blankPrefix(prefix), item.Outcome.String())
+	}
+}
+
+// writeCommand writes prefix and a shell command. On a terminal, a command that does not fit gets
+// continuation lines. Otherwise it stays on one line, so that tools like grep find all of it.
+func (w *terminalWriter) writeCommand(prefix, command string) {
+	lines := []string{command}
+	if w.Width > 0 {
+		lines = continueCommand(command, w.Width-DisplayWidth(prefix))
+	}
+	for _, line := range lines {
+		w.writeLine(prefix + w.Palette.paint(Bold, line))
+		prefix = blankPrefix(prefix)
 	}
 }
 
 // writeStep writes a remediation step with a label before each part. instructionLabel may be empty.
-// The warning precedes the command, which is never wrapped. The caller writes the precondition.
-func (w *terminalWriter) writeStep(prefix, instructionLabel string, step actions.StepText) {
+// The warning precedes every command. The caller writes the precondition.
+func (w *terminalWriter) writeStep(prefix, instructionLabel string, source actions.Step) {
+	step := source.Text()
 	// nextLine returns the start of the next line. Only the first line has the step's number.
 	nextLine := func(style Style, label string) string {
 		start := prefix + wording.If(label != "", PadRight(w.Palette.paint(style, label), StepLabelWidth))
@@ -240,11 +266,20 @@ func (w *terminalWriter) writeStep(prefix, instructionLabel string, step actions
 	if step.Warning != "" {
 		w.writeWrapped(nextLine(Red, "Warning:"), step.Warning)
 	}
+	if source.Round.Title != nil {
+		w.writeWrapped(nextLine(Plain, ""), source.Round.Title.String())
+	}
+	for i, item := range source.Round.Items {
+		w.writeInstruction(fmt.Sprintf("%s  %c. ", nextLine(Plain, ""), 'a'+i), item)
+	}
 	if step.Command != "" {
-		w.writeLine(nextLine(Plain, "Run:") + w.Palette.paint(Bold, step.Command))
+		w.writeCommand(nextLine(Plain, "Run:"), step.Command)
 	}
 	if step.Verification != "" {
 		w.writeWrapped(nextLine(Plain, "Verify:"), step.Verification)
+	}
+	if step.Then != "" {
+		w.writeWrapped(nextLine(Plain, "Then:"), step.Then)
 	}
 }
 

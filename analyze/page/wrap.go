@@ -73,6 +73,30 @@ func Wrap(text string, width int) []string {
 	return lines
 }
 
+// continueCommand splits a command before restatectl or an option, into lines of at most width
+// columns that a POSIX shell joins again. A command with quotes or backslashes stays on one line,
+// and so does that of another program, which may run in cmd.exe.
+func continueCommand(command string, width int) []string {
+	const continuation = ` \`
+	if DisplayWidth(command) <= width || !strings.Contains(command, "restatectl ") || strings.ContainsAny(command, `'"\`) {
+		return []string{command}
+	}
+	const breakMark = "\n" // sanitized text cannot contain it
+	marker := strings.NewReplacer(" --", breakMark+"--", " restatectl ", breakMark+"restatectl ")
+	parts := strings.Split(marker.Replace(command), breakMark)
+	lines := []string{parts[0]}
+	for _, part := range parts[1:] {
+		last := &lines[len(lines)-1]
+		if longer := *last + " " + part; DisplayWidth(longer+continuation) <= width {
+			*last = longer
+		} else {
+			*last += continuation
+			lines = append(lines, "  "+part)
+		}
+	}
+	return lines
+}
+
 // replaceHardSpaces turns non-breaking spaces into ordinary ones. In a line with quotes that
 // exceeds width they become middle dots, so that quoted untrusted text is still recognizable after
 // the terminal wraps it.

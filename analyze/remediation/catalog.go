@@ -36,9 +36,10 @@ const (
 // Verifications that several actions share. Some restatectl commands exit with status 0 when they
 // fail, so the operator has to read their output.
 const (
-	verifyReconfigured   = "The output has no ERROR. The command exits with 0 even if it fails."
-	verifySnapshotted    = `Expect "Snapshot created" for each partition: errors exit with 0. ` + awaitUpload
-	awaitUpload          = `On "export in progress", wait.`
+	verifyReconfigured = "The output has no ERROR. The command exits with 0 even if it fails."
+	verifySnapshotted  = `It prints "Snapshot created" for each partition. It exits with 0 even if it fails. ` +
+		awaitUpload
+	awaitUpload          = `If it prints "export in progress", retry later.`
 	verifyNewReplication = "`restatectl logs list` soon shows the new replication for each log."
 	verifyNoFault        = "The report on a new capture shows no fault of {nodes}."
 	verifyAllHaveLeaders = "`restatectl partitions list` shows a leader for each partition."
@@ -49,7 +50,9 @@ const (
 	statusCommand    = "restatectl status"
 	destinationQuery = `restatectl sql "SELECT plain_node_id, value FROM config ` +
 		`WHERE key = 'worker.snapshots.destination'"`
-	peerQuery           = "restatectl --address {} sql 'SELECT plain_node_id, state FROM nodes'"
+	livenessQuery       = "sql 'SELECT plain_node_id, state FROM nodes'"
+	peerQuery           = "restatectl --address {} " + livenessQuery
+	listLogsCommand     = "restatectl logs list"
 	snapshotAllCommand  = "restatectl snapshots create " + SnapshotTimeoutOption
 	snapshotCommand     = "restatectl snapshots create{partition args} " + SnapshotTimeoutOption
 	trimCommand         = "restatectl snapshots create{partition args} --trim-log " + SnapshotTimeoutOption
@@ -67,6 +70,5 @@ const (
 	returningIDInstruction = "Peers reject a reused node id at first. " +
 		"Restart {the|each} node until a peer shows it as alive, which can take several restarts."
 	checkCaptureCommand = "restate-lint check " + newCapture
-	surveyHint          = "`restate-lint whatif --survey` shows the downtime."
 	removableCommand    = "restate-lint removable {ids} " + newCapture
 )

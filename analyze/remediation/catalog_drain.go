@@ -51,9 +51,8 @@ var drainActions = []definition{
 	// destination or different ones. It restarts Args.Nodes: see ConfigureSnapshotsAction.
 	{
 		kind: actions.ConfigureSnapshots, phase: phasePrepareRemoval,
-		do: "Restart the workers one at a time, each with the same bucket URL as worker.snapshots.destination. " +
-			"Choose a prefix that no other cluster uses or has used.",
-		reason: "Snapshots and trims need one repository that all workers share.",
+		do:     "Choose one bucket URL for all workers. " + unusedPrefixInstruction,
+		reason: "Snapshots need one shared repository.",
 
 		vary: varyConfigureSnapshots,
 		requires: slices.Concat(requires(noLogIsStuck), restartPreconditions,
@@ -118,12 +117,14 @@ var drainActions = []definition{
 	// lost their data or their role.
 	{
 		kind: actions.RemoveMetadataMember, phase: phaseDrain,
-		check: "Check that the other members of the metadata store are online{}. " +
-			"If not, bring them back first: this step could break the quorum.",
-		checkCommand: statusCommand,
-		do:           "Remove {nodes} from the metadata store.",
-		reason:       "A member counts toward the metadata quorum even if it can no longer vote.",
-		command:      "restatectl metadata-server remove-node {ids}",
+		ownChecks: []checkTemplate{{
+			text:    "Check that the other members of the metadata store are online{}.",
+			command: statusCommand,
+			outcome: "If not, bring them back first: this step could break the quorum.",
+		}},
+		do:      "Remove {nodes} from the metadata store.",
+		reason:  "A member counts toward the metadata quorum even if it can no longer vote.",
+		command: "restatectl metadata-server remove-node {ids}",
 
 		vary:     varyOtherMembers,
 		requires: requires(hasDrainCommands, metadataIsWritable, quorumSurvivesRemoval),
@@ -167,6 +168,7 @@ var drainActions = []definition{
 		do:      "Move the partitions off {nodes}.",
 		command: "restatectl nodes set-worker-state --nodes {ids} --worker-state draining",
 
+		vary: varyDrainWorker,
 		requires: requires(hasDrainCommands, metadataIsWritable, localSegmentsAreTrimmed, partitionsCanBeRebuilt,
 			sparesAreReady, workersSuffice),
 		effect: drainsWorkers,
@@ -207,7 +209,7 @@ var drainActions = []definition{
 	{
 		kind: actions.MoveLogWrites, phase: phaseMoveWrites,
 		do:           "Give the logs a new segment.",
-		reason:       "The nodeset of a segment never changes. A new segment gets one from the current nodes.",
+		reason:       "Only a new segment gets a new nodeset.",
 		command:      "restatectl logs reconfigure{logs}",
 		verification: verifyReconfigured,
 

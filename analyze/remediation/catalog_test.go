@@ -83,7 +83,7 @@ func TestCatalog_DeclaresDowntime(t *testing.T) {
 		actions.AddMetadataAddresses, actions.AttachOwnDisks, actions.StartRemovedNode}
 	takesDown := regexp.MustCompile(`\b([Rr]estart|[Ss]top) `)
 	for _, a := range catalog {
-		if a.isGeneral || a.isFixed {
+		if a.isGeneral || a.isFixed || a.kind == actions.ConfigureSnapshots { // whose round has the restarts
 			continue
 		}
 		want := takesDown.MatchString(string(a.do)) && !slices.Contains(exempt, a.kind)

@@ -99,11 +99,10 @@ func (m *model) moveLogsOff(ids []cluster.NodeID) actions.List {
 }
 
 // checkNodesets is the variant that has the operator confirm emptyStartIsSafe, unless an earlier
-// step has done so. `logs reconfigure` exits with 0 even if it fails.
+// step has done so.
 func checkNodesets(entry *definition, model *model, args *message.Args) message.Message {
 	if !isSubset(args.Nodes, model.mayStartEmpty) {
-		entry.check = "Check that no nodeset in `restatectl logs list` has {any}. " +
-			"If one does, stop here and check a new capture: the empty disk could lose acknowledged writes."
+		entry.addOwnCheck(checkNoNodesetHas("the empty disk"))
 	}
 	return nil
 }

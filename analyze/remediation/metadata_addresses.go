@@ -3,6 +3,7 @@ package remediation
 import (
 	"slices"
 
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
@@ -23,18 +24,28 @@ func ExtendMetadataAddresses(servers []cluster.NodeID, clients ...cluster.NodeID
 // for the metadata store.
 var unjoinedNodeActions = []actions.Kind{actions.AwaitStartup, actions.FixNodeReachability, actions.RestoreNetwork}
 
-// suspectMetadataAddresses returns a notice for the step of action, if its nodes may only be
-// waiting for the metadata store.
-func (m *model) suspectMetadataAddresses(action *actions.Action) []message.Message {
-	if !m.isAssessed() || !slices.Contains(unjoinedNodeActions, action.Kind) {
-		return nil
+// suspectMetadataAddresses adds a notice to step, if its nodes may only be waiting for the metadata
+// store. Measured with Restate 1.7.12 and 1.8.1: such a node ignored its corrected file, and joined
+// within 8 s of a restart.
+func (m *model) suspectMetadataAddresses(step *actions.Step) {
+	if !m.isAssessed() || !slices.Contains(unjoinedNodeActions, step.Action) {
+		return
 	}
-	waiting := lists.Filter(lists.SortedUnion(action.Args.Nodes, action.Args.OtherNodes), func(id cluster.NodeID) bool {
+	waiting := lists.Filter(lists.SortedUnion(step.Args.Nodes, step.Args.OtherNodes), func(id cluster.NodeID) bool {
 		return m.status.IsUp(id) && m.status.Evidence().MayAwaitStore(id)
 	})
 	if len(waiting) == 0 {
-		return nil
+		return
 	}
-	return []message.Message{message.Nodes(waiting...).Expand("{nodes} cannot read the metadata store, " +
-		"so also check that {its|their} metadata-client.addresses lists a running server.")}
+	step.Do = step.Do.Append(message.Nodes(waiting...).Expand("{nodes} cannot read the metadata store, " +
+		"so also check that {its|their} metadata-client.addresses lists a running server."))
+	hasOtherCause := func(p health.Prohibition) bool { return !slices.Contains(unjoinedNodeActions, p.Repair.Kind) }
+	if slices.ContainsFunc(m.prohibitions().Against(waiting...).Stated(), hasOtherCause) {
+		step.Do = step.Do.Append(message.New("A corrected address needs a restart, which is not safe yet."))
+		return
+	}
+	step.Do = step.Do.Append(message.New("If you correct that setting, restart the node, even if it is still starting."))
+	if definitionOf(step.Action).forbidsRestart != 0 {
+		step.Warning = step.Warning.Append(message.New("The only exception is a corrected metadata address."))
+	}
 }

@@ -154,8 +154,8 @@ func TestWarnOfSequencers_RepeatsTheVerdict(t *testing.T) {
 
 func TestAdviseRepositoryRestarts_KeepsTheOnlyReplicasRunning(t *testing.T) {
 	trimmedBeyondSnapshot := given.All(given.TrimPoint(100), given.Snapshot(50))
-	advice := modelOf(t, trimmedBeyondSnapshot, nil).adviseRepositoryRestarts(actions.RepositoryIsShared)
-	if !strings.Contains(string(advice), "stop here") {
+	advice, _ := modelOf(t, trimmedBeyondSnapshot, nil).adviseRepositoryRestarts(actions.RepositoryIsShared)
+	if !strings.Contains(advice.String(), "stop here") {
 		t.Errorf("adviseRepositoryRestarts() = %q, want it to stop before any restart", advice)
 	}
 }
@@ -169,8 +169,8 @@ func TestAdviseRepositoryRestarts_WarnsOfOutage(t *testing.T) {
 		"another node is down": {given.Down(3), true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			advice := modelOf(t, given.All(given.Removed(5), given.SealedOn(1, 2, 5), row.fact), nil).adviseRepositoryRestarts(actions.RepositoryIsShared)
-			if got := strings.Contains(string(advice), "outage. "+ungatedRestartWarning); got != row.want {
+			advice, _ := modelOf(t, given.All(given.Removed(5), given.SealedOn(1, 2, 5), row.fact), nil).adviseRepositoryRestarts(actions.RepositoryIsShared)
+			if got := strings.Contains(advice.String(), "can cause an outage"); got != row.want {
 				t.Errorf("adviseRepositoryRestarts() = %q, want a warning of an outage: %t", advice, row.want)
 			}
 		})

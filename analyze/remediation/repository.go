@@ -9,18 +9,21 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 )
 
 // This file has the steps and the checks that get all workers to use one snapshot repository.
 
-// SnapshotTimeoutOption ends every `restatectl snapshots create`, and allows an hour for each
+// SnapshotTimeoutOption is in every `restatectl snapshots create`, and allows an hour for each
 // partition. Measured with Restate 1.8.1: after restatectl's default of 13 seconds, the upload went
 // on, but the trim was dropped.
 const SnapshotTimeoutOption = "--request-timeout 3600000"
 
 // seeSnapshotGuide names the section that has the details of the steps on snapshots and trims.
 const seeSnapshotGuide = "See `" + guideCommand + "/taking-snapshots`."
+
+const unusedPrefixInstruction = "Use a prefix that no other cluster uses or has used."
 
 // repositoryIsInUse requires that each worker has started since it got its snapshot destination.
 // Measured with Restate 1.7.12: with only the leaders restarted, a trim broke the followers of 6 of
@@ -54,48 +57,68 @@ func (m *model) keepsRepository() bool {
 func varyConfigureSnapshots(entry *definition, model *model, args *message.Args) message.Message {
 	switch {
 	case len(args.Nodes) > 0 && model.keepsRepository():
-		entry.do = "Give {nodes} the worker.snapshots.destination of the other workers, with their other " +
-			"worker.snapshots settings, and restart {it|them one at a time}."
+		entry.do = "Look up the worker.snapshots.destination of the other workers, " +
+			"and their other worker.snapshots settings: {nodes} {needs|need} the same."
 	case model.destinations == durability.DifferentDestinations:
-		entry.do = "Give all workers the same worker.snapshots.destination, and restart them one at a time. " +
+		entry.do = "Choose one bucket URL for all workers. " +
 			"Keep the repository that most of them already share, unless another cluster uses it."
 	case model.destinations == durability.PartlyUnknownDestinations && len(model.lostDisks) == 0:
 		entry.do += " If a worker already has a destination, use that one."
 	}
-	if model.destinations == durability.DifferentDestinations || len(model.status.DataRisks) > 0 {
-		entry.warning = "Never use SIGKILL: a killed node may need records that were already trimmed."
+	var addition message.Message
+	if len(model.status.Evidence().Durability.Workers) == 1 {
+		addition = message.New("Also set a snapshot interval.")
 	}
-	addition := message.New("Change a node's configuration file only at its own restart.").
-		Append(model.adviseSnapshotInterval(args.Nodes))
+	intervalWarning, intervalAdvice := model.adviseSnapshotInterval(args.Nodes)
+	entry.warning = message.Template(wording.JoinNonEmpty(" ", model.warnOfKills(), intervalWarning))
+	entry.followUp = intervalAdvice.Append(message.New(seeSnapshotGuide))
 	if stopped := model.workersAmong(excluding(model.awaitedEmptyStarts, model.repaired)); len(stopped) > 0 {
 		addition = addition.Append(message.Nodes(stopped...).Format(
 			"Give {nodes} the destination too, but do not start {it|them} yet."))
+		entry.followUp = message.Nodes(stopped...).Format("Go on without {nodes}.").Append(entry.followUp)
 	}
 	if returned := model.workersAmong(model.returningFirst); len(returned) > 0 {
 		addition = addition.Append(message.Nodes(returned...).Format(
 			"Skip {nodes} if {it has|they have} already started with the destination."))
 	}
-	return addition.Append(message.New(seeSnapshotGuide))
+	return addition
 }
 
-// adviseSnapshotInterval says when to set a snapshot interval, in a step that gives nodes a
-// destination. An empty list means all workers. Measured with Restate 1.8.1: the first worker with
-// both settings trimmed its logs by itself, which broke a replica that then moved to a worker
-// without the destination.
-func (m *model) adviseSnapshotInterval(nodes []cluster.NodeID) message.Message {
+// warnOfKills returns a warning if a worker that loses its unsaved state may be unable to rebuild
+// it, and otherwise "".
+func (m *model) warnOfKills() string {
+	mayBeTrimmed := func(p *durability.Partition) bool { return p.Trimmed != nil || p.SnapshotLSN > 0 }
+	mayHaveTrims := !m.status.ShowsAllNodesets() || len(m.status.Evidence().Durability.PartitionsWhere(mayBeTrimmed)) > 0
+	switch isAtRisk := len(m.status.DataRisks) > 0; {
+	case mayHaveTrims && (isAtRisk || m.destinations == durability.DifferentDestinations):
+		return "Never use SIGKILL: a killed node may need records that were already trimmed."
+	case isAtRisk:
+		return "Never use SIGKILL: a killed node may need records that the logs no longer have."
+	}
+	return ""
+}
+
+// adviseSnapshotInterval returns what a step that gives nodes a destination says about the snapshot
+// interval, before and after its restarts. Either may be empty. An empty list means all workers.
+//
+// Measured with Restate 1.7.12 and 1.8.1: the first worker with both settings trimmed its logs by
+// itself, which broke a replica that then moved to a worker without the destination. A running
+// worker with a repository took the interval from its edited file, and went on to trim.
+func (m *model) adviseSnapshotInterval(nodes []cluster.NodeID) (warning string, followUp message.Message) {
+	const danger = "automatic trims can break replicas on workers without the destination."
 	isOnlyWorker := len(m.status.Evidence().Durability.Workers) == 1
 	switch {
-	case isOnlyWorker:
-		return message.New("Also set a snapshot interval.")
-	case len(nodes) == 1: // no worker lacks the destination after this restart
-		return nil
+	case isOnlyWorker, len(nodes) == 1: // no worker lacks the destination after this restart
+		return "", nil
 	case m.snapshot().Release().Has(cluster.DefaultSnapshotInterval):
-		return message.New(`This release has a default snapshot interval, so set worker.durability-mode = "none" ` +
-			"for now, and remove that in a second round: " +
-			"an automatic trim can break replicas on a worker without the destination. This is untested.")
+		return `Set worker.durability-mode = "none" together with the destination. ` +
+				"This release has a default snapshot interval, and " + danger,
+			message.New("Remove worker.durability-mode in a second round of restarts. This is untested.")
 	}
-	return message.New("Add a snapshot interval only in a second round: " +
-		"its automatic trims can break replicas on a worker without the destination.")
+	return "Do not set a snapshot interval yet: " + danger,
+		message.New("Once every worker is alive and has started with the destination, " +
+			"set worker.snapshots.snapshot-interval. Configuration files need no restart for that. " +
+			"Environment variables need a second round, after the repair.")
 }
 
 // mayReturnWithoutDestination reports whether one of the stopped nodes ids may have been left out
@@ -111,14 +134,55 @@ func (m *model) workersAmong(ids []cluster.NodeID) []cluster.NodeID {
 	return lists.Filter(ids, func(id cluster.NodeID) bool { return has(m.status.Evidence().Durability.Workers, id) })
 }
 
+// describeRepositoryCheck returns check, which is RepositoryIsShared or RepositoryIsInUse, without
+// its outcome.
+func (m *model) describeRepositoryCheck(check actions.Check) actions.Instruction {
+	if check == actions.RepositoryIsInUse {
+		text := message.New("Check by the uptimes that each worker has restarted since it got its snapshot destination.")
+		return actions.Instruction{Text: text, Command: message.New(statusCommand)}
+	}
+	item := actions.Instruction{Text: message.New(
+		"Check that all workers have had the same worker.snapshots.destination (not null) since their start.")}
+	if m.snapshot().Release().MayHave(cluster.NodeTables) {
+		item.Command = message.New(destinationQuery)
+	}
+	return item
+}
+
 // adviseRepositoryRestarts says what to do if check, which is RepositoryIsShared or
 // RepositoryIsInUse, fails. Either way, workers have to restart, and the plan has no step for that.
-func (m *model) adviseRepositoryRestarts(check actions.Check) message.Template {
-	advice := message.Template("If not, set it first. That takes restarts: " + surveyHint)
-	if check == actions.RepositoryIsInUse {
-		advice = "If not, restart those workers first, or the trim can break their replicas. " +
-			"To find out, see `" + guideCommand + "/if-a-worker-has-not-restarted`."
+// isUngated is true if the advice asks for restarts that the gate refuses. whatif then prints how
+// to restart each node, together with its permission.
+func (m *model) adviseRepositoryRestarts(check actions.Check) (advice message.Message, isUngated bool) {
+	if objection := m.objectToRepositoryRestarts(check); objection != "" {
+		return message.New(objection), false
 	}
+	isUngated = m.isGateClosedByRisk()
+	const doNotTrim = "If not, or if you are unsure, do not trim yet: that can break replicas. "
+	switch {
+	case check == actions.RepositoryIsShared:
+		advice = message.New("If not, set it first, as in `" + guideCommand + "/setting-up-a-repository`. " +
+			"That restarts the workers, one at a time.")
+	case m.hasDone(actions.ConfigureSnapshots):
+		return message.New(doNotTrim + "Restart those workers as above."), isUngated
+	default:
+		advice = message.New(doNotTrim + "First restart those workers cleanly, one at a time, " +
+			"as in `" + guideCommand + "/if-a-worker-has-not-restarted`.")
+	}
+	advice = advice.Append(message.New("Before each stop, ask `restate-lint whatif --without NODE` on a new capture."))
+	if !isUngated {
+		return advice, false
+	}
+	advice = advice.Append(message.New(awaitUngatedPermission + " After each start, wait until the node is alive."))
+	if len(m.status.CriticalNodes()) > 0 || m.status.Has(health.NodesDeadAtEnd) {
+		advice = advice.Append(message.New("As the cluster is now, a restart can cause an outage."))
+	}
+	return advice, true
+}
+
+// objectToRepositoryRestarts returns what to do instead if check fails and the workers must not
+// simply restart. It returns "" if they may.
+func (m *model) objectToRepositoryRestarts(check actions.Check) message.Template {
 	switch {
 	case m.isStartUnsafe():
 		return "If not, skip this step."
@@ -129,17 +193,9 @@ func (m *model) adviseRepositoryRestarts(check actions.Check) message.Template {
 	case m.returnShortensDowntime(excluding(m.awaitedEmptyStarts, m.repaired), m.status.Evidence().Durability.Workers):
 		return "If not, do not trim or restart yet: a restart would cause an outage. Bring the lost node back " +
 			"first, as in `" + guideCommand + "/moving-the-logs-first`."
-	case !m.isGateClosedByRisk() && check == actions.RepositoryIsInUse:
-		return advice + " Ask `restate-lint whatif` before each restart."
 	case !m.isGateClosedByRisk():
-		return advice
+		return ""
 	}
-	return m.adviseUngatedRestarts(check, advice)
-}
-
-// adviseUngatedRestarts is adviseRepositoryRestarts for an assessed cluster whose data is at risk.
-// advice is the sentence that asks for the restarts.
-func (m *model) adviseUngatedRestarts(check actions.Check, advice message.Template) message.Template {
 	switch openOnExcluded, _ := m.status.OpenOnExcludedNodes(); {
 	case len(openOnExcluded) > 0 || !m.mayRestartUngated(nil):
 		return "If not, stop here and check a new capture: correcting that takes restarts."
@@ -148,10 +204,8 @@ func (m *model) adviseUngatedRestarts(check actions.Check, advice message.Templa
 		// own.
 		return "If not, stop here and check a capture that has the workers' settings (before Restate 1.7, add " +
 			"their configuration files): changing them takes restarts."
-	case len(m.status.CriticalNodes()) > 0 || m.status.Has(health.NodesDeadAtEnd):
-		advice += " As the cluster is now, a restart can cause an outage."
 	}
-	return advice + " " + ungatedRestartWarning
+	return ""
 }
 
 // adviseRequestsIfIdle returns a sentence for a step that may have to replace a lost snapshot of

@@ -60,8 +60,9 @@ func TestAdviseRepositoryRestarts_Decisions(t *testing.T) {
 		change change
 		want   string
 	}{
-		{"the gate works", nil, nil, "Ask `restate-lint whatif`"},
-		{"data is at risk", atRisk, nil, UngatedRestartInstruction},
+		{"the gate works", nil, nil, "ask `restate-lint whatif"},
+		{"data is at risk", atRisk, nil, awaitUngatedPermission},
+		{"an earlier step has the round", atRisk, afterStep(actions.ConfigureSnapshots), "as above"},
 		{"a node would not start again", atRisk, advised(unrepairable(2)), "stop here"},
 		{"the developers were asked", nil,
 			both(advised(RepairDocumentActions("nodes_config")...), afterStep(actions.SaveCachedMetadata)), "stop here"},
@@ -72,7 +73,7 @@ func TestAdviseRepositoryRestarts_Decisions(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			m := modelOf(t, row.fact, row.change)
-			if got := m.adviseRepositoryRestarts(actions.RepositoryIsInUse); !strings.Contains(string(got), row.want) {
+			if got, _ := m.adviseRepositoryRestarts(actions.RepositoryIsInUse); !strings.Contains(got.String(), row.want) {
 				t.Errorf("adviseRepositoryRestarts() = %q, want %q in it", got, row.want)
 			}
 		})
@@ -86,7 +87,7 @@ func TestVaryConfigureSnapshots_Decisions(t *testing.T) {
 		want string
 	}{
 		{"no worker has a destination", given.NoRepository, "no other cluster"},
-		{"several workers restart", given.NoRepository, "interval only in a second round"},
+		{"several workers restart", given.NoRepository, "Configuration files need no restart"},
 		{"the release has a default interval", given.All(given.NoRepository, given.Release("1.8.2")), "durability-mode"},
 		{"one worker", given.All(given.NoRepository, given.LacksRole(cluster.RoleWorker, 2, 3, 4, 5)), "Also set a snapshot interval"},
 		{"one lacks the destination", withDestinationExcept(t, 2, "null"), "destination of the other workers"},
@@ -94,7 +95,7 @@ func TestVaryConfigureSnapshots_Decisions(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			status := modelOf(t, row.fact, nil).status
-			got := NewPlan(status, Goal{Actions: RepositoryActions(status)}).Steps[0].Do.String()
+			got := NewPlan(status, Goal{Actions: RepositoryActions(status)}).Steps[0].FullInstruction()
 			if !strings.Contains(got, row.want) {
 				t.Errorf("the instruction is %q, want %q in it", got, row.want)
 			}
@@ -133,7 +134,7 @@ func TestMayReturnWithoutDestination_Decisions(t *testing.T) {
 }
 
 // N1 leads the only partition, and N2 follows it.
-func TestWarnOfUnreadySpares_Decisions(t *testing.T) {
+func TestExplainRestarts_Decisions(t *testing.T) {
 	behind := given.Samples([]int{900, 800}, []int{950, 850})
 	atRisk := given.All(given.Removed(5), given.SealedOn(1, 2, 5))
 	round := actions.ConfigureSnapshots.For(message.Args{})
@@ -151,9 +152,77 @@ func TestWarnOfUnreadySpares_Decisions(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			plan := NewPlan(modelOf(t, row.fact, nil).status, Goal{Actions: actions.List{row.action}})
-			warning := plan.Steps[0].Warning.String()
-			if got := strings.Count(warning, CatchUpInstruction); got != row.want {
-				t.Errorf("the warning %q has the wait %d times, want %d", warning, got, row.want)
+			text := strings.Join(plan.Steps[0].LabelledLines(), " ")
+			if got := strings.Count(text, "`restate-lint whatif"); got != row.want {
+				t.Errorf("the step %q asks whatif %d times, want %d", text, got, row.want)
+			}
+		})
+	}
+}
+
+func TestWarnOfKills_Decisions(t *testing.T) {
+	halfway := withDestinationExcept(t, 2, "null")
+	for _, row := range []struct {
+		name string
+		fact given.Fact
+		want bool
+	}{
+		{"no log was trimmed", halfway, false},
+		{"the log was trimmed", given.All(halfway, given.TrimPoint(100)), true},
+		{"a snapshot allows a trim at any time", given.All(halfway, given.Snapshot(800)), true},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			m := modelOf(t, row.fact, nil)
+			if got := m.warnOfKills(); strings.Contains(got, "already trimmed") != row.want {
+				t.Errorf("warnOfKills() = %q, want trimmed records in it: %t", got, row.want)
+			}
+		})
+	}
+}
+
+func TestVaryDrainWorker_Decisions(t *testing.T) {
+	type advice struct{ namesPause, advisesSnapshots, asksForRestarts bool }
+	inUse := given.All(withDestination, given.TrimPoint(100))
+	for _, row := range []struct {
+		name string
+		fact given.Fact
+		want advice
+	}{
+		{"all workers use one repository", inUse, advice{true, true, false}},
+		{"the repository has no snapshot yet", withDestination, advice{true, true, true}},
+		{"one worker lacks it", withDestinationExcept(t, 3, "null"), advice{namesPause: true}},
+		{"the settings are unknown", nil, advice{namesPause: true}},
+		{"the worker is down", given.Down(2), advice{}},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			drain := actions.DrainWorker.For(message.Nodes(2))
+			warning := definitionOf(drain.Kind).instantiate(modelOf(t, row.fact, nil), &drain).Warning.String()
+			says := func(words string) bool { return strings.Contains(warning, words) }
+			if got := (advice{says("can pause"), says(snapshotAllCommand), says("has restarted")}); got != row.want {
+				t.Errorf("the warning %q has %+v, want %+v", warning, got, row.want)
+			}
+		})
+	}
+}
+
+func TestSelectTrimmingNode_Decisions(t *testing.T) {
+	for _, row := range []struct {
+		name string
+		fact given.Fact
+		want cluster.NodeID // 0 if the command selects no node
+	}{
+		{"healthy", nil, 1},
+		{"the first admin node is down", given.All(given.LacksRole(cluster.RoleAdmin, 1, 2), given.Down(3)), 4},
+		{"N1 is no admin node", given.LacksRole(cluster.RoleAdmin, 1), 2},
+		{"N1 is the only admin node", given.LacksRole(cluster.RoleAdmin, 2, 3, 4, 5), 0},
+		{"restatectl lacks the option", given.Release("1.4.3"), 0},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			m := modelOf(t, row.fact, nil)
+			step := definitionOf(actions.TrimLogs).instantiate(m, &actions.Action{Kind: actions.TrimLogs})
+			_, got, _ := strings.Cut(step.Command.String(), " --single-address ")
+			if want := safeAddress(m.nodes(), row.want); got != want {
+				t.Errorf("the trim goes through %q, want %q", got, want)
 			}
 		})
 	}

@@ -146,30 +146,36 @@ var returnIsComplete = &precondition{
 	check: actions.NodesHaveRejoined,
 }
 
-// describeRejoinCheck returns the sentences for the check actions.NodesHaveRejoined.
-func (m *model) describeRejoinCheck() message.Message {
-	var sentences message.Message
+// describeRejoinChecks returns the items for the check actions.NodesHaveRejoined.
+func (m *model) describeRejoinChecks() (list actions.Instructions) {
+	add := func(text, command message.Template, nodes []cluster.NodeID) {
+		list = append(list, checkTemplate{text: text, command: command}.expand(message.Nodes(nodes...)))
+	}
 	if len(m.joinedMetadata) > 0 {
-		sentences = message.Nodes(m.joinedMetadata...).Format("Wait until `restatectl status` shows {nodes} as Member.")
+		add("Wait until {nodes} {is|are} shown as Member.", statusCommand, m.joinedMetadata)
 	}
 	if members := m.returnedMembers(); len(members) > 0 {
-		sentences = sentences.Append(message.Nodes(members...).Format(
-			"Check that every nodeset in `restatectl logs list` has {nodes} again."))
+		add("Wait until every nodeset has {nodes} again.", listLogsCommand, members)
 	} else if len(m.widenedLogs) > 0 {
-		sentences = sentences.Append(message.New(
-			"Check that every nodeset in `restatectl logs list` has more members than its replication needs."))
+		add("Wait until every nodeset has more members than its replication needs.", listLogsCommand, nil)
 	}
-	return sentences.Append(message.New(
-		"Until then, a restart can cause an outage. If that takes over a minute, check a new capture."))
+	if len(list) > 0 {
+		list[len(list)-1].Outcome = message.New(
+			"Until then, a restart can cause an outage. If a wait takes over a minute, check a new capture.")
+	}
+	return list
 }
 
 // explainEarlyReturn adds the reason for the order to the step that lets nodes return before the
 // trim. Under a supervisor that step is their start, so it is the last chance to save them a
 // restart.
 func explainEarlyReturn(entry *definition, model *model) {
-	entry.reason = "The trim needs restarts, which would cause an outage without {nodes}, so the trim comes later."
+	entry.reason = "The trim comes later, because its restarts would cause an outage without {nodes}."
 	if len(model.workersAmong(model.returningFirst)) > 0 {
-		entry.check += " A later step sets worker.snapshots.destination. If you have a bucket at hand, " +
-			"give {nodes} that setting now, without an interval. That saves a restart, but do not wait for a bucket."
+		entry.addOwnCheck(checkTemplate{
+			text: "Optional, to save a restart later: if you already have a bucket, give {nodes} its URL as " +
+				"worker.snapshots.destination. " + unusedPrefixInstruction +
+				" Do not set a snapshot interval yet. Do not wait for a bucket.",
+		})
 	}
 }

@@ -52,7 +52,9 @@ func movesDataAside(model *model, args message.Args) {
 // varyRemoveNodes has the operator keep the nodes down that no step has stopped.
 func varyRemoveNodes(entry *definition, model *model, args *message.Args) message.Message {
 	if !isSubset(args.Nodes, model.keptStopped) {
-		entry.check = "Make sure that nothing starts {any} again: a removed node would join under a new id."
+		entry.addOwnCheck(checkTemplate{
+			text: "Make sure that nothing starts {any} again: a removed node would join under a new id.",
+		})
 	}
 	return nil
 }

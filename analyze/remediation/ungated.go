@@ -12,23 +12,9 @@ import (
 )
 
 // The restart gate refuses every stop while data is at risk, but the repair may need restarts, above
-// all to set a snapshot destination. This file decides when a step says how to restart without the
+// all to set a snapshot destination. This file decides when a step may restart nodes without the
 // gate. Measured with Restate 1.7.12 and 1.8.1: 27 such restarts lost no acknowledged write, with a
 // removed member in sealed segments only. The chain fixes the end of a sealed segment.
-
-// UngatedRestartInstruction says how to carry out a step for which actions.Step.IsUngated is true.
-const UngatedRestartInstruction = "Stop one node at a time, cleanly, and start it on the same disk. " +
-	catchUpBeforeEachStop
-
-const catchUpBeforeEachStop = "Before each stop, let the replicas on all running nodes catch up. " + CatchUpInstruction
-
-// CatchUpInstruction says how to wait for followers where no gate can say yes. Restate calls a
-// replica active even if it is minutes behind, so the operator compares LSNs as the gates do.
-const CatchUpInstruction = "Note each leader's applied LSN in `restatectl partitions list`, and repeat " +
-	"until its followers reach such a value within seconds. If a replica does not advance, check a new capture."
-
-const ungatedRestartWarning = "`restate-lint whatif` refuses each restart while data is at risk, " +
-	"so do not wait for a yes. " + UngatedRestartInstruction
 
 // isGateClosedByRisk reports whether the cluster serves, and has a risk to its data that no step so
 // far is expected to end.
@@ -78,45 +64,60 @@ func (m *model) moveBeforeUngatedRestart() actions.List {
 	return m.moveNow(m.logsOpenOnExcludedNodes())
 }
 
-// explainUngatedRestart adds to a step that restarts nodes how to do that without the gate, if that is
-// needed and allowed. The step must already have its warning of downtime, which has to come first.
-func (m *model) explainUngatedRestart(step *actions.Step) {
-	if !m.mayRestartUngated(step.Downtime.Nodes) {
-		return
-	}
-	nodes := m.nodesTakenDown(m.stateAfter(m.progress), step.Downtime)
-	if len(nodes) == 0 {
-		return
-	}
+// markUngated records that the gate refuses the restarts of step, which takes nodes down, and adds
+// what the operator has to know and to check for that reason.
+func (m *model) markUngated(step *actions.Step, nodes []cluster.NodeID) {
 	step.IsUngated = true
 	started := lists.Filter(m.repaired, m.status.IsUnresponsive)
 	isCriticalNow := func(id cluster.NodeID) bool { return m.status.LossWithout(&m.budget, id).IsCertain() }
-	if len(started) > 0 && slices.ContainsFunc(nodes, isCriticalNow) {
+	isInCheck := slices.Contains(step.Checks, actions.NodesHaveRejoined) && isSubset(started, m.joinedMetadata)
+	if len(started) > 0 && !isInCheck && slices.ContainsFunc(nodes, isCriticalNow) {
 		step.Warning = step.Warning.Append(
 			message.Nodes(started...).Expand("While {nodes} {is|are} still down, a restart causes an outage."))
 	}
-	step.Warning = step.Warning.Append(message.New(ungatedRestartWarning))
-	// `logs reconfigure` exits with 0 even if it fails.
 	if _, members := m.status.OpenOnExcludedNodes(); !isSubset(members, m.restoredDisks) {
-		step.Precondition = step.Precondition.Append(message.Nodes(excluding(members, m.restoredDisks)...).Format(
-			"Check that no nodeset in `restatectl logs list` has {any}. " +
-				"If one does, stop here: a restart could lose acknowledged writes."))
+		excluded := message.Nodes(excluding(members, m.restoredDisks)...)
+		step.Preconditions = append(step.Preconditions, checkNoNodesetHas("a restart").expand(excluded))
 	}
 }
 
-// warnOfUnreadySpares adds the wait for the replicas to a step that restarts nodes of a serving
-// cluster, if a restart needs a spare that may be behind. In the round for a snapshot destination,
-// each restart leaves such spares for the next. An ungated step already has that wait.
-func (m *model) warnOfUnreadySpares(step *actions.Step) {
-	if step.IsUngated || !m.isAssessed() || m.status.Service == health.Outage {
-		return
+// MayStayDownDuring reports whether the node id, which is not alive, need not be awaited before the
+// restarts of steps[i]. That is so if the plan gives the node up, or brings it back only from that
+// step on. A node that any step simply starts is awaited: it may be the last restarted one.
+func MayStayDownDuring(status *health.Status, steps []actions.Step, i int, id cluster.NodeID) bool {
+	names := func(step actions.Step) bool {
+		return slices.Contains(step.Args.Nodes, id) || slices.Contains(step.Args.OtherNodes, id)
 	}
-	nodes := m.nodesTakenDown(m.stateAfter(m.progress), step.Downtime)
-	isRound := step.Action == actions.ConfigureSnapshots && len(nodes) > 1
-	needsUnreadySpare := func(id cluster.NodeID) bool {
-		return slices.ContainsFunc(m.status.AwaitedSpares(health.Stop, id), health.Replica.IsActive)
+	starts := func(step actions.Step) bool { return definitionOf(step.Action).phase == phaseStartNodes && names(step) }
+	settlesLater := func(step actions.Step) bool {
+		entry := definitionOf(step.Action)
+		settles := entry.givesUpDisk || entry.starts != noServer || entry.phase == phaseRemove
+		return settles && !entry.isFallback && step.SharesPathWith(steps[i]) && names(step)
 	}
-	if isRound || slices.ContainsFunc(nodes, needsUnreadySpare) {
-		step.Warning = step.Warning.Append(message.New(catchUpBeforeEachStop))
+	if slices.ContainsFunc(steps, starts) {
+		return false
 	}
+	cannotStart := status.Evidence().Node(id).StorageState.IsOutOfService()
+	return cannotStart || slices.ContainsFunc(steps[i:], settlesLater)
+}
+
+// StepsBefore returns the numbers of the steps that the operator takes before steps[i]. A plan
+// lists the pending ones only until they are done. No capture shows whether the unverifiable ones
+// are.
+func StepsBefore(steps []actions.Step, i int) (pending, unverifiable []int) {
+	for _, step := range steps[:i] {
+		entry := definitionOf(step.Action)
+		isAboutClients := entry.phase == phaseMitigate && !ChangesCluster(entry.kind)
+		leavesNoTrace := entry.isPassive || entry.isIndependent || isAboutClients
+		// Snapshots fail, and so stay in the plan, until the workers have restarted with a destination.
+		mayNeedRestart := step.Action == actions.CreateMissingSnapshots && steps[i].MayNeedUngatedRestarts
+		switch {
+		case !step.SharesPathWith(steps[i]), entry.isFallback:
+		case leavesNoTrace && !entry.recaptures, mayNeedRestart:
+			unverifiable = append(unverifiable, step.Number)
+		default:
+			pending = append(pending, step.Number)
+		}
+	}
+	return pending, unverifiable
 }

@@ -35,8 +35,9 @@ func compact(document string) string { return strings.Join(strings.Fields(docume
 func TestNewStep_ConvertsEveryField(t *testing.T) {
 	step := NewStep(actions.Step{
 		Number: 2, Action: actions.TrimLogs, Args: message.Args{Logs: []cluster.LogID{1}, Count: 3},
-		Branch: actions.DiskLost, When: message.New("a"), Precondition: message.New("b"), Do: message.New("c"),
-		Checks: []actions.Check{actions.NodesAreUp}, Warning: message.New("d"), Risk: actions.RiskRestart,
+		Branch: actions.DiskLost, When: message.New("a"), Do: message.New("c"),
+		Preconditions: actions.Instructions{{Text: message.New("b")}},
+		Checks:        []actions.Check{actions.NodesAreUp}, Warning: message.New("d"), Risk: actions.RiskRestart,
 		Verification: message.New("e"),
 	})
 	want := compact(`{"id": 2, "action": "trim-logs", "args": {"logs": [1]}, "branch": "disk-lost", "when": "a",

@@ -13,8 +13,9 @@ import (
 )
 
 func TestNewStep_KeepsCommandAndPreconditionApart(t *testing.T) {
-	got := report.NewStep(actions.Step{Command: message.New("change"), PreconditionCommand: message.New("inspect")})
-	want := report.Step{Command: "change", PreconditionCommand: "inspect"}
+	checks := actions.Instructions{{Command: message.New("inspect")}, {Command: message.New("list")}}
+	got := report.NewStep(actions.Step{Command: message.New("change"), Preconditions: checks})
+	want := report.Step{Command: "change", PreconditionCommand: "inspect; list"}
 	if diff := cmp.Diff(want, got, cmpopts.EquateComparable(cluster.Replication{})); diff != "" {
 		t.Errorf("NewStep() mismatch (-want +got):\n%s", diff)
 	}

@@ -198,7 +198,8 @@ func TestRemoval_OrdersCommands(t *testing.T) {
 		"restatectl nodes set-worker-state --nodes N4 --worker-state draining",
 		"restatectl partitions list",
 		"restatectl logs reconfigure --log-id 0 --log-id 3",
-		"restatectl snapshots create 0-3 --trim-log --request-timeout 3600000",
+		"env -u RESTATECTL_ADDRESS restatectl snapshots create 0-3 --trim-log --request-timeout 3600000 " +
+			"--single-address http://127.0.0.1:22110/",
 		"restate-lint removable N4 NEW-CAPTURE",
 	}
 	if diff := cmp.Diff(want, stepCommands(removal)); diff != "" {
@@ -302,7 +303,7 @@ func TestRemoval_DrainedNodeIsSafe(t *testing.T) {
 		t.Errorf("restatectl refuses with %q, want it to accept", removal.Restatectl.Refusals)
 	}
 	want := []string{
-		"# First: Check that all nodes are up (N1, N2, N3 and N4). If not, stop here and check a full capture.",
+		"# First: Check that N1, N2, N3 and N4 are up. If not, stop here and check a full capture.",
 		"restatectl status",
 		"# Stop N4, and keep it stopped, so that no supervisor restarts it. For pods, see `restate-lint explain kubernetes`.",
 		"# Remove N4 from the cluster. Then delete its volume: a new server cannot start on the old data.",
@@ -918,7 +919,7 @@ func TestRemoval_DefersRestartsOfCriticalNodes(t *testing.T) {
 				}
 				return i
 			}
-			restart := indexOf("Restart the workers one at a time")
+			restart := indexOf("Choose one bucket URL")
 			if restart < indexOf("logs reconfigure") {
 				t.Errorf("the steps are %v, want the restart after the reconfiguration", actionsOf(steps))
 			}
@@ -1026,7 +1027,8 @@ func TestRemoval_RestoresQuorumBeforeTrimming(t *testing.T) {
 		want := []string{
 			"restatectl --address http://127.0.0.1:22030/ status; restatectl --address http://127.0.0.1:22040/ status",
 			"restatectl nodes set-storage-state --nodes N3 --storage-state provisioning --force",
-			"restatectl snapshots create 2 --trim-log --request-timeout 3600000",
+			"env -u RESTATECTL_ADDRESS restatectl snapshots create 2 --trim-log --request-timeout 3600000 " +
+				"--single-address http://127.0.0.1:22010/",
 			"restate-lint removable " + node.String() + " NEW-CAPTURE",
 		}
 		got := stepCommands(removalOf(t, s, node))

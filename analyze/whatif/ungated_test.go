@@ -1,11 +1,13 @@
 package whatif
 
 import (
-	"regexp"
 	"slices"
+	"strings"
 	"testing"
+	"time"
 
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/page"
 	"restate-lint/internal/testing/given"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/snapshots/evidence"
@@ -23,11 +25,88 @@ func TestUngatedRestart_OutageComesFirst(t *testing.T) {
 	if result.Obstacle != health.PredictedOutage {
 		t.Errorf("Obstacle = %q, want %q", result.Obstacle, health.PredictedOutage)
 	}
-	if result.UngatedStep < 2 {
-		t.Fatalf("UngatedStep = %d, want a step after the start of N3 in %v", result.UngatedStep, result.Steps)
+	if result.Ungated == nil {
+		t.Fatalf("Ungated = nil, want a step after the start of N3 in %v", result.Steps)
 	}
-	want := regexp.MustCompile(`N3 is still down, a restart causes an outage.*whatif`)
-	if got := result.Steps[result.UngatedStep-1].Warning.String(); !want.MatchString(got) {
-		t.Errorf("the step warns %q, want a match for %q", got, want)
+	const want = "N3 is still down, a restart causes an outage"
+	if got := result.Ungated.Step.Warning.String(); !strings.Contains(got, want) {
+		t.Errorf("the step warns %q, want %q in it", got, want)
+	}
+}
+
+// ungatedAdvice is what the text of whatif offers for a restart that it refuses.
+type ungatedAdvice struct{ allows, isConditional, waits, offersExit, hasPrice bool }
+
+func readUngatedAdvice(text string) ungatedAdvice {
+	says := func(words string) bool { return strings.Contains(strings.Join(strings.Fields(text), " "), words) }
+	return ungatedAdvice{
+		allows:        says("restart without this gate"),
+		isConditional: strings.Contains(text, "\nIf `check` asks for this node's restart"),
+		waits:         says("Do not stop N1 yet"),
+		offersExit:    says("go on at the price"),
+		hasPrice:      says("Price:"),
+	}
+}
+
+// A sealed segment lists the removed N5. N1 is to restart. It leads the only partition, and N2
+// follows.
+func TestUngatedRestart_Decisions(t *testing.T) {
+	var (
+		unset     = given.NoRepository
+		edited    = given.Setting(evidence.SettingSnapshotDestination, "s3://bucket")
+		advancing = given.Samples([]int{900, 700}, []int{950, 800})
+		stalled   = given.Samples([]int{900, 700}, []int{950, 700})
+		parked    = given.Follower(func(p *evidence.ProcessorStatus) { p.BrokenReason = "trim_gap" })
+		// N4 has no replica, no vote and no records, so the cluster could do without it.
+		down = given.All(given.Down(4), given.Metadata("standby", 4),
+			given.Capture(func(c *evidence.Capture) { c.Live.Settings = slices.Delete(c.Live.Settings, 3, 4) }))
+		justStarted = given.Capture(func(c *evidence.Capture) {
+			for i := range c.Observations {
+				if c.Observations[i].Target.ID == 2 {
+					c.Observations[i].Uptime = 2 * time.Second
+				}
+			}
+		})
+		wait = ungatedAdvice{waits: true}
+	)
+	for _, row := range []struct {
+		name string
+		fact given.Fact
+		want ungatedAdvice
+	}{
+		{"settled", unset, ungatedAdvice{allows: true}},
+		{"another node is down", given.All(unset, down), wait},
+		{"that node has lost its disk", given.All(unset, down, given.Storage("data-loss", 4)), ungatedAdvice{allows: true}},
+		{"that node is being removed", given.All(unset, down, given.Storage("read-only", 4), given.Worker("draining", 4)),
+			ungatedAdvice{allows: true}},
+		{"the follower advances", given.All(unset, advancing), wait},
+		{"the follower stands still", given.All(unset, stalled), ungatedAdvice{waits: true, offersExit: true, hasPrice: true}},
+		{"it stands still on a node that has just started", given.All(unset, stalled, justStarted), wait},
+		{"it stands still while a node is down", given.All(unset, stalled, down), wait},
+		{"the follower is parked", given.All(unset, parked), ungatedAdvice{allows: true, hasPrice: true}},
+		{"the replicas were not captured", given.All(unset, given.Without(given.ReplicasFile)), wait},
+		{"the files were edited first", edited, ungatedAdvice{allows: true, isConditional: true}},
+		{"the settings were not captured", nil, ungatedAdvice{allows: true, isConditional: true}},
+		{"edited files, and a node is down", given.All(edited, down), wait},
+		{"edited files, and the follower advances", given.All(edited, advancing), wait},
+		{"edited files, and a prohibition", given.All(edited, given.Nodesets([]int{1, 2, 5})), ungatedAdvice{}},
+		{"a prohibition", given.All(unset, given.Nodesets([]int{1, 2, 5})), ungatedAdvice{}},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			capture := given.Cluster(t, given.Metadata("standby", 5), given.Removed(5), given.SealedOn(1, 2, 5), row.fact)
+			result, err := NewWhatIf("", capture, invariant.IdleRules(), []string{"N1"})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if result.Answer != health.No {
+				t.Errorf("Answer = %q, want %q", result.Answer, health.No)
+			}
+			var p page.Page
+			addWhatIf(&p, result)
+			text := string(page.RenderText(&p))
+			if got := readUngatedAdvice(text); got != row.want {
+				t.Errorf("the answer has %+v, want %+v:\n%s", got, row.want, text)
+			}
+		})
 	}
 }

@@ -31,9 +31,9 @@ type WhatIf struct {
 	health.Decision
 	// Prohibitions are those of check, against any node.
 	Prohibitions health.Prohibitions `json:"-"`
-	// UngatedStep is the number of the step that restarts the one selected node in spite of the answer,
-	// or 0. See diagnosis.Result.UngatedRestartOf.
-	UngatedStep int `json:"-"`
+	// Ungated is nil unless one node is selected, and the plan may need its restart in spite of the
+	// answer.
+	Ungated *diagnosis.UngatedRestart `json:"-"`
 	// PausedPartitions have several replicas, all on selected nodes. They are unavailable until one
 	// of those nodes returns or a new replica is ready.
 	PausedPartitions []cluster.PartitionID `json:"paused_partitions,omitempty"`
@@ -79,9 +79,7 @@ func NewWhatIf(version string, capture *evidence.Capture, checks []*lint.Rule, s
 	whatIf.Decision = result.MayStop(new(sim.Budget), down...)
 	whatIf.Prohibitions = result.Prohibitions
 	if len(down) == 1 {
-		if step := result.UngatedRestartOf(down[0]); step != nil {
-			whatIf.UngatedStep = step.Number
-		}
+		whatIf.Ungated = result.UngatedRestartOf(down[0])
 	}
 	return whatIf, nil
 }

@@ -16,6 +16,8 @@ const (
 	// ReadOnlyAcceptsWrites means that a read-only log server takes records of the nodesets that
 	// name it.
 	ReadOnlyAcceptsWrites
+	// SingleAddressOption means that the restatectl of the release has --single-address.
+	SingleAddressOption
 	// CreatesFingerprint means that a starting node gives the cluster a fingerprint if it has none.
 	CreatesFingerprint
 	// IngressNeedsRole means that only nodes with the role http-ingress accept requests.
@@ -89,6 +91,7 @@ var featureTable = [...]Release{
 	RecordsWorkerState:       {1, 4, 0, ""},  // Restate's sources; exports of 1.3.2 and 1.5.3
 	DrainCommands:            {1, 4, 0, ""},  // Restate's sources; both fail on 1.3.2
 	ReadOnlyAcceptsWrites:    {1, 4, 3, ""},  // Restate's nodeset checker
+	SingleAddressOption:      {1, 4, 4, ""},  // as in docs/export-metadata.sh
 	CreatesFingerprint:       {1, 5, 0, ""},  // Restate's sources; the first start of 1.5.3
 	IngressNeedsRole:         {1, 5, 0, ""},  // release notes of 1.5.0
 	DiscoveryNeedsProtocolV5: {1, 5, 0, ""},  // release notes of 1.5.0; restate#3184, #3877

@@ -39,8 +39,10 @@ func TestBranchHeading_IntroducesEachBranchOnce(t *testing.T) {
 func TestFormatSteps_CommentsOutAllButCommands(t *testing.T) {
 	prose := message.New("Prose.")
 	step := Step{
-		Do: prose, Precondition: prose, Warning: prose, Verification: prose, Branch: DiskKept, When: prose,
-		PreconditionCommand: message.New("first"), Command: message.New("second"),
+		Do: prose, Then: prose, Warning: prose, Verification: prose, Branch: DiskKept, When: prose,
+		Round:         Round{Title: prose, Items: Instructions{{Text: prose, Command: prose}}},
+		Preconditions: Instructions{{Text: prose, Command: message.New("first"), Outcome: prose}},
+		Command:       message.New("second"),
 	}
 	isCommand := func(line string) bool { return !strings.HasPrefix(line, "# ") }
 	got := lists.Filter(FormatSteps([]Step{step}, "# "), isCommand)

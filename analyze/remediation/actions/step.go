@@ -4,15 +4,15 @@ import (
 	"fmt"
 
 	"restate-lint/analyze/message"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 )
 
 // A Step is one instruction to the operator. Its parts are messages, which are rendered as text
 // only when they are printed.
 type Step struct {
-	// Precondition says what the operator checks first, and what to do otherwise. PreconditionCommand
-	// is the shell command for that check. Each is nil if the step has none.
-	Precondition, PreconditionCommand message.Message
+	// Preconditions are what the operator checks first.
+	Preconditions Instructions
 	// Do describes what the operator does.
 	Do message.Message
 	// Reason says how the step helps with its problems. It is nil where that is obvious.
@@ -24,7 +24,11 @@ type Step struct {
 	// Verification describes how to confirm that the step succeeded. It is nil if the next step
 	// confirms it, or if a failure is reported as an error.
 	Verification message.Message
-	// Checks are the preconditions that the capture does not show, and that Precondition asks the
+	// Round says how to restart the nodes of the step. It is empty for most steps.
+	Round Round
+	// Then says what follows the command or the round, such as a repetition. It may be nil.
+	Then message.Message
+	// Checks are the preconditions that the capture does not show, and that Preconditions ask the
 	// operator to confirm.
 	Checks []Check
 	// HidesDamage is true if, as Warning states, the metadata no longer shows the missing copies after
@@ -53,8 +57,11 @@ type Step struct {
 	// Interruption is the simulated effect of Downtime, which Warning describes.
 	Interruption Interruption
 	// IsUngated is true if the restart gate refuses the restarts of the step because data is at risk,
-	// and Warning says how to do them without the gate.
+	// and makes an exception for each once it is safe.
 	IsUngated bool
+	// MayNeedUngatedRestarts is like IsUngated, for the restarts of workers that the operator has to
+	// do if one of Checks fails.
+	MayNeedUngatedRestarts bool
 	// KeepRunning are the nodes that, as Warning states, must not stop until the step is done.
 	KeepRunning []cluster.NodeID
 }
@@ -146,7 +153,14 @@ func (s Step) Equal(other Step) bool {
 		s.Do.Equal(other.Do) && s.Command.Equal(other.Command) && s.Warning.Equal(other.Warning)
 }
 
-// PreconditionLabel returns the words that introduce Precondition, which is printed before the step.
+// SharesPathWith reports whether an operator may take both steps: they are not in different
+// branches.
+func (s Step) SharesPathWith(other Step) bool {
+	return s.Branch == other.Branch || s.Branch == "" || other.Branch == ""
+}
+
+// PreconditionLabel returns the words that introduce Preconditions, which are printed before the
+// step.
 func (s Step) PreconditionLabel() string {
 	if s.Number == 0 {
 		return "First:"
@@ -154,25 +168,28 @@ func (s Step) PreconditionLabel() string {
 	return fmt.Sprintf("Before step %d:", s.Number)
 }
 
-// StepText holds the parts of a Step as rendered text.
+// FullInstruction returns Do, Round and Then as one paragraph, for formats that have no lists.
+func (s Step) FullInstruction() string {
+	return wording.JoinNonEmpty(" ", s.Do.String(), s.Round.String(), s.Then.String())
+}
+
+// StepText holds the parts of a Step as rendered text, except for its lists.
 type StepText struct {
-	Precondition, PreconditionCommand  string
 	Do, Command, Warning, Verification string
-	Reason                             string
+	Reason, Then                       string
 	Risk                               Risk
 }
 
 // Text renders the messages of the step.
 func (s Step) Text() StepText {
 	return StepText{
-		Precondition: s.Precondition.String(), PreconditionCommand: s.PreconditionCommand.String(),
 		Do: s.Do.String(), Command: s.Command.String(), Warning: s.Warning.String(),
-		Verification: s.Verification.String(), Reason: s.Reason.String(), Risk: s.Risk,
+		Verification: s.Verification.String(), Reason: s.Reason.String(), Then: s.Then.String(), Risk: s.Risk,
 	}
 }
 
 // LabelledLines renders the step as plain lines: the parts other than the instruction have
-// the labels "First:", "Warning:", "Run:" and "Verify:". Empty parts are omitted.
+// the labels "First:", "Warning:", "Run:", "Verify:" and "Then:". Empty parts are omitted.
 func (s Step) LabelledLines() []string {
 	if s.Command != nil {
 		s.Command = message.New("Run: {}", s.Command)
@@ -180,33 +197,28 @@ func (s Step) LabelledLines() []string {
 	return FormatSteps([]Step{s}, "")
 }
 
-// FormatSteps renders steps as lines of text: the heading of a branch, the precondition with its
-// command, the instruction, the warning, the command and the verification. Every line except
-// a command begins with commentPrefix.
+// FormatSteps renders steps as lines of text: the heading of a branch, the preconditions with their
+// commands, the instruction, the warning, the round, the command, the verification and what
+// follows. Every line except a command begins with commentPrefix.
 func FormatSteps(steps []Step, commentPrefix string) (lines []string) {
+	add := func(prefix, text string) {
+		if text != "" {
+			lines = append(lines, prefix+text)
+		}
+	}
 	for i := range steps {
 		step := steps[i].Text()
-		if heading := branchHeading(steps, i); heading != "" {
-			lines = append(lines, commentPrefix+heading)
+		add(commentPrefix, branchHeading(steps, i))
+		for _, check := range steps[i].Preconditions {
+			add(commentPrefix+"First: ", check.Text.Append(check.Outcome).String())
+			add("", check.Command.String())
 		}
-		if step.Precondition != "" {
-			lines = append(lines, commentPrefix+"First: "+step.Precondition)
-		}
-		if step.PreconditionCommand != "" {
-			lines = append(lines, step.PreconditionCommand)
-		}
-		if step.Do != "" {
-			lines = append(lines, commentPrefix+step.Do)
-		}
-		if step.Warning != "" {
-			lines = append(lines, commentPrefix+"Warning: "+step.Warning)
-		}
-		if step.Command != "" {
-			lines = append(lines, step.Command)
-		}
-		if step.Verification != "" {
-			lines = append(lines, commentPrefix+"Verify: "+step.Verification)
-		}
+		add(commentPrefix, step.Do)
+		add(commentPrefix+"Warning: ", step.Warning)
+		add(commentPrefix, steps[i].Round.String())
+		add("", step.Command)
+		add(commentPrefix+"Verify: ", step.Verification)
+		add(commentPrefix+"Then: ", step.Then)
 	}
 	return lines
 }

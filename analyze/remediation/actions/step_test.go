@@ -10,7 +10,7 @@ import (
 
 func TestStep_LabelledLinesWarnBeforeCommand(t *testing.T) {
 	full := Step{
-		Do: message.New("do"), Precondition: message.New("check"), PreconditionCommand: message.New("inspect"),
+		Do: message.New("do"), Preconditions: Instructions{{Text: message.New("check"), Command: message.New("inspect")}},
 		Warning: message.New("beware"), Command: message.New("change"), Verification: message.New("confirm"),
 		Branch: DiskLost, When: message.New("If lost"), Risk: RiskRestart,
 	}

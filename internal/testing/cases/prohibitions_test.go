@@ -44,8 +44,8 @@ func checkGatesObeyProhibitions(t *testing.T, r *checkedCapture) bool {
 		if got := r.MayStop(new(sim.Budget), id).Obstacle; got != want {
 			t.Errorf("MayStop(%v) has the obstacle %q, want %q", id, got, want)
 		}
-		if step := r.UngatedRestartOf(id); step != nil {
-			t.Errorf("UngatedRestartOf(%v) = step %d, want none", id, step.Number)
+		if restart := r.UngatedRestartOf(id); restart != nil {
+			t.Errorf("UngatedRestartOf(%v) = step %d, want none", id, restart.Step.Number)
 		}
 	}
 	if len(forbidden) > 0 {

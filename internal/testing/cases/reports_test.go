@@ -165,7 +165,7 @@ func checkNothingIsPrintedTwice(t *testing.T, r *checkedCapture) bool {
 	for _, detail := range details {
 		withCommand := 0 // different steps can have the same command
 		for _, step := range steps {
-			for _, command := range []string{step.PreconditionCommand.String(), step.Command.String()} {
+			for _, command := range []string{step.Preconditions.CommandLine(), step.Command.String()} {
 				if command != "" && strings.HasSuffix(detail[1], " "+command+"\n") {
 					withCommand++
 				}

@@ -40,11 +40,15 @@ func (r *replay) objectionsToEmptyStart(step *actions.Step) (reasons []string) {
 				reasons = append(reasons, fmt.Sprintf("empties %v, which the open segment of log %d may name", id, log.ID))
 			}
 		}
-		if !strings.Contains(step.Precondition.String(), "no nodeset in `restatectl logs list`") {
+		if !slices.ContainsFunc(step.Preconditions, checksNodesets) {
 			reasons = append(reasons, fmt.Sprintf("empties %v without a check of the nodesets", id))
 		}
 	}
 	return reasons
+}
+
+func checksNodesets(check actions.Instruction) bool {
+	return strings.Contains(check.Text.String(), "no nodeset has") && check.Command.String() == "restatectl logs list"
 }
 
 // mayBeInOpenSegment follows the earlier steps for one node and one log. For as long as the node is

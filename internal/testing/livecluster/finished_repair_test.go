@@ -3,12 +3,10 @@
 package livecluster
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 	"time"
 
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/recording"
 )
@@ -23,15 +21,20 @@ func startWithDefaults(t testing.TB, _ string) *Cluster {
 
 // finishesRepair is the run for a removed N4. Once the reports print no more repair, neither an export
 // nor a restart may bring the error back. The snapshots of one partition outlast the default
-// timeout of restatectl, and the operator edits all configuration files before any restart.
+// timeout of restatectl, and the operator edits all configuration files before any restart. The
+// first restarted worker takes 30 s longer to start.
 func finishesRepair(op *operator) {
 	op.isLiteral = true
+	op.startDelays = map[int]time.Duration{1: 30 * time.Second}
 	op.useDefaultTrimDelay()
 	op.bucket.delaySnapshotsOf(op.segmentsOn(4)[0].log)
 	advises(actions.ConfigureSnapshots)(op)
-	op.askGateHowToRestart()
+	op.awaitPermission(1, permissionReader{})
 	op.editAllFiles()
 	repairs("nodeset-removed-node")(op)
+	if op.refusalsDuringStart == 0 {
+		op.t.Fatal("whatif was not asked while N1 was down")
+	}
 	if op.bucket.slowUploads.Load() == 0 {
 		op.t.Fatal("the bucket delayed no snapshot")
 	}
@@ -49,21 +52,6 @@ func finishesRepair(op *operator) {
 	op.logf("all %d writes are present after the restarts", op.ledger.count())
 }
 
-// askGateHowToRestart requires that the gate refuses a restart, and says how to go on.
-func (op *operator) askGateHowToRestart() {
-	op.Eventually("learn from the gate how to restart", func() error {
-		output, _, err := op.run("restate-lint capture | sh | restate-lint whatif --without N1 --format text -")
-		answer := strings.Join(strings.Fields(string(output)), " ")
-		if err == nil {
-			productFault("the gate allows a stop while data is at risk: %s", answer)
-		}
-		if !strings.Contains(answer, remediation.UngatedRestartInstruction) {
-			return fmt.Errorf("the refusal has no instruction: %s", answer)
-		}
-		return nil
-	})
-}
-
 // editAllFiles adds the destination to all configuration files, and waits until the running nodes
 // show it. They do not use it before they restart.
 func (op *operator) editAllFiles() {
@@ -74,13 +62,12 @@ func (op *operator) editAllFiles() {
 		"sql", "--json", "SELECT value FROM config WHERE key = 'worker.snapshots.destination'")
 }
 
-// trimOnce runs the command of step through N1, until it has created all snapshots. Only the next
+// trimOnce runs the command of step as printed, until it has created all snapshots. Only the next
 // report can ask for another trim.
 func (op *operator) trimOnce(step recording.Step) {
-	throughN1 := "env -u RESTATECTL_ADDRESS restatectl --single-address " + op.node(1).address()
 	op.Eventually("create the snapshots", func() error {
 		op.writeRounds(1)
-		_, err := op.runChecked(strings.Replace(step.Command, "restatectl", throughN1, 1))
+		_, err := op.runChecked(step.Command)
 		if err != nil && strings.Contains(err.Error(), "Timeout expired") {
 			productFault("the command does not wait for its snapshots: %w", err)
 		}

@@ -8,6 +8,7 @@ import (
 	"os"
 	"regexp"
 	"testing"
+	"time"
 
 	"github.com/tidwall/gjson"
 )
@@ -59,6 +60,30 @@ func TestFirstRepository_IntervalNeedsDestinationOnAllWorkers(t *testing.T) {
 				op.WaitHealthy()
 			})
 			op.Eventually("read after the restarts", op.ledger.verify)
+		})
+	}
+}
+
+// A worker that has started with a destination takes the snapshot interval from its edited
+// configuration file. Plans therefore ask for no second round of restarts.
+func TestFirstRepository_IntervalInFileNeedsNoRestart(t *testing.T) {
+	const trimmedLogs = "SELECT count(DISTINCT log_id) AS logs FROM loglet_workers WHERE trim_point > 0"
+	for _, release := range []string{"1.8.1", "1.7.12"} {
+		t.Run(release, func(t *testing.T) {
+			destination := newBucket(t, "127.0.0.1").settings()
+			op := newOperator(Start(t, release, 3, destination), destination+frequentSnapshots)
+			op.ledger.watch(func() {
+				time.Sleep(20 * time.Second) // two intervals
+				op.await("no trim without an interval", showsCount(`"logs":0\b`, 1), "sql", "--json", trimmedLogs)
+				edited := time.Now()
+				for _, id := range op.nodeIDs() {
+					op.editFile(id, op.repository)
+				}
+				showsAll := showsCount(fmt.Sprintf(`"logs":%d\b`, partitions), 1)
+				op.await("an automatic trim of each log", showsAll, "sql", "--json", trimmedLogs)
+				op.logf("all logs were trimmed %v after the edit", time.Since(edited).Round(time.Second))
+			})
+			op.verifyRebuild()
 		})
 	}
 }

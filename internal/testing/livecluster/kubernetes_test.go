@@ -14,7 +14,6 @@ import (
 
 	"github.com/tidwall/gjson"
 
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/recording"
@@ -84,7 +83,6 @@ func (s *statefulSet) loseVolume() {
 		case actions.ConfigureSnapshots:
 			s.restartSurvivors()
 		case actions.TrimLogs:
-			step.Command += " --single-address http://localhost:5122"
 			s.take(step)
 			s.addSnapshotInterval()
 		case actions.StartEmpty:
@@ -112,12 +110,11 @@ func (s *statefulSet) restartSurvivors() {
 	s.op.await("its vote", showsNode(returned, `:.* Member `), "status")
 	s.op.await("it in all nodesets", showsCount(fmt.Sprintf(`\bN%d[,\]]`, returned), partitions), "logs", "list")
 	for _, pod := range firstPods(2) {
-		s.op.await("all replicas active", showsAllActive, "partitions", "list")
+		var reader permissionReader
 		s.op.Eventually("learn from the gate that the pod may restart", func() error {
 			s.follow(captureInPod)
-			answer, err := s.run(`restate-lint whatif --format text --without "$POD" capture.tar`, "POD="+pod)
-			isNeeded := strings.Contains(strings.Join(strings.Fields(answer), " "), remediation.UngatedRestartInstruction)
-			if err != nil && !isNeeded {
+			answer, _ := s.run(`restate-lint whatif --format text --without "$POD" capture.tar`, "POD="+pod)
+			if !reader.allows(answer) {
 				return errors.New(answer)
 			}
 			return nil

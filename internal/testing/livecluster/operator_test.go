@@ -66,6 +66,10 @@ type operator struct {
 	// isLiteral makes the operator trim only as often, and restart only in the way, that a report
 	// says.
 	isLiteral bool
+	// startDelays postpone the start of a node in restartEach, once. refusalsDuringStart counts how
+	// often whatif kept the operator from the next stop meanwhile.
+	startDelays         map[int]time.Duration
+	refusalsDuringStart int
 	// isSlow makes the operator wait for a restart of each failing node after each step.
 	isSlow bool
 	// mustRepairAtOnce makes it a product fault if a second report asks for changes.
@@ -73,7 +77,7 @@ type operator struct {
 	// hasBucketAtHand makes the operator give a node the snapshot destination before its empty
 	// start, if the step offers that.
 	hasBucketAtHand bool
-	// invariant is called after each step, and while restartInTurn has a node down. It may be nil.
+	// invariant is called after each step, and while restartEach has a node down. It may be nil.
 	invariant func()
 }
 

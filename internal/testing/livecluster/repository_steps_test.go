@@ -4,11 +4,11 @@ package livecluster
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
 
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/recording"
@@ -45,6 +45,9 @@ func (op *operator) workersWithoutRepository() []int {
 	})
 }
 
+// restartAdvicePattern matches a check that says how to restart the workers that fail it.
+var restartAdvicePattern = regexp.MustCompile("ask `restate-lint whatif|Restart those workers as above")
+
 // meetChecks does what the checks before a step ask for.
 func (op *operator) meetChecks(step recording.Step) {
 	for _, check := range step.Checks {
@@ -53,11 +56,11 @@ func (op *operator) meetChecks(step recording.Step) {
 			op.awaitRejoined(lists.Filter(op.nodeIDs(), op.hasProcess))
 		case actions.RepositoryIsShared, actions.RepositoryIsInUse:
 			pending := op.workersWithoutRepository()
-			saysHow := strings.Contains(step.Precondition, remediation.UngatedRestartInstruction)
+			saysHow := restartAdvicePattern.MatchString(step.Precondition)
 			if op.isLiteral && !saysHow && slices.ContainsFunc(pending, op.hasProcess) {
 				productFault("the check fails, and does not say how to restart: %s", step.Precondition)
 			}
-			op.restartInTurn(pending, op.destination())
+			op.followRound(pending, step)
 		}
 	}
 }
@@ -81,34 +84,17 @@ func (op *operator) awaitRejoined(ids []int) {
 // without nodes is about all workers.
 func (op *operator) configureSnapshots(step recording.Step) {
 	isNamed := func(id int) bool { return len(step.Nodes()) == 0 || slices.Contains(step.Nodes(), id) }
-	op.restartInTurn(lists.Filter(op.workersWithoutRepository(), isNamed), op.destination())
+	op.followRound(lists.Filter(op.workersWithoutRepository(), isNamed), step)
 }
 
-// addSnapshotInterval is the second round, for the workers that have only the destination.
+// addSnapshotInterval edits the files of the workers that have only the destination. That needs no
+// restart.
 func (op *operator) addSnapshotInterval() {
-	lacksInterval := func(id int) bool { return op.node(id).settings == op.destination() }
-	op.restartInTurn(lists.Filter(op.nodeIDs(), lacksInterval), op.repository)
-}
-
-// restartInTurn restarts the nodes cleanly and one at a time, while the client writes. Each gets
-// the settings only at its own restart. A node that is down gets them without a start.
-func (op *operator) restartInTurn(ids []int, settings string) {
-	for _, id := range ids {
-		if !op.hasProcess(id) {
-			op.editFile(id, settings)
-			continue
+	for _, id := range op.nodeIDs() {
+		if op.node(id).settings == op.destination() {
+			op.node(id).settings = op.repository
+			op.configure(id)
 		}
-		op.awaitFollowers()
-		began, generation := time.Now(), op.generationOf(id)
-		op.ledger.watch(func() {
-			op.Stop(id)
-			op.checkInvariant()
-			op.editFile(id, settings)
-			op.Restart(id)
-			op.awaitRow(fmt.Sprintf("nodes WHERE state = 'alive' AND gen_node_id = 'N%d:%d'", id, op.awaitGeneration(id, generation)))
-			op.awaitReplicas()
-		})
-		op.logf("      restarted N%d; the longest pause was %v", id, op.ledger.longestPause(began, time.Now()).Round(time.Second))
 	}
 }
 

@@ -27,6 +27,9 @@ const commandPatience = 15 * time.Second
 // execute carries out a step, and waits until restatectl shows its effect.
 func (op *operator) execute(step recording.Step) {
 	op.meetChecks(step)
+	if running := op.running(); len(running) > 0 {
+		step.Command = strings.Replace(step.Command, "http://HOST:5122", running[0].address(), 1)
+	}
 	switch {
 	case step.Action == actions.TrimLogs && op.isLiteral:
 		op.trimOnce(step)
@@ -102,7 +105,7 @@ func (op *operator) workBeforeCommand(step recording.Step) bool {
 		}
 	case actions.AllowEmptyDisk, actions.RecreateLostNode:
 		op.checkNodesets(step.Nodes())
-		if op.hasBucketAtHand && strings.Contains(step.Precondition, "snapshot destination") {
+		if op.hasBucketAtHand && strings.Contains(step.Precondition, "destination") {
 			for _, id := range step.Nodes() {
 				op.editFile(id, op.destination())
 			}
@@ -243,7 +246,7 @@ func (op *operator) awaitEffect(step recording.Step) {
 
 // isTrimmed reports whether the logs of a step that trims have only one segment each.
 func (op *operator) isTrimmed(step recording.Step) bool {
-	logs, _, _ := strings.Cut(strings.TrimPrefix(step.Command, "restatectl snapshots create"), " --trim-log")
+	logs, _, _ := strings.Cut(strings.TrimPrefix(step.CommandForAnyNode(), "restatectl snapshots create"), " --trim-log")
 	return nil == op.expect("restatectl logs describe --all"+logs, func(output string) bool {
 		count := strings.Count(output, " segments shown")
 		return count > 0 && strings.Count(output, "\n1/1 segments") == count

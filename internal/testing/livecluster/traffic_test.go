@@ -93,7 +93,7 @@ func (c *Cluster) followersBehind() []replicaStatus {
 	return slices.DeleteFunc(c.replicaStatuses(), func(r replicaStatus) bool { return r.keepsUp(noted) })
 }
 
-// awaitFollowers waits as remediation.CatchUpInstruction says.
+// awaitFollowers waits as "Waiting for followers" in the guide says.
 func (c *Cluster) awaitFollowers() {
 	c.t.Helper()
 	c.Eventually("see all followers keep up", func() error {

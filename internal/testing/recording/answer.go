@@ -12,6 +12,7 @@ import (
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/commands"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -51,8 +52,8 @@ func Ask(capture []byte, question ...string) (*Answer, error) {
 	var output struct {
 		Captures              []diagnosis.ResultJSON
 		Health, Before, After Health
-		Nodes                 []struct{ Steps []Step }
-		JointRemoval          *struct{ Steps []Step } `json:"joint_removal"`
+		Nodes                 []struct{ Steps []report.Step }
+		JointRemoval          *struct{ Steps []report.Step } `json:"joint_removal"`
 	}
 	if err := json.Unmarshal(stdout.Bytes(), &output); err != nil {
 		return nil, fmt.Errorf("%v printed no report: %w: %s", question, err, &stderr)
@@ -67,10 +68,10 @@ func Ask(capture []byte, question ...string) (*Answer, error) {
 		answer.IsClear = answer.IsClear && answer.Health.isSound() && len(answer.Rules("error", "warning")) == 0
 	case command == "removable" && output.JointRemoval != nil:
 		answer.Health = output.Health
-		answer.Steps = output.JointRemoval.Steps
+		answer.Steps = lists.Map(output.JointRemoval.Steps, newStep)
 	case command == "removable" && len(output.Nodes) == 1:
 		answer.Health = output.Health
-		answer.Steps = output.Nodes[0].Steps
+		answer.Steps = lists.Map(output.Nodes[0].Steps, newStep)
 	case command == "whatif":
 		answer.Health, answer.Predicted = output.Before, output.After
 	case command != "upgrade":
@@ -79,22 +80,27 @@ func Ask(capture []byte, question ...string) (*Answer, error) {
 	return answer, nil
 }
 
+func newStep(s report.Step) Step {
+	step := Step{
+		Action:  actions.Kind(s.Action),
+		Command: s.Command,
+		Branch:  actions.Branch(s.Branch),
+		Checks:  s.Checks,
+		Args:    StepArgs{Nodes: s.Args.Nodes, OtherNodes: s.Args.OtherNodes},
+	}
+	step.Do, step.Precondition, step.PreconditionCommand = s.Do, s.Precondition, s.PreconditionCommand
+	if s.Args.Replication != (cluster.Replication{}) {
+		step.Args.Replication = s.Args.Replication.String()
+	}
+	return step
+}
+
 // addCapture fills in the health, the steps and the findings of a report of check.
 func (a *Answer) addCapture(result *diagnosis.ResultJSON) {
 	a.Health = Health(result.Health)
 	byID := make(map[int]Step)
 	for _, s := range result.Plan {
-		step := Step{
-			Action:  actions.Kind(s.Action),
-			Command: s.Command,
-			Branch:  actions.Branch(s.Branch),
-			Checks:  s.Checks,
-			Args:    StepArgs{Nodes: s.Args.Nodes, OtherNodes: s.Args.OtherNodes},
-		}
-		step.Precondition, step.PreconditionCommand = s.Precondition, s.PreconditionCommand
-		if s.Args.Replication != (cluster.Replication{}) {
-			step.Args.Replication = s.Args.Replication.String()
-		}
+		step := newStep(s)
 		byID[s.ID] = step
 		if s.Stage != report.Separate {
 			a.Steps = append(a.Steps, step)

@@ -18,6 +18,8 @@ type Step struct {
 	Args    StepArgs       `json:"args,omitzero"`
 	Branch  actions.Branch `json:"branch,omitempty"`
 	Checks  []string       `json:"checks,omitempty"`
+	// Do is the text of the instruction. A recording does not keep it.
+	Do string `json:"-"`
 	// Precondition is the text of the checks before the step. A recording does not keep it.
 	Precondition string `json:"-"`
 	// PreconditionCommand shows whether the step applies. A recording does not keep it.
@@ -71,6 +73,15 @@ func (s Step) HasChangingCommand() bool {
 	return s.Command != "" && !readOnlyPattern.MatchString(s.Command)
 }
 
+// CommandForAnyNode returns the command of the step without the parts that select one node.
+func (s Step) CommandForAnyNode() string {
+	command, selectsNode := strings.CutPrefix(s.Command, remediation.WithoutAddressVariable)
+	if selectsNode {
+		command, _, _ = strings.Cut(command, " --single-address ")
+	}
+	return command
+}
+
 // IsCheck reports whether the step leaves the cluster as it is. ReadGuide does not, because the
 // operator goes on to follow the guide.
 func (s Step) IsCheck() bool {
@@ -82,12 +93,12 @@ func (s Step) IsCheck() bool {
 func (s Step) IsManual() bool { return !s.HasChangingCommand() && !s.IsCheck() && s.Question() == nil }
 
 // Changes returns what steps do to the cluster, in order: the command of each, or for a manual step
-// its action and nodes. It omits checks, immediate repeats, and how long a command waits for its
-// answer.
+// its action and nodes. It omits checks, immediate repeats, which node a command goes through, and
+// how long it waits for its answer.
 func Changes(steps []Step) (changes []string) {
 	for _, step := range steps {
 		if step.HasChangingCommand() {
-			changes = append(changes, strings.TrimSuffix(step.Command, " "+remediation.SnapshotTimeoutOption))
+			changes = append(changes, strings.TrimSuffix(step.CommandForAnyNode(), " "+remediation.SnapshotTimeoutOption))
 		} else if !step.IsCheck() {
 			changes = append(changes, fmt.Sprintf("%s %v", step.Action, step.Nodes()))
 		}

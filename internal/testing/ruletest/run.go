@@ -164,7 +164,7 @@ func CheckFindingComplete(t *testing.T, f lint.Finding) {
 var (
 	titlePattern         = regexp.MustCompile(`^.*[^.\n]$`)
 	sentencePattern      = regexp.MustCompile(`(?s)^[^a-z[:^ascii:]].*\.$`)
-	knownProgramPattern  = regexp.MustCompile(`^(restate|etcdctl )`)
+	knownProgramPattern  = regexp.MustCompile(`^(env -u RESTATECTL_ADDRESS )?(restate|etcdctl )`)
 	metadataWritePattern = regexp.MustCompile(`metadata (put|patch)`)
 )
 

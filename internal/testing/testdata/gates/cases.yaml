@@ -2,7 +2,7 @@
 # log servers, but stayed in their chains. After restarts, the error was back.
 - run: check trimmed-once.tar.gz
   exit: [0]
-  says: ['warning N4 was removed', '--trim-log', 'through the same node']
+  says: ['warning N4 was removed', '--trim-log', '(?s)--single-address http.*Repeat the same command']
   never: ['OUTAGE', 'DATA AT RISK']
 - run: diff before-trim.tar.gz trimmed-once.tar.gz
   exit: [0, 1]
@@ -32,7 +32,7 @@
 # alone repaired the cluster, and no request failed.
 - run: check one-worker-lacks-bucket.tar.gz
   exit: [1]
-  says: ['Give N2 the worker\.snapshots\.destination']
+  says: ['N2 needs the same']
   never: ['causes downtime', 'While N1 restarts', 'hold the only copies']
 - run: whatif --without N2 one-worker-lacks-bucket.tar.gz
   exit: [1]
@@ -45,7 +45,7 @@
 # restarts that the gate refuses.
 - run: check no-repository.tar.gz
   exit: [1]
-  says: ['whatif` refuses', 'same disk']
+  says: ['below its NO', 'same disk']
 - run: whatif --without N2 no-repository.tar.gz
   exit: [1]
   json: {obstacle: data-at-risk}
@@ -71,7 +71,7 @@
   says: ['(?s)outage.*needs this restart']
 - run: check one-replica.tar.gz
   exit: [1]
-  says: ['(?s)may be unavailable.*whatif` refuses']
+  says: ['(?s)may be unavailable.*below its NO']
 
 # An open segment has a removed member, so only its sequencer N1 is sure to know the tail.
 - run: whatif --without N1 sequencer-needed.tar.gz
@@ -87,7 +87,7 @@
   says: ['lose acknowledged writes']
 - run: check sequencer-needed.tar.gz
   exit: [1]
-  says: ['(?s)logs reconfigure.*no nodeset in `restatectl logs list` has N3.*causes downtime.*whatif` refuses']
+  says: ['(?s)logs reconfigure.*no nodeset has N3.*causes downtime.*below its NO']
 
 # The storage state of the running N3 was set to provisioning. Its restart repairs that, but two logs
 # depend on their sequencers until they have moved.

@@ -8,11 +8,11 @@
 - run: removable N4,N5 captures.tar.zst/scaled-down/1-two-stopped
   exit: [1]
   json:
-    'nodes.0.steps.#(command%"restatectl *")#.command':
+    'nodes.0.steps.#(command%"*restatectl *")#.command':
       - 'restatectl metadata-server remove-node N4,N5'
       - 'restatectl nodes set-storage-state --nodes N4,N5 --storage-state read-only'
       - 'restatectl logs reconfigure --log-id 0-3'
-      - 'restatectl snapshots create 0-3 --trim-log --request-timeout 3600000'
+      - 'env -u RESTATECTL_ADDRESS restatectl snapshots create 0-3 --trim-log --request-timeout 3600000 --single-address http://127.0.0.1:21010/'
 - run: removable N3 captures.tar.zst/scaled-down/1-two-stopped
   exit: [0, 1]
   says: ['(?s)Start N4 .* --nodes N3 --storage-state read-only']
@@ -31,11 +31,11 @@
   exit: [0, 1]
   json:
     captures.0.health.partitions.unavailable: []
-    'captures.0.plan.#(stage=="repair")#|#(command%"restatectl *")#.command': []
+    'captures.0.plan.#(stage=="repair")#|#(command%"*restatectl *")#.command': []
 - run: removable N4,N5 captures.tar.zst/scaled-down/3-trimmed
   exit: [0]
   json:
-    'nodes.0.steps.#(command%"restatectl *")#.command': ['restatectl nodes remove --nodes N4,N5']
+    'nodes.0.steps.#(command%"*restatectl *")#.command': ['restatectl nodes remove --nodes N4,N5']
   says: ['nodes remove --nodes N4']
 
 # Done: Both removed.
@@ -100,7 +100,7 @@
   exit: [0, 1]
   json:
     captures.0.health.partitions.unavailable: []
-    'captures.0.plan.#(stage=="repair")#|#(command%"restatectl *")#.command':
+    'captures.0.plan.#(stage=="repair")#|#(command%"*restatectl *")#.command':
       - 'restatectl nodes set-storage-state --nodes N3 --storage-state provisioning --force'
       - 'restatectl metadata-server add-node N3'
   says: ['add-node', 'no longer need']
@@ -205,7 +205,7 @@
   exit: [1]
   json:
     captures.0.health.partitions.unavailable: [1, 2, 3]
-    'captures.0.plan.#(stage=="repair")#|#(command%"restatectl *")#.command':
+    'captures.0.plan.#(stage=="repair")#|#(command%"*restatectl *")#.command':
       - 'restatectl nodes set-storage-state --nodes N3 --storage-state read-write'
       - 'restatectl logs reconfigure --log-id 1-3'
       - 'restatectl nodes set-storage-state --nodes N2 --storage-state data-loss --force'
@@ -213,7 +213,7 @@
       - 'restatectl metadata-server remove-node N2'
       - 'restatectl nodes set-storage-state --nodes N2 --storage-state provisioning --force'
       - 'restatectl metadata-server add-node N2'
-      - 'restatectl snapshots create 0-3 --trim-log --request-timeout 3600000'
+      - 'env -u RESTATECTL_ADDRESS restatectl snapshots create 0-3 --trim-log --request-timeout 3600000 --single-address http://127.0.0.1:21010/'
 
 # Done: A running N3 with all its data forced to data-loss, then to provisioning.
 # Measured: All partitions are available. A restart of N3 made it read-write.
@@ -271,7 +271,7 @@
   json:
     captures.0.health.partitions.unavailable: []
     captures.0.health.fault_tolerance: pending
-    'captures.0.plan.#(stage=="repair")#|#(command%"restatectl *")#.command': ['restatectl metadata-server add-node N3']
+    'captures.0.plan.#(stage=="repair")#|#(command%"*restatectl *")#.command': ['restatectl metadata-server add-node N3']
 - run: removable N1 captures.tar.zst/typed/6-two-members-left
   exit: [0, 1]
   says: ['(?s)add-node N3 .* remove-node N1']
@@ -527,7 +527,7 @@
 - run: check captures.tar.zst/single/too-many-read-only
   exit: [1]
   json:
-    'captures.0.plan.#(stage=="repair")#|#(command%"restatectl *")#.command':
+    'captures.0.plan.#(stage=="repair")#|#(command%"*restatectl *")#.command':
       - 'restatectl nodes set-storage-state --nodes N2,N4 --storage-state read-write'
   says: ['--storage-state read-write']
   never: ['Lower the log replication']

@@ -96,7 +96,7 @@
   exit: [1]
   json:
     captures.0.health.partitions.unavailable: [0, 2, 3]
-    'captures.0.plan.#(stage=="repair")#|#(command%"restatectl *")#.command': ['restatectl config set --log-replication ''{zone: 2}''']
+    'captures.0.plan.#(stage=="repair")#|#(command%"*restatectl *")#.command': ['restatectl config set --log-replication ''{zone: 2}''']
 - run: check zones-below-one-region/after-documents.tar.gz
   exit: [1]
   json:

@@ -50,7 +50,7 @@
 # The check is about N1 and N3, and precedes the first step of either branch.
 - run: check precondition-follows-the-start.tar.gz
   exit: [1]
-  says: ['(?s)up \(N1 and N3\).*restatectl status.*EITHER.*force-node-id']
+  says: ['(?s)N1 and N3 are up.*restatectl status.*EITHER.*force-node-id']
   never: ['(?s)EITHER.*restatectl status']
 
 # N3 lost its disk, and was disabled. The trim warns against removing a log server, so it comes

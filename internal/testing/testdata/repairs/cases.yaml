@@ -283,7 +283,7 @@
 - run: check emptied-server-one-log-left-out.tar.gz
   exit: [1]
   json:
-    captures.0.plan.0.command: restatectl snapshots create --trim-log --request-timeout 3600000
+    captures.0.plan.0.command: env -u RESTATECTL_ADDRESS restatectl snapshots create --trim-log --request-timeout 3600000 --single-address http://127.0.0.1:21010/
 
 # Three nodes were reduced to one. The lower replication ended the outage within 5 s, but it
 # seals log 2 without two of its members, whose disks may exist.
@@ -328,7 +328,7 @@
 # Without a destination, the trim printed four errors and exited with 0.
 - run: check trim-step-lost-its-checks.tar.gz
   exit: [1]
-  says: ['(?s)Check that .* If not, .* restatectl sql [^\n]*destination.* --trim-log .*Snapshot created.* exit with 0']
+  says: ['(?s)Check that .* If not, .* restatectl sql [^\n]*destination.* --trim-log .*Snapshot created.* exits with 0']
 
 # The nodes configuration is that of another cluster.
 - run: check trim-works-without-stand-in.tar.gz

@@ -93,7 +93,8 @@
   edit: [{files: '*.json', replace: '"draining"', with: '"active"'}]
   exit: [1]
   says: ['\nOUTAGE, DATA AT RISK, NO FULL REPAIR KNOWN: ', 'partitions 1 and 3\. No tested repair']
-  never: ['Restart N1']
+  json:
+    'captures.0.plan.#(action=="restart-nodes")#.action': []
 - run: check ../../../../snapshots/examples/outage.tar.gz
   exit: [1]
   never: ['REPAIR KNOWN']
@@ -165,7 +166,7 @@
 # N4 is disabled and stopped, so a check that all nodes are up could never pass.
 - run: check ../exports/removed-node-1.7.12/3-disabled/metadata
   exit: [1]
-  says: ['all other nodes are up \(N1, N2, N3 and N5\)']
+  says: ['N1, N2, N3 and N5 are up']
 
 # N4 was removed long ago, and its segments are trimmed. A yes must not read as leave to stop a server.
 - run: removable N4 ../../../../snapshots/examples/healthy.tar.gz

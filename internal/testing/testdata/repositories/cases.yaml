@@ -2,7 +2,7 @@
 # The command never trimmed their logs until it had a longer timeout.
 - run: check large-snapshot-outlasts-the-command.tar.gz
   exit: [1]
-  says: ['--trim-log --request-timeout 3600000', 'export in progress", wait', 'since their start']
+  says: ['--trim-log --request-timeout 3600000', 'export in progress", retry later', 'since their start']
 - run: removable N2 large-snapshot-blocks-a-drain.tar.gz
   exit: [1]
   says: ['--trim-log --request-timeout 3600000']
@@ -13,7 +13,10 @@
   json:
     captures.0.plan.0.action: trim-logs
     captures.0.plan.0.checks: [repository-in-use]
-  says: ['do not wait for a yes', 'on all running nodes', 'does not advance, check a new capture']
+  says: ['below its NO', 'wait until the node is alive']
+- run: whatif --without N2 edited-file-hides-the-restart.tar.gz
+  exit: [1]
+  says: ['\nIf `check` asks for this node''s restart', 'restart without this gate']
 
 # N3 came back on a new volume, and there is no repository. Before its return, each restart of a survivor
 # stopped all partitions and the metadata store for about 40 s.
@@ -23,14 +26,14 @@
     'captures.0.plan.#(branch=="disk-lost")#.action': [move-log-writes, inspect-volume, remove-metadata-member, move-data-aside,
       allow-empty-disk, start-empty, join-metadata-store, use-all-log-servers, configure-snapshots, trim-logs]
     'captures.0.plan.#(action=="configure-snapshots").checks': [nodes-rejoined]
-  says: ['do not wait for a bucket', 'a report may look healthy', 'logs list` has N3 again']
+  says: ['Do not wait for a bucket', 'a report may look healthy', 'nodeset has N3 again']
   never: ['has no quorum', 'causes downtime']
 
 # After the restarts for the destination, Restate created no snapshots by itself. On another cluster, an interval
 # in the same round broke a replica on a worker that had not restarted yet.
 - run: check destination-without-an-interval.tar.gz
   exit: [1]
-  says: ['worker\.snapshots\.destination', 'interval only in a second round', 'only at its own restart']
+  says: ['worker\.snapshots\.destination', 'Do not set a snapshot interval yet', 'Only now, set its']
 
 # With the prefix of another cluster, Restate trimmed both logs although this cluster had no snapshot.
 - run: check first-destination-must-be-unused.tar.gz

@@ -68,7 +68,7 @@
   json:
     'captures.0.plan.#(stage=="repair")#|#.action':
       [restore-old-disk, move-log-writes, trim-logs, inspect-volume, move-data-aside, allow-empty-disk, start-empty, check-again]
-  says: ['(?s)no nodeset in `restatectl logs list` has N2.*--storage-state provisioning']
+  says: ['(?s)no nodeset has N2\. restatectl logs list.*--storage-state provisioning']
 
 # N3 lost its data, and untrimmed segments need it. With both documents, the old disk comes first.
 - run: check unseen-logs-whole.tar.gz
@@ -202,14 +202,14 @@
     'captures.0.plan.#(stage=="repair")#|#.action':
       [restore-old-disk, move-log-writes, trim-logs, inspect-volume, remove-metadata-member, move-data-aside,
        allow-empty-disk, start-empty, join-metadata-store, check-again]
-  says: ['no nodeset in `restatectl logs list` has N2']
+  says: ['no nodeset has N2\. restatectl logs list']
 - run: check lost-volume-keeps-its-repair-documents.tar.gz
   exit: [1]
   json:
     'captures.0.plan.#(stage=="repair")#|#.action':
       [restore-old-disk, move-log-writes, trim-logs, inspect-volume, remove-metadata-member, move-data-aside,
        allow-empty-disk, start-empty, join-metadata-store, check-again]
-  says: ['no nodeset in `restatectl logs list` has N2']
+  says: ['no nodeset has N2\. restatectl logs list']
 
 # N2 is down and read-write, so the move before the fork selects it again. All logs must move once
 # more after it is data-loss.
@@ -219,4 +219,4 @@
     'captures.0.plan.#(stage=="repair")#|#.action':
       [restore-writable, move-to-writable-servers, start-nodes, mark-data-loss, move-log-writes, inspect-volume,
        remove-metadata-member, move-data-aside, recreate-lost-node, join-metadata-store, trim-logs, check-again]
-  says: ['(?s)data-loss --force.*reconfigure --log-id 0-3.*no nodeset in `restatectl logs list` has N2']
+  says: ['(?s)data-loss --force.*reconfigure --log-id 0-3.*no nodeset has N2\. restatectl logs list']

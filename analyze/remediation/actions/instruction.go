@@ -1,0 +1,59 @@
+package actions
+
+import (
+	"slices"
+	"strings"
+
+	"restate-lint/analyze/message"
+	"restate-lint/internal/wording"
+)
+
+// An Instruction is one item of a list within a step: a check, or a part of a restart.
+type Instruction struct {
+	// Text says what to do or to check.
+	Text message.Message
+	// Command is the shell command for that, or nil. It never changes the cluster.
+	Command message.Message
+	// Outcome says how to act on the result, such as "If not, stop here." It may be nil.
+	Outcome message.Message
+}
+
+// Instructions is a list that the operator works through in order.
+type Instructions []Instruction
+
+// Prose returns the sentences of all items as one paragraph, without their commands.
+func (list Instructions) Prose() string {
+	var all message.Message
+	for _, item := range list {
+		all = all.Append(item.Text, item.Outcome)
+	}
+	return all.String()
+}
+
+// CommandLine returns the distinct commands of the items as one line for a shell, or "".
+func (list Instructions) CommandLine() string {
+	var commands []string
+	for _, item := range list {
+		if command := item.Command.String(); command != "" && !slices.Contains(commands, command) {
+			commands = append(commands, command)
+		}
+	}
+	return strings.Join(commands, "; ")
+}
+
+// A Round is what the operator does for one node after the other. The zero value is empty.
+type Round struct {
+	// Title names the nodes, and ends with a colon.
+	Title message.Message
+	Items Instructions
+}
+
+// String returns the round as one paragraph, with its commands between backticks.
+func (r Round) String() string {
+	parts := []string{r.Title.String()}
+	for _, item := range r.Items {
+		command := wording.If(item.Command != nil, "Run `"+item.Command.String()+"`.")
+		parts = append(parts, item.Text.String(), command, item.Outcome.String())
+	}
+	return wording.JoinNonEmpty(" ", parts...)
+}
