@@ -76,11 +76,17 @@ func (r *Result) assessRestart(steps []actions.Step, i int, id cluster.NodeID) *
 	status := r.Health
 	restart := &UngatedRestart{Step: steps[i], Laggards: status.LaggardsBeside(id)}
 	restart.PendingSteps, restart.UnverifiableSteps = remediation.StepsBefore(steps, i)
-	restart.AwaitedNodes = lists.Filter(status.NodesNotAlive(), func(other cluster.NodeID) bool {
+	notAlive := status.NodesNotAlive()
+	restart.AwaitedNodes = lists.Filter(notAlive, func(other cluster.NodeID) bool {
 		return !remediation.MayStayDownDuring(status, steps, i, other)
 	})
+	// A node that awaits its repair, perhaps this very restart, may be unable to respond until then.
+	shouldRespond := func(other cluster.NodeID) bool { return other != id && !slices.Contains(notAlive, other) }
+	isNeeded := func(lost health.LostEvidence) bool {
+		return len(lost.MissingNodes) == 0 || slices.ContainsFunc(lost.MissingNodes, shouldRespond)
+	}
 	live := r.Capture.Live
 	restart.LacksEvidence = status.Basis != health.Observed || live == nil || len(live.Processors) == 0 ||
-		status.LacksEvidence(health.ClaimFaultTolerant)
+		slices.ContainsFunc(status.LostEvidenceFor(health.ClaimFaultTolerant), isNeeded)
 	return restart
 }

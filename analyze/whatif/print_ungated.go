@@ -27,14 +27,16 @@ func addUngatedRestart(p *page.Page, result *WhatIf) {
 	case restart.IsAllowed():
 		p.AddLine(describePermission(restart))
 	default:
-		p.AddLine("Do not stop ", node, " yet. These replicas are not ready and show no progress, ",
-			"and the capture does not show why:")
+		p.AddLine("Do not stop ", node, " yet. These replicas are not ready, and show no progress:")
 		addBullets(p, describeStalled(result.Before, restart.Stalled)...)
 		p.AddLine("Ask again in a minute, on a new capture. If that answer also shows no progress, ",
 			"and `check` still asks for the restart, go on at the price below.")
 	}
 	if price := describePrice(result); price != "" {
 		p.AddLine("Price: ", price)
+	}
+	if !restart.IsAllowed() {
+		p.AddLine("Only after that second answer:")
 	}
 	if steps := restart.UnverifiableSteps; len(steps) > 0 {
 		addBullets(p, "First make sure that you have done "+nameSteps(steps)+" of the plan.")

@@ -56,3 +56,8 @@
 - run: removable N4 drain-elects-a-new-replica.tar.gz
   exit: [1]
   says: ['(?s)can pause.*snapshots create --request-timeout.*--worker-state draining']
+
+# The peers reject N5 until it restarts, so no capture has its rows before that.
+- run: whatif --without N5 ../nodesets/id-taken-by-ingress/taken.tar.gz
+  exit: [1]
+  says: ['restart without this gate']

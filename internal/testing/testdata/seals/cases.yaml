@@ -124,7 +124,7 @@
     'captures.0.plan.#(stage=="repair")#|#.action':
       [stop-foreign-nodes, preserve-cluster, read-guide]
   says: ['not create a snapshot']
-  never: ['Keep the running nodes running', 'Start a node again']
+  never: ['Do not stop or restart a running node', 'Start a node again']
 
 # N2 is lost while N3 is read-only. A step that asked whether N3 can be removed led the operator away
 # before the warning against the empty start.
