@@ -1,9 +1,6 @@
 package golden
 
-const (
-	FileVersion    = fileVersion
-	RedactionsFile = redactionsFile
-)
+const FileVersion = fileVersion
 
 var (
 	RelativePath     = relativePath

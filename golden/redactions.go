@@ -20,9 +20,9 @@ import (
 	"restate-lint/internal/safefile"
 )
 
-// redactionsFile is the name of the file in a store that lists its redactions. Goldens are
+// RedactionsFile is the name of the file in a store that lists its redactions. Goldens are
 // comparable only under the redactions that they were written with.
-const redactionsFile = "redactions.yaml"
+const RedactionsFile = "redactions.yaml"
 
 // A Redaction replaces text that must not be committed, such as node names, with a placeholder in
 // goldens.
@@ -138,14 +138,14 @@ func (s Store) CheckRedactionsUsed(r Redactions, comparisons []*Comparison) erro
 	if len(errs) == 0 || len(s.unusedNames(comparisons)) > 0 {
 		return nil
 	}
-	return prefixErrors(s.fullPath(redactionsFile), errs...)
+	return prefixErrors(s.fullPath(RedactionsFile), errs...)
 }
 
 // ReadRedactions reads the store's redactions.yaml. It returns nil if the file does not exist.
 // Errors begin with the file's path.
 func (s Store) ReadRedactions() (Redactions, error) {
 	// YAML parsing time is quadratic in the file size
-	text, err := s.readFile(redactionsFile, 8<<10)
+	text, err := s.readFile(RedactionsFile, 8<<10)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -153,7 +153,7 @@ func (s Store) ReadRedactions() (Redactions, error) {
 	if err == nil {
 		r, err = decodeRedactions(text)
 	}
-	return r, prefixErrors(s.fullPath(redactionsFile), err)
+	return r, prefixErrors(s.fullPath(RedactionsFile), err)
 }
 
 // prefixErrors returns a *multierror.Error with prefix before each error in errs, printed one per
@@ -171,7 +171,7 @@ func newErrorList() *multierror.Error {
 	return &multierror.Error{ErrorFormat: func(list []error) string { return errors.Join(list...).Error() }}
 }
 
-// decodeRedactions parses and validates the content of a redactionsFile: a YAML mapping with the
+// decodeRedactions parses and validates the content of a RedactionsFile: a YAML mapping with the
 // key "redactions" and a list of Redaction entries.
 // The error for invalid entries is a *multierror.Error that lists all of them.
 func decodeRedactions(text []byte) (r Redactions, err error) {

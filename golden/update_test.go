@@ -228,7 +228,7 @@ func TestApply_BypassesOnlyConflictedBaseline(t *testing.T) {
 
 func TestStoreList_HasOnlyGoldenFilesInNaturalOrder(t *testing.T) {
 	store := storeOf(t, reportWith(named("10")), reportWith(named("9")))
-	err := errors.Join(os.Mkdir(store.Path("folder"), 0o700), os.WriteFile(store.fullPath(redactionsFile), nil, 0o600))
+	err := errors.Join(os.Mkdir(store.Path("folder"), 0o700), os.WriteFile(store.fullPath(RedactionsFile), nil, 0o600))
 	if err != nil {
 		t.Fatal(err)
 	}

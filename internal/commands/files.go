@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"restate-lint/golden"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/safefile"
 	"restate-lint/rules/config"
@@ -99,7 +100,8 @@ func checkNotEvidence(path string) error {
 		return usageErrorf("%s is a golden file, and is not overwritten; choose another name for the output",
 			displayName(path))
 	}
-	if !load.IsEvidence(path) && filepath.Base(path) != config.FileName {
+	isConfiguration := slices.Contains([]string{config.FileName, golden.RedactionsFile}, filepath.Base(path))
+	if !isConfiguration && !load.IsEvidence(path) {
 		return nil
 	}
 	return usageErrorf("%s looks like an input, and is not overwritten; choose another name for the output",
