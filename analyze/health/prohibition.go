@@ -90,6 +90,9 @@ func (list Prohibitions) Repairs() (repairs actions.List) {
 		if list[i].Repair.Kind != "" {
 			repairs = append(repairs, list[i].Repair)
 		}
+		if list[i].Repair.Kind == actions.SaveCachedMetadata { // saving a document does not repair it
+			repairs = append(repairs, actions.RepairStoredDocument.For(list[i].Repair.Args))
+		}
 	}
 	return repairs
 }

@@ -69,7 +69,7 @@ var drainActions = []definition{
 		command: "restatectl config set --log-provider replicated --log-replication {replication}",
 
 		vary:       varyReplicateLogs,
-		requires:   requires(metadataIsWritable, localLogsAreInPlace, writableLogsCanBeSealed),
+		requires:   requires(metadataIsWritable, segmentsHaveRoom, localLogsAreInPlace, writableLogsCanBeSealed),
 		effect:     setsLogReplication,
 		isSingular: true,
 	},
@@ -80,7 +80,7 @@ var drainActions = []definition{
 		command:      "restatectl config set --log-replication {replication} --partition-replication {replication}",
 		verification: verifyNewReplication,
 
-		requires: requires(metadataIsWritable, logsCanBeSealed, logServersSuffice, workersSuffice,
+		requires: requires(metadataIsWritable, segmentsHaveRoom, logsCanBeSealed, logServersSuffice, workersSuffice,
 			partitionsCanBeRebuilt),
 		effect:     effects(changesLogReplication, matchesWorkers),
 		isSingular: true,

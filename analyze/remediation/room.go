@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/remediation/retire"
+	"restate-lint/analyze/sim"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -65,6 +66,16 @@ func varyMakeRoom(entry *definition, model *model, args *message.Args) message.M
 			"but not of an environment variable."
 	}
 	return nil
+}
+
+// segmentsHaveRoom requires that the log metadata can take new segments. Otherwise a seal stops a log
+// that was working. Only a new capture shows whether earlier steps have made room.
+var segmentsHaveRoom = &precondition{
+	holds: func(model *model, _ message.Args) sim.Tristate {
+		return yesIf(!model.status.HasStoreDefect(integrity.StoreRejectsWrite))
+	},
+	obstacle: says("No log may be reconfigured until the log metadata has room for new segments."),
+	mayPass:  true,
 }
 
 // isMakingRoom reports whether a step has tried to make room for the log metadata. The plan then ends

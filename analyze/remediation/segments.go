@@ -68,8 +68,8 @@ var membersAreObserved = &precondition{
 }
 
 // sealPreconditions are those of every step that runs `logs reconfigure`.
-var sealPreconditions = requires(
-	metadataIsWritable, localLogsAreInPlace, logsAreComplete, logsCanBeSealed, membersAreObserved, segmentCanBePlaced)
+var sealPreconditions = requires(metadataIsWritable, segmentsHaveRoom, localLogsAreInPlace, logsAreComplete,
+	logsCanBeSealed, membersAreObserved, segmentCanBePlaced)
 
 func (m *model) cannotSeal(s *sim.Scenario, segment health.LogPlacement, _ []cluster.NodeID) bool {
 	return !has(m.movedLogs, segment.Log) && s.LogOutlook(segment.Log).Reconfigure != sim.Yes
@@ -192,6 +192,18 @@ var logsAreComplete = logsPrecondition(
 func incompleteLogs(model *model) []cluster.LogID {
 	return model.logsWhere(func(p *durability.Partition) bool { return len(p.AheadOfLog) > 0 })
 }
+
+// chainsAreWellFormed requires that no segment of Args.Logs has a malformed value, on which the other
+// preconditions of a trim would rest.
+var chainsAreWellFormed = logsPrecondition("{Log names} must not be trimmed, because a segment is malformed.",
+	func(model *model) (malformed []cluster.LogID) {
+		for log := range model.snapshot().Logs.All() {
+			if log.IsMalformed() {
+				malformed = append(malformed, log.ID)
+			}
+		}
+		return malformed
+	}).forAllLogs()
 
 const localLogsObstacle = "Do not switch to replicated logs: that drops the records on the former node."
 

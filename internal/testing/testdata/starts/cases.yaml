@@ -72,6 +72,13 @@
     'captures.0.plan.#(stage=="repair")#|#.action': [make-room-for-log-metadata, trim-logs, check-again]
   says: ['Raise networking.message-size-limit', 'snapshots create 1-2 ']
 
+# The repair for an absent member would seal logs that cannot get their next segment.
+- run: check size-limit/before.tar.gz
+  edit: [{files: bifrost_config.json, replace: '(nodeset\\":\[)', with: '${1}9,'}]
+  exit: [1]
+  says: [nodeset-unknown-node, 'until metadata-oversize is gone']
+  never: [logs reconfigure]
+
 # A first repository would take restarts.
 - run: check size-limit/before.tar.gz
   edit: [{files: sql-config.json, replace: '(snapshots.destination","value":")[^"]*', with: '${1}null'}]
