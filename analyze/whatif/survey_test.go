@@ -84,7 +84,8 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 			}
 			for _, step := range stepsNow {
 				// a step that is merged with that of a finding may turn out to be impossible
-				if !has(step.Action) && !has(actions.NoKnownRepair) {
+				asksDevelopers := has(actions.NoKnownRepair) || has(actions.RepairStoredDocument)
+				if !has(step.Action) && !asksDevelopers {
 					t.Errorf("the steps without %v lack %s: %+v", loss.Nodes, step.Action, w.Steps)
 				}
 			}
