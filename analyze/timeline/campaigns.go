@@ -21,7 +21,7 @@ const whySlowCampaign = "the change of leader was slow"
 
 const (
 	// maxConcessionDelay is how long after the winner of a campaign a running loser logs its end.
-	// It took up to 9 s with Restate 1.8.1.
+	// It took up to 9 s with Restate 1.8.1, and under 1 s after campaigns of about 10 s.
 	maxConcessionDelay = 10 * second
 	// firstEpoch is the leader epoch of the first campaign for a partition. Nodes that start
 	// together compete, so the first campaign to succeed may have one up to maxStartupEpoch.
@@ -34,6 +34,8 @@ type election struct {
 	Interval
 	node    cluster.NodeID     // the winner, or 0 if it is not identified
 	process *serverlog.Process // nil if only the previous leader logged the election
+	// wonAt is when the winner logged that it was becoming the leader, or 0.
+	wonAt Time
 	// hasServed is true if the winner logged that it became the leader.
 	hasServed bool
 	// isConceded is true if the previous leader logged that it stepped down.
@@ -67,7 +69,10 @@ func newElection(messages []message) election {
 		} else {
 			e.node, e.process = cmp.Or(e.node, m.Process.Node.ID), m.Process
 		}
-		if m.Kind == serverlog.BecameLeader {
+		switch m.Kind {
+		case serverlog.BecomingLeader:
+			e.wonAt = m.Time
+		case serverlog.BecameLeader:
 			e.To, e.hasServed = m.Time, true
 		}
 	}
@@ -82,7 +87,7 @@ func (e election) migration(migrations []message) (logged Window) {
 		isWinner := m.Process == e.process || e.node != 0 && m.Process.Node.ID == e.node
 		// A node that loses the epoch while it is becoming the leader does not log that, and may
 		// migrate as a follower later.
-		mayBeFollower := !e.hasServed && m.Time > max(e.From, logged.Latest)+minNotableOutage
+		mayBeFollower := !e.hasServed && m.Time > max(e.From, e.wonAt, logged.Latest)+minNotableOutage
 		if isWinner && m.LastTime >= e.From && !mayBeFollower {
 			logged = logged.including(max(m.Time, e.From), min(m.LastTime, e.end()))
 		}
@@ -136,6 +141,9 @@ func (b *builder) addElection(partition *Partition, e election, migration Window
 		b.migrations = append(b.migrations, unavailability{span, partition.ID})
 	case e.hasServed:
 		partition.addOutage(span)
+	case e.wonAt-e.From >= minNotableOutage: // the logs lack the end, but it was slow until then
+		span.To, span.endsBy, span.AtLeast = min(e.wonAt, e.end()), e.end(), true
+		partition.addOutage(span)
 	case e.process != nil, b.node(e.node).HasLog && !b.mayOmitLeaders: // the winner would have logged the end
 		partition.addUnknown(span)
 	}
@@ -158,11 +166,12 @@ func (b *builder) addLostCampaign(partition *Partition, lost message, victories 
 		}
 	}
 	wasInterrupted := b.node(lost.Process.Node.ID).isDown(lost.Time, lost.Duration)
-	if wasInterrupted || lost.Duration < maxConcessionDelay+minNotableOutage {
+	if wasInterrupted {
 		partition.addUnknown(span)
 		return
 	}
-	span.To, span.endsBy, span.AtLeast = lost.Time-maxConcessionDelay, lost.Time, true
+	span.To = max(span.From+minNotableOutage, lost.Time-maxConcessionDelay)
+	span.endsBy, span.AtLeast = lost.Time, true
 	partition.addOutage(span)
 }
 
