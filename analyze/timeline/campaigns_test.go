@@ -128,3 +128,20 @@ func TestAddCampaigns_FirstLoggedLeader_Decisions(t *testing.T) {
 		})
 	}
 }
+
+func TestDepartureOf_LateGossipIsNoDeparture(t *testing.T) {
+	for script, want := range map[string]bool{
+		"190 dead N3:1":                    true,
+		"190 dead N3:1; 196 relapses N3:1": false,
+	} {
+		t.Run(script, func(t *testing.T) {
+			node := func(id string) string {
+				return "1 start; 1 members N1, N2, N3; 2 is " + id + "; 2 ready; " + script + "; 200 line"
+			}
+			caveats := New(scriptedLogs(t, node("N1:2"), node("N2:1"))).Caveats
+			if strings.Contains(strings.Join(caveats, " "), "gone by") != want {
+				t.Errorf("Caveats = %q, want N3 to be gone: %t", caveats, want)
+			}
+		})
+	}
+}

@@ -78,13 +78,14 @@ func (n *nodeHistory) earliestStart() Time {
 }
 
 // departureOf returns when a node without a log had left permanently, or 0 if it may still run. If
-// the logs are those of a minority, the node may be running where their writers cannot see it.
+// the logs are those of a minority, the node may be running where their writers cannot see it. A
+// node whose gossip is only late still runs.
 func (b *builder) departureOf(node *nodeHistory) Time {
 	last := node.lastDowntime(endOfTime)
 	if last == nil || last.To != 0 {
 		return node.RemovedBy
 	}
-	if node.RemovedBy != 0 || b.hasLogsOfMajority() {
+	if node.RemovedBy != 0 || last.Cause != Slow && b.hasLogsOfMajority() {
 		return last.From
 	}
 	return 0
