@@ -58,7 +58,7 @@ func (t *Timeline) summarize() {
 		hasSealedEmpty := t.Incidents[0].SealedEmpty > 0 ||
 			slices.ContainsFunc(t.MetadataChanges, func(e Event) bool { return e.Kind == kindSealedEmpty })
 		s.addRemarks(wording.If(hasSealedEmpty, statediff.SealedEmptyCaveat),
-			t.describeNewest(), t.describeAvailability(logs))
+			t.describeLastingOutage(), t.describeNewest(), t.describeAvailability(logs))
 	}
 	s.addRemarks(t.describeUnloggedRestart())
 	if count := len(t.seenLater); count > 0 && !hasFault && !isOutsideInput {
@@ -90,6 +90,21 @@ func (t *Timeline) summarizeWorst(worst *Incident) (s Summary) {
 		s.addRemarks(t.quorumSentence())
 	}
 	return s
+}
+
+// describeLastingOutage returns a sentence if the server logs end in an outage that is longer than
+// a failover while the headline tells another incident, or else "".
+func (t *Timeline) describeLastingOutage() string {
+	for _, i := range t.Incidents[1:] {
+		if i.Ending != Ongoing || i.logged == nil || i.Suppressed || i.Certain().length() < minNotableOutage {
+			continue
+		}
+		if lasting := lists.Filter(i.logged.parts, func(u unavailability) bool { return u.To == 0 }); len(lasting) > 0 {
+			return "The logs end with " + t.describeGroup(lasting) + " unavailable since " +
+				t.FormatTime(lasting[0].From) + "."
+		}
+	}
+	return ""
 }
 
 // summarizeRisk is summarizeWorst for a risk to data. The data was not safe until the last of the
@@ -207,7 +222,7 @@ func (t *Timeline) summarizePeriod(p *Period) Summary {
 		s.Verdict = "DATA WAS AT RISK"
 	}
 	addBound := func(verb string, w Window) { s.Bounds = append(s.Bounds, Bound{verb, t.describeWindow(w)}) }
-	start := t.formatStart(p.Began)
+	start := t.formatRoughly(p.Began)
 	if !p.Began.isOneSecond() {
 		addBound("began", p.Began)
 	}
@@ -225,6 +240,11 @@ func (t *Timeline) summarizePeriod(p *Period) Summary {
 		when += ", with no known end"
 	case p.Ending == Undecided:
 		when += ", last seen at " + t.FormatTime(p.LastSeen)
+	case p.Impact == ImpactOutage && p.Ending == Resolved && p.Began.isOneSecond():
+		when += ", until " + cmp.Or(t.formatRoughly(p.Ended), "service resumed")
+		if !p.Ended.isOneSecond() {
+			addBound("ended", p.Ended)
+		}
 	case p.Impact != ImpactOlderMetadata:
 		when += wording.If(length == "", " for an unknown time")
 		addBound("ended", p.Ended)
@@ -233,9 +253,9 @@ func (t *Timeline) summarizePeriod(p *Period) Summary {
 	return s
 }
 
-// formatStart formats an exact time, or a window of up to a minute as "about 23:58". It returns ""
-// for any other window.
-func (t *Timeline) formatStart(w Window) string {
+// formatRoughly formats an exact time, or a window of up to a minute as "about 23:58". It returns
+// "" for any other window.
+func (t *Timeline) formatRoughly(w Window) string {
 	switch {
 	case w.isOneSecond():
 		return t.FormatTime(w.Latest)

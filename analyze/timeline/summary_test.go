@@ -173,6 +173,43 @@ func TestSummarize_OngoingOutageOutranksLongerOneUnlessBrief(t *testing.T) {
 	}
 }
 
+func TestSummarize_MentionsLastingOutageBelowAnother(t *testing.T) {
+	for length, want := range map[Time]bool{minNotableOutage - 1: false, minNotableOutage: true} {
+		t.Run(fmt.Sprint("ongoing for ", time.Duration(length)), func(t *testing.T) {
+			timeline := withOutages(Interval{From: minute, To: 30 * minute}, Interval{From: hour - length})
+			timeline.conclude()
+			if strings.Contains(timeline.Cause, "partition 1 unavailable since") != want {
+				t.Errorf("Cause = %q, want the lasting outage in it: %t", timeline.Cause, want)
+			}
+		})
+	}
+}
+
+func TestSummarizePeriod_SaysThatOutageIsOver(t *testing.T) {
+	for want, ended := range map[string]Window{
+		"until 00:02:00":        exactly(2 * minute),
+		"until about 00:02":     {2 * minute, 2*minute + 20*second},
+		"until service resumed": {2 * minute, 9 * minute},
+	} {
+		t.Run(want, func(t *testing.T) {
+			period := Period{Impact: ImpactOutage, Ending: Resolved, Began: exactly(minute), Ended: ended}
+			if got := withOutages().summarizePeriod(&period).Statement; !strings.Contains(got, want) {
+				t.Errorf("Statement = %q, want %q in it", got, want)
+			}
+		})
+	}
+}
+
+func TestDescribeLength_LowerBoundIsOneNumber(t *testing.T) {
+	o := outage{
+		{Interval: Interval{From: second, To: 7 * second, AtLeast: true}},
+		{Interval: Interval{From: second, To: 8 * second, AtLeast: true}, id: 1},
+	}
+	if got, want := o.describeLength(false), " for at least 6 s"; got != want {
+		t.Errorf("describeLength() = %q, want %q", got, want)
+	}
+}
+
 // The outage begins at minute 10.
 func TestDescribeCause_BlamesOnlyWhatHappenedAtItsStart(t *testing.T) {
 	for offset, want := range map[Time]bool{
