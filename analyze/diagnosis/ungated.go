@@ -19,6 +19,9 @@ type UngatedRestart struct {
 	PendingSteps, UnverifiableSteps []int
 	// AwaitedNodes have to be alive first. They are in ascending order.
 	AwaitedNodes []cluster.NodeID
+	// LeavingNodes are down and not awaited, because the plan removes them. Only the operator knows
+	// whether they have stopped for good.
+	LeavingNodes []cluster.NodeID
 	// LacksEvidence is true if the capture does not show the state of all other nodes and replicas.
 	LacksEvidence bool
 	// Laggards are the replicas on the other running nodes that do not keep up.
@@ -79,6 +82,10 @@ func (r *Result) assessRestart(steps []actions.Step, i int, id cluster.NodeID) *
 	notAlive := status.NodesNotAlive()
 	restart.AwaitedNodes = lists.Filter(notAlive, func(other cluster.NodeID) bool {
 		return !remediation.MayStayDownDuring(status, steps, i, other)
+	})
+	restart.LeavingNodes = lists.Filter(notAlive, func(other cluster.NodeID) bool {
+		return !status.IsUp(other) && !slices.Contains(restart.AwaitedNodes, other) &&
+			remediation.MayReturnUnaided(status, steps, other)
 	})
 	// A node that awaits its repair, perhaps this very restart, may be unable to respond until then.
 	shouldRespond := func(other cluster.NodeID) bool { return other != id && !slices.Contains(notAlive, other) }

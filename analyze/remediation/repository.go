@@ -79,7 +79,7 @@ func varyConfigureSnapshots(entry *definition, model *model, args *message.Args)
 	}
 	if returned := model.workersAmong(model.returningFirst); len(returned) > 0 {
 		addition = addition.Append(message.Nodes(returned...).Format(
-			"Skip {nodes} if {it has|they have} already started with the destination."))
+			"Skip the restart of {nodes} only if {it has|they have} already started with that same URL."))
 	}
 	return addition
 }
@@ -170,10 +170,11 @@ func (m *model) adviseRepositoryRestarts(check actions.Check) (advice message.Me
 			"as in `" + guideCommand + "/if-a-worker-has-not-restarted`.")
 	}
 	advice = advice.Append(message.New("Before each stop, ask `restate-lint whatif --without NODE` on a new capture."))
+	const awaitStart = "After each start, wait until the node is alive."
 	if !isUngated {
-		return advice, false
+		return advice.Append(message.New(awaitStart)), false
 	}
-	advice = advice.Append(message.New(awaitUngatedPermission + " After each start, wait until the node is alive."))
+	advice = advice.Append(message.New(awaitUngatedPermission + " " + awaitStart))
 	if len(m.status.CriticalNodes()) > 0 || m.status.Has(health.NodesDeadAtEnd) {
 		advice = advice.Append(message.New("As the cluster is now, a restart can cause an outage."))
 	}

@@ -90,6 +90,10 @@ func (m *model) describeGate(step *actions.Step, nodes []cluster.NodeID) actions
 		gate.Text = message.New("Ask whatif on a new full capture, from `restate-lint capture`.")
 	}
 	switch {
+	case m.isGateClosedByRisk() && len(m.returningFirst) > 0:
+		// The empty node can hide the risk, and whatif then makes no exception for the repair.
+		gate.Outcome = message.New(awaitUngatedPermission + " If it keeps refusing, but reports no data at risk, " +
+			"see `restate-lint explain restarting-nodes/restarting-for-a-repair`.")
 	case m.isGateClosedByRisk():
 		gate.Outcome = message.New(awaitUngatedPermission)
 	case len(step.Interruption.Nodes) > 0:

@@ -83,7 +83,8 @@ func (m *model) markUngated(step *actions.Step, nodes []cluster.NodeID) {
 
 // MayStayDownDuring reports whether the node id, which is not alive, need not be awaited before the
 // restarts of steps[i]. That is so if the plan gives the node up, or brings it back only from that
-// step on. A node that any step simply starts is awaited: it may be the last restarted one.
+// step on. A node that any step simply starts is awaited: it may be the last restarted one. So is
+// a node that is to be removed, as long as its process runs.
 func MayStayDownDuring(status *health.Status, steps []actions.Step, i int, id cluster.NodeID) bool {
 	names := func(step actions.Step) bool {
 		return slices.Contains(step.Args.Nodes, id) || slices.Contains(step.Args.OtherNodes, id)
@@ -91,7 +92,7 @@ func MayStayDownDuring(status *health.Status, steps []actions.Step, i int, id cl
 	starts := func(step actions.Step) bool { return definitionOf(step.Action).phase == phaseStartNodes && names(step) }
 	settlesLater := func(step actions.Step) bool {
 		entry := definitionOf(step.Action)
-		settles := entry.givesUpDisk || entry.starts != noServer || entry.phase == phaseRemove
+		settles := entry.givesUpDisk || entry.starts != noServer || entry.phase == phaseRemove && !status.IsUp(id)
 		return settles && !entry.isFallback && step.SharesPathWith(steps[i]) && names(step)
 	}
 	if slices.ContainsFunc(steps, starts) {
@@ -99,6 +100,16 @@ func MayStayDownDuring(status *health.Status, steps []actions.Step, i int, id cl
 	}
 	cannotStart := status.Evidence().Node(id).StorageState.IsOutOfService()
 	return cannotStart || slices.ContainsFunc(steps[i:], settlesLater)
+}
+
+// MayReturnUnaided reports whether the stopped node id is able to start, and steps neither start it
+// nor give up its disk. A capture cannot tell its slow restart from its final stop.
+func MayReturnUnaided(status *health.Status, steps []actions.Step, id cluster.NodeID) bool {
+	repairs := func(step actions.Step) bool {
+		entry := definitionOf(step.Action)
+		return (entry.givesUpDisk || entry.starts != noServer) && !entry.isFallback && slices.Contains(step.Args.Nodes, id)
+	}
+	return !status.Evidence().Node(id).StorageState.IsOutOfService() && !slices.ContainsFunc(steps, repairs)
 }
 
 // StepsBefore returns the numbers of the steps that the operator takes before steps[i]. A plan

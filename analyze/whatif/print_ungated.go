@@ -18,19 +18,24 @@ func addUngatedRestart(p *page.Page, result *WhatIf) {
 	restart := result.Ungated
 	node := nameServers(result.Before, result.AssumedDown...)
 	p.AddBlankLine()
-	switch {
-	case restart.MustWait():
+	if restart.MustWait() {
 		p.AddLine("Do not stop ", node, " yet, not even for the repair.")
 		addBullets(p, describeWaits(result.Before, restart)...)
 		addBullets(p, "Then ask again, on a new capture.")
 		return
-	case restart.IsAllowed():
+	}
+	if leaving := restart.LeavingNodes; len(leaving) > 0 {
+		p.AddLine(nameServers(result.Before, leaving...), wording.Plural(len(leaving), " is", " are"),
+			" down, and being removed. If that is only a restart, do not stop ", node,
+			": ask again once all nodes are alive. Otherwise:")
+	}
+	if restart.IsAllowed() {
 		p.AddLine(describePermission(restart))
-	default:
+	} else {
 		p.AddLine("Do not stop ", node, " yet. These replicas are not ready, and show no progress:")
 		addBullets(p, describeStalled(result.Before, restart.Stalled)...)
-		p.AddLine("Ask again in a minute, on a new capture. If that answer also shows no progress, ",
-			"and `check` still asks for the restart, go on at the price below.")
+		p.AddLine("Ask again in a minute, on a new capture. If that answer shows no progress either ",
+			"(exactly the same list), and `check` still asks for the restart, go on at the price below.")
 	}
 	if price := describePrice(result); price != "" {
 		p.AddLine("Price: ", price)
@@ -104,8 +109,7 @@ const maxStalledReplicas = 6
 func describeStalled(status *health.Status, replicas []health.Replica) (lines []string) {
 	for i, replica := range replicas {
 		if i == maxStalledReplicas {
-			rest := health.AboutReplicas(health.SparesBehind, replicas[i:])
-			return append(lines, wording.NounWithIDs("partition", rest.Partitions)+" on "+wording.JoinOr(rest.Nodes))
+			return append(lines, summarizeStalled(status, replicas[i:]))
 		}
 		position := "has not started"
 		if applied := status.ProcessorOf(replica).LastAppliedLSN; applied != cluster.InvalidLSN {
@@ -117,13 +121,24 @@ func describeStalled(status *health.Status, replicas []health.Replica) (lines []
 	return lines
 }
 
+// summarizeStalled returns one line for all replicas, which changes if any of them advances.
+func summarizeStalled(status *health.Status, replicas []health.Replica) string {
+	var sum cluster.LSN
+	for _, replica := range replicas {
+		sum += status.ProcessorOf(replica).LastAppliedLSN
+	}
+	about := health.AboutReplicas(health.SparesBehind, replicas)
+	return fmt.Sprintf("%s on %s: the LSNs add up to %d",
+		wording.NounWithIDs("partition", about.Partitions), wording.JoinOr(about.Nodes), sum)
+}
+
 // describePrice returns the sentences about the downtime that no wait avoids, or "" if there is
 // none.
 func describePrice(result *WhatIf) string {
 	var sentences []string
 	if result.Loss.IsCertain() {
 		sentences = append(sentences, "The outage named above."+
-			wording.If(result.Ungated.IsAllowed(), " Waiting cannot avoid it."))
+			wording.If(result.Ungated.IsAllowed() && len(result.Ungated.LeavingNodes) == 0, " Waiting cannot avoid it."))
 	} else if result.Loss.LeavesUnknown() {
 		sentences = append(sentences, "The possible outage named above.")
 	}

@@ -10,6 +10,8 @@ import (
 	"restate-lint/analyze/page"
 	"restate-lint/internal/testing/given"
 	"restate-lint/internal/testing/invariant"
+	"restate-lint/rules"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 )
 
@@ -35,7 +37,7 @@ func TestUngatedRestart_OutageComesFirst(t *testing.T) {
 }
 
 // ungatedAdvice is what the text of whatif offers for a restart that it refuses.
-type ungatedAdvice struct{ allows, isConditional, waits, offersExit, hasPrice bool }
+type ungatedAdvice struct{ allows, isConditional, waits, offersExit, hasPrice, namesLeavingNode bool }
 
 func readUngatedAdvice(text string) ungatedAdvice {
 	says := func(words string) bool { return strings.Contains(strings.Join(strings.Fields(text), " "), words) }
@@ -45,6 +47,8 @@ func readUngatedAdvice(text string) ungatedAdvice {
 		waits:         says("Do not stop N1 yet"),
 		offersExit:    says("go on at the price"),
 		hasPrice:      says("Price:"),
+
+		namesLeavingNode: says("If that is only a restart, do not stop N1"),
 	}
 }
 
@@ -67,7 +71,8 @@ func TestUngatedRestart_Decisions(t *testing.T) {
 				}
 			}
 		})
-		wait = ungatedAdvice{waits: true}
+		drained = given.All(given.Storage("read-only", 4), given.Worker("draining", 4), given.Metadata("standby", 4))
+		wait    = ungatedAdvice{waits: true}
 	)
 	for _, row := range []struct {
 		name string
@@ -77,8 +82,7 @@ func TestUngatedRestart_Decisions(t *testing.T) {
 		{"settled", unset, ungatedAdvice{allows: true}},
 		{"another node is down", given.All(unset, down), wait},
 		{"that node has lost its disk", given.All(unset, down, given.Storage("data-loss", 4)), ungatedAdvice{allows: true}},
-		{"that node is being removed", given.All(unset, down, given.Storage("read-only", 4), given.Worker("draining", 4)),
-			ungatedAdvice{allows: true}},
+		{"that node is being removed", given.All(unset, down, drained), ungatedAdvice{allows: true, namesLeavingNode: true}},
 		{"the follower advances", given.All(unset, advancing), wait},
 		{"the follower stands still", given.All(unset, stalled), ungatedAdvice{waits: true, offersExit: true, hasPrice: true}},
 		{"it stands still on a node that has just started", given.All(unset, stalled, justStarted), wait},
@@ -108,5 +112,40 @@ func TestUngatedRestart_Decisions(t *testing.T) {
 				t.Errorf("the answer has %+v, want %+v:\n%s", got, row.want, text)
 			}
 		})
+	}
+}
+
+// A slow replica may advance only between two captures. The operator sees that by comparing the lists.
+func TestDescribeStalled_ShowsProgressBeyondTheLimit(t *testing.T) {
+	replicas := append(slices.Repeat([]health.Replica{{Node: 1}}, maxStalledReplicas), health.Replica{Node: 2})
+	listAt := func(applied cluster.LSN) []string {
+		capture := given.Cluster(t, given.Follower(func(p *evidence.ProcessorStatus) { p.LastAppliedLSN = applied }))
+		result, err := NewWhatIf("", capture, invariant.IdleRules(), []string{"N3"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return describeStalled(result.Before, replicas)
+	}
+	if before, after := listAt(700), listAt(701); slices.Equal(before, after) {
+		t.Errorf("the list is still %q, although the last replica has advanced", after)
+	}
+}
+
+// The rule on unfinished drains adds a step towards the removal of N2, whose restart has just begun.
+func TestUngatedRestart_AwaitsDrainedNodeThatShutsDown(t *testing.T) {
+	capture := given.Cluster(t, given.Metadata("standby", 5), given.Removed(5), given.SealedOn(1, 2, 5),
+		given.NoRepository, given.Worker("draining", 2),
+		given.Capture(func(c *evidence.Capture) {
+			c.Live.Nodes = []evidence.NodeStatus{{ID: 2, State: evidence.FailingOver}}
+		}))
+	result, err := NewWhatIf("", capture, rules.All(), []string{"N1"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if result.Ungated == nil {
+		t.Fatalf("Ungated = nil, want a restart for one of %v", result.Steps)
+	}
+	if got := result.Ungated.AwaitedNodes; !slices.Equal(got, []cluster.NodeID{2}) {
+		t.Errorf("AwaitedNodes = %v, want N2", got)
 	}
 }

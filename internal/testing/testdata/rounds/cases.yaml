@@ -55,7 +55,8 @@
 # 6,000 records behind, and the partition did not respond for 9.8 s.
 - run: removable N4 drain-elects-a-new-replica.tar.gz
   exit: [1]
-  says: ['(?s)can pause.*snapshots create --request-timeout.*--worker-state draining']
+  says: ['(?s)can pause.*snapshots create --request-timeout.*--worker-state draining',
+    'After each start, wait until the node is alive']
 
 # The peers reject N5 until it restarts, so no capture has its rows before that.
 - run: whatif --without N5 ../nodesets/id-taken-by-ingress/taken.tar.gz
