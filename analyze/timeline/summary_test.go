@@ -332,3 +332,15 @@ func TestFindLostDisks_EachLossIsOneRisk(t *testing.T) {
 		})
 	}
 }
+
+func TestDescribeLength_UpperBoundNeedsAllDurations(t *testing.T) {
+	logged := outage{
+		{Interval: Interval{From: second, To: 11 * second}, id: 0},
+		{Interval: Interval{From: second, To: 31 * second}, id: 1},
+	}
+	for hasOthers, want := range map[bool]string{false: " for up to 30 s", true: ", some for at least 30 s"} {
+		if got := logged.describeLength(hasOthers); got != want {
+			t.Errorf("describeLength(%t) = %q, want %q", hasOthers, got, want)
+		}
+	}
+}
