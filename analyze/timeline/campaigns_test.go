@@ -6,6 +6,8 @@ import (
 
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence/serverlog"
 )
 
 func TestAddCampaigns_Migration_Decisions(t *testing.T) {
@@ -143,5 +145,19 @@ func TestDepartureOf_LateGossipIsNoDeparture(t *testing.T) {
 				t.Errorf("Caveats = %q, want N3 to be gone: %t", caveats, want)
 			}
 		})
+	}
+}
+
+func TestIsFailedWrite_CountsNodeWithLateGossip(t *testing.T) {
+	wave := message{Message: &serverlog.Message{
+		Kind: serverlog.AppendWaveFailed, Time: 2 * second,
+		Process: &serverlog.Process{Node: cluster.GenerationalNodeID{ID: 1}},
+	}}
+	for cause, want := range map[Cause]bool{Slow: true, Isolated: false} {
+		writer := &nodeHistory{Node: Node{ID: 1, Downtimes: []Downtime{{Interval: Interval{From: second}, Cause: cause}}}}
+		b := builder{nodes: map[cluster.NodeID]*nodeHistory{1: writer}}
+		if got := b.isFailedWrite(wave); got != want {
+			t.Errorf("isFailedWrite() of a node that is %v = %t, want %t", cause, got, want)
+		}
 	}
 }
