@@ -354,23 +354,10 @@ func (c *Condition) BrokenLink() []cluster.NodeID {
 	return lists.SortedUnion(c.Nodes, c.Peers)
 }
 
-// isExplainedByStart reports whether each read that timed out through ingress met a start that the
-// status reports.
-func (a *assessor) isExplainedByStart(ingress Ingress) bool {
-	started := a.status.NodesWith(NodesStarting, NodesRestarted)
-	return slices.Contains(started, ingress.Node) ||
-		len(started) > 0 && lists.All(ingress.TimedOut, a.evidence.IsSettling)
-}
-
-// addHangingIngresses adds the ingresses that miss a leader, unless a start, the fault of a node or
-// the lack of logs explains that.
+// addHangingIngresses adds the conditions for Status.HangingIngresses, unless the fault of a node or
+// the lack of logs explains the timeouts.
 func (a *assessor) addHangingIngresses() {
-	var hanging []cluster.NodeID
-	for _, ingress := range a.status.Ingresses {
-		if len(ingress.TimedOut) > 0 && !a.isExplainedByStart(ingress) {
-			hanging = append(hanging, ingress.Node)
-		}
-	}
+	hanging := a.status.HangingIngresses()
 	if len(hanging) == 0 || len(a.status.Impaired) > 0 || a.status.Has(LogsNotCreated) {
 		return
 	}

@@ -603,3 +603,17 @@ func TestNewLostEvidence_OmitsDeadNodesAndHostileAddresses(t *testing.T) {
 		t.Errorf("the command is %q, want it without the address of N5", lost.Command)
 	}
 }
+
+func TestHangingIngresses_OmitsRestartedNode(t *testing.T) {
+	for restarted, want := range map[cluster.NodeID][]cluster.NodeID{2: nil, 3: {2}} {
+		status := Assess(given.Cluster(t))
+		status.Ingresses = []Ingress{{Node: 2, TimedOut: []cluster.PartitionID{0}}}
+		status.add(Condition{Kind: NodesRestarted, Nodes: []cluster.NodeID{restarted}})
+		if got := status.HangingIngresses(); !slices.Equal(got, want) {
+			t.Errorf("after a restart of %v, HangingIngresses() = %v, want %v", restarted, got, want)
+		}
+		if !status.isPredictionUnreliable() {
+			t.Errorf("after a restart of %v, isPredictionUnreliable() = false, want true", restarted)
+		}
+	}
+}

@@ -35,11 +35,17 @@ type Ingress struct {
 	ReachesAllLeaders bool `json:"reaches_all_leaders"`
 }
 
+func (i Ingress) hasTimeout() bool { return len(i.TimedOut) > 0 }
+
 // HangingIngresses returns the nodes through which a read timed out although the partition
-// responded through another node or applied records, in ascending order.
+// responded through another node or applied records, in ascending order. It omits those whose
+// timeouts a start explains.
 func (st *Status) HangingIngresses() (nodes []cluster.NodeID) {
-	for _, ingress := range st.Ingresses {
-		if len(ingress.TimedOut) > 0 {
+	started := st.NodesWith(NodesStarting, NodesRestarted)
+	for _, ingress := range lists.Filter(st.Ingresses, Ingress.hasTimeout) {
+		isExplainedByStart := slices.Contains(started, ingress.Node) ||
+			len(started) > 0 && lists.All(ingress.TimedOut, st.evidence.IsSettling)
+		if !isExplainedByStart {
 			nodes = append(nodes, ingress.Node)
 		}
 	}
