@@ -145,31 +145,37 @@ func (st *Status) AwaitedSpares(departure Departure, ids ...cluster.NodeID) (awa
 	for _, members := range st.unsettledSets {
 		if departure == Drain {
 			awaited = append(awaited, lists.Filter(members, blocksDrain)...)
-		} else {
-			awaited = append(awaited, lists.Filter(st.successors(members, ids), Replica.isAwaited)...)
+		} else if st.needsElection(members, ids) {
+			awaited = append(awaited, lists.Filter(st.electionCandidates(members, ids), Replica.isAwaited)...)
 		}
 	}
 	return awaited
 }
 
-// successors returns the members of one replica set that may be elected in place of the stopped
-// nodes. members must be sorted as by sim.ClusterEvidence.ElectionOrder.
-func (st *Status) successors(members []Replica, stopped []cluster.NodeID) []Replica {
-	partition := members[0].Partition
-	leader := st.evidence.PartitionState(partition).Leader // may have left the replica set during a move
-	// After an election during the capture, any active member may be the leader.
-	isLeaderCurrent := !st.evidence.PartitionState(partition).LeaderChanged
-	isNeededAndStopped := func(r Replica) bool {
-		return slices.Contains(stopped, r.Node) && (r.isReady() || r.IsActive() && !isLeaderCurrent)
+// needsElection reports whether the partition with the replica set members may need another leader
+// once the nodes have stopped.
+func (st *Status) needsElection(members []Replica, stopped []cluster.NodeID) bool {
+	state := st.evidence.PartitionState(members[0].Partition)
+	stoppedMembers := lists.Filter(members, func(r Replica) bool { return slices.Contains(stopped, r.Node) })
+	isReadyLeader := func(r Replica) bool { return r.Node == state.Leader && r.isReady() && st.IsUp(r.Node) }
+	switch {
+	case slices.Contains(stopped, state.Leader): // it may have left the replica set during a move
+		return true
+	case state.LeaderChanged: // after an election during the capture, any active member may lead
+		return slices.ContainsFunc(stoppedMembers, Replica.IsActive)
+	case slices.ContainsFunc(members, isReadyLeader):
+		return false
 	}
+	return slices.ContainsFunc(stoppedMembers, Replica.isReady) // it would have replaced the leader
+}
+
+// electionCandidates returns the members of one replica set that may be elected in place of the
+// stopped nodes. members must be sorted as by sim.ClusterEvidence.ElectionOrder.
+func (st *Status) electionCandidates(members []Replica, stopped []cluster.NodeID) []Replica {
+	partition := members[0].Partition
 	remaining := lists.Filter(members, func(r Replica) bool {
 		return st.IsUp(r.Node) && !slices.Contains(stopped, r.Node)
 	})
-	isAffected := slices.Contains(stopped, leader) || slices.ContainsFunc(members, isNeededAndStopped)
-	keepsLeader := slices.ContainsFunc(remaining, func(r Replica) bool { return r.Node == leader && r.isReady() })
-	if !isAffected || keepsLeader && isLeaderCurrent {
-		return nil
-	}
 	// A preferred member that is still replaying counts too: it is elected as soon as it turns active.
 	isElectable := func(r Replica) bool { return r.isReady() || r.readiness == replicaLagging }
 	if next := slices.IndexFunc(remaining, isElectable); next >= 0 && st.evidence.ShowsElectionOrder(partition) {
