@@ -18,10 +18,10 @@ const (
 	defaultMessageLimit = 32 << 20
 	// legacyMessageLimit is the fixed limit of earlier releases.
 	legacyMessageLimit = 4 << 20
-	// DynamoDBItemLimit is the largest item that DynamoDB stores. No setting changes it.
-	DynamoDBItemLimit = 400 << 10
-	// FullPercent is the share of the message size limit from which Restate refuses to write.
-	FullPercent = 95
+	// dynamoDBItemLimit is the largest item that DynamoDB stores. No setting changes it.
+	dynamoDBItemLimit = 400 << 10
+	// fullPercent is the share of the message size limit from which Restate refuses to write.
+	fullPercent = 95
 )
 
 // The values of SizeLimit.Setting. EtcdRequestLimitFlag belongs to etcd, the others to Restate.
@@ -31,8 +31,20 @@ const (
 	clientLimitSetting   = "metadata-client.message-size-limit"
 )
 
+// A LimitKind states what a SizeLimit applies to.
+type LimitKind int
+
+// The values of LimitKind.
+const (
+	LimitOnMessages LimitKind = iota
+	LimitOnEtcdReads
+	LimitOnEtcdRequests
+	LimitOnDynamoDBItems
+)
+
 // A SizeLimit is a limit on the stored size of a metadata document.
 type SizeLimit struct {
+	Kind LimitKind
 	// Bytes is 0 if only a rejected write shows the limit.
 	Bytes int64
 	// Setting raises the limit. It is empty if the limit is fixed.
@@ -40,6 +52,20 @@ type SizeLimit struct {
 	// IsAssumed is true if Bytes is a default that the capture does not confirm.
 	IsAssumed bool
 }
+
+// HasSize reports whether l has a value in bytes, as opposed to being known from a rejected write.
+func (l SizeLimit) HasSize() bool { return l.Bytes > 0 }
+
+// PercentUsedBy returns the share of l that size bytes take, rounded down, or 0 if l has no size.
+func (l SizeLimit) PercentUsedBy(size int64) int64 {
+	if !l.HasSize() {
+		return 0
+	}
+	return size * 100 / l.Bytes
+}
+
+// IsReachedBy reports whether a document of size bytes has no room to grow.
+func (l SizeLimit) IsReachedBy(size int64) bool { return l.PercentUsedBy(size) >= fullPercent }
 
 // MessageSizeLimit returns the smallest message size limit of any node. It prefers the values that
 // running nodes report to those in configuration files.
@@ -85,9 +111,9 @@ func findFullLogMetadata(capture *evidence.Capture) (defect StoreDefect, found b
 			return false
 		}
 		size, _ := capture.StoredSize(document, limit.Bytes/2)
-		return size*100/limit.Bytes >= FullPercent
+		return limit.IsReachedBy(size)
 	}
-	limits := append(fixedStoreLimits(capture), messageLimit) // a higher setting cannot lift a fixed limit
+	limits := append(FixedStoreLimits(capture), messageLimit) // a higher setting cannot lift a fixed limit
 	reached := slices.IndexFunc(limits, isReached)
 	rejected := capture.RejectedWrite()
 	switch {
@@ -101,8 +127,10 @@ func findFullLogMetadata(capture *evidence.Capture) (defect StoreDefect, found b
 			return StoreDefect{}, false
 		}
 		defect.Limit.Setting = cmp.Or(messageLimit.Setting, networkLimitSetting)
-	case capture.MetadataStore.Type != evidence.DynamoDB:
-		defect.Limit.Setting = EtcdRequestLimitFlag
+	case capture.MetadataStore.Type == evidence.DynamoDB:
+		defect.Limit.Kind = LimitOnDynamoDBItems
+	default:
+		defect.Limit = SizeLimit{Kind: LimitOnEtcdRequests, Setting: EtcdRequestLimitFlag}
 	}
 	if rejected != nil {
 		defect.Pos = rejected.Source.Pos(rejected.Offset, "")
@@ -110,13 +138,13 @@ func findFullLogMetadata(capture *evidence.Capture) (defect StoreDefect, found b
 	return defect, true
 }
 
-// fixedStoreLimits returns the limits of the metadata store that no setting changes.
-func fixedStoreLimits(capture *evidence.Capture) []SizeLimit {
+// FixedStoreLimits returns the limits of the metadata store that no setting changes.
+func FixedStoreLimits(capture *evidence.Capture) []SizeLimit {
 	switch capture.MetadataStore.Type {
 	case evidence.Etcd:
-		return []SizeLimit{{Bytes: EtcdReadLimit}}
+		return []SizeLimit{{Kind: LimitOnEtcdReads, Bytes: EtcdReadLimit}}
 	case evidence.DynamoDB:
-		return []SizeLimit{{Bytes: DynamoDBItemLimit}}
+		return []SizeLimit{{Kind: LimitOnDynamoDBItems, Bytes: dynamoDBItemLimit}}
 	}
 	return nil
 }

@@ -28,7 +28,8 @@ func TestStoreDefects_SizeLimit_Decisions(t *testing.T) {
 		{"limit of the client", given.Setting(client, "1.0 MiB"), mib, limits{{Bytes: mib, Setting: client}}},
 		{"assumed limit", nil, 40 * mib, nil},
 		{"Restate 1.5", given.Release("1.5.3"), 4 * mib, limits{{Bytes: 4 * mib}}},
-		{"DynamoDB", store(evidence.MetadataStore{Type: evidence.DynamoDB}), 390 << 10, limits{{Bytes: 400 << 10}}},
+		{"DynamoDB", store(evidence.MetadataStore{Type: evidence.DynamoDB}), 390 << 10,
+			limits{{Kind: integrity.LimitOnDynamoDBItems, Bytes: 400 << 10}}},
 		{"default request limit of etcd", store(evidence.MetadataStore{Type: evidence.Etcd}), 1536 << 10, nil},
 	} {
 		t.Run(row.name, func(t *testing.T) {

@@ -57,12 +57,12 @@ func checkMetadataOversize(pass *diagnosis.Pass) {
 			continue
 		}
 		pass.Require(document.Complete, kind)
-		size, exact := pass.Capture.StoredSize(document, limits[0].bytes*sizeWarningPercent/100)
+		size, exact := pass.Capture.StoredSize(document, limits[0].Bytes*sizeWarningPercent/100)
 		// of equally severe limits, MaxFunc returns the first, which is the smallest
-		limit := slices.MaxFunc(limits, func(a, b sizeLimit) int {
-			return cmp.Compare(a.severityAt(size), b.severityAt(size))
+		limit := slices.MaxFunc(limits, func(a, b integrity.SizeLimit) int {
+			return cmp.Compare(sizeSeverity(size, a), sizeSeverity(size, b))
 		})
-		if limit.severityAt(size) != 0 {
+		if sizeSeverity(size, limit) != 0 {
 			pass.Report(oversizeFinding(pass, document, size, exact, limit))
 		}
 	}
@@ -76,80 +76,73 @@ var sizeCheckedKinds = []documents.Kind{
 	documents.SchemaRegistry,
 }
 
-// A sizeLimit is one limit on the stored size of a metadata document.
-type sizeLimit struct {
-	bytes int64
-	// name completes "80% of", and why describes the effect of exceeding the limit.
-	name, why string
-	// maxSeverity is the severity from integrity.FullPercent on.
-	maxSeverity lint.Severity
-	// plannedActions follow those that shrink the document.
-	plannedActions actions.List
+// limitTexts describes each kind of limit. name completes "80% of", and why is the effect of
+// exceeding the limit.
+var limitTexts = map[integrity.LimitKind]struct{ name, why string }{
+	integrity.LimitOnMessages: {
+		name: "the message size limit",
+		why:  "Above the limit, Restate can neither write the document nor send it to the nodes.",
+	},
+	integrity.LimitOnEtcdReads: {
+		name: "the size that Restate can read from etcd",
+		why: "Above the limit, Restate still writes the document, but a node that restarts cannot read it. " +
+			"Without the schema registry, that node has no services.",
+	},
+	integrity.LimitOnEtcdRequests: {
+		name: "etcd's request limit",
+		why:  "Above the limit, etcd rejects every change to the document.",
+	},
+	integrity.LimitOnDynamoDBItems: {
+		name: "DynamoDB's item size limit",
+		why:  "Above the limit, DynamoDB rejects every change to the document. The limit cannot be raised.",
+	},
 }
 
-// severityAt returns the severity of a document of size bytes, or 0 if it is well below the limit.
-func (l sizeLimit) severityAt(size int64) lint.Severity {
-	switch percent := size * 100 / l.bytes; {
-	case percent >= integrity.FullPercent:
-		return l.maxSeverity
-	case percent >= sizeWarningPercent:
+func limitName(limit integrity.SizeLimit) string {
+	if limit.Kind == integrity.LimitOnEtcdRequests && limit.IsAssumed {
+		return "etcd's default request limit"
+	}
+	return limitTexts[limit.Kind].name
+}
+
+// sizeSeverity returns the severity of a document of size bytes, or 0 if it is well below limit.
+func sizeSeverity(size int64, limit integrity.SizeLimit) lint.Severity {
+	switch {
+	case limit.IsReachedBy(size) && limit.Kind != integrity.LimitOnEtcdRequests:
+		return lint.Error
+	case limit.PercentUsedBy(size) >= sizeWarningPercent:
 		return lint.Warning
 	}
 	return 0
 }
 
 // sizeLimits returns the limits that apply to the cluster, smallest first. There is at least one.
-func sizeLimits(pass *diagnosis.Pass) []sizeLimit {
-	limits := []sizeLimit{{
-		bytes:       cmp.Or(pass.Option("limit-mib")<<20, integrity.MessageSizeLimit(pass.Capture).Bytes),
-		name:        "the message size limit",
-		why:         "Above the limit, Restate can neither write the document nor send it to the nodes.",
-		maxSeverity: lint.Error,
-	}}
-	switch pass.Capture.MetadataStore.Type {
-	case evidence.Etcd:
-		limits = append(limits, etcdLimits(pass)...)
-	case evidence.DynamoDB:
-		limits = append(limits, sizeLimit{
-			bytes:       integrity.DynamoDBItemLimit,
-			name:        "DynamoDB's item size limit",
-			maxSeverity: lint.Error,
-			why:         "Above the limit, DynamoDB rejects every change to the document. The limit cannot be raised.",
-		})
+func sizeLimits(pass *diagnosis.Pass) []integrity.SizeLimit {
+	messageLimit := integrity.MessageSizeLimit(pass.Capture)
+	messageLimit.Bytes = cmp.Or(pass.Option("limit-mib")<<20, messageLimit.Bytes)
+	limits := append([]integrity.SizeLimit{messageLimit}, integrity.FixedStoreLimits(pass.Capture)...)
+	if request, applies := etcdRequestLimit(pass); applies {
+		limits = append(limits, request)
 	}
-	slices.SortStableFunc(limits, func(a, b sizeLimit) int { return cmp.Compare(a.bytes, b.bytes) })
+	slices.SortStableFunc(limits, func(a, b integrity.SizeLimit) int { return cmp.Compare(a.Bytes, b.Bytes) })
 	return limits
 }
 
-// etcdLimits returns the limits that apply only if the metadata store is etcd.
-func etcdLimits(pass *diagnosis.Pass) (limits []sizeLimit) {
-	limits = append(limits, sizeLimit{
-		bytes:       integrity.EtcdReadLimit,
-		name:        "the size that Restate can read from etcd",
-		maxSeverity: lint.Error,
-		why: "Above the limit, Restate still writes the document, but a node that restarts cannot read it. " +
-			"Without the schema registry, that node has no services.",
-	})
-	request := sizeLimit{
-		bytes:       pass.Option("etcd-request-limit-kib") << 10,
-		name:        "etcd's request limit",
-		maxSeverity: lint.Warning,
-		why:         "Above the limit, etcd rejects every change to the document.",
+// etcdRequestLimit returns the limit from the rule's option, or else etcd's default. It applies if
+// the store is etcd, and the limit is known to be lower than what Restate can read.
+func etcdRequestLimit(pass *diagnosis.Pass) (limit integrity.SizeLimit, applies bool) {
+	if pass.Capture.MetadataStore.Type != evidence.Etcd {
+		return limit, false
 	}
-	if request.bytes == 0 && !exceedsEtcdDefault(pass.Capture) {
-		request.bytes = defaultEtcdRequestLimit
-		request.name = "etcd's default request limit"
+	limit = integrity.SizeLimit{
+		Kind:    integrity.LimitOnEtcdRequests,
+		Bytes:   pass.Option("etcd-request-limit-kib") << 10,
+		Setting: integrity.EtcdRequestLimitFlag,
 	}
-	if request.bytes > 0 && request.bytes < integrity.EtcdReadLimit {
-		request.plannedActions = actions.List{{
-			Kind: actions.EditConfiguration,
-			Do:   message.New("If the document cannot shrink, raise etcd's --max-request-bytes to at most 4000000."),
-			Warning: message.New(
-				"Never let etcd accept more than 4 MiB: a node that restarts cannot read a larger document."),
-		}}
-		limits = append(limits, request)
+	if !limit.HasSize() && !exceedsEtcdDefault(pass.Capture) {
+		limit.Bytes, limit.IsAssumed = defaultEtcdRequestLimit, true
 	}
-	return limits
+	return limit, limit.HasSize() && limit.Bytes < integrity.EtcdReadLimit
 }
 
 // exceedsEtcdDefault reports whether a stored document proves that etcd's request limit was raised.
@@ -171,19 +164,28 @@ func exceedsEtcdDefault(capture *evidence.Capture) bool {
 // oversizeFinding returns the finding for document, whose stored size in bytes is close to
 // limit or above it. exact is false if the size is an estimate.
 func oversizeFinding(
-	pass *diagnosis.Pass, document *documents.Document, size int64, exact bool, limit sizeLimit,
+	pass *diagnosis.Pass, document *documents.Document, size int64, exact bool, limit integrity.SizeLimit,
 ) lint.Finding {
 	about := wording.If(!exact, "about ")
 	finding := lint.Finding{
-		Severity: limit.severityAt(size),
+		Severity: sizeSeverity(size, limit),
 		Subject:  lint.Subject{Document: document.Key()},
-		Title:    fmt.Sprintf("%s is at %s%d%% of %s", document.Key(), about, size*100/limit.bytes, limit.name),
+		Title: fmt.Sprintf("%s is at %s%d%% of %s",
+			document.Key(), about, limit.PercentUsedBy(size), limitName(limit)),
 		Observed: fmt.Sprintf("%s%s as stored", about, formatSize(size)),
-		Expected: "well below " + formatSize(limit.bytes),
-		Why:      limit.why,
+		Expected: "well below " + formatSize(limit.Bytes),
+		Why:      limitTexts[limit.Kind].why,
 		Pos:      lint.DocumentPos(document),
 	}
-	finding.Actions = append(shrinkActions(pass, document.Kind), limit.plannedActions...)
+	finding.Actions = shrinkActions(pass, document.Kind)
+	if limit.Kind == integrity.LimitOnEtcdRequests {
+		finding.Actions = append(finding.Actions, actions.Action{
+			Kind: actions.EditConfiguration,
+			Do:   message.New("If the document cannot shrink, raise etcd's --max-request-bytes to at most 4000000."),
+			Warning: message.New(
+				"Never let etcd accept more than 4 MiB: a node that restarts cannot read a larger document."),
+		})
+	}
 	if document.Kind == documents.BifrostConfig && pass.Health.HasStoreDefect(integrity.StoreRejectsWrite) {
 		finding.Actions = remediation.MakeRoomActions(pass.Health)
 	}

@@ -104,7 +104,7 @@ func storeDefectFinding(defect *integrity.StoreDefect) lint.Finding {
 	case integrity.StoreRejectsWrite:
 		finding.Title = "The metadata store rejects " + defect.Key + " as too large"
 		finding.Observed = "rejected writes at the end of a server log"
-		if defect.Limit.Bytes > 0 {
+		if defect.Limit.HasSize() {
 			finding.Title = defect.Key + " has no room for new log segments"
 			finding.Observed = "a document at the limit of " + formatSize(defect.Limit.Bytes)
 		}
