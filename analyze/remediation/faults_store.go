@@ -10,14 +10,11 @@ import (
 // repairStore returns the actions for defects of the metadata store. No node may restart until
 // they are done.
 func (t *triage) repairStore(fault *health.Condition) actions.List {
-	if fault.Cause == health.Cause(integrity.StoreRejectsWrite) {
-		return MakeRoomActions(t.status)
-	}
-	return storeRepairs(fault.Defects)
+	return storeRepairs(t.status, fault.Defects)
 }
 
 // storeRepairs returns the actions for each of defects, in the order in which they are done.
-func storeRepairs(defects []integrity.StoreDefect) (list actions.List) {
+func storeRepairs(status *health.Status, defects []integrity.StoreDefect) (list actions.List) {
 	for _, defect := range defects {
 		switch defect.Kind {
 		case integrity.StoreDocumentUndecodable:
@@ -26,7 +23,7 @@ func storeRepairs(defects []integrity.StoreDefect) (list actions.List) {
 			args := message.Args{Document: defect.Document, Text: defect.Key}
 			list = append(list, actions.ShrinkStoredDocument.For(args))
 		case integrity.StoreRejectsWrite:
-			list = append(list, actions.Action{Kind: actions.MakeRoomForLogMetadata})
+			list = append(list, MakeRoomActions(status)...)
 		case integrity.StoreFull:
 			list = append(list, actionsOf(actions.CompactEtcd, actions.DefragmentEtcd, actions.DisarmEtcdAlarm)...)
 		case integrity.StoreLostEncoding:

@@ -95,7 +95,8 @@ var restartIsAllowed = &precondition{
 // empty list of nodes means any node.
 func (m *model) pendingRepairs(nodes []cluster.NodeID) actions.List {
 	// The prohibition for a defective store has no Repair, because that takes several actions.
-	repairs := slices.Concat(m.prohibitions().Against(nodes...).Repairs(), storeRepairs(m.status.StoreDefects))
+	repairs := slices.Concat(m.prohibitions().Against(nodes...).Repairs(),
+		storeRepairs(m.status, m.status.StoreDefects))
 	return lists.Filter(repairs, func(repair actions.Action) bool {
 		if repair.Kind == actions.MoveLogWrites || repair.Kind == actions.AbandonSnapshots {
 			return false // sequencersAreSpared and snapshotsMatchLogs ask for these, and not only before restarts
