@@ -53,3 +53,20 @@ func TestNewFailureSurvey_DeadNodeIsNoRedundancy(t *testing.T) {
 		t.Errorf("the critical nodes are %v, want N1 among them", got)
 	}
 }
+
+func TestNewReplicationReport_RefusesAtSizeLimit(t *testing.T) {
+	for size, want := range map[int64]health.Obstacle{1 << 19: "", 2 << 20: health.StoreDefect} {
+		capture := given.Cluster(t, given.Setting("networking.message-size-limit", "1.0 MiB"))
+		capture.Logs.Document.CompactSize, capture.Logs.Document.Source.Size = size, size
+		change, err := NewReplicationReport("", capture, cluster.Replication{Node: 3}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if change.Obstacle != want {
+			t.Errorf("with %d bytes, Obstacle = %q, want %q", size, change.Obstacle, want)
+		}
+		if got := change.Decide(); (got == health.No) != (want != "") {
+			t.Errorf("with %d bytes, Decide() = %v, want a refusal: %t", size, got, want != "")
+		}
+	}
+}

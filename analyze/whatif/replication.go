@@ -23,8 +23,8 @@ type ReplicationReport struct {
 	AssumedDown []cluster.NodeID `json:"assumed_down"`
 	Replication string           `json:"replication"`
 	Logs        NodeSelection    `json:"logs"`
-	// Obstacle is health.UnsafeStart if the replication must not be changed now, even if the nodes
-	// can satisfy it. Otherwise it is empty.
+	// Obstacle is health.UnsafeStart or health.StoreDefect if the replication must not be changed
+	// now, even if the nodes can satisfy it. Otherwise it is empty.
 	Obstacle health.Obstacle `json:"obstacle,omitempty"`
 	// ExcludedMembers are the absent, disabled and emptied members, if the capture does not show which
 	// nodes are up. Without them, the change may be unsafe while another node is down.
@@ -132,9 +132,12 @@ func NewReplicationReport(
 	var obstacle health.Obstacle
 	var excluded []cluster.NodeID
 	status := health.Assess(capture, down...)
-	if status.Has(health.StartUnsafe) || remediation.NewReplicaLosesWrites(status) {
+	switch {
+	case status.Has(health.StartUnsafe), remediation.NewReplicaLosesWrites(status):
 		obstacle = health.UnsafeStart
-	} else if status.Basis == health.MetadataOnly {
+	case len(status.StoreDefects) > 0: // the change seals all logs, and each then needs a new segment
+		obstacle = health.StoreDefect
+	case status.Basis == health.MetadataOnly:
 		excluded = status.ExcludedMembers()
 	}
 	return &ReplicationReport{
