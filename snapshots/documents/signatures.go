@@ -10,10 +10,8 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// ownOutputKeys has the top-level keys that identify each sort of JSON that restate-lint writes.
-var ownOutputKeys = [][]string{
-	{"golden_version"},
-	{"captures.0.facts"}, // an early golden file
+// reportKeys has the top-level keys that identify each sort of report that restate-lint writes.
+var reportKeys = [][]string{
 	{"schema_version", "tool"},
 	{"schema_version", "captures"},
 	{"capture", "cluster", "fingerprint"}, // NDJSON
@@ -27,7 +25,8 @@ func IsOwnOutput(content []byte) bool {
 	content = bytes.TrimSpace(bytes.TrimPrefix(content, []byte(text.ByteOrderMark)))
 	has := func(key string) bool { return gjson.GetBytes(content, key).Exists() }
 	hasAll := func(keys []string) bool { return lists.All(keys, has) }
-	return bytes.HasPrefix(content, []byte("{")) && slices.ContainsFunc(ownOutputKeys, hasAll)
+	isReport := bytes.HasPrefix(content, []byte("{")) && slices.ContainsFunc(reportKeys, hasAll)
+	return isReport || IsGoldenFile(content)
 }
 
 // HasMetadataTerms reports whether content has a key or a structure that is typical of a metadata
