@@ -83,8 +83,6 @@ func TestSortConfigNotices_OrdersByEachFieldButNotByDirectory(t *testing.T) {
 	}
 }
 
-// A profile selects a rule that matches Rules, does not match Skip, and requires only documents
-// that are in Documents. An empty list is no restriction.
 func TestGroupProblems_SeparatesSettingsByTheirFix(t *testing.T) {
 	for _, test := range []struct {
 		name         string
