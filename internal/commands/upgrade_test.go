@@ -1,8 +1,8 @@
 package commands_test
 
 import (
-	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -51,14 +51,12 @@ func TestUpgrade_AnnotationStatesHealth(t *testing.T) {
 }
 
 // The help of --uses refers to this section instead of listing the names.
-func TestReference_ExplainsEveryFeatureOfUpgrade(t *testing.T) {
-	reference, err := os.ReadFile(testpath.Module("docs/reference/gates.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, section, _ := strings.Cut(string(reference), "## Features that you can declare")
+func TestExplain_ListsEveryFeatureOfUpgrade(t *testing.T) {
+	_, guide, _ := runCLI(t, nil, "explain", "upgrading-a-cluster")
+	_, section, _ := strings.Cut(guide, "Declaring features")
+	words := strings.FieldsFunc(section, func(r rune) bool { return strings.ContainsRune(" \n`:", r) })
 	for _, name := range upgrade.FeatureNames() {
-		if !strings.Contains(section, "\n| `"+name+"` |") {
+		if !slices.Contains(words, name) {
 			t.Errorf("the section lacks the feature %s", name)
 		}
 	}
