@@ -15,6 +15,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/report"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
@@ -68,7 +69,12 @@ func checkNoAllClearWithError(t *testing.T, r *checkedCapture) bool {
 // one of states.
 func absentMembers(s *evidence.Capture, states noderefs.SegmentState) (absent []cluster.NodeID) {
 	if _, canRun := lint.CheckRequirements(s.Snapshot, rules.Find("nodeset-unknown-node").Requires...); !canRun {
-		return nil
+		for _, loglet := range s.PastedLoglets() {
+			absent = append(absent, lists.Filter(loglet.Nodeset, func(id cluster.NodeID) bool {
+				return s.Presence(id).IsAbsent()
+			})...)
+		}
+		return lists.SortedUnion(absent)
 	}
 	for log := range s.Logs.All() {
 		for i, segment := range log.Segments {
@@ -254,7 +260,9 @@ func checkVerdictExplainsDataRisk(t *testing.T, r *checkedCapture) bool {
 
 // What the default report leaves out is in that of --all, and in JSON.
 func checkNoFactIsLost(t *testing.T, r *checkedCapture) bool {
-	all := strings.ToLower(unwrap(r.report(t, "text", everything)))
+	// In a line that is too long, the spaces of quoted text are shown as dots.
+	normalize := func(text string) string { return strings.ToLower(unwrap(strings.ReplaceAll(text, "·", " "))) }
+	all := normalize(r.report(t, "text", everything))
 	asJSON := diagnosis.NewResultJSON(r.Result)
 	var facts []string
 	for _, c := range asJSON.Health.Conditions {
@@ -269,7 +277,7 @@ func checkNoFactIsLost(t *testing.T, r *checkedCapture) bool {
 		facts = append(facts, step.Command, step.Warning, step.Verification)
 	}
 	for _, fact := range facts {
-		if !strings.Contains(all, strings.ToLower(unwrap(escape.Sanitize(fact)))) {
+		if !strings.Contains(all, normalize(escape.Sanitize(fact))) {
 			t.Errorf("the report with --all lacks %q, want every fact of the JSON report", fact)
 		}
 	}
