@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -90,6 +91,11 @@ func (d *describer) addOverview(description *Description, options Options) {
 	}
 	if options.Nodes && capture.Nodes != nil {
 		description.Nodes = diagnosis.LayoutNodes(capture, health.AssessEvidence(d.evidence))
+		if !d.hasAllNodesets() { // a count of 0 would claim that no segment needs the node
+			for i := range description.Nodes {
+				description.Nodes[i].Usage = nil
+			}
+		}
 	}
 	if options.Nodes {
 		description.Options = describeOptions(d.evidence)
@@ -101,6 +107,12 @@ func (d *describer) addOverview(description *Description, options Options) {
 	if options.Services {
 		description.Services = Services(capture)
 	}
+}
+
+// hasAllNodesets reports whether the log metadata was read completely, and every segment was decoded.
+func (d *describer) hasAllNodesets() bool {
+	return d.snapshot.IsFullyCaptured(documents.BifrostConfig) &&
+		noderefs.ForNodes(d.snapshot.Snapshot).UndecodableSegments == 0
 }
 
 // logletNotFoundError is like notFoundError, and lists the loglets of the same log if there are

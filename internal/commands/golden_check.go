@@ -257,7 +257,7 @@ func (run *goldenRun) suggestRepair() {
 	if only := failing[0]; len(failing) == 1 && only.Dir != "" && !namesFiles {
 		command, arguments = "check", []string{only.Dir}
 	}
-	run.printError("to repair the new errors, run: %s", run.formatCommand(command, nil, arguments))
+	run.printError("to see how to repair the new errors, run: %s", run.formatCommand(command, nil, arguments))
 }
 
 // suggestOneRule prints the command that accepts the first rule whose findings may differ only

@@ -323,8 +323,12 @@ func TestSuggestedCommands_WorkBesideTheTwoExports(t *testing.T) {
 				t.Fatalf("%s suggests no command:\n%s", test.command, output)
 			}
 			for _, found := range hints {
-				if code, _, stderr := w.run(strings.Repeat("a\n", 20), "sh", "-c", found[1]); code != 0 {
-					t.Errorf("the suggested %s exits with %d, want 0:\n%s", found[1], code, stderr)
+				want := 0
+				if strings.HasPrefix(found[1], "restate-lint check ") {
+					want = 1 // it reports the new error, with its remediation
+				}
+				if code, _, stderr := w.run(strings.Repeat("a\n", 20), "sh", "-c", found[1]); code != want {
+					t.Errorf("the suggested %s exits with %d, want %d:\n%s", found[1], code, want, stderr)
 				}
 			}
 		})

@@ -300,7 +300,7 @@ func (v *violations) checkOrder(log *snapshots.Log, before, segment *snapshots.S
 func (v *violations) checkReplicated(log *snapshots.Log, segment *snapshots.Segment) {
 	placement := segment.Placement
 	if want := cluster.NewLogletID(log.ID, segment.Index); segment.Loglet != want {
-		v.add(log.LogletPos, "its loglet id is %v instead of %v", segment.Loglet, want)
+		v.add(log.LogletPos, "its loglet id is %v instead of %v (loglet_id %d)", segment.Loglet, want, uint64(want))
 	}
 	if placement.ReplicationErr != nil {
 		v.add(log.ReplicationPos, "its replication property is invalid: %s", placement.ReplicationErr)
