@@ -68,11 +68,11 @@ func addTimeline(p *page.Page, tl *Timeline) {
 // addSummary adds the headline, a line for each of its uncertain times, and the remarks.
 func addSummary(p *page.Page, tl *Timeline) {
 	s := tl.Summary
-	headline := page.Join(page.Bold.Span(s.Verdict + s.Statement))
+	style := page.Bold
 	if s.Verdict != "" && tl.Incidents[0].rank() < rankBrief {
-		headline = page.Join(page.Red.Span(s.Verdict), s.Statement)
+		style = page.Red
 	}
-	p.AddLine(headline, wording.If(s.Why != "", " "+s.Why)).IsHeadline = true
+	p.AddLine(style.Span(s.Verdict+s.Statement), wording.If(s.Why != "", " "+s.Why)).IsHeadline = true
 	width := 0
 	for _, bound := range s.Bounds {
 		width = max(width, len(bound.Verb)+1)
