@@ -24,6 +24,9 @@ type UngatedRestart struct {
 	LeavingNodes []cluster.NodeID
 	// LacksEvidence is true if the capture does not show the state of all other nodes and replicas.
 	LacksEvidence bool
+	// IsUnchecked is true if the input could not be checked, for example because a newer capture may
+	// lie inside it.
+	IsUnchecked bool
 	// Laggards are the replicas on the other running nodes that do not keep up.
 	health.Laggards
 }
@@ -33,7 +36,7 @@ func (u *UngatedRestart) IsConditional() bool { return !u.Step.IsUngated }
 
 // MustWait reports whether something other than a stalled replica stands in the way.
 func (u *UngatedRestart) MustWait() bool {
-	return u.LacksEvidence || len(u.PendingSteps)+len(u.AwaitedNodes)+len(u.Advancing) > 0
+	return u.IsUnchecked || u.LacksEvidence || len(u.PendingSteps)+len(u.AwaitedNodes)+len(u.Advancing) > 0
 }
 
 // IsAllowed reports whether the node may restart now.
@@ -77,7 +80,7 @@ func (r *Result) mayRestartUngated(step *actions.Step, id cluster.NodeID) bool {
 // assessRestart returns what stands in the way of restarting the node id for steps[i].
 func (r *Result) assessRestart(steps []actions.Step, i int, id cluster.NodeID) *UngatedRestart {
 	status := r.Health
-	restart := &UngatedRestart{Step: steps[i], Laggards: status.LaggardsBeside(id)}
+	restart := &UngatedRestart{Step: steps[i], IsUnchecked: r.isUnchecked(), Laggards: status.LaggardsBeside(id)}
 	restart.PendingSteps, restart.UnverifiableSteps = remediation.StepsBefore(steps, i)
 	notAlive := status.NodesNotAlive()
 	restart.AwaitedNodes = lists.Filter(notAlive, func(other cluster.NodeID) bool {

@@ -94,7 +94,9 @@ func describeWaits(status *health.Status, restart *diagnosis.UngatedRestart) (wa
 			" on "+nameServers(status, behind.Nodes...)+" have caught up."+
 			wording.If(behind.Lag > 0, fmt.Sprintf(" The largest lag is %d records. %s", behind.Lag, health.SlowFollowerAdvice)))
 	}
-	if restart.LacksEvidence {
+	if restart.IsUnchecked {
+		waits = append(waits, "Get a capture that can be checked completely. `check` says why this one cannot.")
+	} else if restart.LacksEvidence {
 		cause := status.DescribeLostEvidence(health.ClaimFaultTolerant)
 		waits = append(waits, "Get a full capture that shows the state of all nodes and replicas."+
 			wording.If(cause != "", " In this one, "+cause+"."))

@@ -12,6 +12,7 @@ import (
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 )
 
@@ -89,6 +90,9 @@ func TestUngatedRestart_Decisions(t *testing.T) {
 		{"it stands still while a node is down", given.All(unset, stalled, down), wait},
 		{"the follower is parked", given.All(unset, parked), ungatedAdvice{allows: true, hasPrice: true}},
 		{"the replicas were not captured", given.All(unset, given.Without(given.ReplicasFile)), wait},
+		{"a second capture lies inside this one", given.All(unset, given.Capture(func(c *evidence.Capture) {
+			c.Gaps = append(c.Gaps, documents.Gap{Source: "new.tar", Cause: documents.Skipped, MayBeCapture: true})
+		})), wait},
 		{"the files were edited first", edited, ungatedAdvice{allows: true, isConditional: true}},
 		{"the settings were not captured", nil, ungatedAdvice{allows: true, isConditional: true}},
 		{"edited files, and a node is down", given.All(edited, down), wait},
