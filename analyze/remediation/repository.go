@@ -118,7 +118,7 @@ func (m *model) adviseSnapshotInterval(nodes []cluster.NodeID) (warning string, 
 	return "Do not set a snapshot interval yet: " + danger,
 		message.New("Once every worker is alive and has started with the destination, " +
 			"set worker.snapshots.snapshot-interval. Configuration files need no restart for that. " +
-			"Environment variables need a second round, after the repair.")
+			"Environment variables need a second round of restarts, after the repair.")
 }
 
 // mayReturnWithoutDestination reports whether one of the stopped nodes ids may have been left out

@@ -170,7 +170,7 @@ func (m *model) describeRejoinChecks() (list actions.Instructions) {
 // trim. Under a supervisor that step is their start, so it is the last chance to save them a
 // restart.
 func explainEarlyReturn(entry *definition, model *model) {
-	entry.reason = "The trim comes later, because its restarts would cause an outage without {nodes}."
+	entry.reason = "The workers must restart before the trim, and without {nodes} that would cause an outage."
 	if len(model.workersAmong(model.returningFirst)) > 0 {
 		entry.addOwnCheck(checkTemplate{
 			text: "Optional, to save a restart later: if you already have a bucket, give {nodes} its URL as " +

@@ -17,7 +17,7 @@ import (
 const CatchUpInstruction = "To tell whether a replica has caught up, see " +
 	"`restate-lint explain restarting-nodes/waiting-for-followers`."
 
-const awaitUngatedPermission = "Go on only once it allows the restart. While data is at risk, it does so below its NO."
+const awaitUngatedPermission = "Go on only if it says YES, or makes an exception for this restart."
 
 const whatIfCommand = "restate-lint whatif --without {} " + newCapture
 

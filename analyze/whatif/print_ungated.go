@@ -68,9 +68,9 @@ func nameSteps(numbers []int) string {
 func describePermission(restart *diagnosis.UngatedRestart) string {
 	text := fmt.Sprintf("Exception: step %d of the plan needs this restart. Only for that step, ", restart.Step.Number)
 	if restart.IsConditional() {
-		text = fmt.Sprintf("If `check` asks for this node's restart (before step %d), ", restart.Step.Number)
+		text = fmt.Sprintf("If `check` asks for this node's restart (before step %d), there is an exception: ", restart.Step.Number)
 	}
-	text += "restart without this gate. There is no node or replica to wait for."
+	text += "restart without this gate. No other node or replica has to recover first."
 	if restart.Step.Branch != "" {
 		text += " That step applies only " + wording.Uncapitalize(restart.Step.When.String()) + "."
 	}
@@ -82,7 +82,7 @@ func describePermission(restart *diagnosis.UngatedRestart) string {
 func describeWaits(status *health.Status, restart *diagnosis.UngatedRestart) (waits []string) {
 	if nodes := restart.AwaitedNodes; len(nodes) > 0 {
 		return []string{"Wait until " + nameServers(status, nodes...) + wording.Plural(len(nodes), " is", " are") +
-			" alive. If that does not happen, follow the report of `check`."}
+			" alive. If that takes longer than a start should, follow the report of `check`."}
 	}
 	if steps := restart.PendingSteps; len(steps) > 0 {
 		branch := wording.If(restart.Step.Branch != "", ", "+wording.Uncapitalize(restart.Step.When.String()))

@@ -45,7 +45,7 @@
 # restarts that the gate refuses.
 - run: check no-repository.tar.gz
   exit: [1]
-  says: ['below its NO', 'same disk']
+  says: ['makes an exception', 'same disk']
 - run: whatif --without N2 no-repository.tar.gz
   exit: [1]
   json: {obstacle: data-at-risk}
@@ -71,7 +71,7 @@
   says: ['(?s)outage.*needs this restart']
 - run: check one-replica.tar.gz
   exit: [1]
-  says: ['(?s)may be unavailable.*below its NO']
+  says: ['(?s)may be unavailable.*makes an exception']
 
 # An open segment has a removed member, so only its sequencer N1 is sure to know the tail.
 - run: whatif --without N1 sequencer-needed.tar.gz
@@ -87,7 +87,7 @@
   says: ['lose acknowledged writes']
 - run: check sequencer-needed.tar.gz
   exit: [1]
-  says: ['(?s)logs reconfigure.*no nodeset has N3.*causes downtime.*below its NO']
+  says: ['(?s)logs reconfigure.*no nodeset has N3.*causes downtime.*makes an exception']
 
 # The storage state of the running N3 was set to provisioning. Its restart repairs that, but two logs
 # depend on their sequencers until they have moved.

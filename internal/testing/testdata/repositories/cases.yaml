@@ -13,7 +13,7 @@
   json:
     captures.0.plan.0.action: trim-logs
     captures.0.plan.0.checks: [repository-in-use]
-  says: ['below its NO', 'wait until the node is alive']
+  says: ['makes an exception', 'wait until the node is alive']
 - run: whatif --without N2 edited-file-hides-the-restart.tar.gz
   exit: [1]
   says: ['\nIf `check` asks for this node''s restart', 'restart without this gate']
