@@ -58,6 +58,6 @@ func (p *Partition) hasExited(process cluster.GenerationalNodeID) bool {
 func (p *Partition) showsLostStore(node cluster.NodeID) bool {
 	logged := p.model.capture.ProcessorError(p.ID, node)
 	hasMetTrimGap := logged != nil &&
-		(logged.Reason == serverlog.ReasonGapWithoutRepository || logged.Reason == serverlog.ReasonGapWithoutSnapshot)
+		(logged.Reason == serverlog.ReasonTrimGapNoRepository || logged.Reason == serverlog.ReasonTrimGapNoSnapshot)
 	return hasMetTrimGap || p.model.LogStores.Damaged[node] != nil
 }

@@ -49,7 +49,7 @@ func TestSafety_AwaitedSeal_Decisions(t *testing.T) {
 		{"the log is sealed", all(awaitingSeal, chainSealed), durability.Lost},
 		{"the sequencer runs", all(awaitingSeal, sequencer(1, 2)), durability.Lost},
 		{"the sequencer runs, but a seal has begun", all(awaitingSeal, sequencer(1, 2), sealBegun), durability.Undecided},
-		{"the replicas log a trim gap", all(awaitingSeal, allLog(serverlog.ReasonGapWithoutSnapshot)), durability.Lost},
+		{"the replicas log a trim gap", all(awaitingSeal, allLog(serverlog.ReasonTrimGapNoSnapshot)), durability.Lost},
 		{"no repository", all(awaitingSeal, noRepository), durability.AtRisk},
 		{"no repository, the sequencer is absent", all(awaitingSeal, noRepository, sequencer(9, 1)), durability.AtRisk},
 		{"a replica leads, and has no snapshot", all(awaitingSeal, replicaAt(1, 100, 10)), durability.AtRisk},
