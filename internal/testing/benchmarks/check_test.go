@@ -86,7 +86,7 @@ func BenchmarkScatteredFaults(b *testing.B) {
 	comparison{
 		subject:   restateLint(b, "check", "--no-config", "--format", "json", nodes, logs),
 		reference: helper("validate-and-hash", nodes, logs),
-		maxTime:   withNoise(1.9), maxMB: 130,
+		maxTime:   withNoise(1.8), maxMB: 130,
 	}.run(b)
 }
 
