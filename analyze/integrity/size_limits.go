@@ -74,19 +74,17 @@ func MessageSizeLimit(capture *evidence.Capture) SizeLimit {
 		return SizeLimit{Bytes: legacyMessageLimit, IsAssumed: release.MayHave(cluster.RecordsRelease)}
 	}
 	var reported, configured []SizeLimit
-	for _, name := range []string{networkLimitSetting, clientLimitSetting} { // the first wins a tie
-		add := func(limits []SizeLimit, value string) []SizeLimit {
-			if size, ok := serverconfig.ParseSize(value); ok && int64(size) > 0 {
-				return append(limits, SizeLimit{Bytes: int64(size), Setting: name})
-			}
-			return limits
-		}
-		for _, setting := range capture.Live.SettingsOf(name) {
-			reported = add(reported, setting.Value)
-		}
-		for _, config := range capture.Configs {
-			configured = add(configured, config.FormatValue(name))
-		}
+	networkLimits := make(map[cluster.NodeID]string)
+	for _, setting := range capture.Live.SettingsOf(networkLimitSetting) {
+		networkLimits[setting.Node] = setting.Value
+		reported = append(reported, nodeSizeLimits(setting.Value, "")...)
+	}
+	for _, setting := range capture.Live.SettingsOf(clientLimitSetting) {
+		reported = append(reported, nodeSizeLimits(networkLimits[setting.Node], setting.Value)...)
+	}
+	for _, config := range capture.Configs {
+		network, client := config.FormatValue(networkLimitSetting), config.FormatValue(clientLimitSetting)
+		configured = append(configured, nodeSizeLimits(network, client)...)
 	}
 	bySize := func(a, b SizeLimit) int { return cmp.Compare(a.Bytes, b.Bytes) }
 	switch {
@@ -96,6 +94,28 @@ func MessageSizeLimit(capture *evidence.Capture) SizeLimit {
 		return slices.MinFunc(configured, bySize)
 	}
 	return SizeLimit{Bytes: defaultMessageLimit, Setting: networkLimitSetting, IsAssumed: true}
+}
+
+// nodeSizeLimits returns the limits in one node's values of networkLimitSetting and clientLimitSetting.
+// A value that is empty or invalid yields none.
+//
+// The client's limit defaults to the network's, and Restate clamps it to that, so raising it helps
+// only if it is the lower one. Nodes report the client's limit even if it is not set, but omit the
+// network's while that has its default (Restate 1.7.12 and 1.8.1).
+func nodeSizeLimits(network, client string) (limits []SizeLimit) {
+	networkBytes := int64(defaultMessageLimit)
+	if size, ok := serverconfig.ParseSize(network); ok && int64(size) > 0 {
+		networkBytes = int64(size)
+		limits = append(limits, SizeLimit{Bytes: networkBytes, Setting: networkLimitSetting})
+	}
+	if size, ok := serverconfig.ParseSize(client); ok && int64(size) > 0 {
+		limit := SizeLimit{Bytes: int64(size), Setting: networkLimitSetting}
+		if limit.Bytes < networkBytes {
+			limit.Setting = clientLimitSetting
+		}
+		limits = append(limits, limit)
+	}
+	return limits
 }
 
 // findFullLogMetadata returns the defect StoreRejectsWrite if the log metadata has reached a known
