@@ -19,6 +19,9 @@ type UngatedRestart struct {
 	PendingSteps, UnverifiableSteps []int
 	// AwaitedNodes have to be alive first. They are in ascending order.
 	AwaitedNodes []cluster.NodeID
+	// UnstableNodes are other nodes that run, but may be in a crash loop. The suspicion ends once
+	// they have run for a minute.
+	UnstableNodes []cluster.NodeID
 	// LeavingNodes are down and not awaited, because the plan removes them. Only the operator knows
 	// whether they have stopped for good.
 	LeavingNodes []cluster.NodeID
@@ -36,7 +39,8 @@ func (u *UngatedRestart) IsConditional() bool { return !u.Step.IsUngated }
 
 // MustWait reports whether something other than a stalled replica stands in the way.
 func (u *UngatedRestart) MustWait() bool {
-	return u.IsUnchecked || u.LacksEvidence || len(u.PendingSteps)+len(u.AwaitedNodes)+len(u.Advancing) > 0
+	awaited := len(u.PendingSteps) + len(u.AwaitedNodes) + len(u.UnstableNodes) + len(u.Advancing)
+	return u.IsUnchecked || u.LacksEvidence || awaited > 0
 }
 
 // IsAllowed reports whether the node may restart now.
@@ -83,8 +87,10 @@ func (r *Result) assessRestart(steps []actions.Step, i int, id cluster.NodeID) *
 	restart := &UngatedRestart{Step: steps[i], IsUnchecked: r.isUnchecked(), Laggards: status.LaggardsBeside(id)}
 	restart.PendingSteps, restart.UnverifiableSteps = remediation.StepsBefore(steps, i)
 	notAlive := status.NodesNotAlive()
-	restart.AwaitedNodes = lists.Filter(notAlive, func(other cluster.NodeID) bool {
-		return !remediation.MayStayDownDuring(status, steps, i, other)
+	isAwaited := func(other cluster.NodeID) bool { return !remediation.MayStayDownDuring(status, steps, i, other) }
+	restart.AwaitedNodes = lists.Filter(notAlive, isAwaited)
+	restart.UnstableNodes = lists.Filter(status.NodesWith(health.CrashLoop), func(other cluster.NodeID) bool {
+		return other != id && status.IsUp(other) && isAwaited(other)
 	})
 	restart.LeavingNodes = lists.Filter(notAlive, func(other cluster.NodeID) bool {
 		return !status.IsUp(other) && !slices.Contains(restart.AwaitedNodes, other) &&

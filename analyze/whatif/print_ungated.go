@@ -84,6 +84,10 @@ func describeWaits(status *health.Status, restart *diagnosis.UngatedRestart) (wa
 		return []string{"Wait until " + nameServers(status, nodes...) + wording.Plural(len(nodes), " is", " are") +
 			" alive. If that takes longer than a start should, follow the report of `check`."}
 	}
+	if nodes := restart.UnstableNodes; len(nodes) > 0 {
+		return []string{nameServers(status, nodes...) + " may be in a crash loop. Wait until " +
+			wording.Plural(len(nodes), "it has", "each has") + " run for a minute. If it exits again, read its server log."}
+	}
 	if steps := restart.PendingSteps; len(steps) > 0 {
 		branch := wording.If(restart.Step.Branch != "", ", "+wording.Uncapitalize(restart.Step.When.String()))
 		waits = append(waits, "First finish "+nameSteps(steps)+" of the plan"+branch+".")

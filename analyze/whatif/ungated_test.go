@@ -53,6 +53,20 @@ func readUngatedAdvice(text string) ungatedAdvice {
 	}
 }
 
+// restartedOften gives the node id its ninth generation and the uptime. Its peers started two minutes ago.
+func restartedOften(id cluster.NodeID, uptime time.Duration) given.Fact {
+	return given.Capture(func(c *evidence.Capture) {
+		c.Nodes.Get(id).Generation.Generation = 9
+		for i := range c.Observations {
+			observation := &c.Observations[i]
+			observation.Uptime = 2 * time.Minute
+			if observation.Target.ID == id {
+				observation.Target.Generation, observation.Uptime = 9, uptime
+			}
+		}
+	})
+}
+
 // A sealed segment lists the removed N5. N1 is to restart. It leads the only partition, and N2
 // follows.
 func TestUngatedRestart_Decisions(t *testing.T) {
@@ -84,6 +98,10 @@ func TestUngatedRestart_Decisions(t *testing.T) {
 		{"another node is down", given.All(unset, down), wait},
 		{"that node has lost its disk", given.All(unset, down, given.Storage("data-loss", 4)), ungatedAdvice{allows: true}},
 		{"that node is being removed", given.All(unset, down, drained), ungatedAdvice{allows: true, namesLeavingNode: true}},
+		{"another node may be in a crash loop", given.All(unset, restartedOften(4, 30*time.Second)), wait},
+		{"that node has run for a minute", given.All(unset, restartedOften(4, time.Minute)), ungatedAdvice{allows: true}},
+		{"the node itself may be in a crash loop", given.All(unset, restartedOften(1, 30*time.Second)),
+			ungatedAdvice{allows: true}},
 		{"the follower advances", given.All(unset, advancing), wait},
 		{"the follower stands still", given.All(unset, stalled), ungatedAdvice{waits: true, offersExit: true, hasPrice: true}},
 		{"it stands still on a node that has just started", given.All(unset, stalled, justStarted), wait},
