@@ -161,3 +161,32 @@ func TestIsFailedWrite_CountsNodeWithLateGossip(t *testing.T) {
 		}
 	}
 }
+
+func TestNewLoggedOutage_LateGossipDoesNotDateCampaign(t *testing.T) {
+	for _, test := range []struct{ name, before, want string }{
+		{"peer shuts down", "50 leaves N2:1", "50"},
+		{"peer is unreachable", "51 dead N2:1; 65 alive N2:1", "50"},
+		{"gossip is late once", "51 dead N2:1; 52 alive N2:1", ""},
+		{"gossip is late throughout", "51 dead N2:1; 55 relapses N2:1; 61 relapses N2:1; 63 alive N2:1", ""},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			tl := New(scriptedLogs(t, "1 is N1:2; "+test.before+"; 70 leads e5 campaign_duration=20s"))
+			if got := scriptSeconds(tl.Incidents[0].Began.Earliest); got != test.want {
+				t.Errorf("Began.Earliest = %q, want %q", got, test.want)
+			}
+		})
+	}
+}
+
+// The log of N1 begins after N2 has declared it dead.
+func TestClassifyDeath_SameGenerationIsNoCrash(t *testing.T) {
+	for generation, want := range map[string]bool{"N1:2": false, "N1:3": true} {
+		t.Run(generation, func(t *testing.T) {
+			tl := New(scriptedLogs(t, "15 is "+generation+"; 40 line",
+				"1 is N2:1; 11 dead N1:2; 12 loses N1:2; 20 alive "+generation+"; 40 line"))
+			if got := tl.downtimes[0].Cause; (got == Crashed) != want {
+				t.Errorf("Cause = %q, want a crash: %t", got, want)
+			}
+		})
+	}
+}

@@ -40,6 +40,7 @@ var scriptLines = map[string]string{
 	"relapses": "$ transitioned from Suspect(since 1s ago) to Dead (gossip-age=10)",
 	"retries":  "Append wave failed, retrying with a new wave after 10s. Status is $",
 	"emptied":  "Shutting down: task 6 failed with: it has detected that it has lost its data",
+	"marked":   "Shutting down: task 6 failed with: N2 has marked this log-server's storage-state as `data-loss`.",
 	"rejects":  "Node '$' has registered before with a different storage id",
 	"migrates": "[VQueues Migration Progress] total=1 partition_id=0",
 	"fails":    "Failed obtaining new leader epoch partition_id=0",
@@ -115,6 +116,11 @@ func TestFindStoppages_Decisions(t *testing.T) {
 			"30 start; 31 is N2:4; 32 ready; 45 alive N3:4", "35 start; 36 is N3:4; 37 ready"}, "most 1-32"},
 		{"a node that shuts down considers its peers dead", []string{
 			"11 dead N2:3; 11 dead N3:3; 11 loses N2:3; 20 exits 15s; " + member + "; 71 alive N2:4; 71 alive N3:4"}, ""},
+		{"an excerpt names only the peer that left", []string{"10 leaves N2:3; 15 fails; 40 alive N2:4"}, ""},
+		{"an excerpt names two that left",
+			[]string{"10 leaves N2:3; 10 leaves N3:3; 15 fails; " + returned}, "most 10-40"},
+		{"one of two metadata servers leaves",
+			[]string{"1 members N1, N2; 1 is N1:3; 10 leaves N2:3; 15 fails; 40 alive N2:4"}, "most 10-40"},
 		{"a minority crashes", []string{"1 is N1:3; 2 alive N3:3; 11 dead N2:3; 15 fails; 40 alive N2:4"}, ""},
 	} {
 		t.Run(test.name, func(t *testing.T) {

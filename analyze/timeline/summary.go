@@ -78,8 +78,8 @@ func (t *Timeline) summarizeWorst(worst *Incident) (s Summary) {
 	default:
 		period := worst.Period
 		period.Title = cmp.Or(worst.symptom, worst.Title)
-		if worst.logged != nil && worst.logged.followsUnknown && !t.showsRecoveryOfAll(worst.logged) {
-			period.Ended.Latest = 0 // further partitions may have recovered later
+		if worst.logged != nil && t.mayEndLater(worst.logged) {
+			period.Ended.Latest = 0
 		}
 		s = t.summarizePeriod(&period)
 	}
@@ -90,6 +90,12 @@ func (t *Timeline) summarizeWorst(worst *Incident) (s Summary) {
 		s.addRemarks(t.quorumSentence())
 	}
 	return s
+}
+
+// mayEndLater reports whether partitions with an unknown leader may have recovered after the end of
+// o. A slow campaign is logged only when it ends, which may be after the end of the logs.
+func (t *Timeline) mayEndLater(o *loggedOutage) bool {
+	return o.followsUnknown && (!t.showsRecoveryOfAll(o) || o.To+briefDowntime > t.logSpan.To)
 }
 
 // describeLastingOutage returns a sentence if the server logs end in an outage that is longer than
@@ -164,7 +170,8 @@ func (t *Timeline) describeAvailability(logs string) string {
 	case isOutage(t.Incidents[0]), slices.ContainsFunc(t.Incidents, isLogged):
 		return t.describeLogCoverage()
 	}
-	return wording.If(t.From < t.To, "Server logs, "+t.FormatWindow(Window{t.From, t.To})+": ") + logs
+	needsLabel := t.From < t.To && t.Captures.Count > 0
+	return wording.If(needsLabel, "Server logs, "+t.FormatWindow(Window{t.From, t.To})+": ") + logs
 }
 
 // describeLogCoverage returns a sentence if the captures cover more time than the logs, or else "".

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence/serverlog"
 )
@@ -315,6 +316,7 @@ func TestFindLostDisks_EachLossIsOneRisk(t *testing.T) {
 	for _, test := range []struct{ name, n1, n2, want string }{
 		{"another failed start", "", "50 stop; 60 start; 61 full", "[]"},
 		{"the node logs the loss", "", "50 stop; 60 start; 61 emptied", "[N2]"},
+		{"only a later start is logged", "", "50 stop; 60 start; 61 marked", "[N2]"},
 		{"a metadata server logs it", "61 rejects N2:9ccc", "", "[N2]"},
 		{"both do, in a crash loop", "61 rejects N2:9ccc",
 			"50 stop; 60 start; 61 emptied; 160 start; 161 emptied", "[N2]"},
@@ -330,6 +332,25 @@ func TestFindLostDisks_EachLossIsOneRisk(t *testing.T) {
 				t.Errorf("the risks name the nodes %s, want %s", got, test.want)
 			}
 		})
+	}
+}
+
+func TestFindLostDisks_OnlyEarlierDowntimeDatesLoss(t *testing.T) {
+	const restart = "60 start; 60 is N2:2; 61 emptied"
+	for script, want := range map[string]string{restart: "", "1 is N2:1; 50 stop; " + restart: "50"} {
+		t.Run(script, func(t *testing.T) {
+			incidents := New(scriptedLogs(t, script)).Incidents
+			risk := lists.FindFirst(incidents, func(i *Incident) bool { return i.Impact == ImpactData })
+			if got := scriptSeconds(risk.Began.Earliest); got != want {
+				t.Errorf("Began.Earliest = %q, want %q", got, want)
+			}
+		})
+	}
+}
+
+func TestDescribeAvailability_NoLabelWithoutCaptures(t *testing.T) {
+	if got := New(scriptedLogs(t, "60 start; 60 is N2:2; 61 emptied")).Cause; strings.Contains(got, "Server logs, ") {
+		t.Errorf("Cause = %q, want no label for the only source", got)
 	}
 }
 

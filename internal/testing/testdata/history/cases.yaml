@@ -657,7 +657,7 @@
 # Partitions were silent for up to 41 s from 03:26:30. The window shows only a part of that.
 - run: timeline busy/end-of-an-outage-told-as-all.tar.zst
   exit: [0]
-  says: ['OUTAGE for at least 17 s']
+  says: ['OUTAGE for at least 17 s', 'ended after 03:27:02']
   json:
     'partitions.0.outages.#.at_least': [true]
 
