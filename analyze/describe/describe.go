@@ -57,7 +57,7 @@ func Capture(version string, capture *evidence.Capture, options Options) (*Descr
 	if options.Log != nil {
 		log := capture.Logs.Get(*options.Log)
 		if log == nil {
-			return description, notFoundError(capture, fmt.Sprintf("log %d", *options.Log))
+			return description, logNotFoundError(capture, *options.Log)
 		}
 		description.Log = builder.describeChain(log)
 	}
@@ -113,6 +113,21 @@ func (d *describer) addOverview(description *Description, options Options) {
 func (d *describer) hasAllNodesets() bool {
 	return d.snapshot.IsFullyCaptured(documents.BifrostConfig) &&
 		noderefs.ForNodes(d.snapshot.Snapshot).UndecodableSegments == 0
+}
+
+// logNotFoundError is like notFoundError, and lists the loglets of the log that pasted output shows.
+func logNotFoundError(capture *evidence.Capture, id cluster.LogID) error {
+	var loglets []cluster.LogletID
+	for _, loglet := range capture.PastedLoglets() {
+		if loglet.ID.Log() == id {
+			loglets = append(loglets, loglet.ID)
+		}
+	}
+	if len(loglets) == 0 {
+		return notFoundError(capture, fmt.Sprintf("log %d", id))
+	}
+	return fmt.Errorf("the chain of log %d needs %s. From the pasted output, you can describe %s",
+		id, documents.BifrostConfig, wording.JoinAnd(loglets))
 }
 
 // logletNotFoundError is like notFoundError, and lists the loglets of the same log if there are
