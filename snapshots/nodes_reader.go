@@ -3,6 +3,7 @@ package snapshots
 import (
 	"cmp"
 	"math"
+	"slices"
 
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
@@ -20,7 +21,11 @@ func decodeNodes(d *PendingDocument) *NodesConfiguration {
 	// Keep an undecodable entry if its id is readable. Otherwise references to it would look like
 	// references to a node that was never registered.
 	failed := d.DecodeList("nodes", func(entry text.Value) bool {
+		before := len(d.Anomalies)
 		node, ok := decodeNode(entry)
+		if ok && d.StoreKey == "" {
+			node.mistyped = findMistypedTopology(node, d.Anomalies[before:])
+		}
 		if node != nil {
 			n.nodes = append(n.nodes, node)
 		}
@@ -59,6 +64,19 @@ func decodeNodes(d *PendingDocument) *NodesConfiguration {
 		}
 	}
 	return n
+}
+
+// findMistypedTopology returns the first of anomalies, those in the entry of node, that is an invalid
+// role, state or location, or nil.
+func findMistypedTopology(node *Node, anomalies []text.Anomaly) *text.Anomaly {
+	identity := []text.Position{node.NamePos, node.AddressPos, node.GenerationPos, node.ReleasePos}
+	for _, anomaly := range anomalies {
+		isAt := func(pos text.Position) bool { return pos.Offset == anomaly.Pos.Offset }
+		if anomaly.Kind == text.InvalidValue && !slices.ContainsFunc(identity, isAt) {
+			return new(anomaly)
+		}
+	}
+	return nil
 }
 
 // sortAndDeduplicate sorts the nodes by id, keeps one entry per id, and reports the others as

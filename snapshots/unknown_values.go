@@ -18,8 +18,9 @@ type UnknownValue struct {
 	Kind documents.Kind
 	// Reason is a clause, such as `the storage state of N3 is "paused", which is not understood`.
 	Reason string
-	// IsUnparsed is set for a value of a newer release that does not parse. The model has a zero
-	// value in its place, so the document supports no diagnosis.
+	// IsUnparsed is set for a value that does not parse, and comes from a newer release or is a
+	// mistyped role, state or location in an export. The model has a zero value in its place, so the
+	// document supports no diagnosis.
 	IsUnparsed bool
 }
 
@@ -64,6 +65,10 @@ func (s *Snapshot) addUnknownValue(value UnknownValue) {
 func (s *Snapshot) findUnknownValues() {
 	if !s.NewerRelease().IsZero() { // in a known release, a value that does not parse is corrupt
 		s.findUnparsedValues()
+	}
+	for _, node := range s.Nodes.Registered(func(node *Node) bool { return node.mistyped != nil }) {
+		reason := notUnderstood(node.mistyped.Subject, node.mistyped.Value)
+		s.addUnknownValue(UnknownValue{Kind: documents.NodesConfig, Reason: reason, IsUnparsed: true})
 	}
 	s.findUnknownStates(documents.NodesConfig, s.Nodes)
 	s.findUnknownStates(documents.LiveNodes, s.Cached.Nodes)
