@@ -36,6 +36,7 @@ func (r *Reader) Capture() *Capture {
 	capture.Origin.NewestRelease = capture.findNewestRelease()
 	r.metadata.Finish(supplement)
 	capture.findUnknownValues()
+	capture.recordNewerNodeTable()
 
 	if capture.Nodes != nil && capture.Logs != nil {
 		capture.Pasted = nil

@@ -1,9 +1,11 @@
 package evidence
 
 import (
+	"fmt"
 	"slices"
 
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 )
 
 // HasPastedEvidence reports whether pasted restatectl output gives the rules something to check.
@@ -32,6 +34,31 @@ func (c *Capture) hasPastedNodesets() bool {
 		return false
 	}
 	return c.Logs != nil || len(c.Pasted.Loglets()) > 0
+}
+
+// recordNewerNodeTable adds a gap if a pasted table is newer than the nodes configuration, and shows
+// that one of its nodes has since been removed or disabled. The document takes precedence over the
+// table, so a check would otherwise pass the cluster as it was before. The capture script records
+// such a change itself.
+func (c *Capture) recordNewerNodeTable() {
+	if c.Pasted == nil || c.Nodes == nil || c.Record != nil {
+		return
+	}
+	version, source := c.Pasted.NodesVersion()
+	if version <= uint64(c.Nodes.Document.Version) {
+		return
+	}
+	gone := c.Nodes.Registered(func(node *snapshots.Node) bool {
+		return c.Pasted.Presence(node.ID).IsAbsent() && !c.Presence(node.ID).IsAbsent()
+	})
+	if len(gone) == 0 {
+		return
+	}
+	gap := documents.SkippedInput(source.Name, fmt.Sprintf(
+		"it is newer than %v (v%d, not v%d), and shows that %v is absent: export both documents again",
+		c.Nodes.Document.Source.Name, version, c.Nodes.Document.Version, gone[0]))
+	gap.MayBeCapture = true
+	c.Gaps = append(c.Gaps, gap)
 }
 
 // setPartialMetadata makes the facts in c.Pasted available to the nodeset rules.

@@ -48,6 +48,7 @@ type Output struct {
 	// configuration. hasAllNodes is set if one of these tables lists every registered node.
 	nodes        map[cluster.NodeID]Node
 	nodesVersion uint64
+	nodesSource  *text.Source // of the first table that shows nodesVersion
 	hasAllNodes  bool
 }
 
@@ -79,6 +80,10 @@ func (o *Output) NodesWithLostData() (nodes []Node) {
 
 // HasAllNodes reports whether the tables list every registered node. The receiver may be nil.
 func (o *Output) HasAllNodes() bool { return o != nil && o.hasAllNodes }
+
+// NodesVersion returns the highest version of the nodes configuration that a table shows, and the
+// text with that table. It returns 0 and nil if no table shows a version.
+func (o *Output) NodesVersion() (uint64, *text.Source) { return o.nodesVersion, o.nodesSource }
 
 // Presence returns what the text proves about the node id. It never returns Unknown.
 func (o *Output) Presence(id cluster.NodeID) snapshots.Presence {
@@ -149,6 +154,7 @@ func (o *Output) addNodes(table *Table) {
 	if version > o.nodesVersion {
 		o.nodes = map[cluster.NodeID]Node{}
 		o.nodesVersion = version
+		o.nodesSource = table.Source
 		o.hasAllNodes = false
 	}
 	// Tables without names list only the log servers, or what a query or redaction left.
