@@ -119,7 +119,9 @@ func StepsBefore(steps []actions.Step, i int) (pending, unverifiable []int) {
 	for _, step := range steps[:i] {
 		entry := definitionOf(step.Action)
 		isAboutClients := entry.phase == phaseMitigate && !ChangesCluster(entry.kind)
-		leavesNoTrace := entry.isPassive || entry.isIndependent || isAboutClients
+		// Each capture tests anew which nodes and ingresses can be reached, whatever the operator did.
+		isAboutReachability := entry.phase == phaseFixReachability
+		leavesNoTrace := (entry.isPassive || entry.isIndependent || isAboutClients) && !isAboutReachability
 		// Snapshots fail, and so stay in the plan, until the workers have restarted with a destination.
 		mayNeedRestart := step.Action == actions.CreateMissingSnapshots && steps[i].MayNeedUngatedRestarts
 		switch {

@@ -30,12 +30,13 @@ func addUngatedRestart(p *page.Page, result *WhatIf) {
 			": ask again once all nodes are alive. Otherwise:")
 	}
 	if restart.IsAllowed() {
-		p.AddLine(describePermission(restart))
+		p.AddLine(describePermission(restart), describeBranch(restart))
 	} else {
 		p.AddLine("Do not stop ", node, " yet. These replicas are not ready, and show no progress:")
 		addBullets(p, describeStalled(result.Before, restart.Stalled)...)
 		p.AddLine("Ask again in a minute, on a new capture. If that answer shows no progress either ",
-			"(exactly the same list), and `check` still asks for the restart, go on at the price below.")
+			"(exactly the same list), and `check` still asks for the restart, go on at the price below.",
+			describeBranch(restart))
 	}
 	if price := describePrice(result); price != "" {
 		p.AddLine("Price: ", price)
@@ -64,17 +65,22 @@ func nameSteps(numbers []int) string {
 	return wording.NounWithIDs("step", lists.Map(numbers, func(number int) uint32 { return uint32(number) }))
 }
 
-// describePermission returns the sentences that allow restart, with their conditions.
+// describePermission returns the sentences that allow restart.
 func describePermission(restart *diagnosis.UngatedRestart) string {
 	text := fmt.Sprintf("Exception: step %d of the plan needs this restart. Only for that step, ", restart.Step.Number)
 	if restart.IsConditional() {
 		text = fmt.Sprintf("If `check` asks for this node's restart (before step %d), there is an exception: ", restart.Step.Number)
 	}
-	text += "restart without this gate. No other node or replica has to recover first."
-	if restart.Step.Branch != "" {
-		text += " That step applies only " + wording.Uncapitalize(restart.Step.When.String()) + "."
+	return text + "restart without this gate. No other node or replica has to recover first."
+}
+
+// describeBranch returns a space and the condition under which the step of restart applies, or "" if
+// the step is in no branch of the plan.
+func describeBranch(restart *diagnosis.UngatedRestart) string {
+	if restart.Step.Branch == "" {
+		return ""
 	}
-	return text
+	return fmt.Sprintf(" Step %d applies only %s.", restart.Step.Number, wording.Uncapitalize(restart.Step.When.String()))
 }
 
 // describeWaits returns an instruction for each thing that has to precede restart. While a node is

@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
 	"restate-lint/analyze/page"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/given"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
@@ -102,6 +104,9 @@ func TestUngatedRestart_Decisions(t *testing.T) {
 		{"that node has run for a minute", given.All(unset, restartedOften(4, time.Minute)), ungatedAdvice{allows: true}},
 		{"the node itself may be in a crash loop", given.All(unset, restartedOften(1, 30*time.Second)),
 			ungatedAdvice{allows: true}},
+		{"all ingresses respond", given.All(unset, given.IngressTimesOut()), ungatedAdvice{allows: true}},
+		{"a link is broken", given.All(unset, given.IngressTimesOut(4)), wait},
+		{"reads time out for no known reason", given.All(unset, given.IngressTimesOut(1)), wait},
 		{"the follower advances", given.All(unset, advancing), wait},
 		{"the follower stands still", given.All(unset, stalled), ungatedAdvice{waits: true, offersExit: true, hasPrice: true}},
 		{"it stands still on a node that has just started", given.All(unset, stalled, justStarted), wait},
@@ -132,6 +137,30 @@ func TestUngatedRestart_Decisions(t *testing.T) {
 			text := string(page.RenderText(&p))
 			if got := readUngatedAdvice(text); got != row.want {
 				t.Errorf("the answer has %+v, want %+v:\n%s", got, row.want, text)
+			}
+		})
+	}
+}
+
+// The operator may have taken the other branch of the plan, whose steps need no restart.
+func TestAddUngatedRestart_NamesBranchOfStep(t *testing.T) {
+	for name, replicas := range map[string]given.Fact{
+		"allowed":                   nil,
+		"the follower stands still": given.Samples([]int{900, 700}, []int{950, 700}),
+	} {
+		t.Run(name, func(t *testing.T) {
+			capture := given.Cluster(t, given.Metadata("standby", 5), given.Removed(5), given.SealedOn(1, 2, 5),
+				given.NoRepository, replicas)
+			result, err := NewWhatIf("", capture, invariant.IdleRules(), []string{"N1"})
+			if err != nil {
+				t.Fatal(err)
+			}
+			result.Ungated.Step.Branch, result.Ungated.Step.When = actions.DiskLost, message.New("If the disk is gone")
+			var p page.Page
+			addUngatedRestart(&p, result)
+			const want = "applies only if the disk is gone."
+			if got := strings.Join(strings.Fields(string(page.RenderText(&p))), " "); !strings.Contains(got, want) {
+				t.Errorf("the answer is %q, want %q in it", got, want)
 			}
 		})
 	}

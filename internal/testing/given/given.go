@@ -259,6 +259,20 @@ func sampleRow(number, node, applied int) object {
 	})
 }
 
+// IngressTimesOut adds a test read of the partition through each of N1 to N4. Those through the
+// nodes ids time out, and the others get a response.
+func IngressTimesOut(ids ...int) Fact {
+	var rows []any
+	for id := 1; id <= 4; id++ {
+		result := "responded"
+		if slices.Contains(ids, id) {
+			result = "timed-out"
+		}
+		rows = append(rows, object{"plain_node_id": cluster.NodeID(id).String(), "partition_id": 0, "ingress_read": result})
+	}
+	return func(d *draft) { d.files["restatectl/ingress-reads.json"] = rows }
+}
+
 // Setting makes all nodes report one setting.
 func Setting(key, value string) Fact {
 	var rows []any
