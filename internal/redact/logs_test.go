@@ -88,6 +88,31 @@ func TestRedactLog_PreservesParsedMessages(t *testing.T) {
 	}
 }
 
+// Restate 1.8.1 wrote these messages after N3 had lost its disk. Each may be the only evidence.
+func TestRedactLog_PreservesLossOfDisk(t *testing.T) {
+	for name, log := range map[string]string{
+		"a peer rejects the node": "2027-01-01T04:13:10.362382Z WARN restate_metadata_server::raft::server::member\n" +
+			"    warning: \"Node 'N3:9ccc' has registered before with a different storage id.\"\non rs:worker-0\n",
+		"the node starts again": "2027-01-01T04:13:12.100000Z ERROR restate_core::task_center: Shutting down: " +
+			"task 6 failed with: N3 has marked this log-server's storage-state as `data-loss`.\n",
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := &rewriter{pseudonymizer: newPseudonymizer()}
+			redacted, err := r.redactFile(load.File{Name: "n1.log", Content: []byte(log)})
+			if err != nil {
+				t.Fatal(err)
+			}
+			before := summarizeLog(t, "n1.log", []byte(log))
+			if len(before) != 2 {
+				t.Fatalf("the log has %q, want its summary and one message", before)
+			}
+			if diff := cmp.Diff(before, summarizeLog(t, "n1.log", redacted.Content)); diff != "" {
+				t.Errorf("messages mismatch (-original +redacted):\n%s", diff)
+			}
+		})
+	}
+}
+
 // Of an invocation error, only the service's address is kept, with its host and credentials
 // replaced.
 func TestRedactLog_ReplacesServiceAddress(t *testing.T) {

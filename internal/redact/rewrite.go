@@ -521,6 +521,7 @@ func (r *rewriter) redactLogMessage(text string) string {
 		return ""
 	}
 	rest := r.redactMessage(phrases, text[len(prefix):])
+	prefix = strings.Replace(prefix, `: "`, ": ", 1) // the output is not in the pretty format, which quotes values
 	if rest == "" || strings.HasSuffix(prefix, "[") {
 		return prefix + rest
 	}
