@@ -291,7 +291,7 @@ func idsOf(nodes []Node) (ids []cluster.NodeID) {
 func (e *evaluator) addRestartStep(target cluster.Release) {
 	ids := idsOf(e.report.Remaining)
 	hasRedundancy := len(e.status.CriticalNodes()) == 0
-	const gate = "`restate-lint whatif --without NODE` on a new capture"
+	const gate = "`restate-lint whatif --without NODE CAPTURE` on a new capture"
 	precaution := "wait for a yes from " + gate + "."
 	if !hasRedundancy { // the answer may never be yes
 		precaution = "check the downtime with " + gate + ", and let the replicas catch up. " +

@@ -28,7 +28,7 @@ func upgradeCommand() commandSpec {
 			&request.RollbackTo, compat.ParseTarget),
 		newListFlag("uses",
 			"declare that the cluster uses the features `FEATURE,...`, and with \"none\", that it uses no others. "+
-				"For their names, run: restate-lint explain upgrading-a-cluster"),
+				"For their names, run: "+Name+" explain upgrading-a-cluster/declaring-features"),
 		boolFlag("require-complete", "report unknown if anything could not be checked"),
 		boolFlag("all", "also print the evidence, and a script for the restarts"),
 		rootFlag(&root),

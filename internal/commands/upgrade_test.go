@@ -52,8 +52,7 @@ func TestUpgrade_AnnotationStatesHealth(t *testing.T) {
 
 // The help of --uses refers to this section instead of listing the names.
 func TestExplain_ListsEveryFeatureOfUpgrade(t *testing.T) {
-	_, guide, _ := runCLI(t, nil, "explain", "upgrading-a-cluster")
-	_, section, _ := strings.Cut(guide, "Declaring features")
+	_, section, _ := runCLI(t, nil, "explain", "upgrading-a-cluster/declaring-features")
 	words := strings.FieldsFunc(section, func(r rune) bool { return strings.ContainsRune(" \n`:", r) })
 	for _, name := range upgrade.FeatureNames() {
 		if !slices.Contains(words, name) {
