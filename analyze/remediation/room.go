@@ -21,7 +21,7 @@ func MakeRoomActions(status *health.Status) actions.List {
 		}
 		return append(list, retire.TrimAction(status.Evidence().Capture.Snapshot, logs...))
 	}
-	if bindingSetting(status) == "" {
+	if bindingLimit(status).Setting == "" {
 		list = append(list, actions.NoKnownRepair.Described(
 			"No step makes room without a restart: a trim needs leaders, and one snapshot repository on all workers."))
 	}
@@ -43,25 +43,29 @@ func logsTrimmableNow(status *health.Status) (logs []cluster.LogID) {
 	return logs
 }
 
-// bindingSetting returns the setting that raises the limit which the log metadata has reached, or ""
-// if there is none.
-func bindingSetting(status *health.Status) string {
+// bindingLimit returns the size limit that the log metadata has reached, or the zero value.
+func bindingLimit(status *health.Status) integrity.SizeLimit {
 	for _, defect := range status.StoreDefects {
 		if defect.Kind == integrity.StoreRejectsWrite {
-			return defect.Limit.Setting
+			return defect.Limit
 		}
 	}
-	return ""
+	return integrity.SizeLimit{}
 }
+
+// EtcdLimitWarning accompanies each step that raises etcd's request limit.
+const EtcdLimitWarning = "Never let etcd accept more than 4 MiB: a node that restarts cannot read a larger document."
 
 // varyMakeRoom names the limit to raise. Measured with Restate 1.7.12 and 1.8.1: all partitions had
 // leaders within 6 s of an edit of networking.message-size-limit.
 func varyMakeRoom(entry *definition, model *model, args *message.Args) message.Message {
-	switch args.Text = bindingSetting(model.status); args.Text {
-	case "":
-	case integrity.EtcdRequestLimitFlag:
+	limit := bindingLimit(model.status)
+	args.Text = limit.Setting
+	switch {
+	case limit.Kind == integrity.LimitOnEtcdRequests:
 		entry.do = "If the store is etcd, raise its {} to at most 4000000 on every member."
-	default:
+		entry.warning += " " + EtcdLimitWarning
+	case limit.Setting != "":
 		entry.do = "Raise {} in the configuration file of every node. Running nodes apply a change of that file, " +
 			"but not of an environment variable."
 	}

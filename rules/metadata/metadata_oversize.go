@@ -106,6 +106,7 @@ func limitName(limit integrity.SizeLimit) string {
 }
 
 // sizeSeverity returns the severity of a document of size bytes, or 0 if it is well below limit.
+// No capture shows etcd's request limit, so nearing it is only a warning.
 func sizeSeverity(size int64, limit integrity.SizeLimit) lint.Severity {
 	switch {
 	case limit.IsReachedBy(size) && limit.Kind != integrity.LimitOnEtcdRequests:
@@ -180,10 +181,9 @@ func oversizeFinding(
 	finding.Actions = shrinkActions(pass, document.Kind)
 	if limit.Kind == integrity.LimitOnEtcdRequests {
 		finding.Actions = append(finding.Actions, actions.Action{
-			Kind: actions.EditConfiguration,
-			Do:   message.New("If the document cannot shrink, raise etcd's --max-request-bytes to at most 4000000."),
-			Warning: message.New(
-				"Never let etcd accept more than 4 MiB: a node that restarts cannot read a larger document."),
+			Kind:    actions.EditConfiguration,
+			Do:      message.New("If the document cannot shrink, raise etcd's --max-request-bytes to at most 4000000."),
+			Warning: message.New(remediation.EtcdLimitWarning),
 		})
 	}
 	if document.Kind == documents.BifrostConfig && pass.Health.HasStoreDefect(integrity.StoreRejectsWrite) {
