@@ -60,9 +60,11 @@ const (
 type Urgency struct {
 	// Topic is what the rule's findings endanger. The zero value means TopicHousekeeping.
 	// With TopicOutage, an error means that a part of the cluster is unavailable, and its
-	// problem is listed before all others. With TopicUnknown, a finding is about an invalid value in
-	// the metadata, and the verdict states it instead of what that value leaves unknown.
+	// problem is listed before all others.
 	Topic Topic
+	// IsAboutInvalidValue is true if the findings name a value in the metadata that is malformed or
+	// not understood. The verdict then states that value instead of what it leaves unknown.
+	IsAboutInvalidValue bool
 	// Priority orders problems of equal severity by the rule of their root cause, highest first.
 	// Rules about failed nodes set it, so that they precede rules about configuration, which have
 	// 0. Advice that is never urgent has less.

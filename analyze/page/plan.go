@@ -46,7 +46,7 @@ func splitSharedPrecondition(steps []actions.Step) (Precondition, []actions.Step
 		return Precondition{}, steps
 	}
 	shared, other := preconditionOf(steps[kept]), preconditionOf(steps[lost])
-	if shared.Checks.Prose() != other.Checks.Prose() || shared.Checks.CommandLine() != other.Checks.CommandLine() {
+	if !slices.EqualFunc(shared.Checks, other.Checks, actions.Instruction.Equal) {
 		return Precondition{}, steps
 	}
 	steps = slices.Clone(steps)

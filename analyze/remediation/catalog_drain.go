@@ -121,6 +121,8 @@ var drainActions = []definition{
 			text:    "Check that the other members of the metadata store are online{}.",
 			command: statusCommand,
 			outcome: "If not, bring them back first: this step could break the quorum.",
+
+			isAboutLiveness: true,
 		}},
 		do:      "Remove {nodes} from the metadata store.",
 		reason:  "A member counts toward the metadata quorum even if it can no longer vote.",

@@ -11,7 +11,11 @@ import (
 // This file words the list of checks that precedes a step.
 
 // A checkTemplate has the templates for an actions.Instruction. Only text is required.
-type checkTemplate struct{ text, command, outcome message.Template }
+type checkTemplate struct {
+	text, command, outcome message.Template
+	// isAboutLiveness is true if the check asks which nodes are up.
+	isAboutLiveness bool
+}
 
 func (c checkTemplate) expand(args message.Args) actions.Instruction {
 	return actions.Instruction{Text: args.Expand(c.text), Command: args.Expand(c.command), Outcome: args.Expand(c.outcome)}
@@ -28,7 +32,7 @@ func (d *definition) addOwnCheck(check checkTemplate) {
 // ask which nodes are up, only the stricter or more specific check stays.
 func (d *definition) addChecks(model *model, step *actions.Step, args *message.Args) {
 	asks := func(check actions.Check) bool { return slices.Contains(step.Checks, check) }
-	isAboutLiveness := func(check checkTemplate) bool { return check.command == statusCommand }
+	isAboutLiveness := func(check checkTemplate) bool { return check.isAboutLiveness }
 	own := slices.Clone(d.ownChecks)
 	switch {
 	case asks(actions.NoRestarts):

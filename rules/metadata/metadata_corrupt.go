@@ -29,7 +29,7 @@ var MetadataCorrupt = &lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Metadata,
 	// Every other finding may rest on the corrupt value, so this one comes first.
-	Urgency:   lint.Urgency{Topic: lint.TopicUnknown, Priority: 70},
+	Urgency:   lint.Urgency{Topic: lint.TopicUnknown, IsAboutInvalidValue: true, Priority: 70},
 	Explains:  []lint.Explanation{explains.SplitsMetadataViews},
 	WithModel: diagnosis.Checks{Run: checkMetadataCorrupt},
 }

@@ -18,6 +18,11 @@ type Instruction struct {
 	Outcome message.Message
 }
 
+// Equal reports whether i and other have the same text, command and outcome.
+func (i Instruction) Equal(other Instruction) bool {
+	return i.Text.Equal(other.Text) && i.Command.Equal(other.Command) && i.Outcome.Equal(other.Outcome)
+}
+
 // Instructions is a list that the operator works through in order.
 type Instructions []Instruction
 
