@@ -223,7 +223,7 @@ func (s *search) takeWALDirs(capture *candidate, dir *folder) {
 // content, because it may be an object of a bucket. If that content is not recognized, the name
 // still makes a capture, so that a failed export is reported.
 func (s *search) kindOf(files []*file) (kind fileRole) {
-	if slices.ContainsFunc(files, isExport) {
+	if slices.ContainsFunc(files, hasExportName) {
 		return roleDocument
 	}
 	for _, f := range files {
@@ -238,13 +238,13 @@ func (s *search) kindOf(files []*file) (kind fileRole) {
 	return kind
 }
 
-// isExport reports whether f is named like an exported document, and not like an object of a
+// hasExportName reports whether f is named like an exported document, and not like an object of a
 // bucket.
-func isExport(f *file) bool { return path.Ext(f.path) == ".json" && hasDocumentName(f.path) }
+func hasExportName(f *file) bool { return path.Ext(f.path) == ".json" && hasDocumentName(f.path) }
 
 // hasExports reports whether the names in dir show that it has exported documents of its own.
 func (s *search) hasExports(dir *folder) bool {
-	return len(s.subfolders(dir, metadataDir)) > 0 || slices.ContainsFunc(dir.files, isExport)
+	return len(s.subfolders(dir, metadataDir)) > 0 || slices.ContainsFunc(dir.files, hasExportName)
 }
 
 // etcdDatabase returns the database of the etcd member whose data directory is dir, or nothing.

@@ -242,7 +242,7 @@ func (s *search) dropIfTooLarge(dir *folder) {
 // listsExport reports whether the names that were listed so far, in and below f, suggest a capture.
 func (f *folder) listsExport() bool {
 	isScriptOutput := !f.isOnDisk() && f.name() == scriptArchiveDir
-	suggestsCapture := func(entry *file) bool { return isExport(entry) || isCaptureRecord(entry.path) }
+	suggestsCapture := func(entry *file) bool { return hasExportName(entry) || isCaptureRecord(entry.path) }
 	return isScriptOutput || slices.ContainsFunc(f.files, suggestsCapture) ||
 		slices.ContainsFunc(f.folders, (*folder).listsExport)
 }
