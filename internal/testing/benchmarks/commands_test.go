@@ -63,8 +63,9 @@ func BenchmarkCommands(b *testing.B) {
 		{"300 suppressions", "check --config suppressions.yaml", "broken/partitions", "", 2.6},
 		{"github", "check --format github", "broken/large", "", 1},
 		{"sarif", "check --format sarif", "broken/large", "", 1},
-		{"json", "check --format json", "broken/large", "", 1.1},
-		{"html", "check --format html", "broken/large", "", 1.2},
+		// These two formats hash the input. The figures are from a processor without SHA instructions.
+		{"json", "check --format json", "broken/large", "", 1.4},
+		{"html", "check --format html", "broken/large", "", 1.55},
 		{"survey, many logs", "whatif --survey", "broken/large", "", 2.9},
 		{"survey, long chains", "whatif --survey", "broken/long", "", 1.4},
 		{"redact", "redact", "broken/partitions", "", 4.8},
