@@ -119,7 +119,8 @@ func StepsBefore(steps []actions.Step, i int) (pending, unverifiable []int) {
 	for _, step := range steps[:i] {
 		entry := definitionOf(step.Action)
 		isAboutClients := entry.phase == phaseMitigate && !ChangesCluster(entry.kind)
-		// Each capture tests anew which nodes and ingresses can be reached, whatever the operator did.
+		// Every capture probes the nodes and their ingresses, so a step about a failed probe leaves
+		// the plan once the fault is repaired.
 		isAboutReachability := entry.phase == phaseFixReachability
 		leavesNoTrace := (entry.isPassive || entry.isIndependent || isAboutClients) && !isAboutReachability
 		// Snapshots fail, and so stay in the plan, until the workers have restarted with a destination.

@@ -80,7 +80,8 @@ func describeBranch(restart *diagnosis.UngatedRestart) string {
 	if restart.Step.Branch == "" {
 		return ""
 	}
-	return fmt.Sprintf(" Step %d applies only %s.", restart.Step.Number, wording.Uncapitalize(restart.Step.When.String()))
+	condition := wording.Uncapitalize(restart.Step.When.String())
+	return fmt.Sprintf(" Step %d applies only %s.", restart.Step.Number, condition)
 }
 
 // describeWaits returns an instruction for each thing that has to precede restart. While a node is
@@ -92,7 +93,8 @@ func describeWaits(status *health.Status, restart *diagnosis.UngatedRestart) (wa
 	}
 	if nodes := restart.UnstableNodes; len(nodes) > 0 {
 		return []string{nameServers(status, nodes...) + " may be in a crash loop. Wait until " +
-			wording.Plural(len(nodes), "it has", "each has") + " run for a minute. If it exits again, read its server log."}
+			wording.Plural(len(nodes), "it has", "each has") + " run for a minute. " +
+			"If it exits again, read its server log."}
 	}
 	if steps := restart.PendingSteps; len(steps) > 0 {
 		branch := wording.If(restart.Step.Branch != "", ", "+wording.Uncapitalize(restart.Step.When.String()))

@@ -521,7 +521,9 @@ func (r *rewriter) redactLogMessage(text string) string {
 		return ""
 	}
 	rest := r.redactMessage(phrases, text[len(prefix):])
-	prefix = strings.Replace(prefix, `: "`, ": ", 1) // the output is not in the pretty format, which quotes values
+	// The pretty format quotes the value of a field. Redacted logs have the compact format, in which
+	// that quotation mark would become the first character of the message.
+	prefix = strings.Replace(prefix, `: "`, ": ", 1)
 	if rest == "" || strings.HasSuffix(prefix, "[") {
 		return prefix + rest
 	}
