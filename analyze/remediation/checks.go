@@ -3,7 +3,6 @@ package remediation
 import (
 	"slices"
 
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 )
@@ -21,6 +20,8 @@ func (c checkTemplate) expand(args message.Args) actions.Instruction {
 	return actions.Instruction{Text: args.Expand(c.text), Command: args.Expand(c.command), Outcome: args.Expand(c.outcome)}
 }
 
+func isAboutLiveness(check checkTemplate) bool { return check.isAboutLiveness }
+
 const checkFullCaptureOtherwise = "If not, stop here and check a full capture."
 
 // addOwnCheck adds a check to a copy of a catalog entry.
@@ -32,7 +33,6 @@ func (d *definition) addOwnCheck(check checkTemplate) {
 // ask which nodes are up, only the stricter or more specific check stays.
 func (d *definition) addChecks(model *model, step *actions.Step, args *message.Args) {
 	asks := func(check actions.Check) bool { return slices.Contains(step.Checks, check) }
-	isAboutLiveness := func(check checkTemplate) bool { return check.isAboutLiveness }
 	own := slices.Clone(d.ownChecks)
 	switch {
 	case asks(actions.NoRestarts):
@@ -57,6 +57,14 @@ func (d *definition) addChecks(model *model, step *actions.Step, args *message.A
 	}
 }
 
+// forbidsStartOfDownNodes reports whether step has a check of liveness, and a node that this check
+// finds down must stay down.
+func (m *model) forbidsStartOfDownNodes(step *actions.Step) bool {
+	asks := func(check actions.Check) bool { return slices.Contains(step.Checks, check) }
+	checksLiveness := asks(actions.MembersAreUp) || asks(actions.NodesAreUp)
+	return asks(actions.NoRestarts) || checksLiveness && m.warnOfUnseenLiveness() != nil
+}
+
 // askWhetherNodesAreUp returns the sentence that states which nodes the operator must find running.
 func (m *model) askWhetherNodesAreUp() message.Message {
 	if expected := m.nodesExpectedUp(); len(expected) > 0 {
@@ -72,9 +80,7 @@ func (m *model) describeLivenessCheck(isSeal bool) actions.Instruction {
 	if isSeal {
 		outcome = outcome.Append(message.New("With a node down, this step can stop a log."))
 	}
-	if m.status.Basis == health.MetadataOnly {
-		outcome = outcome.Append(m.warnOfUnseenLiveness())
-	}
+	outcome = outcome.Append(m.warnOfUnseenLiveness())
 	return actions.Instruction{Text: m.askWhetherNodesAreUp(), Command: message.New(statusCommand), Outcome: outcome}
 }
 

@@ -115,5 +115,6 @@ func varyCheckFullCapture(entry *definition, model *model, args *message.Args) m
 	if len(members) == 0 {
 		return nil
 	}
+	entry.addProhibitions(slices.Concat(actions.NoEmptyStart.For(members...), actions.NoProvisioning.For(members...)))
 	return message.Nodes(members...).Format(emptyStartProhibition + " See `" + lostDiskGuideCommand + "`.")
 }

@@ -64,6 +64,9 @@ type Step struct {
 	MayNeedUngatedRestarts bool
 	// KeepRunning are the nodes that, as Warning states, must not stop until the step is done.
 	KeepRunning []cluster.NodeID
+	// Prohibitions hold from the time of the capture until the step is done. A report that does not
+	// print the step states them instead.
+	Prohibitions Prohibitions
 }
 
 // A ProblemID identifies a problem within one report. It is the fingerprint of the problem's first
