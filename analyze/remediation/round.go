@@ -71,7 +71,7 @@ func (m *model) describeRound(step *actions.Step, nodes []cluster.NodeID) action
 	}
 	add("Start it on the same disk.", "")
 	if step.Action != actions.RenewGeneration { // which restarts the node until it is alive
-		add("Wait until it is alive.", "restatectl "+livenessQuery)
+		add("Wait until it is alive. Until then, this query may fail to connect.", "restatectl "+livenessQuery)
 	}
 	return round
 }
@@ -79,7 +79,7 @@ func (m *model) describeRound(step *actions.Step, nodes []cluster.NodeID) action
 // describeGate returns the question that precedes each stop of one of nodes in step.
 func (m *model) describeGate(step *actions.Step, nodes []cluster.NodeID) actions.Instruction {
 	gate := actions.Instruction{
-		Text:    message.New("Ask whatif on a new capture."),
+		Text:    message.New("Ask whatif on a new capture.").Append(m.describeNewCapture()),
 		Command: message.New(whatIfCommand, "NODE"),
 		Outcome: message.New("Go on only if it says YES."),
 	}
@@ -87,7 +87,7 @@ func (m *model) describeGate(step *actions.Step, nodes []cluster.NodeID) actions
 		gate.Command = message.New(whatIfCommand, nodes[0].String())
 	}
 	if !isFullCapture(m.status) {
-		gate.Text = message.New("Ask whatif on a new full capture, from `restate-lint capture`.")
+		gate.Text = message.New("Ask whatif on a new full capture.").Append(m.describeNewCapture())
 	}
 	switch {
 	case m.isGateClosedByRisk() && len(m.returningFirst) > 0:
