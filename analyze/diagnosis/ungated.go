@@ -6,45 +6,40 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/sim"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 )
 
 // An UngatedRestart is a restart that a repair needs, although MayStop refuses it while data is at
-// risk. Its fields say what stands in the way.
+// risk.
 type UngatedRestart struct {
 	// Step restarts the node, or has a check that may ask for the restart.
 	Step actions.Step
+	// Exception has the obstacles that the repair does not waive, and the price.
+	health.Exception
 	// PendingSteps and UnverifiableSteps precede Step. See remediation.StepsBefore.
-	PendingSteps, UnverifiableSteps []int
-	// AwaitedNodes have to be alive first. They are in ascending order.
-	AwaitedNodes []cluster.NodeID
-	// UnstableNodes are other nodes that run, but may be in a crash loop. The suspicion ends once
-	// they have run for a minute.
-	UnstableNodes []cluster.NodeID
+	PendingSteps, UnverifiableSteps []actions.Step
 	// LeavingNodes are down and not awaited, because the plan removes them. Only the operator knows
 	// whether they have stopped for good.
 	LeavingNodes []cluster.NodeID
-	// LacksEvidence is true if the capture does not show the state of all other nodes and replicas.
-	LacksEvidence bool
-	// IsUnchecked is true if the input could not be checked, for example because a newer capture may
-	// lie inside it.
-	IsUnchecked bool
-	// Laggards are the replicas on the other running nodes that do not keep up.
-	health.Laggards
 }
 
 // IsConditional reports whether only the operator can tell that the repair needs the restart.
 func (u *UngatedRestart) IsConditional() bool { return !u.Step.IsUngated }
 
 // MustWait reports whether something other than a stalled replica stands in the way.
-func (u *UngatedRestart) MustWait() bool {
-	awaited := len(u.PendingSteps) + len(u.AwaitedNodes) + len(u.UnstableNodes) + len(u.Advancing)
-	return u.IsUnchecked || u.LacksEvidence || awaited > 0
-}
+func (u *UngatedRestart) MustWait() bool { return len(u.PendingSteps)+len(u.Obstacles) > 0 }
 
 // IsAllowed reports whether the node may restart now.
 func (u *UngatedRestart) IsAllowed() bool { return !u.MustWait() && len(u.Stalled) == 0 }
+
+// IsClearCut reports whether the node may restart now, and the permission leaves nothing for the
+// operator to judge: no condition, no branch of the plan, no unconfirmed step and no downtime.
+func (u *UngatedRestart) IsClearCut() bool {
+	hasCondition := u.IsConditional() || u.Step.Branch != "" || len(u.LeavingNodes)+len(u.UnverifiableSteps) > 0
+	return u.IsAllowed() && !hasCondition && u.Price.IsZero()
+}
 
 // UngatedRestartOf decides on a restart of the node id for the plan. It returns nil if the plan
 // needs none that MayStop refuses, or if the node must not restart in the cluster as it is now.
@@ -84,25 +79,15 @@ func (r *Result) mayRestartUngated(step *actions.Step, id cluster.NodeID) bool {
 // assessRestart returns what stands in the way of restarting the node id for steps[i].
 func (r *Result) assessRestart(steps []actions.Step, i int, id cluster.NodeID) *UngatedRestart {
 	status := r.Health
-	restart := &UngatedRestart{Step: steps[i], IsUnchecked: r.isUnchecked(), Laggards: status.LaggardsBeside(id)}
-	restart.PendingSteps, restart.UnverifiableSteps = remediation.StepsBefore(steps, i)
-	notAlive := status.NodesNotAlive()
-	isAwaited := func(other cluster.NodeID) bool { return !remediation.MayStayDownDuring(status, steps, i, other) }
-	restart.AwaitedNodes = lists.Filter(notAlive, isAwaited)
-	restart.UnstableNodes = lists.Filter(status.NodesWith(health.CrashLoop), func(other cluster.NodeID) bool {
-		return other != id && status.IsUp(other) && isAwaited(other)
-	})
-	restart.LeavingNodes = lists.Filter(notAlive, func(other cluster.NodeID) bool {
-		return !status.IsUp(other) && !slices.Contains(restart.AwaitedNodes, other) &&
-			remediation.MayReturnUnaided(status, steps, other)
-	})
-	// A node that awaits its repair, perhaps this very restart, may be unable to respond until then.
-	shouldRespond := func(other cluster.NodeID) bool { return other != id && !slices.Contains(notAlive, other) }
-	isNeeded := func(lost health.LostEvidence) bool {
-		return len(lost.MissingNodes) == 0 || slices.ContainsFunc(lost.MissingNodes, shouldRespond)
+	mayStayDown := func(other cluster.NodeID) bool { return remediation.MayStayDownDuring(status, steps, i, other) }
+	var budget sim.Budget
+	restart := &UngatedRestart{
+		Step:      steps[i],
+		Exception: status.ExceptionFor(id, status.LossWithout(&budget, id), r.objectionsTo(&budget, id), mayStayDown),
+		LeavingNodes: lists.Filter(status.NodesNotAlive(), func(other cluster.NodeID) bool {
+			return !status.IsUp(other) && mayStayDown(other) && remediation.MayReturnUnaided(status, steps, other)
+		}),
 	}
-	live := r.Capture.Live
-	restart.LacksEvidence = status.Basis != health.Observed || live == nil || len(live.Processors) == 0 ||
-		slices.ContainsFunc(status.LostEvidenceFor(health.ClaimFaultTolerant), isNeeded)
+	restart.PendingSteps, restart.UnverifiableSteps = remediation.StepsBefore(steps, i)
 	return restart
 }

@@ -612,8 +612,9 @@ func TestHangingIngresses_OmitsRestartedNode(t *testing.T) {
 		if got := status.HangingIngresses(); !slices.Equal(got, want) {
 			t.Errorf("after a restart of %v, HangingIngresses() = %v, want %v", restarted, got, want)
 		}
-		if !status.isPredictionUnreliable() {
-			t.Errorf("after a restart of %v, isPredictionUnreliable() = false, want true", restarted)
+		got := groundsOf(slices.Collect(status.Obstacles(sim.Loss{}, Objections{})))
+		if !slices.Contains(got, GroundIngressTimeouts) {
+			t.Errorf("after a restart of %v, Obstacles() = %v, want %s among them", restarted, got, GroundIngressTimeouts)
 		}
 	}
 }

@@ -206,7 +206,7 @@ func (a *assessor) sparesBehind() (behind []Replica) {
 // AboutReplicas returns the condition of the given kind with the nodes, the partitions and the
 // largest lag of replicas.
 func AboutReplicas(kind Kind, replicas []Replica) Condition {
-	condition := Condition{Kind: kind}
+	condition := Condition{Kind: kind, replicas: replicas}
 	for _, replica := range replicas {
 		condition.Nodes = append(condition.Nodes, replica.Node)
 		condition.Partitions = append(condition.Partitions, replica.Partition)

@@ -112,10 +112,9 @@ func MayReturnUnaided(status *health.Status, steps []actions.Step, id cluster.No
 	return !status.Evidence().Node(id).StorageState.IsOutOfService() && !slices.ContainsFunc(steps, repairs)
 }
 
-// StepsBefore returns the numbers of the steps that the operator takes before steps[i]. A plan
-// lists the pending ones only until they are done. No capture shows whether the unverifiable ones
-// are.
-func StepsBefore(steps []actions.Step, i int) (pending, unverifiable []int) {
+// StepsBefore returns the steps that the operator takes before steps[i]. A plan lists the pending
+// ones only until they are done. No capture shows whether the unverifiable ones are.
+func StepsBefore(steps []actions.Step, i int) (pending, unverifiable []actions.Step) {
 	for _, step := range steps[:i] {
 		entry := definitionOf(step.Action)
 		isAboutClients := entry.phase == phaseMitigate && !ChangesCluster(entry.kind)
@@ -128,9 +127,9 @@ func StepsBefore(steps []actions.Step, i int) (pending, unverifiable []int) {
 		switch {
 		case !step.SharesPathWith(steps[i]), entry.isFallback:
 		case leavesNoTrace && !entry.recaptures, mayNeedRestart:
-			unverifiable = append(unverifiable, step.Number)
+			unverifiable = append(unverifiable, step)
 		default:
-			pending = append(pending, step.Number)
+			pending = append(pending, step)
 		}
 	}
 	return pending, unverifiable

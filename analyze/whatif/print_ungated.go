@@ -7,13 +7,17 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/page"
+	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/sim"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 )
 
 // addUngatedRestart allows a restart that the plan needs in spite of the refusal, or says what to
-// wait for.
+// wait for. It cites no step by its number, because the operator follows the plan of an earlier
+// capture.
 func addUngatedRestart(p *page.Page, result *WhatIf) {
 	restart := result.Ungated
 	node := nameServers(result.Before, result.AssumedDown...)
@@ -29,30 +33,27 @@ func addUngatedRestart(p *page.Page, result *WhatIf) {
 			" down, and being removed. If that is only a restart, do not stop ", node,
 			": ask again once all nodes are alive. Otherwise:")
 	}
+	price := describePrice(restart)
 	if restart.IsAllowed() {
 		p.AddLine(describePermission(restart), describeBranch(restart))
 	} else {
 		p.AddLine("Do not stop ", node, " yet. These replicas are not ready, and show no progress:")
 		addBullets(p, describeStalled(result.Before, restart.Stalled)...)
 		p.AddLine("Ask again in a minute, on a new capture. If that answer shows no progress either ",
-			"(exactly the same list), and `check` still asks for the restart, go on at the price below.",
-			describeBranch(restart))
+			"(exactly the same list), and `check` still asks for the restart, go on",
+			wording.If(price != "", " at the price below"), ".", describeBranch(restart))
 	}
-	if price := describePrice(result); price != "" {
+	if price != "" {
 		p.AddLine("Price: ", price)
 	}
 	if !restart.IsAllowed() {
 		p.AddLine("Only after that second answer:")
 	}
 	if steps := restart.UnverifiableSteps; len(steps) > 0 {
-		addBullets(p, "First make sure that you have done "+nameSteps(steps)+" of the plan.")
+		addBullets(p, "First make sure that you have done what `check` lists before the restart: "+nameSteps(steps)+".")
 	}
-	addBullets(p, "Stop "+node+" cleanly.")
-	if !restart.IsConditional() {
-		addBullets(p, fmt.Sprintf("Make the change that step %d asks for.", restart.Step.Number))
-	}
-	addBullets(p, "Start it on the same disk.", "Wait until it is alive.",
-		"Before you stop another node, ask again on a new capture.")
+	addBullets(p, describeRestart(node, restart)...)
+	addBullets(p, "Wait until it is alive. Before you stop another node, ask again on a new capture.")
 }
 
 func addBullets(p *page.Page, sentences ...string) {
@@ -61,17 +62,38 @@ func addBullets(p *page.Page, sentences ...string) {
 	}
 }
 
-func nameSteps(numbers []int) string {
-	return wording.NounWithIDs("step", lists.Map(numbers, func(number int) uint32 { return uint32(number) }))
+// nameSteps returns what steps achieve, in lower case and separated by semicolons.
+func nameSteps(steps []actions.Step) string {
+	titles := lists.Map(steps, func(step actions.Step) string {
+		isPartOfRound := step.Action == actions.ConfigureSnapshots && len(step.Args.Nodes) > 0
+		return wording.Uncapitalize(remediation.TitleOf(step)) +
+			wording.If(isPartOfRound, " on "+wording.JoinAnd(step.Args.Nodes))
+	})
+	return wording.Join(slices.Compact(titles), "; ")
 }
 
 // describePermission returns the sentences that allow restart.
 func describePermission(restart *diagnosis.UngatedRestart) string {
-	text := fmt.Sprintf("Exception: step %d of the plan needs this restart. Only for that step, ", restart.Step.Number)
+	text := "Exception: the repair needs this restart. Only for the change below, "
 	if restart.IsConditional() {
-		text = fmt.Sprintf("If `check` asks for this node's restart (before step %d), there is an exception: ", restart.Step.Number)
+		text = "If `check` asks for this node's restart, so that it uses its snapshot destination, " +
+			"there is an exception: "
 	}
 	return text + "restart without this gate. No other node or replica has to recover first."
+}
+
+// describeRestart returns the instructions from the stop of node to its start, with the change that
+// the restart is for.
+func describeRestart(node string, restart *diagnosis.UngatedRestart) []string {
+	stop, start := "Stop "+node+" cleanly", "start it on the same disk."
+	switch {
+	case restart.IsConditional():
+		return []string{stop + ", and " + start}
+	case restart.Step.Action == actions.ConfigureSnapshots:
+		return []string{stop + ", give it the destination and the other worker.snapshots settings " +
+			"that all workers are to share, and " + start}
+	}
+	return []string{"The change: " + restart.Step.Do.String(), stop + ", make that change, and " + start}
 }
 
 // describeBranch returns a space and the condition under which the step of restart applies, or "" if
@@ -80,40 +102,62 @@ func describeBranch(restart *diagnosis.UngatedRestart) string {
 	if restart.Step.Branch == "" {
 		return ""
 	}
-	condition := wording.Uncapitalize(restart.Step.When.String())
-	return fmt.Sprintf(" Step %d applies only %s.", restart.Step.Number, condition)
+	return " This applies only " + wording.Uncapitalize(restart.Step.When.String()) + "."
 }
 
 // describeWaits returns an instruction for each thing that has to precede restart. While a node is
 // awaited, it omits the rest, which may only follow from that: the steps may even give the node up.
 func describeWaits(status *health.Status, restart *diagnosis.UngatedRestart) (waits []string) {
-	if nodes := restart.AwaitedNodes; len(nodes) > 0 {
-		return []string{"Wait until " + nameServers(status, nodes...) + wording.Plural(len(nodes), " is", " are") +
-			" alive. If that takes longer than a start should, follow the report of `check`."}
-	}
-	if nodes := restart.UnstableNodes; len(nodes) > 0 {
-		return []string{nameServers(status, nodes...) + " may be in a crash loop. Wait until " +
-			wording.Plural(len(nodes), "it has", "each has") + " run for a minute. " +
-			"If it exits again, read its server log."}
+	for _, ground := range []health.Ground{health.GroundNodesNotAlive, health.Ground(health.CrashLoop)} {
+		if i := slices.IndexFunc(restart.Obstacles, func(r health.Reason) bool { return r.Ground == ground }); i >= 0 {
+			return []string{describeObstacle(status, restart.Obstacles[i])}
+		}
 	}
 	if steps := restart.PendingSteps; len(steps) > 0 {
 		branch := wording.If(restart.Step.Branch != "", ", "+wording.Uncapitalize(restart.Step.When.String()))
-		waits = append(waits, "First finish "+nameSteps(steps)+" of the plan"+branch+".")
+		waits = append(waits, "First finish what `check` lists before the restart"+branch+": "+nameSteps(steps)+".")
 	}
-	if len(restart.Advancing) > 0 {
-		behind := health.AboutReplicas(health.SparesBehind, restart.Advancing)
+	var advancing []health.Replica
+	for _, reason := range restart.Obstacles {
+		if len(reason.Replicas) > 0 {
+			advancing = append(advancing, reason.Replicas...)
+		} else if wait := describeObstacle(status, reason); !slices.Contains(waits, wait) {
+			waits = append(waits, wait)
+		}
+	}
+	if behind := health.AboutReplicas(health.SparesBehind, advancing); len(advancing) > 0 {
 		waits = append(waits, "Wait until the replicas of "+wording.NounWithIDs("partition", behind.Partitions)+
-			" on "+nameServers(status, behind.Nodes...)+" have caught up."+
-			wording.If(behind.Lag > 0, fmt.Sprintf(" The largest lag is %d records. %s", behind.Lag, health.SlowFollowerAdvice)))
-	}
-	if restart.IsUnchecked {
-		waits = append(waits, "Get a capture that can be checked completely. `check` says why this one cannot.")
-	} else if restart.LacksEvidence {
-		cause := status.DescribeLostEvidence(health.ClaimFaultTolerant)
-		waits = append(waits, "Get a full capture that shows the state of all nodes and replicas."+
-			wording.If(cause != "", " In this one, "+cause+"."))
+			" on "+nameServers(status, behind.Nodes...)+" have caught up."+wording.If(behind.Lag > 0,
+			fmt.Sprintf(" The largest lag is %d records. %s", behind.Lag, health.SlowFollowerAdvice)))
 	}
 	return waits
+}
+
+// describeObstacle returns what to do about reason, or else the sentence that the gate has for it.
+func describeObstacle(status *health.Status, reason health.Reason) string {
+	nodes, count := nameServers(status, reason.Nodes...), len(reason.Nodes)
+	switch reason.Ground {
+	case health.GroundNodesNotAlive:
+		return "Wait until " + nodes + wording.Plural(count, " is", " are") +
+			" alive. If that takes longer than a start should, follow the report of `check`."
+	case health.Ground(health.CrashLoop):
+		return nodes + " may be in a crash loop. Wait until " + wording.Plural(count, "it has", "each has") +
+			" run for a minute. If it exits again, read its server log."
+	case health.GroundUnchecked:
+		return "Get a capture that can be checked completely. `check` says why this one cannot."
+	case health.GroundNoLiveState, health.GroundUnobservedReplicas, health.GroundLostEvidence:
+		cause := status.DescribeLostEvidence(health.ClaimRestartable)
+		return "Get a full capture that shows the state of all nodes and replicas." +
+			wording.If(cause != "", " In this one, "+cause+".")
+	case health.GroundIngressTimeouts:
+		return "Requests through an ingress timed out during the capture. If that lasts, follow the report of `check`."
+	case health.GroundUnknownValues:
+		return "The capture has values that this version of restate-lint does not understand. `check` lists them."
+	}
+	if len(reason.Causes) > 0 && reason.Causes[0].Text != nil {
+		return reason.Causes[0].Text.String()
+	}
+	return "The gate has another obstacle (" + string(reason.Obstacle) + "). Follow the report of `check`."
 }
 
 // maxStalledReplicas is the number of replicas that describeStalled lists one by one.
@@ -148,18 +192,16 @@ func summarizeStalled(status *health.Status, replicas []health.Replica) string {
 
 // describePrice returns the sentences about the downtime that no wait avoids, or "" if there is
 // none.
-func describePrice(result *WhatIf) string {
+func describePrice(restart *diagnosis.UngatedRestart) string {
 	var sentences []string
-	if result.Loss.IsCertain() {
+	switch restart.Price.Outage {
+	case sim.Yes:
 		sentences = append(sentences, "The outage named above."+
-			wording.If(result.Ungated.IsAllowed() && len(result.Ungated.LeavingNodes) == 0, " Waiting cannot avoid it."))
-	} else if result.Loss.LeavesUnknown() {
+			wording.If(restart.IsAllowed() && len(restart.LeavingNodes) == 0, " Waiting cannot avoid it."))
+	case sim.Unknown:
 		sentences = append(sentences, "The possible outage named above.")
 	}
-	unready := lists.Filter(slices.Concat(result.Ungated.Stalled, result.Ungated.Parked), func(r health.Replica) bool {
-		return !slices.Contains(result.Loss.Partitions, r.Partition)
-	})
-	if about := health.AboutReplicas(health.SparesBehind, unready); len(unready) > 0 {
+	if about := health.AboutReplicas(health.SparesBehind, restart.Price.UnreadySpares); len(about.Nodes) > 0 {
 		sentences = append(sentences, wording.NounWithIDs("Partition", about.Partitions)+
 			" can be unavailable until the node is back, because "+wording.JoinAnd(about.Nodes)+" cannot take over.")
 	}

@@ -48,7 +48,7 @@ func readUngatedAdvice(text string) ungatedAdvice {
 		allows:        says("restart without this gate"),
 		isConditional: strings.Contains(text, "\nIf `check` asks for this node's restart"),
 		waits:         says("Do not stop N1 yet"),
-		offersExit:    says("go on at the price"),
+		offersExit:    says("asks for the restart, go on"),
 		hasPrice:      says("Price:"),
 
 		namesLeavingNode: says("If that is only a restart, do not stop N1"),
@@ -196,7 +196,39 @@ func TestUngatedRestart_AwaitsDrainedNodeThatShutsDown(t *testing.T) {
 	if result.Ungated == nil {
 		t.Fatalf("Ungated = nil, want a restart for one of %v", result.Steps)
 	}
-	if got := result.Ungated.AwaitedNodes; !slices.Equal(got, []cluster.NodeID{2}) {
-		t.Errorf("AwaitedNodes = %v, want N2", got)
+	const want = "Wait until N2 is alive."
+	if got := describeWaits(result.Before, result.Ungated); !strings.HasPrefix(strings.Join(got, " "), want) {
+		t.Errorf("describeWaits() = %q, want %q first", got, want)
+	}
+}
+
+// A script may act on the key, so it is absent wherever a person has to read the text.
+func TestNewWhatIf_Exception_Decisions(t *testing.T) {
+	leaving := given.All(given.Down(4), given.Metadata("standby", 4), given.Storage("read-only", 4),
+		given.Worker("draining", 4),
+		given.Capture(func(c *evidence.Capture) { c.Live.Settings = slices.Delete(c.Live.Settings, 3, 4) }))
+	parked := given.Follower(func(p *evidence.ProcessorStatus) { p.BrokenReason = "trim_gap" })
+	for _, row := range []struct {
+		name string
+		fact given.Fact
+		want actions.Kind
+	}{
+		{"settled", given.NoRepository, actions.ConfigureSnapshots},
+		{"the follower advances", given.All(given.NoRepository, given.Samples([]int{900, 700}, []int{950, 800})), ""},
+		{"the follower stands still", given.All(given.NoRepository, given.Samples([]int{900, 700}, []int{950, 700})), ""},
+		{"the follower is parked", given.All(given.NoRepository, parked), ""},
+		{"a node is being removed", given.All(given.NoRepository, leaving), ""},
+		{"the files were edited first", given.Setting(evidence.SettingSnapshotDestination, "s3://bucket"), ""},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			capture := given.Cluster(t, given.Metadata("standby", 5), given.Removed(5), given.SealedOn(1, 2, 5), row.fact)
+			result, err := NewWhatIf("", capture, invariant.IdleRules(), []string{"N1"})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if result.Exception != row.want {
+				t.Errorf("Exception = %q, want %q", result.Exception, row.want)
+			}
+		})
 	}
 }

@@ -34,6 +34,9 @@ type WhatIf struct {
 	// Ungated is nil unless one node is selected, and the plan may need its restart in spite of the
 	// answer.
 	Ungated *diagnosis.UngatedRestart `json:"-"`
+	// Exception is the action for which the node may restart now, in spite of the answer. It is empty
+	// unless that permission leaves nothing to judge: see diagnosis.UngatedRestart.IsClearCut.
+	Exception actions.Kind `json:"exception,omitempty"`
 	// PausedPartitions have several replicas, all on selected nodes. They are unavailable until one
 	// of those nodes returns or a new replica is ready.
 	PausedPartitions []cluster.PartitionID `json:"paused_partitions,omitempty"`
@@ -80,6 +83,9 @@ func NewWhatIf(version string, capture *evidence.Capture, checks []*lint.Rule, s
 	whatIf.Prohibitions = result.Prohibitions
 	if len(down) == 1 {
 		whatIf.Ungated = result.UngatedRestartOf(down[0])
+	}
+	if whatIf.Ungated != nil && whatIf.Ungated.IsClearCut() {
+		whatIf.Exception = whatIf.Ungated.Step.Action
 	}
 	return whatIf, nil
 }

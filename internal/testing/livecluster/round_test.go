@@ -110,7 +110,7 @@ var (
 	permissionPattern = regexp.MustCompile(`^YES|restart without this gate`)
 	downtimePattern   = regexp.MustCompile(`^(NO|UNKNOWN): stopping `)
 	objectionPattern  = regexp.MustCompile(`DATA AT RISK|DATA LOST|Do not |catching up|behind`)
-	stalledPattern    = regexp.MustCompile(`show no progress.* go on at the price`)
+	stalledPattern    = regexp.MustCompile(`show no progress.* asks for the restart, go on`)
 )
 
 // allows reports whether answer lets the operator stop the node now.

@@ -133,3 +133,24 @@
 - run: upgrade --to 1.8.2 sealed-export.tar.gz
   exit: [0]
   says: ['^.*\nLogs 0-3 are not writable in this export', 'check a full capture']
+
+# N2 has lost its volume, and N1 has had its restart. In the plan that the operator held, the round was
+# step 10, and step 1 forced a storage state. N2 lacks the endpoint of the bucket too.
+- run: whatif --without N2 resumed-round.tar.gz
+  exit: [1]
+  json:
+    answer: "no"
+    exception: configure-snapshots
+  says: ['\ANO', 'restart without this gate', 'destination and the other worker.snapshots settings']
+  never: ['(?i)\bsteps? \d']
+- run: check resumed-round.tar.gz
+  exit: [1]
+  says: ['(?s)Take NEW-CAPTURE in the same way as before \(through http://127.0.0.11:5122/.*whatif --without NODE NEW-CAPTURE']
+
+# The follower of partition 5 on N5 is stuck. N3 has no replica of that partition.
+- run: whatif --without N3 stalled-elsewhere.tar.gz
+  exit: [1]
+  json:
+    exception: null
+  says: ['show no progress']
+  never: ['(?i)price']

@@ -41,7 +41,7 @@
   never: ['already trimmed', '(?s)restate-lint whatif.*restate-lint whatif']
 - run: whatif --without N1 resumed-round-says-it-twice.tar.gz
   exit: [1]
-  says: ['First finish step 1']
+  says: ['(?s)First finish .*: set up snapshots on N']
   never: ['without this gate']
 
 # n2 lost its volume, returned empty before the trim, and has restarted since.

@@ -1,0 +1,235 @@
+package health
+
+import (
+	"iter"
+	"slices"
+
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/cluster"
+)
+
+// A Reason is one obstacle to a stop, with the nodes and the replicas that it is about.
+type Reason struct {
+	Ground Ground
+	// Answer and Obstacle are those of the Decision, if no other reason precedes this one.
+	Answer   Answer
+	Obstacle Obstacle
+	// Causes are the conditions behind the reason, the most urgent first. The list may be empty.
+	Causes []Condition
+	// Nodes are set if the reason is about nothing but these nodes. They are in ascending order.
+	Nodes []cluster.NodeID
+	// Replicas are set if the reason is about nothing but these replicas.
+	Replicas []Replica
+}
+
+// A Ground is the kind of a Reason. It is more specific than an Obstacle, and appears in no report.
+// Each transient Kind is a ground too, under its own name.
+type Ground string
+
+// The grounds of the gate, apart from the transient kinds.
+const (
+	GroundUnsafeStart        Ground = "unsafe-start"
+	GroundStoreDefect        Ground = "store-defect"
+	GroundOutage             Ground = "outage"
+	GroundProhibition        Ground = "prohibition"
+	GroundPrecaution         Ground = "precaution"
+	GroundDataAtRisk         Ground = "data-at-risk"
+	GroundUnreadySpares      Ground = "unready-spares"    // Objections.AwaitedSpares
+	GroundDowntime           Ground = "downtime"          // the stop causes an outage
+	GroundPossibleDowntime   Ground = "possible-downtime" // the stop may cause an outage
+	GroundUnknownService     Ground = "unknown-service"   // the cluster may have an outage already
+	GroundUnobservedReplicas Ground = "unobserved-replicas"
+	GroundIngressTimeouts    Ground = "ingress-timeouts"
+	GroundAssumedStore       Ground = "assumed-store"
+	GroundUnknownValues      Ground = "unknown-values"
+	GroundDisputedSequencer  Ground = "disputed-sequencer"
+	GroundNeededDeadNodes    Ground = "needed-dead-nodes" // Objections.NeededDeadNodes
+	GroundLostEvidence       Ground = "lost-evidence"
+	GroundUnchecked          Ground = "unchecked"
+	GroundAbsentNode         Ground = "absent-node"
+)
+
+// A proposedStop is the input of the gate: a stop of nodes whose failure causes loss.
+type proposedStop struct {
+	*Status
+	Objections
+	loss sim.Loss
+	// prohibitions are those of Objections, or else those of the status.
+	prohibitions Prohibitions
+}
+
+// A criterion is one row of the gate.
+type criterion struct {
+	ground   Ground
+	answer   Answer
+	obstacle Obstacle
+	applies  func(*proposedStop) bool
+	// reasons returns the details of each reason, without the three fields above. If it is nil,
+	// there is one reason without details. It sets the Ground only if ground is empty.
+	reasons func(*proposedStop) []Reason
+}
+
+// gate lists all that speaks against a stop, in order of precedence. A ground has two rows if its
+// rank depends on the state of the cluster. An exception for a repair has to pass the same rows: see
+// waivers.
+var gate = []criterion{
+	{GroundUnsafeStart, No, UnsafeStart, isForbidden(UnsafeStart), causedBy(StartUnsafe, SequencerNeeded)},
+	{GroundStoreDefect, No, StoreDefect, isForbidden(StoreDefect), causedBy(StoreDefective, DocumentUndecodable)},
+	{GroundOutage, No, CurrentOutage, hasService(Outage), causedByTopic(lint.TopicOutage)},
+	{GroundProhibition, No, RestartForbidden, isForbidden(RestartForbidden), causedByTopic(lint.TopicFault)},
+	{"", Wait, Recovering, (*proposedStop).MustWait, (*proposedStop).transientReasons},
+	{GroundDowntime, No, PredictedOutage, (*proposedStop).losesServiceToFault, causedByTopic(lint.TopicFault)},
+	{GroundDataAtRisk, No, DataAtRisk, (*proposedStop).IsDataAtRisk, causedByTopic(lint.TopicData)},
+	{GroundPrecaution, No, RestartForbidden, (*proposedStop).hasPrecaution, causedByTopic(lint.TopicFault)},
+	{GroundUnreadySpares, Wait, Recovering,
+		func(s *proposedStop) bool { return len(s.Objections.AwaitedSpares) > 0 && s.service().isServing() },
+		(*proposedStop).spareReasons},
+	{GroundDowntime, No, TooLittleRedundancy,
+		func(s *proposedStop) bool { return s.loss.IsCertain() && !s.losesServiceToFault() },
+		causedBy(SinglePointOfFailure, SingleNode)},
+
+	{GroundUnknownService, Undecided, UnknownAvailability, hasService(ServiceUnknown), causedByDoubts},
+	{GroundPossibleDowntime, Undecided, UnknownAvailability,
+		func(s *proposedStop) bool { return s.loss.LeavesUnknown() }, causedByDoubts},
+	// With any of the next four, the cluster may have a fault that the scenarios omit. Any timeout
+	// counts, because a start that explains it does not rule out such a fault.
+	{GroundUnobservedReplicas, Undecided, UnknownAvailability,
+		func(s *proposedStop) bool { return s.PartitionsUnobserved }, causedByDoubts},
+	{GroundIngressTimeouts, Undecided, UnknownAvailability,
+		func(s *proposedStop) bool { return slices.ContainsFunc(s.Ingresses, Ingress.hasTimeout) }, causedByDoubts},
+	{GroundAssumedStore, Undecided, UnknownAvailability,
+		func(s *proposedStop) bool { return s.evidence.Capture.MetadataStore.IsAssumed }, causedByDoubts},
+	{GroundUnknownValues, Undecided, UnknownAvailability,
+		func(s *proposedStop) bool { return len(s.evidence.Capture.UnknownValues) > 0 }, causedByDoubts},
+	// A failover would seal the segment by metadata that may be wrong.
+	{GroundDisputedSequencer, Undecided, UnknownAvailability,
+		func(s *proposedStop) bool { return s.Has(SequencerDisputed) }, causedBy(SequencerDisputed)},
+	{GroundNeededDeadNodes, Undecided, UnknownAvailability,
+		func(s *proposedStop) bool { return len(s.NeededDeadNodes) > 0 }, (*proposedStop).deadNodeReasons},
+	// The evidence for ClaimRestartable includes that for ClaimDataSafe.
+	{GroundLostEvidence, Undecided, MissingEvidence,
+		func(s *proposedStop) bool { return s.LacksEvidence(ClaimRestartable) }, (*proposedStop).evidenceReasons},
+	{GroundUnchecked, Undecided, MissingEvidence,
+		func(s *proposedStop) bool { return s.IsUnchecked }, causedBy(ClaimsUnknown)},
+	{GroundAbsentNode, Undecided, AbsentNode, func(s *proposedStop) bool { return s.Objections.IsAbsent }, nil},
+
+	// These two never come first. They apply where an earlier row shows that waiting gives no yes.
+	{"", Wait, Recovering, func(s *proposedStop) bool { return !s.MustWait() }, (*proposedStop).transientReasons},
+	{GroundUnreadySpares, Wait, Recovering,
+		func(s *proposedStop) bool { return len(s.Objections.AwaitedSpares) > 0 && !s.service().isServing() },
+		(*proposedStop).spareReasons},
+}
+
+// Obstacles yields all reasons not to stop nodes whose failure causes loss, in order of precedence.
+func (st *Status) Obstacles(loss sim.Loss, objections Objections) iter.Seq[Reason] {
+	s := &proposedStop{Status: st, Objections: objections, loss: loss, prohibitions: objections.Prohibitions}
+	if len(s.prohibitions) == 0 {
+		s.prohibitions = st.Prohibitions()
+	}
+	return func(yield func(Reason) bool) {
+		for i := range gate {
+			for _, reason := range gate[i].find(s) {
+				if !yield(reason) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// find returns the reasons that the criterion gives for s, or nil if it does not apply.
+func (c *criterion) find(s *proposedStop) []Reason {
+	if !c.applies(s) {
+		return nil
+	}
+	reasons := []Reason{{}}
+	if c.reasons != nil {
+		reasons = c.reasons(s)
+	}
+	for i := range reasons {
+		reasons[i].Answer, reasons[i].Obstacle = c.answer, c.obstacle
+		if c.ground != "" {
+			reasons[i].Ground = c.ground
+		}
+	}
+	return reasons
+}
+
+// isForbidden returns the test for a prohibition with the given obstacle that is no precaution.
+func isForbidden(obstacle Obstacle) func(*proposedStop) bool {
+	matches := func(p Prohibition) bool { return p.Obstacle == obstacle && !p.IsPrecaution }
+	return func(s *proposedStop) bool { return slices.ContainsFunc(s.prohibitions, matches) }
+}
+
+func hasService(service Service) func(*proposedStop) bool {
+	return func(s *proposedStop) bool { return s.service() == service }
+}
+
+func (s *proposedStop) hasPrecaution() bool {
+	return slices.ContainsFunc(s.prohibitions, func(p Prohibition) bool { return p.IsPrecaution })
+}
+
+// losesServiceToFault reports whether the stop causes an outage in a cluster that has or may have a
+// fault.
+func (s *proposedStop) losesServiceToFault() bool {
+	mayHaveFault := s.service() != ServiceAvailable || s.LacksEvidence(ClaimRestartable)
+	return s.loss.IsCertain() && mayHaveFault
+}
+
+// causedWhere returns a value for criterion.reasons: one reason with the conditions that match.
+func causedWhere(match func(Kind) bool) func(*proposedStop) []Reason {
+	return func(s *proposedStop) []Reason {
+		return []Reason{{Causes: lists.Filter(s.Conditions, func(c Condition) bool { return match(c.Kind) })}}
+	}
+}
+
+func causedBy(kinds ...Kind) func(*proposedStop) []Reason {
+	return causedWhere(func(kind Kind) bool { return slices.Contains(kinds, kind) })
+}
+
+func causedByTopic(topic lint.Topic) func(*proposedStop) []Reason {
+	return causedWhere(func(kind Kind) bool { return kind.Topic() == topic })
+}
+
+// causedByDoubts is the value of criterion.reasons for an availability that is not known.
+func causedByDoubts(s *proposedStop) []Reason {
+	return causedWhere(func(kind Kind) bool {
+		return kind.Topic() == lint.TopicUnknown || kind == IngressHangs || kind == ExternalStoreAssumed
+	})(s)
+}
+
+// transientReasons returns a reason for each condition of Status.Awaited.
+func (s *proposedStop) transientReasons() []Reason {
+	return lists.Map(s.Awaited(), func(c Condition) Reason {
+		reason := Reason{Ground: Ground(c.Kind), Causes: []Condition{c}, Replicas: c.replicas}
+		if len(c.replicas) == 0 {
+			reason.Nodes = c.Nodes
+		}
+		return reason
+	})
+}
+
+func (s *proposedStop) spareReasons() []Reason {
+	spares := s.Objections.AwaitedSpares
+	return []Reason{{Causes: []Condition{AboutReplicas(SparesBehind, spares)}, Replicas: spares}}
+}
+
+func (s *proposedStop) deadNodeReasons() []Reason {
+	return []Reason{{Causes: []Condition{{Kind: NodesDeadAtEnd, Nodes: s.NeededDeadNodes}}, Nodes: s.NeededDeadNodes}}
+}
+
+// evidenceReasons returns one reason. It has nodes only if no request has failed as a whole.
+func (s *proposedStop) evidenceReasons() []Reason {
+	reasons := causedBy(ClaimsUnknown)(s)
+	var silent []cluster.NodeID
+	for _, lost := range s.LostEvidenceFor(ClaimRestartable) {
+		if len(lost.MissingNodes) == 0 {
+			return reasons
+		}
+		silent = append(silent, lost.MissingNodes...)
+	}
+	reasons[0].Nodes = lists.SortedUnion(silent)
+	return reasons
+}
