@@ -40,12 +40,9 @@ type Comparison struct {
 	Unchecked *analyze.Unchecked `json:"unchecked,omitempty"`
 	// ReadErr is the error from reading the golden file, or nil.
 	ReadErr error `json:"-"`
-	// NameOrigin is a noun phrase that says what the capture is named after. The caller may set it
-	// for Store.ExplainMissing.
-	NameOrigin string `json:"-"`
+	// AcceptedSource is the Source of the golden file, or empty if that file was not read.
+	AcceptedSource string `json:"-"`
 
-	// source is the Source of the capture, and acceptedSource that of its golden file.
-	source, acceptedSource string
 	// identity is that of the captured cluster, after redactions.
 	identity statediff.Identity
 }
@@ -79,15 +76,13 @@ func (c *Comparison) Outcome() outcome.Outcome {
 // report is new. Compare does not modify the store.
 func (s Store) Compare(current *Golden, r Redactions) *Comparison {
 	baseline := s.BaselineName(current.Capture)
-	c := &Comparison{
-		Capture: current.Capture, Golden: relativePath(baseline), Unchecked: current.Unchecked, source: current.Source,
-	}
+	c := &Comparison{Capture: current.Capture, Golden: relativePath(baseline), Unchecked: current.Unchecked}
 	current = r.apply(current)
 	c.identity = current.Stamp().Identity
 	accepted, err := s.Read(baseline)
 	if err == nil {
 		r.apply(accepted) // a redaction whose placeholder is in the file counts as used
-		c.acceptedSource = accepted.Source
+		c.AcceptedSource = accepted.Source
 		c.Difference = compare(accepted, current)
 		c.AcceptedErrors = c.countAcceptedErrors()
 	}

@@ -1,7 +1,6 @@
 package golden_test
 
 import (
-	"slices"
 	"testing"
 
 	"restate-lint/golden"
@@ -45,19 +44,5 @@ func TestBaselineName_IsNewestOfSeriesThatIsNotLater(t *testing.T) {
 				t.Errorf("BaselineName(%q) = %q, want %q", test.capture, got, test.want)
 			}
 		})
-	}
-}
-
-// The only capture is of "prod" on January 3. It is compared with the file of January 2, which is
-// thus in use, and in neither list. An older file of "prod" is superseded. A later file, and a file
-// of another series, have lost their captures, and are orphans.
-func TestOrphans_OfDatedCaptures(t *testing.T) {
-	store := storeWith(t, "prod-2026-01-01", "prod-2026-01-02", "prod-2026-01-04", "staging-2026-01-01")
-	orphans, superseded := store.Orphans([]string{"captures/..."}, []*golden.Comparison{{Capture: "prod-2026-01-03"}})
-	if want := []string{"prod-2026-01-04", "staging-2026-01-01"}; !slices.Equal(orphans, want) {
-		t.Errorf("Orphans() returns the orphans %q, want %q", orphans, want)
-	}
-	if want := []string{"prod-2026-01-01"}; !slices.Equal(superseded, want) {
-		t.Errorf("Orphans() returns %q as superseded, want %q", superseded, want)
 	}
 }

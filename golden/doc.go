@@ -10,6 +10,7 @@
 //   - [Compare] returns the [Difference] between two of them. It needs no capture.
 //   - [Difference.Accept] applies some or all of the changes.
 //   - A [Store] is a directory of golden files. It selects the file for a capture, and writes files.
+//     Package lookup relates the paths of captures to the names of their files.
 //
 // Golden files outlive releases. They have a version of their own, and Decode reads every version
 // since 3. They also record the version of restate-lint, because a later one may reach other

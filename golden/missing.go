@@ -11,20 +11,14 @@ import (
 )
 
 // ExplainMissing returns sanitized sentences about the captures among comparisons that have no golden
-// file: where their names came from, and which golden file each may have had under another name.
+// file: which golden file each may have had under another name.
 func (s Store) ExplainMissing(comparisons []*Comparison) (sentences []string) {
 	missing := lists.Filter(comparisons, func(c *Comparison) bool { return c.State == Missing })
 	if len(missing) == 0 {
 		return nil
 	}
-	for _, group := range lists.GroupBy(missing, func(c *Comparison) string { return c.NameOrigin }) {
-		if first := group[0]; first.NameOrigin != "" {
-			const origin = "a golden file has the name of its capture, and %v is named after %s"
-			sentences = append(sentences, fmt.Sprintf(origin, text.Untrusted(first.Capture), first.NameOrigin))
-		}
-	}
 	printable := func(name string) text.Untrusted { return text.Untrusted(filepath.ToSlash(s.Path(name))) }
-	unused := s.unusedNames(comparisons)
+	unused := s.UnusedNames(comparisons)
 	sameCluster := s.findSameCluster(missing, unused)
 	for _, c := range missing {
 		name, ok := sameCluster[c.Capture]
@@ -39,6 +33,17 @@ func (s Store) ExplainMissing(comparisons []*Comparison) (sentences []string) {
 			fmt.Sprintf("%v is of the same cluster: to compare with it, %s", printable(name), advice))
 	}
 	return sentences
+}
+
+// UnusedNames returns the names of the golden files that are the baseline of none of comparisons.
+func (s Store) UnusedNames(comparisons []*Comparison) []string {
+	baselines := s.WithCachedBaselines()
+	inUse := make(map[string]bool)
+	for _, c := range comparisons {
+		inUse[baselines.BaselineName(c.Capture)] = true
+	}
+	names, _ := s.List() // an unreadable store is reported when its files are read
+	return lists.Filter(names, func(name string) bool { return !inUse[name] })
 }
 
 // findSameCluster maps the name of each capture in missing to that of a golden of the same cluster,

@@ -120,6 +120,13 @@ func (r Redactions) replace(text string) string {
 	return text
 }
 
+// Hides reports whether stored, a text from a golden file, has a placeholder and is what r makes of
+// plain.
+func (r Redactions) Hides(plain, stored string) bool {
+	isInStored := func(redaction *Redaction) bool { return strings.Contains(stored, redaction.Placeholder) }
+	return slices.ContainsFunc(r, isInStored) && r.replace(plain) == stored
+}
+
 // unused returns the redactions that have not matched in any call of apply so far.
 func (r Redactions) unused() Redactions {
 	return lists.Filter(r, func(redaction *Redaction) bool { return !redaction.used.Load() })
@@ -135,7 +142,7 @@ func (s Store) CheckRedactionsUsed(r Redactions, comparisons []*Comparison) erro
 		errs = append(errs, fmt.Errorf(
 			"the pattern %q matches nothing in these reports; correct or remove the redaction", redaction.Match))
 	}
-	if len(errs) == 0 || len(s.unusedNames(comparisons)) > 0 {
+	if len(errs) == 0 || len(s.UnusedNames(comparisons)) > 0 {
 		return nil
 	}
 	return prefixErrors(s.fullPath(RedactionsFile), errs...)

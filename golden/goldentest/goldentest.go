@@ -17,7 +17,9 @@ import (
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
+	"restate-lint/golden/lookup"
 	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
 	"restate-lint/rules/config"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
@@ -49,9 +51,9 @@ func Run(t *testing.T, paths ...string) {
 
 // Run checks the captures at paths and compares each report with its golden file, in a subtest
 // named after the capture. paths are as on the command line: "captures/..." means every capture
-// below that directory. The test also fails for a golden file whose capture has vanished from such
-// a directory, and for a capture that is unreadable, is a failed export, or has a second capture
-// inside it that paths do not name.
+// below that directory, and so does "captures" unless it is a capture itself. The test also fails
+// for a golden file whose capture has vanished from such a directory, and for a capture that is
+// unreadable, is a failed export, or has a second capture inside it that paths do not name.
 //
 // With -update, Run instead writes the golden files, new errors included, and deletes those whose
 // captures have vanished. It refuses to do so in CI (see golden.IsCI).
@@ -69,7 +71,7 @@ func (o Options) Run(t *testing.T, paths ...string) {
 	}
 	store := golden.Store{Dir: cmp.Or(o.Dir, golden.DefaultDir)}
 	configs := &config.Resolver{Path: o.ConfigFile, CustomRules: o.Rules}
-	comparisons, err := compareAll(t, store.WithCachedBaselines(), configs, paths)
+	search, comparisons, err := compareAll(t, store.WithCachedBaselines(), configs, paths)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -91,14 +93,17 @@ func (o Options) Run(t *testing.T, paths ...string) {
 			}
 		})
 	}
+	if conflicts := search.Conflicts(); len(conflicts) > 0 {
+		t.Fatal(strings.Join(conflicts, "\n"))
+	}
 	if !update {
 		for _, explanation := range store.ExplainMissing(comparisons) {
 			t.Log(explanation)
 		}
-		orphans, _ := store.Orphans(paths, comparisons)
-		for _, name := range orphans {
-			t.Errorf("%s: the capture of this golden file no longer exists; to delete the file, run: go test -update",
-				store.Path(name))
+		orphans, _ := search.Orphans()
+		for _, orphan := range orphans {
+			hint := wording.If(orphan.IsCertain, "; to delete the file, run: go test -update")
+			t.Errorf("%s: %s%s", store.Path(orphan.Name), orphan.Problem(), hint)
 		}
 		return
 	}
@@ -108,8 +113,12 @@ func (o Options) Run(t *testing.T, paths ...string) {
 	if _, err := store.Apply(updates); err != nil {
 		t.Fatal(err)
 	}
-	orphans, superseded := store.Orphans(paths, comparisons)
-	for _, name := range slices.Concat(orphans, superseded) {
+	orphans, superseded := search.Orphans()
+	deletable, kept := lookup.Deletable(orphans)
+	for _, orphan := range kept {
+		t.Errorf("%s: %s", store.Path(orphan.Name), orphan.Problem())
+	}
+	for _, name := range slices.Concat(deletable, superseded) {
 		if err := store.Remove(name); err != nil {
 			t.Fatal(err)
 		}
@@ -131,20 +140,20 @@ func validateCustomRules(rules []*lint.Rule) error {
 	return lint.Validate(rules)
 }
 
-// compareAll returns a comparison for each capture at paths. It returns an error for a path without
-// captures, an invalid configuration file, and a redaction that matches nothing. It logs the input
-// that was skipped.
+// compareAll returns the search of paths, and a comparison for each capture. It returns an error
+// for a path without captures, an invalid configuration file, and a redaction that matches nothing.
+// It logs the input that was skipped.
 func compareAll(
 	t *testing.T, store golden.Store, configs *config.Resolver, paths []string,
-) ([]*golden.Comparison, error) {
+) (*lookup.Search, []*golden.Comparison, error) {
 	t.Helper()
-	captures, err := load.Find(paths...)
-	if err != nil {
-		return nil, err
-	}
 	redactions, err := store.ReadRedactions()
 	if err != nil {
-		return nil, err
+		return nil, nil, err
+	}
+	search, err := lookup.Find(store, redactions, load.Loader{}, paths)
+	if err != nil {
+		return nil, nil, err
 	}
 	compare := func(input load.Capture) (*golden.Comparison, error) {
 		defer input.Release()
@@ -166,24 +175,24 @@ func compareAll(
 			return golden.UncheckedComparison(input.Name, outcome.Unchecked(outcome.Inconclusive, reason)), nil
 		}
 		cfg := golden.Config{Reconfigure: resolved.Suppressor.Apply, IsRebuilt: resolved.IsRebuilt(input.Name)}
-		return store.CompareResult(&result.Result, input.Path, redactions, cfg)
+		return store.CompareResult(&result.Result, search.PathOf(input), redactions, cfg)
 	}
 	var comparisons []*golden.Comparison
 	var lineages golden.Lineages
-	for _, input := range captures {
+	for _, input := range search.Captures {
 		comparison, err := compare(input)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
-		comparison.NameOrigin = input.NameOrigin()
 		lineages.Add(comparison)
+		search.Record(input, comparison)
 		comparisons = append(comparisons, comparison)
 	}
-	comparisons = append(comparisons, store.FailedCaptures(paths, comparisons)...)
+	comparisons = append(comparisons, search.FailedCaptures()...)
 	if !lists.All(comparisons, (*golden.Comparison).CanAccept) {
-		return comparisons, nil // a redaction may be meant for a capture that could not be checked
+		return search, comparisons, nil // a redaction may be meant for a capture that could not be checked
 	}
-	return comparisons, store.CheckRedactionsUsed(redactions, comparisons)
+	return search, comparisons, store.CheckRedactionsUsed(redactions, comparisons)
 }
 
 // whyCustomRuleUndecided describes the first custom rule among results that lacked its evidence, or

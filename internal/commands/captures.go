@@ -12,6 +12,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/upgrade"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
@@ -63,23 +64,36 @@ func isBareWord(argument string) bool {
 	return argument != "" && !isPathArgument(argument) && !strings.ContainsAny(argument, `./\`)
 }
 
-// findArgumentCaptures validates the positional arguments and passes them to findCaptures.
+// findArgumentCaptures validates the positional arguments and passes them to findCaptures. It
+// searches a directory that is not a capture.
 func (inv *invocation) findArgumentCaptures() ([]analyze.CaptureFailure, error) {
 	arguments, err := inv.captureArguments(math.MaxInt)
 	if err != nil {
 		return nil, err
 	}
-	return inv.findCaptures(arguments...)
+	return inv.findCaptures(lists.Map(arguments, inv.loader().Expand)...)
 }
 
 // listArgumentCaptures is findArgumentCaptures for a command that calls processCaptures. It leaves
-// archives unopened, so inv.inputs and inv.unusable are final only after that call.
-func (inv *invocation) listArgumentCaptures() error {
+// archives unopened, so inv.inputs and inv.unusable are final only after that call. If isGate is
+// set, it searches only DIR/..., because a gate must not answer for a capture that was not named.
+func (inv *invocation) listArgumentCaptures(isGate bool) error {
 	arguments, err := inv.captureArguments(math.MaxInt)
 	if err != nil {
 		return err
 	}
-	return inv.addInputs(inv.loader().List(arguments...))
+	paths := arguments
+	if !isGate {
+		paths = lists.Map(arguments, inv.loader().Expand)
+	}
+	if err := inv.addInputs(inv.loader().List(paths...)); err != nil {
+		return err
+	}
+	// The report on a single capture does not name it, and it may be an old one in a subfolder.
+	if len(inv.inputs) == 1 && !slices.Equal(paths, arguments) {
+		inv.printError("checking %s, the only capture found", displayName(inv.inputs[0].DisplayPath()))
+	}
+	return nil
 }
 
 // findCaptures passes the captures that arguments name to addInputs, and returns the paths among

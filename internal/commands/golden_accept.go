@@ -12,6 +12,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/page"
 	"restate-lint/golden"
+	"restate-lint/golden/lookup"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/spelling"
 	"restate-lint/internal/wording"
@@ -24,7 +25,7 @@ func goldenAcceptCommand() commandSpec {
 		newListFlag("key", "accept only the differences `KEY,...`, including new errors: "+
 			`rule ids, fingerprints, or "cluster"`),
 		boolFlag("allow-new-errors", "accept all differences, including new errors and older exports"),
-		boolFlag("prune", "with DIR/..., delete the golden files whose captures no longer exist"),
+		boolFlag("prune", "delete the golden files whose captures have vanished from a searched directory"),
 		boolFlag("force", "write golden files even in CI"),
 		allFlag(), quietFlag(), colorFlag(),
 	)
@@ -244,19 +245,21 @@ func (a *accepter) describeWritten(planned plannedAcceptance) string {
 	return planned.changes + planned.additions + a.wroteLine(planned.capture)
 }
 
-// prune deletes the orphaned and superseded golden files if --prune is set. Otherwise it reports
-// the orphaned ones.
+// prune deletes the orphaned and superseded golden files if --prune is set. It reports the orphaned
+// ones that it keeps.
 func (a *accepter) prune() {
 	orphaned, superseded := a.orphanedGoldens()
 	if !a.Bool("prune") {
 		a.reportOrphans(orphaned)
-		if len(orphaned) > 0 {
+		if canPruneAny(orphaned) {
 			command := a.suggestCommand("accept --prune", "only")
 			a.printError("to delete golden files without a capture, run: %s", command)
 		}
 		return
 	}
-	for _, name := range slices.Concat(orphaned, superseded) {
+	deletable, kept := lookup.Deletable(orphaned)
+	a.reportOrphans(kept)
+	for _, name := range slices.Concat(deletable, superseded) {
 		if err := a.store.Remove(name); err != nil {
 			a.reportIOError(err)
 		} else {

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"path"
 	"slices"
 	"strings"
 
@@ -15,6 +14,7 @@ import (
 	"restate-lint/analyze/report"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
+	"restate-lint/golden/lookup"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text/escape"
@@ -49,35 +49,33 @@ func runGoldenCheck(run *goldenRun) error {
 	// no hints if the only output is JSON
 	if len(run.outputs) > 1 || run.outputs[0].format.Name != "json" {
 		run.reportOrphans(orphaned)
-		run.suggestAcceptance(len(orphaned) > 0)
+		run.suggestAcceptance(canPruneAny(orphaned))
 		run.reportOutdated()
 		run.suggestRepair()
 	}
 	return nil
 }
 
-// reportComparisons calls reportComparison for each capture, and explains missing golden files. If
-// the captures were accepted under another path, it only names that path.
+// reportComparisons calls reportComparison for each capture, and explains the golden files that
+// are missing or belong to another capture.
 func (run *goldenRun) reportComparisons() {
-	acceptedDir := run.pendingChanges().acceptedDir
-	if acceptedDir != "" {
-		run.raiseExitCode(exitFindings)
-		run.printError("%s", run.describeAcceptedDir(acceptedDir))
-	}
-	reported := lists.Filter(run.comparisons, func(c *golden.Comparison) bool {
-		return acceptedDir == "" || c.State != golden.Missing
-	})
-	for _, comparison := range reported {
+	for _, comparison := range run.comparisons {
 		run.reportComparison(comparison)
 	}
-	for _, explanation := range run.store.ExplainMissing(reported) {
+	explanations := run.search.Conflicts()
+	if len(explanations) == 0 {
+		explanations = run.store.ExplainMissing(run.comparisons)
+	}
+	for _, explanation := range explanations {
 		run.printError("%s", explanation)
 	}
 }
 
 // listResults returns a result for each comparison and each orphaned golden file, and the
 // comparisons that have changes to print.
-func (run *goldenRun) listResults(orphaned []string) (listed []format.GoldenResult, differing []*golden.Comparison) {
+func (run *goldenRun) listResults(
+	orphaned []lookup.Orphan,
+) (listed []format.GoldenResult, differing []*golden.Comparison) {
 	for _, comparison := range run.comparisons {
 		entry := format.GoldenResult{
 			Capture: comparison.Capture, Outcome: comparison.Outcome(), AcceptedErrors: comparison.AcceptedErrors,
@@ -90,14 +88,14 @@ func (run *goldenRun) listResults(orphaned []string) (listed []format.GoldenResu
 		}
 		listed = append(listed, entry)
 	}
-	for _, name := range orphaned {
-		listed = append(listed, format.GoldenResult{Capture: name, Outcome: outcome.Fail(orphanProblem)})
+	for _, orphan := range orphaned {
+		listed = append(listed, format.GoldenResult{Capture: orphan.Name, Outcome: outcome.Fail(orphan.Problem())})
 	}
 	return listed, differing
 }
 
 // writeResults writes the comparisons and the names of the orphaned golden files to all outputs.
-func (run *goldenRun) writeResults(orphaned []string) {
+func (run *goldenRun) writeResults(orphaned []lookup.Orphan) {
 	listed, differing := run.listResults(orphaned)
 	summary := summarizeComparisons(run.comparisons, listed)
 	if len(orphaned) > 0 {
@@ -179,8 +177,6 @@ type pendingChanges struct {
 	hasDifference, hasNewReport, isDiscontinuous bool
 	// isBlocked is set if an input or a golden file is unusable, so that nothing can be accepted.
 	isBlocked bool
-	// acceptedDir is the first nonempty result of acceptedDirOf for a new report.
-	acceptedDir string
 }
 
 func (run *goldenRun) pendingChanges() pendingChanges {
@@ -189,9 +185,6 @@ func (run *goldenRun) pendingChanges() pendingChanges {
 		switch {
 		case comparison.State == golden.Missing || errors.Is(comparison.ReadErr, golden.ErrConflict):
 			pending.hasNewReport = true
-			if pending.acceptedDir == "" {
-				pending.acceptedDir = run.acceptedDirOf(comparison.Capture)
-			}
 		case !comparison.CanAccept():
 			pending.isBlocked = true
 		case comparison.State == golden.Different:
@@ -222,7 +215,7 @@ func (run *goldenRun) suggestAcceptance(hasOrphans bool) {
 	}
 	accept := run.suggestCommand(acceptFlags{allowNewErrors: needsConsent, prune: hasOrphans}.command(), flags...)
 	switch {
-	case pending.acceptedDir != "": // reportComparisons has named the path to pass
+	case len(run.search.Conflicts()) > 0: // reportComparisons has named the paths to pass
 	case run.checkGoldenPaths() != nil:
 		run.printError("to accept anything, choose a directory outside the captures with --dir")
 	case pending.isBlocked:
@@ -271,18 +264,6 @@ func (run *goldenRun) suggestOneRule() {
 	}
 }
 
-// acceptedDirOf returns the leading part DIR of a capture's name if the capture has a golden file
-// under the shorter name that DIR/... gives it. Otherwise it returns "".
-func (run *goldenRun) acceptedDirOf(capture string) string {
-	for dir := path.Dir(capture); dir != path.Dir(dir); dir = path.Dir(dir) {
-		name := run.baselines.BaselineName(strings.TrimPrefix(capture, dir+"/"))
-		if g, err := run.store.Read(name); err == nil && g.Source == path.Base(dir) && isDir(dir) {
-			return dir
-		}
-	}
-	return ""
-}
-
 // reportOutdated names the golden files that match, but should be accepted again.
 func (run *goldenRun) reportOutdated() {
 	accept := run.suggestCommand(acceptFlags{allowNewErrors: run.anyNeedsConsent}.command())
@@ -308,7 +289,7 @@ func (run *goldenRun) reportOutdated() {
 // writeGoldenJSON writes the JSON output of "golden check" to w: the comparisons, the names of
 // orphaned goldens, the remarks about configuration files, and the counts by state.
 func writeGoldenJSON(
-	w io.Writer, comparisons []*golden.Comparison, orphaned []string, remarks []analyze.ConfigNotice,
+	w io.Writer, comparisons []*golden.Comparison, orphaned []lookup.Orphan, remarks []analyze.ConfigNotice,
 ) error {
 	type capture struct {
 		*golden.Comparison
@@ -323,11 +304,12 @@ func writeGoldenJSON(
 			captures[i].Findings = statediff.ChangesJSON(comparison.Findings)
 		}
 	}
+	names := lists.Map(orphaned, func(orphan lookup.Orphan) string { return orphan.Name })
 	return escape.EncodeJSON(w, struct {
 		SchemaVersion int                            `json:"schema_version"`
 		Captures      []capture                      `json:"captures"`
 		Orphaned      []string                       `json:"orphaned"`
 		Remarks       []analyze.ConfigNotice         `json:"config_notices,omitempty"`
 		Summary       map[golden.ComparisonState]int `json:"summary"`
-	}{analyze.SchemaVersion, captures, append([]string{}, orphaned...), remarks, countComparisons(comparisons)})
+	}{analyze.SchemaVersion, captures, append([]string{}, names...), remarks, countComparisons(comparisons)})
 }

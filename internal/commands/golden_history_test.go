@@ -268,21 +268,6 @@ func TestGoldenAccept_StopsAtTheFirstFailedStage(t *testing.T) {
 	mustNotWrite(t, accept, 3)
 }
 
-func TestGoldenCheck_NamesThePathThatWasAccepted(t *testing.T) {
-	healthy, _, _ := readExports(t)
-	t.Chdir(t.TempDir())
-	healthy.writeTo(t, "captures/prod")
-	mustExit(t, "golden accept captures/...", 0)
-	mustNotWrite(t, "golden accept", 2)
-	out := mustExit(t, "golden check", 1)
-	if want := "was accepted for captures/..."; !strings.Contains(out, want) {
-		t.Errorf("the output of golden check lacks %q:\n%s", want, out)
-	}
-	if suggestedAccept.MatchString(out) {
-		t.Errorf("golden check suggests golden accept, want no such suggestion:\n%s", out)
-	}
-}
-
 func TestGolden_OneChangeOfDatedSeriesWritesOneFile(t *testing.T) {
 	healthy, removed, _ := readExports(t)
 	for _, command := range []string{"golden accept --allow-new-errors", "golden review"} {

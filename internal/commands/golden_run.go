@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
+	"restate-lint/golden/lookup"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
@@ -64,6 +66,7 @@ type goldenRun struct {
 	writes     bool // the command writes golden files
 	isFirst    bool // the store has no golden file yet
 
+	search      *lookup.Search // nil before compareCaptures
 	comparisons []*golden.Comparison
 	remarks     []analyze.ConfigNotice
 	// changedCaptures has the captures whose findings differ, by name.
@@ -124,7 +127,7 @@ func (run *goldenRun) compareCaptures(visit func(*golden.Comparison)) error {
 			return usageErrorf("%s: %s", displayName(argument), documents.ReasonGoldenFile)
 		}
 	}
-	if err := run.listArgumentCaptures(); err != nil {
+	if err := run.listCaptures(); err != nil {
 		return err
 	}
 	checker, err := run.newCaptureChecker(run.inputs, cluster.Release{})
@@ -145,8 +148,8 @@ func (run *goldenRun) compareCaptures(visit func(*golden.Comparison)) error {
 		} else {
 			run.warnIfUnchecked(comparison)
 		}
-		comparison.NameOrigin = capture.NameOrigin()
 		lineages.Add(comparison)
+		run.search.Record(capture, comparison)
 		if comparison.Difference != nil && len(comparison.Findings) > 0 {
 			comparison.Dir = localDir(capture)
 			run.changedCaptures[comparison.Capture] = capture
@@ -167,12 +170,24 @@ func (run *goldenRun) compareCaptures(visit func(*golden.Comparison)) error {
 	return run.checkStoreUsage()
 }
 
+// listCaptures adds the captures that the arguments name to run.inputs, under the names of their
+// golden files.
+func (run *goldenRun) listCaptures() error {
+	arguments, err := run.captureArguments(math.MaxInt)
+	if err != nil {
+		return err
+	}
+	run.search, err = lookup.List(run.baselines, run.redactions, run.loader(), arguments)
+	return run.addInputs(run.search.Captures, err)
+}
+
 // checkStoreUsage returns a usage error if the command would write a golden file to a wrong path,
 // or if a redaction applies to none of the compared captures.
 func (run *goldenRun) checkStoreUsage() error {
 	if run.writes {
-		if err := run.checkDefaultPath(); err != nil {
-			return err
+		// With --only resolved, no file is created, and none is given to another cluster.
+		if conflicts := run.search.Conflicts(); len(conflicts) > 0 && run.filter != golden.OnlyResolved {
+			return usageErrorf("%s", conflicts[0])
 		}
 		if err := run.checkGoldenPaths(); err != nil {
 			return err
@@ -190,27 +205,6 @@ func (run *goldenRun) checkGoldenPaths() error {
 	return checkReportPaths(run.inputs, paths...)
 }
 
-// checkDefaultPath returns a usage error if the default argument would give a capture a second
-// golden file, because the first was accepted under another path.
-func (run *goldenRun) checkDefaultPath() error {
-	if !slices.Equal(run.Args().Slice(), []string{defaultCaptures}) {
-		return nil
-	}
-	for _, c := range run.comparisons {
-		if c.State != golden.Missing {
-			continue
-		}
-		if dir := run.acceptedDirOf(c.Capture); dir != "" {
-			return usageErrorf("%s", run.describeAcceptedDir(dir))
-		}
-	}
-	return nil
-}
-
-func (run *goldenRun) describeAcceptedDir(dir string) string {
-	return displayName(run.store.Dir+"/") + " was accepted for " + displayName(dir+"/...") + "; pass that path"
-}
-
 // warnIfUnchecked prints why the capture of c was not checked, unless the text report on standard
 // output will.
 func (run *goldenRun) warnIfUnchecked(c *golden.Comparison) {
@@ -226,7 +220,7 @@ func (run *goldenRun) addUnusableInputs() {
 		run.hasPrintedError[comparison.Capture] = true
 		run.comparisons = append(run.comparisons, comparison)
 	}
-	for _, c := range run.baselines.FailedCaptures(run.Args().Slice(), run.comparisons) {
+	for _, c := range run.search.FailedCaptures() {
 		run.warnIfUnchecked(c)
 		run.raiseExitCode(exitCodeOf(c.Outcome()))
 		run.comparisons = append(run.comparisons, c)
@@ -235,12 +229,13 @@ func (run *goldenRun) addUnusableInputs() {
 
 // newReader returns the reader that checks each capture with checker, and compares it.
 func (run *goldenRun) newReader(checker *captureChecker) seriesReader[*golden.Comparison] {
+	sourceOf := func(c load.Capture) string { return golden.SourceOf(c.Name, run.search.PathOf(c)) }
 	return seriesReader[*golden.Comparison]{
 		process: func(capture load.Capture, content *evidence.Capture) (*golden.Comparison, error) {
 			return run.compareCapture(checker, capture, content)
 		},
 		treatsAlike: func(a, b load.Capture) bool {
-			hasSameSource := golden.SourceOf(a.Name, a.Path) == golden.SourceOf(b.Name, b.Path)
+			hasSameSource := sourceOf(a) == sourceOf(b)
 			return hasSameSource && checker.treatsAlike(a, b) && run.baselines.SharesBaseline(a.Name, b.Name)
 		},
 		repeat: func(previous *golden.Comparison, capture load.Capture) *golden.Comparison {
@@ -257,7 +252,7 @@ func (run *goldenRun) compareCapture(
 	result := &checker.check(content).Result
 	plan := checker.planFor(capture.Name)
 	cfg := golden.Config{Reconfigure: plan.Suppressor.Apply, IsRebuilt: plan.IsRebuilt(capture.Name)}
-	return run.baselines.CompareResult(result, capture.Path, run.redactions, cfg)
+	return run.baselines.CompareResult(result, run.search.PathOf(capture), run.redactions, cfg)
 }
 
 // needsConsent reports whether the changes in d must be accepted explicitly: they add an error, or
@@ -269,22 +264,25 @@ func (run *goldenRun) needsConsent(d *golden.Difference) bool {
 	return d.IsOlder() || d.FellInSeries || slices.ContainsFunc(d.Findings, golden.IsNewError)
 }
 
-// orphanedGoldens returns the result of golden.Store.Orphans, or nothing unless every argument was
+// orphanedGoldens returns the golden files without a capture, or nothing unless every argument was
 // searched without errors.
-func (run *goldenRun) orphanedGoldens() (orphans, superseded []string) {
+func (run *goldenRun) orphanedGoldens() (orphans []lookup.Orphan, superseded []string) {
 	if len(run.unusable) > 0 {
 		return nil, nil
 	}
-	return run.store.Orphans(run.Args().Slice(), run.comparisons)
+	return run.search.Orphans()
 }
 
-const orphanProblem = "the capture of this golden file no longer exists"
-
-// reportOrphans prints an error for each of the named golden files.
-func (run *goldenRun) reportOrphans(names []string) {
-	for _, name := range names {
-		run.printError("%s: %s", displayName(run.store.Path(name)), orphanProblem)
+// reportOrphans prints an error for each of orphans.
+func (run *goldenRun) reportOrphans(orphans []lookup.Orphan) {
+	for _, orphan := range orphans {
+		run.printError("%s: %s", displayName(run.store.Path(orphan.Name)), orphan.Problem())
 	}
+}
+
+// canPruneAny reports whether --prune deletes one of orphans.
+func canPruneAny(orphans []lookup.Orphan) bool {
+	return slices.ContainsFunc(orphans, func(orphan lookup.Orphan) bool { return orphan.IsCertain })
 }
 
 // reportComparison raises the exit code if a capture does not match its golden file, and prints an

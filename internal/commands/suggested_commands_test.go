@@ -274,7 +274,7 @@ func TestSuggestedCommands_WorkWithHostilePaths(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			try(`below it: try (.*)`, "check", "--", name)
+			try(`below it: name one of them, such as (.*)`, "check", "--require-fault-tolerance", "--", name)
 			if err := packArchive(filepath.Join(w.dir, name+".tar"), filepath.Join(w.dir, name, name)); err != nil {
 				t.Fatal(err)
 			}

@@ -179,6 +179,9 @@ func TestGolden_OtherClusterOrVanishedLogsResolveNothing(t *testing.T) {
 				}
 			}
 			mustExit(t, "golden check old/...", 0)
+			if err := os.RemoveAll("old"); err != nil { // else its golden file is not given to another cluster
+				t.Fatal(err)
+			}
 			mustExit(t, "golden accept --only new --allow-new-errors "+later, 0)
 			if out := mustExit(t, "golden check "+later, 0, 1); claimsRepair.MatchString(out) {
 				t.Errorf("the golden file kept findings of the earlier cluster:\n%s", out)

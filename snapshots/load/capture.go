@@ -80,20 +80,9 @@ type Capture struct {
 	secondCaptures []secondCapture // those that no other argument names
 }
 
-// NameOrigin returns a noun phrase that says where c.Name came from, such as "its directory".
-func (c Capture) NameOrigin() string {
-	switch {
-	case c.Path == "":
-		return "standard input or a pipe, because it has no path"
-	case c.Parts != nil:
-		return "the directory that contains its files"
-	case strings.Contains(c.Name, "/"):
-		return "the end of its path"
-	case c.isLoose || !c.loc.isOnDisk() || c.IsUnopened():
-		return "its file"
-	}
-	return "its directory"
-}
+// DisplayPath returns the path at which a search of a directory found c, beginning with that path
+// argument. It must not appear in reports. It is empty for a capture whose files were named.
+func (c Capture) DisplayPath() string { return c.loc.displayPath }
 
 // A classifiedFile is one file of a capture, ready to be parsed.
 type classifiedFile struct {

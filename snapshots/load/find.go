@@ -51,6 +51,7 @@ type Loader struct {
 //     or stands for the only capture anywhere in it. A path may continue inside an archive.
 //   - In a directory with only server configuration files, each file is a capture.
 //   - In a directory with only partition snapshots, their files are one capture.
+//   - Any other directory is an error, even if it has captures below it. See Loader.Expand.
 //   - DIR/... stands for every capture in DIR and below, including those in archives. Hidden
 //     directories, node_modules and the export subdirectories of a capture are not searched.
 //     Anything else that may be a capture but cannot be read is an error: a Git LFS pointer, a
@@ -178,7 +179,6 @@ func (s *search) noCaptureError() error {
 // onlyCapture returns the capture among found that the root of the search stands for, with a gap
 // for the evidence that it leaves out. It returns a *PathError unless there is exactly one.
 func (s *search) onlyCapture(found []*candidate) (*candidate, error) {
-	all := QuoteArg(recursivePattern(s.root.displayPath))
 	matches := lists.Filter(found, func(c *candidate) bool { return c.loc.dir == s.root.dir })
 	onDisk := lists.Filter(found, func(c *candidate) bool { return c.loc.isOnDisk() })
 	switch {
@@ -189,10 +189,15 @@ func (s *search) onlyCapture(found []*candidate) (*candidate, error) {
 		matches = onDisk
 		found = lists.Filter(found, func(c *candidate) bool { return !s.isExtractedFrom(onDisk[0], c) })
 	default:
-		return nil, &PathError{Err: errors.New("is not a capture, but has captures below it"), Hint: "try " + all}
+		return nil, s.notACaptureError(found[0])
 	}
 	only := matches[0]
+	isDump := func(c *candidate) bool { return c.loc.absPath != s.root.absPath }
+	if !s.root.isArchive && len(matches) > 1 && lists.All(matches, isDump) {
+		return nil, s.notACaptureError(only)
+	}
 	if len(matches) > 1 {
+		all := QuoteArg(recursivePattern(s.root.displayPath))
 		return nil, &PathError{
 			Err:  fmt.Errorf("contains %d captures", len(matches)),
 			Hint: fmt.Sprintf("name one of them, such as %s, or all of them: %s", QuoteArg(only.loc.displayPath), all),

@@ -55,8 +55,9 @@ type folder struct {
 
 func (f *folder) name() string { return path.Base(f.dir) }
 
-// isNeverSearched reports whether a directory entry is hidden, or holds the packages of npm.
-func isNeverSearched(name string) bool {
+// IsNeverSearched reports whether a search skips the directory entry with the given name, because
+// it is hidden or holds the packages of npm.
+func IsNeverSearched(name string) bool {
 	isHidden := strings.HasPrefix(name, ".") && name != documents.MarkerFile
 	return isHidden || name == "node_modules"
 }
@@ -82,7 +83,7 @@ func (s *search) list(dir *folder) *folder {
 		s.linkedEntries += len(entries)
 	}
 	for _, entry := range entries {
-		if name := entry.Name(); !isNeverSearched(name) {
+		if name := entry.Name(); !IsNeverSearched(name) {
 			s.addEntry(dir, name, entry.Type())
 		}
 	}
@@ -141,7 +142,7 @@ func (s *search) isSearchedAnyway(link *folder) bool {
 		}
 	}
 	below, isInside := strings.CutPrefix(target, realPath(s.root.absPath))
-	isOmitted := slices.ContainsFunc(strings.Split(below, "/"), isNeverSearched)
+	isOmitted := slices.ContainsFunc(strings.Split(below, "/"), IsNeverSearched)
 	return isInside && !isOmitted && !link.isNamedLikePart()
 }
 

@@ -1,6 +1,7 @@
 package clusters_test
 
 import (
+	"flag"
 	"testing"
 
 	"restate-lint/analyze/lint"
@@ -54,4 +55,8 @@ func TestUndecidedRule(t *testing.T) {
 		ID: "custom-table", Severity: lint.Error, Requires: []documents.Kind{documents.PartitionTable}, Run: func(*lint.Pass) {},
 	}
 	goldentest.Options{Rules: []*lint.Rule{rule}}.Run(t, "captures/...")
+}
+
+func TestPaths(t *testing.T) {
+	goldentest.Run(t, flag.Args()...)
 }
