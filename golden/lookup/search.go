@@ -156,11 +156,14 @@ func (s *Search) Record(capture load.Capture, c *golden.Comparison) {
 		s.places[place] = true
 	}
 	source, home := c.AcceptedSource, homeOf(capture)
-	if source != "" && home != "" && !slices.Contains(s.seenHomes[source], home) {
+	isOtherCluster := c.Difference != nil && c.IsOtherCluster()
+	// Under another name, only the same cluster shows that home is the directory of the file.
+	isHome := home != "" && source != "" && (!isOtherCluster || s.dirs.isCalled(home, source))
+	if isHome && !slices.Contains(s.seenHomes[source], home) {
 		s.seenHomes[source] = append(s.seenHomes[source], home)
 	}
 	isMissing := c.State == golden.Missing
-	if isMissing || c.Difference != nil && c.IsOtherCluster() {
+	if isMissing || isOtherCluster {
 		located := load.Capture{Name: capture.Name, FullName: capture.FullName, Path: capture.Path}
 		s.displaced = append(s.displaced, comparedCapture{located, isMissing})
 	}

@@ -226,3 +226,16 @@ func TestGoldenAccept_NeverPrunesFileOfAnotherDirectory(t *testing.T) {
 		})
 	}
 }
+
+// Another cluster under an accepted name does not show that its directory was merely renamed.
+func TestGoldenAccept_OtherClusterPrunesNoFileOfDistantDirectory(t *testing.T) {
+	healthy, _, other := readExports(t)
+	far := filepath.Join(t.TempDir(), "far", "eu")
+	t.Chdir(t.TempDir())
+	healthy.writeTo(t, far+"/prod")
+	healthy.writeTo(t, far+"/test")
+	other.writeTo(t, "us/prod")
+	mustExit(t, "golden accept "+far, 0)
+	mustExit(t, "golden accept --allow-new-errors --prune us", 0)
+	mustExit(t, "golden check "+far+"/test", 0)
+}
