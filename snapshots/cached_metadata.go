@@ -59,6 +59,9 @@ func (s *Snapshot) fillFromCachedMetadata() {
 	if cached.Logs != nil && !s.Origin.QueriedAllSegments && !showsWholeChains(cached.Logs) {
 		cached.Logs.Document.Complete = false
 	}
+	for log := range cached.Logs.All() {
+		log.stored = s.Logs.Get(log.ID)
+	}
 	s.cachedDocuments = make(map[documents.Kind]*documents.Document)
 	if s.Logs == nil && cached.Logs != nil {
 		s.Logs = cached.Logs

@@ -16,7 +16,7 @@ func TrimPoint(log *snapshots.Log) cluster.LSN {
 	if log == nil || log.Head() == nil {
 		return 0
 	}
-	return max(log.TrimPoint.LSN, lsnBefore(log.Head()))
+	return max(log.TrimPoint.LSN, lsnBefore(log.LatestStart().Head()))
 }
 
 // lsnBefore returns the LSN that precedes the first record of segment, or 0 if there is none.

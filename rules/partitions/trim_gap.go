@@ -118,12 +118,13 @@ func explainUncoveredTrim(pass *diagnosis.Pass, partition *durability.Partition,
 
 // trimPointEvidence returns the position that shows how far a trimmed log was trimmed.
 func trimPointEvidence(log *snapshots.Log) lint.Evidence {
-	head := log.Head().BaseLSN
+	chain := log.LatestStart()
+	head := chain.Head().BaseLSN
 	if point := log.TrimPoint; point.LSN >= max(head, cluster.OldestLSN) {
 		return references.RelatedTrimPoint(log, point, "")
 	}
 	return lint.Evidence{
 		Message: fmt.Sprintf("the chain of log %d starts at LSN %d", log.ID, head),
-		Pos:     log.SegmentPos(0),
+		Pos:     chain.SegmentPos(0),
 	}
 }
