@@ -53,6 +53,9 @@ type CaptureRecord struct {
 
 	restatectl cluster.Release // that took the capture; zero if unknown
 
+	listings         int  // attempts to list a snapshot repository, except those that found it empty
+	hasFailedListing bool // one of them failed or printed an error
+
 	lostEncoding documents.Kind // see FirstWithLostEncoding
 
 	nodeFailures map[cluster.NodeID]FailureReason // why each node did not respond
@@ -306,6 +309,10 @@ func (rec *CaptureRecord) addRequest(request *Request, entry *recordEntry) {
 		request.Kind = documents.Kind(request.Key)
 	}
 	rec.NoSnapshots = rec.NoSnapshots || entry.isEmptyListing()
+	if entry.listsRepository() && !entry.isEmptyListing() {
+		rec.listings++
+		rec.hasFailedListing = rec.hasFailedListing || entry.failed() || entry.error.Str != ""
+	}
 	rec.hasEmptyOutput = rec.hasEmptyOutput || entry.empty.Bool()
 	if request.Kind != "" {
 		rec.Requests = append(rec.Requests, *request)

@@ -58,6 +58,11 @@ func (e *recordEntry) selectsAllReplicas() bool {
 	return strings.HasSuffix(e.command.Str, allReplicasQueryEnd) && !strings.Contains(e.error.Str, unknownColumnError)
 }
 
+// listsRepository reports whether the command lists all files of a snapshot repository.
+func (e *recordEntry) listsRepository() bool {
+	return strings.HasPrefix(e.command.Str, "aws s3 ls ") || strings.HasPrefix(e.command.Str, "find ")
+}
+
 // isEmptyListing reports whether the command listed the snapshot repository and found no files.
 func (e *recordEntry) isEmptyListing() bool {
 	command := e.command.String()

@@ -3,7 +3,9 @@ package evidence
 import (
 	"bytes"
 	"cmp"
+	"path"
 	"slices"
+	"strings"
 
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
@@ -89,12 +91,32 @@ func (c *Capture) finalizeEvidence() {
 		c.ensureRepository() // creates an empty repository
 	}
 	if c.Repository != nil {
+		c.Repository.HasListing = c.Repository.HasListing || c.hasCompleteListings()
 		c.Repository.Finalize(c.findClusterName())
 	}
 	c.pruneGaps()
 	c.doubtLooseNulls()
 	c.collectFailedRequests()
 	c.recordUnaskedServers()
+}
+
+// scriptListingPattern matches the paths, relative to the capture record, at which the capture
+// script saves the listings of snapshot repositories.
+var scriptListingPattern = text.LazyRegexp(`^snapshots/[^/]+\.txt$`)
+
+// hasCompleteListings reports whether the capture script listed the snapshot repository without an
+// error, and the input has each of its listings undamaged. Any other listing may have been filtered.
+func (c *Capture) hasCompleteListings() bool {
+	if c.Record == nil || c.Record.listings == 0 || c.Record.hasFailedListing {
+		return false
+	}
+	dir, _ := path.Split(string(c.Record.Source.Name))
+	isListing := func(d *documents.Document) bool {
+		relative, isInCapture := strings.CutPrefix(string(d.Source.Name), dir)
+		return d.Kind == documents.SnapshotRepository && d.Complete && isInCapture &&
+			scriptListingPattern().MatchString(relative)
+	}
+	return len(lists.Filter(c.Documents, isListing)) == c.Record.listings
 }
 
 // doubtLooseNulls sets Gap.MayBeMistyped. restatectl also prints null for a mistyped key, so only a

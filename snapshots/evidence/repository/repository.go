@@ -27,8 +27,8 @@ type Repository struct {
 	// Stored lists the snapshots whose metadata.json was captured, sorted by partition, then by
 	// LSN.
 	Stored []*StoredSnapshot
-	// HasListing is set if a listing of snapshot folders was captured, so that an unlisted snapshot
-	// does not exist.
+	// HasListing is set if an unlisted snapshot does not exist: a listing shows snapshot folders, or
+	// the caller knows that it is complete.
 	HasListing bool
 	// IsCopy is set if the files of a full copy stand in for a listing. A file may then be missing
 	// from the copy only.
