@@ -31,8 +31,8 @@ var aims = []aim{
 		actions.SnapshotForStandIn, actions.StartStandIn, actions.TrimWithStandIn, actions.DrainStandIn,
 		actions.MoveOffStandIn, actions.TrimAfterStandIn, actions.RemoveStandIn,
 	}},
-	{title: "If the trim keeps failing, accept the reference to {}", standsApart: true,
-		kinds: []actions.Kind{actions.AcceptReference}},
+	{title: "If the trim keeps failing, drop the segments that name {}", standsApart: true,
+		kinds: []actions.Kind{actions.DropSegments}},
 	{title: "Find out what keeps {} down", standsApart: true, kinds: []actions.Kind{actions.IdentifyVolume}},
 	{title: "Get the missing evidence", standsApart: true, kinds: []actions.Kind{
 		actions.CaptureOneCluster,

@@ -98,7 +98,7 @@ func TestCatalog_DeclaresDowntime(t *testing.T) {
 func TestCatalog_DeclaresStarts(t *testing.T) {
 	// These mention a start that they forbid or that fails, or that of a partition or of another cluster.
 	exempt := []actions.Kind{
-		actions.PreserveCluster, actions.AcceptReference, actions.CopyDataDirs, actions.RemoveDisabledNode,
+		actions.PreserveCluster, actions.DropSegments, actions.CopyDataDirs, actions.RemoveDisabledNode,
 		actions.RemoveNodes, actions.CheckSnapshotDestination, actions.ProbeOtherServers, actions.ReadGuide,
 	}
 	starts := regexp.MustCompile(`\b[Ss]tart[ ,.]`)

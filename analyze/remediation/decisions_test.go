@@ -43,7 +43,7 @@ func TestNewReplicaLosesWrites_Decisions(t *testing.T) {
 
 // A sealed segment has two copies on N1 and the removed N5.
 func TestIfTrimFails_Decisions(t *testing.T) {
-	standIn, accept := actionKinds{actions.SnapshotForStandIn}, actionKinds{actions.AcceptReference}
+	standIn, drop := actionKinds{actions.SnapshotForStandIn}, actionKinds{actions.DropSegments}
 	for _, row := range []struct {
 		name   string
 		fact   given.Fact
@@ -53,9 +53,9 @@ func TestIfTrimFails_Decisions(t *testing.T) {
 		{"the survivor has records", given.Records(100, 1), nil, standIn},
 		{"the survivor did not report", nil, nil, standIn},
 		{"a bystander has no record", given.Records(0, 2), nil, standIn},
-		{"the survivor has no record", given.Records(0, 1), nil, accept},
-		{"a step emptied the survivor", nil, afterStep(actions.AllowEmptyDisk, 1), accept},
-		{"no member survives", given.All(given.SealedOn(4, 5), given.Removed(4)), nil, accept},
+		{"the survivor has no record", given.Records(0, 1), nil, drop},
+		{"a step emptied the survivor", nil, afterStep(actions.AllowEmptyDisk, 1), drop},
+		{"no member survives", given.All(given.SealedOn(4, 5), given.Removed(4)), nil, drop},
 		{"two members survive", given.SealedOn(1, 2, 5), nil, nil},
 		{"outage", nil, withService(health.Outage), nil},
 		{"only metadata", given.OnlyMetadata, nil, actionKinds{actions.CheckFullCapture}},
@@ -140,7 +140,7 @@ func TestMustForkAt_Decisions(t *testing.T) {
 		{"replace a bystander, a member is removed", on(actions.ReplaceLostNode, 5), removed, run{}, false},
 		{"start a removed member", on(actions.StartRemovedNode, 3), removed, run{}, true},
 		{"use a stand-in", on(actions.SnapshotForStandIn, 3), removed, run{}, true},
-		{"accept the reference", on(actions.AcceptReference, 3), removed, run{}, true},
+		{"drop the segments", on(actions.DropSegments, 3), removed, run{}, true},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			row.run.model = *modelOf(t, row.fact, nil)

@@ -302,7 +302,7 @@ func TestPlan_ChoosesProcedureForAbsentMember(t *testing.T) {
 		guide   = actions.ReadGuide
 		plain   = actions.StartRemovedNode
 		standIn = actions.StartStandIn
-		accept  = actions.AcceptReference
+		drop    = actions.DropSegments
 	)
 	open := []toySegment{{1, 2, nodes{1, 2, 3}, nil}}
 	wide := []toySegment{{1, 2, nodes{1, 2, 3, 4}, nil}}
@@ -331,7 +331,7 @@ func TestPlan_ChoosesProcedureForAbsentMember(t *testing.T) {
 		"sealed, documents":      {states{working, working, removed}, sealed, 5, false, kinds{plain}},
 		"sealed, id taken":       {states{working, working, takenID}, sealed, 5, true, nil},
 		"sealed, member down":    {states{working, stopped, removed}, sealed, 5, true, kinds{plain}},
-		"sealed, no survivor":    {states{removed, unknown, removed}, sealed, 5, true, kinds{plain, accept}},
+		"sealed, no survivor":    {states{removed, unknown, removed}, sealed, 5, true, kinds{plain, drop}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := toyCluster{logs: [][]toySegment{test.log}, sequencer: test.sequencer}
@@ -339,7 +339,7 @@ func TestPlan_ChoosesProcedureForAbsentMember(t *testing.T) {
 			copy(c.states[1:], test.states[:])
 			planned := actionsOf(c.check(t, t, test.isFull).Steps)
 			isProcedure := func(kind actions.Kind) bool {
-				return slices.Contains(kinds{guide, plain, standIn, accept}, kind)
+				return slices.Contains(kinds{guide, plain, standIn, drop}, kind)
 			}
 			if got := lists.Filter(planned, isProcedure); !slices.Equal(got, test.want) {
 				t.Errorf("the plan %v has the procedures %v, want %v", planned, got, test.want)

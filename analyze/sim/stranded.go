@@ -50,6 +50,27 @@ func (e *ClusterEvidence) findStranded(processor *evidence.ProcessorStatus) *Str
 	return nil
 }
 
+// AwaitsMissingRecords reports whether a replica that is catching up needs records from members
+// that are down or lack their copies: it is stranded without them, or the records ahead of it are on
+// no other member. Its server log then shows no error, and a newer snapshot does not move it.
+func (e *ClusterEvidence) AwaitsMissingRecords(processor *evidence.ProcessorStatus) bool {
+	if stranded := e.PartitionState(processor.Partition).StrandedOn(processor.Node.ID); stranded != nil {
+		return len(stranded.Absent) > 0
+	}
+	partition := e.Durability.Partition(processor.Partition)
+	readsLog := isFollowerBehind(processor) && processor.BrokenReason == "" &&
+		processor.LastAppliedLSN >= partition.TrimPoint()
+	if !readsLog || partition.Missing == nil || processor.LastAppliedLSN >= partition.Missing.Last {
+		return false
+	}
+	segment := partition.SegmentWith(partition.Missing.Last)
+	if segment == nil {
+		return false
+	}
+	absent, _ := e.absentMembers(segment)
+	return len(absent) > 0
+}
+
 // isUp reports whether node id is registered and known to run.
 func (e *ClusterEvidence) isUp(id cluster.NodeID) bool {
 	node := e.Node(id)

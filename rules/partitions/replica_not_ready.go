@@ -161,11 +161,17 @@ func checkProcessors(pass *diagnosis.Pass, id cluster.PartitionID) {
 			One:  fmt.Sprintf("has a replica on %v that is not ready", processor.Node.ID),
 			Many: fmt.Sprintf("have replicas on %v that are not ready", processor.Node.ID),
 		}
-		reportUnready(pass, id, processor.Node.ID, says, lint.Finding{
+		finding := lint.Finding{
 			Observed: state,
 			Why:      "The partition has one ready replica fewer.",
 			Pos:      processor.Pos(),
-		})
+		}
+		if pass.Health.Evidence().AwaitsMissingRecords(&processor) { // its server log has no error
+			finding.Subject.Node = &processor.Node.ID
+			reportUnready(pass, id, 0, says, finding)
+			continue
+		}
+		reportUnready(pass, id, processor.Node.ID, says, finding)
 	}
 }
 
@@ -202,12 +208,12 @@ func explainStranded(replica *sim.StrandedReplica, finding *lint.Finding) string
 	return fmt.Sprintf("cannot read segment %v without %s", replica.Segment.Loglet, wording.JoinAnd(replica.Absent))
 }
 
-// reportUnready completes and reports finding for a replica of a partition on node, or on any node
-// if that is 0.
+// reportUnready completes and reports finding for a replica of a partition on node, and refers to the
+// server log of that node. If node is 0, no server log is concerned.
 func reportUnready(
 	pass *diagnosis.Pass, id cluster.PartitionID, node cluster.NodeID, says lint.Predicate, finding lint.Finding,
 ) {
-	finding.Subject = lint.Subject{Partition: &id}
+	finding.Subject.Partition = &id
 	finding.Expected = "replicas that are ready on all assigned nodes"
 	if finding.Actions == nil {
 		finding.Actions = actions.List{advice.ListPartitions}

@@ -126,7 +126,7 @@ func (r *replay) checked(step *actions.Step, check actions.Check) bool {
 
 // trimFallbacks are the actions that say what to do if a trim fails.
 var trimFallbacks = []actions.Kind{
-	actions.SnapshotForStandIn, actions.AcceptReference,
+	actions.SnapshotForStandIn, actions.DropSegments,
 	actions.CheckFullCapture, actions.CaptureAgain, actions.NoKnownRepair,
 }
 

@@ -194,7 +194,7 @@ func (op *operator) follow(question []string, expected recording.Expectation) (i
 		}
 		previous = changes
 		op.mayTrimFail = slices.ContainsFunc(plan, func(s recording.Step) bool {
-			return s.Action == actions.SnapshotForStandIn || s.Action == actions.AcceptReference
+			return s.Action == actions.SnapshotForStandIn || s.Action == actions.DropSegments
 		})
 		for _, step := range plan {
 			asksForCapture := strings.HasSuffix(step.Command, "NEW-CAPTURE") || refersToGuide(step)

@@ -75,7 +75,7 @@
   edit: [{files: '*loglet_workers.json', replace: '("loglet_id":"0_1",[^}]*"local_tail":)\d+', with: '${1}1'}]
   exit: [1]
   json:
-    'captures.0.plan.#(action=="accept-reference").args.nodes': [N3]
+    'captures.0.plan.#(action=="drop-segments").args.nodes': [N3]
     'captures.0.plan.#(action=="start-stand-in")#': []
 
 # An older nodes configuration erased N4, which has the only copies. Its disk ended the outage, and a
@@ -99,7 +99,7 @@
   json:
     captures.0.health.data: at-risk
     'captures.0.plan.#(action=="start-removed-node").args.nodes': [N2]
-    'captures.0.plan.#(action=="accept-reference").branch': disk-lost
+    'captures.0.plan.#(action=="drop-segments").branch': disk-lost
 - run: check erased-member-documents.tar.gz
   exit: [1]
   json:
