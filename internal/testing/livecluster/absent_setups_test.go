@@ -39,19 +39,25 @@ func nodesWithRoles(settings string, roles [][]string) (nodes []*node) {
 
 // startNodes starts nodes whose roles are set, and provisions them with the given replication flags.
 func startNodes(t testing.TB, release string, nodes []*node, replication ...string) *Cluster {
+	c := newCluster(nil, t, release, 0)
+	c.startNodes(nodes, replication...)
+	return c
+}
+
+// startNodes is like the function startNodes, for a cluster without nodes.
+func (c *Cluster) startNodes(nodes []*node, replication ...string) {
 	counts := make(map[string]int)
 	for _, n := range nodes {
 		for _, role := range n.roles {
 			counts[role]++
 		}
 	}
-	c := newCluster(nil, t, release, counts["metadata-server"])
+	c.metadataServers = counts["metadata-server"]
 	c.addNodes(nodes)
-	c.provision(append(replication, "--num-partitions", fmt.Sprint(partitions))...)
+	c.provision(append(replication, "--num-partitions", fmt.Sprint(c.numPartitions()))...)
 	areWritable := showsCount(`"read-write"`, counts["log-server"])
 	c.await("all log servers", areWritable, "metadata", "get", "--key", "nodes_config")
 	c.settle()
-	return c
 }
 
 // A segment is a replicated segment in the log metadata.

@@ -10,12 +10,15 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/fstest"
 	"time"
 )
 
@@ -28,6 +31,7 @@ type bucket struct {
 	// slowObjects matches the names whose upload takes slowUploadTime. Nil matches none.
 	slowObjects atomic.Pointer[regexp.Regexp]
 	slowUploads atomic.Int64 // number of such uploads so far
+	isReadOnly  atomic.Bool  // uploads are denied
 }
 
 func newBucket(t testing.TB, host string) *bucket {
@@ -64,6 +68,21 @@ worker.snapshots.aws-allow-http = true
 `, b.URL)
 }
 
+// download copies all objects into a new directory, and returns that of the snapshot repository.
+func (b *bucket) download(t testing.TB) string {
+	b.lock.Lock()
+	defer b.lock.Unlock()
+	files := make(fstest.MapFS)
+	for name, object := range b.objects {
+		files[strings.TrimPrefix(name, "/bucket/")] = &fstest.MapFile{Data: object}
+	}
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, files); err != nil {
+		t.Fatal(err)
+	}
+	return filepath.Join(dir, "snapshots")
+}
+
 func (b *bucket) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
@@ -79,6 +98,8 @@ func (b *bucket) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	tag := func(object []byte) string { return fmt.Sprintf("\"%x\"", md5.Sum(object)) }
 	query := r.URL.Query()
 	switch {
+	case b.isReadOnly.Load() && (r.Method == http.MethodPut || r.Method == http.MethodPost):
+		w.WriteHeader(http.StatusForbidden)
 	case query.Has("uploads") || query.Has("uploadId"):
 		b.multipart(w, r, body)
 	case r.Method == http.MethodPut:

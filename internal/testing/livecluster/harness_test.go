@@ -50,6 +50,7 @@ type Cluster struct {
 	network         *network // nil if all nodes use the loopback interface
 	serviceHost     string   // where the nodes reach the test process, if not through network
 	padding         int      // extra bytes in each request
+	metadataBucket  *bucket  // the metadata store; nil if the metadata servers are
 	// node on whose host captures are made; 0 is the test's host, which reaches every node
 	captureNode int
 	captures    atomic.Int64 // number of captures so far
@@ -254,7 +255,6 @@ func (c *Cluster) configure(id int) {
 	if roles != nil {
 		identity += fmt.Sprintf("\nroles = [\"%s\"]", strings.Join(roles, `", "`))
 	}
-	metadataServers := c.nodes[:c.metadataServers]
 	settings := fmt.Sprintf(`cluster-name = "live"
 %[1]s
 base-dir = %[2]q
@@ -271,13 +271,22 @@ ingress.bind-address = "%[9]s:%[6]d"
 %[8]s
 
 [metadata-client]
-type = "replicated"
-addresses = ["%[7]s"]
+%[7]s
 `, identity, c.Dir(id), n.port, cmp.Or(n.advertised, n.address()), n.admin, n.ingress,
-		strings.ReplaceAll(addresses(metadataServers), ",", `", "`), n.fixedSettings+n.settings, n.host)
+		c.metadataClient(), n.fixedSettings+n.settings, n.host)
 	if err := os.WriteFile(c.Config(id), []byte(settings), 0o600); err != nil {
 		c.t.Fatal(err)
 	}
+}
+
+// metadataClient returns the TOML of the table metadata-client.
+func (c *Cluster) metadataClient() string {
+	if c.metadataBucket != nil {
+		return "type = \"object-store\"\npath = \"s3://bucket/metadata\"\n" +
+			strings.ReplaceAll(c.metadataBucket.credentials(), "worker.snapshots.", "")
+	}
+	servers := strings.ReplaceAll(addresses(c.nodes[:c.metadataServers]), ",", `", "`)
+	return fmt.Sprintf("type = \"replicated\"\naddresses = [\"%s\"]", servers)
 }
 
 // Config returns the path of a node's configuration file.

@@ -16,7 +16,7 @@ import (
 // standInSteps trim sealed segments that name absent nodes whose disks are gone.
 var standInSteps = map[actions.Kind]func(*operator, recording.Step){
 	actions.SnapshotForStandIn: (*operator).snapshotForStandIn,
-	actions.StartStandIn:       (*operator).startStandIns,
+	actions.StartStandIn:       func(op *operator, step recording.Step) { op.startStandIns(step.Nodes()) },
 	actions.TrimWithStandIn:    (*operator).trimWithStandIns,
 	actions.DrainStandIn:       (*operator).runCommand,
 	actions.MoveOffStandIn:     (*operator).runCommand,
@@ -73,9 +73,9 @@ func (op *operator) snapshotForStandIn(step recording.Step) {
 	})
 }
 
-// startStandIns replaces each node of the step with an empty log server at a new address.
-func (op *operator) startStandIns(step recording.Step) {
-	for _, id := range step.Nodes() {
+// startStandIns replaces each of the nodes with an empty log server at a new address.
+func (op *operator) startStandIns(ids []int) {
+	for _, id := range ids {
 		op.Wipe(id)
 		standIn := op.node(id)
 		standIn.name = fmt.Sprint("stand-in-", id)
@@ -83,7 +83,7 @@ func (op *operator) startStandIns(step recording.Step) {
 		standIn.port = freePort(op.t)
 		op.reconfigure(id)
 	}
-	for _, id := range step.Nodes() {
+	for _, id := range ids {
 		op.restartUntilAlive(id)
 	}
 }

@@ -38,6 +38,9 @@ func (op *operator) execute(step recording.Step) {
 		op.trimAgain(step)
 		op.trimAgain(step)
 		return
+	case step.Action == actions.DropSegments:
+		op.dropSegmentsOn(step.Nodes())
+		return
 	case refersToGuide(step):
 		op.followGuide(step)
 		return
