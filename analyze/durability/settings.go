@@ -99,22 +99,35 @@ func (m *Model) readDestinations() {
 	}
 }
 
-// WorkersLackingDestination returns, in ascending order, the workers that are not known to have a
-// snapshot destination, if all others share one. It returns nil if no worker has a destination, or if
-// those that have one disagree.
-func (m *Model) WorkersLackingDestination() (lacking []cluster.NodeID) {
-	distinct := make(map[string]bool)
-	for _, id := range m.Workers {
-		if destination := m.destinationOf[id]; destination == unsetDestination {
-			lacking = append(lacking, id)
-		} else {
-			distinct[destination] = true
-		}
-	}
-	if len(distinct) != 1 || m.haveDifferentEndpoints() {
+// WorkersLackingDestination returns, in ascending order, the workers that are not known to have the
+// most common snapshot destination. It returns nil if no destination is to be preferred: no worker
+// has one, two are equally common, or the workers differ in its endpoint.
+func (m *Model) WorkersLackingDestination() []cluster.NodeID {
+	groups := m.workersByDestination()
+	isTie := len(groups) > 1 && len(groups[0]) == len(groups[1])
+	if len(groups) == 0 || isTie || m.haveDifferentEndpoints() {
 		return nil
 	}
-	return lacking
+	common := m.destinationOf[groups[0][0]]
+	return lists.Filter(m.Workers, func(id cluster.NodeID) bool { return m.destinationOf[id] != common })
+}
+
+// HasSeveralRepositories reports whether two workers have a snapshot destination, and not the same.
+func (m *Model) HasSeveralRepositories() bool { return len(m.workersByDestination()) > 1 }
+
+// ShowsOneDestination reports whether every worker has reported the same snapshot destination.
+// Unlike SharedDestination, it assumes nothing about a worker whose settings are unknown.
+func (m *Model) ShowsOneDestination() bool {
+	return m.Destinations == SharedDestination && len(m.WorkersLackingDestination()) == 0
+}
+
+// workersByDestination groups the workers that have a snapshot destination, the largest group first.
+func (m *Model) workersByDestination() [][]cluster.NodeID {
+	hasDestination := func(id cluster.NodeID) bool { return m.destinationOf[id] != unsetDestination }
+	groups := lists.GroupBy(lists.Filter(m.Workers, hasDestination),
+		func(id cluster.NodeID) string { return m.destinationOf[id] })
+	slices.SortStableFunc(groups, func(a, b []cluster.NodeID) int { return len(b) - len(a) })
+	return groups
 }
 
 // haveDifferentEndpoints reports whether the workers with an S3 destination differ in its endpoint.

@@ -128,7 +128,7 @@ func TestCatalog_KeepsStoppedNodesStopped(t *testing.T) {
 func TestCatalog_DeclaresPreconditionsAndEffects(t *testing.T) {
 	changes := regexp.MustCompile(`restatectl .*(--trim-log|set-\w+-state|config set|(add|remove)-node|` +
 		`nodes remove|reconfigure|unfreeze|unpin|compact)`)
-	neverFailing := requires(livenessIsKnown, membersAreObserved, repositoryIsInUse, returnIsComplete)
+	neverFailing := requires(livenessIsKnown, membersAreObserved, repositoryIsInUse, roundIsVerified, returnIsComplete)
 	for _, a := range catalog {
 		if a.isFixed { // a fixed procedure is checked as a whole
 			continue

@@ -48,6 +48,8 @@ func (d *definition) addChecks(model *model, step *actions.Step, args *message.A
 			item := model.describeRepositoryCheck(check)
 			item.Outcome, step.MayNeedUngatedRestarts = model.adviseRepositoryRestarts(check)
 			step.Preconditions = append(step.Preconditions, item)
+		case actions.RoundIsVerified:
+			step.Preconditions = append(step.Preconditions, model.describeRoundCheck())
 		case actions.NodesHaveRejoined:
 			step.Preconditions = append(step.Preconditions, model.describeRejoinChecks()...)
 		}

@@ -40,6 +40,9 @@ type model struct {
 	hasRestarted bool
 
 	destinations durability.Destinations
+	// hasSetDestination is true after a step in which the operator enters a snapshot destination.
+	// destinations then holds what the step intends, and not what a capture has shown.
+	hasSetDestination bool
 	// snapshotted and trimmed are the partitions with a new snapshot, and the trimmed logs.
 	snapshotted selection[cluster.PartitionID]
 	trimmed     selection[cluster.LogID]
@@ -332,7 +335,7 @@ func unfreezesPlacement(model *model, args message.Args) {
 }
 
 func sharesRepository(model *model, _ message.Args) {
-	model.destinations = durability.SharedDestination
+	model.destinations, model.hasSetDestination = durability.SharedDestination, true
 }
 
 func createsSnapshots(model *model, args message.Args) {

@@ -109,6 +109,10 @@ func TestConfigureSnapshotsAction_NamesTheNodesThatLackTheSetting(t *testing.T) 
 		return given.Capture(func(c *evidence.Capture) { c.Live.Settings[id-1] = settings[id-1] })
 	}
 	oneLacks := given.All(shared, differs(2, given.NoRepository))
+	endpoints := given.Cluster(t, given.Setting(evidence.SettingSnapshotEndpoint, "http://minio:9000")).Live.Settings
+	endpointOfN1 := given.Capture(func(c *evidence.Capture) { // settings are sorted by key
+		c.Live.Settings = slices.Concat(endpoints[:1], c.Live.Settings)
+	})
 	for _, row := range []struct {
 		name string
 		fact given.Fact
@@ -117,7 +121,14 @@ func TestConfigureSnapshotsAction_NamesTheNodesThatLackTheSetting(t *testing.T) 
 		{"all lack it", given.NoRepository, nil},
 		{"one node is no worker", given.All(given.NoRepository, given.LacksRole(cluster.RoleWorker, 5)), []cluster.NodeID{1, 2, 3, 4}},
 		{"one lacks it", oneLacks, []cluster.NodeID{2}},
-		{"the others disagree", given.All(oneLacks, differs(3, given.Setting(evidence.SettingSnapshotDestination, "s3://other"))), nil},
+		{"one has another", withDestinationExcept(t, 3, "s3://other"), []cluster.NodeID{3}},
+		{"one lacks it, and one has another", withDestinations(t, "s3://b", "null", "s3://a", "s3://a", "s3://a"),
+			[]cluster.NodeID{1, 2}},
+		{"most lack it", withDestinations(t, "null", "null", "null", "s3://a", "null"), []cluster.NodeID{1, 2, 3, 5}},
+		{"two are equally common", withDestinations(t, "s3://a", "s3://a", "s3://b", "s3://b", "s3://c"), nil},
+		{"two rare ones are equally common", withDestinations(t, "s3://a", "s3://b", "s3://c", "s3://c", "s3://c"),
+			[]cluster.NodeID{1, 2}},
+		{"the endpoints differ", given.All(oneLacks, endpointOfN1), nil},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			if got := ConfigureSnapshotsAction(health.Assess(given.Cluster(t, row.fact))).Args.Nodes; !slices.Equal(got, row.want) {

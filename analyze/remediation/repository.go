@@ -39,6 +39,37 @@ var repositoryIsInUse = &precondition{
 	check: actions.RepositoryIsInUse,
 }
 
+// roundIsVerified requires that a capture has shown the destinations that a step has had the operator
+// enter. Measured with Restate 1.7.12 and 1.8.1: with a mistyped prefix on one worker, every restart
+// and the trim succeeded. Followers then failed to start, and one partition could not be rebuilt.
+var roundIsVerified = &precondition{
+	holds: func(model *model, _ message.Args) sim.Tristate {
+		if model.hasSetDestination {
+			return sim.Unknown
+		}
+		return sim.Yes
+	},
+	check: actions.RoundIsVerified,
+}
+
+// describeRoundCheck returns the check actions.RoundIsVerified. The operator goes on with the same
+// plan afterwards, because a later report may not show that snapshots or a trim are still needed.
+func (m *model) describeRoundCheck() actions.Instruction {
+	if !m.snapshot().Release().MayHave(cluster.NodeTables) { // no capture has the settings
+		return actions.Instruction{
+			Text:    message.New("Check that all workers have started with exactly the same worker.snapshots.destination."),
+			Outcome: message.New("If not, correct that first."),
+		}
+	}
+	return actions.Instruction{
+		Text: message.New("Check that a new {}capture does not report no-snapshot-repository.",
+			wording.If(!isFullCapture(m.status), "full ")),
+		Command: message.New(checkCaptureCommand),
+		Outcome: message.New("If it does, correct that first. " +
+			"Then continue with this plan, even if that report looks healthy."),
+	}
+}
+
 // hasRestartedAllWorkers reports whether a step has started every worker with a snapshot
 // destination.
 func (m *model) hasRestartedAllWorkers() bool {
@@ -46,7 +77,8 @@ func (m *model) hasRestartedAllWorkers() bool {
 	return configuredAll || m.hasDone(actions.AbandonSnapshots, actions.ChangeSnapshotDestination)
 }
 
-// keepsRepository reports whether some workers already have the repository that all are to share.
+// keepsRepository reports whether some workers already have the repository that all are to share,
+// and so need no restart.
 func (m *model) keepsRepository() bool {
 	return len(m.status.Evidence().Durability.WorkersLackingDestination()) > 0
 }
@@ -61,15 +93,15 @@ func varyConfigureSnapshots(entry *definition, model *model, args *message.Args)
 			"and their other worker.snapshots settings: {nodes} {needs|need} the same."
 	case model.destinations == durability.DifferentDestinations:
 		entry.do = "Choose one bucket URL for all workers. " +
-			"Keep the repository that most of them already share, unless another cluster uses it."
+			"Keep a repository that some of them already use, unless another cluster uses it."
 	case model.destinations == durability.PartlyUnknownDestinations && len(model.lostDisks) == 0:
 		entry.do += " If a worker already has a destination, use that one."
 	}
 	var addition message.Message
-	if len(model.status.Evidence().Durability.Workers) == 1 {
-		addition = message.New("Also set a snapshot interval.")
+	if model.keepsRepository() && model.status.Evidence().Durability.HasSeveralRepositories() {
+		addition = message.New("If another cluster uses that repository, give all workers a new prefix instead.")
 	}
-	intervalWarning, intervalAdvice := model.adviseSnapshotInterval(args.Nodes)
+	intervalWarning, intervalAdvice := model.adviseSnapshotInterval()
 	entry.warning = message.Template(wording.JoinNonEmpty(" ", model.warnOfKills(), intervalWarning))
 	if intervalWarning != "" {
 		entry.addProhibitions(actions.NoSnapshotInterval.For())
@@ -101,27 +133,24 @@ func (m *model) warnOfKills() string {
 	return ""
 }
 
-// adviseSnapshotInterval returns what a step that gives nodes a destination says about the snapshot
-// interval, before and after its restarts. Either may be empty. An empty list means all workers.
+// adviseSnapshotInterval returns what a step that gives workers a destination says about the snapshot
+// interval, before and after its restarts. Either may be empty. The step never asks for an interval:
+// the rule no-snapshot-interval does, once a capture shows that no destination was mistyped.
 //
 // Measured with Restate 1.7.12 and 1.8.1: the first worker with both settings trimmed its logs by
-// itself, which broke a replica that then moved to a worker without the destination. A running
-// worker with a repository took the interval from its edited file, and went on to trim.
-func (m *model) adviseSnapshotInterval(nodes []cluster.NodeID) (warning string, followUp message.Message) {
+// itself, which broke a replica that then moved to a worker without the destination.
+func (m *model) adviseSnapshotInterval() (warning string, followUp message.Message) {
 	const danger = "automatic trims can break replicas on workers without the destination."
-	isOnlyWorker := len(m.status.Evidence().Durability.Workers) == 1
 	switch {
-	case isOnlyWorker, len(nodes) == 1: // no worker lacks the destination after this restart
+	case len(m.status.Evidence().Durability.Workers) == 1:
 		return "", nil
 	case m.snapshot().Release().Has(cluster.DefaultSnapshotInterval):
 		return `Set worker.durability-mode = "none" together with the destination. ` +
 				"This release has a default snapshot interval, and " + danger,
-			message.New("Remove worker.durability-mode in a second round of restarts. This is untested.")
+			message.New("Once a new capture does not report no-snapshot-repository, " +
+				"remove worker.durability-mode in a second round of restarts. This is untested.")
 	}
-	return "Do not set a snapshot interval yet: " + danger,
-		message.New("Once every worker is alive and has started with the destination, " +
-			"set worker.snapshots.snapshot-interval. Configuration files need no restart for that. " +
-			"Environment variables need a second round of restarts, after the repair.")
+	return "Do not set a snapshot interval yet: " + danger, nil
 }
 
 // mayReturnWithoutDestination reports whether one of the stopped nodes ids may have been left out
@@ -173,11 +202,14 @@ func (m *model) adviseRepositoryRestarts(check actions.Check) (advice message.Me
 			"as in `" + guideCommand + "/if-a-worker-has-not-restarted`.")
 	}
 	advice = advice.Append(message.New("Before each stop, ask `restate-lint whatif --without NODE` on a new capture."))
-	const awaitStart = "After each start, wait until the node is alive."
-	if !isUngated {
-		return advice.Append(message.New(awaitStart)), false
+	afterStart := message.New("After each start, wait until the node is alive.")
+	if check == actions.RepositoryIsShared { // a destination may have been mistyped
+		afterStart = afterStart.Append(message.New("At the end, repeat this check."))
 	}
-	advice = advice.Append(message.New(awaitUngatedPermission + " " + awaitStart))
+	if !isUngated {
+		return advice.Append(afterStart), false
+	}
+	advice = advice.Append(message.New(awaitUngatedPermission)).Append(afterStart)
 	if len(m.status.CriticalNodes()) > 0 || m.status.Has(health.NodesDeadAtEnd) {
 		advice = advice.Append(message.New("As the cluster is now, a restart can cause an outage."))
 	}

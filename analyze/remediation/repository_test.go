@@ -1,6 +1,7 @@
 package remediation
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -19,6 +20,70 @@ var withDestination = given.Setting(evidence.SettingSnapshotDestination, "s3://b
 func withDestinationExcept(t *testing.T, id cluster.NodeID, value string) given.Fact {
 	settings := given.Cluster(t, given.Setting(evidence.SettingSnapshotDestination, value)).Live.Settings
 	return given.All(withDestination, given.Capture(func(c *evidence.Capture) { c.Live.Settings[id-1] = settings[id-1] }))
+}
+
+// withDestinations makes N1 report the first of values as its destination, N2 the second, and so on.
+func withDestinations(t *testing.T, values ...string) given.Fact {
+	facts := []given.Fact{withDestination}
+	for i, value := range values {
+		settings := given.Cluster(t, given.Setting(evidence.SettingSnapshotDestination, value)).Live.Settings
+		facts = append(facts, given.Capture(func(c *evidence.Capture) { c.Live.Settings[i] = settings[i] }))
+	}
+	return given.All(facts...)
+}
+
+func TestRoundIsVerified_Decisions(t *testing.T) {
+	checkPrecondition(t, roundIsVerified, message.Args{}, "", []preconditionRow{
+		{"the capture shows one destination", withDestination, nil, sim.Yes},
+		{"a step has set the first destination", given.NoRepository, afterStep(actions.ConfigureSnapshots), sim.Unknown},
+		{"a step has corrected one worker", withDestinationExcept(t, 2, "s3://other"),
+			afterStep(actions.ConfigureSnapshots, 2), sim.Unknown},
+		{"a step has left a foreign repository", withDestination, afterStep(actions.ChangeSnapshotDestination), sim.Unknown},
+		{"a step has abandoned the snapshots", withDestination, afterStep(actions.AbandonSnapshots), sim.Unknown},
+	})
+}
+
+func TestNewPlan_VerifiesTheRoundOnceBeforeSnapshots(t *testing.T) {
+	for name, list := range map[string]actions.List{
+		"a trim":    actionsOf(actions.TrimLogs),
+		"snapshots": actionsOf(actions.CreateMissingSnapshots),
+		"both":      actionsOf(actions.CreateMissingSnapshots, actions.TrimLogs),
+	} {
+		t.Run(name, func(t *testing.T) {
+			var verified []int
+			for _, step := range NewPlan(modelOf(t, given.NoRepository, nil).status, Goal{Actions: list}).Steps {
+				if slices.Contains(step.Checks, actions.RoundIsVerified) {
+					verified = append(verified, step.Number)
+				}
+			}
+			if want := []int{2}; !slices.Equal(verified, want) {
+				t.Errorf("the check precedes the steps %v, want %v, which follows the round", verified, want)
+			}
+		})
+	}
+}
+
+func TestVaryConfigureSnapshots_NeverSetsAnInterval(t *testing.T) {
+	for _, row := range []struct {
+		name      string
+		fact      given.Fact
+		isWarning bool
+	}{
+		{"all workers restart", given.NoRepository, true},
+		{"the last worker restarts", withDestinationExcept(t, 2, "null"), true},
+		{"the only worker restarts", given.All(given.NoRepository, given.LacksRole(cluster.RoleWorker, 2, 3, 4, 5)), false},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			status := modelOf(t, row.fact, nil).status
+			step := NewPlan(status, Goal{Actions: RepositoryActions(status)}).Steps[0]
+			if got := step.FullInstruction(); strings.Contains(got, "interval") {
+				t.Errorf("the instruction is %q, want no interval in it", got)
+			}
+			if got := step.Warning.String(); strings.Contains(got, "Do not set a snapshot interval") != row.isWarning {
+				t.Errorf("the warning is %q, want it to forbid an interval: %t", got, row.isWarning)
+			}
+		})
+	}
 }
 
 func TestRepositoryIsInUse_Decisions(t *testing.T) {
@@ -87,11 +152,11 @@ func TestVaryConfigureSnapshots_Decisions(t *testing.T) {
 		want string
 	}{
 		{"no worker has a destination", given.NoRepository, "no other cluster"},
-		{"several workers restart", given.NoRepository, "Configuration files need no restart"},
 		{"the release has a default interval", given.All(given.NoRepository, given.Release("1.8.2")), "durability-mode"},
-		{"one worker", given.All(given.NoRepository, given.LacksRole(cluster.RoleWorker, 2, 3, 4, 5)), "Also set a snapshot interval"},
 		{"one lacks the destination", withDestinationExcept(t, 2, "null"), "destination of the other workers"},
-		{"one has another destination", withDestinationExcept(t, 2, "s3://other"), "Keep the repository"},
+		{"one has another destination", withDestinationExcept(t, 2, "s3://other"), "N2 needs the same"},
+		{"two destinations are equally common", withDestinations(t, "s3://a", "s3://a", "s3://b", "s3://b", "null"),
+			"Keep a repository"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			status := modelOf(t, row.fact, nil).status
@@ -225,5 +290,13 @@ func TestSelectTrimmingNode_Decisions(t *testing.T) {
 				t.Errorf("the trim goes through %q, want %q", got, want)
 			}
 		})
+	}
+}
+
+func TestVaryDrainWorker_AdvisesNoSnapshotsAfterAnUnverifiedRound(t *testing.T) {
+	drain := actions.DrainWorker.For(message.Nodes(2))
+	m := modelOf(t, given.NoRepository, afterStep(actions.ConfigureSnapshots))
+	if got := definitionOf(drain.Kind).instantiate(m, &drain).Warning.String(); strings.Contains(got, snapshotAllCommand) {
+		t.Errorf("the warning is %q, want no snapshots in it", got)
 	}
 }

@@ -56,13 +56,21 @@ func checkNoSnapshotInterval(pass *diagnosis.Pass) {
 		finding.Subject = lint.DocumentSubject(documents.NodesConfig, "snapshots")
 		finding.Pos = destinations[0].Pos()
 		finding.Observed = "a destination without an interval on " + phrases.NodeIDs(nodes)
-		// The interval starts automatic trims, which do not wait for a worker without the
-		// repository.
-		finding.Actions = advice.New(actions.EditConfiguration,
-			"Set {} or {} on all workers, but only once each of them has been started with the destination.",
-			evidence.SettingSnapshotIntervalTime, evidence.SettingSnapshotIntervalRecords)
+		finding.Actions = adviseInterval(pass)
 		pass.Report(finding)
 	}
+}
+
+// adviseInterval returns the advice for a running cluster. The interval starts automatic trims, which
+// do not wait for a worker that has another repository, or none.
+func adviseInterval(pass *diagnosis.Pass) actions.List {
+	if !pass.Health.Evidence().Durability.ShowsOneDestination() {
+		return advice.New(actions.EditConfiguration,
+			"Do not set an interval until a capture shows the same snapshot destination on all workers.")
+	}
+	return advice.New(actions.EditConfiguration,
+		"Set {} or {} on all workers, but only once each of them has been started with the destination.",
+		evidence.SettingSnapshotIntervalTime, evidence.SettingSnapshotIntervalRecords)
 }
 
 // configLacksInterval reports whether config is known to have a snapshot destination and no

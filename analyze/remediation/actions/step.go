@@ -83,6 +83,7 @@ const (
 	NoRestarts         Check = "no-restarts"       // all nodes are up, and none has restarted since the export
 	RepositoryIsShared Check = "shared-repository" // all workers were started with one snapshot destination
 	RepositoryIsInUse  Check = "repository-in-use" // each worker has started since it got the destination that it shows
+	RoundIsVerified    Check = "round-verified"    // a capture from after the restarts shows one snapshot destination
 	NodesHaveRejoined  Check = "nodes-rejoined"    // returned nodes have their votes, and are in the open nodesets
 )
 

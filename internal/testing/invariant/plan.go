@@ -151,6 +151,9 @@ func (r *replay) objections(step *actions.Step) (reasons []string) {
 	metadata := r.Evidence().Capture.EffectiveMetadata()
 	nodes := metadata.Nodes
 	warns := step.Risk != "" && step.Warning != nil
+	createsSnapshots := step.Action == actions.TrimLogs || step.Action == actions.CreateMissingSnapshots
+	objectIf(createsSnapshots && r.did(actions.ConfigureSnapshots) && !r.checked(step, actions.RoundIsVerified),
+		"creates snapshots although a destination may have been mistyped")
 	switch step.Action {
 	case actions.TrimLogs:
 		objectIf(!r.hasSharedRepository(step), "trims without a shared snapshot repository")
