@@ -32,10 +32,14 @@ func (list *GoalList) Add(goal remediation.Goal, resolved ...*lint.Finding) {
 // Plan plans the goals for the checked cluster, and sets the Steps of each finding to its part.
 func (list *GoalList) Plan(checked *Result) *remediation.Plan {
 	plan := remediation.NewPlanUnder(checked.Prohibitions, checked.Health, list.goals...)
+	list.assignParts(plan)
+	return plan
+}
+
+func (list *GoalList) assignParts(plan *remediation.Plan) {
 	for f, own := range list.byFinding {
 		f.Steps = plan.Part(own...)
 	}
-	return plan
 }
 
 // plan replaces the remediation plan of r with one for its conditions and findings, and gives each
@@ -49,6 +53,11 @@ func (r *Result) plan() {
 	plan := index.Plan(r)
 	if index.addUnrepaired(r) {
 		plan = index.Plan(r)
+	}
+	r.wholePlan = slices.Concat(plan.Steps, plan.LaterSteps)
+	if part := plan.UpToNextCapture(); part != plan {
+		plan = part
+		index.assignParts(plan)
 	}
 	r.Steps, r.LaterSteps = plan.Steps, plan.LaterSteps
 	index.link(plan.Origins)

@@ -51,7 +51,7 @@ func (r *Result) UngatedRestartOf(id cluster.NodeID) *UngatedRestart {
 		return nil
 	}
 	var first *UngatedRestart
-	steps := slices.Concat(r.Steps, r.LaterSteps)
+	steps := r.wholePlan // the printed plan may end before the restarts
 	for i := range steps {
 		if !r.mayRestartUngated(&steps[i], id) {
 			continue

@@ -330,7 +330,7 @@ func TestPlan_ChoosesProcedureForAbsentMember(t *testing.T) {
 		"sealed, erased":         {states{working, working, unknown}, sealed, 5, true, kinds{plain, standIn}},
 		"sealed, documents":      {states{working, working, removed}, sealed, 5, false, kinds{plain}},
 		"sealed, id taken":       {states{working, working, takenID}, sealed, 5, true, nil},
-		"sealed, member down":    {states{working, stopped, removed}, sealed, 5, true, kinds{plain}},
+		"sealed, member down":    {states{working, stopped, removed}, sealed, 5, true, nil}, // ends with its start
 		"sealed, no survivor":    {states{removed, unknown, removed}, sealed, 5, true, kinds{plain, drop}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -36,6 +36,8 @@ type model struct {
 	checked []actions.Check
 	// isOpenEnded is true after a step whose outcome the model cannot predict.
 	isOpenEnded bool
+	// earlyEnd is the zero value, except in the run of Plan.UpToNextCapture.
+	earlyEnd earlyEnd
 	// hasRestarted is true after a step that restarts running nodes.
 	hasRestarted bool
 

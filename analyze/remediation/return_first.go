@@ -23,11 +23,11 @@ import (
 // that action needs restarts whose downtime the return reduces. It reports whether it has changed
 // the run. If a precondition of the return cannot be established yet, the order stays as it is.
 func (r *run) planReturnBeforeRestarts() bool {
-	if r.hasEnded || !r.model.needsRepositoryRestarts(r.queue[0].Kind) {
+	if !r.model.needsRepositoryRestarts(r.queue[0].Kind) {
 		return false
 	}
 	i := slices.IndexFunc(r.queue, func(action queuedAction) bool { return r.model.precedesRestarts(&action.Action) })
-	if i < 0 || r.canWait(&r.queue[0]) {
+	if i < 0 || r.isForNextReport(&r.queue[0], fromQueue) {
 		return false
 	}
 	attempt := r.clone()

@@ -63,16 +63,21 @@ func selectTrimmingNode(entry *definition, model *model, args *message.Args) mes
 // adviseRepeatingTrim says how often to run the trim of logs. An empty list means all logs.
 func adviseRepeatingTrim(model *model, logs []cluster.LogID) message.Message {
 	const repeatUntil = "Repeat the same command until "
-	// A report does not show all segments that an emptied server lacks, and a drain has no finding.
-	stores := &model.status.Evidence().Durability.LogStores
-	hasNoFinding := len(model.mayStartEmpty)+len(model.drained)+len(stores.Damaged)+len(stores.PossiblyEmptied) > 0
 	switch {
 	case len(model.blockedSegments(logs)) > 0:
 		return message.New("Run the same command once more. The trim may fail, because some segments have no write quorum.")
-	case hasNoFinding:
+	case model.mayTrimLackFinding():
 		return message.New(repeatUntil + "`" + describeLogsCommand + "` lists only the last segment of each trimmed log.")
 	case len(model.endedRules) > 0:
 		return message.New(repeatUntil+"{} gone from a new report.", wording.ListWithVerb(model.endedRules, "is", "are"))
 	}
 	return message.New(repeatUntil + "a new report no longer has this step.")
+}
+
+// mayTrimLackFinding reports whether a later report may have no finding for segments that still need
+// their trim. A report does not show all segments that an emptied server lacks, and a drain has no
+// finding.
+func (m *model) mayTrimLackFinding() bool {
+	stores := &m.status.Evidence().Durability.LogStores
+	return len(m.mayStartEmpty)+len(m.drained)+len(stores.Damaged)+len(stores.PossiblyEmptied) > 0
 }

@@ -28,6 +28,7 @@ const (
 	KeepSequencers     ProhibitionKind = iota + 1 // no node stops before exposed logs have a new segment
 	KeepNodesRunning                              // Nodes do not stop
 	KeepOldDisks                                  // any old disk of Nodes is kept
+	KeepCurrentDisks                              // the disks on which the plan starts Nodes are kept
 	KeepLogServers                                // no log server is removed
 	NoEmptyStart                                  // Nodes do not start with an empty disk or from a backup
 	NoProvisioning                                // the storage state of Nodes is not set to provisioning
@@ -40,6 +41,7 @@ const (
 var prohibitionSentences = map[ProhibitionKind]message.Template{
 	KeepNodesRunning:   "Keep {nodes} running.",
 	KeepOldDisks:       "Keep any old disk of {nodes}.",
+	KeepCurrentDisks:   "Keep the {disk|disks} of {nodes}.",
 	KeepLogServers:     "Do not remove any log server.",
 	NoEmptyStart:       "Do not start {any} with an empty disk or from a backup.",
 	NoProvisioning:     "Do not set the storage state of {any} to provisioning.",
@@ -51,7 +53,7 @@ var prohibitionSentences = map[ProhibitionKind]message.Template{
 // list is empty if the kind names nodes, and there are none.
 func (kind ProhibitionKind) For(nodes ...cluster.NodeID) Prohibitions {
 	switch kind {
-	case KeepNodesRunning, KeepOldDisks, NoEmptyStart, NoProvisioning:
+	case KeepNodesRunning, KeepOldDisks, KeepCurrentDisks, NoEmptyStart, NoProvisioning:
 		if len(nodes) == 0 {
 			return nil
 		}

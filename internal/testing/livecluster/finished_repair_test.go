@@ -3,6 +3,7 @@
 package livecluster
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -19,19 +20,47 @@ func startWithDefaults(t testing.TB, _ string) *Cluster {
 	return startWithPartitions(t, "1.8.1", 4, defaultPartitions, "")
 }
 
-// finishesRepair is the run for a removed N4. Once the reports print no more repair, neither an export
-// nor a restart may bring the error back. The snapshots of one partition outlast the default
-// timeout of restatectl, and the operator edits all configuration files before any restart. The
-// first restarted worker takes 30 s longer to start.
-func finishesRepair(op *operator) {
+// removeAfterRestarts removes N4 too early, from a cluster whose nodes have all restarted. A node does
+// not know the tails of the segments from before its start.
+func (op *operator) removeAfterRestarts() {
+	op.restartAllGracefully("")
+	op.WaitHealthy()
+	op.removeTooEarly()
+}
+
+// correctsMistypedPrefix is the run for a removed N4 in which N2 first gets a mistyped prefix. Only N2
+// may restart a second time, and the snapshots of the trim must restore every write.
+func correctsMistypedPrefix(op *operator) {
+	op.mistyping = 2
+	op.finishRepair(func() {
+		repairs("nodeset-removed-node")(op)
+		if want := []int{1, 2, 3, 2}; !slices.Equal(op.restarted, want) {
+			productFault("the steps have restarted the nodes %v, want %v", op.restarted, want)
+		}
+	})
+	op.verifyRebuild()
+}
+
+// repairsWithEditedFiles is the run for a removed N4 in which the operator edits all configuration
+// files before any restart.
+func repairsWithEditedFiles(op *operator) {
+	op.finishRepair(func() {
+		advises(actions.ConfigureSnapshots)(op)
+		op.awaitPermission(1, permissionReader{})
+		op.editAllFiles()
+		repairs("nodeset-removed-node")(op)
+	})
+}
+
+// finishRepair calls repair for a removed N4. Once the reports print no more repair, neither an export
+// nor a restart may bring the error back. The snapshots of one partition outlast the default timeout
+// of restatectl, and the first restarted worker takes 30 s longer to start.
+func (op *operator) finishRepair(repair func()) {
 	op.isLiteral = true
 	op.startDelays = map[int]time.Duration{1: 30 * time.Second}
 	op.useDefaultTrimDelay()
 	op.bucket.delaySnapshotsOf(op.segmentsOn(4)[0].log)
-	advises(actions.ConfigureSnapshots)(op)
-	op.awaitPermission(1, permissionReader{})
-	op.editAllFiles()
-	repairs("nodeset-removed-node")(op)
+	repair()
 	if op.refusalsDuringStart == 0 {
 		op.t.Fatal("whatif was not asked while N1 was down")
 	}
@@ -74,4 +103,30 @@ func (op *operator) trimOnce(step recording.Step) {
 		return err
 	})
 	time.Sleep(2 * time.Second) // the chain is shortened in the background
+}
+
+// removeAndStallPartitions removes N4 too early from a cluster without a snapshot repository, and then
+// restarts the other nodes with a setting that keeps all partitions from starting.
+func (op *operator) removeAndStallPartitions() {
+	op.dropRepository()
+	op.removeTooEarly()
+	op.must("logs", "reconfigure", "--log-id", "0-3")
+	op.WaitHealthy()
+	op.restartTogether(func(id int) { op.node(id).settings += schedulerDisabled })
+	op.awaitOutage()
+}
+
+// endsOutageBeforeRound is the run for an outage beside a removed node whose repair needs a round. The
+// first plan must end the outage, and leave the round to a report that can ask the gate.
+func endsOutageBeforeRound(op *operator) {
+	repairsDirectly("nodeset-removed-node")(op)
+	hasRound := func(entry *recording.Entry) bool {
+		return slices.ContainsFunc(entry.Taken, func(s recording.Step) bool { return s.Action == actions.ConfigureSnapshots })
+	}
+	if len(op.recording[0].Client.Unavailable) == 0 {
+		op.t.Fatal("the client saw no outage during the first capture")
+	}
+	if i := slices.IndexFunc(op.recording, hasRound); i < 1 || len(op.recording[i].Client.Unavailable) > 0 {
+		productFault("the round is in report %d, want it in a report after the outage", i+1)
+	}
 }

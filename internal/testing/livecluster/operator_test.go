@@ -70,6 +70,10 @@ type operator struct {
 	// often whatif kept the operator from the next stop meanwhile.
 	startDelays         map[int]time.Duration
 	refusalsDuringStart int
+	// mistyping is a node whose next restart in restartEach gets a mistyped snapshot prefix, or 0.
+	mistyping int
+	// restarted are the nodes that restartEach has restarted, in order.
+	restarted []int
 	// isSlow makes the operator wait for a restart of each failing node after each step.
 	isSlow bool
 	// mustRepairAtOnce makes it a product fault if a second report asks for changes.

@@ -54,6 +54,8 @@ func (op *operator) meetChecks(step recording.Step) {
 		switch actions.Check(check) {
 		case actions.NodesHaveRejoined:
 			op.awaitRejoined(lists.Filter(op.nodeIDs(), op.hasProcess))
+		case actions.RoundIsVerified:
+			op.verifyRound(step)
 		case actions.RepositoryIsShared, actions.RepositoryIsInUse:
 			pending := op.workersWithoutRepository()
 			saysHow := restartAdvicePattern.MatchString(step.Precondition)
@@ -63,6 +65,39 @@ func (op *operator) meetChecks(step recording.Step) {
 			op.followRound(pending, step)
 		}
 	}
+}
+
+// roundCheckPattern matches the check after a round, and captures the rule that it names.
+var roundCheckPattern = regexp.MustCompile(`new (?:full )?capture does not report ([a-z-]+)\.`)
+
+// verifyRound checks new captures, as the check before step says. While they report its rule, the
+// operator restarts all workers that the new report names, and takes none of its other steps.
+func (op *operator) verifyRound(step recording.Step) {
+	match := roundCheckPattern.FindStringSubmatch(step.Precondition)
+	if match == nil { // the release does not show its settings, so the operator compares the files
+		op.followRound(op.workersWithoutRepository(), step)
+		return
+	}
+	for range maxReports {
+		op.settle()
+		_, answer := op.ask(check, recording.Expectation{})
+		i := slices.IndexFunc(answer.Findings, func(f recording.Finding) bool { return f.Rule == match[1] })
+		if i < 0 {
+			return
+		}
+		for _, correction := range answer.Findings[i].Steps {
+			if correction.Action != actions.ConfigureSnapshots {
+				continue
+			}
+			workers := correction.Nodes()
+			if len(workers) == 0 {
+				workers = op.nodeIDs()
+			}
+			op.logf("      correcting the destination of %v", workers)
+			op.followRound(workers, correction)
+		}
+	}
+	productFault("%d reports in a row have %s", maxReports, match[1])
 }
 
 // awaitRejoined waits until the nodes are members of all open nodesets and, if they have that role,

@@ -54,13 +54,23 @@ func (op *operator) restartEach(ids []int, settings string, awaitTurn func(id in
 		op.ledger.watch(func() {
 			op.Stop(id)
 			op.checkInvariant()
-			op.editFile(id, settings)
+			op.editFile(id, op.asTyped(id, settings))
 			op.delayStart(id, ids[(i+1)%len(ids)])
 			op.Restart(id)
 			op.awaitRow(fmt.Sprintf("nodes WHERE state = 'alive' AND gen_node_id = 'N%d:%d'", id, op.awaitGeneration(id, generation)))
 		})
+		op.restarted = append(op.restarted, id)
 		op.logf("      restarted N%d; the longest pause was %v", id, op.ledger.longestPause(began, time.Now()).Round(time.Second))
 	}
+}
+
+// asTyped returns settings as the operator enters them for the node id.
+func (op *operator) asTyped(id int, settings string) string {
+	if id != op.mistyping {
+		return settings
+	}
+	op.mistyping = 0
+	return strings.Replace(settings, "/snapshots", "/snapshost", 1)
 }
 
 // delayStart lets the start delay of the stopped node id pass. Meanwhile an impatient operator asks

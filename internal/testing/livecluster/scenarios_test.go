@@ -184,11 +184,7 @@ var scenarios = []scenario{
 		op.Kill(3)
 	}},
 	{name: "removed-too-early", nodes: 4, run: repairs("nodeset-removed-node"), setUp: (*operator).removeTooEarly},
-	{name: "removed-with-defaults", start: startWithDefaults, run: finishesRepair, setUp: func(op *operator) {
-		op.restartAllGracefully("") // a node does not know the tails of the segments from before its start
-		op.WaitHealthy()
-		op.removeTooEarly()
-	}},
+	{name: "removed-with-defaults", start: startWithDefaults, run: correctsMistypedPrefix, setUp: (*operator).removeAfterRestarts},
 	{name: "unknown-node", nodes: 3, run: repairs("nodeset-unknown-node"), setUp: (*operator).patchInUnknownNode},
 	{name: "wiped-disk", nodes: 3, run: repairsCrashLoop, setUp: func(op *operator) { op.restartWiped(3) }},
 	{name: "scale-down", nodes: 4, run: func(op *operator) { op.withoutFailedWrite(func() { removes("N4")(op) }) }},
@@ -201,6 +197,8 @@ var scenarios = []scenario{
 		op.dropRepository()
 		op.removeTooEarly()
 	}},
+	{name: "removed-with-edited-files", start: startWithDefaults, run: repairsWithEditedFiles, setUp: (*operator).removeAfterRestarts},
+	{name: "removed-beside-outage", nodes: 4, run: endsOutageBeforeRound, setUp: (*operator).removeAndStallPartitions},
 	{name: "removed-with-separate-repositories", nodes: 4, run: repairs("nodeset-removed-node"), setUp: func(op *operator) {
 		op.restartWith(func(id int) string { return strings.Replace(op.repository, "/snapshots", fmt.Sprint("/own-", id), 1) })
 		op.removeTooEarly()
@@ -448,7 +446,7 @@ var scenarios = []scenario{
 		}
 	}},
 	{name: "scheduler-disabled", nodes: 3, run: repairs("scheduler-disabled"), setUp: func(op *operator) {
-		op.restartTogether(func(id int) { op.node(id).settings += "worker.disable-scheduler = true\n" })
+		op.restartTogether(func(id int) { op.node(id).settings += schedulerDisabled })
 	}},
 	{name: "settings-differ", nodes: 3, run: resolves("settings-differ"), setUp: func(op *operator) {
 		op.node(3).settings += "networking.message-size-limit = \"20MiB\"\n"

@@ -94,8 +94,12 @@ func (op *operator) runChange(command string) {
 // the action has any.
 func (op *operator) workBeforeCommand(step recording.Step) bool {
 	switch step.Action {
-	case actions.ReplaceLostNode, actions.AddNode, actions.AddLogServer, actions.AddWorker, actions.AddMetadataServer:
+	case actions.AddNode, actions.AddLogServer, actions.AddWorker, actions.AddMetadataServer:
 		op.addNode()
+	case actions.ReplaceLostNode:
+		if strings.Contains(step.Do, "new node") { // otherwise the steps of removable come first
+			op.addNode()
+		}
 	case actions.AbandonSnapshots, actions.CheckSnapshotDestination, actions.ChangeSnapshotDestination:
 		op.repository = strings.Replace(op.repository, "/snapshots", "/new", 1)
 		op.restartTogether(func(id int) { op.node(id).settings = op.repository })
@@ -193,7 +197,9 @@ func (op *operator) workAfterCommand(step recording.Step) bool {
 		op.restartUntilAlive(nodes[0])
 	case actions.RestoreNodeName:
 		op.restoreNodeNames()
-	case actions.EnableScheduler, actions.AddLogServerRole, actions.FixAddressPlaceholder, actions.EndMetadataMigration,
+	case actions.EnableScheduler:
+		op.enableScheduler(nodes)
+	case actions.AddLogServerRole, actions.FixAddressPlaceholder, actions.EndMetadataMigration,
 		actions.RestoreMetadataRole, actions.RestartWithChange, actions.FixLoggedError, actions.FixClusterName:
 		op.restartWithDefaults(nodes)
 	case actions.RestoreNetwork, actions.FixNodeReachability, actions.DiagnoseFlakyNode, actions.ProbeNodes,
@@ -264,9 +270,16 @@ func (op *operator) trimAgain(step recording.Step) {
 }
 
 // peerQuery returns the command with which a step asks a node other than id which nodes are alive.
-func (op *operator) peerQuery(id int) string {
-	peers := slices.DeleteFunc(op.running(), func(n *node) bool { return op.hasServer(id) && n == op.node(id) })
-	return fmt.Sprintf("restatectl --address %s sql 'SELECT plain_node_id, state FROM nodes'", peers[0].address())
+func (op *operator) peerQuery(id int) string { return op.peerQueries(id)[0] }
+
+// peerQueries returns such a command for each running admin node other than id.
+func (op *operator) peerQueries(id int) (queries []string) {
+	for _, n := range op.running() {
+		if isItself := op.hasServer(id) && n == op.node(id); !isItself && n.hasRole("admin") {
+			queries = append(queries, fmt.Sprintf("restatectl --address %s sql 'SELECT plain_node_id, state FROM nodes'", n.address()))
+		}
+	}
+	return queries
 }
 
 // nodeIDs returns the ids under which the servers were first started.
@@ -361,11 +374,15 @@ func (op *operator) synchronizeClocks() {
 	}
 }
 
-// restartUntilAlive restarts a server with a returning id until its peers accept it.
+// restartUntilAlive restarts a server with a returning id until all peers that answer queries accept it.
 func (op *operator) restartUntilAlive(id int) {
 	op.Eventually("see the returning id alive", func() error {
 		err := retry(commandPatience, func() error {
-			return op.expect(op.peerQuery(id), showsNode(id, ` +alive`))
+			var refusals []error
+			for _, query := range op.peerQueries(id) {
+				refusals = append(refusals, op.expect(query, showsNode(id, ` +alive`)))
+			}
+			return errors.Join(refusals...)
 		})
 		if err != nil {
 			op.logf("      restarting N%d", id)
@@ -417,6 +434,19 @@ func (op *operator) restartWithDefaults(nodes []int) {
 			op.Restart(id)
 			op.awaitAlive(id)
 		}
+	}
+}
+
+// schedulerDisabled is the TOML with which no worker runs a partition.
+const schedulerDisabled = "worker.disable-scheduler = true\n"
+
+// enableScheduler restarts nodes one at a time without schedulerDisabled, and keeps their other settings.
+func (op *operator) enableScheduler(nodes []int) {
+	for _, id := range nodes {
+		op.Stop(id)
+		op.editFile(id, strings.Replace(op.node(id).settings, schedulerDisabled, "", 1))
+		op.Restart(id)
+		op.awaitAlive(id)
 	}
 }
 

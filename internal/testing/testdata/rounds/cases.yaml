@@ -18,8 +18,7 @@
 - run: check restarted-node-is-not-back.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.0.action': start-nodes
-    'captures.0.plan.#(action=="trim-logs")#.branch': [disk-lost]
+    'captures.0.plan.#(stage=="repair")#.action': [start-nodes, replace-lost-node, check-again]
 
 # n3 has the admin role, and was started with a dead metadata address. It joined only after the address
 # was corrected and it was restarted.
@@ -62,3 +61,126 @@
 - run: whatif --without N5 ../nodesets/id-taken-by-ingress/taken.tar.gz
   exit: [1]
   says: ['restart without this gate']
+
+# N4 was removed too early, and no worker has a repository. On such a cluster, one worker got a mistyped
+# prefix. The trim succeeded, and one partition could not be rebuilt.
+- run: check trim-follows-round-unchecked.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#.action': [configure-snapshots, trim-logs]
+    'captures.0.plan.#(action=="trim-logs").checks': [round-verified]
+    'captures.0.plan.#(action=="trim-logs").precondition_command': restate-lint check NEW-CAPTURE
+  says: ['(?i)keep any old disk of N4', '(?i)do not remove any log server', 'Do not set a snapshot interval']
+  never: ['(?i)set worker\.snapshots\.snapshot-interval']
+
+# The first capture after a round without a mistake.
+- run: check next-report-has-the-trim.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#.action': [trim-logs]
+
+# N2 has started with a mistyped prefix, and nothing was trimmed.
+- run: check typo-restarts-all-workers.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#.action': [configure-snapshots, trim-logs]
+    'captures.0.plan.0.args.nodes': [N2]
+    'captures.0.plan.#(action=="trim-logs").checks': [repository-in-use, round-verified]
+  says: ['Do not set an interval']
+  never: ['(?i)set worker\.snapshots\.snapshot-interval']
+- run: whatif --without N1 typo-restarts-all-workers.tar.gz
+  exit: [1]
+  json:
+    exception: null
+  never: ['Exception:']
+- run: whatif --without N2 typo-restarts-all-workers.tar.gz
+  exit: [1]
+  json:
+    answer: 'no'
+    exception: configure-snapshots
+
+# The logs were trimmed in that state. After the correction of N2, no report showed the missing snapshots.
+- run: check typo-after-trim-keeps-its-snapshots.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#.action': [configure-snapshots, create-missing-snapshots]
+    'captures.0.plan.0.args.nodes': [N2]
+    'captures.0.plan.1.checks': [round-verified]
+  says: ['they hold the only copies']
+
+# N1 and N2 have different destinations, and N3 has none.
+- run: check two-destinations-are-equally-common.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.0.action': configure-snapshots
+    'captures.0.plan.0.args': null
+  says: ['Restart N1, N2 and N3']
+
+# N1 is starting in the middle of a round. Bringing back the removed N4 then failed about 135 requests.
+- run: check starting-node-revives-removed-one.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage!="separate")#.action': [await-startup, check-again]
+    'captures.0.plan.0.args.nodes': [N1]
+    'captures.0.plan.1.warning': >-
+      Keep any old disk of N4. Do not remove any log server. Do not start N4 with an empty disk or from a backup.
+      Do not set a snapshot interval yet.
+  says: ['not finished', 'restate-lint removable N1']
+
+# N1 is down in the middle of a round. If it never returns, removable has the whole repair.
+- run: check down-node-revives-removed-one.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage!="separate")#.action': [start-nodes, replace-lost-node, check-again]
+    'captures.0.plan.1.command': restate-lint removable N1 NEW-CAPTURE
+  says: ['Keep any old disk of N4', 'Keep the disk of N1', 'Do not start N1 or N4 with an empty disk or from a backup']
+- run: removable N1 down-node-revives-removed-one.tar.gz
+  exit: [1]
+  json:
+    'nodes.0.steps.#(action=="start-removed-node").branch': disk-kept
+    'nodes.0.steps.#(action=="configure-snapshots").branch': disk-lost
+    'nodes.0.steps.#(action=="trim-logs").branch': disk-lost
+- run: whatif --without N2 down-node-revives-removed-one.tar.gz
+  exit: [1]
+  says: ['Wait until N1 is alive']
+  never: ['Exception:']
+
+# One partition is briefly without a leader. whatif allows no stop during an outage, so a round that
+# is planned now would have no gate.
+- run: check round-without-gate.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage!="separate")#.action': [restart-nodes, check-again]
+  says: ['Keep any old disk of N3', 'Do not remove any log server', 'Do not start N3 with an empty disk']
+
+# A log server starts with an empty disk before the round. Later reports need not show that.
+- run: check lost-volume-keeps-its-trim.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(action=="configure-snapshots").stage': repair
+    'captures.0.plan.#(action=="trim-logs").checks': [round-verified]
+
+# A removed id has returned with an empty disk. Only rows in the memory of the servers hint at that.
+- run: check ../nodesets/id-reused-empty-disk/after-digest.tar.gz
+  exit: [0]
+  json:
+    'captures.0.plan.#(action=="trim-logs").checks': [round-verified]
+
+# The node that is down may already start with an empty disk, after which it looks intact.
+- run: check ../repairs/empty-disk-allowed.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(action=="start-empty").stage': repair
+    'captures.0.plan.#(action=="trim-logs").stage': repair
+
+# One node is starting in an outage, and another has lost its disk. Waiting may not end the outage.
+- run: check ../repairs/gone-member-and-starting-node.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(action=="restore-old-disk").stage': repair
+
+# A node is down in an outage, and an empty start could lose acknowledged writes.
+- run: check ../nodesets/data-loss-member-blocks-seal.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(action=="no-known-repair").risk': command
