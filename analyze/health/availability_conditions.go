@@ -217,11 +217,11 @@ func (st *Status) HasStoreDefect(kind integrity.StoreDefectKind) bool {
 	return slices.ContainsFunc(st.StoreDefects, func(d integrity.StoreDefect) bool { return d.Kind == kind })
 }
 
-// RejectsNewSegment reports whether a defect of the metadata store keeps log id from getting a new
-// segment.
-func (st *Status) RejectsNewSegment(id cluster.LogID) bool {
-	return st.HasStoreDefect(integrity.StoreRejectsWrite) ||
-		len(st.StoreDefects) > 0 && st.evidence.Capture.RejectedWrite(id) != nil
+// RejectsNewSegment reports whether a defect of the metadata store keeps one of the logs ids from
+// getting a new segment. No ids means any log.
+func (st *Status) RejectsNewSegment(ids ...cluster.LogID) bool {
+	isRejectionLogged := len(st.StoreDefects) > 0 && st.evidence.Capture.RejectedWrite(ids...) != nil
+	return isRejectionLogged || st.HasStoreDefect(integrity.StoreRejectsWrite)
 }
 
 // addNodeFaults adds the conditions about nodes and their replicas.

@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -73,18 +74,30 @@ func shortageOf(replication cluster.Replication, selection cluster.Selection) *S
 	return &Shortage{replication, selection}
 }
 
-// NewReplicaLosesWrites reports whether a new replica of some partition would start from a snapshot
+// newReplicasKeepWrites requires that no new replica would start from a snapshot that does not belong
+// to its log. Any change of the partition replication can give a partition new replicas.
+var newReplicasKeepWrites = &precondition{
+	holds: func(model *model, _ message.Args) sim.Tristate {
+		return yesIf(!model.newReplicaLosesWrites() || model.hasDone(actions.AbandonSnapshots))
+	},
+	establish: snapshotsMatchLogs.establish,
+	obstacle: says("A new replica would start from a snapshot that is newer than its log, " +
+		"which can lose acknowledged writes."),
+	mayPass: true,
+	harm:    health.UnsafeStart,
+}
+
+// newReplicaLosesWrites reports whether a new replica of some partition would start from a snapshot
 // that does not belong to its log, and so lack acknowledged writes. If the logs changed during the
 // capture, the rules leave that undecided. This function still returns true, because a gate must
 // not agree while in doubt.
-func NewReplicaLosesWrites(status *health.Status) bool {
-	capture := status.Evidence().Capture
+func (m *model) newReplicaLosesWrites() bool {
+	capture := m.snapshot()
 	isBeyondSeal := func(latest *repository.LatestSnapshot) bool {
 		return integrity.LogSealedBefore(capture, latest) != nil
 	}
 	if capture.Repository != nil && slices.ContainsFunc(capture.Repository.Latest, isBeyondSeal) {
 		return true
 	}
-	captured := capturedModel(status)
-	return status.IsAssessed() && len(captured.snapshotsAhead()) > 0
+	return m.isAssessed() && len(m.snapshotsAhead()) > 0
 }

@@ -68,8 +68,9 @@ var drainActions = []definition{
 		do:      "Switch to replicated logs.",
 		command: "restatectl config set --log-provider replicated --log-replication {replication}",
 
-		vary:       varyReplicateLogs,
-		requires:   requires(metadataIsWritable, segmentsHaveRoom, localLogsAreInPlace, writableLogsCanBeSealed),
+		vary: varyReplicateLogs,
+		requires: requires(metadataIsWritable, segmentsHaveRoom, storeIsRepaired, localLogsAreInPlace,
+			writableLogsCanBeSealed),
 		effect:     setsLogReplication,
 		isSingular: true,
 	},
@@ -80,8 +81,8 @@ var drainActions = []definition{
 		command:      "restatectl config set --log-replication {replication} --partition-replication {replication}",
 		verification: verifyNewReplication,
 
-		requires: requires(metadataIsWritable, segmentsHaveRoom, logsCanBeSealed, logServersSuffice, workersSuffice,
-			partitionsCanBeRebuilt),
+		requires: requires(metadataIsWritable, segmentsHaveRoom, storeIsRepaired, logsCanBeSealed, logServersSuffice,
+			workersSuffice, partitionsCanBeRebuilt, newReplicasKeepWrites),
 		effect:     effects(changesLogReplication, matchesWorkers),
 		isSingular: true,
 	},
@@ -91,8 +92,9 @@ var drainActions = []definition{
 		do:      "Raise the partition replication.",
 		command: "restatectl config set --partition-replication {replication}",
 
-		requires: requires(metadataIsWritable, workersSuffice, partitionsCanBeRebuilt),
-		effect:   matchesWorkers,
+		requires: requires(metadataIsWritable, storeIsRepaired, workersSuffice, partitionsCanBeRebuilt,
+			newReplicasKeepWrites),
+		effect: matchesWorkers,
 	},
 	// AddMetadataMember adds Args.Nodes to the metadata store, in place of a member that is being
 	// removed, or because the store has too few members.

@@ -34,8 +34,9 @@ func TestNewReplicaLosesWrites_Decisions(t *testing.T) {
 		"snapshot beyond a sealed log": {testcapture.ReadFile(t, beyondSeal), true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := NewReplicaLosesWrites(health.Assess(row.capture)); got != row.want {
-				t.Errorf("NewReplicaLosesWrites() = %t, want %t", got, row.want)
+			captured := capturedModel(health.Assess(row.capture))
+			if got := captured.newReplicaLosesWrites(); got != row.want {
+				t.Errorf("newReplicaLosesWrites() = %t, want %t", got, row.want)
 			}
 		})
 	}

@@ -5,6 +5,7 @@ import (
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/sim"
 )
 
 // repairStore returns the actions for defects of the metadata store. No node may restart until
@@ -33,6 +34,18 @@ func storeRepairs(status *health.Status, defects []integrity.StoreDefect) (list 
 		}
 	}
 	return list
+}
+
+// storeIsRepaired requires that the plan has repaired every defect of the metadata store, before it
+// changes the configuration of the whole cluster. Leaders and replicas then start again from what the
+// store holds, whichever document is defective.
+var storeIsRepaired = &precondition{
+	holds: func(model *model, _ message.Args) sim.Tristate {
+		return yesIf(len(model.pending(storeRepairs(model.status, model.status.StoreDefects))) == 0)
+	},
+	obstacle: says("The replication must not be changed until the metadata store is repaired."),
+	mayPass:  true,
+	harm:     health.StoreDefect,
 }
 
 // setPartitionCount returns the action for a cluster without partitions. A store that lost its

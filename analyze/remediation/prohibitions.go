@@ -95,8 +95,12 @@ var restartIsAllowed = &precondition{
 // empty list of nodes means any node.
 func (m *model) pendingRepairs(nodes []cluster.NodeID) actions.List {
 	// The prohibition for a defective store has no Repair, because that takes several actions.
-	repairs := slices.Concat(m.prohibitions().Against(nodes...).Repairs(),
-		storeRepairs(m.status, m.status.StoreDefects))
+	return m.pending(slices.Concat(m.prohibitions().Against(nodes...).Repairs(),
+		storeRepairs(m.status, m.status.StoreDefects)))
+}
+
+// pending returns those of repairs, which end prohibitions, that no step has completed.
+func (m *model) pending(repairs actions.List) actions.List {
 	return lists.Filter(repairs, func(repair actions.Action) bool {
 		if repair.Kind == actions.MoveLogWrites || repair.Kind == actions.AbandonSnapshots {
 			return false // sequencersAreSpared and snapshotsMatchLogs ask for these, and not only before restarts

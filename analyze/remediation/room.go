@@ -75,11 +75,12 @@ func varyMakeRoom(entry *definition, model *model, args *message.Args) message.M
 // segmentsHaveRoom requires that the log metadata can take new segments. Otherwise a seal stops a log
 // that was working. Only a new capture shows whether earlier steps have made room.
 var segmentsHaveRoom = &precondition{
-	holds: func(model *model, _ message.Args) sim.Tristate {
-		return yesIf(!model.status.HasStoreDefect(integrity.StoreRejectsWrite))
+	holds: func(model *model, args message.Args) sim.Tristate {
+		return yesIf(!model.status.RejectsNewSegment(args.Logs...))
 	},
 	obstacle: says("No log may be reconfigured until the log metadata has room for new segments."),
 	mayPass:  true,
+	harm:     health.StoreDefect,
 }
 
 // isMakingRoom reports whether a step has tried to make room for the log metadata. The plan then ends

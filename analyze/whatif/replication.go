@@ -6,7 +6,9 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -23,8 +25,8 @@ type ReplicationReport struct {
 	AssumedDown []cluster.NodeID `json:"assumed_down"`
 	Replication string           `json:"replication"`
 	Logs        NodeSelection    `json:"logs"`
-	// Obstacle is health.UnsafeStart or health.StoreDefect if the replication must not be changed
-	// now, even if the nodes can satisfy it. Otherwise it is empty.
+	// Obstacle is that of the remediation.Objection to the change, which applies even if the nodes can
+	// satisfy the replication. It is empty if there is none.
 	Obstacle health.Obstacle `json:"obstacle,omitempty"`
 	// ExcludedMembers are the absent, disabled and emptied members, if the capture does not show which
 	// nodes are up. Without them, the change may be unsafe while another node is down.
@@ -34,7 +36,11 @@ type ReplicationReport struct {
 	Undecided  []analyze.UndecidedPart `json:"undecided"`
 	Gaps       []analyze.ListedGap     `json:"gaps"`
 
-	isIncomplete bool // the input could not be checked, or does not meet RequireComplete
+	objection message.Message // the sentences for Obstacle
+	// partitionDoubt says why the capture does not show that the partition replication may change,
+	// although the log replication may. It is nil if there is no such doubt.
+	partitionDoubt message.Message
+	isIncomplete   bool // the input could not be checked, or does not meet RequireComplete
 }
 
 // RequireComplete turns the answer yes into unknown if any part is undecided.
@@ -45,12 +51,17 @@ func (r *ReplicationReport) RequireComplete() {
 // Decide returns whether the cluster can change to the replication. The answer is never health.Wait.
 func (r *ReplicationReport) Decide() health.Answer {
 	switch {
-	case r.Obstacle != "", !r.IsPossible():
+	case r.isRefused(), !r.IsPossible():
 		return health.No
-	case r.isIncomplete:
+	case r.isIncomplete, r.Obstacle == health.MissingEvidence:
 		return health.Undecided
 	}
 	return health.Yes
+}
+
+// isRefused reports whether the state of the cluster is known to forbid the change.
+func (r *ReplicationReport) isRefused() bool {
+	return r.Obstacle != "" && r.Obstacle != health.MissingEvidence
 }
 
 // A NodeSelection is the result of simulating Restate's selection of a nodeset or a replica set.
@@ -129,29 +140,47 @@ func NewReplicationReport(
 	if partitions == nil {
 		undecided.Add("partitions", "no node has the worker role")
 	}
-	var obstacle health.Obstacle
-	var excluded []cluster.NodeID
-	status := health.Assess(capture, down...)
-	switch {
-	case status.Has(health.StartUnsafe), remediation.NewReplicaLosesWrites(status):
-		obstacle = health.UnsafeStart
-	case len(status.StoreDefects) > 0: // the change seals all logs, and each then needs a new segment
-		obstacle = health.StoreDefect
-	case status.Basis == health.MetadataOnly:
-		excluded = status.ExcludedMembers()
+	r := &ReplicationReport{
+		Header:       analyze.NewHeader(version, capture.Snapshot),
+		AssumedDown:  analyze.OrEmpty(down),
+		Replication:  replication.String(),
+		Logs:         selectNodeset(capture, replication, down),
+		Partitions:   partitions,
+		Gaps:         analyze.ListGaps(capture.Snapshot),
+		isIncomplete: analyze.WhyClusterUnchecked(capture.Snapshot) != nil,
 	}
-	return &ReplicationReport{
-		Header:          analyze.NewHeader(version, capture.Snapshot),
-		AssumedDown:     analyze.OrEmpty(down),
-		Replication:     replication.String(),
-		Logs:            selectNodeset(capture, replication, down),
-		Obstacle:        obstacle,
-		ExcludedMembers: excluded,
-		Partitions:      partitions,
-		Undecided:       undecided,
-		Gaps:            analyze.ListGaps(capture.Snapshot),
-		isIncomplete:    analyze.WhyClusterUnchecked(capture.Snapshot) != nil,
-	}, nil
+	status := health.Assess(capture, down...)
+	r.askPlanner(status, replication)
+	if r.partitionDoubt != nil {
+		undecided.Add("partitions", "the capture does not show that new replicas can start")
+	}
+	r.Undecided = undecided
+	if r.Obstacle == "" && status.Basis == health.MetadataOnly {
+		r.ExcludedMembers = status.ExcludedMembers()
+	}
+	return r, nil
+}
+
+// askPlanner records the objection, if any, to the two commands that set replication for the logs and
+// for the partitions.
+func (r *ReplicationReport) askPlanner(status *health.Status, replication cluster.Replication) {
+	args := message.Args{Replication: replication}
+	// This entry of the catalog has the command for the logs alone, whose effect is the same in both
+	// directions: Restate seals all logs.
+	forLogs := actions.LowerLogReplication.For(args)
+	forPartitions := actions.LowerPartitionReplication.For(args)
+	if table := status.Evidence().Capture.Partitions; table != nil && r.Partitions != nil && r.Partitions.Possible {
+		if table.Replication != (cluster.Replication{}) && table.Replication.IsWeakerThan(replication) {
+			forPartitions = actions.RaisePartitionReplication.For(args)
+		}
+	}
+	switch objection := remediation.ObjectionTo(status, forLogs, forPartitions); {
+	case objection == nil:
+	case objection.Obstacle == health.MissingEvidence && remediation.ObjectionTo(status, forLogs) == nil:
+		r.partitionDoubt = objection.Text // as in every cluster whose snapshots were not captured
+	default:
+		r.Obstacle, r.objection = objection.Obstacle, objection.Text
+	}
 }
 
 func selectNodeset(capture *evidence.Capture, replication cluster.Replication, down diagnosis.NodeList) NodeSelection {

@@ -61,7 +61,8 @@ func runWhatIf(call *invocation, replication cluster.Replication) error {
 		}
 		return call.writeDecision(whatif.PrintableReplication(answer), input,
 			failIf(answer.Obstacle == health.UnsafeStart, "a change can lose acknowledged writes"),
-			failIf(answer.Decide() == health.No, "the cluster cannot provide that replication"),
+			failIf(!answer.IsPossible(), "the cluster cannot provide that replication"),
+			failIf(answer.Decide() == health.No, "the replication must not be changed now"),
 			inconclusiveIf(answer.Decide() == health.Undecided))
 	case call.Bool("survey") || len(selectors) == 0:
 		answer, err := whatif.NewFailureSurvey(Version, capture, rules.All(), selectors)

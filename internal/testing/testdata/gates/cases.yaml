@@ -154,3 +154,19 @@
     exception: null
   says: ['show no progress']
   never: ['(?i)price']
+
+# Restate 1.8.1, {node: 1} on N1 to N3. N2 is down, and all partitions serve. After `config set
+# --log-replication 2`, 0 of 16 requests were answered until N2 was started.
+- run: whatif --replication 2 single-copy/member-down.tar.gz
+  exit: [1]
+  json:
+    obstacle: failed-precondition
+  says: ['\ANO', 'seal the open segment']
+  never: ['config set']
+- run: check single-copy/member-down.tar.gz
+  exit: [1]
+  says: ['(?s)Start n3.*config set --log-replication']
+# The node that is down is in no nodeset.
+- run: whatif --replication 2 single-copy/other-node-down.tar.gz
+  exit: [0]
+  says: ['config set --log-replication']
