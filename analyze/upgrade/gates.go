@@ -22,7 +22,7 @@ const compactSchemaID = "schema-in-bilrost"
 var rollbackConditions = map[int]string{
 	5: "",
 	6: "",
-	7: " unless features of 1.7 are in use",
+	7: ", unless features of 1.7 are in use",
 	8: ". Once a partition has migrated, the rollback needs experimental-enable-vqueues = true on all nodes, " +
 		"and also experimental-enable-scoped-virtual-objects = true if you use scopes",
 }

@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/internal/testing/given"
 	"restate-lint/internal/testing/invariant"
@@ -203,6 +204,43 @@ func TestMergeProhibition_Decisions(t *testing.T) {
 			e.mergeProhibition()
 			if got := len(e.report.Findings); got != row.want {
 				t.Errorf("mergeProhibition leaves %d blockers, want %d", got, row.want)
+			}
+		})
+	}
+}
+
+// Partition 0 is unavailable, and the plan of check waits for its migration.
+func TestReportUnhealthyCluster_Migration_Decisions(t *testing.T) {
+	withStep := func(kind actions.Kind) func(*evaluator) {
+		return func(e *evaluator) {
+			e.report.checked.Steps = append(e.report.checked.Steps, actions.Step{Action: kind})
+		}
+	}
+	for _, row := range []struct {
+		name   string
+		change func(*evaluator)
+		want   string
+	}{
+		{"the plan only waits", withStep(actions.CheckAgain), waitGate},
+		{"a node is starting too", withStep(actions.AwaitStartup), waitGate},
+		{"the plan restarts a node", withStep(actions.RestartNodes), healthGate},
+		{"the plan waits for something else",
+			func(e *evaluator) { e.report.checked.Steps[0].Action = actions.AwaitNewLeaders }, healthGate},
+		{"data is at risk", func(e *evaluator) { e.status.Data = health.AtRisk }, healthGate},
+		{"a node is down", func(e *evaluator) { e.status.Unresponsive = []cluster.NodeID{5} }, healthGate},
+		{"a node is impaired", func(e *evaluator) { e.status.Impaired = []cluster.NodeID{5} }, healthGate},
+		{"a restart is forbidden", func(e *evaluator) {
+			e.report.checked.Prohibitions = health.Prohibitions{{Obstacle: health.RestartForbidden}}
+		}, healthGate},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			e := evaluatorOf(t, nil)
+			e.status.Service = health.Outage
+			e.report.checked.Steps = []actions.Step{{Action: actions.AwaitMigration, Args: message.Partitions(0)}}
+			row.change(e)
+			e.reportUnhealthyCluster(e.newHealthFinding(), nil)
+			if got := e.report.ofClass(Blocker)[0].Gate; got != row.want {
+				t.Errorf("the blocker has the gate %q, want %q", got, row.want)
 			}
 		})
 	}

@@ -229,7 +229,8 @@ func addObstacles(p *page.Page, result *Report) {
 // the precautions, and the steps. ShowAll prints each fault and warning with its evidence instead.
 func addProcedure(p *page.Page, result *Report) {
 	if result.SaferRelease != "" {
-		p.AddLabelled(0, "Safer:", result.SaferRelease).LabelWidth = len("Downtime:")
+		p.AddLabelled(0, "Safer:", result.SaferRelease, " For the safer route, run:").LabelWidth = len(widestHeadLabel)
+		addHeadCommand(p, result.saferCommand)
 	}
 	var faults, warnings []Finding
 	for _, item := range result.ofClass(Warning) {
@@ -256,6 +257,14 @@ func addProcedure(p *page.Page, result *Report) {
 		p.AddStepsSection(steps[0].Goal, steps)
 	}
 	p.AddListSection("Afterwards, if you have just upgraded from the previous minor release", result.Reminders)
+}
+
+// widestHeadLabel determines the column in which the lines below a "go" begin.
+const widestHeadLabel = "Downtime:"
+
+// addHeadCommand continues a labelled line with a command on its own line.
+func addHeadCommand(p *page.Page, command string) {
+	p.AddIndented(len(widestHeadLabel)+3, page.Code.Span(command)).NoWrap = true
 }
 
 // addPrecautions adds the block of what not to do meanwhile. precautions may be nil.
@@ -292,15 +301,25 @@ func addKnownFaults(p *page.Page, faults []Finding) {
 	p.AddBlock(page.Block{Kind: page.TableBlock, Header: []string{"ISSUE", "FAULT"}, Rows: rows, IsProse: true})
 }
 
-// addWarnings adds each warning with those of its steps that are no part of the plan.
-func addWarnings(p *page.Page, warnings []Finding) {
-	if len(warnings) > 0 {
-		p.AddSection("Warnings")
+// addWarnings adds each warning with those of its steps that are no part of the plan. What the new
+// release does differently has its own section, because it is no fault of the cluster.
+func addWarnings(p *page.Page, all []Finding) {
+	addSection := func(title string, word page.Span, items []Finding) {
+		if len(items) > 0 {
+			p.AddSection(title)
+		}
+		for _, item := range items {
+			item.Steps = lists.Filter(item.Steps, isOutsidePlan)
+			addUpgradeItem(p, word, item)
+		}
 	}
-	for _, item := range warnings {
-		item.Steps = lists.Filter(item.Steps, isOutsidePlan)
-		addUpgradeItem(p, page.Amber.Span("warning"), item)
-	}
+	addSection("Warnings", page.Amber.Span("warning"), slices.DeleteFunc(slices.Clone(all), isChangeInBehavior))
+	addSection("Changes in behavior", page.Plain.Span("-"), lists.Filter(all, isChangeInBehavior))
+}
+
+func isChangeInBehavior(f Finding) bool {
+	isOwnGate := func(g gate) bool { return g.id == f.Gate }
+	return f.Rule == upgradeCaveatID && slices.ContainsFunc(upgradeGates, isOwnGate)
 }
 
 // addRollback adds which rollback remains possible after an upgrade.
@@ -309,7 +328,8 @@ func addRollback(p *page.Page, result *Report) {
 		return
 	}
 	p.AddLabelled(0, "Rollback:", wording.Capitalize(strings.TrimSuffix(result.RollbackOutlook, ".")),
-		". Before any rollback, check a new capture with ", page.Code.Span("--rollback-to"), ".")
+		". Before any rollback, check a new capture:")
+	addHeadCommand(p, "restate-lint upgrade --rollback-to RELEASE CAPTURE")
 }
 
 // addUncheckedGates adds the scope of the verdict. Unless ShowAll is set, the rules that lacked

@@ -104,7 +104,8 @@ type Report struct {
 	// CrashedRules has the id and panic message of each rule that crashed.
 	CrashedRules []string `json:"-"`
 
-	checked *diagnosis.Result // the result of the lint rules for the running releases
+	saferCommand string            // checks the release that SaferRelease advises
+	checked      *diagnosis.Result // the result of the lint rules for the running releases
 }
 
 // Precautions are what the operator must not do during an upgrade or a rollback.

@@ -270,14 +270,30 @@ func (e *evaluator) adviseSaferRelease(fault *knownfaults.Fault, target cluster.
 		return
 	}
 	latest := compat.Lookup(fault.Fixed).LatestPatch
-	reason := fmt.Sprintf("Restate %v fixed a loss of acknowledged writes (Restate issue #%s).",
+	reason := fmt.Sprintf("because %v fixed a loss of acknowledged writes (Restate issue #%s).",
 		fault.Fixed, fault.Issue)
 	switch {
 	case fault.Affects(target):
-		e.report.SaferRelease = fmt.Sprintf("Choose %v instead. %s", latest, reason)
+		e.report.SaferRelease = fmt.Sprintf("Choose %v instead, %s The steps below install %v.", latest, reason, target)
 	case compat.IsSameMinor(e.newest, fault.Fixed) && e.CanReadSchema(cluster.Exactly(latest)):
-		e.report.SaferRelease = fmt.Sprintf("Upgrade to %v first. %s", latest, reason)
+		e.report.SaferRelease = fmt.Sprintf("Go through %v, %s The steps below go directly to %v.",
+			latest, reason, target)
+	default:
+		return
 	}
+	e.report.saferCommand = e.commandFor(latest)
+}
+
+// commandFor returns the command line that checks a change to target instead, with what the operator
+// has declared about the cluster.
+func (e *evaluator) commandFor(target cluster.Release) string {
+	flag := "--to"
+	if target.Compare(e.newest) < 0 {
+		flag = "--rollback-to"
+	}
+	return fmt.Sprintf("restate-lint upgrade %s %v", flag, target) +
+		wording.If(!e.request.From.IsZero(), " --from "+e.request.From.String()) +
+		wording.If(len(e.request.UsedFeatures) > 0, " --uses "+wording.Join(e.request.UsedFeatures, ",")) + " CAPTURE"
 }
 
 func idsOf(nodes []Node) (ids []cluster.NodeID) {

@@ -402,9 +402,9 @@ func TestEvaluate_UnsupportedPartitionFeatureBlocks(t *testing.T) {
 // previous minor release. A blocked upgrade has no outlook.
 func TestUpgrade_RollbackOutlookRespectsPartitionFeatures(t *testing.T) {
 	for _, c := range []struct{ running, feature, to, want string }{
-		{"1.7.12", "journal_v2", "1.8", "possible to 1.7.12. Once"},
+		{"1.7.12", "journal_v2", "1.8", "possible to 1.7.12, or better to 1.7.14"},
 		// a feature that 1.7.3 does not support
-		{"1.7.12", "vqueues_skip_completed", "1.8", "possible to 1.7.12. Once"},
+		{"1.7.12", "vqueues_skip_completed", "1.8", "possible to 1.7.12, or better to 1.7.14"},
 		{"1.8.1", "preflight_signal_recording", "1.8",
 			"not possible to 1.7.14. Restate 1.7.14 does not support the partition feature preflight"},
 		{"1.6.0", "journal_v2", "1.6", "possible to 1.6.0"},

@@ -88,6 +88,7 @@ func checkStorageState(pass *diagnosis.Pass, node *snapshots.Node) {
 			Pos:      node.StorageStatePos,
 			Actions: advice.New(actions.EditConfiguration,
 				"Remove log-server from the roles of {} before its next restart.", node),
+			PreventsStart: true,
 		})
 	}
 }

@@ -198,7 +198,7 @@
 - run: upgrade --to 1.8.1 --rollback-to 1.7.12 fix-and-pause/capture.tar.gz
   exit: [0]
   says:
-    - 'Rollback: Possible to 1\.7\.12\.[^:]*experimental-enable-vqueues = true'
+    - 'Rollback: Possible to 1\.7\.12[^:]*experimental-enable-vqueues = true'
     - '(?s)\n ISSUE FAULT\n.*#5587 .*Workaround: .*Warning: This setting makes a rollback'
   never: ['(?s)Stop editing.*Stop editing']
 - run: upgrade --to 1.8.1 --rollback-to 1.7.14 fix-and-pause/capture.tar.gz
@@ -244,3 +244,46 @@
 - run: upgrade --to 1.8.1 captures.tar.zst/canary/capture/metadata
   exit: [0]
   says: ['\AGO: continue with N\d, as far as the capture shows, which has no live state\. 1 of', '(?i)all nodes are up']
+
+# N4 is an active worker whose drained log server was set to disabled. It exited at its next start, on
+# 1.8.1 and on 1.7.12, until log-server was taken out of its roles.
+- run: upgrade --to 1.8.1 disabled-log-server/capture.tar.gz
+  exit: [0]
+  says: &fix-first
+    - '(?s)N4 cannot restart.*\nBefore\n.*Remove log-server from the roles of N4.*\nUpgrade\n'
+- run: upgrade --to 1.8.1 disabled-log-server/exports
+  exit: [0]
+  says: *fix-first
+- run: upgrade --rollback-to 1.7.10 disabled-log-server/capture.tar.gz
+  exit: [0]
+  says: ['(?s)N4 cannot restart.*\nBefore\n.*Remove log-server from the roles of N4.*\nRollback\n']
+- run: removable N4 disabled-log-server/capture.tar.gz
+  exit: [1]
+  says: [replica-set]
+  never: [restart-forbidden]
+# While that log server was only read-only, nothing was wrong.
+- run: upgrade --to 1.8.1 disabled-log-server/read-only.tar.gz
+  exit: [0]
+  json: {'findings.#(rule=="role-state-mismatch")': null}
+
+# N1 runs 1.8.1, and partition 0 is in the migration that upgrade had announced.
+- run: upgrade --to 1.8 migrating.tar.gz
+  exit: [1]
+  json:
+    verdict: no-go
+    'findings.#(class=="blocker")#.gate': [wait]
+  says: ['\AWAIT', 'Partition 0 appears to be migrating']
+  never: [NO-GO]
+# The same status without a pending migration is a stall.
+- run: upgrade --to 1.8 migrating.tar.gz
+  edit: [{files: sql-partition_state.json, replace: journal_v2, with: vqueues}]
+  exit: [1]
+  says: ['\ANO-GO']
+
+# The head says which release the steps install, and how to get the steps of the safer route.
+- run: upgrade --to 1.8.1 --from 1.7.12 --uses none fix-and-pause/documents
+  exit: [0]
+  says:
+    - '(?s)Go through 1\.7\.14.*steps below go directly to 1\.8\.1.*upgrade --to 1\.7\.14 --from 1\.7\.12 --uses none CAPTURE'
+    - 'Rollback: Possible to 1\.7\.12, or better to 1\.7\.14'
+    - '\nChanges in behavior\n'
