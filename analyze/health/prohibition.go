@@ -15,7 +15,7 @@ type Prohibition struct {
 	// Obstacle is UnsafeStart, StoreDefect or RestartForbidden.
 	Obstacle Obstacle
 	// Condition is the kind of the condition that forbids the restart. It is empty if the warning of
-	// Repair does.
+	// the first of Repairs does.
 	Condition Kind
 	// Nodes must not restart. An empty list means all nodes.
 	Nodes []cluster.NodeID
@@ -26,29 +26,30 @@ type Prohibition struct {
 	IsPrecaution bool
 	// Text is the sentence for the verdict. It is nil for a precaution.
 	Text message.Message
-	// Repair is the action that ends the prohibition, or that states that no repair is known. Its Kind
-	// is empty if no single action does.
-	Repair actions.Action
+	// Repairs are the actions that end the prohibition, or that state that no repair is known, in the
+	// order in which they are done. The list is empty if no action ends the prohibition.
+	Repairs actions.List
 }
 
 // Prohibitions is a list in which the worst prohibition comes first, and precautions come last.
 // remediation.FindProhibitions returns the complete list for a capture.
 type Prohibitions []Prohibition
 
-// Prohibitions returns those that the status shows without any rule or remedy.
+// Prohibitions returns those that the status shows without any rule or remedy. The one for a defective
+// store lacks its Repairs, which remediation.FindProhibitions adds.
 func (st *Status) Prohibitions() (list Prohibitions) {
-	add := func(obstacle Obstacle, kind Kind, repair actions.Action) {
-		list = append(list, Prohibition{Obstacle: obstacle, Condition: kind, Text: st.Find(kind).Text, Repair: repair})
+	add := func(obstacle Obstacle, kind Kind, repairs ...actions.Action) {
+		list = append(list, Prohibition{Obstacle: obstacle, Condition: kind, Text: st.Find(kind).Text, Repairs: repairs})
 	}
 	if st.Has(StartUnsafe) {
-		add(UnsafeStart, StartUnsafe, actions.Action{})
+		add(UnsafeStart, StartUnsafe)
 	}
 	// Such a log also needs the members whose writes show its sequencer at work, so no node is exempt.
 	if logs := st.CoveredLogs(); len(logs) > 0 {
 		add(UnsafeStart, SequencerNeeded, actions.MoveLogWrites.For(message.Logs(logs...)))
 	}
 	if len(st.StoreDefects) > 0 {
-		add(StoreDefect, RestartUnsafe, actions.Action{})
+		add(StoreDefect, RestartUnsafe)
 	}
 	return list
 }
@@ -87,12 +88,7 @@ func (list Prohibitions) OutlastMove() bool {
 // Repairs returns the actions that end the prohibitions, as far as they have one.
 func (list Prohibitions) Repairs() (repairs actions.List) {
 	for i := range list {
-		if list[i].Repair.Kind != "" {
-			repairs = append(repairs, list[i].Repair)
-		}
-		if list[i].Repair.Kind == actions.SaveCachedMetadata { // saving a document does not repair it
-			repairs = append(repairs, actions.RepairStoredDocument.For(list[i].Repair.Args))
-		}
+		repairs = append(repairs, list[i].Repairs...)
 	}
 	return repairs
 }

@@ -116,7 +116,7 @@ func capturedModel(status *health.Status) model {
 // start.
 func (m *model) expect(queue []queuedAction, mustStayDown ...cluster.NodeID) (allowed []queuedAction) {
 	for _, p := range m.prohibitions() {
-		if p.Repair.Kind == actions.NoKnownRepair {
+		if p.Repairs.Has(actions.NoKnownRepair) {
 			mustStayDown = append(mustStayDown, p.Nodes...)
 		}
 	}

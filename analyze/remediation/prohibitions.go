@@ -31,10 +31,16 @@ func FindProhibitions(status *health.Status, advice actions.List) health.Prohibi
 		}
 	}
 	slices.SortStableFunc(stated, func(a, b health.Prohibition) int {
-		return cmp.Or(cmp.Compare(len(a.Nodes), len(b.Nodes)), cmp.Compare(rankOf(&a.Repair), rankOf(&b.Repair)))
+		return cmp.Or(cmp.Compare(len(a.Nodes), len(b.Nodes)),
+			cmp.Compare(rankOf(&a.Repairs[0]), rankOf(&b.Repairs[0])))
 	})
 	wordProhibitions(stated)
 	all := slices.Concat(status.Prohibitions(), stated, precautions)
+	for i := range all {
+		if all[i].Obstacle == health.StoreDefect {
+			all[i].Repairs = storeRepairs(status, status.StoreDefects)
+		}
+	}
 	losesWrites := func(p health.Prohibition) bool { return p.Obstacle == health.UnsafeStart }
 	worst := lists.Filter(all, losesWrites)
 	return slices.Concat(worst, slices.DeleteFunc(all, losesWrites))
@@ -49,7 +55,10 @@ func ProhibitionOf(action actions.Action) (p health.Prohibition, forbids bool) {
 		Obstacle:           health.RestartForbidden,
 		SparesUnresponsive: !risksRestart && entry.forbidsRestart != ofUnresponsiveToo,
 		IsPrecaution:       !risksRestart && entry.prohibition == "",
-		Repair:             action,
+		Repairs:            actions.List{action},
+	}
+	if action.Kind == actions.SaveCachedMetadata { // saving a document does not repair it
+		p.Repairs = RepairDocumentActions(action.Args.Document)
 	}
 	if entry.restartLosesWrites {
 		p.Obstacle = health.UnsafeStart
@@ -71,7 +80,8 @@ func wordProhibitions(list health.Prohibitions) {
 		if p := &list[i]; len(p.Nodes) > 0 {
 			p.Text = shared
 		} else {
-			p.Text = message.New(cmp.Or(definitionOf(p.Repair.Kind).prohibition, "Do not restart any node for now."))
+			own := definitionOf(p.Repairs[0].Kind).prohibition
+			p.Text = message.New(cmp.Or(own, "Do not restart any node for now."))
 		}
 	}
 }
@@ -94,9 +104,7 @@ var restartIsAllowed = &precondition{
 // pendingRepairs returns the repairs of the prohibitions against nodes that no step has ended yet. An
 // empty list of nodes means any node.
 func (m *model) pendingRepairs(nodes []cluster.NodeID) actions.List {
-	// The prohibition for a defective store has no Repair, because that takes several actions.
-	return m.pending(slices.Concat(m.prohibitions().Against(nodes...).Repairs(),
-		storeRepairs(m.status, m.status.StoreDefects)))
+	return m.pending(m.prohibitions().Against(nodes...).Repairs())
 }
 
 // pending returns those of repairs, which end prohibitions, that no step has completed.

@@ -123,7 +123,7 @@ func hasEnded(p health.Prohibition, status *health.Status, isDone map[actions.Ki
 		return lists.All(status.StoreDefects, func(d integrity.StoreDefect) bool { return isDone[lastStoreRepairs[d.Kind]] })
 	}
 	repairNothing := []actions.Kind{actions.NoKnownRepair, actions.SaveCachedMetadata, actions.SaveNodeState}
-	return isDone[p.Repair.Kind] && !slices.Contains(repairNothing, p.Repair.Kind)
+	return len(p.Repairs) > 0 && isDone[p.Repairs[0].Kind] && !slices.Contains(repairNothing, p.Repairs[0].Kind)
 }
 
 // The prohibitions are decided before the plan, so the planner must not add a step with a new one.
