@@ -170,3 +170,16 @@
 - run: whatif --replication 2 single-copy/other-node-down.tar.gz
   exit: [0]
   says: ['config set --log-replication']
+
+# N1 is still starting after its restart in a round, so a script gets no permission to stop N2.
+- run: whatif --without N2 ../rounds/starting-node-revives-removed-one.tar.gz
+  exit: [1]
+  json:
+    answer: "no"
+    exception: null
+# The round is over. Only the operator knows whether a worker has missed its restart.
+- run: whatif --without N1 ../rounds/next-report-has-the-trim.tar.gz
+  exit: [1]
+  json:
+    answer: "no"
+    exception: null
