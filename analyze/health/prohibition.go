@@ -35,8 +35,8 @@ type Prohibition struct {
 // remediation.FindProhibitions returns the complete list for a capture.
 type Prohibitions []Prohibition
 
-// Prohibitions returns those that the status shows without any rule or remedy. The one for a defective
-// store lacks its Repairs, which remediation.FindProhibitions adds.
+// Prohibitions returns those that the status shows without any rule or remedy. The one for a
+// defective store lacks its Repairs, which remediation.FindProhibitions adds.
 func (st *Status) Prohibitions() (list Prohibitions) {
 	add := func(obstacle Obstacle, kind Kind, repairs ...actions.Action) {
 		list = append(list, Prohibition{Obstacle: obstacle, Condition: kind, Text: st.Find(kind).Text, Repairs: repairs})
