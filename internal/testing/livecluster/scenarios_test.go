@@ -199,6 +199,12 @@ var scenarios = []scenario{
 	}},
 	{name: "removed-with-edited-files", start: startWithDefaults, run: repairsWithEditedFiles, setUp: (*operator).removeAfterRestarts},
 	{name: "removed-beside-outage", nodes: 4, run: endsOutageBeforeRound, setUp: (*operator).removeAndStallPartitions},
+	{name: "removed-beside-lost-node", nodes: 4, run: repairsDirectly("node-dead"), setUp: func(op *operator) {
+		op.removeTooEarly()
+		op.mustRun("logs reconfigure --log-id 0-3")
+		op.WaitHealthy()
+		op.loseNode(3) // the plan of check ends with its start, so removable has to lead on
+	}},
 	{name: "removed-with-separate-repositories", nodes: 4, run: repairs("nodeset-removed-node"), setUp: func(op *operator) {
 		op.restartWith(func(id int) string { return strings.Replace(op.repository, "/snapshots", fmt.Sprint("/own-", id), 1) })
 		op.removeTooEarly()

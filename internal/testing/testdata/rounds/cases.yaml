@@ -184,3 +184,15 @@
   exit: [1]
   json:
     'captures.0.plan.#(action=="no-known-repair").risk': command
+
+# N4 was removed, and N3 is lost for good. Old segments have no write quorum without them, so the trim kept
+# failing. An earlier plan of removable only started N3, trimmed, and asked for removable again.
+- run: check lost-node-blocks-the-trim.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage!="separate")#.action': [start-nodes, replace-lost-node, check-again]
+- run: removable N3 lost-node-blocks-the-trim.tar.gz
+  exit: [1]
+  json:
+    'nodes.0.steps.#(action=="recreate-lost-node").branch': disk-lost
+    'nodes.0.steps.#(action=="trim-logs").branch': disk-lost
