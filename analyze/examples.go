@@ -98,12 +98,12 @@ func (l *Locator) Examples(f *lint.Finding, set lint.Set) iter.Seq[lint.Evidence
 	}
 }
 
-// locateSegment fills in the nodeset and the position of the segment that is the subject of e. The
-// position is that of the subject's node in the nodeset, or else that of the replication.
+// locateSegment fills in the loglet, the nodeset and the position of the segment that is the subject
+// of e. The position is that of the subject's node in the nodeset, or else that of the replication.
 func (l *Locator) locateSegment(e *lint.Evidence) {
 	s, subject := l.snapshot, &e.Subject
 	if loglet := l.pasted[cluster.NewLogletID(*subject.Log, *subject.Segment)]; loglet != nil {
-		e.Pos = loglet.Pos
+		e.Pos, e.Loglet = loglet.Pos, new(loglet.ID)
 		e.Nodeset = make(lint.Nodeset, len(loglet.Nodeset))
 		for i, id := range loglet.Nodeset {
 			e.Nodeset[i].Node = id
@@ -127,7 +127,10 @@ func (l *Locator) locateSegment(e *lint.Evidence) {
 	if !hasNodeset || s.Nodes == nil {
 		return
 	}
-	e.Pos = log.ReplicationPos(i)
+	e.Pos, e.Loglet = log.ReplicationPos(i), new(cluster.NewLogletID(log.ID, segment.Index))
+	if segment.Placement != nil { // otherwise the parameters, with their id, could not be decoded
+		*e.Loglet = segment.Loglet
+	}
 	if len(segment.Nodeset()) <= maxMembersInExample {
 		e.Nodeset = lint.NodesetOf(l.model.Members(segment))
 	}

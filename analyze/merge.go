@@ -135,7 +135,7 @@ func merge(members []*lint.Finding, plural string) *lint.Finding {
 		ranges[i].Severity = f.Severity
 		example := lint.Evidence{Subject: f.Subject, Message: f.Observed, Pos: f.Pos}
 		if own := slices.IndexFunc(f.Evidence, lint.Evidence.IsExample); own >= 0 {
-			example.Nodeset = f.Evidence[own].Nodeset
+			example.Nodeset, example.Loglet = f.Evidence[own].Nodeset, f.Evidence[own].Loglet
 		}
 		merged.Evidence = append(merged.Evidence, example)
 	}

@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/report"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text/escape"
@@ -101,9 +102,7 @@ func (r *Result) canWait(problem *analyze.Problem) bool {
 }
 
 // hasOwnSteps reports whether problem has steps outside the plan, which are printed with it.
-func hasOwnSteps(problem *analyze.Problem) bool {
-	return slices.ContainsFunc(problem.Causes[0].Steps, func(step actions.Step) bool { return step.Number == 0 })
-}
+func hasOwnSteps(problem *analyze.Problem) bool { return len(report.OwnSteps(problem)) > 0 }
 
 // addConditions adds a main problem for each kind of condition that a step of plan names.
 func (o *Outline) addConditions(status *health.Status, plan []actions.Step) {

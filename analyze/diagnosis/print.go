@@ -39,11 +39,12 @@ func AddResult(p *page.Page, result *Result) {
 		p.AddBlankLine()
 	}
 	body.addTo(p)
-	addResultFooter(p, result, hasFindings, needsAttention)
+	addResultFooter(p, body, needsAttention)
 }
 
 // addResultFooter adds what could not be checked, the number of problems, and the outcome.
-func addResultFooter(p *page.Page, result *Result, hasFindings, needsAttention bool) {
+func addResultFooter(p *page.Page, body *reportBody, needsAttention bool) {
+	result, hasFindings := body.result, body.hasFindings()
 	report.AddRuleCrashes(p, &result.Result)
 	if p.ShowAll {
 		report.AddGaps(p, result.Gaps)
@@ -61,10 +62,10 @@ func addResultFooter(p *page.Page, result *Result, hasFindings, needsAttention b
 	if hasFindings || p.ShowAll || needsAttention {
 		p.AddBlankLine()
 	}
-	addFindingCounts(p, result)
+	addFindingCounts(p, result, body.firstRule())
 	if !p.ShowAll {
 		addUnreadableSummary(p, result)
-		addUndecidedSummary(p, result)
+		addUndecidedSummary(p, result, body.mayOmitPlan(p))
 	}
 	addOutcome(p, result)
 }
@@ -74,8 +75,8 @@ const maxDocumentsShown = 6
 
 // addFindingCounts adds the summary line with the number of problems. It adds nothing where the
 // line would only repeat the all-clear on a capture without liveness data, or suggest one for
-// nodesets that were not checked.
-func addFindingCounts(p *page.Page, result *Result) {
+// nodesets that were not checked. rule is that of the first printed problem, or "" if there is none.
+func addFindingCounts(p *page.Page, result *Result, rule string) {
 	var tally report.Tally
 	tally.Add(&result.Result)
 	repeatsAllClear := result.Verdict.Severity == 0 && lacksLiveState(result)
@@ -83,9 +84,10 @@ func addFindingCounts(p *page.Page, result *Result) {
 	case p.ShowAll:
 		details := wording.JoinWithDots(tally.FormatGrouping(), tally.FormatRuleStates())
 		p.AddLine(tally.FormatFindings(p.MinSeverity), " · ", details)
+	case rule != "":
+		p.AddLine(found, " · details: ", page.Code.Span("--all"), ", ", page.Code.Span("restate-lint explain "+rule))
 	case tally.Error+tally.Warning+tally.Note > 0:
-		p.AddLine(found, " · details: ", page.Code.Span("--all"), ", ",
-			page.Code.Span("restate-lint explain RULE"))
+		p.AddLine(found, " · details: ", page.Code.Span("--all"))
 	case len(result.Findings) > 0, !result.Verdict.isNotChecked && !repeatsAllClear:
 		p.AddLine(found)
 	}
@@ -212,8 +214,9 @@ func lacksLiveState(result *Result) bool {
 }
 
 // addUndecidedSummary names the missing evidence that could change the verdict or the remediation,
-// and how to capture it. With ShowAllMissingDocuments it names all missing evidence.
-func addUndecidedSummary(p *page.Page, result *Result) {
+// and how to capture it. With ShowAllMissingDocuments it names all missing evidence. omitsPlan is true
+// for the short report.
+func addUndecidedSummary(p *page.Page, result *Result, omitsPlan bool) {
 	if result.IsPartialExport() && !p.ShowAllMissingDocuments {
 		return // report.AddMissingMetadata names what matters most
 	}
@@ -221,7 +224,7 @@ func addUndecidedSummary(p *page.Page, result *Result) {
 	if p.ShowAllMissingDocuments || result.Health.Basis == health.ConfigFilesOnly {
 		report.AddUndecidedReasons(p, &result.Result)
 	}
-	addUncheckedSnapshots(p, result.Health)
+	addUncheckedSnapshots(p, result.Health, omitsPlan)
 	var missing, flags []string
 	for _, absent := range report.MissingDocuments(&result.Result) {
 		kind := documents.Kind(absent.Document)
@@ -268,14 +271,21 @@ func describeNodesetCount(result *Result) string {
 	return " (" + wording.Count(count, "nodeset") + ")"
 }
 
-// addUncheckedSnapshots names the partitions of a healthy cluster that may lack a usable snapshot.
-func addUncheckedSnapshots(p *page.Page, status *health.Status) {
-	if unknown := status.SnapshotCoverage.Unknown; StatusRank(status) == 0 && len(unknown) > 0 {
-		notice := "Not checked: whether a usable snapshot exists for " + wording.NounWithIDs("partition", unknown)
-		create := page.Code.Span("restatectl snapshots create" + message.RangeArgs(" ", unknown) +
-			" " + remediation.SnapshotTimeoutOption)
-		p.AddLine(notice+". To create new snapshots, run: ", create).NoWrap = p.Width == 0
+// addUncheckedSnapshots names the partitions of a healthy cluster that may lack a usable snapshot. It
+// adds the command that creates one, unless the page omits the plan, whose checks may guard it.
+func addUncheckedSnapshots(p *page.Page, status *health.Status, omitsPlan bool) {
+	unknown := status.SnapshotCoverage.Unknown
+	if StatusRank(status) > 0 || len(unknown) == 0 {
+		return
 	}
+	partitions := wording.NounWithIDs("partition", unknown)
+	notice := page.Join("Not checked: whether a usable snapshot exists for ", partitions, ".")
+	if !omitsPlan {
+		create := "restatectl snapshots create" + message.RangeArgs(" ", unknown) +
+			" " + remediation.SnapshotTimeoutOption
+		notice = page.Join(notice, " To create new snapshots, run: ", page.Code.Span(create))
+	}
+	p.AddLine(notice).NoWrap = p.Width == 0
 }
 
 // captureCommand returns the pipeline that captures the cluster of result again. flags are values of
@@ -359,7 +369,7 @@ func CaveatBlocks(result *Result) []*page.Block {
 	addOutcome(p, result)
 	report.AddRuleCrashes(p, &result.Result)
 	addUnreadableSummary(p, result)
-	addUndecidedSummary(p, result)
+	addUndecidedSummary(p, result, false)
 	report.AddGaps(p, lists.Filter(result.Gaps, report.IsUnreadable))
 	return p.Blocks
 }

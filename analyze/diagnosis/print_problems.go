@@ -78,17 +78,32 @@ func (r *Result) ListProblem(options page.Options, entry Entry) report.ListedPro
 
 func (b *reportBody) hasFindings() bool { return len(b.main)+len(b.minor)+len(b.suppressed) > 0 }
 
-// addTo adds the verdict, the main problems, the status, the plan, and what can wait.
+// firstRule returns the rule of the first problem that the page lists, or "".
+func (b *reportBody) firstRule() string {
+	for _, problem := range slices.Concat(b.main, b.minor) {
+		if len(problem.Causes) > 0 {
+			return problem.Causes[0].Rule
+		}
+	}
+	return ""
+}
+
+// addTo adds the verdict, the main problems, the status, the plan or its summary, and what can wait.
 func (b *reportBody) addTo(p *page.Page) {
 	addVerdict(p, b.result.Verdict)
 	addReadErrors(p, b.result)
-	list := &report.ProblemList{Page: p}
+	list := &report.ProblemList{Page: p, CaptureDir: b.result.Dir}
 	if len(b.main)+len(b.suppressed) > 0 && !p.ShowAll {
 		p.AddSection("Findings")
 	}
 	list.AddFindings(b.main, b.suppressed)
 	addStatus(p, b.result)
-	now, later := b.outline.Plans()
+	var now, later page.Plan
+	if b.mayOmitPlan(p) {
+		addPlanSummary(p, b.result)
+	} else {
+		now, later = b.outline.Plans()
+	}
 	p.AddPlanSection("Remediation", now)
 	if len(later)+len(b.minor) > 0 {
 		p.AddSection("Can wait")

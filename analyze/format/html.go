@@ -74,6 +74,7 @@ var htmlTemplate = sync.OnceValue(func() *template.Template {
 		"severities":     func() []lint.Severity { return []lint.Severity{lint.Error, lint.Warning, lint.Note} },
 		"splitCodeSpans": splitCodeSpans,
 		"splitHeadline":  splitHeadline,
+		"nodesetName":    report.NodesetName,
 		"nodeset":        func(n lint.Nodeset) page.RichText { return report.StyledNodeset(n, page.HardSpace) },
 		"evidence":       func(e lint.Evidence) string { return report.DescribeEvidence(e, " ") },
 		"count":          wording.Count,
@@ -270,10 +271,10 @@ func (c *htmlCluster) newProblem(entry diagnosis.Entry) htmlProblem {
 	view.HasOwnFix = entry.HasOwnFix()
 	withNodesets := lists.Filter(view.Problem.Findings(), report.HasNodeset) // of the visible effects
 	for _, unit := range []lint.Unit{lint.SegmentUnit, lint.LogUnit} {
-		rows, rest := new(report.NodesetLister).Next(withNodesets, unit, lint.Note)
-		shown := min(len(rows), report.MaxNodesetsShown-len(view.Nodesets))
-		view.Nodesets = append(view.Nodesets, rows[:shown]...)
-		view.OmittedNodesets += len(rows) - shown + rest.Len()
+		room := max(report.MaxNodesetsShown-len(view.Nodesets), 0)
+		rows, rest := new(report.NodesetLister).Next(withNodesets, unit, lint.Note, room)
+		view.Nodesets = append(view.Nodesets, rows...)
+		view.OmittedNodesets += rest.Len()
 	}
 	view.OmittedFindings = max(len(view.Findings)-maxHTMLFindingsPerProblem, 0)
 	view.Findings = view.Findings[:len(view.Findings)-view.OmittedFindings]

@@ -73,6 +73,7 @@ func newPagePrinter(prototype pagePrinter) func(io.Writer, Options) Printer {
 func NewTablePrinter(w io.Writer, options page.Options) Printer {
 	options.ShowAll = false
 	options.ShowSuppressed = false
+	options.ShowSteps = false
 	return textFormat.NewPrinter(w, Options{Text: options, IsStandardOutput: true})
 }
 
@@ -103,7 +104,7 @@ func (p *pagePrinter) printResult(result *diagnosis.Result) error {
 		return err
 	}
 	row := newFleetRow(result)
-	hasDetails := row.cause != "" || len(report.VisibleProblems(p.Options, &result.Result)) > 0
+	hasDetails := row.cause != "" || len(result.Steps) > 0 || len(report.VisibleProblems(p.Options, &result.Result)) > 0
 	if p.showsReport(result, hasDetails) {
 		p.reports = append(p.reports, captureReport{row, p.render(p.resultPage(result))})
 	} else if hasDetails {
@@ -125,7 +126,7 @@ func (p *pagePrinter) showsReport(result *diagnosis.Result, hasDetails bool) boo
 	}
 	// The reader of a comment cannot run the command again. The findings in a configuration file
 	// are lines to edit, for which the table has no column.
-	needsDetails := p.isComment || result.Health.Basis == health.ConfigFilesOnly
+	needsDetails := p.ShowSteps || p.isComment || result.Health.Basis == health.ConfigFilesOnly
 	return needsDetails && hasDetails
 }
 
@@ -169,7 +170,7 @@ func (p *pagePrinter) finish(total *report.Tally) error {
 	}
 	p.addNotices(foot, total)
 	if p.hasTable() {
-		hint := wording.If(p.hidesDetails, " Use --all for details.")
+		hint := wording.If(p.hidesDetails, " Use --steps for the reports.")
 		foot.AddParagraph(fleetSummary(p.rows, total.FormatSuppressed()), hint).NoWrap = p.Width == 0
 		if pointer := historyHint(runs); pointer != "" {
 			foot.AddLine(pointer)

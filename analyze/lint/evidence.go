@@ -18,7 +18,10 @@ type Evidence struct {
 	Message string
 	// Nodeset is that of an example's segment or log, or nil.
 	Nodeset Nodeset
-	Pos     text.Position
+	// Loglet is the id of the loglet that has Nodeset, or nil. In corrupt metadata it does not follow
+	// from the log and the segment.
+	Loglet *cluster.LogletID
+	Pos    text.Position
 }
 
 // IsExample reports whether the evidence is one of the elements that its finding affects.

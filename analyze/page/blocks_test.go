@@ -93,6 +93,7 @@ func TestPage_TruncatesTablesAndListsBeyondLimit(t *testing.T) {
 		hidden  int
 	}{
 		{name: "at the limit", count: MaxTableRows},
+		{name: "one beyond the limit", count: MaxTableRows + 1},
 		{name: "beyond the limit", count: MaxTableRows + 2, hidden: 2},
 		{name: "all shown", count: MaxTableRows + 2, showAll: true},
 	} {

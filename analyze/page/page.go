@@ -25,8 +25,16 @@ type Options struct {
 	// ShowAllMissingDocuments names every missing document, including the optional ones that are
 	// normally not mentioned for a healthy cluster.
 	ShowAllMissingDocuments bool
-	// MultipleCaptures prints a table with a row for each capture. ShowAll adds their reports.
+	// MultipleCaptures prints a table with a row for each capture. ShowAll adds their reports, and
+	// ShowSteps those that have a problem.
 	MultipleCaptures bool
+	ShowSteps        bool
+	// StepsCommand is the command line that prints the same report with its plan. Unless it is empty,
+	// the report on an export may replace a plan that is not urgent by a summary and this command.
+	StepsCommand string
+	// ShowsOutsidePaths lets positions name directories outside the working directory. It is for
+	// output that is read on the same machine, and not posted elsewhere.
+	ShowsOutsidePaths bool
 	// Width is the terminal width in columns, or 0 if the output is not a terminal.
 	Width int
 }
@@ -262,10 +270,19 @@ func (p *Page) Headlines() (lines []string) {
 	return lines
 }
 
-// TruncateList returns the first limit entries of list and an entry that counts the rest. It
-// returns list unchanged if it fits or ShowAll is set.
+// CountShown returns how many entries of a list of total entries are printed before a line that
+// counts the rest. That is at most limit, except that the line never stands for a single entry.
+func CountShown(total, limit int) int {
+	if total <= limit+1 {
+		return total
+	}
+	return limit
+}
+
+// TruncateList returns the first entries of list, as many as CountShown allows, and an entry that
+// counts the rest. It returns list unchanged if it fits or ShowAll is set.
 func (o Options) TruncateList(list []string, limit int) []string {
-	if len(list) <= limit || o.ShowAll {
+	if CountShown(len(list), limit) == len(list) || o.ShowAll {
 		return list
 	}
 	return append(slices.Clone(list[:limit]), fmt.Sprintf("… and %s more", wording.GroupDigits(len(list)-limit)))
@@ -294,7 +311,7 @@ func FormatCells(values ...any) []string {
 func AddTable[T any](p *Page, names []string, items []T, row func(*T) []string, hint string) {
 	shown := items
 	if !p.ShowAll {
-		shown = items[:min(len(items), MaxTableRows)]
+		shown = items[:CountShown(len(items), MaxTableRows)]
 	}
 	rows := [][]string{names}
 	for i := range shown {

@@ -27,7 +27,7 @@ func everyBlock(options page.Options) *page.Page {
 		{Name: "metadata", State: "no quorum", Detail: "1 of 3 is up", Alert: page.AlertUnavailable},
 		{Name: "logs", State: "writable"},
 	}})
-	p.AddListSection("List", p.TruncateList([]string{"one", "two", "three"}, 2))
+	p.AddListSection("List", p.TruncateList([]string{"one", "two", "three", "four"}, 2))
 	p.AddIndented(4, "nested below the last item")
 	p.AddPairsSection("Pairs", [][2]string{{"N1", "joined"}, {"N10", "left"}})
 	row := func(id *int) []string { return page.FormatCells(id, nil, *id == 1, strings.Repeat("a|b ", 11)+"end") }

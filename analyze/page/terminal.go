@@ -34,7 +34,7 @@ func (w *terminalWriter) writeBlock(b *Block) {
 	switch {
 	case b.Kind == TableBlock && b.IsProse:
 		table := &terminalWriter{Options: w.Options}
-		table.Width = w.lineWidth()
+		table.Width = w.LineWidth()
 		table.writeTable(b.Header, b.Rows, true)
 		w.Write(table.Bytes())
 	case b.Kind == TableBlock:
@@ -122,11 +122,12 @@ func (w *terminalWriter) writeWrappedRows(rows [][]string, widths []int) {
 	}
 }
 
-func (w *terminalWriter) lineWidth() int {
-	if w.Width == 0 {
+// LineWidth returns the number of columns at which terminal text is wrapped.
+func (o Options) LineWidth() int {
+	if o.Width == 0 {
 		return maxLineWidth
 	}
-	return min(max(w.Width, 40), maxLineWidth)
+	return min(max(o.Width, 40), maxLineWidth)
 }
 
 func (w *terminalWriter) colourize(rich RichText) (text string) {
@@ -146,12 +147,12 @@ func (w *terminalWriter) colourize(rich RichText) (text string) {
 }
 
 func (w *terminalWriter) writeLine(text string) {
-	w.WriteString(replaceHardSpaces(unbindCommands(text), w.lineWidth()) + "\n")
+	w.WriteString(replaceHardSpaces(unbindCommands(text), w.LineWidth()) + "\n")
 }
 
 // writeWrapped writes prefix and text. Wrapped lines are indented by the width of prefix.
 func (w *terminalWriter) writeWrapped(prefix, text string) {
-	for _, line := range Wrap(text, w.lineWidth()-DisplayWidth(prefix)) {
+	for _, line := range Wrap(text, w.LineWidth()-DisplayWidth(prefix)) {
 		w.writeLine(prefix + line)
 		prefix = blankPrefix(prefix)
 	}
@@ -318,7 +319,7 @@ func (w *terminalWriter) writeEvents(events []EventRow) {
 		}
 		name, text := e.columns()
 		prefix := clock + PadRight(name, nameWidth) + "  "
-		if line := prefix + PadRight(text, textWidth) + "  " + effect; DisplayWidth(line) <= w.lineWidth() {
+		if line := prefix + PadRight(text, textWidth) + "  " + effect; DisplayWidth(line) <= w.LineWidth() {
 			w.writeLine(strings.TrimRight(line, " "))
 			continue
 		}

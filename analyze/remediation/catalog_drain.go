@@ -85,6 +85,7 @@ var drainActions = []definition{
 			workersSuffice, partitionsCanBeRebuilt, newReplicasKeepWrites),
 		effect:     effects(changesLogReplication, matchesWorkers),
 		isSingular: true,
+		omission:   omittedWithRepair,
 	},
 	// RaisePartitionReplication sets the partition replication to Args.Replication.
 	{
@@ -222,5 +223,6 @@ var drainActions = []definition{
 		effect:   movesLogs,
 		isDone:   areLogsMoved,
 		isPerLog: true,
+		omission: omittedAsRepair,
 	},
 }

@@ -33,13 +33,13 @@ func (p *ProblemList) addFullFindings(problems []ListedProblem, suppressed []*li
 		}
 		for _, f := range problem.Findings() {
 			if !p.listedFindings[f.Fingerprint] {
-				addFinding(p.Page, f, lines)
+				p.addFinding(f, lines)
 			}
 			p.listedFindings[f.Fingerprint] = true
 		}
 	}
 	for _, f := range suppressed {
-		addFinding(p.Page, f, lines)
+		p.addFinding(f, lines)
 	}
 }
 
@@ -76,14 +76,16 @@ func addExcerpt(p *page.Page, f *lint.Finding, line text.Line, gutter int) {
 	p.AddIndented(gutter+1, bar, page.PadRight("", caret+1), page.SeverityStyles[f.Severity].Span(mark)).NoWrap = true
 }
 
-func addFinding(p *page.Page, f *lint.Finding, lines map[text.Position]text.Line) {
+// addFinding adds f with all its details. It refers to the numbered steps of f, which the page has in
+// its plan.
+func (p *ProblemList) addFinding(f *lint.Finding, lines map[text.Position]text.Line) {
 	p.AddBlankLine()
 	p.AddHeading(3, page.SeverityStyles[f.Severity].Span(f.Severity.String()+"["+f.Rule+"]"),
 		page.Faint.Span(wording.If(f.Suppressed != nil, " (suppressed)")), ": ", page.Bold.Span(f.Title))
 	gutter := max(len(fmt.Sprint(lines[f.Pos].Pos.Line)), 3)
 	if f.Pos.File != "" {
-		p.AddIndented(gutter-1, page.Faint.TerminalSpan("--> "), page.Faint.Span(FormatPos(&f.Pos))).NoWrap = true
-		addExcerpt(p, f, lines[f.Pos], gutter)
+		p.AddIndented(gutter-1, page.Faint.TerminalSpan("--> "), page.Faint.Span(p.formatPos(&f.Pos))).NoWrap = true
+		addExcerpt(p.Page, f, lines[f.Pos], gutter)
 	}
 	label := func(name string) page.RichText {
 		return page.Join(page.Faint.TerminalSpan("="), page.Plain.TerminalSpan(" "), name)
@@ -94,15 +96,34 @@ func addFinding(p *page.Page, f *lint.Finding, lines map[text.Position]text.Line
 	if f.Fingerprint != f.Rule+"@"+entity {
 		entity = f.Fingerprint
 	}
-	shown := *f
-	shown.Steps = nil
-	for _, detail := range append([][2]string{{"entity", entity}}, FindingDetails(&shown, page.HardSpace)...) {
+	p.AddItem(gutter+1, width, label("entity"), entity)
+	for _, detail := range detailsWithoutSteps(f, p.describeEvidence) {
 		p.AddItem(gutter+1, width, label(detail[0]), detail[1])
 	}
-	if len(f.Steps) > 0 {
-		p.AddItem(gutter+1, 0, label("remediation")).NoWrap = true
-		p.AddBlock(page.Block{Kind: page.PlanBlock, Indent: gutter + 3, Plan: page.NewPlan(f.Steps, nil)})
+	var numbers []uint32
+	for _, step := range f.Steps {
+		if step.Number > 0 {
+			numbers = append(numbers, uint32(step.Number))
+		}
 	}
+	if len(numbers) > 0 {
+		p.AddItem(gutter+1, width, label("fix"), wording.NounWithIDs("step", numbers), " of the remediation")
+	}
+	if own := unnumbered(f.Steps); len(own) > 0 {
+		p.AddItem(gutter+1, 0, label("remediation")).NoWrap = true
+		p.AddBlock(page.Block{Kind: page.PlanBlock, Indent: gutter + 3, Plan: page.NewPlan(own, nil)})
+	}
+}
+
+// describeEvidence returns e with its position. A nodeset is described like its row.
+func (p *ProblemList) describeEvidence(e lint.Evidence) string {
+	position := p.formatPos(&e.Pos)
+	if e.Nodeset == nil {
+		return wording.JoinNonEmpty(": ", position, DescribeEvidence(e, page.HardSpace))
+	}
+	row := NodesetName(e) + " " + StyledNodeset(e.Nodeset, page.HardSpace).String() +
+		wording.If(position != "", " at "+position)
+	return wording.JoinNonEmpty(": ", row, e.Message)
 }
 
 // formatSuppression returns a description such as "by configuration: being drained (storage team,
@@ -117,7 +138,20 @@ const MaxRangeLinesShown = 12
 
 // FindingDetails returns the non-empty details of a finding as (label, text) pairs, in display
 // order. space separates a nodeset member from its state.
-func FindingDetails(f *lint.Finding, space string) (list [][2]string) {
+func FindingDetails(f *lint.Finding, space string) [][2]string {
+	list := detailsWithoutSteps(f, func(e lint.Evidence) string {
+		return wording.JoinNonEmpty(": ", FormatPos(&e.Pos), DescribeEvidence(e, space))
+	})
+	for _, step := range f.Steps {
+		for _, line := range step.LabelledLines() {
+			list = append(list, [2]string{"fix", line})
+		}
+	}
+	return list
+}
+
+// detailsWithoutSteps is like FindingDetails. describe returns the text for one item of evidence.
+func detailsWithoutSteps(f *lint.Finding, describe func(lint.Evidence) string) (list [][2]string) {
 	add := func(name, text string) {
 		if text != "" {
 			list = append(list, [2]string{name, text})
@@ -128,10 +162,11 @@ func FindingDetails(f *lint.Finding, space string) (list [][2]string) {
 	}
 	if f.Affected.Len() > 1 {
 		lines := f.Affected.Lines()
-		for _, line := range lines[:min(len(lines), MaxRangeLinesShown)] {
+		shown := page.CountShown(len(lines), MaxRangeLinesShown)
+		for _, line := range lines[:shown] {
 			add("affects", line)
 		}
-		if more := len(lines) - MaxRangeLinesShown; more > 0 {
+		if more := len(lines) - shown; more > 0 {
 			add("affects", "… and "+wording.Count(more, "more line")+". The formats line and json list everything.")
 		}
 	}
@@ -139,16 +174,11 @@ func FindingDetails(f *lint.Finding, space string) (list [][2]string) {
 	add("expected", f.Expected)
 	for _, e := range f.Evidence {
 		if e.Nodeset != nil || e.Message != f.Observed || f.Affected.Len() > 1 {
-			add("evidence", wording.JoinNonEmpty(": ", FormatPos(&e.Pos), DescribeEvidence(e, space)))
+			add("evidence", describe(e))
 		}
 	}
 	add("why", f.Why)
 	add("caused by", strings.Join(f.CausedBy, ", "))
-	for _, step := range f.Steps {
-		for _, line := range step.LabelledLines() {
-			add("fix", line)
-		}
-	}
 	return list
 }
 

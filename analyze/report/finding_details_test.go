@@ -23,7 +23,7 @@ func TestAddFindings_PrintsEachFindingOnceInFull(t *testing.T) {
 		Rule: "rule", Severity: lint.Error, Title: "Title", Fingerprint: "rule@node/N4",
 		Subject: lint.Subject{Node: new(cluster.NodeID(4))},
 		Pos:     text.FromBytes("f", []byte("[\n1, 4]")).Pos(5, ""),
-		Steps:   []actions.Step{{Number: 3, Do: message.New("Act.")}},
+		Steps:   []actions.Step{{Number: 3, Do: message.New("Planned.")}, {Do: message.New("Act.")}},
 	}
 	suppressed := &lint.Finding{
 		Rule: "rule", Severity: lint.Note, Title: "Other", Fingerprint: "rule@cluster#2",
@@ -43,8 +43,9 @@ error[rule]: Title
   2 | 1, 4]
     |    ^ N4
     = entity    node/N4
+    = fix       step 3 of the remediation
     = remediation
-      3. Act.
+      - Act.
 
 note[rule] (suppressed): Other
     = entity    rule@cluster#2

@@ -1,7 +1,8 @@
 package report
 
 import (
-	"cmp"
+	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -12,12 +13,11 @@ import (
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/text/escape"
 )
 
 const (
 	maxCommentProblems = 30
-	// MaxNodesetsShown limits the nodesets under one group of findings.
-	MaxNodesetsShown = 4
 	// ProblemIndent is the column at which the text of a problem starts, to the right of its
 	// severity.
 	ProblemIndent = 11
@@ -29,7 +29,8 @@ type ProblemList struct {
 	*page.Page
 	// OmitsSteps lists the problems without any steps.
 	OmitsSteps bool
-	// CaptureDir precedes the files in the positions of problems. It may be empty.
+	// CaptureDir is the directory of the capture as it opens from the working directory, with forward
+	// slashes. It precedes the files in the positions of problems, and may be empty.
 	CaptureDir string
 
 	listedNodesets NodesetLister
@@ -146,15 +147,33 @@ func (p *ProblemList) addDetail(label string, parts ...any) {
 	p.AddLabelled(p.indent, label, parts...).LabelWidth = page.StepLabelWidth - 1
 }
 
-// formatPos is like the function FormatPos, and includes the directory of the capture.
+// formatPos is like the function FormatPos, and includes the directory of the capture if the page may
+// show it.
 func (p *ProblemList) formatPos(at *text.Position) string {
-	return wording.If(at.File != "" && p.CaptureDir != "" && p.CaptureDir != ".", p.CaptureDir+"/") + FormatPos(at)
+	dir := path.Clean(p.CaptureDir)
+	isInFile := at.File != "" && (at.Source == nil || at.Source.IsFile())
+	if !isInFile || dir == "." || !filepath.IsLocal(dir) && !p.ShowsOutsidePaths {
+		return FormatPos(at)
+	}
+	return escape.Sanitize(strings.TrimSuffix(dir, "/")) + "/" + FormatPos(at)
+}
+
+// OwnSteps returns the steps that are printed with problem, because the plan does not have them.
+func OwnSteps(problem *analyze.Problem) []actions.Step {
+	if len(problem.Causes) == 0 {
+		return nil
+	}
+	return unnumbered(problem.Causes[0].Steps)
+}
+
+func unnumbered(steps []actions.Step) []actions.Step {
+	return lists.Filter(steps, func(step actions.Step) bool { return step.Number == 0 })
 }
 
 // addOwnSteps adds those steps of a problem that the page does not have in a plan, or refers to an
 // earlier problem that has the same commands.
 func (p *ProblemList) addOwnSteps(problem *analyze.Problem) {
-	own := lists.Filter(problem.Causes[0].Steps, func(step actions.Step) bool { return step.Number == 0 })
+	own := OwnSteps(problem)
 	if len(own) == 0 {
 		return
 	}
@@ -187,112 +206,4 @@ func RuleTag(f *lint.Finding) page.RichText {
 // AddSeverityItem adds the first line of a problem: its severity in the style s, and its title.
 func AddSeverityItem(p *page.Page, s page.Style, severity lint.Severity, title ...any) {
 	p.AddItem(2, ProblemIndent-3, s.Span(severity.String()), title...)
-}
-
-// A NodesetLister selects the nodesets to list under findings, so that none is listed twice. It
-// holds the listed segments and logs by unit. The zero value has listed nothing.
-type NodesetLister struct{ listed map[lint.Unit]lint.Set }
-
-func (l *NodesetLister) has(row *lint.Evidence) bool {
-	unit, _ := row.Subject.Element()
-	return l.listed[unit].Find(&row.Subject) != nil
-}
-
-// Next returns up to MaxNodesetsShown examples of findings that are not listed yet, the most severe
-// first, and the elements that remain unlisted. It considers only the elements of the given unit
-// that have at least minSeverity, or the severity of their finding.
-func (l *NodesetLister) Next(
-	findings []*lint.Finding, unit lint.Unit, minSeverity lint.Severity,
-) (rows []lint.Evidence, rest lint.Set) {
-	var examples []lint.Evidence
-	var sets []lint.Set
-	for _, f := range findings {
-		if elements := f.Elements(); elements.Unit == unit {
-			least := min(minSeverity, f.Severity)
-			examples = append(examples, f.Examples()...)
-			sets = append(sets, elements.Filter(func(r lint.Range) bool { return r.Severity >= least }))
-		}
-	}
-	all := lint.Union(sets...)
-	examples = slices.DeleteFunc(examples, func(e lint.Evidence) bool { return all.Find(&e.Subject) == nil })
-	slices.SortStableFunc(examples, func(a, b lint.Evidence) int {
-		return cmp.Or(
-			cmp.Compare(all.Find(&b.Subject).Severity, all.Find(&a.Subject).Severity),
-			lint.CompareSubjects(&a.Subject, &b.Subject),
-		)
-	})
-	if l.listed == nil {
-		l.listed = make(map[lint.Unit]lint.Set)
-	}
-	for i := 0; i < len(examples) && len(rows) < MaxNodesetsShown; i++ {
-		if row := &examples[i]; !l.has(row) {
-			_, element := row.Subject.Element()
-			rows = append(rows, *row)
-			l.listed[unit] = lint.Union(l.listed[unit], lint.NewSet(unit, element))
-		}
-	}
-	return rows, all.Without(l.listed[unit])
-}
-
-// nodesetUnit returns the unit of the first of findings that has a nodeset, or "" if none has.
-func nodesetUnit(findings []*lint.Finding) lint.Unit {
-	if i := slices.IndexFunc(findings, HasNodeset); i >= 0 {
-		return findings[i].Elements().Unit
-	}
-	return ""
-}
-
-// addNodesets adds an aligned row with the name, the nodeset and the position of the first segments
-// or logs that findings affect, and the exact number of the others. It skips those that the page
-// already lists, and reports whether it added a row.
-func (p *ProblemList) addNodesets(indent int, findings []*lint.Finding) bool {
-	unit := nodesetUnit(findings)
-	if unit == "" {
-		return false
-	}
-	rows, rest := p.listedNodesets.Next(findings, unit, p.MinSeverity)
-	nameWidth, nodesetWidth := 0, 0
-	for _, row := range rows {
-		nameWidth = max(nameWidth, page.DisplayWidth(row.Subject.DisplayName()))
-		nodesetWidth = max(nodesetWidth, page.DisplayWidth(row.Nodeset.String()))
-	}
-	for _, row := range rows {
-		name := row.Subject.DisplayName()
-		gap := columnGap(":", nameWidth-page.DisplayWidth(name))
-		if row.Nodeset != nil {
-			p.AddItem(indent, 0, "", name, gap, StyledNodeset(row.Nodeset, page.HardSpace),
-				columnGap("", nodesetWidth-page.DisplayWidth(row.Nodeset.String())),
-				page.Faint.Span(p.formatPos(&row.Pos)))
-		} else { // a sealed log
-			p.AddItem(indent, 0, "", name, gap, row.Message)
-		}
-	}
-	if !rest.IsZero() {
-		p.AddItem(indent, 0, "", "… and ", wording.Count(rest.Len(), "more nodeset"), ", of ", rest.Logs().String())
-	}
-	return len(rows) > 0
-}
-
-// columnGap returns the separator of two columns: on a terminal, two spaces and padding more; in
-// other formats, punctuation and one space.
-func columnGap(punctuation string, padding int) page.RichText {
-	return page.Join(
-		page.Span{Text: punctuation, MarkupOnly: true},
-		page.Plain.TerminalSpan(strings.Repeat(page.HardSpace, padding+1)),
-		" ",
-	)
-}
-
-// StyledNodeset returns "[N1, N4 (removed)]" with the states in colour. space separates a member from
-// its state.
-func StyledNodeset(nodeset lint.Nodeset, space string) (spans page.RichText) {
-	plain := []byte("[")
-	for i, member := range nodeset {
-		plain = append(plain, wording.If(i > 0, ", ")+member.Node.String()...)
-		if member.State != "" {
-			spans = append(spans, page.Join(string(plain), space, page.Red.Span("("+member.State+")"))...)
-			plain = nil
-		}
-	}
-	return page.Join(spans, string(plain)+"]")
 }

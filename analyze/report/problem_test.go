@@ -140,11 +140,11 @@ func TestNodesetLister_ListsMostSevereFirstAndNothingTwice(t *testing.T) {
 		listed []cluster.SegmentIndex
 		left   int
 	}{
-		{listed: []cluster.SegmentIndex{5, 1, 2, 3}, left: 1},
-		{listed: []cluster.SegmentIndex{4}, left: 0},
+		{listed: []cluster.SegmentIndex{5, 1}, left: 3},
+		{listed: []cluster.SegmentIndex{2, 3, 4}, left: 0}, // a single segment is not left over
 		{listed: nil, left: 0},
 	} {
-		rows, rest := lister.Next(findings, lint.SegmentUnit, lint.Warning)
+		rows, rest := lister.Next(findings, lint.SegmentUnit, lint.Warning, 2)
 		indexes := lists.Map(rows, func(e lint.Evidence) cluster.SegmentIndex { return *e.Subject.Segment })
 		if !slices.Equal(indexes, want.listed) {
 			t.Errorf("call %d of Next lists the segments %d, want %d", call+1, indexes, want.listed)

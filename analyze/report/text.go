@@ -12,7 +12,8 @@ import (
 )
 
 // PlanPointer stands for the plan in an answer to another question.
-var PlanPointer = page.Join("For the remediation, run ", page.Code.Span("restate-lint check"), " on the capture.")
+var PlanPointer = page.Join(
+	"For the remediation, run ", page.Code.Span("restate-lint check --steps"), " on the capture.")
 
 // VisibleProblems returns the problems of r of at least MinSeverity, without their effects below
 // MinSeverity.

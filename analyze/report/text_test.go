@@ -154,7 +154,7 @@ func TestText_HidesButCountsFindingsBelowMinSeverity(t *testing.T) {
 	mild.Severity = lint.Note
 	testresult.AddFindings(r, severe, mild)
 	got := string(testresult.Text(t, page.Options{MinSeverity: lint.Warning}, r))
-	for _, want := range []string{"the severe one", "\n1 error, 1 note · details: --all, restate-lint explain RULE\n"} {
+	for _, want := range []string{"the severe one", "\n1 error, 1 note · details: --all, restate-lint explain severe-rule\n"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("the report lacks %q:\n%s", want, got)
 		}

@@ -34,6 +34,8 @@ type Difference struct {
 	// Dir is the directory of the later capture, with forward slashes, to which the positions of
 	// findings are relative. The caller sets it. It is empty if unknown, and for an archive.
 	Dir string `json:"-"`
+	// EarlierDir is like Dir, for the earlier capture and the findings that are gone.
+	EarlierDir string `json:"-"`
 }
 
 // A LinterChange names the versions of restate-lint that wrote a golden file and checked a capture.

@@ -82,6 +82,14 @@ func (d *Difference) sectionTitle(c FindingChange) string {
 	return changeKindTitles[c.Kind]
 }
 
+// dirOf returns the directory of the capture that has the positions of the change c, or "".
+func (d *Difference) dirOf(c FindingChange) string {
+	if c.IsGone() {
+		return d.EarlierDir
+	}
+	return d.Dir
+}
+
 // AddDifference adds the events of d, its changed findings, and the facts that are no longer captured.
 func AddDifference(p *page.Page, d *Difference) {
 	list := &report.ProblemList{Page: p, OmitsSteps: true}
@@ -101,7 +109,7 @@ func AddDifference(p *page.Page, d *Difference) {
 		if records, isPending := sections[title]; isPending {
 			delete(sections, title)
 			p.AddSection(title)
-			list.CaptureDir = wording.If(!c.IsGone(), d.Dir)
+			list.CaptureDir = d.dirOf(c)
 			addChangedFindings(p, list, c.Kind, records)
 		}
 	}
@@ -250,7 +258,8 @@ var changeKindMeanings = map[ChangeKind]string{
 func PrintableChange(d *Difference, c FindingChange, ruleSummary string) page.Answer {
 	return page.NewAnswer(&c, func(p *page.Page, c *FindingChange) {
 		p.AddSection(d.sectionTitle(*c))
-		addChangedFindings(p, &report.ProblemList{Page: p, OmitsSteps: true}, c.Kind, []Record{c.Record})
+		list := &report.ProblemList{Page: p, OmitsSteps: true, CaptureDir: d.dirOf(*c)}
+		addChangedFindings(p, list, c.Kind, []Record{c.Record})
 		if c.Finding == nil && c.Kind != FindingSealedEmpty {
 			if ruleSummary != "" {
 				p.AddIndented(report.ProblemIndent, ruleSummary)

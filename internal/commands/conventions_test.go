@@ -17,7 +17,7 @@ var flagValues = map[string]string{
 	"to": "RELEASE", "target-version": "RELEASE", "from": "RELEASE", "rollback-to": "RELEASE", "uses": "FEATURE,...",
 	"rule": "RULE,...", "skip": "RULE,...", "config": "FILE", "no-config": "",
 	"fail-on": "error|warning|note|never", "show": "warning|note|error", "show-suppressed": "", "require-complete": "", "root": "DIR",
-	"require-fault-tolerance": "", "skip-unrelated": "",
+	"require-fault-tolerance": "", "skip-unrelated": "", "steps": "",
 	"without": "NODE,...", "node": "NODE,...", "partition": "ID,...", "since": "TIME", "until": "TIME",
 	"survey": "", "replication": "PROPERTY",
 	"documents": "", "nodes": "", "logs": "", "partitions": "", "services": "", "log": "ID", "loglet": "ID",

@@ -243,14 +243,12 @@ func (run *goldenRun) suggestRepair() {
 	if len(failing) == 0 {
 		return
 	}
-	// Without --all, check prints only a table for several captures.
-	command := "check" + wording.If(len(run.comparisons) > 1, " --all")
 	arguments := run.Args().Slice()
 	namesFiles := slices.ContainsFunc(arguments, func(path string) bool { return pathExists(path) && !isDir(path) })
 	if only := failing[0]; len(failing) == 1 && only.Dir != "" && !namesFiles {
-		command, arguments = "check", []string{only.Dir}
+		arguments = []string{only.Dir}
 	}
-	run.printError("to see how to repair the new errors, run: %s", run.formatCommand(command, nil, arguments))
+	run.printError("to see how to repair the new errors, run: %s", run.formatCommand("check --steps", nil, arguments))
 }
 
 // suggestOneRule prints the command that accepts the first rule whose findings may differ only

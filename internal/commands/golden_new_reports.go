@@ -13,7 +13,6 @@ import (
 	"restate-lint/golden"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots/dated"
-	"restate-lint/snapshots/text/escape"
 )
 
 // newProblems collects the errors and warnings of the reports that have no golden file yet, so that
@@ -82,7 +81,7 @@ func (n *newProblems) add(c *golden.Comparison) {
 // render returns problem as a difference prints it. dir is as in statediff.Difference.
 func (n *newProblems) render(problem *analyze.Problem, dir string) string {
 	return n.style.Render(page.NewAnswer(problem, func(p *page.Page, problem *analyze.Problem) {
-		list := &report.ProblemList{Page: p, OmitsSteps: true, CaptureDir: escape.Sanitize(dir)}
+		list := &report.ProblemList{Page: p, OmitsSteps: true, CaptureDir: dir}
 		list.AddProblems([]*analyze.Problem{problem}, nil)
 	}))
 }

@@ -151,7 +151,7 @@ func (run *goldenRun) compareCaptures(visit func(*golden.Comparison)) error {
 		lineages.Add(comparison)
 		run.search.Record(capture, comparison)
 		if comparison.Difference != nil && len(comparison.Findings) > 0 {
-			comparison.Dir = localDir(capture)
+			comparison.Dir = run.positionDir(capture)
 			run.changedCaptures[comparison.Capture] = capture
 		}
 		run.raiseExitCode(exitCodeOf(comparison.Unchecked.Outcome()))
@@ -361,22 +361,4 @@ func (f acceptFlags) command() string {
 // captures. It repeats --dir, --config, --no-config and the named flags if they are set.
 func (run *goldenRun) suggestCommand(command string, flags ...string) string {
 	return run.formatCommand("golden "+command, append(flags, "dir"), run.Args().Slice())
-}
-
-// formatCommand returns the shell command line for command and the captures in arguments. It repeats
-// --config, --no-config and the named flags if they are set.
-func (run *goldenRun) formatCommand(command string, flags, arguments []string) string {
-	words := []string{Name, command}
-	for _, flag := range append(flags, "config") {
-		if run.IsSet(flag) {
-			words = append(words, "--"+flag, wording.ShellQuotePath(run.String(flag)))
-		}
-	}
-	if run.Bool("no-config") {
-		words = append(words, "--no-config")
-	}
-	for _, argument := range arguments {
-		words = append(words, load.QuoteArg(argument))
-	}
-	return strings.Join(words, " ")
 }

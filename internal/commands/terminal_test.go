@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"syscall"
@@ -178,6 +179,28 @@ const promptSuffix = "[q]uit  [?]: "
 // removedNodeFinding starts the fingerprint of the new error, which is a review's second change.
 const removedNodeFinding = "nodeset-removed-node@"
 
+// lonePosition matches a line that has nothing but a position.
+var lonePosition = regexp.MustCompile(`^ +(at )?\S+:\d+:\d+\s*$`)
+
+func TestTerminal_ExamplesFitTheScreen(t *testing.T) {
+	for _, example := range []string{"snapshots/examples/removed-node/after", "snapshots/examples/minimal"} {
+		t.Run(example, func(t *testing.T) {
+			output := runOnTerminal(t, "../..", []string{"NO_COLOR=1"}, "check", example).fullOutput()
+			if got := strings.Count(output, "\n"); got > 23 { // the prompt takes the last line
+				t.Errorf("the report has %d lines, want at most 23:\n%s", got, output)
+			}
+			for line := range strings.Lines(output) {
+				if line = strings.TrimRight(line, "\r\n"); utf8.RuneCountInString(line) > 80 {
+					t.Errorf("the report has the line %q, want at most 80 columns", line)
+				}
+			}
+			if want := " " + example + "/bifrost_config.json:"; !strings.Contains(output, want) {
+				t.Errorf("the report lacks the position %q:\n%s", want, output)
+			}
+		})
+	}
+}
+
 func TestTerminal_ReportFitsWidth(t *testing.T) {
 	captures, err := filepath.Abs(testpath.Captures("exports"))
 	if err != nil {
@@ -197,11 +220,11 @@ func TestTerminal_ReportFitsWidth(t *testing.T) {
 				t.Errorf("the command exits with %d, want 0", code)
 			}
 			for line := range strings.Lines(program.fullOutput()) {
-				// A command could not be pasted if it were wrapped. That of a precondition has no
-				// label.
+				// A command could not be pasted if it were wrapped, and a position would not open. The
+				// command of a precondition has no label.
 				firstWord, _, _ := strings.Cut(strings.TrimSpace(line), " ")
-				isCommand := firstWord == "Run:" || firstWord == "restatectl"
-				if line = strings.TrimRight(line, "\r\n"); utf8.RuneCountInString(line) > 80 && !isCommand {
+				isUnbreakable := firstWord == "Run:" || firstWord == "restatectl" || lonePosition.MatchString(line)
+				if line = strings.TrimRight(line, "\r\n"); utf8.RuneCountInString(line) > 80 && !isUnbreakable {
 					t.Errorf("the command prints the line %q, want at most 80 columns", line)
 				}
 			}

@@ -121,7 +121,9 @@ func explainOpenSegment(pass *diagnosis.Pass, log *snapshots.Log, finding *lint.
 	ids := cluster.IDs(writable)
 	missing := cluster.NewChecker(writable, tail.Placement.Replication).Shortfalls()
 	_, needed := phrases.Shortfalls(missing)
-	finding.Evidence = []lint.Evidence{{Subject: finding.Subject, Nodeset: lint.NodesetOf(members), Pos: finding.Pos}}
+	finding.Evidence = []lint.Evidence{{
+		Subject: finding.Subject, Nodeset: lint.NodesetOf(members), Loglet: new(tail.Loglet), Pos: finding.Pos,
+	}}
 	finding.Observed = "writable members: " + wording.JoinAnd(ids)
 	switch {
 	case len(writable) == 0:

@@ -55,6 +55,7 @@ func newProperties() []*property {
 		{name: "VerdictExplainsDataRisk", check: checkVerdictExplainsDataRisk, minCaptures: 50},
 		{name: "NoFactIsLost", check: checkNoFactIsLost, minCaptures: 50},
 		{name: "WarningsOfHarmStay", check: checkWarningsOfHarmStay, minCaptures: 50},
+		{name: "ShortReportKeepsProhibitions", check: checkShortReportKeepsProhibitions, minCaptures: 50},
 		{name: "StepsAndProblemsAreJoined", check: checkStepsAndProblemsAreJoined, minCaptures: 200},
 		{name: "LettersAreTheSameEverywhere", check: checkLettersAreTheSameEverywhere, minCaptures: 50},
 		{name: "CommandsAndNamesAreVerbatim", check: checkCommandsAndNamesAreVerbatim, minCaptures: 200},
@@ -211,15 +212,19 @@ type checkedCapture struct {
 type detail int
 
 const (
-	withoutNotes detail = iota // as check prints it by default
+	withoutNotes detail = iota // as with --steps
 	withNotes
 	everything // as with --all
+	short      // as check prints it by default
+	shortWithNotes
 )
 
 var detailOptions = map[detail]page.Options{
-	withoutNotes: {MinSeverity: lint.Warning},
-	withNotes:    {},
-	everything:   {ShowAll: true},
+	withoutNotes:   {MinSeverity: lint.Warning},
+	withNotes:      {},
+	everything:     {ShowAll: true},
+	short:          {MinSeverity: lint.Warning, StepsCommand: stepsCommand},
+	shortWithNotes: {StepsCommand: stepsCommand},
 }
 
 type reportKey struct {

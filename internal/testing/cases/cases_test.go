@@ -36,8 +36,11 @@ type testCase struct {
 	JSON map[string]any `yaml:"json"`
 	// Says and Never are regular expressions that the text must match and must not match. Each space
 	// in them also matches a line break with its indentation.
+	// For check, Never also applies to the text with --steps, so that no hidden plan can pass.
 	Says  []string `yaml:"says"`
 	Never []string `yaml:"never"`
+	// Omits are regular expressions that the text of check must match with --steps, but not without.
+	Omits []string `yaml:"omits"`
 }
 
 // An edit replaces each match of a regular expression in the files whose base name matches a glob.
@@ -51,6 +54,8 @@ type edit struct {
 type answer struct {
 	exit       int
 	text, json string
+	// withSteps is the text of check with --steps. It is empty if the case does not need it.
+	withSteps string
 }
 
 func TestCases(t *testing.T) {
@@ -169,15 +174,20 @@ func run(args ...string) answer {
 	return answer{exit: exit, text: stdout.String() + stderr.String()}
 }
 
-// answerTo runs the program once, for the text and, if c has statements about it, the JSON report.
-func (c testCase) answerTo(t *testing.T, args []string) answer {
+// answerTo runs the program for the text and, as far as c has statements about them, for the JSON
+// report and the text with the whole plan.
+func (c testCase) answerTo(t *testing.T, args []string) (got answer) {
 	if len(c.JSON) == 0 {
-		return run(args...)
+		got = run(args...)
+	} else {
+		file := filepath.Join(t.TempDir(), "report.json")
+		got = run(append(args, "--format=text", "--format=json="+file)...)
+		report, _ := os.ReadFile(file) // without a report, every statement about it fails
+		got.json = string(report)
 	}
-	file := filepath.Join(t.TempDir(), "report.json")
-	got := run(append(args, "--format=text", "--format=json="+file)...)
-	report, _ := os.ReadFile(file) // without a report, every statement about it fails
-	got.json = string(report)
+	if args[0] == "check" && len(c.Never)+len(c.Omits) > 0 {
+		got.withSteps = run(append(args, "--steps")...).text
+	}
 	return got
 }
 
@@ -198,22 +208,33 @@ func (c testCase) failures(got answer) (failures []string) {
 			fail("%s proves nothing, because the report has no %s", path, containerOf(path))
 		}
 	}
-	withoutNames := namedNode.ReplaceAllString(got.text, "$1")
-	matches := func(pattern string) bool {
-		compiled := regexp.MustCompile(strings.ReplaceAll(pattern, " ", `\s+`))
-		return compiled.MatchString(got.text) || compiled.MatchString(withoutNames)
-	}
 	for _, pattern := range c.Says {
-		if !matches(pattern) {
+		if !textMatches(got.text, pattern) {
 			fail("the text does not match %q", pattern)
 		}
 	}
-	for _, pattern := range c.Never {
-		if matches(pattern) {
+	for _, pattern := range slices.Concat(c.Never, c.Omits) {
+		if textMatches(got.text, pattern) {
 			fail("the text matches %q", pattern)
 		}
 	}
+	for _, pattern := range c.Never {
+		if got.withSteps != "" && !textMatches(got.text, pattern) && textMatches(got.withSteps, pattern) {
+			fail("with --steps, the text matches %q", pattern)
+		}
+	}
+	for _, pattern := range c.Omits {
+		if !textMatches(got.withSteps, pattern) {
+			fail("with --steps, the text does not match %q", pattern)
+		}
+	}
 	return failures
+}
+
+// textMatches reports whether text matches the pattern of a case, with or without the names of nodes.
+func textMatches(text, pattern string) bool {
+	compiled := regexp.MustCompile(strings.ReplaceAll(pattern, " ", `\s+`))
+	return compiled.MatchString(text) || compiled.MatchString(namedNode.ReplaceAllString(text, "$1"))
 }
 
 // namedNode matches "restate-1 (N2)". A case that forbids "Restart N2" must also forbid that form.
@@ -232,13 +253,15 @@ func containerOf(path string) string {
 }
 
 func TestFailures_ReportEachFalseStatement(t *testing.T) {
-	got := answer{1, "N4 was\n  removed", `{"findings": [{"rule": "a", "logs": [0, 1]}]}`}
+	got := answer{1, "N4 was\n  removed", `{"findings": [{"rule": "a", "logs": [0, 1]}]}`, "N4 was removed. Trim."}
 	for name, test := range map[string]struct {
 		statements   string
 		wantFailures int
 	}{
 		"true of the text":         {`exit: [0, 1], says: [was removed], never: [N5]`, 0},
 		"true of the JSON":         {`exit: [1], json: {findings.0.logs: [0, 1], 'findings.#(rule=="b")': null}`, 0},
+		"true of the hidden plan":  {`exit: [1], omits: [Trim]`, 0},
+		"false of the hidden plan": {`exit: [1], never: [Trim], omits: [N4, Start]`, 3},
 		"no exit code":             {`says: [N4]`, 1},
 		"false of the text":        {`exit: [0], says: [N5], never: [was removed]`, 3},
 		"false of the JSON":        {`exit: [1], json: {findings.0.logs: [0], 'findings.#(rule=="a")': null}`, 2},

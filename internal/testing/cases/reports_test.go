@@ -155,7 +155,7 @@ func checkCountsAgree(t *testing.T, r *checkedCapture) bool {
 }
 
 // findingDetailPattern matches the segments and the commands that are listed under a finding.
-var findingDetailPattern = regexp.MustCompile(`(?m)^ {11,}(log \d+, segment \d+  |Run: .*\n)`)
+var findingDetailPattern = regexp.MustCompile(`(?m)^ {11,}(loglet \d+_\d+  |Run: .*\n)`)
 
 func checkNothingIsPrintedTwice(t *testing.T, r *checkedCapture) bool {
 	report := r.report(t, "text", withNotes)

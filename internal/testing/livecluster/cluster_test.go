@@ -108,6 +108,7 @@ func assertShellsCapture(t *testing.T, cluster *Cluster, when string, want ...st
 				t.Fatalf("cannot unpack the capture: %v: %s", err, output)
 			}
 			piped, unpacked := runLint(capture, "check", "-"), runLint(nil, "check", filepath.Join(dir, "capture"))
+			unpacked = strings.ReplaceAll(unpacked, filepath.Join(dir, "capture")+"/", "") // in positions
 			if piped != unpacked {
 				t.Errorf("the capture through a pipe gives\n%s\nunpacked\n%s", piped, unpacked)
 			}

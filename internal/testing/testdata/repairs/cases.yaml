@@ -185,7 +185,7 @@
     captures.0.plan.0.command: 'restate-lint check NEW-CAPTURE'
 
 # Replication 1. Trims did not end the outage, and starting N1 from its disk did.
-- run: check old-disk-not-offered.tar.gz
+- run: check --steps old-disk-not-offered.tar.gz
   exit: [1]
   json:
     'captures.0.plan.#(stage=="repair")#|#.action': [start-removed-node, check-again, check-full-capture]
@@ -193,7 +193,7 @@
   says: ['disk of N1', 'force-node-id = 1']
 
 # The destination was null on all workers, and thus the same.
-- run: check no-destination-passes-check.tar.gz
+- run: check --steps no-destination-passes-check.tar.gz
   exit: [1]
   json:
     'captures.0.plan.#(stage=="repair")#|#.action': [trim-logs]
@@ -206,7 +206,7 @@
     'captures.0.plan.#(stage=="repair")#|#.action': [restore-metadata-role, check-again]
 
 # Only every fourth of 128 generated logs has the removed N4.
-- run: check reconfigure-healthy-logs.tar.gz
+- run: check --steps reconfigure-healthy-logs.tar.gz
   exit: [1]
   json:
     'captures.0.plan.#(stage=="repair")#|#.action': [move-log-writes, trim-logs]
@@ -321,13 +321,13 @@
     'captures.0.plan.#(do%"*Keep all disks and snapshots*").action': preserve-cluster
 
 # Only the oldest of 40 segments references N4, and `logs describe` lists the last 25.
-- run: check trim-check-passes-untrimmed.tar.gz
+- run: check --steps trim-check-passes-untrimmed.tar.gz
   exit: [1]
   says: [until nodeset-\w+-node is gone]
   never: [logs describe]
 
 # Without a destination, the trim printed four errors and exited with 0.
-- run: check trim-step-lost-its-checks.tar.gz
+- run: check --steps trim-step-lost-its-checks.tar.gz
   exit: [1]
   says: ['(?s)Check that .* If not, .* restatectl sql [^\n]*destination.* --trim-log .*Snapshot created.* exits with 0']
 

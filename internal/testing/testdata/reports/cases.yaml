@@ -164,7 +164,7 @@
   says: ['would cause an outage\. The metadata store has only two members']
 
 # N4 is disabled and stopped, so a check that all nodes are up could never pass.
-- run: check ../exports/removed-node-1.7.12/3-disabled/metadata
+- run: check --steps ../exports/removed-node-1.7.12/3-disabled/metadata
   exit: [1]
   says: ['N1, N2, N3 and N5 are up']
 
@@ -249,3 +249,79 @@
 - run: check finding-before-doubt
   exit: [1]
   says: ['(?s)1 ERROR: nodesets reference N2.*The capture does not show.*Do not start']
+
+# On an export, a summary stands for the repair of an absent member. Other formats keep the steps.
+- run: check ../exports/removed-node-1.7.12/4-tombstone/metadata
+  exit: [1]
+  says:
+    - 'Repair: Replace the old log segments with snapshots'
+    - 'Keep any old disk of N4'
+    - 'Do not remove any log server'
+    - 'Do not start a node that is down'
+    - 'explain nodeset-removed-node'
+  omits: ['snapshots create', 'restatectl status']
+  never: ['explain RULE', '= evidence']
+- run: check --steps ../exports/removed-node-1.7.12/4-tombstone/metadata
+  exit: [1]
+  says: ['(?s)restatectl status.*destination.*--trim-log']
+  never: ['Steps:']
+- run: check --format markdown ../exports/removed-node-1.7.12/4-tombstone/metadata
+  exit: [1]
+  says: ['(?s)restatectl status.*--trim-log']
+- run: check --format html ../exports/removed-node-1.7.12/4-tombstone/metadata
+  exit: [1]
+  says: ['(?s)restatectl status.*--trim-log', 'Loglet 0_8']
+- run: check --format json ../exports/removed-node-1.7.12/4-tombstone/metadata
+  exit: [1]
+  says: ['restatectl status', '--trim-log']
+- run: check --format sarif ../exports/removed-node-1.7.12/4-tombstone/metadata
+  exit: [1]
+  says: ['restatectl status', '--trim-log']
+# The full capture of the same cluster keeps its steps.
+- run: check ../exports/removed-node-1.7.12/4-tombstone
+  exit: [1]
+  says: ['--trim-log']
+# --all has the plan once, and the finding refers to it.
+- run: check --all ../exports/removed-node-1.7.12/4-tombstone/metadata
+  exit: [1]
+  says: ['= fix step 1 of the remediation', '--trim-log']
+  never: ['(?s)--trim-log.*--trim-log']
+
+# Some records have no copy without the removed nodes. No step says to keep their disks: the steps only
+# use them. A start without its checks would be harmful, so the summary does not ask for one.
+- run: check export-needs-old-disk.tar.gz
+  exit: [1]
+  says:
+    - 'Repair: Depends on whether the old disk of N6 or N7 still exists'
+    - 'Keep any old disk of N6 and N7'
+    - 'Do not start N6 or N7 with an empty disk or from a backup'
+    - 'Do not start a node that is down'
+    - 'Do not remove any log server'
+  omits: ['force-node-id', 'Bring N6 and N7 back']
+
+# An open segment names a removed node, so no node may stop.
+- run: check export-open-segment.tar.gz
+  exit: [1]
+  says: ['Do not stop or restart any node before']
+  omits: ['logs reconfigure', '(?s)Do not stop or restart.*Do not stop or restart']
+
+# These exports have steps that cannot wait, or that are prohibitions themselves.
+- run: check export-in-outage.tar.gz
+  exit: [1]
+  says: ['(?m)^\s+1\. ', 'original data directory']
+- run: check export-unsafe-start.tar.gz
+  exit: [1]
+  says: ['not even automatically', 'Do not reconfigure, seal or trim', 'Keep all disks']
+- run: check export-lost-log-store.tar.gz
+  exit: [1]
+  says: ['keep it stopped']
+
+# A line that counts one more nodeset would take the room of its row.
+- run: check five-nodesets.tar.gz
+  exit: [1]
+  says: ['loglet 0_0', 'loglet 4_0']
+  never: ['more nodeset']
+- run: check --format html five-nodesets.tar.gz
+  exit: [1]
+  says: ['Loglet 4_0']
+  never: ['more nodeset']

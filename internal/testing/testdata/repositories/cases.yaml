@@ -1,6 +1,6 @@
 # The snapshots of partitions 1 and 12 (390 and 250 MB) took longer than the 13 s that restatectl waits by default.
 # The command never trimmed their logs until it had a longer timeout.
-- run: check large-snapshot-outlasts-the-command.tar.gz
+- run: check --steps large-snapshot-outlasts-the-command.tar.gz
   exit: [1]
   says: ['--trim-log --request-timeout 3600000', 'export in progress", retry later', 'since their start']
 - run: removable N2 large-snapshot-blocks-a-drain.tar.gz

@@ -1,0 +1,62 @@
+package diagnosis
+
+import (
+	"slices"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/page"
+	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/report"
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/text/escape"
+)
+
+// This file has the short report on an export, in which a summary takes the place of the plan.
+
+// mayOmitPlan reports whether p has the summary of the plan instead of its steps. The reader must be
+// able to ask for the steps, and must lose nothing by reading them later.
+func (b *reportBody) mayOmitPlan(p *page.Page) bool {
+	r := b.result
+	canAsk := p.StepsCommand != "" && !p.IsComment && !p.ShowAll
+	isExport := lacksLiveState(r) && !r.Snapshot.Origin.HasCaptureRecord && !r.Snapshot.Origin.HasLiveState
+	isUrgent := r.Health.Service == health.Outage || r.Health.Data == health.Lost
+	return canAsk && isExport && !isUrgent && remediation.CanSummarize(slices.Concat(r.Steps, r.LaterSteps)) &&
+		!slices.ContainsFunc(b.outline.Main, Entry.lacksRepair) &&
+		!slices.ContainsFunc(slices.Concat(b.main, b.minor), hasFixThatFollowsPlan)
+}
+
+// lacksRepair reports whether a branch of the plan has no repair for e, which only the plan states.
+func (e Entry) lacksRepair() bool {
+	return slices.ContainsFunc(e.Remains, func(r Remainder) bool { return r.Reason == NoRepairKnown })
+}
+
+// hasFixThatFollowsPlan reports whether problem is printed with a command or a change of its own.
+// Such a step is planned for the cluster after the plan, and relies on the checks of the plan.
+func hasFixThatFollowsPlan(problem report.ListedProblem) bool {
+	return slices.ContainsFunc(report.OwnSteps(problem.Problem), func(step actions.Step) bool {
+		return step.Command != nil || !remediation.AreIndependent(actions.List{{Kind: step.Action, Risk: step.Risk}})
+	})
+}
+
+// addPlanSummary adds what stands for the plan of r: its goals, the standing prohibitions that the
+// verdict does not state, and the command that prints the steps.
+func addPlanSummary(p *page.Page, r *Result) {
+	steps := slices.Concat(r.Steps, r.LaterSteps)
+	prohibitions := lists.Filter(actions.StandingProhibitions(steps...), func(prohibition actions.Prohibition) bool {
+		return prohibition.Kind != actions.KeepSequencers || !r.Prohibitions.Has(health.SequencerNeeded)
+	})
+	add := func(label string, text any) *page.Block {
+		block := p.AddLabelled(0, page.Bold.Span(label), text)
+		block.LabelWidth = len("Meanwhile:")
+		return block
+	}
+	p.AddBlankLine()
+	add("Repair:", remediation.Summarize(steps))
+	if len(prohibitions) > 0 {
+		named := message.NewNamer(r.Snapshot).Apply(actions.Prohibitions(prohibitions).Message())
+		add("Meanwhile:", page.Red.Span(escape.Sanitize(named.String())))
+	}
+	add("Steps:", page.Code.Span(p.StepsCommand)).NoWrap = true
+}

@@ -1,0 +1,176 @@
+package report
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/page"
+	"restate-lint/internal/wording"
+)
+
+// This file lists the nodesets that findings affect. Every command prints the same row for one.
+
+// MaxNodesetsShown limits the nodesets under one group of findings. One more is shown if it is the
+// last.
+const MaxNodesetsShown = 4
+
+// A NodesetLister selects the nodesets to list under findings, so that none is listed twice. It
+// holds the listed segments and logs by unit. The zero value has listed nothing.
+type NodesetLister struct{ listed map[lint.Unit]lint.Set }
+
+// Next returns up to limit examples of findings that are not listed yet, the most severe first, and
+// the elements that remain unlisted. It exceeds limit rather than leave a single element. It
+// considers only the elements of the given unit that have at least minSeverity, or the severity of
+// their finding.
+func (l *NodesetLister) Next(
+	findings []*lint.Finding, unit lint.Unit, minSeverity lint.Severity, limit int,
+) (rows []lint.Evidence, rest lint.Set) {
+	rows, rest = l.peek(findings, unit, minSeverity, limit)
+	if l.listed == nil {
+		l.listed = make(map[lint.Unit]lint.Set)
+	}
+	for i := range rows {
+		l.listed[unit] = lint.Union(l.listed[unit], elementOf(&rows[i]))
+	}
+	return rows, rest
+}
+
+// peek is like Next, but does not record the rows as listed.
+func (l *NodesetLister) peek(
+	findings []*lint.Finding, unit lint.Unit, minSeverity lint.Severity, limit int,
+) (rows []lint.Evidence, rest lint.Set) {
+	var examples []lint.Evidence
+	var sets []lint.Set
+	for _, f := range findings {
+		if elements := f.Elements(); elements.Unit == unit {
+			least := min(minSeverity, f.Severity)
+			examples = append(examples, f.Examples()...)
+			sets = append(sets, elements.Filter(func(r lint.Range) bool { return r.Severity >= least }))
+		}
+	}
+	all := lint.Union(sets...)
+	examples = slices.DeleteFunc(examples, func(e lint.Evidence) bool { return all.Find(&e.Subject) == nil })
+	slices.SortStableFunc(examples, func(a, b lint.Evidence) int {
+		return cmp.Or(
+			cmp.Compare(all.Find(&b.Subject).Severity, all.Find(&a.Subject).Severity),
+			lint.CompareSubjects(&a.Subject, &b.Subject),
+		)
+	})
+	rest = all.Without(l.listed[unit])
+	limit = page.CountShown(rest.Len(), limit)
+	for i := 0; i < len(examples) && len(rows) < limit; i++ {
+		if row := &examples[i]; rest.Find(&row.Subject) != nil {
+			rows = append(rows, *row)
+			rest = rest.Without(elementOf(row))
+		}
+	}
+	return rows, rest
+}
+
+// elementOf returns the set with the segment or log of an example.
+func elementOf(example *lint.Evidence) lint.Set { return lint.NewSet(example.Subject.Element()) }
+
+// nodesetUnit returns the unit of the first of findings that has a nodeset, or "" if none has.
+func nodesetUnit(findings []*lint.Finding) lint.Unit {
+	if i := slices.IndexFunc(findings, HasNodeset); i >= 0 {
+		return findings[i].Elements().Unit
+	}
+	return ""
+}
+
+// NodesetName returns the name of the row for an example: "loglet 0_8", with the id that describe
+// and restatectl take. An example without a loglet has the name of its log or segment.
+func NodesetName(example lint.Evidence) string {
+	if example.Loglet == nil {
+		return example.Subject.DisplayName()
+	}
+	return "loglet " + example.Loglet.String()
+}
+
+// A rowLayout holds the widths of the columns of nodeset rows, in terminal columns.
+type rowLayout struct {
+	name, nodeset int
+	// hasPositionsBelow is true if the terminal is too narrow for a row, so that each takes two lines.
+	hasPositionsBelow bool
+}
+
+func (p *ProblemList) layOutRows(indent int, rows []lint.Evidence) (layout rowLayout) {
+	position := 0
+	for i, row := range rows {
+		layout.name = max(layout.name, page.DisplayWidth(NodesetName(row)))
+		layout.nodeset = max(layout.nodeset, page.DisplayWidth(row.Nodeset.String()))
+		position = max(position, page.DisplayWidth(p.formatPos(&rows[i].Pos)))
+	}
+	const gaps = 4
+	layout.hasPositionsBelow = p.Width > 0 && indent+layout.name+layout.nodeset+position+gaps > p.LineWidth()
+	return layout
+}
+
+// addNodesets adds an aligned row with the name, the nodeset and the position of the first segments
+// or logs that findings affect, and the exact number of the others. It skips those that the page
+// already lists, and reports whether it added a row.
+func (p *ProblemList) addNodesets(indent int, findings []*lint.Finding) bool {
+	unit := nodesetUnit(findings)
+	if unit == "" {
+		return false
+	}
+	limit := MaxNodesetsShown
+	candidates, _ := p.listedNodesets.peek(findings, unit, p.MinSeverity, limit)
+	if p.layOutRows(indent, candidates).hasPositionsBelow {
+		limit /= 2
+	}
+	rows, rest := p.listedNodesets.Next(findings, unit, p.MinSeverity, limit)
+	layout := p.layOutRows(indent, rows)
+	for _, row := range rows {
+		p.addRow(indent, layout, row)
+	}
+	if !rest.IsZero() {
+		p.AddItem(indent, 0, "", "… and ", wording.Count(rest.Len(), "more nodeset"), ", of ", rest.Logs().String())
+	}
+	return len(rows) > 0
+}
+
+// addRow adds the row for one example. Outside a terminal it stays on one line, so that tools like
+// grep find all of it.
+func (p *ProblemList) addRow(indent int, layout rowLayout, row lint.Evidence) {
+	name := NodesetName(row)
+	start := page.Join(name, columnGap(":", layout.name-page.DisplayWidth(name)))
+	members := StyledNodeset(row.Nodeset, page.HardSpace)
+	position := page.Faint.Span(p.formatPos(&row.Pos))
+	switch {
+	case row.Nodeset == nil: // a sealed log
+		p.AddItem(indent, 0, "", start, row.Message)
+	case layout.hasPositionsBelow:
+		p.AddItem(indent, 0, "", start, members)
+		p.AddIndented(indent+2, position).NoWrap = true
+	default:
+		gap := columnGap("", layout.nodeset-page.DisplayWidth(row.Nodeset.String()))
+		p.AddItem(indent, 0, "", start, members, gap, position).NoWrap = true
+	}
+}
+
+// columnGap returns the separator of two columns: on a terminal, two spaces and padding more; in
+// other formats, punctuation and one space.
+func columnGap(punctuation string, padding int) page.RichText {
+	return page.Join(
+		page.Span{Text: punctuation, MarkupOnly: true},
+		page.Plain.TerminalSpan(strings.Repeat(page.HardSpace, padding+1)),
+		" ",
+	)
+}
+
+// StyledNodeset returns "[N1, N4 (removed)]" with the states in colour. space separates a member from
+// its state.
+func StyledNodeset(nodeset lint.Nodeset, space string) (spans page.RichText) {
+	plain := []byte("[")
+	for i, member := range nodeset {
+		plain = append(plain, wording.If(i > 0, ", ")+member.Node.String()...)
+		if member.State != "" {
+			spans = append(spans, page.Join(string(plain), space, page.Red.Span("("+member.State+")"))...)
+			plain = nil
+		}
+	}
+	return page.Join(spans, string(plain)+"]")
+}

@@ -1,0 +1,64 @@
+package commands
+
+import (
+	"os"
+	"slices"
+	"strings"
+
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/text/escape"
+)
+
+// This file builds the command lines that the output suggests.
+
+// formatCommand returns the shell command line for command and the captures in arguments. It repeats
+// --config, --no-config and the named flags if they are set.
+func (inv *invocation) formatCommand(command string, flags, arguments []string) string {
+	words := []string{Name, command}
+	for _, flag := range append(flags, "config") {
+		if inv.IsSet(flag) {
+			words = append(words, "--"+flag, wording.ShellQuotePath(inv.String(flag)))
+		}
+	}
+	if inv.Bool("no-config") {
+		words = append(words, "--no-config")
+	}
+	for _, argument := range arguments {
+		words = append(words, load.QuoteArg(argument))
+	}
+	return strings.Join(words, " ")
+}
+
+// stepsCommand returns the command line that prints the report of check again, with its plan. It
+// returns "" if the plan is wanted now, or if no printed command would read the same input.
+func (inv *invocation) stepsCommand() string {
+	if inv.Bool("steps") || inv.Bool("all") || !inv.canRereadInput() {
+		return ""
+	}
+	words := []string{"check", "--steps"}
+	for _, flag := range []string{"rule", "skip"} {
+		if inv.IsSet(flag) {
+			words = append(words, "--"+flag, wording.ShellQuote(strings.Join(inv.StringSlice(flag), ",")))
+		}
+	}
+	arguments := inv.Args().Slice()
+	if slices.Equal(arguments, []string{defaultCaptures}) {
+		arguments = nil
+	}
+	command := inv.formatCommand(strings.Join(words, " "), nil, arguments)
+	return wording.If(escape.Sanitize(command) == command, command)
+}
+
+// canRereadInput reports whether neither a capture nor the configuration came from standard input or
+// a pipe.
+func (inv *invocation) canRereadInput() bool {
+	if inv.IsSet("config") {
+		if info, err := os.Stat(inv.String("config")); err != nil || !info.Mode().IsRegular() {
+			return false
+		}
+	}
+	isStream := func(c load.Capture) bool { return c.Path == "" }
+	hasStream := func(c load.Capture) bool { return isStream(c) || slices.ContainsFunc(c.Parts, isStream) }
+	return !slices.ContainsFunc(inv.inputs, hasStream)
+}
