@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"net/netip"
 	"slices"
 
 	"restate-lint/analyze/diagnosis"
@@ -123,5 +124,37 @@ func isOwnAddress(config *serverconfig.Server, address string, shared bool, owne
 		return false
 	}
 	isOwnContainer := !shared && config.Container != nil && target.Host == string(config.Container.Name)
-	return target.IsLoopback() || isOwnContainer
+	return target.IsLoopback() && !isOtherLoopbackServer(config, target) || isOwnContainer
+}
+
+// isOtherLoopbackServer reports whether config describes a server that has one loopback address to
+// itself, and target is another. Several servers of one host can then use the same port. A
+// container shares no loopback address with its peers, and neither do the servers of a shared
+// configuration.
+func isOtherLoopbackServer(config *serverconfig.Server, target cluster.Endpoint) bool {
+	if config.Container != nil || isSharedConfig(config) {
+		return false
+	}
+	own := ownIP(config)
+	if target.IP.IsValid() {
+		return own.IsLoopback() && own != target.IP
+	}
+	isLocalhost := own == netip.AddrFrom4([4]byte{127, 0, 0, 1}) || own == netip.IPv6Loopback()
+	return own.IsLoopback() && !isLocalhost
+}
+
+// ownIP returns the IP address that the server of config binds or, if config does not set one,
+// advertises. It returns the zero value if config names no IP address.
+func ownIP(config *serverconfig.Server) netip.Addr {
+	for _, setting := range []string{"bind-address", "bind-ip", "advertised-address", "advertised-host"} {
+		for _, value := range config.Strings(setting) {
+			if ip, err := netip.ParseAddr(value); err == nil {
+				return ip.Unmap()
+			}
+			if endpoint, ok := cluster.ParseEndpoint(value); ok {
+				return endpoint.IP
+			}
+		}
+	}
+	return netip.Addr{}
 }
