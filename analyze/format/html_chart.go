@@ -129,6 +129,10 @@ func newTimelineChart(t *timeline.Timeline, events []timeline.Event) *timelineCh
 		return nil
 	}
 	chart := &timelineChart{Timeline: t, TimeRange: t.FormatSpan(), span: span}
+	chart.addEvents(events)
+	if len(chart.Pins) > 0 { // the row of their numbers
+		chart.addHeading("Events")
+	}
 	if t.Captures.Count > 0 {
 		chart.addHeading("Captures")
 		chart.addCaptureLanes()
@@ -140,7 +144,6 @@ func newTimelineChart(t *timeline.Timeline, events []timeline.Event) *timelineCh
 		chart.Lanes[i].CenterY = chart.Height + laneHeight/2
 		chart.Height += chart.Lanes[i].Height
 	}
-	chart.addEvents(events)
 	chart.addTicks()
 	return chart
 }

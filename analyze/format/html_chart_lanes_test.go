@@ -54,3 +54,13 @@ func TestTimelineChart_EachErrorHasItsOwnLabelAndATick(t *testing.T) {
 		t.Errorf("the lanes are %q, want %q", got, want)
 	}
 }
+
+func TestTimelineChart_NumbersOfEventsHaveTheirOwnHeading(t *testing.T) {
+	tl := &timeline.Timeline{From: seconds(1, 0).From, To: seconds(100, 0).From}
+	tl.Captures.Count = 1
+	chart := newTimelineChart(tl, []timeline.Event{{Time: seconds(50, 0).From, IsKey: true}})
+	got := []string{chart.Lanes[0].Label, chart.Lanes[1].Label}
+	if want := []string{"Events", "Captures"}; !slices.Equal(got, want) {
+		t.Errorf("the first headings are %q, want %q", got, want)
+	}
+}
