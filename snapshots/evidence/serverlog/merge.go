@@ -228,8 +228,10 @@ type syncPoint struct {
 func correctClockSkew(logs []*Log) {
 	agreed := make(map[syncPoint]Time)
 	ahead := make(map[*Log]Time)
+	isReused := findReusedGenerations(logs)
 	for _, log := range logs {
 		points := log.syncPoints()
+		maps.DeleteFunc(points, func(point syncPoint, _ Time) bool { return isReused[point.node] })
 		offset, hasMajority := estimateClockOffset(points, agreed)
 		isReliable := hasMajority || len(agreed) == 0 // the first log defines the agreed times
 		if len(points) == 0 || !isReliable {
@@ -248,17 +250,34 @@ func correctClockSkew(logs []*Log) {
 	}
 }
 
+// findReusedGenerations returns the set of the ids with a generation under which the logs show more
+// than one process. A node that takes the id of a removed one with force-node-id begins with
+// generation 1 again (Restate 1.7.12 and 1.8.1).
+func findReusedGenerations(logs []*Log) map[cluster.GenerationalNodeID]bool {
+	first := make(map[cluster.GenerationalNodeID]*Process)
+	isReused := make(map[cluster.GenerationalNodeID]bool)
+	for _, log := range logs {
+		for _, p := range log.Processes {
+			other := cmp.Or(first[p.Node], p)
+			first[p.Node] = other
+			if p.startsAfter(other) || other.startsAfter(p) {
+				isReused[p.Node] = true
+			}
+		}
+	}
+	return isReused
+}
+
+// startsAfter reports whether p logged its start after the last line of other.
+func (p *Process) startsAfter(other *Process) bool { return p.HasStart && p.FirstTime > other.LastTime }
+
 // estimateClockOffset returns the median of how much later the sync points of a log are than their
 // agreed times. hasMajority is true if most of the differences, and at least two, are close to it.
+// One difference proves nothing, because two logs may mean different processes by the same id.
 func estimateClockOffset(points, agreed map[syncPoint]Time) (offset Time, hasMajority bool) {
 	var differences []Time
 	for point, at := range points {
-		agreedTime, isShared := agreed[point]
-		if !isShared {
-			continue
-		}
-		differences = append(differences, at-agreedTime)
-		if point.isShutdown { // a shutdown is unambiguous, so it counts twice
+		if agreedTime, isShared := agreed[point]; isShared {
 			differences = append(differences, at-agreedTime)
 		}
 	}

@@ -46,3 +46,29 @@ func TestUnresolvedErrors_NamesCrashingInvocation(t *testing.T) {
 		})
 	}
 }
+
+// A stand-in takes the id of a removed node, and has generation 1 again. Both run equally long
+// here, so that their starts and their shutdowns differ by the same time.
+func TestMerge_ReusedGenerationShowsNoClockSkew(t *testing.T) {
+	run := func(name string, minute int) []byte {
+		var log []byte
+		for i, message := range []string{
+			"restate_server: Starting Restate Server 1.7.12 (577e032 x86_64-unknown-linux-musl 2026-09-22)",
+			"restate_node: My Node ID is N2:1",
+			"restate_node: Restate node roles [log-server] were started",
+			"restate_server::signal: Received signal, starting shutdown.",
+		} {
+			log = fmt.Appendf(log, "2026-12-22T07:%02d:%02d.000000Z  INFO %s node_name=%s\n", minute, i, message, name)
+		}
+		return log
+	}
+	logs := append(readMerged(t, run("n2", 0)), readMerged(t, run("n3", 10))...)
+	if count := len(logs[1].syncPoints()); count != 2 {
+		t.Fatalf("the log of n3 has %d sync points, want its start and its shutdown", count)
+	}
+	for _, log := range Merge(logs) {
+		if log.ClockLead != 0 {
+			t.Errorf("ClockLead of %s = %d, want 0", log.Processes[0].Name, log.ClockLead)
+		}
+	}
+}
