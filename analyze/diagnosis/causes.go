@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"sync"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
@@ -229,7 +230,7 @@ func nodesetMembers(logs *snapshots.Logs, segments lint.Set) []cluster.NodeID {
 // linkByRepair adds to each effect the causes whose simulated repair resolves that effect. A cause
 // is recorded if its repair alone is sufficient, or if the repair of all other causes is
 // insufficient. If no cause meets either test, all are recorded: for example, when any two of four
-// dead servers must return.
+// dead servers must return. Absent members of nodesets are left out if the other causes suffice.
 func (m causeMap) linkByRepair(scenarios sim.Scenarios, rules []*lint.Rule, causes, effects []*lint.Finding) {
 	allRepaired := scenarios.AfterRepair(combinedRepair(rules, causes...))
 	var onlyRepaired, othersRepaired []sim.Scenarios
@@ -238,6 +239,10 @@ func (m causeMap) linkByRepair(scenarios sim.Scenarios, rules []*lint.Rule, caus
 		others := slices.Concat(causes[:i], causes[i+1:])
 		othersRepaired = append(othersRepaired, scenarios.AfterRepair(combinedRepair(rules, others...)))
 	}
+	present := lists.Filter(causes, func(f *lint.Finding) bool { return !f.IsAboutMember() })
+	presentRepaired := sync.OnceValue(func() sim.Scenarios {
+		return scenarios.AfterRepair(combinedRepair(rules, present...))
+	})
 	for _, effect := range effects {
 		if mayBeAvailable(scenarios, effect) || !mayBeAvailable(allRepaired, effect) {
 			continue
@@ -248,7 +253,11 @@ func (m causeMap) linkByRepair(scenarios sim.Scenarios, rules []*lint.Rule, caus
 				decisive = append(decisive, f)
 			}
 		}
-		if len(decisive) == 0 {
+		switch {
+		case len(decisive) > 0:
+		case mayBeAvailable(presentRepaired(), effect):
+			decisive = present
+		default:
 			decisive = causes
 		}
 		m[effect] = append(m[effect], decisive...)

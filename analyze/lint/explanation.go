@@ -90,6 +90,9 @@ type Repair struct {
 	// Nodes are assumed to run again, with their data and cluster membership, and to reach all
 	// peers. They may currently be dead, wiped, draining, removed or unregistered.
 	Nodes []cluster.NodeID
+	// Members are restored like Nodes, but only their place in nodesets is at fault. The process of
+	// one that runs is not suspected of causing an outage.
+	Members []cluster.NodeID
 	// Undrained are registered nodes that are assumed to be read-write and active again. Their
 	// processes stay as they are.
 	Undrained []cluster.NodeID

@@ -45,6 +45,9 @@ type Finding struct {
 	// healthy cluster. Unless it is an error, comparisons ignore it, and golden files do not store
 	// it.
 	IsTransient bool
+	// IsSymptom marks an outage whose title does not give its cause. Unless another finding
+	// explains it, reports say that the cause is unknown.
+	IsSymptom bool
 
 	// Rule is the id of the reporting rule.
 	Rule string
@@ -60,6 +63,9 @@ type Finding struct {
 	// Suppressed is nil unless the finding, and thus every range of Affected, is suppressed.
 	Suppressed *Suppression
 }
+
+// LacksCause reports whether f is an outage that neither its title nor another finding explains.
+func (f *Finding) LacksCause() bool { return f.IsSymptom && len(f.CausedBy) == 0 }
 
 // Entity returns the part of the fingerprint after the "@", without any "#2". It is the key of the
 // subject or, for a set that has no narrower subject than the cluster, "segments", "logs" or

@@ -108,6 +108,9 @@ func (p *ProblemList) addProblem(problem ListedProblem) {
 	if !hasNodesets && first.Pos.File != "" && isWorthOpening {
 		p.AddIndented(p.indent, page.Faint.Span("at "+p.formatPos(&first.Pos))).NoWrap = true
 	}
+	if first.LacksCause() {
+		p.addDetail("Cause:", "Unknown: the capture does not show it")
+	}
 	p.addEffects(problem)
 	if !p.OmitsSteps && first.Suppressed == nil {
 		p.addOwnSteps(problem.Problem)

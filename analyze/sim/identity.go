@@ -60,31 +60,66 @@ func (e *ClusterEvidence) markRestartedNodes() {
 }
 
 // concernsPreviousProcess reports whether a request failed only because its target was restarting,
-// or because the observer remembers the shutdown of a node whose next process is starting. Such a
-// failure says nothing about the link. The target must be registered.
+// or because it met the end of a process whose successor is starting. Such a failure says nothing
+// about the link. The target must be registered.
 func (e *ClusterEvidence) concernsPreviousProcess(observation *evidence.Observation) bool {
-	if e.Node(observation.Target.ID).Restarted {
-		return true
+	node := e.Node(observation.Target.ID)
+	switch observation.Reason {
+	case evidence.ShutDown:
+		return node.Restarted || e.respondedNotReady(node.ID) || e.isNewProcessDeadInOwnView(node)
+	case evidence.ConnectionRefused, evidence.ConnectionClosed:
+		return node.Restarted || e.isNewProcessDeadInOwnView(node)
 	}
-	return observation.Reason == evidence.ShutDown && e.respondedNotReady(observation.Target.ID)
+	return node.Restarted
+}
+
+// isDeadInOwnView reports whether the server at the address of node id considers that node dead.
+func (e *ClusterEvidence) isDeadInOwnView(id cluster.NodeID) bool {
+	return slices.ContainsFunc(e.Capture.Observations.ForTarget(id), func(o evidence.Observation) bool {
+		return o.FromOwnAddress && o.State == evidence.Dead
+	})
+}
+
+// isNewProcessDeadInOwnView reports whether isDeadInOwnView holds for the current generation of
+// node, and the capture has a further sign of a start: the server responded that it is not ready,
+// or a peer still knows only the previous process.
+func (e *ClusterEvidence) isNewProcessDeadInOwnView(node *Node) bool {
+	observations := e.Capture.Observations.ForTarget(node.ID)
+	isCurrentOwnView := func(o evidence.Observation) bool {
+		return o.FromOwnAddress && o.State == evidence.Dead && !node.hasOutlived(o.Target.Generation)
+	}
+	showsStart := func(o evidence.Observation) bool {
+		return o.Reason == evidence.NotReady || node.hasOutlived(o.Target.Generation) ||
+			node.hasOutlived(o.EndedGeneration)
+	}
+	return slices.ContainsFunc(observations, isCurrentOwnView) && slices.ContainsFunc(observations, showsStart)
 }
 
 // markJustStartedNodes marks as starting the nodes that consider themselves dead. Seen with Restate
-// 1.7.12, one second after a start; a node with clock skew considers itself alive. It skips the
-// replaced nodes and those that a peer cannot connect to, whose addresses may lead elsewhere.
+// 1.7.12 and 1.8.1, one second after a start; a node with clock skew considers itself alive. It
+// skips the replaced nodes. The address of a node that a peer cannot connect to may lead elsewhere,
+// so such a node needs a further sign of its start, which must explain those failures.
 func (e *ClusterEvidence) markJustStartedNodes() {
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]
-		observations := e.Capture.Observations.ForTarget(node.ID)
-		deadInOwnView := slices.ContainsFunc(observations, func(o evidence.Observation) bool {
-			return o.FromOwnAddress && o.State == evidence.Dead
-		})
-		if deadInOwnView && !e.isUnreachedByPeer(i) && !node.replaced {
+		startExplainsFailures := e.isNewProcessDeadInOwnView(node) && !e.hasFailedLinkTo(i)
+		isOwnView := startExplainsFailures || !e.isUnreachedByPeer(i)
+		if e.isDeadInOwnView(node.ID) && isOwnView && !node.replaced {
 			node.ConsidersItselfDead = true
 			node.Starting = true
 			node.recentlyStarted = true
 		}
 	}
+}
+
+// hasFailedLinkTo reports whether one of the failed links leads to the node at index i.
+func (e *ClusterEvidence) hasFailedLinkTo(i int) bool {
+	for peer := range e.links {
+		if e.observed.failedLinks[nodePair{peer, i}] {
+			return true
+		}
+	}
+	return false
 }
 
 // markReusedGenerations finds the nodes that run under a generation whose shutdown their peers have

@@ -18,7 +18,9 @@ func (ss Scenarios) AfterRepair(repair *lint.Repair) Scenarios {
 	return next
 }
 
-func (s *Scenario) afterRepair(repair *lint.Repair) *Scenario {
+func (s *Scenario) afterRepair(requested *lint.Repair) *Scenario {
+	repair := new(*requested)
+	repair.Nodes = slices.Concat(requested.Nodes, requested.Members)
 	evidence := *s.evidence
 	next := *s
 	next.evidence = &evidence
@@ -43,7 +45,8 @@ func (s *Scenario) afterRepair(repair *lint.Repair) *Scenario {
 	})
 	for i := range s.evidence.EffectivePartitions {
 		partition := &s.evidence.EffectivePartitions[i]
-		evidence.partitionStates.Set(partition.ID, s.partitionAfterRepair(partition, repair))
+		isAffected := s.mayEndOutage(requested, partition)
+		evidence.partitionStates.Set(partition.ID, s.partitionAfterRepair(partition, repair, isAffected))
 	}
 	next.computeComponents()
 	return &next
@@ -144,17 +147,75 @@ func resetLinks[T any](matrix [][]T, nodes int, isReset func(int) bool, value T)
 	return table
 }
 
+// mayEndOutage reports whether repair changes something on which partition depends, so that it may
+// end an outage whose cause the model does not know. The return of any other node ends only an
+// outage that the model predicts, such as for lack of a spare log server.
+func (s *Scenario) mayEndOutage(repair *lint.Repair, partition *snapshots.Partition) bool {
+	if repair.MetadataQuorum || slices.Contains(repair.Logs, partition.Log) ||
+		slices.Contains(repair.Unfrozen, partition.ID) {
+		return true
+	}
+	isRunning := func(id cluster.NodeID) bool {
+		node := s.evidence.Node(id)
+		return node != nil && node.Running == Yes
+	}
+	// A faulty process can disturb any partition: it relays requests, gossips and elects leaders.
+	if slices.ContainsFunc(repair.Nodes, isRunning) {
+		return true
+	}
+	isNeeded := func(id cluster.NodeID) bool {
+		return s.mayStoreNextRecords(id, partition) || !isRunning(id) && s.mayTakePartInLeading(id, partition)
+	}
+	return slices.ContainsFunc(repair.Nodes, isNeeded) || slices.ContainsFunc(repair.Members, isNeeded)
+}
+
+// mayStoreNextRecords reports whether node id is a member of the newest nodeset of the log of
+// partition, or of a segment that a replica cannot read. If the log's chain is not known, any
+// registered log server may be.
+func (s *Scenario) mayStoreNextRecords(id cluster.NodeID, partition *snapshots.Partition) bool {
+	isAwaited := func(replica *StrandedReplica) bool { return slices.Contains(replica.Absent, id) }
+	if slices.ContainsFunc(s.evidence.PartitionState(partition.ID).Stranded, isAwaited) {
+		return true
+	}
+	segments := s.evidence.logState(partition.Log).Segments
+	for i := range slices.Backward(segments) {
+		if segment := &segments[i]; segment.Kind != snapshots.SealMarker {
+			return segment.Placement != nil && slices.Contains(segment.Placement.Nodeset, id)
+		}
+	}
+	node := s.evidence.Node(id)
+	return node != nil && !node.lacksRole(cluster.RoleLogServer)
+}
+
+// mayTakePartInLeading reports whether node id is the leader, the sequencer or a replica of
+// partition, or a voter of a metadata store that may have no quorum to elect another leader. If the
+// replica set is not known, any registered worker may be a replica.
+func (s *Scenario) mayTakePartInLeading(id cluster.NodeID, partition *snapshots.Partition) bool {
+	state, node := s.evidence.PartitionState(partition.ID), s.evidence.Node(id)
+	elected, _ := s.evidence.lastElectedLeader(partition.ID)
+	switch {
+	case id == state.Leader, id == elected, slices.Contains(state.Replicas, id):
+		return true
+	case id == s.evidence.TailSegment(partition.Log).Sequencer.ID:
+		return true
+	case s.evidence.IsVoter(id) && s.HasMetadataQuorum() != Yes:
+		return true
+	}
+	return !state.ReplicasKnown && node != nil && !node.lacksRole(cluster.RoleWorker)
+}
+
 // partitionAfterRepair returns the state of partition after repair, with the stalls and start
-// failures cleared that the repair resolves.
-func (s *Scenario) partitionAfterRepair(partition *snapshots.Partition, repair *lint.Repair) *PartitionState {
+// failures cleared that the repair resolves. isAffected is the result of mayEndOutage.
+func (s *Scenario) partitionAfterRepair(
+	partition *snapshots.Partition, repair *lint.Repair, isAffected bool,
+) *PartitionState {
 	state := *s.evidence.PartitionState(partition.ID)
 	state.releaseStranded(repair.Nodes)
 	repairsLog := slices.Contains(repair.Logs, partition.Log)
 	unfreezes := slices.Contains(repair.Unfrozen, partition.ID)
-	// A drain stops no process, so it explains only an outage that the model predicts.
-	mayBeDueToDrain := len(repair.Undrained) > 0 && s.inferAvailability(partition) == No
-	// any of these repairs may remove the cause of what was observed
-	if repair.MetadataQuorum || len(repair.Nodes) > 0 || repairsLog || unfreezes || mayBeDueToDrain {
+	// If the model predicts the observed outage, it also decides whether more nodes end it.
+	addsNodes := len(repair.Nodes)+len(repair.Undrained) > 0
+	if isAffected || addsNodes && s.inferAvailability(partition) == No {
 		state.observed = verdict{}
 	}
 	// the failure was reported from the other side of a network partition
@@ -162,7 +223,8 @@ func (s *Scenario) partitionAfterRepair(partition *snapshots.Partition, repair *
 		state.Stalled, state.CannotStart = false, false
 	}
 	// a stall caused by an unwritable log ends with the log's repair
-	state.Stalled = state.Stalled && s.LogWritable(partition.Log) != No && !s.MayLackTail(partition.Log)
+	mayRegainTail := isAffected && s.MayLackTail(partition.Log)
+	state.Stalled = state.Stalled && s.LogWritable(partition.Log) != No && !mayRegainTail
 	// Measured with Restate 1.8.1: a replica stays in starting until the tail of its log can be
 	// found.
 	if state.CannotStart && repairsLog && s.evidence.IsSequencerGone(partition.Log) &&

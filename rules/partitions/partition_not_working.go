@@ -125,6 +125,7 @@ func isHandover(pass *diagnosis.Pass, id cluster.PartitionID) bool {
 func explainStall(leader cluster.NodeID, applied, backlog cluster.LSN, finding *lint.Finding) (says lint.Predicate) {
 	says.One = "has a stalled leader"
 	says.Many = "have stalled leaders"
+	finding.IsSymptom = true
 	finding.Observed = fmt.Sprintf("applied up to LSN %d of %d", applied, applied+backlog)
 	finding.Why = fmt.Sprintf("%v is the leader, but has not applied %s.",
 		leader, wording.Count(int(backlog), "pending record"))
@@ -192,6 +193,8 @@ func explainUnavailable(
 		says.One = "is unavailable: its leader is still replaying the log"
 		says.Many = "are unavailable: their leaders are still replaying the logs"
 		finding.Why += fmt.Sprintf(" %v has a backlog of records, and is applying them.", delayed)
+	default:
+		finding.IsSymptom = true
 	}
 	return says
 }

@@ -40,6 +40,9 @@ type Observation struct {
 	State NodeState
 	// Reason is why the request to the target failed, or "" if it succeeded or no reason was given.
 	Reason FailureReason
+	// EndedGeneration is the generation of the target's process that the observer knows to have
+	// shut down. It is 0 unless Reason is ShutDown and the error names that process.
+	EndedGeneration uint32
 	// reasonIfHTTPS replaces Reason if the target turns out to have an https:// address.
 	reasonIfHTTPS FailureReason
 	// FromClient is set if restatectl contacted the target from the machine that took the capture.

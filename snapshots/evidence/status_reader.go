@@ -36,7 +36,7 @@ func parsePartialResults(source *text.Source, offset int64, stderr string) (obse
 // from restatectl to node id.
 func failedRequestObservation(ref rowRef, id cluster.NodeID, errorText string) Observation {
 	state, reason := classifyError(errorText)
-	return Observation{
+	observation := Observation{
 		rowRef:     ref,
 		Target:     cluster.GenerationalNodeID{ID: id},
 		State:      state,
@@ -44,6 +44,26 @@ func failedRequestObservation(ref rowRef, id cluster.NodeID, errorText string) O
 		Direct:     true,
 		FromClient: true,
 	}
+	if reason == ShutDown {
+		observation.EndedGeneration = endedGeneration(id, errorText)
+	}
+	return observation
+}
+
+// endedProcessPattern matches the error of a request to a process that has announced its shutdown.
+var endedProcessPattern = text.LazyRegexp(`node (N\d+):(\d+) was shut down`)
+
+// endedGeneration returns the generation of node id that errorText reports as shut down, or 0.
+func endedGeneration(id cluster.NodeID, errorText string) uint32 {
+	match := endedProcessPattern().FindStringSubmatch(errorText)
+	if match == nil || match[1] != id.String() {
+		return 0
+	}
+	generation, err := strconv.ParseUint(match[2], 10, 32)
+	if err != nil {
+		return 0
+	}
+	return uint32(generation)
 }
 
 // tableObservations returns the observations in the rows of a table of restatectl. A row whose

@@ -70,3 +70,29 @@
   exit: [1]
   says: ['auto-provision']
   never: ['--log-replication']
+
+# The capture began within a second of the start of N1, with Restate 1.8.1. N2 still knew only the
+# shutdown of the previous process. The network was intact.
+- run: check start-during-capture.tar.gz
+  exit: [1]
+  says: ['N1 is still starting']
+  json:
+    'captures.0.findings.#(rule=="node-unreachable")': null
+    'captures.0.plan.0.goal': Wait for N1
+
+# The same, if N2 was refused because the port was not open yet.
+- run: check start-during-capture.tar.gz
+  edit:
+    - {files: capture.json, replace: 'node N1:2 was shut down or removed', with: 'connection refused'}
+  exit: [1]
+  says: ['N1 is still starting']
+  json:
+    'captures.0.findings.#(rule=="node-unreachable")': null
+
+# A start does not explain that N2 has no route to N1.
+- run: check start-during-capture.tar.gz
+  edit:
+    - {files: capture.json, replace: 'node N1:2 was shut down or removed', with: 'host unreachable'}
+  exit: [1]
+  json:
+    'captures.0.findings.#(rule=="node-unreachable")#.subject.node': [N1, N2]
