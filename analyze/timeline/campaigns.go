@@ -132,7 +132,7 @@ func (b *builder) addElection(partition *Partition, e election, migration Window
 	span.Explanation, span.beginsWithLeader, span.mayBeRecovery = whySlowCampaign, true, !e.isConceded
 	switch {
 	case migration.length() >= minNotableOutage:
-		span.Explanation = cmp.Or(b.node(e.node).displayName, "The new leader") +
+		span.Explanation = cmp.Or(b.node(e.node).labelAt(span.From), "The new leader") +
 			" had to finish the migration to Restate 1.8 before it could lead"
 		if !e.hasServed && migration.Latest+serverlog.MaxMigrationSilence < min(e.end(), b.To) {
 			span.To, span.endsBy, span.AtLeast = migration.Latest, e.end(), true // the logs lack the end

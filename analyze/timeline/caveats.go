@@ -72,30 +72,33 @@ type logDefects struct {
 func (b *builder) findLogDefects(logs []*serverlog.Log) (defects logDefects) {
 	hasWarnings := slices.ContainsFunc(logs, func(log *serverlog.Log) bool { return log.Warnings > 0 })
 	for _, node := range b.sortedNodes {
-		suffix := " (" + node.displayName + ")"
+		name := node.labelAt(endOfTime)
+		suffix := func(at Time) string { return " (" + node.labelAt(at) + ")" }
 		if node.goneBy != 0 {
-			defects.gone = append(defects.gone, node.displayName)
+			defects.gone = append(defects.gone, name)
 			defects.goneBy = max(defects.goneBy, node.goneBy)
 		} else if !node.HasLog {
-			defects.missing = append(defects.missing, node.displayName)
+			defects.missing = append(defects.missing, name)
 		} else if !node.processes[0].HasStart || node.logCoverageStart() > b.From+timeTolerance {
 			before := Interval{To: node.logCoverageStart()}
-			defects.late = append(defects.late, defectInstance{span: before, label: b.FormatTime(before.To) + suffix})
+			label := b.FormatTime(before.To) + suffix(before.To)
+			defects.late = append(defects.late, defectInstance{span: before, label: label})
 		}
 		for _, gap := range node.logGaps {
 			if gap.To == 0 {
-				defects.early = append(defects.early, defectInstance{span: gap, label: b.FormatTime(gap.From) + suffix})
+				label := b.FormatTime(gap.From) + suffix(gap.From)
+				defects.early = append(defects.early, defectInstance{span: gap, label: label})
 			} else {
-				label := b.FormatTime(gap.From) + " and " + b.FormatTime(gap.To) + suffix
+				label := b.FormatTime(gap.From) + " and " + b.FormatTime(gap.To) + suffix(gap.From)
 				defects.gaps = append(defects.gaps, defectInstance{span: gap, label: label})
 			}
 		}
 		isCalm := hasWarnings && !b.hadReasonToWarn(node)
 		if node.warnings == 0 && node.lines >= minLinesToExpectWarning && !isCalm {
-			defects.withoutWarnings = append(defects.withoutWarnings, node.displayName)
+			defects.withoutWarnings = append(defects.withoutWarnings, name)
 		}
 		if !node.hasSubsecondTimes && node.lines >= minLinesToExpectWarning {
-			defects.wholeSeconds = append(defects.wholeSeconds, node.displayName)
+			defects.wholeSeconds = append(defects.wholeSeconds, name)
 		}
 	}
 	return defects

@@ -246,7 +246,7 @@ func (h *historian) otherChange(when Window, e *statediff.Event) Event {
 
 // newChange returns an event of the captures. node is 0 unless the event is about one node.
 func (h *historian) newChange(when Window, node cluster.NodeID, kind, description string) Event {
-	return newCapturedEvent(when, node, h.label(node), kind, description)
+	return newCapturedEvent(when, node, h.label(node, when), kind, description)
 }
 
 func newCapturedEvent(when Window, node cluster.NodeID, name, kind, description string) Event {

@@ -1,25 +1,30 @@
 package timeline
 
-import (
-	"strings"
-	"testing"
-)
+import "testing"
 
 func TestListedEvents_VerbAgreesWithSeveralNodes(t *testing.T) {
-	for cause, phrase := range causePhrases {
+	for cause, want := range map[Cause]string{
+		Crashed:     "n1 and n2 crashed: it was late",
+		Isolated:    "n1 and n2 were isolated by a network partition: it was late",
+		Unreachable: "n1 and n2 were unreachable: it was late",
+	} {
 		t.Run(string(cause), func(t *testing.T) {
-			var history Timeline
+			b := builder{Timeline: &Timeline{To: minute}}
+			downtime := Downtime{Interval: Interval{From: minute}, Cause: cause, Reason: "it was late"}
 			for _, name := range []string{"n1", "n2"} {
-				node := nodeHistory{displayName: name}
-				history.Events = append(history.Events, node.newEvent(minute, string(cause), "%s: it was late", phrase))
+				node := &nodeHistory{holders: []holder{{name: name, label: name}}}
+				b.Events = append(b.Events, b.downtimeEvents(node, downtime)...)
 			}
-			events := history.ListedEvents()
+			events := b.ListedEvents()
 			if len(events) != 1 {
 				t.Fatalf("ListedEvents() returned %d events, want 1", len(events))
 			}
-			plural := strings.Replace(" "+phrase, " was ", " were ", 1)
-			if got, want := events[0].Title, "n1 and n2"+plural+": it was late"; got != want {
-				t.Errorf("Title = %q, want %q", got, want)
+			if got := events[0].Title; got != want {
+				t.Errorf("for two nodes, Title = %q, want %q", got, want)
+			}
+			b.Events = b.Events[:1]
+			if got, want := b.ListedEvents()[0].Title, "n1 "+causePhrases[cause].one+": it was late"; got != want {
+				t.Errorf("for one node, Title = %q, want %q", got, want)
 			}
 		})
 	}

@@ -131,9 +131,7 @@ func (p *ErrorPeriod) setEnding(captures pair, changes []Event, isTrimmed bool) 
 		count := p.segments.Len()
 		p.Ending = Trimmed
 		last := wording.Plural(count, "the segment", "the last of "+wording.Count(count, "segment"))
-		p.Resolution = last + " was trimmed" +
-			wording.If(captures.before.hasOpen(p.segments),
-				", unless an open one was sealed as empty, which can lose records")
+		p.Resolution = last + p.describeTrim(captures)
 	case isTrimmed && p.isAboutMember:
 		p.Ending = Downgraded
 		p.Resolution = "only trimmed segments list it"
@@ -144,6 +142,21 @@ func (p *ErrorPeriod) setEnding(captures pair, changes []Event, isTrimmed bool) 
 		p.Ending = Resolved
 		p.Resolution = "resolved" + wording.Parenthesize(strings.Join(claim(changes, p.isOfSameNode), "; "))
 	}
+}
+
+// describeTrim returns the predicate for the last segment of an error that a trim has ended. A
+// trimmed segment can stay in its chain for minutes, so the time at which it left the chain dates
+// its trim only if a capture proves that it was needed until then.
+func (p *ErrorPeriod) describeTrim(captures pair) string {
+	hasOpen := captures.before.hasOpen(p.segments)
+	isTrimDated := p.untrimmedAt != 0 && p.Ended.Earliest <= p.untrimmedAt
+	switch {
+	case isTrimDated || !captures.after.hasTrimmed(p.lastSegments):
+		return " was trimmed" + wording.If(hasOpen, ", unless an open one was sealed as empty, which can lose records")
+	case hasOpen:
+		return " left the metadata, but an open one may have been sealed as empty, which can lose records"
+	}
+	return " left the metadata (its trim may be earlier)"
 }
 
 // describeEnding returns the sentences on how the error ended, or on why that is undecided, or "".

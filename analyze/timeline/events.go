@@ -15,16 +15,16 @@ import (
 // newEvent returns an event that happened once to n. Use a zero node for an event of the cluster, a
 // log or a partition.
 func (n *nodeHistory) newEvent(at Time, kind, format string, arguments ...any) Event {
-	what := fmt.Sprintf(format, arguments...)
+	what, name := fmt.Sprintf(format, arguments...), n.labelAt(at)
 	return Event{
 		Time:        at,
 		LastTime:    at,
 		Count:       1,
 		Node:        cluster.OptionalNodeID(n.ID),
-		Name:        n.displayName,
+		Name:        name,
 		Kind:        kind,
 		Description: what,
-		Title:       strings.TrimSpace(n.displayName + " " + what),
+		Title:       strings.TrimSpace(name + " " + what),
 	}
 }
 
@@ -83,7 +83,7 @@ func (b *builder) nodeEvents(node *nodeHistory) (list []Event) {
 			side = "ahead of"
 		}
 		skew := wording.Duration(node.clockLead.Abs())
-		list = append(list, node.newEvent(node.processes[0].FirstTime, "clock-skew",
+		list = append(list, node.newEvent(node.clockLeadSince, "clock-skew",
 			"had a clock %s %s its peers (its timestamps are corrected here)", skew, side))
 	}
 	if node.logCoverageStart() == 0 && node.processes[0].FirstTime > b.From+minute {
@@ -108,14 +108,14 @@ func (b *builder) downtimeEvents(node *nodeHistory, downtime Downtime) (list []E
 	}
 	switch {
 	case downtime.AtLeast && downtime.Cause == Crashed && downtime.FailedStarts > 0: // they have their own event
-		what = "had crashed unobserved"
+		what = phrase{"had crashed unobserved", "had crashed unobserved"}
 	case downtime.AtLeast && downtime.Cause == Crashed:
-		what = "started after an unobserved crash"
-	case downtime.FailedStarts > 0, downtime.runningBy != 0:
+		what = phrase{"started after an unobserved crash", "started after an unobserved crash"}
+	case downtime.FailedStarts > 0, downtime.runningBy != 0, node.changesHolderIn(downtime.Interval):
 	case downtime.Cause.ProcessSurvives() && downtime.To != 0:
-		what += " for " + wording.Duration(downtime.length())
+		what = what.followedBy(" for " + wording.Duration(downtime.length()))
 	case downtime.To == 0 && b.To-downtime.From > minute && !b.hasRunAfter(node, downtime.From):
-		what += " and did not return"
+		what = what.followedBy(" and did not return")
 	case downtime.length() <= briefDowntime:
 		what = describeRestart(downtime.Cause, downtime.length(), downtime.length())
 		if change := node.releaseChangeSuffix(downtime.To); change != "" {
@@ -125,7 +125,8 @@ func (b *builder) downtimeEvents(node *nodeHistory, downtime Downtime) (list []E
 			backAfter = downtime.length()
 		}
 	}
-	began := node.newEvent(downtime.From, string(downtime.Cause), "%s%s", what, why)
+	began := node.newEvent(downtime.From, string(downtime.Cause), "%s%s", what.one, why)
+	began.describe(what.followedBy(why))
 	began.backAfter, began.upgradedAt = backAfter, upgradedAt
 	isShortPause := downtime.Cause == Paused && downtime.length() <= briefDowntime
 	if isLate := downtime.Cause == Slow && downtime.To != 0; isLate || isShortPause {
@@ -140,8 +141,8 @@ func (n *nodeHistory) returnEvents(downtime Downtime) (list []Event) {
 	if at := downtime.runningBy; at != 0 {
 		list = append(list, n.newEvent(at, kindStarted, "was running again, but no log shows its start"))
 	}
-	isLong := downtime.To-downtime.From > briefDowntime
-	if isLong && !downtime.Cause.ProcessSurvives() && downtime.To != downtime.runningBy {
+	isOwnEvent := downtime.To-downtime.From > briefDowntime || n.changesHolderIn(downtime.Interval)
+	if isOwnEvent && !downtime.Cause.ProcessSurvives() && downtime.To != downtime.runningBy {
 		change := n.releaseChangeSuffix(downtime.To)
 		started := n.newEvent(downtime.To, kindStarted, "started%s", change)
 		if change != "" {
@@ -155,8 +156,8 @@ func (n *nodeHistory) returnEvents(downtime Downtime) (list []Event) {
 	return list
 }
 
-func describeRestart(cause Cause, shortest, longest Time) string {
-	return causePhrases[cause] + ", back after " + wording.DurationRange(shortest, longest)
+func describeRestart(cause Cause, shortest, longest Time) phrase {
+	return causePhrases[cause].followedBy(", back after " + wording.DurationRange(shortest, longest))
 }
 
 // hasRunAfter reports whether a log or a capture shows a process of n after a downtime that began
@@ -170,6 +171,9 @@ func (b *builder) hasRunAfter(n *nodeHistory, at Time) bool {
 func (n *nodeHistory) startEvents() (list []Event) {
 	var registered *serverlog.Process // the last process that joined the cluster
 	for _, p := range n.processes {
+		if registered != nil && n.changesHolderIn(Interval{From: registered.FirstTime, To: p.FirstTime}) {
+			registered = nil // the address was that of another server
+		}
 		if p.LacksQuorum() {
 			list = append(list, n.newEvent(p.FirstTime, kindNoQuorum,
 				"started, but could not join the cluster without a metadata quorum"))
@@ -462,7 +466,8 @@ func (b *builder) brokenLinkEvents() (list []Event) {
 		}
 		if mutual && failedAppend {
 			e := new(nodeHistory).newEvent(span.From, kindBrokenLink, "%s and %s could not reach each other for %s",
-				b.node(nodes[0]).displayName, b.node(nodes[1]).displayName, wording.Duration(span.length()))
+				b.node(nodes[0]).labelAt(span.From), b.node(nodes[1]).labelAt(span.From),
+				wording.Duration(span.length()))
 			e.LastTime = span.To
 			list = append(list, e)
 		}

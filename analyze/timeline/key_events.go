@@ -60,8 +60,8 @@ func (t *Timeline) withStallsFolded() []Event {
 			e.IsDetail = e != longest
 		}
 		if len(same) > 1 {
-			longest.Description += ", the longest of " + wording.Count(len(same), "time") + " from " +
-				t.FormatWindow(Window{same[0].Time, same[len(same)-1].Time})
+			longest.describe(longest.description().followedBy(", the longest of " + wording.Count(len(same), "time") +
+				" from " + t.FormatWindow(Window{same[0].Time, same[len(same)-1].Time})))
 		}
 	}
 	return events
@@ -75,18 +75,16 @@ func (t *Timeline) mergeSimultaneous(same []Event) Event {
 		event.CausedOutage = event.CausedOutage || other.CausedOutage
 		event.hasLostQuorum = event.hasLostQuorum || other.hasLostQuorum
 	}
+	what := event.description()
 	if lengths := lists.Map(same, func(e Event) Time { return e.backAfter }); event.backAfter > 0 {
-		event.Description = describeRestart(Cause(event.Kind), slices.Min(lengths), slices.Max(lengths))
+		what = describeRestart(Cause(event.Kind), slices.Min(lengths), slices.Max(lengths))
 	}
 	event.nodes = lists.SortedUnion(lists.Map(same, func(e Event) cluster.NodeID { return cluster.NodeID(e.Node) }))
 	event.nodeNames = lists.SortedUnion(lists.Map(same, func(e Event) string { return e.Name }))
 	if event.LastTime > event.Time+briefDowntime && event.Count > 1 {
-		event.Description += ", " + wording.Count(event.Count, "time") + " until " + t.FormatTime(event.LastTime)
+		what = what.followedBy(", " + wording.Count(event.Count, "time") + " until " + t.FormatTime(event.LastTime))
 	}
-	isPassive := strings.HasPrefix(causePhrases[Cause(event.Kind)], "was ")
-	if isPassive && len(event.nodeNames) > 1 {
-		event.Description = pluralizePhrase(event.Description)
-	}
+	event.Description = wording.Plural(len(event.nodeNames), what.one, what.many)
 	event.Name = wording.JoinAnd(event.nodeNames)
 	event.Title = strings.TrimSpace(event.Name + " " + event.Description)
 	return event

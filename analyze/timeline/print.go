@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"cmp"
 	"slices"
 
 	"restate-lint/analyze"
@@ -65,20 +66,21 @@ func addTimeline(p *page.Page, tl *Timeline) {
 	}
 }
 
-// addSummary adds the headline, a line for each of its uncertain times, and the remarks.
+// addSummary adds the headline, a line for each stage of the worst incident, and the remarks.
 func addSummary(p *page.Page, tl *Timeline) {
 	s := tl.Summary
 	style := page.Bold
 	if s.Verdict != "" && tl.Incidents[0].rank() < rankBrief {
 		style = page.Red
 	}
-	p.AddLine(style.Span(s.Verdict+s.Statement), wording.If(s.Why != "", " "+s.Why)).IsHeadline = true
+	rest := wording.JoinNonEmpty(" ", s.Why, s.Meanwhile)
+	p.AddLine(style.Span(s.Verdict+cmp.Or(s.Lead, s.Statement)), wording.If(rest != "", " "+rest)).IsHeadline = true
 	width := 0
-	for _, bound := range s.Bounds {
-		width = max(width, len(bound.Verb)+1)
+	for _, stage := range s.Stages {
+		width = max(width, len(stage.Verb)+1)
 	}
-	for _, bound := range s.Bounds {
-		p.AddItem(2, width, bound.Verb, bound.When)
+	for _, stage := range s.Stages {
+		p.AddItem(2, width, stage.Verb, wording.JoinNonEmpty(": ", stage.When, page.BindLabels(stage.What)))
 	}
 	if s.Remarks != "" {
 		p.AddLine(s.Remarks)
@@ -134,7 +136,7 @@ func addIncidents(p *page.Page, tl *Timeline) {
 
 // formatLength returns how long an incident lasted, as far as the input shows that.
 func (t *Timeline) formatLength(i *Incident) string {
-	switch length := i.describeLength(); {
+	switch length := i.describeWholeLength(); {
 	case i.Impact == ImpactOlderMetadata:
 		return ""
 	case i.Ending == Ongoing:
@@ -143,14 +145,20 @@ func (t *Timeline) formatLength(i *Incident) string {
 		return "seen " + t.FormatWindow(Window{i.LastSeen, i.Began.Latest})
 	case i.Ending == Undecided && i.LastSeen != 0:
 		return "last seen " + t.FormatTime(i.LastSeen)
-	case i.mayBePart():
-		return "at least " + wording.Duration(i.Certain().length())
 	case length != "":
 		return length
 	case i.Ended.Latest != 0:
 		return "over by " + t.FormatTime(i.Ended.Latest)
 	}
 	return "unknown"
+}
+
+// describeWholeLength is describeLength for an incident, which may be the end of a longer one.
+func (i *Incident) describeWholeLength() string {
+	if i.mayBePart() {
+		return "at least " + wording.Duration(i.Certain().length())
+	}
+	return i.describeLength()
 }
 
 // mayBePart reports whether the server logs date an outage that may be the end of a longer one.

@@ -39,10 +39,15 @@ func (b *builder) findQuorumDoubts(failures []Time) (doubts []Interval) {
 }
 
 // mayBeRetiredAt reports whether n never returns from a downtime that began on request, or more
-// than a minute before the given time. The logs have then probably moved to other nodes.
+// than a minute before the given time. The logs have then probably moved to other nodes. Another
+// server that takes the id is not a return.
 func (n *nodeHistory) mayBeRetiredAt(at Time) bool {
 	last := n.lastDowntime(at)
-	return last != nil && last.To == 0 && (last.Cause == Stopped || last.From < at-minute)
+	if last == nil {
+		return false
+	}
+	isLastOfHolder := last.To == 0 || at < last.To && n.holderAt(last.To).since > last.From
+	return isLastOfHolder && (last.Cause == Stopped || last.From < at-minute)
 }
 
 // applyQuorumDoubts marks partition as unknown in each of quorumDoubts, until its messages or a

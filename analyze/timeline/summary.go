@@ -6,39 +6,49 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 )
 
-// A Summary is the beginning of a report. Verdict, Statement and Why form the headline.
+// A Summary is the beginning of a report. Verdict, Statement, Why and Meanwhile form the headline.
 type Summary struct {
 	// Verdict is the first words of the headline if they name a harm, and otherwise empty.
 	// Statement is the rest of that sentence, with any space between the two.
 	Verdict, Statement string
+	// Lead is Statement without what Stages tell. It is empty if Stages do not repeat Statement.
+	Lead string
 	// Why has sentences on the cause of an outage, or is empty.
 	Why string
-	// Bounds are the times of the worst incident that the headline omits because they are uncertain.
-	Bounds []Bound
+	// Meanwhile is a sentence on the outages during a risk or the risk during an outage, or is
+	// empty.
+	Meanwhile string
+	// Stages are the course of the worst incident, in order.
+	Stages []Stage
 	// Remarks are sentences on what else the input shows.
 	Remarks string
+
+	// course has sentences with the parts of Stages that the headline omits.
+	course string
 }
 
-// A Bound is a line such as "began" "between 03:12:40 and 03:12:49".
-type Bound struct{ Verb, When string }
+// A Stage is a line such as "began" "at 03:12:40" "N4 was removed". What may be empty.
+type Stage struct {
+	Verb, When, What string
+
+	at Time // by when the stage had begun
+}
 
 func (s *Summary) addRemarks(sentences ...string) {
 	s.Remarks = wording.JoinNonEmpty(" ", append([]string{s.Remarks}, sentences...)...)
 }
 
-func (s *Summary) headline() string { return wording.JoinNonEmpty(" ", s.Verdict+s.Statement, s.Why) }
-
-// Details returns Bounds and Remarks as sentences.
-func (s *Summary) Details() string {
-	clauses := lists.Map(s.Bounds, func(b Bound) string { return b.Verb + " " + b.When })
-	return wording.JoinNonEmpty(" ", wording.If(len(clauses) > 0, "It "+strings.Join(clauses, ", and ")+"."), s.Remarks)
+func (s *Summary) headline() string {
+	return wording.JoinNonEmpty(" ", s.Verdict+s.Statement, s.Why, s.Meanwhile)
 }
+
+// Details returns the sentences that follow the headline: what only Stages tell, and Remarks.
+func (s *Summary) Details() string { return wording.JoinNonEmpty(" ", s.course, s.Remarks) }
 
 // summarize sets Summary, Headline and Cause. They tell the worst incident.
 func (t *Timeline) summarize() {
@@ -83,7 +93,15 @@ func (t *Timeline) summarizeWorst(worst *Incident) (s Summary) {
 		}
 		s = t.summarizePeriod(&period)
 	}
-	s.Why, s.Remarks = worst.why, worst.details
+	s.Why = worst.why
+	switch {
+	case worst.Impact == ImpactOutage:
+		s.Meanwhile, s.Remarks = t.describeRiskDuring(worst), worst.details
+	case worst.Impact == ImpactOther && worst.HasEnded():
+		t.tellInOrder(&s, &worst.Period, worst.Title, nil, worst.resolution)
+	default:
+		s.Remarks = worst.details
+	}
 	if worst.isDatedByLogs() && worst.HasEnded() {
 		s.addRemarks(t.recoverySentence())
 	} else if worst.logged != nil && !worst.HasEnded() {
@@ -113,50 +131,31 @@ func (t *Timeline) describeLastingOutage() string {
 	return ""
 }
 
-// summarizeRisk is summarizeWorst for a risk to data. The data was not safe until the last of the
-// overlapping risks had ended, so the period includes them. A loss keeps its own period.
-func (t *Timeline) summarizeRisk(worst *Incident) Summary {
-	period := worst.Period
-	var sealed lint.Set
-	risks := t.risksOverlapping(worst)
-	for _, risk := range risks {
-		if worst.rank() == rankEndedHarm && risk.Began.Latest < period.Began.Latest {
-			period.Title = risk.Title
-		}
-		period.Began.Earliest = min(period.Began.Earliest, risk.Began.Earliest)
-		period.Began.Latest = min(period.Began.Latest, risk.Began.Latest)
-		if period.HasEnded() && !risk.HasEnded() {
-			period.Ending, period.LastSeen = risk.Ending, risk.LastSeen
-		}
-		period.Ended.Earliest = max(period.Ended.Earliest, risk.Ended.Earliest)
-		period.Ended.Latest = max(period.Ended.Latest, risk.Ended.Latest)
-		for _, p := range risk.errors {
-			sealed = lint.Union(sealed, p.sealed)
-		}
-	}
-	s := t.summarizePeriod(&period)
-	s.addRemarks(
-		wording.If(worst.RecordsLost, "Records were lost."),
-		wording.If(!sealed.IsZero(), "Records may be lost: "+
-			wording.CountWithVerb(sealed.Len(), "segment", "was", "were")+
-			" sealed as empty while a member was absent."),
-		wording.If(len(risks) == 1 || !worst.HasEnded(), worst.details),
-		wording.If(len(risks) > 1, "That period includes "+wording.Count(len(risks)-1, "overlapping risk")+"."))
-	return s
+// newStage returns the stage in which the incident i began.
+func (t *Timeline) newStage(verb string, i *Incident) Stage {
+	return Stage{Verb: verb, When: t.describeWindow(i.Began), What: i.Title, at: i.Certain().Earliest}
 }
 
-// risksOverlapping returns worst with the risks that captures show at the same time as it, or as
-// another of them.
-func (t *Timeline) risksOverlapping(worst *Incident) []*Incident {
-	risks := lists.Filter(t.Incidents, func(i *Incident) bool {
-		return i.Impact == ImpactData && !i.isLoss && !i.RecordsLost && i.Suppressed == worst.Suppressed
-	})
-	if !slices.Contains(risks, worst) {
-		return []*Incident{worst}
+// tellInOrder moves the start and the cause of p from the first line of s, the result of
+// summarizePeriod, to its first stage. It adds the stages between, and resolution as the clause on
+// the end of p, if p has ended.
+func (t *Timeline) tellInOrder(s *Summary, p *Period, cause string, between []Stage, resolution string) {
+	length := wording.If(p.HasEnded() || p.Certain().length() > sameMoment, p.describeLength())
+	s.Lead = wording.If(p.Suppressed, " (suppressed)") + wording.If(p.Ending == Ongoing, ", ongoing") +
+		wording.If(length != "", " for "+length) + wording.If(p.Ending == Undecided, ", with no known end") + "."
+	slices.SortStableFunc(between, func(a, b Stage) int { return cmp.Compare(a.at, b.at) })
+	s.Stages = append([]Stage{{Verb: "began", When: t.describeWindow(p.Began), What: cause}}, between...)
+	for _, stage := range between {
+		sentence := wording.Capitalize(stage.Verb) + ", " + stage.When + ": " + stage.What + "."
+		s.course = wording.JoinNonEmpty(" ", s.course, sentence)
 	}
-	spanOf := func(i *Incident) Interval { return i.Certain().interval() }
-	whole := firstOverlap(mergeOverlapping(lists.Map(risks, spanOf)), spanOf(worst))
-	return lists.Filter(risks, func(i *Incident) bool { return whole.overlaps(spanOf(i)) })
+	switch {
+	case p.HasEnded():
+		s.Stages = append(s.Stages, Stage{Verb: "ended", When: t.describeWindow(p.Ended), What: resolution})
+		s.course = wording.JoinNonEmpty(" ", s.course, wording.If(resolution != "", wording.Capitalize(resolution)+"."))
+	case p.Ending == Undecided && p.LastSeen != 0:
+		s.Stages = append(s.Stages, Stage{Verb: "last seen", When: t.describeWindow(exactly(p.LastSeen))})
+	}
 }
 
 // describeAvailability returns what the input shows about availability besides the incidents, or
@@ -222,13 +221,15 @@ func (t *Timeline) Describe(period *Period) string {
 }
 
 // summarizePeriod returns a headline with the impact, the length and the title of a period, and
-// with its start if that is known to a minute. Uncertain times are in the bounds.
+// with its start if that is known to a minute. Uncertain times are in the stages.
 func (t *Timeline) summarizePeriod(p *Period) Summary {
 	s := Summary{Verdict: strings.ToUpper(impacts[p.Impact].label)}
 	if p.Impact == ImpactData && p.HasEnded() {
 		s.Verdict = "DATA WAS AT RISK"
 	}
-	addBound := func(verb string, w Window) { s.Bounds = append(s.Bounds, Bound{verb, t.describeWindow(w)}) }
+	addBound := func(verb string, w Window) {
+		s.Stages = append(s.Stages, Stage{Verb: verb, When: t.describeWindow(w)})
+	}
 	start := t.formatRoughly(p.Began)
 	if !p.Began.isOneSecond() {
 		addBound("began", p.Began)
@@ -257,6 +258,14 @@ func (t *Timeline) summarizePeriod(p *Period) Summary {
 		addBound("ended", p.Ended)
 	}
 	s.Statement = wording.If(p.Suppressed, " (suppressed)") + when + ": " + p.Title + "."
+	if len(s.Stages) == 0 {
+		return s
+	}
+	clauses := lists.Map(s.Stages, func(stage Stage) string { return stage.Verb + " " + stage.When })
+	s.course = "It " + strings.Join(clauses, ", and ") + "."
+	if p.Began.isOneSecond() { // the stages never begin with the end
+		s.Stages = slices.Insert(s.Stages, 0, Stage{Verb: "began", When: t.describeWindow(p.Began)})
+	}
 	return s
 }
 
@@ -275,7 +284,7 @@ func (t *Timeline) formatRoughly(w Window) string {
 
 // describeLength returns the bounds of the length of the period, or "" if the input shows none.
 func (p *Period) describeLength() string {
-	shortest, longest := p.Certain().length(), p.possible().length()
+	shortest, longest := max(0, p.Certain().length()-p.unproven), p.possible().length()
 	switch {
 	case p.Impact == ImpactOlderMetadata:
 		return ""

@@ -95,28 +95,6 @@ func TestAnnotateRecovery_ListsFirstTwoAndLastTimes(t *testing.T) {
 	}
 }
 
-func TestListedEvents_PluralizesOnlyForSeveralNodes(t *testing.T) {
-	for _, kind := range []string{string(Isolated), string(Unreachable)} {
-		t.Run(kind, func(t *testing.T) {
-			timeline := Timeline{Events: []Event{
-				{Kind: kind, Time: minute, Name: "n1", Description: "was affected"},
-				{Kind: kind, Time: minute, Name: "n2", Description: "was affected"},
-			}}
-			both := timeline.ListedEvents()
-			if len(both) != 1 {
-				t.Fatalf("ListedEvents() = %+v, want one event for both nodes", both)
-			}
-			if got, want := both[0].Title, "n1 and n2 were affected"; got != want {
-				t.Errorf("for two nodes, Title = %q, want %q", got, want)
-			}
-			timeline.Events = timeline.Events[:1]
-			if got, want := timeline.ListedEvents()[0].Title, "n1 was affected"; got != want {
-				t.Errorf("for one node, Title = %q, want %q", got, want)
-			}
-		})
-	}
-}
-
 // withOutages returns a timeline of one hour with complete logs, in which partition i has the i-th
 // outage.
 func withOutages(outages ...Interval) *Timeline {

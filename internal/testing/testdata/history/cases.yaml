@@ -111,7 +111,7 @@
 # segments, which stayed in the chains. Only the full capture shows that.
 - run: timeline mixed.tar.zst/trim-point
   exit: [0]
-  says: ['UTC DATA WAS AT RISK from about 23:58', 'began between 23:58:34 and 23:58:41']
+  says: ['UTC DATA WAS AT RISK for at most 4 min', 'began between 23:58:34 and 23:58:41']
   json: {'errors.#.ending': [downgraded, downgraded]}
 
 # That full capture, and the export after it.
@@ -722,3 +722,75 @@
 - run: timeline --partition 0 --since 03:14:10 busy/idle-partition-called-available.tar.zst
   exit: [0]
   says: ['OUTAGE from about 03:17 for at most 30 s']
+
+# Restate 1.7.12: N3 was removed. 19 s later the leader of partition 3, on N4, was frozen for 8 s.
+# N3 is in no nodeset of log 3, and has no replica.
+- run: timeline causes/stall-blamed-on-removed-node.tar.zst
+  exit: [0]
+  says: ['DATA AT RISK[^.]*\. The cluster also had an outage', 'no working leader\. The cause is unknown']
+  json:
+    'incidents.#.impact': [data-at-risk, outage]
+    'incidents.1.nodes': null
+    'errors.#(rule=="partition-not-working").caused_by': null
+
+# The capture of that freeze. The wait for a leader does not repair the nodesets.
+- run: check causes/stall-blamed-on-removed-node.tar.zst/2027-01-01T14-30-48Z
+  exit: [1]
+  says: ['Cause: Unknown']
+  json:
+    'captures.0.findings.#(rule=="partition-not-working").caused_by': null
+    'captures.0.plan.0.problems': ['partition-not-working@partitions']
+    'captures.0.plan.0.goal': Get the partitions to work
+
+# The trim of 14:02:44 ended the risk from N4, and began another, because the snapshots were in two
+# places. Data was at risk without a break, from before the first capture until 14:06:33.
+- run: timeline causes/one-risk-follows-another.tar.zst
+  exit: [0]
+  says:
+    - 'DATA WAS AT RISK for at least 5 min'
+    - 'began by 14:00:24: N4 was removed'
+    - 'then between 14:02:20 and 14:02:52: Partitions'
+    - 'ended between 14:05:20 and 14:06:48'
+
+# Restate 1.7.12, with equal clocks. n2 (N2) stopped at 14:17:46 and was removed. The stand-in n3 ran
+# as N2 from 14:18:44 to 14:19:02. The only outage took 6 s from 14:18:17, and nothing crashed.
+- run: timeline causes/stand-in.tar.zst
+  exit: [0]
+  never: [Incomplete]
+  json:
+    'events.#(kind=="clock-skew")': null
+    'events.#(kind=="crashed")': null
+    'events.#(kind=="address-changed")': null
+    'events.#(node=="N2")#.title':
+      - n2 (N2) left the metadata cluster
+      - n2 (N2) shut down on request
+      - n3 (N2) started
+      - n3 (N2) shut down on request
+    'incidents.#.ending': [resolved]
+    'incidents.0.began.latest': '2027-01-01T14:18:17.373Z'
+
+# The same without the log of the stand-in.
+- run: timeline causes/stand-in.tar.zst/n1.log causes/stand-in.tar.zst/n2.log
+  exit: [0]
+  json:
+    'events.#(node=="N2")#.name': [n2, n2, N2, N2]
+    'incidents.#.ending': [resolved]
+
+# The same without the log of the removed node.
+- run: timeline causes/stand-in.tar.zst/n1.log causes/stand-in.tar.zst/n3.log
+  exit: [0]
+  json:
+    'events.#(kind=="clock-skew")': null
+    'events.#(kind=="stopped")#.name': [N2, n1, n3]
+
+# The name of an earlier holder of an id selects that node.
+- run: timeline --node n2 causes/stand-in.tar.zst
+  exit: [0]
+  says: ['14:17:46 n2 \(N2\) shut down']
+
+# Exports show when the last segment left its chain. A trimmed segment can stay there for minutes.
+- run: timeline ../../../../snapshots/examples/history
+  exit: [0]
+  json:
+    'errors.0.ending': trimmed
+    'errors.0.resolution': the last of 6 segments left the metadata (its trim may be earlier)
