@@ -258,12 +258,27 @@ func TestAccept_NewReportHasVersionOfLinter(t *testing.T) {
 	}
 }
 
-// The warning became a note, but in an export with lower document versions, which proves no repair.
-func TestApplyFilter_OlderExportImprovesNothing(t *testing.T) {
-	d := compare(reportWith(versions(2, 2), warning), reportWith(versions(1, 1), warning, asNote))
-	d.ApplyFilter(OnlyResolved)
-	if len(d.Findings) > 0 {
-		t.Errorf("ApplyFilter(OnlyResolved) keeps the changes %+v, want none", d.Findings)
+// A finding that looks better in an older export, or in one of another cluster, proves no repair.
+func TestApplyFilter_DiscontinuousExportImprovesNothing(t *testing.T) {
+	suppressed := func(g *Golden) { g.Findings[0].Suppressed = true }
+	for export, states := range map[string][2]edit{
+		"older export":    {versions(2, 2), versions(1, 1)},
+		"another cluster": {clusterFact("name", "a"), clusterFact("name", "b")},
+	} {
+		for change, current := range map[string]edits{
+			"gone": {}, "less severe": {warning, asNote}, "suppressed": {warning, suppressed},
+		} {
+			t.Run(export+"/"+change, func(t *testing.T) {
+				d := compare(reportWith(states[0], warning), reportWith(append(current, states[1])...))
+				if len(d.Findings) != 1 {
+					t.Fatalf("the changes are %+v, want one", d.Findings)
+				}
+				d.ApplyFilter(OnlyResolved)
+				if len(d.Findings) > 0 {
+					t.Errorf("ApplyFilter(OnlyResolved) keeps the changes %+v, want none", d.Findings)
+				}
+			})
+		}
 	}
 }
 
