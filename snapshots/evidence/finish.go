@@ -38,7 +38,7 @@ func (r *Reader) Capture() *Capture {
 	capture.Origin.NewestRelease = capture.findNewestRelease()
 	r.metadata.Finish(supplement)
 	capture.findUnknownValues()
-	capture.recordNewerNodeTable()
+	r.recordNewerNodeTables()
 
 	if capture.Nodes != nil && capture.Logs != nil {
 		capture.Pasted = nil

@@ -26,6 +26,9 @@ const (
 	// DocumentFile makes its folder a capture: it passes Reader.isExport, or has the results of the
 	// capture script's requests.
 	DocumentFile
+	// NodeListFile has a table of nodes, but no nodeset and no fault. Runbooks and CI logs quote such
+	// tables, so it makes no capture. A file that was named is a DocumentFile instead.
+	NodeListFile
 	// ListingFile lists or describes the objects of a bucket, possibly in an unsupported format.
 	ListingFile
 	// OutputFile has another part of a capture, such as a SQL table or a failed export.
@@ -77,6 +80,10 @@ func (r *Reader) Identify(source *text.Source, head []byte, named bool) (class F
 		return UnrelatedFile, nil
 	case isExport:
 		return DocumentFile, keys
+	case file.hasSavedTable(nodeTables) && (named || len(capture.ReportedDown()) > 0):
+		return DocumentFile, keys
+	case file.hasSavedTable(nodeTables):
+		return NodeListFile, keys
 	case isSkipped && hasConfigExtension(name):
 		return ConfigFile, nil
 	case capture.Repository != nil, isSkipped:
@@ -121,15 +128,21 @@ func (c *Capture) uniqueKeys(name string) (keys []string) {
 	return keys
 }
 
-// exportedTables are the tables of restatectl that list the nodes configuration or the log metadata.
-var exportedTables = []pasted.Command{
-	pasted.NodesList, pasted.SQLNodes,
-	pasted.LogsList, pasted.LogsDescribe, pasted.LogsDescribeExtra, pasted.SQLLogs,
+// The tables of restatectl that list the nodes configuration, and those that list the log metadata.
+var (
+	nodeTables = []pasted.Command{pasted.NodesList, pasted.SQLNodes}
+	logTables  = []pasted.Command{pasted.LogsList, pasted.LogsDescribe, pasted.LogsDescribeExtra, pasted.SQLLogs}
+)
+
+// hasSavedTable reports whether f, which has been read, is saved output with one of tables.
+func (f *inputFile) hasSavedTable(tables []pasted.Command) bool {
+	isInFile := func(table pasted.Command) bool { return slices.Contains(f.contents, snapshots.Content(table)) }
+	return slices.ContainsFunc(tables, isInFile) && f.mayBeTranscript()
 }
 
 // isExport decides whether the content of file, the only one that r has read, makes its folder a
-// capture: it gave Restate's metadata, as a document or as a table, or was refused as such a
-// document. isCut is set if file is only the start of a longer one.
+// capture: it gave Restate's metadata, as a document or as a table that has logs or shows lost data,
+// or was refused as such a document. isCut is set if file is only the start of a longer one.
 func (r *Reader) isExport(file *inputFile, isCut bool) bool {
 	isMetadata := func(d *documents.Document) bool {
 		switch d.Kind {
@@ -143,9 +156,7 @@ func (r *Reader) isExport(file *inputFile, isCut bool) bool {
 		// The kind rests on keys such as "services", which the JSON of other programs has too.
 		return d.Kind.IsStored() && (file.mustBeInput() || documents.HasMetadataTerms(file.Head(file.Size)))
 	}
-	isInFile := func(table pasted.Command) bool { return slices.Contains(file.contents, snapshots.Content(table)) }
-	hasTable := slices.ContainsFunc(exportedTables, isInFile) || r.capture.HasPastedEvidence()
-	hasSavedTable := hasTable && file.mayBeTranscript()
+	hasSavedTable := file.hasSavedTable(logTables) || r.capture.HasPastedEvidence() && file.mayBeTranscript()
 	return hasSavedTable || file.isRefusedDocument || slices.ContainsFunc(r.capture.Documents, isMetadata)
 }
 

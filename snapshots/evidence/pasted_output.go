@@ -6,6 +6,8 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence/pasted"
+	"restate-lint/snapshots/text"
 )
 
 // HasPastedEvidence reports whether pasted restatectl output gives the rules something to check.
@@ -36,20 +38,41 @@ func (c *Capture) hasPastedNodesets() bool {
 	return c.Logs != nil || len(c.Pasted.Loglets()) > 0
 }
 
-// recordNewerNodeTable adds a gap if a pasted table is newer than the nodes configuration, and shows
-// that one of its nodes has since been removed or disabled. The document takes precedence over the
-// table, so a check would otherwise pass the cluster as it was before. The capture script records
-// such a change itself.
-func (c *Capture) recordNewerNodeTable() {
-	if c.Pasted == nil || c.Nodes == nil || c.Record != nil {
+// ReadNearbyNodeList reads source, a NodeListFile in a folder below the capture. It may be a note of
+// any age, so it adds nothing to the capture, and only shows whether the capture is outdated.
+func (r *Reader) ReadNearbyNodeList(source *text.Source) {
+	separate := NewReader("")
+	separate.ReadFile(source, "", false)
+	if tables := separate.capture.Pasted; tables != nil {
+		r.nearbyTables = append(r.nearbyTables, tables)
+	}
+}
+
+// recordNewerNodeTables calls recordNewerNodeTable for the tables in and near the capture. The capture
+// script records a change during its run itself.
+func (r *Reader) recordNewerNodeTables() {
+	c := r.capture
+	if c.Nodes == nil {
 		return
 	}
-	version, source := c.Pasted.NodesVersion()
+	if c.Pasted != nil && c.Record == nil {
+		c.recordNewerNodeTable(c.Pasted)
+	}
+	for _, tables := range r.nearbyTables {
+		c.recordNewerNodeTable(tables)
+	}
+}
+
+// recordNewerNodeTable adds a gap if tables are newer than the nodes configuration, and show that one
+// of its nodes has since been removed or disabled. The document takes precedence over the tables, so
+// a check would otherwise pass the cluster as it was before.
+func (c *Capture) recordNewerNodeTable(tables *pasted.Output) {
+	version, source := tables.NodesVersion()
 	if version <= uint64(c.Nodes.Document.Version) {
 		return
 	}
 	gone := c.Nodes.Registered(func(node *snapshots.Node) bool {
-		return c.Pasted.Presence(node.ID).IsAbsent() && !c.Presence(node.ID).IsAbsent()
+		return tables.Presence(node.ID).IsAbsent() && !c.Presence(node.ID).IsAbsent()
 	})
 	if len(gone) == 0 {
 		return

@@ -12,6 +12,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence/pasted"
 	"restate-lint/snapshots/evidence/serverconfig"
 	"restate-lint/snapshots/evidence/stores"
 	"restate-lint/snapshots/evidence/stores/valuejson"
@@ -27,6 +28,8 @@ type Reader struct {
 	scanner     text.Scanner
 	listsInputs bool
 	hasDump     bool // a status dump was read
+	// nearbyTables has the results of ReadNearbyNodeList.
+	nearbyTables []*pasted.Output
 }
 
 // NewReader returns a Reader for an empty snapshot with the given name.
@@ -41,7 +44,7 @@ func (r *Reader) reset(name string) {
 	r.metadata = snapshots.NewBuilder(name)
 	r.capture = FromMetadata(r.metadata.Snapshot())
 	r.live = newLiveState()
-	r.hasDump = false
+	r.hasDump, r.nearbyTables = false, nil
 }
 
 // ListInputs makes r record in Snapshot.Inputs what it finds in each file. Call it before the first

@@ -40,6 +40,10 @@ func (s *search) attach(capture *candidate, dir *folder, others []*candidate) {
 		}
 		files := s.freeFiles(sub)
 		capture.take(lists.Filter(files, func(f *file) bool { return s.role(f).isAttachment() }))
+		for _, list := range s.withRole(files, roleNodeList) {
+			list.role = roleNearbyNodeList
+			capture.take([]*file{list})
+		}
 		if configs := s.withRole(files, roleConfig); len(configs) > 0 { // they may describe another cluster
 			name := dir.relative(configs[0].path)
 			capture.skip(name, "a server configuration: move it into the directory config to include it")

@@ -18,6 +18,10 @@ const (
  NODE  GEN  NAME  ADDRESS                  ROLES
  N1    2    n1    http://127.0.0.1:22110/  log-server
 `
+	savedLogsList = `Logs v3
+ L-ID  FROM-LSN  KIND        LOGLET-ID  REPLICATION  SEQUENCER  NODESET
+ 0     1         Replicated  0_0        {node: 1}    N1:2       [N1]
+`
 	session = "$ restatectl metadata get -k nodes_config\n" + smallNodes + "\n"
 )
 
@@ -39,13 +43,14 @@ func TestFind_WhatMakesAFolderACapture(t *testing.T) {
 		"document":                  {"members.out", smallNodes, true},
 		"partition table":           {"table.json", `{"version":1,"num_partitions":1}`, true},
 		"name of a document":        {"nodes_config.json", "", true},
-		"saved table":               {"nodes.txt", savedNodesList, true},
-		"saved table, no extension": {"nodes", savedNodesList, true},
+		"saved table":               {"logs.txt", savedLogsList, true},
+		"saved table, no extension": {"logs", savedLogsList, true},
 		"session":                   {"session.log", session, true},
 		"long session":              {"session.txt", beyondHead("other output\n") + session, true},
 		"wrapped like a report":     {"all.json", `{"captures":[` + smallNodes + "]}", true},
 
-		"table in a runbook":   {"runbook.md", savedNodesList, false},
+		"list of nodes":        {"nodes.txt", savedNodesList, false},
+		"table in a runbook":   {"runbook.md", savedLogsList, false},
 		"session in a runbook": {"runbook.md", session, false},
 		"source code":          {"nodes_config.js", smallNodes, false},
 		"package of npm":       {"node_modules/a/nodes_config.json", smallNodes, false},

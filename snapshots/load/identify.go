@@ -16,6 +16,7 @@ import (
 var roleOfClass = map[evidence.FileClass]fileRole{
 	evidence.UnrelatedFile: roleOther,
 	evidence.OutputFile:    roleOutput,
+	evidence.NodeListFile:  roleNodeList,
 	evidence.ConfigFile:    roleConfig,
 	evidence.LogFile:       roleLog,
 	evidence.ListingFile:   roleListing,

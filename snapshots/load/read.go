@@ -93,6 +93,8 @@ func readTextFiles(
 		onText(file.Source)
 		switch file.role {
 		case roleLFSPointer, roleAlteredArchive: // has a gap already
+		case roleNearbyNodeList:
+			reader.ReadNearbyNodeList(file.Source)
 		case roleStoreSummary:
 			databases := parseStoreSummary(file.Source)
 			if databases == nil {

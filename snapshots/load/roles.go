@@ -24,6 +24,8 @@ const (
 	unclassified       fileRole = iota
 	roleOther                   // any other file; the reader decides whether to use it
 	roleOutput                  // other output of restatectl, such as a SQL table or a failed export
+	roleNodeList                // see evidence.NodeListFile
+	roleNearbyNodeList          // the same in a folder below a capture: see evidence.Reader.ReadNearbyNodeList
 	roleConfig                  // configures or deploys a server
 	roleLog                     // the log of a server
 	roleListing                 // lists the objects of a bucket
