@@ -186,7 +186,7 @@ type Supplement struct {
 func (b *Builder) Finish(supplement Supplement) *Snapshot {
 	s := b.snapshot
 	b.sortDocuments()
-	b.requireLocations()
+	s.requireLocations()
 	documents.LocateGaps(s.Gaps)
 	s.Size = sizeOfSources(s.Documents)
 	if !s.Origin.ExpectsMetadata() {
@@ -196,13 +196,13 @@ func (b *Builder) Finish(supplement Supplement) *Snapshot {
 	s.addMissingDocumentGaps(supplement.CompleteStore)
 	s.Cached = buildCachedMetadata(supplement.Tables)
 	s.fillFromCachedMetadata()
-	s.addUndecodableLogsGap()
 	s.decideRelease(supplement.MarkedReleases)
 	s.newestRelease = s.findNewestRelease()
 	if s.Nodes != nil {
 		s.Nodes.recordJoinedNodes(supplement.NodesAtEnd)
 	}
 	s.Logs.countMembers(s.Nodes)
+	s.addDefectGaps()
 	s.findUnknownValues()
 	return s
 }
@@ -260,26 +260,4 @@ func (s *Snapshot) addMissingDocumentGaps(completeStore text.Untrusted) {
 			addGap(string(kind), kind)
 		}
 	}
-}
-
-// addUndecodableLogsGap adds a gap if some logs have segments that cannot be decoded.
-func (s *Snapshot) addUndecodableLogsGap() {
-	var ids []cluster.LogID
-	for log := range s.Logs.All() {
-		if !log.isDecoded() {
-			ids = append(ids, log.ID)
-		}
-	}
-	if len(ids) == 0 {
-		return
-	}
-	d := s.Logs.Document
-	logs := wording.NounWithIDs("log", slices.Compact(ids))
-	s.Gaps = append(s.Gaps, documents.Gap{
-		Key:    d.Key(),
-		Kind:   d.Kind,
-		Source: d.Source.Name,
-		Cause:  documents.Undecodable,
-		Reason: "segments of " + logs + " are malformed, or come from a later Restate release",
-	})
 }

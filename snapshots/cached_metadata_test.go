@@ -222,7 +222,7 @@ func TestCachedNodes_NodeWithoutRowIsUnlistedOnlyIfTableIsComplete(t *testing.T)
 		"same version":     {cachedVersion: 5, isComplete: true, want: cluster.Unlisted},
 		"newer cache":      {cachedVersion: 6, isComplete: true, want: cluster.Unlisted},
 		"unknown version":  {cachedVersion: 0, isComplete: true, want: cluster.Unlisted},
-		"incomplete cache": {cachedVersion: 6, isComplete: false, want: cluster.Unknown},
+		"incomplete cache": {cachedVersion: 6, isComplete: false, want: cluster.Undetermined},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := storedAndCached(t, test.cachedVersion, test.isComplete)

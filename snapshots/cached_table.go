@@ -100,7 +100,7 @@ func (t *CachedTable) document(version cluster.Version) *documents.Document {
 func (t *CachedTable) buildNodes() *NodesConfiguration {
 	d := t.document(t.Version)
 	pos := d.Pos(d.Offset, "")
-	n := &NodesConfiguration{Document: d, FingerprintPos: pos, FeaturesPos: pos, allListed: d.Complete}
+	n := &NodesConfiguration{Document: d, FingerprintPos: pos, FeaturesPos: pos, mayLackEntries: !d.Complete}
 	n.setNodes(t.nodes)
 	for _, node := range n.nodes {
 		n.NameLookup = append(n.NameLookup, NameLookup{Name: node.Name, Node: node.ID, Pos: node.Pos})

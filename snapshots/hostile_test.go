@@ -108,7 +108,11 @@ func TestRead_TruncationIsGapAndKeepsEarlierLogs(t *testing.T) {
 					t.Fatalf("truncated to %d bytes: Gaps = %v, want a gap for the file", length, s.Gaps)
 				}
 				logs := dumpLogs(t, s)
-				// The logs that were read are the first logs of the intact document, unchanged.
+				// The logs that were read are the first logs of the intact document, unchanged, and the
+				// start of the log that is cut off.
+				if whole, _ := slices.BinarySearch(logEnds, length+1); len(logs) == whole+1 {
+					logs = logs[:whole]
+				}
 				if want := allLogs[:min(len(logs), len(allLogs))]; !slices.Equal(logs, want) {
 					t.Fatalf("truncated to %d bytes: the logs are %q, want %q", length, logs, want)
 				}

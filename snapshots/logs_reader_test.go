@@ -18,8 +18,9 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// columnPattern matches the column of a gap, which the space that describeLogs moves can shift.
-var columnPattern = regexp.MustCompile(`column \d+`)
+// movedSpacePattern matches the column of a gap and the excerpt of a segment, which the space that
+// describeLogs moves can change.
+var movedSpacePattern = regexp.MustCompile(`column \d+|"params":"\{[^…]*…`)
 
 // describeLogs parses a bifrost_config document and formats everything that was decoded, including
 // offsets. If general is set, a space is moved into the parameters of each segment. That changes
@@ -31,7 +32,7 @@ func describeLogs(document []byte, general bool) string {
 	}
 	s := readFiles(map[string]string{"bifrost_config.json": string(document)})
 	var b strings.Builder
-	fmt.Fprintln(&b, columnPattern.ReplaceAllString(fmt.Sprint(s.Gaps), ""))
+	fmt.Fprintln(&b, movedSpacePattern.ReplaceAllString(fmt.Sprint(s.Gaps), ""))
 	if s.Logs != nil && s.Logs.Document.Complete {
 		fmt.Fprintln(&b, s.Logs.Document.CompactSize-evidence.CompactJSONSize(bytes.NewReader(document)))
 	}
@@ -41,7 +42,8 @@ func describeLogs(document []byte, general bool) string {
 			fmt.Fprintln(&b, "defect in", defect.Segment) // its reason quotes the parameters
 		}
 		for _, anomaly := range log.Anomalies {
-			fmt.Fprintln(&b, anomaly.Kind, anomaly.Pos.Pointer, anomaly.Subject, anomaly.Value, anomaly.Expected)
+			value := movedSpacePattern.ReplaceAllString(anomaly.Value, "")
+			fmt.Fprintln(&b, anomaly.Kind, anomaly.Pos.Pointer, anomaly.Subject, value, anomaly.Expected)
 		}
 		for i, segment := range log.Segments {
 			fmt.Fprint(&b, segment.BaseLSN, segment.Index, segment.Kind, segment.Loglet, segment.Sequencer,

@@ -3,7 +3,8 @@ package snapshots
 import (
 	"cmp"
 	"math"
-	"slices"
+
+	"github.com/tidwall/gjson"
 
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
@@ -18,65 +19,49 @@ func decodeNodes(d *PendingDocument) *NodesConfiguration {
 	if !d.HasList("nodes") {
 		d.ReportMissing("list of nodes")
 	}
-	// Keep an undecodable entry if its id is readable. Otherwise references to it would look like
-	// references to a node that was never registered.
-	failed := d.DecodeList("nodes", func(entry text.Value) bool {
-		before := len(d.Anomalies)
-		node, ok := decodeNode(entry)
-		if ok && d.StoreKey == "" {
-			node.mistyped = findMistypedTopology(node, d.Anomalies[before:])
+	n.mayLackEntries = !d.ListComplete["nodes"]
+	n.ClusterName = d.Required("cluster_name", "cluster name").Text()
+	for _, entry := range d.Lists["nodes"] {
+		node := decodeNode(entry)
+		if node == nil {
+			n.mayLackEntries, d.Complete = true, false
+			continue
 		}
-		if node != nil {
-			n.nodes = append(n.nodes, node)
-		}
-		if ok && !node.Removed && d.StoreKey == "" && !entry.Get("1.Node.location").Exists() {
-			n.withoutLocationKey = append(n.withoutLocationKey, node)
-		}
-		return ok
-	})
-	for _, entry := range d.skipped {
-		failed++
-		if id, ok := text.ExactUint(entry.Get("0"), math.MaxUint32); ok {
-			node := NewNode(cluster.NodeID(id), entry.Find("1").Pos())
-			node.Unreadable = true
-			n.nodes = append(n.nodes, node)
+		n.nodes = append(n.nodes, node)
+		d.Complete = d.Complete && !node.Unreadable
+		location := entry.Get("1.Node.location")
+		isDefault := d.IsStoreValue && !location.Exists()
+		if node.class() == cluster.Registered && !isDefault && !isLocation(location) {
+			n.withoutLocation = append(n.withoutLocation, node)
 		}
 	}
-	unread, _ := n.UnreadableIDs()
-	n.allListed = d.ListComplete["nodes"] && failed == len(unread)
 	n.sortAndDeduplicate(d.Fields)
 
-	n.ClusterName = d.Required("cluster_name", "cluster name").Text()
 	fingerprint := d.Fields.Optional("cluster_fingerprint", "cluster fingerprint", &n.FingerprintPos)
 	n.hasFingerprintField = fingerprint.Exists()
 	modified := d.Fields.Optional("modified_at", "modification time", nil)
 	n.Fingerprint = text.Uint[cluster.Fingerprint](fingerprint)
 	n.ModifiedAt = text.Uint[cluster.HLC](modified)
 	text.ReportRounded(fingerprint, modified)
-	for feature := range d.Fields.Optional("features", "feature", &n.FeaturesPos).Elements(text.MaxElements) {
+	for feature := range d.Fields.NotNull("features", "feature", false, &n.FeaturesPos).Elements(text.MaxElements) {
 		n.Features = append(n.Features, feature.Text().String())
 	}
-	n.LacksNameLookup = d.StoreKey == "" && !d.SeenFields["name_lookup"]
-	for name, entry := range d.Fields.Optional("name_lookup", "name lookup", nil).Object().All() {
-		if id, ok := entry.WithName("id of node " + text.Untrusted(name).Quoted()).UintUpTo(math.MaxUint32); ok {
-			lookup := NameLookup{Name: text.Untrusted(name), Node: cluster.NodeID(id), Pos: entry.Pos()}
-			n.NameLookup = append(n.NameLookup, lookup)
-		}
-	}
+	n.decodeNameLookup(d)
 	return n
 }
 
-// findMistypedTopology returns the first of anomalies, those in the entry of node, that is an invalid
-// role, state or location, or nil.
-func findMistypedTopology(node *Node, anomalies []text.Anomaly) *text.Anomaly {
-	identity := []text.Position{node.NamePos, node.AddressPos, node.GenerationPos, node.ReleasePos}
-	for _, anomaly := range anomalies {
-		isAt := func(pos text.Position) bool { return pos.Offset == anomaly.Pos.Offset }
-		if anomaly.Kind == text.InvalidValue && !slices.ContainsFunc(identity, isAt) {
-			return new(anomaly)
+// decodeNameLookup decodes the field name_lookup of d.
+func (n *NodesConfiguration) decodeNameLookup(d *PendingDocument) {
+	lookup := d.Fields.NotNull("name_lookup", "name lookup", false, nil).Object()
+	n.LacksNameLookup = !lookup.Found && !d.IsStoreValue
+	for name, entry := range lookup.All() {
+		id, ok := entry.WithName("id of node " + text.Untrusted(name).Quoted()).UintUpTo(math.MaxUint32)
+		if !ok {
+			n.LacksNameLookup = true
+			continue
 		}
+		n.NameLookup = append(n.NameLookup, NameLookup{Name: text.Untrusted(name), Node: cluster.NodeID(id), Pos: entry.Pos()})
 	}
-	return nil
 }
 
 // sortAndDeduplicate sorts the nodes by id, keeps one entry per id, and reports the others as
@@ -99,10 +84,18 @@ func (n *NodesConfiguration) sortAndDeduplicate(fields *text.Object) {
 // same id. The higher generation wins, then a node over a tombstone. Restate prints entries in random
 // order, so the other fields break ties before the position does.
 func compareDuplicateNodes(a, b *Node) int {
-	rank := map[cluster.Class]int{cluster.Registered: 2, cluster.Removed: 1}
+	rank := func(node *Node) int {
+		switch {
+		case node.Unreadable:
+			return 0
+		case node.Removed:
+			return 1
+		}
+		return 2
+	}
 	return cmp.Or(
 		cmp.Compare(a.Generation.Generation, b.Generation.Generation),
-		cmp.Compare(rank[a.class()], rank[b.class()]),
+		cmp.Compare(rank(a), rank(b)),
 		cmp.Compare(b.Name, a.Name),
 		cmp.Compare(b.Address, a.Address),
 		cmp.Compare(b.StorageState, a.StorageState),
@@ -113,39 +106,45 @@ func compareDuplicateNodes(a, b *Node) int {
 	)
 }
 
-// decodeNode decodes an entry [id, "Tombstone"] or [id, {"Node": …}]. On failure ok is false, and
-// node is nil if the id is unreadable, or else marked Unreadable.
-func decodeNode(entry text.Value) (node *Node, ok bool) {
+// decodeNode decodes an entry [id, "Tombstone"] or [id, {"Node": …}]. It returns nil if the entry
+// does not show its id. An entry of another shape yields a node that is marked Unreadable, because
+// references to its id would otherwise look like references to an unknown node.
+func decodeNode(entry text.Value) *Node {
 	key, config, ok := entry.Pair()
 	if !ok {
-		return nil, false
+		return nil
 	}
 	id, ok := key.WithName("node id").UintUpTo(math.MaxUint32)
-	if !ok {
-		return nil, false
+	if !ok { // the generation repeats the id
+		if id, ok = text.ExactUint(config.Get("Node.current_generation.0"), math.MaxUint32); !ok {
+			return nil
+		}
 	}
-	node = NewNode(cluster.NodeID(id), config.Pos())
+	node := NewNode(cluster.NodeID(id), config.Pos())
 	config = config.WithName("entry of " + node.ID.String())
 	switch {
 	case config.Str == "Tombstone":
 		node.Removed = true
 	case config.IsObject() && config.Get("Node").IsObject():
 		node.decode(config.Object().Get("Node", config.Name()).Object())
+	case config.IsObject() && len(config.Map()) == 0:
+		node.Unreadable = true
+		config.Object().Get("Node", config.Name()).ReportInvalid("an object")
 	default:
 		node.Unreadable = true
 		config.ReportInvalid(`"Tombstone" or {"Node": …}`)
 	}
-	return node, !node.Unreadable
+	return node
 }
 
 // decode fills a registered node from its entry in the nodes configuration or from its row in the
-// table nodes.
+// table nodes. Restate always writes "address" too, but without it, only its rules are undecided.
 func (node *Node) decode(fields *text.Object) {
 	fields.NameSuffix = " of " + node.ID.String()
 	name := fields.Get("name", "name")
 	node.Name = name.Text()
 	node.NamePos = name.Pos()
-	node.Address = fields.Optional("address", "address", &node.AddressPos).Text()
+	node.Address = fields.NotNull("address", "address", false, &node.AddressPos).Text()
 	generation := fields.Get("current_generation", "generation")
 	node.GenerationPos = generation.Pos()
 	run, ok := documents.DecodeGenerationalNodeID(generation)
@@ -156,38 +155,126 @@ func (node *Node) decode(fields *text.Object) {
 		node.Generation = run
 	}
 
-	// Each state is optional, and nested in its own configuration object.
-	state := func(outer, inner, what string, at *text.Position) text.Value {
-		return fields.Optional(outer, what, nil).Object().Optional(inner, what, at)
+	roles, areRolesRead := decodeRoles(fields.NotNull("roles", "role", true, &node.RolesPos))
+	node.Roles = roles
+	node.decodeStates(fields)
+	node.markUnread(FieldRoles, !areRolesRead)
+	location := fields.NotNull("location", "location", false, &node.LocationPos)
+	node.Location = text.ParseString(location, cluster.ParseLocation, "a location such as region.zone")
+	node.markUnread(FieldLocation, !location.IsOmitted() && !location.InRow() && !isLocation(location.Result))
+	release := fields.NotNull("binary_version", "binary version", false, &node.ReleasePos)
+	node.Release = documents.DecodeRelease(release)
+	node.markUnread(FieldRelease, !release.IsOmitted() && !release.InRow() && node.Release.IsZero())
+}
+
+// markUnread adds field to node.Unread if isUnread is set.
+func (node *Node) markUnread(field NodeFields, isUnread bool) {
+	if isUnread {
+		node.Unread |= field
 	}
-	node.StorageState = text.Enum(state("log_server_config", "storage_state", "storage state", &node.StorageStatePos),
-		cluster.StorageStates, cluster.StorageProvisioning)
-	node.WorkerState = text.Enum(state("worker_config", "worker_state", "worker state", &node.WorkerStatePos),
-		cluster.WorkerStates, cluster.WorkerProvisioning)
-	metadataState := state("metadata_server_config", "metadata_server_state", "metadata server state",
-		&node.MetadataServerStatePos)
-	node.MetadataServerState = text.Enum(metadataState, cluster.MetadataServerStates, "")
-	node.Roles = decodeRoles(fields.Optional("roles", "role", &node.RolesPos))
-	node.Location = text.ParseString(fields.Optional("location", "location", &node.LocationPos), cluster.ParseLocation,
-		"a location such as region.zone")
-	node.Release = documents.DecodeRelease(fields.Optional("binary_version", "binary version", &node.ReleasePos))
+}
+
+// isLocation reports whether v is a valid location, which may be empty.
+func isLocation(v gjson.Result) bool {
+	_, err := cluster.ParseLocation(v.Str)
+	return v.Type == gjson.String && err == nil
 }
 
 // decodeRoles decodes a node's roles: an array in a document, or one boolean column per role in a
-// table.
-func decodeRoles(v text.Value) (list []cluster.Role) {
+// table. It returns nil and false unless the array has only strings.
+func decodeRoles(v text.Value) (list []cluster.Role, ok bool) {
 	if v.InRow() {
 		columns := v.Object()
 		return lists.Filter(cluster.Roles, func(role cluster.Role) bool {
 			return columns.Get(string(role), "").CheckedBool()
-		})
+		}), true
 	}
+	ok = v.IsArray()
 	for element := range v.Elements(text.MaxElements) {
 		role := cluster.Role(element.Str).Canonical()
 		if !role.Known() {
 			role = text.Enum(element, cluster.Roles, "")
 		}
 		list = append(list, role)
+		ok = ok && element.Type == gjson.String
 	}
-	return list
+	if !ok {
+		return nil, false
+	}
+	return list, true
+}
+
+// decodeStates decodes the states of the node, whose roles must be set. Each state is nested in its
+// own configuration object. One that old releases lack is required only beside a key that is at
+// least as new.
+func (node *Node) decodeStates(fields *text.Object) {
+	hasWorkerConfig := fields.Get("worker_config", "").Exists() // since Restate 1.4
+	hasRelease := fields.Get("binary_version", "").Exists()     // since Restate 1.6
+	var ok bool
+
+	config := fields.NotNull("log_server_config", "storage state", node.HasRole(cluster.RoleLogServer), nil)
+	node.StorageState, ok = decodeState(config, "storage_state", &node.StorageStatePos,
+		cluster.StorageStates, cluster.StorageProvisioning)
+	node.markUnread(FieldStorageState, !ok)
+
+	config = fields.NotNull("worker_config", "worker state", node.HasRole(cluster.RoleWorker) && hasRelease, nil)
+	node.WorkerState, ok = decodeState(config, "worker_state", &node.WorkerStatePos,
+		cluster.WorkerStates, cluster.WorkerProvisioning)
+	node.markUnread(FieldWorkerState, !ok)
+
+	isRequired := node.HasRole(cluster.RoleMetadataServer) && (hasRelease || hasWorkerConfig)
+	config = fields.NotNull("metadata_server_config", "metadata server state", isRequired, nil)
+	node.MetadataServerState, ok = decodeState(config, "metadata_server_state", &node.MetadataServerStatePos,
+		cluster.MetadataServerStates, "")
+	node.markUnread(FieldMetadataServerState, !ok)
+}
+
+// decodeState decodes the field key of config, the configuration object of one role, and stores its
+// position in *pos. It returns fallback if config is omitted, and "" and false if the state is
+// missing or malformed.
+func decodeState[State ~string](
+	config text.Value, key string, pos *text.Position, known []State, fallback State,
+) (state State, ok bool) {
+	fields := config.Object()
+	fields.NameSuffix = "" // the name of config has it
+	v := fields.NotNull(key, config.Name(), true, pos)
+	state = text.Enum(v, known, fallback)
+	if config.IsOmitted() || v.InRow() || v.Type == gjson.String {
+		return state, true
+	}
+	return "", false
+}
+
+// requireLocations makes a missing location a defect if another document asks for copies in several
+// zones or regions, and then keeps the nodes without a readable one out of quorums.
+// Restate 1.2 added locations and that replication together.
+func (s *Snapshot) requireLocations() {
+	nodes := s.Nodes
+	if nodes == nil || len(nodes.withoutLocation) == 0 || !s.replicatesByLocation() {
+		return
+	}
+	for _, node := range nodes.withoutLocation {
+		if !node.HasUnread(FieldLocation) && len(s.Anomalies) < text.MaxAnomalies {
+			s.Anomalies = append(s.Anomalies, Anomaly{Document: nodes.Document, Anomaly: text.Anomaly{
+				Kind: text.InvalidValue, Pos: node.Pos, Subject: "location of " + node.String(), MissingKey: "location",
+				Value: "nothing", Expected: `"region.zone", or "" for none, because the replication depends on it`,
+			}})
+		}
+		node.Unread |= FieldLocation
+		node.lacksNeededLocation = !node.StorageState.HoldsNoData() // a disabled member counts nowhere
+	}
+}
+
+// replicatesByLocation reports whether the replication of partitions or logs names zones or regions.
+func (s *Snapshot) replicatesByLocation() bool {
+	byLocation := func(r cluster.Replication) bool { return r.Zone > 0 || r.Region > 0 }
+	for log := range s.Logs.All() {
+		for _, segment := range log.Segments {
+			if p := segment.Placement; p != nil && p.ReplicationErr == nil && byLocation(p.Replication) {
+				return true
+			}
+		}
+	}
+	forPartitions := s.Partitions != nil && byLocation(s.Partitions.Replication)
+	return forPartitions || byLocation(s.Logs.ReplicatedProvider().Replication)
 }

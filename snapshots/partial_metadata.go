@@ -2,7 +2,6 @@ package snapshots
 
 import (
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
 
@@ -62,7 +61,7 @@ func (s *Snapshot) Presence(id cluster.NodeID) Presence {
 		return RemovedOrUnknown
 	case class == cluster.Removed:
 		return Removed
-	case class == cluster.Unknown && s.IsFullyCaptured(documents.NodesConfig):
+	case class == cluster.Unknown && s.Nodes != nil:
 		return Unknown
 	case s.Partial != nil:
 		return s.Partial.Presence(id)

@@ -23,27 +23,24 @@ var listElementNames = map[string]string{
 // while they are read, because their JSON can be too large to hold in memory.
 type PendingDocument struct {
 	documents.RawDocument
-	// WrongShape is set if the document is from a file, and has a shape that no cluster exports, as
-	// hand-written JSON does. The reader must then record this gap instead of adding the document.
-	// It is nil if only some entries are malformed, because the others can still be checked.
+	// WrongShape is set if the document is from a file, and too little of it has the shape of an
+	// export, as in JSON that was written by guessing. The reader must then record this gap instead
+	// of adding the document.
 	WrongShape *documents.Gap
 
 	logs  *Logs
 	shape shapeCheck
-	// skipped has the nodes or partitions that are not decoded, because they lack keys.
-	skipped []text.Value
 }
 
 // ReadDocument reads the scanner's next JSON object, which is part of source, and detects its kind
 // and version. The Kind of the result is "" if the object is not a Restate document. storeKey is the
 // metadata key if source is a value from a metadata store, and otherwise "".
 func ReadDocument(scanner *text.Scanner, source *text.Source, storeKey string) *PendingDocument {
-	d := &PendingDocument{shape: shapeCheck{isStored: storeKey != ""}}
-	d.Read(scanner, source, d.readList)
-	d.StoreKey = storeKey
+	d := new(PendingDocument)
+	d.Read(scanner, source, storeKey, d.readList)
 	d.Kind = d.detectKind()
 	if d.Kind.IsStored() {
-		d.Version = decodeVersion(d.Fields.Get("version", "version"))
+		d.Version = decodeVersion(d.Required("version", "version"))
 		d.checkShape()
 	}
 	return d

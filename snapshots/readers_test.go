@@ -24,22 +24,21 @@ func TestRead_RecordsAnomaliesAndGaps(t *testing.T) {
 		content string
 		want    counts
 	}{
-		"largest nodeset size":   {provider(`{"replicated":{"target_nodeset_size":128}}`), counts{}},
-		"nodeset size too large": {provider(`{"replicated":{"target_nodeset_size":129}}`), counts{anomalies: 1}},
+		"largest nodeset size":   {replication(`"1","target_nodeset_size":128`), counts{}},
+		"nodeset size too large": {replication(`"1","target_nodeset_size":129`), counts{anomalies: 1}},
 		"unknown provider":       {provider(`{"other":{}}`), counts{anomalies: 1}},
 		"most copies":            {replication(`{"node":255,"zone":2}`), counts{}},
 		"too many copies":        {replication(`{"node":257}`), counts{anomalies: 1}},
 		"more zones than nodes":  {replication(`{"node":1,"zone":2}`), counts{anomalies: 1}},
 		"no list of nodes":       {`{"version":1,"cluster_name":"c"}`, counts{gaps: 1}},
 		"no list of logs":        {`{"version":1,"config":{}}`, counts{gaps: 1}},
-		"two malformed logs":     {`{"version":1,"logs":[[0,7],[1,{"chain":[]},{}]]}`, counts{gaps: 2}},
+		"two malformed logs":     {`{"version":1,"logs":[[0,7],[1,{"chain":[]},{}]]}`, counts{logs: 1, gaps: 2}},
 		"unknown field in a log": {`{"version":1,"logs":[[0,{"other":[7],"chain":[]}]]}`, counts{logs: 1}},
 		"repeated segment keys":  {logsJSON(repeatsKey, repeatsKey), counts{logs: 1, anomalies: 2}},
 		"rounded loglet id":      {logsJSON(rounded), counts{logs: 1, anomalies: 1}},
 		"repeated snapshot id":   {`{"snapshot_id":1,"snapshot_id":2,"min_applied_lsn":1}`, counts{anomalies: 1}},
 
-		// The log is dropped, because its first segment would seem open.
-		"invalid JSON in a chain": {logsJSON(localSegment, "damaged"), counts{gaps: 1}},
+		"invalid JSON in a chain": {logsJSON(localSegment, "damaged"), counts{logs: 1, gaps: 1}},
 		// No rule inspects a scheduling plan.
 		"damaged scheduling plan": {`{"version":-1,"partitions":[damaged]}`, counts{}},
 	} {

@@ -54,6 +54,7 @@ type Snapshot struct {
 
 	documentsByKey map[string]*documents.Document // by metadata key
 	inputFileNames map[string]bool                // lower-case base names; see OutputFileName
+	defective      []documents.Kind               // see HasDefect
 	// cachedDocuments holds the documents of Cached that stand in for stored ones.
 	cachedDocuments   map[documents.Kind]*documents.Document
 	release           cluster.ReleaseRange

@@ -18,9 +18,8 @@ type UnknownValue struct {
 	Kind documents.Kind
 	// Reason is a clause, such as `the storage state of N3 is "paused", which is not understood`.
 	Reason string
-	// IsUnparsed is set for a value that does not parse, and comes from a newer release or is a
-	// mistyped role, state or location in an export. The model has a zero value in its place, so the
-	// document supports no diagnosis.
+	// IsUnparsed is set for a value from a newer release that does not parse. The model has a zero
+	// value in its place, so the document supports no diagnosis.
 	IsUnparsed bool
 }
 
@@ -63,12 +62,8 @@ func (s *Snapshot) addUnknownValue(value UnknownValue) {
 
 // findUnknownValues records the unknown values in the stored and the cached metadata.
 func (s *Snapshot) findUnknownValues() {
-	if !s.NewerRelease().IsZero() { // in a known release, a value that does not parse is corrupt
+	if !s.NewerRelease().IsZero() { // in a known release, a value that does not parse is a defect
 		s.findUnparsedValues()
-	}
-	for _, node := range s.Nodes.Registered(func(node *Node) bool { return node.mistyped != nil }) {
-		reason := notUnderstood(node.mistyped.Subject, node.mistyped.Value)
-		s.addUnknownValue(UnknownValue{Kind: documents.NodesConfig, Reason: reason, IsUnparsed: true})
 	}
 	s.findUnknownStates(documents.NodesConfig, s.Nodes)
 	s.findUnknownStates(documents.LiveNodes, s.Cached.Nodes)
@@ -91,6 +86,9 @@ func (s *Snapshot) findUnparsedValues() {
 	for _, anomaly := range slices.SortedFunc(slices.Values(s.Anomalies), bySubject) {
 		if anomaly.Kind == text.InvalidValue {
 			reason := notUnderstood(anomaly.Subject, anomaly.Value)
+			if anomaly.MissingKey != "" {
+				reason = notUnderstood(anomaly.Subject, "missing")
+			}
 			s.addUnknownValue(UnknownValue{Kind: anomaly.Document.Kind, Reason: reason, IsUnparsed: true})
 		}
 	}

@@ -18,8 +18,6 @@ import (
 type mismatch struct {
 	offset  int // in bytes, from the start of the source
 	problem string
-	// lacksKeys is set if keys are absent, as opposed to a value of the wrong type.
-	lacksKeys bool
 }
 
 // missingKeys returns the mismatch for the object at offset, which lacks keys, or nil without any.
@@ -28,7 +26,7 @@ func missingKeys(offset int, keys ...string) *mismatch {
 		return nil
 	}
 	problem := wording.JoinAnd(lists.Map(keys, strconv.Quote)) + wording.Plural(len(keys), " is", " are") + " missing"
-	return &mismatch{offset: offset, problem: problem, lacksKeys: true}
+	return &mismatch{offset: offset, problem: problem}
 }
 
 // requireKeys returns a mismatch if v is an object that lacks any of keys, and otherwise nil.
@@ -44,82 +42,86 @@ func wrongType(offset int, want string) *mismatch {
 	return &mismatch{offset: offset, problem: "expected " + want}
 }
 
-// A shapeCheck collects the mismatches in the entries of one document: its nodes, segments or
-// partitions.
+// A shapeCheck records whether the entries of one document, which are its nodes, segments or
+// partitions, have the outline of an export.
 type shapeCheck struct {
-	// isStored is set for a value from a metadata store, in which a mismatch is real corruption.
-	isStored bool
-	// first is the first mismatch, and firstSkipped that of the first entry that is not decoded.
-	first, firstSkipped *mismatch
-	hasValidEntry       bool
+	first         *mismatch
+	hasValidEntry bool
 }
 
-// admit records the mismatch of an entry, which may be nil, and reports whether to decode the entry.
-// One that lacks keys is skipped, because their zero values would look like faults of the cluster.
-func (c *shapeCheck) admit(found *mismatch) bool {
-	if found == nil || c.isStored {
-		c.hasValidEntry = true
-		return true
-	}
+// record notes the mismatch of an entry, or nil for an entry that has none.
+func (c *shapeCheck) record(found *mismatch) {
 	c.first = cmp.Or(c.first, found)
-	if found.lacksKeys {
-		c.firstSkipped = cmp.Or(c.firstSkipped, found)
-	}
-	return !found.lacksKeys
+	c.hasValidEntry = c.hasValidEntry || found == nil
 }
 
-// checkShape sets d.WrongShape, or else replaces the entries that lack keys with one gap.
+// checkShape sets d.WrongShape if d is from a file that cannot be read as an export.
 func (d *PendingDocument) checkShape() {
-	if d.shape.isStored {
-		return
+	switch {
+	case d.IsStoreValue: // a mismatch is real corruption, which the decoders report
+	case d.Kind.HasNodesOrNodesets():
+		d.checkOutline()
+	default:
+		d.checkPartitionKeys()
 	}
-	switch d.Kind {
-	case documents.NodesConfig:
-		d.admitEntries("nodes", nodeMismatch)
-	case documents.PartitionTable:
-		d.admitEntries("partitions", partitionMismatch)
+}
+
+// checkOutline is checkShape for nodes_config and bifrost_config. One entry with the right outline
+// suffices: the decoders keep whatever they can read, and report the rest as defects.
+func (d *PendingDocument) checkOutline() {
+	hasTombstone := false
+	for _, entry := range d.Lists["nodes"] {
+		if entry.Get("1").Str == "Tombstone" {
+			hasTombstone = true
+		} else {
+			d.shape.record(nodeMismatch(entry))
+		}
+	}
+	// A tombstone shows nothing of the shape of the other entries.
+	hasOnlyTombstones := hasTombstone && d.shape.first == nil
+	switch fields := d.fieldsMismatch(); {
+	case d.shape.hasValidEntry, hasOnlyTombstones:
+	case d.ReadErr != nil && d.Version == 0: // it ends before it shows what it is
+		d.WrongShape = new(documents.GapForError(d.Source, d.ReadErr))
+		d.WrongShape.Key, d.WrongShape.Kind = d.Key(), d.Kind
+	case d.ReadErr != nil:
+	case fields != nil && d.shape.first != nil: // naming the first mismatch would not help
+		d.WrongShape = &documents.Gap{
+			Key: d.Key(), Kind: d.Kind, Source: d.Source.Name, Reason: documents.ReasonOtherFormat,
+			HasHint: true, IsMalformed: true,
+		}
+	case fields != nil || d.shape.first != nil:
+		d.WrongShape = new(d.gapFor(cmp.Or(fields, d.shape.first)))
+	}
+}
+
+// checkPartitionKeys is checkShape for the other documents. It replaces the entries of a partition
+// table that lack keys with one gap, because their zero values would look like broken key ranges.
+func (d *PendingDocument) checkPartitionKeys() {
+	if d.Kind == documents.PartitionTable {
+		d.Lists["partitions"] = slices.DeleteFunc(d.Lists["partitions"], func(entry text.Value) bool {
+			found := partitionMismatch(entry)
+			d.shape.record(found)
+			return found != nil
+		})
 	}
 	whole := d.fieldsMismatch()
 	if !d.shape.hasValidEntry && d.ReadErr == nil {
 		whole = cmp.Or(whole, d.shape.first)
 	}
 	switch {
-	case d.hasOtherFormat():
-		d.WrongShape = &documents.Gap{
-			Key: d.Key(), Kind: d.Kind, Source: d.Source.Name, Reason: documents.ReasonOtherFormat, HasHint: true,
-		}
 	case whole != nil:
 		d.WrongShape = new(d.gapFor(whole))
-	case d.shape.firstSkipped != nil:
+	case d.shape.first != nil:
 		d.Complete = false
-		d.Gaps = append(d.Gaps, d.gapFor(d.shape.firstSkipped))
+		d.Gaps = append(d.Gaps, d.gapFor(d.shape.first))
 	}
-}
-
-// hasOtherFormat reports whether d lists nodes or logs, but neither its top level nor any of its
-// entries has the shape of an export. Naming its first mismatch would not help.
-func (d *PendingDocument) hasOtherFormat() bool {
-	isCompared := d.Kind == documents.NodesConfig || d.Kind == documents.BifrostConfig
-	hasOnlyForeignEntries := d.shape.first != nil && !d.shape.hasValidEntry
-	return isCompared && hasOnlyForeignEntries && d.fieldsMismatch() != nil
-}
-
-// admitEntries moves the entries that shapeCheck.admit refuses from the list name to d.skipped.
-func (d *PendingDocument) admitEntries(name string, check func(text.Value) *mismatch) {
-	d.Lists[name] = slices.DeleteFunc(d.Lists[name], func(entry text.Value) bool {
-		isTombstone := entry.Get("1").Str == "Tombstone" // shows nothing of the shape of the others
-		if isTombstone || d.shape.admit(check(entry)) {
-			return false
-		}
-		d.skipped = append(d.skipped, entry)
-		return true
-	})
 }
 
 // gapFor returns the gap that describes found, with a hint.
 func (d *PendingDocument) gapFor(found *mismatch) documents.Gap {
 	hint := "Export the document again with `restatectl metadata get`"
-	if d.Kind == documents.NodesConfig || d.Kind == documents.BifrostConfig {
+	if d.Kind.HasNodesOrNodesets() {
 		hint = documents.ExampleHint
 	}
 	key := d.Key()
@@ -132,7 +134,7 @@ func (d *PendingDocument) gapFor(found *mismatch) documents.Gap {
 	}
 	return documents.Gap{
 		Key: key, Kind: d.Kind, Source: d.Source.Name, Pos: new(d.Pos(int64(found.offset), "")),
-		Reason: found.problem + ". " + hint, HasHint: true,
+		Reason: found.problem + ". " + hint, HasHint: true, IsMalformed: true,
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/noderefs"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -72,38 +73,41 @@ func (d *describer) findAbsentMembers(isSelected func(cluster.LogID) bool) (foun
 	isAbsent := func(id cluster.NodeID) bool {
 		return d.snapshot.Presence(id).IsAbsent() || d.snapshot.Nodes.Member(id).WasNeverLogServer()
 	}
-	for _, state := range []SegmentLabel{OpenSegment, SealedSegment} {
+	for _, stage := range []noderefs.SegmentState{noderefs.Open, noderefs.Sealed, noderefs.Trimmed} {
 		var nodes []cluster.NodeID
-		var loglets []cluster.LogletID
-		for id, nodeset := range d.nodesets(state) {
+		group := AbsentMembers{State: SealedSegment, Trimmed: stage == noderefs.Trimmed}
+		if stage == noderefs.Open {
+			group.State = OpenSegment
+		}
+		for id, nodeset := range d.nodesets(stage) {
 			if absent := lists.Filter(nodeset, isAbsent); len(absent) > 0 && isSelected(id.Log()) {
 				nodes = append(nodes, absent...)
-				loglets = append(loglets, id)
+				group.Loglets = append(group.Loglets, id)
 			}
 		}
-		if len(loglets) > 0 {
-			found = append(found, AbsentMembers{state, lists.Map(lists.SortedUnion(nodes), d.describeMember), loglets})
+		if len(group.Loglets) > 0 {
+			group.Members = lists.Map(lists.SortedUnion(nodes), d.describeMember)
+			found = append(found, group)
 		}
 	}
 	return found
 }
 
-// nodesets iterates over the nodesets of the open or of the sealed segments, which come from the log
-// metadata or else from pasted output.
-func (d *describer) nodesets(state SegmentLabel) iter.Seq2[cluster.LogletID, []cluster.NodeID] {
-	wantsOpen := state == OpenSegment
+// nodesets iterates over the nodesets of the segments in one state, which come from the log metadata
+// or else from pasted output.
+func (d *describer) nodesets(state noderefs.SegmentState) iter.Seq2[cluster.LogletID, []cluster.NodeID] {
 	return func(yield func(cluster.LogletID, []cluster.NodeID) bool) {
-		if d.snapshot.Logs == nil {
+		if d.snapshot.Logs == nil && state != noderefs.Trimmed { // pasted output shows no trim points
 			for _, loglet := range d.snapshot.PastedLoglets() {
-				if loglet.Sealed != wantsOpen && !yield(loglet.ID, loglet.Nodeset) {
+				if loglet.Sealed == (state == noderefs.Sealed) && !yield(loglet.ID, loglet.Nodeset) {
 					return
 				}
 			}
 		}
 		for log := range d.snapshot.Logs.All() {
 			for i := range log.Segments {
-				segment := &log.Segments[i]
-				if log.IsOpen(i) == wantsOpen && !yield(cluster.NewLogletID(log.ID, segment.Index), segment.Nodeset()) {
+				segment := noderefs.NewSegment(log, i, log.TrimPoint)
+				if segment.State == state && !yield(segment.ID(), segment.Metadata().Nodeset()) {
 					return
 				}
 			}
@@ -111,27 +115,34 @@ func (d *describer) nodesets(state SegmentLabel) iter.Seq2[cluster.LogletID, []c
 	}
 }
 
-// completeMembers adds the names and locations of the nodeset members to described, and a warning
-// for each distinct member whose copies are out of reach.
-func (d *describer) completeMembers(described *Loglet) {
+// completeMembers adds the names, locations and liveness of the nodeset members to described, and a
+// warning for each distinct member whose copies are out of reach.
+func (d *describer) completeMembers(described *Loglet, status *health.Status) {
+	isTrimmed := lists.All(described.Uses, func(use LogletUse) bool { return use.Trimmed })
 	warned := make(map[cluster.NodeID]bool)
 	for i := range described.Nodeset {
 		member := &described.Nodeset[i]
-		if node := d.snapshot.Nodes.Get(member.Node); node != nil {
+		if node := d.snapshot.Nodes.Get(member.Node); node != nil && !node.Removed {
 			member.Name, member.Location = node.Name, node.Location
+			member.Liveness = diagnosis.NodeLiveness(d.snapshot, status, node.ID)
 		}
 		warning := d.memberWarning(member.Node)
-		if warning != "" && !warned[member.Node] && len(warned) < cluster.MaxNodesetSize {
-			warned[member.Node] = true
-			described.Warnings = append(described.Warnings, warning)
+		if warning == "" || warned[member.Node] || len(warned) == cluster.MaxNodesetSize {
+			continue
 		}
+		if isTrimmed {
+			warning = fmt.Sprintf("The nodeset still lists %v, but the segment is trimmed: its records are no longer needed.",
+				markMember(*member))
+		}
+		warned[member.Node] = true
+		described.Warnings = append(described.Warnings, warning)
 	}
 }
 
 // warnOfUnsafeStart adds the prohibition of the verdict to a loglet of a log that it concerns. The
 // description may otherwise read as if a seal were harmless.
-func (d *describer) warnOfUnsafeStart(described *Loglet, log cluster.LogID) {
-	if condition := health.AssessEvidence(d.evidence).Find(health.StartUnsafe); slices.Contains(condition.Logs, log) {
+func warnOfUnsafeStart(described *Loglet, log cluster.LogID, status *health.Status) {
+	if condition := status.Find(health.StartUnsafe); slices.Contains(condition.Logs, log) {
 		described.Warnings = append(described.Warnings, condition.Text.String())
 	}
 }

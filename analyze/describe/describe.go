@@ -69,8 +69,9 @@ func Capture(version string, capture *evidence.Capture, options Options) (*Descr
 		if description.Loglet == nil {
 			return description, logletNotFoundError(capture, *options.Loglet)
 		}
-		builder.completeMembers(description.Loglet)
-		builder.warnOfUnsafeStart(description.Loglet, options.Loglet.Log())
+		status := health.AssessEvidence(builder.evidence)
+		builder.completeMembers(description.Loglet, status)
+		warnOfUnsafeStart(description.Loglet, options.Loglet.Log(), status)
 	}
 	return description, nil
 }

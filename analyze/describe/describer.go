@@ -6,6 +6,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/integrity"
+	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
@@ -48,11 +49,12 @@ func (d *describer) describeSegment(log *snapshots.Log, i int) Segment {
 		Segment: segment.Index,
 		FromLSN: segment.BaseLSN,
 		State:   SealedSegment,
+		Trimmed: isTrimmed(log, i),
 		Kind:    segment.Kind,
 		Defect:  log.DefectReason(i),
 	}
-	if i+1 < len(log.Segments) {
-		described.ToLSN = new(max(log.Segments[i+1].BaseLSN, 1) - 1)
+	if i+1 < len(log.Segments) && log.Segments[i+1].BaseLSN > 0 {
+		described.ToLSN = new(log.Segments[i+1].BaseLSN - 1)
 	}
 	if segment.Kind == snapshots.SealMarker {
 		described.State = SealMarker
@@ -70,6 +72,11 @@ func (d *describer) describeSegment(log *snapshots.Log, i int) Segment {
 		described.Nodeset = lists.Map(nodeset, d.describeMember)
 	}
 	return described
+}
+
+// isTrimmed reports whether segment i of the log lies below the trim point.
+func isTrimmed(log *snapshots.Log, i int) bool {
+	return noderefs.NewSegment(log, i, log.TrimPoint).State == noderefs.Trimmed
 }
 
 // hasLogletID reports whether segment i of the log has a loglet id that could be decoded.
@@ -138,7 +145,7 @@ func (d *describer) findLoglet(id cluster.LogletID) (described *Loglet) {
 				described = d.describeLoglet(log, i, id)
 			}
 			segment := d.describeSegment(log, i)
-			use := LogletUse{log.ID, segment.Segment, segment.State, segment.FromLSN, segment.ToLSN}
+			use := LogletUse{log.ID, segment.Segment, segment.State, segment.Trimmed, segment.FromLSN, segment.ToLSN}
 			described.Uses = append(described.Uses, use)
 		}
 	}
@@ -150,7 +157,8 @@ func usesLoglet(log *snapshots.Log, i int, id cluster.LogletID) bool {
 	if hasLogletID(log, i) {
 		return segment.Loglet == id
 	}
-	return segment.Kind == snapshots.Replicated && cluster.NewLogletID(log.ID, segment.Index) == id
+	mayBeReplicated := segment.Kind == snapshots.Replicated || segment.Nodeset() != nil
+	return mayBeReplicated && cluster.NewLogletID(log.ID, segment.Index) == id
 }
 
 func (d *describer) describeLoglet(log *snapshots.Log, i int, id cluster.LogletID) *Loglet {

@@ -73,6 +73,8 @@ type Description struct {
 // disabled, or is not in the nodes configuration.
 type AbsentMembers struct {
 	State SegmentLabel `json:"state"`
+	// Trimmed is as in a Segment.
+	Trimmed bool `json:"trimmed,omitempty"`
 	// Members is sorted by node id, and Loglets by log and position in the chain.
 	Members []Member           `json:"members"`
 	Loglets []cluster.LogletID `json:"loglets"`
@@ -104,10 +106,13 @@ type Segment struct {
 	Segment cluster.SegmentIndex `json:"segment"`
 	FromLSN cluster.LSN          `json:"from_lsn"`
 	// ToLSN is the last LSN of the segment. It is less than FromLSN for an empty segment, and nil
-	// for the tail segment.
-	ToLSN *cluster.LSN         `json:"to_lsn,omitempty"`
-	State SegmentLabel         `json:"state"`
-	Kind  snapshots.LogletKind `json:"kind"`
+	// for the tail segment, or if the base LSN of the next one is unreadable.
+	ToLSN *cluster.LSN `json:"to_lsn,omitempty"`
+	State SegmentLabel `json:"state"`
+	// Trimmed is true for a sealed segment that the captured log servers show to lie below the trim
+	// point of its log.
+	Trimmed bool                 `json:"trimmed,omitempty"`
+	Kind    snapshots.LogletKind `json:"kind"`
 	// Loglet is nil for a seal marker and for a segment that cannot be decoded.
 	Loglet      *cluster.LogletID `json:"loglet,omitempty"`
 	Replication string            `json:"replication,omitempty"`
@@ -125,6 +130,14 @@ const (
 	SealedSegment SegmentLabel = "sealed"
 	SealMarker    SegmentLabel = "seal marker"
 )
+
+// display returns the word for a segment with this state: "trimmed" if isTrimmed is set.
+func (state SegmentLabel) display(isTrimmed bool) string {
+	if isTrimmed {
+		return "trimmed"
+	}
+	return string(state)
+}
 
 // A GenerationRelation is the result of comparing a referenced node generation with the one in the
 // nodes configuration.
@@ -163,6 +176,8 @@ type Member struct {
 	// was captured.
 	Name     text.Untrusted   `json:"name,omitempty"`
 	Location cluster.Location `json:"location,omitzero"`
+	// Liveness is "alive" or "dead", and empty if the capture has no liveness data for the member.
+	Liveness evidence.NodeState `json:"liveness,omitempty"`
 	// Effective is true if Restate counts the member in quorums. AcceptsWrites and MayRespond are
 	// what the member's storage state permits.
 	Effective     *bool `json:"effective,omitempty"`
@@ -195,6 +210,7 @@ type LogletUse struct {
 	Log     cluster.LogID        `json:"log"`
 	Segment cluster.SegmentIndex `json:"segment"`
 	State   SegmentLabel         `json:"state"`
+	Trimmed bool                 `json:"trimmed,omitempty"`
 	FromLSN cluster.LSN          `json:"from_lsn"`
 	ToLSN   *cluster.LSN         `json:"to_lsn,omitempty"`
 }

@@ -52,18 +52,38 @@ func addDescription(p *page.Page, description *Description) {
 		addServiceTable(p, description)
 	}
 	if description.Loglet != nil {
-		addLoglet(p, description.Loglet)
+		addLoglet(p, description.Loglet, description.snapshot.HasDefect(documents.NodesConfig))
 	}
-	report.AddGaps(p, lists.Filter(description.Gaps, func(gap analyze.ListedGap) bool {
-		wasRequested := gap.Source != ""
-		return wasRequested || description.selected.needs(documents.Kind(gap.Kind))
-	}))
+	addGaps(p, description)
+}
+
+// addGaps warns of the unreadable parts of nodes_config and bifrost_config, which leave cells of the
+// tables empty, and lists the other missing input that the description needs.
+func addGaps(p *page.Page, description *Description) {
+	var warnings []string
+	var others []analyze.ListedGap
+	for _, gap := range description.Gaps {
+		kind := documents.Kind(gap.Kind)
+		switch wasRequested := gap.Source != ""; {
+		case gap.IsUnreadable() && kind.HasNodesOrNodesets():
+			warnings = append(warnings, gap.Source.String()+": "+gap.Reason)
+		case wasRequested || description.selected.needs(kind):
+			others = append(others, gap)
+		}
+	}
+	for _, value := range description.snapshot.UnknownValues {
+		if value.IsUnparsed {
+			warnings = append(warnings, wording.Capitalize(value.Reason)+".")
+		}
+	}
+	addWarnings(p, p.TruncateList(warnings, report.MaxGapsShown))
+	report.AddGaps(p, others)
 }
 
 // describeAbsentMembers returns a warning of bounded length, such as "2 sealed segments name N4
 // (removed): 0_0 and 1_0", with the command that gives the repair.
 func describeAbsentMembers(absent AbsentMembers) string {
-	segments := wording.CountWithVerb(len(absent.Loglets), string(absent.State)+" segment", "names", "name")
+	segments := wording.CountWithVerb(len(absent.Loglets), absent.State.display(absent.Trimmed)+" segment", "names", "name")
 	return fmt.Sprintf("%s %s: %s. Run `restate-lint check`.",
 		segments, wording.JoinAnd(lists.Map(absent.Members, markMember)), wording.JoinAnd(absent.Loglets))
 }
@@ -158,9 +178,16 @@ func addNodeTable(p *page.Page, description *Description) {
 		if n.Usage != nil {
 			use = page.FormatCells(n.Usage.Open, n.Usage.Sealed, n.Usage.Sequencer)
 		}
-		state := page.FormatCells(n.Node, n.Name, n.Class, n.Liveness, wording.NonZero(n.Generation), n.StorageState,
-			n.WorkerState, n.MetadataState, n.Location, wording.NonZero(n.Release))
-		return slices.Concat(state, use, page.FormatCells(wording.Join(n.Roles, ","), n.Address))
+		// Restate always writes the values that are passed to required.
+		hasDefect := description.snapshot.HasDefect(documents.NodesConfig)
+		node := description.snapshot.Nodes.Get(n.Node)
+		required := func(value string) string {
+			return cmp.Or(value, wording.If(hasDefect && node != nil && !node.Removed, unreadableLabel))
+		}
+		state := page.FormatCells(n.Node, required(n.Name.String()), n.Class, n.Liveness,
+			required(wording.NonZero(n.Generation)), required(string(n.StorageState)), required(string(n.WorkerState)),
+			n.MetadataState, n.Location, wording.NonZero(n.Release))
+		return slices.Concat(state, use, page.FormatCells(required(wording.Join(n.Roles, ",")), n.Address))
 	}, page.ShowAllHint)
 }
 
@@ -223,7 +250,7 @@ func addLogChain(p *page.Page, log *Log) {
 // sequencer and nodeset.
 func segmentCells(p *page.Page, s *Segment) []string {
 	nodeset := wording.JoinNonEmpty("; ", formatMembers(p, s.Nodeset), wording.If(s.Defect != "", "unreadable: "+s.Defect))
-	return page.FormatCells(s.State, s.Kind, s.Loglet, s.Replication, formatNodeGeneration(s.Sequencer), nodeset)
+	return page.FormatCells(s.State.display(s.Trimmed), s.Kind, s.Loglet, s.Replication, formatNodeGeneration(s.Sequencer), nodeset)
 }
 
 // formatNodeGeneration returns "N1:2", with a label such as "(older generation)" if that is known not
@@ -245,6 +272,9 @@ func markMember(m Member) lint.Member {
 
 // undeterminedLabel describes a member whose entry was not captured, or could not be read.
 const undeterminedLabel = "undetermined"
+
+// unreadableLabel takes the place of a value that is missing or malformed.
+const unreadableLabel = "unreadable"
 
 // maxMembersShown limits the nodeset members in a table cell. Of a larger nodeset, only the members
 // with a label such as "removed" are listed.

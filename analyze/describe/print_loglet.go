@@ -12,6 +12,7 @@ import (
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 const (
@@ -22,7 +23,8 @@ const (
 	fieldNameWidth = len("write quorum")
 )
 
-func addLoglet(p *page.Page, loglet *Loglet) {
+// addLoglet adds the description of loglet. hasDefect is set if the nodes configuration has a defect.
+func addLoglet(p *page.Page, loglet *Loglet, hasDefect bool) {
 	p.AddSection("Loglet "+loglet.Loglet.String(), ": ", formatUse(loglet.Uses[0]))
 	for _, use := range loglet.Uses[1:] {
 		p.AddField(fieldNameWidth, "also used in", formatUse(use))
@@ -45,14 +47,17 @@ func addLoglet(p *page.Page, loglet *Loglet) {
 	}
 	if len(loglet.Nodeset) > 0 {
 		p.AddBlankLine()
-		addMemberTable(p, loglet.Nodeset)
+		addMemberTable(p, loglet.Nodeset, hasDefect)
 	}
 	addWarnings(p, loglet.Warnings)
-	if loglet.Quorums != nil {
-		addConfiguredQuorums(p, loglet)
-		addObservedQuorums(p, loglet.Quorums)
-		addTailOutlook(p, loglet.Quorums.FindTail)
+	if loglet.Quorums == nil {
+		return
 	}
+	if !addQuorumSummary(p, loglet) {
+		addConfiguredQuorums(p, loglet)
+		addObservedQuorums(p, loglet)
+	}
+	addTailOutlook(p, loglet.Quorums.FindTail)
 }
 
 // addRatedField adds a name and its value, which is red unless isGood is set.
@@ -65,7 +70,7 @@ func addRatedField(p *page.Page, name string, isGood bool, text string) {
 }
 
 func formatUse(use LogletUse) string {
-	return fmt.Sprintf("log %d, segment %d, %s, %s", use.Log, use.Segment, use.State, formatLSNs(use))
+	return fmt.Sprintf("log %d, segment %d, %s, %s", use.Log, use.Segment, use.State.display(use.Trimmed), formatLSNs(use))
 }
 
 func formatLSNs(use LogletUse) string {
@@ -93,15 +98,18 @@ func styledSequencer(sequencer *Generation) page.RichText {
 }
 
 // addMemberTable never truncates its table, because a nodeset has at most 128 members.
-func addMemberTable(p *page.Page, nodeset []Member) {
-	const stateColumn = "STATE"
-	header := []string{"MEMBER", "NAME", stateColumn, "LOCATION"}
+// hasDefect is as for addLoglet.
+func addMemberTable(p *page.Page, nodeset []Member, hasDefect bool) {
+	const stateColumn, liveColumn = "STATE", "LIVE"
+	header := []string{"MEMBER", "NAME", stateColumn, liveColumn, "LOCATION"}
 	if p.ShowAll {
 		header = append(header, "COUNTS-IN-QUORUMS", "ACCEPTS-WRITES", "RESPONDS-IF-UP")
 	}
 	untruncated := &page.Page{Options: page.Options{ShowAll: true}}
 	page.AddTable(untruncated, header, nodeset, func(m *Member) []string {
-		cells := page.FormatCells(m.Node, m.Name, memberState(*m), m.Location, m.Effective, m.AcceptsWrites, m.MayRespond)
+		name := cmp.Or(m.Name.String(), wording.If(hasDefect && m.Class == cluster.Registered, unreadableLabel))
+		cells := page.FormatCells(m.Node, name, memberState(*m), m.Liveness, m.Location,
+			m.Effective, m.AcceptsWrites, m.MayRespond)
 		return cells[:len(header)]
 	}, "")
 	table := p.AddBlock(*untruncated.Blocks[0])
@@ -110,9 +118,14 @@ func addMemberTable(p *page.Page, nodeset []Member) {
 		if markMember(member).State != "" {
 			styles[slices.Index(table.Header, stateColumn)] = page.Red
 		}
+		if member.isDown() {
+			styles[slices.Index(table.Header, liveColumn)] = page.Red
+		}
 		table.CellStyles = append(table.CellStyles, styles)
 	}
 }
+
+func (m Member) isDown() bool { return m.Liveness == evidence.Dead }
 
 // memberState returns what is unusual about a nodeset member, or else its storage state.
 func memberState(m Member) string {
@@ -148,18 +161,35 @@ func sealFieldName(p *page.Page) string {
 	return "seal"
 }
 
-// addConfiguredQuorums adds the quorums that the loglet has if its registered members are up. If it
-// has all of them, the short view says so in one sentence.
+// addQuorumSummary says in one sentence which members give the loglet all its quorums, and reports
+// whether it did. It adds nothing in the full view, or if a quorum is or may be lacking.
+func addQuorumSummary(p *page.Page, loglet *Loglet) bool {
+	quorums := loglet.Quorums
+	membersWhere := func(want func(Member) bool) []cluster.NodeID {
+		return lists.SortedUnion(lists.Map(lists.Filter(loglet.Nodeset, want), func(m Member) cluster.NodeID { return m.Node }))
+	}
+	down := membersWhere(Member.isDown)
+	others := membersWhere(func(m Member) bool { return *m.MayRespond && !m.isDown() })
+	holdAsCaptured := len(down) == 0
+	if now := quorums.Observed; now != nil {
+		holdAsCaptured = now.WriteQuorum && now.FMajority
+	}
+	const enough = " enough for a write quorum and for a seal."
+	switch {
+	case p.ShowAll || !quorums.WriteQuorum || quorums.FMajority != cluster.Success || !holdAsCaptured:
+		return false
+	case len(down) > 0:
+		p.AddParagraph(wording.ListWithVerb(down, "is", "are"), " down. ", wording.ListWithVerb(others, "is", "are"), enough)
+	default:
+		p.AddParagraph("If ", wording.ListWithVerb(others, "is up, it is", "are up, they are"), enough)
+	}
+	return true
+}
+
+// addConfiguredQuorums adds the quorums that the loglet has if its registered members are up.
 func addConfiguredQuorums(p *page.Page, loglet *Loglet) {
 	quorums := loglet.Quorums
 	canSealSafely := quorums.FMajority == cluster.Success
-	if quorums.WriteQuorum && canSealSafely && !p.ShowAll {
-		responders := lists.Filter(loglet.Nodeset, func(m Member) bool { return *m.MayRespond })
-		ids := lists.SortedUnion(lists.Map(responders, func(m Member) cluster.NodeID { return m.Node }))
-		p.AddParagraph("If ", wording.ListWithVerb(ids, "is up, it is", "are up, they are"),
-			" enough for a write quorum and for a seal.")
-		return
-	}
 	p.AddParagraph("If every registered member is up:")
 	addRatedField(p, "members", len(quorums.Shortfalls) == 0, fmt.Sprintf("%d of %d count in quorums: %s",
 		len(quorums.Effective), len(loglet.Nodeset), wording.JoinAnd(quorums.Effective)))
@@ -173,14 +203,16 @@ func addConfiguredQuorums(p *page.Page, loglet *Loglet) {
 }
 
 // addObservedQuorums adds the quorums at the time of the capture. The short view has them only if
-// they differ from the configured ones.
-func addObservedQuorums(p *page.Page, quorums *Quorum) {
+// they differ from the configured ones, or if a member is down.
+func addObservedQuorums(p *page.Page, loglet *Loglet) {
+	quorums := loglet.Quorums
 	now := quorums.Observed
 	if now == nil {
 		return
 	}
 	canSeal := quorums.FMajority == cluster.Success || quorums.FMajority == cluster.SuccessWithRisk
-	if now.WriteQuorum == quorums.WriteQuorum && now.FMajority == canSeal && !p.ShowAll {
+	differs := now.WriteQuorum != quorums.WriteQuorum || now.FMajority != canSeal
+	if !differs && !slices.ContainsFunc(loglet.Nodeset, Member.isDown) && !p.ShowAll {
 		return
 	}
 	p.AddParagraph("As captured:")

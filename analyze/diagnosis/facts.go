@@ -156,7 +156,7 @@ func (m model) addNodeFacts(table analyze.FactTable, nodes *snapshots.NodesConfi
 	capture := m.Evidence().Capture
 	hasRecentRestart := false
 	for _, node := range nodes.Registered(func(n *snapshots.Node) bool { return !n.Unreadable }) {
-		liveness := nodeLiveness(capture, m.Status, node.ID)
+		liveness := NodeLiveness(capture, m.Status, node.ID)
 		table.Of(analyze.NumberedEntity("node", node.ID)).AddIfNotEmpty(statediff.LivenessFact, string(liveness))
 		if uptime := capture.Observations.Uptime(node.ID); uptime > 0 && uptime < restartSettleTime {
 			hasRecentRestart = true

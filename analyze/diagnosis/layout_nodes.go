@@ -8,7 +8,6 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 )
 
@@ -20,7 +19,7 @@ func LayoutNodes(capture *evidence.Capture, status *health.Status) []NodeDescrip
 	for node := range capture.Nodes.All() {
 		description := describeNode(node, capture.Nodes.Class(node.ID))
 		if !node.Removed {
-			description.Liveness = nodeLiveness(capture, status, node.ID)
+			description.Liveness = NodeLiveness(capture, status, node.ID)
 		}
 		if capture.Logs != nil {
 			description.Usage = cmp.Or(usages[node.ID], new(NodeUsage))
@@ -99,9 +98,9 @@ func (c *usageCounter) addRun(run segmentRun) {
 	}
 }
 
-// nodeLiveness returns evidence.Alive or evidence.Dead for the node id according to status, or ""
+// NodeLiveness returns evidence.Alive or evidence.Dead for the node id according to status, or ""
 // if the capture has no liveness data for the node.
-func nodeLiveness(capture *evidence.Capture, status *health.Status, id cluster.NodeID) evidence.NodeState {
+func NodeLiveness(capture *evidence.Capture, status *health.Status, id cluster.NodeID) evidence.NodeState {
 	switch {
 	case status.Basis == health.MetadataOnly || capture.Live.Node(id) == nil:
 		return ""
@@ -132,12 +131,8 @@ func describeNode(node *snapshots.Node, class cluster.Class) NodeDescription {
 // LookupMember returns the nodeset member with the given id. Its class is undetermined if the node
 // has no entry and the nodes configuration is missing or incomplete.
 func LookupMember(capture *evidence.Capture, id cluster.NodeID) cluster.Member {
-	nodes := capture.Nodes
-	if nodes == nil {
+	if capture.Nodes == nil {
 		return cluster.Member{Node: id}
 	}
-	if nodes.Get(id) == nil && !capture.IsFullyCaptured(documents.NodesConfig) {
-		return cluster.Member{Node: id}
-	}
-	return nodes.Member(id)
+	return capture.Nodes.Member(id)
 }

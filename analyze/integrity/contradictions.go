@@ -63,7 +63,8 @@ func nodeMismatch(capture *evidence.Capture) *Contradiction {
 		generationOrder := cmp.Compare(reported.Generation.Generation, node.Generation.Generation)
 		contradictsVersions := generationOrder != 0 && generationOrder != versionOrder
 		hasOtherAddress := node.Address != "" && reported.Address != node.Address
-		hasChanged := reported.Name != node.Name || hasOtherAddress
+		hasOtherName := node.Name != "" && reported.Name != node.Name
+		hasChanged := hasOtherName || hasOtherAddress
 		changedWithoutRestart := generationOrder == 0 && hasChanged
 		if contradictsVersions || changedWithoutRestart {
 			description := fmt.Sprintf("%v (%v) at %v in nodes_config, %v (%v) at %v in sql/nodes", node.Generation,

@@ -81,7 +81,7 @@ func (p *Pass) run(checks Checks) {
 		checks.ReportFaults(p)
 	}
 	run := checks.RunPartial
-	if _, canRun := CheckRequirements(p.Snapshot, p.rule.Requires...); canRun {
+	if _, canRun := p.rule.CheckRequirements(p.Snapshot, p.rule.Requires...); canRun {
 		run = checks.Run
 	}
 	if run != nil {
@@ -200,33 +200,39 @@ func (p *Pass) Require(known bool, kind documents.Kind) bool {
 }
 
 // RequireDocuments marks as missing each of the documents that is absent or incomplete, and reports
-// whether a check that needs them can run. See CheckRequirements.
+// whether a check that needs them can run. See Rule.CheckRequirements.
 func (p *Pass) RequireDocuments(kinds ...documents.Kind) bool {
-	missing, canRun := CheckRequirements(p.Snapshot, kinds...)
+	missing, canRun := p.rule.CheckRequirements(p.Snapshot, kinds...)
 	for _, kind := range missing {
 		p.MarkMissing(kind)
 	}
 	return canRun
 }
 
-// CheckRequirements returns the required documents that are absent or incomplete, and whether a
-// check that needs them can still run. A check can run on partial logs, partial query results and a
-// partial snapshot repository, and is then undecided unless it reports a finding. It cannot run on
-// a partial nodes configuration, in which registered nodes would appear unknown.
-func CheckRequirements(s *snapshots.Snapshot, required ...documents.Kind) (missing []documents.Kind, canRun bool) {
+// CheckRequirements returns the required documents that are absent, incomplete or defective, and
+// whether a check of the rule that needs them can still run. A check can run on a document with a
+// defect, on partial logs, partial query results and a partial snapshot repository, and is then
+// undecided unless it reports a finding. For a partial nodes configuration, see AcceptsPartialNodes.
+func (r *Rule) CheckRequirements(
+	s *snapshots.Snapshot, required ...documents.Kind,
+) (missing []documents.Kind, canRun bool) {
 	canRun = true
 	for _, kind := range required {
 		if !s.IsFullyCaptured(kind) {
 			missing = append(missing, kind)
-			canRun = canRun && hasUsablePart(s, kind)
+			canRun = canRun && r.hasUsablePart(s, kind)
+		} else if s.HasDefect(kind) {
+			missing = append(missing, kind)
 		}
 	}
 	return missing, canRun
 }
 
-// hasUsablePart reports whether s has a part of an incomplete document that rules can check.
-func hasUsablePart(s *snapshots.Snapshot, kind documents.Kind) bool {
+// hasUsablePart reports whether s has a part of an incomplete document that the rule can check.
+func (r *Rule) hasUsablePart(s *snapshots.Snapshot, kind documents.Kind) bool {
 	switch {
+	case kind == documents.NodesConfig:
+		return s.Nodes != nil && r.AcceptsPartialNodes
 	case kind == documents.BifrostConfig:
 		return s.Logs != nil
 	case kind.IsLive(), kind == documents.SnapshotRepository:

@@ -186,7 +186,7 @@ func TestWantsDetails_EndsAtLimit(t *testing.T) {
 func TestCheckRequirements_RunsOnPartialRepository(t *testing.T) {
 	partial := &documents.Document{Kind: documents.SnapshotRepository, Complete: false}
 	snapshot := &snapshots.Snapshot{Documents: []*documents.Document{partial}}
-	missing, canRun := CheckRequirements(snapshot, documents.SnapshotRepository)
+	missing, canRun := new(Rule).CheckRequirements(snapshot, documents.SnapshotRepository)
 	if want := []documents.Kind{documents.SnapshotRepository}; !slices.Equal(missing, want) {
 		t.Errorf("CheckRequirements() returns %v as missing, want %v", missing, want)
 	}

@@ -36,7 +36,7 @@ func TestCheckRequirements_RunsOnPartialLogsButNotPartialNodes(t *testing.T) {
 		{"absent repository", []documents.Kind{documents.SnapshotRepository}, false},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			missing, canRun := lint.CheckRequirements(s.Snapshot, test.required...)
+			missing, canRun := new(lint.Rule).CheckRequirements(s.Snapshot, test.required...)
 			if !slices.Equal(missing, test.required) {
 				t.Errorf("CheckRequirements(%v) returns %v as missing, want all of them", test.required, missing)
 			}

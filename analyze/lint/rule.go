@@ -35,6 +35,9 @@ type Rule struct {
 	Doc     Doc
 	// Requires lists the documents that the rule needs. If one is missing, the rule is undecided.
 	Requires []documents.Kind
+	// AcceptsPartialNodes lets the rule run on a nodes configuration of which a part is unreadable.
+	// The rule must then conclude nothing from a node, a role or a state that it does not find.
+	AcceptsPartialNodes bool
 	// Since is the first Restate release that the rule applies to. The zero value means all
 	// releases.
 	Since cluster.Release

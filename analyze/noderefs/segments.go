@@ -77,12 +77,6 @@ func (list Segments) Count(states SegmentState) (count int) {
 	return count
 }
 
-// HasUndecodable reports whether one of the segments has a malformed parameter. See
-// FindIncludingMalformed.
-func (list Segments) HasUndecodable() bool {
-	return slices.ContainsFunc(list, func(s Segment) bool { return s.Metadata().IsUndecodable() })
-}
-
 // IDs returns the loglet ids of the segments.
 func (list Segments) IDs() (ids []cluster.LogletID) {
 	for _, s := range list {

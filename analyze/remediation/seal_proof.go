@@ -32,11 +32,14 @@ var proofIsPossible = &precondition{
 	},
 	instead: func(model *model, _ message.Args) actions.Action {
 		action := actions.CaptureNodesets.For(message.Nodes(model.status.ExcludedMembers()...))
-		action.Warning = message.New("Until then, do not start or restart any node, " +
-			"and do not reconfigure or trim a log: that can lose acknowledged writes.")
+		action.Warning = message.New(noSealWarning)
 		return action
 	},
 }
+
+// noSealWarning forbids whatever leads to a seal, until the metadata has been read completely.
+const noSealWarning = "Until then, do not start or restart any node, " +
+	"and do not reconfigure or trim a log: that can lose acknowledged writes."
 
 // mayLeadToSeal reports whether the action changes the running cluster, other than to limit damage.
 // Almost any such change can move a leader, which then seals its log.
@@ -44,8 +47,14 @@ func (d *definition) mayLeadToSeal() bool {
 	return !d.isPassive && !d.onlyPreserves && !d.isIndependent && d.kind != actions.CreateMissingSnapshots
 }
 
-// varyCaptureNodesets does not ask for a full capture if the input is one.
-func varyCaptureNodesets(_ *definition, model *model, _ *message.Args) message.Message {
+// varyCaptureNodesets says why steps are missing if the metadata is damaged. It does not ask for a full
+// capture if the input is one.
+func varyCaptureNodesets(entry *definition, model *model, _ *message.Args) message.Message {
+	if model.snapshot().HasDamagedTopology() {
+		entry.do = "The steps that change the cluster are left out, because a part of the metadata is damaged or " +
+			"not understood."
+		entry.warning = "" // awaitIntactMetadata supplies the prohibitions
+	}
 	if isFullCapture(model.status) {
 		return message.New("Find out why the metadata could not be read completely, and check a new capture.")
 	}

@@ -193,18 +193,6 @@ func incompleteLogs(model *model) []cluster.LogID {
 	return model.logsWhere(func(p *durability.Partition) bool { return len(p.AheadOfLog) > 0 })
 }
 
-// chainsAreWellFormed requires that no segment of Args.Logs has a malformed value, on which the other
-// preconditions of a trim would rest.
-var chainsAreWellFormed = logsPrecondition("{Log names} must not be trimmed, because a segment is malformed.",
-	func(model *model) (malformed []cluster.LogID) {
-		for log := range model.snapshot().Logs.All() {
-			if log.IsMalformed() {
-				malformed = append(malformed, log.ID)
-			}
-		}
-		return malformed
-	}).forAllLogs()
-
 const localLogsObstacle = "Do not switch to replicated logs: that drops the records on the former node."
 
 // localLogsAreInPlace requires that no partition has moved away from its local log. Measured with

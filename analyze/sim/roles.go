@@ -8,13 +8,13 @@ import (
 
 // HasServingRoles reports whether the running nodes include a worker and an ingress, without which
 // no partition serves requests. It needs only the nodes configuration. The result is Unknown if the
-// remaining workers accept no new replicas, or if the roles of a node are unreadable. A role that no
+// remaining workers accept no new replicas, or if the entry of a node is unreadable. A role that no
 // registered node has is ignored, because the failure of a node cannot take it away.
 func (s *Scenario) HasServingRoles() Tristate {
 	roster := s.evidence.roster
 	lacksIngress := roster.needsIngressRole && s.hasLostRole(cluster.RoleHTTPIngress)
 	if lacksIngress || s.hasLostRole(cluster.RoleWorker) {
-		if len(roster.unreadable) > 0 || !roster.allListed {
+		if roster.mayHaveOtherNodes {
 			return Unknown
 		}
 		return No

@@ -16,9 +16,10 @@ type roster struct {
 	// needsIngressRole is true if requests are known to need a node with the http-ingress role, and
 	// the capture shows which nodes have it.
 	needsIngressRole bool
-	// unreadable and allListed are the results of NodesConfiguration.UnreadableIDs.
-	unreadable []cluster.NodeID
-	allListed  bool
+	// unreadVoters are the nodes whose entries do not show whether they vote. mayHaveOtherNodes is
+	// true if an entry was not read at all, and allListed if at least the id of each was.
+	unreadVoters                 []cluster.NodeID
+	mayHaveOtherNodes, allListed bool
 }
 
 func (e *ClusterEvidence) newRoster() *roster {
@@ -33,7 +34,14 @@ func (e *ClusterEvidence) newRoster() *roster {
 		!slices.ContainsFunc(e.NodeStates, func(n Node) bool { return len(n.Roles) == 0 })
 	showsIngressRole := hasIngress || showsAllRoles
 	result.needsIngressRole = e.release.Has(cluster.IngressNeedsRole) && showsIngressRole
-	result.unreadable, result.allListed = e.EffectiveNodes.UnreadableIDs()
+	_, result.allListed = e.EffectiveNodes.UnreadableIDs()
+	result.mayHaveOtherNodes = !result.allListed
+	for node := range e.EffectiveNodes.All() {
+		result.mayHaveOtherNodes = result.mayHaveOtherNodes || node.Unreadable
+		if node.HasUnread(snapshots.FieldMetadataServerState) {
+			result.unreadVoters = append(result.unreadVoters, node.ID)
+		}
+	}
 	return result
 }
 

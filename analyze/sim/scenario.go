@@ -369,7 +369,7 @@ func (s *Scenario) votesFor(candidate int, nodeMask []bool) (votes int) {
 // configuration entry is unreadable may be voters too, and so may ClusterEvidence.PossibleVoters;
 // the result is Unknown if that matters.
 func (s *Scenario) hasMetadataQuorumIn(c *component) Tristate {
-	unreadable := s.evidence.roster.unreadable
+	unreadable := s.evidence.roster.unreadVoters
 	living := 0
 	for _, id := range unreadable {
 		if c.contains(s.evidence.nodeIndex(id)) {
@@ -398,7 +398,7 @@ func (s *Scenario) hasMetadataQuorumIn(c *component) Tristate {
 
 // maxVoters returns the largest number of members that the metadata store may have.
 func (e *ClusterEvidence) maxVoters() int {
-	return len(e.metadataMembers) + len(e.roster.unreadable) + e.maxPossibleVoters
+	return len(e.metadataMembers) + len(e.roster.unreadVoters) + e.maxPossibleVoters
 }
 
 // Evidence returns the evidence that the scenario is based on. After a repair or the removal of

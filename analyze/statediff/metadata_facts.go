@@ -71,7 +71,7 @@ func addNodes(table analyze.FactTable, nodes *snapshots.NodesConfiguration) {
 	}
 	for _, node := range registered {
 		facts := table.Of(analyze.NumberedEntity("node", node.ID))
-		if node.Unreadable {
+		if node.Unreadable || node.Unread != 0 {
 			continue
 		}
 		facts.AddIfNotEmpty("name", string(node.Name))

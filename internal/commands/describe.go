@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze/describe"
+	"restate-lint/analyze/health"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
@@ -68,7 +69,7 @@ func runDescribe(call *invocation) error {
 			return err
 		}
 	}
-	if slices.ContainsFunc(capture.Gaps, documents.Gap.IsUnreadable) {
+	if slices.ContainsFunc(capture.Gaps, documents.Gap.IsUnreadable) || health.HasUnparsedTopology(capture) {
 		call.raiseExitCode(exitUnreadable) // the description has the reason
 	}
 	return call.writeAnswer(describe.Printable(description))

@@ -34,6 +34,8 @@ var LogNotWritable = &lint.Rule{
 		},
 		Run: checkLogNotWritable,
 	},
+
+	AcceptsPartialNodes: true,
 }
 
 func checkLogNotWritable(pass *diagnosis.Pass) {

@@ -24,6 +24,8 @@ var LogTrimBlocked = &lint.Rule{
 	Category:  lint.Logs,
 	Requires:  []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
 	WithModel: diagnosis.Checks{Run: checkLogTrimBlocked},
+
+	AcceptsPartialNodes: true,
 }
 
 func checkLogTrimBlocked(pass *diagnosis.Pass) {

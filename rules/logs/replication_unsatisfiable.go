@@ -50,7 +50,8 @@ var ReplicationUnsatisfiable = &lint.Rule{
 
 func checkReplicationUnsatisfiable(pass *diagnosis.Pass) {
 	inspect.RequireDefaults(pass, documents.BifrostConfig, documents.PartitionTable)
-	if mayBeWrongCluster(pass) {
+	unread, _ := pass.Snapshot.Nodes.UnreadableIDs() // any of them may be a candidate, in any zone
+	if mayBeWrongCluster(pass) || !pass.Require(len(unread) == 0, documents.NodesConfig) {
 		return
 	}
 	if pass.Require(pass.Snapshot.Logs != nil, documents.BifrostConfig) {

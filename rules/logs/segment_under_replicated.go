@@ -26,6 +26,8 @@ var SegmentUnderReplicated = &lint.Rule{
 	Urgency:   lint.Urgency{Topic: lint.TopicData},
 	Explains:  []lint.Explanation{lint.Explain(lint.SameLog, "log-not-trimmed")},
 	WithModel: diagnosis.Checks{Run: checkSegmentUnderReplicated},
+
+	AcceptsPartialNodes: true,
 }
 
 func checkSegmentUnderReplicated(pass *diagnosis.Pass) {
@@ -42,9 +44,13 @@ func checkSegmentUnderReplicated(pass *diagnosis.Pass) {
 		case model.MayLackCopies(segment.Metadata()):
 			members = model.MembersInto(members, segment.Metadata())
 			intact := cluster.IDs(slices.DeleteFunc(members, cluster.Member.IsLost))
-			if len(intact) == 0 {
+			// An undetermined member may be anywhere, so only the number of members is certain.
+			isCertain := counts.Undetermined == 0 || len(intact) < copies
+			switch {
+			case len(intact) == 0:
 				lost = append(lost, segment)
-			} else if len(intact) < len(members) && registered.ToleratedFailures(intact, placement.Replication) < 0 {
+			case len(intact) == len(members), !pass.Require(isCertain, documents.NodesConfig):
+			case registered.ToleratedFailures(intact, placement.Replication) < 0:
 				weakened = append(weakened, segment)
 			}
 		}

@@ -1,7 +1,6 @@
 package metadata
 
 import (
-	"errors"
 	"fmt"
 	"math"
 	"strings"
@@ -77,6 +76,10 @@ func invalidValueActions(pass *diagnosis.Pass, document *documents.Document) act
 
 func reportInvalidValues(pass *diagnosis.Pass) {
 	forEachAnomaly(pass, func(anomaly snapshots.Anomaly, subject lint.Subject) {
+		if anomaly.IsAbridged() {
+			pass.MarkMissing(anomaly.Document.Kind)
+			return
+		}
 		if subject.Log != nil && len(pass.Snapshot.Logs.Get(*subject.Log).Defects) > 0 {
 			return // reportCorruptChains covers this log
 		}
@@ -161,6 +164,9 @@ func reportCorruptChains(pass *diagnosis.Pass) {
 			pass.Report(corruptLogFinding(pass, log, "empty", "its chain has no segment", "at least one segment"))
 		}
 		for i := range log.Segments {
+			if !pass.Require(!log.IsAbridged(i), documents.BifrostConfig) {
+				continue
+			}
 			if len(validateSegment(log, i).descriptions) > 0 {
 				corrupt = append(corrupt, noderefs.Segment{Log: log, ChainIndex: i})
 			}
@@ -231,8 +237,6 @@ func corruptSegmentImpact(log *snapshots.Log, i int) string {
 	switch {
 	case log.DefectReason(i) != "":
 		return "No server can decode the log metadata. Running servers keep using their cached older version."
-	case segment.Placement != nil && errors.Is(segment.Placement.ReplicationErr, cluster.ErrNoScope):
-		return "A server that uses this segment panics."
 	case segment.Placement != nil && segment.Placement.Replication.Copies() == 0:
 		return "The effect on a server is unknown."
 	case segment.Placement != nil && segment.Loglet != cluster.NewLogletID(log.ID, segment.Index):
@@ -258,10 +262,12 @@ func (v *violations) add(pos func(int) text.Position, format string, args ...any
 // validateSegment returns the invariants that segment i of the log violates.
 func validateSegment(log *snapshots.Log, i int) (found violations) {
 	segment := &log.Segments[i]
-	if segment.BaseLSN == 0 {
+	// A segment of unknown kind may be a seal marker, or stand for a part that was not read.
+	isKnown := segment.Kind != snapshots.UnknownKind
+	if isKnown && segment.BaseLSN == 0 {
 		found.add(log.SegmentPos, "base LSN is 0")
 	}
-	if i > 0 {
+	if isKnown && i > 0 && log.Segments[i-1].Kind != snapshots.UnknownKind {
 		found.checkOrder(log, &log.Segments[i-1], segment)
 	}
 	if defect := log.DefectReason(i); defect != "" {

@@ -25,7 +25,8 @@ var LocationInconsistent = &lint.Rule{
 
 func checkLocationInconsistent(pass *diagnosis.Pass) {
 	holders := lists.Filter(inspect.RegisteredNodes(pass), func(node *snapshots.Node) bool {
-		return node.HasRole(cluster.RoleLogServer) || inspect.IsWorker(node)
+		holdsData := node.HasRole(cluster.RoleLogServer) || inspect.IsWorker(node)
+		return holdsData && !node.HasUnread(snapshots.FieldRoles|snapshots.FieldLocation)
 	})
 	with := lists.Filter(holders, func(node *snapshots.Node) bool { return node.Location.Zone != "" })
 	without := lists.Filter(holders, func(node *snapshots.Node) bool { return node.Location.Zone == "" })

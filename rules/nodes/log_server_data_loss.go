@@ -40,6 +40,8 @@ var LogServerDataLoss = &lint.Rule{
 		Run:        checkLogServerDataLoss,
 		RunPartial: reportPastedDataLoss,
 	},
+
+	AcceptsPartialNodes: true,
 }
 
 func checkLogServerDataLoss(pass *diagnosis.Pass) {

@@ -40,7 +40,7 @@ func checkNodeNameConflict(pass *diagnosis.Pass) {
 		owners[node.Name] = append(owners[node.Name], node)
 	}
 	if nodes.LacksNameLookup {
-		pass.MarkUndecided(`nodes_config lacks "name_lookup"`)
+		pass.MarkUndecided(`nodes_config lacks "name_lookup", or a part of it`)
 	} else if len(nodes.NameLookup) == 0 && len(owners) > 0 {
 		pass.Report(lint.Finding{
 			Subject:  lint.DocumentSubject(documents.NodesConfig, "name_lookup"),
@@ -59,6 +59,10 @@ func checkNodeNameConflict(pass *diagnosis.Pass) {
 	for i := range nodes.NameLookup {
 		entry := &nodes.NameLookup[i]
 		lookupByName[entry.Name] = entry
+		if node := nodes.Get(entry.Node); node != nil && !node.Removed && node.Name == "" {
+			pass.MarkUndecided("the name of " + node.String() + " is unreadable")
+			continue
+		}
 		// Restate treats a name that leads to a tombstone as not found.
 		if len(owners[entry.Name]) > 0 || nodes.Class(entry.Node) == cluster.Removed {
 			continue
@@ -70,7 +74,7 @@ func checkNodeNameConflict(pass *diagnosis.Pass) {
 		switch entry := lookupByName[node.Name]; {
 		case len(owners[node.Name]) > 1:
 			pass.Report(duplicateNameFinding(owners[node.Name]))
-		case len(lookupByName) == 0: // handled above, once for all nodes
+		case entry == nil && (nodes.LacksNameLookup || len(lookupByName) == 0): // handled above
 		case entry == nil || entry.Node != node.ID:
 			pass.Report(wrongNameLookupFinding(pass, node, entry))
 		}

@@ -39,6 +39,9 @@ func checkRoleStateMismatch(pass *diagnosis.Pass) {
 	}
 	hasWorkerStates := inspect.HasWorkerStates(pass)
 	for _, node := range nodes {
+		if node.HasUnread(snapshots.FieldRoles) {
+			continue
+		}
 		checkStorageState(pass, node)
 		checkMetadataServerState(pass, node)
 		if hasWorkerStates && inspect.IsWorker(node) && node.WorkerState.IsProvisioning() {

@@ -35,7 +35,9 @@ func checkVersionSkew(pass *diagnosis.Pass) {
 	running := lists.Filter(inspect.RegisteredNodes(pass), func(n *snapshots.Node) bool {
 		return !pass.Health.IsUnresponsive(n.ID)
 	})
-	unversioned := lists.Filter(running, func(n *snapshots.Node) bool { return n.Release.IsZero() })
+	unversioned := lists.Filter(running, func(n *snapshots.Node) bool {
+		return n.Release.IsZero() && !n.HasUnread(snapshots.FieldRelease)
+	})
 	running = slices.DeleteFunc(running, func(n *snapshots.Node) bool { return n.Release.IsZero() })
 	if len(running) == 0 {
 		return // the rule applies from Restate 1.6 on, whose nodes record their release

@@ -26,6 +26,8 @@ var AbsentNodeReferenced = &lint.Rule{
 		lint.Explain(lint.SameNode, "nodeset-removed-node", "nodeset-unknown-node"),
 	},
 	Run: checkAbsentNodeReferenced,
+
+	AcceptsPartialNodes: true,
 }
 
 func checkAbsentNodeReferenced(pass *lint.Pass) {

@@ -32,6 +32,8 @@ var UnknownNode = &lint.Rule{
 		explains.NodeLossCausesOutage, explains.NodeLossAffectsNodesets, explains.MemberIsMissing,
 	},
 	Run: checkUnknownNode,
+
+	AcceptsPartialNodes: true,
 }
 
 func checkUnknownNode(pass *lint.Pass) {

@@ -35,6 +35,8 @@ var PartitionNotWorking = &lint.Rule{
 		OnFault: diagnosis.Faults{health.PartitionsUnavailable: reportPartitionsUnavailable},
 		Run:     checkPartitionNotWorking,
 	},
+
+	AcceptsPartialNodes: true,
 }
 
 func checkPartitionNotWorking(pass *diagnosis.Pass) {

@@ -35,6 +35,9 @@ type Gap struct {
 	// Empty is set for an empty file. CompactEncoding is set if restatectl could not decode the
 	// schema registry because of the compact encoding of Restate 1.8.
 	Empty, CompactEncoding bool
+	// IsMalformed is set if Source has JSON that is cut off, invalid, or not of the form that Restate
+	// writes. It is not set if a request failed, and left an empty file or an error message.
+	IsMalformed bool
 	// Damaged is set if the data was captured but is partly or wholly unreadable, because its file
 	// was truncated, emptied or overwritten. It is not set for input that may well be intact; see
 	// IsUnreadable.
@@ -82,9 +85,10 @@ func LocateGaps(gaps []Gap) {
 // GapForError returns a gap, without key and kind, for an error from reading source as JSON.
 func GapForError(source *text.Source, err error) Gap {
 	if syntax, ok := errors.AsType[*text.SyntaxError](err); ok {
-		return Gap{Source: source.Name, Pos: new(source.Pos(syntax.Offset, "")), Reason: "not valid JSON: " + syntax.Msg}
+		pos := source.Pos(syntax.Offset, "")
+		return Gap{Source: source.Name, Pos: &pos, Reason: "not valid JSON: " + syntax.Msg, IsMalformed: true}
 	}
-	return Gap{Source: source.Name, Reason: err.Error()}
+	return Gap{Source: source.Name, Reason: err.Error(), IsMalformed: true}
 }
 
 // SkippedInput returns the gap for a file or folder that looks like evidence but was not read.

@@ -114,3 +114,7 @@ func ParseEpochKey(key string) (id cluster.PartitionID, ok bool) {
 	n, err := strconv.ParseUint(digits, 10, 16)
 	return cluster.PartitionID(n), err == nil
 }
+
+// HasNodesOrNodesets reports whether k is one of the two documents that the nodeset check compares:
+// nodes_config and bifrost_config.
+func (k Kind) HasNodesOrNodesets() bool { return k == NodesConfig || k == BifrostConfig }

@@ -45,10 +45,11 @@ type RawDocument struct {
 type ListReader func(scanner *text.Scanner, name string) (done bool, err error)
 
 // Read resets d and fills it from the scanner's next object, offering each array field to readList.
-// Errors are recorded in ReadErr and Gaps.
-func (d *RawDocument) Read(scanner *text.Scanner, source *text.Source, readList ListReader) {
+// storeKey becomes d.StoreKey. Errors are recorded in ReadErr and Gaps.
+func (d *RawDocument) Read(scanner *text.Scanner, source *text.Source, storeKey string, readList ListReader) {
 	*d = RawDocument{
-		Document:     &Document{Source: source, Offset: scanner.Offset(), Complete: true},
+		Document:     &Document{Source: source, Offset: scanner.Offset(), Complete: true, IsStoreValue: storeKey != ""},
+		StoreKey:     storeKey,
 		Lists:        make(map[string][]text.Value),
 		ListComplete: make(map[string]bool),
 		SeenFields:   make(map[string]bool),
@@ -148,6 +149,7 @@ func (d *RawDocument) AddGapAt(offset int64, reason string) {
 
 func (d *RawDocument) addGap(gap Gap) {
 	d.Complete = false
+	gap.IsMalformed = true
 	if len(d.Gaps) < MaxGaps {
 		d.Gaps = append(d.Gaps, gap)
 	}
@@ -171,13 +173,10 @@ func (d *RawDocument) HasAnyField(names ...string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return d.SeenFields[name] })
 }
 
-// Required returns the field name, which messages will call label. The field counts as optional if
-// the document is already incomplete.
+// Required returns the field name, which messages will call label. The field may be missing if the
+// document is already incomplete.
 func (d *RawDocument) Required(name, label string) text.Value {
-	if d.Complete {
-		return d.Fields.Get(name, label)
-	}
-	return d.Fields.Optional(name, label, nil)
+	return d.Fields.NotNull(name, label, d.Complete, nil)
 }
 
 // DecodeRelease decodes a Restate version string. For an invalid one it records an anomaly and

@@ -16,7 +16,7 @@ func readRaw(content string) *RawDocument {
 	var scanner text.Scanner
 	scanner.ResetToBytes([]byte(content), strings.Index(content, "{"))
 	d := new(RawDocument)
-	d.Read(&scanner, text.FromBytes("input", []byte(content)), func(s *text.Scanner, name string) (bool, error) {
+	d.Read(&scanner, text.FromBytes("input", []byte(content)), "", func(s *text.Scanner, name string) (bool, error) {
 		if name != "list" {
 			return false, nil
 		}

@@ -108,15 +108,17 @@ func (c *Capture) IsUndecodable(kind documents.Kind) bool {
 	// the document
 	isRejected := func(anomaly snapshots.Anomaly) bool {
 		isUnfamiliar := anomaly.Kind == text.InvalidValue || anomaly.Kind == text.UnknownValue
-		return inUse != nil && anomaly.Document == document && isUnfamiliar
+		return inUse != nil && anomaly.Document == document && isUnfamiliar && !anomaly.IsAbridged()
 	}
+	mayBeStored := func(defect snapshots.SegmentDefect) bool { return !defect.IsAbridged }
 	isInvalid := slices.ContainsFunc(c.Anomalies, isRejected)
 	switch kind {
 	case documents.PartitionTable:
 		isInvalid = isInvalid || c.hasOverlappingKeyRanges()
 	case documents.BifrostConfig:
 		for log := range c.Logs.All() {
-			isInvalid = isInvalid || len(log.Defects) > 0 || slices.ContainsFunc(log.Anomalies, isRejected)
+			isInvalid = isInvalid || slices.ContainsFunc(log.Defects, mayBeStored) ||
+				slices.ContainsFunc(log.Anomalies, isRejected)
 		}
 	}
 	// Rounded numbers are an artifact of the capture, and make adjacent key ranges overlap.

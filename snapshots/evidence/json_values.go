@@ -70,7 +70,9 @@ func (r *Reader) readRemainder(file *inputFile, results *resultReader, start int
 	// A syntax error suggests text that only starts with a bracket. Any other error may have hit a
 	// document before the fields that identify it.
 	if err != nil && file.expected && !file.hasSyntaxError(start, err) {
-		r.addFileGap(file, err.Error())
+		gap := file.newGap(err.Error())
+		gap.IsMalformed = true
+		r.metadata.AddGap(gap)
 	}
 }
 
@@ -160,7 +162,7 @@ func (f *inputFile) rejectBrokenJSON(source *text.Source, err error) {
 	if err != nil && f.expected && f.rejection == nil {
 		located := documents.GapForError(source, err)
 		f.rejection = new(f.describeGap(located.Reason))
-		f.rejection.Pos = located.Pos
+		f.rejection.Pos, f.rejection.IsMalformed = located.Pos, true
 	}
 }
 

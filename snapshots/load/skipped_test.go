@@ -15,8 +15,8 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// abridgedNodes is refused, because its only node lacks required keys.
-const abridgedNodes = `{"version":2,"cluster_name":"c","nodes":[[1,{"Node":{"name":"n1"}}]]}`
+// abridgedNodes is refused, because its only node lacks the key "Node".
+const abridgedNodes = `{"version":2,"cluster_name":"c","nodes":[[1,{"name":"n1"}]]}`
 
 func TestFind_RefusedDocumentMakesItsFolderACapture(t *testing.T) {
 	for name, content := range map[string]string{
@@ -51,7 +51,7 @@ func TestRead_RefusedDocumentAfterValidOneIsUnreadable(t *testing.T) {
 		"abridged node": abridgedNodes,
 		"in an array":   "[" + smallNodes + "]",
 		"wrapped":       `{"export":` + smallNodes + "}",
-		"no version":    `{"cluster_name":"c","nodes":[[1,{"Node":{"name":"n1","current_generation":[1,1],"roles":[]}}]]}`,
+		"no nodes":      `{"version":2,"cluster_name":"c"}`,
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := mustReadAll(t, newMapFS(fileTree{"nodes.json": smallNodes + "\n" + second}))

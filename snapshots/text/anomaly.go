@@ -32,6 +32,8 @@ type Anomaly struct {
 	Value string
 	// Expected describes a valid value, such as "an array".
 	Expected string
+	// MissingKey is the key of an InvalidValue that is absent from its object, and otherwise "".
+	MissingKey string
 }
 
 // MaxAnomalies limits the length of a list of anomalies. Further anomalies are dropped.

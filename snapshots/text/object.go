@@ -115,13 +115,21 @@ func (o *Object) Get(name, label string) Value {
 	return v
 }
 
-// Optional is like Get for a field that may be omitted. If the field is present and pos is not nil,
-// it stores the field's position in *pos.
+// Optional is like Get for a field that may be missing or null. If the field is present and pos is
+// not nil, it stores the field's position in *pos.
 func (o *Object) Optional(name, label string, pos *Position) Value {
 	v := o.Get(name, label)
 	v.optional = true
 	if pos != nil && !v.IsNull() {
 		*pos = v.Pos()
 	}
+	return v
+}
+
+// NotNull is like Optional for a field that is never null, except in a table row. The field may be
+// missing unless isRequired is set.
+func (o *Object) NotNull(name, label string, isRequired bool, pos *Position) Value {
+	v := o.Optional(name, label, pos)
+	v.optional = o.InRow() || !o.Found || !(isRequired || v.Exists())
 	return v
 }

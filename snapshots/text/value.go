@@ -150,9 +150,14 @@ func (v Value) AddAnomaly(anomaly Anomaly) {
 // ReportInvalid records an InvalidValue anomaly, unless v is omitted. want describes a valid value,
 // such as "an array".
 func (v Value) ReportInvalid(want string) {
-	if !v.IsOmitted() {
-		v.AddAnomaly(Anomaly{Kind: InvalidValue, Value: Excerpt(v.Result), Expected: want})
+	if v.IsOmitted() {
+		return
 	}
+	anomaly := Anomaly{Kind: InvalidValue, Value: Excerpt(v.Result), Expected: want}
+	if !v.Exists() {
+		anomaly.MissingKey = v.pointerToken
+	}
+	v.AddAnomaly(anomaly)
 }
 
 // Excerpt formats a JSON value for messages: compacted, truncated to 80 bytes and with non-breaking

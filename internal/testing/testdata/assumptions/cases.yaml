@@ -248,7 +248,7 @@
 - run: check later-release/prod
   edit:
     - {files: '*.json', replace: '1\.9\.0', with: 1.8.1}
-  exit: [1]
+  exit: [3]
   json:
     captures.0.findings.0.rule: metadata-corrupt
 

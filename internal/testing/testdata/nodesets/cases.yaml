@@ -55,6 +55,10 @@
   exit: [1]
   json:
     'captures.0.findings.#(rule=="nodeset-unknown-node").affected.count': 2
+- run: describe --logs id-taken-by-ingress/taken-documents.tar.gz
+  exit: [0]
+  json:
+    'absent_members.0.members.#.node': [N5]
 - run: check id-taken-by-ingress/taken.tar.gz
   exit: [1]
   json:

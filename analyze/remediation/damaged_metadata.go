@@ -1,0 +1,77 @@
+package remediation
+
+import (
+	"slices"
+
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/noderefs"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// metadataIsIntact requires that nodes_config and bifrost_config have no defect. Every other
+// precondition reads these documents, and an unreadable value may be the one that rules a step out.
+var metadataIsIntact = &precondition{
+	holds: func(model *model, _ message.Args) sim.Tristate {
+		return yesIf(!model.snapshot().HasDamagedTopology())
+	},
+	instead: func(model *model, _ message.Args) actions.Action { return model.awaitIntactMetadata() },
+}
+
+// needsIntactMetadata reports whether the action changes the nodes, the logs or the partitions of the
+// cluster, other than to limit damage, or waits for the result of such a change.
+func (d *definition) needsIntactMetadata() bool {
+	isPartOfRemoval := phasePrepareRemoval <= d.phase && d.phase <= phaseRemove
+	return !d.onlyPreserves && !d.isIndependent && (!d.isPassive || isPartOfRemoval)
+}
+
+// awaitIntactMetadata returns the action that takes the place of all steps that need intact
+// metadata. It states what must not be done meanwhile, as far as the readable part shows that.
+func (m *model) awaitIntactMetadata() actions.Action {
+	lost := m.lostMembers()
+	// An unread nodeset may need any log server that is down or has lost its data.
+	others := nodeIDs(m.nodes().Registered(func(node *snapshots.Node) bool {
+		isDown := node.HasRole(cluster.RoleLogServer) && m.isAssessed() && m.status.IsUnresponsive(node.ID)
+		return node.StorageState.HasLostData() || isDown && !node.StorageState.HoldsNoData()
+	}))
+	owners := lists.SortedUnion(lost, others)
+	action := actions.Action{
+		Kind:         actions.CaptureNodesets,
+		Args:         message.Nodes(owners...),
+		Prohibitions: slices.Concat(actions.KeepOldDisks.For(owners...), actions.NoEmptyStart.For(owners...)),
+	}
+	if len(owners) > 0 {
+		action.Prohibitions = append(action.Prohibitions, actions.KeepLogServers.For()...)
+	}
+	if slices.ContainsFunc(lost, func(id cluster.NodeID) bool { return m.status.IsAbsent(id) || m.isMarkedEmpty(id) }) {
+		action.Warning = message.New(noSealWarning)
+	}
+	if stopped := m.stoppedWithoutData(); len(stopped) > 0 {
+		action.Warning = action.Warning.Append(
+			message.Nodes(stopped...).Format("While {nodes} {has|have} no log data, " + keepStoppedInstruction))
+	}
+	return action
+}
+
+// lostMembers returns, in ascending order, the members of untrimmed segments whose copies are out of
+// reach. It needs no assessment, and includes the malformed segments.
+func (m *model) lostMembers() []cluster.NodeID {
+	nodes := m.nodes()
+	index := noderefs.FindIncludingMalformed(m.snapshot().Snapshot, func(id cluster.NodeID) bool {
+		return nodes != nil && nodes.Member(id).IsLost()
+	})
+	return lists.Filter(index.ReferencedNodes(), func(id cluster.NodeID) bool {
+		return index.Lookup(id).Nodesets.Count(noderefs.Untrimmed) > 0
+	})
+}
+
+// stoppedWithoutData returns, in ascending order, the nodes in the storage state data-loss that the
+// capture does not show running.
+func (m *model) stoppedWithoutData() []cluster.NodeID {
+	return nodeIDs(m.nodes().Registered(func(node *snapshots.Node) bool {
+		return node.StorageState.AwaitsRepair() && !m.wasSeenRunning(node.ID)
+	}))
+}

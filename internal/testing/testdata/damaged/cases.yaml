@@ -1,0 +1,100 @@
+# The exports in this folder are intact. The cases damage them, or those of other folders.
+# TestDamagedExport_KeepsTheMemberAndGetsNoStep tries each kind of damage on two more.
+
+# A mistyped name takes nothing from the verdict or the prohibitions, and is no conflict of names.
+- run: check outage
+  edit: [{files: nodes_config.json, replace: '"name":"n1"', with: '"name":7'}]
+  exit: [3]
+  says: ['\nOUTAGE, DATA AT RISK', 'Keep any old disk of N2']
+  json:
+    captures.0.health.service: outage
+    'captures.0.findings.#(rule=="node-name-conflict")#|#': 0
+    'captures.0.plan.#.action': [recapture, no-known-repair, capture-nodesets]
+- run: check unsafe-start
+  edit: [{files: nodes_config.json, replace: '"name":"n1"', with: '"name":7'}]
+  exit: [3]
+  says: ['\nDATA AT RISK', 'Do not start or restart any node', 'not even automatically']
+- run: check lost-log-store
+  edit: [{files: nodes_config.json, replace: '"name":"restate-2"', with: '"name":7'}]
+  exit: [3]
+  says: ['N3 lost its log data', 'keep it stopped']
+  json:
+    'captures.0.plan.#.action': [recapture, no-known-repair, capture-nodesets]
+
+# Neither does a missing state, which was not what stopped the cluster.
+- run: check outage
+  edit: [{files: nodes_config.json, replace: '"worker_state":"active"', with: ''}]
+  exit: [3]
+  json:
+    captures.0.health.service: outage
+    'captures.0.findings.#.rule': [log-server-data-loss, partition-not-working]
+
+# Two defects: the member is still found, and the report names the file and the expected form.
+- run: check ../../../../snapshots/examples/removed-node/after
+  edit:
+    - {files: nodes_config.json, replace: '"name": "n3",', with: ''}
+    - {files: bifrost_config.json, replace: '"version": \d+,', with: ''}
+  exit: [3]
+  says: ['nodes_config.json: line \d+, column \d+: "name" is missing: the name of N3 must be a string',
+    'bifrost_config.json: line 1, column 1: "version" is missing']
+  json:
+    'captures.0.findings.#.fingerprint': [nodeset-removed-node@node/N4]
+    'captures.0.plan.#.action': [capture-nodesets]
+- run: describe --loglet 0_0 ../../../../snapshots/examples/removed-node/after
+  edit: [{files: nodes_config.json, replace: '"name": "n3",', with: ''}]
+  exit: [3]
+  says: ['N4 \(removed\)', 'N3 unreadable read-write', 'Warning: nodes_config.json: .*"name" is missing']
+
+# The log metadata is cut off, so any segment may need the node that lost its data.
+- run: check ../seals/unseen-logs-cut-off.tar.gz
+  exit: [3]
+  says: ['Keep any old disk of N3', 'Do not remove any log server', 'Do not start N3 with an empty disk']
+
+# A value of a later release is not understood. It is not corrupt, and gets no step either.
+- run: check ../../../../snapshots/examples/removed-node/after
+  edit:
+    - {files: nodes_config.json, replace: '"1\.7\.12"', with: '"99.0.0"'}
+    - {files: nodes_config.json, replace: '"name": "n3"', with: '"name": {"short": "n3"}'}
+  exit: [1]
+  says: ['not understood']
+  json:
+    'captures.0.findings.#.rule': [nodeset-removed-node]
+    'captures.0.plan.#.action': [capture-nodesets]
+
+# A null is no default. As the default, it would let a disabled member pass.
+- run: check ../../../../snapshots/examples/removed-node/before
+  edit: [{files: nodes_config.json, replace: '"storage_state": "read-write"', with: '"storage_state": null'}]
+  exit: [3]
+  says: ['the storage state of N\d is null, expected a string']
+  json:
+    'captures.0.findings.#(rule!="metadata-corrupt")#|#': 0
+
+# The log metadata ends before its first absent member, so nothing seems to be wrong with the cluster.
+- run: removable N1 ../../../../snapshots/examples/removed-node/after
+  edit: [{files: bifrost_config.json, replace: '(?s)"params".*', with: ''}]
+  exit: [3]
+  says: ['The steps that change the cluster are left out']
+  never: ['restatectl (nodes|metadata-server|snapshots|logs) ']
+
+# The file ends before it shows what it is.
+- run: check lost-log-store
+  edit: [{files: nodes_config.json, replace: '(?s).+', with: '{"nodes": ['}]
+  exit: [3]
+  says: ['nodes_config.json: truncated']
+  never: ['(?i)restart', 'metadata-corrupt', 'is nothing']
+
+# N3 and N5 were killed. The loglet view must not count on them.
+- run: describe --loglet 0_5 ../exports/faults-1.8.1/9-n3-n5-dead
+  exit: [0]
+  says: ['n3 read-write dead', 'As captured']
+  never: ['they are enough']
+  json:
+    'loglet.nodeset.#(liveness=="dead")#.node': [N3, N5]
+
+# The segment lies below the trim point, so nobody needs the copies of its removed member.
+- run: describe --loglet 0_12 ../gates/trimmed-once.tar.gz
+  exit: [0]
+  says: ['segment 12, trimmed', 'still lists N4 \(removed\), but the segment is trimmed']
+  never: ['cannot read the copies']
+  json:
+    loglet.uses.0.trimmed: true
