@@ -181,6 +181,7 @@ type htmlProblem struct {
 
 func (p *htmlPrinter) printResult(result *diagnosis.Result) error {
 	article := p.newCluster(page.SanitizedCopy(result))
+	article.Chart = chartServerLogs(result)
 	var b strings.Builder
 	err := htmlTemplate().ExecuteTemplate(&b, "cluster", article)
 	article.HTML = template.HTML(b.String()) //nolint:gosec // by a template
@@ -209,9 +210,6 @@ func (p *htmlPrinter) newCluster(result *diagnosis.Result) *htmlCluster {
 	}
 	article.Headline = page.Join(colourLabel(article.Verdict, article.Colour), explanation)
 	article.PlainText = plainSummary(result)
-	if result.Timeline != nil {
-		article.Chart = newTimelineChart(result.Timeline, withFewOthers(result.Timeline.ListedEvents()))
-	}
 	var tally report.Tally
 	tally.Add(&result.Result)
 	article.addOutline(diagnosis.NewOutline(result))

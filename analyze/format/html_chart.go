@@ -7,6 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/page"
 	"restate-lint/analyze/timeline"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
@@ -121,6 +124,20 @@ const (
 	maxLabelBytes     = 14
 	maxNodesInLabel   = 3
 )
+
+// chartServerLogs returns the chart of the events in the server logs of a result, or nil if it has
+// no server logs. It sanitizes the text of the events.
+func chartServerLogs(result *diagnosis.Result) *timelineChart {
+	if result.Capture == nil || len(result.Capture.ServerLogs) == 0 {
+		return nil
+	}
+	t := timeline.New(result.Capture.ServerLogs)
+	if result.Verdict.Severity == lint.Error {
+		t.MarkClusterFaulty()
+	}
+	t = page.SanitizedCopy(t)
+	return newTimelineChart(t, withFewOthers(t.ListedEvents()))
+}
 
 // newTimelineChart lays out a chart of t with the given events. It returns nil if t covers no time.
 func newTimelineChart(t *timeline.Timeline, events []timeline.Event) *timelineChart {

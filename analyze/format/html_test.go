@@ -10,10 +10,10 @@ import (
 	"testing"
 
 	"restate-lint/analyze/format"
-	"restate-lint/analyze/timeline"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverlog"
 	"restate-lint/snapshots/load"
 )
 
@@ -98,11 +98,11 @@ func TestHTML_ChartsTimelineOfServerLogs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, events := range []*timeline.Timeline{nil, timeline.New(logs)} {
+	for _, logs := range [][]*serverlog.Log{nil, logs} {
 		report := checkedReport(t, must(load.Open(capturesDir+"healthy-3node-1.7.12")))
-		report.Captures[0].Timeline = events
-		if got := bytes.Contains(renderHTML(t, report), []byte(`<section class="timeline">`)); got != (events != nil) {
-			t.Errorf("the result has a timeline: %t, the page has a chart: %t", events != nil, got)
+		report.Captures[0].Capture.ServerLogs = logs
+		if got := bytes.Contains(renderHTML(t, report), []byte(`<section class="timeline">`)); got != (logs != nil) {
+			t.Errorf("the capture has server logs: %t, the page has a chart: %t", logs != nil, got)
 		}
 	}
 }
