@@ -45,7 +45,7 @@ func TestReadme_ListsEveryRule(t *testing.T) {
 	case string(readme[span[0]:span[1]]) == table.String():
 		return
 	case flag.Lookup("update").Value.String() != "true" || os.Getenv("CI") != "":
-		t.Fatal("the table in README.md is out of date: run this test with -update")
+		t.Fatal("the table in README.md is out of date: run go generate ./rules")
 	}
 	if err := os.WriteFile("README.md", slices.Replace(readme, span[0], span[1], []byte(table.String())...), 0o600); err != nil {
 		t.Fatal(err)

@@ -273,7 +273,8 @@ func TestReadme_GoCodeComesFromExamples(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			examples += unindent(string(code))
+			// a page may show a whole file of an external test as if it were in the package itself
+			examples += unindent(strings.Replace(string(code), "_test\n", "\n", 1))
 		}
 	}
 	for _, b := range readmeCodeBlocks(t) {

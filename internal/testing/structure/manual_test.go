@@ -30,7 +30,8 @@ func manualPages(t *testing.T) []string {
 
 func TestManual_IndexListsEveryPage(t *testing.T) {
 	index := readModuleFile(t, "docs/README.md")
-	for _, name := range manualPages(t) {
+	forContributors, _ := fs.Glob(os.DirFS(root), "docs/contributing/*.md") // the pattern is valid
+	for _, name := range append(manualPages(t), forContributors...) {
 		if !strings.Contains(index, "]("+strings.TrimPrefix(name, "docs/")+")") {
 			t.Errorf("docs/README.md has no link to %s", name)
 		}

@@ -1,0 +1,18 @@
+package rules
+
+// "go generate ./rules" rewrites the files that depend on the list of rules or on their findings.
+// It leaves the expectations that are written by hand: the cases of the rules, cases.yaml, the test
+// scripts and the examples in the manual.
+
+// The table in README.md, the steps of all rules, and the example in CONTRIBUTING.md.
+//go:generate go -C .. test ./rules ./rules/nodes -run ^(TestReadme_ListsEveryRule|TestRules_StepsMatchGolden|TestContributing_ShowsExampleRule)$ -update
+
+// What check decides about each real capture. With -short, the test skips its other properties.
+//go:generate go -C .. test ./internal/testing/cases -short -run ^TestAllCaptures$ -update
+
+// The golden files and the sample reports that are made with all rules.
+//go:generate go -C .. test ./golden -run ^TestCaptures_MatchGoldens$ -update
+//go:generate go -C .. test ./analyze/format -run ^TestAnswer_MarkdownAndHTMLGoldens$ -update
+//go:generate go -C .. test ./analyze/timeline -run ^(TestTimeline_RealSeries|TestTimeline_ListsTheHistoryOfAStore|TestTimeline_IsTrueOnAnyMixOfARecording)$ -update
+//go:generate go -C .. test ./analyze/upgrade -run ^TestEvaluate_RealCaptures$ -update
+//go:generate go -C .. test ./analyze/whatif -run ^TestRemoval_RealCaptures$ -update
