@@ -93,6 +93,9 @@ func (b *reportBody) addTo(p *page.Page) {
 	addVerdict(p, b.result.Verdict)
 	addReadErrors(p, b.result)
 	list := &report.ProblemList{Page: p, CaptureDir: b.result.Dir}
+	if !p.IsReadLocally { // the reader has the repository, and not the working directory
+		list.CaptureDir = wording.If(b.result.Archive == "", b.result.Path)
+	}
 	if len(b.main)+len(b.suppressed) > 0 && !p.ShowAll {
 		p.AddSection("Findings")
 	}

@@ -32,9 +32,9 @@ type Options struct {
 	// StepsCommand is the command line that prints the same report with its plan. Unless it is empty,
 	// the report on an export may replace a plan that is not urgent by a summary and this command.
 	StepsCommand string
-	// ShowsOutsidePaths lets positions name directories outside the working directory. It is for
-	// output that is read on the same machine, and not posted elsewhere.
-	ShowsOutsidePaths bool
+	// IsReadLocally is set for output that is read where the command ran, and not posted elsewhere. Its
+	// positions open from the working directory, even if they lie outside of it.
+	IsReadLocally bool
 	// Width is the terminal width in columns, or 0 if the output is not a terminal.
 	Width int
 }

@@ -13,7 +13,6 @@ import (
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/text/escape"
 )
 
 const (
@@ -155,10 +154,12 @@ func (p *ProblemList) addDetail(label string, parts ...any) {
 func (p *ProblemList) formatPos(at *text.Position) string {
 	dir := path.Clean(p.CaptureDir)
 	isInFile := at.File != "" && (at.Source == nil || at.Source.IsFile())
-	if !isInFile || dir == "." || !filepath.IsLocal(dir) && !p.ShowsOutsidePaths {
+	if !isInFile || dir == "." || !filepath.IsLocal(dir) && !p.IsReadLocally {
 		return FormatPos(at)
 	}
-	return escape.Sanitize(strings.TrimSuffix(dir, "/")) + "/" + FormatPos(at)
+	located := *at // the name of a directory is as untrusted as that of a file
+	located.File = text.Untrusted(strings.TrimSuffix(dir, "/")) + "/" + at.File
+	return FormatPos(&located)
 }
 
 // OwnSteps returns the steps that are printed with problem, because the plan does not have them.

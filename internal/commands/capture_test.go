@@ -312,6 +312,7 @@ func (r captureRun) usesOnlyValidAddresses(t *testing.T) {
 func (r captureRun) canBePipedToCheck(t *testing.T) {
 	_, piped, _ := runCLI(t, bytes.NewReader(r.archive), "check", "-")
 	_, extracted, _ := runCLI(t, nil, "check", r.capture)
+	extracted = strings.ReplaceAll(extracted, filepath.ToSlash(r.capture)+"/", "") // in positions
 	piped, extracted = durationPattern.ReplaceAllString(piped, ""), durationPattern.ReplaceAllString(extracted, "")
 	if diff := cmp.Diff(extracted, piped); diff != "" {
 		t.Errorf("report of check mismatch (-extracted +piped):\n%s", diff)

@@ -112,7 +112,7 @@ func findFlag(command *cli.Command, argument string) cli.DocGenerationFlag {
 // flags, the environment variables and the terminal.
 func (inv *invocation) textStyle() page.Options {
 	text := page.Options{ShowAll: inv.Bool("all"), ShowSuppressed: inv.Bool("show-suppressed")}
-	text.ShowsOutsidePaths = true
+	text.IsReadLocally = true
 	text.Palette.Enabled = inv.usesColor()
 	if isTerminal(inv.Stdout) {
 		text.Width, _, _ = term.GetSize(int(inv.Stdout.(*os.File).Fd())) // 0 if the width is unknown

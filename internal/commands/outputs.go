@@ -223,7 +223,7 @@ func (inv *invocation) openOutput(out *output, options format.Options) error {
 	out.writer = inv.stdout
 	out.options = options
 	if out.format.Name != "text" { // the other formats are read elsewhere, and not on this terminal
-		out.options.Text.Width, out.options.Text.ShowsOutsidePaths = 0, false
+		out.options.Text.Width, out.options.Text.IsReadLocally = 0, false
 	}
 	if out.path == "" {
 		out.options.IsStandardOutput = true
