@@ -1,6 +1,6 @@
 package rules
 
-// "go generate ./rules" rewrites the files that depend on the list of rules or on their findings.
+// "go generate ./rules" rewrites the files that depend on the rules, their pages or findings.
 // It leaves the expectations that are written by hand: the cases of the rules, cases.yaml, the test
 // scripts and the examples in the manual.
 
@@ -12,7 +12,7 @@ package rules
 
 // The golden files and the sample reports that are made with all rules.
 //go:generate go -C .. test ./golden -run ^TestCaptures_MatchGoldens$ -update
-//go:generate go -C .. test ./analyze/format -run ^TestAnswer_MarkdownAndHTMLGoldens$ -update
+//go:generate go -C .. test ./analyze/format -run ^(TestAnswer_MarkdownAndHTMLGoldens|TestFormats_ComprehensiveReport)$ -update
 //go:generate go -C .. test ./analyze/timeline -run ^(TestTimeline_RealSeries|TestTimeline_ListsTheHistoryOfAStore|TestTimeline_IsTrueOnAnyMixOfARecording)$ -update
 //go:generate go -C .. test ./analyze/upgrade -run ^TestEvaluate_RealCaptures$ -update
 //go:generate go -C .. test ./analyze/whatif -run ^TestRemoval_RealCaptures$ -update
