@@ -1,4 +1,4 @@
-package report_test
+package format_test
 
 import (
 	"bytes"
@@ -22,8 +22,6 @@ import (
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
-
-func TestMain(m *testing.M) { testoutput.Main(m) }
 
 // The golden file has the whole default report on one warning: the removed N4 is in the nodeset of
 // log 0, segment 0.
