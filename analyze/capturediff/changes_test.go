@@ -1,4 +1,4 @@
-package statediff_test
+package capturediff_test
 
 import (
 	"bytes"
