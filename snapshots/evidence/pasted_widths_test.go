@@ -1,4 +1,4 @@
-package pasted_test
+package evidence_test
 
 import (
 	"fmt"
@@ -47,7 +47,7 @@ func readRows(t *testing.T, file string) (rows []string) {
 
 // restatectl 1.7.12 wraps cells and column names inside words, down to one character per line.
 func TestReadTables_SameRowsAtEveryWidthAndStyle(t *testing.T) {
-	piped, _ := filepath.Glob(testcapture.Extract(t, "testdata/widths.tar.zst") + "/*/*.compact.0.txt")
+	piped, _ := filepath.Glob(testcapture.Extract(t, "pasted/testdata/widths.tar.zst") + "/*/*.compact.0.txt")
 	if len(piped) == 0 {
 		t.Fatal("widths.tar.zst has no piped output")
 	}
@@ -61,39 +61,6 @@ func TestReadTables_SameRowsAtEveryWidthAndStyle(t *testing.T) {
 			if got := readRows(t, other); !slices.Equal(got, want) {
 				t.Errorf("rows of %s mismatch (-piped +got):\n%s", other, cmp.Diff(want, got))
 			}
-		}
-	}
-}
-
-func TestReadTables_RowCountDecidesInEveryStyle(t *testing.T) {
-	const plain = "  IDX  LOGLET-ID  EFF-NODESET  PARAMS\n  0    0_0        [N1]         {}\n"
-	const bordered = `╭─────┬───────────┬─────────────┬────────╮
-│ IDX ┆ LOGLET-ID ┆ EFF-NODESET ┆ PARAMS │
-╞═════╪═══════════╪═════════════╪════════╡
-│ 0   ┆ 0_0       ┆ [N1]        ┆ {}     │
-╰─────┴───────────┴─────────────┴────────╯
-`
-	for style, table := range map[string]string{"plain": plain, "bordered": bordered} {
-		for name, test := range map[string]struct {
-			footer  string
-			partial bool
-		}{
-			"all rows shown":           {"---\n1/1 segments shown.\n", false},
-			"some rows shown":          {"---\n1/40 segments shown.\n", true},
-			"row deleted":              {"---\n2/2 segments shown.\n", true},
-			"no count":                 {"", true},
-			"count of another command": {"$ restatectl logs describe 1\n1/1 segments shown.\n", true},
-		} {
-			t.Run(style+"/"+name, func(t *testing.T) {
-				content := []byte(table + test.footer)
-				tables, _ := pasted.ReadTables(text.FromBytes("", content), content, 0)
-				if len(tables) != 1 {
-					t.Fatalf("ReadTables() returned %d tables, want 1", len(tables))
-				}
-				if got := tables[0].Partial; got != test.partial {
-					t.Errorf("Partial = %t, want %t", got, test.partial)
-				}
-			})
 		}
 	}
 }
