@@ -20,7 +20,6 @@ import (
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/lists"
-	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/ruletest"
 	"restate-lint/internal/testing/testcapture"
@@ -132,7 +131,7 @@ func checkRealSet(t *testing.T, set testcapture.Set, properties []*property) {
 			continue
 		}
 		result := invariant.Check(t, capture, rules.All(), analyze.Options{})
-		fmt.Fprintf(&sheet, "== %s\nexit %d\n%s\n", input.Name, exitCodes[result.Outcome.State], facts.OfResult(result))
+		fmt.Fprintf(&sheet, "== %s\nexit %d\n%s\n", input.Name, exitCodes[result.Outcome.State], factsOf(result))
 		t.Run(input.Name, func(t *testing.T) {
 			kind := kindOf(result)
 			due := lists.Filter(properties, func(p *property) bool { return !p.oncePerKind || !seenKinds[kind] })
