@@ -1,4 +1,4 @@
-package health_test
+package blackbox_test
 
 import (
 	"io/fs"
