@@ -1,4 +1,4 @@
-package snapshots_test
+package blackbox_test
 
 import (
 	"bytes"
