@@ -1,4 +1,0 @@
-package durability
-
-// AllInferences lets tests check that they cover every inference.
-var AllInferences = inferences
