@@ -1,19 +1,25 @@
-package diagnosis
+package diagnosis_test
 
 import (
+	"slices"
+	"strings"
 	"testing"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
+	"restate-lint/analyze/page"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
 )
 
+// The caveats ask for a missing document only if it could change the verdict.
 func TestCouldChangeVerdict(t *testing.T) {
 	const repository, configs, nodes = documents.SnapshotRepository, documents.ServerConfigs, documents.NodesConfig
-	type result = Result
+	type result = diagnosis.Result
 	unchanged := func(*result) {}
 	uncovered := func(r *result) {
 		r.Health.Service, r.Health.SnapshotCoverage.Unknown = health.Outage, []cluster.PartitionID{0}
@@ -44,11 +50,15 @@ func TestCouldChangeVerdict(t *testing.T) {
 		"availability is unknown": {documents.PartitionTable, func(r *result) { r.Health.Service = health.ServiceUnknown }, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := &result{Health: new(health.Status)}
+			r := &result{Health: new(health.Status), Capture: evidence.NewReader("test").Capture()}
+			r.RuleResults = []analyze.RuleResult{{State: analyze.Undecided, Missing: []documents.Kind{test.kind}}}
 			r.Health.Basis, r.Health.Service = health.Observed, health.ServiceAvailable
 			test.change(r)
-			if got := couldChangeVerdict(r, test.kind); got != test.want {
-				t.Errorf("couldChangeVerdict(%s) = %t, want %t", test.kind, got, test.want)
+			got := slices.ContainsFunc(diagnosis.CaveatBlocks(r), func(block *page.Block) bool {
+				return strings.HasPrefix(block.Body.String(), "Not checked: rules that need ")
+			})
+			if got != test.want {
+				t.Errorf("CaveatBlocks() asks for %s: %t, want %t", test.kind, got, test.want)
 			}
 		})
 	}
