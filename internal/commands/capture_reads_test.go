@@ -125,9 +125,7 @@ func captureWithIngresses(t *testing.T, f *fakeIngresses, flags ...string) (resu
 	}
 	dir := t.TempDir()
 	for name, text := range map[string]string{"restatectl": restatectl + "*) exit 1 ;;\nesac\n", "sleep": "#!/bin/sh\n"} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o700); err != nil {
-			t.Fatal(err)
-		}
+		writeProgram(t, filepath.Join(dir, name), text)
 	}
 	// Prefer the most limited awk: that of Debian's busybox has no mathematical functions.
 	if busybox, err := exec.LookPath("busybox"); err == nil {
@@ -222,9 +220,7 @@ func TestCaptureScript_RecordsReadsThatRunOutOfTime(t *testing.T) {
 	testtool.Require(t, "timeout")
 	t.Parallel()
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "curl"), []byte("#!/bin/sh\nexec sleep 600\n"), 0o700); err != nil {
-		t.Fatal(err)
-	}
+	writeProgram(t, filepath.Join(dir, "curl"), "#!/bin/sh\nexec sleep 600\n")
 	_, script, _ := runCLI(t, nil, "capture")
 	command := exec.Command("sh", "-s")
 	command.Env = append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"), "work="+dir)

@@ -32,6 +32,7 @@ func TestCaptureScript_AsksAboutSealedSegments(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs the capture script in a shell")
 	}
+	t.Parallel()
 	var rows []string
 	for log, nodesets := range [][]string{{"N1", "N1, N2", "N2, N8", "N2, N9", "N2, N77", "N1, N2", "N1, N2"}, {"N3"}} {
 		for index, nodeset := range nodesets {
@@ -48,6 +49,7 @@ func TestCaptureScript_AsksAboutSealedSegments(t *testing.T) {
 }
 
 func TestCaptureScript_LimitsQuestionsAboutSegments(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		servers []string // by log, the restarted log server that stores its six segments
 		want    string
@@ -73,6 +75,7 @@ func TestCaptureScript_LimitsQuestionsAboutSegments(t *testing.T) {
 
 // N3 stores twelve sealed segments. The four in the middle are neither its oldest nor its newest.
 func TestCaptureScript_AsksAboutSegmentsThatTheServerSequenced(t *testing.T) {
+	t.Parallel()
 	type segment struct {
 		sequencer string // the node and its generation
 		records   int

@@ -48,12 +48,8 @@ func captureThroughForwardedPort(t *testing.T, restatectl, original string, flag
 	t.Helper()
 	shell := testtool.Require(t, "sh")
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "restatectl"), []byte(restatectl), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(filepath.Join(dir, "sleep"), []byte("#!/bin/sh\n"), 0o700); err != nil {
-		t.Fatal(err)
-	}
+	writeProgram(t, filepath.Join(dir, "restatectl"), restatectl)
+	writeProgram(t, filepath.Join(dir, "sleep"), "#!/bin/sh\n")
 	_, script, _ := runCLI(t, nil, append([]string{"capture"}, flags...)...)
 	command := exec.Command(shell, "-s")
 	command.Env = append(os.Environ(), "RESTATECTL_ADDRESS=http://forwarded:5122/", "CAPTURE="+original, "PATH="+dir+":"+os.Getenv("PATH"))
@@ -82,6 +78,7 @@ func TestCaptureScript_ReadsStoreThroughForwardedPort(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs the capture script in a shell")
 	}
+	t.Parallel()
 	original, err := filepath.Abs(testpath.Captures("exports/unknown-node-1.7.12/b-tail-segment"))
 	if err != nil {
 		t.Fatal(err)
@@ -146,12 +143,14 @@ func TestCaptureScript_LeavesOutOtherClusterAtAdvertisedAddress(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs the capture script in a shell")
 	}
+	t.Parallel()
 	for name, test := range map[string]struct{ fault, wantFile string }{
 		"only fingerprints":  {`*"nodes list"`, "metadata/bifrost_config.json"},
 		"no metadata quorum": {`"1111 metadata"*`, "restatectl/sql-logs.json"},
 		"no admin role":      {`"1111 sql"*`, "metadata/bifrost_config.json"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			capture := captureThroughForwardedPort(t, strings.Replace(twoClustersRestatectl, "FAULT", test.fault, 1), "")
 			if got := readFile(t, capture, test.wantFile); !strings.Contains(got, "1111") {
 				t.Errorf("%s is %q, want the output of the cluster 1111", test.wantFile, got)
@@ -186,6 +185,7 @@ func TestCaptureScript_TellsClustersAtGivenAddressesApart(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs the capture script in a shell")
 	}
+	t.Parallel()
 	const own = "a | b) fingerprint=1 nodes='a b c d'"
 	for _, test := range []struct {
 		name, otherHosts, given string
@@ -209,6 +209,7 @@ func TestCaptureScript_TellsClustersAtGivenAddressesApart(t *testing.T) {
 			[ "$n" = 7 ] && fingerprint=2`, "x", "x x"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
+			t.Parallel()
 			restatectl := strings.Replace(hostsRestatectl, "HOSTS", own+" ;; "+test.otherHosts, 1)
 			capture := captureThroughForwardedPort(t, restatectl, "", "--no-ingress-reads",
 				"--address", "http://"+strings.ReplaceAll(test.given, ",", ",http://"))

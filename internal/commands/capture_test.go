@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -108,6 +109,17 @@ ssl."key.pem" = "<REDACTED>"
 // bucketSnapshot is the folder of the only snapshot in the bucket of setUpCaptureHost.
 const bucketSnapshot = "7/lsn_00000000000000000921-snap_134PD57Pr1wIREDZAvU3LpL"
 
+// writeProgram writes an executable script. No process starts meanwhile: a child of a parallel test
+// would inherit the open file, and running the script would fail with "text file busy".
+func writeProgram(t *testing.T, name, script string) {
+	t.Helper()
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
+	if err := os.WriteFile(name, []byte(script), 0o700); err != nil { //nolint:gosec // it must be executable
+		t.Fatal(err)
+	}
+}
+
 // setUpCaptureHost returns a directory with fake programs, a server configuration, a private key
 // and a bucket. Every secret in it contains the word "hidden". In the bucket, the folders 8 and 9
 // are traps with links and a named pipe.
@@ -115,9 +127,7 @@ func setUpCaptureHost(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
 	for name, script := range map[string]string{"restatectl": fakeRestatectl, "aws": fakeAWS, "sleep": "#!/bin/sh\n"} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(script), 0o700); err != nil {
-			t.Fatal(err)
-		}
+		writeProgram(t, filepath.Join(dir, name), script)
 	}
 	addFile(t, filepath.Join(dir, "restate.toml"), []byte(configWithSecrets))
 	addFile(t, filepath.Join(dir, "key.pem"), []byte("MIIB\nhidden=\n"))
@@ -148,6 +158,7 @@ func TestCaptureScript_RunsInEveryShell(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a shell many times")
 	}
+	t.Parallel()
 	original, err := filepath.Abs(testpath.Captures("exports/unknown-node-1.7.12/b-tail-segment"))
 	if err != nil {
 		t.Fatal(err)
@@ -322,6 +333,7 @@ func (r captureRun) canBePipedToCheck(t *testing.T) {
 // Without restatectl, the capture script must print one error and write no archive, which could be
 // mistaken for a capture.
 func TestCaptureScript_FailsWithoutRestatectl(t *testing.T) {
+	t.Parallel()
 	shell := testtool.Require(t, "sh")
 	_, script, _ := runCLI(t, nil, "capture")
 	var stderr, archive strings.Builder
@@ -340,6 +352,7 @@ func TestCaptureScript_FailsWithoutRestatectl(t *testing.T) {
 }
 
 func TestCaptureScript_FailsIfTarFails(t *testing.T) {
+	t.Parallel()
 	testtool.Require(t, "sh")
 	_, script, _ := runCLI(t, nil, "capture")
 	for status, wantsFailure := range map[string]bool{"0": false, "2": true} {
@@ -363,6 +376,7 @@ func TestCaptureScript_FallsBackToUnixSocket(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a shell many times")
 	}
+	t.Parallel()
 	shell := testtool.Require(t, "sh")
 	dir := t.TempDir()
 	if err := os.Mkdir(filepath.Join(dir, "n1"), 0o700); err != nil {
@@ -379,9 +393,7 @@ unix:*'nodes list --extra') printf ' NODE  META                  UPTIME\n n/a   
 esac
 echo 'Connecting to HTTPS without TLS enabled' >&2
 exit 1`
-	if err := os.WriteFile(filepath.Join(dir, "restatectl"), []byte(waiting), 0o700); err != nil {
-		t.Fatal(err)
-	}
+	writeProgram(t, filepath.Join(dir, "restatectl"), waiting)
 	_, script, _ := runCLI(t, nil, "capture", "--address", "https://n1:5122/")
 	command := exec.Command(shell, "-s")
 	command.Env = append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"), "RESTATE_BASE_DIR="+dir)
@@ -404,6 +416,7 @@ func TestCaptureScript_WaitsForFailureDetection(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a shell many times")
 	}
+	t.Parallel()
 	shell := testtool.Require(t, "sh")
 	const survivor = `#!/bin/sh
 case "$RESTATECTL_ADDRESS $*" in
@@ -414,15 +427,14 @@ esac`
 	_, script, _ := runCLI(t, nil, "capture")
 	for state, waits := range map[string]int{"alive": 1, "dead": 0} {
 		t.Run("N2 is considered "+state, func(t *testing.T) {
+			t.Parallel()
 			dir := t.TempDir()
 			for name, text := range map[string]string{
 				"restatectl": survivor,
 				"sleep":      "#!/bin/sh\necho dead >state && echo >>waited",
 				"state":      state,
 			} {
-				if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o700); err != nil {
-					t.Fatal(err)
-				}
+				writeProgram(t, filepath.Join(dir, name), text)
 			}
 			command := exec.Command(shell, "-s")
 			command.Dir, command.Stdin = dir, strings.NewReader(script)
@@ -451,12 +463,11 @@ func TestCaptureScript_GivesEveryHandshakeTime(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a shell many times")
 	}
+	t.Parallel()
 	shell := testtool.Require(t, "sh")
 	dir := t.TempDir()
 	const logging = "#!/bin/sh\nset -f\necho $* >>\"$CALLS\"\n"
-	if err := os.WriteFile(filepath.Join(dir, "restatectl"), []byte(logging), 0o700); err != nil {
-		t.Fatal(err)
-	}
+	writeProgram(t, filepath.Join(dir, "restatectl"), logging)
 	_, script, _ := runCLI(t, nil, "capture", "--address", "https://n1:5122/")
 	command := exec.Command(shell, "-s")
 	command.Env = append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"), "CALLS="+dir+"/calls", "RESTATECTL_TLS_CA=ca.pem")

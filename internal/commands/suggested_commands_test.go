@@ -1,9 +1,7 @@
 package commands_test
 
 import (
-	"context"
 	"encoding/json"
-	"errors"
 	"io/fs"
 	"maps"
 	"os"
@@ -13,7 +11,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -60,7 +57,7 @@ func newShellSandbox(t *testing.T) *shellSandbox {
 		searchPath: tools + string(os.PathListSeparator) + filepath.Dir(shell) + string(os.PathListSeparator) + os.Getenv("PATH"),
 	}
 	for _, name := range []string{"restatectl", "restate-server", "restate", "aws"} {
-		w.writeFile(filepath.Join(tools, name), fakeClusterTool)
+		writeProgram(t, filepath.Join(tools, name), fakeClusterTool)
 	}
 	w.writeFile(filepath.Join(w.dir, "precious"), "precious")
 	w.writeFile(filepath.Join(w.dir, "7", "latest.json"), "{}")
@@ -71,9 +68,7 @@ func newShellSandbox(t *testing.T) *shellSandbox {
 
 func (s *shellSandbox) writeFile(file, content string) {
 	s.Helper()
-	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(content), 0o700)); err != nil { //nolint:gosec // some files are scripts
-		s.Fatal(err)
-	}
+	addFile(s.T, file, []byte(content))
 }
 
 // readAllFiles returns the content of every file in the sandbox and its parent directory, keyed by
@@ -100,10 +95,7 @@ func (s *shellSandbox) readAllFiles() map[string]string {
 func (s *shellSandbox) run(stdin, program string, arguments ...string) (code int, stdout, stderr string) {
 	s.Helper()
 	var out, errOut strings.Builder
-	ctx, cancel := context.WithTimeout(s.Context(), time.Minute)
-	defer cancel()
-	command := exec.CommandContext(ctx, program, arguments...)
-	command.WaitDelay = time.Second
+	command := exec.Command(program, arguments...)
 	command.Dir, command.Env, command.Stdin, command.Stdout, command.Stderr = s.dir, append(os.Environ(), "CI=",
 		"PATH="+s.searchPath), strings.NewReader(stdin), &out, &errOut
 	if err := command.Run(); err != nil && command.ProcessState == nil {
@@ -182,6 +174,7 @@ func TestCaptureScript_QuotesHostileArguments(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a shell many times")
 	}
+	t.Parallel()
 	w := newShellSandbox(t)
 	w.writeFile(filepath.Join(w.dir, "-bucket", "7", "latest.json"), "{}")
 	w.writeFile(filepath.Join(w.dir, "-log"), "it started")
@@ -192,7 +185,8 @@ func TestCaptureScript_QuotesHostileArguments(t *testing.T) {
 			arguments = append(arguments, "--"+flag+name)
 		}
 	}
-	_, archive, _ := w.run(w.runLinter(arguments...), "sh", "-c", "sh | tar -t")
+	_, script, _ := w.run("", "restate-lint", arguments...) // a parallel test cannot change the directory
+	_, archive, _ := w.run(script, "sh", "-c", "sh | tar -t")
 	w.assertFilesUnchanged()
 	for _, file := range []string{"capture/snapshots/bucket/7/latest.json", "capture/logs/log"} {
 		if !strings.Contains(archive, file+"\n") {

@@ -195,12 +195,11 @@ func TestCaptureScript_RepeatsReadsThatFailInEtcdClient(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs the capture script in a shell")
 	}
+	t.Parallel()
 	shell := testtool.Require(t, "sh")
 	dir := t.TempDir()
 	for name, script := range map[string]string{"restatectl": flakyRestatectl, "sleep": "#!/bin/sh\n"} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(script), 0o700); err != nil {
-			t.Fatal(err)
-		}
+		writeProgram(t, filepath.Join(dir, name), script)
 	}
 	original, _ := filepath.Abs(testpath.Captures("exports/unknown-node-1.7.12/b-tail-segment"))
 	_, script, _ := runCLI(t, nil, "capture", "--no-ingress-reads")
