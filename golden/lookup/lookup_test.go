@@ -265,6 +265,13 @@ func TestOrphans_Decisions(t *testing.T) {
 		"its directory is gone from the root": {
 			layout{"envs/eu/a", "a@eu b@us", "envs"}, answer{Names: "a", NotFound: "b"},
 		},
+		"the only home below captures is gone": {
+			layout{"captures/a", "a@captures b@eu", "captures"}, answer{Names: "a", NotFound: "b"},
+		},
+		"of a neighbor of captures": {layout{"captures/a us/b", "a@captures b@us", "captures"}, answer{Names: "a"}},
+		"of a directory that is named like the root": {
+			layout{"eu/envs/a us/envs/b", "a@envs b@envs", "eu/envs"}, answer{Names: "a", NotFound: "b"},
+		},
 		// The file of January 2 is in use. A later file, and one of another series, are orphans.
 		"dated": {
 			layout{"eu/p-2026-01-03", "p-2026-01-01@eu p-2026-01-02@eu p-2026-01-04@eu s-2026-01-01@eu", "."},

@@ -215,10 +215,6 @@ func (s *Search) fateOf(name string, candidates []string, isFound func(place str
 	if len(lost) == 0 {
 		return accountedFor
 	}
-	isNamedRoot := func(home string) bool { return s.dirs.isRoot(home) && s.dirs.isCalled(home, source) }
-	if slices.ContainsFunc(lost, isNamedRoot) {
-		return vanished
-	}
 	return s.fateAfterLoss(name, lost)
 }
 
@@ -233,7 +229,7 @@ func (s *Search) fateWithoutHome(name string, isFound func(place string) bool) f
 	switch {
 	case slices.ContainsFunc(lost, holdsOthers):
 		return s.fateAfterLoss(name, lost)
-	case len(lost) > 0, !isPresent && s.hasHomesBelowRoot():
+	case len(lost) > 0, !isPresent && s.mayHaveHomesBelowRoot():
 		return notFound
 	}
 	return accountedFor
@@ -299,8 +295,12 @@ func (s *Search) isSeenHome(dir string) bool {
 	return slices.Contains(slices.Concat(slices.Collect(maps.Values(s.seenHomes))...), dir)
 }
 
-// hasHomesBelowRoot reports whether a recorded capture has its home below a root.
-func (s *Search) hasHomesBelowRoot() bool {
+// mayHaveHomesBelowRoot reports whether a directory below a root may have been a home: the root is the
+// conventional directory of all captures, or a recorded capture has its home below a root.
+func (s *Search) mayHaveHomesBelowRoot() bool {
+	if slices.ContainsFunc(s.dirs.roots, func(root string) bool { return path.Base(root) == capturesDir }) {
+		return true
+	}
 	return slices.ContainsFunc(slices.Concat(slices.Collect(maps.Values(s.seenHomes))...), func(home string) bool {
 		return s.dirs.isSearched(home) && !s.dirs.isRoot(home)
 	})

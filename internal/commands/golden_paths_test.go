@@ -222,9 +222,33 @@ func TestGoldenAccept_NeverPrunesFileOfAnotherDirectory(t *testing.T) {
 			for _, paths := range []string{"", "captures", staging} {
 				mustNotWrite(t, "golden accept --prune "+paths, 0)
 			}
-			mustExit(t, "golden check captures", 0)
+			want := 0
+			if staging == far { // it cannot be told from a subdirectory of captures that was deleted
+				want = 1
+			}
+			mustExit(t, "golden check captures", want)
 		})
 	}
+}
+
+func TestGoldenCheck_NoticesDeletedSubdirectoryThatWasAcceptedFirst(t *testing.T) {
+	healthy, _, other := readExports(t)
+	t.Chdir(t.TempDir())
+	healthy.writeTo(t, "captures/prod")
+	other.writeTo(t, "captures/eu/test")
+	mustExit(t, "golden accept captures/eu/test", 0)
+	mustExit(t, "golden accept captures", 0)
+	mustSucceed(t, os.RemoveAll("captures/eu"))
+	mustExit(t, "golden check captures", 1)
+}
+
+func TestGoldenAccept_NeverPrunesFileOfDirectoryWithSameName(t *testing.T) {
+	healthy, _, other := readExports(t)
+	t.Chdir(t.TempDir())
+	healthy.writeTo(t, "eu/captures/prod")
+	other.writeTo(t, "us/captures/test")
+	mustExit(t, "golden accept eu/captures us/captures", 0)
+	mustNotWrite(t, "golden accept --prune eu/captures", 0)
 }
 
 // Another cluster under an accepted name does not show that its directory was merely renamed.
