@@ -93,7 +93,7 @@ func (s *search) describeOwnInput(f *file) string {
 		return "looks like a failed export"
 	case role == roleConfig:
 		return "is a server configuration"
-	case role == roleOutput:
+	case role == roleOutput && !documents.IsMarkup(f.path) && !documents.IsSourceCode(f.path): // they quote examples
 		return "has output of restatectl"
 	}
 	return ""
