@@ -56,6 +56,19 @@ func (m *model) awaitIntactMetadata() actions.Action {
 	return action
 }
 
+// withProhibitionsOfDamage returns action, which ends the plan and has defaultWarning in the catalog.
+// If the plan would thereby omit the action of awaitIntactMetadata, it returns a copy that also states
+// the prohibitions of that action.
+func (m *model) withProhibitionsOfDamage(action *actions.Action, defaultWarning message.Template) *actions.Action {
+	if !m.snapshot().HasDamagedTopology() || slices.Contains(m.actions, actions.CaptureNodesets) {
+		return action
+	}
+	omitted, last := m.awaitIntactMetadata(), *action
+	last.Warning = ownOrDefault(last.Warning, defaultWarning, &last.Args).Append(omitted.Warning)
+	last.Prohibitions = slices.Concat(last.Prohibitions, omitted.Prohibitions)
+	return &last
+}
+
 // lostMembers returns, in ascending order, the members of untrimmed segments whose copies are out of
 // reach. It needs no assessment, and includes the malformed segments.
 func (m *model) lostMembers() []cluster.NodeID {

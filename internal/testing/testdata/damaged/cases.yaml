@@ -21,7 +21,19 @@
   json:
     'captures.0.plan.#.action': [recapture, no-known-repair, capture-nodesets]
 
-# Neither does a missing state, which was not what stopped the cluster.
+# A mistyped value in the log metadata ends the plan at its repair. The prohibitions stay.
+- run: check lost-log-store
+  edit: [{files: bifrost_config.json, replace: '"version":\d+', with: '"version":"x"'}]
+  exit: [3]
+  says: ['keep it stopped', 'Keep any old disk of N3', 'Do not remove any log server']
+  json:
+    'captures.0.plan.#.action': [save-cached-metadata, repair-stored-document]
+- run: check ../../../../snapshots/examples/removed-node/after
+  edit: [{files: bifrost_config.json, replace: '"version": \d+', with: '"version": "x"'}]
+  exit: [3]
+  says: ['do not start or restart any node', 'Keep any old disk of N4', 'Do not start N4 with an empty disk']
+
+# The verdict outlasts a missing state, which was not what stopped the cluster.
 - run: check outage
   edit: [{files: nodes_config.json, replace: '"worker_state":"active"', with: ''}]
   exit: [3]
