@@ -49,6 +49,16 @@ func ObjectionTo(status *health.Status, list ...actions.Action) *Objection {
 	}))
 }
 
+// ChecksBefore returns what a plan that begins with action has the operator check first, because the
+// capture of status does not show it. A command that prints the change must print these too.
+func ChecksBefore(status *health.Status, action actions.Action) actions.Instructions {
+	captured := capturedModel(status)
+	entry := definitionOf(action.Kind)
+	step := actions.Step{Checks: entry.checks(&captured, action.Args)}
+	entry.addChecks(&captured, &step, &action.Args)
+	return step.Preconditions
+}
+
 // objection describes the failure of p for an action with args.
 func (p *precondition) objection(model *model, args message.Args) Objection {
 	objection := Objection{Obstacle: cmp.Or(p.harm, health.FailedPrecondition)}

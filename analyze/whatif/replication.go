@@ -40,7 +40,10 @@ type ReplicationReport struct {
 	// partitionDoubt says why the capture does not show that the partition replication may change,
 	// although the log replication may. It is nil if there is no such doubt.
 	partitionDoubt message.Message
-	isIncomplete   bool // the input could not be checked, or does not meet RequireComplete
+	// logChecks and partitionChecks guard the commands that apply the replication.
+	logChecks, partitionChecks actions.Instructions
+
+	isIncomplete bool // the input could not be checked, or does not meet RequireComplete
 }
 
 // RequireComplete turns the answer yes into unknown if any part is undecided.
@@ -161,8 +164,8 @@ func NewReplicationReport(
 	return r, nil
 }
 
-// askPlanner records the objection, if any, to the two commands that set replication for the logs and
-// for the partitions.
+// askPlanner records the objection, if any, to the two commands that set replication for the logs
+// and for the partitions, and the checks that must precede each.
 func (r *ReplicationReport) askPlanner(status *health.Status, replication cluster.Replication) {
 	args := message.Args{Replication: replication}
 	// This entry of the catalog has the command for the logs alone, whose effect is the same in both
@@ -180,7 +183,10 @@ func (r *ReplicationReport) askPlanner(status *health.Status, replication cluste
 		r.partitionDoubt = objection.Text // as in every cluster whose snapshots were not captured
 	default:
 		r.Obstacle, r.objection = objection.Obstacle, objection.Text
+		return
 	}
+	r.logChecks = remediation.ChecksBefore(status, forLogs)
+	r.partitionChecks = remediation.ChecksBefore(status, forPartitions)
 }
 
 func selectNodeset(capture *evidence.Capture, replication cluster.Replication, down diagnosis.NodeList) NodeSelection {
