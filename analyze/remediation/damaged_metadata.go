@@ -46,6 +46,7 @@ func (m *model) awaitIntactMetadata() actions.Action {
 	if len(owners) > 0 {
 		action.Prohibitions = append(action.Prohibitions, actions.KeepLogServers.For()...)
 	}
+	action.Prohibitions = append(action.Prohibitions, m.prohibitionsOfWithheldRepairs()...)
 	if slices.ContainsFunc(lost, func(id cluster.NodeID) bool { return m.status.IsAbsent(id) || m.isMarkedEmpty(id) }) {
 		action.Warning = message.New(noSealWarning)
 	}
@@ -67,6 +68,21 @@ func (m *model) withProhibitionsOfDamage(action *actions.Action, defaultWarning 
 	last.Warning = ownOrDefault(last.Warning, defaultWarning, &last.Args).Append(omitted.Warning)
 	last.Prohibitions = slices.Concat(last.Prohibitions, omitted.Prohibitions)
 	return &last
+}
+
+// prohibitionsOfWithheldRepairs returns what the repairs of the faults forbid, as far as those
+// repairs need intact metadata. The others keep their steps. Which disks and snapshots a repair
+// would need is unknown, so all of them must stay.
+func (m *model) prohibitionsOfWithheldRepairs() actions.Prohibitions {
+	list := actions.AsWorded.Worded(message.New("Keep all disks and snapshots."))
+	for _, goal := range m.faults() {
+		for _, action := range goal.Actions {
+			if entry := definitionOf(action.Kind); entry.needsIntactMetadata() {
+				list = append(list, entry.declaredProhibitions(&action, &action.Args)...)
+			}
+		}
+	}
+	return list
 }
 
 // lostMembers returns, in ascending order, the members of untrimmed segments whose copies are out of

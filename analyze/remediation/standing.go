@@ -25,12 +25,7 @@ func (d *definition) standingProhibitions(
 	model *model, action *actions.Action, args *message.Args, step *actions.Step,
 ) actions.Prohibitions {
 	list := slices.Concat(action.Prohibitions, d.prohibitions, actions.KeepNodesRunning.For(step.KeepRunning...))
-	for _, kind := range d.forbids {
-		list = append(list, kind.For(action.Args.Nodes...)...)
-	}
-	if _, forbidsRestart := ProhibitionOf(*action); forbidsRestart || d.isWarningStanding {
-		list = append(list, actions.AsWorded.Worded(ownOrDefault(action.Warning, d.warning, args))...)
-	}
+	list = append(list, d.declaredProhibitions(action, args)...)
 	if d.starts == onOldDisks && (d.phase == phaseUseOldDisks || len(model.disksInQuestion) > 0) {
 		owners := diskOwners(actions.List{*action})
 		list = slices.Concat(list,
@@ -43,4 +38,16 @@ func (d *definition) standingProhibitions(
 		list = append(list, actions.NoStartOfDownNodes.For()...)
 	}
 	return list.Merged()
+}
+
+// declaredProhibitions returns those standing prohibitions of action that need no model of the
+// cluster. args are the arguments for its warning.
+func (d *definition) declaredProhibitions(action *actions.Action, args *message.Args) (list actions.Prohibitions) {
+	for _, kind := range d.forbids {
+		list = append(list, kind.For(action.Args.Nodes...)...)
+	}
+	if _, forbidsRestart := ProhibitionOf(*action); forbidsRestart || d.isWarningStanding {
+		list = append(list, actions.AsWorded.Worded(ownOrDefault(action.Warning, d.warning, args))...)
+	}
+	return list
 }

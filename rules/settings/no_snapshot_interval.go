@@ -64,7 +64,11 @@ func checkNoSnapshotInterval(pass *diagnosis.Pass) {
 // adviseInterval returns the advice for a running cluster. The interval starts automatic trims, which
 // do not wait for a worker that has another repository, or none.
 func adviseInterval(pass *diagnosis.Pass) actions.List {
-	if !pass.Health.Evidence().Durability.ShowsOneDestination() {
+	switch {
+	case pass.Snapshot.HasDamagedTopology():
+		return advice.New(actions.EditConfiguration,
+			"Do not set an interval until the metadata can be read completely: it starts automatic trims.")
+	case !pass.Health.Evidence().Durability.ShowsOneDestination():
 		return advice.New(actions.EditConfiguration,
 			"Do not set an interval until a capture shows the same snapshot destination on all workers.")
 	}

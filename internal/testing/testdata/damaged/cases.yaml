@@ -110,3 +110,12 @@
   never: ['cannot read the copies']
   json:
     loglet.uses.0.trimmed: true
+
+# The snapshots are newer than the logs. Their repair is withheld, but what it forbids is not. An interval would
+# start the trims that no step may make.
+- run: check ../repairs/abandon-mixes-histories.tar.gz
+  edit: [{files: nodes_config.json, replace: '"name": ?"', with: '"nom": "'}]
+  exit: [3]
+  says: ['Do not restart single workers, add a worker or delete a partition store', 'Keep all disks and snapshots',
+    'Do not set an interval']
+  never: ['Set worker\.snapshots\.snapshot-interval', 'restatectl snapshots create']
