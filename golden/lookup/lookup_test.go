@@ -265,6 +265,9 @@ func TestOrphans_Decisions(t *testing.T) {
 		"its directory is gone from the root": {
 			layout{"envs/eu/a", "a@eu b@us", "envs"}, answer{Names: "a", NotFound: "b"},
 		},
+		"an unrelated folder is named like its directory": {
+			layout{"envs/eu/a terraform/us/", "a@eu b@us", "envs"}, answer{Names: "a", NotFound: "b"},
+		},
 		"the only home below captures is gone": {
 			layout{"captures/a", "a@captures b@eu", "captures"}, answer{Names: "a", NotFound: "b"},
 		},

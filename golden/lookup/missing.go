@@ -225,7 +225,9 @@ func (s *Search) fateWithoutHome(name string, isFound func(place string) bool) f
 		return accountedFor
 	}
 	lost, isPresent := s.findLosses(name, s.dirs.checkouts, isFound)
-	holdsOthers := func(home string) bool { return s.isInRenamedCheckout(home, name) && s.isSeenHome(home) }
+	holdsOthers := func(home string) bool {
+		return s.isInRenamedCheckout(home, name) && slices.Contains(s.listSeenHomes(), home)
+	}
 	switch {
 	case slices.ContainsFunc(lost, holdsOthers):
 		return s.fateAfterLoss(name, lost)
@@ -279,20 +281,19 @@ func (s *Search) isFoundAsWorkDir(name string) bool {
 	return false
 }
 
-// hasHomeOutside reports whether the golden file with the given name and source belongs to a
-// directory that is not searched.
+// hasHomeOutside reports whether a directory that is not searched has the capture of the golden
+// file with the given name and source. The name of a directory alone shows nothing.
 func (s *Search) hasHomeOutside(name, source string) bool {
 	isOutside := func(place string) bool {
 		isHidden := slices.ContainsFunc(strings.Split(relative(s.dirs.workDir, place), "/"), load.IsNeverSearched)
 		return !s.dirs.isSearched(place) || isHidden
 	}
-	isHome := func(dir string) bool { return s.dirs.isCalled(dir, source) && isOutside(dir) }
-	return slices.ContainsFunc(s.dirs.findOwners(name, source), isOutside) ||
-		slices.ContainsFunc(s.dirs.nearby(), isHome)
+	return slices.ContainsFunc(s.dirs.findOwners(name, source), isOutside)
 }
 
-func (s *Search) isSeenHome(dir string) bool {
-	return slices.Contains(slices.Concat(slices.Collect(maps.Values(s.seenHomes))...), dir)
+// listSeenHomes returns the homes of the golden files that recorded captures use.
+func (s *Search) listSeenHomes() []string {
+	return slices.Concat(slices.Collect(maps.Values(s.seenHomes))...)
 }
 
 // mayHaveHomesBelowRoot reports whether a directory below a root may have been a home: the root is the
@@ -301,7 +302,7 @@ func (s *Search) mayHaveHomesBelowRoot() bool {
 	if slices.ContainsFunc(s.dirs.roots, func(root string) bool { return path.Base(root) == capturesDir }) {
 		return true
 	}
-	return slices.ContainsFunc(slices.Concat(slices.Collect(maps.Values(s.seenHomes))...), func(home string) bool {
+	return slices.ContainsFunc(s.listSeenHomes(), func(home string) bool {
 		return s.dirs.isSearched(home) && !s.dirs.isRoot(home)
 	})
 }

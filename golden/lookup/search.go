@@ -124,6 +124,7 @@ func (s *Search) openUnknownArchives(captures []load.Capture) []load.Capture {
 			continue
 		}
 		inner, err := capture.Open()
+		// The archive is freed with its last capture, and need not stay in memory until it is read.
 		for _, opened := range inner {
 			opened.Release()
 		}
