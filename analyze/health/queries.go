@@ -100,3 +100,22 @@ func (st *Status) HasForeignSnapshots() bool {
 	isForeign := func(m *serverlog.Message) bool { return m.Reason == serverlog.ReasonForeignSnapshots }
 	return st.evidence.Capture.LoggedError(isForeign) != nil
 }
+
+// IsFullCapture reports whether the input has the state of the replicas, or a capture tried to get
+// it.
+func (st *Status) IsFullCapture() bool {
+	if st.Basis == MetadataOnly {
+		return false
+	}
+	capture := st.Evidence().Capture
+	hasReplicaStates := capture.Live != nil && len(capture.Live.Processors) > 0
+	return capture.Record != nil || hasReplicaStates
+}
+
+// MembersOf returns the nodes in the nodesets of segments, in ascending order.
+func MembersOf(segments []LogPlacement) (members []cluster.NodeID) {
+	for _, segment := range segments {
+		members = append(members, segment.Placement.Nodeset...)
+	}
+	return lists.SortedUnion(members)
+}

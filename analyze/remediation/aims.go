@@ -112,7 +112,7 @@ func NameGoals(steps []actions.Step) {
 }
 
 func haveOneGoal(a, b actions.Step) bool {
-	areOnOtherNodes := len(NodesOf(a)) > 0 && len(NodesOf(b)) > 0 && !intersect(NodesOf(a), NodesOf(b))
+	areOnOtherNodes := len(NodesOf(a)) > 0 && len(NodesOf(b)) > 0 && !lists.Overlap(NodesOf(a), NodesOf(b))
 	areUnrelated := aims[aimOf(a)].standsApart || aims[aimOf(b)].standsApart || areOnOtherNodes
 	standApart := aimOf(a) != aimOf(b) && areUnrelated
 	return a.Branch == b.Branch && slices.Equal(a.Problems, b.Problems) && !standApart

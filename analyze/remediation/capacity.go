@@ -1,7 +1,6 @@
 package remediation
 
 import (
-	"cmp"
 	"slices"
 
 	"restate-lint/analyze/health"
@@ -9,24 +8,11 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence/repository"
 )
-
-// A Shortage is a replication property that the remaining nodes cannot satisfy, with the selection
-// that fails or that Restate may reject.
-type Shortage struct {
-	Replication cluster.Replication
-	cluster.Selection
-}
-
-// RemovalShortages returns the shortages of log servers and of workers that keep the planner from
-// draining the nodes leaving. Each is nil if there is none.
-func RemovalShortages(status *health.Status, leaving ...cluster.NodeID) (logServers, workers *Shortage) {
-	model := capturedModel(status)
-	return model.logServerShortage(message.Nodes(leaving...)), model.workerShortage(message.Nodes(leaving...))
-}
 
 // QuorumSurvivesRemoval reports whether the planner would take the nodes leaving out of the
 // metadata store as it was captured.
@@ -37,41 +23,24 @@ func QuorumSurvivesRemoval(status *health.Status, leaving ...cluster.NodeID) boo
 
 // logServerShortage returns why logServersSuffice does not hold, or nil if it does.
 func (m *model) logServerShortage(args message.Args) *Shortage {
-	provider := m.snapshot().Logs.ReplicatedProvider()
-	replication := cmp.Or(args.Replication, provider.Replication)
-	if !m.status.IsAssessed() || m.hasLogServers || replication.Copies() == 0 {
+	if m.hasLogServers {
 		return nil
 	}
-	servers := m.nodes().Candidates(func(n *snapshots.Node) bool {
-		if has(m.drained, n.ID) || slices.Contains(args.Nodes, n.ID) {
+	return LogServerShortage(m.status, args.Replication, func(n *snapshots.Node) bool {
+		if lists.HasSorted(m.drained, n.ID) || slices.Contains(args.Nodes, n.ID) {
 			return false
 		}
 		isRestored := m.isRestoredLogServer(n.ID) && n.HasRole(cluster.RoleLogServer)
 		return n.IsNodesetCandidate() || isRestored
 	})
-	return shortageOf(replication, cluster.SelectNodeset(servers, replication, int(provider.TargetNodesetSize)))
 }
 
 // workerShortage returns why workersSuffice does not hold, or nil if it does.
 func (m *model) workerShortage(args message.Args) *Shortage {
-	table := m.snapshot().EffectiveMetadata().Partitions
-	if !m.status.IsAssessed() || m.hasWorkers || table == nil {
+	if m.hasWorkers {
 		return nil
 	}
-	// the default is one replica, and "everywhere" needs no more than one worker
-	replication := cmp.Or(args.Replication, table.Replication, cluster.Replication{Node: 1})
-	isCandidate := m.nodes().ReplicaCandidateFilter()
-	workers := m.nodes().Candidates(func(n *snapshots.Node) bool {
-		return isCandidate(n) && !has(m.drainedWorkers, n.ID) && !slices.Contains(args.Nodes, n.ID)
-	})
-	return shortageOf(replication, cluster.SelectReplicas(workers, replication))
-}
-
-func shortageOf(replication cluster.Replication, selection cluster.Selection) *Shortage {
-	if selection.Possible() && !selection.MayBeRejected {
-		return nil
-	}
-	return &Shortage{replication, selection}
+	return WorkerShortage(m.status, args.Replication, slices.Concat(m.drainedWorkers, args.Nodes))
 }
 
 // newReplicasKeepWrites requires that no new replica would start from a snapshot that does not belong
@@ -100,4 +69,16 @@ func (m *model) newReplicaLosesWrites() bool {
 		return true
 	}
 	return m.isAssessed() && len(m.snapshotsAhead()) > 0
+}
+
+// storeIsRepaired requires that the plan has repaired every defect of the metadata store, before it
+// changes the configuration of the whole cluster. Leaders and replicas then start again from what the
+// store holds, whichever document is defective.
+var storeIsRepaired = &precondition{
+	holds: func(model *model, _ message.Args) sim.Tristate {
+		return yesIf(len(model.pending(StoreRepairs(model.status, model.status.StoreDefects))) == 0)
+	},
+	obstacle: says("The replication must not be changed until the metadata store is repaired."),
+	mayPass:  true,
+	harm:     health.StoreDefect,
 }

@@ -17,10 +17,6 @@ var catalog = slices.Concat(
 	finishActions,
 )
 
-// OldDiskWarning belongs to every step that asks for the old disk of a node. In both measured runs,
-// a member that returned from a volume snapshot lost writes that the other members had.
-const OldDiskWarning = "A backup or a volume snapshot is not the old disk: it can lose acknowledged writes."
-
 // Warnings that several actions share.
 const (
 	neverEmptyWarning     = "Never use an empty data directory: records would be lost."

@@ -30,14 +30,6 @@ func TestCatalog_IsOrderedByPhase(t *testing.T) {
 	}
 }
 
-func TestRemedies_CoverEveryFault(t *testing.T) {
-	for _, kind := range health.Kinds() {
-		if kind.IsFault() && remedies[kind] == nil {
-			t.Errorf("%s has no remedy", kind)
-		}
-	}
-}
-
 // Every text of every action renders as complete sentences, and leaves the labels to the printer.
 func TestCatalog_RendersSentences(t *testing.T) {
 	sentences := regexp.MustCompile("^[A-Z`][^{}?]*\\.$")

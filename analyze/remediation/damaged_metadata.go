@@ -33,7 +33,7 @@ func (d *definition) needsIntactMetadata() bool {
 func (m *model) awaitIntactMetadata() actions.Action {
 	lost := m.lostMembers()
 	// An unread nodeset may need any log server that is down or has lost its data.
-	others := nodeIDs(m.nodes().Registered(func(node *snapshots.Node) bool {
+	others := snapshots.NodeIDs(m.nodes().Registered(func(node *snapshots.Node) bool {
 		isDown := node.HasRole(cluster.RoleLogServer) && m.isAssessed() && m.status.IsUnresponsive(node.ID)
 		return node.StorageState.HasLostData() || isDown && !node.StorageState.HoldsNoData()
 	}))
@@ -100,7 +100,7 @@ func (m *model) lostMembers() []cluster.NodeID {
 // stoppedWithoutData returns, in ascending order, the nodes in the storage state data-loss that the
 // capture does not show running.
 func (m *model) stoppedWithoutData() []cluster.NodeID {
-	return nodeIDs(m.nodes().Registered(func(node *snapshots.Node) bool {
+	return snapshots.NodeIDs(m.nodes().Registered(func(node *snapshots.Node) bool {
 		return node.StorageState.AwaitsRepair() && !m.wasSeenRunning(node.ID)
 	}))
 }

@@ -7,7 +7,6 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
-	"restate-lint/analyze/sim"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/given"
 	"restate-lint/internal/testing/testcapture"
@@ -70,32 +69,6 @@ func TestIfTrimFails_Decisions(t *testing.T) {
 			}
 			if got := kindsOf(ifTrimFails(m, message.Logs(1))); len(got) > 0 {
 				t.Errorf("ifTrimFails(log 1) = %v, want no action for another log", got)
-			}
-		})
-	}
-}
-
-// A start is unsafe because of one log. Log 0 ends at LSN 900.
-func TestPreserveCluster_Decisions(t *testing.T) {
-	withSnapshot := actionKinds{actions.CreateMissingSnapshots, actions.PreserveCluster}
-	withoutSnapshot := actionKinds{actions.PreserveCluster}
-	for _, row := range []struct {
-		name string
-		fact given.Fact
-		log  cluster.LogID
-		want actionKinds
-	}{
-		{"no snapshot", nil, 0, withSnapshot},
-		{"a snapshot lacks the last record", given.Snapshot(899), 0, withSnapshot},
-		{"a snapshot has all records", given.Snapshot(900), 0, withoutSnapshot},
-		{"a replica is ahead of the log", given.FollowerAheadOfLog, 0, withoutSnapshot},
-		{"another log is affected", nil, 1, withoutSnapshot},
-	} {
-		t.Run(row.name, func(t *testing.T) {
-			status := health.Assess(given.Cluster(t, row.fact))
-			fault := &health.Condition{Kind: health.StartUnsafe, Logs: []cluster.LogID{row.log}}
-			if got := kindsOf(newTriage(status).preserveCluster(fault)); !slices.Equal(got, row.want) {
-				t.Errorf("preserveCluster(log %d) = %v, want %v", row.log, got, row.want)
 			}
 		})
 	}
@@ -190,7 +163,7 @@ func TestOldDisks_Decisions(t *testing.T) {
 			if oldDisk != row.oldDisk {
 				t.Errorf("oldDiskActions() ends with %q, want %q", oldDisk, row.oldDisk)
 			}
-			if got := has(m.deadLogServers(), 5); got != row.canStart {
+			if got := lists.HasSorted(m.deadLogServers(), 5); got != row.canStart {
 				t.Errorf("deadLogServers() has N5: %t, want %t", got, row.canStart)
 			}
 			if got := m.remedyFor(5); got != row.remedy {
@@ -231,33 +204,6 @@ func TestRestoreEnough_Decisions(t *testing.T) {
 	}
 }
 
-// A second process must not start beside one that may still run.
-func TestStartActions_Decisions(t *testing.T) {
-	kill := actionKinds{actions.KillHungProcess, actions.StartNodes}
-	for name, row := range map[string]struct {
-		change func(*sim.Node)
-		want   actionKinds
-	}{
-		"exited": {func(*sim.Node) {}, actionKinds{actions.StartNodes}},
-		"may be running": {func(n *sim.Node) { n.Running = sim.Unknown },
-			actionKinds{actions.ProbeNodes, actions.StartIfExited}},
-		"timed out":         {func(n *sim.Node) { n.FailureReason = evidence.TimedOut }, kill},
-		"capture timed out": {func(n *sim.Node) { n.FailureReason = evidence.CaptureTimedOut }, kill},
-		"throttled":         {func(n *sim.Node) { n.FailureReason = evidence.Throttled }, kill},
-		"address taken": {func(n *sim.Node) { n.AddressHeldByUnjoinedServer = true },
-			actionKinds{actions.StopUnjoinedServer, actions.StartNodes}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			status := health.Assess(given.Cluster(t, given.Down(5)))
-			status.Evidence().Node(5).Running = sim.No
-			row.change(status.Evidence().Node(5))
-			if got := kindsOf(startActions(status, 5)); !slices.Equal(got, row.want) {
-				t.Errorf("startActions(N5) = %v, want %v", got, row.want)
-			}
-		})
-	}
-}
-
 // N5 has lost its data. It votes again once it has rejoined, if it runs a metadata server.
 func TestLostDataActions_Decisions(t *testing.T) {
 	const empty = actions.StartEmpty
@@ -283,46 +229,6 @@ func TestLostDataActions_Decisions(t *testing.T) {
 				t.Errorf("rejoinActions(N5) = %v, want %v", got, row.then)
 			}
 		})
-	}
-}
-
-// N1 and N2 are the only active workers for three replicas.
-func TestWorkerShortageActions_Decisions(t *testing.T) {
-	noOthers := given.LacksRole("worker", 3, 4, 5)
-	oneDrained := given.All(given.LacksRole("worker", 4, 5), given.Worker("draining", 3))
-	for name, row := range map[string]struct {
-		fact    given.Fact
-		leaving nodeList
-		want    actions.Kind
-	}{
-		"two workers":                 {noOthers, nil, actions.LowerPartitionReplication},
-		"one of them is leaving":      {noOthers, nodeList{2}, actions.AddWorker},
-		"one of them is drained":      {given.All(noOthers, given.Worker("draining", 2)), nil, actions.AddWorker},
-		"a third is drained":          {oneDrained, nil, actions.ReactivateWorker},
-		"a third is drained to leave": {oneDrained, nodeList{3}, actions.LowerPartitionReplication},
-		"single node":                 {given.Removed(2, 3, 4, 5), nil, actions.LowerPartitionReplication},
-	} {
-		t.Run(name, func(t *testing.T) {
-			list := WorkerShortageActions(given.Cluster(t, row.fact).Nodes, cluster.Replication{Node: 3}, row.leaving...)
-			if got := kindsOf(list); !slices.Equal(got, actionKinds{row.want}) {
-				t.Errorf("WorkerShortageActions() = %v, want only %s", got, row.want)
-			}
-		})
-	}
-}
-
-func TestReplicateLogsAction_KeepsTwoCopiesIfItCan(t *testing.T) {
-	for logServers, want := range map[int]int{1: 1, 2: 2, 3: 2} {
-		if got := ReplicateLogsAction(logServers).Args.Replication.Copies(); got != want {
-			t.Errorf("ReplicateLogsAction(%d) asks for %d copies, want %d", logServers, got, want)
-		}
-	}
-}
-
-func TestRepairDocumentActions_SaveTheCachedCopyFirst(t *testing.T) {
-	want := actionKinds{actions.SaveCachedMetadata, actions.RepairStoredDocument}
-	if got := kindsOf(RepairDocumentActions("nodes_config")); !slices.Equal(got, want) {
-		t.Errorf("RepairDocumentActions(nodes_config) = %v, want %v", got, want)
 	}
 }
 
@@ -389,41 +295,6 @@ func TestRepositoryActions_Decisions(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			if got := kindsOf(RepositoryActions(modelOf(t, row.fact, nil).status)); !slices.Equal(got, row.want) {
 				t.Errorf("RepositoryActions() = %v, want %v", got, row.want)
-			}
-		})
-	}
-}
-
-func TestCompactActions_NeedRestate17(t *testing.T) {
-	for release, want := range map[string]actionKinds{"1.7.12": {actions.CompactStorage}, "1.6.2": nil} {
-		t.Run(release, func(t *testing.T) {
-			capture := given.Cluster(t, given.Release(release))
-			if got := kindsOf(CompactActions(capture, actions.Action{})); !slices.Equal(got, want) {
-				t.Errorf("CompactActions() = %v, want %v", got, want)
-			}
-		})
-	}
-}
-
-// N4 is down. Its entry is removed only after a step has identified the server at its address.
-func TestTakenAddressActions_Decisions(t *testing.T) {
-	const identify, start = actions.IdentifyServer, actions.StartAtFreeAddress
-	newer := given.SameAddress(4, 5)
-	drained := given.All(given.Storage("read-only", 4), given.Metadata("standby", 4))
-	for name, row := range map[string]struct {
-		fact given.Fact
-		want actionKinds
-	}{
-		"address is free":      {nil, nil},
-		"an older node has it": {given.SameAddress(3, 4), actionKinds{identify, start, actions.RemoveLeftoverNode}},
-		"a newer node has it": {newer,
-			actionKinds{identify, start, actions.RestoreNodeName, actions.RemoveReplacedNode}},
-		"a newer node has it, drained": {given.All(newer, drained), actionKinds{actions.ContinueRemoval}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			m := modelOf(t, given.All(given.Down(4), row.fact), nil)
-			if got := kindsOf(TakenAddressActions(m.status, m.nodes().Get(4))); !slices.Equal(got, row.want) {
-				t.Errorf("TakenAddressActions(N4) = %v, want %v", got, row.want)
 			}
 		})
 	}

@@ -1,13 +1,10 @@
 package remediation
 
 import (
-	"slices"
-
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/evidence"
 )
 
 var actionByDelay = map[sim.Delay]actions.Kind{
@@ -36,19 +33,3 @@ func (t *triage) awaitTakeover(id cluster.PartitionID) actions.List {
 // sim.MayBeDownloading.
 const DownloadAdvice = "If there is no error, wait: a starting replica may be downloading a large snapshot, " +
 	`which may show no progress until the log reports "Downloaded partition snapshot".`
-
-// mentionDownload is the variant that names the harmless cause, if a replica on Args.Nodes or of
-// Args.Partitions may be downloading a snapshot.
-func mentionDownload(_ *definition, model *model, args *message.Args) message.Message {
-	if !model.isAssessed() || model.snapshot().Live == nil {
-		return nil
-	}
-	mayBeDownloading := func(p evidence.ProcessorStatus) bool {
-		isConcerned := has(args.Nodes, p.Node.ID) || has(args.Partitions, p.Partition)
-		return isConcerned && model.status.Evidence().DelayOf(&p) == sim.MayBeDownloading
-	}
-	if !slices.ContainsFunc(model.snapshot().Live.Processors, mayBeDownloading) {
-		return nil
-	}
-	return message.New(DownloadAdvice)
-}

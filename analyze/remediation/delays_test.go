@@ -33,7 +33,8 @@ func TestRestoreLeaders_Decisions(t *testing.T) {
 		"it logs an error":      {given.All(idleFor(time.Millisecond), logsError), actions.FixReplicaError},
 	} {
 		t.Run(name, func(t *testing.T) {
-			list := newTriage(health.Assess(given.Cluster(t, row.fact))).restoreLeaders([]cluster.PartitionID{0})
+			status := health.Assess(given.Cluster(t, row.fact))
+			list := newTriage(status, nil).restoreLeaders([]cluster.PartitionID{0})
 			if got := kindsOf(list); !slices.Equal(got, actionKinds{row.want}) {
 				t.Errorf("restoreLeaders(0) = %v, want %s", got, row.want)
 			}

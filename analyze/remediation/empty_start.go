@@ -53,7 +53,7 @@ var noLogIsStuck = &precondition{
 func (m *model) stuckLogs() (logs []cluster.LogID) {
 	lost := m.membersOfOpenSegments(m.lostDisks)
 	for _, open := range m.unsealableSegments() {
-		if intersect(open.Placement.Nodeset, lost) && !m.sealed.includes(open.Log) {
+		if lists.Overlap(open.Placement.Nodeset, lost) && !m.sealed.includes(open.Log) {
 			logs = append(logs, open.Log)
 		}
 	}
@@ -63,7 +63,7 @@ func (m *model) stuckLogs() (logs []cluster.LogID) {
 // logsThatMayName returns, in ascending order, the logs whose open segments may have one of ids in
 // their nodesets. It skips the nodes that a step has already allowed to start empty.
 func (m *model) logsThatMayName(ids ...cluster.NodeID) []cluster.LogID {
-	ids = excluding(ids, m.mayStartEmpty)
+	ids = lists.Without(ids, m.mayStartEmpty)
 	return lists.Filter(allLogs(m.snapshot()), func(log cluster.LogID) bool {
 		return slices.ContainsFunc(ids, func(id cluster.NodeID) bool { return m.mayName(log, id) })
 	})
@@ -74,7 +74,7 @@ func (m *model) logsThatMayName(ids ...cluster.NodeID) []cluster.LogID {
 // only a move after its change of state counts.
 func (m *model) mayName(log cluster.LogID, id cluster.NodeID) bool {
 	if m.wasSelectable(id) {
-		hasMovedSinceDrain := has(m.drained, id) && has(m.movedLogs, log) && m.sealed.includes(log)
+		hasMovedSinceDrain := lists.HasSorted(m.drained, id) && lists.HasSorted(m.movedLogs, log) && m.sealed.includes(log)
 		return !hasMovedSinceDrain
 	}
 	captured := m.status.LatestSegment(log).Placement
@@ -90,9 +90,9 @@ func (m *model) wasSelectable(id cluster.NodeID) bool {
 // moveLogsOff returns the actions after which no open segment names one of ids. It returns nil if
 // the logs cannot move without other steps, or if a read-write node may still have its disk.
 func (m *model) moveLogsOff(ids []cluster.NodeID) actions.List {
-	selectable := lists.Filter(excluding(ids, slices.Concat(m.drained, m.mayStartEmpty)), m.wasSelectable)
+	selectable := lists.Filter(lists.Without(ids, slices.Concat(m.drained, m.mayStartEmpty)), m.wasSelectable)
 	move := m.moveNow(m.logsThatMayName(ids...))
-	if move == nil || !isSubset(selectable, m.lostDisks) {
+	if move == nil || !lists.IsSubset(selectable, m.lostDisks) {
 		return nil
 	}
 	return slices.Concat(actions.MarkDataLoss.UnlessEmpty(message.Nodes(selectable...)), move)
@@ -101,7 +101,7 @@ func (m *model) moveLogsOff(ids []cluster.NodeID) actions.List {
 // checkNodesets is the variant that has the operator confirm emptyStartIsSafe, unless an earlier
 // step has done so.
 func checkNodesets(entry *definition, model *model, args *message.Args) message.Message {
-	if !isSubset(args.Nodes, model.mayStartEmpty) {
+	if !lists.IsSubset(args.Nodes, model.mayStartEmpty) {
 		entry.addOwnCheck(checkNoNodesetHas("the empty disk"))
 	}
 	return nil
@@ -117,4 +117,25 @@ func varyCheckFullCapture(entry *definition, model *model, args *message.Args) m
 	}
 	entry.addProhibitions(slices.Concat(actions.NoEmptyStart.For(members...), actions.NoProvisioning.For(members...)))
 	return message.Nodes(members...).Format(emptyStartProhibition + " See `" + lostDiskGuideCommand + "`.")
+}
+
+// rejoinActions returns the action that gives Args.Nodes their votes back once they run with an
+// empty disk. Restate usually adds them to narrow nodesets by itself. Otherwise see widenNodesets.
+func rejoinActions(model *model, args message.Args) actions.List {
+	voters := lists.Filter(args.Nodes, func(id cluster.NodeID) bool {
+		node := model.nodes().Get(id)
+		if node == nil {
+			return false
+		}
+		// a node that has already been removed from the store has to rejoin too
+		canVote := node.HasRole(cluster.RoleMetadataServer) && model.status.Metadata.Members > 0
+		return node.IsMetadataMember() || canVote
+	})
+	return actions.JoinMetadataStore.UnlessEmpty(message.Nodes(voters...))
+}
+
+// returnVotes is rejoinActions for those of Args.Nodes whose votes this plan has removed. Any other
+// may be on its way out of the cluster.
+func returnVotes(model *model, args message.Args) actions.List {
+	return rejoinActions(model, message.Nodes(model.formerVoters(args.Nodes)...))
 }

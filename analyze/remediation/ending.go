@@ -86,7 +86,7 @@ func startsRegisteredNodes(kind actions.Kind) bool {
 // an intact member.
 func (m *model) isStartInDoubt(id cluster.NodeID) bool {
 	node := m.nodes().Get(id)
-	if node == nil || m.isStartUnsafe() || isUnprovisionedLogServer(node) {
+	if node == nil || m.isStartUnsafe() || node.IsUnprovisionedLogServer() {
 		return true
 	}
 	return m.status.NodeAtAddressOf(node) != nil || m.hasDone(actions.StopUnjoinedServer)
@@ -209,7 +209,7 @@ func (r *run) canWait(action *queuedAction) bool {
 	if !model.hasOutage() || r.branch == actions.DiskKept {
 		return false
 	}
-	appliesIfStartFails := entry.givesUpDisk && intersect(action.Args.Nodes, model.repaired)
+	appliesIfStartFails := entry.givesUpDisk && lists.Overlap(action.Args.Nodes, model.repaired)
 	if appliesIfStartFails || entry.isFallback || entry.recaptures || entry.endsPlan {
 		return false
 	}
@@ -230,7 +230,7 @@ func (r *run) canWaitInOutage(action *queuedAction) bool {
 		changesCluster := len(entry.requires) > 0
 		return changesCluster && entry.phase >= phaseUseOldDisks
 	}
-	repairsOutage := intersect(r.outageGoals, action.goals)
+	repairsOutage := lists.Overlap(r.outageGoals, action.goals)
 	nextReportMayMissLoss := len(model.mayStartEmpty) > 0 // emptied nodes look like intact members
 	mayBeForbidden := entry.kind == actions.StartEmpty && len(model.membersOfOpenSegments(model.lostDisks)) > 0
 	if entry.isUrgent() || repairsOutage || nextReportMayMissLoss || mayBeForbidden {
@@ -263,7 +263,7 @@ func (r *run) isOutageOver() bool {
 func (r *run) mayHaveEndedOutage() bool {
 	model := &r.model
 	isSnapshotted := func(id cluster.PartitionID) bool { return model.snapshotted.includes(id) }
-	isMoved := func(id cluster.LogID) bool { return has(model.movedLogs, id) }
+	isMoved := func(id cluster.LogID) bool { return lists.HasSorted(model.movedLogs, id) }
 	restoresService := func(step doneStep) bool {
 		entry := definitionOf(step.action.Kind)
 		onlyProtectsData := entry.phase == phasePreserve || entry.phase == phaseSnapshotBeforeRestart
@@ -335,7 +335,7 @@ func (r *run) prohibitionsOfOmittedSteps() actions.Prohibitions {
 				continue
 			}
 			// The disk on which an earlier step has started a node is no longer an old one.
-			started, others := split(p.Nodes, func(id cluster.NodeID) bool { return has(r.model.repaired, id) })
+			started, others := lists.Split(p.Nodes, func(id cluster.NodeID) bool { return lists.HasSorted(r.model.repaired, id) })
 			list = slices.Concat(list, actions.KeepOldDisks.For(others...), actions.KeepCurrentDisks.For(started...))
 		}
 	}

@@ -126,7 +126,7 @@ func (t *triage) reachNodes(first health.LostEvidence) actions.Action {
 	case reason == evidence.ServerCertificateExpired, t.status.Has(health.CertificatesExpired):
 		return actions.RenewCertificate.For(message.Nodes(t.status.NodesWith(health.CertificatesExpired)...))
 	}
-	return t.repeatWithTLS(first, certificateAdvice)
+	return t.repeatWithTLS(first, CertificateAdvice)
 }
 
 // repeatWithTLS returns the action that gives advice, quotes the TLS error, and repeats request.
@@ -153,3 +153,8 @@ func repeatAction(request health.LostEvidence) actions.Action {
 	action.Command = message.Verbatim(request.Command)
 	return action
 }
+
+// CertificateAdvice says what restatectl 1.7.12 needs for a TLS connection.
+const CertificateAdvice = "Where the capture script runs, set RESTATECTL_TLS_CA to the file with the CA certificate " +
+	"of the cluster. If the nodes require client certificates, also set RESTATECTL_TLS_CERT and RESTATECTL_TLS_KEY. " +
+	"Then capture again, with the address that a node advertises."

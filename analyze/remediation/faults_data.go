@@ -106,7 +106,7 @@ func (t *triage) preserveLocalLogs(fault *health.Condition) actions.List {
 	nodes := t.evidence.Durability.Partition(fault.Partitions[0]).DisksToKeep()
 	return actions.List{
 		actions.PreservePartitionStores.For(message.Args{Nodes: nodes, Partitions: fault.Partitions}),
-		actions.NoKnownRepair.Described(localLogsObstacle),
+		actions.NoKnownRepair.Described(LocalLogsObstacle),
 	}
 }
 
@@ -126,4 +126,24 @@ func (t *triage) admitUnusableReplicas(fault *health.Condition) actions.List {
 			len(gap.Holders) == 0 && len(drainingWorkers(t.evidence, gap.PossibleHolders)) == 0
 	})
 	return actions.NoKnownRepair.UnlessEmpty(message.Partitions(unusable...))
+}
+
+// LocalLogsObstacle says why logs stay local while a partition has moved away from its records.
+const LocalLogsObstacle = "Do not switch to replicated logs: that drops the records on the former node."
+
+// preserveCluster is the remedy for health.StartUnsafe. If the missing disks are gone, a running
+// replica may have the only copy of the last records of an affected log.
+func (t *triage) preserveCluster(fault *health.Condition) actions.List {
+	unsaved := t.evidence.Durability.PartitionsWhere(func(partition *durability.Partition) bool {
+		isAffected := partition.Log != nil && lists.HasSorted(fault.Logs, partition.Log.ID)
+		wouldHideLoss := len(partition.AheadOfLog) > 0
+		return isAffected && partition.SnapshotLSN < partition.Tail && !wouldHideLoss
+	})
+	return append(actions.CreateMissingSnapshots.UnlessEmpty(message.Partitions(unsaved...)), PreserveAction(t.status))
+}
+
+// PreserveAction returns PreserveCluster for the nodes whose disks an operator may think obsolete.
+func PreserveAction(status *health.Status) actions.Action {
+	owners := status.NodesWith(health.StartUnsafe, health.UnderReplicated, health.NodesDown, health.NodesLostData)
+	return actions.PreserveCluster.For(message.Nodes(owners...))
 }

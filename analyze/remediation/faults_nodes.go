@@ -12,7 +12,6 @@ import (
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/serverconfig"
@@ -38,7 +37,7 @@ func (t *triage) rejoinMetadataStore(fault *health.Condition) actions.List {
 func (t *triage) repairUnreachableNodes(fault *health.Condition) (list actions.List) {
 	var unexpanded, unexplained []cluster.NodeID
 	var placeholders []string
-	misaddressed, others := split(fault.Nodes, func(id cluster.NodeID) bool {
+	misaddressed, others := lists.Split(fault.Nodes, func(id cluster.NodeID) bool {
 		return t.evidence.Node(id).HasWrongAddress
 	})
 	for _, id := range others {
@@ -90,7 +89,7 @@ func (t *triage) redirectRequests(*health.Condition) actions.List {
 	ingresses := t.nodesWhere(func(n *sim.Node) bool {
 		return t.status.IsUp(n.ID) && n.HasRole(cluster.RoleHTTPIngress)
 	})
-	minority, majority := split(ingresses, t.evidence.IsInMinority)
+	minority, majority := lists.Split(ingresses, t.evidence.IsInMinority)
 	switch {
 	case len(hanging) > 0 && len(working) > 0:
 		return actions.List{actions.UseWorkingIngresses.For(message.Args{Nodes: working, OtherNodes: hanging})}
@@ -186,7 +185,7 @@ func (t *triage) ingressesReaching(id cluster.PartitionID) (nodes []cluster.Node
 			nodes = append(nodes, read.Node)
 		}
 	}
-	if _, majority := split(nodes, t.evidence.IsInMinority); len(majority) > 0 {
+	if _, majority := lists.Split(nodes, t.evidence.IsInMinority); len(majority) > 0 {
 		return majority
 	}
 	return nodes
@@ -241,7 +240,7 @@ func (t *triage) startNodes() actions.List {
 	// An earlier plan has allowed these nodes to start empty, so that is what remains if their
 	// disks are gone.
 	unprovisioned := lists.Filter(startable, func(id cluster.NodeID) bool {
-		return isUnprovisionedLogServer(t.node(id))
+		return t.node(id).IsUnprovisionedLogServer()
 	})
 	mayStartEmpty := membersAmong(t.status, unprovisioned)
 	if len(mayStartEmpty) > 0 && !t.awaitsMetadataQuorum() {
@@ -251,9 +250,9 @@ func (t *triage) startNodes() actions.List {
 		return slices.Concat(list, t.startNodesInOutage(exited, startOrder))
 	}
 	list = append(list, startAll...)
-	slices.SortFunc(list, func(a, b actions.Action) int { return rankOf(&a) - rankOf(&b) })
+	slices.SortFunc(list, t.order)
 	list[0].KeepRunning = t.nodesToKeepRunning() // the earliest step has the warning
-	needed := excluding(startable, t.unneeded)
+	needed := lists.Without(startable, t.unneeded)
 	return append(list, actions.ReplaceLostNode.UnlessEmpty(message.Nodes(needed...))...)
 }
 
@@ -280,7 +279,7 @@ func (t *triage) startNodesInOutage(exited []cluster.NodeID, startOrder message.
 func (t *triage) startOrder(nodes []cluster.NodeID) message.Args {
 	hasSingleAddress := func(s *evidence.Setting) bool { return len(s.StringList()) == 1 }
 	if slices.ContainsFunc(t.snapshot.Live.SettingsOf(evidence.SettingMetadataAddresses), hasSingleAddress) {
-		members, others := split(nodes, func(id cluster.NodeID) bool { return t.node(id).IsMetadataMember() })
+		members, others := lists.Split(nodes, func(id cluster.NodeID) bool { return t.node(id).IsMetadataMember() })
 		if len(members) > 0 && len(others) > 0 {
 			return message.Args{Nodes: members, OtherNodes: others}
 		}
@@ -367,10 +366,4 @@ func (t *triage) nodesToKeepRunning() []cluster.NodeID {
 		mayBeCritical := t.status.RedundancyIncomplete && t.status.IsUp(n.ID)
 		return t.status.IsCritical(n.ID) || mayBeCritical
 	})
-}
-
-// isUnprovisionedLogServer reports whether node, which may be nil, has a log server of which
-// Restate expects no records.
-func isUnprovisionedLogServer(node *snapshots.Node) bool {
-	return node != nil && node.HasRole(cluster.RoleLogServer) && node.StorageState.IsProvisioning()
 }

@@ -45,10 +45,10 @@ func (t *triage) repairPartitions(fault *health.Condition) actions.List {
 			return false // the absent members are faults of their own
 		}
 		// repairStore has the actions for a rejected write
-		if has(stoppedLogs, log) || status.MayLackTail(log) || status.RejectsNewSegment(log) {
+		if lists.HasSorted(stoppedLogs, log) || status.MayLackTail(log) || status.RejectsNewSegment(log) {
 			return false
 		}
-		return state.LeadershipFrozen || has(stoppedPartitions, id)
+		return state.LeadershipFrozen || lists.HasSorted(stoppedPartitions, id)
 	})
 	kill, unexplained := t.killCrashingInvocations(stoppedDespiteLog)
 	frozen := lists.Filter(fault.Partitions, t.isFrozenOnDownNodes)
@@ -165,7 +165,7 @@ func (t *triage) diagnoseFailedStarts(stopped []cluster.PartitionID) actions.Lis
 	case t.status.HasForeignSnapshots():
 		return actions.List{{Kind: actions.ChangeSnapshotDestination}}
 	}
-	explained, unexplained := split(failing, t.hasProcessorError)
+	explained, unexplained := lists.Split(failing, t.hasProcessorError)
 	list := actions.FixReplicaError.UnlessEmpty(message.Partitions(explained...))
 	if len(unexplained) == 0 {
 		return list

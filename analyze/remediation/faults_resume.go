@@ -19,7 +19,7 @@ import (
 // nothing depends on its old data. The worker state distinguishes it from a node that never ran.
 func (t *triage) awaitsEmptyStart(node *snapshots.Node) bool {
 	hasRun := node.WorkerState.IsActive() || node.Generation.Generation > 1
-	if !isUnprovisionedLogServer(node) || node.IsMetadataMember() || !hasRun {
+	if !node.IsUnprovisionedLogServer() || node.IsMetadataMember() || !hasRun {
 		return false
 	}
 	if t.status.Service != health.Degraded || !t.status.IsDataIntact() {
@@ -89,7 +89,7 @@ func ReadOnlyServersNeeded(status *health.Status) (ids []cluster.NodeID) {
 	if !status.IsAssessed() || scenarios.Unanimous((*sim.Scenario).CanPlaceSegment) != sim.No {
 		return nil
 	}
-	ids = nodeIDs(status.Evidence().EffectiveNodes.Registered(func(n *snapshots.Node) bool {
+	ids = snapshots.NodeIDs(status.Evidence().EffectiveNodes.Registered(func(n *snapshots.Node) bool {
 		return n.StorageState.IsDraining() && n.HasRole(cluster.RoleLogServer) && status.IsUp(n.ID) &&
 			!status.IsImpaired(n.ID)
 	}))

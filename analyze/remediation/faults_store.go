@@ -1,21 +1,23 @@
 package remediation
 
 import (
+	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
-	"restate-lint/analyze/sim"
+	"restate-lint/analyze/remediation/retire"
+	"restate-lint/snapshots/cluster"
 )
 
 // repairStore returns the actions for defects of the metadata store. No node may restart until
 // they are done.
 func (t *triage) repairStore(fault *health.Condition) actions.List {
-	return storeRepairs(t.status, fault.Defects)
+	return StoreRepairs(t.status, fault.Defects)
 }
 
-// storeRepairs returns the actions for each of defects, in the order in which they are done.
-func storeRepairs(status *health.Status, defects []integrity.StoreDefect) (list actions.List) {
+// StoreRepairs returns the actions for each of defects, in the order in which they are done.
+func StoreRepairs(status *health.Status, defects []integrity.StoreDefect) (list actions.List) {
 	for _, defect := range defects {
 		switch defect.Kind {
 		case integrity.StoreDocumentUndecodable:
@@ -34,18 +36,6 @@ func storeRepairs(status *health.Status, defects []integrity.StoreDefect) (list 
 		}
 	}
 	return list
-}
-
-// storeIsRepaired requires that the plan has repaired every defect of the metadata store, before it
-// changes the configuration of the whole cluster. Leaders and replicas then start again from what the
-// store holds, whichever document is defective.
-var storeIsRepaired = &precondition{
-	holds: func(model *model, _ message.Args) sim.Tristate {
-		return yesIf(len(model.pending(storeRepairs(model.status, model.status.StoreDefects))) == 0)
-	},
-	obstacle: says("The replication must not be changed until the metadata store is repaired."),
-	mayPass:  true,
-	harm:     health.StoreDefect,
 }
 
 // setPartitionCount returns the action for a cluster without partitions. A store that lost its
@@ -67,3 +57,51 @@ func (*triage) explainRemovedVoters(*health.Condition) actions.List {
 		Command: message.New("restate-lint explain metadata-quorum"),
 	}}
 }
+
+// CorrectHandwrittenFile begins the first step for corrupt metadata that may come from no cluster.
+const CorrectHandwrittenFile = "If you wrote this file by hand and no cluster has it, correct it. "
+
+// MakeRoomActions returns the actions for a cluster with the defect integrity.StoreRejectsWrite.
+// None needs a restart, after which further partitions would stay without a leader.
+func MakeRoomActions(status *health.Status) actions.List {
+	list := actionsOf(actions.MakeRoomForLogMetadata)
+	if logs := logsTrimmableNow(status); len(logs) > 0 {
+		if len(logs) == status.Evidence().Capture.Logs.Len() {
+			logs = nil // the command needs no list
+		}
+		return append(list, retire.TrimAction(status.Evidence().Capture.Snapshot, logs...))
+	}
+	if BindingLimit(status).Setting == "" {
+		list = append(list, actions.NoKnownRepair.Described(
+			"No step makes room without a restart: a trim needs leaders, and one snapshot repository on all workers."))
+	}
+	return list
+}
+
+// logsTrimmableNow returns the logs whose partitions can take a snapshot without a restart, as far
+// as the capture shows.
+func logsTrimmableNow(status *health.Status) (logs []cluster.LogID) {
+	data := status.Evidence().Durability
+	if data.Destinations != durability.SharedDestination && data.Destinations != durability.UnknownDestinations {
+		return nil
+	}
+	for _, partition := range data.Partitions() {
+		if partition.Log != nil && status.Partitions.State(partition.ID) != health.Unavailable {
+			logs = append(logs, partition.Log.ID)
+		}
+	}
+	return logs
+}
+
+// BindingLimit returns the size limit that the log metadata has reached, or the zero value.
+func BindingLimit(status *health.Status) integrity.SizeLimit {
+	for _, defect := range status.StoreDefects {
+		if defect.Kind == integrity.StoreRejectsWrite {
+			return defect.Limit
+		}
+	}
+	return integrity.SizeLimit{}
+}
+
+// EtcdLimitWarning accompanies each step that raises etcd's request limit.
+const EtcdLimitWarning = "Never let etcd accept more than 4 MiB: a node that restarts cannot read a larger document."

@@ -22,20 +22,20 @@ var actionByExitReason = map[serverlog.Reason]actions.Kind{
 	serverlog.ReasonCorruptFiles:   actions.SetAsideCorruptData,
 }
 
-// remediesExit reports whether an action is the remedy for a logged fatal error.
-func remediesExit(kind actions.Kind) bool {
+// IsExitRemedy reports whether an action is the remedy for a logged fatal error.
+func IsExitRemedy(kind actions.Kind) bool {
 	return kind == actions.FixLoggedError || slices.Contains(exitActions, kind)
 }
 
 var exitActions = slices.Collect(maps.Values(actionByExitReason))
 
-// onRetainedVolumes returns those of ids, which must be down or just started, that probably exit
+// OnRetainedVolumes returns those of ids, which must be down or just started, that probably exit
 // because they have the volume of a removed node. Measured with Restate 1.7.12 and 1.8.1: such a
 // server registers under a new id, and its log server never leaves the state provisioning.
-func onRetainedVolumes(status *health.Status, ids []cluster.NodeID) []cluster.NodeID {
+func OnRetainedVolumes(status *health.Status, ids []cluster.NodeID) []cluster.NodeID {
 	facts := status.Evidence()
 	ids = lists.Filter(ids, func(id cluster.NodeID) bool {
-		return isUnprovisionedLogServer(facts.EffectiveNodes.Get(id))
+		return facts.EffectiveNodes.Get(id).IsUnprovisionedLogServer()
 	})
 	if len(ids) == 0 {
 		return nil
@@ -48,7 +48,7 @@ func onRetainedVolumes(status *health.Status, ids []cluster.NodeID) []cluster.No
 		}
 		isVoteNeeded := facts.EffectiveNodes.Get(id).IsMetadataMember() && status.Metadata.State == health.Unavailable
 		isNewerThanRemovedNode := hasRemoved && removed < id
-		return isNewerThanRemovedNode && !has(members, id) && !isVoteNeeded
+		return isNewerThanRemovedNode && !lists.HasSorted(members, id) && !isVoteNeeded
 	})
 }
 
@@ -66,7 +66,7 @@ func firstRemovedNode(nodes *snapshots.NodesConfiguration) (cluster.NodeID, bool
 // exit, and the other nodes. The nodes must be down.
 func ExitErrorActions(status *health.Status, ids []cluster.NodeID) (list actions.List, unexplained []cluster.NodeID) {
 	nodesByAction := make(map[actions.Kind][]cluster.NodeID)
-	retained := onRetainedVolumes(status, ids)
+	retained := OnRetainedVolumes(status, ids)
 	for _, id := range ids {
 		switch exit := status.Evidence().Capture.ExitError(id); {
 		case slices.Contains(retained, id):
@@ -85,51 +85,9 @@ func ExitErrorActions(status *health.Status, ids []cluster.NodeID) (list actions
 	return list, unexplained
 }
 
-// isOtherRelease reports whether registered is known, and differs from the known release of the
-// process that logged exit, which may be nil.
-func isOtherRelease(registered cluster.Release, exit *serverlog.Message) bool {
-	return exit != nil && !registered.IsZero() && !exit.Process.Release.IsZero() && registered != exit.Process.Release
-}
-
 // hasProcessorError reports whether a server log shows why a replica of a partition does not start.
 func (t *triage) hasProcessorError(id cluster.PartitionID) bool {
 	return t.snapshot.ProcessorError(id, 0) != nil
-}
-
-// maxQuotes limits the server log lines that one step quotes.
-const maxQuotes = 3
-
-// quoteExitErrors is the variant that quotes the errors with which Args.Nodes exited.
-func quoteExitErrors(_ *definition, model *model, args *message.Args) message.Message {
-	var errs []*serverlog.Message
-	for _, node := range args.Nodes {
-		errs = append(errs, model.snapshot().ExitError(node))
-	}
-	return quoteServerLogs(model.snapshot(), errs)
-}
-
-// quoteReplicaErrors is the variant that quotes why replicas of Args.Partitions do not start. It
-// prefers the errors on Args.Nodes.
-func quoteReplicaErrors(_ *definition, model *model, args *message.Args) message.Message {
-	var errs []*serverlog.Message
-	for _, partition := range args.Partitions {
-		onNode := model.snapshot().ProcessorError(partition, cmp.Or(args.Nodes...))
-		onAnyNode := model.snapshot().ProcessorError(partition, 0)
-		errs = append(errs, cmp.Or(onNode, onAnyNode))
-	}
-	return quoteServerLogs(model.snapshot(), errs)
-}
-
-// quoteServerLogs returns sentences that quote the first distinct errors of errs, which may be nil.
-func quoteServerLogs(capture *evidence.Capture, errs []*serverlog.Message) (quotes message.Message) {
-	var quoted []string
-	for _, logged := range errs {
-		if logged != nil && logged.Quote != "" && !slices.Contains(quoted, logged.Quote) && len(quoted) < maxQuotes {
-			quoted = append(quoted, logged.Quote)
-			quotes = quotes.Append(QuoteServerLog(capture, logged))
-		}
-	}
-	return quotes
 }
 
 // QuoteServerLog returns a sentence that quotes the logged error line, which must have a Quote.

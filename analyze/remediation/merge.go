@@ -7,14 +7,6 @@ import (
 	"restate-lint/internal/lists"
 )
 
-// actionsOf returns one action without arguments for each of the kinds.
-func actionsOf(kinds ...actions.Kind) (list actions.List) {
-	for _, kind := range kinds {
-		list = append(list, actions.Action{Kind: kind})
-	}
-	return list
-}
-
 // AreIndependent reports whether the actions can be taken at any time, regardless of other steps,
 // because they neither change the running cluster nor depend on it. That is true of an empty list.
 func AreIndependent(list actions.List) bool {
@@ -82,7 +74,7 @@ func covers(action *actions.Action, other *actions.Action) bool {
 	if definitionOf(action.Kind).isSingular {
 		return true
 	}
-	return isSubset(other.Args.Nodes, action.Args.Nodes) &&
+	return lists.IsSubset(other.Args.Nodes, action.Args.Nodes) &&
 		includes(action.Args.Logs, other.Args.Logs) &&
 		includes(action.Args.Partitions, other.Args.Partitions)
 }

@@ -10,16 +10,6 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// ExtendMetadataAddresses returns the action that adds servers to the metadata addresses of the
-// nodes clients.
-func ExtendMetadataAddresses(servers []cluster.NodeID, clients ...cluster.NodeID) actions.Action {
-	action := actions.RestartWithChange.For(message.Nodes(clients...))
-	action.Do = message.Args{Nodes: clients, OtherNodes: servers}.Expand(
-		"Add the addresses of {other nodes} to metadata-client.addresses of {nodes}, " +
-			"and restart {that node|those nodes one at a time}.")
-	return action
-}
-
 // unjoinedNodeActions are the remedies for the faults that a node appears to have while it waits
 // for the metadata store.
 var unjoinedNodeActions = []actions.Kind{actions.AwaitStartup, actions.FixNodeReachability, actions.RestoreNetwork}

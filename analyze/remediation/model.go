@@ -140,9 +140,9 @@ func (m *model) expect(queue []queuedAction, mustStayDown ...cluster.NodeID) (al
 
 // withoutStartOf returns a copy of start, an action of phaseStartNodes, that starts none of ids.
 func withoutStartOf(start actions.Action, ids []cluster.NodeID) actions.Action {
-	start.Args.Nodes = excluding(start.Args.Nodes, ids)
+	start.Args.Nodes = lists.Without(start.Args.Nodes, ids)
 	if start.Kind == actions.StartNodes || start.Kind == actions.StartAnyNode { // these start both lists
-		start.Args.OtherNodes = excluding(start.Args.OtherNodes, ids)
+		start.Args.OtherNodes = lists.Without(start.Args.OtherNodes, ids)
 	}
 	return start
 }
@@ -194,12 +194,12 @@ func (m *model) logScenarios(restored ...cluster.NodeID) sim.Scenarios {
 // isRestoredLogServer reports whether a step has brought the node id back so that it takes records.
 // Starting a node, or repairing one of its faults, does not change its storage state.
 func (m *model) isRestoredLogServer(id cluster.NodeID) bool {
-	if !has(m.repaired, id) {
+	if !lists.HasSorted(m.repaired, id) {
 		return false
 	}
 	node := m.nodes().Get(id)
 	wasOutOfService := node != nil && node.StorageState.IsOutOfService()
-	return !wasOutOfService || has(m.mayStartEmpty, id) || has(m.restoredDisks, id)
+	return !wasOutOfService || lists.HasSorted(m.mayStartEmpty, id) || lists.HasSorted(m.restoredDisks, id)
 }
 
 // An effect changes the model as a successful step with the given arguments changes the cluster.
@@ -247,7 +247,7 @@ func allowsEmptyDisks(model *model, args message.Args) {
 
 // recreatesNodes is the effect of an empty start, after which a log server makes itself read-write.
 func recreatesNodes(model *model, args message.Args) {
-	model.drained = excluding(model.drained, args.Nodes)
+	model.drained = lists.Without(model.drained, args.Nodes)
 	allowsEmptyDisks(model, args)
 	restoresNodes(model, args)
 }
@@ -255,18 +255,18 @@ func recreatesNodes(model *model, args message.Args) {
 // replacesNodes is the effect of new nodes in place of Args.Nodes, if their disks are gone.
 // Otherwise the plan assumes that the old nodes have started.
 func replacesNodes(model *model, args message.Args) {
-	if intersect(args.Nodes, model.lostDisks) {
+	if lists.Overlap(args.Nodes, model.lostDisks) {
 		model.hasLogServers, model.hasWorkers = true, true
 	}
 }
 
 func leavesMetadataStore(model *model, args message.Args) {
 	model.leftMetadata = lists.SortedUnion(model.leftMetadata, args.Nodes)
-	model.joinedMetadata = excluding(model.joinedMetadata, args.Nodes)
+	model.joinedMetadata = lists.Without(model.joinedMetadata, args.Nodes)
 }
 
 func joinsMetadataStore(model *model, args message.Args) {
-	model.leftMetadata = excluding(model.leftMetadata, args.Nodes)
+	model.leftMetadata = lists.Without(model.leftMetadata, args.Nodes)
 	model.joinedMetadata = lists.SortedUnion(model.joinedMetadata, args.Nodes)
 }
 
@@ -319,7 +319,7 @@ func changesLogReplication(model *model, args message.Args) {
 	moving := lists.Filter(allLogs(model.snapshot()), func(id cluster.LogID) bool {
 		placement := model.status.Evidence().TailSegment(id).Placement
 		isOutdated := placement == nil || placement.Replication != args.Replication
-		return isOutdated && !has(blocked, id)
+		return isOutdated && !lists.HasSorted(blocked, id)
 	})
 	if len(moving) > 0 { // an empty list would mean all logs
 		movesLogs(model, message.Logs(moving...))
@@ -367,24 +367,26 @@ func haveLogServerRole(model *model, args message.Args) bool {
 	return model.hasDone(actions.AddLogServerRole) && areNodesRestored(model, args)
 }
 
-func areNodesProbed(model *model, args message.Args) bool { return isSubset(args.Nodes, model.probed) }
+func areNodesProbed(model *model, args message.Args) bool {
+	return lists.IsSubset(args.Nodes, model.probed)
+}
 
 func areNodesRestored(model *model, args message.Args) bool {
-	return len(args.Nodes) > 0 && isSubset(slices.Concat(args.Nodes, args.OtherNodes), model.repaired)
+	return len(args.Nodes) > 0 && lists.IsSubset(slices.Concat(args.Nodes, args.OtherNodes), model.repaired)
 }
 
 func areNodesRecreated(model *model, args message.Args) bool {
-	return areNodesRestored(model, args) && isSubset(args.Nodes, model.mayStartEmpty)
+	return areNodesRestored(model, args) && lists.IsSubset(args.Nodes, model.mayStartEmpty)
 }
 
 // haveLeftMetadataStore is also true of nodes that have since rejoined with an empty disk.
 func haveLeftMetadataStore(model *model, args message.Args) bool {
-	rejoined := lists.Filter(model.joinedMetadata, func(id cluster.NodeID) bool { return has(model.mayStartEmpty, id) })
-	return isSubset(args.Nodes, lists.SortedUnion(model.leftMetadata, rejoined))
+	rejoined := lists.Filter(model.joinedMetadata, func(id cluster.NodeID) bool { return lists.HasSorted(model.mayStartEmpty, id) })
+	return lists.IsSubset(args.Nodes, lists.SortedUnion(model.leftMetadata, rejoined))
 }
 
 func haveJoinedMetadataStore(model *model, args message.Args) bool {
-	return isSubset(args.Nodes, model.joinedMetadata)
+	return lists.IsSubset(args.Nodes, model.joinedMetadata)
 }
 
 func areLogsMoved(model *model, args message.Args) bool {
@@ -408,3 +410,11 @@ func isRepositoryShared(model *model, _ message.Args) bool {
 func areLogServersMatched(model *model, _ message.Args) bool { return model.hasLogServers }
 
 func areWorkersMatched(model *model, _ message.Args) bool { return model.hasWorkers }
+
+// allLogs returns the logs of the effective metadata, in ascending order.
+func allLogs(capture *evidence.Capture) (ids []cluster.LogID) {
+	for log := range capture.EffectiveMetadata().Logs.All() {
+		ids = append(ids, log.ID)
+	}
+	return ids
+}

@@ -17,10 +17,10 @@ import (
 
 // This file has the actions that conditions, rules and preconditions share.
 
-// startActions returns the actions that start unresponsive nodes. A node that may be running behind
+// StartActions returns the actions that start unresponsive nodes. A node that may be running behind
 // a network partition is probed first, and a hung process is killed. ids must be in ascending
 // order.
-func startActions(status *health.Status, ids ...cluster.NodeID) actions.List {
+func StartActions(status *health.Status, ids ...cluster.NodeID) actions.List {
 	exited, list := prepareStart(status, ids)
 	return append(list, actions.StartNodes.UnlessEmpty(message.Nodes(exited...))...)
 }
@@ -31,7 +31,7 @@ func startActions(status *health.Status, ids ...cluster.NodeID) actions.List {
 func prepareStart(status *health.Status, ids []cluster.NodeID) (exited []cluster.NodeID, list actions.List) {
 	facts := status.Evidence()
 	list, ids = ExitErrorActions(status, ids)
-	possiblyRunning, exited := split(ids, func(id cluster.NodeID) bool {
+	possiblyRunning, exited := lists.Split(ids, func(id cluster.NodeID) bool {
 		node := facts.Node(id)
 		return node != nil && node.Running == sim.Unknown
 	})
@@ -69,31 +69,10 @@ func LostDataActions(status *health.Status, retire actions.List, ids ...cluster.
 		return status.Evidence().EffectiveNodes.Get(id).StorageState.AwaitsRepair()
 	})
 	list := slices.Concat(retire, actions.StartEmpty.UnlessEmpty(message.Nodes(ids...)))
-	if intersect(marked, status.NodesWith(health.UnderReplicated)) {
+	if lists.Overlap(marked, status.NodesWith(health.UnderReplicated)) {
 		list = append(list, actions.RestoreOldDisk.For(message.Nodes(marked...)))
 	}
 	return list
-}
-
-// rejoinActions returns the action that gives Args.Nodes their votes back once they run with an
-// empty disk. Restate usually adds them to narrow nodesets by itself. Otherwise see widenNodesets.
-func rejoinActions(model *model, args message.Args) actions.List {
-	voters := lists.Filter(args.Nodes, func(id cluster.NodeID) bool {
-		node := model.nodes().Get(id)
-		if node == nil {
-			return false
-		}
-		// a node that has already been removed from the store has to rejoin too
-		canVote := node.HasRole(cluster.RoleMetadataServer) && model.status.Metadata.Members > 0
-		return node.IsMetadataMember() || canVote
-	})
-	return actions.JoinMetadataStore.UnlessEmpty(message.Nodes(voters...))
-}
-
-// returnVotes is rejoinActions for those of Args.Nodes whose votes this plan has removed. Any other
-// may be on its way out of the cluster.
-func returnVotes(model *model, args message.Args) actions.List {
-	return rejoinActions(model, message.Nodes(model.formerVoters(args.Nodes)...))
 }
 
 // RepairDocumentActions returns the actions for a corrupt document in the metadata store, whose
@@ -119,10 +98,12 @@ func TakenAddressActions(status *health.Status, down *snapshots.Node) actions.Li
 	if running.ID < down.ID { // a renamed server would have its first name back
 		return append(list, actions.RemoveLeftoverNode.For(args))
 	}
-	return append(list, restoreNameAction(down, running), actions.RemoveReplacedNode.For(args))
+	return append(list, RestoreNameAction(down, running), actions.RemoveReplacedNode.For(args))
 }
 
-func restoreNameAction(original, renamed *snapshots.Node) actions.Action {
+// RestoreNameAction returns the action that gives the server which runs as renamed the name of
+// original back.
+func RestoreNameAction(original, renamed *snapshots.Node) actions.Action {
 	return actions.RestoreNodeName.For(message.Args{
 		Nodes: []cluster.NodeID{renamed.ID}, OtherNodes: []cluster.NodeID{original.ID},
 	})
@@ -160,27 +141,17 @@ func ConfigureSnapshotsAction(status *health.Status) actions.Action {
 	return actions.ConfigureSnapshots.For(message.Nodes(nodes...))
 }
 
-// RepositoryActions returns the action to give all workers one snapshot repository, or no action
-// unless the capture shows that they lack one. A trim gets that step anyway. A caller asks for it
-// only to have the restarts done earlier.
-func RepositoryActions(status *health.Status) actions.List {
-	if model := capturedModel(status); repositoryIsShared.holds(&model, message.Args{}) == sim.No {
-		return repositoryIsShared.establish(&model, message.Args{})
-	}
-	return nil
-}
-
 // WorkerShortageActions returns the action of a cluster whose active workers, apart from the
 // leaving ones, cannot satisfy the partition replication. The replication is lowered only if it was
 // too high in any case, and never to a single replica in a cluster of several nodes.
 func WorkerShortageActions(
 	nodes *snapshots.NodesConfiguration, replication cluster.Replication, leaving ...cluster.NodeID,
 ) actions.List {
-	active := nodeIDs(nodes.Registered(nodes.ReplicaCandidateFilter()))
-	if intersect(active, leaving) {
+	active := snapshots.NodeIDs(nodes.Registered(nodes.ReplicaCandidateFilter()))
+	if lists.Overlap(active, leaving) {
 		return actions.List{{Kind: actions.AddWorker}}
 	}
-	drained := excluding(nodeIDs(nodes.Registered((*snapshots.Node).IsWorkerLeaving)), leaving)
+	drained := lists.Without(snapshots.NodeIDs(nodes.Registered((*snapshots.Node).IsWorkerLeaving)), leaving)
 	if len(drained) > 0 {
 		withDrained := nodes.Members(slices.Concat(active, drained))
 		if cluster.SelectReplicas(withDrained, replication).Possible() {
@@ -211,17 +182,20 @@ func recreateAction(candidates []cluster.NodeID) actions.Action {
 	return actions.RecreateLostNode.For(message.Nodes(candidates[0]))
 }
 
-func nodeIDs(nodes []*snapshots.Node) (ids []cluster.NodeID) {
-	for _, node := range nodes {
-		ids = append(ids, node.ID)
-	}
-	return ids
+// ExtendMetadataAddresses returns the action that adds servers to the metadata addresses of the
+// nodes clients.
+func ExtendMetadataAddresses(servers []cluster.NodeID, clients ...cluster.NodeID) actions.Action {
+	action := actions.RestartWithChange.For(message.Nodes(clients...))
+	action.Do = message.Args{Nodes: clients, OtherNodes: servers}.Expand(
+		"Add the addresses of {other nodes} to metadata-client.addresses of {nodes}, " +
+			"and restart {that node|those nodes one at a time}.")
+	return action
 }
 
-// allLogs returns the logs of the effective metadata, in ascending order.
-func allLogs(capture *evidence.Capture) (ids []cluster.LogID) {
-	for log := range capture.EffectiveMetadata().Logs.All() {
-		ids = append(ids, log.ID)
+// actionsOf returns one action without arguments for each of the kinds.
+func actionsOf(kinds ...actions.Kind) (list actions.List) {
+	for _, kind := range kinds {
+		list = append(list, actions.Action{Kind: kind})
 	}
-	return ids
+	return list
 }

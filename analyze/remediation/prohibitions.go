@@ -18,12 +18,12 @@ import (
 func FindProhibitions(status *health.Status, advice actions.List) health.Prohibitions {
 	captured := capturedModel(status)
 	// The precondition of a later step may ask for the start of these members.
-	remedies := startActions(status, captured.downMembers()...)
+	repairs := StartActions(status, captured.downMembers()...)
 	for _, goal := range Goals(status) {
-		remedies = append(remedies, goal.Actions...)
+		repairs = append(repairs, goal.Actions...)
 	}
 	var stated, precautions health.Prohibitions
-	for _, action := range slices.Concat(remedies, advice) {
+	for _, action := range slices.Concat(repairs, advice) {
 		if p, forbids := ProhibitionOf(action); forbids && p.IsPrecaution {
 			precautions = append(precautions, p)
 		} else if forbids {
@@ -38,7 +38,7 @@ func FindProhibitions(status *health.Status, advice actions.List) health.Prohibi
 	all := slices.Concat(status.Prohibitions(), stated, precautions)
 	for i := range all {
 		if all[i].Obstacle == health.StoreDefect {
-			all[i].Repairs = storeRepairs(status, status.StoreDefects)
+			all[i].Repairs = StoreRepairs(status, status.StoreDefects)
 		}
 	}
 	losesWrites := func(p health.Prohibition) bool { return p.Obstacle == health.UnsafeStart }

@@ -11,6 +11,11 @@ import (
 // simulated one. The result is never nil.
 func Steps(status *health.Status) []actions.Step { return NewPlan(status, Goals(status)...).Steps }
 
+// Goals returns the remedies for the conditions of status: one goal for each, in their order.
+func Goals(status *health.Status) []Goal {
+	return ForConditions(status, func(a, b actions.Action) int { return rankOf(&a) - rankOf(&b) })
+}
+
 // GoalsBeforeRemoval returns the part of Goals that must be reached before the leaving nodes are
 // removed, which may require restarts of other nodes: ruling out a network partition, and repairing
 // the nodes that stay.
@@ -23,8 +28,8 @@ func GoalsBeforeRemoval(status *health.Status, leaving ...cluster.NodeID) (goals
 			if definitionOf(action.Kind).forbidsRestart == ofAnyNode || action.Kind == actions.RejoinMetadataStore {
 				return true
 			}
-			repairsNodes := isNodeRepair(goal.Fault, action) || remediesExit(action.Kind)
-			return repairsNodes && !isSubset(action.Args.Nodes, leaving)
+			repairsNodes := isNodeRepair(goal.Fault, action) || IsExitRemedy(action.Kind)
+			return repairsNodes && !lists.IsSubset(action.Args.Nodes, leaving)
 		}
 		goals = append(goals, Goal{Actions: lists.Filter(goal.Actions, mustPrecede)})
 	}

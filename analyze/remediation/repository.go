@@ -63,7 +63,7 @@ func (m *model) describeRoundCheck() actions.Instruction {
 	}
 	return actions.Instruction{
 		Text: message.New("Check that a new {}capture does not report no-snapshot-repository.",
-			wording.If(!isFullCapture(m.status), "full ")),
+			wording.If(!m.status.IsFullCapture(), "full ")),
 		Command: message.New(checkCaptureCommand),
 		Outcome: message.New("If it does, correct that first. " +
 			"Then continue with this plan, even if that report looks healthy."),
@@ -107,7 +107,7 @@ func varyConfigureSnapshots(entry *definition, model *model, args *message.Args)
 		entry.addProhibitions(actions.NoSnapshotInterval.For())
 	}
 	entry.followUp = intervalAdvice.Append(message.New(seeSnapshotGuide))
-	if stopped := model.workersAmong(excluding(model.awaitedEmptyStarts, model.repaired)); len(stopped) > 0 {
+	if stopped := model.workersAmong(lists.Without(model.awaitedEmptyStarts, model.repaired)); len(stopped) > 0 {
 		addition = addition.Append(message.Nodes(stopped...).Format(
 			"Give {nodes} the destination too, but do not start {it|them} yet."))
 		entry.followUp = message.Nodes(stopped...).Format("Go on without {nodes}.").Append(entry.followUp)
@@ -157,13 +157,13 @@ func (m *model) adviseSnapshotInterval() (warning string, followUp message.Messa
 // when the other workers got a repository that they have not used yet. It could not start its
 // replicas after a trim.
 func (m *model) mayReturnWithoutDestination(ids []cluster.NodeID) bool {
-	return intersect(ids, m.status.Evidence().Durability.WorkersLackingDestination()) &&
+	return lists.Overlap(ids, m.status.Evidence().Durability.WorkersLackingDestination()) &&
 		!m.hasDone(actions.ConfigureSnapshots) && !m.showsRepositoryInUse()
 }
 
 // workersAmong returns those of ids that have the worker role.
 func (m *model) workersAmong(ids []cluster.NodeID) []cluster.NodeID {
-	return lists.Filter(ids, func(id cluster.NodeID) bool { return has(m.status.Evidence().Durability.Workers, id) })
+	return lists.Filter(ids, func(id cluster.NodeID) bool { return lists.HasSorted(m.status.Evidence().Durability.Workers, id) })
 }
 
 // describeRepositoryCheck returns check, which is RepositoryIsShared or RepositoryIsInUse, without
@@ -226,7 +226,7 @@ func (m *model) objectToRepositoryRestarts(check actions.Check) message.Template
 		return checkFullCaptureOtherwise
 	case len(m.coveredLogs())+len(m.pendingRepairs(nil)) > 0:
 		return "If not, stop here: correcting that takes restarts, which are not safe now."
-	case m.returnShortensDowntime(excluding(m.awaitedEmptyStarts, m.repaired), m.status.Evidence().Durability.Workers):
+	case m.returnShortensDowntime(lists.Without(m.awaitedEmptyStarts, m.repaired), m.status.Evidence().Durability.Workers):
 		return "If not, do not trim or restart yet: a restart would cause an outage. Bring the lost node back " +
 			"first, as in `" + guideCommand + "/moving-the-logs-first`."
 	case !m.isGateClosedByRisk():
@@ -256,4 +256,14 @@ func (m *model) adviseRequestsIfIdle(ids []cluster.PartitionID) message.Message 
 	}
 	return message.New("An idle partition needs client requests first, " +
 		"or the command only reports its previous snapshot again.")
+}
+
+// RepositoryActions returns the action to give all workers one snapshot repository, or no action
+// unless the capture shows that they lack one. A trim gets that step anyway. A caller asks for it
+// only to have the restarts done earlier.
+func RepositoryActions(status *health.Status) actions.List {
+	if model := capturedModel(status); repositoryIsShared.holds(&model, message.Args{}) == sim.No {
+		return repositoryIsShared.establish(&model, message.Args{})
+	}
+	return nil
 }

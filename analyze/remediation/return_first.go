@@ -75,7 +75,7 @@ func (m *model) returnShortensDowntime(ids, workers []cluster.NodeID) bool {
 		return false
 	}
 	now := m.stateAfter(m.progress)
-	survivors := excluding(m.nodesTakenDown(now, restartOf(workers...)), ids)
+	survivors := lists.Without(m.nodesTakenDown(now, restartOf(workers...)), ids)
 	restarts := actions.Downtime{Nodes: survivors}
 	if lost := m.interruption(now, restarts); !lost.Quorum && len(lost.Partitions) == 0 {
 		return false
@@ -124,11 +124,11 @@ func (m *model) returnedMembers() []cluster.NodeID {
 	if len(returned) == 0 {
 		return nil
 	}
-	captured := nodeIDs(m.nodes().Registered((*snapshots.Node).IsNodesetCandidate))
-	servers := excluding(lists.SortedUnion(captured, returned), m.drained)
+	captured := snapshots.NodeIDs(m.nodes().Registered((*snapshots.Node).IsNodesetCandidate))
+	servers := lists.Without(lists.SortedUnion(captured, returned), m.drained)
 	provider := m.snapshot().Logs.ReplicatedProvider()
 	sizeWithout := func(ids ...cluster.NodeID) int {
-		candidates := m.nodes().Members(excluding(servers, ids))
+		candidates := m.nodes().Members(lists.Without(servers, ids))
 		return cluster.SelectNodeset(candidates, provider.Replication, int(provider.TargetNodesetSize)).Size
 	}
 	return lists.Filter(returned, func(id cluster.NodeID) bool { return sizeWithout(id) < sizeWithout() })

@@ -30,7 +30,7 @@ var idsAreNoSequencers = &precondition{
 }
 
 func (m *model) logsSequencedBy(ids []cluster.NodeID) []cluster.LogID {
-	return m.logsWithOpenSegment(func(open *snapshots.Segment) bool { return has(ids, open.Sequencer.ID) })
+	return m.logsWithOpenSegment(func(open *snapshots.Segment) bool { return lists.HasSorted(ids, open.Sequencer.ID) })
 }
 
 // logsWithOpenSegment returns, in ascending order, the logs that no step has moved, and that end
@@ -38,6 +38,6 @@ func (m *model) logsSequencedBy(ids []cluster.NodeID) []cluster.LogID {
 func (m *model) logsWithOpenSegment(match func(*snapshots.Segment) bool) []cluster.LogID {
 	return lists.Filter(allLogs(m.snapshot()), func(id cluster.LogID) bool {
 		tail := m.status.LatestSegment(id)
-		return tail.Placement != nil && !has(m.movedLogs, id) && match(tail)
+		return tail.Placement != nil && !lists.HasSorted(m.movedLogs, id) && match(tail)
 	})
 }

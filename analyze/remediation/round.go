@@ -86,7 +86,7 @@ func (m *model) describeGate(step *actions.Step, nodes []cluster.NodeID) actions
 	if len(nodes) == 1 {
 		gate.Command = message.New(whatIfCommand, nodes[0].String())
 	}
-	if !isFullCapture(m.status) {
+	if !m.status.IsFullCapture() {
 		gate.Text = message.New("Ask whatif on a new full capture.").Append(m.describeNewCapture())
 	}
 	switch {

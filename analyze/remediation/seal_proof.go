@@ -55,7 +55,7 @@ func varyCaptureNodesets(entry *definition, model *model, _ *message.Args) messa
 			"not understood."
 		entry.warning = "" // awaitIntactMetadata supplies the prohibitions
 	}
-	if isFullCapture(model.status) {
+	if model.status.IsFullCapture() {
 		return message.New("Find out why the metadata could not be read completely, and check a new capture.")
 	}
 	return message.New("Check complete exports of nodes_config and bifrost_config together, or a full capture.")
@@ -79,7 +79,7 @@ var removalIsSafe = &precondition{
 // ids, and that are exposed once these are removed.
 func (m *model) logsExposedByRemoval(ids []cluster.NodeID) []cluster.LogID {
 	return lists.Filter(m.status.ExposedLogs(ids...), func(log cluster.LogID) bool {
-		return !m.sealed.includes(log) && intersect(m.status.LatestSegment(log).Placement.Nodeset, ids)
+		return !m.sealed.includes(log) && lists.Overlap(m.status.LatestSegment(log).Placement.Nodeset, ids)
 	})
 }
 

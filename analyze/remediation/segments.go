@@ -13,7 +13,6 @@ import (
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/evidence"
 )
 
 // This file has the preconditions for sealing and trimming segments that have lost members.
@@ -72,7 +71,7 @@ var sealPreconditions = requires(metadataIsWritable, segmentsHaveRoom, localLogs
 	logsCanBeSealed, membersAreObserved, segmentCanBePlaced)
 
 func (m *model) cannotSeal(s *sim.Scenario, segment health.LogPlacement, _ []cluster.NodeID) bool {
-	return !has(m.movedLogs, segment.Log) && s.LogOutlook(segment.Log).Reconfigure != sim.Yes
+	return !lists.HasSorted(m.movedLogs, segment.Log) && s.LogOutlook(segment.Log).Reconfigure != sim.Yes
 }
 
 // unsealableSegments returns, by ascending log, the open segments that may lack the members for a
@@ -155,29 +154,10 @@ func (c quorumCheck) failingLogs(model *model) (logs []cluster.LogID) {
 // restoreMembers returns the actions that bring back enough members for a quorum in all segments of
 // Args.Logs, or nil if too few can return.
 func (c quorumCheck) restoreMembers(model *model, args message.Args) actions.List {
-	members := membersOf(c.failingSegments(model, args.Logs))
+	members := health.MembersOf(c.failingSegments(model, args.Logs))
 	return model.restoreEnough(members, func(restored []cluster.NodeID) bool {
 		return len(c.failingSegments(model, args.Logs, restored...)) == 0
 	})
-}
-
-// membersOf returns the nodes in the nodesets of segments, in ascending order.
-func membersOf(segments []health.LogPlacement) (members []cluster.NodeID) {
-	for _, segment := range segments {
-		members = append(members, segment.Placement.Nodeset...)
-	}
-	return lists.SortedUnion(members)
-}
-
-// isFullCapture reports whether the input has the state of the replicas, or a capture tried to get
-// it.
-func isFullCapture(status *health.Status) bool {
-	if status.Basis == health.MetadataOnly {
-		return false
-	}
-	capture := status.Evidence().Capture
-	hasReplicaStates := capture.Live != nil && len(capture.Live.Processors) > 0
-	return capture.Record != nil || hasReplicaStates
 }
 
 // logsAreComplete requires that no replica has applied records that one of Args.Logs lacks. New
@@ -193,14 +173,12 @@ func incompleteLogs(model *model) []cluster.LogID {
 	return model.logsWhere(func(p *durability.Partition) bool { return len(p.AheadOfLog) > 0 })
 }
 
-const localLogsObstacle = "Do not switch to replicated logs: that drops the records on the former node."
-
 // localLogsAreInPlace requires that no partition has moved away from its local log. Measured with
 // Restate 1.8.1: a local segment was sealed at the tail of the new leader's log, although the
 // former leader's was longer.
 var localLogsAreInPlace = &precondition{
 	holds:    func(model *model, _ message.Args) sim.Tristate { return yesIf(!model.status.Has(health.LocalLogsLeft)) },
-	obstacle: says(localLogsObstacle),
+	obstacle: says(LocalLogsObstacle),
 }
 
 // forAllLogs returns a copy of p that lets no log go ahead if it fails for one.
@@ -219,7 +197,7 @@ var snapshotsCanCoverLogs = logsPrecondition(
 			return nil // a node that is back may have the records, or a replica
 		}
 		facts := model.status.Evidence()
-		return model.logsWhere(func(p *durability.Partition) bool { return waitsForAbsentNodes(facts, p) })
+		return model.logsWhere(func(p *durability.Partition) bool { return WaitsForAbsentNodes(facts, p) })
 	})
 
 // replicasShowTheirData requires that no partition of Args.Logs has data that stays unknown until
@@ -249,7 +227,7 @@ var onlyMembersHaveRecords = logsPrecondition(
 				return false
 			}
 			member := segment.Placement.Nodeset[0]
-			return has(model.mayStartEmpty, member) || slices.Contains(stores.Damaged[member], segment.Loglet)
+			return lists.HasSorted(model.mayStartEmpty, member) || slices.Contains(stores.Damaged[member], segment.Loglet)
 		}
 		return model.logsWhere(func(p *durability.Partition) bool {
 			return slices.ContainsFunc(p.Log.Segments, hasLostOnlyMember)
@@ -267,94 +245,13 @@ func (m *model) logsWhere(match func(*durability.Partition) bool) (ids []cluster
 	return lists.SortedUnion(ids)
 }
 
-// OwnDiskActions returns the actions that come first if a snapshot and a trim may not be enough to
-// repair the absence of nodes, because a segment has no write quorum or no copy of some records
-// without them. The nodes start from their old disks. If those are gone, the repair depends on a
-// full capture.
-func OwnDiskActions(status *health.Status) actions.List {
-	facts := status.Evidence()
-	needsLostMembers := func(segment health.LogPlacement) bool {
-		placement := segment.Placement
-		if placement.MemberCounts.Lost == 0 {
-			return false
-		}
-		holders := lists.Filter(facts.EffectiveNodes.Members(placement.Nodeset), cluster.Member.MayHaveCopies)
-		return !cluster.MayBeWriteQuorum(holders, placement.Replication)
-	}
-	members := membersOf(lists.Filter(status.SegmentsWithoutWriteQuorum(), needsLostMembers))
-	for _, p := range facts.Durability.Partitions() {
-		members = append(members, soleHolders(facts, p)...)
-	}
-	absent := absentAmong(facts, lists.SortedUnion(members))
-	list := actions.StartRemovedNode.UnlessEmpty(message.Nodes(absent...))
-	trimMayFail := len(list) > 0 || status.Has(health.LastCopiesMissing) || status.Has(health.RecordsLost)
-	if trimMayFail && !isFullCapture(status) {
-		list = append(list, actions.Action{Kind: actions.CheckFullCapture})
-	}
-	return list
-}
-
 // formerDisks returns the nodeset members that are absent, or whose ids other servers took, unless
 // the plan has already asked whether their disks exist.
 func (m *model) formerDisks() []cluster.NodeID {
 	ids := lists.Filter(m.status.NodesWith(health.UnderReplicated), func(id cluster.NodeID) bool {
 		return m.nodes().Class(id).IsAbsent() || m.hasTakenID(id)
 	})
-	return excluding(ids, m.disksInQuestion)
-}
-
-// soleHolders returns, with repeats, the absent nodes without which partition may be unable to read
-// a record. An active replica has all records of the sealed segments.
-func soleHolders(facts *sim.ClusterEvidence, partition *durability.Partition) (ids []cluster.NodeID) {
-	ids = awaitedAbsentNodes(facts, partition.ID)
-	lostEnough := func(s snapshots.Segment) bool {
-		return s.Placement != nil && s.Placement.MemberCounts.Lost >= s.Placement.Replication.Copies()
-	}
-	if partition.Log == nil || !slices.ContainsFunc(partition.Log.Segments, lostEnough) { // the usual case
-		return ids
-	}
-	for i := range partition.NeededSegments() {
-		segment := &partition.Log.Segments[i]
-		if !lostEnough(*segment) {
-			continue
-		}
-		mustBeRead := partition.Log.IsOpen(i) || !hasActiveReplica(facts, partition)
-		if mustBeRead && durability.MayHaveNoCopy(segment, facts.Durability.Members(segment)) {
-			ids = append(ids, absentAmong(facts, segment.Placement.Nodeset)...)
-		}
-	}
-	return ids
-}
-
-// awaitedAbsentNodes returns, in a new slice, the nodes for whose records a stranded partition
-// waits, if all of them are absent from the nodes configuration. Otherwise it returns nil.
-func awaitedAbsentNodes(facts *sim.ClusterEvidence, id cluster.PartitionID) []cluster.NodeID {
-	hasReplicas := len(facts.Capture.Live.ProcessorsOf(id)) > 0
-	if !hasReplicas || !facts.PartitionState(id).IsStranded() {
-		return nil
-	}
-	awaited := facts.PartitionState(id).Stranded[0].Absent
-	if absent := absentAmong(facts, awaited); len(absent) == len(awaited) {
-		return absent
-	}
-	return nil
-}
-
-// waitsForAbsentNodes reports whether partition has replicas, none of which is active, while
-// records of its log may be only on absent nodes.
-func waitsForAbsentNodes(facts *sim.ClusterEvidence, partition *durability.Partition) bool {
-	hasReplicas := len(facts.Capture.Live.ProcessorsOf(partition.ID)) > 0
-	return hasReplicas && !hasActiveReplica(facts, partition) && len(soleHolders(facts, partition)) > 0
-}
-
-func hasActiveReplica(facts *sim.ClusterEvidence, p *durability.Partition) bool {
-	return slices.ContainsFunc(facts.Capture.Live.ProcessorsOf(p.ID), func(r evidence.ProcessorStatus) bool {
-		return p.IsActiveOn(r.Node.ID)
-	})
-}
-
-func absentAmong(facts *sim.ClusterEvidence, ids []cluster.NodeID) []cluster.NodeID {
-	return lists.Filter(ids, func(id cluster.NodeID) bool { return facts.EffectiveNodes.Class(id).IsAbsent() })
+	return lists.Without(ids, m.disksInQuestion)
 }
 
 // takenIDsAreUnreferenced requires that no segment means an earlier log server with the id of one

@@ -19,9 +19,11 @@ import (
 // covered returns the nodes that such steps have covered so far.
 func stepIsDone(kind actions.Kind, covered func(*model) []cluster.NodeID) *precondition {
 	return &precondition{
-		holds: func(model *model, args message.Args) sim.Tristate { return yesIf(isSubset(args.Nodes, covered(model))) },
+		holds: func(model *model, args message.Args) sim.Tristate {
+			return yesIf(lists.IsSubset(args.Nodes, covered(model)))
+		},
 		establish: func(model *model, args message.Args) actions.List {
-			return kind.UnlessEmpty(message.Nodes(excluding(args.Nodes, covered(model))...))
+			return kind.UnlessEmpty(message.Nodes(lists.Without(args.Nodes, covered(model))...))
 		},
 		obstacle: says("No step prepares {nodes} for a change of the disk."),
 	}
@@ -51,7 +53,7 @@ func movesDataAside(model *model, args message.Args) {
 
 // varyRemoveNodes has the operator keep the nodes down that no step has stopped.
 func varyRemoveNodes(entry *definition, model *model, args *message.Args) message.Message {
-	if !isSubset(args.Nodes, model.keptStopped) {
+	if !lists.IsSubset(args.Nodes, model.keptStopped) {
 		entry.addOwnCheck(checkTemplate{
 			text: "Make sure that nothing starts {any} again: a removed node would join under a new id.",
 		})

@@ -6,6 +6,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -50,7 +51,7 @@ func selectTrimmingNode(entry *definition, model *model, args *message.Args) mes
 		return nil
 	}
 	entry.command = WithoutAddressVariable + entry.command + " --single-address {}"
-	for _, id := range excluding(model.workingAdmins(), slices.Concat(model.lostDisks, model.drained)) {
+	for _, id := range lists.Without(model.workingAdmins(), slices.Concat(model.lostDisks, model.drained)) {
 		if state := model.nodes().Get(id).StorageState; !state.IsOutOfService() && !state.IsDraining() {
 			args.Text = safeAddress(model.nodes(), id)
 			return nil

@@ -70,13 +70,13 @@ func (m *model) markUngated(step *actions.Step, nodes []cluster.NodeID) {
 	step.IsUngated = true
 	started := lists.Filter(m.repaired, m.status.IsUnresponsive)
 	isCriticalNow := func(id cluster.NodeID) bool { return m.status.LossWithout(&m.budget, id).IsCertain() }
-	isInCheck := slices.Contains(step.Checks, actions.NodesHaveRejoined) && isSubset(started, m.joinedMetadata)
+	isInCheck := slices.Contains(step.Checks, actions.NodesHaveRejoined) && lists.IsSubset(started, m.joinedMetadata)
 	if len(started) > 0 && !isInCheck && slices.ContainsFunc(nodes, isCriticalNow) {
 		step.Warning = step.Warning.Append(
 			message.Nodes(started...).Expand("While {nodes} {is|are} still down, a restart causes an outage."))
 	}
-	if _, members := m.status.OpenOnExcludedNodes(); !isSubset(members, m.restoredDisks) {
-		excluded := message.Nodes(excluding(members, m.restoredDisks)...)
+	if _, members := m.status.OpenOnExcludedNodes(); !lists.IsSubset(members, m.restoredDisks) {
+		excluded := message.Nodes(lists.Without(members, m.restoredDisks)...)
 		step.Preconditions = append(step.Preconditions, checkNoNodesetHas("a restart").expand(excluded))
 	}
 }

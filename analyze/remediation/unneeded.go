@@ -53,7 +53,7 @@ func UnneededNodes(status *health.Status) []cluster.NodeID {
 	}
 	for _, client := range facts.Capture.MetadataClients() {
 		if client.ListsOnly(unused) {
-			unused = excluding(unused, client.Servers)
+			unused = lists.Without(unused, client.Servers)
 		}
 	}
 	logServerShortage, workerShortage := RemovalShortages(status, unused...)

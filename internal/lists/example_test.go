@@ -52,3 +52,29 @@ func ExampleSortedEntries() {
 	}
 	// Output: a3b2
 }
+
+func ExampleHasSorted() {
+	fmt.Println(lists.HasSorted([]int{1, 3}, 3), lists.HasSorted([]int{1, 3}, 2))
+	// Output: true false
+}
+
+func ExampleIsSubset() {
+	whole := []int{3, 1, 2}
+	fmt.Println(lists.IsSubset([]int{1, 3}, whole), lists.IsSubset([]int{1, 4}, whole), lists.IsSubset(nil, whole))
+	// Output: true false true
+}
+
+func ExampleOverlap() {
+	fmt.Println(lists.Overlap([]int{1, 2}, []int{3, 2}), lists.Overlap([]int{1, 2}, []int{3}))
+	// Output: true false
+}
+
+func ExampleWithout() {
+	fmt.Println(lists.Without([]int{3, 2, 1}, []int{2, 4}))
+	// Output: [3 1]
+}
+
+func ExampleSplit() {
+	fmt.Println(lists.Split([]int{1, 4, 3, 2}, isEven))
+	// Output: [4 2] [1 3]
+}

@@ -1,0 +1,37 @@
+package remediation
+
+import (
+	"slices"
+	"testing"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/internal/testing/given"
+	"restate-lint/snapshots/cluster"
+)
+
+// A start is unsafe because of one log. Log 0 ends at LSN 900.
+func TestPreserveCluster_Decisions(t *testing.T) {
+	withSnapshot := actionKinds{actions.CreateMissingSnapshots, actions.PreserveCluster}
+	withoutSnapshot := actionKinds{actions.PreserveCluster}
+	for _, row := range []struct {
+		name string
+		fact given.Fact
+		log  cluster.LogID
+		want actionKinds
+	}{
+		{"no snapshot", nil, 0, withSnapshot},
+		{"a snapshot lacks the last record", given.Snapshot(899), 0, withSnapshot},
+		{"a snapshot has all records", given.Snapshot(900), 0, withoutSnapshot},
+		{"a replica is ahead of the log", given.FollowerAheadOfLog, 0, withoutSnapshot},
+		{"another log is affected", nil, 1, withoutSnapshot},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			status := health.Assess(given.Cluster(t, row.fact))
+			fault := &health.Condition{Kind: health.StartUnsafe, Logs: []cluster.LogID{row.log}}
+			if got := kindsOf(newTriage(status, nil).preserveCluster(fault)); !slices.Equal(got, row.want) {
+				t.Errorf("preserveCluster(log %d) = %v, want %v", row.log, got, row.want)
+			}
+		})
+	}
+}

@@ -1,0 +1,35 @@
+package remediation
+
+import (
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation/actions"
+)
+
+// A Goal holds the actions of one condition, finding or command.
+type Goal struct {
+	Actions actions.List
+	Stage   Stage
+	// Fault is the condition of the status that the actions remedy, or nil.
+	Fault *health.Condition
+	// Rule is the rule of the finding that the actions resolve, or "".
+	Rule string
+}
+
+// A Stage is a section of a plan. The actions of one stage are merged and ordered together, and all
+// its steps precede those of the next stage.
+type Stage int
+
+// The stages, in order.
+const (
+	// Repair is for the conditions of the cluster, for errors, and for the blockers of a command.
+	Repair Stage = iota
+	// Prepare, Change and FollowUp surround a change that the operator has asked about.
+	Prepare
+	Change
+	FollowUp
+	// Later is for warnings. Its steps are in Plan.LaterSteps.
+	Later
+	// Unnumbered is for goals whose steps stay with their finding, and get no number. Each one is
+	// planned on its own, for the cluster as it is after all other stages.
+	Unnumbered
+)

@@ -1,0 +1,100 @@
+package remediation
+
+import (
+	"slices"
+
+	"restate-lint/analyze/durability"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
+)
+
+// OldDiskWarning belongs to every step that asks for the old disk of a node. In both measured runs,
+// a member that returned from a volume snapshot lost writes that the other members had.
+const OldDiskWarning = "A backup or a volume snapshot is not the old disk: it can lose acknowledged writes."
+
+// OwnDiskActions returns the actions that come first if a snapshot and a trim may not be enough to
+// repair the absence of nodes, because a segment has no write quorum or no copy of some records
+// without them. The nodes start from their old disks. If those are gone, the repair depends on a
+// full capture.
+func OwnDiskActions(status *health.Status) actions.List {
+	facts := status.Evidence()
+	needsLostMembers := func(segment health.LogPlacement) bool {
+		placement := segment.Placement
+		if placement.MemberCounts.Lost == 0 {
+			return false
+		}
+		holders := lists.Filter(facts.EffectiveNodes.Members(placement.Nodeset), cluster.Member.MayHaveCopies)
+		return !cluster.MayBeWriteQuorum(holders, placement.Replication)
+	}
+	members := health.MembersOf(lists.Filter(status.SegmentsWithoutWriteQuorum(), needsLostMembers))
+	for _, p := range facts.Durability.Partitions() {
+		members = append(members, soleHolders(facts, p)...)
+	}
+	absent := absentAmong(facts, lists.SortedUnion(members))
+	list := actions.StartRemovedNode.UnlessEmpty(message.Nodes(absent...))
+	trimMayFail := len(list) > 0 || status.Has(health.LastCopiesMissing) || status.Has(health.RecordsLost)
+	if trimMayFail && !status.IsFullCapture() {
+		list = append(list, actions.Action{Kind: actions.CheckFullCapture})
+	}
+	return list
+}
+
+// soleHolders returns, with repeats, the absent nodes without which partition may be unable to read
+// a record. An active replica has all records of the sealed segments.
+func soleHolders(facts *sim.ClusterEvidence, partition *durability.Partition) (ids []cluster.NodeID) {
+	ids = awaitedAbsentNodes(facts, partition.ID)
+	lostEnough := func(s snapshots.Segment) bool {
+		return s.Placement != nil && s.Placement.MemberCounts.Lost >= s.Placement.Replication.Copies()
+	}
+	if partition.Log == nil || !slices.ContainsFunc(partition.Log.Segments, lostEnough) { // the usual case
+		return ids
+	}
+	for i := range partition.NeededSegments() {
+		segment := &partition.Log.Segments[i]
+		if !lostEnough(*segment) {
+			continue
+		}
+		mustBeRead := partition.Log.IsOpen(i) || !hasActiveReplica(facts, partition)
+		if mustBeRead && durability.MayHaveNoCopy(segment, facts.Durability.Members(segment)) {
+			ids = append(ids, absentAmong(facts, segment.Placement.Nodeset)...)
+		}
+	}
+	return ids
+}
+
+// awaitedAbsentNodes returns, in a new slice, the nodes for whose records a stranded partition
+// waits, if all of them are absent from the nodes configuration. Otherwise it returns nil.
+func awaitedAbsentNodes(facts *sim.ClusterEvidence, id cluster.PartitionID) []cluster.NodeID {
+	hasReplicas := len(facts.Capture.Live.ProcessorsOf(id)) > 0
+	if !hasReplicas || !facts.PartitionState(id).IsStranded() {
+		return nil
+	}
+	awaited := facts.PartitionState(id).Stranded[0].Absent
+	if absent := absentAmong(facts, awaited); len(absent) == len(awaited) {
+		return absent
+	}
+	return nil
+}
+
+// WaitsForAbsentNodes reports whether partition has replicas, none of which is active, while
+// records of its log may be only on absent nodes.
+func WaitsForAbsentNodes(facts *sim.ClusterEvidence, partition *durability.Partition) bool {
+	hasReplicas := len(facts.Capture.Live.ProcessorsOf(partition.ID)) > 0
+	return hasReplicas && !hasActiveReplica(facts, partition) && len(soleHolders(facts, partition)) > 0
+}
+
+func hasActiveReplica(facts *sim.ClusterEvidence, p *durability.Partition) bool {
+	return slices.ContainsFunc(facts.Capture.Live.ProcessorsOf(p.ID), func(r evidence.ProcessorStatus) bool {
+		return p.IsActiveOn(r.Node.ID)
+	})
+}
+
+func absentAmong(facts *sim.ClusterEvidence, ids []cluster.NodeID) []cluster.NodeID {
+	return lists.Filter(ids, func(id cluster.NodeID) bool { return facts.EffectiveNodes.Class(id).IsAbsent() })
+}

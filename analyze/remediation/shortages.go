@@ -1,0 +1,65 @@
+package remediation
+
+import (
+	"cmp"
+	"slices"
+
+	"restate-lint/analyze/health"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// A Shortage is a replication property that the remaining nodes cannot satisfy, with the selection
+// that fails or that Restate may reject.
+type Shortage struct {
+	Replication cluster.Replication
+	cluster.Selection
+}
+
+// RemovalShortages returns the shortages of log servers and of workers that keep the planner from
+// draining the nodes leaving. Each is nil if there is none.
+func RemovalShortages(status *health.Status, leaving ...cluster.NodeID) (logServers, workers *Shortage) {
+	takesRecords := func(n *snapshots.Node) bool { return n.IsNodesetCandidate() && !slices.Contains(leaving, n.ID) }
+	var configured cluster.Replication
+	return LogServerShortage(status, configured, takesRecords), WorkerShortage(status, configured, leaving)
+}
+
+// LogServerShortage returns why the nodes for which takesRecords is true cannot satisfy a log
+// replication, whose zero value means the configured one. It returns nil if they can, or if status is
+// not assessed.
+func LogServerShortage(
+	status *health.Status, replication cluster.Replication, takesRecords func(*snapshots.Node) bool,
+) *Shortage {
+	capture := status.Evidence().Capture
+	provider := capture.Logs.ReplicatedProvider()
+	replication = cmp.Or(replication, provider.Replication)
+	if !status.IsAssessed() || replication.Copies() == 0 {
+		return nil
+	}
+	servers := capture.EffectiveMetadata().Nodes.Candidates(takesRecords)
+	return shortageOf(replication, cluster.SelectNodeset(servers, replication, int(provider.TargetNodesetSize)))
+}
+
+// WorkerShortage returns why the active workers other than leaving cannot satisfy a partition
+// replication, whose zero value means the configured one. It returns nil if they can, or if status is
+// not assessed.
+func WorkerShortage(status *health.Status, replication cluster.Replication, leaving []cluster.NodeID) *Shortage {
+	metadata := status.Evidence().Capture.EffectiveMetadata()
+	if !status.IsAssessed() || metadata.Partitions == nil {
+		return nil
+	}
+	// the default is one replica, and "everywhere" needs no more than one worker
+	replication = cmp.Or(replication, metadata.Partitions.Replication, cluster.Replication{Node: 1})
+	isCandidate := metadata.Nodes.ReplicaCandidateFilter()
+	workers := metadata.Nodes.Candidates(func(n *snapshots.Node) bool {
+		return isCandidate(n) && !slices.Contains(leaving, n.ID)
+	})
+	return shortageOf(replication, cluster.SelectReplicas(workers, replication))
+}
+
+func shortageOf(replication cluster.Replication, selection cluster.Selection) *Shortage {
+	if selection.Possible() && !selection.MayBeRejected {
+		return nil
+	}
+	return &Shortage{replication, selection}
+}
