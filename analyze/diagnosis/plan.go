@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
@@ -14,12 +15,12 @@ import (
 // A GoalList collects the goals for one plan, and records which findings they resolve. The zero
 // value is an empty list.
 type GoalList struct {
-	goals     []remediation.Goal
+	goals     []remedies.Goal
 	byFinding map[*lint.Finding][]int // indexes of goals
 }
 
 // Add appends a goal that resolves the given findings, of which there may be none.
-func (list *GoalList) Add(goal remediation.Goal, resolved ...*lint.Finding) {
+func (list *GoalList) Add(goal remedies.Goal, resolved ...*lint.Finding) {
 	if list.byFinding == nil {
 		list.byFinding = make(map[*lint.Finding][]int)
 	}
@@ -74,7 +75,7 @@ func (index *goalIndex) addUnrepaired(result *Result) bool {
 		if _, known := byRule[f.Rule]; !known {
 			remains := actions.NoKnownRepair.Described("No step repairs the error {}.", f.Rule)
 			byRule[f.Rule] = len(index.goals)
-			index.goals = append(index.goals, remediation.Goal{Actions: actions.List{remains}})
+			index.goals = append(index.goals, remedies.Goal{Actions: actions.List{remains}})
 		}
 		index.byFinding[f] = []int{byRule[f.Rule]}
 		index.ownGoals[f] = byRule[f.Rule]
@@ -83,9 +84,9 @@ func (index *goalIndex) addUnrepaired(result *Result) bool {
 }
 
 // Goals returns what the planner is asked for on behalf of each of r.Problems.
-func (r *Result) Goals() [][]remediation.Goal {
+func (r *Result) Goals() [][]remedies.Goal {
 	index := newGoalIndex(r)
-	goals := make([][]remediation.Goal, len(r.Problems))
+	goals := make([][]remedies.Goal, len(r.Problems))
 	for i, problem := range r.Problems {
 		var own []int
 		for _, f := range problem.Causes {
@@ -180,7 +181,7 @@ func (index *goalIndex) addOwnGoal(finding *lint.Finding) []int {
 	}
 	index.ownGoals[finding] = len(index.goals)
 	stage := stageOf(list, index.severities[finding])
-	index.goals = append(index.goals, remediation.Goal{Actions: list, Stage: stage, Rule: finding.Rule})
+	index.goals = append(index.goals, remedies.Goal{Actions: list, Stage: stage, Rule: finding.Rule})
 	return append(ofFault, len(index.goals)-1)
 }
 
@@ -196,7 +197,7 @@ func (index *goalIndex) ofFault(fault *health.Condition) (own []int) {
 			break
 		}
 		repairsFault := goal.Fault == fault && len(goal.Actions) > 0
-		mayEndOutage := fault.Kind.Topic() == lint.TopicOutage && goal.Stage != remediation.Unnumbered
+		mayEndOutage := fault.Kind.Topic() == lint.TopicOutage && goal.Stage != remedies.Unnumbered
 		if repairsFault || mayEndOutage {
 			own = append(own, i)
 		}
@@ -206,12 +207,12 @@ func (index *goalIndex) ofFault(fault *health.Condition) (own []int) {
 
 // stageOf returns the stage for the actions of a finding that is part of a problem with the given
 // severity.
-func stageOf(list actions.List, severity lint.Severity) remediation.Stage {
+func stageOf(list actions.List, severity lint.Severity) remedies.Stage {
 	switch {
 	case severity < lint.Warning || remediation.AreIndependent(list):
-		return remediation.Unnumbered
+		return remedies.Unnumbered
 	case severity == lint.Error || slices.ContainsFunc(list, forbidsRestart):
-		return remediation.Repair
+		return remedies.Repair
 	}
-	return remediation.Later
+	return remedies.Later
 }

@@ -3,6 +3,7 @@ package remediation
 import (
 	"slices"
 
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/message"
@@ -22,11 +23,11 @@ func QuorumSurvivesRemoval(status *health.Status, leaving ...cluster.NodeID) boo
 }
 
 // logServerShortage returns why logServersSuffice does not hold, or nil if it does.
-func (m *model) logServerShortage(args message.Args) *Shortage {
+func (m *model) logServerShortage(args message.Args) *remedies.Shortage {
 	if m.hasLogServers {
 		return nil
 	}
-	return LogServerShortage(m.status, args.Replication, func(n *snapshots.Node) bool {
+	return remedies.LogServerShortage(m.status, args.Replication, func(n *snapshots.Node) bool {
 		if lists.HasSorted(m.drained, n.ID) || slices.Contains(args.Nodes, n.ID) {
 			return false
 		}
@@ -36,11 +37,11 @@ func (m *model) logServerShortage(args message.Args) *Shortage {
 }
 
 // workerShortage returns why workersSuffice does not hold, or nil if it does.
-func (m *model) workerShortage(args message.Args) *Shortage {
+func (m *model) workerShortage(args message.Args) *remedies.Shortage {
 	if m.hasWorkers {
 		return nil
 	}
-	return WorkerShortage(m.status, args.Replication, slices.Concat(m.drainedWorkers, args.Nodes))
+	return remedies.WorkerShortage(m.status, args.Replication, slices.Concat(m.drainedWorkers, args.Nodes))
 }
 
 // newReplicasKeepWrites requires that no new replica would start from a snapshot that does not belong
@@ -76,7 +77,7 @@ func (m *model) newReplicaLosesWrites() bool {
 // store holds, whichever document is defective.
 var storeIsRepaired = &precondition{
 	holds: func(model *model, _ message.Args) sim.Tristate {
-		return yesIf(len(model.pending(StoreRepairs(model.status, model.status.StoreDefects))) == 0)
+		return yesIf(len(model.pending(remedies.StoreRepairs(model.status, model.status.StoreDefects))) == 0)
 	},
 	obstacle: says("The replication must not be changed until the metadata store is repaired."),
 	mayPass:  true,

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
@@ -222,7 +223,7 @@ func TestLostDataActions_Decisions(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := modelOf(t, given.All(given.Storage("data-loss", 5), row.fact), nil)
-			if got := kindsOf(LostDataActions(m.status, nil, 5)); !slices.Equal(got, row.want) {
+			if got := kindsOf(remedies.LostDataActions(m.status, nil, 5)); !slices.Equal(got, row.want) {
 				t.Errorf("LostDataActions(N5) = %v, want %v", got, row.want)
 			}
 			if got := kindsOf(rejoinActions(m, message.Nodes(5))); !slices.Equal(got, row.then) {
@@ -304,7 +305,8 @@ func TestPlan_TrimsOnceForErrorsAndWarnings(t *testing.T) {
 	trim := func(logs ...cluster.LogID) actions.List {
 		return actions.List{actions.TrimLogs.For(message.Logs(logs...))}
 	}
-	plan := NewPlan(modelOf(t, nil, nil).status, Goal{Actions: trim(0, 2)}, Goal{Actions: trim(0, 1), Stage: Later})
+	plan := NewPlan(modelOf(t, nil, nil).status,
+		remedies.Goal{Actions: trim(0, 2)}, remedies.Goal{Actions: trim(0, 1), Stage: remedies.Later})
 	steps := slices.Concat(plan.Steps, plan.LaterSteps)
 	if len(steps) != 1 {
 		t.Fatalf("the plan is %q, want one trim", actions.FormatSteps(steps, ""))

@@ -11,7 +11,7 @@
 //
 // Read planner.go first: it orders the actions of each stage, and places them one by one. Then read
 // definition.go for the fields of a catalog entry, model.go for the effects, and preconditions.go.
-// The entries are in the files catalog_*.go, and the files faults_*.go select the actions for each
+// The entries are in the files catalog_*.go, and package remedies selects the actions for each
 // condition. fork.go asks whether old disks still exist, and ending.go decides where a plan ends.
 // returning.go and stand_in.go have the two fixed procedures.
 //

@@ -74,7 +74,8 @@ func (m *model) logsThatMayName(ids ...cluster.NodeID) []cluster.LogID {
 // only a move after its change of state counts.
 func (m *model) mayName(log cluster.LogID, id cluster.NodeID) bool {
 	if m.wasSelectable(id) {
-		hasMovedSinceDrain := lists.HasSorted(m.drained, id) && lists.HasSorted(m.movedLogs, log) && m.sealed.includes(log)
+		hasMovedSinceDrain := lists.HasSorted(m.drained, id) && lists.HasSorted(m.movedLogs, log) &&
+			m.sealed.includes(log)
 		return !hasMovedSinceDrain
 	}
 	captured := m.status.LatestSegment(log).Placement

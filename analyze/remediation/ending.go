@@ -3,6 +3,7 @@ package remediation
 import (
 	"slices"
 
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
@@ -55,7 +56,7 @@ func (m *model) runsAhead(steps []*placedStep) bool {
 	isStart := func(step *placedStep) bool { return startsRegisteredNodes(step.Action) }
 	return slices.ContainsFunc(steps, isStart) && slices.ContainsFunc(steps, func(step *placedStep) bool {
 		restartsOrTrims := step.Action == actions.ConfigureSnapshots || step.Action == actions.TrimLogs
-		return step.Branch != "" || restartsOrTrims && step.origin.Stage == Repair
+		return step.Branch != "" || restartsOrTrims && step.origin.Stage == remedies.Repair
 	})
 }
 
@@ -120,7 +121,7 @@ func (m *model) mayBeForgotten(step *placedStep) bool {
 	case actions.CreateMissingSnapshots, actions.AbandonSnapshots:
 		// Once the destinations agree, no capture shows which repository has a snapshot.
 		hasSnapshotOrTrim := func(p *durability.Partition) bool { return p.Trimmed != nil || p.SnapshotLSN > 0 }
-		return step.origin.Stage == Repair || len(data.PartitionsWhere(hasSnapshotOrTrim)) > 0
+		return step.origin.Stage == remedies.Repair || len(data.PartitionsWhere(hasSnapshotOrTrim)) > 0
 	case actions.NoKnownRepair: // it states a loss or a prohibition, and the verdict depends on it
 		return true
 	}
@@ -183,12 +184,12 @@ func (d *definition) isUrgent() bool {
 
 // withoutRemovalsInOutage returns goals or, during an outage, a copy in which no finding ends its
 // repair with the question whether a node can be removed. The outage may need that node.
-func (m *model) withoutRemovalsInOutage(goals []Goal) []Goal {
+func (m *model) withoutRemovalsInOutage(goals []remedies.Goal) []remedies.Goal {
 	if !m.hasOutage() {
 		return goals
 	}
 	isRepair := func(action actions.Action) bool { return action.Kind != actions.RecheckRemovable }
-	return lists.Map(goals, func(goal Goal) Goal {
+	return lists.Map(goals, func(goal remedies.Goal) remedies.Goal {
 		if goal.Rule != "" && slices.ContainsFunc(goal.Actions, isRepair) {
 			goal.Actions = lists.Filter(goal.Actions, isRepair)
 		}
@@ -335,7 +336,9 @@ func (r *run) prohibitionsOfOmittedSteps() actions.Prohibitions {
 				continue
 			}
 			// The disk on which an earlier step has started a node is no longer an old one.
-			started, others := lists.Split(p.Nodes, func(id cluster.NodeID) bool { return lists.HasSorted(r.model.repaired, id) })
+			started, others := lists.Split(p.Nodes, func(id cluster.NodeID) bool {
+				return lists.HasSorted(r.model.repaired, id)
+			})
 			list = slices.Concat(list, actions.KeepOldDisks.For(others...), actions.KeepCurrentDisks.For(started...))
 		}
 	}

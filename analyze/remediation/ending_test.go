@@ -6,6 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
@@ -22,7 +23,7 @@ type endingRow struct {
 	name   string
 	fact   given.Fact
 	change change
-	goals  []Goal
+	goals  []remedies.Goal
 	want   actionKinds
 }
 
@@ -39,11 +40,15 @@ var silentWhileDown = given.Capture(func(c *evidence.Capture) {
 })
 
 // repairing returns one goal of the stage Repair for each of list.
-func repairing(list ...actions.Action) []Goal {
-	return lists.Map(list, func(action actions.Action) Goal { return Goal{Actions: actions.List{action}} })
+func repairing(list ...actions.Action) []remedies.Goal {
+	return lists.Map(list, func(action actions.Action) remedies.Goal {
+		return remedies.Goal{Actions: actions.List{action}}
+	})
 }
 
-func later(action actions.Action) Goal { return Goal{Actions: actions.List{action}, Stage: Later} }
+func later(action actions.Action) remedies.Goal {
+	return remedies.Goal{Actions: actions.List{action}, Stage: remedies.Later}
+}
 
 func withLogStores(stores durability.LogStores) change {
 	return func(m *model) { m.status.Evidence().Durability.LogStores = stores }
@@ -132,14 +137,14 @@ func TestUpToNextCapture_DecisionsAfterStarts(t *testing.T) {
 // Partitions are unavailable, and the trim needs a round.
 func TestUpToNextCapture_DecisionsInOutage(t *testing.T) {
 	// The goal of an outage: the plan does not take its actions for those that can wait.
-	ofOutage := func(list ...actions.Action) []Goal {
-		return []Goal{{Actions: list, Fault: &health.Condition{Kind: health.PartitionsUnavailable}}}
+	ofOutage := func(list ...actions.Action) []remedies.Goal {
+		return []remedies.Goal{{Actions: list, Fault: &health.Condition{Kind: health.PartitionsUnavailable}}}
 	}
 	var (
 		restart = actions.RestartNodes.For(message.Nodes(1))
 		trim    = actions.Action{Kind: actions.TrimLogs}
 		round   = actions.Action{Kind: actions.ConfigureSnapshots}
-		wait    = func(kind actions.Kind) []Goal { return ofOutage(kind.For(message.Partitions(0)), trim) }
+		wait    = func(kind actions.Kind) []remedies.Goal { return ofOutage(kind.For(message.Partitions(0)), trim) }
 		endsAt  = func(kind actions.Kind) actionKinds { return actionKinds{kind, actions.CheckAgain} }
 		loglets = map[cluster.NodeID][]cluster.LogletID{2: {0}}
 	)
@@ -214,7 +219,7 @@ func TestUpToNextCapture_LastStepRepeatsStandingProhibitions(t *testing.T) {
 	start, trim := actions.StartNodes.For(message.Nodes(4)), actions.Action{Kind: actions.TrimLogs}
 	for _, row := range []struct {
 		name  string
-		goals []Goal
+		goals []remedies.Goal
 		want  string
 	}{
 		{"a round and a trim are left out", repairing(start, trim), "Keep any old disk of N5. " +

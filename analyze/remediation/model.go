@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sync"
 
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
@@ -25,7 +26,7 @@ type model struct {
 	*simulator
 	progress
 	// faults returns the Goals of the captured status.
-	faults func() []Goal
+	faults func() []remedies.Goal
 	// prohibitions returns those of the captured cluster.
 	prohibitions func() health.Prohibitions
 	// showsRepositoryInUse caches durability.Model.ShowsRepositoryInUse.
@@ -103,7 +104,7 @@ func (s selection[ID]) includes(ids ...ID) bool {
 func capturedModel(status *health.Status) model {
 	return model{
 		simulator:    &simulator{status: status},
-		faults:       sync.OnceValue(func() []Goal { return Goals(status) }),
+		faults:       sync.OnceValue(func() []remedies.Goal { return Goals(status) }),
 		prohibitions: sync.OnceValue(func() health.Prohibitions { return FindProhibitions(status, nil) }),
 		destinations: status.Evidence().Durability.Destinations,
 
@@ -381,7 +382,9 @@ func areNodesRecreated(model *model, args message.Args) bool {
 
 // haveLeftMetadataStore is also true of nodes that have since rejoined with an empty disk.
 func haveLeftMetadataStore(model *model, args message.Args) bool {
-	rejoined := lists.Filter(model.joinedMetadata, func(id cluster.NodeID) bool { return lists.HasSorted(model.mayStartEmpty, id) })
+	rejoined := lists.Filter(model.joinedMetadata, func(id cluster.NodeID) bool {
+		return lists.HasSorted(model.mayStartEmpty, id)
+	})
 	return lists.IsSubset(args.Nodes, lists.SortedUnion(model.leftMetadata, rejoined))
 }
 

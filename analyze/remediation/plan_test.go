@@ -13,6 +13,7 @@ import (
 	"golang.org/x/tools/txtar"
 	"pgregory.net/rapid"
 
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
@@ -405,7 +406,7 @@ func TestQuoteServerLog_NamesTheWriterIfKnown(t *testing.T) {
 	} {
 		m := &serverlog.Message{Process: new(serverlog.Process), Quote: "full"}
 		m.Process.Node.ID = writer
-		if got := remediation.QuoteServerLog(evidence.FromMetadata(new(snapshots.Snapshot)), m).String(); got != want {
+		if got := remedies.QuoteServerLog(evidence.FromMetadata(new(snapshots.Snapshot)), m).String(); got != want {
 			t.Errorf("QuoteServerLog(a message of node %d) = %q, want %q", writer, got, want)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/tools/txtar"
 
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
@@ -86,9 +87,11 @@ func TestPlan_MergesActionsAndGivesEachGoalItsPart(t *testing.T) {
 	d := diagnoseMetadata(t)
 	s := d.Evidence().Capture
 	plan := remediation.NewPlan(d,
-		remediation.Goal{Actions: actions.List{retire.TrimAction(s.Snapshot, 2)}},
-		remediation.Goal{Actions: actions.List{retire.TrimAction(s.Snapshot, 0), actions.MoveLogWrites.For(message.Logs(0))}},
-		remediation.Goal{Actions: actions.List{retire.TrimAction(s.Snapshot, 2)}, Stage: remediation.Later},
+		remedies.Goal{Actions: actions.List{retire.TrimAction(s.Snapshot, 2)}},
+		remedies.Goal{Actions: actions.List{
+			retire.TrimAction(s.Snapshot, 0), actions.MoveLogWrites.For(message.Logs(0)),
+		}},
+		remedies.Goal{Actions: actions.List{retire.TrimAction(s.Snapshot, 2)}, Stage: remedies.Later},
 	)
 	planned := actionsOf(plan.Steps)
 	if !precedes(planned, actions.MoveLogWrites, actions.TrimLogs) {
@@ -216,7 +219,7 @@ func TestPlan_GoneNodeRejoinsBeforeTrimThatNeedsIt(t *testing.T) {
 // N2 cannot leave the metadata store while two other members are down, so it cannot start empty.
 func TestPlan_DoesNotAwaitAStartThatItLeavesOut(t *testing.T) {
 	d := diagnoseSegment(t, 2, [3]string{"read-write", "data-loss", "read-write"}, 4, 5)
-	planned := actionsOf(stepsFor(d, remediation.LostDataActions(d, nil, 2)...))
+	planned := actionsOf(stepsFor(d, remedies.LostDataActions(d, nil, 2)...))
 	for _, kind := range []actions.Kind{actions.AllowEmptyDisk, actions.StartEmpty, actions.JoinMetadataStore} {
 		if slices.Contains(planned, kind) {
 			t.Errorf("the plan is %v, want no %s", planned, kind)
@@ -277,7 +280,7 @@ func TestCompactActions_NoneBeforeRestate17(t *testing.T) {
 	for release, want := range map[string]bool{"1.6.2": false, "1.7.12": true} {
 		t.Run(release, func(t *testing.T) {
 			s := testcapture.ReadFile(t, testpath.Captures("health/captures/healthy-3node-"+release+".txtar"))
-			list := remediation.CompactActions(s, retire.TrimAction(s.Snapshot, 0))
+			list := remedies.CompactActions(s, retire.TrimAction(s.Snapshot, 0))
 			if got := list.Has(actions.CompactStorage); got != want {
 				t.Errorf("CompactActions() has %s: %t, want %t", actions.CompactStorage, got, want)
 			}
@@ -322,7 +325,7 @@ func TestProtectDataActions_NoRepairIfNoReplicaHasTheRecords(t *testing.T) {
 		"replicas need the lost records":     {50, actions.NoKnownRepair},
 	} {
 		t.Run(name, func(t *testing.T) {
-			list := remediation.ProtectDataActions(sim.NewEvidence(withLostRecords(t, test.applied)), 0)
+			list := remedies.ProtectDataActions(sim.NewEvidence(withLostRecords(t, test.applied)), 0)
 			kinds := lists.Map(list, func(a actions.Action) actions.Kind { return a.Kind })
 			if !slices.Equal(kinds, []actions.Kind{test.want}) {
 				t.Fatalf("ProtectDataActions(0) = %v, want only %s", kinds, test.want)

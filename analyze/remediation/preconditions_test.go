@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/integrity"
@@ -135,7 +136,7 @@ func TestRestartPreconditions_Decisions(t *testing.T) {
 		action := actions.Action{Kind: actions.NoKnownRepair, Risk: actions.RiskRestart, Args: message.Nodes(id)}
 		return advised(action)
 	}
-	corrupt := advised(RepairDocumentActions("nodes_config")...)
+	corrupt := advised(remedies.RepairDocumentActions("nodes_config")...)
 	asked := both(afterStep(actions.SaveCachedMetadata), afterStep(actions.RepairStoredDocument))
 	defect := func(kind integrity.StoreDefectKind, done ...actions.Kind) change {
 		return func(m *model) { m.status.StoreDefects, m.actions = []integrity.StoreDefect{{Kind: kind}}, done }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
@@ -18,7 +19,7 @@ import (
 func FindProhibitions(status *health.Status, advice actions.List) health.Prohibitions {
 	captured := capturedModel(status)
 	// The precondition of a later step may ask for the start of these members.
-	repairs := StartActions(status, captured.downMembers()...)
+	repairs := remedies.StartActions(status, captured.downMembers()...)
 	for _, goal := range Goals(status) {
 		repairs = append(repairs, goal.Actions...)
 	}
@@ -38,7 +39,7 @@ func FindProhibitions(status *health.Status, advice actions.List) health.Prohibi
 	all := slices.Concat(status.Prohibitions(), stated, precautions)
 	for i := range all {
 		if all[i].Obstacle == health.StoreDefect {
-			all[i].Repairs = StoreRepairs(status, status.StoreDefects)
+			all[i].Repairs = remedies.StoreRepairs(status, status.StoreDefects)
 		}
 	}
 	losesWrites := func(p health.Prohibition) bool { return p.Obstacle == health.UnsafeStart }
@@ -58,7 +59,7 @@ func ProhibitionOf(action actions.Action) (p health.Prohibition, forbids bool) {
 		Repairs:            actions.List{action},
 	}
 	if action.Kind == actions.SaveCachedMetadata { // saving a document does not repair it
-		p.Repairs = RepairDocumentActions(action.Args.Document)
+		p.Repairs = remedies.RepairDocumentActions(action.Args.Document)
 	}
 	if entry.restartLosesWrites {
 		p.Obstacle = health.UnsafeStart

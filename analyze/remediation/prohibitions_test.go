@@ -1,17 +1,16 @@
 package remediation
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/testing/given"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/evidence"
 )
 
 // advised gives the model the prohibitions of findings that have the given actions.
@@ -102,42 +101,6 @@ func TestLogsHaveLeftExcludedNodes_Decisions(t *testing.T) {
 	})
 }
 
-func TestConfigureSnapshotsAction_NamesTheNodesThatLackTheSetting(t *testing.T) {
-	shared := given.Setting(evidence.SettingSnapshotDestination, "s3://bucket")
-	differs := func(id cluster.NodeID, fact given.Fact) given.Fact {
-		settings := given.Cluster(t, fact).Live.Settings
-		return given.Capture(func(c *evidence.Capture) { c.Live.Settings[id-1] = settings[id-1] })
-	}
-	oneLacks := given.All(shared, differs(2, given.NoRepository))
-	endpoints := given.Cluster(t, given.Setting(evidence.SettingSnapshotEndpoint, "http://minio:9000")).Live.Settings
-	endpointOfN1 := given.Capture(func(c *evidence.Capture) { // settings are sorted by key
-		c.Live.Settings = slices.Concat(endpoints[:1], c.Live.Settings)
-	})
-	for _, row := range []struct {
-		name string
-		fact given.Fact
-		want []cluster.NodeID // nil means all nodes
-	}{
-		{"all lack it", given.NoRepository, nil},
-		{"one node is no worker", given.All(given.NoRepository, given.LacksRole(cluster.RoleWorker, 5)), []cluster.NodeID{1, 2, 3, 4}},
-		{"one lacks it", oneLacks, []cluster.NodeID{2}},
-		{"one has another", withDestinationExcept(t, 3, "s3://other"), []cluster.NodeID{3}},
-		{"one lacks it, and one has another", withDestinations(t, "s3://b", "null", "s3://a", "s3://a", "s3://a"),
-			[]cluster.NodeID{1, 2}},
-		{"most lack it", withDestinations(t, "null", "null", "null", "s3://a", "null"), []cluster.NodeID{1, 2, 3, 5}},
-		{"two are equally common", withDestinations(t, "s3://a", "s3://a", "s3://b", "s3://b", "s3://c"), nil},
-		{"two rare ones are equally common", withDestinations(t, "s3://a", "s3://b", "s3://c", "s3://c", "s3://c"),
-			[]cluster.NodeID{1, 2}},
-		{"the endpoints differ", given.All(oneLacks, endpointOfN1), nil},
-	} {
-		t.Run(row.name, func(t *testing.T) {
-			if got := ConfigureSnapshotsAction(health.Assess(given.Cluster(t, row.fact))).Args.Nodes; !slices.Equal(got, row.want) {
-				t.Errorf("ConfigureSnapshotsAction names %v, want %v", got, row.want)
-			}
-		})
-	}
-}
-
 func TestFindProhibitions_LostWritesComeFirst(t *testing.T) {
 	advice := actions.List{{Kind: actions.RestoreNetwork}, {Kind: actions.AbandonSnapshots}}
 	const want = "Do not restart single workers, and do not add one. Do not restart a running node while the network is split."
@@ -190,7 +153,7 @@ func TestAdviseRepositoryRestarts_WarnsOfOutage(t *testing.T) {
 
 // A server that has not joined has no cached metadata to lose, and its restart is the repair.
 func TestNewPlan_RestartsUnjoinedServerUnderProhibition(t *testing.T) {
-	goal := Goal{Actions: actionsOf(actions.SaveNodeState, actions.ConfigurePeerAddresses)}
+	goal := remedies.Goal{Actions: actions.Of(actions.SaveNodeState, actions.ConfigurePeerAddresses)}
 	steps := NewPlan(health.Assess(given.Cluster(t)), goal).Steps
 	if got := steps[len(steps)-1].Action; got != actions.ConfigurePeerAddresses {
 		t.Errorf("the last step is %s, want %s", got, actions.ConfigurePeerAddresses)

@@ -1,6 +1,7 @@
 package remediation
 
 import (
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
@@ -12,8 +13,8 @@ import (
 func Steps(status *health.Status) []actions.Step { return NewPlan(status, Goals(status)...).Steps }
 
 // Goals returns the remedies for the conditions of status: one goal for each, in their order.
-func Goals(status *health.Status) []Goal {
-	return ForConditions(status, func(a, b actions.Action) int { return rankOf(&a) - rankOf(&b) })
+func Goals(status *health.Status) []remedies.Goal {
+	return remedies.ForConditions(status, func(a, b actions.Action) int { return rankOf(&a) - rankOf(&b) })
 }
 
 // GoalsBeforeRemoval returns the part of Goals that must be reached before the leaving nodes are
@@ -22,16 +23,16 @@ func Goals(status *health.Status) []Goal {
 //
 // A metadata server on standby is repaired even if it is the one leaving. The others cannot restart
 // without its vote, and it would join again after being taken out of the store.
-func GoalsBeforeRemoval(status *health.Status, leaving ...cluster.NodeID) (goals []Goal) {
+func GoalsBeforeRemoval(status *health.Status, leaving ...cluster.NodeID) (goals []remedies.Goal) {
 	for _, goal := range Goals(status) {
 		mustPrecede := func(action actions.Action) bool {
 			if definitionOf(action.Kind).forbidsRestart == ofAnyNode || action.Kind == actions.RejoinMetadataStore {
 				return true
 			}
-			repairsNodes := isNodeRepair(goal.Fault, action) || IsExitRemedy(action.Kind)
+			repairsNodes := isNodeRepair(goal.Fault, action) || remedies.IsExitRemedy(action.Kind)
 			return repairsNodes && !lists.IsSubset(action.Args.Nodes, leaving)
 		}
-		goals = append(goals, Goal{Actions: lists.Filter(goal.Actions, mustPrecede)})
+		goals = append(goals, remedies.Goal{Actions: lists.Filter(goal.Actions, mustPrecede)})
 	}
 	return goals
 }

@@ -163,7 +163,9 @@ func (m *model) mayReturnWithoutDestination(ids []cluster.NodeID) bool {
 
 // workersAmong returns those of ids that have the worker role.
 func (m *model) workersAmong(ids []cluster.NodeID) []cluster.NodeID {
-	return lists.Filter(ids, func(id cluster.NodeID) bool { return lists.HasSorted(m.status.Evidence().Durability.Workers, id) })
+	return lists.Filter(ids, func(id cluster.NodeID) bool {
+		return lists.HasSorted(m.status.Evidence().Durability.Workers, id)
+	})
 }
 
 // describeRepositoryCheck returns check, which is RepositoryIsShared or RepositoryIsInUse, without
@@ -226,7 +228,8 @@ func (m *model) objectToRepositoryRestarts(check actions.Check) message.Template
 		return checkFullCaptureOtherwise
 	case len(m.coveredLogs())+len(m.pendingRepairs(nil)) > 0:
 		return "If not, stop here: correcting that takes restarts, which are not safe now."
-	case m.returnShortensDowntime(lists.Without(m.awaitedEmptyStarts, m.repaired), m.status.Evidence().Durability.Workers):
+	case m.returnShortensDowntime(lists.Without(m.awaitedEmptyStarts, m.repaired),
+		m.status.Evidence().Durability.Workers):
 		return "If not, do not trim or restart yet: a restart would cause an outage. Bring the lost node back " +
 			"first, as in `" + guideCommand + "/moving-the-logs-first`."
 	case !m.isGateClosedByRisk():

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
@@ -16,27 +17,11 @@ import (
 
 var withDestination = given.Setting(evidence.SettingSnapshotDestination, "s3://bucket")
 
-// withDestinationExcept is withDestination, but the node id reports value.
-func withDestinationExcept(t *testing.T, id cluster.NodeID, value string) given.Fact {
-	settings := given.Cluster(t, given.Setting(evidence.SettingSnapshotDestination, value)).Live.Settings
-	return given.All(withDestination, given.Capture(func(c *evidence.Capture) { c.Live.Settings[id-1] = settings[id-1] }))
-}
-
-// withDestinations makes N1 report the first of values as its destination, N2 the second, and so on.
-func withDestinations(t *testing.T, values ...string) given.Fact {
-	facts := []given.Fact{withDestination}
-	for i, value := range values {
-		settings := given.Cluster(t, given.Setting(evidence.SettingSnapshotDestination, value)).Live.Settings
-		facts = append(facts, given.Capture(func(c *evidence.Capture) { c.Live.Settings[i] = settings[i] }))
-	}
-	return given.All(facts...)
-}
-
 func TestRoundIsVerified_Decisions(t *testing.T) {
 	checkPrecondition(t, roundIsVerified, message.Args{}, "", []preconditionRow{
 		{"the capture shows one destination", withDestination, nil, sim.Yes},
 		{"a step has set the first destination", given.NoRepository, afterStep(actions.ConfigureSnapshots), sim.Unknown},
-		{"a step has corrected one worker", withDestinationExcept(t, 2, "s3://other"),
+		{"a step has corrected one worker", given.OtherDestination(2, "s3://other"),
 			afterStep(actions.ConfigureSnapshots, 2), sim.Unknown},
 		{"a step has left a foreign repository", withDestination, afterStep(actions.ChangeSnapshotDestination), sim.Unknown},
 		{"a step has abandoned the snapshots", withDestination, afterStep(actions.AbandonSnapshots), sim.Unknown},
@@ -45,13 +30,14 @@ func TestRoundIsVerified_Decisions(t *testing.T) {
 
 func TestNewPlan_VerifiesTheRoundOnceBeforeSnapshots(t *testing.T) {
 	for name, list := range map[string]actions.List{
-		"a trim":    actionsOf(actions.TrimLogs),
-		"snapshots": actionsOf(actions.CreateMissingSnapshots),
-		"both":      actionsOf(actions.CreateMissingSnapshots, actions.TrimLogs),
+		"a trim":    actions.Of(actions.TrimLogs),
+		"snapshots": actions.Of(actions.CreateMissingSnapshots),
+		"both":      actions.Of(actions.CreateMissingSnapshots, actions.TrimLogs),
 	} {
 		t.Run(name, func(t *testing.T) {
 			var verified []int
-			for _, step := range NewPlan(modelOf(t, given.NoRepository, nil).status, Goal{Actions: list}).Steps {
+			plan := NewPlan(modelOf(t, given.NoRepository, nil).status, remedies.Goal{Actions: list})
+			for _, step := range plan.Steps {
 				if slices.Contains(step.Checks, actions.RoundIsVerified) {
 					verified = append(verified, step.Number)
 				}
@@ -70,12 +56,12 @@ func TestVaryConfigureSnapshots_NeverSetsAnInterval(t *testing.T) {
 		isWarning bool
 	}{
 		{"all workers restart", given.NoRepository, true},
-		{"the last worker restarts", withDestinationExcept(t, 2, "null"), true},
+		{"the last worker restarts", given.OtherDestination(2, "null"), true},
 		{"the only worker restarts", given.All(given.NoRepository, given.LacksRole(cluster.RoleWorker, 2, 3, 4, 5)), false},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			status := modelOf(t, row.fact, nil).status
-			step := NewPlan(status, Goal{Actions: RepositoryActions(status)}).Steps[0]
+			step := NewPlan(status, remedies.Goal{Actions: RepositoryActions(status)}).Steps[0]
 			if got := step.FullInstruction(); strings.Contains(got, "interval") {
 				t.Errorf("the instruction is %q, want no interval in it", got)
 			}
@@ -109,7 +95,7 @@ func TestRepositoryIsInUse_Decisions(t *testing.T) {
 		{"no snapshot is known, but the log was trimmed", given.All(withDestination, given.TrimPoint(100)), nil, sim.Yes},
 		{"only the leader has restarted", given.All(used, onlyLeaderRestarted), nil, sim.Unknown},
 		{"a step has restarted all workers", given.NoRepository, configured, sim.Yes},
-		{"a step has restarted the one without the setting", withDestinationExcept(t, 2, "null"), configured, sim.Unknown},
+		{"a step has restarted the one without the setting", given.OtherDestination(2, "null"), configured, sim.Unknown},
 		{"a step has abandoned the snapshots", withDestination, afterStep(actions.AbandonSnapshots), sim.Yes},
 		{"the check of the destination asks for it", nil, nil, sim.Yes},
 	})
@@ -130,7 +116,8 @@ func TestAdviseRepositoryRestarts_Decisions(t *testing.T) {
 		{"an earlier step has the round", atRisk, afterStep(actions.ConfigureSnapshots), "as above"},
 		{"a node would not start again", atRisk, advised(unrepairable(2)), "stop here"},
 		{"the developers were asked", nil,
-			both(advised(RepairDocumentActions("nodes_config")...), afterStep(actions.SaveCachedMetadata)), "stop here"},
+			both(advised(remedies.RepairDocumentActions("nodes_config")...), afterStep(actions.SaveCachedMetadata)),
+			"stop here"},
 		{"the log depends on its sequencer", given.Removed(3), nil, "stop here"},
 		{"one of three nodes has lost its volume", given.All(threeNodes, lostVolume), awaitsReturn, "moving-the-logs-first"},
 		{"the files of the survivors were edited after that loss", given.All(threeNodes, lostVolumeWith(withDestination)),
@@ -153,14 +140,14 @@ func TestVaryConfigureSnapshots_Decisions(t *testing.T) {
 	}{
 		{"no worker has a destination", given.NoRepository, "no other cluster"},
 		{"the release has a default interval", given.All(given.NoRepository, given.Release("1.8.2")), "durability-mode"},
-		{"one lacks the destination", withDestinationExcept(t, 2, "null"), "destination of the other workers"},
-		{"one has another destination", withDestinationExcept(t, 2, "s3://other"), "N2 needs the same"},
-		{"two destinations are equally common", withDestinations(t, "s3://a", "s3://a", "s3://b", "s3://b", "null"),
+		{"one lacks the destination", given.OtherDestination(2, "null"), "destination of the other workers"},
+		{"one has another destination", given.OtherDestination(2, "s3://other"), "N2 needs the same"},
+		{"two destinations are equally common", given.Destinations("s3://a", "s3://a", "s3://b", "s3://b", "null"),
 			"Keep a repository"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			status := modelOf(t, row.fact, nil).status
-			got := NewPlan(status, Goal{Actions: RepositoryActions(status)}).Steps[0].FullInstruction()
+			got := NewPlan(status, remedies.Goal{Actions: RepositoryActions(status)}).Steps[0].FullInstruction()
 			if !strings.Contains(got, row.want) {
 				t.Errorf("the instruction is %q, want %q in it", got, row.want)
 			}
@@ -209,14 +196,14 @@ func TestExplainRestarts_Decisions(t *testing.T) {
 		action actions.Action
 		want   int
 	}{
-		{"the spare keeps up", nil, ExtendMetadataAddresses(nodeList{3}, 1), 0},
-		{"the spare is behind", behind, ExtendMetadataAddresses(nodeList{3}, 1), 1},
-		{"the node of that spare restarts", behind, ExtendMetadataAddresses(nodeList{3}, 2), 0},
+		{"the spare keeps up", nil, remedies.ExtendMetadataAddresses(nodeList{3}, 1), 0},
+		{"the spare is behind", behind, remedies.ExtendMetadataAddresses(nodeList{3}, 1), 1},
+		{"the node of that spare restarts", behind, remedies.ExtendMetadataAddresses(nodeList{3}, 2), 0},
 		{"all workers get a destination", given.NoRepository, round, 1},
 		{"they get it while data is at risk", given.All(given.NoRepository, atRisk), round, 1},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			plan := NewPlan(modelOf(t, row.fact, nil).status, Goal{Actions: actions.List{row.action}})
+			plan := NewPlan(modelOf(t, row.fact, nil).status, remedies.Goal{Actions: actions.List{row.action}})
 			text := strings.Join(plan.Steps[0].LabelledLines(), " ")
 			if got := strings.Count(text, "`restate-lint whatif"); got != row.want {
 				t.Errorf("the step %q asks whatif %d times, want %d", text, got, row.want)
@@ -226,7 +213,7 @@ func TestExplainRestarts_Decisions(t *testing.T) {
 }
 
 func TestWarnOfKills_Decisions(t *testing.T) {
-	halfway := withDestinationExcept(t, 2, "null")
+	halfway := given.OtherDestination(2, "null")
 	for _, row := range []struct {
 		name string
 		fact given.Fact
@@ -255,7 +242,7 @@ func TestVaryDrainWorker_Decisions(t *testing.T) {
 	}{
 		{"all workers use one repository", inUse, advice{true, true, false}},
 		{"the repository has no snapshot yet", withDestination, advice{true, true, true}},
-		{"one worker lacks it", withDestinationExcept(t, 3, "null"), advice{namesPause: true}},
+		{"one worker lacks it", given.OtherDestination(3, "null"), advice{namesPause: true}},
 		{"the settings are unknown", nil, advice{namesPause: true}},
 		{"the worker is down", given.Down(2), advice{}},
 	} {

@@ -3,6 +3,7 @@ package remediation
 import (
 	"slices"
 
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
@@ -61,7 +62,7 @@ func (m *model) needsRepositoryRestarts(kind actions.Kind) bool {
 // the workers restart. In a capture that was taken halfway, only the vote or the nodesets are left.
 func (m *model) precedesRestarts(action *actions.Action) bool {
 	if action.Kind == actions.StartEmpty {
-		return m.returnShortensDowntime(action.Args.Nodes, ConfigureSnapshotsAction(m.status).Args.Nodes)
+		return m.returnShortensDowntime(action.Args.Nodes, remedies.ConfigureSnapshotsAction(m.status).Args.Nodes)
 	}
 	return action.Kind == actions.JoinMetadataStore || action.Kind == actions.UseAllLogServers
 }

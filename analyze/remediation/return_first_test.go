@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
@@ -58,7 +59,7 @@ func TestPlanReturnBeforeRestarts_Decisions(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			status := modelOf(t, row.fact, row.change).status
-			plan := NewPlan(status, append(Goals(status), Goal{Actions: actionsOf(trim)})...)
+			plan := NewPlan(status, append(Goals(status), remedies.Goal{Actions: actions.Of(trim)})...)
 			steps := lists.Filter(plan.Steps, func(step actions.Step) bool { return slices.Contains(returnFirst, step.Action) })
 			got := lists.Map(steps, func(step actions.Step) actions.Kind { return step.Action })
 			if !slices.Equal(got, row.want) {
@@ -75,7 +76,7 @@ func TestPlanReturnBeforeRestarts_Decisions(t *testing.T) {
 // An early return hides the missing copies, so it needs the trim in the same plan.
 func TestPlanReturnBeforeRestarts_NeedsTheTrim(t *testing.T) {
 	status := modelOf(t, given.All(threeNodes, lostVolumeWith(given.NoRepository)), nil).status
-	plan := NewPlan(status, append(Goals(status), Goal{Actions: actions.List{unrepairable(1)}})...)
+	plan := NewPlan(status, append(Goals(status), remedies.Goal{Actions: actions.List{unrepairable(1)}})...)
 	for _, step := range plan.Steps {
 		if step.Action == actions.AllowEmptyDisk && step.Reason != nil {
 			t.Errorf("step %d has the reason %q, although N1 must not restart for a trim", step.Number, step.Reason)

@@ -1,6 +1,7 @@
 package remediation
 
 import (
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/message"
@@ -11,12 +12,12 @@ import (
 // varyMakeRoom names the limit to raise. Measured with Restate 1.7.12 and 1.8.1: all partitions had
 // leaders within 6 s of an edit of networking.message-size-limit.
 func varyMakeRoom(entry *definition, model *model, args *message.Args) message.Message {
-	limit := BindingLimit(model.status)
+	limit := remedies.BindingLimit(model.status)
 	args.Text = limit.Setting
 	switch {
 	case limit.Kind == integrity.LimitOnEtcdRequests:
 		entry.do = "If the store is etcd, raise its {} to at most 4000000 on every member."
-		entry.warning += " " + EtcdLimitWarning
+		entry.warning += " " + remedies.EtcdLimitWarning
 	case limit.Setting != "":
 		entry.do = "Raise {} in the configuration file of every node. Running nodes apply a change of that file, " +
 			"but not of an environment variable."

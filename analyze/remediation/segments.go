@@ -3,6 +3,7 @@ package remediation
 import (
 	"slices"
 
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
@@ -178,7 +179,7 @@ func incompleteLogs(model *model) []cluster.LogID {
 // former leader's was longer.
 var localLogsAreInPlace = &precondition{
 	holds:    func(model *model, _ message.Args) sim.Tristate { return yesIf(!model.status.Has(health.LocalLogsLeft)) },
-	obstacle: says(LocalLogsObstacle),
+	obstacle: says(remedies.LocalLogsObstacle),
 }
 
 // forAllLogs returns a copy of p that lets no log go ahead if it fails for one.
@@ -197,7 +198,7 @@ var snapshotsCanCoverLogs = logsPrecondition(
 			return nil // a node that is back may have the records, or a replica
 		}
 		facts := model.status.Evidence()
-		return model.logsWhere(func(p *durability.Partition) bool { return WaitsForAbsentNodes(facts, p) })
+		return model.logsWhere(func(p *durability.Partition) bool { return remedies.WaitsForAbsentNodes(facts, p) })
 	})
 
 // replicasShowTheirData requires that no partition of Args.Logs has data that stays unknown until
@@ -227,7 +228,8 @@ var onlyMembersHaveRecords = logsPrecondition(
 				return false
 			}
 			member := segment.Placement.Nodeset[0]
-			return lists.HasSorted(model.mayStartEmpty, member) || slices.Contains(stores.Damaged[member], segment.Loglet)
+			return lists.HasSorted(model.mayStartEmpty, member) ||
+				slices.Contains(stores.Damaged[member], segment.Loglet)
 		}
 		return model.logsWhere(func(p *durability.Partition) bool {
 			return slices.ContainsFunc(p.Log.Segments, hasLostOnlyMember)

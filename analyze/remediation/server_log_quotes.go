@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/message"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/serverlog"
@@ -39,7 +40,7 @@ func quoteServerLogs(capture *evidence.Capture, errs []*serverlog.Message) (quot
 	for _, logged := range errs {
 		if logged != nil && logged.Quote != "" && !slices.Contains(quoted, logged.Quote) && len(quoted) < maxQuotes {
 			quoted = append(quoted, logged.Quote)
-			quotes = quotes.Append(QuoteServerLog(capture, logged))
+			quotes = quotes.Append(remedies.QuoteServerLog(capture, logged))
 		}
 	}
 	return quotes

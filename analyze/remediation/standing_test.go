@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
@@ -30,7 +31,7 @@ func TestStandingProhibitions_Decisions(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			status := assessMembers(t, "read-write up", "read-write up")
-			steps := remediation.NewPlan(status, remediation.Goal{Actions: actions.List{row.action}}).Steps
+			steps := remediation.NewPlan(status, remedies.Goal{Actions: actions.List{row.action}}).Steps
 			i := slices.IndexFunc(steps, func(step actions.Step) bool { return step.Action == row.action.Kind })
 			if i < 0 {
 				t.Fatalf("the plan has no step %s: %v", row.action.Kind, steps)
@@ -48,7 +49,7 @@ func TestPlan_StepStatesTheProhibitionsThatItTakesOver(t *testing.T) {
 		Prohibitions: slices.Concat(actions.KeepOldDisks.For(4), actions.KeepOldDisks.For(3)),
 	}
 	status := assessMembers(t, "read-write up", "read-write up")
-	step := remediation.NewPlan(status, remediation.Goal{Actions: actions.List{recheck}}).Steps[0]
+	step := remediation.NewPlan(status, remedies.Goal{Actions: actions.List{recheck}}).Steps[0]
 	const want = "Keep any old disk of N3 and N4."
 	if got := step.Warning.String(); got != want {
 		t.Errorf("the warning is %q, want %q", got, want)

@@ -22,7 +22,7 @@ func TestCanSummarize_Decisions(t *testing.T) {
 		{"old segments name a removed node", actions.List{trim}, true},
 		{"nodes_config may also be stale", withTrim(actions.RecaptureNodes), true},
 		{"nothing is wrong", nil, false},
-		{"only nodes_config may be stale", actionsOf(actions.RecaptureNodes), false},
+		{"only nodes_config may be stale", actions.Of(actions.RecaptureNodes), false},
 		{"a log store is also lost", withTrim(actions.InspectVolume), false},
 		{"a lost log store may be reattached", withTrim(actions.RestoreOldDisk), false},
 		{"a partition also lacks a snapshot", withTrim(actions.CreateMissingSnapshots), false},

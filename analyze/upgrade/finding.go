@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/upgrade/knownfaults"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
@@ -60,8 +60,8 @@ type Finding struct {
 	// caveats say what the finding of a rule means for the data and for the restarts.
 	caveats string
 
-	goals         []remediation.Goal // those that check makes for the same fault; Actions adds to them
-	stage         remediation.Stage
+	goals         []remedies.Goal // those that check makes for the same fault; Actions adds to them
+	stage         remedies.Stage
 	gateSubject   gateSubject
 	isOptional    bool            // the steps are advice, and no part of the change
 	isInSteps     bool            // the steps say all that the title says
@@ -115,7 +115,7 @@ func (r *Report) has(class Class) bool {
 // scheduled.
 func (r *Report) add(class Class, item Finding) {
 	item.Class = class
-	item.stage = remediation.Unnumbered
+	item.stage = remedies.Unnumbered
 	if item.Rule == upgradeBlockedID && !item.preventsGo() {
 		item.Rule = upgradeCaveatID
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/analyze/upgrade/knownfaults"
@@ -32,7 +32,7 @@ func TestListPrecautions_OutlastTheChangeIfANodeKeepsTheFault(t *testing.T) {
 				Done:       []Node{{Release: test.otherNode}},
 				Findings:   []Finding{{fault: fault, precaution: fault.Precaution}},
 			}}
-			e.addChange(remediation.Change)
+			e.addChange(remedies.Change)
 			e.listPrecautions()
 			rule := e.report.Precautions.Rules[0]
 			if got := strings.Contains(rule, fault.Precaution.Until); got != test.want {

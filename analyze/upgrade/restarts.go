@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
@@ -253,12 +254,12 @@ func (e *evaluator) recallFollowUps(target cluster.Release) {
 }
 
 // goalOfStage returns the title for the steps of one stage of the change, or "" for repairs.
-func (e *evaluator) goalOfStage(stage remediation.Stage) string {
-	if stage == remediation.Change && e.request.To.IsZero() {
+func (e *evaluator) goalOfStage(stage remedies.Stage) string {
+	if stage == remedies.Change && e.request.To.IsZero() {
 		return "Rollback"
 	}
-	return map[remediation.Stage]string{
-		remediation.Prepare: "Before", remediation.Change: "Upgrade", remediation.FollowUp: "Afterwards",
+	return map[remedies.Stage]string{
+		remedies.Prepare: "Before", remedies.Change: "Upgrade", remedies.FollowUp: "Afterwards",
 	}[stage]
 }
 
@@ -329,7 +330,7 @@ func (e *evaluator) addRestartStep(target cluster.Release) {
 	}
 	do := message.New("Restart {} with Restate {}{}", nodeList, target, ordering)
 	restart := actions.Action{Kind: actions.RestartWithChange, Args: message.Nodes(ids...), Do: do}
-	e.addChange(remediation.Change, restart)
+	e.addChange(remedies.Change, restart)
 	if hasRedundancy && !e.report.has(Blocker) {
 		e.report.RestartLoop = whatif.RestartLoop(e.Nodes, ids)
 	}

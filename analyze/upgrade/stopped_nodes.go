@@ -3,9 +3,9 @@ package upgrade
 import (
 	"slices"
 
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/internal/lists"
@@ -25,7 +25,7 @@ func (e *evaluator) findUnneededNodes() []cluster.NodeID {
 	if len(running) == 0 {
 		return nil
 	}
-	return slices.DeleteFunc(remediation.UnusedDownNodes(e.status), func(id cluster.NodeID) bool {
+	return slices.DeleteFunc(remedies.UnusedDownNodes(e.status), func(id cluster.NodeID) bool {
 		node := e.status.Evidence().Node(id).Node
 		if e.predatesRollbackTarget(node) {
 			return false

@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/describe"
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
@@ -51,7 +52,7 @@ func TestCommands_AgreeWithHealthStatus(t *testing.T) {
 func checkRemovalsAgree(t *testing.T, s *evidence.Capture, status *health.Status, removals []whatif.NodeRemoval) {
 	t.Helper()
 	for _, node := range removals {
-		if slices.Contains(remediation.UnneededNodes(status), node.Node) && node.Verdict != whatif.RemovalSafe {
+		if slices.Contains(remedies.UnneededNodes(status), node.Node) && node.Verdict != whatif.RemovalSafe {
 			t.Errorf("the plan lists %s as unneeded, but its removal is %s, want safe", node.Node, node.Verdict)
 		}
 		if node.Verdict != whatif.RemovalSafe {

@@ -3,10 +3,10 @@ package whatif
 import (
 	"slices"
 
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/wording"
@@ -71,7 +71,7 @@ func (r *removalChecker) dataActions(node *snapshots.Node) actions.List {
 	}
 	unprotected := slices.Concat(r.data.unrebuildable, r.data.unproven)
 	slices.Sort(unprotected)
-	list := remediation.ProtectDataActions(r.status.Evidence(), unprotected...)
+	list := remedies.ProtectDataActions(r.status.Evidence(), unprotected...)
 	awaited := message.Partitions(r.awaitedReplicas(node.ID).Partitions...)
 	return append(list, actions.AwaitActiveReplicas.UnlessEmpty(awaited)...)
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
@@ -75,5 +75,5 @@ func (r *removalChecker) addressActions(clients []cluster.NodeID) actions.List {
 	if len(staying) == 0 {
 		return nil
 	}
-	return actions.List{remediation.ExtendMetadataAddresses(staying, clients...)}
+	return actions.List{remedies.ExtendMetadataAddresses(staying, clients...)}
 }

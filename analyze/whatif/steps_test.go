@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
@@ -97,7 +98,7 @@ func TestPlan_RestartWarningAgreesWithWhatIf(t *testing.T) {
 		}
 		for _, id := range diagnosis.ResponsiveNodes(s, now) {
 			after := health.AssessEvidence(now.Evidence(), id)
-			restart := remediation.Goal{Actions: actions.RestartWithChange.UnlessEmpty(message.Nodes(id))}
+			restart := remedies.Goal{Actions: actions.RestartWithChange.UnlessEmpty(message.Nodes(id))}
 			steps := remediation.NewPlan(now, restart).Steps
 			if len(steps) > 1 {
 				continue // other steps change the cluster before the restart

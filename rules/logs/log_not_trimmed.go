@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/remediation/retire"
 	"restate-lint/internal/lists"
@@ -72,7 +72,7 @@ func reportLongChains(pass *diagnosis.Pass) {
 		Expected: fmt.Sprintf("at most %d segments", maxSegments),
 		Why:      "The disks fill up, and nodes in the nodesets of old segments cannot be removed.",
 		Pos:      long[0].Pos(),
-		Actions:  append(actions.List{trim}, remediation.CompactActions(pass.Capture, trim)...),
+		Actions:  append(actions.List{trim}, remedies.CompactActions(pass.Capture, trim)...),
 	})
 }
 

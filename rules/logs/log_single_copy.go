@@ -4,10 +4,10 @@ import (
 	"slices"
 
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/remediation/retire"
 	"restate-lint/internal/wording"
@@ -32,7 +32,7 @@ func checkLogSingleCopy(pass *diagnosis.Pass) {
 	inspect.RequireDefaults(pass, documents.BifrostConfig)
 	single, local, inMemory := singleCopySegments(pass)
 	servers := len(inspect.NodesetCandidates(pass))
-	toReplicated := actions.List{remediation.ReplicateLogsAction(servers)}
+	toReplicated := actions.List{remedies.ReplicateLogsAction(servers)}
 	reportSingleCopy(pass, "in-memory", inMemory, isDefaultProvider(pass, snapshots.InMemory), lint.Finding{
 		Title:   "Logs are stored only in the memory of one node",
 		Why:     "Every restart loses all records. The in-memory provider is only for tests.",

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/retire"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
@@ -46,7 +46,7 @@ func checkLogTrimBlocked(pass *diagnosis.Pass) {
 		Expected: "enough log servers to confirm a trim",
 		Why:      "A trim usually fails without a write quorum of the oldest segment, and the logs keep growing.",
 		Pos:      lint.DocumentPos(pass.Snapshot.Logs.Document),
-		Actions:  append(remediation.OwnDiskActions(pass.Health), retire.TrimAction(pass.Snapshot, logs...)),
+		Actions:  append(remedies.OwnDiskActions(pass.Health), retire.TrimAction(pass.Snapshot, logs...)),
 
 		MissingNodes: missing,
 	}

@@ -6,10 +6,10 @@ import (
 	"strconv"
 
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
@@ -130,7 +130,7 @@ func checkLogReplication(pass *diagnosis.Pass, _ *health.Condition) {
 func logServerShortageActions(
 	pass *diagnosis.Pass, replication cluster.Replication, candidates []*snapshots.Node,
 ) actions.List {
-	if servers := remediation.ReadOnlyServersNeeded(pass.Health); len(servers) > 0 {
+	if servers := remedies.ReadOnlyServersNeeded(pass.Health); len(servers) > 0 {
 		return actions.RestoreWritable.UnlessEmpty(message.Nodes(servers...))
 	}
 	members := pass.Snapshot.Nodes.Members(references.NodeIDs(candidates))
@@ -215,7 +215,7 @@ func checkPartitionReplication(pass *diagnosis.Pass) {
 		Expected: "workers that can satisfy the partition replication " + table.Replication.String(),
 		Why:      "Partitions stay on their current nodes, even if those nodes are lost or being drained.",
 		Pos:      table.ReplicationPos,
-		Actions:  remediation.WorkerShortageActions(pass.Snapshot.Nodes, table.Replication),
+		Actions:  remedies.WorkerShortageActions(pass.Snapshot.Nodes, table.Replication),
 	}
 	if pass.Snapshot.Logs != nil && isLogReplicationUnsatisfiable(pass) { // the report joins both titles
 		finding.Title = "Independently of the logs, " + wording.Uncapitalize(finding.Title)

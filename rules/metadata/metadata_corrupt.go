@@ -6,10 +6,10 @@ import (
 	"strings"
 
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/rules/internal/advice"
@@ -56,7 +56,7 @@ func titlePrefix(pass *diagnosis.Pass, document *documents.Document) string {
 func correctOrExportAgain(pass *diagnosis.Pass, document *documents.Document) actions.Action {
 	action := advice.ExportAgain(document)
 	if pass.Snapshot.Origin.HasOnlyExports() {
-		action.Do = message.New(remediation.CorrectHandwrittenFile+
+		action.Do = message.New(remedies.CorrectHandwrittenFile+
 			"Otherwise, export {} again, to rule out a damaged export.", document.Key())
 	}
 	return action
@@ -227,7 +227,7 @@ func chainRepairActions(capture *evidence.Capture) actions.List {
 	if view != nil && view.Version >= capture.Logs.Document.Version {
 		return actions.List{advice.Unrepairable("The log metadata is corrupt.")}
 	}
-	return remediation.RepairDocumentActions(documents.BifrostConfig)
+	return remedies.RepairDocumentActions(documents.BifrostConfig)
 }
 
 // corruptSegmentImpact returns a sentence that describes how Restate reacts to the corrupt segment

@@ -6,10 +6,10 @@ import (
 	"slices"
 
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/remediation/retire"
 	"restate-lint/internal/wording"
@@ -183,11 +183,11 @@ func oversizeFinding(
 		finding.Actions = append(finding.Actions, actions.Action{
 			Kind:    actions.EditConfiguration,
 			Do:      message.New("If the document cannot shrink, raise etcd's --max-request-bytes to at most 4000000."),
-			Warning: message.New(remediation.EtcdLimitWarning),
+			Warning: message.New(remedies.EtcdLimitWarning),
 		})
 	}
 	if document.Kind == documents.BifrostConfig && pass.Health.HasStoreDefect(integrity.StoreRejectsWrite) {
-		finding.Actions = remediation.MakeRoomActions(pass.Health)
+		finding.Actions = remedies.MakeRoomActions(pass.Health)
 	}
 	return finding
 }

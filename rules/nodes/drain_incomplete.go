@@ -4,10 +4,10 @@ import (
 	"fmt"
 
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/remediation/retire"
 	"restate-lint/rules/internal/explains"
@@ -86,7 +86,7 @@ func drainIncompleteFinding(
 	} else if uses.Nodesets.Count(noderefs.Open) == 0 {
 		finding.Severity = lint.Note
 	}
-	servers := remediation.ReadOnlyServersNeeded(pass.Health)
+	servers := remedies.ReadOnlyServersNeeded(pass.Health)
 	if uses.Nodesets.Count(noderefs.Open) > 0 && len(servers) > 0 { // no log can leave the node
 		finding.Actions = actions.RestoreWritable.UnlessEmpty(message.Nodes(servers...))
 	}

@@ -4,9 +4,9 @@ import (
 	"fmt"
 
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
@@ -72,7 +72,7 @@ func addTakenAddress(pass *diagnosis.Pass, same []*snapshots.Node, finding *lint
 	if len(down) != len(same)-1 {
 		return
 	}
-	if list := remediation.TakenAddressActions(pass.Health, down[0]); list != nil {
+	if list := remedies.TakenAddressActions(pass.Health, down[0]); list != nil {
 		finding.Why += " Either another server took the address of " + down[0].ID.String() +
 			", or one server has run under both names."
 		finding.Actions = list

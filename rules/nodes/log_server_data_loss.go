@@ -4,11 +4,11 @@ import (
 	"fmt"
 
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/remediation/retire"
 	"restate-lint/internal/lists"
@@ -130,7 +130,7 @@ func reportMarkedDataLoss(pass *diagnosis.Pass, node *snapshots.Node, nodesets n
 		says.One = "is running, but is marked as data-loss"
 		says.Many = "are running, but are marked as data-loss"
 	}
-	finding.Actions = remediation.LostDataActions(pass.Health, retire.Segments(pass.Snapshot, nodesets), node.ID)
+	finding.Actions = remedies.LostDataActions(pass.Health, retire.Segments(pass.Snapshot, nodesets), node.ID)
 	pass.ReportAs(says, finding)
 }
 

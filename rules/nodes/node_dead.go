@@ -4,10 +4,10 @@ import (
 	"slices"
 
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
 	"restate-lint/internal/lists"
 	"restate-lint/rules/internal/explains"
 	"restate-lint/rules/internal/inspect"
@@ -113,7 +113,7 @@ func reportDeadNodes(pass *diagnosis.Pass, dead []*snapshots.Node, zone string) 
 		// part of no fault, so it needs actions of its own.
 		isPartOfFault := hasFault(pass, node, health.NodesDown) || node.StorageState.AwaitsRepair()
 		if !isPartOfFault {
-			finding.Actions, _ = remediation.ExitErrorActions(pass.Health, []cluster.NodeID{node.ID})
+			finding.Actions, _ = remedies.ExitErrorActions(pass.Health, []cluster.NodeID{node.ID})
 		}
 		inspect.AddLogEvidence(pass, &finding, node.ID, nil)
 		pass.ReportAs(says, finding)

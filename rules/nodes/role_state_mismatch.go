@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/rules/internal/advice"
 	"restate-lint/rules/internal/inspect"
@@ -72,7 +72,7 @@ func checkStorageState(pass *diagnosis.Pass, node *snapshots.Node) {
 			Actions: advice.NewRestart([]*snapshots.Node{node},
 				"If {} still has its original disk, restart the node now to make its log server read-write. "+
 					"If the disk was replaced, do not restart the node until no nodeset in `restatectl logs list` has it, "+
-					"and you have trimmed the logs. "+remediation.OldDiskWarning, node),
+					"and you have trimmed the logs. "+remedies.OldDiskWarning, node),
 		})
 	case node.StorageState.IsProvisioning():
 		reportProvisioning(pass, node, lint.Finding{

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation"
 	"restate-lint/internal/wording"
 	"restate-lint/rules/internal/explains"
 	"restate-lint/rules/internal/phrases"
@@ -107,7 +107,7 @@ func reportOrSummarize(pass *diagnosis.Pass, noun string, findings []lint.Findin
 
 func reportWithTableRepair(pass *diagnosis.Pass, findings ...lint.Finding) {
 	for _, finding := range findings {
-		finding.Actions = remediation.RepairDocumentActions(documents.PartitionTable)
+		finding.Actions = remedies.RepairDocumentActions(documents.PartitionTable)
 		pass.Report(finding)
 	}
 }

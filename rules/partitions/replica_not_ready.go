@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/wording"
@@ -105,7 +105,7 @@ func reportPendingReplicas(pass *diagnosis.Pass, epoch *snapshots.Epoch, wait ti
 		isAtWork := delay == sim.Replaying || delay == sim.Migrating
 		if isNew && isAtWork && slices.Contains(epoch.Next.ReplicaSet, node) {
 			finding.Why = "A new replica is still catching up."
-			finding.Actions = append(finding.Actions, remediation.DelayActions(delay, epoch.Partition, node)...)
+			finding.Actions = append(finding.Actions, remedies.DelayActions(delay, epoch.Partition, node)...)
 		}
 	}
 	reportUnready(pass, epoch.Partition, 0, lint.Predicate{One: "has" + waited, Many: "have" + waited}, finding)
@@ -232,7 +232,7 @@ func logHint(pass *diagnosis.Pass, id cluster.PartitionID, node cluster.NodeID) 
 	for _, processor := range pass.Capture.Live.ProcessorsOf(id) {
 		if processor.Node.ID == node && pass.Health.Evidence().DelayOf(&processor) == sim.MayBeDownloading {
 			return message.New("Look for an error, and check that the node can read the snapshot repository. " +
-				remediation.DownloadAdvice)
+				remedies.DownloadAdvice)
 		}
 	}
 	return message.New("Look for the reason why the replica does not start.")

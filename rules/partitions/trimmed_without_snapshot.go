@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/rules/internal/advice"
@@ -33,7 +33,7 @@ func checkTrimmedWithoutSnapshot(pass *diagnosis.Pass) {
 		}
 		says, finding := trimGapFinding(pass, partition)
 		finding.Title = ""
-		finding.Actions = remediation.ProtectDataActions(pass.Health.Evidence(), partition.ID)
+		finding.Actions = remedies.ProtectDataActions(pass.Health.Evidence(), partition.ID)
 		says.One = "cannot be recovered if the data directories are lost"
 		says.Many = says.One
 		finding.Why += " In the durability mode replica-set-only, Restate trims what all replicas have flushed, " +

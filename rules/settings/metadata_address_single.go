@@ -4,8 +4,8 @@ import (
 	"cmp"
 
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
@@ -65,7 +65,7 @@ func reportSingleAddress(
 		Expected: "the addresses of all metadata servers",
 		Why:      "If the node restarts while " + listed.ID.String() + " is down, it cannot rejoin the cluster.",
 		Pos:      setting.Pos(),
-		Actions:  actions.List{remediation.ExtendMetadataAddresses(diagnosis.NodeIDs(unlisted), node.ID)},
+		Actions:  actions.List{remedies.ExtendMetadataAddresses(diagnosis.NodeIDs(unlisted), node.ID)},
 	}
 	if pass.Health.IsUnresponsive(node.ID) && pass.Health.IsUnresponsive(listed.ID) {
 		finding.Why = listed.ID.String() + " is down. If " + node.ID.String() + " is running, it is waiting for " +

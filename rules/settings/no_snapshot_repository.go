@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/rules/internal/inspect"
@@ -58,7 +58,7 @@ func checkNoSnapshotRepository(pass *diagnosis.Pass) {
 		Expected: "the same snapshot destination on all workers",
 		Pos:      slices.Concat(without, with)[0].Pos(),
 		Actions: actions.List{
-			remediation.ConfigureSnapshotsAction(pass.Health),
+			remedies.ConfigureSnapshotsAction(pass.Health),
 			{Kind: actions.CreateMissingSnapshots, Do: message.New("Create the first snapshots.")},
 		},
 	}

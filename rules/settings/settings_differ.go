@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
@@ -72,7 +72,7 @@ func compareSettings(pass *diagnosis.Pass, nodes []nodeSettings) {
 		} else if len(groups) > 1 && pass.RequireKnown(len(minors) < 2, "the nodes run different releases") {
 			finding := differentValuesFinding(key, groups)
 			if key == evidence.SettingSnapshotEndpoint && onlySomeLackRepository(pass) { // one restart sets both
-				finding.Actions = actions.List{remediation.ConfigureSnapshotsAction(pass.Health)}
+				finding.Actions = actions.List{remedies.ConfigureSnapshotsAction(pass.Health)}
 			}
 			pass.Report(finding)
 		}

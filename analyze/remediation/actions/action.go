@@ -28,6 +28,14 @@ type Action struct {
 // beside the others of the list.
 type List []Action
 
+// Of returns one action without arguments for each of the kinds.
+func Of(kinds ...Kind) (list List) {
+	for _, kind := range kinds {
+		list = append(list, Action{Kind: kind})
+	}
+	return list
+}
+
 // For returns the action of this kind for args.
 func (kind Kind) For(args message.Args) Action { return Action{Kind: kind, Args: args} }
 

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/outcome"
@@ -101,7 +102,7 @@ func checkRemovalAgrees(t *testing.T, r *diagnosis.Result, failure whatif.Failur
 // checkRestartStepAgrees compares a failure of the survey with a step that restarts the node.
 func checkRestartStepAgrees(t *testing.T, r *diagnosis.Result, failure whatif.FailureCase) {
 	id, loss := failure.Nodes[0], failure.Loss
-	restart := remediation.Goal{Actions: actions.List{actions.RestartWithChange.For(message.Nodes(id))}}
+	restart := remedies.Goal{Actions: actions.List{actions.RestartWithChange.For(message.Nodes(id))}}
 	step := remediation.NewPlan(r.Health, restart).Steps[0]
 	if step.Action != actions.RestartWithChange {
 		return

@@ -285,6 +285,28 @@ func Setting(key, value string) Fact {
 // NoRepository makes all nodes report that they have no snapshot destination.
 var NoRepository = Setting(evidence.SettingSnapshotDestination, "null")
 
+// Destinations makes N1 report the first of values as its snapshot destination, N2 the second, and
+// so on. The other nodes report s3://bucket.
+func Destinations(values ...string) Fact {
+	var rows []any
+	for id := 1; id <= nodeCount; id++ {
+		value := usualDestination
+		if id <= len(values) {
+			value = values[id-1]
+		}
+		rows = append(rows, row(id, object{"key": evidence.SettingSnapshotDestination, "value": value}))
+	}
+	return func(d *draft) { d.files["restatectl/sql-config.json"] = rows }
+}
+
+// OtherDestination makes the node id report value as its snapshot destination. The other nodes report
+// s3://bucket.
+func OtherDestination(id int, value string) Fact {
+	return Destinations(append(slices.Repeat([]string{usualDestination}, id-1), value)...)
+}
+
+const usualDestination = "s3://bucket"
+
 // FailedQueries records that SQL queries of the capture failed.
 func FailedQueries(queries ...string) Fact {
 	var asked []any

@@ -1,4 +1,4 @@
-package remediation
+package remedies
 
 import (
 	"restate-lint/analyze/durability"
@@ -28,11 +28,11 @@ func StoreRepairs(status *health.Status, defects []integrity.StoreDefect) (list 
 		case integrity.StoreRejectsWrite:
 			list = append(list, MakeRoomActions(status)...)
 		case integrity.StoreFull:
-			list = append(list, actionsOf(actions.CompactEtcd, actions.DefragmentEtcd, actions.DisarmEtcdAlarm)...)
+			list = append(list, actions.Of(actions.CompactEtcd, actions.DefragmentEtcd, actions.DisarmEtcdAlarm)...)
 		case integrity.StoreLostEncoding:
 			list = append(list, actions.Action{Kind: actions.RestoreContentEncoding})
 		default:
-			list = append(list, actionsOf(actions.SaveNodeState, actions.ReconnectOriginalStore)...)
+			list = append(list, actions.Of(actions.SaveNodeState, actions.ReconnectOriginalStore)...)
 		}
 	}
 	return list
@@ -46,7 +46,7 @@ func (t *triage) setPartitionCount(*health.Condition) actions.List {
 		return actions.List{actions.EditConfiguration.Described(
 			"Finish restoring or migrating the metadata store. Do not set the number of partitions before that.")}
 	}
-	return actionsOf(actions.SetPartitionCount)
+	return actions.Of(actions.SetPartitionCount)
 }
 
 // explainRemovedVoters returns a pointer to the rule's page, because no repair has been tested.
@@ -64,7 +64,7 @@ const CorrectHandwrittenFile = "If you wrote this file by hand and no cluster ha
 // MakeRoomActions returns the actions for a cluster with the defect integrity.StoreRejectsWrite.
 // None needs a restart, after which further partitions would stay without a leader.
 func MakeRoomActions(status *health.Status) actions.List {
-	list := actionsOf(actions.MakeRoomForLogMetadata)
+	list := actions.Of(actions.MakeRoomForLogMetadata)
 	if logs := logsTrimmableNow(status); len(logs) > 0 {
 		if len(logs) == status.Evidence().Capture.Logs.Len() {
 			logs = nil // the command needs no list

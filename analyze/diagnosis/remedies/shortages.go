@@ -1,4 +1,4 @@
-package remediation
+package remedies
 
 import (
 	"cmp"

@@ -1,4 +1,4 @@
-package remediation
+package remedies
 
 import (
 	"slices"
@@ -107,7 +107,7 @@ func (t *triage) satisfyLogReplication(mayBeRejected bool) actions.List {
 	if lower, ok := cluster.LowerForLogs(t.snapshot.Logs.ReplicatedProvider().Replication, logServers); ok {
 		return actions.List{actions.LowerLogReplication.For(message.Args{Replication: lower})}
 	}
-	return actionsOf(actions.AddLogServer)
+	return actions.Of(actions.AddLogServer)
 }
 
 func (t *triage) nodesetCandidates() []cluster.Member {

@@ -1,4 +1,4 @@
-package remediation
+package remedies
 
 import (
 	"net/netip"
@@ -339,7 +339,7 @@ func (t *triage) isOutageOverIn(scenarios sim.Scenarios) bool {
 // nothing can be reconfigured, and the operator can only keep the data.
 func (t *triage) handlePermanentLoss(candidates []cluster.NodeID) actions.List {
 	if t.status.Metadata.State == health.Unavailable {
-		return actionsOf(actions.CopyDataDirs)
+		return actions.Of(actions.CopyDataDirs)
 	}
 	for _, log := range lists.SortedUnion(t.status.Logs.Unavailable, t.status.Logs.Unknown) {
 		placement := t.evidence.TailSegment(log).Placement

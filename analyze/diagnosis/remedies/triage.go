@@ -1,4 +1,4 @@
-package remediation
+package remedies
 
 import (
 	"slices"
@@ -358,12 +358,12 @@ func (t *triage) observePartitions(fault *health.Condition) actions.List {
 	case t.status.LostEvidence != nil || t.status.Service != health.ServiceUnknown:
 		return nil
 	case t.status.PartitionsUnobserved:
-		return actionsOf(actions.VerifyPartitionsActive)
+		return actions.Of(actions.VerifyPartitionsActive)
 	case !hasFault && t.status.Basis == health.Observed && len(fault.Partitions) > 0:
 		if waits := slices.Concat(lists.Map(fault.Partitions, t.awaitTakeover)...); len(waits) > 0 {
 			return waits
 		}
-		return actionsOf(actions.AwaitNewLeaders) // a failover may be in progress
+		return actions.Of(actions.AwaitNewLeaders) // a failover may be in progress
 	}
 	return nil
 }

@@ -1,4 +1,4 @@
-package remediation
+package remedies
 
 import (
 	"cmp"
@@ -44,9 +44,9 @@ var actionsByCaptureFailure = map[evidence.FailureReason][]actions.Kind{
 func (*triage) completeCapture(fault *health.Condition) actions.List {
 	switch fault.Cause {
 	case health.CauseMixedClusters:
-		return actionsOf(actions.CaptureSeparately)
+		return actions.Of(actions.CaptureSeparately)
 	case health.CauseOnlyRepository:
-		return actionsOf(actions.PreserveSnapshots)
+		return actions.Of(actions.PreserveSnapshots)
 	}
 	return nil
 }
@@ -73,7 +73,7 @@ func (t *triage) reachCluster(fault *health.Condition) actions.List {
 	if slices.ContainsFunc(t.snapshot.Markers, func(m *disks.Marker) bool { return m.Fingerprint != 0 }) {
 		kinds = lists.Filter(kinds, func(kind actions.Kind) bool { return kind != actions.ProvisionCluster })
 	}
-	return actionsOf(kinds...)
+	return actions.Of(kinds...)
 }
 
 // maxRepeatSteps limits the steps for repeatRequests. If more requests failed, they have a common

@@ -1,4 +1,4 @@
-package remediation
+package remedies
 
 import (
 	"slices"
@@ -190,12 +190,4 @@ func ExtendMetadataAddresses(servers []cluster.NodeID, clients ...cluster.NodeID
 		"Add the addresses of {other nodes} to metadata-client.addresses of {nodes}, " +
 			"and restart {that node|those nodes one at a time}.")
 	return action
-}
-
-// actionsOf returns one action without arguments for each of the kinds.
-func actionsOf(kinds ...actions.Kind) (list actions.List) {
-	for _, kind := range kinds {
-		list = append(list, actions.Action{Kind: kind})
-	}
-	return list
 }

@@ -1,4 +1,4 @@
-package remediation
+package remedies
 
 import (
 	"slices"
@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/given"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -110,6 +111,51 @@ func TestTakenAddressActions_Decisions(t *testing.T) {
 			down := status.Evidence().EffectiveNodes.Get(4)
 			if got := kindsOf(TakenAddressActions(status, down)); !slices.Equal(got, row.want) {
 				t.Errorf("TakenAddressActions(N4) = %v, want %v", got, row.want)
+			}
+		})
+	}
+}
+
+type actionKinds = []actions.Kind
+
+// kindsOf returns the kind of each action in list.
+func kindsOf(list actions.List) actionKinds {
+	return lists.Map(list, func(a actions.Action) actions.Kind { return a.Kind })
+}
+
+func TestConfigureSnapshotsAction_NamesTheNodesThatLackTheSetting(t *testing.T) {
+	shared := given.Setting(evidence.SettingSnapshotDestination, "s3://bucket")
+	differs := func(id cluster.NodeID, fact given.Fact) given.Fact {
+		settings := given.Cluster(t, fact).Live.Settings
+		return given.Capture(func(c *evidence.Capture) { c.Live.Settings[id-1] = settings[id-1] })
+	}
+	oneLacks := given.All(shared, differs(2, given.NoRepository))
+	endpoints := given.Cluster(t, given.Setting(evidence.SettingSnapshotEndpoint, "http://minio:9000")).Live.Settings
+	endpointOfN1 := given.Capture(func(c *evidence.Capture) { // settings are sorted by key
+		c.Live.Settings = slices.Concat(endpoints[:1], c.Live.Settings)
+	})
+	for _, row := range []struct {
+		name string
+		fact given.Fact
+		want []cluster.NodeID // nil means all nodes
+	}{
+		{"all lack it", given.NoRepository, nil},
+		{"one node is no worker", given.All(given.NoRepository, given.LacksRole(cluster.RoleWorker, 5)),
+			[]cluster.NodeID{1, 2, 3, 4}},
+		{"one lacks it", oneLacks, []cluster.NodeID{2}},
+		{"one has another", given.OtherDestination(3, "s3://other"), []cluster.NodeID{3}},
+		{"one lacks it, and one has another", given.Destinations("s3://b", "null", "s3://a", "s3://a", "s3://a"),
+			[]cluster.NodeID{1, 2}},
+		{"most lack it", given.Destinations("null", "null", "null", "s3://a", "null"), []cluster.NodeID{1, 2, 3, 5}},
+		{"two are equally common", given.Destinations("s3://a", "s3://a", "s3://b", "s3://b", "s3://c"), nil},
+		{"two rare ones are equally common", given.Destinations("s3://a", "s3://b", "s3://c", "s3://c", "s3://c"),
+			[]cluster.NodeID{1, 2}},
+		{"the endpoints differ", given.All(oneLacks, endpointOfN1), nil},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			status := health.Assess(given.Cluster(t, row.fact))
+			if got := ConfigureSnapshotsAction(status).Args.Nodes; !slices.Equal(got, row.want) {
+				t.Errorf("ConfigureSnapshotsAction names %v, want %v", got, row.want)
 			}
 		})
 	}
