@@ -12,7 +12,7 @@
 // Read planner.go first: it orders the actions of each stage, and places them one by one. Then read
 // definition.go for the fields of a catalog entry, model.go for the effects, and preconditions.go.
 // The entries are in the files catalog_*.go, and package remedies selects the actions for each
-// condition. fork.go asks whether old disks still exist, and ending.go decides where a plan ends.
+// condition. fork.go asks whether old disks still exist, and plan_end.go says where a plan ends.
 // returning.go and stand_in.go have the two fixed procedures.
 //
 // The API of this package may change in any release. See docs/reference/stability.md.
