@@ -98,8 +98,9 @@ func (l *Locator) Examples(f *lint.Finding, set lint.Set) iter.Seq[lint.Evidence
 	}
 }
 
-// locateSegment fills in the loglet, the nodeset and the position of the segment that is the subject
-// of e. The position is that of the subject's node in the nodeset, or else that of the replication.
+// locateSegment fills in the loglet, the nodeset and the position of the segment that is the
+// subject of e. The position is that of the subject's node in the nodeset, or else that of the
+// replication.
 func (l *Locator) locateSegment(e *lint.Evidence) {
 	s, subject := l.snapshot, &e.Subject
 	if loglet := l.pasted[cluster.NewLogletID(*subject.Log, *subject.Segment)]; loglet != nil {

@@ -96,8 +96,8 @@ type Result struct {
 	// LocalPath is the capture's directory or archive relative to the working directory, with
 	// forward slashes, for output that an editor reads. It is empty if unknown.
 	LocalPath string
-	// Dir is the capture's directory as it opens from the working directory, with forward slashes. It
-	// precedes the positions in a text report. It is empty if unknown, and for an archive.
+	// Dir is the capture's directory as it opens from the working directory, with forward slashes.
+	// It precedes the positions in a text report. It is empty if unknown, and for an archive.
 	Dir         string
 	ClusterName text.Untrusted
 	// CapturedAt is the start time of the capture in UTC, truncated to seconds. It is zero if

@@ -128,8 +128,8 @@ func defectGaps(d *documents.Document, defects []defect) (gaps []documents.Gap) 
 	return gaps
 }
 
-// addUndecodableLogsGap adds a gap if some logs have segments that cannot be decoded, unless another
-// gap of the log metadata explains that.
+// addUndecodableLogsGap adds a gap if some logs have segments that cannot be decoded, unless
+// another gap of the log metadata explains that.
 func (s *Snapshot) addUndecodableLogsGap() {
 	var ids []cluster.LogID
 	for log := range s.Logs.All() {

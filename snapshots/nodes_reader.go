@@ -60,7 +60,8 @@ func (n *NodesConfiguration) decodeNameLookup(d *PendingDocument) {
 			n.LacksNameLookup = true
 			continue
 		}
-		n.NameLookup = append(n.NameLookup, NameLookup{Name: text.Untrusted(name), Node: cluster.NodeID(id), Pos: entry.Pos()})
+		n.NameLookup = append(n.NameLookup,
+			NameLookup{Name: text.Untrusted(name), Node: cluster.NodeID(id), Pos: entry.Pos()})
 	}
 }
 

@@ -11,8 +11,8 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// This file has the outline by which a file is recognized as an export. The decoders of nodes_config
-// and bifrost_config check the keys within that outline.
+// This file has the outline by which a file is recognized as an export. The decoders of
+// nodes_config and bifrost_config check the keys within that outline.
 
 // fieldsMismatch returns the first mismatch outside the entries of d, or nil.
 func (d *PendingDocument) fieldsMismatch() *mismatch {

@@ -93,8 +93,8 @@ func (d *describer) findAbsentMembers(isSelected func(cluster.LogID) bool) (foun
 	return found
 }
 
-// nodesets iterates over the nodesets of the segments in one state, which come from the log metadata
-// or else from pasted output.
+// nodesets iterates over the nodesets of the segments in one state, which come from the log
+// metadata or else from pasted output.
 func (d *describer) nodesets(state noderefs.SegmentState) iter.Seq2[cluster.LogletID, []cluster.NodeID] {
 	return func(yield func(cluster.LogletID, []cluster.NodeID) bool) {
 		if d.snapshot.Logs == nil && state != noderefs.Trimmed { // pasted output shows no trim points
@@ -131,8 +131,8 @@ func (d *describer) completeMembers(described *Loglet, status *health.Status) {
 			continue
 		}
 		if isTrimmed {
-			warning = fmt.Sprintf("The nodeset still lists %v, but the segment is trimmed: its records are no longer needed.",
-				markMember(*member))
+			warning = fmt.Sprintf("The nodeset still lists %v, but the segment is trimmed: "+
+				"its records are no longer needed.", markMember(*member))
 		}
 		warned[member.Node] = true
 		described.Warnings = append(described.Warnings, warning)

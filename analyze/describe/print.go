@@ -57,8 +57,8 @@ func addDescription(p *page.Page, description *Description) {
 	addGaps(p, description)
 }
 
-// addGaps warns of the unreadable parts of nodes_config and bifrost_config, which leave cells of the
-// tables empty, and lists the other missing input that the description needs.
+// addGaps warns of the unreadable parts of nodes_config and bifrost_config, which leave cells of
+// the tables empty, and lists the other missing input that the description needs.
 func addGaps(p *page.Page, description *Description) {
 	var warnings []string
 	var others []analyze.ListedGap
@@ -83,7 +83,8 @@ func addGaps(p *page.Page, description *Description) {
 // describeAbsentMembers returns a warning of bounded length, such as "2 sealed segments name N4
 // (removed): 0_0 and 1_0", with the command that gives the repair.
 func describeAbsentMembers(absent AbsentMembers) string {
-	segments := wording.CountWithVerb(len(absent.Loglets), absent.State.display(absent.Trimmed)+" segment", "names", "name")
+	noun := absent.State.display(absent.Trimmed) + " segment"
+	segments := wording.CountWithVerb(len(absent.Loglets), noun, "names", "name")
 	return fmt.Sprintf("%s %s: %s. Run `restate-lint check`.",
 		segments, wording.JoinAnd(lists.Map(absent.Members, markMember)), wording.JoinAnd(absent.Loglets))
 }
@@ -250,7 +251,8 @@ func addLogChain(p *page.Page, log *Log) {
 // sequencer and nodeset.
 func segmentCells(p *page.Page, s *Segment) []string {
 	nodeset := wording.JoinNonEmpty("; ", formatMembers(p, s.Nodeset), wording.If(s.Defect != "", "unreadable: "+s.Defect))
-	return page.FormatCells(s.State.display(s.Trimmed), s.Kind, s.Loglet, s.Replication, formatNodeGeneration(s.Sequencer), nodeset)
+	state := s.State.display(s.Trimmed)
+	return page.FormatCells(state, s.Kind, s.Loglet, s.Replication, formatNodeGeneration(s.Sequencer), nodeset)
 }
 
 // formatNodeGeneration returns "N1:2", with a label such as "(older generation)" if that is known not

@@ -23,7 +23,8 @@ const (
 	fieldNameWidth = len("write quorum")
 )
 
-// addLoglet adds the description of loglet. hasDefect is set if the nodes configuration has a defect.
+// addLoglet adds the description of loglet. hasDefect is set if the nodes configuration has a
+// defect.
 func addLoglet(p *page.Page, loglet *Loglet, hasDefect bool) {
 	p.AddSection("Loglet "+loglet.Loglet.String(), ": ", formatUse(loglet.Uses[0]))
 	for _, use := range loglet.Uses[1:] {
@@ -70,7 +71,8 @@ func addRatedField(p *page.Page, name string, isGood bool, text string) {
 }
 
 func formatUse(use LogletUse) string {
-	return fmt.Sprintf("log %d, segment %d, %s, %s", use.Log, use.Segment, use.State.display(use.Trimmed), formatLSNs(use))
+	state := use.State.display(use.Trimmed)
+	return fmt.Sprintf("log %d, segment %d, %s, %s", use.Log, use.Segment, state, formatLSNs(use))
 }
 
 func formatLSNs(use LogletUse) string {
@@ -166,7 +168,8 @@ func sealFieldName(p *page.Page) string {
 func addQuorumSummary(p *page.Page, loglet *Loglet) bool {
 	quorums := loglet.Quorums
 	membersWhere := func(want func(Member) bool) []cluster.NodeID {
-		return lists.SortedUnion(lists.Map(lists.Filter(loglet.Nodeset, want), func(m Member) cluster.NodeID { return m.Node }))
+		members := lists.Filter(loglet.Nodeset, want)
+		return lists.SortedUnion(lists.Map(members, func(m Member) cluster.NodeID { return m.Node }))
 	}
 	down := membersWhere(Member.isDown)
 	others := membersWhere(func(m Member) bool { return *m.MayRespond && !m.isDown() })
@@ -179,7 +182,8 @@ func addQuorumSummary(p *page.Page, loglet *Loglet) bool {
 	case p.ShowAll || !quorums.WriteQuorum || quorums.FMajority != cluster.Success || !holdAsCaptured:
 		return false
 	case len(down) > 0:
-		p.AddParagraph(wording.ListWithVerb(down, "is", "are"), " down. ", wording.ListWithVerb(others, "is", "are"), enough)
+		p.AddParagraph(wording.ListWithVerb(down, "is", "are"), " down. ",
+			wording.ListWithVerb(others, "is", "are"), enough)
 	default:
 		p.AddParagraph("If ", wording.ListWithVerb(others, "is up, it is", "are up, they are"), enough)
 	}

@@ -75,7 +75,8 @@ const maxDocumentsShown = 6
 
 // addFindingCounts adds the summary line with the number of problems. It adds nothing where the
 // line would only repeat the all-clear on a capture without liveness data, or suggest one for
-// nodesets that were not checked. rule is that of the first printed problem, or "" if there is none.
+// nodesets that were not checked. rule is that of the first printed problem, or "" if there is
+// none.
 func addFindingCounts(p *page.Page, result *Result, rule string) {
 	var tally report.Tally
 	tally.Add(&result.Result)
@@ -214,8 +215,8 @@ func lacksLiveState(result *Result) bool {
 }
 
 // addUndecidedSummary names the missing evidence that could change the verdict or the remediation,
-// and how to capture it. With ShowAllMissingDocuments it names all missing evidence. omitsPlan is true
-// for the short report.
+// and how to capture it. With ShowAllMissingDocuments it names all missing evidence. omitsPlan is
+// true for the short report.
 func addUndecidedSummary(p *page.Page, result *Result, omitsPlan bool) {
 	if result.IsPartialExport() && !p.ShowAllMissingDocuments {
 		return // report.AddMissingMetadata names what matters most
@@ -271,8 +272,8 @@ func describeNodesetCount(result *Result) string {
 	return " (" + wording.Count(count, "nodeset") + ")"
 }
 
-// addUncheckedSnapshots names the partitions of a healthy cluster that may lack a usable snapshot. It
-// adds the command that creates one, unless the page omits the plan, whose checks may guard it.
+// addUncheckedSnapshots names the partitions of a healthy cluster that may lack a usable snapshot.
+// It adds the command that creates one, unless the page omits the plan, whose checks may guard it.
 func addUncheckedSnapshots(p *page.Page, status *health.Status, omitsPlan bool) {
 	unknown := status.SnapshotCoverage.Unknown
 	if StatusRank(status) > 0 || len(unknown) == 0 {

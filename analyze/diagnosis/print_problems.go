@@ -88,7 +88,8 @@ func (b *reportBody) firstRule() string {
 	return ""
 }
 
-// addTo adds the verdict, the main problems, the status, the plan or its summary, and what can wait.
+// addTo adds the verdict, the main problems, the status, the plan or its summary, and what can
+// wait.
 func (b *reportBody) addTo(p *page.Page) {
 	addVerdict(p, b.result.Verdict)
 	addReadErrors(p, b.result)

@@ -15,8 +15,8 @@ import (
 
 // This file has the short report on an export, in which a summary takes the place of the plan.
 
-// mayOmitPlan reports whether p has the summary of the plan instead of its steps. The reader must be
-// able to ask for the steps, and must lose nothing by reading them later.
+// mayOmitPlan reports whether p has the summary of the plan instead of its steps. The reader must
+// be able to ask for the steps, and must lose nothing by reading them later.
 func (b *reportBody) mayOmitPlan(p *page.Page) bool {
 	r := b.result
 	canAsk := p.StepsCommand != "" && !p.IsComment && !p.ShowAll

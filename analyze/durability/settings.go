@@ -121,7 +121,8 @@ func (m *Model) ShowsOneDestination() bool {
 	return m.Destinations == SharedDestination && len(m.WorkersLackingDestination()) == 0
 }
 
-// workersByDestination groups the workers that have a snapshot destination, the largest group first.
+// workersByDestination groups the workers that have a snapshot destination, the largest group
+// first.
 func (m *Model) workersByDestination() [][]cluster.NodeID {
 	hasDestination := func(id cluster.NodeID) bool { return m.destinationOf[id] != unsetDestination }
 	groups := lists.GroupBy(lists.Filter(m.Workers, hasDestination),

@@ -16,8 +16,8 @@ import (
 // An Exception is what stands in the way of restarting one node for a repair, and what that restart
 // costs.
 type Exception struct {
-	// Obstacles are the reasons that no waiver covers, each with only the nodes and the replicas that
-	// remain.
+	// Obstacles are the reasons that no waiver covers, each with only the nodes and the replicas
+	// that remain.
 	Obstacles []Reason
 	// Stalled are the replicas on other nodes that are not ready, and show neither progress nor a
 	// reason for that. They may be downloading a snapshot, or be unable to read a segment until the
@@ -31,8 +31,8 @@ type Exception struct {
 type Price struct {
 	// Outage states whether the stop causes an outage although all replicas that remain can lead.
 	Outage sim.Tristate
-	// UnreadySpares are the stalled and the parked replicas of those partitions that the stopped node
-	// hosts, and that are not part of a certain outage. They are sorted by partition.
+	// UnreadySpares are the stalled and the parked replicas of those partitions that the stopped
+	// node hosts, and that are not part of a certain outage. They are sorted by partition.
 	UnreadySpares []Replica
 }
 
@@ -44,10 +44,11 @@ func (p Price) IsZero() bool { return p.Outage == sim.No && len(p.UnreadySpares)
 const (
 	// GroundNodesNotAlive holds even if the cluster can do without those nodes.
 	GroundNodesNotAlive Ground = "nodes-not-alive"
-	// GroundLaggards is about all replicas that do not keep up. Restate moves replicas while a node is
-	// down, so any of them may have to lead, as after a drain.
+	// GroundLaggards is about all replicas that do not keep up. Restate moves replicas while a node
+	// is down, so any of them may have to lead, as after a drain.
 	GroundLaggards Ground = "laggards"
-	// GroundNoLiveState means that the capture does not show the state of the nodes and the replicas.
+	// GroundNoLiveState means that the capture does not show the state of the nodes and the
+	// replicas.
 	GroundNoLiveState Ground = "no-live-state"
 )
 
@@ -59,8 +60,9 @@ type waiver struct {
 	ownNode bool
 	// givenUp waives the nodes that are not dependable, and that the plan does not wait for.
 	givenUp bool
-	// stuckReplicas waives the replicas of the node that is to restart, and those that do not advance.
-	// The latter become part of the price, and of Exception.Stalled unless they are parked.
+	// stuckReplicas waives the replicas of the node that is to restart, and those that do not
+	// advance. The latter become part of the price, and of Exception.Stalled unless they are
+	// parked.
 	stuckReplicas bool
 	// outage is the least value of Price.Outage if the reason occurs.
 	outage sim.Tristate
@@ -99,13 +101,15 @@ func (st *Status) ExceptionFor(
 	return st.waive(reasons, id, loss, isGivenUp)
 }
 
-// reasonsBeyondGate returns the reasons against a restart of the node id that the gate does not have.
+// reasonsBeyondGate returns the reasons against a restart of the node id that the gate does not
+// have.
 func (st *Status) reasonsBeyondGate(id cluster.NodeID) (reasons []Reason) {
 	if nodes := st.NodesNotAlive(); len(nodes) > 0 {
 		reasons = append(reasons, Reason{Ground: GroundNodesNotAlive, Answer: Wait, Obstacle: Recovering, Nodes: nodes})
 	}
 	if replicas := st.AwaitedSpares(Drain, id); len(replicas) > 0 {
-		reasons = append(reasons, Reason{Ground: GroundLaggards, Answer: Wait, Obstacle: Recovering, Replicas: replicas})
+		reasons = append(reasons,
+			Reason{Ground: GroundLaggards, Answer: Wait, Obstacle: Recovering, Replicas: replicas})
 	}
 	if live := st.evidence.Capture.Live; st.Basis != Observed || live == nil || len(live.Processors) == 0 {
 		reasons = append(reasons, Reason{Ground: GroundNoLiveState, Answer: Undecided, Obstacle: MissingEvidence})
@@ -147,7 +151,8 @@ func (st *Status) waive(
 	return exception
 }
 
-// sortedReplicas sorts replicas in place by partition and node, and returns them without duplicates.
+// sortedReplicas sorts replicas in place by partition and node, and returns them without
+// duplicates.
 func sortedReplicas(replicas []Replica) []Replica {
 	slices.SortFunc(replicas, func(a, b Replica) int {
 		return cmp.Or(cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.Node, b.Node))
@@ -158,8 +163,8 @@ func sortedReplicas(replicas []Replica) []Replica {
 // isParked reports whether replica has given up, and reports why.
 func (st *Status) isParked(replica Replica) bool { return st.ProcessorOf(replica).BrokenReason != "" }
 
-// isAdvancing reports whether replica is not parked, and applied records during the capture or is on
-// a node that has only just started.
+// isAdvancing reports whether replica is not parked, and applied records during the capture or is
+// on a node that has only just started.
 func (st *Status) isAdvancing(replica Replica) bool {
 	hasAdvanced := st.evidence.Capture.HasAdvanced(replica.Partition, replica.Node)
 	return !st.isParked(replica) && (hasAdvanced || st.evidence.HasJustStarted(replica.Node))

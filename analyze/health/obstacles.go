@@ -72,8 +72,8 @@ type criterion struct {
 }
 
 // gate lists all that speaks against a stop, in order of precedence. A ground has two rows if its
-// rank depends on the state of the cluster. An exception for a repair has to pass the same rows: see
-// waivers.
+// rank depends on the state of the cluster. An exception for a repair has to pass the same rows:
+// see waivers.
 var gate = []criterion{
 	{GroundUnsafeStart, No, UnsafeStart, isForbidden(UnsafeStart), causedBy(StartUnsafe, SequencerNeeded)},
 	{GroundStoreDefect, No, StoreDefect, isForbidden(StoreDefect), causedBy(StoreDefective, DocumentUndecodable)},

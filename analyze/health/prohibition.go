@@ -26,8 +26,8 @@ type Prohibition struct {
 	IsPrecaution bool
 	// Text is the sentence for the verdict. It is nil for a precaution.
 	Text message.Message
-	// Repairs are the actions that end the prohibition, or that state that no repair is known, in the
-	// order in which they are done. The list is empty if no action ends the prohibition.
+	// Repairs are the actions that end the prohibition, or that state that no repair is known, in
+	// the order in which they are done. The list is empty if no action ends the prohibition.
 	Repairs actions.List
 }
 
@@ -39,7 +39,8 @@ type Prohibitions []Prohibition
 // defective store lacks its Repairs, which remediation.FindProhibitions adds.
 func (st *Status) Prohibitions() (list Prohibitions) {
 	add := func(obstacle Obstacle, kind Kind, repairs ...actions.Action) {
-		list = append(list, Prohibition{Obstacle: obstacle, Condition: kind, Text: st.Find(kind).Text, Repairs: repairs})
+		text := st.Find(kind).Text
+		list = append(list, Prohibition{Obstacle: obstacle, Condition: kind, Text: text, Repairs: repairs})
 	}
 	if st.Has(StartUnsafe) {
 		add(UnsafeStart, StartUnsafe)

@@ -18,8 +18,8 @@ type Evidence struct {
 	Message string
 	// Nodeset is that of an example's segment or log, or nil.
 	Nodeset Nodeset
-	// Loglet is the id of the loglet that has Nodeset, or nil. In corrupt metadata it does not follow
-	// from the log and the segment.
+	// Loglet is the id of the loglet that has Nodeset, or nil. In corrupt metadata it does not
+	// follow from the log and the segment.
 	Loglet *cluster.LogletID
 	Pos    text.Position
 }

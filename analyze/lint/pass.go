@@ -212,7 +212,8 @@ func (p *Pass) RequireDocuments(kinds ...documents.Kind) bool {
 // CheckRequirements returns the required documents that are absent, incomplete or defective, and
 // whether a check of the rule that needs them can still run. A check can run on a document with a
 // defect, on partial logs, partial query results and a partial snapshot repository, and is then
-// undecided unless it reports a finding. For a partial nodes configuration, see AcceptsPartialNodes.
+// undecided unless it reports a finding. For a partial nodes configuration, see
+// AcceptsPartialNodes.
 func (r *Rule) CheckRequirements(
 	s *snapshots.Snapshot, required ...documents.Kind,
 ) (missing []documents.Kind, canRun bool) {

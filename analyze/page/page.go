@@ -29,11 +29,12 @@ type Options struct {
 	// ShowSteps those that have a problem.
 	MultipleCaptures bool
 	ShowSteps        bool
-	// StepsCommand is the command line that prints the same report with its plan. Unless it is empty,
-	// the report on an export may replace a plan that is not urgent by a summary and this command.
+	// StepsCommand is the command line that prints the same report with its plan. Unless it is
+	// empty, the report on an export may replace a plan that is not urgent by a summary and this
+	// command.
 	StepsCommand string
-	// IsReadLocally is set for output that is read where the command ran, and not posted elsewhere. Its
-	// positions open from the working directory, even if they lie outside of it.
+	// IsReadLocally is set for output that is read where the command ran, and not posted elsewhere.
+	// Its positions open from the working directory, even if they lie outside of it.
 	IsReadLocally bool
 	// Width is the terminal width in columns, or 0 if the output is not a terminal.
 	Width int

@@ -25,8 +25,8 @@ var objectionsByRank = []health.Obstacle{
 }
 
 // ObjectionTo returns the worst of the preconditions of list that fail in the cluster of status, or
-// nil if each action could be the first step of a plan. A command that prints a change of the cluster
-// outside a plan must ask this function first.
+// nil if each action could be the first step of a plan. A command that prints a change of the
+// cluster outside a plan must ask this function first.
 func ObjectionTo(status *health.Status, list ...actions.Action) *Objection {
 	captured := capturedModel(status)
 	var all []Objection
@@ -49,8 +49,8 @@ func ObjectionTo(status *health.Status, list ...actions.Action) *Objection {
 	}))
 }
 
-// ChecksBefore returns what a plan that begins with action has the operator check first, because the
-// capture of status does not show it. A command that prints the change must print these too.
+// ChecksBefore returns what a plan that begins with action has the operator check first, because
+// the capture of status does not show it. A command that prints the change must print these too.
 func ChecksBefore(status *health.Status, action actions.Action) actions.Instructions {
 	captured := capturedModel(status)
 	entry := definitionOf(action.Kind)

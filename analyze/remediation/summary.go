@@ -14,9 +14,9 @@ import (
 
 // This file decides which plans a short report may leave out, and words what stands for them.
 
-// An omission says when a short report may leave out the step for an action. An entry of the catalog
-// that sets one promises that the step is not urgent, and that its standing prohibitions are
-// complete.
+// An omission says when a short report may leave out the step for an action. An entry of the
+// catalog that sets one promises that the step is not urgent, and that its standing prohibitions
+// are complete.
 type omission int
 
 const (
@@ -42,8 +42,9 @@ func CanSummarize(steps []actions.Step) bool {
 		lists.All(steps, func(step actions.Step) bool { return step.IsOmissible })
 }
 
-// Summarize returns one sentence that names the goals of steps, which must have passed NameGoals. Of
-// a fork it has only the question, because "bring N4 back" would invite a start without its checks.
+// Summarize returns one sentence that names the goals of steps, which must have passed NameGoals.
+// Of a fork it has only the question, because "bring N4 back" would invite a start without its
+// checks.
 func Summarize(steps []actions.Step) string {
 	var goals []string
 	var disks []cluster.NodeID

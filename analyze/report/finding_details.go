@@ -76,8 +76,8 @@ func addExcerpt(p *page.Page, f *lint.Finding, line text.Line, gutter int) {
 	p.AddIndented(gutter+1, bar, page.PadRight("", caret+1), page.SeverityStyles[f.Severity].Span(mark)).NoWrap = true
 }
 
-// addFinding adds f with all its details. It refers to the numbered steps of f, which the page has in
-// its plan.
+// addFinding adds f with all its details. It refers to the numbered steps of f, which the page has
+// in its plan.
 func (p *ProblemList) addFinding(f *lint.Finding, lines map[text.Position]text.Line) {
 	p.AddBlankLine()
 	p.AddHeading(3, page.SeverityStyles[f.Severity].Span(f.Severity.String()+"["+f.Rule+"]"),

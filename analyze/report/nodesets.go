@@ -92,7 +92,8 @@ func NodesetName(example lint.Evidence) string {
 // A rowLayout holds the widths of the columns of nodeset rows, in terminal columns.
 type rowLayout struct {
 	name, nodeset int
-	// hasPositionsBelow is true if the terminal is too narrow for a row, so that each takes two lines.
+	// hasPositionsBelow is true if the terminal is too narrow for a row, so that each takes two
+	// lines.
 	hasPositionsBelow bool
 }
 

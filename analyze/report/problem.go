@@ -28,8 +28,8 @@ type ProblemList struct {
 	*page.Page
 	// OmitsSteps lists the problems without any steps.
 	OmitsSteps bool
-	// CaptureDir is the directory of the capture as it opens from the working directory, with forward
-	// slashes. It precedes the files in the positions of problems, and may be empty.
+	// CaptureDir is the directory of the capture as it opens from the working directory, with
+	// forward slashes. It precedes the files in the positions of problems, and may be empty.
 	CaptureDir string
 
 	listedNodesets NodesetLister
@@ -149,8 +149,8 @@ func (p *ProblemList) addDetail(label string, parts ...any) {
 	p.AddLabelled(p.indent, label, parts...).LabelWidth = page.StepLabelWidth - 1
 }
 
-// formatPos is like the function FormatPos, and includes the directory of the capture if the page may
-// show it.
+// formatPos is like the function FormatPos, and includes the directory of the capture if the page
+// may show it.
 func (p *ProblemList) formatPos(at *text.Position) string {
 	dir := path.Clean(p.CaptureDir)
 	isInFile := at.File != "" && (at.Source == nil || at.Source.IsFile())

@@ -25,8 +25,8 @@ type ReplicationReport struct {
 	AssumedDown []cluster.NodeID `json:"assumed_down"`
 	Replication string           `json:"replication"`
 	Logs        NodeSelection    `json:"logs"`
-	// Obstacle is that of the remediation.Objection to the change, which applies even if the nodes can
-	// satisfy the replication. It is empty if there is none.
+	// Obstacle is that of the remediation.Objection to the change, which applies even if the nodes
+	// can satisfy the replication. It is empty if there is none.
 	Obstacle health.Obstacle `json:"obstacle,omitempty"`
 	// ExcludedMembers are the absent, disabled and emptied members, if the capture does not show which
 	// nodes are up. Without them, the change may be unsafe while another node is down.
@@ -168,8 +168,8 @@ func NewReplicationReport(
 // and for the partitions, and the checks that must precede each.
 func (r *ReplicationReport) askPlanner(status *health.Status, replication cluster.Replication) {
 	args := message.Args{Replication: replication}
-	// This entry of the catalog has the command for the logs alone, whose effect is the same in both
-	// directions: Restate seals all logs.
+	// This entry of the catalog has the command for the logs alone, whose effect is the same in
+	// both directions: Restate seals all logs.
 	forLogs := actions.LowerLogReplication.For(args)
 	forPartitions := actions.LowerPartitionReplication.For(args)
 	if table := status.Evidence().Capture.Partitions; table != nil && r.Partitions != nil && r.Partitions.Possible {

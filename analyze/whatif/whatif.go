@@ -34,8 +34,9 @@ type WhatIf struct {
 	// Ungated is nil unless one node is selected, and the plan may need its restart in spite of the
 	// answer.
 	Ungated *diagnosis.UngatedRestart `json:"-"`
-	// Exception is the action for which the node may restart now, in spite of the answer. It is empty
-	// unless that permission leaves nothing to judge: see diagnosis.UngatedRestart.IsClearCut.
+	// Exception is the action for which the node may restart now, in spite of the answer. It is
+	// empty unless that permission leaves nothing to judge: see
+	// diagnosis.UngatedRestart.IsClearCut.
 	Exception actions.Kind `json:"exception,omitempty"`
 	// PausedPartitions have several replicas, all on selected nodes. They are unavailable until one
 	// of those nodes returns or a new replica is ready.

@@ -76,8 +76,8 @@ func (d *directories) isSearched(place string) bool {
 // capturesDir is the conventional directory of all captures.
 const capturesDir = "captures"
 
-// canBeHome reports whether the base name of dir is enough to take it for a home. That holds for the
-// arguments and the directories above them, and one level below a root, a checkout, or their
+// canBeHome reports whether the base name of dir is enough to take it for a home. That holds for
+// the arguments and the directories above them, and one level below a root, a checkout, or their
 // capturesDir. A deeper directory may be a copy: backup/captures must not stand in for captures.
 func (d *directories) canBeHome(dir string) bool {
 	if d.onArgumentPath[dir] || d.isCheckout(dir) {

@@ -296,8 +296,8 @@ func (s *Search) listSeenHomes() []string {
 	return slices.Concat(slices.Collect(maps.Values(s.seenHomes))...)
 }
 
-// mayHaveHomesBelowRoot reports whether a directory below a root may have been a home: the root is the
-// conventional directory of all captures, or a recorded capture has its home below a root.
+// mayHaveHomesBelowRoot reports whether a directory below a root may have been a home: the root is
+// the conventional directory of all captures, or a recorded capture has its home below a root.
 func (s *Search) mayHaveHomesBelowRoot() bool {
 	if slices.ContainsFunc(s.dirs.roots, func(root string) bool { return path.Base(root) == capturesDir }) {
 		return true

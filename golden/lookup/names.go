@@ -110,7 +110,8 @@ func (s *Search) matchOfRenamedCheckout(capture load.Capture) match {
 	return match{name: names[0]}
 }
 
-// isCheckoutWithStore reports whether the working directory is among places, and contains the store.
+// isCheckoutWithStore reports whether the working directory is among places, and contains the
+// store.
 func (s *Search) isCheckoutWithStore(places ...string) bool {
 	return slices.Contains(places, s.dirs.workDir) && relative(s.dirs.workDir, s.dirs.storeDir) != ""
 }

@@ -23,8 +23,8 @@ type Search struct {
 
 	files *index
 	dirs  *directories
-	// refused has the names of the directories that were not searched, because a golden file expects
-	// a capture in the directory itself.
+	// refused has the names of the directories that were not searched, because a golden file
+	// expects a capture in the directory itself.
 	refused []string
 	// hasInput is the set of the paths that are or contain a capture or an unusable input.
 	hasInput map[string]bool

@@ -50,8 +50,8 @@ func (inv *invocation) stepsCommand() string {
 	return wording.If(escape.Sanitize(command) == command, command)
 }
 
-// canRereadInput reports whether neither a capture nor the configuration came from standard input or
-// a pipe.
+// canRereadInput reports whether neither a capture nor the configuration came from standard input
+// or a pipe.
 func (inv *invocation) canRereadInput() bool {
 	if inv.IsSet("config") {
 		if info, err := os.Stat(inv.String("config")); err != nil || !info.Mode().IsRegular() {

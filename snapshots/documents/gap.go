@@ -35,8 +35,9 @@ type Gap struct {
 	// Empty is set for an empty file. CompactEncoding is set if restatectl could not decode the
 	// schema registry because of the compact encoding of Restate 1.8.
 	Empty, CompactEncoding bool
-	// IsMalformed is set if Source has JSON that is cut off, invalid, or not of the form that Restate
-	// writes. It is not set if a request failed, and left an empty file or an error message.
+	// IsMalformed is set if Source has JSON that is cut off, invalid, or not of the form that
+	// Restate writes. It is not set if a request failed, and left an empty file or an error
+	// message.
 	IsMalformed bool
 	// Damaged is set if the data was captured but is partly or wholly unreadable, because its file
 	// was truncated, emptied or overwritten. It is not set for input that may well be intact; see

@@ -26,8 +26,8 @@ const (
 	// DocumentFile makes its folder a capture: it passes Reader.isExport, or has the results of the
 	// capture script's requests.
 	DocumentFile
-	// NodeListFile has a table of nodes, but no nodeset and no fault. Runbooks and CI logs quote such
-	// tables, so it makes no capture. A file that was named is a DocumentFile instead.
+	// NodeListFile has a table of nodes, but no nodeset and no fault. Runbooks and CI logs quote
+	// such tables, so it makes no capture. A file that was named is a DocumentFile instead.
 	NodeListFile
 	// ListingFile lists or describes the objects of a bucket, possibly in an unsupported format.
 	ListingFile
@@ -141,8 +141,8 @@ func (f *inputFile) hasSavedTable(tables []pasted.Command) bool {
 }
 
 // isExport decides whether the content of file, the only one that r has read, makes its folder a
-// capture: it gave Restate's metadata, as a document or as a table that has logs or shows lost data,
-// or was refused as such a document. isCut is set if file is only the start of a longer one.
+// capture: it gave Restate's metadata, as a document or as a table that has logs or shows lost
+// data, or was refused as such a document. isCut is set if file is only the start of a longer one.
 func (r *Reader) isExport(file *inputFile, isCut bool) bool {
 	isMetadata := func(d *documents.Document) bool {
 		switch d.Kind {

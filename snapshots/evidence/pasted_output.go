@@ -38,8 +38,8 @@ func (c *Capture) hasPastedNodesets() bool {
 	return c.Logs != nil || len(c.Pasted.Loglets()) > 0
 }
 
-// ReadNearbyNodeList reads source, a NodeListFile in a folder below the capture. It may be a note of
-// any age, so it adds nothing to the capture, and only shows whether the capture is outdated.
+// ReadNearbyNodeList reads source, a NodeListFile in a folder below the capture. It may be a note
+// of any age, so it adds nothing to the capture, and only shows whether the capture is outdated.
 func (r *Reader) ReadNearbyNodeList(source *text.Source) {
 	separate := NewReader("")
 	separate.ReadFile(source, "", false)
@@ -48,8 +48,8 @@ func (r *Reader) ReadNearbyNodeList(source *text.Source) {
 	}
 }
 
-// recordNewerNodeTables calls recordNewerNodeTable for the tables in and near the capture. The capture
-// script records a change during its run itself.
+// recordNewerNodeTables calls recordNewerNodeTable for the tables in and near the capture. The
+// capture script records a change during its run itself.
 func (r *Reader) recordNewerNodeTables() {
 	c := r.capture
 	if c.Nodes == nil {
@@ -63,9 +63,9 @@ func (r *Reader) recordNewerNodeTables() {
 	}
 }
 
-// recordNewerNodeTable adds a gap if tables are newer than the nodes configuration, and show that one
-// of its nodes has since been removed or disabled. The document takes precedence over the tables, so
-// a check would otherwise pass the cluster as it was before.
+// recordNewerNodeTable adds a gap if tables are newer than the nodes configuration, and show that
+// one of its nodes has since been removed or disabled. The document takes precedence over the
+// tables, so a check would otherwise pass the cluster as it was before.
 func (c *Capture) recordNewerNodeTable(tables *pasted.Output) {
 	version, source := tables.NodesVersion()
 	if version <= uint64(c.Nodes.Document.Version) {

@@ -26,7 +26,8 @@ type looseFile struct {
 // collectIfLoose reports whether the file at loc, which is classified as c, is a part of a capture,
 // and if so appends it to f.looseFiles, unless an earlier argument named the same path.
 func (f *finder) collectIfLoose(loc location, c classification) bool {
-	hasLooseRole := slices.Contains([]fileRole{roleDocument, roleOutput, roleNodeList, roleListing, roleRepository}, c.role)
+	looseRoles := []fileRole{roleDocument, roleOutput, roleNodeList, roleListing, roleRepository}
+	hasLooseRole := slices.Contains(looseRoles, c.role)
 	isUnfetchedDocument := c.role == roleLFSPointer && hasDocumentName(loc.dir)
 	isLoose := hasLooseRole || isUnfetchedDocument || c.isSingleValue
 	isRepeated := slices.ContainsFunc(f.looseFiles, func(file looseFile) bool { return file.loc.absPath == loc.absPath })

@@ -38,8 +38,8 @@ func FromBytes(name string, content []byte) *Source {
 	return &Source{Name: Untrusted(name), Size: int64(len(content)), content: content}
 }
 
-// IsFile reports whether the source is a file, or was extracted from the text of one. A value that was
-// decoded from a store is not, so no editor can open its positions.
+// IsFile reports whether the source is a file, or was extracted from the text of one. A value that
+// was decoded from a store is not, so no editor can open its positions.
 func (s *Source) IsFile() bool {
 	if s.derived != nil {
 		return s.derived.parent.IsFile()

@@ -13,8 +13,8 @@ import (
 // pending, even without having read the step. A warning about the step's own command is not one.
 type Prohibition struct {
 	Kind ProhibitionKind
-	// Nodes are the nodes that the prohibition protects, in ascending order, for the kinds that name
-	// some.
+	// Nodes are the nodes that the prohibition protects, in ascending order, for the kinds that
+	// name some.
 	Nodes []cluster.NodeID
 	// Text is the wording, for the kinds KeepSequencers and AsWorded. It is nil for the others.
 	Text message.Message
@@ -81,8 +81,8 @@ func (p Prohibition) Message() message.Message {
 // Prohibitions is a list of standing prohibitions.
 type Prohibitions []Prohibition
 
-// StandingProhibitions returns the merged prohibitions of steps, which must be in the order of their
-// plan. They hold until the steps are done, whichever branch applies.
+// StandingProhibitions returns the merged prohibitions of steps, which must be in the order of
+// their plan. They hold until the steps are done, whichever branch applies.
 func StandingProhibitions(steps ...Step) Prohibitions {
 	var all Prohibitions
 	for i := range steps {

@@ -67,8 +67,8 @@ type Step struct {
 	// Prohibitions hold from the time of the capture until the step is done. A report that does not
 	// print the step states them instead.
 	Prohibitions Prohibitions
-	// IsOmissible is true if the step is not urgent, and Prohibitions has all that the operator must
-	// know before reading it.
+	// IsOmissible is true if the step is not urgent, and Prohibitions has all that the operator
+	// must know before reading it.
 	IsOmissible bool
 }
 
