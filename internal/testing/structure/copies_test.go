@@ -11,7 +11,7 @@ import (
 
 // maxCopies is the number of packages that "go test ./..." may compile again for the tests of
 // another package. Lower it when a copy goes away.
-const maxCopies = 20
+const maxCopies = 9
 
 // If a folder has a white-box test, Go compiles again every package that lies between the folder's
 // black-box tests and the package itself.

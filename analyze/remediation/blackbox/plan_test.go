@@ -1,4 +1,4 @@
-package remediation_test
+package blackbox_test
 
 import (
 	"fmt"
