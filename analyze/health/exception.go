@@ -97,7 +97,7 @@ func (st *Status) ExceptionFor(
 ) Exception {
 	undependable := slices.Concat(st.NodesNotAlive(), st.NodesWith(CrashLoop))
 	isGivenUp := func(other cluster.NodeID) bool { return slices.Contains(undependable, other) && mayStayDown(other) }
-	reasons := slices.AppendSeq(st.reasonsBeyondGate(id), st.Obstacles(loss, objections))
+	reasons := slices.AppendSeq(st.reasonsBeyondGate(id), st.obstacles(loss, objections))
 	return st.waive(reasons, id, loss, isGivenUp)
 }
 

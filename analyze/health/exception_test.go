@@ -114,7 +114,7 @@ func TestExceptionFor_EveryObstacle(t *testing.T) {
 				t.Fatalf("before the change, the obstacles are %v, want none", groundsOf(got))
 			}
 			row.change(r)
-			if got := groundsOf(slices.Collect(r.status.Obstacles(r.loss, r.objections))); !slices.Contains(got, ground) {
+			if got := groundsOf(slices.Collect(r.status.obstacles(r.loss, r.objections))); !slices.Contains(got, ground) {
 				t.Fatalf("Obstacles() = %v, want %s among them", got, ground)
 			}
 			if got := slices.Contains(groundsOf(r.exception().Obstacles), ground); got != row.blocks {

@@ -122,8 +122,8 @@ var gate = []criterion{
 		(*proposedStop).spareReasons},
 }
 
-// Obstacles yields all reasons not to stop nodes whose failure causes loss, in order of precedence.
-func (st *Status) Obstacles(loss sim.Loss, objections Objections) iter.Seq[Reason] {
+// obstacles yields all reasons not to stop nodes whose failure causes loss, in order of precedence.
+func (st *Status) obstacles(loss sim.Loss, objections Objections) iter.Seq[Reason] {
 	s := &proposedStop{Status: st, Objections: objections, loss: loss, prohibitions: objections.Prohibitions}
 	if len(s.prohibitions) == 0 {
 		s.prohibitions = st.Prohibitions()

@@ -112,9 +112,6 @@ func (replication Replication) Copies() int {
 	return copies
 }
 
-// ErrNoScope is returned by Validate for an empty replication property.
-var ErrNoScope = errors.New("no scope is given")
-
 // Validate returns an error if Restate would reject the property in text form: it is empty, or the
 // factor of a larger scope exceeds that of a smaller one. Restate does not validate the object form
 // in a loglet's parameters, so a capture can contain either defect. Restate 1.2 to 1.7 panics when
@@ -122,7 +119,7 @@ var ErrNoScope = errors.New("no scope is given")
 func (replication Replication) Validate() error {
 	copies, given := replication.Factor(NodeScope)
 	if !given {
-		return ErrNoScope
+		return errors.New("no scope is given")
 	}
 	smaller, limit := NodeScope, copies
 	for _, scope := range scopes[1:] {

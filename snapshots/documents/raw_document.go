@@ -127,16 +127,14 @@ func (d *RawDocument) ReadValue(scanner *text.Scanner, pointer, label string) (v
 }
 
 // DecodeList calls decode for each element of Lists[name]. It records a gap for each element for
-// which decode returns false, and returns their number.
-func (d *RawDocument) DecodeList(name string, decode func(text.Value) bool) (failed int) {
+// which decode returns false.
+func (d *RawDocument) DecodeList(name string, decode func(text.Value) bool) {
 	for _, v := range d.Lists[name] {
 		if !decode(v) {
-			failed++
 			index := path.Base(v.Pointer())
 			d.AddGapAt(v.Pos().Offset, fmt.Sprintf("entry %s of %s cannot be decoded", index, name))
 		}
 	}
-	return failed
 }
 
 // AddGap records that part of the document is unreadable, and marks the document as incomplete.

@@ -112,12 +112,10 @@ func TestRawDocument_TruncationExplainsMissingParts(t *testing.T) {
 	}
 }
 
-func TestDecodeList_CountsFailuresAndLimitsGaps(t *testing.T) {
+func TestDecodeList_LimitsGaps(t *testing.T) {
 	for failures, gaps := range map[int]int{0: 0, 2: 2, MaxGaps + 1: MaxGaps} {
 		d := readRaw(`{"list":[` + strings.Repeat("false,", failures) + `true]}`)
-		if got := d.DecodeList("list", text.Value.CheckedBool); got != failures {
-			t.Errorf("DecodeList() = %d failures, want %d", got, failures)
-		}
+		d.DecodeList("list", text.Value.CheckedBool)
 		if len(d.Gaps) != gaps {
 			t.Errorf("%d failures caused %d gaps, want %d", failures, len(d.Gaps), gaps)
 		}
