@@ -44,8 +44,8 @@ func (m *model) workerShortage(args message.Args) *remedies.Shortage {
 	return remedies.WorkerShortage(m.status, args.Replication, slices.Concat(m.drainedWorkers, args.Nodes))
 }
 
-// newReplicasKeepWrites requires that no new replica would start from a snapshot that does not belong
-// to its log. Any change of the partition replication can give a partition new replicas.
+// newReplicasKeepWrites requires that no new replica would start from a snapshot that does not
+// belong to its log. Any change of the partition replication can give a partition new replicas.
 var newReplicasKeepWrites = &precondition{
 	holds: func(model *model, _ message.Args) sim.Tristate {
 		return yesIf(!model.newReplicaLosesWrites() || model.hasDone(actions.AbandonSnapshots))
@@ -73,8 +73,8 @@ func (m *model) newReplicaLosesWrites() bool {
 }
 
 // storeIsRepaired requires that the plan has repaired every defect of the metadata store, before it
-// changes the configuration of the whole cluster. Leaders and replicas then start again from what the
-// store holds, whichever document is defective.
+// changes the configuration of the whole cluster. Leaders and replicas then start again from what
+// the store holds, whichever document is defective.
 var storeIsRepaired = &precondition{
 	holds: func(model *model, _ message.Args) sim.Tristate {
 		return yesIf(len(model.pending(remedies.StoreRepairs(model.status, model.status.StoreDefects))) == 0)

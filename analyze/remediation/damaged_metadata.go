@@ -21,8 +21,8 @@ var metadataIsIntact = &precondition{
 	instead: func(model *model, _ message.Args) actions.Action { return model.awaitIntactMetadata() },
 }
 
-// needsIntactMetadata reports whether the action changes the nodes, the logs or the partitions of the
-// cluster, other than to limit damage, or waits for the result of such a change.
+// needsIntactMetadata reports whether the action changes the nodes, the logs or the partitions of
+// the cluster, other than to limit damage, or waits for the result of such a change.
 func (d *definition) needsIntactMetadata() bool {
 	isPartOfRemoval := phasePrepareRemoval <= d.phase && d.phase <= phaseRemove
 	return !d.onlyPreserves && !d.isIndependent && (!d.isPassive || isPartOfRemoval)
@@ -57,9 +57,9 @@ func (m *model) awaitIntactMetadata() actions.Action {
 	return action
 }
 
-// withProhibitionsOfDamage returns action, which ends the plan and has defaultWarning in the catalog.
-// If the plan would thereby omit the action of awaitIntactMetadata, it returns a copy that also states
-// the prohibitions of that action.
+// withProhibitionsOfDamage returns action, which ends the plan and has defaultWarning in the
+// catalog. If the plan would thereby omit the action of awaitIntactMetadata, it returns a copy that
+// also states the prohibitions of that action.
 func (m *model) withProhibitionsOfDamage(action *actions.Action, defaultWarning message.Template) *actions.Action {
 	if !m.snapshot().HasDamagedTopology() || slices.Contains(m.actions, actions.CaptureNodesets) {
 		return action
@@ -85,8 +85,8 @@ func (m *model) prohibitionsOfWithheldRepairs() actions.Prohibitions {
 	return list
 }
 
-// lostMembers returns, in ascending order, the members of untrimmed segments whose copies are out of
-// reach. It needs no assessment, and includes the malformed segments.
+// lostMembers returns, in ascending order, the members of untrimmed segments whose copies are out
+// of reach. It needs no assessment, and includes the malformed segments.
 func (m *model) lostMembers() []cluster.NodeID {
 	nodes := m.nodes()
 	index := noderefs.FindIncludingMalformed(m.snapshot().Snapshot, func(id cluster.NodeID) bool {

@@ -17,10 +17,12 @@ import (
 // This file decides where a plan ends: where the outage ends, or where the next step depends on a
 // result. The next report plans the rest, from facts. isForNextReport decides that for each action.
 
-// An earlyEnd is the state of a run that tries to end before the whole plan does: in an outage before
-// the round of restarts, and otherwise after the starts of the nodes that are down or starting.
+// An earlyEnd is the state of a run that tries to end before the whole plan does: in an outage
+// before the round of restarts, and otherwise after the starts of the nodes that are down or
+// starting.
 type earlyEnd struct {
-	// whole has the numbered steps of the whole plan. It is nil if the run is that of the whole plan.
+	// whole has the numbered steps of the whole plan. It is nil if the run is that of the whole
+	// plan.
 	whole []*placedStep
 	// isReached is true once the run has left an action to the next report for this reason.
 	isReached bool
@@ -46,12 +48,13 @@ func (p *Plan) UpToNextCapture() *Plan {
 
 // runsAhead reports whether some of steps rest on a state that the capture does not show yet.
 //
-// Measured with Restate 1.7.12 and 1.8.1: while one worker of a round was down or starting, the whole
-// plan had the operator bring back a removed node, which failed requests. In an outage, it had a round
-// of restarts without the gate, although its first step ended the outage.
+// Measured with Restate 1.7.12 and 1.8.1: while one worker of a round was down or starting, the
+// whole plan had the operator bring back a removed node, which failed requests. In an outage, it
+// had a round of restarts without the gate, although its first step ended the outage.
 func (m *model) runsAhead(steps []*placedStep) bool {
 	if m.hasOutage() {
-		return slices.ContainsFunc(steps, func(step *placedStep) bool { return step.Action == actions.ConfigureSnapshots })
+		isRound := func(step *placedStep) bool { return step.Action == actions.ConfigureSnapshots }
+		return slices.ContainsFunc(steps, isRound)
 	}
 	isStart := func(step *placedStep) bool { return startsRegisteredNodes(step.Action) }
 	return slices.ContainsFunc(steps, isStart) && slices.ContainsFunc(steps, func(step *placedStep) bool {
@@ -60,8 +63,8 @@ func (m *model) runsAhead(steps []*placedStep) bool {
 	})
 }
 
-// mayEndEarly reports whether the finished run has ended before the whole plan, at a place where that
-// is safe.
+// mayEndEarly reports whether the finished run has ended before the whole plan, at a place where
+// that is safe.
 func (r *run) mayEndEarly() bool {
 	model := &r.model
 	var started []cluster.NodeID
@@ -82,9 +85,9 @@ func startsRegisteredNodes(kind actions.Kind) bool {
 	return entry.phase == phaseStartNodes && entry.starts == onOldDisks || kind == actions.AwaitStartup
 }
 
-// isStartInDoubt reports whether the start of the node id can lose writes, or may bring up something
-// other than that node with its data. A provisioning log server may start empty, and then looks like
-// an intact member.
+// isStartInDoubt reports whether the start of the node id can lose writes, or may bring up
+// something other than that node with its data. A provisioning log server may start empty, and then
+// looks like an intact member.
 func (m *model) isStartInDoubt(id cluster.NodeID) bool {
 	node := m.nodes().Get(id)
 	if node == nil || m.isStartUnsafe() || node.IsUnprovisionedLogServer() {
@@ -111,8 +114,8 @@ func (r *run) omittedSteps() []*placedStep {
 	})
 }
 
-// mayBeForgotten reports whether the next report may lack step, although it is still needed. m is the
-// model at the end of the plan.
+// mayBeForgotten reports whether the next report may lack step, although it is still needed. m is
+// the model at the end of the plan.
 func (m *model) mayBeForgotten(step *placedStep) bool {
 	data := m.status.Evidence().Durability
 	switch step.Action {
@@ -166,7 +169,8 @@ func (r *run) isBeyondEarlyEnd(action *queuedAction, why occasion) bool {
 	case model.earlyEnd.whole == nil, entry.isFallback, r.branch == actions.DiskKept:
 		return false
 	case model.hasOutage():
-		awaitsEnd := model.hasDone(actions.AwaitStartup, actions.AwaitNewLeaders, actions.AwaitMigration, actions.AwaitReplay)
+		awaitsEnd := model.hasDone(
+			actions.AwaitStartup, actions.AwaitNewLeaders, actions.AwaitMigration, actions.AwaitReplay)
 		return model.earlyEnd.isReached || isRound && (awaitsEnd || r.mayHaveEndedOutage())
 	case isRound, entry.kind == actions.TrimLogs, entry.phase == phaseUseOldDisks, entry.givesUpDisk:
 		return true
@@ -324,9 +328,9 @@ func (r *run) end(goals []int) {
 	r.assignments = append(r.assignments, assignment{step: len(r.done) - 1, goals: goals})
 }
 
-// prohibitionsOfOmittedSteps returns the standing prohibitions that the last step of a plan that ends
-// early has to repeat. Only the omitted steps could say how an absent id may return, so it also
-// forbids the empty start of such an id.
+// prohibitionsOfOmittedSteps returns the standing prohibitions that the last step of a plan that
+// ends early has to repeat. Only the omitted steps could say how an absent id may return, so it
+// also forbids the empty start of such an id.
 func (r *run) prohibitionsOfOmittedSteps() actions.Prohibitions {
 	list := actions.NoEmptyStart.For(r.model.formerDisks()...)
 	for _, step := range r.omittedSteps() {
@@ -345,8 +349,8 @@ func (r *run) prohibitionsOfOmittedSteps() actions.Prohibitions {
 	return list
 }
 
-// announceRemainingSteps words the last step of a plan that ends early. A node that is starting has no
-// other step that says what to do if it never returns.
+// announceRemainingSteps words the last step of a plan that ends early. A node that is starting has
+// no other step that says what to do if it never returns.
 func announceRemainingSteps(entry *definition, model *model) {
 	entry.do = "The repair is not finished. Check a new capture, and follow its report: it has the remaining steps."
 	if starting := model.status.NodesWith(health.NodesStarting); len(starting) > 0 && model.endsAfterStarts() {

@@ -57,7 +57,8 @@ var roundIsVerified = &precondition{
 func (m *model) describeRoundCheck() actions.Instruction {
 	if !m.snapshot().Release().MayHave(cluster.NodeTables) { // no capture has the settings
 		return actions.Instruction{
-			Text:    message.New("Check that all workers have started with exactly the same worker.snapshots.destination."),
+			Text: message.New("Check that all workers have started with exactly the same " +
+				"worker.snapshots.destination."),
 			Outcome: message.New("If not, correct that first."),
 		}
 	}

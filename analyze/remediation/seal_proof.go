@@ -47,8 +47,8 @@ func (d *definition) mayLeadToSeal() bool {
 	return !d.isPassive && !d.onlyPreserves && !d.isIndependent && d.kind != actions.CreateMissingSnapshots
 }
 
-// varyCaptureNodesets says why steps are missing if the metadata is damaged. It does not ask for a full
-// capture if the input is one.
+// varyCaptureNodesets says why steps are missing if the metadata is damaged. It does not ask for a
+// full capture if the input is one.
 func varyCaptureNodesets(entry *definition, model *model, _ *message.Args) message.Message {
 	if model.snapshot().HasDamagedTopology() {
 		entry.do = "The steps that change the cluster are left out, because a part of the metadata is damaged or " +

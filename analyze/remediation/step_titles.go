@@ -133,8 +133,8 @@ func goalTitle(steps []actions.Step) string {
 	return message.New(aims[main].title, nodes).String()
 }
 
-// TitleOf returns what step achieves on its own, as an instruction without a period. It names the step
-// for a reader who has another plan, in which the numbers differ.
+// TitleOf returns what step achieves on its own, as an instruction without a period. It names the
+// step for a reader who has another plan, in which the numbers differ.
 func TitleOf(step actions.Step) string { return goalTitle([]actions.Step{step}) }
 
 // NodesOf returns the nodes that step acts on, or brings back.

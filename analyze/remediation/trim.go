@@ -75,9 +75,9 @@ func adviseRepeatingTrim(model *model, logs []cluster.LogID) message.Message {
 	return message.New(repeatUntil + "a new report no longer has this step.")
 }
 
-// mayTrimLackFinding reports whether a later report may have no finding for segments that still need
-// their trim. A report does not show all segments that an emptied server lacks, and a drain has no
-// finding.
+// mayTrimLackFinding reports whether a later report may have no finding for segments that still
+// need their trim. A report does not show all segments that an emptied server lacks, and a drain
+// has no finding.
 func (m *model) mayTrimLackFinding() bool {
 	stores := &m.status.Evidence().Durability.LogStores
 	return len(m.mayStartEmpty)+len(m.drained)+len(stores.Damaged)+len(stores.PossiblyEmptied) > 0

@@ -285,8 +285,8 @@ func (e *evaluator) adviseSaferRelease(fault *knownfaults.Fault, target cluster.
 	e.report.saferCommand = e.commandFor(latest)
 }
 
-// commandFor returns the command line that checks a change to target instead, with what the operator
-// has declared about the cluster.
+// commandFor returns the command line that checks a change to target instead, with what the
+// operator has declared about the cluster.
 func (e *evaluator) commandFor(target cluster.Release) string {
 	flag := "--to"
 	if target.Compare(e.newest) < 0 {

@@ -79,8 +79,8 @@ func compareSettings(pass *diagnosis.Pass, nodes []nodeSettings) {
 	}
 }
 
-// onlySomeLackRepository reports whether the workers differ in their snapshot destinations, and only
-// some of them have to restart to share one repository.
+// onlySomeLackRepository reports whether the workers differ in their snapshot destinations, and
+// only some of them have to restart to share one repository.
 func onlySomeLackRepository(pass *diagnosis.Pass) bool {
 	model := pass.Health.Evidence().Durability
 	return model.Destinations == durability.DifferentDestinations && len(model.WorkersLackingDestination()) > 0

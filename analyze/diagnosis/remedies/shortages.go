@@ -25,8 +25,8 @@ func RemovalShortages(status *health.Status, leaving ...cluster.NodeID) (logServ
 }
 
 // LogServerShortage returns why the nodes for which takesRecords is true cannot satisfy a log
-// replication, whose zero value means the configured one. It returns nil if they can, or if status is
-// not assessed.
+// replication, whose zero value means the configured one. It returns nil if they can, or if status
+// is not assessed.
 func LogServerShortage(
 	status *health.Status, replication cluster.Replication, takesRecords func(*snapshots.Node) bool,
 ) *Shortage {
@@ -41,8 +41,8 @@ func LogServerShortage(
 }
 
 // WorkerShortage returns why the active workers other than leaving cannot satisfy a partition
-// replication, whose zero value means the configured one. It returns nil if they can, or if status is
-// not assessed.
+// replication, whose zero value means the configured one. It returns nil if they can, or if status
+// is not assessed.
 func WorkerShortage(status *health.Status, replication cluster.Replication, leaving []cluster.NodeID) *Shortage {
 	metadata := status.Evidence().Capture.EffectiveMetadata()
 	if !status.IsAssessed() || metadata.Partitions == nil {

@@ -19,8 +19,8 @@ type Action struct {
 	Risk Risk
 	// KeepRunning are nodes that must not stop until the action is done. Its step warns of that.
 	KeepRunning []cluster.NodeID
-	// Prohibitions are standing prohibitions that the step takes over from steps that its plan leaves
-	// out. Its warning ends with them.
+	// Prohibitions are standing prohibitions that the step takes over from steps that its plan
+	// leaves out. Its warning ends with them.
 	Prohibitions Prohibitions
 }
 
