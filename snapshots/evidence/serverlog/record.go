@@ -69,6 +69,9 @@ func (r record) decode(pattern *messagePattern, message Message, emit func(Messa
 	message.Nodes = parseNodeList(r.valueAfter(pattern.nodes), "")
 	// an empty list means that the writer does not know the nodes yet
 	isComplete := pattern.nodes == "" || message.Nodes != nil
+	if message.Kind == PeerStopping { // without its peer, it would pass for the writer's own shutdown
+		isComplete = message.Peer.ID != 0
+	}
 	if message.Kind.hasPartitionID() || message.Kind.hasLogID() {
 		id := r.idField(message.Kind)
 		message.ID = uint32(parseLeadingNumber(id))

@@ -769,6 +769,13 @@
     'incidents.#.ending': [resolved]
     'incidents.0.began.latest': '2027-01-01T14:18:17.373Z'
 
+# The same, if the log of n1 ends inside its last message on a peer's shutdown. n1 did not stop there.
+- run: timeline causes/stand-in.tar.zst
+  edit: [{files: n1.log, replace: '(?s)(T14:19:02[^\n]*\n  Peer shutdown notification received\n).*', with: '${1}'}]
+  exit: [0]
+  json:
+    'incidents.#.ending': [resolved]
+
 # The same without the log of the stand-in.
 - run: timeline causes/stand-in.tar.zst/n1.log causes/stand-in.tar.zst/n2.log
   exit: [0]
