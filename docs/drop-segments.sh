@@ -40,7 +40,7 @@ inspect() { # LIMIT
     # An entry of a chain is [first LSN, segment]. A seal marker is an entry without records.
     | def is_marker: .[1].kind == "sealed";
       def params: .[1] | select(.kind == "replicated") | .params | fromjson;
-      def is_among_ids: . as $id | any($ids[]; . == $id);
+      def is_among_ids: (numbers // error("a node id is no number")) as $id | any($ids[]; . == $id);
       def names_member: any(params | .nodeset[]; is_among_ids);
       def names_sequencer: any(params | .sequencer | capture("^N(?<id>[0-9]+)").id | tonumber; is_among_ids);
     (.logs | map(.[0]) | index($log)) as $position

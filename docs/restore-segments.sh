@@ -39,13 +39,16 @@ inspect() {
     .version as $version | $saved[0] as {$first_kept_lsn, $bifrost_config}
     # An entry of a chain is [first LSN, segment].
     | ($bifrost_config.logs[] | select(.[0] == $log) | .[1].chain) as $old_chain
-    | (.logs | map(.[0]) | index($log)) as $position
+    # Only an empty segment is ever replaced at its LSN, and then by a marker or a higher index.
+    | def contradicts($old): .kind == $old.kind and .index <= $old.index and .params != $old.params;
+      (.logs | map(.[0]) | index($log)) as $position
     | if $position == null or $version < $bifrost_config.version then "foreign" else
         (.logs[$position][1].chain | map(.[0])) as $lsns | $lsns[0] as $first
         | ($old_chain | map(.[0]) | index($first)) as $missing
         | if $first > $first_kept_lsn then "trimmed"
           elif $lsns | index($old_chain[0][0]) then "ok \($version) 0 []"
           elif $missing == null then "foreign"
+          elif .logs[$position][1].chain[0][1] | contradicts($old_chain[$missing][1]) then "foreign"
           else "/logs/\($position)" as $path
             | [{op: "test", path: "\($path)/0", value: $log},
                {op: "test", path: "\($path)/1/chain/0/0", value: $first},
