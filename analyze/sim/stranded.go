@@ -71,6 +71,17 @@ func (e *ClusterEvidence) AwaitsMissingRecords(processor *evidence.ProcessorStat
 	return len(absent) > 0
 }
 
+// AwaitsNewChain reports whether a replica that is catching up is in a segment that the stored chain
+// no longer has, but that the nodes still have in memory. Seconds later, it loads a snapshot instead.
+func (e *ClusterEvidence) AwaitsNewChain(processor *evidence.ProcessorStatus) bool {
+	log := e.Durability.Partition(processor.Partition).Log
+	if log == nil || log.Head() == nil || !isFollowerBehind(processor) || processor.BrokenReason != "" {
+		return false
+	}
+	next := processor.LastAppliedLSN + 1
+	return log.Head().BaseLSN <= next && next < log.LatestStart().Head().BaseLSN && !e.IsHeadingForGap(processor)
+}
+
 // isUp reports whether node id is registered and known to run.
 func (e *ClusterEvidence) isUp(id cluster.NodeID) bool {
 	node := e.Node(id)

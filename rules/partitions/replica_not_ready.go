@@ -166,7 +166,8 @@ func checkProcessors(pass *diagnosis.Pass, id cluster.PartitionID) {
 			Why:      "The partition has one ready replica fewer.",
 			Pos:      processor.Pos(),
 		}
-		if pass.Health.Evidence().AwaitsMissingRecords(&processor) { // its server log has no error
+		facts := pass.Health.Evidence()
+		if facts.AwaitsMissingRecords(&processor) || facts.AwaitsNewChain(&processor) { // its server log has no error
 			finding.Subject.Node = &processor.Node.ID
 			reportUnready(pass, id, 0, says, finding)
 			continue

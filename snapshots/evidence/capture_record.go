@@ -53,8 +53,9 @@ type CaptureRecord struct {
 
 	restatectl cluster.Release // that took the capture; zero if unknown
 
-	listings         int  // attempts to list a snapshot repository, except those that found it empty
-	hasFailedListing bool // one of them failed or printed an error
+	listings           int  // attempts to list a snapshot repository, except those that found it empty
+	hasFailedListing   bool // one of them failed
+	hasDoubtfulListing bool // one of them printed an error, or was not asked for all files
 
 	lostEncoding documents.Kind // see FirstWithLostEncoding
 
@@ -311,7 +312,8 @@ func (rec *CaptureRecord) addRequest(request *Request, entry *recordEntry) {
 	rec.NoSnapshots = rec.NoSnapshots || entry.isEmptyListing()
 	if entry.listsRepository() && !entry.isEmptyListing() {
 		rec.listings++
-		rec.hasFailedListing = rec.hasFailedListing || entry.failed() || entry.error.Str != ""
+		rec.hasFailedListing = rec.hasFailedListing || entry.failed()
+		rec.hasDoubtfulListing = rec.hasDoubtfulListing || entry.error.Str != "" || !entry.asksForAllFiles()
 	}
 	rec.hasEmptyOutput = rec.hasEmptyOutput || entry.empty.Bool()
 	if request.Kind != "" {

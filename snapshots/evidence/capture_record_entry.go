@@ -58,9 +58,16 @@ func (e *recordEntry) selectsAllReplicas() bool {
 	return strings.HasSuffix(e.command.Str, allReplicasQueryEnd) && !strings.Contains(e.error.Str, unknownColumnError)
 }
 
-// listsRepository reports whether the command lists all files of a snapshot repository.
+// listsRepository reports whether the command lists the files of a snapshot repository.
 func (e *recordEntry) listsRepository() bool {
 	return strings.HasPrefix(e.command.Str, "aws s3 ls ") || strings.HasPrefix(e.command.Str, "find ")
+}
+
+// asksForAllFiles reports whether the command is one with which the capture script lists every file
+// of a snapshot repository.
+func (e *recordEntry) asksForAllFiles() bool {
+	return strings.HasPrefix(e.command.Str, "aws s3 ls --recursive ") ||
+		strings.HasSuffix(e.command.Str, "/ -type f -exec ls -ln {} +")
 }
 
 // isEmptyListing reports whether the command listed the snapshot repository and found no files.

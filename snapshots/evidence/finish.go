@@ -91,8 +91,8 @@ func (c *Capture) finalizeEvidence() {
 		c.ensureRepository() // creates an empty repository
 	}
 	if c.Repository != nil {
-		c.Repository.HasListing = c.Repository.HasListing || c.hasCompleteListings()
 		c.Repository.Finalize(c.findClusterName())
+		c.judgeScriptListings()
 	}
 	c.pruneGaps()
 	c.doubtLooseNulls()
@@ -104,19 +104,26 @@ func (c *Capture) finalizeEvidence() {
 // script saves the listings of snapshot repositories.
 var scriptListingPattern = text.LazyRegexp(`^snapshots/[^/]+\.txt$`)
 
-// hasCompleteListings reports whether the capture script listed the snapshot repository without an
-// error, and the input has each of its listings undamaged. Any other listing may have been filtered.
-func (c *Capture) hasCompleteListings() bool {
-	if c.Record == nil || c.Record.listings == 0 || c.Record.hasFailedListing {
-		return false
+// judgeScriptListings tells the repository what the listings of the capture script prove. They are
+// complete if they ended without an error, and the input has each of them undamaged. The output of
+// one that failed is partial. Any other listing may have been filtered.
+func (c *Capture) judgeScriptListings() {
+	if c.Record == nil {
+		return
 	}
 	dir, _ := path.Split(string(c.Record.Source.Name))
-	isListing := func(d *documents.Document) bool {
+	saved := lists.Filter(c.Documents, func(d *documents.Document) bool {
 		relative, isInCapture := strings.CutPrefix(string(d.Source.Name), dir)
-		return d.Kind == documents.SnapshotRepository && d.Complete && isInCapture &&
-			scriptListingPattern().MatchString(relative)
+		return d.Kind == documents.SnapshotRepository && isInCapture && scriptListingPattern().MatchString(relative)
+	})
+	isUndamaged := func(d *documents.Document) bool { return d.Complete }
+	switch {
+	case len(saved) == 0:
+	case c.Record.hasFailedListing:
+		c.Repository.MarkListingPartial()
+	case len(saved) == c.Record.listings && !c.Record.hasDoubtfulListing && lists.All(saved, isUndamaged):
+		c.Repository.MarkListingComplete()
 	}
-	return len(lists.Filter(c.Documents, isListing)) == c.Record.listings
 }
 
 // doubtLooseNulls sets Gap.MayBeMistyped. restatectl also prints null for a mistyped key, so only a

@@ -28,7 +28,7 @@ type Repository struct {
 	// LSN.
 	Stored []*StoredSnapshot
 	// HasListing is set if an unlisted snapshot does not exist: a listing shows snapshot folders, or
-	// the caller knows that it is complete.
+	// MarkListingComplete has accepted it.
 	HasListing bool
 	// IsCopy is set if the files of a full copy stand in for a listing. A file may then be missing
 	// from the copy only.
@@ -37,7 +37,7 @@ type Repository struct {
 	roots       map[string]*listedRoot // by path prefix
 	ownRoots    []*listedRoot          // the roots that belong to the captured files, sorted by prefix
 	folderCount int                    // in all roots
-	overflowed  bool                   // the listings exceed maxListedRoots or maxListedFolders
+	isPartial   bool                   // a listing failed, or they exceed maxListedRoots or maxListedFolders
 	captured    map[folderKey]bool     // folders whose metadata.json was captured
 	partitions  map[cluster.PartitionID]bool
 }
@@ -221,7 +221,7 @@ func (r *Repository) Folder(latest *LatestSnapshot, path string) (folder Snapsho
 	listed := false
 	for _, root := range r.ownRoots {
 		found := root.folders[key]
-		if !r.overflowed && root.hasDanglingLatest(latest.Partition) {
+		if !r.isPartial && root.hasDanglingLatest(latest.Partition) {
 			return *cmp.Or(found, &SnapshotFolder{}), true
 		}
 		if found != nil && !folder.HasMetadata {
@@ -230,7 +230,7 @@ func (r *Repository) Folder(latest *LatestSnapshot, path string) (folder Snapsho
 		}
 	}
 	switch {
-	case r.overflowed:
+	case r.isPartial:
 		return folder, false
 	case folder.HasMetadata:
 		return folder, true
@@ -261,6 +261,20 @@ func (r *Repository) Finalize(clusterName text.Untrusted) {
 	})
 	r.selectOwnRoots()
 }
+
+// MarkListingComplete states that the listings were asked for all files, and ended without an error.
+// It has no effect if they lack a latest.json that was captured, which shows that they are cut off
+// or older. Call it after Finalize.
+func (r *Repository) MarkListingComplete() {
+	for _, root := range r.roots {
+		isUnlisted := func(latest *LatestSnapshot) bool { return !root.hasLatest[latest.Partition] }
+		r.HasListing = r.HasListing || !slices.ContainsFunc(r.Latest, isUnlisted)
+	}
+}
+
+// MarkListingPartial states that a listing failed after it had printed some files, so that it does
+// not show whether any other file exists.
+func (r *Repository) MarkListingPartial() { r.isPartial = true }
 
 // rootsOfCluster returns the set of path prefixes that have a captured file of the named cluster.
 func (r *Repository) rootsOfCluster(name text.Untrusted) map[string]bool {

@@ -39,7 +39,7 @@ func (r *Repository) addListedFile(file documents.RepositoryPath, size *uint64) 
 	root := r.roots[file.Root]
 	exceedsRoots := root == nil && len(r.roots) == maxListedRoots
 	if exceedsRoots || r.folderCount >= maxListedFolders {
-		r.overflowed = true
+		r.isPartial = true
 		return
 	}
 	if root == nil {

@@ -32,6 +32,23 @@
   edit: [{files: sql-partition_state.json, replace: '"catching_up"', with: '"starting"'}]
   exit: [1]
   never: ['that wait in these segments']
+# Seconds after their segments were dropped, the nodes still have the old chain, and the replicas wait.
+- run: check --all blocked/waiting.tar.gz
+  edit:
+    - &dropped
+      files: bifrost_config.json
+      replace: '("chain": \[)(\s*\[\s*\d+,\s*\{[^\n]*\n[^\n]*\n[^\n]*\n[^\n]*\n[^\n]*\n\s*\}\s*\],){2}'
+      with: '${1}'
+    - &stored {files: bifrost_config.json, replace: '"version": 16', with: '"version": 19'}
+    - &recorded {files: capture.json, replace: '"bifrost_config": 16', with: '"bifrost_config": 19'}
+  exit: [0]
+  says: ['Wait 15 seconds', 'Keep N1 running']
+  never: ['(?i)server log of N7']
+# If they were still starting, the new chain would not explain that.
+- run: check blocked/waiting.tar.gz
+  edit: [*dropped, *stored, *recorded, {files: sql-partition_state.json, replace: '"catching_up"', with: '"starting"'}]
+  exit: [0]
+  never: ['Wait 15 seconds']
 # Before the first snapshot, the drop comes last.
 - run: check blocked/before.tar.gz
   exit: [1]
@@ -121,4 +138,26 @@
   edit: [{files: srv_s3_bucket_z.txt, replace: '/1/latest.json\n', with: '/1/ls'}]
   exit: [0, 3]
   json:
+    'captures.0.findings.#(severity=="error")#': []
+# Nor if it lacks a latest.json that the capture has, or if it was asked for those files only.
+- run: check listing-has-only-latest-json.tar.gz
+  edit: [{files: srv_s3_bucket_z.txt, replace: '.*/1/latest.json\n', with: ''}]
+  exit: [0, 3]
+  json:
+    'captures.0.findings.#(severity=="error")#': []
+- run: check listing-has-only-latest-json.tar.gz
+  edit: [{files: capture.json, replace: '-type f', with: '-name latest.json'}]
+  exit: [0, 3]
+  json:
+    'captures.0.findings.#(severity=="error")#': []
+# A listing that failed does not become complete by showing the folder of another snapshot.
+- run: check listing-has-only-latest-json.tar.gz
+  edit:
+    - {files: capture.json, replace: '("find .*"exit": )0', with: '${1}1'}
+    - files: srv_s3_bucket_z.txt
+      replace: '(.*/0/)latest.json\n'
+      with: "${0}${1}lsn_00000000000000000001-snap_134PD57Pr1wIREDZAvU3LpL/metadata.json\n"
+  exit: [3]
+  json:
+    captures.0.health.data: unknown
     'captures.0.findings.#(severity=="error")#': []
