@@ -52,6 +52,8 @@ const (
 	statusCommand    = "restatectl status"
 	destinationQuery = `restatectl sql "SELECT plain_node_id, value FROM config ` +
 		`WHERE key = 'worker.snapshots.destination'"`
+	endpointQuery = `restatectl sql "SELECT plain_node_id, value FROM config ` +
+		`WHERE key = 'worker.snapshots.aws-endpoint-url'"`
 	livenessQuery       = "sql 'SELECT plain_node_id, state FROM nodes'"
 	peerQuery           = "restatectl --address {} " + livenessQuery
 	listLogsCommand     = "restatectl logs list"

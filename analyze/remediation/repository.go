@@ -67,6 +67,7 @@ func (m *model) describeRoundCheck() actions.Instruction {
 			wording.If(!m.status.IsFullCapture(), "full ")),
 		Command: message.New(checkCaptureCommand),
 		Outcome: message.New("If it does, correct that first. " +
+			"Do the same if settings-differ shows a mistyped endpoint. " +
 			"Then continue with this plan, even if that report looks healthy."),
 	}
 }
@@ -175,6 +176,13 @@ func (m *model) describeRepositoryCheck(check actions.Check) actions.Instruction
 	if check == actions.RepositoryIsInUse {
 		text := message.New("Check by the uptimes that each worker has restarted since it got its snapshot destination.")
 		return actions.Instruction{Text: text, Command: message.New(statusCommand)}
+	}
+	if m.destinations == durability.DifferentEndpoints { // the capture shows that the destinations agree
+		return actions.Instruction{
+			Text: message.New("Check that worker.snapshots.aws-endpoint-url leads to the same object store " +
+				"on all workers: its values differ."),
+			Command: message.New(endpointQuery),
+		}
 	}
 	item := actions.Instruction{Text: message.New(
 		"Check that all workers have had the same worker.snapshots.destination (not null) since their start.")}

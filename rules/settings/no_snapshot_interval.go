@@ -37,12 +37,11 @@ func checkNoSnapshotInterval(pass *diagnosis.Pass) {
 		Why: "Before Restate " + cluster.DefaultSnapshotInterval.Since().String() +
 			", a destination alone creates no snapshots. " +
 			"Logs that are trimmed only up to a snapshot grow until the disks are full.",
-		Actions: advice.New(actions.EditConfiguration, "Set {} or {} on all workers.",
-			evidence.SettingSnapshotIntervalTime, evidence.SettingSnapshotIntervalRecords),
 	}
 	if capture.HasOnlySettings() {
 		for _, config := range capture.Configs {
 			if configLacksInterval(pass, config) {
+				finding.Actions = adviseConfiguredInterval(pass.Capture.Configs, config)
 				reportSetting(pass, config, evidence.SettingSnapshotDestination, finding)
 			}
 		}
@@ -61,6 +60,31 @@ func checkNoSnapshotInterval(pass *diagnosis.Pass) {
 	}
 }
 
+const noIntervalYet = "Do not set an interval until a capture shows the same snapshot destination " +
+	"and endpoint on all workers."
+
+// adviseConfiguredInterval returns the advice for config, which is one of all. Files show neither
+// whether the cluster runs, nor with which destination its workers have started.
+func adviseConfiguredInterval(all []*serverconfig.Server, config *serverconfig.Server) actions.List {
+	differsIn := func(other *serverconfig.Server, setting string) bool {
+		return !other.Hides(setting) &&
+			evidence.URLKey(other.FormatValue(setting)) != evidence.URLKey(config.FormatValue(setting))
+	}
+	hasOtherRepository := func(other *serverconfig.Server) bool {
+		isPeer := !other.Mounted && !lacksRole(other, "worker") &&
+			other.FormatValue("cluster-name") == config.FormatValue("cluster-name")
+		return isPeer &&
+			(differsIn(other, evidence.SettingSnapshotDestination) || differsIn(other, evidence.SettingSnapshotEndpoint))
+	}
+	if slices.ContainsFunc(all, hasOtherRepository) {
+		return advice.New(actions.EditConfiguration, noIntervalYet)
+	}
+	return advice.New(actions.EditConfiguration,
+		"If the cluster is already running, first check that a capture shows the same snapshot destination "+
+			"on all workers. Only then set {} or {} on all of them.",
+		evidence.SettingSnapshotIntervalTime, evidence.SettingSnapshotIntervalRecords)
+}
+
 // adviseInterval returns the advice for a running cluster. The interval starts automatic trims, which
 // do not wait for a worker that has another repository, or none.
 func adviseInterval(pass *diagnosis.Pass) actions.List {
@@ -69,8 +93,7 @@ func adviseInterval(pass *diagnosis.Pass) actions.List {
 		return advice.New(actions.EditConfiguration,
 			"Do not set an interval until the metadata can be read completely: it starts automatic trims.")
 	case !pass.Health.Evidence().Durability.ShowsOneDestination():
-		return advice.New(actions.EditConfiguration,
-			"Do not set an interval until a capture shows the same snapshot destination on all workers.")
+		return advice.New(actions.EditConfiguration, noIntervalYet)
 	}
 	return advice.New(actions.EditConfiguration,
 		"Set {} or {} on all workers, but only once each of them has been started with the destination.",

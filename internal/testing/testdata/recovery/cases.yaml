@@ -69,7 +69,8 @@
     'captures.0.plan.#(branch=="disk-lost")#.action':
       [move-log-writes, trim-logs, snapshot-for-stand-in, start-stand-in, trim-with-stand-in, drain-stand-in,
        move-off-stand-in, trim-after-stand-in, remove-stand-in]
-  says: ['stuck also reports success']
+  says: ['stuck also reports success', '(?s)Start a stand-in.*all peers accept N3.*Trim the logs']
+  never: ['A peer shows N3']
 # The same, if the remaining members have no record of a segment. The trim of such a segment was stuck.
 - run: check two-restarts-do-not-free-a-long-chain.tar.gz
   edit: [{files: '*loglet_workers.json', replace: '("loglet_id":"0_1",[^}]*"local_tail":)\d+', with: '${1}1'}]

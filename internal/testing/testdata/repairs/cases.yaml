@@ -272,12 +272,12 @@
   json:
     nodes.0.steps.0.action: preserve-cluster
 
-# `nodes list --extra` showed the returning N2 as Alive while its peers refused it. Port 21010 is N1.
+# `nodes list --extra` showed the returning N2 as Alive while its peers refused it.
 - run: check alive-is-the-nodes-own-word.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(verification%"*--address http://127.0.0.1:21010/ sql*FROM nodes*").action': start-stand-in
-    'captures.0.plan.#(verification%"A new capture shows that all peers accept N2*").action': start-removed-node
+    'captures.0.plan.#(verification%"A new capture shows that all peers accept N2*")#.action':
+      [start-removed-node, start-stand-in]
   never: [list --extra]
 
 # N4 returned with an empty volume. It has no row for log 1, of which 44 records had one copy left.

@@ -86,8 +86,18 @@
     'captures.0.plan.#(stage=="repair")#.action': [configure-snapshots, trim-logs]
     'captures.0.plan.0.args.nodes': [N2]
     'captures.0.plan.#(action=="trim-logs").checks': [repository-in-use, round-verified]
-  says: ['Do not set an interval']
+  says: ['Do not set an interval', 'settings-differ shows a mistyped endpoint']
   never: ['(?i)set worker\.snapshots\.snapshot-interval']
+# If the typo is in the endpoint, a check of the destinations would pass.
+- run: check typo-restarts-all-workers.tar.gz
+  edit:
+    - {files: sql-config.json, replace: snpa, with: snap}
+    - {files: sql-config.json, replace: '("N2:2","key":"worker.snapshots.aws-endpoint-url","value":"[^"]*):21900', with: '${1}:21090'}
+  exit: [1]
+  json:
+    'captures.0.plan.#(action=="trim-logs").checks': [shared-repository]
+  says: ['(?s)aws-endpoint-url leads to the same object store.*--trim-log']
+  never: ['have had the same worker\.snapshots\.destination', '(?i)set worker\.snapshots\.snapshot-interval']
 - run: whatif --without N1 typo-restarts-all-workers.tar.gz
   exit: [1]
   json:
