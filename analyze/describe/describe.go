@@ -92,7 +92,8 @@ func (d *describer) addOverview(description *Description, options Options) {
 	}
 	if options.Nodes && capture.Nodes != nil {
 		description.Nodes = diagnosis.LayoutNodes(capture, health.AssessEvidence(d.evidence))
-		if !d.hasAllNodesets() { // a count of 0 would claim that no segment needs the node
+		if !noderefs.ForNodes(d.snapshot.Snapshot).IsComplete() {
+			// a count of 0 would claim that no segment needs the node
 			for i := range description.Nodes {
 				description.Nodes[i].Usage = nil
 			}
@@ -108,12 +109,6 @@ func (d *describer) addOverview(description *Description, options Options) {
 	if options.Services {
 		description.Services = Services(capture)
 	}
-}
-
-// hasAllNodesets reports whether the log metadata was read completely, and every segment was decoded.
-func (d *describer) hasAllNodesets() bool {
-	return d.snapshot.IsFullyCaptured(documents.BifrostConfig) &&
-		noderefs.ForNodes(d.snapshot.Snapshot).UndecodableSegments == 0
 }
 
 // logNotFoundError is like notFoundError, and lists the loglets of the log that pasted output shows.

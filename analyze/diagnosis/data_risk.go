@@ -10,7 +10,6 @@ import (
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/documents"
 )
 
 // A dataLoss is what a condition shows about the loss of data. Greater values take precedence.
@@ -109,7 +108,8 @@ func replicasHaveLostRecords(status *health.Status) bool {
 // possibleRecordHolders returns ids without the nodes that are known to be in no nodeset of an
 // untrimmed segment.
 func possibleRecordHolders(snapshot *snapshots.Snapshot, ids []cluster.NodeID) []cluster.NodeID {
-	if !snapshot.IsFullyCaptured(documents.BifrostConfig) {
+	index := noderefs.ForNodes(snapshot, ids...)
+	if !index.IsComplete() {
 		return ids
 	}
 	isLocal := func(segment snapshots.Segment) bool { return segment.Kind == snapshots.Local }
@@ -118,7 +118,6 @@ func possibleRecordHolders(snapshot *snapshots.Snapshot, ids []cluster.NodeID) [
 			return ids
 		}
 	}
-	index := noderefs.Find(snapshot, func(id cluster.NodeID) bool { return slices.Contains(ids, id) })
 	return lists.Filter(index.ReferencedNodes(), func(id cluster.NodeID) bool {
 		return index.Lookup(id).Nodesets.Count(noderefs.Untrimmed) > 0
 	})

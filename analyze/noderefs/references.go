@@ -23,6 +23,8 @@ type Index struct {
 	HasNonstandardLogletID bool
 
 	want func(cluster.NodeID) bool
+	// hasAllLogs is true if the log metadata was captured completely.
+	hasAllLogs bool
 	// readsMalformed is set by FindIncludingMalformed.
 	readsMalformed bool
 	nodes          map[cluster.NodeID]*NodeRefs
@@ -71,6 +73,7 @@ func FindIncludingMalformed(s *snapshots.Snapshot, want func(cluster.NodeID) boo
 // fill adds the references in s to an empty index, and returns the index.
 func (index *Index) fill(s *snapshots.Snapshot) *Index {
 	index.nodes = make(map[cluster.NodeID]*NodeRefs)
+	index.hasAllLogs = s.IsFullyCaptured(documents.BifrostConfig)
 	for log := range s.Logs.All() {
 		index.addLog(log, log.TrimPoint)
 	}
@@ -82,6 +85,11 @@ func (index *Index) fill(s *snapshots.Snapshot) *Index {
 	}
 	return index
 }
+
+// IsComplete reports whether the log metadata was captured completely, and every segment was decoded.
+// Only then does the lack of a reference show that no nodeset has a node. It says nothing about
+// LocalSegments or replica sets.
+func (index *Index) IsComplete() bool { return index.hasAllLogs && index.UndecodableSegments == 0 }
 
 // ReferencedNodes returns, in ascending order, the requested nodes that have at least one
 // reference.

@@ -67,3 +67,27 @@ func TestForNodes_FindsEachReferenceOnce(t *testing.T) {
 		})
 	}
 }
+
+func TestIsComplete_NeedsEveryNodeset(t *testing.T) {
+	logsWith := func(chain string) string { return `{"version":1,"logs":[[0,{"chain":[` + chain + `]}]]}` }
+	intact := logsWith(segmentJSON(0, "N1:1", "[1,2]"))
+	for _, row := range []struct {
+		name, logs string
+		want       bool
+	}{
+		{"all segments are decoded", intact, true},
+		{"a segment is undecodable", logsWith(`[1,{"kind":"replicated","params":"?","index":0}]`), false},
+		{"a log has no segment", logsWith(""), false},
+		{"the file is cut off", strings.TrimSuffix(intact, "]}") + `,[1,{"cha`, false},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			s, err := load.ReadFS("", fstest.MapFS{"logs.json": {Data: []byte(row.logs)}}, "logs.json")
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := noderefs.ForNodes(s.Snapshot).IsComplete(); got != row.want {
+				t.Errorf("IsComplete() = %t, want %t", got, row.want)
+			}
+		})
+	}
+}

@@ -362,6 +362,8 @@ func TestNodesAreUnused_Decisions(t *testing.T) {
 		{"logs not captured", given.Without(given.LogsFile), nil, sim.No},
 		{"one is in a nodeset", given.SealedOn(1, 5), nil, sim.No},
 		{"one is a pending replica", given.PendingReplicas(5), nil, sim.No},
+		{"a nodeset is unknown", given.Capture(func(c *evidence.Capture) { c.Logs.Get(0).Head().Placement = nil }),
+			nil, sim.No},
 	})
 }
 

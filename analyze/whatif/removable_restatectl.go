@@ -9,7 +9,6 @@ import (
 	"restate-lint/analyze/noderefs"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/documents"
 )
 
 // A RestatectlReason is why `restatectl nodes remove` refuses to remove a node, or accepts without
@@ -63,7 +62,7 @@ func (r *removalChecker) predictRestatectl(node *snapshots.Node, refs *noderefs.
 		return refusal(ReasonUsedByLoglet, r.logletRefusals(refs)...)
 	case r.references.HasNonstandardLogletID:
 		return refusal(ReasonRestatectlPanics, "to be present")
-	case !r.capture.IsFullyCaptured(documents.BifrostConfig) || r.references.UndecodableSegments > 0:
+	case !r.references.IsComplete():
 		prediction.Accepts = nil
 	}
 	if isRefusedAsMember(node) {

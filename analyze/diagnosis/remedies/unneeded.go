@@ -18,15 +18,14 @@ import (
 // shows that no log, partition or metadata quorum uses them. It returns nil during an outage.
 func UnusedDownNodes(status *health.Status) []cluster.NodeID {
 	facts := status.Evidence()
-	isComplete := facts.Capture.IsFullyCaptured(documents.BifrostConfig) &&
-		facts.Capture.IsFullyCaptured(documents.EpochMetadata)
-	if len(status.Unresponsive) == 0 || status.Service == health.Outage || !isComplete {
+	hasReplicaSets := facts.Capture.IsFullyCaptured(documents.EpochMetadata)
+	if len(status.Unresponsive) == 0 || status.Service == health.Outage || !hasReplicaSets {
 		return nil
 	}
 	references := noderefs.ForNodes(facts.Capture.Snapshot, status.Unresponsive...)
 	return lists.Filter(status.Unresponsive, func(id cluster.NodeID) bool {
 		node := facts.Node(id)
-		if node == nil || node.IsMetadataMember() || references.UndecodableSegments > 0 {
+		if node == nil || node.IsMetadataMember() || !references.IsComplete() {
 			return false
 		}
 		mayHaveLocalLog := len(references.LocalSegments) > 0 && node.HasRole(cluster.RoleWorker)
