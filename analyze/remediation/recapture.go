@@ -1,8 +1,6 @@
 package remediation
 
 import (
-	"strings"
-
 	"restate-lint/analyze/message"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
@@ -25,9 +23,6 @@ func CaptureAddress(capture *evidence.Capture) string {
 	addresses := lists.Map(record.Addresses, func(address text.Untrusted) string { return string(address) })
 	return wording.Join(lists.Filter(addresses, message.IsShellSafeAddress), ",")
 }
-
-// readsNewCapture reports whether the command needs a new capture of the cluster.
-func (d *definition) readsNewCapture() bool { return strings.HasSuffix(string(d.command), newCapture) }
 
 // describeNewCapture returns the sentence that says how to take newCapture. It keeps the operator
 // from capturing another server, such as a development server on the operator's machine.
