@@ -2,12 +2,12 @@ package upgrade
 
 import (
 	"slices"
-	"strings"
 
 	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/upgrade/knownfaults"
 	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
@@ -47,10 +47,11 @@ type Finding struct {
 	Gate string
 	// Source names the document or the measurement on which the gate rests. It may be empty.
 	Source string
-	// Missing names the evidence that would decide a finding of the class Undecided. If that is
-	// in documents, it begins with their kinds, separated by commas.
+	// Missing names the evidence that would decide a finding of the class Undecided.
 	Missing string
 
+	// missingKinds are the kinds of the documents that Missing asks for.
+	missingKinds []documents.Kind
 	// fault is the known fault that the finding is about, or nil.
 	fault *knownfaults.Fault
 	// precaution is what the operator must avoid while the nodes restart, or nil.
@@ -82,8 +83,9 @@ func (f *Finding) repeatsStep() bool { return f.isInSteps && len(f.Steps) > 0 &&
 
 // needsFullCapture reports whether f lacks a document that every full capture has.
 func (f *Finding) needsFullCapture() bool {
-	first, _, _ := strings.Cut(f.Missing, ",")
-	return documents.Kind(first).IsLive() || documents.Kind(first).IsStored()
+	return slices.ContainsFunc(f.missingKinds, func(kind documents.Kind) bool {
+		return kind.IsLive() || kind.IsStored()
+	})
 }
 
 // isWeakness reports whether f is a rule's finding that the change does not make worse.
@@ -130,10 +132,24 @@ func (r *Report) add(class Class, item Finding) {
 	r.Findings = slices.Insert(r.Findings, i, item)
 }
 
+// A missingEvidence is what would decide a check. The zero value means that nothing is missing.
+type missingEvidence struct {
+	description string
+	// kinds are the documents that would decide it, if any would.
+	kinds []documents.Kind
+}
+
+// missingDocuments returns the missingEvidence that is described by the kinds of its documents.
+func missingDocuments(kinds ...documents.Kind) missingEvidence {
+	return missingEvidence{description: wording.Join(kinds, ", "), kinds: kinds}
+}
+
+func (m missingEvidence) isZero() bool { return m.description == "" }
+
 // addUndecided adds f as a check that the evidence missing would decide.
-func (r *Report) addUndecided(f Finding, missing string) {
-	f.Missing = missing
-	f.Observed = "missing: " + missing
+func (r *Report) addUndecided(f Finding, missing missingEvidence) {
+	f.Missing, f.missingKinds = missing.description, missing.kinds
+	f.Observed = "missing: " + missing.description
 	r.add(Undecided, f)
 }
 

@@ -352,7 +352,7 @@ func addUncheckedGates(p *page.Page, result *Report) {
 	var missing []string
 	for _, item := range slices.DeleteFunc(items, awaitsFullCapture) {
 		if item.Gate == undecidedRulesGate && !p.ShowAll {
-			if input := describeInput(documents.Kind(item.Missing)); !slices.Contains(missing, input) {
+			if input := describeInput(cmp.Or(item.missingKinds...)); !slices.Contains(missing, input) {
 				missing = append(missing, input)
 			}
 		} else {

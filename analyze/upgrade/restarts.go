@@ -138,7 +138,7 @@ func (e *evaluator) checkFaultsOfRelease(target cluster.Release) {
 		title := fmt.Sprintf("Whether these known faults of Restate %v affect the cluster: %s.",
 			target, wording.JoinAnd(undecided))
 		missing = lists.SortedUnion(missing)
-		e.report.addUndecided(newFinding(upgradeBlockedID, "known-faults", title), wording.Join(missing, ", "))
+		e.report.addUndecided(newFinding(upgradeBlockedID, "known-faults", title), missingDocuments(missing...))
 	}
 }
 
