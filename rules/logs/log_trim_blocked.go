@@ -11,7 +11,6 @@ import (
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/rules/internal/phrases"
-	"restate-lint/rules/internal/references"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -80,7 +79,7 @@ func trimObstacle(pass *diagnosis.Pass, missing []cluster.NodeID) string {
 	})
 	areAllMerelyDown := len(down) > 0 && len(down) == len(missing)
 	if areAllMerelyDown {
-		isDown, areDown := pass.Health.DownPhrases(references.NodeIDs(down)...)
+		isDown, areDown := pass.Health.DownPhrases(snapshots.NodeIDs(down)...)
 		return " while " + wording.ListWithVerb(down, isDown, areDown)
 	}
 	if len(missing) > 0 {

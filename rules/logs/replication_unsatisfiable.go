@@ -17,7 +17,6 @@ import (
 	"restate-lint/rules/internal/explains"
 	"restate-lint/rules/internal/inspect"
 	"restate-lint/rules/internal/phrases"
-	"restate-lint/rules/internal/references"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -133,7 +132,7 @@ func logServerShortageActions(
 	if servers := remedies.ReadOnlyServersNeeded(pass.Health); len(servers) > 0 {
 		return actions.RestoreWritable.UnlessEmpty(message.Nodes(servers...))
 	}
-	members := pass.Snapshot.Nodes.Members(references.NodeIDs(candidates))
+	members := pass.Snapshot.Nodes.Members(snapshots.NodeIDs(candidates))
 	if lower, ok := cluster.LowerForLogs(replication, members); ok {
 		return actions.List{actions.LowerLogReplication.For(message.Args{Replication: lower})}
 	}

@@ -103,7 +103,7 @@ func unownedNameFinding(pass *diagnosis.Pass, entry *snapshots.NameLookup) lint.
 func duplicateNameFinding(nodes []*snapshots.Node) lint.Finding {
 	finding := lint.Finding{
 		Subject:  lint.NodeSubject(nodes[0]),
-		Title:    fmt.Sprintf("%s have the same name, %q", wording.JoinAnd(references.NodeIDs(nodes)), nodes[0].Name),
+		Title:    fmt.Sprintf("%s have the same name, %q", wording.JoinAnd(snapshots.NodeIDs(nodes)), nodes[0].Name),
 		Observed: wording.Count(len(nodes), "node") + " with the same name",
 		Expected: "a unique name for every node",
 		Why:      "A node looks up its entry by name, so only one of these nodes can run.",

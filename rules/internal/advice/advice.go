@@ -3,7 +3,6 @@ package advice
 import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation/actions"
-	"restate-lint/rules/internal/references"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -42,7 +41,7 @@ func Restart(sentence message.Message, nodes ...*snapshots.Node) actions.Action 
 	return actions.Action{
 		Kind: actions.RestartWithChange,
 		Do:   sentence,
-		Args: message.Nodes(references.NodeIDs(nodes)...),
+		Args: message.Nodes(snapshots.NodeIDs(nodes)...),
 	}
 }
 

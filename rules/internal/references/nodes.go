@@ -2,8 +2,6 @@ package references
 
 import (
 	"restate-lint/analyze/lint"
-	"restate-lint/internal/lists"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -24,9 +22,4 @@ func RelatedNode(pass *lint.Pass, id cluster.NodeID) []lint.Evidence {
 		return lint.EvidenceAt(node.Pos, "%v was removed (its entry is a tombstone)", id)
 	}
 	return lint.EvidenceAt(node.StorageStatePos, "%v has storage state %s", id, node.StorageState)
-}
-
-// NodeIDs returns the ids of nodes, in the same order.
-func NodeIDs(nodes []*snapshots.Node) []cluster.NodeID {
-	return lists.Map(nodes, func(node *snapshots.Node) cluster.NodeID { return node.ID })
 }

@@ -20,7 +20,7 @@ func To(pass *lint.Pass, nodes []*snapshots.Node) *noderefs.Index {
 	if len(nodes) == 0 {
 		return new(noderefs.Index)
 	}
-	index := noderefs.ForNodes(pass.Snapshot, NodeIDs(nodes)...)
+	index := noderefs.ForNodes(pass.Snapshot, snapshots.NodeIDs(nodes)...)
 	pass.Require(index.UndecodableSegments == 0, documents.BifrostConfig)
 	return index
 }
