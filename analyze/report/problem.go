@@ -149,12 +149,16 @@ func (p *ProblemList) addDetail(label string, parts ...any) {
 	p.AddLabelled(p.indent, label, parts...).LabelWidth = page.StepLabelWidth - 1
 }
 
-// formatPos is like the function FormatPos, and includes the directory of the capture if the page
-// may show it.
 func (p *ProblemList) formatPos(at *text.Position) string {
-	dir := path.Clean(p.CaptureDir)
+	return FormatPosIn(p.Options, p.CaptureDir, at)
+}
+
+// FormatPosIn is like FormatPos, and begins with dir, the directory of the capture, if options allow
+// that. dir is as in analyze.Result.Dir.
+func FormatPosIn(options page.Options, dir string, at *text.Position) string {
+	dir = path.Clean(dir)
 	isInFile := at.File != "" && (at.Source == nil || at.Source.IsFile())
-	if !isInFile || dir == "." || !filepath.IsLocal(dir) && !p.IsReadLocally {
+	if !isInFile || dir == "." || !filepath.IsLocal(dir) && !options.IsReadLocally {
 		return FormatPos(at)
 	}
 	located := *at // the name of a directory is as untrusted as that of a file

@@ -207,18 +207,18 @@ func addObstacles(p *page.Page, result *Report) {
 	p.AddBlankLine()
 	for _, item := range result.ofClass(Blocker) {
 		item.Steps = nil // they are listed below
-		addUpgradeItem(p, page.Red.Span("blocker"), item)
+		addUpgradeItem(p, result.Dir, page.Red.Span("blocker"), item)
 	}
 	for _, item := range result.ofClass(Unknown) {
 		item.Steps = nil
-		addUpgradeItem(p, page.Amber.Span("unknown"), item)
+		addUpgradeItem(p, result.Dir, page.Amber.Span("unknown"), item)
 	}
 	addPrecautions(p, result.Precautions)
 	p.AddStepsSection("Remediation", result.Steps)
 	if !p.ShowAll {
 		return
 	}
-	addWarnings(p, result.ofClass(Warning))
+	addWarnings(p, result.Dir, result.ofClass(Warning))
 	if result.RollbackOutlook != "" {
 		p.AddBlankLine()
 		addRollback(p, result)
@@ -251,7 +251,7 @@ func addProcedure(p *page.Page, result *Report) {
 	}
 	addRollback(p, result)
 	addKnownFaults(p, faults)
-	addWarnings(p, warnings)
+	addWarnings(p, result.Dir, warnings)
 	addPrecautions(p, result.Precautions)
 	for _, steps := range lists.Runs(result.Steps, func(a, b actions.Step) bool { return a.Goal == b.Goal }) {
 		p.AddStepsSection(steps[0].Goal, steps)
@@ -303,14 +303,14 @@ func addKnownFaults(p *page.Page, faults []Finding) {
 
 // addWarnings adds each warning with those of its steps that are no part of the plan. What the new
 // release does differently has its own section, because it is no fault of the cluster.
-func addWarnings(p *page.Page, all []Finding) {
+func addWarnings(p *page.Page, dir string, all []Finding) {
 	addSection := func(title string, word page.Span, items []Finding) {
 		if len(items) > 0 {
 			p.AddSection(title)
 		}
 		for _, item := range items {
 			item.Steps = lists.Filter(item.Steps, isOutsidePlan)
-			addUpgradeItem(p, word, item)
+			addUpgradeItem(p, dir, word, item)
 		}
 	}
 	addSection("Warnings", page.Amber.Span("warning"), slices.DeleteFunc(slices.Clone(all), isChangeInBehavior))
@@ -382,7 +382,7 @@ func describeInput(kind documents.Kind) string {
 
 // addUpgradeItem adds a finding after the word for its class. The evidence and the source of a
 // warning need ShowAll.
-func addUpgradeItem(p *page.Page, word page.Span, item Finding) {
+func addUpgradeItem(p *page.Page, dir string, word page.Span, item Finding) {
 	width := len(word.Text) + 1
 	indent := itemIndent + width + 1
 	if item.Gate == "" {
@@ -396,7 +396,7 @@ func addUpgradeItem(p *page.Page, word page.Span, item Finding) {
 	if item.isWeakness() && !showsDetails(p, &item) {
 		return // its repair is no part of the change
 	}
-	addItemEvidence(p, indent, &item)
+	addItemEvidence(p, dir, indent, &item)
 	if len(item.Steps) > 0 {
 		p.AddBlock(page.Block{Kind: page.PlanBlock, Indent: indent, Plan: page.NewPlan(item.Steps, nil)})
 	}
@@ -407,8 +407,8 @@ func addUpgradeItem(p *page.Page, word page.Span, item Finding) {
 
 func showsDetails(p *page.Page, item *Finding) bool { return p.ShowAll || item.Class != Warning }
 
-// addItemEvidence adds what was observed for a finding, and where.
-func addItemEvidence(p *page.Page, indent int, item *Finding) {
+// addItemEvidence adds what was observed for a finding, and where. dir is Report.Dir.
+func addItemEvidence(p *page.Page, dir string, indent int, item *Finding) {
 	isFromRule := item.Gate == ""
 	showsObserved := showsDetails(p, item) || isFromRule || item.Pos.File != ""
 	if item.Observed != "" && showsObserved {
@@ -421,7 +421,7 @@ func addItemEvidence(p *page.Page, indent int, item *Finding) {
 	for _, at := range positions {
 		showsPosition := showsDetails(p, item) || at.Line > 1
 		if at.File != "" && showsPosition {
-			p.AddIndented(indent, "at ", report.FormatPos(at)).NoWrap = true
+			p.AddIndented(indent, "at ", report.FormatPosIn(p.Options, dir, at)).NoWrap = true
 		}
 	}
 }

@@ -70,6 +70,7 @@ func runUpgrade(call *invocation, request upgrade.Request, root string) error {
 	for _, crash := range report.CrashedRules {
 		call.printError("%s: a rule crashed, please report it: %s", capture.Name, escape.Sanitize(crash))
 	}
+	report.Dir = call.positionDir(call.inputs[0])
 	call.reportIOError(fileError(string(capture.Name), report.Locate()))
 	return call.writeUpgradeReport(report, root)
 }

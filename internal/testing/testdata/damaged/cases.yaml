@@ -48,7 +48,8 @@
     - {files: bifrost_config.json, replace: '"version": \d+,', with: ''}
   exit: [3]
   says: ['nodes_config.json: line \d+, column \d+: "name" is missing: the name of N3 must be a string',
-    'bifrost_config.json: line 1, column 1: "version" is missing']
+    '(?s)bifrost_config.json: line 1, column 1: "version" is missing.*\nFindings']
+  never: ['shows no outage']
   json:
     'captures.0.findings.#.fingerprint': [nodeset-removed-node@node/N4]
     'captures.0.plan.#.action': [capture-nodesets]
