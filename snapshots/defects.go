@@ -65,6 +65,9 @@ func (s *Snapshot) addDefectGaps() {
 // not JSON at all do not count, because they may have the format of a later release.
 func (s *Snapshot) defectsOf(d *documents.Document) (defects []defect) {
 	addInvalid := func(anomalies []Anomaly) {
+		if len(anomalies) >= text.MaxAnomalies { // a defect may be among those that were dropped
+			defects = append(defects, defect{d.Pos(d.Offset, ""), "too many values are unusual to check them all"})
+		}
 		for _, a := range anomalies {
 			if a.Document == d && a.Kind == text.InvalidValue {
 				defects = append(defects, defect{a.Pos, a.describe()})

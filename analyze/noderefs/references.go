@@ -86,9 +86,9 @@ func (index *Index) fill(s *snapshots.Snapshot) *Index {
 	return index
 }
 
-// IsComplete reports whether the log metadata was captured completely, and every segment was decoded.
-// Only then does the lack of a reference show that no nodeset has a node. It says nothing about
-// LocalSegments or replica sets.
+// IsComplete reports whether the log metadata was captured completely, and every segment was
+// decoded. Only then does the lack of a reference show that no nodeset has a node. It says nothing
+// about LocalSegments or replica sets.
 func (index *Index) IsComplete() bool { return index.hasAllLogs && index.UndecodableSegments == 0 }
 
 // ReferencedNodes returns, in ascending order, the requested nodes that have at least one

@@ -39,9 +39,9 @@ const (
 	verifyNewReplication = "`restatectl logs list` soon shows the new replication for each log."
 	verifyNoFault        = "The report on a new capture shows no fault of {nodes}."
 	verifyAllHaveLeaders = "`restatectl partitions list` shows a leader for each partition."
-	// verifyAllPeersAccept is for a removed id that returns. Measured with Restate 1.7.12: a peer that
-	// had restarted accepted the id at once, and another refused it, which looked like a broken link.
-	// Requests failed until the node was restarted once more.
+	// verifyAllPeersAccept is for a removed id that returns. Measured with Restate 1.7.12: a peer
+	// that had restarted accepted the id at once, and another refused it, which looked like a
+	// broken link. Requests failed until the node was restarted once more.
 	verifyAllPeersAccept = "A new capture shows that all peers accept {nodes}: its report has no fault of " +
 		"{that node|these nodes}, and no broken link to {it|them}. If it has, restart {the|that} node again. " +
 		"Do not rely on one peer: those that have restarted accept the id sooner."

@@ -39,9 +39,10 @@ var repositoryIsInUse = &precondition{
 	check: actions.RepositoryIsInUse,
 }
 
-// roundIsVerified requires that a capture has shown the destinations that a step has had the operator
-// enter. Measured with Restate 1.7.12 and 1.8.1: with a mistyped prefix on one worker, every restart
-// and the trim succeeded. Followers then failed to start, and one partition could not be rebuilt.
+// roundIsVerified requires that a capture has shown the destinations that a step has had the
+// operator enter. Measured with Restate 1.7.12 and 1.8.1: with a mistyped prefix on one worker,
+// every restart and the trim succeeded. Followers then failed to start, and one partition could not
+// be rebuilt.
 var roundIsVerified = &precondition{
 	holds: func(model *model, _ message.Args) sim.Tristate {
 		if model.hasSetDestination {
@@ -135,9 +136,10 @@ func (m *model) warnOfKills() string {
 	return ""
 }
 
-// adviseSnapshotInterval returns what a step that gives workers a destination says about the snapshot
-// interval, before and after its restarts. Either may be empty. The step never asks for an interval:
-// the rule no-snapshot-interval does, once a capture shows that no destination was mistyped.
+// adviseSnapshotInterval returns what a step that gives workers a destination says about the
+// snapshot interval, before and after its restarts. Either may be empty. The step never asks for an
+// interval: the rule no-snapshot-interval does, once a capture shows that no destination was
+// mistyped.
 //
 // Measured with Restate 1.7.12 and 1.8.1: the first worker with both settings trimmed its logs by
 // itself, which broke a replica that then moved to a worker without the destination.

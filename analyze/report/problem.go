@@ -153,8 +153,8 @@ func (p *ProblemList) formatPos(at *text.Position) string {
 	return FormatPosIn(p.Options, p.CaptureDir, at)
 }
 
-// FormatPosIn is like FormatPos, and begins with dir, the directory of the capture, if options allow
-// that. dir is as in analyze.Result.Dir.
+// FormatPosIn is like FormatPos, and begins with dir, the directory of the capture, if options
+// allow that. dir is as in analyze.Result.Dir.
 func FormatPosIn(options page.Options, dir string, at *text.Position) string {
 	dir = path.Clean(dir)
 	isInFile := at.File != "" && (at.Source == nil || at.Source.IsFile())

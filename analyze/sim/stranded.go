@@ -51,8 +51,8 @@ func (e *ClusterEvidence) findStranded(processor *evidence.ProcessorStatus) *Str
 }
 
 // AwaitsMissingRecords reports whether a replica that is catching up needs records from members
-// that are down or lack their copies: it is stranded without them, or the records ahead of it are on
-// no other member. Its server log then shows no error, and a newer snapshot does not move it.
+// that are down or lack their copies: it is stranded without them, or the records ahead of it are
+// on no other member. Its server log then shows no error, and a newer snapshot does not move it.
 func (e *ClusterEvidence) AwaitsMissingRecords(processor *evidence.ProcessorStatus) bool {
 	if stranded := e.PartitionState(processor.Partition).StrandedOn(processor.Node.ID); stranded != nil {
 		return len(stranded.Absent) > 0
@@ -71,8 +71,9 @@ func (e *ClusterEvidence) AwaitsMissingRecords(processor *evidence.ProcessorStat
 	return len(absent) > 0
 }
 
-// AwaitsNewChain reports whether a replica that is catching up is in a segment that the stored chain
-// no longer has, but that the nodes still have in memory. Seconds later, it loads a snapshot instead.
+// AwaitsNewChain reports whether a replica that is catching up is in a segment that the stored
+// chain no longer has, but that the nodes still have in memory. Seconds later, it loads a snapshot
+// instead.
 func (e *ClusterEvidence) AwaitsNewChain(processor *evidence.ProcessorStatus) bool {
 	log := e.Durability.Partition(processor.Partition).Log
 	if log == nil || log.Head() == nil || !isFollowerBehind(processor) || processor.BrokenReason != "" {

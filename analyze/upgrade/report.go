@@ -62,7 +62,8 @@ type Report struct {
 	Tool          analyze.Tool   `json:"tool"`
 	Capture       text.Untrusted `json:"capture"`
 	ClusterName   text.Untrusted `json:"cluster_name"`
-	// Dir precedes the positions in the text report, as analyze.Result.Dir does. The caller may set it.
+	// Dir precedes the positions in the text report, as analyze.Result.Dir does. The caller may set
+	// it.
 	Dir string `json:"-"`
 	// CapturedAt is when the capture began. It is zero if unknown.
 	CapturedAt time.Time `json:"captured_at,omitzero"`

@@ -209,8 +209,8 @@ func explainStranded(replica *sim.StrandedReplica, finding *lint.Finding) string
 	return fmt.Sprintf("cannot read segment %v without %s", replica.Segment.Loglet, wording.JoinAnd(replica.Absent))
 }
 
-// reportUnready completes and reports finding for a replica of a partition on node, and refers to the
-// server log of that node. If node is 0, no server log is concerned.
+// reportUnready completes and reports finding for a replica of a partition on node, and refers to
+// the server log of that node. If node is 0, no server log is concerned.
 func reportUnready(
 	pass *diagnosis.Pass, id cluster.PartitionID, node cluster.NodeID, says lint.Predicate, finding lint.Finding,
 ) {

@@ -85,8 +85,8 @@ func adviseConfiguredInterval(all []*serverconfig.Server, config *serverconfig.S
 		evidence.SettingSnapshotIntervalTime, evidence.SettingSnapshotIntervalRecords)
 }
 
-// adviseInterval returns the advice for a running cluster. The interval starts automatic trims, which
-// do not wait for a worker that has another repository, or none.
+// adviseInterval returns the advice for a running cluster. The interval starts automatic trims,
+// which do not wait for a worker that has another repository, or none.
 func adviseInterval(pass *diagnosis.Pass) actions.List {
 	switch {
 	case pass.Snapshot.HasDamagedTopology():

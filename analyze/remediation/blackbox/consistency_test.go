@@ -122,7 +122,8 @@ func findUnknownReference(t rapid.TB, s *evidence.Capture, step *actions.Step) s
 		if s.EffectiveMetadata().Nodes.Class(id) == cluster.Registered || s.Nodes.Class(id) == cluster.Registered {
 			continue
 		}
-		concernsOldDisks := step.Branch != "" || step.Action == actions.PreserveCluster || step.Action == actions.ReadGuide
+		keepsOldDisks := []actions.Kind{actions.PreserveCluster, actions.ReadGuide, actions.CaptureNodesets}
+		concernsOldDisks := step.Branch != "" || slices.Contains(keepsOldDisks, step.Action)
 		if !concernsOldDisks || len(noderefs.ForNodes(s.Snapshot, id).Lookup(id).Nodesets) == 0 {
 			return id.String()
 		}

@@ -27,8 +27,8 @@ type Repository struct {
 	// Stored lists the snapshots whose metadata.json was captured, sorted by partition, then by
 	// LSN.
 	Stored []*StoredSnapshot
-	// HasListing is set if an unlisted snapshot does not exist: a listing shows snapshot folders, or
-	// MarkListingComplete has accepted it.
+	// HasListing is set if an unlisted snapshot does not exist: a listing shows snapshot folders,
+	// or MarkListingComplete has accepted it.
 	HasListing bool
 	// IsCopy is set if the files of a full copy stand in for a listing. A file may then be missing
 	// from the copy only.
@@ -262,9 +262,9 @@ func (r *Repository) Finalize(clusterName text.Untrusted) {
 	r.selectOwnRoots()
 }
 
-// MarkListingComplete states that the listings were asked for all files, and ended without an error.
-// It has no effect if they lack a latest.json that was captured, which shows that they are cut off
-// or older. Call it after Finalize.
+// MarkListingComplete states that the listings were asked for all files, and ended without an
+// error. It has no effect if they lack a latest.json that was captured, which shows that they are
+// cut off or older. Call it after Finalize.
 func (r *Repository) MarkListingComplete() {
 	for _, root := range r.roots {
 		isUnlisted := func(latest *LatestSnapshot) bool { return !root.hasLatest[latest.Partition] }
