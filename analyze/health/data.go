@@ -27,7 +27,7 @@ func (a *assessor) assessData() {
 	unprovenVoters := a.nodesWhere(func(n *sim.Node) bool { return a.evidence.IsVoter(n.ID) && !a.hasMetadataDisk(n) })
 	status.dataEvidence = dataEvidence{
 		allSegmentsRead:   a.hasReadAllSegments(),
-		allValuesKnown:    len(a.capture.UnknownValues) == 0,
+		allValuesKnown:    len(a.capture.UnknownValues) == 0 && !a.capture.HasDamagedTopology(),
 		allRequestsServed: a.hasAllDataResponses(),
 		membersHoldCopies: len(copies.lost.nodes)+len(copies.unproven)+len(corrupt) == 0,
 		membersMatchLogs:  len(a.evidence.Durability.LogStores.Disputed) == 0,
@@ -44,7 +44,7 @@ func (a *assessor) assessData() {
 // of unresponsive nodes are assumed to be intact, and so are those about which nothing was asked.
 type dataEvidence struct {
 	allSegmentsRead   bool // the nodes and the nodesets of all segments are known
-	allValuesKnown    bool // each state and status is one that restate-lint understands
+	allValuesKnown    bool // each value is readable, and one that restate-lint understands
 	allRequestsServed bool // no request failed that could have shown a loss
 	membersHoldCopies bool // each member of each untrimmed segment is a log server with its data
 	membersMatchLogs  bool // the members describe each segment as the log metadata does

@@ -149,7 +149,7 @@ func (p *Pass) ReportAs(says Predicate, finding Finding) {
 // maxDetailedFindings is the number of a rule's findings for which WantsDetails is true.
 const maxDetailedFindings = 256
 
-// WantsDetails reports whether the next finding should have actions. Rules
+// WantsDetails reports whether the next finding should have actions and explanations. Rules
 // whose findings are not bounded by the size of a real cluster ask it, because hostile input can
 // name thousands of unknown nodes. No limit applies to the findings, or to the sets they affect.
 func (p *Pass) WantsDetails() bool { return len(p.output.Findings) < maxDetailedFindings }

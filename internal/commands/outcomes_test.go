@@ -64,7 +64,7 @@ func uncheckedInputs(healthy twoDocuments) map[string]uncheckedInput {
 		"two versions": directory(withLogs(logs+strings.Replace(logs, `"version": `, `"version": 1`, 1)),
 			unreadable, "more than once"),
 		"node twice": directory(edited(nodesFile, `"nodes": [`, `"nodes": [[1, "Tombstone"],`),
-			unreadable, "several entries"),
+			unreadable, "registered twice"),
 		"key twice in a document": directory(edited(nodesFile, `"name":`, `"name": "a", "name":`),
 			unreadable, "nodes_config has a duplicate key"),
 		"key twice in a segment": directory(edited(logsFile, `nodeset\"`, `nodeset\":[1,2,3],\"nodeset\"`),

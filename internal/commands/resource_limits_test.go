@@ -116,7 +116,7 @@ func TestRun_ReportSizeIsBoundedByCaptureSize(t *testing.T) {
 	if testing.Short() {
 		t.Skip("checks thousands of nodesets")
 	}
-	const nodes = `{"version":1,"cluster_name":"c","nodes":[[1,{"Node":{"name":"a"}}]]}`
+	const nodes = `{"version":1,"cluster_name":"c","nodes":[[1,{"Node":{"name":"a","current_generation":[1,1],"roles":[]}}]]}`
 	var rows []string
 	for log := range 88 { // all members of these nodesets are unknown nodes
 		var nodeset []string
@@ -141,7 +141,7 @@ func TestRun_ReportSizeIsBoundedByCaptureSize(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			limit := 64<<10 + 128*size
+			limit := 64<<10 + 192*size // six bytes name an unknown member, which gets a finding
 			for _, arguments := range [][]string{{"check", "--format=json"}, {"check", "--format=html"},
 				{"check", "--all"}, {"describe", "--format=json"}} {
 				if _, out, _ := runBuffered(append(arguments, dir)); len(out) > limit {

@@ -79,10 +79,10 @@ func absentMembers(s *evidence.Capture, states noderefs.SegmentState) (absent []
 	}
 	for log := range s.Logs.All() {
 		for i, segment := range log.Segments {
-			if segment.Placement == nil || noderefs.NewSegment(log, i, log.TrimPoint).State&states == 0 {
+			if noderefs.NewSegment(log, i, log.TrimPoint).State&states == 0 {
 				continue
 			}
-			for _, m := range s.Nodes.Members(segment.Placement.Nodeset) {
+			for _, m := range s.Nodes.Members(segment.Nodeset()) {
 				if m.Class.MayBeRemoved() || m.Class == cluster.Unknown || m.State == cluster.StorageDisabled || m.WasNeverLogServer() {
 					absent = append(absent, m.Node)
 				}
