@@ -1,6 +1,8 @@
 package remediation
 
 import (
+	"slices"
+
 	"fmt"
 
 	"restate-lint/analyze/remediation/actions"
@@ -48,7 +50,10 @@ func mergeActions(same actions.List) actions.Action {
 	var allLogs, allPartitions bool
 	for i := range same {
 		args := &same[i].Args
-		merged.Args.Nodes = append(merged.Args.Nodes, args.Nodes...)
+		// Each finding of a fault has the action of that fault, with all its nodes.
+		if i == 0 || !slices.Equal(args.Nodes, same[i-1].Args.Nodes) {
+			merged.Args.Nodes = append(merged.Args.Nodes, args.Nodes...)
+		}
 		merged.Args.Logs = append(merged.Args.Logs, args.Logs...)
 		merged.Args.Partitions = append(merged.Args.Partitions, args.Partitions...)
 		allLogs = allLogs || len(args.Logs) == 0
