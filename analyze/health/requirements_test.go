@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze/health"
+	"restate-lint/internal/testing/testpath"
 )
 
 func TestRequirements_MatchTheGuide(t *testing.T) {
@@ -29,7 +30,7 @@ func TestRequirements_MatchTheGuide(t *testing.T) {
 		}
 		table += "\n"
 	}
-	guide, err := os.ReadFile("../../docs/contributing/evidence.md")
+	guide, err := os.ReadFile(testpath.Module("docs/contributing/evidence.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
