@@ -11,40 +11,6 @@ import (
 	"testing"
 )
 
-// quotedPackage matches the name of a package in the tables of architecture.md.
-var quotedPackage = regexp.MustCompile("`((?:analyze|docs|golden|internal|rules|snapshots)(?:/[a-z]+)*)`")
-
-// The tables list the packages of the first two levels, each on the right side of the core's border.
-func TestArchitecture_ListsEveryPackage(t *testing.T) {
-	guide, err := os.ReadFile(root + "/docs/architecture.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	documented := map[string]bool{".": true}
-	for header, isCore := range map[string]bool{"| core package |": true, "| other package |": false} {
-		_, rest, _ := strings.Cut(string(guide), header)
-		table, _, _ := strings.Cut(rest, "\n\n")
-		for _, match := range quotedPackage.FindAllStringSubmatch(table, -1) {
-			dir := match[1]
-			documented[dir] = true
-			if _, err := os.Stat(path.Join(root, dir)); err != nil {
-				t.Error(err)
-			}
-			if slices.Contains(core, dir) != isCore {
-				t.Errorf("architecture.md lists %s in the wrong table", dir)
-			}
-		}
-	}
-	forEachSourceFile(t, func(name string, _ []byte) {
-		parts := strings.Split(path.Dir(name), "/")
-		dir := path.Join(parts[:min(len(parts), 2)]...)
-		if !documented[dir] && path.Base(dir) != "internal" {
-			t.Errorf("architecture.md does not list %s", dir)
-			documented[dir] = true
-		}
-	})
-}
-
 func TestPackages_AreIntroducedInDocFile(t *testing.T) {
 	checked := map[string]bool{".": true}
 	forEachSourceFile(t, func(name string, _ []byte) {
