@@ -7,9 +7,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/outcome"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )

@@ -10,10 +10,10 @@ import (
 	"testing/fstest"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/golden"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/invariant"

@@ -15,8 +15,8 @@ import (
 	"github.com/sebdah/goldie/v2"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation/actions"
 	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/ruletest"
 	"restate-lint/rules"

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation/actions"
 )
 
 // A report can have any number of problems, so Problems must scale linearly: 20 times as many

@@ -3,9 +3,9 @@ package diagnosis_test
 import (
 	"testing"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots/cluster"
 )

@@ -23,12 +23,12 @@ import (
 	mdtext "github.com/yuin/goldmark/text"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/page"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/testing/invariant"
 	_ "restate-lint/internal/testing/lazygc"

@@ -3,8 +3,8 @@ package health
 import (
 	"slices"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"

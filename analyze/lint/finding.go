@@ -1,7 +1,7 @@
 package lint
 
 import (
-	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/actions"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 )

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/outcome"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"

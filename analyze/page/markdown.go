@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text"
 )

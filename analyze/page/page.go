@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 )
 

@@ -3,7 +3,7 @@ package page
 import (
 	"slices"
 
-	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 )

@@ -4,10 +4,10 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/page"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/testoutput"
 )
 

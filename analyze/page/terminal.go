@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/actions"
 	"restate-lint/internal/wording"
 )
 

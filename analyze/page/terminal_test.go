@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation/actions"
 )
 
 type eventRows []EventRow

@@ -3,7 +3,7 @@ package remediation
 import (
 	"slices"
 
-	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/actions"
 )
 
 // drainActions add capacity, and move the work off departing nodes.

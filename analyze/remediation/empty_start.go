@@ -3,8 +3,8 @@ package remediation
 import (
 	"slices"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"

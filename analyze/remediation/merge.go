@@ -5,7 +5,7 @@ import (
 
 	"fmt"
 
-	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/actions"
 	"restate-lint/internal/lists"
 )
 

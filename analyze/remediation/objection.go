@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 )
 

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/testing/given"
 	"restate-lint/snapshots/cluster"

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"testing"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/given"
 	"restate-lint/snapshots/cluster"

@@ -1,8 +1,8 @@
 package remediation
 
 import (
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots"
 )
 

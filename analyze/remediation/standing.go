@@ -3,8 +3,8 @@ package remediation
 import (
 	"slices"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation/actions"
 )
 
 // This file gives each step its standing prohibitions, which a report states even where it does not

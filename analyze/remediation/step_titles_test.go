@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/actions"
 )
 
 // provedActions lists the actions that an operator carried out in a recorded run on a real cluster,

@@ -3,7 +3,7 @@ package remediation
 import (
 	"testing"
 
-	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/actions"
 	"restate-lint/internal/testing/given"
 )
 

@@ -1,8 +1,8 @@
 package report
 
 import (
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation/actions"
 )
 
 // A Step is one instruction to the operator. See actions.Step.

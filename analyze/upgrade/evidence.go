@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"

@@ -1,8 +1,8 @@
 package upgrade
 
 import (
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/analyze/upgrade/knownfaults"
 	"restate-lint/snapshots/cluster"

@@ -10,10 +10,10 @@ import (
 
 	"github.com/sebdah/goldie/v2"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/testpath"

@@ -6,10 +6,10 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/page"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testoutput"

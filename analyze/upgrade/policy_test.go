@@ -7,10 +7,10 @@ import (
 	"testing"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/internal/testing/given"
 	"restate-lint/internal/testing/invariant"

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"slices"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/analyze/upgrade/knownfaults"
 	"restate-lint/analyze/whatif"

@@ -10,8 +10,8 @@ import (
 
 	"golang.org/x/tools/txtar"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"

@@ -11,9 +11,9 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/facts"

@@ -12,8 +12,8 @@ import (
 	"unicode"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/rules"
 	"restate-lint/snapshots/documents"

@@ -3,8 +3,8 @@ package logs
 import (
 	"testing"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/ruletest"
 	"restate-lint/snapshots/evidence"
 )

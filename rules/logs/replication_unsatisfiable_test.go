@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/ruletest"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"

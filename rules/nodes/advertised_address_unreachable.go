@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"strings"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/rules/internal/advice"
 	"restate-lint/rules/internal/explains"
 	"restate-lint/rules/internal/inspect"

@@ -3,8 +3,8 @@ package nodes_test
 import (
 	"fmt"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/rules/internal/advice"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"

@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"net/url"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/rules/internal/advice"
 	"restate-lint/rules/internal/explains"

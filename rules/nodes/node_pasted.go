@@ -3,10 +3,10 @@ package nodes
 import (
 	"fmt"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/rules/internal/advice"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/actions"
 	"restate-lint/internal/testing/ruletest"
 )
 

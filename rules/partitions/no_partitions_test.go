@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/actions"
 	"restate-lint/internal/testing/ruletest"
 )
 

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/ruletest"
 	"restate-lint/internal/testing/testcapture"

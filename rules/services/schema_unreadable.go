@@ -3,9 +3,9 @@ package services
 import (
 	"fmt"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 	"restate-lint/rules/internal/advice"
 	"restate-lint/rules/internal/inspect"

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/rules/internal/advice"
 	"restate-lint/rules/internal/inspect"
 	"restate-lint/snapshots/documents"

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"path"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/rules/internal/advice"
 	"restate-lint/snapshots/evidence/serverconfig"

@@ -3,9 +3,9 @@ package settings
 import (
 	"slices"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/rules/internal/advice"
 	"restate-lint/rules/internal/phrases"

@@ -1,9 +1,9 @@
 package settings
 
 import (
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/rules/internal/advice"
 	"restate-lint/snapshots/evidence/serverconfig"

@@ -1,10 +1,10 @@
 package settings
 
 import (
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/rules/internal/advice"
 	"restate-lint/rules/internal/inspect"
 	"restate-lint/rules/internal/phrases"

@@ -10,10 +10,10 @@ import (
 	"strconv"
 	"strings"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/rules/internal/advice"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"

@@ -1,8 +1,8 @@
 package remedies
 
 import (
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots/cluster"
 )

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/given"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"

@@ -1,8 +1,8 @@
 package remedies
 
 import (
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/remediation/actions"
 )
 
 // A Goal holds the actions of one condition, finding or command.

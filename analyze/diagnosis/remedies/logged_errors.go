@@ -5,9 +5,9 @@ import (
 	"maps"
 	"slices"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"

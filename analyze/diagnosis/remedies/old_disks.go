@@ -3,10 +3,10 @@ package remedies
 import (
 	"slices"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"

@@ -13,9 +13,9 @@ import (
 	"github.com/mattn/go-runewidth"
 	"golang.org/x/tools/txtar"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"

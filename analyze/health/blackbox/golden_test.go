@@ -11,9 +11,9 @@ import (
 
 	"github.com/sebdah/goldie/v2"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/facts"
 	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/testcapture"

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"testing"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/snapshots/cluster"
 )

@@ -7,9 +7,9 @@ import (
 
 	"golang.org/x/tools/txtar"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
 )

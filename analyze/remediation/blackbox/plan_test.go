@@ -13,11 +13,11 @@ import (
 	"golang.org/x/tools/txtar"
 	"pgregory.net/rapid"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/property"

@@ -8,11 +8,11 @@ import (
 
 	"golang.org/x/tools/txtar"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/analyze/remediation/retire"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/lists"

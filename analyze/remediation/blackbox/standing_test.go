@@ -4,10 +4,10 @@ import (
 	"slices"
 	"testing"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
-	"restate-lint/analyze/remediation/actions"
 )
 
 func TestStandingProhibitions_Decisions(t *testing.T) {

@@ -3,9 +3,9 @@ package retire
 import (
 	"slices"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"

@@ -16,8 +16,8 @@ import (
 
 	"github.com/tidwall/gjson"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/remediation"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/testpath"
 )

@@ -8,9 +8,9 @@ import (
 	"testing/fstest"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/rules"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/wording"
 )
 

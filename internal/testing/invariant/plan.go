@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/sealsearch"
 	"restate-lint/snapshots"

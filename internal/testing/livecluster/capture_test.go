@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/recording"
 	"restate-lint/snapshots/cluster"

@@ -8,8 +8,8 @@ import (
 	"os"
 	"testing"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/recording"
 )
 

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/remediation"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/recording"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"github.com/tidwall/gjson"
 
-	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/recording"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/recording"
 )

@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/commands"
 	"restate-lint/internal/testing/recording"
 )

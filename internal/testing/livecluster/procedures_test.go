@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/actions"
 	"restate-lint/internal/testing/recording"
 )
 

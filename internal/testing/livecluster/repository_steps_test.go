@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/recording"
 )

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/actions"
 	"restate-lint/internal/testing/recording"
 	"restate-lint/internal/testing/testpath"
 )

@@ -13,7 +13,7 @@ import (
 
 	"github.com/tidwall/gjson"
 
-	"restate-lint/analyze/remediation/actions"
+	"restate-lint/analyze/actions"
 	"restate-lint/internal/testing/recording"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"github.com/sebdah/goldie/v2"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/remediation"
-	"restate-lint/analyze/remediation/actions"
 	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"

@@ -13,9 +13,9 @@ import (
 	_ "github.com/sebdah/goldie/v2" // defines -update
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"

@@ -9,8 +9,8 @@ import (
 	"testing/fstest"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"

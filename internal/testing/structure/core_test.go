@@ -17,7 +17,7 @@ var core = []string{
 	"analyze/noderefs",
 	"analyze/outcome",
 	"analyze/page",
-	"analyze/remediation/actions",
+	"analyze/actions",
 	"analyze/remediation/retire",
 	"analyze/report",
 	"analyze/statediff",

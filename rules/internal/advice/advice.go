@@ -1,8 +1,8 @@
 package advice
 
 import (
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"

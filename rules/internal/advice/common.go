@@ -1,8 +1,8 @@
 package advice
 
 import (
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation/actions"
 )
 
 // ListPartitions is the action to look at the state of all partition replicas.

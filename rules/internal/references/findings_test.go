@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/noderefs"
-	"restate-lint/analyze/remediation/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
