@@ -4,12 +4,12 @@ import (
 	"fmt"
 
 	"restate-lint/analyze/actions"
+	"restate-lint/analyze/actions/retire"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
-	"restate-lint/analyze/remediation/retire"
 	"restate-lint/rules/internal/explains"
 	"restate-lint/rules/internal/inspect"
 	"restate-lint/rules/internal/references"

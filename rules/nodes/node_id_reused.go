@@ -4,10 +4,10 @@ import (
 	"fmt"
 
 	"restate-lint/analyze/actions"
+	"restate-lint/analyze/actions/retire"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation/retire"
 	"restate-lint/rules/internal/advice"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"

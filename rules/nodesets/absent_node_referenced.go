@@ -1,9 +1,9 @@
 package nodesets
 
 import (
+	"restate-lint/analyze/actions/retire"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/noderefs"
-	"restate-lint/analyze/remediation/retire"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/rules/internal/explains"

@@ -2,11 +2,11 @@ package remedies
 
 import (
 	"restate-lint/analyze/actions"
+	"restate-lint/analyze/actions/retire"
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation/retire"
 	"restate-lint/snapshots/cluster"
 )
 

@@ -18,7 +18,7 @@ var core = []string{
 	"analyze/outcome",
 	"analyze/page",
 	"analyze/actions",
-	"analyze/remediation/retire",
+	"analyze/actions/retire",
 	"analyze/report",
 	"analyze/statediff",
 	"golden",

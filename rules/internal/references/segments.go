@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"restate-lint/analyze/actions"
+	"restate-lint/analyze/actions/retire"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/noderefs"
-	"restate-lint/analyze/remediation/retire"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"restate-lint/analyze/actions"
+	"restate-lint/analyze/actions/retire"
 	"restate-lint/analyze/noderefs"
-	"restate-lint/analyze/remediation/retire"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots/cluster"
