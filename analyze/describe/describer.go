@@ -5,7 +5,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/integrity"
+	"restate-lint/analyze/diagnosis/integrity"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/lists"

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/analyze/integrity"
+	"restate-lint/analyze/diagnosis/integrity"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/given"

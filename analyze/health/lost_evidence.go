@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"restate-lint/analyze/integrity"
+	"restate-lint/analyze/diagnosis/integrity"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/lists"

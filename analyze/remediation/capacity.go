@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/integrity"
 	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/lists"

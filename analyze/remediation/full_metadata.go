@@ -2,9 +2,9 @@ package remediation
 
 import (
 	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/integrity"
 	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
 )

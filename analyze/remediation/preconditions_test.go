@@ -5,10 +5,10 @@ import (
 	"testing"
 
 	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/integrity"
 	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/testing/given"

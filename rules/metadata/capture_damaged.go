@@ -8,7 +8,7 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/integrity"
+	"restate-lint/analyze/diagnosis/integrity"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"

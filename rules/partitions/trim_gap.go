@@ -4,9 +4,9 @@ import (
 	"fmt"
 
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/integrity"
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/wording"

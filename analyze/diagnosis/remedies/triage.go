@@ -5,9 +5,9 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/actions/retire"
+	"restate-lint/analyze/diagnosis/integrity"
 	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/lists"

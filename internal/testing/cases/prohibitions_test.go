@@ -6,8 +6,8 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/integrity"
 	"restate-lint/analyze/health"
-	"restate-lint/analyze/integrity"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/sim"
 	"restate-lint/analyze/upgrade"

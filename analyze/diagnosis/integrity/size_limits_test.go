@@ -5,7 +5,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"restate-lint/analyze/integrity"
+	"restate-lint/analyze/diagnosis/integrity"
 	"restate-lint/internal/testing/given"
 	"restate-lint/snapshots/evidence"
 )

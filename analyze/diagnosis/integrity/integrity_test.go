@@ -3,7 +3,7 @@ package integrity_test
 import (
 	"testing"
 
-	"restate-lint/analyze/integrity"
+	"restate-lint/analyze/diagnosis/integrity"
 	"restate-lint/internal/testing/ruletest"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots/evidence/repository"
