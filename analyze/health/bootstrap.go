@@ -3,8 +3,8 @@ package health
 import (
 	"slices"
 
+	"restate-lint/analyze/diagnosis/durability"
 	"restate-lint/analyze/diagnosis/integrity"
-	"restate-lint/analyze/durability"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"

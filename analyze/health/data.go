@@ -5,7 +5,7 @@ import (
 	"sync"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/durability"
+	"restate-lint/analyze/diagnosis/durability"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"

@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
+	"restate-lint/analyze/diagnosis/durability"
 	"restate-lint/analyze/diagnosis/integrity"
-	"restate-lint/analyze/durability"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/durability"
 	"restate-lint/analyze/diagnosis/remedies"
-	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"

@@ -7,8 +7,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/durability"
 	"restate-lint/analyze/diagnosis/remedies"
-	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/internal/lists"

@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/durability"
 	"restate-lint/analyze/diagnosis/integrity"
 	"restate-lint/analyze/diagnosis/remedies"
-	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"

@@ -3,7 +3,7 @@ package sim
 import (
 	"slices"
 
-	"restate-lint/analyze/durability"
+	"restate-lint/analyze/diagnosis/durability"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"

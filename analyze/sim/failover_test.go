@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"restate-lint/analyze/durability"
+	"restate-lint/analyze/diagnosis/durability"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"

@@ -1,6 +1,6 @@
 package sim
 
-import "restate-lint/analyze/durability"
+import "restate-lint/analyze/diagnosis/durability"
 
 // A Tristate is a truth value of three-valued logic. The values are ordered No < Unknown < Yes, so
 // min is logical AND and max is logical OR.

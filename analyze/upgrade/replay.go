@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/durability"
+	"restate-lint/analyze/diagnosis/durability"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/upgrade/compat"

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/durability"
+	"restate-lint/analyze/diagnosis/durability"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/internal/lists"

@@ -3,7 +3,7 @@ package partitions
 import (
 	"fmt"
 
-	"restate-lint/analyze/durability"
+	"restate-lint/analyze/diagnosis/durability"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/repository"

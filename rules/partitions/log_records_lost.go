@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/durability"
+	"restate-lint/analyze/diagnosis/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/lists"

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/durability"
+	"restate-lint/analyze/diagnosis/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/durability"
+	"restate-lint/analyze/diagnosis/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/rules/internal/explains"

@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/durability"
 	"restate-lint/analyze/diagnosis/integrity"
-	"restate-lint/analyze/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/sim"

@@ -5,8 +5,8 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/durability"
 	"restate-lint/analyze/diagnosis/remedies"
-	"restate-lint/analyze/durability"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/sim"
 	"restate-lint/rules/internal/advice"

@@ -9,8 +9,8 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/durability"
 	"restate-lint/analyze/diagnosis/remedies"
-	"restate-lint/analyze/durability"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/internal/lists"

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/durability"
+	"restate-lint/analyze/diagnosis/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/durability"
+	"restate-lint/analyze/diagnosis/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/sim"

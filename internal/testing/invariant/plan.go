@@ -8,7 +8,7 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/durability"
+	"restate-lint/analyze/diagnosis/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"

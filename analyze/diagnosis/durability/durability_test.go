@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/durability"
+	"restate-lint/analyze/diagnosis/durability"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/testing/facts"
