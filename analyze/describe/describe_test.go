@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/tools/txtar"
 
-	"restate-lint/analyze/sim"
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/analyze/sim"
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"

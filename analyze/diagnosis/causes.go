@@ -7,8 +7,8 @@ import (
 	"sync"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/sim"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"

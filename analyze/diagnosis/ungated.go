@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/remediation"
-	"restate-lint/analyze/sim"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 )

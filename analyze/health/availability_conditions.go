@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"restate-lint/analyze/diagnosis/integrity"
-	"restate-lint/analyze/sim"
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"

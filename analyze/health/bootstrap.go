@@ -5,8 +5,8 @@ import (
 
 	"restate-lint/analyze/diagnosis/durability"
 	"restate-lint/analyze/diagnosis/integrity"
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"

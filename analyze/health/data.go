@@ -6,7 +6,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis/durability"
-	"restate-lint/analyze/sim"
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"

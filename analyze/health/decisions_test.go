@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze/diagnosis/integrity"
-	"restate-lint/analyze/sim"
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/given"
 	"restate-lint/snapshots"

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"restate-lint/analyze/sim"
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 )

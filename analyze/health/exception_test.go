@@ -7,7 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"restate-lint/analyze/sim"
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/given"
 	"restate-lint/snapshots"

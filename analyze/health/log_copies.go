@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/diagnosis/durability"
-	"restate-lint/analyze/sim"
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"restate-lint/analyze/diagnosis/integrity"
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/sim"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"

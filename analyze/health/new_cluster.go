@@ -3,8 +3,8 @@ package health
 import (
 	"slices"
 
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/sim"
 	"restate-lint/snapshots/cluster"
 )
 

@@ -3,7 +3,7 @@ package health
 import (
 	"fmt"
 
-	"restate-lint/analyze/sim"
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/evidence"
 )

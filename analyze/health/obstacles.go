@@ -4,8 +4,8 @@ import (
 	"iter"
 	"slices"
 
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/sim"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 )

@@ -3,7 +3,7 @@ package health
 import (
 	"slices"
 
-	"restate-lint/analyze/sim"
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )

@@ -3,9 +3,9 @@ package health
 import (
 	"slices"
 
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/sim"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"

@@ -7,7 +7,7 @@ import (
 
 	"restate-lint/analyze/diagnosis/durability"
 	"restate-lint/analyze/diagnosis/integrity"
-	"restate-lint/analyze/sim"
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 )

@@ -3,7 +3,7 @@ package health
 import (
 	"testing"
 
-	"restate-lint/analyze/sim"
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"

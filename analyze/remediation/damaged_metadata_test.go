@@ -3,8 +3,8 @@ package remediation
 import (
 	"testing"
 
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/sim"
 	"restate-lint/internal/testing/given"
 )
 

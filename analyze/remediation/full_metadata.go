@@ -4,9 +4,9 @@ import (
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/integrity"
 	"restate-lint/analyze/diagnosis/remedies"
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/sim"
 )
 
 // varyMakeRoom names the limit to raise. Measured with Restate 1.7.12 and 1.8.1: all partitions had

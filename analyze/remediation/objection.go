@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/sim"
 )
 
 // An Objection is a reason why the planner would not take an action in the cluster as it is.

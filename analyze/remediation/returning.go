@@ -2,8 +2,8 @@ package remediation
 
 import (
 	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/sim"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"

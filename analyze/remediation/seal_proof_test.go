@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/sim"
 	"restate-lint/internal/testing/given"
 )
 

@@ -6,10 +6,10 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/remediation"
-	"restate-lint/analyze/sim"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"

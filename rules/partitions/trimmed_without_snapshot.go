@@ -7,8 +7,8 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/durability"
 	"restate-lint/analyze/diagnosis/remedies"
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/sim"
 	"restate-lint/rules/internal/advice"
 	"restate-lint/snapshots/documents"
 )

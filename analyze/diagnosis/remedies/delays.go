@@ -2,8 +2,8 @@ package remedies
 
 import (
 	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/sim"
 	"restate-lint/snapshots/cluster"
 )
 

@@ -5,9 +5,9 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis/durability"
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/noderefs"
-	"restate-lint/analyze/sim"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"

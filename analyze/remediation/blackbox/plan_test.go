@@ -15,10 +15,10 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/remedies"
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
-	"restate-lint/analyze/sim"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcapture"

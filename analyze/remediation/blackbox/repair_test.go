@@ -4,9 +4,9 @@ import (
 	"slices"
 	"testing"
 
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/sim"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 )

@@ -12,9 +12,9 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/outcome"
-	"restate-lint/analyze/sim"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/lists"

@@ -8,10 +8,10 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/sim"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/wording"
