@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"

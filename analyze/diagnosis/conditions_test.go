@@ -9,7 +9,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/facts"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/internal/lists"

@@ -2,7 +2,7 @@ package diagnosis
 
 import (
 	"restate-lint/analyze"
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"

@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/diagnosis/integrity"
 	"restate-lint/analyze/diagnosis/remedies"
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/remediation"
 )

@@ -8,8 +8,8 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/diagnosis/integrity"
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/page"

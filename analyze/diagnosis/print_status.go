@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/diagnosis/integrity"
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/page"
 	"restate-lint/internal/lists"

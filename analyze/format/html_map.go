@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/message"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"

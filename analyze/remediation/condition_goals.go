@@ -2,8 +2,8 @@ package remediation
 
 import (
 	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/diagnosis/remedies"
-	"restate-lint/analyze/health"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 )

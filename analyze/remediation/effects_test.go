@@ -3,7 +3,7 @@ package remediation
 import (
 	"testing"
 
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/message"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"

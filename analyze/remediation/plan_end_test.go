@@ -8,8 +8,8 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/durability"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/diagnosis/remedies"
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/given"

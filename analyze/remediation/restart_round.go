@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/message"
 	"restate-lint/snapshots/cluster"
 )

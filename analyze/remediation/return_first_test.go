@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/diagnosis/remedies"
-	"restate-lint/analyze/health"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/given"
 	"restate-lint/snapshots/cluster"

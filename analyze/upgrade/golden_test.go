@@ -11,7 +11,7 @@ import (
 	"github.com/sebdah/goldie/v2"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/upgrade/compat"

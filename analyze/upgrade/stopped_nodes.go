@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/diagnosis/remedies"
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/internal/lists"

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/given"

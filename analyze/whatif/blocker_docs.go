@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/remediation"
 )

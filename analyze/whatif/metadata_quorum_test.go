@@ -11,7 +11,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/snapshots/cluster"
 )
 

@@ -6,8 +6,8 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/diagnosis/sim"
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/remediation"
 	"restate-lint/internal/lists"

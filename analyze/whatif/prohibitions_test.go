@@ -8,7 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/page"

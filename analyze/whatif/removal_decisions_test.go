@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/given"
 	"restate-lint/internal/testing/invariant"

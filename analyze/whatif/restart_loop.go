@@ -3,7 +3,7 @@ package whatif
 import (
 	"strings"
 
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"

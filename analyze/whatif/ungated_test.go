@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/page"
 	"restate-lint/internal/testing/given"

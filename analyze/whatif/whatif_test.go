@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/property"

@@ -11,7 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze/describe"
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )

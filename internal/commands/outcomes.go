@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/format"
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/page"
 	"restate-lint/internal/lists"

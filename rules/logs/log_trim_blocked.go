@@ -5,8 +5,8 @@ import (
 
 	"restate-lint/analyze/actions/retire"
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/diagnosis/remedies"
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"

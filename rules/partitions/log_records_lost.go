@@ -6,7 +6,7 @@ import (
 
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/durability"
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"

@@ -2,7 +2,7 @@ package partitions
 
 import (
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots/documents"
 )

@@ -5,7 +5,7 @@ import (
 
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/durability"
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"

@@ -5,9 +5,9 @@ import (
 
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/durability"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/diagnosis/integrity"
 	"restate-lint/analyze/diagnosis/sim"
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/wording"
 	"restate-lint/rules/internal/explains"

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/diagnosis/integrity"
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/internal/testing/given"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"

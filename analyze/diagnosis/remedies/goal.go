@@ -2,7 +2,7 @@ package remedies
 
 import (
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 )
 
 // A Goal holds the actions of one condition, finding or command.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )

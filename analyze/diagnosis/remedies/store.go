@@ -4,8 +4,8 @@ import (
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/actions/retire"
 	"restate-lint/analyze/diagnosis/durability"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/diagnosis/integrity"
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/snapshots/cluster"
 )

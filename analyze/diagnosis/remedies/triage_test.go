@@ -3,7 +3,7 @@ package remedies
 import (
 	"testing"
 
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 )
 
 func TestRemedies_CoverEveryFault(t *testing.T) {

@@ -5,8 +5,8 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis/durability"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/diagnosis/sim"
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"

@@ -10,8 +10,8 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/diagnosis/remedies"
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/analyze/remediation"

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/remediation"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/diagnosis/sim"
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"

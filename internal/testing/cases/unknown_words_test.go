@@ -12,8 +12,8 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/diagnosis/sim"
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/whatif"

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/message"
 	"restate-lint/internal/wording"
 )

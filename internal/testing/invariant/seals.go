@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/remediation"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/sealsearch"

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/recording"
 	"restate-lint/snapshots/cluster"

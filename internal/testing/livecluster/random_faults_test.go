@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/timeline"
 	"restate-lint/internal/testing/recording"
 	"restate-lint/internal/testing/testincident"

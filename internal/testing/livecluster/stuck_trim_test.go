@@ -15,7 +15,7 @@ import (
 	"github.com/tidwall/gjson"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/recording"
 	"restate-lint/internal/testing/testpath"

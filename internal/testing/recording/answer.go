@@ -9,7 +9,7 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/commands"
 	"restate-lint/internal/lists"

@@ -12,7 +12,7 @@ import (
 	"github.com/sebdah/goldie/v2"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/remediation"
 	"restate-lint/internal/testing/facts"
 	_ "restate-lint/internal/testing/lazygc"

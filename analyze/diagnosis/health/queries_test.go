@@ -8,8 +8,8 @@ import (
 
 	"golang.org/x/tools/txtar"
 
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/diagnosis/sim"
-	"restate-lint/analyze/health"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"

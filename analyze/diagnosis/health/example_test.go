@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"log"
 
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/load"
 )

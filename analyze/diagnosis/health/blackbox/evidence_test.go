@@ -14,7 +14,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/remediation"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/testpath"

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/tools/txtar"
 
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"

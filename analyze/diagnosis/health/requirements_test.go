@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/internal/testing/testpath"
 )
 

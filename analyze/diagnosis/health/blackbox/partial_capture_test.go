@@ -7,7 +7,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/internal/wording"

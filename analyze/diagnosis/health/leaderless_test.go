@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/remediation"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/snapshots/cluster"

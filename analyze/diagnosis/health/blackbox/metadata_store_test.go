@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/tools/txtar"
 
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/internal/testing/testpath"

@@ -17,7 +17,7 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/remediation"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/property"

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/diagnosis/sim"
-	"restate-lint/analyze/health"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots/cluster"
