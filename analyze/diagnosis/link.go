@@ -7,8 +7,8 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 )
@@ -25,7 +25,7 @@ func conditionID(condition *health.Condition) actions.ProblemID {
 
 // link sets the Problems and the Goal of the numbered steps of the result. origins has an entry for
 // each of them.
-func (index *goalIndex) link(origins []*remediation.Origin) {
+func (index *goalIndex) link(origins []*planner.Origin) {
 	r := index.result
 	steps := slices.Concat(r.Steps, r.LaterSteps)
 	if len(steps) == 0 {
@@ -39,8 +39,8 @@ func (index *goalIndex) link(origins []*remediation.Origin) {
 	}
 	index.linkUnexplainedOutages(steps, origins)
 	r.Steps, r.LaterSteps = slices.Clip(steps[:len(r.Steps)]), steps[len(r.Steps):]
-	remediation.NameGoals(r.Steps)
-	remediation.NameGoals(r.LaterSteps)
+	planner.NameGoals(r.Steps)
+	planner.NameGoals(r.LaterSteps)
 	for _, problem := range r.Problems {
 		completeSteps(problem, steps)
 	}
@@ -83,7 +83,7 @@ func (r *Result) problemsBehind(condition *health.Condition) []*analyze.Problem 
 // problemsOfStep returns the problems that step repairs, in ascending order. owners is the result
 // of problemsByGoal.
 func (index *goalIndex) problemsOfStep(
-	step actions.Step, origin *remediation.Origin, owners [][]*analyze.Problem,
+	step actions.Step, origin *planner.Origin, owners [][]*analyze.Problem,
 ) []actions.ProblemID {
 	var problems []*analyze.Problem
 	var conditions []actions.ProblemID
@@ -107,13 +107,13 @@ func (index *goalIndex) problemsOfStep(
 	prefer(lists.Filter(problems, isSerious))
 	prefer(problemsAbout(problems, origin.Disks))
 	prefer(lists.Filter(problems, func(p *analyze.Problem) bool { return anyLists(p.Causes, step) }))
-	prefer(problemsAbout(problems, remediation.NodesOf(step)))
+	prefer(problemsAbout(problems, planner.NodesOf(step)))
 	return lists.SortedUnion(lists.Map(problems, problemID))
 }
 
 // linkUnexplainedOutages adds each outage that has no known cause, and no step of its own, to the
 // steps that repair a fault: any of them may end it.
-func (index *goalIndex) linkUnexplainedOutages(steps []actions.Step, origins []*remediation.Origin) {
+func (index *goalIndex) linkUnexplainedOutages(steps []actions.Step, origins []*planner.Origin) {
 	isForFault := func(goal int) bool {
 		fault := index.goals[goal].Fault
 		return fault != nil && fault.Kind.Topic() <= lint.TopicData

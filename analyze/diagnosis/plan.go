@@ -7,9 +7,9 @@ import (
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/diagnosis/integrity"
+	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation"
 )
 
 // A GoalList collects the goals for one plan, and records which findings they resolve. The zero
@@ -31,13 +31,13 @@ func (list *GoalList) Add(goal remedies.Goal, resolved ...*lint.Finding) {
 }
 
 // Plan plans the goals for the checked cluster, and sets the Steps of each finding to its part.
-func (list *GoalList) Plan(checked *Result) *remediation.Plan {
-	plan := remediation.NewPlanUnder(checked.Prohibitions, checked.Health, list.goals...)
+func (list *GoalList) Plan(checked *Result) *planner.Plan {
+	plan := planner.NewPlanUnder(checked.Prohibitions, checked.Health, list.goals...)
 	list.assignParts(plan)
 	return plan
 }
 
-func (list *GoalList) assignParts(plan *remediation.Plan) {
+func (list *GoalList) assignParts(plan *planner.Plan) {
 	for f, own := range list.byFinding {
 		f.Steps = plan.Part(own...)
 	}
@@ -121,7 +121,7 @@ type goalIndex struct {
 
 func newGoalIndex(result *Result) *goalIndex {
 	index := &goalIndex{
-		GoalList:      GoalList{remediation.Goals(result.Health), make(map[*lint.Finding][]int, len(result.Findings))},
+		GoalList:      GoalList{planner.Goals(result.Health), make(map[*lint.Finding][]int, len(result.Findings))},
 		unsuppressed:  make(map[string]*lint.Finding, len(result.Findings)),
 		severities:    make(map[*lint.Finding]lint.Severity, len(result.Findings)),
 		ownGoals:      make(map[*lint.Finding]int),
@@ -175,7 +175,7 @@ func (index *goalIndex) addOwnGoal(finding *lint.Finding) []int {
 		list = actions.List{{Kind: actions.CaptureSeparately}}
 	}
 	ofFault := index.ofFault(index.result.FaultOf(finding))
-	yieldsToFault := len(ofFault) > 0 && remediation.AreIndependent(list)
+	yieldsToFault := len(ofFault) > 0 && planner.AreIndependent(list)
 	if len(list) == 0 || yieldsToFault {
 		return ofFault
 	}
@@ -209,7 +209,7 @@ func (index *goalIndex) ofFault(fault *health.Condition) (own []int) {
 // severity.
 func stageOf(list actions.List, severity lint.Severity) remedies.Stage {
 	switch {
-	case severity < lint.Warning || remediation.AreIndependent(list):
+	case severity < lint.Warning || planner.AreIndependent(list):
 		return remedies.Unnumbered
 	case severity == lint.Error || slices.ContainsFunc(list, forbidsRestart):
 		return remedies.Repair

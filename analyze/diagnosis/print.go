@@ -10,10 +10,10 @@ import (
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/diagnosis/integrity"
+	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/page"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
@@ -244,7 +244,7 @@ func addUndecidedSummary(p *page.Page, result *Result, omitsPlan bool) {
 		}
 		lead := "To capture the missing input, run: "
 		options := strings.TrimSpace(strings.Join(lists.SortedUnion(flags), ""))
-		if options != "" && remediation.CaptureAddress(result.Capture) != "" { // it may resolve only in a pod
+		if options != "" && planner.CaptureAddress(result.Capture) != "" { // it may resolve only in a pod
 			lead, command = "To get the missing input, capture as before, and add: ", page.Code.Span(options)
 		}
 		p.AddLine(lead, command).NoWrap = p.Width == 0
@@ -283,7 +283,7 @@ func addUncheckedSnapshots(p *page.Page, status *health.Status, omitsPlan bool) 
 	notice := page.Join("Not checked: whether a usable snapshot exists for ", partitions, ".")
 	if !omitsPlan {
 		create := "restatectl snapshots create" + message.RangeArgs(" ", unknown) +
-			" " + remediation.SnapshotTimeoutOption
+			" " + planner.SnapshotTimeoutOption
 		notice = page.Join(notice, " To create new snapshots, run: ", page.Code.Span(create))
 	}
 	p.AddLine(notice).NoWrap = p.Width == 0
@@ -292,7 +292,7 @@ func addUncheckedSnapshots(p *page.Page, status *health.Status, omitsPlan bool) 
 // captureCommand returns the pipeline that captures the cluster of result again. flags are values of
 // captureFlags, and may repeat.
 func captureCommand(result *Result, flags []string) string {
-	if address := remediation.CaptureAddress(result.Capture); address != "" {
+	if address := planner.CaptureAddress(result.Capture); address != "" {
 		flags = append(slices.Clip(flags), " --address "+address)
 	}
 	return "restate-lint capture" + strings.Join(lists.SortedUnion(flags), "") + " | sh"

@@ -5,9 +5,9 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/page"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots/text/escape"
@@ -22,7 +22,7 @@ func (b *reportBody) mayOmitPlan(p *page.Page) bool {
 	canAsk := p.StepsCommand != "" && !p.IsComment && !p.ShowAll
 	isExport := lacksLiveState(r) && !r.Snapshot.Origin.HasCaptureRecord && !r.Snapshot.Origin.HasLiveState
 	isUrgent := r.Health.Service == health.Outage || r.Health.Data == health.Lost
-	return canAsk && isExport && !isUrgent && remediation.CanSummarize(slices.Concat(r.Steps, r.LaterSteps)) &&
+	return canAsk && isExport && !isUrgent && planner.CanSummarize(slices.Concat(r.Steps, r.LaterSteps)) &&
 		!slices.ContainsFunc(b.outline.Main, Entry.lacksRepair) &&
 		!slices.ContainsFunc(slices.Concat(b.main, b.minor), hasFixThatFollowsPlan)
 }
@@ -36,7 +36,7 @@ func (e Entry) lacksRepair() bool {
 // Such a step is planned for the cluster after the plan, and relies on the checks of the plan.
 func hasFixThatFollowsPlan(problem report.ListedProblem) bool {
 	return slices.ContainsFunc(report.OwnSteps(problem.Problem), func(step actions.Step) bool {
-		return step.Command != nil || !remediation.AreIndependent(actions.List{{Kind: step.Action, Risk: step.Risk}})
+		return step.Command != nil || !planner.AreIndependent(actions.List{{Kind: step.Action, Risk: step.Risk}})
 	})
 }
 
@@ -53,7 +53,7 @@ func addPlanSummary(p *page.Page, r *Result) {
 		return block
 	}
 	p.AddBlankLine()
-	add("Repair:", remediation.Summarize(steps))
+	add("Repair:", planner.Summarize(steps))
 	if len(prohibitions) > 0 {
 		named := message.NewNamer(r.Snapshot).Apply(actions.Prohibitions(prohibitions).Message())
 		add("Meanwhile:", page.Red.Span(escape.Sanitize(named.String())))

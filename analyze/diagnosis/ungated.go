@@ -5,8 +5,8 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/analyze/diagnosis/sim"
-	"restate-lint/analyze/remediation"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 )
@@ -18,7 +18,7 @@ type UngatedRestart struct {
 	Step actions.Step
 	// Exception has the obstacles that the repair does not waive, and the price.
 	health.Exception
-	// PendingSteps and UnverifiableSteps precede Step. See remediation.StepsBefore.
+	// PendingSteps and UnverifiableSteps precede Step. See planner.StepsBefore.
 	PendingSteps, UnverifiableSteps []actions.Step
 	// LeavingNodes are down and not awaited, because the plan removes them. Only the operator knows
 	// whether they have stopped for good.
@@ -79,15 +79,15 @@ func (r *Result) mayRestartUngated(step *actions.Step, id cluster.NodeID) bool {
 // assessRestart returns what stands in the way of restarting the node id for steps[i].
 func (r *Result) assessRestart(steps []actions.Step, i int, id cluster.NodeID) *UngatedRestart {
 	status := r.Health
-	mayStayDown := func(other cluster.NodeID) bool { return remediation.MayStayDownDuring(status, steps, i, other) }
+	mayStayDown := func(other cluster.NodeID) bool { return planner.MayStayDownDuring(status, steps, i, other) }
 	var budget sim.Budget
 	restart := &UngatedRestart{
 		Step:      steps[i],
 		Exception: status.ExceptionFor(id, status.LossWithout(&budget, id), r.objectionsTo(&budget, id), mayStayDown),
 		LeavingNodes: lists.Filter(status.NodesNotAlive(), func(other cluster.NodeID) bool {
-			return !status.IsUp(other) && mayStayDown(other) && remediation.MayReturnUnaided(status, steps, other)
+			return !status.IsUp(other) && mayStayDown(other) && planner.MayReturnUnaided(status, steps, other)
 		}),
 	}
-	restart.PendingSteps, restart.UnverifiableSteps = remediation.StepsBefore(steps, i)
+	restart.PendingSteps, restart.UnverifiableSteps = planner.StepsBefore(steps, i)
 	return restart
 }

@@ -4,7 +4,7 @@
 //
 // Read evaluate.go first. It determines the running releases, and runs checks that each add
 // findings of a Class. A gate is such a check: its detector searches the capture for evidence. The
-// most severe class decides the verdict, and package remediation turns the actions of the findings
+// most severe class decides the verdict, and package planner turns the actions of the findings
 // and the restarts into steps. policy.go states which faults of the cluster prevent a change.
 //
 // Package compat has the releases and the measured limits, and package knownfaults the known

@@ -12,8 +12,8 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/testpath"
@@ -121,7 +121,7 @@ func summarizeReport(r *Report, now *health.Status, withProse bool) string {
 	if r.RollbackOutlook != "" {
 		fmt.Fprintf(&text, "  rollback: %s\n", r.RollbackOutlook)
 	}
-	steps, repairs := r.Steps, remediation.Steps(now)
+	steps, repairs := r.Steps, planner.Steps(now)
 	if n := len(repairs); n > 0 && len(steps) >= n && slices.EqualFunc(steps[:n], repairs, actions.Step.Equal) {
 		steps = slices.Concat([]actions.Step{{Do: message.New("All steps of the condition.")}}, steps[n:])
 	}

@@ -7,10 +7,10 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/analyze/upgrade/knownfaults"
 	"restate-lint/analyze/whatif"
@@ -312,7 +312,7 @@ func (e *evaluator) addRestartStep(target cluster.Release) {
 	precaution := "wait for a yes from " + gate + "."
 	if !hasRedundancy { // the answer may never be yes
 		precaution = "check the downtime with " + gate + ", and let the replicas catch up. " +
-			remediation.CatchUpInstruction
+			planner.CatchUpInstruction
 	}
 	var nodeList any = ids // the planner adds the names
 	ordering := ", one at a time and in this order. Before each, " + precaution

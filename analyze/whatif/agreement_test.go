@@ -12,9 +12,9 @@ import (
 	"restate-lint/analyze/describe"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/diagnosis/sim"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/invariant"
@@ -78,7 +78,7 @@ var deadNodesPattern = regexp.MustCompile(`((?:N\d+(?:, | and )?)+) (?:is|are) d
 func checkStepsAgree(t *testing.T, result *diagnosis.Result, removals []whatif.NodeRemoval) {
 	t.Helper()
 	status := result.Health
-	repairs := remediation.Steps(status)
+	repairs := planner.Steps(status)
 	var plans [][]actions.Step
 	for _, f := range result.Findings {
 		plans = append(plans, f.Steps)

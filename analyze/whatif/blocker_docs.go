@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/analyze/page"
-	"restate-lint/analyze/remediation"
 )
 
 // BlockerKinds returns all kinds of blockers, sorted by id.
@@ -48,7 +48,7 @@ var blockerDocs = map[BlockerKind]struct{ meaning, remedy string }{
 	BlockedByInactiveReplica: {
 		meaning: "A replica on another node has not started or does not keep up with its leader, " +
 			"so that replica cannot take over. The status Active does not show that a replica has caught up.",
-		remedy: remediation.CatchUpInstruction + " " + health.SlowFollowerAdvice,
+		remedy: planner.CatchUpInstruction + " " + health.SlowFollowerAdvice,
 	},
 	BlockedByStorageState: {
 		meaning: "The log server is read-write, so Restate still selects it for new nodesets.",

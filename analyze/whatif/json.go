@@ -2,7 +2,7 @@ package whatif
 
 import (
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/lists"
 )
@@ -22,7 +22,7 @@ func whatIfJSON(result *WhatIf) any {
 		Before:    diagnosis.NewHealthJSON(result.Before),
 		Plan:      report.NewPlan(result.Steps, result.LaterSteps),
 		After:     diagnosis.NewHealthJSON(result.After),
-		PlanAfter: report.NewPlan(remediation.Steps(result.After), nil),
+		PlanAfter: report.NewPlan(planner.Steps(result.After), nil),
 	}
 }
 

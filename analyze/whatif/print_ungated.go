@@ -7,9 +7,9 @@ import (
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/page"
-	"restate-lint/analyze/remediation"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
@@ -66,7 +66,7 @@ func addBullets(p *page.Page, sentences ...string) {
 func nameSteps(steps []actions.Step) string {
 	titles := lists.Map(steps, func(step actions.Step) string {
 		isPartOfRound := step.Action == actions.ConfigureSnapshots && len(step.Args.Nodes) > 0
-		return wording.Uncapitalize(remediation.TitleOf(step)) +
+		return wording.Uncapitalize(planner.TitleOf(step)) +
 			wording.If(isPartOfRound, " on "+wording.JoinAnd(step.Args.Nodes))
 	})
 	return wording.Join(slices.Compact(titles), "; ")

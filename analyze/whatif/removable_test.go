@@ -19,8 +19,8 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/invariant"
@@ -987,7 +987,7 @@ func TestRemoval_RealCaptures(t *testing.T) {
 				fmt.Fprintf(&text, "  %s\n", removal.RemainingRisk.Warning)
 			}
 			steps := removal.Steps
-			if now := remediation.Steps(answer.Status); len(now) > 0 && len(steps) >= len(now) &&
+			if now := planner.Steps(answer.Status); len(now) > 0 && len(steps) >= len(now) &&
 				slices.EqualFunc(steps[:len(now)], now, actions.Step.Equal) {
 				steps = slices.Concat([]actions.Step{{Do: message.New("All steps of the condition.")}}, steps[len(now):])
 			}

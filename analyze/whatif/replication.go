@@ -7,8 +7,8 @@ import (
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -25,7 +25,7 @@ type ReplicationReport struct {
 	AssumedDown []cluster.NodeID `json:"assumed_down"`
 	Replication string           `json:"replication"`
 	Logs        NodeSelection    `json:"logs"`
-	// Obstacle is that of the remediation.Objection to the change, which applies even if the nodes
+	// Obstacle is that of the planner.Objection to the change, which applies even if the nodes
 	// can satisfy the replication. It is empty if there is none.
 	Obstacle health.Obstacle `json:"obstacle,omitempty"`
 	// ExcludedMembers are the absent, disabled and emptied members, if the capture does not show which
@@ -177,16 +177,16 @@ func (r *ReplicationReport) askPlanner(status *health.Status, replication cluste
 			forPartitions = actions.RaisePartitionReplication.For(args)
 		}
 	}
-	switch objection := remediation.ObjectionTo(status, forLogs, forPartitions); {
+	switch objection := planner.ObjectionTo(status, forLogs, forPartitions); {
 	case objection == nil:
-	case objection.Obstacle == health.MissingEvidence && remediation.ObjectionTo(status, forLogs) == nil:
+	case objection.Obstacle == health.MissingEvidence && planner.ObjectionTo(status, forLogs) == nil:
 		r.partitionDoubt = objection.Text // as in every cluster whose snapshots were not captured
 	default:
 		r.Obstacle, r.objection = objection.Obstacle, objection.Text
 		return
 	}
-	r.logChecks = remediation.ChecksBefore(status, forLogs)
-	r.partitionChecks = remediation.ChecksBefore(status, forPartitions)
+	r.logChecks = planner.ChecksBefore(status, forLogs)
+	r.partitionChecks = planner.ChecksBefore(status, forPartitions)
 }
 
 func selectNodeset(capture *evidence.Capture, replication cluster.Replication, down diagnosis.NodeList) NodeSelection {

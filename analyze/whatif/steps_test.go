@@ -10,9 +10,9 @@ import (
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/invariant"
@@ -59,7 +59,7 @@ func TestStartAnyNode_AgreesWithWhatIf(t *testing.T) {
 		predictions := make(map[cluster.NodeID]*whatif.WhatIf)
 		for i, first := range up {
 			for _, second := range up[i+1:] {
-				for _, step := range remediation.Steps(health.AssessEvidence(now.Evidence(), first, second)) {
+				for _, step := range planner.Steps(health.AssessEvidence(now.Evidence(), first, second)) {
 					for started, stillDown := range map[cluster.NodeID]cluster.NodeID{first: second, second: first} {
 						if step.Action != actions.StartAnyNode || !slices.Contains(step.Args.Nodes, started) {
 							continue
@@ -99,7 +99,7 @@ func TestPlan_RestartWarningAgreesWithWhatIf(t *testing.T) {
 		for _, id := range diagnosis.ResponsiveNodes(s, now) {
 			after := health.AssessEvidence(now.Evidence(), id)
 			restart := remedies.Goal{Actions: actions.RestartWithChange.UnlessEmpty(message.Nodes(id))}
-			steps := remediation.NewPlan(now, restart).Steps
+			steps := planner.NewPlan(now, restart).Steps
 			if len(steps) > 1 {
 				continue // other steps change the cluster before the restart
 			}
@@ -127,7 +127,7 @@ func TestPlan_PostponesRestartUntilOtherNodesRun(t *testing.T) {
 	postponed := 0
 	for _, id := range diagnosis.ResponsiveNodes(s, health.Assess(s)) {
 		var order []string
-		for _, step := range remediation.Steps(health.Assess(s, id)) {
+		for _, step := range planner.Steps(health.Assess(s, id)) {
 			if step.Action == actions.StartNodes || step.Action == actions.RestoreNodeName {
 				order = append(order, string(step.Action))
 			}

@@ -13,7 +13,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/health"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/facts"
@@ -72,7 +72,7 @@ func TestReports_AgreeWithClusterStatus(t *testing.T) {
 			t.Errorf("the verdict on an upgrade is %v, want no-go in an outage: %s",
 				plan.Verdict, facts.ConditionTexts(now))
 		}
-		stepsNow := remediation.Steps(now)
+		stepsNow := planner.Steps(now)
 		survives := true
 		for _, loss := range survey.Failures {
 			w, err := whatif.NewWhatIf("", s, rules.All(), nodeSelectors(loss.Nodes))

@@ -3,7 +3,7 @@
 //
 // Assess evaluates the metadata store, each log and each partition in all scenarios that package
 // sim derives from the capture, and summarizes the result as a Status with typed conditions.
-// Package remediation plans the steps that follow from a Status, and rules consult it instead of
+// Package planner plans the steps that follow from a Status, and rules consult it instead of
 // computing quorums themselves.
 //
 // Read assess.go first: assessor.assess lists the steps in order. They find the impaired nodes

@@ -32,11 +32,11 @@ type Prohibition struct {
 }
 
 // Prohibitions is a list in which the worst prohibition comes first, and precautions come last.
-// remediation.FindProhibitions returns the complete list for a capture.
+// planner.FindProhibitions returns the complete list for a capture.
 type Prohibitions []Prohibition
 
 // Prohibitions returns those that the status shows without any rule or remedy. The one for a
-// defective store lacks its Repairs, which remediation.FindProhibitions adds.
+// defective store lacks its Repairs, which planner.FindProhibitions adds.
 func (st *Status) Prohibitions() (list Prohibitions) {
 	add := func(obstacle Obstacle, kind Kind, repairs ...actions.Action) {
 		text := st.Find(kind).Text

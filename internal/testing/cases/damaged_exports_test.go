@@ -17,7 +17,7 @@ import (
 	"github.com/tidwall/gjson"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/testpath"
 )
@@ -94,7 +94,7 @@ func checkAnswersToDamage(t *testing.T, dir string) (findings []string) {
 		if got.exit != 3 {
 			t.Errorf("%s exits with %d, want 3", command, got.exit)
 		}
-		changesCluster := func(action string) bool { return remediation.ChangesCluster(actions.Kind(action)) }
+		changesCluster := func(action string) bool { return planner.ChangesCluster(actions.Kind(action)) }
 		if steps := lists.Filter(valuesOf("action", got.text), changesCluster); len(steps) > 0 {
 			t.Errorf("%s has the steps %q, want none that changes the cluster", command, steps)
 		}

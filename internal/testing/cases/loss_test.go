@@ -7,11 +7,11 @@ import (
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/outcome"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/invariant"
@@ -103,7 +103,7 @@ func checkRemovalAgrees(t *testing.T, r *diagnosis.Result, failure whatif.Failur
 func checkRestartStepAgrees(t *testing.T, r *diagnosis.Result, failure whatif.FailureCase) {
 	id, loss := failure.Nodes[0], failure.Loss
 	restart := remedies.Goal{Actions: actions.List{actions.RestartWithChange.For(message.Nodes(id))}}
-	step := remediation.NewPlan(r.Health, restart).Steps[0]
+	step := planner.NewPlan(r.Health, restart).Steps[0]
 	if step.Action != actions.RestartWithChange {
 		return
 	}

@@ -8,8 +8,8 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/diagnosis/integrity"
+	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/analyze/diagnosis/sim"
-	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/lists"
@@ -129,7 +129,7 @@ func hasEnded(p health.Prohibition, status *health.Status, isDone map[actions.Ki
 // The prohibitions are decided before the plan, so the planner must not add a step with a new one.
 func checkWarningsAreProhibitions(t *testing.T, r *checkedCapture) (applies bool) {
 	for _, step := range r.Steps {
-		if _, forbids := remediation.ProhibitionOf(invariant.ActionOf(step)); forbids {
+		if _, forbids := planner.ProhibitionOf(invariant.ActionOf(step)); forbids {
 			applies = true
 			if !r.Prohibitions.Repairs().Has(step.Action) {
 				t.Errorf("step %d (%s) forbids a restart, but is the repair of no prohibition", step.Number, step.Action)

@@ -10,8 +10,8 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/durability"
 	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
@@ -62,7 +62,7 @@ var changingCommand = regexp.MustCompile(
 // changes the cluster.
 func checkActions(steps []actions.Step) (violations []string) {
 	for _, step := range steps {
-		hidesChange := !remediation.ChangesCluster(step.Action) && changingCommand.MatchString(step.Command.String())
+		hidesChange := !planner.ChangesCluster(step.Action) && changingCommand.MatchString(step.Command.String())
 		if !slices.Contains(actionIDs, step.Action) || hidesChange {
 			violations = append(violations,
 				fmt.Sprintf("the step %q has the action %q", step.LabelledLines(), step.Action))
@@ -71,7 +71,7 @@ func checkActions(steps []actions.Step) (violations []string) {
 	return violations
 }
 
-var actionIDs = remediation.ActionKinds()
+var actionIDs = planner.ActionKinds()
 
 // CheckSteps returns what is wrong with a whole plan for the cluster status. It follows each branch with
 // a model of its own, which knows only conditions that are necessary for a step to succeed, and
@@ -137,7 +137,7 @@ func (r *replay) objections(step *actions.Step) (reasons []string) {
 			reasons = append(reasons, reason)
 		}
 	}
-	needsWorkers := step.Action == actions.AwaitNewLeaders || remediation.ChangesCluster(step.Action) ||
+	needsWorkers := step.Action == actions.AwaitNewLeaders || planner.ChangesCluster(step.Action) ||
 		slices.Contains(diskActions, step.Action)
 	objectIf(needsWorkers && r.did(actions.StopWorkers), "follows the stop of all workers")
 	for _, other := range slices.Concat(r.before, r.after) {
@@ -219,7 +219,7 @@ func forbids(other actions.Step, step *actions.Step) bool {
 	if other.Number <= step.Number && !isFinal {
 		return false
 	}
-	prohibition, isForbidding := remediation.ProhibitionOf(ActionOf(other))
+	prohibition, isForbidding := planner.ProhibitionOf(ActionOf(other))
 	isForbidden := func(id cluster.NodeID) bool {
 		return isForbidding && len(health.Prohibitions{prohibition}.Against(id)) > 0
 	}

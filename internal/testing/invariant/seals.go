@@ -6,7 +6,7 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/health"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/sealsearch"
 	"restate-lint/snapshots"
@@ -27,7 +27,7 @@ var stateAfterAction = map[actions.Kind]sealsearch.State{
 // OnlyLimitsDamage reports whether an action is allowed while a seal can lose writes: it leaves the
 // cluster as it is, creates a snapshot, or stops nodes that do harm.
 func OnlyLimitsDamage(kind actions.Kind) bool {
-	return remediation.IsPassive(kind) ||
+	return planner.IsPassive(kind) ||
 		slices.Contains([]actions.Kind{actions.CreateMissingSnapshots, actions.StopForeignNodes, actions.StopWorkers}, kind)
 }
 

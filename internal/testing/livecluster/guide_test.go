@@ -11,7 +11,7 @@ import (
 
 	"github.com/tidwall/gjson"
 
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/recording"
 )
@@ -370,7 +370,7 @@ func (op *operator) trimUntilGone(old []segment) {
 	isOld := func(s segment) bool { return s.isAmong(old) }
 	op.Eventually("trim the old segments", func() error {
 		op.writeRounds(1)
-		op.runChange("restatectl snapshots create --trim-log " + remediation.SnapshotTimeoutOption)
+		op.runChange("restatectl snapshots create --trim-log " + planner.SnapshotTimeoutOption)
 		if left := lists.Filter(op.segmentsOn(op.nodeIDs()...), isOld); len(left) > 0 {
 			return fmt.Errorf("these segments are left: %+v", left)
 		}

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/internal/testing/recording"
 )
 
@@ -76,7 +76,7 @@ func (s *statefulSet) take(step recording.Step) {
 
 // runPrinted runs the command of a step. It returns errRefused if the command fails or prints an error.
 func (s *statefulSet) runPrinted(command string) error {
-	command = strings.TrimPrefix(command, remediation.WithoutAddressVariable) // as the guide says
+	command = strings.TrimPrefix(command, planner.WithoutAddressVariable) // as the guide says
 	output, err := s.run("exec 2>&1\n" + command)
 	if err != nil || strings.Contains(output, "ERROR") {
 		return fmt.Errorf("%w: %s: %s", errRefused, command, output)

@@ -11,7 +11,7 @@ import (
 	"github.com/sebdah/goldie/v2"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/diagnosis/planner"
 	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
@@ -140,16 +140,16 @@ func TestActions_AreProvedByRecordings(t *testing.T) {
 	}
 	var proved []byte
 	var untested []actions.Kind
-	for _, kind := range slices.Sorted(slices.Values(remediation.ActionKinds())) {
+	for _, kind := range slices.Sorted(slices.Values(planner.ActionKinds())) {
 		switch {
-		case remediation.IsPassive(kind):
+		case planner.IsPassive(kind):
 		case isProved[kind]:
 			proved = fmt.Appendln(proved, kind)
 		default:
 			untested = append(untested, kind)
 		}
 	}
-	file := goldie.New(t, goldie.WithFixtureDir("../../../analyze/remediation"), goldie.WithNameSuffix(".txt"))
+	file := goldie.New(t, goldie.WithFixtureDir("../../../analyze/diagnosis/planner"), goldie.WithNameSuffix(".txt"))
 	file.Assert(t, "proved", proved)
 	t.Logf("%d actions are untested: %v", len(untested), untested)
 }

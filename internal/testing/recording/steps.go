@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -75,7 +75,7 @@ func (s Step) HasChangingCommand() bool {
 
 // CommandForAnyNode returns the command of the step without the parts that select one node.
 func (s Step) CommandForAnyNode() string {
-	command, selectsNode := strings.CutPrefix(s.Command, remediation.WithoutAddressVariable)
+	command, selectsNode := strings.CutPrefix(s.Command, planner.WithoutAddressVariable)
 	if selectsNode {
 		command, _, _ = strings.Cut(command, " --single-address ")
 	}
@@ -85,7 +85,7 @@ func (s Step) CommandForAnyNode() string {
 // IsCheck reports whether the step leaves the cluster as it is. ReadGuide does not, because the
 // operator goes on to follow the guide.
 func (s Step) IsCheck() bool {
-	isPassive := remediation.IsPassive(s.Action) || slices.Contains(formerChecks, s.Action)
+	isPassive := planner.IsPassive(s.Action) || slices.Contains(formerChecks, s.Action)
 	return isPassive && s.Action != actions.ReadGuide && !s.HasChangingCommand()
 }
 
@@ -98,7 +98,7 @@ func (s Step) IsManual() bool { return !s.HasChangingCommand() && !s.IsCheck() &
 func Changes(steps []Step) (changes []string) {
 	for _, step := range steps {
 		if step.HasChangingCommand() {
-			changes = append(changes, strings.TrimSuffix(step.CommandForAnyNode(), " "+remediation.SnapshotTimeoutOption))
+			changes = append(changes, strings.TrimSuffix(step.CommandForAnyNode(), " "+planner.SnapshotTimeoutOption))
 		} else if !step.IsCheck() {
 			changes = append(changes, fmt.Sprintf("%s %v", step.Action, step.Nodes()))
 		}

@@ -18,7 +18,7 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/health"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcluster"
@@ -103,7 +103,7 @@ func readSample(t *testing.T, name string) *evidence.Capture {
 // firstStep returns the first remediation step for status, and ends the test if there is none.
 func firstStep(t *testing.T, status *health.Status) actions.Step {
 	t.Helper()
-	steps := remediation.Steps(status)
+	steps := planner.Steps(status)
 	if len(steps) == 0 {
 		t.Fatalf("there are no steps, want at least one: %s", facts.ConditionTexts(status))
 	}
@@ -112,7 +112,7 @@ func firstStep(t *testing.T, status *health.Status) actions.Step {
 
 // plannedActions returns the action of each remediation step for status, in order.
 func plannedActions(status *health.Status) (kinds []actions.Kind) {
-	for _, step := range remediation.Steps(status) {
+	for _, step := range planner.Steps(status) {
 		kinds = append(kinds, step.Action)
 	}
 	return kinds
@@ -128,7 +128,7 @@ func TestAssess_RealClusters(t *testing.T) {
 			if want := s.facts["data"]; want != "" && string(c.Data) != want {
 				t.Errorf("data is %s, want %s: %s", c.Data, want, facts.ConditionTexts(c))
 			}
-			if c.Service == health.Outage && len(remediation.Steps(c)) == 0 {
+			if c.Service == health.Outage && len(planner.Steps(c)) == 0 {
 				t.Error("the outage has no steps, want at least one")
 			}
 			if want := s.facts["step"]; want != "" {

@@ -15,7 +15,7 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/health"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
@@ -47,7 +47,7 @@ func TestAssess_UnrecognizedErrorIsNotHealthy(t *testing.T) {
 					known.Service, facts.ConditionTexts(known), facts.ConditionTexts(c))
 			}
 			startOrKill := []actions.Kind{actions.StartNodes, actions.StartAnyNode, actions.KillHungProcess}
-			for _, step := range remediation.Steps(c) {
+			for _, step := range planner.Steps(c) {
 				for _, id := range step.Args.Nodes {
 					if slices.Contains(startOrKill, step.Action) && !known.IsUnresponsive(id) {
 						t.Errorf("%v is running, but a step starts or kills it: %s", id, step.Do)

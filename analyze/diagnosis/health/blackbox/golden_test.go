@@ -13,7 +13,7 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/health"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/internal/testing/facts"
 	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/testcapture"
@@ -46,7 +46,7 @@ func TestDiagnosis_Golden(t *testing.T) {
 				if facts.KeepsProse(string(s.Name)) {
 					return prose
 				}
-				return strings.TrimSuffix(renderStatus(d, "")+"\n- "+facts.OfSteps(remediation.Steps(d)), "\n- ")
+				return strings.TrimSuffix(renderStatus(d, "")+"\n- "+facts.OfSteps(planner.Steps(d)), "\n- ")
 			})
 			// some captures exist as both a directory and an archive
 			if slices.Equal(all, written[testcapture.FlatName(string(s.Name))]) {
@@ -103,7 +103,7 @@ func renderAllFailures(s *evidence.Capture, render func(*health.Status) string) 
 
 func renderDiagnosis(c *health.Status) string {
 	text := renderStatus(c, facts.ConditionTexts(c)+"\n")
-	for _, step := range remediation.Steps(c) {
+	for _, step := range planner.Steps(c) {
 		text += "\n- " + strings.Join(actions.FormatSteps([]actions.Step{step}, ""), "\n  ")
 	}
 	return text

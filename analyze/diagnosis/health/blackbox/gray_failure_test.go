@@ -13,7 +13,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze/diagnosis/health"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
@@ -112,7 +112,7 @@ func (s *sample) checkPartitions(t *testing.T, c *health.Status, when string) {
 func (s *sample) checkText(t *testing.T, c *health.Status) {
 	t.Helper()
 	first := ""
-	if steps := remediation.Steps(c); len(steps) > 0 {
+	if steps := planner.Steps(c); len(steps) > 0 {
 		first = steps[0].Do.String() + " " + steps[0].Command.String()
 	}
 	diagnosis := renderDiagnosis(c)

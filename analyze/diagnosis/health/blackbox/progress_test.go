@@ -13,7 +13,7 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/health"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
@@ -298,7 +298,7 @@ func TestPlan_RecommendsOnlyIngressesThatReachedAllLeaders(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			d := health.Assess(readProgressCapture(t, "healthy", withReads(test.reads...)))
 			var steps []string
-			for _, step := range remediation.Steps(d) {
+			for _, step := range planner.Steps(d) {
 				steps = append(steps, step.Do.String())
 			}
 			if got := strings.Join(steps, "\n"); !strings.Contains(got, test.want) {
@@ -433,7 +433,7 @@ func TestAssess_TimeoutsThroughFewIngressesAreUnknown(t *testing.T) {
 
 func TestPlan_RedirectsRequestsByReads(t *testing.T) {
 	d := health.Assess(readProgressCapture(t, "broken-link-1.6.2", unedited))
-	steps := remediation.Steps(d)
+	steps := planner.Steps(d)
 	i := slices.IndexFunc(steps, func(step actions.Step) bool { return step.Action == actions.UseWorkingIngresses })
 	if i < 0 {
 		t.Fatalf("the steps are %v, want %s among them", plannedActions(d), actions.UseWorkingIngresses)

@@ -9,7 +9,7 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/health"
-	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/snapshots/cluster"
 )
@@ -66,7 +66,7 @@ func TestAssess_RespondingNodesAreNotDead(t *testing.T) {
 				if c.IsUnresponsive(id) {
 					t.Errorf("%s responded, but is reported as dead: %s", node, facts.ConditionTexts(c))
 				}
-				for _, step := range remediation.Steps(c) {
+				for _, step := range planner.Steps(c) {
 					if slices.Contains(killOrStartActions, step.Action) &&
 						slices.Contains(slices.Concat(step.Args.Nodes, step.Args.OtherNodes), id) {
 						t.Errorf("%s responded, but a step is: %s", node, step.Do)

@@ -1,0 +1,228 @@
+package planner
+
+import (
+	"slices"
+
+	"restate-lint/analyze/actions"
+)
+
+// drainActions add capacity, and move the work off departing nodes.
+var drainActions = []definition{
+	// ReactivateWorker applies to the draining workers Args.Nodes, which partitions still depend
+	// on.
+	{
+		kind: actions.ReactivateWorker, phase: phasePrepareRemoval, starts: anyServer,
+		do: "Reactivate {nodes} as {a worker|workers}: partitions still depend on {it|them}. " +
+			"If you need to remove the {node|nodes}, start another worker first, then capture again.",
+		command: "restatectl nodes set-worker-state --nodes {ids} --worker-state active",
+
+		requires: requires(hasDrainCommands, metadataIsWritable),
+		effect:   effects(matchesWorkers, leavesOutcomeOpen),
+	},
+	// AddNode adds capacity before nodes are removed. Args.Text describes what would be missing.
+	{
+		kind: actions.AddNode, phase: phasePrepareRemoval, starts: anyServer,
+		do: "Add a replacement node: {}.",
+
+		requires:   requires(localSegmentsAreTrimmed),
+		effect:     effects(matchesLogServers, matchesWorkers),
+		isSingular: true,
+	},
+	// AddLogServer applies when there are too few log servers for the log replication.
+	{
+		kind: actions.AddLogServer, phase: phasePrepareRemoval, starts: anyServer,
+		do: "Add log servers, until there are enough for the log replication. " +
+			"Give them other zones or regions if it constrains those.",
+
+		effect: matchesLogServers,
+		isDone: areLogServersMatched,
+	},
+	// AddWorker applies when there are too few workers for the partition replication.
+	{
+		kind: actions.AddWorker, phase: phasePrepareRemoval, starts: anyServer,
+		do: "Add a worker, or as many as the partition replication needs. " +
+			"Give them other zones or regions if it constrains those.",
+
+		requires: requires(localSegmentsAreTrimmed),
+		effect:   matchesWorkers,
+		isDone:   areWorkersMatched,
+	},
+	// ConfigureSnapshots applies when a snapshot is needed, and the workers have no snapshot
+	// destination or different ones. It restarts Args.Nodes: see ConfigureSnapshotsAction.
+	{
+		kind: actions.ConfigureSnapshots, phase: phasePrepareRemoval,
+		do:     "Choose one bucket URL for all workers. " + unusedPrefixInstruction,
+		reason: "Snapshots need one shared repository.",
+
+		vary: varyConfigureSnapshots,
+		requires: slices.Concat(requires(noLogIsStuck), restartPreconditions,
+			requires(nodesetsHaveReturnedNodes, returnIsComplete)),
+		effect:    sharesRepository,
+		isDone:    isRepositoryShared,
+		takesDown: restartsNodes,
+	},
+	// ReplicateLogs applies when new log segments would be stored on a single node. It sets the
+	// log replication to Args.Replication.
+	{
+		kind: actions.ReplicateLogs, phase: phasePrepareRemoval,
+		do:      "Switch to replicated logs.",
+		command: "restatectl config set --log-provider replicated --log-replication {replication}",
+
+		vary: varyReplicateLogs,
+		requires: requires(metadataIsWritable, segmentsHaveRoom, storeIsRepaired, localLogsAreInPlace,
+			writableLogsCanBeSealed),
+		effect:     setsLogReplication,
+		isSingular: true,
+	},
+	// RaiseReplication sets the replication of the logs and the partitions to Args.Replication.
+	{
+		kind: actions.RaiseReplication, phase: phasePrepareRemoval,
+		do:           "Raise the replication of the logs and the partitions.",
+		command:      "restatectl config set --log-replication {replication} --partition-replication {replication}",
+		verification: verifyNewReplication,
+
+		requires: requires(metadataIsWritable, segmentsHaveRoom, storeIsRepaired, logsCanBeSealed, logServersSuffice,
+			workersSuffice, partitionsCanBeRebuilt, newReplicasKeepWrites),
+		effect:     effects(changesLogReplication, matchesWorkers),
+		isSingular: true,
+		omission:   omittedWithRepair,
+	},
+	// RaisePartitionReplication sets the partition replication to Args.Replication.
+	{
+		kind: actions.RaisePartitionReplication, phase: phasePrepareRemoval,
+		do:      "Raise the partition replication.",
+		command: "restatectl config set --partition-replication {replication}",
+
+		requires: requires(metadataIsWritable, storeIsRepaired, workersSuffice, partitionsCanBeRebuilt,
+			newReplicasKeepWrites),
+		effect: matchesWorkers,
+	},
+	// AddMetadataMember adds Args.Nodes to the metadata store, in place of a member that is being
+	// removed, or because the store has too few members.
+	{
+		kind: actions.AddMetadataMember, phase: phasePrepareRemoval,
+		do:      "Add {nodes} to the metadata store.",
+		command: "restatectl metadata-server add-node {ids}",
+
+		requires: requires(hasDrainCommands, metadataIsWritable, nodesAreRunning),
+		effect:   joinsMetadataStore,
+		isDone:   haveJoinedMetadataStore,
+	},
+	// AddMetadataServer applies when the last metadata server is to be removed.
+	{
+		kind: actions.AddMetadataServer, phase: phasePrepareRemoval, starts: anyServer,
+		do: "Start another node with the metadata-server role. The last metadata server cannot be removed.",
+
+		effect: confirms,
+	},
+
+	// RemoveMetadataMember applies to the metadata servers Args.Nodes, which are being removed, or
+	// lost their data or their role.
+	{
+		kind: actions.RemoveMetadataMember, phase: phaseDrain,
+		ownChecks: []checkTemplate{{
+			text:    "Check that the other members of the metadata store are online{}.",
+			command: statusCommand,
+			outcome: "If not, bring them back first: this step could break the quorum.",
+
+			isAboutLiveness: true,
+		}},
+		do:      "Remove {nodes} from the metadata store.",
+		reason:  "A member counts toward the metadata quorum even if it can no longer vote.",
+		command: "restatectl metadata-server remove-node {ids}",
+
+		vary:     varyOtherMembers,
+		requires: requires(hasDrainCommands, metadataIsWritable, quorumSurvivesRemoval),
+		effect:   leavesMetadataStore,
+		isDone:   haveLeftMetadataStore,
+	},
+	// DropMetadataRole applies to Args.Nodes, which have been stopped since the metadata was
+	// migrated to an external store, and are still registered with the metadata-server role.
+	{
+		kind: actions.DropMetadataRole, phase: phaseDrain, starts: anyServer,
+		do: "Start {nodes} once without the metadata-server role, and with the metadata-client settings of the other " +
+			"nodes. If no other role is left, use http-ingress.",
+		verification: "`restatectl nodes list` shows {nodes} without the metadata-server role.",
+
+		requires: requires(metadataIsWritable),
+		effect:   confirms,
+	},
+	// DrainLogServer makes the log servers Args.Nodes read-only.
+	{
+		kind: actions.DrainLogServer, phase: phaseDrain,
+		do:      "Keep new log segments off {nodes}.",
+		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only",
+
+		requires: requires(metadataIsWritable, logServersSuffice),
+		effect:   drainsLogServers,
+	},
+	// DrainFormerLogServer is DrainLogServer for nodes without the log-server role, for which
+	// restatectl 1.7.12 needs --force.
+	{
+		kind: actions.DrainFormerLogServer, phase: phaseDrain,
+		do: "Make {nodes} read-only. Without the log-server role, {it is|they are} still selected for new " +
+			"log segments.",
+		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only --force",
+
+		requires: requires(metadataIsWritable, logServersSuffice),
+		effect:   drainsLogServers,
+	},
+	// DrainWorker moves all partitions off the workers Args.Nodes.
+	{
+		kind: actions.DrainWorker, phase: phaseDrain,
+		do:      "Move the partitions off {nodes}.",
+		command: "restatectl nodes set-worker-state --nodes {ids} --worker-state draining",
+
+		vary: varyDrainWorker,
+		requires: requires(hasDrainCommands, metadataIsWritable, localSegmentsAreTrimmed, partitionsCanBeRebuilt,
+			sparesAreReady, workersSuffice),
+		effect: drainsWorkers,
+	},
+	// UnpinLeader applies to Args.Partitions, whose leader is pinned to a node that is being
+	// removed or cannot lead them.
+	{
+		kind: actions.UnpinLeader, phase: phaseDrain,
+		do:      "Unpin the {leader|leaders} of {partition}.",
+		command: "restatectl partitions {} unpin{partition args}",
+
+		vary:     varyLeadershipCommand,
+		requires: requires(metadataIsWritable),
+		effect:   unfreezesLeaders,
+	},
+	// UnfreezePlacement applies to Args.Partitions, whose placement is frozen.
+	{
+		kind: actions.UnfreezePlacement, phase: phaseDrain,
+		do:      "Unfreeze the placement of {partition}, so that the replicas can move to other nodes.",
+		command: "restatectl partitions placement unfreeze{partition args}",
+
+		requires: requires(metadataIsWritable),
+		effect:   unfreezesPlacement,
+	},
+	// AwaitPartitionsMoved waits until no partition runs on Args.Nodes.
+	{
+		kind: actions.AwaitPartitionsMoved, phase: phaseDrain, isPassive: true,
+		do:      "Wait until no partition runs on {nodes}.",
+		command: "restatectl partitions list",
+
+		requires: requires(workersAreLeaving, workersSuffice, placementIsFree),
+		effect:   confirms,
+	},
+
+	// MoveLogWrites gives Args.Logs a new segment, because the open one has an outdated replication
+	// or provider, or members that are being removed, lost their data, or are not in the nodes
+	// configuration. An empty list means all logs.
+	{
+		kind: actions.MoveLogWrites, phase: phaseMoveWrites,
+		do:           "Give the logs a new segment.",
+		reason:       "Only a new segment gets a new nodeset.",
+		command:      "restatectl logs reconfigure{logs}",
+		verification: verifyReconfigured,
+
+		vary:     varyMoveLogWrites,
+		requires: sealPreconditions,
+		effect:   movesLogs,
+		isDone:   areLogsMoved,
+		isPerLog: true,
+		omission: omittedAsRepair,
+	},
+}

@@ -1,0 +1,244 @@
+package planner
+
+import "restate-lint/analyze/actions"
+
+// nodeRepairActions protect the partitions for a restart, repair running nodes, and deal with nodes
+// that do not start.
+var nodeRepairActions = []definition{
+	// RecallDrainedWorker applies to the draining Args.Nodes, which may have given up the last
+	// usable replica of a partition.
+	{
+		kind: actions.RecallDrainedWorker, phase: phaseSnapshotBeforeRestart,
+		do: "Reactivate {nodes} as {a worker|workers}, so that the partitions resume. " +
+			"{nodes} {was|were} drained, but probably still {has|have} the partition data.",
+		command:      "restatectl nodes set-worker-state --nodes {ids} --worker-state active",
+		verification: verifyAllHaveLeaders,
+
+		requires: requires(hasDrainCommands, metadataIsWritable),
+		effect:   effects(matchesWorkers, leavesOutcomeOpen),
+	},
+	// AbandonSnapshots applies to Args.Partitions, whose snapshots are newer than their logs. It
+	// stops all workers together, changes their snapshot destination, and snapshots all partitions.
+	// Measured with Restate 1.8.1: while workers restarted one at a time, replicas moved to the
+	// others and imported the old snapshots, which lost 21 of 82 acknowledged writes.
+	{
+		kind: actions.AbandonSnapshots, phase: phaseSnapshotBeforeRestart, starts: anyServer,
+		do: "Stop using the existing snapshots of {partition}: " +
+			"they have records that the logs lack, as after a restore from an older backup. " +
+			"Stop all workers gracefully, at the same time, and keep them stopped. " +
+			"On each, set worker.snapshots.destination to the same new, empty location. " +
+			"Then start them all, and check that a new capture does not report no-snapshot-repository. " +
+			"Only then create snapshots with this command. " +
+			"The first attempt may fail while the partitions start.",
+		prohibition: "Do not restart single workers, and do not add one.",
+		command:     snapshotAllCommand,
+		warning: "Do not restart single workers, add a worker or delete a partition store before this step is done: " +
+			"a new replica would start from the wrong snapshot, and lose acknowledged writes.",
+		verification: verifySnapshotted,
+
+		requires:       requires(livenessIsKnown, restartIsAllowed),
+		effect:         effects(sharesRepository, snapshotsAllPartitions),
+		takesDown:      stopsWorkers,
+		forbidsRestart: ofAnyNode, restartLosesWrites: true,
+	},
+	// CreateMissingSnapshots applies to Args.Partitions, whose snapshots are missing, unusable or
+	// outdated. An empty list means all partitions.
+	{
+		kind: actions.CreateMissingSnapshots, phase: phaseSnapshotBeforeRestart,
+		do:           "Create {a snapshot|snapshots} of {partition}.",
+		reason:       "A replica that starts from a new snapshot does not need the older log records.",
+		command:      snapshotCommand,
+		warning:      "Until then, keep the nodes that host {partition} running: they hold the only copies.",
+		verification: verifySnapshotted,
+
+		vary:     varySnapshotWarning,
+		requires: requires(snapshotsMatchLogs, repositoryIsShared, roundIsVerified),
+		effect:   createsSnapshots,
+		isDone:   areSnapshotsCreated,
+	},
+
+	// EnableScheduler applies to the Args.Nodes that run with worker.disable-scheduler.
+	{
+		kind: actions.EnableScheduler, phase: phaseRepairNodes,
+		do: "Remove worker.disable-scheduler from the configuration of {nodes}, " +
+			"then restart one node at a time.",
+		verification: "Requests get a response again.",
+
+		takesDown: restartsNodes,
+		requires:  restartPreconditions,
+		effect:    leavesOutcomeOpen,
+	},
+	// RenewGeneration restarts Args.Nodes, whose generations their peers consider shut down.
+	// Measured with Restate 1.8.1: an id that was removed at generation 3 needed three restarts.
+	{
+		kind: actions.RenewGeneration, phase: phaseRepairNodes, starts: anyServer,
+		do:           "Restart {nodes}. " + returningIDInstruction,
+		verification: verifyAllPeersAccept,
+
+		warnKeepRunning: true,
+		takesDown:       restartsNodes,
+		requires:        restartPreconditions,
+		effect:          restoresNodes,
+	},
+	// FixMetadataAddresses applies to Args.Nodes, which wait for the metadata store at their start.
+	// Measured with Restate 1.8.1: restarts did not help, and the address of a running server did.
+	{
+		kind: actions.FixMetadataAddresses, phase: phaseRepairNodes, starts: anyServer,
+		do: "Check that metadata-client.addresses of {nodes} lists running servers of the metadata store. " +
+			"If it does not, correct the setting, and restart the {node|nodes}. " +
+			"Otherwise restore the connection to the store.",
+		verifiesAtPeer: true,
+
+		warnKeepRunning: true,
+		takesDown:       restartsNodes,
+		requires:        restartPreconditions,
+		effect:          restoresNodes,
+	},
+	// FreeDiskSpace applies to the log servers Args.Nodes, which reject writes.
+	{
+		kind: actions.FreeDiskSpace, phase: phaseRepairNodes,
+		do: "Free disk space on {nodes}, or move the data to a larger disk. Then restart the {node|nodes}: " +
+			"a log server rejects writes until it is restarted.",
+		verification: "`restatectl sql 'SELECT plain_node_id, accepting_writes FROM loglet_workers'` shows true " +
+			"for {nodes}.",
+
+		warnKeepRunning: true,
+		takesDown:       restartsNodes,
+		requires:        restartPreconditions,
+		effect:          restoresNodes,
+	},
+	// AddLogServerRole applies to Args.Nodes, which are in active nodesets and lack the log-server
+	// role.
+	{
+		kind: actions.AddLogServerRole, phase: phaseRepairNodes,
+		do:           "Add log-server to the roles of {nodes}, and restart the {node|nodes}.",
+		verification: "`restatectl status` shows the log-server role for {nodes}.",
+
+		warnKeepRunning: true,
+		takesDown:       restartsNodes,
+		vary:            varyLogServerRole,
+		requires:        append(requires(takenIDsAreUnreferenced), restartPreconditions...),
+		effect:          restoresNodes,
+		isDone:          haveLogServerRole,
+	},
+	// KeepStopped applies to Args.Nodes, which exit at every start, before their votes or their
+	// volumes are taken away.
+	{
+		kind: actions.KeepStopped, phase: phaseRepairNodes,
+		do:     "Stop {nodes}, and " + keepStoppedInstruction,
+		reason: "Even a start that fails can undo the next steps.",
+
+		takesDown: stopsNodes,
+		requires:  requires(livenessIsKnown),
+		effect:    keepsNodesStopped,
+	},
+	// ReplaceRetainedVolume applies to the new Args.Nodes: see OnRetainedVolumes. Measured with
+	// Restate 1.7.12: after a removal, the next id exits in the same way.
+	{
+		kind: actions.ReplaceRetainedVolume, phase: phaseRepairNodes, starts: anyServer,
+		do: "Set the {volume|volumes} of {nodes} aside, and start {it|each} with an empty volume. " +
+			"{It has|They have} no log records.",
+		warning:        "Keep the old volume while a nodeset references the removed node.",
+		verifiesAtPeer: true,
+
+		isWarningStanding: true,
+		vary:              varyRetainedVolume,
+		requires: requires(nodesetsAreKnown, volumesAreIdentified, emptyStartIsSafe, nodesStayStopped,
+			votesAreRemoved),
+		effect: restoresNodes,
+		then:   rejoinActions,
+	},
+	// ReleaseNodeName removes the new ids Args.Nodes: see oldNamesAreFree.
+	{
+		kind: actions.ReleaseNodeName, phase: phaseRepairNodes,
+		do: "Remove the {id|ids} {nodes}: " +
+			"{it has|they have} no log records, and {holds|hold} a name that the removed node needs.",
+		command: "restatectl nodes remove --nodes {ids}",
+		warning: "Keep the {volume|volumes}: the next steps need {it|them}.",
+
+		forbids: forbids(actions.KeepOldDisks),
+		requires: requires(nodesetsAreKnown, volumesAreIdentified, metadataIsWritable, removalIsSafe, nodesStayStopped,
+			votesAreRemoved),
+		effect: confirms,
+	},
+	// RejoinMetadataStore applies to Args.Nodes, a single member of the metadata store that is on
+	// standby and does not vote.
+	{
+		kind: actions.RejoinMetadataStore, phase: phaseRepairNodes,
+		do: "Remove the stale metadata membership of {nodes}, " +
+			"which then {rejoins|rejoin} as {a voter|voters}.",
+		command:      "restatectl metadata-server remove-node {ids}",
+		warning:      "Do not remove any other member: the metadata store could lose its quorum.",
+		verification: "`restatectl status` shows {nodes} as Member.",
+
+		requires:   requires(hasDrainCommands, metadataIsWritable),
+		effect:     restoresNodes,
+		isSingular: true,
+	},
+	// RestartWithChange restarts Args.Nodes one at a time, with another configuration or release.
+	// An empty list means any node.
+	{
+		kind: actions.RestartWithChange, phase: phaseRepairNodes, isGeneral: true,
+
+		requires:  restartPreconditions,
+		effect:    leavesOutcomeOpen,
+		takesDown: restartsNodes,
+	},
+
+	// EndSequencerBackoff applies to Args.Logs, whose sequencers are waiting to retry a write.
+	{
+		kind: actions.EndSequencerBackoff, phase: phaseResumeWrites,
+		do:           "Reconfigure {log names} to resume writes now, or wait up to 75 seconds for the automatic retry.",
+		command:      "restatectl logs reconfigure{logs}",
+		verification: verifyReconfigured,
+
+		vary:     varyReconfigure,
+		requires: sealPreconditions,
+		effect:   movesLogs,
+	},
+
+	// CopyDataDirs applies when the nodes that are down may fail to start.
+	{
+		kind: actions.CopyDataDirs, phase: phaseHandlePermanentLoss, isPassive: true, isFallback: true,
+		do: "If the nodes do not start, run `restate-lint check` on copies of all data directories. " +
+			"If most disks are lost, no repair is known.",
+		warning: "Keep all disks and snapshots unchanged. Do not run `restatectl provision`, " +
+			"even if an error suggests it.",
+
+		isWarningStanding: true,
+	},
+	// MarkDataLoss applies to the read-write Args.Nodes, whose disks are lost, before the logs move.
+	// Measured: all 24 new segments named a node that was down and read-write, and none did once it
+	// was data-loss.
+	{
+		kind: actions.MarkDataLoss, phase: phaseHandlePermanentLoss, givesUpDisk: true,
+		do:      "Mark {nodes} as data-loss.",
+		reason:  "Restate selects a read-write log server for new segments even while it is down.",
+		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state data-loss --force",
+		warning: "If {any} has already worked as a log server on a new disk, it may hold new records: " +
+			"stop here, and read `" + lostDiskGuideCommand + "`.",
+
+		requires: requires(metadataIsWritable),
+		effect:   drainsLogServers,
+	},
+	// RecreateLostNode applies to Args.Nodes, which a quorum needs and whose disks are lost.
+	{
+		kind: actions.RecreateLostNode, phase: phaseHandlePermanentLoss, givesUpDisk: true, starts: anyServer,
+		do: "Mark {nodes} as provisioning. Then let {it|each} start with the same node-name. " +
+			"From then on, leave the data {directory|directories} as {it is|they are}.",
+		reason:  "The logs need {nodes} for a quorum, and only the state provisioning allows an empty disk.",
+		command: allowEmptyDiskCommand,
+		warning: "Do this only if the old disk is permanently lost. " +
+			"The cluster permanently abandons its copies.",
+		verifiesAtPeer: true,
+		risk:           actions.RiskCommand,
+
+		forbids:     forbids(actions.NoEmptyStart),
+		vary:        checkNodesets,
+		requires:    requires(metadataIsWritable, otherCopiesAreReadable, emptyStartIsSafe, disksAreEmpty),
+		effect:      recreatesNodes,
+		then:        returnVotes,
+		isDone:      areNodesRecreated,
+		hidesDamage: true,
+	},
+}

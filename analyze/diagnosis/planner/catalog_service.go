@@ -1,0 +1,189 @@
+package planner
+
+import "restate-lint/analyze/actions"
+
+// serviceActions make logs writable and partitions available again.
+var serviceActions = []definition{
+	// DrainUnlocatedServers applies to the log servers Args.Nodes, which lack the location that the
+	// log replication requires.
+	{
+		kind: actions.DrainUnlocatedServers, phase: phaseReopenLogs,
+		do: "Make {nodes} read-only until {it has|they have} a location. " +
+			"Restate cannot select a nodeset while a read-write log server has no zone.",
+		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only",
+
+		requires: requires(metadataIsWritable),
+		effect:   effects(drainsLogServers, matchesLogServers),
+	},
+	// LowerLogReplication sets the log replication to Args.Replication, which the log servers can
+	// satisfy.
+	{
+		kind: actions.LowerLogReplication, phase: phaseReopenLogs,
+		do:           "Lower the log replication.",
+		reason:       "Restate can open a new segment only if the log servers satisfy the replication.",
+		command:      "restatectl config set --log-replication {replication}",
+		warning:      "New records then have fewer copies. To keep the replication, add log servers instead.",
+		verification: verifyNewReplication,
+		risk:         actions.RiskRedundancy,
+
+		vary:       varyLowerReplication,
+		requires:   requires(metadataIsWritable, segmentsHaveRoom, storeIsRepaired, writableLogsCanBeSealed),
+		effect:     changesLogReplication,
+		isDone:     areLogServersMatched,
+		isSingular: true,
+	},
+	// LowerPartitionReplication is like LowerLogReplication, for the partitions and the workers.
+	{
+		kind: actions.LowerPartitionReplication, phase: phaseReopenLogs,
+		do:      "Lower the partition replication.",
+		command: "restatectl config set --partition-replication {replication}",
+		warning: "Each partition then has fewer replicas. To keep the replication, add workers instead.",
+		risk:    actions.RiskRedundancy,
+
+		vary:       varyLowerReplication,
+		requires:   requires(metadataIsWritable, storeIsRepaired, newReplicasKeepWrites),
+		effect:     matchesWorkers,
+		isDone:     areWorkersMatched,
+		isSingular: true,
+	},
+	// ReopenLogs applies to Args.Logs, which are sealed and can get a new segment.
+	{
+		kind: actions.ReopenLogs, phase: phaseReopenLogs,
+		do:           "Optionally, reconfigure {log names} to open a new segment now.",
+		command:      "restatectl logs reconfigure{logs}",
+		verification: verifyReconfigured,
+
+		vary:     varyReconfigure,
+		requires: sealPreconditions,
+		effect:   movesLogs,
+		omission: omittedWithRepair,
+	},
+	// RepeatRequest applies when a request of the capture failed and leaves a claim unknown. It
+	// precedes the drains and trims, which the missing evidence might forbid.
+	{
+		kind: actions.RepeatRequest, phase: phaseReopenLogs, isPassive: true, onlyPreserves: true,
+		do:           "Repeat the request that failed. Once it succeeds, take a new capture.",
+		verification: "The output has no error and no \"partial results\".",
+	},
+	// CheckFullCapture applies when the metadata alone does not show which repair is safe.
+	{
+		kind: actions.CheckFullCapture, phase: phaseReopenLogs, isPassive: true, recaptures: true,
+		do:      "Check a full capture: the metadata does not show which repair is safe.",
+		command: checkCaptureCommand, readsNewCapture: true,
+
+		vary:     varyCheckFullCapture,
+		effect:   leavesOutcomeOpen,
+		endsPlan: true,
+		omission: omittedWithRepair,
+		summary:  "check a full capture",
+	},
+
+	// StartNewerRelease applies when the schema registry has an encoding that requires Restate
+	// 1.8.1 or later.
+	{
+		kind: actions.StartNewerRelease, phase: phaseRecoverPartitions,
+		do: "Upgrade all nodes to Restate 1.8.1 or later, and restart them with their existing data " +
+			"directories.",
+		verification: verifyAllHaveLeaders,
+
+		takesDown: restartsNodes,
+		requires:  restartPreconditions,
+		effect:    leavesOutcomeOpen,
+	},
+	// VerifyPartitionsActive applies when partitions are expected to start, or their state was not
+	// captured.
+	{
+		kind: actions.VerifyPartitionsActive, phase: phaseRecoverPartitions, isPassive: true, onlyPreserves: true,
+		do:      "Check that all partitions are active.",
+		command: "restatectl partitions list",
+	},
+	// DiagnoseUnreadyReplicas applies to Args.Nodes, which host replicas that are needed and do not
+	// become ready.
+	{
+		kind: actions.DiagnoseUnreadyReplicas, phase: phaseRecoverPartitions, isPassive: true, onlyPreserves: true,
+		do: "Search the server {log|logs} of {nodes} for an error that keeps the replicas from starting. " +
+			"Check in particular that the {node|nodes} can read the snapshot repository " +
+			"(worker.snapshots.destination).",
+		verification: "`restatectl partitions list` shows the replicas on {nodes} as Active.",
+
+		vary:            varyUnreadyReplicas,
+		warnKeepRunning: true,
+		effect:          leavesOutcomeOpen,
+	},
+	// UndoDowngrade applies when no node can start a partition, and the cluster has run a newer
+	// release.
+	{
+		kind: actions.UndoDowngrade, phase: phaseRecoverPartitions,
+		do: "If the servers were downgraded, restart all nodes on the newer release.",
+
+		takesDown: restartsNodes,
+		requires:  restartPreconditions,
+		effect:    leavesOutcomeOpen,
+	},
+	// DiagnosePartitionStart applies to Args.Partitions, which no node can start.
+	{
+		kind: actions.DiagnosePartitionStart, phase: phaseRecoverPartitions, isPassive: true, onlyPreserves: true,
+		do:      "Search the server logs for an error that keeps {partition} from starting.",
+		warning: keepDataDirsWarning,
+
+		isWarningStanding: true,
+		vary:              mentionDownload,
+		effect:            leavesOutcomeOpen,
+	},
+	// FixReplicaError applies to Args.Partitions, for which a server log shows why a replica does
+	// not start. Args.Nodes, if not empty, is the node of that replica.
+	{
+		kind: actions.FixReplicaError, phase: phaseRecoverPartitions,
+		do:           "Fix the error that keeps a replica of {partition} from starting.",
+		warning:      keepDataDirsWarning,
+		verification: "`restatectl partitions list` shows all replicas as Active.",
+
+		isWarningStanding: true,
+		effect:            leavesOutcomeOpen,
+		vary:              quoteReplicaErrors,
+	},
+	// AwaitMigration applies to Args.Partitions, whose replicas on Args.Nodes are sim.Migrating.
+	// Measured with Restate 1.8.1: a restart made a third node begin a migration of its own.
+	{
+		kind: actions.AwaitMigration, phase: phaseRecoverPartitions, isPassive: true,
+		do: "Wait for the migration of {partition} to vqueues, for as long as it makes progress. " +
+			`Only the server log shows that: on {nodes}, expect a line with "VQueues Migration Progress" ` +
+			"every 5 seconds. If there are no new lines, search that log for an error, and check a new capture.",
+		warning:      "Keep the replicas running meanwhile: each of them has to migrate its own store.",
+		verification: `The server log reports "VQueues Migration Completed".`,
+
+		isWarningStanding: true,
+		effect:            leavesOutcomeOpen,
+	},
+	// AwaitReplay applies to Args.Partitions, whose replicas on Args.Nodes are sim.Replaying.
+	{
+		kind: actions.AwaitReplay, phase: phaseRecoverPartitions, isPassive: true,
+		do: "Wait for the replay of {partition} on {nodes}, for as long as this command shows that " +
+			"the applied LSN grows. If the LSN stops growing, check a new capture.",
+		command: "restatectl partitions list",
+		warning: "Keep the replicas running meanwhile: a restart does not shorten the backlog.",
+
+		isWarningStanding: true,
+		effect:            leavesOutcomeOpen,
+	},
+	// AwaitNewLeaders applies to stalled partitions, whose leaders may be changing.
+	{
+		kind: actions.AwaitNewLeaders, phase: phaseRecoverPartitions, isPassive: true,
+		do:      "Check the partitions again in a minute: a new leader may have taken over by then.",
+		command: "restatectl partitions list",
+
+		effect: leavesOutcomeOpen,
+	},
+	// RestartNodes applies to Args.Nodes, whose partitions are stalled.
+	{
+		kind: actions.RestartNodes, phase: phaseRecoverPartitions,
+		do: "Wait a minute for a new leader, or longer while the applied LSN grows in `restatectl partitions list`. " +
+			"If a partition is still stalled, restart {nodes}.",
+		warning:      "Restart one node at a time, with its existing data directory.",
+		verification: verifyAllHaveLeaders,
+
+		takesDown: restartsNodes,
+		requires:  restartPreconditions,
+		effect:    leavesOutcomeOpen,
+	},
+}

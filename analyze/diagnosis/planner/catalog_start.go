@@ -1,0 +1,211 @@
+package planner
+
+import "restate-lint/analyze/actions"
+
+// nodeStartActions start the nodes that are down, and bring back old disks.
+var nodeStartActions = []definition{
+	// KillHungProcess applies to the unresponsive Args.Nodes, which did not refuse connections, so
+	// their processes may still be running.
+	{
+		kind: actions.KillHungProcess, phase: phaseStartNodes,
+		do:      "Query {any} from another node. " + killHungInstruction,
+		command: probeCommand,
+
+		vary: varyHungProcess,
+	},
+	// StopUnjoinedServer applies to Args.Nodes, which are down and share an address at which a
+	// server runs that has not joined the cluster.
+	{
+		kind: actions.StopUnjoinedServer, phase: phaseStartNodes,
+		do: "{nodes} count as down, but a Restate process is running at their shared address and cannot join the " +
+			"cluster. Stop that process, and keep it stopped until you have set its node-name to {}, depending on " +
+			"which node's data directory it uses. Only one of these nodes can run at that address.",
+		warning: "Do not run `restatectl provision`, even if the server asks for it: it would create a new, " +
+			"empty cluster.",
+
+		isWarningStanding: true,
+		vary:              varyUnjoinedServer,
+	},
+	// StartAnyNode applies when starting any one of Args.Nodes with its data ends the outage.
+	// Args.OtherNodes, which may include them, all run after the step.
+	{
+		kind: actions.StartAnyNode, phase: phaseStartNodes, starts: onOldDisks,
+		do:      "Start {any} with its existing data directory: {that|one of them} is enough to end the outage.",
+		warning: neverEmptyWarning,
+
+		vary:   varyStartAny,
+		effect: effects(restoresOtherNodes, leavesOutcomeOpen),
+	},
+	// StartNodes starts Args.Nodes, and then Args.OtherNodes, which are down and have their data.
+	{
+		kind: actions.StartNodes, phase: phaseStartNodes, starts: onOldDisks,
+		do: "Start {nodes} with {its|their} existing data {directory|directories}. " +
+			"If {it|one} exits, read its server log.",
+		warning: neverEmptyWarning,
+
+		vary:   varyStart,
+		effect: effects(restoresNodes, restoresOtherNodes),
+		isDone: areNodesRestored,
+	},
+	// StartAtFreeAddress applies to Args.Nodes if IdentifyServer finds that other servers took their
+	// addresses.
+	{
+		kind: actions.StartAtFreeAddress, phase: phaseStartNodes, starts: onOldDisks,
+		do: "If {nodes} {has a server of its own|have servers of their own}, start {nodes} with " +
+			"{its|their} existing data {directory|directories}, at an address that no other node uses.",
+		warning: neverEmptyWarning,
+
+		effect: leavesOutcomeOpen,
+	},
+	// RestoreMetadataRole applies to the voters Args.Nodes, which run without the metadata-server
+	// role. Measured with Restate 1.8.1: waiting did not restore the quorum, and the restarts did.
+	{
+		kind: actions.RestoreMetadataRole, phase: phaseStartNodes,
+		do:           "Give {nodes} the metadata-server role back, and restart {it|them}.",
+		verification: "`restatectl status` shows {nodes} as Member.",
+
+		vary:      varyMetadataRole,
+		requires:  requires(livenessIsKnown, restartIsAllowed),
+		effect:    leavesOutcomeOpen,
+		takesDown: restartsNodes,
+	},
+	// AwaitStartup applies to Args.Nodes, which are running but not serving yet.
+	{
+		kind: actions.AwaitStartup, phase: phaseStartNodes, isPassive: true, recaptures: true,
+		do: "Capture again in a minute. If {nodes} {is|are} still starting, " +
+			"look for the cause in {its server log|their server logs}.",
+		warning: "Do not restart a node that is starting.",
+
+		effect:         leavesOutcomeOpen,
+		forbidsRestart: ofOwnNodes,
+	},
+	// StartIfExited applies to the unresponsive Args.Nodes, each of which may still be running.
+	{
+		kind: actions.StartIfExited, phase: phaseStartNodes, starts: onOldDisks,
+		do:      "If the process on {any} has exited, start it with its existing data directory.",
+		warning: neverEmptyWarning,
+
+		effect: restoresNodes,
+		isDone: areNodesRestored,
+	},
+	// The next four actions replace the start of Args.Nodes, whose server logs end with a fatal
+	// error. FixLoggedError applies if none of the others does.
+	{
+		kind: actions.FixClusterName, phase: phaseStartNodes, starts: onOldDisks,
+		do: "{nodes} {has|have} the wrong cluster name. Set cluster-name to the name of this cluster{}, " +
+			"and start the {node|nodes}.",
+		warning: neverEmptyWarning,
+
+		vary:   varyClusterName,
+		effect: restoresNodes,
+	},
+	{
+		kind: actions.StartPreviousRelease, phase: phaseStartNodes, starts: onOldDisks,
+		do: "Start {nodes} again with the release that {it|they} ran before. " +
+			"Then upgrade one minor release at a time.",
+		warning: neverEmptyWarning,
+
+		vary:   varyPreviousRelease,
+		effect: restoresNodes,
+	},
+	{
+		kind: actions.SetAsideCorruptData, phase: phaseStartNodes,
+		do: "Keep {nodes} stopped, copy the data {directory|directories}, and replace the {node|nodes}: " +
+			"{its|their} files are damaged.",
+		warning: neverEmptyWarning,
+
+		effect: leavesOutcomeOpen,
+		vary:   quoteExitErrors,
+	},
+	{
+		kind: actions.FixLoggedError, phase: phaseStartNodes, starts: onOldDisks,
+		do: "Fix the error with which {nodes} exited, " +
+			"then start {it with its|them with their} existing data {directory|directories}.",
+		warning: neverEmptyWarning,
+
+		vary:   quoteExitErrors,
+		effect: restoresNodes,
+	},
+	// AddMetadataAddresses applies to Args.OtherNodes, which may be running and waiting for a
+	// metadata server that is down.
+	{
+		kind: actions.AddMetadataAddresses, phase: phaseStartNodes, isFallback: true, starts: anyServer,
+		do: "{other nodes} may be unable to rejoin the cluster while {nodes} {is|are} down. " +
+			"If you cannot start {nodes}, add all metadata servers to metadata-client.addresses on {other nodes}, " +
+			"and restart {other nodes}.",
+	},
+
+	// PreservePartitionStores applies to Args.Nodes, whose disks may have the only copies of some
+	// records of Args.Partitions, in replicas that do not run.
+	{
+		kind: actions.PreservePartitionStores, phase: phaseBackUp, isPassive: true, onlyPreserves: true,
+		do:      "Back up the data on {nodes}. Some records of {partition} may exist nowhere else.",
+		warning: keepDataDirsWarning,
+
+		isWarningStanding: true,
+	},
+
+	// RestoreNodeName applies to a server that was restarted under another node name. Args.Nodes
+	// is its new entry, and Args.OtherNodes its original entry, which must not be empty.
+	{
+		kind: actions.RestoreNodeName, phase: phaseUseOldDisks, starts: onOldDisks,
+		do: "Only if {nodes} is the server of {other nodes} under a new node-name, change the name back. " +
+			"With the data directory of {other nodes} in base-dir, " +
+			"set node-name = {} on {nodes} and restart it, so that it becomes {other nodes} again.",
+		verification: "`restatectl status` shows an UPTIME for {other nodes}, and shows {nodes} as offline.",
+
+		vary:      varyNodeName,
+		requires:  restartPreconditions,
+		effect:    usesOldDisks,
+		takesDown: restartsNodes,
+	},
+	// RestoreOldDisk applies to Args.Nodes, which started without their log data.
+	{
+		kind: actions.RestoreOldDisk, phase: phaseUseOldDisks, starts: onOldDisks,
+		do: "Keep {nodes} stopped while you reattach {its old disk|their old disks}. " +
+			"Only then make the {node|nodes} read-write, with this command. After that, start {it|them}.",
+		reason:  "Restate ignores the records of a node while its storage state says that they are lost.",
+		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-write --force",
+		warning: onlyWithDataWarning,
+		risk:    actions.RiskCommand,
+
+		vary:     varyRestoreOldDisk,
+		requires: requires(metadataIsWritable, sequencersAreSpared),
+		effect:   usesOldDisks,
+	},
+	// EnableLogServerReads applies to the disabled log servers Args.Nodes, whose data may be
+	// intact.
+	{
+		kind: actions.EnableLogServerReads, phase: phaseUseOldDisks, starts: onOldDisks,
+		do: "Make sure that {nodes} {has its original data directory|have their original data directories}. " +
+			"Only then make {it|them} read-only, with this command. After that, start {it|them}. " +
+			"Keep the {node|nodes} until the logs are trimmed.",
+		reason:  "Restate does not read the records of a disabled log server.",
+		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only --force",
+		warning: onlyWithDataWarning,
+		risk:    actions.RiskCommand,
+
+		vary:     varyForcedDisks,
+		requires: requires(metadataIsWritable),
+		effect:   usesOldDisks,
+		omission: omittedAsRepair,
+	},
+	// StartRemovedNode applies to the absent Args.Nodes, whose disks only sealed segments need.
+	// Measured with Restate 1.8.1: it restored all writes after snapshots and trims had failed.
+	{
+		kind: actions.StartRemovedNode, phase: phaseUseOldDisks, starts: onOldDisks,
+		do: "Start {nodes} from {its old disk|their old disks}, with the old configuration and force-node-id = {}. " +
+			"Do not guess which disk had which id: `restate-lint describe --nodes` shows the name of each id, " +
+			"on an export from before the removal or on a copy of a removed metadata server's disk. " +
+			returningIDInstruction,
+		reason: "Under its old id, a node serves its records again, so they can be read and trimmed.",
+		warning: "Never use an empty disk: it hides the loss, and can drop acknowledged writes. " +
+			"Before you remove the {node|nodes} again, ask `restate-lint removable {ids}`.",
+		verification: verifyAllPeersAccept,
+
+		vary:     varyNodeNumbers,
+		requires: requires(metadataIsWritable, idsAreNoSequencers, oldNamesAreFree),
+		effect:   effects(usesOldDisks, leavesOutcomeOpen),
+		omission: omittedAsRepair,
+	},
+}

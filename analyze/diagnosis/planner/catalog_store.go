@@ -1,0 +1,163 @@
+package planner
+
+import (
+	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/remedies"
+	"restate-lint/analyze/message"
+)
+
+// storeActions preserve what a restart would destroy, and repair the metadata store.
+var storeActions = []definition{
+	// CaptureSeparately applies to a capture that mixes documents of two clusters.
+	{
+		kind: actions.CaptureSeparately, phase: phasePreserve, isPassive: true, onlyPreserves: true,
+		do: "Capture each cluster separately, into its own empty directory.",
+	},
+	// CaptureOneCluster applies when the addresses of a capture answered for several clusters.
+	{
+		kind: actions.CaptureOneCluster, phase: phasePreserve, isPassive: true, onlyPreserves: true,
+		do: "Capture each cluster separately, at the address of one of its nodes, and not through a load balancer. " +
+			"If you expected one cluster, keep all disks: new nodes with auto-provision = true can form " +
+			"several clusters of one name, and each may have accepted writes.",
+		command:    "restate-lint capture --address http://HOST:5122/ | sh",
+		outputFile: "capture.tar",
+	},
+	// SaveCachedMetadata saves Args.Document from the servers' memory when its stored copy is
+	// unreadable.
+	{
+		kind: actions.SaveCachedMetadata, phase: phasePreserve, isPassive: true, onlyPreserves: true,
+		do:         "Save the cached {document} now: only running servers still have a valid copy, in memory.",
+		command:    "restatectl sql --json 'SELECT * FROM {table}'",
+		outputFile: "{table}.saved",
+		warning: "Do not restart any server until the metadata store is repaired: " +
+			"a restart discards the server's valid copy.",
+		risk: actions.RiskRestart,
+
+		vary:              varySaveCachedMetadata,
+		leavesProhibition: true,
+	},
+	// RepairStoredDocument has the stored copy of Args.Document repaired. The plan ends with it,
+	// because further steps would rest on the corrupt document.
+	{
+		kind: actions.RepairStoredDocument, phase: phasePreserve, isPassive: true, onlyPreserves: true,
+		do: "Ask Restate's developers how to repair the {document} in the metadata store. " +
+			"Send them the saved file and this capture. Keep all disks, and check again after the repair.",
+
+		effect:   leavesOutcomeOpen,
+		endsPlan: true,
+	},
+	// StopWorkers stops all workers, and leaves them stopped.
+	{
+		kind: actions.StopWorkers, phase: phasePreserve, isGeneral: true, onlyPreserves: true,
+
+		requires:  requires(livenessIsKnown),
+		effect:    leavesOutcomeOpen,
+		takesDown: stopsWorkers,
+	},
+	// StopForeignNodes applies to Args.Nodes, which have the data of another cluster. The plan then
+	// has no steps for other problems.
+	{
+		kind: actions.StopForeignNodes, phase: phasePreserve, onlyPreserves: true,
+		do: "Stop {nodes}, and " + keepStoppedInstruction + " Keep the data {directory|directories}. " +
+			"Then ask Restate's developers whether foreign records have reached the logs: " +
+			"no tested repair is known for that.",
+		warning: "Keep all disks and snapshots. Do not create a snapshot or trim a log: " +
+			"either would make foreign data permanent.",
+
+		isWarningStanding: true,
+		vary:              varyStopForeignNodes,
+		requires:          requires(livenessIsKnown),
+		effect:            leavesOutcomeOpen,
+		takesDown:         stopsNodesTogether,
+		isExclusive:       true,
+	},
+	// SaveNodeState and ReconnectOriginalStore apply to a metadata store that is outdated, belongs
+	// to another cluster, or lacks a document.
+	{
+		kind: actions.SaveNodeState, phase: phasePreserve, isPassive: true, onlyPreserves: true,
+		do: "Keep this capture, and back up the metadata store as it is now. " +
+			"The capture holds metadata that may exist nowhere else but in the memory of the running nodes.",
+		warning: "Do not restart any node until the metadata store is repaired. " + neverProvisionWarning,
+		risk:    actions.RiskRestart,
+
+		leavesProhibition: true,
+	},
+	{
+		kind: actions.ReconnectOriginalStore, phase: phasePreserve,
+		do: "Find out whether the metadata store was restored from a backup, replaced or edited. " +
+			"If its latest contents still exist, put them back. Otherwise send this capture to Restate's developers, " +
+			"and ask how to repair the store.",
+		verification: "A new capture shows no defect of the metadata store.",
+
+		effect: leavesOutcomeOpen,
+	},
+	// CompactEtcd, DefragmentEtcd and DisarmEtcdAlarm apply to an etcd with the alarm NOSPACE.
+	{
+		kind: actions.CompactEtcd, phase: phasePreserve,
+		do: "Discard etcd's history. Replace REVISION with the revision that " +
+			"`etcdctl endpoint status -w json` prints.",
+		command: "etcdctl compact REVISION",
+		warning: "Do not restart any node until etcd accepts writes: the node would fail to start.",
+		risk:    actions.RiskRestart,
+	},
+	{
+		kind: actions.DefragmentEtcd, phase: phasePreserve,
+		do:      "Release the free space on every etcd member.",
+		command: "etcdctl defrag --cluster",
+	},
+	{
+		kind: actions.DisarmEtcdAlarm, phase: phasePreserve,
+		do:           "Clear the alarm. An etcd that is restored from a snapshot with the alarm needs this step too.",
+		command:      "etcdctl alarm disarm",
+		verification: "`etcdctl alarm list` prints nothing.",
+
+		effect: leavesOutcomeOpen,
+	},
+	// RestoreContentEncoding applies to a metadata bucket whose objects lost that header.
+	{
+		kind: actions.RestoreContentEncoding, phase: phasePreserve,
+		do: "Set `Content-Encoding: binary/bilrost+v1` again on each object for which `restatectl metadata get` " +
+			"reports a codec error. Replace OBJECT with its s3:// URL. `s5cmd sync`, `rclone sync` without -M, " +
+			"and any copy through a directory drop this header.",
+		command:      "aws s3 cp OBJECT OBJECT --metadata-directive REPLACE --content-encoding binary/bilrost+v1",
+		warning:      "Do not restart any node until the header is restored: the node would fail to start.",
+		verification: "`restatectl metadata get --key nodes_config` prints the nodes configuration.",
+		risk:         actions.RiskRestart,
+
+		effect: leavesOutcomeOpen,
+	},
+	// MakeRoomForLogMetadata applies to log metadata at a size limit: see MakeRoomActions.
+	{
+		kind: actions.MakeRoomForLogMetadata, phase: phasePreserve,
+		do: "Keep all nodes running. The log metadata has to shrink, because its size limit cannot be raised.",
+		warning: "Do not restart any Restate node until a new capture shows room: " +
+			"its partitions would get no new leader.",
+		risk: actions.RiskRestart,
+
+		vary:              varyMakeRoom,
+		effect:            leavesOutcomeOpen,
+		leavesProhibition: true,
+	},
+	// ShrinkStoredDocument applies to Args.Document if it is too large for the nodes to read.
+	// Args.Text is its key in the metadata store.
+	{
+		kind: actions.ShrinkStoredDocument, phase: phasePreserve,
+		do: "Reduce the size of the {document} through a node that has been running since it was smaller: " +
+			"remove unused deployments from the schema registry, or trim the logs. " +
+			"If there is no such node, ask Restate's developers.",
+		warning:      "Do not restart any node until the {document} can be read again.",
+		verification: "`restatectl metadata get --key {}` prints the document.",
+		risk:         actions.RiskRestart,
+
+		effect:            leavesOutcomeOpen,
+		leavesProhibition: true,
+	},
+}
+
+func varySaveCachedMetadata(entry *definition, model *model, _ *message.Args) message.Message {
+	if model.snapshot().Origin.HasOnlyExports() {
+		entry.do = remedies.CorrectHandwrittenFile +
+			"Otherwise, save the {document} that the running servers have in memory."
+	}
+	return nil
+}

@@ -1,0 +1,150 @@
+package planner
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/message"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
+)
+
+// Every action has a unique id and a phase, and the catalog lists the actions in the order in which
+// they appear in a plan.
+func TestCatalog_IsOrderedByPhase(t *testing.T) {
+	previous := phasePreserve
+	for i, a := range catalog {
+		if a.phase < previous {
+			t.Errorf("action %s has phase %d, but follows an action of phase %d", a.kind, a.phase, previous)
+		}
+		if definitions[a.kind].index != i {
+			t.Errorf("action %s is listed twice", a.kind)
+		}
+		previous = a.phase
+	}
+}
+
+// Every text of every action renders as complete sentences, and leaves the labels to the printer.
+func TestCatalog_RendersSentences(t *testing.T) {
+	sentences := regexp.MustCompile("^[A-Z`][^{}?]*\\.$")
+	label := regexp.MustCompile(`\b(Warning|Run|Verify):`)
+	m := capturedModel(health.Assess(evidence.FromMetadata(new(snapshots.Snapshot))))
+	for _, a := range catalog {
+		if a.isGeneral {
+			continue
+		}
+		for _, nodes := range [][]cluster.NodeID{{1}, {1, 2}} {
+			args := message.Args{
+				Nodes: nodes, Groups: [][]cluster.NodeID{{3, 4}, nodes}, Logs: []cluster.LogID{0},
+				Partitions: []cluster.PartitionID{0}, Document: documents.NodesConfig, Text: "text",
+				Replication: cluster.Replication{Node: 2},
+			}
+			if a.kind == actions.RedirectRequests || a.kind == actions.AddMetadataAddresses || a.kind == actions.RestoreNodeName {
+				args.OtherNodes = []cluster.NodeID{3, 4}
+			}
+			step := a.instantiate(&m, &actions.Action{Kind: a.kind, Args: args}).Text()
+			for _, text := range []string{step.Do, step.Warning, step.Verification} {
+				if text != "" && !sentences.MatchString(text) {
+					t.Errorf("action %s has the text %q, want complete sentences", a.kind, text)
+				}
+				if label.MatchString(text) {
+					t.Errorf("action %s has the text %q, want no label in it", a.kind, text)
+				}
+			}
+			if step.Do == "" {
+				t.Errorf("action %s has no instruction", a.kind)
+			}
+			if strings.ContainsAny(step.Command, "{}") {
+				t.Errorf("action %s has the command %q, want no placeholder in it", a.kind, step.Command)
+			}
+		}
+	}
+}
+
+// An action that has the operator stop or restart a node declares that, so that it is simulated.
+func TestCatalog_DeclaresDowntime(t *testing.T) {
+	// These apply to servers that are not, or not known to be, working members of a cluster.
+	exempt := []actions.Kind{actions.ConfigurePeerAddresses, actions.JoinCluster,
+		actions.KillInvocation, actions.StopUnjoinedServer,
+		actions.AddMetadataAddresses, actions.AttachOwnDisks, actions.StartRemovedNode}
+	takesDown := regexp.MustCompile(`\b([Rr]estart|[Ss]top) `)
+	for _, a := range catalog {
+		if a.isGeneral || a.isFixed || a.kind == actions.ConfigureSnapshots { // whose round has the restarts
+			continue
+		}
+		instruction := strings.TrimPrefix(string(a.do), "Do not stop or restart ")
+		want := takesDown.MatchString(instruction) && !slices.Contains(exempt, a.kind)
+		if got := a.takesDown != 0; got != want {
+			t.Errorf("action %s declares downtime: %t, want %t for the instruction %q", a.kind, got, want, a.do)
+		}
+	}
+}
+
+// An action that has the operator start a server declares that, so that a blind start gets its warning.
+func TestCatalog_DeclaresStarts(t *testing.T) {
+	// These mention a start that they forbid or that fails, or that of a partition or of another cluster.
+	exempt := []actions.Kind{
+		actions.PreserveCluster, actions.DropSegments, actions.CopyDataDirs, actions.RemoveDisabledNode,
+		actions.RemoveNodes, actions.CheckSnapshotDestination, actions.ProbeOtherServers, actions.ReadGuide,
+	}
+	starts := regexp.MustCompile(`\b[Ss]tart[ ,.]`)
+	for _, a := range catalog {
+		if starts.MatchString(string(a.do)) && a.starts == noServer && !slices.Contains(exempt, a.kind) {
+			t.Errorf("action %s has the instruction %q, want it to set the field starts", a.kind, a.do)
+		}
+		if a.starts != noServer && a.onlyPreserves {
+			t.Errorf("action %s starts a server, and is kept while a start is unsafe", a.kind)
+		}
+	}
+}
+
+// A supervisor restarts a node that was merely stopped.
+func TestCatalog_KeepsStoppedNodesStopped(t *testing.T) {
+	stops := regexp.MustCompile(`\b[Ss]top (\{nodes\}|all|that|the (\{node|stand-))`)
+	keepsStopped := regexp.MustCompile(`keep \S+ stopped`)
+	for _, a := range catalog {
+		if stops.MatchString(string(a.do)) && !keepsStopped.MatchString(string(a.do)) {
+			t.Errorf("action %s has the instruction %q, want it to keep the nodes stopped", a.kind, a.do)
+		}
+	}
+}
+
+// An action that takes nodes down, or whose command changes the cluster, declares its preconditions
+// and its effect.
+func TestCatalog_DeclaresPreconditionsAndEffects(t *testing.T) {
+	changes := regexp.MustCompile(`restatectl .*(--trim-log|set-\w+-state|config set|(add|remove)-node|` +
+		`nodes remove|reconfigure|unfreeze|unpin|compact)`)
+	neverFailing := requires(livenessIsKnown, membersAreObserved, repositoryIsInUse, roundIsVerified, returnIsComplete)
+	for _, a := range catalog {
+		if a.isFixed { // a fixed procedure is checked as a whole
+			continue
+		}
+		changesCluster := a.takesDown != 0 || changes.MatchString(string(a.command))
+		if changesCluster && len(a.requires) == 0 {
+			t.Errorf("action %s changes the cluster, want it to declare preconditions", a.kind)
+		}
+		if changesCluster && a.effect == nil {
+			t.Errorf("action %s changes the cluster, want it to declare an effect", a.kind)
+		}
+		for _, p := range a.requires {
+			if p.obstacle == nil && p.instead == nil && !slices.Contains(neverFailing, p) {
+				t.Errorf("a precondition of %s has no obstacle", a.kind)
+			}
+		}
+	}
+}
+
+func TestCatalog_ExplainsEveryNewCapture(t *testing.T) {
+	for i := range catalog {
+		entry := &catalog[i]
+		if want := strings.Contains(string(entry.command), newCapture); entry.readsNewCapture != want {
+			t.Errorf("%s has readsNewCapture = %t, want %t", entry.kind, entry.readsNewCapture, want)
+		}
+	}
+}

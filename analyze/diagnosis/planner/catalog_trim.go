@@ -1,0 +1,134 @@
+package planner
+
+import "restate-lint/analyze/actions"
+
+// trimActions drop old log segments, if necessary with a stand-in for an absent node.
+var trimActions = []definition{
+	// LocateRecords applies to Args.Nodes, which have no records of the loglet Args.Text.
+	{
+		kind: actions.LocateRecords, phase: phaseTrim, isPassive: true, onlyPreserves: true,
+		do: "Check which other nodes have the older log records that {nodes} lacks. " +
+			"{nodes} either was down while these records were written, or lost its disk.",
+		command: "restatectl replicated-loglet digest {}",
+	},
+	// TrimLogs snapshots Args.Partitions and trims their logs, Args.Logs. See TrimAction. Measured
+	// with Restate 1.7.12 and 1.8.1: the first trim after a restart usually does nothing and
+	// reports success, an idle partition creates no new snapshot, and each retained snapshot takes
+	// a round.
+	{
+		kind: actions.TrimLogs, phase: phaseTrim,
+		do:           "Create snapshots and trim the logs, while clients send requests.",
+		reason:       "A segment keeps its nodeset and its records until a trim deletes it.",
+		command:      trimCommand,
+		verification: verifySnapshotted,
+
+		requires: requires(metadataIsWritable, logsAreComplete, snapshotsCanCoverLogs,
+			onlyMembersHaveRecords, trimHasWriteQuorums, noLogIsStuck, replicasShowTheirData, snapshotsMatchLogs,
+			repositoryIsShared, repositoryIsInUse, roundIsVerified),
+		effect:   effects(createsSnapshots, trimsLogs),
+		isDone:   areLogsTrimmed,
+		isPerLog: true,
+		vary:     varyTrim,
+		then:     ifTrimFails,
+		omission: omittedAsRepair,
+	},
+	// SnapshotForStandIn and the next six actions replace the absent Args.Nodes for one trim: see
+	// standInProcedure.
+	{
+		kind: actions.SnapshotForStandIn, phase: phaseTrim, isFixed: true,
+		ownChecks: []checkTemplate{{
+			text:    "Check that all partitions serve.",
+			command: "restatectl partitions list",
+		}, {
+			text:    "Check that some segment still names {any}, but no log's last segment does.",
+			command: listNodesetsCommand,
+			outcome: "If either check fails, skip the stand-in and check a new capture.",
+		}},
+		do:      "While clients send requests, create snapshots that cover the segments that name {any}.",
+		reason:  "A stand-in is a temporary, empty log server that confirms the trim under the absent id.",
+		command: snapshotAllCommand,
+		verification: "In `restatectl partitions list`, each leader's archived LSN reaches the end of those " +
+			"segments. Repeat the command until it does. Do not start a stand-in before that. " + awaitUpload,
+
+		forbids:   forbids(actions.NoEmptyStart),
+		requires:  requires(clusterServes, onlyOldSegmentsRemain),
+		procedure: standInProcedure,
+	},
+	{
+		kind: actions.StartStandIn, phase: phaseTrim, isFixed: true, starts: anyServer,
+		do: "Start a stand-in for {|each of }{nodes}, with an empty disk, a new node-name, only the log-server role, " +
+			"the old location if any, and force-node-id = {}. " + returningIDInstruction,
+		// The report has other findings about an empty server, which the next steps resolve.
+		verification: "A new capture shows that all peers accept {nodes}: its report does not call {it|them} " +
+			"down, rejected or unreachable, and has no broken link to {it|them}. Do not rely on one peer. " +
+			"Then continue with this plan, not with that report.",
+
+		vary:        varyNodeNumbers,
+		hidesDamage: true,
+	},
+	{
+		kind: actions.TrimWithStandIn, phase: phaseTrim, isFixed: true,
+		do: "Trim the logs. After three attempts at most, go on with the next step: " +
+			"a trim that is stuck also reports success.",
+		command: trimCommand,
+		verification: "`" + describeLogsCommand + "` no longer lists the segments that named {any} " +
+			"before the stand-in started. " + awaitUpload,
+	},
+	{
+		kind: actions.DrainStandIn, phase: phaseTrim, isFixed: true,
+		do:      "Keep new log segments off the stand-{in|ins}.",
+		command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only",
+	},
+	{
+		kind: actions.MoveOffStandIn, phase: phaseTrim, isFixed: true,
+		do:           "Give the logs a new segment, because any of them may have selected {any} meanwhile.",
+		command:      "restatectl logs reconfigure{logs}",
+		verification: verifyReconfigured,
+	},
+	{
+		kind: actions.TrimAfterStandIn, phase: phaseTrim, isFixed: true,
+		do: "Trim again, while clients send requests, until no segment names {any}. " +
+			"Stop after three attempts, plus one for each snapshot that a partition retains.",
+		command:      trimCommand,
+		verification: verifySnapshotted,
+	},
+	{
+		kind: actions.RemoveStandIn, phase: phaseTrim, isFixed: true,
+		ownChecks: []checkTemplate{{
+			text:    "Check that no segment names {any}.",
+			command: listNodesetsCommand,
+			outcome: "If one does, stop here: the trim is stuck. Keep the stand-{in|ins} running. " +
+				"See `" + stuckTrimGuideCommand + "`.",
+		}},
+		do:      "Stop the stand-{in|ins}, and keep {it|them} stopped. Then remove {it|them}.",
+		command: "restatectl nodes remove --nodes {ids}",
+	},
+	// DropSegments applies instead to the absent Args.Nodes and the blocked Args.Logs: see
+	// hasNoSurvivingRecord. It only refers to the guide, because no plan prints an edit of the
+	// metadata.
+	{
+		kind: actions.DropSegments, phase: phaseTrim, isPassive: true,
+		do: "If segments of {log names} still name {any}, follow the last resort in the guide. " +
+			"It drops the segments that a new snapshot covers, by an edit of the log metadata " +
+			"that Restate does not document.",
+		reason: "No remaining member has a record of one segment, so no trim can delete it. " +
+			"Until it is dropped, its log keeps growing.",
+		command: stuckTrimGuideCommand,
+		warning: "Keep the snapshots. Do not start a stand-in (an empty server) for {any}, " +
+			"and do not give a new server the id of {any}.",
+
+		isWarningStanding: true,
+		vary:              varyDropSegments,
+	},
+	// CompactStorage frees the disk space of the trimmed Args.Logs, which a quiet node keeps.
+	{
+		kind: actions.CompactStorage, phase: phaseTrim,
+		do: "Free the disk space of the trimmed records. " +
+			"A node that gets few writes does not do that by itself.",
+		command:      "restatectl storage compact",
+		verification: "The command prints \"0 failed\".",
+
+		requires: requires(logsAreTrimmed),
+		effect:   confirms,
+	},
+}

@@ -1,0 +1,330 @@
+package planner
+
+import (
+	"cmp"
+	"strings"
+
+	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/remedies"
+	"restate-lint/analyze/message"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// A phase groups the actions of the catalog by urgency. Within a stage of a plan, steps are ordered
+// by phase, except where the precondition of one step needs another earlier.
+type phase int
+
+// The phases, in the order in which the operator works through them.
+const (
+	phasePreserve              phase = iota + 1 // save what a restart would destroy
+	phaseReachCluster                           // get any server to respond
+	phaseInvestigate                            // find out what the capture does not show
+	phaseRestoreConnectivity                    // no node may restart before this phase ends
+	phaseFixConfiguration                       // correct names, addresses, clocks and disks
+	phaseFixReachability                        // repair the connections of individual nodes
+	phaseMitigate                               // restore service without starting a node
+	phaseStartNodes                             // start the nodes that are down and have their data
+	phaseBackUp                                 // copy disks that may hold the only records
+	phaseUseOldDisks                            // bring back the disks of removed and emptied nodes
+	phaseSnapshotBeforeRestart                  // protect partitions that have no usable snapshot
+	phaseRepairNodes                            // repair running nodes, which may take a restart
+	phaseResumeWrites                           // end the backoff of sequencers
+	phaseHandlePermanentLoss                    // deal with nodes that could not be started
+	phaseReopenLogs                             // give unavailable logs a new segment
+	phaseRecoverPartitions                      // start partitions, which need writable logs
+	phasePrepareRemoval                         // add the capacity that replaces departing nodes
+	phaseDrain                                  // move work off departing nodes
+	phaseMoveWrites                             // open segments on the remaining log servers
+	phaseTrim                                   // create snapshots and drop old segments
+	phaseRejoin                                 // start wiped nodes, unless return_first.go has done so
+	phaseRemove                                 // stop and remove departing nodes
+	phaseRecapture                              // find out what the steps have achieved
+	phaseUnrepaired                             // state what no step repairs
+)
+
+// A definition is an entry of the catalog: the wording of a step, its place in a plan, and what it
+// requires of the cluster and does to it.
+type definition struct {
+	kind  actions.Kind
+	phase phase
+	index int // in the catalog
+
+	// ownChecks are the preconditions that the operator always confirms.
+	ownChecks []checkTemplate
+	// verifiesAtPeer is true if the step is verified by asking another node about Args.Nodes.
+	verifiesAtPeer bool
+	// do, command, warning and verification are the templates for the parts of the Step.
+	do, command, warning, verification message.Template
+	risk                               actions.Risk
+	// followUp is the value of Step.Then. Only a variant sets it.
+	followUp message.Message
+	// reason is the template for Step.Reason. It should fit on one line.
+	reason message.Template
+	// prohibition, if not empty, is the part of the warning that the verdict states.
+	prohibition message.Template
+	// outputFile, if not empty, is the file to which the output of command is redirected.
+	outputFile message.Template
+	// warnKeepRunning appends the nodes that must keep running to the warning.
+	warnKeepRunning bool
+	// forbids lists the standing prohibitions of the action, for Args.Nodes: what the operator must
+	// not do while its step is pending. A variant adds those that depend on the cluster to
+	// prohibitions. The method standingProhibitions adds those that follow from other fields.
+	forbids      []actions.ProhibitionKind
+	prohibitions actions.Prohibitions
+	// isWarningStanding is true if the whole warning is a standing prohibition, and does not
+	// concern the step's own command. That is implied if the action forbids restarts.
+	isWarningStanding bool
+	// omission says whether a short report may leave out the step. summary, if not empty, then
+	// stands for the step instead of its goal.
+	omission omission
+	summary  string
+	// vary, if not nil, adapts the wording to the arguments or to the cluster.
+	vary variant
+
+	// requires lists the preconditions, in the order in which they are established. An action has
+	// some if it trims, deletes, restarts, forces a state, or changes the membership, the
+	// replication or the snapshot destination. The method preconditions adds those that follow from
+	// other fields.
+	requires []*precondition
+	// effect is nil if the action changes nothing that the model has.
+	effect effect
+	// isDone, if not nil, reports whether the effect already holds, so that no step is needed.
+	// Otherwise that is the case after a step of the same action that covers the arguments.
+	isDone func(*model, message.Args) bool
+	// procedure, if not nil, returns the rest of the fixed procedure that the action begins.
+	procedure func(*model, message.Args) actions.List
+	// then, if not nil, returns the actions that complete the action.
+	then           func(*model, message.Args) actions.List
+	starts         startKind
+	takesDown      downtimeKind
+	forbidsRestart restartScope
+	// restartLosesWrites is true if the forbidden restart can lose acknowledged writes.
+	restartLosesWrites bool
+	// leavesProhibition is true if restarts stay forbidden after the step, because the repair may
+	// be up to Restate's developers. Only a new capture shows that it has succeeded.
+	leavesProhibition bool
+
+	// isFixed is true for a step of a fixed procedure, whose preconditions are checked as a whole.
+	isFixed bool
+	// isGeneral is true if the action supplies the wording.
+	isGeneral bool
+	// isIndependent is described at AreIndependent.
+	isIndependent bool
+	// isSingular is true if a plan has only the first action of this kind.
+	isSingular bool
+	// isExclusive is true if any step for another action would do harm, or apply to the wrong
+	// cluster.
+	isExclusive bool
+	// isPerLog is true if the action is worth doing for any part of Args.Logs.
+	isPerLog bool
+	// endsPlan is true if the step leads to a new report or to a guide, which replaces the rest of
+	// the plan.
+	endsPlan bool
+	// hidesDamage is true if Args.Nodes look like intact members of their old segments afterwards.
+	hidesDamage bool
+	// recaptures is true if the step asks for a new capture, so that it can be the last of a plan.
+	recaptures bool
+	// readsNewCapture is true if command has the argument newCapture. The step says how to take it.
+	readsNewCapture bool
+	// isPassive is described at IsPassive.
+	isPassive bool
+	// onlyPreserves is true if the action saves something, looks something up or limits damage, so
+	// that a plan keeps it while a start is unsafe. Being passive is not enough: other passive
+	// actions wait for a repair, or lead to one.
+	onlyPreserves bool
+	// givesUpDisk is true if the cluster goes on without the records on the disks of Args.Nodes.
+	givesUpDisk bool
+	// isFallback is true if the action applies in case a node does not start.
+	isFallback bool
+}
+
+// A startKind identifies the servers that an action makes join the cluster, if any.
+type startKind int
+
+const (
+	noServer   startKind = iota
+	onOldDisks           // the nodes of the action, provided that their old disks exist
+	anyServer            // new or emptied servers, or servers whose disks are not in question
+)
+
+// A downtimeKind identifies the running nodes that an action takes down, if any.
+type downtimeKind int
+
+const (
+	noDowntime         downtimeKind = iota
+	restartsNodes                   // Args.Nodes, or any node if that is empty, one at a time
+	stopsNodes                      // Args.Nodes, permanently
+	stopsNodesTogether              // Args.Nodes at the same time
+	stopsWorkers                    // all workers at the same time
+)
+
+// A restartScope identifies the nodes that must not restart until a step is done. An action with
+// RiskRestart forbids the restart of any node.
+type restartScope int
+
+const (
+	ofAnyNode  restartScope = iota + 1
+	ofOwnNodes              // Args.Nodes
+	// ofUnresponsiveToo is like ofAnyNode, for a fault that makes running nodes look as if they were down.
+	ofUnresponsiveToo
+)
+
+// definitions maps each kind to its entry of the catalog. It is filled by init, because the catalog
+// refers to functions that look actions up.
+var definitions = make(map[actions.Kind]*definition)
+
+func init() {
+	for i := range catalog {
+		catalog[i].index = i
+		definitions[catalog[i].kind] = &catalog[i]
+	}
+}
+
+// definitionOf returns the catalog entry. A kind that a custom rule made up counts as Inspect.
+func definitionOf(kind actions.Kind) *definition {
+	return cmp.Or(definitions[kind], definitions[actions.Inspect])
+}
+
+// ActionKinds returns all kinds of action, in the order of the catalog.
+func ActionKinds() (kinds []actions.Kind) {
+	for i := range catalog {
+		kinds = append(kinds, catalog[i].kind)
+	}
+	return kinds
+}
+
+// ChangesCluster reports whether the action trims, deletes, restarts, forces a state, or changes
+// the membership, the replication or the snapshot destination. The planner checks the preconditions
+// of these actions.
+func ChangesCluster(kind actions.Kind) bool {
+	entry := definitionOf(kind)
+	return entry.isFixed || len(entry.requires) > 0
+}
+
+// instantiate returns the step for an action of this kind, in the cluster that model describes.
+// The receiver is a copy, because the variant may modify it.
+func (d definition) instantiate(model *model, action *actions.Action) actions.Step {
+	if d.endsPlan {
+		action = model.withProhibitionsOfDamage(action, d.warning)
+	}
+	args := action.Args
+	var addition message.Message
+	if d.vary != nil {
+		addition = d.vary(&d, model, &args)
+	}
+	if d.readsNewCapture && action.Command == nil {
+		addition = model.describeNewCapture().Append(addition)
+	}
+	step := actions.Step{
+		Do:           ownOrDefault(action.Do, d.do, &args).Append(addition),
+		Reason:       args.Expand(d.reason),
+		Command:      ownOrDefault(action.Command, d.command, &args),
+		Warning:      ownOrDefault(action.Warning, d.warning, &args),
+		Verification: ownOrDefault(action.Verification, d.verification, &args),
+		Then:         d.followUp,
+		Risk:         cmp.Or(action.Risk, d.risk),
+		Checks:       d.checks(model, action.Args),
+		KeepRunning:  action.KeepRunning,
+		Action:       d.kind,
+		Args:         action.Args,
+		Downtime:     d.downtime(model, args.Nodes),
+	}
+	d.addChecks(model, &step, &args)
+	if d.verifiesAtPeer {
+		step.Verification = model.peerVerification(args.Nodes)
+	}
+	if d.isPassive && d.effect != nil && model.isStartUnsafe() {
+		step.Verification = nil // it would confirm the repair that usually follows a diagnosis
+	}
+	model.suspectMetadataAddresses(&step)
+	for _, notice := range d.notices(model, action, &args) {
+		step.Do = step.Do.Append(notice)
+	}
+	if d.outputFile != "" {
+		step.Command = step.Command.RedirectTo(args.Expand(d.outputFile).String())
+	}
+	step.Command = step.Command.SparingInputs(model.snapshot().Snapshot)
+	d.addWarnings(model, &step, args.Nodes)
+	step.Warning = step.Warning.Append(action.Prohibitions.Merged().Message())
+	step.Prohibitions = d.standingProhibitions(model, action, &args, &step)
+	step.IsOmissible = d.isOmissible(action)
+	return step
+}
+
+// ownOrDefault returns the wording that an action has of its own, or else that of the catalog.
+func ownOrDefault(own message.Message, template message.Template, args *message.Args) message.Message {
+	if own != nil {
+		return own
+	}
+	return args.Expand(template)
+}
+
+// notices returns the sentences that end the instruction for action. args are the arguments as the
+// variant has adapted them.
+func (d *definition) notices(model *model, action *actions.Action, args *message.Args) (notices []message.Message) {
+	if bringsBackDisk(*action) && len(model.disksInQuestion) > 1 {
+		notices = append(notices, message.New("Skip a node if its disk is gone."))
+	}
+	if d.hasRangesInCommand() && args.HasTooManyRanges() {
+		notices = append(notices, message.New(
+			"The command has only the first {} ranges: check again for the rest.", message.MaxRanges))
+	}
+	if IsUntested(d.kind) {
+		notices = append(notices, message.New(untestedNotice))
+	}
+	return notices
+}
+
+// hasRangesInCommand reports whether the command lists logs or partitions.
+func (d *definition) hasRangesInCommand() bool {
+	command := string(d.command)
+	return strings.Contains(command, "{logs}") || strings.Contains(command, "{partition args}")
+}
+
+// addWarnings records in a step that applies to nodes whether it hides damage, which nodes must
+// keep running, and which downtime it causes.
+func (d *definition) addWarnings(model *model, step *actions.Step, nodes []cluster.NodeID) {
+	if d.hidesDamage { // a fixed procedure is for the case that the trims so far have failed
+		step.HidesDamage = d.isFixed || len(model.segmentsOn(nodes)) > 0
+	}
+	if step.HidesDamage {
+		step.Warning = step.Warning.Append(message.New(
+			"Afterwards a report may look healthy, although copies are missing until the logs are trimmed."))
+	}
+	if d.starts == onOldDisks && len(model.disksInQuestion) > 0 {
+		step.Warning = step.Warning.Append(message.New(remedies.OldDiskWarning))
+	}
+	if model.isFirstBlindStart(d.kind) {
+		step.Warning = step.Warning.Append(message.New(unseenNodesetsWarning))
+	}
+	if model.isFirstToRestOnSequencers(d) {
+		step.Warning = step.Warning.Append(model.warnOfSequencers())
+	}
+	if d.warnKeepRunning && !model.isStartUnsafe() { // otherwise all nodes must keep running
+		step.KeepRunning = model.status.NodesToKeepRunning()
+	}
+	if len(step.KeepRunning) > 0 {
+		step.Warning = step.Warning.Append(message.Nodes(step.KeepRunning...).Expand(keepRunningWarning))
+	}
+	model.simulateDowntime(step)
+	if d.takesDown == restartsNodes {
+		model.explainRestarts(step)
+	}
+}
+
+// downtime returns the nodes that the action takes down if it applies to nodes.
+func (d *definition) downtime(model *model, nodes []cluster.NodeID) actions.Downtime {
+	switch d.takesDown {
+	case restartsNodes:
+		return restartOf(nodes...)
+	case stopsNodes:
+		return actions.Downtime{Nodes: nodes, Permanent: true}
+	case stopsNodesTogether:
+		return actions.Downtime{Nodes: nodes, Permanent: true, Together: true}
+	case stopsWorkers:
+		workers := model.nodes().Registered(func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleWorker) })
+		return actions.Downtime{Nodes: snapshots.NodeIDs(workers), Permanent: true, Together: true}
+	}
+	return actions.Downtime{}
+}

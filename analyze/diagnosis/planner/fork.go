@@ -1,0 +1,306 @@
+package planner
+
+import (
+	"slices"
+
+	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/diagnosis/remedies"
+	"restate-lint/analyze/diagnosis/sim"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/noderefs"
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/cluster"
+)
+
+// This file has the only fork of a plan. A capture does not show whether the disk of a dead,
+// emptied or absent node still exists. The first branch brings back those that do, and asks for a
+// new capture. Only the second branch, in which all of them are gone, may give up records.
+
+// mustForkAt reports whether the step for action depends on a disk that the plan has not asked
+// about.
+func (r *run) mustForkAt(action *actions.Action) bool {
+	entry := definitionOf(action.Kind)
+	model := &r.model
+	hasForked := r.branch != ""
+	switch {
+	case hasForked, model.hasDone(actions.StopWorkers):
+		return false
+	case model.snapshot().HasDamagedTopology(), proofIsPossible.holds(model, action.Args) == sim.No:
+		return false // neither branch would have a step
+	case entry.phase == phaseUseOldDisks, entry.kind == actions.SnapshotForStandIn,
+		entry.kind == actions.DropSegments:
+		return true
+	case entry.kind == actions.ReplaceLostNode: // its own condition suffices if no other disk is in question
+		// If the plan ends after the starts, this step only refers to removable, whose plan has the
+		// fork.
+		areNeeded := model.mayHoldRecords(action.Args.Nodes...) || r.isDeadEnd(action.Args.Nodes)
+		return !model.endsAfterStarts() && len(model.oldDiskActions()) > 0 && areNeeded
+	case !entry.givesUpDisk:
+		return false
+	}
+	needsLostDisk := entry.kind == actions.RecreateLostNode || model.mayHoldRecords(action.Args.Nodes...)
+	mayLoseRecords := needsLostDisk && model.hasUntriedDisks()
+	return mayLoseRecords || r.asksForOldDisk
+}
+
+// isDeadEnd reports whether the plan would lead nowhere if the nodes ids do not start: its trim
+// needs them for a write quorum, and it cannot refer to removable, because it is the plan of that
+// command.
+func (r *run) isDeadEnd(ids []cluster.NodeID) bool {
+	removesNodes := func(next queuedAction) bool {
+		return next.Kind == actions.RecheckRemovable && lists.Overlap(next.Args.Nodes, ids)
+	}
+	return slices.ContainsFunc(r.queue, removesNodes) &&
+		lists.Overlap(ids, health.MembersOf(r.model.status.SegmentsWithoutWriteQuorum()))
+}
+
+// planFork plans the queue with a fork. It returns the run of the branch DiskKept, and turns r into
+// that of the branch DiskLost. Both begin with the same steps, and have ended.
+func (r *run) planFork() (kept *run) {
+	r.planBeforeFork()
+	goals := r.queuedGoals()
+	usingDisks, rest := r.splitQueueAtFork()
+	kept = r.clone()
+	kept.planDiskKept(usingDisks, rest, goals)
+	r.planDiskLost(diskOwners(usingDisks), rest, goals)
+	shareRecheck(kept, r)
+	return kept
+}
+
+// shareRecheck takes the last step of the branch kept out of the fork, if the branch lost ends with
+// the same request for a new capture, or with one that does not say how to take it.
+func shareRecheck(kept, lost *run) {
+	recheck, other := kept.done[len(kept.done)-1], &lost.done[len(lost.done)-1]
+	isCheck := recheck.action.Kind == actions.CheckAgain
+	addsNothing := isCheck && other.action.Kind == actions.CheckAgain && other.placed.Warning == nil
+	isRecheck := isCheck || recheck.action.Kind == actions.RecheckRemovable
+	isSame := isRecheck && recheck.placed.Equal(other.placed.Step)
+	switch {
+	case kept.stepsInBranch() < 2:
+		return // a branch needs a step
+	case isCheck && other.action.Kind == actions.CaptureAgain:
+		lost.done = append(lost.done, doneStep{
+			placed: recheck.placed, action: recheck.action, before: lost.model, follows: noStep,
+		})
+	case lost.stepsInBranch() < 2:
+		return
+	case isSame, addsNothing:
+		other.placed = recheck.placed
+	default:
+		return
+	}
+	recheck.placed.Branch, recheck.placed.When = "", nil
+}
+
+func (r *run) stepsInBranch() int {
+	return len(lists.Filter(r.done, func(step doneStep) bool { return step.placed.Branch == r.branch }))
+}
+
+// stepsOfStage returns each step of the current stage once, in order. branches is the result of
+// planStage. The last branch has all steps that precede or follow the fork.
+func stepsOfStage(branches []*run) []*placedStep {
+	stepsOf := func(r *run) []*placedStep {
+		return lists.Map(r.done[r.stageStart:], func(step doneStep) *placedStep { return step.placed })
+	}
+	steps := stepsOf(branches[len(branches)-1])
+	if len(branches) == 1 {
+		return steps
+	}
+	kept := lists.Filter(stepsOf(branches[0]), func(step *placedStep) bool { return step.Branch != "" })
+	fork := slices.IndexFunc(steps, func(step *placedStep) bool { return step.Branch != "" })
+	return slices.Insert(steps, fork, kept...)
+}
+
+// splitQueueAtFork returns the actions that bring back every disk in question, whether or not they
+// are queued, and the rest of the queue.
+func (r *run) splitQueueAtFork() (usingDisks actions.List, rest []queuedAction) {
+	for _, action := range r.queue {
+		completesStart := action.Kind == actions.AddMetadataAddresses
+		if bringsBackDisk(action.Action) || completesStart {
+			usingDisks = append(usingDisks, action.Action)
+		} else {
+			rest = append(rest, action)
+		}
+	}
+	unstarted := lists.Without(r.model.deadLogServers(), diskOwners(usingDisks))
+	usingDisks = slices.Concat(usingDisks, remedies.StartActions(r.model.status, unstarted...),
+		r.model.oldDiskActions())
+	return usingDisks, rest
+}
+
+// planDiskKept adds the branch that brings back the old disks, and leaves the other repairs to the
+// next report. usingDisks and rest are the results of splitQueueAtFork.
+func (r *run) planDiskKept(usingDisks actions.List, rest []queuedAction, goals []int) {
+	owners := diskOwners(usingDisks)
+	r.enterBranch(actions.DiskKept, owners)
+	r.queue = lists.Filter(rest, func(action queuedAction) bool { return action.Kind == actions.RecheckRemovable })
+	r.planStarts(usingDisks, goals)
+	r.end(goals)
+}
+
+// planDiskLost adds the branch that carries out queue without the disks of owners.
+func (r *run) planDiskLost(owners []cluster.NodeID, queue []queuedAction, goals []int) {
+	r.enterBranch(actions.DiskLost, owners)
+	r.model.lostDisks = owners
+	r.queue = r.model.expect(queue)
+	r.planQueue()
+	r.admitRemainingOutage()
+	r.end(goals)
+}
+
+// planStarts adds the steps that bring back disks while the cluster runs, and those of the queue.
+func (r *run) planStarts(usingDisks actions.List, goals []int) {
+	for _, action := range usingDisks {
+		r.enqueue(action, goals, noStep)
+	}
+	needMoreThanStart := diskOwners(lists.Filter(r.model.oldDiskActions(), func(action actions.Action) bool {
+		// A node whose address is taken may need no more than a start.
+		return action.Kind != actions.StartAtFreeAddress && action.Kind != actions.RestoreNodeName
+	}))
+	r.queue = r.model.expect(r.queue, needMoreThanStart...)
+	r.planQueue()
+}
+
+// planBeforeFork adds the steps that are more urgent than the old disks, and the same whether or
+// not those exist. It leaves all other actions in the queue.
+func (r *run) planBeforeFork() {
+	var rest []queuedAction
+	forkRank := rankOf(&actions.Action{Kind: actions.RestoreNodeName}) // the first of phaseUseOldDisks
+	for len(r.queue) > 0 && r.queue[0].rank < forkRank && !r.isStageFull() {
+		next := r.pop()
+		attempt := r.clone()
+		unrepaired := attempt.place(next, 0)
+		isPlaced := unrepaired == nil && !attempt.needsFork && !attempt.hasEnded
+		added := attempt.done[len(r.done):]
+		dependsOnDisk := func(s doneStep) bool {
+			return bringsBackDisk(s.action) || definitionOf(s.action.Kind).isFallback
+		}
+		if isPlaced && !slices.ContainsFunc(added, dependsOnDisk) {
+			*r = *attempt
+		} else {
+			rest = append(rest, next)
+		}
+	}
+	r.queue = slices.Concat(rest, r.queue)
+}
+
+// enterBranch makes the next steps of the run those of a branch about the disks of owners.
+func (r *run) enterBranch(branch actions.Branch, owners []cluster.NodeID) {
+	r.branch = branch
+	r.model.disksInQuestion = owners
+	if branch == actions.DiskKept {
+		r.when = message.Nodes(owners...).Format("If the old disk of {any} still exists")
+	} else {
+		r.when = message.Nodes(owners...).Format("If the old {disk|disks} of {nodes} {is|are} gone")
+	}
+}
+
+// bringsBackDisk reports whether the action starts nodes with the data that they had.
+func bringsBackDisk(action actions.Action) bool {
+	return definitionOf(action.Kind).starts == onOldDisks
+}
+
+// diskOwners returns, in ascending order, the nodes whose disks the actions bring back.
+func diskOwners(list actions.List) (ids []cluster.NodeID) {
+	for _, action := range lists.Filter(list, bringsBackDisk) {
+		ids = append(ids, action.Args.OtherNodes...)
+		if action.Kind != actions.RestoreNodeName { // its Nodes are the new entry
+			ids = append(ids, action.Args.Nodes...)
+		}
+	}
+	return lists.SortedUnion(ids)
+}
+
+// hasUntriedDisks reports whether a disk that may hold records is not in use.
+func (m *model) hasUntriedDisks() bool {
+	return len(m.oldDiskActions()) > 0 || len(diskOwners(remedies.StartActions(m.status, m.deadLogServers()...))) > 0
+}
+
+// missingMembers returns, in ascending order, the members of segments with records that were down
+// in the capture, or had lost their copies, and the absent members that block a trim.
+func (m *model) missingMembers() []cluster.NodeID {
+	if m.missing != nil || !m.isAssessed() {
+		return m.missing
+	}
+	index := noderefs.Find(m.snapshot().Snapshot, func(id cluster.NodeID) bool {
+		return m.status.IsUnresponsive(id) || m.nodes().Member(id).IsLost()
+	})
+	m.missing = []cluster.NodeID{}
+	for _, id := range index.ReferencedNodes() {
+		if index.Lookup(id).Nodesets.Count(noderefs.Untrimmed) > 0 {
+			m.missing = append(m.missing, id)
+		}
+	}
+	for _, segment := range m.status.SegmentsWithoutWriteQuorum() {
+		m.missing = append(m.missing, m.absentMembers(segment.Placement)...)
+	}
+	for _, log := range allLogs(m.snapshot()) { // the nodes may know later segments than the store
+		m.missing = append(m.missing, m.absentMembers(m.status.LatestSegment(log).Placement)...)
+	}
+	slices.Sort(m.missing)
+	m.missing = slices.Compact(m.missing)
+	return m.missing
+}
+
+// mayHoldRecords reports whether one of ids is a member of a segment with records that no step has
+// trimmed.
+func (m *model) mayHoldRecords(ids ...cluster.NodeID) bool {
+	return len(ids) > 0 && m.segmentsOn(ids).Count(noderefs.Untrimmed) > 0
+}
+
+// deadLogServers returns, in ascending order, the log servers that were down in the capture, that
+// the cluster may need, and that Restate would let start.
+func (m *model) deadLogServers() []cluster.NodeID {
+	needed := lists.SortedUnion(m.missingMembers(), m.status.NodesWith(health.NodesDown))
+	return lists.Filter(lists.Without(needed, m.nodesOnRetainedVolumes()), func(id cluster.NodeID) bool {
+		node := m.nodes().Get(id)
+		return node != nil && m.status.IsUnresponsive(id) && !node.StorageState.IsOutOfService() &&
+			!m.hasTakenID(id) && m.status.NodeAtAddressOf(node) == nil
+	})
+}
+
+// oldDiskActions returns the actions that bring back the disks of the nodeset members that cannot
+// simply be started: those that are absent, disabled or renamed, or that started without their
+// data.
+func (m *model) oldDiskActions() actions.List {
+	var absent, emptied, disabled []cluster.NodeID
+	var renames actions.List
+	for _, id := range m.missingMembers() {
+		switch node := m.nodes().Get(id); {
+		case m.status.IsAbsent(id):
+			absent = append(absent, id)
+		case node == nil:
+		case node.StorageState.HasLostData():
+			emptied = append(emptied, id)
+		case node.StorageState.HoldsNoData():
+			disabled = append(disabled, id)
+		case m.status.IsUnresponsive(id) && m.status.NodeAtAddressOf(node) != nil && len(renames) < maxSteps:
+			renames = append(renames, actions.StartAtFreeAddress.For(message.Nodes(id)),
+				remedies.RestoreNameAction(node, m.status.NodeAtAddressOf(node)))
+		}
+	}
+	return slices.Concat(renames,
+		actions.RestoreOldDisk.UnlessEmpty(message.Nodes(emptied...)),
+		actions.EnableLogServerReads.UnlessEmpty(message.Nodes(disabled...)),
+		actions.StartRemovedNode.UnlessEmpty(message.Nodes(absent...)))
+}
+
+// oldNamesAreFree requires that no server on the volume of a removed node has registered under a
+// new id. Measured with Restate 1.8.1: that id holds the node-name, so the old id cannot return.
+var oldNamesAreFree = &precondition{
+	holds: func(model *model, _ message.Args) sim.Tristate {
+		return yesIf(len(model.nodesOnRetainedVolumes()) == 0 || model.hasDone(actions.ReleaseNodeName))
+	},
+	establish: func(model *model, _ message.Args) actions.List {
+		return actions.ReleaseNodeName.UnlessEmpty(message.Nodes(model.nodesOnRetainedVolumes()...))
+	},
+	obstacle: says("{nodes} cannot return while a new node id has {its name|their names}."),
+}
+
+// nodesOnRetainedVolumes is OnRetainedVolumes for all nodes that are down, or that a supervisor may
+// have started only for a moment.
+func (m *model) nodesOnRetainedVolumes() []cluster.NodeID {
+	justStarted := m.status.NodesWith(health.NodesRestarted, health.NodesStarting, health.CrashLoop)
+	return remedies.OnRetainedVolumes(m.status, lists.SortedUnion(m.status.Unresponsive, justStarted))
+}

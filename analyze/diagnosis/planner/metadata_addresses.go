@@ -1,0 +1,41 @@
+package planner
+
+import (
+	"slices"
+
+	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/message"
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/cluster"
+)
+
+// unjoinedNodeActions are the remedies for the faults that a node appears to have while it waits
+// for the metadata store.
+var unjoinedNodeActions = []actions.Kind{actions.AwaitStartup, actions.FixNodeReachability, actions.RestoreNetwork}
+
+// suspectMetadataAddresses adds a notice to step, if its nodes may only be waiting for the metadata
+// store. Measured with Restate 1.7.12 and 1.8.1: such a node ignored its corrected file, and joined
+// within 8 s of a restart.
+func (m *model) suspectMetadataAddresses(step *actions.Step) {
+	if !m.isAssessed() || !slices.Contains(unjoinedNodeActions, step.Action) {
+		return
+	}
+	waiting := lists.Filter(lists.SortedUnion(step.Args.Nodes, step.Args.OtherNodes), func(id cluster.NodeID) bool {
+		return m.status.IsUp(id) && m.status.Evidence().MayAwaitStore(id)
+	})
+	if len(waiting) == 0 {
+		return
+	}
+	step.Do = step.Do.Append(message.Nodes(waiting...).Expand("{nodes} cannot read the metadata store, " +
+		"so also check that {its|their} metadata-client.addresses lists a running server."))
+	hasOtherCause := func(p health.Prohibition) bool { return !slices.ContainsFunc(unjoinedNodeActions, p.Repairs.Has) }
+	if slices.ContainsFunc(m.prohibitions().Against(waiting...).Stated(), hasOtherCause) {
+		step.Do = step.Do.Append(message.New("A corrected address needs a restart, which is not safe yet."))
+		return
+	}
+	step.Do = step.Do.Append(message.New("If you correct that setting, restart the node, even if it is still starting."))
+	if definitionOf(step.Action).forbidsRestart != 0 {
+		step.Warning = step.Warning.Append(message.New("The only exception is a corrected metadata address."))
+	}
+}

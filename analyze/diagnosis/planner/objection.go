@@ -1,0 +1,78 @@
+package planner
+
+import (
+	"cmp"
+	"slices"
+
+	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/diagnosis/sim"
+	"restate-lint/analyze/message"
+)
+
+// An Objection is a reason why the planner would not take an action in the cluster as it is.
+type Objection struct {
+	// Obstacle is one of objectionsByRank. With health.MissingEvidence, the capture does not show
+	// whether the action is safe.
+	Obstacle health.Obstacle
+	// Text has the sentences that a plan prints in place of the step.
+	Text message.Message
+}
+
+// objectionsByRank lists the obstacles of an Objection, the worst first.
+var objectionsByRank = []health.Obstacle{
+	health.UnsafeStart, health.StoreDefect, health.FailedPrecondition, health.MissingEvidence,
+}
+
+// ObjectionTo returns the worst of the preconditions of list that fail in the cluster of status, or
+// nil if each action could be the first step of a plan. A command that prints a change of the
+// cluster outside a plan must ask this function first.
+func ObjectionTo(status *health.Status, list ...actions.Action) *Objection {
+	captured := capturedModel(status)
+	var all []Objection
+	for _, action := range list {
+		if captured.isStartUnsafe() && len(captured.preservingPart(action)) == 0 {
+			return &Objection{health.UnsafeStart,
+				message.New("A seal or a new replica can lose acknowledged writes in this state of the cluster.")}
+		}
+		for _, required := range definitionOf(action.Kind).preconditions() {
+			if required.holds(&captured, action.Args) == sim.No {
+				all = append(all, required.objection(&captured, action.Args))
+			}
+		}
+	}
+	if len(all) == 0 {
+		return nil
+	}
+	return new(slices.MinFunc(all, func(a, b Objection) int {
+		return cmp.Compare(slices.Index(objectionsByRank, a.Obstacle), slices.Index(objectionsByRank, b.Obstacle))
+	}))
+}
+
+// ChecksBefore returns what a plan that begins with action has the operator check first, because
+// the capture of status does not show it. A command that prints the change must print these too.
+func ChecksBefore(status *health.Status, action actions.Action) actions.Instructions {
+	captured := capturedModel(status)
+	entry := definitionOf(action.Kind)
+	step := actions.Step{Checks: entry.checks(&captured, action.Args)}
+	entry.addChecks(&captured, &step, &action.Args)
+	return step.Preconditions
+}
+
+// objection describes the failure of p for an action with args.
+func (p *precondition) objection(model *model, args message.Args) Objection {
+	objection := Objection{Obstacle: cmp.Or(p.harm, health.FailedPrecondition)}
+	if p.instead != nil {
+		action := p.instead(model, args)
+		objection.Text = definitionOf(action.Kind).instantiate(model, &action).Do
+		if action.Kind != actions.NoKnownRepair { // it asks for another capture
+			objection.Obstacle = health.MissingEvidence
+		}
+		return objection
+	}
+	objection.Text = p.obstacle(model, args)
+	if p.failsOnDoubt != nil && p.failsOnDoubt(model) {
+		objection.Obstacle = health.MissingEvidence
+	}
+	return objection
+}

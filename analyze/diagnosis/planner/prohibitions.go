@@ -1,0 +1,123 @@
+package planner
+
+import (
+	"cmp"
+	"slices"
+
+	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/diagnosis/remedies"
+	"restate-lint/analyze/diagnosis/sim"
+	"restate-lint/analyze/message"
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/cluster"
+)
+
+// FindProhibitions decides which restarts are forbidden in a captured cluster. The verdict, every gate
+// and the planner read its result. advice are the actions of all findings, including the suppressed
+// ones, because a suppression does not make a restart safe.
+func FindProhibitions(status *health.Status, advice actions.List) health.Prohibitions {
+	captured := capturedModel(status)
+	// The precondition of a later step may ask for the start of these members.
+	repairs := remedies.StartActions(status, captured.downMembers()...)
+	for _, goal := range Goals(status) {
+		repairs = append(repairs, goal.Actions...)
+	}
+	var stated, precautions health.Prohibitions
+	for _, action := range slices.Concat(repairs, advice) {
+		if p, forbids := ProhibitionOf(action); forbids && p.IsPrecaution {
+			precautions = append(precautions, p)
+		} else if forbids {
+			stated = append(stated, p)
+		}
+	}
+	slices.SortStableFunc(stated, func(a, b health.Prohibition) int {
+		return cmp.Or(cmp.Compare(len(a.Nodes), len(b.Nodes)),
+			cmp.Compare(rankOf(&a.Repairs[0]), rankOf(&b.Repairs[0])))
+	})
+	wordProhibitions(stated)
+	all := slices.Concat(status.Prohibitions(), stated, precautions)
+	for i := range all {
+		if all[i].Obstacle == health.StoreDefect {
+			all[i].Repairs = remedies.StoreRepairs(status, status.StoreDefects)
+		}
+	}
+	losesWrites := func(p health.Prohibition) bool { return p.Obstacle == health.UnsafeStart }
+	worst := lists.Filter(all, losesWrites)
+	return slices.Concat(worst, slices.DeleteFunc(all, losesWrites))
+}
+
+// ProhibitionOf returns the prohibition that holds until action is done, without its Text. forbids is
+// false if the warning of the action forbids no restart.
+func ProhibitionOf(action actions.Action) (p health.Prohibition, forbids bool) {
+	entry := definitionOf(action.Kind)
+	risksRestart := cmp.Or(action.Risk, entry.risk) == actions.RiskRestart
+	p = health.Prohibition{
+		Obstacle:           health.RestartForbidden,
+		SparesUnresponsive: !risksRestart && entry.forbidsRestart != ofUnresponsiveToo,
+		IsPrecaution:       !risksRestart && entry.prohibition == "",
+		Repairs:            actions.List{action},
+	}
+	if action.Kind == actions.SaveCachedMetadata { // saving a document does not repair it
+		p.Repairs = remedies.RepairDocumentActions(action.Args.Document)
+	}
+	if entry.restartLosesWrites {
+		p.Obstacle = health.UnsafeStart
+	}
+	if entry.forbidsRestart == ofOwnNodes || action.Risk == actions.RiskRestart {
+		p.Nodes = action.Args.Nodes
+	}
+	return p, risksRestart || entry.forbidsRestart != 0
+}
+
+// wordProhibitions sets the Text of each of list. Those that name nodes share one sentence.
+func wordProhibitions(list health.Prohibitions) {
+	var named []cluster.NodeID
+	for i := range list {
+		named = append(named, list[i].Nodes...)
+	}
+	shared := message.Nodes(lists.SortedUnion(named)...).Format("Do not restart {any} for now.")
+	for i := range list {
+		if p := &list[i]; len(p.Nodes) > 0 {
+			p.Text = shared
+		} else {
+			own := definitionOf(p.Repairs[0].Kind).prohibition
+			p.Text = message.New(cmp.Or(own, "Do not restart any node for now."))
+		}
+	}
+}
+
+// restartIsAllowed requires that the plan has ended every prohibition against restarting Args.Nodes.
+var restartIsAllowed = &precondition{
+	holds: func(model *model, args message.Args) sim.Tristate {
+		return yesIf(len(model.pendingRepairs(args.Nodes)) == 0)
+	},
+	establish: func(model *model, args message.Args) actions.List {
+		if pending := model.pendingRepairs(args.Nodes); !slices.ContainsFunc(pending, leavesProhibition) {
+			return pending
+		}
+		return nil
+	},
+	obstacle: says("The steps that restart nodes are left out, because a restart is not safe until the metadata " +
+		"is repaired."),
+}
+
+// pendingRepairs returns the repairs of the prohibitions against nodes that no step has ended yet. An
+// empty list of nodes means any node.
+func (m *model) pendingRepairs(nodes []cluster.NodeID) actions.List {
+	return m.pending(m.prohibitions().Against(nodes...).Repairs())
+}
+
+// pending returns those of repairs, which end prohibitions, that no step has completed.
+func (m *model) pending(repairs actions.List) actions.List {
+	return lists.Filter(repairs, func(repair actions.Action) bool {
+		if repair.Kind == actions.MoveLogWrites || repair.Kind == actions.AbandonSnapshots {
+			return false // sequencersAreSpared and snapshotsMatchLogs ask for these, and not only before restarts
+		}
+		return leavesProhibition(repair) || !m.hasCovered(&repair)
+	})
+}
+
+func leavesProhibition(action actions.Action) bool {
+	return definitionOf(action.Kind).leavesProhibition
+}

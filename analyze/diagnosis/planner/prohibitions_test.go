@@ -1,0 +1,161 @@
+package planner
+
+import (
+	"strings"
+	"testing"
+
+	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/diagnosis/remedies"
+	"restate-lint/analyze/diagnosis/sim"
+	"restate-lint/analyze/message"
+	"restate-lint/internal/testing/given"
+	"restate-lint/snapshots/cluster"
+)
+
+// advised gives the model the prohibitions of findings that have the given actions.
+func advised(advice ...actions.Action) change {
+	return func(m *model) {
+		prohibitions := FindProhibitions(m.status, advice)
+		m.prohibitions = func() health.Prohibitions { return prohibitions }
+	}
+}
+
+func unrepairable(ids ...cluster.NodeID) actions.Action {
+	return actions.Action{Kind: actions.NoKnownRepair, Risk: actions.RiskRestart, Args: message.Nodes(ids...)}
+}
+
+func TestFindProhibitions_Decisions(t *testing.T) {
+	const forbidden, unsafe = health.RestartForbidden, health.UnsafeStart
+	onN1 := func(kind actions.Kind) actions.Action { return kind.For(message.Nodes(1)) }
+	type outcome struct {
+		ofN1, ofN2 health.Obstacle
+		isStated   bool
+	}
+	for _, row := range []struct {
+		name   string
+		fact   given.Fact
+		advice actions.Action
+		want   outcome
+	}{
+		{"healthy", nil, onN1(actions.Inspect), outcome{}},
+		{"a node is down", given.Down(5), onN1(actions.Inspect), outcome{}},
+		{"N1 is starting", nil, onN1(actions.AwaitStartup), outcome{forbidden, "", false}},
+		{"N1 cannot reach the store", nil, onN1(actions.ConnectMetadataStore), outcome{forbidden, "", false}},
+		{"the network may be split", nil, onN1(actions.ProbeNodes), outcome{forbidden, forbidden, false}},
+		{"the network is split", nil, onN1(actions.RestoreNetwork), outcome{forbidden, forbidden, true}},
+		{"N1 would not start again", nil, unrepairable(1), outcome{forbidden, "", true}},
+		{"no node would start again", nil, unrepairable(), outcome{forbidden, forbidden, true}},
+		{"snapshots are ahead of the log", nil, onN1(actions.AbandonSnapshots), outcome{unsafe, unsafe, true}},
+		{"the log depends on its sequencer", given.Removed(3), onN1(actions.Inspect), outcome{unsafe, unsafe, true}},
+		{"that, and no node would start again", given.Removed(3), unrepairable(), outcome{unsafe, unsafe, true}},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			list := FindProhibitions(health.Assess(given.Cluster(t, row.fact)), actions.List{row.advice})
+			if got := (outcome{list.Against(1).Worst(), list.Against(2).Worst(), list.String() != ""}); got != row.want {
+				t.Errorf("FindProhibitions gives %+v, want %+v", got, row.want)
+			}
+		})
+	}
+}
+
+// The removed N5 is a member of a sealed segment, and N2 is to restart.
+func TestMayRestartUngated_Decisions(t *testing.T) {
+	moved := afterAction(actions.MoveLogWrites.For(message.Logs(0)))
+	unexposed := given.OpenSegment(cluster.Replication{Node: 3}, 1, 2, 3, 5)
+	probe := actions.ProbeNodes.For(message.Nodes(4))
+	for _, row := range []struct {
+		name   string
+		fact   given.Fact
+		change change
+		want   bool
+	}{
+		{"only a sealed segment lists it", nil, nil, true},
+		{"no segment lists it", given.SealedOn(1, 2, 3), nil, false},
+		{"the log is trimmed", nil, afterStep(actions.TrimLogs), false},
+		{"outage", nil, withService(health.Outage), false},
+		{"the open segment lists it", given.Nodesets([]int{1, 2, 5}), nil, false},
+		{"an open segment with three copies lists it", unexposed, nil, false},
+		{"the log has left that segment", given.Nodesets([]int{1, 2, 5}), moved, true},
+		{"the open segment has an emptied member", given.Storage(cluster.StorageProvisioning, 3), nil, false},
+		{"the node would not start again", nil, advised(unrepairable(2)), false},
+		{"another node would not start again", nil, advised(unrepairable(3)), true},
+		{"snapshots are ahead of the log", nil, advised(actions.Action{Kind: actions.AbandonSnapshots}), false},
+		{"the network may be split", nil, advised(probe), false},
+		{"a step has ruled that out", nil, both(advised(probe), afterAction(probe)), true},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			m := modelOf(t, given.All(given.Removed(5), given.SealedOn(1, 2, 5), row.fact), row.change)
+			if got := m.mayRestartUngated([]cluster.NodeID{2}); got != row.want {
+				t.Errorf("mayRestartUngated(N2) = %t, want %t", got, row.want)
+			}
+		})
+	}
+}
+
+func TestLogsHaveLeftExcludedNodes_Decisions(t *testing.T) {
+	checkPrecondition(t, logsHaveLeftExcludedNodes, message.Args{}, actions.MoveLogWrites, []preconditionRow{
+		{"a sealed segment lists a removed node", given.All(given.Removed(5), given.SealedOn(1, 2, 5)), nil, sim.Yes},
+		{"the open segment lists it", given.Removed(3), nil, sim.No},
+		{"the log has moved", given.Removed(3), afterAction(actions.MoveLogWrites.For(message.Logs(0))), sim.Yes},
+	})
+}
+
+func TestFindProhibitions_LostWritesComeFirst(t *testing.T) {
+	advice := actions.List{{Kind: actions.RestoreNetwork}, {Kind: actions.AbandonSnapshots}}
+	const want = "Do not restart single workers, and do not add one. Do not restart a running node while the network is split."
+	if got := FindProhibitions(health.Assess(given.Cluster(t)), advice).String(); got != want {
+		t.Errorf("FindProhibitions() = %q, want %q", got, want)
+	}
+}
+
+func TestProhibitionOf_SparesUnresponsive(t *testing.T) {
+	for kind, want := range map[actions.Kind]bool{actions.RestoreNetwork: true, actions.RenewCertificate: false} {
+		t.Run(string(kind), func(t *testing.T) {
+			if p, _ := ProhibitionOf(kind.For(message.Nodes(3))); p.SparesUnresponsive != want {
+				t.Errorf("SparesUnresponsive = %t, want %t", p.SparesUnresponsive, want)
+			}
+		})
+	}
+}
+
+func TestWarnOfSequencers_RepeatsTheVerdict(t *testing.T) {
+	m := modelOf(t, given.Removed(3), nil)
+	if got, want := m.warnOfSequencers().String(), m.status.Prohibitions().String(); got != want {
+		t.Errorf("warnOfSequencers() = %q, want %q", got, want)
+	}
+}
+
+func TestAdviseRepositoryRestarts_KeepsTheOnlyReplicasRunning(t *testing.T) {
+	trimmedBeyondSnapshot := given.All(given.TrimPoint(100), given.Snapshot(50))
+	advice, _ := modelOf(t, trimmedBeyondSnapshot, nil).adviseRepositoryRestarts(actions.RepositoryIsShared)
+	if !strings.Contains(advice.String(), "stop here") {
+		t.Errorf("adviseRepositoryRestarts() = %q, want it to stop before any restart", advice)
+	}
+}
+
+func TestAdviseRepositoryRestarts_WarnsOfOutage(t *testing.T) {
+	for name, row := range map[string]struct {
+		fact given.Fact
+		want bool
+	}{
+		"all nodes are up":     {nil, false},
+		"another node is down": {given.Down(3), true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			advice, _ := modelOf(t, given.All(given.Removed(5), given.SealedOn(1, 2, 5), row.fact), nil).adviseRepositoryRestarts(actions.RepositoryIsShared)
+			if got := strings.Contains(advice.String(), "can cause an outage"); got != row.want {
+				t.Errorf("adviseRepositoryRestarts() = %q, want a warning of an outage: %t", advice, row.want)
+			}
+		})
+	}
+}
+
+// A server that has not joined has no cached metadata to lose, and its restart is the repair.
+func TestNewPlan_RestartsUnjoinedServerUnderProhibition(t *testing.T) {
+	goal := remedies.Goal{Actions: actions.Of(actions.SaveNodeState, actions.ConfigurePeerAddresses)}
+	steps := NewPlan(health.Assess(given.Cluster(t)), goal).Steps
+	if got := steps[len(steps)-1].Action; got != actions.ConfigurePeerAddresses {
+		t.Errorf("the last step is %s, want %s", got, actions.ConfigurePeerAddresses)
+	}
+}

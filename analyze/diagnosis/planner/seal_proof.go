@@ -1,0 +1,146 @@
+package planner
+
+import (
+	"slices"
+
+	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/sim"
+	"restate-lint/analyze/message"
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/cluster"
+)
+
+// This file keeps the steps of a plan from leading to a seal that drops acknowledged records. No
+// step may expose a log (see health.Status.ExposedLogs), or take down the sequencer that covers an
+// exposed one. If the captured cluster has an exposed log without a sequencer, unsafe_start.go
+// limits the whole plan instead. Empty disks have a stricter rule, in empty_start.go.
+
+// nodesetsAreKnown requires that the capture shows every segment that may need the disks of
+// Args.Nodes.
+var nodesetsAreKnown = &precondition{
+	holds: func(model *model, _ message.Args) sim.Tristate { return yesIf(model.status.ShowsAllNodesets()) },
+	instead: func(_ *model, args message.Args) actions.Action {
+		return actions.CaptureNodesets.For(message.Nodes(args.Nodes...))
+	},
+}
+
+// proofIsPossible requires all nodesets once one of them is known to have an absent or disabled
+// member. The unread ones probably have it too, and may be exposed, or name it as their sequencer.
+var proofIsPossible = &precondition{
+	holds: func(model *model, _ message.Args) sim.Tristate {
+		return yesIf(model.status.ShowsAllNodesets() || len(model.status.ExcludedMembers()) == 0)
+	},
+	instead: func(model *model, _ message.Args) actions.Action {
+		action := actions.CaptureNodesets.For(message.Nodes(model.status.ExcludedMembers()...))
+		action.Warning = message.New(noSealWarning)
+		return action
+	},
+}
+
+// noSealWarning forbids whatever leads to a seal, until the metadata has been read completely.
+const noSealWarning = "Until then, do not start or restart any node, " +
+	"and do not reconfigure or trim a log: that can lose acknowledged writes."
+
+// mayLeadToSeal reports whether the action changes the running cluster, other than to limit damage.
+// Almost any such change can move a leader, which then seals its log.
+func (d *definition) mayLeadToSeal() bool {
+	return !d.isPassive && !d.onlyPreserves && !d.isIndependent && d.kind != actions.CreateMissingSnapshots
+}
+
+// varyCaptureNodesets says why steps are missing if the metadata is damaged. It does not ask for a
+// full capture if the input is one.
+func varyCaptureNodesets(entry *definition, model *model, _ *message.Args) message.Message {
+	if model.snapshot().HasDamagedTopology() {
+		entry.do = "The steps that change the cluster are left out, because a part of the metadata is damaged or " +
+			"not understood."
+		entry.warning = "" // awaitIntactMetadata supplies the prohibitions
+	}
+	if model.status.IsFullCapture() {
+		return message.New("Find out why the metadata could not be read completely, and check a new capture.")
+	}
+	return message.New("Check complete exports of nodes_config and bifrost_config together, or a full capture.")
+}
+
+// removalIsSafe requires that no log is exposed by the removal of Args.Nodes. A running sequencer is
+// not accepted as the proof, because the logs can move first.
+var removalIsSafe = &precondition{
+	holds: func(model *model, args message.Args) sim.Tristate {
+		return yesIf(len(model.logsExposedByRemoval(args.Nodes)) == 0)
+	},
+	establish: func(model *model, args message.Args) actions.List {
+		return model.moveNow(model.logsExposedByRemoval(args.Nodes))
+	},
+	instead: func(model *model, args message.Args) actions.Action {
+		return forbidShortSeal(args.Format("Do not remove {any}."), model.logsExposedByRemoval(args.Nodes))
+	},
+}
+
+// logsExposedByRemoval returns, in ascending order, the logs that no step has moved off the nodes
+// ids, and that are exposed once these are removed.
+func (m *model) logsExposedByRemoval(ids []cluster.NodeID) []cluster.LogID {
+	return lists.Filter(m.status.ExposedLogs(ids...), func(log cluster.LogID) bool {
+		return !m.sealed.includes(log) && lists.Overlap(m.status.LatestSegment(log).Placement.Nodeset, ids)
+	})
+}
+
+// forbidShortSeal returns the action that states prohibition, in place of a step after which
+// Restate could seal logs too early.
+func forbidShortSeal(prohibition message.Message, logs []cluster.LogID) actions.Action {
+	return actions.Action{
+		Kind: actions.NoKnownRepair,
+		Do:   prohibition,
+		Warning: message.Logs(logs...).Format("Restate could then seal {log names} too early, " +
+			"and lose acknowledged writes, even those that other nodes still have. " +
+			"Keep the other nodes running, and do not remove or disable any member."),
+		Risk:    actions.RiskCommand,
+		Command: message.New(lostDiskGuideCommand),
+	}
+}
+
+// moveNow returns the action that gives logs a new segment, or nil if that would need other steps
+// first.
+func (m *model) moveNow(logs []cluster.LogID) actions.List {
+	if definitionOf(actions.MoveLogWrites).firstFailed(m, message.Logs(logs...)) != nil {
+		return nil
+	}
+	return actions.MoveLogWrites.UnlessEmpty(message.Logs(logs...))
+}
+
+// sequencersAreSpared requires that no log depends on its sequencer any more, unless all of Args.Nodes
+// were already down in the capture. An empty list means any node.
+var sequencersAreSpared = &precondition{
+	holds: func(model *model, args message.Args) sim.Tristate {
+		wereDown := len(args.Nodes) > 0 && !slices.ContainsFunc(args.Nodes, model.status.IsUp)
+		return yesIf(wereDown || len(model.coveredLogs()) == 0)
+	},
+	establish: func(model *model, _ message.Args) actions.List {
+		return actions.MoveLogWrites.UnlessEmpty(message.Logs(model.coveredLogs()...))
+	},
+	obstacle: func(model *model, _ message.Args) message.Message { return model.warnOfSequencers() },
+}
+
+// coveredLogs returns the logs of health.SequencerNeeded that no step has moved.
+func (m *model) coveredLogs() []cluster.LogID { return m.unmoved(m.status.CoveredLogs()) }
+
+// unmoved returns those of logs whose captured open segment no step is certain to have ended.
+func (m *model) unmoved(logs []cluster.LogID) []cluster.LogID {
+	return lists.Filter(logs, func(id cluster.LogID) bool { return !m.sealed.includes(id) })
+}
+
+// restsOnSequencers reports whether a step for entry is safe only while some sequencers keep
+// running.
+func (m *model) restsOnSequencers(entry *definition) bool {
+	return entry.mayLeadToSeal() && len(m.coveredLogs()) > 0
+}
+
+// isFirstToRestOnSequencers reports whether a step for entry is the first one for which
+// restsOnSequencers is true.
+func (m *model) isFirstToRestOnSequencers(entry *definition) bool {
+	restedOnThem := func(kind actions.Kind) bool { return m.restsOnSequencers(definitionOf(kind)) }
+	return m.restsOnSequencers(entry) && !slices.ContainsFunc(m.actions, restedOnThem)
+}
+
+// warnOfSequencers returns the prohibition of the verdict, for the logs that no step has moved.
+func (m *model) warnOfSequencers() message.Message {
+	return m.status.WarnOfSequencers(m.coveredLogs())
+}

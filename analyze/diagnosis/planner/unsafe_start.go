@@ -1,0 +1,155 @@
+package planner
+
+import (
+	"slices"
+
+	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/diagnosis/remedies"
+	"restate-lint/analyze/message"
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/cluster"
+)
+
+// This file limits the plan while a start can lose acknowledged writes (health.StartUnsafe). The
+// right recovery then depends on which disks exist and what they hold. A capture does not show
+// that, so the plan only preserves, and leaves the choice to docs/guides/absent-nodes.md.
+
+// The commands that print the guide to absent nodes, and sections of it.
+const (
+	guideCommand            = "restate-lint explain absent-nodes"
+	unsafeStartGuideCommand = guideCommand + "/when-a-start-can-lose-writes"
+	lostDiskGuideCommand    = guideCommand + "/when-a-disk-is-lost"
+)
+
+func (m *model) isStartUnsafe() bool { return m.status.Has(health.StartUnsafe) }
+
+// withoutRecovery returns goals or, while a start is unsafe, a copy in which the guide takes the
+// place of every action that does more than preserve.
+func (m *model) withoutRecovery(goals []remedies.Goal) []remedies.Goal {
+	if !m.isStartUnsafe() {
+		return goals
+	}
+	preserve := remedies.PreserveAction(m.status)
+	return lists.Map(goals, func(goal remedies.Goal) remedies.Goal {
+		var kept actions.List
+		for _, action := range goal.Actions {
+			kept = append(kept, m.preservingPart(action)...)
+		}
+		if len(kept) == len(goal.Actions) && AreIndependent(kept) {
+			return goal
+		}
+		if goal.Stage == remedies.Repair {
+			kept = append(kept, preserve)
+		}
+		goal.Actions = slices.Concat(kept, actions.List{{Kind: actions.ReadGuide}})
+		return goal
+	})
+}
+
+// preservingPart returns what is allowed of an action while a start is unsafe, or nil.
+func (m *model) preservingPart(action actions.Action) actions.List {
+	entry := definitionOf(action.Kind)
+	// This warning also rules out the procedures of the guide.
+	forbidsRestarts := entry.kind == actions.NoKnownRepair && action.Risk == actions.RiskRestart
+	switch {
+	case forbidsRestarts, entry.onlyPreserves:
+		return actions.List{action}
+	// Establishing the preconditions of a snapshot would restart nodes.
+	case entry.kind == actions.CreateMissingSnapshots && entry.firstFailed(m, action.Args) == nil:
+		hasLeader := func(id cluster.PartitionID) bool {
+			leader := m.status.Evidence().LeaderStatus(id)
+			return leader != nil && m.status.IsUp(leader.Node.ID)
+		}
+		return entry.kind.UnlessEmpty(message.Partitions(lists.Filter(action.Args.Partitions, hasLeader)...))
+	}
+	return nil
+}
+
+// varyPreserveCluster makes an exception for the nodes that a step has stopped. Without a metadata
+// quorum, it adds the warning of the steps that it replaces.
+func varyPreserveCluster(entry *definition, model *model, _ *message.Args) message.Message {
+	if model.hasRestarted {
+		entry.do = "Do not stop any further node, and do not let any node start, not even automatically. " +
+			keepDisksInstruction
+	}
+	if model.status.Metadata.State == health.Unavailable {
+		entry.warning += " Do not run `restatectl provision`, even if an error message suggests it."
+	}
+	return nil
+}
+
+// varyStopForeignNodes says how the nodes may return, unless no node may start.
+func varyStopForeignNodes(_ *definition, model *model, _ *message.Args) message.Message {
+	if model.isStartUnsafe() {
+		return nil
+	}
+	return message.New("Start a node again only with its own data directory.")
+}
+
+// varyReadGuide names the disks in question. It asks for a full capture, unless the input is one, or
+// a step has asked for it.
+func varyReadGuide(entry *definition, model *model, args *message.Args) message.Message {
+	running, others := lists.Split(remedies.PreserveAction(model.status).Args.Nodes, func(id cluster.NodeID) bool {
+		return model.wasSeenRunning(id) && !slices.Contains(model.status.NodesWith(health.ForeignDisks), id)
+	})
+	args.Nodes, args.OtherNodes = others, running
+	const whetherDisksExist = "Find out whether the original {disk|disks} of {nodes} still {exists|exist}"
+	switch {
+	case len(running) == 0:
+		entry.do = whetherDisksExist + ". " + entry.do
+	case len(others) == 0:
+		args.Nodes = running
+		entry.do = "Find out whether {nodes} {runs on its original disk|run on their original disks}. " + entry.do
+	default:
+		entry.do = whetherDisksExist + ", and whether the original data is still on {other nodes}. " + entry.do
+	}
+	if !model.status.IsFullCapture() && !model.hasDone(actions.RecaptureNodes) {
+		entry.addOwnCheck(checkTemplate{
+			text: "If any node runs, check a full capture: it shows which nodes are down. " +
+				"Take " + newCapture + " with `restate-lint capture`.",
+			command: checkCaptureCommand,
+		})
+	}
+	return nil
+}
+
+// varyProbeNodes is varyProbe, and says what to do about an isolated node. Reconnecting a member
+// that has missed records is as unsafe as starting it.
+func varyProbeNodes(entry *definition, model *model, args *message.Args) message.Message {
+	if model.isStartUnsafe() {
+		entry.do = probeInstruction + "leave it that way for now."
+	}
+	return varyProbe(entry, model, args)
+}
+
+// The warnings for a capture that cannot show whether a start is unsafe.
+const (
+	unseenNodesetsWarning = "If a log server was removed, disabled or emptied by force, " +
+		"a start can lose acknowledged writes: read `" + unsafeStartGuideCommand + "` first."
+	unseenLivenessWarning = "Do not start a node that is down: " +
+		"without {nodes}, that can lose acknowledged writes."
+)
+
+// isFirstBlindStart reports whether a step of kind would be the first to start or restart a server,
+// in a plan for a capture that does not show the nodesets.
+func (m *model) isFirstBlindStart(kind actions.Kind) bool {
+	starts := func(kind actions.Kind) bool {
+		entry := definitionOf(kind)
+		restartsMember := entry.takesDown == restartsNodes && m.status.Basis == health.Observed
+		return entry.starts != noServer || restartsMember
+	}
+	return !m.status.ShowsAllNodesets() && starts(kind) && !slices.ContainsFunc(m.actions, starts)
+}
+
+// warnOfUnseenLiveness returns the sentence that ends a check whether all nodes are up. It returns
+// nil if the capture has more than metadata, or if no nodeset member is absent or disabled.
+func (m *model) warnOfUnseenLiveness() message.Message {
+	excluded := lists.Filter(m.status.NodesWith(health.UnderReplicated), func(id cluster.NodeID) bool {
+		return m.status.IsAbsent(id) || m.isMarkedEmpty(id)
+	})
+	if len(excluded) == 0 || m.status.Basis != health.MetadataOnly {
+		return nil
+	}
+	return message.Nodes(excluded...).Format(unseenLivenessWarning)
+}

@@ -1,0 +1,595 @@
+package planner
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/durability"
+	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/diagnosis/remedies"
+	"restate-lint/analyze/diagnosis/sim"
+	"restate-lint/analyze/message"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverlog"
+)
+
+// A variant adapts a catalog entry to the model and to the arguments of one step. entry and args
+// are copies, so it may replace their templates, and set the Text that fills {}. It returns
+// sentences that follow the instruction, or nil.
+type variant func(entry *definition, model *model, args *message.Args) message.Message
+
+// instructionIf returns the variant that replaces the instruction for some arguments.
+func instructionIf(applies func(*message.Args) bool, instruction message.Template) variant {
+	return func(entry *definition, _ *model, args *message.Args) message.Message {
+		if applies(args) {
+			entry.do = instruction
+		}
+		return nil
+	}
+}
+
+// varyStartAny names the nodes that are started once the outage has ended.
+func varyStartAny(_ *definition, _ *model, args *message.Args) message.Message {
+	others := message.Nodes(lists.Without(args.OtherNodes, args.Nodes)...)
+	switch {
+	case !hasOtherNodes(args):
+		return nil
+	case len(others.Nodes) == 0:
+		return message.New("Then start the rest.")
+	case hasSeveralNodes(args):
+		return others.Format("Then start the rest, and {nodes}.")
+	}
+	return others.Format("Then start {nodes}.")
+}
+
+// varyMoveLogWrites is varyReconfigure, and names the logs.
+func varyMoveLogWrites(entry *definition, model *model, args *message.Args) message.Message {
+	if hasLogs(args) {
+		entry.do = "Give {log names} a new segment."
+	}
+	return varyReconfigure(entry, model, args)
+}
+
+// varyReconfigure passes the default replication to `logs reconfigure` if an open segment has
+// another. Without the option, restatectl 1.7.12 copies the replication of that segment.
+func varyReconfigure(entry *definition, model *model, args *message.Args) message.Message {
+	args.Replication = cmp.Or(model.logReplication, model.snapshot().Logs.ReplicatedProvider().Replication)
+	outdated := model.logsWithOpenSegment(func(open *snapshots.Segment) bool {
+		return open.Placement.Replication != args.Replication
+	})
+	isSelected := func(id cluster.LogID) bool { return selects(args.Logs, id) }
+	if args.Replication.Copies() > 0 && slices.ContainsFunc(outdated, isSelected) {
+		entry.command += " --replication {replication}"
+	}
+	return nil
+}
+
+func hasNoNodes(args *message.Args) bool      { return len(args.Nodes) == 0 }
+func hasSeveralNodes(args *message.Args) bool { return len(args.Nodes) > 1 }
+func hasOtherNodes(args *message.Args) bool   { return len(args.OtherNodes) > 0 }
+func hasLogs(args *message.Args) bool         { return len(args.Logs) > 0 }
+
+// varyStart orders two groups of nodes, offers to remove those that nothing needs, and claims no
+// records for nodes that have none.
+func varyStart(entry *definition, model *model, args *message.Args) message.Message {
+	if hasOtherNodes(args) {
+		entry.do = "Start {nodes} first, then {other nodes}, with their existing data directories. " +
+			"If one exits, read its server log."
+	}
+	all := lists.SortedUnion(args.Nodes, args.OtherNodes)
+	if !slices.ContainsFunc(all, model.mayStoreLogs) {
+		entry.warning = "Never use an empty data directory."
+	}
+	unneeded := lists.Filter(remedies.UnneededNodes(model.status), func(id cluster.NodeID) bool {
+		return lists.HasSorted(all, id)
+	})
+	addition := allowEmptyStarts(entry, model, all)
+	if len(unneeded) == 0 {
+		return addition
+	}
+	if len(unneeded) == len(all) {
+		entry.warning = ""
+	}
+	return addition.Append(message.Nodes(unneeded...).Format(
+		"Nothing depends on {nodes}, so you may remove {it|them} instead: ask `restate-lint removable {ids}`."))
+}
+
+// mayStoreLogs reports whether the disk of a node may have log records.
+func (m *model) mayStoreLogs(id cluster.NodeID) bool {
+	return !m.nodes().Member(id).WasNeverLogServer() || !m.snapshot().IsFullyCaptured(documents.BifrostConfig) ||
+		len(m.localSegments()) > 0
+}
+
+// allowEmptyStarts exempts the log servers without records from the warning of entry against empty
+// disks. all are the nodes that the step starts. It returns the sentence that names the exempt
+// nodes, or nil if there are none.
+func allowEmptyStarts(entry *definition, model *model, all []cluster.NodeID) message.Message {
+	mayBeEmpty := lists.Filter(all, func(id cluster.NodeID) bool {
+		node := model.nodes().Get(id)
+		if !node.IsUnprovisionedLogServer() {
+			return false
+		}
+		isVoteNeeded := node.IsMetadataMember() && model.status.Metadata.State == health.Unavailable
+		isUnused := model.status.ShowsAllNodesets() && !model.mayHoldRecords(id) && len(model.logsThatMayName(id)) == 0
+		return !isVoteNeeded && isUnused
+	})
+	if len(mayBeEmpty) == 0 {
+		return nil
+	}
+	entry.warning = "Never start any other node with an empty data directory: its records would be lost."
+	if len(mayBeEmpty) == len(all) {
+		entry.warning = ""
+	}
+	return message.Nodes(mayBeEmpty...).Expand(
+		"{nodes} {has|have} no log records, and may also use an empty directory.")
+}
+
+// varyReachability names the broken link, or else the address of the node.
+func varyReachability(entry *definition, model *model, args *message.Args) message.Message {
+	if len(args.OtherNodes) > 0 {
+		entry.do = "Check the network link between {other nodes}, and the advertised-address of both."
+	} else if len(args.Nodes) == 1 && safeAddress(model.nodes(), args.Nodes[0]) != "" {
+		args.Text = " (currently " + safeAddress(model.nodes(), args.Nodes[0]) + ")"
+	}
+	return nil
+}
+
+// varyPreviousRelease names the release of a node that exited before it registered its new one.
+func varyPreviousRelease(entry *definition, model *model, args *message.Args) message.Message {
+	node := model.nodes().Get(first(args.Nodes))
+	if len(args.Nodes) == 1 && node != nil && isOtherRelease(node.Release, model.snapshot().ExitError(node.ID)) {
+		entry.do = "Start {nodes} with Restate {} again. Then upgrade one minor release at a time."
+		args.Text = node.Release.String()
+	}
+	return quoteExitErrors(entry, model, args)
+}
+
+// varyClusterName names the cluster.
+func varyClusterName(entry *definition, model *model, args *message.Args) message.Message {
+	if nodes := model.nodes(); nodes != nil && nodes.ClusterName != "" {
+		args.Text = ", " + nodes.ClusterName.Quoted()
+	}
+	return quoteExitErrors(entry, model, args)
+}
+
+// varyUnjoinedServer lists the names of the nodes.
+func varyUnjoinedServer(_ *definition, model *model, args *message.Args) message.Message {
+	var names []string
+	for _, id := range args.Nodes {
+		if node := model.nodes().Get(id); node != nil && node.Name != "" {
+			names = append(names, node.Name.Quoted())
+		}
+	}
+	args.Text = wording.JoinOr(names)
+	if len(names) < len(args.Nodes) {
+		args.Text = "the name of one of these nodes"
+	}
+	return nil
+}
+
+// varyNodeName fills in the name of the original node.
+func varyNodeName(_ *definition, model *model, args *message.Args) message.Message {
+	if original := model.nodes().Get(first(args.OtherNodes)); original != nil {
+		args.Text = original.Name.TOMLString()
+	}
+	return nil
+}
+
+// varyProbe repeats the command for each node, or drops it if none has a usable address.
+func varyProbe(entry *definition, model *model, args *message.Args) message.Message {
+	args.Text = probeAddresses(model.nodes(), args.Nodes)
+	if args.Text == "" {
+		entry.command = ""
+	}
+	return nil
+}
+
+// varyHungProcess is varyProbe, and does not ask for another machine if all nodes are on one.
+func varyHungProcess(entry *definition, model *model, args *message.Args) message.Message {
+	varyProbe(entry, model, args)
+	if entry.command != "" && model.nodes().Get(first(args.Nodes)).HasLoopbackAddress() {
+		entry.do = "Check whether {any} is hung: it looks hung to the other nodes. " + killHungInstruction
+	}
+	return nil
+}
+
+// varyLeadershipCommand selects the name of the subcommand for the release of the cluster.
+func varyLeadershipCommand(_ *definition, model *model, args *message.Args) message.Message {
+	args.Text = "leadership"
+	if !model.snapshot().Release().MayHave(cluster.LeadershipCommand) {
+		args.Text = "leader"
+	}
+	return nil
+}
+
+// varyKillInvocations repeats the command for each invocation.
+func varyKillInvocations(_ *definition, _ *model, args *message.Args) message.Message {
+	args.Text = strings.Join(args.Invocations, " && "+killInvocationCommand)
+	return nil
+}
+
+// varyProvision adds the address that the capture used.
+func varyProvision(_ *definition, model *model, args *message.Args) message.Message {
+	record := model.snapshot().Record
+	if record == nil || len(record.Addresses) == 0 {
+		return nil
+	}
+	if address := string(record.Addresses[0]); message.IsShellSafeAddress(address) {
+		args.Text = " --address " + address
+	}
+	return nil
+}
+
+// varyFirstNode puts only the first of the nodes into the command.
+func varyFirstNode(_ *definition, _ *model, args *message.Args) message.Message {
+	args.Text = first(args.Nodes).String()
+	return nil
+}
+
+// varySnapshotWarning keeps the warning from forbidding the restarts of earlier steps, and from
+// allowing later ones while a start is unsafe.
+func varySnapshotWarning(entry *definition, model *model, args *message.Args) message.Message {
+	mayHaveSnapshots := model.keepsRepository() && !model.status.Evidence().Durability.HasSeveralRepositories()
+	switch unprotected := model.unprotectedPartitions(); {
+	case model.isStartUnsafe():
+		entry.warning = ""
+		return message.New("A running replica may have the only copy of the last writes. If this fails, go on.")
+	case !slices.ContainsFunc(args.Partitions, func(id cluster.PartitionID) bool {
+		return lists.HasSorted(unprotected, id)
+	}):
+		entry.warning = ""
+	case model.hasDone(actions.ConfigureSnapshots) && mayHaveSnapshots:
+		entry.warning = "After the restarts above, keep the nodes that host {partition} running until this succeeds, " +
+			"in case the repository has no usable snapshot."
+	case model.hasRestarted:
+		entry.warning = "After the restarts above, keep the nodes that host {partition} running until this succeeds: " +
+			"they hold the only copies."
+	}
+	if entry.warning != "" {
+		entry.addProhibitions(actions.AsWorded.Worded(args.Format("Keep the nodes that host {partition} running.")))
+	}
+	return model.adviseRequestsIfIdle(args.Partitions)
+}
+
+// varyMetadataRole covers the voters that cannot register their roles without a quorum, and the
+// migrated store that metadata cannot rule out.
+func varyMetadataRole(entry *definition, model *model, _ *message.Args) message.Message {
+	if model.status.Basis == health.MetadataOnly {
+		entry.warning = "Skip this after `restatectl metadata migrate`: a server with the role would not start."
+	}
+	if model.status.Metadata.State != health.Unavailable {
+		return nil
+	}
+	entry.takesDown = noDowntime // the simulation would ask for a quorum first
+	return message.New("Do the same for any other voter whose configuration lacks the role, " +
+		"even if it is still starting. More partitions may stop until the quorum is back.")
+}
+
+// warnOfMissingCopies adds a warning to keep disks and log servers if records are, or may be,
+// under-replicated.
+func warnOfMissingCopies(entry *definition, model *model, args *message.Args) {
+	if former := model.formerDisks(); len(former) > 0 {
+		entry.warning = "Until the logs are trimmed, keep any old disk of {nodes}, and do not remove any log server."
+		args.Nodes = former
+		entry.addProhibitions(slices.Concat(actions.KeepOldDisks.For(former...), actions.KeepLogServers.For()))
+		return
+	}
+	mayLackCopies := len(model.status.NodesWith(health.UnderReplicated, health.PossiblyWiped)) > 0
+	if mayLackCopies || slices.ContainsFunc(model.status.Unresponsive, model.isDown) {
+		entry.warning = "Until the logs are trimmed, do not remove any log server."
+		entry.addProhibitions(actions.KeepLogServers.For())
+	}
+}
+
+// varyDrainWorker warns of the pause that a drain can cause, and advises snapshots if they are
+// safe. Measured with Restate 1.7.12 and 1.8.1: under traffic, a new replica was elected while it
+// was behind, which stopped its partition for 7 to 21 s. Snapshots once cut 9.8 s to 4.2 s.
+func varyDrainWorker(entry *definition, model *model, args *message.Args) message.Message {
+	if lists.All(args.Nodes, model.isDown) { // their partitions have failed over already
+		return nil
+	}
+	entry.warning = "Under traffic, a partition can pause (7 to 21 s in tests), " +
+		"because its new replica is elected while it is still behind."
+	var all message.Args
+	canSnapshot := repositoryIsShared.holds(model, all) == sim.Yes && snapshotsMatchLogs.holds(model, all) == sim.Yes &&
+		!model.status.HasForeignSnapshots()
+	mayBeMistyped := model.hasSetDestination && !slices.Contains(model.checked, actions.RoundIsVerified)
+	if !canSnapshot || mayBeMistyped || areSnapshotsCreated(model, all) {
+		return nil
+	}
+	entry.warning += " New snapshots can shorten the pause, except on a node with an old copy of the partition."
+	if repositoryIsInUse.holds(model, all) == sim.Yes {
+		entry.warning += " Create them first"
+	} else { // Restate trims by itself some time after a snapshot
+		entry.warning += " If each worker has restarted since it got its snapshot destination, create them first"
+	}
+	entry.warning += ", without a trim: `" + snapshotAllCommand + "`."
+	return nil
+}
+
+// varyCheckAgain says what to do if the steps have not ended an outage, and what to keep meanwhile.
+func varyCheckAgain(entry *definition, model *model, args *message.Args) message.Message {
+	if model.earlyEnd.isReached {
+		announceRemainingSteps(entry, model)
+	}
+	if !model.hasOutage() {
+		return adviseIfNoRoom(entry, model, args)
+	}
+	if !model.status.IsDataIntact() && !model.hasDone(actions.CopyDataDirs) {
+		entry.warning = "Keep all disks and snapshots, including the old disks of removed or emptied nodes."
+	}
+	// The plan ends before the step that would say this, and both commands are tempting in an
+	// outage.
+	if logs := incompleteLogs(model); len(logs) > 0 {
+		args.Logs = logs
+		entry.warning = "Keep all disks and snapshots. Do not trim or reconfigure {log names}: " +
+			"replicas have applied records that are missing there."
+	}
+	if model.isMakingRoom() {
+		return adviseIfNoRoom(entry, model, args)
+	}
+	return message.New("If the same steps come back although you have done them, ask Restate's developers.")
+}
+
+// varyNodeNumbers fills in the values for force-node-id: "4", or "4 and 5 respectively".
+func varyNodeNumbers(_ *definition, _ *model, args *message.Args) message.Message {
+	numbers := lists.Map(args.Nodes, func(id cluster.NodeID) uint32 { return uint32(id) })
+	args.Text = wording.JoinAnd(numbers) + wording.If(len(numbers) > 1, " respectively")
+	return nil
+}
+
+// varyForcedDisks leaves the list of several nodes to the operator, because forcing a node without
+// its disk loses records. It stays one command, so that all disks count before any node starts.
+func varyForcedDisks(entry *definition, _ *model, args *message.Args) message.Message {
+	if !hasSeveralNodes(args) {
+		return nil
+	}
+	entry.command = message.Template(strings.Replace(string(entry.command), "{ids}", "NODES", 1))
+	return args.Format("Run the command once, and replace NODES with those of `{ids}` whose disks exist.")
+}
+
+// varyReplaceLostNode drops the condition of the step if that of its branch has settled it. If the
+// plan ends after the starts, it adds no node: the steps that are left out may have to come first.
+func varyReplaceLostNode(entry *definition, model *model, args *message.Args) message.Message {
+	if model.endsAfterStarts() {
+		entry.do = "Only if {any} cannot start because its disk is lost or corrupt: keep what is left of that disk, " +
+			"and follow the steps that this command prints."
+	}
+	if len(model.lostDisks) > 0 && lists.IsSubset(args.Nodes, model.lostDisks) {
+		entry.do = "Add {a new node|new nodes}, and get the steps to remove {nodes}."
+	} else if hasSeveralNodes(args) {
+		return message.New("List only the lost nodes.")
+	}
+	return nil
+}
+
+// workingAdmins returns, in ascending order, the admin nodes that have no known fault, and an
+// address that is safe in a command.
+func (m *model) workingAdmins() []cluster.NodeID {
+	return snapshots.NodeIDs(m.nodes().Registered(func(n *snapshots.Node) bool {
+		return n.HasRole(cluster.RoleAdmin) && safeAddress(m.nodes(), n.ID) != "" &&
+			!m.status.IsUnresponsive(n.ID) && !m.status.IsImpaired(n.ID)
+	}))
+}
+
+// peerVerification returns the sentence that has another node confirm that the nodes ids are alive.
+// Measured with Restate 1.8.1: `nodes list --extra` prints the answer of the node itself, which was
+// Alive in 8 of 8 runs while its peers refused it.
+func (m *model) peerVerification(ids []cluster.NodeID) message.Message {
+	peers := lists.Without(m.workingAdmins(), ids)
+	if len(peers) == 0 { // only admin nodes answer queries
+		return message.Nodes(ids...).Format(verifyNoFault)
+	}
+	address := safeAddress(m.nodes(), peers[0])
+	return message.Nodes(ids...).Format("A peer shows {nodes} as alive: `"+peerQuery+"`.", address)
+}
+
+// varyReplicateLogs warns if the capture does not show whether localLogsAreInPlace holds.
+func varyReplicateLogs(entry *definition, model *model, _ *message.Args) message.Message {
+	mayHaveMoved := func(p *durability.Partition) bool { return p.LeftLocalLog == sim.Unknown }
+	if model.status.Evidence().Durability.PartitionsWhere(mayHaveMoved) != nil {
+		entry.warning = "If a partition has moved to another node, this drops the records on its former node."
+	}
+	return nil
+}
+
+// varyEmptyDisk states what the old records of the nodes are still needed for.
+func varyEmptyDisk(entry *definition, model *model, args *message.Args) message.Message {
+	switch loss := model.status.Find(health.UnderReplicated); {
+	case !lists.Overlap(loss.Nodes, args.Nodes) && model.status.IsDataIntact():
+		entry.do = "Allow {nodes} to start with an empty disk. The logs no longer need {its|their} old records."
+		entry.warning = ""
+		entry.risk = ""
+	case !model.trimmed.includes(loss.DamagedLogs...):
+		entry.warning = "After this command, the copies on the old {disk|disks} are permanently lost. " +
+			"Keep the other log servers and their disks until the logs are trimmed."
+	case !model.mayLackRecords():
+		entry.warning = "Do this only after the logs are trimmed. Before that, it can stall a replica."
+	}
+	checkNodesets(entry, model, args)
+	if lists.Overlap(args.Nodes, model.returningFirst) {
+		explainEarlyReturn(entry, model)
+	} else if model.mayReturnWithoutDestination(args.Nodes) {
+		entry.addOwnCheck(checkTemplate{
+			text: "Check that the configuration of {nodes} has the snapshot destination of the other workers.",
+		})
+	}
+	return nil
+}
+
+// varyRetainedVolume is checkNodesets, and quotes the errors with which the nodes exit.
+func varyRetainedVolume(entry *definition, model *model, args *message.Args) message.Message {
+	checkNodesets(entry, model, args)
+	return quoteExitErrors(entry, model, args)
+}
+
+// varyLogServerRole is checkNodesets for nodes that have taken the ids of former log servers. The
+// role starts an empty log server under such an id.
+func varyLogServerRole(entry *definition, model *model, args *message.Args) message.Message {
+	if slices.ContainsFunc(args.Nodes, model.hasTakenID) {
+		return checkNodesets(entry, model, args)
+	}
+	return nil
+}
+
+// varyRestoreOldDisk is varyForcedDisks, and covers the nodes that still run.
+func varyRestoreOldDisk(entry *definition, model *model, args *message.Args) message.Message {
+	if slices.ContainsFunc(args.Nodes, model.wasSeenRunning) {
+		entry.do = "If {any} still runs on its original disk, make it read-write. " +
+			"Otherwise keep it stopped while you reattach that disk. Only then make it read-write. After that, start it."
+	}
+	return varyForcedDisks(entry, model, args)
+}
+
+// wasSeenRunning reports whether the live state of the capture shows a process of the node id.
+func (m *model) wasSeenRunning(id cluster.NodeID) bool {
+	facts := m.status.Evidence()
+	isResponsive := facts.HasLivenessData && m.isAssessed() && facts.Node(id) != nil && !m.status.IsUnresponsive(id)
+	return isResponsive || facts.ReportedLoglets(id)
+}
+
+// varyOtherMembers names the members of the metadata store that stay, and are expected to run.
+func varyOtherMembers(_ *definition, model *model, args *message.Args) message.Message {
+	others := lists.SortedUnion(model.voters(model.nodesExpectedUp()), model.joinedMetadata)
+	args.Text = wording.Parenthesize(wording.JoinAnd(lists.Without(others, args.Nodes)))
+	return nil
+}
+
+// varyJoin explains the step where it does not conclude the start of an empty node.
+func varyJoin(entry *definition, model *model, _ *message.Args) message.Message {
+	if !model.hasDone(actions.StartEmpty, actions.RecreateLostNode, actions.ReplaceRetainedVolume) {
+		entry.do = "Add {nodes} to the metadata store as its third member, " +
+			"so that the store can survive a node failure."
+	}
+	return nil
+}
+
+// varyLowerReplication names the old and the new replication, and warns if the copies are no longer
+// spread over zones.
+func varyLowerReplication(entry *definition, model *model, args *message.Args) message.Message {
+	before := model.snapshot().Logs.ReplicatedProvider().Replication
+	if table := model.snapshot().Partitions; entry.kind == actions.LowerPartitionReplication && table != nil {
+		before = table.Replication
+	}
+	spansZones := func(r cluster.Replication) bool { return max(r.Zone, r.Region) > 1 }
+	if spansZones(before) && !spansZones(args.Replication) {
+		entry.warning = "All copies may then be in one zone. To keep the replication, add nodes in other zones instead."
+	}
+	if before.Copies() == 0 {
+		return nil
+	}
+	if entry.kind == actions.LowerLogReplication && model.mayRejectNodesets() {
+		// There are enough nodes already, so restoring the replication would restore the fault.
+		entry.do = "Change the log replication to one that every selected nodeset satisfies."
+		entry.warning = "The new replication may spread the copies over fewer zones."
+		return nil
+	}
+	subject := "log"
+	if entry.kind == actions.LowerPartitionReplication {
+		subject = "partition"
+	}
+	entry.do = "Lower the {}."
+	args.Text = fmt.Sprintf("%s replication from %v to %v", subject, before, args.Replication)
+	return message.New("Once there are enough nodes, set it back to {} in the same way.", before)
+}
+
+// mayRejectNodesets reports whether, with the captured log replication, Restate can select a
+// nodeset and then reject it.
+func (m *model) mayRejectNodesets() bool {
+	provider := m.snapshot().Logs.ReplicatedProvider()
+	servers := m.nodes().Candidates((*snapshots.Node).IsNodesetCandidate)
+	return cluster.SelectNodeset(servers, provider.Replication, int(provider.TargetNodesetSize)).MayBeRejected
+}
+
+// varyNoKnownRepair completes the statement of what remains.
+func varyNoKnownRepair(_ *definition, model *model, _ *message.Args) message.Message {
+	if model.hasDone(actions.NoKnownRepair) {
+		return message.New("No tested repair is known for that either: keep all disks and snapshots.")
+	}
+	return message.New("No tested repair is known. " +
+		"Keep all disks and snapshots, and send this capture to Restate's developers.")
+}
+
+// maxProbes is the largest number of nodes that one step has a command to query.
+const maxProbes = 8
+
+// probeAddresses returns the value for probeCommand that repeats the command for each of the nodes
+// ids. It skips nodes without a safe address, and returns "" if none has one.
+func probeAddresses(nodes *snapshots.NodesConfiguration, ids []cluster.NodeID) string {
+	var addresses []string
+	for _, id := range ids {
+		address := safeAddress(nodes, id)
+		if address != "" && len(addresses) < maxProbes && !slices.Contains(addresses, address) {
+			addresses = append(addresses, address)
+		}
+	}
+	before, after, _ := strings.Cut(probeCommand, "{}")
+	return strings.Join(addresses, after+"; "+before)
+}
+
+// safeAddress returns the advertised address of a node, or "" if the node is not in nodes or its
+// address would need quoting in a shell.
+func safeAddress(nodes *snapshots.NodesConfiguration, id cluster.NodeID) string {
+	if node := nodes.Get(id); node != nil && message.IsShellSafeAddress(string(node.Address)) {
+		return string(node.Address)
+	}
+	return ""
+}
+
+// first returns the first of ids, or 0 if a custom rule has left the list empty.
+func first[ID ~uint32](ids []ID) ID {
+	if len(ids) == 0 {
+		return 0
+	}
+	return ids[0]
+}
+
+// isOtherRelease reports whether registered is known, and differs from the known release of the
+// process that logged exit, which may be nil.
+func isOtherRelease(registered cluster.Release, exit *serverlog.Message) bool {
+	return exit != nil && !registered.IsZero() && !exit.Process.Release.IsZero() && registered != exit.Process.Release
+}
+
+// mentionDownload is the variant that names the harmless cause, if a replica on Args.Nodes or of
+// Args.Partitions may be downloading a snapshot.
+func mentionDownload(_ *definition, model *model, args *message.Args) message.Message {
+	if !model.isAssessed() || model.snapshot().Live == nil {
+		return nil
+	}
+	mayBeDownloading := func(p evidence.ProcessorStatus) bool {
+		isConcerned := lists.HasSorted(args.Nodes, p.Node.ID) || lists.HasSorted(args.Partitions, p.Partition)
+		return isConcerned && model.status.Evidence().DelayOf(&p) == sim.MayBeDownloading
+	}
+	if !slices.ContainsFunc(model.snapshot().Live.Processors, mayBeDownloading) {
+		return nil
+	}
+	return message.New(remedies.DownloadAdvice)
+}
+
+// varyUnreadyReplicas only asks to wait if all overdue replicas on Args.Nodes wait for the nodes to
+// load a shorter chain. Their server logs then have no error.
+func varyUnreadyReplicas(entry *definition, model *model, args *message.Args) message.Message {
+	if !model.isAssessed() || model.snapshot().Live == nil {
+		return nil
+	}
+	facts := model.status.Evidence()
+	overdue := lists.Filter(model.snapshot().Live.Processors, func(p evidence.ProcessorStatus) bool {
+		return lists.HasSorted(args.Nodes, p.Node.ID) && lists.HasSorted(facts.PartitionState(p.Partition).OverdueReplicas, p.Node.ID)
+	})
+	awaitsNewChain := func(p evidence.ProcessorStatus) bool { return facts.AwaitsNewChain(&p) }
+	nodes := lists.Map(overdue, func(p evidence.ProcessorStatus) cluster.NodeID { return p.Node.ID })
+	if len(overdue) == 0 || !lists.IsSubset(args.Nodes, lists.SortedUnion(nodes)) || !lists.All(overdue, awaitsNewChain) {
+		return mentionDownload(entry, model, args)
+	}
+	entry.do = "Wait 15 seconds. The replicas on {nodes} wait in segments that have just left the log metadata, " +
+		"and then load a snapshot instead. If they do not, check a new capture."
+	return nil
+}
