@@ -15,4 +15,4 @@ package rules
 //go:generate go -C .. test ./analyze/format -run ^(TestAnswer_MarkdownAndHTMLGoldens|TestFormats_ComprehensiveReport)$ -update
 //go:generate go -C .. test ./analyze/timeline -run ^(TestTimeline_RealSeries|TestTimeline_ListsTheHistoryOfAStore|TestTimeline_IsTrueOnAnyMixOfARecording)$ -update
 //go:generate go -C .. test ./analyze/upgrade -run ^TestEvaluate_RealCaptures$ -update
-//go:generate go -C .. test ./analyze/whatif -run ^TestRemoval_RealCaptures$ -update
+//go:generate go -C .. test ./analyze/gates/whatif -run ^TestRemoval_RealCaptures$ -update

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"restate-lint/analyze/whatif"
+	"restate-lint/analyze/gates/whatif"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )

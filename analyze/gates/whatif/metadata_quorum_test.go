@@ -12,7 +12,7 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/health"
-	"restate-lint/analyze/whatif"
+	"restate-lint/analyze/gates/whatif"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
 )

@@ -10,7 +10,7 @@ import (
 	"testing/fstest"
 
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/whatif"
+	"restate-lint/analyze/gates/whatif"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/gates/whatif"
 	"restate-lint/analyze/page"
-	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots"

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"restate-lint/analyze/whatif"
+	"restate-lint/analyze/gates/whatif"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 )

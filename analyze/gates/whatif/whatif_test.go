@@ -12,8 +12,8 @@ import (
 
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/gates/whatif"
 	"restate-lint/analyze/page"
-	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/whatif"
+	"restate-lint/analyze/gates/whatif"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/gates/whatif"
 	"restate-lint/analyze/page"
-	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/given"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/snapshots/cluster"

@@ -15,7 +15,7 @@ import (
 	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/diagnosis/sim"
-	"restate-lint/analyze/whatif"
+	"restate-lint/analyze/gates/whatif"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"

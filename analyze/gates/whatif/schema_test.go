@@ -3,7 +3,7 @@ package whatif_test
 import (
 	"testing"
 
-	"restate-lint/analyze/whatif"
+	"restate-lint/analyze/gates/whatif"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testoutput"
 	"restate-lint/rules"
