@@ -8,9 +8,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"restate-lint/analyze/gates/upgrade"
+	"restate-lint/analyze/gates/upgrade/compat"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/upgrade"
-	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/docs"
 	"restate-lint/internal/lists"
 	"restate-lint/rules"

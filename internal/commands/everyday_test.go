@@ -15,7 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
-	"restate-lint/analyze/upgrade"
+	"restate-lint/analyze/gates/upgrade"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/internal/testing/testtool"
 )

@@ -6,11 +6,11 @@ import (
 
 	"github.com/hashicorp/go-multierror"
 
+	"restate-lint/analyze/gates/upgrade"
 	"restate-lint/analyze/gates/whatif"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/ruledocs"
-	"restate-lint/analyze/upgrade"
 	"restate-lint/docs"
 	"restate-lint/rules"
 	"restate-lint/rules/config"

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/analyze/upgrade"
+	"restate-lint/analyze/gates/upgrade"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
 )

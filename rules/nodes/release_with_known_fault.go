@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/gates/upgrade/knownfaults"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/upgrade/knownfaults"
 	"restate-lint/internal/lists"
 	"restate-lint/rules/internal/advice"
 	"restate-lint/snapshots"

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"restate-lint/analyze/diagnosis/remedies"
+	"restate-lint/analyze/gates/upgrade/knownfaults"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/upgrade/knownfaults"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"

@@ -8,8 +8,8 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/remedies"
-	"restate-lint/analyze/upgrade/compat"
-	"restate-lint/analyze/upgrade/knownfaults"
+	"restate-lint/analyze/gates/upgrade/compat"
+	"restate-lint/analyze/gates/upgrade/knownfaults"
 	"restate-lint/internal/lists"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"

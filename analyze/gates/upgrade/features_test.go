@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/analyze/upgrade/compat"
+	"restate-lint/analyze/gates/upgrade/compat"
 	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"

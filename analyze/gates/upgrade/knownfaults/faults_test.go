@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/analyze/upgrade/knownfaults"
+	"restate-lint/analyze/gates/upgrade/knownfaults"
 	"restate-lint/snapshots/cluster"
 )
 

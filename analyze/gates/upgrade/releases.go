@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/upgrade/compat"
+	"restate-lint/analyze/gates/upgrade/compat"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"

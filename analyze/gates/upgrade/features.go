@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"restate-lint/analyze/actions"
+	"restate-lint/analyze/gates/upgrade/compat"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"

@@ -3,7 +3,7 @@ package upgrade
 import (
 	"testing"
 
-	"restate-lint/analyze/upgrade/compat"
+	"restate-lint/analyze/gates/upgrade/compat"
 )
 
 func TestTables_CoverKnownReleases(t *testing.T) {

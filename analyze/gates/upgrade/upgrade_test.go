@@ -15,8 +15,8 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/actions"
+	"restate-lint/analyze/gates/upgrade/compat"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/internal/wording"

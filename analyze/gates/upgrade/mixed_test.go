@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/analyze/gates/upgrade/compat"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/upgrade/compat"
 	"restate-lint/rules"
 	"restate-lint/snapshots/documents"
 )

@@ -7,10 +7,10 @@ import (
 	"testing/fstest"
 
 	"restate-lint/analyze/actions"
+	"restate-lint/analyze/gates/upgrade"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/page"
-	"restate-lint/analyze/upgrade"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testoutput"
 	"restate-lint/rules"

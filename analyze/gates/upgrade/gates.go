@@ -2,9 +2,9 @@ package upgrade
 
 import (
 	"restate-lint/analyze/actions"
+	"restate-lint/analyze/gates/upgrade/compat"
+	"restate-lint/analyze/gates/upgrade/knownfaults"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/upgrade/compat"
-	"restate-lint/analyze/upgrade/knownfaults"
 	"restate-lint/snapshots/cluster"
 )
 
