@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/describe"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/postmortem/describe"
 	"restate-lint/analyze/statediff"
 	"restate-lint/snapshots/text"
 )

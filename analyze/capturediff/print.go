@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"restate-lint/analyze/describe"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/page"
+	"restate-lint/analyze/postmortem/describe"
 	"restate-lint/analyze/report"
 	"restate-lint/analyze/statediff"
 	"restate-lint/internal/wording"

@@ -10,8 +10,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"restate-lint/analyze/describe"
 	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/postmortem/describe"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )

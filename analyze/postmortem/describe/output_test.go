@@ -8,8 +8,8 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"restate-lint/analyze/describe"
 	"restate-lint/analyze/page"
+	"restate-lint/analyze/postmortem/describe"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testoutput"
 	"restate-lint/internal/testing/testpath"
