@@ -15,8 +15,8 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/capturediff"
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/postmortem/capturediff"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
 	"restate-lint/internal/lists"

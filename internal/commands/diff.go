@@ -5,9 +5,9 @@ import (
 
 	"github.com/hashicorp/go-multierror"
 
-	"restate-lint/analyze/capturediff"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/postmortem/capturediff"
 	"restate-lint/snapshots/cluster"
 )
 

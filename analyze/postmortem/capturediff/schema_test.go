@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/capturediff"
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/postmortem/capturediff"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testoutput"
 	"restate-lint/rules"
