@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"restate-lint/analyze/timeline"
+	"restate-lint/analyze/postmortem/timeline"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"

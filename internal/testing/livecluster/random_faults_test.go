@@ -18,7 +18,7 @@ import (
 
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/health"
-	"restate-lint/analyze/timeline"
+	"restate-lint/analyze/postmortem/timeline"
 	"restate-lint/internal/testing/recording"
 	"restate-lint/internal/testing/testincident"
 	"restate-lint/snapshots/cluster"

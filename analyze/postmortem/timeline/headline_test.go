@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/analyze/timeline"
+	"restate-lint/analyze/postmortem/timeline"
 	"restate-lint/snapshots/evidence/serverlog"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"restate-lint/analyze/timeline"
+	"restate-lint/analyze/postmortem/timeline"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence/serverlog"
 	"restate-lint/snapshots/text"

@@ -11,7 +11,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/timeline"
+	"restate-lint/analyze/postmortem/timeline"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcapture"

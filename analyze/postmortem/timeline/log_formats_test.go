@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"restate-lint/analyze/timeline"
+	"restate-lint/analyze/postmortem/timeline"
 	"restate-lint/internal/testing/testincident"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence/serverlog"

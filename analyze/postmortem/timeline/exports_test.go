@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze/page"
-	"restate-lint/analyze/timeline"
+	"restate-lint/analyze/postmortem/timeline"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcapture"

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"testing"
 
-	"restate-lint/analyze/timeline"
+	"restate-lint/analyze/postmortem/timeline"
 	"restate-lint/internal/testing/testoutput"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/load"

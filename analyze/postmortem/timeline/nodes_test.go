@@ -9,7 +9,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/timeline"
+	"restate-lint/analyze/postmortem/timeline"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/snapshots/evidence/serverlog"
 )

@@ -15,7 +15,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"restate-lint/analyze/timeline"
+	"restate-lint/analyze/postmortem/timeline"
 	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testincident"

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"restate-lint/analyze/timeline"
+	"restate-lint/analyze/postmortem/timeline"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testpath"
