@@ -14,7 +14,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/report"
-	"restate-lint/analyze/ruledocs"
+	"restate-lint/internal/commands/ruledocs"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text"

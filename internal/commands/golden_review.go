@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"restate-lint/analyze/page"
-	"restate-lint/analyze/ruledocs"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
+	"restate-lint/internal/commands/ruledocs"
 	"restate-lint/rules"
 	"restate-lint/snapshots/text/escape"
 )

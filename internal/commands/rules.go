@@ -10,8 +10,8 @@ import (
 	"restate-lint/analyze/gates/whatif"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/page"
-	"restate-lint/analyze/ruledocs"
 	"restate-lint/docs"
+	"restate-lint/internal/commands/ruledocs"
 	"restate-lint/rules"
 	"restate-lint/rules/config"
 )

@@ -8,7 +8,7 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/page"
-	"restate-lint/analyze/ruledocs"
+	"restate-lint/internal/commands/ruledocs"
 	"restate-lint/internal/testing/testoutput"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
