@@ -12,7 +12,7 @@ package rules
 
 // The golden files and the sample reports that are made with all rules.
 //go:generate go -C .. test ./golden -run ^TestCaptures_MatchGoldens$ -update
-//go:generate go -C .. test ./analyze/format -run ^(TestAnswer_MarkdownAndHTMLGoldens|TestFormats_ComprehensiveReport)$ -update
+//go:generate go -C .. test ./internal/commands/format -run ^(TestAnswer_MarkdownAndHTMLGoldens|TestFormats_ComprehensiveReport)$ -update
 //go:generate go -C .. test ./analyze/postmortem/timeline -run ^(TestTimeline_RealSeries|TestTimeline_ListsTheHistoryOfAStore|TestTimeline_IsTrueOnAnyMixOfARecording)$ -update
 //go:generate go -C .. test ./analyze/gates/upgrade -run ^TestEvaluate_RealCaptures$ -update
 //go:generate go -C .. test ./analyze/gates/whatif -run ^TestRemoval_RealCaptures$ -update

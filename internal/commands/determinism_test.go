@@ -14,7 +14,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"restate-lint/analyze/format"
+	"restate-lint/internal/commands/format"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testpath"
 )

@@ -9,8 +9,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/format"
 	"restate-lint/analyze/report"
+	"restate-lint/internal/commands/format"
 	"restate-lint/internal/safefile"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"

@@ -7,9 +7,9 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis/health"
-	"restate-lint/analyze/format"
 	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/page"
+	"restate-lint/internal/commands/format"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/evidence"

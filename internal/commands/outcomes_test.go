@@ -12,8 +12,8 @@ import (
 
 	"github.com/tidwall/gjson"
 
-	"restate-lint/analyze/format"
 	"restate-lint/analyze/outcome"
+	"restate-lint/internal/commands/format"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/load"
 )

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/analyze/format"
+	"restate-lint/internal/commands/format"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/testpath"
 )

@@ -11,9 +11,9 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/format"
 	"restate-lint/analyze/page"
 	"restate-lint/analyze/report"
+	"restate-lint/internal/commands/format"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/safefile"
 	"restate-lint/snapshots/load"

@@ -13,7 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"restate-lint/analyze/format"
+	"restate-lint/internal/commands/format"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/internal/testing/testtool"
 	"restate-lint/snapshots/evidence"

@@ -5,11 +5,11 @@ import (
 
 	"github.com/hashicorp/go-multierror"
 
-	"restate-lint/analyze/format"
 	"restate-lint/analyze/gates/upgrade"
 	"restate-lint/analyze/gates/upgrade/compat"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/report"
+	"restate-lint/internal/commands/format"
 	"restate-lint/internal/spelling"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"

@@ -14,7 +14,7 @@ import (
 
 // Each blocker that a report may have must be documented, under an id that no rule has.
 func TestBlockerKinds_MatchSchema(t *testing.T) {
-	schema, err := os.ReadFile(testpath.Module("analyze/format/removable.schema.json"))
+	schema, err := os.ReadFile(testpath.Module("internal/commands/format/removable.schema.json"))
 	if err != nil {
 		t.Fatal(err)
 	}

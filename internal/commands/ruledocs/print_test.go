@@ -5,9 +5,9 @@ import (
 	"slices"
 	"testing"
 
-	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/page"
+	"restate-lint/internal/commands/format"
 	"restate-lint/internal/commands/ruledocs"
 	"restate-lint/internal/testing/testoutput"
 	"restate-lint/snapshots/cluster"

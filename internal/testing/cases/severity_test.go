@@ -11,10 +11,10 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
+	"restate-lint/internal/commands/format"
 	"restate-lint/internal/lists"
 	"restate-lint/rules"
 )

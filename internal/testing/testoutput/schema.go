@@ -13,7 +13,7 @@ import (
 	"restate-lint/internal/testing/testpath"
 )
 
-var schemaDir = testpath.Module("analyze/format/")
+var schemaDir = testpath.Module("internal/commands/format/")
 
 // CompileStrictSchema compiles a JSON schema so that it rejects undeclared properties. The
 // published schemas allow them, but restate-lint must not write any.
@@ -40,7 +40,7 @@ func CompileStrictSchema(t *testing.T, schema []byte) *jsonschema.Schema {
 	return compiled
 }
 
-// strictSchemaLoader loads referenced schemas from analyze/format, checks their $id, and
+// strictSchemaLoader loads referenced schemas from internal/commands/format, checks their $id, and
 // forbids undeclared properties.
 type strictSchemaLoader struct{}
 
@@ -60,7 +60,7 @@ func (strictSchemaLoader) Load(url string) (any, error) {
 	return document, nil
 }
 
-// LoadSchema compiles one of the published schema files in analyze/format.
+// LoadSchema compiles one of the published schema files in internal/commands/format.
 func LoadSchema(t *testing.T, file string) *jsonschema.Schema {
 	t.Helper()
 	text, err := os.ReadFile(schemaDir + file)

@@ -8,8 +8,8 @@ import (
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
-	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/commands/format"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testoutput"
 	"restate-lint/rules"

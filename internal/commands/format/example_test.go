@@ -6,8 +6,8 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/format"
 	"restate-lint/analyze/report"
+	"restate-lint/internal/commands/format"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules/nodesets"
 	"restate-lint/snapshots/load"

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/analyze/format"
+	"restate-lint/internal/commands/format"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/evidence"

@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/format"
 	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/page"
+	"restate-lint/internal/commands/format"
 	"restate-lint/internal/testing/testresult"
 	"restate-lint/snapshots/text"
 )

@@ -15,9 +15,9 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
-	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/outcome"
+	"restate-lint/internal/commands/format"
 	"restate-lint/rules"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/tools/txtar"
 
-	"restate-lint/analyze/format"
+	"restate-lint/internal/commands/format"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/load"
 )
