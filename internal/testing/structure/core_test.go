@@ -8,55 +8,66 @@ import (
 	"testing"
 )
 
-// core lists the packages of the main job: loading metadata, checking its nodesets, printing the
-// report and comparing it with a golden file.
-var core = []string{
-	"analyze",
-	"analyze/lint",
-	"analyze/message",
-	"analyze/noderefs",
-	"analyze/outcome",
-	"analyze/page",
-	"analyze/actions",
-	"analyze/actions/retire",
-	"analyze/report",
-	"analyze/statediff",
-	"golden",
-	"internal/lists",
-	"internal/safefile",
-	"internal/spelling",
-	"internal/wording",
-	"rules/internal/advice",
-	"rules/internal/explains",
-	"rules/internal/phrases",
-	"rules/internal/references",
-	"rules/nodesets",
-	"snapshots",
-	"snapshots/cluster",
-	"snapshots/dated",
-	"snapshots/defaults",
-	"snapshots/documents",
-	"snapshots/internal/sorted",
-	"snapshots/text",
-	"snapshots/text/escape",
+// aboveCore names the folders that are no part of the core: the later layers of analyze, and the
+// readers of anything but metadata.
+var aboveCore = []string{"diagnosis", "gates", "postmortem", "evidence", "load", "archives"}
+
+// isIn reports whether one of the folders in the path dir has one of names.
+func isIn(dir string, names ...string) bool {
+	return slices.ContainsFunc(strings.Split(dir, "/"), func(folder string) bool { return slices.Contains(names, folder) })
 }
 
-func TestCore_ImportsOnlyCore(t *testing.T) {
-	exists := make(map[string]bool)
+// dependencies returns, for each package of the module, those that it imports directly or through
+// others.
+func dependencies(t *testing.T) map[string][]string {
+	imports := make(map[string][]string)
 	forEachSourceFile(t, func(name string, source []byte) {
-		if !slices.Contains(core, path.Dir(name)) {
-			return
-		}
-		exists[path.Dir(name)] = true
-		for _, dir := range importedDirs(t, name, source) {
-			if !slices.Contains(core, dir) {
-				t.Errorf("%s is part of the core, but imports %s", name, dir)
+		imports[path.Dir(name)] = append(imports[path.Dir(name)], importedDirs(t, name, source)...)
+	})
+	all := make(map[string][]string)
+	for dir := range imports {
+		reached := []string{dir}
+		for i := 0; i < len(reached); i++ { // reached grows meanwhile
+			for _, next := range imports[reached[i]] {
+				if !slices.Contains(reached, next) {
+					reached = append(reached, next)
+				}
 			}
 		}
-	})
-	for _, dir := range core {
-		if !exists[dir] {
-			t.Errorf("the core lists %s, which is not a package", dir)
+		all[dir] = reached[1:]
+	}
+	return all
+}
+
+// The core is the main job: the engine, the nodeset rules and golden files, with all that they import.
+func TestCore_DependsOnNothingAboveIt(t *testing.T) {
+	all := dependencies(t)
+	roots := []string{"rules/nodesets", "golden"}
+	for dir := range all {
+		if top, _, _ := strings.Cut(dir, "/"); top == "analyze" && !isIn(dir, aboveCore...) {
+			roots = append(roots, dir)
+		}
+	}
+	for _, dir := range roots {
+		if _, exists := all[dir]; !exists {
+			t.Errorf("%s is not a package", dir)
+		}
+		for _, needed := range all[dir] {
+			if isIn(needed, aboveCore...) {
+				t.Errorf("%s is part of the core, but depends on %s", dir, needed)
+			}
+		}
+	}
+}
+
+func TestRules_DependOnNoPostMortem(t *testing.T) {
+	needed := dependencies(t)["rules"]
+	if !slices.Contains(needed, "rules/nodesets") {
+		t.Fatalf("rules depends on %q, want rules/nodesets among them", needed)
+	}
+	for _, dir := range needed {
+		if isIn(dir, "postmortem") {
+			t.Errorf("the rules depend on %s", dir)
 		}
 	}
 }

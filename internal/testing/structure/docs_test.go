@@ -11,6 +11,41 @@ import (
 	"testing"
 )
 
+// foldersInTree returns the paths of the folders in the tree with which architecture.md begins. A line
+// begins with its folders, and is indented by two spaces for each level.
+func foldersInTree(t *testing.T) (dirs []string) {
+	_, rest, _ := strings.Cut(readModuleFile(t, "docs/architecture.md"), "```text\n")
+	tree, _, _ := strings.Cut(rest, "```")
+	var parents []string
+	for _, line := range regexp.MustCompile(`(?m)^( *)(\w+/(?:, \w+/)*)`).FindAllStringSubmatch(tree, -1) {
+		parents = parents[:min(len(parents), len(line[1])/2)]
+		names := strings.Split(line[2], ", ")
+		for _, name := range names {
+			dirs = append(dirs, path.Join(path.Join(parents...), name))
+		}
+		parents = append(parents, names[0])
+	}
+	return dirs
+}
+
+// The tree has every package of the first two levels.
+func TestArchitecture_ListsEveryPackage(t *testing.T) {
+	documented := append(foldersInTree(t), ".")
+	for _, dir := range documented {
+		if _, err := os.Stat(path.Join(root, dir)); err != nil {
+			t.Error(err)
+		}
+	}
+	forEachSourceFile(t, func(name string, _ []byte) {
+		parts := strings.Split(path.Dir(name), "/")
+		dir := path.Join(parts[:min(len(parts), 2)]...)
+		if !slices.Contains(documented, dir) && path.Base(dir) != "internal" {
+			t.Errorf("architecture.md does not list %s", dir)
+			documented = append(documented, dir)
+		}
+	})
+}
+
 func TestPackages_AreIntroducedInDocFile(t *testing.T) {
 	checked := map[string]bool{".": true}
 	forEachSourceFile(t, func(name string, _ []byte) {

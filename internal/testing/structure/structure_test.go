@@ -22,8 +22,11 @@ const (
 	root   = "../../.."
 )
 
-// layers lists the top-level folders from top to bottom. "." is package main.
-var layers = []string{".", "internal", "docs", "golden", "rules", "analyze", "snapshots"}
+// layers lists the folders of the layers from top to bottom. "." is package main.
+var layers = []string{
+	".", "internal", "docs", "golden", "rules",
+	"analyze/gates", "analyze/postmortem", "analyze/diagnosis", "analyze", "snapshots",
+}
 
 // leaves are the general utilities. Every layer may import them, and they import no layer.
 var leaves = []string{"internal/lists", "internal/safefile", "internal/spelling", "internal/wording"}
@@ -34,8 +37,7 @@ func layerOf(dir string) int {
 	if slices.Contains(leaves, dir) {
 		return len(layers)
 	}
-	top, _, _ := strings.Cut(dir, "/")
-	return slices.Index(layers, top)
+	return slices.IndexFunc(layers, func(layer string) bool { return strings.HasPrefix(dir+"/", layer+"/") })
 }
 
 // forEachSourceFile calls visit with the path and the content of every Go file that is not a test.
@@ -72,7 +74,7 @@ func TestImports_RunDownwards(t *testing.T) {
 	forEachSourceFile(t, func(name string, source []byte) {
 		own := layerOf(path.Dir(name))
 		if own < 0 {
-			t.Errorf("%s is in none of the top-level folders %v", name, layers)
+			t.Errorf("%s is in none of the layers %v", name, layers)
 		}
 		for _, dir := range importedDirs(t, name, source) {
 			if layerOf(dir) < own {
