@@ -1,9 +1,8 @@
 package planner
 
 import (
-	"slices"
-
 	"fmt"
+	"slices"
 
 	"restate-lint/analyze/actions"
 	"restate-lint/internal/lists"
