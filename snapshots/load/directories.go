@@ -45,7 +45,8 @@ func (l Loader) Expand(arg string) string {
 		return arg
 	}
 	// The path is not cleaned, because "./-" would become standard input.
-	return strings.TrimRight(arg, "/"+string(filepath.Separator)) + string(filepath.Separator) + "..."
+	isSeparator := func(r rune) bool { return r == '/' || r == filepath.Separator }
+	return strings.TrimRightFunc(arg, isSeparator) + string(filepath.Separator) + "..."
 }
 
 // SearchRoot returns the absolute, slash-separated path that the path argument arg names, in the

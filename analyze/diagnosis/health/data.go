@@ -25,9 +25,10 @@ func (a *assessor) assessData() {
 	markedLost := lists.Filter(status.Unresponsive, a.evidence.Durability.IsMarkedLost)
 	status.LostDisks = lists.SortedUnion(markedLost, corrupt)
 	unprovenVoters := a.nodesWhere(func(n *sim.Node) bool { return a.evidence.IsVoter(n.ID) && !a.hasMetadataDisk(n) })
+	hasDefect := a.capture.HasDefect(documents.NodesConfig) || a.capture.HasDefect(documents.BifrostConfig)
 	status.dataEvidence = dataEvidence{
 		allSegmentsRead:   a.hasReadAllSegments(),
-		allValuesKnown:    len(a.capture.UnknownValues) == 0 && !a.capture.HasDamagedTopology(),
+		allValuesKnown:    len(a.capture.UnknownValues) == 0 && !hasDefect,
 		allRequestsServed: a.hasAllDataResponses(),
 		membersHoldCopies: len(copies.lost.nodes)+len(copies.unproven)+len(corrupt) == 0,
 		membersMatchLogs:  len(a.evidence.Durability.LogStores.Disputed) == 0,

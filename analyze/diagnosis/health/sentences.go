@@ -244,7 +244,7 @@ func sayAvailabilityUnknown(status *Status, condition *Condition) message.Messag
 		template = unknown + "the cluster accepts requests: " +
 			"since Restate 1.5, that takes a node with the http-ingress role."
 	case condition.Cause == causeDamagedCapture && status.Basis == MetadataOnly:
-		template = "Part of the capture is unreadable."
+		template = "Part of the capture could not be read."
 	case condition.Cause == causeDamagedCapture:
 		template = "Part of the capture is unreadable, and the rest shows no outage."
 	case len(condition.Partitions) > 0:
