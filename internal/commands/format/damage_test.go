@@ -61,7 +61,7 @@ func realCaptureFiles(t *testing.T) map[string]fstest.MapFS {
 // damagePatternByFormat holds, for each report format, a regular expression that the report of a
 // damaged capture must match.
 var damagePatternByFormat = map[string]*regexp.Regexp{
-	"text":       regexp.MustCompile(`(?i)could not be read`),
+	"text":       regexp.MustCompile(`(?i)could\s+not\s+be\s+read`),
 	"json":       regexp.MustCompile(`"damaged": true|"failures": \[`),
 	"ndjson":     regexp.MustCompile(`"kind":"unreadable".*"severity":"error"`),
 	"sarif":      regexp.MustCompile(`(?s)"executionSuccessful": false.*"ruleId": "(unreadable|not-checked)"`),
