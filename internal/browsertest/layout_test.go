@@ -16,7 +16,7 @@ func TestFindings_ShowNodesetsWithoutClick(t *testing.T) {
 	tab := open(t, pageOf(t, capture(t, "removed-node-1.7.12-4-tombstone")))
 	// innerText omits the content of collapsed elements
 	visible := do(t, tab, chromedp.Evaluate[string](`document.querySelector(".findings").innerText`))
-	if want := regexp.MustCompile(`Log \d, segment \d\s+\[.*N4\p{Zs}\(removed\).*\]`); !want.MatchString(visible) {
+	if want := regexp.MustCompile(`Loglet \d_\d\s+\[.*N4\p{Zs}\(removed\).*\]`); !want.MatchString(visible) {
 		t.Errorf("the findings show\n%s\nwant a nodeset that matches %s", visible, want)
 	}
 	if strings.Contains(visible, "Evidence") {
