@@ -20,6 +20,8 @@ type directories struct {
 	redactions golden.Redactions
 	workDir    string
 	storeDir   string
+	// workDirPaths has workDir with and without symbolic links.
+	workDirPaths []string
 	// checkouts are the directories that may have had another name when a file was accepted: the
 	// working directory and the parent of the store, each with and without symbolic links.
 	checkouts []string
@@ -35,15 +37,19 @@ func newDirectories(storeDir string, redactions golden.Redactions) *directories 
 	d := &directories{redactions: redactions, onArgumentPath: make(map[string]bool)}
 	d.workDir, _ = load.SearchRoot(".")
 	d.storeDir, _ = load.SearchRoot(storeDir)
-	for _, dir := range []string{d.workDir, path.Dir(d.storeDir)} {
-		d.checkouts = append(d.checkouts, dir)
-		if resolved, err := filepath.EvalSymlinks(dir); err == nil {
-			d.checkouts = append(d.checkouts, filepath.ToSlash(resolved))
-		}
-	}
-	d.checkouts = lists.SortedUnion(d.checkouts)
+	d.workDirPaths = pathsOf(d.workDir)
+	d.checkouts = lists.SortedUnion(slices.Concat(d.workDirPaths, pathsOf(path.Dir(d.storeDir))))
 	d.nearby = sync.OnceValue(d.listNearby)
 	return d
+}
+
+// pathsOf returns dir and, if it exists, its path without symbolic links.
+func pathsOf(dir string) []string {
+	resolved, err := filepath.EvalSymlinks(dir)
+	if err != nil {
+		return []string{dir}
+	}
+	return []string{dir, filepath.ToSlash(resolved)}
 }
 
 // addArgument records a path argument of the run.
@@ -158,8 +164,8 @@ func (d *directories) listNearby() (found []string) {
 // the working directory has its own.
 func (d *directories) isOtherCheckout(place string, isDir bool) bool {
 	store := relative(d.workDir, d.storeDir)
-	isBeside := isDir && place != d.workDir && path.Dir(place) == path.Dir(d.workDir)
-	return isBeside && store != "" && exists(path.Join(place, store))
+	isBeside := func(workDir string) bool { return place != workDir && path.Dir(place) == path.Dir(workDir) }
+	return isDir && slices.ContainsFunc(d.workDirPaths, isBeside) && store != "" && exists(path.Join(place, store))
 }
 
 // findOwners returns the nearby places that may hold the capture of the golden file with the given

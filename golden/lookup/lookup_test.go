@@ -108,12 +108,32 @@ type row struct {
 	want answer
 }
 
+// enterThroughLink enters the working directory again, through a symbolic link to its parent.
+func enterThroughLink(t *testing.T) {
+	t.Helper()
+	workDir, err := os.Getwd()
+	if err != nil {
+		t.Fatal(err)
+	}
+	link := filepath.Join(t.TempDir(), "link")
+	if err := os.Symlink(filepath.Dir(workDir), link); err != nil {
+		t.Skip(err)
+	}
+	t.Chdir(filepath.Join(link, filepath.Base(workDir)))
+}
+
+// runRows runs each row twice, because the path of the checkout may contain a symbolic link.
 func runRows(t *testing.T, rows map[string]row) {
 	t.Helper()
 	for name, test := range rows {
 		t.Run(name, func(t *testing.T) {
-			if diff := cmp.Diff(test.want, search(t, test.create(t), test.paths)); diff != "" {
+			store := test.create(t)
+			if diff := cmp.Diff(test.want, search(t, store, test.paths)); diff != "" {
 				t.Errorf("the search of %q mismatch (-want +got):\n%s", test.paths, diff)
+			}
+			enterThroughLink(t)
+			if diff := cmp.Diff(test.want, search(t, store, test.paths)); diff != "" {
+				t.Errorf("the search of %q below a link mismatch (-want +got):\n%s", test.paths, diff)
 			}
 		})
 	}
