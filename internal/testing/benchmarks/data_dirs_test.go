@@ -44,7 +44,8 @@ func writeRaftLog(b *testing.B, versions uint64) string {
 	b.Helper()
 	server, random := new(testrocksdb.MetadataServer).Bootstrap(1, 1, 1, 1, 1), rand.NewChaCha8([32]byte{})
 	c := testcluster.Cluster{Nodes: 3, RemovedNodes: 1, Logs: 4, Segments: 2}
-	server.SetSnapshot(1, 1, "nodes_config", 1, append([]byte("\x05"), c.NodesConfig()...))
+	const stored = 7 // the version in the documents of c, which the store repeats
+	server.SetSnapshot(1, 1, "nodes_config", stored, append([]byte("\x05"), c.NodesConfig()...))
 	bootstrap, tables := len(server.Writes), make(map[uint64][]byte)
 	for version := range versions {
 		server.AppendEntry(1, testrocksdb.MetadataWrite("schema_registry", version+1, compressibleValue(random, 5<<20, 8), 0))
@@ -54,7 +55,7 @@ func writeRaftLog(b *testing.B, versions uint64) string {
 			[]testrocksdb.KeyVersion{{Key: entry.Key, Sequence: version + 1, Op: entry.Op, Value: entry.Value}}, nil)
 	}
 	server.AppendEntry(1, testrocksdb.MetadataWrite("schema_registry", 0, nil, 0)) // the values are no registries
-	server.AppendEntry(1, testrocksdb.MetadataWrite("bifrost_config", 1, append([]byte("\x05"), c.LogsConfig()...), 0))
+	server.AppendEntry(1, testrocksdb.MetadataWrite("bifrost_config", stored, append([]byte("\x05"), c.LogsConfig()...), 0))
 	return writeCapture(b, writeDatabase("n1/replicated-metadata-server", tables, server.Writes...))
 }
 
