@@ -280,6 +280,7 @@ func (h *historian) begin(now *observation, record shownError, changes []Event) 
 	}
 	period.NodeState = wording.If(record.Rule == statediff.NodeDeadRule, "down")
 	description := period.Title
+	before := h.lastWitness(func(o *observation) bool { return o.state.WouldShow(record.Record, now.state) })
 	if period.isAboutMember {
 		period.NodeState = now.absenceOf(period.nodeID())
 		count := record.Affected.Untrimmed().Len()
@@ -287,32 +288,35 @@ func (h *historian) begin(now *observation, record shownError, changes []Event) 
 		period.Title = fmt.Sprintf("%s was %s while %s still needed it",
 			period.Name, period.NodeState, segments)
 		description = "still in the " + wording.Plural(count, "nodeset of ", "nodesets of ") + segments
+		if before != nil && (pair{before, now}).hadLeftEarlier(period.nodeID()) {
+			period.Title = fmt.Sprintf("%s, %s earlier, was needed again by %s", period.Name, period.NodeState, segments)
+		}
 	}
-	h.dateBeginning(period, now, record.Record, changes)
+	period.dateBeginning(pair{before, now}, record.Record, changes)
 	label := "error" + wording.If(period.Suppressed, " (suppressed)")
 	return period.newEvent(period.Began, kindErrorBegan, label+": "+description)
 }
 
-// dateBeginning sets Began and Changes of a new error, from the last capture that would have shown it.
-func (h *historian) dateBeginning(period *ErrorPeriod, now *observation, record statediff.Record, changes []Event) {
-	before := h.lastWitness(func(o *observation) bool { return o.state.WouldShow(record, now.state) })
+// dateBeginning sets Began and Changes of a new error. captures are the last one that would have
+// shown it, or nil, and the first that does.
+func (p *ErrorPeriod) dateBeginning(captures pair, record statediff.Record, changes []Event) {
+	before, now := captures.before, captures.after
 	isFromThePast := now.isStale() && now.state.IsAboutData(record.Rule)
 	if before == nil || isFromThePast {
-		period.Began = Window{Latest: now.taken.Latest}
+		p.Began = Window{Latest: now.taken.Latest}
 		return
 	}
-	captures := pair{before, now}
-	period.Began = captures.findingsWindow()
-	if period.isAboutMember && before.hasRegularMember(period, record.Affected) {
-		period.Began = captures.nodesWindow()
+	p.Began = captures.findingsWindow()
+	if p.isAboutMember && before.hasRegularMember(p, record.Affected) {
+		p.Began = captures.nodesWindow()
 	}
 	for _, isClose := range []func(*Event) bool{
-		period.isOfSameNode,
+		p.isOfSameNode,
 		func(e *Event) bool { return !e.IsDetail },
 		func(e *Event) bool { return !e.isConclusion },
 	} {
-		if len(period.Changes) == 0 {
-			period.Changes = claim(changes, isClose)
+		if len(p.Changes) == 0 {
+			p.Changes = claim(changes, isClose)
 		}
 	}
 }
@@ -350,6 +354,17 @@ func (o *observation) absenceOf(id cluster.NodeID) string {
 		return "removed"
 	}
 	return "disabled"
+}
+
+// hadLeftEarlier reports whether the node id, which is absent in the later observation, was already
+// removed or disabled in the earlier one. Its segments have then returned, as after a restore.
+func (p pair) hadLeftEarlier(id cluster.NodeID) bool {
+	was, is := p.before.Snapshot.Nodes.Get(id), p.after.Snapshot.Nodes.Get(id)
+	if was == nil || is == nil {
+		return false
+	}
+	stayedDisabled := !is.Removed && was.StorageState == is.StorageState
+	return was.Removed || stayedDisabled
 }
 
 // hasRegularMember reports whether the node of period is a regular member of one of segments. The

@@ -117,12 +117,13 @@ func (b *builder) downtimeEvents(node *nodeHistory, downtime Downtime) (list []E
 	case downtime.To == 0 && b.To-downtime.From > minute && !b.hasRunAfter(node, downtime.From):
 		what = what.followedBy(" and did not return")
 	case downtime.length() <= briefDowntime:
-		what = describeRestart(downtime.Cause, downtime.length(), downtime.length())
+		untilReady := max(downtime.To, downtime.ReadyTime) - downtime.From // a started process has yet to join
+		what = describeRestart(downtime.Cause, untilReady, untilReady)
 		if change := node.releaseChangeSuffix(downtime.To); change != "" {
 			why, upgradedAt = change+why, downtime.To
 		}
 		if why == "" {
-			backAfter = downtime.length()
+			backAfter = untilReady
 		}
 	}
 	began := node.newEvent(downtime.From, string(downtime.Cause), "%s%s", what.one, why)

@@ -212,7 +212,7 @@ func TestTimeline_ModifiedAtOnlyNarrows(t *testing.T) {
 		name, first, second string
 		after               capture
 		want                string
-		hasConflict         bool
+		hasRemark           bool
 	}{
 		{"within", day + "101530Z", day + "101550Z", disabled, "15:40", false},
 		{"in the last second", day + "101530Z", day + "101540Z", disabled, "15:40", false},
@@ -225,7 +225,11 @@ func TestTimeline_ModifiedAtOnlyNarrows(t *testing.T) {
 		{"no zone, hours off", day + "081530", day + "081550", disabled, "15:40", false},
 		{"patched by hand", day + "101530Z", day + "101550Z", patched, "15:30-15:50", false},
 		{"the logs changed too", day + "101530Z", day + "101550Z", newerLogs, "15:40", false},
-		{"two changes", day + "101530Z", day + "101550Z", twoChanges, "15:30-15:50", false},
+		{"two changes", day + "101530Z", day + "101550Z", twoChanges, "15:30-15:40", false},
+		{"two changes, ten minutes cut off", day + "101530Z", day + "102540Z", twoChanges, "15:30-15:40", false},
+		{"two changes, an hour cut off", day + "101530Z", day + "111550Z", twoChanges, "15:30-15:40", true},
+		{"one change, an hour cut off", day + "101530Z", day + "111550Z", disabled, "15:40", true},
+		{"two changes, clock slightly behind", day + "101541Z", day + "101550Z", twoChanges, "15:41-15:42", false},
 		{"two changes, undated", day + "101530Z", "prod", twoChanges, "15:30-15:40", false},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -233,8 +237,8 @@ func TestTimeline_ModifiedAtOnlyNarrows(t *testing.T) {
 			if got := eventsOf(tl, "error-began", seconds); got != test.want {
 				t.Errorf("the error began at %s, want %s", got, test.want)
 			}
-			if remarks := strings.Count(printedText(tl, false), "modified_at"); (remarks == 1) != test.hasConflict {
-				t.Errorf("the report has %d remarks on modified_at, want one: %t", remarks, test.hasConflict)
+			if remarks := strings.Count(printedText(tl, false), "modified_at"); (remarks == 1) != test.hasRemark {
+				t.Errorf("the report has %d remarks on modified_at, want one: %t", remarks, test.hasRemark)
 			}
 		})
 	}

@@ -202,11 +202,11 @@ func (o outage) describeLength(hasOthers bool) string {
 	})
 	switch {
 	case areSimilar && !hasOthers && mayBeLonger:
-		return " for at least " + wording.Duration(shortest)
+		return " for at least " + wording.LowerBound(shortest)
 	case areSimilar && !hasOthers:
 		return " for " + wording.DurationRange(shortest, longest)
 	case mayBeLonger, hasOthers:
-		return ", some for at least " + wording.Duration(longest)
+		return ", some for at least " + wording.LowerBound(longest)
 	}
 	return " for up to " + wording.Duration(longest)
 }
@@ -250,12 +250,12 @@ func (t *Timeline) describeCause(worst *loggedOutage) string {
 		failsPermanently := e.reason == serverlog.ReasonAheadOfLog && span.end() > e.Time+briefDowntime
 		keepsFailing := e.Kind == kindStartFailed && e.LastTime-e.Time >= briefDowntime && wereNodesBackSoon
 		switch {
-		case e.Node != 0 || !span.overlaps(e.span()):
-		case failsPermanently && len(downtimes) > 0:
-			return t.describeNodeFailures(downtimes, span.From) + ", and " + e.Description
+		case e.Node != 0 || !span.overlaps(e.span()) || !worst.isConcernedBy(&e):
 		// Whatever began the outage, such an error keeps it going.
 		case keepsFailing && len(e.Partitions) == 0:
 			return e.Description // it begins with the name of a server
+		case keepsFailing && len(downtimes) > 0, failsPermanently && len(downtimes) > 0:
+			return t.describeNodeFailures(downtimes, span.From) + ", and " + e.Description
 		case failsPermanently, keepsFailing, e.reason.IsRejectedWrite():
 			return wording.Capitalize(e.Description)
 		}
@@ -264,7 +264,7 @@ func (t *Timeline) describeCause(worst *loggedOutage) string {
 	failed := slices.IndexFunc(downtimes, func(d Downtime) bool {
 		return d.FailedStarts > 0 && d.FirstFailedStart < span.end()
 	})
-	switch migration := t.findClusterEvent(kindMigration, span); {
+	switch migration := t.findCause(worst, kindMigration, span); {
 	case migration != nil:
 		hasOtherTrigger := len(downtimes) > 0 || migration.Time > span.From
 		cause += wording.If(hasOtherTrigger, ", and the migration to Restate 1.8 followed")
@@ -273,7 +273,7 @@ func (t *Timeline) describeCause(worst *loggedOutage) string {
 	case len(t.Nodes) == 1, worst.beginsWithAllNodes(): // neither a quorum nor a spare would have helped
 	case len(startingNear(t.MetadataQuorumLosses, span.From)) > 0:
 		cause += ", and the metadata store lost its quorum"
-	case t.findClusterEvent(kindNoSpareLogServer, Interval{From: span.From - 5*minute, To: span.From}) != nil:
+	case t.findCause(worst, kindNoSpareLogServer, Interval{From: span.From - 5*minute, To: span.From}) != nil:
 		cause += ", and there was no spare log server"
 	}
 	return cause
@@ -282,7 +282,7 @@ func (t *Timeline) describeCause(worst *loggedOutage) string {
 // describeTrigger returns a clause on what began an outage.
 func (t *Timeline) describeTrigger(worst *loggedOutage) string {
 	span, downtimes := worst.Interval, worst.causes
-	brokenLink := t.findClusterEvent(kindBrokenLink, Interval{From: span.From, To: span.From + timeTolerance})
+	brokenLink := t.findCause(worst, kindBrokenLink, Interval{From: span.From, To: span.From + timeTolerance})
 	switch {
 	case len(downtimes) > 0:
 		return t.describeNodeFailures(downtimes, span.From)
@@ -300,11 +300,11 @@ func (t *Timeline) describeTrigger(worst *loggedOutage) string {
 	return wording.Capitalize(span.Explanation)
 }
 
-// findClusterEvent returns the first of causeEvents that has the given kind and overlaps during, or
-// nil.
-func (t *Timeline) findClusterEvent(kind string, during Interval) *Event {
+// findCause returns the first of causeEvents that has the given kind, overlaps during and concerns
+// the outage o, or nil.
+func (t *Timeline) findCause(o *loggedOutage, kind string, during Interval) *Event {
 	for i := range t.causeEvents {
-		if e := &t.causeEvents[i]; e.Kind == kind && during.overlaps(e.span()) {
+		if e := &t.causeEvents[i]; e.Kind == kind && during.overlaps(e.span()) && o.isConcernedBy(e) {
 			return e
 		}
 	}
@@ -525,9 +525,11 @@ func (t *Timeline) annotateEffects() {
 			recoveryAnnotated = t.annotateRecovery(group)
 		}
 		what := t.describeGroup(group) + " unavailable"
-		switch {
-		case group.span().To != 0 && !recoveryAnnotated && shortest > 0:
-			what += " for " + wording.If(group.span().AtLeast, "at least ") + wording.DurationRange(shortest, longest)
+		switch hasLength := group.span().To != 0 && !recoveryAnnotated && shortest > 0; {
+		case hasLength && group.span().AtLeast:
+			what += " for at least " + wording.LowerBound(shortest)
+		case hasLength:
+			what += " for " + wording.DurationRange(shortest, longest)
 		case t.logsCoverStart && len(group) == t.partitionCount(group[0].From):
 			what = "all partitions unavailable"
 		}

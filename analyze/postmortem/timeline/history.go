@@ -202,6 +202,9 @@ func (h *historian) observe(sample *Sample, checked Checked) (gapReason string) 
 	if h.previous != nil && (pair{h.previous, now}).isModifiedOutside() {
 		h.Captures.ClockConflict = cmp.Or(h.Captures.ClockConflict, sample.name)
 	}
+	if h.previous != nil && (pair{h.previous, now}).reliesOnModifiedAt() {
+		h.reliesOnModifiedAt = true
+	}
 	h.addObservation(now)
 	if !continuity.IsOlder() {
 		h.repeatable = sample.content

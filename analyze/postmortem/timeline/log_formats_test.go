@@ -266,7 +266,7 @@ func TestNew_LateLogCausesNoGapInOthers(t *testing.T) {
 	if forbidden := "Log lines are missing"; strings.Contains(rendered, forbidden) {
 		t.Errorf("want no %q in the timeline:\n%s", forbidden, rendered)
 	}
-	if want := "some for at least 74 s"; !strings.Contains(rendered, want) {
+	if want := "some for at least 73 s"; !strings.Contains(rendered, want) {
 		t.Errorf("want %q in the timeline:\n%s", want, rendered)
 	}
 }

@@ -22,6 +22,11 @@ func (o *loggedOutage) isTotal() bool {
 	return o != nil && slices.ContainsFunc(o.stoppages, func(s stoppage) bool { return s.isTotal })
 }
 
+// isConcernedBy reports whether e is about a partition of the outage, or about none in particular.
+func (o *loggedOutage) isConcernedBy(e *Event) bool {
+	return len(e.Partitions) == 0 || o.isTotal() || intersects(e.Partitions, partitionIDs(o.parts))
+}
+
 // beginsWithAllNodes reports whether no node worked at the start of the outage.
 func (o *loggedOutage) beginsWithAllNodes() bool {
 	return slices.ContainsFunc(startingNear(o.stoppages, o.From), func(s stoppage) bool { return s.isTotal })

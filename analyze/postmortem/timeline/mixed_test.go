@@ -240,10 +240,10 @@ func (rec recording) testEachEventOnce(t *testing.T) {
 	if want := timeline.New(parseAll(t, rec.logs)).Headline; !strings.EqualFold(withLogs.Headline, want) {
 		t.Errorf("the captures change the headline %q to %q", want, withLogs.Headline)
 	}
-	answers{"outage": "57:37 resolved 58:06"}.assert(t, withLogs, seconds)
+	answers{"outage": "57:37 resolved 58:06, 58:41 ongoing"}.assert(t, withLogs, seconds)
 	testoutput.AssertGolden(t, "one-outage-all.txt", []byte(printedText(alone, true)))
 	twoOutages := timelinesOf(parseAll(t, rec.logs), rec.after("killed", rec.full), rec.after("killed-again", rec.full))
-	answers{"outage": "58:06-58:53 ongoing, 57:37 resolved 58:06"}.assert(t, twoOutages[0], seconds)
+	answers{"outage": "58:41 ongoing, 57:37 resolved 58:06"}.assert(t, twoOutages[0], seconds)
 	everything := timelinesOf(parseAll(t, rec.logs), slices.Concat(rec.exports, rec.full)...)[0]
 	printed := lists.Map([]*timeline.Timeline{alone, withLogs, everything}, func(tl *timeline.Timeline) string {
 		return printedText(tl, false)
@@ -258,15 +258,15 @@ func TestTimeline_RealSeries(t *testing.T) {
 	const risk, aboutN6 = "data-at-risk", removedRule + "@node/N6"
 	var printed []string
 	for name, want := range lists.SortedEntries(map[string]answers{
-		"edited":         {removedRule: "53:46-54:02 undecided", risk: "53:46-54:02 undecided"},
+		"edited":         {removedRule: "53:46-53:56 undecided", risk: "53:46-53:56 undecided"},
 		"lasting-outage": {"outage": "21:55-22:13 ongoing", "older-metadata": "21:55-22:13"},
 		"recovered":      {"outage": "-20:15 resolved 20:11-20:44", "log-server-data-loss": "-20:15 ongoing"},
 		"replaced":       {"other-cluster": "44:45-44:56", "headline": "ANOTHER CLUSTER"},
 		"stale-cache":    {"outage": "38:54-40:49 ongoing", "older-metadata": "40:49", "gap": ""},
-		"trim-point": {aboutN6: "58:34-58:41 downgraded -02:35",
-			risk: "58:34-58:41 resolved -02:35, 58:41-59:06 resolved -02:35"},
-		"two-removals": {aboutN6: "58:23-58:59 downgraded 00:26-01:44",
-			risk: "58:53-59:17 resolved 02:04-02:25, 58:23-58:59 resolved 00:26-01:44, 00:26-01:44 resolved 02:04-02:25"},
+		"trim-point": {aboutN6: "58:34-58:40 downgraded -02:35",
+			risk: "58:34-58:40 resolved -02:35, 58:41-59:06 resolved -02:35"},
+		"two-removals": {aboutN6: "58:23-58:40 downgraded 00:26-01:44",
+			risk: "58:53-59:06 resolved 02:04-02:25, 58:23-58:40 resolved 00:26-01:44, 00:26-01:08 resolved 02:04-02:25"},
 	}) {
 		tl := timelinesOf(nil, readCaptures(t, dir+"/"+name)...)[0]
 		printed = append(printed, printedText(tl, false))

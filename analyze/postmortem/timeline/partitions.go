@@ -637,15 +637,23 @@ func (b *builder) rejectedWriteInterval(m message, messages []message) Interval 
 }
 
 // mayHideLeader reports whether another node could have led the partition during span without a
-// trace, because a log has a gap there or the log of a running node ends earlier.
+// trace, because a log has a gap there or the log of a possible worker ends earlier.
 func (b *builder) mayHideLeader(span Interval, leader *nodeHistory) bool {
 	// for an ongoing outage, it suffices that the logs cover its start
 	span.To = cmp.Or(span.To, span.From+2*timeTolerance)
 	logEndsEarly := func(n *nodeHistory) bool {
-		if n == leader || !n.HasLog {
+		if n == leader || !n.HasLog || n.endsWithoutWorkerRole() {
 			return false
 		}
 		return n.processes[len(n.processes)-1].LastTime < span.To-timeTolerance && !n.isDown(span.To, 0)
 	}
 	return firstOverlap(b.logGaps, span) != nil || slices.ContainsFunc(b.sortedNodes, logEndsEarly)
+}
+
+// endsWithoutWorkerRole reports whether the last process of n logged that it is not a worker. Such
+// a node, for example a dedicated log server, leads no partition, however long it is silent.
+func (n *nodeHistory) endsWithoutWorkerRole() bool {
+	last := n.processes[len(n.processes)-1]
+	started := startingBetween(n.ownMessages[serverlog.RolesStarted], last.FirstTime, endOfTime)
+	return len(started) > 0 && started[len(started)-1].LacksWorkerRole
 }

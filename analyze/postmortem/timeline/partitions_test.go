@@ -186,3 +186,34 @@ func TestNew_AppendBackoffEndsWithItsSegment(t *testing.T) {
 		})
 	}
 }
+
+// n1 leads, and is paused from 20.5 s to 40 s. The log of n2 ends before that, so n2 may have taken
+// over unless it cannot run partitions.
+func TestNew_OnlyPossibleWorkerHidesLeader(t *testing.T) {
+	const (
+		roles   = " INFO restate_node: Restate node roles ["
+		restart = "2 INFO restate_server: Starting Restate Server 1.8.1 (20efb1b x86_64 2026-10-21) node_name=n2"
+		joined  = "2.1 INFO restate_node: My Node ID is N2:2 node_name=n2 cluster_name=c"
+		works   = "3 INFO restate_node::failure_detector: N1:1 transitioned from Suspect(since 1ms) to Alive"
+	)
+	logServer := "1" + roles + "log-server] were started"
+	for _, test := range []struct {
+		name        string
+		lines       []string
+		wantOutages int
+	}{
+		{"dedicated log server", []string{logServer}, 1},
+		{"worker that has not started a partition", []string{"1" + roles + "worker | log-server] were started"}, 0},
+		{"the roles are filtered out", nil, 0},
+		{"the roles are cut off", []string{"1" + roles + "log-server | wor"}, 0},
+		{"restarted as a worker", []string{logServer, restart, joined, "2.2" + roles + "worker] were started"}, 0},
+		{"restarted with unknown roles", []string{logServer, restart, joined, works}, 0},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			logs := append(readLog(t, becameLeaderLine, pauseLine, lastLine), readLogOf(t, 2, test.lines...)...)
+			if got := timeline.New(logs).Partitions[0].Outages; len(got) != test.wantOutages {
+				t.Errorf("Outages = %+v, want %d", got, test.wantOutages)
+			}
+		})
+	}
+}

@@ -53,6 +53,9 @@ func addTimeline(p *page.Page, tl *Timeline) {
 		p.AddIndented(2, "… and ", wording.Count(omitted, "more event"), ": ", page.ShowAllHint,
 			wording.If(omitted > maxKeyEvents, ", and --since and --until select a time"))
 	}
+	if tl.reliesOnModifiedAt && len(events) > 0 {
+		p.AddParagraph("Changes of nodes are dated by modified_at, the clock of the machine that made the change.")
+	}
 	caveats := slices.Concat(tl.Caveats, tl.captureCaveats())
 	if at := tl.periodicDroppedBefore; at > tl.From {
 		caveats = append(caveats,
@@ -156,7 +159,7 @@ func (t *Timeline) formatLength(i *Incident) string {
 // describeWholeLength is describeLength for an incident, which may be the end of a longer one.
 func (i *Incident) describeWholeLength() string {
 	if i.mayBePart() {
-		return "at least " + wording.Duration(i.Certain().length())
+		return "at least " + wording.LowerBound(i.Certain().length())
 	}
 	return i.describeLength()
 }

@@ -289,11 +289,11 @@ func (p *Period) describeLength() string {
 	case p.Impact == ImpactOlderMetadata:
 		return ""
 	case !p.HasEnded() || longest == 0:
-		return wording.If(shortest > 0, "at least "+wording.Duration(shortest))
+		return wording.If(shortest > 0, "at least "+wording.LowerBound(shortest))
 	case shortest > 0:
-		return wording.DurationRange(shortest, longest)
+		return wording.Bounds(shortest, longest)
 	}
-	return "at most " + wording.Duration(longest)
+	return "at most " + wording.UpperBound(longest)
 }
 
 // describeNewest returns a sentence on the state at the end of the series, or "".

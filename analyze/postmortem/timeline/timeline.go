@@ -50,6 +50,7 @@ type Timeline struct {
 	unlogged              []Interval         // when a node may have run that no log covers, in order
 	periodicDroppedBefore Time               // see serverlog.Log.PeriodicDroppedBefore
 	causeEvents           []Event            // those of Events that mayCauseOutage
+	reliesOnModifiedAt    bool               // see pair.reliesOnModifiedAt
 	membersWithoutQuorum  []serverlog.Member // at the end of the logs
 	unjoinedServers       []string           // names of the servers that have not joined a cluster
 	downtimes             []Downtime         // of all nodes, in chronological order
@@ -172,7 +173,7 @@ type Event struct {
 	gapReason       string       // Gap.Reason, if the event is a gap
 
 	ofSeveral      string           // Description for several nodes, or "" if that is the same
-	backAfter      Time             // the length of the downtime, if the event is a plain restart
+	backAfter      Time             // the time until the node was ready, if the event is a plain restart
 	stalledFor     Time             // the length of the downtime, if the event is a short pause or late gossip
 	upgradedAt     Time             // when the node started with another release, if the event says so
 	hasLostQuorum  bool             // the metadata store lost its quorum with this event

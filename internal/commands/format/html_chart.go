@@ -195,17 +195,22 @@ func (c *timelineChart) newMark(class, description string, from, to timeline.Tim
 		Class:         class,
 		From:          c.offsetOf(from),
 		Width:         c.offsetOf(cmp.Or(to, c.To)) - c.offsetOf(from),
-		DurationLabel: wording.Duration(cmp.Or(to, c.To) - from),
+		DurationLabel: durationLabel(to-from, atLeast),
 	}
 	mark.Title = fmt.Sprintf("%s from %s to %s (%s)",
 		description, c.FormatTime(from), c.FormatTime(to), mark.DurationLabel)
 	if to == 0 {
 		mark.Title = fmt.Sprintf("%s since %s", description, c.FormatTime(from))
-		mark.DurationLabel += ", ongoing"
-	} else if atLeast {
-		mark.DurationLabel = "≥ " + mark.DurationLabel
+		mark.DurationLabel = wording.LowerBound(c.To-from) + ", ongoing"
 	}
 	return mark
+}
+
+func durationLabel(length timeline.Time, isLowerBound bool) string {
+	if isLowerBound {
+		return "≥ " + wording.LowerBound(length)
+	}
+	return wording.Duration(length)
 }
 
 // placeLabel chooses a placement for the duration label that fits between the offsets previousEnd

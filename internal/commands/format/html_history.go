@@ -67,8 +67,7 @@ func (c *timelineChart) errorMarks(period *timeline.ErrorPeriod, isLabelled bool
 		certain.Class = "at-risk"
 	}
 	if isLabelled && to > from {
-		isExact := period.Began.IsExact() && period.Ended.IsExact()
-		certain.DurationLabel = wording.If(!isExact, "≥ ") + wording.Duration(to-from)
+		certain.DurationLabel = durationLabel(to-from, !period.Began.IsExact() || !period.Ended.IsExact())
 		certain.placeLabel(0, 100)
 	}
 	return append(marks, certain)

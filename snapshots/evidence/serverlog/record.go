@@ -140,6 +140,9 @@ func (r record) decodeDetails(pattern *messagePattern, message *Message) bool {
 			Cluster: r.nameField("cluster_name"),
 		}
 		message.Number = parseLeadingNumber(r.valueAfter("ClusterFingerprint("))
+	case RolesStarted:
+		roles, _, isWhole := strings.Cut(r.valueAfter(pattern.prefix), "] were started")
+		message.LacksWorkerRole = isWhole && !strings.Contains(roles, "worker")
 	case PeerDead:
 		return r.decodeTransition(message)
 	case ServiceUnreachable:

@@ -212,6 +212,8 @@ type Message struct {
 	ID    uint32
 	Count int32
 	Kind  Kind
+	// LacksWorkerRole is true if a RolesStarted message lists all roles, and worker is not among them.
+	LacksWorkerRole bool
 	// Segments is the least number of segments that log ID has had according to the message, or 0
 	// if the message names no segment. AppendWaveFailed and SegmentSealed concern the last of them.
 	Segments uint32

@@ -67,7 +67,7 @@
 # Restate 1.8.1: N2 and N3 were killed at 07:22:21. The captures are minutes apart.
 - run: timeline mixed.tar.zst/logged-outage/captures mixed.tar.zst/logged-outage/logs.tar
   exit: [0]
-  says: ['UTC All partitions were unavailable, some for at least 74 s, starting at 07:22:21']
+  says: ['UTC All partitions were unavailable, some for at least 73 s, starting at 07:22:21']
   never: ['went down|came back up|restarted']
 
 # Restate 1.8.1: logs 1 and 3 were trimmed beyond their snapshots. Then all nodes restarted.
@@ -254,12 +254,12 @@
 # n2 and n3 were killed at 07:22:21. The lines of nine days of automatic snapshots were added by hand.
 - run: timeline logs/routine-snapshots.tar.zst
   exit: [0]
-  says: ['UTC All partitions were unavailable, some for at least 74 s, starting at 22 Dec 07:22:21']
+  says: ['UTC All partitions were unavailable, some for at least 73 s, starting at 22 Dec 07:22:21']
 
 # The day of that outage.
 - run: timeline --until 2026-12-22 logs/routine-snapshots.tar.zst
   exit: [0]
-  says: ['UTC All partitions were unavailable, some for at least 74 s, starting at 07:22:21']
+  says: ['UTC All partitions were unavailable, some for at least 73 s, starting at 07:22:21']
 
 # Restate 1.8.1: no pod could reach another from 06:44:30 to 06:45:35. Partitions 0 and 2 responded by
 # 06:45:45, but 1 and 3 only between 06:45:51 and 06:46:00, after the back-off of their sequencers.
@@ -801,3 +801,75 @@
   json:
     'errors.0.ending': trimmed
     'errors.0.resolution': the last of 6 segments left the metadata (its trim may be earlier)
+
+# All three workers were killed at 19:50:26. Partitions 2 and 3 were back after 8 s. Partitions 0 and 1 had no usable
+# snapshot, and were down for 161 s. The dedicated log servers n2 and n5 kept running, but logged nothing after 19:50:32.
+- run: timeline dated/long-outage-beside-quiet-log-servers.tar.gz
+  exit: [0]
+  json:
+    'partitions.#(outages.#(from%"*T19:50:2*"))#.partition': [0, 1, 2, 3]
+    'partitions.#(outages.#(to%"*T19:53:0*"))#.partition': [0, 1]
+    'partitions.#(outages.#(to%"*T19:50:3*"))#.partition': [2, 3]
+  says: ['at least 2 min', 'crashed[^.]*, and partitions 0-1 fail to start\.']
+  never: ['at least 3 min']
+
+# The failure of partitions 0 and 1 did not cause the outage of the others.
+- run: timeline --partition 2,3 dated/long-outage-beside-quiet-log-servers.tar.gz
+  exit: [0]
+  says: ['starting at 19:50:26\. [^.]*crashed']
+  never: ['fail to start\.']
+
+# The process of n1 started 2.5 s after its stop, but could not join until a frozen disk thawed at 20:14:59.
+- run: timeline dated/started-is-not-back.tar.gz
+  exit: [0]
+  says:
+    - '20:13:35 n3 shut down on request, back after [2-4](\.5)? s'
+    - '20:14:26 n1 shut down on request, back after 3[34] s'
+
+# N3 and N4 were removed once, at 19:47:19. Their segments were dropped, and some were restored at 19:52:02.
+- run: timeline dated/undo-is-no-second-removal.tar.gz
+  exit: [0]
+  json:
+    'incidents.#.ending': [ongoing, ongoing, resolved, resolved]
+  says: ['N3 was removed while 8 ', 'between 19:52:02 and 19:52:12: N3, removed earlier, was needed again by 4 ']
+  never: ['was removed while 4 ']
+
+# The same, although no export shows the first error.
+- run: >-
+    timeline dated/undo-is-no-second-removal.tar.gz/shop-20270101T195202Z
+    dated/undo-is-no-second-removal.tar.gz/shop-20270101T195212Z
+  exit: [0]
+  says: ['N3, removed earlier']
+
+# Two exports, renamed to lie a day apart. N4 was disabled and removed at 19:45:57, by several commands in a row.
+- run: timeline dated/removal-time-in-export.tar.gz
+  exit: [0]
+  says: ['DATA AT RISK[^:]*: N4 was removed', 'began between 1 Jan 19:45:00 and 19:45:57']
+
+# Likewise. The removal at 20:18:15 was the last of three writes, and the error may have begun with an earlier one.
+- run: timeline dated/daily-exports-have-the-stamp.tar.gz
+  exit: [0]
+  says: ['began between 1 Jan 06:00:00 and 20:18:15', 'the clock of the machine that made the change']
+
+# Nodes restarted after that removal, and replaced its modified_at.
+- run: timeline dated/stamp-of-a-later-restart.tar.gz
+  exit: [0]
+  says: ['began between 1 Jan 06:00:00 and 20:(19|2\d)', '1 Jan 06:00:00 to \S+ N4 removed']
+
+# modified_at was edited by hand to lie before the first export, as from a slow clock.
+- run: timeline dated/stamp-before-the-first-export.tar.gz
+  exit: [0]
+  says: ['began between 1 Jan 06:00:00 and 2 Jan 06:00:00']
+
+# The second of three exports failed during an outage. That moment cannot be captured again.
+- run: timeline dated/export-failed-in-the-past.tar.gz
+  exit: [3]
+  says: ['194705Z']
+  never: ['NEW-CAPTURE', 'Check the output of']
+
+# Without the third export, the failure may last.
+- run: >-
+    timeline dated/export-failed-in-the-past.tar.gz/payments-20270101T194645Z
+    dated/export-failed-in-the-past.tar.gz/payments-20270101T194705Z
+  exit: [3]
+  says: ['NEW-CAPTURE', 'Check the output of']
