@@ -132,3 +132,17 @@ func TestRedactLog_ReplacesServiceAddress(t *testing.T) {
 		t.Errorf("redactFile() = %s, want it without %q", redacted.Content, secret)
 	}
 }
+
+// The roles show whether a silent node may have led a partition.
+func TestRedactLogMessage_KeepsOnlyKnownRoles(t *testing.T) {
+	const known = "Restate node roles [log-server | metadata-server] were started"
+	for message, want := range map[string]string{
+		known: known,
+		"Restate node roles [log-server | secret] were started": "Restate node roles [",
+	} {
+		r := &rewriter{pseudonymizer: newPseudonymizer()}
+		if got := r.redactLogMessage(message); got != want {
+			t.Errorf("redactLogMessage(%q) = %q, want %q", message, got, want)
+		}
+	}
+}
