@@ -527,7 +527,8 @@ func (t *Timeline) annotateEffects() {
 		what := t.describeGroup(group) + " unavailable"
 		switch hasLength := group.span().To != 0 && !recoveryAnnotated && shortest > 0; {
 		case hasLength && group.span().AtLeast:
-			what += " for at least " + wording.LowerBound(shortest)
+			bound := wording.LowerBound(longest)
+			what += wording.If(bound != wording.LowerBound(shortest), ", some") + " for at least " + bound
 		case hasLength:
 			what += " for " + wording.DurationRange(shortest, longest)
 		case t.logsCoverStart && len(group) == t.partitionCount(group[0].From):

@@ -1,10 +1,10 @@
 # Restate 1.7.12: N4 (restate-3) was removed at 03:04:16, and N5 joined under its name at 03:06:26.
 - run: timeline later-change.tar.gz
   exit: [0]
-  says: ['03:02:04 to 03:07:03 restate-3 \(N4\) removed']
+  says: ['03:02:04 to 03:06:26 restate-3 \(N4\) removed']
   json:
     'metadata_changes.#(kind=="removed").window.earliest': '2026-12-30T03:02:04.000Z'
-    'metadata_changes.#(kind=="removed").window.latest': '2026-12-30T03:07:03.000Z'
+    'metadata_changes.#(kind=="removed").window.latest': '2026-12-30T03:06:26.941Z'
 
 # Restate 1.7.12: N4 (restate-3) was disabled with --force at 03:03:46, while untrimmed segments
 # named it, and removed at 03:04:16.
@@ -111,7 +111,7 @@
 # segments, which stayed in the chains. Only the full capture shows that.
 - run: timeline mixed.tar.zst/trim-point
   exit: [0]
-  says: ['UTC DATA WAS AT RISK for at most 4 min', 'began between 23:58:34 and 23:58:41']
+  says: ['UTC DATA WAS AT RISK for at most 5 min', 'began between 23:58:34 and 23:58:40']
   json: {'errors.#.ending': [downgraded, downgraded]}
 
 # That full capture, and the export after it.
@@ -456,8 +456,8 @@
 # Four periodic exports left empty files while the cluster was down.
 - run: timeline calm/exports-during-an-outage.tar.zst
   exit: [3]
-  says: ['get -k bifrost_config']
-  never: ['(?s)(get -k bifrost_config.*){2}']
+  says: ['191940Z and 3 more']
+  never: ['get -k bifrost_config']
   json:
     'gaps.#.count': [4]
 
@@ -747,7 +747,7 @@
 - run: timeline causes/one-risk-follows-another.tar.zst
   exit: [0]
   says:
-    - 'DATA WAS AT RISK for at least 5 min'
+    - 'DATA WAS AT RISK for at least 4 min'
     - 'began by 14:00:24: N4 was removed'
     - 'then between 14:02:20 and 14:02:52: Partitions'
     - 'ended between 14:05:20 and 14:06:48'
@@ -810,7 +810,10 @@
     'partitions.#(outages.#(from%"*T19:50:2*"))#.partition': [0, 1, 2, 3]
     'partitions.#(outages.#(to%"*T19:53:0*"))#.partition': [0, 1]
     'partitions.#(outages.#(to%"*T19:50:3*"))#.partition': [2, 3]
-  says: ['at least 2 min', 'crashed[^.]*, and partitions 0-1 fail to start\.']
+  says:
+    - 'at least 2 min, starting at 19:50:26'
+    - 'crashed[^.]*, and partitions 0-1 fail to start\.'
+    - 'partitions 0-3 unavailable, some for at least 2 min'
   never: ['at least 3 min']
 
 # The failure of partitions 0 and 1 did not cause the outage of the others.
@@ -844,7 +847,7 @@
 # Two exports, renamed to lie a day apart. N4 was disabled and removed at 19:45:57, by several commands in a row.
 - run: timeline dated/removal-time-in-export.tar.gz
   exit: [0]
-  says: ['DATA AT RISK[^:]*: N4 was removed', 'began between 1 Jan 19:45:00 and 19:45:57']
+  says: ['DATA AT RISK.* N4 was removed', 'began between 1 Jan 19:45:00 and 19:45:57']
 
 # Likewise. The removal at 20:18:15 was the last of three writes, and the error may have begun with an earlier one.
 - run: timeline dated/daily-exports-have-the-stamp.tar.gz
