@@ -23,6 +23,10 @@ type plainModel struct {
 	nodes *snapshots.NodesConfiguration
 }
 
+func (m plainModel) CountLost(segment *snapshots.Segment) int {
+	return len(lists.Filter(m.nodes.Members(segment.Nodeset()), cluster.Member.IsLost))
+}
+
 func (m plainModel) Members(segment *snapshots.Segment) []cluster.Member {
 	return m.nodes.Members(segment.Placement.Nodeset)
 }

@@ -15,6 +15,10 @@ func (m model) Members(segment *snapshots.Segment) []cluster.Member {
 	return m.Evidence().Durability.Members(segment)
 }
 
+func (m model) CountLost(segment *snapshots.Segment) int {
+	return m.Evidence().Durability.CountLost(segment)
+}
+
 func (m model) Causes(rules []*lint.Rule, findings []*lint.Finding) analyze.CauseMap {
 	return analyze.CauseMap(linkCauses(m.Evidence(), rules, findings))
 }

@@ -11,6 +11,9 @@ type Model interface {
 	// Members returns the distinct members of the nodeset of a replicated segment, with what is
 	// known about their copies.
 	Members(*snapshots.Segment) []cluster.Member
+	// CountLost returns how many of the Members have lost their copies. It is called for every
+	// segment of a finding.
+	CountLost(*snapshots.Segment) int
 	// UntrimmableLogs returns the logs that are known to lack the quorum for a trim.
 	UntrimmableLogs() []cluster.LogID
 }

@@ -125,6 +125,7 @@ func explainOpenSegment(pass *diagnosis.Pass, log *snapshots.Log, finding *lint.
 	_, needed := phrases.Shortfalls(missing)
 	finding.Evidence = []lint.Evidence{{
 		Subject: finding.Subject, Nodeset: lint.NodesetOf(members), Loglet: new(tail.Loglet), Pos: finding.Pos,
+		Danger: lint.DangerOf(pass.Model, log, len(log.Segments)-1),
 	}}
 	finding.Observed = "writable members: " + wording.JoinAnd(ids)
 	switch {

@@ -51,6 +51,10 @@ func onlyFinding(t *testing.T, output *lint.Output) lint.Finding {
 // A documentModel is a lint.Model that knows only the nodes configuration.
 type documentModel struct{ nodes *snapshots.NodesConfiguration }
 
+func (m documentModel) CountLost(segment *snapshots.Segment) int {
+	return len(lists.Filter(m.nodes.Members(segment.Nodeset()), cluster.Member.IsLost))
+}
+
 func (m documentModel) Members(segment *snapshots.Segment) []cluster.Member {
 	return m.nodes.Members(segment.Placement.Nodeset)
 }

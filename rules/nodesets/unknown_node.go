@@ -51,7 +51,7 @@ func checkUnknownNode(pass *lint.Pass) {
 // reportUnknownMember reports the segments whose nodesets contain the id of refs, for which the
 // nodes configuration has no log server.
 func reportUnknownMember(pass *lint.Pass, refs *noderefs.NodeRefs) {
-	segment := references.WorstSegment(refs.Nodesets)
+	segment := references.WorstSegment(pass, refs.Nodesets)
 	finding := lint.Finding{Expected: "a nodeset of registered nodes"}
 	if placement := segment.Metadata().Placement; placement != nil {
 		responsive := lists.Filter(references.MembersOf(pass, segment), func(m cluster.Member) bool {

@@ -19,6 +19,7 @@ import (
 // An untrimmableModel is a lint.Model that lists the logs that cannot be trimmed.
 type untrimmableModel []cluster.LogID
 
+func (untrimmableModel) CountLost(*snapshots.Segment) int            { return 0 }
 func (untrimmableModel) Members(*snapshots.Segment) []cluster.Member { return nil }
 
 func (m untrimmableModel) UntrimmableLogs() []cluster.LogID { return m }
@@ -259,5 +260,16 @@ func TestWithSegments_DescribesWorstSegment(t *testing.T) {
 				t.Errorf("a second WithSegments() leaves %d actions, want still %d", len(again.Actions), len(got.Actions))
 			}
 		})
+	}
+}
+
+func TestWorstSegment_PrefersOpenToSealedToTrimmed(t *testing.T) {
+	pass := newPass()
+	segments := noderefs.ForNodes(pass.Snapshot, 2).Lookup(2).Nodesets
+	segments[0].State = noderefs.Trimmed
+	for i, want := range segments {
+		if got := WorstSegment(pass, segments[:i+1]); got.ID() != want.ID() {
+			t.Errorf("WorstSegment() of the first %d = %v, want %v", i+1, got.ID(), want.ID())
+		}
 	}
 }

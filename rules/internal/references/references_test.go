@@ -26,9 +26,6 @@ func TestSegmentSet_TrimmedSegmentIsOnlyANote(t *testing.T) {
 	if want := []lint.Range{{Severity: lint.Note, IsTrimmed: true}}; !slices.Equal(notes, want) {
 		t.Errorf("SegmentSet has the notes %+v, want %+v", notes, want)
 	}
-	if worst := references.WorstSegment(segments); worst.ID() != segments[1].ID() {
-		t.Errorf("WorstSegment() = %v, want %v", worst.ID(), segments[1].ID())
-	}
 }
 
 // An undecodable segment may reference any node.

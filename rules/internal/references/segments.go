@@ -48,20 +48,23 @@ func SegmentsTitle(segments lint.Set, singular, plural string) string {
 	return wording.Capitalize(segments.String()) + " " + wording.Plural(segments.Len(), singular, plural)
 }
 
-// WorstSegment returns the first of segments that is above the trim point, or else the first.
-func WorstSegment(segments noderefs.Segments) noderefs.Segment {
+// WorstSegment returns the first of segments with the highest lint.Danger. A segment below the trim
+// point ranks lower than any other. segments must not be empty.
+func WorstSegment(pass *lint.Pass, segments noderefs.Segments) noderefs.Segment {
+	worst, highest := segments[0], -1
 	for _, segment := range segments {
-		if segment.State != noderefs.Trimmed {
-			return segment
+		rank := lint.DangerOf(pass.Model, segment.Log, segment.ChainIndex).Rank()
+		if segment.State != noderefs.Trimmed && rank > highest {
+			worst, highest = segment, rank
 		}
 	}
-	return segments[0]
+	return worst
 }
 
 // WithSegments completes a finding about the durability of segments whose details describe
 // WorstSegment. It adds the affected set, the trim point, and the action to retire the segments.
 func WithSegments(pass *lint.Pass, finding lint.Finding, segments noderefs.Segments) lint.Finding {
-	worst := WorstSegment(segments)
+	worst := WorstSegment(pass, segments)
 	finding.Affected = SegmentSet(pass, segments)
 	if len(segments) > 1 {
 		finding.Observed += fmt.Sprintf(" in log %d, segment %d", worst.Log.ID, worst.Metadata().Index)
