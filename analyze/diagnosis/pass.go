@@ -3,7 +3,9 @@ package diagnosis
 import (
 	"slices"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots/evidence"
 )
@@ -87,4 +89,10 @@ func (r *Result) FaultOf(f *lint.Finding) *health.Condition {
 		return nil
 	}
 	return &r.Health.Conditions[f.Fault.Index]
+}
+
+// MayTrim reports whether no precondition of a trim of all logs is known to fail. Advice that leads
+// to automatic trims must ask this, because the planner does not see them.
+func (pass *Pass) MayTrim() bool {
+	return planner.ObjectionTo(pass.Health, actions.Action{Kind: actions.TrimLogs}) == nil
 }

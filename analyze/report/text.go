@@ -128,3 +128,21 @@ func AddUndecidedReasons(p *page.Page, r *analyze.Result) {
 		p.AddLine("Not checked: ", rules, ", because ", escape.Sanitize(group[0].Reason), ".")
 	}
 }
+
+// MeanwhileLabel introduces what must not be done until a repair is complete.
+const MeanwhileLabel = "Meanwhile:"
+
+// AddMeanwhile adds the sentences that say what must not be done, unless there are none.
+func AddMeanwhile(p *page.Page, sentences string) {
+	if sentences != "" {
+		p.AddLabelled(0, page.Bold.Span(MeanwhileLabel), page.Red.Span(sentences))
+	}
+}
+
+// AddMeanwhileParagraph is like AddMeanwhile, with a blank line before the sentences.
+func AddMeanwhileParagraph(p *page.Page, sentences string) {
+	if sentences != "" {
+		p.AddBlankLine()
+		AddMeanwhile(p, sentences)
+	}
+}

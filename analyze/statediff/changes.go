@@ -31,6 +31,9 @@ type Difference struct {
 	// LinterChange is nil unless findings or health differ, and two versions of restate-lint made
 	// the two states. Package golden sets it.
 	LinterChange *LinterChange `json:"linter_change,omitempty"`
+	// Prohibition has the sentences that say what must not be done in the later state, or is empty.
+	// The caller sets it.
+	Prohibition string `json:"prohibition,omitempty"`
 	// Dir is the directory of the later capture, with forward slashes, to which the positions of
 	// findings are relative. The caller sets it. It is empty if unknown, and for an archive.
 	Dir string `json:"-"`

@@ -22,11 +22,12 @@ func Printable(d *Difference) page.Answer {
 	return page.NewAnswer(d, AddStandaloneDifference)
 }
 
-// AddStandaloneDifference calls AddWarnings and AddDifference, and adds the advice for a golden
-// file of another cluster or another version of the linter.
+// AddStandaloneDifference calls AddWarnings and AddDifference, and adds the prohibition, and the
+// advice for a golden file of another cluster or another version of the linter.
 func AddStandaloneDifference(p *page.Page, d *Difference) {
 	AddWarnings(p, d)
 	AddDifference(p, d)
+	report.AddMeanwhileParagraph(p, d.Prohibition)
 	if d.isOtherClusterBy("fingerprint") {
 		p.AddParagraph(newClusterAdvice)
 	} else if d.isOtherClusterBy("name") {
@@ -129,6 +130,10 @@ func AddDifference(p *page.Page, d *Difference) {
 		isReuse := func(c FindingChange) bool { return c.Concealment == DoubtIDRegisteredAgain }
 		p.AddParagraph(wording.If(slices.ContainsFunc(d.Findings, isReuse), ReturnedDiskCaveat+" "), concealmentAdvice)
 	}
+}
+
+// AddPlanPointer says where to find the remediation, if d has a finding that needs one.
+func AddPlanPointer(p *page.Page, d *Difference) {
 	if slices.ContainsFunc(d.Findings, FindingChange.HasRemediation) {
 		p.AddParagraph(report.PlanPointer)
 	}

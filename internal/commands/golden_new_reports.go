@@ -47,15 +47,11 @@ func collectNewProblems(style page.Options, comparisons ...*golden.Comparison) *
 	return problems
 }
 
-// add collects the unsuppressed errors and warnings of c, if it is a new report.
+// add collects the unsuppressed errors and warnings of c, and its prohibition, if it is a new report.
 func (n *newProblems) add(c *golden.Comparison) {
 	n.captures++
 	if c.Difference == nil || !c.IsNewReport {
 		return
-	}
-	series := c.Capture
-	if name, isDated := dated.Parse(c.Capture); isDated {
-		series = name.Series
 	}
 	isActive := func(r statediff.Record) bool { return !r.Suppressed }
 	findings, _ := statediff.SplitRecords(lists.Filter(c.FindingsOfKind(statediff.FindingNew), isActive))
@@ -65,17 +61,33 @@ func (n *newProblems) add(c *golden.Comparison) {
 		}
 		fingerprints := lists.Map(problem.Findings(), func(f *lint.Finding) string { return f.Fingerprint })
 		identity := fmt.Sprint(problem.Severity, fingerprints)
-		inSeries, inFleet := problemKey{identity, series}, problemKey{identity, problem.Title}
-		if n.bySeries[inSeries] == nil {
-			if n.byTitle[inFleet] == nil {
-				n.byTitle[inFleet] = &newProblem{severity: problem.Severity, text: n.render(problem, c.Dir)}
-				n.entries = append(n.entries, n.byTitle[inFleet])
-			}
-			n.bySeries[inSeries] = n.byTitle[inFleet]
+		if entry := n.record(c.Capture, identity, problem.Title); entry.text == "" {
+			entry.severity, entry.text = problem.Severity, n.render(problem, c.Dir)
 		}
-		entry := n.bySeries[inSeries]
-		entry.captures = append(entry.captures, displayName(c.Capture))
 	}
+	if c.Prohibition != "" && len(n.entries) > 0 { // without a severity, its entry follows the problems
+		meanwhile := page.Answer{BuildPage: func(p *page.Page) { report.AddMeanwhileParagraph(p, c.Prohibition) }}
+		n.record(c.Capture, c.Prohibition, "").text = n.style.Render(meanwhile)
+	}
+}
+
+// record adds the named capture to the entry for a problem, and returns that entry. A new entry has
+// no text yet.
+func (n *newProblems) record(capture, identity, title string) *newProblem {
+	inSeries, inFleet := problemKey{identity, capture}, problemKey{identity, title}
+	if name, isDated := dated.Parse(capture); isDated {
+		inSeries.scope = name.Series
+	}
+	if n.bySeries[inSeries] == nil {
+		if n.byTitle[inFleet] == nil {
+			n.byTitle[inFleet] = new(newProblem)
+			n.entries = append(n.entries, n.byTitle[inFleet])
+		}
+		n.bySeries[inSeries] = n.byTitle[inFleet]
+	}
+	entry := n.bySeries[inSeries]
+	entry.captures = append(entry.captures, displayName(capture))
+	return entry
 }
 
 // render returns problem as a difference prints it. dir is as in statediff.Difference.

@@ -52,7 +52,7 @@ func runWhatIf(call *invocation, replication cluster.Replication) error {
 	requireComplete := call.Bool("require-complete")
 	switch {
 	case call.IsSet("replication"):
-		answer, err := whatif.NewReplicationReport(Version, capture, replication, selectors)
+		answer, err := whatif.NewReplicationReport(Version, capture, rules.All(), replication, selectors)
 		if err != nil {
 			return analysisError(capture, "--without", err)
 		}

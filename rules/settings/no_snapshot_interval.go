@@ -86,14 +86,14 @@ func adviseConfiguredInterval(all []*serverconfig.Server, config *serverconfig.S
 }
 
 // adviseInterval returns the advice for a running cluster. The interval starts automatic trims,
-// which do not wait for a worker that has another repository, or none.
+// which wait neither for a worker that has another repository, nor for the preconditions of a trim.
 func adviseInterval(pass *diagnosis.Pass) actions.List {
 	switch {
-	case pass.Snapshot.HasDamagedTopology():
-		return advice.New(actions.EditConfiguration,
-			"Do not set an interval until the metadata can be read completely: it starts automatic trims.")
 	case !pass.Health.Evidence().Durability.ShowsOneDestination():
 		return advice.New(actions.EditConfiguration, noIntervalYet)
+	case !pass.MayTrim():
+		return advice.New(actions.EditConfiguration,
+			"Do not set an interval until the other problems are resolved: it starts automatic trims.")
 	}
 	return advice.New(actions.EditConfiguration,
 		"Set {} or {} on all workers, but only once each of them has been started with the destination.",

@@ -232,15 +232,25 @@ func (m *model) missingMembers() []cluster.NodeID {
 			m.missing = append(m.missing, id)
 		}
 	}
-	for _, segment := range m.status.SegmentsWithoutWriteQuorum() {
-		m.missing = append(m.missing, m.absentMembers(segment.Placement)...)
-	}
-	for _, log := range allLogs(m.snapshot()) { // the nodes may know later segments than the store
-		m.missing = append(m.missing, m.absentMembers(m.status.LatestSegment(log).Placement)...)
-	}
+	m.missing = append(m.missing, m.absentBlockers()...)
 	slices.Sort(m.missing)
 	m.missing = slices.Compact(m.missing)
 	return m.missing
+}
+
+// absentBlockers returns the absent members of the open segments, and of the segments that have no
+// write quorum for a trim. The list has no order, and may repeat a node.
+func (m *model) absentBlockers() (ids []cluster.NodeID) {
+	if !m.isAssessed() {
+		return nil
+	}
+	for _, segment := range m.status.SegmentsWithoutWriteQuorum() {
+		ids = append(ids, m.absentMembers(segment.Placement)...)
+	}
+	for _, log := range allLogs(m.snapshot()) { // the nodes may know later segments than the store
+		ids = append(ids, m.absentMembers(m.status.LatestSegment(log).Placement)...)
+	}
+	return ids
 }
 
 // mayHoldRecords reports whether one of ids is a member of a segment with records that no step has

@@ -4,8 +4,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
-
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/durability"
 	"restate-lint/analyze/diagnosis/health"
@@ -210,30 +208,6 @@ func TestHasBegunEmptyStart_Decisions(t *testing.T) {
 			r.apply(queuedAction{Action: kind.For(message.Nodes(3)), follows: noStep}, nil)
 			if got := r.hasBegunEmptyStart(); got != want {
 				t.Errorf("hasBegunEmptyStart() = %t, want %t", got, want)
-			}
-		})
-	}
-}
-
-func TestUpToNextCapture_LastStepRepeatsStandingProhibitions(t *testing.T) {
-	start, trim := actions.StartNodes.For(message.Nodes(4)), actions.Action{Kind: actions.TrimLogs}
-	for _, row := range []struct {
-		name  string
-		goals []remedies.Goal
-		want  string
-	}{
-		{"a round and a trim are left out", repairing(start, trim), "Keep any old disk of N5. " +
-			"Do not remove any log server. Do not start N5 with an empty disk or from a backup. " +
-			"Do not set a snapshot interval yet."},
-		{"a fork is left out", repairing(start, actions.StartRemovedNode.For(message.Nodes(5))),
-			"Keep any old disk of N5. Keep the disk of N4. Do not remove any log server. " +
-				"Do not start N4 or N5 with an empty disk or from a backup."},
-	} {
-		t.Run(row.name, func(t *testing.T) {
-			status := modelOf(t, given.All(needsRound, given.Down(4), silentWhileDown), nil).status
-			steps := NewPlan(status, row.goals...).UpToNextCapture().Steps
-			if diff := cmp.Diff(row.want, steps[len(steps)-1].Warning.String()); diff != "" {
-				t.Errorf("the warning of the last step differs (-want +got):\n%s", diff)
 			}
 		})
 	}

@@ -121,7 +121,7 @@ func TestProhibitionOf_SparesUnresponsive(t *testing.T) {
 
 func TestWarnOfSequencers_RepeatsTheVerdict(t *testing.T) {
 	m := modelOf(t, given.Removed(3), nil)
-	if got, want := m.warnOfSequencers().String(), m.status.Prohibitions().String(); got != want {
+	if got, want := m.status.WarnOfSequencers(m.coveredLogs()).String(), m.status.Prohibitions().String(); got != want {
 		t.Errorf("warnOfSequencers() = %q, want %q", got, want)
 	}
 }

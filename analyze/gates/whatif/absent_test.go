@@ -38,7 +38,7 @@ func TestNewReplicationReport_NamesDangerOfAbsentMember(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			m := smallCluster()
 			m.logs[0][0].nodeset = test.nodeset
-			report := must(whatif.NewReplicationReport("", m.snapshot(t), cluster.Replication{Node: 1}, test.down))
+			report := must(whatif.NewReplicationReport("", m.snapshot(t), invariant.IdleRules(), cluster.Replication{Node: 1}, test.down))
 			text := page.Options{}.Render(whatif.PrintableReplication(report))
 			if got := strings.Contains(text, "config set"); got != test.offers {
 				t.Errorf("the report offers the command: %t, want %t:\n%s", got, test.offers, text)

@@ -11,6 +11,7 @@ import (
 
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/gates/whatif"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -19,7 +20,7 @@ import (
 )
 
 func TestNewReplicationReport_RejectsUnknownNode(t *testing.T) {
-	_, err := whatif.NewReplicationReport("", smallCluster().snapshot(t), cluster.Replication{Node: 2}, []string{"N99"})
+	_, err := whatif.NewReplicationReport("", smallCluster().snapshot(t), invariant.IdleRules(), cluster.Replication{Node: 2}, []string{"N99"})
 	if err == nil {
 		t.Error("NewReplicationReport(N99) succeeded, want an error")
 	}

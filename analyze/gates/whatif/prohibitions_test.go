@@ -62,7 +62,7 @@ func TestNewReplicationReport_RefusesAtSizeLimit(t *testing.T) {
 	for size, want := range map[int64]health.Obstacle{1 << 19: "", 2 << 20: health.StoreDefect} {
 		capture := given.Cluster(t, given.Setting("networking.message-size-limit", "1.0 MiB"))
 		capture.Logs.Document.CompactSize, capture.Logs.Document.Source.Size = size, size
-		change, err := NewReplicationReport("", capture, cluster.Replication{Node: 3}, nil)
+		change, err := NewReplicationReport("", capture, invariant.IdleRules(), cluster.Replication{Node: 3}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -110,7 +110,7 @@ func TestNewReplicationReport_Decisions(t *testing.T) {
 		{"there is none, and the replication falls", given.All(given.TrimPoint(100), given.NoRepository), 1, nil, allowed},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			r, err := NewReplicationReport("", given.Cluster(t, row.fact), cluster.Replication{Node: row.copies}, row.down)
+			r, err := NewReplicationReport("", given.Cluster(t, row.fact), invariant.IdleRules(), cluster.Replication{Node: row.copies}, row.down)
 			if err != nil {
 				t.Fatal(err)
 			}

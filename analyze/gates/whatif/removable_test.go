@@ -563,7 +563,7 @@ func TestRemoval_AgreesWithNodesetSelection(t *testing.T) {
 		replication := s.Logs.DefaultProvider.Replication
 		removedTogether := make(map[[2]string]bool)
 		chosen := func(words ...string) whatif.NodeSelection {
-			answer, err := whatif.NewReplicationReport("", s, replication, words)
+			answer, err := whatif.NewReplicationReport("", s, invariant.IdleRules(), replication, words)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/diagnosis/planner"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
@@ -25,9 +26,11 @@ type ReplicationReport struct {
 	AssumedDown []cluster.NodeID `json:"assumed_down"`
 	Replication string           `json:"replication"`
 	Logs        NodeSelection    `json:"logs"`
-	// Obstacle is that of the planner.Objection to the change, which applies even if the nodes
-	// can satisfy the replication. It is empty if there is none.
+	// Obstacle is that of the planner.Objection to the change, or else that of a prohibition of
+	// restarts. It applies even if the nodes can satisfy the replication, and may be empty.
 	Obstacle health.Obstacle `json:"obstacle,omitempty"`
+	// Prohibition is all that the verdict of check forbids. It may be empty.
+	Prohibition string `json:"prohibition,omitempty"`
 	// ExcludedMembers are the absent, disabled and emptied members, if the capture does not show which
 	// nodes are up. Without them, the change may be unsafe while another node is down.
 	ExcludedMembers []cluster.NodeID `json:"excluded_members,omitempty"`
@@ -125,7 +128,7 @@ func (r *ReplicationReport) IsPossible() bool {
 // nodes are down. The other parameters are those of NewWhatIf. It also returns diagnosis.ErrNoNodes
 // if an entry of the nodes configuration is unreadable.
 func NewReplicationReport(
-	version string, capture *evidence.Capture, replication cluster.Replication, selectors []string,
+	version string, capture *evidence.Capture, checks []*lint.Rule, replication cluster.Replication, selectors []string,
 ) (*ReplicationReport, error) {
 	down, err := diagnosis.ResolveNodeSelectors(capture, selectors)
 	if err != nil {
@@ -152,8 +155,18 @@ func NewReplicationReport(
 		Gaps:         analyze.ListGaps(capture.Snapshot),
 		isIncomplete: analyze.WhyClusterUnchecked(capture.Snapshot) != nil,
 	}
-	status := health.Assess(capture, down...)
+	checked := diagnosis.Check(capture, checks, analyze.Options{DeferPositions: true})
+	status := checked.Health
+	if len(down) > 0 {
+		status = health.AssessEvidence(status.Evidence(), down...)
+	}
+	r.Prohibition = checked.Verdict.Forbidden()
+	r.isIncomplete = r.isIncomplete || checked.RuleFailure() != nil
 	r.askPlanner(status, replication)
+	if len(checked.Prohibitions) > 0 && r.Obstacle == "" { // like a restart, the change seals logs
+		r.Obstacle = checked.Prohibitions.Worst()
+		r.objection = message.New("That is not safe while a restart is forbidden.")
+	}
 	if r.partitionDoubt != nil {
 		undecided.Add("partitions", "the capture does not show that new replicas can start")
 	}

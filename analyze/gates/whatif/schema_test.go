@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze/gates/whatif"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testoutput"
 	"restate-lint/rules"
@@ -32,7 +33,7 @@ func TestJSON_MatchesSchema(t *testing.T) {
 		checkGates(t, capture)
 		failures := must(whatif.NewFailureSurvey("1", capture, rules.All(), nil))
 		testoutput.AssertValidAnswer(t, survey, whatif.PrintableSurvey(failures))
-		change := must(whatif.NewReplicationReport("1", capture, cluster.Replication{Node: 2, Zone: 2}, []string{"N1"}))
+		change := must(whatif.NewReplicationReport("1", capture, invariant.IdleRules(), cluster.Replication{Node: 2, Zone: 2}, []string{"N1"}))
 		testoutput.AssertValidAnswer(t, replication, whatif.PrintableReplication(change))
 	}
 	testcapture.ForEachExport(t, checkAll)

@@ -8,6 +8,7 @@ import (
 
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/gates/whatif"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -34,7 +35,7 @@ func TestReports_UnreadableNodeEntryLeavesDependentsUndecided(t *testing.T) {
 	for name, ask := range map[string]func() error{
 		"survey": func() error { _, err := whatif.NewFailureSurvey("", s, rules.All(), nil); return err },
 		"replication": func() error {
-			_, err := whatif.NewReplicationReport("", s, cluster.Replication{Node: 2}, nil)
+			_, err := whatif.NewReplicationReport("", s, invariant.IdleRules(), cluster.Replication{Node: 2}, nil)
 			return err
 		},
 		"failure of a zone": func() error {

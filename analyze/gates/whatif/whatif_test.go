@@ -14,6 +14,7 @@ import (
 	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/gates/whatif"
 	"restate-lint/analyze/page"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
@@ -170,7 +171,7 @@ func TestReplication_SmallCluster(t *testing.T) {
 				t.Fatal(err)
 			}
 			down := strings.Fields(example.without)
-			answer, err := whatif.NewReplicationReport("", smallCluster().snapshot(t), replication, down)
+			answer, err := whatif.NewReplicationReport("", smallCluster().snapshot(t), invariant.IdleRules(), replication, down)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -217,7 +218,7 @@ func TestReplication_ToleranceAgreesWithBruteForce(t *testing.T) {
 			r.Region = uint8(rapid.IntRange(1, int(max(1, min(r.Node, r.Zone)))).Draw(t, "region"))
 		}
 		s := m.snapshot(t)
-		answer, err := whatif.NewReplicationReport("", s, r, nil)
+		answer, err := whatif.NewReplicationReport("", s, invariant.IdleRules(), r, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -308,7 +309,7 @@ func TestReplication_LimitsZoneFailuresTriedAboveTwelveZones(t *testing.T) {
 				template.id, template.location = uint32(i+1), "eu."+string(rune('a'+i))
 				m.nodes = append(m.nodes, template)
 			}
-			report, err := whatif.NewReplicationReport("", m.snapshot(t), cluster.Replication{Zone: 5}, nil)
+			report, err := whatif.NewReplicationReport("", m.snapshot(t), invariant.IdleRules(), cluster.Replication{Zone: 5}, nil)
 			if err != nil {
 				t.Fatal(err)
 			}

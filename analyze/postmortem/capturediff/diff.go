@@ -23,6 +23,7 @@ type Diff struct {
 	Before           *health.Status `json:"-"`
 	After            *health.Status `json:"-"`
 	// BeforeVerdict and AfterVerdict are the verdicts of the two checks, for human-readable output.
+	// They forbid nothing: Difference.Prohibition has what the later one forbids.
 	BeforeVerdict diagnosis.Verdict `json:"-"`
 	AfterVerdict  diagnosis.Verdict `json:"-"`
 	// Services are the services registered in the later capture.
@@ -40,15 +41,17 @@ func NewDiff(version string, before, after *diagnosis.Result) *Diff {
 		earlier := before.Snapshot.EffectiveMetadata().Nodes.Get(named.Node)
 		return earlier != nil && earlier.Name != named.Name
 	})
+	difference := statediff.Compare(statediff.StateOf(&before.Result), statediff.StateOf(&after.Result))
+	difference.Prohibition = after.Verdict.Forbidden()
 	return &Diff{
 		Header:           header,
 		BeforeName:       before.Name,
 		BeforeCapturedAt: before.CapturedAt,
 		Before:           before.Health,
 		After:            after.Health,
-		BeforeVerdict:    before.Verdict,
-		AfterVerdict:     after.Verdict,
-		Difference:       statediff.Compare(statediff.StateOf(&before.Result), statediff.StateOf(&after.Result)),
+		BeforeVerdict:    before.Verdict.WithoutProhibition(),
+		AfterVerdict:     after.Verdict.WithoutProhibition(),
+		Difference:       difference,
 		Services:         describe.Services(after.Capture),
 	}
 }

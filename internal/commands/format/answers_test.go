@@ -22,6 +22,7 @@ import (
 	"restate-lint/analyze/postmortem/capturediff"
 	"restate-lint/analyze/postmortem/timeline"
 	"restate-lint/internal/commands/format"
+	"restate-lint/internal/testing/invariant"
 	"restate-lint/internal/testing/testoutput"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/internal/testing/testresult"
@@ -65,7 +66,7 @@ func answerCases() []answerCase {
 	return []answerCase{
 		newAnswerCase("whatif", must(whatif.NewWhatIf("1", before, rules.All(), []string{"N1", "N2"})), whatif.Printable),
 		newAnswerCase("survey", must(whatif.NewFailureSurvey("1", before, rules.All(), nil)), whatif.PrintableSurvey),
-		newAnswerCase("replication", must(whatif.NewReplicationReport("1", before, cluster.Replication{Node: 3}, nil)), whatif.PrintableReplication),
+		newAnswerCase("replication", must(whatif.NewReplicationReport("1", before, invariant.IdleRules(), cluster.Replication{Node: 3}, nil)), whatif.PrintableReplication),
 		newAnswerCase("removable", must(whatif.NewRemovalReport("1", after, rules.All(), []string{"N3", "N4"})), removable(false)),
 		newAnswerCase("removable-all", must(whatif.NewRemovalReport("1", after, rules.All(), nil)), removable(true)),
 		newAnswerCase("upgrade", must(upgrade.Evaluate("1", after, rules.All(),

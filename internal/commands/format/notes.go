@@ -62,6 +62,9 @@ func (n captureNote) isResult(result *diagnosis.Result) bool {
 func captureNotes(result *diagnosis.Result) []captureNote {
 	// findings are reported with their own severity
 	severity := diagnosis.StatusSeverity(result.Health)
+	if result.Verdict.Forbidden() != "" { // some formats leave out a note without a severity
+		severity = max(severity, lint.Note)
+	}
 	legend := report.Legend(page.Options{}, result.NodeNames, report.InvolvedNodes(&result.Result))
 	verdict := appendStep(result.Verdict.WithCaveats(), wording.If(result.Verdict.Severity > 0, legend))
 	verdict = appendStep(verdict, firstStepText(result.Steps))

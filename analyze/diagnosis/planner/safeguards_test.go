@@ -1,0 +1,104 @@
+package planner
+
+import (
+	"strings"
+	"testing"
+
+	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/internal/testing/given"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
+)
+
+// The open segment is on N1, N2 and N3, and N1 is its sequencer.
+func TestSafeguards_Decisions(t *testing.T) {
+	const (
+		anything     = "."
+		oldDisk      = "Keep any old disk of N5."
+		diskOfN4     = "Keep the disk of N4."
+		emptyStart   = "with an empty disk"
+		provisioning = "storage state of N5 to provisioning"
+		staysStopped = "keep it stopped"
+		lastCopies   = "do not give a new server the id of N4 or N5"
+		noInterval   = "Do not set a snapshot interval"
+		allDisks     = "Keep all disks and snapshots."
+		untilRead    = "Until the metadata has been read completely"
+		noStart      = "Do not start a node that is down"
+	)
+	var (
+		all          = given.All
+		export       = given.OnlyMetadata
+		sealed       = given.SealedOn(1, 2, 5)
+		removed      = all(sealed, given.Removed(5))
+		disabled     = all(sealed, given.Storage("disabled", 5))
+		emptied      = given.Storage("data-loss", 5)
+		damaged      = given.Location(".zone", 2)
+		twoRemoved   = all(given.SealedOn(1, 4, 5), given.Removed(4, 5))
+		unsafeStart  = all(given.Removed(3), given.Down(1))
+		idIsReused   = given.Capture(func(c *evidence.Capture) { c.Logs.Get(0).Tail().Sequencer.Generation += 5 })
+		onlyCopyOnN3 = given.OpenSegment(cluster.Replication{Node: 1}, 1, 2, 3)
+	)
+	for _, row := range []struct {
+		name   string
+		fact   given.Fact
+		phrase string
+		want   bool
+	}{
+		{"healthy", nil, anything, false},
+		{"a member is only down", given.Down(3), anything, false},
+		{"no segment names the removed node", given.Removed(5), anything, false},
+		{"only a trimmed segment names it", all(removed, given.TrimPoint(500)), anything, false},
+		{"a member was removed", removed, oldDisk, true},
+		{"a member was disabled", disabled, oldDisk, true},
+		{"a stopped node has lost its data", all(emptied, given.Down(5)), oldDisk, true},
+		{"a removal could take more copies", removed, "Do not remove any log server that a segment names.", true},
+		{"an unread segment may name any server", all(removed, damaged), "Do not remove any log server.", true},
+
+		{"a node is down beside a removed member", all(removed, given.Down(4)), diskOfN4, true},
+		{"a node is down beside damage", all(damaged, given.Down(4)), diskOfN4, true},
+		{"a drained node is down", all(removed, given.Storage("disabled", 4), given.Down(4)), "N4", false},
+
+		{"either node could start empty", all(removed, given.Down(4)), "start N4 or N5 " + emptyStart, true},
+		{"the verdict forbids every start", unsafeStart, emptyStart, false},
+		{"the verdict does not protect the disk", unsafeStart, "Keep any old disk of N3.", true},
+
+		{"an emptied node is stopped", all(emptied, given.Down(5)), provisioning, true},
+		{"an emptied node may be stopped", all(emptied, export), provisioning, true},
+		{"an emptied node runs", all(sealed, emptied), provisioning, false},
+		{"an emptied node is stopped beside damage", all(damaged, emptied, given.Down(5)), staysStopped, true},
+		{"an emptied node runs beside damage", all(damaged, emptied), staysStopped, false},
+		{"a plan may start the emptied node", all(emptied, given.Down(5)), staysStopped, false},
+
+		{"the last member has no record", all(twoRemoved, given.Records(0, 1)), lastCopies, true},
+		{"the last member has records", all(twoRemoved, given.Records(100, 1)), lastCopies, false},
+
+		{"copies and a repository are missing", all(removed, given.NoRepository), noInterval, true},
+		{"the workers share a repository", all(removed, given.Destinations()), noInterval, false},
+		{"the repository is unknown", all(removed, export), noInterval, false},
+		{"only a repository is missing", given.NoRepository, noInterval, false},
+
+		{"the metadata is damaged", damaged, allDisks, true},
+		{"the metadata is intact", removed, allDisks, false},
+		{"damage beside a removed member", all(damaged, removed), untilRead, true},
+		{"damage beside a disabled member", all(damaged, disabled), untilRead, true},
+		{"damage beside an emptied member", all(damaged, sealed, emptied), untilRead, false},
+		{"damage alone", damaged, untilRead, false},
+
+		{"only a sealed segment has a removed member", all(export, removed), noStart, false},
+		{"the open segment has a removed member", all(export, given.Removed(3)), noStart, true},
+		{"the open segment has a disabled member", all(export, given.Storage("disabled", 3)), noStart, true},
+		{"the open segment has an emptied member", all(export, given.Storage("data-loss", 3)), noStart, false},
+		{"only the sequencer knows the tail", all(export, onlyCopyOnN3, given.Storage("provisioning", 3)), noStart, true},
+		{"the sequencer was removed", all(export, removed, given.Sequencer(5)), noStart, true},
+		{"the sequencer's id was reused", all(export, removed, idIsReused), noStart, true},
+		{"a node may have restarted between two exports", all(export, idIsReused), noStart, false},
+		{"live state decides on starts", given.Removed(3), noStart, false},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			text := Safeguards(health.Assess(given.Cluster(t, row.fact))).String()
+			if got := strings.Contains(text, row.phrase); got != row.want {
+				t.Errorf("Safeguards() = %q; it has %q: %t, want %t", text, row.phrase, got, row.want)
+			}
+		})
+	}
+}

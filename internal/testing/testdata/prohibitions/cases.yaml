@@ -1,0 +1,146 @@
+# TestAllCaptures tests that every format and every command repeats what these reports forbid.
+
+# N4 was forced out, and only sealed segments name it. N2 was then killed under traffic. Both captures
+# show that moment. N2 was started again, later all nodes, and no acknowledged write was lost.
+- run: check sealed.tar.gz
+  exit: [1]
+  says: ['Repair: Create snapshots and trim', 'Keep any old disk of N4', 'Do not remove any log server', 'empty disk']
+  never: ['start a node', 'acknowledged writes', 'new segment']
+  omits: ['--trim-log', 'restatectl status']
+- run: upgrade --to 1.8.2 sealed.tar.gz
+  exit: [1]
+  says: ['Keep any old disk of N4']
+  never: ['start a node']
+- run: check sealed-full.tar.gz
+  exit: [1]
+  says: ['Start N2', 'Keep any old disk of N4', 'Keep the disk of N2']
+  never: ['start a node']
+
+# Open segments name the removed node. Without its check, `logs reconfigure` has lost writes in this
+# state. In the export from before, the node was taken out of the nodesets by hand.
+- run: check open.tar.gz
+  exit: [1]
+  says: ['Do not stop or restart', 'open loglet', 'Repair: Give logs? \S+ a new segment, then create snapshots and trim',
+    'Do not start a node that is down', 'check a full capture']
+  omits: ['logs reconfigure']
+- run: diff open-before.tar.gz open.tar.gz
+  exit: [1]
+  says: ['Meanwhile: Do not stop or restart', 'Keep any old disk']
+- run: diff open.tar.gz open-before.tar.gz
+  exit: [0, 1]
+  never: ['Do not stop', 'Keep any old disk']
+
+# Only sealed nodesets name the removed node, but the generation of a sequencer can come again. The
+# second export has one edited generation.
+- run: check sequencer-absent.tar.gz
+  exit: [1]
+  says: ['Do not start a node that is down']
+- run: check sequencer-reused.tar.gz
+  exit: [1]
+  says: ['Do not start a node that is down']
+
+# A seal marker, added by hand, fixes the end of a segment. A data-loss member still counts for a seal.
+- run: check seal-markers.tar.gz
+  exit: [1]
+  says: ['Keep any old disk']
+  never: ['Do not start (a|any) node']
+- run: check data-loss.tar.gz
+  exit: [1]
+  says: ['Keep any old disk', 'with an empty disk']
+  never: ['Do not start (a|any) node']
+
+# One name was made a number, and one export was cut inside an open segment with a removed member.
+- run: check typo.tar.gz
+  exit: [3]
+  says: ['Keep all disks']
+- run: check cut.tar.gz
+  exit: [3]
+  says: ['do not start or restart any node', 'do not stop', 'Keep any old disk']
+
+# Only absent nodes had the records of a segment.
+- run: check last-copies.tar.gz
+  exit: [1]
+  says: ['Keep the snapshots', 'do not give a new server the id']
+
+# The plan forks on the old disk, or ends before the steps for the removed node.
+- run: check --steps fork.tar.gz
+  exit: [1]
+  says: ['Keep any old disk']
+- run: check after-outage.tar.gz
+  exit: [1]
+  says: ['Keep any old disk']
+  never: ['--trim-log']
+- run: check frozen-leader.tar.gz
+  exit: [1]
+  says: ['Keep any old disk', 'Do not remove any log server']
+  never: ['--trim-log', 'force-node-id']
+- run: check mid-round.tar.gz
+  exit: [1]
+  says: ['Keep any old disk of N2', 'Keep the disk of N3']
+  never: ['--trim-log', 'force-node-id']
+
+# Replicas have records that a log lacks. An interval would trim that log by itself.
+- run: check --all records-lost.tar.gz
+  exit: [1]
+  says: ['log-records-lost', 'Do not set an interval']
+  never: ['Set worker.snapshots.snapshot-interval']
+- run: check --all no-interval.tar.gz
+  exit: [0]
+  says: ['Set worker.snapshots.snapshot-interval']
+  never: ['Meanwhile:']
+
+# The store may hold an older document than the nodes use. Only a rule finds that.
+- run: whatif --replication 1 store-in-doubt.tar.gz
+  exit: [1]
+  json: {obstacle: restart-forbidden}
+  never: ['config set']
+- run: whatif --replication 1 no-interval.tar.gz
+  exit: [0]
+  says: ['config set']
+
+# Of ten segments, only 2_3 is open. In the second export, only 7_0 has lost two members.
+- run: check one-open.tar.gz
+  exit: [1]
+  says: ['10 log segments still need it \[nodeset-removed-node\] open loglet 2_3']
+- run: check two-lost.tar.gz
+  exit: [1]
+  says: ['\[nodeset-removed-node\] loglet 7_0']
+- run: check all-equal.tar.gz
+  exit: [1]
+  says: ['9 log segments still need it \[nodeset-removed-node\] loglet 0_0']
+
+# A handwritten export, whose sealed loglet 0_1 has lost its write quorum. 0_2 is open.
+- run: describe no-write-quorum.tar.gz 0_1
+  exit: [0]
+  says: ['cannot be read', 'a trim can fail']
+  never: ['be sealed', 'be written']
+- run: describe no-write-quorum.tar.gz 0_2
+  exit: [0]
+  says: ['for a seal']
+
+# Only the open segments changed, and the old records stay on N4. The second pair is handwritten.
+- run: diff moved-before.tar.gz moved-after.tar.gz
+  exit: [0]
+  says: ['log 2 writes moved from N4']
+- run: diff wide.tar.gz narrow.tar.gz
+  exit: [0]
+  says: ['writes no longer on']
+- run: removable N4 moved-after.tar.gz
+  exit: [1]
+  says: ['\b2_\d+']
+
+# Without N3, three segments would have one member left. N5 has none of their copies.
+- run: whatif --without N3 ../../../../snapshots/examples/removed-node/after
+  exit: [1]
+  says: ['may be unreadable 3 segments: 0_0, 0_8 and 2_0']
+- run: whatif --without N5 ../../../../snapshots/examples/removed-node/after
+  exit: [1]
+  never: ['unreadable']
+
+# Check reports a single point of failure, but not two nodes that may each stop.
+- run: whatif --without N1,N4 ../../../../snapshots/examples/removed-node/before
+  exit: [1]
+  never: ['For the cause']
+- run: whatif --without N4 pair.tar.gz
+  exit: [1]
+  says: ['For the cause']
