@@ -184,6 +184,7 @@ var scenarios = []scenario{
 		op.Kill(3)
 	}},
 	{name: "removed-too-early", nodes: 4, run: repairs("nodeset-removed-node"), setUp: (*operator).removeTooEarly},
+	{name: "starts-beside-sealed", nodes: 4, run: startsBesideSealedSegments, setUp: (*operator).removeFromSealedSegments},
 	{name: "removed-with-defaults", start: startWithDefaults, run: correctsMistypedPrefix, setUp: (*operator).removeAfterRestarts},
 	{name: "unknown-node", nodes: 3, run: repairs("nodeset-unknown-node"), setUp: (*operator).patchInUnknownNode},
 	{name: "wiped-disk", nodes: 3, run: repairsCrashLoop, setUp: func(op *operator) { op.restartWiped(3) }},
