@@ -10,5 +10,6 @@ import (
 // The reports of the repository's test captures must match their goldens. "go test ./golden
 // -update" rewrites the goldens.
 func TestCaptures_MatchGoldens(t *testing.T) {
-	goldentest.Options{Dir: "testdata", FailOnAddedFacts: true}.Run(t, testpath.Captures("exports/..."))
+	exports := testpath.Captures("exports")
+	goldentest.Options{Dir: "testdata", Root: exports, FailOnAddedFacts: true}.Run(t, exports+"/...")
 }

@@ -19,7 +19,6 @@ const fileWithEveryKey = `{
   "golden_version": 6,
   "linter_version": "0.2.0",
   "name": "prod",
-  "source": "captures",
   "min_versions": {"nodes_config": 5, "bifrost_config": 7},
   "documents": ["nodes_config", "sql/config"],
   "partial_tables": ["sql/config"],
@@ -41,6 +40,17 @@ const fileWithEveryKey = `{
 
 func TestDecode_IsInverseOfEncode(t *testing.T) {
 	g, err := Decode([]byte(fileWithEveryKey))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(fileWithEveryKey, string(g.Encode())); diff != "" {
+		t.Errorf("Encode(Decode(file)) mismatch (-want +got):\n%s", diff)
+	}
+}
+
+// Files of version 0.8 have the key "source".
+func TestDecode_IgnoresSource(t *testing.T) {
+	g, err := Decode([]byte(strings.Replace(fileWithEveryKey, "{", `{"source": "captures",`, 1)))
 	if err != nil {
 		t.Fatal(err)
 	}

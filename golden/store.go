@@ -143,6 +143,17 @@ func (s Store) List() (names []string, err error) {
 	return names, nil
 }
 
+// UnusedNames returns the names of the golden files that are the baseline of none of comparisons.
+func (s Store) UnusedNames(comparisons []*Comparison) []string {
+	baselines := s.WithCachedBaselines()
+	inUse := make(map[string]bool)
+	for _, c := range comparisons {
+		inUse[baselines.BaselineName(c.Capture)] = true
+	}
+	names, _ := s.List() // an unreadable store is reported when its files are read
+	return slices.DeleteFunc(names, func(name string) bool { return inUse[name] })
+}
+
 // Write atomically saves g as the golden of its capture, creating directories as needed. On error,
 // the previous golden is unchanged. The error wraps ErrUnchecked if the capture was not checked,
 // and ErrMalformed if Read would reject the file.

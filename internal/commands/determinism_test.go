@@ -81,12 +81,15 @@ func TestRun_OutputIsDeterministic(t *testing.T) {
 	directories := []string{captures, filepath.Join(captures, "removed-node-1.7.12"), t.TempDir()}
 	for _, command := range [][]string{
 		checkAllFormats,
-		{"golden", "check", "--format", "json", "--dir", goldens},
+		{"golden", "check", "--format", "json", "--dir", goldens, "--root", captures},
 	} {
 		t.Run(strings.Join(command[:2], " "), func(t *testing.T) {
 			run := func(inputs []string) (string, int) { return run(command, inputs) }
+			inputs := inputs
 			if command[0] == "check" {
 				run = runAllFormats
+			} else {
+				inputs = inputs[1:] // the archive lies outside the root
 			}
 			want, wantCode := run(inputs)
 			if len(want) < 100 {

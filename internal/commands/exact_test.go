@@ -185,7 +185,7 @@ func TestGolden_ComparesExactSets(t *testing.T) {
 				// The length of a long chain is a finding of its own.
 				config := filepath.Join(t.TempDir(), "config.yaml")
 				addFile(t, config, []byte("version: 1\nrules:\n  log-not-trimmed: off\n"))
-				goldens := t.TempDir()
+				goldens := filepath.Join(t.TempDir(), "goldens") // both captures lie outside its parent, and share a file
 				golden := func(fails bool, command string, arguments ...string) {
 					t.Helper()
 					arguments = append([]string{"golden", command, "--config", config, "--dir", goldens}, arguments...)

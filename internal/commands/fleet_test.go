@@ -101,8 +101,10 @@ func TestGolden_KeepsFilesOfArchivesThatAreOpenedLate(t *testing.T) {
 		if code, stdout, stderr := runCLI(t, nil, strings.Fields(arguments)...); code != want {
 			t.Fatalf("%s exits with %d, want %d\n%s%s", arguments, code, want, stdout, stderr)
 		}
-		if files, _ := filepath.Glob("goldens/e.tar.gz/*"); len(files) != 2 {
-			t.Fatalf("%s leaves the golden files %q for e.tar.gz, want 2", arguments, files)
+		for _, name := range []string{"e.tar.gz", "e.tar.gz/later"} {
+			if _, err := os.Stat("goldens/fleet/" + name + ".golden.json"); err != nil {
+				t.Fatalf("after %s: %v", arguments, err)
+			}
 		}
 	}
 	if err := errors.Join(os.Rename("fleet/c.tar.gz", "truncated"), os.Remove("fleet/f.tar.gz")); err != nil {

@@ -102,7 +102,7 @@ func TestGoldenCheck_PassesAfterSuggestedCommand(t *testing.T) {
 	failures := 0
 	for _, history := range realHistories(t) {
 		for naming, nameOf := range namings {
-			for _, only := range []string{"all", "new", "gone"} {
+			for _, only := range []string{"all", "new"} {
 				t.Chdir(t.TempDir())
 				check := "golden check captures/... --only " + only
 				for step, source := range append(history, history[0]) {
@@ -125,8 +125,8 @@ func TestGoldenCheck_PassesAfterSuggestedCommand(t *testing.T) {
 			}
 		}
 	}
-	if failures < 150 {
-		t.Errorf("golden check failed %d times, want at least 150 suggestions to try", failures)
+	if failures < 100 {
+		t.Errorf("golden check failed %d times, want at least 100 suggestions to try", failures)
 	}
 }
 
@@ -164,9 +164,9 @@ func TestGolden_OlderExportResolvesNothing(t *testing.T) {
 			t.Chdir(t.TempDir())
 			now.writeTo(t, "now/prod")
 			older.writeTo(t, "prod")
-			mustExit(t, "golden accept now/prod", 0)
+			mustExit(t, "golden accept --root now now/prod", 0)
 			for _, command := range []string{
-				"golden check", "golden check --only new", "golden check --only resolved", "diff now/prod",
+				"golden check", "golden check --only new", "diff now/prod",
 				"golden accept", "golden accept --only new", "golden accept --only resolved --allow-new-errors",
 			} {
 				out := mustNotWrite(t, command+" prod", 1)
@@ -215,18 +215,20 @@ func TestGolden_TrimResolvesFindingOfReturnedNode(t *testing.T) {
 	mustExit(t, "golden accept prod", 0)
 	logs := trimmedLogs(removed, "1,2,4")
 	raiseVersions(twoDocuments{nodesFile: healthy[nodesFile], logsFile: logs}).writeTo(t, "prod")
-	out := mustExit(t, "golden check --only resolved prod", 1)
+	out := mustExit(t, "golden accept --only resolved prod", 0)
 	if want := "N4: 6 segments"; !strings.Contains(out, want) {
-		t.Errorf("the output of golden check --only resolved lacks %q:\n%s", want, out)
+		t.Errorf("the output of golden accept --only resolved lacks %q:\n%s", want, out)
 	}
 }
 
 func TestGoldenAccept_OnlyTheFirstRecordsErrors(t *testing.T) {
 	healthy, removed, _ := readExports(t)
 	for name, prepare := range map[string]func() error{
-		"renamed":  func() error { return os.Rename("captures/prod", "captures/production") },
-		"deleted":  func() error { return os.Remove("goldens/prod.golden.json") },
-		"conflict": func() error { return os.WriteFile("goldens/prod.golden.json", []byte("<<<<<<< HEAD\n"), 0o600) },
+		"renamed": func() error { return os.Rename("captures/prod", "captures/production") },
+		"deleted": func() error { return os.Remove("goldens/captures/prod.golden.json") },
+		"conflict": func() error {
+			return os.WriteFile("goldens/captures/prod.golden.json", []byte("<<<<<<< HEAD\n"), 0o600)
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Chdir(t.TempDir())
@@ -262,7 +264,7 @@ func TestGoldenAccept_StopsAtTheFirstFailedStage(t *testing.T) {
 	mustNotWrite(t, accept, 3)
 
 	// The orphan stays if a write fails.
-	if err := errors.Join(os.RemoveAll("captures/old"), os.Chmod("goldens/prod.golden.json", 0o400)); err != nil {
+	if err := errors.Join(os.RemoveAll("captures/old"), os.Chmod("goldens/captures/prod.golden.json", 0o400)); err != nil {
 		t.Fatal(err)
 	}
 	mustNotWrite(t, accept, 3)

@@ -192,7 +192,7 @@ func TestRun_EveryCommandAndFormatShowsUncheckedInput(t *testing.T) {
 			if pathExists("goldens") {
 				t.Error("golden accept created the directory goldens, want nothing written")
 			}
-			mustExit(t, "golden accept whole/prod", 0)
+			mustExit(t, "golden accept --root whole whole/prod", 0)
 			for commandLine, formats := range map[string][]string{
 				"check --fail-on never %s":            all,
 				"check --fail-on never whole/prod %s": all,

@@ -77,8 +77,8 @@ func TestProgress_SurvivesRedaction(t *testing.T) {
 
 // Which states are observed depends on the traffic during the capture, and on whether curl exists.
 func TestProgress_DoesNotChangeGoldens(t *testing.T) {
-	goldens := t.TempDir()
-	expectRun(t, []string{"golden", "accept", "--dir", goldens, extractProgressCapture(t, "healthy", bytes.Clone)}, 0)
+	goldens, idle := t.TempDir(), extractProgressCapture(t, "healthy", bytes.Clone)
+	expectRun(t, []string{"golden", "accept", "--dir", goldens, "--root", idle, idle}, 0)
 	busy := extractProgressCapture(t, "healthy", func(data []byte) []byte {
 		data = regexp.MustCompile(`("sample":2,.*"applied_log_lsn":)`).ReplaceAll(data, []byte("${1}9"))
 		return bytes.ReplaceAll(data, []byte(`"responded"`), []byte(`"not-connected"`))
@@ -86,7 +86,7 @@ func TestProgress_DoesNotChangeGoldens(t *testing.T) {
 	if err := os.Remove(filepath.Join(busy, "restatectl", "ingress-reads.json")); err != nil {
 		t.Fatal(err)
 	}
-	assertPrints(t, []string{"golden", "check", "--dir", goldens, busy}, "1 capture matches its golden file")
+	assertPrints(t, []string{"golden", "check", "--dir", goldens, "--root", busy, busy}, "1 capture matches its golden file")
 }
 
 func TestProgress_ReportsFailedAndHangingReads(t *testing.T) {

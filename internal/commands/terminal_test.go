@@ -123,7 +123,7 @@ func (term *terminalSession) fullOutput() string {
 
 func (term *terminalSession) readGolden(name string) string {
 	term.t.Helper()
-	text, err := os.ReadFile(filepath.Join(term.dir, "goldens", name+".golden.json"))
+	text, err := os.ReadFile(filepath.Join(term.dir, "goldens", "dumps", name+".golden.json"))
 	if err != nil {
 		term.t.Fatal(err)
 	}
@@ -265,7 +265,7 @@ func TestTerminal_OutputFilesHaveNoColor(t *testing.T) {
 
 func TestGoldenReview_OnTerminal(t *testing.T) {
 	term := runOnTerminal(t, setUpDifferingGoldens(t), []string{"TERM=dumb"}, "golden", "review", "dumps/...")
-	term.waitFor("== a ==")
+	term.waitFor("== dumps/a ==")
 	term.waitFor("1 of 4: cluster changes")
 	term.waitFor(promptSuffix)
 	term.sendKeys("a\n")
@@ -290,7 +290,7 @@ func TestGoldenReview_OnTerminal(t *testing.T) {
 	term.sendKeys("s\ns\n") // type ahead of the prompts
 	term.waitFor("4 of 4: finding: superseded")
 	term.waitFor("a: 2 accepted, 2 skipped")
-	term.waitFor("== b ==")
+	term.waitFor("== dumps/b ==")
 	term.waitFor(promptSuffix)
 	term.sendKeys("A\n")
 	term.waitFor("2 of 4: finding: new") // "A" does not accept a new error
@@ -350,7 +350,7 @@ func TestGoldenReview_InterruptKeepsCurrentGolden(t *testing.T) {
 		term.waitFor(promptSuffix)
 		term.sendKeys("a\n")
 	}
-	term.waitFor("== b ==")
+	term.waitFor("== dumps/b ==")
 	before := term.readGolden("b")
 	term.waitFor(promptSuffix)
 	term.sendKeys("a\n")
@@ -366,7 +366,7 @@ func TestGoldenReview_InterruptKeepsCurrentGolden(t *testing.T) {
 	if diff := cmp.Diff(before, term.readGolden("b")); diff != "" {
 		t.Errorf("the interrupted review changed the golden file of b (-before +after):\n%s", diff)
 	}
-	left, err := os.ReadDir(filepath.Join(dir, "goldens"))
+	left, err := os.ReadDir(filepath.Join(dir, "goldens", "dumps"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -118,7 +118,7 @@ func TestRun_NoCommandPassesAnUncheckedNodeset(t *testing.T) {
 		t.Chdir(t.TempDir())
 		export.writeTo(rt, "before/prod")
 		damaged.writeTo(rt, "prod")
-		mustExit(rt, "golden accept before/prod", 0)
+		mustExit(rt, "golden accept --root before before/prod", 0)
 		for _, command := range []string{
 			"check --fail-on never", "check --fail-on never --rule node-dead", "golden accept --allow-new-errors",
 			"golden accept --only resolved", "golden review", "golden accept --dir first", "golden check --dir first", "diff prod",
@@ -127,7 +127,7 @@ func TestRun_NoCommandPassesAnUncheckedNodeset(t *testing.T) {
 		}
 		for _, command := range []string{
 			"upgrade --to 1.8", "whatif", "whatif --without N5", "whatif --replication 2", "removable --survey", "removable N5",
-			"golden check", "golden check --only new", "golden check --only resolved", "diff before/prod",
+			"golden check", "golden check --only new", "diff before/prod",
 		} {
 			if out := mustExit(rt, command+" prod", 1, 3); claimsRepair.MatchString(out) {
 				rt.Fatalf("%s claims a repair:\n%s", command, out)
@@ -136,7 +136,7 @@ func TestRun_NoCommandPassesAnUncheckedNodeset(t *testing.T) {
 		if pathExists("first") {
 			rt.Fatal("the report was saved")
 		}
-		mustExit(rt, "golden check before/prod", 0)
+		mustExit(rt, "golden check --root before before/prod", 0)
 		passed[content] = true
 	})
 }
@@ -148,9 +148,9 @@ func TestGolden_RefusesExportOfOneDocument(t *testing.T) {
 	twoDocuments{nodesFile: removed[nodesFile]}.writeTo(t, "prod")
 	mustExit(t, "golden accept prod", 3)
 	mustExit(t, "golden check prod", 3)
-	mustExit(t, "golden accept whole/prod", 0)
+	mustExit(t, "golden accept --root whole whole/prod", 0)
 	mustExit(t, "golden accept prod", 3)
-	mustExit(t, "golden check whole/prod", 0)
+	mustExit(t, "golden check --root whole whole/prod", 0)
 }
 
 func TestGolden_OtherClusterOrVanishedLogsResolveNothing(t *testing.T) {
@@ -170,20 +170,18 @@ func TestGolden_OtherClusterOrVanishedLogsResolveNothing(t *testing.T) {
 			pair[0].writeTo(t, "old/prod-2026-12-01")
 			other.writeTo(t, "old/staging-2026-12-01")
 			pair[1].writeTo(t, later)
-			mustExit(t, "golden accept old/...", 0)
+			mustExit(t, "golden accept --root old old/...", 0)
 			for _, command := range []string{
-				"golden accept --only resolved", "golden check", "golden check --only new", "golden check --only resolved", "diff old/prod-2026-12-01",
+				"golden accept --root new", "golden accept --root new --only new", "golden accept --root new --only resolved",
+				"golden check --root new", "golden check --root new --only new", "diff old/prod-2026-12-01",
 			} {
 				if out := mustExit(t, command+" "+later, 1); claimsRepair.MatchString(out) {
 					t.Errorf("%s claims a repair:\n%s", command, out)
 				}
 			}
-			mustExit(t, "golden check old/...", 0)
-			if err := os.RemoveAll("old"); err != nil { // else its golden file is not given to another cluster
-				t.Fatal(err)
-			}
-			mustExit(t, "golden accept --only new --allow-new-errors "+later, 0)
-			if out := mustExit(t, "golden check "+later, 0, 1); claimsRepair.MatchString(out) {
+			mustExit(t, "golden check --root old old/...", 0)
+			mustExit(t, "golden accept --only new --allow-new-errors --root new "+later, 0)
+			if out := mustExit(t, "golden check --root new "+later, 0, 1); claimsRepair.MatchString(out) {
 				t.Errorf("the golden file kept findings of the earlier cluster:\n%s", out)
 			}
 		}

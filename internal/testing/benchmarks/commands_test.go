@@ -49,16 +49,17 @@ func BenchmarkCommands(b *testing.B) {
 
 	for _, work := range []struct {
 		name, arguments, capture string
-		// accepted is the capture whose golden files the command finds, if any.
+		// accepted is the capture whose golden files the command finds, if any. The captures lie
+		// outside the parent of the store, so those with the same last name share a file.
 		accepted string
 		measured float64
 	}{
-		{"golden check", "golden check --dir goldens", "broken/large", "broken/large", 1.2},
-		{"golden check, all new", "golden check --dir goldens", "broken/large", "healthy/large", 1.2},
-		{"golden accept, first", "golden accept --force --dir goldens", "broken/large", "", 1.3},
-		{"golden accept, unchanged", "golden accept --force --dir goldens", "broken/large", "broken/large", 1.5},
-		{"golden accept --key", "golden accept --force --key nodeset-removed-node --dir goldens", "broken/medium", "healthy/medium", 1.2},
-		{"golden check, dated", "golden check --dir goldens", "new/...", "old/...", 1},
+		{"golden check", "golden check --dir store/goldens", "broken/large", "broken/large", 1.2},
+		{"golden check, all new", "golden check --dir store/goldens", "broken/large", "healthy/large", 1.2},
+		{"golden accept, first", "golden accept --force --dir store/goldens", "broken/large", "", 1.3},
+		{"golden accept, unchanged", "golden accept --force --dir store/goldens", "broken/large", "broken/large", 1.5},
+		{"golden accept --key", "golden accept --force --key nodeset-removed-node --dir store/goldens", "broken/medium", "healthy/medium", 1.2},
+		{"golden check, dated", "golden check --dir store/goldens", "new/...", "old/...", 1},
 		{"diff", "diff broken/large", "broken/large", "", 1.9},
 		{"300 suppressions", "check --config suppressions.yaml", "broken/partitions", "", 2.6},
 		{"github", "check --format github", "broken/large", "", 1},
@@ -73,10 +74,10 @@ func BenchmarkCommands(b *testing.B) {
 		b.Run(work.name, func(b *testing.B) {
 			subject := restateLint(b, append(strings.Fields(work.arguments), work.capture)...)
 			reference := restateLint(b, "check", work.capture)
-			accept := restateLint(b, "golden", "accept", "--force", "--dir", "goldens", work.accepted)
+			accept := restateLint(b, "golden", "accept", "--force", "--dir", "store/goldens", work.accepted)
 			b.Chdir(dir)
 			comparison{subject: subject, reference: reference, maxTime: withNoise(work.measured), prepare: func() {
-				if err := os.RemoveAll(filepath.Join(dir, "goldens")); err != nil {
+				if err := os.RemoveAll(filepath.Join(dir, "store")); err != nil {
 					b.Fatal(err)
 				} else if work.accepted != "" {
 					measure(b, accept)

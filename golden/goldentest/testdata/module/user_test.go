@@ -2,6 +2,7 @@ package clusters_test
 
 import (
 	"flag"
+	"os"
 	"testing"
 
 	"restate-lint/analyze/lint"
@@ -59,4 +60,21 @@ func TestUndecidedRule(t *testing.T) {
 
 func TestPaths(t *testing.T) {
 	goldentest.Run(t, flag.Args()...)
+}
+
+func exportToTempDir(t *testing.T) string {
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, os.DirFS("../exports")); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+func TestTempDir(t *testing.T) {
+	goldentest.Run(t, exportToTempDir(t))
+}
+
+func TestRoot(t *testing.T) {
+	dir := exportToTempDir(t)
+	goldentest.Options{Root: dir}.Run(t, dir)
 }
