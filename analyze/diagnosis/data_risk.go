@@ -12,7 +12,7 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// A dataLoss is what a condition shows about the loss of data. Greater values take precedence.
+// A dataLoss is what a condition shows about the loss of data.
 type dataLoss int
 
 const (
@@ -64,7 +64,8 @@ func (m model) DescribeDataLoss() string {
 	return ""
 }
 
-// assessDataLoss returns what the conditions of status show about the loss of data.
+// assessDataLoss returns what the conditions of status show about the loss of data. A stated loss
+// takes precedence over an unknown one, and lossNotSeen needs the evidence of a complete assessment.
 func assessDataLoss(status *health.Status) dataLoss {
 	loss := lossNotSeen
 	// Without a snapshot, only a working replica shows that the state of a partition still exists.
@@ -76,11 +77,13 @@ func assessDataLoss(status *health.Status) dataLoss {
 		loss = lossUnknown
 	}
 	for _, c := range status.Conditions {
-		shown := dataRisks[c.Kind].loss
-		if isAssumedAvailable(status) && needsLiveState(c.Kind) { // the verdict omits its sentence
-			shown = min(shown, lossUnknown)
+		isOmittedFromVerdict := isAssumedAvailable(status) && needsLiveState(c.Kind)
+		switch shown := dataRisks[c.Kind].loss; {
+		case shown == lossStated && !isOmittedFromVerdict:
+			return lossStated
+		case shown != lossNotSeen:
+			loss = lossUnknown
 		}
-		loss = max(loss, shown)
 	}
 	return loss
 }

@@ -217,18 +217,18 @@ var markdownSpecialPattern = text.LazyRegexp(`[@#!]*@[@#!]*|[#!]+[0-9]` + // men
 // table cell: without markup, HTML, links, or mentions of users and issues.
 func escapeMarkdown(text string) string {
 	return markdownSpecialPattern().ReplaceAllStringFunc(strings.TrimSpace(text), func(found string) string {
-		last := len(found) - 1
+		head, last := found[:len(found)-1], found[len(found)-1:]
 		switch {
-		case strings.Contains(found, "@"):
-			return "`" + found + "`" // mentions are not resolved inside code spans
-		case last > 0 && strings.ContainsAny(found[:1], "#!") && found[last] <= '9' && found[last] >= '0':
-			return "`" + found[:last] + "`" + found[last:]
-		case strings.Contains(found, "_") && last > 0:
+		case strings.Contains(found, "@"): // a user, as in "@ann". Mentions are not resolved in code spans
+			return "`" + found + "`"
+		case strings.HasSuffix(head, "_"): // an underscore within a word, as in "s_c", is not markup
 			return found
-		case found == "://":
-			return `\` + found
+		case "0" <= last && last <= "9": // an issue or a merge request, as in "#1" or "!1"
+			return "`" + head + "`" + last
+		case found == "://": // a link
+			return `\://`
 		}
-		return found[:last] + `\` + found[last:]
+		return head + `\` + last // any other markup ends in its special character: "*", "1." or "www."
 	})
 }
 

@@ -22,7 +22,9 @@ func lostVolumeWith(setting given.Fact) given.Fact {
 	}))
 }
 
-// N3 has lost its volume. The rows have no snapshot repository unless they say so.
+// N3 has lost its volume. The rows have no snapshot repository unless they say so, and the
+// workers must restart to get one. N3 returns before those restarts (returnFirst) if that avoids
+// downtime and risks no record. Otherwise the logs are trimmed first (trimFirst).
 func TestPlanReturnBeforeRestarts_Decisions(t *testing.T) {
 	const (
 		start   = actions.StartEmpty
@@ -43,18 +45,20 @@ func TestPlanReturnBeforeRestarts_Decisions(t *testing.T) {
 		hasDowntime bool
 	}{
 		{"three nodes", usual, nil, returnFirst, false},
-		{"the logs have moved", given.All(usual, moved), nil, returnFirst, false},
-		{"its vote is removed too", given.All(usual, moved, noVote), nil, returnFirst, false},
-		{"it may start too", given.All(usual, moved, noVote, given.Storage("provisioning", 3)), nil, returnFirst, false},
-		{"it runs again", given.All(threeNodes, given.NoRepository, moved, noVote), nil, returnFirst[1:], false},
+		{"the open segments no longer name N3", given.All(usual, moved), nil, returnFirst, false},
+		{"N3 is in no open segment, and is not a metadata voter", given.All(usual, moved, noVote), nil, returnFirst, false},
+		{"N3 is back in the state provisioning, but still down",
+			given.All(usual, moved, noVote, given.Storage("provisioning", 3)), nil, returnFirst, false},
+		{"N3 runs again, but has not rejoined the metadata store",
+			given.All(threeNodes, given.NoRepository, moved, noVote), nil, returnFirst[1:], false},
 		{"five nodes", lostVolumeWith(given.NoRepository), nil, trimFirst, false},
 		{"five nodes, three of them voters", given.All(lostVolumeWith(given.NoRepository), given.Metadata("standby", 4, 5)), nil,
 			actionKinds{start, join, restart, trim}, false},
-		{"a repository", given.All(threeNodes, lostVolumeWith(withDestination)), nil, trimFirst[1:], false},
+		{"the workers have a snapshot repository", given.All(threeNodes, lostVolumeWith(withDestination)), nil, trimFirst[1:], false},
 		{"settings not captured", given.All(threeNodes, lostVolume), nil, trimFirst[1:], false},
 		{"records may have no copy", usual, withCondition(health.LastCopiesMissing, 3), trimFirst, true},
 		{"only replicas have the trimmed records", given.All(usual, given.TrimPoint(50)), nil, trimFirst, true},
-		{"the only worker stops with or without it", given.All(lostVolumeWith(given.NoRepository),
+		{"the only worker stops whether or not N3 returns first", given.All(lostVolumeWith(given.NoRepository),
 			given.LacksRole(cluster.RoleWorker, 2, 3, 4, 5)), nil, trimFirst, true},
 	} {
 		t.Run(row.name, func(t *testing.T) {
