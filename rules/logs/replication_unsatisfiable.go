@@ -106,10 +106,7 @@ func checkLogReplication(pass *diagnosis.Pass, _ *health.Condition) {
 	sealed := inspect.FilterLogs(pass.Snapshot.EffectiveMetadata().Logs, func(log *snapshots.Log) bool {
 		return log.Tail() != nil && log.Tail().Kind == snapshots.SealMarker
 	})
-	if n := len(sealed); n > 0 {
-		if n == logs.Len() && pass.IsComplete(documents.BifrostConfig) {
-			finding.Title = "No log is writable: "
-		}
+	if len(sealed) > 0 {
 		finding.Why = "Restate accepted this replication, then sealed the logs and could not open new segments."
 		finding.AddEvidence(sealed[0].SegmentPos(len(sealed[0].Segments)-1), "log %d is sealed", sealed[0].ID)
 	}
