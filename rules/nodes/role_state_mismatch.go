@@ -115,7 +115,8 @@ func checkMetadataServerState(pass *diagnosis.Pass, node *snapshots.Node) {
 				"The state is harmless if the node joined without the role, on Restate 1.4 or older.",
 			Pos: node.MetadataServerStatePos,
 			Actions: advice.Inspect("Check a full capture, which shows the members of the metadata store. "+
-				"Take NEW-CAPTURE with `restate-lint capture` where you ran restatectl before, with the same address.",
+				"Capture again where you ran restatectl, adding any --address that you used: "+
+				"`restate-lint capture | sh > NEW-CAPTURE`.",
 				"restate-lint check NEW-CAPTURE"),
 		})
 	}

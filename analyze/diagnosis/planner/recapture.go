@@ -9,8 +9,8 @@ import (
 )
 
 // newCapture stands in a command for the file of a capture that the operator takes first. A capture
-// does not record whether it was taken through `kubectl exec` or `ssh`, so no pipeline that takes
-// another one could be pasted safely.
+// does not record whether it was taken through `kubectl exec` or `ssh`, so the pipeline that takes
+// another one is never the command of a step.
 const newCapture = "NEW-CAPTURE"
 
 // CaptureAddress returns the addresses through which capture was taken, separated by commas. It
@@ -31,6 +31,6 @@ func (m *model) describeNewCapture() message.Message {
 		return message.New("Take "+newCapture+" in the same way as before (through {}, on the same machine or pod).",
 			address)
 	}
-	return message.New("Take " + newCapture + " where you ran restatectl before, with the same address: " +
-		"pipe `restate-lint capture` into `sh`, or into `kubectl exec -i POD -- sh`.")
+	return message.New("Capture again where you ran restatectl, adding any --address that you used: " +
+		"`restate-lint capture | sh > " + newCapture + "`. For a pod, replace `sh` with `kubectl exec -i POD -- sh`.")
 }
