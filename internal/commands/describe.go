@@ -19,7 +19,7 @@ import (
 func describeCommand() commandSpec {
 	flags := formatFlags(textAnd("json"),
 		boolFlag("documents", "show every document and store that was read, with source, version and size"),
-		boolFlag("nodes", "show the nodes"),
+		boolFlag("nodes", "show the nodes, with all columns"),
 		boolFlag("logs", "show the logs"),
 		boolFlag("partitions", "show the partitions"),
 		boolFlag("services", "show which deployment serves each service"),

@@ -170,10 +170,15 @@ func addOptionTable(p *page.Page, description *Description) {
 	}, page.ShowAllHint)
 }
 
+// nodeDetails are the columns that the overview omits, so that a node usually takes one line of 80
+// characters.
+var nodeDetails = []string{"GEN", "WORKER", "METADATA", "RELEASE", "SEQUENCES", "ROLES", "ADDRESS"}
+
 func addNodeTable(p *page.Page, description *Description) {
 	addDocumentTitle(p, "nodes", documents.NodesConfig, description.Documents)
 	names := []string{"NODE", "NAME", "CLASS", "LIVE", "GEN", "STORAGE", "WORKER", "METADATA", "LOCATION", "RELEASE",
 		"IN-OPEN", "IN-SEALED", "SEQUENCES", "ROLES", "ADDRESS"}
+	isBrief := description.selected == Overview() && !p.ShowAll
 	page.AddTable(p, names, description.Nodes, func(n *diagnosis.NodeDescription) []string {
 		use := make([]string, 3)
 		if n.Usage != nil {
@@ -188,8 +193,17 @@ func addNodeTable(p *page.Page, description *Description) {
 		state := page.FormatCells(n.Node, required(n.Name.String()), n.Class, n.Liveness,
 			required(wording.NonZero(n.Generation)), required(string(n.StorageState)), required(string(n.WorkerState)),
 			n.MetadataState, n.Location, wording.NonZero(n.Release))
-		return slices.Concat(state, use, page.FormatCells(required(wording.Join(n.Roles, ",")), n.Address))
+		cells := slices.Concat(state, use, page.FormatCells(required(wording.Join(n.Roles, ",")), n.Address))
+		for i, name := range names {
+			if isBrief && slices.Contains(nodeDetails, name) {
+				cells[i] = "" // AddTable drops an empty column
+			}
+		}
+		return cells
 	}, page.ShowAllHint)
+	if isBrief {
+		p.AddIndented(2, "--nodes adds roles, addresses, releases and further states")
+	}
 }
 
 func addLogTable(p *page.Page, description *Description) {
@@ -199,11 +213,11 @@ func addLogTable(p *page.Page, description *Description) {
 		p.AddIndented(2, "new segments: ", provider.Kind,
 			wording.If(provider.Replication != "", ", replication "+provider.Replication+", nodeset size "+size))
 	}
-	names := []string{"LOG", "SEGMENTS", "HEAD-LSN", "TAIL", "FROM-LSN",
+	names := []string{"LOG", "SEGMENTS", "HEAD-LSN", "FROM-LSN",
 		"STATE", "KIND", "LOGLET", "REPLICATION", "SEQUENCER", "NODESET"}
 	page.AddTable(p, names, description.Logs, func(log *Log) []string {
 		if tail := log.Tail; tail != nil {
-			cells := page.FormatCells(log.Log, log.Segments, log.HeadLSN, tail.Segment, tail.FromLSN)
+			cells := page.FormatCells(log.Log, log.Segments, log.HeadLSN, tail.FromLSN)
 			return append(cells, segmentCells(p, tail)...)
 		}
 		return append(page.FormatCells(log.Log, log.Segments), make([]string, len(names)-2)...)
