@@ -64,9 +64,9 @@ func TestSafeguards_Decisions(t *testing.T) {
 
 		{"an emptied node is stopped", all(emptied, given.Down(5)), provisioning, true},
 		{"an emptied node may be stopped", all(emptied, export), provisioning, true},
-		{"an emptied node runs", all(sealed, emptied), provisioning, false},
+		{"an emptied node runs", all(sealed, emptied, given.Records(0, 5)), provisioning, false},
 		{"an emptied node is stopped beside damage", all(damaged, emptied, given.Down(5)), staysStopped, true},
-		{"an emptied node runs beside damage", all(damaged, emptied), staysStopped, false},
+		{"an emptied node runs beside damage", all(damaged, emptied, given.Records(0, 5)), staysStopped, false},
 		{"a plan may start the emptied node", all(emptied, given.Down(5)), staysStopped, false},
 
 		{"the last member has no record", all(twoRemoved, given.Records(0, 1)), lastCopies, true},
@@ -84,14 +84,14 @@ func TestSafeguards_Decisions(t *testing.T) {
 		{"damage beside an emptied member", all(damaged, sealed, emptied), untilRead, false},
 		{"damage alone", damaged, untilRead, false},
 
-		{"only a sealed segment has a removed member", all(export, removed), noStart, false},
-		{"the open segment has a removed member", all(export, given.Removed(3)), noStart, true},
-		{"the open segment has a disabled member", all(export, given.Storage("disabled", 3)), noStart, true},
-		{"the open segment has an emptied member", all(export, given.Storage("data-loss", 3)), noStart, false},
-		{"only the sequencer knows the tail", all(export, onlyCopyOnN3, given.Storage("provisioning", 3)), noStart, true},
-		{"the sequencer was removed", all(export, removed, given.Sequencer(5)), noStart, true},
-		{"the sequencer's id was reused", all(export, removed, idIsReused), noStart, true},
-		{"a node may have restarted between two exports", all(export, idIsReused), noStart, false},
+		{"only a sealed segment has a removed member", all(removed, export), noStart, false},
+		{"the open segment has a removed member", all(given.Removed(3), export), noStart, true},
+		{"the open segment has a disabled member", all(given.Storage("disabled", 3), export), noStart, true},
+		{"the open segment has an emptied member", all(given.Storage("data-loss", 3), export), noStart, false},
+		{"only the sequencer knows the tail", all(onlyCopyOnN3, given.Storage("provisioning", 3), export), noStart, true},
+		{"the sequencer was removed", all(removed, given.Sequencer(5), export), noStart, true},
+		{"the sequencer's id was reused", all(removed, idIsReused, export), noStart, true},
+		{"a node may have restarted between two exports", all(idIsReused, export), noStart, false},
 		{"live state decides on starts", given.Removed(3), noStart, false},
 	} {
 		t.Run(row.name, func(t *testing.T) {
