@@ -188,7 +188,7 @@ func checkCommandsStateProhibitions(t *testing.T, r *checkedCapture) bool {
 	if r.Verdict.Forbidden() == "" || !r.Health.IsAssessed() || diagnosis.CheckNodesReadable(r.Capture) != nil {
 		return false
 	}
-	questions := [][]string{{"diff", r.path}, {"whatif"}, {"whatif", "--replication", "1"}}
+	questions := [][]string{{"diff", r.path}, {"removable", "--survey"}, {"whatif"}, {"whatif", "--replication", "1"}}
 	if up := diagnosis.ResponsiveNodes(r.Capture, r.Health); len(up) > 0 {
 		questions = append(questions, []string{"whatif", "--without", up[0].String()}, []string{"removable", up[0].String()})
 	}
