@@ -63,6 +63,16 @@ var sectionsOfTerms = map[string]string{
 	"cold-start":    "absent-nodes/the-cold-start",
 	"placeholder":   "absent-nodes/the-cold-start-with-a-placeholder",
 	"pod":           "kubernetes",
+
+	"invocation":       "upgrading-a-cluster/terms-of-the-report",
+	"state":            "upgrading-a-cluster/terms-of-the-report",
+	"signal":           "upgrading-a-cluster/terms-of-the-report",
+	"timer":            "upgrading-a-cluster/terms-of-the-report",
+	"vqueue":           "upgrading-a-cluster/terms-of-the-report",
+	"migration":        "upgrading-a-cluster/terms-of-the-report",
+	"scope":            "upgrading-a-cluster/terms-of-the-report",
+	"concurrency-rule": "upgrading-a-cluster/terms-of-the-report",
+	"rollback":         "upgrading-a-cluster/rolling-back",
 }
 
 // A Topic is a page of the manual, or one of its sections.

@@ -234,7 +234,7 @@ func addUndecidedSummary(p *page.Page, result *Result, omitsPlan bool) {
 			flags = append(flags, captureFlags[kind])
 		}
 	}
-	capture := message.Verbatim(captureCommand(result, flags))
+	capture := message.Verbatim(result.CaptureCommand(flags...))
 	command := page.Code.Span(capture.RedirectTo(result.CaptureFile()).String())
 	switch {
 	case len(missing) > 0:
@@ -289,10 +289,10 @@ func addUncheckedSnapshots(p *page.Page, status *health.Status, omitsPlan bool) 
 	p.AddLine(notice).NoWrap = p.Width == 0
 }
 
-// captureCommand returns the pipeline that captures the cluster of result again. flags are values of
-// captureFlags, and may repeat.
-func captureCommand(result *Result, flags []string) string {
-	if address := planner.CaptureAddress(result.Capture); address != "" {
+// CaptureCommand returns the pipeline that captures the cluster again, through the same address.
+// flags are further flags of capture, each with a leading space, and may repeat.
+func (r *Result) CaptureCommand(flags ...string) string {
+	if address := planner.CaptureAddress(r.Capture); address != "" {
 		flags = append(slices.Clip(flags), " --address "+address)
 	}
 	return "restate-lint capture" + strings.Join(lists.SortedUnion(flags), "") + " | sh"
@@ -350,7 +350,7 @@ func UndecidedBlocks(result *Result) []*page.Block {
 		flags = append(flags, captureFlags[documents.Kind(absent.Document)])
 	}
 	if len(flags) > 0 {
-		command := captureCommand(result, flags) + " > " + result.CaptureFile()
+		command := result.CaptureCommand(flags...) + " > " + result.CaptureFile()
 		p.AddBlock(page.Block{
 			Kind: page.StepsBlock,
 			Steps: []actions.Step{{

@@ -52,6 +52,7 @@ func TestUpgrade_PrintsTheLoopOfTheGuide(t *testing.T) {
 	}
 	// in the order of the node ids
 	want := strings.Replace(strings.Join(guideRestartLoop(t), "\n"), "restate-1 restate-2", "restate-2 restate-1", 1)
+	want = strings.Replace(want, "capture |", "capture --address http://restate-0.restate-cluster:5122/ |", 1)
 	if diff := cmp.Diff(want, strings.Join(report.Loop, "\n")); diff != "" {
 		t.Errorf("restart loop mismatch (-guide +upgrade):\n%s", diff)
 	}

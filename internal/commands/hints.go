@@ -15,7 +15,11 @@ import (
 // formatCommand returns the shell command line for command and the captures in arguments. It repeats
 // --config, --no-config and the named flags if they are set.
 func (inv *invocation) formatCommand(command string, flags, arguments []string) string {
-	words := []string{Name, command}
+	return strings.Join(append([]string{Name, command}, inv.formatArguments(flags, arguments)...), " ")
+}
+
+// formatArguments returns the shell words that follow the command in formatCommand.
+func (inv *invocation) formatArguments(flags, arguments []string) (words []string) {
 	for _, flag := range append(flags, "config") {
 		if inv.IsSet(flag) {
 			words = append(words, "--"+flag, wording.ShellQuotePath(inv.String(flag)))
@@ -27,7 +31,7 @@ func (inv *invocation) formatCommand(command string, flags, arguments []string) 
 	for _, argument := range arguments {
 		words = append(words, load.QuoteArg(argument))
 	}
-	return strings.Join(words, " ")
+	return words
 }
 
 // stepsCommand returns the command line that prints the report of check again, with its plan. It

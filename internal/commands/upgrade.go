@@ -2,6 +2,7 @@ package commands
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/hashicorp/go-multierror"
 
@@ -30,7 +31,7 @@ func upgradeCommand() commandSpec {
 			"declare that the cluster uses the features `FEATURE,...`, and with \"none\", that it uses no others. "+
 				"For their names, run: "+Name+" explain upgrading-a-cluster/declaring-features"),
 		boolFlag("require-complete", "report unknown if anything could not be checked"),
-		boolFlag("all", "also print the evidence, and a script for the restarts"),
+		boolFlag("all", "also print all steps, workarounds and evidence, and a script for the restarts"),
 		rootFlag(&root),
 	)
 	return commandSpec{
@@ -62,6 +63,12 @@ func runUpgrade(call *invocation, request upgrade.Request, root string) error {
 	request.Settings = make(map[string]lint.Settings)
 	for rule, settings := range checker.plans[0].File.RuleSettings() {
 		request.Settings[rule] = lint.Settings{Options: settings.Options}
+	}
+	file := checker.plans[0].File
+	request.Invocation.ConfiguresCheck = len(file.Rules) > 0 || len(file.Suppressions) > 0
+	arguments := strings.Join(call.formatArguments(nil, call.Args().Slice()), " ")
+	if call.canRereadInput() && escape.Sanitize(arguments) == arguments {
+		request.Invocation.Arguments = arguments
 	}
 	report, err := upgrade.Evaluate(Version, capture, rules.All(), request)
 	if err != nil {

@@ -120,6 +120,8 @@ func newReport(version string, checked *diagnosis.Result, request Request) *Repo
 		Done:          []Node{},
 		Remaining:     []Node{},
 		Steps:         []actions.Step{},
+		question:      request.question(request.To, request.RollbackTo),
+		invocation:    request.Invocation,
 		checked:       checked,
 	}
 }
@@ -232,6 +234,9 @@ func (e *evaluator) conclude() {
 		e.report.Verdict = VerdictUnknown
 	default:
 		e.report.Verdict = VerdictGo
+		if e.report.isComplete() {
+			e.listLastingPrecautions()
+		}
 	}
 }
 
@@ -274,6 +279,7 @@ func (g *gate) finding(rule string, found detection) Finding {
 	item.oldestAllowed = g.oldestAllowed
 	item.isFollowUp = g.isFollowUp
 	item.gateSubject = g.subject
+	item.isOptional = g.isOptional
 	item.isInSteps = g.isInSteps
 	item.precaution = g.precaution
 	item.downtime = g.downtime
@@ -405,7 +411,7 @@ func (e *evaluator) isHandledByChange(cause *lint.Finding, target cluster.Releas
 // reportProblem classifies one problem for checkRules. goals are its repairs. isWorse is set if the
 // target release introduces or aggravates the problem.
 func (e *evaluator) reportProblem(problem *analyze.Problem, goals []remedies.Goal, isWorse bool) {
-	item := Finding{Finding: *problem.Causes[0], goals: goals, isOptional: isWeakness(problem)}
+	item := Finding{Finding: *problem.Causes[0], goals: goals, isOptional: isWeakness(problem), isKnownToCheck: !isWorse}
 	item.downtime = describeDowntime(problem)
 	item.Actions = nil // the goals include them
 	if more := len(problem.Causes) - 1; more > 0 {
@@ -506,7 +512,9 @@ func (e *evaluator) evaluateUpgrade() {
 	e.planRestarts(next)
 	e.checkStragglers(next)
 	e.checkKnownFaults(next)
-	e.report.RollbackOutlook = e.rollbackOutlook()
+	outlook, condition := e.rollbackOutlook()
+	e.report.RollbackOutlook = outlook + condition.full
+	e.report.briefOutlook = outlook + cmp.Or(condition.brief, condition.full)
 	if !e.request.RollbackTo.IsZero() {
 		e.checkRollback()
 	}
@@ -542,6 +550,12 @@ func (e *evaluator) scheduleUpgrade(next cluster.Release) {
 		e.schedule(remedies.Prepare, func(f *Finding) bool { return isUpgradeWarning(f) && !f.isFollowUp })
 		e.addRestartStep(next)
 		e.schedule(remedies.FollowUp, func(f *Finding) bool { return isUpgradeWarning(f) && f.isFollowUp })
+		e.addChange(remedies.FollowUp, actions.Action{
+			Kind: actions.CaptureAgain,
+			Do: message.New("Ask again until the answer is DONE{}, and read what it lists.",
+				wording.If(next.Has(cluster.VqueuesByDefault), " and all partitions have migrated")),
+			Command: message.Verbatim(e.report.onNewCapture(e.request.question(next, cluster.Release{}))),
+		})
 	}
 }
 
@@ -549,6 +563,7 @@ func (e *evaluator) scheduleUpgrade(next cluster.Release) {
 func (e *evaluator) reportSkippedRelease(next cluster.Release) {
 	to := e.request.To
 	required := compat.Lookup(to).MinUpgradeFrom
+	e.report.intermediateQuestion = e.request.question(next, cluster.Release{})
 	blocker := gate{
 		id: "skips-release", isBlocker: true,
 		evidence: "Restate documentation, upgrading: one minor release at a time; cluster_marker.rs",
@@ -558,7 +573,7 @@ func (e *evaluator) reportSkippedRelease(next cluster.Release) {
 			Kind: actions.ChooseRelease,
 			Do: message.New("Upgrade to Restate {} first. This command checks that upgrade, and names its nodes.",
 				next),
-			Command: message.New("restate-lint upgrade --to {} CAPTURE", next),
+			Command: withPlaceholder(e.report.intermediateQuestion),
 		}},
 	}
 	if !compat.IsKnown(e.oldest) { // the command could not check that upgrade either
@@ -647,11 +662,39 @@ func (e *evaluator) plan() {
 	for i := range plan.Steps {
 		plan.Steps[i].Goal = e.goalOfStage(plan.Origins[i].Stage)
 	}
+	if e.report.lacksLiveState() && !e.upgradeEndsOutage {
+		e.report.preparations = e.preparationsOf(plan)
+	}
 	// the loop does not pause for a check between the stop and the start of a node
 	isCheck := func(step actions.Step) bool { return step.Action == actions.CheckVqueues }
 	if slices.ContainsFunc(e.report.Steps, isCheck) {
 		e.report.RestartLoop = nil
 	}
+}
+
+// preparationsOf returns the steps of plan that an operator needs before the restarts, which wait for
+// a full capture, as does the estimate of their downtime. It returns nil if sentences cannot replace
+// the plan: the restarts have a warning, or another step has a command or follows them.
+func (e *evaluator) preparationsOf(plan *planner.Plan) []actions.Step {
+	steps, hasRestarted := []actions.Step{}, false
+	for i, step := range plan.Steps {
+		isEstimate := func(f Finding) bool { return f.downtime != "" && f.repeatsStep() && f.Steps[0].Equal(step) }
+		switch {
+		case step.Action == actions.RestartWithChange && plan.Origins[i].Stage == remedies.Change:
+			if hasRestarted = true; step.Warning != nil {
+				return nil
+			}
+		case hasRestarted && step.Action == actions.CaptureAgain, slices.ContainsFunc(e.report.Findings, isEstimate):
+		case hasRestarted, !isSentence(step):
+			return nil
+		default:
+			steps = append(steps, step)
+		}
+	}
+	if !hasRestarted {
+		return nil
+	}
+	return steps
 }
 
 // evaluateRollback evaluates a rollback from the running releases to Request.RollbackTo.
@@ -664,7 +707,9 @@ func (e *evaluator) evaluateRollback() {
 	e.schedule(remedies.Repair, (*Finding).preventsGo)
 	if !e.report.has(Blocker) && !e.report.has(Unknown) && !e.report.isComplete() {
 		e.schedule(remedies.Prepare, func(f *Finding) bool { return f.Class == Warning })
-		e.addChange(remedies.Change, e.vqueuesActions(target)...)
+		settings := e.vqueuesActions(target)
+		e.report.needsSetting = len(settings) > 0 && settings[0].Kind == enableVqueues.Kind
+		e.addChange(remedies.Change, settings...)
 		e.addRestartStep(target)
 	}
 }
@@ -810,12 +855,12 @@ func (e *evaluator) oldestCompatibleRelease(target, newest cluster.Release) (old
 
 // rollbackOutlook describes whether the cluster could return to the release that it runs and, if it
 // could not or has already upgraded, to the previous minor release. Request.RollbackTo takes
-// precedence. It returns "" if there is no such release.
-func (e *evaluator) rollbackOutlook() string {
+// precedence. It returns "" if there is no such release. condition continues the description.
+func (e *evaluator) rollbackOutlook() (outlook string, condition rollbackCondition) {
 	to := e.request.To
 	mayBeUnsupported := func(u usage) bool { return !u.limit.IsKnown() || u.limit.Support(to) == compat.Unsupported }
 	if slices.ContainsFunc(e.features, mayBeUnsupported) {
-		return "" // the target may not support the cluster's features either
+		return "", condition // the target may not support the cluster's features either
 	}
 	previous := compat.Lookup(compat.Lookup(to).MinRollbackTo).LatestPatch
 	target := cmp.Or(e.from.Exact(), compat.Lookup(e.oldest).LatestPatch)
@@ -824,22 +869,25 @@ func (e *evaluator) rollbackOutlook() string {
 	}
 	target = cmp.Or(e.request.RollbackTo, target)
 	if target.IsZero() {
-		return ""
+		return "", condition
 	}
 	outlook, isPossible := e.tryRollback(target)
 	if !isPossible && previous.Compare(target) > 0 {
-		if other, isPossible := e.tryRollback(previous); isPossible {
-			return outlook + " It is " + other + "."
+		if other, isOtherPossible := e.tryRollback(previous); isOtherPossible {
+			return outlook + " It is " + other, rollbackConditions[to.Minor]
 		}
 	}
-	return outlook
+	if isPossible && !compat.IsSameMinor(target, to) {
+		condition = rollbackConditions[to.Minor]
+	}
+	return outlook, condition
 }
 
 // tryRollback describes whether the cluster could return to target after the upgrade.
 func (e *evaluator) tryRollback(target cluster.Release) (outlook string, isPossible bool) {
 	trial := *e
 	trial.request.RollbackTo = target
-	trial.report = &Report{Running: e.report.Running}
+	trial.report = &Report{Running: e.report.Running, checked: e.report.checked}
 	trial.checkRollback()
 	switch {
 	case trial.report.has(Blocker):
@@ -855,5 +903,5 @@ func (e *evaluator) tryRollback(target cluster.Release) (outlook string, isPossi
 	if slices.ContainsFunc(knownfaults.OfReleases(), isFixedInLatest) {
 		outlook += fmt.Sprintf(", or better to %v (fewer known faults)", latest)
 	}
-	return outlook + rollbackConditions[e.request.To.Minor], true
+	return outlook, true
 }

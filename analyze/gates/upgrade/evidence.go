@@ -20,6 +20,9 @@ var requiredDocuments = []documents.Kind{
 	documents.SchemaRegistry, documents.LiveNodes, documents.LiveProcessors, documents.LiveConfig,
 }
 
+// failedEvidenceID is the id of the gate for a capture that lacks a part.
+const failedEvidenceID = "failed-evidence"
+
 var captureAgain = actions.List{
 	actions.CaptureAgain.Described("Capture the cluster again, and rerun restate-lint upgrade."),
 }
@@ -55,7 +58,7 @@ func (e *evaluator) checkEvidence() {
 	failed.merge(columns)
 	failed.merge(e.unreportedSettings())
 	e.reportUnknown(upgradeBlockedID, failed, &gate{
-		id: "failed-evidence", plannedActions: captureAgain,
+		id: failedEvidenceID, plannedActions: captureAgain,
 		message: "A part of the capture is missing or unreadable, so it may hide a blocker.",
 	})
 }

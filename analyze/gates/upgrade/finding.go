@@ -60,6 +60,11 @@ type Finding struct {
 	downtime string
 	// caveats say what the finding of a rule means for the data and for the restarts.
 	caveats string
+	// briefTitle, unless it is empty, replaces the title in the text report, which has other lines for
+	// prohibitions and explanations.
+	briefTitle string
+	// isKnownToCheck is set if check reports the same fault on the running releases.
+	isKnownToCheck bool
 
 	goals         []remedies.Goal // those that check makes for the same fault; Actions adds to them
 	stage         remedies.Stage
@@ -78,15 +83,11 @@ func newFinding(rule, id, title string) Finding {
 // undecidedRulesGate is the Gate of a finding that lists the lint rules that lacked one document.
 const undecidedRulesGate = "rules"
 
+// setTitle replaces the title in all formats.
+func (f *Finding) setTitle(title string) { f.Title, f.briefTitle = title, "" }
+
 // repeatsStep reports whether the numbered steps of the report say all that f does.
 func (f *Finding) repeatsStep() bool { return f.isInSteps && len(f.Steps) > 0 && f.Steps[0].Number > 0 }
-
-// needsFullCapture reports whether f lacks a document that every full capture has.
-func (f *Finding) needsFullCapture() bool {
-	return slices.ContainsFunc(f.missingKinds, func(kind documents.Kind) bool {
-		return kind.IsLive() || kind.IsStored()
-	})
-}
 
 // isWeakness reports whether f is a rule's finding that the change does not make worse.
 func (f *Finding) isWeakness() bool { return f.Gate == "" && f.isOptional }

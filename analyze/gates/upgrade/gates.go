@@ -17,14 +17,23 @@ const (
 // compactSchemaID is the id of the gate for a schema registry in the encoding of Restate 1.8.
 const compactSchemaID = "schema-in-bilrost"
 
-// rollbackConditions has the text for each minor release 1.x, keyed by x, that is printed after the
-// release to which it can be rolled back. Every known release has an entry.
-var rollbackConditions = map[int]string{
-	5: "",
-	6: "",
-	7: ", unless features of 1.7 are in use",
-	8: ". Once a partition has migrated, the rollback needs experimental-enable-vqueues = true on all nodes, " +
-		"and also experimental-enable-scoped-virtual-objects = true if you use scopes",
+// A rollbackCondition is the text that follows the release to which a rollback is possible.
+type rollbackCondition struct {
+	full  string
+	brief string // without the names of settings; empty if full has none
+}
+
+// rollbackConditions has the condition for each minor release 1.x, keyed by x. Every known release
+// has an entry.
+var rollbackConditions = map[int]rollbackCondition{
+	5: {},
+	6: {},
+	7: {full: ", unless features of 1.7 are in use"},
+	8: {
+		full: ". With migrated partitions, the rollback needs experimental-enable-vqueues = true on all nodes, " +
+			"and also experimental-enable-scoped-virtual-objects = true if you use scopes",
+		brief: ", but it needs a setting",
+	},
 }
 
 // preparations has what is needed before the first node runs the minor release 1.x, keyed by
@@ -35,7 +44,7 @@ var preparations = map[int]actions.List{
 	7: nil,
 	8: {{
 		Kind: actions.EditConfiguration,
-		Do:   message.New("Point health probes at /health on the admin port. Restate 1.8 has no /cluster-health."),
+		Do:   message.New("Point health probes at /health on the admin port: 1.8 has no /cluster-health."),
 	}},
 }
 
@@ -43,7 +52,7 @@ var preparations = map[int]actions.List{
 func backUpAction(hasBegun bool) actions.Action {
 	verb := "Back up"
 	if hasBegun {
-		verb = "Unless you did so before the first node, back up"
+		verb = "Unless you already have, back up"
 	}
 	return actions.Action{
 		Kind: actions.Inspect,
@@ -59,7 +68,7 @@ var enableVqueues = actions.Action{
 	Do: message.New("Set experimental-enable-vqueues = true in restate.toml on all nodes, " +
 		"because Restate 1.8 has migrated partitions to vqueues. " +
 		"If your invocations use scopes, also set experimental-enable-scoped-virtual-objects = true."),
-	Warning: message.New("Do not start Restate 1.7 without this setting."),
+	Warning: message.New("Do not start Restate 1.7 without this setting. `whatif` does not check it."),
 }
 
 // checkVqueues replaces enableVqueues while no partition is known to have migrated. A node
@@ -94,6 +103,9 @@ type gate struct {
 	plannedActions actions.List
 	// isFollowUp is set if the steps are taken after the restarts.
 	isFollowUp bool
+	// isOptional is set for a change that neither needs a setting nor loses invocations. Its steps
+	// stay outside the plan.
+	isOptional bool
 	// isInSteps is set if plannedActions say all that message says.
 	isInSteps     bool
 	evidence      string
@@ -104,6 +116,13 @@ type gate struct {
 type gateSubject struct {
 	name    string // of a feature or an option
 	release cluster.Release
+}
+
+// againstDroppedChanges holds until all partitions have migrated to vqueues.
+var againstDroppedChanges = &knownfaults.Precaution{
+	Rule:   knownfaults.EditNoState,
+	Reason: "The migration drops pending state changes.",
+	Until:  "the migration is complete",
 }
 
 // upgradeGates are the gates that apply to upgrades.
@@ -163,8 +182,8 @@ var upgradeGates = []gate{
 	},
 	{
 		id: "vqueues-migration", since: compat.Release(8, 0), detect: detectPendingMigration, isInSteps: true,
-		downtime: "Each partition that has not migrated to vqueues, the invocation queues of 1.8, is unavailable " +
-			"once: for about 2 minutes for each million invocations that it stores.",
+		downtime: "Each partition is unavailable once, while it migrates to vqueues: " +
+			"about 2 minutes for each million invocations that it stores.",
 		message: "Each partition migrates to vqueues once, when it gets its first leader on 1.8. " +
 			"The partition is unavailable during the migration, which takes long if it stores many invocations. " +
 			"For an upgrade in two stages, first run 1.7.11 or newer with experimental-enable-vqueues = true and " +
@@ -173,8 +192,7 @@ var upgradeGates = []gate{
 		plannedActions: actions.List{{
 			Kind: actions.Inspect,
 			Do: message.New("Count the stored invocations, to estimate the downtime. " +
-				"If that is too long, and most of them are completed, upgrade in two stages: " +
-				"see `restate-lint explain upgrade-caveat`."),
+				"To shorten it, see `restate-lint explain upgrade-caveat`."),
 			Command: message.New(`restate sql "SELECT status, count(*) FROM sys_invocation_status ` +
 				`WHERE vqueue_id IS NULL GROUP BY status"`),
 		}},
@@ -182,11 +200,7 @@ var upgradeGates = []gate{
 	},
 	{
 		id: "state-changes-dropped", since: compat.Release(8, 0), detect: detectPendingMigration, isFollowUp: true,
-		precaution: &knownfaults.Precaution{
-			Rule:   knownfaults.EditNoState,
-			Reason: "The migration drops pending state changes.",
-			Until:  "the migration is complete",
-		},
+		precaution: againstDroppedChanges, isOptional: true, // Report.Reminders has the step when it is due
 		message: "The migration drops state changes from the admin API that are pending, " +
 			"so do not make any until the upgrade is complete.",
 		plannedActions: actions.List{{
@@ -197,7 +211,7 @@ var upgradeGates = []gate{
 		evidence: "observed in an upgrade from 1.7.12 to 1.8.1",
 	},
 	{
-		id: "backing-off-hidden", since: compat.Release(8, 0), detect: detectPendingMigration, isInSteps: true,
+		id: "backing-off-hidden", since: compat.Release(8, 0), detect: detectPendingMigration, isOptional: true,
 		message: "After the migration, sys_invocation shows failing invocations as ready instead of backing-off, " +
 			"and without last_failure.",
 		plannedActions: actions.List{{Kind: actions.EditConfiguration, Do: message.New(
@@ -206,7 +220,7 @@ var upgradeGates = []gate{
 		evidence: "observed in an upgrade from 1.7.12 to 1.8.1",
 	},
 	{
-		id: "delayed-calls-order", since: compat.Release(8, 0), detect: detectPossibleServices,
+		id: "delayed-calls-order", since: compat.Release(8, 0), detect: detectPossibleServices, isOptional: true,
 		message: "Unlike 1.7.12, Restate 1.8.1 runs delayed calls that fall due within one second " +
 			"in the order in which they were sent.",
 		evidence: "observed with 1.7.12 and 1.8.1",

@@ -2,6 +2,7 @@ package upgrade_test
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -13,6 +14,7 @@ import (
 	"restate-lint/analyze/page"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testoutput"
+	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -76,21 +78,59 @@ func TestUpgrade_DoesNotWrapCommands(t *testing.T) {
 	command := "restatectl snapshots create 0-3 --trim-log " + strings.Repeat("--again ", 20) + "."
 	prose := strings.TrimSpace(strings.Repeat("Wait until each is back. ", 8))
 	step := []actions.Step{{Do: message.Verbatim(prose), Command: message.Verbatim(command), Warning: message.Verbatim(prose)}}
-	var text bytes.Buffer
-	text.WriteString(page.Options{}.Render(upgrade.Printable(&upgrade.Report{
-		Verdict: upgrade.VerdictGo, To: cluster.Release{Major: 1, Minor: 7},
-		Findings: []upgrade.Finding{{Class: upgrade.Warning, Finding: lint.Finding{
-			Rule:  "c",
-			Title: "m",
-			Steps: []actions.Step{{Do: message.Verbatim(prose), Command: message.Verbatim(command)}},
-		}}}, Steps: step,
-	})))
-	if strings.Count(text.String(), command+"\n") != 2 {
-		t.Errorf("want the unbroken command twice in the report:\n%s", text.String())
+	report := evaluateFile(t, "upgrades/fix-and-pause/capture.tar.gz")
+	report.Steps = step
+	report.Findings = []upgrade.Finding{{Class: upgrade.Warning, Finding: lint.Finding{Rule: "c", Title: "m", Steps: step}}}
+	text := page.Options{}.Render(upgrade.Printable(report))
+	if strings.Count(text, command+"\n") != 2 {
+		t.Errorf("want the unbroken command twice in the report:\n%s", text)
 	}
-	for line := range strings.Lines(text.String()) {
+	for line := range strings.Lines(text) {
 		if len(line) > 130 && !strings.Contains(line, command) {
 			t.Errorf("the prose is not broken into lines: %s", line)
 		}
+	}
+}
+
+// evaluateFile evaluates an upgrade to 1.8.1 of the real capture at path.
+func evaluateFile(t *testing.T, path string) *upgrade.Report {
+	t.Helper()
+	found, err := load.Find(testpath.Captures(path))
+	if err != nil {
+		t.Fatal(err)
+	}
+	capture, err := load.Read(found[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	report, err := upgrade.Evaluate("test", capture, rules.All(), upgrade.Request{To: cluster.Release{Major: 1, Minor: 8, Patch: 1}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return report
+}
+
+func TestPrintable_BeginsWithProhibitionsAt80Columns(t *testing.T) {
+	const lastRule = "Do not start using scopes"
+	for path, test := range map[string]struct {
+		prohibition string
+		maxLines    int
+	}{
+		"upgrades/first-screen/exports":           {lastRule, 22},
+		"upgrades/first-screen/full.tar.gz":       {lastRule, 36},
+		"upgrades/first-screen/halfway.tar.gz":    {lastRule, 39},
+		"upgrades/first-screen/wait.tar.gz":       {"Do not restart any node", 7},
+		"exports/removed-node-1.7.12/4-tombstone": {"Keep any old disk", 22},
+	} {
+		t.Run(path, func(t *testing.T) {
+			text := page.Options{Width: 80}.Render(upgrade.Printable(evaluateFile(t, path)))
+			lines := slices.Collect(strings.Lines(text))
+			if len(lines) > test.maxLines {
+				t.Errorf("the report has %d lines, want at most %d:\n%s", len(lines), test.maxLines, text)
+			}
+			if head := strings.Join(lines[:min(12, len(lines))], ""); !strings.Contains(head, test.prohibition) {
+				t.Errorf("want %q in the first 12 lines:\n%s", test.prohibition, text)
+			}
+		})
 	}
 }

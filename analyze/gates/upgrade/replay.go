@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/gates/upgrade/compat"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -30,6 +31,8 @@ func (e *evaluator) checkRuleBook(target cluster.Release) {
 		return
 	}
 	untrimmed, undecided := e.detectRulesInLogs(limit.ID)
+	declared := e.request
+	declared.UsedFeatures = lists.SortedUnion(declared.UsedFeatures, []string{rulesTrimmed})
 	replayGate := &gate{
 		id: limit.ID, isBlocker: true, evidence: limit.Evidence(target),
 		question: fmt.Sprintf("Whether the logs contain concurrency rules, which Restate %v cannot replay.", target),
@@ -42,7 +45,7 @@ func (e *evaluator) checkRuleBook(target cluster.Release) {
 			Kind: actions.CaptureAgain,
 			Do: message.New(
 				"Capture the cluster again, and declare that the logs were trimmed past the last change of the rules."),
-			Command: message.New("restate-lint upgrade --rollback-to {} --uses {} CAPTURE", target, rulesTrimmed),
+			Command: message.Verbatim(e.report.onNewCapture(declared.question(declared.To, target))),
 		}},
 	}
 	// The only worker keeps its replicas, so only a lost or unflushed store replays the log.

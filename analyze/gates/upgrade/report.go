@@ -41,6 +41,8 @@ type Request struct {
 	// Settings are the options of rules, keyed by rule id. Severity overrides and suppressions
 	// cannot remove a blocker.
 	Settings map[string]lint.Settings
+	// Invocation affects only the text of the report.
+	Invocation Invocation
 }
 
 // A Readiness states whether an upgrade or rollback may proceed.
@@ -87,7 +89,8 @@ type Report struct {
 	SaferRelease string `json:"safer_release,omitempty"`
 	// RollbackOutlook describes which rollback remains possible after the upgrade. It may be empty.
 	RollbackOutlook string `json:"rollback_outlook,omitempty"`
-	// Precautions is nil if there are none, or if Steps restarts no node.
+	// Precautions is nil if there are none, or if the change cannot go ahead. After the last restart,
+	// it has those that still hold.
 	Precautions *Precautions `json:"precautions,omitempty"`
 	// Findings are sorted by class.
 	Findings []Finding `json:"-"`
@@ -107,8 +110,20 @@ type Report struct {
 	// CrashedRules has the id and panic message of each rule that crashed.
 	CrashedRules []string `json:"-"`
 
-	saferCommand string            // checks the release that SaferRelease advises
-	checked      *diagnosis.Result // the result of the lint rules for the running releases
+	// preparations are the steps that a "go" on an export prints in place of Steps. If it is nil, the
+	// text has all steps.
+	preparations []actions.Step
+
+	briefOutlook      string // RollbackOutlook without the names of settings
+	needsSetting      bool   // the target of a rollback runs only with a setting
+	targetLosesWrites bool   // SaferRelease advises another target, and not an intermediate release
+	hasMigrated       bool   // the change is complete, and so is the migration to vqueues
+
+	question             string // repeats the request; see Request.question
+	saferQuestion        string // checks the release that SaferRelease advises
+	intermediateQuestion string // checks the release that the upgrade must not skip
+	invocation           Invocation
+	checked              *diagnosis.Result // the result of the lint rules for the running releases
 }
 
 // Precautions are what the operator must not do during an upgrade or a rollback.

@@ -143,13 +143,17 @@ func (e *evaluator) checkFaultsOfRelease(target cluster.Release) {
 }
 
 // waysToAvoid returns the workaround for a fault of target, preceded by the choice of a patch that
-// has a fix, if there is one.
-func waysToAvoid(fault *knownfaults.Fault, target cluster.Release) actions.List {
-	if !compat.IsSameMinor(fault.Fixed, target) {
-		return fault.Workaround
+// has a fix, if there is one. A workaround that needs a plan, such as a restart or a trim, is left to
+// check, which knows the state of the cluster at that time.
+func waysToAvoid(fault *knownfaults.Fault, target cluster.Release) (ways actions.List) {
+	if compat.IsSameMinor(fault.Fixed, target) {
+		ways = append(ways, actions.ChooseRelease.Described("Choose {} or newer, which has a fix.", fault.Fixed))
 	}
-	chooseFixed := actions.ChooseRelease.Described("Choose {} or newer, which has a fix.", fault.Fixed)
-	return append(actions.List{chooseFixed}, fault.Workaround...)
+	if len(fault.Workaround) > 0 && !planner.AreIndependent(fault.Workaround) {
+		return append(ways, actions.Inspect.Described(
+			"If that happens, get the workaround from `restate-lint check --all` on a new capture."))
+	}
+	return append(ways, fault.Workaround...)
 }
 
 // checkFaultsOfMixedReleases warns of the faults that can affect workers on the way to target.
@@ -180,9 +184,8 @@ func (e *evaluator) warnOfFault(
 	item.fault = fault
 	item.precaution = fault.Precaution
 	item.isOptional = true
-	if len(workaround) > 0 {
-		item.Why = fault.Why
-	} else { // only the explanation shows what to watch for
+	item.briefTitle, item.Why = item.Title, fault.Why
+	if len(workaround) == 0 { // only the explanation shows what to watch for
 		item.Title += " " + fault.Why
 	}
 	e.report.add(Warning, item)
@@ -221,13 +224,48 @@ func (e *evaluator) listPrecautions() {
 			switch {
 			case f.fault == nil: // the harm comes from the change itself, and not from a release
 				ends = append(ends, f.precaution.Until)
-			case e.report.remainsAffected(f.fault):
+			case f.precaution.Until != "" && e.report.remainsAffected(f.fault):
 				rule += " This also applies afterwards, until " + f.precaution.Until + "."
+			case f.fault.LosesWrites && e.report.SaferRelease != "":
+				rule += fmt.Sprintf(" Going through %v first avoids only that.", compat.Lookup(f.fault.Fixed).LatestPatch)
 			}
 		}
 		rules = append(rules, rule)
 	}
 	e.report.Precautions = &Precautions{Until: wording.JoinAnd(ends), Rules: rules}
+}
+
+// listLastingPrecautions sets Report.Precautions to those that still hold after the last restart.
+// Only the live state of every replica shows that the migration to vqueues is complete.
+func (e *evaluator) listLastingPrecautions() {
+	var ends, rules []string
+	keep := func(until string, precautions ...*knownfaults.Precaution) {
+		ends = append(ends, until)
+		for _, precaution := range precautions {
+			rules = append(rules, precaution.Rule+" "+precaution.Reason)
+		}
+	}
+	showsMigration := !e.report.lacksLiveState() && e.Partitions != nil && e.allPartitionsHave([]string{"vqueues"})
+	if e.newest.Has(cluster.VqueuesByDefault) && !showsMigration {
+		pending := detectPendingMigration(e.Capture).observed
+		isListed := len(pending) > 0 && e.Partitions != nil && reportsFeatures(e.Capture)
+		keep("a full capture shows the end of the migration to vqueues"+
+			wording.If(isListed, " (left are "+wording.JoinAnd(pending)+")"),
+			againstDroppedChanges, knownfaults.AgainstEarlyScopes)
+	}
+	for _, fault := range knownfaults.OfReleases() {
+		isAffected := func(n Node) bool { return fault.Affects(n.Release) }
+		if fault.Precaution == nil || !slices.ContainsFunc(e.report.Done, isAffected) {
+			continue
+		}
+		if observed, missing := e.exposure(fault); observed != "" || len(missing) > 0 {
+			keep(fault.Precaution.Until, fault.Precaution)
+		}
+	}
+	e.report.hasMigrated = e.oldest.Has(cluster.VqueuesByDefault) && len(rules) == 0
+	if len(rules) > 0 {
+		e.report.Precautions = &Precautions{Until: wording.JoinAnd(ends), Rules: rules}
+	}
 }
 
 // remainsAffected reports whether a node will run a release with fault after the last restart.
@@ -275,26 +313,18 @@ func (e *evaluator) adviseSaferRelease(fault *knownfaults.Fault, target cluster.
 		fault.Fixed, fault.Issue)
 	switch {
 	case fault.Affects(target):
-		e.report.SaferRelease = fmt.Sprintf("Choose %v instead, %s The steps below install %v.", latest, reason, target)
+		e.report.targetLosesWrites = true
+		e.report.SaferRelease = fmt.Sprintf("Choose %v instead, %s This report is for %v.", latest, reason, target)
 	case compat.IsSameMinor(e.newest, fault.Fixed) && e.CanReadSchema(cluster.Exactly(latest)):
 		e.report.SaferRelease = fmt.Sprintf("Go through %v, %s The steps below go directly to %v.",
 			latest, reason, target)
 	default:
 		return
 	}
-	e.report.saferCommand = e.commandFor(latest)
-}
-
-// commandFor returns the command line that checks a change to target instead, with what the
-// operator has declared about the cluster.
-func (e *evaluator) commandFor(target cluster.Release) string {
-	flag := "--to"
-	if target.Compare(e.newest) < 0 {
-		flag = "--rollback-to"
+	e.report.saferQuestion = e.request.question(latest, cluster.Release{})
+	if latest.Compare(e.newest) < 0 {
+		e.report.saferQuestion = e.request.question(cluster.Release{}, latest)
 	}
-	return fmt.Sprintf("restate-lint upgrade %s %v", flag, target) +
-		wording.If(!e.request.From.IsZero(), " --from "+e.request.From.String()) +
-		wording.If(len(e.request.UsedFeatures) > 0, " --uses "+wording.Join(e.request.UsedFeatures, ",")) + " CAPTURE"
 }
 
 func idsOf(nodes []Node) (ids []cluster.NodeID) {
@@ -308,11 +338,10 @@ func idsOf(nodes []Node) (ids []cluster.NodeID) {
 func (e *evaluator) addRestartStep(target cluster.Release) {
 	ids := idsOf(e.report.Remaining)
 	hasRedundancy := len(e.status.CriticalNodes()) == 0
-	const gate = "`restate-lint whatif --without NODE CAPTURE` on a new capture"
-	precaution := "wait for a yes from " + gate + "."
+	gate := message.Verbatim(e.report.onNewCapture("whatif --without NODE"))
+	precaution := "wait for a YES from this command."
 	if !hasRedundancy { // the answer may never be yes
-		precaution = "check the downtime with " + gate + ", and let the replicas catch up. " +
-			planner.CatchUpInstruction
+		precaution = "check the downtime with this command, and let the replicas catch up. " + planner.CatchUpInstruction
 	}
 	var nodeList any = ids // the planner adds the names
 	ordering := ", one at a time and in this order. Before each, " + precaution
@@ -320,7 +349,7 @@ func (e *evaluator) addRestartStep(target cluster.Release) {
 	case 0:
 		nodeList = "all nodes"
 	case 1:
-		ordering = "."
+		ordering, gate = ".", nil
 	}
 	role := e.lastRole(target)
 	hasRole := func(n Node) bool { return n.node.HasRole(role) }
@@ -329,9 +358,9 @@ func (e *evaluator) addRestartStep(target cluster.Release) {
 			" The order keeps the role %s from running a newer release than the workers, as far as possible.", role)
 	}
 	do := message.New("Restart {} with Restate {}{}", nodeList, target, ordering)
-	restart := actions.Action{Kind: actions.RestartWithChange, Args: message.Nodes(ids...), Do: do}
+	restart := actions.Action{Kind: actions.RestartWithChange, Args: message.Nodes(ids...), Do: do, Command: gate}
 	e.addChange(remedies.Change, restart)
 	if hasRedundancy && !e.report.has(Blocker) {
-		e.report.RestartLoop = whatif.RestartLoop(e.Nodes, ids)
+		e.report.RestartLoop = whatif.RestartLoop(e.Nodes, ids, e.report.checked.CaptureCommand())
 	}
 }

@@ -15,7 +15,7 @@ give_up() { echo "Gave up at $node: $1. Nodes left to restart: ${left:-none}" >&
 gate() { # asks for up to GATE_SECONDS, unless waiting cannot help
   deadline=$(($(date +%s) + ${GATE_SECONDS:-3600}))
   while : >gate.json; do
-    restate-lint capture | sh | restate-lint "$@" --format text --format json=gate.json - && return
+    CAPTURE | restate-lint "$@" --format text --format json=gate.json - && return
     [ $? -eq 2 ] && give_up "wrong usage" 2 # such as a mistyped name
     grep -q '"obstacle": "` + string(health.TooLittleRedundancy) + `"' gate.json && give_up "too little redundancy"
     [ "$(date +%s)" -lt "$deadline" ] || break
@@ -30,7 +30,8 @@ for node in "$@"; do
   restart "$node" # your command; it must not return before the old process has exited
   left=${left#"$node"} && left=${left# }
 done
-for node in "$@"; do gate whatif --without "$node"; done # until the cluster has recovered`
+for node in "$@"; do gate whatif --without "$node"; done # until the cluster has recovered
+echo "Done: all nodes have restarted, and the cluster has recovered."`
 
 // plainNamePattern matches the node names that are safe as a word in a shell.
 var plainNamePattern = text.LazyRegexp(`^[a-z0-9][\w.-]{0,62}$`)
@@ -38,8 +39,8 @@ var plainNamePattern = text.LazyRegexp(`^[a-z0-9][\w.-]{0,62}$`)
 // RestartLoop returns the lines of a POSIX shell script that restarts the nodes ids in order, and
 // waits before each until it may stop. The script refers to a node by its name in nodes, or by its
 // id if that name would need quoting or select another node. It returns nil for fewer than two
-// nodes.
-func RestartLoop(nodes *snapshots.NodesConfiguration, ids []cluster.NodeID) []string {
+// nodes. capture is the pipeline that writes a new capture to standard output.
+func RestartLoop(nodes *snapshots.NodesConfiguration, ids []cluster.NodeID, capture string) []string {
 	if len(ids) < 2 {
 		return nil
 	}
@@ -50,7 +51,8 @@ func RestartLoop(nodes *snapshots.NodesConfiguration, ids []cluster.NodeID) []st
 			words[i] = string(node.Name)
 		}
 	}
-	return strings.Split(strings.Replace(restartLoop, "NODES", strings.Join(words, " "), 1), "\n")
+	script := strings.NewReplacer("NODES", strings.Join(words, " "), "CAPTURE", capture).Replace(restartLoop)
+	return strings.Split(script, "\n")
 }
 
 // hasUsableName reports whether the script can refer to node by its name. A selector that is a

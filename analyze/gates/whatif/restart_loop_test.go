@@ -16,7 +16,7 @@ func TestRestartLoop_AvoidsNameThatSelectsAnotherNode(t *testing.T) {
 		&snapshots.Node{ID: 2, Name: "1"},
 		&snapshots.Node{ID: 3, Name: "3"},
 	)
-	script := whatif.RestartLoop(nodes, []cluster.NodeID{1, 2, 3})
+	script := whatif.RestartLoop(nodes, []cluster.NodeID{1, 2, 3}, "restate-lint capture | sh")
 	if want := "set -- n2 N2 3"; !slices.Contains(script, want) {
 		t.Errorf("the script lacks the line %q: %q", want, script)
 	}

@@ -50,7 +50,8 @@ type Precaution struct {
 	Rule string
 	// Reason is a sentence that states the harm.
 	Reason string
-	// Until is a clause that says when the harm can no longer occur.
+	// Until is a clause that says when the harm can no longer occur. It is empty if the rule
+	// always ends with the last restart.
 	Until string
 }
 

@@ -24,6 +24,13 @@ var againstLostWrites = &Precaution{
 	Until:  "no worker runs a release from 1.7.0 to 1.7.12",
 }
 
+// AgainstEarlyScopes protects the scopes of partitions that have yet to migrate to vqueues.
+var AgainstEarlyScopes = &Precaution{
+	Rule:   "Do not start using scopes.",
+	Reason: "They would lose their limits and locks.",
+	Until:  "all workers run Restate 1.8",
+}
+
 var table = []*Fault{
 	{
 		Issue: "4371", Since: compat.Release(6, 0), Fixed: compat.Release(6, 1), Severity: lint.Warning,
@@ -181,6 +188,7 @@ var table = []*Fault{
 		Beside: cluster.VqueuesByDefault.Since(), BesideRole: cluster.RoleWorker,
 		titleFormat: "A replica on %s can fire a timer that a leader on 1.8 has deleted",
 		Why:         "The timer fires if that replica becomes the leader, so keep the time with mixed releases short.",
+		Precaution:  &Precaution{Rule: "Keep the time with mixed releases short.", Reason: "A deleted timer can fire."},
 		observation: "observed with 1.7.12 and 1.8.1",
 	},
 	{
@@ -189,11 +197,7 @@ var table = []*Fault{
 		titleFormat: "An ingress on 1.8 accepts scoped calls for workers on %s",
 		Why: "After the migration to vqueues, such a scope ignores its limit, " +
 			"and its objects have lost their lock.",
-		Precaution: &Precaution{
-			Rule:   "Do not start using scopes.",
-			Reason: "They would lose their limits and locks.",
-			Until:  "all workers run Restate 1.8",
-		},
+		Precaution:  AgainstEarlyScopes,
 		Exposure:    describePendingMigration,
 		observation: "observed with 1.7.12 and 1.8.1",
 	},

@@ -13,7 +13,7 @@
 # After the last, no write succeeded although all processes ran. advertised-host ended the outage.
 - run: upgrade --to 1.7.12 captures.tar.zst/ipv6/before
   exit: [0]
-  says: ['(?s)Before.*set advertised-host.*Restart N1']
+  says: ['(?s)Steps.*set advertised-host.*Restart N1']
   json: {'findings.#(gate=="ipv6-advertised").class': warning}
 - run: upgrade --to 1.7.12 captures.tar.zst/ipv6/before
   edit: [{files: '*.toml', replace: 'bind-address = "0.0.0.0:210.0"', with: 'bind-ip = "192.0.2.1"'}]

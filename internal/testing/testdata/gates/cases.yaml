@@ -21,12 +21,12 @@
     'nodes.0.steps.#.action': [trim-logs]
 - run: upgrade --to 1.8 unfinished-trim.tar.gz
   exit: [0]
-  says: ['N4', '(?s)\nBefore.*--trim-log']
+  says: ['N4', '(?s)\nSteps.*--trim-log']
 
 # Here the trim lacks a write quorum without the removed N3. Its repair must not displace the restarts.
 - run: upgrade --to 1.8.2 ../repairs/trim-needs-write-quorum.tar.gz
   exit: [0]
-  says: ['(?s)\nBefore.*--trim-log.*\nUpgrade.*causes downtime']
+  says: ['(?s)\nSteps.*--trim-log.*\d\. Restart .*causes downtime']
 
 # The bucket had a usable snapshot of each partition, and only N2 lacked the destination. Restarting N2
 # alone repaired the cluster, and no request failed.

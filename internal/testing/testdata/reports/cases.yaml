@@ -82,7 +82,7 @@
   json:
     'findings.#(gate=="vqueues-migration").rule': upgrade-caveat
     restart_loop.0: set -e
-  says: ['\AGO', 'Possible to 1\.7\.12', 'can undo acknowledged writes', 'can fire a timer', 'unavailable once', 'Not checked']
+  says: ['\AGO', 'Possible to 1\.7\.12', 'can undo acknowledged writes', 'timer can fire', 'unavailable once', 'Ask on a full capture']
   never: ['upgrade-blocked', 'gate whatif', 'migrates to vqueues once', 'snapshot-unusable']
 - run: upgrade --all --to 1.8.1 ../exports/healthy-3node-1.7.12
   exit: [0]
@@ -230,9 +230,9 @@
     'captures.0.problems.0.letter': null
 
 # A go lifts each restriction that it imposes.
-- run: upgrade --to 1.8.1 ../exports/healthy-3node-1.7.12
+- run: upgrade --to 1.8.1 ../upgrades/fix-and-pause/capture.tar.gz
   exit: [0]
-  says: ['(?s)\nUntil all nodes run 1\.8\.1 and the migration .*Do not edit state.*using scopes.*\nBefore\n.*\nUpgrade\n.*Restart N.*\nAfterwards\n']
+  says: ['(?s)Until all nodes run 1\.8\.1 and the migration .*Do not edit state.*using scopes.*\nSteps\n.*Restart N.*until the answer is DONE']
 
 # All nodes run 1.8.1. The capture does not show whether the step after the restarts was taken.
 - run: upgrade --to 1.8.1 ../health/captures/faults-1.8.1-0-healthy.txtar
@@ -242,7 +242,7 @@
 # One full capture answers all that two documents leave open.
 - run: upgrade --to 1.8.1 ../upgrades/fix-and-pause/documents
   exit: [0]
-  says: ['Take a full capture to check these: - Whether all nodes are up']
+  says: ['(?s)whether all nodes are up.*Ask on a full capture']
   never: ['missing: sql']
 
 # Written by hand: the open segment has one of its three members left. What is known comes first.

@@ -83,8 +83,11 @@
 # The migration dropped a state change that waited for a locked object.
 - run: upgrade --to 1.8.1 captures.tar.zst/upgrade-drops-state-change/before
   exit: [0]
-  says: ['drops pending state changes', 'backing-off', '(?s)Restart N1.*Ignoring inboxed state mutation']
+  says: ['drops pending state changes', '(?s)Restart N1.*until the answer is DONE']
   never: ['concurrent-invocations-limit applies', 'judged as']
+- run: upgrade --to 1.8.1 --all captures.tar.zst/upgrade-drops-state-change/before
+  exit: [0]
+  says: [backing-off, Ignoring inboxed state mutation, delayed calls that fall due within one second]
 - run: upgrade --to 1.8.2 captures.tar.zst/upgrade-drops-state-change/before
   exit: [0]
   says: ['^GO', 'judged as 1\.8\.1']
@@ -185,9 +188,8 @@
 - run: upgrade --to 1.8.1 fix-and-pause/capture.tar.gz
   exit: [0]
   says: &decision
-    - '(?s)^GO: .*\nSafer: [^\n]*1\.7\.13.*\nDowntime: [^\n]*migrated.*\nRollback: .*\nBefore\n'
-    - '(?s)Do not edit state.*pending state changes.*#5416.*1\. Back up .*one node from a backup can lose.*\d\. Restart .*\d\. Search the server logs'
-    - delayed calls that fall due within one second
+    - '(?s)^GO: .*\nMeanwhile: .*1\.7\.14 first.*\nDowntime: [^\n]*migrates.*\nRollback: '
+    - '(?s)Do not edit state.*pending state changes.*#5416.*Back up .*one node from a backup can lose'
 - run: upgrade --to 1.8.1 fix-and-pause/documents
   exit: [0]
   says: *decision
@@ -199,7 +201,6 @@
   exit: [0]
   says:
     - 'Rollback: Possible to 1\.7\.12[^:]*experimental-enable-vqueues = true'
-    - '(?s)\n ISSUE FAULT\n.*#5587 .*Workaround: .*Warning: This setting makes a rollback'
   never: ['(?s)Stop editing.*Stop editing']
 - run: upgrade --to 1.8.1 --rollback-to 1.7.14 fix-and-pause/capture.tar.gz
   exit: [0]
@@ -243,20 +244,20 @@
 # Halfway, two exported documents do not show that the restarted node is up.
 - run: upgrade --to 1.8.1 captures.tar.zst/canary/capture/metadata
   exit: [0]
-  says: ['\AGO: continue with N\d, as far as the capture shows, which has no live state\. 1 of', '(?i)all nodes are up']
+  says: ['\AGO: continue with N\d, by the metadata alone\. 1 of', '(?i)all nodes are up']
 
 # N4 is an active worker whose drained log server was set to disabled. It exited at its next start, on
 # 1.8.1 and on 1.7.12, until log-server was taken out of its roles.
 - run: upgrade --to 1.8.1 disabled-log-server/capture.tar.gz
   exit: [0]
   says: &fix-first
-    - '(?s)N4 cannot restart.*\nBefore\n.*Remove log-server from the roles of N4.*\nUpgrade\n'
+    - '(?s)N4 cannot restart.*\d\. Remove log-server from the roles of N4.*\d\. Restart '
 - run: upgrade --to 1.8.1 disabled-log-server/exports
   exit: [0]
-  says: *fix-first
+  says: [N4 cannot restart, '(?s)\nBefore: .*Remove log-server from the roles of N4']
 - run: upgrade --rollback-to 1.7.10 disabled-log-server/capture.tar.gz
   exit: [0]
-  says: ['(?s)N4 cannot restart.*\nBefore\n.*Remove log-server from the roles of N4.*\nRollback\n']
+  says: *fix-first
 - run: removable N4 disabled-log-server/capture.tar.gz
   exit: [1]
   says: [replica-set]
@@ -281,9 +282,105 @@
   says: ['\ANO-GO']
 
 # The head says which release the steps install, and how to get the steps of the safer route.
-- run: upgrade --to 1.8.1 --from 1.7.12 --uses none fix-and-pause/documents
+- run: upgrade --to 1.8.1 --all --from 1.7.12 --uses none fix-and-pause/documents
   exit: [0]
   says:
-    - '(?s)Go through 1\.7\.14.*steps below go directly to 1\.8\.1.*upgrade --to 1\.7\.14 --from 1\.7\.12 --uses none CAPTURE'
+    - '(?s)Go through 1\.7\.14.*steps below go directly to 1\.8\.1.*upgrade --to 1\.7\.14 --from 1\.7\.12 --uses none \S.*documents'
     - 'Rollback: Possible to 1\.7\.12, or better to 1\.7\.14'
     - '\nChanges in behavior\n'
+
+# Before and during a rolling upgrade from 1.7.12 that lost no write. Nothing on which safety depends
+# needs --all, and the commands for a new capture keep its address.
+- run: upgrade --to 1.8.1 first-screen/full.tar.gz
+  exit: [0]
+  says:
+    - '(?s)Do not edit state.*mixed releases short.*scopes.*million.*needs a setting.*#6061.*#5587.*Back up.*/cluster-health'
+    - 'capture --address http://127\.0\.0\.11:5122/ \| sh \| restate-lint whatif --without NODE -\n'
+    - 'capture --address http://127\.0\.0\.11:5122/ \| sh \| restate-lint upgrade --to 1\.8\.1 -\n'
+    - '--all adds .*2 changes in behavior'
+  never: [CAPTURE, 'full\.tar', preflight-signal-recording, sys_vqueues]
+- run: upgrade --to 1.8.1 --all first-screen/full.tar.gz
+  exit: [0]
+  says:
+    - '(?s)preflight-signal-recording.*Warning: This setting makes a rollback'
+    - sys_vqueues
+    - '#5425'
+    - 'https://github\.com/restatedev/restate/issues/6061'
+- run: upgrade --to 1.8.1 first-screen/exports
+  exit: [0]
+  says:
+    - 'full capture before any restart: restate-lint capture \| sh \| restate-lint upgrade --to 1\.8\.1 -\n'
+    - '(?s)Do not edit state.*1\.7\.14.*scopes.*million.*Rollback.*Back up.*/cluster-health'
+  never: [CAPTURE, Restart N1, that the capture lacks]
+- run: upgrade --to 1.8.1 first-screen/halfway.tar.gz
+  exit: [0]
+  says: [continue with N2, Do not edit state, '#6061', back up, 'running 1\.7\.12 on N2 and N3']
+  never: [Going through]
+- run: upgrade --to 1.8.1 first-screen/wait.tar.gz
+  exit: [1]
+  says: ['\AWAIT: N1 is still starting', server log]
+  never: [blocker]
+
+# The logs have many segments, and some trimmed ones list a removed node. The trim is a step, and the
+# workaround for #5377 is no second one.
+- run: upgrade --to 1.8.1 --all first-screen/unfinished-trim.tar.gz
+  exit: [0]
+  says: [N4, --trim-log, 'workaround from `restate-lint check']
+  never: ['(?s)--trim-log.*--trim-log']
+- run: upgrade --to 1.8.1 first-screen/unfinished-trim.tar.gz
+  exit: [0]
+  says: [N4, --trim-log, '#5377']
+  never: [Workaround]
+
+# The setting of a rollback is printed without --all, also for an export.
+- run: upgrade --rollback-to 1.7.12 --uses none captures.tar.zst/migrated/capture/metadata
+  exit: [0]
+  says: [only with the setting below, experimental-enable-vqueues = true, Do not start Restate 1.7 without]
+
+# DONE ends the prohibitions only if the capture shows that every replica has migrated.
+- run: upgrade --to 1.8.1 captures.tar.zst/migrated/capture
+  exit: [0]
+  json: {precautions: null}
+  says: [all partitions have migrated, you may edit state, Ignoring inboxed state mutation]
+- run: upgrade --to 1.8.1 captures.tar.zst/migrated/capture
+  edit: [{files: sql-partition_state.json, replace: '(?s)^(.*?)"vqueues"', with: '${1}"journal_v2"'}]
+  exit: [0]
+  says: &still-forbidden ['\ADONE', Do not edit state]
+  never: &ended [all partitions have migrated, you may edit state]
+- run: upgrade --to 1.8.1 captures.tar.zst/migrated/capture/metadata
+  exit: [0]
+  says: *still-forbidden
+  never: *ended
+# 1.7.12 can lose writes after an edit, although its partitions have migrated.
+- run: upgrade --to 1.7.12 first-screen/full.tar.gz
+  edit: [{files: sql-partition_state.json, replace: journal_v2, with: vqueues}]
+  exit: [0]
+  says: *still-forbidden
+  never: *ended
+
+# A no-go leaves the repair to check, but keeps its prohibitions and its own fixes.
+- run: upgrade --to 1.8.1 ../exports/removed-node-1.7.12/4-tombstone
+  exit: [1]
+  says: [Keep any old disk of N4, 'check --steps .*4-tombstone']
+  never: [restatectl, '(?s)Keep any old disk.*Keep any old disk']
+- run: upgrade --to 1.8.1 --all ../exports/removed-node-1.7.12/4-tombstone
+  exit: [1]
+  says: [--trim-log]
+- run: upgrade --rollback-to 1.6.2 ../exports/removed-node-1.7.12/4-tombstone
+  exit: [1]
+  says: [Stay on 1.7 or newer, check --steps]
+- run: upgrade --to 1.8.1 ../restarts/gate-node-down/capture.tar.gz
+  exit: [1]
+  says: [Start N2, Never use an empty data directory, check --steps]
+  never: [removable]
+- run: upgrade --to 1.8.1 ../health/captures/faults-1.8.1-9-n3-n5-dead.txtar
+  exit: [1]
+  says: ['Do not run `restatectl provision`', check --steps]
+- run: upgrade --to 1.8.1 ../damaged/unsafe-start
+  exit: [1]
+  says: ['Do not reconfigure, seal or trim a log', check --steps]
+# A fix that restarts nodes relies on the repair before it, so the plan stays whole.
+- run: upgrade --rollback-to 1.7.14 --uses schema-in-bilrost-soon,none ../restarts/gate-node-down/capture.tar.gz
+  exit: [1]
+  says: ['(?s)Start N2.*Remove experimental-enable-schema-bilrost-encoding']
+  never: [check --steps]

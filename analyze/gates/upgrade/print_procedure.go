@@ -1,0 +1,93 @@
+package upgrade
+
+import (
+	"restate-lint/analyze/page"
+	"restate-lint/internal/wording"
+)
+
+// addProcedure adds the body of a "go": what not to do, what the change costs, whether it can be
+// undone, and its steps. It returns a noun phrase for each part that needs ShowAll.
+func addProcedure(p *page.Page, result *Report) (omitted []string) {
+	if result.lacksLiveState() {
+		p.AddLine("Metadata does not show whether all nodes are up, nor which features, options, old SDKs and known ",
+			"faults matter. Ask on a full capture", wording.If(!result.isComplete(), " before any restart"), ":")
+		p.AddIndented(itemIndent, page.Code.Span(result.onNewCapture(result.question))).NoWrap = true
+	}
+	if result.hasMigrated {
+		p.AddLine("The prohibitions of the upgrade have ended: you may edit state and use scopes.")
+	}
+	addMeanwhile(p, result)
+	if result.SaferRelease != "" && (result.targetLosesWrites || p.ShowAll) {
+		addHead(p, "Safer:", result.SaferRelease, " For the safer route, run:")
+		p.AddIndented(headLabelWidth+3, page.Code.Span(result.onThisCapture(result.saferQuestion))).NoWrap = true
+	}
+	for _, item := range result.ofClass(Warning) {
+		if item.downtime != "" {
+			addHead(p, "Downtime:", item.downtime)
+		}
+	}
+	addRollback(p, result)
+	if len(result.preparations) > 0 && !p.ShowAll {
+		addHead(p, "Before:", formatParagraph(result.preparations))
+	}
+	omitted = addFaultsAndWarnings(p, result)
+	if result.preparations != nil && !p.ShowAll {
+		return append(omitted, "the steps", "unchecked items")
+	}
+	p.AddStepsSection("Steps", result.Steps)
+	p.AddListSection("Afterwards, if you have just upgraded from the previous minor release", result.Reminders)
+	if len(result.RestartLoop) > 0 {
+		omitted = append(omitted, "a restart script")
+	}
+	return omitted
+}
+
+// addFaultsAndWarnings adds the known faults and the warnings that no other line states. ShowAll
+// prints each with its evidence instead. The result is like that of addProcedure.
+func addFaultsAndWarnings(p *page.Page, result *Report) (omitted []string) {
+	var faults, warnings []Finding
+	changes := 0
+	for _, item := range result.ofClass(Warning) {
+		switch {
+		case p.ShowAll:
+			warnings = append(warnings, item)
+		case item.fault != nil && item.fault.LosesWrites && len(item.Steps) > 0:
+			faults = append(faults, item)
+		case item.downtime != "", item.precaution != nil, item.repeatsStep():
+			// the line on downtime, a precaution or a numbered step states it
+		case item.fault != nil:
+			faults = append(faults, item)
+		case item.isOptional && isChangeInBehavior(item):
+			changes++
+		default:
+			warnings = append(warnings, item)
+		}
+	}
+	addKnownFaults(p, faults)
+	addWarnings(p, result.Dir, warnings)
+	if len(faults) > 0 {
+		omitted = append(omitted, "fault details")
+	}
+	if changes > 0 {
+		omitted = append(omitted, wording.Count(changes, "change")+" in behavior")
+	}
+	return omitted
+}
+
+// addKnownFaults adds the title of each known fault, and the workaround of one that loses writes.
+func addKnownFaults(p *page.Page, faults []Finding) {
+	const width = len("#0000 ")
+	if len(faults) > 0 {
+		p.AddLine(page.Bold.Span("Known faults:"))
+	}
+	for _, item := range faults {
+		issue := "-"
+		if item.fault.Issue != "" {
+			issue = "#" + item.fault.Issue
+		}
+		p.AddItem(itemIndent, width, issue, item.briefTitle)
+		if item.fault.LosesWrites {
+			p.AddIndented(itemIndent+width+1, "Workaround: ", formatParagraph(item.Steps))
+		}
+	}
+}
