@@ -5,6 +5,9 @@ package livecluster
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
+	"regexp"
+	"slices"
 
 	"restate-lint/internal/testing/recording"
 )
@@ -12,6 +15,12 @@ import (
 // upgradeAndRollBack takes a cluster from 1.7.12 to 1.8.1, and back as far as the gate allows.
 func (op *operator) upgradeAndRollBack() {
 	op.moveAll("--to", "1.8.1")
+	op.Eventually("read that the upgrade is done", func() error { // as the last step says
+		if answer := op.askUpgrade(recording.Clear, "--to", "1.8.1"); !answer.says("all partitions have migrated") {
+			return errors.New(answer.text)
+		}
+		return nil
+	})
 	op.trimLogs()
 	op.moveAll("--rollback-to", "1.7.12")
 	op.askUpgrade(recording.NotClear, "--rollback-to", "1.6.2")
@@ -55,6 +64,7 @@ func (op *operator) askUpgrade(want recording.Verdict, arguments ...string) (gat
 	if err := json.Unmarshal(answer.JSON, &gate); err != nil {
 		op.t.Fatal(err)
 	}
+	gate.text = runLint(capture, slices.Concat([]string{"upgrade"}, arguments, []string{"-"})...)
 	return gate
 }
 
@@ -62,6 +72,9 @@ func (op *operator) askUpgrade(want recording.Verdict, arguments ...string) (gat
 // partition stores. Its new replicas have to become active from a snapshot and the log.
 func (op *operator) moveNext(answer gateAnswer, release string) {
 	id := int(answer.Remaining[0].ID)
+	if !regexp.MustCompile(fmt.Sprintf(`\d\. Restart (\S+\s+\()?N%d\b`, id)).MatchString(answer.text) {
+		productFault("no printed step restarts N%d first:\n%s", id, answer.text)
+	}
 	op.server, op.node(id).settings = installBinary(op.t, "restate-server", release), op.repository
 	if answer.requiresVqueues() {
 		op.node(id).settings += vqueuesOption + " = true\n"

@@ -21,17 +21,19 @@ const changesPerSeed = 8
 type gateAnswer struct {
 	Verdict     string
 	Findings    []gateFinding
-	Plan        []struct{ Do, Stage string }
 	Remaining   []struct{ ID cluster.NodeID }
 	Alternative *gateAnswer
+
+	text string // the default text report, which is all that an operator reads
 }
 
-// requiresVqueues reports whether a step sets the option for vqueues.
-func (a *gateAnswer) requiresVqueues() bool {
-	return slices.ContainsFunc(a.Plan, func(s struct{ Do, Stage string }) bool {
-		return s.Stage != "separate" && strings.HasPrefix(s.Do, "Set "+vqueuesOption+" = true")
-	})
+// says reports whether the text has phrase, wherever its lines break.
+func (a *gateAnswer) says(phrase string) bool {
+	return strings.Contains(strings.Join(strings.Fields(a.text), " "), phrase)
 }
+
+// requiresVqueues reports whether a printed step sets the option for vqueues.
+func (a *gateAnswer) requiresVqueues() bool { return a.says("Set " + vqueuesOption + " = true") }
 
 type gateFinding struct {
 	Class, Gate, Rule, Title string
@@ -45,8 +47,9 @@ func (w *workload) askGate(from, to cluster.Release) (answer gateAnswer) {
 		direction = "--rollback-to"
 	}
 	for end := time.Now().Add(30 * time.Second); ; time.Sleep(time.Second) {
-		output := runLint(w.Capture("sh"), "upgrade", direction, to.String(), "--format", "json", "-")
-		answer = gateAnswer{}
+		capture := w.Capture("sh")
+		output := runLint(capture, "upgrade", direction, to.String(), "--format", "json", "-")
+		answer = gateAnswer{text: runLint(capture, "upgrade", direction, to.String(), "-")}
 		if err := json.Unmarshal([]byte(output), &answer); err != nil {
 			w.t.Fatalf("cannot decode the output of upgrade: %v: %s", err, output)
 		}
@@ -95,7 +98,7 @@ func runUpgradeTrial(t *testing.T, h history, target cluster.Release, disableFir
 	result = w.verifyWithReplay(target.String(), options...)
 
 	isAnnounced := disableFirst && slices.ContainsFunc(answer.Findings, func(f gateFinding) bool {
-		return f.Class == "undecided" && slices.ContainsFunc(used, func(option string) bool { return strings.Contains(f.Title, option) })
+		return f.Class == "undecided" && slices.ContainsFunc(used, func(option string) bool { return strings.Contains(f.Title, option) && answer.says(option) })
 	})
 	t.Logf("the answer is %s, and %v %s; findings: %v", answer.Verdict, target, result, answer.Findings)
 	if answer.Verdict == "go" && result != replays && !isAnnounced {
