@@ -30,7 +30,8 @@ files() {
 }
 
 capture() {
-	given=$RESTATECTL_ADDRESS
+	RESTATECTL_ADDRESS=$given single_address_flag=$supported_address_flag timeout_seconds=$probe_seconds node='' clusters='' captured_at=$(now)
+	mkdir "$work/capture"
 	identify_given 1 & # at the same time, so that a silent node costs one timeout
 	discover_nodes
 	wait
@@ -70,6 +71,15 @@ capture() {
 	done
 	wait
 	files
+}
+
+# has_responded_late succeeds if the search for nodes got no response, so that no node was queried,
+# but a later request did. That happens behind a port forward that has only just been started.
+has_responded_late() {
+	[ -z "$response" ] || return
+	[ -s "$work/capture/restatectl/sql-nodes.json" ] && return
+	# A server without the admin role serves no table, but could have identified its cluster.
+	[ "$cluster_count" = 0 ] && [ -s "$work/capture/restatectl/status.txt" ]
 }
 
 # discover_nodes finds the nodes of the cluster at $RESTATECTL_ADDRESS, and queries each of them.
@@ -242,9 +252,14 @@ find_nodes() {
 	response=$(head -n 1 "$work/responses")
 	rm -f "$work/responses"
 	if [ -n "$response" ]; then RESTATECTL_ADDRESS=${response%% *}; fi
-	# Addresses are untrusted input. Drop any that is not a plain HTTP(S) URL.
 	printf '%s\n' "${response#* }" | tr '{' '\n' |
-		sed -n 's/^"plain_node_id":"\(N[0-9]\{1,9\}\)".*"address":"\(https\{0,1\}:[]A-Za-z0-9.:/_%[-]*\)".*/\1 \2/p' | sort | head -n 100 >"$work/nodes"
+		sed -n 's/^"plain_node_id":"\(N[0-9]*\)".*"address":"\([^"]*\)".*/\1 \2/p' | keep_usable_nodes >"$work/nodes"
+}
+
+# keep_usable_nodes sorts the lines "ID ADDRESS", and prints at most 100 of them. Addresses are
+# untrusted input, so it drops any that is not a plain HTTP(S) URL or HOST:PORT.
+keep_usable_nodes() {
+	grep -E '^N[0-9]{1,10} (https?:[]A-Za-z0-9.:/_%[-]*|[A-Za-z0-9[][]A-Za-z0-9.:_%-]*/?)$' | grep -v ' unix:' | sort | head -n 100
 }
 
 # find_other_clusters adds to $work/foreign those addresses in $work/advertised that lead to another
@@ -288,7 +303,7 @@ print_identity() (
 	unset RESTATECTL_ADDRESS
 	print_stored_identity "$1" &
 	within 4 restatectl $short_timeouts $single_address_flag "$1" nodes list |
-		awk '$1 ~ /^N[0-9]+$/ && $2 ~ /^[0-9]+$/ { print $1, $3; if ($4 ~ /^https?:/) print $1 ":" $2, $4 }'
+		awk '$1 ~ /^N[0-9]+$/ && $2 ~ /^[0-9]+$/ { print $1, $3; if ($4 ~ /^https?:|:[0-9]+$/) print $1 ":" $2, $4 }'
 	wait
 ) </dev/null 2>/dev/null
 
@@ -627,13 +642,13 @@ list_ingresses() {
 		cat "$work/nodes"
 	else # no admin node responds
 		tr -d ' \n' <"$work/capture/metadata/nodes_config.json" | tr '{' '\n' |
-			sed -n 's/^"address":"\(https\{0,1\}:[]A-Za-z0-9.:/_%[-]*\)".*"current_generation":\[\([0-9]\{1,9\}\),.*/N\2 \1/p' | sort | head -n 100
+			sed -n 's/^"address":"\([^"]*\)".*"current_generation":\[\([0-9]*\),.*/N\2 \1/p' | keep_usable_nodes
 	fi | while read -r id address; do
 		if is_other_cluster "$address"; then continue; fi
 		# bind-address sorts before bind-port, and overrides it
 		port=$(tr '{' '\n' <"$work/capture/restatectl/sql-config.json" | grep "^\"plain_node_id\":\"$id\".*\"key\":\"ingress[.]bind-[ap]" |
 			sort | sed -n 's/.*[:"]\([0-9]\{1,5\}\)"}.*/\1/p' | head -n 1)
-		host=$(printf '%s\n' "$address" | sed 's|^[a-z]*:/*||; s|/.*||; s|:[0-9]*$||')
+		host=$(printf '%s\n' "$address" | sed 's|^[a-z]*://||; s|/.*||; s|:[0-9]*$||')
 		echo "$id http://$host:${port:-$ingress_port}"
 	done | awk '{ line[NR] = $0; url[NR] = $2; uses[$2]++ } END { for (i = 1; i <= NR; i++) if (uses[url[i]] == 1) print line[i] }'
 }
@@ -824,11 +839,10 @@ main() {
 	work=$(mktemp -d) || exit
 	trap 'rm -rf "$work"' EXIT
 	trap 'exit 1' HUP INT PIPE TERM
-	mkdir "$work/capture"
 
 	export LC_ALL=C NO_COLOR=1 settings user_keyed_tables
 	export RESTATECTL_ADDRESS="${address:-${RESTATECTL_ADDRESS:-http://localhost:5122/}}"
-	short_timeouts='--connect-timeout 1000 --request-timeout 3000' single_address_flag=--single-address timeout_seconds=10 via_node='' manifest_command='' node='' clusters='' captured_at=$(now)
+	short_timeouts='--connect-timeout 1000 --request-timeout 3000' supported_address_flag=--single-address probe_seconds=10 via_node='' manifest_command='' given=$RESTATECTL_ADDRESS
 	# The connect timeout includes the TLS handshake, which can take seconds on a busy machine. One
 	# command may open three connections in a row.
 	handshake_timeout='' tls_seconds=0
@@ -836,11 +850,15 @@ main() {
 		handshake_timeout='--connect-timeout 10000' tls_seconds=30
 		short_timeouts="$handshake_timeout --request-timeout 3000"
 	fi
-	if ! restatectl $short_timeouts --version >/dev/null 2>&1; then short_timeouts='' handshake_timeout='' timeout_seconds=5; fi
-	if ! restatectl $single_address_flag http://localhost --version >/dev/null 2>&1; then single_address_flag=--address; fi
+	if ! restatectl $short_timeouts --version >/dev/null 2>&1; then short_timeouts='' handshake_timeout='' probe_seconds=5; fi
+	if ! restatectl $supported_address_flag http://localhost --version >/dev/null 2>&1; then supported_address_flag=--address; fi
 	if ! timeout 1 true 2>/dev/null; then timeout() { shift && "$@"; }; fi
 	if [ -t 2 ]; then echo "Capturing through $RESTATECTL_ADDRESS ..." >&2; fi
 	capture
+	if has_responded_late; then # start over, but only once
+		rm -rf "${work:?}"/*
+		capture
+	fi
 
 	cat >"$work/capture/capture.json" <<-END
 		{

@@ -51,7 +51,8 @@ type CaptureRecord struct {
 	finalVersions map[string]cluster.Version // see FinalVersion
 	failedRereads []string                   // keys whose second read, at the end of the capture, returned no version
 
-	restatectl cluster.Release // that took the capture; zero if unknown
+	restatectl   cluster.Release // that took the capture; zero if unknown
+	isFromScript bool            // the record is not handwritten
 
 	listings           int  // attempts to list a snapshot repository, except those that found it empty
 	hasFailedListing   bool // one of them failed
@@ -100,6 +101,7 @@ type Request struct {
 	failingNodes   []cluster.NodeID // nodes that returned an error instead of their rows
 	readsNodeTable bool             // see nodeTablePattern
 	tlsFailure     FailureReason    // set if the request got no TLS connection
+	isUnconnected  bool             // restatectl itself could not connect
 }
 
 // A StoreResponse is the result of reading from the metadata store through one node.
@@ -189,7 +191,8 @@ func parseCaptureRecord(source *text.Source, content []byte) (record *CaptureRec
 	statusDocument := newStatusDocument(source)
 	var storeRequestTimes []time.Time
 	outputs := make(outputList)
-	listsAllOutputs := gjson.GetBytes(content, "restatectl_version").Exists() // unlike a handwritten record
+	record.isFromScript = gjson.GetBytes(content, "restatectl_version").Exists()
+	listsAllOutputs := record.isFromScript
 	entries := gjson.GetBytes(content, "asked")
 	record.httpsTargets = findHTTPSTargets(record.Addresses, entries)
 	for _, object := range entries.ForEach {
@@ -265,7 +268,7 @@ func parseAddresses(list gjson.Result) (addresses []text.Untrusted) {
 	return addresses
 }
 
-// recordOutcome records when and how request ended.
+// recordOutcome records when and how request ended, and sets its field isUnconnected.
 func (rec *CaptureRecord) recordOutcome(request *Request, entry *recordEntry) {
 	if request.LatestEnd.After(rec.FinishedAt) {
 		rec.FinishedAt = request.LatestEnd
@@ -273,6 +276,7 @@ func (rec *CaptureRecord) recordOutcome(request *Request, entry *recordEntry) {
 	problem := entry.error.String()
 	if request.Failed {
 		_, reason := classifyError(problem)
+		request.isUnconnected = reason.IsConnectFailure() && !isRelayedError(problem)
 		// A node without the admin role responds to queries with 404, but every node serves metadata.
 		if entry.keyMatch != nil && strings.Contains(problem, "404 Not Found") {
 			reason = WrongPort
@@ -547,7 +551,13 @@ func (rec *CaptureRecord) MetadataStoreUnresponsive() bool {
 	if rec == nil || rec.MetadataStoreResponded() {
 		return false
 	}
-	readsStore := func(r Request) bool { return r.Kind.IsStored() && r.tlsFailure == "" }
+	// If the given address served a table at another moment, a failure to connect describes only
+	// the way to that address. Otherwise restatectl may have been sent on to servers that are down.
+	servedTable := slices.ContainsFunc(rec.Requests, func(r Request) bool { return r.Kind.IsLive() && !r.Failed })
+	readsStore := func(r Request) bool {
+		isUndelivered := r.tlsFailure != "" || r.isUnconnected && servedTable
+		return r.Kind.IsStored() && !isUndelivered
+	}
 	return len(rec.StoreResponses) > 0 || slices.ContainsFunc(rec.Requests, readsStore)
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
@@ -100,6 +101,23 @@ func (c *Capture) HasQueryResult(table documents.Kind) bool {
 	result := c.Document(table)
 	isComplete := result != nil && result.Complete
 	return isComplete || slices.Contains(c.emptyTables, table)
+}
+
+// maxProbedNodes is the number of nodes to which the capture script limits its probes.
+const maxProbedNodes = 100
+
+// UnaskedNodes returns those of ids to which the capture script sent no request, although it tries
+// to probe each node. It returns nil if the script reached maxProbedNodes, or is too old to record
+// its address, and for a nil or handwritten record.
+func (rec *CaptureRecord) UnaskedNodes(ids []cluster.NodeID) []cluster.NodeID {
+	if rec == nil || !rec.isFromScript || len(rec.Addresses) == 0 {
+		return nil
+	}
+	isAsked := make(map[cluster.NodeID]bool)
+	for _, request := range slices.Concat(rec.answered, rec.failedRequests) {
+		isAsked[request.Through] = true
+	}
+	return lists.Filter(ids, func(id cluster.NodeID) bool { return !isAsked[id] && len(isAsked) < maxProbedNodes })
 }
 
 // emptyResultSize is the largest size in bytes of a file that is recognized as an empty result.

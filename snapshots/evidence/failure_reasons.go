@@ -85,6 +85,8 @@ const (
 	// SeveralClusters means that the given addresses answered for more than one cluster, so that the
 	// capture script discarded all responses.
 	SeveralClusters FailureReason = "several clusters"
+	// NotSent means that the capture script found no usable address to send the request to.
+	NotSent FailureReason = "not sent"
 	// UnknownReason classifies an unrecognized error, which proves nothing about the node's
 	// liveness.
 	UnknownReason FailureReason = "unknown reason"

@@ -84,9 +84,11 @@ var tlsErrors = []struct {
 	{part: "transport error", reason: TLSUnexplained, isAmbiguous: true},
 }
 
-// relayedErrorMarkers precede an error that a node got from the metadata store or from a peer, and
-// returned to restatectl.
-var relayedErrorMarkers = []string{"other error", "grpc request error"}
+// isRelayedError reports whether output has an error that a node got from the metadata store or from
+// a peer, and returned to restatectl.
+func isRelayedError(output string) bool {
+	return strings.Contains(output, "other error") || strings.Contains(output, "grpc request error")
+}
 
 // certificateFaults are the details that restatectl adds to an alert or to an invalid certificate.
 var certificateFaults = []string{
@@ -98,7 +100,7 @@ var certificateFaults = []string{
 // whether the request is known to have gone to an https:// address.
 func parseTLSError(output string, isHTTPS bool) TLSError {
 	has := func(part string) bool { return strings.Contains(output, part) }
-	if slices.ContainsFunc(relayedErrorMarkers, has) {
+	if isRelayedError(output) {
 		return TLSError{}
 	}
 	for i, known := range tlsErrors {

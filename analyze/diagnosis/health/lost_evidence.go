@@ -34,6 +34,8 @@ type LostEvidence struct {
 	// Undelivered is the reason why the capturing machine could not ask a node, for lack of a route or
 	// of a TLS connection. It is "" if the request failed otherwise.
 	Undelivered evidence.FailureReason `json:"-"`
+	// Reason is that of the evidence.FailedRequest.
+	Reason evidence.FailureReason `json:"-"`
 
 	kind            documents.Kind
 	explained       bool // see isExplainedByFault
@@ -42,14 +44,15 @@ type LostEvidence struct {
 
 // Describe returns a clause that names the request and how it failed.
 func (l *LostEvidence) Describe() string {
-	if l.Undelivered != "" {
+	switch {
+	case l.Undelivered != "":
 		return l.Request + " got no " + wording.If(l.Undelivered.IsTLSFailure(), "TLS ") + "connection" +
 			wording.If(len(l.MissingNodes) > 0, " to "+wording.JoinAnd(l.MissingNodes))
-	}
-	if len(l.MissingNodes) > 0 {
+	case l.Reason == evidence.NotSent:
+		return "the capture did not ask " + wording.JoinAnd(l.MissingNodes) + " which peers they reach"
+	case len(l.MissingNodes) > 0:
 		return wording.JoinAnd(l.MissingNodes) + " did not respond to " + l.Request
-	}
-	if l.OutputLost {
+	case l.OutputLost:
 		return l.Request + " has no readable output"
 	}
 	return l.Request + " failed"
@@ -148,7 +151,7 @@ func (st *Status) findLostEvidence() (list []LostEvidence) {
 		return nil // the headline names the one cause of all failed requests
 	}
 	requests := slices.Concat(facts.Capture.FailedRequests(), integrity.FailedRereads(facts.Capture),
-		silentFailures(facts), unaskedServers(facts))
+		silentFailures(facts), unaskedServers(facts), unsentProbes(facts))
 	for _, requirement := range Requirements {
 		for _, kind := range requirement.Sources {
 			failed := st.firstLoss(requests, kind, requirement)
@@ -205,7 +208,7 @@ var queryNames = map[documents.Kind]string{
 }
 
 func newLostEvidence(facts *sim.ClusterEvidence, failed *evidence.FailedRequest) LostEvidence {
-	lost := LostEvidence{kind: failed.Kind, Error: failed.ErrorText, OutputLost: failed.OutputLost}
+	lost := LostEvidence{kind: failed.Kind, Error: failed.ErrorText, OutputLost: failed.OutputLost, Reason: failed.Reason}
 	for _, id := range failed.MissingNodes {
 		if node := facts.Node(id); node != nil && node.Running == sim.Yes {
 			lost.MissingNodes = append(lost.MissingNodes, id)
@@ -213,7 +216,7 @@ func newLostEvidence(facts *sim.ClusterEvidence, failed *evidence.FailedRequest)
 	}
 	if isUndelivered(facts, failed) {
 		lost.Undelivered = failed.Reason
-	} else {
+	} else if failed.Reason != evidence.NotSent {
 		lost.explained = isExplainedByFault(facts, failed.Kind, lost.MissingNodes)
 	}
 	lost.Request, lost.Command = describeRequest(facts, failed)
@@ -260,6 +263,20 @@ func unaskedServers(facts *sim.ClusterEvidence) []evidence.FailedRequest {
 	}
 }
 
+// unsentProbes returns the link probe as not sent, if the capture script left out two or more
+// running nodes. A broken link between those would not show.
+func unsentProbes(facts *sim.ClusterEvidence) []evidence.FailedRequest {
+	if facts.Capture.Live == nil {
+		return nil // no node serves queries, and their loss is reported instead
+	}
+	running := lists.Filter(facts.NodeStates, func(n sim.Node) bool { return n.Running == sim.Yes })
+	unasked := facts.Capture.Record.UnaskedNodes(lists.Map(running, func(n sim.Node) cluster.NodeID { return n.ID }))
+	if len(unasked) < 2 {
+		return nil
+	}
+	return []evidence.FailedRequest{{Kind: evidence.LinkProbe, Reason: evidence.NotSent, MissingNodes: unasked}}
+}
+
 // describeRequest returns the name of a failed request, and the command that repeats it. The
 // command is built from constants and checked values, because the commands in a capture record are
 // untrusted.
@@ -286,7 +303,7 @@ func describeRequest(facts *sim.ClusterEvidence, failed *evidence.FailedRequest)
 		return "the liveness query to " + failed.Through.String(),
 			"restatectl --address " + address + " sql 'SELECT plain_node_id, state FROM nodes'"
 	case failed.Kind == evidence.LinkProbe:
-		return "the connectivity query to " + failed.Through.String(),
+		return "the connectivity query" + wording.If(failed.Through != 0, " to "+failed.Through.String()),
 			"restatectl --address " + address + " sql 'SELECT DISTINCT plain_node_id FROM config'"
 	case failed.Kind == evidence.StoreProbe:
 		return "the metadata request through " + failed.Through.String(),

@@ -232,9 +232,13 @@ func mayHideNodeState(status *Status, failed *evidence.FailedRequest) bool {
 	return len(status.disputedNodes()) > 0 || len(status.Unresponsive) > 0
 }
 
-// mayHideBrokenLink reports whether a probe failed as a whole that could have shown a broken link.
+// mayHideBrokenLink reports whether a probe that could have shown a broken link was not sent, or
+// failed as a whole.
 func mayHideBrokenLink(status *Status, failed *evidence.FailedRequest) bool {
 	facts := status.evidence
+	if failed.Reason == evidence.NotSent {
+		return true
+	}
 	if len(failed.MissingNodes) > 0 || len(facts.NodeStates) < 2 {
 		return false
 	}

@@ -139,6 +139,9 @@ func (t *triage) repeatWithTLS(request health.LostEvidence, advice message.Templ
 
 // repeatAction returns the action that repeats request, and states how it failed.
 func repeatAction(request health.LostEvidence) actions.Action {
+	if advice, ok := recaptureAdvice[request.Reason]; ok {
+		return actions.CaptureAgain.Described(advice)
+	}
 	description := request.Request + ", which failed"
 	if request.MissingNodes != nil {
 		description = request.Request + ", to which " + wording.JoinAnd(request.MissingNodes) + " did not respond"
@@ -152,6 +155,12 @@ func repeatAction(request health.LostEvidence) actions.Action {
 	}
 	action.Command = message.Verbatim(request.Command)
 	return action
+}
+
+// recaptureAdvice has the instructions for evidence that a repetition of one request cannot supply.
+var recaptureAdvice = map[evidence.FailureReason]message.Template{
+	evidence.NotSent: "Capture again, with the script of this version of restate-lint, on a machine of the cluster. " +
+		"The script can ask only nodes that advertise an HTTP(S) URL or HOST:PORT.",
 }
 
 // CertificateAdvice says what restatectl 1.7.12 needs for a TLS connection.
