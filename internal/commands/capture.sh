@@ -553,7 +553,8 @@ choose_observers() {
 } >"$work/observers"
 
 # record_sample 1|2 asks each observer for the applied and archived LSN of every replica. The first sample
-# also has the last record that any log server has stored for each loglet. restate-lint recognizes
+# also has the last record that any log server has stored for each loglet. A server that has yet to store
+# records gets a row of its own, and only then does the second sample repeat that query. restate-lint recognizes
 # the query for the replicas by its end, so effective_mode must remain the last column.
 record_sample() (
 	timeout_seconds=10
@@ -561,9 +562,10 @@ record_sample() (
 		name=restatectl/sample-$1${via_node:+-by-$via_node} select="SELECT '$via_node' AS sampled_by, $1 AS sample, now() AS sampled_at"
 		record "$name-leaders.json" restatectl sql --json "$select, partition_id, gen_node_id, leader_epoch, applied_log_lsn, updated_at,
 			archived_log_lsn, effective_mode FROM partition_state" &
-		if [ "$1" = 1 ]; then
-			record "$name-tails.json" restatectl sql --json "$select, log_id, loglet_id, max(local_tail) AS local_tail
-				FROM loglet_workers GROUP BY log_id, loglet_id" &
+		if [ "$1" = 1 ] || grep -qs '"syncing_node":"' "$work"/capture/restatectl/sample-1*-tails.json; then
+			record "$name-tails.json" restatectl sql --json "$select, log_id, loglet_id, max(local_tail) AS local_tail,
+				max(staging_local_tail) AS staging_local_tail, CASE WHEN staging_local_tail > local_tail THEN gen_node_id END AS syncing_node
+				FROM loglet_workers GROUP BY log_id, loglet_id, syncing_node" &
 		fi
 	done <"$work/observers"
 	wait

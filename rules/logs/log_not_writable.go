@@ -115,7 +115,7 @@ func explainOpenSegment(pass *diagnosis.Pass, log *snapshots.Log, finding *lint.
 	release := pass.Snapshot.Release()
 	isUnwritable := func(m cluster.Member) bool {
 		return !m.AcceptsWrites(release) || status.IsUnresponsive(m.Node) ||
-			slices.Contains(status.NodesWith(
+			slices.Contains(status.NodesWith(health.FaultStalled,
 				health.FaultWritesRejected, health.FaultReadOnlyOption, health.FaultNoLogServerRole), m.Node)
 	}
 	members := pass.Snapshot.Nodes.Members(tail.Placement.Nodeset)

@@ -24,7 +24,7 @@ var (
 	NodeFlaky = impairmentRule("node-flaky", "a node that responds to every request",
 		health.FaultFlaky)
 	NodeHanging = impairmentRule("node-hanging", "a node that responds in time",
-		health.FaultHanging, health.IngressHangs)
+		health.FaultHanging, health.FaultStalled, health.IngressHangs)
 	NodeMetadataStandby = impairmentRule("node-metadata-standby", "a metadata server that votes",
 		health.FaultMetadataStandby, health.FaultUnprovisioned)
 	NodeMetadataUnreachable = impairmentRule("node-metadata-unreachable", "a node that reaches the metadata store",

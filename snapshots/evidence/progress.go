@@ -33,6 +33,8 @@ type progressSample struct {
 	time    time.Time // by the observer's clock; zero if unknown
 	leaders map[cluster.PartitionID]leaderSample
 	tails   map[cluster.LogletID]LogletOffset // the highest local tail of any log server
+	// backlogs has an entry wherever a log server has accepted more records than it has stored.
+	backlogs map[logletCopy]backlog
 	// replicas has the status of every replica. It is nil if the sample lists only leaders, as
 	// those of restate-lint 0.5 and older do.
 	replicas map[replicaID]replicaSample
@@ -76,6 +78,7 @@ func (p *Progress) sample(observer cluster.NodeID, number uint64) *progressSampl
 	if samples[uint8(number)] == nil {
 		samples[uint8(number)] = &progressSample{
 			leaders: make(map[cluster.PartitionID]leaderSample), tails: make(map[cluster.LogletID]LogletOffset),
+			backlogs: make(map[logletCopy]backlog),
 		}
 	}
 	return samples[uint8(number)]

@@ -51,7 +51,12 @@ func (l *LiveState) addSampleRow(row *rowCells) bool {
 		sample.time = at
 	}
 	if !isReplica {
-		sample.addTail(loglet, text.Uint[LogletOffset](row.Cell("local_tail")))
+		stored := text.Uint[LogletOffset](row.Cell("local_tail"))
+		sample.addTail(loglet, stored)
+		if server, ok := documents.DecodeGenerationalNodeID(row.Cell("syncing_node")); ok {
+			accepted := text.Uint[LogletOffset](row.Cell("staging_local_tail"))
+			sample.backlogs[logletCopy{server, loglet}] = backlog{stored, accepted}
+		}
 		return true
 	}
 	sample.addReplicaRow(partition, node, row)

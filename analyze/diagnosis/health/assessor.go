@@ -353,6 +353,9 @@ func (a *assessor) faultsOf(node *sim.Node, inOpenNodeset func() nodeSet, flakyC
 	if a.capture.Live.RejectsWrites(node.ID) {
 		faults = append(faults, a.causeOfRejectedWrites(node.ID))
 	}
+	if node.Stalled && len(faults) == 0 && !node.Flaky { // those faults would explain the stall
+		faults = append(faults, FaultStalled)
+	}
 	if node.LacksLogServerRole && !node.StorageState.HoldsNoData() && inOpenNodeset()[node.ID] {
 		faults = append(faults, FaultNoLogServerRole)
 	}

@@ -49,6 +49,9 @@ const (
 	FaultAwaitingStore Kind = "awaiting-store"
 	// FaultHanging means that the node accepts connections, but some or all requests time out.
 	FaultHanging Kind = "hanging"
+	// FaultStalled means that the node responds, but its log server has not stored a record that it
+	// had accepted 3 s earlier.
+	FaultStalled Kind = "stalled"
 	// FaultFlaky means that the node responds intermittently.
 	FaultFlaky Kind = "flaky"
 	// FaultUnreachableFromClient means that the node did not respond at its advertised address,
@@ -84,6 +87,7 @@ var faultTexts = []faultText{
 	{FaultAwaitingStore, "{is|are} running, but cannot reach the metadata store to join the cluster", "not joined"},
 	{FaultStoreUnreachable, "cannot reach the metadata store, although other nodes can", "no metadata access"},
 	{FaultHanging, "{accepts|accept} connections, but requests to {it|them} time out", "timing out"},
+	{FaultStalled, "{responds|respond}, but {takes|take} over 3 seconds to store log records", "stalled log server"},
 	{FaultFlaky, "{responds|respond} only intermittently", "flaky"},
 	{FaultUnreachableFromClient, "{is|are} running, but did not respond at {its|their} advertised {address|addresses}",
 		"client cannot connect"},

@@ -295,6 +295,8 @@ func describeRequest(facts *sim.ClusterEvidence, failed *evidence.FailedRequest)
 		return "the request for " + failed.Key, "restatectl metadata get --key " + failed.Key
 	case failed.Kind == evidence.FinalVersionRequest:
 		return "the second request for " + failed.Key, "restatectl metadata get --key " + failed.Key
+	case failed.Kind == documents.ProgressSample:
+		return "the query for a progress sample", "restatectl sql 'SELECT * FROM loglet_workers'"
 	case failed.Kind == evidence.StatusRequest:
 		return "`restatectl status`", "restatectl status"
 	case failed.Kind == evidence.MetadataServersRequest:

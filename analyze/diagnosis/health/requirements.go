@@ -137,6 +137,13 @@ var Requirements = []Requirement{
 		},
 	},
 	{
+		Evidence: "that a log server stores the records that it has accepted", NeededBy: predictions,
+		Sources: []documents.Kind{documents.ProgressSample},
+		isLost: func(status *Status, failed *evidence.FailedRequest) bool {
+			return lacksRows(status.evidence, failed, func(n *sim.Node) bool { return n.Syncing && n.AcceptsRecords })
+		},
+	},
+	{
 		Evidence: "the settings of every node", NeededBy: allButData,
 		Sources: []documents.Kind{documents.LiveConfig},
 		isLost: func(status *Status, failed *evidence.FailedRequest) bool {

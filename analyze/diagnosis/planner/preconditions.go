@@ -327,6 +327,7 @@ var workersAreLeaving = &precondition{
 // faultsOfOtherRoles are the impairments with which a worker keeps its partitions.
 var faultsOfOtherRoles = []health.Kind{
 	health.FaultNoLogServerRole, health.FaultWritesRejected, health.FaultReadOnlyOption, health.FaultMetadataStandby,
+	health.FaultStalled,
 }
 
 // activeWorkers returns those of ids that run as workers, and have not been drained.

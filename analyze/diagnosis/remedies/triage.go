@@ -67,6 +67,7 @@ var byCondition = map[health.Kind][]remedy{
 	health.FaultAwaitingStore:         impairment(onNodes(actions.FixMetadataAddresses)),
 	health.FaultStoreUnreachable:      impairment(onNodes(actions.ConnectMetadataStore)),
 	health.FaultHanging:               impairment(onNodes(actions.DiagnoseHangingNode)),
+	health.FaultStalled:               {onNodes(actions.DiagnoseHangingNode)},
 	health.FaultFlaky:                 impairment(onNodes(actions.DiagnoseFlakyNode)),
 	health.FaultUnreachableFromClient: impairment((*triage).repairUnreachableNodes),
 	health.FaultUnexplained:           impairment(onNodes(actions.ReadCaptureError)),

@@ -96,6 +96,10 @@ type Node struct {
 	RestartsOften bool
 	// AcceptsRecords is true if the node's log server can store records.
 	AcceptsRecords bool
+	// Syncing is true if a progress sample shows records that the log server has yet to store.
+	Syncing bool
+	// Stalled is true if the log server has not stored a record 3 s after accepting it.
+	Stalled bool
 	// LacksLogServerRole is true if the node is known to run without the log-server role. It is
 	// false if no node has that role, which is the case during a metadata migration.
 	LacksLogServerRole bool

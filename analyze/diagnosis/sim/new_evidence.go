@@ -168,6 +168,7 @@ func (e *ClusterEvidence) inferRoleStates() {
 	reportedMembers := e.Capture.Observations.MetadataMembers()
 	// During a metadata migration, all nodes run without their other roles.
 	hasLogServers := slices.ContainsFunc(e.NodeStates, func(n Node) bool { return n.HasRole(cluster.RoleLogServer) })
+	syncing, stalled := e.Capture.Progress.Backlogs()
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]
 		node.Voting = e.inferVoting(node, reportedMembers)
@@ -177,7 +178,9 @@ func (e *ClusterEvidence) inferRoleStates() {
 		node.MetadataStoreUnreachable = e.Capture.MetadataStore.IsExternal &&
 			slices.Contains(e.Capture.Record.NodesWithoutStoreAccess(), node.ID)
 		node.LacksLogServerRole = hasLogServers && node.lacksRole(cluster.RoleLogServer)
-		node.AcceptsRecords = !node.Starting && !e.Capture.Live.RejectsWrites(node.ID) && !node.LacksLogServerRole
+		node.Syncing, node.Stalled = syncing[node.ID], stalled[node.ID]
+		storesNothing := node.Stalled || node.LacksLogServerRole || e.Capture.Live.RejectsWrites(node.ID)
+		node.AcceptsRecords = !node.Starting && !storesNothing
 	}
 }
 
