@@ -37,10 +37,10 @@ type Finding struct {
 	// IsRestartSafe marks a weakness to which a rolling restart adds no more than downtime. It
 	// blocks an upgrade only if the target release makes it an error.
 	IsRestartSafe bool
-	// PreventsStart marks a finding about a node that exits at its next start, unless Actions are
-	// done first. It forbids no restart, because a restart is part of the repair. An upgrade puts
-	// Actions before its restarts.
-	PreventsStart bool
+	// Unstartable are the nodes that would not come back from a stop, unless Actions are done first.
+	// That is no prohibition, because a restart is part of the repair. The gate for restarts refuses
+	// these nodes, and an upgrade puts Actions before its restarts.
+	Unstartable []cluster.NodeID
 	// IsTransient marks a finding that comes and goes with the restarts, writes and trims of a
 	// healthy cluster. Unless it is an error, comparisons ignore it, and golden files do not store
 	// it.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -21,8 +22,8 @@ type Pass struct {
 	rule              *Rule
 	request           Request
 	output            Output
-	fault             Fault                  // set during ForFault
-	reportedPositions map[text.Position]bool // by ReportOnce
+	fault             Fault                 // set during ForFault
+	reportedPositions map[text.Position]int // the index of each finding of ReportOnce
 }
 
 // RuleID returns the id of the rule that runs, or "" for a Pass that Rule.Check did not create.
@@ -101,14 +102,17 @@ func (p *Pass) Target() cluster.Release {
 func (p *Pass) Report(finding Finding) { p.ReportAs(Predicate{}, finding) }
 
 // ReportOnce is like Report, but drops the finding if an earlier call had the same Finding.Pos.
+// The earlier finding then gains its Unstartable nodes.
 func (p *Pass) ReportOnce(finding Finding) {
-	if p.reportedPositions[finding.Pos] {
+	if i, isReported := p.reportedPositions[finding.Pos]; isReported {
+		first := &p.output.Findings[i]
+		first.Unstartable = lists.SortedUnion(first.Unstartable, finding.Unstartable)
 		return
 	}
 	if p.reportedPositions == nil {
-		p.reportedPositions = make(map[text.Position]bool)
+		p.reportedPositions = make(map[text.Position]int)
 	}
-	p.reportedPositions[finding.Pos] = true
+	p.reportedPositions[finding.Pos] = len(p.output.Findings)
 	p.Report(finding)
 }
 

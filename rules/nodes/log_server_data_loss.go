@@ -129,6 +129,7 @@ func reportMarkedDataLoss(pass *diagnosis.Pass, node *snapshots.Node, nodesets n
 	if pass.Health.Evidence().ReportedLoglets(node.ID) { // a server that detects a loss exits
 		says.One = "is running, but is marked as data-loss"
 		says.Many = "are running, but are marked as data-loss"
+		finding.Unstartable = unlessRoleIsDropped(pass, node.ID)
 	}
 	finding.Actions = remedies.LostDataActions(pass.Health, retire.Segments(pass.Snapshot, nodesets), node.ID)
 	pass.ReportAs(says, finding)

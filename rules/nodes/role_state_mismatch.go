@@ -91,9 +91,22 @@ func checkStorageState(pass *diagnosis.Pass, node *snapshots.Node) {
 			Pos:      node.StorageStatePos,
 			Actions: advice.New(actions.EditConfiguration,
 				"Remove log-server from the roles of {} before its next restart.", node),
-			PreventsStart: true,
+			Unstartable: unlessRoleIsDropped(pass, node.ID),
 		})
 	}
+}
+
+// unlessRoleIsDropped returns a list with id, or nil if that node has reloaded a configuration file
+// without the log-server role. Measured with Restate 1.7.12: the table config shows the edited
+// roles, which take effect at the next start.
+func unlessRoleIsDropped(pass *diagnosis.Pass, id cluster.NodeID) []cluster.NodeID {
+	for _, setting := range pass.Capture.Live.SettingsOf("roles") {
+		roles := setting.StringList()
+		if setting.Node == id && len(roles) > 0 && !slices.Contains(roles, string(cluster.RoleLogServer)) {
+			return nil
+		}
+	}
+	return []cluster.NodeID{id}
 }
 
 func checkMetadataServerState(pass *diagnosis.Pass, node *snapshots.Node) {

@@ -70,6 +70,8 @@ func reportSingleAddress(
 	if pass.Health.IsUnresponsive(node.ID) && pass.Health.IsUnresponsive(listed.ID) {
 		finding.Why = listed.ID.String() + " is down. If " + node.ID.String() + " is running, it is waiting for " +
 			listed.ID.String() + "."
+	} else if pass.Health.IsUnresponsive(listed.ID) {
+		finding.Unstartable = []cluster.NodeID{node.ID}
 	}
 	pass.ReportAs(says, finding)
 }

@@ -12,6 +12,7 @@ import (
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/rules/internal/advice"
+	"restate-lint/rules/internal/inspect"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/serverconfig"
@@ -36,7 +37,7 @@ func checkSettingUnusable(pass *diagnosis.Pass) {
 func checkSettingValues(pass *diagnosis.Pass, config *serverconfig.Server) {
 	release := releaseForConfig(pass, config)
 	if config.SyntaxErrorPos.Source != nil {
-		reportSetting(pass, config, "syntax", lint.Finding{
+		reportFatalSetting(pass, config, "syntax", lint.Finding{
 			Title:    "The configuration is not valid TOML",
 			Expected: "TOML",
 			Pos:      config.SyntaxErrorPos,
@@ -55,10 +56,22 @@ func checkSettingValues(pass *diagnosis.Pass, config *serverconfig.Server) {
 			}
 			expected := cmp.Or(known.SuggestValue(value, !config.IsSetInFile(setting)), known.ExpectedValues())
 			finding := lint.Finding{Title: config.Spelling(setting) + " must be " + expected, Expected: expected}
-			reportSetting(pass, config, setting, addStoreFallbackWarning(config, setting, finding))
+			reportFatalSetting(pass, config, setting, addStoreFallbackWarning(config, setting, finding))
 		}
 	}
 	checkRequiredSettings(pass, config, release)
+}
+
+// reportFatalSetting is reportSetting for a value with which a server does not rejoin its cluster.
+// Any node may use a configuration that has no usable node name.
+func reportFatalSetting(pass *diagnosis.Pass, config *serverconfig.Server, setting string, finding lint.Finding) {
+	isShared := config.NodeName == "" || setting == "node-name" || slices.Contains(pass.Capture.EnvOverrides, "node-name")
+	for _, node := range inspect.RegisteredNodes(pass) {
+		if isShared || node.Name == config.NodeName {
+			finding.Unstartable = append(finding.Unstartable, node.ID)
+		}
+	}
+	reportSetting(pass, config, setting, finding)
 }
 
 // checkRequiredSettings reports the settings that are unusable without others that config lacks.
@@ -75,7 +88,7 @@ func checkRequiredSettings(pass *diagnosis.Pass, config *serverconfig.Server, re
 				Expected: names + " as well",
 				Actions:  advice.New(actions.EditConfiguration, "Set {} as well.", names),
 			}
-			reportSetting(pass, config, setting, addStoreFallbackWarning(config, setting, finding))
+			reportFatalSetting(pass, config, setting, addStoreFallbackWarning(config, setting, finding))
 		}
 	}
 }
@@ -130,7 +143,7 @@ func reportPlaceholder(pass *diagnosis.Pass, config *serverconfig.Server, settin
 					"In env, declare {} before {}. Kubernetes expands only variables that are declared earlier in env.",
 					strings.TrimSuffix(variable, ")"), config.Spelling(setting))
 			}
-			reportSetting(pass, config, setting, finding)
+			reportFatalSetting(pass, config, setting, finding)
 			return true
 		}
 		// Contains is a fast pre-check

@@ -26,8 +26,8 @@ type Decision struct {
 type Answer string
 
 // The answers. Yes needs the evidence for ClaimRestartable and ClaimDataSafe, as far as the capture
-// requested it. No needs proof, and outranks Undecided. Wait means that the cluster is still
-// recovering, and that a later capture may give Yes.
+// requested it. No needs proof, and outranks Undecided, except for CannotRestart. Wait means that
+// the cluster is still recovering, and that a later capture may give Yes.
 const (
 	Yes       Answer = "yes"
 	No        Answer = "no"
@@ -53,7 +53,7 @@ const (
 	PredictedOutage Obstacle = "predicted-outage"
 	DataAtRisk      Obstacle = "data-at-risk" // data is at risk or lost
 	// TooLittleRedundancy is like PredictedOutage, but the cluster has no fault, so that waiting cannot
-	// help. It is the last reason for a no, because an operator may accept that downtime.
+	// help. It follows every danger to the cluster, because an operator may accept that downtime.
 	TooLittleRedundancy Obstacle = "no-redundancy"
 	// UnknownAvailability means that the capture does not show whether the cluster stays available.
 	UnknownAvailability Obstacle = "unknown-availability"
@@ -61,6 +61,9 @@ const (
 	MissingEvidence Obstacle = "lost-evidence"
 	// AbsentNode means that a selected id is removed or unknown. Its server may run under a new id.
 	AbsentNode Obstacle = "absent-node"
+	// CannotRestart means that the cluster can spare the nodes, but that one of them would not come
+	// back. It is no prohibition: the operator may stop that node for good, or restart it with the fix.
+	CannotRestart Obstacle = "cannot-restart"
 	// IncompleteCheck means that the caller requires a complete check, and a part was not checked.
 	IncompleteCheck Obstacle = "incomplete"
 	// FailedPrecondition is for a change other than a stop: the planner would take other steps
@@ -78,6 +81,7 @@ type Objections struct {
 	AwaitedSpares []Replica
 	IsUnchecked   bool // the nodesets of the capture could not be checked, or a rule did not run
 	IsAbsent      bool // one of the nodes is not registered
+	IsUnstartable bool // one of the nodes runs, and would not come back
 }
 
 // LossWithout returns what stops if the nodes ids fail too, as [sim.Simulator.LossWithout] does. It

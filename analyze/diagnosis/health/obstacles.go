@@ -49,6 +49,7 @@ const (
 	GroundLostEvidence       Ground = "lost-evidence"
 	GroundUnchecked          Ground = "unchecked"
 	GroundAbsentNode         Ground = "absent-node"
+	GroundCannotRestart      Ground = "cannot-restart"
 )
 
 // A proposedStop is the input of the gate: a stop of nodes whose failure causes loss.
@@ -114,6 +115,8 @@ var gate = []criterion{
 	{GroundUnchecked, Undecided, MissingEvidence,
 		func(s *proposedStop) bool { return s.IsUnchecked }, causedBy(ClaimsUnknown)},
 	{GroundAbsentNode, Undecided, AbsentNode, func(s *proposedStop) bool { return s.Objections.IsAbsent }, nil},
+	// This answer allows a stop for good, so it has to follow every doubt.
+	{GroundCannotRestart, No, CannotRestart, func(s *proposedStop) bool { return s.IsUnstartable }, nil},
 
 	// These two never come first. They apply where an earlier row shows that waiting gives no yes.
 	{"", Wait, Recovering, func(s *proposedStop) bool { return !s.MustWait() }, (*proposedStop).transientReasons},

@@ -367,7 +367,7 @@ func (e *evaluator) checkRules(target cluster.Release) {
 			e.reportProblem(problem, goals[i], isWorse)
 		}
 		for _, f := range problem.Findings() {
-			if f.PreventsStart {
+			if len(f.Unstartable) > 0 {
 				e.reportUnstartableNode(f)
 			}
 		}
@@ -375,8 +375,8 @@ func (e *evaluator) checkRules(target cluster.Release) {
 	e.reportUndecidedRules(atTarget.RuleResults)
 }
 
-// reportUnstartableNode makes the fix of finding, which has PreventsStart, a part of the change. It
-// adds the finding as a warning, unless the report has it already.
+// reportUnstartableNode makes the fix of finding, which has Unstartable nodes, a part of the
+// change. It adds the finding as a warning, unless the report has it already.
 func (e *evaluator) reportUnstartableNode(finding *lint.Finding) {
 	isSame := func(f Finding) bool { return f.Fingerprint == finding.Fingerprint }
 	if i := slices.IndexFunc(e.report.Findings, isSame); i >= 0 {
@@ -534,7 +534,7 @@ func (e *evaluator) scheduleUpgrade(next cluster.Release) {
 			e.recallFollowUps(next)
 		}
 	case e.upgradeEndsOutage:
-		e.schedule(remedies.Prepare, func(f *Finding) bool { return f.Class == Warning && f.PreventsStart })
+		e.schedule(remedies.Prepare, func(f *Finding) bool { return f.Class == Warning && len(f.Unstartable) > 0 })
 		e.changes = planner.Goals(e.status)
 		for i := range e.changes {
 			e.changes[i].Stage = remedies.Change

@@ -18,6 +18,7 @@ gate() { # asks for up to GATE_SECONDS, unless waiting cannot help
     CAPTURE | restate-lint "$@" --format text --format json=gate.json - && return
     [ $? -eq 2 ] && give_up "wrong usage" 2 # such as a mistyped name
     grep -q '"obstacle": "` + string(health.TooLittleRedundancy) + `"' gate.json && give_up "too little redundancy"
+    grep -q '"obstacle": "` + string(health.CannotRestart) + `"' gate.json && give_up "it would not come back"
     [ "$(date +%s)" -lt "$deadline" ] || break
     sleep 5
   done
