@@ -139,6 +139,7 @@ const (
 	ReplicateLogs             Kind = "replicate-logs"
 	RestartNodes              Kind = "restart-nodes"
 	RestartWithChange         Kind = "restart-with-change"
+	RestoreClusterName        Kind = "restore-cluster-name"
 	RestoreContentEncoding    Kind = "restore-content-encoding"
 	RestoreMemberAddresses    Kind = "restore-member-addresses"
 	RestoreMetadataRole       Kind = "restore-metadata-role"

@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/diagnosis/integrity"
 	"restate-lint/analyze/gates/whatif"
 	"restate-lint/internal/lists"
 	"restate-lint/rules"
@@ -74,6 +75,7 @@ func runWhatIf(call *invocation, replication cluster.Replication) error {
 			failIf(answer.Before.Service == health.Outage, "the cluster has an outage"),
 			failIf(answer.Prohibitions.Worst() == health.UnsafeStart, "a restart can lose acknowledged writes"),
 			inconclusiveIf(lacksEvidence || capture.MetadataStore.IsAssumed),
+			failIf(len(integrity.EditedClusterNames(capture)) > 0, "a node runs with the wrong cluster-name"),
 			inconclusiveIf(requireComplete && whatif.HasUndecidedParts(answer.Before)))
 	}
 	answer, err := whatif.NewWhatIf(Version, capture, rules.All(), selectors)

@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/durability"
+	"restate-lint/analyze/diagnosis/integrity"
 	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
@@ -48,6 +49,10 @@ func checkSettingsDiffer(pass *diagnosis.Pass) {
 		}
 		return
 	}
+	if edited := integrity.EditedClusterNames(pass.Capture); len(edited) > 0 {
+		reportEditedClusterName(pass, edited)
+		return // an emptied file also resets the other settings, and no restart may follow from those
+	}
 	if !pass.RequireDocuments(documents.NodesConfig) {
 		return
 	}
@@ -55,6 +60,22 @@ func checkSettingsDiffer(pass *diagnosis.Pass) {
 	isAnyPartial := slices.ContainsFunc(nodes, func(n nodeSettings) bool { return n.isPartial })
 	pass.Require(len(nodes) > 0 && !isAnyPartial, documents.LiveConfig)
 	compareSettings(pass, nodes)
+}
+
+// reportEditedClusterName reports the running nodes that use another name than their cluster,
+// whatever their releases.
+func reportEditedClusterName(pass *diagnosis.Pass, edited []*evidence.Setting) {
+	nodes := message.Nodes(lists.Map(edited, func(s *evidence.Setting) cluster.NodeID { return s.Node })...)
+	pass.Report(lint.Finding{
+		Severity: lint.Error,
+		Subject:  lint.SettingSubject("cluster-name"),
+		Title:    nodes.Format("{nodes} {runs|run} with the wrong cluster-name").String(),
+		Observed: text.Untrusted(edited[0].Value).String() + " on " + edited[0].Node.String(),
+		Expected: pass.Capture.Nodes.ClusterName.String(),
+		Why:      "A node applies an edited cluster-name at once, and its cluster then refuses its requests.",
+		Pos:      edited[0].Pos(),
+		Actions:  actions.List{actions.RestoreClusterName.For(nodes)},
+	})
 }
 
 func compareSettings(pass *diagnosis.Pass, nodes []nodeSettings) {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/analyze/diagnosis/integrity"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -149,11 +150,13 @@ func (m *Model) haveDifferentEndpoints() bool {
 }
 
 // workerSettings returns the values of a setting on the workers, or on all nodes if the capture
-// does not show which nodes are workers.
+// does not show which nodes are workers. It omits nodes with an edited cluster name, because an emptied
+// file also resets the settings that such a node reports.
 func (m *Model) workerSettings(key string) []*evidence.Setting {
+	edited := lists.Map(integrity.EditedClusterNames(m.capture), func(s *evidence.Setting) cluster.NodeID { return s.Node })
 	return slices.DeleteFunc(m.capture.Live.SettingsOf(key), func(s *evidence.Setting) bool {
 		_, isWorker := slices.BinarySearch(m.Workers, s.Node)
-		return len(m.Workers) > 0 && !isWorker
+		return len(m.Workers) > 0 && !isWorker || lists.HasSorted(edited, s.Node)
 	})
 }
 

@@ -3,7 +3,9 @@ package integrity
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/repository"
@@ -31,18 +33,43 @@ func ClusterMismatch(capture *evidence.Capture) *Contradiction {
 	if capture.Nodes == nil || capture.Live == nil || capture.IsFromCache(documents.NodesConfig) {
 		return nil
 	}
-	for _, setting := range capture.Live.SettingsOf("cluster-name") {
-		if capture.Nodes.ClusterName != "" && !setting.HasValue(string(capture.Nodes.ClusterName)) {
-			description := fmt.Sprintf("nodes_config belongs to cluster %v, but %v to another cluster",
-				capture.Nodes.ClusterName, setting.Node)
-			return &Contradiction{
-				Description: description,
-				StoredPos:   capture.Nodes.Document.Pos(capture.Nodes.Document.Offset, ""),
-				ReportedPos: setting.Pos(),
-			}
+	if other := otherClusterNames(capture); len(other) > 0 && !isStoredNameInUse(capture, other) {
+		return &Contradiction{
+			Description: fmt.Sprintf("nodes_config belongs to cluster %v, but %v to another cluster",
+				capture.Nodes.ClusterName, other[0].Node),
+			StoredPos:   capture.Nodes.Document.Pos(capture.Nodes.Document.Offset, ""),
+			ReportedPos: other[0].Pos(),
 		}
 	}
 	return nodeMismatch(capture)
+}
+
+// EditedClusterNames returns the setting cluster-name of each node that belongs to the captured
+// cluster, and runs with another name. Measured with Restate 1.7.12 and 1.8.1: a node applies an
+// edited name at once, and the metadata store refuses its requests until the name is back.
+func EditedClusterNames(capture *evidence.Capture) []*evidence.Setting {
+	if other := otherClusterNames(capture); len(other) > 0 && ClusterMismatch(capture) == nil {
+		return other
+	}
+	return nil
+}
+
+// otherClusterNames returns the reported values of cluster-name that differ from the name in the
+// nodes configuration, or nil if that name is unknown.
+func otherClusterNames(capture *evidence.Capture) []*evidence.Setting {
+	if capture.Nodes == nil || capture.Nodes.ClusterName == "" {
+		return nil
+	}
+	isStoredName := func(s *evidence.Setting) bool { return s.HasValue(string(capture.Nodes.ClusterName)) }
+	return slices.DeleteFunc(capture.Live.SettingsOf("cluster-name"), isStoredName)
+}
+
+// isStoredNameInUse reports whether some node runs with the name in the nodes configuration. other
+// is the result of otherClusterNames. A node before Restate 1.7 reports no settings, so it also
+// counts if the store serves that node, and refuses all those with another name.
+func isStoredNameInUse(capture *evidence.Capture, other []*evidence.Setting) bool {
+	isRefused := func(s *evidence.Setting) bool { return capture.Record.StoreFailedThrough(s.Node) }
+	return len(other) < len(capture.Live.SettingsOf("cluster-name")) || lists.All(other, isRefused)
 }
 
 // nodeMismatch returns the first node whose stored entry contradicts the one that the running nodes

@@ -6,6 +6,7 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/diagnosis/integrity"
 	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/message"
 )
@@ -30,6 +31,9 @@ var objectionsByRank = []health.Obstacle{
 func ObjectionTo(status *health.Status, list ...actions.Action) *Objection {
 	captured := capturedModel(status)
 	var all []Objection
+	if len(integrity.EditedClusterNames(captured.snapshot())) > 0 {
+		all = append(all, Objection{health.FailedPrecondition, message.New("A node runs with the wrong cluster-name.")})
+	}
 	for _, action := range list {
 		if captured.isStartUnsafe() && len(captured.preservingPart(action)) == 0 {
 			return &Objection{health.UnsafeStart,
