@@ -184,7 +184,7 @@ func (p *pseudonymizer) replaceAddress(text string) string {
 		out += ":" + port
 	}
 	if trimmed := strings.Trim(path, "/"); trimmed != "" {
-		out += "/" + p.replaceName(trimmed)
+		out += "/" + p.replacePath(trimmed) // as in a listing, where it identifies a repository
 	}
 	if strings.HasSuffix(path, "/") {
 		out += "/"

@@ -30,10 +30,11 @@ var ignoredReportKeys = []string{
 }
 
 // errorTextPaths are the fields of a report that quote error messages, of which redaction keeps
-// only known phrases.
+// only known phrases, or that depend on the names of the input files.
 var errorTextPaths = []string{
 	"findings/evidence/message",
 	"gaps/reason", "outcome/reason", "coverage/unchecked/reason", "health/lost_evidence/error",
+	"health/lost_evidence/command",
 }
 
 // verifySameReport returns an error unless the redacted files have the same findings and the same

@@ -74,7 +74,8 @@ func reportForeignSnapshot(pass *diagnosis.Pass, origin *repository.Origin, says
 	finding.Subject = lint.Subject{Partition: &id}
 	finding.Why = "A new replica cannot start from this snapshot, or starts with wrong data."
 	finding.Actions = actions.List{
-		actions.Inspect.Described("Check worker.snapshots.destination: each cluster needs its own prefix."),
+		actions.Inspect.Described("Check worker.snapshots.destination: each cluster needs its own prefix. " +
+			"A corrected destination needs a restart of the worker."),
 		advice.CreateSnapshot(id),
 	}
 	if name, fingerprint := integrity.OriginMismatch(pass.Capture, origin); name || fingerprint {

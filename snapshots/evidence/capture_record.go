@@ -56,6 +56,7 @@ type CaptureRecord struct {
 
 	listings           int  // attempts to list a snapshot repository, except those that found it empty
 	hasFailedListing   bool // one of them failed
+	hasBucketListing   bool // one of them succeeded, and is of a bucket instead of a directory
 	hasDoubtfulListing bool // one of them printed an error, or was not asked for all files
 
 	lostEncoding documents.Kind // see FirstWithLostEncoding
@@ -316,6 +317,7 @@ func (rec *CaptureRecord) addRequest(request *Request, entry *recordEntry) {
 	rec.NoSnapshots = rec.NoSnapshots || entry.isEmptyListing()
 	if entry.listsRepository() && !entry.isEmptyListing() {
 		rec.listings++
+		rec.hasBucketListing = rec.hasBucketListing || !entry.failed() && strings.HasPrefix(entry.command.Str, "aws ")
 		rec.hasFailedListing = rec.hasFailedListing || entry.failed()
 		rec.hasDoubtfulListing = rec.hasDoubtfulListing || entry.error.Str != "" || !entry.asksForAllFiles()
 	}

@@ -87,6 +87,8 @@ const (
 	SeveralClusters FailureReason = "several clusters"
 	// NotSent means that the capture script found no usable address to send the request to.
 	NotSent FailureReason = "not sent"
+	// UnknownPrefix means that a listing of snapshots does not show which prefix the workers use.
+	UnknownPrefix FailureReason = "unknown prefix"
 	// UnknownReason classifies an unrecognized error, which proves nothing about the node's
 	// liveness.
 	UnknownReason FailureReason = "unknown reason"

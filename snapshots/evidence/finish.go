@@ -12,6 +12,7 @@ import (
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence/disks"
+	"restate-lint/snapshots/evidence/repository"
 	"restate-lint/snapshots/evidence/serverconfig"
 	"restate-lint/snapshots/evidence/serverlog"
 	"restate-lint/snapshots/evidence/stores"
@@ -91,13 +92,42 @@ func (c *Capture) finalizeEvidence() {
 		c.ensureRepository() // creates an empty repository
 	}
 	if c.Repository != nil {
-		c.Repository.Finalize(c.findClusterName())
-		c.judgeScriptListings()
+		c.finalizeRepository()
 	}
 	c.pruneGaps()
 	c.doubtLooseNulls()
 	c.collectFailedRequests()
 	c.recordUnaskedServers()
+}
+
+// finalizeRepository reduces the repository to the prefix that the workers use. If the input does not
+// show that prefix, the listing counts as failed.
+func (c *Capture) finalizeRepository() {
+	if c.Repository.Finalize(c.findClusterName(), c.snapshotDestination()) {
+		c.judgeScriptListings()
+		return
+	}
+	const kind = documents.SnapshotRepository
+	c.Repository = repository.New()
+	c.addFailedRequest(FailedRequest{Kind: kind, Reason: UnknownPrefix})
+	c.Gaps = append(c.Gaps, documents.Gap{
+		Key: string(kind), Kind: kind, Cause: documents.FailedRequest,
+		Reason: "none of its prefixes is known to be the one that the workers use",
+	})
+}
+
+// snapshotDestination returns the destination of the workers that report one, or the zero value
+// unless there is exactly one.
+func (c *Capture) snapshotDestination() repository.Destination {
+	ofWorkers := lists.Filter(c.Live.SettingsOf(SettingSnapshotDestination), func(s *Setting) bool {
+		node := c.Nodes.Get(s.Node)
+		return strings.Contains(s.Value, "://") && (node == nil || node.HasRole(cluster.RoleWorker))
+	})
+	urls := lists.SortedUnion(lists.Map(ofWorkers, (*Setting).URLKey))
+	if len(urls) != 1 {
+		return repository.Destination{}
+	}
+	return repository.Destination{URL: urls[0], IsListedByKey: c.Record != nil && c.Record.hasBucketListing}
 }
 
 // scriptListingPattern matches the paths, relative to the capture record, at which the capture

@@ -37,7 +37,9 @@ func Extract(capture Capture) (files []File, storeCount int, err error) {
 	}
 	result := extraction{isAdded: make(map[string]bool), remaining: maxExtractedSize}
 	for _, source := range sources {
-		result.add(string(source.Name), source)
+		if !parsed.Repository.IsElsewhere(source) {
+			result.add(string(source.Name), source)
+		}
 	}
 	if parsed.Repository != nil && parsed.Repository.IsCopy { // a listing replaces the data files
 		listing := repository.ListCopies(capture.FS, capture.Files)
@@ -49,6 +51,7 @@ func Extract(capture Capture) (files []File, storeCount int, err error) {
 	for _, document := range parsed.Documents {
 		switch {
 		case document.Kind == documents.LogStore: // included in the store summary
+		case parsed.Repository.IsElsewhere(document.Source):
 		case parsed.StoreOf(document.Source) != nil:
 			result.addStoredDocument(document)
 		default:

@@ -19,7 +19,7 @@ func (m *Model) ShowsRepositoryInUse() bool {
 	partitions := m.Partitions()
 	wasTrimmedToSnapshot := func(p *Partition) bool { return p.Trimmed != nil && m.Mode != ReplicaSetOnly }
 	hasSnapshot := func(p *Partition) bool { return p.SnapshotLSN > 0 || wasTrimmedToSnapshot(p) }
-	if !slices.ContainsFunc(partitions, hasSnapshot) {
+	if !slices.ContainsFunc(partitions, hasSnapshot) || slices.ContainsFunc(partitions, (*Partition).HasUnlistedSnapshot) {
 		return false
 	}
 	isUser := m.repositoryUsers()
@@ -51,6 +51,17 @@ func (m *Model) repositoryUsers() map[cluster.NodeID]bool {
 		}
 	}
 	return users
+}
+
+// HasUnlistedSnapshot reports whether a replica knows of a newer snapshot than the captured
+// repository has. The capture script lists the repository last, so either it has listed another
+// location, or the snapshot is not at the destination that the workers report.
+func (p *Partition) HasUnlistedSnapshot() bool {
+	archived := p.model.capture.Live.LatestArchived(p.ID)
+	if latest := p.model.capture.Repository.Get(p.ID); latest != nil {
+		return archived != nil && archived.ArchivedLSN > latest.MinAppliedLSN
+	}
+	return archived != nil && p.isAbsentFromRepository()
 }
 
 // MayHaveLostSnapshot reports whether the newest snapshot of the partition is defective, or its log

@@ -48,6 +48,8 @@ func (l *LostEvidence) Describe() string {
 	case l.Undelivered != "":
 		return l.Request + " got no " + wording.If(l.Undelivered.IsTLSFailure(), "TLS ") + "connection" +
 			wording.If(len(l.MissingNodes) > 0, " to "+wording.JoinAnd(l.MissingNodes))
+	case l.Reason == evidence.UnknownPrefix:
+		return l.Request + " has no prefix that all workers are known to use"
 	case l.Reason == evidence.NotSent:
 		return "the capture did not ask " + wording.JoinAnd(l.MissingNodes) + " which peers they reach"
 	case len(l.MissingNodes) > 0:

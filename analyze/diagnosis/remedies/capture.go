@@ -140,7 +140,7 @@ func (t *triage) repeatWithTLS(request health.LostEvidence, advice message.Templ
 // repeatAction returns the action that repeats request, and states how it failed.
 func repeatAction(request health.LostEvidence) actions.Action {
 	if advice, ok := recaptureAdvice[request.Reason]; ok {
-		return actions.CaptureAgain.Described(advice)
+		return actions.CaptureOnNode.Described(advice)
 	}
 	description := request.Request + ", which failed"
 	if request.MissingNodes != nil {
@@ -161,6 +161,8 @@ func repeatAction(request health.LostEvidence) actions.Action {
 var recaptureAdvice = map[evidence.FailureReason]message.Template{
 	evidence.NotSent: "Capture again, with the script of this version of restate-lint, on a machine of the cluster. " +
 		"The script can ask only nodes that advertise an HTTP(S) URL or HOST:PORT.",
+	evidence.UnknownPrefix: "Capture again, and pass exactly the workers' worker.snapshots.destination to --snapshots. " +
+		"If you did, a worker may still write to a previous destination: a correction needs a restart of that worker.",
 }
 
 // CertificateAdvice says what restatectl 1.7.12 needs for a TLS connection.

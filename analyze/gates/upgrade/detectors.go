@@ -181,8 +181,10 @@ func detectMultiDBLayout(capture *evidence.Capture) (found detection) {
 
 // detectV2SnapshotPointers finds latest.json snapshot pointers in the V2 format of Restate 1.6.
 func detectV2SnapshotPointers(capture *evidence.Capture) (found detection) {
-	if capture.Repository == nil {
+	if !capture.IsFullyCaptured(documents.SnapshotRepository) {
 		found.missing = missingDocuments(documents.SnapshotRepository)
+	}
+	if capture.Repository == nil {
 		return found
 	}
 	for _, latest := range capture.Repository.Latest {

@@ -152,7 +152,8 @@ var upgradeGates = []gate{
 		message:  "Snapshots can no longer be written to file://. Without snapshots, logs are not trimmed.",
 		plannedActions: actions.List{{
 			Kind: actions.EditConfiguration,
-			Do:   message.New("Set worker.snapshots.destination to an object store in restate.toml."),
+			Do: message.New("Set worker.snapshots.destination to an object store in restate.toml. " +
+				"That takes effect at the next restart of the node."),
 		}},
 		evidence: "Restate release notes 1.6.0; not measured",
 	},

@@ -166,7 +166,6 @@ func (r *Repository) Add(document *documents.RawDocument) {
 		document.AddGap("the partition id is missing")
 		return
 	}
-	r.partitions[origin.Partition] = true
 	snapshot := decodeSnapshot(document.Fields, document.Fields.Get("min_applied_lsn", "LSN of the snapshot").Pos())
 	if document.HasAnyField("path", "retained_snapshots") {
 		r.addLatest(document, origin, snapshot)
@@ -217,7 +216,6 @@ func (r *Repository) addStored(document *documents.RawDocument, origin Origin, s
 	}
 	if file, ok := documents.ParseRepositoryPath(string(document.Source.Name)); ok && file.Folder != "" {
 		stored.Path = file.Folder
-		r.captured[folderKey{file.Partition, file.Folder}] = true
 	}
 	r.Stored = append(r.Stored, stored)
 }

@@ -18,8 +18,7 @@ import (
 //	<prefix>/<partition>/lsn_<20 digits>-<snapshot id>/<NNNNNN>.sst
 //
 // It is built from the JSON files and from bucket listings. A bucket may hold the repositories of
-// several clusters under different prefixes. If one of them belongs to the captured cluster, the
-// others are ignored.
+// several clusters under different prefixes. Only one prefix is the repository: see Finalize.
 type Repository struct {
 	// Latest holds one latest.json per partition, sorted by partition. Of duplicates, the one with
 	// the highest LSN is kept.
@@ -40,6 +39,7 @@ type Repository struct {
 	isPartial   bool                   // a listing failed, or they exceed maxListedRoots or maxListedFolders
 	captured    map[folderKey]bool     // folders whose metadata.json was captured
 	partitions  map[cluster.PartitionID]bool
+	elsewhere   map[*text.Source]bool // see IsElsewhere
 }
 
 // New returns an empty Repository.
@@ -48,6 +48,7 @@ func New() *Repository {
 		roots:      make(map[string]*listedRoot),
 		captured:   make(map[folderKey]bool),
 		partitions: make(map[cluster.PartitionID]bool),
+		elsewhere:  make(map[*text.Source]bool),
 	}
 }
 
@@ -243,12 +244,14 @@ func (r *Repository) Folder(latest *LatestSnapshot, path string) (folder Snapsho
 	return folder, listed || wouldShowFolder
 }
 
-// Finalize sorts the snapshots and, if one repository belongs to clusterName, drops those of the
-// other repositories. Call it after all files have been added.
-func (r *Repository) Finalize(clusterName text.Untrusted) {
-	if own := r.rootsOfCluster(clusterName); clusterName != "" && len(own) > 0 {
-		r.Latest = slices.DeleteFunc(r.Latest, func(l *LatestSnapshot) bool { return !own[l.root] })
-		r.Stored = slices.DeleteFunc(r.Stored, func(s *StoredSnapshot) bool { return !own[s.root] })
+// Finalize keeps the files under one path prefix, and sorts the snapshots. That is the prefix of
+// destination or, if no path shows it, the only one with files of the cluster clusterName. Either
+// argument may be unknown. Call Finalize after all files have been added.
+//
+// It returns false if the input does not show which prefix the workers use. r is then unusable.
+func (r *Repository) Finalize(clusterName text.Untrusted, destination Destination) bool {
+	if !r.selectPrefix(clusterName, destination) {
+		return false
 	}
 	slices.SortStableFunc(r.Latest, func(a, b *LatestSnapshot) int {
 		return cmp.Or(cmp.Compare(a.Partition, b.Partition), -cmp.Compare(a.MinAppliedLSN, b.MinAppliedLSN),
@@ -260,6 +263,8 @@ func (r *Repository) Finalize(clusterName text.Untrusted) {
 			cmp.Compare(a.Document.Source.Name, b.Document.Source.Name))
 	})
 	r.selectOwnRoots()
+	r.indexFiles()
+	return true
 }
 
 // MarkListingComplete states that the listings were asked for all files, and ended without an
@@ -275,19 +280,3 @@ func (r *Repository) MarkListingComplete() {
 // MarkListingPartial states that a listing failed after it had printed some files, so that it does
 // not show whether any other file exists.
 func (r *Repository) MarkListingPartial() { r.isPartial = true }
-
-// rootsOfCluster returns the set of path prefixes that have a captured file of the named cluster.
-func (r *Repository) rootsOfCluster(name text.Untrusted) map[string]bool {
-	roots := make(map[string]bool)
-	for _, latest := range r.Latest {
-		if latest.ClusterName == name {
-			roots[latest.root] = true
-		}
-	}
-	for _, stored := range r.Stored {
-		if stored.ClusterName == name {
-			roots[stored.root] = true
-		}
-	}
-	return roots
-}

@@ -1,6 +1,7 @@
 package repository
 
 import (
+	"maps"
 	"strings"
 
 	"restate-lint/internal/lists"
@@ -34,7 +35,6 @@ func (root *listedRoot) hasDanglingLatest(partition cluster.PartitionID) bool {
 
 // addListedFile records a file that a listing shows. size is in bytes, or nil if unknown.
 func (r *Repository) addListedFile(file documents.RepositoryPath, size *uint64) {
-	r.partitions[file.Partition] = true
 	r.HasListing = r.HasListing || file.Folder != ""
 	root := r.roots[file.Root]
 	exceedsRoots := root == nil && len(r.roots) == maxListedRoots
@@ -99,11 +99,28 @@ func (r *Repository) selectOwnRoots() {
 	}
 	r.ownRoots = nil
 	for _, root := range lists.SortedEntries(r.roots) {
+		isOwn := len(r.roots) == 1
 		for key := range root.folders {
-			if referenced[key] || len(r.roots) == 1 {
-				r.ownRoots = append(r.ownRoots, root)
-				break
-			}
+			isOwn = isOwn || referenced[key]
+		}
+		if isOwn {
+			r.ownRoots = append(r.ownRoots, root)
+		}
+	}
+}
+
+// indexFiles sets captured and partitions, from the captured files and ownRoots.
+func (r *Repository) indexFiles() {
+	for _, stored := range r.Stored {
+		r.captured[folderKey{stored.PathPartition, stored.Path}] = stored.HasPathPartition
+	}
+	for _, origin := range r.origins() {
+		r.partitions[origin.Partition] = true
+	}
+	for _, root := range r.ownRoots {
+		maps.Copy(r.partitions, root.hasLatest)
+		for key := range root.folders {
+			r.partitions[key.partition] = true
 		}
 	}
 }

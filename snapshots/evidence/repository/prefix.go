@@ -1,0 +1,86 @@
+package repository
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/text"
+)
+
+// A Destination is the place to which the workers write their snapshots.
+type Destination struct {
+	// URL is worker.snapshots.destination without a trailing slash, such as "s3://bucket/prefix".
+	// It is "" if the setting is unknown, or if the workers differ in it.
+	URL string
+	// IsListedByKey is true if the listings come from the bucket, and so must show the prefix of URL.
+	// A copy on a disk can have any path.
+	IsListedByKey bool
+}
+
+// fileNamePattern matches the characters of a location that the capture script replaces with "_",
+// to name the folder of its copy.
+var fileNamePattern = text.LazyRegexp(`[^A-Za-z0-9.-]`)
+
+// among returns those of the path prefixes roots that name the destination. Without an exact match,
+// it returns those that end in its prefix, as a copy of the bucket under another name does.
+func (d Destination) among(roots []string) (matches []string, isExact bool) {
+	_, location, isURL := strings.Cut(d.URL, "://")
+	if !isURL {
+		return nil, false
+	}
+	_, prefix, _ := strings.Cut(location, "/")
+	flatten := func(path string) string { return fileNamePattern().ReplaceAllString("/"+path, "_") }
+	flat := flatten(location)
+	matches = lists.Filter(roots, func(root string) bool { return root == prefix || strings.HasSuffix(flatten(root), flat) })
+	if len(matches) > 0 {
+		return matches, true
+	}
+	return lists.Filter(roots, func(root string) bool { return strings.HasSuffix(root, "/"+prefix) }), false
+}
+
+// selectPrefix does the selection for Finalize, and reports whether one repository is left. Listings
+// and captured files spell the same prefix differently, so it selects among each separately.
+func (r *Repository) selectPrefix(clusterName text.Untrusted, destination Destination) bool {
+	listed, isExact := destination.among(slices.Collect(maps.Keys(r.roots)))
+	if destination.IsListedByKey && len(r.roots) > 0 && !isExact {
+		return false
+	}
+	if len(listed) == 1 {
+		r.roots = map[string]*listedRoot{listed[0]: r.roots[listed[0]]}
+	}
+	origins := r.origins()
+	captured, _ := destination.among(rootsOf(origins))
+	if len(captured) == 0 {
+		captured = rootsOf(lists.Filter(origins, func(o *Origin) bool { return o.ClusterName == clusterName }))
+	}
+	if len(captured) == 0 { // the files of another cluster are kept, to be reported as such
+		captured = rootsOf(origins)
+	}
+	if len(captured) != 1 {
+		return len(captured) == 0 && len(r.roots) <= 1
+	}
+	for _, origin := range origins {
+		r.elsewhere[origin.Document.Source] = origin.HasPathPartition && origin.root != captured[0]
+	}
+	r.Latest = slices.DeleteFunc(r.Latest, func(l *LatestSnapshot) bool { return r.IsElsewhere(l.Document.Source) })
+	r.Stored = slices.DeleteFunc(r.Stored, func(s *StoredSnapshot) bool { return r.IsElsewhere(s.Document.Source) })
+	return true
+}
+
+// IsElsewhere reports whether source was ignored, because it lies under another prefix than the
+// repository. The receiver may be nil.
+func (r *Repository) IsElsewhere(source *text.Source) bool { return r != nil && r.elsewhere[source] }
+
+// origins returns the origin of each captured file.
+func (r *Repository) origins() []*Origin {
+	return append(lists.Map(r.Latest, func(l *LatestSnapshot) *Origin { return &l.Origin }),
+		lists.Map(r.Stored, func(s *StoredSnapshot) *Origin { return &s.Origin })...)
+}
+
+// rootsOf returns the distinct path prefixes of those of origins whose paths have one.
+func rootsOf(origins []*Origin) []string {
+	origins = lists.Filter(origins, func(o *Origin) bool { return o.HasPathPartition })
+	return lists.SortedUnion(lists.Map(origins, func(o *Origin) string { return o.root }))
+}
