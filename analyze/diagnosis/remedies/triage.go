@@ -391,7 +391,8 @@ func (t *triage) repairUnreadyReplicas(fault *health.Condition) actions.List {
 			return !t.onlyAwaitsMissingRecords(node, fault.Partitions)
 		})
 	}
-	return append(actions.FixReplicaError.UnlessEmpty(message.Partitions(lists.SortedUnion(partitions)...)),
+	failing := message.Args{Partitions: lists.SortedUnion(partitions), Nodes: lists.SortedUnion(explained)}
+	return append(actions.FixReplicaError.UnlessEmpty(failing),
 		actions.DiagnoseUnreadyReplicas.UnlessEmpty(message.Nodes(unexplained...))...)
 }
 
