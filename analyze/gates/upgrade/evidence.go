@@ -30,15 +30,23 @@ var captureAgain = actions.List{
 // isFailedEvidence reports whether gap is a required document whose request failed or returned
 // only a part.
 func (e *evaluator) isFailedEvidence(gap documents.Gap) bool {
-	switch {
-	case gap.IsUnreadable(), gap.KeyNotFound, gap.CompactEncoding, !slices.Contains(requiredDocuments, gap.Kind):
+	// Unreadable input is reported as such. The other two are complete responses of the store.
+	hasOtherExplanation := gap.IsUnreadable() || gap.KeyNotFound || gap.CompactEncoding
+	if hasOtherExplanation || !e.isRequired(gap.Kind) {
 		return false
-	case gap.Kind == documents.LiveConfig && !e.newest.Has(cluster.NodeTables): // no node has the table
-		return false
-	case gap.Cause != "": // the request failed
-		return !e.IsFullyCaptured(gap.Kind) || e.IsFromCache(gap.Kind)
 	}
-	return !e.IsFullyCaptured(gap.Kind) && e.Document(gap.Kind) != nil && gap.Source != ""
+	hasRequestFailed := gap.Cause != ""
+	if e.IsFullyCaptured(gap.Kind) { // another source can replace the request, but a node's cache cannot
+		return hasRequestFailed && e.IsFromCache(gap.Kind)
+	}
+	hasPartialResult := gap.Source != "" && e.Document(gap.Kind) != nil
+	return hasRequestFailed || hasPartialResult
+}
+
+// isRequired reports whether kind is one of requiredDocuments, and some node can provide it.
+func (e *evaluator) isRequired(kind documents.Kind) bool {
+	canExist := kind != documents.LiveConfig || e.newest.Has(cluster.NodeTables)
+	return canExist && slices.Contains(requiredDocuments, kind)
 }
 
 // checkEvidence reports as unknown that the capture could not be checked, or that it tried to
