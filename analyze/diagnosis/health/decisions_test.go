@@ -46,6 +46,7 @@ func TestDecide_Decisions(t *testing.T) {
 		q.Conditions = append(q.Conditions, Condition{Kind: CrashLoop, Nodes: ids{2}, IsSuspected: true})
 	}
 	starting := has(NodesStarting)
+	unstartable := func(q *question) { q.IsUnstartable = true }
 	for _, row := range []struct {
 		name     string
 		change   change
@@ -78,6 +79,11 @@ func TestDecide_Decisions(t *testing.T) {
 		{"node is critical", critical, No, TooLittleRedundancy},
 		{"node is critical, another is down", both(critical, has(NodesDown)), No, PredictedOutage},
 		{"node is critical, request lost", both(critical, requestLost), No, PredictedOutage},
+
+		{"node cannot start", unstartable, No, CannotRestart},
+		{"node cannot start, and is critical", both(unstartable, critical), No, TooLittleRedundancy},
+		{"node cannot start, another is starting", both(unstartable, starting), Wait, Recovering},
+		{"node cannot start, request lost", both(unstartable, requestLost), Undecided, MissingEvidence},
 
 		{"crash loop suspected", suspected, Wait, Recovering},
 		{"crash loop suspected, node down", both(suspected, func(q *question) { q.Unresponsive = ids{2} }), Yes, ""},
@@ -330,6 +336,9 @@ func TestRequirements_Decisions(t *testing.T) {
 		{"schema", whole(documents.SchemaRegistry), nil, nil, predictions},
 		{"schema, store is down", whole(documents.SchemaRegistry), storeResponds(false), nil, nil},
 		{"second read", whole(evidence.FinalVersionRequest), nil, nil, predictions},
+		{"sample", whole(documents.ProgressSample), nil, nil, nil},
+		{"sample, records to store", whole(documents.ProgressSample), nil, n5(func(n *sim.Node) { n.Syncing = true }), predictions},
+		{"probes not sent", evidence.FailedRequest{Kind: evidence.LinkProbe, Reason: evidence.NotSent}, nil, nil, predictions},
 		{"snapshots", whole(documents.SnapshotRepository), nil, nil, nil},
 		{"snapshots of a trimmed log", whole(documents.SnapshotRepository), given.TrimPoint(1), nil, dataAndOperations},
 

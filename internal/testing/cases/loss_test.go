@@ -123,7 +123,8 @@ func checkGatesAgree(t *testing.T, r *diagnosis.Result) {
 	isGo := err == nil && report.Verdict == upgrade.VerdictGo && r.Health.Service != health.Outage
 	for _, id := range diagnosis.ResponsiveNodes(r.Capture, r.Health) {
 		decision := r.MayStop(new(sim.Budget), id)
-		if decision.Answer == health.Yes {
+		// The cluster can spare a node that cannot restart, and an upgrade has the fix among its steps.
+		if decision.Answer == health.Yes || decision.Obstacle == health.CannotRestart {
 			continue
 		}
 		strict := *r

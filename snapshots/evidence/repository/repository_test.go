@@ -233,3 +233,58 @@ func TestRepository_GarbledListingIsDamaged(t *testing.T) {
 		}
 	}
 }
+
+func destinationRows(urls ...string) string {
+	var rows []string
+	for i, url := range urls {
+		rows = append(rows, fmt.Sprintf(
+			`{"plain_node_id":"N%[1]d","gen_node_id":"N%[1]d:1","key":"worker.snapshots.destination","value":%[2]q}`, i+1, url))
+	}
+	return "[" + strings.Join(rows, ",") + "]"
+}
+
+func TestFinalize_Decisions(t *testing.T) {
+	shared := destinationRows("s3://bucket/snap", "s3://bucket/snap/")
+	for _, test := range []struct {
+		name, settings string
+		folders        []string
+		want           string // the folder of the repository, or "" if it is unknown
+	}{
+		{"whole bucket", shared, []string{"s3___bucket/snap", "s3___bucket/a"}, "s3___bucket/snap"},
+		{"wrong prefix below the right one", shared, []string{"s3___bucket_snap", "s3___bucket_snap/snap"}, "s3___bucket_snap"},
+		{"wrong prefix above the right one", shared, []string{"s3___bucket", "s3___bucket/snap"}, "s3___bucket/snap"},
+		{"backup in the bucket", shared, []string{"s3___bucket/old/snap", "s3___bucket/snap"}, "s3___bucket/snap"},
+		{"copy of the bucket", shared, []string{"copy/snap", "copy/a"}, "copy/snap"},
+		{"copy of the repository", shared, []string{"copy"}, "copy"},
+		{"two copies", shared, []string{"a/snap", "b/snap"}, ""},
+		{"neither is the destination", shared, []string{"s3___bucket/a", "s3___bucket/b"}, ""},
+		{"workers differ", destinationRows("s3://bucket/a", "s3://bucket/b"), []string{"s3___bucket/a", "s3___bucket/b"}, ""},
+		{"no settings", "[]", []string{"s3___bucket/snap", "s3___bucket/a"}, ""},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			files := map[string]string{"sql-config.json": test.settings}
+			for _, folder := range test.folders {
+				files[folder+"/7/latest.json"] = latestPointerJSON
+			}
+			got := ""
+			if latest := readRepository(t, files).Get(7); latest != nil {
+				got = strings.TrimSuffix(string(latest.Document.Source.Name), "/7/latest.json")
+			}
+			if got != test.want {
+				t.Errorf("Get(7) is from the folder %q, want %q", got, test.want)
+			}
+		})
+	}
+}
+
+func TestHasPartition_IgnoresOtherPrefixesOfListing(t *testing.T) {
+	r := readRepository(t, map[string]string{
+		"sql-config.json": destinationRows("s3://bucket/snap"),
+		"listing.txt":     "snap/7/latest.json\nspna/8/latest.json\n",
+	})
+	for id, want := range map[cluster.PartitionID]bool{7: true, 8: false} {
+		if got := r.HasPartition(id); got != want {
+			t.Errorf("HasPartition(%d) = %t, want %t", id, got, want)
+		}
+	}
+}
