@@ -28,8 +28,9 @@ func (op *operator) removeAfterRestarts() {
 	op.removeTooEarly()
 }
 
-// correctsMistypedPrefix is the run for a removed N4 in which N2 first gets a mistyped prefix. Only N2
-// may restart a second time, and the snapshots of the trim must restore every write.
+// correctsMistypedPrefix is the run for a removed N4 in which N2 first gets a mistyped prefix, which
+// the operator first corrects in the file only. N2, and no other node, must restart a second time, and
+// the snapshots of the trim must restore every write.
 func correctsMistypedPrefix(op *operator) {
 	op.mistyping = 2
 	op.finishRepair(func() {

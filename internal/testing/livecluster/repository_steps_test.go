@@ -71,18 +71,23 @@ func (op *operator) meetChecks(step recording.Step) {
 var roundCheckPattern = regexp.MustCompile(`new (?:full )?capture does not report ([a-z-]+)\.`)
 
 // verifyRound checks new captures, as the check before step says. While they report its rule, the
-// operator restarts all workers that the new report names, and takes none of its other steps.
+// operator corrects the files of the workers that the new report names, which is enough to pass. Those
+// workers then restart only if the check says so.
 func (op *operator) verifyRound(step recording.Step) {
 	match := roundCheckPattern.FindStringSubmatch(step.Precondition)
 	if match == nil { // the release does not show its settings, so the operator compares the files
 		op.followRound(op.workersWithoutRepository(), step)
 		return
 	}
+	var corrected []int
 	for range maxReports {
 		op.settle()
 		_, answer := op.ask(check, recording.Expectation{})
 		i := slices.IndexFunc(answer.Findings, func(f recording.Finding) bool { return f.Rule == match[1] })
 		if i < 0 {
+			if strings.Contains(step.Precondition, "restart that worker as above") {
+				op.restartEach(lists.SortedUnion(corrected), op.destination(), func(id int) { op.awaitPermission(id, permissionReader{}) })
+			}
 			return
 		}
 		for _, correction := range answer.Findings[i].Steps {
@@ -93,8 +98,11 @@ func (op *operator) verifyRound(step recording.Step) {
 			if len(workers) == 0 {
 				workers = op.nodeIDs()
 			}
-			op.logf("      correcting the destination of %v", workers)
-			op.followRound(workers, correction)
+			op.logf("      correcting the files of %v", workers)
+			for _, id := range workers {
+				op.editFile(id, op.destination())
+			}
+			corrected = append(corrected, workers...)
 		}
 	}
 	productFault("%d reports in a row have %s", maxReports, match[1])
