@@ -140,7 +140,7 @@ func (t *triage) repeatWithTLS(request health.LostEvidence, advice message.Templ
 // repeatAction returns the action that repeats request, and states how it failed.
 func repeatAction(request health.LostEvidence) actions.Action {
 	if advice, ok := recaptureAdvice[request.Reason]; ok {
-		return actions.CaptureOnNode.Described(advice)
+		return actions.Recapture.Described(advice)
 	}
 	description := request.Request + ", which failed"
 	if request.MissingNodes != nil {

@@ -195,7 +195,7 @@
   exit: [0]
   json:
     captures.0.health.service: unknown
-    'captures.0.findings.#(severity=="error")#.rule': []
+  says: [different clusters]
 
 # A mistyped prefix was later corrected in the file only, and 3 of 4 partitions could not be rebuilt.
 - run: check correction-needs-a-restart/capture.tar.gz
