@@ -84,6 +84,7 @@ func TestExceptionFor_EveryObstacle(t *testing.T) {
 		GroundNeededDeadNodes:    {func(r *repairRestart) { r.objections.NeededDeadNodes = ids{3} }, blocks},
 		GroundUnchecked:          {func(r *repairRestart) { r.objections.IsUnchecked = true }, blocks},
 		GroundAbsentNode:         {func(r *repairRestart) { r.objections.IsAbsent = true }, blocks},
+		GroundCannotRestart:      {func(r *repairRestart) { r.objections.IsUnstartable = true }, blocks},
 		GroundUnobservedReplicas: {func(r *repairRestart) { r.status.PartitionsUnobserved = true }, blocks},
 		GroundIngressTimeouts: {func(r *repairRestart) {
 			r.status.Ingresses = []Ingress{{Node: 3, TimedOut: []cluster.PartitionID{0}}}

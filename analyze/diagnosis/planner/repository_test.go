@@ -250,7 +250,7 @@ func TestVaryDrainWorker_Decisions(t *testing.T) {
 			drain := actions.DrainWorker.For(message.Nodes(2))
 			warning := definitionOf(drain.Kind).instantiate(modelOf(t, row.fact, nil), &drain).Warning.String()
 			says := func(words string) bool { return strings.Contains(warning, words) }
-			if got := (advice{says("can pause"), says(snapshotAllCommand), says("has restarted")}); got != row.want {
+			if got := (advice{says("can pause"), says(snapshotAllCommand), says("was started with")}); got != row.want {
 				t.Errorf("the warning %q has %+v, want %+v", warning, got, row.want)
 			}
 		})
