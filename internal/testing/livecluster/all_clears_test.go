@@ -96,12 +96,13 @@ func TestCapture_ShowsStalledLogServer(t *testing.T) {
 	}
 }
 
-// docs/rolling-restart.sh must get through while clients append up to 1,000 records per second.
+// docs/rolling-restart.sh must get through while clients append about 1,000 records per second.
+// They offer 1,200, because a third of them fails during each restart.
 func TestCapture_ShowsNoStallUnderHeavyTraffic(t *testing.T) {
-	const clientCount, interval = 100, 100 * time.Millisecond
+	const clientCount, interval = 240, 200 * time.Millisecond
 	op := newOperator(Start(t, "1.8.1", 3, ""), "")
 	transport := http.DefaultTransport.(*http.Transport)
-	transport.MaxIdleConnsPerHost = clientCount // or most requests would open a connection
+	transport.MaxIdleConns, transport.MaxIdleConnsPerHost = clientCount, clientCount // or most requests would open a connection
 	var clients sync.WaitGroup
 	ctx, stop := context.WithCancel(t.Context())
 	defer clients.Wait()
