@@ -60,12 +60,13 @@ func runUpgrade(call *invocation, request upgrade.Request, root string) error {
 	if err != nil {
 		return err
 	}
+	file := checker.plans[0].File
 	request.Settings = make(map[string]lint.Settings)
-	for rule, settings := range checker.plans[0].File.RuleSettings() {
+	for rule, settings := range file.RuleSettings() {
 		request.Settings[rule] = lint.Settings{Options: settings.Options}
 	}
-	file := checker.plans[0].File
 	request.Invocation.ConfiguresCheck = len(file.Rules) > 0 || len(file.Suppressions) > 0
+	request.Invocation.ConfigFlags = escape.Sanitize(strings.Join(call.formatArguments(nil, nil), " "))
 	arguments := strings.Join(call.formatArguments(nil, call.Args().Slice()), " ")
 	if call.canRereadInput() && escape.Sanitize(arguments) == arguments {
 		request.Invocation.Arguments = arguments

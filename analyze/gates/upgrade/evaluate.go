@@ -66,6 +66,7 @@ func Evaluate(version string, capture *evidence.Capture, checks []*lint.Rule, re
 	checker := diagnosis.NewChecker(capture, checks, analyze.Options{Settings: request.Settings, DeferPositions: true})
 	checked := checker.Check(cluster.Release{})
 	eval := newEvaluator(version, checker, checked, request)
+	eval.report.forbidden = checked.Verdict.Forbidden()
 	if err := eval.checkRange(); err != nil {
 		return eval.evaluateWithoutRelease(err)
 	}
@@ -198,16 +199,17 @@ func (e *evaluator) evaluate() {
 }
 
 // evaluateWithoutRelease returns a report of the blockers that hold whichever release the cluster
-// runs. If there are none, it returns unknownRelease, the error of checkRange.
+// runs. If there are none, it returns unknownRelease, the error of checkRange, with what check forbids.
 func (e *evaluator) evaluateWithoutRelease(unknownRelease error) (*Report, error) {
+	refusal := fmt.Errorf("%w%s", unknownRelease, wording.If(e.report.forbidden != "", ". "+e.report.forbidden))
 	upgradeMayEndOutage := e.CompactSchema && e.status.Service == health.Outage
 	if upgradeMayEndOutage {
-		return nil, unknownRelease
+		return nil, refusal
 	}
 	e.checkClusterStatus()
 	e.checkRules(cluster.Release{})
 	if !e.report.has(Blocker) {
-		return nil, unknownRelease
+		return nil, refusal
 	}
 	if e.from == (cluster.ReleaseRange{}) {
 		e.report.Running = []ReleaseGroup{}
@@ -550,11 +552,14 @@ func (e *evaluator) scheduleUpgrade(next cluster.Release) {
 		e.schedule(remedies.Prepare, func(f *Finding) bool { return isUpgradeWarning(f) && !f.isFollowUp })
 		e.addRestartStep(next)
 		e.schedule(remedies.FollowUp, func(f *Finding) bool { return isUpgradeWarning(f) && f.isFollowUp })
+		afterwards := e.request
+		afterwards.From = cluster.Release{} // no node runs that release any more
+		question := afterwards.question(next, cluster.Release{})
 		e.addChange(remedies.FollowUp, actions.Action{
 			Kind: actions.CaptureAgain,
 			Do: message.New("Ask again until the answer is DONE{}, and read what it lists.",
 				wording.If(next.Has(cluster.VqueuesByDefault), " and all partitions have migrated")),
-			Command: message.Verbatim(e.report.onNewCapture(e.request.question(next, cluster.Release{}))),
+			Command: e.report.addCommand(e.report.pipeline(question), e.report.onNewCapture(question)),
 		})
 	}
 }
@@ -563,7 +568,7 @@ func (e *evaluator) scheduleUpgrade(next cluster.Release) {
 func (e *evaluator) reportSkippedRelease(next cluster.Release) {
 	to := e.request.To
 	required := compat.Lookup(to).MinUpgradeFrom
-	e.report.intermediateQuestion = e.request.question(next, cluster.Release{})
+	question := e.request.question(next, cluster.Release{})
 	blocker := gate{
 		id: "skips-release", isBlocker: true,
 		evidence: "Restate documentation, upgrading: one minor release at a time; cluster_marker.rs",
@@ -573,7 +578,7 @@ func (e *evaluator) reportSkippedRelease(next cluster.Release) {
 			Kind: actions.ChooseRelease,
 			Do: message.New("Upgrade to Restate {} first. This command checks that upgrade, and names its nodes.",
 				next),
-			Command: withPlaceholder(e.report.intermediateQuestion),
+			Command: e.report.addCommand("restate-lint "+question+" CAPTURE", e.report.onThisCapture(question)),
 		}},
 	}
 	if !compat.IsKnown(e.oldest) { // the command could not check that upgrade either

@@ -61,7 +61,7 @@ type Finding struct {
 	// caveats say what the finding of a rule means for the data and for the restarts.
 	caveats string
 	// briefTitle, unless it is empty, replaces the title in the text report, which has other lines for
-	// prohibitions and explanations.
+	// prohibitions and for what to do.
 	briefTitle string
 	// isKnownToCheck is set if check reports the same fault on the running releases.
 	isKnownToCheck bool
@@ -82,9 +82,6 @@ func newFinding(rule, id, title string) Finding {
 
 // undecidedRulesGate is the Gate of a finding that lists the lint rules that lacked one document.
 const undecidedRulesGate = "rules"
-
-// setTitle replaces the title in all formats.
-func (f *Finding) setTitle(title string) { f.Title, f.briefTitle = title, "" }
 
 // repeatsStep reports whether the numbered steps of the report say all that f does.
 func (f *Finding) repeatsStep() bool { return f.isInSteps && len(f.Steps) > 0 && f.Steps[0].Number > 0 }

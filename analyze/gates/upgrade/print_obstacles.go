@@ -6,7 +6,6 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/planner"
-	"restate-lint/analyze/message"
 	"restate-lint/analyze/page"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
@@ -29,7 +28,7 @@ func addObstacles(p *page.Page, result *Report) (omitted []string) {
 		style := map[Class]page.Style{Blocker: page.Red, Unknown: page.Amber}[item.Class]
 		addUpgradeItem(p, result.Dir, style.Span(item.Class.String()), item)
 	}
-	steps := result.stepsWithPath()
+	steps := result.printedSteps()
 	work := slices.DeleteFunc(slices.Clone(steps), isRecheck)
 	switch {
 	case isWait && lists.All(work, isSentence):
@@ -56,7 +55,7 @@ func isRecheck(step actions.Step) bool {
 func (r *Report) isOwnFix(step actions.Step) bool {
 	return slices.ContainsFunc(r.Findings, func(f Finding) bool {
 		isOwn := f.preventsGo() && !f.isKnownToCheck && f.Gate != failedEvidenceID
-		return isOwn && slices.ContainsFunc(f.Steps, step.Equal)
+		return isOwn && slices.ContainsFunc(f.Steps, func(own actions.Step) bool { return own.Number == step.Number })
 	})
 }
 
@@ -105,15 +104,4 @@ func addRepairSummary(p *page.Page, result *Report, steps []actions.Step) {
 	p.AddBlankLine()
 	addHead(p, "Repair:", summary, " Then ask again.")
 	addHead(p, "Steps:", page.Code.Span(result.onThisCapture("check --steps"))).NoWrap = true
-}
-
-// stepsWithPath returns r.Steps, with the path of the capture in the command that checks an
-// intermediate release. r.Steps has a placeholder there, because JSON contains no paths.
-func (r *Report) stepsWithPath() []actions.Step {
-	return lists.Map(r.Steps, func(step actions.Step) actions.Step {
-		if step.Command.Equal(withPlaceholder(r.intermediateQuestion)) {
-			step.Command = message.Verbatim(r.onThisCapture(r.intermediateQuestion))
-		}
-		return step
-	})
 }

@@ -34,7 +34,7 @@ func addProcedure(p *page.Page, result *Report) (omitted []string) {
 	if result.preparations != nil && !p.ShowAll {
 		return append(omitted, "the steps", "unchecked items")
 	}
-	p.AddStepsSection("Steps", result.Steps)
+	p.AddStepsSection("Steps", result.printedSteps())
 	p.AddListSection("Afterwards, if you have just upgraded from the previous minor release", result.Reminders)
 	if len(result.RestartLoop) > 0 {
 		omitted = append(omitted, "a restart script")
@@ -85,7 +85,7 @@ func addKnownFaults(p *page.Page, faults []Finding) {
 		if item.fault.Issue != "" {
 			issue = "#" + item.fault.Issue
 		}
-		p.AddItem(itemIndent, width, issue, item.briefTitle)
+		p.AddItem(itemIndent, width, issue, item.Title)
 		if item.fault.LosesWrites {
 			p.AddIndented(itemIndent+width+1, "Workaround: ", formatParagraph(item.Steps))
 		}

@@ -33,6 +33,7 @@ func (e *evaluator) checkRuleBook(target cluster.Release) {
 	untrimmed, undecided := e.detectRulesInLogs(limit.ID)
 	declared := e.request
 	declared.UsedFeatures = lists.SortedUnion(declared.UsedFeatures, []string{rulesTrimmed})
+	question := declared.question(declared.To, target)
 	replayGate := &gate{
 		id: limit.ID, isBlocker: true, evidence: limit.Evidence(target),
 		question: fmt.Sprintf("Whether the logs contain concurrency rules, which Restate %v cannot replay.", target),
@@ -45,7 +46,7 @@ func (e *evaluator) checkRuleBook(target cluster.Release) {
 			Kind: actions.CaptureAgain,
 			Do: message.New(
 				"Capture the cluster again, and declare that the logs were trimmed past the last change of the rules."),
-			Command: message.Verbatim(e.report.onNewCapture(declared.question(declared.To, target))),
+			Command: e.report.addCommand(e.report.pipeline(question), e.report.onNewCapture(question)),
 		}},
 	}
 	// The only worker keeps its replicas, so only a lost or unflushed store replays the log.

@@ -114,16 +114,17 @@ type Report struct {
 	// text has all steps.
 	preparations []actions.Step
 
+	forbidden         string // what check forbids; empty in an Alternative, which would repeat it
 	briefOutlook      string // RollbackOutlook without the names of settings
 	needsSetting      bool   // the target of a rollback runs only with a setting
 	targetLosesWrites bool   // SaferRelease advises another target, and not an intermediate release
 	hasMigrated       bool   // the change is complete, and so is the migration to vqueues
 
-	question             string // repeats the request; see Request.question
-	saferQuestion        string // checks the release that SaferRelease advises
-	intermediateQuestion string // checks the release that the upgrade must not skip
-	invocation           Invocation
-	checked              *diagnosis.Result // the result of the lint rules for the running releases
+	question      string // repeats the request; see Request.question
+	saferQuestion string // checks the release that SaferRelease advises
+	commands      []stepCommand
+	invocation    Invocation
+	checked       *diagnosis.Result // the result of the lint rules for the running releases
 }
 
 // Precautions are what the operator must not do during an upgrade or a rollback.

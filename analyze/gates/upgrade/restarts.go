@@ -184,10 +184,7 @@ func (e *evaluator) warnOfFault(
 	item.fault = fault
 	item.precaution = fault.Precaution
 	item.isOptional = true
-	item.briefTitle, item.Why = item.Title, fault.Why
-	if len(workaround) == 0 { // only the explanation shows what to watch for
-		item.Title += " " + fault.Why
-	}
+	item.Why = fault.Why
 	e.report.add(Warning, item)
 }
 
@@ -205,53 +202,43 @@ func (e *evaluator) exposure(fault *knownfaults.Fault) (observed string, missing
 	return observed, output.MissingDocuments
 }
 
-// listPrecautions sets Report.Precautions, unless the plan restarts no node. Each rule appears once,
-// with all its reasons.
+// listPrecautions sets Report.Precautions, unless the plan restarts no node.
 func (e *evaluator) listPrecautions() {
-	findings := lists.Filter(e.report.Findings, func(f Finding) bool { return f.precaution != nil })
-	if len(e.changes) == 0 || len(findings) == 0 {
+	if len(e.changes) == 0 {
 		return
 	}
 	ends := []string{"the rollback is complete"}
 	if to := e.request.To; !to.IsZero() {
 		ends[0] = "all nodes run " + to.String() + wording.If(to.Compare(e.newest) < 0, " or newer")
 	}
-	var rules []string
-	for _, group := range lists.GroupBy(findings, func(f Finding) string { return f.precaution.Rule }) {
-		rule := group[0].precaution.Rule
-		for _, f := range group {
-			rule += " " + f.precaution.Reason
-			switch {
-			case f.fault == nil: // the harm comes from the change itself, and not from a release
-				ends = append(ends, f.precaution.Until)
-			case f.precaution.Until != "" && e.report.remainsAffected(f.fault):
-				rule += " This also applies afterwards, until " + f.precaution.Until + "."
-			case f.fault.LosesWrites && e.report.SaferRelease != "":
-				rule += fmt.Sprintf(" Going through %v first avoids only that.", compat.Lookup(f.fault.Fixed).LatestPatch)
-			}
+	var list []knownfaults.Precaution
+	for _, f := range lists.Filter(e.report.Findings, func(f Finding) bool { return f.precaution != nil }) {
+		p := *f.precaution
+		switch {
+		case f.fault == nil: // the harm comes from the change itself, and not from a release
+			ends = append(ends, p.Until)
+		case p.Until != "" && e.report.remainsAffected(f.fault):
+			p.Reason += " This also applies afterwards, until " + p.Until + "."
+		case f.fault.LosesWrites && e.report.SaferRelease != "":
+			p.Reason += fmt.Sprintf(" Going through %v first avoids only that.", compat.Lookup(f.fault.Fixed).LatestPatch)
 		}
-		rules = append(rules, rule)
+		list = append(list, p)
 	}
-	e.report.Precautions = &Precautions{Until: wording.JoinAnd(ends), Rules: rules}
+	e.report.Precautions = newPrecautions(ends, list)
 }
 
 // listLastingPrecautions sets Report.Precautions to those that still hold after the last restart.
 // Only the live state of every replica shows that the migration to vqueues is complete.
 func (e *evaluator) listLastingPrecautions() {
-	var ends, rules []string
-	keep := func(until string, precautions ...*knownfaults.Precaution) {
-		ends = append(ends, until)
-		for _, precaution := range precautions {
-			rules = append(rules, precaution.Rule+" "+precaution.Reason)
-		}
-	}
+	var ends []string
+	var lasting []knownfaults.Precaution
 	showsMigration := !e.report.lacksLiveState() && e.Partitions != nil && e.allPartitionsHave([]string{"vqueues"})
 	if e.newest.Has(cluster.VqueuesByDefault) && !showsMigration {
 		pending := detectPendingMigration(e.Capture).observed
 		isListed := len(pending) > 0 && e.Partitions != nil && reportsFeatures(e.Capture)
-		keep("a full capture shows the end of the migration to vqueues"+
-			wording.If(isListed, " (left are "+wording.JoinAnd(pending)+")"),
-			againstDroppedChanges, knownfaults.AgainstEarlyScopes)
+		ends = append(ends, "a full capture shows the end of the migration to vqueues"+
+			wording.If(isListed, " (left are "+wording.JoinAnd(pending)+")"))
+		lasting = append(lasting, *againstDroppedChanges, *knownfaults.AgainstEarlyScopes)
 	}
 	for _, fault := range knownfaults.OfReleases() {
 		isAffected := func(n Node) bool { return fault.Affects(n.Release) }
@@ -259,13 +246,26 @@ func (e *evaluator) listLastingPrecautions() {
 			continue
 		}
 		if observed, missing := e.exposure(fault); observed != "" || len(missing) > 0 {
-			keep(fault.Precaution.Until, fault.Precaution)
+			ends = append(ends, fault.Precaution.Until)
+			lasting = append(lasting, *fault.Precaution)
 		}
 	}
-	e.report.hasMigrated = e.oldest.Has(cluster.VqueuesByDefault) && len(rules) == 0
-	if len(rules) > 0 {
-		e.report.Precautions = &Precautions{Until: wording.JoinAnd(ends), Rules: rules}
+	e.report.hasMigrated = e.oldest.Has(cluster.VqueuesByDefault) && len(lasting) == 0
+	e.report.Precautions = newPrecautions(ends, lasting)
+}
+
+// newPrecautions states each rule of list once, with all its reasons. ends are the clauses of
+// Precautions.Until. It returns nil if list is empty.
+func newPrecautions(ends []string, list []knownfaults.Precaution) *Precautions {
+	if len(list) == 0 {
+		return nil
 	}
+	var rules []string
+	for _, group := range lists.GroupBy(list, func(p knownfaults.Precaution) string { return p.Rule }) {
+		reasons := lists.Map(group, func(p knownfaults.Precaution) string { return p.Reason })
+		rules = append(rules, group[0].Rule+" "+wording.Join(reasons, " "))
+	}
+	return &Precautions{Until: wording.JoinAnd(ends), Rules: rules}
 }
 
 // remainsAffected reports whether a node will run a release with fault after the last restart.
@@ -338,7 +338,7 @@ func idsOf(nodes []Node) (ids []cluster.NodeID) {
 func (e *evaluator) addRestartStep(target cluster.Release) {
 	ids := idsOf(e.report.Remaining)
 	hasRedundancy := len(e.status.CriticalNodes()) == 0
-	gate := message.Verbatim(e.report.onNewCapture("whatif --without NODE"))
+	gate := message.Verbatim(e.report.pipeline("whatif --without NODE" + e.request.sharedFlags()))
 	precaution := "wait for a YES from this command."
 	if !hasRedundancy { // the answer may never be yes
 		precaution = "check the downtime with this command, and let the replicas catch up. " + planner.CatchUpInstruction
@@ -361,6 +361,6 @@ func (e *evaluator) addRestartStep(target cluster.Release) {
 	restart := actions.Action{Kind: actions.RestartWithChange, Args: message.Nodes(ids...), Do: do, Command: gate}
 	e.addChange(remedies.Change, restart)
 	if hasRedundancy && !e.report.has(Blocker) {
-		e.report.RestartLoop = whatif.RestartLoop(e.Nodes, ids, e.report.checked.CaptureCommand())
+		e.report.RestartLoop = whatif.RestartLoop(e.Nodes, ids, e.report.checked.CaptureCommand(), e.request.sharedFlags())
 	}
 }

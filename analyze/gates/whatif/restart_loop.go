@@ -15,7 +15,7 @@ give_up() { echo "Gave up at $node: $1. Nodes left to restart: ${left:-none}" >&
 gate() { # asks for up to GATE_SECONDS, unless waiting cannot help
   deadline=$(($(date +%s) + ${GATE_SECONDS:-3600}))
   while : >gate.json; do
-    CAPTURE | restate-lint "$@" --format text --format json=gate.json - && return
+    CAPTURE | restate-lint "$@"FLAGS --format text --format json=gate.json - && return
     [ $? -eq 2 ] && give_up "wrong usage" 2 # such as a mistyped name
     grep -q '"obstacle": "` + string(health.TooLittleRedundancy) + `"' gate.json && give_up "too little redundancy"
     grep -q '"obstacle": "` + string(health.CannotRestart) + `"' gate.json && give_up "it would not come back"
@@ -40,8 +40,9 @@ var plainNamePattern = text.LazyRegexp(`^[a-z0-9][\w.-]{0,62}$`)
 // RestartLoop returns the lines of a POSIX shell script that restarts the nodes ids in order, and
 // waits before each until it may stop. The script refers to a node by its name in nodes, or by its
 // id if that name would need quoting or select another node. It returns nil for fewer than two
-// nodes. capture is the pipeline that writes a new capture to standard output.
-func RestartLoop(nodes *snapshots.NodesConfiguration, ids []cluster.NodeID, capture string) []string {
+// nodes. capture is the pipeline that writes a new capture to standard output. flags are further
+// flags of whatif, each with a leading space.
+func RestartLoop(nodes *snapshots.NodesConfiguration, ids []cluster.NodeID, capture, flags string) []string {
 	if len(ids) < 2 {
 		return nil
 	}
@@ -52,7 +53,7 @@ func RestartLoop(nodes *snapshots.NodesConfiguration, ids []cluster.NodeID, capt
 			words[i] = string(node.Name)
 		}
 	}
-	script := strings.NewReplacer("NODES", strings.Join(words, " "), "CAPTURE", capture).Replace(restartLoop)
+	script := strings.NewReplacer("NODES", strings.Join(words, " "), "CAPTURE", capture, "FLAGS", flags).Replace(restartLoop)
 	return strings.Split(script, "\n")
 }
 

@@ -206,3 +206,8 @@
   says: ['needs Restate 1\.7\.4']
 - run: check --target-version 1.7.12 https.toml
   exit: [0]
+
+# The fix for a skipped release, which check does not know, stays beside a repair that is left to check.
+- run: upgrade --to 1.8.1 captures.tar.zst/ipv6/first
+  exit: [1]
+  says: [Set advertised-host of N1, 'Upgrade to Restate 1\.7\.14 first', check --steps]

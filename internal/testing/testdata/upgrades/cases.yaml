@@ -384,3 +384,10 @@
   exit: [1]
   says: ['(?s)Start N2.*Remove experimental-enable-schema-bilrost-encoding']
   never: [check --steps]
+
+# The report on the opposite direction does not repeat what check forbids.
+- run: upgrade --all --to 1.8.1 ../exports/removed-node-1.7.12/4-tombstone
+  edit: [{files: nodes_config.json, replace: '(?s)^(.*?)"1\.7\.12"', with: '${1}"1.8.1"'}]
+  exit: [1]
+  says: ['(?s)Meanwhile: Keep any old disk.*Alternative:']
+  never: ['(?s)Meanwhile:.*Meanwhile:']
