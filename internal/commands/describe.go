@@ -10,7 +10,6 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/postmortem/describe"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -69,7 +68,7 @@ func runDescribe(call *invocation) error {
 			return err
 		}
 	}
-	if slices.ContainsFunc(capture.Gaps, documents.Gap.IsUnreadable) || health.HasUnparsedTopology(capture) {
+	if slices.ContainsFunc(capture.Gaps, documents.Gap.IsUnreadable) || len(capture.UnknownValues) > 0 {
 		call.raiseExitCode(exitUnreadable) // the description has the reason
 	}
 	return call.writeAnswer(describe.Printable(description))

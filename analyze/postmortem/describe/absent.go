@@ -116,7 +116,7 @@ func (d *describer) nodesets(state noderefs.SegmentState) iter.Seq2[cluster.Logl
 }
 
 // completeMembers adds the names, locations and liveness of the nodeset members to described, and a
-// warning for each distinct member whose copies are out of reach.
+// warning for each distinct member that cannot be counted on.
 func (d *describer) completeMembers(described *Loglet, status *health.Status) {
 	isTrimmed := lists.All(described.Uses, func(use LogletUse) bool { return use.Trimmed })
 	warned := make(map[cluster.NodeID]bool)
@@ -147,13 +147,15 @@ func warnOfUnsafeStart(described *Loglet, log cluster.LogID, status *health.Stat
 	}
 }
 
-// memberWarning returns why the nodeset member id does not serve its copies, or "" if it may.
+// memberWarning returns why the nodeset member id cannot be counted on, or "" if it can.
 func (d *describer) memberWarning(id cluster.NodeID) string {
 	if presence := d.snapshot.Presence(id); presence.IsAbsent() {
 		return fmt.Sprintf(absenceWarnings[presence], id)
 	}
 	if member := d.snapshot.Nodes.Member(id); member.Class == cluster.Registered && member.IsLost() {
 		return fmt.Sprintf("%v (%s) has no copies of the records.", id, member.Label())
+	} else if member.HasUnknownState() {
+		return fmt.Sprintf("The quorums are unknown, because they depend on the storage state of %v.", id)
 	}
 	return ""
 }

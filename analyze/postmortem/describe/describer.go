@@ -189,7 +189,7 @@ func (d *describer) evaluateNodeset(described *Loglet, log *snapshots.Log, i int
 	for k, id := range placement.Nodeset {
 		member := diagnosis.LookupMember(d.snapshot, id)
 		entry := &described.Nodeset[k]
-		if member.Class == cluster.Undetermined || member.Class == cluster.Unlisted {
+		if member.Class == cluster.Undetermined || member.Class == cluster.Unlisted || member.HasUnknownState() {
 			areAllKnown = false
 			continue
 		}

@@ -199,7 +199,7 @@ type Loglet struct {
 	// nil without a nodes configuration
 	Quorums *Quorum `json:"quorums,omitempty"`
 	Defect  string  `json:"defect,omitempty"`
-	// Warnings has a sentence for each nodeset member that is removed or unknown, and one if a start
+	// Warnings has a sentence for each nodeset member that cannot be counted on, and one if a start
 	// can lose writes of the log.
 	Warnings []string `json:"warnings,omitempty"`
 }

@@ -72,9 +72,7 @@ func addGaps(p *page.Page, description *Description) {
 		}
 	}
 	for _, value := range description.snapshot.UnknownValues {
-		if value.IsUnparsed {
-			warnings = append(warnings, wording.Capitalize(value.Reason)+".")
-		}
+		warnings = append(warnings, wording.Capitalize(value.Reason)+".")
 	}
 	addWarnings(p, p.TruncateList(warnings, report.MaxGapsShown))
 	report.AddGaps(p, others)
