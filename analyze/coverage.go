@@ -156,9 +156,7 @@ func whyUnreadable(s *snapshots.Snapshot) string {
 		return s.Anomalies[i].Document.Key() + " has a duplicate key"
 	}
 	for log := range s.Logs.All() {
-		if len(log.Segments) == 0 { // Restate never writes an empty chain
-			return fmt.Sprintf("the segments of log %d were not found", log.ID)
-		} else if slices.ContainsFunc(log.Anomalies, hidesValue) {
+		if slices.ContainsFunc(log.Anomalies, hidesValue) {
 			return fmt.Sprintf("log %d has a duplicate key", log.ID)
 		}
 	}

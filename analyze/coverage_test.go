@@ -111,7 +111,6 @@ func TestWhyUnchecked_ClassifiesDefectsOfBothDocuments(t *testing.T) {
 			"duplicate key in the nodes": func(s *snapshots.Snapshot) {
 				s.Anomalies = duplicateKey(documents.NodesConfig)
 			},
-			"log without segments": func(s *snapshots.Snapshot) { s.Logs.Get(0).Segments = nil },
 			"duplicate key in a log": func(s *snapshots.Snapshot) {
 				s.Logs.Get(0).Anomalies = duplicateKey(documents.BifrostConfig)
 			},

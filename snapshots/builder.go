@@ -202,7 +202,7 @@ func (b *Builder) Finish(supplement Supplement) *Snapshot {
 		s.Nodes.recordJoinedNodes(supplement.NodesAtEnd)
 	}
 	s.Logs.countMembers(s.Nodes)
-	s.addDefectGaps()
+	s.findDefects()
 	s.findUnknownValues()
 	return s
 }

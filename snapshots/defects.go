@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -12,16 +13,35 @@ import (
 )
 
 // A defect is a value in nodes_config or bifrost_config that is missing, null where Restate writes
-// no null, of the wrong type, or otherwise impossible. The readers keep everything around it.
+// no null, of the wrong type, or otherwise impossible, or a chain that violates an invariant. The
+// readers keep everything around it.
 type defect struct {
 	pos text.Position
+	// place is a prefix for reason, such as "in a segment of log 1, ". It may be empty.
+	place string
 	// reason names the value and its expected form.
 	reason string
+	flaw   documents.Flaw
 }
 
-// HasDamagedTopology reports whether nodes_config or bifrost_config has a defect, is cut off, or
-// has a value that is not understood. No step may change the cluster then. It is false for a
-// document that was not captured, or that the metadata store did not deliver.
+// flawOfValue classifies an unreadable value. isAbridged is set for a key that a file lacks.
+func flawOfValue(isAbridged bool) documents.Flaw {
+	if isAbridged {
+		return documents.MissingKey
+	}
+	return documents.WrongValue
+}
+
+func worstFlaw(defects []defect) (worst documents.Flaw) {
+	for i := range defects {
+		worst = max(worst, defects[i].flaw)
+	}
+	return worst
+}
+
+// HasDamagedTopology answers whether the steps that change the cluster must be withheld:
+// nodes_config or bifrost_config has a defect, is cut off, or has a value that is not understood.
+// It is false for a document that was not captured, or that the metadata store did not deliver.
 func (s *Snapshot) HasDamagedTopology() bool {
 	lacksDocument := s.Nodes == nil || s.Logs == nil
 	isDamage := func(gap documents.Gap) bool {
@@ -32,8 +52,8 @@ func (s *Snapshot) HasDamagedTopology() bool {
 		slices.ContainsFunc(s.UnknownValues, func(value UnknownValue) bool { return value.Kind.HasNodesOrNodesets() })
 }
 
-// HasDefect reports whether the document of the given kind has a defect. Only nodes_config and
-// bifrost_config can.
+// HasDefect answers whether a value in the document of the given kind may be wrong or missing, even
+// if IsFullyCaptured finds all its entries. Only nodes_config and bifrost_config can have a defect.
 func (s *Snapshot) HasDefect(kind documents.Kind) bool { return slices.Contains(s.defective, kind) }
 
 // IsAbridged reports whether the anomaly is a key that is missing from a file with nodes_config or
@@ -43,48 +63,74 @@ func (a Anomaly) IsAbridged() bool {
 	return a.MissingKey != "" && a.Document.Kind.HasNodesOrNodesets() && !a.Document.IsStoreValue
 }
 
-// maxDefectGaps is the number of defects of one document that get a gap of their own.
+// MayHaveNewerFormat reports whether log does not parse, and comes from a release that is newer
+// than all known ones. Nothing in such a log is a defect.
+func (s *Snapshot) MayHaveNewerFormat(log *Log) bool {
+	return !s.NewerRelease().IsZero() && !log.IsParsed()
+}
+
+// maxDefectGaps is the number of distinct defects of one document that get a gap of their own.
 const maxDefectGaps = 3
 
-// addDefectGaps adds gaps for the defects of nodes_config and bifrost_config, so that no command
-// passes the capture. A newer release may write what looks like a defect: see findUnparsedValues.
-func (s *Snapshot) addDefectGaps() {
-	for _, d := range s.Documents {
-		if !d.Kind.HasNodesOrNodesets() || !s.NewerRelease().IsZero() {
-			continue
-		}
-		if defects := s.defectsOf(d); len(defects) > 0 {
-			s.defective = append(s.defective, d.Kind)
-			s.Gaps = append(s.Gaps, defectGaps(d, defects)...)
+// findDefects adds gaps for the defects of nodes_config and bifrost_config, so that no command
+// passes the capture.
+func (s *Snapshot) findDefects() {
+	if s.Nodes != nil {
+		s.addDefectGaps(documents.NodesConfig, s.Nodes.Document, s.invalidValues(s.Nodes.Document, s.Anomalies))
+	}
+	if s.Logs == nil {
+		return
+	}
+	defects := s.invalidValues(s.Logs.Document, s.Anomalies)
+	for log := range s.Logs.All() {
+		if !s.MayHaveNewerFormat(log) {
+			defects = append(defects, s.defectsOfLog(log)...)
 		}
 	}
+	s.addDefectGaps(documents.BifrostConfig, s.Logs.Document, defects)
 	s.addUndecodableLogsGap()
 }
 
-// defectsOf returns the defects of d, which is nodes_config or bifrost_config. Parameters that are
-// not JSON at all do not count, because they may have the format of a later release.
-func (s *Snapshot) defectsOf(d *documents.Document) (defects []defect) {
-	addInvalid := func(anomalies []Anomaly) {
-		if len(anomalies) >= text.MaxAnomalies { // a defect may be among those that were dropped
-			defects = append(defects, defect{d.Pos(d.Offset, ""), "too many values are unusual to check them all"})
-		}
-		for _, a := range anomalies {
-			if a.Document == d && a.Kind == text.InvalidValue {
-				defects = append(defects, defect{a.Pos, a.describe()})
-			}
+// invalidValues returns the defects of d among anomalies. A newer release may write what looks like
+// one: see findUnparsedValues.
+func (s *Snapshot) invalidValues(d *documents.Document, anomalies []Anomaly) (defects []defect) {
+	if len(anomalies) == 0 || !d.Kind.HasNodesOrNodesets() || !s.NewerRelease().IsZero() {
+		return nil
+	}
+	if len(anomalies) >= text.MaxAnomalies { // a defect may be among those that were dropped
+		const reason = "too many values are unusual to check them all"
+		defects = append(defects, defect{pos: d.Pos(d.Offset, ""), reason: reason})
+	}
+	for _, a := range anomalies {
+		if a.Document == d && a.Kind == text.InvalidValue {
+			defects = append(defects, defect{pos: a.Pos, reason: a.describe(), flaw: flawOfValue(a.IsAbridged())})
 		}
 	}
-	addInvalid(s.Anomalies)
-	for log := range s.Logs.All() {
-		if log.document != d {
-			break
+	return defects
+}
+
+// defectsOfLog returns the defects in the entry of log. Parameters that are not JSON at all do not
+// count, because they may have the format of a later release.
+func (s *Snapshot) defectsOfLog(log *Log) []defect {
+	defects := s.invalidValues(log.document, log.Anomalies)
+	// The zero that stands for a wrong value violates invariants too, but is no second defect.
+	hasPlaceholders := worstFlaw(defects) == documents.WrongValue
+	if log != s.Logs.Get(log.ID) {
+		defects = append(defects, defect{log.Pos(), fmt.Sprintf("log %d ", log.ID), "is listed twice", documents.BrokenChain})
+	}
+	if len(log.Segments) == 0 {
+		defects = append(defects, defect{log.Pos(), fmt.Sprintf("log %d ", log.ID), "has no segment", documents.BrokenChain})
+	}
+	for i := range log.Segments {
+		found := log.Validate(i)
+		if found.Reason == "" {
+			continue
 		}
-		addInvalid(log.Anomalies)
-		for i := range log.Segments {
-			if reason := log.describeMalformedParam(i); reason != "" {
-				reason = fmt.Sprintf("in a segment of log %d, %s", log.ID, reason)
-				defects = append(defects, defect{log.ParamsPos(i), reason})
-			}
+		place := fmt.Sprintf("in a segment of log %d, ", log.ID)
+		if unread := log.defect(i); unread.Param != "" {
+			defects = append(defects, defect{found.FirstPos(i), place, found.Reason, flawOfValue(unread.IsAbridged)})
+		} else if unread.Reason == "" && !hasPlaceholders {
+			defects = append(defects, defect{found.FirstPos(i), place, found.Reason, documents.BrokenChain})
 		}
 	}
 	return defects
@@ -98,46 +144,44 @@ func (a Anomaly) describe() string {
 	return "the " + a.Subject + " is " + a.Value + ", expected " + a.Expected
 }
 
-// describeMalformedParam returns a clause about the parameter of segment i that is missing or
-// malformed, or "" if there is none.
-func (l *Log) describeMalformedParam(i int) string {
-	if placement := l.Segments[i].Placement; placement != nil && placement.ReplicationErr != nil {
-		return `"replication" is invalid: ` + placement.ReplicationErr.Error()
+// addDefectGaps adds located gaps for the first of defects, which may be empty. Defects with the
+// same reason share a gap. d is the document of the given kind, or the table that stands in for it.
+func (s *Snapshot) addDefectGaps(kind documents.Kind, d *documents.Document, defects []defect) {
+	if len(defects) == 0 {
+		return
 	}
-	if len(l.Defects) == 0 || l.defect(i).Param == "" {
-		return ""
-	}
-	return l.DefectReason(i)
-}
-
-// defectGaps returns the located gaps for the first of defects, which are those of d. There must be
-// at least one.
-func defectGaps(d *documents.Document, defects []defect) (gaps []documents.Gap) {
 	slices.SortStableFunc(defects, func(a, b defect) int { return cmp.Compare(a.pos.Offset, b.pos.Offset) })
-	for _, found := range defects[:min(len(defects), maxDefectGaps)] {
+	var gaps []documents.Gap
+	groups, more := lists.GroupBy(defects, func(found defect) string { return found.reason }), len(defects)
+	for _, same := range groups[:min(len(groups), maxDefectGaps)] {
+		more -= len(same)
+		repeats := wording.If(len(same) > 1, " (and in "+wording.Count(len(same)-1, "more place")+")")
 		gaps = append(gaps, documents.Gap{
-			Key: d.Key(), Kind: d.Kind, Source: d.Source.Name, Pos: &found.pos, Reason: found.reason,
-			IsMalformed: true, Damaged: true, HasHint: !d.IsStoreValue,
+			Key: d.Key(), Kind: kind, Source: d.Source.Name, Pos: new(same[0].pos),
+			Reason: same[0].place + same[0].reason + repeats,
+			Flaw:   worstFlaw(defects), IsMalformed: true, Damaged: true, HasHint: !d.IsStoreValue,
 		})
 	}
 	last := &gaps[len(gaps)-1]
-	if more := len(defects) - len(gaps); more > 0 {
-		last.Reason += ". The document has " + wording.Count(more, "more defect")
-	}
-	if !d.IsStoreValue {
-		last.Reason += ". " + documents.ExampleHint
-	}
+	last.Reason += wording.If(more > 0, ". The document has "+wording.Count(more, "more defect"))
 	documents.LocateGaps(gaps)
-	return gaps
+	last.Reason += wording.If(!d.IsStoreValue, ". "+documents.ExampleHint)
+	s.defective = append(s.defective, kind)
+	s.Gaps = append(s.Gaps, gaps...)
 }
 
 // addUndecodableLogsGap adds a gap if some logs have segments that cannot be decoded, unless
 // another gap of the log metadata explains that.
 func (s *Snapshot) addUndecodableLogsGap() {
 	var ids []cluster.LogID
+	first := make([]documents.Gap, 1) // the first malformed segment, unless a newer release wrote it
 	for log := range s.Logs.All() {
 		if !log.isDecoded() {
 			ids = append(ids, log.ID)
+		}
+		if len(log.Defects) > 0 && first[0].Pos == nil && !s.MayHaveNewerFormat(log) {
+			found := log.Defects[0]
+			first[0] = documents.Gap{Pos: new(log.ParamsPos(found.Segment)), Reason: found.Reason, Flaw: documents.WrongValue}
 		}
 	}
 	if len(ids) == 0 {
@@ -150,9 +194,11 @@ func (s *Snapshot) addUndecodableLogsGap() {
 	if slices.ContainsFunc(s.Gaps, explains) {
 		return
 	}
+	documents.LocateGaps(first)
 	logs := wording.NounWithIDs("log", slices.Compact(ids))
 	s.Gaps = append(s.Gaps, documents.Gap{
 		Key: d.Key(), Kind: d.Kind, Source: d.Source.Name, Cause: documents.Undecodable, IsMalformed: true,
-		Reason: "segments of " + logs + " are malformed, or come from a later Restate release",
+		Reason:  "segments of " + logs + " are malformed, or come from a later Restate release",
+		Located: first[0].Located, Flaw: first[0].Flaw,
 	})
 }

@@ -89,8 +89,9 @@ func (s *Snapshot) DifferingCopies(kept *documents.Document) []*documents.Docume
 	return kept.FindDifferent(copies...)
 }
 
-// HasDamagedFiles reports whether any captured file is partly or wholly unreadable. A file with
-// undecodable segments does not count: it was read to its end, and Log.Defects lists the segments.
+// HasDamagedFiles answers whether evidence of any kind may be hidden, which rules out an all-clear:
+// some captured file is partly or wholly unreadable. A file with undecodable segments does not
+// count: it was read to its end, and Log.Defects lists the segments.
 func (s *Snapshot) HasDamagedFiles() bool {
 	return slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool {
 		return gap.IsUnreadable() && gap.Cause != documents.Undecodable
@@ -124,8 +125,8 @@ func (s *Snapshot) Document(kind documents.Kind) *documents.Document {
 // DocumentByKey returns the document with a metadata key, such as "pp_epoch_3", or nil.
 func (s *Snapshot) DocumentByKey(key string) *documents.Document { return s.documentsByKey[key] }
 
-// IsFullyCaptured reports whether the document of the given kind is present and complete. Only then
-// does the absence of an entry from it prove anything. EpochMetadata requires a document for every
+// IsFullyCaptured answers whether the absence of an entry from the document of the given kind proves
+// anything: the document is present and complete. EpochMetadata requires a document for every
 // partition. A document reconstructed from cached metadata counts as present.
 func (s *Snapshot) IsFullyCaptured(kind documents.Kind) bool {
 	if cached := s.cachedDocuments[kind]; cached != nil {

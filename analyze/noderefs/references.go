@@ -86,9 +86,9 @@ func (index *Index) fill(s *snapshots.Snapshot) *Index {
 	return index
 }
 
-// IsComplete reports whether the log metadata was captured completely, and every segment was
-// decoded. Only then does the lack of a reference show that no nodeset has a node. It says nothing
-// about LocalSegments or replica sets.
+// IsComplete answers whether the index has every reference of Snapshot.Logs: that document was
+// captured completely, and every segment was decoded. It needs no nodes configuration, and says
+// nothing about the nodes' cached copy, LocalSegments or replica sets.
 func (index *Index) IsComplete() bool { return index.hasAllLogs && index.UndecodableSegments == 0 }
 
 // ReferencedNodes returns, in ascending order, the requested nodes that have at least one

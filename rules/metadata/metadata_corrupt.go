@@ -2,8 +2,6 @@ package metadata
 
 import (
 	"fmt"
-	"math"
-	"strings"
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
@@ -11,7 +9,6 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
-	"restate-lint/internal/wording"
 	"restate-lint/rules/internal/advice"
 	"restate-lint/rules/internal/explains"
 	"restate-lint/rules/internal/references"
@@ -152,7 +149,7 @@ func reportNodeIDZero(pass *diagnosis.Pass) {
 func reportCorruptChains(pass *diagnosis.Pass) {
 	var corrupt noderefs.Segments
 	for log := range pass.Snapshot.Logs.All() {
-		if !pass.Snapshot.NewerRelease().IsZero() && !log.IsParsed() {
+		if pass.Snapshot.MayHaveNewerFormat(log) {
 			pass.MarkUndecided(reasonNewerRelease)
 			continue
 		}
@@ -167,7 +164,7 @@ func reportCorruptChains(pass *diagnosis.Pass) {
 			if !pass.Require(!log.IsAbridged(i), documents.BifrostConfig) {
 				continue
 			}
-			if len(validateSegment(log, i).descriptions) > 0 {
+			if log.Validate(i).Reason != "" {
 				corrupt = append(corrupt, noderefs.Segment{Log: log, ChainIndex: i})
 			}
 		}
@@ -188,11 +185,11 @@ func corruptSegmentsFinding(pass *diagnosis.Pass, corrupt noderefs.Segments) lin
 		Actions:  chainRepairActions(pass.Capture),
 	}
 	for _, segment := range corrupt[:min(len(corrupt), lint.MaxExamples)] {
-		found := validateSegment(segment.Log, segment.ChainIndex)
+		found := segment.Log.Validate(segment.ChainIndex)
 		finding.Evidence = append(finding.Evidence, lint.Evidence{
 			Subject: lint.Subject{Log: &segment.Log.ID, Segment: &segment.Metadata().Index},
-			Message: strings.Join(found.descriptions, ", and "),
-			Pos:     found.firstPos(segment.ChainIndex),
+			Message: found.Reason,
+			Pos:     found.FirstPos(segment.ChainIndex),
 		})
 	}
 	finding.Pos = finding.Evidence[0].Pos
@@ -243,82 +240,4 @@ func corruptSegmentImpact(log *snapshots.Log, i int) string {
 		return "The servers accept the segment, but `restatectl nodes remove` panics on it."
 	}
 	return "The servers do not detect the corruption, and keep running with wrong metadata."
-}
-
-// violations are the invariants that one segment violates.
-type violations struct {
-	descriptions []string
-	// firstPos returns the position of the first violation, given the chain index of the segment.
-	firstPos func(int) text.Position
-}
-
-func (v *violations) add(pos func(int) text.Position, format string, args ...any) {
-	if len(v.descriptions) == 0 {
-		v.firstPos = pos
-	}
-	v.descriptions = append(v.descriptions, fmt.Sprintf(format, args...))
-}
-
-// validateSegment returns the invariants that segment i of the log violates.
-func validateSegment(log *snapshots.Log, i int) (found violations) {
-	segment := &log.Segments[i]
-	// A segment of unknown kind may be a seal marker, or stand for a part that was not read.
-	isKnown := segment.Kind != snapshots.UnknownKind
-	if isKnown && segment.BaseLSN == 0 {
-		found.add(log.SegmentPos, "base LSN is 0")
-	}
-	if isKnown && i > 0 && log.Segments[i-1].Kind != snapshots.UnknownKind {
-		found.checkOrder(log, &log.Segments[i-1], segment)
-	}
-	if defect := log.DefectReason(i); defect != "" {
-		found.add(log.ParamsPos, "%s", defect)
-	}
-	if segment.Placement != nil {
-		found.checkReplicated(log, segment)
-	}
-	return found
-}
-
-// checkOrder adds the reasons why segment cannot follow before in the chain of the log.
-func (v *violations) checkOrder(log *snapshots.Log, before, segment *snapshots.Segment) {
-	if before.Kind == snapshots.SealMarker {
-		v.add(log.SegmentPos, "it follows a seal marker")
-		return
-	}
-	switch {
-	case segment.BaseLSN <= before.BaseLSN:
-		v.add(log.SegmentPos, "base LSN %d is not above the previous base LSN %d", segment.BaseLSN, before.BaseLSN)
-	case segment.BaseLSN-before.BaseLSN > math.MaxUint32:
-		v.add(log.SegmentPos,
-			"the previous segment would hold %d records, more than 2^32-1", segment.BaseLSN-before.BaseLSN)
-	}
-	switch isMarker := segment.Kind == snapshots.SealMarker; {
-	// a marker that replaced an empty segment has a higher index
-	case isMarker && segment.Index < before.Index:
-		v.add(log.SegmentPos,
-			"the seal marker has index %d, but the previous segment has index %d", segment.Index, before.Index)
-	case !isMarker && segment.Index <= before.Index:
-		v.add(log.SegmentPos, "it is listed after segment %d", before.Index)
-	}
-}
-
-// checkReplicated adds the violations in the parameters of a segment that has a placement.
-func (v *violations) checkReplicated(log *snapshots.Log, segment *snapshots.Segment) {
-	placement := segment.Placement
-	if want := cluster.NewLogletID(log.ID, segment.Index); segment.Loglet != want {
-		v.add(log.LogletPos, "its loglet id is %v instead of %v (loglet_id %d)", segment.Loglet, want, uint64(want))
-	}
-	if placement.ReplicationErr != nil {
-		v.add(log.ReplicationPos, "its replication property is invalid: %s", placement.ReplicationErr)
-	}
-	switch wanted := placement.Replication.Copies(); {
-	case len(placement.Nodeset) == 0:
-		v.add(log.ReplicationPos, "its nodeset is empty")
-	case placement.MemberCounts.Distinct < len(placement.Nodeset):
-		v.add(log.ReplicationPos, "its nodeset contains a node twice")
-	case placement.ReplicationErr == nil && wanted > placement.MemberCounts.Distinct:
-		v.add(log.ReplicationPos,
-			"replication %v needs %d copies, but the nodeset has %s", placement.Replication, wanted,
-			wording.Count(placement.MemberCounts.Distinct, "node"))
-	}
 }

@@ -491,7 +491,7 @@ func TestRead_MissingOrSpecialFileIsGap(t *testing.T) {
 }
 
 func TestRead_TruncationIsOneGap(t *testing.T) {
-	const document = `{"version":1,"config":null,"logs":[[0,{"chain":[]}],[1,{"chain":[]}]],"modified_at":7}`
+	const document = `{"version":1,"config":null,"logs":[[0,` + localChain + `],[1,` + localChain + `]],"modified_at":7}`
 	for length := strings.Index(document, "[["); length < len(document); length++ {
 		t.Run(fmt.Sprintf("%d bytes", length), func(t *testing.T) {
 			s := mustRead(t, map[string]string{"b.json": document[:length]})

@@ -12,10 +12,12 @@ import (
 	"restate-lint/snapshots/text"
 )
 
+const localChain = `{"chain":[[1,{"kind":"local","params":"0"}]]}`
+
 // logsEndingWith returns log metadata in which ending follows the list of logs. The ending "}"
 // completes the document.
 func logsEndingWith(version int, ending string) string {
-	const logs = `[[0,{"chain":[]}],[1,{"chain":[]}],[2,{"chain":[]}],[3,{"chain":[]}]]`
+	const logs = `[[0,` + localChain + `],[1,` + localChain + `],[2,` + localChain + `],[3,` + localChain + `]]`
 	return fmt.Sprintf(`{"version":%d,"config":null,"logs":%s%s`, version, logs, ending)
 }
 
@@ -30,9 +32,9 @@ func TestRead_ValidatesFieldsAfterLogs(t *testing.T) {
 	}{
 		"no field":            {ending: `}`},
 		"valid fields":        {ending: `,"modified_at":7,"new":[{"a":"b"}]}`},
-		"invalid known field": {ending: `,"modified_at":nul}`, wantGaps: []string{"column 121: not valid JSON"}},
-		"invalid new field":   {ending: `,"new":nul}`, wantGaps: []string{"column 113: not valid JSON"}},
-		"invalid object":      {ending: `,"new":{"a" 1}}`, wantGaps: []string{"column 116: not valid JSON"}},
+		"invalid known field": {ending: `,"modified_at":nul}`, wantGaps: []string{"column 253: not valid JSON"}},
+		"invalid new field":   {ending: `,"new":nul}`, wantGaps: []string{"column 245: not valid JSON"}},
+		"invalid object":      {ending: `,"new":{"a" 1}}`, wantGaps: []string{"column 248: not valid JSON"}},
 		"version twice":       {ending: `,"version":2}`, wantDuplicateKeys: 1},
 		"logs twice":          {ending: `,"logs":[]}`, wantDuplicateKeys: 1},
 		"new field twice":     {ending: `,"new":1,"new":2}`, wantDuplicateKeys: 1},

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text"
 )
 
@@ -21,6 +22,10 @@ type Gap struct {
 	// Pos is the place in Source, or nil. LocateGaps adds its line and column to Reason.
 	Pos    *text.Position
 	Reason string
+	// Located is "file:line:column: what is wrong there", or "" unless LocateGaps found the place.
+	Located string
+	// Flaw classifies the damage of a document. It is 0 for all other gaps, such as invalid JSON.
+	Flaw Flaw
 	// HasHint is set if Reason ends with what to do, so that no general advice should follow.
 	HasHint bool
 	// KeyNotFound is set if the metadata store did not have the key that was read.
@@ -46,6 +51,23 @@ type Gap struct {
 	Cause   GapCause
 }
 
+// A Flaw is a sort of damage in a document.
+type Flaw uint8
+
+// The values of Flaw. All defects of a document get the highest value that applies to one of them.
+const (
+	CutOff      Flaw = iota + 1 // the file ends inside the document
+	MissingKey                  // the file lacks keys, which says nothing about the stored document
+	BrokenChain                 // the values are readable, but violate an invariant of the log metadata
+	WrongValue                  // a value is unreadable
+)
+
+// IsDefect reports whether f is a mistake within a document, which an edit can correct.
+func (f Flaw) IsDefect() bool { return f >= MissingKey }
+
+// MayBeStored reports whether the document in the metadata store may have f too.
+func (f Flaw) MayBeStored() bool { return f >= BrokenChain }
+
 // Values of Gap.Reason that several readers use.
 const (
 	ReasonKeyNotFound = "null: the key does not exist in the metadata store"
@@ -64,8 +86,9 @@ func (g Gap) WithHint() Gap {
 	return g
 }
 
-// LocateGaps puts the line and the column before the reasons of the first MaxGaps gaps that have a
-// Pos. It reads each source once, and leaves the gaps of an unreadable source unchanged.
+// LocateGaps sets Located in the first MaxGaps gaps that have a Pos. It also puts the line and the
+// column before their reasons, unless the place is the end of the file. It reads each source once,
+// and leaves the gaps of an unreadable source unchanged.
 func LocateGaps(gaps []Gap) {
 	var placed []*Gap
 	for i := range gaps {
@@ -76,7 +99,8 @@ func LocateGaps(gaps []Gap) {
 	for _, group := range lists.GroupBy(placed, func(g *Gap) *text.Source { return g.Pos.Source }) {
 		lines, _ := group[0].Pos.Source.Lines(lists.Map(group, func(g *Gap) text.Position { return *g.Pos }))
 		for i, line := range lines {
-			if line.Pos.Line > 0 {
+			group[i].Located = wording.If(line.Pos.Line > 0, line.Pos.String()+": "+group[i].Reason)
+			if line.Pos.Line > 0 && group[i].Flaw != CutOff {
 				group[i].Reason = fmt.Sprintf("line %d, column %d: %s", line.Pos.Line, line.Pos.Column, group[i].Reason)
 			}
 		}
@@ -89,7 +113,11 @@ func GapForError(source *text.Source, err error) Gap {
 		pos := source.Pos(syntax.Offset, "")
 		return Gap{Source: source.Name, Pos: &pos, Reason: "not valid JSON: " + syntax.Msg, IsMalformed: true}
 	}
-	return Gap{Source: source.Name, Reason: err.Error(), IsMalformed: true}
+	gap := Gap{Source: source.Name, Reason: err.Error(), IsMalformed: true}
+	if errors.Is(err, text.ErrTruncated) {
+		gap.Pos, gap.Flaw = new(source.Pos(max(source.Size-1, 0), "")), CutOff
+	}
+	return gap
 }
 
 // SkippedInput returns the gap for a file or folder that looks like evidence but was not read.

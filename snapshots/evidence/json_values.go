@@ -162,7 +162,7 @@ func (f *inputFile) rejectBrokenJSON(source *text.Source, err error) {
 	if err != nil && f.expected && f.rejection == nil {
 		located := documents.GapForError(source, err)
 		f.rejection = new(f.describeGap(located.Reason))
-		f.rejection.Pos, f.rejection.IsMalformed = located.Pos, true
+		f.rejection.Pos, f.rejection.Flaw, f.rejection.IsMalformed = located.Pos, located.Flaw, true
 	}
 }
 

@@ -76,8 +76,9 @@ func newStatus(facts *sim.ClusterEvidence) *Status {
 	}
 }
 
-// HasUnparsedTopology reports whether a value about nodes, logs or partitions is unparsed: see
-// snapshots.UnknownValue. A simulation would take it for an absent role, zone, replica or replication.
+// HasUnparsedTopology answers whether a simulation of the cluster would mislead: a value about
+// nodes, logs or partitions is unparsed (see snapshots.UnknownValue), and would be taken for an
+// absent role, zone, replica or replication.
 func HasUnparsedTopology(capture *evidence.Capture) bool {
 	return slices.ContainsFunc([]documents.Kind{
 		documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable, documents.EpochMetadata,

@@ -76,8 +76,8 @@ func (st *Status) latestMembers(segment *snapshots.Segment, buffer []cluster.Mem
 	return members
 }
 
-// ShowsAllNodesets reports whether all nodes and the nodesets of all segments were read, so that a
-// node which is in none of them holds no record.
+// ShowsAllNodesets answers whether a node that no known nodeset names is in none: all nodes and the
+// nodesets of all segments were read, from the stored metadata or from the nodes' cached copy.
 func (st *Status) ShowsAllNodesets() bool { return st.dataEvidence.allSegmentsRead }
 
 // CoveredLogs returns, in ascending order, the exposed logs of the captured cluster whose

@@ -684,7 +684,7 @@ var capturesDir = testpath.Captures("exports/")
 func TestUpgrade_BlockedByCapturedFaults(t *testing.T) {
 	for capture, want := range map[string][]string{
 		"patched-faults-1.7.12/02-partition_table-overlap":       {"key-ranges-broken"},
-		"patched-faults-1.7.12/09-bifrost-bad-index":             {"metadata-corrupt"},
+		"../damaged/bad-index":                                   {"metadata-corrupt"},
 		"patched-faults-1.7.12/14-nodes_config-name_lookup":      {"node-name-conflict"},
 		"impossible-replication-1.7.12/1-after-config-set":       {"health"},
 		"removed-node-1.7.12/4-tombstone":                        {"nodeset-removed-node"},

@@ -782,7 +782,7 @@ func TestRemoval_UnreadableLogIsNeverSafe(t *testing.T) {
 	}{
 		{"log is a number", `[1,7]`, "log entry 0", whatif.RemovalUndecided},
 		{"chain is a number", `[1,{"chain":7}]`, "chain of log 1", whatif.RemovalUndecided},
-		{"chain is empty", `[1,{"chain":[]}]`, "segments of log 1", whatif.RemovalUndecided},
+		{"chain is empty", `[1,{"chain":[]}]`, "log 1 has no segment", whatif.RemovalUndecided},
 		// Restate cannot decode the parameters either, so no node may stop.
 		{"invalid parameters", `[1,{"chain":[[1,{"index":0,"kind":"replicated","params":"x"}]]}]`,
 			"segments of log 1", whatif.RemovalBlocked},

@@ -76,7 +76,7 @@ func TestDescribe(t *testing.T) {
 		{"describe-loglet-unknown-node.txt", "unknown-node-1.7.12/b-tail-segment", viewLoglet(1, 2)},
 		{"describe-loglet-removed-node.txt", "removed-node-1.7.12/4-tombstone", viewLoglet(3, 5)},
 		{"describe-loglet-data-loss.txt", "storage-dataloss-1.7.12/3-data-loss-state", viewLoglet(0, 0)},
-		{"describe-loglet-unsatisfiable.txt", "patched-faults-1.7.12/06-bifrost-replication-unsatisfiable", viewLoglet(0, 2)},
+		{"describe-loglet-unsatisfiable.txt", "../damaged/replication-unsatisfiable", viewLoglet(0, 2)},
 	}
 	for _, test := range tests {
 		t.Run(test.golden, func(t *testing.T) {

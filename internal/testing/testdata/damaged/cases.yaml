@@ -1,4 +1,5 @@
-# The exports in this folder are intact. The cases damage them, or those of other folders.
+# bad-index and replication-unsatisfiable were captured after a patch of the metadata store. The exports in this folder
+# are intact. The cases damage them, or those of other folders.
 # TestDamagedExport_KeepsTheMemberAndGetsNoStep tries each kind of damage on two more.
 
 # A mistyped name takes nothing from the verdict or the prohibitions, and is no conflict of names.
@@ -120,3 +121,27 @@
   says: ['Do not restart single workers, add a worker or delete a partition store', 'Keep all disks and snapshots',
     'Do not set an interval']
   never: ['Set worker\.snapshots\.snapshot-interval', 'restatectl snapshots create']
+
+# The first two segments of each log have changed places, as after a bad merge. No selection of rules passes that.
+- run: check --rule nodeset-* ../../../../snapshots/examples/removed-node/before
+  edit: &swap [{files: bifrost_config.json, replace: '(?s)("chain": \[)(.*?\}\s*\]),(.*?\}\s*\])', with: '$1$3,$2'}]
+  exit: [3]
+  says: ['it is listed after segment']
+- run: check --rule nodeset-* ../../../../snapshots/examples/removed-node/after
+  edit: *swap
+  exit: [3]
+  json:
+    'captures.0.findings.#.rule': [nodeset-removed-node]
+    'captures.0.plan.#.action': [capture-nodesets]
+
+# A later release may have renamed the state. It may mean that the members have no copies.
+- run: describe --loglet 2_0 ../../../../snapshots/examples/removed-node/before
+  edit: &renamed [{files: nodes_config.json, replace: '"(read-write|disabled)"', with: '"retired"'}]
+  exit: [3]
+  says: ['The quorums are unknown', '"retired", which is not understood']
+  json:
+    loglet.quorums: null
+- run: check ../../../../snapshots/examples/removed-node/before
+  edit: *renamed
+  exit: [3]
+  never: ['is corrupt', 'is damaged', 'Do not restart']
