@@ -83,6 +83,7 @@ func ListGaps(s *snapshots.Snapshot) []ListedGap {
 			Null:    gap.KeyNotFound,
 			Damaged: gap.Damaged,
 			Cause:   gap.Cause,
+			Flaw:    gap.Flaw,
 		}
 	}
 	slices.SortStableFunc(gaps, func(a, b ListedGap) int {

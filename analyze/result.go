@@ -150,6 +150,7 @@ type ListedGap struct {
 	// Damaged is true if the document was captured but is partly or wholly corrupt.
 	Damaged bool               `json:"damaged,omitempty"`
 	Cause   documents.GapCause `json:"cause,omitempty"`
+	Flaw    documents.Flaw     `json:"-"`
 }
 
 // IsUnreadable reports whether input was supplied but could not be read, for damage or otherwise.

@@ -18,7 +18,9 @@ import (
 // An Outline joins the problems of a result with its plan. Text, Markdown, HTML and JSON all print
 // it, so a problem has the same letter in each, whatever their options.
 type Outline struct {
-	// Main are the problems that precede the plan: all errors, and all that the plan deals with.
+	// Damage are the problems that repeat the damage of an export. They have no letter.
+	Damage []Entry
+	// Main are the problems that precede the plan: all other errors, and all that the plan deals with.
 	Main []Entry
 	// Minor are the problems that can wait. They have no letter, and no numbered step repairs them.
 	Minor []Entry
@@ -74,9 +76,12 @@ func NewOutline(r *Result) *Outline {
 		id := problemID(problem)
 		entry := Entry{ID: id, Title: problem.Title, Problem: problem, Steps: stepsFor(plan, id)}
 		canWait := problem.Severity == lint.Note || hasUrgentWork && r.canWait(problem)
-		if canWait && len(entry.Steps) == 0 {
+		switch {
+		case r.damage.statesProblem(problem):
+			o.Damage = append(o.Damage, entry)
+		case canWait && len(entry.Steps) == 0:
 			o.Minor = append(o.Minor, entry)
-		} else {
+		default:
 			o.Main = append(o.Main, entry)
 		}
 	}

@@ -137,7 +137,9 @@ func newGoalIndex(result *Result) *goalIndex {
 		}
 	}
 	for i := range index.goals {
-		if fault := index.goals[i].Fault; result.suppresses(fault) || result.isSilentAbout(fault) {
+		fault := index.goals[i].Fault
+		mayBeInFile := fault.Kind == health.DocumentUndecodable && result.damage.hasWrongValue(fault.Document)
+		if mayBeInFile || result.suppresses(fault) || result.isSilentAbout(fault) {
 			index.goals[i].Actions = nil
 		}
 	}
@@ -180,8 +182,11 @@ func (index *goalIndex) addOwnGoal(finding *lint.Finding) []int {
 		return ofFault
 	}
 	index.ownGoals[finding] = len(index.goals)
-	stage := stageOf(list, index.severities[finding])
-	index.goals = append(index.goals, remedies.Goal{Actions: list, Stage: stage, Rule: finding.Rule})
+	goal := remedies.Goal{Actions: list, Stage: stageOf(list, index.severities[finding]), Rule: finding.Rule}
+	if index.result.damage.states(finding) {
+		goal.Stage, goal.IsAboutInput = remedies.Unnumbered, true
+	}
+	index.goals = append(index.goals, goal)
 	return append(ofFault, len(index.goals)-1)
 }
 

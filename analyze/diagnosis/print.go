@@ -59,10 +59,12 @@ func addResultFooter(p *page.Page, body *reportBody, needsAttention bool) {
 		addOutcome(p, result)
 		return // there was nothing to check, so a count of findings would mislead
 	}
-	if hasFindings || p.ShowAll || needsAttention {
-		p.AddBlankLine()
+	if hasFindings || p.ShowAll || result.damage == nil {
+		if hasFindings || p.ShowAll || needsAttention {
+			p.AddBlankLine()
+		}
+		addFindingCounts(p, result, body.firstRule())
 	}
-	addFindingCounts(p, result, body.firstRule())
 	if !p.ShowAll {
 		addUnreadableSummary(p, result)
 		addUndecidedSummary(p, result, body.mayOmitPlan(p))
@@ -78,8 +80,12 @@ const maxDocumentsShown = 6
 // nodesets that were not checked. rule is that of the first printed problem, or "" if there is
 // none.
 func addFindingCounts(p *page.Page, result *Result, rule string) {
+	counted := result.Result
+	if !p.ShowAll {
+		counted.Problems = slices.DeleteFunc(slices.Clone(counted.Problems), result.damage.statesProblem)
+	}
 	var tally report.Tally
-	tally.Add(&result.Result)
+	tally.Add(&counted)
 	repeatsAllClear := result.Verdict.Severity == 0 && lacksLiveState(result)
 	switch found := tally.FormatFindings(lint.Note); {
 	case p.ShowAll:
@@ -114,7 +120,8 @@ func summarizeGaps(result *Result, usesCache bool) gapSummary {
 			reason = wording.Capitalize(reason)
 		}
 		switch {
-		case gap.Cause == documents.Undecodable && result.reportsInvalidValue(): // the finding is more exact
+		case (gap.Cause == documents.Undecodable || gap.Flaw == documents.BrokenChain) && result.reportsInvalidValue():
+			// The file was read to its end, and the finding is more exact.
 		case gap.IsUnreadable() && !slices.Contains(damagedSources, source):
 			damagedSources = append(damagedSources, source)
 			summary.damaged = append(summary.damaged, gap.Source.String()+": "+gap.Reason)
@@ -140,28 +147,26 @@ func summarizeGaps(result *Result, usesCache bool) gapSummary {
 	return summary
 }
 
-// addReadErrors adds the first error in each of the files that the verdict calls unreadable. The full
-// report lists all gaps at its end instead.
-func addReadErrors(p *page.Page, result *Result) {
-	if !result.Verdict.namesUnreadableInput || p.ShowAll {
-		return
+// readErrors returns the errors in the files that the verdict calls unreadable. The full report
+// lists all gaps at its end instead.
+func readErrors(p *page.Page, result *Result) []string {
+	switch {
+	case !result.Verdict.namesUnreadableInput || p.ShowAll:
+		return nil
+	case result.damage != nil:
+		return result.damage.describe()
 	}
-	for _, description := range p.TruncateList(summarizeGaps(result, false).damaged, maxDocumentsShown) {
-		p.AddIndented(2, description)
-	}
+	return summarizeGaps(result, false).damaged
 }
 
 // AddMissingMetadata ends the report with the documents that the nodeset check lacks, and the commands
-// that export them. It does not repeat a verdict that names them as unreadable.
+// that export them. It omits the damaged exports, whose commands the report already has.
 func AddMissingMetadata(p *page.Page, result *Result) {
-	isUnreadable := func(export analyze.MissingExport) bool { return export.IsUnreadable }
-	if !result.Verdict.namesUnreadableInput || !lists.All(result.Coverage.Missing, isUnreadable) {
-		report.AddMissingMetadata(p, result.Coverage)
-		return
-	}
-	for _, export := range result.Coverage.Missing {
-		p.AddLine("For a new export, run: ", page.Code.Span(report.ExportCommand(export)))
-	}
+	coverage := result.Coverage
+	coverage.Missing = lists.Filter(coverage.Missing, func(export analyze.MissingExport) bool {
+		return !export.IsUnreadable || result.damage == nil
+	})
+	report.AddMissingMetadata(p, coverage)
 }
 
 // addUnreadableSummary lists the documents that could not be read: each damaged file with its
@@ -170,7 +175,7 @@ func addUnreadableSummary(p *page.Page, result *Result) {
 	truncate := func(list []string) []string { return p.TruncateList(list, maxDocumentsShown) }
 	cacheNotice := cachedMetadataNotice(result)
 	gaps := summarizeGaps(result, cacheNotice != "")
-	if !result.Verdict.namesUnreadableInput { // see addReadErrors
+	if !result.Verdict.namesUnreadableInput { // see readErrors
 		for _, description := range truncate(gaps.damaged) {
 			p.AddLine("Could not be read: ", description)
 		}
@@ -381,7 +386,7 @@ func CaptureSummary(name text.Untrusted, result *Result) string {
 	if result.Health.Basis == health.ConfigFilesOnly {
 		return wording.JoinWithDots(name.String(), result.Name.String())
 	}
-	text := report.FormatInventory(name, &result.Inventory, report.UnreadableKinds(result.Gaps)...)
+	text := report.FormatInventory(name, &result.Inventory, report.UnreadableKinds(result.Snapshot)...)
 	if len(result.Documents) == 0 {
 		text = "no metadata captured"
 	}

@@ -64,7 +64,7 @@ func AddMissingMetadata(p *page.Page, c analyze.Coverage) {
 		} else {
 			missing = append(missing, kind)
 		}
-		commands = append(commands, ExportCommand(export))
+		commands = append(commands, ExportCommand(string(export.Kind), export.File))
 	}
 	scope := "No nodeset was checked: "
 	if c.Nodesets == analyze.PastedNodesets {
@@ -82,8 +82,8 @@ func AddMissingMetadata(p *page.Page, c analyze.Coverage) {
 	p.AddLine(scope, strings.Join(reasons, ", and "), advice, page.Code.Span(strings.Join(commands, "; "))).NoWrap = true
 }
 
-// ExportCommand returns the shell command that saves the document of export to its file.
-func ExportCommand(export analyze.MissingExport) string {
-	command := message.New("restatectl metadata get -k {}", wording.ShellQuote(text.Untrusted(export.Kind).String()))
-	return command.RedirectTo(text.Untrusted(export.File).String()).String()
+// ExportCommand returns the shell command that saves the document with the metadata key to file.
+func ExportCommand(key, file string) string {
+	command := message.New("restatectl metadata get -k {}", wording.ShellQuote(text.Untrusted(key).String()))
+	return command.RedirectTo(text.Untrusted(file).String()).String()
 }

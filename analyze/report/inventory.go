@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/page"
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
@@ -100,11 +101,11 @@ func FormatInventory(clusterName text.Untrusted, counts *analyze.Inventory, dama
 		wording.If(counts.Partitions >= 0, wording.Count(counts.Partitions, "partition"))))
 }
 
-// UnreadableKinds returns the kind of document of each unreadable gap.
-func UnreadableKinds(gaps []analyze.ListedGap) (kinds []documents.Kind) {
-	for _, gap := range gaps {
-		if gap.IsUnreadable() {
-			kinds = append(kinds, documents.Kind(gap.Kind))
+// UnreadableKinds returns the kinds of document in s of which damage may hide whole entries.
+func UnreadableKinds(s *snapshots.Snapshot) (kinds []documents.Kind) {
+	for _, gap := range s.Gaps {
+		if gap.IsUnreadable() && (!s.IsFullyCaptured(gap.Kind) || s.IsFromCache(gap.Kind)) {
+			kinds = append(kinds, gap.Kind)
 		}
 	}
 	return kinds

@@ -49,14 +49,14 @@ func titlePrefix(pass *diagnosis.Pass, document *documents.Document) string {
 	return "In " + document.Key() + ", "
 }
 
-// correctOrExportAgain returns the action that rules out a mistake in the file of document.
-func correctOrExportAgain(pass *diagnosis.Pass, document *documents.Document) actions.Action {
-	action := advice.ExportAgain(document)
+// confirmCorruption returns export, which exports a document again, and the action for a value that
+// remains. A file may have been edited, so it proves no corruption.
+func confirmCorruption(pass *diagnosis.Pass, export actions.Action) actions.List {
+	remains := advice.Unrepairable("The metadata is corrupt.")
 	if pass.Snapshot.Origin.HasOnlyExports() {
-		action.Do = message.New(remedies.CorrectHandwrittenFile+
-			"Otherwise, export {} again, to rule out a damaged export.", document.Key())
+		remains = advice.Unrepairable("If the new export has this value too, the stored metadata is corrupt.")
 	}
-	return action
+	return actions.List{export, advice.ForbidRestarts(remains, nil)}
 }
 
 // invalidValueActions returns the remediation for an invalid value in document. Exported log metadata
@@ -65,10 +65,7 @@ func invalidValueActions(pass *diagnosis.Pass, document *documents.Document) act
 	if document.Kind == documents.BifrostConfig && pass.Snapshot.Origin.HasOnlyExports() {
 		return chainRepairActions(pass.Capture)
 	}
-	return actions.List{
-		correctOrExportAgain(pass, document),
-		advice.ForbidRestarts(advice.Unrepairable("The metadata is corrupt."), nil),
-	}
+	return confirmCorruption(pass, advice.ExportAgain(document))
 }
 
 func reportInvalidValues(pass *diagnosis.Pass) {
@@ -97,6 +94,7 @@ func reportInvalidValues(pass *diagnosis.Pass) {
 		case anomaly.Kind == text.InvalidValue:
 			finding.Title = what + " is " + anomaly.Value + ", expected " + anomaly.Expected
 			finding.Why = "No server can decode this document. Running servers keep using their cached older version."
+			finding.DefectOf = anomaly.Document.Kind
 			finding.Actions = invalidValueActions(pass, anomaly.Document)
 		default:
 			finding.Severity = lint.Warning
@@ -109,7 +107,7 @@ func reportInvalidValues(pass *diagnosis.Pass) {
 					Do: message.New(
 						"If the cluster runs a newer Restate release, check the capture with a newer restate-lint."),
 				},
-				correctOrExportAgain(pass, anomaly.Document),
+				advice.ExportAgain(anomaly.Document),
 			}
 		}
 		pass.Report(finding)
@@ -131,10 +129,7 @@ func reportNodeIDZero(pass *diagnosis.Pass) {
 		Expected: "node ids of 1 or higher",
 		Why:      "The id 0 means \"no node\", so other nodes refuse to communicate with this node.",
 		Pos:      nodes.Get(0).Pos,
-		Actions: actions.List{
-			advice.RecaptureNodes,
-			advice.ForbidRestarts(advice.Unrepairable("The metadata is corrupt."), nil),
-		},
+		Actions:  confirmCorruption(pass, advice.RecaptureNodes),
 	}
 	hasDefaultProvider := logs != nil && logs.DefaultProvider != nil
 	if !pass.Snapshot.Release().Has(cluster.RecordsRelease) && !hasDefaultProvider {
@@ -183,6 +178,7 @@ func corruptSegmentsFinding(pass *diagnosis.Pass, corrupt noderefs.Segments) lin
 		Expected: "a valid log chain",
 		Why:      corruptSegmentImpact(corrupt[0].Log, corrupt[0].ChainIndex),
 		Actions:  chainRepairActions(pass.Capture),
+		DefectOf: documents.BifrostConfig,
 	}
 	for _, segment := range corrupt[:min(len(corrupt), lint.MaxExamples)] {
 		found := segment.Log.Validate(segment.ChainIndex)
@@ -214,6 +210,7 @@ func corruptLogFinding(pass *diagnosis.Pass, log *snapshots.Log, part, observed,
 		Why:      "Restate and restatectl panic when they read this log.",
 		Pos:      log.Pos(),
 		Actions:  chainRepairActions(pass.Capture),
+		DefectOf: documents.BifrostConfig,
 	}
 }
 

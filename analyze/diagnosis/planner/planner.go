@@ -118,7 +118,7 @@ func planFrom(start *run) (plan *Plan, main *run) {
 	plan.LaterSteps = plan.recordStage(remedies.Later, main.planStage(goals, byStage[remedies.Later]))
 	for _, i := range byStage[remedies.Unnumbered] {
 		separate := main.clone()
-		if AreIndependent(goals[i].Actions) { // neither the end of the plan nor its fork applies to them
+		if goals[i].IsAboutInput || AreIndependent(goals[i].Actions) { // neither the plan's end nor its fork applies
 			separate.hasEnded = false
 			separate.model.earlyEnd = earlyEnd{}
 			separate.branch, separate.when = "", nil

@@ -13,6 +13,9 @@ type Goal struct {
 	Fault *health.Condition
 	// Rule is the rule of the finding that the actions resolve, or "".
 	Rule string
+	// IsAboutInput is set for an Unnumbered goal that concerns a damaged file. Its steps apply
+	// wherever the plan for the cluster ends.
+	IsAboutInput bool
 }
 
 // A Stage is a section of a plan. The actions of one stage are merged and ordered together, and all

@@ -58,9 +58,6 @@ func (*triage) explainRemovedVoters(*health.Condition) actions.List {
 	}}
 }
 
-// CorrectHandwrittenFile begins the first step for corrupt metadata that may come from no cluster.
-const CorrectHandwrittenFile = "If you wrote this file by hand and no cluster has it, correct it. "
-
 // MakeRoomActions returns the actions for a cluster with the defect integrity.StoreRejectsWrite.
 // None needs a restart, after which further partitions would stay without a leader.
 func MakeRoomActions(status *health.Status) actions.List {

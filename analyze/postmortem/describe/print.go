@@ -28,7 +28,8 @@ func addDescription(p *page.Page, description *Description) {
 	if description.Loglet != nil && !description.hasOverview() && !p.ShowAll {
 		p.Width = cmp.Or(p.Width, logletWidth)
 	}
-	report.AddInventory(p, description.ClusterName, &description.Inventory, report.UnreadableKinds(description.Gaps)...)
+	unreadable := report.UnreadableKinds(description.snapshot.Snapshot)
+	report.AddInventory(p, description.ClusterName, &description.Inventory, unreadable...)
 	if description.Sources != nil {
 		addSources(p, description)
 	}

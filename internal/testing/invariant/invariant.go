@@ -125,7 +125,7 @@ func checkClaims(r *diagnosis.Result) (violations []string) {
 }
 
 // checkWorstIsNamed requires the verdict to name the cause of the worst error or warning: by the
-// condition that it details, as an absent member, or by its title.
+// condition that it details, as an absent member, as a damaged export, or by its title.
 func checkWorstIsNamed(result *diagnosis.Result) []string {
 	problems := result.Problems
 	if len(problems) == 0 || problems[0].Severity < lint.Warning {
@@ -140,7 +140,8 @@ func checkWorstIsNamed(result *diagnosis.Result) []string {
 		byTitle := states(f.Title) || states(problems[0].Title)
 		asMember := f.IsAboutMember() && states("nodesets reference")
 		asPartitions := f.Affected.Unit == lint.PartitionUnit && len(problems[0].Causes) > 1 && states("partitions")
-		if byTitle || asMember || asPartitions {
+		asDamagedFile := f.DefectOf != "" && result.Snapshot.Origin.HasOnlyExports() && states(f.Pos.File.String())
+		if byTitle || asMember || asPartitions || asDamagedFile {
 			return true
 		}
 		byFault := f.Fault.Kind != "" && states(result.FaultOf(f).Text.String())

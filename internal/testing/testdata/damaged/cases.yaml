@@ -10,7 +10,7 @@
   json:
     captures.0.health.service: outage
     'captures.0.findings.#(rule=="node-name-conflict")#|#': 0
-    'captures.0.plan.#.action': [recapture, no-known-repair, capture-nodesets]
+    'captures.0.plan.#.action': [capture-nodesets, recapture, no-known-repair]
 - run: check unsafe-start
   edit: [{files: nodes_config.json, replace: '"name":"n1"', with: '"name":7'}]
   exit: [3]
@@ -20,15 +20,15 @@
   exit: [3]
   says: ['N3 lost its log data', 'keep it stopped']
   json:
-    'captures.0.plan.#.action': [recapture, no-known-repair, capture-nodesets]
+    'captures.0.plan.#(stage=="repair")#.action': [capture-nodesets]
 
-# A mistyped value in the log metadata ends the plan at its repair. The prohibitions stay.
+# A mistyped value in the log metadata withholds the repair. The prohibitions stay.
 - run: check lost-log-store
   edit: [{files: bifrost_config.json, replace: '"version":\d+', with: '"version":"x"'}]
   exit: [3]
   says: ['keep it stopped', 'Keep any old disk of N3', 'Do not remove any log server']
   json:
-    'captures.0.plan.#.action': [save-cached-metadata, repair-stored-document]
+    'captures.0.plan.#(stage=="repair")#.action': [capture-nodesets]
 - run: check ../../../../snapshots/examples/removed-node/after
   edit: [{files: bifrost_config.json, replace: '"version": \d+', with: '"version": "x"'}]
   exit: [3]
@@ -48,8 +48,8 @@
     - {files: nodes_config.json, replace: '"name": "n3",', with: ''}
     - {files: bifrost_config.json, replace: '"version": \d+,', with: ''}
   exit: [3]
-  says: ['nodes_config.json: line \d+, column \d+: "name" is missing: the name of N3 must be a string',
-    '(?s)bifrost_config.json: line 1, column 1: "version" is missing.*\nFindings']
+  says: ['nodes_config.json:\d+:\d+: "name" is missing: the name of N3 must be a string',
+    '(?s)bifrost_config.json:1:1: "version" is missing.*\nFindings']
   never: ['shows no outage']
   json:
     'captures.0.findings.#.fingerprint': [nodeset-removed-node@node/N4]
@@ -94,7 +94,7 @@
 - run: check lost-log-store
   edit: [{files: nodes_config.json, replace: '(?s).+', with: '{"nodes": ['}]
   exit: [3]
-  says: ['nodes_config.json: truncated']
+  says: ['nodes_config.json:1:11: truncated']
   never: ['(?i)restart', 'metadata-corrupt', 'is nothing']
 
 # N3 and N5 were killed. The loglet view must not count on them.
@@ -145,3 +145,78 @@
   edit: *renamed
   exit: [3]
   never: ['is corrupt', 'is damaged', 'Do not restart']
+
+# A value was replaced before the export was shared. The store has it only if a new export does.
+- run: check ../../../../snapshots/examples/removed-node/before
+  edit: [{files: nodes_config.json, replace: 'fingerprint": \d+', with: 'fingerprint": "REDACTED"'}]
+  exit: [3]
+  says: ['(?s)is damaged\.\s+nodes_config.json:3:26: .*get -k nodes_config.*If the new export.*Do not restart any node']
+  never: ['(?s)REDACTED.*REDACTED', 'The metadata is corrupt', 'No repair is known', 'at least \d', '(?i)could not be read']
+  json:
+    'captures.0.findings.#(severity=="error")#.rule': [metadata-corrupt]
+    'captures.0.gaps.#(damaged==true)#.kind': [nodes_config]
+
+# The parameters were decoded to read them.
+- run: check ../../../../snapshots/examples/removed-node/before
+  edit:
+    - {files: bifrost_config.json, replace: '"params": "(.*)"', with: '"params": $1'}
+    - {files: bifrost_config.json, replace: '\\"', with: '"'}
+  exit: [3]
+  says: ['bifrost_config.json:\d+:\d+: ', '"params" is an object', 'help check', 'get -k bifrost_config', 'FROM logs',
+    'Do not restart any node']
+  never: ['(?s)must be a string.*must be a string', 'repair the metadata store']
+
+# Parameters that are not JSON may have the format of a later release.
+- run: check ../../../../snapshots/examples/removed-node/before
+  edit: [{files: bifrost_config.json, replace: '"params": "', with: '"params": "v2:'}]
+  exit: [3]
+  says: ['bifrost_config.json:\d+:\d+: "params" is', 'get -k bifrost_config', 'Do not restart any node']
+  never: ['corrupt', 'damaged']
+
+# A missing key says nothing about the store.
+- run: check ../../../../snapshots/examples/removed-node/before
+  edit: [{files: bifrost_config.json, replace: '"version": \d+,', with: ''}]
+  exit: [3]
+  says: ['(?s)is damaged\.\s+bifrost_config.json:1:1: .*help check.*get -k bifrost_config']
+  never: ['corrupt', 'restart', '(?i)could not be read']
+
+# Each row has its nodeset, in a chain that is out of order or cut off. An unread open segment may name N4.
+- run: check ../../../../snapshots/examples/removed-node/after
+  edit: *swap
+  exit: [3]
+  says: ['loglet 0_0', 'Do not restart any node']
+  never: ['(?m)log \d+, segment \d+\s*$']
+  json:
+    'captures.0.findings.#.rule': [metadata-corrupt, nodeset-removed-node]
+    'captures.0.plan.#(stage=="repair")#.action': [capture-nodesets]
+- run: check ../../../../snapshots/examples/removed-node/after
+  edit: [{files: bifrost_config.json, replace: '(?s)("index": 9).*', with: '$1'}]
+  exit: [3]
+  says: ['bifrost_config.json:\d+:\d+: truncated', 'at least \d logs', 'loglet 0_8', 'get -k bifrost_config', '(?i)do not [^.]{0,30}stop']
+  never: ['(?m)log \d+, segment \d+\s*$', 'corrupt']
+  json:
+    'captures.0.plan.#.action': [capture-nodesets]
+- run: check ../../../../snapshots/examples/removed-node/after
+  edit: [{files: nodes_config.json, replace: '(?s)("Tombstone"\s*\]).*', with: '$1'}]
+  exit: [3]
+  says: ['nodeset-removed-node', 'get -k nodes_config', '(?i)do not [^.]{0,30}stop']
+
+# The steps that prevent further damage stay, whichever document is damaged.
+- run: check unsafe-start
+  edit: [{files: bifrost_config.json, replace: '"version": ?\d+', with: '"version": "x"'}]
+  exit: [3]
+  says: ['(?s)Do not start or restart any node.*\nFindings', 'not even automatically']
+
+# jq 1.6 rounded a number. A new export does not depend on the plan, so the report stays short.
+- run: check ../../../../snapshots/examples/removed-node/after
+  edit: [{files: nodes_config.json, replace: '2736039932472987820', with: '2736039932472987600'},
+    {files: nodes_config.json, replace: '647613930453073921', with: '647613930453073900'}]
+  exit: [1]
+  says: ['capture-damaged', 'nodeset-removed-node']
+  omits: ['--trim-log']
+
+# The capture script wrote these files, so the stored metadata is corrupt.
+- run: check bad-index
+  exit: [3]
+  says: ['segment 0 is corrupt', 'repair the metadata store']
+  never: ['Could not be read', 'new export']

@@ -1,0 +1,110 @@
+package diagnosis
+
+import (
+	"cmp"
+	"slices"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/page"
+	"restate-lint/analyze/report"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/text/escape"
+)
+
+// exportDamage holds the unreadable gaps of an input that consists of exports. Such files get
+// edited, merged and cut, so a report blames the file before the cluster, and asks for a new export.
+type exportDamage []documents.Gap
+
+// findExportDamage returns nil unless s has only exports, and one of them is unreadable. Segments
+// that are merely not understood are no damage.
+func findExportDamage(s *snapshots.Snapshot) exportDamage {
+	isDamage := func(gap documents.Gap) bool {
+		return gap.Kind.IsStored() && gap.IsUnreadable() && (gap.Cause != documents.Undecodable || gap.Flaw.IsDefect())
+	}
+	if !s.Origin.HasOnlyExports() || !slices.ContainsFunc(s.Gaps, isDamage) {
+		return nil
+	}
+	return lists.Filter(s.Gaps, documents.Gap.IsUnreadable)
+}
+
+func (d exportDamage) hasWrongValue(kind documents.Kind) bool {
+	return slices.ContainsFunc(d, func(gap documents.Gap) bool {
+		return gap.Kind == kind && gap.Flaw.MayBeStored()
+	})
+}
+
+// states reports whether f only repeats d. Such a finding has no numbered step, and the text report
+// lists it only with --all.
+func (d exportDamage) states(f *lint.Finding) bool {
+	return f.DefectOf != "" && d.hasWrongValue(f.DefectOf)
+}
+
+func (d exportDamage) statesProblem(p *analyze.Problem) bool { return lists.All(p.Causes, d.states) }
+
+// describeUnreadableFiles returns a clause that names the unreadable files of r, of which there
+// must be one. It calls an export unreadable only if nothing of it was used.
+func (r *Result) describeUnreadableFiles() string {
+	gaps := lists.Filter(r.Gaps, analyze.ListedGap.IsUnreadable)
+	files := lists.SortedUnion(lists.Map(gaps, func(gap analyze.ListedGap) string { return gap.Source.String() }))
+	isUsed := func(gap documents.Gap) bool { return r.Snapshot.DocumentByKey(gap.Key) != nil }
+	switch {
+	case !slices.ContainsFunc(r.damage, isUsed):
+		return wording.JoinAnd(files) + " could not be read" +
+			wording.If(r.Coverage.Nodesets == analyze.NoNodesets, ", so no nodeset was checked")
+	case lists.All(r.damage, func(gap documents.Gap) bool { return gap.Damaged }):
+		return wording.ListWithVerb(files, "is", "are") + " damaged"
+	}
+	return wording.ListWithVerb(files, "is", "are") + " only partly readable"
+}
+
+// describe returns the place and the reason of each defect, and of the first other error in each
+// file, from which its later errors usually follow.
+func (d exportDamage) describe() (lines []string) {
+	for _, ofFile := range lists.GroupBy(d, func(gap documents.Gap) text.Untrusted { return gap.Source }) {
+		for i, gap := range ofFile {
+			if i == 0 || gap.Flaw.IsDefect() {
+				lines = append(lines, escape.Sanitize(cmp.Or(gap.Located, gap.Source.String()+": "+gap.Reason)))
+			}
+		}
+	}
+	return lines
+}
+
+// addNewExports adds the commands that export the damaged documents of r again, and what to do if
+// the damage remains. awaitsFiles is set if the plan has no other step.
+func addNewExports(p *page.Page, r *Result, awaitsFiles bool) {
+	const width = len(report.MeanwhileLabel)
+	var commands []string
+	advice, conclusion := "Export the file again.", ""
+	for _, gap := range r.damage {
+		if gap.Kind.IsStored() && gap.Key != "" {
+			commands = append(commands, report.ExportCommand(gap.Key, r.Snapshot.OutputFileName(gap.Key+".new")))
+		}
+		if gap.Flaw.IsDefect() {
+			advice = "Correct the file (see `restate-lint help check`), or export it again."
+		}
+		if gap.Flaw.MayBeStored() {
+			conclusion = "If the new export has this value too, " +
+				wording.If(gap.Damaged, "the stored metadata is corrupt: ") + "send it to Restate's developers."
+		}
+	}
+	p.AddBlankLine()
+	p.AddLabelled(0, page.Bold.Span("Next:"), advice).LabelWidth = width
+	for _, command := range p.TruncateList(lists.SortedUnion(commands), maxDocumentsShown) {
+		p.AddIndented(width+3, page.Code.Span(command)).NoWrap = true
+	}
+	more := wording.JoinNonEmpty(" ", wording.If(awaitsFiles, "The repair needs intact files."), conclusion)
+	if more != "" {
+		p.AddIndented(width+1, more)
+	}
+	if r.damage.hasWrongValue(documents.BifrostConfig) {
+		p.AddIndented(width+1, "In that case, also save the copy that running servers have in memory:")
+		save := "restatectl sql --json 'SELECT * FROM logs' > " + r.Snapshot.OutputFileName("logs.saved")
+		p.AddIndented(width+3, page.Code.Span(save)).NoWrap = true
+	}
+}
