@@ -24,14 +24,14 @@ type move struct {
 
 // ExplainMissing returns sanitized sentences about the captures among compared that have no golden
 // file. They name the files that the captures may have had before they were moved, or under another
-// root.
+// root, in which case it sets s.HasOldRoot. Call it before the store is changed.
 func (s *Search) ExplainMissing(compared []*golden.Comparison) (sentences []string) {
 	missing := lists.Filter(compared, func(c *golden.Comparison) bool { return c.State == golden.Missing })
 	if len(missing) == 0 || len(s.stored) == 0 {
 		return nil
 	}
 	unused := s.findUnused(compared)
-	var roots []string
+	var roots, explained []string
 	for _, c := range missing {
 		moves := s.listMoves(c.Capture, unused)
 		i := slices.IndexFunc(moves, func(m move) bool { return c.IsOfCluster(unused[m.from]()) })
@@ -44,8 +44,14 @@ func (s *Search) ExplainMissing(compared []*golden.Comparison) (sentences []stri
 			})
 		}
 		if i >= 0 {
-			roots = append(roots, moves[i].root)
+			roots, explained = append(roots, moves[i].root), append(explained, moves[i].from)
 			sentences = append(sentences, s.describeMove(moves[i], relation))
+		}
+	}
+	oldRoots := lists.Without(lists.SortedUnion(roots), []string{""})
+	for _, name := range lists.Without(s.stored, explained) { // their exports may have failed or vanished
+		if m := s.moveFromRoots(name, oldRoots); m.to != "" && unused[name] != nil {
+			sentences = append(sentences, s.describeMove(m, "may have been accepted under an earlier root"))
 		}
 	}
 	sentences = lists.SortedUnion(sentences) // the captures of a series share a file
@@ -53,7 +59,21 @@ func (s *Search) ExplainMissing(compared []*golden.Comparison) (sentences []stri
 		sentences[len(sentences)-1] += fmt.Sprintf(". To leave the files where they are, use %s %v",
 			s.RootOption, display(roots[0]))
 	}
+	s.HasOldRoot = len(oldRoots) > 0
 	return sentences
+}
+
+// moveFromRoots returns the move of the named file if one of roots may have given it that name, and
+// else the zero move. It prefers a root under which the path exists, and never replaces a file.
+func (s *Search) moveFromRoots(name string, roots []string) (m move) {
+	for _, root := range roots {
+		to := relative(s.root, path.Join(root, name))
+		fitsCurrentRoot := s.exists(name) || anyContains([]string{stdinName, relative(s.root, root)}, name)
+		if to != "" && !slices.Contains(s.stored, to) && (s.exists(to) || m.to == "" && !fitsCurrentRoot) {
+			m = move{from: name, to: to, root: root}
+		}
+	}
+	return m
 }
 
 // describeMove returns the advice to make the move m. relation is the reason, as a predicate.

@@ -72,6 +72,17 @@ func TestGolden_ArchivesFindTheirFilesThroughEveryPath(t *testing.T) {
 	}
 }
 
+func TestGolden_LastCaptureOfAnArchiveCountsOnce(t *testing.T) {
+	healthy, _, _ := readExports(t)
+	t.Chdir(t.TempDir())
+	healthy.packTo(t, "captures/all.tar", "a/", "b/")
+	mustExit(t, "golden accept captures", 0)
+	healthy.packTo(t, "captures/all.tar", "a/")
+	if out := mustExit(t, "golden check captures", 1); !strings.Contains(out, "1 capture: ") {
+		t.Errorf("golden check does not count one capture:\n%s", out)
+	}
+}
+
 // A search names a compressed file without its extension, and an argument with it.
 func TestGolden_CompressedDumpsFindTheirFilesThroughEveryPath(t *testing.T) {
 	var content bytes.Buffer
