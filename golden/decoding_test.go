@@ -81,8 +81,8 @@ func TestDecode_UndoesLayoutOfFile(t *testing.T) {
 		{"setting of one node", analyze.Entity{Kind: "setting", Name: "own"}, "map[N1:1]"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			facts, exists := g.Facts[test.entity]
-			if !exists {
+			facts := g.FactsOf(test.entity)
+			if facts == nil {
 				t.Fatalf("Decode() has no entity %v, want it with the facts %s", test.entity, test.want)
 			}
 			if got := fmt.Sprint(facts); got != test.want {

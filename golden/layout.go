@@ -27,16 +27,20 @@ const (
 // listedKinds are the kinds of entities that a file can list completely, in sorted order.
 var listedKinds = []string{"log", "node", "partition", "service"}
 
-// toFileLayout returns a copy of table as a file stores it, and the value of the key "lists_all".
-func toFileLayout(table analyze.FactTable) (stored analyze.FactTable, listsAll []string) {
-	stored = make(analyze.FactTable, len(table))
+// toFileLayout returns table and logs as a file stores them, and the value of the key "lists_all".
+func toFileLayout(table analyze.FactTable, logs []cluster.LogID) (stored analyze.FactTable, listsAll []string) {
+	stored = make(analyze.FactTable, len(table)+len(logs))
+	exists := analyze.Facts{existsFact: {Text: "yes"}}
 	for entity, facts := range table {
 		own := stored.Of(entity)
 		maps.Copy(own, facts)
 		maps.DeleteFunc(own, func(_ string, value analyze.FactValue) bool { return value.Text == "" })
 		if len(own) == 0 && slices.Contains(groupedKinds, entity.Kind) {
-			own.Add(existsFact, "yes")
+			stored[entity] = exists
 		}
+	}
+	for _, id := range logs {
+		stored[analyze.NumberedEntity("log", id)] = exists
 	}
 	for _, kind := range listedKinds {
 		if table.IsComplete(kind) {

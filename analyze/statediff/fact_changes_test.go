@@ -50,7 +50,7 @@ func TestCompare_OmitsEventsOfOlderDocument(t *testing.T) {
 	before := edits{fact("node N1", "liveness", "alive")}
 	changed := func(more edit) edits {
 		return edits{
-			fact("node N1", "liveness", "dead"), fact("node N2", "name", "b"), fact("log 0", "state", "open"), more,
+			fact("node N1", "liveness", "dead"), fact("node N2", "name", "b"), hasLog(0), more,
 		}
 	}
 	runComparisons(t, descriptions, []comparisonTest{
@@ -210,10 +210,15 @@ func TestCompare_OrdersEventsBySignificance(t *testing.T) {
 			state.Facts.Of(analyze.NumberedEntity(kind, cluster.NodeID(1))).AddCounter(name, value)
 		}
 	}
-	low := edits{counter("node", "generation", 1), counter("log", "trim point", 1)}
-	high := edits{counter("node", "generation", 2), counter("log", "trim point", 2)}
+	trimmedTo := func(lsn cluster.LSN) edit {
+		point := snapshots.TrimPoint{LSN: lsn, Report: new(snapshots.TrimReport)}
+		log := &snapshots.Log{ID: 1, Segments: make([]snapshots.Segment, 1), TrimPoint: point}
+		return func(state *State) { state.Chains = map[cluster.LogID]*snapshots.Log{1: log} }
+	}
+	low := edits{counter("node", "generation", 1), hasLog(1), trimmedTo(1)}
+	high := edits{counter("node", "generation", 2), hasLog(1), trimmedTo(2)}
 	runComparisons(t, descriptions, []comparisonTest{
-		{"rise", low, append(high, fact("log 0", "state", "open")), "created, restarted, trimmed"},
+		{"rise", low, append(high, hasLog(0)), "created, restarted, trimmed"},
 		{"fall", high, low, "generation went backwards"}, // a node may forget a trim point
 	})
 }

@@ -34,6 +34,11 @@ func stateAfter(list ...edit) *State {
 	return state
 }
 
+// hasLog adds a log without a chain, as a golden file has it.
+func hasLog(id cluster.LogID) edit {
+	return func(state *State) { state.LogIDs = lists.SortedUnion(state.LogIDs, []cluster.LogID{id}) }
+}
+
 // fact sets a fact, as a golden file spells it.
 func fact(entity, name, value string) edit {
 	var key analyze.Entity
@@ -150,7 +155,7 @@ func TestCompare_ResolvesFindingOnlyWithEvidence(t *testing.T) {
 		{"another cluster", edits{warning, fact("cluster", "name", "a")}, edits{fact("cluster", "name", "b")},
 			"undecided"},
 		{"older export", edits{warning}, edits{olderLogs}, "undecided"},
-		{"log vanished", edits{warning, fact("log 0", "state", "open"), fact("node N2", "name", "b")}, nil,
+		{"log vanished", edits{warning, hasLog(0), fact("node N2", "name", "b")}, nil,
 			"undecided"},
 		{"fact lost", edits{warning, alive}, nil, "undecided"},
 		{"document lost", edits{warning, table}, edits{noTable}, "undecided"},
@@ -212,7 +217,7 @@ func TestCompare_FindsLostFeatures(t *testing.T) {
 	const loss = "cluster-features-lost@document/nodes_config/part/features"
 	runComparisons(t, summarize, []comparisonTest{
 		{"all lost", features("a"), features("none"), loss},
-		{"other event", features("a"), append(features("none"), fact("log 0", "state", "open")), "created, " + loss},
+		{"other event", features("a"), append(features("none"), hasLog(0)), "created, " + loss},
 		{"exchanged", features("a b"), features("b c"), loss},
 		{"first", features("none"), features("a"), "features: none → a"},
 		{"added", features("b"), features("c b"), "features: b → c b"},

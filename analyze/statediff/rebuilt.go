@@ -22,6 +22,7 @@ var historyFacts = map[string]string{
 func (state *State) WithoutHistory() *State {
 	shape := &State{
 		Facts:         make(analyze.FactTable, len(state.Facts)),
+		LogIDs:        state.LogIDs,
 		Findings:      state.Findings,
 		Documents:     state.Documents,
 		PartialTables: state.PartialTables,

@@ -5,18 +5,18 @@ import (
 	"testing"
 
 	"restate-lint/analyze"
+	"restate-lint/snapshots/cluster"
 )
 
 func TestWithoutHistory_ComparesOnlyTheShape(t *testing.T) {
 	node, log := analyze.NumberedEntity("node", uint32(1)), analyze.NumberedEntity("log", uint32(0))
 	partition, service := analyze.NumberedEntity("partition", uint32(0)), analyze.NamedEntity("service", "Cart")
 	build := func() *State {
-		return &State{Facts: analyze.FactTable{
+		return &State{LogIDs: []cluster.LogID{0}, Facts: analyze.FactTable{
 			analyze.WholeCluster: {
 				"fingerprint": {Text: "a"}, FeaturesFact: {Text: "a"}, "logs": {Text: "all"}, "services": {Text: "all"},
 			},
 			node:      {"name": {Text: "a"}, "storage": {Text: "read-write"}},
-			log:       {},
 			partition: {"replicas": {Text: "N1"}, "policies": {Text: "none"}},
 			service:   {"deployment": {Text: "a"}},
 		}}
@@ -37,9 +37,12 @@ func TestWithoutHistory_ComparesOnlyTheShape(t *testing.T) {
 	} {
 		t.Run(fmt.Sprintf("%v %s", test.entity, test.fact), func(t *testing.T) {
 			next := build()
-			if test.fact == "" {
+			switch {
+			case test.entity == log:
+				next.LogIDs = nil
+			case test.fact == "":
 				delete(next.Facts, test.entity)
-			} else {
+			default:
 				next.Facts[test.entity].Add(test.fact, "b")
 			}
 			d := Compare(build().WithoutHistory(), next.WithoutHistory())

@@ -60,6 +60,19 @@ func BenchmarkAbsentNodes(b *testing.B) {
 	}
 }
 
+// BenchmarkUnchangedGolden compares the run that CI repeats every day with check, on the largest
+// number of logs. The ratio was about 2 while the comparison formatted the facts of every log.
+func BenchmarkUnchangedGolden(b *testing.B) {
+	nodes, _ := writeMetadata(b, absentNodeClusters[2])
+	capture, store := filepath.Dir(nodes), filepath.Join(b.TempDir(), "goldens")
+	measure(b, restateLint(b, "golden", "accept", "--force", "--allow-new-errors", "--dir", store, capture))
+	comparison{
+		subject:   restateLint(b, "golden", "check", "--dir", store, capture),
+		reference: restateLint(b, "check", capture),
+		maxTime:   withNoise(1.1), maxMemory: withNoise(1.1),
+	}.run(b)
+}
+
 // BenchmarkUpgrade compares upgrade with check. The upgrade gate includes a check, and should add
 // little to it.
 func BenchmarkUpgrade(b *testing.B) {

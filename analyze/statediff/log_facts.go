@@ -1,0 +1,109 @@
+package statediff
+
+import (
+	"slices"
+
+	"restate-lint/analyze"
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// A cluster can have 65,535 logs, of which few change, and a golden file stores only their ids. So a
+// state has no table entry for each log, and formats the facts of a log only on demand.
+
+// The values of a log's fact "state".
+const (
+	logOpen   = "open"
+	logSealed = "sealed"
+)
+
+// A logSummary is what the facts of a log are made of, apart from the nodeset of its last segment.
+type logSummary struct {
+	exists, hasSegments, isSealed, isReplicated bool
+	// trimFact names the fact that shows how far the log is trimmed, or is "". trimLSN is its value.
+	trimFact    string
+	trimLSN     cluster.LSN
+	segment     cluster.SegmentIndex
+	replication cluster.Replication
+}
+
+// addLogs sets LogIDs and Chains. logs may be nil.
+func (state *State) addLogs(logs *snapshots.Logs) {
+	state.Chains = make(map[cluster.LogID]*snapshots.Log, logs.Len())
+	for log := range logs.All() {
+		state.Chains[log.ID] = log
+		state.LogIDs = append(state.LogIDs, log.ID)
+	}
+	state.LogIDs = slices.Compact(state.LogIDs) // a damaged document can repeat a log
+	if logs != nil && logs.Document.Complete {
+		state.Facts.MarkComplete("log")
+	}
+}
+
+func (state *State) summarizeLog(id cluster.LogID) (summary logSummary, nodeset []cluster.NodeID) {
+	log := state.Chains[id]
+	if log == nil || log.Tail() == nil {
+		return logSummary{exists: lists.HasSorted(state.LogIDs, id)}, nil
+	}
+	tail := log.Tail()
+	summary = logSummary{exists: true, hasSegments: true, isSealed: tail.Kind == snapshots.SealMarker, segment: tail.Index}
+	if point := log.TrimPoint; point.Report != nil {
+		firstKept := max(point.LSN+1, log.Head().BaseLSN, 1)
+		summary.trimFact, summary.trimLSN = "trim point", firstKept-1
+	} else if state.Facts.IsComplete("log") {
+		summary.trimFact, summary.trimLSN = "head lsn", log.Head().BaseLSN
+	}
+	if tail.Placement != nil {
+		summary.isReplicated, summary.replication = true, tail.Placement.Replication
+	}
+	return summary, tail.Nodeset()
+}
+
+// FactsOf returns the facts of any entity, including a log. It returns nil if the state lacks e.
+func (state *State) FactsOf(e analyze.Entity) analyze.Facts {
+	if e.Kind != "log" {
+		return state.Facts[e]
+	}
+	log, nodeset := state.summarizeLog(cluster.LogID(e.ID))
+	if !log.exists {
+		return nil
+	}
+	facts := make(analyze.Facts)
+	if log.trimFact != "" {
+		facts.AddCounter(log.trimFact, uint64(log.trimLSN))
+	}
+	isTransient := state.Facts[e]["state"].Transient
+	if log.isSealed {
+		facts["state"] = analyze.FactValue{Text: logSealed, Transient: isTransient}
+	} else if log.hasSegments {
+		facts["state"] = analyze.FactValue{Text: logOpen, Transient: isTransient}
+		facts.AddCounter("segment", uint64(log.segment))
+	}
+	if log.isReplicated {
+		facts["nodes"] = analyze.NodeSetValue(nodeset)
+		facts.Add("replication", log.replication)
+	}
+	return facts
+}
+
+// compareLogs adds the changes of all logs, and returns how many logs the two states have together.
+func (c *comparer) compareLogs(changes factChanges) int {
+	ids := c.before.LogIDs
+	if !slices.Equal(ids, c.after.LogIDs) {
+		ids = lists.SortedUnion(ids, c.after.LogIDs)
+	}
+	var edits []*FactChange
+	for _, id := range ids {
+		was, oldNodeset := c.before.summarizeLog(id)
+		now, newNodeset := c.after.summarizeLog(id)
+		if was != now || !slices.Equal(oldNodeset, newNodeset) {
+			c.compareEntity(analyze.NumberedEntity("log", id), changes)
+		}
+		if was.hasSegments && now.hasSegments {
+			edits = append(edits, nodesetEdits(c.before.Chains[id], c.after.Chains[id])...)
+		}
+	}
+	changes[factKey{"log", editedNodesetFact}] = edits
+	return len(ids)
+}
