@@ -62,7 +62,11 @@ func TestPrintable_ExplainsComparison(t *testing.T) {
 			[]string{"lost x:", "Avoid restarting nodes", "!" + plan}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			assertPhrases(t, Printable(Compare(stateAfter(test.before...), stateAfter(test.after...))), test.phrases...)
+			d := Compare(stateAfter(test.before...), stateAfter(test.after...))
+			assertPhrases(t, page.NewAnswer(d, func(p *page.Page, d *Difference) {
+				AddStandaloneDifference(p, d)
+				AddPlanPointer(p, d)
+			}), test.phrases...)
 		})
 	}
 }

@@ -171,7 +171,7 @@ func NewReplicationReport(
 		undecided.Add("partitions", "the capture does not show that new replicas can start")
 	}
 	r.Undecided = undecided
-	if r.Obstacle == "" && status.Basis == health.MetadataOnly {
+	if r.Obstacle == "" && status.MayHideUnsafeStart() {
 		r.ExcludedMembers = status.ExcludedMembers()
 	}
 	return r, nil

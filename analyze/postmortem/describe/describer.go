@@ -205,22 +205,16 @@ func (d *describer) evaluateNodeset(described *Loglet, log *snapshots.Log, i int
 			FMajority:   checker.FMajority(cluster.Member.CanRespond),
 		}
 		described.Quorums.Observed = d.observedQuorums(log, i)
-		described.Quorums.Unreadable = d.unreadableMembers(&log.Segments[i], described.membersWhere(Member.isDown))
+		down := described.membersWhere(Member.isDown)
+		unreadable := lists.Filter(d.evidence.Durability.Members(&log.Segments[i]), func(member cluster.Member) bool {
+			return !member.MayHaveCopies() || lists.HasSorted(down, member.Node)
+		})
+		described.Quorums.Unreadable = lists.SortedUnion(cluster.IDs(unreadable))
+		described.Quorums.MayLackRecords = cluster.MayBeWriteQuorum(unreadable, placement.Replication)
 		if log.IsOpen(i) && integrity.ClusterMismatch(d.snapshot) == nil {
 			described.Quorums.FindTail = d.tailOutlook(log.ID)
 		}
 	}
-}
-
-// unreadableMembers returns the value of Quorum.Unreadable for a replicated segment.
-func (d *describer) unreadableMembers(segment *snapshots.Segment, down []cluster.NodeID) []cluster.NodeID {
-	members := lists.Filter(d.evidence.Durability.Members(segment), func(member cluster.Member) bool {
-		return member.IsLost() || slices.Contains(down, member.Node)
-	})
-	if ids := cluster.IDs(members); cluster.MayBeWriteQuorum(members, segment.Placement.Replication) {
-		return lists.SortedUnion(ids)
-	}
-	return nil
 }
 
 // tailOutlook asks the model whether the end of the open segment of a log can be found.

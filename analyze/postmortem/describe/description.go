@@ -232,9 +232,10 @@ type Quorum struct {
 	// Observed has the quorums given the captured node liveness, or nil if the capture does not
 	// determine them.
 	Observed *ObservedQuorums `json:"observed,omitempty"`
-	// Unreadable are the members that have lost their copies or are down, in ascending order, if
-	// they may have been the whole write quorum of a record. Otherwise it is empty.
-	Unreadable []cluster.NodeID `json:"-"`
+	// Unreadable are the members that are down or have no copies, in ascending order. MayLackRecords
+	// is true if they may have been the whole write quorum of a record.
+	Unreadable     []cluster.NodeID `json:"-"`
+	MayLackRecords bool             `json:"-"`
 }
 
 // A TailOutlook states whether Restate can find the end of an open segment.

@@ -11,6 +11,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/page"
+	"restate-lint/analyze/report"
 	"restate-lint/analyze/statediff"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
@@ -43,6 +44,8 @@ type fleetRow struct {
 	severity         lint.Severity // of the verdict
 	errors, warnings int           // problems, as the verdict counts them
 	cause            string
+	// forbidden is what the verdict forbids, if the row stands in for the report.
+	forbidden string
 }
 
 func newFleetRow(result *diagnosis.Result) fleetRow {
@@ -275,4 +278,18 @@ func describeUnchecked(rows []fleetRow) string {
 		list += " and " + wording.GroupDigits(rest) + " more"
 	}
 	return wording.GroupDigits(len(names)) + " not checked (" + list + ")"
+}
+
+// addFleetProhibitions adds what the captures forbid whose reports are not printed, each text once.
+// Of a dated series, only the newest capture counts.
+func addFleetProhibitions(p *page.Page, runs []fleetRun) {
+	captures := make(map[string][]string) // by text
+	for _, run := range runs {
+		if row := run.last; row.forbidden != "" && (run.isNewest || !run.isInSeries) {
+			captures[row.forbidden] = append(captures[row.forbidden], row.name)
+		}
+	}
+	for forbidden, names := range lists.SortedEntries(captures) {
+		report.AddMeanwhileParagraph(p, "("+wording.JoinAnd(names)+") "+forbidden)
+	}
 }

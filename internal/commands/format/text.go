@@ -108,7 +108,7 @@ func (p *pagePrinter) printResult(result *diagnosis.Result) error {
 	if p.showsReport(result, hasDetails) {
 		p.reports = append(p.reports, captureReport{row, p.render(p.resultPage(result))})
 	} else if hasDetails {
-		p.hidesDetails = true
+		p.hidesDetails, row.forbidden = true, result.Verdict.Forbidden()
 	}
 	p.rows = append(p.rows, row)
 	return nil
@@ -168,6 +168,7 @@ func (p *pagePrinter) finish(total *report.Tally) error {
 		}
 		out = append(out, next.rendered...)
 	}
+	addFleetProhibitions(foot, runs)
 	p.addNotices(foot, total)
 	if p.hasTable() {
 		hint := wording.If(p.hidesDetails, " Use --steps for the reports.")

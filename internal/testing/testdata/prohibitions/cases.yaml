@@ -144,3 +144,21 @@
 - run: whatif --without N4 pair.tar.gz
   exit: [1]
   says: ['For the cause']
+
+# Pasted output shows only some nodesets, and a table stands in for two reports.
+- run: check ../../../../snapshots/examples/pasted/issue-3081.txt
+  exit: [1]
+  says: ['Keep any old disk of N3', 'do not start or restart any node']
+- run: check open.tar.gz sealed.tar.gz
+  exit: [1]
+  says: ['Meanwhile: \(open.tar.gz\) Do not stop', 'Meanwhile: \(sealed.tar.gz\) Keep any old disk']
+
+# No seal concerns the removed node.
+- run: whatif --replication 3 sealed.tar.gz
+  exit: [0]
+  never: ['acknowledged writes']
+
+# N3 runs, but has no record of this loglet.
+- run: describe records-lost.tar.gz 2_1
+  exit: [0]
+  never: ['can be read from[^.]*N3']
