@@ -30,6 +30,10 @@ const injectedCommand = "restatectl nodes evil --force"
 // sourceExcerptPattern matches a quoted source line of a capture, in text or HTML output.
 var sourceExcerptPattern = regexp.MustCompile(`^ *\d+ \| .*|<pre>.*</pre>`)
 
+// otherQuotePattern matches the user's own argument as one shell word, and a value that was cut
+// before its closing quotation mark.
+var otherQuotePattern = regexp.MustCompile(`--steps '[^']*'|\{"[^"]*…,`)
+
 // workflowCommandPattern matches the log lines that GitHub Actions interprets as workflow commands,
 // apart from those with the older marker "##[".
 var workflowCommandPattern = regexp.MustCompile(`^\s*::[A-Za-z][^: ]*( .*?)?::`)
@@ -66,7 +70,7 @@ func hasUnquotedInjection(line string) bool {
 		return false // saves the slow search for excerpts
 	}
 	line = html.UnescapeString(sourceExcerptPattern.ReplaceAllString(line, ""))
-	before, _, found := strings.Cut(line, injectedCommand)
+	before, _, found := strings.Cut(otherQuotePattern.ReplaceAllString(line, ""), injectedCommand)
 	return found && strings.Count(strings.ReplaceAll(before, `\"`, ""), `"`)%2 == 0
 }
 

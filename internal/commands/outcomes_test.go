@@ -69,7 +69,7 @@ func uncheckedInputs(healthy twoDocuments) map[string]uncheckedInput {
 			unreadable, "nodes_config has a duplicate key"),
 		"key twice in a segment": directory(edited(logsFile, `nodeset\"`, `nodeset\":[1,2,3],\"nodeset\"`),
 			unreadable, "has a duplicate key"),
-		"empty chain": directory(edited(logsFile, `"chain"`, `"chain": [], "old"`), unreadable, "were not found"),
+		"empty chain": directory(edited(logsFile, `"chain"`, `"chain": [], "old"`), unreadable, "has no segment"),
 
 		"null": directory(withLogs("null"), failed, "returned no document"),
 		"null partition table": directory(
@@ -81,7 +81,8 @@ func uncheckedInputs(healthy twoDocuments) map[string]uncheckedInput {
 			failed, "returned no document"),
 		"only tail segments": file("t.json", m.nodeRows()+m.segmentRows(1), failed, "all log segments"),
 		"hole in the log ids": file("t.json",
-			m.nodeRows()+strings.ReplaceAll(m.segmentRows(2), `"log_id":1`, `"log_id":2`), failed, "all log segments"),
+			m.nodeRows()+strings.NewReplacer(`"log_id":1`, `"log_id":2`, `"1_`, `"2_`).Replace(m.segmentRows(2)),
+			failed, "all log segments"),
 		"filtered nodes": file("t.txt",
 			"$ restatectl sql --json 'SELECT * FROM nodes LIMIT 3'\n"+m.nodeRows()+m.segmentRows(2), failed, "all nodes"),
 
@@ -97,9 +98,9 @@ func uncheckedInputs(healthy twoDocuments) map[string]uncheckedInput {
 
 // notCheckedPatterns holds, for each format, what it prints for an input that was not checked.
 var notCheckedPatterns = map[string]string{
-	"text":       `(?i)not\s+checked[:,]`,
-	"markdown":   `(?i)not (be )?checked`,
-	"html":       `>NOT CHECKED<|<h1><span[^>]*>Not checked| could not be checked:<|>not checked: `,
+	"text":       `(?i)not\s+checked[:,]|CHECK INCOMPLETE:`,
+	"markdown":   `(?i)not (be )?checked|CHECK INCOMPLETE`,
+	"html":       `>NOT CHECKED<|<h1><span[^>]*>(Not checked|Check incomplete)| could not be checked:<|>not checked: `,
 	"json":       `"outcome": \{\s+"state": "not-checked",\s+"cause": "[a-z-]+",\s+"reason": "[^"]`,
 	"ndjson":     `"outcome":"not-checked"`,
 	"line":       `: error: .*\[not-checked\]`,

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"encoding/binary"
+	"fmt"
 	"hash/crc32"
 	"io"
 	"os"
@@ -112,14 +113,17 @@ func TestArchiveBeyondLimit_YieldsNoOutdatedDocuments(t *testing.T) {
 
 func TestDocumentBeyondLimit_IsNotDamaged(t *testing.T) {
 	const nodes = `{"version":1,"cluster_name":"c","name_lookup":{},"nodes":[]}`
-	const emptyLog = `[0,{"chain":[]}]`
+	logs := make([]string, text.MaxElements+1)
+	for id := range logs {
+		logs[id] = fmt.Sprintf(`[%d,{"chain":[[1,{"index":0,"kind":"local","params":"1"}]]}]`, id)
+	}
 	var packed bytes.Buffer
 	compressor := gzip.NewWriter(&packed)
 	_, _ = io.WriteString(compressor, `{"version":1,"logs":[`+strings.Repeat(" ", 1<<20)+`]}`) // a buffer cannot fail
 	_ = compressor.Close()
 	for name, content := range map[string][]byte{
 		"bifrost_config.json.gz": packed.Bytes(), // beyond the extraction limit
-		"bifrost_config.json":    []byte(`{"version":1,"logs":[` + strings.Repeat(emptyLog+",", text.MaxElements) + emptyLog + `]}`),
+		"bifrost_config.json":    []byte(`{"version":1,"logs":[` + strings.Join(logs, ",") + `]}`),
 	} {
 		dir := t.TempDir()
 		addFile(t, filepath.Join(dir, "nodes_config.json"), []byte(nodes))

@@ -56,16 +56,16 @@ func TestCatalog_OmitsNoUrgentAction(t *testing.T) {
 }
 
 func TestSummarize_NamesGoalsUpToTheFork(t *testing.T) {
-	move := actions.Step{Action: actions.MoveLogWrites, Goal: "Move"}
+	move := actions.Step{Action: actions.MoveLogWrites, Args: message.Logs(0), Goal: "Move"}
 	trim := actions.Step{Action: actions.TrimLogs, Goal: "Trim"}
 	start := actions.Step{
 		Action: actions.StartRemovedNode, Args: message.Nodes(3, 4), Goal: "Start", Branch: actions.DiskKept,
 	}
 	recheck := actions.Step{Action: actions.CheckAgain, Goal: "Check"}
 	for want, steps := range map[string][]actions.Step{
-		"Move, then trim.": {move, trim, trim, recheck},
-		"Depends on whether the old disk of N3 or N4 still exists.":                {start, trim, recheck},
-		"Move. The rest depends on whether the old disk of N3 or N4 still exists.": {move, start, trim},
+		"Give log 0 a new segment, then trim.":                                                         {move, trim, trim, recheck},
+		"Depends on whether the old disk of N3 or N4 still exists.":                                    {start, trim, recheck},
+		"Give log 0 a new segment. The rest depends on whether the old disk of N3 or N4 still exists.": {move, start, trim},
 	} {
 		if got := Summarize(steps); got != want {
 			t.Errorf("Summarize() = %q, want %q", got, want)

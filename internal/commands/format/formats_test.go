@@ -577,7 +577,7 @@ var statusLabelPattern = regexp.MustCompile(
 
 // emphasizedLabelPattern matches the text, other than status labels, that a Markdown report may
 // emphasize.
-var emphasizedLabelPattern = regexp.MustCompile(`^Do not stop or restart any node [\w :,]+\.$|^NOT CHECKED$|^FAILED$|^[A-Z]: (error|warning|note|state)$|^(error|warning|note|Warning:|First:|Before step [0-9]+:|Before you choose:|Effect:|Found:|\(removed\)|[0-9]+ (error|warning|note)s?|CRASHED\\\[metadata-corrupt\\\])$`)
+var emphasizedLabelPattern = regexp.MustCompile(`^(Do not stop or restart any node|Keep any old disk) [\w :,.]+\.$|^Meanwhile:$|^NOT CHECKED$|^FAILED$|^[A-Z]: (error|warning|note|state)$|^(error|warning|note|Warning:|First:|Before step [0-9]+:|Before you choose:|Effect:|Found:|\(removed\)|[0-9]+ (error|warning|note)s?|CRASHED\\\[metadata-corrupt\\\])$`)
 
 // markdownParser parses GitHub Flavored Markdown.
 var markdownParser = goldmark.New(goldmark.WithExtensions(extension.GFM)).Parser()
