@@ -6,6 +6,8 @@ import (
 
 	"restate-lint/analyze/outcome"
 	"restate-lint/golden"
+	"restate-lint/golden/lookup"
+	"restate-lint/snapshots/load"
 )
 
 // exitCodes holds the documented exit code of check for each outcome other than a crash.
@@ -32,7 +34,14 @@ func checkCommandsAgreeWithLibrary(t *testing.T, r *checkedCapture) bool {
 		}
 		return false
 	}
-	accepted, err := store.Read(current.Capture)
+	search, err := lookup.Mirror{Store: store}.Find(load.Loader{}, []string{r.path})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := len(search.Captures); got != 1 {
+		t.Fatalf("Find(%s) has %d captures, want 1", r.path, got)
+	}
+	accepted, err := store.Read(search.Captures[0].Name)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,6 +13,7 @@ import (
 	"restate-lint/analyze/report"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots/documents"
 )
 
 // Each step but the recheck has a problem, and in each branch, each error has a step or says why not.
@@ -84,6 +85,12 @@ func checkLettersAreTheSameEverywhere(t *testing.T, r *checkedCapture) bool {
 	}
 	for _, formatName := range []string{"text", "markdown", "html"} {
 		printed := strings.ToLower(unwrap(html.UnescapeString(r.report(t, formatName, withNotes))))
+		if formatName != "html" && awaitsIntactExports(r) {
+			if want := "the repair needs intact files"; !strings.Contains(printed, want) {
+				t.Errorf("%s: the %s report lacks %q in place of the plan", r.Name, formatName, want)
+			}
+			continue
+		}
 		for _, problem := range outline.Main {
 			for _, step := range problem.Steps {
 				goal := regexp.QuoteMeta(step.Goal) + ` \([A-Z, ]*` + problem.Letter
@@ -94,6 +101,16 @@ func checkLettersAreTheSameEverywhere(t *testing.T, r *checkedCapture) bool {
 		}
 	}
 	return true
+}
+
+// awaitsIntactExports reports whether the only step for all problems is to replace damaged exports.
+func awaitsIntactExports(r *checkedCapture) bool {
+	isDamage := func(gap documents.Gap) bool { // as opposed to a value of a later release
+		return gap.IsUnreadable() && (gap.Cause != documents.Undecodable || gap.Flaw.IsDefect())
+	}
+	steps := slices.Concat(r.Steps, r.LaterSteps)
+	return r.Snapshot.Origin.HasOnlyExports() && slices.ContainsFunc(r.Snapshot.Gaps, isDamage) &&
+		r.Snapshot.HasDamagedTopology() && len(steps) == 1 && steps[0].Action == actions.CaptureNodesets
 }
 
 var quotedCommand = regexp.MustCompile("`restate[^`]*`")

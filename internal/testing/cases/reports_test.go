@@ -13,10 +13,12 @@ import (
 	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/noderefs"
+	"restate-lint/analyze/outcome"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/commands/format"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/invariant"
+	"restate-lint/internal/wording"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -36,6 +38,8 @@ var (
 		"no findings",
 	}
 	alarmPattern = regexp.MustCompile(`ERROR|OUTAGE|DATA LOST`)
+	// damagePattern matches the labels of an export whose only error is its damage.
+	damagePattern = regexp.MustCompile(`^(NOT CHECKED|CHECK INCOMPLETE)$`)
 )
 
 func checkNoAllClearWithError(t *testing.T, r *checkedCapture) bool {
@@ -45,8 +49,17 @@ func checkNoAllClearWithError(t *testing.T, r *checkedCapture) bool {
 	if got := r.Verdict.Severity; got != lint.Error {
 		t.Errorf("the verdict has the severity %v, want error like its worst finding", got)
 	}
-	if got := r.Verdict.Label; !alarmPattern.MatchString(got) {
-		t.Errorf("the verdict on a capture with an error is %q, want a match of %s", got, alarmPattern)
+	wantLabel := alarmPattern
+	if outline := diagnosis.NewOutline(r.Result); len(outline.Damage) > 0 {
+		if got := r.Outcome.State; got != outcome.NotChecked {
+			t.Errorf("the damaged export has the outcome %v, want %v", got, outcome.NotChecked)
+		}
+		if len(outline.Main) == 0 {
+			wantLabel = damagePattern
+		}
+	}
+	if got := r.Verdict.Label; !wantLabel.MatchString(got) {
+		t.Errorf("the verdict on a capture with an error is %q, want a match of %s", got, wantLabel)
 	}
 	for _, f := range format.Formats() {
 		report := r.report(t, f.Name, withNotes)
@@ -129,13 +142,15 @@ func checkCountsAgree(t *testing.T, r *checkedCapture) bool {
 	if len(r.Findings) == 0 {
 		return false
 	}
-	report := r.report(t, "text", withNotes)
-	found := countsPattern.FindAllStringSubmatch(report, -1)
-	if found == nil {
-		t.Errorf("the report has no counts, want them wherever there are findings:\n%s", report)
+	report, damage := r.report(t, "text", withNotes), diagnosis.NewOutline(r.Result).Damage
+	var counts string
+	if found := countsPattern.FindAllStringSubmatch(report, -1); found != nil {
+		counts = found[len(found)-1][1]
+	} else if len(damage) == 0 || len(r.Problems) > len(damage) {
+		t.Errorf("the report has no counts, want them wherever findings are listed:\n%s", report)
 		return true
 	}
-	counts := found[len(found)-1][1]
+	var withDamage []string
 	report = letterPattern.ReplaceAllString(report, "  ")
 	for _, severity := range []string{"error", "warning", "note"} {
 		listed := strings.Count(report, "\n  "+severity+"  ") + strings.Count(report, "Not shown: 1 "+severity)
@@ -145,6 +160,13 @@ func checkCountsAgree(t *testing.T, r *checkedCapture) bool {
 		if want := fmt.Sprintf("%d %s", listed, severity); listed > 0 && !strings.Contains(" "+counts, " "+want) {
 			t.Errorf("the counts are %q, want %q as listed", counts, want)
 		}
+		stated := lists.Filter(damage, func(e diagnosis.Entry) bool { return e.Problem.Severity.String() == severity })
+		if total := listed + len(stated); total > 0 {
+			withDamage = append(withDamage, wording.Count(total, severity))
+		}
+	}
+	if len(damage) > 0 { // only --all and HTML list it as findings
+		counts = strings.Join(withDamage, ", ")
 	}
 	if all := r.report(t, "text", everything); !strings.Contains(all, "\n"+counts+" · ") {
 		t.Errorf("%s: --all lacks the counts %q", r.Name, counts)

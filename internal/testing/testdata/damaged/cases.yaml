@@ -32,7 +32,7 @@
 - run: check ../../../../snapshots/examples/removed-node/after
   edit: [{files: bifrost_config.json, replace: '"version": \d+', with: '"version": "x"'}]
   exit: [3]
-  says: ['do not start or restart any node', 'Keep any old disk of N4', 'Do not start N4 with an empty disk']
+  says: ['do not start or restart any node', 'Keep any old disk of N4', 'do not start N4 with an empty disk']
 
 # The verdict outlasts a missing state, which was not what stopped the cluster.
 - run: check outage
@@ -62,7 +62,7 @@
 # The log metadata is cut off, so any segment may need the node that lost its data.
 - run: check ../seals/unseen-logs-cut-off.tar.gz
   exit: [3]
-  says: ['Keep any old disk of N3', 'Do not remove any log server', 'Do not start N3 with an empty disk']
+  says: ['Keep any old disk of N3', 'Do not remove any log server', 'do not start N3 with an empty disk']
 
 # A value of a later release is not understood. It is not corrupt, and gets no step either.
 - run: check ../../../../snapshots/examples/removed-node/after
@@ -100,8 +100,8 @@
 # N3 and N5 were killed. The loglet view must not count on them.
 - run: describe --loglet 0_5 ../exports/faults-1.8.1/9-n3-n5-dead
   exit: [0]
-  says: ['n3 read-write dead', 'As captured']
-  never: ['they are enough']
+  says: ['n3 read-write dead', 'While N3 and N5 are down', 'a trim can fail']
+  never: ['they are enough', 'Each record can be read']
   json:
     'loglet.nodeset.#(liveness=="dead")#.node': [N3, N5]
 
@@ -118,8 +118,8 @@
 - run: check ../repairs/abandon-mixes-histories.tar.gz
   edit: [{files: nodes_config.json, replace: '"name": ?"', with: '"nom": "'}]
   exit: [3]
-  says: ['Do not restart single workers, add a worker or delete a partition store', 'Keep all disks and snapshots',
-    'Do not set an interval']
+  says: ['Do not restart single workers, and do not add one', 'Do not delete a partition store',
+    'Keep all disks and snapshots', 'Do not set an interval']
   never: ['Set worker\.snapshots\.snapshot-interval', 'restatectl snapshots create']
 
 # The first two segments of each log have changed places, as after a bad merge. No selection of rules passes that.

@@ -197,7 +197,7 @@
   exit: [1]
   json:
     'captures.0.plan.#(stage=="repair")#|#.action': [trim-logs]
-  says: ['not null', 'keep any old disk of N3']
+  says: ['not null', 'Keep any old disk of N3']
 
 # Two of three voters were restarted without their role. Waiting did not help.
 - run: check outage-role-dropped.tar.gz
@@ -240,12 +240,12 @@
 # A worker has the id of a removed log server, whose disk may still be needed.
 - run: check role-before-trim.tar.gz
   exit: [1]
-  says: [keep any old disk of N3]
+  says: [Keep any old disk of N3]
 # With one copy of each record, the two documents do not show whether a trim can succeed.
 - run: check role-before-trim.tar.gz
   edit: [{files: bifrost_config.json, replace: 'node\\":2', with: 'node\":1'}]
   exit: [1]
-  says: [Check a full capture, keep any old disk of N3]
+  says: [Check a full capture, Keep any old disk of N3]
   never: [--trim-log]
 
 # The only member of the first segment of log 0 has lost its disk. An empty one does not allow a trim.

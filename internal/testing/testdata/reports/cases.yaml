@@ -254,13 +254,12 @@
 - run: check ../exports/removed-node-1.7.12/4-tombstone/metadata
   exit: [1]
   says:
-    - 'Repair: Replace the old log segments with snapshots'
+    - 'Repair: Create snapshots and trim the logs'
     - 'Keep any old disk of N4'
     - 'Do not remove any log server'
-    - 'Do not start a node that is down'
     - 'explain nodeset-removed-node'
   omits: ['snapshots create', 'restatectl status']
-  never: ['explain RULE', '= evidence']
+  never: ['explain RULE', '= evidence', 'Do not start a node that is down'] # only sealed segments name N4
 - run: check --steps ../exports/removed-node-1.7.12/4-tombstone/metadata
   exit: [1]
   says: ['(?s)restatectl status.*destination.*--trim-log']
@@ -294,16 +293,20 @@
   says:
     - 'Repair: Depends on whether the old disk of N6 or N7 still exists'
     - 'Keep any old disk of N6 and N7'
-    - 'Do not start N6 or N7 with an empty disk or from a backup'
-    - 'Do not start a node that is down'
+    - 'do not start N6 or N7 with an empty disk or from a backup'
     - 'Do not remove any log server'
   omits: ['force-node-id', 'Bring N6 and N7 back']
+  never: ['Do not start a node that is down'] # only sealed segments name N6 and N7
 
 # An open segment names a removed node, so no node may stop.
 - run: check export-open-segment.tar.gz
   exit: [1]
-  says: ['Do not stop or restart any node before']
-  omits: ['logs reconfigure', '(?s)Do not stop or restart.*Do not stop or restart']
+  says: ['Do not stop or restart any node before', 'Do not start a node that is down']
+  omits: ['logs reconfigure']
+  never: ['(?s)Do not stop or restart.*Do not stop or restart']
+- run: check --steps export-open-segment.tar.gz
+  exit: [1]
+  says: ['(?s)Do not stop or restart any node before.*logs reconfigure']
 
 # These exports have steps that cannot wait, or that are prohibitions themselves.
 - run: check export-in-outage.tar.gz
