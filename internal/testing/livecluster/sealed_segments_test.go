@@ -8,10 +8,12 @@ import (
 	"time"
 )
 
-// removeFromSealedSegments removes N4 too early, once no open segment has it as a member or as its
-// sequencer.
+// removeFromSealedSegments removes N4 too early, and moves the logs, so that no open segment has
+// it as a member or as its sequencer.
 func (op *operator) removeFromSealedSegments() {
 	op.removeTooEarly()
+	op.writeRounds(2)
+	op.mustRun("logs reconfigure --log-id 0-3") // a log whose sequencer survived has not moved by itself
 	op.writeRounds(2)
 	namesN4 := func(s segment) bool {
 		return s.isOpen && (slices.Contains(s.Nodeset, 4) || strings.HasPrefix(s.Sequencer, "N4:"))
