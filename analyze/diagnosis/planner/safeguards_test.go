@@ -56,6 +56,8 @@ func TestSafeguards_Decisions(t *testing.T) {
 
 		{"a node is down beside a removed member", all(removed, given.Down(4)), diskOfN4, true},
 		{"a node is down beside damage", all(damaged, given.Down(4)), diskOfN4, true},
+		{"a dedicated worker is down", all(removed, given.Storage("provisioning", 4),
+			given.LacksRole(cluster.RoleLogServer, 4), given.Down(4)), diskOfN4, true},
 		{"a drained node is down", all(removed, given.Storage("disabled", 4), given.Down(4)), "N4", false},
 
 		{"either node could start empty", all(removed, given.Down(4)), "start N4 or N5 " + emptyStart, true},

@@ -205,9 +205,8 @@ func (d *describer) evaluateNodeset(described *Loglet, log *snapshots.Log, i int
 			FMajority:   checker.FMajority(cluster.Member.CanRespond),
 		}
 		described.Quorums.Observed = d.observedQuorums(log, i)
-		down := described.membersWhere(Member.isDown)
 		unreadable := lists.Filter(d.evidence.Durability.Members(&log.Segments[i]), func(member cluster.Member) bool {
-			return !member.MayHaveCopies() || lists.HasSorted(down, member.Node)
+			return !member.MayHaveCopies()
 		})
 		described.Quorums.Unreadable = lists.SortedUnion(cluster.IDs(unreadable))
 		described.Quorums.MayLackRecords = cluster.MayBeWriteQuorum(unreadable, placement.Replication)

@@ -232,7 +232,7 @@ type Quorum struct {
 	// Observed has the quorums given the captured node liveness, or nil if the capture does not
 	// determine them.
 	Observed *ObservedQuorums `json:"observed,omitempty"`
-	// Unreadable are the members that are down or have no copies, in ascending order. MayLackRecords
+	// Unreadable are the members that have no copies, in ascending order. MayLackRecords
 	// is true if they may have been the whole write quorum of a record.
 	Unreadable     []cluster.NodeID `json:"-"`
 	MayLackRecords bool             `json:"-"`

@@ -130,7 +130,7 @@ func checkSafeguards(t *testing.T, r *diagnosis.Result) {
 	}
 	for node := range r.Snapshot.Nodes.All() {
 		isDown := r.Health.IsUnresponsive(node.ID)
-		if isDown && (isDamaged || len(input.lost) > 0) && !r.Snapshot.Nodes.Member(node.ID).IsLost() {
+		if isDown && (isDamaged || len(input.lost) > 0) && !node.StorageState.IsOutOfService() {
 			expect(true, `Keep (any old|the) disks? of .*\b%v\b.* Do not remove`, node.ID)
 		}
 		if node.StorageState.AwaitsRepair() && isExport {
