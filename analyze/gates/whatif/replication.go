@@ -161,7 +161,8 @@ func NewReplicationReport(
 		status = health.AssessEvidence(status.Evidence(), down...)
 	}
 	r.Prohibition = checked.Verdict.Forbidden()
-	r.isIncomplete = r.isIncomplete || checked.RuleFailure() != nil
+	// Evidence that was lost may hide a broken link or a stalled member, on which a seal would fail.
+	r.isIncomplete = r.isIncomplete || checked.RuleFailure() != nil || status.LacksEvidence(health.ClaimFaultTolerant)
 	r.askPlanner(status, replication)
 	if len(checked.Prohibitions) > 0 && r.Obstacle == "" { // like a restart, the change seals logs
 		r.Obstacle = checked.Prohibitions.Worst()

@@ -322,3 +322,8 @@
 # The invalid file is that of n3 alone.
 - run: whatif --without n1 yes-for-an-invalid-file/capture.tar.gz
   exit: [0]
+
+# The capture asked no node, so it does not show that the members could seal the logs.
+- run: whatif --replication 1 late-server-is-no-outage/late-forward.tar.gz
+  exit: [3]
+  never: ['config set']
