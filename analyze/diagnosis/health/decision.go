@@ -62,7 +62,7 @@ const (
 	// AbsentNode means that a selected id is removed or unknown. Its server may run under a new id.
 	AbsentNode Obstacle = "absent-node"
 	// CannotRestart means that the cluster can spare the nodes, but that one of them would not come
-	// back. It is no prohibition: the operator may stop that node for good, or restart it with the fix.
+	// back. It is not a prohibition: the node may be stopped permanently, or restarted with the fix.
 	CannotRestart Obstacle = "cannot-restart"
 	// IncompleteCheck means that the caller requires a complete check, and a part was not checked.
 	IncompleteCheck Obstacle = "incomplete"

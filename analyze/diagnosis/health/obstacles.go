@@ -115,7 +115,7 @@ var gate = []criterion{
 	{GroundUnchecked, Undecided, MissingEvidence,
 		func(s *proposedStop) bool { return s.IsUnchecked }, causedBy(ClaimsUnknown)},
 	{GroundAbsentNode, Undecided, AbsentNode, func(s *proposedStop) bool { return s.Objections.IsAbsent }, nil},
-	// This answer allows a stop for good, so it has to follow every doubt.
+	// This answer allows a permanent stop, so it has to follow every doubt.
 	{GroundCannotRestart, No, CannotRestart, func(s *proposedStop) bool { return s.IsUnstartable }, nil},
 
 	// These two never come first. They apply where an earlier row shows that waiting gives no yes.
