@@ -2,23 +2,40 @@ package health
 
 import (
 	"fmt"
+	"slices"
 
-	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 )
 
 // SummarizeNodeTable describes a cluster from nothing but the table of nodes that restatectl
 // printed, with advice if nodes are offline. It returns "" if the table allows no conclusion.
+// observations must be sorted by target.
 func SummarizeNodeTable(observations evidence.Observations) string {
 	const prefix = "restatectl reports that "
-	summary := sim.NewStatusSummary(observations)
+	targets := func(match func(*evidence.Observation) bool) (ids []cluster.NodeID) {
+		for i := range observations {
+			if match(&observations[i]) {
+				ids = append(ids, observations[i].Target.ID)
+			}
+		}
+		return slices.Compact(ids)
+	}
+	isOffline := func(o *evidence.Observation) bool { return o.State == evidence.Dead || o.State == evidence.Offline }
+	offline := targets(isOffline)
+	responsive := targets(func(o *evidence.Observation) bool { return o.State == evidence.Alive })
+	unreadable := targets(func(o *evidence.Observation) bool { return o.State == "" })
+	members := targets(func(o *evidence.Observation) bool { return o.IsMetadataMember })
+	offlineMembers := targets(func(o *evidence.Observation) bool { return o.IsMetadataMember && isOffline(o) })
+
+	left := len(members) - len(offlineMembers)
+	missingForQuorum := min(cluster.Majority(len(members))-left, len(offlineMembers))
 	switch {
-	case summary.MissingForQuorum() > 0:
-		left := len(summary.MetadataMembers) - len(summary.OfflineMembers)
-		start := wording.JoinOr(summary.OfflineMembers)
-		if summary.MissingForQuorum() > 1 {
-			start = wording.JoinAnd(summary.OfflineMembers)
+	case missingForQuorum > 0:
+		start := wording.JoinOr(offlineMembers)
+		if missingForQuorum > 1 {
+			start = wording.JoinAnd(offlineMembers)
 		}
 		return fmt.Sprintf(prefix+"%s. %d of %d metadata servers %s: "+
 			"without a quorum, the cluster cannot be reconfigured. "+
@@ -27,14 +44,14 @@ func SummarizeNodeTable(observations evidence.Observations) string {
 			"Otherwise start %s with the existing data directory. "+
 			"Do not run `restatectl provision`, even if an error message suggests it: "+
 			"it creates a second, empty cluster",
-			wording.ListWithVerb(summary.Offline, "is offline", "are offline"), left, len(summary.MetadataMembers),
+			wording.ListWithVerb(offline, "is offline", "are offline"), left, len(members),
 			wording.Plural(left, "responds", "respond"), start)
-	case len(summary.Offline) > 0:
-		return prefix + wording.ListWithVerb(summary.Offline, "is offline", "are offline") + ". If " +
-			wording.Plural(len(summary.Offline), "it is", "they are") + " down, start " +
-			wording.JoinAnd(summary.Offline) + " with the existing data directory"
-	case len(summary.Responsive) > 0 && len(summary.Unreadable) == 0:
-		return prefix + wording.JoinAnd(summary.Responsive) + " responded"
+	case len(offline) > 0:
+		return prefix + wording.ListWithVerb(offline, "is offline", "are offline") + ". If " +
+			wording.Plural(len(offline), "it is", "they are") + " down, start " +
+			wording.JoinAnd(offline) + " with the existing data directory"
+	case len(responsive) > 0 && len(unreadable) == 0:
+		return prefix + wording.JoinAnd(responsive) + " responded"
 	}
 	return ""
 }
