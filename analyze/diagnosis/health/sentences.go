@@ -49,30 +49,39 @@ func (st *Status) format(template message.Template, condition *Condition, value 
 	}.Expand(template)
 }
 
-// sayCaptureFailure has a template for each key of captureFailureKinds.
-var sayCaptureFailure = sayByCause(map[Cause]message.Template{
-	Cause(evidence.NoControlPlane):    "Neither the metadata store nor any node with the admin role responds.",
-	Cause(evidence.ConnectionRefused): "No server responds at {}.",
-	Cause(evidence.TimedOut):          "The server at {} accepts connections, but does not respond.",
-	Cause(evidence.Unreachable):       "No connection to {} could be established.",
-	Cause(evidence.CaptureTimedOut):   "No response came from {} in time.",
-	Cause(evidence.Unprovisioned):     "The server at {} is running, but does not belong to a cluster yet.",
-	Cause(evidence.Joining): "The server at {} is waiting to join its cluster: " +
+// outageSentences has the reasons why a capture got no metadata that imply an outage.
+var outageSentences = map[evidence.FailureReason]message.Template{
+	evidence.NoControlPlane:    "Neither the metadata store nor any node with the admin role responds.",
+	evidence.ConnectionRefused: "No server responds at {}.",
+	evidence.TimedOut:          "The server at {} accepts connections, but does not respond.",
+	evidence.Unreachable:       "No connection to {} could be established.",
+	evidence.CaptureTimedOut:   "No response came from {} in time.",
+	evidence.Unprovisioned:     "The server at {} is running, but does not belong to a cluster yet.",
+	evidence.Joining: "The server at {} is waiting to join its cluster: " +
 		"too few metadata servers respond.",
-	Cause(evidence.NotReady):       "The server at {} is running, but has not found its cluster.",
-	Cause(evidence.TLSRejected):    "Nothing was captured: restatectl got no TLS connection to {}.",
-	Cause(evidence.TLSUnexplained): "Nothing was captured: restatectl got no TLS connection to {}.",
-	Cause(evidence.TLSTimedOut): "Nothing was captured: the TLS handshake with {} took too long. " +
-		"Either the capturing machine is busy, or the server is hung.",
-	Cause(evidence.WrongPort): "Nothing was captured: {} is not a node port, " +
-		"but perhaps the ingress or the admin API.",
-	Cause(evidence.UnknownHost):      "Nothing was captured: the host name in {} cannot be resolved.",
-	Cause(evidence.ConnectionClosed): "Nothing was captured: the connection to {} was closed without a response.",
-	Cause(evidence.UnknownReason):    "restatectl got no response from {}: its error message is in capture.json.",
+	evidence.NotReady: "The server at {} is running, but has not found its cluster.",
+}
 
-	Cause(evidence.ServerCertificateExpired): "Nothing was captured: the TLS certificate of {} has expired.",
-	Cause(evidence.ClientCertificateExpired): "Nothing was captured: the client certificate of restatectl has expired.",
-})
+// captureFaultSentences has the reasons that say nothing about the cluster.
+var captureFaultSentences = map[evidence.FailureReason]message.Template{
+	evidence.TLSRejected:    "Nothing was captured: restatectl got no TLS connection to {}.",
+	evidence.TLSUnexplained: "Nothing was captured: restatectl got no TLS connection to {}.",
+	evidence.TLSTimedOut: "Nothing was captured: the TLS handshake with {} took too long. " +
+		"Either the capturing machine is busy, or the server is hung.",
+	evidence.WrongPort: "Nothing was captured: {} is not a node port, " +
+		"but perhaps the ingress or the admin API.",
+	evidence.UnknownHost:      "Nothing was captured: the host name in {} cannot be resolved.",
+	evidence.ConnectionClosed: "Nothing was captured: the connection to {} was closed without a response.",
+	evidence.UnknownReason:    "restatectl got no response from {}: its error message is in capture.json.",
+
+	evidence.ServerCertificateExpired: "Nothing was captured: the TLS certificate of {} has expired.",
+	evidence.ClientCertificateExpired: "Nothing was captured: the client certificate of restatectl has expired.",
+}
+
+func sayCaptureFailure(status *Status, condition *Condition) message.Message {
+	reason := evidence.FailureReason(condition.Cause)
+	return status.format(cmp.Or(outageSentences[reason], captureFaultSentences[reason]), condition, condition.Name)
+}
 
 // DescribeSeveralClusters says at which addresses the clusters of record.Clusters answered.
 func DescribeSeveralClusters(record *evidence.CaptureRecord) message.Message {

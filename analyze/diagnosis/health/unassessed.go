@@ -64,42 +64,20 @@ func countConfiguredServers(capture *evidence.Capture) (servers int) {
 	return servers
 }
 
-// captureFailureKinds maps each reason why a capture got no metadata to what it shows about the
-// cluster.
-var captureFailureKinds = map[evidence.FailureReason]Kind{
-	evidence.NoControlPlane:    NoResponse,
-	evidence.ConnectionRefused: NoResponse,
-	evidence.TimedOut:          NoResponse,
-	evidence.Unreachable:       NoResponse,
-	evidence.CaptureTimedOut:   NoResponse,
-	evidence.Unprovisioned:     NoResponse,
-	evidence.Joining:           NoResponse,
-	evidence.NotReady:          NoResponse,
-	evidence.TLSRejected:       NothingCaptured,
-	evidence.TLSTimedOut:       NothingCaptured,
-	evidence.TLSUnexplained:    NothingCaptured,
-	evidence.WrongPort:         NothingCaptured,
-	evidence.UnknownHost:       NothingCaptured,
-	evidence.ConnectionClosed:  NothingCaptured,
-	evidence.UnknownReason:     NothingCaptured,
-
-	evidence.ServerCertificateExpired: NothingCaptured,
-	evidence.ClientCertificateExpired: NothingCaptured,
-}
-
 // addCaptureFailure handles a capture in which no node returned metadata. An unlisted reason is
 // treated like a refused connection.
 func (st *Status) addCaptureFailure(capture *evidence.Capture, reason evidence.FailureReason) {
-	if captureFailureKinds[reason] == "" {
+	saysNothing := captureFaultSentences[reason] != ""
+	if !saysNothing && outageSentences[reason] == "" {
 		reason = evidence.ConnectionRefused
 	}
-	condition := Condition{Kind: captureFailureKinds[reason], Cause: Cause(reason), Name: "this address"}
+	condition := Condition{Kind: NoResponse, Cause: Cause(reason), Name: "this address"}
 	if record := capture.Record; record != nil && len(record.Addresses) > 0 {
 		condition.Name = wording.JoinOr(record.Addresses)
 	}
 	// One address may be mistyped, or lead to the only node that hangs or is being restarted.
 	askedSeveral := capture.Record != nil && len(capture.Record.Addresses) > 1
-	if isSilence(reason) && !askedSeveral {
+	if saysNothing || isSilence(reason) && !askedSeveral {
 		condition.Kind = NothingCaptured
 	}
 	st.add(condition)
