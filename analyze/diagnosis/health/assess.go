@@ -110,17 +110,10 @@ func newAssessor(status *Status, assumedDown []cluster.NodeID) *assessor {
 // findUnresponsiveNodes sets Unresponsive, PossiblyRunning and hasAssumedFailures of the status.
 func (a *assessor) findUnresponsiveNodes() {
 	status := a.status
-	for i := range a.evidence.NodeStates {
-		node := &a.evidence.NodeStates[i]
-		if node.Running == sim.Yes && !slices.Contains(status.AssumedDown, node.ID) {
-			continue
-		}
-		status.Unresponsive = append(status.Unresponsive, node.ID)
-		if node.Running == sim.Yes {
-			status.hasAssumedFailures = true
-		}
-	}
-	status.PossiblyRunning = a.nodesWhere(a.isPossiblyRunning) // needs all of Unresponsive
+	isUnresponsive := func(n *sim.Node) bool { return n.Running != sim.Yes || slices.Contains(status.AssumedDown, n.ID) }
+	status.Unresponsive = append(status.Unresponsive, a.evidence.NodesWhere(isUnresponsive)...) // never nil
+	status.hasAssumedFailures = slices.ContainsFunc(status.AssumedDown, a.evidence.IsKnownToRun)
+	status.PossiblyRunning = a.evidence.NodesWhere(a.isPossiblyRunning) // needs all of Unresponsive
 }
 
 // findComponents sets Status.Components, a.networkGroups and a.isEvenSplit. It requires

@@ -45,16 +45,6 @@ func (a *assessor) isRuledOut(query scenarioQuery) bool {
 	return a.status.Scenarios.Unanimous(query) == sim.No
 }
 
-// nodesWhere returns the registered nodes for which match is true, in ascending order.
-func (a *assessor) nodesWhere(match func(*sim.Node) bool) (ids []cluster.NodeID) {
-	for i := range a.evidence.NodeStates {
-		if match(&a.evidence.NodeStates[i]) {
-			ids = append(ids, a.evidence.NodeStates[i].ID)
-		}
-	}
-	return ids
-}
-
 // logsWhere returns the logs of the effective metadata for which match is true, in ascending order.
 func logsWhere(capture *evidence.Capture, match func(cluster.LogID) bool) (ids []cluster.LogID) {
 	for log := range capture.EffectiveMetadata().Logs.All() {
@@ -67,7 +57,7 @@ func logsWhere(capture *evidence.Capture, match func(cluster.LogID) bool) (ids [
 
 // upNodes returns the nodes that are up and for which match is true, in ascending order.
 func (a *assessor) upNodes(match func(*snapshots.Node) bool) []cluster.NodeID {
-	return a.nodesWhere(func(n *sim.Node) bool { return a.status.IsUp(n.ID) && match(n.Node) })
+	return a.evidence.NodesWhere(func(n *sim.Node) bool { return a.status.IsUp(n.ID) && match(n.Node) })
 }
 
 func (a *assessor) upNodesWithRole(role cluster.Role) []cluster.NodeID {
@@ -130,14 +120,13 @@ func (a *assessor) predictStates() {
 		a.predicted.logs.add(log.ID, predict(part))
 	}
 	isolated := a.isolatedSequencers()
-	isIsolated := func(id cluster.NodeID) bool { return slices.Contains(isolated, id) }
 	for i := range a.evidence.EffectivePartitions {
 		partition := &a.evidence.EffectivePartitions[i]
 		partitionState := a.evidence.PartitionState(partition.ID)
 		a.hasUnknownPlacement = a.hasUnknownPlacement || !partitionState.ReplicasKnown
 		state := predict(sim.Part{Kind: sim.PartitionPart, Log: partition.Log, Partition: partition.ID})
 		isInferred := a.status.hasAssumedFailures || a.evidence.ObservedAvailability(partition.ID) == sim.Unknown
-		if state != Unavailable && isInferred && slices.ContainsFunc(partitionState.Replicas, isIsolated) {
+		if state != Unavailable && isInferred && lists.Overlap(partitionState.Replicas, isolated) {
 			state = Unknown // that replica may become leader at any time, and cannot write
 		}
 		a.predicted.partitions.add(partition.ID, state)
@@ -293,24 +282,18 @@ func (a *assessor) missingDataDirs() []cluster.NodeID {
 		return nil
 	}
 	disks := lists.Filter(a.capture.Stores, func(s *stores.Store) bool { return s.Kind == stores.LogServer })
-	servers := a.nodesWhere(func(n *sim.Node) bool {
+	servers := a.evidence.NodesWhere(func(n *sim.Node) bool {
 		return n.StorageState.IsActive() || n.StorageState.IsDraining()
 	})
 	if len(disks) >= len(servers) {
 		return nil
 	}
-	captured := make(nodeSet)
-	if a.capture.Live != nil {
-		for _, loglet := range a.capture.Live.Loglets {
-			captured[loglet.Node.ID] = true
-		}
-	}
-	return slices.DeleteFunc(servers, func(id cluster.NodeID) bool { return captured[id] })
+	return slices.DeleteFunc(servers, a.evidence.ReportedLoglets)
 }
 
 // startingNodes returns the nodes that are still starting and have no known fault.
 func (a *assessor) startingNodes() []cluster.NodeID {
-	return a.nodesWhere(func(n *sim.Node) bool { return n.Starting && !a.isDownOrImpaired(n.ID) })
+	return a.evidence.NodesWhere(func(n *sim.Node) bool { return n.Starting && !a.isDownOrImpaired(n.ID) })
 }
 
 // hasOnlyDataDirs reports whether the capture has server databases but no live node state.
@@ -329,7 +312,7 @@ func (a *assessor) wholeZoneName(nodes []cluster.NodeID) string {
 		return ""
 	}
 	zone, located := a.evidence.Node(nodes[0]).Location.Domain(cluster.ZoneScope)
-	all := a.nodesWhere(func(n *sim.Node) bool {
+	all := a.evidence.NodesWhere(func(n *sim.Node) bool {
 		other, _ := n.Location.Domain(cluster.ZoneScope)
 		return other == zone
 	})

@@ -257,13 +257,15 @@ func (a *assessor) expiredCertificates() []cluster.NodeID {
 // restartedNodes returns the nodes that restarted during the capture, have finished starting, and
 // have no known fault.
 func (a *assessor) restartedNodes() []cluster.NodeID {
-	return a.nodesWhere(func(n *sim.Node) bool { return n.Restarted && !n.Starting && !a.isDownOrImpaired(n.ID) })
+	return a.evidence.NodesWhere(func(n *sim.Node) bool {
+		return n.Restarted && !n.Starting && !a.isDownOrImpaired(n.ID)
+	})
 }
 
 // oftenRestartedNodes returns the nodes in service that may be in a crash loop, apart from those that
 // the caller assumed to be down.
 func (a *assessor) oftenRestartedNodes() []cluster.NodeID {
-	return a.nodesWhere(func(n *sim.Node) bool {
+	return a.evidence.NodesWhere(func(n *sim.Node) bool {
 		return n.RestartsOften && a.status.IsInService(n.ID) && !slices.Contains(a.status.AssumedDown, n.ID)
 	})
 }
@@ -278,7 +280,7 @@ func (a *assessor) removedVoters() []cluster.NodeID {
 
 // disabledSchedulers returns the nodes that are up and run with worker.disable-scheduler.
 func (a *assessor) disabledSchedulers() []cluster.NodeID {
-	return a.nodesWhere(func(n *sim.Node) bool { return n.SchedulerDisabled && a.status.IsUp(n.ID) })
+	return a.evidence.NodesWhere(func(n *sim.Node) bool { return n.SchedulerDisabled && a.status.IsUp(n.ID) })
 }
 
 // addMissingNodes adds the unresponsive nodes that the cluster depends on, grouped by what is known
@@ -312,7 +314,7 @@ func (a *assessor) addMissingNodes() {
 // the nodes that the caller assumed to be down, which count as failed instead.
 func (a *assessor) addImpairedNodes() {
 	inOpenNodeset := sync.OnceValue(a.membersOfOpenNodesets)
-	flakyCount := len(a.nodesWhere(func(n *sim.Node) bool { return n.Flaky }))
+	flakyCount := len(a.evidence.NodesWhere(func(n *sim.Node) bool { return n.Flaky }))
 	nodes := make(map[Kind][]cluster.NodeID)
 	for i := range a.evidence.NodeStates {
 		node := &a.evidence.NodeStates[i]
@@ -339,7 +341,7 @@ func (a *assessor) impairment(fault Kind, nodes []cluster.NodeID) Condition {
 	case fault == FaultUnreachable:
 		if ends := a.singleBrokenLink(nodes); ends != nil {
 			condition.Cause = causeBrokenLink
-			condition.Peers = lists.Filter(ends, func(id cluster.NodeID) bool { return !slices.Contains(nodes, id) })
+			condition.Peers = lists.Without(ends, nodes)
 		}
 	}
 	return condition

@@ -445,12 +445,7 @@ var kindIndex = func() map[Kind]int {
 }()
 
 // Kinds returns all kinds, the most urgent first.
-func Kinds() (kinds []Kind) {
-	for i := range kindTable {
-		kinds = append(kinds, kindTable[i].kind)
-	}
-	return kinds
-}
+func Kinds() []Kind { return lists.Map(kindTable, func(traits kindTraits) Kind { return traits.kind }) }
 
 // traits returns the row of kindTable, or the zero value for an unknown kind.
 func (k Kind) traits() kindTraits {

@@ -24,7 +24,8 @@ func (a *assessor) assessData() {
 	corrupt := lists.Filter(status.Unresponsive, a.exitedWithCorruptFiles)
 	markedLost := lists.Filter(status.Unresponsive, a.evidence.Durability.IsMarkedLost)
 	status.LostDisks = lists.SortedUnion(markedLost, corrupt)
-	unprovenVoters := a.nodesWhere(func(n *sim.Node) bool { return a.evidence.IsVoter(n.ID) && !a.hasMetadataDisk(n) })
+	isUnprovenVoter := func(n *sim.Node) bool { return a.evidence.IsVoter(n.ID) && !a.hasMetadataDisk(n) }
+	unprovenVoters := a.evidence.NodesWhere(isUnprovenVoter)
 	hasDefect := a.capture.HasDefect(documents.NodesConfig) || a.capture.HasDefect(documents.BifrostConfig)
 	status.dataEvidence = dataEvidence{
 		allSegmentsRead:   a.hasReadAllSegments(),
@@ -214,8 +215,7 @@ func (st *Status) addDataRisks() {
 func (st *Status) addMissingCopies(copies *logCopies) {
 	condition := copies.lost.condition(UnderReplicated)
 	runsDamaged := func(id cluster.NodeID) bool {
-		node := st.evidence.Node(id)
-		return node != nil && node.Running == sim.Yes && st.evidence.Durability.LogStores.Damaged[id] != nil
+		return st.evidence.IsKnownToRun(id) && st.evidence.Durability.LogStores.Damaged[id] != nil
 	}
 	if lists.All(condition.Nodes, runsDamaged) {
 		condition.Cause = causeUndetectedLoss

@@ -183,11 +183,6 @@ func (st *Status) ProcessorOf(replica Replica) evidence.ProcessorStatus {
 // NodesNotAlive returns, in ascending order, the registered nodes that are down, are starting or
 // shutting down, or restarted during the capture.
 func (st *Status) NodesNotAlive() []cluster.NodeID {
-	var ids []cluster.NodeID
-	for i := range st.evidence.NodeStates {
-		if id := st.evidence.NodeStates[i].ID; !st.IsServing(id) || st.isShuttingDown(id) {
-			ids = append(ids, id)
-		}
-	}
+	ids := st.evidence.NodesWhere(func(n *sim.Node) bool { return !st.IsServing(n.ID) || st.isShuttingDown(n.ID) })
 	return lists.SortedUnion(ids, lists.Filter(st.NodesWith(NodesStarting, NodesRestarted), st.IsUp))
 }

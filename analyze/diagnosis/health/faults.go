@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -95,14 +96,13 @@ var faultTexts = []faultText{
 }
 
 // impairmentKinds returns the rows of kindTable for impaired nodes.
-func impairmentKinds() (kinds []kindTraits) {
-	for _, known := range faultTexts {
-		kinds = append(kinds, kindTraits{
+func impairmentKinds() []kindTraits {
+	return lists.Map(faultTexts, func(known faultText) kindTraits {
+		return kindTraits{
 			kind: known.fault, topic: lint.TopicFault, service: Degraded, isFault: true,
 			sentence: sayFault(known.description),
-		})
-	}
-	return kinds
+		}
+	})
 }
 
 func (k Kind) text() faultText {

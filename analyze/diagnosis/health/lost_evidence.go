@@ -211,11 +211,7 @@ var queryNames = map[documents.Kind]string{
 
 func newLostEvidence(facts *sim.ClusterEvidence, failed *evidence.FailedRequest) LostEvidence {
 	lost := LostEvidence{kind: failed.Kind, Error: failed.ErrorText, OutputLost: failed.OutputLost, Reason: failed.Reason}
-	for _, id := range failed.MissingNodes {
-		if node := facts.Node(id); node != nil && node.Running == sim.Yes {
-			lost.MissingNodes = append(lost.MissingNodes, id)
-		}
-	}
+	lost.MissingNodes = lists.Filter(failed.MissingNodes, facts.IsKnownToRun)
 	if isUndelivered(facts, failed) {
 		lost.Undelivered = failed.Reason
 	} else if failed.Reason != evidence.NotSent {
@@ -240,13 +236,8 @@ func isUndelivered(facts *sim.ClusterEvidence, failed *evidence.FailedRequest) b
 
 // nodesWithoutRoute returns, in ascending order, the running nodes that only the capturing machine
 // cannot reach.
-func nodesWithoutRoute(facts *sim.ClusterEvidence) (ids []cluster.NodeID) {
-	for i := range facts.NodeStates {
-		if node := &facts.NodeStates[i]; node.ClientHasNoRoute {
-			ids = append(ids, node.ID)
-		}
-	}
-	return ids
+func nodesWithoutRoute(facts *sim.ClusterEvidence) []cluster.NodeID {
+	return facts.NodesWhere(func(n *sim.Node) bool { return n.ClientHasNoRoute })
 }
 
 // routesHideLinks reports whether the missing routes of the capturing machine leave a link between
@@ -271,8 +262,8 @@ func unsentProbes(facts *sim.ClusterEvidence) []evidence.FailedRequest {
 	if facts.Capture.Live == nil {
 		return nil // no node serves queries, and their loss is reported instead
 	}
-	running := lists.Filter(facts.NodeStates, func(n sim.Node) bool { return n.Running == sim.Yes })
-	unasked := facts.Capture.Record.UnaskedNodes(lists.Map(running, func(n sim.Node) cluster.NodeID { return n.ID }))
+	running := facts.NodesWhere(func(n *sim.Node) bool { return n.Running == sim.Yes })
+	unasked := facts.Capture.Record.UnaskedNodes(running)
 	if len(unasked) < 2 {
 		return nil
 	}

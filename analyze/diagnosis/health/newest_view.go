@@ -17,7 +17,7 @@ import (
 // findDeadAtEnd returns the nodes that count as up, although the newest view has them as dead or
 // as shutting down.
 func (a *assessor) findDeadAtEnd() []cluster.NodeID {
-	return a.nodesWhere(func(n *sim.Node) bool {
+	return a.evidence.NodesWhere(func(n *sim.Node) bool {
 		newest := a.capture.Live.Node(n.ID)
 		isDead := newest != nil && newest.State == evidence.Dead
 		mayBeGone := isDead || a.status.isShuttingDown(n.ID)
@@ -58,7 +58,7 @@ func (a *assessor) nodesCriticalAtEnd() []cluster.NodeID {
 // DeadNodesNeededWithout returns the other nodes that are dead in the newest view of the capture, if
 // the cluster may need them while the nodes ids are down. Otherwise it returns nil.
 func (st *Status) DeadNodesNeededWithout(budget *sim.Budget, ids ...cluster.NodeID) []cluster.NodeID {
-	others := lists.Filter(st.deadAtEnd, func(id cluster.NodeID) bool { return !slices.Contains(ids, id) })
+	others := lists.Without(st.deadAtEnd, ids)
 	if len(others) == 0 {
 		return nil
 	}

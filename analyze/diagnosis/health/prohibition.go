@@ -58,8 +58,7 @@ func (st *Status) Prohibitions() (list Prohibitions) {
 // Against returns the prohibitions that concern one of the nodes ids. No ids means any node.
 func (list Prohibitions) Against(ids ...cluster.NodeID) Prohibitions {
 	return lists.Filter(list, func(p Prohibition) bool {
-		isNamed := func(id cluster.NodeID) bool { return slices.Contains(ids, id) }
-		return len(ids) == 0 || len(p.Nodes) == 0 || slices.ContainsFunc(p.Nodes, isNamed)
+		return len(ids) == 0 || len(p.Nodes) == 0 || lists.Overlap(p.Nodes, ids)
 	})
 }
 

@@ -13,8 +13,7 @@ import (
 
 // IsUp reports whether a registered node is known to be running.
 func (st *Status) IsUp(id cluster.NodeID) bool {
-	_, unresponsive := slices.BinarySearch(st.Unresponsive, id)
-	return st.evidence.Node(id) != nil && !unresponsive
+	return st.evidence.Node(id) != nil && !lists.HasSorted(st.Unresponsive, id)
 }
 
 // UnreachablePeers returns the nodes in the same component as id to which its direct link is

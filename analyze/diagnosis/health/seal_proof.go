@@ -22,26 +22,18 @@ func (st *Status) ExposedLogs(removed ...cluster.NodeID) (ids []cluster.LogID) {
 		return nil
 	}
 	var members []cluster.Member
-	for log := range st.evidence.Capture.EffectiveMetadata().Logs.All() {
-		open := st.LatestSegment(log.ID)
-		if !hasKnownMembers(open) {
-			continue
+	for log, open := range st.openSegments {
+		if !sim.HasKnownQuorums(open.Placement) {
+			continue // other conditions report damaged input
 		}
 		members = st.membersAtSeal(open, removed, members)
 		// No proof covers an empty start: a replica or a snapshot can have records that no member has.
 		mayStartEmpty := slices.ContainsFunc(members, cluster.Member.MayStartEmpty)
 		if mayStartEmpty || cluster.MaySealShort(members, open.Placement.Replication) {
-			ids = append(ids, log.ID)
+			ids = append(ids, log)
 		}
 	}
 	return ids
-}
-
-// hasKnownMembers is false for a segment that is not replicated, and for damaged input, which other
-// conditions report.
-func hasKnownMembers(segment *snapshots.Segment) bool {
-	placement := segment.Placement
-	return placement != nil && placement.Replication.Copies() > 0 && placement.MemberCounts.Undetermined == 0
 }
 
 // membersAtSeal returns the members of an open segment as a seal may find them, once the nodes in

@@ -6,7 +6,6 @@ import (
 	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 )
@@ -22,15 +21,10 @@ func silentFailures(facts *sim.ClusterEvidence) []evidence.FailedRequest {
 
 // missingSettings returns the silent failure of the query for node settings, if there is one.
 func missingSettings(facts *sim.ClusterEvidence) []evidence.FailedRequest {
-	settings := facts.Capture.Live.Settings
-	if len(settings) == 0 && hasStartingNode(facts) {
+	if len(facts.Capture.Live.Settings) == 0 && hasStartingNode(facts) {
 		return nil
 	}
-	reported := make(nodeSet)
-	for i := range settings {
-		reported[settings[i].Node] = true
-	}
-	isMissing := func(n *sim.Node) bool { return hasNodeTables(n) && !reported[n.ID] }
+	isMissing := func(n *sim.Node) bool { return hasNodeTables(n) && !facts.ReportedSettings(n.ID) }
 	return silentFailure(facts, documents.LiveConfig, isMissing)
 }
 
@@ -85,17 +79,12 @@ func silentFailure(
 	if table.IsLive() && !facts.Capture.HasQueryResult(table) {
 		return nil
 	}
-	var missing []cluster.NodeID
-	for i := range facts.NodeStates {
-		node := &facts.NodeStates[i]
-		if isMissing(node) && !facts.Capture.LacksRows(table, node.ID) && shouldRespond(facts, node, table) {
-			missing = append(missing, node.ID)
-		}
-	}
+	missing := facts.NodesWhere(func(n *sim.Node) bool {
+		return isMissing(n) && !facts.Capture.LacksRows(table, n.ID) && shouldRespond(facts, n, table)
+	})
 	if missing == nil {
 		return nil
 	}
-	slices.Sort(missing)
 	return []evidence.FailedRequest{{Kind: table, MissingNodes: missing}}
 }
 

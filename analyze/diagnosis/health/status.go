@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/diagnosis/durability"
 	"restate-lint/analyze/diagnosis/integrity"
 	"restate-lint/analyze/diagnosis/sim"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 )
@@ -171,7 +172,7 @@ func (st *Status) IsUnresponsive(id cluster.NodeID) bool { return slices.Contain
 // DownPhrases returns the singular and plural verb phrase for the given unresponsive nodes. It
 // calls them down only if none of them may still be running.
 func (st *Status) DownPhrases(ids ...cluster.NodeID) (singular, plural string) {
-	if slices.ContainsFunc(ids, func(id cluster.NodeID) bool { return slices.Contains(st.PossiblyRunning, id) }) {
+	if lists.Overlap(ids, st.PossiblyRunning) {
 		return "is unresponsive", "are unresponsive"
 	}
 	return "is down", "are down"
@@ -192,12 +193,10 @@ func (st *Status) IsStoreAccessUnverified() bool {
 // NonObservers returns the responsive nodes without the admin role. Only admin nodes report which
 // peers they reach, so a network partition between these nodes can go undetected. It returns nil if
 // there are fewer than two.
-func (st *Status) NonObservers() (ids []cluster.NodeID) {
-	for _, node := range st.evidence.NodeStates {
-		if len(node.Roles) > 0 && !node.HasRole(cluster.RoleAdmin) && !st.IsUnresponsive(node.ID) {
-			ids = append(ids, node.ID)
-		}
-	}
+func (st *Status) NonObservers() []cluster.NodeID {
+	ids := st.evidence.NodesWhere(func(n *sim.Node) bool {
+		return len(n.Roles) > 0 && !n.HasRole(cluster.RoleAdmin) && !st.IsUnresponsive(n.ID)
+	})
 	if len(ids) < 2 {
 		return nil
 	}
@@ -315,16 +314,12 @@ type Group[ID ~uint32] struct {
 
 // State returns the state of one log or partition.
 func (g *Group[ID]) State(id ID) State {
-	isIn := func(ids []ID) bool {
-		_, found := slices.BinarySearch(ids, id)
-		return found
-	}
 	switch {
-	case isIn(g.Unavailable):
+	case lists.HasSorted(g.Unavailable, id):
 		return Unavailable
-	case isIn(g.NoRedundancy):
+	case lists.HasSorted(g.NoRedundancy, id):
 		return NoRedundancy
-	case isIn(g.Unknown):
+	case lists.HasSorted(g.Unknown, id):
 		return Unknown
 	}
 	return Available

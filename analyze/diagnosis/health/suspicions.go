@@ -5,7 +5,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/snapshots/cluster"
+	"restate-lint/internal/lists"
 )
 
 // The suspected kinds. Ordinary operation, such as a restart or a replacement, leaves the same
@@ -74,9 +74,8 @@ func (st *Status) isMereSuspicion(condition *Condition) bool {
 	if guess == nil {
 		return false
 	}
-	isSuspect := func(id cluster.NodeID) bool { return slices.Contains(condition.Nodes, id) }
 	return !slices.ContainsFunc(st.Conditions, func(shown Condition) bool {
-		concernsOtherNodes := shown.Kind == NodesDown && !slices.ContainsFunc(shown.Nodes, isSuspect)
+		concernsOtherNodes := shown.Kind == NodesDown && !lists.Overlap(shown.Nodes, condition.Nodes)
 		return slices.Contains(guess.effects, shown.Kind) && !concernsOtherNodes
 	})
 }

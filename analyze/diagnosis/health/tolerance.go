@@ -171,7 +171,7 @@ func (a *assessor) addSinglePointsOfFailure(service Service) {
 	if len(a.evidence.NodeStates) == 1 || status.MustWait() {
 		return
 	}
-	voters := a.nodesWhere(func(n *sim.Node) bool { return a.evidence.IsVoter(n.ID) })
+	voters := a.evidence.NodesWhere(func(n *sim.Node) bool { return a.evidence.IsVoter(n.ID) })
 	if len(voters) == 1 && status.IsCritical(voters[0]) {
 		status.add(Condition{Kind: SinglePointOfFailure, Cause: causeOnlyMetadataServer, Nodes: voters})
 	}

@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/message"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -60,10 +61,9 @@ func (a *assessor) explainUnknownPredictions() {
 		record(reasons, func(r *UnknownReason) { r.Logs = append(r.Logs, id) })
 	}
 	isolated := a.isolatedSequencers()
-	isIsolated := func(id cluster.NodeID) bool { return slices.Contains(isolated, id) }
 	for _, id := range a.predicted.partitions.Unknown {
 		reasons := scenarios.WhyUnknown(func(s *sim.Scenario) sim.Tristate { return s.PartitionAvailable(id) })
-		if slices.ContainsFunc(a.evidence.PartitionState(id).Replicas, isIsolated) {
+		if lists.Overlap(a.evidence.PartitionState(id).Replicas, isolated) {
 			reasons = append(reasons, sim.Reason{Rule: ruleIsolatedReplica, Nodes: isolated})
 		}
 		if epoch := a.capture.Epoch(id); epoch != nil && epoch.Current == nil {
@@ -107,8 +107,7 @@ func (a *assessor) explainUnknownData(corrupt, voters []cluster.NodeID) {
 		status.addDataDoubt(ruleUnprovenVoter, voters)
 	}
 	possiblyEmptied := sortedIDs(a.evidence.Durability.LogStores.PossiblyEmptied)
-	isPossiblyEmptied := func(id cluster.NodeID) bool { return slices.Contains(possiblyEmptied, id) }
-	if unproven := slices.DeleteFunc(sortedIDs(a.copies.unproven), isPossiblyEmptied); len(unproven) > 0 {
+	if unproven := lists.Without(sortedIDs(a.copies.unproven), possiblyEmptied); len(unproven) > 0 {
 		status.addDataDoubt(ruleUnprovenMember, unproven)
 	}
 	for _, partition := range a.evidence.Durability.Partitions() {

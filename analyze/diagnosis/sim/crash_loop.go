@@ -16,18 +16,10 @@ const (
 	crashLoopMaxUptime   = time.Minute
 )
 
-// suspectCrashLoops sets Node.RestartsOften.
+// suspectCrashLoops sets Node.RestartsOften for the nodes that may exit soon after each start. A
+// single restart during the capture is not enough, because the previous process may have run for
+// days.
 func (e *ClusterEvidence) suspectCrashLoops() {
-	suspects := e.crashLoopSuspects()
-	for i := range e.NodeStates {
-		e.NodeStates[i].RestartsOften = suspects[e.NodeStates[i].ID]
-	}
-}
-
-// crashLoopSuspects returns the nodes that may exit soon after each start. A single restart during
-// the capture is not enough, because the previous process may have run for days.
-func (e *ClusterEvidence) crashLoopSuspects() map[cluster.NodeID]bool {
-	suspects := make(map[cluster.NodeID]bool)
 	uptime := make(map[cluster.NodeID]time.Duration)
 	generationAtStart := make(map[cluster.NodeID]uint32)
 	generationAtEnd := make(map[cluster.NodeID]uint32)
@@ -48,19 +40,16 @@ func (e *ClusterEvidence) crashLoopSuspects() map[cluster.NodeID]bool {
 		wasSuperseded := generation > 0 && generation < generationAtEnd[id]
 		restartedRepeatedly := generationAtEnd[id] > generationAtStart[id]+1
 		exitedSoon := restartedRepeatedly || isWithin(observation.Uptime, crashLoopMaxUptime)
-		if wasSuperseded && exitedSoon {
-			suspects[id] = true
+		if node := e.Node(id); node != nil && wasSuperseded && exitedSoon {
+			node.RestartsOften = true
 		}
 	}
-	e.addFrequentlyRestarted(suspects, uptime)
-	return suspects
+	e.suspectFrequentlyRestarted(uptime)
 }
 
-// addFrequentlyRestarted adds to suspects the nodes that used many more generations than their
-// peers in a short time. uptime has the longest observed uptime of each node.
-func (e *ClusterEvidence) addFrequentlyRestarted(
-	suspects map[cluster.NodeID]bool, uptime map[cluster.NodeID]time.Duration,
-) {
+// suspectFrequentlyRestarted marks the nodes that used many more generations than their peers in a
+// short time. uptime has the longest observed uptime of each node.
+func (e *ClusterEvidence) suspectFrequentlyRestarted(uptime map[cluster.NodeID]time.Duration) {
 	neverRestarted := func(n Node) bool { return n.Generation.Generation == 1 && uptime[n.ID] > 0 }
 	if len(e.NodeStates) > maxNodesForLinkMatrix || !slices.ContainsFunc(e.NodeStates, neverRestarted) {
 		return
@@ -83,7 +72,7 @@ func (e *ClusterEvidence) addFrequentlyRestarted(
 		restartsOften := extraRestarts >= crashLoopMinRestarts &&
 			peerUptime/time.Duration(extraRestarts) < crashLoopMaxUptime
 		if isYoung && restartsOften {
-			suspects[node.ID] = true
+			node.RestartsOften = true
 		}
 	}
 }

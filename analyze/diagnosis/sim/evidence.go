@@ -71,6 +71,7 @@ type ClusterEvidence struct {
 	// nodes that reported the status of their partition processors
 	reportedProcessors map[cluster.NodeID]bool
 	reportedLoglets    map[cluster.NodeID]bool // see ReportedLoglets
+	reportedSettings   map[cluster.NodeID]bool // see ReportedSettings
 	quorums            map[*snapshots.Placement]*nodesetQuorum
 	selector           *nodesetSelector // nil unless new segments are known to be replicated
 	roster             *roster
@@ -220,6 +221,22 @@ func (e *ClusterEvidence) Node(id cluster.NodeID) *Node {
 	return nil
 }
 
+// NodesWhere returns the registered nodes for which match is true, in the order of NodeStates.
+func (e *ClusterEvidence) NodesWhere(match func(*Node) bool) (ids []cluster.NodeID) {
+	for i := range e.NodeStates {
+		if match(&e.NodeStates[i]) {
+			ids = append(ids, e.NodeStates[i].ID)
+		}
+	}
+	return ids
+}
+
+// IsKnownToRun reports whether node id is registered, and its process is known to run.
+func (e *ClusterEvidence) IsKnownToRun(id cluster.NodeID) bool {
+	node := e.Node(id)
+	return node != nil && node.Running == Yes
+}
+
 // IsVoter reports whether a node is known to count toward the metadata quorum.
 func (e *ClusterEvidence) IsVoter(id cluster.NodeID) bool {
 	return slices.Contains(e.metadataMembers, id)
@@ -351,15 +368,15 @@ type nodesetQuorum struct {
 	needsNewNodeset bool
 }
 
-// hasKnownQuorums reports whether placement is not nil, and its replication property and the states
+// HasKnownQuorums reports whether placement is not nil, and its replication property and the states
 // of all members could be read.
-func hasKnownQuorums(placement *snapshots.Placement) bool {
+func HasKnownQuorums(placement *snapshots.Placement) bool {
 	return placement != nil && placement.Replication.Copies() > 0 && placement.MemberCounts.Undetermined == 0
 }
 
 // quorumOf returns the cached quorum checker for placement, or nil if its quorums are not known.
 func (e *ClusterEvidence) quorumOf(placement *snapshots.Placement) *nodesetQuorum {
-	if !hasKnownQuorums(placement) {
+	if !HasKnownQuorums(placement) {
 		return nil
 	}
 	if e.quorums[placement] == nil {

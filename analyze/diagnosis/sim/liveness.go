@@ -24,17 +24,13 @@ func (e *ClusterEvidence) markReplacedNodes() {
 			consideredDead[observation.Target.ID] = true
 		}
 	}
-	hasOwnRows := make(map[cluster.NodeID]bool)
-	for _, id := range e.nodesWithOwnRows() {
-		hasOwnRows[id] = true
-	}
 	var dead []*Node
 	living := make(map[text.Untrusted]bool)
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]
 		switch now := e.Capture.Live.Node(node.ID); {
 		case node.Address == "":
-		case hasOwnRows[node.ID]:
+		case e.hasOwnRows(node.ID):
 			living[node.Address] = true
 		case consideredDead[node.ID], now != nil && now.State == evidence.Dead:
 			dead = append(dead, node)

@@ -40,11 +40,11 @@ func (e *ClusterEvidence) mayLackRows(table documents.Kind, id cluster.NodeID) b
 	if table == documents.LiveLoglets {
 		reported = e.reportedLoglets
 	}
-	if node := e.Node(id); node == nil || node.Running != Yes {
-		return false
-	}
-	return e.Capture.LacksRows(table, id) || !reported[id]
+	return e.IsKnownToRun(id) && (e.Capture.LacksRows(table, id) || !reported[id])
 }
 
 // ReportedLoglets reports whether the table loglet_workers has any row of node id.
 func (e *ClusterEvidence) ReportedLoglets(id cluster.NodeID) bool { return e.reportedLoglets[id] }
+
+// ReportedSettings reports whether the table config has any row of node id.
+func (e *ClusterEvidence) ReportedSettings(id cluster.NodeID) bool { return e.reportedSettings[id] }

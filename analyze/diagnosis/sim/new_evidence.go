@@ -30,6 +30,7 @@ func inferEvidence(capture *evidence.Capture, steps []inference) *ClusterEvidenc
 		sequencerInBackoff: make(map[cluster.LogID]bool),
 		reportedProcessors: make(map[cluster.NodeID]bool),
 		reportedLoglets:    make(map[cluster.NodeID]bool),
+		reportedSettings:   make(map[cluster.NodeID]bool),
 	}
 	if inferred.EffectiveNodes == nil {
 		inferred.EffectiveNodes = new(snapshots.NodesConfiguration)
@@ -55,7 +56,7 @@ func inferEvidence(capture *evidence.Capture, steps []inference) *ClusterEvidenc
 	return inferred
 }
 
-// findReportingNodes sets reportedProcessors and reportedLoglets.
+// findReportingNodes sets reportedProcessors, reportedLoglets and reportedSettings.
 func (e *ClusterEvidence) findReportingNodes() {
 	live := e.Capture.Live
 	if live == nil {
@@ -66,6 +67,9 @@ func (e *ClusterEvidence) findReportingNodes() {
 	}
 	for i := range live.Loglets {
 		e.reportedLoglets[live.Loglets[i].Node.ID] = true
+	}
+	for i := range live.Settings {
+		e.reportedSettings[live.Settings[i].Node] = true
 	}
 }
 

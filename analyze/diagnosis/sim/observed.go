@@ -44,10 +44,8 @@ type nodeSignals struct {
 func (e *ClusterEvidence) collectObservations() *observed {
 	collected := newObserved(len(e.NodeStates))
 	isReplaced := func(i int) bool { return i >= 0 && e.NodeStates[i].replaced }
-	for _, id := range e.nodesWithOwnRows() {
-		if i := e.nodeIndex(id); i >= 0 {
-			collected.nodes[i].responded = true
-		}
+	for i := range e.NodeStates {
+		collected.nodes[i].responded = e.hasOwnRows(e.NodeStates[i].ID)
 	}
 	for _, id := range e.Capture.Record.RelayingNodes() {
 		if i := e.nodeIndex(id); i >= 0 && !isReplaced(i) {
@@ -137,23 +135,10 @@ func (e *ClusterEvidence) adoptObservations() {
 	}
 }
 
-// nodesWithOwnRows returns the nodes that contributed rows to the processor, loglet or settings
-// tables. Only a node itself produces these rows, so they prove that it responded.
-func (e *ClusterEvidence) nodesWithOwnRows() (ids []cluster.NodeID) {
-	if e.Capture.Live == nil {
-		return nil
-	}
-	for i := range e.Capture.Live.Processors {
-		ids = append(ids, e.Capture.Live.Processors[i].Node.ID)
-	}
-	for i := range e.Capture.Live.Loglets {
-		ids = append(ids, e.Capture.Live.Loglets[i].Node.ID)
-	}
-	for i := range e.Capture.Live.Settings {
-		ids = append(ids, e.Capture.Live.Settings[i].Node)
-	}
-	slices.Sort(ids)
-	return slices.Compact(ids)
+// hasOwnRows reports whether node id contributed rows to the processor, loglet or settings tables.
+// Only a node itself produces these rows, so they prove that it responded.
+func (e *ClusterEvidence) hasOwnRows(id cluster.NodeID) bool {
+	return e.reportedProcessors[id] || e.reportedLoglets[id] || e.reportedSettings[id]
 }
 
 // add records one observation of the node. knownObserver is whether a registered node made it, and

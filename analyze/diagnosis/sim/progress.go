@@ -3,6 +3,7 @@ package sim
 import (
 	"slices"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -108,26 +109,17 @@ func (e *ClusterEvidence) IsInMinority(id cluster.NodeID) bool { return e.inMino
 // none either if no other node may be running.
 func (e *ClusterEvidence) findMinority() {
 	e.inMinority = make(map[cluster.NodeID]bool)
-	mayRun := e.countNodes(func(n *Node) bool { return n.Running != No })
+	mayRun := len(e.NodesWhere(func(n *Node) bool { return n.Running != No }))
 	for _, group := range e.ConnectedGroups() {
 		hasMajority := len(group) >= cluster.Majority(mayRun)
 		if len(e.metadataMembers) > 0 {
-			voters := e.countNodes(func(n *Node) bool { return slices.Contains(group, n.ID) && e.IsVoter(n.ID) })
+			voters := len(lists.Filter(group, e.IsVoter))
 			hasMajority = voters >= cluster.Majority(len(e.metadataMembers))
 		}
 		for _, id := range group {
 			e.inMinority[id] = !hasMajority && len(group) < mayRun
 		}
 	}
-}
-
-func (e *ClusterEvidence) countNodes(match func(*Node) bool) (count int) {
-	for i := range e.NodeStates {
-		if match(&e.NodeStates[i]) {
-			count++
-		}
-	}
-	return count
 }
 
 // hasIngress reports whether the node may be running, and accepts client requests if it does.
@@ -244,7 +236,7 @@ func (e *ClusterEvidence) applyProgress() {
 		return
 	}
 	e.findMinority()
-	ingresses := e.countNodes((*Node).hasIngress)
+	ingresses := len(e.NodesWhere((*Node).hasIngress))
 	unreached := e.findUnreachedNodes()
 	hanging := e.findHangingRoutes()
 	for _, partition := range e.EffectivePartitions {

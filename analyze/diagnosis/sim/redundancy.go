@@ -35,7 +35,7 @@ type logRedundancy struct {
 // sequencer may be among the failed nodes only if the segment can then be replaced.
 func (s *Scenario) toleratedFailures(log *logState) int {
 	tail := log.tail()
-	if s.reachable != nil || tail.Kind != snapshots.Replicated || !hasKnownQuorums(tail.Placement) {
+	if s.reachable != nil || tail.Kind != snapshots.Replicated || !HasKnownQuorums(tail.Placement) {
 		return -1
 	}
 	showsTrouble := len(log.sealedOn) > 0 || s.evidence.sequencerInBackoff[log.ID]
@@ -88,7 +88,7 @@ func (s *Scenario) toleratedFailuresForSeal(c *component, placement *snapshots.P
 // placement has a write quorum. Unlike quorumOf, it allocates nothing for each placement. It first
 // has to index all nodes, so it returns false unless there are more logs than nodes.
 func (s *Scenario) countsWriteQuorum(placement *snapshots.Placement) bool {
-	if s.reachable != nil || s.evidence.logCount <= len(s.running) || !hasKnownQuorums(placement) {
+	if s.reachable != nil || s.evidence.logCount <= len(s.running) || !HasKnownQuorums(placement) {
 		return false
 	}
 	c := &s.components[0] // the only one, because all links work

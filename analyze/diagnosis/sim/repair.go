@@ -5,17 +5,14 @@ import (
 	"slices"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
 
 // AfterRepair returns copies of the scenarios in which repair has been carried out.
 func (ss Scenarios) AfterRepair(repair *lint.Repair) Scenarios {
-	next := make(Scenarios, len(ss))
-	for i, s := range ss {
-		next[i] = s.afterRepair(repair)
-	}
-	return next
+	return lists.Map(ss, func(s *Scenario) *Scenario { return s.afterRepair(repair) })
 }
 
 func (s *Scenario) afterRepair(requested *lint.Repair) *Scenario {
@@ -39,8 +36,7 @@ func (s *Scenario) afterRepair(requested *lint.Repair) *Scenario {
 	evidence.partitionStates = s.evidence.partitionStates.Clone()
 	maps.DeleteFunc(evidence.sequencerInBackoff, func(id cluster.LogID, _ bool) bool {
 		placement := s.evidence.TailSegment(id).Placement
-		isRestored := func(node cluster.NodeID) bool { return slices.Contains(repair.Nodes, node) }
-		regainsMember := placement != nil && slices.ContainsFunc(placement.Nodeset, isRestored)
+		regainsMember := placement != nil && lists.Overlap(placement.Nodeset, repair.Nodes)
 		return regainsMember || slices.Contains(repair.Logs, id)
 	})
 	for i := range s.evidence.EffectivePartitions {
@@ -155,10 +151,7 @@ func (s *Scenario) mayEndOutage(repair *lint.Repair, partition *snapshots.Partit
 		slices.Contains(repair.Unfrozen, partition.ID) {
 		return true
 	}
-	isRunning := func(id cluster.NodeID) bool {
-		node := s.evidence.Node(id)
-		return node != nil && node.Running == Yes
-	}
+	isRunning := s.evidence.IsKnownToRun
 	// A faulty process can disturb any partition: it relays requests, gossips and elects leaders.
 	if slices.ContainsFunc(repair.Nodes, isRunning) {
 		return true

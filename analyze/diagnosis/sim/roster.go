@@ -3,6 +3,7 @@ package sim
 import (
 	"slices"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -54,22 +55,14 @@ type candidate struct {
 	index int // into ClusterEvidence.NodeStates
 }
 
-func (e *ClusterEvidence) newCandidatePool(isCandidate func(*snapshots.Node) bool) (pool candidatePool) {
-	listByLocation := make(map[cluster.Location]int)
+func (e *ClusterEvidence) newCandidatePool(isCandidate func(*snapshots.Node) bool) candidatePool {
+	var all []candidate
 	for i := range e.NodeStates {
-		if !isCandidate(e.NodeStates[i].Node) {
-			continue
+		if node := e.NodeStates[i].Node; isCandidate(node) {
+			all = append(all, candidate{e.EffectiveNodes.Member(node.ID), i})
 		}
-		member := e.EffectiveNodes.Member(e.NodeStates[i].ID)
-		list, known := listByLocation[member.Location]
-		if !known {
-			list = len(pool)
-			pool = append(pool, nil)
-			listByLocation[member.Location] = list
-		}
-		pool[list] = append(pool[list], candidate{member, i})
 	}
-	return pool
+	return lists.GroupBy(all, func(c candidate) cluster.Location { return c.Location })
 }
 
 // sample returns enough of the usable candidates to decide whether they can satisfy replication.

@@ -73,12 +73,9 @@ func (e *ClusterEvidence) reachabilityAt(threshold Tristate) [][]bool {
 // not respond although a quorum runs, it is marked unresponsive, except during a network partition,
 // where the request may have gone to the minority.
 func (s *Scenario) reconcileWithMetadataStore() {
-	for i := range s.components {
-		shouldRespond := s.reachable == nil && s.components[i].metadataQuorum != No
-		if shouldRespond && s.evidence.Capture.Record.MetadataStoreUnresponsive() {
-			s.metadataUnresponsive = true
-		}
-	}
+	mayHaveQuorum := func(c component) bool { return c.metadataQuorum != No }
+	shouldRespond := s.reachable == nil && slices.ContainsFunc(s.components, mayHaveQuorum)
+	s.metadataUnresponsive = shouldRespond && s.evidence.Capture.Record.MetadataStoreUnresponsive()
 	if s.evidence.Capture.Record.MetadataStoreResponded() && s.HasMetadataQuorum() != Yes {
 		votes, members := s.MetadataVoters()
 		s.inferredVoters = max(cluster.Majority(members)-votes, 0)
@@ -114,11 +111,7 @@ func (ss Scenarios) Without(ids ...cluster.NodeID) Scenarios {
 	if len(ids) == 0 {
 		return ss
 	}
-	next := make(Scenarios, len(ss))
-	for i, s := range ss {
-		next[i] = s.without(ids...)
-	}
-	return next
+	return lists.Map(ss, func(s *Scenario) *Scenario { return s.without(ids...) })
 }
 
 // AfterRemoval returns the scenarios that result if the given nodes are removed from the cluster
@@ -130,17 +123,13 @@ func (ss Scenarios) AfterRemoval(ids ...cluster.NodeID) Scenarios {
 // WithoutVoters returns the scenarios in which the metadata quorum is that of the members other
 // than ids. The votes of those nodes count until they stop.
 func (ss Scenarios) WithoutVoters(ids ...cluster.NodeID) Scenarios {
-	next := make(Scenarios, len(ss))
-	for i, s := range ss {
+	return lists.Map(ss, func(s *Scenario) *Scenario {
 		evidence := *s.evidence
 		rest := *s
-		evidence.metadataMembers = lists.Filter(s.evidence.metadataMembers, func(id cluster.NodeID) bool {
-			return !slices.Contains(ids, id)
-		})
+		evidence.metadataMembers = lists.Without(s.evidence.metadataMembers, ids)
 		rest.evidence = &evidence
-		next[i] = rest.without() // recomputes the components
-	}
-	return next
+		return rest.without() // recomputes the components
+	})
 }
 
 // HasNetworkPartition reports whether the running nodes form more than one component in some

@@ -3,6 +3,7 @@ package sim
 import (
 	"slices"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -40,7 +41,7 @@ func (e *ClusterEvidence) findStranded(processor *evidence.ProcessorStatus) *Str
 	isAtStart := next == segment.BaseLSN
 	missedSeal := e.hasMemberBehindSeal(segment, next)
 	switch {
-	case isIdle && e.Durability.IsReadable(segment, e.isUp) != Yes,
+	case isIdle && e.Durability.IsReadable(segment, e.IsKnownToRun) != Yes,
 		isIdle && e.IsHeadingForGap(processor),
 		hasLostMember && isIdle && isAtStart,
 		hasLostMember && isIdle && missedSeal,
@@ -83,12 +84,6 @@ func (e *ClusterEvidence) AwaitsNewChain(processor *evidence.ProcessorStatus) bo
 	return log.Head().BaseLSN <= next && next < log.LatestStart().Head().BaseLSN && !e.IsHeadingForGap(processor)
 }
 
-// isUp reports whether node id is registered and known to run.
-func (e *ClusterEvidence) isUp(id cluster.NodeID) bool {
-	node := e.Node(id)
-	return node != nil && node.Running == Yes
-}
-
 // absentMembers returns the value of StrandedReplica.Absent for segment, and whether one of these
 // members is permanently lost.
 func (e *ClusterEvidence) absentMembers(segment *snapshots.Segment) (absent []cluster.NodeID, hasLostMember bool) {
@@ -96,7 +91,7 @@ func (e *ClusterEvidence) absentMembers(segment *snapshots.Segment) (absent []cl
 		return nil, false
 	}
 	for _, member := range e.Durability.Members(segment) {
-		if holding, _ := member.Holding(); holding != cluster.HoldsCopies || !e.isUp(member.Node) {
+		if holding, _ := member.Holding(); holding != cluster.HoldsCopies || !e.IsKnownToRun(member.Node) {
 			absent = append(absent, member.Node)
 			hasLostMember = hasLostMember || member.IsLost()
 		}
@@ -132,10 +127,7 @@ func (e *ClusterEvidence) hasMemberBehindSeal(segment *snapshots.Segment, lsn cl
 
 // StrandedOn returns the stranded replica of the partition on node, or nil if there is none.
 func (p *PartitionState) StrandedOn(node cluster.NodeID) *StrandedReplica {
-	if i := slices.IndexFunc(p.Stranded, func(r *StrandedReplica) bool { return r.Processor.Node.ID == node }); i >= 0 {
-		return p.Stranded[i]
-	}
-	return nil
+	return lists.FindFirst(p.Stranded, func(r *StrandedReplica) bool { return r.Processor.Node.ID == node })
 }
 
 // IsStranded reports whether the partition's leader is stranded or, without a leader, every replica
@@ -150,10 +142,9 @@ func (p *PartitionState) IsStranded() bool {
 // releaseStranded assumes that the replicas catch up that were waiting only for the restored nodes.
 // It does not modify the slices of p.
 func (p *PartitionState) releaseStranded(restored []cluster.NodeID) {
-	staysAbsent := func(id cluster.NodeID) bool { return !slices.Contains(restored, id) }
 	var stillStranded []*StrandedReplica
 	for _, replica := range p.Stranded {
-		if len(replica.Absent) == 0 || slices.ContainsFunc(replica.Absent, staysAbsent) {
+		if len(replica.Absent) == 0 || !lists.IsSubset(replica.Absent, restored) {
 			stillStranded = append(stillStranded, replica)
 			continue
 		}
