@@ -194,13 +194,7 @@ func (s Set) Filter(keep func(Range) bool) Set {
 	if !slices.ContainsFunc(s.Ranges, func(r Range) bool { return !keep(r) }) {
 		return s
 	}
-	kept := Set{Unit: s.Unit}
-	for _, r := range s.Ranges {
-		if keep(r) {
-			kept.Ranges = append(kept.Ranges, r)
-		}
-	}
-	return kept
+	return Set{s.Unit, lists.Filter(s.Ranges, keep)}
 }
 
 // Without returns the elements of s that are not in other.

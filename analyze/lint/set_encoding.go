@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 )
 
@@ -29,13 +30,8 @@ func (s Set) Lines() (lines []string) {
 		return cmp.Or(cmp.Compare(a.Log, b.Log), compareWeight(b, a), cmp.Compare(a.adjective(), b.adjective()))
 	}
 	slices.SortStableFunc(ranges, compareLines)
-	for len(ranges) > 0 {
-		count := 1
-		for count < len(ranges) && compareLines(ranges[0], ranges[count]) == 0 {
-			count++
-		}
-		lines = append(lines, formatLine(s.Unit, ranges[:count]))
-		ranges = ranges[count:]
+	for _, run := range lists.Runs(ranges, func(a, b Range) bool { return compareLines(a, b) == 0 }) {
+		lines = append(lines, formatLine(s.Unit, run))
 	}
 	return lines
 }
