@@ -58,13 +58,8 @@ func checkLogTrimBlocked(pass *diagnosis.Pass) {
 // missingMembers returns, in ascending order, the members without which sealed segments lack a write
 // quorum.
 func missingMembers(pass *diagnosis.Pass) []cluster.NodeID {
-	var members []cluster.NodeID
-	for _, segment := range pass.Health.SegmentsWithoutWriteQuorum() {
-		if !segment.IsOpen {
-			members = append(members, segment.Placement.Nodeset...)
-		}
-	}
-	members = lists.SortedUnion(members)
+	isSealed := func(segment health.LogPlacement) bool { return !segment.IsOpen }
+	members := health.MembersOf(lists.Filter(pass.Health.SegmentsWithoutWriteQuorum(), isSealed))
 	missing := lists.Filter(pass.Snapshot.Nodes.Members(members), func(m cluster.Member) bool {
 		return !m.AcceptsWrites(pass.Snapshot.Release()) || pass.Health.IsUnresponsive(m.Node) ||
 			pass.Health.IsImpaired(m.Node)

@@ -1,12 +1,11 @@
 package metadata
 
 import (
-	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/message"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/advice"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
 )
@@ -49,11 +48,8 @@ func checkEtcdMemberUnreachable(pass *diagnosis.Pass) {
 		Why: "Restate keeps sending a share of its requests to that member, and does not retry them on another. " +
 			"Registering a service then fails intermittently.",
 		Pos: failures[0].Pos,
-		Actions: actions.List{{
-			Kind: actions.Inspect,
-			Do: message.New("Find the member of etcd that is down or unreachable, and bring it back. " +
-				"If it is permanently lost, remove it from metadata-client.addresses on all nodes."),
-			Command: message.New("etcdctl endpoint health --cluster"),
-		}},
+		Actions: advice.Inspect("Find the member of etcd that is down or unreachable, and bring it back. "+
+			"If it is permanently lost, remove it from metadata-client.addresses on all nodes.",
+			"etcdctl endpoint health --cluster"),
 	})
 }

@@ -7,7 +7,6 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/rules/internal/advice"
 	"restate-lint/rules/internal/explains"
@@ -102,11 +101,8 @@ func reportInvalidValues(pass *diagnosis.Pass) {
 			finding.Why = "A newer Restate release may have written the value. " +
 				"Releases that do not know the value cannot decode the document."
 			finding.Actions = actions.List{
-				{
-					Kind: actions.Inspect,
-					Do: message.New(
-						"If the cluster runs a newer Restate release, check the capture with a newer restate-lint."),
-				},
+				actions.Inspect.Described(
+					"If the cluster runs a newer Restate release, check the capture with a newer restate-lint."),
 				advice.ExportAgain(anomaly.Document),
 			}
 		}

@@ -13,6 +13,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/internal/wording"
+	"restate-lint/rules/internal/advice"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 )
@@ -196,18 +197,12 @@ func oversizeFinding(
 func shrinkActions(pass *diagnosis.Pass, kind documents.Kind) actions.List {
 	switch kind {
 	case documents.SchemaRegistry:
-		return actions.List{
-			{
-				Kind:    actions.Inspect,
-				Do:      message.New("Find the deployments that are no longer in use."),
-				Command: message.New("restate deployments list"),
-			},
-			{
-				Kind:    actions.ManageServices,
-				Do:      message.New("Remove each of them to shrink the schema registry."),
-				Command: message.New("restate deployments remove ID"),
-			},
-		}
+		find := advice.Inspect("Find the deployments that are no longer in use.", "restate deployments list")
+		return append(find, actions.Action{
+			Kind:    actions.ManageServices,
+			Do:      message.New("Remove each of them to shrink the schema registry."),
+			Command: message.New("restate deployments remove ID"),
+		})
 	case documents.BifrostConfig:
 		return actions.List{retire.TrimAction(pass.Snapshot)}
 	}

@@ -63,9 +63,7 @@ func reportLostQuorum(pass *diagnosis.Pass, _ *health.Condition) {
 	if len(members) > 0 {
 		finding.Pos = members[0].MetadataServerStatePos
 	}
-	for _, voter := range lists.Filter(nodes, pass.Health.Evidence().IsVoterWithoutRole) {
-		finding.MissingNodes = append(finding.MissingNodes, voter.ID)
-	}
+	finding.MissingNodes = snapshots.NodeIDs(lists.Filter(nodes, pass.Health.Evidence().IsVoterWithoutRole))
 	switch {
 	case pass.Health.HasStoreDefect(integrity.StoreLostEncoding):
 		finding.Title = "The nodes cannot read their metadata"

@@ -3,7 +3,6 @@ package nodes
 import (
 	"fmt"
 
-	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/lint"
@@ -46,16 +45,10 @@ func checkDuplicateAddress(pass *diagnosis.Pass) {
 			Expected: "a unique address for every node",
 			Why:      "Only one node can respond at this address.",
 			Pos:      same[0].AddressPos,
-			Actions: actions.List{
-				{
-					Kind:    actions.Inspect,
-					Do:      message.New("Check which of these nodes is running."),
-					Command: message.New("restatectl status"),
-				},
+			Actions: append(advice.Inspect("Check which of these nodes is running.", "restatectl status"),
 				advice.Restart(message.New(
 					"Give each of these nodes its own advertised-address, and restart those that you changed."),
-					same...),
-			},
+					same...)),
 		}
 		addTakenAddress(pass, same, &finding)
 		for _, other := range phrases.TruncateList(same)[1:] {

@@ -28,8 +28,7 @@ func checkLocationInconsistent(pass *diagnosis.Pass) {
 		holdsData := node.HasRole(cluster.RoleLogServer) || inspect.IsWorker(node)
 		return holdsData && !node.HasUnread(snapshots.FieldRoles|snapshots.FieldLocation)
 	})
-	with := lists.Filter(holders, func(node *snapshots.Node) bool { return node.Location.Zone != "" })
-	without := lists.Filter(holders, func(node *snapshots.Node) bool { return node.Location.Zone == "" })
+	with, without := lists.Split(holders, func(node *snapshots.Node) bool { return node.Location.Zone != "" })
 	choice := inspect.SelectNodeset(pass, inspect.DefaultReplication(pass))
 	// replication-unsatisfiable reports the last case
 	if len(with) == 0 || len(without) == 0 || len(choice.Unlocated) > 0 {

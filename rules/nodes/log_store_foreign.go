@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/wording"
 	"restate-lint/rules/internal/explains"
+	"restate-lint/rules/internal/inspect"
 	"restate-lint/snapshots/documents"
 )
 
@@ -26,12 +27,8 @@ var LogStoreForeign = &lint.Rule{
 	},
 	WithModel: diagnosis.Checks{
 		OnFault: diagnosis.Faults{health.ForeignDisks: reportForeignDisks, health.SequencerDisputed: reportDisputes},
-		Run:     checkLogStoreForeign,
+		Run:     inspect.RequireAssessment,
 	},
-}
-
-func checkLogStoreForeign(pass *diagnosis.Pass) {
-	pass.Require(pass.Health.IsAssessed(), documents.NodesConfig)
 }
 
 func reportForeignDisks(pass *diagnosis.Pass, fault *health.Condition) {

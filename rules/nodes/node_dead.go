@@ -137,11 +137,5 @@ func nodeLossImpact(pass *diagnosis.Pass) string {
 	case health.ServiceUnknown:
 		return "The capture does not show whether the rest of the cluster is available."
 	}
-	impact := message.New("The cluster is still available.")
-	for _, c := range pass.Health.Conditions {
-		if c.Kind == health.CriticalNodes {
-			impact = impact.Append(c.Text)
-		}
-	}
-	return impact.String()
+	return message.New("The cluster is still available.").Append(pass.Health.Find(health.CriticalNodes).Text).String()
 }

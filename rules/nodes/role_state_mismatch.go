@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/internal/lists"
 	"restate-lint/rules/internal/advice"
 	"restate-lint/rules/internal/inspect"
 	"restate-lint/rules/internal/references"
@@ -158,8 +159,7 @@ func reportMismatch(pass *diagnosis.Pass, node *snapshots.Node, phrase string, f
 // suggests that the state dates from an old release.
 func mayHaveDroppedVote(pass *diagnosis.Pass, node *snapshots.Node) bool {
 	inferred := pass.Health.Evidence()
-	_, isPossibleVoter := slices.BinarySearch(inferred.PossibleVoters(), node.ID)
-	return isPossibleVoter && !inferred.HasStaleMemberStates() &&
+	return lists.HasSorted(inferred.PossibleVoters(), node.ID) && !inferred.HasStaleMemberStates() &&
 		pass.Snapshot.ReleaseOf(node).Has(cluster.RecordsRelease)
 }
 

@@ -76,11 +76,7 @@ func checkVersionSkew(pass *diagnosis.Pass) {
 		finding.Why = "A node without a release runs Restate 1.5 or older, " +
 			"or a node with Restate 1.5 was the last to write the nodes configuration."
 		finding.Pos = unversioned[0].ReleasePos
-		finding.Actions = actions.List{{
-			Kind:    actions.Inspect,
-			Do:      message.New("Check the release on each of these nodes."),
-			Command: message.New("restate-server --version"),
-		}}
+		finding.Actions = advice.Inspect("Check the release on each of these nodes.", "restate-server --version")
 	default:
 		return
 	}

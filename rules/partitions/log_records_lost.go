@@ -39,7 +39,7 @@ var LogRecordsLost = &lint.Rule{
 func checkLogRecordsLost(pass *diagnosis.Pass) {
 	pass.RequireUnderstood(documents.LiveProcessors)
 	pass.RequireEvidence(health.ClaimDataSafe)
-	pass.Require(pass.Health.IsAssessed(), documents.NodesConfig)
+	inspect.RequireAssessment(pass)
 }
 
 func reportLostRecords(pass *diagnosis.Pass, partition *durability.Partition) {

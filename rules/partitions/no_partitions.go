@@ -4,6 +4,7 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/rules/internal/inspect"
 	"restate-lint/snapshots/documents"
 )
 
@@ -17,12 +18,8 @@ var NoPartitions = &lint.Rule{
 	Urgency:  lint.Urgency{Topic: lint.TopicOutage},
 	WithModel: diagnosis.Checks{
 		OnFault: diagnosis.Faults{health.NoPartitions: reportNoPartitions},
-		Run:     checkNoPartitions,
+		Run:     inspect.RequireAssessment,
 	},
-}
-
-func checkNoPartitions(pass *diagnosis.Pass) {
-	pass.Require(pass.Health.IsAssessed(), documents.NodesConfig)
 }
 
 func reportNoPartitions(pass *diagnosis.Pass, _ *health.Condition) {

@@ -41,7 +41,7 @@ var PartitionNotWorking = &lint.Rule{
 
 func checkPartitionNotWorking(pass *diagnosis.Pass) {
 	pass.RequireUnderstood(documents.LiveProcessors)
-	pass.Require(pass.Health.IsAssessed(), documents.NodesConfig)
+	inspect.RequireAssessment(pass)
 	pass.Require(len(pass.Health.Partitions.Unknown) == 0, documents.LiveProcessors)
 	for partition := range pass.Snapshot.EffectiveMetadata().Partitions.All() {
 		if !isPartitionDown(pass, partition.ID) {

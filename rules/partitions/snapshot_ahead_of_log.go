@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/rules/internal/explains"
+	"restate-lint/rules/internal/inspect"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
@@ -28,7 +29,7 @@ var SnapshotAheadOfLog = &lint.Rule{
 }
 
 func checkSnapshotAheadOfLog(pass *diagnosis.Pass) {
-	pass.Require(pass.Health.IsAssessed(), documents.NodesConfig)
+	inspect.RequireAssessment(pass)
 	for _, p := range pass.Health.Evidence().Durability.Partitions() {
 		archived := pass.Capture.Live.LatestArchived(p.ID)
 		if !p.SnapshotAheadOfLog && archived != nil && archived.ArchivedLSN > p.Tail {

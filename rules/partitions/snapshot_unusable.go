@@ -9,7 +9,6 @@ import (
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/integrity"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/message"
 	"restate-lint/rules/internal/advice"
 	"restate-lint/rules/internal/explains"
 	"restate-lint/snapshots/cluster"
@@ -233,11 +232,9 @@ func missingSnapshotFinding(
 		Actions:  actions.List{advice.CreateSnapshot(latest.Partition)},
 	}
 	if pass.Capture.Repository.IsCopy {
-		finding.Actions = slices.Insert(finding.Actions, 0, actions.Action{
-			Kind: actions.Recapture,
-			Do: message.New("Copy the bucket again, into an empty directory, to rule out an outdated copy. " +
-				"Without --exact-timestamps, `aws s3 sync` keeps a changed latest.json of the same size."),
-		})
+		finding.Actions = slices.Insert(finding.Actions, 0, actions.Recapture.Described(
+			"Copy the bucket again, into an empty directory, to rule out an outdated copy. "+
+				"Without --exact-timestamps, `aws s3 sync` keeps a changed latest.json of the same size."))
 	}
 	return finding
 }

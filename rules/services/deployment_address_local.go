@@ -5,10 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/message"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/rules/internal/inspect"
@@ -50,12 +48,8 @@ func checkDeploymentAddressLocal(pass *diagnosis.Pass) {
 		Expected: "an address that reaches the same service from every node",
 		Why:      "Whether a request succeeds depends on which node leads its partition.",
 		Pos:      local[0].EndpointPos,
-		Actions: actions.List{{
-			Kind: actions.ManageServices,
-			Do: message.New("Register the services of {} again, at an address that all nodes can reach.",
-				wording.JoinAnd(ids)),
-			Command: message.New("restate deployments register URI"),
-		}},
+		Actions: registerAgain("Register the services of {} again, at an address that all nodes can reach.",
+			wording.JoinAnd(ids)),
 	})
 }
 

@@ -67,12 +67,8 @@ func checkDeploymentProtocolUnsupported(pass *diagnosis.Pass) {
 			finding.Title = fmt.Sprintf("%s is too old for deployment %s", releaseName, deployment.ID)
 			finding.Expected = fmt.Sprintf("protocol V%d or lower", maxProtocol)
 			finding.Why = "All requests to the deployment fail."
-			finding.Actions = actions.List{{
-				Kind: actions.ManageServices,
-				Do: message.New("Rebuild the services of deployment {} with an older SDK, and register them again.",
-					deployment.ID),
-				Command: message.New("restate deployments register URI"),
-			}}
+			finding.Actions = registerAgain(
+				"Rebuild the services of deployment {} with an older SDK, and register them again.", deployment.ID)
 		case deployment.MaxProtocol >= minServiceProtocol || !release.MayHave(cluster.DiscoveryNeedsProtocolV5):
 			isSupported := deployment.MinProtocol <= highestKnownProtocol(release) && !release.IsNewerThanKnown()
 			pass.RequireKnown(isSupported, "the service protocols of the release are unknown")
@@ -112,16 +108,20 @@ func upgradeSDKActions(deployment *schema.Deployment) actions.List {
 	if shellSafeIDPattern.MatchString(string(deployment.ID)) {
 		id = string(deployment.ID)
 	}
-	return actions.List{{
-		Kind: actions.ManageServices,
-		Do: message.New("Rebuild the services of deployment {} with a newer SDK, and register them again.",
-			deployment.ID),
-		Command: message.New("restate deployments register URI"),
-	}, {
+	rebuild := registerAgain("Rebuild the services of deployment {} with a newer SDK, and register them again.",
+		deployment.ID)
+	return append(rebuild, actions.Action{
 		Kind:    actions.ManageServices,
 		Do:      message.New("Remove the old deployment after it has drained."),
 		Command: message.New("restate deployments remove {}", id),
-	}}
+	})
+}
+
+// registerAgain returns the action that registers a deployment. The values fill in sentence.
+func registerAgain(sentence message.Template, values ...any) actions.List {
+	action := actions.ManageServices.Described(sentence, values...)
+	action.Command = message.New("restate deployments register URI")
+	return actions.List{action}
 }
 
 // highestKnownProtocol returns the highest service protocol version that release is known to

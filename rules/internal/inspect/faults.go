@@ -47,6 +47,11 @@ func CapturePos(capture *evidence.Capture) text.Position {
 	return text.Position{}
 }
 
+// RequireAssessment marks the nodes configuration as missing if the cluster was not assessed.
+func RequireAssessment(pass *diagnosis.Pass) {
+	pass.Require(pass.Health.IsAssessed(), documents.NodesConfig)
+}
+
 // TitleOf returns the sentence of a fault as the title of a finding.
 func TitleOf(pass *diagnosis.Pass, fault *health.Condition) string {
 	return strings.TrimSuffix(pass.Health.Describe(*fault).String(), ".")

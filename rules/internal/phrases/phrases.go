@@ -29,12 +29,7 @@ func SubjectPart(text string) string {
 }
 
 // IfAny returns text, or "" if items is empty.
-func IfAny[T any](items []T, text string) string {
-	if len(items) == 0 {
-		return ""
-	}
-	return text
-}
+func IfAny[T any](items []T, text string) string { return wording.If(len(items) > 0, text) }
 
 // NonEmpty returns the texts that are not empty.
 func NonEmpty(texts ...string) []string {
