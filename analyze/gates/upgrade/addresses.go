@@ -17,7 +17,7 @@ import (
 func detectIPv4Bindings(capture *evidence.Capture) (found detection) {
 	examine := func(server any, binding evidence.Binding, isKnown bool) {
 		if !isKnown {
-			found.missing = missingEvidence{description: "restate.toml and the environment of every node"}
+			found.missing = "restate.toml and the environment of every node"
 		} else if binding.GuessesAddress && binding.IP.Is4() && !binding.IP.IsLoopback() {
 			found.add(binding.Pos, "%v is bound to %v", server, binding.IP)
 		}
@@ -54,7 +54,7 @@ func detectHTTPSPeers(capture *evidence.Capture) (found detection) {
 		found.merge(detectScheme(capture, evidence.SettingMetadataAddresses, "https://"))
 	}
 	if capture.Nodes == nil {
-		found.missing = missingDocuments(documents.NodesConfig)
+		found.missing = string(documents.NodesConfig)
 	}
 	return found
 }
@@ -70,7 +70,7 @@ func detectMetadataInGCS(capture *evidence.Capture) (found detection) {
 	found = detectScheme(capture, setting, "gs://")
 	found.missing = missingSettings(capture)
 	if slices.Contains(capture.EnvOverrides, setting) && len(capture.Live.SettingsOf(setting)) == 0 {
-		found.missing = missingDocuments(documents.LiveConfig)
+		found.missing = string(documents.LiveConfig)
 	}
 	return found
 }

@@ -20,7 +20,7 @@ import (
 type detection struct {
 	observed  []string
 	positions []text.Position
-	missing   missingEvidence
+	missing   string
 	// isLive is set if a running node reports the setting that was detected.
 	isLive bool
 }
@@ -74,9 +74,9 @@ func nodesWithoutLiveSettings(capture *evidence.Capture, include func(*snapshots
 	return capture.Nodes.Registered(func(node *snapshots.Node) bool { return !reported[node.ID] && include(node) })
 }
 
-// missingSettings names the documents that would show the settings of all nodes, or returns the
-// zero value if the capture has them.
-func missingSettings(capture *evidence.Capture) missingEvidence {
+// missingSettings names the documents that would show the settings of all nodes, or returns ""
+// if the capture has them.
+func missingSettings(capture *evidence.Capture) string {
 	// nodes with a restate.toml; a file without a node name applies to all nodes
 	named := make(map[text.Untrusted]bool)
 	for _, c := range capture.Configs {
@@ -89,9 +89,9 @@ func missingSettings(capture *evidence.Capture) missingEvidence {
 	})
 	hasSource := len(named) > 0 || capture.IsFullyCaptured(documents.LiveConfig)
 	if len(lacking) > 0 || !hasSource {
-		return missingEvidence{"sql/config, or restate.toml of every node", []documents.Kind{documents.LiveConfig}}
+		return "sql/config, or restate.toml of every node"
 	}
-	return missingEvidence{}
+	return ""
 }
 
 // processorGroups maps a name, such as that of a feature, to the partition processors that have it.
@@ -161,7 +161,7 @@ func dataDirContains(entry string) detector {
 			}
 		}
 		if len(capture.Listings) == 0 {
-			found.missing = missingEvidence{description: "a listing of each data directory"}
+			found.missing = "a listing of each data directory"
 		}
 		return found
 	}
@@ -174,7 +174,7 @@ func detectMultiDBLayout(capture *evidence.Capture) (found detection) {
 		}
 	}
 	if len(capture.Markers) < len(registeredNodes(capture)) {
-		found.missing = missingEvidence{description: ".cluster-marker of every node"}
+		found.missing = ".cluster-marker of every node"
 	}
 	return found
 }
@@ -182,7 +182,7 @@ func detectMultiDBLayout(capture *evidence.Capture) (found detection) {
 // detectV2SnapshotPointers finds latest.json snapshot pointers in the V2 format of Restate 1.6.
 func detectV2SnapshotPointers(capture *evidence.Capture) (found detection) {
 	if !capture.IsFullyCaptured(documents.SnapshotRepository) {
-		found.missing = missingDocuments(documents.SnapshotRepository)
+		found.missing = string(documents.SnapshotRepository)
 	}
 	if capture.Repository == nil {
 		return found
@@ -198,7 +198,7 @@ func detectV2SnapshotPointers(capture *evidence.Capture) (found detection) {
 // detectPartitionPolicies finds partitions with frozen or pinned leadership, or frozen placement.
 func detectPartitionPolicies(capture *evidence.Capture) (found detection) {
 	if !capture.IsFullyCaptured(documents.EpochMetadata) {
-		found.missing = missingDocuments(documents.EpochMetadata)
+		found.missing = string(documents.EpochMetadata)
 	}
 	for _, epoch := range capture.Epochs {
 		switch {
@@ -285,7 +285,7 @@ func detectRetentionDefaults(capture *evidence.Capture) (found detection) {
 func detectRegisteredKafkaClusters(capture *evidence.Capture) (found detection) {
 	if capture.Registry == nil {
 		if !capture.HasNoSchema() {
-			found.missing = missingDocuments(documents.SchemaRegistry)
+			found.missing = string(documents.SchemaRegistry)
 		}
 		return found
 	}
@@ -311,7 +311,7 @@ func mayUseProtocol7(capture *evidence.Capture) bool {
 func detectOldProtocols(capture *evidence.Capture) (found detection) {
 	if capture.Registry == nil {
 		if !capture.HasNoSchema() {
-			found.missing = missingDocuments(documents.SchemaRegistry)
+			found.missing = string(documents.SchemaRegistry)
 		}
 		return found
 	}

@@ -306,7 +306,7 @@ func (e *evaluator) reportGate(g *gate, check string, found detection) {
 		e.report.add(Blocker, item)
 	case len(found.observed) > 0:
 		e.report.add(Warning, item)
-	case !found.missing.isZero() && g.question != "":
+	case found.missing != "" && g.question != "":
 		item.Title = g.question
 		item.Why = g.message
 		item.Actions = nil
@@ -459,8 +459,7 @@ func (e *evaluator) reportUnfinishedTrim(item Finding) {
 
 // reportUndecidedRules records the rules that crashed, and those that lacked evidence.
 func (e *evaluator) reportUndecidedRules(results []analyze.RuleResult) {
-	unchecked := make(map[string][]string)     // rule ids, keyed by each document that they lack
-	kinds := make(map[string][]documents.Kind) // with the same keys
+	unchecked := make(map[string][]string) // rule ids, keyed by each document that they lack
 	for _, result := range results {
 		if result.State == analyze.Crashed {
 			e.report.CrashedRules = append(e.report.CrashedRules, result.Rule+": "+result.Crash)
@@ -473,13 +472,12 @@ func (e *evaluator) reportUndecidedRules(results []analyze.RuleResult) {
 			}
 			for _, kind := range result.Missing {
 				unchecked[string(kind)] = append(unchecked[string(kind)], result.Rule)
-				kinds[string(kind)] = []documents.Kind{kind}
 			}
 		}
 	}
 	for missing, rules := range lists.SortedEntries(unchecked) {
 		item := newFinding(upgradeBlockedID, undecidedRulesGate, wording.Join(rules, ", "))
-		e.report.addUndecided(item, missingEvidence{missing, kinds[missing]})
+		e.report.addUndecided(item, missing)
 	}
 }
 
@@ -840,7 +838,7 @@ func (e *evaluator) detectOrDeclared(g *gate) detection {
 	if e.declares(g.id) {
 		found = found.withDeclaration(g.id)
 	} else if e.declares(NoFeature) {
-		found.missing = missingEvidence{}
+		found.missing = ""
 	}
 	return found
 }

@@ -347,7 +347,7 @@ func (e *evaluator) checkUsage(check string, used usage, target, newest cluster.
 		f := newFinding(check, limitGate.id, fmt.Sprintf("Data that only %s creates. "+
 			"The rollback was measured with state, promises and plain invocations.", used.names[0]))
 		f.Source = limitGate.evidence
-		e.report.addUndecided(f, missingEvidence{description: "a test of the rollback with your own workload"})
+		e.report.addUndecided(f, "a test of the rollback with your own workload")
 	}
 }
 
@@ -465,22 +465,22 @@ func (e *evaluator) listUncapturedUsages() {
 	if e.declares(NoFeature) {
 		return
 	}
-	add := func(id, subject string, missing missingEvidence) {
+	add := func(id, subject string, missing string) {
 		e.report.addUndecided(newFinding(upgradeBlockedID, id, subject), missing)
 	}
 	lacksNodes := e.Nodes == nil || e.IsFromCache(documents.NodesConfig)
 	if e.newestEver.Has(cluster.FeatureFlags) && lacksNodes {
-		add("cluster-features", "The features of the cluster.", missingDocuments(documents.NodesConfig))
+		add("cluster-features", "The features of the cluster.", string(documents.NodesConfig))
 	}
 	if e.newestEver.Has(cluster.FeatureFlags) && e.Document(documents.LiveProcessors) == nil {
 		add("partition-features", "The features and storage features of the partitions.",
-			missingDocuments(documents.LiveProcessors))
+			string(documents.LiveProcessors))
 	}
 	if _, isUncaptured := e.missingFeatureColumns(); isUncaptured {
 		add("partition-features", "The features and storage features of the partitions.",
-			missingEvidence{description: "the feature columns of " + string(documents.LiveProcessors)})
+			"the feature columns of "+string(documents.LiveProcessors))
 	}
-	if missing := missingSettings(e.Capture); !missing.isZero() {
+	if missing := missingSettings(e.Capture); missing != "" {
 		add("options", "The experimental options of the nodes, and the settings that the target ignores.", missing)
 	}
 }
@@ -508,7 +508,7 @@ func (e *evaluator) listEarlierOptions(check string, target cluster.Release, isP
 			"Whether one of these options was ever enabled, which can make the data unusable for Restate %v: %s.",
 			target, strings.Join(names, ", "))
 		missing := fmt.Sprintf("--uses %s if so, otherwise --uses %s", strings.Join(ids, ","), NoFeature)
-		e.report.addUndecided(newFinding(check, "earlier-options", title), missingEvidence{description: missing})
+		e.report.addUndecided(newFinding(check, "earlier-options", title), missing)
 	}
 }
 

@@ -7,9 +7,7 @@ import (
 	"restate-lint/analyze/gates/upgrade/knownfaults"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/lists"
-	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/documents"
 )
 
 // A Class states what a finding means for the verdict.
@@ -50,8 +48,6 @@ type Finding struct {
 	// Missing names the evidence that would decide a finding of the class Undecided.
 	Missing string
 
-	// missingKinds are the kinds of the documents that Missing asks for.
-	missingKinds []documents.Kind
 	// fault is the known fault that the finding is about, or nil.
 	fault *knownfaults.Fault
 	// precaution is what the operator must avoid while the nodes restart, or nil.
@@ -81,6 +77,7 @@ func newFinding(rule, id, title string) Finding {
 }
 
 // undecidedRulesGate is the Gate of a finding that lists the lint rules that lacked one document.
+// Its Missing is the kind of that document, or else a description of other evidence.
 const undecidedRulesGate = "rules"
 
 // repeatsStep reports whether the numbered steps of the report say all that f does.
@@ -130,24 +127,10 @@ func (r *Report) add(class Class, item Finding) {
 	r.Findings = slices.Insert(r.Findings, i, item)
 }
 
-// A missingEvidence is what would decide a check. The zero value means that nothing is missing.
-type missingEvidence struct {
-	description string
-	// kinds are the documents that would decide it, if any would.
-	kinds []documents.Kind
-}
-
-// missingDocuments returns the missingEvidence that is described by the kinds of its documents.
-func missingDocuments(kinds ...documents.Kind) missingEvidence {
-	return missingEvidence{description: wording.Join(kinds, ", "), kinds: kinds}
-}
-
-func (m missingEvidence) isZero() bool { return m.description == "" }
-
-// addUndecided adds f as a check that the evidence missing would decide.
-func (r *Report) addUndecided(f Finding, missing missingEvidence) {
-	f.Missing, f.missingKinds = missing.description, missing.kinds
-	f.Observed = "missing: " + missing.description
+// addUndecided adds f as a check that lacks evidence. missing names the evidence that would decide it.
+func (r *Report) addUndecided(f Finding, missing string) {
+	f.Missing = missing
+	f.Observed = "missing: " + missing
 	r.add(Undecided, f)
 }
 

@@ -178,7 +178,7 @@ func TestGates_Decisions(t *testing.T) {
 		t.Run(g.id, func(t *testing.T) {
 			e := &evaluator{report: new(Report)}
 			e.reportGate(&g, upgradeBlockedID, detection{}.withDeclaration(g.id))
-			e.reportGate(&g, upgradeBlockedID, detection{missing: missingEvidence{description: "evidence"}})
+			e.reportGate(&g, upgradeBlockedID, detection{missing: "evidence"})
 			if got, want := e.report.has(Blocker), slices.Contains(blockers, g.id); got != want {
 				t.Errorf("the gate blocks if it is detected: %t, want %t", got, want)
 			}

@@ -89,7 +89,7 @@ func (e *evaluator) detectRulesInLogs(id string) (untrimmed, undecided detection
 			undecided.add(e.Live.Processors[0].Pos(),
 				"the capture does not show whether rules were set; that needs %s", needed)
 		} else {
-			untrimmed.missing = missingEvidence{needed, []documents.Kind{documents.LiveProcessors}}
+			untrimmed.missing = needed
 		}
 	}
 	return untrimmed, undecided

@@ -137,8 +137,8 @@ func (e *evaluator) checkFaultsOfRelease(target cluster.Release) {
 	if len(undecided) > 0 {
 		title := fmt.Sprintf("Whether these known faults of Restate %v affect the cluster: %s.",
 			target, wording.JoinAnd(undecided))
-		missing = lists.SortedUnion(missing)
-		e.report.addUndecided(newFinding(upgradeBlockedID, "known-faults", title), missingDocuments(missing...))
+		item := newFinding(upgradeBlockedID, "known-faults", title)
+		e.report.addUndecided(item, wording.Join(lists.SortedUnion(missing), ", "))
 	}
 }
 
