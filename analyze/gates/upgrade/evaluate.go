@@ -607,11 +607,9 @@ func (e *evaluator) checkMarkers(target cluster.Release) {
 	e.reportGate(&gate{
 		id: "marker-refused", isBlocker: true, evidence: "cluster_marker.rs",
 		message: fmt.Sprintf("Restate %v refuses to start on a data directory, because of its cluster marker.", target),
-		plannedActions: actions.List{{
-			Kind: actions.Inspect,
-			Do: message.New("Find the node that uses this data directory. " +
-				"Run a release on it that accepts the marker, and upgrade one minor release at a time."),
-		}},
+		plannedActions: actions.List{actions.Inspect.Described(
+			"Find the node that uses this data directory. " +
+				"Run a release on it that accepts the marker, and upgrade one minor release at a time.")},
 	}, upgradeBlockedID, refused)
 }
 
@@ -781,10 +779,8 @@ func (e *evaluator) checkRollbackDistance(target, newest cluster.Release) {
 	e.reportGate(&gate{
 		id: "too-far-back", isBlocker: true, oldestAllowed: oldest, evidence: source,
 		message: fmt.Sprintf("Restate %v is too old for a rollback. %s %v or newer.", target, reason, oldest),
-		plannedActions: actions.List{{
-			Kind: actions.ChooseRelease,
-			Do:   message.New("Choose {} as the rollback target.", advised),
-		}},
+		plannedActions: actions.List{actions.ChooseRelease.Described(
+			"Choose {} as the rollback target.", advised)},
 	}, noRollbackID, e.runningReleases())
 }
 

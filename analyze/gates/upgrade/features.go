@@ -8,7 +8,6 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/gates/upgrade/compat"
-	"restate-lint/analyze/message"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -229,11 +228,9 @@ func (e *evaluator) checkOptionVariables() {
 			subject: gateSubject{name: name},
 			message: fmt.Sprintf("An environment variable sets %s, and the capture does not show its value.",
 				text.Untrusted(name)),
-			plannedActions: actions.List{{
-				Kind: actions.Recapture,
-				Do: message.New("Copy the compose file or Kubernetes manifest that sets {} into the capture's config "+
-					"directory, or unset the variable.", variable.String()),
-			}},
+			plannedActions: actions.List{actions.Recapture.Described(
+				"Copy the compose file or Kubernetes manifest that sets {} into the capture's config "+
+					"directory, or unset the variable.", variable.String())},
 		})
 	}
 }
@@ -307,10 +304,8 @@ func (e *evaluator) checkCompatibility(check string, target, newest cluster.Rele
 			subject: gateSubject{name: used.names[0]},
 			message: fmt.Sprintf("The cluster uses %v. "+
 				"This version of restate-lint does not know which releases support it.", used),
-			plannedActions: actions.List{{
-				Kind: actions.Inspect,
-				Do:   message.New("Look up {} in Restate's release notes, or use a newer restate-lint.", used.names[0]),
-			}},
+			plannedActions: actions.List{actions.Inspect.Described(
+				"Look up {} in Restate's release notes, or use a newer restate-lint.", used.names[0])},
 		})
 	}
 }
@@ -384,9 +379,9 @@ func (e *evaluator) reportAmbiguous(check string, used usage, target cluster.Rel
 	limitGate.message = fmt.Sprintf("The cluster uses %v. Whether Restate %v can run on its data depends on the "+
 		"order of the migrations, which a capture does not show.", used, target)
 	if e.mayBeNewStore(used.names) {
-		advice := message.New("If no option for these migrations was ever enabled, rerun with --uses {}. "+
-			"Otherwise stay on {} or newer.", NoFeature, limitGate.oldestAllowed)
-		limitGate.plannedActions = actions.List{{Kind: actions.Inspect, Do: advice}}
+		limitGate.plannedActions = actions.List{actions.Inspect.Described(
+			"If no option for these migrations was ever enabled, rerun with --uses {}. Otherwise stay on {} or newer.",
+			NoFeature, limitGate.oldestAllowed)}
 		limitGate.oldestAllowed = cluster.Release{}
 	}
 	e.reportUnknown(check, used.detection, limitGate)
@@ -428,10 +423,8 @@ func (e *evaluator) checkOptionStarts(check string, target cluster.Release) {
 			id: "option-not-startable", isBlocker: true, evidence: failure, subject: gateSubject{known.Name, target},
 			message: fmt.Sprintf("Restate %v cannot apply %s to a partition, "+
 				"and the capture does not show that all partitions have applied it.", target, known.Name),
-			plannedActions: actions.List{{
-				Kind: actions.ChooseRelease,
-				Do:   message.New("Choose a newer patch than {}.", target),
-			}},
+			plannedActions: actions.List{actions.ChooseRelease.Described(
+				"Choose a newer patch than {}.", target)},
 		}
 		if e.Document(documents.LiveProcessors) == nil {
 			e.reportUnknown(check, found, startGate)
@@ -530,7 +523,7 @@ func (e *evaluator) mayPreventRollback(option compat.KnownOption, limit compat.L
 // stayOn returns the action for a limit that only a newer target avoids.
 func stayOn(oldest cluster.Release) actions.List {
 	release := strings.TrimSuffix(oldest.String(), ".0")
-	return actions.List{{Kind: actions.ChooseRelease, Do: message.New("Stay on {} or newer.", release)}}
+	return actions.List{actions.ChooseRelease.Described("Stay on {} or newer.", release)}
 }
 
 // FeatureNames returns the valid values of Request.UsedFeatures, other than NoFeature, in ascending

@@ -42,10 +42,8 @@ var preparations = map[int]actions.List{
 	5: nil,
 	6: nil,
 	7: nil,
-	8: {{
-		Kind: actions.EditConfiguration,
-		Do:   message.New("Point health probes at /health on the admin port: 1.8 has no /cluster-health."),
-	}},
+	8: {actions.EditConfiguration.Described(
+		"Point health probes at /health on the admin port: 1.8 has no /cluster-health.")},
 }
 
 // backUpAction returns the first action of an upgrade. hasBegun is set if some nodes are done.
@@ -135,14 +133,11 @@ var upgradeGates = []gate{
 		question:  "Whether a data directory has the old local metadata store, with which Restate 1.6 does not start.",
 		message: "A data directory still contains the old local metadata store. " +
 			"Restate 1.6 does not start with that store.",
-		plannedActions: actions.List{{
-			Kind: actions.ChooseRelease,
-			Do: message.New("Start the node once with Restate 1.5 and metadata-server.type = \"replicated\". " +
-				"This migrates the metadata."),
-		}, {
-			Kind: actions.EditConfiguration,
-			Do:   message.New("Move the local-metadata-store directory out of the data directory."),
-		}},
+		plannedActions: actions.List{
+			actions.ChooseRelease.Described("Start the node once with Restate 1.5 and " +
+				"metadata-server.type = \"replicated\". This migrates the metadata."),
+			actions.EditConfiguration.Described("Move the local-metadata-store directory out of the data directory."),
+		},
 		evidence: "restatedev/restate #4040, #4041; not measured",
 	},
 	{
@@ -150,11 +145,9 @@ var upgradeGates = []gate{
 		question: "Whether snapshots are written to file://, which Restate 1.6 no longer supports.",
 		detect:   settingContains("worker.snapshots.destination", "file://"),
 		message:  "Snapshots can no longer be written to file://. Without snapshots, logs are not trimmed.",
-		plannedActions: actions.List{{
-			Kind: actions.EditConfiguration,
-			Do: message.New("Set worker.snapshots.destination to an object store in restate.toml. " +
-				"That takes effect at the next restart of the node."),
-		}},
+		plannedActions: actions.List{actions.EditConfiguration.Described(
+			"Set worker.snapshots.destination to an object store in restate.toml. " +
+				"That takes effect at the next restart of the node.")},
 		evidence: "Restate release notes 1.6.0; not measured",
 	},
 	{
@@ -163,22 +156,18 @@ var upgradeGates = []gate{
 			"Restate 1.7 may then advertise an IPv6 address, at which the node does not listen.",
 		message: "A node is bound to IPv4, and sets no advertised address. If its host has an IPv6 route, " +
 			"Restate 1.7 advertises an IPv6 address, at which the node does not listen.",
-		plannedActions: actions.List{{
-			Kind: actions.EditConfiguration,
-			Do: message.New("On each node that is bound to IPv4 and has no advertised-address, set advertised-host " +
+		plannedActions: actions.List{actions.EditConfiguration.Described(
+			"On each node that is bound to IPv4 and has no advertised-address, set advertised-host " +
 				"to its IPv4 address or to a name for it. Otherwise Restate 1.7 advertises an IPv6 address if the " +
-				"host has one, and the other nodes cannot connect."),
-		}},
+				"host has one, and the other nodes cannot connect.")},
 		evidence: "observed in an upgrade from 1.6.2 to 1.7.12",
 	},
 	{
 		id: "retention-kept", since: compat.Release(7, 0), detect: detectRetentionDefaults, isFollowUp: true,
 		message: "Services that were registered on 1.6 keep a retention of one day, " +
 			"whatever the default settings of 1.7 say.",
-		plannedActions: actions.List{{
-			Kind: actions.ManageServices,
-			Do:   message.New("Check the retention of each service, and set it where one day is too short."),
-		}},
+		plannedActions: actions.List{actions.ManageServices.Described(
+			"Check the retention of each service, and set it where one day is too short.")},
 		evidence: "observed in an upgrade from 1.6.2 to 1.7.12",
 	},
 	{
@@ -204,20 +193,18 @@ var upgradeGates = []gate{
 		precaution: againstDroppedChanges, isOptional: true, // Report.Reminders has the step when it is due
 		message: "The migration drops state changes from the admin API that are pending, " +
 			"so do not make any until the upgrade is complete.",
-		plannedActions: actions.List{{
-			Kind: actions.ManageServices,
-			Do: message.New(`Search the server logs for "Ignoring inboxed state mutation", ` +
-				"and repeat the state change for each object that is named."),
-		}},
+		plannedActions: actions.List{actions.ManageServices.Described(
+			`Search the server logs for "Ignoring inboxed state mutation", ` +
+				"and repeat the state change for each object that is named.")},
 		evidence: "observed in an upgrade from 1.7.12 to 1.8.1",
 	},
 	{
 		id: "backing-off-hidden", since: compat.Release(8, 0), detect: detectPendingMigration, isOptional: true,
 		message: "After the migration, sys_invocation shows failing invocations as ready instead of backing-off, " +
 			"and without last_failure.",
-		plannedActions: actions.List{{Kind: actions.EditConfiguration, Do: message.New(
+		plannedActions: actions.List{actions.EditConfiguration.Described(
 			"If alerts or queries look for backing-off or last_failure in sys_invocation, " +
-				"point them at sys_vqueues.")}},
+				"point them at sys_vqueues.")},
 		evidence: "observed in an upgrade from 1.7.12 to 1.8.1",
 	},
 	{
@@ -230,11 +217,9 @@ var upgradeGates = []gate{
 		id: "invocations-limit", since: compat.Release(8, 0), detect: detectCustomInvocationLimit,
 		message: "Since 1.8, worker.invoker.concurrent-invocations-limit applies to the whole node " +
 			"instead of each partition.",
-		plannedActions: actions.List{{
-			Kind: actions.EditConfiguration,
-			Do: message.New("Multiply worker.invoker.concurrent-invocations-limit by the number of partitions on a " +
-				"node, or remove the setting. The default is 24000."),
-		}},
+		plannedActions: actions.List{actions.EditConfiguration.Described(
+			"Multiply worker.invoker.concurrent-invocations-limit by the number of partitions on a " +
+				"node, or remove the setting. The default is 24000.")},
 		evidence: "Restate release notes 1.8.0; not measured",
 	},
 	{
@@ -253,11 +238,9 @@ var upgradeGates = []gate{
 	{
 		id: "grace-period", since: compat.Release(8, 2), detect: detectReplicatedPartitions,
 		message: "When a node fails, its partitions get new replicas after 5 minutes instead of within seconds.",
-		plannedActions: actions.List{{
-			Kind: actions.EditConfiguration,
-			Do: message.New("If you need new replicas immediately, " +
-				"set admin.reconfiguration-grace-period = \"0s\" in restate.toml."),
-		}},
+		plannedActions: actions.List{actions.EditConfiguration.Described(
+			"If you need new replicas immediately, " +
+				"set admin.reconfiguration-grace-period = \"0s\" in restate.toml.")},
 		evidence: "restatedev/restate #5667; not measured",
 	},
 	{
@@ -307,11 +290,9 @@ var rollbackGates = []gate{
 		question: "Whether Kafka clusters were created through the admin API. Older releases would erase them.",
 		message: "Older releases ignore Kafka clusters that were created through the admin API, so their " +
 			"subscriptions stop. The next change to the schema registry erases these Kafka clusters permanently.",
-		plannedActions: actions.List{{
-			Kind: actions.EditConfiguration,
-			Do: message.New("Copy each Kafka cluster with its properties into [[ingress.kafka-clusters]] in the " +
-				"restate.toml that the older release will use."),
-		}},
+		plannedActions: actions.List{actions.EditConfiguration.Described(
+			"Copy each Kafka cluster with its properties into [[ingress.kafka-clusters]] in the " +
+				"restate.toml that the older release will use.")},
 		evidence: "observed in a rollback from 1.7.12 to 1.6.2",
 	},
 	{
@@ -355,11 +336,8 @@ var rollbackGates = []gate{
 		message: "The next change to the schema registry will store it in the encoding of 1.8, " +
 			"which older releases cannot read.",
 		plannedActions: actions.List{
-			{
-				Kind: actions.RestartWithChange,
-				Do: message.New("Remove experimental-enable-schema-bilrost-encoding from restate.toml on all nodes, " +
-					"and restart the nodes."),
-			},
+			actions.RestartWithChange.Described("Remove experimental-enable-schema-bilrost-encoding from " +
+				"restate.toml on all nodes, and restart the nodes."),
 			captureAgain[0],
 		},
 		evidence: "Restate release notes 1.8.0; not measured",

@@ -52,11 +52,9 @@ func (e *evaluator) checkRuleBook(target cluster.Release) {
 	// The only worker keeps its replicas, so only a lost or unflushed store replays the log.
 	if len(e.Nodes.Registered(func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleWorker) })) == 1 {
 		replayGate.isBlocker = false
-		replayGate.plannedActions = actions.List{{
-			Kind: actions.EditConfiguration,
-			Do: message.New("Stop the worker gracefully, so that it flushes its partitions. " +
-				"Trim the logs past the last change of the rules before you add a worker."),
-		}}
+		replayGate.plannedActions = actions.List{actions.EditConfiguration.Described(
+			"Stop the worker gracefully, so that it flushes its partitions. " +
+				"Trim the logs past the last change of the rules before you add a worker.")}
 		untrimmed.merge(undecided)
 		undecided = detection{}
 	}

@@ -65,10 +65,8 @@ var table = []*Fault{
 		titleFormat: "A partition can find its own database locked on %s",
 		Why: "The replica does not start, " +
 			"because the previous partition processor has not released the database.",
-		Workaround: actions.List{{
-			Kind: actions.RestartWithChange,
-			Do:   message.New("If the replica does not become ready, restart its node."),
-		}},
+		Workaround: actions.List{actions.RestartWithChange.Described(
+			"If the replica does not become ready, restart its node.")},
 		Exposure: func(pass *diagnosis.Pass) string {
 			return describeProcessors(pass, "starting replicas: ", func(p evidence.ProcessorStatus) bool {
 				return p.ReplayStatus == cluster.ReplayStarting
