@@ -30,6 +30,12 @@ func (d *detection) add(at text.Position, format string, args ...any) {
 	d.positions = append(d.positions, at)
 }
 
+// observation returns a detection with one observation, which has no position.
+func observation(format string, args ...any) (found detection) {
+	found.add(text.Position{}, format, args...)
+	return found
+}
+
 // merge appends the observations of other.
 func (d *detection) merge(other detection) {
 	d.observed = append(d.observed, other.observed...)
@@ -131,40 +137,38 @@ func (d detection) withDeclaration(id string) detection {
 	return d
 }
 
-// withProcessors returns the detection with an observation added for each partition processor.
-func (d detection) withProcessors(processors []*evidence.ProcessorStatus) detection {
+// observeProcessors returns a detection with an observation for each partition processor.
+func observeProcessors(processors []*evidence.ProcessorStatus) (found detection) {
 	for _, p := range processors {
-		d.add(p.Pos(), "partition %d on %v", p.Partition, p.Node.ID)
+		found.add(p.Pos(), "partition %d on %v", p.Partition, p.Node.ID)
 	}
-	return d
+	return found
 }
 
-// settingContains returns a detector for a setting whose value in some restate.toml contains part.
-func settingContains(setting, part string) detector {
-	return func(capture *evidence.Capture) (found detection) {
-		for _, c := range capture.Configs {
-			if slices.ContainsFunc(c.Strings(setting), func(text string) bool { return strings.Contains(text, part) }) {
-				found.add(c.Pos(setting), "%s sets %s", c.Source.Name, setting)
-			}
+// detectSnapshotsInFiles finds a snapshot destination with file:// in a restate.toml.
+func detectSnapshotsInFiles(capture *evidence.Capture) (found detection) {
+	const setting = "worker.snapshots.destination"
+	for _, c := range capture.Configs {
+		if slices.ContainsFunc(c.Strings(setting), func(url string) bool { return strings.Contains(url, "file://") }) {
+			found.add(c.Pos(setting), "%s sets %s", c.Source.Name, setting)
 		}
-		found.missing = missingSettings(capture)
-		return found
 	}
+	found.missing = missingSettings(capture)
+	return found
 }
 
-// dataDirContains returns a detector for a file or directory in the listing of a data directory.
-func dataDirContains(entry string) detector {
-	return func(capture *evidence.Capture) (found detection) {
-		for _, listing := range capture.Listings {
-			if listing.Has(entry) {
-				found.add(listing.Pos(entry), "%s lists %s", listing.Source.Name, entry)
-			}
+// detectLocalMetadataStore finds the old local metadata store in the listing of a data directory.
+func detectLocalMetadataStore(capture *evidence.Capture) (found detection) {
+	const entry = "local-metadata-store"
+	for _, listing := range capture.Listings {
+		if listing.Has(entry) {
+			found.add(listing.Pos(entry), "%s lists %s", listing.Source.Name, entry)
 		}
-		if len(capture.Listings) == 0 {
-			found.missing = "a listing of each data directory"
-		}
-		return found
 	}
+	if len(capture.Listings) == 0 {
+		found.missing = "a listing of each data directory"
+	}
+	return found
 }
 
 func detectMultiDBLayout(capture *evidence.Capture) (found detection) {
@@ -239,8 +243,7 @@ func detectPendingMigration(capture *evidence.Capture) (found detection) {
 		return found
 	}
 	if capture.Partitions == nil || !reportsFeatures(capture) {
-		found.add(text.Position{}, "the capture does not show whether the partitions have migrated")
-		return found
+		return observation("the capture does not show whether the partitions have migrated")
 	}
 	migrated := make(map[cluster.PartitionID]bool)
 	for _, processor := range processorsByFeature(capture)["vqueues"] {
@@ -281,13 +284,15 @@ func detectRetentionDefaults(capture *evidence.Capture) (found detection) {
 	return found
 }
 
+// withoutRegistry returns the detection for a capture that has no schema registry to search.
+func withoutRegistry(capture *evidence.Capture) detection {
+	return detection{missing: wording.If(!capture.HasNoSchema(), string(documents.SchemaRegistry))}
+}
+
 // detectRegisteredKafkaClusters finds Kafka clusters in the schema registry.
 func detectRegisteredKafkaClusters(capture *evidence.Capture) (found detection) {
 	if capture.Registry == nil {
-		if !capture.HasNoSchema() {
-			found.missing = string(documents.SchemaRegistry)
-		}
-		return found
+		return withoutRegistry(capture)
 	}
 	for _, kafka := range capture.Registry.KafkaClusters {
 		found.add(kafka.Pos, "Kafka cluster %s", kafka.Name)
@@ -310,10 +315,7 @@ func mayUseProtocol7(capture *evidence.Capture) bool {
 // dropped.
 func detectOldProtocols(capture *evidence.Capture) (found detection) {
 	if capture.Registry == nil {
-		if !capture.HasNoSchema() {
-			found.missing = string(documents.SchemaRegistry)
-		}
-		return found
+		return withoutRegistry(capture)
 	}
 	for _, d := range capture.Registry.Deployments {
 		if d.MinProtocol > 0 && d.MinProtocol <= 3 {

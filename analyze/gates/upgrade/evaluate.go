@@ -145,7 +145,7 @@ func (e *evaluator) runningReleases() (found detection) {
 		found.add(text.Position{}, "%v", run)
 	}
 	if len(found.observed) == 0 {
-		found.add(text.Position{}, "the cluster runs %v", e.from)
+		return observation("the cluster runs %v", e.from)
 	}
 	return found
 }
@@ -278,11 +278,8 @@ func (g *gate) finding(rule string, found detection) Finding {
 	item.Observed = wording.JoinAnd(found.observed)
 	item.Actions = g.plannedActions
 	item.Source = g.evidence
-	item.oldestAllowed = g.oldestAllowed
-	item.isFollowUp = g.isFollowUp
-	item.gateSubject = g.subject
+	item.gate = *g
 	item.isOptional = g.isOptional
-	item.isInSteps = g.isInSteps
 	item.precaution = g.precaution
 	item.downtime = g.downtime
 	isSameFile := func(x, y text.Position) bool { return x.File == y.File }
@@ -317,7 +314,7 @@ func (e *evaluator) reportGate(g *gate, check string, found detection) {
 // reportUnknown reports a gate as unknown if the detection has observations, unless the report
 // already has that gate for the same subject.
 func (e *evaluator) reportUnknown(check string, found detection, g *gate) {
-	isSame := func(f Finding) bool { return f.Gate == g.id && f.gateSubject == g.subject }
+	isSame := func(f Finding) bool { return f.Gate == g.id && f.gate.subject == g.subject }
 	if len(found.observed) > 0 && !slices.ContainsFunc(e.report.ofClass(Unknown), isSame) {
 		e.report.add(Unknown, g.finding(check, found))
 	}
@@ -459,7 +456,8 @@ func (e *evaluator) reportUnfinishedTrim(item Finding) {
 
 // reportUndecidedRules records the rules that crashed, and those that lacked evidence.
 func (e *evaluator) reportUndecidedRules(results []analyze.RuleResult) {
-	unchecked := make(map[string][]string) // rule ids, keyed by each document that they lack
+	unchecked := make(map[string][]string)   // rule ids, keyed by each document that they lack
+	kinds := make(map[string]documents.Kind) // with the same keys
 	for _, result := range results {
 		if result.State == analyze.Crashed {
 			e.report.CrashedRules = append(e.report.CrashedRules, result.Rule+": "+result.Crash)
@@ -472,11 +470,13 @@ func (e *evaluator) reportUndecidedRules(results []analyze.RuleResult) {
 			}
 			for _, kind := range result.Missing {
 				unchecked[string(kind)] = append(unchecked[string(kind)], result.Rule)
+				kinds[string(kind)] = kind
 			}
 		}
 	}
 	for missing, rules := range lists.SortedEntries(unchecked) {
 		item := newFinding(upgradeBlockedID, undecidedRulesGate, wording.Join(rules, ", "))
+		item.missingKind = kinds[missing]
 		e.report.addUndecided(item, missing)
 	}
 }
@@ -547,9 +547,9 @@ func (e *evaluator) scheduleUpgrade(next cluster.Release) {
 			e.addChange(remedies.Prepare, preparations[next.Minor]...)
 		}
 		isUpgradeWarning := func(f *Finding) bool { return f.Class == Warning && f.Rule != noRollbackID }
-		e.schedule(remedies.Prepare, func(f *Finding) bool { return isUpgradeWarning(f) && !f.isFollowUp })
+		e.schedule(remedies.Prepare, func(f *Finding) bool { return isUpgradeWarning(f) && !f.gate.isFollowUp })
 		e.addRestartStep(next)
-		e.schedule(remedies.FollowUp, func(f *Finding) bool { return isUpgradeWarning(f) && f.isFollowUp })
+		e.schedule(remedies.FollowUp, func(f *Finding) bool { return isUpgradeWarning(f) && f.gate.isFollowUp })
 		afterwards := e.request
 		afterwards.From = cluster.Release{} // no node runs that release any more
 		question := afterwards.question(next, cluster.Release{})
@@ -632,9 +632,9 @@ func (e *evaluator) strictestRollbackGate(match func(*Finding) bool) (strictest 
 	var demanded cluster.Release
 	for i := range e.report.Findings {
 		f := &e.report.Findings[i]
-		if match(f) && f.Rule == noRollbackID && f.oldestAllowed.Compare(demanded) > 0 {
+		if match(f) && f.Rule == noRollbackID && f.gate.oldestAllowed.Compare(demanded) > 0 {
 			strictest = f
-			demanded = f.oldestAllowed
+			demanded = f.gate.oldestAllowed
 		}
 	}
 	return strictest
@@ -793,8 +793,7 @@ func (e *evaluator) checkSchemaEncoding(target cluster.Release) {
 	if !mayBeUnreadable || isDeclared || e.ShowsSchemaEncoding() {
 		return
 	}
-	var found detection
-	found.add(text.Position{}, "if it is in the encoding of 1.8, no partition starts on Restate %v", target)
+	found := observation("if it is in the encoding of 1.8, no partition starts on Restate %v", target)
 	e.reportUnknown(noRollbackID, found, &gate{
 		id:       compactSchemaID,
 		message:  "The capture does not show how the schema registry is stored.",
@@ -893,13 +892,11 @@ func (e *evaluator) tryRollback(target cluster.Release) (outlook string, isPossi
 		return fmt.Sprintf("not possible to %v. %s", target, trial.report.ofClass(Blocker)[0].Title), false
 	case trial.report.has(Unknown):
 		return fmt.Sprintf("unknown for %v. %s", target, trial.report.ofClass(Unknown)[0].Title), false
-	case compat.IsSameMinor(target, e.request.To):
-		return fmt.Sprintf("possible to %v", target), true
 	}
 	outlook = fmt.Sprintf("possible to %v", target)
 	latest := compat.Lookup(target).LatestPatch
 	isFixedInLatest := func(f *knownfaults.Fault) bool { return f.Affects(target) && !f.Affects(latest) }
-	if slices.ContainsFunc(knownfaults.OfReleases(), isFixedInLatest) {
+	if !compat.IsSameMinor(target, e.request.To) && slices.ContainsFunc(knownfaults.OfReleases(), isFixedInLatest) {
 		outlook += fmt.Sprintf(", or better to %v (fewer known faults)", latest)
 	}
 	return outlook, true

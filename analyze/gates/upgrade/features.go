@@ -39,28 +39,26 @@ func (u usage) String() string {
 // so a capture that exceeds it still has unknown names among those listed.
 const maxUsages = 100
 
-// firstKeys returns up to maxUsages keys of m, in ascending order.
-func firstKeys[V any](m map[string]V) []string {
-	keys := slices.Sorted(maps.Keys(m))
-	return keys[:min(len(keys), maxUsages)]
+// firstNames returns up to maxUsages distinct names, in ascending order.
+func firstNames(names []string) []string {
+	names = lists.SortedUnion(names)
+	return names[:min(len(names), maxUsages)]
 }
+
+// firstKeys returns the firstNames among the keys of m.
+func firstKeys[V any](m map[string]V) []string { return firstNames(slices.Collect(maps.Keys(m))) }
 
 // featureUsages returns the cluster, partition and storage features in the capture.
 func (e *evaluator) featureUsages() (usages []usage) {
 	if e.Nodes != nil {
-		features := make(map[string]bool)
-		for _, name := range e.Nodes.Features {
-			features[name] = true
-		}
-		for _, name := range firstKeys(features) {
+		for _, name := range firstNames(e.Nodes.Features) {
 			found := detection{observed: []string{name}, positions: []text.Position{e.Nodes.FeaturesPos}}
 			usages = append(usages, featureUsage(compat.ClusterFeature, name, found))
 		}
 	}
 	byFeature := processorsByFeature(e.Capture)
 	for _, name := range firstKeys(byFeature) {
-		found := detection{}.withProcessors(byFeature[name])
-		usages = append(usages, featureUsage(compat.PartitionFeature, name, found))
+		usages = append(usages, featureUsage(compat.PartitionFeature, name, observeProcessors(byFeature[name])))
 	}
 	return append(usages, e.storageFeatureUsages()...)
 }
@@ -76,8 +74,7 @@ func (e *evaluator) storageFeatureUsages() (usages []usage) {
 	byStorage := processorsBy(e.Capture, func(p *evidence.ProcessorStatus) []string { return p.StorageFeatures })
 	for _, name := range firstKeys(byStorage) {
 		if !isKnown(name) {
-			found := detection{}.withProcessors(byStorage[name])
-			usages = append(usages, featureUsage(compat.StorageFeature, name, found))
+			usages = append(usages, featureUsage(compat.StorageFeature, name, observeProcessors(byStorage[name])))
 		}
 	}
 	combinations := processorsBy(e.Capture, func(p *evidence.ProcessorStatus) []string {
@@ -87,7 +84,7 @@ func (e *evaluator) storageFeatureUsages() (usages []usage) {
 	for _, combination := range firstKeys(combinations) {
 		names := strings.Split(combination, "\n")
 		if lists.All(names, isKnown) {
-			found := detection{}.withProcessors(combinations[combination])
+			found := observeProcessors(combinations[combination])
 			usages = append(usages, usage{compat.StorageFeature, names, e.storageLimit(names), found})
 		}
 	}
@@ -109,10 +106,7 @@ func (e *evaluator) storageLimit(names []string) compat.Limit {
 // mayBeNewStore reports whether a release that has run creates partition stores with exactly the
 // given features, and no option is known to be in use that migrates a store to one of them.
 func (e *evaluator) mayBeNewStore(names []string) bool {
-	isListed := func(name string) bool { return slices.Contains(names, name) }
-	migrates := func(option string) bool {
-		return slices.ContainsFunc(compat.OptionLimit(option, e.newestEver).Traces, isListed)
-	}
+	migrates := func(option string) bool { return lists.Overlap(compat.OptionLimit(option, e.newestEver).Traces, names) }
 	return compat.NewStoreLimit(names, e.newestEver).IsKnown() &&
 		!slices.ContainsFunc(firstKeys(e.usedOptions()), migrates)
 }
@@ -196,8 +190,7 @@ func (e *evaluator) usedOptions() map[string]detection {
 func (e *evaluator) hiddenOptionVariables() []string {
 	hasAllSettings := e.IsFullyCaptured(documents.LiveConfig) &&
 		len(nodesWithoutLiveSettings(e.Capture, func(*snapshots.Node) bool { return true })) == 0
-	hidden := make(map[string]bool)
-	for _, name := range e.EnvOverrides {
+	isHidden := func(name string) bool {
 		// The table config omits the options that a node reads and that are disabled.
 		setting := serverconfig.LookupSetting(name)
 		isKnownDisabled := hasAllSettings && setting != nil && setting.IsReadBy(e.oldest)
@@ -205,11 +198,9 @@ func (e *evaluator) hiddenOptionVariables() []string {
 		limit := compat.OptionLimit(name, e.newestEver)
 		isDeclared := e.declares(limit.ID) || e.declares(NoFeature)
 		isAnswered := limit.IsKnown() && isDeclared
-		if isExperimental(name) && !isShown && !isAnswered {
-			hidden[name] = true
-		}
+		return isExperimental(name) && !isShown && !isAnswered
 	}
-	return firstKeys(hidden)
+	return firstNames(lists.Filter(e.EnvOverrides, isHidden))
 }
 
 // checkOptionVariables reports as unknown each experimental option that an environment variable
@@ -220,10 +211,8 @@ func (e *evaluator) checkOptionVariables() {
 		if slices.ContainsFunc(e.Configs, hasValue) {
 			continue // the capture also has the environment with its values
 		}
-		var found detection
 		variable := text.Untrusted(serverconfig.VariableForSetting(name))
-		found.add(text.Position{}, "%s is set", variable)
-		e.reportUnknown(upgradeBlockedID, found, &gate{
+		e.reportUnknown(upgradeBlockedID, observation("%s is set", variable), &gate{
 			id:      "option-value-unknown",
 			subject: gateSubject{name: name},
 			message: fmt.Sprintf("An environment variable sets %s, and the capture does not show its value.",
@@ -446,9 +435,7 @@ func (e *evaluator) allPartitionsHave(names []string) bool {
 		}
 	}
 	return lists.All(e.Live.Processors, func(p evidence.ProcessorStatus) bool {
-		return lists.All(names, func(name string) bool {
-			return slices.Contains(p.Features, name) || slices.Contains(p.StorageFeatures, name)
-		})
+		return lists.IsSubset(names, slices.Concat(p.Features, p.StorageFeatures))
 	})
 }
 
@@ -458,7 +445,7 @@ func (e *evaluator) listUncapturedUsages() {
 	if e.declares(NoFeature) {
 		return
 	}
-	add := func(id, subject string, missing string) {
+	add := func(id, subject, missing string) {
 		e.report.addUndecided(newFinding(upgradeBlockedID, id, subject), missing)
 	}
 	lacksNodes := e.Nodes == nil || e.IsFromCache(documents.NodesConfig)
@@ -533,10 +520,9 @@ func FeatureNames() (names []string) {
 	for _, g := range rollbackGates {
 		names = append(names, g.id)
 	}
-	known := compat.KnownReleases()
 	for _, option := range compat.Options() {
 		if option.Name != compactSchemaOption {
-			names = append(names, compat.OptionLimit(option.Name, known[len(known)-1].LatestPatch).ID)
+			names = append(names, compat.OptionLimit(option.Name, cluster.NewestKnownRelease()).ID)
 		}
 	}
 	return lists.SortedUnion(names)

@@ -7,7 +7,7 @@ import (
 	"restate-lint/analyze/gates/upgrade/knownfaults"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/lists"
-	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 )
 
 // A Class states what a finding means for the verdict.
@@ -48,6 +48,8 @@ type Finding struct {
 	// Missing names the evidence that would decide a finding of the class Undecided.
 	Missing string
 
+	// missingKind is the document that the rules of undecidedRulesGate lacked, or "".
+	missingKind documents.Kind
 	// fault is the known fault that the finding is about, or nil.
 	fault *knownfaults.Fault
 	// precaution is what the operator must avoid while the nodes restart, or nil.
@@ -62,13 +64,10 @@ type Finding struct {
 	// isKnownToCheck is set if check reports the same fault on the running releases.
 	isKnownToCheck bool
 
-	goals         []remedies.Goal // those that check makes for the same fault; Actions adds to them
-	stage         remedies.Stage
-	gateSubject   gateSubject
-	isOptional    bool            // the steps are advice, and no part of the change
-	isInSteps     bool            // the steps say all that the title says
-	isFollowUp    bool            // the steps are taken after the restarts
-	oldestAllowed cluster.Release // set if the only remedy is to target this release or a newer one
+	goals      []remedies.Goal // those that check makes for the same fault; Actions adds to them
+	stage      remedies.Stage
+	gate       gate // the zero value unless the finding was made from a gate
+	isOptional bool // the steps are advice, and no part of the change
 }
 
 // newFinding returns a finding of the gate with the given id, which is reported under rule.
@@ -77,11 +76,12 @@ func newFinding(rule, id, title string) Finding {
 }
 
 // undecidedRulesGate is the Gate of a finding that lists the lint rules that lacked one document.
-// Its Missing is the kind of that document, or else a description of other evidence.
 const undecidedRulesGate = "rules"
 
 // repeatsStep reports whether the numbered steps of the report say all that f does.
-func (f *Finding) repeatsStep() bool { return f.isInSteps && len(f.Steps) > 0 && f.Steps[0].Number > 0 }
+func (f *Finding) repeatsStep() bool {
+	return f.gate.isInSteps && len(f.Steps) > 0 && f.Steps[0].Number > 0
+}
 
 // isWeakness reports whether f is a rule's finding that the change does not make worse.
 func (f *Finding) isWeakness() bool { return f.Gate == "" && f.isOptional }
@@ -127,7 +127,7 @@ func (r *Report) add(class Class, item Finding) {
 	r.Findings = slices.Insert(r.Findings, i, item)
 }
 
-// addUndecided adds f as a check that lacks evidence. missing names the evidence that would decide it.
+// addUndecided adds f as an undecided check. missing names the evidence that would decide it.
 func (r *Report) addUndecided(f Finding, missing string) {
 	f.Missing = missing
 	f.Observed = "missing: " + missing

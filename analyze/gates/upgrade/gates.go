@@ -129,7 +129,7 @@ var upgradeGates = []gate{
 		id:        "local-metadata-store",
 		since:     compat.Release(6, 0),
 		isBlocker: true,
-		detect:    dataDirContains("local-metadata-store"),
+		detect:    detectLocalMetadataStore,
 		question:  "Whether a data directory has the old local metadata store, with which Restate 1.6 does not start.",
 		message: "A data directory still contains the old local metadata store. " +
 			"Restate 1.6 does not start with that store.",
@@ -143,7 +143,7 @@ var upgradeGates = []gate{
 	{
 		id: "snapshots-to-files", since: compat.Release(6, 0), isBlocker: true,
 		question: "Whether snapshots are written to file://, which Restate 1.6 no longer supports.",
-		detect:   settingContains("worker.snapshots.destination", "file://"),
+		detect:   detectSnapshotsInFiles,
 		message:  "Snapshots can no longer be written to file://. Without snapshots, logs are not trimmed.",
 		plannedActions: actions.List{actions.EditConfiguration.Described(
 			"Set worker.snapshots.destination to an object store in restate.toml. " +

@@ -10,7 +10,6 @@ import (
 	"restate-lint/analyze/gates/upgrade/compat"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/text"
 )
 
 // ErrUnknownRelease is wrapped in the error of Evaluate if the answer depends on a release that
@@ -104,8 +103,7 @@ func (e *evaluator) checkDeclaredRelease() {
 	if !e.Release().Exact().IsZero() || !e.Release().IsBefore(e.request.From) {
 		return
 	}
-	var found detection
-	found.add(text.Position{}, "the nodes configuration is that of Restate %v", e.Release())
+	found := observation("the nodes configuration is that of Restate %v", e.Release())
 	e.reportUnknown(upgradeBlockedID, found, &gate{
 		id:      "from-contradicted",
 		message: fmt.Sprintf("The capture does not fit --from %v.", e.request.From),

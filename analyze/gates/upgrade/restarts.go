@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"restate-lint/analyze"
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/planner"
@@ -37,13 +38,8 @@ func (e *evaluator) planRestarts(target cluster.Release) {
 		}
 		return node.Release.Compare(target) > 0 || e.missingVqueues[node.ID]
 	}
-	for _, node := range e.members {
-		if mustRestart(node) {
-			e.report.Remaining = append(e.report.Remaining, node)
-		} else {
-			e.report.Done = append(e.report.Done, node)
-		}
-	}
+	remaining, done := lists.Split(e.members, mustRestart)
+	e.report.Remaining, e.report.Done = analyze.OrEmpty(remaining), analyze.OrEmpty(done)
 	role := e.lastRole(target)
 	slices.SortStableFunc(e.report.Remaining, func(a, b Node) int {
 		if !compat.IsSameMinor(a.Release, b.Release) {
@@ -334,7 +330,8 @@ func idsOf(nodes []Node) (ids []cluster.NodeID) {
 	return ids
 }
 
-// addRestartStep adds the step that restarts the remaining nodes with target.
+// addRestartStep adds the step that restarts the remaining nodes with target. Call it only if
+// nothing prevents a "go".
 func (e *evaluator) addRestartStep(target cluster.Release) {
 	ids := idsOf(e.report.Remaining)
 	hasRedundancy := len(e.status.CriticalNodes()) == 0
@@ -360,7 +357,7 @@ func (e *evaluator) addRestartStep(target cluster.Release) {
 	do := message.New("Restart {} with Restate {}{}", nodeList, target, ordering)
 	restart := actions.Action{Kind: actions.RestartWithChange, Args: message.Nodes(ids...), Do: do, Command: gate}
 	e.addChange(remedies.Change, restart)
-	if hasRedundancy && !e.report.has(Blocker) {
+	if hasRedundancy {
 		e.report.RestartLoop = whatif.RestartLoop(e.Nodes, ids, e.report.checked.CaptureCommand(), e.request.sharedFlags())
 	}
 }

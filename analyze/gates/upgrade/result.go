@@ -1,14 +1,13 @@
 package upgrade
 
 import (
-	"maps"
-	"slices"
 	"strings"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/outcome"
+	"restate-lint/internal/lists"
 )
 
 // Outcome returns the verdict as the outcome of the capture.
@@ -48,8 +47,8 @@ func (r *Report) AsResult() *diagnosis.Result {
 			Findings: earlier.Findings + 1,
 		}
 	}
-	for _, rule := range slices.Sorted(maps.Keys(outcomes)) {
-		result.RuleResults = append(result.RuleResults, outcomes[rule])
+	for _, ruleResult := range lists.SortedEntries(outcomes) {
+		result.RuleResults = append(result.RuleResults, ruleResult)
 	}
 	result.Problems = analyze.GroupProblems(result.Findings)
 	return result

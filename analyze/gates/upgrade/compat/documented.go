@@ -6,10 +6,10 @@ import "restate-lint/snapshots/cluster"
 // releases that are not on npm, and uses of a feature that the measurement does not exercise.
 type documentedLimit struct {
 	id string
-	// feature is the name of a partition feature, or of a cluster feature if isClusterWide is set.
+	// feature is the name of a feature of the given kind, which is PartitionFeature if unset.
 	// option is the experimental option that enables it. Either may be empty.
 	feature, option string
-	isClusterWide   bool
+	kind            Kind
 	// since is the oldest release that supports the feature.
 	since cluster.Release
 	// consequence describes what an older release does. It may be empty.
@@ -25,7 +25,7 @@ var documentedLimits = []documentedLimit{
 		source:      "Restate release notes 1.6.0",
 	},
 	{
-		id: "cluster-features", feature: "controlled-idempotent-sharding", isClusterWide: true, since: Release(7, 0),
+		id: "cluster-features", feature: "controlled-idempotent-sharding", kind: ClusterFeature, since: Release(7, 0),
 		consequence: "The cluster was provisioned by 1.7 or newer. An older node erases the cluster's features as " +
 			"soon as it joins. After that, requests with an idempotency key can run twice.",
 		source: "Restate release notes 1.7.0; restatedev/restate #4776, #4785",

@@ -131,11 +131,7 @@ func FeatureLimit(kind Kind, name string) (limit Limit) {
 		limit.works, limit.failure = best.bounds()
 	}
 	return limit.withDocumentation(func(d documentedLimit) bool {
-		documentedKind := PartitionFeature
-		if d.isClusterWide {
-			documentedKind = ClusterFeature
-		}
-		return name != "" && d.feature == name && documentedKind == kind
+		return name != "" && d.feature == name && cmp.Or(d.kind, PartitionFeature) == kind
 	})
 }
 
@@ -274,9 +270,7 @@ func StartFailure(option string, release cluster.Release) string {
 // ascending order, with the oldest release that reads each.
 func Options() []KnownOption { return slices.Clone(knownOptions()) }
 
-var knownOptions = sync.OnceValue(listOptions)
-
-func listOptions() []KnownOption {
+var knownOptions = sync.OnceValue(func() []KnownOption {
 	var options []KnownOption
 	for _, r := range measured() {
 		for _, name := range r.options {
@@ -292,7 +286,7 @@ func listOptions() []KnownOption {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), a.Since.Compare(b.Since))
 	})
 	return slices.CompactFunc(options, func(a, b KnownOption) bool { return a.Name == b.Name })
-}
+})
 
 // A KnownOption is an experimental option, and the oldest release that is known to read it.
 type KnownOption struct {

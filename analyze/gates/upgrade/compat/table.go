@@ -191,8 +191,7 @@ func (t table) addedFeatures(r *row, kind Kind) []string {
 	prerequisites := r.options[:len(r.options)-1]
 	for _, other := range t {
 		if other.release == r.release && other.origin == r.origin && slices.Equal(other.options, prerequisites) {
-			isShared := func(name string) bool { return slices.Contains(other.features[kind], name) }
-			added = slices.DeleteFunc(added, isShared)
+			added = lists.Without(added, other.features[kind])
 		}
 	}
 	return added
