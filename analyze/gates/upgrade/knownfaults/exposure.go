@@ -14,14 +14,6 @@ import (
 	"restate-lint/snapshots/evidence/schema"
 )
 
-// textIfAny returns text, or "" if items is empty.
-func textIfAny[T any](items []T, text string) string {
-	if len(items) == 0 {
-		return ""
-	}
-	return text
-}
-
 func hasSeveralNodes(pass *diagnosis.Pass) bool {
 	return len(pass.Snapshot.Nodes.Registered(func(*snapshots.Node) bool { return true })) > 1
 }
@@ -38,7 +30,7 @@ func describeProcessors(pass *diagnosis.Pass, prefix string, want func(evidence.
 			found = append(found, fmt.Sprintf("partition %d on %v", p.Partition, p.Node.ID))
 		}
 	}
-	return textIfAny(found, prefix+wording.JoinAnd(found))
+	return wording.If(len(found) > 0, prefix+wording.JoinAnd(found))
 }
 
 // describePendingMigration returns "" only if the capture shows that all replicas use vqueues.
@@ -61,7 +53,7 @@ func describeLogs(pass *diagnosis.Pass, prefix string, want func(*snapshots.Log)
 			found = append(found, log.ID)
 		}
 	}
-	return textIfAny(found, prefix+"log "+wording.JoinAnd(wording.FormatRanges(found)))
+	return wording.If(len(found) > 0, prefix+"log "+wording.JoinAnd(wording.FormatRanges(found)))
 }
 
 // capturedDeployments returns the deployments in the schema registry, or nil if the registry is
@@ -74,7 +66,7 @@ func capturedDeployments(pass *diagnosis.Pass) []schema.Deployment {
 }
 
 func describeHasServices(pass *diagnosis.Pass) string {
-	return textIfAny(capturedDeployments(pass), "the cluster has services")
+	return wording.If(len(capturedDeployments(pass)) > 0, "the cluster has services")
 }
 
 // describeAmbiguousRevisions lists the services whose latest revision is registered by several
@@ -94,7 +86,7 @@ func describeAmbiguousRevisions(pass *diagnosis.Pass) string {
 			found = append(found, fmt.Sprintf("%v at revision %d in %s", service.Name, newest[0].Revision, deployments))
 		}
 	}
-	return textIfAny(found, wording.JoinAnd(found))
+	return wording.If(len(found) > 0, wording.JoinAnd(found))
 }
 
 // describeLazyStateServices lists the services that load their state lazily. It skips those that
@@ -109,5 +101,5 @@ func describeLazyStateServices(pass *diagnosis.Pass) string {
 			}
 		}
 	}
-	return textIfAny(found, "services with lazy state: "+wording.JoinAnd(found))
+	return wording.If(len(found) > 0, "services with lazy state: "+wording.JoinAnd(found))
 }

@@ -3,12 +3,12 @@ package knownfaults
 import (
 	"cmp"
 	"fmt"
-	"strings"
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -93,8 +93,5 @@ func (f *Fault) Title(release cluster.Release) string {
 
 // Source names the issue that describes the fault, and where the fault was observed.
 func (f *Fault) Source() string {
-	if f.Issue == "" {
-		return f.observation
-	}
-	return strings.TrimSuffix("restatedev/restate #"+f.Issue+"; "+f.observation, "; ")
+	return wording.JoinNonEmpty("; ", wording.If(f.Issue != "", "restatedev/restate #"+f.Issue), f.observation)
 }

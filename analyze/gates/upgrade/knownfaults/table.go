@@ -37,10 +37,7 @@ var table = []*Fault{
 		titleFormat: "%s considers running nodes dead",
 		Why:         "Leadership changes repeatedly, and requests hang.",
 		Exposure: func(pass *diagnosis.Pass) string {
-			if !hasSeveralNodes(pass) {
-				return ""
-			}
-			return "the cluster has several nodes"
+			return wording.If(hasSeveralNodes(pass), "the cluster has several nodes")
 		},
 	},
 	{
@@ -57,7 +54,8 @@ var table = []*Fault{
 		Why: "A node that starts slowly mistakes its own startup time for silence from its peers. " +
 			"Before you act, check whether the process is running.",
 		Exposure: func(pass *diagnosis.Pass) string {
-			return textIfAny(pass.Health.Unresponsive, "reported dead: "+wording.JoinAnd(pass.Health.Unresponsive))
+			dead := pass.Health.Unresponsive
+			return wording.If(len(dead) > 0, "reported dead: "+wording.JoinAnd(dead))
 		},
 	},
 	{
