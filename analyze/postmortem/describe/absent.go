@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
@@ -16,22 +17,18 @@ import (
 // findPastedLoglet describes the loglet id from pasted restatectl output, which shows neither LSNs
 // nor storage states. It returns nil if the output does not show the loglet.
 func (d *describer) findPastedLoglet(id cluster.LogletID) *Loglet {
-	loglets := d.snapshot.PastedLoglets()
-	i := slices.IndexFunc(loglets, func(loglet *snapshots.Loglet) bool { return loglet.ID == id })
-	if i < 0 {
+	loglet := lists.FindFirst(d.snapshot.PastedLoglets(), func(l *snapshots.Loglet) bool { return l.ID == id })
+	if loglet == nil {
 		return nil
 	}
-	loglet := loglets[i]
 	described := &Loglet{
 		Loglet: id, RawID: uint64(id), Kind: snapshots.Replicated,
-		Uses:    []LogletUse{{Log: id.Log(), Segment: id.Index(), State: OpenSegment}},
-		Nodeset: lists.Map(loglet.Nodeset, d.describeMember),
+		Uses:        []LogletUse{{Log: id.Log(), Segment: id.Index(), State: OpenSegment}},
+		Replication: wording.NonZero(loglet.Replication),
+		Nodeset:     lists.Map(loglet.Nodeset, d.describeMember),
 	}
 	if loglet.Sealed {
 		described.Uses[0].State = SealedSegment
-	}
-	if loglet.Replication != (cluster.Replication{}) {
-		described.Replication = loglet.Replication.String()
 	}
 	if loglet.Sequencer.ID != 0 {
 		described.Sequencer = d.describeGeneration(loglet.Sequencer)

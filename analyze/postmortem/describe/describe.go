@@ -206,9 +206,7 @@ func (d *describer) addEpoch(epoch *snapshots.Epoch, described *Partition) {
 	}
 	if epoch.Current != nil {
 		described.ReplicaSet = d.describeReplicas(epoch.Current.ReplicaSet)
-		if epoch.Current.Replication != (cluster.Replication{}) {
-			described.Replication = epoch.Current.Replication.String()
-		}
+		described.Replication = wording.NonZero(epoch.Current.Replication)
 	}
 	if epoch.Next != nil {
 		described.Next = d.describeReplicas(epoch.Next.ReplicaSet)

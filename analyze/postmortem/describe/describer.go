@@ -49,7 +49,7 @@ func (d *describer) describeSegment(log *snapshots.Log, i int) Segment {
 		Segment: segment.Index,
 		FromLSN: segment.BaseLSN,
 		State:   SealedSegment,
-		Trimmed: isTrimmed(log, i),
+		Trimmed: noderefs.NewSegment(log, i, log.TrimPoint).State == noderefs.Trimmed,
 		Kind:    segment.Kind,
 		Defect:  log.DefectReason(i),
 	}
@@ -72,11 +72,6 @@ func (d *describer) describeSegment(log *snapshots.Log, i int) Segment {
 		described.Nodeset = lists.Map(nodeset, d.describeMember)
 	}
 	return described
-}
-
-// isTrimmed reports whether segment i of the log lies below the trim point.
-func isTrimmed(log *snapshots.Log, i int) bool {
-	return noderefs.NewSegment(log, i, log.TrimPoint).State == noderefs.Trimmed
 }
 
 // hasLogletID reports whether segment i of the log has a loglet id that could be decoded.
@@ -109,11 +104,7 @@ func (d *describer) describeGeneration(id cluster.GenerationalNodeID) *Generatio
 
 func (d *describer) describeNodeset(placement *snapshots.Placement) []Member {
 	if d.nodesetCache[placement] == nil {
-		described := make([]Member, len(placement.Nodeset))
-		for i, id := range placement.Nodeset {
-			described[i] = d.describeMember(id)
-		}
-		d.nodesetCache[placement] = described
+		d.nodesetCache[placement] = lists.Map(placement.Nodeset, d.describeMember)
 	}
 	return d.nodesetCache[placement]
 }
