@@ -298,15 +298,13 @@ func (m *model) oldDiskActions() actions.List {
 
 // oldNamesAreFree requires that no server on the volume of a removed node has registered under a
 // new id. Measured with Restate 1.8.1: that id holds the node-name, so the old id cannot return.
-var oldNamesAreFree = &precondition{
-	holds: func(model *model, _ message.Args) sim.Tristate {
-		return yesIf(len(model.nodesOnRetainedVolumes()) == 0 || model.hasDone(actions.ReleaseNodeName))
-	},
-	establish: func(model *model, _ message.Args) actions.List {
+var oldNamesAreFree = establishedBy("{nodes} cannot return while a new node id has {its name|their names}.",
+	func(model *model, _ message.Args) actions.List {
+		if model.hasDone(actions.ReleaseNodeName) {
+			return nil
+		}
 		return actions.ReleaseNodeName.UnlessEmpty(message.Nodes(model.nodesOnRetainedVolumes()...))
-	},
-	obstacle: says("{nodes} cannot return while a new node id has {its name|their names}."),
-}
+	})
 
 // nodesOnRetainedVolumes is OnRetainedVolumes for all nodes that are down, or that a supervisor may
 // have started only for a moment.

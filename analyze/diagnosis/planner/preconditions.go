@@ -66,12 +66,7 @@ func (d *definition) preconditions() []*precondition {
 
 // firstFailed returns the first precondition of the action that fails, or nil.
 func (d *definition) firstFailed(model *model, args message.Args) *precondition {
-	for _, required := range d.preconditions() {
-		if required.holds(model, args) == sim.No {
-			return required
-		}
-	}
-	return nil
+	return lists.FindFirst(d.preconditions(), func(p *precondition) bool { return p.holds(model, args) == sim.No })
 }
 
 // remedy returns the actions that make the failed precondition hold, or none if no repair is known.
@@ -98,11 +93,8 @@ func (d *definition) checks(model *model, args message.Args) (checks []actions.C
 
 // nodesExpectedUp returns, in ascending order, the registered nodes that the plan assumes to run.
 func (m *model) nodesExpectedUp() []cluster.NodeID {
-	return lists.Filter(m.registeredNodes(), func(id cluster.NodeID) bool { return !m.isDown(id) && !m.isMarkedEmpty(id) })
-}
-
-func (m *model) registeredNodes() []cluster.NodeID {
-	return snapshots.NodeIDs(m.nodes().Registered(func(*snapshots.Node) bool { return true }))
+	isUp := func(n *snapshots.Node) bool { return !m.isDown(n.ID) && !m.isMarkedEmpty(n.ID) }
+	return snapshots.NodeIDs(m.nodes().Registered(isUp))
 }
 
 // isMarkedEmpty reports whether a registered node has a storage state in which it serves no
@@ -142,9 +134,14 @@ func says(sentence message.Template) func(*model, message.Args) message.Message 
 	return func(_ *model, args message.Args) message.Message { return args.Expand(sentence) }
 }
 
-// byAction returns a function that establishes a precondition by one action without arguments.
-func byAction(kind actions.Kind) func(*model, message.Args) actions.List {
-	return func(*model, message.Args) actions.List { return actions.List{{Kind: kind}} }
+// establishedBy returns the precondition that holds once remaining returns no action. Those actions
+// establish it.
+func establishedBy(obstacle message.Template, remaining func(*model, message.Args) actions.List) *precondition {
+	return &precondition{
+		holds:     func(model *model, args message.Args) sim.Tristate { return yesIf(len(remaining(model, args)) == 0) },
+		establish: remaining,
+		obstacle:  says(obstacle),
+	}
 }
 
 func yesIf(condition bool) sim.Tristate {
@@ -226,15 +223,13 @@ var peersAreStarted = &precondition{
 
 // snapshotsMatchLogs requires that no snapshot is newer than its log. A replica that moves while a
 // node restarts would import that snapshot, and Restate discards new snapshots meanwhile.
-var snapshotsMatchLogs = &precondition{
-	holds: func(model *model, _ message.Args) sim.Tristate {
-		return yesIf(len(model.snapshotsAhead()) == 0 || model.hasDone(actions.AbandonSnapshots))
-	},
-	establish: func(model *model, _ message.Args) actions.List {
+var snapshotsMatchLogs = establishedBy("Some snapshots are newer than their logs.",
+	func(model *model, _ message.Args) actions.List {
+		if model.hasDone(actions.AbandonSnapshots) {
+			return nil
+		}
 		return actions.AbandonSnapshots.UnlessEmpty(message.Partitions(model.snapshotsAhead()...))
-	},
-	obstacle: says("Some snapshots are newer than their logs."),
-}
+	})
 
 func (m *model) snapshotsAhead() []cluster.PartitionID {
 	return m.status.Evidence().Durability.PartitionsWhere(func(p *durability.Partition) bool {
@@ -292,7 +287,7 @@ var logServersSuffice = &precondition{
 	holds: func(model *model, args message.Args) sim.Tristate {
 		return yesIf(model.logServerShortage(args) == nil)
 	},
-	establish: byAction(actions.AddLogServer),
+	establish: func(*model, message.Args) actions.List { return actions.Of(actions.AddLogServer) },
 	obstacle:  says("Too few log servers would remain."),
 }
 
@@ -314,15 +309,10 @@ var workersSuffice = &precondition{
 
 // workersAreLeaving requires that Restate moves the partitions off Args.Nodes, because they are
 // drained, down or removed.
-var workersAreLeaving = &precondition{
-	holds: func(model *model, args message.Args) sim.Tristate {
-		return yesIf(len(model.activeWorkers(args.Nodes)) == 0)
-	},
-	establish: func(model *model, args message.Args) actions.List {
+var workersAreLeaving = establishedBy("The partitions cannot be moved off {nodes}.",
+	func(model *model, args message.Args) actions.List {
 		return actions.DrainWorker.UnlessEmpty(message.Nodes(model.activeWorkers(args.Nodes)...))
-	},
-	obstacle: says("The partitions cannot be moved off {nodes}."),
-}
+	})
 
 // faultsOfOtherRoles are the impairments with which a worker keeps its partitions.
 var faultsOfOtherRoles = []health.Kind{
@@ -341,13 +331,10 @@ func (m *model) activeWorkers(ids []cluster.NodeID) []cluster.NodeID {
 }
 
 // placementIsFree requires that no partition with a replica on Args.Nodes has a frozen placement.
-var placementIsFree = &precondition{
-	holds: func(model *model, args message.Args) sim.Tristate { return yesIf(len(model.frozenOn(args.Nodes)) == 0) },
-	establish: func(model *model, args message.Args) actions.List {
+var placementIsFree = establishedBy("The placement of some partitions is frozen on {nodes}.",
+	func(model *model, args message.Args) actions.List {
 		return actions.UnfreezePlacement.UnlessEmpty(message.Partitions(model.frozenOn(args.Nodes)...))
-	},
-	obstacle: says("The placement of some partitions is frozen on {nodes}."),
-}
+	})
 
 // frozenOn returns the partitions whose placement is frozen with a replica on one of nodes.
 func (m *model) frozenOn(nodes []cluster.NodeID) (ids []cluster.PartitionID) {
@@ -496,26 +483,21 @@ func (m *model) unsteadyLogServers(except []cluster.NodeID) []cluster.NodeID {
 
 // volumesAreIdentified requires that a captured server log, or else the operator, has confirmed that
 // Args.Nodes exit on the volumes of removed nodes. The metadata only suggests it.
-var volumesAreIdentified = &precondition{
-	holds: func(model *model, args message.Args) sim.Tristate {
+var volumesAreIdentified = establishedBy("The capture does not show why {nodes} {is|are} down.",
+	func(model *model, args message.Args) actions.List {
 		isLogged := func(id cluster.NodeID) bool { return model.snapshot().ExitError(id) != nil }
-		return yesIf(lists.All(args.Nodes, isLogged) || model.hasDone(actions.IdentifyVolume))
-	},
-	establish: func(_ *model, args message.Args) actions.List {
+		if lists.All(args.Nodes, isLogged) || model.hasDone(actions.IdentifyVolume) {
+			return nil
+		}
 		return actions.IdentifyVolume.UnlessEmpty(message.Nodes(args.Nodes...))
-	},
-	obstacle: says("The capture does not show why {nodes} {is|are} down."),
-}
+	})
 
 // votesAreRemoved requires that Args.Nodes are not members of the metadata store. A member that
 // starts with an empty disk stays on standby, and still counts towards the quorum.
-var votesAreRemoved = &precondition{
-	holds: func(model *model, args message.Args) sim.Tristate { return yesIf(len(model.voters(args.Nodes)) == 0) },
-	establish: func(model *model, args message.Args) actions.List {
+var votesAreRemoved = establishedBy("{nodes} cannot leave the metadata store.",
+	func(model *model, args message.Args) actions.List {
 		return actions.RemoveMetadataMember.UnlessEmpty(message.Nodes(model.voters(args.Nodes)...))
-	},
-	obstacle: says("{nodes} cannot leave the metadata store."),
-}
+	})
 
 // voters returns those of ids that are members of the metadata store.
 func (m *model) voters(ids []cluster.NodeID) []cluster.NodeID {
@@ -527,22 +509,14 @@ func (m *model) voters(ids []cluster.NodeID) []cluster.NodeID {
 
 // mayRejoinEmpty requires that Args.Nodes are no longer expected to have log data. Otherwise their
 // log servers exit.
-var mayRejoinEmpty = &precondition{
-	holds: func(model *model, args message.Args) sim.Tristate {
-		return yesIf(len(model.beforeEmptyStart(args.Nodes)) == 0)
-	},
-	establish: func(model *model, args message.Args) actions.List { return model.beforeEmptyStart(args.Nodes) },
-	obstacle:  says("{nodes} cannot start with an empty disk."),
-}
-
-// beforeEmptyStart returns the action that is left until the nodes ids may rejoin with empty disks.
-func (m *model) beforeEmptyStart(ids []cluster.NodeID) actions.List {
-	expectedToHaveData := lists.Filter(ids, func(id cluster.NodeID) bool {
-		node := m.nodes().Get(id)
-		return node != nil && !node.StorageState.IsProvisioning() && !lists.HasSorted(m.mayStartEmpty, id)
+var mayRejoinEmpty = establishedBy("{nodes} cannot start with an empty disk.",
+	func(model *model, args message.Args) actions.List {
+		expectedToHaveData := lists.Filter(args.Nodes, func(id cluster.NodeID) bool {
+			node := model.nodes().Get(id)
+			return node != nil && !node.StorageState.IsProvisioning() && !lists.HasSorted(model.mayStartEmpty, id)
+		})
+		return actions.AllowEmptyDisk.UnlessEmpty(message.Nodes(expectedToHaveData...))
 	})
-	return actions.AllowEmptyDisk.UnlessEmpty(message.Nodes(expectedToHaveData...))
-}
 
 // nodesAreRunning requires that Args.Nodes are not down.
 var nodesAreRunning = &precondition{
@@ -662,7 +636,5 @@ var hasDrainCommands = &precondition{
 	holds: func(model *model, _ message.Args) sim.Tristate {
 		return yesIf(model.snapshot().Release().MayHave(cluster.DrainCommands))
 	},
-	obstacle: func(*model, message.Args) message.Message {
-		return message.New("The repair needs commands that work only with Restate 1.4 and newer.")
-	},
+	obstacle: says("The repair needs commands that work only with Restate 1.4 and newer."),
 }

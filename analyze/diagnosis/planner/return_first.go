@@ -96,14 +96,10 @@ func (m *model) mayLackRecords() bool {
 // nodesetsHaveReturnedNodes requires that the logs use the log servers that have returned empty, if
 // they need them for their redundancy. Restate adds such a node by itself, but not at once: in one
 // run, an immediate restart stopped 2 of 6 partitions.
-var nodesetsHaveReturnedNodes = &precondition{
-	holds: func(model *model, _ message.Args) sim.Tristate {
-		return yesIf(len(model.spreadOverReturnedNodes()) == 0)
-	},
-	establish: func(model *model, _ message.Args) actions.List { return model.spreadOverReturnedNodes() },
-	obstacle:  says("The steps that restart nodes are left out, because the logs do not use all log servers yet."),
-	mayPass:   true,
-}
+var nodesetsHaveReturnedNodes = establishedBy(
+	"The steps that restart nodes are left out, because the logs do not use all log servers yet.",
+	func(model *model, _ message.Args) actions.List { return model.spreadOverReturnedNodes() },
+).untilNextCapture()
 
 // spreadOverReturnedNodes returns the action that establishes nodesetsHaveReturnedNodes, or nil if
 // it is not needed or would need other steps first.

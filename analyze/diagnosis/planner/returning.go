@@ -2,7 +2,6 @@ package planner
 
 import (
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/message"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
@@ -19,19 +18,12 @@ func (m *model) absentMembers(placement *snapshots.Placement) []cluster.NodeID {
 
 // idsAreNoSequencers requires that no open segment names one of the absent Args.Nodes as its
 // sequencer, so that they can return while workers run.
-var idsAreNoSequencers = &precondition{
-	holds: func(model *model, args message.Args) sim.Tristate {
-		return yesIf(len(model.logsSequencedBy(args.Nodes)) == 0)
-	},
-	establish: func(model *model, args message.Args) actions.List {
-		return actions.MoveLogWrites.UnlessEmpty(message.Logs(model.logsSequencedBy(args.Nodes)...))
-	},
-	obstacle: says("{nodes} must not start while an open segment names {it|one of them} as its sequencer."),
-}
-
-func (m *model) logsSequencedBy(ids []cluster.NodeID) []cluster.LogID {
-	return m.logsWithOpenSegment(func(open *snapshots.Segment) bool { return lists.HasSorted(ids, open.Sequencer.ID) })
-}
+var idsAreNoSequencers = establishedBy(
+	"{nodes} must not start while an open segment names {it|one of them} as its sequencer.",
+	func(model *model, args message.Args) actions.List {
+		isSequenced := func(open *snapshots.Segment) bool { return lists.HasSorted(args.Nodes, open.Sequencer.ID) }
+		return actions.MoveLogWrites.UnlessEmpty(message.Logs(model.logsWithOpenSegment(isSequenced)...))
+	})
 
 // logsWithOpenSegment returns, in ascending order, the logs that no step has moved, and that end
 // with a replicated segment for which match is true.

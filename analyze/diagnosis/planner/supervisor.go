@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/message"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
@@ -18,15 +17,10 @@ import (
 // stepIsDone returns the precondition that a step of the given kind has covered Args.Nodes.
 // covered returns the nodes that such steps have covered so far.
 func stepIsDone(kind actions.Kind, covered func(*model) []cluster.NodeID) *precondition {
-	return &precondition{
-		holds: func(model *model, args message.Args) sim.Tristate {
-			return yesIf(lists.IsSubset(args.Nodes, covered(model)))
-		},
-		establish: func(model *model, args message.Args) actions.List {
+	return establishedBy("No step prepares {nodes} for a change of the disk.",
+		func(model *model, args message.Args) actions.List {
 			return kind.UnlessEmpty(message.Nodes(lists.Without(args.Nodes, covered(model))...))
-		},
-		obstacle: says("No step prepares {nodes} for a change of the disk."),
-	}
+		})
 }
 
 var (

@@ -5,7 +5,6 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/health"
-	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/message"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
@@ -48,21 +47,15 @@ func (m *model) logsOpenOnExcludedNodes() []cluster.LogID {
 
 // logsHaveLeftExcludedNodes requires that the logs move before a restart that the gate refuses, if
 // they need to and can.
-var logsHaveLeftExcludedNodes = &precondition{
-	holds: func(model *model, _ message.Args) sim.Tristate {
-		return yesIf(len(model.moveBeforeUngatedRestart()) == 0)
+var logsHaveLeftExcludedNodes = establishedBy(
+	"The steps that restart nodes are left out, because open segments have absent members.",
+	func(model *model, _ message.Args) actions.List {
+		if !model.isGateClosedByRisk() || !model.isPlacementCertain() {
+			return nil
+		}
+		return model.moveNow(model.logsOpenOnExcludedNodes())
 	},
-	establish: func(model *model, _ message.Args) actions.List { return model.moveBeforeUngatedRestart() },
-	obstacle:  says("The steps that restart nodes are left out, because open segments have absent members."),
-	mayPass:   true,
-}
-
-func (m *model) moveBeforeUngatedRestart() actions.List {
-	if !m.isGateClosedByRisk() || !m.isPlacementCertain() {
-		return nil
-	}
-	return m.moveNow(m.logsOpenOnExcludedNodes())
-}
+).untilNextCapture()
 
 // markUngated records that the gate refuses the restarts of step, which takes nodes down, and adds
 // what the operator has to know and to check for that reason.
