@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/internal/lists"
@@ -121,9 +122,7 @@ func possibleRecordHolders(snapshot *snapshots.Snapshot, ids []cluster.NodeID) [
 			return ids
 		}
 	}
-	return lists.Filter(index.ReferencedNodes(), func(id cluster.NodeID) bool {
-		return index.Lookup(id).Nodesets.Count(noderefs.Untrimmed) > 0
-	})
+	return remedies.RecordHolders(index)
 }
 
 // describeDataLoss answers whether data that is at risk has been lost. It returns "" if no data is

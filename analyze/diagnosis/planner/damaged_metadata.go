@@ -2,10 +2,10 @@ package planner
 
 import (
 	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
-	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
@@ -33,9 +33,7 @@ func (m *model) lostMembers() []cluster.NodeID {
 	index := noderefs.FindIncludingMalformed(m.snapshot().Snapshot, func(id cluster.NodeID) bool {
 		return nodes != nil && nodes.Member(id).IsLost()
 	})
-	return lists.Filter(index.ReferencedNodes(), func(id cluster.NodeID) bool {
-		return index.Lookup(id).Nodesets.Count(noderefs.Untrimmed) > 0
-	})
+	return remedies.RecordHolders(index)
 }
 
 // stoppedWithoutData returns, in ascending order, the nodes in the storage state data-loss that the

@@ -226,15 +226,8 @@ func (m *model) missingMembers() []cluster.NodeID {
 	index := noderefs.Find(m.snapshot().Snapshot, func(id cluster.NodeID) bool {
 		return m.status.IsUnresponsive(id) || m.nodes().Member(id).IsLost()
 	})
-	m.missing = []cluster.NodeID{}
-	for _, id := range index.ReferencedNodes() {
-		if index.Lookup(id).Nodesets.Count(noderefs.Untrimmed) > 0 {
-			m.missing = append(m.missing, id)
-		}
-	}
-	m.missing = append(m.missing, m.absentBlockers()...)
-	slices.Sort(m.missing)
-	m.missing = slices.Compact(m.missing)
+	members := lists.SortedUnion(remedies.RecordHolders(index), m.absentBlockers())
+	m.missing = append([]cluster.NodeID{}, members...) // nil would mean that nothing is cached
 	return m.missing
 }
 

@@ -12,14 +12,6 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// atRiskPartitions returns the partitions in status.DataRisks, in ascending order.
-func atRiskPartitions(status *health.Status) (ids []cluster.PartitionID) {
-	for _, risk := range status.DataRisks {
-		ids = append(ids, risk.Partition)
-	}
-	return ids
-}
-
 // ProtectDataActions returns the actions that make the given partitions rebuildable, or that
 // preserve what is left of their data. ids must be in ascending order.
 //

@@ -40,7 +40,7 @@ func OnRetainedVolumes(status *health.Status, ids []cluster.NodeID) []cluster.No
 	if len(ids) == 0 {
 		return nil
 	}
-	members := membersAmong(status, lists.SortedUnion(ids))
+	members := membersAmong(status, ids...)
 	removed, hasRemoved := firstRemovedNode(facts.EffectiveNodes)
 	return lists.Filter(ids, func(id cluster.NodeID) bool {
 		if exit := facts.Capture.ExitError(id); exit != nil {

@@ -242,7 +242,7 @@ func (t *triage) startNodes() actions.List {
 	unprovisioned := lists.Filter(startable, func(id cluster.NodeID) bool {
 		return t.node(id).IsUnprovisionedLogServer()
 	})
-	mayStartEmpty := membersAmong(t.status, unprovisioned)
+	mayStartEmpty := membersAmong(t.status, unprovisioned...)
 	if len(mayStartEmpty) > 0 && !t.awaitsMetadataQuorum() {
 		return slices.Concat(list, startAll, actions.StartEmpty.UnlessEmpty(message.Nodes(mayStartEmpty...)))
 	}

@@ -109,13 +109,18 @@ func RestoreNameAction(original, renamed *snapshots.Node) actions.Action {
 	})
 }
 
-// membersAmong returns those of ids that are members of a segment with records.
-func membersAmong(status *health.Status, ids []cluster.NodeID) []cluster.NodeID {
+// membersAmong returns, in ascending order, those of ids that are members of a segment with records.
+func membersAmong(status *health.Status, ids ...cluster.NodeID) []cluster.NodeID {
 	if len(ids) == 0 {
 		return nil
 	}
-	index := noderefs.ForNodes(status.Evidence().Capture.Snapshot, ids...)
-	return lists.Filter(ids, func(id cluster.NodeID) bool {
+	return RecordHolders(noderefs.ForNodes(status.Evidence().Capture.Snapshot, ids...))
+}
+
+// RecordHolders returns, in ascending order, the nodes of index that are members of an untrimmed
+// segment.
+func RecordHolders(index *noderefs.Index) []cluster.NodeID {
+	return lists.Filter(index.ReferencedNodes(), func(id cluster.NodeID) bool {
 		return index.Lookup(id).Nodesets.Count(noderefs.Untrimmed) > 0
 	})
 }

@@ -6,7 +6,6 @@ import (
 	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
-	"restate-lint/analyze/noderefs"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -22,11 +21,7 @@ func (t *triage) awaitsEmptyStart(node *snapshots.Node) bool {
 	if !node.IsUnprovisionedLogServer() || node.IsMetadataMember() || !hasRun {
 		return false
 	}
-	if t.status.Service != health.Degraded || !t.status.IsDataIntact() {
-		return false
-	}
-	segments := noderefs.ForNodes(t.snapshot.Snapshot, node.ID).Lookup(node.ID).Nodesets
-	return len(segments.Filter(noderefs.Untrimmed)) == 0
+	return t.status.Service == health.Degraded && t.status.IsDataIntact() && len(membersAmong(t.status, node.ID)) == 0
 }
 
 // resumeProcedures returns the remaining actions of removals and replacements that are under way.

@@ -418,7 +418,8 @@ func (t *triage) areSnapshotsMissing() bool {
 	mayBeUnreadable := t.snapshot.Repository == nil &&
 		t.evidence.Durability.Destinations == durability.SharedDestination &&
 		slices.ContainsFunc(t.status.SnapshotCoverage.Missing, isUnreported)
-	needsProtection := len(ProtectDataActions(t.evidence, atRiskPartitions(t.status)...)) > 0
+	atRisk := lists.Map(t.status.DataRisks, func(risk health.DataRisk) cluster.PartitionID { return risk.Partition })
+	needsProtection := len(ProtectDataActions(t.evidence, atRisk...)) > 0
 	return needsProtection && !mayBeUnreadable
 }
 

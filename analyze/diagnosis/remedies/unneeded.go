@@ -93,10 +93,5 @@ func isTooOldToReturn(status *health.Status, node *snapshots.Node) bool {
 }
 
 func isAnyRunning(status *health.Status, match func(*snapshots.Node) bool) bool {
-	for node := range status.Evidence().EffectiveNodes.All() {
-		if match(node) && status.IsUp(node.ID) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(snapshots.NodeIDs(status.Evidence().EffectiveNodes.Registered(match)), status.IsUp)
 }
