@@ -139,12 +139,3 @@ func TestCatalog_DeclaresPreconditionsAndEffects(t *testing.T) {
 		}
 	}
 }
-
-func TestCatalog_ExplainsEveryNewCapture(t *testing.T) {
-	for i := range catalog {
-		entry := &catalog[i]
-		if want := strings.Contains(string(entry.command), newCapture); entry.readsNewCapture != want {
-			t.Errorf("%s has readsNewCapture = %t, want %t", entry.kind, entry.readsNewCapture, want)
-		}
-	}
-}

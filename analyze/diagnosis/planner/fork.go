@@ -132,8 +132,7 @@ func (r *run) splitQueueAtFork() (usingDisks actions.List, rest []queuedAction) 
 // planDiskKept adds the branch that brings back the old disks, and leaves the other repairs to the
 // next report. usingDisks and rest are the results of splitQueueAtFork.
 func (r *run) planDiskKept(usingDisks actions.List, rest []queuedAction, goals []int) {
-	owners := diskOwners(usingDisks)
-	r.enterBranch(actions.DiskKept, owners)
+	r.enterBranch(actions.DiskKept, diskOwners(usingDisks))
 	r.queue = lists.Filter(rest, func(action queuedAction) bool { return action.Kind == actions.RecheckRemovable })
 	r.planStarts(usingDisks, goals)
 	r.end(goals)

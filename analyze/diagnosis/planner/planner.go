@@ -112,10 +112,10 @@ func planFrom(start *run) (plan *Plan, main *run) {
 		byStage[goal.Stage] = append(byStage[goal.Stage], i)
 	}
 	for stage := remedies.Repair; stage < remedies.Later; stage++ {
-		branches := main.planStage(goals, byStage[stage])
+		branches := main.planStage(byStage[stage])
 		plan.Steps = append(plan.Steps, plan.recordStage(stage, branches)...)
 	}
-	plan.LaterSteps = plan.recordStage(remedies.Later, main.planStage(goals, byStage[remedies.Later]))
+	plan.LaterSteps = plan.recordStage(remedies.Later, main.planStage(byStage[remedies.Later]))
 	for _, i := range byStage[remedies.Unnumbered] {
 		separate := main.clone()
 		if goals[i].IsAboutInput || AreIndependent(goals[i].Actions) { // neither the plan's end nor its fork applies
@@ -123,7 +123,7 @@ func planFrom(start *run) (plan *Plan, main *run) {
 			separate.model.earlyEnd = earlyEnd{}
 			separate.branch, separate.when = "", nil
 		}
-		plan.recordStage(remedies.Unnumbered, separate.planStage(goals, []int{i}))
+		plan.recordStage(remedies.Unnumbered, separate.planStage([]int{i}))
 	}
 	return plan, main
 }
@@ -296,8 +296,8 @@ func (r *run) isStageFull() bool { return len(r.done)-r.stageStart >= maxSteps }
 
 // planStage adds the steps for the goals with the indexes members. It returns the runs that have
 // them: r itself, after the run of the first branch if the stage forks.
-func (r *run) planStage(goals []remedies.Goal, members []int) []*run {
-	r.beginStage(goals, members)
+func (r *run) planStage(members []int) []*run {
+	r.beginStage(members)
 	straight := r.clone() // an attempt without a fork
 	straight.planQueue()
 	switch {
@@ -321,14 +321,13 @@ func (r *run) planStage(goals []remedies.Goal, members []int) []*run {
 
 // beginStage queues the actions of the goals with the indexes members, and resets the fields that
 // describe the current stage.
-func (r *run) beginStage(goals []remedies.Goal, members []int) {
+func (r *run) beginStage(members []int) {
 	r.stageStart = len(r.done)
-	r.goals = goals
 	r.assignments = nil
 	r.waitingGoals = nil
-	r.queue = r.model.expect(mergeGoals(goals, members))
+	r.queue = r.model.expect(mergeGoals(r.goals, members))
 	r.outageGoals = lists.Filter(members, func(i int) bool {
-		return goals[i].Fault != nil && goals[i].Fault.Kind.Topic() == lint.TopicOutage
+		return r.goals[i].Fault != nil && r.goals[i].Fault.Kind.Topic() == lint.TopicOutage
 	})
 	r.asksForOldDisk = slices.ContainsFunc(r.queue, func(action queuedAction) bool {
 		return definitionOf(action.Kind).phase == phaseUseOldDisks

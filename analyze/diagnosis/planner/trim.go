@@ -20,7 +20,7 @@ const WithoutAddressVariable = "env -u RESTATECTL_ADDRESS "
 
 // varyTrim names the logs unless all are trimmed, says when to stop, and warns of missing copies.
 func varyTrim(entry *definition, model *model, args *message.Args) message.Message {
-	if hasLogs(args) && len(args.Logs) < model.snapshot().Logs.Len() {
+	if len(args.Logs) > 0 && len(args.Logs) < model.snapshot().Logs.Len() {
 		entry.do = "Create snapshots and trim {log names}, while clients send requests."
 	}
 	warnOfMissingCopies(entry, model)
