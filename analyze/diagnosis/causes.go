@@ -47,17 +47,14 @@ func collectExplanations(rules []*lint.Rule) (shared []sharedExplanation) {
 	return shared
 }
 
-// A causeMap maps a finding to the findings that explain it. A cause can be listed twice.
-type causeMap map[*lint.Finding][]*lint.Finding
-
-// linkCauses returns the causes of findings, from the explanations that rules declare. Each finding
+// Causes returns the causes of findings, from the explanations that rules declare. Each finding
 // must come from one of the rules.
-func linkCauses(e *sim.ClusterEvidence, rules []*lint.Rule, findings []*lint.Finding) causeMap {
-	linked := make(causeMap)
-	if e.Capture.Nodes == nil || len(findings) < 2 {
+func (m model) Causes(rules []*lint.Rule, findings []*lint.Finding) analyze.CauseMap {
+	linked := make(analyze.CauseMap)
+	if m.Evidence().Capture.Nodes == nil || len(findings) < 2 {
 		return linked
 	}
-	scenarios := e.Scenarios()
+	scenarios := m.Evidence().Scenarios()
 	byRule := make(map[string][]*lint.Finding)
 	for _, f := range findings {
 		byRule[f.Rule] = append(byRule[f.Rule], f)
@@ -76,16 +73,16 @@ func linkCauses(e *sim.ClusterEvidence, rules []*lint.Rule, findings []*lint.Fin
 			continue
 		}
 		if explanation.Link == lint.FixedByRepair {
-			linked.linkByRepair(scenarios, rules, causes[:min(len(causes), maxCauses)], effects)
+			linkByRepair(linked, scenarios, rules, causes[:min(len(causes), maxCauses)], effects)
 		} else {
-			linked.linkByKey(scenarios, explanation.Link, causes, effects)
+			linkByKey(linked, scenarios, explanation.Link, causes, effects)
 		}
 	}
 	return linked
 }
 
 // linkByKey adds to each effect the causes with which it shares one of its linkKeys.
-func (m causeMap) linkByKey(scenarios sim.Scenarios, link lint.Link, causes, effects []*lint.Finding) {
+func linkByKey(m analyze.CauseMap, scenarios sim.Scenarios, link lint.Link, causes, effects []*lint.Finding) {
 	causesByKey := make(map[any][]*lint.Finding)
 	for _, cause := range causes {
 		for _, key := range linkKeys(scenarios, cause, link) {
@@ -231,7 +228,7 @@ func nodesetMembers(logs *snapshots.Logs, segments lint.Set) []cluster.NodeID {
 // is recorded if its repair alone is sufficient, or if the repair of all other causes is
 // insufficient. If no cause meets either test, all are recorded: for example, when any two of four
 // dead servers must return. Absent members of nodesets are left out if the other causes suffice.
-func (m causeMap) linkByRepair(scenarios sim.Scenarios, rules []*lint.Rule, causes, effects []*lint.Finding) {
+func linkByRepair(m analyze.CauseMap, scenarios sim.Scenarios, rules []*lint.Rule, causes, effects []*lint.Finding) {
 	allRepaired := scenarios.AfterRepair(combinedRepair(rules, causes...))
 	var onlyRepaired, othersRepaired []sim.Scenarios
 	for i := range causes {

@@ -57,8 +57,7 @@ func summarizeDataRisks(status *health.Status) string {
 // The timeline uses it for a risk that no error explains.
 func (m model) DescribeDataLoss() string {
 	for _, c := range m.Conditions {
-		isOmitted := isAssumedAvailable(m.Status) && needsLiveState(c.Kind)
-		if dataRisks[c.Kind].loss == lossStated && c.IsInHeadline() && !isOmitted {
+		if dataRisks[c.Kind].loss == lossStated && c.IsInHeadline() && !isOmittedBesideProblems(m.Status, c.Kind) {
 			return c.Text.String()
 		}
 	}
@@ -78,9 +77,8 @@ func assessDataLoss(status *health.Status) dataLoss {
 		loss = lossUnknown
 	}
 	for _, c := range status.Conditions {
-		isOmittedFromVerdict := isAssumedAvailable(status) && needsLiveState(c.Kind)
 		switch shown := dataRisks[c.Kind].loss; {
-		case shown == lossStated && !isOmittedFromVerdict:
+		case shown == lossStated && !isOmittedBesideProblems(status, c.Kind):
 			return lossStated
 		case shown != lossNotSeen:
 			loss = lossUnknown
@@ -131,9 +129,7 @@ func describeDataLoss(status *health.Status) string {
 	if status.Data != health.AtRisk {
 		return ""
 	}
-	down := lists.Filter(status.NodesWith(health.NodesDown), func(id cluster.NodeID) bool {
-		return !slices.Contains(status.LostDisks, id)
-	})
+	down := lists.Without(status.NodesWith(health.NodesDown), status.LostDisks)
 	if len(down) > 0 {
 		down = possibleRecordHolders(status.Evidence().Capture.Snapshot, down)
 	}

@@ -1,9 +1,7 @@
 package diagnosis
 
 import (
-	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis/health"
-	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
@@ -17,8 +15,4 @@ func (m model) Members(segment *snapshots.Segment) []cluster.Member {
 
 func (m model) CountLost(segment *snapshots.Segment) int {
 	return m.Evidence().Durability.CountLost(segment)
-}
-
-func (m model) Causes(rules []*lint.Rule, findings []*lint.Finding) analyze.CauseMap {
-	return analyze.CauseMap(linkCauses(m.Evidence(), rules, findings))
 }

@@ -42,18 +42,10 @@ func UnreadableNodesMessage(ids []cluster.NodeID) string {
 type NodeList []cluster.NodeID
 
 // Has reports whether the list contains id.
-func (list NodeList) Has(id cluster.NodeID) bool {
-	_, ok := slices.BinarySearch(list, id)
-	return ok
-}
+func (list NodeList) Has(id cluster.NodeID) bool { return lists.HasSorted(list, id) }
 
 // NodeIDs returns the ids of nodes, which must be sorted by id.
-func NodeIDs(nodes []*snapshots.Node) (ids NodeList) {
-	for _, node := range nodes {
-		ids = append(ids, node.ID)
-	}
-	return ids
-}
+func NodeIDs(nodes []*snapshots.Node) NodeList { return snapshots.NodeIDs(nodes) }
 
 // ConfiguredNodes returns the ids of all entries in the nodes configuration, including removed
 // nodes.
@@ -102,8 +94,7 @@ func ResolveNodeSelectors(capture *evidence.Capture, selectors []string) ([]clus
 	if len(problems) > 0 {
 		return nil, errors.New(strings.Join(problems, "; ") + knownNodesHint)
 	}
-	slices.Sort(ids)
-	ids = slices.Compact(ids)
+	ids = lists.SortedUnion(ids)
 	if unknown := unreferencedUnknownNodes(capture, ids); len(unknown) > 0 {
 		return nil, fmt.Errorf("%s: not in the nodes configuration or in any nodeset; known nodes: %s",
 			wording.JoinAnd(unknown), listRegisteredNodes(capture))
@@ -213,9 +204,8 @@ func ResponsiveNodes(capture *evidence.Capture, status *health.Status) NodeList 
 func (list NodeList) Domains(nodes *snapshots.NodesConfiguration) iter.Seq2[string, NodeList] {
 	return func(yield func(string, NodeList) bool) {
 		for _, scope := range selectorScopes {
-			domains := nodesByDomain(nodes, scope)
-			for _, name := range slices.Sorted(maps.Keys(domains)) {
-				members := slices.DeleteFunc(domains[name], func(id cluster.NodeID) bool { return !list.Has(id) })
+			for name, all := range lists.SortedEntries(nodesByDomain(nodes, scope)) {
+				members := lists.Filter(all, list.Has)
 				if len(members) > 0 && !yield(scope.String()+":"+name, members) {
 					return
 				}

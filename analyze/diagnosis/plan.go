@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/lists"
 )
 
 // A GoalList collects the goals for one plan, and records which findings they resolve. The zero
@@ -52,7 +53,7 @@ func (list *GoalList) assignParts(plan *planner.Plan) {
 func (r *Result) plan() {
 	index := newGoalIndex(r)
 	plan := index.Plan(r)
-	if index.addUnrepaired(r) {
+	if index.addUnrepaired() {
 		plan = index.Plan(r)
 	}
 	r.wholePlan = slices.Concat(plan.Steps, plan.LaterSteps)
@@ -66,9 +67,9 @@ func (r *Result) plan() {
 
 // addUnrepaired adds a goal for each built-in rule with an error that has no step, so that the
 // next plan says that the error remains. It reports whether it added one.
-func (index *goalIndex) addUnrepaired(result *Result) bool {
+func (index *goalIndex) addUnrepaired() bool {
 	byRule := make(map[string]int)
-	for f := range result.Unsuppressed {
+	for f := range index.result.Unsuppressed {
 		if f.Severity < lint.Error || len(f.Steps) > 0 || strings.HasPrefix(f.Rule, lint.CustomRulePrefix) {
 			continue
 		}
@@ -97,8 +98,7 @@ func (r *Result) Goals() [][]remedies.Goal {
 				own = append(own, index.ofFault(fault)...)
 			}
 		}
-		slices.Sort(own)
-		for _, k := range slices.Compact(own) {
+		for _, k := range lists.SortedUnion(own) {
 			goals[i] = append(goals[i], index.goals[k])
 		}
 	}

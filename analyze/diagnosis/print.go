@@ -30,7 +30,7 @@ func AddResult(p *page.Page, result *Result) {
 	report.AddInputs(p, result.Coverage.Inputs)
 	body := newReportBody(p.Options, result)
 	hasFindings := body.hasFindings()
-	needsAttention := StatusRank(result.Health) > 0 || len(result.Steps) > 0
+	needsAttention := StatusSeverity(result.Health) > 0 || len(result.Steps) > 0
 	namesCriticalNodes := len(result.Health.CriticalNodes()) > 0 && result.Inventory.Nodes > 1
 	if needsAttention || hasFindings || p.ShowAll || namesCriticalNodes {
 		report.AddLegend(p, result.NodeNames, report.InvolvedNodes(&result.Result))
@@ -281,7 +281,7 @@ func describeNodesetCount(result *Result) string {
 // It adds the command that creates one, unless the page omits the plan, whose checks may guard it.
 func addUncheckedSnapshots(p *page.Page, status *health.Status, omitsPlan bool) {
 	unknown := status.SnapshotCoverage.Unknown
-	if StatusRank(status) > 0 || len(unknown) == 0 {
+	if StatusSeverity(status) > 0 || len(unknown) == 0 {
 		return
 	}
 	partitions := wording.NounWithIDs("partition", unknown)
@@ -319,7 +319,7 @@ func couldChangeVerdict(result *Result, kind documents.Kind) bool {
 	case isNodeTable && !result.Inventory.Release.MayHave(cluster.NodeTables):
 		return false // no capture of this release has the table
 	case kind == documents.SnapshotRepository:
-		return StatusRank(status) > 0 && len(status.SnapshotCoverage.Unknown) > 0 && len(status.Logs.Unavailable) == 0
+		return StatusSeverity(status) > 0 && len(status.SnapshotCoverage.Unknown) > 0 && len(status.Logs.Unavailable) == 0
 	case kind == documents.ServerConfigs:
 		return status.Find(health.CrashLoop).Text != nil
 	}

@@ -27,7 +27,7 @@ func PrintableRemoval(result *RemovalReport, brief bool) page.Answer {
 			answer, reason := result.Decide()
 			diagnosis.AddGateAnswer(p, answer, reason)
 		}
-		if diagnosis.StatusRank(result.Status) > 0 || result.Current.Forbidden() != "" {
+		if diagnosis.StatusSeverity(result.Status) > 0 || result.Current.Forbidden() != "" {
 			p.AddBlankLine()
 			diagnosis.AddLabelledVerdict(p, "Current state", result.Current)
 		}
