@@ -18,9 +18,6 @@ func TestStep_LabelledLinesWarnBeforeCommand(t *testing.T) {
 	if got := full.LabelledLines(); !slices.Equal(got, want) {
 		t.Errorf("LabelledLines() = %q, want %q", got, want)
 	}
-	if got := full.Text().Risk; got != RiskRestart {
-		t.Errorf("the text has the risk %q, want %q", got, RiskRestart)
-	}
 	if got := (Step{}).LabelledLines(); len(got) > 0 {
 		t.Errorf("LabelledLines() of an empty step = %q, want none", got)
 	}

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -106,7 +105,7 @@ func nodesIn(value any) []cluster.NodeID {
 			return []cluster.NodeID{value.ID}
 		}
 	case []*snapshots.Node:
-		return lists.Map(value, func(node *snapshots.Node) cluster.NodeID { return node.ID })
+		return snapshots.NodeIDs(value)
 	}
 	return nil
 }

@@ -30,13 +30,21 @@ func TestCatalog_IsOrderedByPhase(t *testing.T) {
 	}
 }
 
+// isGeneral reports whether each action of this kind supplies its own wording.
+func isGeneral(kind actions.Kind) bool {
+	return slices.Contains([]actions.Kind{
+		actions.CaptureAgain, actions.CheckVqueues, actions.ChooseRelease, actions.EditConfiguration, actions.Inspect,
+		actions.ManageServices, actions.Recapture, actions.RestartWithChange, actions.StopWorkers,
+	}, kind)
+}
+
 // Every text of every action renders as complete sentences, and leaves the labels to the printer.
 func TestCatalog_RendersSentences(t *testing.T) {
 	sentences := regexp.MustCompile("^[A-Z`][^{}?]*\\.$")
 	label := regexp.MustCompile(`\b(Warning|Run|Verify):`)
 	m := capturedModel(health.Assess(evidence.FromMetadata(new(snapshots.Snapshot))))
 	for _, a := range catalog {
-		if a.isGeneral {
+		if isGeneral(a.kind) {
 			continue
 		}
 		for _, nodes := range [][]cluster.NodeID{{1}, {1, 2}} {
@@ -75,7 +83,7 @@ func TestCatalog_DeclaresDowntime(t *testing.T) {
 		actions.AddMetadataAddresses, actions.AttachOwnDisks, actions.StartRemovedNode}
 	takesDown := regexp.MustCompile(`\b([Rr]estart|[Ss]top) `)
 	for _, a := range catalog {
-		if a.isGeneral || a.isFixed || a.kind == actions.ConfigureSnapshots { // whose round has the restarts
+		if isGeneral(a.kind) || a.isFixed || a.kind == actions.ConfigureSnapshots { // whose round has the restarts
 			continue
 		}
 		instruction := strings.TrimPrefix(string(a.do), "Do not stop or restart ")

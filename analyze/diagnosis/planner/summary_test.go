@@ -48,7 +48,7 @@ func TestCanSummarize_Decisions(t *testing.T) {
 // own wording.
 func TestCatalog_OmitsNoUrgentAction(t *testing.T) {
 	for _, entry := range catalog {
-		isUrgent := entry.takesDown != noDowntime || entry.hidesDamage || entry.givesUpDisk || entry.isGeneral
+		isUrgent := entry.takesDown != noDowntime || entry.hidesDamage || entry.givesUpDisk || isGeneral(entry.kind)
 		if entry.omission != neverOmitted && isUrgent {
 			t.Errorf("action %s may be omitted, want it printed", entry.kind)
 		}

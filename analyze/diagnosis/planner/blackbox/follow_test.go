@@ -262,7 +262,7 @@ func (o *toyOperator) follow(t *testing.T, random *rapid.T, isFull bool) {
 			return
 		}
 		harm := c.take(step)
-		o.isWarned = o.isWarned || step.HidesDamage
+		o.isWarned = o.isWarned || strings.Contains(step.Warning.String(), "a report may look healthy")
 		lacksCopies := slices.ContainsFunc(slices.Concat(c.logs...), func(s toySegment) bool { return len(s.lacking) > 0 })
 		if lacksCopies && !o.isWarned && !slices.ContainsFunc(o.report(t, random, false).Findings, isError) {
 			harm = "hides the missing copies from the two documents"
