@@ -55,6 +55,9 @@ func read(capture Capture, onText func(*text.Source)) (*evidence.Capture, error)
 	if capture.isLoose {
 		reader.ListInputs()
 	}
+	for _, name := range capture.possibleOrigins() {
+		metadata.AddInputFile(name)
+	}
 	storeFiles, summarized := readTextFiles(reader, capture, onText)
 	reader.ReadMounts(capture.siblingFS())
 	reader.ReadStores(scanStores(reader, capture, storeFiles), summarized)
@@ -76,33 +79,39 @@ func read(capture Capture, onText func(*text.Source)) (*evidence.Capture, error)
 // content is a gap.
 func (c Capture) hasNamedFiles() bool { return c.isLoose || len(c.Files) == 1 }
 
-// readTextFiles passes the files of capture that are no part of a store to onText and to reader. It
-// returns the names of the others, and the stores that are known only from a store summary.
+// readTextFiles passes the files of capture that are no part of a store to onText and to reader,
+// and adds a gap for each of unreadableRoles. It returns the names of the parts of stores, and the
+// stores that are known only from a store summary.
 func readTextFiles(
 	reader *evidence.Reader, capture Capture, onText func(*text.Source),
 ) (storeFiles []string, summarized []*stores.Store) {
 	metadata := reader.Metadata()
-	for file := range capture.contents(metadata) {
-		if file.role.isStored() {
-			storeFiles = append(storeFiles, file.Name)
+	bufferBudget := int64(maxBufferedBytes)
+	for _, name := range recordFirst(capture.Files) {
+		source, role := capture.open(name, &bufferBudget)
+		if role.isStored() {
+			storeFiles = append(storeFiles, name)
+		}
+		if err := unreadableRoles[role]; err != nil {
+			metadata.AddInputFile(name)
+			metadata.AddGap(documents.GapForFile(name, err.Error()).WithHint())
+		}
+		if source == nil || reader.SkipLeftover(name) {
 			continue
 		}
-		if reader.SkipLeftover(file.Name) {
-			continue
-		}
-		onText(file.Source)
-		switch file.role {
+		onText(source)
+		switch role {
 		case roleLFSPointer, roleAlteredArchive: // has a gap already
 		case roleNearbyNodeList:
-			reader.ReadNearbyNodeList(file.Source)
+			reader.ReadNearbyNodeList(source)
 		case roleStoreSummary:
-			databases := parseStoreSummary(file.Source)
+			databases := parseStoreSummary(source)
 			if databases == nil {
-				metadata.AddGap(documents.Gap{Source: file.Source.Name, Reason: reasonBadSummary})
+				metadata.AddGap(documents.Gap{Source: source.Name, Reason: reasonBadSummary})
 			}
 			summarized = append(summarized, databases...)
 		default:
-			reader.ReadFile(file.Source, "", capture.hasNamedFiles())
+			reader.ReadFile(source, "", capture.hasNamedFiles())
 		}
 	}
 	return storeFiles, summarized
