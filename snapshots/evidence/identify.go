@@ -164,7 +164,7 @@ func (r *Reader) isExport(file *inputFile, isCut bool) bool {
 // metadata document. It may lack keys, be wrapped in other JSON, have the single quotes that Python
 // prints, or be encoded as UTF-16. isRejected is set if the reader found a malformed JSON value.
 func resemblesExport(head []byte, isRejected bool) bool {
-	if isUTF16(head) {
+	if IsUTF16(head) {
 		head = head[2:]
 	}
 	head = bytes.ReplaceAll(head, []byte{0}, nil) // UTF-16 need not have a byte order mark

@@ -31,8 +31,8 @@ func explainUnrecognizedFile(file *inputFile) documents.Gap {
 	start := file.Head(512)
 	kind := documents.GapForFile(string(file.Name), "").Kind
 	switch base := path.Base(string(file.Name)); {
-	case isUTF16(start):
-		return file.newGap(reasonUTF16).WithHint()
+	case IsUTF16(start):
+		return file.newGap(ReasonUTF16).WithHint()
 	case bytes.Contains(start, []byte("# Captures the state of a Restate cluster for restate-lint.")):
 		return file.newGap("this is the capture script, and not its result: " +
 			"run `restate-lint capture | sh > NEW-CAPTURE`").WithHint()
@@ -55,11 +55,11 @@ func explainUnrecognizedFile(file *inputFile) documents.Gap {
 	return file.newGap(reasonNotJSON)
 }
 
-// reasonUTF16 is the reason of a gap for a file in UTF-16.
-const reasonUTF16 = "encoded as UTF-16, as PowerShell writes by default: save the file as UTF-8"
+// ReasonUTF16 is the reason of a gap for a file in UTF-16.
+const ReasonUTF16 = "encoded as UTF-16, as PowerShell writes by default: save the file as UTF-8"
 
-// isUTF16 reports whether head, the start of a file, is a byte order mark of UTF-16.
-func isUTF16(head []byte) bool {
+// IsUTF16 reports whether head, the start of a file, is a byte order mark of UTF-16.
+func IsUTF16(head []byte) bool {
 	return bytes.HasPrefix(head, []byte("\xff\xfe")) || bytes.HasPrefix(head, []byte("\xfe\xff"))
 }
 
@@ -67,12 +67,12 @@ func isUTF16(head []byte) bool {
 // an unsupported format, and otherwise "".
 func resemblance(source *text.Source) string {
 	head := repository.ListingHead(source.Head)
-	if !isUTF16(head) {
+	if !IsUTF16(head) {
 		return textResemblance(head)
 	}
 	// without its zero bytes, ASCII text in UTF-16 is ASCII
 	if textResemblance(bytes.ReplaceAll(head, []byte{0}, nil)) != "" {
-		return reasonUTF16
+		return ReasonUTF16
 	}
 	return ""
 }

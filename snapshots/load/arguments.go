@@ -22,7 +22,7 @@ func (f *finder) locate(arg string) (loc location, isDir bool, err error) {
 			return loc, false, err
 		}
 		f.stdin = nil
-		return f.resolveFile(in, rootLocation(stdinName, stdinPath), path.Clean(rest))
+		return resolveFile(in, rootLocation(stdinName, stdinPath), path.Clean(rest))
 	}
 	if err := addressError(arg); err != nil {
 		return loc, false, err
@@ -37,13 +37,13 @@ func (f *finder) locate(arg string) (loc location, isDir bool, err error) {
 	case err != nil:
 		return loc, false, err
 	case info.Mode().IsRegular():
-		return f.resolveFile(singleFileFS{absolute, f.progress}, loc, rest)
+		return resolveFile(singleFileFS{absolute, f.progress}, loc, rest)
 	case info.Mode()&fs.ModeNamedPipe != 0 && isInheritedDescriptor(loc.absPath):
 		in, err := readPipe(arg)
 		if err != nil {
 			return loc, false, err
 		}
-		return f.resolveFile(in, rootLocation(in.name, arg), rest)
+		return resolveFile(in, rootLocation(in.name, arg), rest)
 	case !info.IsDir():
 		return loc, false, errors.New("not a regular file")
 	}
@@ -110,7 +110,7 @@ func splitArchivePath(arg string) (file, rest string, info fs.FileInfo, err erro
 
 // resolveFile returns the location that a path through a regular file leads to: the file itself,
 // its content if it is compressed, or the path rest inside it if it is an archive.
-func (f *finder) resolveFile(file fs.FS, loc location, rest string) (_ location, isDir bool, err error) {
+func resolveFile(file fs.FS, loc location, rest string) (_ location, isDir bool, err error) {
 	name := path.Base(loc.absPath)
 	contents, single, err := archives.NewFS(file).OpenArchive(name)
 	switch {

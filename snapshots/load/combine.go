@@ -59,10 +59,9 @@ func (s *search) adoptOnlyStore(capture *candidate, below []*candidate) []*candi
 		return below
 	}
 	subfolder := capture.loc.entryToward(copies[0].loc.dir)
-	isElsewhere := func(other *candidate) bool { return capture.loc.entryToward(other.loc.dir) != subfolder }
-	rest := lists.Filter(below, isElsewhere)
-	sharesSubfolder := len(below)-len(rest) > 1
-	if sharesSubfolder || len(s.withRole(capture.files, roleStore)) > 0 {
+	isInSubfolder := func(other *candidate) bool { return capture.loc.entryToward(other.loc.dir) == subfolder }
+	inSubfolder, rest := lists.Split(below, isInSubfolder)
+	if len(inSubfolder) > 1 || len(s.withRole(capture.files, roleStore)) > 0 {
 		return below
 	}
 	capture.absorb(copies[0])

@@ -18,8 +18,8 @@ var (
 )
 
 // Classify returns the role of the file name in fsys, and why it cannot be read.
-func (l Loader) Classify(fsys fs.FS, name string, named bool) (fileRole, error) {
-	c := l.newFinder().classify(fsys, name, named)
+func (Loader) Classify(fsys fs.FS, name string, named bool) (fileRole, error) {
+	c := classify(fsys, name, named)
 	return c.role, c.err
 }
 

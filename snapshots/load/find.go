@@ -127,7 +127,7 @@ func (f *finder) addPath(arg string) error {
 	if recursive {
 		return errNotDirectory
 	}
-	class := f.classify(loc.fsys, loc.dir, true)
+	class := classify(loc.fsys, loc.dir, true)
 	isLoose := f.collectIfLoose(loc, class)
 	if !isLoose {
 		capture := newFileCapture(loc, class.role)

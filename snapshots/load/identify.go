@@ -43,8 +43,7 @@ func IsEvidence(path string) bool {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() == 0 {
 		return false
 	}
-	f := Loader{}.newFinder()
-	loc, isArchive, err := f.locate(path)
+	loc, isArchive, err := Loader{}.newFinder().locate(path)
 	if err != nil {
 		return true // an archive that is damaged, or in an unsupported format
 	}
@@ -60,7 +59,7 @@ func IsEvidence(path string) bool {
 	if rotatedLogPattern().MatchString(loc.dir) && serverlog.HasLog(source) {
 		return true // its first message may lie beyond head
 	}
-	class := f.classify(loc.fsys, loc.dir, false)
+	class := classify(loc.fsys, loc.dir, false)
 	return class.role.definesCapture() || len(class.keys) > 0 || class.role == roleConfig || class.role == roleLog ||
 		evidence.HasTable(head)
 }

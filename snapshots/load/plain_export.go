@@ -61,9 +61,8 @@ func (c Capture) EvidencePaths() []string {
 
 // inputFiles returns those of c.Files that contribute to a report, if only an error.
 func (c Capture) inputFiles() []string {
-	f := Loader{}.newFinder()
 	return lists.Filter(c.Files, func(name string) bool {
-		class := f.classify(c.FS, name, false)
+		class := classify(c.FS, name, false)
 		return class.role != roleOther || class.err != nil || class.isFailedOutput
 	})
 }

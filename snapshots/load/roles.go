@@ -142,7 +142,7 @@ type classification struct {
 }
 
 // classify examines the start of the file name in fsys. named is set for a path argument.
-func (f *finder) classify(fsys fs.FS, name string, named bool) classification {
+func classify(fsys fs.FS, name string, named bool) classification {
 	if r := roleByPath(name); r != unclassified {
 		return classification{role: r}
 	}

@@ -60,7 +60,7 @@ func (s *search) role(entry *file) fileRole {
 		entry.role = roleOther
 		return entry.role
 	}
-	entry.classification = s.classify(s.root.fsys, entry.path, false)
+	entry.classification = classify(s.root.fsys, entry.path, false)
 	if entry.isOnDisk && entry.role == roleDump {
 		s.dumps++
 	}
