@@ -274,10 +274,6 @@ func (inv *invocation) openInputs(yield func(openedInput) bool) {
 		captures, err := input.Open()
 		return content{captures, err}
 	}
-	if !slices.ContainsFunc(inv.inputs, load.Capture.IsUnopened) {
-		inv.asOpened(inv.inputs)(yield)
-		return
-	}
 	replacements := make(map[string][]load.Capture)
 	done, total := 0, len(inv.inputs)
 	for input, opened := range mapInOrder(slices.Values(inv.inputs), open) {
