@@ -321,7 +321,7 @@ func TestVerifySameReport_DetectsDifferences(t *testing.T) {
 	read := func(files []load.File) *evidence.Capture {
 		reader := evidence.NewReader("")
 		for _, f := range files {
-			reader.ReadFile(text.FromBytes(f.Name, f.Content), "", false)
+			reader.ReadFile(text.FromBytes(f.Name, f.Content), false)
 		}
 		return reader.Capture()
 	}

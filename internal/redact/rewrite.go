@@ -75,7 +75,7 @@ func trimStart(content []byte) []byte { return bytes.TrimLeft(content, " \t\r\n\
 func (r *rewriter) redactFile(file load.File) (*load.File, error) {
 	source := text.FromBytes(file.Name, file.Content)
 	reader := evidence.NewReader("")
-	reader.ReadFile(source, "", false)
+	reader.ReadFile(source, false)
 	parsed := reader.Capture()
 	gaps := slices.DeleteFunc(parsed.Gaps, func(gap documents.Gap) bool { return gap.Source == "" })
 	out := &load.File{Name: r.pseudonymizer.replaceFileName(file.Name)}

@@ -34,7 +34,7 @@ func sourceGaps(s *evidence.Capture) []string {
 func readFiles(files map[string]string) *snapshots.Snapshot {
 	reader := evidence.NewReader("test")
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		reader.ReadFile(text.FromBytes(name, []byte(files[name])), "", true)
+		reader.ReadFile(text.FromBytes(name, []byte(files[name])), true)
 	}
 	return reader.Capture().Snapshot
 }

@@ -155,7 +155,7 @@ func BenchmarkLongNodesets(b *testing.B) {
 		document := `{"version":1,"logs":[[0,{"chain":[` + strings.Join(chain, ",") + `]}]]}`
 		source := text.FromBytes("bifrost_config.json", []byte(document))
 		start, r := time.Now(), evidence.NewReader("")
-		r.ReadFile(source, "", true)
+		r.ReadFile(source, true)
 		if got := r.Capture().Logs.Get(0).Tail().Placement.MemberCounts.Distinct; got != 100_000/nodesets {
 			b.Fatalf("the last nodeset has %d members, want %d", got, 100_000/nodesets)
 		}

@@ -107,7 +107,7 @@ func (r *Reader) Identify(source *text.Source, head []byte, named bool) (class F
 // progress sample or ingress reads. Unlike with Identify, the name of the file has no effect.
 func HasTable(head []byte) bool {
 	r := NewReader("")
-	r.ReadFile(text.FromBytes("output", head), "", true)
+	r.ReadFile(text.FromBytes("output", head), true)
 	hasPastedTable := r.capture.Pasted != nil || len(r.capture.Observations) > 0
 	return hasPastedTable || r.live.progress.rowCount > 0 || r.live.hasIngressReads
 }

@@ -42,7 +42,7 @@ func (c *Capture) hasPastedNodesets() bool {
 // of any age, so it adds nothing to the capture, and only shows whether the capture is outdated.
 func (r *Reader) ReadNearbyNodeList(source *text.Source) {
 	separate := NewReader("")
-	separate.ReadFile(source, "", false)
+	separate.ReadFile(source, false)
 	if tables := separate.capture.Pasted; tables != nil {
 		r.nearbyTables = append(r.nearbyTables, tables)
 	}

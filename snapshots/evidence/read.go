@@ -77,12 +77,9 @@ func (r *Reader) ReadMounts(fsys fs.FS) {
 // names of input files.
 func (r *Reader) Metadata() *snapshots.Builder { return r.metadata }
 
-// ReadFile detects the format of source and adds its contents to the snapshot. key is the metadata
-// key if source is a value from a metadata store, and otherwise "". named is set if the user named
-// this file, which makes unrecognized content a gap.
-func (r *Reader) ReadFile(source *text.Source, key string, named bool) {
-	r.read(newInputFile(source, key, named))
-}
+// ReadFile detects the format of source and adds its contents to the snapshot. named is set if the
+// user named this file, which makes unrecognized content a gap.
+func (r *Reader) ReadFile(source *text.Source, named bool) { r.read(newInputFile(source, "", named)) }
 
 func (r *Reader) read(file *inputFile) {
 	r.metadata.AddInputFile(string(file.Name))
@@ -179,7 +176,7 @@ func (r *Reader) readLogStores() {
 		if server := store.LogServer; server != nil && server.NodeID != 0 && len(server.Loglets) > 0 {
 			source := text.FromBytes(capture.storeValueName(store, "loglet_workers"), formatLogletWorkers(server))
 			capture.storeBySource[source] = store
-			r.ReadFile(source, "", true)
+			r.ReadFile(source, true)
 		}
 	}
 	for _, d := range capture.Documents {
@@ -210,7 +207,7 @@ func formatLogletWorkers(server *stores.LogServerState) []byte {
 // inside the value is recorded as an anomaly.
 func (r *Reader) ReadStoreValue(source *text.Source, key string, storedVersion cluster.Version) {
 	capture := r.capture
-	r.ReadFile(source, key, false)
+	r.read(newInputFile(source, key, false))
 	i := slices.IndexFunc(capture.Documents, func(d *documents.Document) bool { return d.Source == source })
 	if i < 0 {
 		return // unreadable, or superseded by a newer document

@@ -15,7 +15,7 @@ import (
 func readFiles(files map[string]string) (*evidence.Capture, error) {
 	r := evidence.NewReader("test")
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		r.ReadFile(text.FromBytes(name, []byte(files[name])), "", len(files) == 1)
+		r.ReadFile(text.FromBytes(name, []byte(files[name])), len(files) == 1)
 	}
 	s := r.Capture()
 	if len(s.Documents) == 0 {

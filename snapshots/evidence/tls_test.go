@@ -38,7 +38,7 @@ func TestTLSError_Decisions(t *testing.T) {
 			record := fmt.Appendf(nil, `{"captured_at": "2026-12-01T00:00:00Z", "address": "%s://n1:5122/",
 				"asked": [{"command": "restatectl status", "exit": 1, "error": %q}]}`, scheme, row.output)
 			reader := evidence.NewReader("")
-			reader.ReadFile(text.FromBytes("capture.json", record), "", false)
+			reader.ReadFile(text.FromBytes("capture.json", record), false)
 			if got := reader.Capture().Record.TLSError.Reason; got != want {
 				t.Errorf("%s, over %s: the reason is %q, want %q", row.name, scheme, got, want)
 			}

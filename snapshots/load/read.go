@@ -111,7 +111,7 @@ func readTextFiles(
 			}
 			summarized = append(summarized, databases...)
 		default:
-			reader.ReadFile(source, "", capture.hasNamedFiles())
+			reader.ReadFile(source, capture.hasNamedFiles())
 		}
 	}
 	return storeFiles, summarized
@@ -126,7 +126,7 @@ func scanStores(reader *evidence.Reader, capture Capture, storeFiles []string) [
 	}
 	scanned := storescan.Read(capture.FS, storeFiles...)
 	for _, name := range scanned.OtherFiles {
-		reader.ReadFile(text.NewSource(capture.FS, name), "", capture.hasNamedFiles())
+		reader.ReadFile(text.NewSource(capture.FS, name), capture.hasNamedFiles())
 	}
 	for _, readErr := range scanned.Unreadable {
 		metadata.AddGap(documents.Gap{
