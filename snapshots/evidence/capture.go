@@ -296,13 +296,10 @@ func (c *Capture) storeValueName(store *stores.Store, key string) string {
 
 // StoreOf returns the store that source was read from, or nil if source is an ordinary file.
 func (c *Capture) StoreOf(source *text.Source) *stores.Store {
-	for _, store := range c.Stores {
+	return lists.FindFirst(c.Stores, func(store *stores.Store) bool {
 		isObjectOfStore := store.Kind == stores.ObjectStore && path.Dir(string(source.Name)) == store.Name
-		if isObjectOfStore || c.storeBySource[source] == store {
-			return store
-		}
-	}
-	return nil
+		return isObjectOfStore || c.storeBySource[source] == store
+	})
 }
 
 // ReadErrorPos returns the position at which to report a read error of store: the document with the

@@ -163,11 +163,8 @@ func (c *Capture) doubtLooseNulls() {
 	store := c.completeStoreName()
 	for i := range c.Gaps {
 		gap := &c.Gaps[i]
-		if !gap.KeyNotFound || !slices.Contains(required, gap.Kind) || gap.Source == store {
-			continue
-		}
-		asksForKey := func(request Request) bool { return request.Kind == gap.Kind }
-		if c.Record == nil || !slices.ContainsFunc(c.Record.Requests, asksForKey) {
+		isRequiredButNull := gap.KeyNotFound && slices.Contains(required, gap.Kind)
+		if isRequiredButNull && gap.Source != store && !c.Record.hasRequest(gap.Kind) {
 			gap.MayBeMistyped = true
 			gap.Reason = "null: either the key was mistyped, or it does not exist in the metadata store"
 		}
@@ -176,10 +173,8 @@ func (c *Capture) doubtLooseNulls() {
 
 // completeStoreName returns the name of the first store that was read completely, or "".
 func (c *Capture) completeStoreName() text.Untrusted {
-	for _, store := range c.Stores {
-		if store.IsComplete() {
-			return c.StoreName(store)
-		}
+	if store := lists.FindFirst(c.Stores, (*stores.Store).IsComplete); store != nil {
+		return c.StoreName(store)
 	}
 	return ""
 }

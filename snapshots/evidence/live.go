@@ -534,8 +534,7 @@ func (l *LiveState) collectObservations() Observations {
 func (l *LiveState) finalize() {
 	l.mergeNodes()
 	l.mergeProcessors()
-	l.adoptSampledLSNs()
-	l.adoptSampledModes()
+	l.adoptProgressSamples()
 	l.mergeLoglets()
 	l.mergeSettings()
 	l.summarizeLogServers()

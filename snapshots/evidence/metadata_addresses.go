@@ -1,8 +1,6 @@
 package evidence
 
 import (
-	"slices"
-
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -57,8 +55,7 @@ func (c *Capture) MetadataClients() (clients []MetadataClient) {
 			continue
 		}
 		if servers := c.MetadataServersIn(setting); len(servers) > 0 {
-			ids := lists.Map(servers, func(n *snapshots.Node) cluster.NodeID { return n.ID })
-			clients = append(clients, MetadataClient{Node: setting.Node, Servers: ids})
+			clients = append(clients, MetadataClient{Node: setting.Node, Servers: snapshots.NodeIDs(servers)})
 		}
 	}
 	return clients
@@ -66,5 +63,5 @@ func (c *Capture) MetadataClients() (clients []MetadataClient) {
 
 // ListsOnly reports whether the client would have no metadata server left without those in leaving.
 func (m MetadataClient) ListsOnly(leaving []cluster.NodeID) bool {
-	return lists.All(m.Servers, func(id cluster.NodeID) bool { return slices.Contains(leaving, id) })
+	return lists.IsSubset(m.Servers, leaving)
 }

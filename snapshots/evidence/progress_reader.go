@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
@@ -84,21 +85,31 @@ func (s *progressSample) addReplicaRow(id cluster.PartitionID, node cluster.Gene
 	}
 }
 
-// adoptSampledLSNs completes the status of each leader from the progress samples.
-func (l *LiveState) adoptSampledLSNs() {
-	var samples []leaderSample
+// adoptProgressSamples completes the status of each processor from the progress samples: the result
+// of NewestMode, and the LSNs of a leader.
+func (l *LiveState) adoptProgressSamples() {
+	var samples []*progressSample // in a fixed order, which breaks ties
+	for _, series := range lists.SortedEntries(l.progress.series) {
+		for _, sample := range lists.SortedEntries(series) {
+			samples = append(samples, sample)
+		}
+	}
+	var asLeader []leaderSample
 	for i := range l.Processors {
 		processor := &l.Processors[i]
-		samples = samples[:0]
-		for _, series := range l.progress.series {
-			for _, sample := range series {
-				if leader, sampled := sample.leaders[processor.Partition]; sampled && leader.node == processor.Node {
-					samples = append(samples, leader)
-				}
+		newest := processor.ReportTime
+		asLeader = asLeader[:0]
+		for _, sample := range samples {
+			status := sample.replicas[replicaID{processor.Partition, processor.Node.ID}]
+			if status.node == processor.Node && status.reported.After(newest) {
+				newest, processor.sampledMode = status.reported, status.mode
+			}
+			if leader, sampled := sample.leaders[processor.Partition]; sampled && leader.node == processor.Node {
+				asLeader = append(asLeader, leader)
 			}
 		}
-		if len(samples) > 0 {
-			processor.adoptSamples(samples)
+		if len(asLeader) > 0 {
+			processor.adoptSamples(asLeader)
 		}
 	}
 }

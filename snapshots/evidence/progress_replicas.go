@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -71,26 +70,6 @@ func (s *progressSample) addReplica(id cluster.PartitionID, replica replicaSampl
 func (s *progressSample) showsVacancy(id cluster.PartitionID, leader cluster.NodeID) bool {
 	_, hasLeader := s.leaders[id]
 	return !hasLeader && s.reporters[leader]
-}
-
-// adoptSampledModes sets the result of NewestMode for each processor.
-func (l *LiveState) adoptSampledModes() {
-	var samples []*progressSample // in a fixed order, which breaks ties
-	for _, series := range lists.SortedEntries(l.progress.series) {
-		for _, sample := range lists.SortedEntries(series) {
-			samples = append(samples, sample)
-		}
-	}
-	for i := range l.Processors {
-		processor := &l.Processors[i]
-		newest := processor.ReportTime
-		for _, sample := range samples {
-			status := sample.replicas[replicaID{processor.Partition, processor.Node.ID}]
-			if status.node == processor.Node && status.reported.After(newest) {
-				newest, processor.sampledMode = status.reported, status.mode
-			}
-		}
-	}
 }
 
 // A replicaID identifies the replica of a partition on one node.

@@ -240,9 +240,7 @@ func (r *Reader) addTranscript(file *inputFile, found *transcript, results *resu
 		file.malformedExport = new(file.describeGap(reason).WithHint())
 	}
 	if found.isAlteredArchive {
-		gap := file.newGap(archives.ErrAltered.Error())
-		gap.HasHint = true
-		r.metadata.AddGap(gap)
+		r.metadata.AddGap(file.newGap(archives.ErrAltered.Error()).WithHint())
 	}
 	if found.tooLarge {
 		gap := file.newGap("too large for pasted text: export each document to a file of its own")
