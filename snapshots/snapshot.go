@@ -114,12 +114,7 @@ func (s *Snapshot) Epoch(id cluster.PartitionID) *Epoch {
 
 // Document returns the first document of the given kind, or nil.
 func (s *Snapshot) Document(kind documents.Kind) *documents.Document {
-	for _, d := range s.Documents {
-		if d.Kind == kind {
-			return d
-		}
-	}
-	return nil
+	return lists.FindFirst(s.Documents, func(d *documents.Document) bool { return d.Kind == kind })
 }
 
 // DocumentByKey returns the document with a metadata key, such as "pp_epoch_3", or nil.

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+
+	"restate-lint/internal/lists"
 )
 
 // Class is the status of a node id in the nodes configuration, for ids that other documents refer
@@ -101,12 +103,7 @@ var storageTable = []storageTraits{
 }
 
 // StorageStates are the known storage states, in the order of a node's life.
-var StorageStates = func() (states []StorageState) {
-	for _, row := range storageTable {
-		states = append(states, row.state)
-	}
-	return states
-}()
+var StorageStates = lists.Map(storageTable, func(row storageTraits) StorageState { return row.state })
 
 // unknownStorageState is the meaning of a state that storageTable lacks.
 var unknownStorageState = storageTraits{writes: true}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 )
@@ -63,24 +64,18 @@ func (d *Document) Text() ([]byte, error) {
 // FindDifferent returns those of others whose content differs from d. It ignores formatting and the
 // order of top-level arrays, because Restate prints nodes and logs in random order. An incomplete
 // or unreadable document always differs.
-func (d *Document) FindDifferent(others ...*Document) (differing []*Document) {
+func (d *Document) FindDifferent(others ...*Document) []*Document {
 	want, err := d.contentHashes()
 	if err != nil || !d.Complete {
 		return slices.Clone(others)
 	}
-	isSame := func(other *Document) bool {
+	return lists.Filter(others, func(other *Document) bool {
 		if !other.Complete || other.Kind != d.Kind || other.Version != d.Version {
-			return false
+			return true
 		}
 		got, err := other.contentHashes()
-		return err == nil && slices.Equal(got, want)
-	}
-	for _, other := range others {
-		if !isSame(other) {
-			differing = append(differing, other)
-		}
-	}
-	return differing
+		return err != nil || !slices.Equal(got, want)
+	})
 }
 
 // contentHashes returns the sorted hashes of the document's top-level fields. Each element of an

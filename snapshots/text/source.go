@@ -40,12 +40,7 @@ func FromBytes(name string, content []byte) *Source {
 
 // IsFile reports whether the source is a file, or was extracted from the text of one. A value that
 // was decoded from a store is not, so no editor can open its positions.
-func (s *Source) IsFile() bool {
-	if s.derived != nil {
-		return s.derived.parent.IsFile()
-	}
-	return s.fsys != nil
-}
+func (s *Source) IsFile() bool { return s.Original().fsys != nil }
 
 // Open returns a reader of the source that starts at the given byte offset. The caller must close
 // it.

@@ -7,6 +7,7 @@ import (
 
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/internal/sorted"
 	"restate-lint/snapshots/text"
 )
 
@@ -148,13 +149,7 @@ func (r *Repository) Get(id cluster.PartitionID) *LatestSnapshot {
 	if r == nil {
 		return nil
 	}
-	i, ok := slices.BinarySearchFunc(r.Latest, id, func(l *LatestSnapshot, id cluster.PartitionID) int {
-		return cmp.Compare(l.Partition, id)
-	})
-	if !ok {
-		return nil
-	}
-	return r.Latest[i]
+	return sorted.Find(r.Latest, func(l *LatestSnapshot) int { return cmp.Compare(l.Partition, id) })
 }
 
 // HasPartition reports whether any captured or listed file belongs to partition id. The receiver
@@ -192,13 +187,8 @@ func (r *Repository) FindDamagedFile(
 func (r *Repository) findDamagedFileIn(
 	folder *SnapshotFolder, partition cluster.PartitionID, path string,
 ) (snapshot *StoredSnapshot, file *SnapshotFile, size uint64) {
-	first, _ := slices.BinarySearchFunc(r.Stored, partition, func(s *StoredSnapshot, id cluster.PartitionID) int {
-		return cmp.Compare(s.Partition, id)
-	})
-	for _, stored := range r.Stored[first:] {
-		if stored.Partition != partition {
-			break
-		}
+	byPartition := func(s **StoredSnapshot) int { return cmp.Compare((*s).Partition, partition) }
+	for _, stored := range sorted.EqualRange(r.Stored, byPartition) {
 		if stored.Path != path {
 			continue
 		}

@@ -97,7 +97,6 @@ func (r *Repository) selectOwnRoots() {
 			referenced[folderKey{latest.Partition, retained.Path}] = true
 		}
 	}
-	r.ownRoots = nil
 	for _, root := range lists.SortedEntries(r.roots) {
 		isOwn := len(r.roots) == 1
 		for key := range root.folders {

@@ -469,6 +469,5 @@ func UnjoinedServers(logs []*Log) (names []string) {
 			}
 		}
 	}
-	slices.Sort(names)
-	return slices.Compact(names)
+	return lists.SortedUnion(names)
 }
