@@ -6,11 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strings"
 
-	"restate-lint/snapshots/documents"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/evidence/stores"
 	"restate-lint/snapshots/internal/wire"
 )
@@ -143,12 +142,9 @@ func newReplayer(store *stores.Store) *replayer {
 
 func (replay *replayer) addReadError(offset int64, err error) {
 	if store := replay.store; len(store.ReadErrors) < maxReadErrors {
-		store.ReadErrors = append(store.ReadErrors, stores.ReadError{
-			Source: store.Name,
-			Offset: offset,
-			Cause:  documents.CauseOf(err),
-			Reason: err.Error(),
-		})
+		readErr := stores.NewReadError(offset, err)
+		readErr.Source = store.Name
+		store.ReadErrors = append(store.ReadErrors, *readErr)
 	}
 }
 
@@ -240,8 +236,7 @@ func (replay *replayer) finalize() error {
 	for _, state := range space.keys {
 		hasVersionKeys = hasVersionKeys || state.versionRevision != 0
 	}
-	for _, key := range slices.Sorted(maps.Keys(space.keys)) {
-		state := space.keys[key]
+	for key, state := range lists.SortedEntries(space.keys) {
 		version, err := state.version(key, hasVersionKeys)
 		if err != nil {
 			readErr := stores.ReadError{Key: key, Source: store.Name, Reason: err.Error()}

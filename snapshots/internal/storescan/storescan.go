@@ -243,11 +243,9 @@ func (r *reader) readFile(name string) {
 		r.OtherFiles = append(r.OtherFiles, name)
 	}
 	if err != nil {
-		r.Unreadable = append(r.Unreadable, stores.ReadError{
-			Source: name,
-			Cause:  documents.CauseOf(err),
-			Reason: err.Error(),
-		})
+		readErr := stores.NewReadError(0, err)
+		readErr.Source = name
+		r.Unreadable = append(r.Unreadable, *readErr)
 	} else if store != nil {
 		r.Stores = append(r.Stores, store)
 	}
@@ -268,12 +266,9 @@ func (r *reader) readObject(name string, encoding objectstore.Encoding, body io.
 	}
 	switch {
 	case err != nil:
-		store.ReadErrors = append(store.ReadErrors, stores.ReadError{
-			Key:    value.Key,
-			Source: name,
-			Cause:  documents.CauseOf(err),
-			Reason: err.Error(),
-		})
+		readErr := stores.NewReadError(0, err)
+		readErr.Key, readErr.Source = value.Key, name
+		store.ReadErrors = append(store.ReadErrors, *readErr)
 	case encoding == objectstore.Tombstone:
 		store.Deleted = append(store.Deleted, value)
 	default:

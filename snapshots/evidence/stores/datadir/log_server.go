@@ -3,10 +3,10 @@ package datadir
 import (
 	"encoding/binary"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/evidence/stores"
 	"restate-lint/snapshots/internal/rocksdb"
 )
@@ -50,8 +50,7 @@ func readLogServer(dir dbDir) *stores.Store {
 		reader.readErrors = append(reader.readErrors, stores.ReadError{Reason: "records no node id"})
 	}
 	state := &stores.LogServerState{NodeID: reader.nodeID}
-	for _, id := range slices.Sorted(maps.Keys(reader.loglets)) {
-		loglet := reader.loglets[id]
+	for _, loglet := range lists.SortedEntries(reader.loglets) {
 		loglet.LocalTail = max(loglet.LocalTail, uint64(loglet.TrimPoint)+1)
 		state.Loglets = append(state.Loglets, *loglet)
 	}

@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence/stores"
 )
@@ -15,10 +16,7 @@ import (
 // directory.
 func readMetadataServers(dirs []dbDir, recordCounts map[string]uint64) *stores.Store {
 	slices.SortFunc(dirs, func(a, b dbDir) int { return cmp.Compare(a.name, b.name) })
-	replicas := make([]*replica, len(dirs))
-	for i, dir := range dirs {
-		replicas[i] = readReplica(dir)
-	}
+	replicas := lists.Map(dirs, readReplica)
 	raft := &stores.RaftState{SourceMember: chooseSourceReplica(replicas, recordCounts)}
 	source := replicas[raft.SourceMember]
 	store := &stores.Store{

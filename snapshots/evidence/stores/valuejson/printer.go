@@ -12,6 +12,7 @@ import (
 
 	"github.com/tidwall/gjson"
 
+	"restate-lint/snapshots/internal/sorted"
 	"restate-lint/snapshots/text"
 )
 
@@ -167,8 +168,7 @@ type jsonField struct {
 
 // sortFields sorts fields in place as restatectl does, and keeps the first field of each name.
 func sortFields(fields []jsonField, isRoot bool) []jsonField {
-	slices.SortStableFunc(fields, func(a, b jsonField) int { return cmp.Compare(a.name, b.name) })
-	fields = slices.CompactFunc(fields, func(a, b jsonField) bool { return a.name == b.name })
+	fields = sorted.Unique(fields, func(a, b jsonField) int { return cmp.Compare(a.name, b.name) })
 	if i := slices.IndexFunc(fields, func(f jsonField) bool { return f.name == versionKey }); i > 0 && isRoot {
 		version := fields[i]
 		copy(fields[1:], fields[:i])
