@@ -103,10 +103,10 @@ func TestParse_RejectsInvalidJSON(t *testing.T) {
 }
 
 func TestEmbeddedObject_LimitsDepth(t *testing.T) {
-	for depth, want := range map[int]error{maxDepth: nil, maxDepth + 1: errTooDeep} {
+	for depth, want := range map[int]bool{maxDepth: true, maxDepth + 1: false} {
 		raw := `"{\"a\":` + strings.Repeat("[", depth-1) + strings.Repeat("]", depth-1) + `}"`
-		if _, err := mustParse(t, raw, nil).EmbeddedObject(); !errors.Is(err, want) {
-			t.Errorf("EmbeddedObject() at depth %d: error = %v, want %v", depth, err, want)
+		if got := mustParse(t, raw, nil).EmbeddedObject() != nil; got != want {
+			t.Errorf("EmbeddedObject() at depth %d returned an object: %t, want %t", depth, got, want)
 		}
 	}
 }

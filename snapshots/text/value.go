@@ -245,27 +245,24 @@ func (v Value) Pair() (first, second Value, ok bool) {
 	return v.child(two[0], inside, "0"), v.child(two[1], inside, "1"), true
 }
 
-// EmbeddedObject parses the string v as a JSON object, and fails if it is not one. Anomalies found
-// while parsing are recorded at their position inside the string.
-func (v Value) EmbeddedObject() (*Object, error) {
+// EmbeddedObject parses the string v as a JSON object, or returns nil if it is not one. Anomalies
+// found while parsing are recorded at their position inside the string.
+func (v Value) EmbeddedObject() *Object {
 	// gjson validates recursively, so deep nesting would exhaust the stack.
 	if strings.Count(v.Str, "[")+strings.Count(v.Str, "{") > maxDepth {
-		return nil, errTooDeep
+		return nil
 	}
 	var anomalies []Anomaly
 	inner, err := Parse([]byte(v.Str), v.source, 0, v.Pointer(), v.Name(), &anomalies)
-	if err != nil {
-		return nil, fmt.Errorf("expected JSON, but found the text %q", Truncate(v.Str, 80))
-	}
-	if !inner.IsObject() {
-		return nil, fmt.Errorf("%s is not an object", Excerpt(inner.Result))
+	if err != nil || !inner.IsObject() {
+		return nil
 	}
 	o := inner.Object()
 	for _, anomaly := range anomalies {
 		anomaly.Pos = v.source.Pos(int64(v.Index+escapedOffset(v.Raw, int(anomaly.Pos.Offset))), v.Pointer())
 		v.AddAnomaly(anomaly)
 	}
-	return o, nil
+	return o
 }
 
 // CheckedBool decodes a boolean, and records an anomaly if v has another type.

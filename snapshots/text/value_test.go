@@ -18,10 +18,7 @@ func TestValue_DecodesOrRecordsAnomaly(t *testing.T) {
 		first, second, ok := v.Pair()
 		return ok && first.Raw == "1" && second.Raw == "2"
 	}
-	embedded := func(v Value) any {
-		_, err := v.EmbeddedObject()
-		return err == nil
-	}
+	embedded := func(v Value) any { return v.EmbeddedObject() != nil }
 	rounded := func(v Value) any {
 		ReportRounded(slices.Collect(v.Elements(2))...)
 		return nil
