@@ -188,7 +188,6 @@ func (b *Builder) Finish(supplement Supplement) *Snapshot {
 	b.sortDocuments()
 	s.requireLocations()
 	documents.LocateGaps(s.Gaps)
-	s.Size = sizeOfSources(s.Documents)
 	if !s.Origin.ExpectsMetadata() {
 		s.newestRelease = s.Origin.NewestRelease
 		return s
@@ -218,18 +217,6 @@ func (b *Builder) sortDocuments() {
 		)
 	})
 	b.snapshot.Epochs = slices.SortedFunc(maps.Values(b.epochs), compareEpochs)
-}
-
-// sizeOfSources returns the total size in bytes of the distinct sources of all documents.
-func sizeOfSources(all []*documents.Document) (size int64) {
-	counted := make(map[*text.Source]bool)
-	for _, d := range all {
-		if !counted[d.Source] {
-			counted[d.Source] = true
-			size += d.Source.Size
-		}
-	}
-	return size
 }
 
 // addMissingDocumentGaps adds a gap for each expected document that is absent and has no gap yet.

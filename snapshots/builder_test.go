@@ -93,8 +93,8 @@ func TestAdd_KeepsHighestVersionInAnyOrder(t *testing.T) {
 				if kept.Version != 2 {
 					t.Errorf("the version in use is %v, want v2", kept.Version)
 				}
-				if s.Size != int64(len(v2)) {
-					t.Errorf("Size = %d, want %d, the size of the document in use", s.Size, len(v2))
+				if len(s.Documents) != 1 || s.Documents[0] != kept {
+					t.Errorf("Documents = %v, want only the document in use", s.Documents)
 				}
 				if len(s.Anomalies) > 0 {
 					t.Errorf("Anomalies = %v, want none", s.Anomalies)

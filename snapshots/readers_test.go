@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/text"
 )
 
 // An anomaly is a value that Restate would not have written. A gap is a part that is unreadable.
@@ -92,12 +91,5 @@ func TestDecodeEpoch_ModificationTimeIsInMilliseconds(t *testing.T) {
 	}
 	if got := epoch.Next.ModifiedAt; !got.IsZero() {
 		t.Errorf("Next.ModifiedAt = %v, want the zero time for an omitted field", got)
-	}
-}
-
-func TestSizeOfSources_CountsSharedFileOnce(t *testing.T) {
-	shared, own := &text.Source{Size: 10}, &text.Source{Size: 1}
-	if got := sizeOfSources([]*documents.Document{{Source: shared}, {Source: own}, {Source: shared}}); got != 11 {
-		t.Errorf("sizeOfSources() = %d, want 11", got)
 	}
 }

@@ -39,8 +39,6 @@ type Snapshot struct {
 	// Inputs lists the files in which something was recognized, in the order in which they were read.
 	// It is nil unless the capture consists of loose files.
 	Inputs []Input
-	// Size is the total size in bytes of the sources of Documents.
-	Size int64
 	// Gaps lists the data that is missing or unreadable.
 	Gaps []documents.Gap
 	// Anomalies lists the values that Restate would not have written, except those in
