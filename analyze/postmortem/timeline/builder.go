@@ -2,9 +2,9 @@ package timeline
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence/serverlog"
 )
@@ -118,8 +118,7 @@ func newBuilder(t *Timeline, logs []*serverlog.Log) *builder {
 
 // completeNodes sorts and names the nodes.
 func (b *builder) completeNodes() {
-	for _, id := range slices.Sorted(maps.Keys(b.nodes)) {
-		node := b.nodes[id]
+	for _, node := range lists.SortedEntries(b.nodes) {
 		node.Since = b.From
 		if node.HasLog && node.processes[0].HasStart {
 			node.Since = node.processes[0].FirstTime

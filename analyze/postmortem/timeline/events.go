@@ -61,11 +61,9 @@ func (b *builder) logWritableEvents() (list []Event) {
 func (b *builder) metadataDepartureEvents() (list []Event) {
 	changed := b.byKind[serverlog.MetadataMembersChanged]
 	for i := 1; i < len(changed); i++ {
-		for _, id := range changed[i-1].Nodes {
-			if !slices.Contains(changed[i].Nodes, id) {
-				left := b.node(id).newEvent(changed[i].Time, kindLeftMetadataStore, "left the metadata cluster")
-				list = append(list, left)
-			}
+		for _, id := range lists.Without(changed[i-1].Nodes, changed[i].Nodes) {
+			left := b.node(id).newEvent(changed[i].Time, kindLeftMetadataStore, "left the metadata cluster")
+			list = append(list, left)
 		}
 	}
 	return list
@@ -207,7 +205,7 @@ func (n *nodeHistory) releaseChangeSuffix(at Time) string {
 
 // An eventTemplate is the wording for one kind of log message. noun is "log" or "partition" (or a
 // phrase ending in it), and is empty for events of a node. The failure reason, if any, is appended
-// to the text.
+// to the text. plural is empty if it equals singular.
 type eventTemplate struct{ kind, noun, singular, plural string }
 
 var eventTemplates = map[serverlog.Kind]eventTemplate{
@@ -218,19 +216,17 @@ var eventTemplates = map[serverlog.Kind]eventTemplate{
 	serverlog.SnapshotRequestFailed: {
 		kindSnapshotFailed, "snapshot of partition", "requested manually, but failed", "",
 	},
-	serverlog.SnapshotFailed:       {kindSnapshotFailed, "snapshot of partition", "failed", ""},
-	serverlog.RepositoryUnreadable: {"repository-unreadable", "", "cannot read the snapshot repository", ""},
-	serverlog.ReconfigurationFailed: {
-		"reconfiguration-failed", "log", "cannot get a new segment", "cannot get a new segment",
-	},
-	serverlog.ProcessorFailed: {kindStartFailed, "partition", "fails to start", "fail to start"},
+	serverlog.SnapshotFailed:        {kindSnapshotFailed, "snapshot of partition", "failed", ""},
+	serverlog.RepositoryUnreadable:  {"repository-unreadable", "", "cannot read the snapshot repository", ""},
+	serverlog.ReconfigurationFailed: {"reconfiguration-failed", "log", "cannot get a new segment", ""},
+	serverlog.ProcessorFailed:       {kindStartFailed, "partition", "fails to start", "fail to start"},
 	serverlog.NoSpareLogServer: {
 		kindNoSpareLogServer, "log", "has no spare log server", "have no spare log server",
 	},
 	serverlog.AppendWaveFailed: {"append-failed", "log", "not writable: too few log servers respond", ""},
-	serverlog.LeaderElectionFailed: {"leader-election-failed", "partition",
-		"cannot elect a leader: the metadata store is unresponsive",
-		"cannot elect a leader: the metadata store is unresponsive"},
+	serverlog.LeaderElectionFailed: {
+		"leader-election-failed", "partition", "cannot elect a leader: the metadata store is unresponsive", "",
+	},
 	serverlog.PeerClockAhead:   {"clock-skew", "", "had a clock ahead of its peers", ""},
 	serverlog.PeerDiskReplaced: {kindDiskLost, "", "restarted with an empty disk", ""},
 	serverlog.LogStoreDisabled: {kindWritesRejected, "", "rejects writes until it is restarted", ""},

@@ -139,7 +139,7 @@ func (t *Timeline) recoverySentence() string {
 	if len(all) == 0 {
 		return ""
 	}
-	since := all.span().end()
+	since := all.end()
 	for _, p := range t.Partitions {
 		if count := len(p.Unknown); count > 0 {
 			since = max(since, p.Unknown[count-1].end())
@@ -462,16 +462,9 @@ func partitionIDs(o outage) []cluster.PartitionID {
 	return lists.SortedUnion(lists.Map(o, unavailability.partition))
 }
 
-// span returns the interval from the start of the first unavailability to the latest end. Its
-// AtLeast is true if any of them may have lasted longer.
-func (o outage) span() Interval {
-	last := slices.MaxFunc(o, func(a, b unavailability) int { return cmp.Compare(a.end(), b.end()) })
-	return Interval{
-		From:        o[0].From,
-		To:          last.To,
-		Explanation: o[0].Explanation,
-		AtLeast:     slices.ContainsFunc(o, func(s unavailability) bool { return s.AtLeast }),
-	}
+// end returns the latest end of the intervals, which is endOfTime if one is ongoing.
+func (o outage) end() Time {
+	return slices.MaxFunc(o, func(a, b unavailability) int { return cmp.Compare(a.end(), b.end()) }).end()
 }
 
 // durationRange returns the shortest and the longest duration in the outage. An ongoing interval is
@@ -520,13 +513,10 @@ func (t *Timeline) annotateEffects() {
 	}
 	for _, group := range t.outagesByEvent() {
 		shortest, longest := group.durationRange(t.To)
-		recoveryAnnotated := false
-		if longest > briefDowntime {
-			recoveryAnnotated = t.annotateRecovery(group)
-		}
+		recoveryAnnotated := longest > briefDowntime && t.annotateRecovery(group)
 		what := t.describeGroup(group) + " unavailable"
-		switch hasLength := group.span().To != 0 && !recoveryAnnotated && shortest > 0; {
-		case hasLength && group.span().AtLeast:
+		switch hasLength := group.end() != endOfTime && !recoveryAnnotated && shortest > 0; {
+		case hasLength && slices.ContainsFunc(group, func(u unavailability) bool { return u.AtLeast }):
 			bound := wording.LowerBound(longest)
 			what += wording.If(bound != wording.LowerBound(shortest), ", some") + " for at least " + bound
 		case hasLength:
@@ -550,7 +540,7 @@ func (t *Timeline) annotateEffects() {
 func (t *Timeline) outagesByEvent() (groups []outage) {
 	for _, next := range groupOutages(unavailabilitiesOf(t.Partitions), Interval.startTime, timeTolerance) {
 		last, at := len(groups)-1, next[0].From
-		follows := last >= 0 && at <= min(groups[last][0].From+briefDowntime, groups[last].span().end())
+		follows := last >= 0 && at <= min(groups[last][0].From+briefDowntime, groups[last].end())
 		if follows && t.closestEvent(at) == nil && !intersects(partitionIDs(next), partitionIDs(groups[last])) {
 			groups[last] = append(groups[last], next...)
 		} else {

@@ -187,8 +187,5 @@ func (i *Incident) endBy(captures []Window, lastSeen Time) {
 
 // intersects reports whether two sorted lists have an element in common.
 func intersects[T cmp.Ordered](a, b []T) bool {
-	return slices.ContainsFunc(a, func(element T) bool {
-		_, isFound := slices.BinarySearch(b, element)
-		return isFound
-	})
+	return slices.ContainsFunc(a, func(element T) bool { return lists.HasSorted(b, element) })
 }

@@ -96,8 +96,7 @@ func (t *Timeline) newLoggedOutage(span Interval, all []unavailability) *loggedO
 		o.endsBy = max(o.endsBy, s.endsBy)
 	}
 	for _, s := range startingNear(o.stoppages, span.From) {
-		isNew := func(d Downtime) bool { return !slices.Contains(o.causes, d) }
-		o.causes = append(o.causes, lists.Filter(s.causes, isNew)...)
+		o.causes = append(o.causes, lists.Without(s.causes, o.causes)...)
 	}
 	if o.endsBy <= o.end() {
 		o.endsBy = 0
@@ -246,10 +245,7 @@ func (i *Incident) unloggedPartitions() []cluster.PartitionID {
 		return i.Partitions
 	}
 	logged := partitionIDs(i.logged.parts)
-	return lists.Filter(i.Partitions, func(id cluster.PartitionID) bool {
-		_, isLogged := slices.BinarySearch(logged, id)
-		return !isLogged
-	})
+	return lists.Filter(i.Partitions, func(id cluster.PartitionID) bool { return !lists.HasSorted(logged, id) })
 }
 
 // showsExtent reports whether the server logs show the state of the partitions that are not among
@@ -257,8 +253,7 @@ func (i *Incident) unloggedPartitions() []cluster.PartitionID {
 func (t *Timeline) showsExtent(o *loggedOutage, ids []cluster.PartitionID) bool {
 	start := Interval{From: o.From, To: o.From + minOutage}
 	return len(o.stoppages) == 0 && t.hasAllLogs(start) && lists.All(t.Partitions, func(p Partition) bool {
-		_, isAffected := slices.BinarySearch(ids, p.ID)
 		hasLeader := !t.beginsMidRun || p.Since != 0 && p.Since <= o.From
-		return isAffected || hasLeader && firstOverlap(p.Unknown, start) == nil
+		return lists.HasSorted(ids, p.ID) || hasLeader && firstOverlap(p.Unknown, start) == nil
 	})
 }

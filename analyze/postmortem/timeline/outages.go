@@ -17,12 +17,13 @@ func (t *Timeline) outageIncidents(selection Selection) (incidents []*Incident) 
 	for _, sighting := range t.capturedOutages {
 		if same := t.findLogged(sighting, logged); same != nil {
 			sighting.boundBy(same)
-			same.addErrors(sighting.errors)
+			same.errors = uniteErrors(same.errors, sighting.errors)
 			same.Partitions = lists.SortedUnion(same.Partitions,
 				lists.Filter(sighting.Partitions, selection.includesPartition))
 			// The server logs have their own words for a cause, but do not show the removal of a
 			// node.
-			same.addCauses(lists.Filter(sighting.causes, func(p *ErrorPeriod) bool { return p.Node != 0 }))
+			ofNodes := lists.Filter(sighting.causes, func(p *ErrorPeriod) bool { return p.Node != 0 })
+			same.causes = uniteErrors(same.causes, ofNodes)
 			same.Began.Latest = min(same.Began.Latest, max(same.Began.Earliest, sighting.seen.Latest))
 			same.hasLastingCause = same.hasLastingCause || sighting.hasLastingCause
 		} else {
@@ -147,11 +148,11 @@ func (i *Incident) isRecoveryFrom(earlier *Incident) bool {
 
 // join extends the outage i by next, which continues it.
 func (i *Incident) join(next *Incident) {
-	i.addErrors(next.errors)
+	i.errors = uniteErrors(i.errors, next.errors)
 	i.Nodes = lists.SortedUnion(i.Nodes, next.Nodes)
 	i.Partitions = lists.SortedUnion(i.Partitions, next.Partitions)
 	i.logged = i.logged.followedBy(next.logged)
-	i.addCauses(next.causes)
+	i.causes = uniteErrors(i.causes, next.causes)
 	if next.logged != nil && i.Began.contains(next.Began.Latest) { // it began while a capture ran
 		i.Began.Latest = max(i.Began.Earliest, min(i.Began.Latest, next.Began.Latest))
 	}
@@ -168,15 +169,9 @@ func (i *Incident) join(next *Incident) {
 	i.seen.Latest = max(i.seen.Latest, next.seen.Latest)
 }
 
-func (i *Incident) addErrors(errors []*ErrorPeriod) {
-	isNew := func(p *ErrorPeriod) bool { return !slices.Contains(i.errors, p) }
-	i.errors = append(slices.Clip(i.errors), lists.Filter(errors, isNew)...)
-}
-
-func (i *Incident) addCauses(causes []*ErrorPeriod) {
-	for _, cause := range causes {
-		i.causes = appendOnce(slices.Clip(i.causes), cause)
-	}
+// uniteErrors returns periods, followed by those of more that it lacks. It changes neither list.
+func uniteErrors(periods, more []*ErrorPeriod) []*ErrorPeriod {
+	return append(slices.Clip(periods), lists.Without(more, periods)...)
 }
 
 // isDatedByLogs reports whether the server logs show the outage of the partitions from its start to

@@ -22,17 +22,8 @@ type roster struct {
 func (r roster) startTime() Time { return r.taken.Earliest }
 
 // registeredNodes returns the nodes of s that are not removed, in ascending order.
-func registeredNodes(s *snapshots.Snapshot) (ids []cluster.NodeID) {
-	if s.Nodes == nil {
-		return nil
-	}
-	for node := range s.Nodes.All() {
-		if !node.Removed {
-			ids = append(ids, node.ID)
-		}
-	}
-	slices.Sort(ids)
-	return ids
+func registeredNodes(s *snapshots.Snapshot) []cluster.NodeID {
+	return snapshots.NodeIDs(s.Nodes.Registered(func(*snapshots.Node) bool { return true }))
 }
 
 // rememberRoster records the nodes of now, if there are server logs to interpret.
@@ -80,13 +71,12 @@ func (b *builder) isCapturedDead(n *nodeHistory, span Interval) bool {
 func (b *builder) unmentionedNodes(at Time) (ids []cluster.NodeID) {
 	for _, r := range b.rostersAround(at) {
 		for _, id := range r.registered {
-			if _, isDead := slices.BinarySearch(r.dead, id); b.nodes[id] == nil && !isDead {
+			if b.nodes[id] == nil && !lists.HasSorted(r.dead, id) {
 				ids = append(ids, id)
 			}
 		}
 	}
-	slices.Sort(ids)
-	return slices.Compact(ids)
+	return lists.SortedUnion(ids)
 }
 
 // findJointPauses attributes pauses in logs without a node id. If as many processes resumed

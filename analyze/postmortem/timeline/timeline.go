@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence/serverlog"
 	"restate-lint/snapshots/text"
@@ -318,7 +319,7 @@ func zeroIfEndless(end Time) Time { return end % endOfTime }
 // mergeOverlapping sorts intervals in place and returns a list in which overlapping ones are
 // joined.
 func mergeOverlapping(intervals []Interval) []Interval {
-	slices.SortStableFunc(intervals, func(a, b Interval) int { return cmp.Compare(a.From, b.From) })
+	slices.SortStableFunc(intervals, compareStartTimes)
 	list := []Interval{}
 	for _, i := range intervals {
 		if last := len(list) - 1; last < 0 || !list[last].overlaps(i) {
@@ -417,10 +418,7 @@ func (d *Downtime) beginning() Window {
 
 // reasonSuffix returns reason preceded by a colon, or "" if reason is empty.
 func reasonSuffix(reason serverlog.Reason) string {
-	if reason == "" {
-		return ""
-	}
-	return ": " + string(reason)
+	return wording.If(reason != "", ": "+string(reason))
 }
 
 // A Cause classifies how a node's downtime began.
