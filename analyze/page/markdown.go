@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze/actions"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text"
 )
@@ -42,10 +43,7 @@ func markdownBlock(b *Block) (lines []string) {
 	case TableBlock:
 		return markdownTable(b.Header, b.Rows)
 	case StatusBlock:
-		var rows [][]string
-		for _, f := range b.StatusRows {
-			rows = append(rows, []string{f.Name, f.State, f.Detail})
-		}
+		rows := lists.Map(b.StatusRows, func(r StatusRow) []string { return []string{r.Name, r.State, r.Detail} })
 		return markdownTable([]string{"", "", ""}, rows)
 	case StepsBlock:
 		for i, step := range b.Steps {
@@ -55,10 +53,7 @@ func markdownBlock(b *Block) (lines []string) {
 	case PlanBlock:
 		return markdownPlan(b.Plan, b.IsNested)
 	case EventsBlock:
-		var rows [][]string
-		for _, e := range b.Events.Rows() {
-			rows = append(rows, []string{e.Time, e.Title, e.Effect})
-		}
+		rows := lists.Map(b.Events.Rows(), func(e EventRow) []string { return []string{e.Time, e.Title, e.Effect} })
 		return markdownTable([]string{b.Events.Day(), "", ""}, rows)
 	}
 	if b.Kind == ParagraphBlock && !b.IsNested {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -241,6 +242,5 @@ func NonSecretSettings() []string {
 			names = append(names, key)
 		}
 	}
-	slices.Sort(names)
-	return slices.Compact(names)
+	return lists.SortedUnion(names)
 }

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence/serverconfig"
 )
@@ -170,26 +171,17 @@ func (p *pseudonymizer) replaceAddress(text string) string {
 		return p.replaceName(text)
 	}
 	scheme, userInfo, host, port, path, query := parts[1], parts[2], parts[3], parts[4], parts[5], parts[6]
-	out := ""
-	if scheme != "" {
-		out = scheme + "://"
-	}
+	out := wording.If(scheme != "", scheme+"://")
 	if strings.Contains(userInfo, ":") {
 		out += "user:password@"
 	} else if userInfo != "" {
 		out += "user@"
 	}
-	out += p.replaceHost(host)
-	if port != "" {
-		out += ":" + port
-	}
+	out += p.replaceHost(host) + wording.If(port != "", ":"+port)
 	if trimmed := strings.Trim(path, "/"); trimmed != "" {
 		out += "/" + p.replacePath(trimmed) // as in a listing, where it identifies a repository
 	}
-	if strings.HasSuffix(path, "/") {
-		out += "/"
-	}
-	return out + p.replaceQuery(query)
+	return out + wording.If(strings.HasSuffix(path, "/"), "/") + p.replaceQuery(query)
 }
 
 // replaceQuery reduces the query of a URL, with its "?", to a placeholder for each secret.

@@ -20,6 +20,7 @@ import (
 	"github.com/tidwall/gjson"
 	"google.golang.org/protobuf/encoding/protowire"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/repository"
@@ -353,11 +354,7 @@ func (r *rewriter) redactString(rule *fieldRule, fields ruleSet, text string) st
 	case "ADDRESS":
 		return r.replaceAddressList(text)
 	case "LOCATION":
-		parts := strings.Split(text, ".")
-		for i := range parts {
-			parts[i] = r.replaceName(parts[i])
-		}
-		return strings.Join(parts, ".")
+		return strings.Join(lists.Map(strings.Split(text, "."), r.replaceName), ".")
 	case "DOCUMENT":
 		if strings.HasPrefix(text, "{") && json.Valid([]byte(text)) {
 			return string(r.redactJSON(nil, gjson.Parse(text), fields, denyAll))
@@ -683,11 +680,7 @@ func (r *rewriter) redactSettingValue(setting string, value any) any {
 		}
 		return table
 	case []any:
-		list := slices.Clone(value)
-		for i := range list {
-			list[i] = r.redactSettingValue(setting, list[i])
-		}
-		return list
+		return lists.Map(value, func(element any) any { return r.redactSettingValue(setting, element) })
 	case string:
 		return r.redactSettingText(setting, value)
 	case bool:
