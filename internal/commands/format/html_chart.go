@@ -188,15 +188,16 @@ func (c *timelineChart) offsetOf(t timeline.Time) float64 {
 	return 100 * float64(min(max(t, from), to)-from) / float64(to-from)
 }
 
+// plainMark returns a mark without a duration label.
+func (c *timelineChart) plainMark(class, title string, from, to timeline.Time) laneMark {
+	return laneMark{Class: class, Title: title, From: c.offsetOf(from), Width: c.offsetOf(to) - c.offsetOf(from)}
+}
+
 // newMark returns a mark with a duration label. A zero to means that the interval has not ended.
 // atLeast means that the duration is a lower bound.
 func (c *timelineChart) newMark(class, description string, from, to timeline.Time, atLeast bool) laneMark {
-	mark := laneMark{
-		Class:         class,
-		From:          c.offsetOf(from),
-		Width:         c.offsetOf(cmp.Or(to, c.To)) - c.offsetOf(from),
-		DurationLabel: durationLabel(to-from, atLeast),
-	}
+	mark := c.plainMark(class, "", from, cmp.Or(to, c.To))
+	mark.DurationLabel = durationLabel(to-from, atLeast)
 	mark.Title = fmt.Sprintf("%s from %s to %s (%s)",
 		description, c.FormatTime(from), c.FormatTime(to), mark.DurationLabel)
 	if to == 0 {
@@ -286,12 +287,13 @@ type partitionGroup struct {
 	isMixed bool                // the partitions have different marks
 }
 
+func partitionID(p timeline.Partition) cluster.PartitionID { return p.ID }
+
 // groupPartitions returns a group for each partition. Above maxPartitionLanes, partitions that were
 // unavailable at the same times share a group, and the last group takes all that remain.
 func (c *timelineChart) groupPartitions() []*partitionGroup {
 	if len(c.Partitions) <= maxPartitionLanes {
-		byID := func(p timeline.Partition) cluster.PartitionID { return p.ID }
-		return lists.Map(lists.GroupBy(c.Partitions, byID), c.newPartitionGroup)
+		return lists.Map(lists.GroupBy(c.Partitions, partitionID), c.newPartitionGroup)
 	}
 	groups := lists.Map(lists.GroupBy(c.Partitions, c.laneShape), c.newPartitionGroup)
 	slices.SortStableFunc(groups, func(x, y *partitionGroup) int {
@@ -327,10 +329,7 @@ func (c *timelineChart) laneShape(partition timeline.Partition) string {
 }
 
 func (c *timelineChart) newPartitionGroup(partitions []timeline.Partition) *partitionGroup {
-	group := &partitionGroup{drawn: &partitions[0]}
-	for _, partition := range partitions {
-		group.ids = append(group.ids, partition.ID)
-	}
+	group := &partitionGroup{ids: lists.Map(partitions, partitionID), drawn: &partitions[0]}
 	for _, outage := range group.drawn.Outages {
 		group.longest = max(group.longest, cmp.Or(outage.To, c.To)-outage.From)
 	}
@@ -351,12 +350,8 @@ func (c *timelineChart) addPartitionLanes() {
 		}
 		marks := c.newMarks("unavailable", description, group.drawn.Outages)
 		for _, u := range group.drawn.Unknown {
-			marks = append(marks, laneMark{
-				Class: "unknown",
-				From:  c.offsetOf(u.From),
-				Width: c.offsetOf(cmp.Or(u.To, c.To)) - c.offsetOf(u.From),
-				Title: "Unknown: the server logs do not show whether requests were served",
-			})
+			const title = "Unknown: the server logs do not show whether requests were served"
+			marks = append(marks, c.plainMark("unknown", title, u.From, cmp.Or(u.To, c.To)))
 		}
 		c.addLane(lane, cmp.Or(group.drawn.Since, c.From), c.withCapturedOutages(marks, group.ids))
 	}
@@ -423,12 +418,7 @@ func (c *timelineChart) addNodeLane(node timeline.Node) {
 		}
 		marks = append(marks, c.newMark(class, description, downtime.From, downtime.To, downtime.AtLeast))
 		if downtime.ReadyTime > downtime.To && downtime.To != 0 {
-			marks = append(marks, laneMark{
-				Class: "starting",
-				From:  c.offsetOf(downtime.To),
-				Width: c.offsetOf(downtime.ReadyTime) - c.offsetOf(downtime.To),
-				Title: id + " was starting",
-			})
+			marks = append(marks, c.plainMark("starting", id+" was starting", downtime.To, downtime.ReadyTime))
 		}
 	}
 	if !node.HasLog {
@@ -465,9 +455,6 @@ func withFewOthers(events []timeline.Event) []timeline.Event {
 // spacePinLabels resolves overlapping labels twice, once by pushing right and once by pushing left.
 // Both layouts keep the minimum distance, so their average does too.
 func (c *timelineChart) spacePinLabels() {
-	if len(c.Pins) == 0 {
-		return
-	}
 	hasTwoRows := len(c.Pins) > maxPinsPerRow
 	right := make([]float64, len(c.Pins))
 	left := make([]float64, len(c.Pins))

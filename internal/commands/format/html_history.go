@@ -17,8 +17,7 @@ const maxErrorLanes = 8
 // addCaptureLanes adds a lane for each error of the captures, the worst causes first, and one for
 // the time that the captures cover.
 func (c *timelineChart) addCaptureLanes() {
-	causes := lists.Filter(c.Errors, func(p *timeline.ErrorPeriod) bool { return len(p.CausedBy) == 0 })
-	effects := lists.Filter(c.Errors, func(p *timeline.ErrorPeriod) bool { return len(p.CausedBy) > 0 })
+	causes, effects := lists.Split(c.Errors, func(p *timeline.ErrorPeriod) bool { return len(p.CausedBy) == 0 })
 	groups := lists.GroupBy(append(causes, effects...), func(p *timeline.ErrorPeriod) string { return p.Fingerprint })
 	uses := make(map[string]int)
 	for i, periods := range groups[:min(len(groups), maxErrorLanes)] {
@@ -59,7 +58,7 @@ func (c *timelineChart) errorMarks(period *timeline.ErrorPeriod, isLabelled bool
 	if from == 0 {
 		return marks
 	}
-	certain := laneMark{Class: "faulty", Title: title, From: c.offsetOf(from), Width: c.offsetOf(to) - c.offsetOf(from)}
+	certain := c.plainMark("faulty", title, from, to)
 	if certain.Width < tickWidth && from <= c.span.Latest && to >= c.span.Earliest {
 		certain.From, certain.Width = min(certain.From, 100-tickWidth), tickWidth
 	}
@@ -96,9 +95,8 @@ func (c *timelineChart) addCoverageLane() {
 
 // between returns a mark without a label, or none if the chart has no time between from and to.
 func (c *timelineChart) between(class, title string, from, to timeline.Time) []laneMark {
-	width := c.offsetOf(to) - c.offsetOf(from)
-	if width <= 0 {
-		return nil
+	if mark := c.plainMark(class, title, from, to); mark.Width > 0 {
+		return []laneMark{mark}
 	}
-	return []laneMark{{Class: class, Title: title, From: c.offsetOf(from), Width: width}}
+	return nil
 }
