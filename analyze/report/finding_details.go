@@ -137,10 +137,10 @@ func formatSuppression(s *lint.Suppression) string {
 const MaxRangeLinesShown = 12
 
 // FindingDetails returns the non-empty details of a finding as (label, text) pairs, in display
-// order. space separates a nodeset member from its state.
-func FindingDetails(f *lint.Finding, space string) [][2]string {
+// order.
+func FindingDetails(f *lint.Finding) [][2]string {
 	list := detailsWithoutSteps(f, func(e lint.Evidence) string {
-		return wording.JoinNonEmpty(": ", FormatPos(&e.Pos), DescribeEvidence(e, space))
+		return wording.JoinNonEmpty(": ", FormatPos(&e.Pos), DescribeEvidence(e, " "))
 	})
 	for _, step := range f.Steps {
 		for _, line := range step.LabelledLines() {

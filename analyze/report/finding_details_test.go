@@ -85,7 +85,7 @@ func TestFindingDetails_OmitsWhatOnlyRepeats(t *testing.T) {
 		{"evidence with a nodeset", memberFinding(lint.Error), "evidence=log 0, segment 0: nodeset [N4]"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			details := lists.Map(FindingDetails(&test.finding, " "), labelAndText)
+			details := lists.Map(FindingDetails(&test.finding), labelAndText)
 			if got := strings.Join(details, "; "); got != test.want {
 				t.Errorf("FindingDetails() = %q, want %q", got, test.want)
 			}
@@ -110,7 +110,7 @@ func TestFindingDetails_CountsLinesBeyondLimit(t *testing.T) {
 			for log := range test.logs {
 				finding.Affected.Append(lint.Range{Log: log})
 			}
-			details := FindingDetails(&finding, " ")
+			details := FindingDetails(&finding)
 			if got, limit := len(details), MaxRangeLinesShown+1; got > limit {
 				t.Errorf("FindingDetails() has %d lines, want at most %d", got, limit)
 			}

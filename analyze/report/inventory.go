@@ -9,6 +9,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/page"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -68,8 +69,7 @@ func InvolvedNodes(r *analyze.Result) (nodes []cluster.NodeID) {
 			nodes = append(nodes, f.Steps[i].Args.Nodes...)
 		}
 	}
-	slices.Sort(nodes)
-	return slices.Compact(nodes)
+	return lists.SortedUnion(nodes)
 }
 
 // FormatInventory returns the cluster's name, releases and size. The counts that come from the

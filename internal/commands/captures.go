@@ -64,14 +64,14 @@ func isBareWord(argument string) bool {
 	return argument != "" && !isPathArgument(argument) && !strings.ContainsAny(argument, `./\`)
 }
 
-// findArgumentCaptures validates the positional arguments and passes them to findCaptures. It
-// searches a directory that is not a capture.
-func (inv *invocation) findArgumentCaptures() ([]analyze.CaptureFailure, error) {
+// findArgumentCaptures validates the positional arguments, and passes the captures that they name
+// to addInputs. It searches a directory that is not a capture.
+func (inv *invocation) findArgumentCaptures() error {
 	arguments, err := inv.captureArguments(math.MaxInt)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return inv.findCaptures(lists.Map(arguments, inv.loader().Expand)...)
+	return inv.addInputs(inv.loader().Find(lists.Map(arguments, inv.loader().Expand)...))
 }
 
 // listArgumentCaptures is findArgumentCaptures for a command that calls processCaptures. It leaves
@@ -96,12 +96,17 @@ func (inv *invocation) listArgumentCaptures(isGate bool) error {
 	return nil
 }
 
-// findCaptures passes the captures that arguments name to addInputs, and returns the paths among
-// them that cannot be used.
-func (inv *invocation) findCaptures(arguments ...string) (failures []analyze.CaptureFailure, err error) {
-	before := len(inv.unusable)
-	err = inv.addInputs(inv.loader().Find(arguments...))
-	return inv.unusable[before:], err
+// findCaptures passes the captures that arguments name to addInputs, and returns them. It returns
+// an error if any of the paths cannot be used.
+func (inv *invocation) findCaptures(arguments ...string) ([]load.Capture, error) {
+	captures, searchErr := inv.loader().Find(arguments...)
+	if err := inv.addInputs(captures, searchErr); err != nil {
+		return nil, err
+	}
+	if searchErr != nil { // addInputs has printed it
+		return nil, &exitError{code: exitUnreadable}
+	}
+	return captures, nil
 }
 
 // addInputs records the results of a search in inv.inputs and inv.unusable. It returns a usage
@@ -163,15 +168,11 @@ func (inv *invocation) loadSoleCapture() (*evidence.Capture, error) {
 // loadCapture finds and reads the capture that arguments name, which must be exactly one.
 // expectedCount, such as "two captures", is how many the command takes, for the usage error.
 func (inv *invocation) loadCapture(expectedCount string, arguments ...string) (*evidence.Capture, error) {
-	before := len(inv.inputs)
-	failures, err := inv.findCaptures(arguments...)
+	captures, err := inv.findCaptures(arguments...)
 	if err != nil {
 		return nil, err
 	}
-	if len(failures) > 0 {
-		return nil, &exitError{code: exitUnreadable}
-	}
-	found := len(inv.inputs) - before
+	found := len(captures)
 	if found != 1 && len(arguments) > 1 {
 		return nil, usageErrorf("%s takes %s, but the arguments name %d. "+
 			"Only metadata documents and SQL tables are combined into one",
@@ -180,7 +181,7 @@ func (inv *invocation) loadCapture(expectedCount string, arguments ...string) (*
 	if found != 1 {
 		return nil, usageErrorf("%s takes %s, but %q contains %d", inv.Command.Name, expectedCount, arguments[0], found)
 	}
-	return inv.readCapture(inv.inputs[before])
+	return inv.readCapture(captures[0])
 }
 
 // readCapture reads a capture that was found. The error is an *inputError.
@@ -274,11 +275,13 @@ func (inv *invocation) openInputs(yield func(openedInput) bool) {
 		captures, err := input.Open()
 		return content{captures, err}
 	}
-	replacements := make(map[string][]load.Capture)
+	found := make([]load.Capture, 0, len(inv.inputs))
 	done, total := 0, len(inv.inputs)
 	for input, opened := range mapInOrder(slices.Values(inv.inputs), open) {
-		if len(opened.captures) != 1 {
-			replacements[input.Name] = opened.captures
+		if len(opened.captures) == 1 {
+			found = append(found, input) // unopened, so that the content of the archive can be freed
+		} else {
+			found = append(found, opened.captures...)
 			total += len(opened.captures) - 1
 		}
 		if opened.err != nil && !yield(openedInput{err: opened.err}) {
@@ -290,19 +293,6 @@ func (inv *invocation) openInputs(yield func(openedInput) bool) {
 			}
 			done++
 			inv.progress.count(done, total)
-		}
-	}
-	inv.replaceInputs(replacements)
-}
-
-// replaceInputs replaces each of inv.inputs whose name is a key of replacements.
-func (inv *invocation) replaceInputs(replacements map[string][]load.Capture) {
-	found := make([]load.Capture, 0, len(inv.inputs))
-	for _, input := range inv.inputs {
-		if captures, isReplaced := replacements[input.Name]; isReplaced {
-			found = append(found, captures...)
-		} else {
-			found = append(found, input)
 		}
 	}
 	inv.inputs = found

@@ -12,6 +12,7 @@ import (
 	"restate-lint/analyze/gates/upgrade/compat"
 	"restate-lint/analyze/lint"
 	"restate-lint/docs"
+	"restate-lint/internal/commands/format"
 	"restate-lint/internal/lists"
 	"restate-lint/rules"
 )
@@ -73,14 +74,12 @@ func printCompletions(context *cli.Context, words []string) {
 
 // flagValueCompletions returns the completion candidates for the value of flag, as "value" or
 // "value:description".
-func flagValueCompletions(flag cli.DocGenerationFlag) (candidates []string) {
+func flagValueCompletions(flag cli.DocGenerationFlag) []string {
 	switch flag := flag.(type) {
 	case enumFlag:
 		return flag.values
 	case formatFlag:
-		for _, f := range flag.formats {
-			candidates = append(candidates, f.Name+":"+f.Usage)
-		}
+		return lists.Map(flag.formats, func(f format.Format) string { return f.Name + ":" + f.Usage })
 	}
 	switch flag.Names()[0] {
 	case "rule", "skip":
@@ -88,12 +87,9 @@ func flagValueCompletions(flag cli.DocGenerationFlag) (candidates []string) {
 	case "to", "from", "rollback-to", "target-version":
 		return lists.Map(compat.KnownReleases(), func(minor compat.Minor) string { return minor.LatestPatch.String() })
 	}
-	return candidates
+	return nil
 }
 
-func ruleCompletions(all []*lint.Rule) (candidates []string) {
-	for _, rule := range all {
-		candidates = append(candidates, rule.ID+":"+rule.Summary)
-	}
-	return candidates
+func ruleCompletions(all []*lint.Rule) []string {
+	return lists.Map(all, func(rule *lint.Rule) string { return rule.ID + ":" + rule.Summary })
 }

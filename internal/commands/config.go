@@ -59,7 +59,7 @@ func runConfigInit(call *invocation) error {
 func runConfigShow(call *invocation) error {
 	if !call.Args().Present() {
 		call.inputs = []load.Capture{{}} // has the configuration of the working directory
-	} else if _, err := call.findArgumentCaptures(); err != nil {
+	} else if err := call.findArgumentCaptures(); err != nil {
 		return err
 	}
 	configurations, err := call.resolveConfigs(call.inputs)

@@ -90,10 +90,8 @@ func cutLogletArgument(arguments []string) (paths []string, loglet string) {
 // isLogletArgument reports whether an argument of describe is meant as a loglet id, even a
 // malformed one, and not as a further file of the capture.
 func isLogletArgument(argument string) bool {
-	if _, err := cluster.ParseLogletID(argument); err == nil {
-		return true
-	}
-	return isBareWord(argument)
+	_, err := cluster.ParseLogletID(argument)
+	return err == nil || isBareWord(argument)
 }
 
 // parseDescribeView returns the sections that the flags and the LOGLET argument select, which is ""

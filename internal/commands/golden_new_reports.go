@@ -98,16 +98,14 @@ func (n *newProblems) render(problem *analyze.Problem, dir string) string {
 	}))
 }
 
-// problemIndent is the column at which the details of a problem begin.
-const problemIndent = 11
-
 // String returns a section with the errors and then the warnings, or "" if there are none.
 func (n *newProblems) String() string {
 	if len(n.entries) == 0 {
 		return ""
 	}
 	addCaptures := func(p *page.Page, names *[]string) {
-		p.AddIndented(problemIndent, "in ", strings.Join(p.TruncateList(*names, statediff.MaxNamesShown), ", "))
+		shown := p.TruncateList(*names, statediff.MaxNamesShown)
+		p.AddIndented(report.ProblemIndent, "in ", strings.Join(shown, ", "))
 	}
 	var text strings.Builder
 	text.WriteString(formatParagraph(n.style, "Once accepted, these findings do not fail golden check:"))

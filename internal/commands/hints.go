@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text/escape"
@@ -28,10 +29,7 @@ func (inv *invocation) formatArguments(flags, arguments []string) (words []strin
 	if inv.Bool("no-config") {
 		words = append(words, "--no-config")
 	}
-	for _, argument := range arguments {
-		words = append(words, load.QuoteArg(argument))
-	}
-	return words
+	return append(words, lists.Map(arguments, load.QuoteArg)...)
 }
 
 // stepsCommand returns the command line that prints the report of check again, with its plan. It

@@ -11,6 +11,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/report"
 	"restate-lint/internal/commands/format"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/safefile"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -75,7 +76,6 @@ func (o *output) isPrintedText() bool { return o.path == "" && o.format.Name == 
 // A stickyErrorWriter wraps standard output or an output file. It records the first write error and
 // discards later writes; invocation.finish reports the error.
 type stickyErrorWriter struct {
-	name        string
 	dest        io.Writer
 	err         error
 	beforeWrite func() // may be nil
@@ -95,7 +95,7 @@ func (s *stickyErrorWriter) Write(text []byte) (int, error) {
 func (s *stickyErrorWriter) print(text string) { _, _ = s.Write([]byte(text)) }
 
 func newInvocation(env Environment) *invocation {
-	return &invocation{Environment: env, stdout: &stickyErrorWriter{name: "standard output", dest: env.Stdout}}
+	return &invocation{Environment: env, stdout: &stickyErrorWriter{dest: env.Stdout}}
 }
 
 func (inv *invocation) print(text string) { inv.stdout.print(text) }
@@ -154,10 +154,7 @@ func (inv *invocation) reportSkipped() {
 // after the program name. The message may span several lines, but an error in args is escaped to a
 // single line.
 func (inv *invocation) printError(text string, args ...any) {
-	lines := strings.Split(formatMessage(text, args...), "\n")
-	for i := range lines {
-		lines[i] = escape.Sanitize(lines[i])
-	}
+	lines := lists.Map(strings.Split(formatMessage(text, args...), "\n"), escape.Sanitize)
 	// A failure to write to standard error cannot be reported anywhere.
 	inv.progress.interrupt(func() { _, _ = fmt.Fprintf(inv.Stderr, "%s: %s\n", Name, strings.Join(lines, "\n")) })
 }

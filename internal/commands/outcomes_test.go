@@ -14,6 +14,7 @@ import (
 
 	"restate-lint/analyze/outcome"
 	"restate-lint/internal/commands/format"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/load"
 )
@@ -169,7 +170,8 @@ func TestRun_EveryCommandAndFormatShowsUncheckedInput(t *testing.T) {
 	}
 	healthy, _, _ := readExports(t)
 	all, answers := formatNames(format.Formats()), formatNames(format.AnswerFormats())
-	goldens := append(slices.Collect(maps.Keys(format.GoldenResultFormats)), "text", "json")
+	writesGolden := func(f format.Format) bool { return f.WriteGolden != nil }
+	goldens := append(formatNames(lists.Filter(format.Formats(), writesGolden)), "text", "json")
 	for name, input := range uncheckedInputs(healthy) {
 		t.Run(name, func(t *testing.T) {
 			t.Chdir(t.TempDir())

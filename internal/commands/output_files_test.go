@@ -118,7 +118,7 @@ func TestRun_OutputBesideInputDoesNotChangeTheNextReport(t *testing.T) {
 	for _, f := range format.Formats() {
 		extension := cmp.Or(fileOf[f.Name], f.Name)
 		lines = append(lines, "check --all --format "+f.Name+" -o check."+extension)
-		if f.Name == "text" || f.Name == "json" || format.GoldenResultFormats[f.Name] != nil {
+		if f.Name == "text" || f.Name == "json" || f.WriteGolden != nil {
 			lines = append(lines, "golden check --all --format "+f.Name+" -o golden."+extension)
 		}
 	}

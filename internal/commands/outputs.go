@@ -234,7 +234,7 @@ func (inv *invocation) openOutput(out *output, options format.Options) error {
 		return fileError(out.path, err)
 	}
 	out.file = file
-	out.writer = &stickyErrorWriter{name: out.path, dest: file}
+	out.writer = &stickyErrorWriter{dest: file}
 	if isTerminal(inv.Stdout) {
 		out.options.Text.Palette = page.Palette{}
 		out.options.Text.Width = 0

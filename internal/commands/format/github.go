@@ -20,6 +20,7 @@ var githubFormat = Format{
 	Name:        "github",
 	Usage:       "annotations, for the log of a GitHub workflow",
 	makePrinter: collectingPrinter(githubLines, writeGitHub),
+	WriteGolden: writeGoldenGitHub,
 }
 
 type githubLine struct {
@@ -92,7 +93,7 @@ func githubLines(options Options, result *diagnosis.Result, notes []captureNote)
 			urgency = outageUrgency
 		}
 		lines := []string{problem.Title + archivePosSuffix(result, cause)}
-		for _, detail := range report.FindingDetails(cause, " ") {
+		for _, detail := range report.FindingDetails(cause) {
 			lines = append(lines, detail[0]+": "+detail[1])
 		}
 		for _, line := range report.EffectLines(problem) {

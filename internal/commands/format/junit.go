@@ -18,7 +18,9 @@ import (
 // junitFormat writes a test suite for each capture, with one test for the cluster status and one
 // for each rule. A capture that could not be checked gets a test error, so that it is not mistaken
 // for a pass.
-var junitFormat = Format{Name: "junit", Usage: "JUnit XML, for test reports", makePrinter: newJUnitPrinter}
+var junitFormat = Format{
+	Name: "junit", Usage: "JUnit XML, for test reports", makePrinter: newJUnitPrinter, WriteGolden: writeGoldenJUnit,
+}
 
 type (
 	junitSuite struct {
@@ -69,7 +71,7 @@ func newJUnitSuite(result *diagnosis.Result, notes []captureNote) junitSuite {
 		suite.add(test)
 	}
 	for i := range result.RuleResults {
-		suite.add(junitRuleCase(result, &result.RuleResults[i], result.Problems))
+		suite.add(junitRuleCase(result, &result.RuleResults[i]))
 	}
 	return suite
 }
@@ -93,9 +95,9 @@ func (s *junitSuite) add(test junitCase) {
 
 // junitRuleCase returns the test case for one rule. The test fails if the rule found the cause of a
 // problem that fails the capture. The rule's other findings go to system-out.
-func junitRuleCase(result *diagnosis.Result, rule *analyze.RuleResult, problems []*analyze.Problem) junitCase {
+func junitRuleCase(result *diagnosis.Result, rule *analyze.RuleResult) junitCase {
 	test := junitCase{Class: junitClassEscaper.Replace(result.Name.String()), Name: rule.Rule}
-	problem := lists.FindFirst(problems, func(p *analyze.Problem) bool { return p.Rule() == rule.Rule })
+	problem := lists.FindFirst(result.Problems, func(p *analyze.Problem) bool { return p.Rule() == rule.Rule })
 	failing := problem != nil && result.Criteria.Fails(problem.Severity)
 	var others []*lint.Finding
 	for i := range result.Findings {
@@ -146,7 +148,7 @@ func junitFindings(findings []*lint.Finding) string {
 		if f.Pos.File != "" {
 			fmt.Fprintf(&text, "  at         %s\n", report.FormatPos(&f.Pos))
 		}
-		for _, detail := range report.FindingDetails(f, " ") {
+		for _, detail := range report.FindingDetails(f) {
 			fmt.Fprintf(&text, "  %-10s %s\n", detail[0], detail[1])
 		}
 	}

@@ -31,7 +31,7 @@ func TestJUnitFindings_CountsThoseBeyondLimit(t *testing.T) {
 func TestJUnitRuleCase_SkipsSuppressedRule(t *testing.T) {
 	for state, skipped := range map[analyze.RuleState]bool{analyze.Passed: false, analyze.Suppressed: true} {
 		t.Run(fmt.Sprint(state), func(t *testing.T) {
-			got := junitRuleCase(new(diagnosis.Result), &analyze.RuleResult{Rule: "r", State: state}, nil)
+			got := junitRuleCase(new(diagnosis.Result), &analyze.RuleResult{Rule: "r", State: state})
 			if isSkipped := got.Skipped != nil; isSkipped != skipped {
 				t.Errorf("the test case is skipped: %t, want %t", isSkipped, skipped)
 			}

@@ -45,6 +45,9 @@ type Format struct {
 	makePrinter   func(w io.Writer, options Options) Printer
 	// WriteAnswer writes a to w. It is nil if the format supports only reports.
 	WriteAnswer func(w io.Writer, options Options, a page.Answer) error
+	// WriteGolden writes the results of "golden check" to w. It is nil if the format does not
+	// support them, and for text and JSON, which are left to the caller.
+	WriteGolden func(options page.Options, w io.Writer, results []GoldenResult) error
 }
 
 // NewPrinter returns a Printer that writes a report to w in this format.

@@ -34,6 +34,7 @@ var markdownFormat = Format{
 	Name:        "markdown",
 	Usage:       "a page for an incident or a pull request",
 	makePrinter: newPagePrinter(pagePrinter{render: page.RenderMarkdown, isComment: true}),
+	WriteGolden: writeGoldenMarkdown,
 	WriteAnswer: func(w io.Writer, options Options, a page.Answer) (err error) {
 		if !a.SkipComment || !a.Outcome.IsComplete() {
 			_, err = w.Write(page.RenderMarkdown(a.ToPage(options.Text)))

@@ -2,7 +2,6 @@ package ruledocs
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"restate-lint/analyze/lint"
@@ -41,8 +40,8 @@ func PrintableList(list []*lint.Rule) page.Answer {
 
 // nodesetRulesFirst returns rules with those of the main job at the front, and otherwise in order.
 func nodesetRulesFirst(rules []*lint.Rule) []*lint.Rule {
-	isMain := func(rule *lint.Rule) bool { return lint.IsAbsentMemberRule(rule.ID) }
-	return append(lists.Filter(rules, isMain), slices.DeleteFunc(slices.Clone(rules), isMain)...)
+	main, others := lists.Split(rules, func(rule *lint.Rule) bool { return lint.IsAbsentMemberRule(rule.ID) })
+	return append(main, others...)
 }
 
 // addRuleList adds the id, the severity and the summary of each rule, in aligned columns.
