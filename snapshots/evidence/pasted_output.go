@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"slices"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence/pasted"
 	"restate-lint/snapshots/text"
@@ -16,15 +18,14 @@ func (c *Capture) HasPastedEvidence() bool {
 }
 
 // ReportedDown returns one observation for each node that some observation shows as offline or
-// dead, and none as running. The result is sorted by node.
+// dead, and none as running. The result keeps the order of the observations, which are not yet
+// sorted when Reader.Identify asks.
 func (c *Capture) ReportedDown() (down Observations) {
-	for rest := c.Observations; len(rest) > 0; {
-		own := rest.ForTarget(rest[0].Target.ID)
+	for _, own := range lists.GroupBy(c.Observations, func(o Observation) cluster.NodeID { return o.Target.ID }) {
 		i := slices.IndexFunc(own, func(o Observation) bool { return o.State == Offline || o.State == Dead })
 		if i >= 0 && own[i].Target.ID != 0 && !slices.ContainsFunc(own, showsRunning) {
 			down = append(down, own[i])
 		}
-		rest = rest[len(own):]
 	}
 	return down
 }
