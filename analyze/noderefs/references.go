@@ -120,10 +120,12 @@ func (n *NodeRefs) IsInUse() bool { return len(n.Nodesets) > 0 || n.IsNeeded() }
 // getOrAdd returns the entry for a node, creating it if necessary. pos is called only for a new
 // entry, because computing a position is expensive.
 func (index *Index) getOrAdd(id cluster.NodeID, pos func() text.Position) *NodeRefs {
-	if index.nodes[id] == nil {
-		index.nodes[id] = &NodeRefs{ID: id, Pos: pos()}
+	n := index.nodes[id]
+	if n == nil {
+		n = &NodeRefs{ID: id, Pos: pos()}
+		index.nodes[id] = n
 	}
-	return index.nodes[id]
+	return n
 }
 
 func (index *Index) addLog(log *snapshots.Log, trimmed snapshots.TrimPoint) {

@@ -66,6 +66,8 @@ func (member Member) Holding() (_ Holding, mark string) {
 	}
 	state := member.State
 	switch {
+	case member.Defect == 0 && state.IsActive(): // nearly all members, so it comes first
+		return HoldsCopies, ""
 	case state.HasLostData(), state.HoldsNoData():
 		return LostCopies, string(state)
 	case member.WasNeverLogServer():
@@ -84,8 +86,6 @@ func (member Member) Holding() (_ Holding, mark string) {
 		return MayHoldCopies, "no storage state"
 	case state.IsProvisioning(): // it may start with an empty disk
 		return MayHoldCopies, string(state)
-	case state.IsActive():
-		return HoldsCopies, ""
 	case state.Known():
 		return HoldsCopies, string(state)
 	}
