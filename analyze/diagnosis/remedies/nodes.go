@@ -72,7 +72,7 @@ func (t *triage) checkIPv6Addresses(fault *health.Condition) actions.List {
 		return !isKnown && node.Release.Has(cluster.PrefersIPv6)
 	})
 	usesIPv4 := func(peer *sim.Node) bool { return peer.HasWrongAddress || advertisedIP(peer).Is4() }
-	if len(suspects) == 0 || len(t.nodesWhere(usesIPv4)) == 0 {
+	if len(suspects) == 0 || len(t.evidence.NodesWhere(usesIPv4)) == 0 {
 		return nil
 	}
 	return actions.List{{Kind: actions.Inspect, Do: message.Nodes(suspects...).Expand(
@@ -86,7 +86,7 @@ func (t *triage) checkIPv6Addresses(fault *health.Condition) actions.List {
 func (t *triage) redirectRequests(*health.Condition) actions.List {
 	hanging := t.status.HangingIngresses()
 	working := t.workingIngresses()
-	ingresses := t.nodesWhere(func(n *sim.Node) bool {
+	ingresses := t.evidence.NodesWhere(func(n *sim.Node) bool {
 		return t.status.IsUp(n.ID) && n.HasRole(cluster.RoleHTTPIngress)
 	})
 	minority, majority := lists.Split(ingresses, t.evidence.IsInMinority)
@@ -362,7 +362,7 @@ func (t *triage) handlePermanentLoss(candidates []cluster.NodeID) actions.List {
 // nodesToKeepRunning returns the nodes whose failure would or might cause an outage. If the cluster
 // is too large to simulate every failure, the result is all nodes that are up.
 func (t *triage) nodesToKeepRunning() []cluster.NodeID {
-	return t.nodesWhere(func(n *sim.Node) bool {
+	return t.evidence.NodesWhere(func(n *sim.Node) bool {
 		mayBeCritical := t.status.RedundancyIncomplete && t.status.IsUp(n.ID)
 		return t.status.IsCritical(n.ID) || mayBeCritical
 	})

@@ -68,7 +68,7 @@ func (t *triage) restoreThirdMetadataMember() actions.List {
 	if t.status.Basis != health.Observed || store.Members != 2 || store.State != health.NoRedundancy {
 		return nil
 	}
-	standby := t.nodesWhere(func(n *sim.Node) bool {
+	standby := t.evidence.NodesWhere(func(n *sim.Node) bool {
 		return n.CanJoinMetadataStore() && t.status.IsUp(n.ID) && !t.status.IsImpaired(n.ID)
 	})
 	if len(standby) == 0 {

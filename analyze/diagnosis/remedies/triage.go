@@ -211,16 +211,6 @@ func (t *triage) classifyDownNode(id cluster.NodeID) {
 // node returns the entry of the effective nodes configuration.
 func (t *triage) node(id cluster.NodeID) *snapshots.Node { return t.evidence.EffectiveNodes.Get(id) }
 
-// nodesWhere returns the registered nodes for which match is true, in ascending order.
-func (t *triage) nodesWhere(match func(*sim.Node) bool) (ids []cluster.NodeID) {
-	for i := range t.evidence.NodeStates {
-		if node := &t.evidence.NodeStates[i]; match(node) {
-			ids = append(ids, node.ID)
-		}
-	}
-	return ids
-}
-
 // keepOneCluster returns the actions for a server that may have provisioned its own cluster. Any
 // other step could put the wrong cluster into service.
 func (t *triage) keepOneCluster(fault *health.Condition) actions.List {
@@ -233,7 +223,8 @@ func (t *triage) startStoppedCluster(*health.Condition) actions.List {
 	if t.status.Service != health.ServiceAvailable || len(t.status.StoreDefects) > 0 {
 		return nil
 	}
-	return actions.List{actions.StartNodes.For(message.Nodes(t.nodesWhere(func(*sim.Node) bool { return true })...))}
+	all := t.evidence.NodesWhere(func(*sim.Node) bool { return true })
+	return actions.List{actions.StartNodes.For(message.Nodes(all...))}
 }
 
 // restoreMetadataStore returns the actions for an unavailable metadata store, other than those for
@@ -257,7 +248,7 @@ func (t *triage) restoreMetadataStore(*health.Condition) (list actions.List) {
 }
 
 func (t *triage) votersWithoutRole() []cluster.NodeID {
-	return t.nodesWhere(func(n *sim.Node) bool { return t.evidence.IsVoterWithoutRole(n.Node) })
+	return t.evidence.NodesWhere(func(n *sim.Node) bool { return t.evidence.IsVoterWithoutRole(n.Node) })
 }
 
 // awaitStartup returns the action for nodes that are starting, unless they wait for a quorum in
