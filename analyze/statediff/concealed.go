@@ -64,10 +64,7 @@ func (c *comparer) concealedMember(id cluster.NodeID, segments lint.Set) Finding
 	return FindingChange{Kind: FindingNew, Record: RecordOf(f), IsFromComparison: true, Concealment: concealment}
 }
 
-func (c *comparer) isReplaced(id cluster.NodeID) bool {
-	_, isFound := slices.BinarySearch(c.ReplacedNodes, id)
-	return isFound
-}
+func (c *comparer) isReplaced(id cluster.NodeID) bool { return lists.HasSorted(c.ReplacedNodes, id) }
 
 // segmentsOfFormerMembers returns, by node, the segments of both states that have lost that server.
 //

@@ -1,7 +1,6 @@
 package statediff
 
 import (
-	"maps"
 	"slices"
 
 	"restate-lint/analyze"
@@ -62,15 +61,12 @@ func (c *comparer) sealedAsEmpty() lint.Set {
 	return exposed.Intersect(lint.NewSet(lint.SegmentUnit, replaced...))
 }
 
-// oldestLSN is the base LSN of a log that was never trimmed.
-const oldestLSN = 1
-
 // skippedIndexes returns the segments that the chain of log lacks, although no trim can have
 // removed them: a trim removes only the start of a chain.
 func skippedIndexes(log *snapshots.Log) []lint.Range {
 	var skipped []lint.Range
 	var next uint64 // the index that follows the previous segment
-	if head := log.Head(); head != nil && head.BaseLSN > oldestLSN {
+	if head := log.Head(); head != nil && head.BaseLSN > cluster.OldestLSN {
 		next = uint64(head.Index)
 		if head.Kind == snapshots.SealMarker { // it may repeat the index of a trimmed segment
 			next++
@@ -119,8 +115,8 @@ func (c *comparer) addEmptySegments(changes factChanges) {
 	if len(isAbsent) == 0 {
 		return
 	}
-	for _, id := range slices.Sorted(maps.Keys(c.before.Chains)) {
-		tail := c.before.Chains[id].Tail()
+	for id, log := range lists.SortedEntries(c.before.Chains) {
+		tail := log.Tail()
 		if tail == nil || tail.Placement == nil || !isReplaced(c.after.logs.Get(id), tail.Index, tail.BaseLSN) {
 			continue
 		}

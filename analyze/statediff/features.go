@@ -47,10 +47,7 @@ func (c *comparer) addLostFeatures() {
 	}
 	earlier, _ := c.before.features()
 	kept, isKnown := c.after.features()
-	lost := lists.Filter(earlier, func(name string) bool {
-		_, isKept := slices.BinarySearch(kept, name)
-		return !isKept
-	})
+	lost := lists.Filter(earlier, func(name string) bool { return !lists.HasSorted(kept, name) })
 	if !isKnown || len(lost) == 0 || c.IsOtherCluster() {
 		return
 	}

@@ -2,7 +2,6 @@ package statediff
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -101,18 +100,11 @@ func AddDifference(p *page.Page, d *Difference) {
 		}
 	}
 	p.AddPairsSection("Cluster changes", rows)
-	sections := make(map[string][]Record)
-	for _, c := range d.Findings {
-		sections[d.sectionTitle(c)] = append(sections[d.sectionTitle(c)], c.Record)
-	}
-	for _, c := range d.Findings {
-		title := d.sectionTitle(c)
-		if records, isPending := sections[title]; isPending {
-			delete(sections, title)
-			p.AddSection(title)
-			list.CaptureDir = d.dirOf(c)
-			addChangedFindings(p, list, c.Kind, records)
-		}
+	for _, section := range lists.GroupBy(d.Findings, d.sectionTitle) {
+		first := section[0]
+		p.AddSection(d.sectionTitle(first))
+		list.CaptureDir = d.dirOf(first)
+		addChangedFindings(p, list, first.Kind, lists.Map(section, func(c FindingChange) Record { return c.Record }))
 	}
 	hasEmptySegment := slices.ContainsFunc(d.Events, func(e Event) bool { return e.Fact == EmptySegmentFact })
 	if hasEmptySegment && len(d.FindingsOfKind(FindingSealedEmpty)) == 0 { // their section has the caveat
@@ -214,8 +206,8 @@ func DescribeFacts(keys []string) string {
 		factsByKind[kind] = append(factsByKind[kind], fact)
 	}
 	var parts []string
-	for _, kind := range slices.Sorted(maps.Keys(factsByKind)) {
-		switch facts := factsByKind[kind]; {
+	for kind, facts := range lists.SortedEntries(factsByKind) {
+		switch {
 		case kind == Health.Kind:
 			parts = append(parts, "the cluster's health")
 		case facts[0] == "":
@@ -237,8 +229,8 @@ func addChangedFindings(p *page.Page, list *report.ProblemList, kind ChangeKind,
 		return
 	}
 	findings, stored := SplitRecords(records)
-	for _, record := range stored {
-		addRecord(p, &record)
+	for _, r := range stored { // a finding that is known only from a golden file has one line
+		report.AddSeverityItem(p, page.Plain, r.Severity, r.Title(), wording.If(r.Suppressed, " (suppressed)"))
 	}
 	problems := analyze.GroupProblems(findings)
 	if kind != FindingResolved && kind != FindingSuperseded {
@@ -285,11 +277,6 @@ func (d *Difference) CountListed(kind ChangeKind) int {
 	findings, stored := SplitRecords(d.FindingsOfKind(kind))
 	active := lists.Filter(findings, func(f lint.Finding) bool { return f.Suppressed == nil })
 	return len(stored) + len(analyze.GroupProblems(active)) + len(findings) - len(active)
-}
-
-// addRecord adds one line for a finding that is known only from a golden file.
-func addRecord(p *page.Page, r *Record) {
-	report.AddSeverityItem(p, page.Plain, r.Severity, r.Title(), wording.If(r.Suppressed, " (suppressed)"))
 }
 
 // MaxNamesShown limits the entities, or ranges of ids, that one line or list of a diff names.
