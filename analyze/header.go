@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -74,9 +75,8 @@ func (parts *UndecidedParts) Add(part, reason string, missing ...documents.Kind)
 
 // ListGaps returns the missing and unreadable documents of the capture, sorted by kind and source.
 func ListGaps(s *snapshots.Snapshot) []ListedGap {
-	gaps := make([]ListedGap, len(s.Gaps))
-	for i, gap := range s.Gaps {
-		gaps[i] = ListedGap{
+	gaps := lists.Map(s.Gaps, func(gap documents.Gap) ListedGap {
+		return ListedGap{
 			Kind:    gap.Key,
 			Source:  gap.Source,
 			Reason:  gap.Reason,
@@ -85,7 +85,7 @@ func ListGaps(s *snapshots.Snapshot) []ListedGap {
 			Cause:   gap.Cause,
 			Flaw:    gap.Flaw,
 		}
-	}
+	})
 	slices.SortStableFunc(gaps, func(a, b ListedGap) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Source, b.Source))
 	})
@@ -94,16 +94,14 @@ func ListGaps(s *snapshots.Snapshot) []ListedGap {
 
 // ListDocuments returns the documents of s as reports list them, without hashes.
 func ListDocuments(s *snapshots.Snapshot) []ListedDocument {
-	documents := make([]ListedDocument, len(s.Documents))
-	for i, d := range s.Documents {
-		documents[i] = ListedDocument{
+	return lists.Map(s.Documents, func(d *documents.Document) ListedDocument {
+		return ListedDocument{
 			Kind:    d.Key(),
 			Source:  d.Source.Name,
 			Bytes:   d.Source.Original().Size,
 			Version: uint32(d.Version),
 		}
-	}
-	return documents
+	})
 }
 
 // ListNodeNames returns the value of Result.NodeNames.

@@ -88,10 +88,7 @@ func groupRootCauses(findings []lint.Finding, effects effectIndex) [][]int32 {
 		}
 	}
 	explained := effects.explainedBy(unsuppressed)
-	roots := lists.Filter(unsuppressed, func(i int32) bool {
-		_, isEffect := slices.BinarySearch(explained, i)
-		return !isEffect
-	})
+	roots := lists.Filter(unsuppressed, func(i int32) bool { return !lists.HasSorted(explained, i) })
 
 	type problemKey struct {
 		rule         string

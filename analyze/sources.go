@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/text"
 )
 
@@ -42,10 +43,7 @@ func ResolvePositions(all []*text.Position) (map[text.Position]text.Line, error)
 	var errs error
 	found := make(map[text.Position]text.Line)
 	for source, positions := range bySource {
-		wanted := make([]text.Position, len(positions))
-		for i, at := range positions {
-			wanted[i] = *at
-		}
+		wanted := lists.Map(positions, func(at *text.Position) text.Position { return *at })
 		lines, err := source.Lines(wanted)
 		errs = errors.Join(errs, err)
 		for i, at := range positions {

@@ -63,11 +63,6 @@ func (s Store) listSeries() map[string][]datedName {
 		return s.cachedSeries()
 	}
 	names, _ := s.List() // an unreadable store has no baselines
-	return groupBySeries(names)
-}
-
-// groupBySeries returns the dated names of each series, oldest first.
-func groupBySeries(names []string) map[string][]datedName {
 	all := make(map[string][]datedName)
 	for _, name := range names {
 		if d, ok := parseDatedName(name); ok {

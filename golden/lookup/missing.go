@@ -22,7 +22,7 @@ func (s *Search) FailedCaptures(compared []*golden.Comparison) []*golden.Compari
 	slices.Sort(names)
 	failed := s.findFailedInSeries(names)
 	for _, name := range s.stored {
-		if _, isCompared := slices.BinarySearch(names, name); !isCompared && s.isSearched(name) && s.exists(name) {
+		if !lists.HasSorted(names, name) && s.isSearched(name) && s.exists(name) {
 			failed = append(failed, name)
 		}
 	}

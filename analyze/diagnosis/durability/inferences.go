@@ -3,6 +3,7 @@ package durability
 import (
 	"slices"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -149,17 +150,12 @@ var inferences = []*Inference{
 // Inferences returns the conclusions that apply to the partition. There are none if the log is
 // complete and nothing else is wrong.
 func (p *Partition) Inferences() []*Inference {
-	return slices.DeleteFunc(slices.Clone(inferences), func(i *Inference) bool { return !i.appliesTo(p) })
+	return lists.Filter(inferences, func(i *Inference) bool { return i.appliesTo(p) })
 }
 
 // Doubts returns those of the partition's Inferences that have a Doubt.
-func (p *Partition) Doubts() (doubts []*Inference) {
-	for _, inference := range inferences {
-		if inference.Doubt != "" && inference.appliesTo(p) {
-			doubts = append(doubts, inference)
-		}
-	}
-	return doubts
+func (p *Partition) Doubts() []*Inference {
+	return lists.Filter(inferences, func(i *Inference) bool { return i.Doubt != "" && i.appliesTo(p) })
 }
 
 // hasLogletIn reports whether one of the ascending lists of loglets has one of the partition's log.

@@ -56,17 +56,14 @@ func (stores *LogStores) isEmpty() bool {
 
 // defectOf returns the defect of a log server for one loglet, or 0.
 func (stores *LogStores) defectOf(id cluster.NodeID, loglet cluster.LogletID) cluster.Defect {
-	_, damaged := slices.BinarySearch(stores.Damaged[id], loglet)
-	_, empty := slices.BinarySearch(stores.PossiblyEmptied[id], loglet)
-	_, short := slices.BinarySearch(stores.Short[id], loglet)
 	switch {
 	case stores.Foreign[id] != nil:
 		return cluster.ForeignDisk
-	case damaged:
+	case lists.HasSorted(stores.Damaged[id], loglet):
 		return cluster.EmptiedDisk
-	case short:
+	case lists.HasSorted(stores.Short[id], loglet):
 		return cluster.ShortTail
-	case empty:
+	case lists.HasSorted(stores.PossiblyEmptied[id], loglet):
 		return cluster.NoRecords
 	}
 	return 0

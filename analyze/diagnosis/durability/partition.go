@@ -179,7 +179,7 @@ func (p *Partition) newHole(records Range, cause holeCause) *Hole {
 func (p *Partition) possibleHolders(hole *Hole, cause holeCause) (nodes []cluster.NodeID) {
 	for i := range p.processors {
 		processor := &p.processors[i]
-		if _, isHolder := slices.BinarySearch(hole.Holders, processor.Node.ID); isHolder {
+		if lists.HasSorted(hole.Holders, processor.Node.ID) {
 			continue
 		}
 		predatesTrim := cause == causeTrim && p.isOutdated(processor)
@@ -217,8 +217,7 @@ func (p *Partition) hasUnstartedPendingReplica() bool {
 	}
 	current := slices.Sorted(slices.Values(epoch.Current.ReplicaSet))
 	return slices.ContainsFunc(epoch.Next.ReplicaSet, func(id cluster.NodeID) bool {
-		_, isCurrent := slices.BinarySearch(current, id)
-		return !isCurrent && p.processorOn(id) == nil
+		return !lists.HasSorted(current, id) && p.processorOn(id) == nil
 	})
 }
 
@@ -251,12 +250,7 @@ func (p *Partition) TrimPoint() cluster.LSN {
 
 // LastHole returns the hole with the highest LSNs, or nil if the log is complete. A snapshot or a
 // replica that includes this hole also includes the other one.
-func (p *Partition) LastHole() *Hole {
-	if p.Missing != nil {
-		return p.Missing
-	}
-	return p.Trimmed
-}
+func (p *Partition) LastHole() *Hole { return cmp.Or(p.Missing, p.Trimmed) }
 
 // CanRebuild reports whether a correct replica can be built from the newest snapshot and the log,
 // on every worker that can be given a new replica.

@@ -155,8 +155,7 @@ func (m *Model) haveDifferentEndpoints() bool {
 func (m *Model) workerSettings(key string) []*evidence.Setting {
 	edited := lists.Map(integrity.EditedClusterNames(m.capture), func(s *evidence.Setting) cluster.NodeID { return s.Node })
 	return slices.DeleteFunc(m.capture.Live.SettingsOf(key), func(s *evidence.Setting) bool {
-		_, isWorker := slices.BinarySearch(m.Workers, s.Node)
-		return len(m.Workers) > 0 && !isWorker || lists.HasSorted(edited, s.Node)
+		return len(m.Workers) > 0 && !lists.HasSorted(m.Workers, s.Node) || lists.HasSorted(edited, s.Node)
 	})
 }
 
