@@ -100,5 +100,8 @@ func appendOnce[T comparable](list []T, element T) []T {
 	if len(list) > 0 && list[len(list)-1] == element {
 		return list
 	}
+	if len(list) == cap(list) {
+		list = slices.Grow(list, len(list)) // append would enlarge a long list by only a quarter
+	}
 	return append(list, element)
 }
