@@ -196,7 +196,7 @@ func TestCompare_ReusedIDResolvesNothing(t *testing.T) {
 	absent, general := finding(removedRule, lint.Error, 2, 0, 1), finding("a", lint.Warning, 0)
 	registered, renamed := fact("node N2", "storage", "read-write"), fact("node N1", "name", "other")
 	firstTrimmed := func(state *State) {
-		state.untrimmed = new(lint.NewSet(lint.SegmentUnit, lint.Range{First: 1, Last: 1}))
+		state.untrimmed = func() lint.Set { return lint.NewSet(lint.SegmentUnit, lint.Range{First: 1, Last: 1}) }
 	}
 	runComparisons(t, changeKinds, []comparisonTest{
 		{"still absent", edits{absent}, nil, "resolved 0 1"},

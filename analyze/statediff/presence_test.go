@@ -71,7 +71,7 @@ func TestCompare_LessEvidenceProvesNoChange(t *testing.T) {
 	segment := finding("a", lint.Error, 1, 0)
 	noRepository := ran("a", lacking(documents.SnapshotRepository))
 	withModel := ran("a", analyze.RuleResult{UsesModel: true})
-	allTrimmed := func(state *State) { state.untrimmed = new(lint.Set) }
+	allTrimmed := func(state *State) { state.untrimmed = func() lint.Set { return lint.Set{} } }
 	suppressed := func(state *State) { state.Findings[0].Suppressed = true }
 	runComparisons(t, doubts, []comparisonTest{
 		{"shown and resolved by exports", edits{asExport, failing}, edits{asExport, noRepository}, "resolved"},
@@ -147,7 +147,7 @@ func TestCompare_EditedNodesetIsNoRepair(t *testing.T) {
 	needed, edited, open := segmentOn(4, 20, 1, 2), segmentOn(4, 20, 1, 3), segmentOn(5, 50, 1)
 	absent, effect := newRecord(removedRule, lint.Error, 2, 4), newRecord("other", lint.Error, 2, 4)
 	before := func(records ...Record) edits { return edits{chainState(t, records, needed, open)} }
-	belowTrimPoint := func(state *State) { state.untrimmed = new(lint.Set) }
+	belowTrimPoint := func(state *State) { state.untrimmed = func() lint.Set { return lint.Set{} } }
 	runComparisons(t, doubts, []comparisonTest{
 		{"trimmed", before(absent), edits{chainState(t, nil, open)}, "resolved"},
 		{"still a member", before(absent), edits{chainState(t, nil, needed, open)}, "resolved"},
@@ -177,7 +177,7 @@ func TestConcealedMembers_Decisions(t *testing.T) {
 	with := func(segment snapshots.Segment, more ...edit) edits {
 		return append(edits{chainState(t, nil, segment, open), node(StorageFact, "read-write"), node("name", "a")}, more...)
 	}
-	trimmed := func(state *State) { state.untrimmed = new(lint.Set) }
+	trimmed := func(state *State) { state.untrimmed = func() lint.Set { return lint.Set{} } }
 	member, registered := node("metadata", "member"), node("metadata", "provisioning")
 	ruleOff := func(state *State) { delete(state.outcomes, removedRule) }
 	version := func(v cluster.Version) edit { return func(state *State) { state.Versions.Logs = v } }
@@ -249,7 +249,7 @@ func TestCompare_EmptiedLogServer_Decisions(t *testing.T) {
 		return append(edits{asExport, storage("data-loss"), finding(dataLossRule, lint.Error, 1)}, changes...)
 	}
 	back := func(changes ...edit) edits { return append(edits{asExport, storage("read-write")}, changes...) }
-	trimmed := func(state *State) { state.untrimmed = new(lint.Set) }
+	trimmed := func(state *State) { state.untrimmed = func() lint.Set { return lint.Set{} } }
 	withRows, safe := captured(documents.NodesConfig, documents.LiveLoglets), fact("health", DataFact, "safe")
 	partial := func(state *State) { state.PartialTables = []documents.Kind{documents.LiveLoglets} }
 	runComparisons(t, doubts, []comparisonTest{

@@ -73,8 +73,8 @@ func (state *State) hasDataError() bool {
 
 // withoutTrimmed returns set without the segments that the state shows to be trimmed.
 func (state *State) withoutTrimmed(set lint.Set) lint.Set {
-	if set.Unit != lint.SegmentUnit || state.untrimmed == nil {
+	if set.IsZero() || set.Unit != lint.SegmentUnit || state.untrimmed == nil {
 		return set
 	}
-	return set.Intersect(*state.untrimmed)
+	return set.Intersect(state.untrimmed())
 }
