@@ -90,13 +90,13 @@ func seriesOf(name string) string {
 func (s *Search) walk(dir string) (names []string) {
 	_ = fs.WalkDir(os.DirFS(path.Join(s.root, dir)), ".", func(rest string, entry fs.DirEntry, err error) error {
 		switch {
-		case err != nil: // the search has reported it
+		case err != nil:
 		case rest != "." && entry.IsDir() && load.IsNeverSearched(entry.Name()):
 			return fs.SkipDir
 		case entry.Type()&fs.ModeSymlink == 0:
 			names = append(names, withoutCompression(path.Join(dir, rest)))
 		}
-		return nil
+		return nil //nolint:nilerr // the search has reported err
 	})
 	return names
 }

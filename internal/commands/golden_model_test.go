@@ -204,7 +204,7 @@ func (m *mirrorModel) compareStore() {
 	for _, name := range names {
 		file, err := store.Read(name)
 		mustSucceed(m.T, err)
-		got[name] = string(file.Stamp().Name)
+		got[name] = file.Stamp().Name
 	}
 	for name, export := range m.accepted {
 		want[name] = export.label
