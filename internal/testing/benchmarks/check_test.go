@@ -69,7 +69,7 @@ func BenchmarkUnchangedGolden(b *testing.B) {
 	comparison{
 		subject:   restateLint(b, "golden", "check", "--dir", store, capture),
 		reference: restateLint(b, "check", capture),
-		maxTime:   withNoise(1.1), maxMemory: withNoise(1.1),
+		maxTime:   withNoise(1), maxMemory: withNoise(1),
 	}.run(b)
 }
 
