@@ -50,8 +50,8 @@ func TestCheck_VerdictPutsHousekeepingLast(t *testing.T) {
 	if got, want := r.Verdict.WithCaveats(), "may have lost records"; !strings.Contains(got, want) {
 		t.Errorf("Verdict.WithCaveats() = %q, want %q in it", got, want)
 	}
-	if got, want := r.Verdict.Text(), "untidy."; !strings.HasSuffix(got, want) {
-		t.Errorf("Verdict.Text() = %q, want it to end with %q", got, want)
+	if got, want := r.Verdict.Explanation, "untidy."; !strings.HasSuffix(got, want) {
+		t.Errorf("Verdict.Explanation = %q, want it to end with %q", got, want)
 	}
 	isAboutWipe := func(f lint.Finding) bool { return health.Kind(f.Fault.Kind) == health.PossiblyWiped }
 	if !slices.ContainsFunc(r.Findings, isAboutWipe) {

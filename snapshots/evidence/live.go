@@ -134,6 +134,12 @@ type ProcessorStatus struct {
 	sampledMode cluster.ProcessorMode // of the newest sample, if that is newer than this row
 }
 
+// VqueuesFeature is the entry of ProcessorStatus.Features for a replica that has migrated to vqueues.
+const VqueuesFeature = "vqueues"
+
+// UsesVqueues reports whether the replica has migrated to vqueues.
+func (p ProcessorStatus) UsesVqueues() bool { return slices.Contains(p.Features, VqueuesFeature) }
+
 // NewestMode returns the mode of the processor in the newest progress sample, or EffectiveMode if no
 // sample is newer than this row. The two differ after an election during the capture.
 func (p *ProcessorStatus) NewestMode() cluster.ProcessorMode {

@@ -400,7 +400,7 @@ var dataKinds = []kindTraits{
 			"and must not be used.")},
 	{kind: CannotRebuild, topic: lint.TopicData, isFault: true,
 		sentence: say("The {log|logs} of {partition} {was|were} trimmed without a usable snapshot.")},
-	{kind: DisksNeeded, topic: lint.TopicData, sentence: sayDisksNeeded},
+	{kind: DisksNeeded, topic: lint.TopicData, title: "Some disks may have the only copy of data."},
 	{kind: PossiblyWiped, topic: lint.TopicData, isFault: true, sentence: say("{nodes} may have lost records.")},
 	{kind: StartUnsafe, topic: lint.TopicData, sentence: sayStartUnsafe,
 		title: "A start can lose acknowledged writes."},

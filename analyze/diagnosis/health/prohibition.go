@@ -31,6 +31,9 @@ type Prohibition struct {
 	Repairs actions.List
 }
 
+// ConcernsAllNodes reports whether p forbids the restart of every node, running or not.
+func (p Prohibition) ConcernsAllNodes() bool { return len(p.Nodes) == 0 && !p.SparesUnresponsive }
+
 // Prohibitions is a list in which the worst prohibition comes first, and precautions come last.
 // planner.FindProhibitions returns the complete list for a capture.
 type Prohibitions []Prohibition
@@ -102,8 +105,7 @@ func (list Prohibitions) String() string {
 			continue
 		}
 		sentences = append(sentences, p.Text)
-		concernsAllNodes := len(p.Nodes) == 0 && !p.SparesUnresponsive
-		if concernsAllNodes && p.Condition != SequencerNeeded {
+		if p.ConcernsAllNodes() && p.Condition != SequencerNeeded {
 			break
 		}
 	}

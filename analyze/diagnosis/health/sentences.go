@@ -378,13 +378,6 @@ func sayUnderReplicated(status *Status, condition *Condition) message.Message {
 // The records may still be on the disk of an absent member, so the sentence does not call them lost.
 var sayRecordsLost = say("The {log|logs} of {partition} {lacks|lack} old records.")
 
-func sayDisksNeeded(status *Status, condition *Condition) message.Message {
-	if status.hasLostRecords() {
-		return status.format("Keep the {disk|disks} of {nodes}, which may have the lost data.", condition, "")
-	}
-	return status.format("Keep the {disk|disks} of {nodes}.", condition, "")
-}
-
 var saySinglePointOfFailure = sayByCause(map[Cause]message.Template{
 	"":                      "{Partition} {has|have} no redundancy.",
 	causeOnlyMetadataServer: "{nodes} is the only metadata server.",

@@ -19,13 +19,10 @@ var catalog = slices.Concat(
 
 // Warnings that several actions share.
 const (
-	neverEmptyWarning     = "Never use an empty data directory: records would be lost."
-	onlyWithDataWarning   = "Do this only if you have the original data directory. Otherwise records are lost."
-	keepRunningWarning    = "Keep {nodes} running until this step is done."
-	keepDataDirsWarning   = "Do not delete any data directory: it may hold the only copy."
-	neverProvisionWarning = "Do not run `restatectl provision`: it writes a missing partition table anew, " +
-		"with the default partition count."
-	noRestartWarning = "Do not restart a running node while the network is split: " +
+	neverEmptyWarning   = "Never use an empty data directory: records would be lost."
+	onlyWithDataWarning = "Do this only if you have the original data directory. Otherwise records are lost."
+	keepRunningWarning  = "Keep {nodes} running until this step is done."
+	noRestartWarning    = "Do not restart a running node while the network is split: " +
 		"that can cause or widen an outage."
 )
 
@@ -67,7 +64,6 @@ const (
 	probeInstruction    = "Query {nodes} from your machine and from another node. " +
 		"A node that responds is running, but isolated: "
 	killHungInstruction    = "If its process runs and does not respond, kill it."
-	keepDisksInstruction   = "Keep all disks and snapshots, above all the {disk|disks} of {nodes}."
 	keepStoppedInstruction = "keep {it|them} stopped, so that no supervisor restarts {it|them}."
 	killInvocationCommand  = "restate invocations kill "
 	allowEmptyDiskCommand  = "restatectl nodes set-storage-state --nodes {ids} --storage-state provisioning --force"

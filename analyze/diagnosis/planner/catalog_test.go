@@ -86,8 +86,7 @@ func TestCatalog_DeclaresDowntime(t *testing.T) {
 		if isGeneral(a.kind) || a.isFixed || a.kind == actions.ConfigureSnapshots { // whose round has the restarts
 			continue
 		}
-		instruction := strings.TrimPrefix(string(a.do), "Do not stop or restart ")
-		want := takesDown.MatchString(instruction) && !slices.Contains(exempt, a.kind)
+		want := takesDown.MatchString(string(a.do)) && !slices.Contains(exempt, a.kind)
 		if got := a.takesDown != 0; got != want {
 			t.Errorf("action %s declares downtime: %t, want %t for the instruction %q", a.kind, got, want, a.do)
 		}

@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/message"
 	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
@@ -171,8 +172,8 @@ func explainEarlyReturn(entry *definition, model *model) {
 	if len(model.workersAmong(model.returningFirst)) > 0 {
 		entry.addOwnCheck(checkTemplate{
 			text: "Optional, to save a restart later: if you already have a bucket, give {nodes} its URL as " +
-				"worker.snapshots.destination. " + unusedPrefixInstruction +
-				" Do not set a snapshot interval yet. Do not wait for a bucket.",
+				"worker.snapshots.destination. " + unusedPrefixInstruction + " Do not wait for a bucket." +
+				message.Template(wording.If(!model.forbidsInterval(), " "+noIntervalYet)),
 		})
 	}
 }

@@ -14,16 +14,20 @@ import (
 func TestSafeguards_Decisions(t *testing.T) {
 	const (
 		anything     = "."
-		oldDisk      = "Keep any old disk of N5."
+		oldDisk      = "any old disk of N5."
 		diskOfN4     = "Keep the disk of N4."
 		emptyStart   = "with an empty disk"
-		provisioning = "storage state of N5 to provisioning"
+		provisioning = "Unless a step says so, do not set N5 to provisioning, or start it with an empty disk"
 		staysStopped = "keep it stopped"
 		lastCopies   = "do not give a new server the id of N4 or N5"
 		noInterval   = "Do not set a snapshot interval"
-		allDisks     = "Keep all disks and snapshots."
-		untilRead    = "Until the metadata has been read completely"
-		noStart      = "Do not start a node that is down"
+		allDisks     = "Keep all disks and snapshots"
+		untilRead    = "read completely, do not start, stop or restart any node, and do not reconfigure or trim"
+		noStart      = "Unless a step says so, do not start a node that is down"
+		noSeal       = "Unless a step says so, do not stop a node, and do not reconfigure, seal or trim a log"
+		noStop       = "Unless a step says so, do not stop N1 or N2"
+		noTrim       = "Do not trim or reconfigure log 0"
+		noProvision  = "Do not run `restatectl provision`"
 	)
 	var (
 		all          = given.All
@@ -36,6 +40,7 @@ func TestSafeguards_Decisions(t *testing.T) {
 		twoRemoved   = all(given.SealedOn(1, 4, 5), given.Removed(4, 5))
 		unsafeStart  = all(given.Removed(3), given.Down(1))
 		idIsReused   = given.Capture(func(c *evidence.Capture) { c.Logs.Get(0).Tail().Sequencer.Generation += 5 })
+		trimGap      = given.All(given.TrimPoint(500), given.NoRepository)
 		onlyCopyOnN3 = given.OpenSegment(cluster.Replication{Node: 1}, 1, 2, 3)
 	)
 	for _, row := range []struct {
@@ -62,7 +67,7 @@ func TestSafeguards_Decisions(t *testing.T) {
 
 		{"either node could start empty", all(removed, given.Down(4)), "start N4 or N5 " + emptyStart, true},
 		{"the verdict forbids every start", unsafeStart, emptyStart, false},
-		{"the verdict does not protect the disk", unsafeStart, "Keep any old disk of N3.", true},
+		{"the verdict does not protect the disk", unsafeStart, "any old disk of N3.", true},
 
 		{"an emptied node is stopped", all(emptied, given.Down(5)), provisioning, true},
 		{"an emptied node may be stopped", all(emptied, export), provisioning, true},
@@ -95,9 +100,32 @@ func TestSafeguards_Decisions(t *testing.T) {
 		{"the sequencer's id was reused", all(removed, idIsReused, export), noStart, true},
 		{"a node may have restarted between two exports", all(idIsReused, export), noStart, false},
 		{"live state decides on starts", given.Removed(3), noStart, false},
+
+		{"a start is unsafe", unsafeStart, noSeal, true},
+		{"the guide may need any disk", unsafeStart, allDisks, true},
+		{"a trim is the repair", removed, "trim", false},
+		{"a new segment is the repair", given.Removed(3), "reconfigure", false},
+
+		{"only the replicas have the data", trimGap, noStop, true},
+		{"so do their disks", trimGap, "Keep the disks of N1 and N2.", true},
+		{"one of those nodes is down", all(trimGap, given.Down(2)), "do not stop N1:", true},
+		{"a snapshot has the data", all(given.TrimPoint(500), given.Snapshot(600)), anything, false},
+		{"a replica is ahead of its log", given.FollowerAheadOfLog, noTrim, true},
+		{"that replica may have the last copy", given.FollowerAheadOfLog, allDisks, true},
+		{"a snapshot is ahead of its log", given.Snapshot(5000), "Do not delete a partition store", true},
+
+		{"the metadata store has no quorum", given.Down(3, 4, 5), noProvision, true},
+		{"the quorum may need any disk", given.Down(3, 4, 5), allDisks, true},
+		{"the metadata store has a quorum", given.Down(4, 5), noProvision, false},
+		{"an outage beside missing copies", all(removed, given.Down(2, 3)), allDisks, true},
+
+		{"an unread segment may name an emptied node", all(damaged, given.Storage("gone", 5)), oldDisk, true},
+		{"no segment names the emptied node", all(given.SealedOn(1, 2, 4), given.Removed(4), given.Storage("gone", 5)), "N5", false},
+		{"an absent member blocks the trim of an empty segment", all(given.Nodesets([]int{1, 4, 5}, []int{1, 2, 4}, []int{1, 2, 3}),
+			given.Removed(4, 5), given.TrimPoint(100)), "N4 and N5", true},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			text := Safeguards(health.Assess(given.Cluster(t, row.fact))).String()
+			text := Safeguards(health.Assess(given.Cluster(t, row.fact)), nil).String()
 			if got := strings.Contains(text, row.phrase); got != row.want {
 				t.Errorf("Safeguards() = %q; it has %q: %t, want %t", text, row.phrase, got, row.want)
 			}

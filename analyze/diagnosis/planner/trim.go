@@ -23,7 +23,7 @@ func varyTrim(entry *definition, model *model, args *message.Args) message.Messa
 	if len(args.Logs) > 0 && len(args.Logs) < model.snapshot().Logs.Len() {
 		entry.do = "Create snapshots and trim {log names}, while clients send requests."
 	}
-	warnOfMissingCopies(entry, model)
+	warnOfNodesLeftDown(entry, model)
 	if slices.ContainsFunc(model.status.NodesWith(health.UnderReplicated), model.status.IsAbsent) {
 		entry.reason = "Only a trim deletes the segments that name an absent node."
 	} else if len(model.mayStartEmpty) > 0 || model.status.Has(health.UnderReplicated) {

@@ -68,12 +68,27 @@ func (t *triage) reachCluster(fault *health.Condition) actions.List {
 		return nil
 	}
 	kinds := actionsByCaptureFailure[evidence.FailureReason(fault.Cause)]
-	// A data directory with a fingerprint belongs to a provisioned cluster, so its store is
-	// damaged.
-	if slices.ContainsFunc(t.snapshot.Markers, func(m *disks.Marker) bool { return m.Fingerprint != 0 }) {
+	if wasProvisioned(t.snapshot) { // so the store is damaged
 		kinds = lists.Filter(kinds, func(kind actions.Kind) bool { return kind != actions.ProvisionCluster })
 	}
 	return actions.Of(kinds...)
+}
+
+// IsClusterSilent reports whether no server returned metadata, for a reason that an existing cluster
+// without a metadata quorum can have. It is false if the cluster may never have been provisioned.
+func IsClusterSilent(status *health.Status) bool {
+	switch evidence.FailureReason(cmp.Or(status.Find(health.NoResponse).Cause, status.Find(health.NothingCaptured).Cause)) {
+	case evidence.ConnectionRefused, evidence.Unreachable, evidence.Joining:
+		return true
+	case evidence.Unprovisioned, evidence.NotReady:
+		return wasProvisioned(status.Evidence().Capture)
+	}
+	return false
+}
+
+// wasProvisioned reports whether a captured data directory has the fingerprint of a cluster.
+func wasProvisioned(capture *evidence.Capture) bool {
+	return slices.ContainsFunc(capture.Markers, func(m *disks.Marker) bool { return m.Fingerprint != 0 })
 }
 
 // maxRepeatSteps limits the steps for repeatRequests. If more requests failed, they have a common

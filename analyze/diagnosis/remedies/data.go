@@ -121,7 +121,7 @@ func (t *triage) admitUnusableReplicas(fault *health.Condition) actions.List {
 }
 
 // LocalLogsObstacle says why logs stay local while a partition has moved away from its records.
-const LocalLogsObstacle = "Do not switch to replicated logs: that drops the records on the former node."
+const LocalLogsObstacle = "The logs must stay local, because no step moves their records off the former node."
 
 // preserveCluster is the remedy for health.StartUnsafe. If the missing disks are gone, a running
 // replica may have the only copy of the last records of an affected log.

@@ -104,17 +104,15 @@ func (e *ClusterEvidence) isObstructed(processor *evidence.ProcessorStatus) bool
 // isMigrationDue reports whether processor has not migrated to vqueues, although its node enables
 // them or another replica has migrated.
 func (e *ClusterEvidence) isMigrationDue(processor *evidence.ProcessorStatus) bool {
-	if !processor.ReportsFeatures || hasVqueues(*processor) {
+	if !processor.ReportsFeatures || processor.UsesVqueues() {
 		return false
 	}
 	node := e.Node(processor.Node.ID)
 	isOfNode := func(s *evidence.Setting) bool { return s.Node == node.ID }
 	return node.Releases.Has(cluster.VqueuesByDefault) ||
 		slices.ContainsFunc(e.Capture.Live.EnabledSettings("experimental-enable-vqueues"), isOfNode) ||
-		slices.ContainsFunc(e.Capture.Live.ProcessorsOf(processor.Partition), hasVqueues)
+		slices.ContainsFunc(e.Capture.Live.ProcessorsOf(processor.Partition), evidence.ProcessorStatus.UsesVqueues)
 }
-
-func hasVqueues(p evidence.ProcessorStatus) bool { return slices.Contains(p.Features, "vqueues") }
 
 // isWorkingOffBacklog reports whether processor, which applied a record recently, has more to
 // apply, and is not a leader that the samples show to have stopped since. A recent record alone is

@@ -68,5 +68,6 @@ func (s *Scenario) possibleLeaders(c *component, state *PartitionState) (nodes [
 // usesScheduler reports whether a partition is known to be like those on which the effect of
 // worker.disable-scheduler was measured: it runs on Restate 1.8 or has the feature vqueues.
 func (e *ClusterEvidence) usesScheduler(id cluster.PartitionID) bool {
-	return e.release.Has(cluster.VqueuesByDefault) || slices.ContainsFunc(e.Capture.Live.ProcessorsOf(id), hasVqueues)
+	return e.release.Has(cluster.VqueuesByDefault) ||
+		slices.ContainsFunc(e.Capture.Live.ProcessorsOf(id), evidence.ProcessorStatus.UsesVqueues)
 }

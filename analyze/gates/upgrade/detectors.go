@@ -222,7 +222,7 @@ func detectPartitionPolicies(capture *evidence.Capture) (found detection) {
 // assigned to any node.
 func nodesMissingVqueuesSetting(capture *evidence.Capture) map[cluster.NodeID]bool {
 	missing := make(map[cluster.NodeID]bool)
-	if capture.IsFullyCaptured(documents.LiveConfig) && len(processorsByFeature(capture)["vqueues"]) > 0 {
+	if capture.IsFullyCaptured(documents.LiveConfig) && len(processorsByFeature(capture)[evidence.VqueuesFeature]) > 0 {
 		for _, node := range registeredNodes(capture) {
 			if !node.Release.Has(cluster.VqueuesByDefault) && !capture.LacksRows(documents.LiveConfig, node.ID) {
 				missing[node.ID] = true
@@ -246,7 +246,7 @@ func detectPendingMigration(capture *evidence.Capture) (found detection) {
 		return observation("the capture does not show whether the partitions have migrated")
 	}
 	migrated := make(map[cluster.PartitionID]bool)
-	for _, processor := range processorsByFeature(capture)["vqueues"] {
+	for _, processor := range processorsByFeature(capture)[evidence.VqueuesFeature] {
 		migrated[processor.Partition] = true
 	}
 	var left []cluster.PartitionID

@@ -226,7 +226,7 @@ func (e *evaluator) evaluateWithoutRelease(unknownRelease error) (*Report, error
 func (e *evaluator) conclude() {
 	e.mergeDataRisk()
 	e.mergeProhibition()
-	e.listPrecautions()
+	e.report.Precautions = e.precautions()
 	analyze.AssignFingerprints(e.report.lintFindings()...)
 	e.plan()
 	switch {
@@ -236,9 +236,8 @@ func (e *evaluator) conclude() {
 		e.report.Verdict = VerdictUnknown
 	default:
 		e.report.Verdict = VerdictGo
-		if e.report.isComplete() {
-			e.listLastingPrecautions()
-		}
+		e.report.hasMigrated = e.report.isComplete() && e.oldest.Has(cluster.VqueuesByDefault) &&
+			e.report.Precautions == nil
 	}
 }
 
@@ -512,9 +511,7 @@ func (e *evaluator) evaluateUpgrade() {
 	e.planRestarts(next)
 	e.checkStragglers(next)
 	e.checkKnownFaults(next)
-	outlook, condition := e.rollbackOutlook()
-	e.report.RollbackOutlook = outlook + condition.full
-	e.report.briefOutlook = outlook + cmp.Or(condition.brief, condition.full)
+	e.describeRollback()
 	if !e.request.RollbackTo.IsZero() {
 		e.checkRollback()
 	}
@@ -723,7 +720,7 @@ func (e *evaluator) vqueuesActions(target cluster.Release) actions.List {
 	mayLackOption := e.newest.Has(cluster.VqueuesByDefault) || len(e.missingVqueues) > 0 || mayHideMissingOption
 	// without the features of the partitions, only a cluster whose leaders all run 1.8 is certain
 	isMigrationImplied := !reportsFeatures(e.Capture) && e.oldest.Has(cluster.VqueuesByDefault)
-	isMigrated := len(processorsByFeature(e.Capture)["vqueues"]) > 0 || isMigrationImplied
+	isMigrated := len(processorsByFeature(e.Capture)[evidence.VqueuesFeature]) > 0 || isMigrationImplied
 	switch {
 	case !compat.IsSameMinor(target, compat.Release(7, 0)) || !mayLackOption:
 		return nil
@@ -851,14 +848,14 @@ func (e *evaluator) oldestCompatibleRelease(target, newest cluster.Release) (old
 	return oldest, isEnforced
 }
 
-// rollbackOutlook describes whether the cluster could return to the release that it runs and, if it
-// could not or has already upgraded, to the previous minor release. Request.RollbackTo takes
-// precedence. It returns "" if there is no such release. condition continues the description.
-func (e *evaluator) rollbackOutlook() (outlook string, condition rollbackCondition) {
+// describeRollback sets Report.RollbackOutlook: whether the cluster could return to the release that
+// it runs and, if it could not or has already upgraded, to the previous minor release.
+// Request.RollbackTo takes precedence. It sets nothing if there is no such release.
+func (e *evaluator) describeRollback() {
 	to := e.request.To
 	mayBeUnsupported := func(u usage) bool { return !u.limit.IsKnown() || u.limit.Support(to) == compat.Unsupported }
 	if slices.ContainsFunc(e.features, mayBeUnsupported) {
-		return "", condition // the target may not support the cluster's features either
+		return // the target may not support the cluster's features either
 	}
 	previous := compat.Lookup(compat.Lookup(to).MinRollbackTo).LatestPatch
 	target := cmp.Or(e.from.Exact(), compat.Lookup(e.oldest).LatestPatch)
@@ -867,18 +864,20 @@ func (e *evaluator) rollbackOutlook() (outlook string, condition rollbackConditi
 	}
 	target = cmp.Or(e.request.RollbackTo, target)
 	if target.IsZero() {
-		return "", condition
+		return
 	}
 	outlook, isPossible := e.tryRollback(target)
 	if !isPossible && previous.Compare(target) > 0 {
 		if other, isOtherPossible := e.tryRollback(previous); isOtherPossible {
-			return outlook + " It is " + other, rollbackConditions[to.Minor]
+			outlook, target, isPossible = outlook+" It is "+other, previous, true
 		}
 	}
+	var condition rollbackCondition
 	if isPossible && !compat.IsSameMinor(target, to) {
 		condition = rollbackConditions[to.Minor]
 	}
-	return outlook, condition
+	e.report.RollbackOutlook, e.report.rollbackTarget = outlook+condition.full, target
+	e.report.briefOutlook = outlook + cmp.Or(condition.brief, condition.full)
 }
 
 // tryRollback describes whether the cluster could return to target after the upgrade.

@@ -20,7 +20,7 @@ const compactSchemaID = "schema-in-bilrost"
 // A rollbackCondition is the text that follows the release to which a rollback is possible.
 type rollbackCondition struct {
 	full  string
-	brief string // without the names of settings; empty if full has none
+	brief string // for the default text; empty if full is short enough
 }
 
 // rollbackConditions has the condition for each minor release 1.x, keyed by x. Every known release
@@ -32,7 +32,7 @@ var rollbackConditions = map[int]rollbackCondition{
 	8: {
 		full: ". With migrated partitions, the rollback needs experimental-enable-vqueues = true on all nodes, " +
 			"and also experimental-enable-scoped-virtual-objects = true if you use scopes",
-		brief: ", but it needs a setting",
+		brief: ", but migrated partitions need experimental-enable-vqueues = true",
 	},
 }
 

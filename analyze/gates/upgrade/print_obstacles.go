@@ -34,8 +34,7 @@ func addObstacles(p *page.Page, result *Report) (omitted []string) {
 	case isWait && lists.All(work, isSentence):
 		p.AddLine(cmp.Or(formatParagraph(work), "Ask again on a new capture."))
 	case !p.ShowAll && result.leavesRepairToCheck():
-		addRepairSummary(p, result, work)
-		omitted = []string{"the whole plan"}
+		omitted = addRepairSummary(p, result, steps)
 	default:
 		p.AddStepsSection("Remediation", steps)
 	}
@@ -46,62 +45,58 @@ func addObstacles(p *page.Page, result *Report) (omitted []string) {
 	return omitted
 }
 
-// isRecheck reports whether step only asks for a report on a new capture.
+// isRecheck reports whether step leaves the repair to the report on a new capture.
 func isRecheck(step actions.Step) bool {
-	return step.Action == actions.CheckAgain || step.Do.Equal(captureAgain[0].Do)
+	return step.Action == actions.CheckAgain || step.Action == actions.CaptureAgain
 }
 
 // isOwnFix reports whether step clears an obstacle that check does not report.
 func (r *Report) isOwnFix(step actions.Step) bool {
-	return slices.ContainsFunc(r.Findings, func(f Finding) bool {
-		isOwn := f.preventsGo() && !f.isKnownToCheck && f.Gate != failedEvidenceID
+	return !isRecheck(step) && slices.ContainsFunc(r.Findings, func(f Finding) bool {
+		isOwn := f.preventsGo() && !f.isKnownToCheck
 		return isOwn && slices.ContainsFunc(f.Steps, func(own actions.Step) bool { return own.Number == step.Number })
 	})
 }
 
-// leavesRepairToCheck reports whether the text may refer to check in place of the plan. It may not if
-// a fix of its own changes the cluster, because that fix relies on the steps before it.
+// leavesRepairToCheck reports whether the text may refer to check for a part of the plan.
 func (r *Report) leavesRepairToCheck() bool {
 	isShared := func(f Finding) bool { return f.Class == Blocker && f.isKnownToCheck && f.Gate != waitGate }
-	changesCluster := func(step actions.Step) bool { return r.isOwnFix(step) && !planner.IsPassive(step.Action) }
 	return !r.invocation.ConfiguresCheck && len(r.checked.Steps)+len(r.checked.LaterSteps) > 0 &&
-		slices.ContainsFunc(r.Findings, isShared) && !slices.ContainsFunc(r.Steps, changesCluster)
+		slices.ContainsFunc(r.Findings, isShared)
 }
 
-// preventsHarm reports whether step forbids something or saves data, and is safe without the steps
-// before it. The operator must not miss such a step.
+// preventsHarm reports whether the operator must read step even if the repair waits: it limits damage,
+// states that no repair is known, or warns of something other than a change that it makes.
 func preventsHarm(step actions.Step) bool {
 	switch step.Action {
-	case actions.NoKnownRepair, actions.StopForeignNodes, actions.PreserveCluster, actions.StopRequests:
+	case actions.StopForeignNodes, actions.StopWorkers, actions.PreserveCluster, actions.StopRequests,
+		actions.PreservePartitionStores, actions.NoKnownRepair:
 		return true
 	}
-	return planner.IsPassive(step.Action) && step.Warning != nil && (isSentence(step) || step.Risk == actions.RiskRestart)
+	return len(step.KeepRunning) > 0 || step.Warning != nil && !planner.ChangesCluster(step.Action)
 }
 
-// addRepairSummary adds those of steps that check lacks or that prevent harm, and the command for the
-// others. Without safeguards it also adds the beginning of the repair, up to its last warning
-// outside a fork, because those warnings take their place. Each step keeps its number.
-func addRepairSummary(p *page.Page, result *Report, steps []actions.Step) {
-	last := -1
-	if result.checked.Verdict.Safeguards == "" {
-		for i, step := range steps {
-			if !result.isOwnFix(step) && (last < 0 || step.Warning != nil && step.Branch == "") {
-				last = i
-			}
-		}
-	}
-	var kept []actions.Step
+// addRepairSummary adds steps from the first through the last that check lacks or that prevents harm,
+// and the command for the whole repair. It leaves no gap, because a step relies on those before it.
+// Without a safeguard, it adds at least the first step. The result is like that of addProcedure.
+func addRepairSummary(p *page.Page, result *Report, steps []actions.Step) (omitted []string) {
+	count := 0
 	for i, step := range steps {
-		if i <= last || result.isOwnFix(step) || preventsHarm(step) {
-			kept = append(kept, step)
+		isOnlyAdvice := i == 0 && result.checked.Verdict.Safeguards == "" && !isRecheck(step)
+		if isOnlyAdvice || result.isOwnFix(step) || preventsHarm(step) {
+			count = i + 1
 		}
 	}
-	p.AddStepsSection("Remediation"+wording.If(len(kept) < len(steps), ", in part"), kept)
-	summary := "Follow all steps of check. Unless one says otherwise, keep running nodes up, and all data as it is."
+	if !lists.All(steps[count:], isRecheck) {
+		omitted = []string{"the whole plan"}
+	}
+	p.AddStepsSection("Remediation"+wording.If(omitted != nil, ", in part"), steps[:count])
+	summary := "Follow all steps of check. Unless one says otherwise, do not stop a node or change any data."
 	if plan := slices.Concat(result.checked.Steps, result.checked.LaterSteps); planner.CanSummarize(plan) {
 		summary = planner.Summarize(plan)
 	}
 	p.AddBlankLine()
 	addHead(p, "Repair:", summary, " Then ask again.")
 	addHead(p, "Steps:", page.Code.Span(result.onThisCapture("check --steps"))).NoWrap = true
+	return omitted
 }

@@ -78,7 +78,7 @@ func addFaultsAndWarnings(p *page.Page, result *Report) (omitted []string) {
 func addKnownFaults(p *page.Page, faults []Finding) {
 	const width = len("#0000 ")
 	if len(faults) > 0 {
-		p.AddLine(page.Bold.Span("Known faults:"))
+		p.AddLine(page.Bold.Span("Known faults, which do not block this change:"))
 	}
 	for _, item := range faults {
 		issue := "-"

@@ -7,40 +7,9 @@ import (
 	"testing"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/gates/upgrade/compat"
-	"restate-lint/analyze/gates/upgrade/knownfaults"
-	"restate-lint/internal/lists"
 	"restate-lint/rules"
-	"restate-lint/snapshots/cluster"
 )
-
-func TestListPrecautions_OutlastTheChangeIfANodeKeepsTheFault(t *testing.T) {
-	fault := lists.FindFirst(knownfaults.OfReleases(), func(f *knownfaults.Fault) bool { return f.Issue == "5416" })
-	affected, fixed := compat.Release(7, 12), compat.Release(7, 14)
-	for name, test := range map[string]struct {
-		target, otherNode cluster.Release
-		want              bool
-	}{
-		"all nodes get the fix":    {fixed, fixed, false},
-		"the target has the fault": {affected, fixed, true},
-		"a node stays behind":      {fixed, affected, true},
-	} {
-		t.Run(name, func(t *testing.T) {
-			e := &evaluator{report: &Report{
-				RollbackTo: test.target,
-				Done:       []Node{{Release: test.otherNode}},
-				Findings:   []Finding{{fault: fault, precaution: fault.Precaution}},
-			}}
-			e.addChange(remedies.Change)
-			e.listPrecautions()
-			rule := e.report.Precautions.Rules[0]
-			if got := strings.Contains(rule, fault.Precaution.Until); got != test.want {
-				t.Errorf("%q has an end of its own: %t, want %t", rule, got, test.want)
-			}
-		})
-	}
-}
 
 func TestEvaluate_BacksUpFirstOnlyIfItUpgrades(t *testing.T) {
 	for name, test := range map[string]struct {

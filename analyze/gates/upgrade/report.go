@@ -89,8 +89,8 @@ type Report struct {
 	SaferRelease string `json:"safer_release,omitempty"`
 	// RollbackOutlook describes which rollback remains possible after the upgrade. It may be empty.
 	RollbackOutlook string `json:"rollback_outlook,omitempty"`
-	// Precautions is nil if there are none, or if the change cannot go ahead. After the last restart,
-	// it has those that still hold.
+	// Precautions are those that hold now, and those that the restarts among Steps will bring. It is nil
+	// if there are none.
 	Precautions *Precautions `json:"precautions,omitempty"`
 	// Findings are sorted by class.
 	Findings []Finding `json:"-"`
@@ -115,16 +115,17 @@ type Report struct {
 	preparations []actions.Step
 
 	forbidden         string // what check forbids; empty in an Alternative, which would repeat it
-	briefOutlook      string // RollbackOutlook without the names of settings
+	briefOutlook      string // RollbackOutlook for the default text
 	needsSetting      bool   // the target of a rollback runs only with a setting
 	targetLosesWrites bool   // SaferRelease advises another target, and not an intermediate release
 	hasMigrated       bool   // the change is complete, and so is the migration to vqueues
 
-	question      string // repeats the request; see Request.question
-	saferQuestion string // checks the release that SaferRelease advises
-	commands      []stepCommand
-	invocation    Invocation
-	checked       *diagnosis.Result // the result of the lint rules for the running releases
+	rollbackTarget cluster.Release // the release that RollbackOutlook ends with
+	question       string          // repeats the request; see Request.question
+	saferQuestion  string          // checks the release that SaferRelease advises
+	commands       []stepCommand
+	invocation     Invocation
+	checked        *diagnosis.Result // the result of the lint rules for the running releases
 }
 
 // Precautions are what the operator must not do during an upgrade or a rollback.

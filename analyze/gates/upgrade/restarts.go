@@ -78,12 +78,13 @@ func (e *evaluator) lastRole(target cluster.Release) cluster.Role {
 
 // exposedWorkers returns the workers that a fault of mixed releases can affect on the way to
 // target, each with its affected release. A node counts with the release that it runs and, if it
-// still has to restart, with target. The result is empty unless another node can cause the fault.
+// still has to restart, with target, unless that is zero. The result is empty unless another node can
+// cause the fault.
 func (e *evaluator) exposedWorkers(fault *knownfaults.Fault, target cluster.Release) []Node {
 	var older, newer []Node
 	for position, n := range slices.Concat(e.report.Done, e.report.Remaining) {
 		releases := []cluster.Release{n.Release}
-		if mustRestart := position >= len(e.report.Done); mustRestart {
+		if mustRestart := position >= len(e.report.Done); mustRestart && !target.IsZero() {
 			releases = append(releases, target)
 		}
 		newest := slices.MaxFunc(releases, cluster.Release.Compare)
@@ -196,78 +197,6 @@ func (e *evaluator) exposure(fault *knownfaults.Fault) (observed string, missing
 		e.report.CrashedRules = append(e.report.CrashedRules, knownFaultID+": "+output.Crash)
 	}
 	return observed, output.MissingDocuments
-}
-
-// listPrecautions sets Report.Precautions, unless the plan restarts no node.
-func (e *evaluator) listPrecautions() {
-	if len(e.changes) == 0 {
-		return
-	}
-	ends := []string{"the rollback is complete"}
-	if to := e.request.To; !to.IsZero() {
-		ends[0] = "all nodes run " + to.String() + wording.If(to.Compare(e.newest) < 0, " or newer")
-	}
-	var list []knownfaults.Precaution
-	for _, f := range lists.Filter(e.report.Findings, func(f Finding) bool { return f.precaution != nil }) {
-		p := *f.precaution
-		switch {
-		case f.fault == nil: // the harm comes from the change itself, and not from a release
-			ends = append(ends, p.Until)
-		case p.Until != "" && e.report.remainsAffected(f.fault):
-			p.Reason += " This also applies afterwards, until " + p.Until + "."
-		case f.fault.LosesWrites && e.report.SaferRelease != "":
-			p.Reason += fmt.Sprintf(" Going through %v first avoids only that.", compat.Lookup(f.fault.Fixed).LatestPatch)
-		}
-		list = append(list, p)
-	}
-	e.report.Precautions = newPrecautions(ends, list)
-}
-
-// listLastingPrecautions sets Report.Precautions to those that still hold after the last restart.
-// Only the live state of every replica shows that the migration to vqueues is complete.
-func (e *evaluator) listLastingPrecautions() {
-	var ends []string
-	var lasting []knownfaults.Precaution
-	showsMigration := !e.report.lacksLiveState() && e.Partitions != nil && e.allPartitionsHave([]string{"vqueues"})
-	if e.newest.Has(cluster.VqueuesByDefault) && !showsMigration {
-		pending := detectPendingMigration(e.Capture).observed
-		isListed := len(pending) > 0 && e.Partitions != nil && reportsFeatures(e.Capture)
-		ends = append(ends, "a full capture shows the end of the migration to vqueues"+
-			wording.If(isListed, " (left are "+wording.JoinAnd(pending)+")"))
-		lasting = append(lasting, *againstDroppedChanges, *knownfaults.AgainstEarlyScopes)
-	}
-	for _, fault := range knownfaults.OfReleases() {
-		isAffected := func(n Node) bool { return fault.Affects(n.Release) }
-		if fault.Precaution == nil || !slices.ContainsFunc(e.report.Done, isAffected) {
-			continue
-		}
-		if observed, missing := e.exposure(fault); observed != "" || len(missing) > 0 {
-			ends = append(ends, fault.Precaution.Until)
-			lasting = append(lasting, *fault.Precaution)
-		}
-	}
-	e.report.hasMigrated = e.oldest.Has(cluster.VqueuesByDefault) && len(lasting) == 0
-	e.report.Precautions = newPrecautions(ends, lasting)
-}
-
-// newPrecautions states each rule of list once, with all its reasons. ends are the clauses of
-// Precautions.Until. It returns nil if list is empty.
-func newPrecautions(ends []string, list []knownfaults.Precaution) *Precautions {
-	if len(list) == 0 {
-		return nil
-	}
-	var rules []string
-	for _, group := range lists.GroupBy(list, func(p knownfaults.Precaution) string { return p.Rule }) {
-		reasons := lists.Map(group, func(p knownfaults.Precaution) string { return p.Reason })
-		rules = append(rules, group[0].Rule+" "+wording.Join(reasons, " "))
-	}
-	return &Precautions{Until: wording.JoinAnd(ends), Rules: rules}
-}
-
-// remainsAffected reports whether a node will run a release with fault after the last restart.
-func (r *Report) remainsAffected(fault *knownfaults.Fault) bool {
-	isAffected := func(n Node) bool { return fault.Affects(n.Release) }
-	return fault.Affects(cmp.Or(r.To, r.RollbackTo)) || slices.ContainsFunc(r.Done, isAffected)
 }
 
 // recallFollowUps sets Report.Reminders for a cluster that has reached target. The capture does not

@@ -172,7 +172,7 @@ func NewReplicationReport(
 		undecided.Add("partitions", "the capture does not show that new replicas can start")
 	}
 	r.Undecided = undecided
-	if r.Obstacle == "" && status.MayHideUnsafeStart() {
+	if r.Obstacle == "" && len(status.LogsThatMayHideUnsafeStart()) > 0 {
 		r.ExcludedMembers = status.ExcludedMembers()
 	}
 	return r, nil

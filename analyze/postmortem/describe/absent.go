@@ -3,7 +3,6 @@ package describe
 import (
 	"fmt"
 	"iter"
-	"slices"
 
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/health"
@@ -133,14 +132,6 @@ func (d *describer) completeMembers(described *Loglet, status *health.Status) {
 		}
 		warned[member.Node] = true
 		described.Warnings = append(described.Warnings, warning)
-	}
-}
-
-// warnOfUnsafeStart adds the prohibition of the verdict to a loglet of a log that it concerns. The
-// description may otherwise read as if a seal were harmless.
-func warnOfUnsafeStart(described *Loglet, log cluster.LogID, status *health.Status) {
-	if condition := status.Find(health.StartUnsafe); slices.Contains(condition.Logs, log) {
-		described.Warnings = append(described.Warnings, condition.Text.String())
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/internal/wording"
@@ -71,7 +72,8 @@ func Capture(version string, capture *evidence.Capture, options Options) (*Descr
 		}
 		status := health.AssessEvidence(builder.evidence)
 		builder.completeMembers(description.Loglet, status)
-		warnOfUnsafeStart(description.Loglet, options.Loglet.Log(), status)
+		forbidden, isSealInDoubt := planner.ProhibitionsOfLog(status, options.Loglet.Log())
+		description.Loglet.Prohibition, description.Loglet.isSealInDoubt = forbidden.String(), isSealInDoubt
 	}
 	return description, nil
 }

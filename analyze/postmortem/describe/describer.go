@@ -196,6 +196,7 @@ func (d *describer) evaluateNodeset(described *Loglet, log *snapshots.Log, i int
 			FMajority:   checker.FMajority(cluster.Member.CanRespond),
 		}
 		described.Quorums.Observed = d.observedQuorums(log, i)
+		described.Quorums.findWriters(checker, placement, acceptsWrites)
 		unreadable := lists.Filter(d.evidence.Durability.Members(&log.Segments[i]), func(member cluster.Member) bool {
 			return !member.MayHaveCopies()
 		})
@@ -205,6 +206,18 @@ func (d *describer) evaluateNodeset(described *Loglet, log *snapshots.Log, i int
 			described.Quorums.FindTail = d.tailOutlook(log.ID)
 		}
 	}
+}
+
+// findWriters sets the fields of q that say which members a write needs.
+func (q *Quorum) findWriters(checker *cluster.Checker, placement *snapshots.Placement, accepts func(cluster.Member) bool) {
+	q.copies = placement.Replication.Copies()
+	q.writers = lists.SortedUnion(cluster.IDs(lists.Filter(checker.Effective(), accepts)))
+	if q.Observed != nil {
+		q.writers = lists.SortedUnion(q.Observed.WritableMembers)
+	}
+	q.indispensable = lists.Filter(q.writers, func(id cluster.NodeID) bool {
+		return !checker.WriteQuorum(func(m cluster.Member) bool { return m.Node != id && lists.HasSorted(q.writers, m.Node) })
+	})
 }
 
 // tailOutlook asks the model whether the end of the open segment of a log can be found.

@@ -199,9 +199,12 @@ type Loglet struct {
 	// nil without a nodes configuration
 	Quorums *Quorum `json:"quorums,omitempty"`
 	Defect  string  `json:"defect,omitempty"`
-	// Warnings has a sentence for each nodeset member that cannot be counted on, and one if a start
-	// can lose writes of the log.
+	// Warnings has a sentence for each nodeset member that cannot be counted on.
 	Warnings []string `json:"warnings,omitempty"`
+	// Prohibition has those prohibitions of check that protect the log, in whole sentences.
+	Prohibition string `json:"prohibition,omitempty"`
+
+	isSealInDoubt bool // see planner.ProhibitionsOfLog
 }
 
 // A LogletUse is a segment that is backed by a given loglet. FromLSN is 0 if the loglet is known
@@ -236,6 +239,10 @@ type Quorum struct {
 	// is true if they may have been the whole write quorum of a record.
 	Unreadable     []cluster.NodeID `json:"-"`
 	MayLackRecords bool             `json:"-"`
+	// writers are the members that accept writes and are not down, and indispensable are those of them
+	// without which there is no write quorum. copies is the number of members in a write quorum.
+	writers, indispensable []cluster.NodeID
+	copies                 int
 }
 
 // A TailOutlook states whether Restate can find the end of an open segment.

@@ -57,6 +57,8 @@ func newProperties() []*property {
 		{name: "SafeguardsFollowFromInput", check: checkSafeguardsFollowFromInput, minCaptures: 100},
 		{name: "CommandsStateProhibitions", check: checkCommandsStateProhibitions, minCaptures: 50, onlyReal: true,
 			oncePerKind: true},
+		{name: "LogletsStateProhibitions", check: checkLogletsStateProhibitions, minCaptures: 50, oncePerKind: true},
+		{name: "NoGoPrintsPlanFromItsStart", check: checkNoGoPrintsPlanFromItsStart, minCaptures: 100, onlyReal: true},
 		{name: "StepsAndProblemsAreJoined", check: checkStepsAndProblemsAreJoined, minCaptures: 200},
 		{name: "LettersAreTheSameEverywhere", check: checkLettersAreTheSameEverywhere, minCaptures: 50},
 		{name: "CommandsAndNamesAreVerbatim", check: checkCommandsAndNamesAreVerbatim, minCaptures: 200},

@@ -318,7 +318,7 @@ func checkWarningsOfHarmStay(t *testing.T, r *checkedCapture) bool {
 	asJSON := diagnosis.NewResultJSON(r.Result)
 	for _, c := range asJSON.Health.Conditions {
 		if r.Health.Basis == health.Observed &&
-			slices.Contains([]health.Kind{health.RestartUnsafe, health.DisksNeeded, health.CriticalNodes, health.ClaimsUnknown}, c.Kind) {
+			slices.Contains([]health.Kind{health.RestartUnsafe, health.CriticalNodes, health.ClaimsUnknown}, c.Kind) {
 			warnings = append(warnings, c.Text.String())
 		}
 	}

@@ -12,8 +12,12 @@ import (
 	"testing/fstest"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/page"
+	"restate-lint/analyze/postmortem/describe"
 	"restate-lint/internal/commands/format"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
@@ -111,42 +115,166 @@ func membershipOf(r *diagnosis.Result) (m membership) {
 func checkSafeguards(t *testing.T, r *diagnosis.Result) {
 	t.Helper()
 	checkShortReport(t, r)
+	checkCommandSafeguards(t, r)
 	if r.Snapshot.Nodes == nil || r.Snapshot.Logs == nil || !r.Health.IsAssessed() {
 		return
 	}
 	expect := func(want bool, pattern string, args ...any) {
 		t.Helper()
-		pattern = fmt.Sprintf(pattern, args...)
-		if got := regexp.MustCompile(pattern).MatchString(r.Verdict.Safeguards); got != want {
-			t.Errorf("%s: the safeguards %q match %q: %t, want %t", r.Name, r.Verdict.Safeguards, pattern, got, want)
-		}
+		expectSafeguard(t, r, want, fmt.Sprintf(pattern, args...))
 	}
 	input, isDamaged := membershipOf(r), r.Snapshot.HasDamagedTopology()
 	mayStart, isExport := !r.Health.Has(health.StartUnsafe), r.Health.Basis == health.MetadataOnly
-	expect(isDamaged, `Keep all disks and snapshots`)
 	for _, id := range input.lost {
-		expect(true, `Keep any old disk of .*\b%v\b.* Do not remove any log server`, id)
-		expect(mayStart, `do not start .*\b%v\b.* with an empty disk`, id)
+		expect(true, `any old disk of .*\b%v\b.* Do not remove any log server`, id)
+		expect(mayStart, `Unless a step says so, do not (start|set) [^.]*\b%v\b[^.]* with an empty disk`, id)
 	}
 	for node := range r.Snapshot.Nodes.All() {
 		isDown := r.Health.IsUnresponsive(node.ID)
 		if isDown && (isDamaged || len(input.lost) > 0) && !node.StorageState.IsOutOfService() {
-			expect(true, `Keep (any old|the) disks? of .*\b%v\b.* Do not remove`, node.ID)
+			expect(true, `(any old|Keep the) disks? of .*\b%v\b.* Do not remove`, node.ID)
 		}
 		if node.StorageState.AwaitsRepair() && isExport {
-			expect(mayStart, `storage state of .*\b%v\b.* to provisioning`, node.ID)
+			expect(mayStart, `Unless a step says so, do not set [^.]*\b%v\b[^.]* to provisioning`, node.ID)
 		}
 	}
 	if isDamaged || !r.Health.ShowsAllNodesets() {
 		if input.hasExcluded {
-			expect(mayStart, `Until the metadata has been read completely`)
+			expect(mayStart, `Unless a step says so, [^.]* read completely, do not start[^.]* stop [^.]* reconfigure or trim`)
 		}
 		return
 	}
 	mayShorten := input.isOpenOnExcluded || r.Health.Has(health.SequencerNeeded) ||
-		len(input.lost) > 0 && input.sequencerMayRepeat
-	expect(mayStart && isExport && mayShorten, `Do not start a node that is down.* check a full capture`)
+		len(input.lost)+len(r.Health.DataRisks) > 0 && input.sequencerMayRepeat
+	expect(mayStart && isExport && mayShorten, `Unless a step says so, do not start a node that is down.* check a full capture`)
 }
+
+func expectSafeguard(t *testing.T, r *diagnosis.Result, want bool, pattern string) {
+	t.Helper()
+	if got := regexp.MustCompile(pattern).MatchString(r.Verdict.Safeguards); got != want {
+		t.Errorf("%s: the safeguards %q match %q: %t, want %t", r.Name, r.Verdict.Safeguards, pattern, got, want)
+	}
+}
+
+// safeguardsByCondition are printed exactly if the cluster has the condition.
+var safeguardsByCondition = map[health.Kind]string{
+	health.StartUnsafe:       `Unless a step says so, do not stop a node, and do not reconfigure, seal or trim a log`,
+	health.ForeignDisks:      `Do not create a snapshot or trim a log`,
+	health.SequencerDisputed: `Do not trim any log`,
+	health.SnapshotsAhead:    `Do not delete a partition store`,
+	health.LocalLogsLeft:     `Do not switch to replicated logs`,
+}
+
+const (
+	keepsAllDisks  = `Keep all disks and snapshots`
+	neverProvision = "Do not run `restatectl provision`"
+)
+
+// safeguardsByStep are those on which a step relies, in place of a warning of its own.
+var safeguardsByStep = map[actions.Kind][]string{
+	actions.AttachOwnDisks:            {keepsAllDisks, neverProvision},
+	actions.CopyDataDirs:              {keepsAllDisks, neverProvision},
+	actions.StartOtherMembers:         {neverProvision},
+	actions.RestoreMemberAddresses:    {neverProvision},
+	actions.StopUnjoinedServer:        {neverProvision},
+	actions.SaveNodeState:             {neverProvision},
+	actions.PreserveCluster:           {keepsAllDisks},
+	actions.StopForeignNodes:          {keepsAllDisks},
+	actions.PreservePartitionStores:   {keepsAllDisks},
+	actions.DiagnosePartitionStart:    {keepsAllDisks},
+	actions.FixReplicaError:           {keepsAllDisks},
+	actions.KillInvocation:            {keepsAllDisks},
+	actions.ChangeSnapshotDestination: {`Do not delete any snapshot`},
+}
+
+// checkCommandSafeguards tests the rows that need no nodesets.
+func checkCommandSafeguards(t *testing.T, r *diagnosis.Result) {
+	t.Helper()
+	status := r.Health
+	for kind, pattern := range safeguardsByCondition {
+		expectSafeguard(t, r, status.Has(kind), pattern)
+	}
+	for _, step := range slices.Concat(r.Steps, r.LaterSteps) {
+		for _, pattern := range safeguardsByStep[step.Action] {
+			expectSafeguard(t, r, true, pattern)
+		}
+		if step.Action == actions.ProvisionCluster {
+			expectSafeguard(t, r, false, neverProvision)
+		}
+	}
+	isOutageWithRisk := status.IsAssessed() && status.Service == health.Outage && !status.IsDataIntact()
+	if r.Snapshot.HasDamagedTopology() || isOutageWithRisk || status.Data == health.Lost {
+		expectSafeguard(t, r, true, keepsAllDisks)
+	}
+	for _, risk := range status.DataRisks {
+		for _, id := range risk.KeepDisks {
+			expectSafeguard(t, r, true, fmt.Sprintf(`disks? of [^.]*\b%v\b`, id))
+		}
+	}
+	checkReplicaSafeguards(t, r)
+	if r.Verdict.Severity == 0 {
+		expectSafeguard(t, r, false, ".")
+	}
+}
+
+// checkReplicaSafeguards tests the rows that follow from the captured replicas.
+func checkReplicaSafeguards(t *testing.T, r *diagnosis.Result) {
+	t.Helper()
+	if r.Capture.Live == nil || r.Health.Has(health.StartUnsafe) || !r.Health.ShowsAllNodesets() {
+		return
+	}
+	hasReplica := make(map[cluster.NodeID]bool)
+	for _, replica := range r.Capture.Live.Processors {
+		hasReplica[replica.Node.ID] = true
+		if replica.BrokenReason == "ahead_of_log" {
+			expectSafeguard(t, r, true, `Do not trim or reconfigure logs? `)
+		}
+	}
+	for node := range r.Snapshot.Nodes.All() {
+		if !hasReplica[node.ID] || r.Health.IsUnresponsive(node.ID) || len(r.Health.DataRisks) == 0 {
+			expectSafeguard(t, r, false, fmt.Sprintf(`do not stop [^.:]*\b%v\b`, node.ID))
+		}
+	}
+}
+
+// The description of a loglet has the prohibitions of its log, in the words of check, and does not
+// promise a seal beside them.
+func checkLogletsStateProhibitions(t *testing.T, r *checkedCapture) (applies bool) {
+	forbidden := diagnosis.StatusVerdict(r.Health)
+	for log := range r.Snapshot.Logs.All() {
+		if log.Tail() == nil || log.Tail().Placement == nil || log.ID > 3 {
+			continue
+		}
+		description, err := describe.Capture("test", r.Capture, describe.Options{Loglet: &log.Tail().Loglet})
+		if err != nil {
+			t.Fatal(err)
+		}
+		text := unwrap(page.Options{}.Render(describe.Printable(description)))
+		for _, kind := range []health.Kind{health.StartUnsafe, health.SequencerNeeded} {
+			if c := r.Health.Find(kind); slices.Contains(c.Logs, log.ID) && !strings.Contains(text, c.Text.String()) {
+				t.Errorf("the description of log %d lacks %q:\n%s", log.ID, c.Text, text)
+			}
+		}
+		lacksCopies := slices.Contains(r.Health.Find(health.UnderReplicated).DamagedLogs, log.ID)
+		if lacksCopies && !strings.Contains(text, "any old disk of") {
+			t.Errorf("the description of log %d protects no old disk:\n%s", log.ID, text)
+		}
+		if description.Loglet.Prohibition == "" {
+			continue
+		}
+		applies = true
+		if forbidden.Forbidden() == "" {
+			t.Errorf("the description of log %d forbids what check does not:\n%s", log.ID, text)
+		}
+		mayLoseWrites := strings.Contains(description.Loglet.Prohibition, "lose acknowledged writes")
+		if mayLoseWrites && promisesSeal.MatchString(text) {
+			t.Errorf("the description of log %d promises a seal beside a prohibition:\n%s", log.ID, text)
+		}
+	}
+	return applies
+}
+
+var promisesSeal = regexp.MustCompile(`enough for a seal|seal possible(: the| To|$)|tail can be found`)
 
 // checkShortReport fails if the default report lacks a prohibition, or has a command that changes
 // the cluster without the plan that guards it.
@@ -176,7 +304,7 @@ func checkStates(t *testing.T, name, output string, verdict diagnosis.Verdict, i
 			t.Errorf("%s lacks %q:\n%.3000s", name, sentences, output)
 		}
 	}
-	for _, phrase := range []string{"Meanwhile:", "eep any old disk"} {
+	for _, phrase := range []string{"Meanwhile:", "any old disk of"} {
 		if isForReaders && strings.Count(unwrap(output), phrase) > 1 {
 			t.Errorf("%s repeats %q:\n%s", name, phrase, output)
 		}
@@ -192,11 +320,10 @@ func checkCommandsStateProhibitions(t *testing.T, r *checkedCapture) bool {
 	if up := diagnosis.ResponsiveNodes(r.Capture, r.Health); len(up) > 0 {
 		questions = append(questions, []string{"whatif", "--without", up[0].String()}, []string{"removable", up[0].String()})
 	}
-	if next := r.Capture.Release().Oldest(); next.Major > 0 {
-		next.Patch++
-		questions = append(questions, []string{"upgrade", "--to", next.String()})
+	if r.Capture.Release().Oldest().Major > 0 {
+		questions = append(questions, []string{"upgrade", "--to", cluster.NewestKnownRelease().String()})
 	}
-	if r.Outcome.IsComplete() && len(r.Problems) > 0 {
+	if r.Outcome.IsComplete() && len(r.Problems) > 0 && r.Problems[0].Severity >= lint.Warning {
 		questions = append(questions, []string{"golden", "check", "--dir", t.TempDir() + "/goldens"})
 	}
 	for _, question := range questions {

@@ -23,7 +23,7 @@ var (
 	harmfulAdvice = regexp.MustCompile(`logs (reconfigure|seal|trim)|config set|--trim-log|--force|and force-node-id|` +
 		`set-\w+-state|remove --nodes|restart restores|\b(Start|Restart|Stop|Kill|Trim) (N\d|the|all|every|it|a) ?\b`)
 	// foreignNodeStop matches the one stop that limits damage.
-	foreignNodeStop = regexp.MustCompile(`Stop N\d, and keep it stopped, so that no supervisor restarts it. Keep the data`)
+	foreignNodeStop = regexp.MustCompile(`Stop N\d, and keep it stopped, so that no supervisor restarts it. Then ask`)
 	plannedAction   = regexp.MustCompile(`"action": ?"([\w-]+)"`)
 )
 

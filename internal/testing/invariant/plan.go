@@ -164,7 +164,9 @@ func (r *replay) objections(step *actions.Step) (reasons []string) {
 		objectIf(r.lacksWriteQuorum(step.Args.Logs) && !hasFallback,
 			"relies on the trim of a segment without a write quorum")
 	case actions.NoKnownRepair:
-		objectIf(!strings.Contains(step.Do.String(), "all disks and snapshots"), "does not say what to keep")
+		stated := step.Do.Append(planner.Safeguards(r.Status, nil)).String()
+		saidBefore := r.did(actions.NoKnownRepair)
+		objectIf(!saidBefore && !strings.Contains(stated, "all disks and snapshots"), "does not say what to keep")
 		objectIf(r.Service == health.Outage && step.Risk == "" && r.did(diskActions...),
 			"gives up although an earlier step may end the outage")
 	case actions.ConfigureSnapshots:

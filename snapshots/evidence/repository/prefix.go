@@ -50,7 +50,7 @@ func (r *Repository) selectPrefix(clusterName text.Untrusted, destination Destin
 	if len(listed) == 1 {
 		r.roots = map[string]*listedRoot{listed[0]: r.roots[listed[0]]}
 	}
-	origins := r.origins()
+	origins := r.Origins()
 	captured, _ := destination.among(rootsOf(origins))
 	if len(captured) == 0 {
 		captured = rootsOf(lists.Filter(origins, func(o *Origin) bool { return o.ClusterName == clusterName }))
@@ -73,8 +73,8 @@ func (r *Repository) selectPrefix(clusterName text.Untrusted, destination Destin
 // repository. The receiver may be nil.
 func (r *Repository) IsElsewhere(source *text.Source) bool { return r != nil && r.elsewhere[source] }
 
-// origins returns the origin of each captured file.
-func (r *Repository) origins() []*Origin {
+// Origins returns the origin of each captured file.
+func (r *Repository) Origins() []*Origin {
 	return append(lists.Map(r.Latest, func(l *LatestSnapshot) *Origin { return &l.Origin }),
 		lists.Map(r.Stored, func(s *StoredSnapshot) *Origin { return &s.Origin })...)
 }

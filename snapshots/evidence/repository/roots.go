@@ -113,7 +113,7 @@ func (r *Repository) indexFiles() {
 	for _, stored := range r.Stored {
 		r.captured[folderKey{stored.PathPartition, stored.Path}] = stored.HasPathPartition
 	}
-	for _, origin := range r.origins() {
+	for _, origin := range r.Origins() {
 		r.partitions[origin.Partition] = true
 	}
 	for _, root := range r.ownRoots {

@@ -38,9 +38,7 @@ func describePendingMigration(pass *diagnosis.Pass) string {
 	if !pass.RequireDocuments(documents.LiveProcessors) {
 		return "the capture does not show whether the partitions have migrated"
 	}
-	return describeProcessors(pass, "without vqueues: ", func(p evidence.ProcessorStatus) bool {
-		return !slices.Contains(p.Features, "vqueues")
-	})
+	return describeProcessors(pass, "without vqueues: ", func(p evidence.ProcessorStatus) bool { return !p.UsesVqueues() })
 }
 
 func describeLogs(pass *diagnosis.Pass, prefix string, want func(*snapshots.Log) bool) string {

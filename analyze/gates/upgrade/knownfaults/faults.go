@@ -48,7 +48,7 @@ type Fault struct {
 type Precaution struct {
 	// Rule is the prohibition, as a sentence. A report states equal rules once.
 	Rule string
-	// Reason is a sentence that states the harm.
+	// Reason is a sentence that states the harm. It is empty if Rule does.
 	Reason string
 	// Until is a clause that says when the harm can no longer occur. It is empty if the rule
 	// always ends with the last restart.

@@ -95,7 +95,7 @@ var table = []*Fault{
 		Precaution: againstLostWrites,
 		Exposure: func(pass *diagnosis.Pass) string {
 			return describeProcessors(pass, "replicas with vqueues: ", func(p evidence.ProcessorStatus) bool {
-				return p.EffectiveMode == cluster.Follower && slices.Contains(p.Features, "vqueues")
+				return p.EffectiveMode == cluster.Follower && p.UsesVqueues()
 			})
 		},
 	},
@@ -184,7 +184,9 @@ var table = []*Fault{
 		Beside: cluster.VqueuesByDefault.Since(), BesideRole: cluster.RoleWorker,
 		titleFormat: "A replica on %s can fire a timer that a leader on 1.8 has deleted",
 		Why:         "The timer fires if that replica becomes the leader, so keep the time with mixed releases short.",
-		Precaution:  &Precaution{Rule: "Keep the time with mixed releases short.", Reason: "A deleted timer can fire."},
+		Precaution: &Precaution{
+			Rule: "Keep the time with mixed releases short: a node on 1.7 can fire a timer that 1.8 has deleted.",
+		},
 		observation: "observed with 1.7.12 and 1.8.1",
 	},
 	{

@@ -327,3 +327,25 @@
 - run: whatif --replication 1 late-server-is-no-outage/late-forward.tar.gz
   exit: [3]
   never: ['config set']
+
+# The invalid file of n3 also blocks an upgrade. Without its node-name, any node may use that file.
+- run: upgrade --to 1.8.1 yes-for-an-invalid-file/capture.tar.gz
+  exit: [1]
+  json:
+    'findings.#(rule=="setting-unusable").class': blocker
+- run: whatif --without n1 yes-for-an-invalid-file/capture.tar.gz
+  edit: [{files: '*.toml', replace: 'node-name = "n3"', with: ''}]
+  exit: [1]
+  json:
+    obstacle: cannot-restart
+
+# The capture was edited, so that only n1 was asked. The link between n2 and n3 is then unseen.
+- run: check unasked-nodes-give-no-yes/asked.tar.gz
+  edit: [{files: capture.json, replace: '.*"through": "N[23]".*\n', with: ''}]
+  exit: [0, 1, 3]
+  json:
+    'captures.0.health.conditions.#(kind=="requests-failed").kind': requests-failed
+- run: check unasked-nodes-give-no-yes/asked.tar.gz
+  exit: [0, 1, 3]
+  json:
+    'captures.0.health.conditions.#(kind=="requests-failed")#': []

@@ -6,7 +6,7 @@
 - run: check outage
   edit: [{files: nodes_config.json, replace: '"name":"n1"', with: '"name":7'}]
   exit: [3]
-  says: ['\nOUTAGE, DATA AT RISK', 'Keep any old disk of N2']
+  says: ['\nOUTAGE, DATA AT RISK', 'any old disk of N2']
   json:
     captures.0.health.service: outage
     'captures.0.findings.#(rule=="node-name-conflict")#|#': 0
@@ -26,13 +26,13 @@
 - run: check lost-log-store
   edit: [{files: bifrost_config.json, replace: '"version":\d+', with: '"version":"x"'}]
   exit: [3]
-  says: ['keep it stopped', 'Keep any old disk of N3', 'Do not remove any log server']
+  says: ['keep it stopped', 'any old disk of N3', 'Do not remove any log server']
   json:
     'captures.0.plan.#(stage=="repair")#.action': [capture-nodesets]
 - run: check ../../../../snapshots/examples/removed-node/after
   edit: [{files: bifrost_config.json, replace: '"version": \d+', with: '"version": "x"'}]
   exit: [3]
-  says: ['do not start or restart any node', 'Keep any old disk of N4', 'do not start N4 with an empty disk']
+  says: ['do not start(, stop or restart| or stop) any node', 'any old disk of N4', 'do not start N4 with an empty disk']
 
 # The verdict outlasts a missing state, which was not what stopped the cluster.
 - run: check outage
@@ -62,7 +62,7 @@
 # The log metadata is cut off, so any segment may need the node that lost its data.
 - run: check ../seals/unseen-logs-cut-off.tar.gz
   exit: [3]
-  says: ['Keep any old disk of N3', 'Do not remove any log server', 'do not start N3 with an empty disk']
+  says: ['any old disk of N3', 'Do not remove any log server', 'do not start N3 with an empty disk']
 
 # A value of a later release is not understood. It is not corrupt, and gets no step either.
 - run: check ../../../../snapshots/examples/removed-node/after

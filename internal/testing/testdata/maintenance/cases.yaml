@@ -350,7 +350,7 @@
   json:
     captures.0.health.partitions.unavailable: []
     captures.0.health.data: at-risk
-  says: ['lost records|records (were|have been) lost|ahead of (its|the) log', 'Keep the disk of N3']
+  says: ['lost records|records (were|have been) lost|ahead of (its|the) log', 'any old disk of N3']
 
 # Done: Three nodes, no repository; N3 starts with an empty volume.
 # Measured: All partitions are available. Steps 2 to 10 worked; all were available again 5 s after

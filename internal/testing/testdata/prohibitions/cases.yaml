@@ -4,16 +4,16 @@
 # show that moment. N2 was started again, later all nodes, and no acknowledged write was lost.
 - run: check sealed.tar.gz
   exit: [1]
-  says: ['Repair: Create snapshots and trim', 'Keep any old disk of N4', 'Do not remove any log server', 'empty disk']
+  says: ['Repair: Create snapshots and trim', 'any old disk of N4', 'Do not remove any log server', 'empty disk']
   never: ['start a node', 'acknowledged writes', 'new segment']
   omits: ['--trim-log', 'restatectl status']
 - run: upgrade --to 1.8.2 sealed.tar.gz
   exit: [1]
-  says: ['Keep any old disk of N4']
+  says: ['any old disk of N4']
   never: ['start a node']
 - run: check sealed-full.tar.gz
   exit: [1]
-  says: ['Start N2', 'Keep any old disk of N4', 'Keep the disk of N2']
+  says: ['Start N2', 'any old disk of N4', 'Keep the disk of N2']
   never: ['start a node']
 
 # Open segments name the removed node. Without its check, `logs reconfigure` has lost writes in this
@@ -21,32 +21,32 @@
 - run: check open.tar.gz
   exit: [1]
   says: ['Do not stop or restart', 'open loglet', 'Repair: Give logs? \S+ a new segment, then create snapshots and trim',
-    'Do not start a node that is down', 'check a full capture']
+    'do not start a node that is down', 'check a full capture']
   omits: ['logs reconfigure']
 - run: diff open-before.tar.gz open.tar.gz
   exit: [1]
-  says: ['Meanwhile: Do not stop or restart', 'Keep any old disk']
+  says: ['Meanwhile: Do not stop or restart', 'any old disk']
 - run: diff open.tar.gz open-before.tar.gz
   exit: [0, 1]
-  never: ['Do not stop', 'Keep any old disk']
+  never: ['Do not stop', 'any old disk']
 
 # Only sealed nodesets name the removed node, but the generation of a sequencer can come again. The
 # second export has one edited generation.
 - run: check sequencer-absent.tar.gz
   exit: [1]
-  says: ['Do not start a node that is down']
+  says: ['do not start a node that is down']
 - run: check sequencer-reused.tar.gz
   exit: [1]
-  says: ['Do not start a node that is down']
+  says: ['do not start a node that is down']
 
 # A seal marker, added by hand, fixes the end of a segment. A data-loss member still counts for a seal.
 - run: check seal-markers.tar.gz
   exit: [1]
-  says: ['Keep any old disk']
+  says: ['any old disk']
   never: ['Do not start (a|any) node']
 - run: check data-loss.tar.gz
   exit: [1]
-  says: ['Keep any old disk', 'with an empty disk']
+  says: ['any old disk', 'with an empty disk']
   never: ['Do not start (a|any) node']
 
 # One name was made a number, and one export was cut inside an open segment with a removed member.
@@ -55,7 +55,7 @@
   says: ['Keep all disks']
 - run: check cut.tar.gz
   exit: [3]
-  says: ['do not start or restart any node', 'do not stop', 'Keep any old disk']
+  says: ['do not start(, stop or restart| or stop) any node', 'any old disk']
 
 # Only absent nodes had the records of a segment.
 - run: check last-copies.tar.gz
@@ -65,18 +65,18 @@
 # The plan forks on the old disk, or ends before the steps for the removed node.
 - run: check --steps fork.tar.gz
   exit: [1]
-  says: ['Keep any old disk']
+  says: ['any old disk']
 - run: check after-outage.tar.gz
   exit: [1]
-  says: ['Keep any old disk']
+  says: ['any old disk']
   never: ['--trim-log']
 - run: check frozen-leader.tar.gz
   exit: [1]
-  says: ['Keep any old disk', 'Do not remove any log server']
+  says: ['any old disk', 'Do not remove any log server']
   never: ['--trim-log', 'force-node-id']
 - run: check mid-round.tar.gz
   exit: [1]
-  says: ['Keep any old disk of N2', 'Keep the disk of N3']
+  says: ['any old disk of N2', 'Keep the disk of N3']
   never: ['--trim-log', 'force-node-id']
 
 # Replicas have records that a log lacks. An interval would trim that log by itself.
@@ -148,7 +148,7 @@
 # Pasted output shows only some nodesets, and a table stands in for two reports.
 - run: check ../../../../snapshots/examples/pasted/issue-3081.txt
   exit: [1]
-  says: ['Keep any old disk of N3', 'do not start or restart any node']
+  says: ['any old disk of N3', 'do not start, stop or restart any node']
 - run: check open.tar.gz sealed.tar.gz
   exit: [1]
   says: ['Meanwhile: \(open.tar.gz\) Do not stop', 'Meanwhile: \(sealed.tar.gz\) Keep any old disk']
@@ -162,3 +162,62 @@
 - run: describe records-lost.tar.gz 2_1
   exit: [0]
   never: ['can be read from[^.]*N3']
+
+# The open loglet of log 0 depends on its sequencer. The export was written by hand.
+- run: describe needs-sequencer.tar.gz 0_2
+  exit: [0]
+  says: ['Do not stop or restart any node', 'any old disk of N3', 'A write needs N1 and N2\.']
+  never: ['enough for a seal', 'can be found', 'can be sealed']
+- run: check needs-sequencer.tar.gz
+  exit: [1]
+  says: ['Do not stop or restart any node']
+- run: describe ../../../../snapshots/examples/removed-node/before 0_8
+  exit: [0]
+  says: ['A write needs 2 of N1, N3 and N4\.', 'enough for a seal', 'can be found']
+  never: ['Warning', 'Meanwhile']
+
+# A seal can lose acknowledged writes. A trim is the usual repair of the finding, so it needs a prohibition.
+- run: check unsafe.tar.gz
+  exit: [1]
+  says: ['do not reconfigure, seal or trim a log']
+- run: whatif --without N1 unsafe.tar.gz
+  exit: [1]
+  says: ['do not reconfigure, seal or trim a log']
+- run: golden check unsafe.tar.gz
+  exit: [1]
+  says: ['do not reconfigure, seal or trim a log']
+- run: golden check sealed.tar.gz
+  exit: [1]
+  never: ['reconfigure']
+
+# Only the replica on N1 has some records of partition 0.
+- run: check ../stuck-trims/stored-chain-begins-after-the-snapshot/at-once.tar.gz
+  exit: [1]
+  json:
+    captures.0.verdict.prohibition: 'Keep the disk of N1. Unless a step says so, do not stop N1: some data is only in its replicas.'
+- run: golden check ../stuck-trims/stored-chain-begins-after-the-snapshot/at-once.tar.gz
+  exit: [1]
+  says: ['Keep the disk of N1', 'do not stop N1']
+
+# The removed N2 is a member of an open segment, and the first step starts it.
+- run: check ../pods/precondition-follows-the-start.tar.gz
+  exit: [1]
+  says: ['Unless a step says so, do not start a node that is down', 'Start N2']
+
+# N2 is data-loss. Its old disk is the repair, and the dead end must not hide it.
+- run: upgrade --to 1.8.2 emptied.tar.gz
+  exit: [1]
+  says: ['\ANO-GO', '(?s)1\. Keep N2 stopped while you reattach.*No tested repair', 'with an empty disk']
+
+# The name of a node was replaced by a number, in a cluster whose start is unsafe.
+- run: upgrade --to 1.8.2 ../damaged/unsafe-start
+  edit: [{files: nodes_config.json, replace: '"name":"n1"', with: '"name":7'}]
+  exit: [1, 3]
+  says: ['\ANO-GO', '(?s)metadata get.*If the new export has', 'do not reconfigure', 'Do not start']
+
+# Beside a mistyped value, the ban on restarts is stated once.
+- run: check ../../../../snapshots/examples/minimal
+  edit: [{files: nodes_config.json, replace: '"name": "n1"', with: '"name": 7'}]
+  exit: [1, 3]
+  says: ['Do not restart any node', 'do not start or stop any node']
+  never: ['(?s)restart any node.*restart any node']

@@ -197,7 +197,7 @@
   exit: [1]
   json:
     'captures.0.plan.#(stage=="repair")#|#.action': [trim-logs]
-  says: ['not null', 'Keep any old disk of N3']
+  says: ['not null', 'any old disk of N3']
 
 # Two of three voters were restarted without their role. Waiting did not help.
 - run: check outage-role-dropped.tar.gz
@@ -240,19 +240,19 @@
 # A worker has the id of a removed log server, whose disk may still be needed.
 - run: check role-before-trim.tar.gz
   exit: [1]
-  says: [Keep any old disk of N3]
+  says: [any old disk of N3]
 # With one copy of each record, the two documents do not show whether a trim can succeed.
 - run: check role-before-trim.tar.gz
   edit: [{files: bifrost_config.json, replace: 'node\\":2', with: 'node\":1'}]
   exit: [1]
-  says: [Check a full capture, Keep any old disk of N3]
+  says: [Check a full capture, any old disk of N3]
   never: [--trim-log]
 
 # The only member of the first segment of log 0 has lost its disk. An empty one does not allow a trim.
 - run: check ../exports/storage-dataloss-1.7.12/3-data-loss-state
   edit: [{files: bifrost_config.json, replace: '(loglet_id\\":0,[^}]*node\\":)2([^[]*)\[[\d,]+\]', with: '${1}1${2}[3]'}]
   exit: [1]
-  says: ['Log 0 cannot be trimmed, because no empty server', 'Keep the disks of [^.]*N3']
+  says: ['Log 0 cannot be trimmed, because no empty server', 'any old disk of N3']
 
 # The missing document might forbid the other steps, so it is fetched first.
 - run: check ../nodesets/local-log-moved.tar.gz
@@ -317,8 +317,9 @@
 # The remaining disks have the only copies of what is left.
 - run: check no-repair-keeps-no-disks.tar.gz
   exit: [1]
+  says: ['Meanwhile: Keep all disks and snapshots']
   json:
-    'captures.0.plan.#(do%"*Keep all disks and snapshots*").action': preserve-cluster
+    'captures.0.plan.#(action=="preserve-cluster").action': preserve-cluster
 
 # Only the oldest of 40 segments references N4, and `logs describe` lists the last 25.
 - run: check --steps trim-check-passes-untrimmed.tar.gz

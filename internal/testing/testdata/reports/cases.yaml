@@ -82,7 +82,7 @@
   json:
     'findings.#(gate=="vqueues-migration").rule': upgrade-caveat
     restart_loop.0: set -e
-  says: ['\AGO', 'Possible to 1\.7\.12', 'can undo acknowledged writes', 'timer can fire', 'unavailable once', 'Ask on a full capture']
+  says: ['\AGO', 'Possible to 1\.7\.12', 'can undo acknowledged writes', 'can fire a timer', 'unavailable once', 'Ask on a full capture']
   never: ['upgrade-blocked', 'gate whatif', 'migrates to vqueues once', 'snapshot-unusable']
 - run: upgrade --all --to 1.8.1 ../exports/healthy-3node-1.7.12
   exit: [0]
@@ -255,11 +255,11 @@
   exit: [1]
   says:
     - 'Repair: Create snapshots and trim the logs'
-    - 'Keep any old disk of N4'
+    - 'any old disk of N4'
     - 'Do not remove any log server'
     - 'explain nodeset-removed-node'
   omits: ['snapshots create', 'restatectl status']
-  never: ['explain RULE', '= evidence', 'Do not start a node that is down'] # only sealed segments name N4
+  never: ['explain RULE', '= evidence', 'do not start a node that is down'] # only sealed segments name N4
 - run: check --steps ../exports/removed-node-1.7.12/4-tombstone/metadata
   exit: [1]
   says: ['(?s)restatectl status.*destination.*--trim-log']
@@ -292,16 +292,16 @@
   exit: [1]
   says:
     - 'Repair: Depends on whether the old disk of N6 or N7 still exists'
-    - 'Keep any old disk of N6 and N7'
+    - 'any old disk of N6 and N7'
     - 'do not start N6 or N7 with an empty disk or from a backup'
     - 'Do not remove any log server'
   omits: ['force-node-id', 'Bring N6 and N7 back']
-  never: ['Do not start a node that is down'] # only sealed segments name N6 and N7
+  never: ['do not start a node that is down'] # only sealed segments name N6 and N7
 
 # An open segment names a removed node, so no node may stop.
 - run: check export-open-segment.tar.gz
   exit: [1]
-  says: ['Do not stop or restart any node before', 'Do not start a node that is down']
+  says: ['Do not stop or restart any node before', 'do not start a node that is down']
   omits: ['logs reconfigure']
   never: ['(?s)Do not stop or restart.*Do not stop or restart']
 - run: check --steps export-open-segment.tar.gz
@@ -314,7 +314,7 @@
   says: ['(?m)^\s+1\. ', 'original data directory']
 - run: check export-unsafe-start.tar.gz
   exit: [1]
-  says: ['not even automatically', 'Do not reconfigure, seal or trim', 'Keep all disks']
+  says: ['not even automatically', 'do not reconfigure, seal or trim', 'Keep all disks']
 - run: check export-lost-log-store.tar.gz
   exit: [1]
   says: ['keep it stopped']

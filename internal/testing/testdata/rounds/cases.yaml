@@ -135,7 +135,7 @@
     'captures.0.verdict.prohibition': >-
       Keep any old disk of N4. Do not remove any log server that a segment names.
       Unless a step says so, do not start N4 with an empty disk or from a backup.
-      Do not set a snapshot interval yet.
+      Do not set a snapshot interval yet: automatic trims can break replicas on other workers.
   says: ['not finished', 'restate-lint removable N1']
 
 # N1 is down in the middle of a round. If it never returns, removable has the whole repair.
@@ -144,7 +144,7 @@
   json:
     'captures.0.plan.#(stage!="separate")#.action': [start-nodes, replace-lost-node, check-again]
     'captures.0.plan.1.command': restate-lint removable N1 NEW-CAPTURE
-  says: ['Keep any old disk of N4', 'Keep the disk of N1', 'do not start N1 or N4 with an empty disk or from a backup']
+  says: ['any old disk of N4', 'Keep the disk of N1', 'do not start N1 or N4 with an empty disk or from a backup']
 - run: removable N1 down-node-revives-removed-one.tar.gz
   exit: [1]
   json:
@@ -162,7 +162,7 @@
   exit: [1]
   json:
     'captures.0.plan.#(stage!="separate")#.action': [restart-nodes, check-again]
-  says: ['Keep any old disk of N3', 'Do not remove any log server', 'do not start N3 with an empty disk']
+  says: ['any old disk of N3', 'Do not remove any log server', 'do not start N3 with an empty disk']
 
 # A log server starts with an empty disk before the round. Later reports need not show that.
 - run: check lost-volume-keeps-its-trim.tar.gz

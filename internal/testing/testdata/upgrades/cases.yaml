@@ -294,7 +294,7 @@
 - run: upgrade --to 1.8.1 first-screen/full.tar.gz
   exit: [0]
   says:
-    - '(?s)Do not edit state.*mixed releases short.*scopes.*million.*needs a setting.*#6061.*#5587.*Back up.*/cluster-health'
+    - '(?s)Do not edit state.*mixed releases short.*scopes.*million.*experimental-enable-vqueues.*#6061.*#5587.*Back up.*/cluster-health'
     - 'capture --address http://127\.0\.0\.11:5122/ \| sh \| restate-lint whatif --without NODE -\n'
     - 'capture --address http://127\.0\.0\.11:5122/ \| sh \| restate-lint upgrade --to 1\.8\.1 -\n'
     - '--all adds .*2 changes in behavior'
@@ -361,8 +361,8 @@
 # A no-go leaves the repair to check, but keeps its prohibitions and its own fixes.
 - run: upgrade --to 1.8.1 ../exports/removed-node-1.7.12/4-tombstone
   exit: [1]
-  says: [Keep any old disk of N4, 'check --steps .*4-tombstone']
-  never: [restatectl, '(?s)Keep any old disk.*Keep any old disk']
+  says: [any old disk of N4, 'check --steps .*4-tombstone']
+  never: [restatectl, '(?s)any old disk.*any old disk']
 - run: upgrade --to 1.8.1 --all ../exports/removed-node-1.7.12/4-tombstone
   exit: [1]
   says: [--trim-log]
@@ -378,12 +378,11 @@
   says: ['Do not run `restatectl provision`', check --steps]
 - run: upgrade --to 1.8.1 ../damaged/unsafe-start
   exit: [1]
-  says: ['Do not reconfigure, seal or trim a log', check --steps]
-# A fix that restarts nodes relies on the repair before it, so the plan stays whole.
+  says: ['do not reconfigure, seal or trim a log', check --steps]
+# A fix that restarts nodes relies on the repair before it, so that repair is printed too.
 - run: upgrade --rollback-to 1.7.14 --uses schema-in-bilrost-soon,none ../restarts/gate-node-down/capture.tar.gz
   exit: [1]
   says: ['(?s)Start N2.*Remove experimental-enable-schema-bilrost-encoding']
-  never: [check --steps]
 
 # The report on the opposite direction does not repeat what check forbids.
 - run: upgrade --all --to 1.8.1 ../exports/removed-node-1.7.12/4-tombstone
@@ -391,3 +390,25 @@
   exit: [1]
   says: ['(?s)Meanwhile: Keep any old disk.*Alternative:']
   never: ['(?s)Meanwhile:.*Meanwhile:']
+
+# Halfway from 1.7.12 to 1.8.1, an edit of state can undo acknowledged writes, whatever the answer.
+- run: upgrade --to 1.8.1 first-screen/wait.tar.gz
+  exit: [1]
+  says: ['\AWAIT', 'Do not edit state']
+- run: upgrade --to 1.8.1 ../slow/migration.tar.gz
+  exit: [1]
+  says: ['\AWAIT', 'Do not edit state']
+- run: upgrade --to 1.8.1 first-screen/down.tar.gz
+  exit: [1]
+  says: ['\ANO-GO', 'Do not edit state', 'Never use an empty data directory', 'Keep N2, N4 and N5 running']
+- run: upgrade --rollback-to 1.7.12 first-screen/down.tar.gz
+  exit: [1]
+  says: ['\ANO-GO', 'Do not edit state']
+- run: upgrade --to 1.8.1 first-screen/halfway.tar.gz
+  exit: [0]
+  says: ['\AGO', 'Do not edit state', 'experimental-enable-vqueues = true', 'restate-lint upgrade --rollback-to 1.7.12']
+- run: upgrade --to 1.8.1 ../../../../snapshots/examples/removed-node/after
+  exit: [1]
+  json:
+    verdict: no-go
+    precautions: null

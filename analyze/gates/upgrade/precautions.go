@@ -1,0 +1,129 @@
+package upgrade
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"restate-lint/analyze/gates/upgrade/compat"
+	"restate-lint/analyze/gates/upgrade/knownfaults"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
+)
+
+// precautions returns what the operator must not do during a change of release, for every answer. These
+// are the precautions that the running releases need once the change has begun, and those that the
+// restarts of the plan will bring. It returns nil if there are none.
+func (e *evaluator) precautions() *Precautions {
+	var next cluster.Release // the release that the plan starts, if it restarts any node
+	if len(e.changes) > 0 {
+		next = cmp.Or(e.request.To, e.request.RollbackTo)
+	}
+	var ends []string
+	isUnderWay := !next.IsZero() || e.oldest != e.newest && !e.report.isComplete()
+	if isUnderWay {
+		ends = append(ends, e.describeEndOfChange())
+	}
+	list, end := e.migrationPrecautions(next)
+	ends = append(ends, end)
+	for _, fault := range slices.Concat(knownfaults.OfReleases(), knownfaults.OfMixedReleases()) {
+		if fault.Precaution == nil || !e.mayMeet(fault, next) {
+			continue
+		}
+		p := *fault.Precaution
+		switch {
+		case !isUnderWay:
+			ends = append(ends, p.Until)
+		case p.Until != "" && e.report.remainsAffected(fault):
+			p.Reason += " This also applies afterwards, until " + p.Until + "."
+		case fault.LosesWrites && e.report.SaferRelease != "":
+			p.Reason += fmt.Sprintf(" Going through %v first avoids that loss, but the ban holds on that route too.",
+				compat.Lookup(fault.Fixed).LatestPatch)
+		}
+		list = append(list, p)
+	}
+	return newPrecautions(ends, list)
+}
+
+// describeEndOfChange returns the clause that says when the last node has restarted.
+func (e *evaluator) describeEndOfChange() string {
+	if to := e.request.To; !to.IsZero() {
+		return "all nodes run " + to.String() + wording.If(to.Compare(e.newest) < 0, " or newer")
+	}
+	return "the rollback is complete"
+}
+
+// mayMeet reports whether the cluster is exposed to fault during the change. next is the release that
+// the plan starts, or zero.
+func (e *evaluator) mayMeet(fault *knownfaults.Fault, next cluster.Release) bool {
+	isComplete := e.report.isComplete()
+	hasBegun := isComplete || e.oldest != e.newest
+	var isAffected bool
+	if fault.Beside.IsZero() {
+		runsAffected := slices.ContainsFunc(e.members, func(n Node) bool { return fault.Affects(n.Release) })
+		isAffected = hasBegun && runsAffected || !next.IsZero() && fault.Affects(next)
+	} else {
+		isAffected = !isComplete && len(e.exposedWorkers(fault, next)) > 0
+	}
+	if !isAffected {
+		return false
+	}
+	// Until the last restart, missing evidence is listed as not checked.
+	observed, missing := e.exposure(fault)
+	return observed != "" || isComplete && len(missing) > 0
+}
+
+// migrationPrecautions returns the precautions of the migration to vqueues, and the clause that says
+// when they end. next is as for mayMeet. Only the live state of every replica shows that the migration
+// is complete. Without that, only a change to the running release is taken to be the one that began it.
+func (e *evaluator) migrationPrecautions(next cluster.Release) (list []knownfaults.Precaution, end string) {
+	pending := detectPendingMigration(e.Capture).observed
+	isListed := len(pending) > 0 && e.Partitions != nil && reportsFeatures(e.Capture)
+	showsEnd := !e.report.lacksLiveState() && e.Partitions != nil && e.allPartitionsHave([]string{evidence.VqueuesFeature})
+	switch {
+	case !maxRelease(e.newest, next).Has(cluster.VqueuesByDefault):
+	case e.report.isComplete() && !showsEnd, e.oldest.Has(cluster.VqueuesByDefault) && e.showsUnmigratedPartition():
+		return []knownfaults.Precaution{*againstDroppedChanges, *knownfaults.AgainstEarlyScopes},
+			"a full capture shows the end of the migration to vqueues" +
+				wording.If(isListed, " (left are "+wording.JoinAnd(pending)+")")
+	case !e.oldest.Has(cluster.VqueuesByDefault) && len(pending) > 0:
+		end = wording.If(e.request.To.IsZero(), "no partition is migrating")
+		return []knownfaults.Precaution{*againstDroppedChanges}, cmp.Or(end, againstDroppedChanges.Until)
+	}
+	return nil, ""
+}
+
+// showsUnmigratedPartition reports whether some partition has a replica that has applied records, and
+// no replica with vqueues. A partition whose replicas are all down or starting shows nothing.
+func (e *evaluator) showsUnmigratedPartition() bool {
+	showsFeatures := func(p evidence.ProcessorStatus) bool { return p.ReportsFeatures && p.LastAppliedLSN > 0 }
+	for partition := range e.Partitions.All() {
+		replicas := e.Live.ProcessorsOf(partition.ID)
+		if slices.ContainsFunc(replicas, showsFeatures) && !slices.ContainsFunc(replicas, evidence.ProcessorStatus.UsesVqueues) {
+			return true
+		}
+	}
+	return false
+}
+
+// newPrecautions states each rule of list once, with its distinct reasons. ends are the clauses of
+// Precautions.Until, and may be empty strings. It returns nil if list is empty.
+func newPrecautions(ends []string, list []knownfaults.Precaution) *Precautions {
+	if len(list) == 0 {
+		return nil
+	}
+	var rules []string
+	for _, group := range lists.GroupBy(list, func(p knownfaults.Precaution) string { return p.Rule }) {
+		reasons := slices.Compact(lists.Map(group, func(p knownfaults.Precaution) string { return p.Reason }))
+		rules = append(rules, wording.JoinNonEmpty(" ", group[0].Rule, wording.Join(reasons, " ")))
+	}
+	return &Precautions{Until: wording.JoinAnd(lists.Without(ends, []string{""})), Rules: rules}
+}
+
+// remainsAffected reports whether a node will run a release with fault after the last restart.
+func (r *Report) remainsAffected(fault *knownfaults.Fault) bool {
+	isAffected := func(n Node) bool { return fault.Affects(n.Release) }
+	return fault.Affects(cmp.Or(r.To, r.RollbackTo)) || slices.ContainsFunc(r.Done, isAffected)
+}

@@ -1,0 +1,153 @@
+package upgrade
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"restate-lint/analyze/gates/upgrade/compat"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/page"
+	"restate-lint/internal/testing/given"
+	"restate-lint/rules"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
+)
+
+// runs sets the releases of N1, N2 and so on. The other nodes run the last of them.
+func runs(t *testing.T, releases ...string) given.Fact {
+	return given.All(given.Release(releases[0]), given.Capture(func(c *evidence.Capture) {
+		for node := range c.Nodes.All() {
+			node.Release = mustParseTarget(t, releases[min(int(node.ID), len(releases))-1])
+		}
+	}))
+}
+
+// replicasReport makes all replicas report features.
+func replicasReport(features ...string) given.Fact {
+	return given.Capture(func(c *evidence.Capture) {
+		for i := range c.Live.Processors {
+			replica := &c.Live.Processors[i]
+			replica.Features, replica.ReportsFeatures, replica.ReportsStorageFeatures = features, true, true
+		}
+	})
+}
+
+func TestPrecautions_Decisions(t *testing.T) {
+	const (
+		dropped    = "drops pending state changes"
+		undone     = "can undo acknowledged writes"
+		timer      = "can fire a timer"
+		scopes     = "Do not start using scopes"
+		afterwards = "also applies afterwards, until no worker runs a release from 1.7.0"
+	)
+	var (
+		all      = given.All
+		old      = runs(t, "1.7.12")
+		mixed    = runs(t, "1.8.1", "1.7.12")
+		patches  = runs(t, "1.7.14", "1.7.12")
+		upgraded = runs(t, "1.8.1")
+		pending  = replicasReport()
+		migrated = replicasReport(evidence.VqueuesFeature)
+		export   = given.OnlyMetadata
+		blocked  = all(given.SealedOn(1, 2, 5), given.Removed(5))
+		starting = given.Capture(func(c *evidence.Capture) {
+			c.Live.Processors[0].LastAppliedLSN, c.Live.Processors[1].LastAppliedLSN = 0, 0
+		})
+	)
+	for _, row := range []struct {
+		name     string
+		fact     given.Fact
+		to, back string
+		want     []string
+	}{
+		{"the restarts bring 1.8", all(old, pending), "1.8.1", "", []string{dropped, undone, timer, scopes}},
+		{"the restarts bring a patch", all(old, pending), "1.7.14", "", nil},
+		{"the restarts leave a faulty patch", all(old, migrated), "1.7.14", "", nil},
+		{"blocked before the first restart", all(old, pending, blocked), "1.8.1", "", nil},
+		{"blocked on a faulty patch", all(old, migrated, blocked), "1.8.1", "", nil},
+		{"blocked between two patches", all(patches, pending, blocked), "1.8.1", "", nil},
+		{"blocked between two patches, with vqueues", all(patches, migrated, blocked), "1.7.14", "", []string{undone}},
+
+		{"blocked halfway", all(mixed, pending, blocked), "1.8.1", "", []string{dropped, undone, timer, scopes}},
+		{"blocked halfway, on an export", all(mixed, blocked, export), "1.8.1", "", []string{dropped, undone, timer, scopes}},
+		{"blocked halfway, after the migration", all(mixed, migrated, blocked), "1.8.1", "", []string{undone, timer}},
+		{"a rollback is blocked halfway", all(mixed, pending, blocked), "", "1.7.14", []string{dropped, undone, timer, scopes, afterwards}},
+		{"a rollback to a fixed patch", all(upgraded, migrated), "", "1.7.14", []string{timer}},
+		{"a rollback to a faulty patch", all(upgraded, migrated), "", "1.7.12", []string{undone, timer, afterwards}},
+		{"blocked before the first restart of a rollback", all(upgraded, migrated, blocked), "", "1.7.12", nil},
+
+		{"all have restarted, and migrate", all(upgraded, pending), "1.8.1", "", []string{dropped, scopes}},
+		{"all have restarted, and are blocked", all(upgraded, pending, blocked), "1.8.1", "", []string{dropped, scopes}},
+		{"all have restarted, on an export", all(upgraded, blocked, export), "1.8.1", "", []string{dropped, scopes}},
+		{"all have migrated", all(upgraded, migrated), "1.8.1", "", nil},
+		{"all run a faulty patch, on an export", all(old, export), "1.7.12", "", []string{undone}},
+
+		{"a later patch, during the migration", all(upgraded, pending, blocked), "1.8.2", "", []string{dropped, scopes}},
+		{"a later patch, after the migration", all(upgraded, migrated, blocked), "1.8.2", "", nil},
+		{"a later patch, while all replicas start", all(upgraded, pending, starting), "1.8.2", "", nil},
+		{"a later patch, on an export", all(upgraded, export), "1.8.2", "", nil},
+		{"halfway to a later patch, on an export", all(runs(t, "1.8.2", "1.8.1"), blocked, export), "1.8.2", "", nil},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			request := Request{
+				To: mustParseTarget(t, row.to), RollbackTo: mustParseTarget(t, row.back), UsedFeatures: []string{NoFeature},
+			}
+			report, err := Evaluate("test", given.Cluster(t, row.fact), rules.All(), request)
+			if err != nil {
+				t.Fatal(err)
+			}
+			text := unwrappedText(report)
+			stated := strings.Join(cmp.Or(report.Precautions, &Precautions{}).Rules, " ")
+			for _, phrase := range []string{dropped, undone, timer, scopes, afterwards} {
+				if got, want := strings.Contains(stated, phrase), slices.Contains(row.want, phrase); got != want {
+					t.Errorf("the precautions of the %s have %q: %t, want %t\n%s", report.Verdict, phrase, got, want, text)
+				}
+			}
+			if !strings.Contains(text, stated) {
+				t.Errorf("the text lacks the precautions %q:\n%s", stated, text)
+			}
+			if stated != "" && strings.Contains(text, "you may edit state") {
+				t.Errorf("the text ends the precautions %q, which still hold:\n%s", stated, text)
+			}
+		})
+	}
+}
+
+func unwrappedText(report *Report) string {
+	return strings.Join(strings.Fields(page.Options{}.Render(Printable(report))), " ")
+}
+
+// A prohibition of check need not block the change. It then stands beside the precautions.
+func TestPrintable_GoStatesProhibitionsOfCheck(t *testing.T) {
+	for _, to := range []string{"1.7.14", "1.8.1"} {
+		t.Run(to, func(t *testing.T) {
+			report := mustEvaluate(t, singleNodeFiles("1.7.12"), to, "")
+			assertVerdict(t, report, VerdictGo)
+			report.forbidden = "Keep the disk of N1."
+			if text := unwrappedText(report); !strings.Contains(text, report.forbidden) {
+				t.Errorf("the text lacks %q:\n%s", report.forbidden, text)
+			}
+		})
+	}
+}
+
+// A "go" on an export leaves out its steps, unless the restarts have a warning.
+func TestPrintable_GoOnExportStatesWarningOfRestarts(t *testing.T) {
+	capture := given.Cluster(t, given.OnlyMetadata, given.OpenSegment(cluster.Replication{Node: 3}, 1, 2, 3),
+		given.Storage("read-only", 4, 5))
+	report, err := Evaluate("test", capture, []*lint.Rule{}, Request{To: compat.Release(7, 14)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	assertVerdict(t, report, VerdictGo)
+	restart := report.Steps[len(report.Steps)-2]
+	if restart.Warning == nil {
+		t.Fatalf("the step %v has no warning, want one of downtime", restart.Do)
+	}
+	if text := unwrappedText(report); !strings.Contains(text, fmt.Sprint(restart.Warning)) {
+		t.Errorf("the text lacks the warning %q:\n%s", restart.Warning, text)
+	}
+}
