@@ -65,7 +65,7 @@ func BenchmarkAbsentNodes(b *testing.B) {
 func BenchmarkUnchangedGolden(b *testing.B) {
 	nodes, _ := writeMetadata(b, absentNodeClusters[2])
 	capture, store := filepath.Dir(nodes), filepath.Join(b.TempDir(), "goldens")
-	measure(b, restateLint(b, "golden", "accept", "--force", "--allow-new-errors", "--dir", store, capture))
+	mustAccept(b, store, capture)
 	comparison{
 		subject:   restateLint(b, "golden", "check", "--dir", store, capture),
 		reference: restateLint(b, "check", capture),

@@ -77,8 +77,8 @@ func withoutFiles(c command) command {
 
 // acceptAll returns a command that writes new golden files for captures. program is the binary.
 func acceptAll(b *testing.B, program, captures string) command {
-	const script = `exec "$0" golden accept --force --allow-new-errors --dir "$(mktemp -d "$1/XXXXXX")" "$2"`
-	return command{"sh", "-c", script, program, b.TempDir(), captures}
+	const script = `exec "$0" golden accept --force "$3" --dir "$(mktemp -d "$1/XXXXXX")" "$2"`
+	return command{"sh", "-c", script, program, b.TempDir(), captures, "--allow-new-errors"} // launch looks for the flag
 }
 
 // BenchmarkFleet checks that the cost of many captures is linear in time and nearly constant in

@@ -161,13 +161,27 @@ func measure(b *testing.B, c command) (u usage) {
 	return u
 }
 
+// mustAccept runs "golden accept" with consent on captures, and fails unless it writes a file to
+// store. measure would tolerate a refusal, and the benchmark would then use an empty store.
+func mustAccept(b *testing.B, store, captures string) {
+	b.Helper()
+	c := restateLint(b, "golden", "accept", "--force", "--allow-new-errors", "--dir", store, captures)
+	if output, err := exec.Command(c[0], c[1:]...).CombinedOutput(); err != nil {
+		b.Fatalf("%v failed: %v: %.1000s", c, err, output)
+	}
+	if files, err := os.ReadDir(store); len(files) == 0 {
+		b.Fatalf("%v wrote no golden file: %v", c, err)
+	}
+}
+
 // launch runs a command, and prints its CPU time in seconds and its peak memory in MB. Exit code 1
-// is not an error, because restate-lint uses it for findings.
+// is not an error, because restate-lint uses it for findings, unless the command was to accept them.
 func launch(arguments []string) error {
 	process := exec.Command(arguments[0], arguments[1:]...)
 	output, err := process.CombinedOutput()
 	state := process.ProcessState
-	if err != nil && (state == nil || state.ExitCode() != 1) {
+	mustPass := slices.Contains(arguments, "--allow-new-errors")
+	if err != nil && (state == nil || state.ExitCode() != 1 || mustPass) {
 		return fmt.Errorf("%w: %.1000s", err, output)
 	}
 	peakBytes := float64(state.SysUsage().(*syscall.Rusage).Maxrss)
