@@ -64,6 +64,7 @@ jobs:
         with:
           command: golden check
           captures: captures/...
+      # This accepts everything. If the check did not find a golden file, follow its advice instead.
       - name: Save the changes to the golden files, for git apply
         if: failure() && steps.golden.outputs.exit-code == '1'
         run: |

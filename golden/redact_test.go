@@ -326,3 +326,28 @@ func FuzzDecodeRedactions(f *testing.F) {
 		}
 	})
 }
+
+// The second redaction matches the rest of a fingerprint that the first has already changed.
+func TestStoreCompare_LaterRedactionIsNoChange(t *testing.T) {
+	all := []golden.Redaction{{Match: `db\d`, Placeholder: "[host]"}, {Match: `acme`, Placeholder: "[company]"}}
+	report := exampleGolden()
+	report.Facts[parseEntity("node N2")]["name"] = analyze.FactValue{Text: "db1.acme.corp"}
+	report.Findings = append(report.Findings, statediff.RecordOf(&lint.Finding{
+		Rule: "finds", Fingerprint: "finds@part/db1.acme.corp", Severity: lint.Error,
+	}))
+	for earlier := range len(all) + 1 {
+		t.Run(fmt.Sprint(earlier, " earlier redactions"), func(t *testing.T) {
+			store := golden.Store{Dir: t.TempDir()}
+			if err := store.Write(store.Compare(report, mustDecodeRedactions(t, all[:earlier]...)).Current); err != nil {
+				t.Fatal(err)
+			}
+			c := store.Compare(report, mustDecodeRedactions(t, all...))
+			if c.State != golden.Matching {
+				t.Errorf("Compare() = %q, want no difference", c.Summary())
+			}
+			if got, want := c.Outdated != "", earlier < len(all); got != want {
+				t.Errorf("Compare() calls the file outdated: %t, want %t", got, want)
+			}
+		})
+	}
+}

@@ -14,7 +14,6 @@ import (
 	"strings"
 
 	"restate-lint/internal/safefile"
-	"restate-lint/internal/wording"
 )
 
 // A Store is a directory with one golden file per capture. It never reads or writes outside the
@@ -84,9 +83,6 @@ func captureNameOf(file string) (name string, ok bool) {
 // Read returns the golden of the named capture. The error wraps fs.ErrNotExist if there is none.
 func (s Store) Read(name string) (*Golden, error) {
 	text, err := s.readFile(relativePath(name), maxFileBytes)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, s.missingFileError(name, err)
-	}
 	var g *Golden
 	if err == nil {
 		g, err = Decode(text)
@@ -96,12 +92,6 @@ func (s Store) Read(name string) (*Golden, error) {
 	}
 	g.Capture = name // the file name wins: the golden may have been renamed with its capture
 	return g, nil
-}
-
-// missingFileError returns the error for a capture without a golden file, which wraps cause.
-func (s Store) missingFileError(name string, cause error) error {
-	command := "restate-lint golden accept --dir " + wording.ShellQuotePath(s.Dir) + " CAPTURE"
-	return fmt.Errorf("%s: no golden file %s; to create it, run: %s: %w", name, s.Path(name), command, cause)
 }
 
 func (s Store) readFile(file string, maxBytes int64) (text []byte, err error) {

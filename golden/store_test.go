@@ -142,19 +142,14 @@ func TestStore_WriteListRead(t *testing.T) {
 	}
 }
 
-func TestStoreRead_MissingGoldenErrorNamesPathAndCommand(t *testing.T) {
+func TestStoreRead_MissingGoldenErrorNamesPath(t *testing.T) {
 	store := storeWith(t, "removed-node/4-tombstone")
 	_, err := store.Read("4-tombstone")
 	if !errors.Is(err, fs.ErrNotExist) {
 		t.Fatalf("Read() = %v, want fs.ErrNotExist", err)
 	}
-	for _, want := range []string{
-		filepath.Join(store.Dir, "4-tombstone.golden.json"),
-		"restate-lint golden accept --dir " + store.Dir,
-	} {
-		if !strings.Contains(err.Error(), want) {
-			t.Errorf("Read() = %q, want %q in the error", err, want)
-		}
+	if want := filepath.Join(store.Dir, "4-tombstone.golden.json"); !strings.Contains(err.Error(), want) {
+		t.Errorf("Read() = %q, want %q in the error", err, want)
 	}
 }
 

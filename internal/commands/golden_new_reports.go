@@ -12,6 +12,7 @@ import (
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
 	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/dated"
 )
 
@@ -98,8 +99,18 @@ func (n *newProblems) render(problem *analyze.Problem, dir string) string {
 	}))
 }
 
-// String returns a section with the errors and then the warnings, or "" if there are none.
-func (n *newProblems) String() string {
+// findingsHeading introduces the problems of new reports that have not been accepted.
+const findingsHeading = "Findings without a golden file"
+
+// formatAccepted is like format, for reports that were written. It adds where to find the repair.
+func (n *newProblems) formatAccepted() string {
+	pointer := page.Answer{BuildPage: func(p *page.Page) { p.AddParagraph(report.PlanPointer) }}
+	section := n.format("Once accepted, these findings do not fail golden check:")
+	return wording.If(section != "", section+n.style.Render(pointer))
+}
+
+// format returns a section with the errors and then the warnings, or "" if there are none.
+func (n *newProblems) format(heading string) string {
 	if len(n.entries) == 0 {
 		return ""
 	}
@@ -108,7 +119,7 @@ func (n *newProblems) String() string {
 		p.AddIndented(report.ProblemIndent, "in ", strings.Join(shown, ", "))
 	}
 	var text strings.Builder
-	text.WriteString(formatParagraph(n.style, "Once accepted, these findings do not fail golden check:"))
+	text.WriteString(formatParagraph(n.style, heading))
 	bySeverity := func(a, b *newProblem) int { return int(b.severity) - int(a.severity) }
 	for _, entry := range slices.SortedStableFunc(slices.Values(n.entries), bySeverity) {
 		text.WriteString(entry.text)
@@ -116,6 +127,5 @@ func (n *newProblems) String() string {
 			text.WriteString(n.style.Render(page.NewAnswer(&entry.captures, addCaptures)))
 		}
 	}
-	pointer := page.Answer{BuildPage: func(p *page.Page) { p.AddParagraph(report.PlanPointer) }}
-	return text.String() + n.style.Render(pointer)
+	return text.String()
 }

@@ -178,6 +178,9 @@ func TestReadme_ShellCommandsWork(t *testing.T) {
 // scratch stands for /tmp.
 func runSessionLine(t *testing.T, line, scratch string) string {
 	t.Helper()
+	if first, rest, ok := strings.Cut(line, " && "); ok {
+		return runSessionLine(t, first, scratch) + runSessionLine(t, rest, scratch)
+	}
 	line, echo := strings.CutSuffix(line, "; echo $?")
 	arguments := strings.Fields(line)
 	inScratch := func(path string) string {
@@ -203,6 +206,9 @@ func runSessionLine(t *testing.T, line, scratch string) string {
 			t.Fatal(err)
 		}
 		return ""
+	case strings.HasPrefix(line, "grep -E "):
+		matching := regexp.MustCompile(`.*(?:` + strings.Trim(arguments[2], "'") + `).*\n`)
+		return strings.Join(matching.FindAllString(readFile(t, arguments[3]), -1), "")
 	case strings.HasPrefix(line, "restate-lint "):
 		arguments = arguments[1:]
 	case strings.HasPrefix(line, "go run . "):
