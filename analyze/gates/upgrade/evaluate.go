@@ -226,7 +226,6 @@ func (e *evaluator) evaluateWithoutRelease(unknownRelease error) (*Report, error
 func (e *evaluator) conclude() {
 	e.mergeDataRisk()
 	e.mergeProhibition()
-	e.report.Precautions = e.precautions()
 	analyze.AssignFingerprints(e.report.lintFindings()...)
 	e.plan()
 	switch {
@@ -236,9 +235,10 @@ func (e *evaluator) conclude() {
 		e.report.Verdict = VerdictUnknown
 	default:
 		e.report.Verdict = VerdictGo
-		e.report.hasMigrated = e.report.isComplete() && e.oldest.Has(cluster.VqueuesByDefault) &&
-			e.report.Precautions == nil
 	}
+	e.report.Precautions = e.precautions()
+	isDone := e.report.Verdict == VerdictGo && e.report.isComplete()
+	e.report.hasMigrated = isDone && e.oldest.Has(cluster.VqueuesByDefault) && e.report.Precautions == nil
 }
 
 // checkNewerPatches warns of each release involved that is judged as an older patch.

@@ -15,14 +15,14 @@ import (
 
 // precautions returns what the operator must not do during a change of release, for every answer. These
 // are the precautions that the running releases need once the change has begun, and those that the
-// restarts of the plan will bring. It returns nil if there are none.
+// restarts of the plan will bring. It returns nil if there are none. Call it after the verdict is set.
 func (e *evaluator) precautions() *Precautions {
 	var next cluster.Release // the release that the plan starts, if it restarts any node
 	if len(e.changes) > 0 {
 		next = cmp.Or(e.request.To, e.request.RollbackTo)
 	}
 	var ends []string
-	isUnderWay := !next.IsZero() || e.oldest != e.newest && !e.report.isComplete()
+	isUnderWay := !next.IsZero() || e.oldest != e.newest
 	if isUnderWay {
 		ends = append(ends, e.describeEndOfChange())
 	}
@@ -49,30 +49,39 @@ func (e *evaluator) precautions() *Precautions {
 
 // describeEndOfChange returns the clause that says when the last node has restarted.
 func (e *evaluator) describeEndOfChange() string {
-	if to := e.request.To; !to.IsZero() {
+	switch to := e.request.To; {
+	case e.report.isComplete(): // a rollback leaves older nodes alone
+		return "all nodes run one release"
+	case to.IsZero():
+		return "the rollback is complete"
+	default:
 		return "all nodes run " + to.String() + wording.If(to.Compare(e.newest) < 0, " or newer")
 	}
-	return "the rollback is complete"
+}
+
+// mayHaveJustArrived reports whether all nodes run the target, so that the change may have ended only
+// now. A rollback that is refused says nothing about that.
+func (e *evaluator) mayHaveJustArrived() bool {
+	return e.report.isComplete() && (!e.request.To.IsZero() || e.report.Verdict == VerdictGo)
 }
 
 // mayMeet reports whether the cluster is exposed to fault during the change. next is the release that
 // the plan starts, or zero.
 func (e *evaluator) mayMeet(fault *knownfaults.Fault, next cluster.Release) bool {
-	isComplete := e.report.isComplete()
-	hasBegun := isComplete || e.oldest != e.newest
+	hasBegun := e.mayHaveJustArrived() || e.oldest != e.newest
 	var isAffected bool
 	if fault.Beside.IsZero() {
 		runsAffected := slices.ContainsFunc(e.members, func(n Node) bool { return fault.Affects(n.Release) })
 		isAffected = hasBegun && runsAffected || !next.IsZero() && fault.Affects(next)
 	} else {
-		isAffected = !isComplete && len(e.exposedWorkers(fault, next)) > 0
+		isAffected = len(e.exposedWorkers(fault, next)) > 0
 	}
 	if !isAffected {
 		return false
 	}
 	// Until the last restart, missing evidence is listed as not checked.
 	observed, missing := e.exposure(fault)
-	return observed != "" || isComplete && len(missing) > 0
+	return observed != "" || e.mayHaveJustArrived() && len(missing) > 0
 }
 
 // migrationPrecautions returns the precautions of the migration to vqueues, and the clause that says
@@ -84,13 +93,15 @@ func (e *evaluator) migrationPrecautions(next cluster.Release) (list []knownfaul
 	showsEnd := !e.report.lacksLiveState() && e.Partitions != nil && e.allPartitionsHave([]string{evidence.VqueuesFeature})
 	switch {
 	case !maxRelease(e.newest, next).Has(cluster.VqueuesByDefault):
-	case e.report.isComplete() && !showsEnd, e.oldest.Has(cluster.VqueuesByDefault) && e.showsUnmigratedPartition():
+	case !e.oldest.Has(cluster.VqueuesByDefault): // a fault of mixed releases forbids the scopes
+		if len(pending) > 0 {
+			end = wording.If(e.request.To.IsZero(), "no partition is migrating")
+			return []knownfaults.Precaution{*againstDroppedChanges}, cmp.Or(end, againstDroppedChanges.Until)
+		}
+	case e.mayHaveJustArrived() && !showsEnd, e.showsUnmigratedPartition():
 		return []knownfaults.Precaution{*againstDroppedChanges, *knownfaults.AgainstEarlyScopes},
 			"a full capture shows the end of the migration to vqueues" +
 				wording.If(isListed, " (left are "+wording.JoinAnd(pending)+")")
-	case !e.oldest.Has(cluster.VqueuesByDefault) && len(pending) > 0:
-		end = wording.If(e.request.To.IsZero(), "no partition is migrating")
-		return []knownfaults.Precaution{*againstDroppedChanges}, cmp.Or(end, againstDroppedChanges.Until)
 	}
 	return nil, ""
 }

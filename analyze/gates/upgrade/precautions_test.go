@@ -79,6 +79,9 @@ func TestPrecautions_Decisions(t *testing.T) {
 		{"a rollback to a faulty patch", all(upgraded, migrated), "", "1.7.12", []string{undone, timer, afterwards}},
 		{"blocked before the first restart of a rollback", all(upgraded, migrated, blocked), "", "1.7.12", nil},
 
+		{"a refused rollback to the running release", all(upgraded, blocked, export), "", "1.8.1", nil},
+		{"a rollback that leaves the releases mixed", all(mixed, migrated), "", "1.8.1", []string{undone, timer, afterwards}},
+
 		{"all have restarted, and migrate", all(upgraded, pending), "1.8.1", "", []string{dropped, scopes}},
 		{"all have restarted, and are blocked", all(upgraded, pending, blocked), "1.8.1", "", []string{dropped, scopes}},
 		{"all have restarted, on an export", all(upgraded, blocked, export), "1.8.1", "", []string{dropped, scopes}},

@@ -66,11 +66,11 @@ func (r *Report) leavesRepairToCheck() bool {
 }
 
 // preventsHarm reports whether the operator must read step even if the repair waits: it limits damage,
-// states that no repair is known, or warns of something other than a change that it makes.
+// saves data, states that no repair is known, or warns of something other than a change that it makes.
 func preventsHarm(step actions.Step) bool {
 	switch step.Action {
 	case actions.StopForeignNodes, actions.StopWorkers, actions.PreserveCluster, actions.StopRequests,
-		actions.PreservePartitionStores, actions.NoKnownRepair:
+		actions.PreservePartitionStores, actions.CreateMissingSnapshots, actions.NoKnownRepair:
 		return true
 	}
 	return len(step.KeepRunning) > 0 || step.Warning != nil && !planner.ChangesCluster(step.Action)

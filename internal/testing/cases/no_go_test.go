@@ -17,7 +17,7 @@ import (
 // urgentActions are the steps that no prohibition replaces.
 var urgentActions = []actions.Kind{
 	actions.StopForeignNodes, actions.StopWorkers, actions.PreserveCluster, actions.StopRequests,
-	actions.PreservePartitionStores, actions.NoKnownRepair,
+	actions.PreservePartitionStores, actions.CreateMissingSnapshots, actions.NoKnownRepair,
 }
 
 // A NO-GO prints its plan from step 1 without gaps, and at least through each step that is urgent, or
