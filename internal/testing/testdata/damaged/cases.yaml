@@ -62,7 +62,7 @@
 # The log metadata is cut off, so any segment may need the node that lost its data.
 - run: check ../seals/unseen-logs-cut-off.tar.gz
   exit: [3]
-  says: ['any old disk of N3', 'Do not remove any log server', 'do not start N3 with an empty disk']
+  says: ['any old disk of N3', 'Do not remove any log server', 'N3 to provisioning, or start it with an empty disk']
 
 # A value of a later release is not understood. It is not corrupt, and gets no step either.
 - run: check ../../../../snapshots/examples/removed-node/after

@@ -11,7 +11,7 @@
   never: ['a restart restores']
 - run: check stale-node-starts-before-removed-disk.tar.gz erased-member-called-safe.tar.gz
   exit: [1]
-  says: ['do not start(, stop or restart| or stop) any node']
+  says: ['do not start or restart any node']
 - run: explain absent-nodes
   exit: [0]
   says: ['When a start can lose writes', 'If the trim is stuck']
