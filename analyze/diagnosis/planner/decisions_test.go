@@ -131,26 +131,28 @@ func TestOldDisks_Decisions(t *testing.T) {
 	down, removed, trimmed := given.Down(5), given.Removed(5), given.All(given.TrimPoint(100), given.Snapshot(100))
 	for _, row := range []struct {
 		name     string
-		fact     given.Fact
-		remedy   nodeRemedy
-		canStart bool
+		fact     given.Fact   // about N5, which is a member of a sealed segment
+		remedy   nodeRemedy   // how a quorum that needs N5 gets it back
+		canStart bool         // a plain start brings the disk back
 		oldDisk  actions.Kind // the action that brings the disk back, if a start does not
 	}{
-		{"healthy", nil, noRemedy, false, ""},
-		{"provisioning", given.Storage("provisioning", 5), noRemedy, false, ""},
-		{"disabled", given.Storage("disabled", 5), emptyNode, false, actions.EnableLogServerReads},
-		{"down", down, startNode, true, ""},
-		{"down, provisioning", given.All(down, given.Storage("provisioning", 5)), emptyNode, true, ""},
-		{"down, data lost", given.All(down, given.Storage("data-loss", 5)), emptyNode, false, actions.RestoreOldDisk},
-		{"down, another node has its address", given.All(down, given.SameAddress(4, 5)), recreateNode, false,
-			actions.RestoreNodeName},
-		{"down, id taken", given.All(down, idTaken(5)), noRemedy, false, ""},
-		{"down, on the volume of another node", given.All(onRetainedVolume, given.SealedOn(1, 2)), emptyNode, false,
-			""},
-		{"removed", removed, noRemedy, false, actions.StartRemovedNode},
-		{"removed, trimmed", given.All(removed, trimmed), noRemedy, false, ""},
-		{"removed, needed to drop the segment", given.All(removed, trimmed, given.SealedOn(1, 5)), noRemedy, false,
-			actions.StartRemovedNode},
+		{name: "healthy", remedy: noRemedy},
+		{name: "provisioning", fact: given.Storage("provisioning", 5), remedy: noRemedy},
+		{name: "disabled", fact: given.Storage("disabled", 5), remedy: emptyNode, oldDisk: actions.EnableLogServerReads},
+		{name: "down", fact: down, remedy: startNode, canStart: true},
+		{name: "down, provisioning", fact: given.All(down, given.Storage("provisioning", 5)),
+			remedy: emptyNode, canStart: true},
+		{name: "down, data lost", fact: given.All(down, given.Storage("data-loss", 5)),
+			remedy: emptyNode, oldDisk: actions.RestoreOldDisk},
+		{name: "down, another node has its address", fact: given.All(down, given.SameAddress(4, 5)),
+			remedy: recreateNode, oldDisk: actions.RestoreNodeName},
+		{name: "down, id taken", fact: given.All(down, idTaken(5)), remedy: noRemedy},
+		{name: "down, on the volume of another node", fact: given.All(onRetainedVolume, given.SealedOn(1, 2)),
+			remedy: emptyNode},
+		{name: "removed", fact: removed, remedy: noRemedy, oldDisk: actions.StartRemovedNode},
+		{name: "removed, trimmed", fact: given.All(removed, trimmed), remedy: noRemedy},
+		{name: "removed, needed to drop the segment", fact: given.All(removed, trimmed, given.SealedOn(1, 5)),
+			remedy: noRemedy, oldDisk: actions.StartRemovedNode},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			m := modelOf(t, given.All(given.SealedOn(1, 2, 5), row.fact), nil)

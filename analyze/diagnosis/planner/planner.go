@@ -236,13 +236,14 @@ type run struct {
 // noStep takes the place of an index in run.done if there is no such step.
 const noStep = -1
 
-// A queuedAction is an action with its place in the order, and the indexes of the goals that have
-// it.
+// A queuedAction is an action that waits for its step.
 type queuedAction struct {
 	actions.Action
-	rank  int
+	rank int // its place in the order of the stage
+	// goals are the indexes of all goals that need the step, also as a prerequisite. Their findings
+	// show it.
 	goals []int
-	// askers are those of goals that have the action itself, and do not only depend on it.
+	// askers are those of goals that have the action itself. The heading of the step names them.
 	askers []int
 	// follows is the index in run.done of the step that this action completes, or noStep.
 	follows int
@@ -416,6 +417,7 @@ func mergeGoals(goals []remedies.Goal, members []int) (queue []queuedAction) {
 		}
 	}
 	for _, same := range lists.GroupBy(requests, func(r request) actionKey { return keyOf(r.action) }) {
+		// So far, an action serves only the goals that ask for it. withdraw adds those that depend on it.
 		askers := slices.Compact(lists.Map(same, func(r request) int { return r.goal }))
 		queue = append(queue, queuedAction{
 			Action:  mergeActions(lists.Map(same, func(r request) actions.Action { return *r.action })),

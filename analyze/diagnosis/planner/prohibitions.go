@@ -55,7 +55,7 @@ func ProhibitionOf(action actions.Action) (p health.Prohibition, forbids bool) {
 	p = health.Prohibition{
 		Obstacle:           health.RestartForbidden,
 		SparesUnresponsive: !risksRestart && entry.forbidsRestart != ofUnresponsiveToo,
-		IsPrecaution:       !risksRestart && entry.prohibition == "",
+		IsPrecaution:       !risksRestart && entry.restartProhibition == "",
 		Repairs:            actions.List{action},
 	}
 	if action.Kind == actions.SaveCachedMetadata { // saving a document does not repair it
@@ -81,7 +81,7 @@ func wordProhibitions(list health.Prohibitions) {
 		if p := &list[i]; len(p.Nodes) > 0 {
 			p.Text = shared
 		} else {
-			own := definitionOf(p.Repairs[0].Kind).prohibition
+			own := definitionOf(p.Repairs[0].Kind).restartProhibition
 			p.Text = message.New(cmp.Or(own, "Do not restart any node for now."))
 		}
 	}

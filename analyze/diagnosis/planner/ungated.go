@@ -85,7 +85,8 @@ func MayStayDownDuring(status *health.Status, steps []actions.Step, i int, id cl
 	starts := func(step actions.Step) bool { return definitionOf(step.Action).phase == phaseStartNodes && names(step) }
 	settlesLater := func(step actions.Step) bool {
 		entry := definitionOf(step.Action)
-		settles := entry.givesUpDisk || entry.starts != noServer || entry.phase == phaseRemove && !status.IsUp(id)
+		removesStoppedNode := entry.phase == phaseRemove && !status.IsUp(id)
+		settles := entry.givesUpDisk || entry.starts != noServer || removesStoppedNode
 		return settles && !entry.isFallback && step.SharesPathWith(steps[i]) && names(step)
 	}
 	if slices.ContainsFunc(steps, starts) {

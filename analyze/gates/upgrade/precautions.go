@@ -69,19 +69,19 @@ func (e *evaluator) mayHaveJustArrived() bool {
 // the plan starts, or zero.
 func (e *evaluator) mayMeet(fault *knownfaults.Fault, next cluster.Release) bool {
 	hasBegun := e.mayHaveJustArrived() || e.oldest != e.newest
-	var isAffected bool
-	if fault.Beside.IsZero() {
-		runsAffected := slices.ContainsFunc(e.members, func(n Node) bool { return fault.Affects(n.Release) })
-		isAffected = hasBegun && runsAffected || !next.IsZero() && fault.Affects(next)
-	} else {
+	runsFaulty := hasBegun && slices.ContainsFunc(e.members, func(n Node) bool { return fault.Affects(n.Release) })
+	startsFaulty := !next.IsZero() && fault.Affects(next)
+	isAffected := runsFaulty || startsFaulty
+	if !fault.Beside.IsZero() {
 		isAffected = len(e.exposedWorkers(fault, next)) > 0
 	}
 	if !isAffected {
 		return false
 	}
-	// Until the last restart, missing evidence is listed as not checked.
 	observed, missing := e.exposure(fault)
-	return observed != "" || e.mayHaveJustArrived() && len(missing) > 0
+	// Until the last restart, missing evidence is listed as not checked.
+	isUndecided := e.mayHaveJustArrived() && len(missing) > 0
+	return observed != "" || isUndecided
 }
 
 // migrationPrecautions returns the precautions of the migration to vqueues, and the clause that says

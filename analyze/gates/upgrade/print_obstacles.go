@@ -73,7 +73,8 @@ func preventsHarm(step actions.Step) bool {
 		actions.PreservePartitionStores, actions.CreateMissingSnapshots, actions.NoKnownRepair:
 		return true
 	}
-	return len(step.KeepRunning) > 0 || step.Warning != nil && !planner.ChangesCluster(step.Action)
+	warnsWithoutChange := step.Warning != nil && !planner.ChangesCluster(step.Action)
+	return warnsWithoutChange || len(step.KeepRunning) > 0
 }
 
 // addRepairSummary adds steps from the first through the last that check lacks or that prevents harm,

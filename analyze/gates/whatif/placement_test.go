@@ -17,15 +17,22 @@ func TestAssess_JudgesNextNodeset(t *testing.T) {
 		zones          string // one letter for each node
 		replication    cluster.Replication
 		readOnly, down ids
-		want           health.State
+		want           health.State // of the log, whose open segment is on N1, N2 and N3
 	}{
-		{"all members stay", "aaa", cluster.Replication{Node: 2}, nil, ids{1}, health.NoRedundancy},
-		{"the new leader selects the dead node", "aaa", cluster.Replication{Node: 2}, ids{3}, ids{1}, health.Unavailable},
-		{"a smaller nodeset is not adopted", "aaa", cluster.Replication{Node: 2}, ids{3}, ids{2}, health.NoRedundancy},
-		{"a spare node replaces the read-only one", "aaaa", cluster.Replication{Node: 2}, ids{3}, ids{1}, health.NoRedundancy},
-		{"no nodeset can be selected", "aaa", cluster.Replication{Node: 2}, ids{2, 3}, ids{1}, health.Unavailable},
-		{"the hash chooses between a dead and a live node", "aaaaaaa", cluster.Replication{Node: 2}, ids{3}, ids{1, 4}, health.Unknown},
-		{"a read-only zone moves the log to a dead zone", "abcaa", cluster.Replication{Zone: 2}, ids{2}, ids{3}, health.Unavailable},
+		{name: "all members stay",
+			zones: "aaa", replication: cluster.Replication{Node: 2}, down: ids{1}, want: health.NoRedundancy},
+		{name: "the new leader selects the dead node",
+			zones: "aaa", replication: cluster.Replication{Node: 2}, readOnly: ids{3}, down: ids{1}, want: health.Unavailable},
+		{name: "a smaller nodeset is not adopted",
+			zones: "aaa", replication: cluster.Replication{Node: 2}, readOnly: ids{3}, down: ids{2}, want: health.NoRedundancy},
+		{name: "a spare node replaces the read-only one",
+			zones: "aaaa", replication: cluster.Replication{Node: 2}, readOnly: ids{3}, down: ids{1}, want: health.NoRedundancy},
+		{name: "no nodeset can be selected",
+			zones: "aaa", replication: cluster.Replication{Node: 2}, readOnly: ids{2, 3}, down: ids{1}, want: health.Unavailable},
+		{name: "the hash chooses between a dead and a live node",
+			zones: "aaaaaaa", replication: cluster.Replication{Node: 2}, readOnly: ids{3}, down: ids{1, 4}, want: health.Unknown},
+		{name: "a read-only zone moves the log to a dead zone",
+			zones: "abcaa", replication: cluster.Replication{Zone: 2}, readOnly: ids{2}, down: ids{3}, want: health.Unavailable},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			m := &syntheticCluster{logReplication: c.replication.String(), partitionReplication: "{node: 2}"}
