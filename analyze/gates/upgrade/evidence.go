@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -61,10 +62,14 @@ func (e *evaluator) checkEvidence() {
 			failed.add(text.Position{}, "%s", gap)
 		}
 	}
-	failed.merge(e.unreportedReplicas())
+	// A starting node has no rows yet, and may have served the query before it reached its peers.
+	// Without a blocker, the missing rows must still prevent a "go".
+	if awaitsStart := e.status.Has(health.NodesStarting) && e.report.has(Blocker); !awaitsStart {
+		failed.merge(e.unreportedReplicas())
+		failed.merge(e.unreportedSettings())
+	}
 	columns, _ := e.missingFeatureColumns()
 	failed.merge(columns)
-	failed.merge(e.unreportedSettings())
 	e.reportUnknown(upgradeBlockedID, failed, &gate{
 		id: failedEvidenceID, plannedActions: captureAgain,
 		message: "A part of the capture is missing or unreadable, so it may hide a blocker.",

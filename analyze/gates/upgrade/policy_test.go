@@ -245,3 +245,31 @@ func TestReportUnhealthyCluster_Migration_Decisions(t *testing.T) {
 		})
 	}
 }
+
+// Each row changes one fact of a cluster in which N2 is starting, and has no rows yet.
+func TestCheckEvidence_Decisions(t *testing.T) {
+	for _, row := range []struct {
+		name                          string
+		isStarting, isBlocked, isLost bool
+	}{
+		{name: "the report waits for the node", isStarting: true, isBlocked: true},
+		{name: "nothing else prevents a go", isStarting: true, isLost: true},
+		{name: "the node has finished starting", isBlocked: true, isLost: true},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			e := evaluatorOf(t, nil)
+			e.Live.Processors = nil
+			if row.isStarting {
+				starting := health.Condition{Kind: health.NodesStarting, Nodes: []cluster.NodeID{2}}
+				e.status.Conditions = append(e.status.Conditions, starting)
+			}
+			if row.isBlocked {
+				e.reportWait(e.newHealthFinding(), "")
+			}
+			e.checkEvidence()
+			if got := e.report.has(Unknown); got != row.isLost {
+				t.Errorf("checkEvidence() reports an unknown: %t, want %t", got, row.isLost)
+			}
+		})
+	}
+}

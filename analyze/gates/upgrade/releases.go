@@ -86,8 +86,8 @@ func (e *evaluator) checkRange() error {
 	case !e.from.Exact().IsZero(), isOneMinor && !staysInRange:
 		return nil
 	case e.from == cluster.ReleaseRange{}:
-		return fmt.Errorf("%w. Add %sa .cluster-marker to the capture, or use --from",
-			ErrUnknownRelease, wording.If(e.Nodes == nil, "nodes_config or "))
+		return fmt.Errorf("%w. Name the release with --from, as in --from 1.7.12%s",
+			ErrUnknownRelease, wording.If(e.Nodes == nil, ", or add nodes_config to the capture"))
 	case e.from.IsBefore(oldestCheckedRelease()):
 		return fmt.Errorf("%w, only that it is %v. %s "+
 			"Until then, follow the release notes, and skip no minor release",

@@ -59,6 +59,11 @@
   exit: [1]
   json: {after.service: outage}
   says: ['would report without N1 OUTAGE', 'if the failure occurs']
+# The table config has no rows of N3 yet, which is no damage of the capture.
+- run: upgrade --to 1.8.1 node-starting.tar.gz
+  exit: [1]
+  says: ['\AWAIT: N3 is still starting']
+  never: ['missing or unreadable', 'has no rows']
 
 # A gate begins with its answer, and a yes states its scope.
 - run: whatif --without N1 ../restarts/gate-ready/capture.tar.gz
