@@ -44,13 +44,14 @@ func (u unreadablePath) looksLikeCapture() bool {
 // read.
 var unsupportedArchivePattern = text.LazyRegexp(`(?i)\.(?:(?:tar|json)\.(?:xz|bz2|lz4)|txz|tbz2?|7z|rar)$`)
 
-// isExtractedFrom reports whether packed is in an archive, and extracted has all its JSON files. It
-// compares their starts, which have the time of the capture and the versions. It settles packed.
+// isExtractedFrom reports whether the capture extracted is an unpacked copy of packed: packed is in
+// an archive, and each of its JSON files is in extracted too. Only the start of each file is
+// compared, because that has the time of the capture or the version of the document.
 func (s *search) isExtractedFrom(extracted, packed *candidate) bool {
 	if packed.loc.isOnDisk() {
 		return false
 	}
-	s.settle(packed)
+	s.settle(packed) // fills packed.names
 	names := lists.Filter(packed.names, func(name string) bool { return path.Ext(name) == ".json" })
 	head := func(c *candidate, name string) []byte {
 		return text.NewSource(c.loc.fsys, path.Join(c.loc.dir, name)).Head(documents.SniffSize)
