@@ -142,7 +142,7 @@ func whyUnreadable(s *snapshots.Snapshot) string {
 	}
 	for _, d := range s.Documents {
 		if isCompared(d) && len(s.DifferingCopies(d)) > 0 {
-			return d.Key() + " was captured more than once, with different content"
+			return d.Key() + " was captured more than once, with different content: each export needs its own folder"
 		}
 	}
 	if s.Origin.HasStatusConflict {

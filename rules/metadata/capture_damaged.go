@@ -153,7 +153,7 @@ func duplicateDocumentFinding(
 		Expected:     "one document per key",
 		Why:          fmt.Sprintf("Only %v from %s is used.", kept.Version, kept.Source.Name),
 		Pos:          lint.DocumentPos(kept),
-		Actions:      advice.New(actions.Recapture, "Capture the cluster again, into an empty directory."),
+		Actions:      advice.New(actions.Recapture, "Put each export into its own folder, and check the newest one."),
 	}
 	for i, other := range others {
 		if i < phrases.MaxListed {
