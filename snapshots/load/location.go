@@ -17,6 +17,7 @@ type location struct {
 	namePath    string // path from which the capture's name is derived; usually absPath
 	archivePath string // absolute path of the enclosing archive, or empty
 	displayPath string // path for error messages, based on the user's argument
+	argument    int    // see Capture.Argument
 }
 
 // rootLocation returns the location of a path argument, without its file system. absPath is only a

@@ -52,7 +52,7 @@ func (f *finder) addLooseCapture() {
 	capture := joinLooseFiles(f.looseFiles)
 	// Prefer the name of the directory, unless that directory is a capture in this search too.
 	if dir := filepath.ToSlash(capture.Path); dir != "" && f.captures[dir] == nil {
-		loc = location{absPath: dir, namePath: dir}
+		loc = location{absPath: dir, namePath: dir, argument: loc.argument}
 	}
 	f.addCapture(loc, capture, 1)
 }

@@ -22,6 +22,7 @@ type namedCapture struct {
 func (f *finder) addCapture(loc location, capture Capture, nameLen int) {
 	withoutVolume := loc.namePath[len(filepath.VolumeName(loc.namePath)):]
 	elements := strings.FieldsFunc(withoutVolume, func(r rune) bool { return r == '/' })
+	capture.Argument = loc.argument
 	if capture.Parts == nil {
 		capture.Path = loc.diskPath()
 	}

@@ -29,6 +29,8 @@ type CaptureSummary struct {
 	// ClockConflict is the first capture whose modified_at lies outside the time since the capture
 	// before it, and thus dates nothing.
 	ClockConflict string `json:"clock_conflict,omitempty"`
+	// Unordered is the first capture that differs from the one before it, but follows it only by name.
+	Unordered string `json:"unordered,omitempty"`
 }
 
 // A Gap is a run of consecutive captures that are no evidence of a repair: they are unreadable or
@@ -48,6 +50,8 @@ type historian struct {
 	*builder
 	series  Series
 	lineage statediff.Lineage
+	// lastSample is the capture that was added last, or nil.
+	lastSample *Sample
 	// storedAt is when the last capture was taken that showed the versions of the metadata store.
 	storedAt Window
 	// latest is the last observation. Another capture with the content repeatable only prolongs it.
@@ -160,6 +164,7 @@ func (h *historian) addSample(sample *Sample, checked Checked) {
 	h.newestCapture = taken.Earliest
 	h.historySpan = h.historySpan.including(taken.Earliest, taken.Latest)
 	reason := h.observe(sample, checked)
+	h.lastSample = sample
 	if reason == "" {
 		h.Captures.Checked++
 		h.Captures.Window = h.Captures.Window.including(taken.Earliest, taken.Latest)
@@ -205,7 +210,11 @@ func (h *historian) observe(sample *Sample, checked Checked) (gapReason string) 
 	if h.previous != nil && (pair{h.previous, now}).reliesOnModifiedAt() {
 		h.reliesOnModifiedAt = true
 	}
+	eventsBefore := len(h.MetadataChanges)
 	h.addObservation(now)
+	if len(h.MetadataChanges) > eventsBefore && h.lastSample != nil && compareKnownOrder(h.lastSample, sample) == 0 {
+		h.Captures.Unordered = cmp.Or(h.Captures.Unordered, sample.name)
+	}
 	if !continuity.IsOlder() {
 		h.repeatable = sample.content
 	}

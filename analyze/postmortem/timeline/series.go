@@ -50,6 +50,10 @@ func (s Series) onlyNode() cluster.NodeID {
 // A Sample is the place of one capture in a series.
 type Sample struct {
 	*content
+	// Argument is the position of the capture's path on the command line. It orders the captures
+	// whose times and versions are equal.
+	Argument int
+
 	name    string
 	pattern string // the name apart from its date; empty if it has no date
 	taken   Window
@@ -158,8 +162,14 @@ func compareVersions(a, b *Sample) int {
 	)
 }
 
+// compareKnownOrder returns 0 if nothing shows which of a and b is the earlier capture.
+func compareKnownOrder(a, b *Sample) int {
+	return cmp.Or(cmp.Compare(a.taken.Earliest, b.taken.Earliest), compareVersions(a, b),
+		cmp.Compare(a.Argument, b.Argument))
+}
+
 func compareSamples(a, b *Sample) int {
-	return cmp.Or(cmp.Compare(a.taken.Earliest, b.taken.Earliest), compareVersions(a, b), cmp.Compare(a.name, b.name))
+	return cmp.Or(compareKnownOrder(a, b), cmp.Compare(a.name, b.name))
 }
 
 // inOrder returns the samples of one cluster, oldest first. Those without a time, and those that

@@ -315,7 +315,7 @@ func (t *Timeline) describeNewest() string {
 	return "The newest capture has no error."
 }
 
-// captureCaveats returns a sentence for each way in which the times of the captures conflict.
+// captureCaveats returns a sentence for each way in which the times of the captures are in doubt.
 func (t *Timeline) captureCaveats() (caveats []string) {
 	if name := t.Captures.Misdated; name != "" {
 		caveats = append(caveats, "The time in the name "+name+
@@ -324,6 +324,10 @@ func (t *Timeline) captureCaveats() (caveats []string) {
 	if name := t.Captures.ClockConflict; name != "" {
 		caveats = append(caveats, "modified_at in "+name+" lies outside the time since the capture before it, "+
 			"and was ignored. The machine that made the change may have a wrong clock, or the export was delayed.")
+	}
+	if name := t.Captures.Unordered; name != "" {
+		caveats = append(caveats, "The order of "+name+" and the previous capture is unknown, so their changes "+
+			"may be reversed. Pass each as an argument, the older one first.")
 	}
 	return caveats
 }
