@@ -148,8 +148,8 @@ func parseRestatectlVersion(output string) cluster.Release {
 // shortSniffSize is the number of bytes inspected to recognize JSON, a log or a capture record.
 const shortSniffSize = 512
 
-// IsCaptureRecord reports whether source begins like capture.json, whatever its name.
-func IsCaptureRecord(source *text.Source) bool { return isCaptureRecord(source.Head(shortSniffSize)) }
+// IsCaptureRecord reports whether a file that starts with head is capture.json, whatever its name.
+func IsCaptureRecord(head []byte) bool { return isCaptureRecord(head[:min(len(head), shortSniffSize)]) }
 
 func isCaptureRecord(head []byte) bool {
 	return bytes.HasPrefix(head, []byte("{")) && bytes.Contains(head, []byte(`"captured_at"`))
