@@ -18,6 +18,8 @@ import (
 type FS struct {
 	index *index
 	root  *mount // the archive that is the root directory, or nil; see OpenArchive
+	// isDetached is set if the read errors that f finds are not passed to other views; see Detach.
+	isDetached bool
 
 	mu      sync.Mutex
 	opened  map[*mount]*FS // the contents of the open archives
@@ -35,16 +37,25 @@ func (f *FS) View() *FS { return &FS{index: f.index, root: f.root} }
 // that are still open can no longer be read. f remains usable: a later access decompresses the
 // archive again.
 func (f *FS) Release() {
+	if kept := f.Detach().storage; kept != nil {
+		kept.close()
+	}
+}
+
+// Detach is like Release for f, but moves the open archives to a new view instead of freeing them.
+// The caller must release that view. Reading it does not affect the read errors of f.
+func (f *FS) Detach() *FS {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for mounted, contents := range f.opened {
-		f.index.rememberReadErrors(mounted, contents.ReadErrors())
+	if !f.isDetached {
+		for mounted, contents := range f.opened {
+			f.index.rememberReadErrors(mounted, contents.ReadErrors())
+		}
 	}
-	if f.storage != nil {
-		f.storage.close()
-	}
+	view := &FS{index: f.index, root: f.root, isDetached: true, opened: f.opened, storage: f.storage}
 	f.opened = nil
 	f.storage = nil
+	return view
 }
 
 // ErrNotArchive is returned by OpenArchive for a file that is neither an archive nor compressed.

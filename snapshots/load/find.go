@@ -24,6 +24,11 @@ type Loader struct {
 	// Output, if not nil, is the file to which a shell has redirected the report. A search omits it
 	// while it is empty, because it would look like a failed export.
 	Output fs.FileInfo
+	// OnUnpacked, if not nil, is called during the search of a directory with many captures, for full
+	// captures that are alone in their archives. The archive is still open, so reading the capture
+	// does not decompress it again. The callee may do that on another goroutine, and must then call
+	// Release. The search returns the capture too, under a longer name if its name is not unique.
+	OnUnpacked func(Capture)
 }
 
 // Find locates the captures at the given paths. It reads at most the beginning of some files. Each
@@ -97,13 +102,14 @@ func (l Loader) FindOne(paths ...string) (Capture, error) {
 
 func (l Loader) newFinder() *finder {
 	return &finder{
-		stdin:     l.Stdin,
-		progress:  l.Progress,
-		output:    l.Output,
-		captures:  make(map[string]*namedCapture),
-		errs:      &multierror.Error{ErrorFormat: formatErrorLines},
-		reported:  make(map[string]bool),
-		fileNames: make(map[string]string),
+		stdin:      l.Stdin,
+		progress:   l.Progress,
+		output:     l.Output,
+		onUnpacked: l.OnUnpacked,
+		captures:   make(map[string]*namedCapture),
+		errs:       &multierror.Error{ErrorFormat: formatErrorLines},
+		reported:   make(map[string]bool),
+		fileNames:  make(map[string]string),
 	}
 }
 

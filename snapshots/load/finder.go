@@ -51,6 +51,7 @@ type finder struct {
 	stdin      io.Reader                // nil if absent or already consumed
 	progress   *Progress                // may be nil
 	output     fs.FileInfo              // see Loader.Output
+	onUnpacked func(Capture)            // see Loader.OnUnpacked
 	captures   map[string]*namedCapture // keyed by absolute path
 	looseFiles []looseFile              // in the order of the arguments
 	errs       *multierror.Error
