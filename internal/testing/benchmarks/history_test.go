@@ -3,6 +3,8 @@
 package benchmarks
 
 import (
+	"bytes"
+	"compress/gzip"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,6 +13,9 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
 )
 
 type jsonObject = map[string]any
@@ -108,4 +113,34 @@ func BenchmarkPackedSeries(b *testing.B) {
 	}
 	unpacked := command{program, "timeline", exports}
 	comparison{subject: command{program, "timeline", archive}, reference: unpacked, maxTime: withNoise(1.4)}.run(b)
+}
+
+// BenchmarkSeriesOfFullCaptures compares timeline with check on 250 real full captures, each in a
+// compressed archive. Both unpack and check each one, and timeline has to sort them first.
+func BenchmarkSeriesOfFullCaptures(b *testing.B) {
+	b.Setenv("GOMAXPROCS", "2")
+	program := restateLint(b)[0]
+	history := testcapture.Extract(b, testpath.Captures("history/two-outages.tar.zst"), "full")
+	originals, err := filepath.Glob(filepath.Join(history, "full", "*.tar"))
+	if err != nil || len(originals) == 0 {
+		b.Fatalf("found no full captures: %v", err)
+	}
+	dir := b.TempDir()
+	for i := range 250 {
+		plain, readErr := os.ReadFile(originals[i%len(originals)])
+		var packed bytes.Buffer
+		compressed := gzip.NewWriter(&packed)
+		_, writeErr := compressed.Write(plain)
+		closeErr := compressed.Close()
+		name := filepath.Join(dir, fmt.Sprint("c", i, ".tar.gz"))
+		if err := errors.Join(readErr, writeErr, closeErr, os.WriteFile(name, packed.Bytes(), 0o600)); err != nil {
+			b.Fatal(err)
+		}
+	}
+	comparison{
+		subject:   command{program, "timeline", dir},
+		reference: command{program, "check", dir},
+		maxTime:   withNoise(1.2),
+		maxMemory: withNoise(1.1),
+	}.run(b)
 }
