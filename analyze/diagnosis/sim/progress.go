@@ -100,8 +100,7 @@ func (e *ClusterEvidence) RespondedToRead(id cluster.PartitionID) bool {
 }
 
 // IsInMinority reports whether node id is on a side of a possible network partition that cannot
-// elect leaders, so that its leaders may have been replaced without its knowledge. It is set only
-// for captures with progress samples or ingress reads.
+// elect leaders, so that its leaders may have been replaced without its knowledge.
 func (e *ClusterEvidence) IsInMinority(id cluster.NodeID) bool { return e.inMinority[id] }
 
 // findMinority sets inMinority. A group of connected nodes is no minority if it has a majority of
@@ -235,7 +234,6 @@ func (e *ClusterEvidence) applyProgress() {
 	if e.Capture.Progress == nil {
 		return
 	}
-	e.findMinority()
 	ingresses := len(e.NodesWhere((*Node).hasIngress))
 	unreached := e.findUnreachedNodes()
 	hanging := e.findHangingRoutes()

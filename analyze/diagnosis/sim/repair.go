@@ -67,6 +67,8 @@ func (s *Scenario) restoreNodes(ids []cluster.NodeID) {
 			s.voting = append(s.voting, false)
 		}
 		votes := entry.IsMetadataMember() && entry.HasRole(cluster.RoleMetadataServer)
+		// The loss of a voter may be why the store is silent: it led, or another voter has stalled.
+		s.metadataUnresponsive = s.metadataUnresponsive && (!votes || nodes[i].Running == Yes)
 		nodes[i] = Node{Node: entry, Running: Yes, AcceptsRecords: true, Voting: tristateOf(votes)}
 		s.running[i] = true
 		s.voting[i] = votes

@@ -388,6 +388,9 @@ func (s *Scenario) hasMetadataQuorumIn(c *component) Tristate {
 		return No
 	case !s.evidence.roster.allListed || quorumAtWorst != quorumAtBest:
 		return Unknown
+	case members == 0 && s.evidence.Capture.Record.MetadataStoreUnresponsive():
+		// The reads failed, but prove nothing: see mayHaveReadInMinority.
+		return min(tristateOf(s.evidence.Capture.MetadataStore.IsExternal), Unknown)
 	case members == 0:
 		return tristateOf(s.evidence.Capture.MetadataStore.IsExternal)
 	case quorumAtWorst && c.voters < cluster.Majority(s.evidence.maxVoters()):

@@ -70,11 +70,11 @@ func (e *ClusterEvidence) reachabilityAt(threshold Tristate) [][]bool {
 
 // reconcileWithMetadataStore corrects the scenario by how the metadata store behaved during the
 // capture. If the store responded, it has a quorum even if gossip shows too few members. If it did
-// not respond although a quorum runs, it is marked unresponsive, except during a network partition,
-// where the request may have gone to the minority.
+// not respond although a quorum runs, it is marked unresponsive, unless the reads may have come from
+// the wrong side of a network partition.
 func (s *Scenario) reconcileWithMetadataStore() {
 	mayHaveQuorum := func(c component) bool { return c.metadataQuorum != No }
-	shouldRespond := s.reachable == nil && slices.ContainsFunc(s.components, mayHaveQuorum)
+	shouldRespond := !s.evidence.mayHaveReadInMinority() && slices.ContainsFunc(s.components, mayHaveQuorum)
 	s.metadataUnresponsive = shouldRespond && s.evidence.Capture.Record.MetadataStoreUnresponsive()
 	if s.evidence.Capture.Record.MetadataStoreResponded() && s.HasMetadataQuorum() != Yes {
 		votes, members := s.MetadataVoters()
@@ -83,6 +83,15 @@ func (s *Scenario) reconcileWithMetadataStore() {
 	if s.metadataUnresponsive || s.inferredVoters > 0 {
 		s.computeComponents()
 	}
+}
+
+// mayHaveReadInMinority reports whether the capture's reads of the metadata store may have failed
+// only because of a network partition: the running nodes form several groups, or their only group
+// is a minority. A dead node, a lost machine or a broken link within a majority explains no failure
+// of all reads.
+func (e *ClusterEvidence) mayHaveReadInMinority() bool {
+	groups := e.ConnectedGroups()
+	return len(groups) > 1 || len(groups) == 1 && e.IsInMinority(groups[0][0])
 }
 
 // Unanimous returns the result of query if it is the same in all scenarios, and otherwise Unknown.

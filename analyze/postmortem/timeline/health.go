@@ -106,6 +106,9 @@ func (h *historian) addOutage(now *observation) {
 		}
 	}
 	sighting.down, sighting.remaining, sighting.causes = sighting.Nodes, sighting.Partitions, h.outageCauses(now)
+	if others := h.deadNodeLabels(now); len(sighting.down) == 0 && len(others) > 0 {
+		sighting.details = wording.ListWithVerb(others, "was", "were") + " down or unreachable as well."
+	}
 	if len(sighting.down) > 0 { // a node that is merely being drained does no harm until others fail
 		sighting.causes = lists.Filter(sighting.causes, func(p *ErrorPeriod) bool {
 			isRemoved := p.Node != 0 && !slices.Contains(registeredNodes(now.Snapshot), p.nodeID())
@@ -113,6 +116,16 @@ func (h *historian) addOutage(now *observation) {
 		})
 	}
 	h.capturedOutages = append(h.capturedOutages, sighting)
+}
+
+// deadNodeLabels returns the labels of the nodes that are down in now, whatever their effect.
+func (h *historian) deadNodeLabels(now *observation) (labels []string) {
+	for _, f := range now.state.Findings {
+		if id := f.Subject.Node; id != nil && f.Rule == statediff.NodeDeadRule {
+			labels = append(labels, statediff.NodeLabel(*id, h.capturedName(*id)))
+		}
+	}
+	return labels
 }
 
 // outageCauses returns the errors that explain the outage of now, and that no other error explains.
