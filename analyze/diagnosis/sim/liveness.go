@@ -388,13 +388,15 @@ func (e *ClusterEvidence) isIsolatedInGossip(i int) bool {
 
 // showsClockSkew reports whether all peers that can connect to node i consider it dead, while node
 // i considers one of them alive or can connect to it. The second condition is waived for a node
-// without the admin role, which does not report on its peers.
+// without the admin role, which does not report on its peers. The working links of a peer that has
+// just started refute nothing, because inferUnobservedLinks only assumes them.
 func (e *ClusterEvidence) showsClockSkew(i int) bool {
 	deadForPeer := false
 	cannotReportPeers := e.NodeStates[i].lacksRole(cluster.RoleAdmin)
 	for peer := range e.links {
 		incoming, outgoing := e.links[peer][i], e.links[i][peer]
-		if peer != i && incoming == (link{canConnect: Yes, considersAlive: Yes}) {
+		isWitness := peer != i && !e.NodeStates[peer].recentlyStarted
+		if isWitness && incoming == (link{canConnect: Yes, considersAlive: Yes}) {
 			return false
 		}
 		maySeePeer := outgoing.considersAlive == Yes || outgoing.canConnect == Yes || cannotReportPeers
