@@ -16,6 +16,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/rules/internal/advice"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/serverconfig"
 	"restate-lint/snapshots/text"
@@ -30,11 +31,10 @@ var SettingsContradictory = &lint.Rule{
 }
 
 func checkSettingsContradictory(pass *diagnosis.Pass) {
-	if !pass.Capture.HasOnlySettings() {
-		return // the nodes of a real cluster are the better source
-	}
 	for _, config := range pass.Capture.Configs {
-		checkProbes(pass, config)
+		if pass.Capture.HasOnlySettings() { // the nodes of a real cluster are the better source
+			checkProbes(pass, config)
+		}
 		if !config.Mounted {
 			checkContradictions(pass, config)
 		}
@@ -61,8 +61,9 @@ func checkContradictions(pass *diagnosis.Pass, config *serverconfig.Server) {
 		if candidate.unless != 0 && release.MayHave(candidate.unless) {
 			continue
 		}
-		if candidate.setting != "" && config.Has(candidate.setting) && candidate.appliesTo(config) {
-			reportSetting(pass, config, candidate.setting, lint.Finding{
+		applies := candidate.setting != "" && config.Has(candidate.setting) && candidate.appliesTo(config)
+		if applies && (pass.Capture.HasOnlySettings() || candidate.preventsRestart(pass.Capture, config)) {
+			reportFatalSetting(pass, config, candidate.setting, lint.Finding{
 				Severity: candidate.severity,
 				Title:    config.Spelling(candidate.setting) + " " + candidate.phrase,
 				Expected: candidate.expected,
@@ -84,6 +85,8 @@ type contradiction struct {
 	fix                   message.Message
 	// unless is the feature of the releases that accept the value, or 0 if none does.
 	unless cluster.Feature
+	// mayRejoin is true if a node of an existing cluster may come back from a restart all the same.
+	mayRejoin bool
 }
 
 // settingPatterns maps settings and environment variables to patterns for settingMatches. An unset
@@ -99,8 +102,27 @@ func (c contradiction) appliesTo(config *serverconfig.Server) bool {
 	return settingMatches(config, c.setting, c.valuePattern)
 }
 
-// settingMatches reports whether the value of a setting is known and matches the regular expression
-// pattern. A leading "!" negates the pattern, and an unset value is matched as "none".
+// preventsRestart reports whether c, which applies to config, would keep a node of the captured
+// cluster from coming back. A running node accepts such a file. But the environment may override
+// the file, and may supply what it lacks: the node then reports a value that does not match.
+// A secret that config lacks may have been left out of the capture.
+func (c contradiction) preventsRestart(capture *evidence.Capture, config *serverconfig.Server) bool {
+	usesConfig := configScope(capture.Live, config)
+	for setting, pattern := range c.conditions {
+		refutes := func(reported *evidence.Setting) bool {
+			isSet := !reported.IsDisabled() && reported.Value != "[]"
+			return usesConfig(reported.Node) && isSet && !matchesPattern(reported.Value, pattern)
+		}
+		mayBeSupplied := documents.IsSecretName(setting) || slices.ContainsFunc(capture.Live.SettingsOf(setting), refutes)
+		if slices.Contains(capture.EnvOverrides, setting) || !config.Has(setting) && mayBeSupplied {
+			return false
+		}
+	}
+	return !c.mayRejoin && !slices.Contains(capture.EnvOverrides, c.setting)
+}
+
+// settingMatches reports whether the value of a setting is known and matches pattern. An unset value
+// is matched as "none".
 func settingMatches(config *serverconfig.Server, setting, pattern string) bool {
 	value := "none"
 	hasExternalSettings := config.Container != nil && config.Container.HasExternalSettings
@@ -118,9 +140,11 @@ func settingMatches(config *serverconfig.Server, setting, pattern string) bool {
 	case config.Container == nil && serverconfig.LookupSetting(setting) == nil:
 		return false // a TOML file does not show environment variables
 	}
-	if serverconfig.PlaceholderPattern.MatchString(value) {
-		return false
-	}
+	return !serverconfig.PlaceholderPattern.MatchString(value) && matchesPattern(value, pattern)
+}
+
+// matchesPattern reports whether value matches a regular expression, which a leading "!" negates.
+func matchesPattern(value, pattern string) bool {
 	expression, isNegated := strings.CutPrefix(pattern, "!")
 	return regexp.MustCompile(expression).MatchString(value) != isNegated
 }
@@ -170,10 +194,11 @@ func s3Contradictions(table string, usesS3 settingPatterns) []contradiction {
 			"AWS_DEFAULT_REGION":  unsetPattern,
 			"AWS_PROFILE":         unsetPattern,
 		}),
-		phrase:   "is set without aws-region",
-		expected: "a region",
-		why:      "The server exits on startup, unless it runs in AWS.",
-		fix:      message.New("Set {}aws-region as well.", table),
+		phrase:    "is set without aws-region",
+		expected:  "a region",
+		why:       "The server exits on startup, unless it runs in AWS.",
+		mayRejoin: true,
+		fix:       message.New("Set {}aws-region as well.", table),
 	}}
 }
 
@@ -234,6 +259,7 @@ var contradictions = slices.Concat(
 		phrase:     "is ignored without metadata-client.type: the server stores metadata on its own disk",
 		expected:   `metadata-client.type = "object-store"`,
 		why:        "Without a type, the server silently uses its built-in metadata store.",
+		mayRejoin:  true,
 		fix:        message.New(`Set metadata-client.type to "object-store", or remove metadata-client.path.`),
 	}, {
 		setting:      evidence.SettingMetadataClientType,
@@ -291,6 +317,7 @@ var contradictions = slices.Concat(
 		phrase:       "is in-memory, which does not persist records",
 		expected:     "replicated",
 		why:          "No partition can start.",
+		mayRejoin:    true, // the setting counts only when a cluster is provisioned
 		fix:          message.New("Set bifrost.default-provider to replicated."),
 	}, {
 		setting:      "log-filter",
