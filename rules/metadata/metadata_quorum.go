@@ -63,6 +63,9 @@ func reportLostQuorum(pass *diagnosis.Pass, _ *health.Condition) {
 	if len(members) > 0 {
 		finding.Pos = members[0].MetadataServerStatePos
 	}
+	if record := pass.Capture.Record; record.MetadataStoreUnresponsive() && record.StoreError != "" {
+		finding.Observed, finding.ShowObserved = `the error "`+record.StoreError+`"`, true
+	}
 	finding.MissingNodes = snapshots.NodeIDs(lists.Filter(nodes, pass.Health.Evidence().IsVoterWithoutRole))
 	switch {
 	case pass.Health.HasStoreDefect(integrity.StoreLostEncoding):

@@ -14,6 +14,7 @@ import (
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/text/escape"
 )
 
 // A CaptureRecord says how a capture was taken (capture.json). `restate-lint capture` writes it; a
@@ -45,6 +46,9 @@ type CaptureRecord struct {
 	EtcdConnectFailures []EtcdConnectFailure
 	// TLSError is the most precise error of the requests that got no TLS connection.
 	TLSError TLSError
+	// StoreError is the first error that a node got from the metadata store and passed on, sanitized
+	// for printing and shortened. It is "" if there is none, as when all reads timed out.
+	StoreError string
 
 	httpsTargets map[cluster.NodeID]bool // see findHTTPSTargets
 
@@ -73,6 +77,7 @@ type CaptureRecord struct {
 	// restatectl could connect to no advertised address, so no request reached the metadata store
 	storeNotReached bool
 	failedRequests  []FailedRequest
+	uncopiedConfigs []documents.Gap // see recordUncopiedConfig
 	// answered identifies the requests that succeeded and had output. See findLostOutputs.
 	answered []FailedRequest
 	// outputs is nil for a handwritten or redacted record. See isLeftover.
@@ -137,6 +142,17 @@ func (rec *CaptureRecord) recordEtcdConnectFailures(source *text.Source, entry *
 	}
 }
 
+// recordUncopiedConfig adds a gap if entry is a failed attempt to copy a server configuration
+// without its secrets, as happens if the file is not valid TOML.
+func (rec *CaptureRecord) recordUncopiedConfig(entry *recordEntry) {
+	_, file, isCopy := strings.Cut(entry.command.Str, "/without_secrets.awk ")
+	if isCopy && entry.failed() && len(rec.uncopiedConfigs) < documents.MaxGaps {
+		reason := "the capture could not copy this configuration file: " + text.Truncate(entry.error.Str, 80)
+		gap := documents.SkippedInput(text.Untrusted(text.Truncate(file, 300)), reason)
+		rec.uncopiedConfigs = append(rec.uncopiedConfigs, gap)
+	}
+}
+
 // parseRestatectlVersion returns the release in the output of `restatectl --version`, such as
 // "restatectl 1.7.12 (577e032 ...)", or the zero Release.
 func parseRestatectlVersion(output string) cluster.Release {
@@ -162,6 +178,10 @@ var notFoundPattern = text.LazyRegexp(`(?i)\b(key|table)\b.*\b(not found|not exi
 // storeReadTooLargePattern matches the error of a node whose own request to the metadata store
 // exceeded its message size limit. restatectl reports its own limit without "grpc request error".
 var storeReadTooLargePattern = text.LazyRegexp(`grpc request error.*message length too large`)
+
+// storeErrorPattern captures the error that a node got from the metadata store, without the tags
+// before it. It omits the errors of further nodes, and a bucket's XML, which can name an access key.
+var storeErrorPattern = text.LazyRegexp(`other error: (?:\[\S+\] )*(.*?)(?: - https?://|<|\n|$)`)
 
 // lostEncodingPattern matches the error of a node that decodes a Bilrost object as CBOR, because
 // the object has no Content-Encoding. Observed with Restate 1.8.1.
@@ -206,6 +226,7 @@ func parseCaptureRecord(source *text.Source, content []byte) (record *CaptureRec
 		record.recordOutcome(&request, entry)
 		record.recordFailure(request, entry)
 		record.recordEtcdConnectFailures(source, entry)
+		record.recordUncopiedConfig(entry)
 		if entry.isSample {
 			record.hasReplicaSampleRequest = record.hasReplicaSampleRequest || entry.selectsAllReplicas()
 			continue // its warnings repeat those of the observer's link probe
@@ -281,6 +302,9 @@ func (rec *CaptureRecord) recordOutcome(request *Request, entry *recordEntry) {
 		// A node without the admin role responds to queries with 404, but every node serves metadata.
 		if entry.keyMatch != nil && strings.Contains(problem, "404 Not Found") {
 			reason = WrongPort
+		}
+		if match := storeErrorPattern().FindStringSubmatch(problem); match != nil && entry.keyMatch != nil {
+			rec.StoreError = cmp.Or(rec.StoreError, escape.Sanitize(text.Truncate(StripURLCredentials(match[1]), 300)))
 		}
 		rec.failureReasons[cmp.Or(request.tlsFailure, reason)] = true
 		return

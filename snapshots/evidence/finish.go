@@ -80,6 +80,7 @@ func (c *Capture) finalizeEvidence() {
 	var queriedNode cluster.NodeID
 	if c.Record != nil {
 		queriedNode = c.Record.Node
+		c.Gaps = append(c.Gaps, c.Record.uncopiedConfigs...)
 	}
 	if c.Live != nil {
 		c.Observations = append(c.Observations, c.Live.collectObservations()...)
