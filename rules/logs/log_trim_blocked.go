@@ -62,7 +62,7 @@ func missingMembers(pass *diagnosis.Pass) []cluster.NodeID {
 	members := health.MembersOf(lists.Filter(pass.Health.SegmentsWithoutWriteQuorum(), isSealed))
 	missing := lists.Filter(pass.Snapshot.Nodes.Members(members), func(m cluster.Member) bool {
 		return !m.AcceptsWrites(pass.Snapshot.Release()) || pass.Health.IsUnresponsive(m.Node) ||
-			pass.Health.IsImpaired(m.Node)
+			pass.Health.IsImpaired(m.Node) || slices.Contains(pass.Health.NodesWith(health.NodesStarting), m.Node)
 	})
 	return cluster.IDs(missing)
 }

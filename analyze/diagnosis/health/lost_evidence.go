@@ -52,12 +52,20 @@ func (l *LostEvidence) Describe() string {
 		return l.Request + " has no prefix that all workers are known to use"
 	case l.Reason == evidence.NotSent:
 		return "the capture did not ask " + wording.JoinAnd(l.MissingNodes) + " which peers they reach"
+	case l.LacksRowsSilently():
+		return l.Request + " lacks rows of " + wording.JoinAnd(l.MissingNodes)
 	case len(l.MissingNodes) > 0:
 		return wording.JoinAnd(l.MissingNodes) + " did not respond to " + l.Request
 	case l.OutputLost:
 		return l.Request + " has no readable output"
 	}
 	return l.Request + " failed"
+}
+
+// LacksRowsSilently reports whether rows of MissingNodes are absent without a warning. Those nodes
+// may well have responded, as when they were given more replicas after the query.
+func (l *LostEvidence) LacksRowsSilently() bool {
+	return len(l.MissingNodes) > 0 && l.Error == "" && l.Reason == ""
 }
 
 // IsExplainedByFault reports whether the result lacks only rows that a known fault of the cluster

@@ -143,7 +143,9 @@ func repeatAction(request health.LostEvidence) actions.Action {
 		return actions.Recapture.Described(advice)
 	}
 	description := request.Request + ", which failed"
-	if request.MissingNodes != nil {
+	if request.LacksRowsSilently() {
+		description = request.Request + ", which lacks rows of " + wording.JoinAnd(request.MissingNodes)
+	} else if request.MissingNodes != nil {
 		description = request.Request + ", to which " + wording.JoinAnd(request.MissingNodes) + " did not respond"
 	} else if request.OutputLost {
 		description = request.Request + ", whose output is missing or damaged"
