@@ -28,7 +28,7 @@ func AddBlockerDoc(p *page.Page, kind BlockerKind) {
 
 var blockerDocs = map[BlockerKind]struct{ meaning, remedy string }{
 	BlockedByOutage: {
-		meaning: "The cluster has an outage, or would have one without the node.",
+		meaning: "The cluster has an outage, or would or could have one without the node.",
 		remedy: "End a present outage with the steps of `restate-lint check`. " +
 			"Otherwise move the work off the node first.",
 	},

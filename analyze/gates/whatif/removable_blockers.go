@@ -179,7 +179,18 @@ func (r *removalChecker) collectBlockers(id cluster.NodeID) blockerSummaries {
 	}
 	blockers.addLoglets(BlockedByLocalLoglet, r.references.LocalSegments,
 		"the metadata does not show which node stores", "local segment")
-	return append(blockers, r.capacityBlockers(diagnosis.NodeList{node.ID})...)
+	blockers = append(blockers, r.capacityBlockers(diagnosis.NodeList{node.ID})...)
+	r.addPossibleOutage(&blockers, id)
+	return blockers
+}
+
+// addPossibleOutage blocks a removal that nothing else blocks if it causes an outage in only some
+// scenarios, as when the only other ingress is unresponsive, and may or may not be running.
+func (r *removalChecker) addPossibleOutage(blockers *blockerSummaries, ids ...cluster.NodeID) {
+	if len(*blockers) == 0 && r.canSimulate && len(r.undecided) == 0 {
+		loss := r.status.LossWithout(&r.budget, ids...)
+		blockers.addIf(loss.Uncertain && !loss.Incomplete, BlockedByOutage, "the removal could cause an outage")
+	}
 }
 
 // hasSingleNodeProvider reports whether the default loglet provider is local or in-memory, so that
@@ -394,6 +405,7 @@ func (r *removalChecker) evaluateJointRemoval(selected []NodeRemoval) *JointRemo
 	if len(blockers) == 0 && r.canSimulate && lists.All(removals, isUnblocked) {
 		loss := r.status.LossWithout(&r.budget, registered...)
 		blockers.addIf(loss.IsCertain(), BlockedByOutage, "removing these nodes would cause an outage of "+loss.Describe())
+		r.addPossibleOutage(&blockers, registered...)
 	}
 	return &JointRemoval{
 		Nodes: all, Blockers: analyze.OrEmpty(blockers), RemainingRisk: r.remainingRisk(registered),
