@@ -128,7 +128,10 @@ func (a *assessor) addUnknownAvailability() {
 // if there is one.
 func (a *assessor) addUnprovenAllClear() {
 	condition := Condition{Kind: AvailabilityUnknown}
+	isTooOld := a.status.Basis == Observed && a.hasUnknownPlacement && a.predatesReplicaSets()
 	switch {
+	case a.status.service() == Degraded && isTooOld: // a fault does not make the cluster assessable
+		condition.Cause = causeReleaseTooOld
 	case a.status.service() != ServiceAvailable:
 		return
 	case a.status.PartitionsUnobserved:
@@ -139,7 +142,7 @@ func (a *assessor) addUnprovenAllClear() {
 		condition.Cause = causeNotUnderstood
 	case a.status.Basis == Observed && len(a.evidence.EffectivePartitions) == 0:
 		condition.Cause = causePartitionsUnobserved
-	case a.status.Basis == Observed && a.hasUnknownPlacement && a.predatesReplicaSets():
+	case isTooOld:
 		condition.Cause = causeReleaseTooOld
 	case a.status.Basis == Observed && a.evidence.Release().MayHave(cluster.IngressNeedsRole) &&
 		len(a.upNodesWithRole(cluster.RoleHTTPIngress)) == 0:
