@@ -175,7 +175,7 @@ func explainUnavailable(
 		says.Many = "are unavailable: their logs are not writable"
 		finding.Why = fmt.Sprintf("Log %d is not writable. %s", partition.Log, finding.Why)
 	case state.IsStranded():
-		says.One = "is unavailable: its replica " + explainStranded(state.Stranded[0], finding)
+		says.One = "is unavailable: its replica " + explainStranded(pass, state.Stranded[0], finding)
 		says.Many = "are unavailable: their replicas cannot read their logs"
 	case pass.Health.MayLackTail(partition.Log):
 		finding.MissingNodes = absentMembers(pass, pass.Health.Evidence().TailSegment(partition.Log).Placement)

@@ -12,6 +12,7 @@ import (
 	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/rules/internal/advice"
 	"restate-lint/rules/internal/inspect"
@@ -146,7 +147,7 @@ func checkProcessors(pass *diagnosis.Pass, id cluster.PartitionID) {
 				Subject:  lint.Subject{Partition: &id, Node: &processor.Node.ID},
 				Expected: "replicas that can read their log",
 			}
-			stop := explainStranded(stranded, &finding)
+			stop := explainStranded(pass, stranded, &finding)
 			pass.ReportAs(lint.Predicate{
 				One:  fmt.Sprintf("has a replica on %v that cannot catch up: it %s", processor.Node.ID, stop),
 				Many: fmt.Sprintf("have replicas on %v that cannot catch up", processor.Node.ID),
@@ -196,7 +197,7 @@ func describeUnready(
 
 // explainStranded fills in finding for a stranded replica, and returns a verb phrase for what stops
 // it.
-func explainStranded(replica *sim.StrandedReplica, finding *lint.Finding) string {
+func explainStranded(pass *diagnosis.Pass, replica *sim.StrandedReplica, finding *lint.Finding) string {
 	processor := replica.Processor
 	finding.Pos = processor.Pos()
 	finding.Observed = fmt.Sprintf("%v waits in segment %v, after LSN %d",
@@ -206,7 +207,14 @@ func explainStranded(replica *sim.StrandedReplica, finding *lint.Finding) string
 	if len(replica.Absent) == 0 {
 		return fmt.Sprintf("cannot read segment %v", replica.Segment.Loglet)
 	}
-	return fmt.Sprintf("cannot read segment %v without %s", replica.Segment.Loglet, wording.JoinAnd(replica.Absent))
+	starting := lists.Filter(pass.Health.NodesWith(health.NodesStarting), func(id cluster.NodeID) bool {
+		return slices.Contains(replica.Segment.Placement.Nodeset, id)
+	})
+	if len(starting) > 0 {
+		finding.Why = "The replica waits for its next record, which a member that is still starting may have."
+	}
+	absent := wording.JoinAnd(lists.SortedUnion(replica.Absent, starting))
+	return fmt.Sprintf("cannot read segment %v without %s", replica.Segment.Loglet, absent)
 }
 
 // reportUnready completes and reports finding for a replica of a partition on node, and refers to

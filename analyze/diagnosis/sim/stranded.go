@@ -17,8 +17,8 @@ type StrandedReplica struct {
 	Processor *evidence.ProcessorStatus
 	// Segment holds the next record.
 	Segment *snapshots.Segment
-	// Absent are the members of Segment that lack their copies, are down or are still starting, in
-	// ascending order. It is empty for a local segment.
+	// Absent are the members of Segment that lack their copies or are down, in ascending order. It
+	// is empty for a local segment.
 	Absent []cluster.NodeID
 }
 
@@ -91,8 +91,7 @@ func (e *ClusterEvidence) absentMembers(segment *snapshots.Segment) (absent []cl
 		return nil, false
 	}
 	for _, member := range e.Durability.Members(segment) {
-		servesReads := e.IsKnownToRun(member.Node) && !e.Node(member.Node).Starting
-		if holding, _ := member.Holding(); holding != cluster.HoldsCopies || !servesReads {
+		if holding, _ := member.Holding(); holding != cluster.HoldsCopies || !e.IsKnownToRun(member.Node) {
 			absent = append(absent, member.Node)
 			hasLostMember = hasLostMember || member.IsLost()
 		}
