@@ -70,7 +70,7 @@ func TestCheck_FleetIsOneTableWithTheWorstFirst(t *testing.T) {
 		t.Errorf("the rows are %v, want %v", got, want)
 	}
 	for _, pattern := range []string{
-		`\A  CAPTURE .*\n(.+\n){8}\nMeanwhile: (.+\n){2}\n8 captures: 1 outage, .* 3 failed, 4 passed, 1 not checked \(c.tar.gz\).*\n\z`,
+		`\A  CAPTURE .*\n(.+\n){8}\n(Meanwhile: (.+\n){2}\n){2}8 captures: 1 outage, .* 3 failed, 4 passed, 1 not checked \(c.tar.gz\).*\n\z`,
 		`f.tar.gz +outage .*N3.* and .*N5.* are down\n`,
 		`b.tar.gz +unknown +at risk +1 +nodesets reference N4 \(removed\)\n`,
 		`c.tar.gz +- +- +- +not checked: see the error message\n`,

@@ -269,7 +269,10 @@ func matchesTranscript(got, want []string) bool {
 // tested.
 func TestReadme_GoCodeComesFromExamples(t *testing.T) {
 	examples := ""
-	for _, pattern := range []string{"../../golden/goldentest/example_test.go", "../../analyze/example*_test.go", "../../rules/*/*.go"} {
+	for _, pattern := range []string{
+		"../../golden/goldentest/example_test.go", "../../analyze/example*_test.go", "../../rules/*/*.go",
+		"../../analyze/diagnosis/planner/worked_change_test.go",
+	} {
 		paths, err := filepath.Glob(pattern)
 		if err != nil {
 			t.Fatal(err)

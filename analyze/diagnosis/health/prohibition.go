@@ -11,6 +11,7 @@ import (
 )
 
 // A Prohibition is a reason why nodes must not restart, even if the operator accepts downtime.
+// Everything else that a report forbids comes from planner.Safeguards.
 type Prohibition struct {
 	// Obstacle is UnsafeStart, StoreDefect or RestartForbidden.
 	Obstacle Obstacle

@@ -330,8 +330,8 @@ func (m *model) activeWorkers(ids []cluster.NodeID) []cluster.NodeID {
 	})
 }
 
-// placementIsFree requires that no partition with a replica on Args.Nodes has a frozen placement.
-var placementIsFree = establishedBy("The placement of some partitions is frozen on {nodes}.",
+// noPlacementIsFrozenOn requires that no partition with a replica on Args.Nodes has a frozen placement.
+var noPlacementIsFrozenOn = establishedBy("The placement of some partitions is frozen on {nodes}.",
 	func(model *model, args message.Args) actions.List {
 		return actions.UnfreezePlacement.UnlessEmpty(message.Partitions(model.frozenOn(args.Nodes)...))
 	})

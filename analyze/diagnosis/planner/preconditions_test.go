@@ -244,7 +244,7 @@ func TestWorkersAreLeaving_Decisions(t *testing.T) {
 func TestPlacementIsFree_Decisions(t *testing.T) {
 	frozen := given.Epoch(func(e *snapshots.Epoch) { e.PlacementFreeze = new(snapshots.Freeze) })
 	elsewhere := given.All(frozen, given.Epoch(func(e *snapshots.Epoch) { e.Current.ReplicaSet = nodeList{1} }))
-	checkPrecondition(t, placementIsFree, message.Nodes(2), actions.UnfreezePlacement, []preconditionRow{
+	checkPrecondition(t, noPlacementIsFrozenOn, message.Nodes(2), actions.UnfreezePlacement, []preconditionRow{
 		{"healthy", nil, nil, sim.Yes},
 		{"frozen", frozen, nil, sim.No},
 		{"frozen, released", frozen, afterAction(actions.UnfreezePlacement.For(message.Partitions(0))), sim.Yes},

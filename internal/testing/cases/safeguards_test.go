@@ -187,6 +187,16 @@ var safeguardsByStep = map[actions.Kind][]string{
 	actions.ChangeSnapshotDestination: {`Do not delete any snapshot`},
 }
 
+var trims = []actions.Kind{actions.TrimLogs, actions.TrimWithStandIn, actions.TrimAfterStandIn}
+
+// forbiddenSteps are those that must not stand beside a safeguard that allows no exception.
+var forbiddenSteps = map[string][]actions.Kind{
+	`Do not trim any log`:                    trims,
+	`Do not create a snapshot or trim a log`: append(trims, actions.CreateMissingSnapshots, actions.SnapshotForStandIn),
+	`Do not switch to replicated logs`:       {actions.ReplicateLogs},
+	neverProvision:                           {actions.ProvisionCluster},
+}
+
 // checkCommandSafeguards tests the rows that need no nodesets.
 func checkCommandSafeguards(t *testing.T, r *diagnosis.Result) {
 	t.Helper()
@@ -198,8 +208,10 @@ func checkCommandSafeguards(t *testing.T, r *diagnosis.Result) {
 		for _, pattern := range safeguardsByStep[step.Action] {
 			expectSafeguard(t, r, true, pattern)
 		}
-		if step.Action == actions.ProvisionCluster {
-			expectSafeguard(t, r, false, neverProvision)
+		for pattern, kinds := range forbiddenSteps {
+			if slices.Contains(kinds, step.Action) {
+				expectSafeguard(t, r, false, pattern)
+			}
 		}
 	}
 	isOutageWithRisk := status.IsAssessed() && status.Service == health.Outage && !status.IsDataIntact()
