@@ -28,7 +28,7 @@ const (
 	// advertised address is wrong, or a link is broken.
 	FaultUnreachable Kind = "unreachable"
 	// FaultWritesRejected means that the node's log server rejects writes because its disk was full
-	// or failed. It does so until it is restarted.
+	// or failed. It does so until it is restarted. The rule node-disk-full reports it.
 	FaultWritesRejected Kind = "writes-rejected"
 	// FaultReadOnlyOption means that the node's log server rejects writes because it runs with the
 	// option log-server.read-only.

@@ -22,7 +22,8 @@ import (
 type precondition struct {
 	holds func(model *model, args message.Args) sim.Tristate
 	// establish returns the actions that make a failed precondition hold, or none if no repair is
-	// known. It may be nil.
+	// known. The plan drops them if it still fails after their effects. If establish is nil, a failed
+	// precondition withholds the step.
 	establish func(model *model, args message.Args) actions.List
 	// check is what the step has the operator confirm if holds returns Unknown.
 	check actions.Check
@@ -36,7 +37,7 @@ type precondition struct {
 	// ahead.
 	blockedLogs func(model *model, args message.Args) []cluster.LogID
 	// mayPass is true if other steps can remove the obstacle, although the model does not show
-	// that.
+	// that. The plan then asks for a new capture, and does not say that no repair is known.
 	mayPass bool
 	// harm is the obstacle of the Objection if the precondition fails, unless that is
 	// health.FailedPrecondition.

@@ -279,7 +279,7 @@ func (g *gate) finding(rule string, found detection) Finding {
 	item.Source = g.evidence
 	item.gate = *g
 	item.isOptional = g.isOptional
-	item.precaution = g.precaution
+	item.isPrecaution = g.isPrecaution
 	item.downtime = g.downtime
 	isSameFile := func(x, y text.Position) bool { return x.File == y.File }
 	files := slices.CompactFunc(slices.Clone(found.positions), isSameFile)
@@ -876,6 +876,10 @@ func (e *evaluator) describeRollback() {
 	if isPossible && !compat.IsSameMinor(target, to) {
 		condition = rollbackConditions[to.Minor]
 	}
+	if latest := compat.Lookup(target).LatestPatch; isPossible && e.isBetterRollback(latest, target) {
+		outlook += fmt.Sprintf(", or better to %v (fewer known faults)", latest)
+		target = cmp.Or(e.request.RollbackTo, latest)
+	}
 	e.report.RollbackOutlook, e.report.rollbackTarget = outlook+condition.full, target
 	e.report.briefOutlook = outlook + cmp.Or(condition.brief, condition.full)
 }
@@ -892,11 +896,12 @@ func (e *evaluator) tryRollback(target cluster.Release) (outlook string, isPossi
 	case trial.report.has(Unknown):
 		return fmt.Sprintf("unknown for %v. %s", target, trial.report.ofClass(Unknown)[0].Title), false
 	}
-	outlook = fmt.Sprintf("possible to %v", target)
-	latest := compat.Lookup(target).LatestPatch
+	return fmt.Sprintf("possible to %v", target), true
+}
+
+// isBetterRollback reports whether latest lacks a known fault of target, in another minor release than
+// that of the upgrade.
+func (e *evaluator) isBetterRollback(latest, target cluster.Release) bool {
 	isFixedInLatest := func(f *knownfaults.Fault) bool { return f.Affects(target) && !f.Affects(latest) }
-	if !compat.IsSameMinor(target, e.request.To) && slices.ContainsFunc(knownfaults.OfReleases(), isFixedInLatest) {
-		outlook += fmt.Sprintf(", or better to %v (fewer known faults)", latest)
-	}
-	return outlook, true
+	return !compat.IsSameMinor(target, e.request.To) && slices.ContainsFunc(knownfaults.OfReleases(), isFixedInLatest)
 }

@@ -52,8 +52,8 @@ type Finding struct {
 	missingKind documents.Kind
 	// fault is the known fault that the finding is about, or nil.
 	fault *knownfaults.Fault
-	// precaution is what the operator must avoid while the nodes restart, or nil.
-	precaution *knownfaults.Precaution
+	// isPrecaution is true if evaluator.precautions states the finding, which the text then leaves out.
+	isPrecaution bool
 	// downtime is what the change interrupts. It replaces the title in the default text report.
 	downtime string
 	// caveats say what the finding of a rule means for the data and for the restarts.

@@ -3,7 +3,6 @@ package upgrade
 import (
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/gates/upgrade/compat"
-	"restate-lint/analyze/gates/upgrade/knownfaults"
 	"restate-lint/analyze/message"
 	"restate-lint/snapshots/cluster"
 )
@@ -94,9 +93,9 @@ type gate struct {
 	// question replaces message if the capture lacks the evidence. It begins with "Whether". It is
 	// empty if the detector always decides, or if listUncapturedUsages names the missing evidence.
 	question string
-	// precaution and downtime are those of the Finding.
-	precaution *knownfaults.Precaution
-	downtime   string
+	// isPrecaution and downtime are those of the Finding.
+	isPrecaution bool
+	downtime     string
 	// for a rollback gate, nil means that the only remedy is to stay on the release since
 	plannedActions actions.List
 	// isFollowUp is set if the steps are taken after the restarts.
@@ -114,13 +113,6 @@ type gate struct {
 type gateSubject struct {
 	name    string // of a feature or an option
 	release cluster.Release
-}
-
-// againstDroppedChanges holds until all partitions have migrated to vqueues.
-var againstDroppedChanges = &knownfaults.Precaution{
-	Rule:   knownfaults.EditNoState,
-	Reason: "The migration drops pending state changes.",
-	Until:  "the migration is complete",
 }
 
 // upgradeGates are the gates that apply to upgrades.
@@ -190,7 +182,7 @@ var upgradeGates = []gate{
 	},
 	{
 		id: "state-changes-dropped", since: compat.Release(8, 0), detect: detectPendingMigration, isFollowUp: true,
-		precaution: againstDroppedChanges, isOptional: true, // Report.Reminders has the step when it is due
+		isPrecaution: true, isOptional: true, // Report.Reminders has the step when it is due
 		message: "The migration drops state changes from the admin API that are pending, " +
 			"so do not make any until the upgrade is complete.",
 		plannedActions: actions.List{actions.ManageServices.Described(

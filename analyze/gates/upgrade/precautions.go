@@ -84,22 +84,29 @@ func (e *evaluator) mayMeet(fault *knownfaults.Fault, next cluster.Release) bool
 	return observed != "" || isUndecided
 }
 
+// againstDroppedChanges holds until all partitions have migrated to vqueues.
+var againstDroppedChanges = knownfaults.Precaution{
+	Rule:   knownfaults.EditNoState,
+	Reason: "The migration drops pending state changes.",
+	Until:  "the migration is complete",
+}
+
 // migrationPrecautions returns the precautions of the migration to vqueues, and the clause that says
 // when they end. next is as for mayMeet. Only the live state of every replica shows that the migration
 // is complete. Without that, only a change to the running release is taken to be the one that began it.
 func (e *evaluator) migrationPrecautions(next cluster.Release) (list []knownfaults.Precaution, end string) {
 	pending := detectPendingMigration(e.Capture).observed
-	isListed := len(pending) > 0 && e.Partitions != nil && reportsFeatures(e.Capture)
+	isListed := len(pending) > 0 && e.showsUnmigratedPartition()
 	showsEnd := !e.report.lacksLiveState() && e.Partitions != nil && e.allPartitionsHave([]string{evidence.VqueuesFeature})
 	switch {
 	case !maxRelease(e.newest, next).Has(cluster.VqueuesByDefault):
 	case !e.oldest.Has(cluster.VqueuesByDefault): // a fault of mixed releases forbids the scopes
 		if len(pending) > 0 {
 			end = wording.If(e.request.To.IsZero(), "no partition is migrating")
-			return []knownfaults.Precaution{*againstDroppedChanges}, cmp.Or(end, againstDroppedChanges.Until)
+			return []knownfaults.Precaution{againstDroppedChanges}, cmp.Or(end, againstDroppedChanges.Until)
 		}
 	case e.mayHaveJustArrived() && !showsEnd, e.showsUnmigratedPartition():
-		return []knownfaults.Precaution{*againstDroppedChanges, *knownfaults.AgainstEarlyScopes},
+		return []knownfaults.Precaution{againstDroppedChanges, *knownfaults.AgainstEarlyScopes},
 			"a full capture shows the end of the migration to vqueues" +
 				wording.If(isListed, " (left are "+wording.JoinAnd(pending)+")")
 	}

@@ -53,7 +53,7 @@ func addFaultsAndWarnings(p *page.Page, result *Report) (omitted []string) {
 			warnings = append(warnings, item)
 		case item.fault != nil && item.fault.LosesWrites && len(item.Steps) > 0:
 			faults = append(faults, item)
-		case item.downtime != "", item.precaution != nil, item.repeatsStep():
+		case item.downtime != "", item.isPrecaution, item.repeatsStep():
 			// the line on downtime, a precaution or a numbered step states it
 		case item.fault != nil:
 			faults = append(faults, item)

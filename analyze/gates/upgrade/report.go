@@ -120,7 +120,7 @@ type Report struct {
 	targetLosesWrites bool   // SaferRelease advises another target, and not an intermediate release
 	hasMigrated       bool   // the change is complete, and so is the migration to vqueues
 
-	rollbackTarget cluster.Release // the release that RollbackOutlook ends with
+	rollbackTarget cluster.Release // the release that the command after RollbackOutlook checks
 	question       string          // repeats the request; see Request.question
 	saferQuestion  string          // checks the release that SaferRelease advises
 	commands       []stepCommand

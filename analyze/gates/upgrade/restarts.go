@@ -179,7 +179,7 @@ func (e *evaluator) warnOfFault(
 	item.Actions = workaround
 	item.Source = fault.Source()
 	item.fault = fault
-	item.precaution = fault.Precaution
+	item.isPrecaution = fault.Precaution != nil
 	item.isOptional = true
 	item.Why = fault.Why
 	e.report.add(Warning, item)
@@ -208,7 +208,7 @@ func (e *evaluator) recallFollowUps(target cluster.Release) {
 			continue
 		}
 		// A precaution is about the time of the restarts, so its gate detects nothing afterwards.
-		if g.precaution != nil || len(g.detect(e.Capture).observed) > 0 {
+		if g.isPrecaution || len(g.detect(e.Capture).observed) > 0 {
 			for _, action := range g.plannedActions {
 				e.report.Reminders = append(e.report.Reminders, action.Do.String())
 			}

@@ -72,8 +72,8 @@ func Capture(version string, capture *evidence.Capture, options Options) (*Descr
 		}
 		status := health.AssessEvidence(builder.evidence)
 		builder.completeMembers(description.Loglet, status)
-		forbidden, isSealInDoubt := planner.ProhibitionsOfLog(status, options.Loglet.Log())
-		description.Loglet.Prohibition, description.Loglet.isSealInDoubt = forbidden.String(), isSealInDoubt
+		forbidden, forbidsCommands := planner.ProhibitionsOfLog(status, options.Loglet.Log())
+		description.Loglet.Prohibition, description.Loglet.forbidsCommands = forbidden.String(), forbidsCommands
 	}
 	return description, nil
 }

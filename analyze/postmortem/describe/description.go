@@ -204,7 +204,7 @@ type Loglet struct {
 	// Prohibition has those prohibitions of check that protect the log, in whole sentences.
 	Prohibition string `json:"prohibition,omitempty"`
 
-	isSealInDoubt bool // see planner.ProhibitionsOfLog
+	forbidsCommands bool // see planner.ProhibitionsOfLog
 }
 
 // A LogletUse is a segment that is backed by a given loglet. FromLSN is 0 if the loglet is known

@@ -254,16 +254,25 @@ func checkReplicaSafeguards(t *testing.T, r *diagnosis.Result) {
 func checkLogletsStateProhibitions(t *testing.T, r *checkedCapture) (applies bool) {
 	forbidden := diagnosis.StatusVerdict(r.Health)
 	for log := range r.Snapshot.Logs.All() {
-		if log.Tail() == nil || log.Tail().Placement == nil || log.ID > 3 {
+		if log.Tail() == nil || log.ID > 3 {
 			continue
 		}
-		description, err := describe.Capture("test", r.Capture, describe.Options{Loglet: &log.Tail().Loglet})
+		segment := log.Tail()
+		if log.ID%2 == 1 { // usually a sealed one
+			segment = log.Segments[0]
+		}
+		if segment.Placement == nil {
+			continue
+		}
+		loglet := segment.Loglet
+		description, err := describe.Capture("test", r.Capture, describe.Options{Loglet: &loglet})
 		if err != nil {
 			t.Fatal(err)
 		}
 		text := unwrap(page.Options{}.Render(describe.Printable(description)))
 		for _, kind := range []health.Kind{health.StartUnsafe, health.SequencerNeeded} {
-			if c := r.Health.Find(kind); slices.Contains(c.Logs, log.ID) && !strings.Contains(text, c.Text.String()) {
+			if c := r.Health.Find(kind); (kind == health.StartUnsafe || slices.Contains(c.Logs, log.ID)) &&
+				!strings.Contains(text, c.Text.String()) {
 				t.Errorf("the description of log %d lacks %q:\n%s", log.ID, c.Text, text)
 			}
 		}
@@ -279,12 +288,17 @@ func checkLogletsStateProhibitions(t *testing.T, r *checkedCapture) (applies boo
 			t.Errorf("the description of log %d forbids what check does not:\n%s", log.ID, text)
 		}
 		mayLoseWrites := strings.Contains(description.Loglet.Prohibition, "lose acknowledged writes")
+		if forbidsTrim.MatchString(description.Loglet.Prohibition) && strings.Contains(text, "enough for a trim") {
+			t.Errorf("the description of loglet %v promises a trim beside a prohibition:\n%s", loglet, text)
+		}
 		if mayLoseWrites && promisesSeal.MatchString(text) {
 			t.Errorf("the description of log %d promises a seal beside a prohibition:\n%s", log.ID, text)
 		}
 	}
 	return applies
 }
+
+var forbidsTrim = regexp.MustCompile(`(?i)do not [^.:]*\btrim`)
 
 var promisesSeal = regexp.MustCompile(`enough for a seal|seal possible(: the| To|$)|tail can be found`)
 

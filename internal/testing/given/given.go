@@ -321,7 +321,7 @@ func FailedQueries(queries ...string) Fact {
 	}
 }
 
-// Capture edits the capture once it has been read.
+// Capture edits the capture once it has been read. The indexes that its methods use stay as they were.
 func Capture(edit func(*evidence.Capture)) Fact {
 	return func(d *draft) { d.edits = append(d.edits, edit) }
 }
