@@ -168,8 +168,8 @@ func (a *assessor) isOutageInDoubt(partition *snapshots.Partition, proof sim.Sce
 }
 
 // isLeaderLossRefuted reports whether a partition responded to a read and has a writable log, while
-// the statuses of processors are lost, its running leader reported none, or the samples show an
-// election. The model may then have guessed the wrong leader.
+// the statuses of processors are lost, its running leader reported none, or the samples show another
+// leader. The model may then have guessed the wrong leader.
 func (a *assessor) isLeaderLossRefuted(partition *snapshots.Partition) bool {
 	status := a.status
 	facts := a.evidence
@@ -178,7 +178,8 @@ func (a *assessor) isLeaderLossRefuted(partition *snapshots.Partition) bool {
 		return lost.kind == documents.LiveProcessors
 	})
 	isLeaderUnreported := status.IsUp(leader) && !facts.IsInMinority(leader) && facts.LeaderStatus(partition.ID) == nil
-	isGuess := areStatusesLost || isLeaderUnreported || facts.PartitionState(partition.ID).LeaderChanged
+	sampled := facts.Capture.Leadership(partition.ID)
+	isGuess := areStatusesLost || isLeaderUnreported || sampled.IsSampled && sampled.Node != leader
 	if !isGuess || status.hasAssumedFailures {
 		return false
 	}

@@ -500,7 +500,7 @@ func (l *latestTimestamps) lead() time.Duration { return l.own.Sub(l.ofPeers) }
 
 func (l *latestTimestamps) hasBoth() bool { return !l.own.IsZero() && !l.ofPeers.IsZero() }
 
-// buildConnectivity computes the connectivity matrix and aliveByGossipOnly from the links.
+// buildConnectivity computes the connectivity matrix, aliveByGossipOnly and inMinority from the links.
 func (e *ClusterEvidence) buildConnectivity() {
 	e.connectivity = make([][]Tristate, len(e.links))
 	e.aliveByGossipOnly = make([]bool, len(e.links))
@@ -526,6 +526,7 @@ func (e *ClusterEvidence) buildConnectivity() {
 			}
 		}
 	}
+	e.findMinority()
 }
 
 // inferConnectivity reports whether node from can connect to node to. A link without observations

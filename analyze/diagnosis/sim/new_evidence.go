@@ -50,7 +50,6 @@ func inferEvidence(capture *evidence.Capture, steps []inference) *ClusterEvidenc
 	for _, step := range steps {
 		step.apply(inferred)
 	}
-	inferred.findMinority()
 	inferred.selector = inferred.newNodesetSelector()
 	inferred.roster = inferred.newRoster()
 	inferred.inferLogsAndPartitions()
