@@ -69,6 +69,7 @@ type node struct {
 	fixedSettings        string   // additional TOML that no step replaces
 	advertised           string   // advertised address; empty means the bind address
 	name                 string   // node-name; empty means n1, n2, and so on
+	clusterName          string   // cluster-name; empty means that of the cluster
 	renamed              string   // node-name of a server that runs without force-node-id
 	roles                []string // nil means all roles
 	isWorkerSuspended    bool     // the node runs without its worker role
@@ -255,7 +256,7 @@ func (c *Cluster) configure(id int) {
 	if roles != nil {
 		identity += fmt.Sprintf("\nroles = [\"%s\"]", strings.Join(roles, `", "`))
 	}
-	settings := fmt.Sprintf(`cluster-name = "live"
+	settings := fmt.Sprintf(`cluster-name = %[10]q
 %[1]s
 base-dir = %[2]q
 bind-address = "%[9]s:%[3]d"
@@ -273,7 +274,7 @@ ingress.bind-address = "%[9]s:%[6]d"
 [metadata-client]
 %[7]s
 `, identity, c.Dir(id), n.port, cmp.Or(n.advertised, n.address()), n.admin, n.ingress,
-		c.metadataClient(), n.fixedSettings+n.settings, n.host)
+		c.metadataClient(), n.fixedSettings+n.settings, n.host, cmp.Or(n.clusterName, "live"))
 	if err := os.WriteFile(c.Config(id), []byte(settings), 0o600); err != nil {
 		c.t.Fatal(err)
 	}

@@ -226,7 +226,7 @@ func (op *operator) follow(question []string, expected recording.Expectation) (i
 // and clocks, and the network.
 func (op *operator) manualState() (state string) {
 	for i, n := range op.nodes {
-		state += fmt.Sprintln(n.server.isSupervised(), n.isVolumeNew)
+		state += fmt.Sprintln(n.server.isSupervised(), n.isVolumeNew, n.clusterName)
 		if op.hasProcess(i + 1) {
 			state += fmt.Sprintln(n.process().Pid, n.clockSkew)
 		}

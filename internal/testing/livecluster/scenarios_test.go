@@ -335,6 +335,9 @@ var scenarios = []scenario{
 	{name: "wrong-cluster-name", nodes: 3, run: repairs("node-dead"), setUp: func(op *operator) {
 		op.exitWith("--cluster-name", "other")
 	}},
+	{name: "edited-cluster-name", nodes: 3, run: repairs("settings-differ"), setUp: func(op *operator) {
+		op.editClusterName(3, "other")
+	}},
 	{name: "wrong-node-id", nodes: 3, run: repairs("node-dead"), setUp: func(op *operator) {
 		op.exitWith("--force-node-id", "7")
 	}},

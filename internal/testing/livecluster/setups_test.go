@@ -3,6 +3,7 @@
 package livecluster
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -486,6 +487,15 @@ func (op *operator) exitWith(flags ...string) {
 	op.Restart(3, flags...)
 	op.WaitExited(3)
 	op.captureFlags = []string{"--server-log", op.Log(3)}
+}
+
+// editClusterName changes cluster-name in the file of a running node, and waits until the node has
+// reloaded it. An empty name is that of the cluster.
+func (op *operator) editClusterName(id int, name string) {
+	op.node(id).clusterName = name
+	op.configure(id)
+	op.awaitRow(fmt.Sprintf("config WHERE plain_node_id = 'N%d' AND key = 'cluster-name' AND value = '%s'",
+		id, cmp.Or(name, "live")))
 }
 
 // writeToLastThree gives each log a sealed segment on N3, N4 and N5, and an open one on N1, N2 and N3.

@@ -197,6 +197,10 @@ func (op *operator) workAfterCommand(step recording.Step) bool {
 		op.restartUntilAlive(nodes[0])
 	case actions.RestoreNodeName:
 		op.restoreNodeNames()
+	case actions.RestoreClusterName:
+		for _, id := range nodes {
+			op.editClusterName(id, "")
+		}
 	case actions.EnableScheduler:
 		op.enableScheduler(nodes)
 	case actions.AddLogServerRole, actions.FixAddressPlaceholder, actions.EndMetadataMigration,
