@@ -214,6 +214,10 @@ var (
 		Name: "voters-unreadable", Source: "A node whose entry is unreadable may be a metadata server.",
 		Doubt: "Unreadable entries of the nodes configuration may be metadata servers.",
 	}
+	ruleReadInMinority = &ModelRule{
+		Name: "read-in-minority", Source: "A node that is cut off from the majority may not reach a working store.",
+		Doubt: "Every read of the store failed, but that may be due to a network partition.",
+	}
 	ruleVotersNotListed = &ModelRule{
 		Name: "voters-not-listed", MeasuredOn: []string{"1.3.2", "1.8.1"},
 		Source: "Restate 1.3.2 registers every node as a member, and a voter that loses its role keeps that state too.",

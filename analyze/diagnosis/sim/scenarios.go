@@ -164,8 +164,11 @@ func (s *Scenario) HasMetadataQuorum() Tristate {
 
 // metadataQuorumOf reports whether component c can commit metadata changes.
 func (s *Scenario) metadataQuorumOf(c *component) Tristate {
-	if s.evidence.maxPossibleVoters > 0 {
+	switch {
+	case s.evidence.maxPossibleVoters > 0:
 		return s.decide(ruleVotersNotListed, c.metadataQuorum)
+	case s.evidence.roster.allListed && len(s.evidence.roster.unreadVoters) == 0: // no entry is unreadable
+		return s.decide(ruleReadInMinority, c.metadataQuorum)
 	}
 	return s.decide(ruleQuorumNotCaptured, c.metadataQuorum)
 }

@@ -60,7 +60,7 @@
 # The store works. The capture was taken on a node that reaches neither its peers nor the bucket.
 - run: check silent-store-with-a-network-fault/inside-isolated-node.tar.gz
   exit: [1, 3]
-  says: [node-dead]
+  says: [node-dead, Every read of the store failed]
   json: {'captures.0.health.metadata.state': unknown}
 
 # The store works, and one link is cut.
