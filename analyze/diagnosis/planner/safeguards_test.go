@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/internal/testing/given"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -128,6 +129,46 @@ func TestSafeguards_Decisions(t *testing.T) {
 			text := Safeguards(health.Assess(given.Cluster(t, row.fact)), nil).String()
 			if got := strings.Contains(text, row.phrase); got != row.want {
 				t.Errorf("Safeguards() = %q; it has %q: %t, want %t", text, row.phrase, got, row.want)
+			}
+		})
+	}
+}
+
+// A snapshot that may not cover a gap in the log is no reason to let the last replicas stop.
+func TestSafeguards_DoubtfulSnapshotKeepsReplicasRunning(t *testing.T) {
+	status := health.Assess(given.Cluster(t, given.TrimPoint(500), given.NoRepository))
+	status.Evidence().Durability.Partition(0).LastHole().Covered = sim.Unknown
+	if text := Safeguards(status, nil).String(); !strings.Contains(text, "do not stop N1 or N2") {
+		t.Errorf("Safeguards() = %q, want a prohibition to stop N1 or N2", text)
+	}
+}
+
+// The facts are about log 0. No segment of log 1 names a node.
+func TestProhibitionsOfLog_Decisions(t *testing.T) {
+	var (
+		removed     = given.All(given.SealedOn(1, 2, 5), given.Removed(5))
+		unsafeStart = given.All(given.Removed(3), given.Down(1))
+		trimGap     = given.All(given.TrimPoint(500), given.NoRepository, given.Removed(3))
+	)
+	for _, row := range []struct {
+		name   string
+		fact   given.Fact
+		log    cluster.LogID
+		phrase string
+		want   bool
+	}{
+		{"the log names the removed node", removed, 0, "any old disk of N5", true},
+		{"another log does", removed, 1, "any old disk of N5", false},
+		{"a start is unsafe for the log", unsafeStart, 0, "Do not start or restart any node", true},
+		{"a start is unsafe for another log", unsafeStart, 1, "Do not start or restart any node", true},
+		{"the replicas of the log have its last copies", trimGap, 0, "do not stop N1 or N2", true},
+		{"those of another log do", trimGap, 1, "do not stop N1 or N2", false},
+		{"a partition store may be on any disk", trimGap, 1, "any old disk of N3", true},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			text, _ := ProhibitionsOfLog(health.Assess(given.Cluster(t, row.fact)), row.log)
+			if got := strings.Contains(text.String(), row.phrase); got != row.want {
+				t.Errorf("ProhibitionsOfLog(%d) = %q; it has %q: %t, want %t", row.log, text, row.phrase, got, row.want)
 			}
 		})
 	}

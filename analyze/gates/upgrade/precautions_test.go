@@ -2,13 +2,16 @@ package upgrade
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/gates/upgrade/compat"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/analyze/page"
 	"restate-lint/internal/testing/given"
 	"restate-lint/rules"
@@ -152,5 +155,78 @@ func TestPrintable_GoOnExportStatesWarningOfRestarts(t *testing.T) {
 	}
 	if text := unwrappedText(report); !strings.Contains(text, fmt.Sprint(restart.Warning)) {
 		t.Errorf("the text lacks the warning %q:\n%s", restart.Warning, text)
+	}
+}
+
+// The other direction has steps of its own, and so needs the precautions that they bring.
+func TestPrintable_AlternativeStatesItsPrecautions(t *testing.T) {
+	capture := given.Cluster(t, runs(t, "1.8.1", "1.7.12"), replicasReport(evidence.VqueuesFeature))
+	request := Request{RollbackTo: compat.Release(7, 14), UsedFeatures: []string{NoFeature}}
+	report, err := Evaluate("test", capture, rules.All(), request)
+	if err != nil {
+		t.Fatal(err)
+	}
+	assertVerdict(t, report.Alternative, VerdictGo)
+	_, alternative, _ := strings.Cut(page.Options{ShowAll: true}.Render(Printable(report)), "Alternative:")
+	if !strings.Contains(alternative, "Do not edit state") {
+		t.Errorf("the alternative does not forbid an edit of state:\n%s", alternative)
+	}
+}
+
+// Without a release there is no answer, but the error still says what check forbids.
+func TestEvaluate_RefusalStatesProhibitionsOfCheck(t *testing.T) {
+	noRelease := given.Capture(func(c *evidence.Capture) {
+		c.CompactSchema = true // so that the upgrade may be what ends the outage
+		for node := range c.Nodes.All() {
+			node.Release = cluster.Release{}
+		}
+	})
+	capture := given.Cluster(t, given.Release(""), noRelease, given.Down(3, 4, 5))
+	_, err := Evaluate("test", capture, rules.All(), Request{To: compat.Release(8, 1)})
+	if !errors.Is(err, ErrUnknownRelease) {
+		t.Fatalf("Evaluate() error = %v, want ErrUnknownRelease", err)
+	}
+	if !strings.Contains(err.Error(), "Keep all disks") {
+		t.Errorf("Evaluate() error = %v, want the prohibitions of check in it", err)
+	}
+}
+
+// A NO-GO that leaves the repair to check prints the plan through the last step that prevents harm.
+func TestAddRepairSummary_Decisions(t *testing.T) {
+	var (
+		warning = message.New("Mind this.")
+		plain   = actions.Step{Action: actions.StartNodes}
+		stop    = actions.Step{Action: actions.StopForeignNodes}
+	)
+	for _, row := range []struct {
+		name  string
+		steps []actions.Step
+		want  int
+	}{
+		{"no step prevents harm", []actions.Step{plain, plain}, 0},
+		{"foreign nodes must stop", []actions.Step{plain, stop, plain}, 2},
+		{"the cluster must be preserved", []actions.Step{plain, {Action: actions.PreserveCluster}, plain}, 2},
+		{"requests must stop", []actions.Step{plain, {Action: actions.StopRequests}, plain}, 2},
+		{"no repair is known", []actions.Step{plain, plain, {Action: actions.NoKnownRepair}}, 3},
+		{"a later step prevents harm too", []actions.Step{stop, plain, stop, plain}, 3},
+		{"a passive step warns", []actions.Step{plain, {Action: actions.DiagnosePartitionStart, Warning: warning}, plain}, 2},
+		{"a change warns of itself", []actions.Step{plain, {Action: actions.TrimLogs, Warning: warning}}, 0},
+		{"a node must keep running", []actions.Step{plain, {Action: actions.TrimLogs, KeepRunning: []cluster.NodeID{1}}}, 2},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			capture := given.Cluster(t, given.SealedOn(1, 2, 5), given.Removed(5))
+			report, err := Evaluate("test", capture, rules.All(), Request{To: compat.Release(8, 1)})
+			if err != nil {
+				t.Fatal(err)
+			}
+			report.Steps = nil
+			for i, step := range row.steps {
+				step.Number, step.Do = i+1, message.New("Take this step.")
+				report.Steps = append(report.Steps, step)
+			}
+			if text := unwrappedText(report); strings.Count(text, "Take this step.") != row.want {
+				t.Errorf("want the first %d steps:\n%s", row.want, text)
+			}
+		})
 	}
 }
