@@ -93,6 +93,9 @@ func (list *clusterList) getOrAdd(id statediff.Identity) *clusterInputs {
 			matches = append(matches, c)
 		}
 	}
+	if named := lists.Filter(matches, func(c *clusterInputs) bool { return c.Name != "" }); id.Name != "" && len(named) > 0 {
+		matches = named // logs that name no cluster are no reason to doubt an equal name
+	}
 	if len(matches) == 1 {
 		matches[0].Name = cmp.Or(matches[0].Name, id.Name)
 		return matches[0]
