@@ -22,7 +22,8 @@ func Printable(d *Difference) page.Answer {
 }
 
 // AddStandaloneDifference calls AddWarnings and AddDifference, and adds the prohibition, and the
-// advice for a golden file of another cluster or another version of the linter.
+// remarks on a golden file of another cluster or another version of the linter. It does not advise
+// accepting, because only the caller knows whether another capture has lost its baseline.
 func AddStandaloneDifference(p *page.Page, d *Difference) {
 	AddWarnings(p, d)
 	AddDifference(p, d)
@@ -32,17 +33,9 @@ func AddStandaloneDifference(p *page.Page, d *Difference) {
 	} else if d.isOtherClusterBy("name") {
 		p.AddParagraph(newNameAdvice)
 	}
-	if d.LinterChange == nil {
-		return
+	if d.LinterChange != nil {
+		p.AddParagraph(d.LinterChange.String())
 	}
-	sentences := d.LinterChange.String()
-	if len(d.Findings) > 0 {
-		sentences += " To accept one rule, run golden accept with --key " + d.Findings[0].Rule + "."
-	}
-	if slices.ContainsFunc(d.Events, Event.IsAboutHealth) {
-		sentences += " To accept the cluster changes, run golden accept with --key cluster."
-	}
-	p.AddParagraph(sentences)
 }
 
 // String returns the sentences that name the linter as a possible cause of a difference.

@@ -94,13 +94,13 @@ func TestPrintable_ListsFindingByKindOfChange(t *testing.T) {
 	}
 }
 
-func TestPrintable_NamesKeysToAcceptAfterLinterChanged(t *testing.T) {
+func TestPrintable_NamesLinterChangeWithoutAdviceToAccept(t *testing.T) {
 	d := Compare(stateAfter(), stateAfter(finding("a", lint.Note, 1)))
 	d.LinterChange = &LinterChange{Before: "1.0", After: "2.0"}
-	assertPhrases(t, Printable(d), "restate-lint 1.0 wrote", "version 2.0", "--key a.", "!--key cluster")
+	assertPhrases(t, Printable(d), "restate-lint 1.0 wrote", "version 2.0", "!golden accept")
 	d = Compare(stateAfter(), stateAfter(fact("health", ServiceFact, "outage")))
 	d.LinterChange = &LinterChange{After: "2.0"}
-	assertPhrases(t, Printable(d), "an older version", "--key cluster", "!one rule")
+	assertPhrases(t, Printable(d), "an older version", "!golden accept")
 }
 
 func TestPrintableChange_AddsWhatGoldenFileLacks(t *testing.T) {

@@ -60,5 +60,5 @@ const newClusterAdvice = "If this cluster should have kept its data, it may have
 // newNameAdvice replaces newClusterAdvice if only the names tell the clusters apart, as they do for
 // a cluster that is declared as rebuilt.
 const newNameAdvice = "If you build a cluster with another name in each run, add a redaction for that name to " +
-	"redactions.yaml beside the golden files, and accept the report once more. For names such as ci-17: " +
+	"redactions.yaml beside the golden files. For names such as ci-17: " +
 	"`redactions: [{match: 'ci-[0-9]+', placeholder: '[cluster]', reason: differs in each run}]`"
