@@ -21,7 +21,7 @@ var (
 type lostBaseline struct {
 	// steps are separated by "; ". "old DIR" and "new DIR" export the cluster before and after it
 	// changed, "other DIR" exports another cluster, and "redact" adds a redaction. The other steps
-	// are "accept ARGUMENTS", "rm PATH" and "cd DIR".
+	// are "accept ARGUMENTS", "rm PATH", "cd DIR", and "write FILE TEXT".
 	steps string
 	// check has the arguments of golden check.
 	check string
@@ -153,6 +153,9 @@ func (l lostBaseline) prepare(t *testing.T, hasError bool) *shellSandbox {
 		case verb == "accept":
 			t.Chdir(w.dir)
 			expectRun(t, strings.Fields("golden accept --allow-new-errors "+argument), 0)
+		case verb == "write":
+			file, content, _ := strings.Cut(argument, " ")
+			w.writeFile(filepath.Join(w.dir, file), content)
 		case verb == "cd":
 			w.dir = path
 		case verb == "rm":
@@ -236,4 +239,91 @@ func TestGoldenCheck_EmptyStoreHasNoCommandThatAccepts(t *testing.T) {
 			})
 		}
 	}
+}
+
+// assertMentions fails t unless output has each of phrases, and none of those that begin with "!".
+func assertMentions(t *testing.T, output string, phrases ...string) {
+	t.Helper()
+	for _, phrase := range phrases {
+		if plain, isForbidden := strings.CutPrefix(phrase, "!"); strings.Contains(output, plain) == isForbidden {
+			t.Errorf("the output does not satisfy %q:\n%s", phrase, output)
+		}
+	}
+}
+
+func TestGoldenCheck_RemedyAvoidsFileThatAcceptsTheError(t *testing.T) {
+	const both = "old a/prod; new a/incident; accept; "
+	for name, lost := range map[string]lostBaseline{
+		"both captures exist":             {steps: both + "new ../run/x7", check: "../run/x7"},
+		"both captures are gone":          {steps: both + "rm a; new a/eu"},
+		"only the incident is gone":       {steps: both + "rm a/incident; new a/eu"},
+		"the incident has the same name":  {steps: both + "rm a; new b/incident"},
+		"the incident has the later date": {steps: "old a/prod; new a/incident-2026-12-01; accept; rm a; new a/eu"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := lost.prepare(t, true)
+			check := strings.Fields("golden check " + lost.check)
+			output := w.runLinter(check...)
+			assertMentions(t, output, "has several:", "\ngoldens/a/prod.golden.json\n", ".golden.json (accepts errors", "is a guess")
+			w.runShell(strings.Join(remedyIn(output), " && "))
+			assertMentions(t, w.runLinter(check...), "Cluster changes", "nodeset-removed-node")
+		})
+	}
+}
+
+func TestGolden_UnreadableFileMayBeTheLostBaseline(t *testing.T) {
+	for name, content := range map[string]string{
+		"merge conflict": "<<<<<<< ours\n{}\n=======\n{}\n>>>>>>> theirs\n",
+		"truncated":      `{"golden_version": `,
+		"later layout":   `{"golden_version": 7}`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := lostBaseline{steps: "new a/eu; write goldens/a/prod.golden.json " + content}.prepare(t, true)
+			for _, command := range []string{"check", "accept"} {
+				output := w.runLinter("golden", command)
+				assertMentions(t, output, "cannot be read:\ngoldens/a/prod.golden.json: ", "!restate-lint golden", "!--prune")
+			}
+		})
+	}
+}
+
+func TestGoldenAccept_SelectionNeedsTheBaseline(t *testing.T) {
+	for _, command := range []string{
+		"accept --key cluster", "accept --key nodeset-removed-node", "accept --only resolved",
+		"accept --only new --allow-new-errors", "review --only resolved",
+	} {
+		t.Run(command, func(t *testing.T) {
+			w := lostBaselines["renamed"].prepare(t, true)
+			w.initialFiles = w.readAllFiles()
+			output := w.runLinter(strings.Fields("golden " + command)...)
+			assertMentions(t, output, "no golden file was written", "\n  mv goldens/captures/prod.", "!restate-lint golden")
+			w.assertFilesUnchanged()
+		})
+	}
+}
+
+func TestGoldenAccept_NamesAndKeepsUncomparedBaseline(t *testing.T) {
+	for _, command := range []string{"golden accept", "golden accept --prune"} {
+		t.Run(command, func(t *testing.T) {
+			w := lostBaselines["renamed"].prepare(t, false)
+			assertMentions(t, w.runLinter(strings.Fields(command)...),
+				"has one:\ngoldens/captures/prod.golden.json\n", "wrote goldens/captures/eu.", "!deleted", "!  mv ", "!--prune")
+			// The advice leads back to the comparison.
+			w.runShell("rm goldens/captures/eu.golden.json")
+			w.runShell(strings.Join(remedyIn(w.runLinter("golden", "check")), " && "))
+			assertMentions(t, w.runLinter("golden", "check"), "Cluster changes")
+		})
+	}
+}
+
+func TestGoldenAccept_PrunesOnlyFilesThatCannotBeTheBaseline(t *testing.T) {
+	w := lostBaseline{steps: "old a/prod; new a/incident; other a/dev; accept; rm a; new a/eu"}.prepare(t, true)
+	assertMentions(t, w.runLinter("golden", "accept", "--allow-new-errors", "--prune"),
+		"deleted goldens/a/dev.", "!deleted goldens/a/prod.", "!deleted goldens/a/incident.")
+}
+
+func TestGoldenCheck_RemedyKeepsHintsForOtherCaptures(t *testing.T) {
+	w := lostBaseline{steps: "old a/prod; accept; redact; new a/prod; new a/eu"}.prepare(t, true)
+	assertMentions(t, w.runLinter("golden", "check"),
+		"\n  cp ", "Repair: restate-lint check --steps a/prod\n", "a/prod: the golden file is out of date", "!golden accept")
 }
