@@ -259,7 +259,7 @@ func checkLogletsStateProhibitions(t *testing.T, r *checkedCapture) (applies boo
 		}
 		segment := log.Tail()
 		if log.ID%2 == 1 { // usually a sealed one
-			segment = log.Segments[0]
+			segment = &log.Segments[0]
 		}
 		if segment.Placement == nil {
 			continue

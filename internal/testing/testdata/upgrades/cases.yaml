@@ -406,7 +406,7 @@
   says: ['\ANO-GO', 'Do not edit state']
 - run: upgrade --to 1.8.1 first-screen/halfway.tar.gz
   exit: [0]
-  says: ['\AGO', 'Do not edit state', 'experimental-enable-vqueues = true', 'restate-lint upgrade --rollback-to 1.7.12']
+  says: ['\AGO', 'Do not edit state', 'experimental-enable-vqueues = true', 'restate-lint upgrade --rollback-to 1.7.14']
 - run: upgrade --to 1.8.1 ../../../../snapshots/examples/removed-node/after
   exit: [1]
   json:
