@@ -4,7 +4,8 @@
 // A [Golden] is the report of one capture, reduced to its stable parts: the facts about each entity,
 // such as a node, and the findings with the exact segments, logs or partitions that they affect. It
 // omits values that change in normal operation, settings that have their default, all wording, and
-// rules without findings.
+// rules without findings. It also has the members of the segments, as evidence that reveals an edited
+// nodeset or a reused node id.
 //
 //   - [FromResult] makes a Golden from the result of a check, and [Decode] from a file.
 //   - [Compare] returns the [Difference] between two of them. It needs no capture.

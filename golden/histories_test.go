@@ -77,13 +77,9 @@ func checkedHistories(t *testing.T) map[string][]*diagnosis.Result {
 	return histories
 }
 
-// newErrorsOfDiff returns the new errors that the command diff reports between two captures. It
-// omits concealed ones, because a golden file stores neither nodesets nor generations: see
-// docs/limits.md.
+// newErrorsOfDiff returns the new errors that the command diff reports between two captures.
 func newErrorsOfDiff(before, after *diagnosis.Result) []statediff.FindingChange {
-	return lists.Filter(capturediff.NewDiff("", before, after).Findings, func(c statediff.FindingChange) bool {
-		return golden.IsNewError(c) && c.Concealment == statediff.NoDoubt
-	})
+	return lists.Filter(capturediff.NewDiff("", before, after).Findings, golden.IsNewError)
 }
 
 // A golden file stores less than its capture. Still, for any two real captures of a cluster,
@@ -115,8 +111,12 @@ func TestOnlyNew_FailsOnEveryNewErrorOfDiff(t *testing.T) {
 					if !slices.Contains(kept, change.Key()) {
 						t.Errorf("%s to %s: OnlyNew keeps %q, want %s too", before.Name, after.Name, kept, change.Key())
 					}
-					if !d.IsDiscontinuous() {
-						countByRule[change.Rule]++
+					if d.IsDiscontinuous() {
+						continue
+					}
+					countByRule[change.Rule]++
+					if change.IsAboutAbsentMember() {
+						assertSurvivesWithoutConsent(t, accepted, goldens[after], change.Fingerprint)
 					}
 				}
 			}

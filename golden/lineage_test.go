@@ -102,11 +102,11 @@ func TestLineages_FallResolvesNothing(t *testing.T) {
 	comparisons, _ := compareSeries(storeOf(t, reports[0]), reports)
 	fallen := comparisons[2]
 	onlyFindings := func(key string) bool { return key != ClusterKey }
-	rest := fallen.Remaining(fallen.Accept(onlyFindings))
+	rest := fallen.CompareWith(fallen.Accept(onlyFindings))
 	if !rest.IsOlder() {
-		t.Errorf("Remaining() = %q, want an older export", rest.Summary())
+		t.Errorf("CompareWith() = %q, want an older export", rest.Summary())
 	}
 	if len(rest.FindingsOfKind(statediff.FindingUndecided)) != 1 {
-		t.Errorf("Remaining() = %q, want 1 undecided finding", rest.Summary())
+		t.Errorf("CompareWith() = %q, want 1 undecided finding", rest.Summary())
 	}
 }

@@ -149,9 +149,9 @@ func TestCompare_NamesLinterOnlyIfConclusionsAndVersionsDiffer(t *testing.T) {
 				if got := d.LinterChange != nil; got != want {
 					t.Errorf("Compare() names the linter: %t, want %t", got, want)
 				}
-				rest := d.Remaining(d.Accept(func(key string) bool { return key == "finds@log/2" }))
+				rest := d.CompareWith(d.Accept(func(key string) bool { return key == "finds@log/2" }))
 				if got := rest.LinterChange != nil; got != want {
-					t.Errorf("after accepting one of two findings, Remaining() names the linter: %t, want %t", got, want)
+					t.Errorf("after accepting one of two findings, CompareWith() names the linter: %t, want %t", got, want)
 				}
 			})
 		}

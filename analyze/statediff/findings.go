@@ -46,9 +46,6 @@ var changeKindLabels = map[ChangeKind]string{
 	FindingSealedEmpty:  "sealed as empty (records may be lost)",
 }
 
-// Label returns the kind as it appears in text output, such as "more severe".
-func (k ChangeKind) Label() string { return cmp.Or(changeKindLabels[k], string(k)) }
-
 // IsDisappearance reports whether the kind describes a finding that the later state does not
 // confirm. See also FindingChange.IsGone.
 func (k ChangeKind) IsDisappearance() bool {
@@ -73,6 +70,13 @@ type FindingChange struct {
 	// Concealment is DoubtIDRegisteredAgain or DoubtNodesetEdited if such a finding is about a
 	// member that left its nodesets between the states. It is NoDoubt otherwise.
 	Concealment Doubt
+	// IsPartial is true for a FindingResolved whose finding is not resolved for other elements.
+	IsPartial bool
+}
+
+// Label returns the kind of the change as it appears in text output, such as "more severe".
+func (c FindingChange) Label() string {
+	return wording.If(c.IsPartial, "partly ") + cmp.Or(changeKindLabels[c.Kind], string(c.Kind))
 }
 
 // Key returns a string that is unique among the changes of a Difference. It is the fingerprint,
@@ -133,11 +137,26 @@ func (c *comparer) compareFindings() {
 		}
 	}
 	c.addDisappeared(gone)
+	c.markPartlyResolved(newSets)
 
 	slices.SortStableFunc(c.Findings, func(a, b FindingChange) int {
 		byKind := slices.Index(ChangeKinds, a.Kind) - slices.Index(ChangeKinds, b.Kind)
 		return cmp.Or(byKind, cmp.Compare(b.Severity, a.Severity))
 	})
+}
+
+// markPartlyResolved sets IsPartial. reported is the result of AffectedSets for the later state.
+func (c *comparer) markPartlyResolved(reported map[string]lint.Set) {
+	hasOtherChange := make(map[string]bool)
+	for _, change := range c.Findings {
+		if change.Kind != FindingResolved {
+			hasOtherChange[change.Identity()] = true
+		}
+	}
+	for i, change := range c.Findings {
+		mayRemain := hasOtherChange[change.Identity()] || !reported[change.Identity()].IsZero()
+		c.Findings[i].IsPartial = change.Kind == FindingResolved && mayRemain
+	}
 }
 
 // ranRule reports whether the rule ran on the capture. For a golden file, it assumes so.

@@ -72,6 +72,9 @@ func (d *Difference) sectionTitle(c FindingChange) string {
 	if c.Kind == FindingUndecided && !isNoLongerCaptured {
 		return "Undecided: " + c.Doubt.Clause()
 	}
+	if c.IsPartial {
+		return "Partly resolved: only this part of the finding is gone"
+	}
 	return changeKindTitles[c.Kind]
 }
 
@@ -260,14 +263,16 @@ func PrintableChange(d *Difference, c FindingChange, ruleSummary string) page.An
 		}
 		if meaning := changeKindMeanings[c.Kind]; meaning != "" && c.IsGone() {
 			p.AddParagraph(meaning)
+		} else if c.Concealment != NoDoubt {
+			p.AddParagraph(concealmentAdvice, " Once you accept this finding, no later check reports it.")
 		}
 	})
 }
 
-// CountListed returns the number of entries that AddDifference lists for changes of the given kind.
+// CountListed returns the number of entries that AddDifference lists for changes with one Label.
 // A cause with its effects is one entry.
-func (d *Difference) CountListed(kind ChangeKind) int {
-	findings, stored := SplitRecords(d.FindingsOfKind(kind))
+func CountListed(changes []FindingChange) int {
+	findings, stored := SplitRecords(lists.Map(changes, func(c FindingChange) Record { return c.Record }))
 	active := lists.Filter(findings, func(f lint.Finding) bool { return f.Suppressed == nil })
 	return len(stored) + len(analyze.GroupProblems(active)) + len(findings) - len(active)
 }

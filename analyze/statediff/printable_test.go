@@ -175,13 +175,13 @@ func TestDescribeFacts_GroupsByKind(t *testing.T) {
 }
 
 func TestCountListed_CountsCauseAndEffectAsOne(t *testing.T) {
-	d := Difference{Findings: []FindingChange{{Kind: FindingResolved}, {Kind: FindingNew}}}
+	d := Difference{Findings: []FindingChange{{Kind: FindingNew}}}
 	for _, f := range []*lint.Finding{
 		{Rule: "a", Fingerprint: "cause"}, {Rule: "b", CausedBy: []string{"cause"}}, {Suppressed: &lint.Suppression{}},
 	} {
 		d.Findings = append(d.Findings, FindingChange{Kind: FindingNew, Record: RecordOf(f)})
 	}
-	if got := d.CountListed(FindingNew); got != 3 {
+	if got := CountListed(d.Findings); got != 3 {
 		t.Errorf("CountListed() = %d, want 3: a stored finding, a problem and a suppressed finding", got)
 	}
 }

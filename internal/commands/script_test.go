@@ -20,6 +20,7 @@ import (
 
 	"restate-lint/internal/commands"
 	_ "restate-lint/internal/testing/lazygc"
+	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/internal/testing/testtool"
 )
@@ -77,6 +78,7 @@ func programPath(t *testing.T) string {
 //	restate-lint ARGUMENTS        runs the program, which must exit with 0
 //	exits CODE restate-lint ...   runs the program, which must exit with CODE
 //	pack ARCHIVE PATH             packs a file or directory; see packArchive
+//	unpack ARCHIVE                unpacks a compressed tar into the current directory
 //	cut FILE BYTES                removes BYTES bytes from the end of FILE
 //	sha256 FILE                   prints the checksum of FILE, as sha256sum does
 //
@@ -112,6 +114,9 @@ func TestScripts(t *testing.T) {
 			"pack": func(ts *testscript.TestScript, _ bool, arguments []string) {
 				ts.Check(packArchive(ts.MkAbs(arguments[0]),
 					ts.MkAbs(arguments[1])+strings.TrimPrefix(arguments[1], strings.TrimSuffix(arguments[1], "/."))))
+			},
+			"unpack": func(ts *testscript.TestScript, _ bool, arguments []string) {
+				ts.Check(os.CopyFS(ts.MkAbs("."), os.DirFS(testcapture.Extract(t, ts.MkAbs(arguments[0])))))
 			},
 			"cut": func(ts *testscript.TestScript, _ bool, arguments []string) {
 				file := ts.MkAbs(arguments[0])

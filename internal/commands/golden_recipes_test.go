@@ -1,0 +1,113 @@
+package commands_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testpath"
+	"restate-lint/internal/testing/testtool"
+)
+
+// A ciRepository is a directory with the export captures/prod, in which the recipes of the CI guide run.
+type ciRepository struct {
+	t   *testing.T
+	dir string
+}
+
+// replaceExport makes a copy of the directory export the capture, and runs script, which must succeed.
+func (r ciRepository) replaceExport(export, script string) {
+	r.t.Helper()
+	capture := filepath.Join(r.dir, "captures", "prod")
+	if err := os.RemoveAll(capture); err != nil {
+		r.t.Fatal(err)
+	}
+	if err := os.CopyFS(capture, os.DirFS(export)); err != nil {
+		r.t.Fatal(err)
+	}
+	r.expectExit(script, 0)
+}
+
+func (r ciRepository) expectExit(script string, want int) {
+	r.t.Helper()
+	shell := exec.CommandContext(r.t.Context(), testtool.Require(r.t, "sh"), "-c", script)
+	shell.Dir = r.dir
+	shell.Env = append(os.Environ(), "CI=", "TMPDIR="+r.t.TempDir(), "GIT_CONFIG_GLOBAL="+os.DevNull)
+	if output, err := shell.CombinedOutput(); shell.ProcessState.ExitCode() != want {
+		r.t.Fatalf("%s\nended with %v, want the exit code %d:\n%s", script, err, want, output)
+	}
+}
+
+// ciRecipe returns the first shell block below a heading of the CI guide.
+func ciRecipe(t *testing.T, heading string) string {
+	t.Helper()
+	guide := readFile(t, "../../docs/guides", "checking-in-ci.md")
+	match := regexp.MustCompile("(?s)# " + heading + "\n.*?```shell\n(.*?)```").FindStringSubmatch(guide)
+	if match == nil {
+		t.Fatalf("the guide has no recipe below %q", heading)
+	}
+	return match[1]
+}
+
+func TestCIGuide_DiffGateFailsOnHarmButNotOnDrain(t *testing.T) {
+	testtool.Require(t, "git")
+	testtool.Require(t, "jq")
+	const commit = "git init -q && git add -A && git -c user.name=a -c user.email=a@example.com commit -qm export"
+	edits := testcapture.Extract(t, "testdata/members.tar.gz")
+	edited := func(name string) string { return filepath.Join(edits, name, "prod") }
+	removal := func(step string) string {
+		return testpath.Captures("exports/removed-node-1.7.12/" + step + "/metadata")
+	}
+	emptyExport := t.TempDir()
+	if err := os.CopyFS(emptyExport, fstest.MapFS{"nodes_config.json": {}, "bifrost_config.json": {}}); err != nil {
+		t.Fatal(err)
+	}
+	for name, test := range map[string]struct {
+		before, after string
+		wantExit      int
+	}{
+		"drain":            {removal("0-before"), removal("1-read-only"), 0},
+		"restart and trim": {edited("edited-nodeset/before"), edited("edited-nodeset/routine"), 0},
+		"repair":           {edited("partial-trim/before"), edited("partial-trim/done"), 0},
+		"early removal":    {removal("0-before"), removal("4-tombstone"), 1},
+		"older export":     {removal("1-read-only"), removal("0-before"), 1},
+		"dropped member":   {edited("edited-nodeset/before"), edited("edited-nodeset/dropped"), 1},
+		"added member":     {edited("edited-nodeset/before"), edited("edited-nodeset/added"), 1},
+		"reused id":        {edited("reused-id/before"), edited("reused-id/after"), 1},
+		"lifted data-loss": {edited("emptied-server/before"), edited("emptied-server/after"), 1},
+		"another cluster":  {edited("other-cluster/before"), edited("other-cluster/after"), 1},
+		"failed export":    {removal("0-before"), emptyExport, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			repository := ciRepository{t, t.TempDir()}
+			repository.replaceExport(test.before, commit)
+			repository.replaceExport(test.after, commit)
+			repository.expectExit(ciRecipe(t, "Comparing consecutive exports"), test.wantExit)
+		})
+	}
+}
+
+func TestCIGuide_RenewalReplacesOnlyMatchingFile(t *testing.T) {
+	exports := filepath.Join(testcapture.Extract(t, "testdata/members.tar.gz"), "edited-nodeset")
+	for export, wantExit := range map[string]int{"routine": 0, "dropped": 1} {
+		t.Run(export, func(t *testing.T) {
+			repository := ciRepository{t, t.TempDir()}
+			members := func() string {
+				_, rest, _ := strings.Cut(readFile(t, repository.dir, "goldens/captures/prod.golden.json"), `"members"`)
+				return rest
+			}
+			repository.replaceExport(filepath.Join(exports, "before", "prod"), "restate-lint golden accept captures")
+			old := members()
+			repository.replaceExport(filepath.Join(exports, export, "prod"), "true")
+			repository.expectExit(ciRecipe(t, "Renewing the recorded members"), wantExit)
+			if got, want := members() != old, wantExit == 0; got != want {
+				t.Errorf("the members were renewed: %t, want %t", got, want)
+			}
+		})
+	}
+}
