@@ -43,9 +43,11 @@ func (r Resolution) AddCapture(capture load.Capture) { r.Suppressor.names.add(ca
 
 // IsRebuilt reports whether the file declares that the cluster of the named capture is built anew
 // in each run. The captures of several runs, such as first/ci.tar and second/ci.tar, share one name.
-func (r Resolution) IsRebuilt(capture string) bool {
-	return slices.ContainsFunc(r.File.Rebuilt, func(p Located[string]) bool {
-		return matchPacked(p.Value, strings.Split(capture, "/")) || r.Suppressor.names.matches(p.Value, capture)
+func (r Resolution) IsRebuilt(capture string) bool { return r.Suppressor.isRebuilt(capture) }
+
+func (s *Suppressor) isRebuilt(capture string) bool {
+	return slices.ContainsFunc(s.file.Rebuilt, func(p Located[string]) bool {
+		return matchPacked(p.Value, strings.Split(capture, "/")) || s.names.matches(p.Value, capture)
 	})
 }
 

@@ -20,7 +20,7 @@ rules:
 suppressions:
   # - rule: "*"                         # a rule id or a pattern; "*" covers every rule that reports the entity
   #   entity: N4                        # a node, the fingerprint after the @, or affected elements: log/3/**
-  #   capture: production-*             # optional: the name of the capture
+  #   capture: production-*             # the name of the capture, or "**" for all: every cluster has an N4
   #   reason: N4 was removed too early, and we keep its disk until the logs are trimmed
   #   owner: storage team               # optional
   #   expires: 2030-01-31               # optional: the last day on which the suppression applies
