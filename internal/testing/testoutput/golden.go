@@ -34,7 +34,8 @@ func AssertGolden(t *testing.T, name string, got []byte) {
 // that no test passed to AssertGolden.
 func Main(m *testing.M) {
 	code := m.Run()
-	ranAll := flag.Lookup("test.run").Value.String() == "" && flag.Lookup("test.skip").Value.String() == ""
+	isSet := func(name string) bool { return flag.Lookup(name).Value.String() != "" }
+	ranAll := !isSet("test.run") && !isSet("test.skip") && !isSet("test.list")
 	if ranAll && code == 0 {
 		files, _ := filepath.Glob("testdata/golden/*")
 		for _, file := range files {
