@@ -12,13 +12,12 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/sebdah/goldie/v2"
-
 	"restate-lint/analyze"
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/lint"
 	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/ruletest"
+	"restate-lint/internal/testing/testoutput"
 	"restate-lint/rules"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
@@ -271,6 +270,5 @@ func TestRules_StepsMatchGolden(t *testing.T) {
 			}
 		}
 	}
-	goldie.New(t, goldie.WithFixtureDir("testdata/golden"), goldie.WithNameSuffix(".txt"),
-		goldie.WithDiffEngine(goldie.ClassicDiff)).Assert(t, "steps", []byte(text.String()))
+	testoutput.AssertGolden(t, "steps.txt", []byte(text.String()))
 }

@@ -8,14 +8,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/sebdah/goldie/v2"
-
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/analyze/gates/upgrade/compat"
 	"restate-lint/analyze/message"
 	"restate-lint/internal/testing/facts"
+	"restate-lint/internal/testing/testoutput"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 	"restate-lint/snapshots/evidence"
@@ -91,8 +90,7 @@ func TestEvaluate_RealCaptures(t *testing.T) {
 			}
 		}
 	}
-	goldie.New(t, goldie.WithFixtureDir("testdata/golden"), goldie.WithNameSuffix(".txt"),
-		goldie.WithDiffEngine(goldie.ClassicDiff)).Assert(t, "captures", []byte(text.String()))
+	testoutput.AssertGolden(t, "captures.txt", []byte(text.String()))
 }
 
 // summarizeReport returns a compact text form of r. It abbreviates the remediation steps of the

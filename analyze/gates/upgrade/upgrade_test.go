@@ -10,7 +10,6 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/sebdah/goldie/v2"
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze"
@@ -18,6 +17,7 @@ import (
 	"restate-lint/analyze/gates/upgrade/compat"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/testing/invariant"
+	"restate-lint/internal/testing/testoutput"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/internal/wording"
 	"restate-lint/rules"
@@ -363,8 +363,7 @@ func TestGates_TriggerOnlyWithEvidenceAndRelease(t *testing.T) {
 		}
 		fmt.Fprintf(&text, "\n  %s\n", strings.Join(actions.FormatSteps(item.Steps, "- "), "\n  "))
 	}
-	goldie.New(t, goldie.WithFixtureDir("testdata/golden"), goldie.WithNameSuffix(".txt"),
-		goldie.WithDiffEngine(goldie.ClassicDiff)).Assert(t, "gates", []byte(text.String()))
+	testoutput.AssertGolden(t, "gates.txt", []byte(text.String()))
 }
 
 // A partition feature that the target release does not support blocks both upgrades and rollbacks.

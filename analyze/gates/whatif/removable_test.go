@@ -13,7 +13,6 @@ import (
 	"testing/fstest"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/sebdah/goldie/v2"
 	"golang.org/x/tools/txtar"
 	"pgregory.net/rapid"
 
@@ -28,6 +27,7 @@ import (
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testcluster"
+	"restate-lint/internal/testing/testoutput"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
@@ -1003,8 +1003,7 @@ func TestRemoval_RealCaptures(t *testing.T) {
 		}
 	}
 	text.WriteString("== what is in the way\n" + strings.Join(slices.Sorted(maps.Keys(messages)), ""))
-	goldie.New(t, goldie.WithFixtureDir("testdata/golden"), goldie.WithNameSuffix(".txt"),
-		goldie.WithDiffEngine(goldie.ClassicDiff)).Assert(t, "removable", []byte(text.String()))
+	testoutput.AssertGolden(t, "removable.txt", []byte(text.String()))
 }
 
 // The only usable replicas of a partition must not move or stop until a snapshot covers their

@@ -9,14 +9,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/sebdah/goldie/v2"
-
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/internal/testing/facts"
 	_ "restate-lint/internal/testing/lazygc"
 	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testoutput"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -61,8 +60,7 @@ func TestDiagnosis_Golden(t *testing.T) {
 				text.WriteString(rendered.text + "\n")
 			}
 		}
-		goldie.New(t, goldie.WithFixtureDir("testdata/golden"), goldie.WithNameSuffix(".txt"),
-			goldie.WithDiffEngine(goldie.ClassicDiff)).Assert(t, golden, []byte(text.String()))
+		testoutput.AssertGolden(t, golden+".txt", []byte(text.String()))
 	}
 	checkNeverPatternsCanMatch(t, strings.Join(slices.Sorted(maps.Keys(printed)), "\n"))
 }
