@@ -17,6 +17,7 @@ import (
 	"restate-lint/golden"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/property"
+	"restate-lint/internal/testing/testfile"
 )
 
 // listFiles returns the slash-separated relative paths of all files below dir.
@@ -41,16 +42,6 @@ func writeFile(t *testing.T, path string, content []byte) {
 	if err := os.WriteFile(path, content, 0o600); err != nil {
 		t.Fatal(err)
 	}
-}
-
-// readFile returns the content of the file at path.
-func readFile(t *testing.T, path string) []byte {
-	t.Helper()
-	content, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return content
 }
 
 // mustList returns the names of the captures that have a golden file in store.
@@ -229,7 +220,7 @@ func TestStore_DoesNotFollowSymlinksOutside(t *testing.T) {
 			if err := store.Write(goldenNamed(capture)); err == nil {
 				t.Errorf("Write(%q) succeeded, want an error", capture)
 			}
-			if got := readFile(t, secret); !bytes.Equal(got, content) {
+			if got := testfile.Read(t, secret); !bytes.Equal(got, content) {
 				t.Errorf("the file outside the store is\n%s\nwant it unchanged", got)
 			}
 			if files := listFiles(t, outside); len(files) != 1 {

@@ -12,6 +12,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
+	"restate-lint/internal/testing/testfile"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/rules"
 )
@@ -19,7 +20,7 @@ import (
 // readVersion returns a file that an earlier restate-lint wrote. Never regenerate these files.
 func readVersion(t *testing.T, version int) []byte {
 	t.Helper()
-	return readFile(t, fmt.Sprintf("testdata/versions/%d.json", version))
+	return testfile.Read(t, fmt.Sprintf("testdata/versions/%d.json", version))
 }
 
 // removalReport returns the report of one step of the removal of N4.
@@ -55,7 +56,7 @@ func TestStore_ComparesAndUpgradesEveryVersion(t *testing.T) {
 			if version == golden.FileVersion {
 				want = readVersion(t, version) // needs no upgrade
 			}
-			if diff := cmp.Diff(string(want), string(readFile(t, path))); diff != "" {
+			if diff := cmp.Diff(string(want), string(testfile.Read(t, path))); diff != "" {
 				t.Errorf("the file after Apply differs (-want +got):\n%s", diff)
 			}
 		})
@@ -99,7 +100,7 @@ func TestCompare_RetiredRuleNamesItsSuccessor(t *testing.T) {
 // rule-ids.txt lists the ids that golden files in use can have. Add to it with each release. Each
 // id is either a rule or retired, never both, and the successors of a retired rule must exist.
 func TestRuleIDs_ExistOrAreRetired(t *testing.T) {
-	list := readFile(t, "testdata/versions/rule-ids.txt")
+	list := testfile.Read(t, "testdata/versions/rule-ids.txt")
 	for id := range strings.FieldsSeq(string(list)) {
 		retired, isRetired := lint.FindRetired(id)
 		if exists := rules.Find(id) != nil; exists == isRetired {
@@ -187,7 +188,7 @@ func TestApply_WritesCurrentLinterOnlyTogetherWithAChange(t *testing.T) {
 // differently, and stored counts and a transient note. None of that is a difference, and accepting
 // gives the same file as the capture does today.
 func TestCompare_FullCaptureMatchesFileOfVersion5(t *testing.T) {
-	accepted, err := golden.Decode(readFile(t, "testdata/versions/5-settings.json"))
+	accepted, err := golden.Decode(testfile.Read(t, "testdata/versions/5-settings.json"))
 	if err != nil {
 		t.Fatal(err)
 	}

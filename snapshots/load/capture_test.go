@@ -7,6 +7,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"restate-lint/internal/testing/testfile"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
 )
@@ -80,7 +81,7 @@ func TestRead_SingleFileErrorOmitsFileName(t *testing.T) {
 		},
 	} {
 		t.Run(file, func(t *testing.T) {
-			fsys := newMapFS(fileTree{file: test.content})
+			fsys := testfile.MapFS(fileTree{file: test.content})
 			_, err := load.Read(load.Capture{Name: file, Files: []string{file}, FS: fsys})
 			if errorText(err) != test.wantReason {
 				t.Errorf("Read(file) error = %v, want %q", err, test.wantReason)

@@ -55,15 +55,6 @@ func chdirToTempTree(t *testing.T, files fileTree) {
 	t.Chdir(dir)
 }
 
-// newMapFS returns an in-memory file system with the given files.
-func newMapFS(files fileTree) fstest.MapFS {
-	fsys := make(fstest.MapFS)
-	for name, content := range files {
-		fsys[name] = &fstest.MapFile{Data: []byte(content)}
-	}
-	return fsys
-}
-
 // mustFind returns the captures at paths. It fails the test on any error.
 func mustFind(t *testing.T, paths ...string) []load.Capture {
 	t.Helper()

@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"restate-lint/internal/lists"
+	"restate-lint/internal/testing/testfile"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
 )
@@ -54,7 +55,7 @@ func TestRead_RefusedDocumentAfterValidOneIsUnreadable(t *testing.T) {
 		"no nodes":      `{"version":2,"cluster_name":"c"}`,
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := mustReadAll(t, newMapFS(fileTree{"nodes.json": smallNodes + "\n" + second}))
+			s := mustReadAll(t, testfile.MapFS(fileTree{"nodes.json": smallNodes + "\n" + second}))
 			if !slices.ContainsFunc(s.Gaps, documents.Gap.IsUnreadable) {
 				t.Errorf("Gaps = %v, want an unreadable one", s.Gaps)
 			}
@@ -119,7 +120,7 @@ func withManyEpochs(files fileTree, dir string) fileTree {
 
 func TestFind_TakesVeryLargeFolderOfEpochs(t *testing.T) {
 	files := withManyEpochs(fileTree{"doc": smallNodes}, "epochs")
-	found, err := load.Loader{}.FindInFS(newMapFS(files))
+	found, err := load.Loader{}.FindInFS(testfile.MapFS(files))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,6 +19,7 @@ import (
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/internal/lists"
+	"restate-lint/internal/testing/testfile"
 	"restate-lint/internal/testing/testpath"
 )
 
@@ -52,7 +53,7 @@ func TestDamagedExport_KeepsTheMemberAndGetsNoStep(t *testing.T) {
 				dir := t.TempDir()
 				files := make(map[string][]byte)
 				for _, file := range []string{"nodes_config.json", "bifrost_config.json"} {
-					files[file] = mustRead(t, filepath.Join(export.dir, file))
+					files[file] = testfile.Read(t, filepath.Join(export.dir, file))
 					mustWrite(t, filepath.Join(dir, file), files[file])
 				}
 				intact := valuesOf("fingerprint", run("check", "--format", "json", dir).text)
@@ -150,7 +151,7 @@ func damagedCopies(t *testing.T, name string, document []byte) iter.Seq2[string,
 				}
 				for change, value := range p.damages() {
 					undo := p.replace(value)
-					damaged := encodeJSON(t, root)
+					damaged := testfile.JSON(t, root)
 					undo()
 					if !yield(change+" "+strings.Join(p.path, "."), damaged) {
 						return
@@ -279,24 +280,6 @@ func decodeJSON(t *testing.T, text []byte) (v any) {
 		t.Fatal(err)
 	}
 	return v
-}
-
-func encodeJSON(t *testing.T, v any) []byte {
-	t.Helper()
-	text, err := json.Marshal(v)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return text
-}
-
-func mustRead(t *testing.T, name string) []byte {
-	t.Helper()
-	content, err := os.ReadFile(name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return content
 }
 
 func mustWrite(t *testing.T, name string, content []byte) {

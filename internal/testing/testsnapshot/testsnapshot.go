@@ -6,26 +6,17 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/fstest"
 
+	"restate-lint/internal/testing/testfile"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
 
-// MapFS returns an in-memory file system with the given contents, keyed by path.
-func MapFS(files map[string]string) fstest.MapFS {
-	fsys := make(fstest.MapFS)
-	for name, text := range files {
-		fsys[name] = &fstest.MapFile{Data: []byte(text)}
-	}
-	return fsys
-}
-
 // ReadFiles reads files as one capture, in name order.
 func ReadFiles(files map[string]string) (*evidence.Capture, error) {
-	return load.ReadFS("test", MapFS(files), slices.Sorted(maps.Keys(files))...)
+	return load.ReadFS("test", testfile.MapFS(files), slices.Sorted(maps.Keys(files))...)
 }
 
 // Dump renders err and the metadata model of capture, one fact per line.

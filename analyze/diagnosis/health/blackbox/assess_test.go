@@ -2,7 +2,6 @@ package blackbox_test
 
 import (
 	"bytes"
-	"encoding/json"
 	"fmt"
 	"io/fs"
 	"os"
@@ -22,6 +21,7 @@ import (
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcluster"
+	"restate-lint/internal/testing/testfile"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -136,20 +136,11 @@ func TestAssess_RealClusters(t *testing.T) {
 					t.Errorf("the first command is %q, want it to contain %q", got, want)
 				}
 			}
-			if diff := cmp.Diff(marshalJSON(t, c), marshalJSON(t, health.Assess(s.read(t, true)))); diff != "" {
+			if diff := cmp.Diff(string(testfile.JSON(t, c)), string(testfile.JSON(t, health.Assess(s.read(t, true))))); diff != "" {
 				t.Errorf("the status depends on the order of files (-original +reversed):\n%s", diff)
 			}
 		})
 	}
-}
-
-func marshalJSON(t *testing.T, c *health.Status) string {
-	t.Helper()
-	text, err := json.Marshal(c)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(text)
 }
 
 // In each trial, several nodes of a running cluster were killed at once, and all partitions were

@@ -16,6 +16,7 @@ import (
 	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/testdump"
+	"restate-lint/internal/testing/testfile"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -70,7 +71,7 @@ func TestAssess_DumpMatchesCapture(t *testing.T) {
 			}
 			dumped := health.Assess(loadAsDump(t, testdump.Dump{Simultaneous: true}, capture))
 			dumped.Observed = nil // only the dump has samples
-			if diff := cmp.Diff(marshalJSON(t, health.Assess(same)), marshalJSON(t, dumped)); diff != "" {
+			if diff := cmp.Diff(string(testfile.JSON(t, health.Assess(same))), string(testfile.JSON(t, dumped))); diff != "" {
 				t.Errorf("status mismatch (-capture +dump):\n%s", diff)
 			}
 		})
