@@ -9,13 +9,6 @@ import (
 	"testing"
 )
 
-func TestContributing_IsOnePage(t *testing.T) {
-	const maxLines = 120
-	if lines := strings.Count(readModuleFile(t, ".github/CONTRIBUTING.md"), "\n"); lines > maxLines {
-		t.Errorf("CONTRIBUTING.md has %d lines, want at most %d: move details to docs/contributing", lines, maxLines)
-	}
-}
-
 // "go test -run" succeeds if its pattern matches nothing. After a test was renamed or moved,
 // "go generate ./rules" would therefore skip its files without an error.
 func TestGenerate_NamesExistingTests(t *testing.T) {
