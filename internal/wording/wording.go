@@ -1,6 +1,7 @@
 package wording
 
 import (
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -163,3 +164,7 @@ func Letter(index int) string {
 	}
 	return alphabet[index : index+1]
 }
+
+// ErrorLines returns the messages of errs, one per line. It serves as the ErrorFormat of a
+// multierror.Error. errs must have at least one error that is not nil.
+func ErrorLines(errs []error) string { return errors.Join(errs...).Error() }

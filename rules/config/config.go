@@ -22,6 +22,7 @@ import (
 	"restate-lint/internal/lists"
 	"restate-lint/internal/safefile"
 	"restate-lint/internal/spelling"
+	"restate-lint/internal/wording"
 	"restate-lint/rules"
 )
 
@@ -168,7 +169,7 @@ func (v *validator) err() error {
 	slices.SortFunc(v.mistakes, func(a, b *Mistake) int {
 		return cmp.Or(cmp.Compare(a.Line, b.Line), cmp.Compare(a.Column, b.Column), cmp.Compare(a.Message, b.Message))
 	})
-	errs := &multierror.Error{ErrorFormat: func(list []error) string { return errors.Join(list...).Error() }}
+	errs := &multierror.Error{ErrorFormat: wording.ErrorLines}
 	for _, mistake := range v.mistakes[:min(len(v.mistakes), maxReportedMistakes)] {
 		errs = multierror.Append(errs, mistake)
 	}

@@ -11,6 +11,7 @@ import (
 	multierror "github.com/hashicorp/go-multierror"
 
 	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 )
 
@@ -107,13 +108,11 @@ func (l Loader) newFinder() *finder {
 		output:     l.Output,
 		onUnpacked: l.OnUnpacked,
 		captures:   make(map[string]*namedCapture),
-		errs:       &multierror.Error{ErrorFormat: formatErrorLines},
+		errs:       &multierror.Error{ErrorFormat: wording.ErrorLines},
 		reported:   make(map[string]bool),
 		fileNames:  make(map[string]string),
 	}
 }
-
-func formatErrorLines(readErrors []error) string { return errors.Join(readErrors...).Error() }
 
 var errNoDocument = errors.New("contains no Restate metadata")
 
