@@ -116,10 +116,12 @@ func (s *Snapshot) defectsOfLog(log *Log) []defect {
 	// The zero that stands for a wrong value violates invariants too, but is no second defect.
 	hasPlaceholders := worstFlaw(defects) == documents.WrongValue
 	if log != s.Logs.Get(log.ID) {
-		defects = append(defects, defect{log.Pos(), fmt.Sprintf("log %d ", log.ID), "is listed twice", documents.BrokenChain})
+		defects = append(defects,
+			defect{log.Pos(), fmt.Sprintf("log %d ", log.ID), "is listed twice", documents.BrokenChain})
 	}
 	if len(log.Segments) == 0 {
-		defects = append(defects, defect{log.Pos(), fmt.Sprintf("log %d ", log.ID), "has no segment", documents.BrokenChain})
+		defects = append(defects,
+			defect{log.Pos(), fmt.Sprintf("log %d ", log.ID), "has no segment", documents.BrokenChain})
 	}
 	for i := range log.Segments {
 		found := log.Validate(i)
@@ -181,7 +183,9 @@ func (s *Snapshot) addUndecodableLogsGap() {
 		}
 		if len(log.Defects) > 0 && first[0].Pos == nil && !s.MayHaveNewerFormat(log) {
 			found := log.Defects[0]
-			first[0] = documents.Gap{Pos: new(log.ParamsPos(found.Segment)), Reason: found.Reason, Flaw: documents.WrongValue}
+			first[0] = documents.Gap{
+				Pos: new(log.ParamsPos(found.Segment)), Reason: found.Reason, Flaw: documents.WrongValue,
+			}
 		}
 	}
 	if len(ids) == 0 {

@@ -319,7 +319,8 @@ func couldChangeVerdict(result *Result, kind documents.Kind) bool {
 	case isNodeTable && !result.Inventory.Release.MayHave(cluster.NodeTables):
 		return false // no capture of this release has the table
 	case kind == documents.SnapshotRepository:
-		return StatusSeverity(status) > 0 && len(status.SnapshotCoverage.Unknown) > 0 && len(status.Logs.Unavailable) == 0
+		return StatusSeverity(status) > 0 && len(status.SnapshotCoverage.Unknown) > 0 &&
+			len(status.Logs.Unavailable) == 0
 	case kind == documents.ServerConfigs:
 		return status.Find(health.CrashLoop).Text != nil
 	}

@@ -78,7 +78,8 @@ func Wrap(text string, width int) []string {
 // and so does that of another program, which may run in cmd.exe.
 func continueCommand(command string, width int) []string {
 	const continuation = ` \`
-	if DisplayWidth(command) <= width || !strings.Contains(command, "restatectl ") || strings.ContainsAny(command, `'"\`) {
+	if DisplayWidth(command) <= width || !strings.Contains(command, "restatectl ") ||
+		strings.ContainsAny(command, `'"\`) {
 		return []string{command}
 	}
 	const breakMark = "\n" // sanitized text cannot contain it

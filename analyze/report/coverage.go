@@ -79,7 +79,8 @@ func AddMissingMetadata(p *page.Page, c analyze.Coverage) {
 		reasons = append(reasons, wording.ListWithVerb(unreadable, "is unreadable", "are unreadable"))
 		advice = ". For a new export, run: "
 	}
-	p.AddLine(scope, strings.Join(reasons, ", and "), advice, page.Code.Span(strings.Join(commands, "; "))).NoWrap = true
+	commandLine := page.Code.Span(strings.Join(commands, "; "))
+	p.AddLine(scope, strings.Join(reasons, ", and "), advice, commandLine).NoWrap = true
 }
 
 // ExportCommand returns the shell command that saves the document with the metadata key to file.

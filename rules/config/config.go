@@ -109,7 +109,8 @@ func (s *Suppression) UnmarshalYAML(node ast.Node) error {
 		var name string
 		_ = yaml.NodeToValue(key, &name) // a key that is not a string is not a limit
 		if value, isLimit := limits[name]; isLimit && strings.TrimSpace(value) == "" {
-			message := fmt.Sprintf("%q is empty; give it a value, or remove the key to suppress without this limit", name)
+			message := fmt.Sprintf(
+				"%q is empty; give it a value, or remove the key to suppress without this limit", name)
 			return &yaml.SyntaxError{Message: message, Token: key.GetToken()}
 		}
 	}

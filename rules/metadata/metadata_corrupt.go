@@ -198,9 +198,10 @@ func corruptSegmentsFinding(pass *diagnosis.Pass, corrupt noderefs.Segments) lin
 }
 
 func corruptLogFinding(pass *diagnosis.Pass, log *snapshots.Log, part, observed, expected string) lint.Finding {
+	prefix := titlePrefix(pass, pass.Snapshot.Logs.Document)
 	return lint.Finding{
 		Subject:  lint.Subject{Log: &log.ID, Part: part},
-		Title:    titlePrefix(pass, pass.Snapshot.Logs.Document) + fmt.Sprintf("log %d is corrupt: %s", log.ID, observed),
+		Title:    prefix + fmt.Sprintf("log %d is corrupt: %s", log.ID, observed),
 		Observed: observed,
 		Expected: expected,
 		Why:      "Restate and restatectl panic when they read this log.",

@@ -72,8 +72,8 @@ func checkStorageState(pass *diagnosis.Pass, node *snapshots.Node) {
 			Pos:      node.StorageStatePos,
 			Actions: advice.NewRestart([]*snapshots.Node{node},
 				"If {} still has its original disk, restart the node now to make its log server read-write. "+
-					"If the disk was replaced, do not restart the node until no nodeset in `restatectl logs list` has it, "+
-					"and you have trimmed the logs. "+remedies.OldDiskWarning, node),
+					"If the disk was replaced, do not restart the node until no nodeset in `restatectl logs list` "+
+					"has it, and you have trimmed the logs. "+remedies.OldDiskWarning, node),
 		})
 	case node.StorageState.IsProvisioning():
 		reportProvisioning(pass, node, lint.Finding{

@@ -86,7 +86,8 @@ func reportSharedLogs(pass *diagnosis.Pass) {
 // stopWorkers returns the action that keeps the workers from creating a missing log anew.
 func stopWorkers(pass *diagnosis.Pass) actions.Action {
 	workers := pass.Health.Evidence().EffectiveNodes.Registered(inspect.IsWorker)
-	action := actions.StopWorkers.Described("Stop the workers before they write to an empty log, and keep them stopped.")
+	action := actions.StopWorkers.Described(
+		"Stop the workers before they write to an empty log, and keep them stopped.")
 	if !pass.Health.IsAssessed() || len(workers) == 0 { // nothing can be simulated
 		action.Warning = message.New("No partition is available while the workers are stopped. " +
 			"If they are metadata servers, the metadata store stops too.")

@@ -74,7 +74,8 @@ func adviseConfiguredInterval(all []*serverconfig.Server, config *serverconfig.S
 		isPeer := !other.Mounted && !lacksRole(other, "worker") &&
 			other.FormatValue("cluster-name") == config.FormatValue("cluster-name")
 		return isPeer &&
-			(differsIn(other, evidence.SettingSnapshotDestination) || differsIn(other, evidence.SettingSnapshotEndpoint))
+			(differsIn(other, evidence.SettingSnapshotDestination) ||
+				differsIn(other, evidence.SettingSnapshotEndpoint))
 	}
 	if slices.ContainsFunc(all, hasOtherRepository) {
 		return advice.New(actions.EditConfiguration, noIntervalYet)

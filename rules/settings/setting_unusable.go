@@ -65,7 +65,8 @@ func checkSettingValues(pass *diagnosis.Pass, config *serverconfig.Server) {
 // reportFatalSetting is reportSetting for a value with which a server does not rejoin its cluster.
 // Any node may use a configuration that has no usable node name.
 func reportFatalSetting(pass *diagnosis.Pass, config *serverconfig.Server, setting string, finding lint.Finding) {
-	isShared := config.NodeName == "" || setting == "node-name" || slices.Contains(pass.Capture.EnvOverrides, "node-name")
+	isShared := config.NodeName == "" || setting == "node-name" ||
+		slices.Contains(pass.Capture.EnvOverrides, "node-name")
 	for _, node := range inspect.RegisteredNodes(pass) {
 		if isShared || node.Name == config.NodeName {
 			finding.Unstartable = append(finding.Unstartable, node.ID)

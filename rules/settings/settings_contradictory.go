@@ -113,7 +113,8 @@ func (c contradiction) preventsRestart(capture *evidence.Capture, config *server
 			isSet := !reported.IsDisabled() && reported.Value != "[]"
 			return usesConfig(reported.Node) && isSet && !matchesPattern(reported.Value, pattern)
 		}
-		mayBeSupplied := documents.IsSecretName(setting) || slices.ContainsFunc(capture.Live.SettingsOf(setting), refutes)
+		mayBeSupplied := documents.IsSecretName(setting) ||
+			slices.ContainsFunc(capture.Live.SettingsOf(setting), refutes)
 		if slices.Contains(capture.EnvOverrides, setting) || !config.Has(setting) && mayBeSupplied {
 			return false
 		}

@@ -121,7 +121,8 @@ func (c *Capture) HasWrongGuess(node *snapshots.Node) bool {
 // node id.
 func (c *Capture) RespondedAtOwnAddress(id cluster.NodeID) bool {
 	isResponse := func(o Observation) bool { return o.FromClient && o.State.IsRunning() }
-	return slices.Contains(c.Record.RelayingNodes(), id) || slices.ContainsFunc(c.Observations.ForTarget(id), isResponse)
+	return slices.Contains(c.Record.RelayingNodes(), id) ||
+		slices.ContainsFunc(c.Observations.ForTarget(id), isResponse)
 }
 
 // UsesSocket reports whether the capture was given a Unix socket, and so ran on a node. rec may be

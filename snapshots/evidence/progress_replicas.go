@@ -148,7 +148,8 @@ func (c *Capture) HasAdvanced(id cluster.PartitionID, node cluster.NodeID) bool 
 	replica := replicaID{id, node}
 	for _, samples := range c.Progress.series {
 		earlier, last := lastPair(samples)
-		if earlier != nil && earlier.replicas != nil && last.replicas[replica].applied > earlier.replicas[replica].applied {
+		if earlier != nil && earlier.replicas != nil &&
+			last.replicas[replica].applied > earlier.replicas[replica].applied {
 			return true
 		}
 	}

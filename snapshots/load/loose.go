@@ -30,7 +30,8 @@ func (f *finder) collectIfLoose(loc location, c classification) bool {
 	hasLooseRole := slices.Contains(looseRoles, c.role)
 	isUnfetchedDocument := c.role == roleLFSPointer && hasDocumentName(loc.dir)
 	isLoose := hasLooseRole || isUnfetchedDocument || c.isSingleValue
-	isRepeated := slices.ContainsFunc(f.looseFiles, func(file looseFile) bool { return file.loc.absPath == loc.absPath })
+	isSame := func(file looseFile) bool { return file.loc.absPath == loc.absPath }
+	isRepeated := slices.ContainsFunc(f.looseFiles, isSame)
 	if isLoose && !isRepeated {
 		f.looseFiles = append(f.looseFiles, looseFile{loc, c})
 	}

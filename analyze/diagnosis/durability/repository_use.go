@@ -19,7 +19,8 @@ func (m *Model) ShowsRepositoryInUse() bool {
 	partitions := m.Partitions()
 	wasTrimmedToSnapshot := func(p *Partition) bool { return p.Trimmed != nil && m.Mode != ReplicaSetOnly }
 	hasSnapshot := func(p *Partition) bool { return p.SnapshotLSN > 0 || wasTrimmedToSnapshot(p) }
-	if !slices.ContainsFunc(partitions, hasSnapshot) || slices.ContainsFunc(partitions, (*Partition).HasUnlistedSnapshot) {
+	if !slices.ContainsFunc(partitions, hasSnapshot) ||
+		slices.ContainsFunc(partitions, (*Partition).HasUnlistedSnapshot) {
 		return false
 	}
 	isUser := m.repositoryUsers()

@@ -153,7 +153,9 @@ func (m *Model) haveDifferentEndpoints() bool {
 // does not show which nodes are workers. It omits nodes with an edited cluster name, because an emptied
 // file also resets the settings that such a node reports.
 func (m *Model) workerSettings(key string) []*evidence.Setting {
-	edited := lists.Map(integrity.EditedClusterNames(m.capture), func(s *evidence.Setting) cluster.NodeID { return s.Node })
+	edited := lists.Map(integrity.EditedClusterNames(m.capture), func(s *evidence.Setting) cluster.NodeID {
+		return s.Node
+	})
 	return slices.DeleteFunc(m.capture.Live.SettingsOf(key), func(s *evidence.Setting) bool {
 		return len(m.Workers) > 0 && !lists.HasSorted(m.Workers, s.Node) || lists.HasSorted(edited, s.Node)
 	})

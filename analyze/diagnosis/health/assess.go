@@ -110,7 +110,9 @@ func newAssessor(status *Status, assumedDown []cluster.NodeID) *assessor {
 // findUnresponsiveNodes sets Unresponsive, PossiblyRunning and hasAssumedFailures of the status.
 func (a *assessor) findUnresponsiveNodes() {
 	status := a.status
-	isUnresponsive := func(n *sim.Node) bool { return n.Running != sim.Yes || slices.Contains(status.AssumedDown, n.ID) }
+	isUnresponsive := func(n *sim.Node) bool {
+		return n.Running != sim.Yes || slices.Contains(status.AssumedDown, n.ID)
+	}
 	status.Unresponsive = append(status.Unresponsive, a.evidence.NodesWhere(isUnresponsive)...) // never nil
 	status.hasAssumedFailures = slices.ContainsFunc(status.AssumedDown, a.evidence.IsKnownToRun)
 	status.PossiblyRunning = a.evidence.NodesWhere(a.isPossiblyRunning) // needs all of Unresponsive

@@ -218,7 +218,9 @@ var queryNames = map[documents.Kind]string{
 }
 
 func newLostEvidence(facts *sim.ClusterEvidence, failed *evidence.FailedRequest) LostEvidence {
-	lost := LostEvidence{kind: failed.Kind, Error: failed.ErrorText, OutputLost: failed.OutputLost, Reason: failed.Reason}
+	lost := LostEvidence{
+		kind: failed.Kind, Error: failed.ErrorText, OutputLost: failed.OutputLost, Reason: failed.Reason,
+	}
 	lost.MissingNodes = lists.Filter(failed.MissingNodes, facts.IsKnownToRun)
 	if isUndelivered(facts, failed) {
 		lost.Undelivered = failed.Reason

@@ -61,7 +61,8 @@ func (st *Status) latestMembers(segment *snapshots.Segment, buffer []cluster.Mem
 		return members
 	}
 	for i, member := range members {
-		if latest := st.latestNodes().Member(member.Node); latest.Class != member.Class || latest.State != member.State {
+		latest := st.latestNodes().Member(member.Node)
+		if latest.Class != member.Class || latest.State != member.State {
 			members[i] = latest
 		}
 	}

@@ -34,7 +34,8 @@ var actionsByCaptureFailure = map[evidence.FailureReason][]actions.Kind{
 	evidence.SeveralClusters:   {actions.CaptureOneCluster},
 	evidence.UnknownReason:     {actions.StartAllServers, actions.CaptureAtOtherAddress},
 	evidence.Joining: {
-		actions.StartPossiblePeers, actions.ConfigurePeerAddresses, actions.RestoreMemberAddresses, actions.CopyDataDirs,
+		actions.StartPossiblePeers, actions.ConfigurePeerAddresses, actions.RestoreMemberAddresses,
+		actions.CopyDataDirs,
 	},
 	evidence.ServerCertificateExpired: {actions.RenewCertificate, actions.CaptureThroughSocket},
 	evidence.ClientCertificateExpired: {actions.RenewClientCertificate},
@@ -77,7 +78,8 @@ func (t *triage) reachCluster(fault *health.Condition) actions.List {
 // IsClusterSilent reports whether no server returned metadata, for a reason that an existing cluster
 // without a metadata quorum can have. It is false if the cluster may never have been provisioned.
 func IsClusterSilent(status *health.Status) bool {
-	switch evidence.FailureReason(cmp.Or(status.Find(health.NoResponse).Cause, status.Find(health.NothingCaptured).Cause)) {
+	cause := cmp.Or(status.Find(health.NoResponse).Cause, status.Find(health.NothingCaptured).Cause)
+	switch evidence.FailureReason(cause) {
 	case evidence.ConnectionRefused, evidence.Unreachable, evidence.Joining:
 		return true
 	case evidence.Unprovisioned, evidence.NotReady:
@@ -178,7 +180,8 @@ func repeatAction(request health.LostEvidence) actions.Action {
 var recaptureAdvice = map[evidence.FailureReason]message.Template{
 	evidence.NotSent: "Capture again, with the script of this version of restate-lint, on a machine of the cluster. " +
 		"The script can ask only nodes that advertise an HTTP(S) URL or HOST:PORT.",
-	evidence.UnknownPrefix: "Capture again, and pass exactly the workers' worker.snapshots.destination to --snapshots. " +
+	evidence.UnknownPrefix: "Capture again, " +
+		"and pass exactly the workers' worker.snapshots.destination to --snapshots. " +
 		"If you did, a worker may still write to a previous destination: a correction needs a restart of that worker.",
 }
 

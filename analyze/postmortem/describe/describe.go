@@ -132,7 +132,8 @@ func logNotFoundError(capture *evidence.Capture, id cluster.LogID) error {
 // any.
 func logletNotFoundError(capture *evidence.Capture, id cluster.LogletID) error {
 	var loglets []cluster.LogletID
-	if log := capture.Logs.Get(id.Log()); log != nil && log.IsParsed() && capture.IsFullyCaptured(documents.BifrostConfig) {
+	log := capture.Logs.Get(id.Log())
+	if log != nil && log.IsParsed() && capture.IsFullyCaptured(documents.BifrostConfig) {
 		for i := range log.Segments {
 			if segment := &log.Segments[i]; segment.Placement != nil {
 				loglets = append(loglets, segment.Loglet)

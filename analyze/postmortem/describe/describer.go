@@ -209,14 +209,18 @@ func (d *describer) evaluateNodeset(described *Loglet, log *snapshots.Log, i int
 }
 
 // findWriters sets the fields of q that say which members a write needs.
-func (q *Quorum) findWriters(checker *cluster.Checker, placement *snapshots.Placement, accepts func(cluster.Member) bool) {
+func (q *Quorum) findWriters(
+	checker *cluster.Checker, placement *snapshots.Placement, accepts func(cluster.Member) bool,
+) {
 	q.copies = placement.Replication.Copies()
 	q.writers = lists.SortedUnion(cluster.IDs(lists.Filter(checker.Effective(), accepts)))
 	if q.Observed != nil {
 		q.writers = lists.SortedUnion(q.Observed.WritableMembers)
 	}
 	q.indispensable = lists.Filter(q.writers, func(id cluster.NodeID) bool {
-		return !checker.WriteQuorum(func(m cluster.Member) bool { return m.Node != id && lists.HasSorted(q.writers, m.Node) })
+		return !checker.WriteQuorum(func(m cluster.Member) bool {
+			return m.Node != id && lists.HasSorted(q.writers, m.Node)
+		})
 	})
 }
 

@@ -263,7 +263,8 @@ func addLogChain(p *page.Page, log *Log) {
 // segmentCells returns the cells that all segment tables share: state, kind, loglet, replication,
 // sequencer and nodeset.
 func segmentCells(p *page.Page, s *Segment) []string {
-	nodeset := wording.JoinNonEmpty("; ", formatMembers(p, s.Nodeset), wording.If(s.Defect != "", "unreadable: "+s.Defect))
+	nodeset := wording.JoinNonEmpty("; ", formatMembers(p, s.Nodeset),
+		wording.If(s.Defect != "", "unreadable: "+s.Defect))
 	state := s.State.display(s.Trimmed)
 	return page.FormatCells(state, s.Kind, s.Loglet, s.Replication, formatNodeGeneration(s.Sequencer), nodeset)
 }

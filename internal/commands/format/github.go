@@ -123,7 +123,8 @@ func writeGitHub(w io.Writer, options Options, lines []githubLine, total *report
 		fmt.Fprintf(&out, "configuration %s\n", remark)
 	}
 	if total.Undecided > 0 {
-		notice := wording.CountWithVerb(total.Undecided, wording.Plural(total.Captures, "rule", "check"), "needs", "need") +
+		noun := wording.Plural(total.Captures, "rule", "check")
+		notice := wording.CountWithVerb(total.Undecided, noun, "needs", "need") +
 			" more input" + wording.If(!listsUndecidedRules(options), ": --all lists them")
 		out.WriteString(githubCommand("notice", "", "restate-lint", notice))
 	}

@@ -33,7 +33,9 @@ func (d Destination) among(roots []string) (matches []string, isExact bool) {
 	_, prefix, _ := strings.Cut(location, "/")
 	flatten := func(path string) string { return fileNamePattern().ReplaceAllString("/"+path, "_") }
 	flat := flatten(location)
-	matches = lists.Filter(roots, func(root string) bool { return root == prefix || strings.HasSuffix(flatten(root), flat) })
+	matches = lists.Filter(roots, func(root string) bool {
+		return root == prefix || strings.HasSuffix(flatten(root), flat)
+	})
 	if len(matches) > 0 {
 		return matches, true
 	}

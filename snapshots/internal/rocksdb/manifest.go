@@ -35,7 +35,9 @@ type fileInventory struct {
 // edit has added it.
 func (inv *fileInventory) ensureFamily(id uint32) *familyState {
 	if inv.families[id] == nil {
-		inv.families[id] = &familyState{id: id, tables: make(map[uint64]tableFile), blobFiles: make(map[uint64]blobFile)}
+		inv.families[id] = &familyState{
+			id: id, tables: make(map[uint64]tableFile), blobFiles: make(map[uint64]blobFile),
+		}
 	}
 	return inv.families[id]
 }
