@@ -12,7 +12,6 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/gates/upgrade"
-	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"
@@ -71,7 +70,7 @@ func (inv *invocation) findArgumentCaptures() error {
 	if err != nil {
 		return err
 	}
-	return inv.addInputs(inv.loader().Find(lists.Map(arguments, inv.loader().Expand)...))
+	return inv.addInputs(inv.loader().Expand(arguments...).Find())
 }
 
 // listArgumentCaptures is findArgumentCaptures for a command that calls processCaptures. It leaves
@@ -82,15 +81,15 @@ func (inv *invocation) listArgumentCaptures(isGate bool) error {
 	if err != nil {
 		return err
 	}
-	paths := arguments
-	if !isGate {
-		paths = lists.Map(arguments, inv.loader().Expand)
+	if isGate {
+		return inv.addInputs(inv.loader().List(arguments...))
 	}
-	if err := inv.addInputs(inv.loader().List(paths...)); err != nil {
+	expanded := inv.loader().Expand(arguments...)
+	if err := inv.addInputs(expanded.List()); err != nil {
 		return err
 	}
 	// The report on a single capture does not name it, and it may be an old one in a subfolder.
-	if len(inv.inputs) == 1 && !slices.Equal(paths, arguments) {
+	if len(inv.inputs) == 1 && !slices.Equal(expanded.Paths, arguments) {
 		inv.printError("checking %s, the only capture found", displayName(inv.inputs[0].DisplayPath()))
 	}
 	return nil

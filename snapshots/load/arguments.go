@@ -46,8 +46,12 @@ func (f *finder) locate(arg string) (loc location, isDir bool, err error) {
 		return resolveFile(in, rootLocation(in.name, arg), rest)
 	case !info.IsDir():
 		return loc, false, errors.New("not a regular file")
+	case loc.absPath == f.probed.absPath:
+		loc.fsys = f.probed.fsys
+		f.probed = location{} // each argument releases its own file system
+	default:
+		loc.fsys = archives.NewFS(newDiskFS(arg, f.progress))
 	}
-	loc.fsys = archives.NewFS(newDiskFS(arg, f.progress))
 	return loc, true, nil
 }
 

@@ -17,36 +17,65 @@ import (
 // errCapturesBelow is the reason why Find rejects a directory that Loader.Expand would search.
 var errCapturesBelow = errors.New("is not a capture, but has captures below it")
 
-// Expand returns the path argument DIR/... if arg is a directory that is not a capture itself, but
-// has captures below it. It returns any other argument unchanged.
+// An Expansion is the result of Loader.Expand. It keeps the archives open that Expand had to
+// decompress for the first path, so the caller must continue with one call of Find or List.
+type Expansion struct {
+	// Paths has one path argument for each argument of Expand.
+	Paths  []string
+	finder *finder
+}
+
+// Find is Loader.Find for e.Paths.
+func (e Expansion) Find() ([]Capture, error) { return e.finder.find(e.Paths) }
+
+// List is Loader.List for e.Paths.
+func (e Expansion) List() ([]Capture, error) { return e.finder.findLazily(e.Paths) }
+
+// Expand replaces each of args that is a directory and not a capture itself, but has captures below
+// it, with the path argument DIR/.... It leaves any other argument unchanged.
 //
 // That includes a directory with an input of its own that the search would skip, such as a failed
 // export. The captures below it may be old ones, so Find returns an error for that directory.
-func (l Loader) Expand(arg string) string {
-	if info, err := os.Stat(arg); err != nil || !info.IsDir() || arg == stdinPath {
-		return arg
+func (l Loader) Expand(args ...string) Expansion {
+	expansion := Expansion{Paths: slices.Clone(args), finder: l.newFinder()}
+	for i, arg := range args {
+		if info, err := os.Stat(arg); err != nil || !info.IsDir() || arg == stdinPath {
+			continue
+		}
+		probe := Loader{Output: l.Output, Progress: l.Progress}.newFinder()
+		dir, _, err := probe.locate(arg)
+		if err != nil {
+			continue
+		}
+		if probe.hasOnlyCapturesBelow(dir) {
+			// The path is not cleaned, because "./-" would become standard input.
+			const separator = string(filepath.Separator)
+			expansion.Paths[i] = strings.TrimRight(arg, "/"+separator) + separator + "..."
+		}
+		if i == 0 {
+			expansion.finder.probed = dir
+		} else { // memory must not grow with the number of arguments
+			releaseArchives(dir.fsys)
+		}
 	}
-	f := Loader{Output: l.Output}.newFinder()
-	loc, _, err := f.locate(arg)
-	if err != nil {
-		return arg
-	}
-	defer releaseArchives(loc.fsys)
-	listing := &search{finder: f, root: &folder{location: loc}}
+	return expansion
+}
+
+// hasOnlyCapturesBelow reports whether Find would reject dir with errCapturesBelow. The candidates
+// of its search serve nothing else, because it takes each unopened archive for a capture.
+func (f *finder) hasOnlyCapturesBelow(dir location) bool {
+	listing := &search{finder: f, root: &folder{location: dir}}
 	inMetadata := listing.freeFiles(listing.subfolders(listing.root, metadataDir)...)
 	if slices.ContainsFunc(slices.Concat(listing.root.files, inMetadata), hasExportName) {
-		return arg // the usual capture, which is not worth a second search
+		return false // the usual capture, which is not worth a second search
 	}
-	s, found := f.search(loc, false)
+	f.deferAfter = 1 // further packed exports do not change the answer
+	s, found := f.search(dir, false)
 	if len(found) == 0 {
-		return arg
+		return false
 	}
-	if _, err := s.onlyCapture(found); !errors.Is(err, errCapturesBelow) {
-		return arg
-	}
-	// The path is not cleaned, because "./-" would become standard input.
-	isSeparator := func(r rune) bool { return r == '/' || r == filepath.Separator }
-	return strings.TrimRightFunc(arg, isSeparator) + string(filepath.Separator) + "..."
+	_, err := s.onlyCapture(found)
+	return errors.Is(err, errCapturesBelow)
 }
 
 // SearchRoot returns the absolute, slash-separated path that the path argument arg names, in the

@@ -49,7 +49,7 @@ func TestExpand_Decisions(t *testing.T) {
 			if test.wantSearch {
 				want = filepath.Join("d", "...")
 			}
-			if got := (load.Loader{}).Expand("d"); got != want {
+			if got := (load.Loader{}).Expand("d").Paths[0]; got != want {
 				t.Errorf("Expand(d) = %q, want %q", got, want)
 			}
 		})

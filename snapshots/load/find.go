@@ -155,6 +155,7 @@ func (f *finder) searchDir(loc location, recursive bool) (err error) {
 	} else if !recursive {
 		only, err = searched.onlyCapture(found)
 		if err != nil {
+			releaseArchives(loc.fsys)
 			return err
 		}
 		found = []*candidate{only}

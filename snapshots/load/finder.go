@@ -57,8 +57,12 @@ type finder struct {
 	errs       *multierror.Error
 	reported   map[string]bool // messages in errs, for deduplication
 
-	defersArchives bool // see Loader.List
-	places         int  // directories and archives on disk in which captures were found
+	places int // directories and archives on disk in which captures were found
+	// deferAfter is the number of places after which packed exports are left unopened, or 0 to open
+	// them all. See search.canDefer.
+	deferAfter int
+	// probed is a directory whose archives Loader.Expand has left open for this search, or zero.
+	probed location
 	// fileNames maps each name in Capture.Files to itself. The captures of a fleet have the same
 	// names, and share their memory.
 	fileNames map[string]string
