@@ -51,7 +51,11 @@ var tarMagics = []string{"ustar", "u\x00s\x00t\x00a\x00r", "u\x00\x00\x00s\x00\x
 // hasTarHeader reports whether content has the header of a tar member anywhere, even if its zero
 // bytes were dropped, as by a shell variable, or replaced with spaces, as by an editor.
 func hasTarHeader(content []byte) bool {
-	for _, magic := range tarMagics {
+	magics := tarMagics
+	if bytes.IndexByte(content, 0) < 0 {
+		magics = tarMagics[:1] // UTF-16 and UTF-32 have zeros
+	}
+	for _, magic := range magics {
 		before, rest, found := bytes.Cut(content, []byte(magic))
 		for ; found; before, rest, found = bytes.Cut(rest, []byte(magic)) {
 			if endsInTarNumbers(before) {

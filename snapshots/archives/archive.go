@@ -25,6 +25,7 @@ const (
 type archive struct {
 	fsys       fs.FS
 	path       string // path of the archive file in fsys
+	whole      []byte // the content of that file if it is a small plain tar archive, or nil
 	budget     *extractionBudget
 	nodes      map[string]*memberNode // keyed by cleaned member name
 	readErrors []ReadError
@@ -51,13 +52,24 @@ func (n *memberNode) Sys() any           { return nil }
 func openArchive(fsys fs.FS, name string, kind format, budget *extractionBudget, kept *storage) *archive {
 	a := &archive{fsys: fsys, path: name, budget: budget, nodes: make(map[string]*memberNode)}
 	a.nodes["."] = &memberNode{name: ".", mode: fs.ModeDir, children: make(map[string]*memberNode)}
-	err := walkMembers(fsys, name, kind, budget, func(header memberHeader, body io.Reader) error {
+	if kind.container == tarContainer && kind.compression == "" {
+		a.whole = kept.loadIfSmall(text.NewSource(fsys, name))
+	}
+	err := a.walkMembers(kind, func(header memberHeader, body io.Reader) error {
 		return a.readMember(header, body, kept)
 	})
 	if err != nil {
 		a.addReadError(".", describeError(err))
 	}
 	return a
+}
+
+// openFile opens the archive file itself.
+func (a *archive) openFile() (fs.File, error) {
+	if a.whole != nil {
+		return NewMemFile(a.path, a.whole), nil
+	}
+	return a.fsys.Open(a.path)
 }
 
 // readMember adds the member with the given header and body to the archive. It returns an
@@ -185,6 +197,9 @@ func (a *archive) Open(name string) (fs.File, error) {
 		return memFile{bytes.NewReader(node.memory), node.memory, node}, nil
 	case node.file != nil:
 		return sectionFile{io.NewSectionReader(node.file, node.offset, node.size), nil, node}, nil
+	case a.whole != nil: // walkTar gives an offset only to a member that ends within the file
+		member := slices.Clip(a.whole[node.offset : node.offset+node.size])
+		return memFile{bytes.NewReader(member), member, node}, nil
 	}
 	file, err := a.fsys.Open(a.path)
 	if err != nil {

@@ -13,10 +13,12 @@ import (
 const (
 	// maxSmallMemberBytes is the size of the largest member that a storage keeps in memory.
 	maxSmallMemberBytes = 256 << 10
-	// maxMemoryBytes is the total size of the members that a storage keeps in memory.
+	// maxSmallTarBytes is the same limit for a whole plain tar archive. Most captures are smaller.
+	maxSmallTarBytes = 1 << 20
+	// maxMemoryBytes is the total size of all that a storage keeps in memory.
 	maxMemoryBytes = 8 << 20
-	// maxMemoryWithoutFile replaces both limits if no temporary file can be created, as in a
-	// container with a read-only file system.
+	// maxMemoryWithoutFile replaces the limits on members if no temporary file can be created, as
+	// in a container with a read-only file system.
 	maxMemoryWithoutFile = 512 << 20
 )
 
@@ -70,6 +72,16 @@ func (s *storage) add(source io.Reader) (content, error) {
 		err = noRoomError(s.fileErr)
 	}
 	return s.keepInMemory(buffer), err
+}
+
+// loadIfSmall returns the content of a plain tar archive, or nil if it is too large or unreadable.
+// Reading it in place takes several system calls for each member.
+func (s *storage) loadIfSmall(tar *text.Source) []byte {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	whole, _ := tar.Load(min(maxSmallTarBytes, maxMemoryBytes-s.memoryBytes)) // reading in place reports any error
+	s.memoryBytes += int64(len(whole))
+	return whole
 }
 
 // fill appends source to buffer until that has more than limit bytes. It reports whether source

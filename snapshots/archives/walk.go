@@ -33,24 +33,24 @@ func (h memberHeader) isOnlyMember() bool { return h.size < 0 }
 // A non-nil error ends the walk.
 type memberVisitor func(h memberHeader, content io.Reader) error
 
-// walkMembers calls visit for each member of the archive name in fsys, in stored order.
-// Decompressed bytes are charged to budget.
-func walkMembers(fsys fs.FS, name string, kind format, budget *extractionBudget, visit memberVisitor) error {
-	file, err := fsys.Open(name)
+// walkMembers calls visit for each member of the archive, in stored order.
+// Decompressed bytes are charged to a.budget.
+func (a *archive) walkMembers(kind format, visit memberVisitor) error {
+	file, err := a.openFile()
 	if err != nil {
 		return err
 	}
 	defer file.Close()
 	if kind.compression != "" {
-		unpacked, err := decompress(kind.compression, file, budget)
+		unpacked, err := decompress(kind.compression, file, a.budget)
 		if err != nil {
 			unpacked = errReader{err}
 		}
 		defer unpacked.Close()
 		if kind.container == tarContainer {
-			return walkTar(unpacked, budget, visit)
+			return walkTar(unpacked, a.budget, visit)
 		}
-		return visit(memberHeader{name: trimCompressionExt(path.Base(name)), size: -1}, unpacked)
+		return visit(memberHeader{name: trimCompressionExt(path.Base(a.path)), size: -1}, unpacked)
 	}
 	info, err := file.Stat()
 	readerAt, ok := file.(io.ReaderAt)
@@ -60,9 +60,9 @@ func walkMembers(fsys fs.FS, name string, kind format, budget *extractionBudget,
 	case !ok:
 		return errSequential
 	case kind.container == zipContainer:
-		return walkZip(readerAt, info.Size(), budget, visit)
+		return walkZip(readerAt, info.Size(), a.budget, visit)
 	}
-	if err := walkTar(io.NewSectionReader(readerAt, 0, info.Size()), budget, visit); err != nil {
+	if err := walkTar(io.NewSectionReader(readerAt, 0, info.Size()), a.budget, visit); err != nil {
 		return err
 	}
 	return checkTarEndMarker(readerAt, info.Size())
