@@ -8,7 +8,7 @@ import (
 )
 
 // scanFlatRow is the fast path for a table row at the start of text that has no white space,
-// escapes, arrays or fractions. It takes one pass, where splitting, validating and parsing take
+// escapes, objects or fractions. It takes one pass, where splitting, validating and parsing take
 // three. It calls add for each column and returns the length of the row in bytes. For any other row
 // it returns 0, possibly after some calls of add.
 func scanFlatRow(text []byte, add func(name string, value gjson.Result) bool) int {
@@ -17,11 +17,11 @@ func scanFlatRow(text []byte, add func(name string, value gjson.Result) bool) in
 		return 0
 	}
 	for rest := string(text[1:length]); ; rest = rest[1:] {
-		name := scanScalar(rest)
+		name := scanFlatValue(rest)
 		if name.Type != gjson.String || rest[len(name.Raw)] != ':' {
 			return 0
 		}
-		value := scanScalar(rest[len(name.Raw)+1:])
+		value := scanFlatValue(rest[len(name.Raw)+1:])
 		rest = rest[len(name.Raw)+1+len(value.Raw):]
 		isLast := rest[0] == '}'
 		isDelimited := isLast || rest[0] == ','
@@ -37,9 +37,9 @@ func scanFlatRow(text []byte, add func(name string, value gjson.Result) bool) in
 	}
 }
 
-// scanScalar parses the unescaped string, unsigned integer or boolean at the start of text, which
-// must end with "}". It returns the zero Result for any other value.
-func scanScalar(text string) gjson.Result {
+// scanFlatValue parses the unescaped string, unsigned integer, boolean or flat array at the start
+// of text, which must end with "}". It returns the zero Result for any other value.
+func scanFlatValue(text string) gjson.Result {
 	end := 1
 	switch first := text[0]; {
 	case first == '"':
@@ -58,6 +58,10 @@ func scanScalar(text string) gjson.Result {
 		return gjson.Result{Type: gjson.True, Raw: "true"}
 	case strings.HasPrefix(text, "false"):
 		return gjson.Result{Type: gjson.False, Raw: "false"}
+	case first == '[':
+		if array := text[:strings.IndexByte(text, ']')+1]; gjson.Valid(array) {
+			return gjson.Result{Type: gjson.JSON, Raw: array}
+		}
 	}
 	return gjson.Result{}
 }

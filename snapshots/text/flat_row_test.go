@@ -9,12 +9,12 @@ import (
 
 // If scanFlatRow accepts a row, it must produce the same columns as gjson.
 func FuzzScanFlatRow(f *testing.F) {
-	const row = `{"a":"N1:2","b":0,"c":120,"d":true,"e":false,"":""},{}`
+	const row = `{"a":"N1:2","b":0,"c":120,"d":true,"e":false,"f":["x",1],"":""},{}`
 	if scanFlatRow([]byte(row), func(string, gjson.Result) bool { return true }) != len(row)-len(",{}") {
 		f.Error("the fast path rejected a flat row")
 	}
 	for i := range row {
-		for _, sign := range `0"\,:{}e. ` + "\n" {
+		for _, sign := range `0"\,:{}[]e. ` + "\n" {
 			f.Add(row[:i] + string(sign) + row[i+1:])
 		}
 	}
