@@ -3,14 +3,19 @@ package lint
 import (
 	"errors"
 	"fmt"
-
-	"restate-lint/snapshots/text"
+	"strings"
 )
 
-var ruleIDPattern = text.LazyRegexp(`^[a-z0-9]+(-[a-z0-9]+)*$`)
-
 // IsRuleID reports whether id is in kebab case, as the id of every rule must be.
-func IsRuleID(id string) bool { return ruleIDPattern().MatchString(id) }
+func IsRuleID(id string) bool {
+	isOther := func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') }
+	for word := range strings.SplitSeq(id, "-") {
+		if word == "" || strings.ContainsFunc(word, isOther) {
+			return false
+		}
+	}
+	return true
+}
 
 // Validate returns an error for the first mistake in rules that could let a capture pass unchecked,
 // or produce findings that a golden file cannot hold. The list must not be empty. Each rule needs

@@ -508,6 +508,7 @@ func (l *LiveState) LogletWorkers(segment *snapshots.Segment) []*LogletWorker {
 }
 
 func elementPointers[T any](rows []T) (list []*T) {
+	list = slices.Grow(list, len(rows))
 	for i := range rows {
 		list = append(list, &rows[i])
 	}
