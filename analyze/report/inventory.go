@@ -61,13 +61,25 @@ func Legend(t page.Options, names []analyze.NodeName, involved []cluster.NodeID)
 
 // InvolvedNodes returns the nodes that the findings of r and their steps are about.
 func InvolvedNodes(r *analyze.Result) (nodes []cluster.NodeID) {
+	// Thousands of findings can share a step that names all their nodes. The copies of that step
+	// share one slice, which is added only once.
+	type sliceID struct {
+		first  *cluster.NodeID
+		length int
+	}
+	ofSteps := make(map[sliceID][]cluster.NodeID)
 	for f := range r.Unsuppressed {
 		if f.Subject.Node != nil {
 			nodes = append(nodes, *f.Subject.Node)
 		}
 		for i := range f.Steps {
-			nodes = append(nodes, f.Steps[i].Args.Nodes...)
+			if named := f.Steps[i].Args.Nodes; len(named) > 0 {
+				ofSteps[sliceID{&named[0], len(named)}] = named
+			}
 		}
+	}
+	for _, named := range ofSteps {
+		nodes = append(nodes, named...)
 	}
 	return lists.SortedUnion(nodes)
 }

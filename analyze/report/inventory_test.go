@@ -1,6 +1,7 @@
 package report
 
 import (
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -119,6 +120,28 @@ func TestInvolvedNodes_AreSubjectsAndArgumentsOfSteps(t *testing.T) {
 	}})
 	if want := []cluster.NodeID{1, 2, 3}; !slices.Equal(got, want) {
 		t.Errorf("InvolvedNodes() = %v, want %v", got, want)
+	}
+}
+
+func TestInvolvedNodes_AddsSharedStepOnce(t *testing.T) {
+	const count = 2000
+	var nodes []cluster.NodeID
+	for id := range cluster.NodeID(count) {
+		nodes = append(nodes, id)
+	}
+	// The steps have no numbers, and their lists begin at the same address.
+	steps := []actions.Step{{Args: message.Args{Nodes: nodes}}, {Args: message.Args{Nodes: nodes[:1]}}}
+	result := &analyze.Result{Findings: slices.Repeat([]lint.Finding{{Steps: steps}}, count)}
+
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	got := InvolvedNodes(result)
+	runtime.ReadMemStats(&after)
+	if !slices.Equal(got, nodes) {
+		t.Errorf("InvolvedNodes() has %d nodes, want all %d in order", len(got), count)
+	}
+	if allocated, limit := after.TotalAlloc-before.TotalAlloc, uint64(500*count); allocated > limit {
+		t.Errorf("InvolvedNodes() allocated %d bytes, want at most %d", allocated, limit)
 	}
 }
 
