@@ -158,11 +158,11 @@ func TestFind_FollowsLinkedDirectories(t *testing.T) {
 func TestFind_BoundsWhatLinksReach(t *testing.T) {
 	const lastLevel, linksPerLevel = 6, 50
 	files := fileTree{"c/a/doc": smallNodes}
-	for level := range lastLevel {
+	for level := range lastLevel + 1 {
 		files[fmt.Sprint(level)] = emptyDir
 	}
 	for i := range 500 { // hidden files, which make the search reach its limit sooner
-		files[fmt.Sprintf("%d/.%d", lastLevel, i)] = ""
+		files[fmt.Sprintf("1/.%d", i)] = ""
 	}
 	chdirToTempTree(t, files)
 	symlink(t, "../0", "c/maze")

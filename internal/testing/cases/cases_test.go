@@ -174,16 +174,22 @@ func run(args ...string) answer {
 	return answer{exit: exit, text: stdout.String() + stderr.String()}
 }
 
+// runWithJSON runs the program once, for both the text and the JSON report.
+func runWithJSON(t *testing.T, args ...string) answer {
+	file := filepath.Join(t.TempDir(), "report.json")
+	got := run(append(args, "--format=text", "--format=json="+file)...)
+	report, _ := os.ReadFile(file) // without a report, every statement about it fails
+	got.json = string(report)
+	return got
+}
+
 // answerTo runs the program for the text and, as far as c has statements about them, for the JSON
 // report and the text with the whole plan.
 func (c testCase) answerTo(t *testing.T, args []string) (got answer) {
 	if len(c.JSON) == 0 {
 		got = run(args...)
 	} else {
-		file := filepath.Join(t.TempDir(), "report.json")
-		got = run(append(args, "--format=text", "--format=json="+file)...)
-		report, _ := os.ReadFile(file) // without a report, every statement about it fails
-		got.json = string(report)
+		got = runWithJSON(t, args...)
 	}
 	if args[0] == "check" && len(c.Never)+len(c.Omits) > 0 {
 		got.withSteps = run(append(args, "--steps")...).text

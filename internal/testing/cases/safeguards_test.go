@@ -33,8 +33,8 @@ var (
 	// clusterCommand matches the commands that reach a cluster, and a setting that starts a node.
 	clusterCommand = regexp.MustCompile(`\b(restatectl|etcdctl|kubectl|restate) [^\n]*|force-node-id =`)
 	onlyExports    = regexp.MustCompile(`^restatectl .*metadata get `)
-	// markup matches what a format puts between the words of a sentence.
-	markup = regexp.MustCompile(`%0A|&#xA;|\\n|[\\*\s]`)
+	// markup deletes what a format puts between the words of a sentence.
+	markup = strings.NewReplacer("%0A", "", "&#xA;", "", `\n`, "", `\`, "", "*", "", " ", "", "\t", "", "\n", "")
 )
 
 // The standing prohibitions follow from the input, and every format of check has them. That holds
@@ -324,9 +324,9 @@ func checkStates(t *testing.T, name, output string, verdict diagnosis.Verdict, i
 	if verdict.Forbidden() == "" {
 		return
 	}
-	plain := markup.ReplaceAllString(output, "")
+	plain := markup.Replace(output)
 	for _, sentences := range []string{verdict.Prohibition, verdict.Safeguards} {
-		if !strings.Contains(plain, markup.ReplaceAllString(sentences, "")) {
+		if !strings.Contains(plain, markup.Replace(sentences)) {
 			t.Errorf("%s lacks %q:\n%.3000s", name, sentences, output)
 		}
 	}
@@ -353,10 +353,10 @@ func checkCommandsStateProhibitions(t *testing.T, r *checkedCapture) bool {
 		questions = append(questions, []string{"golden", "check", "--dir", t.TempDir() + "/goldens"})
 	}
 	for _, question := range questions {
-		for _, formatName := range []string{"text", "json"} {
-			args := slices.Concat(question, []string{"--format", formatName, r.path})
-			output := run(args...).text
-			checkStates(t, fmt.Sprint(args), output, r.Verdict, formatName == "text")
+		args := slices.Concat(question, []string{r.path})
+		got := runWithJSON(t, args...)
+		for formatName, output := range map[string]string{"text": got.text, "json": got.json} {
+			checkStates(t, fmt.Sprint(args, " as ", formatName), output, r.Verdict, formatName == "text")
 			if slices.Contains(args, "--replication") && len(r.Prohibitions) > 0 && strings.Contains(output, "config set") {
 				t.Errorf("%v prints the command, although check forbids a restart:\n%s", args, output)
 			}
