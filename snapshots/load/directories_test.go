@@ -1,10 +1,14 @@
 package load_test
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
+	"restate-lint/internal/testing/property"
 	"restate-lint/snapshots/load"
 )
 
@@ -53,5 +57,30 @@ func TestExpand_Decisions(t *testing.T) {
 				t.Errorf("Expand(d) = %q, want %q", got, want)
 			}
 		})
+	}
+}
+
+// Expand leaves some archives unopened, and passes others on. In random directory trees, neither
+// may change the result.
+func TestExpand_AgreesWithTwoSeparateSearches(t *testing.T) {
+	archives := assortedArchives(t)
+	dirs := []string{"c/", "c/", "c/a/", "c/capture/"}
+	for seed := range property.Seeds(100) {
+		random := property.Rand(seed)
+		files := make(fileTree)
+		for range 1 + random.IntN(6) {
+			archive := archives[random.IntN(len(archives))]
+			files[dirs[random.IntN(len(dirs))]+archive.name] = archive.content
+		}
+		chdirToTempTree(t, files)
+
+		want, err := load.Find("c")
+		if errors.Is(err, load.ErrCapturesBelow) {
+			want, err = load.Find("c/...")
+		}
+		got := describeSearch(load.Loader{}.Expand("c").Find())
+		if diff := cmp.Diff(describeSearch(want, err), got); diff != "" {
+			t.Fatalf("seed %d: Expand(c).Find() mismatch (-want +got):\n%s", seed, diff)
+		}
 	}
 }

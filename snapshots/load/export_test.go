@@ -12,9 +12,10 @@ const (
 )
 
 var (
-	ErrLFSPointer   = errLFSPointer
-	ErrLinkTooLarge = errLinkTooLarge
-	ReadStream      = readStream
+	ErrCapturesBelow = errCapturesBelow
+	ErrLFSPointer    = errLFSPointer
+	ErrLinkTooLarge  = errLinkTooLarge
+	ReadStream       = readStream
 )
 
 // Classify returns the role of the file name in fsys, and why it cannot be read.
