@@ -28,8 +28,9 @@
 //
 // An FS decompresses an archive on first access, and its members can then be read at any offset
 // until FS.Release. It keeps up to 8 MiB in memory, and the rest in a temporary file. The members
-// of an uncompressed tar are read in place. To read many archives concurrently, and to release each
-// of them on its own, use one FS.View for each.
+// of an uncompressed tar are read in place, unless it has at most 1 MiB and fits into that memory.
+// To read many archives concurrently, and to release each of them on its own, use one FS.View for
+// each.
 //
 // The API of this package may change in any release. See docs/reference/stability.md.
 package archives

@@ -73,6 +73,33 @@ func TestStorage_DecompressesOnce(t *testing.T) {
 	}
 }
 
+func TestStorage_KeepsSmallTarsWithinItsLimit(t *testing.T) {
+	packed := makeTar(t, fileMap{"a.txt": "text"})
+	base := &countingFS{FS: fstest.MapFS{"first": {Data: packed}, "second": {Data: packed}}}
+	tree := newFSWith(base, &storage{memoryBytes: maxMemoryBytes - int64(len(packed))}) // room for one
+	readAllFiles(t, tree)
+	for name, wantInMemory := range map[string]bool{"first": true, "second": false} {
+		base.opened = 0
+		checkRandomAccess(t, tree, name+"/a.txt", "text")
+		if got := base.opened == 0; got != wantInMemory {
+			t.Errorf("the %s archive is read from memory: %t, want %t", name, got, wantInMemory)
+		}
+	}
+}
+
+func TestStorage_TruncatedTarIsTheSameInMemoryAndInPlace(t *testing.T) {
+	packed := makeTar(t, fileMap{"a.txt": compressibleText(50), "empty.txt": "", "z.txt": "text"})
+	for size := len(packed); size > 0; size -= tarBlockSize / 4 {
+		base := fstest.MapFS{"x": {Data: packed[:size]}}
+		inMemory, inPlace := NewFS(base), newFSWith(base, &storage{memoryBytes: maxMemoryBytes})
+		checkFiles(t, readAllFiles(t, inMemory), readAllFiles(t, inPlace))
+		if got, want := formatReadErrors(inMemory), formatReadErrors(inPlace); got != want {
+			t.Errorf("the first %d bytes have the read errors %q, want %q", size, got, want)
+		}
+		inPlace.Release()
+	}
+}
+
 func checkRandomAccess(t *testing.T, tree *FS, name, want string) {
 	t.Helper()
 	f, err := tree.Open(name)
