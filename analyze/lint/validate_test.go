@@ -35,3 +35,14 @@ func TestValidate_RejectsEachMistake(t *testing.T) {
 		})
 	}
 }
+
+func TestIsRuleID(t *testing.T) {
+	for id, want := range map[string]bool{
+		"a": true, "az-09": true,
+		"": false, "-a": false, "a-": false, "a--b": false, "A": false, "a_b": false, "a\n": false, "ä": false,
+	} {
+		if got := IsRuleID(id); got != want {
+			t.Errorf("IsRuleID(%q) = %t, want %t", id, got, want)
+		}
+	}
+}
