@@ -25,7 +25,7 @@ import (
 )
 
 // findTestCaptures returns all test captures of the repository.
-func findTestCaptures(t *testing.T) []load.Capture {
+func findTestCaptures(t *testing.T) []load.CaptureRef {
 	t.Helper()
 	found, err := load.Find(testpath.Captures("exports/..."))
 	if err != nil {
@@ -35,13 +35,13 @@ func findTestCaptures(t *testing.T) []load.Capture {
 }
 
 // goldenOf checks a capture with all rules and returns the result as a golden.
-func goldenOf(t *testing.T, capture load.Capture) *golden.Golden {
+func goldenOf(t *testing.T, capture load.CaptureRef) *golden.Golden {
 	t.Helper()
 	return golden.FromResult(&checkCapture(t, capture).Result)
 }
 
 // checkCapture reads a capture and checks it with all rules, none of which may crash.
-func checkCapture(t failer, capture load.Capture) *diagnosis.Result {
+func checkCapture(t failer, capture load.CaptureRef) *diagnosis.Result {
 	t.Helper()
 	snapshot, err := load.Read(capture)
 	if err != nil {
@@ -58,7 +58,7 @@ func checkCapture(t failer, capture load.Capture) *diagnosis.Result {
 
 func TestFromResult_IgnoresDocumentLayoutAndOrder(t *testing.T) {
 	captures := findTestCaptures(t)
-	originals := lists.Map(captures, func(capture load.Capture) *golden.Golden { return goldenOf(t, capture) })
+	originals := lists.Map(captures, func(capture load.CaptureRef) *golden.Golden { return goldenOf(t, capture) })
 	for _, variant := range []struct {
 		name    string
 		rewrite func(document []byte) []byte
@@ -100,7 +100,7 @@ func TestFromResult_IgnoresDocumentLayoutAndOrder(t *testing.T) {
 
 // rewriteDocuments returns a copy of capture with rewrite applied to each JSON file, and the number
 // of files that this changed.
-func rewriteDocuments(t *testing.T, capture load.Capture, rewrite func([]byte) []byte) (load.Capture, int) {
+func rewriteDocuments(t *testing.T, capture load.CaptureRef, rewrite func([]byte) []byte) (load.CaptureRef, int) {
 	t.Helper()
 	changed := 0
 	files := fstest.MapFS{}

@@ -147,7 +147,7 @@ func exportWithChain(t *testing.T, step string, chain ...string) *analyze.Result
 	const config = `{"default_provider":{"replicated":{"replication_property":"{node: 2}","target_nodeset_size":0}}}`
 	logs := `{"version":9,"config":` + config + `,"logs":[[0,{"chain":[` + strings.Join(chain, ",") + `]}]]}`
 	files := fstest.MapFS{"nodes_config.json": {Data: nodes}, "bifrost_config.json": {Data: []byte(logs)}}
-	return &checkCapture(t, load.Capture{Name: "prod", FS: files, Files: slices.Sorted(maps.Keys(files))}).Result
+	return &checkCapture(t, load.CaptureRef{Name: "prod", FS: files, Files: slices.Sorted(maps.Keys(files))}).Result
 }
 
 // A segment is a replicated segment whose nodeset is N1, N2 and thirdMember.

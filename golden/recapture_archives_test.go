@@ -24,7 +24,7 @@ import (
 func TestFromResult_IgnoresArchiveFormat(t *testing.T) {
 	variants := []struct {
 		name string
-		pack func(*testing.T, io.Writer, load.Capture)
+		pack func(*testing.T, io.Writer, load.CaptureRef)
 		file string // empty for standard input
 	}{
 		{"tar file", packTar, "dump.tar.gz"},
@@ -65,7 +65,7 @@ func TestFromResult_SameForConcatenatedDocuments(t *testing.T) {
 		}
 		t.Run(capture.Name, func(t *testing.T) {
 			names := slices.Sorted(maps.Keys(documents))
-			want := goldenOf(t, load.Capture{Name: "dump", FS: documents, Files: slices.Clone(names)})
+			want := goldenOf(t, load.CaptureRef{Name: "dump", FS: documents, Files: slices.Clone(names)})
 
 			random := property.Rand(uint64(i))
 			random.Shuffle(len(names), func(i, k int) { names[i], names[k] = names[k], names[i] })
@@ -84,7 +84,7 @@ func TestFromResult_SameForConcatenatedDocuments(t *testing.T) {
 }
 
 // selfIdentifyingMetadata returns the metadata documents of capture that need no file name.
-func selfIdentifyingMetadata(t *testing.T, capture load.Capture) fstest.MapFS {
+func selfIdentifyingMetadata(t *testing.T, capture load.CaptureRef) fstest.MapFS {
 	t.Helper()
 	documents := fstest.MapFS{}
 	for _, name := range capture.Files {
@@ -118,7 +118,7 @@ func goldenOfStdin(t *testing.T, input []byte) *golden.Golden {
 }
 
 // findOnlyCapture returns the capture at path, and fails the test unless there is exactly one.
-func findOnlyCapture(t *testing.T, loader load.Loader, path string) load.Capture {
+func findOnlyCapture(t *testing.T, loader load.Loader, path string) load.CaptureRef {
 	t.Helper()
 	found, err := loader.Find(path)
 	if err != nil {
@@ -131,7 +131,7 @@ func findOnlyCapture(t *testing.T, loader load.Loader, path string) load.Capture
 }
 
 // packTar writes the files of capture to w as a gzipped tar archive, in a folder "dump".
-func packTar(t *testing.T, w io.Writer, capture load.Capture) {
+func packTar(t *testing.T, w io.Writer, capture load.CaptureRef) {
 	t.Helper()
 	zipped := gzip.NewWriter(w)
 	archive := tar.NewWriter(zipped)
@@ -155,7 +155,7 @@ func packTar(t *testing.T, w io.Writer, capture load.Capture) {
 }
 
 // packZip writes the files of capture to w as a zip archive.
-func packZip(t *testing.T, w io.Writer, capture load.Capture) {
+func packZip(t *testing.T, w io.Writer, capture load.CaptureRef) {
 	t.Helper()
 	archive := zip.NewWriter(w)
 	for _, name := range capture.Files {

@@ -49,7 +49,7 @@ func TestFromResult_StableAcrossRecaptures(t *testing.T) {
 }
 
 // encodeFullState returns the golden file of capture, extended by its volatile facts and nodesets.
-func encodeFullState(t failer, capture load.Capture) string {
+func encodeFullState(t failer, capture load.CaptureRef) string {
 	t.Helper()
 	result := checkCapture(t, capture)
 	g := &golden.Golden{Capture: string(result.Name), State: statediff.StateOf(&result.Result)}
@@ -71,7 +71,7 @@ var selfIdentifyingFiles = []string{"nodes_config.json", "bifrost_config.json", 
 
 // simulateRecapture returns an equivalent capture with shuffled files, lists and keys, different
 // whitespace, and possibly renamed files.
-func simulateRecapture(t failer, capture load.Capture, random *rand.Rand) load.Capture {
+func simulateRecapture(t failer, capture load.CaptureRef, random *rand.Rand) load.CaptureRef {
 	t.Helper()
 	files := fstest.MapFS{}
 	var names []string

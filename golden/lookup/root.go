@@ -21,7 +21,7 @@ type argument struct {
 
 // listArguments returns the arguments for the searched places and for all captures that were found.
 // Standard input and pipes have no place, and fit any root.
-func listArguments(searched []string, found []load.Capture) (arguments []argument) {
+func listArguments(searched []string, found []load.CaptureRef) (arguments []argument) {
 	for _, dir := range searched {
 		arguments = append(arguments, argument{place: dir, impliedRoot: dir})
 	}

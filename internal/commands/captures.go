@@ -97,7 +97,7 @@ func (inv *invocation) listArgumentCaptures(isGate bool) error {
 
 // findCaptures passes the captures that arguments name to addInputs, and returns them. It returns
 // an error if any of the paths cannot be used.
-func (inv *invocation) findCaptures(arguments ...string) ([]load.Capture, error) {
+func (inv *invocation) findCaptures(arguments ...string) ([]load.CaptureRef, error) {
 	captures, searchErr := inv.loader().Find(arguments...)
 	if err := inv.addInputs(captures, searchErr); err != nil {
 		return nil, err
@@ -110,7 +110,7 @@ func (inv *invocation) findCaptures(arguments ...string) ([]load.Capture, error)
 
 // addInputs records the results of a search in inv.inputs and inv.unusable. It returns a usage
 // error if two loose files contain the same document.
-func (inv *invocation) addInputs(captures []load.Capture, searchErr error) error {
+func (inv *invocation) addInputs(captures []load.CaptureRef, searchErr error) error {
 	if err := duplicateDocumentError(searchErr); err != nil {
 		return err
 	}
@@ -184,7 +184,7 @@ func (inv *invocation) loadCapture(expectedCount string, arguments ...string) (*
 }
 
 // readCapture reads a capture that was found. The error is an *inputError.
-func (inv *invocation) readCapture(found load.Capture) (*evidence.Capture, error) {
+func (inv *invocation) readCapture(found load.CaptureRef) (*evidence.Capture, error) {
 	capture, err := load.Read(found)
 	if err != nil {
 		return nil, &inputError{readFailure(found, err)}
@@ -195,7 +195,7 @@ func (inv *invocation) readCapture(found load.Capture) (*evidence.Capture, error
 }
 
 // readFailure returns the failure of a capture for which load.Read returned err.
-func readFailure(capture load.Capture, err error) analyze.CaptureFailure {
+func readFailure(capture load.CaptureRef, err error) analyze.CaptureFailure {
 	failure := analyze.CaptureFailure{Capture: text.Untrusted(capture.Name), Reason: err.Error()}
 	if input, ok := errors.AsType[*evidence.InputError](err); ok {
 		failure.Statements, failure.Advice = input.Statements, input.Advice
@@ -220,8 +220,8 @@ func analysisError(capture *evidence.Capture, flag string, err error) error {
 // processCaptures opens call.inputs and passes their captures to reader. It yields the outcomes,
 // and prints failures, in input order. At the end, call.inputs has the names and paths of the
 // captures that were found.
-func processCaptures[T any](call *invocation, reader seriesReader[T]) iter.Seq2[load.Capture, captureOutcome[T]] {
-	return func(yield func(load.Capture, captureOutcome[T]) bool) {
+func processCaptures[T any](call *invocation, reader seriesReader[T]) iter.Seq2[load.CaptureRef, captureOutcome[T]] {
+	return func(yield func(load.CaptureRef, captureOutcome[T]) bool) {
 		for capture, processed := range reader.read(call, call.openInputs) {
 			if processed.failure != nil {
 				call.reportFailure(processed.failure)
@@ -246,12 +246,12 @@ func (inv *invocation) reportFailure(failure *analyze.CaptureFailure) {
 
 // An openedInput is either a capture, or the error about an archive that cannot be used.
 type openedInput struct {
-	capture load.Capture
+	capture load.CaptureRef
 	err     error
 }
 
 // asOpened yields captures, none of which is an unopened archive, as inputs, and counts the progress.
-func (inv *invocation) asOpened(captures []load.Capture) iter.Seq[openedInput] {
+func (inv *invocation) asOpened(captures []load.CaptureRef) iter.Seq[openedInput] {
 	return func(yield func(openedInput) bool) {
 		for i, capture := range captures {
 			if !yield(openedInput{capture: capture}) {
@@ -267,14 +267,14 @@ func (inv *invocation) asOpened(captures []load.Capture) iter.Seq[openedInput] {
 // that it held.
 func (inv *invocation) openInputs(yield func(openedInput) bool) {
 	type content struct {
-		captures []load.Capture
+		captures []load.CaptureRef
 		err      error
 	}
-	open := func(input load.Capture) content {
+	open := func(input load.CaptureRef) content {
 		captures, err := input.Open()
 		return content{captures, err}
 	}
-	found := make([]load.Capture, 0, len(inv.inputs))
+	found := make([]load.CaptureRef, 0, len(inv.inputs))
 	done, total := 0, len(inv.inputs)
 	for input, opened := range mapInOrder(slices.Values(inv.inputs), open) {
 		if len(opened.captures) == 1 {

@@ -58,7 +58,7 @@ func runConfigInit(call *invocation) error {
 // ordered by first use.
 func runConfigShow(call *invocation) error {
 	if !call.Args().Present() {
-		call.inputs = []load.Capture{{}} // has the configuration of the working directory
+		call.inputs = []load.CaptureRef{{}} // has the configuration of the working directory
 	} else if err := call.findArgumentCaptures(); err != nil {
 		return err
 	}

@@ -141,7 +141,7 @@ func (panickingFS) Open(string) (fs.File, error) { panic("a bad \x1b day") }
 func TestProcessCaptures_IsolatesPanics(t *testing.T) {
 	env, _, stderr := bufferedEnvironment()
 	c, read := newInvocation(env), 0
-	c.inputs = slices.Repeat([]load.Capture{{Name: "bad", FS: panickingFS{}, Files: []string{"f"}}}, 2)
+	c.inputs = slices.Repeat([]load.CaptureRef{{Name: "bad", FS: panickingFS{}, Files: []string{"f"}}}, 2)
 	for range processCaptures(c, idleReader) {
 		read++
 	}

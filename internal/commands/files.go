@@ -63,7 +63,7 @@ func regularFileOf(w io.Writer) fs.FileInfo {
 
 // checkOutsideCaptures returns a usage error if any of the output paths is inside one of the
 // captures or is one of their files, after resolving symlinks.
-func checkOutsideCaptures(captures []load.Capture, paths ...string) error {
+func checkOutsideCaptures(captures []load.CaptureRef, paths ...string) error {
 	outputs := existingAncestors(paths)
 	for _, capture := range splitLooseCaptures(captures...) {
 		if err := outputs.checkOutside(capture.Name, filesOnDisk(capture)); err != nil {
@@ -75,7 +75,7 @@ func checkOutsideCaptures(captures []load.Capture, paths ...string) error {
 
 // checkReportPaths is checkOutsideCaptures for reports and golden files. These may lie beside the
 // files of a plain export, unless their names would make them a part of it.
-func checkReportPaths(captures []load.Capture, paths ...string) error {
+func checkReportPaths(captures []load.CaptureRef, paths ...string) error {
 	if slices.ContainsFunc(lists.Map(paths, filepath.ToSlash), documents.IsInputFileName) {
 		return checkOutsideCaptures(captures, paths...)
 	}
@@ -160,7 +160,7 @@ func existingAncestors(paths []string) outputAncestors {
 
 // filesOnDisk returns the file, archive or directory from which capture is read. For a directory it
 // adds the capture's files, because each may be a symlink to another directory.
-func filesOnDisk(capture load.Capture) []fs.FileInfo {
+func filesOnDisk(capture load.CaptureRef) []fs.FileInfo {
 	if capture.Path == "" { // standard input, which may be redirected from a file
 		if info, err := os.Stdin.Stat(); err == nil && info.Mode().IsRegular() {
 			return []fs.FileInfo{info}
@@ -190,7 +190,7 @@ func statExisting(dir string, names []string) (files []fs.FileInfo) {
 
 // splitLooseCaptures returns captures, with each capture of several loose files replaced by its
 // parts.
-func splitLooseCaptures(captures ...load.Capture) (split []load.Capture) {
+func splitLooseCaptures(captures ...load.CaptureRef) (split []load.CaptureRef) {
 	for _, capture := range captures {
 		if capture.Parts == nil {
 			split = append(split, capture)
@@ -231,7 +231,7 @@ func absolutePath(path string) string {
 
 // captureDir returns the directory that contains the files of a capture. For a capture in an
 // archive, it returns the capture's path.
-func captureDir(capture load.Capture) string {
+func captureDir(capture load.CaptureRef) string {
 	if len(capture.Files) == 1 && filepath.Base(capture.Path) == capture.Files[0] {
 		return filepath.Dir(capture.Path)
 	}

@@ -60,7 +60,7 @@ func (inv *invocation) canRereadInput() bool {
 			return false
 		}
 	}
-	isStream := func(c load.Capture) bool { return c.Path == "" }
-	hasStream := func(c load.Capture) bool { return isStream(c) || slices.ContainsFunc(c.Parts, isStream) }
+	isStream := func(c load.CaptureRef) bool { return c.Path == "" }
+	hasStream := func(c load.CaptureRef) bool { return isStream(c) || slices.ContainsFunc(c.Parts, isStream) }
 	return !slices.ContainsFunc(inv.inputs, hasStream)
 }

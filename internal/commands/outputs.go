@@ -202,11 +202,11 @@ func (inv *invocation) openOutputs(options format.Options) error {
 func (inv *invocation) checkOutputsOutsideInputs() error {
 	inputs := slices.Clip(inv.inputs)
 	if path := inv.String("config"); path != "" {
-		inputs = append(inputs, load.Capture{Name: path, Path: resolvePath(path)})
+		inputs = append(inputs, load.CaptureRef{Name: path, Path: resolvePath(path)})
 	}
 	for _, failure := range inv.unusable {
 		if pathExists(failure.Path) && !isDir(failure.Path) { // a damaged file is evidence too
-			inputs = append(inputs, load.Capture{Name: string(failure.Capture), Path: resolvePath(failure.Path)})
+			inputs = append(inputs, load.CaptureRef{Name: string(failure.Capture), Path: resolvePath(failure.Path)})
 		}
 	}
 	var errs *multierror.Error

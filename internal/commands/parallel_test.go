@@ -18,14 +18,14 @@ import (
 )
 
 // idleReader reads captures, and does nothing with them.
-var idleReader = seriesReader[int]{process: func(load.Capture, *evidence.Capture) (int, error) { return 0, nil }}
+var idleReader = seriesReader[int]{process: func(load.CaptureRef, *evidence.Capture) (int, error) { return 0, nil }}
 
 // Concurrent processing must give the same output as sequential processing, including for
 // unreadable and panicking captures, and must run ahead by at most one capture per core.
 func TestProcessCaptures_PreservesInputOrder(t *testing.T) {
-	var captures []load.Capture
+	var captures []load.CaptureRef
 	for i := range 60 {
-		c := load.Capture{
+		c := load.CaptureRef{
 			Name:  fmt.Sprint("c", i),
 			FS:    fstest.MapFS{"x.json": {Data: []byte(`{"version":1,"cluster_name":"c","nodes":[]}`)}},
 			Files: []string{"x.json"},
@@ -41,7 +41,7 @@ func TestProcessCaptures_PreservesInputOrder(t *testing.T) {
 	env, _, want := bufferedEnvironment()
 	for _, capture := range captures {
 		sequential := newInvocation(env)
-		sequential.inputs = []load.Capture{capture}
+		sequential.inputs = []load.CaptureRef{capture}
 		for _, read := range processCaptures(sequential, idleReader) {
 			fmt.Fprintln(want, capture.Name, read.failure, read.err)
 		}
@@ -53,7 +53,7 @@ func TestProcessCaptures_PreservesInputOrder(t *testing.T) {
 			var started atomic.Int64
 			c, used := newInvocation(env), 0
 			c.inputs = captures
-			process := func(capture load.Capture, _ *evidence.Capture) (string, error) {
+			process := func(capture load.CaptureRef, _ *evidence.Capture) (string, error) {
 				started.Add(1)
 				time.Sleep(time.Duration(rand.IntN(1000)) * time.Microsecond)
 				return capture.Name, nil
@@ -79,7 +79,7 @@ func TestProcessCaptures_StopsWorkersOnBreak(t *testing.T) {
 	synctest.Test(t, func(*testing.T) { // fails if a goroutine stays blocked
 		env, _, _ := bufferedEnvironment()
 		c := newInvocation(env)
-		c.inputs = make([]load.Capture, 20)
+		c.inputs = make([]load.CaptureRef, 20)
 		for range processCaptures(c, idleReader) {
 			break
 		}

@@ -23,7 +23,7 @@ func TestNew_RedactsStatusDump(t *testing.T) {
 		t.Fatal(err)
 	}
 	files := fstest.MapFS{"restate-status.json": {Data: testdump.Dump{}.FromCapture(capture)}}
-	redacted, err := redact.New(load.Capture{Name: "dump", FS: files, Files: []string{"restate-status.json"}}, "test")
+	redacted, err := redact.New(load.CaptureRef{Name: "dump", FS: files, Files: []string{"restate-status.json"}}, "test")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -40,7 +40,7 @@ const noticeFile = "redacted.txt"
 //
 // It returns an error if the capture is unreadable or too large, or if redaction would change its
 // findings or its health. No part of the capture may be shared in that case.
-func New(original load.Capture, producer string, keep ...string) (*Capture, error) {
+func New(original load.CaptureRef, producer string, keep ...string) (*Capture, error) {
 	capture, err := load.Read(original)
 	if err != nil {
 		return nil, err

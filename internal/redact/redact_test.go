@@ -23,7 +23,7 @@ import (
 
 // realCaptures returns captures of real clusters, including databases and a bucket with
 // bilrost-encoded documents.
-func realCaptures(t *testing.T) []load.Capture {
+func realCaptures(t *testing.T) []load.CaptureRef {
 	t.Helper()
 	found, err := load.Find(testpath.Captures("exports/..."), testpath.Module("snapshots/examples/outage.tar.gz"),
 		testpath.Captures("stores/..."), testpath.Module("snapshots/internal/objectstore/testdata/bucket"))
@@ -138,7 +138,7 @@ var anyPseudonymPattern = regexp.MustCompile(`\b(name|node|host|cluster|service|
 
 func redactedFiles(t *testing.T, files map[string]string) *redact.Capture {
 	t.Helper()
-	capture := load.Capture{Name: "capture", Files: slices.Sorted(maps.Keys(files))}
+	capture := load.CaptureRef{Name: "capture", Files: slices.Sorted(maps.Keys(files))}
 	held := fstest.MapFS{}
 	for name, content := range files {
 		held[name] = &fstest.MapFile{Data: []byte(content)}

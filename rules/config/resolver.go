@@ -39,7 +39,7 @@ type Resolution struct {
 
 // AddCapture makes the patterns of the file match capture by its place on disk, and not only by the
 // name that the command line gave it. Call it before checking the capture.
-func (r Resolution) AddCapture(capture load.Capture) { r.Suppressor.names.add(capture) }
+func (r Resolution) AddCapture(capture load.CaptureRef) { r.Suppressor.names.add(capture) }
 
 // IsRebuilt reports whether the file declares that the cluster of the named capture is built anew
 // in each run. The captures of several runs, such as first/ci.tar and second/ci.tar, share one name.

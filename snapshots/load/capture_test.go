@@ -82,12 +82,12 @@ func TestRead_SingleFileErrorOmitsFileName(t *testing.T) {
 	} {
 		t.Run(file, func(t *testing.T) {
 			fsys := testfile.MapFS(fileTree{file: test.content})
-			_, err := load.Read(load.Capture{Name: file, Files: []string{file}, FS: fsys})
+			_, err := load.Read(load.CaptureRef{Name: file, Files: []string{file}, FS: fsys})
 			if errorText(err) != test.wantReason {
 				t.Errorf("Read(file) error = %v, want %q", err, test.wantReason)
 			}
 
-			_, err = load.Read(load.Capture{Name: "c", Files: []string{file}, FS: fsys})
+			_, err = load.Read(load.CaptureRef{Name: "c", Files: []string{file}, FS: fsys})
 			if !strings.Contains(errorText(err), file) {
 				t.Errorf("Read(directory) error = %v, want it to name %s", err, file)
 			}

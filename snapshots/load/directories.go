@@ -26,10 +26,10 @@ type Expansion struct {
 }
 
 // Find is Loader.Find for e.Paths.
-func (e Expansion) Find() ([]Capture, error) { return e.finder.find(e.Paths) }
+func (e Expansion) Find() ([]CaptureRef, error) { return e.finder.find(e.Paths) }
 
 // List is Loader.List for e.Paths.
-func (e Expansion) List() ([]Capture, error) { return e.finder.findLazily(e.Paths) }
+func (e Expansion) List() ([]CaptureRef, error) { return e.finder.findLazily(e.Paths) }
 
 // Expand replaces each of args that is a directory and not a capture itself, but has captures below
 // it, with the path argument DIR/.... It leaves any other argument unchanged.
@@ -79,7 +79,7 @@ func (f *finder) hasOnlyCapturesBelow(dir location) bool {
 }
 
 // SearchRoot returns the absolute, slash-separated path that the path argument arg names, in the
-// form of Capture.FullName. isSearch is true if arg ends in "/...", which is not part of the path.
+// form of CaptureRef.FullName. isSearch is true if arg ends in "/...", which is not in the path.
 func SearchRoot(arg string) (absolute string, isSearch bool) {
 	dir, isSearch := cutEllipsis(arg)
 	absolute, _ = absolutePath(dir) // without a working directory, Find fails too

@@ -3,8 +3,8 @@
 // Open reads a single capture. Find locates many without parsing them, and Read parses one.
 // Loader.Collect also reads server logs that belong to no capture. No function modifies its input.
 //
-// To read many captures in bounded memory, call Loader.List, Capture.Open on each result, and
-// Capture.Release on each capture after using it.
+// To read many captures in bounded memory, call Loader.List, CaptureRef.Open on each result, and
+// CaptureRef.Release on each capture after using it.
 //
 // A search resolves each path argument (arguments.go), lists the folders below it (tree.go), and
 // classifies the files whose names are not enough (roles.go). It then decides which folders are

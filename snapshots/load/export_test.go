@@ -25,14 +25,14 @@ func (Loader) Classify(fsys fs.FS, name string, named bool) (fileRole, error) {
 }
 
 // FindInFS is like Find for the root directory of fsys.
-func (l Loader) FindInFS(fsys fs.FS) ([]Capture, error) {
+func (l Loader) FindInFS(fsys fs.FS) ([]CaptureRef, error) {
 	f := l.newFinder()
 	err := f.searchDir(location{fsys: fsys, dir: ".", absPath: "c", namePath: "c"}, false)
 	return f.sortedCaptures(), err
 }
 
 // FindWithoutReleasing is like Find, but keeps every archive open during the search.
-func (l Loader) FindWithoutReleasing(paths ...string) ([]Capture, error) {
+func (l Loader) FindWithoutReleasing(paths ...string) ([]CaptureRef, error) {
 	f := l.newFinder()
 	f.places = math.MinInt // never a fleet
 	return f.find(paths)

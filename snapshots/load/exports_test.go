@@ -137,7 +137,7 @@ func TestFind_DoesNotMergeASecondStore(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			chdirToTempTree(t, files)
-			got := lists.Map(mustFind(t, "c/..."), func(c load.Capture) string { return c.Name })
+			got := lists.Map(mustFind(t, "c/..."), func(c load.CaptureRef) string { return c.Name })
 			if !slices.Contains(got, "old/a") {
 				t.Errorf("Find() = %q, want old/a among them", got)
 			}

@@ -29,7 +29,7 @@ type Loader struct {
 	// captures that are alone in their archives. The archive is still open, so reading the capture
 	// does not decompress it again. The callee may do that on another goroutine, and must then call
 	// Release. The search returns the capture too, under a longer name if its name is not unique.
-	OnUnpacked func(Capture)
+	OnUnpacked func(CaptureRef)
 }
 
 // Find locates the captures at the given paths. It reads at most the beginning of some files. Each
@@ -73,13 +73,13 @@ type Loader struct {
 // directory, or its path below the DIR of DIR/..., preceded by as many parent directories as it
 // takes to make it unique.
 //
-// Reading a capture keeps its archives in memory until Capture.Release.
+// Reading a capture keeps its archives in memory until CaptureRef.Release.
 //
 // The error is a *multierror.Error with one *PathError per unusable path, printed one per line. The
 // captures of the other paths are returned along with it.
-func (l Loader) Find(paths ...string) ([]Capture, error) { return l.newFinder().find(paths) }
+func (l Loader) Find(paths ...string) ([]CaptureRef, error) { return l.newFinder().find(paths) }
 
-func (f *finder) find(paths []string) ([]Capture, error) {
+func (f *finder) find(paths []string) ([]CaptureRef, error) {
 	for _, arg := range paths {
 		if err := f.addPath(arg); err != nil {
 			f.reportError(arg, err)
@@ -90,13 +90,14 @@ func (f *finder) find(paths []string) ([]Capture, error) {
 }
 
 // FindOne is like Find, but returns an error unless the paths yield exactly one capture.
-func (l Loader) FindOne(paths ...string) (Capture, error) {
+func (l Loader) FindOne(paths ...string) (CaptureRef, error) {
 	captures, err := l.Find(paths...)
 	if err != nil {
-		return Capture{}, err
+		return CaptureRef{}, err
 	}
 	if len(captures) != 1 {
-		return Capture{}, fmt.Errorf("%s: contains %d captures instead of one", strings.Join(paths, " "), len(captures))
+		return CaptureRef{}, fmt.Errorf("%s: contains %d captures instead of one",
+			strings.Join(paths, " "), len(captures))
 	}
 	return captures[0], nil
 }
@@ -256,10 +257,10 @@ func (s *search) capturesWithoutMetadata() (found []*candidate) {
 }
 
 // newFileCapture returns the capture that consists of the single file at loc, which has the role r.
-func newFileCapture(loc location, r fileRole) Capture {
+func newFileCapture(loc location, r fileRole) CaptureRef {
 	name := path.Base(loc.dir)
 	parent := location{fsys: loc.fsys, dir: path.Dir(loc.dir), archivePath: loc.archivePath}
-	return Capture{
+	return CaptureRef{
 		Name:    name,
 		FS:      subFS(parent.fsys, parent.dir),
 		Files:   []string{name},

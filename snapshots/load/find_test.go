@@ -27,7 +27,7 @@ type findCase struct {
 
 // run writes the files, calls Find, compares the results and returns the captures. The captures
 // must not depend on the order of the arguments.
-func (test findCase) run(t *testing.T) []load.Capture {
+func (test findCase) run(t *testing.T) []load.CaptureRef {
 	t.Helper()
 	chdirToTempTree(t, test.files)
 	args := strings.Fields(test.args)
@@ -322,7 +322,7 @@ func TestFind_SetsAbsolutePath(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got := lists.Map(mustFind(t, "c/../c", "dump"), func(c load.Capture) string { return c.Path })
+	got := lists.Map(mustFind(t, "c/../c", "dump"), func(c load.CaptureRef) string { return c.Path })
 	if want := []string{filepath.Join(dir, "c"), filepath.Join(dir, "dump")}; !slices.Equal(got, want) {
 		t.Errorf("Find() returned the paths %q, want %q", got, want)
 	}

@@ -51,7 +51,7 @@ type finder struct {
 	stdin      io.Reader                // nil if absent or already consumed
 	progress   *Progress                // may be nil
 	output     fs.FileInfo              // see Loader.Output
-	onUnpacked func(Capture)            // see Loader.OnUnpacked
+	onUnpacked func(CaptureRef)         // see Loader.OnUnpacked
 	captures   map[string]*namedCapture // keyed by absolute path
 	looseFiles []looseFile              // in the order of the arguments
 	errs       *multierror.Error
@@ -63,7 +63,7 @@ type finder struct {
 	deferAfter int
 	// probed is a directory whose archives Loader.Expand has left open for this search, or zero.
 	probed location
-	// fileNames maps each name in Capture.Files to itself. The captures of a fleet have the same
+	// fileNames maps each name in CaptureRef.Files to itself. The captures of a fleet have the same
 	// names, and share their memory.
 	fileNames map[string]string
 	// beforeRelease, if not nil, may read the files of a folder before the search forgets them.

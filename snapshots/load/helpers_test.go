@@ -56,7 +56,7 @@ func chdirToTempTree(t *testing.T, files fileTree) {
 }
 
 // mustFind returns the captures at paths. It fails the test on any error.
-func mustFind(t *testing.T, paths ...string) []load.Capture {
+func mustFind(t *testing.T, paths ...string) []load.CaptureRef {
 	t.Helper()
 	captures, err := load.Find(paths...)
 	if err != nil {
@@ -66,7 +66,7 @@ func mustFind(t *testing.T, paths ...string) []load.Capture {
 }
 
 // mustFindOne returns the capture at path. It fails the test unless there is exactly one.
-func mustFindOne(t *testing.T, path string) load.Capture {
+func mustFindOne(t *testing.T, path string) load.CaptureRef {
 	t.Helper()
 	captures := mustFind(t, path)
 	if len(captures) != 1 {
@@ -76,7 +76,7 @@ func mustFindOne(t *testing.T, path string) load.Capture {
 }
 
 // mustRead reads a capture that was found. It fails the test on an error.
-func mustRead(t *testing.T, found load.Capture) *evidence.Capture {
+func mustRead(t *testing.T, found load.CaptureRef) *evidence.Capture {
 	t.Helper()
 	s, err := load.Read(found)
 	if err != nil {
@@ -140,7 +140,7 @@ func onlyStore(t *testing.T, s *evidence.Capture) *stores.Store {
 }
 
 // formatCaptures renders each capture as "name: file, file".
-func formatCaptures(captures []load.Capture) (lines []string) {
+func formatCaptures(captures []load.CaptureRef) (lines []string) {
 	for _, c := range captures {
 		lines = append(lines, c.Name+": "+strings.Join(c.Files, ", "))
 	}

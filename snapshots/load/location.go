@@ -17,7 +17,7 @@ type location struct {
 	namePath    string // path from which the capture's name is derived; usually absPath
 	archivePath string // absolute path of the enclosing archive, or empty
 	displayPath string // path for error messages, based on the user's argument
-	argument    int    // see Capture.Argument
+	argument    int    // see CaptureRef.Argument
 }
 
 // rootLocation returns the location of a path argument, without its file system. absPath is only a
@@ -46,7 +46,7 @@ func (loc location) diskPath() string {
 	return ""
 }
 
-// fullName returns Capture.FullName for a capture at loc.
+// fullName returns CaptureRef.FullName for a capture at loc.
 func (loc location) fullName() string {
 	name := loc.absPath
 	if !loc.isOnDisk() && loc.namePath != name { // the only capture in its archive or folder

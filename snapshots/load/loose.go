@@ -60,8 +60,8 @@ func (f *finder) addLooseCapture() {
 
 // joinLooseFiles returns an unnamed capture of several files, whose paths in it are relative to
 // their common directory.
-func joinLooseFiles(looseFiles []looseFile) Capture {
-	capture := Capture{isLoose: true}
+func joinLooseFiles(looseFiles []looseFile) CaptureRef {
+	capture := CaptureRef{isLoose: true}
 	for _, file := range looseFiles {
 		part := newFileCapture(file.loc, file.role)
 		part.Path = file.loc.diskPath()
@@ -100,7 +100,7 @@ func (f *finder) reportDuplicateDocument() bool {
 
 // commonDir returns the deepest directory that contains all parts that are on disk, or "" if all
 // were read from pipes.
-func commonDir(parts []Capture) (dir string) {
+func commonDir(parts []CaptureRef) (dir string) {
 	for _, part := range parts {
 		if part.Path == "" {
 			continue

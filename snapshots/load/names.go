@@ -12,14 +12,14 @@ import (
 
 // A namedCapture is a capture together with the path from which its name is derived.
 type namedCapture struct {
-	capture      Capture
+	capture      CaptureRef
 	pathElements []string // elements of the absolute path
 	nameLen      int      // number of trailing elements that form the name
 }
 
 // addCapture records the capture at loc, whose name has at least nameLen path elements. If the same
 // location was found before, the longer of the two names wins.
-func (f *finder) addCapture(loc location, capture Capture, nameLen int) {
+func (f *finder) addCapture(loc location, capture CaptureRef, nameLen int) {
 	withoutVolume := loc.namePath[len(filepath.VolumeName(loc.namePath)):]
 	elements := strings.FieldsFunc(withoutVolume, func(r rune) bool { return r == '/' })
 	capture.Argument = loc.argument
@@ -63,7 +63,7 @@ func (f *finder) makeNamesUnique() {
 
 // sortedCaptures ends the search, and returns the captures with unique names, sorted by name, and
 // those of a dated series by time.
-func (f *finder) sortedCaptures() []Capture {
+func (f *finder) sortedCaptures() []CaptureRef {
 	f.makeNamesUnique()
 	for _, named := range f.captures {
 		named.capture.Name = named.name()
@@ -71,7 +71,7 @@ func (f *finder) sortedCaptures() []Capture {
 	byName := func(a, b *namedCapture) int { return cmp.Compare(a.capture.Name, b.capture.Name) }
 	sorted := slices.SortedFunc(maps.Values(f.captures), byName)
 	dated.SortSeries(sorted, func(named *namedCapture) string { return named.capture.Name })
-	captures := make([]Capture, 0, len(sorted))
+	captures := make([]CaptureRef, 0, len(sorted))
 	for _, named := range sorted {
 		capture := named.capture
 		capture.secondCaptures = slices.DeleteFunc(capture.secondCaptures, func(second secondCapture) bool {

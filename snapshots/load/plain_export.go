@@ -15,7 +15,7 @@ import (
 // exported, so that a report may be written beside them. It is false for a data directory, a copy
 // of a bucket and an unpacked full capture, which must stay as they are. It may open each file of
 // c.
-func (c Capture) IsPlainExport() bool {
+func (c CaptureRef) IsPlainExport() bool {
 	isExported := func(name string) bool {
 		return path.Dir(name) == "." && (hasDocumentName(name) || c.roles[name] >= roleDocument)
 	}
@@ -55,12 +55,12 @@ func isNodeDir(dir string) bool {
 // EvidencePaths returns the files and folders of a plain export that hold evidence, whether it is
 // read or skipped. Unlike Files, it omits earlier reports and unrelated files. The paths are
 // slash-separated, and relative to Path.
-func (c Capture) EvidencePaths() []string {
+func (c CaptureRef) EvidencePaths() []string {
 	return append(c.inputFiles(), lists.Map(c.Gaps(), func(gap documents.Gap) string { return string(gap.Source) })...)
 }
 
 // inputFiles returns those of c.Files that contribute to a report, if only an error.
-func (c Capture) inputFiles() []string {
+func (c CaptureRef) inputFiles() []string {
 	return lists.Filter(c.Files, func(name string) bool {
 		class := classify(c.FS, name, false)
 		return class.role != roleOther || class.err != nil || class.isFailedOutput

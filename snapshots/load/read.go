@@ -14,7 +14,7 @@ import (
 )
 
 // Find locates the captures at the given paths. See Loader.Find.
-func Find(paths ...string) ([]Capture, error) {
+func Find(paths ...string) ([]CaptureRef, error) {
 	return Loader{}.Find(paths...)
 }
 
@@ -34,7 +34,7 @@ func Open(paths ...string) (*evidence.Capture, error) {
 
 // ReadFS parses the given files of fsys as one capture called name. See Read for the error.
 func ReadFS(name string, fsys fs.FS, files ...string) (*evidence.Capture, error) {
-	return Read(Capture{Name: name, FS: fsys, Files: files})
+	return Read(CaptureRef{Name: name, FS: fsys, Files: files})
 }
 
 // Read parses the files of a capture. Unreadable and unrecognized files
@@ -43,13 +43,13 @@ func ReadFS(name string, fsys fs.FS, files ...string) (*evidence.Capture, error)
 // Read returns an error only if it finds no document, no server configuration, no pasted evidence
 // and no record of an unresponsive cluster. The error then lists every reason. It does not repeat
 // the name of the capture, nor that of its only file if the two are equal.
-func Read(capture Capture) (*evidence.Capture, error) { return read(capture, func(*text.Source) {}) }
+func Read(capture CaptureRef) (*evidence.Capture, error) { return read(capture, func(*text.Source) {}) }
 
 const reasonBadSummary = "damaged, or written by an older restate-lint: " +
 	"run `restate-lint redact` on the original capture again"
 
 // read is Read, and calls onText with each file that is neither part of a store nor snapshot data.
-func read(capture Capture, onText func(*text.Source)) (*evidence.Capture, error) {
+func read(capture CaptureRef, onText func(*text.Source)) (*evidence.Capture, error) {
 	reader := evidence.NewReader(capture.Name)
 	metadata := reader.Metadata()
 	if capture.isLoose {
@@ -77,13 +77,13 @@ func read(capture Capture, onText func(*text.Source)) (*evidence.Capture, error)
 
 // hasNamedFiles reports whether the files of c count as named by the user, so that unrecognized
 // content is a gap.
-func (c Capture) hasNamedFiles() bool { return c.isLoose || len(c.Files) == 1 }
+func (c CaptureRef) hasNamedFiles() bool { return c.isLoose || len(c.Files) == 1 }
 
 // readTextFiles passes the files of capture that are no part of a store to onText and to reader,
 // and adds a gap for each of unreadableRoles. It returns the names of the parts of stores, and the
 // stores that are known only from a store summary.
 func readTextFiles(
-	reader *evidence.Reader, capture Capture, onText func(*text.Source),
+	reader *evidence.Reader, capture CaptureRef, onText func(*text.Source),
 ) (storeFiles []string, summarized []*stores.Store) {
 	metadata := reader.Metadata()
 	bufferBudget := int64(maxBufferedBytes)
@@ -119,7 +119,7 @@ func readTextFiles(
 
 // scanStores returns the stores in storeFiles. It passes to reader the files that turn out to
 // belong to none, and a gap for each unreadable store.
-func scanStores(reader *evidence.Reader, capture Capture, storeFiles []string) []*stores.Store {
+func scanStores(reader *evidence.Reader, capture CaptureRef, storeFiles []string) []*stores.Store {
 	metadata := reader.Metadata()
 	if capture.hasIncompleteArchive(storeFiles) {
 		storeFiles = nil // the stores would seem damaged, and yield outdated values

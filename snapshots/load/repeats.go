@@ -12,7 +12,7 @@ import (
 // A RepeatDetector recognizes an export that has the same files as the one before it, without
 // parsing either. The zero value is ready to use.
 type RepeatDetector struct {
-	previous Capture
+	previous CaptureRef
 	origins  []string // the result of previous.undatedOrigins
 	contents [][]byte // of previous.Files; nil if they have not been loaded
 }
@@ -20,7 +20,7 @@ type RepeatDetector struct {
 // IsRepeat reports whether c equals the capture of the previous call, byte for byte, so that Read
 // would return the same apart from the name. It returns false for a capture with damage, with more
 // than 16 MiB, or with files other than JSON. It reads no file unless the file names agree.
-func (r *RepeatDetector) IsRepeat(c Capture) bool {
+func (r *RepeatDetector) IsRepeat(c CaptureRef) bool {
 	before := *r
 	*r = RepeatDetector{previous: c, origins: c.undatedOrigins()}
 	hasSameNames := slices.Equal(c.Files, before.previous.Files) && slices.Equal(r.origins, before.origins)
@@ -39,7 +39,7 @@ func (r *RepeatDetector) IsRepeat(c Capture) bool {
 
 // undatedOrigins returns the base names among c.possibleOrigins that can affect a report, because a
 // suggested command must not overwrite them. No suggested file name has a date.
-func (c Capture) undatedOrigins() (names []string) {
+func (c CaptureRef) undatedOrigins() (names []string) {
 	for _, origin := range c.possibleOrigins() {
 		if name := path.Base(origin); !dated.HasDate(name) {
 			names = append(names, name)
@@ -49,7 +49,7 @@ func (c Capture) undatedOrigins() (names []string) {
 }
 
 // loadExport returns the content of each of c.Files, or nil if IsRepeat does not compare c.
-func (c Capture) loadExport() (contents [][]byte) {
+func (c CaptureRef) loadExport() (contents [][]byte) {
 	if slices.ContainsFunc(c.Files, func(name string) bool { return path.Ext(name) != ".json" }) {
 		return nil
 	}

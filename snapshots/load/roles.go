@@ -16,7 +16,7 @@ import (
 )
 
 // A fileRole is what a file contributes to a capture. Each file is classified at most once: by the
-// search, if the file's path does not decide where it belongs, and otherwise by Capture.open.
+// search, if the file's path does not decide where it belongs, and otherwise by CaptureRef.open.
 type fileRole uint8
 
 // The roles from roleStore on make a directory a capture, and are in ascending order of precedence.

@@ -33,11 +33,11 @@ type candidate struct {
 	// secondCaptures is empty unless the path argument stands for this capture alone.
 	secondCaptures []secondCapture
 
-	// names and roles replace files when the candidate is settled. See Capture.Files and
-	// Capture.roles.
+	// names and roles replace files when the candidate is settled. See CaptureRef.Files and
+	// CaptureRef.roles.
 	names []string
 	roles map[string]fileRole
-	// isUnopened is set if the candidate stands for an archive that Capture.Open will search.
+	// isUnopened is set if the candidate stands for an archive that CaptureRef.Open will search.
 	isUnopened bool
 }
 
@@ -410,13 +410,13 @@ func (s *search) settle(capture *candidate) {
 	capture.files = nil
 }
 
-// capture settles c and returns it as a Capture.
-func (s *search) capture(c *candidate) Capture {
+// capture settles c and returns it as a CaptureRef.
+func (s *search) capture(c *candidate) CaptureRef {
 	if c.isUnopened {
-		return Capture{loc: c.loc, deferred: new(s.root.location)}
+		return CaptureRef{loc: c.loc, deferred: new(s.root.location)}
 	}
 	s.settle(c)
-	return Capture{
+	return CaptureRef{
 		FS: subFS(c.loc.fsys, c.loc.dir), Files: c.names,
 		loc: c.loc, roles: c.roles, skipped: c.skipped, secondCaptures: c.secondCaptures,
 	}

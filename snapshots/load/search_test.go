@@ -33,8 +33,8 @@ func symlink(t *testing.T, target, name string) {
 // aroundStaging lists directories above, beside, at and below the capture c/staging.
 var aroundStaging = []string{"c", "c/eu/west", "c/staging", "c/staging/old"}
 
-func captureNames(captures []load.Capture) []string {
-	return lists.Map(captures, func(c load.Capture) string { return c.Name })
+func captureNames(captures []load.CaptureRef) []string {
+	return lists.Map(captures, func(c load.CaptureRef) string { return c.Name })
 }
 
 // A search must not silently omit a cluster. Wherever an unreadable file lies, Find reports it, and

@@ -62,7 +62,7 @@ func (s *search) isExtractedFrom(extracted, packed *candidate) bool {
 }
 
 // secondCaptureHint names the arguments that select c, the first of c.secondCaptures, or both.
-func (c Capture) secondCaptureHint() string {
+func (c CaptureRef) secondCaptureHint() string {
 	inner := c.secondCaptures[0]
 	forOuter := "move the inner one away"
 	if files := c.fileArguments(); files != "" {
@@ -80,7 +80,7 @@ const maxFileArguments = 4
 
 // fileArguments returns shell words that name the files of c. It returns "" if the files would not
 // form the same capture, with the same name.
-func (c Capture) fileArguments() string {
+func (c CaptureRef) fileArguments() string {
 	if !c.IsPlainExport() {
 		return ""
 	}

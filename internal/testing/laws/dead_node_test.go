@@ -41,7 +41,7 @@ func TestCheck_OneMoreDeadNodeNeverImprovesReport(t *testing.T) {
 	}
 	t.Parallel()
 	var compared, silentStores atomic.Int64
-	compareAll := func(t *testing.T, captures []load.Capture) {
+	compareAll := func(t *testing.T, captures []load.CaptureRef) {
 		t.Parallel()
 		isCompared := make(map[string]bool) // by kind
 		for _, input := range captures {
@@ -85,7 +85,7 @@ func kindOf(result *diagnosis.Result) string {
 }
 
 // recordedCaptures returns the captures of all recordings.
-func recordedCaptures(t *testing.T) (captures []load.Capture) {
+func recordedCaptures(t *testing.T) (captures []load.CaptureRef) {
 	t.Helper()
 	recordings, err := filepath.Glob(testpath.Captures("recordings/*.ndjson"))
 	if err != nil {
@@ -100,14 +100,14 @@ func recordedCaptures(t *testing.T) (captures []load.Capture) {
 		for i, entry := range entries {
 			tree := archives.NewFS(fstest.MapFS{"capture.tar": {Data: entry.Capture}})
 			name := fmt.Sprintf("%s/%02d", filepath.Base(base), i+1)
-			captures = append(captures, load.Capture{Name: name, FS: tree, Files: filesBelow(t, tree, ".")})
+			captures = append(captures, load.CaptureRef{Name: name, FS: tree, Files: filesBelow(t, tree, ".")})
 		}
 	}
 	return captures
 }
 
 // filesOf returns a copy of the files of a capture.
-func filesOf(t *testing.T, capture load.Capture) fstest.MapFS {
+func filesOf(t *testing.T, capture load.CaptureRef) fstest.MapFS {
 	t.Helper()
 	files := make(fstest.MapFS)
 	for _, name := range capture.Files {

@@ -66,7 +66,7 @@ func sourcesIn(t testing.TB, dir string) (sources []string) {
 
 // Find returns the captures of the set, in a fixed order. Each is named after its place in [testpath.CapturesDir], or
 // else in the repository.
-func (s Set) Find(t testing.TB) (captures []load.Capture) {
+func (s Set) Find(t testing.TB) (captures []load.CaptureRef) {
 	t.Helper()
 	for _, source := range s.sources {
 		dir, found := findIn(t, source)
@@ -93,7 +93,7 @@ func Unpack(t testing.TB, archive string) string {
 
 // findIn returns the captures in source, and the absolute path that theirs begin with. It unpacks
 // the archives that contain several captures.
-func findIn(t testing.TB, source string) (dir string, found []load.Capture) {
+func findIn(t testing.TB, source string) (dir string, found []load.CaptureRef) {
 	t.Helper()
 	dir, err := filepath.Abs(source)
 	pattern := dir + "/..."
