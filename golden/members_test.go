@@ -222,7 +222,7 @@ func (m *modelCluster) export(t *testing.T) *diagnosis.Result {
 		"bifrost_config.json": {Data: fmt.Appendf(nil, `{"version":%d,"config":%s,"logs":[%s]}`,
 			m.version, config, strings.Join(logs, ","))},
 	}
-	return checkCapture(t, load.Capture{Name: "prod", FS: files, Files: slices.Sorted(maps.Keys(files))})
+	return checkCapture(t, load.CaptureRef{Name: "prod", FS: files, Files: slices.Sorted(maps.Keys(files))})
 }
 
 // If diff finds a new error about an absent member between two exports, or doubts that such an error

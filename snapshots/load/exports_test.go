@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"restate-lint/internal/lists"
+	"restate-lint/internal/testing/testfile"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
 )
@@ -116,7 +117,7 @@ func TestFind_LargeFolderMayBeCaptureOnlyWithExports(t *testing.T) {
 			for i := range load.MaxUnrelatedEntries {
 				files[fmt.Sprintf("history/%d/%s", i, file)] = ""
 			}
-			found, err := load.Loader{}.FindInFS(newMapFS(files))
+			found, err := load.Loader{}.FindInFS(testfile.MapFS(files))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -136,7 +137,7 @@ func TestFind_DoesNotMergeASecondStore(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			chdirToTempTree(t, files)
-			got := lists.Map(mustFind(t, "c/..."), func(c load.Capture) string { return c.Name })
+			got := lists.Map(mustFind(t, "c/..."), func(c load.CaptureRef) string { return c.Name })
 			if !slices.Contains(got, "old/a") {
 				t.Errorf("Find() = %q, want old/a among them", got)
 			}

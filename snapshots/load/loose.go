@@ -30,7 +30,8 @@ func (f *finder) collectIfLoose(loc location, c classification) bool {
 	hasLooseRole := slices.Contains(looseRoles, c.role)
 	isUnfetchedDocument := c.role == roleLFSPointer && hasDocumentName(loc.dir)
 	isLoose := hasLooseRole || isUnfetchedDocument || c.isSingleValue
-	isRepeated := slices.ContainsFunc(f.looseFiles, func(file looseFile) bool { return file.loc.absPath == loc.absPath })
+	isSame := func(file looseFile) bool { return file.loc.absPath == loc.absPath }
+	isRepeated := slices.ContainsFunc(f.looseFiles, isSame)
 	if isLoose && !isRepeated {
 		f.looseFiles = append(f.looseFiles, looseFile{loc, c})
 	}
@@ -59,8 +60,8 @@ func (f *finder) addLooseCapture() {
 
 // joinLooseFiles returns an unnamed capture of several files, whose paths in it are relative to
 // their common directory.
-func joinLooseFiles(looseFiles []looseFile) Capture {
-	capture := Capture{isLoose: true}
+func joinLooseFiles(looseFiles []looseFile) CaptureRef {
+	capture := CaptureRef{isLoose: true}
 	for _, file := range looseFiles {
 		part := newFileCapture(file.loc, file.role)
 		part.Path = file.loc.diskPath()
@@ -99,7 +100,7 @@ func (f *finder) reportDuplicateDocument() bool {
 
 // commonDir returns the deepest directory that contains all parts that are on disk, or "" if all
 // were read from pipes.
-func commonDir(parts []Capture) (dir string) {
+func commonDir(parts []CaptureRef) (dir string) {
 	for _, part := range parts {
 		if part.Path == "" {
 			continue

@@ -33,8 +33,8 @@ func symlink(t *testing.T, target, name string) {
 // aroundStaging lists directories above, beside, at and below the capture c/staging.
 var aroundStaging = []string{"c", "c/eu/west", "c/staging", "c/staging/old"}
 
-func captureNames(captures []load.Capture) []string {
-	return lists.Map(captures, func(c load.Capture) string { return c.Name })
+func captureNames(captures []load.CaptureRef) []string {
+	return lists.Map(captures, func(c load.CaptureRef) string { return c.Name })
 }
 
 // A search must not silently omit a cluster. Wherever an unreadable file lies, Find reports it, and
@@ -158,11 +158,11 @@ func TestFind_FollowsLinkedDirectories(t *testing.T) {
 func TestFind_BoundsWhatLinksReach(t *testing.T) {
 	const lastLevel, linksPerLevel = 6, 50
 	files := fileTree{"c/a/doc": smallNodes}
-	for level := range lastLevel {
+	for level := range lastLevel + 1 {
 		files[fmt.Sprint(level)] = emptyDir
 	}
 	for i := range 500 { // hidden files, which make the search reach its limit sooner
-		files[fmt.Sprintf("%d/.%d", lastLevel, i)] = ""
+		files[fmt.Sprintf("1/.%d", i)] = ""
 	}
 	chdirToTempTree(t, files)
 	symlink(t, "../0", "c/maze")
