@@ -52,9 +52,9 @@ func (d *Difference) MissesHiddenErrorOf(other *Difference) bool {
 	})
 }
 
-// PendingSeries finds the errors that would be hidden between the golden files of a dated series
-// which one call of Store.Apply writes. No comparison with the store shows them, because the earlier
-// file does not exist yet. It has the latest update of each series that is going to change.
+// PendingSeries finds the errors that are hidden between consecutive captures of a dated series which
+// are accepted together. No comparison with the store shows them, because the earlier capture has no
+// file yet. It has the latest update of each series, from the first one that needs a file.
 type PendingSeries map[string]Update
 
 // Add records update, which accepts changes of d. The captures of a series must come in the order of

@@ -47,6 +47,9 @@ func TestDecode_RejectsDamagedMembers(t *testing.T) {
 		`{"N1": {"segments": "0_0-9999"}, "N2": {"segments": "0_0"}}`: "more than 10000",
 		`{"N1": {"segments": "0_0"}, "N1": {"segments": "0_1"}}`:      "each node once",
 		`{"N1": {"segments": "0_0", "min_generation": -1}}`:           "min_generation",
+		`{"N1": {"segments": "0_0", "min_generaton": 5}}`:             "is unknown",
+		`{"N1": {"segments": "0_0", "segments": "0_1"}}`:              "repeated",
+		`{"N1": {"segments": "0_0"}}, "members": {}`:                  "the key is there twice",
 		`{"N1": {"segments": "0_0", "min_generation": null}}`:         "min_generation",
 	} {
 		t.Run(members, func(t *testing.T) {
@@ -252,6 +255,36 @@ func TestAccept_KeepsEveryLostMemberOfDiffUntilConsent(t *testing.T) {
 			before = after
 		}
 	})
+}
+
+// N4 gets a visible error, of which only one part is accepted. Then N4 is in service again, and the
+// export looks healthy.
+func TestAccept_PartOfVisibleErrorKeepsItsEvidence(t *testing.T) {
+	for name, test := range map[string]struct {
+		storage, key        string
+		isEdited, wantError bool
+	}{
+		"removed":             {storage: "", key: golden.ClusterKey, wantError: true},
+		"disabled":            {storage: "disabled", key: golden.ClusterKey, wantError: false},
+		"disabled and edited": {storage: "disabled", key: golden.ClusterKey, isEdited: true, wantError: true},
+		"data-loss":           {storage: "data-loss", key: "log-server-data-loss@node/N4", wantError: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := newModelCluster()
+			report := func() *golden.Golden { return golden.FromResult(&m.export(t).Result) }
+			accepted := throughFile(t, report())
+			m.nodes[3].storage = test.storage
+			if test.isEdited {
+				m.nodesets[0][0] = []string{"1", "2", "3"}
+			}
+			next := mustCompare(t, accepted, report()).Accept(func(key string) bool { return key == test.key })
+			m.nodes[3].storage = "read-write"
+			d := mustCompare(t, throughFile(t, next), report())
+			if got := slices.ContainsFunc(d.Findings, golden.IsHiddenError); got != test.wantError {
+				t.Errorf("Compare() = %q, want a hidden error: %t", d.Summary(), test.wantError)
+			}
+		})
+	}
 }
 
 func TestApply_RoutineOperationRewritesNoFile(t *testing.T) {

@@ -97,7 +97,11 @@ func (c *comparer) addDisappeared(list []disappearance) {
 		}
 		c.settle(f, c.after.segmentsWithoutMember(*f), FindingUndecided, DoubtNodesetEdited)
 		if c.isIDRegisteredAgain(&f.Record) {
-			doubtful := c.after.withoutTrimmed(f.gone.Without(regressions.mayHide(*f)))
+			doubtful := c.after.withoutTrimmed(f.gone)
+			// The problem of another node does not explain why this one is no longer absent.
+			if !f.IsAboutAbsentMember() || regressions.byNode[*f.Subject.Node] >= f.Severity {
+				doubtful = doubtful.Without(regressions.mayHide(*f))
+			}
 			c.settle(f, doubtful, FindingUndecided, DoubtIDRegisteredAgain)
 		}
 		if c.mayStillLackCopies(f.Record) {

@@ -6,7 +6,7 @@ func TestMayHideOtherCluster_NeedsAnID(t *testing.T) {
 	for entity, want := range map[string]bool{
 		"N4": true, "node/N4": true, "**/N4": true, "node/N[45]": true, "node/{N4,N5}": true,
 		"log/3/**": true, "log/{0,1}/**": true, "{log,partition}/3": true, "log/*/segment/*/node/N4": true,
-		"partition/2/part/placement-freeze": true,
+		"partition/2/part/placement-freeze": true, "{node,x}/N4": true,
 
 		"": false, "*": false, "**": false, "node/*": false, "log/*/segment/0": false,
 		"deployment/dp_11": false, "service/audit-log/2": false,
