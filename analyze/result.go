@@ -18,10 +18,22 @@ import (
 // other change increments it.
 const SchemaVersion = 4
 
+// An Origin identifies a capture by its location. Unlike the name of the capture, it does not depend
+// on the argument through which the capture was found. The zero value means unknown.
+type Origin struct {
+	// Path is the relative path of the capture's file, directory or archive, with forward slashes.
+	// It leads into an archive that has several captures.
+	Path string
+	// IsPortable is true if Path begins at the root of a repository, and so is the same in every
+	// checkout. Otherwise Path begins at the working directory.
+	IsPortable bool
+}
+
 // A CaptureFailure records a capture that could not be checked, because it was unreadable or
 // restate-lint crashed on it.
 type CaptureFailure struct {
 	Capture text.Untrusted
+	Origin  Origin
 	// Path has the same meaning as Result.Path.
 	Path   string
 	Reason string
@@ -86,7 +98,8 @@ func (s *Summary) Add(result *Result) {
 
 // A Result holds the rule outcomes and findings of one capture.
 type Result struct {
-	Name text.Untrusted
+	Name   text.Untrusted
+	Origin Origin
 	// Path is the capture's path relative to the root of its repository, with forward slashes. It
 	// is empty if unknown.
 	Path string

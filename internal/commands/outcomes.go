@@ -70,17 +70,25 @@ func newInputError(capture *evidence.Capture, err error) error {
 // output is missing or left over from an earlier run. err is the result of the command. It does
 // nothing if the command has opened its outputs, or if no input failed.
 func (inv *invocation) reportUnanswered(err error) error {
+	if len(inv.outputs) == 0 || inv.outputs[0].writer != nil {
+		return nil
+	}
+	root, _ := parseRootDir(inv.String("root")) // an invalid one is a usage error
+	inv.roots = inv.findOriginRoots(root)
 	failures := lists.Map(inv.unusable, func(f analyze.CaptureFailure) analyze.CaptureFailure {
-		return withReportPath(f, "", f.Path)
+		return inv.withPaths(f, root, unusableCapture(f))
 	})
 	for _, problem := range splitErrors(err) {
 		if input, ok := errors.AsType[*inputError](problem); ok {
+			if len(inv.inputs) == 1 {
+				input.Origin = inv.roots.originOf(inv.inputs[0])
+			}
 			failures = append(failures, input.CaptureFailure)
 		} else if exit, ok := errors.AsType[*exitError](problem); ok && exit.code == exitUsage {
 			return nil
 		}
 	}
-	if len(failures) == 0 || len(inv.outputs) == 0 || inv.outputs[0].writer != nil {
+	if len(failures) == 0 {
 		return nil
 	}
 	report, err := inv.openReport(format.Options{Tool: toolInfo, Text: inv.textStyle()})

@@ -109,6 +109,7 @@ func (inv *invocation) writeUpgradeReport(decision *upgrade.Report, root string)
 	result := decision.AsResult()
 	answer.Outcome = result.Outcome
 	inv.raiseExitCode(exitCodeOf(result.Outcome))
+	result.Origin = inv.findOriginRoots(root).originOf(inv.inputs[0])
 	result.Path, result.Archive = reportPaths(root, inv.inputs[0])
 	if root == "" {
 		result.LocalPath = localPath(inv.inputs[0])

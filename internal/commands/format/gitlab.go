@@ -50,7 +50,7 @@ func gitlabIssues(_ Options, result *diagnosis.Result, notes []captureNote) (iss
 		issue := gitlabIssue{
 			Description: text,
 			Check:       check,
-			Fingerprint: fingerprintHash(result.Name, fingerprint),
+			Fingerprint: fingerprintHash(result, fingerprint),
 			Severity:    severity,
 		}
 		line, _ := reportedLine(result, at)

@@ -50,6 +50,8 @@ type NDJSONRow struct {
 	Line     int64  `json:"line"`
 	// the first remediation step, with the first warning of any step
 	Step string `json:"step"`
+	// Path is analyze.Origin.Path. Unlike Capture, it identifies the capture across runs.
+	Path string `json:"path"`
 }
 
 func resultRows(result *diagnosis.Result) []NDJSONRow {
@@ -84,6 +86,7 @@ func resultRows(result *diagnosis.Result) []NDJSONRow {
 	for i := range rows {
 		row := &rows[i]
 		row.Capture = string(result.Name)
+		row.Path = result.Origin.Path
 		row.Cluster = string(result.ClusterName)
 		row.Service = string(result.Health.Availability)
 		row.Data = string(result.Health.Data)
@@ -119,6 +122,7 @@ func failureRows(failures []analyze.CaptureFailure) (rows []NDJSONRow) {
 	for _, f := range failures {
 		rows = append(rows, NDJSONRow{
 			Capture:  string(f.Capture),
+			Path:     f.Origin.Path,
 			Outcome:  f.Outcome().State,
 			Service:  string(health.ServiceUnknown),
 			Data:     string(health.DataUnknown),

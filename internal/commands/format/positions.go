@@ -67,8 +67,13 @@ func findingPos(result *diagnosis.Result, f *lint.Finding) text.Position {
 	return text.Position{File: result.Documents[max(i, 0)].Source}
 }
 
-// fingerprintHash returns a SHA-256 hex digest that identifies a finding across all captures of a
-// report.
-func fingerprintHash(capture text.Untrusted, fingerprint string) string {
-	return fmt.Sprintf("%x", sha256.Sum256([]byte(string(capture)+"\x00"+fingerprint)))
+// fingerprintHash returns a SHA-256 hex digest that identifies a finding of result across all
+// captures of a repository. A capture outside of it goes by its name, because its directory may be
+// a new one in each run.
+func fingerprintHash(result *diagnosis.Result, fingerprint string) string {
+	capture := string(result.Name)
+	if result.Origin.IsPortable {
+		capture = "/" + result.Origin.Path // a name is never an absolute path
+	}
+	return fmt.Sprintf("%x", sha256.Sum256([]byte(capture+"\x00"+fingerprint)))
 }

@@ -92,7 +92,9 @@ func collectingPrinter[T any](
 	}
 }
 
-// failureResult returns a result with only the name, the path and the outcome of f.
+// failureResult returns a result with only the name, the paths and the outcome of f.
 func failureResult(f analyze.CaptureFailure) *diagnosis.Result {
-	return &diagnosis.Result{Result: analyze.Result{Name: f.Capture, Archive: f.Path, Outcome: f.Outcome()}}
+	return &diagnosis.Result{Result: analyze.Result{
+		Name: f.Capture, Origin: f.Origin, Archive: f.Path, Outcome: f.Outcome(),
+	}}
 }

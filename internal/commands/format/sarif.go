@@ -92,7 +92,7 @@ func sarifResult(result *diagnosis.Result, rule, fingerprint, level, message str
 			"restateLintEntity/v1": fingerprint,
 			// Code scanning matches alerts across runs by this fingerprint. By default it hashes
 			// the source line, which changes with every capture.
-			"primaryLocationLineHash": fingerprintHash(result.Name, fingerprint)[:16] + ":1",
+			"primaryLocationLineHash": fingerprintHash(result, fingerprint)[:16] + ":1",
 		},
 	}
 }
