@@ -119,35 +119,30 @@ func TestGolden_KeepsFilesOfArchivesThatAreOpenedLate(t *testing.T) {
 	run(3, "golden accept --force --prune fleet/...")
 }
 
-// Both ways of splitting a fleet in the guide must report each archive exactly once.
+// The jobs of the guide must report each archive exactly once. .ci/nightly tests its Spark job and
+// its query.
 func TestFleetGuide_JobsCoverEachArchiveOnce(t *testing.T) {
-	testtool.Require(t, "xargs")
+	testtool.Require(t, "sh")
 	guide := readFile(t, testpath.Module("docs/guides/checking-many-clusters.md"))
-	scripts := firstGroups("(?s)```bash\n(.*?)```", guide)
-	if len(scripts) != 2 {
-		t.Fatalf("the guide has %d scripts, want 2", len(scripts))
-	}
+	script := firstGroups("(?s)```bash\n(.*?)```", guide)[0]
 	chdirToFleet(t)
 	const distribute = "cd fleet; mkdir 0 1; rm e.*; mv [abc].* 0; mv [dfg].* 1"
 	if err := exec.Command("sh", "-ec", distribute).Run(); err != nil {
 		t.Fatal(err)
 	}
-	for _, script := range scripts {
-		var got []string
-		for _, job := range []string{"0", "1"} {
-			command := exec.Command("sh", "-c", script) //nolint:gosec // the script comes from this repository
-			command.Env = append(os.Environ(), "JOBS=2", "JOB="+job, "GROUP="+job)
-			output, _ := command.CombinedOutput() // some captures fail
-			file := "results/" + job + ".ndjson"
-			rows, err := os.ReadFile(file)
-			if err := errors.Join(err, os.Remove(file)); err != nil {
-				t.Fatalf("job %s left no results: %v\n%s", job, err, output)
-			}
-			got = append(got, slices.Compact(firstGroups(`"capture":"(\w)`, string(rows)))...)
+	var got []string
+	for _, group := range []string{"0", "1"} {
+		command := exec.Command("sh", "-c", script) //nolint:gosec // the script comes from this repository
+		command.Env = append(os.Environ(), "GROUP="+group)
+		output, _ := command.CombinedOutput() // some captures fail
+		rows, err := os.ReadFile("results/" + group + ".ndjson")
+		if err != nil {
+			t.Fatalf("job %s left no results: %v\n%s", group, err, output)
 		}
-		slices.Sort(got)
-		if want := strings.Fields("a b c d f g"); !slices.Equal(got, want) {
-			t.Errorf("the jobs report the captures %v, want %v; the script is\n%s", got, want, script)
-		}
+		got = append(got, slices.Compact(firstGroups(`"path":"([^"]*)\.tar\.gz"`, string(rows)))...)
+	}
+	slices.Sort(got)
+	if want := strings.Fields("0/a 0/b 0/c 1/d 1/f 1/g"); !slices.Equal(got, want) {
+		t.Errorf("the jobs report the captures %v, want %v; the script is\n%s", got, want, script)
 	}
 }
