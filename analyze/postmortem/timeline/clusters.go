@@ -94,7 +94,9 @@ func (list *clusterList) getOrAdd(id statediff.Identity) *clusterInputs {
 		}
 	}
 	if named := lists.Filter(matches, func(c *clusterInputs) bool { return c.Name != "" }); id.Name != "" && len(named) > 0 {
-		matches = named // logs that name no cluster are no reason to doubt an equal name
+		// A cluster that only logs show has no name yet, because Log.Processes is empty until
+		// serverlog.Merge, which needs this grouping. That is no reason to doubt an equal name.
+		matches = named
 	}
 	if len(matches) == 1 {
 		matches[0].Name = cmp.Or(matches[0].Name, id.Name)
