@@ -121,6 +121,7 @@ func (p *ErrorPeriod) setEnding(captures pair, changes []Event, isTrimmed bool) 
 			p.Ended.Earliest = max(p.untrimmedAt, p.firstTrimAfter)
 		}
 		p.Ended = between(p.Ended, p.Ended)
+		p.unproven = max(0, p.Ended.Earliest-p.untrimmedAt)
 	}
 	downgraded := captures.after.findingOf(p)
 	switch {

@@ -27,7 +27,9 @@ type Period struct {
 	lastCapture int          // the position of the last such capture in the series, from 1
 	seen        Window       // from the first to the last input that shows the fault
 	isLoss      bool         // replicas were ahead of their logs
-	unproven    Time         // how much of Certain may have been a break, in a result of joinRisks
+	// unproven is how much of Certain may have been without harm: its end, if segments stayed in the
+	// metadata after their trim, and in a result of joinRisks also the breaks.
+	unproven Time
 }
 
 // seeIn records that now shows the fault.

@@ -118,6 +118,7 @@ func joinRisks(risks []*Incident) Period {
 		period.Ended = Window{}
 	}
 	certain := certainTimes(risks)
+	period.unproven = max(0, period.Certain().Latest-certain[len(certain)-1].To)
 	for i := 1; i < len(certain); i++ {
 		if gap := certain[i].From - certain[i-1].To; gap > maxBridgedGap {
 			period.unproven += gap
@@ -128,7 +129,10 @@ func joinRisks(risks []*Incident) Period {
 
 // certainTimes returns the disjoint times in which one of risks certainly existed, in order.
 func certainTimes(risks []*Incident) []Interval {
-	return mergeOverlapping(lists.Map(risks, func(i *Incident) Interval { return i.Certain().interval() }))
+	return mergeOverlapping(lists.Map(risks, func(i *Incident) Interval {
+		shown := i.Certain()
+		return Interval{From: shown.Earliest, To: max(shown.Earliest, shown.Latest-i.unproven)}
+	}))
 }
 
 // lastToEnd returns the one of risks that is ongoing, or else has no known end, or else ended last.

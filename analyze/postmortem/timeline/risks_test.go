@@ -98,3 +98,20 @@ func TestSummarizeWorst_EarlierStartKeepsItsOwnTitle(t *testing.T) {
 		t.Errorf("headline() = %q, want %q", got, want)
 	}
 }
+
+func TestSummarizeWorst_ShortestLengthEndsWithTheEarliestTrim(t *testing.T) {
+	for _, row := range []struct {
+		first, second Time // by how much the trim may precede the end of each risk
+		want          string
+	}{
+		{0, 2 * minute, " for 11 to 15 min."},
+		{3 * minute, 0, " for 9 to 15 min."},
+		{hour, hour, " for at most 15 min."},
+	} {
+		a, b := seenIn("A", ImpactData, 1, 2, 10, 11), seenIn("B", ImpactData, 10, 11, 15, 16)
+		a.unproven, b.unproven = row.first, row.second
+		if got := summaryOf(a, b).Lead; got != row.want {
+			t.Errorf("Lead = %q, want %q", got, row.want)
+		}
+	}
+}
