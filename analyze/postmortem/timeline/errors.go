@@ -47,6 +47,7 @@ type ErrorPeriod struct {
 	partitions     []cluster.PartitionID // those that it affects in the last capture
 	lastSegments   lint.Set              // the same for segments, without the trimmed ones
 	isAboutService bool                  // see statediff.State.IsAboutService
+	isStoreFault   bool                  // see markStoreFault
 	lacksCause     bool                  // lint.Finding.LacksCause holds in every capture
 	isAboutMember  bool                  // the error is about an absent member of nodesets
 	segments       lint.Set              // all that the error has affected

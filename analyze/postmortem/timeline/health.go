@@ -115,7 +115,23 @@ func (h *historian) addOutage(now *observation) {
 			return isRemoved || p.isAboutMember || p.Impact == ImpactData
 		})
 	}
+	markStoreFault(sighting, now)
 	h.capturedOutages = append(h.capturedOutages, sighting)
+}
+
+// metadataQuorumRule is the id of the rule that reports an unavailable metadata store.
+const metadataQuorumRule = "metadata-quorum"
+
+// markStoreFault marks the error about the metadata store in the outage that now shows, unless it is
+// only a side effect of dead nodes. The server logs need not show such a fault, and do not date it.
+func markStoreFault(sighting *Incident, now *observation) {
+	for i, p := range sighting.errors {
+		isMainSymptom := i == 0
+		mayFollowFromNodes := len(sighting.down) > 0 && len(now.findingOf(p).Finding.CausedBy) > 0
+		if p.Rule == metadataQuorumRule && (isMainSymptom || !mayFollowFromNodes) {
+			p.isStoreFault = true
+		}
+	}
 }
 
 // deadNodeLabels returns the labels of the nodes that are down in now, whatever their effect.

@@ -58,7 +58,7 @@ func (t *Timeline) dateOutageErrors(i *Incident) {
 		span = Interval{From: min(span.From, lost.From), To: zeroIfEndless(max(span.end(), lost.end()))}
 	}
 	for _, p := range i.errors {
-		if p.Impact != ImpactOutage {
+		if p.Impact != ImpactOutage || p.isStoreFault {
 			continue
 		}
 		p.beginIn(Window{Earliest: span.From})

@@ -22,7 +22,7 @@ func (t *Timeline) markRepeatedEvents() {
 	logged := t.loggedNodeEvents()
 	for i := range t.MetadataChanges {
 		e := &t.MetadataChanges[i]
-		if e.Error != "" && e.period.isAboutService && isLogged[e.period] {
+		if e.Error != "" && e.period.isAboutService && isLogged[e.period] && !e.period.isStoreFault {
 			e.IsDetail = true // an event of the logs has the outage as its effect
 		} else if at := logged.last(e.nodeEvent(), e.Window); at != 0 {
 			t.replaceByLogged(e, at)

@@ -208,6 +208,10 @@ func (t *Timeline) nameOutage(i *Incident) {
 		i.symptom = subject + " were affected, and " + describePartitions(i.remaining, t.capturedPartitions) +
 			" remained unavailable"
 	}
+	store := lists.FindFirst(i.errors, func(p *ErrorPeriod) bool { return p.isStoreFault })
+	if store != nil && (i.logged != nil || store != i.errors[0]) { // otherwise it is the symptom
+		causes = append(causes, store.Title)
+	}
 	if len(causes) > 0 {
 		cause := strings.Join(causes, ". ")
 		i.Title, i.why = wording.JoinNonEmpty(": ", subject, cause), cause+"."
