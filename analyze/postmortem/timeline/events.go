@@ -333,7 +333,7 @@ func (b *builder) isEpisodeMessage(entry message, snapshotLSNs, nextSegments map
 		nextSegments[entry.ID] = max(nextSegments[entry.ID], entry.Number+1)
 		return isNew && b.isUnexplainedSeal(entry)
 	case serverlog.ReconfigurationFailed:
-		return entry.LastTime-entry.Time+entry.Duration >= briefDowntime/3
+		return entry.LastTime-b.lacksSegmentSince(entry) >= briefDowntime/3
 	case serverlog.ProcessorFailed:
 		return entry.Reason != serverlog.ReasonFastForward
 	case serverlog.PeerClockAhead: // a paused process sees all other clocks as ahead
@@ -364,6 +364,18 @@ func overlapsAny(messages []message, partition uint32, during Interval) bool {
 	return slices.ContainsFunc(messages, func(m message) bool {
 		return m.ID == partition && m.Time <= during.To && m.LastTime >= during.From
 	})
+}
+
+// lacksSegmentSince returns since when the log of the ReconfigurationFailed message has waited for a
+// new segment. A replaced leader logs its failure even if its successor has added one meanwhile.
+func (b *builder) lacksSegmentSince(failed message) Time {
+	since := failed.Time - failed.Duration
+	for _, m := range firstMessagesBetween(b.byPartition[failed.ID], since, failed.Time) {
+		if m.Kind == serverlog.LogReconfigured {
+			since = m.Time
+		}
+	}
+	return since
 }
 
 // isUnexplainedSeal reports whether no other event accounts for the SegmentSealed message. That

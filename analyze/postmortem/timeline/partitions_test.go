@@ -161,18 +161,21 @@ func TestNew_AppendBackoffEndsWithItsSegment(t *testing.T) {
 		wave = "30 WARN restate_bifrost: Append wave failed, retrying with a new wave after 5s. " +
 			"Status is [N1(COMMITTED), N2(ERROR(attempts=1))] wave=5 loglet_id=0_1"
 		reconfigured = " INFO restate_bifrost: Reconfiguration complete log_metadata_version=v12 log_id=0 current_segment="
+		recovered    = " INFO restate_bifrost: [Auto Recovery] Reconfiguration complete log_id=0 sealed_segment="
 		sealed       = ` INFO restate_bifrost: Seal task completed on f-majority of nodes otel.name="replicated_loglet: seal" loglet_id=`
 	)
 	for name, test := range map[string]struct {
 		lines    []string
 		wantEnds []int // of the outages, in seconds
 	}{
-		"no later segment":          {[]string{wave}, []int{35}},
-		"previous segment replaced": {[]string{"25" + reconfigured + "0", wave}, []int{35}},
-		"segment replaced before":   {[]string{"25" + reconfigured + "1", wave}, nil},
-		"segment sealed":            {[]string{wave, "31" + sealed + "0_1"}, []int{35}},
-		"next segment sealed":       {[]string{wave, "31" + sealed + "0_2"}, []int{31}},
-		"segment of another log":    {[]string{wave, "31" + sealed + "1_2"}, []int{35}},
+		"no later segment":           {[]string{wave}, []int{35}},
+		"previous segment replaced":  {[]string{"25" + reconfigured + "0", wave}, []int{35}},
+		"segment replaced before":    {[]string{"25" + reconfigured + "1", wave}, nil},
+		"segment recovered":          {[]string{wave, "31" + recovered + "1"}, []int{31}},
+		"previous segment recovered": {[]string{wave, "31" + recovered + "0"}, []int{35}},
+		"segment sealed":             {[]string{wave, "31" + sealed + "0_1"}, []int{35}},
+		"next segment sealed":        {[]string{wave, "31" + sealed + "0_2"}, []int{31}},
+		"segment of another log":     {[]string{wave, "31" + sealed + "1_2"}, []int{35}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			lines := append([]string{becameLeaderLine}, test.lines...)
@@ -213,6 +216,34 @@ func TestNew_OnlyPossibleWorkerHidesLeader(t *testing.T) {
 			logs := append(readLog(t, becameLeaderLine, pauseLine, lastLine), readLogOf(t, 2, test.lines...)...)
 			if got := timeline.New(logs).Partitions[0].Outages; len(got) != test.wantOutages {
 				t.Errorf("Outages = %+v, want %d", got, test.wantOutages)
+			}
+		})
+	}
+}
+
+func TestNew_FailedAppendBeginsAReconfiguration(t *testing.T) {
+	const (
+		failed = " INFO restate_bifrost: Failed to append this batch. Will attempt to reconfigure the log log_id=0"
+		done   = " INFO restate_bifrost: Reconfiguration complete log_metadata_version=v12 log_id=0 current_segment=1"
+	)
+	for name, test := range map[string]struct {
+		lines []string
+		want  []int // the start and the end of each outage, in seconds
+	}{
+		"slow":                         {[]string{"20" + failed, "27" + done}, []int{20, 27}},
+		"quick":                        {[]string{"20" + failed, "20.1" + done}, nil},
+		"twice in a minute":            {[]string{"20" + failed, "27" + done, "40" + failed, "45" + done}, []int{20, 27, 40, 45}},
+		"the first has no logged end":  {[]string{"20" + failed, "40" + failed, "45" + done}, []int{40, 45}},
+		"the writer was elected since": {[]string{"20" + failed, "21" + reelectedLine, "45" + done}, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			lines := slices.Concat([]string{becameLeaderLine}, test.lines, []string{lastLine})
+			var got []int
+			for _, outage := range timeline.New(readLog(t, lines...)).Partitions[0].Outages {
+				got = append(got, outage.From.UTC().Second(), outage.To.UTC().Second())
+			}
+			if !slices.Equal(got, test.want) {
+				t.Errorf("the outages begin and end at %v s, want %v s", got, test.want)
 			}
 		})
 	}

@@ -81,7 +81,7 @@ const minNotableOutage = 5 * second
 // failover.
 func (i *Incident) isBrief() bool {
 	if i.isDatedByLogs() && len(i.errors) == 0 {
-		return i.HasEnded() && i.Certain().length() < minNotableOutage
+		return i.HasEnded() && max(i.Certain().length(), i.possible().length()) < minNotableOutage
 	}
 	return i.Impact == ImpactOutage && i.possible().isBounded() && i.possible().length() < minNotableOutage
 }

@@ -95,15 +95,18 @@ func (l *Log) absorb(other *Log) {
 	l.lineTimes = append(l.lineTimes, other.lineTimes...)
 }
 
-// measureReconfigurations sets the Duration of each message that ends a reconfiguration. The
-// messages must be sorted by time.
+// measureReconfigurations sets the Duration of each message that ends a reconfiguration. A writer
+// begins one when it finds its segment sealed, or when an append fails. The messages must be sorted
+// by time.
 func (l *Log) measureReconfigurations() {
 	started := make(map[uint32]Time) // by log id
 	for i := range l.Messages {
 		switch message := &l.Messages[i]; message.Kind {
 		case ServerStarting:
 			clear(started)
-		case ReconfigurationStarted:
+		case BecameLeader, ProcessorStopped: // the partition no longer waits, even if no end was logged
+			delete(started, message.ID)
+		case ReconfigurationStarted, AppendFailed:
 			started[message.ID] = message.Time - message.Duration
 		case LogReconfigured, ReconfigurationFailed:
 			message.Duration = message.Time - cmp.Or(started[message.ID], message.Time)

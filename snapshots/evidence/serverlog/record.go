@@ -211,8 +211,8 @@ func (r record) segmentCount(kind Kind) uint32 {
 		if _, index, found := strings.Cut(cutAtAny(r.valueAfter("loglet_id"), " "), "_"); found {
 			return uint32(parseLeadingNumber(index)) + 1
 		}
-	case LogReconfigured: // the field has the index of the segment that was replaced
-		if index := r.valueAfter("current_segment"); index != "" {
+	case LogReconfigured: // the replaced segment, after AppendFailed or after ReconfigurationStarted
+		if index := cmp.Or(r.valueAfter("current_segment"), r.valueAfter("sealed_segment")); index != "" {
 			return uint32(parseLeadingNumber(index)) + 2
 		}
 	}

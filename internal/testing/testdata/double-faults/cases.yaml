@@ -146,7 +146,7 @@
 - run: timeline logs/later-warning-erases-a-crash.tar.gz/logs
   exit: [0]
   says: ['(?i)all partitions', '04:50:29', '04:51:19']
-  never: ['(?i)lines are missing', '(?i)unobserved']
+  never: ['(?i)lines are missing', '(?i)unobserved', 'log 1 cannot get a new segment']
   json: {'nodes.#(name=="restate-2").downtimes.0.cause': crashed}
 
 # The same logs, 38 s shorter.

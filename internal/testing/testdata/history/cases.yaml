@@ -876,3 +876,28 @@
     dated/export-failed-in-the-past.tar.gz/payments-20270101T194705Z
   exit: [3]
   says: ['NEW-CAPTURE', 'Check the output of']
+
+# The bucket with the metadata was silent from 10:38:42 to 10:38:59, and n3 was killed at 10:38:44. Partitions 1-3
+# returned with the bucket, before n3 did. So the logged outage does not date the fault of the store.
+- run: timeline causes/silent-store/captures causes/silent-store/logs.tar.gz
+  exit: [0]
+  says:
+    - 'crashed\. The metadata store did not respond\.'
+    - '(?s)10:38:35 to 10:39:01 error: The metadata store.*error ended'
+
+# The same without the logs.
+- run: timeline causes/silent-store/captures
+  exit: [0]
+  says: ['OUTAGE.*: The metadata store did not respond\. began', n3]
+
+# n2, the Raft leader, was frozen at 10:14:55, and no partition acknowledged a write for 10 s. The leader of partition 0
+# logged only a failed append at 10:14:58, and the new segment at 10:15:05.
+- run: timeline causes/frozen-leader/logs.tar.gz
+  exit: [0]
+  says: ['All partitions were unavailable for up to 10 s']
+
+# n4 stopped at 10:30:26. Partition 0 acknowledged nothing for 5.3 s, until its leader found that the log had a new
+# segment. The next retry on the old segment was due at 10:30:35.
+- run: timeline dated/new-segment-ends-the-outage.tar.gz
+  exit: [0]
+  says: ['partition 0 was unavailable for at least 4 s', '10:30:31 log 0 is writable', '2 outages of under 5 s']
