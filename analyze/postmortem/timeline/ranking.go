@@ -27,7 +27,9 @@ type Period struct {
 	lastCapture int          // the position of the last such capture in the series, from 1
 	seen        Window       // from the first to the last input that shows the fault
 	isLoss      bool         // replicas were ahead of their logs
-	unproven    Time         // how much of Certain may have been a break, in a result of joinRisks
+	// unproven is how much of Certain may have been without harm: its end, if segments stayed in the
+	// metadata after their trim, and in a result of joinRisks also the breaks.
+	unproven Time
 }
 
 // seeIn records that now shows the fault.
@@ -79,7 +81,7 @@ const minNotableOutage = 5 * second
 // failover.
 func (i *Incident) isBrief() bool {
 	if i.isDatedByLogs() && len(i.errors) == 0 {
-		return i.HasEnded() && i.Certain().length() < minNotableOutage
+		return i.HasEnded() && max(i.Certain().length(), i.possible().length()) < minNotableOutage
 	}
 	return i.Impact == ImpactOutage && i.possible().isBounded() && i.possible().length() < minNotableOutage
 }
