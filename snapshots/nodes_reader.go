@@ -160,6 +160,9 @@ func (node *Node) decode(fields *text.Object) {
 	node.Roles = roles
 	node.decodeStates(fields)
 	node.markUnread(FieldRoles, !areRolesRead)
+	if !areRolesRead && !fields.Get("log_server_config", "").Exists() { // only other roles may omit it
+		node.StorageState, node.Unread = "", node.Unread|FieldStorageState
+	}
 	location := fields.NotNull("location", "location", false, &node.LocationPos)
 	node.Location = text.ParseString(location, cluster.ParseLocation, "a location such as region.zone")
 	node.markUnread(FieldLocation, !location.IsOmitted() && !location.InRow() && !isLocation(location.Result))

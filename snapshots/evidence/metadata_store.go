@@ -21,6 +21,8 @@ type MetadataStore struct {
 	// IsAssumed is true if the only evidence for IsExternal is that no member has the
 	// metadata-server role. The members may also have lost the role by mistake, which is an outage.
 	IsAssumed bool
+	// MayBeExternal is true if IsExternal is false only because the roles of some node are unread.
+	MayBeExternal bool
 	// Type is the type of an external store, or "" if the capture does not show it.
 	Type ExternalStoreType
 }
@@ -90,7 +92,9 @@ func (c *Capture) identifyMetadataStore() MetadataStore {
 		external.IsAssumed = c.copiedStoreType() == "" // a configuration file need not be in use
 		return external
 	}
-	return MetadataStore{}
+	servers := nodes.Registered(hasRole)
+	hasUnreadRoles := func(node *snapshots.Node) bool { return node.HasUnread(snapshots.FieldRoles) }
+	return MetadataStore{MayBeExternal: len(servers) > 0 && lists.All(servers, hasUnreadRoles)}
 }
 
 // storeRespondedWithout reports whether the metadata store responded although none of members ran

@@ -193,7 +193,8 @@ func (e *ClusterEvidence) inferRoleStates() {
 func (e *ClusterEvidence) inferVoting(node *Node, reportedMembers []cluster.NodeID) Tristate {
 	observations := e.Capture.Observations
 	mayBeListed := len(reportedMembers) == 0 || slices.Contains(reportedMembers, node.ID)
-	isMember := mayBeListed && node.IsMetadataMember() && node.HasRole(cluster.RoleMetadataServer)
+	isMemberByList := node.HasUnreadMemberState() && e.IsVoter(node.ID)
+	isMember := mayBeListed && (node.IsMetadataMember() || isMemberByList) && node.HasRole(cluster.RoleMetadataServer)
 	switch {
 	case !isMember, node.Starting, observations.IsStandby(node.ID), observations.IsUnprovisioned(node.ID):
 		return No

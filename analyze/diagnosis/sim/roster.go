@@ -17,8 +17,9 @@ type roster struct {
 	// needsIngressRole is true if requests are known to need a node with the http-ingress role, and
 	// the capture shows which nodes have it.
 	needsIngressRole bool
-	// unreadVoters are the nodes whose entries do not show whether they vote. mayHaveOtherNodes is
-	// true if an entry was not read at all, and allListed if at least the id of each was.
+	// unreadVoters are the nodes of which no readable evidence shows whether they vote.
+	// mayHaveOtherNodes is true if an entry was not read at all, and allListed if at least the id of
+	// each was.
 	unreadVoters                 []cluster.NodeID
 	mayHaveOtherNodes, allListed bool
 }
@@ -37,9 +38,10 @@ func (e *ClusterEvidence) newRoster() *roster {
 	result.needsIngressRole = e.release.Has(cluster.IngressNeedsRole) && showsIngressRole
 	_, result.allListed = e.EffectiveNodes.UnreadableIDs()
 	result.mayHaveOtherNodes = !result.allListed
+	areMembersListed := len(e.Capture.Observations.MetadataMembers()) > 0
 	for node := range e.EffectiveNodes.All() {
 		result.mayHaveOtherNodes = result.mayHaveOtherNodes || node.Unreadable
-		if node.HasUnread(snapshots.FieldMetadataServerState) {
+		if node.HasUnreadMemberState() && !areMembersListed {
 			result.unreadVoters = append(result.unreadVoters, node.ID)
 		}
 	}

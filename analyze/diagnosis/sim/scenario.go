@@ -386,7 +386,7 @@ func (s *Scenario) hasMetadataQuorumIn(c *component) Tristate {
 		return Yes
 	case s.metadataUnresponsive:
 		return No
-	case !s.evidence.roster.allListed || quorumAtWorst != quorumAtBest:
+	case !s.evidence.roster.allListed, s.evidence.Capture.MetadataStore.MayBeExternal, quorumAtWorst != quorumAtBest:
 		return Unknown
 	case members == 0 && s.evidence.Capture.Record.MetadataStoreUnresponsive():
 		// The reads failed, but prove nothing: see mayHaveReadInMinority.

@@ -167,6 +167,7 @@ func (s *Scenario) metadataQuorumOf(c *component) Tristate {
 	switch {
 	case s.evidence.maxPossibleVoters > 0:
 		return s.decide(ruleVotersNotListed, c.metadataQuorum)
+	case s.evidence.Capture.MetadataStore.MayBeExternal: // some roles are unreadable
 	case s.evidence.roster.allListed && len(s.evidence.roster.unreadVoters) == 0: // no entry is unreadable
 		return s.decide(ruleReadInMinority, c.metadataQuorum)
 	}

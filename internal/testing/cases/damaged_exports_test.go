@@ -82,6 +82,38 @@ func TestDamagedExport_KeepsTheMemberAndGetsNoStep(t *testing.T) {
 	}
 }
 
+// Each field is deleted and mistyped in turn. The etcd cluster and the smallest example have no
+// metadata server, and the single node has no redundancy.
+func TestDamagedExport_InventsNoOutage(t *testing.T) {
+	for name, export := range map[string]string{
+		"smallest":    testpath.Module("snapshots/examples/minimal"),
+		"healthy":     testpath.Module("snapshots/examples/removed-node/before"),
+		"etcd":        testpath.Captures("exports/etcd-backend-1.7.12/1-healthy/metadata"),
+		"single node": testpath.Captures("exports/single-node-default-1.5.3/idle/metadata"),
+	} {
+		for file, other := range map[string]string{
+			"nodes_config.json": "bifrost_config.json", "bifrost_config.json": "nodes_config.json",
+		} {
+			t.Run(name+" "+file, func(t *testing.T) {
+				t.Parallel()
+				dir := t.TempDir()
+				mustWrite(t, filepath.Join(dir, other), mustRead(t, filepath.Join(export, other)))
+				root := expandParams(t, decodeJSON(t, mustRead(t, filepath.Join(export, file))))
+				for _, p := range placesIn(root, nil) {
+					for _, value := range []any{deleted{}, p.mistyped()} { // deleted makes an element {}
+						undo := p.replace(value)
+						mustWrite(t, filepath.Join(dir, file), encodeJSON(t, root))
+						undo()
+						if report := run("check", dir).text; strings.Contains(report, "OUTAGE") {
+							t.Errorf("with %#v at %v, check reports an outage, want none:\n%s", value, p.path, report)
+						}
+					}
+				}
+			})
+		}
+	}
+}
+
 // checkAnswersToDamage checks that no command passes the damaged export in dir, or prints a step that
 // changes the cluster. It returns the fingerprints of the findings of check.
 func checkAnswersToDamage(t *testing.T, dir string) (findings []string) {
@@ -191,13 +223,17 @@ func (p place) kind() string {
 
 func (p place) equals(other place) bool { return slices.Equal(p.path, other.path) }
 
+// mistyped returns a value of another type than that of p.
+func (p place) mistyped() any {
+	if _, isNumber := p.value.(json.Number); isNumber {
+		return "x"
+	}
+	return 7
+}
+
 // damages iterates over the replacements of p that are defects.
 func (p place) damages() iter.Seq2[string, any] {
-	var mistyped any = 7
-	if _, isNumber := p.value.(json.Number); isNumber {
-		mistyped = "x"
-	}
-	damages := map[string]any{"set another type at": mistyped}
+	damages := map[string]any{"set another type at": p.mistyped()}
 	if !nullablePaths.MatchString(p.kind()) {
 		damages["set null at"] = nil
 	}
