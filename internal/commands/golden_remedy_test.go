@@ -118,7 +118,6 @@ var lostBaselines = map[string]lostBaseline{
 
 var emptyStores = map[string]lostBaseline{
 	"other directory":     {steps: "cd infra; old captures/prod; accept; new captures/prod; cd ..", check: "infra/captures/..."},
-	"within the captures": {steps: "old captures/prod; accept; new captures/prod; cd captures", check: "prod"},
 	"--dir forgotten":     {steps: "old captures/prod; accept --dir kept; new captures/prod", check: "captures/..."},
 	"store not committed": {steps: "old captures/prod; accept; new captures/prod; rm goldens", check: "captures/..."},
 }

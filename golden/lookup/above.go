@@ -1,0 +1,60 @@
+package lookup
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"path"
+	"slices"
+	"strings"
+
+	"restate-lint/golden"
+	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/text"
+)
+
+// CheckNoStoreAbove returns an error if the default store of a directory above the working
+// directory has golden files for captures at or below the working directory. The error says where
+// to run the command. The search ends at the root of a git checkout, and skips unreadable stores.
+func CheckNoStoreAbove() error {
+	here := placeOf(".")
+	for _, start := range slices.Compact([]string{here, resolveLinks(here)}) {
+		for dir, up := start, ""; !isCheckout(dir) && dir != path.Dir(dir); {
+			dir, up = path.Dir(dir), path.Join(up, "..")
+			if !hasFilesFor(dir, start) {
+				continue
+			}
+			if start != here { // `cd ..` would go back along the link
+				up = dir
+			}
+			return fmt.Errorf("the golden files for this directory are in %v.\n"+
+				"Run `cd %v` and repeat the command, with paths from there, such as %v.\n"+
+				"To start a second store here, pass --dir %s",
+				quote(path.Join(up, golden.DefaultDir)), quote(up), quote(relative(dir, start)), golden.DefaultDir)
+		}
+	}
+	return nil
+}
+
+func quote(file string) text.Untrusted { return text.Untrusted(load.QuoteArg(file)) }
+
+func isCheckout(dir string) bool {
+	_, err := os.Lstat(path.Join(dir, ".git")) // a file in a worktree or a submodule
+	return err == nil
+}
+
+// hasFilesFor reports whether the default store in dir has a golden file for a capture at or below
+// place, or for another date of such a capture.
+func hasFilesFor(dir, place string) bool {
+	store := golden.Store{Dir: path.Join(dir, golden.DefaultDir)}
+	if info, err := os.Stat(store.Dir); err != nil || !info.IsDir() { // opening a named pipe would block
+		return false
+	}
+	name := cmp.Or(relative(store.Dir, place), relative(dir, place))
+	capture := strings.TrimSuffix(strings.TrimSuffix(name, "/metadata"), "/capture") // as in load.Capture.FullName
+	undated := func(name string) string { return cmp.Or(seriesOf(name), name) }
+	names, _ := store.List()
+	return slices.ContainsFunc(names, func(other string) bool {
+		return contains(undated(name), undated(other)) || undated(capture) == undated(other)
+	})
+}
