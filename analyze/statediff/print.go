@@ -29,9 +29,9 @@ func AddStandaloneDifference(p *page.Page, d *Difference) {
 	AddDifference(p, d)
 	report.AddMeanwhileParagraph(p, d.Prohibition)
 	if d.isOtherClusterBy("fingerprint") {
-		p.AddParagraph(newClusterAdvice)
+		p.AddParagraph(wording.If(d.isOtherClusterBy("name"), addressAdvice), newClusterAdvice)
 	} else if d.isOtherClusterBy("name") {
-		p.AddParagraph(newNameAdvice)
+		p.AddParagraph(addressAdvice, newNameAdvice)
 	}
 	if d.LinterChange != nil {
 		p.AddParagraph(d.LinterChange.String())

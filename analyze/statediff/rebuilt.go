@@ -51,6 +51,10 @@ func (d *Difference) isOtherClusterBy(fact string) bool {
 	return d.IsDiscontinuous() && slices.ContainsFunc(d.Events, changesFact)
 }
 
+// addressAdvice precedes the other advice if the cluster has another name, which an empty volume
+// does not explain.
+const addressAdvice = "First check the address from which you exported: the cluster there has another name. "
+
 // newClusterAdvice follows the difference between a golden file and another cluster. The warning
 // comes first, because the setting would hide the loss.
 const newClusterAdvice = "If this cluster should have kept its data, it may have started on an empty volume: " +
