@@ -44,6 +44,8 @@ func (e *evaluator) determineReleases() {
 	e.newest = running[len(running)-1].Release.Oldest()
 	e.newestEver = maxRelease(e.newestEver, e.newest)
 	e.report.From = e.oldest
+	isDeclared := func(group ReleaseGroup) bool { return group.Release == cluster.Exactly(e.request.From) }
+	e.report.ignoresFrom = !e.request.From.IsZero() && !slices.ContainsFunc(running, isDeclared)
 }
 
 // recordNodeReleases sets e.members and Report.Running, each with the oldest release first.

@@ -118,6 +118,7 @@ type Report struct {
 	briefOutlook      string // RollbackOutlook for the default text
 	needsSetting      bool   // the target of a rollback runs only with a setting
 	targetLosesWrites bool   // SaferRelease advises another target, and not an intermediate release
+	ignoresFrom       bool   // Request.From is set, but the capture shows other releases
 	hasMigrated       bool   // the change is complete, and so is the migration to vqueues
 
 	rollbackTarget cluster.Release // the release that the command after RollbackOutlook checks
