@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/outcome"
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
@@ -208,6 +209,8 @@ type MissingExport struct {
 	File string
 	// IsUnreadable is set if the document was supplied, but could not be read.
 	IsUnreadable bool
+	// ReplacesFile is set if a file of the input should have had the document.
+	ReplacesFile bool
 }
 
 // IsPartialExport reports whether the capture consists of exported documents or pasted output, and
@@ -229,10 +232,12 @@ func newCoverage(s *snapshots.Snapshot) Coverage {
 		c.Nodesets = PastedNodesets
 	}
 	addMissing := func(kind documents.Kind) {
-		isUnreadable := slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool {
-			return gap.Kind == kind && gap.IsUnreadable()
+		gaps := lists.Filter(s.Gaps, func(gap documents.Gap) bool { return gap.Kind == kind })
+		c.Missing = append(c.Missing, MissingExport{
+			Kind: kind, File: s.OutputFileName(string(kind) + ".json"),
+			IsUnreadable: slices.ContainsFunc(gaps, documents.Gap.IsUnreadable),
+			ReplacesFile: slices.ContainsFunc(gaps, func(gap documents.Gap) bool { return gap.Source != "" }),
 		})
-		c.Missing = append(c.Missing, MissingExport{kind, s.OutputFileName(string(kind) + ".json"), isUnreadable})
 	}
 	// If nothing was checked, name only the document for which no table stands in.
 	hasNodesTable := s.Partial != nil && s.Partial.HasAllNodes

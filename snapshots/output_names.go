@@ -30,6 +30,11 @@ func (s *Snapshot) OutputFileName(name string) string {
 	return name
 }
 
+// ReplacementHint follows the advice to export a damaged document again. All files in a folder form
+// one capture, so the old file must leave. It is kept because it may be the only evidence.
+const ReplacementHint = "To use the new export, move the old file out of the capture's folder and keep it, " +
+	"then give the new file its name and place."
+
 // ExportHint tells the user how to obtain usable input. It ends the error for input that is not
 // understood, unless that has a more specific hint.
 const ExportHint = "check the output of `restatectl metadata get -k bifrost_config` " +

@@ -75,14 +75,29 @@ func (d exportDamage) describe() (lines []string) {
 	return lines
 }
 
-// addNewExports adds the commands that export the damaged documents of r again, and what to do if
-// the damage remains. awaitsFiles is set if the plan has no other step.
+// hasOtherCopy reports whether s also has the document with the metadata key in a file that d does
+// not name.
+func (d exportDamage) hasOtherCopy(s *snapshots.Snapshot, key string) bool {
+	kept := s.DocumentByKey(key)
+	isInOtherFile := func(other *documents.Document) bool {
+		return lists.All(d, func(gap documents.Gap) bool { return gap.Source != other.Source.Name })
+	}
+	return kept != nil && (isInOtherFile(kept) || slices.ContainsFunc(s.DifferingCopies(kept), isInOtherFile))
+}
+
+// addNewExports adds the commands that export the damaged documents of r again, how to use the new
+// files, and what to do if the damage remains. awaitsFiles is set if the plan has no other step.
 func addNewExports(p *page.Page, r *Result, awaitsFiles bool) {
 	const width = len(report.MeanwhileLabel)
 	var commands []string
 	advice, conclusion := "Export the file again.", ""
+	hasCopy := false // a document may have been exported again already
 	for _, gap := range r.damage {
-		if gap.Kind.IsStored() && gap.Key != "" {
+		switch {
+		case !gap.Kind.IsStored() || gap.Key == "":
+		case r.damage.hasOtherCopy(r.Snapshot, gap.Key):
+			hasCopy = true
+		default:
 			commands = append(commands, report.ExportCommand(gap.Key, r.Snapshot.OutputFileName(gap.Key+".new")))
 		}
 		if gap.Flaw.IsDefect() {
@@ -93,15 +108,16 @@ func addNewExports(p *page.Page, r *Result, awaitsFiles bool) {
 				wording.If(gap.Damaged, "the stored metadata is corrupt: ") + "send it to Restate's developers."
 		}
 	}
+	if commands == nil && hasCopy {
+		advice = "The input also has another copy. Make sure that it is a new export."
+	}
 	p.AddBlankLine()
 	p.AddLabelled(0, page.Bold.Span("Next:"), advice).LabelWidth = width
 	for _, command := range p.TruncateList(lists.SortedUnion(commands), maxDocumentsShown) {
 		p.AddIndented(width+3, page.Code.Span(command)).NoWrap = true
 	}
-	more := wording.JoinNonEmpty(" ", wording.If(awaitsFiles, "The repair needs intact files."), conclusion)
-	if more != "" {
-		p.AddIndented(width+1, more)
-	}
+	reason := wording.If(awaitsFiles, "The repair needs intact files.")
+	p.AddIndented(width+1, wording.JoinNonEmpty(" ", snapshots.ReplacementHint, reason, conclusion))
 	if r.damage.hasWrongValue(documents.BifrostConfig) {
 		p.AddIndented(width+1, "In that case, also save the copy that running servers have in memory:")
 		save := "restatectl sql --json 'SELECT * FROM logs' > " + r.Snapshot.OutputFileName("logs.saved")

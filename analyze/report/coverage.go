@@ -80,6 +80,9 @@ func AddMissingMetadata(p *page.Page, c analyze.Coverage) {
 		advice = ". For a new export, run: "
 	}
 	p.AddLine(scope, strings.Join(reasons, ", and "), advice, page.Code.Span(strings.Join(commands, "; "))).NoWrap = true
+	if slices.ContainsFunc(c.Missing, func(export analyze.MissingExport) bool { return export.ReplacesFile }) {
+		p.AddLine(snapshots.ReplacementHint)
+	}
 }
 
 // ExportCommand returns the shell command that saves the document with the metadata key to file.

@@ -81,7 +81,7 @@ func reportRoundedNumbers(pass *diagnosis.Pass, rounded []snapshots.Anomaly) {
 		first := slices.MinFunc(list, func(a, b snapshots.Anomaly) int { return cmp.Compare(a.Subject, b.Subject) })
 		pass.Report(lint.Finding{
 			Subject: lint.Subject{Document: document.Key()},
-			Title: fmt.Sprintf("%s: %s rounded",
+			Title: fmt.Sprintf("%s: %s rounded, probably by jq 1.6 or older",
 				document.Key(), wording.CountWithVerb(len(list), "integer", "was", "were")),
 			Observed: fmt.Sprintf("%s is %s", first.Subject, first.Value),
 			Expected: "exact 64-bit integers",
@@ -153,7 +153,8 @@ func duplicateDocumentFinding(
 		Expected:     "one document per key",
 		Why:          fmt.Sprintf("Only %v from %s is used.", kept.Version, kept.Source.Name),
 		Pos:          lint.DocumentPos(kept),
-		Actions:      advice.New(actions.Recapture, "Put each export into its own folder, and check the newest one."),
+		Actions: advice.New(actions.Recapture, "Put each export into its own folder, and check the newest one. "+
+			"If you exported only this document again, move its old file out of the folder."),
 	}
 	for i, other := range others {
 		if i < phrases.MaxListed {

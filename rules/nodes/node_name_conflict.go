@@ -21,7 +21,8 @@ import (
 )
 
 // nameConflict states what no step of this rule repairs.
-const nameConflict = "The nodes configuration contradicts itself about node names."
+const nameConflict = "If you edited the nodes in an export, make the same change in name_lookup. " +
+	"Otherwise, the nodes configuration contradicts itself about node names."
 
 // NodeNameConflict reports that a node name maps to the wrong node, or to several nodes.
 var NodeNameConflict = &lint.Rule{
@@ -44,7 +45,7 @@ func checkNodeNameConflict(pass *diagnosis.Pass) {
 	} else if len(nodes.NameLookup) == 0 && len(owners) > 0 {
 		pass.Report(lint.Finding{
 			Subject:  lint.DocumentSubject(documents.NodesConfig, "name_lookup"),
-			Title:    "The nodes configuration maps no name to a node",
+			Title:    "The index name_lookup maps no name to a node",
 			Observed: "name_lookup is empty, and lacks " + wording.Count(len(owners), "name"),
 			Expected: "the names of all registered nodes",
 			Why:      "Every node will register as a new node when it restarts.",
@@ -86,7 +87,7 @@ func unownedNameFinding(pass *diagnosis.Pass, entry *snapshots.NameLookup) lint.
 	nodes := pass.Snapshot.Nodes
 	return lint.Finding{
 		Subject:  lint.DocumentSubject(documents.NodesConfig, "name-"+url.PathEscape(string(entry.Name))),
-		Title:    fmt.Sprintf("The name %q maps to %v, but no node has this name", entry.Name, entry.Node),
+		Title:    fmt.Sprintf("The name %q maps to %v in name_lookup, but no node has it", entry.Name, entry.Node),
 		Observed: fmt.Sprintf("%v is %v", entry.Node, nodes.Class(entry.Node)),
 		Expected: "the name of a registered or removed node",
 		Why:      fmt.Sprintf("A server that starts with this name would use the entry of %v.", entry.Node),
@@ -122,7 +123,7 @@ func duplicateNameFinding(nodes []*snapshots.Node) lint.Finding {
 func wrongNameLookupFinding(pass *diagnosis.Pass, node *snapshots.Node, entry *snapshots.NameLookup) lint.Finding {
 	finding := lint.Finding{
 		Subject:  lint.NodeSubject(node),
-		Title:    fmt.Sprintf("The name %q does not map to %v", node.Name, node.ID),
+		Title:    fmt.Sprintf("The name %q does not map to %v in name_lookup", node.Name, node.ID),
 		Observed: "no entry in name_lookup",
 		Expected: fmt.Sprintf("%q maps to %v", node.Name, node.ID),
 		Why:      fmt.Sprintf("%v will register as a new node when it restarts, and leave this entry behind.", node.ID),
@@ -130,7 +131,7 @@ func wrongNameLookupFinding(pass *diagnosis.Pass, node *snapshots.Node, entry *s
 		Actions:  actions.List{advice.RecaptureNodes, advice.ForbidRestarts(advice.Unrepairable(nameConflict), node)},
 	}
 	if entry != nil {
-		finding.Title = fmt.Sprintf("The nodes configuration maps the name %q to the wrong node: to %v instead of %v",
+		finding.Title = fmt.Sprintf("The index name_lookup maps the name %q to the wrong node: to %v instead of %v",
 			node.Name, entry.Node, node.ID)
 		finding.Observed = fmt.Sprintf("%q maps to %v", node.Name, entry.Node)
 		finding.Why = fmt.Sprintf("%v cannot restart: its name resolves to the entry of another node.", node.ID)

@@ -1,10 +1,12 @@
 package documents
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 
 	"restate-lint/internal/lists"
+	"restate-lint/internal/safefile"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/text"
 )
@@ -87,8 +89,8 @@ func (g Gap) WithHint() Gap {
 }
 
 // LocateGaps sets Located in the first MaxGaps gaps that have a Pos. It also puts the line and the
-// column before their reasons, unless the place is the end of the file. It reads each source once,
-// and leaves the gaps of an unreadable source unchanged.
+// column before their reasons, unless the place is the end of the file. It leaves the gaps of an
+// unreadable source unchanged.
 func LocateGaps(gaps []Gap) {
 	var placed []*Gap
 	for i := range gaps {
@@ -97,6 +99,7 @@ func LocateGaps(gaps []Gap) {
 		}
 	}
 	for _, group := range lists.GroupBy(placed, func(g *Gap) *text.Source { return g.Pos.Source }) {
+		group[0].blameConflictMarker()
 		lines, _ := group[0].Pos.Source.Lines(lists.Map(group, func(g *Gap) text.Position { return *g.Pos }))
 		for i, line := range lines {
 			group[i].Located = wording.If(line.Pos.Line > 0, line.Pos.String()+": "+group[i].Reason)
@@ -104,6 +107,19 @@ func LocateGaps(gaps []Gap) {
 				group[i].Reason = fmt.Sprintf("line %d, column %d: %s", line.Pos.Line, line.Pos.Column, group[i].Reason)
 			}
 		}
+	}
+}
+
+// blameConflictMarker moves g, the first gap of its source, to git's first merge conflict marker,
+// if the source has one. The syntax error that a conflict causes can lie far behind it.
+func (g *Gap) blameConflictMarker() {
+	const maxSearchedBytes = 4 << 20
+	if !g.IsMalformed || g.Flaw.IsDefect() {
+		return
+	}
+	source := g.Pos.Source
+	if at := bytes.Index(source.Head(maxSearchedBytes), []byte("\n<<<<<<< ")); at >= 0 {
+		g.Pos, g.Reason = new(source.Pos(int64(at)+1, "")), safefile.ErrConflict.Error()
 	}
 }
 

@@ -52,7 +52,11 @@ func NewRestart(nodes []*snapshots.Node, sentence message.Template, values ...an
 
 // ExportAgain returns the action that repeats the export of a document that may be damaged.
 func ExportAgain(document *documents.Document) actions.Action {
-	action := actions.Recapture.Described("Export {} again, to rule out a damaged export.", document.Key())
+	sentence := message.Template("Export {} again, to rule out a damaged export.")
+	if !document.IsStoreValue { // the files of a store must stay where they are
+		sentence += " " + snapshots.ReplacementHint
+	}
+	action := actions.Recapture.Described(sentence, document.Key())
 	action.Command = RecaptureCommand(document)
 	return action
 }

@@ -220,3 +220,58 @@
   exit: [3]
   says: ['segment 0 is corrupt', 'repair the metadata store']
   never: ['Could not be read', 'new export']
+
+# Without the roles, the export does not show where the metadata is stored.
+- run: check ../../../../snapshots/examples/minimal
+  edit: [{files: nodes_config.json, replace: '"roles"', with: '"role"'}]
+  exit: [3]
+  json: {captures.0.health.metadata.state: unknown}
+  says: ['"roles" is missing', 'N3 \(removed\)', 'do not start, stop or restart any node']
+  never: ['no quorum', 'unresponsive']
+
+# An omitted state means member, as up to Restate 1.4. That does not depend on the location.
+- run: check ../../../../snapshots/examples/minimal
+  edit: [{files: nodes_config.json, replace: '"roles": \["admin"', with: '"location": 7, "roles": ["metadata-server", "admin"'}]
+  exit: [3]
+  json: {captures.0.health.metadata.members: 1}
+  never: ['OUTAGE']
+
+# Without the roles, an omitted storage state does not mean provisioning.
+- run: check ../../../../snapshots/examples/minimal
+  edit: [{files: nodes_config.json, replace: '"(roles|log_server_config)"', with: '"x-$1"'}]
+  exit: [3]
+  says: ['nodeset-removed-node']
+  never: ['provisioning', 'log-server-data-loss']
+
+# The metadata servers list their members, so the quorum does not depend on the states.
+- run: check ../restarts/gate-node-down/capture.tar.gz
+  edit: [{files: nodes_config.json, replace: '"member"', with: '7'}]
+  exit: [3]
+  json: {captures.0.health.metadata.state: no-redundancy}
+
+# No log server is left for the open segment, whatever the roles are.
+- run: check ../../../../snapshots/examples/minimal
+  edit: [{files: nodes_config.json, replace: '"roles"', with: '"role"'},
+    {files: bifrost_config.json, replace: '\[1,2\]', with: '[3,9]'}]
+  exit: [3]
+  says: ['OUTAGE']
+  never: ['metadata-quorum']
+
+# The defect precedes the numbers that the same edit rounded.
+- run: check ../../../../snapshots/examples/removed-node/before
+  edit: [{files: nodes_config.json, replace: '\d{18,}', with: '647613930453073900'},
+    {files: nodes_config.json, replace: '"roles"', with: '"role"'}]
+  exit: [3]
+  says: ['WARNING: nodes_config.json is damaged', 'probably by jq']
+
+# The conflict opens a bracket twice, so the syntax error is at the end of the file.
+- run: check ../../../../snapshots/examples/minimal
+  edit: [{files: nodes_config.json, replace: '(.*"name": "n2".*\n)', with: "<<<<<<< HEAD\n${1}=======\n${1}>>>>>>> theirs\n"}]
+  exit: [3]
+  says: ['nodes_config.json:6:1: contains merge conflict markers']
+
+# A node was renamed by hand, but not in name_lookup.
+- run: check ../../../../snapshots/examples/removed-node/before
+  edit: [{files: nodes_config.json, replace: '"name": "n5"', with: '"name": "n6"'}]
+  exit: [1]
+  says: ['maps to N5 in name_lookup', '(?s)same change in name_lookup.*developers']
