@@ -81,6 +81,9 @@ func AddMissingMetadata(p *page.Page, c analyze.Coverage) {
 	}
 	commandLine := page.Code.Span(strings.Join(commands, "; "))
 	p.AddLine(scope, strings.Join(reasons, ", and "), advice, commandLine).NoWrap = true
+	if slices.ContainsFunc(c.Missing, func(export analyze.MissingExport) bool { return export.ReplacesFile }) {
+		p.AddLine(snapshots.ReplacementHint)
+	}
 }
 
 // ExportCommand returns the shell command that saves the document with the metadata key to file.
