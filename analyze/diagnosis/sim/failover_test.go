@@ -154,6 +154,11 @@ func TestQueryRules(t *testing.T) {
 			s.roster = s.newRoster()
 			return nodes{s.state.Leader}
 		}},
+		{ruleQuorumNotCaptured, Unknown, func(s subject) nodes { // a possible voter does not replace the reason
+			s.roster.allListed, s.maxPossibleVoters = false, 1
+			return nodes{s.state.Leader}
+		}},
+		{ruleVotersNotListed, Unknown, func(s subject) nodes { s.maxPossibleVoters = 1; return nodes{s.state.Leader} }},
 		{ruleNextSegment, Unknown, func(s subject) nodes {
 			replaceTail(s, snapshots.Segment{Kind: snapshots.SealMarker})
 			s.Capture.Logs.DefaultProvider, s.selector = nil, nil

@@ -52,6 +52,7 @@ type component struct {
 	members []bool
 	voters  int // most votes that one metadata server can collect
 	capabilities
+	quorumDoubt      *ModelRule     // why metadataQuorum is Unknown, or nil
 	probe            *probe         // that of the scenario
 	withoutEndpoints []component    // cached result of withoutEachBrokenEndpoint
 	logRedundancy    *logRedundancy // created on first use
@@ -204,7 +205,7 @@ func (s *Scenario) computeComponents() {
 // newComponent computes the capabilities of the component that consists of the nodes in nodeMask.
 func (s *Scenario) newComponent(nodeMask []bool) component {
 	c := component{members: nodeMask, voters: s.countVoters(nodeMask), probe: s.probe}
-	c.metadataQuorum = s.hasMetadataQuorumIn(&c)
+	c.metadataQuorum, c.quorumDoubt = s.hasMetadataQuorumIn(&c)
 	c.hasController = s.anyHasRole(nodeMask, cluster.RoleAdmin)
 	c.hasIngress = !s.evidence.roster.needsIngressRole || s.anyHasRole(nodeMask, cluster.RoleHTTPIngress)
 	c.canPlaceSegment = s.canSelectNodeset(nodeMask)
@@ -367,8 +368,8 @@ func (s *Scenario) votesFor(candidate int, nodeMask []bool) (votes int) {
 
 // hasMetadataQuorumIn reports whether component c can commit metadata changes. Nodes whose
 // configuration entry is unreadable may be voters too, and so may ClusterEvidence.PossibleVoters;
-// the result is Unknown if that matters.
-func (s *Scenario) hasMetadataQuorumIn(c *component) Tristate {
+// the result is Unknown if that matters. doubt is the reason for Unknown, and nil otherwise.
+func (s *Scenario) hasMetadataQuorumIn(c *component) (result Tristate, doubt *ModelRule) {
 	unreadable := s.evidence.roster.unreadVoters
 	living := 0
 	for _, id := range unreadable {
@@ -383,20 +384,21 @@ func (s *Scenario) hasMetadataQuorumIn(c *component) Tristate {
 	quorumAtBest := c.voters+living >= cluster.Majority(members+living)
 	switch {
 	case s.repair.MetadataQuorum:
-		return Yes
+		return Yes, nil
 	case s.metadataUnresponsive:
-		return No
+		return No, nil
 	case !s.evidence.roster.allListed || quorumAtWorst != quorumAtBest:
-		return Unknown
+		return Unknown, ruleQuorumNotCaptured
+	case members == 0 && !s.evidence.Capture.MetadataStore.IsExternal:
+		return No, nil
 	case members == 0 && s.evidence.Capture.Record.MetadataStoreUnresponsive():
-		// The reads failed, but prove nothing: see mayHaveReadInMinority.
-		return min(tristateOf(s.evidence.Capture.MetadataStore.IsExternal), Unknown)
+		return Unknown, ruleReadInMinority // the reads failed, but prove nothing: see mayHaveReadInMinority
 	case members == 0:
-		return tristateOf(s.evidence.Capture.MetadataStore.IsExternal)
+		return Yes, nil
 	case quorumAtWorst && c.voters < cluster.Majority(s.evidence.maxVoters()):
-		return Unknown
+		return Unknown, ruleVotersNotListed
 	}
-	return tristateOf(quorumAtWorst)
+	return tristateOf(quorumAtWorst), nil
 }
 
 // maxVoters returns the largest number of members that the metadata store may have.

@@ -164,13 +164,10 @@ func (s *Scenario) HasMetadataQuorum() Tristate {
 
 // metadataQuorumOf reports whether component c can commit metadata changes.
 func (s *Scenario) metadataQuorumOf(c *component) Tristate {
-	switch {
-	case s.evidence.maxPossibleVoters > 0:
-		return s.decide(ruleVotersNotListed, c.metadataQuorum)
-	case s.evidence.roster.allListed && len(s.evidence.roster.unreadVoters) == 0: // no entry is unreadable
-		return s.decide(ruleReadInMinority, c.metadataQuorum)
+	if c.quorumDoubt != nil {
+		return s.decide(c.quorumDoubt, Unknown)
 	}
-	return s.decide(ruleQuorumNotCaptured, c.metadataQuorum)
+	return c.metadataQuorum
 }
 
 // CanPlaceSegment reports whether some component has enough log servers for a new log segment.
