@@ -220,3 +220,10 @@
   exit: [3]
   says: ['segment 0 is corrupt', 'repair the metadata store']
   never: ['Could not be read', 'new export']
+
+# Written by hand. The last segment of log 1 is invalid JSON. Loglet 1_1 before it has the removed N4, and
+# is sealed.
+- run: check invalid-last-segment
+  exit: [3]
+  says: [N4, loglet 1_1]
+  never: [open loglet 1_1]
