@@ -10,9 +10,11 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/gates/upgrade/compat"
+	"restate-lint/analyze/gates/upgrade/knownfaults"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/analyze/page"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/given"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
@@ -120,6 +122,69 @@ func TestPrecautions_Decisions(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The text of a "go" leaves out each warning with isPrecaution, so it must print the precaution.
+func TestPrintable_HiddenWarningHasItsPrecaution(t *testing.T) {
+	precautionOfGate := map[string]*knownfaults.Precaution{"state-changes-dropped": &againstDroppedChanges}
+	isUntested := make(map[string]bool)
+	for _, g := range slices.Concat(upgradeGates, rollbackGates) {
+		isUntested[g.id] = isUntested[g.id] || g.isPrecaution
+	}
+	for _, fault := range slices.Concat(knownfaults.OfReleases(), knownfaults.OfMixedReleases()) {
+		isUntested[fault.ID()] = isUntested[fault.ID()] || fault.Precaution != nil
+	}
+	for _, report := range allowedChanges(t) {
+		text := unwrappedText(report)
+		for _, hidden := range lists.Filter(report.ofClass(Warning), func(f Finding) bool { return f.isPrecaution }) {
+			isUntested[hidden.Gate] = false
+			want := precautionOfGate[hidden.Gate]
+			if hidden.fault != nil {
+				want = hidden.fault.Precaution
+			}
+			if want == nil {
+				t.Fatalf("the warning %s is hidden, want its precaution in precautionOfGate", hidden.Gate)
+			}
+			for _, sentence := range []string{want.Rule, want.Reason} {
+				if !strings.Contains(text, sentence) {
+					t.Errorf("the text hides the warning %s, and lacks %q:\n%s", hidden.Gate, sentence, text)
+				}
+			}
+		}
+	}
+	for id, untested := range isUntested {
+		if untested {
+			t.Errorf("no report has the warning %s, want a row of allowedChanges for it", id)
+		}
+	}
+}
+
+// allowedChanges returns each "go" among upgrades and rollbacks, before and after the migration.
+func allowedChanges(t *testing.T) (reports []*Report) {
+	for _, row := range []struct{ running, to, back string }{
+		{"1.6.2", "1.7.12", ""},
+		{"1.7.12", "1.8.1", ""},
+		{"1.7.14", "1.8.1", ""},
+		{"1.8.1 1.7.12", "1.8.1", ""},
+		{"1.8.1 1.7.12", "", "1.7.12"},
+		{"1.8.1", "", "1.7.12"},
+		{"1.8.1", "", "1.7.14"},
+	} {
+		request := Request{
+			To: mustParseTarget(t, row.to), RollbackTo: mustParseTarget(t, row.back), UsedFeatures: []string{NoFeature},
+		}
+		for _, state := range []given.Fact{replicasReport(), replicasReport(evidence.VqueuesFeature), given.OnlyMetadata} {
+			capture := given.Cluster(t, runs(t, strings.Fields(row.running)...), state)
+			report, err := Evaluate("test", capture, rules.All(), request)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if report.Verdict == VerdictGo {
+				reports = append(reports, report)
+			}
+		}
+	}
+	return reports
 }
 
 func unwrappedText(report *Report) string {
