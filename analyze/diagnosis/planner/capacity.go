@@ -62,7 +62,7 @@ var newReplicasKeepWrites = &precondition{
 // capture, the rules leave that undecided. This function still returns true, because a gate must
 // not agree while in doubt.
 func (m *model) newReplicaLosesWrites() bool {
-	capture := m.snapshot()
+	capture := m.capture()
 	isBeyondSeal := func(latest *repository.LatestSnapshot) bool {
 		return integrity.LogSealedBefore(capture, latest) != nil
 	}

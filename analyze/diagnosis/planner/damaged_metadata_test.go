@@ -20,7 +20,7 @@ func TestMetadataIsIntact_Decisions(t *testing.T) {
 func TestCatalog_EveryChangeNeedsIntactMetadata(t *testing.T) {
 	for i := range catalog {
 		entry := &catalog[i]
-		if ChangesCluster(entry.kind) && !entry.onlyPreserves && !entry.needsIntactMetadata() {
+		if IsMaintenance(entry.kind) && !entry.onlyPreserves && !entry.needsIntactMetadata() {
 			t.Errorf("%s changes the cluster, but does not need intact metadata", entry.kind)
 		}
 	}

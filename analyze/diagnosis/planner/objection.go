@@ -31,7 +31,7 @@ var objectionsByRank = []health.Obstacle{
 func ObjectionTo(status *health.Status, list ...actions.Action) *Objection {
 	captured := capturedModel(status)
 	var all []Objection
-	if len(integrity.EditedClusterNames(captured.snapshot())) > 0 {
+	if len(integrity.EditedClusterNames(captured.capture())) > 0 {
 		all = append(all, Objection{health.FailedPrecondition, message.New("A node runs with the wrong cluster-name.")})
 	}
 	for _, action := range list {

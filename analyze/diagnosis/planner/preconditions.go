@@ -302,7 +302,7 @@ var workersSuffice = &precondition{
 		if args.Replication.Copies() > 0 || len(model.drainedWorkers) > 0 {
 			return actions.List{{Kind: actions.AddWorker}}
 		}
-		replication := model.snapshot().EffectiveMetadata().Partitions.Replication
+		replication := model.capture().EffectiveMetadata().Partitions.Replication
 		return remedies.WorkerShortageActions(model.nodes(), replication, args.Nodes...)
 	},
 	obstacle: says("Too few workers would remain."),
@@ -342,7 +342,7 @@ func (m *model) frozenOn(nodes []cluster.NodeID) (ids []cluster.PartitionID) {
 	isOnNodes := func(c *snapshots.PartitionConfiguration) bool {
 		return c != nil && lists.Overlap(c.ReplicaSet, nodes)
 	}
-	for _, epoch := range m.snapshot().Epochs {
+	for _, epoch := range m.capture().Epochs {
 		if epoch.PlacementFreeze == nil || lists.HasSorted(m.freePlacements, epoch.Partition) {
 			continue
 		}
@@ -420,7 +420,7 @@ var localSegmentsAreTrimmed = &precondition{
 	},
 	establish: func(model *model, _ message.Args) (list actions.List) {
 		local := model.localSegments()
-		isReplicated := model.snapshot().Logs.ReplicatedProvider().Replication.Copies() != 0
+		isReplicated := model.capture().Logs.ReplicatedProvider().Replication.Copies() != 0
 		if !isReplicated && !model.hasDone(actions.ReplicateLogs) {
 			logServers := model.nodes().Candidates((*snapshots.Node).IsNodesetCandidate)
 			list = actions.List{remedies.ReplicateLogsAction(len(logServers))}
@@ -433,7 +433,7 @@ var localSegmentsAreTrimmed = &precondition{
 }
 
 func (m *model) localSegments() noderefs.Segments {
-	return noderefs.ForNodes(m.snapshot().Snapshot).LocalSegments
+	return noderefs.ForNodes(m.capture().Snapshot).LocalSegments
 }
 
 // quorumSurvivesRemoval requires that the metadata store has a quorum without Args.Nodes, unless
@@ -486,7 +486,7 @@ func (m *model) unsteadyLogServers(except []cluster.NodeID) []cluster.NodeID {
 // Args.Nodes exit on the volumes of removed nodes. The metadata only suggests it.
 var volumesAreIdentified = establishedBy("The capture does not show why {nodes} {is|are} down.",
 	func(model *model, args message.Args) actions.List {
-		isLogged := func(id cluster.NodeID) bool { return model.snapshot().ExitError(id) != nil }
+		isLogged := func(id cluster.NodeID) bool { return model.capture().ExitError(id) != nil }
 		if lists.All(args.Nodes, isLogged) || model.hasDone(actions.IdentifyVolume) {
 			return nil
 		}
@@ -537,7 +537,7 @@ func (m *model) isDown(id cluster.NodeID) bool {
 // nodesAreUnused requires that no segment and no partition needs Args.Nodes.
 var nodesAreUnused = &precondition{
 	holds: func(model *model, args message.Args) sim.Tristate {
-		index := noderefs.ForNodes(model.snapshot().Snapshot, args.Nodes...)
+		index := noderefs.ForNodes(model.capture().Snapshot, args.Nodes...)
 		return yesIf(index.IsComplete() &&
 			!slices.ContainsFunc(args.Nodes, func(id cluster.NodeID) bool { return index.Lookup(id).IsNeeded() }))
 	},
@@ -549,7 +549,7 @@ var nodesAreUnused = &precondition{
 var logsAreTrimmed = &precondition{
 	holds: func(model *model, args message.Args) sim.Tristate { return yesIf(areLogsTrimmed(model, args)) },
 	establish: func(model *model, args message.Args) actions.List {
-		return actions.List{retire.TrimAction(model.snapshot().Snapshot, args.Logs...)}
+		return actions.List{retire.TrimAction(model.capture().Snapshot, args.Logs...)}
 	},
 	obstacle: says("The logs cannot be trimmed."),
 }
@@ -635,7 +635,7 @@ func (m *model) restoreActions(ids []cluster.NodeID) (list actions.List) {
 // the members of the metadata store.
 var hasDrainCommands = &precondition{
 	holds: func(model *model, _ message.Args) sim.Tristate {
-		return yesIf(model.snapshot().Release().MayHave(cluster.DrainCommands))
+		return yesIf(model.capture().Release().MayHave(cluster.DrainCommands))
 	},
 	obstacle: says("The repair needs commands that work only with Restate 1.4 and newer."),
 }

@@ -27,7 +27,7 @@ func CaptureAddress(capture *evidence.Capture) string {
 // describeNewCapture returns the sentence that says how to take newCapture. It keeps the operator
 // from capturing another server, such as a development server on the operator's machine.
 func (m *model) describeNewCapture() message.Message {
-	if address := CaptureAddress(m.snapshot()); address != "" {
+	if address := CaptureAddress(m.capture()); address != "" {
 		return message.New("Take "+newCapture+" in the same way as before (through {}, on the same machine or pod).",
 			address)
 	}

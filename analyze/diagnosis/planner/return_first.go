@@ -108,7 +108,7 @@ func (m *model) spreadOverReturnedNodes() actions.List {
 	if len(m.widenedLogs) > 0 || len(m.returnedMembers()) == 0 {
 		return nil
 	}
-	logs := message.Logs(allLogs(m.snapshot())...)
+	logs := message.Logs(allLogs(m.capture())...)
 	if definitionOf(actions.UseAllLogServers).firstFailed(m, logs) != nil {
 		return nil
 	}
@@ -124,7 +124,7 @@ func (m *model) returnedMembers() []cluster.NodeID {
 	}
 	captured := snapshots.NodeIDs(m.nodes().Registered((*snapshots.Node).IsNodesetCandidate))
 	servers := lists.Without(lists.SortedUnion(captured, returned), m.drained)
-	provider := m.snapshot().Logs.ReplicatedProvider()
+	provider := m.capture().Logs.ReplicatedProvider()
 	sizeWithout := func(ids ...cluster.NodeID) int {
 		candidates := m.nodes().Members(lists.Without(servers, ids))
 		return cluster.SelectNodeset(candidates, provider.Replication, int(provider.TargetNodesetSize)).Size

@@ -28,7 +28,7 @@ var idsAreNoSequencers = establishedBy(
 // logsWithOpenSegment returns, in ascending order, the logs that no step has moved, and that end
 // with a replicated segment for which match is true.
 func (m *model) logsWithOpenSegment(match func(*snapshots.Segment) bool) []cluster.LogID {
-	return lists.Filter(allLogs(m.snapshot()), func(id cluster.LogID) bool {
+	return lists.Filter(allLogs(m.capture()), func(id cluster.LogID) bool {
 		tail := m.status.LatestSegment(id)
 		return tail.Placement != nil && !lists.HasSorted(m.movedLogs, id) && match(tail)
 	})

@@ -17,9 +17,9 @@ const maxQuotes = 3
 func quoteExitErrors(_ *definition, model *model, args *message.Args) message.Message {
 	var errs []*serverlog.Message
 	for _, node := range args.Nodes {
-		errs = append(errs, model.snapshot().ExitError(node))
+		errs = append(errs, model.capture().ExitError(node))
 	}
-	return quoteServerLogs(model.snapshot(), errs)
+	return quoteServerLogs(model.capture(), errs)
 }
 
 // quoteReplicaErrors is the variant that quotes why replicas of Args.Partitions do not start. It
@@ -27,11 +27,11 @@ func quoteExitErrors(_ *definition, model *model, args *message.Args) message.Me
 func quoteReplicaErrors(_ *definition, model *model, args *message.Args) message.Message {
 	var errs []*serverlog.Message
 	for _, partition := range args.Partitions {
-		onNode := model.snapshot().ProcessorError(partition, cmp.Or(args.Nodes...))
-		onAnyNode := model.snapshot().ProcessorError(partition, 0)
+		onNode := model.capture().ProcessorError(partition, cmp.Or(args.Nodes...))
+		onAnyNode := model.capture().ProcessorError(partition, 0)
 		errs = append(errs, cmp.Or(onNode, onAnyNode))
 	}
-	return quoteServerLogs(model.snapshot(), errs)
+	return quoteServerLogs(model.capture(), errs)
 }
 
 // quoteServerLogs returns sentences that quote the first distinct errors of errs, which may be nil.

@@ -28,7 +28,7 @@ func standInProcedure(model *model, args message.Args) actions.List {
 		actions.StartStandIn.For(args),
 		actions.TrimWithStandIn.For(args),
 		actions.DrainStandIn.For(args),
-		actions.MoveOffStandIn.For(message.Args{Nodes: args.Nodes, Logs: allLogs(model.snapshot())}),
+		actions.MoveOffStandIn.For(message.Args{Nodes: args.Nodes, Logs: allLogs(model.capture())}),
 		actions.TrimAfterStandIn.For(args),
 		actions.RemoveStandIn.For(args),
 	}
@@ -76,7 +76,7 @@ func varyDropSegments(entry *definition, model *model, args *message.Args) messa
 	facts := model.status.Evidence()
 	var waiting []cluster.NodeID
 	for _, log := range args.Logs {
-		for _, replica := range model.snapshot().Live.ProcessorsOf(facts.PartitionOfLog(log)) {
+		for _, replica := range model.capture().Live.ProcessorsOf(facts.PartitionOfLog(log)) {
 			if facts.AwaitsMissingRecords(&replica) {
 				waiting = append(waiting, replica.Node.ID)
 			}
@@ -94,7 +94,7 @@ func varyDropSegments(entry *definition, model *model, args *message.Args) messa
 // sealed segment. The trim of such a segment reports success and does nothing, so a stand-in could
 // never be removed. A missing row shows nothing.
 func (m *model) hasNoSurvivingRecord(segment noderefs.Segment) bool {
-	rows := m.snapshot().Live.LogletWorkers(segment.Metadata())
+	rows := m.capture().Live.LogletWorkers(segment.Metadata())
 	mayHaveRecord := func(id cluster.NodeID) bool {
 		isEmpty := func(row *evidence.LogletWorker) bool { return row.Node.ID == id && row.LocalTail == 1 }
 		return !m.nodes().Member(id).IsLost() && !lists.HasSorted(m.mayStartEmpty, id) &&

@@ -20,7 +20,7 @@ const WithoutAddressVariable = "env -u RESTATECTL_ADDRESS "
 
 // varyTrim names the logs unless all are trimmed, says when to stop, and warns of missing copies.
 func varyTrim(entry *definition, model *model, args *message.Args) message.Message {
-	if len(args.Logs) > 0 && len(args.Logs) < model.snapshot().Logs.Len() {
+	if len(args.Logs) > 0 && len(args.Logs) < model.capture().Logs.Len() {
 		entry.do = "Create snapshots and trim {log names}, while clients send requests."
 	}
 	warnOfNodesLeftDown(entry, model)
@@ -47,7 +47,7 @@ func varyTrim(entry *definition, model *model, args *message.Args) message.Messa
 // clusters, and two trims through one node on 7 of 7.
 func selectTrimmingNode(entry *definition, model *model, args *message.Args) message.Message {
 	admins := model.nodes().Registered(func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleAdmin) })
-	if len(admins) == 1 || !model.snapshot().Release().MayHave(cluster.SingleAddressOption) {
+	if len(admins) == 1 || !model.capture().Release().MayHave(cluster.SingleAddressOption) {
 		return nil
 	}
 	entry.command = WithoutAddressVariable + entry.command + " --single-address {}"

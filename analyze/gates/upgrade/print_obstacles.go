@@ -66,15 +66,15 @@ func (r *Report) leavesRepairToCheck() bool {
 }
 
 // preventsHarm reports whether the operator must read step even if the repair waits: it limits damage,
-// saves data, states that no repair is known, or warns of something other than a change that it makes.
+// saves data, states that no repair is known, or warns of something other than its own maintenance.
 func preventsHarm(step actions.Step) bool {
 	switch step.Action {
 	case actions.StopForeignNodes, actions.StopWorkers, actions.PreserveCluster, actions.StopRequests,
 		actions.PreservePartitionStores, actions.CreateMissingSnapshots, actions.NoKnownRepair:
 		return true
 	}
-	warnsWithoutChange := step.Warning != nil && !planner.ChangesCluster(step.Action)
-	return warnsWithoutChange || len(step.KeepRunning) > 0
+	warnsEveryReader := step.Warning != nil && !planner.IsMaintenance(step.Action)
+	return warnsEveryReader || len(step.KeepRunning) > 0
 }
 
 // addRepairSummary adds steps from the first through the last that check lacks or that prevents harm,

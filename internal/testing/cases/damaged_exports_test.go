@@ -17,7 +17,6 @@ import (
 	"github.com/tidwall/gjson"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/testpath"
 )
@@ -82,6 +81,13 @@ func TestDamagedExport_KeepsTheMemberAndGetsNoStep(t *testing.T) {
 	}
 }
 
+// safeDespiteDamage are the only steps that a damaged export may have.
+var safeDespiteDamage = []actions.Kind{
+	actions.CaptureAgain, actions.CaptureNodesets, actions.CheckFullCapture, actions.Recapture, actions.RecaptureNodes,
+	actions.SaveCachedMetadata, actions.RepairStoredDocument, actions.PreserveCluster,
+	actions.Inspect, actions.EditConfiguration, actions.ManageServices, actions.ReadGuide, actions.NoKnownRepair,
+}
+
 // checkAnswersToDamage checks that no command passes the damaged export in dir, or prints a step that
 // changes the cluster. It returns the fingerprints of the findings of check.
 func checkAnswersToDamage(t *testing.T, dir string) (findings []string) {
@@ -94,7 +100,7 @@ func checkAnswersToDamage(t *testing.T, dir string) (findings []string) {
 		if got.exit != 3 {
 			t.Errorf("%s exits with %d, want 3", command, got.exit)
 		}
-		changesCluster := func(action string) bool { return planner.ChangesCluster(actions.Kind(action)) }
+		changesCluster := func(action string) bool { return !slices.Contains(safeDespiteDamage, actions.Kind(action)) }
 		if steps := lists.Filter(valuesOf("action", got.text), changesCluster); len(steps) > 0 {
 			t.Errorf("%s has the steps %q, want none that changes the cluster", command, steps)
 		}

@@ -58,11 +58,11 @@ func isPartOf(plan, steps []actions.Step) bool {
 var changingCommand = regexp.MustCompile(
 	`restatectl .*(--trim-log|set-\w+-state|config set|(add|remove)-node|nodes remove|reconfigure|unfreeze|unpin)`)
 
-// checkActions requires a known action for each step, and one with preconditions for a command that
+// checkActions requires a known action for each step, and one that is maintenance for a command that
 // changes the cluster.
 func checkActions(steps []actions.Step) (violations []string) {
 	for _, step := range steps {
-		hidesChange := !planner.ChangesCluster(step.Action) && changingCommand.MatchString(step.Command.String())
+		hidesChange := !planner.IsMaintenance(step.Action) && changingCommand.MatchString(step.Command.String())
 		if !slices.Contains(actionIDs, step.Action) || hidesChange {
 			violations = append(violations,
 				fmt.Sprintf("the step %q has the action %q", step.LabelledLines(), step.Action))
@@ -130,6 +130,15 @@ var trimFallbacks = []actions.Kind{
 	actions.CheckFullCapture, actions.CaptureAgain, actions.NoKnownRepair,
 }
 
+// needNoWorker are the only actions that may follow the stop of all workers.
+var needNoWorker = []actions.Kind{
+	actions.SaveCachedMetadata, actions.SaveNodeState, actions.RepairStoredDocument, actions.ReconnectOriginalStore,
+	actions.CompactEtcd, actions.DefragmentEtcd, actions.DisarmEtcdAlarm, actions.RestoreContentEncoding,
+	actions.MakeRoomForLogMetadata, actions.ShrinkStoredDocument, actions.PreserveCluster,
+	actions.Inspect, actions.EditConfiguration, actions.ManageServices, actions.ChooseRelease, actions.CheckVqueues,
+	actions.Recapture, actions.CheckAgain, actions.CaptureAgain, actions.ReadGuide, actions.NoKnownRepair,
+}
+
 // objections returns the reasons why step cannot succeed, or does harm of which it does not warn.
 func (r *replay) objections(step *actions.Step) (reasons []string) {
 	objectIf := func(condition bool, reason string) {
@@ -137,9 +146,7 @@ func (r *replay) objections(step *actions.Step) (reasons []string) {
 			reasons = append(reasons, reason)
 		}
 	}
-	needsWorkers := step.Action == actions.AwaitNewLeaders || planner.ChangesCluster(step.Action) ||
-		slices.Contains(diskActions, step.Action)
-	objectIf(needsWorkers && r.did(actions.StopWorkers), "follows the stop of all workers")
+	objectIf(r.did(actions.StopWorkers) && !slices.Contains(needNoWorker, step.Action), "follows the stop of all workers")
 	for _, other := range slices.Concat(r.before, r.after) {
 		if forbids(other, step) {
 			reasons = append(reasons, fmt.Sprintf("is forbidden by step %d", other.Number))
