@@ -224,8 +224,7 @@ var (
 	ruleProgressContradictsLog = &sim.ModelRule{
 		Name:   "progress-contradicts-log",
 		Source: "A partition applies only records that its log has accepted.",
-		Doubt: "The evidence is contradictory. Too few log servers seem reachable, so writes should be failing. " +
-			"But new records were still being applied.",
+		Doubt:  "The evidence is contradictory. Writes should be failing, but new records were still being applied.",
 	}
 	ruleSchedulerNotCaptured = &sim.ModelRule{
 		Name:   "scheduler-not-captured",
