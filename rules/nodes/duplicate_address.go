@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
@@ -13,7 +14,6 @@ import (
 	"restate-lint/rules/internal/inspect"
 	"restate-lint/rules/internal/phrases"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
 
@@ -28,16 +28,11 @@ var DuplicateAddress = &lint.Rule{
 }
 
 func checkDuplicateAddress(pass *diagnosis.Pass) {
-	endpointOf := func(node *snapshots.Node) cluster.Endpoint {
-		address, _ := inspect.Endpoint(pass, node)
-		address.Scheme = ""
-		return address
-	}
-	for _, same := range lists.GroupBy(inspect.RegisteredNodes(pass), endpointOf) {
-		// Unix sockets are local to each machine
-		if len(same) < 2 || endpointOf(same[0]).Host == "" {
-			continue
-		}
+	parsed := lists.Filter(inspect.RegisteredNodes(pass), func(node *snapshots.Node) bool {
+		_, ok := inspect.Endpoint(pass, node)
+		return ok
+	})
+	for _, same := range health.GroupBySharedAddress(parsed) {
 		finding := lint.Finding{
 			Subject:  lint.NodeSubject(same[0]),
 			Title:    fmt.Sprintf("%s have the same address, %s", wording.JoinAnd(same), same[0].Address),

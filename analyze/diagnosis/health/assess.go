@@ -104,6 +104,7 @@ func newAssessor(status *Status, assumedDown []cluster.NodeID) *assessor {
 	assessment.findUnresponsiveNodes()
 	assessment.findComponents()
 	status.deadAtEnd = assessment.findDeadAtEnd()
+	status.AddressSharers = assessment.findAddressSharers()
 	return assessment
 }
 

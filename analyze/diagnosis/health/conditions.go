@@ -214,7 +214,8 @@ const (
 	// ExternalStoreAssumed is described at evidence.MetadataStore.IsAssumed. No gate passes with
 	// it.
 	ExternalStoreAssumed Kind = "external-store-assumed"
-	// LivenessUnknown means that every registered node is assumed to be up.
+	// LivenessUnknown means that every registered node is assumed to be up. Among the Causes of a
+	// Decision, its Nodes are Status.AddressSharers.
 	LivenessUnknown Kind = "liveness-unknown"
 	// AllAvailable means that the cluster was observed, and that no other condition applies.
 	AllAvailable Kind = "all-available"
@@ -431,8 +432,7 @@ var scopeKinds = []kindTraits{
 			"so this report assumes that the metadata was migrated to an external store.")},
 	{kind: AllAvailable, topic: lint.TopicScope,
 		sentence: say("All logs are writable and all partitions are available.")},
-	{kind: LivenessUnknown, topic: lint.TopicScope, onlyAsMain: true,
-		sentence: say("The capture does not show which nodes are running.")},
+	{kind: LivenessUnknown, topic: lint.TopicScope, onlyAsMain: true, sentence: sayLivenessUnknown},
 }
 
 // kindIndex maps each kind to its index in kindTable.

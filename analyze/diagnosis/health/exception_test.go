@@ -82,6 +82,7 @@ func TestExceptionFor_EveryObstacle(t *testing.T) {
 		GroundDisputedSequencer:  {has(SequencerDisputed), blocks},
 		GroundUnreadySpares:      {func(r *repairRestart) { r.objections.AwaitedSpares = follower }, blocks},
 		GroundNeededDeadNodes:    {func(r *repairRestart) { r.objections.NeededDeadNodes = ids{3} }, blocks},
+		GroundSharedAddress:      {func(r *repairRestart) { r.status.AddressSharers = ids{3, 4} }, blocks},
 		GroundUnchecked:          {func(r *repairRestart) { r.objections.IsUnchecked = true }, blocks},
 		GroundAbsentNode:         {func(r *repairRestart) { r.objections.IsAbsent = true }, blocks},
 		GroundCannotRestart:      {func(r *repairRestart) { r.objections.IsUnstartable = true }, blocks},

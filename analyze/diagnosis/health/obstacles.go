@@ -43,6 +43,7 @@ const (
 	GroundUnobservedReplicas Ground = "unobserved-replicas"
 	GroundIngressTimeouts    Ground = "ingress-timeouts"
 	GroundAssumedStore       Ground = "assumed-store"
+	GroundSharedAddress      Ground = "shared-address"
 	GroundUnknownValues      Ground = "unknown-values"
 	GroundDisputedSequencer  Ground = "disputed-sequencer"
 	GroundNeededDeadNodes    Ground = "needed-dead-nodes" // Objections.NeededDeadNodes
@@ -91,6 +92,8 @@ var gate = []criterion{
 		func(s *proposedStop) bool { return s.loss.IsCertain() && !s.losesServiceToFault() },
 		causedBy(SinglePointOfFailure, SingleNode)},
 
+	{GroundSharedAddress, Undecided, UnknownAvailability,
+		func(s *proposedStop) bool { return len(s.AddressSharers) > 0 }, (*proposedStop).addressReasons},
 	{GroundUnknownService, Undecided, UnknownAvailability, hasService(ServiceUnknown), causedByDoubts},
 	{GroundPossibleDowntime, Undecided, UnknownAvailability,
 		func(s *proposedStop) bool { return s.loss.LeavesUnknown() }, causedByDoubts},
@@ -221,6 +224,10 @@ func (s *proposedStop) spareReasons() []Reason {
 
 func (s *proposedStop) deadNodeReasons() []Reason {
 	return []Reason{{Causes: []Condition{{Kind: NodesDeadAtEnd, Nodes: s.NeededDeadNodes}}, Nodes: s.NeededDeadNodes}}
+}
+
+func (s *proposedStop) addressReasons() []Reason {
+	return []Reason{{Causes: []Condition{{Kind: LivenessUnknown, Nodes: s.AddressSharers}}}}
 }
 
 // evidenceReasons returns one reason. It has nodes only if no request has failed as a whole.

@@ -45,6 +45,9 @@ type Status struct {
 	Unresponsive []cluster.NodeID
 	// PossiblyRunning are the unresponsive nodes for which nothing shows that the process exited.
 	PossiblyRunning []cluster.NodeID
+	// AddressSharers are the nodes that are only assumed to be up, and have the address of another node,
+	// in ascending order. Some of them must be unreachable, so no gate may rely on that assumption.
+	AddressSharers []cluster.NodeID `json:"-"`
 	// Impaired are the nodes that are running, but are not dependable.
 	Impaired   []cluster.NodeID
 	Metadata   Metadata

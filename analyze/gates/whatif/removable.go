@@ -130,6 +130,7 @@ func newRemovalChecker(capture *evidence.Capture, checks []*lint.Rule, ids []clu
 	checker.recordMissingEvidence()
 	checker.recordMissingDataEvidence(ids)
 	checker.recordPossibleVoters(ids)
+	checker.recordSharedAddresses(ids)
 	if checked.RuleFailure() != nil {
 		checker.undecided.Add("rules", "a rule did not run, and it may forbid stopping a node")
 	}
@@ -209,6 +210,20 @@ func (r *removalChecker) recordPossibleVoters(ids []cluster.NodeID) {
 	if len(possible) > 0 {
 		r.undecided.Add("metadata store",
 			"only a full capture shows whether "+wording.JoinOr(possible)+" counts toward the metadata quorum")
+	}
+}
+
+// recordSharedAddresses leaves the removal of the nodes ids undecided if the other nodes cannot all be
+// up. A node at a shared address may leave if the cluster works whichever of those nodes is down.
+func (r *removalChecker) recordSharedAddresses(ids []cluster.NodeID) {
+	sharers := r.status.AddressSharers
+	if len(sharers) == 0 {
+		return
+	}
+	loss := r.status.LossWithout(&r.budget, sharers...)
+	if !lists.IsSubset(ids, sharers) || loss.IsCertain() || loss.LeavesUnknown() {
+		r.undecided.Add("nodes", "each of "+wording.JoinAnd(sharers)+
+			" shares its address with another node, and only a full capture shows which are up")
 	}
 }
 

@@ -168,6 +168,9 @@ func NewReplicationReport(
 		r.Obstacle = checked.Prohibitions.Worst()
 		r.objection = message.New("That is not safe while a restart is forbidden.")
 	}
+	if len(status.AddressSharers) > 0 && r.Obstacle == "" {
+		r.Obstacle, r.objection = health.MissingEvidence, status.DescribeAddressSharers()
+	}
 	if r.partitionDoubt != nil {
 		undecided.Add("partitions", "the capture does not show that new replicas can start")
 	}
