@@ -59,7 +59,7 @@ func checkVersionSkew(pass *diagnosis.Pass) {
 		Actions:  skewActions(pass, running),
 	}
 	switch minorsApart := newest.Minor - oldest.Minor; {
-	case len(nodes.Features) > 0 && oldest.Major == 1 && oldest.Minor < 7:
+	case deletesFeatures(pass, oldest):
 		finding.Why = fmt.Sprintf(
 			"Restate %v deletes the feature %s when it writes metadata. Requests that already ran can then run again.",
 			oldest, strings.Join(nodes.Features, ", "))
@@ -83,8 +83,14 @@ func checkVersionSkew(pass *diagnosis.Pass) {
 	pass.Report(finding)
 }
 
+// deletesFeatures reports whether a node on release would delete features of the cluster.
+func deletesFeatures(pass *diagnosis.Pass, release cluster.Release) bool {
+	return len(pass.Snapshot.Nodes.Features) > 0 && release.Major == 1 && release.Minor < 7
+}
+
 // skewActions returns the actions that bring the oldest of the running nodes one release closer to
-// the newest. running must be sorted by release.
+// the newest, or that leave the direction to the operator if the mix is a normal part of an upgrade
+// or a rollback. running must be sorted by release.
 func skewActions(pass *diagnosis.Pass, running []*snapshots.Node) actions.List {
 	oldest := running[0].Release
 	newest := running[len(running)-1].Release
@@ -94,6 +100,13 @@ func skewActions(pass *diagnosis.Pass, running []*snapshots.Node) actions.List {
 	if len(pass.Snapshot.Nodes.Features) == 0 && !oldest.Has(cluster.FeatureFlags) && newest.Has(cluster.FeatureFlags) {
 		caution = fmt.Sprintf(" If Restate 1.7 or newer provisioned the cluster, %v has erased its features: "+
 			"once the newer nodes restart, requests with an idempotency key can run twice.", oldest)
+	}
+	isCovered := compat.IsKnown(oldest) && compat.IsKnown(newest) && newest.Minor-oldest.Minor == 1
+	if isCovered && !deletesFeatures(pass, oldest) {
+		return actions.List{actions.ChooseRelease.Described(
+			"Finish the upgrade or the rollback. For its steps and prohibitions, capture again, and run "+
+				"`restate-lint upgrade --to {} {}` or `restate-lint upgrade --rollback-to {} {}`.{}",
+			next, actions.NewCapture, oldest, actions.NewCapture, caution)}
 	}
 	sentence := message.New("Upgrade {} to {}{}.{}", behind, next, rollingRestartSuffix(behind), caution)
 	upgrade := advice.Restart(sentence, behind...)

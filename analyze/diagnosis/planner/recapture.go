@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/message"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
@@ -8,10 +9,10 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// newCapture stands in a command for the file of a capture that the operator takes first. A capture
-// does not record whether it was taken through `kubectl exec` or `ssh`, so the pipeline that takes
-// another one is never the command of a step.
-const newCapture = "NEW-CAPTURE"
+// newCapture is the input of each step that checks the cluster again. A capture does not record
+// whether it was taken through `kubectl exec` or `ssh`, so the pipeline that takes another one is
+// never the command of a step.
+const newCapture = actions.NewCapture
 
 // CaptureAddress returns the addresses through which capture was taken, separated by commas. It
 // omits those that would need quoting in a shell, and returns "" if the capture records none.
