@@ -38,6 +38,17 @@ func (list *GoalList) Plan(checked *Result) *planner.Plan {
 	return plan
 }
 
+// EndLike returns whole, the result of Plan, or its part up to the next capture if the plan of checked
+// ends early too. It then shortens the Steps of each finding to match.
+func (list *GoalList) EndLike(checked *Result, whole *planner.Plan) *planner.Plan {
+	if slices.EqualFunc(checked.wholePlan, slices.Concat(checked.Steps, checked.LaterSteps), actions.Step.Equal) {
+		return whole
+	}
+	part := whole.UpToCaptureOfCheck()
+	list.assignParts(part)
+	return part
+}
+
 func (list *GoalList) assignParts(plan *planner.Plan) {
 	for f, own := range list.byFinding {
 		f.Steps = plan.Part(own...)

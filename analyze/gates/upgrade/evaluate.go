@@ -427,6 +427,11 @@ func (e *evaluator) reportProblem(problem *analyze.Problem, goals []remedies.Goa
 	case stopsReplica && !replicasAwaitUpgrade, problem.Severity == lint.Error && !mayEndWithOutage:
 		item.isOptional = false
 		item.Actions = captureAgain
+		// A blocker is planned before the warnings, and so would precede the capture that it awaits in check.
+		awaitsCapture := len(item.Steps) == 1 && isRecheck(item.Steps[0])
+		if awaitsCapture && problem.Severity < lint.Error && item.isKnownToCheck {
+			goals = nil
+		}
 		item.goals = slices.Concat(planner.Goals(e.status), goals) // as in the plan of check
 		e.report.add(Blocker, item)
 	case slices.ContainsFunc(problem.Findings(), (*lint.Finding).AwaitsTrim):
@@ -642,9 +647,9 @@ func (e *evaluator) addChange(stage remedies.Stage, list ...actions.Action) {
 	e.changes = append(e.changes, remedies.Goal{Actions: list, Stage: stage})
 }
 
-// plan has the engine plan the change together with the findings, each in its stage.
-func (e *evaluator) plan() {
-	var list diagnosis.GoalList
+// goals returns the goals of the change and of the findings, each in its stage.
+func (e *evaluator) goals() *diagnosis.GoalList {
+	list := new(diagnosis.GoalList)
 	for _, goal := range e.changes {
 		list.Add(goal)
 	}
@@ -655,7 +660,16 @@ func (e *evaluator) plan() {
 			list.Add(goal, &f.Finding)
 		}
 	}
+	return list
+}
+
+// plan gives the report and its findings their steps.
+func (e *evaluator) plan() {
+	list := e.goals()
 	plan := list.Plan(e.report.checked)
+	if e.report.has(Blocker) || e.report.has(Unknown) {
+		plan = e.endLikeCheck(list, plan)
+	}
 	e.report.Steps = plan.Steps
 	for i := range plan.Steps {
 		plan.Steps[i].Goal = e.goalOfStage(plan.Origins[i].Stage)
@@ -880,7 +894,9 @@ func (e *evaluator) describeRollback() {
 		outlook += fmt.Sprintf(", or better to %v (fewer known faults)", latest)
 		target = cmp.Or(e.request.RollbackTo, latest)
 	}
-	e.report.RollbackOutlook, e.report.rollbackTarget = outlook+condition.full, target
+	// What the operator has declared with --from and --uses may no longer be true after the upgrade.
+	e.report.rollbackQuestion = "upgrade --rollback-to " + target.String() + e.request.sharedFlags()
+	e.report.RollbackOutlook = outlook + condition.full
 	e.report.briefOutlook = outlook + cmp.Or(condition.brief, condition.full)
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/planner"
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/page"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
@@ -24,7 +25,9 @@ func addObstacles(p *page.Page, result *Report) (omitted []string) {
 		p.AddBlankLine()
 	}
 	for _, item := range obstacles {
-		item.Steps = nil // they are listed below
+		// The numbered steps are listed below. For the others, see announceOmitted.
+		isAnnounced := func(step actions.Step) bool { return item.stage == remedies.Repair && step.Number == 0 }
+		item.Steps = lists.Filter(item.Steps, isAnnounced)
 		style := map[Class]page.Style{Blocker: page.Red, Unknown: page.Amber}[item.Class]
 		addUpgradeItem(p, result.Dir, style.Span(item.Class.String()), item)
 	}

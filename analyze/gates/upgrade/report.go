@@ -120,12 +120,12 @@ type Report struct {
 	targetLosesWrites bool   // SaferRelease advises another target, and not an intermediate release
 	hasMigrated       bool   // the change is complete, and so is the migration to vqueues
 
-	rollbackTarget cluster.Release // the release that the command after RollbackOutlook checks
-	question       string          // repeats the request; see Request.question
-	saferQuestion  string          // checks the release that SaferRelease advises
-	commands       []stepCommand
-	invocation     Invocation
-	checked        *diagnosis.Result // the result of the lint rules for the running releases
+	rollbackQuestion string // checks the rollback that RollbackOutlook describes
+	question         string // repeats the request; see Request.question
+	saferQuestion    string // checks the release that SaferRelease advises
+	commands         []stepCommand
+	invocation       Invocation
+	checked          *diagnosis.Result // the result of the lint rules for the running releases
 }
 
 // Precautions are what the operator must not do during an upgrade or a rollback.

@@ -59,6 +59,7 @@ func newProperties() []*property {
 			oncePerKind: true},
 		{name: "LogletsStateProhibitions", check: checkLogletsStateProhibitions, minCaptures: 50, oncePerKind: true},
 		{name: "NoGoPrintsPlanFromItsStart", check: checkNoGoPrintsPlanFromItsStart, minCaptures: 100, onlyReal: true},
+		{name: "NoGoEndsWithCheck", check: checkNoGoEndsWithCheck, minCaptures: 100, onlyReal: true},
 		{name: "StepsAndProblemsAreJoined", check: checkStepsAndProblemsAreJoined, minCaptures: 200},
 		{name: "LettersAreTheSameEverywhere", check: checkLettersAreTheSameEverywhere, minCaptures: 50},
 		{name: "CommandsAndNamesAreVerbatim", check: checkCommandsAndNamesAreVerbatim, minCaptures: 200},

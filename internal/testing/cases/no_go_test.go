@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/gates/upgrade"
 	"restate-lint/analyze/page"
+	"restate-lint/internal/lists"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 )
@@ -56,4 +57,37 @@ func checkNoGoPrintsPlanFromItsStart(t *testing.T, r *checkedCapture) bool {
 		hasGap = hasGap || !isPrinted
 	}
 	return len(report.Steps) > 0
+}
+
+// ownFixes are the steps that a refusal may have for a blocker that check does not report.
+var ownFixes = []actions.Kind{
+	actions.ChooseRelease, actions.EditConfiguration, actions.ManageServices, actions.Inspect,
+	actions.UnfreezeLeadership, actions.Recapture, actions.CaptureAgain, actions.NoKnownRepair,
+}
+
+// If check leaves the rest of a repair to a new capture, a refusal in either direction has no further
+// repair, and asks for upgrade on that capture. Each form of the text prints a part of these steps.
+func checkNoGoEndsWithCheck(t *testing.T, r *checkedCapture) (applies bool) {
+	ofCheck := lists.Map(slices.Concat(r.Steps, r.LaterSteps), func(s actions.Step) actions.Kind { return s.Action })
+	if !slices.Contains(ofCheck, actions.CheckAgain) {
+		return false
+	}
+	for _, request := range []upgrade.Request{
+		{To: cluster.NewestKnownRelease()}, {RollbackTo: cluster.Release{Major: 1, Minor: 7, Patch: 12}},
+	} {
+		report, err := upgrade.Evaluate("test", r.Capture, rules.All(), request)
+		if err != nil || report.Verdict == upgrade.VerdictGo {
+			continue
+		}
+		applies = true
+		for _, step := range report.Steps {
+			if !slices.Contains(ofCheck, step.Action) && !slices.Contains(ownFixes, step.Action) {
+				t.Errorf("step %d of upgrade is %s, want one of check: %s", step.Number, step.Action, ofCheck)
+			}
+			if step.Action == actions.CheckAgain && !strings.HasPrefix(step.Command.String(), "restate-lint upgrade ") {
+				t.Errorf("step %d of upgrade runs %q, want upgrade again", step.Number, step.Command)
+			}
+		}
+	}
+	return applies
 }
