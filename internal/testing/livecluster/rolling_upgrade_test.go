@@ -8,7 +8,9 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/internal/testing/recording"
 )
 
@@ -37,6 +39,63 @@ func (op *operator) rollBackAfterRule() {
 	op.moveNext(op.askUpgrade(recording.Clear, "--rollback-to", "1.6.2", "--uses", "rules-trimmed"), "1.6.2")
 	op.moveNext(op.askUpgrade(recording.Clear, "--to", "1.7.12"), "1.7.12")
 	staysHealthy(op)
+}
+
+// rollBackAfterCrash upgrades half of the nodes from 1.7.12 to 1.8.1, and kills one of the others. Under
+// load, the operator then asks for a rollback, and does what the reports say. No step may upgrade a node.
+func (op *operator) rollBackAfterCrash() {
+	const old = "1.7.12"
+	var upgrade gateAnswer
+	for range len(op.nodes) / 2 {
+		upgrade = op.askUpgrade(recording.Clear, "--to", "1.8.1")
+		op.moveNext(upgrade, "1.8.1")
+	}
+	op.server = installBinary(op.t, "restate-server", old)
+	op.ledger.watch(func() {
+		op.Kill(int(upgrade.Remaining[1].ID))
+		refusal := op.askUpgrade(recording.NotClear, "--rollback-to", old)
+		op.logf("%s", refusal.text)
+		if !refusal.says("Follow all steps of check") {
+			productFault("the refusal does not refer to check:\n%s", refusal.text)
+		}
+		entry, answer := op.ask(check, recording.Expectation{Finding: "version-skew"})
+		for _, step := range entry.Situation.Plan(answer) {
+			if step.Action == actions.RestartWithChange {
+				productFault("check orders a restart during the rollback: %s", step.Do)
+			}
+			entry.Taken = append(entry.Taken, op.take(step))
+		}
+		op.followRollback(op.askUpgrade(recording.Clear, "--rollback-to", old))
+	})
+	if done := op.askUpgrade(recording.Clear, "--rollback-to", old); !done.says("DONE") {
+		productFault("the rollback is not complete after its last step:\n%s", done.text)
+	}
+	op.Eventually("find all acknowledged writes", op.ledger.verify)
+	op.logf("all %d writes are present after the rollback", op.ledger.count())
+	op.killEach = true
+	staysHealthy(op)
+}
+
+// followRollback takes the steps of a "go" for a rollback to op.server, which must be Restate 1.7.
+func (op *operator) followRollback(answer gateAnswer) {
+	op.logf("%s", answer.text)
+	if !answer.requiresVqueues() {
+		op.t.Fatal("no partition has migrated, so the rollback would prove little")
+	}
+	for _, id := range op.nodeIDs() {
+		op.node(id).settings += vqueuesOption + " = true\n"
+		op.configure(id)
+	}
+	for _, node := range answer.Remaining {
+		op.Eventually("get a YES from whatif", func() error {
+			if text := runLint(op.capture(), "whatif", "--without", node.ID.String(), "-"); !strings.HasPrefix(text, "YES") {
+				return errors.New(text)
+			}
+			return nil
+		})
+		op.Stop(int(node.ID))
+		op.Restart(int(node.ID))
+	}
 }
 
 // trimLogs creates snapshots and trims the logs. It does so twice, because a first trim may do nothing.

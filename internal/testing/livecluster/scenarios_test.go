@@ -503,6 +503,7 @@ var scenarios = []scenario{
 
 	// Changes of release.
 	{name: "began-on-1.3", start: startOnOldRelease, setUp: (*operator).removeLogServer, run: (*operator).carryForward},
+	{name: "rollback-after-crash", nodes: 4, release: "1.7.12", run: (*operator).rollBackAfterCrash, setUp: (*operator).trimLogs},
 	{name: "rollback-after-rule", nodes: 3, release: "1.6.2", run: (*operator).rollBackAfterRule, setUp: (*operator).trimLogs},
 	{name: "downgraded-too-far", nodes: 1, release: "1.7.12", run: repairs(""), setUp: func(op *operator) {
 		op.SetRule()
