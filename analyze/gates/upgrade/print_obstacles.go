@@ -6,6 +6,7 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/planner"
+	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/page"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
@@ -24,7 +25,9 @@ func addObstacles(p *page.Page, result *Report) (omitted []string) {
 		p.AddBlankLine()
 	}
 	for _, item := range obstacles {
-		item.Steps = nil // they are listed below
+		// The numbered steps are listed below. For the others, see announceOmitted.
+		isAnnounced := func(step actions.Step) bool { return item.stage == remedies.Repair && step.Number == 0 }
+		item.Steps = lists.Filter(item.Steps, isAnnounced)
 		style := map[Class]page.Style{Blocker: page.Red, Unknown: page.Amber}[item.Class]
 		addUpgradeItem(p, result.Dir, style.Span(item.Class.String()), item)
 	}
@@ -66,15 +69,15 @@ func (r *Report) leavesRepairToCheck() bool {
 }
 
 // preventsHarm reports whether the operator must read step even if the repair waits: it limits damage,
-// saves data, states that no repair is known, or warns of something other than a change that it makes.
+// saves data, states that no repair is known, or warns of something other than its own maintenance.
 func preventsHarm(step actions.Step) bool {
 	switch step.Action {
 	case actions.StopForeignNodes, actions.StopWorkers, actions.PreserveCluster, actions.StopRequests,
 		actions.PreservePartitionStores, actions.CreateMissingSnapshots, actions.NoKnownRepair:
 		return true
 	}
-	warnsWithoutChange := step.Warning != nil && !planner.ChangesCluster(step.Action)
-	return warnsWithoutChange || len(step.KeepRunning) > 0
+	warnsEveryReader := step.Warning != nil && !planner.IsMaintenance(step.Action)
+	return warnsEveryReader || len(step.KeepRunning) > 0
 }
 
 // addRepairSummary adds steps from the first through the last that check lacks or that prevents harm,

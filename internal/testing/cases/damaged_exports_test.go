@@ -17,7 +17,6 @@ import (
 	"github.com/tidwall/gjson"
 
 	"restate-lint/analyze/actions"
-	"restate-lint/analyze/diagnosis/planner"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/testfile"
 	"restate-lint/internal/testing/testpath"
@@ -103,7 +102,7 @@ func TestDamagedExport_InventsNoOutage(t *testing.T) {
 				for _, p := range placesIn(root, nil) {
 					for _, value := range []any{deleted{}, p.mistyped()} { // deleted makes an element {}
 						undo := p.replace(value)
-						mustWrite(t, filepath.Join(dir, file), encodeJSON(t, root))
+						mustWrite(t, filepath.Join(dir, file), testfile.JSON(t, root))
 						undo()
 						if report := run("check", dir).text; strings.Contains(report, "OUTAGE") {
 							t.Errorf("with %#v at %v, check reports an outage, want none:\n%s", value, p.path, report)
@@ -113,6 +112,13 @@ func TestDamagedExport_InventsNoOutage(t *testing.T) {
 			})
 		}
 	}
+}
+
+// safeDespiteDamage are the only steps that a damaged export may have.
+var safeDespiteDamage = []actions.Kind{
+	actions.CaptureAgain, actions.CaptureNodesets, actions.CheckFullCapture, actions.Recapture, actions.RecaptureNodes,
+	actions.SaveCachedMetadata, actions.RepairStoredDocument, actions.PreserveCluster,
+	actions.Inspect, actions.EditConfiguration, actions.ManageServices, actions.ReadGuide, actions.NoKnownRepair,
 }
 
 // checkAnswersToDamage checks that no command passes the damaged export in dir, or prints a step that
@@ -127,7 +133,7 @@ func checkAnswersToDamage(t *testing.T, dir string) (findings []string) {
 		if got.exit != 3 {
 			t.Errorf("%s exits with %d, want 3", command, got.exit)
 		}
-		changesCluster := func(action string) bool { return planner.ChangesCluster(actions.Kind(action)) }
+		changesCluster := func(action string) bool { return !slices.Contains(safeDespiteDamage, actions.Kind(action)) }
 		if steps := lists.Filter(valuesOf("action", got.text), changesCluster); len(steps) > 0 {
 			t.Errorf("%s has the steps %q, want none that changes the cluster", command, steps)
 		}

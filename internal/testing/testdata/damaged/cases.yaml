@@ -275,3 +275,10 @@
   edit: [{files: nodes_config.json, replace: '"name": "n5"', with: '"name": "n6"'}]
   exit: [1]
   says: ['maps to N5 in name_lookup', '(?s)same change in name_lookup.*developers']
+
+# Written by hand. The last segment of log 1 is invalid JSON. Loglet 1_1 before it has the removed N4, and
+# is sealed.
+- run: check invalid-last-segment
+  exit: [3]
+  says: [N4, loglet 1_1]
+  never: [open loglet 1_1]
