@@ -260,7 +260,7 @@ func (r *removalChecker) evaluateNode(id cluster.NodeID) NodeRemoval {
 	}
 	removal.Blockers = analyze.OrEmpty(blockers)
 	switch {
-	case node != nil && node.Unreadable:
+	case r.hasUnreadEntry(id):
 		removal.Verdict = RemovalUndecided // an unreadable entry may be a node or a tombstone
 	case !registered && refs.IsInUse():
 		removal.Verdict = RemovedTooEarly
@@ -270,10 +270,16 @@ func (r *removalChecker) evaluateNode(id cluster.NodeID) NodeRemoval {
 	return removal
 }
 
+// hasUnreadEntry reports whether the node id has an entry that does not show its class.
+func (r *removalChecker) hasUnreadEntry(id cluster.NodeID) bool {
+	class := r.capture.Nodes.Class(id)
+	return r.capture.Nodes.Get(id) != nil && class != cluster.Registered && !class.IsAbsent()
+}
+
 // addSteps plans the removal of one node on its own.
 func (r *removalChecker) addSteps(removal *NodeRemoval) {
-	switch node := r.capture.Nodes.Get(removal.Node); {
-	case node != nil && node.Unreadable:
+	switch {
+	case r.hasUnreadEntry(removal.Node):
 		lookUp := actions.Action{
 			Kind:    actions.Inspect,
 			Do:      message.New("Look up the node in the running cluster."),

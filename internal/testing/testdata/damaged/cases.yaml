@@ -282,3 +282,9 @@
   exit: [3]
   says: [N4, loglet 1_1]
   never: [open loglet 1_1]
+
+# A node whose storage state cannot be read was not removed.
+- run: removable N1 ../../../../snapshots/examples/removed-node/before
+  edit: [{files: nodes_config.json, replace: '"read-write"', with: '5'}]
+  exit: [3]
+  json: {nodes.0.verdict: unknown}
