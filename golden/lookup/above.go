@@ -28,7 +28,7 @@ func CheckNoStoreAbove() error {
 				up = dir
 			}
 			return fmt.Errorf("the golden files for this directory are in %v.\n"+
-				"Run `cd %v` and repeat the command, with paths from there, such as %v.\n"+
+				"Run `cd %v` and repeat the command, with paths from there: this directory is %v.\n"+
 				"To start a second store here, pass --dir %s",
 				quote(path.Join(up, golden.DefaultDir)), quote(up), quote(relative(dir, start)), golden.DefaultDir)
 		}
@@ -55,6 +55,6 @@ func hasFilesFor(dir, place string) bool {
 	undated := func(name string) string { return cmp.Or(seriesOf(name), name) }
 	names, _ := store.List()
 	return slices.ContainsFunc(names, func(other string) bool {
-		return contains(undated(name), undated(other)) || undated(capture) == undated(other)
+		return contains(name, other) || contains(undated(name), undated(other)) || undated(capture) == undated(other)
 	})
 }
