@@ -35,6 +35,9 @@ func (inv *invocation) findOriginRoots(root string) originRoots {
 	for _, path := range paths {
 		if path != "" {
 			repository := enclosingRepository(path)
+			if repository == "" { // a link may lead into one
+				repository = enclosingRepository(resolvePath(path))
+			}
 			root = cmp.Or(root, repository)
 			hasSeveral = hasSeveral || repository != "" && repository != root
 		}

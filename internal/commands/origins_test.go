@@ -101,3 +101,14 @@ func TestNDJSON_PathIdentifiesTheCapture(t *testing.T) {
 		}
 	}
 }
+
+func TestFingerprints_FollowALinkIntoTheRepository(t *testing.T) {
+	chdirToCheckouts(t)
+	if err := os.Symlink("a/eu", "link"); err != nil {
+		t.Skip(err)
+	}
+	got, want := hashesOf(t, "gitlab", "check link/prod"), hashesOf(t, "gitlab", "check a/eu/prod")
+	if !slices.Equal(got, want) {
+		t.Errorf("the fingerprints through the link are %v, want %v", got, want)
+	}
+}
