@@ -49,8 +49,8 @@ func (l Loader) Expand(args ...string) Expansion {
 		}
 		if probe.hasOnlyCapturesBelow(dir) {
 			// The path is not cleaned, because "./-" would become standard input.
-			const separator = string(filepath.Separator)
-			expansion.Paths[i] = strings.TrimRight(arg, "/"+separator) + separator + "..."
+			isSeparator := func(r rune) bool { return r == '/' || r == filepath.Separator }
+			expansion.Paths[i] = strings.TrimRightFunc(arg, isSeparator) + string(filepath.Separator) + "..."
 		}
 		if i == 0 {
 			expansion.finder.probed = dir
