@@ -25,7 +25,9 @@ func (state *State) TrimmedSegments() lint.Set {
 		return segmentsWhere(state.logs, noderefs.Trimmed)
 	}
 	// Older golden files have no mark for a trimmed segment, and store it as a note instead.
-	return state.AbsentMemberSegments().Filter(func(r lint.Range) bool { return r.IsTrimmed || r.Severity == lint.Note })
+	return state.AbsentMemberSegments().Filter(func(r lint.Range) bool {
+		return r.IsTrimmed || r.Severity == lint.Note
+	})
 }
 
 // WithTrimmed returns the state of a capture as it is if the given segments are trimmed, as an

@@ -34,7 +34,8 @@ func (m *model) suspectMetadataAddresses(step *actions.Step) {
 		step.Do = step.Do.Append(message.New("A corrected address needs a restart, which is not safe yet."))
 		return
 	}
-	step.Do = step.Do.Append(message.New("If you correct that setting, restart the node, even if it is still starting."))
+	step.Do = step.Do.Append(message.New("If you correct that setting, restart the node, " +
+		"even if it is still starting."))
 	if definitionOf(step.Action).forbidsRestart != 0 {
 		step.Warning = step.Warning.Append(message.New("The only exception is a corrected metadata address."))
 	}

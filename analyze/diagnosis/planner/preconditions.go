@@ -139,7 +139,9 @@ func says(sentence message.Template) func(*model, message.Args) message.Message 
 // establish it.
 func establishedBy(obstacle message.Template, remaining func(*model, message.Args) actions.List) *precondition {
 	return &precondition{
-		holds:     func(model *model, args message.Args) sim.Tristate { return yesIf(len(remaining(model, args)) == 0) },
+		holds: func(model *model, args message.Args) sim.Tristate {
+			return yesIf(len(remaining(model, args)) == 0)
+		},
 		establish: remaining,
 		obstacle:  says(obstacle),
 	}

@@ -66,11 +66,14 @@ func adviseRepeatingTrim(model *model, logs []cluster.LogID) message.Message {
 	const repeatUntil = "Repeat the same command until "
 	switch {
 	case len(model.blockedSegments(logs)) > 0:
-		return message.New("Run the same command once more. The trim may fail, because some segments have no write quorum.")
+		return message.New("Run the same command once more. The trim may fail, " +
+			"because some segments have no write quorum.")
 	case model.mayTrimLackFinding():
-		return message.New(repeatUntil + "`" + describeLogsCommand + "` lists only the last segment of each trimmed log.")
+		return message.New(repeatUntil + "`" + describeLogsCommand +
+			"` lists only the last segment of each trimmed log.")
 	case len(model.endedRules) > 0:
-		return message.New(repeatUntil+"{} gone from a new report.", wording.ListWithVerb(model.endedRules, "is", "are"))
+		return message.New(repeatUntil+"{} gone from a new report.",
+			wording.ListWithVerb(model.endedRules, "is", "are"))
 	}
 	return message.New(repeatUntil + "a new report no longer has this step.")
 }

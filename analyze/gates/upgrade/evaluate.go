@@ -409,7 +409,9 @@ func (e *evaluator) isHandledByChange(cause *lint.Finding, target cluster.Releas
 // reportProblem classifies one problem for checkRules. goals are its repairs. isWorse is set if the
 // target release introduces or aggravates the problem.
 func (e *evaluator) reportProblem(problem *analyze.Problem, goals []remedies.Goal, isWorse bool) {
-	item := Finding{Finding: *problem.Causes[0], goals: goals, isOptional: isWeakness(problem), isKnownToCheck: !isWorse}
+	item := Finding{
+		Finding: *problem.Causes[0], goals: goals, isOptional: isWeakness(problem), isKnownToCheck: !isWorse,
+	}
 	item.downtime = describeDowntime(problem)
 	item.Actions = nil // the goals include them
 	if more := len(problem.Causes) - 1; more > 0 {

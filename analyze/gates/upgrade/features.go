@@ -106,7 +106,9 @@ func (e *evaluator) storageLimit(names []string) compat.Limit {
 // mayBeNewStore reports whether a release that has run creates partition stores with exactly the
 // given features, and no option is known to be in use that migrates a store to one of them.
 func (e *evaluator) mayBeNewStore(names []string) bool {
-	migrates := func(option string) bool { return lists.Overlap(compat.OptionLimit(option, e.newestEver).Traces, names) }
+	migrates := func(option string) bool {
+		return lists.Overlap(compat.OptionLimit(option, e.newestEver).Traces, names)
+	}
 	return compat.NewStoreLimit(names, e.newestEver).IsKnown() &&
 		!slices.ContainsFunc(firstKeys(e.usedOptions()), migrates)
 }

@@ -97,7 +97,8 @@ var againstDroppedChanges = knownfaults.Precaution{
 func (e *evaluator) migrationPrecautions(next cluster.Release) (list []knownfaults.Precaution, end string) {
 	pending := detectPendingMigration(e.Capture).observed
 	isListed := len(pending) > 0 && e.showsUnmigratedPartition()
-	showsEnd := !e.report.lacksLiveState() && e.Partitions != nil && e.allPartitionsHave([]string{evidence.VqueuesFeature})
+	showsEnd := !e.report.lacksLiveState() && e.Partitions != nil &&
+		e.allPartitionsHave([]string{evidence.VqueuesFeature})
 	switch {
 	case !maxRelease(e.newest, next).Has(cluster.VqueuesByDefault):
 	case !e.oldest.Has(cluster.VqueuesByDefault): // a fault of mixed releases forbids the scopes
@@ -119,7 +120,8 @@ func (e *evaluator) showsUnmigratedPartition() bool {
 	showsFeatures := func(p evidence.ProcessorStatus) bool { return p.ReportsFeatures && p.LastAppliedLSN > 0 }
 	for partition := range e.Partitions.All() {
 		replicas := e.Live.ProcessorsOf(partition.ID)
-		if slices.ContainsFunc(replicas, showsFeatures) && !slices.ContainsFunc(replicas, evidence.ProcessorStatus.UsesVqueues) {
+		if slices.ContainsFunc(replicas, showsFeatures) &&
+			!slices.ContainsFunc(replicas, evidence.ProcessorStatus.UsesVqueues) {
 			return true
 		}
 	}

@@ -267,7 +267,8 @@ func (e *evaluator) addRestartStep(target cluster.Release) {
 	gate := message.Verbatim(e.report.pipeline("whatif --without NODE" + e.request.sharedFlags()))
 	precaution := "wait for a YES from this command."
 	if !hasRedundancy { // the answer may never be yes
-		precaution = "check the downtime with this command, and let the replicas catch up. " + planner.CatchUpInstruction
+		precaution = "check the downtime with this command, and let the replicas catch up. " +
+			planner.CatchUpInstruction
 	}
 	var nodeList any = ids // the planner adds the names
 	ordering := ", one at a time and in this order. Before each, " + precaution
@@ -287,6 +288,7 @@ func (e *evaluator) addRestartStep(target cluster.Release) {
 	restart := actions.Action{Kind: actions.RestartWithChange, Args: message.Nodes(ids...), Do: do, Command: gate}
 	e.addChange(remedies.Change, restart)
 	if hasRedundancy {
-		e.report.RestartLoop = whatif.RestartLoop(e.Nodes, ids, e.report.checked.CaptureCommand(), e.request.sharedFlags())
+		e.report.RestartLoop = whatif.RestartLoop(e.Nodes, ids, e.report.checked.CaptureCommand(),
+			e.request.sharedFlags())
 	}
 }

@@ -404,7 +404,8 @@ func (r *removalChecker) evaluateJointRemoval(selected []NodeRemoval) *JointRemo
 	isUnblocked := func(removal *NodeRemoval) bool { return len(removal.Blockers) == 0 }
 	if len(blockers) == 0 && r.canSimulate && lists.All(removals, isUnblocked) {
 		loss := r.status.LossWithout(&r.budget, registered...)
-		blockers.addIf(loss.IsCertain(), BlockedByOutage, "removing these nodes would cause an outage of "+loss.Describe())
+		blockers.addIf(loss.IsCertain(), BlockedByOutage,
+			"removing these nodes would cause an outage of "+loss.Describe())
 		r.addPossibleOutage(&blockers, registered...)
 	}
 	return &JointRemoval{

@@ -30,7 +30,8 @@ func (r *removalChecker) addLastRunningBlocker(
 		return node.HasRole(role) && !leaving.Has(node.ID)
 	}))
 	if len(others) > 0 && r.anyNodeMatches(leaving, runsRole) && !slices.ContainsFunc(others, r.status.IsServing) {
-		message := fmt.Sprintf("no other running node has the role %s: bring back %s first", role, wording.JoinOr(others))
+		message := fmt.Sprintf("no other running node has the role %s: bring back %s first", role,
+			wording.JoinOr(others))
 		*blockers = append(*blockers, Blocker{Kind: BlockedByLastOfRole, Nodes: others, Message: message})
 	}
 }

@@ -53,7 +53,8 @@ func RestartLoop(nodes *snapshots.NodesConfiguration, ids []cluster.NodeID, capt
 			words[i] = string(node.Name)
 		}
 	}
-	script := strings.NewReplacer("NODES", strings.Join(words, " "), "CAPTURE", capture, "FLAGS", flags).Replace(restartLoop)
+	script := strings.NewReplacer("NODES", strings.Join(words, " "), "CAPTURE", capture, "FLAGS", flags).
+		Replace(restartLoop)
 	return strings.Split(script, "\n")
 }
 

@@ -93,7 +93,8 @@ func (list *clusterList) getOrAdd(id statediff.Identity) *clusterInputs {
 			matches = append(matches, c)
 		}
 	}
-	if named := lists.Filter(matches, func(c *clusterInputs) bool { return c.Name != "" }); id.Name != "" && len(named) > 0 {
+	named := lists.Filter(matches, func(c *clusterInputs) bool { return c.Name != "" })
+	if id.Name != "" && len(named) > 0 {
 		// A cluster that only logs show has no name yet, because Log.Processes is empty until
 		// serverlog.Merge, which needs this grouping. That is no reason to doubt an equal name.
 		matches = named

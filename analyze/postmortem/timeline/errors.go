@@ -290,7 +290,8 @@ func (h *historian) begin(now *observation, record shownError, changes []Event) 
 			period.Name, period.NodeState, segments)
 		description = "still in the " + wording.Plural(count, "nodeset of ", "nodesets of ") + segments
 		if before != nil && (pair{before, now}).hadLeftEarlier(period.nodeID()) {
-			period.Title = fmt.Sprintf("%s, %s earlier, was needed again by %s", period.Name, period.NodeState, segments)
+			period.Title = fmt.Sprintf("%s, %s earlier, was needed again by %s",
+				period.Name, period.NodeState, segments)
 		}
 	}
 	period.dateBeginning(pair{before, now}, record.Record, changes)

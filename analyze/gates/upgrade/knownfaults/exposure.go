@@ -38,7 +38,9 @@ func describePendingMigration(pass *diagnosis.Pass) string {
 	if !pass.RequireDocuments(documents.LiveProcessors) {
 		return "the capture does not show whether the partitions have migrated"
 	}
-	return describeProcessors(pass, "without vqueues: ", func(p evidence.ProcessorStatus) bool { return !p.UsesVqueues() })
+	return describeProcessors(pass, "without vqueues: ", func(p evidence.ProcessorStatus) bool {
+		return !p.UsesVqueues()
+	})
 }
 
 func describeLogs(pass *diagnosis.Pass, prefix string, want func(*snapshots.Log) bool) string {
