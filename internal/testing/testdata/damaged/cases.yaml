@@ -226,7 +226,7 @@
   edit: [{files: nodes_config.json, replace: '"roles"', with: '"role"'}]
   exit: [3]
   json: {captures.0.health.metadata.state: unknown}
-  says: ['"roles" is missing', 'N3 \(removed\)', 'do not start, stop or restart any node']
+  says: ['"roles" is missing', 'N3 \(removed\)', 'do not start, stop or restart any node', 'Do not run `restatectl provision`']
   never: ['no quorum', 'unresponsive']
 
 # An omitted state means member, as up to Restate 1.4. That does not depend on the location.
