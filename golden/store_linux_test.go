@@ -17,9 +17,9 @@ func chdirReadOnly(t *testing.T, dir string) {
 	if err := os.Chmod(dir, 0o555); err != nil {
 		t.Fatal(err)
 	}
-	const nobody = 65534
-	runtime.LockOSThread()       // the file system's user id belongs to the thread
-	_ = syscall.Setfsuid(nobody) // has no effect for an ordinary user
+	const unprivilegedUID = 65534
+	runtime.LockOSThread()                // the file system's user id belongs to the thread
+	_ = syscall.Setfsuid(unprivilegedUID) // has no effect for an ordinary user
 	t.Cleanup(func() {
 		_ = syscall.Setfsuid(os.Geteuid())
 		runtime.UnlockOSThread()
