@@ -178,13 +178,23 @@ func TestEffectiveMetadata_PrefersCompleteCacheOfOtherVersion(t *testing.T) {
 		"incomplete cache": {cachedVersion: 6, isComplete: false, wantCached: false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			used := storedAndCached(t, test.cachedVersion, test.isComplete).EffectiveMetadata()
+			snapshot := storedAndCached(t, test.cachedVersion, test.isComplete)
+			snapshot.Origin.HasUndecodableNodes = true // otherwise the nodes are about to drop an older cache
+			used := snapshot.EffectiveMetadata()
 			for _, d := range []*documents.Document{used.Nodes.Document, used.Logs.Document, used.Partitions.Document} {
 				if isCached := d.Kind.IsLive(); isCached != test.wantCached { // SQL tables are live kinds
 					t.Errorf("EffectiveMetadata() uses %s: cached = %t, want %t", d.Kind, isCached, test.wantCached)
 				}
 			}
 		})
+	}
+}
+
+func TestEffectiveMetadata_TakesNewerValidNodes(t *testing.T) {
+	for cached, want := range map[cluster.Version]cluster.Version{4: 5, 6: 6} {
+		if got := storedAndCached(t, cached, true).EffectiveMetadata().Nodes.Document.Version; got != want {
+			t.Errorf("with v5 stored and %v cached, EffectiveMetadata() has the nodes of %v, want %v", cached, got, want)
+		}
 	}
 }
 

@@ -70,6 +70,7 @@ func TestDecide_Decisions(t *testing.T) {
 		{"sequencer needed", needsSequencer, No, UnsafeStart},
 		{"sequencer needed, node starting", both(needsSequencer, starting), No, UnsafeStart},
 		{"start unsafe, outage", both(has(StartUnsafe), has(PartitionsUnavailable)), No, UnsafeStart},
+		{"change that the nodes have not adopted", has(NodesChangePending), Undecided, UnknownAvailability},
 		{"node dead at the end", has(NodesDeadAtEnd), Wait, Recovering},
 		{"dead node is needed", func(q *question) { q.NeededDeadNodes = ids{2} }, Undecided, UnknownAvailability},
 

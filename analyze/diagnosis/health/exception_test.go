@@ -90,7 +90,8 @@ func TestExceptionFor_EveryObstacle(t *testing.T) {
 		GroundIngressTimeouts: {func(r *repairRestart) {
 			r.status.Ingresses = []Ingress{{Node: 3, TimedOut: []cluster.PartitionID{0}}}
 		}, blocks},
-		GroundAssumedStore: {func(r *repairRestart) { r.status.evidence.Capture.MetadataStore.IsAssumed = true }, blocks},
+		GroundPendingChange: {has(NodesChangePending), blocks},
+		GroundAssumedStore:  {func(r *repairRestart) { r.status.evidence.Capture.MetadataStore.IsAssumed = true }, blocks},
 		GroundUnknownValues: {func(r *repairRestart) {
 			r.status.evidence.Capture.UnknownValues = []snapshots.UnknownValue{{}}
 		}, blocks},

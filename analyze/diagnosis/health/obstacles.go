@@ -44,6 +44,7 @@ const (
 	GroundIngressTimeouts    Ground = "ingress-timeouts"
 	GroundAssumedStore       Ground = "assumed-store"
 	GroundSharedAddress      Ground = "shared-address"
+	GroundPendingChange      Ground = "pending-change"
 	GroundUnknownValues      Ground = "unknown-values"
 	GroundDisputedSequencer  Ground = "disputed-sequencer"
 	GroundNeededDeadNodes    Ground = "needed-dead-nodes" // Objections.NeededDeadNodes
@@ -94,6 +95,8 @@ var gate = []criterion{
 
 	{GroundSharedAddress, Undecided, UnknownAvailability,
 		func(s *proposedStop) bool { return len(s.AddressSharers) > 0 }, (*proposedStop).addressReasons},
+	{GroundPendingChange, Undecided, UnknownAvailability,
+		func(s *proposedStop) bool { return s.Has(NodesChangePending) }, causedBy(NodesChangePending)},
 	{GroundUnknownService, Undecided, UnknownAvailability, hasService(ServiceUnknown), causedByDoubts},
 	{GroundPossibleDowntime, Undecided, UnknownAvailability,
 		func(s *proposedStop) bool { return s.loss.LeavesUnknown() }, causedByDoubts},

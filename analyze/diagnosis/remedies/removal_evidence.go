@@ -25,6 +25,9 @@ func AddRemovalUnknowns(undecided *analyze.UndecidedParts, status *health.Status
 		undecided.Add("metadata store", "no member has the metadata-server role, and the capture does not show "+
 			"whether the metadata was migrated to an external store", documents.LiveConfig)
 	}
+	if status.Has(health.NodesChangePending) {
+		undecided.Add("nodes", "the running nodes have not adopted the stored nodes configuration yet")
+	}
 	if integrity.ClusterMismatch(capture) != nil {
 		undecided.Add("clusters", "the capture contains documents from two clusters", documents.NodesConfig)
 	}
