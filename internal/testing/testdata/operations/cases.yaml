@@ -97,3 +97,27 @@
 - run: check --all pin-names-a-removed-node.txtar/export
   exit: [0, 1]
   says: ['(?i)pinned|affinity', N4]
+
+# N1 and N2 run 1.8.1, and N3 runs 1.7.12. N2 was killed 3 s after each start, as by a memory limit.
+# It then started on 1.7.12, the rollback was completed, and none of 1,127 writes was lost.
+- run: upgrade --rollback-to 1.7.12 node-dies-on-the-new-release/capture.tar.gz
+  exit: [0, 1]
+  says: ['(?i)\bstart\b[^.]{0,80}1\.7\.12', 'experimental-enable-vqueues', '(?i)not\s+edit\s+state', '(?i)empty\s+data']
+- run: upgrade --to 1.8.1 node-dies-on-the-new-release/capture.tar.gz
+  exit: [1]
+  never: ['(?i)\bstart\b[^.]{0,80}1\.7\.12']
+- run: upgrade --rollback-to 1.6.2 node-dies-on-the-new-release/capture.tar.gz
+  exit: [1]
+  never: ['(?i)\bstart\s[^.]{0,40}1\.6\.2']
+- run: upgrade --rollback-to 1.7.12 --uses schema-in-bilrost node-dies-on-the-new-release/capture.tar.gz
+  exit: [1]
+  never: ['(?i)\bstart\s+(Restate|(it|N\d)\s+(with|on)(\s+Restate)?)\s+1\.7\.12']
+- run: upgrade --rollback-to 1.7.12 node-dies-on-the-new-release/capture.tar.gz
+  exit: [1]
+  says: ['start it with Restate 1.7.12', 'cannot show with which options N2 ran']
+
+# The same capture, with an unknown member in each nodeset: more than the stopped node speaks against the rollback.
+- run: upgrade --all --rollback-to 1.7.12 node-dies-on-the-new-release/capture.tar.gz
+  edit: [{files: bifrost_config.json, replace: '(nodeset\\":\[)', with: '${1}9,'}]
+  exit: [1]
+  never: ['start it with Restate 1.7.12']
