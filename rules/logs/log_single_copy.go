@@ -32,7 +32,10 @@ func checkLogSingleCopy(pass *diagnosis.Pass) {
 	inspect.RequireDefaults(pass, documents.BifrostConfig)
 	single, local, inMemory := singleCopySegments(pass)
 	servers := len(inspect.NodesetCandidates(pass))
-	toReplicated := actions.List{remedies.ReplicateLogsAction(servers)}
+	var toReplicated actions.List
+	if inspect.DefaultReplication(pass).Copies() == 0 { // a second switch could lower the replication
+		toReplicated = actions.List{remedies.ReplicateLogsAction(servers)}
+	}
 	reportSingleCopy(pass, "in-memory", inMemory, isDefaultProvider(pass, snapshots.InMemory), lint.Finding{
 		Title:   "Logs are stored only in the memory of one node",
 		Why:     "Every restart loses all records. The in-memory provider is only for tests.",
@@ -141,7 +144,7 @@ func reportSingleCopy(
 	} else {
 		finding.Pos = first.Log.SegmentPos(first.ChainIndex)
 	}
-	if logs := open.Logs(); len(logs) > 0 {
+	if logs := open.Logs(); len(logs) > 0 && !byDefault { // otherwise the new default moves the logs
 		finding.Actions = slices.Concat(finding.Actions, actions.MoveLogWrites.UnlessEmpty(message.Logs(logs...)))
 	}
 	pass.Report(finding)

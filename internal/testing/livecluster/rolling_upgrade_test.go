@@ -67,6 +67,45 @@ func (op *operator) rollBackAfterCrash() {
 		}
 		op.followRollback(op.askUpgrade(recording.Clear, "--rollback-to", old))
 	})
+	op.verifyRollback(old)
+}
+
+// rollBackPastDeadNode upgrades two of three nodes from 1.7.12 to 1.8.1, and kills the second for good.
+// Under load, the operator starts it on the old release, as the refusal offers, and completes the rollback.
+func (op *operator) rollBackPastDeadNode() {
+	const old = "1.7.12"
+	var dead int
+	for range 2 {
+		upgrade := op.askUpgrade(recording.Clear, "--to", "1.8.1")
+		dead = int(upgrade.Remaining[0].ID)
+		op.moveNext(upgrade, "1.8.1")
+	}
+	op.server = installBinary(op.t, "restate-server", old)
+	op.ledger.watch(func() {
+		op.Kill(dead)
+		refusal := op.askUpgrade(recording.NotClear, "--rollback-to", old)
+		op.logf("%s", refusal.text)
+		if !refusal.says("start it with Restate "+old) || !refusal.says("Set "+vqueuesOption) {
+			productFault("the refusal does not offer the old release with its option:\n%s", refusal.text)
+		}
+		op.enableVqueues()
+		op.Restart(dead)
+		op.awaitAlive(dead)
+		op.followRollback(op.askUpgrade(recording.Clear, "--rollback-to", old))
+	})
+	op.verifyRollback(old)
+}
+
+// enableVqueues writes that option into the settings of all nodes.
+func (op *operator) enableVqueues() {
+	for _, id := range op.nodeIDs() {
+		op.node(id).settings = op.repository + vqueuesOption + " = true\n"
+		op.configure(id)
+	}
+}
+
+// verifyRollback requires that the rollback to the release old is complete, and has lost no write.
+func (op *operator) verifyRollback(old string) {
 	if done := op.askUpgrade(recording.Clear, "--rollback-to", old); !done.says("DONE") {
 		productFault("the rollback is not complete after its last step:\n%s", done.text)
 	}
@@ -82,10 +121,7 @@ func (op *operator) followRollback(answer gateAnswer) {
 	if !answer.requiresVqueues() {
 		op.t.Fatal("no partition has migrated, so the rollback would prove little")
 	}
-	for _, id := range op.nodeIDs() {
-		op.node(id).settings += vqueuesOption + " = true\n"
-		op.configure(id)
-	}
+	op.enableVqueues()
 	for _, node := range answer.Remaining {
 		op.Eventually("get a YES from whatif", func() error {
 			if text := runLint(op.capture(), "whatif", "--without", node.ID.String(), "-"); !strings.HasPrefix(text, "YES") {

@@ -501,7 +501,13 @@ var scenarios = []scenario{
 	},
 	{name: "only-node-replaced", nodes: 1, run: removes("N1")},
 
+	// Changes of replication.
+	{name: "raised-beside-dead-node", nodes: 4, run: (*operator).raiseBesideDeadNode, setUp: func(op *operator) { op.Kill(4) }},
+	{name: "lone-member-of-zone", start: startInTwoZones, run: (*operator).spareLoneMember},
+	{name: "local-logs", start: startWithLocalLogs, run: repairs("log-single-copy"), setUp: (*operator).addLogServers},
+
 	// Changes of release.
+	{name: "dies-on-new-release", nodes: 3, release: "1.7.12", run: (*operator).rollBackPastDeadNode, setUp: (*operator).trimLogs},
 	{name: "began-on-1.3", start: startOnOldRelease, setUp: (*operator).removeLogServer, run: (*operator).carryForward},
 	{name: "rollback-after-crash", nodes: 4, release: "1.7.12", run: (*operator).rollBackAfterCrash, setUp: (*operator).trimLogs},
 	{name: "rollback-after-rule", nodes: 3, release: "1.6.2", run: (*operator).rollBackAfterRule, setUp: (*operator).trimLogs},

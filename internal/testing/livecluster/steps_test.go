@@ -242,7 +242,9 @@ func (op *operator) awaitEffect(step recording.Step) {
 		}
 	case actions.AwaitActiveReplicas:
 		op.awaitFollowers()
-	case actions.RaiseReplication: // one line for each log, and the default
+	case actions.RaiseNodesetSize:
+		await("restatectl logs list", showsCount(fmt.Sprintf(`\[(N\d+(, )?){%d}\]`, len(op.nodes)), partitions))
+	case actions.RaiseReplication, actions.ReplicateLogs: // one line for each log, and the default
 		await("restatectl logs list", showsCount(regexp.QuoteMeta(step.Args.Replication), partitions+1))
 	case actions.RejoinMetadataStore:
 		await("restatectl status", showsNode(nodes[0], `:.* Member `))

@@ -89,8 +89,9 @@
   exit: [1]
   json:
     nodes.0.steps.0.action: replicate-logs
-    'nodes.0.steps.#(action%"*trim*")#.id': [3]
-    nodes.0.steps.3.action: add-node
+    'nodes.0.steps.#(action%"*trim*")#.id': [2]
+    nodes.0.steps.2.action: add-node
+  says: ['(?s)each log has moved.*--trim-log']
 
 # The new node N4 is still starting. The next capture had a plan that ended well.
 - run: removable N3 gone-member-and-starting-node.tar.gz
