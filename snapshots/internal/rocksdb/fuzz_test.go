@@ -47,6 +47,7 @@ func checkBoundedRead(t *testing.T, files fs.FS, size int) {
 	if err != nil {
 		return
 	}
+	db.SummarizeWALs("data", 9)
 	for _, name := range db.ColumnFamilies() {
 		count(db.Scan(name))
 		count(db.MaxKeyPerPrefix(name, 9))

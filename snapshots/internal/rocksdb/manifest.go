@@ -18,6 +18,12 @@ type familyState struct {
 	blobFiles map[uint64]blobFile  // by file number, including files that are no longer in use
 }
 
+// isUnflushed reports whether a write to the column family familyID, in the WAL with the number
+// walNumber, belongs to f and is in none of its SST files. It is false if f is nil.
+func (f *familyState) isUnflushed(familyID uint32, walNumber uint64) bool {
+	return f != nil && f.id == familyID && walNumber >= f.logNumber
+}
+
 // A tableFile is the state of one SST file according to the MANIFEST.
 type tableFile struct {
 	size           uint64 // in bytes; 0 if unknown

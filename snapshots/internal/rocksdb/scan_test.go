@@ -74,6 +74,7 @@ func TestScan_MatchesMapModel(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		db.SummarizeWALs("f", rapid.IntRange(0, 2).Draw(t, "summarized prefix"))
 		var want []Entry
 		for _, key := range slices.Sorted(maps.Keys(model)) {
 			if e := model[key]; e.Value != nil || len(e.Operands) > 0 {
