@@ -25,9 +25,6 @@ import (
 // The golden file records the report for every real capture and every release that it can upgrade
 // or roll back to. Run with -update to regenerate it.
 func TestEvaluate_RealCaptures(t *testing.T) {
-	if testing.Short() {
-		t.Skip("evaluates every capture for every release")
-	}
 	var all []*evidence.Capture
 	for _, pattern := range []string{testpath.Captures("health/captures/*.txtar"), testpath.Captures("upgrades/*.txtar")} {
 		paths, err := filepath.Glob(pattern)
