@@ -53,12 +53,12 @@ func (*triage) completeCapture(fault *health.Condition) actions.List {
 }
 
 func (*triage) joinCluster(fault *health.Condition) actions.List {
-	return actions.List{actions.JoinCluster.For(message.Args{Text: fault.Name})}
+	return actions.List{actions.ConfigurePeerAddresses.For(message.Args{Text: fault.Name})}
 }
 
 // reuniteMembers returns the actions for members of the metadata store that wait for a quorum.
 func (*triage) reuniteMembers(fault *health.Condition) actions.List {
-	starts := actions.StartOtherMembers.UnlessEmpty(message.Nodes(fault.Peers...))
+	starts := actions.StartPossiblePeers.UnlessEmpty(message.Nodes(fault.Peers...))
 	return append(starts, actions.Action{Kind: actions.RestoreMemberAddresses})
 }
 

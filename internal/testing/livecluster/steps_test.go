@@ -140,7 +140,7 @@ func (op *operator) workAfterCommand(step recording.Step) bool {
 	case actions.StartAnyNode:
 		op.startIfDown(nodes[0])
 		op.startIfDown(nodes[len(step.Args.Nodes):]...)
-	case actions.StartAllServers, actions.StartPossiblePeers, actions.StartOtherMembers:
+	case actions.StartAllServers, actions.StartPossiblePeers:
 		op.startIfDown(op.nodeIDs()...)
 	case actions.KillHungServer:
 		for _, id := range op.nodeIDs() {
