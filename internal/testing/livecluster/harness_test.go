@@ -68,6 +68,7 @@ type node struct {
 	settings             string   // additional TOML
 	fixedSettings        string   // additional TOML that no step replaces
 	advertised           string   // advertised address; empty means the bind address
+	metadataAddress      string   // the only entry of metadata-client.addresses; empty means all servers
 	name                 string   // node-name; empty means n1, n2, and so on
 	clusterName          string   // cluster-name; empty means that of the cluster
 	renamed              string   // node-name of a server that runs without force-node-id
@@ -274,20 +275,20 @@ ingress.bind-address = "%[9]s:%[6]d"
 [metadata-client]
 %[7]s
 `, identity, c.Dir(id), n.port, cmp.Or(n.advertised, n.address()), n.admin, n.ingress,
-		c.metadataClient(), n.fixedSettings+n.settings, n.host, cmp.Or(n.clusterName, "live"))
+		c.metadataClient(n), n.fixedSettings+n.settings, n.host, cmp.Or(n.clusterName, "live"))
 	if err := os.WriteFile(c.Config(id), []byte(settings), 0o600); err != nil {
 		c.t.Fatal(err)
 	}
 }
 
-// metadataClient returns the TOML of the table metadata-client.
-func (c *Cluster) metadataClient() string {
+// metadataClient returns the TOML of the table metadata-client for the node n.
+func (c *Cluster) metadataClient(n *node) string {
 	if c.metadataBucket != nil {
 		return "type = \"object-store\"\npath = \"s3://bucket/metadata\"\n" +
 			strings.ReplaceAll(c.metadataBucket.credentials(), "worker.snapshots.", "")
 	}
 	servers := strings.ReplaceAll(addresses(c.nodes[:c.metadataServers]), ",", `", "`)
-	return fmt.Sprintf("type = \"replicated\"\naddresses = [\"%s\"]", servers)
+	return fmt.Sprintf("type = \"replicated\"\naddresses = [\"%s\"]", cmp.Or(n.metadataAddress, servers))
 }
 
 // Config returns the path of a node's configuration file.

@@ -41,6 +41,8 @@ type operator struct {
 	bucket     *bucket      // holds that repository; nil outside of a scenario
 	// hasDocumentsOnly makes the operator export the two documents, until a step asks for a full capture.
 	hasDocumentsOnly bool
+	// isUnprovisioned is true while the servers run, and no cluster exists yet.
+	isUnprovisioned bool
 	// mustProgress makes it a product fault if two reports in a row ask for the same changes, or if a
 	// write is missing after verifyRebuild.
 	mustProgress bool
@@ -56,6 +58,8 @@ type operator struct {
 	previousServer string
 	// formerPort is the port of N1 from before all addresses changed, or 0.
 	formerPort int
+	// misnamed is a server that was started under a name whose data directory is lost, or 0.
+	misnamed int
 	// killEach makes verifyAllClear kill each node in turn, instead of only one, because a follower
 	// may have a state that differs from its leader's.
 	killEach bool
@@ -129,6 +133,8 @@ func (op *operator) ask(question []string, expected recording.Expectation) (*rec
 		IsDiskLost: len(op.lost) > 0 || slices.ContainsFunc(op.nodes, func(n *node) bool { return n.diskLost }),
 		Kept:       slices.DeleteFunc(op.nodeIDs(), func(id int) bool { return !op.hasUnusedDisk(id) }),
 		Note:       op.note,
+
+		IsUnprovisioned: op.isUnprovisioned,
 	}}
 	began := time.Now()
 	switch {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -32,6 +33,8 @@ type scenario struct {
 	settings string // additional TOML of all nodes
 	// start replaces nodes and release, for a cluster whose nodes differ.
 	start func(t testing.TB, settings string) *Cluster
+	// hosts replaces nodes, for a cluster whose links can be broken. It has the roles of each node.
+	hosts [][]string
 	// setUp causes the fault, if there is one. It never asks restate-lint.
 	setUp func(*operator)
 	run   func(*operator)
@@ -71,13 +74,23 @@ func TestRecordings_HaveScenarios(t *testing.T) {
 // play runs the scenario, and returns its outcome. If it passed, play also returns its recording.
 func (s scenario) play(t *testing.T) (recorded recording.Recording, err error) {
 	err = outcomeOf(t, func(t testing.TB) {
-		bucket := newBucket(t, "127.0.0.1")
+		var network *network
+		if s.hosts != nil {
+			if network = newNetwork(t, rand.Uint64()); network == nil {
+				skipMissing(t, "network namespaces need root on Linux")
+			}
+		}
+		bucket := newBucket(t, network.host(gateway))
 		repository := bucket.settings() + rareSnapshots + s.settings
 		var cluster *Cluster
-		if s.start != nil {
+		switch release := cmp.Or(s.release, "1.8.1"); {
+		case s.start != nil:
 			cluster = s.start(t, repository)
-		} else {
-			cluster = Start(t, cmp.Or(s.release, "1.8.1"), s.nodes, repository)
+		case s.hosts != nil:
+			cluster = newCluster(network, t, release, 0)
+			cluster.startNodes(nodesWithRoles(repository, s.hosts), "--log-replication", "2", "--partition-replication", "2")
+		default:
+			cluster = Start(t, release, s.nodes, repository)
 		}
 		cluster.Supervise()
 		op := newOperator(cluster, repository)
@@ -153,6 +166,18 @@ func advises(kind actions.Kind) func(*operator) {
 	return func(op *operator) {
 		op.settle()
 		op.ask(check, recording.Expectation{Action: kind})
+	}
+}
+
+// repairsWith returns a run whose first report must have an action. The scenario counts as not run
+// if that step left the operator nothing to do, because its recording would not prove the action.
+func repairsWith(kind actions.Kind) func(*operator) {
+	return func(op *operator) {
+		op.repair(check, recording.Expectation{Action: kind})
+		isProof := func(step recording.Step) bool { return step.Action == kind && !step.WasNeedless }
+		if !slices.ContainsFunc(op.recording[0].Taken, isProof) {
+			op.t.Fatalf("the cluster recovered without %s", kind)
+		}
 	}
 }
 
@@ -330,6 +355,11 @@ var scenarios = []scenario{
 		op.Kill(3)
 		op.reconfigure(1)
 	}},
+	{name: "first-node-alone-with-log", nodes: 3, run: repairsWith(actions.StartPossiblePeers), setUp: func(op *operator) {
+		op.stopTogether()
+		op.Restart(1)
+		op.captureFlags = []string{"--server-log", op.Log(1)}
+	}},
 	{name: "only-node-killed", nodes: 1, run: repairs(""), setUp: func(op *operator) { op.Kill(1) }},
 	{name: "only-node-hung", nodes: 1, run: repairs(""), setUp: func(op *operator) { op.Freeze(1) }},
 	{name: "wrong-cluster-name", nodes: 3, run: repairs("node-dead"), setUp: func(op *operator) {
@@ -346,7 +376,7 @@ var scenarios = []scenario{
 		op.awaitRow("nodes WHERE state = 'dead'")
 	}},
 	{name: "wrong-address", nodes: 3, run: repairs(""), setUp: func(op *operator) {
-		op.node(3).advertised = "http://127.0.0.1:9/"
+		op.node(3).advertised = deadAddress
 		op.reconfigure(3)
 		op.await("the new address", showsCount(":9/", 1), "metadata", "get", "--key", "nodes_config")
 	}},
@@ -376,6 +406,10 @@ var scenarios = []scenario{
 	}},
 	{name: "deleted-log-store", nodes: 3, run: repairsCrashLoop, setUp: (*operator).restartWithoutLogStore},
 	{name: "corrupt-log-store", nodes: 3, run: repairs(""), setUp: (*operator).corruptLogStore},
+	{name: "corrupt-log-store-with-log", nodes: 3, run: repairsWith(actions.SetAsideCorruptData), setUp: func(op *operator) {
+		op.corruptLogStore()
+		op.captureFlags = []string{"--server-log", op.Log(3)}
+	}},
 	{name: "wiped-disk-in-write-quorum", nodes: 3, run: doesNoHarm("log-server-data-loss"), setUp: func(op *operator) {
 		op.setLogReplication(3)
 		op.restartWiped(3)
@@ -389,14 +423,70 @@ var scenarios = []scenario{
 		op.WaitExited(3)
 	}},
 	{name: "full-disk", nodes: 3, run: repairs(""), setUp: func(op *operator) { op.exhaustDisk(3) }},
-	{name: "restored-log-store", nodes: 3, run: advises(actions.ReplaceRestoredNode), setUp: (*operator).restoreLogStore},
+	{name: "restored-log-store", nodes: 3, run: repairsWith(actions.ReplaceRestoredNode), setUp: (*operator).restoreLogStore},
 	{name: "lost-vote", nodes: 3, run: repairs(""), setUp: (*operator).loseVote},
 	{name: "renamed-node", nodes: 3, run: repairs("duplicate-address"), setUp: (*operator).rename},
+	{name: "replacement-under-old-name", nodes: 3, run: repairsWith(actions.StopUnjoinedServer), setUp: (*operator).revertNewName},
 	{name: "taken-address", nodes: 3, run: repairs("duplicate-address"), setUp: (*operator).swapAddresses},
 	{name: "replaced-under-new-name", nodes: 3, run: repairs("duplicate-address"), setUp: func(op *operator) {
 		op.loseNode(3)
 		op.rename()
 	}},
+
+	// Network faults.
+	{
+		name: "network-partition", hosts: slices.Repeat([][]string{allRoles}, 5),
+		run:   repairsWith(actions.RestoreNetwork),
+		setUp: func(op *operator) { op.separate(allPackets, []int{1, 2, 3}, []int{4, 5}) },
+	},
+	{
+		name: "killed-and-unreachable", hosts: slices.Repeat([][]string{allRoles}, 3),
+		run: repairsWith(actions.StartIfExited),
+		setUp: func(op *operator) {
+			op.Kill(3)
+			for _, from := range []int{1, 2, gateway} {
+				op.drop(allPackets, from, 3)
+			}
+		},
+	},
+	{
+		name:  "workers-cannot-reach-log-servers",
+		hosts: [][]string{controlRoles, logServerRoles, logServerRoles, logServerRoles, {"worker"}, {"worker"}},
+		run:   repairsWith(actions.ConnectLogServers),
+		setUp: func(op *operator) {
+			op.separate(allPackets, []int{2, 3}, []int{5, 6})
+			op.awaitOutage()
+		},
+	},
+
+	// New clusters, and servers that do not find their cluster.
+	{
+		name: "never-provisioned", nodes: 1, settings: fmt.Sprintln("default-num-partitions =", partitions),
+		run: repairsWith(actions.ProvisionCluster),
+		setUp: func(op *operator) {
+			op.discardCluster()
+			op.isUnprovisioned = true
+		},
+	},
+	{name: "no-log-server", nodes: 1, run: repairsWith(actions.AddLogServer), setUp: func(op *operator) {
+		op.dropRole(1, "log-server")
+		// With two copies, it is not enough to give the role back to N1.
+		op.replaceCluster("--num-partitions", fmt.Sprint(partitions), "--log-replication", "2")
+	}},
+	{name: "unjoined-server", nodes: 3, run: repairsWith(actions.ConfigurePeerAddresses), setUp: (*operator).addUnjoinedServer},
+	{name: "unjoined-server-with-log", nodes: 3, run: repairsWith(actions.ConfigurePeerAddresses), setUp: func(op *operator) {
+		op.addUnjoinedServer()
+		op.captureFlags = []string{"--server-log", op.Log(4)}
+	}},
+	{
+		name: "wrong-metadata-address", start: startsWithRoles("1.8.1", allRoles, allRoles, allRoles, dataRoles),
+		run: repairsWith(actions.FixMetadataAddresses),
+		setUp: func(op *operator) {
+			op.Stop(4)
+			op.node(4).metadataAddress = deadAddress
+			op.reconfigure(4)
+		},
+	},
 
 	// Snapshots and trims.
 	{name: "trimmed-beyond-snapshot", nodes: 3, run: repairs("trim-gap"), setUp: (*operator).trimBeyondSnapshot},
@@ -406,6 +496,10 @@ var scenarios = []scenario{
 		op.mustRun("snapshots create")
 		op.replaceCluster("--num-partitions", fmt.Sprint(partitions))
 		op.captureFlags = []string{"--server-log", op.Log(1)}
+	}},
+	{name: "foreign-snapshots-without-log", nodes: 1, run: repairsWith(actions.CheckSnapshotDestination), setUp: func(op *operator) {
+		op.mustRun("snapshots create")
+		op.replaceCluster("--num-partitions", fmt.Sprint(partitions))
 	}},
 	// Admin nodes cache the status of processors, so replicas can seem to be behind the trim point.
 	{name: "right-after-trim", nodes: 3, run: func(op *operator) {
@@ -426,6 +520,10 @@ var scenarios = []scenario{
 		name: "partition-replication-too-high", nodes: 3, run: repairs("replication-unsatisfiable"),
 		setUp: runs("config set --partition-replication 5"),
 	},
+	{name: "sealed-idle-log", nodes: 1, run: repairsWith(actions.ReopenLogs), setUp: func(op *operator) {
+		op.hasDocumentsOnly = true // the client writes during a full capture, which would reopen the log
+		op.mustRun("logs seal 0")
+	}},
 	{name: "one-replica", nodes: 3, run: resolves("single-point-of-failure"), setUp: runs("config set --partition-replication 1")},
 	{name: "two-read-only", nodes: 3, run: repairs(""), setUp: runs("nodes set-storage-state --nodes N2,N3 --storage-state read-only --force")},
 	{name: "two-drained", nodes: 3, run: repairs(""), setUp: runs("nodes set-worker-state --nodes N2,N3 --worker-state draining --force")},
@@ -505,6 +603,10 @@ var scenarios = []scenario{
 	{name: "began-on-1.3", start: startOnOldRelease, setUp: (*operator).removeLogServer, run: (*operator).carryForward},
 	{name: "rollback-after-crash", nodes: 4, release: "1.7.12", run: (*operator).rollBackAfterCrash, setUp: (*operator).trimLogs},
 	{name: "rollback-after-rule", nodes: 3, release: "1.6.2", run: (*operator).rollBackAfterRule, setUp: (*operator).trimLogs},
+	{
+		name: "skipped-release", nodes: 3, release: "1.6.2",
+		run: repairsWith(actions.StartPreviousRelease), setUp: (*operator).skipRelease,
+	},
 	{name: "downgraded-too-far", nodes: 1, release: "1.7.12", run: repairs(""), setUp: func(op *operator) {
 		op.SetRule()
 		op.downgrade("1.6.2")

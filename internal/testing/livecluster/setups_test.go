@@ -35,6 +35,12 @@ func (op *operator) dropRole(id int, role string) {
 
 // replaceCluster discards all data, and provisions a new cluster with the given arguments.
 func (op *operator) replaceCluster(provision ...string) {
+	op.discardCluster()
+	op.provision(provision...)
+}
+
+// discardCluster restarts all nodes without their data. They then wait to be provisioned.
+func (op *operator) discardCluster() {
 	for id := 1; id <= len(op.nodes); id++ {
 		op.Kill(id)
 		op.Wipe(id)
@@ -43,7 +49,6 @@ func (op *operator) replaceCluster(provision ...string) {
 		op.node(id).diskLost = false
 		op.Restart(id)
 	}
-	op.provision(provision...)
 	op.ledger = nil
 }
 
@@ -318,9 +323,12 @@ func (op *operator) loseVote() {
 	op.awaitAlive(3)
 }
 
+// newNodeName is the node-name of N3 after rename.
+const newNodeName = "n3-new"
+
 // rename restarts N3 under another name, so that it registers as N4.
 func (op *operator) rename() {
-	op.node(3).renamed = "n3-new"
+	op.node(3).renamed = newNodeName
 	op.reconfigure(3)
 	op.awaitAlive(4)
 }
@@ -559,4 +567,33 @@ func (op *operator) swapAddresses() {
 	op.configure(3)
 	op.Restart(3)
 	op.awaitAlive(3)
+}
+
+// deadAddress is an address at which nothing listens.
+const deadAddress = "http://127.0.0.1:9/"
+
+// addUnjoinedServer starts a new server that knows no running metadata server, and directs the
+// captures to that server.
+func (op *operator) addUnjoinedServer() {
+	op.addNodes([]*node{{settings: op.repository, metadataAddress: deadAddress}})
+	op.captureNode = len(op.nodes)
+}
+
+// revertNewName replaces the lost N3 with N4 at the same address, and restarts that server under the
+// old name. With two of the four members of the metadata store down, the server cannot join.
+func (op *operator) revertNewName() {
+	op.loseNode(3)
+	op.rename()
+	op.awaitRow("nodes WHERE plain_node_id = 'N4' AND metadata_server_state = 'member'")
+	op.settle()
+	op.node(3).renamed, op.misnamed = "", 3
+	op.reconfigure(3)
+}
+
+// skipRelease restarts N3 of a cluster of Restate 1.6 with Restate 1.8, which rejects its data.
+func (op *operator) skipRelease() {
+	previous := op.server
+	op.server = installBinary(op.t, "restate-server", "1.8.1")
+	op.exitWith()
+	op.server = previous
 }

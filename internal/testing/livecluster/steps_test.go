@@ -94,7 +94,8 @@ func (op *operator) runChange(command string) {
 // the action has any.
 func (op *operator) workBeforeCommand(step recording.Step) bool {
 	switch step.Action {
-	case actions.AddNode, actions.AddLogServer, actions.AddWorker, actions.AddMetadataServer:
+	case actions.AddNode, actions.AddLogServer, actions.AddWorker, actions.AddMetadataServer,
+		actions.ReplaceRestoredNode:
 		op.addNode()
 	case actions.ReplaceLostNode:
 		if strings.Contains(step.Do, "new node") { // otherwise the steps of removable come first
@@ -138,6 +139,9 @@ func (op *operator) workAfterCommand(step recording.Step) bool {
 		actions.RestoreOldDisk, actions.AttachOwnDisks:
 		op.startIfDown(nodes...)
 	case actions.StartAnyNode:
+		if op.misnamed != 0 && !op.hasProcess(op.misnamed) { // its node id is not that of the server
+			op.Restart(op.misnamed)
+		}
 		op.startIfDown(nodes[0])
 		op.startIfDown(nodes[len(step.Args.Nodes):]...)
 	case actions.StartAllServers, actions.StartPossiblePeers:
@@ -172,6 +176,20 @@ func (op *operator) workAfterCommand(step recording.Step) bool {
 	case actions.KeepStopped:
 		for _, id := range op.serversOf(nodes) {
 			op.Kill(id)
+		}
+	case actions.SetAsideCorruptData: // the next step replaces the nodes
+		for _, id := range nodes {
+			op.Kill(id)
+			if err := os.CopyFS(op.t.TempDir(), os.DirFS(op.Dir(id))); err != nil {
+				op.t.Fatal(err)
+			}
+		}
+	case actions.StopUnjoinedServer:
+		op.stopMisnamedServer()
+	case actions.StartPreviousRelease:
+		for _, id := range nodes {
+			op.Restart(id) // with the release of the cluster
+			op.awaitAlive(id)
 		}
 	case actions.StopNodes, actions.KillHungProcess:
 		for _, id := range nodes {
@@ -213,7 +231,14 @@ func (op *operator) workAfterCommand(step recording.Step) bool {
 		op.synchronizeClocks()
 	case actions.RestoreMemberAddresses:
 		op.restoreFirstAddress()
-	case actions.AddMetadataAddresses, actions.ConfigurePeerAddresses: // every node has them already
+	case actions.ConfigurePeerAddresses:
+		op.listAllMetadataServers(op.nodeIDs())
+	case actions.FixMetadataAddresses:
+		op.listAllMetadataServers(nodes)
+	case actions.AddMetadataAddresses:
+		op.listAllMetadataServers(nodes[len(step.Args.Nodes):])
+	case actions.ProvisionCluster:
+		op.isUnprovisioned = false
 	default:
 		return false
 	}
@@ -239,6 +264,10 @@ func (op *operator) awaitEffect(step recording.Step) {
 	case actions.AwaitPartitionsMoved:
 		for _, id := range nodes {
 			await(step.Command, func(output string) bool { return !showsNode(id, `:`)(output) })
+		}
+	case actions.ConnectLogServers:
+		if op.ledger != nil {
+			_ = retry(waitTimeout, op.ledger.offer) // the sequencers back off, and another fault may remain
 		}
 	case actions.AwaitActiveReplicas:
 		op.awaitFollowers()
@@ -461,6 +490,28 @@ func (op *operator) restoreNodeNames() {
 			n.renamed = ""
 			op.reconfigure(i + 1)
 			op.awaitAlive(i + 1)
+		}
+	}
+}
+
+// stopMisnamedServer stops the server of revertNewName, and gives it the name of its data directory.
+func (op *operator) stopMisnamedServer() {
+	if op.misnamed == 0 {
+		op.t.Fatal("the harness knows of no server that runs under a wrong name")
+	}
+	op.Kill(op.misnamed)
+	op.node(op.misnamed).renamed = newNodeName
+	op.configure(op.misnamed)
+}
+
+// listAllMetadataServers corrects metadata-client.addresses on those of the nodes that do not list
+// all metadata servers, and restarts these nodes.
+func (op *operator) listAllMetadataServers(nodes []int) {
+	for _, id := range nodes {
+		if n := op.node(id); n.metadataAddress != "" {
+			n.metadataAddress = ""
+			op.reconfigure(id)
+			op.awaitAlive(id)
 		}
 	}
 }

@@ -117,6 +117,8 @@ type Situation struct {
 	Kept []int `json:"kept,omitempty"`
 	// Note is a rule whose findings the operator resolves even if they are only notes.
 	Note string `json:"note,omitempty"`
+	// IsUnprovisioned is true if the cluster has never been provisioned.
+	IsUnprovisioned bool `json:"unprovisioned,omitempty"`
 }
 
 // Plan returns the steps of a that the operator takes. A step that asks for further steps is the
@@ -153,6 +155,8 @@ func (s Situation) applies(step Step) bool {
 	})
 	hasOwnServer := slices.ContainsFunc(step.Nodes(), func(id int) bool { return slices.Contains(s.Kept, id) })
 	switch step.Action {
+	case actions.ProvisionCluster:
+		return s.IsUnprovisioned
 	case actions.StartAtFreeAddress:
 		return hasOwnServer
 	case actions.RestoreNodeName, actions.RemoveLeftoverNode:
