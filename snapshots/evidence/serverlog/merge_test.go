@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+
+	"restate-lint/snapshots/cluster"
 )
 
 // An invocation that crashes its partition does so again after each restart. Its id appears in the
@@ -70,5 +72,71 @@ func TestMerge_ReusedGenerationShowsNoClockSkew(t *testing.T) {
 		if log.ClockLead != 0 {
 			t.Errorf("ClockLead of %s = %d, want 0", log.Processes[0].Name, log.ClockLead)
 		}
+	}
+}
+
+// logOf returns a log with one of messages in each second.
+func logOf(messages ...string) (log []byte) {
+	for i, message := range messages {
+		log = fmt.Appendf(log, "2026-12-22T07:%02d:%02d.000000Z ERROR restate_node: %s\n", i/60, i%60, message)
+	}
+	return log
+}
+
+func TestUnresolvedErrors_QuotesWhyTheLastStartFailed(t *testing.T) {
+	const (
+		start       = "Starting Restate Server 1.8.1 node_name=n1"
+		joined      = "My Node ID is N1:2"
+		fatal       = "Restate application failed error="
+		damaged     = "Corruption: bad block"
+		exited      = "Partition processor exited unexpectedly partition_id=1 err="
+		fastForward = "Partition processor stopped due to a log gap, will attempt to fast-forward partition_id=1"
+		denied      = "403 Forbidden"
+		noSnapshot  = "a gap but no snapshot"
+		other       = "something else"
+	)
+	for name, test := range map[string]struct {
+		messages []string
+		want     string
+	}{
+		"a consequence in the same start": {[]string{start, fatal + damaged, fatal + "closed"}, damaged},
+		"another error at the next start": {[]string{start, fatal + damaged, start, fatal + "typo"}, "typo"},
+		"the same reason in other words": {
+			[]string{start, fatal + damaged, start, fatal + "Corruption: no file"}, "Corruption: no file",
+		},
+		"rapid starts on standard error": {
+			append([]string{fatal + damaged}, slices.Repeat([]string{fatal + "typo"}, 5)...), "typo",
+		},
+		"the next start has just begun": {[]string{start, fatal + damaged, start}, damaged},
+		"the next start has joined":     {[]string{start, fatal + damaged, start, joined}, ""},
+		"the next start runs on": {
+			append([]string{start, fatal + damaged, start}, slices.Repeat([]string{other}, 90)...), "",
+		},
+		"only a fast-forward":           {[]string{joined, fastForward}, ""},
+		"an error after a fast-forward": {[]string{joined, fastForward, exited + noSnapshot, exited + "ends"}, noSnapshot},
+		"a replica fails differently later": {
+			[]string{joined, exited + denied, other, other, other, other, exited + noSnapshot}, noSnapshot,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got := ""
+			for _, logged := range UnresolvedErrors(readMerged(t, logOf(test.messages...))) {
+				got += logged.Quote
+			}
+			if got != test.want {
+				t.Errorf("UnresolvedErrors() quotes %q, want %q", got, test.want)
+			}
+		})
+	}
+}
+
+// n1 was N1 of a cluster of its own, and is now N2 of another.
+func TestMembersWithoutQuorum_ServerDoesNotWaitForItself(t *testing.T) {
+	former := &Process{Name: "n1", FirstTime: 1, Node: cluster.GenerationalNodeID{ID: 1, Generation: 1}}
+	waiting := &Process{Name: "n1", FirstTime: 2, Node: cluster.GenerationalNodeID{ID: 2}}
+	waiting.joining, waiting.members = true, []cluster.NodeID{1, 2}
+	got := MembersWithoutQuorum([]*Log{{Processes: []*Process{former, waiting}}})
+	if want := []Member{{ID: 1}, {ID: 2, Name: "n1", IsWaiting: true}}; !slices.Equal(got, want) {
+		t.Errorf("MembersWithoutQuorum() = %v, want %v", got, want)
 	}
 }

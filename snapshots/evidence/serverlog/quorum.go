@@ -52,6 +52,9 @@ func MembersWithoutQuorum(logs []*Log) (members []Member) {
 	for _, id := range slices.Sorted(slices.Values(waiting.members)) {
 		now := cmp.Or(latest[id], new(Process))
 		before := cmp.Or(joined[id], new(Process))
+		if now != waiting && now.Name == waiting.Name && now.Name != "" { // its id in a former cluster
+			now, before = new(Process), new(Process)
+		}
 		_, movedTo := now.MovedFrom(before)
 		members = append(members, Member{
 			ID: id, Name: cmp.Or(now.Name, before.Name), Address: before.AdvertisedAddress,
