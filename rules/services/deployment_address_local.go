@@ -14,7 +14,6 @@ import (
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence/schema"
-	"restate-lint/snapshots/text"
 )
 
 // DeploymentAddressLocal reports that a deployment has a local address, which is a different
@@ -37,19 +36,18 @@ func checkDeploymentAddressLocal(pass *diagnosis.Pass) {
 	if len(local) == 0 || len(workers) < 2 || !slices.ContainsFunc(workers, isRemote) {
 		return
 	}
-	ids := lists.Map(local, func(d schema.Deployment) text.Untrusted { return d.ID })
 	pass.Report(lint.Finding{
 		Subject: lint.Subject{Deployment: local[0].ID.String()},
 		Title: fmt.Sprintf("Deployment %s has the local address %s, which is a different machine for each node",
 			local[0].ID, local[0].Endpoint),
 		ShowObserved: true,
 		Observed: fmt.Sprintf("%s a local address: %s",
-			wording.CountWithVerb(len(local), "deployment", "has", "have"), wording.JoinAnd(ids)),
+			wording.CountWithVerb(len(local), "deployment", "has", "have"), joinIDs(local)),
 		Expected: "an address that reaches the same service from every node",
 		Why:      "Whether a request succeeds depends on which node leads its partition.",
 		Pos:      local[0].EndpointPos,
-		Actions: registerAgain("Register the services of {} again, at an address that all nodes can reach.",
-			wording.JoinAnd(ids)),
+		Actions: replaceDeployments(pass.Capture.Registry.ServicesByDeployment(),
+			"Register the services of {} again, at an address that all nodes can reach.", local...),
 	})
 }
 

@@ -67,8 +67,8 @@ func checkDeploymentProtocolUnsupported(pass *diagnosis.Pass) {
 			finding.Title = fmt.Sprintf("%s is too old for deployment %s", releaseName, deployment.ID)
 			finding.Expected = fmt.Sprintf("protocol V%d or lower", maxProtocol)
 			finding.Why = "All requests to the deployment fail."
-			finding.Actions = registerAgain(
-				"Rebuild the services of deployment {} with an older SDK, and register them again.", deployment.ID)
+			finding.Actions = replaceDeployments(servicesOf,
+				"Rebuild the services of deployment {} with an older SDK, and register them again.", *deployment)
 		case deployment.MaxProtocol >= minServiceProtocol || !release.MayHave(cluster.DiscoveryNeedsProtocolV5):
 			isSupported := deployment.MinProtocol <= highestKnownProtocol(release) && !release.IsNewerThanKnown()
 			pass.RequireKnown(isSupported, "the service protocols of the release are unknown")
@@ -76,7 +76,8 @@ func checkDeploymentProtocolUnsupported(pass *diagnosis.Pass) {
 		default:
 			finding.Title = fmt.Sprintf("The SDK of deployment %s is too old for %s", deployment.ID, releaseName)
 			finding.Expected = fmt.Sprintf("protocol V%d or higher", minServiceProtocol)
-			finding.Actions = upgradeSDKActions(deployment)
+			finding.Actions = replaceDeployments(servicesOf,
+				"Rebuild the services of deployment {} with a newer SDK, and register them again.", *deployment)
 			explainOldSDK(release, deployment, servicesOf[deployment.ID], &finding)
 		}
 		pass.Report(finding)
@@ -103,25 +104,32 @@ func explainOldSDK(
 	}
 }
 
-func upgradeSDKActions(deployment *schema.Deployment) actions.List {
-	id := "ID"
-	if shellSafeIDPattern.MatchString(string(deployment.ID)) {
-		id = string(deployment.ID)
-	}
-	rebuild := registerAgain("Rebuild the services of deployment {} with a newer SDK, and register them again.",
-		deployment.ID)
-	return append(rebuild, actions.Action{
-		Kind:    actions.ManageServices,
-		Do:      message.New("Remove the old deployment after it has drained."),
-		Command: message.New("restate deployments remove {}", id),
+// replaceDeployments returns the actions that replace the deployments old, which must not be empty.
+// It asks for a registration only for those that have not been superseded yet, whose ids fill in the
+// sentence register. servicesOf is the result of schema.Registry.ServicesByDeployment.
+func replaceDeployments(
+	servicesOf map[text.Untrusted][]*schema.ServiceRevision, register message.Template, old ...schema.Deployment,
+) (list actions.List) {
+	current := lists.Filter(old, func(d schema.Deployment) bool {
+		return len(servicesOf[d.ID]) > 0 || len(d.Services) == 0 // its services may be unreadable
 	})
+	if len(current) > 0 {
+		list = actions.List{actions.ManageServices.Described(register, joinIDs(current))}
+		list[0].Command = message.New("restate deployments register URI")
+	}
+	id := "ID"
+	if len(old) == 1 && shellSafeIDPattern.MatchString(string(old[0].ID)) {
+		id = string(old[0].ID)
+	}
+	remove := actions.ManageServices.Described(
+		"Remove {} after it has drained: running invocations still need the deployment on which they started.",
+		wording.Plural(len(old), "the old deployment", "each of "+joinIDs(old)))
+	remove.Command = message.New("restate deployments remove {}", id)
+	return append(list, remove)
 }
 
-// registerAgain returns the action that registers a deployment. The values fill in sentence.
-func registerAgain(sentence message.Template, values ...any) actions.List {
-	action := actions.ManageServices.Described(sentence, values...)
-	action.Command = message.New("restate deployments register URI")
-	return actions.List{action}
+func joinIDs(deployments []schema.Deployment) string {
+	return wording.JoinAnd(lists.Map(deployments, func(d schema.Deployment) text.Untrusted { return d.ID }))
 }
 
 // highestKnownProtocol returns the highest service protocol version that release is known to

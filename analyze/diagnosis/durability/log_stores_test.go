@@ -106,7 +106,7 @@ func TestLogStores_Decisions(t *testing.T) {
 				t.Errorf("the defects of the members are %v, want %v", got, row.want)
 			}
 			stores := model.LogStores
-			listed := len(stores.Damaged) + len(stores.PossiblyEmptied) + len(stores.Foreign) + len(stores.Short)
+			listed := len(stores.Damaged) + len(stores.PossiblyEmptied) + len(model.Foreign.Nodes) + len(stores.Short)
 			if listed != len(row.want) {
 				t.Errorf("LogStores lists %d defects, want %d: %+v", listed, len(row.want), stores)
 			}

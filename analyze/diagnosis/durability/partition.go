@@ -97,7 +97,7 @@ func (m *Model) newPartition(
 // readReplicas sets processors, opening, awaitsSeal and AheadOfLog. See New for mayStillStart.
 func (p *Partition) readReplicas(mayStillStart func(cluster.PartitionID, cluster.NodeID) bool) {
 	p.processors = p.model.capture.Live.ProcessorsOf(p.ID)
-	if foreign := p.model.LogStores.Foreign; len(foreign) > 0 { // the partition stores on such a disk are foreign too
+	if foreign := p.model.Foreign.Nodes; len(foreign) > 0 { // the partition stores on such a disk are foreign too
 		p.processors = lists.Filter(p.processors, func(processor evidence.ProcessorStatus) bool {
 			return foreign[processor.Node.ID] == nil
 		})

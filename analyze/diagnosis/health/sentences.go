@@ -293,8 +293,16 @@ func (st *Status) WarnOfSequencers(logs []cluster.LogID) message.Message {
 		"without the sequencer on {any}, a seal can lose acknowledged writes.", &needed, "")
 }
 
+func sayForeignDisks(status *Status, condition *Condition) message.Message {
+	const data = " the data of another cluster, or of another history of this one."
+	if status.Basis == Observed && lists.All(condition.Nodes, status.IsUp) {
+		return message.Nodes(condition.Nodes...).Expand("{nodes} {runs|run} on" + data)
+	}
+	return message.Nodes(condition.Nodes...).Expand("{nodes} {has|have}" + data)
+}
+
 func sayOnlyDataDirs(status *Status, _ *Condition) message.Message {
-	if len(status.Prohibitions()) > 0 {
+	if len(status.Prohibitions()) > 0 || status.MayHaveForeignData() || status.Has(SequencerDisputed) {
 		return message.New("The capture contains only data directories.")
 	}
 	return message.New("The capture contains only data directories: if the cluster is down, start all its nodes.")

@@ -69,8 +69,8 @@ func (p *precondition) objection(model *model, args message.Args) Objection {
 	if p.instead != nil {
 		action := p.instead(model, args)
 		objection.Text = definitionOf(action.Kind).instantiate(model, &action).Do
-		if action.Kind != actions.NoKnownRepair { // it asks for another capture
-			objection.Obstacle = health.MissingEvidence
+		if action.Kind != actions.NoKnownRepair { // without a harm, it asks for another capture
+			objection.Obstacle = cmp.Or(p.harm, health.MissingEvidence)
 		}
 		return objection
 	}

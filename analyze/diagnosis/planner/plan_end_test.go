@@ -109,8 +109,6 @@ func TestUpToNextCapture_DecisionsAfterStarts(t *testing.T) {
 		{"a log store is damaged", nil, withLogStores(durability.LogStores{Damaged: loglets}), usual, nil},
 		{"a log store may have been emptied", nil, withLogStores(durability.LogStores{PossiblyEmptied: loglets}), usual, nil},
 		{"a log store is short", nil, withLogStores(durability.LogStores{Short: loglets}), usual, nil},
-		{"a log store is foreign", nil,
-			withLogStores(durability.LogStores{Foreign: map[cluster.NodeID]*evidence.LogletWorker{2: {}}}), usual, nil},
 		{"a log store is damaged, and no trim follows", nil, withLogStores(durability.LogStores{Damaged: loglets}),
 			repairing(start, round), ends},
 

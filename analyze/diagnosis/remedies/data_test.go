@@ -35,3 +35,29 @@ func TestPreserveCluster_Decisions(t *testing.T) {
 		})
 	}
 }
+
+// The log is trimmed without a snapshot. The leader is on N1, and the follower on N2.
+func TestProtectDataActions_Decisions(t *testing.T) {
+	drained := given.Worker(cluster.WorkerState("draining"), 3)
+	for _, row := range []struct {
+		name string
+		fact given.Fact
+		want actionKinds
+	}{
+		{"the replicas have the records", nil, actionKinds{actions.CreateMissingSnapshots}},
+		{"only the leader has them, and the follower is ahead of the log", given.FollowerAheadOfLog,
+			actionKinds{actions.PreservePartitionStores, actions.CreateMissingSnapshots}},
+		{"only a drained worker may have them", given.ReplicasBehind,
+			actionKinds{actions.PreservePartitionStores, actions.RecallDrainedWorker, actions.CreateMissingSnapshots}},
+		{"only a drained worker may have them, and the follower is ahead of the log",
+			given.All(given.ReplicasBehind, given.FollowerAheadOfLog),
+			actionKinds{actions.PreservePartitionStores, actions.NoKnownRepair}},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			status := health.Assess(given.Cluster(t, given.NoRepository, given.TrimPoint(800), drained, row.fact))
+			if got := kindsOf(ProtectDataActions(status.Evidence(), 0)); !slices.Equal(got, row.want) {
+				t.Errorf("ProtectDataActions() = %v, want %v", got, row.want)
+			}
+		})
+	}
+}

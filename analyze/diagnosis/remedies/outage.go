@@ -224,6 +224,8 @@ func (t *triage) restoreLeaders(stopped []cluster.PartitionID) actions.List {
 		case t.evidence.IsSettling(id):
 			list = append(list, actions.AwaitNewLeaders.Described(
 				"Wait a minute for new leaders: the capture was taken during a start or an election."))
+		case state.Leader == sim.NoNode && len(t.evidence.Durability.Partition(id).AheadOfLog) > 0:
+			// A parked replica stays parked, and its restart can move the partition to older state.
 		case state.Leader == sim.NoNode:
 			isRegistered := func(replica cluster.NodeID) bool { return !t.status.IsAbsent(replica) }
 			stalledNodes = append(stalledNodes, lists.Filter(state.Replicas, isRegistered)...)

@@ -14,7 +14,7 @@ import (
 // diskActions bring back a disk.
 var diskActions = []actions.Kind{
 	actions.StartNodes, actions.StartAnyNode, actions.StartIfExited, actions.StartRemovedNode, actions.RestoreOldDisk,
-	actions.EnableLogServerReads, actions.RestoreNodeName, actions.FixLoggedError, actions.FixClusterName,
+	actions.EnableLogServerReads, actions.RestoreNodeName, actions.FixLoggedError,
 	actions.StartAtFreeAddress, actions.StartPreviousRelease,
 }
 

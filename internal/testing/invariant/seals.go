@@ -28,7 +28,7 @@ var stateAfterAction = map[actions.Kind]sealsearch.State{
 // cluster as it is, creates a snapshot, or stops nodes that do harm.
 func OnlyLimitsDamage(kind actions.Kind) bool {
 	return planner.IsPassive(kind) ||
-		slices.Contains([]actions.Kind{actions.CreateMissingSnapshots, actions.StopForeignNodes, actions.StopWorkers}, kind)
+		slices.Contains([]actions.Kind{actions.CreateMissingSnapshots, actions.StopForeignNodes, actions.CompareDataDirs}, kind)
 }
 
 // checkSeals follows each branch of a plan on each open segment. Wherever the exhaustive search

@@ -204,7 +204,7 @@ func (op *operator) workAfterCommand(step recording.Step) bool {
 	case actions.EnableScheduler:
 		op.enableScheduler(nodes)
 	case actions.AddLogServerRole, actions.FixAddressPlaceholder, actions.EndMetadataMigration,
-		actions.RestoreMetadataRole, actions.RestartWithChange, actions.FixLoggedError, actions.FixClusterName:
+		actions.RestoreMetadataRole, actions.RestartWithChange, actions.FixLoggedError:
 		op.restartWithDefaults(nodes)
 	case actions.RestoreNetwork, actions.FixNodeReachability, actions.DiagnoseFlakyNode, actions.ProbeNodes,
 		actions.ConnectLogServers, actions.ConnectMetadataStore, actions.ConnectIngresses:

@@ -19,6 +19,7 @@ import (
 	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/internal/testing/facts"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcapture"
@@ -393,7 +394,8 @@ func TestPlan_JointDowntimeCoversRedundantLogs(t *testing.T) {
 	if restart.Warning != nil {
 		t.Errorf("a restart of one node at a time has the warning %q, want none", restart.Warning)
 	}
-	stop := stepsFor(health.Assess(s), actions.StopWorkers.Described("Stop."))[0]
+	workers := health.Assess(s).Evidence().Durability.Workers
+	stop := stepsFor(health.Assess(s), actions.StopForeignNodes.For(message.Nodes(workers...)))[0]
 	if got := stop.Interruption.Partitions; !slices.Contains(got, 0) {
 		t.Errorf("a stop of all workers interrupts the partitions %v, want partition 0 among them", got)
 	}
@@ -564,11 +566,11 @@ func TestPlan_ListsAtMostFiveRoutesThatResponded(t *testing.T) {
 	}
 }
 
-func TestPlan_ExpectsNothingOfStoppedWorkers(t *testing.T) {
+func TestPlan_ChangesNothingWhileALogIsMissing(t *testing.T) {
 	status := health.Assess(testcapture.ReadFile(t, testpath.Captures("health/network/log-store-emptied.txtar")))
-	steps := stepsFor(status, actions.Action{Kind: actions.AwaitNewLeaders}, actions.Action{Kind: actions.TrimLogs},
-		actions.StopWorkers.Described("Stop."), actions.NoKnownRepair.Described("A log is missing."))
-	want := []actions.Kind{actions.StopWorkers, actions.NoKnownRepair}
+	steps := stepsFor(status, actions.StartNodes.For(message.Nodes(1)), actions.Action{Kind: actions.TrimLogs},
+		actions.RestartNodes.For(message.Nodes(2)), remedies.MissingLogAction)
+	want := []actions.Kind{actions.NoKnownRepair}
 	if got := actionsOf(steps); !slices.Equal(got, want) {
 		t.Errorf("the plan is %v, want %v", got, want)
 	}

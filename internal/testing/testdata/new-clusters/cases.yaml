@@ -1,7 +1,7 @@
 # Three pods, captured right after `kubectl rollout status`. The logs appeared during the capture.
 - run: check pods-ready.tar.gz
   exit: [3]
-  never: ['Stop the workers']
+  never: ['Do not stop, start or restart']
   json:
     'captures.0.health.conditions.#(kind=="logs-not-created").cause': being-created
     'captures.0.findings.#(severity=="error")#.rule': []
@@ -24,7 +24,7 @@
 - run: check no-worker.tar.gz
   exit: [1]
   says: ['No node has the worker role']
-  never: ['(?i)no (full |tested )?repair (is )?known', 'Stop the workers']
+  never: ['(?i)no (full |tested )?repair (is )?known', 'Do not stop, start or restart']
   json:
     'captures.0.health.conditions.#(kind=="logs-not-created").cause': no-worker
 - run: check no-log-server.tar.gz
@@ -39,21 +39,21 @@
   edit:
     - {files: bifrost_config.json, replace: '"version": 1,', with: '"version": 3,'}
   exit: [1, 3]
-  says: ['partition-without-log', 'Stop the workers']
+  says: ['partition-without-log', 'Do not stop, start or restart']
 
 # Edited: a partition has had a leader, and no log appeared.
 - run: check pods-ready.tar.gz
   edit:
     - {files: capture.json, replace: '"bifrost_config": 4', with: '"bifrost_config": 1'}
   exit: [1, 3]
-  says: ['partition-without-log', 'Stop the workers']
+  says: ['partition-without-log', 'Do not stop, start or restart']
 
 # Edited: the replicas have applied records.
 - run: check no-log-server.tar.gz
   edit:
     - {files: sql-partition_state.json, replace: '"replay_status"', with: '"applied_log_lsn":7,"replay_status"'}
   exit: [1]
-  says: ['partition-without-log', 'Stop the workers']
+  says: ['partition-without-log', 'Do not stop, start or restart']
 
 # Edited: the replicas are ahead of their logs.
 - run: check no-log-server.tar.gz

@@ -48,8 +48,14 @@
   json:
     'captures.0.plan.#(warning%"*removed, disabled*")#.action': [start-possible-peers]
 
-# A stalled partition still lists the removed N4 as a replica.
+# A stalled partition still lists the removed N4 as a replica. The other replica is ahead of the log, which no restart changes.
 - run: check restart-step-names-a-removed-node.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(action=="restart-nodes")#.action': []
+# Edited: that replica reports no reason.
+- run: check restart-step-names-a-removed-node.tar.gz
+  edit: [{files: '*.json', replace: '"ahead_of_log"', with: 'null'}]
   exit: [1]
   json:
     'captures.0.plan.#(action=="restart-nodes").args.nodes': [N3]
@@ -146,7 +152,7 @@
 - run: check missing-log-plan-contradicts.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(stage=="repair")#|#.action': [recapture, stop-workers, no-known-repair]
+    'captures.0.plan.#(stage=="repair")#|#.action': [recapture, no-known-repair]
   says: ['(?i)log 41\b']
   never: ['\d\. Run:']
 
