@@ -306,25 +306,3 @@ func TestNewCoverage_AsksForNothingUnlessExportIsPartial(t *testing.T) {
 		})
 	}
 }
-
-// The only input is a loose file without any document. The report suggests file names for a new
-// capture and for an export of the log metadata, and adds "-2" to the name that the input has.
-func TestNewCoverage_SuggestsFilesThatOverwriteNoInput(t *testing.T) {
-	for _, test := range []struct{ input, wantCapture, wantExport string }{
-		{input: "capture.tar", wantCapture: "capture-2.tar", wantExport: "bifrost_config.json"},
-		{input: "bifrost_config.json", wantCapture: "capture.tar", wantExport: "bifrost_config-2.json"},
-	} {
-		t.Run(test.input, func(t *testing.T) {
-			builder := snapshots.NewBuilder("loose")
-			builder.AddInputFile(test.input)
-			builder.Snapshot().Inputs = []snapshots.Input{{}}
-			result := Result{Coverage: newCoverage(builder.Snapshot())}
-			if got := result.CaptureFile(); got != test.wantCapture {
-				t.Errorf("CaptureFile() = %q, want %q", got, test.wantCapture)
-			}
-			if got := result.Coverage.Missing[0].File; got != test.wantExport {
-				t.Errorf("the file for the missing log metadata is %q, want %q", got, test.wantExport)
-			}
-		})
-	}
-}

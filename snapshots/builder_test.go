@@ -327,30 +327,3 @@ func TestSnapshot_IdentityPrefersNodesConfiguration(t *testing.T) {
 		})
 	}
 }
-
-// A suggested command must not overwrite an input, even on a file system that ignores case.
-func TestOutputFileName_NeverNamesInputFile(t *testing.T) {
-	builder := builderOf()
-	for _, file := range []string{"dir/A.json", "b.json", "b-2.json"} {
-		builder.AddInputFile(file)
-	}
-	for name, test := range map[string]struct{ file, want string }{
-		"taken in another directory":  {"a.json", "a-2.json"},
-		"first alternative taken too": {"B.json", "B-3.json"},
-		"free":                        {"c.json", "c.json"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			if got := builder.Snapshot().OutputFileName(test.file); got != test.want {
-				t.Errorf("OutputFileName(%q) = %q, want %q", test.file, got, test.want)
-			}
-		})
-	}
-}
-
-func TestOutputFileName_NilSnapshotKeepsName(t *testing.T) {
-	for _, file := range []string{"a.json", "B.json", "c.json"} {
-		if got := (*Snapshot)(nil).OutputFileName(file); got != file {
-			t.Errorf("OutputFileName(%q) = %q, want the same name", file, got)
-		}
-	}
-}

@@ -111,8 +111,9 @@ func upgradeSDKActions(deployment *schema.Deployment) actions.List {
 	rebuild := registerAgain("Rebuild the services of deployment {} with a newer SDK, and register them again.",
 		deployment.ID)
 	return append(rebuild, actions.Action{
-		Kind:    actions.ManageServices,
-		Do:      message.New("Remove the old deployment after it has drained."),
+		Kind: actions.ManageServices,
+		Do: message.New("Remove the old deployment once none of its invocations is running. " +
+			"On Lambda, the status Drained does not prove that."),
 		Command: message.New("restate deployments remove {}", id),
 	})
 }

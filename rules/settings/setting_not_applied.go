@@ -91,7 +91,7 @@ func reportNotApplied(pass *diagnosis.Pass, config *serverconfig.Server, id clus
 		One:  "has not applied " + wording.JoinAnd(settings) + " from restate.toml",
 		Many: "have not applied " + wording.JoinAnd(settings) + " from restate.toml",
 	}
-	pass.ReportAs(says, lint.Finding{
+	pass.ReportAs(says, withIdentityWarning(lint.Finding{
 		Subject:  lint.Subject{Node: &id, NodeName: config.NodeName},
 		Observed: id.String() + " runs with a different value of " + wording.JoinAnd(settings),
 		Expected: "the values in " + config.Source.Name.String(),
@@ -99,7 +99,7 @@ func reportNotApplied(pass *diagnosis.Pass, config *serverconfig.Server, id clus
 		Pos:      config.Pos(settings[0]),
 		Evidence: lint.EvidenceAt(liveSetting(pass, id, settings[0]).Pos(), "the value that %v runs with", id),
 		Actions:  actions.List{{Kind: actions.RestartWithChange, Do: sentence, Args: message.Nodes(id)}},
-	})
+	}, settings...))
 }
 
 // matchesConfiguredValue reports whether a running node's setting equals the value from a

@@ -13,18 +13,18 @@ import (
 // parsing either. The zero value is ready to use.
 type RepeatDetector struct {
 	previous CaptureRef
-	origins  []string // the result of previous.undatedOrigins
 	contents [][]byte // of previous.Files; nil if they have not been loaded
 }
 
 // IsRepeat reports whether c equals the capture of the previous call, byte for byte, so that Read
 // would return the same apart from the name. It returns false for a capture with damage, with more
-// than 16 MiB, or with files other than JSON. It reads no file unless the file names agree.
+// than 16 MiB, or with files other than JSON. It reads no file unless both captures have a date in
+// their names, and the file names agree.
 func (r *RepeatDetector) IsRepeat(c CaptureRef) bool {
 	before := *r
-	*r = RepeatDetector{previous: c, origins: c.undatedOrigins()}
-	hasSameNames := slices.Equal(c.Files, before.previous.Files) && slices.Equal(r.origins, before.origins)
-	if !hasSameNames || c.isLoose != before.previous.isLoose {
+	*r = RepeatDetector{previous: c}
+	isSeries := dated.HasDate(c.Name) && dated.HasDate(before.previous.Name)
+	if !isSeries || !slices.Equal(c.Files, before.previous.Files) || c.isLoose != before.previous.isLoose {
 		return false
 	}
 	r.contents = c.loadExport()
@@ -35,17 +35,6 @@ func (r *RepeatDetector) IsRepeat(c CaptureRef) bool {
 		before.contents = before.previous.loadExport()
 	}
 	return slices.EqualFunc(r.contents, before.contents, bytes.Equal)
-}
-
-// undatedOrigins returns the base names among c.possibleOrigins that can affect a report, because a
-// suggested command must not overwrite them. No suggested file name has a date.
-func (c CaptureRef) undatedOrigins() (names []string) {
-	for _, origin := range c.possibleOrigins() {
-		if name := path.Base(origin); !dated.HasDate(name) {
-			names = append(names, name)
-		}
-	}
-	return names
 }
 
 // loadExport returns the content of each of c.Files, or nil if IsRepeat does not compare c.

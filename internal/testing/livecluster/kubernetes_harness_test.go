@@ -144,7 +144,7 @@ func (s *statefulSet) createVolumes(count int) {
 // uninstall deletes the pods. If the attempt has failed, it first keeps their state and their logs.
 func (s *statefulSet) uninstall() {
 	if s.t.Failed() {
-		_, _ = s.run(s.recipes[saveLogs] + "\nmv logs/* . && kubectl get statefulset,pods,pvc,events -o wide > objects.txt")
+		_, _ = s.run(s.recipes[saveLogs] + "\nmv $logs/* . && kubectl get statefulset,pods,pvc,events -o wide > objects.txt")
 		s.op.keepEvidenceIfFailed()
 	}
 	if _, err := s.run("kubectl delete statefulset restate && kubectl delete pods --all --now"); err != nil {

@@ -17,10 +17,15 @@ import (
 
 // This file has what the operator of a StatefulSet does in every scenario.
 
+// capture takes a capture as the guide does, and renames it to capture.tar for the scenario.
+func (s *statefulSet) capture() {
+	s.wantExit(0, s.recipes[captureInPod]+` && mv "$CAPTURE" capture.tar`)
+}
+
 // ask saves a new capture.tar while the client watches, and judges the answer of check.
 func (s *statefulSet) ask(expected recording.Expectation) *recording.Answer {
 	entry, began := &recording.Entry{Question: check, Expected: expected}, time.Now()
-	entry.Client, _ = s.op.ledger.watch(func() { s.follow(captureInPod) })
+	entry.Client, _ = s.op.ledger.watch(func() { s.capture() })
 	if s.op.wasSlow(began) && len(entry.Client.Unavailable) > 0 {
 		s.t.Fatal("the client timed out, and a control request was slow too")
 	}
@@ -34,7 +39,7 @@ func (s *statefulSet) ask(expected recording.Expectation) *recording.Answer {
 // prepare follows "Before you change anything".
 func (s *statefulSet) prepare() {
 	s.follow(saveLogs)
-	s.wantExit(0, `test -s "logs/$PEER.log"`)
+	s.wantExit(0, `set -- logs-*/"$PEER.log" && test -s "$1"`)
 	s.follow(turnOffRollouts)
 	s.follow(addStartScript)
 	s.isPrepared, s.hasStartScript = true, true

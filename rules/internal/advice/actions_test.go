@@ -18,9 +18,9 @@ func TestRecapture_WritesBesideFirstExport(t *testing.T) {
 		action actions.Action
 		want   string
 	}{
-		"epoch":   {ExportAgain(epoch), "restatectl metadata get -k pp_epoch_3 > pp_epoch_3.new"},
-		"table":   {ExportAgain(table), "restatectl sql --json 'SELECT * FROM nodes' > sql-nodes.new"},
-		"refresh": {Refresh(documents.NodesConfig), "restatectl metadata get -k nodes_config > nodes_config.new"},
+		"epoch":   {ExportAgain(epoch), "restatectl metadata get -k pp_epoch_3 > pp_epoch_3-$(date +%s).new"},
+		"table":   {ExportAgain(table), "restatectl sql --json 'SELECT * FROM nodes' > sql-nodes-$(date +%s).new"},
+		"refresh": {Refresh(documents.NodesConfig), "restatectl metadata get -k nodes_config > nodes_config-$(date +%s).new"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := test.action.Kind; got != actions.Recapture {

@@ -35,6 +35,13 @@ func ForbidRestarts(action actions.Action, node *snapshots.Node) actions.Action 
 	return action
 }
 
+// KeepIdentity is the warning of a fix that can change a name or a directory of a server. Measured
+// with Restate 1.8.1: a corrected cluster-name cut off a running server within 10 seconds, and a log
+// server that restarted with a corrected base-dir was in the state data-loss.
+const KeepIdentity = "If a server has already run, keep the names and directories that it has been using, " +
+	"even if they are defaults. A server reloads its file, and with other values it no longer finds " +
+	"its cluster or its data."
+
 // Restart returns the action to restart the given nodes, or any node if none are given. The planner
 // adds a warning if something becomes unavailable.
 func Restart(sentence message.Message, nodes ...*snapshots.Node) actions.Action {
@@ -52,7 +59,7 @@ func NewRestart(nodes []*snapshots.Node, sentence message.Template, values ...an
 
 // ExportAgain returns the action that repeats the export of a document that may be damaged.
 func ExportAgain(document *documents.Document) actions.Action {
-	sentence := message.Template("Export {} again, to rule out a damaged export.")
+	sentence := message.Template("Export {} again, to rule out a damaged export. " + snapshots.AddressHint)
 	if !document.IsStoreValue { // the files of a store must stay where they are
 		sentence += " " + snapshots.ReplacementHint
 	}
@@ -63,7 +70,8 @@ func ExportAgain(document *documents.Document) actions.Action {
 
 // Refresh returns the action that repeats the export of a stored document that may be stale.
 func Refresh(kind documents.Kind) actions.Action {
-	action := actions.Recapture.Described("Export {} again, to rule out a stale export.", kind)
+	action := actions.Recapture.Described("Export {} again, to rule out a stale export. "+
+		snapshots.AddressHint+" "+snapshots.ReplacementHint, kind)
 	action.Command = MetadataGetCommand(kind)
 	return action
 }
@@ -89,26 +97,23 @@ func MetadataGetCommand[Key ~string](key Key) message.Message {
 
 // ExportMetadata returns the actions that export the documents for which pasted output stands
 // in. The nodes configuration comes last, so that it includes every node that the log metadata
-// references.
+// references. The end of such a report has snapshots.AddressHint.
 func ExportMetadata(snapshot *snapshots.Snapshot) actions.List {
 	const reason = "Pasted output is not enough to find all affected segments and a safe remediation."
-	export := func(kind documents.Kind) message.Message {
-		return message.New("restatectl metadata get -k {}", kind).RedirectTo(string(kind) + ".json")
-	}
 	if snapshot.Logs != nil {
 		return actions.List{{
 			Kind:    actions.Recapture,
 			Do:      message.New("Export the nodes configuration, and check it with the log metadata. " + reason),
-			Command: export(documents.NodesConfig),
+			Command: MetadataGetCommand(documents.NodesConfig),
 		}}
 	}
 	return actions.List{{
 		Kind:    actions.Recapture,
 		Do:      message.New("Export the log metadata. " + reason),
-		Command: export(documents.BifrostConfig),
+		Command: MetadataGetCommand(documents.BifrostConfig),
 	}, {
 		Kind:    actions.Recapture,
 		Do:      message.New("Export the nodes configuration, and run `restate-lint check` on both files."),
-		Command: export(documents.NodesConfig),
+		Command: MetadataGetCommand(documents.NodesConfig),
 	}}
 }

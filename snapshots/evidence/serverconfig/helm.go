@@ -41,7 +41,7 @@ func rejectChartInput(source *text.Source, file []byte) error {
 // values file.
 func RenderAdvice(values text.Untrusted) string {
 	return "run `helm template restate oci://ghcr.io/restatedev/restate-helm --version VERSION --values " +
-		wording.ShellQuotePath(values.String()) + " > restate.rendered.yaml`, and pass the result instead"
+		wording.ShellQuotePath(values.String()) + " > rendered-$(date +%s).yaml`, and pass the result instead"
 }
 
 // IsChartValues reports whether source looks like the values of some Helm chart.

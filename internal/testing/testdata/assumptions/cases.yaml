@@ -288,3 +288,9 @@
 - run: describe --documents epochs-in-a-subfolder.tar.gz
   exit: [0]
   says: [pp_epoch]
+
+# The usual repair of an outdated replication is a trim, which this report forbids.
+- run: check --all sealed-open-segment-called-available/capture.tar.gz
+  exit: [1, 3]
+  says: [segment-replication-outdated]
+  never: [--trim-log]

@@ -141,3 +141,13 @@
 - run: check etcd-bumped-revision.db.gz
   exit: [0]
   never: [capture-damaged]
+
+# With etcd, a reconfiguration within 10 seconds of a drain selected the drained log server again.
+- run: removable N2 ../exports/etcd-backend-1.7.12/1-healthy
+  exit: [1]
+  says: ['(?s)wait at least 10 seconds.*logs reconfigure']
+
+# N1 has the only ingress, and keeps running while another node gets the role.
+- run: check --all etcd-bumped-revision.db.gz
+  exit: [0]
+  says: ['one more node, such as N2']

@@ -183,3 +183,8 @@
   json:
     answer: "no"
     exception: null
+
+# A higher replication stopped all logs while the node was down.
+- run: check --steps single-copy/member-down.tar.gz
+  exit: [1]
+  says: ['(?s)Start n3.*config set --log-replication 2']

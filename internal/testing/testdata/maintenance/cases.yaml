@@ -593,3 +593,8 @@
   json:
     'nodes.0.blockers.#.kind': [replica-not-active]
   never: ['nodes remove --nodes']
+
+# N3 was killed, with N4 free. Until its storage state was changed, 6 of 6 new segments named N3 again.
+- run: removable N3 dead-node-with-spare.tar.gz
+  exit: [1]
+  says: ['(?s)--storage-state read-only.*logs reconfigure.*--trim-log']

@@ -227,3 +227,9 @@
 - run: check just-lost-write-quorum.tar.gz
   exit: [1]
   says: [at most 1 of 4 available]
+
+# The switch to replicated logs cut off the longer log, so the HTML report must not advise it either.
+- run: check --format html local-log-moved.tar.gz
+  exit: [1]
+  says: [Do not switch]
+  never: ['config set', 'need the switch']
