@@ -122,7 +122,7 @@ func replaceDeployments(
 		id = string(old[0].ID)
 	}
 	remove := actions.ManageServices.Described(
-		"Remove {} after it has drained: running invocations still need the deployment on which they started.",
+		"Remove {} once no running invocation needs it. On Lambda, the status Drained does not prove that.",
 		wording.Plural(len(old), "the old deployment", "each of "+joinIDs(old)))
 	remove.Command = message.New("restate deployments remove {}", id)
 	return append(list, remove)
