@@ -92,7 +92,7 @@
   says: ['deployment-address-local', 'deployments register']
 - run: check deployment-registered.tar.gz
   exit: [0]
-  says: ['deployments remove dp_', 'after it has drained']
+  says: ['deployments remove dp_', 'no running invocation']
   never: ['deployments register']
 - run: check deployment-removed.tar.gz
   exit: [0]
