@@ -37,6 +37,8 @@ func TestBaselineName_IsNewestOfSeriesThatIsNotLater(t *testing.T) {
 		{"date as folders", "2027/01/01/eu", "2026/12/01/eu"},
 		{"date as folders of another series", "2027/01/01/us", "2027/01/01/us"},
 		{"date first", "2026-12-02-eu.tar", "2026-12-01-eu.tar"},
+		{"unpacked", "2026-12-01-eu", "2026-12-01-eu.tar"},
+		{"same day in an earlier spelling", "prod-2026-11-01", "prod-2026-11-01"},
 		{"two dates", "2026-12-02/dump-20261202T070000Z", "2026-12-01/dump-20261201T080000Z"},
 	} {
 		t.Run(test.name, func(t *testing.T) {

@@ -4,7 +4,7 @@
 // partitions, settings, services), and findings. [Compare] turns two states into a [Difference]:
 // events, which are changes of facts, and changes of findings. It reads nothing but the two states.
 // It creates findings only for harm that no single capture shows: the loss of cluster features, and
-// a member of nodesets whose absence was concealed between the two states.
+// a hidden error, where an edit or a reused id took a member out of its segments.
 //
 // A finding that disappears counts as resolved only if the later state is evidence of a repair. An
 // older export, another cluster and a failed export are not. presence.go has these decisions, and

@@ -212,7 +212,7 @@ func TestCompare_ReusedIDResolvesNothing(t *testing.T) {
 func TestCompare_FindsLostFeatures(t *testing.T) {
 	features := func(names string) edits { return edits{fact("cluster", FeaturesFact, names)} }
 	summarize := func(d *Difference) []string {
-		return append(descriptions(d), lists.Map(d.Findings, FindingChange.Key)...)
+		return append(descriptions(d), lists.Map(d.Findings, FindingChange.Identity)...)
 	}
 	const loss = "cluster-features-lost@document/nodes_config/part/features"
 	runComparisons(t, summarize, []comparisonTest{
@@ -250,9 +250,6 @@ func TestChangeKinds_AreClassified(t *testing.T) {
 				t.Errorf("IsDisappearance() = %t, want %t", got, want)
 			}
 			change := FindingChange{Kind: kind, Record: newRecord("a", lint.Error, 0, 1)}
-			if got, want := change.Key(), "a@segments "+string(kind); got != want {
-				t.Errorf("Key() = %q, want %q", got, want)
-			}
 			if got, want := change.IsRegression(), kind == FindingNew || kind == FindingEscalated; got != want {
 				t.Errorf("IsRegression() = %t, want %t", got, want)
 			}

@@ -111,3 +111,17 @@ func TestCIGuide_RenewalReplacesOnlyMatchingFile(t *testing.T) {
 		})
 	}
 }
+
+func TestCIGuide_RatchetAcceptsOnlyIfNothingGotWorse(t *testing.T) {
+	exports := testcapture.Extract(t, "testdata/members.tar.gz")
+	for export, wantExit := range map[string]int{"partial-trim/done": 0, "edited-nodeset/added": 1} {
+		t.Run(export, func(t *testing.T) {
+			repository := ciRepository{t, t.TempDir()}
+			before := filepath.Join(exports, filepath.Dir(export), "before", "prod")
+			repository.replaceExport(before, "restate-lint golden accept --allow-new-errors captures")
+			repository.replaceExport(filepath.Join(exports, export, "prod"), "! restate-lint golden check")
+			repository.expectExit(ciRecipe(t, "Failing only if something got worse"), wantExit)
+			repository.expectExit("restate-lint golden check", wantExit)
+		})
+	}
+}

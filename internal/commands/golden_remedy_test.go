@@ -286,21 +286,6 @@ func TestGolden_UnreadableFileMayBeTheLostBaseline(t *testing.T) {
 	}
 }
 
-func TestGoldenAccept_SelectionNeedsTheBaseline(t *testing.T) {
-	for _, command := range []string{
-		"accept --key cluster", "accept --key nodeset-removed-node", "accept --only resolved",
-		"accept --only new --allow-new-errors", "review --only resolved",
-	} {
-		t.Run(command, func(t *testing.T) {
-			w := lostBaselines["renamed"].prepare(t, true)
-			w.initialFiles = w.readAllFiles()
-			output := w.runLinter(strings.Fields("golden " + command)...)
-			assertMentions(t, output, "no golden file was written", "\n  mv goldens/captures/prod.", "!restate-lint golden")
-			w.assertFilesUnchanged()
-		})
-	}
-}
-
 func TestGoldenAccept_NamesAndKeepsUncomparedBaseline(t *testing.T) {
 	for _, command := range []string{"golden accept", "golden accept --prune"} {
 		t.Run(command, func(t *testing.T) {

@@ -53,7 +53,7 @@ func (h *historian) end(period *ErrorPeriod, now *observation, changes []Event) 
 	if !slices.Contains(doubts, statediff.NoDoubt) && !isEndedByTrim {
 		// It is no news that an export lacks what only full captures showed, or that an older one does.
 		isExpected := doubts[0] == statediff.DoubtContinuity ||
-			now.showsLessThan(period.sightings[0]) && !doubts[0].ConcealsAbsence()
+			now.showsLessThan(period.sightings[0]) && !doubts[0].HidesAbsence()
 		if period.Ending == Ongoing && !isExpected {
 			period.Ending = Undecided
 			period.Resolution = doubts[0].Clause()

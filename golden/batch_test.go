@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"restate-lint/analyze/statediff"
-	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
@@ -24,28 +23,23 @@ func storeOf(t *testing.T, reports ...*Golden) Store {
 	return store
 }
 
-func inOldFileFormat(g *Golden) { g.hasOldLayout = true }
-
 // An updateCase has the edits that turn one report into the accepted and the current one.
 type updateCase struct {
 	accepted, current edits
 	wantWrite         bool
 }
 
-// run checks whether accepting every difference asks for a write. Accepting none never does.
+// run checks whether accepting every difference asks for a write.
 func (c updateCase) run(t *testing.T) {
 	d := compare(reportWith(c.accepted...), reportWith(c.current...))
-	if got := d.Update(d.Accept(everyKey)).isNeeded; got != c.wantWrite {
-		t.Errorf("Update().isNeeded = %t, want %t", got, c.wantWrite)
-	}
-	if d.Keep().isNeeded {
-		t.Error("Keep().isNeeded = true, want false")
+	if got := storeOf(t).NewBatch().Add(d); got != c.wantWrite {
+		t.Errorf("Add() = %t, want %t", got, c.wantWrite)
 	}
 }
 
 // Accepting a capture without new findings rewrites its golden file only if the file is outdated.
 // What changes in normal operation is not a reason to write.
-func TestUpdate_RewritesOwnFileOnlyIfOutdated(t *testing.T) {
+func TestBatch_RewritesOwnFileOnlyIfOutdated(t *testing.T) {
 	otherVersions := versions(2, 2)
 	otherTables := captured(documents.LiveNodes)
 	otherOpenSegments := openSegments(map[cluster.LogletID]cluster.LSN{1: 1})
@@ -53,7 +47,6 @@ func TestUpdate_RewritesOwnFileOnlyIfOutdated(t *testing.T) {
 		"normal operation": {
 			current: edits{otherVersions, otherTables, allPartial, otherOpenSegments}, wantWrite: false,
 		},
-		"the file has an older format":  {accepted: edits{inOldFileFormat}, wantWrite: true},
 		"the file names a retired rule": {accepted: edits{hadRetiredRule}, wantWrite: true},
 	} {
 		t.Run(name, test.run)
@@ -62,12 +55,9 @@ func TestUpdate_RewritesOwnFileOnlyIfOutdated(t *testing.T) {
 
 // A capture with a date in its name is compared with the golden file of an earlier day. Accepting it
 // writes a file of its own only if it shows something that the earlier file lacks.
-func TestUpdate_WritesFileOfNextDayOnlyIfItAddsSomething(t *testing.T) {
+func TestBatch_WritesFileOfNextDayOnlyIfItAddsSomething(t *testing.T) {
 	monday, tuesday := named("prod-2026-01-05"), named("prod-2026-01-06")
 	for name, test := range map[string]updateCase{
-		"only the format of the earlier file is old": {
-			accepted: edits{monday, inOldFileFormat}, current: edits{tuesday}, wantWrite: false,
-		},
 		"new finding": {
 			accepted: edits{monday}, current: edits{tuesday, warning}, wantWrite: true,
 		},
@@ -82,7 +72,7 @@ func TestUpdate_WritesFileOfNextDayOnlyIfItAddsSomething(t *testing.T) {
 // The captures of Monday and Tuesday are both compared with a file without findings, and accepted
 // together. Monday differs, so its file is written, and becomes the baseline of Tuesday. Tuesday
 // then gets a file only if it differs from Monday or adds a fact.
-func TestApply_ComparesAgainWithNewBaseline(t *testing.T) {
+func TestBatch_ComparesAgainWithNewBaseline(t *testing.T) {
 	const sunday, monday, tuesday = "2026-01-04", "2026-01-05", "2026-01-06"
 	added, available := clusterFact("name", "c"), serviceHealth(statediff.Available)
 	for name, test := range map[string]struct {
@@ -101,33 +91,33 @@ func TestApply_ComparesAgainWithNewBaseline(t *testing.T) {
 		for _, baseline := range []string{sunday, monday} {
 			t.Run(name+" with a file of "+baseline, func(t *testing.T) {
 				store := storeOf(t, reportWith(named(baseline), available))
-				update := func(day string, changes edits) Update {
+				update := func(day string, changes edits) *Difference {
 					c := store.Compare(reportWith(append(edits{named(day), available}, changes...)...), nil)
-					return c.Update(c.Accept(everyKey))
+					return c.Difference
 				}
-				written, err := store.Apply([]Update{update(tuesday, test.tuesday), update(monday, test.monday)})
+				written, err := store.AcceptAll(update(monday, test.monday), update(tuesday, test.tuesday))
 				if err != nil {
 					t.Fatal(err)
 				}
 				if !written[monday] {
-					t.Errorf("Apply() wrote %v, want the file of Monday among them", written)
+					t.Errorf("Write() wrote %v, want the file of Monday among them", written)
 				}
 				if got := written[tuesday]; got != test.writesTuesday {
-					t.Errorf("Apply() wrote the file of Tuesday: %t, want %t", got, test.writesTuesday)
+					t.Errorf("Write() wrote the file of Tuesday: %t, want %t", got, test.writesTuesday)
 				}
 			})
 		}
 	}
 }
 
-func TestApply_ReportsFailedWrite(t *testing.T) {
+func TestBatch_ReportsFailedWrite(t *testing.T) {
 	notADirectory := storeOf(t, reportWith()).Path("prod")
-	written, err := Store{Dir: notADirectory}.Apply([]Update{compare(nil, reportWith()).Update(reportWith())})
+	written, err := Store{Dir: notADirectory}.AcceptAll(compare(nil, reportWith()))
 	if err == nil {
-		t.Error("Apply() succeeded, want an error")
+		t.Error("Write() succeeded, want an error")
 	}
 	if len(written) > 0 {
-		t.Errorf("Apply() reports %v as written, want nothing", written)
+		t.Errorf("Write() reports %v as written, want nothing", written)
 	}
 }
 
@@ -137,14 +127,14 @@ func TestStoreRemove_MissingFileIsNoError(t *testing.T) {
 	}
 }
 
-// Remove deletes a golden file even if it has a merge conflict. If the file at that path has other
-// content, Remove keeps it and returns an error.
+// Remove keeps a file that it cannot read, and returns an error.
 func TestStoreRemove_KeepsForeignFiles(t *testing.T) {
 	for _, test := range []struct {
 		name, content string
 		isKept        bool
 	}{
-		{name: "golden file with a merge conflict", content: "<<<<<<< HEAD\n", isKept: false},
+		{name: "golden file with a merge conflict", content: "<<<<<<< HEAD\n", isKept: true},
+		{name: "golden file", content: string(reportWith().Encode()), isKept: false},
 		{name: "foreign file", content: "notes", isKept: true},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -178,15 +168,12 @@ func TestIsCI(t *testing.T) {
 }
 
 // Tuesday's capture was taken during a restart, so its file gets the health of Monday's.
-func TestApply_TakesTransientValueFromNewBaseline(t *testing.T) {
+func TestBatch_TakesTransientValueFromNewBaseline(t *testing.T) {
 	monday, tuesday, degraded := named("2026-01-05"), named("2026-01-06"), serviceHealth(statediff.Degraded)
 	reports := []*Golden{reportWith(monday, degraded), reportWith(tuesday, restarting, warning)}
-	updates := lists.Map(reports, func(g *Golden) Update { return compare(nil, g).Update(g) })
 	store := storeOf(t)
-	for _, update := range updates {
-		if _, err := store.Apply([]Update{update}); err != nil {
-			t.Fatal(err)
-		}
+	if _, err := store.AcceptAll(compare(nil, reports[0]), compare(nil, reports[1])); err != nil {
+		t.Fatal(err)
 	}
 	got, err := store.Read(reports[1].Capture)
 	if err != nil {
@@ -194,34 +181,6 @@ func TestApply_TakesTransientValueFromNewBaseline(t *testing.T) {
 	}
 	if diff := fileDiff(reportWith(tuesday, degraded, warning), got); diff != "" {
 		t.Errorf("the file of Tuesday differs (-want +got):\n%s", diff)
-	}
-}
-
-// Before Apply writes the file of a dated capture, it reads the previous day's file. If that has a
-// merge conflict, Apply writes the new file anyway. If it is not a golden file, Apply fails.
-func TestApply_BypassesOnlyConflictedBaseline(t *testing.T) {
-	for _, test := range []struct {
-		name        string
-		baseline    string // the content of the previous day's file
-		wantErr     error
-		wantWritten bool
-	}{
-		{name: "merge conflict", baseline: "<<<<<<< HEAD\n", wantWritten: true},
-		{name: "foreign file", baseline: "notes", wantErr: ErrMalformed},
-	} {
-		t.Run(test.name, func(t *testing.T) {
-			store, report := storeOf(t), reportWith(named("2026-01-06"))
-			if err := os.WriteFile(store.Path("2026-01-05"), []byte(test.baseline), 0o600); err != nil {
-				t.Fatal(err)
-			}
-			written, err := store.Apply([]Update{compare(nil, report).Update(report)})
-			if !errors.Is(err, test.wantErr) {
-				t.Fatalf("Apply() = %v, want %v", err, test.wantErr)
-			}
-			if got := written[report.Capture]; got != test.wantWritten {
-				t.Errorf("Apply() wrote the file: %t, want %t", got, test.wantWritten)
-			}
-		})
 	}
 }
 
