@@ -115,6 +115,18 @@ func BenchmarkPackedSeries(b *testing.B) {
 	comparison{subject: command{program, "timeline", archive}, reference: unpacked, maxTime: withNoise(1.4)}.run(b)
 }
 
+// BenchmarkAcceptSeries compares the first acceptance of a year of exports with their check.
+func BenchmarkAcceptSeries(b *testing.B) {
+	b.Setenv("GOMAXPROCS", "2")
+	program, exports := restateLint(b)[0], writeYearOfExports(b)
+	comparison{
+		subject:   acceptAll(b, program, exports),
+		reference: command{program, "check", exports},
+		maxTime:   withNoise(0.9),
+		maxMemory: withNoise(1.5),
+	}.run(b)
+}
+
 // BenchmarkSeriesOfFullCaptures compares timeline with check on 250 real full captures, each in a
 // compressed archive. Both unpack and check each one, and timeline has to sort them first.
 func BenchmarkSeriesOfFullCaptures(b *testing.B) {
