@@ -37,8 +37,8 @@ func checkLogSingleCopy(pass *diagnosis.Pass) {
 		toReplicated = actions.List{remedies.ReplicateLogsAction(servers)}
 	}
 	reportSingleCopy(pass, "in-memory", inMemory, isDefaultProvider(pass, snapshots.InMemory), lint.Finding{
-		Title:   "Logs are stored only in the memory of one node",
-		Why:     "Every restart loses all records. The in-memory provider is only for tests.",
+		Title:   "Logs use the in-memory provider, which is only for tests",
+		Why:     "Released servers cannot create such logs. In a test build, every restart loses all records.",
 		Actions: toReplicated,
 	})
 	isLocalByDefault := isDefaultProvider(pass, snapshots.Local)

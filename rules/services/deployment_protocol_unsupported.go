@@ -100,7 +100,7 @@ func explainOldSDK(
 		finding.Why = "The deployment receives no new external requests, and completes its running invocations."
 	default:
 		names := lists.Map(services, func(s *schema.ServiceRevision) text.Untrusted { return s.Name })
-		finding.Why = "New requests to " + wording.JoinAnd(names) + " fail with RT0020."
+		finding.Why = "New requests to " + wording.JoinAnd(names) + ` fail with status 400 ("deprecated deployment").`
 	}
 }
 

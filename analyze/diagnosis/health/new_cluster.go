@@ -16,6 +16,8 @@ func (a *assessor) findUncreatedLogs() Condition {
 	case len(condition.Partitions) == 0:
 	case a.evidence.IsCreatingLogs():
 		condition.Cause = causeBeingCreated
+	case sim.IsBlockedByProvider(a.capture.Logs):
+		condition.Cause = CauseInMemoryProvider
 	case len(a.upNodesWithRole(cluster.RoleWorker)) == 0:
 		condition.Cause = causeNoWorker
 	case a.isRuledOut((*sim.Scenario).CanPlaceSegment):
@@ -24,10 +26,11 @@ func (a *assessor) findUncreatedLogs() Condition {
 	return condition
 }
 
-// LacksNodesForLogs reports whether a new cluster cannot create its logs until a worker or more log
-// servers have started.
-func (c *Condition) LacksNodesForLogs() bool {
-	return c.Kind == LogsNotCreated && slices.Contains([]Cause{causeNoWorker, causeTooFewLogServers}, c.Cause)
+// BlocksFirstLogs reports whether a new cluster cannot create its logs until it gets a worker, more
+// log servers or another log provider.
+func (c *Condition) BlocksFirstLogs() bool {
+	obstacles := []Cause{causeNoWorker, causeTooFewLogServers, CauseInMemoryProvider}
+	return c.Kind == LogsNotCreated && slices.Contains(obstacles, c.Cause)
 }
 
 const logsNotCreatedText = "The cluster is new, and has not created the {log|logs} of {partition} yet"
@@ -36,5 +39,6 @@ var sayLogsNotCreated = sayByCause(map[Cause]message.Template{
 	"":                    logsNotCreatedText + ".",
 	causeNoWorker:         logsNotCreatedText + ": that takes a running worker.",
 	causeTooFewLogServers: logsNotCreatedText + ": that takes enough log servers for the replication.",
+	CauseInMemoryProvider: logsNotCreatedText + ": that takes another log provider.",
 	causeBeingCreated:     "The cluster is new, and had not yet created all its logs when the capture began.",
 })

@@ -33,8 +33,8 @@ func (t *triage) repairPartitions(fault *health.Condition) actions.List {
 		return nil // only the roles show this outage, and the nodes that are down are faults of their own
 	}
 	status := t.status
-	if uncreated := status.Find(health.LogsNotCreated); uncreated.LacksNodesForLogs() {
-		return nil // starting the missing nodes is the whole repair
+	if uncreated := status.Find(health.LogsNotCreated); uncreated.BlocksFirstLogs() {
+		return nil // the partitions start as soon as their logs can be created
 	}
 	stoppedLogs, stoppedPartitions := status.StoppedIn(t.afterNodeRepairs())
 	stoppedDespiteLog := lists.Filter(fault.Partitions, func(id cluster.PartitionID) bool {
@@ -60,8 +60,12 @@ func (t *triage) repairPartitions(fault *health.Condition) actions.List {
 	)
 }
 
-// awaitLogs returns the action for a new cluster in which nothing is known to hold up the logs.
-func (t *triage) awaitLogs(*health.Condition) actions.List {
+// createFirstLogs returns the action after which a new cluster has its logs. Missing nodes are
+// conditions of their own.
+func (t *triage) createFirstLogs(uncreated *health.Condition) actions.List {
+	if uncreated.Cause == health.CauseInMemoryProvider {
+		return actions.List{ReplicateLogsAction(len(t.nodesetCandidates()))}
+	}
 	if t.status.Service == health.Outage || t.status.Has(health.NodesStarting) {
 		return nil // these conditions have their own steps
 	}

@@ -28,7 +28,7 @@ func partitionsAwaitingLogs(capture *evidence.Capture) (ids []cluster.PartitionI
 	}
 	haveAppeared := isNew && capture.ChangedDuringCapture(documents.BifrostConfig)
 	stored := logsOnLogServers(capture)
-	wasNeverWritable := logs.Document.Version == 1 && lacksLogServers(capture)
+	wasNeverWritable := logs.Document.Version == 1 && (lacksLogServers(capture) || IsBlockedByProvider(logs))
 	isParked := func(p evidence.ProcessorStatus) bool { return p.BrokenReason != "" }
 	for partition := range capture.Partitions.All() {
 		if logs.Get(partition.Log) != nil {
@@ -74,6 +74,15 @@ func logsOnLogServers(capture *evidence.Capture) map[cluster.LogID]bool {
 func lacksLogServers(capture *evidence.Capture) bool {
 	servers := capture.Nodes.Registered((*snapshots.Node).IsNodesetCandidate)
 	return capture.Nodes != nil && len(servers) < capture.Logs.ReplicatedProvider().Replication.Copies()
+}
+
+// IsBlockedByProvider reports whether logs, which may be nil, is empty and asks for in-memory logs.
+// Restate 1.5.3 to 1.8.1 accept that provider, but only their test builds contain it.
+func IsBlockedByProvider(logs *snapshots.Logs) bool {
+	if logs == nil || logs.DefaultProvider == nil {
+		return false
+	}
+	return logs.Len() == 0 && logs.DefaultProvider.Kind == snapshots.InMemory
 }
 
 // mayHaveRun reports whether a partition may have applied records. A worker claims the leadership

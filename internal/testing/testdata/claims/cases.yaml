@@ -156,3 +156,10 @@
   exit: [0]
 - run: upgrade --rollback-to 1.7.12 emptied-server-restarted.tar.gz
   exit: [0]
+
+# Restate 1.3.2 registered P3 and P4 with the service protocols 3 and 4. After the upgrade to 1.6.2,
+# their requests got status 400. Neither the responses nor the server log had an error code.
+- run: check --all old-protocols.tar.gz
+  exit: [1]
+  says: ['New requests to "?P3"? fail with status 400', 'New requests to "?P4"? fail with status 400']
+  never: ['RT0020']

@@ -34,6 +34,20 @@
     'captures.0.health.conditions.#(kind=="logs-not-created").cause': too-few-log-servers
     'captures.0.plan.#(action=="restart-nodes")#.action': []
 
+# Restate 1.8.1 with bifrost.default-provider = "in-memory" creates no log. In another run, the switch to
+# replicated logs ended that outage within seconds, without a restart.
+- run: check in-memory-provider.tar.gz
+  exit: [1]
+  json:
+    'captures.0.health.conditions.#(kind=="logs-not-created").cause': in-memory-provider
+    captures.0.plan.0.action: replicate-logs
+    'captures.0.plan.#(action=="replicate-logs")#|#': 1
+    'captures.0.plan.#(action=="restart-nodes")#.action': []
+- run: check in-memory-provider.tar.gz/capture/metadata
+  exit: [1]
+  json:
+    captures.0.plan.0.action: replicate-logs
+
 # Edited: the log metadata has a history, so its logs have vanished, even if they are being created anew.
 - run: check pods-ready.tar.gz
   edit:
