@@ -45,8 +45,8 @@ func (op *operator) spareLoneMember() {
 	op.logf("all %d writes are present after the crash", op.ledger.count())
 }
 
-// startWithLocalLogs starts one node whose logs are not replicated. Without the setting, a single
-// node of Restate 1.7.12 switches to replicated logs by itself.
+// startWithLocalLogs starts one node whose logs are not replicated. Without the setting, Restate
+// 1.7.12 has replicated logs, although restatectl provision confirms local ones.
 func startWithLocalLogs(t testing.TB, settings string) *Cluster {
 	settings += "bifrost.default-provider = \"local\"\n"
 	c := launch(t, "1.7.12", 1, []string{settings}, "--num-partitions", fmt.Sprint(partitions), "--log-provider", "local")
