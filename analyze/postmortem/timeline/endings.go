@@ -156,6 +156,8 @@ func (p *ErrorPeriod) describeTrim(captures pair) string {
 		return " was trimmed" + wording.If(hasOpen, ", unless an open one was sealed as empty, which can lose records")
 	case hasOpen:
 		return " left the metadata, but an open one may have been sealed as empty, which can lose records"
+	case p.Ended.Earliest < captures.before.taken.Earliest: // a capture within that time still has the segment
+		return " was trimmed (or earlier: exports show a trim late)"
 	}
 	return " left the metadata (its trim may be earlier)"
 }

@@ -74,6 +74,10 @@ func (p *Period) Certain() Window {
 	return Window{from, max(from, p.LastSeen)}
 }
 
+// ProvenLength returns the lower bound that reports give for the length of the period, or 0. It
+// omits the part of Certain in which the affected segments may already have been trimmed.
+func (p *Period) ProvenLength() Time { return max(0, p.Certain().length()-p.unproven) }
+
 // minNotableOutage is the shortest outage that gets a row in the table of incidents.
 const minNotableOutage = 5 * second
 

@@ -65,8 +65,9 @@ func (c *timelineChart) errorMarks(period *timeline.ErrorPeriod, isLabelled bool
 	if period.Impact == timeline.ImpactData {
 		certain.Class = "at-risk"
 	}
-	if isLabelled && to > from {
-		certain.DurationLabel = durationLabel(to-from, !period.Began.IsExact() || !period.Ended.IsExact())
+	if length := period.ProvenLength(); isLabelled && length > 0 {
+		isExact := period.Began.IsExact() && period.Ended.IsExact() && length == to-from
+		certain.DurationLabel = durationLabel(length, !isExact)
 		certain.placeLabel(0, 100)
 	}
 	return append(marks, certain)
