@@ -63,6 +63,7 @@ func TestCIGuide_DiffGateFailsOnHarmButNotOnDrain(t *testing.T) {
 	removal := func(step string) string {
 		return testpath.Captures("exports/removed-node-1.7.12/" + step + "/metadata")
 	}
+	restore := testcapture.Extract(t, testpath.Captures("agreement/restore.tar.zst"))
 	emptyExport := t.TempDir()
 	if err := os.CopyFS(emptyExport, fstest.MapFS{"nodes_config.json": {}, "bifrost_config.json": {}}); err != nil {
 		t.Fatal(err)
@@ -76,6 +77,7 @@ func TestCIGuide_DiffGateFailsOnHarmButNotOnDrain(t *testing.T) {
 		"repair":           {edited("partial-trim/before"), edited("partial-trim/done"), 0},
 		"early removal":    {removal("0-before"), removal("4-tombstone"), 1},
 		"older export":     {removal("1-read-only"), removal("0-before"), 1},
+		"rewound logs":     {filepath.Join(restore, "b"), filepath.Join(restore, "c"), 1},
 		"dropped member":   {edited("edited-nodeset/before"), edited("edited-nodeset/dropped"), 1},
 		"added member":     {edited("edited-nodeset/before"), edited("edited-nodeset/added"), 1},
 		"reused id":        {edited("reused-id/before"), edited("reused-id/after"), 1},

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -121,7 +122,7 @@ func TestCheck_InputFormsAgreeOnAbsentNodes(t *testing.T) {
 				}
 				verdict := gjson.Get(report, "captures.0.verdict.text").String()
 				for _, id := range absent {
-					if !strings.Contains(verdict, id.String()+" (") {
+					if !regexp.MustCompile(id.String() + `((,| and) N\d+)* \(`).MatchString(verdict) {
 						t.Errorf("check %q has the verdict %q, want it to name %v", form, verdict, id)
 					}
 				}

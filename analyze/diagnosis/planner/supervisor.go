@@ -63,7 +63,7 @@ func nameKubernetesGuide(steps []*placedStep) bool {
 		return entry.starts != noServer || entry.takesDown != noDowntime || entry.kind == actions.PreserveCluster
 	})
 	if i >= 0 {
-		steps[i].Do = steps[i].Do.Append(message.New("For pods, see `restate-lint explain kubernetes`."))
+		steps[i].Do = steps[i].Do.Append(message.New("For pods, see `restate-lint explain kubernetes/steps`."))
 	}
 	return i >= 0
 }

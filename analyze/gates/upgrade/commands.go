@@ -1,6 +1,8 @@
 package upgrade
 
 import (
+	"fmt"
+
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/message"
 	"restate-lint/internal/lists"
@@ -22,9 +24,13 @@ type Invocation struct {
 // question returns the subcommand and the flags that ask about the given releases, with what the
 // operator has declared about the cluster. One of the releases may be zero.
 func (r Request) question(to, rollbackTo cluster.Release) string {
+	from := r.From.String()
+	if r.IsPatchAssumed {
+		from = fmt.Sprintf("%d.%d", r.From.Major, r.From.Minor)
+	}
 	return "upgrade" + wording.If(!to.IsZero(), " --to "+to.String()) +
 		wording.If(!rollbackTo.IsZero(), " --rollback-to "+rollbackTo.String()) +
-		wording.If(!r.From.IsZero(), " --from "+r.From.String()) +
+		wording.If(!r.From.IsZero() && !r.isFromIgnored, " --from "+from) +
 		wording.If(len(r.UsedFeatures) > 0, " --uses "+wording.Join(r.UsedFeatures, ",")) + r.sharedFlags()
 }
 

@@ -3,6 +3,7 @@ package upgrade
 import (
 	"slices"
 
+	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis/remedies"
 	"restate-lint/analyze/gates/upgrade/knownfaults"
 	"restate-lint/analyze/lint"
@@ -63,6 +64,8 @@ type Finding struct {
 	briefTitle string
 	// isKnownToCheck is set if check reports the same fault on the running releases.
 	isKnownToCheck bool
+	// problems are those of check that a blocker stands for. The text report lists their nodesets.
+	problems []*analyze.Problem
 
 	goals      []remedies.Goal // those that check makes for the same fault; Actions adds to them
 	stage      remedies.Stage

@@ -117,7 +117,7 @@ func TestPrintable_BeginsWithProhibitionsAt80Columns(t *testing.T) {
 		maxLines    int
 	}{
 		"upgrades/first-screen/exports":           {lastRule, 23},
-		"upgrades/first-screen/full.tar.gz":       {lastRule, 39},
+		"upgrades/first-screen/full.tar.gz":       {lastRule, 40},
 		"upgrades/first-screen/halfway.tar.gz":    {lastRule, 42},
 		"upgrades/first-screen/wait.tar.gz":       {"Do not restart any node", 15},
 		"exports/removed-node-1.7.12/4-tombstone": {"Keep any old disk", 22},

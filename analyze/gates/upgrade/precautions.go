@@ -39,8 +39,8 @@ func (e *evaluator) precautions() *Precautions {
 		case p.Until != "" && e.report.remainsAffected(fault):
 			p.Reason += " This also applies afterwards, until " + p.Until + "."
 		case fault.LosesWrites && e.report.SaferRelease != "":
-			p.Reason += fmt.Sprintf(" Going through %v first avoids that loss, but the ban holds on that route too.",
-				compat.Lookup(fault.Fixed).LatestPatch)
+			p.Reason += fmt.Sprintf(" Going through %v first avoids #%s, but the ban holds on that route too.",
+				compat.Lookup(fault.Fixed).LatestPatch, fault.Issue)
 		}
 		list = append(list, p)
 	}

@@ -241,7 +241,7 @@ func TestRollback_RequiresVqueuesSetting(t *testing.T) {
 	files := singleNodeFiles("1.7.12")
 	files["sql-partition_state.json"] = `[{"partition_id":0,"plain_node_id":"N1","gen_node_id":"N1:1","target_mode":"leader","effective_mode":"leader","replay_status":"active","enabled_features":["vqueues"],"enabled_storage_features":[]}]`
 	for setting, want := range map[string]string{
-		"auto-provision":              enableVqueues.Do.String() + "\n\nRestart N1 with Restate 1.7.12. For pods, see `restate-lint explain kubernetes`.\n",
+		"auto-provision":              enableVqueues.Do.String() + "\n\nRestart N1 with Restate 1.7.12. For pods, see `restate-lint explain kubernetes/steps`.\n",
 		"experimental-enable-vqueues": "",
 	} {
 		t.Run(setting, func(t *testing.T) {

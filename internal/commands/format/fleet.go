@@ -39,6 +39,8 @@ type fleetRow struct {
 	availability health.Service
 	data         health.Data
 	isRead       bool // rules were run on the input
+	// showsAvailability is true if the capture queried the nodes, or its metadata shows a fault.
+	showsAvailability bool
 	// isRiskSuppressed is diagnosis.Result.IsDataRiskSuppressed.
 	isRiskSuppressed bool
 	severity         lint.Severity // of the verdict
@@ -64,6 +66,9 @@ func newFleetRow(result *diagnosis.Result) fleetRow {
 	if result.Health.Basis != health.ConfigFilesOnly {
 		row.availability = result.Health.Availability
 		row.data = result.Health.Data
+		row.showsAvailability = row.availability != health.ServiceUnknown ||
+			result.Health.Basis != health.MetadataOnly ||
+			result.Snapshot != nil && result.Snapshot.Origin.HasCaptureRecord
 	}
 	for _, problem := range result.Problems {
 		switch problem.Severity {
@@ -92,6 +97,8 @@ func describeCause(result *diagnosis.Result) string {
 	switch {
 	case result.Outcome.State == outcome.Passed, failedOnError && result.Outcome.IsComplete():
 		return cause
+	case failedOnError && !result.InputOutcome().IsComplete():
+		return cause + "; " + result.InputOutcome().String()
 	case result.Verdict.Severity == lint.Note: // the verdict only says that something is unknown
 		return result.Outcome.String()
 	}
@@ -158,6 +165,17 @@ func worstFirst(a, b fleetRow) int {
 
 var fleetHeader = []string{"CAPTURE", "AVAILABILITY", "DATA", "ERRORS", "CAUSE"}
 
+// shownColumns returns the values, which are those of the columns in fleetHeader, without the
+// availability unless hasAvailability is set.
+func shownColumns[T any](values []T, hasAvailability bool) []T {
+	if hasAvailability {
+		return values
+	}
+	return slices.Concat(values[:1], values[2:])
+}
+
+func (run fleetRun) showsAvailability() bool { return run.first.showsAvailability }
+
 // cells returns the values of the columns in fleetHeader.
 func (run fleetRun) cells() []string {
 	row := run.first
@@ -185,7 +203,9 @@ func (run fleetRun) styles() []page.Style {
 
 // addFleetTable adds the table of runs, which are the result of arrangeRows.
 func addFleetTable(p *page.Page, runs []fleetRun) {
-	table := p.AddBlock(page.Block{Kind: page.TableBlock, Header: fleetHeader, WrapsLastColumn: true})
+	hasAvailability := slices.ContainsFunc(runs, fleetRun.showsAvailability)
+	table := p.AddBlock(page.Block{Kind: page.TableBlock, WrapsLastColumn: true})
+	table.Header = shownColumns(fleetHeader, hasAvailability)
 	fitsComment := selectForComment(runs)
 	omitted := 0
 	isRestHarmless := true
@@ -199,8 +219,8 @@ func addFleetTable(p *page.Page, runs []fleetRun) {
 			isRestHarmless = isRestHarmless && isHarmless
 			continue
 		}
-		table.Rows = append(table.Rows, run.cells())
-		table.CellStyles = append(table.CellStyles, run.styles())
+		table.Rows = append(table.Rows, shownColumns(run.cells(), hasAvailability))
+		table.CellStyles = append(table.CellStyles, shownColumns(run.styles(), hasAvailability))
 	}
 	if omitted > 0 {
 		p.AddIndented(2, "… and ", wording.GroupDigits(omitted), " more", wording.If(isRestHarmless, " that passed"))
@@ -237,10 +257,15 @@ func fleetSummary(rows []fleetRow, suppressed string) page.RichText {
 	isCheckedCluster := func(row fleetRow) bool {
 		return row.availability != "" && row.outcome.State != outcome.NotChecked
 	}
-	if outages := count(func(row fleetRow) bool { return row.availability == health.Outage }); outages > 0 {
+	hasAvailability := count(func(row fleetRow) bool { return row.showsAvailability }) > 0
+	switch outages := count(func(row fleetRow) bool { return row.availability == health.Outage }); {
+	case outages > 0:
 		state(page.Red.Span(wording.Count(outages, "outage")))
-	} else if count(isCheckedCluster) > 0 {
+	case count(isCheckedCluster) == 0:
+	case hasAvailability:
 		state("no outage found") // "no outage" would be an all-clear, which needs live state
+	default:
+		state("checked the metadata only")
 	}
 	add := func(label string, matches func(fleetRow) bool) {
 		if n := count(matches); n > 0 {
@@ -248,7 +273,9 @@ func fleetSummary(rows []fleetRow, suppressed string) page.RichText {
 		}
 	}
 	add("degraded", func(row fleetRow) bool { return row.availability == health.Degraded })
-	add("of unknown availability", func(row fleetRow) bool { return row.availability == health.ServiceUnknown })
+	if hasAvailability {
+		add("of unknown availability", func(row fleetRow) bool { return row.availability == health.ServiceUnknown })
+	}
 	add("with records lost", func(row fleetRow) bool { return row.data == health.Lost })
 	add("with data at risk", fleetRow.isAtRisk)
 

@@ -135,7 +135,7 @@
 - run: check unknown-node-in-full-capture.tar.gz
   exit: [1]
   json:
-    'captures.0.plan.#(stage=="repair")#|#.action': [trim-logs, no-known-repair]
+    'captures.0.plan.#(stage=="repair")#|#.action': [trim-logs]
 
 # All four logs are long, and the disks stay full after a trim until they are compacted.
 - run: check four-long-chains.tar.gz
