@@ -54,7 +54,7 @@ func withGap(gap documents.Gap) edit {
 	return func(s *snapshots.Snapshot) { s.Gaps = []documents.Gap{gap} }
 }
 
-func withOrigin(origin snapshots.Origin) edit {
+func withOrigin(origin snapshots.MetadataOrigin) edit {
 	return func(s *snapshots.Snapshot) { s.Origin = origin }
 }
 
@@ -106,7 +106,7 @@ func TestWhyUnchecked_ClassifiesDefectsOfBothDocuments(t *testing.T) {
 		},
 		outcome.Unreadable: {
 			"damaged file":            withGap(documents.Gap{Damaged: true}),
-			"conflicting node status": withOrigin(snapshots.Origin{HasStatusConflict: true}),
+			"conflicting node status": withOrigin(snapshots.MetadataOrigin{HasStatusConflict: true}),
 			"duplicate node id":       func(s *snapshots.Snapshot) { s.Nodes.HasDuplicateIDs = true },
 			"duplicate key in the nodes": func(s *snapshots.Snapshot) {
 				s.Anomalies = duplicateKey(documents.NodesConfig)
@@ -157,8 +157,8 @@ func TestWhyUnchecked_DistinguishesFailedFromPartialExport(t *testing.T) {
 			"file of unknown kind is null":  withGap(gap{Source: "file", KeyNotFound: true}),
 			"logs file without a document":  withGap(gap{Source: "file", Kind: documents.BifrostConfig}),
 			"nodes file without a document": withGap(gap{Source: "file", Kind: documents.NodesConfig}),
-			"capture script ran":            withOrigin(snapshots.Origin{HasCaptureRecord: true}),
-			"no node responded":             withOrigin(snapshots.Origin{NoNodeResponded: true}),
+			"capture script ran":            withOrigin(snapshots.MetadataOrigin{HasCaptureRecord: true}),
+			"no node responded":             withOrigin(snapshots.MetadataOrigin{NoNodeResponded: true}),
 		},
 	} {
 		for name, change := range edits {
@@ -178,7 +178,7 @@ func TestWhyUnchecked_DistinguishesFailedFromPartialExport(t *testing.T) {
 // A nodeset pasted from the output of restatectl, or the settings of a server, can be checked
 // without the log metadata. For a question about the whole cluster, they are a partial export.
 func TestWhyUnchecked_AcceptsPastedNodesetOrSettingsExceptForWholeCluster(t *testing.T) {
-	settings := snapshots.Origin{HasOnlySettings: true, OtherKinds: []documents.Kind{documents.ServerConfigs}}
+	settings := snapshots.MetadataOrigin{HasOnlySettings: true, OtherKinds: []documents.Kind{documents.ServerConfigs}}
 	for name, snapshot := range map[string]*snapshots.Snapshot{
 		"pasted nodeset of the registered N1": exportWith(t, withPasted(1), withoutLogs),
 		"settings of a server":                exportWith(t, withoutNodes, withOrigin(settings), withoutLogs),
@@ -199,7 +199,7 @@ func TestWhyUnchecked_AcceptsPastedNodesetOrSettingsExceptForWholeCluster(t *tes
 // and a table of nodes that lists only N1.
 func TestWhyUnchecked_RejectsInsufficientPastedOutputOrSettings(t *testing.T) {
 	omitSegments := func(s *snapshots.Snapshot) { s.Partial.LacksNodesets = true }
-	nodesDown := withOrigin(snapshots.Origin{ShowsNodesDown: true})
+	nodesDown := withOrigin(snapshots.MetadataOrigin{ShowsNodesDown: true})
 	for _, test := range []struct {
 		name  string
 		edits []edit
@@ -210,7 +210,7 @@ func TestWhyUnchecked_RejectsInsufficientPastedOutputOrSettings(t *testing.T) {
 		{"output omits segments", []edit{withPasted(1), omitSegments}, outcome.PartialExport},
 		{"output shows nodes that are down", []edit{withPasted(1), nodesDown}, outcome.PartialExport},
 		{"unknown value", []edit{withPasted(1), withUnknownValue}, outcome.NotUnderstood},
-		{"settings without a server", []edit{withOrigin(snapshots.Origin{HasOnlySettings: true})}, outcome.NoServer},
+		{"settings without a server", []edit{withOrigin(snapshots.MetadataOrigin{HasOnlySettings: true})}, outcome.NoServer},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			snapshot := exportWith(t, append(test.edits, withoutLogs)...)
@@ -250,7 +250,7 @@ func TestWhyUnchecked_PastedNodesStandInForFailedExport(t *testing.T) {
 // which only N1 can be checked.
 func TestNewCoverage_NamesDocumentsToExport(t *testing.T) {
 	const nodes, logs, both = "nodes_config", "bifrost_config", "bifrost_config nodes_config"
-	liveState := withOrigin(snapshots.Origin{HasLiveState: true})
+	liveState := withOrigin(snapshots.MetadataOrigin{HasLiveState: true})
 	looseFile := func(s *snapshots.Snapshot) { s.Inputs = []snapshots.Input{{}} }
 	nodesTable := func(s *snapshots.Snapshot) { s.Partial = &snapshots.PartialMetadata{HasAllNodes: true} }
 	for name, test := range map[string]struct {
@@ -287,10 +287,10 @@ func TestNewCoverage_AsksForNothingUnlessExportIsPartial(t *testing.T) {
 	for name, edits := range map[string][]edit{
 		"export of both documents":    nil,
 		"nothing exported":            {withoutNodes, withoutLogs},
-		"directory with live state":   {withoutLogs, withOrigin(snapshots.Origin{HasLiveState: true})},
-		"taken by the capture script": {withoutLogs, withOrigin(snapshots.Origin{HasCaptureRecord: true})},
-		"copy of a store":             {withoutLogs, withOrigin(snapshots.Origin{HasStore: true})},
-		"only settings":               {withoutLogs, withOrigin(snapshots.Origin{HasOnlySettings: true})},
+		"directory with live state":   {withoutLogs, withOrigin(snapshots.MetadataOrigin{HasLiveState: true})},
+		"taken by the capture script": {withoutLogs, withOrigin(snapshots.MetadataOrigin{HasCaptureRecord: true})},
+		"copy of a store":             {withoutLogs, withOrigin(snapshots.MetadataOrigin{HasStore: true})},
+		"only settings":               {withoutLogs, withOrigin(snapshots.MetadataOrigin{HasOnlySettings: true})},
 	} {
 		t.Run(name, func(t *testing.T) {
 			result := Result{Coverage: newCoverage(exportWith(t, edits...))}

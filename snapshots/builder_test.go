@@ -191,7 +191,7 @@ func TestFinish_AddsOneGapPerMissingKey(t *testing.T) {
 
 func TestFinish_AddsNoGapsIfNoMetadataIsExpected(t *testing.T) {
 	future := cluster.Release{Major: 99} // an unknown release is not a gap either
-	for name, origin := range map[string]Origin{
+	for name, origin := range map[string]MetadataOrigin{
 		"only settings":     {HasOnlySettings: true, NewestRelease: future},
 		"no node responded": {NoNodeResponded: true, NewestRelease: future},
 	} {
@@ -208,7 +208,7 @@ func TestFinish_AddsNoGapsIfNoMetadataIsExpected(t *testing.T) {
 
 func TestNewerRelease_ComesFromOriginIfNoMetadataIsExpected(t *testing.T) {
 	future := cluster.Release{Major: 99}
-	for name, origin := range map[string]Origin{
+	for name, origin := range map[string]MetadataOrigin{
 		"only settings":     {HasOnlySettings: true, NewestRelease: future},
 		"no node responded": {NoNodeResponded: true, NewestRelease: future},
 	} {
@@ -292,7 +292,7 @@ func TestIsFullyCaptured_GapMakesRepositoryIncomplete(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := Snapshot{
-				Origin: Origin{OtherKinds: []documents.Kind{documents.SnapshotRepository}}, // it was captured
+				Origin: MetadataOrigin{OtherKinds: []documents.Kind{documents.SnapshotRepository}}, // it was captured
 				Gaps:   []documents.Gap{{Kind: test.gapIn}},
 			}
 			if got := s.IsFullyCaptured(documents.SnapshotRepository); got != test.want {
@@ -317,7 +317,7 @@ func TestSnapshot_IdentityPrefersNodesConfiguration(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := Snapshot{Nodes: test.nodes, Origin: Origin{ClusterName: "origin"}}
+			s := Snapshot{Nodes: test.nodes, Origin: MetadataOrigin{ClusterName: "origin"}}
 			if got := s.ClusterName(); got != test.wantName {
 				t.Errorf("ClusterName() = %q, want %q", got, test.wantName)
 			}

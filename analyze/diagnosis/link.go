@@ -25,7 +25,7 @@ func conditionID(condition *health.Condition) actions.ProblemID {
 
 // link sets the Problems and the Goal of the numbered steps of the result. origins has an entry for
 // each of them.
-func (index *goalIndex) link(origins []*planner.Origin) {
+func (index *goalIndex) link(origins []*planner.StepOrigin) {
 	r := index.result
 	steps := slices.Concat(r.Steps, r.LaterSteps)
 	if len(steps) == 0 {
@@ -83,7 +83,7 @@ func (r *Result) problemsBehind(condition *health.Condition) []*analyze.Problem 
 // problemsOfStep returns the problems that step repairs, in ascending order. owners is the result
 // of problemsByGoal.
 func (index *goalIndex) problemsOfStep(
-	step actions.Step, origin *planner.Origin, owners [][]*analyze.Problem,
+	step actions.Step, origin *planner.StepOrigin, owners [][]*analyze.Problem,
 ) []actions.ProblemID {
 	var problems []*analyze.Problem
 	var conditions []actions.ProblemID
@@ -113,7 +113,7 @@ func (index *goalIndex) problemsOfStep(
 
 // linkUnexplainedOutages adds each outage that has no known cause, and no step of its own, to the
 // steps that repair a fault: any of them may end it.
-func (index *goalIndex) linkUnexplainedOutages(steps []actions.Step, origins []*planner.Origin) {
+func (index *goalIndex) linkUnexplainedOutages(steps []actions.Step, origins []*planner.StepOrigin) {
 	isForFault := func(goal int) bool {
 		fault := index.goals[goal].Fault
 		return fault != nil && fault.Kind.Topic() <= lint.TopicData

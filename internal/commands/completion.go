@@ -29,15 +29,15 @@ func completionCommand() commandSpec {
 	return commandSpec{name: "completion", argsUsage: strings.Join(supportedShells, "|"), run: runCompletion}
 }
 
-func runCompletion(call *invocation) error {
-	shell := call.Args().First()
-	if call.NArg() != 1 {
+func runCompletion(inv *invocation) error {
+	shell := inv.Args().First()
+	if inv.NArg() != 1 {
 		return usageErrorf("completion needs the name of a shell: %s", strings.Join(supportedShells, ", "))
 	} else if !slices.Contains(supportedShells, shell) {
 		return invalidChoiceError("completion: unknown shell", shell, supportedShells)
 	}
 	script, err := completionScripts.ReadFile("completions/" + shell)
-	call.print(string(script))
+	inv.print(string(script))
 	return err
 }
 

@@ -111,18 +111,18 @@ func TestFlags_OutputIsNeverAFormat(t *testing.T) {
 }
 
 func TestFlags_ListsMayBeCommaSeparatedOrRepeated(t *testing.T) {
-	c := newInvocation(Environment{})
+	inv := newInvocation(Environment{})
 	forEachCommand(func(path []string, command *cli.Command) {
 		for _, flag := range command.VisibleFlags() {
 			name := "--" + flag.Names()[0]
 			if !flag.(cli.DocGenerationFlag).TakesValue() {
 				continue
 			}
-			joined, err := c.reorderArgs(c.rootCommand(), append(path, name, "a,b"))
+			joined, err := inv.reorderArgs(inv.rootCommand(), append(path, name, "a,b"))
 			if err != nil {
 				t.Fatalf("reorderArgs(%s %s a,b) failed: %v", path, name, err)
 			}
-			repeated, err := c.reorderArgs(c.rootCommand(), append(path, name, "a", name+"=b"))
+			repeated, err := inv.reorderArgs(inv.rootCommand(), append(path, name, "a", name+"=b"))
 			_, addsUp := flag.(cli.DocGenerationSliceFlag)
 			if (err == nil) != addsUp {
 				t.Fatalf("reorderArgs(%s with %s twice) error = %v, want an error: %t", path, name, err, !addsUp)

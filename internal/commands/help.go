@@ -50,9 +50,9 @@ func loadHelp(fullName string, spec commandSpec) (usage, text string) {
 }
 
 func manCommand() commandSpec {
-	return commandSpec{name: "man", run: func(call *invocation) error {
-		page, err := call.App.ToManWithSection(1)
-		call.print(page)
+	return commandSpec{name: "man", run: func(inv *invocation) error {
+		page, err := inv.App.ToManWithSection(1)
+		inv.print(page)
 		return err
 	}}
 }

@@ -52,13 +52,13 @@ func (inv *invocation) findOriginRoots(root string) originRoots {
 }
 
 // originOf returns the origin of capture, which is zero if capture lies outside the roots.
-func (r originRoots) originOf(capture load.CaptureRef) analyze.Origin {
+func (r originRoots) originOf(capture load.CaptureRef) analyze.CaptureOrigin {
 	place := capture.Path
 	if inArchive := filepath.FromSlash(capture.FullName); strings.HasPrefix(inArchive, place) {
 		place = inArchive
 	}
 	relative := pathWithin(cmp.Or(r.portable, r.workDir), place)
-	return analyze.Origin{Path: relative, IsPortable: relative != "" && r.portable != ""}
+	return analyze.CaptureOrigin{Path: relative, IsPortable: relative != "" && r.portable != ""}
 }
 
 // locate returns all paths by which reports refer to capture. One that does not exist has only an

@@ -63,7 +63,7 @@ func (c *Capture) findUnknownValues() {
 	}
 }
 
-// findNewestRelease returns the value of snapshots.Origin.NewestRelease.
+// findNewestRelease returns the value of snapshots.MetadataOrigin.NewestRelease.
 func (c *Capture) findNewestRelease() cluster.Release {
 	releases := []cluster.Release{{}}
 	for _, config := range c.Configs {

@@ -44,15 +44,15 @@ func TestStoreDefects_ReportsOnlyWhatIsProved(t *testing.T) {
 
 func TestOriginMismatch_IgnoresMissingValues(t *testing.T) {
 	capture := testcapture.Open(t, "exports/healthy-3node-1.7.12")
-	own := repository.Origin{ClusterName: capture.Nodes.ClusterName, Fingerprint: capture.Nodes.Fingerprint}
+	own := repository.FileOrigin{ClusterName: capture.Nodes.ClusterName, Fingerprint: capture.Nodes.Fingerprint}
 	for name, test := range map[string]struct {
-		origin                          repository.Origin
+		origin                          repository.FileOrigin
 		nameDiffers, fingerprintDiffers bool
 	}{
 		"no values":         {},
 		"same cluster":      {origin: own},
-		"other name":        {origin: repository.Origin{ClusterName: "other"}, nameDiffers: true},
-		"other fingerprint": {origin: repository.Origin{Fingerprint: 77}, fingerprintDiffers: true},
+		"other name":        {origin: repository.FileOrigin{ClusterName: "other"}, nameDiffers: true},
+		"other fingerprint": {origin: repository.FileOrigin{Fingerprint: 77}, fingerprintDiffers: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			nameDiffers, fingerprintDiffers := integrity.OriginMismatch(capture, &test.origin)

@@ -55,7 +55,7 @@ func (r *Repository) selectPrefix(clusterName text.Untrusted, destination Destin
 	origins := r.Origins()
 	captured, _ := destination.among(rootsOf(origins))
 	if len(captured) == 0 {
-		captured = rootsOf(lists.Filter(origins, func(o *Origin) bool { return o.ClusterName == clusterName }))
+		captured = rootsOf(lists.Filter(origins, func(o *FileOrigin) bool { return o.ClusterName == clusterName }))
 	}
 	if len(captured) == 0 { // the files of another cluster are kept, to be reported as such
 		captured = rootsOf(origins)
@@ -76,13 +76,13 @@ func (r *Repository) selectPrefix(clusterName text.Untrusted, destination Destin
 func (r *Repository) IsElsewhere(source *text.Source) bool { return r != nil && r.elsewhere[source] }
 
 // Origins returns the origin of each captured file.
-func (r *Repository) Origins() []*Origin {
-	return append(lists.Map(r.Latest, func(l *LatestSnapshot) *Origin { return &l.Origin }),
-		lists.Map(r.Stored, func(s *StoredSnapshot) *Origin { return &s.Origin })...)
+func (r *Repository) Origins() []*FileOrigin {
+	return append(lists.Map(r.Latest, func(l *LatestSnapshot) *FileOrigin { return &l.FileOrigin }),
+		lists.Map(r.Stored, func(s *StoredSnapshot) *FileOrigin { return &s.FileOrigin })...)
 }
 
 // rootsOf returns the distinct path prefixes of those of origins whose paths have one.
-func rootsOf(origins []*Origin) []string {
-	origins = lists.Filter(origins, func(o *Origin) bool { return o.HasPathPartition })
-	return lists.SortedUnion(lists.Map(origins, func(o *Origin) string { return o.root }))
+func rootsOf(origins []*FileOrigin) []string {
+	origins = lists.Filter(origins, func(o *FileOrigin) bool { return o.HasPathPartition })
+	return lists.SortedUnion(lists.Map(origins, func(o *FileOrigin) string { return o.root }))
 }

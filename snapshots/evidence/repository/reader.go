@@ -175,10 +175,10 @@ func (r *Repository) Add(document *documents.RawDocument) {
 }
 
 // addLatest decodes the remaining fields of a latest.json.
-func (r *Repository) addLatest(document *documents.RawDocument, origin Origin, snapshot PartitionSnapshot) {
+func (r *Repository) addLatest(document *documents.RawDocument, origin FileOrigin, snapshot PartitionSnapshot) {
 	format := document.Fields.Get("version", "format of latest.json")
 	latest := &LatestSnapshot{
-		Origin:            origin,
+		FileOrigin:        origin,
 		PartitionSnapshot: snapshot,
 		Format:            format.Text().String(),
 		FormatPos:         format.Pos(),
@@ -193,10 +193,12 @@ func (r *Repository) addLatest(document *documents.RawDocument, origin Origin, s
 }
 
 // addStored decodes the remaining fields of a metadata.json.
-func (r *Repository) addStored(document *documents.RawDocument, origin Origin, snapshot PartitionSnapshot) {
+func (r *Repository) addStored(document *documents.RawDocument, origin FileOrigin, snapshot PartitionSnapshot) {
 	keys := document.Fields.Optional("key_range", "key range of the snapshot", nil).Object()
 	files := document.Fields.Optional("files", "files of the snapshot", nil)
-	stored := &StoredSnapshot{Origin: origin, PartitionSnapshot: snapshot, RangePos: keys.Pos(), FilesPos: files.Pos()}
+	stored := &StoredSnapshot{
+		FileOrigin: origin, PartitionSnapshot: snapshot, RangePos: keys.Pos(), FilesPos: files.Pos(),
+	}
 	start := keys.Get("start", "first key of the snapshot")
 	end := keys.Get("end", "last key of the snapshot")
 	stored.Start = text.Uint[uint64](start)
@@ -220,7 +222,7 @@ func (r *Repository) addStored(document *documents.RawDocument, origin Origin, s
 	r.Stored = append(r.Stored, stored)
 }
 
-func decodeOrigin(document *documents.RawDocument) (origin Origin, ok bool) {
+func decodeOrigin(document *documents.RawDocument) (origin FileOrigin, ok bool) {
 	origin.Document = document.Document
 	if file, under := documents.ParseRepositoryPath(string(document.Source.Name)); under {
 		origin.PathPartition = file.Partition
