@@ -120,6 +120,14 @@
 - run: whatif --replication 3 replication-needs-a-dead-node/healthy.tar.gz
   exit: [0]
   says: ['config set --log-replication']
+# Edited by hand: the documents seem to be of two clusters, so the capture does not show which nodes are up.
+- run: whatif --replication 3 replication-needs-a-dead-node/down.tar.gz
+  edit:
+    - {files: nodes_config.json, replace: '127\.0\.0\.12', with: '127.0.0.99'}
+    - {files: nodes_config.json, replace: '"version": \d+', with: '"version": 99'}
+  exit: [3]
+  says: ['two clusters']
+  never: ['config set']
 - run: whatif --replication 2 replication-needs-a-dead-node/down.tar.gz
   exit: [0]
 - run: whatif --replication 3 --without N3 replication-needs-a-dead-node/healthy.tar.gz
