@@ -24,7 +24,7 @@ func (m *model) blockingRepairs() actions.List {
 		return list
 	}
 	for _, p := range m.prohibitions() {
-		if len(p.Repairs) > 0 && p.Repairs[0].Do.Equal(remedies.MissingLogAction.Do) {
+		if len(p.Repairs) > 0 && p.Repairs[0].ForbidsChanges {
 			return p.Repairs
 		}
 	}
