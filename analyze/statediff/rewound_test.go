@@ -36,6 +36,7 @@ func TestRewoundLogs_Decisions(t *testing.T) {
 		{"unchanged", sealed, sealed, nil, false},
 		{"new segment", open, chain{first, second, segment(3, 20)}, nil, false},
 		{"trimmed", open, chain{second}, nil, false},
+		{"trimmed beyond the earlier end", open, chain{segment(3, 20)}, nil, false},
 		{"sealed", open, sealed, nil, false},
 		{"sealed and trimmed to its end", open, chain{marker(2, 20)}, nil, false},
 		{"continued after a seal", sealed, chain{first, second, segment(3, 20)}, nil, false},
@@ -50,6 +51,8 @@ func TestRewoundLogs_Decisions(t *testing.T) {
 		{"earlier index at the same LSN", open, chain{first, segment(1, 10)}, nil, true},
 		{"sealed at an earlier index", open, chain{first, marker(0, 10)}, nil, true},
 		{"later index at an earlier LSN", open, chain{first, segment(3, 5)}, nil, true},
+		{"later index at a later LSN", open, chain{first, segment(3, 15)}, nil, true},
+		{"the same, after more segments", open, chain{first, segment(3, 5), segment(4, 15)}, nil, true},
 
 		{"older export", open, chain{first}, func(s *State) { s.Versions.Logs-- }, false},
 		{"cut file", open, chain{first}, func(s *State) { s.logs = nil }, false},
