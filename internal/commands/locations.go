@@ -73,7 +73,7 @@ func (inv *invocation) locate(capture load.CaptureRef) (at analyze.Location) {
 	if place == "" {
 		return at
 	}
-	local, _ := filepath.Rel(resolvePath(absolutePath(".")), resolvePath(place)) // empty on another volume
+	local, _ := filepath.Rel(resolvePath(absolutePath(".")), resolveExisting(place)) // empty on another volume
 	root := inv.roots.portable
 	if !inv.roots.isExplicit {
 		root, at.LocalPath = enclosingRepository(place), filepath.ToSlash(local)
@@ -125,9 +125,17 @@ func pathOnDisk(path string) string {
 func pathWithin(root, path string) string {
 	relative, _ := filepath.Rel(root, path) // empty after an error
 	if root != "" && !filepath.IsLocal(relative) {
-		relative, _ = filepath.Rel(resolvePath(root), resolvePath(path))
+		relative, _ = filepath.Rel(resolvePath(root), resolveExisting(path))
 	}
 	return wording.If(filepath.IsLocal(relative), filepath.ToSlash(relative))
+}
+
+// resolveExisting is like resolvePath, but a link whose target does not exist keeps its own name.
+func resolveExisting(path string) string {
+	if resolved := resolvePath(path); pathExists(resolved) {
+		return resolved
+	}
+	return filepath.Join(resolvePath(filepath.Dir(path)), filepath.Base(path))
 }
 
 // enclosingRepository returns the root of the git repository that contains the absolute path, or
@@ -147,6 +155,9 @@ func enclosingRepository(path string) string {
 // withLocation returns failure with the location of capture.
 func (inv *invocation) withLocation(failure analyze.CaptureFailure, capture load.CaptureRef) analyze.CaptureFailure {
 	capture.Files = nil // a single file then stands for itself, and not for its directory
+	if file := pathOnDisk(capture.Path); capture.Path != "" && strings.HasPrefix(file, capture.Path) {
+		capture.Path = file // a search lists a compressed file without its extension
+	}
 	failure.Location = inv.locate(capture)
 	return failure
 }
