@@ -3,6 +3,7 @@ package page
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/lists"
@@ -42,6 +43,22 @@ type Span struct {
 
 // Span returns text in this style.
 func (s Style) Span(text string) Span { return Span{Text: text, Style: s} }
+
+// Prose is text of the program itself, with commands between backticks. It must contain no input,
+// because input may not add markup to a page.
+type Prose string
+
+// Spans returns text in this style, with its commands as code. A terminal keeps the backticks.
+func (s Style) Spans(text Prose) (spans RichText) {
+	for i, part := range strings.Split(string(text), "`") {
+		if i%2 == 0 {
+			spans = append(spans, s.Span(part))
+		} else {
+			spans = append(spans, s.TerminalSpan("`"+part+"`"), Span{Text: part, Style: Code, MarkupOnly: true})
+		}
+	}
+	return spans
+}
 
 // TerminalSpan is like Span, for decoration that Markdown and HTML omit.
 func (s Style) TerminalSpan(text string) Span {

@@ -7,6 +7,7 @@ import (
 
 	"restate-lint/analyze/gates/upgrade/compat"
 	"restate-lint/analyze/gates/upgrade/knownfaults"
+	"restate-lint/analyze/page"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
@@ -134,10 +135,10 @@ func newPrecautions(ends []string, list []knownfaults.Precaution) *Precautions {
 	if len(list) == 0 {
 		return nil
 	}
-	var rules []string
+	var rules []page.Prose
 	for _, group := range lists.GroupBy(list, func(p knownfaults.Precaution) string { return p.Rule }) {
 		reasons := slices.Compact(lists.Map(group, func(p knownfaults.Precaution) string { return p.Reason }))
-		rules = append(rules, wording.JoinNonEmpty(" ", group[0].Rule, wording.Join(reasons, " ")))
+		rules = append(rules, page.Prose(wording.JoinNonEmpty(" ", group[0].Rule, wording.Join(reasons, " "))))
 	}
 	return &Precautions{Until: wording.JoinAnd(lists.Without(ends, []string{""})), Rules: rules}
 }

@@ -16,6 +16,7 @@ import (
 	"restate-lint/analyze/page"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/given"
+	"restate-lint/internal/wording"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
@@ -108,7 +109,7 @@ func TestPrecautions_Decisions(t *testing.T) {
 				t.Fatal(err)
 			}
 			text := unwrappedText(report)
-			stated := strings.Join(cmp.Or(report.Precautions, &Precautions{}).Rules, " ")
+			stated := wording.Join(cmp.Or(report.Precautions, &Precautions{}).Rules, " ")
 			for _, phrase := range []string{dropped, undone, timer, scopes, afterwards} {
 				if got, want := strings.Contains(stated, phrase), slices.Contains(row.want, phrase); got != want {
 					t.Errorf("the precautions of the %s have %q: %t, want %t\n%s", report.Verdict, phrase, got, want, text)
