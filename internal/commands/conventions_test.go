@@ -21,7 +21,7 @@ var flagValues = map[string]string{
 	"without": "NODE,...", "node": "NODE,...", "partition": "ID,...", "since": "TIME", "until": "TIME",
 	"survey": "", "replication": "PROPERTY",
 	"documents": "", "nodes": "", "logs": "", "partitions": "", "services": "", "log": "ID", "loglet": "ID",
-	"dir": "DIR", "only": "all|new|resolved all|new", "key": "KEY,...", "allow-new-errors": "", "prune": "",
+	"dir": "DIR", "only": "all|new", "allow-new-errors": "", "prune": "",
 	"keep": "KIND,...", "names": "FILE",
 	"address": "URL,...", "server-config": "FILE", "data-dir": "DIR", "snapshots": "LOCATION", "server-log": "FILE",
 	"ingress-port": "PORT", "no-ingress-reads": "",
