@@ -70,7 +70,7 @@ func (op *operator) rollBackAfterCrash() {
 	op.verifyRollback(old)
 }
 
-// rollBackPastDeadNode upgrades two of three nodes from 1.7.12 to 1.8.1, and kills the second for good.
+// rollBackPastDeadNode upgrades two of three nodes from 1.7.12 to 1.8.1, and kills the second.
 // Under load, the operator starts it on the old release, as the refusal offers, and completes the rollback.
 func (op *operator) rollBackPastDeadNode() {
 	const old = "1.7.12"
