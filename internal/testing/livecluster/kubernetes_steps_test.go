@@ -96,12 +96,13 @@ func (s *statefulSet) awaitAllClear() { s.askUntilClear(func(recording.Step) {})
 func (s *statefulSet) repairByCommands() { s.askUntilClear(s.take) }
 
 // askUntilClear passes the steps of each report to take, until check exits with 0 and gives an
-// all-clear. Every partition must then have all its writes.
+// all-clear that is not provisional: while a follower catches up, the gates still say to wait. Every
+// partition must then have all its writes.
 func (s *statefulSet) askUntilClear(take func(recording.Step)) {
 	s.op.Eventually("get an all-clear", func() error {
 		s.op.settle()
 		answer := s.ask(recording.Expectation{})
-		if answer.IsClear {
+		if answer.IsClear && !answer.MustWait() {
 			return nil
 		}
 		for _, step := range (recording.Situation{}).Plan(answer) {
