@@ -53,14 +53,11 @@ func ObjectionTo(status *health.Status, list ...actions.Action) *Objection {
 	}))
 }
 
-// ChecksBefore returns what a plan that begins with action has the operator check first, because
-// the capture of status does not show it. A command that prints the change must print these too.
-func ChecksBefore(status *health.Status, action actions.Action) actions.Instructions {
+// FirstStep returns the step for action in a plan that begins with it. A command that prints the
+// change outside a plan must also print the preconditions of that step, and its warning.
+func FirstStep(status *health.Status, action actions.Action) actions.Step {
 	captured := capturedModel(status)
-	entry := definitionOf(action.Kind)
-	step := actions.Step{Checks: entry.checks(&captured, action.Args)}
-	entry.addChecks(&captured, &step, &action.Args)
-	return step.Preconditions
+	return definitionOf(action.Kind).instantiate(&captured, &action)
 }
 
 // objection describes the failure of p for an action with args.
