@@ -73,7 +73,7 @@ type content struct {
 	recorded      Window // when the capture itself says that it was taken
 	nodesModified Time
 	nodes         []cluster.NodeID // the first two that are not removed
-	storeValues   []stores.Value
+	storeValues   [][]stores.Value // shared with the stores
 }
 
 // NewSample returns the sample of a capture. Its time is the one that the capture recorded, or else
@@ -94,7 +94,7 @@ func NewSample(capture *evidence.Capture) *Sample {
 	contents.nodes = slices.Clone(contents.nodes[:min(len(contents.nodes), 2)])
 	for _, store := range capture.Stores {
 		if len(store.History) > 0 {
-			contents.storeValues = slices.Concat(contents.storeValues, store.History, store.Values)
+			contents.storeValues = append(contents.storeValues, store.History, store.Values)
 		}
 	}
 	return contents.sample(contents.source)

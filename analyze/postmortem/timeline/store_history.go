@@ -21,10 +21,11 @@ type versionRange struct{ first, last cluster.Version }
 // addStoreHistory adds the changes between the old values that copies of a metadata store retain.
 // Rules do not run on those values, because a store retains each document for a different time.
 func (h *historian) addStoreHistory(samples []*Sample) {
-	var values []stores.Value
+	var parts [][]stores.Value
 	for _, sample := range samples {
-		values = append(values, sample.storeValues...)
+		parts = append(parts, sample.storeValues...)
 	}
+	values := slices.Concat(parts...)
 	// All members of a metadata cluster use the same revision numbers. Object stores have none.
 	slices.SortStableFunc(values, func(a, b stores.Value) int { return cmp.Compare(a.Revision, b.Revision) })
 	latest := make(map[string]*observation)
