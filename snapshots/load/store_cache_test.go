@@ -53,7 +53,7 @@ func TestStoreCache_SharesStoresOnlyBetweenReadsOfTheSameFiles(t *testing.T) {
 		"no write-ahead log":        {without(".log"), without(".log"), false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			cache := new(load.StoreCache)
+			cache := &load.StoreCache{MaxBytes: 1 << 30}
 			if got := cachedStore(t, cache, test.first) == cachedStore(t, cache, test.second); got != test.want {
 				t.Errorf("the two reads share their store: %t, want %t", got, test.want)
 			}
@@ -64,7 +64,7 @@ func TestStoreCache_SharesStoresOnlyBetweenReadsOfTheSameFiles(t *testing.T) {
 func TestStoreCache_KeepsWhatWasReadDuringTheSearch(t *testing.T) {
 	backup := makeArchive(t, ".tar.gz", backupTree(t))
 	chdirToTempTree(t, fileTree{"a/1.tgz": backup, "a/2.tgz": backup, "b/1.tgz": backup, "b/2.tgz": backup})
-	cache := new(load.StoreCache)
+	cache := &load.StoreCache{MaxBytes: 1 << 30}
 	var early []*stores.Store
 	_, captures, err := load.Loader{OnUnpacked: func(c load.CaptureRef) {
 		early = append(early, cachedStore(t, cache, c))
@@ -79,5 +79,26 @@ func TestStoreCache_KeepsWhatWasReadDuringTheSearch(t *testing.T) {
 	kept := lists.Filter(captures, func(c load.CaptureRef) bool { return slices.Contains(early, cachedStore(t, cache, c)) })
 	if len(kept) != len(early) {
 		t.Errorf("%d captures have a store that was read during the search, want %d", len(kept), len(early))
+	}
+}
+
+func TestStoreCache_KeepsNoMoreThanMaxBytes(t *testing.T) {
+	backup := makeArchive(t, ".tar.gz", backupTree(t))
+	chdirToTempTree(t, fileTree{"1.tgz": backup, "2.tgz": backup})
+	first, second := mustFindOne(t, "1.tgz"), mustFindOne(t, "2.tgz")
+	store := onlyStore(t, mustRead(t, first))
+	cache := new(load.StoreCache)
+	for _, value := range slices.Concat(store.Values, store.History) {
+		cache.MaxBytes += 2 * int64(len(value.Payload)) // two stores need more than their payloads
+	}
+	isKept := func(found load.CaptureRef) bool {
+		earlier := cachedStore(t, cache, found)
+		return cachedStore(t, cache, found) == earlier
+	}
+	if !isKept(first) {
+		t.Error("the first store was decoded again, want it kept because it fits")
+	}
+	if isKept(second) {
+		t.Error("the second store was kept, want it decoded again because the cache is full")
 	}
 }
