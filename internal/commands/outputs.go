@@ -287,17 +287,17 @@ func (inv *invocation) writeAnswer(a page.Answer) error {
 // final summary.
 type reportWriter struct {
 	report.Tally
-	invocation *invocation
-	formats    []format.Format
-	printers   []format.Printer
-	hasTable   bool // a table on standard output summarizes the files
+	inv      *invocation
+	formats  []format.Format
+	printers []format.Printer
+	hasTable bool // a table on standard output summarizes the files
 }
 
 func (inv *invocation) openReport(options format.Options) (*reportWriter, error) {
 	if err := inv.openOutputs(options); err != nil {
 		return nil, err
 	}
-	r := &reportWriter{invocation: inv}
+	r := &reportWriter{inv: inv}
 	for _, o := range inv.outputs {
 		r.formats = append(r.formats, o.format)
 		r.printers = append(r.printers, o.format.NewPrinter(o.writer, o.options))
@@ -312,16 +312,16 @@ func (inv *invocation) openReport(options format.Options) (*reportWriter, error)
 func (r *reportWriter) writeResult(result *diagnosis.Result) {
 	r.Add(&result.Result)
 	if !r.hasTable {
-		r.invocation.printSummaryIfRedirected(func() string { return diagnosis.StatusLine(result) })
+		r.inv.printSummaryIfRedirected(func() string { return diagnosis.StatusLine(result) })
 	}
 	for _, printer := range r.printers {
-		r.invocation.reportIOError(printer.Result(result))
+		r.inv.reportIOError(printer.Result(result))
 	}
 }
 
 func (r *reportWriter) finish() {
 	analyze.SortFailures(r.Failures)
 	for _, printer := range r.printers {
-		r.invocation.reportIOError(printer.End(&r.Tally))
+		r.inv.reportIOError(printer.End(&r.Tally))
 	}
 }
