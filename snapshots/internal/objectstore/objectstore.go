@@ -167,7 +167,8 @@ func decodeBilrostEnvelope(data []byte) (version uint32, payload []byte, err err
 	if value.Err() == nil && value.Bytes(2) == nil {
 		return 0, nil, errors.New("the object has no value")
 	}
-	return uint32(min(value.Number(1), math.MaxUint32)), value.Bytes(2), value.Err()
+	payload = bytes.Clone(value.Bytes(2)) // a slice of data would keep the whole object in memory
+	return uint32(min(value.Number(1), math.MaxUint32)), payload, value.Err()
 }
 
 // decodeCBOREnvelope decodes the CBOR map {"version": "V1", "value": [{"version": number, "value":

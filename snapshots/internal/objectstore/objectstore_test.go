@@ -111,6 +111,19 @@ func TestRead_RealObjects(t *testing.T) {
 	}
 }
 
+func TestDecodeBilrostEnvelope_PayloadDoesNotRetainTheObject(t *testing.T) {
+	object := bytes.Clone(loadBucketFixture(t)["nodes_config"])
+	_, payload, err := decodeBilrostEnvelope(object[1:])
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := bytes.Clone(payload)
+	clear(object)
+	if !bytes.Equal(payload, want) {
+		t.Error("the payload changed with the object, want a copy")
+	}
+}
+
 func TestRead_SameValueInEveryEncoding(t *testing.T) {
 	for key, body := range loadBucketFixture(t) {
 		t.Run(key, func(t *testing.T) {

@@ -91,7 +91,7 @@ func readReplica(dir dbDir) *replica {
 	member.ClusterName, member.Fingerprint = parseClusterIdentity(member.values["nodes_config"].Payload)
 	member.store.ReadErrors = slices.Concat(dir.db.ReadErrors(), member.store.ReadErrors)
 	if i := slices.IndexFunc(member.store.ReadErrors, func(p stores.ReadError) bool { return p.TornWrite }); i >= 0 {
-		member.TornWrite = &member.store.ReadErrors[i]
+		member.TornWrite = new(member.store.ReadErrors[i])
 	}
 	return member
 }
