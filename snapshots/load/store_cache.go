@@ -2,6 +2,7 @@ package load
 
 import (
 	"path"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -16,12 +17,12 @@ import (
 // was decoded from their data directories, because replaying a write-ahead log can take seconds,
 // whereas the result has only metadata and no log records. It is safe for concurrent use.
 type StoreCache struct {
-	// MaxBytes limits the estimated size of all results. A full cache keeps no further result, and
-	// evicts none. With 0, it keeps nothing.
+	// MaxBytes limits the memory of all results. The cache does not keep a result that would exceed
+	// it, and evicts none. With 0, it keeps nothing.
 	MaxBytes int64
 
-	results      sync.Map     // from scanKey to storescan.Result
-	offeredBytes atomic.Int64 // of all results, including those that did not fit
+	results   sync.Map // from scanKey to storescan.Result
+	usedBytes atomic.Int64
 }
 
 // A scanKey identifies the input of a scan by its location, and its file names separated by NUL.
@@ -46,25 +47,42 @@ func (c *StoreCache) scan(capture CaptureRef, files []string) storescan.Result {
 	}
 	result := storescan.Read(capture.FS, files...)
 	// Some damage in an archive shows only while a file is read, so the next scan must meet it too.
-	if len(archiveReadErrors(capture.loc)) == 0 && c.offeredBytes.Add(estimateBytes(result)) <= c.MaxBytes {
-		c.results.Store(key, result)
+	if len(archiveReadErrors(capture.loc)) == 0 {
+		c.keepIfFits(key, result)
 	}
 	return result
 }
 
-// estimateBytes returns the approximate size of result in memory, which is never 0.
-func estimateBytes(result storescan.Result) int64 {
-	const entryBytes = 100 // of a loglet, a read error, or a value apart from its key and payload
-	entries, contentBytes := 1+len(result.Unreadable), 0
-	for _, store := range result.Stores {
-		for _, value := range slices.Concat(store.Values, store.History, store.Deleted) {
-			entries++
-			contentBytes += len(value.Key) + len(value.Payload)
+func (c *StoreCache) keepIfFits(key scanKey, result storescan.Result) {
+	size := referencedBytes(reflect.ValueOf(&key)) + referencedBytes(reflect.ValueOf(&result))
+	if c.usedBytes.Add(size) <= c.MaxBytes {
+		c.results.Store(key, result)
+	} else {
+		c.usedBytes.Add(-size)
+	}
+}
+
+// referencedBytes returns the size of the memory that v refers to through pointers, slices and
+// strings. It visits every field, because the input decides which of them are large. v must have no
+// cycles, maps or interfaces.
+func referencedBytes(v reflect.Value) (size int64) {
+	switch v.Kind() {
+	case reflect.String:
+		size = int64(v.Len())
+	case reflect.Pointer:
+		if !v.IsNil() {
+			size = int64(v.Type().Elem().Size()) + referencedBytes(v.Elem())
 		}
-		entries += len(store.ReadErrors)
-		if store.LogServer != nil {
-			entries += len(store.LogServer.Loglets)
+	case reflect.Struct:
+		for i := range v.NumField() {
+			size += referencedBytes(v.Field(i))
+		}
+	case reflect.Slice:
+		element := v.Type().Elem()
+		size = int64(v.Cap()) * int64(element.Size())
+		for i := 0; i < v.Len() && element.Kind() != reflect.Uint8; i++ {
+			size += referencedBytes(v.Index(i))
 		}
 	}
-	return int64(entries)*entryBytes + int64(contentBytes)
+	return size
 }

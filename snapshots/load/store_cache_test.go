@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"restate-lint/internal/lists"
+	"restate-lint/internal/testing/testrocksdb"
 	"restate-lint/snapshots/evidence/stores"
 	"restate-lint/snapshots/load"
 )
@@ -28,6 +29,13 @@ func cachedStore(t *testing.T, cache *load.StoreCache, found load.CaptureRef) *s
 		t.Fatalf("Read(%s) failed: %v", found.Name, err)
 	}
 	return onlyStore(t, capture)
+}
+
+// isKept reads found twice through cache, and reports whether both reads share their store.
+func isKept(t *testing.T, cache *load.StoreCache, found load.CaptureRef) bool {
+	t.Helper()
+	earlier := cachedStore(t, cache, found)
+	return cachedStore(t, cache, found) == earlier
 }
 
 func TestStoreCache_SharesStoresOnlyBetweenReadsOfTheSameFiles(t *testing.T) {
@@ -91,14 +99,30 @@ func TestStoreCache_KeepsNoMoreThanMaxBytes(t *testing.T) {
 	for _, value := range slices.Concat(store.Values, store.History) {
 		cache.MaxBytes += 2 * int64(len(value.Payload)) // two stores need more than their payloads
 	}
-	isKept := func(found load.CaptureRef) bool {
-		earlier := cachedStore(t, cache, found)
-		return cachedStore(t, cache, found) == earlier
-	}
-	if !isKept(first) {
+	if !isKept(t, cache, first) {
 		t.Error("the first store was decoded again, want it kept because it fits")
 	}
-	if isKept(second) {
+	if isKept(t, cache, second) {
 		t.Error("the second store was kept, want it decoded again because the cache is full")
+	}
+}
+
+func TestStoreCache_CountsRaftStateAndOnlyWhatItKeeps(t *testing.T) {
+	const maxBytes = 64 << 10
+	files := make(fileTree)
+	for dir, voters := range map[string]int{"large": maxBytes / 4, "small": 3} { // of 8 bytes each
+		server := new(testrocksdb.MetadataServer).Bootstrap(1, 1, 1, 1, slices.Repeat([]uint64{1}, voters)...)
+		for name, file := range server.Files(dir + "/replicated-metadata-server") {
+			files[name] = string(file.Data)
+		}
+		files[dir+"/nodes_config.json"] = smallNodes
+	}
+	chdirToTempTree(t, files)
+	cache := &load.StoreCache{MaxBytes: maxBytes}
+	if isKept(t, cache, mustFindOne(t, "large")) {
+		t.Error("the large store was kept, want it decoded again because its voters exceed the limit")
+	}
+	if !isKept(t, cache, mustFindOne(t, "small")) {
+		t.Error("the small store was decoded again, want it kept because the cache is empty")
 	}
 }
