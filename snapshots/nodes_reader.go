@@ -156,8 +156,9 @@ func (node *Node) decode(fields *text.Object) {
 		node.Generation = run
 	}
 
-	roles, areRolesRead := decodeRoles(fields.NotNull("roles", "role", true, &node.RolesPos))
-	node.Roles = roles
+	listed := fields.NotNull("roles", "role", true, &node.RolesPos)
+	roles, areRolesRead := decodeRoles(listed)
+	node.Roles, node.hasNoRoles = roles, areRolesRead && len(roles) == 0 && coversAllRoles(listed)
 	node.decodeStates(fields)
 	node.markUnread(FieldRoles, !areRolesRead)
 	if !areRolesRead && !fields.Get("log_server_config", "").Exists() { // only other roles may omit it
@@ -206,6 +207,13 @@ func decodeRoles(v text.Value) (list []cluster.Role, ok bool) {
 		return nil, false
 	}
 	return list, true
+}
+
+// coversAllRoles reports whether v, the roles of a node, is an array or has a column for each role.
+func coversAllRoles(v text.Value) bool {
+	return !v.InRow() || lists.All(cluster.Roles, func(role cluster.Role) bool {
+		return v.Object().Get(string(role), "").IsBool()
+	})
 }
 
 // decodeStates decodes the states of the node, whose roles must be set. Each state is nested in its

@@ -116,6 +116,7 @@ func reportReplicationOfOne(pass *diagnosis.Pass, single noderefs.Segments, serv
 		finding.Actions = actions.List{actions.RaiseReplication.For(twoCopies)}
 		if servers == 2 {
 			finding.Actions[0].Do = message.New("Add a third log server, then raise the replication to two copies.")
+			finding.Actions[0].AddsNodes = true
 			finding.Actions[0].Warning = message.New(
 				"Do not raise the replication with only two log servers: every write would need both of them.")
 		}

@@ -4,11 +4,15 @@ import (
 	"fmt"
 	"slices"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/rules/internal/advice"
+	"restate-lint/rules/internal/explains"
 	"restate-lint/rules/internal/inspect"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -21,7 +25,14 @@ var RoleMissing = &lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.NodesConfig},
-	Explains: []lint.Explanation{lint.Explain(lint.SameCluster, "single-point-of-failure", "partition-not-working")},
+	Explains: []lint.Explanation{
+		lint.Explain(lint.SameCluster, "single-point-of-failure", "partition-not-working"),
+		lint.Explain(lint.SameNode, "role-state-mismatch"),
+		explains.BlocksReconfiguration,
+	},
+	SimulateRepair: func(finding *lint.Finding, repair *lint.Repair) {
+		repair.Members = append(repair.Members, finding.MissingNodes...)
+	},
 	WithModel: diagnosis.Checks{
 		OnFault: diagnosis.Faults{health.MigratingMetadata: reportMigration},
 		Run:     checkRoleMissing,
@@ -39,7 +50,7 @@ func checkRoleMissing(pass *diagnosis.Pass) {
 		if slices.ContainsFunc(nodes, func(node *snapshots.Node) bool { return node.HasRole(role) }) {
 			continue
 		}
-		pass.Report(lint.Finding{
+		finding := lint.Finding{
 			Subject:  lint.DocumentSubject(documents.NodesConfig, string(role)),
 			Title:    fmt.Sprintf("No node has the %s role", role),
 			Observed: wording.Count(len(nodes), "node") + " without the role",
@@ -47,8 +58,21 @@ func checkRoleMissing(pass *diagnosis.Pass) {
 			Why:      inspect.EffectOfMissingRole(role),
 			Pos:      nodes[0].RolesPos,
 			Actions:  advice.NewRestart(nil, "Add the role {} to one or more nodes, and restart them.", role),
-		})
+		}
+		// The nodesets need their own members back, and not just any log server.
+		if former := formerLogServers(pass, nodes); role == cluster.RoleLogServer && len(former) > 0 {
+			finding.MissingNodes = former
+			finding.Actions = actions.AddLogServerRole.UnlessEmpty(message.Nodes(former...))
+		}
+		pass.Report(finding)
 	}
+}
+
+// formerLogServers returns those of nodes that Restate still uses as log servers, if none has the role.
+func formerLogServers(pass *diagnosis.Pass, nodes []*snapshots.Node) []cluster.NodeID {
+	return snapshots.NodeIDs(lists.Filter(nodes, func(node *snapshots.Node) bool {
+		return node.StorageState.IsActive() || hasFault(pass, node, health.FaultNoLogServerRole)
+	}))
 }
 
 func reportMigration(pass *diagnosis.Pass, _ *health.Condition) {
@@ -56,9 +80,11 @@ func reportMigration(pass *diagnosis.Pass, _ *health.Condition) {
 	pass.Report(lint.Finding{
 		Subject:  lint.DocumentSubject(documents.NodesConfig, "migration"),
 		Title:    "The metadata store is being migrated: no requests are processed",
-		Observed: "only the roles admin and metadata-server on " + wording.JoinAnd(nodes),
+		Observed: "no roles other than admin and metadata-server on " + wording.JoinAnd(nodes),
 		Expected: "workers and log servers",
 		Why:      "All nodes run with --metadata-migration-mode.",
 		Pos:      nodes[0].RolesPos,
+
+		MissingNodes: formerLogServers(pass, nodes),
 	})
 }

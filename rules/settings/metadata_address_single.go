@@ -6,6 +6,7 @@ import (
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/remedies"
+	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
@@ -34,18 +35,20 @@ func checkMetadataAddressSingle(pass *diagnosis.Pass) {
 	isLikeFirst := func(s *evidence.Setting) bool { return s.Hash == reported[0].Hash }
 	allAgree := len(reported) > 0 && lists.All(reported, isLikeFirst)
 	isClient := func(n *snapshots.Node) bool { return !n.HasRole(cluster.RoleMetadataServer) }
+	addresses := pass.Health.Evidence().MetadataAddresses()
 	for _, node := range nodes.Registered(isClient) {
-		setting := liveSetting(pass, node.ID, evidence.SettingMetadataAddresses)
+		setting := pass.Capture.Live.SettingOf(node.ID, evidence.SettingMetadataAddresses)
 		if !pass.Require(setting != nil || allAgree, documents.LiveConfig) {
 			continue
 		}
 		setting = cmp.Or(setting, reported[0])
-		listed := pass.Capture.MetadataServersIn(setting)
-		if len(listed) != 1 {
+		own := addresses[setting.Node]
+		if len(own.Servers) != 1 || own.LeadToServerWithout(own.Servers...) != sim.No {
 			continue
 		}
-		if others := lists.Filter(members, func(n *snapshots.Node) bool { return n != listed[0] }); len(others) > 0 {
-			reportSingleAddress(pass, node, listed[0], others, setting)
+		listed := nodes.Get(own.Servers[0])
+		if others := lists.Filter(members, func(n *snapshots.Node) bool { return n != listed }); len(others) > 0 {
+			reportSingleAddress(pass, node, listed, others, setting)
 		}
 	}
 }

@@ -123,8 +123,8 @@ func destinationsWithoutInterval(pass *diagnosis.Pass) []*evidence.Setting {
 	destinations := pass.Capture.Live.EnabledSettings(evidence.SettingSnapshotDestination)
 	return lists.Filter(destinations, func(destination *evidence.Setting) bool {
 		_, isWorker := slices.BinarySearch(workers, destination.Node)
-		records := liveSetting(pass, destination.Node, evidence.SettingSnapshotIntervalRecords)
-		time := liveSetting(pass, destination.Node, evidence.SettingSnapshotIntervalTime)
+		records := pass.Capture.Live.SettingOf(destination.Node, evidence.SettingSnapshotIntervalRecords)
+		time := pass.Capture.Live.SettingOf(destination.Node, evidence.SettingSnapshotIntervalTime)
 		if !isWorker || !pass.Require(records != nil, documents.LiveConfig) || !records.IsDisabled() {
 			return false
 		}

@@ -35,7 +35,7 @@ func checkNoSnapshotRepository(pass *diagnosis.Pass) {
 	workers := pass.Snapshot.Nodes.Registered(inspect.IsWorker)
 	var with, without []*evidence.Setting
 	for _, node := range workers {
-		switch setting := liveSetting(pass, node.ID, evidence.SettingSnapshotDestination); {
+		switch setting := pass.Capture.Live.SettingOf(node.ID, evidence.SettingSnapshotDestination); {
 		case setting == nil:
 			pass.MarkMissing(documents.LiveConfig)
 		case setting.IsDisabled():

@@ -183,11 +183,11 @@ func checkOperatorProvisioning(pass *diagnosis.Pass, config *serverconfig.Server
 	if !config.Container.OperatorProvisions || config.SyntaxErrorPos.Source != nil {
 		return
 	}
-	if config.IsDisabled(autoProvisionSetting) && config.IsSetInFile(autoProvisionSetting) {
+	if config.IsDisabled(evidence.SettingAutoProvision) && config.IsSetInFile(evidence.SettingAutoProvision) {
 		return
 	}
 	name := serverName(config)
-	reportSetting(pass, config, autoProvisionSetting, lint.Finding{
+	reportSetting(pass, config, evidence.SettingAutoProvision, lint.Finding{
 		Title:    "The Kubernetes operator rejects " + name + ": its config needs auto-provision = false",
 		Expected: "auto-provision = false in spec.config",
 		Why: "With autoProvision, the Kubernetes operator provisions the cluster. " +

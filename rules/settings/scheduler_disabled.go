@@ -54,7 +54,7 @@ func checkSchedulerDisabled(pass *diagnosis.Pass) {
 func reportSchedulerDisabled(pass *diagnosis.Pass, fault *health.Condition) {
 	finding := disabledSchedulerFinding()
 	finding.Title = inspect.TitleOf(pass, fault)
-	finding.Pos = liveSetting(pass, fault.Nodes[0], evidence.SettingDisableScheduler).Pos()
+	finding.Pos = pass.Capture.Live.SettingOf(fault.Nodes[0], evidence.SettingDisableScheduler).Pos()
 	pass.Report(finding)
 }
 

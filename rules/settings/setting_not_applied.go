@@ -97,7 +97,7 @@ func reportNotApplied(pass *diagnosis.Pass, config *serverconfig.Server, id clus
 		Expected: "the values in " + config.Source.Name.String(),
 		Why:      "The server has not reloaded the file, or reads a different file.",
 		Pos:      config.Pos(settings[0]),
-		Evidence: lint.EvidenceAt(liveSetting(pass, id, settings[0]).Pos(), "the value that %v runs with", id),
+		Evidence: lint.EvidenceAt(pass.Capture.Live.SettingOf(id, settings[0]).Pos(), "the value that %v runs with", id),
 		Actions:  actions.List{{Kind: actions.RestartWithChange, Do: sentence, Args: message.Nodes(id)}},
 	}, settings...))
 }

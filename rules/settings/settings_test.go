@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/serverconfig"
 )
 
@@ -13,7 +14,7 @@ import (
 // never match.
 func TestRules_NameOnlyKnownSettings(t *testing.T) {
 	names := slices.Concat(placeholderProneSettings, perNodeSettings, clusterWideSettings, otherMemorySettings,
-		comparableStringSettings, []string{rocksdbMemorySetting, autoProvisionSetting})
+		comparableStringSettings, []string{rocksdbMemorySetting, evidence.SettingAutoProvision})
 	for _, c := range contradictions {
 		names = slices.AppendSeq(append(names, c.setting), maps.Keys(c.conditions))
 	}

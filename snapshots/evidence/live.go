@@ -274,6 +274,12 @@ func (l *LiveState) SettingsOf(key string) []*Setting {
 	return elementPointers(sorted.EqualRange(cmp.Or(l, emptyLiveState).Settings, byKey))
 }
 
+// SettingOf returns the setting key of the node id, or nil if that node did not report it. The
+// receiver may be nil.
+func (l *LiveState) SettingOf(id cluster.NodeID, key string) *Setting {
+	return lists.FindFirst(l.SettingsOf(key), func(s *Setting) bool { return s.Node == id })
+}
+
 // EnabledSettings is like SettingsOf, but omits values that are false or null.
 func (l *LiveState) EnabledSettings(key string) []*Setting {
 	return slices.DeleteFunc(l.SettingsOf(key), (*Setting).IsDisabled)
@@ -297,6 +303,10 @@ const (
 	// JSON list of metadata store addresses
 	SettingMetadataAddresses = "metadata-client.addresses"
 )
+
+// SettingAutoProvision lets a server that starts without data create a new cluster. It is true by
+// default.
+const SettingAutoProvision = "auto-provision"
 
 // SettingDisableScheduler is the key of the maintenance option that keeps the partitions that a
 // node leads from running invocations (since Restate 1.7.6).

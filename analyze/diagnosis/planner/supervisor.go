@@ -45,12 +45,17 @@ func movesDataAside(model *model, args message.Args) {
 	model.movedAside = lists.SortedUnion(model.movedAside, args.Nodes)
 }
 
-// varyRemoveNodes has the operator keep the nodes down that no step has stopped.
+// varyRemoveNodes has the operator keep the nodes down that no step has stopped. It sends the command
+// to a node that stays, because the default address may be that of a stopped one.
 func varyRemoveNodes(entry *definition, model *model, args *message.Args) message.Message {
 	if !lists.IsSubset(args.Nodes, model.keptStopped) {
 		entry.addOwnCheck(checkTemplate{
 			text: "Make sure that nothing starts {any} again: a removed node would join under a new id.",
 		})
+	}
+	if peers := lists.Without(model.workingAdmins(), args.Nodes); len(peers) > 0 {
+		entry.command += " --address {}"
+		args.Text = safeAddress(model.nodes(), peers[0])
 	}
 	return nil
 }

@@ -50,9 +50,10 @@ func UnneededNodes(status *health.Status) []cluster.NodeID {
 	if len(unknowns) > 0 {
 		return nil
 	}
-	for _, client := range facts.Capture.MetadataClients() {
-		if client.ListsOnly(unused) {
-			unused = lists.Without(unused, client.Servers)
+	for id, addresses := range lists.SortedEntries(facts.MetadataAddresses()) {
+		isClient := !facts.Capture.Nodes.Get(id).HasRole(cluster.RoleMetadataServer)
+		if isClient && addresses.LeadToServerWithout(unused...) == sim.No {
+			unused = lists.Without(unused, addresses.Servers)
 		}
 	}
 	logServerShortage, workerShortage := RemovalShortages(status, unused...)

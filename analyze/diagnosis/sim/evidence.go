@@ -101,9 +101,6 @@ type Node struct {
 	Syncing bool
 	// Stalled is true if the log server has not stored a record 3 s after accepting it.
 	Stalled bool
-	// LacksLogServerRole is true if the node is known to run without the log-server role. It is
-	// false if no node has that role, which is the case during a metadata migration.
-	LacksLogServerRole bool
 	// MetadataStoreUnreachable is true if the node cannot reach an external metadata store, such as
 	// etcd, that other nodes can reach. The node keeps the partitions that it leads, but cannot
 	// take over others.
@@ -155,9 +152,6 @@ type Node struct {
 	departed        bool // the node stopped responding, so its earlier responses are outdated
 	replaced        bool // the node is dead, and another server responds at its address
 }
-
-// lacksRole reports whether the roles of the node were captured, and role is not among them.
-func (n *Node) lacksRole(role cluster.Role) bool { return len(n.Roles) > 0 && !n.HasRole(role) }
 
 // isStable reports whether the node is known to run, and is not flaky.
 func (n *Node) isStable() bool { return n.Running == Yes && !n.Flaky }

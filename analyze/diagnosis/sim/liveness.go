@@ -392,7 +392,7 @@ func (e *ClusterEvidence) isIsolatedInGossip(i int) bool {
 // just started refute nothing, because inferUnobservedLinks only assumes them.
 func (e *ClusterEvidence) showsClockSkew(i int) bool {
 	deadForPeer := false
-	cannotReportPeers := e.NodeStates[i].lacksRole(cluster.RoleAdmin)
+	cannotReportPeers := e.NodeStates[i].LacksRole(cluster.RoleAdmin)
 	for peer := range e.links {
 		incoming, outgoing := e.links[peer][i], e.links[i][peer]
 		isWitness := peer != i && !e.NodeStates[peer].recentlyStarted

@@ -17,10 +17,18 @@ func (e *ClusterEvidence) inferMaintenanceModes() {
 			e.hasDisabledScheduler = true
 		}
 	}
-	hasMigrationRoles := func(n Node) bool {
-		return len(n.Roles) == 2 && n.HasRole(cluster.RoleAdmin) && n.HasRole(cluster.RoleMetadataServer)
-	}
-	e.MigratingMetadata = len(e.NodeStates) > 0 && lists.All(e.NodeStates, hasMigrationRoles)
+	e.MigratingMetadata = lists.All(e.NodeStates, hasMigrationRoles) && slices.ContainsFunc(e.NodeStates, hasDroppedRole)
+}
+
+// hasMigrationRoles reports whether n has none of the roles that migration mode drops.
+func hasMigrationRoles(n Node) bool {
+	return n.LacksRole(cluster.RoleWorker) && n.LacksRole(cluster.RoleLogServer) && n.LacksRole(cluster.RoleHTTPIngress)
+}
+
+// hasDroppedRole reports whether n, which has the roles of a migration, must have had others. In a new
+// cluster whose admin nodes started first, no node has.
+func hasDroppedRole(n Node) bool {
+	return len(n.Roles) == 0 || n.StorageState.IsActive() || n.WorkerState.IsActive()
 }
 
 // runsInvocationsIn reports whether maintenance options let the leader of a partition in component

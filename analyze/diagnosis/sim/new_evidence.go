@@ -146,7 +146,7 @@ func (e *ClusterEvidence) newLogState(log *snapshots.Log) *logState {
 // log waits to retry an append. Log servers that could not be queried may have the record.
 func (e *ClusterEvidence) showsSequencerInBackoff(log *logState) bool {
 	sequencer := e.Node(log.tail().Sequencer.ID)
-	sequencerIsNoLogServer := sequencer != nil && sequencer.lacksRole(cluster.RoleLogServer)
+	sequencerIsNoLogServer := sequencer != nil && sequencer.LacksRole(cluster.RoleLogServer)
 	mayBeCommitted := func(hasRecord func(cluster.NodeID) bool) bool {
 		mayHaveRecord := func(m cluster.Member) bool { return hasRecord(m.Node) || e.mayHoldUnreportedRecords(m.Node) }
 		quorum := e.quorumOf(log.Tail().Placement)
@@ -170,8 +170,6 @@ func (e *ClusterEvidence) mayHoldUnreportedRecords(id cluster.NodeID) bool {
 // store, reaches an external metadata store, and accepts records.
 func (e *ClusterEvidence) inferRoleStates() {
 	reportedMembers := e.Capture.Observations.MetadataMembers()
-	// During a metadata migration, all nodes run without their other roles.
-	hasLogServers := slices.ContainsFunc(e.NodeStates, func(n Node) bool { return n.HasRole(cluster.RoleLogServer) })
 	syncing, stalled := e.Capture.Progress.Backlogs()
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]
@@ -181,9 +179,8 @@ func (e *ClusterEvidence) inferRoleStates() {
 		}
 		node.MetadataStoreUnreachable = e.Capture.MetadataStore.IsExternal &&
 			slices.Contains(e.Capture.Record.NodesWithoutStoreAccess(), node.ID)
-		node.LacksLogServerRole = hasLogServers && node.lacksRole(cluster.RoleLogServer)
 		node.Syncing, node.Stalled = syncing[node.ID], stalled[node.ID]
-		storesNothing := node.Stalled || node.LacksLogServerRole || e.Capture.Live.RejectsWrites(node.ID)
+		storesNothing := node.Stalled || node.LacksRole(cluster.RoleLogServer) || e.Capture.Live.RejectsWrites(node.ID)
 		node.AcceptsRecords = !node.Starting && !storesNothing
 	}
 }

@@ -89,7 +89,7 @@ func (e *ClusterEvidence) lastElectedLeader(id cluster.PartitionID) (leader clus
 // accepts a placement that names such a node.
 func (e *ClusterEvidence) lacksWorkerRole(id cluster.NodeID) bool {
 	node := e.Node(id)
-	return node != nil && node.lacksRole(cluster.RoleWorker)
+	return node != nil && node.LacksRole(cluster.RoleWorker)
 }
 
 // queriedAllRunning reports whether some of nodes reported the status of their processors, and all

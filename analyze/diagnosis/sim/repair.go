@@ -179,7 +179,7 @@ func (s *Scenario) mayStoreNextRecords(id cluster.NodeID, partition *snapshots.P
 		}
 	}
 	node := s.evidence.Node(id)
-	return node != nil && !node.lacksRole(cluster.RoleLogServer)
+	return node != nil && !node.LacksRole(cluster.RoleLogServer)
 }
 
 // mayTakePartInLeading reports whether node id is the leader, the sequencer or a replica of
@@ -196,7 +196,7 @@ func (s *Scenario) mayTakePartInLeading(id cluster.NodeID, partition *snapshots.
 	case s.evidence.IsVoter(id) && s.HasMetadataQuorum() != Yes:
 		return true
 	}
-	return !state.ReplicasKnown && node != nil && !node.lacksRole(cluster.RoleWorker)
+	return !state.ReplicasKnown && node != nil && !node.LacksRole(cluster.RoleWorker)
 }
 
 // partitionAfterRepair returns the state of partition after repair, with the stalls and start

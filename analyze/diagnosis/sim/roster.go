@@ -33,7 +33,7 @@ func (e *ClusterEvidence) newRoster() *roster {
 	// a query may omit the column of a role
 	document := e.EffectiveNodes.Document
 	showsAllRoles := document != nil && document.Kind == documents.NodesConfig &&
-		!slices.ContainsFunc(e.NodeStates, func(n Node) bool { return len(n.Roles) == 0 })
+		!slices.ContainsFunc(e.NodeStates, func(n Node) bool { return !n.ShowsRoles() })
 	showsIngressRole := hasIngress || showsAllRoles
 	result.needsIngressRole = e.release.Has(cluster.IngressNeedsRole) && showsIngressRole
 	_, result.allListed = e.EffectiveNodes.UnreadableIDs()

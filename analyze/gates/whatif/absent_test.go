@@ -31,7 +31,7 @@ func TestNewReplicationReport_NamesDangerOfAbsentMember(t *testing.T) {
 		offers, warns bool
 	}{
 		"healthy":                  {nodeset: []uint32{1, 2, 3}, offers: true},
-		"node down":                {nodeset: []uint32{1, 2, 3}, down: []string{"N2"}, offers: true},
+		"node down":                {nodeset: []uint32{1, 2, 3}, down: []string{"N2"}},
 		"member absent":            {nodeset: []uint32{1, 2, 7}, offers: true, warns: true},
 		"member absent, node down": {nodeset: []uint32{1, 2, 7}, down: []string{"N2"}, warns: true},
 	} {
@@ -43,7 +43,7 @@ func TestNewReplicationReport_NamesDangerOfAbsentMember(t *testing.T) {
 			if got := strings.Contains(text, "config set"); got != test.offers {
 				t.Errorf("the report offers the command: %t, want %t:\n%s", got, test.offers, text)
 			}
-			if got := strings.Contains(text, "acknowledged"); got != test.warns {
+			if got := strings.Contains(strings.Join(strings.Fields(text), " "), "can lose acknowledged"); got != test.warns {
 				t.Errorf("the report warns of losing acknowledged writes: %t, want %t:\n%s", got, test.warns, text)
 			}
 		})

@@ -91,7 +91,8 @@ var blockerDocs = map[BlockerKind]struct{ meaning, remedy string }{
 	},
 	BlockedByMetadataAddress: {
 		meaning: "Another node has no metadata server of its own, and its `metadata-client.addresses` lists only " +
-			"servers that are leaving. That node would keep running, but could not rejoin after a restart.",
+			"servers that are leaving or were removed. That node would keep running, " +
+			"but could not rejoin after a restart.",
 		remedy: "Add the addresses of the remaining metadata servers to that setting, and restart that node.",
 	},
 	BlockedByReplicaSet: {

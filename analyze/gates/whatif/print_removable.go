@@ -96,6 +96,9 @@ func addManifestMatch(p *page.Page, match *ManifestMatch) {
 		p.AddLine("Not checked: the roles of ", wording.JoinAnd(match.UnknownRoles),
 			", which the manifest does not show. Set RESTATE_ROLES in it.")
 	}
+	if match.addressCheck != nil {
+		p.AddLine(match.addressCheck.String())
+	}
 	for _, loss := range match.LostRoles {
 		p.AddSection(loss.Node.String()+" without "+wording.JoinAnd(loss.Roles), ": ",
 			removalVerdictStyles[loss.Verdict].Span(string(loss.Verdict)))

@@ -125,7 +125,7 @@ func newRemovalChecker(capture *evidence.Capture, checks []*lint.Rule, ids []clu
 		references: noderefs.ForNodes(capture.Snapshot, ids...),
 	}
 	checker.scenarios = checker.status.Evidence().Scenarios()
-	checker.metadataClients = capture.MetadataClients()
+	checker.addresses = checker.status.Evidence().MetadataAddresses()
 	checker.data = newPartitionData(checker.status)
 	checker.recordMissingEvidence()
 	checker.recordMissingDataEvidence(ids)

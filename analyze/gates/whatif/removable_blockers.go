@@ -75,10 +75,10 @@ type removalChecker struct {
 	undecided  analyze.UndecidedParts
 	references *noderefs.Index
 	data       partitionData
-	// metadataClients omits the nodes that are selected for removal.
-	metadataClients []evidence.MetadataClient
-	// leavingServers are selected for removal, or lose the metadata-server role.
-	leavingServers []cluster.NodeID
+	addresses  map[cluster.NodeID]sim.MetadataAddresses
+	// removed are selected for removal. leavingServers also has the nodes that lose the
+	// metadata-server role.
+	removed, leavingServers []cluster.NodeID
 	// the remaining nodes are known, and few enough, to simulate a removal
 	canSimulate bool
 	// needsDeadNodes is true once recordNeededDeadNodes has added its reason to undecided.

@@ -7,11 +7,12 @@ import (
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/remedies"
+	"restate-lint/analyze/diagnosis/sim"
+	"restate-lint/analyze/message"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/evidence"
 )
 
 // This file has the blockers that only a change of another node resolves.
@@ -44,23 +45,37 @@ func awaitsOtherNodes(blocker Blocker) bool {
 // selectLeaving records that the nodes removed leave together, while the nodes demoted lose the
 // metadata-server role. Without it, each node is assumed to leave alone.
 func (r *removalChecker) selectLeaving(removed, demoted []cluster.NodeID) {
-	r.leavingServers = lists.SortedUnion(removed, demoted)
-	r.metadataClients = slices.DeleteFunc(r.metadataClients, func(client evidence.MetadataClient) bool {
-		return slices.Contains(removed, client.Node)
-	})
+	r.removed, r.leavingServers = removed, lists.SortedUnion(removed, demoted)
 }
 
-// addAddressBlocker adds a blocker if a node that stays could not start without the metadata server
-// id.
+// isBuiltInServer reports whether the node id runs a server of the built-in metadata store.
+func (r *removalChecker) isBuiltInServer(id cluster.NodeID) bool {
+	return !r.capture.MetadataStore.IsExternal && r.capture.Nodes.Get(id).HasRole(cluster.RoleMetadataServer)
+}
+
+// stayingServers returns the metadata servers that are not selected to leave, in ascending order.
+func (r *removalChecker) stayingServers() []cluster.NodeID {
+	return diagnosis.NodeIDs(r.capture.Nodes.Registered(func(node *snapshots.Node) bool {
+		return r.isBuiltInServer(node.ID) && !slices.Contains(r.leavingServers, node.ID)
+	}))
+}
+
+// addAddressBlocker adds a blocker if id is a metadata server, and a node that stays and has none of its
+// own could not start afterwards. Of several leaving servers, those that the node lists get the blocker.
 func (r *removalChecker) addAddressBlocker(blockers *blockerSummaries, id cluster.NodeID) {
+	if !r.isBuiltInServer(id) {
+		return
+	}
 	leaving := append([]cluster.NodeID{id}, r.leavingServers...)
 	var clients []cluster.NodeID
-	for _, client := range r.metadataClients {
-		if slices.Contains(client.Servers, id) && client.ListsOnly(leaving) {
-			clients = append(clients, client.Node)
+	for client, addresses := range r.addresses {
+		listsOnlyOthers := len(addresses.Servers) > 0 && !slices.Contains(addresses.Servers, id)
+		if !listsOnlyOthers && !r.isBuiltInServer(client) && !slices.Contains(r.removed, client) &&
+			addresses.LeadToServerWithout(leaving...) == sim.No {
+			clients = append(clients, client)
 		}
 	}
-	if len(clients) > 0 {
+	if slices.Sort(clients); len(clients) > 0 {
 		message := wording.JoinAnd(clients) + " could not rejoin after a restart, " +
 			"because metadata-client.addresses lists no metadata server that stays"
 		*blockers = append(*blockers, Blocker{Kind: BlockedByMetadataAddress, Nodes: clients, Message: message})
@@ -70,11 +85,30 @@ func (r *removalChecker) addAddressBlocker(blockers *blockerSummaries, id cluste
 // addressActions returns the actions that give clients the addresses of the metadata servers that
 // stay. It returns nil if there is none yet, in which case the plan adds one for the next report.
 func (r *removalChecker) addressActions(clients []cluster.NodeID) actions.List {
-	staying := diagnosis.NodeIDs(r.capture.Nodes.Registered(func(node *snapshots.Node) bool {
-		return node.HasRole(cluster.RoleMetadataServer) && !slices.Contains(r.leavingServers, node.ID)
-	}))
+	staying := r.stayingServers()
 	if len(staying) == 0 {
 		return nil
 	}
 	return actions.List{remedies.ExtendMetadataAddresses(staying, clients...)}
+}
+
+// addressCheck returns the sentences that name the nodes whose addresses are not known to lead to a
+// metadata server that stays. It returns nil if there is none, or if no server leaves. A metadata
+// server needs the address of another one, but only after it has lost its disk.
+func (r *removalChecker) addressCheck() message.Message {
+	staying := r.stayingServers()
+	if len(staying) == 0 || !slices.ContainsFunc(r.leavingServers, r.isBuiltInServer) {
+		return nil
+	}
+	inDoubt := snapshots.NodeIDs(r.capture.Nodes.Registered(func(node *snapshots.Node) bool {
+		isOnlyServer := len(staying) == 1 && staying[0] == node.ID
+		return !isOnlyServer && !slices.Contains(r.removed, node.ID) &&
+			r.addresses[node.ID].LeadToServerWithout(append([]cluster.NodeID{node.ID}, r.leavingServers...)...) != sim.Yes
+	}))
+	if len(inDoubt) == 0 {
+		return nil
+	}
+	return message.New("Check that metadata-client.addresses of {} leads to a metadata server that stays ({}), "+
+		"other than the node itself. Otherwise that node may not join again after a restart or a lost disk.",
+		inDoubt, staying)
 }

@@ -2,10 +2,12 @@ package whatif
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/given"
 	"restate-lint/internal/testing/invariant"
@@ -48,6 +50,11 @@ func TestAddressBlocker_Decisions(t *testing.T) {
 		{"one of two servers", listsAddresses(t, 4, 5), "N5", false},
 		{"both of two servers", listsAddresses(t, 4, 5), "N4 N5", true},
 		{"beside a load balancer", listsAddresses(t, 5, 9), "N5", false},
+		{"beside a removed server", given.All(listsAddresses(t, 4, 5), given.Removed(4)), "N5", true},
+		{"beside a removed server and a load balancer", given.All(listsAddresses(t, 4, 5, 9), given.Removed(4)), "N5", false},
+		{"a load balancer, after a removal", given.All(listsAddresses(t, 9), given.Removed(4)), "N5", false},
+		{"no server is left in the list", given.All(listsAddresses(t, 3, 4), given.Removed(4)), "N5", true},
+		{"the leaving node is no server", given.All(listsAddresses(t, 3), given.LacksRole("metadata-server", 5)), "N5", false},
 		{"the client leaves too", onlyN5, "N3 N5", false},
 		{"the client did not report", given.All(onlyN5, unreported), "N5", false},
 		{"settings not captured", nil, "N5", false},
@@ -60,6 +67,55 @@ func TestAddressBlocker_Decisions(t *testing.T) {
 				t.Errorf("N5 has the blockers %v, want %s: %t", blockers, BlockedByMetadataAddress, row.want)
 			}
 		})
+	}
+}
+
+// N5 leaves, and N3 is the only node without a metadata server. All nodes list the same addresses.
+func TestAddressCheck_Decisions(t *testing.T) {
+	for _, row := range []struct {
+		name string
+		fact given.Fact
+		want string // the nodes that the check names
+	}{
+		{"two servers that stay", listsAddresses(t, 1, 2, 5), ""},
+		{"a server lists only itself", listsAddresses(t, 1, 5), "N1"},
+		{"a load balancer", listsAddresses(t, 9), "N1, N2, N3 and N4"},
+		{"a load balancer and two servers that stay", listsAddresses(t, 1, 2, 9), ""},
+		{"settings not captured", nil, "N1, N2, N3 and N4"},
+		{"settings not captured, and the server is down", given.Down(5), "N1, N2, N3 and N4"},
+		{"settings not captured, and one server stays", given.All(
+			given.LacksRole("metadata-server", 2, 4), given.Metadata("standby", 2, 4)), "N2, N3 and N4"},
+		{"the leaving node is no server", given.LacksRole("metadata-server", 5), ""},
+		{"external store", given.All(given.ExternalStore, listsAddresses(t, 9)), ""},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			removal := reportOnRemoving(t, given.All(clientN3, row.fact), "N5").Nodes[0]
+			if removal.Verdict != RemovalSafe {
+				t.Fatalf("the verdict is %s, want %s", removal.Verdict, RemovalSafe)
+			}
+			var got string
+			first := slices.IndexFunc(removal.Steps, func(step actions.Step) bool {
+				return step.Action == actions.StopNodes || step.Action == actions.RemoveNodes
+			})
+			for _, check := range removal.Steps[first].Preconditions {
+				if match := addressCheckPattern.FindStringSubmatch(check.Text.String()); match != nil {
+					got = match[1]
+				}
+			}
+			if got != row.want {
+				t.Errorf("the check names %q, want %q", got, row.want)
+			}
+		})
+	}
+}
+
+var addressCheckPattern = regexp.MustCompile(`metadata-client\.addresses of (.*) leads`)
+
+func TestRemoveNodes_AsksNodeThatStays(t *testing.T) {
+	steps := reportOnRemoving(t, nil, "N5").Nodes[0].Steps
+	want := "restatectl nodes remove --nodes N5 --address " + string(given.Cluster(t).Nodes.Get(1).Address)
+	if got := steps[len(steps)-1].Command.String(); got != want {
+		t.Errorf("the last command is %q, want %q", got, want)
 	}
 }
 

@@ -84,9 +84,13 @@ func (r *removalChecker) repositoryActions(leaving diagnosis.NodeList, goals []r
 // stopAndRemoveActions returns the last actions of a safe removal.
 func (r *removalChecker) stopAndRemoveActions(leaving diagnosis.NodeList) actions.List {
 	running := slices.DeleteFunc(slices.Clone(leaving), r.status.IsUnresponsive)
-	return slices.Concat(
+	list := slices.Concat(
 		actions.StopNodes.UnlessEmpty(message.Nodes(running...)),
 		actions.RemoveNodes.UnlessEmpty(message.Nodes(leaving...)))
+	if check := r.addressCheck(); check != nil && len(list) > 0 {
+		list[0].Preconditions = actions.Instructions{{Text: check}}
+	}
+	return list
 }
 
 // recheckActions returns the last action of a blocked removal of all nodes, unless none is left to

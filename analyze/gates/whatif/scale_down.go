@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -33,6 +34,9 @@ type ManifestMatch struct {
 	UnknownRoles []cluster.NodeID `json:"unknown_roles,omitempty"`
 	// Unknown says why the manifest cannot be matched, and is empty if it can.
 	Unknown string `json:"unknown,omitempty"`
+
+	// addressCheck is what to check before a node loses the metadata-server role. It may be nil.
+	addressCheck message.Message
 }
 
 // A RoleLoss is the verdict on restarting a node without some of its roles.
@@ -84,6 +88,9 @@ func NewScaleDownReport(
 	checker := newRemovalChecker(capture, checks, affected)
 	checker.selectLeaving(match.Dropped, match.nodesLosing(cluster.RoleMetadataServer))
 	checker.evaluateRoleLosses(&match)
+	if len(match.Dropped) == 0 { // otherwise the steps have the check
+		match.addressCheck = checker.addressCheck()
+	}
 	report := checker.evaluateRemovals(version, match.Dropped)
 	isChecked := analyze.WhyClusterUnchecked(capture.Snapshot) == nil && checker.checked.RuleFailure() == nil
 	if len(affected) == 0 && isChecked { // no verdict needs further evidence

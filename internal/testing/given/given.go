@@ -274,10 +274,15 @@ func IngressTimesOut(ids ...int) Fact {
 }
 
 // Setting makes all nodes report one setting.
-func Setting(key, value string) Fact {
+func Setting(key, value string) Fact { return Settings(map[string]string{key: value}) }
+
+// Settings makes all nodes report the settings in values, by their keys.
+func Settings(values map[string]string) Fact {
 	var rows []any
-	for id := 1; id <= nodeCount; id++ {
-		rows = append(rows, row(id, object{"key": key, "value": value}))
+	for _, key := range slices.Sorted(maps.Keys(values)) {
+		for id := 1; id <= nodeCount; id++ {
+			rows = append(rows, row(id, object{"key": key, "value": values[key]}))
+		}
 	}
 	return func(d *draft) { d.files["restatectl/sql-config.json"] = rows }
 }

@@ -78,6 +78,8 @@ func (s Step) CommandForAnyNode() string {
 	command, selectsNode := strings.CutPrefix(s.Command, planner.WithoutAddressVariable)
 	if selectsNode {
 		command, _, _ = strings.Cut(command, " --single-address ")
+	} else if s.Action == actions.RemoveNodes {
+		command, _, _ = strings.Cut(command, " --address ")
 	}
 	return command
 }

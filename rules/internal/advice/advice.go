@@ -117,3 +117,11 @@ func ExportMetadata(snapshot *snapshots.Snapshot) actions.List {
 		Command: MetadataGetCommand(documents.NodesConfig),
 	}}
 }
+
+// AddNodes is like New for an instruction that has the operator add nodes to an existing cluster, at
+// any time. Its step says how they join the cluster.
+func AddNodes(instruction message.Template, values ...any) actions.List {
+	list := New(actions.EditConfiguration, instruction, values...)
+	list[0].AddsNodes = true
+	return list
+}

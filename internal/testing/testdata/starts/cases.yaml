@@ -48,7 +48,7 @@
   json:
     captures.0.health.service: outage
     captures.0.health.data: unknown
-  says: ['Add the role log-server', 'Keep all disks and snapshots']
+  says: ['Add log-server to the roles of N1', 'Keep all disks and snapshots']
 
 # A copy of that node has all roles, but not its directory db. It has sealed its logs.
 - run: check really-lost.tar.gz

@@ -1,0 +1,144 @@
+# Restate 1.7.12, with N3 of three nodes killed. After a change to one copy, two of four partitions were down until
+# N3 returned. With one of four nodes killed, Restate 1.8.1 served every request after a change to three copies.
+- run: whatif --replication 1 one-copy-beside-a-dead-node/down.tar.gz
+  exit: [1]
+  never: ['config\s+set\s+--log-replication']
+- run: whatif --replication 3 one-copy-beside-a-dead-node/four.tar.gz
+  exit: [0]
+  says: ['config\s+set\s+--log-replication']
+
+# Three healthy nodes with two copies, on Restate 1.7.12.
+- run: whatif --replication 1 one-copy-is-called-survivable/capture.tar.gz
+  exit: [0, 1]
+  says: ['(?i)(one|single|only)\s+copy|(records|writes|data)\s+(are|is|would\s+be|can\s+be|may\s+be)\s+lost|loses?\s+(acknowledged|records|data)']
+- run: whatif --replication 3 one-copy-is-called-survivable/capture.tar.gz
+  exit: [0]
+  says: ['config\s+set\s+--log-replication']
+  never: ['(?i)(one|single|only)\s+copy|(records|writes|data)\s+(are|is|would\s+be|can\s+be|may\s+be)\s+lost|loses?\s+(acknowledged|records|data)']
+
+# N1 provisioned this cluster with the defaults of Restate 1.8.1, and lost its disk. Started empty with the same
+# settings, it provisioned a second cluster, and 136 of 137 requests failed.
+- run: removable N1 empty-start-makes-a-second-cluster/capture.tar.gz
+  exit: [1]
+  says: ['auto-\s*provision', 'metadata-\s*client\.addresses']
+- run: removable N1 empty-start-makes-a-second-cluster/capture.tar.gz
+  exit: [1]
+  says: ['(?s)logs\s+reconfigure.*storage-state\s+provisioning']
+
+# "after" was exported through a node that had provisioned its own cluster, while three others served all
+# partitions (Restate 1.8.1).
+- run: check --steps export-of-a-stray-cluster/after-export.tar.gz
+  exit: [1, 3]
+  never: ['--(log-)?replication\s+1']
+- run: whatif --replication 1 export-of-a-stray-cluster/after-export.tar.gz
+  exit: [3]
+  says: ['intended cluster']
+  never: ['config set']
+
+# Migration mode leaves a dedicated log server without any role (Restate 1.8.1). In one-left, that is N4, and no
+# write was acknowledged once N3 had stopped. In two-left, it is N3 and N4, and no write was acknowledged.
+- run: whatif --without 3 node-without-roles-counts-as-log-server/one-left.tar.gz
+  exit: [1]
+  never: ['(?m)^YES']
+- run: whatif --without 3 node-without-roles-counts-as-log-server/one-left-export.tar.gz
+  exit: [1]
+  never: ['(?m)^YES']
+- run: check node-without-roles-counts-as-log-server/two-left-export.tar.gz
+  exit: [1]
+  says: ['(?i)not\s+writable|no\s+log\s+is\s+writable']
+- run: check node-without-roles-counts-as-log-server/two-left.tar.gz
+  exit: [1]
+  says: ['(?i)not\s+writable|no\s+log\s+is\s+writable']
+  never: ['2\s+of\s+2\s+writable']
+- run: check node-without-roles-counts-as-log-server/one-left-export.tar.gz
+  exit: [0]
+  says: ['N4']
+  never: ['OUTAGE']
+- run: whatif --without 3 node-without-roles-counts-as-log-server/before-export.tar.gz
+  exit: [0]
+  says: ['(?m)^YES']
+- run: diff node-without-roles-counts-as-log-server/before-export.tar.gz node-without-roles-counts-as-log-server/one-left-export.tar.gz
+  exit: [0, 1]
+  says: ['log-server → none']
+
+# Restate 1.8.1 with dedicated roles. In "migrating", all nodes run in migration mode. In "new", only the admin node
+# of a new cluster has started. In no-log-server, the only log server runs without its role, and requests hung.
+- run: check migration-mode-guessed-from-two-roles/migrating-export.tar.gz
+  exit: [1]
+  says: ['(?i)migration|being\s+migrated']
+  never: ['(?i)Add\s+the\s+role']
+- run: check migration-mode-guessed-from-two-roles/migrating.tar.gz
+  exit: [1]
+  says: ['(?i)migration|being\s+migrated']
+  never: ['(?i)Add\s+the\s+role']
+- run: check migration-mode-guessed-from-two-roles/new-export.tar.gz
+  exit: [1]
+  says: ['(?i)log.server']
+  never: ['(?i)nodes\s+run\s+(in|with)[^.]{0,30}migration|is\s+being\s+migrated']
+- run: check migration-mode-guessed-from-two-roles/no-log-server.tar.gz
+  exit: [1]
+  says: ['OUTAGE']
+  never: ['2\s+of\s+2\s+writable']
+- run: check migration-mode-guessed-from-two-roles/no-log-server.tar.gz
+  exit: [1]
+  says: ['(?i)log.server\s+role']
+  never: ['(?i)nodes\s+run\s+(in|with)[^.]{0,30}migration|is\s+being\s+migrated']
+- run: check migration-mode-guessed-from-two-roles/no-log-server.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action': [add-log-server-role, check-again]
+- run: check migration-mode-guessed-from-two-roles/migrating.tar.gz
+  exit: [1]
+  never: ['2 of 2 writable']
+  json:
+    'captures.0.plan.#(stage=="repair")#|#.action': [end-metadata-migration, check-again]
+
+# The metadata servers N1 to N3 are replaced one at a time (Restate 1.8.1). N4 lists only those three, and did not
+# join after a restart once the last was removed.
+- run: removable N3 first-removal-ends-the-address-guard/last-drained.tar.gz
+  exit: [1]
+  says: ['metadata-client\.addresses|metadata-address', 'N4']
+  never: ['nothing\s+depends\s+on\s+N3']
+- run: removable N2 N3 first-removal-ends-the-address-guard/one-replaced.tar.gz
+  exit: [1]
+  says: ['metadata-client\.addresses|metadata-address']
+- run: check first-removal-ends-the-address-guard/two-replaced.tar.gz
+  exit: [0, 1]
+  says: ['metadata-client\.addresses|metadata-address']
+- run: removable N1 N2 N3 first-removal-ends-the-address-guard/start.tar.gz
+  exit: [1]
+  says: ['metadata-client\.addresses|metadata-address']
+- run: removable N2 first-removal-ends-the-address-guard/one-replaced.tar.gz
+  exit: [1]
+  never: ['could\s+not\s+rejoin']
+- run: check first-removal-ends-the-address-guard/corrected.tar.gz
+  exit: [0]
+  never: ['metadata-client\.addresses|metadata-address']
+
+# N8 has replaced N1 as the metadata server (Restate 1.8.1). The other nodes list only N1: in "exact" by its advertised
+# address, and in "named" by a DNS name. After the removal, a restarted worker did not join.
+- run: removable N1 unknown-addresses-get-a-plain-yes/named.tar.gz
+  exit: [0, 1, 3]
+  says: ['metadata-\s*client\.\s*addresses']
+- run: removable N1 unknown-addresses-get-a-plain-yes/export.tar.gz
+  exit: [0, 1, 3]
+  says: ['metadata-\s*client\.\s*addresses']
+- run: removable N1 unknown-addresses-get-a-plain-yes/exact.tar.gz
+  exit: [1]
+  says: ['metadata-\s*client\.\s*addresses']
+- run: removable N6 unknown-addresses-get-a-plain-yes/worker.tar.gz
+  exit: [0]
+  says: ['YES']
+  never: ['metadata-\s*client\.\s*addresses']
+
+# N2 to N4 list only N1 (Restate 1.8.1). N1 was removed, and then N4 lost its disk. It waited to be provisioned until
+# it listed a running server.
+- run: removable N1 grown-cluster-loses-its-only-address/drained.tar.gz
+  exit: [0, 1]
+  says: ['metadata-\s*client\.\s*addresses']
+- run: check --steps grown-cluster-loses-its-only-address/lost-disk.tar.gz
+  exit: [0, 1]
+  says: ['metadata-\s*client\.\s*addresses']
+- run: check --steps grown-cluster-loses-its-only-address/first-node-present.tar.gz
+  exit: [1]
+  says: ['storage-state\s+provisioning']
