@@ -155,6 +155,10 @@ func TestCaptureScript_LeavesOutOtherClusterAtAdvertisedAddress(t *testing.T) {
 			if got := readFile(t, capture, test.wantFile); !strings.Contains(got, "1111") {
 				t.Errorf("%s is %q, want the output of the cluster 1111", test.wantFile, got)
 			}
+			recorded := gjson.Get(readFile(t, capture, "capture.json"), "other_clusters.#.address").Raw
+			if want := `["http://advertised.invalid/"]`; recorded != want {
+				t.Errorf("the capture records other clusters at %s, want %s", recorded, want)
+			}
 			files, _ := filepath.Glob(filepath.Join(capture, "*", "*"))
 			for _, file := range files {
 				if content, _ := os.ReadFile(file); bytes.Contains(content, []byte("2222")) {

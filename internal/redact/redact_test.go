@@ -247,3 +247,18 @@ func TestNew_KeepsTLSErrorsAndIPv6(t *testing.T) {
 		}
 	}
 }
+
+// New fails if the report changes, as it would if the address of N1 got two pseudonyms.
+func TestNew_KeepsAddressOfOtherCluster(t *testing.T) {
+	found, err := load.Loader{}.FindOne(testpath.Captures("claims/own-cluster.tar.gz"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	redacted, err := redact.New(found, "test")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := concatFiles(redacted); !regexp.MustCompile(`"other_clusters":\s*\[\s*\{\s*"address"`).MatchString(got) {
+		t.Error("the copy lacks the address under other_clusters")
+	}
+}

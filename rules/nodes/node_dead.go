@@ -109,6 +109,9 @@ func reportDeadNodes(pass *diagnosis.Pass, dead []*snapshots.Node, zone string) 
 		if node.StorageState.AwaitsRepair() {
 			finding.Why = "The node's log server lost its data and refuses to start."
 		}
+		if len(pass.Health.HeldByOtherCluster([]cluster.NodeID{node.ID})) > 0 {
+			finding.Why = "Its address answers for another cluster. " + finding.Why
+		}
 		// A finding normally gets its actions from the fault that it details. A drained node is
 		// part of no fault, so it needs actions of its own.
 		isPartOfFault := hasFault(pass, node, health.NodesDown) || node.StorageState.AwaitsRepair()

@@ -34,6 +34,10 @@ type CaptureRecord struct {
 	// The address of a load balancer can occur for several. It is empty if the capture script found
 	// one cluster to capture, and has at most 100 entries.
 	Clusters [][]text.Untrusted
+	// OtherClusters lists the advertised addresses that led from the capturing machine to another
+	// cluster than the captured one, so that the script sent them no request. It has at most 100
+	// entries. Behind a forwarded port, the nodes with these addresses may be healthy.
+	OtherClusters []text.Untrusted
 	// Requests lists the documents and tables that were requested from restatectl.
 	Requests []Request
 	// StoreResponses holds the results of reading a small document from the metadata store through
@@ -251,12 +255,17 @@ func parseCaptureRecord(source *text.Source, content []byte) (record *CaptureRec
 	return record, observations
 }
 
-// maxClusters limits CaptureRecord.Clusters.
+// maxClusters limits CaptureRecord.Clusters and CaptureRecord.OtherClusters.
 const maxClusters = 100
 
 // FoundSeveralClusters reports whether the given addresses answered for more than one cluster. The
 // capture script then saves nothing but this record. The receiver may be nil.
 func (rec *CaptureRecord) FoundSeveralClusters() bool { return rec != nil && len(rec.Clusters) > 1 }
+
+// LeadsToOtherCluster reports whether address is among OtherClusters. The receiver may be nil.
+func (rec *CaptureRecord) LeadsToOtherCluster(address text.Untrusted) bool {
+	return rec != nil && address != "" && slices.Contains(rec.OtherClusters, address)
+}
 
 // parseRecordHeader parses the fields of capture.json other than its list of requests.
 func parseRecordHeader(source *text.Source, content []byte) *CaptureRecord {
@@ -271,6 +280,12 @@ func parseRecordHeader(source *text.Source, content []byte) *CaptureRecord {
 			break
 		}
 		record.Clusters = append(record.Clusters, parseAddresses(entry.Get("address")))
+	}
+	for _, entry := range gjson.GetBytes(content, "other_clusters").ForEach {
+		if len(record.OtherClusters) == maxClusters {
+			break
+		}
+		record.OtherClusters = append(record.OtherClusters, text.Untrusted(text.Truncate(entry.Get("address").Str, 300)))
 	}
 	record.Node, _ = cluster.ParseNodeID(gjson.GetBytes(content, "node").String()) // 0 if missing
 	record.clusterName = text.Untrusted(text.Truncate(gjson.GetBytes(content, "cluster_name").Str, 300))

@@ -33,6 +33,18 @@ var (
 	disksAreEmpty = stepIsDone(actions.MoveDataAside, func(m *model) []cluster.NodeID { return m.movedAside })
 )
 
+// noOtherClusterRuns requires that none of Args.Nodes may still run a cluster of its own. Its volume
+// would pass for a new one, and a start would only bring that cluster back.
+var noOtherClusterRuns = establishedBy("No step separates {nodes} from the other cluster.",
+	func(model *model, args message.Args) actions.List {
+		pending := lists.Without(model.status.HeldByOtherCluster(args.Nodes), model.leftOtherCluster)
+		return actions.SetAsideOtherCluster.UnlessEmpty(message.Nodes(pending...))
+	})
+
+func setsOtherClusterAside(model *model, args message.Args) {
+	model.leftOtherCluster = lists.SortedUnion(model.leftOtherCluster, args.Nodes)
+}
+
 func keepsNodesStopped(model *model, args message.Args) {
 	model.keptStopped = lists.SortedUnion(model.keptStopped, args.Nodes)
 }

@@ -26,11 +26,12 @@ func StartActions(status *health.Status, ids ...cluster.NodeID) actions.List {
 }
 
 // prepareStart returns those of the unresponsive nodes that can simply be started, and the actions
-// of nodes that logged a fatal error, or whose processes may be hung or running behind a network
-// partition.
+// of nodes whose addresses answer for another cluster, that logged a fatal error, or whose processes
+// may be hung or running behind a network partition.
 func prepareStart(status *health.Status, ids []cluster.NodeID) (exited []cluster.NodeID, list actions.List) {
 	facts := status.Evidence()
-	list, ids = ExitErrorActions(status, ids)
+	strayed := status.HeldByOtherCluster(ids)
+	list, ids = ExitErrorActions(status, lists.Without(ids, strayed))
 	possiblyRunning, exited := lists.Split(ids, func(id cluster.NodeID) bool {
 		node := facts.Node(id)
 		return node != nil && node.Running == sim.Unknown
@@ -45,6 +46,7 @@ func prepareStart(status *health.Status, ids []cluster.NodeID) (exited []cluster
 	})
 	return exited, slices.Concat(
 		list,
+		actions.StartOnOriginalDisk.UnlessEmpty(message.Nodes(strayed...)),
 		actions.StopUnjoinedServer.UnlessEmpty(message.Nodes(displaced...)),
 		actions.KillHungProcess.UnlessEmpty(message.Nodes(possiblyHung...)),
 		actions.ProbeNodes.UnlessEmpty(message.Nodes(possiblyRunning...)),

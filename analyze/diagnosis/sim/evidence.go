@@ -142,6 +142,9 @@ type Node struct {
 	// AddressHeldByUnjoinedServer is true if the node is dead and shares its address with other
 	// dead nodes, while one server that has not joined the cluster responds there.
 	AddressHeldByUnjoinedServer bool
+	// AddressHeldByOtherCluster is true if the node is dead for its peers, while a server of another
+	// cluster responds at its address. That server may be the node itself, after an empty start.
+	AddressHeldByOtherCluster bool
 	// Restarted is true if the node's generation rose during the capture.
 	Restarted bool
 	// SchedulerDisabled is true if the node runs with the maintenance option

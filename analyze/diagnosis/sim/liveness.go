@@ -14,9 +14,9 @@ import (
 const gossipSettleTime = 15 * time.Second
 
 // markReplacedNodes finds the dead nodes whose address now belongs to a live node, as happens when
-// a server is renamed, or to an unjoined server. Responses from that address describe the new
-// server. The table of nodes may be missing or may lag, so a node also counts as live if it
-// returned rows of its own, and as dead if it did not and some peer considers it dead.
+// a server is renamed, to an unjoined server, or to another cluster. Responses from that address
+// describe the new server. The table of nodes may be missing or may lag, so a node also counts as
+// live if it returned rows of its own, and as dead if it did not and some peer considers it dead.
 func (e *ClusterEvidence) markReplacedNodes() {
 	consideredDead := make(map[cluster.NodeID]bool)
 	for i := range e.Capture.Observations {
@@ -39,7 +39,8 @@ func (e *ClusterEvidence) markReplacedNodes() {
 		}
 	}
 	for _, node := range dead {
-		node.replaced = living[node.Address] || node.AddressHeldByUnjoinedServer
+		node.AddressHeldByOtherCluster = e.Capture.Record.LeadsToOtherCluster(node.Address)
+		node.replaced = living[node.Address] || node.AddressHeldByUnjoinedServer || node.AddressHeldByOtherCluster
 	}
 }
 

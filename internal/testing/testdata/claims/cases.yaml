@@ -163,3 +163,43 @@
   exit: [1]
   says: ['New requests to "?P3"? fail with status 400', 'New requests to "?P4"? fail with status 400']
   never: ['RT0020']
+
+# Restate 1.8.1. N1 kept auto-provision on, returned with an empty disk, and provisioned a cluster of its
+# own. An earlier report called it unresponsive, and started it with that directory. Only base-dir is edited.
+- run: check own-cluster.tar.gz
+  exit: [0]
+  json:
+    'captures.0.health.conditions.#(kind=="other-cluster-answers").nodes': [N1]
+    captures.0.plan.0.action: set-aside-other-cluster
+    captures.0.plan.1.action: start-on-original-disk
+    captures.0.plan.2.action: replace-lost-node
+  says: ['address of N1 answers for another cluster', 'Do not delete or empty that directory']
+  never: ['unresponsive', 'hung', 'existing data directory']
+
+# The commands of a removal have no address, and could reach the other cluster.
+- run: removable N1 own-cluster.tar.gz
+  exit: [1]
+  json:
+    nodes.0.steps.0.action: set-aside-other-cluster
+
+# The same, edited as if N1 had been marked as data-loss before. Its volume must not pass for a new one.
+- run: check own-cluster.tar.gz
+  edit:
+    - files: nodes_config.json
+      replace: '"read-write"(\s*\},[^}]*\},\s*"name": "n1")'
+      with: '"data-loss"$1'
+  exit: [1]
+  json:
+    captures.0.plan.0.action: set-aside-other-cluster
+  says: ['address of N1 answers for another cluster']
+
+# Edited as if the address of the healthy N1 led to a local server, as behind a forwarded port.
+- run: check restarted-server.tar.gz
+  edit:
+    - files: capture.json
+      replace: '"asked":'
+      with: '"other_clusters": [{"address": "http://127.0.0.10:5122/"}], "asked":'
+  exit: [0]
+  json:
+    captures.0.health.service: available
+    'captures.0.health.conditions.#(kind=="other-cluster-answers")#.kind': []

@@ -68,7 +68,7 @@
 # N1 provisioned its own cluster. A lower replication brought it to life beside that of the other servers.
 - run: check self-provisioned.tar.gz
   exit: [1]
-  says: ['auto-provision']
+  says: ['auto-provision', 'move their data directories aside', 'Do not delete or empty those directories']
   never: ['--log-replication']
 
 # The capture began within a second of the start of N1, with Restate 1.8.1. N2 still knew only the
