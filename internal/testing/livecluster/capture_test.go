@@ -147,7 +147,10 @@ func TestCapture_DoesNotMixClusters(t *testing.T) {
 	other.WaitHealthy()
 	own.settle()
 	t.Run("a foreign node has a registered address", func(t *testing.T) {
-		wantService(t, capture(t, own.node(1)), health.Degraded)
+		answer := wantService(t, capture(t, own.node(1)), health.Degraded)
+		if got, want := answer.Steps[0].Action, actions.SetAsideOtherCluster; got != want {
+			t.Errorf("the first step is %s, want %s", got, want)
+		}
 	})
 	t.Run("that address is given too", func(t *testing.T) {
 		wantService(t, capture(t, own.node(3), own.node(1), own.node(2)), health.Degraded)

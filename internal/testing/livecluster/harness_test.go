@@ -26,6 +26,7 @@ import (
 	"time"
 
 	"restate-lint/internal/commands"
+	"restate-lint/internal/lists"
 )
 
 // restatectlVersion is the release of restatectl that is used with every server release.
@@ -65,21 +66,32 @@ type Cluster struct {
 type node struct {
 	host                 string // IP address to listen on
 	port, admin, ingress int
-	settings             string   // additional TOML
-	fixedSettings        string   // additional TOML that no step replaces
-	advertised           string   // advertised address; empty means the bind address
-	metadataAddress      string   // the only entry of metadata-client.addresses; empty means all servers
-	name                 string   // node-name; empty means n1, n2, and so on
-	clusterName          string   // cluster-name; empty means that of the cluster
-	renamed              string   // node-name of a server that runs without force-node-id
-	roles                []string // nil means all roles
-	isWorkerSuspended    bool     // the node runs without its worker role
-	hasPendingEdit       bool     // the configuration file has changed since the process started
-	frozen               bool
-	diskLost             bool          // the data that the cluster expects on this node no longer exists
-	isVolumeNew          bool          // nothing is left of that data directory
-	clockSkew            time.Duration // offset of the node's wall clock
-	server               *unit         // nil before the first start
+	settings             string // additional TOML
+	fixedSettings        string // additional TOML that no step replaces
+	advertised           string // advertised address; empty means the bind address
+	joining
+	name              string   // node-name; empty means n1, n2, and so on
+	clusterName       string   // cluster-name; empty means that of the cluster
+	renamed           string   // node-name of a server that runs without force-node-id
+	roles             []string // nil means all roles
+	isWorkerSuspended bool     // the node runs without its worker role
+	hasPendingEdit    bool     // the configuration file has changed since the process started
+	frozen            bool
+	runsOwnCluster    bool          // the process serves another cluster, so the client and the operator avoid it
+	diskLost          bool          // the data that the cluster expects on this node no longer exists
+	isVolumeNew       bool          // nothing is left of that data directory
+	clockSkew         time.Duration // offset of the node's wall clock
+	server            *unit         // nil before the first start
+}
+
+// joining holds the two settings that decide whether a node without data joins its cluster. Once a
+// node has started, only a set-up or a step that names the setting may change one.
+type joining struct {
+	// hasDefaultProvisioning leaves auto-provision on, as Restate does.
+	hasDefaultProvisioning bool
+	// metadataAddresses is metadata-client.addresses. addNodes replaces nil with the addresses of all
+	// metadata servers. An empty list leaves the setting out.
+	metadataAddresses []string
 }
 
 // Start starts a cluster with a replication of 2 (1 for a single node) and waits until it is
@@ -172,6 +184,9 @@ func (c *Cluster) addNodes(nodes []*node) {
 		}
 	}
 	for id := first; id <= len(c.nodes); id++ {
+		if n := c.node(id); n.metadataAddresses == nil {
+			n.metadataAddresses = addressList(c.nodes[:c.metadataServers])
+		}
 		c.configure(id)
 		c.Restart(id)
 	}
@@ -194,13 +209,9 @@ func (n *node) rolesWithout(dropped string) []string {
 	return slices.DeleteFunc(slices.Clone(allRoles), func(role string) bool { return role == dropped || !n.hasRole(role) })
 }
 
-func addresses(nodes []*node) string {
-	var addresses []string
-	for _, n := range nodes {
-		addresses = append(addresses, n.address())
-	}
-	return strings.Join(addresses, ",")
-}
+func addressList(nodes []*node) []string { return lists.Map(nodes, (*node).address) }
+
+func addresses(nodes []*node) string { return strings.Join(addressList(nodes), ",") }
 
 func (c *Cluster) node(id int) *node { return c.nodes[id-1] }
 
@@ -257,13 +268,15 @@ func (c *Cluster) configure(id int) {
 	if roles != nil {
 		identity += fmt.Sprintf("\nroles = [\"%s\"]", strings.Join(roles, `", "`))
 	}
+	if !n.hasDefaultProvisioning {
+		identity += "\nauto-provision = false"
+	}
 	settings := fmt.Sprintf(`cluster-name = %[10]q
 %[1]s
 base-dir = %[2]q
 bind-address = "%[9]s:%[3]d"
 advertised-address = %[4]q
 listen-mode = "tcp"
-auto-provision = false
 disable-telemetry = true
 rocksdb-total-memory-size = "256MB"
 shutdown-timeout = "5s"
@@ -287,8 +300,10 @@ func (c *Cluster) metadataClient(n *node) string {
 		return "type = \"object-store\"\npath = \"s3://bucket/metadata\"\n" +
 			strings.ReplaceAll(c.metadataBucket.credentials(), "worker.snapshots.", "")
 	}
-	servers := strings.ReplaceAll(addresses(c.nodes[:c.metadataServers]), ",", `", "`)
-	return fmt.Sprintf("type = \"replicated\"\naddresses = [\"%s\"]", cmp.Or(n.metadataAddress, servers))
+	if len(n.metadataAddresses) == 0 {
+		return `type = "replicated"`
+	}
+	return fmt.Sprintf("type = \"replicated\"\naddresses = [\"%s\"]", strings.Join(n.metadataAddresses, `", "`))
 }
 
 // Config returns the path of a node's configuration file.
@@ -468,7 +483,7 @@ func (c *Cluster) try(arguments ...string) (string, error) {
 func (c *Cluster) tryWithin(timeout time.Duration, arguments ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(c.t.Context(), timeout)
 	defer cancel()
-	command := exec.CommandContext(ctx, c.restatectl, append([]string{"--yes", "--address", addresses(c.running())}, arguments...)...)
+	command := exec.CommandContext(ctx, c.restatectl, append([]string{"--yes", "--address", c.controlAddresses()}, arguments...)...)
 	var failure bytes.Buffer
 	command.Stderr = &failure
 	output, err := command.Output()
@@ -480,6 +495,13 @@ func (c *Cluster) tryWithin(timeout time.Duration, arguments ...string) (string,
 		return "", fmt.Errorf("restatectl %s: %w\n%s%s", strings.Join(arguments, " "), err, output, &failure)
 	}
 	return string(output), nil
+}
+
+// controlAddresses returns the addresses of the running nodes for restatectl. The admin nodes come
+// first, because it sends a query only to the first address.
+func (c *Cluster) controlAddresses() string {
+	admins, others := lists.Split(c.running(), func(n *node) bool { return n.hasRole("admin") })
+	return addresses(slices.Concat(admins, others))
 }
 
 // must repeats a restatectl command until it succeeds, and returns its standard output.
@@ -522,10 +544,10 @@ func (c *Cluster) awaitAlive(id int) {
 	c.awaitRow(fmt.Sprintf("nodes WHERE state = 'alive' AND plain_node_id = 'N%d'", id))
 }
 
-// running returns the nodes whose process is running and not frozen.
+// running returns the nodes whose process is running in this cluster, and not frozen.
 func (c *Cluster) running() (nodes []*node) {
 	for i, n := range c.nodes {
-		if c.hasProcess(i+1) && !n.frozen {
+		if c.hasProcess(i+1) && !n.frozen && !n.runsOwnCluster {
 			nodes = append(nodes, n)
 		}
 	}

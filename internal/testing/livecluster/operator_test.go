@@ -58,11 +58,15 @@ type operator struct {
 	previousServer string
 	// formerPort is the port of N1 from before all addresses changed, or 0.
 	formerPort int
+	// nextJoining is what a step has prepared for the next new node, or nil.
+	nextJoining *joining
 	// misnamed is a server that was started under a name whose data directory is lost, or 0.
 	misnamed int
 	// killEach makes verifyAllClear kill each node in turn, instead of only one, because a follower
 	// may have a state that differs from its leader's.
 	killEach bool
+	// keepsAllRunning makes verifyAllClear kill no node, because the scenario goes on.
+	keepsAllRunning bool
 	// lateMember is a log server that responds late whenever the guide lets a seal begin, or 0.
 	lateMember int
 	// hasGivenUp is true once the guide has said that no procedure is known.
@@ -232,11 +236,12 @@ func (op *operator) follow(question []string, expected recording.Expectation) (i
 // and clocks, and the network.
 func (op *operator) manualState() (state string) {
 	for i, n := range op.nodes {
-		state += fmt.Sprintln(n.server.isSupervised(), n.isVolumeNew, n.clusterName)
+		state += fmt.Sprintln(n.server.isSupervised(), n.isVolumeNew, n.clusterName, n.joining)
 		if op.hasProcess(i + 1) {
 			state += fmt.Sprintln(n.process().Pid, n.clockSkew)
 		}
 	}
+	state += fmt.Sprintln(op.nextJoining)
 	if op.network != nil {
 		state += fmt.Sprint(op.network.filters)
 	}
@@ -314,7 +319,7 @@ func (op *operator) verifyAllClear(answer *recording.Answer) {
 	if op.mustProgress {
 		op.verifyRebuild()
 	}
-	if answer.Health.FaultTolerance != health.ToleratesAnyNode {
+	if answer.Health.FaultTolerance != health.ToleratesAnyNode || op.keepsAllRunning {
 		return
 	}
 	for _, n := range op.running() {
@@ -384,7 +389,7 @@ func (op *operator) runChecked(command string) (string, error) {
 // environment returns the variables of a shell that can reach restate-lint, restatectl and the
 // nodes that are running.
 func (op *operator) environment() []string {
-	return append(os.Environ(), "CI=true", "RESTATECTL_ADDRESS="+addresses(op.running()), "RESTATE_ADMIN_URL="+op.adminURL(),
+	return append(os.Environ(), "CI=true", "RESTATECTL_ADDRESS="+op.controlAddresses(), "RESTATE_ADMIN_URL="+op.adminURL(),
 		"PATH="+strings.Join([]string{op.dir, filepath.Dir(op.restatectl), os.Getenv("PATH")}, string(os.PathListSeparator)))
 }
 

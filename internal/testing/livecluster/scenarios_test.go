@@ -320,12 +320,12 @@ var scenarios = []scenario{
 		op.setLogReplication(1)
 		op.retire(1, true)
 	}},
-	{name: "documents-grown-disk-kept", nodes: 1, run: repairsFromDocuments, setUp: func(op *operator) {
-		op.grow()
+	{name: "documents-grown-disk-kept", start: startFirstNode, run: repairsFromDocuments, setUp: func(op *operator) {
+		op.grow(4)
 		op.retire(1, true)
 	}},
-	{name: "documents-grown-disk-lost", nodes: 1, run: repairsFromDocuments, setUp: func(op *operator) {
-		op.grow()
+	{name: "documents-grown-disk-lost", start: startFirstNode, run: repairsFromDocuments, setUp: func(op *operator) {
+		op.grow(4)
 		op.retire(1, false)
 	}},
 	{name: "documents-three-copies-no-repository", nodes: 3, run: repairsFromDocuments, setUp: func(op *operator) {
@@ -387,6 +387,7 @@ var scenarios = []scenario{
 			op.node(id).port = freePort(op.t)
 		}
 		for _, id := range stopped {
+			op.node(id).metadataAddresses = addressList(op.nodes)
 			op.reconfigure(id)
 		}
 	}},
@@ -415,10 +416,7 @@ var scenarios = []scenario{
 		op.restartWiped(3)
 	}},
 	{name: "detached-disk", nodes: 3, run: repairs("log-server-data-loss"), setUp: func(op *operator) {
-		op.Kill(3)
-		if err := os.Rename(op.Dir(3), op.detachedDir(3)); err != nil {
-			op.t.Fatal(err)
-		}
+		op.detachDisk(3)
 		op.Restart(3)
 		op.WaitExited(3)
 	}},
@@ -483,7 +481,7 @@ var scenarios = []scenario{
 		run: repairsWith(actions.FixMetadataAddresses),
 		setUp: func(op *operator) {
 			op.Stop(4)
-			op.node(4).metadataAddress = deadAddress
+			op.node(4).metadataAddresses = []string{deadAddress}
 			op.reconfigure(4)
 		},
 	},
@@ -598,6 +596,30 @@ var scenarios = []scenario{
 		setUp: runs("partitions placement set 0 --replicas N4,N1 --freeze maintenance", "partitions leadership pin 0 --node 4"),
 	},
 	{name: "only-node-replaced", nodes: 1, run: removes("N1")},
+
+	// Clusters whose first node has Restate's defaults, and whose other nodes list only that node.
+	{name: "grown-first-node-lost", start: startFirstNode, run: repairsDirectly("node-dead"), setUp: func(op *operator) {
+		op.grow(3)
+		op.trimLogs()
+		op.loseNode(1)
+	}},
+	{name: "grown-first-node-recreated", start: startFirstTwoNodes, run: recreatesFirstNode, setUp: func(op *operator) {
+		op.grow(3)
+		op.loseNode(1)
+	}},
+	{name: "grown-first-node-retired", start: startFirstNode, run: losesDiskAfterRetirement, setUp: func(op *operator) { op.grow(4) }},
+	{name: "grown-last-address-retired", start: startFirstNode, run: losesDiskWithStaleAddress, setUp: func(op *operator) { op.grow(4) }},
+	{name: "grown-own-cluster", start: startFirstTwoNodes, run: recreatesFirstNode, setUp: func(op *operator) {
+		op.grow(3)
+		op.Wipe(1)
+		op.startOwnCluster(1)
+	}},
+	{name: "grown-own-cluster-disk-kept", start: startFirstNode, run: repairsWith(actions.StartOnOriginalDisk), setUp: func(op *operator) {
+		op.grow(3)
+		op.detachDisk(1)
+		op.startOwnCluster(1)
+	}},
+	{name: "only-metadata-server-replaced", start: startFirstControlNode, run: restartsWorkerAfterReplacement},
 
 	// Changes of replication.
 	{name: "raised-beside-dead-node", nodes: 4, run: (*operator).raiseBesideDeadNode, setUp: func(op *operator) { op.Kill(4) }},

@@ -55,6 +55,14 @@ func (op *operator) discardCluster() {
 // detachedDir returns the path of a node's data while its disk is not attached.
 func (op *operator) detachedDir(id int) string { return op.Dir(id) + ".detached" }
 
+// detachDisk kills a node, and moves its data to detachedDir.
+func (op *operator) detachDisk(id int) {
+	op.Kill(id)
+	if err := os.Rename(op.Dir(id), op.detachedDir(id)); err != nil {
+		op.t.Fatal(err)
+	}
+}
+
 // loseNode kills a node and loses its disk permanently.
 func (op *operator) loseNode(id int) {
 	op.Kill(id)
@@ -95,19 +103,6 @@ func (op *operator) retire(id int, keepsDisk bool) {
 	if !keepsDisk {
 		op.loseNode(id)
 	}
-}
-
-// grow adds three nodes to a single one, and raises the replication. The first segments stay on N1.
-func (op *operator) grow() {
-	op.Add(op.repository, op.repository, op.repository)
-	op.metadataServers = len(op.nodes)
-	for _, id := range op.nodeIDs() {
-		op.awaitAlive(id)
-		op.configure(id)
-	}
-	op.mustRun("config set --partition-replication 2")
-	op.setLogReplication(2)
-	op.WaitHealthy()
 }
 
 // restartTogether stops all running nodes gracefully, calls change for each of them, and starts
@@ -575,7 +570,7 @@ const deadAddress = "http://127.0.0.1:9/"
 // addUnjoinedServer starts a new server that knows no running metadata server, and directs the
 // captures to that server.
 func (op *operator) addUnjoinedServer() {
-	op.addNodes([]*node{{settings: op.repository, metadataAddress: deadAddress}})
+	op.addNodes([]*node{{settings: op.repository, joining: joining{metadataAddresses: []string{deadAddress}}}})
 	op.captureNode = len(op.nodes)
 }
 

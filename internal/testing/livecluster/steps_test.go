@@ -3,6 +3,7 @@
 package livecluster
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -14,6 +15,7 @@ import (
 	"github.com/tidwall/gjson"
 
 	"restate-lint/analyze/actions"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/recording"
 )
 
@@ -27,6 +29,8 @@ const commandPatience = 15 * time.Second
 // execute carries out a step, and waits until restatectl shows its effect.
 func (op *operator) execute(step recording.Step) {
 	op.meetChecks(step)
+	op.prepareToJoin(step.Precondition)
+	op.checkMetadataAddresses(step.Precondition)
 	if running := op.running(); len(running) > 0 {
 		step.Command = strings.Replace(step.Command, "http://HOST:5122", running[0].address(), 1)
 	}
@@ -40,6 +44,12 @@ func (op *operator) execute(step recording.Step) {
 		return
 	case step.Action == actions.DropSegments:
 		op.dropSegmentsOn(step.Nodes())
+		return
+	case step.Action == actions.AttachOwnDisks && op.node(step.Nodes()[0]).diskLost:
+		op.joinWithoutDisks(step)
+		return
+	case step.Action == actions.RestartWithChange && addAddressesPattern.MatchString(step.Do):
+		op.addMetadataAddresses(step)
 		return
 	case refersToGuide(step):
 		op.followGuide(step)
@@ -94,9 +104,10 @@ func (op *operator) runChange(command string) {
 // the action has any.
 func (op *operator) workBeforeCommand(step recording.Step) bool {
 	switch step.Action {
-	case actions.AddNode, actions.AddLogServer, actions.AddWorker, actions.AddMetadataServer,
-		actions.ReplaceRestoredNode:
+	case actions.AddNode, actions.AddLogServer, actions.AddWorker, actions.ReplaceRestoredNode:
 		op.addNode()
+	case actions.AddMetadataServer:
+		op.addNode(op.node(1).roles...)
 	case actions.ReplaceLostNode:
 		if strings.Contains(step.Do, "new node") { // otherwise the steps of removable come first
 			op.addNode()
@@ -104,11 +115,10 @@ func (op *operator) workBeforeCommand(step recording.Step) bool {
 	case actions.AbandonSnapshots, actions.CheckSnapshotDestination, actions.ChangeSnapshotDestination:
 		op.repository = strings.Replace(op.repository, "/snapshots", "/new", 1)
 		op.restartTogether(func(id int) { op.node(id).settings = op.repository })
-	case actions.RestoreOldDisk, actions.AttachOwnDisks:
+	case actions.RestoreOldDisk, actions.AttachOwnDisks, actions.StartOnOriginalDisk:
 		for _, id := range step.Nodes() {
-			op.Kill(id)
-			if err := errors.Join(os.RemoveAll(op.Dir(id)), os.Rename(op.detachedDir(id), op.Dir(id))); err != nil {
-				op.t.Fatal(err)
+			if !op.node(id).diskLost {
+				op.attachDisk(id)
 			}
 		}
 	case actions.AllowEmptyDisk, actions.RecreateLostNode:
@@ -136,7 +146,7 @@ func (op *operator) workBeforeCommand(step recording.Step) bool {
 func (op *operator) workAfterCommand(step recording.Step) bool {
 	switch nodes := step.Nodes(); step.Action {
 	case actions.StartNodes, actions.StartIfExited, actions.StartAtFreeAddress, actions.EnableLogServerReads,
-		actions.RestoreOldDisk, actions.AttachOwnDisks:
+		actions.RestoreOldDisk, actions.AttachOwnDisks, actions.StartOnOriginalDisk:
 		op.startIfDown(nodes...)
 	case actions.StartAnyNode:
 		if op.misnamed != 0 && !op.hasProcess(op.misnamed) { // its node id is not that of the server
@@ -183,6 +193,10 @@ func (op *operator) workAfterCommand(step recording.Step) bool {
 			if err := os.CopyFS(op.t.TempDir(), os.DirFS(op.Dir(id))); err != nil {
 				op.t.Fatal(err)
 			}
+		}
+	case actions.SetAsideOtherCluster:
+		for _, id := range nodes {
+			op.setOwnClusterAside(id)
 		}
 	case actions.StopUnjoinedServer:
 		op.stopMisnamedServer()
@@ -257,6 +271,10 @@ func (op *operator) awaitEffect(step recording.Step) {
 			op.restartOnFullDisks()
 			return op.showsNoneOffline(output)
 		})
+	case actions.StartOnOriginalDisk:
+		for _, id := range lists.Filter(nodes, op.hasProcess) {
+			await(op.peerQuery(id), showsNode(id, ` +alive`))
+		}
 	case actions.StartEmpty, actions.RecreateLostNode, actions.ReplaceRetainedVolume:
 		for _, id := range nodes {
 			await(op.peerQuery(id), showsNode(id, ` +alive`))
@@ -349,6 +367,14 @@ func (op *operator) moveDataAside(id int) {
 	op.Wipe(id)
 }
 
+// attachDisk stops a node, and gives it the data back that detachDisk has moved.
+func (op *operator) attachDisk(id int) {
+	op.Kill(id)
+	if err := errors.Join(os.RemoveAll(op.Dir(id)), os.Rename(op.detachedDir(id), op.Dir(id))); err != nil {
+		op.t.Fatal(err)
+	}
+}
+
 // restartWhileStalled waits up to a minute for new leaders, as the step says. It then
 // restarts the nodes one at a time, for as long as a partition is unavailable.
 func (op *operator) restartWhileStalled(nodes []int) {
@@ -428,9 +454,12 @@ func (op *operator) restartUntilAlive(id int) {
 	})
 }
 
-// addNode starts a node with all roles, and waits until it has joined the cluster.
-func (op *operator) addNode() {
-	op.Add(op.nodes[0].settings)
+// addNode starts a node with the given roles, or else with all, and waits until it has joined the
+// cluster. Its settings are a copy of those of N1, apart from what a step has prepared.
+func (op *operator) addNode(roles ...string) {
+	first := op.node(1)
+	op.addNodes([]*node{{roles: roles, settings: first.settings, joining: *cmp.Or(op.nextJoining, &first.joining)}})
+	op.nextJoining = nil
 	op.awaitAlive(len(op.nodes))
 }
 
@@ -507,11 +536,11 @@ func (op *operator) stopMisnamedServer() {
 }
 
 // listAllMetadataServers corrects metadata-client.addresses on those of the nodes that do not list
-// all metadata servers, and restarts these nodes.
+// all running metadata servers, and restarts these nodes.
 func (op *operator) listAllMetadataServers(nodes []int) {
 	for _, id := range nodes {
-		if n := op.node(id); n.metadataAddress != "" {
-			n.metadataAddress = ""
+		if n, servers := op.node(id), op.metadataServerAddresses(); !containsAll(n.metadataAddresses, servers) {
+			n.metadataAddresses = servers
 			op.reconfigure(id)
 			op.awaitAlive(id)
 		}
