@@ -85,8 +85,8 @@ func seriesOf(name string) string {
 	return date.Series
 }
 
-// walk returns the names of the files and folders that a search of the directory dir visits. It
-// omits symbolic links, whose targets have names of their own.
+// walk returns the names of the files and folders that a search of the directory dir visits, and
+// of those in testdata. It omits symbolic links, whose targets have names of their own.
 func (s *Search) walk(dir string) (names []string) {
 	_ = fs.WalkDir(os.DirFS(path.Join(s.root, dir)), ".", func(rest string, entry fs.DirEntry, err error) error {
 		switch {

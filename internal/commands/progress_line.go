@@ -46,7 +46,9 @@ func (inv *invocation) loader() load.Loader {
 			inv.stdout.beforeWrite = inv.progress.stop
 		}
 	}
-	return load.Loader{Stdin: inv.Stdin, Progress: inv.readProgress, Output: regularFileOf(inv.Stdout)}
+	return load.Loader{
+		Stdin: inv.Stdin, Progress: inv.readProgress, Output: regularFileOf(inv.Stdout), OnTestdata: inv.recordTestdata,
+	}
 }
 
 // startProgressLine returns a line that appears on terminal after progressDelay. A width of 0

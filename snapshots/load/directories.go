@@ -9,7 +9,11 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/dated"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
@@ -87,9 +91,9 @@ func SearchRoot(arg string) (absolute string, isSearch bool) {
 }
 
 // notACaptureError returns the *PathError for a root of the search that is a directory and not a
-// capture. below is one of the captures below it.
-func (s *search) notACaptureError(below *candidate) error {
-	example := QuoteArg(below.loc.displayPath)
+// capture. below are the captures below it.
+func (s *search) notACaptureError(below []*candidate) error {
+	example := s.suggestNewest(below)
 	files := slices.Clone(s.root.files)
 	for _, sub := range s.subfolders(s.root, metadataDir, "restatectl", "sql") {
 		files = append(files, s.list(sub).files...)
@@ -100,16 +104,35 @@ func (s *search) notACaptureError(below *candidate) error {
 			continue
 		}
 		name := s.root.relative(f.path)
-		hint := "repair or remove that file, or name a capture, such as " + example
+		hint := "repair or remove that file, or name a capture" + example
 		if f.role != roleOther && !f.isFailedOutput {
-			hint = "name that file, or a capture, such as " + example
+			hint = "name that file, or a capture" + example
 		}
 		return &PathError{
 			Err:  fmt.Errorf("is not a capture, and is not searched, because %v %s", text.Untrusted(name), what),
 			Hint: hint,
 		}
 	}
-	return &PathError{Err: errCapturesBelow, Hint: "name one of them, such as " + example}
+	return &PathError{Err: errCapturesBelow, Hint: "name one of them" + example}
+}
+
+// suggestNewest returns ", such as PATH" for the only one of captures, or for the newest by the dates
+// in their names. It returns "" if the names do not tell, or if the root has a later entry, which
+// may be an export that failed. A gate may pass on an older export, and refuse the newest.
+func (s *search) suggestNewest(captures []*candidate) string {
+	timeOf := func(name string) time.Time {
+		parsed, _ := dated.Parse(name) // zero without a date
+		return parsed.Time
+	}
+	takenAt := func(c *candidate) time.Time { return timeOf(strings.TrimPrefix(c.loc.absPath, s.root.absPath)) }
+	newest := slices.MaxFunc(captures, func(a, b *candidate) int { return takenAt(a).Compare(takenAt(b)) })
+	latest := takenAt(newest)
+	mayBeNewer := func(c *candidate) bool { return c != newest && (takenAt(c).IsZero() || takenAt(c).Equal(latest)) }
+	entries := append(lists.Map(s.root.folders, (*folder).name),
+		lists.Map(s.root.files, func(f *file) string { return path.Base(f.path) })...)
+	isLater := func(name string) bool { return timeOf(name).After(latest) }
+	isCertain := !slices.ContainsFunc(captures, mayBeNewer) && !slices.ContainsFunc(entries, isLater)
+	return wording.If(isCertain, ", such as "+QuoteArg(newest.loc.displayPath))
 }
 
 // describeOwnInput returns a predicate, such as "is a server configuration", if f may be what the

@@ -30,6 +30,9 @@ type Loader struct {
 	// does not decompress it again. The callee may do that on another goroutine, and must then call
 	// Release. The search returns the capture too, under a longer name if its name is not unique.
 	OnUnpacked func(CaptureRef)
+	// OnTestdata, if not nil, is called for each directory named testdata that a search skips, possibly
+	// more than once. dir continues the path argument as it was given.
+	OnTestdata func(dir string)
 }
 
 // Find locates the captures at the given paths. It reads at most the beginning of some files. Each
@@ -62,6 +65,8 @@ type Loader struct {
 //     directories, node_modules and the export subdirectories of a capture are not searched.
 //     Anything else that may be a capture but cannot be read is an error: a Git LFS pointer, a
 //     broken link, or an archive that is damaged or in an unsupported format.
+//
+// A directory on disk that is named testdata is skipped, unless the path leads to it or into it.
 //
 // Symbolic links on disk are followed, unless they lead to a directory that is searched anyway.
 //
@@ -108,6 +113,7 @@ func (l Loader) newFinder() *finder {
 		progress:   l.Progress,
 		output:     l.Output,
 		onUnpacked: l.OnUnpacked,
+		onTestdata: l.OnTestdata,
 		captures:   make(map[string]*namedCapture),
 		errs:       &multierror.Error{ErrorFormat: wording.ErrorLines},
 		reported:   make(map[string]bool),
@@ -196,18 +202,18 @@ func (s *search) onlyCapture(found []*candidate) (*candidate, error) {
 		matches = onDisk
 		found = lists.Filter(found, func(c *candidate) bool { return !s.isExtractedFrom(onDisk[0], c) })
 	default:
-		return nil, s.notACaptureError(found[0])
+		return nil, s.notACaptureError(found)
 	}
 	only := matches[0]
 	isDump := func(c *candidate) bool { return c.loc.absPath != s.root.absPath }
 	if !s.root.isArchive && len(matches) > 1 && lists.All(matches, isDump) {
-		return nil, s.notACaptureError(only)
+		return nil, s.notACaptureError(matches)
 	}
 	if len(matches) > 1 {
 		all := QuoteArg(recursivePattern(s.root.displayPath))
 		return nil, &PathError{
 			Err:  fmt.Errorf("contains %d captures", len(matches)),
-			Hint: fmt.Sprintf("name one of them, such as %s, or all of them: %s", QuoteArg(only.loc.displayPath), all),
+			Hint: "name one of them" + s.suggestNewest(matches) + ", or all of them: " + all,
 		}
 	}
 	only.loc.namePath = s.root.namePath

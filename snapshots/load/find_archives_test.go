@@ -138,7 +138,7 @@ func TestFind_InArchives(t *testing.T) {
 			args:         "a.tar a.tar/1 a.tar/1/metadata/nodes_config.json",
 			wantCaptures: []string{"1: " + allFiles, "nodes_config.json: nodes_config.json"},
 			wantErrors: []string{
-				"a.tar: contains 2 captures: name one of them, such as a.tar/0, or all of them: a.tar/...",
+				"a.tar: contains 2 captures: name one of them, or all of them: a.tar/...",
 			},
 		},
 		"a path may lead through nested archives": {
@@ -470,7 +470,7 @@ func TestFind_ReportsUnusableStdin(t *testing.T) {
 		"a broken pipe": {iotest.ErrReader(errors.New("broken")), "-: broken"},
 		"several captures": {
 			strings.NewReader(makeArchive(t, ".zip", fileTree{"a/doc": smallNodes, "b/doc": smallNodes})),
-			"-: contains 2 captures: name one of them, such as -/a, or all of them: -/...",
+			"-: contains 2 captures: name one of them, or all of them: -/...",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

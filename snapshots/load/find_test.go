@@ -284,7 +284,7 @@ func TestOpen_RequiresExactlyOneCapture(t *testing.T) {
 	chdirToTempTree(t, fileTree{"d/a/doc": smallNodes, "d/b/doc": smallNodes, "text": "hello"})
 	for name, test := range map[string]struct{ path, wantErr string }{
 		"two captures": {"d/...", "d/...: contains 2 captures instead of one"},
-		"their parent": {"d", "d: is not a capture, but has captures below it: name one of them, such as d/a"},
+		"their parent": {"d", "d: is not a capture, but has captures below it: name one of them"},
 		"missing path": {"missing", "missing: no such file or directory"},
 		"other file": {
 			"text", "text: not Restate metadata, restatectl output or a server configuration" + exportHintOfRead,
@@ -369,7 +369,7 @@ func TestFind_EachDumpIsOwnCapture(t *testing.T) {
 	}
 
 	// Without "/...", a directory must stand for one capture, which two dumps are not.
-	wantErr := "c: is not a capture, but has captures below it: name one of them, such as " + filepath.Join("c", "1.json")
+	wantErr := "c: is not a capture, but has captures below it: name one of them"
 	if _, err := load.Find("c"); !strings.Contains(errorText(err), wantErr) {
 		t.Errorf("Find(c) error = %v, want %q", err, wantErr)
 	}

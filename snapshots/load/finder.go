@@ -52,6 +52,7 @@ type finder struct {
 	progress   *Progress                // may be nil
 	output     fs.FileInfo              // see Loader.Output
 	onUnpacked func(CaptureRef)         // see Loader.OnUnpacked
+	onTestdata func(string)             // see Loader.OnTestdata
 	captures   map[string]*namedCapture // keyed by absolute path
 	looseFiles []looseFile              // in the order of the arguments
 	errs       *multierror.Error

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
@@ -61,7 +62,7 @@ func (s *search) isExtractedFrom(extracted, packed *candidate) bool {
 	})
 }
 
-// secondCaptureHint names the arguments that select c, the first of c.secondCaptures, or both.
+// secondCaptureHint names the arguments that select c, the only one of c.secondCaptures, or all.
 func (c CaptureRef) secondCaptureHint() string {
 	inner := c.secondCaptures[0]
 	forOuter := "move the inner one away"
@@ -71,8 +72,10 @@ func (c CaptureRef) secondCaptureHint() string {
 	if inner.isUnreadable {
 		return "for the outer capture alone, " + forOuter
 	}
-	return "for all captures, pass " + QuoteArg(recursivePattern(inner.argument)) +
-		"; for the inner one, pass " + QuoteArg(inner.loc.displayPath) + "; for the outer one, " + forOuter
+	// The first of several inner captures may be the oldest.
+	forInner := wording.If(len(c.secondCaptures) == 1, "; for the inner one, pass "+QuoteArg(inner.loc.displayPath))
+	return "for all captures, pass " + QuoteArg(recursivePattern(inner.argument)) + forInner +
+		"; for the outer one, " + forOuter
 }
 
 // maxFileArguments limits the files that a hint lists one by one.

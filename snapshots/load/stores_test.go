@@ -606,7 +606,7 @@ func TestFind_EtcdDatabases(t *testing.T) {
 func TestFind_ObjectStores(t *testing.T) {
 	object := string(readFixture(t, bucketObjects+"/nodes_config"))
 	twoStores := fileTree{"c/meta/c1/nodes_config": object, "c/meta/c2/nodes_config": object}
-	const notACapture = "c: is not a capture, but has captures below it: name one of them, such as "
+	const notACapture = "c: is not a capture, but has captures below it: name one of them"
 	for name, test := range map[string]findCase{
 		"in the subdirectory bucket": {
 			files:        fileTree{"c/bucket/meta/c1/nodes_config": object},
@@ -618,8 +618,8 @@ func TestFind_ObjectStores(t *testing.T) {
 			args:         "c",
 			wantCaptures: []string{"c: meta/c1/nodes_config"},
 		},
-		"two stores below":     {files: twoStores, args: "c", wantErrors: []string{notACapture + "c/meta/c1"}},
-		"only documents below": {files: fileTree{"c/d/x.json": smallNodes}, args: "c", wantErrors: []string{notACapture + "c/d"}},
+		"two stores below":     {files: twoStores, args: "c", wantErrors: []string{notACapture}},
+		"only documents below": {files: fileTree{"c/d/x.json": smallNodes}, args: "c", wantErrors: []string{notACapture + ", such as c/d"}},
 		"search for two stores": {
 			files:        twoStores,
 			args:         "...",

@@ -62,6 +62,10 @@ func IsNeverSearched(name string) bool {
 	return isHidden || name == "node_modules"
 }
 
+// testdataDir is the name of the directories on disk that a search skips unless it begins in them,
+// as the go command does. Their captures may be broken on purpose.
+const testdataDir = "testdata"
+
 // list reads the entries of dir, unless it has done so before, and returns dir. It omits the
 // entries that are never searched. A special file, such as a named pipe, is listed only if it is
 // named like a document, so that it becomes a gap. It is never opened.
@@ -117,6 +121,12 @@ func (s *search) addEntry(dir *folder, name string, mode fs.FileMode) {
 		return
 	}
 	sub := &folder{location: dir.child(name), link: dir.link}
+	if name == testdataDir && dir.isOnDisk() {
+		if s.onTestdata != nil {
+			s.onTestdata(sub.displayPath)
+		}
+		return
+	}
 	if isLink && s.isSearchedAnyway(sub) {
 		return
 	}
@@ -142,7 +152,8 @@ func (s *search) isSearchedAnyway(link *folder) bool {
 		}
 	}
 	below, isInside := strings.CutPrefix(target, realPath(s.root.absPath))
-	isOmitted := slices.ContainsFunc(strings.Split(below, "/"), IsNeverSearched)
+	elements := strings.Split(below, "/")
+	isOmitted := slices.ContainsFunc(elements, IsNeverSearched) || slices.Contains(elements, testdataDir)
 	return isInside && !isOmitted && !link.isNamedLikePart()
 }
 
