@@ -34,7 +34,7 @@ func (g grouper) title(findings []*lint.Finding) string {
 		return first.Title
 	case g.pluralOf(first) != "" && len(byPlural) == 1:
 		return wording.Capitalize(formatSubjects(findings)) + " " + g.pluralOf(first)
-	case isNamedByElements(first) && len(byPlural) > 1 && len(byPlural) <= maxJoinedTitles:
+	case (isNamedByElements(first) || first.IsAboutMember()) && len(byPlural) > 1 && len(byPlural) <= maxJoinedTitles:
 		return strings.Join(lists.Map(byPlural, g.title), ". ")
 	case len(findings) > maxJoinedTitles || slices.ContainsFunc(findings, isUnmergedElement):
 		return titleWithOthers(findings)

@@ -39,6 +39,9 @@ var sectionsOfTerms = map[string]string{
 	"sequencer":      "concepts/segments-and-nodesets",
 	"loglet":         "concepts/segments-and-nodesets",
 	"seal":           "concepts/segments-and-nodesets",
+	"sealed":         "concepts/segments-and-nodesets",
+	"open":           "concepts/segments-and-nodesets",
+	"quorum":         "concepts/segments-and-nodesets",
 	"snapshot":       "concepts/snapshots-and-trimming",
 	"trim":           "concepts/snapshots-and-trimming",
 	"trim-point":     "concepts/snapshots-and-trimming",
@@ -56,6 +59,8 @@ var sectionsOfTerms = map[string]string{
 	"finding":        "concepts/captures-findings-and-golden-files",
 	"verdict":        "concepts/captures-findings-and-golden-files",
 	"gate":           "concepts/captures-findings-and-golden-files",
+	"undecided":      "concepts/captures-findings-and-golden-files",
+	"golden":         "concepts/captures-findings-and-golden-files",
 	"golden-file":    "concepts/captures-findings-and-golden-files",
 
 	"stand-in":      "absent-nodes/the-stand-in",

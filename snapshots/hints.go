@@ -14,4 +14,4 @@ const ReplacementHint = "To use the new export, move the old file out of the cap
 // understood, unless that has a more specific hint.
 const ExportHint = "check the output of `restatectl metadata get -k bifrost_config` " +
 	"and `restatectl metadata get -k nodes_config`, " +
-	"or take a full capture with `restate-lint capture | sh > NEW-CAPTURE`"
+	"or take a full capture on a node with `restate-lint capture | sh > NEW-CAPTURE`"

@@ -137,7 +137,7 @@ func TestText_HealthyCapture(t *testing.T) {
 	text := string(testresult.Text(t, page.Options{}, invariant.Check(t, s, nil, analyze.Options{})))
 	want := `cap-zone-aware-1-7-12 · Restate 1.7.12 · 6 nodes, 3 logs, 3 partitions
 NO PROBLEMS FOUND in the metadata.
-Checked the metadata only (6 nodesets). For live state, run: restate-lint capture | sh | restate-lint check -
+Checked the metadata only (6 nodesets). For live state, run on a node: restate-lint capture | sh | restate-lint check -
 `
 	if diff := cmp.Diff(want, text); diff != "" {
 		t.Errorf("text report mismatch (-want +got):\n%s", diff)

@@ -44,7 +44,7 @@ func TestPage_RendersBlocksAsTextAndMarkdown(t *testing.T) {
 			line("a", Bold.Span(" b "), "c", Bold.Span(" "), Faint.Span("d")), "a b c d\n", "a **b** c d\n",
 		},
 		"raw Markdown": {line(RawMarkdown.Span("**a**"), " **"), "a **\n", "**a** \\*\\*\n"},
-		"code":         {line(BoldCode.Span("a"), " ", Code.Span("b|c")), "a b|c\n", "`a` b\\|c\n"},
+		"code":         {line(BoldCode.Span("a"), " ", Code.Span("b|c")), "a b|c\n", "`a` `b|c`\n"},
 		"decoration":   {line(Plain.TerminalSpan("a"), Span{Text: "b", MarkupOnly: true}), "a\n", "b\n"},
 		"hard space":   {line("a", HardSpace, "b"), "a b\n", "a b\n"},
 		"advice":       {steps(Block{}, 0), "Go\n", "- Go\n"},

@@ -70,7 +70,7 @@ func markdownBlock(b *Block) (lines []string) {
 func markdownInline(w RichText, emphasisDelimiter string) (line string) {
 	for _, s := range w.PortableSpans() {
 		core := strings.TrimSpace(s.Text)
-		shown := escapeMarkdown(core)
+		shown := markdownProse(core)
 		switch {
 		case core == "", s.Style == Plain, s.Style == Faint:
 		case s.Style == Code, s.Style == BoldCode:
@@ -86,15 +86,37 @@ func markdownInline(w RichText, emphasisDelimiter string) (line string) {
 	return strings.TrimSpace(line)
 }
 
+// markdownProse is like escapeMarkdown, but keeps what the program has put between backticks as
+// code. A backtick in captured text cannot add other markup, because code is rendered literally.
+func markdownProse(text string) (line string) {
+	parts := strings.Split(strings.TrimSpace(text), "`")
+	if len(parts)%2 == 0 || strings.Contains(text, "``") {
+		return escapeMarkdown(text)
+	}
+	for i, part := range parts {
+		if i%2 == 1 {
+			line += markdownCode(part)
+		} else {
+			line += strings.Replace(part, strings.TrimSpace(part), escapeMarkdown(part), 1)
+		}
+	}
+	return line
+}
+
+// markdownTable renders a table without its last column if that is empty, even in head.
 func markdownTable(head []string, rows [][]string) (lines []string) {
-	for _, cells := range append([][]string{head}, rows...) {
+	all, width := append([][]string{head}, rows...), len(head)
+	if width > 1 && lists.All(all, func(cells []string) bool { return cells[width-1] == "" }) {
+		width--
+	}
+	for _, cells := range all {
 		line := "|"
-		for _, cell := range cells {
+		for _, cell := range cells[:width] {
 			line += " " + escapeMarkdown(cell) + " |"
 		}
 		lines = append(lines, line)
 	}
-	return slices.Insert(lines, 1, strings.Repeat("|---", len(head))+"|")
+	return slices.Insert(lines, 1, strings.Repeat("|---", width)+"|")
 }
 
 // markdownPlan renders each goal as a bold line above its steps, and each branch as a block quote.
@@ -132,7 +154,7 @@ func markdownGoals(part PlanPart) (lines []string) {
 		}
 	}
 	if part.Remark != "" {
-		lines = append(lines, "", escapeMarkdown(part.Remark))
+		lines = append(lines, "", markdownProse(part.Remark))
 	}
 	return lines
 }
@@ -158,16 +180,16 @@ func markdownStep(mark, instructionLabel string, source actions.Step) (lines []s
 	checks := source.Preconditions.Prose()
 	add(checks, "**"+source.PreconditionLabel()+"**")
 	add(checks, markdownInstructions("- ", source.Preconditions)...)
-	add(step.Do, escapeMarkdown(step.Do))
-	add(step.Reason, "Why: "+escapeMarkdown(step.Reason))
-	add(step.Warning, "**Warning:** "+escapeMarkdown(step.Warning))
+	add(step.Do, markdownProse(step.Do))
+	add(step.Reason, "Why: "+markdownProse(step.Reason))
+	add(step.Warning, "**Warning:** "+markdownProse(step.Warning))
 	round := source.Round.Title.String()
-	add(round, escapeMarkdown(round))
+	add(round, markdownProse(round))
 	add(round, markdownInstructions("1. ", source.Round.Items)...)
 	add(step.Command, "Run:")
 	add(step.Command, fencedCodeBlock(step.Command)...)
-	add(step.Verification, "Verify: "+escapeMarkdown(step.Verification))
-	add(step.Then, "Then: "+escapeMarkdown(step.Then))
+	add(step.Verification, "Verify: "+markdownProse(step.Verification))
+	add(step.Then, "Then: "+markdownProse(step.Then))
 	return lines
 }
 
@@ -179,9 +201,9 @@ func markdownInstructions(mark string, list actions.Instructions) (lines []strin
 			rest = fencedCodeBlock(item.Command.String())
 		}
 		if item.Outcome != nil {
-			rest = append(rest, escapeMarkdown(item.Outcome.String()))
+			rest = append(rest, markdownProse(item.Outcome.String()))
 		}
-		lines = append(lines, mark+escapeMarkdown(item.Text.String()))
+		lines = append(lines, mark+markdownProse(item.Text.String()))
 		for _, line := range rest {
 			lines = append(lines, blankPrefix(mark)+line)
 		}
@@ -227,10 +249,10 @@ func escapeMarkdown(text string) string {
 	})
 }
 
-// markdownCode returns text as an inline code span that is safe in a table cell, or as escaped
-// plain text if no such span exists.
+// markdownCode returns text as an inline code span, or as escaped plain text if no such span exists.
+// The result is not safe in a table cell, where "|" ends the span.
 func markdownCode(text string) string {
-	if strings.TrimSpace(text) == "" || strings.ContainsAny(text, "`|\\") {
+	if strings.TrimSpace(text) == "" || strings.ContainsAny(text, "`\\") {
 		return escapeMarkdown(text) // a code span cannot contain escapes
 	}
 	return "`" + text + "`"

@@ -12,6 +12,7 @@ import (
 
 	"restate-lint/internal/lists"
 	"restate-lint/internal/spelling"
+	"restate-lint/internal/wording"
 )
 
 // completionFlag is the last argument when a shell requests completion candidates.
@@ -218,6 +219,19 @@ func looksLikeFlag(argument string) bool {
 // that have the latter but not the former.
 var flagSynonyms = map[string]string{
 	"out": "output", "silent": "quiet", "verbose": "all", "exclude": "skip",
+	"golden": "dir", "goldens": "dir",
+}
+
+// goldenWords are parts of the flags and commands with which other tools compare and update golden
+// files.
+var goldenWords = []string{"golden", "baseline", "expect", "accept", "approve", "bless", "update", "compare"}
+
+// goldenHint returns a line that leads to the golden commands, after a line break, if one of words
+// contains one of goldenWords. Otherwise it returns "".
+func goldenHint(words ...string) string {
+	typed := strings.Join(words, " ")
+	isGuess := slices.ContainsFunc(goldenWords, func(word string) bool { return strings.Contains(typed, word) })
+	return wording.If(isGuess, "\n\"golden check\" compares with golden files, and \"golden accept\" writes them")
 }
 
 func unknownFlagError(command *cli.Command, path []string, word string) error {
@@ -229,8 +243,8 @@ func unknownFlagError(command *cli.Command, path []string, word string) error {
 		suggestion = "; put -- before a file name that starts with -"
 	case findFlag(command, synonym) != nil:
 		suggestion = "; did you mean --" + synonym + "?"
-	case slices.Contains(path, "golden") && name == "update":
-		suggestion = "; \"" + Name + " golden accept\" updates the golden files"
+	case goldenHint(name) != "":
+		suggestion = goldenHint(name)
 	default: // cli.SuggestFlag always returns a flag, so check that it is similar
 		closest := cli.SuggestFlag(command.Flags, name, true)
 		if spelling.Nearest(name, []string{strings.TrimLeft(closest, "-")}) != "" {
@@ -263,7 +277,8 @@ func unknownCommandError(parent *cli.Command, words []string) error {
 	if len(near) > 0 {
 		suggestion = ". " + cli.SuggestCommand(near, name)
 	}
-	return usageErrorf("%q is not a command%s%s", words[0], suggestion, helpHint(parent.HelpName))
+	return usageErrorf("%q is not a command%s%s%s",
+		words[0], suggestion, goldenHint(parent.Name, words[0]), helpHint(parent.HelpName))
 }
 
 func helpHint(name string, subcommands ...string) string {

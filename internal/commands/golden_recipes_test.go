@@ -89,7 +89,8 @@ func TestCIGuide_DiffGateFailsOnHarmButNotOnDrain(t *testing.T) {
 			repository := ciRepository{t, t.TempDir()}
 			repository.replaceExport(test.before, commit)
 			repository.replaceExport(test.after, commit)
-			repository.expectExit(ciRecipe(t, "Comparing consecutive exports"), test.wantExit)
+			repository.expectExit("echo > notes && "+commit, 0) // a later commit of the same push
+			repository.expectExit("BASE=HEAD~2\n"+ciRecipe(t, "Comparing consecutive exports"), test.wantExit)
 		})
 	}
 }

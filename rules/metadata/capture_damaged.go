@@ -81,12 +81,12 @@ func reportRoundedNumbers(pass *diagnosis.Pass, rounded []snapshots.Anomaly) {
 		first := slices.MinFunc(list, func(a, b snapshots.Anomaly) int { return cmp.Compare(a.Subject, b.Subject) })
 		pass.Report(lint.Finding{
 			Subject: lint.Subject{Document: document.Key()},
-			Title: fmt.Sprintf("%s: %s rounded, probably by jq 1.6 or older",
+			Title: fmt.Sprintf("%s: %s rounded by a tool that processed the file",
 				document.Key(), wording.CountWithVerb(len(list), "integer", "was", "were")),
 			Observed: fmt.Sprintf("%s is %s", first.Subject, first.Value),
 			Expected: "exact 64-bit integers",
-			Why: "The file was processed by jq 1.6 or older, or by JavaScript. " +
-				"Findings about key ranges and fingerprints may be wrong.",
+			Why: "Tools that use floating-point numbers, such as jq 1.6, yq, gron and JavaScript, " +
+				"round large integers. Findings about key ranges and fingerprints may be wrong.",
 			Pos:     first.Pos,
 			Actions: actions.List{advice.ExportAgain(document)},
 		})
@@ -147,14 +147,13 @@ func duplicateDocumentFinding(
 ) lint.Finding {
 	finding := lint.Finding{
 		Subject:      lint.Subject{Document: kept.Key(), Part: "twice"},
-		Title:        fmt.Sprintf("%s was captured %d times, with different content", kept.Key(), 1+len(others)),
+		Title:        fmt.Sprintf("%s has %d different copies", kept.Key(), 1+len(others)),
 		ShowObserved: true,
 		Observed:     fmt.Sprintf("%v in %s", kept.Version, kept.Source.Name),
 		Expected:     "one document per key",
 		Why:          fmt.Sprintf("Only %v from %s is used.", kept.Version, kept.Source.Name),
 		Pos:          lint.DocumentPos(kept),
-		Actions: advice.New(actions.Recapture, "Put each export into its own folder, and check the newest one. "+
-			"If you exported only this document again, move its old file out of the folder."),
+		Actions:      advice.New(actions.Recapture, "Put each export into its own folder, or move the older files out."),
 	}
 	for i, other := range others {
 		if i < phrases.MaxListed {

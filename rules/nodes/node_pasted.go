@@ -44,7 +44,8 @@ func reportPastedDownNodes(pass *diagnosis.Pass) {
 			Actions: actions.List{{
 				Kind: actions.Recapture,
 				Do: message.New(
-					"Take a full capture, and run `restate-lint check` on it. Do not restart any node until then."),
+					"Take a full capture on a node, and run `restate-lint check` on it. " +
+						"Do not restart any node until then."),
 				Command: message.Verbatim("restate-lint capture | sh").RedirectTo("capture.tar"),
 			}},
 		})

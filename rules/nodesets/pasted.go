@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/noderefs"
 	"restate-lint/internal/lists"
 	"restate-lint/rules/internal/advice"
 	"restate-lint/snapshots"
@@ -36,9 +37,13 @@ func reportPastedMembers(presences ...snapshots.Presence) func(*lint.Pass) {
 
 // reportPastedMember reports the loglets whose nodesets contain the absent node id.
 func reportPastedMember(pass *lint.Pass, id cluster.NodeID, loglets []*snapshots.Loglet) {
-	ranges := lists.Map(loglets, func(l *snapshots.Loglet) lint.Range { return lint.SegmentRange(l.ID, 0) })
-	affected := lint.NewSet(lint.SegmentUnit, ranges...)
-	pass.ReportAs(stillNeeded(pass, pastedAbsences[pass.Snapshot.Presence(id)], affected.Len()), lint.Finding{
+	affected := segmentsOf(loglets)
+	notSealed := segmentsOf(lists.Filter(loglets, func(l *snapshots.Loglet) bool { return !l.Sealed })).Len()
+	needed := noderefs.Tally{Open: notSealed, Sealed: affected.Len() - notSealed}
+	if pass.Snapshot.Logs == nil { // a paste may end before the chain does
+		needed.Open, needed.Undetermined = 0, notSealed
+	}
+	pass.ReportAs(stillNeeded(pass, pastedAbsences[pass.Snapshot.Presence(id)], needed), lint.Finding{
 		Subject:  lint.Subject{Node: &id},
 		Affected: affected,
 		Observed: fmt.Sprintf("%v in the nodeset of loglet %v", id, loglets[0].ID),
@@ -49,6 +54,11 @@ func reportPastedMember(pass *lint.Pass, id cluster.NodeID, loglets []*snapshots
 		Pos:     loglets[0].Pos,
 		Actions: advice.ExportMetadata(pass.Snapshot),
 	})
+}
+
+func segmentsOf(loglets []*snapshots.Loglet) lint.Set {
+	ranges := lists.Map(loglets, func(l *snapshots.Loglet) lint.Range { return lint.SegmentRange(l.ID, 0) })
+	return lint.NewSet(lint.SegmentUnit, ranges...)
 }
 
 var pastedAbsences = map[snapshots.Presence]lint.Predicate{

@@ -9,7 +9,7 @@ import (
 
 // recaptureAdvice names the ways of taking a capture that leave its bytes unchanged. Windows
 // PowerShell 5.1 decodes redirected output as text, and a terminal (-t) converts line endings.
-const recaptureAdvice = "Capture again with `restate-lint capture | sh > NEW-CAPTURE`, without 2>&1, " +
+const recaptureAdvice = "Capture again on a node with `restate-lint capture | sh > NEW-CAPTURE`, without 2>&1, " +
 	"a login message or a terminal (-t). On Windows, use Git Bash, or cmd.exe with sh on its PATH"
 
 // ErrAltered describes a file for which IsAltered is true.

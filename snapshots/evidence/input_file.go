@@ -35,7 +35,7 @@ func explainUnrecognizedFile(file *inputFile) documents.Gap {
 		return file.newGap(ReasonUTF16).WithHint()
 	case bytes.Contains(start, []byte("# Captures the state of a Restate cluster for restate-lint.")):
 		return file.newGap("this is the capture script, and not its result: " +
-			"run `restate-lint capture | sh > NEW-CAPTURE`").WithHint()
+			"run `restate-lint capture | sh > NEW-CAPTURE` on a node").WithHint()
 	case base == "CURRENT" || strings.HasPrefix(base, "MANIFEST-"):
 		return file.newGap("a single file of a RocksDB database: pass the database directory instead").WithHint()
 	case restatectlHeadingPattern().Match(text.StripColors(start)):
@@ -92,7 +92,7 @@ func textResemblance(head []byte) string {
 
 // missingLogsHint replaces ExportHint for input that lists the nodes, but has no nodeset.
 const missingLogsHint = "add the output of `restatectl metadata get -k bifrost_config`, " +
-	"or take a full capture with `restate-lint capture | sh > NEW-CAPTURE`"
+	"or take a full capture on a node with `restate-lint capture | sh > NEW-CAPTURE`"
 
 // reasonEffectiveNodesets describes output of `restatectl logs describe` that lacks PARAMS.
 const reasonEffectiveNodesets = "without --extra, `restatectl logs describe` omits removed nodes, " +

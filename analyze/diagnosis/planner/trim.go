@@ -54,6 +54,7 @@ func selectTrimmingNode(entry *definition, model *model, args *message.Args) mes
 	for _, id := range lists.Without(model.workingAdmins(), slices.Concat(model.lostDisks, model.drained)) {
 		if state := model.nodes().Get(id).StorageState; !state.IsOutOfService() && !state.IsDraining() {
 			args.Text = safeAddress(model.nodes(), id)
+			entry.address = args.Text
 			return nil
 		}
 	}

@@ -10,7 +10,8 @@ import (
 func addProcedure(p *page.Page, result *Report) (omitted []string) {
 	if result.lacksLiveState() {
 		p.AddLine("Metadata does not show whether all nodes are up, nor which features, options, old SDKs and known ",
-			"faults matter. Ask on a full capture", wording.If(!result.isComplete(), " before any restart"), ":")
+			"faults matter. Run this ", result.checked.CapturePlace(),
+			wording.If(!result.isComplete(), " before any restart"), ":")
 		p.AddIndented(itemIndent, page.Code.Span(result.onNewCapture(result.question))).NoWrap = true
 	}
 	if result.hasMigrated {
@@ -26,10 +27,10 @@ func addProcedure(p *page.Page, result *Report) (omitted []string) {
 			addHead(p, "Downtime:", item.downtime)
 		}
 	}
-	addRollback(p, result)
 	if len(result.preparations) > 0 && !p.ShowAll {
 		addHead(p, "Before:", formatParagraph(result.preparations))
 	}
+	addRollback(p, result)
 	omitted = addFaultsAndWarnings(p, result)
 	if result.preparations != nil && !p.ShowAll {
 		return append(omitted, "the steps", "unchecked items")

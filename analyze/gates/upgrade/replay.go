@@ -45,7 +45,8 @@ func (e *evaluator) checkRuleBook(target cluster.Release) {
 		}, {
 			Kind: actions.CaptureAgain,
 			Do: message.New(
-				"Capture the cluster again, and declare that the logs were trimmed past the last change of the rules."),
+				"Capture again {}, and declare that the logs were trimmed past the last change of the rules.",
+				e.report.checked.CapturePlace()),
 			Command: e.report.addCommand(e.report.pipeline(question), e.report.onNewCapture(question)),
 		}},
 	}

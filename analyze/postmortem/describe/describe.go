@@ -74,6 +74,9 @@ func Capture(version string, capture *evidence.Capture, options Options) (*Descr
 		builder.completeMembers(description.Loglet, status)
 		forbidden, forbidsCommands := planner.ProhibitionsOfLog(status, options.Loglet.Log())
 		description.Loglet.Prohibition, description.Loglet.forbidsCommands = forbidden.String(), forbidsCommands
+		if forbidden != nil {
+			description.Loglet.elsewhere = builder.faultsElsewhere(description.Loglet, status)
+		}
 	}
 	return description, nil
 }

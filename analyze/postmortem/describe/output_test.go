@@ -146,7 +146,7 @@ func TestDescribe_TruncatesLargeCluster(t *testing.T) {
 	testoutput.AssertGolden(t, "describe-big.txt",
 		append(describeText(t, page.Options{}, s, fullView), describeText(t, page.Options{}, s, viewLog(7))...))
 	all := describeText(t, page.Options{ShowAll: true}, s, fullView)
-	if n := bytes.Count(all, []byte("replicated  ")); n != 500 {
+	if n := bytes.Count(all, []byte("  replicated\n")); n != 500 {
 		t.Errorf("with ShowAll, %d logs are shown, want 500", n)
 	}
 }

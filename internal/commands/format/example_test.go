@@ -37,5 +37,5 @@ func Example() {
 	// Output:
 	// cap-zone-aware-1-7-12 · Restate 1.7.12 · 6 nodes, 3 logs, 3 partitions
 	// NO PROBLEMS FOUND in the metadata.
-	// Checked the metadata only (6 nodesets). For live state, run: restate-lint capture | sh | restate-lint check -
+	// Checked the metadata only (6 nodesets). For live state, run on a node: restate-lint capture | sh | restate-lint check -
 }

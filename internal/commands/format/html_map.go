@@ -7,6 +7,7 @@ import (
 
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/noderefs"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
@@ -212,7 +213,8 @@ func (n *htmlNode) setState(status *health.Status) {
 func (m *htmlMap) describeImpact(node *htmlNode, forecast *diagnosis.Forecast) (text string, critical bool) {
 	if forecast == nil {
 		if node.Usage != nil && node.Class != cluster.Registered {
-			return "still referenced by " + wording.Count(node.Usage.Open+node.Usage.Sealed, "log segment"), false
+			segments := noderefs.Tally{Open: node.Usage.Open, Sealed: node.Usage.Sealed}
+			return "still referenced by " + segments.String(), false
 		}
 		return "", false
 	}

@@ -28,14 +28,14 @@ func TestReport_ClaimsOnlyObservedState(t *testing.T) {
 			name:  "data directories",
 			text:  "LIVE STATE UNKNOWN, 1 WARNING: The capture contains only data directories",
 			never: []string{"NO PROBLEMS", "tolerates the loss"},
-			page:  ">3 configured</b><span>Not observed</span>",
+			page:  `<dl class="status"><dt>Data</dt>`,
 		},
 		{
 			name:   "one of the data directories",
 			marker: `{"cluster_name":"torn","max_version":"1.7.12","current_version":"1.7.12"}`,
 			text:   "metadata    3 configured   not observed\n  logs        1 configured   not observed\n",
 			never:  []string{"are up", "writable"},
-			page:   ">1 configured</b>",
+			page:   `<dl class="status"><dt>Data</dt>`,
 		},
 		{
 			name:    "unresponsive nodes",

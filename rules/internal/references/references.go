@@ -52,20 +52,20 @@ func DescribeOtherUses(refs *noderefs.NodeRefs) (uses string, at text.Position) 
 	return "", refs.Pos
 }
 
-// FormatDependents returns a phrase such as "6 log segments still need it", with pronoun as its
-// object. A count begins with "at least" if the metadata is incomplete.
+// FormatDependents returns a phrase such as "6 log segments (sealed) still need it", with pronoun
+// as its object. A count begins with "at least" if the metadata is incomplete.
 func FormatDependents(pass *lint.Pass, refs *noderefs.NodeRefs, pronoun string) string {
-	count := refs.Nodesets.Count(noderefs.Untrimmed)
-	noun := "log segment"
+	segments := refs.Nodesets.Tally()
+	count, dependents := segments.Total(), segments.String()
 	if count == 0 {
 		count = max(len(refs.CurrentReplicaOf), len(refs.NextReplicaOf), len(refs.FrozenLeaderOf))
-		noun = "partition"
+		dependents = wording.Count(count, "partition")
 	}
 	if logs := refs.SequencerOf.Filter(noderefs.Open).Logs(); count == 0 && len(logs) > 0 {
 		verb := wording.Plural(len(logs), " still needs ", " still need ")
 		return wording.NounWithIDs("log", logs) + verb + pronoun + " as the sequencer"
 	}
-	phrase := wording.CountWithVerb(count, noun, "still needs ", "still need ") + pronoun
+	phrase := dependents + wording.Plural(count, " still needs ", " still need ") + pronoun
 	if !pass.IsComplete(documents.BifrostConfig) || !pass.IsComplete(documents.EpochMetadata) {
 		return "at least " + phrase
 	}

@@ -35,7 +35,8 @@ var signatures = []struct {
 	columns []string
 }{
 	{Status, []string{"NODE-ID", "UPTIME"}},
-	{"", []string{"NODE", "CLASS"}}, // printed by `restate-lint describe`
+	{"", []string{"NODE", "MEMBERSHIP"}}, // printed by `restate-lint describe`
+	{"", []string{"NODE", "CLASS"}},      // likewise, in files that version 0.11 has saved
 	{NodesList, []string{"NODE", "GEN", "NAME"}},
 	{NodesList, []string{"NODE", "UPTIME"}},
 	{LogServers, []string{"NODE", "GEN", "STORAGE-STATE"}},

@@ -262,7 +262,7 @@
   edit: [{files: nodes_config.json, replace: '\d{18,}', with: '647613930453073900'},
     {files: nodes_config.json, replace: '"roles"', with: '"role"'}]
   exit: [3]
-  says: ['WARNING: nodes_config.json is damaged', 'probably by jq']
+  says: ['WARNING: nodes_config.json is damaged', 'rounded by a tool']
 
 # The conflict opens a bracket twice, so the syntax error is at the end of the file.
 - run: check ../../../../snapshots/examples/minimal

@@ -87,7 +87,7 @@
   json:
     'findings.#(gate=="vqueues-migration").rule': upgrade-caveat
     restart_loop.0: set -e
-  says: ['\AGO', 'Possible to 1\.7\.12', 'can undo acknowledged writes', 'can fire a timer', 'unavailable once', 'Ask on a full capture']
+  says: ['\AGO', 'Possible to 1\.7\.12', 'can undo acknowledged writes', 'can fire a timer', 'unavailable once', 'Run this on a node']
   never: ['upgrade-blocked', 'gate whatif', 'migrates to vqueues once', 'snapshot-unusable']
 - run: upgrade --all --to 1.8.1 ../exports/healthy-3node-1.7.12
   exit: [0]
@@ -247,7 +247,7 @@
 # One full capture answers all that two documents leave open.
 - run: upgrade --to 1.8.1 ../upgrades/fix-and-pause/documents
   exit: [0]
-  says: ['(?s)whether all nodes are up.*Ask on a full capture']
+  says: ['(?s)whether all nodes are up.*Run this on a node']
   never: ['missing: sql']
 
 # Written by hand: the open segment has one of its three members left. What is known comes first.

@@ -309,8 +309,8 @@
 - run: upgrade --to 1.8.1 first-screen/exports
   exit: [0]
   says:
-    - 'full capture before any restart: restate-lint capture \| sh \| restate-lint upgrade --to 1\.8\.1 -\n'
-    - '(?s)Do not edit state.*1\.7\.14.*scopes.*million.*Rollback.*Back up.*/cluster-health'
+    - 'on a node before any restart: restate-lint capture \| sh \| restate-lint upgrade --to 1\.8\.1 -\n'
+    - '(?s)Do not edit state.*1\.7\.14.*scopes.*million.*Back up.*/cluster-health.*Rollback'
   never: [CAPTURE, Restart N1, that the capture lacks]
 - run: upgrade --to 1.8.1 first-screen/halfway.tar.gz
   exit: [0]

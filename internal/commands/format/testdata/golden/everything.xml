@@ -2,7 +2,7 @@
 <testsuites name="restate-lint">
   <testsuite name="4-tombstone" tests="9" failures="1" errors="0" skipped="3">
     <testcase classname="4-tombstone" name="health">
-      <system-out><![CDATA[AVAILABLE, DATA AT RISK, 1 ERROR: nodesets reference N4 (removed). Keep any old disk of N4. Do not remove any log server that a segment names. Unless a step says so, do not start N4 with an empty disk or from a backup. No record is known to be lost, but some may have too few copies. First: Check that all workers have had the same worker.snapshots.destination (not null) since their start. If not, set it first, as in `restate-lint explain absent-nodes/setting-up-a-repository`. That restarts the workers, one at a time. Before each stop, ask `restate-lint whatif --without NODE` on a new capture. Go on only if it says YES, or makes an exception for this restart. After each start, wait until the node is alive. At the end, repeat this check. restatectl sql "SELECT plain_node_id, value FROM config WHERE key = 'worker.snapshots.destination'" Create snapshots and trim the logs, while clients send requests. Run: env -u RESTATECTL_ADDRESS restatectl snapshots create --trim-log --request-timeout 3600000 --single-address http://127.0.0.1:22110/ Verify: It prints "Snapshot created" for each partition. It exits with 0 even if it fails. If it prints "export in progress", retry later. Then: Repeat the same command until nodeset-removed-node is gone from a new report. See `restate-lint explain absent-nodes/taking-snapshots`.]]></system-out>
+      <system-out><![CDATA[AVAILABLE, DATA AT RISK, 1 ERROR: nodesets reference N4 (removed). Keep any old disk of N4. Do not remove any log server that a segment names. Unless a step says so, do not start N4 with an empty disk or from a backup. No record is known to be lost, but some may have too few copies. First: Check that all workers have had the same worker.snapshots.destination (not null) since their start. If not, set it first, as in `restate-lint explain absent-nodes/setting-up-a-repository`. That restarts the workers, one at a time. Before each stop, ask `restate-lint whatif --without NODE` on a new capture. Go on only if it says YES, or makes an exception for this restart. After each start, wait until the node is alive. At the end, repeat this check. restatectl sql "SELECT plain_node_id, value FROM config WHERE key = 'worker.snapshots.destination'" --address http://127.0.0.1:22110/ Create snapshots and trim the logs, while clients send requests. Run: env -u RESTATECTL_ADDRESS restatectl snapshots create --trim-log --request-timeout 3600000 --single-address http://127.0.0.1:22110/ Verify: It prints "Snapshot created" for each partition. It exits with 0 even if it fails. If it prints "export in progress", retry later. Then: Repeat the same command until nodeset-removed-node is gone from a new report. See `restate-lint explain absent-nodes/taking-snapshots`.]]></system-out>
     </testcase>
     <testcase classname="4-tombstone" name="advertised-address-unreachable"></testcase>
     <testcase classname="4-tombstone" name="metadata-corrupt"></testcase>
@@ -10,8 +10,8 @@
       <skipped message="undecided, missing: sql/config"></skipped>
     </testcase>
     <testcase classname="4-tombstone" name="nodeset-removed-node">
-      <failure type="error" message="N4 was removed, but 6 log segments still need it"><![CDATA[
-error: N4 was removed, but 6 log segments still need it
+      <failure type="error" message="N4 was removed, but 6 log segments (sealed) still need it"><![CDATA[
+error: N4 was removed, but 6 log segments (sealed) still need it
   at         metadata/bifrost_config.json:90:110
   affects    error: log 0, segments 0, 8
   affects    error: log 1, segment 0
@@ -27,7 +27,7 @@ error: N4 was removed, but 6 log segments still need it
   evidence   restatectl/sql-loglet_workers.json: log 0 is trimmed up to LSN 0 only, according to N1 (0_0)
   why        The copies of records on N4 are out of reach. Until the segments are trimmed, do not give a new server force-node-id = 4 unless a step says so: it would count as a member without the records.
   fix        First: Check that all workers have had the same worker.snapshots.destination (not null) since their start. If not, set it first, as in `restate-lint explain absent-nodes/setting-up-a-repository`. That restarts the workers, one at a time. Before each stop, ask `restate-lint whatif --without NODE` on a new capture. Go on only if it says YES, or makes an exception for this restart. After each start, wait until the node is alive. At the end, repeat this check.
-  fix        restatectl sql "SELECT plain_node_id, value FROM config WHERE key = 'worker.snapshots.destination'"
+  fix        restatectl sql "SELECT plain_node_id, value FROM config WHERE key = 'worker.snapshots.destination'" --address http://127.0.0.1:22110/
   fix        Create snapshots and trim the logs, while clients send requests.
   fix        Run: env -u RESTATECTL_ADDRESS restatectl snapshots create --trim-log --request-timeout 3600000 --single-address http://127.0.0.1:22110/
   fix        Verify: It prints "Snapshot created" for each partition. It exits with 0 even if it fails. If it prints "export in progress", retry later.
