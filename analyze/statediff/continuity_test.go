@@ -6,6 +6,8 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
 
@@ -54,4 +56,20 @@ func TestMayHaveDocument_PrefersListToFacts(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A golden file of an earlier version can record that the member N2 is absent, without the error.
+func TestReplacedNodes_FindsReturnedIDWithoutItsError(t *testing.T) {
+	recorded := func(state *State) { state.Members.Generations = map[cluster.NodeID]uint32{2: 1} }
+	needed, trimmed := chainState(t, nil, segmentOn(5, 50, 1, 2)), chainState(t, nil, segmentOn(6, 60, 1))
+	returned := fact("node N2", "name", "b")
+	summarize := func(d *Difference) []string { return lists.Map(d.ReplacedNodes, cluster.NodeID.String) }
+	runComparisons(t, summarize, []comparisonTest{
+		{"returned", edits{needed, recorded}, edits{needed, returned}, "N2"},
+		{"still absent", edits{needed, recorded}, edits{needed}, ""},
+		{"never absent", edits{needed, recorded, returned}, edits{needed, returned}, ""},
+		{"its segments are trimmed", edits{needed, recorded}, edits{trimmed, returned}, ""},
+		{"the file has the error", edits{needed, recorded, finding(removedRule, lint.Error, 2, 5)},
+			edits{needed, returned}, ""},
+	})
 }

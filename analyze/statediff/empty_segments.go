@@ -104,9 +104,9 @@ const SealedEmptyCaveat = "An empty segment is normal if its log was idle and it
 	"but otherwise its records may be lost, so keep the disks of its absent members."
 
 // EmptySegmentFact is the fact of the event for logs whose open segment was sealed as empty, while
-// a member of it was removed too early between the same two states. The order of the two is
-// unknown. FactChange.Before has the index of the segment as its Number, and FactChange.After has
-// those members as its Nodes. For a member that was absent before, see FindingSealedEmpty.
+// a member of it was removed too early between the same two states, possibly before that seal.
+// FactChange.Before has the index of the segment as its Number, and FactChange.After has those
+// members as its Nodes. For a member that was absent before, see FindingSealedEmpty.
 const EmptySegmentFact = "empty segment"
 
 // addEmptySegments adds the changes of EmptySegmentFact.
@@ -116,17 +116,30 @@ func (c *comparer) addEmptySegments(changes factChanges) {
 		return
 	}
 	for id, log := range lists.SortedEntries(c.before.Chains) {
-		tail := log.Tail()
-		if tail == nil || tail.Placement == nil || !isReplaced(c.after.logs.Get(id), tail.Index, tail.BaseLSN) {
+		tail, later := log.Tail(), c.after.logs.Get(id)
+		if tail == nil || tail.Placement == nil || !isReplaced(later, tail.Index, tail.BaseLSN) {
 			continue
 		}
 		hasLeft := func(n cluster.NodeID) bool { return isAbsent[n] && !wasAbsent[n] }
-		left := lists.Filter(tail.Placement.Nodeset, hasLeft)
+		left := lists.Without(lists.Filter(tail.Placement.Nodeset, hasLeft), membersOfSuccessor(later, tail))
 		if len(left) > 0 {
 			segment := analyze.FactValue{Text: cluster.NewLogletID(id, tail.Index).String(), Number: uint64(tail.Index)}
 			changes.add(analyze.NumberedEntity("log", id), EmptySegmentFact, segment, analyze.NodeSetValue(left))
 		}
 	}
+}
+
+// membersOfSuccessor returns the nodeset of the segment of log that directly replaced empty, or nil
+// if that segment is gone too. Its members were present at the seal: Restate chooses no removed or
+// disabled node, even if `restatectl logs reconfigure --nodeset` names it (measured with 1.7.12). A
+// later segment proves nothing, because an id can return.
+func membersOfSuccessor(log *snapshots.Log, empty *snapshots.Segment) []cluster.NodeID {
+	for _, segment := range log.Segments {
+		if segment.Index == empty.Index+1 && segment.BaseLSN == empty.BaseLSN && segment.Placement != nil {
+			return segment.Placement.Nodeset
+		}
+	}
+	return nil
 }
 
 // absentMembers returns the set of the absent nodes that untrimmed segments reference.
