@@ -131,7 +131,7 @@ func (v *yamlValue) expandDefaults() {
 func (w *workload) addComposeEnvironment(environment *yamlValue) {
 	add := func(name, value string, given bool, offset int64) {
 		isUnknown := !given || strings.Contains(value, "$") || strings.Contains(value, "{{")
-		w.variables = append(w.variables, variable{name, value, isUnknown, offset})
+		w.variables = append(w.variables, variable{name: name, value: value, unknown: isUnknown, offset: offset})
 	}
 	for _, variable := range environment.mapping() {
 		add(variable.name, variable.str(), variable.yamlValue != nil && !variable.null, variable.keyOffset)

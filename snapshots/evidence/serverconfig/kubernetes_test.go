@@ -117,3 +117,31 @@ func TestParseManifest_OnlyContainersThatRunTheServer(t *testing.T) {
 		}
 	}
 }
+
+func TestAddPodVariable_JudgesEachReference(t *testing.T) {
+	const env = `env: [{name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}, ` +
+		`{name: RESTATE_NODE_NAME, value: %q}, {name: LATER, value: x}]`
+	for name, test := range map[string]struct {
+		value, envFrom string
+		want           any // nil if the value is only known at run time
+	}{
+		"declared":                 {"$(POD)", "", nil},
+		"declared later":           {"$(LATER)", "", "$(LATER)"},
+		"declared, then later":     {"$(POD).$(LATER)", "", "….$(LATER)"},
+		"never, then declared":     {"$(NEVER).$(POD)", "", "$(NEVER).…"},
+		"of a Service, then never": {"$(A_SERVICE_HOST).$(NEVER)", "", "….$(NEVER)"},
+		"a secret may declare it":  {"$(POD).$(NEVER)", "envFrom: [{secretRef: {name: s}}], ", nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			pod := "kind: Pod\nmetadata: {name: r}\nspec: {containers: [{image: restatedev/restate, " +
+				test.envFrom + fmt.Sprintf(env, test.value) + "}]}\n"
+			servers, err := ParseManifest(text.FromBytes("pod.yaml", []byte(pod)), []byte(pod))
+			if err != nil {
+				t.Fatalf("ParseManifest() failed: %v", err)
+			}
+			if got := servers[0].Get("node-name"); got != test.want {
+				t.Errorf("Get(node-name) = %v, want %v", got, test.want)
+			}
+		})
+	}
+}

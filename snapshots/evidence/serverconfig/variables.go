@@ -11,6 +11,9 @@ type variable struct {
 	name, value string
 	unknown     bool
 	offset      int64
+	// partial is set if value has a reference that is never expanded, which spoils it whatever the
+	// other references expand to. It is value with "…" in place of those others.
+	partial string
 }
 
 // envPrefix is the prefix of the environment variables that set Restate settings.
@@ -65,7 +68,10 @@ func ParseVariableNames(names []byte) (settings []string) {
 // lists.
 func (v variable) parseFor(setting string) any {
 	if v.unknown {
-		return nil
+		if v.partial == "" {
+			return nil
+		}
+		v.value = v.partial
 	}
 	value := parseEnvValue(v.value)
 	known := LookupSetting(setting)
