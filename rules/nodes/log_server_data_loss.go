@@ -147,6 +147,12 @@ func reportUndetectedLoss(pass *diagnosis.Pass, node *snapshots.Node, nodesets n
 		finding.Observed = "a tail below the end of " + wording.JoinAnd(stores.Short[node.ID])
 		finding.Why = "A write quorum stored these records, " +
 			"so at least one of the members without them has lost data."
+		if stores.LocationMayExplain(node.ID) {
+			const records = " log records that are in too few locations: a node's location changed, or copies were lost"
+			says = lint.Predicate{One: "lacks" + records, Many: "lack" + records}
+			finding.Why = "Enough nodes have these records, but in too few zones or regions. Either the setting " +
+				"location of a member has changed since they were written, or a member without them has lost data."
+		}
 	} else {
 		says.One = "is running, but has lost its older log data"
 		says.Many = "are running, but have lost their older log data"

@@ -249,3 +249,32 @@ func TestDisputed_Decisions(t *testing.T) {
 		})
 	}
 }
+
+// The second segment needs two zones. N1 and N3 are in one zone, and N2 is in another.
+func TestLocationMayExplain_Decisions(t *testing.T) {
+	inZone := func(id cluster.NodeID, zone string) change {
+		location, err := cluster.ParseLocation("eu." + zone)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return inNode(id, func(n *snapshots.Node) { n.Location = location })
+	}
+	zoned := all(threeSegments, trimmedTo(0), inZone(1, "a"), inZone(2, "b"), inZone(3, "a"),
+		inSegment(1, func(s *snapshots.Segment) { s.Placement.Replication = cluster.Replication{Zone: 2} }))
+	for name, row := range map[string]struct {
+		change change
+		want   bool
+	}{
+		"two nodes of one zone have the record": {stored(1, 40, 39, 40), true},
+		"two zones have it":                     {stored(1, 40, 40, 39), false},
+		"one node has it":                       {stored(1, 40, 39, 39), false},
+		"another record is on one node":         {all(stored(1, 40, 39, 40), stored(0, 40, 39, 39)), false},
+		"N2 was emptied":                        {all(stored(1, 40, 0, 40), stored(0, 40, 0, 40)), false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got := modelAfter(t, zoned, row.change).LogStores.LocationMayExplain(2); got != row.want {
+				t.Errorf("LocationMayExplain(N2) = %t, want %t", got, row.want)
+			}
+		})
+	}
+}

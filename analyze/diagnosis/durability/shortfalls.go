@@ -11,10 +11,14 @@ import (
 
 // A shortfall is a sealed segment whose last record has fewer copies than its replication requires,
 // although every member reported its tail. A write quorum stored that record, so some member has
-// lost it. Measured with Restate 1.8.1 on emptied and on intact log servers.
+// lost it, or has changed its location. Measured with Restate 1.8.1 on emptied and on intact log
+// servers, and with 1.7.12 after a change of zone.
 type shortfall struct {
 	loglet cluster.LogletID
 	short  []cluster.NodeID // the members whose tails are below the end of the segment
+	// hasEnoughNodes is true if the other members are enough, but are in too few zones or regions.
+	// The record may then have been written while a member had another location.
+	hasEnoughNodes bool
 }
 
 // findShortfalls returns the shortfalls of all untrimmed segments.
@@ -32,7 +36,8 @@ func findShortfalls(capture *evidence.Capture) (found []shortfall) {
 			records, isNeeded := sealedRange(log, i, TrimPoint(log))
 			if isNeeded && laterSegmentReported {
 				if short := shortMembers(capture.Nodes, segment, records.Last, rows); short != nil {
-					found = append(found, shortfall{segment.Loglet, short})
+					holders := len(segment.Placement.Nodeset) - len(short)
+					found = append(found, shortfall{segment.Loglet, short, holders >= segment.Placement.Replication.Copies()})
 				}
 			}
 			laterSegmentReported = true
@@ -87,16 +92,27 @@ func (stores *LogStores) addShortfalls(shortfalls []shortfall, histories map[clu
 			addTo(emptied, empty)
 		default:
 			addTo(stores.Short, segment.short)
+			if !segment.hasEnoughNodes {
+				stores.onTooFewNodes = append(stores.onTooFewNodes, segment.loglet)
+			}
 		}
 	}
 	for id, loglets := range emptied {
 		stores.Damaged[id] = slices.Concat(loglets, histories[id].empty)
 	}
 	// Restore the order of the lists. A server with a proven defect is no longer merely suspected.
+	slices.Sort(stores.onTooFewNodes)
 	for _, byNode := range []map[cluster.NodeID][]cluster.LogletID{stores.Damaged, stores.Short} {
 		for id, loglets := range byNode {
 			byNode[id] = lists.SortedUnion(loglets)
 			delete(stores.PossiblyEmptied, id)
 		}
 	}
+}
+
+// LocationMayExplain reports whether the server id is in Short only for records that enough nodes
+// have, but in too few locations. A changed location looks the same as lost copies.
+func (stores *LogStores) LocationMayExplain(id cluster.NodeID) bool {
+	isOnTooFewNodes := func(loglet cluster.LogletID) bool { return lists.HasSorted(stores.onTooFewNodes, loglet) }
+	return stores.Short[id] != nil && !slices.ContainsFunc(stores.Short[id], isOnTooFewNodes)
 }
