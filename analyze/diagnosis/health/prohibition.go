@@ -66,6 +66,24 @@ func (list Prohibitions) Against(ids ...cluster.NodeID) Prohibitions {
 	})
 }
 
+// WithExceptionsFor returns a copy of list in which the prohibition for SequencerNeeded names the nodes
+// of those steps that are exempt from it. Only its Text changes, so a gate still refuses these nodes.
+func (list Prohibitions) WithExceptionsFor(steps []actions.Step) Prohibitions {
+	var exempt []cluster.NodeID
+	for _, step := range steps {
+		if step.IsExemptFromStopBan {
+			exempt = lists.SortedUnion(exempt, step.Args.Nodes)
+		}
+	}
+	return lists.Map(list, func(p Prohibition) Prohibition {
+		if p.Condition == SequencerNeeded && p.Text != nil && len(exempt) > 0 {
+			const exception = "The only exception is a step that stops or restarts {any}."
+			p.Text = p.Text.Append(message.Nodes(exempt...).Format(exception))
+		}
+		return p
+	})
+}
+
 // Stated returns the list without its precautions.
 func (list Prohibitions) Stated() Prohibitions {
 	return lists.Filter(list, func(p Prohibition) bool { return !p.IsPrecaution })

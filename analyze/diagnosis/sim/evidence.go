@@ -136,6 +136,9 @@ type Node struct {
 	// GenerationReused is true if the node runs under a generation whose shutdown its peers have
 	// recorded, so that they refuse its connections.
 	GenerationReused bool
+	// RefusedAsShutDown is true if some peer refuses the node as shut down or removed. Unless
+	// GenerationReused is true as well, the node may have shut down during the capture.
+	RefusedAsShutDown bool
 	// AwaitsStore is true if the node was shut down, and its next process has not joined the
 	// cluster because it cannot read the metadata store.
 	AwaitsStore bool

@@ -138,8 +138,9 @@ func (e *ClusterEvidence) markReusedGenerations() {
 		deadForPeer := slices.ContainsFunc(observations, func(o evidence.Observation) bool {
 			return o.Target.Generation == node.Generation.Generation && o.State == evidence.Dead
 		})
-		isRejected := deadForPeer && e.observed.nodes[i].reportedShutDown && !e.seesAcceptedPeer(i)
-		if isRunning && isRejected && !node.recentlyStarted && !node.departed {
+		node.RefusedAsShutDown = isRunning && e.observed.nodes[i].reportedShutDown && !node.departed
+		isRejected := deadForPeer && node.RefusedAsShutDown && !e.seesAcceptedPeer(i)
+		if isRejected && !node.recentlyStarted {
 			node.AwaitsStore = e.MayAwaitStore(node.ID)
 			node.GenerationReused = !node.AwaitsStore
 		}
