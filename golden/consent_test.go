@@ -1,6 +1,7 @@
 package golden_test
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -10,6 +11,7 @@ import (
 	"restate-lint/golden"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcluster"
+	"restate-lint/snapshots/load"
 )
 
 // reportAfter applies the steps to N4 and both logs of m, and returns the report of its export.
@@ -56,6 +58,39 @@ func TestObjections_Decisions(t *testing.T) {
 			}
 			if !strings.Contains(got, test.want) {
 				t.Errorf("Objections() = %q, want %q in them", got, test.want)
+			}
+		})
+	}
+}
+
+func TestObjections_VanishedLogsNeedConsent(t *testing.T) {
+	m := testcluster.NewHistory()
+	accepted, files := throughFile(t, reportAfter(t, m)), m.Export()
+	logs, _, _ := strings.Cut(string(files["bifrost_config.json"].Data), `,[1,{"chain"`)
+	files["bifrost_config.json"].Data = []byte(logs + "]}")
+	current := checkCapture(t, load.CaptureRef{Name: "prod", FS: files, Files: slices.Sorted(maps.Keys(files))})
+	got := mustCompare(t, accepted, golden.FromResult(&current.Result)).Objections()
+	if want := "logs have vanished"; !slices.Contains(got, want) {
+		t.Errorf("Objections() = %q, want %q in them", got, want)
+	}
+}
+
+// The choice among the files that may be a lost baseline depends on this count.
+func TestCountNewErrors_ComparesCaptureWithoutFile(t *testing.T) {
+	healthy, failing := reportAfter(t, testcluster.NewHistory()), reportAfter(t, testcluster.NewHistory(), "remove")
+	for name, test := range map[string]struct {
+		current, baseline *golden.Golden
+		wantErrors        bool
+	}{
+		"no baseline":                  {failing, nil, true},
+		"the baseline lacks the error": {failing, throughFile(t, healthy), true},
+		"the baseline has the error":   {failing, throughFile(t, failing), false},
+		"the capture has no error":     {healthy, nil, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got := golden.Store{Dir: t.TempDir()}.Compare(test.current, nil).CountNewErrors(test.baseline)
+			if (got > 0) != test.wantErrors {
+				t.Errorf("CountNewErrors() = %d, want errors: %t", got, test.wantErrors)
 			}
 		})
 	}

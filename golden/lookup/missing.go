@@ -100,37 +100,3 @@ func (s *Search) walk(dir string) (names []string) {
 	})
 	return names
 }
-
-// OrphanProblem describes an orphan, as Search.Orphans returns it.
-const OrphanProblem = "the capture of this golden file no longer exists"
-
-// Orphans returns the names of the golden files below the searched directories, as they are now,
-// that none of compared uses. compared must include the result of FailedCaptures. Old dated captures
-// are expected to be deleted, so their files are returned as superseded if the run has a later
-// capture of the series.
-func (s *Search) Orphans(compared []*golden.Comparison) (orphans, superseded []string) {
-	latest := make(map[string]time.Time)
-	for _, c := range compared {
-		if date, isDated := dated.Parse(c.Capture); isDated && date.Time.After(latest[date.Series]) {
-			latest[date.Series] = date.Time
-		}
-	}
-	uncached := golden.Store{Dir: s.Store.Dir}
-	for _, name := range lists.Filter(uncached.UnusedNames(compared), s.findsAllCapturesOf) {
-		if date, isDated := dated.Parse(name); isDated && !date.Time.After(latest[date.Series]) {
-			superseded = append(superseded, name)
-		} else {
-			orphans = append(orphans, name)
-		}
-	}
-	return orphans, superseded
-}
-
-// findsAllCapturesOf reports whether the search covers every capture that could use the named golden
-// file. A dated file may be the baseline of a later day, so it takes a search above all days.
-func (s *Search) findsAllCapturesOf(name string) bool {
-	return !contains(stdinName, name) && slices.ContainsFunc(s.searched, func(dir string) bool {
-		isAboveAllDays := !dated.HasDate(dir) && dated.HasDate(relative(dir, name))
-		return contains(dir, name) && (isAboveAllDays || !dated.HasDate(name))
-	})
-}

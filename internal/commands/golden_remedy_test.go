@@ -300,6 +300,17 @@ func TestGoldenAccept_NamesAndKeepsUncomparedBaseline(t *testing.T) {
 	}
 }
 
+func TestGolden_KeepsBaselineOfCaptureAcceptedByHand(t *testing.T) {
+	w := lostBaselines["renamed"].prepare(t, false)
+	w.runLinter("golden", "accept", "--prune")
+	for _, command := range []string{"accept", "accept --prune", "check"} {
+		assertMentions(t, w.runLinter(strings.Fields("golden "+command)...),
+			"baseline of captures/eu.", "by hand", "!deleted", "!--prune")
+	}
+	w.runShell(strings.Join(remedyIn(w.runLinter("golden", "check")), " && "))
+	assertMentions(t, w.runLinter("golden", "check"), "Cluster changes")
+}
+
 func TestGoldenAccept_PrunesOnlyFilesThatCannotBeTheBaseline(t *testing.T) {
 	w := lostBaseline{steps: "old a/prod; new a/incident; other a/dev; accept; rm a; new a/eu"}.prepare(t, true)
 	assertMentions(t, w.runLinter("golden", "accept", "--allow-new-errors", "--prune"),
