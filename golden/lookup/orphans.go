@@ -93,7 +93,8 @@ func (s *Search) adviseOnBaseline(name string, captures []string) string {
 	return fmt.Sprintf("%v is never pruned:\nit may be the baseline of %v%s.\n"+
 		"If %s was renamed, replace its golden file like this, and check again:\n  cp %s %s\n"+
 		"Then, or if nothing was renamed, delete the old file by hand.",
-		s.displayFile(name), text.Untrusted(captures[0]), others, wording.Plural(len(captures), "that capture", "one of them"),
+		s.displayFile(name), text.Untrusted(captures[0]), others,
+		wording.Plural(len(captures), "that capture", "one of them"),
 		wording.ShellQuotePath(s.Store.Path(name)), wording.ShellQuotePath(s.Store.Path(current)))
 }
 

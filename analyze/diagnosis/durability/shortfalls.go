@@ -36,8 +36,8 @@ func findShortfalls(capture *evidence.Capture) (found []shortfall) {
 			records, isNeeded := sealedRange(log, i, TrimPoint(log))
 			if isNeeded && laterSegmentReported {
 				if short := shortMembers(capture.Nodes, segment, records.Last, rows); short != nil {
-					holders := len(segment.Placement.Nodeset) - len(short)
-					found = append(found, shortfall{segment.Loglet, short, holders >= segment.Placement.Replication.Copies()})
+					hasEnough := len(segment.Placement.Nodeset)-len(short) >= segment.Placement.Replication.Copies()
+					found = append(found, shortfall{segment.Loglet, short, hasEnough})
 				}
 			}
 			laterSegmentReported = true
