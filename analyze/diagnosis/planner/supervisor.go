@@ -68,6 +68,7 @@ func varyRemoveNodes(entry *definition, model *model, args *message.Args) messag
 	if peers := lists.Without(model.workingAdmins(), args.Nodes); len(peers) > 0 {
 		entry.command += " --address {}"
 		args.Text = safeAddress(model.nodes(), peers[0])
+		entry.address = args.Text
 	}
 	return nil
 }
