@@ -120,17 +120,20 @@ func TestParseManifest_OnlyContainersThatRunTheServer(t *testing.T) {
 
 func TestAddPodVariable_JudgesEachReference(t *testing.T) {
 	const env = `env: [{name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}, ` +
-		`{name: RESTATE_NODE_NAME, value: %q}, {name: LATER, value: x}]`
+		`{name: EARLY, value: "$(POD).$(LATER)"}, {name: RESTATE_NODE_NAME, value: %q}, {name: LATER, value: x}]`
 	for name, test := range map[string]struct {
 		value, envFrom string
 		want           any // nil if the value is only known at run time
 	}{
-		"declared":                 {"$(POD)", "", nil},
-		"declared later":           {"$(LATER)", "", "$(LATER)"},
-		"declared, then later":     {"$(POD).$(LATER)", "", "….$(LATER)"},
-		"never, then declared":     {"$(NEVER).$(POD)", "", "$(NEVER).…"},
-		"of a Service, then never": {"$(A_SERVICE_HOST).$(NEVER)", "", "….$(NEVER)"},
-		"a secret may declare it":  {"$(POD).$(NEVER)", "envFrom: [{secretRef: {name: s}}], ", nil},
+		"declared":                   {"$(POD)", "", nil},
+		"declared later":             {"$(LATER)", "", "$(LATER)"},
+		"declared, then later":       {"$(POD).$(LATER)", "", "….$(LATER)"},
+		"never, then declared":       {"$(NEVER).$(POD)", "", "$(NEVER).…"},
+		"of a Service, then never":   {"$(A_SERVICE_HOST).$(NEVER)", "", "….$(NEVER)"},
+		"declared, then for a shell": {"$(POD).$LATER", "", "….$LATER"},
+		"declared, then escaped":     {"$(POD).$$(POD)", "", "….$(POD)"},
+		"through another variable":   {"$(EARLY)", "", "…$(LATER)"},
+		"a secret may declare it":    {"$(POD).$(NEVER)", "envFrom: [{secretRef: {name: s}}], ", nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			pod := "kind: Pod\nmetadata: {name: r}\nspec: {containers: [{image: restatedev/restate, " +
