@@ -28,8 +28,8 @@ type Orphans struct {
 
 	// superseded has the files of old dated captures, which are expected to be deleted.
 	superseded []string
-	// unreadable has those of Names that Store.Remove keeps, with an error.
-	unreadable []string
+	// unreadable has the errors from reading those of Names that cannot be read.
+	unreadable []error
 	store      golden.Store
 }
 
@@ -60,11 +60,15 @@ func (s *Search) Orphans(compared []*golden.Comparison, remedy *Remedy) Orphans 
 		switch {
 		case isCandidate, slices.ContainsFunc(heirs, hasRemedy):
 		case err != nil:
-			orphans.unreadable = append(orphans.unreadable, name)
+			orphans.unreadable = append(orphans.unreadable, err)
 			orphans.Advice = append(orphans.Advice, fmt.Sprintf("%v is never pruned: it may be a baseline, "+
 				"and cannot be read.\nMake it readable and check again, or delete it by hand.", s.displayFile(name)))
 		case len(heirs) > 0 && !s.IsRootImplied: // or else its capture may lie in another directory
 			orphans.Advice = append(orphans.Advice, s.adviseOnBaseline(name, heirs))
+		case len(s.skipped) > 0:
+			orphans.Advice = append(orphans.Advice, fmt.Sprintf("%v is not pruned: its capture may have moved to %v,\n"+
+				"which is not searched. Name that directory too and check again, or delete the file by hand.",
+				s.displayFile(name), display(s.skipped[0])))
 		default:
 			orphans.Obsolete = append(orphans.Obsolete, name)
 		}
@@ -86,25 +90,33 @@ func (s *Search) capturesOfSameCluster(
 	return lists.Map(same, func(c *golden.Comparison) string { return c.Capture }), nil
 }
 
-// adviseOnBaseline says how to compare the first of captures with the named golden file.
+// adviseOnBaseline says how to compare one of captures with the named golden file. Of several, it
+// leaves the choice to the user, because the copy replaces a baseline.
 func (s *Search) adviseOnBaseline(name string, captures []string) string {
 	current := golden.Store{Dir: s.Store.Dir}.BaselineName(captures[0]) // it may just have been written
-	others := wording.If(len(captures) > 1, " (or of "+wording.Count(len(captures)-1, "more capture")+")")
+	target, others := wording.ShellQuotePath(s.Store.Path(current)), ""
+	if len(captures) > 1 {
+		target, others = "ITS-GOLDEN-FILE", " (or of "+wording.Count(len(captures)-1, "more capture")+")"
+	}
 	return fmt.Sprintf("%v is never pruned:\nit may be the baseline of %v%s.\n"+
 		"If %s was renamed, replace its golden file like this, and check again:\n  cp %s %s\n"+
 		"Then, or if nothing was renamed, delete the old file by hand.",
 		s.displayFile(name), text.Untrusted(captures[0]), others,
-		wording.Plural(len(captures), "that capture", "one of them"),
-		wording.ShellQuotePath(s.Store.Path(name)), wording.ShellQuotePath(s.Store.Path(current)))
+		wording.Plural(len(captures), "that capture", "one of them"), wording.ShellQuotePath(s.Store.Path(name)), target)
 }
 
 // Prune deletes the obsolete files, and those of dated captures that a later capture of the run
-// supersedes. It yields the path of each file, with the error from deleting it, and an error for each
-// unreadable file. The caller must not prune under an implied root.
+// supersedes. It yields the path of each file, with the error from deleting it, and then the error of
+// each unreadable file, without a path. The caller must not prune under an implied root.
 func (o Orphans) Prune() iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
-		for _, name := range slices.Concat(o.Obsolete, o.superseded, o.unreadable) {
+		for _, name := range slices.Concat(o.Obsolete, o.superseded) {
 			if !yield(o.store.Path(name), o.store.Remove(name)) {
+				return
+			}
+		}
+		for _, err := range o.unreadable {
+			if !yield("", err) {
 				return
 			}
 		}
