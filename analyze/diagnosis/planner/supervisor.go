@@ -65,10 +65,9 @@ func varyRemoveNodes(entry *definition, model *model, args *message.Args) messag
 			text: "Make sure that nothing starts {any} again: a removed node would join under a new id.",
 		})
 	}
-	if peers := lists.Without(model.workingAdmins(), args.Nodes); len(peers) > 0 {
+	if entry.address = model.addressForCommand(args.Nodes...); entry.address != "" {
 		entry.command += " --address {}"
-		args.Text = safeAddress(model.nodes(), peers[0])
-		entry.address = args.Text
+		args.Text = entry.address
 	}
 	return nil
 }

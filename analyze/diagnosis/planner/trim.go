@@ -6,7 +6,6 @@ import (
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/message"
-	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -51,12 +50,9 @@ func selectTrimmingNode(entry *definition, model *model, args *message.Args) mes
 		return nil
 	}
 	entry.command = WithoutAddressVariable + entry.command + " --single-address {}"
-	for _, id := range lists.Without(model.workingAdmins(), slices.Concat(model.lostDisks, model.drained)) {
-		if state := model.nodes().Get(id).StorageState; !state.IsOutOfService() && !state.IsDraining() {
-			args.Text = safeAddress(model.nodes(), id)
-			entry.address = args.Text
-			return nil
-		}
+	if entry.address = model.addressForCommand(); entry.address != "" {
+		args.Text = entry.address
+		return nil
 	}
 	args.Text = "http://HOST:5122"
 	return message.New("Replace HOST with a running node that has the admin role.")

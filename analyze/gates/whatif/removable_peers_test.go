@@ -1,6 +1,7 @@
 package whatif
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"restate-lint/internal/testing/invariant"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/text"
 )
 
 // listsAddresses makes all nodes report the addresses of the nodes ids as their metadata addresses.
@@ -112,10 +114,37 @@ func TestAddressCheck_Decisions(t *testing.T) {
 var addressCheckPattern = regexp.MustCompile(`metadata-client\.addresses of (.*) leads`)
 
 func TestRemoveNodes_AsksNodeThatStays(t *testing.T) {
-	steps := reportOnRemoving(t, nil, "N5").Nodes[0].Steps
-	want := "restatectl nodes remove --nodes N5 --address " + string(given.Cluster(t).Nodes.Get(1).Address)
-	if got := steps[len(steps)-1].Command.String(); got != want {
-		t.Errorf("the last command is %q, want %q", got, want)
+	nodes := given.Cluster(t).Nodes
+	leadsElsewhere := given.Capture(func(c *evidence.Capture) {
+		c.Record = &evidence.CaptureRecord{OtherClusters: []text.Untrusted{nodes.Get(1).Address}}
+	})
+	for name, test := range map[string]struct {
+		fact given.Fact
+		want cluster.NodeID
+	}{
+		"all are well":                {nil, 1},
+		"N1 is no admin node":         {given.LacksRole("admin", 1), 2},
+		"N1 is being drained":         {given.Storage("read-only", 1), 2},
+		"N1 leads to another cluster": {leadsElsewhere, 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			steps := reportOnRemoving(t, test.fact, "N5").Nodes[0].Steps
+			want := "restatectl nodes remove --nodes N5 --address " + string(nodes.Get(test.want).Address)
+			if got := steps[len(steps)-1].Command.String(); got != want {
+				t.Errorf("the last command is %q, want %q", got, want)
+			}
+		})
+	}
+}
+
+func TestRemoveNodes_SetsOtherClusterAside(t *testing.T) {
+	runsOwnCluster := given.Capture(func(c *evidence.Capture) {
+		c.Record = cmp.Or(c.Record, &evidence.CaptureRecord{})
+		c.Record.OtherClusters = []text.Untrusted{c.Nodes.Get(5).Address}
+	})
+	steps := reportOnRemoving(t, given.All(given.Down(5), runsOwnCluster), "N5").Nodes[0].Steps
+	if got := steps[0].Action; got != actions.SetAsideOtherCluster {
+		t.Errorf("the first step is %s, want %s", got, actions.SetAsideOtherCluster)
 	}
 }
 
