@@ -43,38 +43,41 @@ func checkMetadataAddressSingle(pass *diagnosis.Pass) {
 		}
 		setting = cmp.Or(setting, reported[0])
 		own := addresses[setting.Node]
-		if len(own.Servers) != 1 || own.LeadToServerWithout(own.Servers...) != sim.No {
+		if len(own.Servers) > 1 || own.LeadToServerWithout(own.Servers...) != sim.No {
 			continue
 		}
-		listed := nodes.Get(own.Servers[0])
-		if others := lists.Filter(members, func(n *snapshots.Node) bool { return n != listed }); len(others) > 0 {
-			reportSingleAddress(pass, node, listed, others, setting)
+		if unlisted := lists.Without(snapshots.NodeIDs(members), own.Servers); len(unlisted) > 0 {
+			reportFewAddresses(pass, node, own.Servers, unlisted, setting)
 		}
 	}
 }
 
-// reportSingleAddress reports a node whose setting has one metadata server, listed, which may have
-// left the store already. unlisted are the other members of the store.
-func reportSingleAddress(
-	pass *diagnosis.Pass, node, listed *snapshots.Node, unlisted []*snapshots.Node, setting *evidence.Setting,
+// reportFewAddresses reports a node whose setting has at most one metadata server, in listed, which may
+// have left the store already. unlisted are the other members of the store.
+func reportFewAddresses(
+	pass *diagnosis.Pass, node *snapshots.Node, listed, unlisted []cluster.NodeID, setting *evidence.Setting,
 ) {
-	says := lint.Predicate{
-		One:  "cannot rejoin the cluster after a restart unless " + listed.String() + " is up",
-		Many: "cannot rejoin the cluster after a restart unless " + listed.String() + " is up",
-	}
+	phrase := "cannot rejoin the cluster after a restart"
 	finding := lint.Finding{
 		Subject:  lint.NodeSubject(node),
-		Observed: "metadata-client.addresses lists only one metadata server",
+		Observed: "metadata-client.addresses lists no metadata server",
 		Expected: "the addresses of all metadata servers",
-		Why:      "If the node restarts while " + listed.ID.String() + " is down, it cannot rejoin the cluster.",
+		Why:      "The node needs a metadata server at every start.",
 		Pos:      setting.Pos(),
-		Actions:  actions.List{remedies.ExtendMetadataAddresses(diagnosis.NodeIDs(unlisted), node.ID)},
+		Actions:  actions.List{remedies.ExtendMetadataAddresses(unlisted, node.ID)},
 	}
-	if pass.Health.IsUnresponsive(node.ID) && pass.Health.IsUnresponsive(listed.ID) {
-		finding.Why = listed.ID.String() + " is down. If " + node.ID.String() + " is running, it is waiting for " +
-			listed.ID.String() + "."
-	} else if pass.Health.IsUnresponsive(listed.ID) {
+	canStart := false
+	if len(listed) == 1 {
+		server := listed[0].String()
+		phrase += " unless " + server + " is up"
+		finding.Observed = "metadata-client.addresses lists only one metadata server"
+		finding.Why = "If the node restarts while " + server + " is down, it cannot rejoin the cluster."
+		if canStart = !pass.Health.IsUnresponsive(listed[0]); !canStart && pass.Health.IsUnresponsive(node.ID) {
+			finding.Why = server + " is down. If " + node.ID.String() + " is running, it is waiting for " + server + "."
+		}
+	}
+	if !canStart && !pass.Health.IsUnresponsive(node.ID) {
 		finding.Unstartable = []cluster.NodeID{node.ID}
 	}
-	pass.ReportAs(says, finding)
+	pass.ReportAs(lint.Predicate{One: phrase, Many: phrase}, finding)
 }

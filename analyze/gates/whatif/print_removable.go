@@ -96,8 +96,8 @@ func addManifestMatch(p *page.Page, match *ManifestMatch) {
 		p.AddLine("Not checked: the roles of ", wording.JoinAnd(match.UnknownRoles),
 			", which the manifest does not show. Set RESTATE_ROLES in it.")
 	}
-	if match.addressCheck != nil {
-		p.AddLine(match.addressCheck.String())
+	if match.AddressCheck != "" {
+		p.AddLine(match.AddressCheck)
 	}
 	for _, loss := range match.LostRoles {
 		p.AddSection(loss.Node.String()+" without "+wording.JoinAnd(loss.Roles), ": ",

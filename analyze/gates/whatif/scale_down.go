@@ -8,7 +8,6 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/message"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -34,9 +33,9 @@ type ManifestMatch struct {
 	UnknownRoles []cluster.NodeID `json:"unknown_roles,omitempty"`
 	// Unknown says why the manifest cannot be matched, and is empty if it can.
 	Unknown string `json:"unknown,omitempty"`
-
-	// addressCheck is what to check before a node loses the metadata-server role. It may be nil.
-	addressCheck message.Message
+	// AddressCheck says what to check before a node loses the metadata-server role. It is empty if
+	// there is nothing to check, or if the steps of a removal have that check.
+	AddressCheck string `json:"address_check,omitempty"`
 }
 
 // A RoleLoss is the verdict on restarting a node without some of its roles.
@@ -89,7 +88,7 @@ func NewScaleDownReport(
 	checker.selectLeaving(match.Dropped, match.nodesLosing(cluster.RoleMetadataServer))
 	checker.evaluateRoleLosses(&match)
 	if len(match.Dropped) == 0 { // otherwise the steps have the check
-		match.addressCheck = checker.addressCheck()
+		match.AddressCheck = checker.addressCheck().String()
 	}
 	report := checker.evaluateRemovals(version, match.Dropped)
 	isChecked := analyze.WhyClusterUnchecked(capture.Snapshot) == nil && checker.checked.RuleFailure() == nil
