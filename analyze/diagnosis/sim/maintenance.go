@@ -17,7 +17,8 @@ func (e *ClusterEvidence) inferMaintenanceModes() {
 			e.hasDisabledScheduler = true
 		}
 	}
-	e.MigratingMetadata = lists.All(e.NodeStates, hasMigrationRoles) && slices.ContainsFunc(e.NodeStates, hasDroppedRole)
+	e.MigratingMetadata = lists.All(e.NodeStates, hasMigrationRoles) &&
+		slices.ContainsFunc(e.NodeStates, e.mayHaveDroppedRole)
 }
 
 // hasMigrationRoles reports whether n has none of the roles that migration mode drops.
@@ -25,10 +26,14 @@ func hasMigrationRoles(n Node) bool {
 	return n.LacksRole(cluster.RoleWorker) && n.LacksRole(cluster.RoleLogServer) && n.LacksRole(cluster.RoleHTTPIngress)
 }
 
-// hasDroppedRole reports whether n, which has the roles of a migration, must have had others. In a new
-// cluster whose admin nodes started first, no node has.
-func hasDroppedRole(n Node) bool {
-	return len(n.Roles) == 0 || n.StorageState.IsActive() || n.WorkerState.IsActive()
+// mayHaveDroppedRole reports whether n, which has the roles of a migration, seems to have had others.
+// In a new cluster whose admin nodes started first, no node has. The table nodes omits the states of
+// dropped roles, so only the absence of logs shows there that the cluster is new.
+func (e *ClusterEvidence) mayHaveDroppedRole(n Node) bool {
+	logs := e.Capture.EffectiveMetadata().Logs
+	hidesStates := e.EffectiveNodes.Member(n.ID).Defect == cluster.StateNotShown
+	return len(n.Roles) == 0 || n.StorageState.IsActive() || n.WorkerState.IsActive() ||
+		hidesStates && (logs == nil || logs.Len() > 0)
 }
 
 // runsInvocationsIn reports whether maintenance options let the leader of a partition in component

@@ -78,6 +78,19 @@ func TestMigratingMetadata_Decisions(t *testing.T) {
 	}
 }
 
+func TestMigratingMetadata_ShowsInTableOfNodes(t *testing.T) {
+	const row = `[{"plain_node_id":"N1","gen_node_id":"N1:2","state":"alive","name":"n1","address":"http://n1:5122/",
+		"has_admin_role":true,"has_metadata_server_role":true,"metadata_server_state":"member","has_worker_role":false,
+		"has_log_server_role":false,"has_ingress_role":false,"nodes_configuration_version":3}]`
+	capture, err := load.ReadFS("", fstest.MapFS{"nodes.json": {Data: []byte(row)}}, "nodes.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !NewEvidence(capture).MigratingMetadata {
+		t.Error("MigratingMetadata = false, want true")
+	}
+}
+
 func TestLacksRole_NeedsEvidenceInTableOfNodes(t *testing.T) {
 	const others = `"has_admin_role":false,"has_worker_role":false,"has_metadata_server_role":false,"has_log_server_role":false,`
 	for name, test := range map[string]struct {
