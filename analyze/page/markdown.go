@@ -87,17 +87,20 @@ func markdownInline(w RichText, emphasisDelimiter string) (line string) {
 }
 
 // markdownProse is like escapeMarkdown, but keeps what the program has put between backticks as
-// code. A backtick in captured text cannot add other markup, because code is rendered literally.
+// code. Captured text has no backticks, because text.Untrusted escapes them.
 func markdownProse(text string) (line string) {
 	parts := strings.Split(strings.TrimSpace(text), "`")
 	if len(parts)%2 == 0 || strings.Contains(text, "``") {
 		return escapeMarkdown(text)
 	}
 	for i, part := range parts {
-		if i%2 == 1 {
-			line += markdownCode(part)
-		} else {
+		switch {
+		case i%2 == 0:
 			line += strings.Replace(part, strings.TrimSpace(part), escapeMarkdown(part), 1)
+		case strings.TrimSpace(part) == "": // without it, its neighbours could join into a link
+			return escapeMarkdown(text)
+		default:
+			line += markdownCode(part)
 		}
 	}
 	return line
