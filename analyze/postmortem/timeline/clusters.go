@@ -2,6 +2,7 @@ package timeline
 
 import (
 	"cmp"
+	"maps"
 	"path"
 	"slices"
 
@@ -181,4 +182,58 @@ func (f dirFingerprints) lookup(dir string) cluster.Fingerprint {
 		dir = path.Dir(dir)
 	}
 	return f[dir]
+}
+
+// findReplacements sets the replacements of each cluster: the places where its series goes on with
+// another cluster, or where it takes the place of another.
+func findReplacements(list clusterList) {
+	if len(list) < 2 {
+		return
+	}
+	owner := make(map[*Sample]*clusterInputs)
+	var samples []*Sample
+	for _, c := range list {
+		for _, s := range c.samples {
+			if s.isDated() && s.stamp.Identity != (statediff.Identity{}) {
+				owner[s] = c
+				samples = append(samples, s)
+			}
+		}
+	}
+	slices.SortStableFunc(samples, compareSamples)
+	found := make(map[[2]*clusterInputs][]*discontinuity)
+	// Full captures need no date in their names. The name of their cluster makes them a series.
+	for _, series := range lists.GroupBy(samples, func(s *Sample) string { return cmp.Or(s.pattern, s.stamp.Name) }) {
+		inOtherSeries := maps.Clone(found)
+		departures := make(map[*clusterInputs]*discontinuity)
+		for i, after := range series[1:] {
+			before := series[i]
+			continuity := statediff.Relate(before.stamp, after.stamp)
+			if !continuity.IsOtherCluster() {
+				continue
+			}
+			old, successor := owner[before], owner[after]
+			key := [2]*clusterInputs{old, successor}
+			when := between(before.taken, after.taken)
+			isSame := func(d *discontinuity) bool { return d.when.interval().overlaps(when.interval()) }
+			d := lists.FindFirst(inOtherSeries[key], isSame)
+			if d == nil {
+				d = &discontinuity{Continuity: continuity, capture: after.name, when: when}
+				found[key] = append(found[key], d)
+				old.replacements = append(old.replacements, d)
+				successor.replacements = append(successor.replacements, d)
+			} else if when.length() < d.when.length() { // this series dates it more exactly
+				d.when = when
+			}
+			departures[old] = d
+			if departure := departures[successor]; departure != nil {
+				d.undoes = departure
+				clear(departures)
+			}
+		}
+	}
+	byTime := func(a, b *discontinuity) int { return cmp.Compare(a.when.Latest, b.when.Latest) }
+	for _, c := range list {
+		slices.SortStableFunc(c.replacements, byTime)
+	}
 }

@@ -18,8 +18,6 @@ type observation struct {
 	number int
 	// continuity is its relation to the captures before it.
 	continuity statediff.Continuity
-	// outageErrors are the errors that show or cause its outage, the most relevant first.
-	outageErrors []*ErrorPeriod
 }
 
 func newObservation(result *analyze.Result, taken Window) *observation {

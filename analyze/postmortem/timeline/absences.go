@@ -1,0 +1,166 @@
+package timeline
+
+import (
+	"cmp"
+	"slices"
+
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence/serverlog"
+)
+
+// An absence is a time in which the input shows that a node did not work. It ends when the node
+// works again, which is later than its start. At any other time, the node may have worked.
+type absence struct {
+	Interval
+	// downtime is nil if only a start or the silence of the node's log shows the absence.
+	downtime *Downtime
+	// needsWitness is true if the node's own log would not show its return. The absence is then
+	// certain only while a peer with a log runs.
+	needsWitness bool
+}
+
+// absences has the times in which the input shows that nodes did not work.
+type absences struct {
+	byNode map[cluster.NodeID][]absence // in order
+	// begunBy has the times by which absences had certainly begun, in order. A stoppage can only
+	// begin at one of these.
+	begunBy []Time
+}
+
+// at returns the absence of the node id that includes the given time, or nil.
+func (a absences) at(id cluster.NodeID, at Time) *absence {
+	ofNode := a.byNode[id]
+	if i := countBefore(ofNode, at+1); i > 0 && at <= ofNode[i-1].end() {
+		return &ofNode[i-1]
+	}
+	return nil
+}
+
+// findAbsences returns the downtimes that are beyond doubt, and the absences that only the start or
+// the end of a log shows. goneBy is coverage.goneBy.
+func (ns *nodeStates) findAbsences(goneBy map[cluster.NodeID]Time) absences {
+	byNode := make(map[cluster.NodeID][]absence)
+	var begunBy []Time
+	for _, n := range ns.sortedNodes {
+		if span, isShown := ns.absenceBeforeLog(n); isShown {
+			byNode[n.ID], begunBy = append(byNode[n.ID], absence{Interval: span}), append(begunBy, span.From)
+		}
+		if silence, hasVanished := ns.finalSilence(n); hasVanished {
+			byNode[n.ID] = append(byNode[n.ID], absence{Interval: silence})
+		}
+	}
+	for i := range ns.downtimes {
+		d := &ns.downtimes[i]
+		n := ns.node(d.node)
+		if ns.isShownDown(n, d, goneBy[n.ID]) {
+			// A node that crashed unobserved is down whenever a peer stops or starts after its last
+			// line, because it would have logged that.
+			span := Interval{From: cmp.Or(d.lastAlive, d.From), To: cmp.Or(d.ReadyTime, d.To)}
+			byNode[n.ID] = append(byNode[n.ID], absence{span, d, !n.wouldLogReturn(d)})
+			begunBy = append(begunBy, d.From)
+		}
+	}
+	for _, ofNode := range byNode {
+		slices.SortStableFunc(ofNode, compareStartTimes)
+	}
+	return absences{byNode: byNode, begunBy: lists.SortedUnion(begunBy)}
+}
+
+// absenceBeforeLog returns the time until n had started its roles, if its log begins with a restart
+// whose downtime no peer has logged. A peer that was already running would have logged the stop, so
+// n has been down since before the log of that peer.
+func (ns *nodeStates) absenceBeforeLog(n *nodeHistory) (span Interval, isShown bool) {
+	ready := n.ownMessages[serverlog.RolesStarted]
+	if !n.HasLog || len(ready) == 0 {
+		return Interval{}, false
+	}
+	first := n.processes[0]
+	if !first.HasStart || !first.isRestart() || ready[0].Process != first.Process ||
+		n.lastDowntime(first.FirstTime) != nil {
+		return Interval{}, false
+	}
+	span = Interval{From: first.FirstTime, To: ready[0].Time}
+	for _, seen := range firstMessagesBetween(n.peerMessages[serverlog.PeerAlive], span.From, span.To+briefDowntime) {
+		watched := Interval{From: seen.Process.FirstTime, To: first.FirstTime}
+		if !n.isMentionedBetween(watched.From, span.To) && firstOverlap(ns.logGaps, watched) == nil {
+			span.From = min(span.From, watched.From)
+		}
+	}
+	return span, true
+}
+
+// isMentionedBetween reports whether a peer logged anything about n in [from, to).
+func (n *nodeHistory) isMentionedBetween(from, to Time) bool {
+	for _, mentions := range n.peerMessages {
+		if len(startingBetween(mentions, from, to)) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// isShownDown reports whether n did not work during its downtime d. That is in doubt for an
+// unreachable node, because its observer may have been the isolated one. goneBy is when n had left
+// permanently, or 0.
+func (ns *nodeStates) isShownDown(n *nodeHistory, d *Downtime, goneBy Time) bool {
+	switch d.Cause {
+	case Crashed: // the node's own log outranks the view of a peer
+		return !n.hasLoggedWork(d.From+timeTolerance, d.end()-timeTolerance)
+	case Unreachable:
+		return goneBy == d.From || ns.isCapturedDead(n, d.Interval) || ns.haveLogsFallenSilent(n, d.From)
+	}
+	return d.Cause == Paused || !d.Cause.ProcessSurvives()
+}
+
+// haveLogsFallenSilent reports whether, for each node that became unreachable together with n at
+// the given time, a log without a node id ends. A running node would have logged that it lost a
+// peer.
+func (ns *nodeStates) haveLogsFallenSilent(n *nodeHistory, at Time) bool {
+	disconnects := startingNear(n.peerMessages[serverlog.PeerDisconnected], at)
+	if len(disconnects) == 0 {
+		return false
+	}
+	silent := lists.Filter(ns.logs.unidentified.spans, func(log Interval) bool {
+		return disconnects[0].Process.FirstTime < log.To && log.To < at+second
+	})
+	unreachable := lists.Filter(startingNear(ns.downtimes, at), func(d Downtime) bool { return d.Cause == Unreachable })
+	return len(silent) >= len(unreachable)
+}
+
+// finalSilence returns the time after the last line of n. hasVanished is true if n went down then
+// without a witness and never returned: a peer that started later has not found it.
+func (ns *nodeStates) finalSilence(n *nodeHistory) (silence Interval, hasVanished bool) {
+	if !n.HasLog || n.isDown(ns.logs.to, 0) {
+		return Interval{}, false
+	}
+	silence.From = n.processes[len(n.processes)-1].LastTime
+	if n.isMentionedBetween(silence.From+1, endOfTime) {
+		return Interval{}, false
+	}
+	since := func(kind serverlog.Kind) []message {
+		return firstMessagesBetween(ns.logs.byKind[kind], silence.From, ns.logs.to)
+	}
+	hasSearched := func(m message) bool { return m.Process.LastTime > m.Time+peerDiscovery }
+	hasWaited := func(m message) bool { return m.Process.LacksQuorum() }
+	return silence, slices.ContainsFunc(since(serverlog.RolesStarted), hasSearched) ||
+		slices.ContainsFunc(since(serverlog.ServerStarting), hasWaited)
+}
+
+// wouldLogReturn reports whether the input has the log of each process of n during downtime d.
+func (n *nodeHistory) wouldLogReturn(d *Downtime) bool {
+	if d.Cause == Paused { // one message has both ends of the pause
+		return true
+	}
+	isLogged := n.logCoverageStart() <= d.From ||
+		len(startingBetween(n.ownMessages[serverlog.ShutdownComplete], d.From, d.end())) > 0
+	if !isLogged || d.runningBy != 0 || firstOverlap(n.logGaps, Interval{From: d.end(), To: d.To}) != nil {
+		return false
+	}
+	before, after := countBefore(n.processes, d.From)-1, countBefore(n.processes, d.end())
+	if before < 0 || after == len(n.processes) || n.processes[before].Node.Generation == 0 {
+		return true
+	}
+	generations := int64(n.processes[after].Node.Generation) - int64(n.processes[before].Node.Generation)
+	return generations <= int64(after-before)
+}

@@ -1,0 +1,190 @@
+package timeline
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/evidence/serverlog"
+)
+
+// A defect is one way in which the server logs are incomplete.
+type defect struct {
+	instances []defectInstance
+	// describe returns the caveat for the labels of one or more instances.
+	describe func(labels []string) string
+}
+
+// A defectInstance is the time that a defect concerns in one log.
+type defectInstance struct {
+	span  Interval // zero for all times
+	label string
+}
+
+// logDefects lists the nodes whose logs are incomplete, by kind of defect. Each entry is the name
+// of a node, with the times if the defect has any.
+type logDefects struct {
+	goneBy                                       Time // when the last of gone left
+	missing, gone, withoutWarnings, wholeSeconds []string
+	late, gaps, early                            []defectInstance
+}
+
+func (cv *clusterView) findLogDefects(logs []*serverlog.Log, span Window) (defects logDefects) {
+	hasWarnings := slices.ContainsFunc(logs, func(log *serverlog.Log) bool { return log.Warnings > 0 })
+	for _, node := range cv.sortedNodes {
+		name := node.labelAt(endOfTime)
+		suffix := func(at Time) string { return " (" + node.labelAt(at) + ")" }
+		if cv.goneBy[node.ID] != 0 {
+			defects.gone = append(defects.gone, name)
+			defects.goneBy = max(defects.goneBy, cv.goneBy[node.ID])
+		} else if !node.HasLog {
+			defects.missing = append(defects.missing, name)
+		} else if !node.processes[0].HasStart || node.logCoverageStart() > cv.logs.from+timeTolerance {
+			before := Interval{To: node.logCoverageStart()}
+			label := formatTimeIn(span, before.To) + suffix(before.To)
+			defects.late = append(defects.late, defectInstance{span: before, label: label})
+		}
+		for _, gap := range node.logGaps {
+			if gap.To == 0 {
+				label := formatTimeIn(span, gap.From) + suffix(gap.From)
+				defects.early = append(defects.early, defectInstance{span: gap, label: label})
+			} else {
+				label := formatTimeIn(span, gap.From) + " and " + formatTimeIn(span, gap.To) + suffix(gap.From)
+				defects.gaps = append(defects.gaps, defectInstance{span: gap, label: label})
+			}
+		}
+		isCalm := hasWarnings && !cv.hadReasonToWarn(node)
+		if node.warnings == 0 && node.lines >= minLinesToExpectWarning && !isCalm {
+			defects.withoutWarnings = append(defects.withoutWarnings, name)
+		}
+		if !node.hasSubsecondTimes && node.lines >= minLinesToExpectWarning {
+			defects.wholeSeconds = append(defects.wholeSeconds, name)
+		}
+	}
+	return defects
+}
+
+// hadReasonToWarn reports whether a node went down in the time that the log of n covers, other than
+// n itself on request.
+func (cv *clusterView) hadReasonToWarn(n *nodeHistory) bool {
+	if !n.HasLog {
+		return false
+	}
+	from, to := n.processes[0].FirstTime, n.processes[len(n.processes)-1].LastTime
+	return slices.ContainsFunc(startingBetween(cv.downtimes, from, to+timeTolerance), func(d Downtime) bool {
+		return d.node != n.ID || d.Cause != Stopped
+	})
+}
+
+// missingLines returns the defects of the logs that lack their middle, their end or their
+// beginning.
+func (d logDefects) missingLines() []defect {
+	return []defect{
+		{instances: d.gaps, describe: func(gaps []string) string {
+			return "Log lines are missing between " + wording.JoinAnd(gaps) + mayMiss
+		}},
+		{instances: d.early, describe: func(ends []string) string {
+			return wording.Plural(len(ends), "A log ends", "Logs end") + " early, at " + wording.JoinAnd(ends) + mayMiss
+		}},
+		{instances: d.late, describe: func(starts []string) string {
+			return wording.Plural(len(starts), "A log begins", "Logs begin") + " late, at " +
+				wording.JoinAnd(starts) + mayMiss
+		}},
+	}
+}
+
+// collectDefects returns each way in which the logs are incomplete. span is the time of the whole
+// input, which decides whether a time is printed with its date.
+func (cv *clusterView) collectDefects(logs []*serverlog.Log, span Window) []defect {
+	defects := cv.findLogDefects(logs, span)
+	all := defects.missingLines()
+	addUntil := func(until Time, parts ...string) {
+		instance := defectInstance{span: Interval{To: until}, label: strings.Join(parts, "")}
+		all = append(all, defect{instances: []defectInstance{instance}, describe: firstLabel})
+	}
+	add := func(parts ...string) { addUntil(0, parts...) }
+	if slices.ContainsFunc(logs, func(log *serverlog.Log) bool { return log.Interleaved }) {
+		add("Several servers wrote to one log, and their lines cannot be told apart", mayMiss,
+			" Save a separate file for each server.")
+	} else if count := cv.logs.unidentified.count - cv.logs.unidentified.warningOnly; count > 0 {
+		add(wording.CountWithVerb(count, "log", "does not identify its node", "do not identify their nodes"),
+			mayMiss, " A longer excerpt may include the node id.")
+	}
+	if count := cv.logs.unidentified.warningOnly; count > 0 {
+		add(wording.CountWithVerb(count, "log", "has", "have"), " only warnings and errors", mayMiss,
+			" Restate logs starts, stops and leaders at the log level info, on standard output.",
+			" Check the setting log-filter, and that standard output was saved.")
+	}
+	if cv.logs.unidentified.count == 0 && len(defects.missing) > 0 {
+		add(wording.ListWithVerb(defects.missing,
+			"has no log in the input: the state of the partitions that it led is unknown.",
+			"have no logs in the input: the state of the partitions that they led is unknown."))
+	}
+	if cv.logs.unidentified.count == 0 && len(defects.gone) > 0 {
+		addUntil(defects.goneBy, wording.ListWithVerb(defects.gone,
+			"has no log in the input, but was", "have no logs in the input, but were"),
+			" gone by ", formatTimeIn(span, defects.goneBy), ": earlier outages may be missing.")
+	}
+	if cv.logs.droppedBefore != 0 {
+		add("There are too many events. Events before ", cv.logs.droppedBefore.UTC().Format(time.DateTime),
+			" are omitted; pass a shorter excerpt of the logs to see them.")
+	}
+	if len(cv.sortedNodes) == maxNodes {
+		add("The logs mention ", wording.Count(maxNodes, "node"), " or more: further nodes are omitted.")
+	}
+	logsHave := func(names []string) string {
+		return wording.Plural(len(names), "The log of ", "The logs of ") + wording.ListWithVerb(names, "has", "have")
+	}
+	if len(defects.wholeSeconds) > 0 {
+		add(logsHave(defects.wholeSeconds), " timestamps in whole seconds: outages under 3 s may be missing.")
+	}
+	if len(defects.withoutWarnings) > 0 {
+		add(logsHave(defects.withoutWarnings),
+			" no warnings. The log levels were stripped, or standard error was not saved", mayMiss)
+	}
+	return append(all, cv.unexplainedSilences(span))
+}
+
+func firstLabel(labels []string) string { return labels[0] }
+
+// mayMiss ends a caveat about evidence that could have shown an outage.
+const mayMiss = ": outages may be missing."
+
+// unexplainedSilences returns the times without gossip that no downtime accounts for.
+func (cv *clusterView) unexplainedSilences(span Window) defect {
+	d := defect{describe: firstLabel}
+	for _, died := range cv.doubtfulDeaths {
+		writer, peer := cv.node(died.Process.Node.ID), cv.node(died.Peer.ID)
+		if writer.isDown(died.Time, timeTolerance) || peer.isDown(died.Time, 0) {
+			continue
+		}
+		d.instances = append(d.instances, defectInstance{
+			span: Interval{From: died.Time - died.Duration}, // the peer may have stayed down
+			label: fmt.Sprintf("The logs do not show why a node received no gossip for %s until %s%s",
+				wording.Duration(died.Duration), formatTimeIn(span, died.Time), mayMiss),
+		})
+	}
+	return d
+}
+
+// unexplainedUnknowns returns the unknown intervals of the partitions for which no log is missing,
+// so that no defect accounts for them.
+func (cv *clusterView) unexplainedUnknowns(partitions []Partition) (unexplained []unavailability) {
+	for _, p := range partitions {
+		for _, unknown := range p.Unknown {
+			isBeforeLogs := cv.beginsMidRun && unknown.From <= cv.lateLogsSince
+			if cv.hasAllLogs(unknown) && firstOverlap(cv.logGaps, unknown) == nil && !isBeforeLogs {
+				for _, part := range unknown.without(p.Outages) {
+					unexplained = append(unexplained, unavailability{part, p.ID})
+				}
+			}
+		}
+	}
+	return unexplained
+}
+
+// minLinesToExpectWarning is the length from which a log normally contains a warning, unless
+// warnings were filtered out.
+const minLinesToExpectWarning = 50

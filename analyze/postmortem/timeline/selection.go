@@ -1,0 +1,115 @@
+package timeline
+
+import (
+	"slices"
+	"strings"
+
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/text"
+)
+
+// A Selection restricts a timeline to a time window, partitions and nodes. The zero value selects
+// everything.
+type Selection struct {
+	Since, Until Time
+	Partitions   []cluster.PartitionID
+	Nodes        []string // node ids such as "N3", or node names
+}
+
+func (s Selection) span() Interval { return Interval{From: s.Since, To: s.Until} }
+
+func (s Selection) includesPartition(id cluster.PartitionID) bool {
+	return len(s.Partitions) == 0 || slices.Contains(s.Partitions, id)
+}
+
+// excludesAll reports whether there are partitions, and none of them is selected.
+func (s Selection) excludesAll(partitions []cluster.PartitionID) bool {
+	return len(partitions) > 0 && !slices.ContainsFunc(partitions, s.includesPartition)
+}
+
+// Select removes everything outside selection from the timeline, and recomputes the headline and
+// the effects of events.
+func (t *Timeline) Select(selection Selection) {
+	window := selection.span()
+	isOutside := func(i Interval) bool { return !i.overlaps(window) }
+	t.Partitions = slices.DeleteFunc(t.Partitions, func(p Partition) bool { return !selection.includesPartition(p.ID) })
+	incidents := t.Incidents
+	if len(selection.Partitions) > 0 { // their outages may be shorter than those of the cluster
+		incidents = t.findIncidents(selection)
+		sortErrors(t.Errors, incidents)
+	}
+	incidents, t.seenLater = selectIncidents(incidents, window)
+	for i := range t.Partitions {
+		t.Partitions[i].Outages = slices.DeleteFunc(t.Partitions[i].Outages, isOutside)
+		t.Partitions[i].Unknown = slices.DeleteFunc(t.Partitions[i].Unknown, isOutside)
+	}
+	t.MetadataQuorumLosses = slices.DeleteFunc(t.MetadataQuorumLosses, isOutside)
+	t.selectHistory(selection)
+	if t.To == 0 { // there are no server logs to select from
+		t.conclude(incidents, Selection{})
+		return
+	}
+	t.From = max(t.From, selection.Since)
+	t.To = min(t.To, window.end())
+	t.Events = slices.DeleteFunc(t.Events, func(e Event) bool { return selection.excludesAll(e.Partitions) })
+	t.conclude(incidents, selection)
+	// Events of other times and nodes are removed last, because they may explain a selected outage.
+	nodes := slices.Concat(lists.Map(selection.Nodes, t.LookupNodes)...)
+	t.Events = slices.DeleteFunc(t.Events, func(e Event) bool {
+		isOtherNode := len(selection.Nodes) > 0 && !slices.Contains(nodes, cluster.NodeID(e.Node))
+		return isOutside(e.span()) || isOtherNode
+	})
+}
+
+// selectIncidents returns those of incidents that overlap span, the worst first, and those of
+// unknown start that were first seen after it. It reuses the memory of incidents.
+func selectIncidents(incidents []*Incident, span Interval) (selected, seenLater []*Incident) {
+	isOutside := func(w Window) bool { return !w.interval().overlaps(span) }
+	seenLater = lists.Filter(incidents, func(i *Incident) bool {
+		return isOutside(i.selectable()) && !isOutside(i.possible()) && !i.Suppressed
+	})
+	selected = slices.DeleteFunc(incidents, func(i *Incident) bool { return isOutside(i.selectable()) })
+	for _, incident := range selected {
+		incident.precedesSelection = incident.LastSeen != 0 && incident.LastSeen < span.From
+	}
+	slices.SortStableFunc(selected, worstFirst)
+	return selected, seenLater
+}
+
+// selectHistory removes the events of the captures that are outside selection, and the errors
+// and gaps that are outside its time.
+func (t *Timeline) selectHistory(selection Selection) {
+	selected := selection.span()
+	isOutside := func(w Window) bool { return !w.interval().overlaps(selected) }
+	nodes := slices.Concat(lists.Map(selection.Nodes, t.LookupNodes)...)
+	t.MetadataChanges = slices.DeleteFunc(t.MetadataChanges, func(e Event) bool {
+		isAboutSeries := e.Kind == kindGap || e.isDiscontinuity()
+		isOtherNode := len(selection.Nodes) > 0 && !isAboutSeries && !slices.Contains(nodes, cluster.NodeID(e.Node))
+		return isOutside(e.Window) || isOtherNode || selection.excludesAll(e.Partitions)
+	})
+	t.Errors = slices.DeleteFunc(t.Errors, func(p *ErrorPeriod) bool { return isOutside(p.selectable()) })
+	t.Gaps = slices.DeleteFunc(t.Gaps, func(gap Gap) bool { return isOutside(gap.Window) })
+	t.isTimeSelected = selected != Interval{}
+	if t.historySpan == (Window{}) || isOutside(t.historySpan) {
+		t.historySpan = Window{}
+		return
+	}
+	t.historySpan = Window{max(t.historySpan.Earliest, selection.Since), min(t.historySpan.Latest, selected.end())}
+}
+
+// LookupNodes returns the ids of the nodes that have name as their name or as their id, such as
+// "N3", in the server logs or in any capture.
+func (t *Timeline) LookupNodes(name string) (ids []cluster.NodeID) {
+	for _, n := range t.Nodes {
+		if strings.EqualFold(n.ID.String(), name) || n.Name == name || slices.Contains(n.loggedNames, name) {
+			ids = append(ids, n.ID)
+		}
+	}
+	for id, names := range t.captured.names {
+		if strings.EqualFold(id.String(), name) || slices.Contains(names, text.Untrusted(name)) {
+			ids = append(ids, id)
+		}
+	}
+	return lists.SortedUnion(ids)
+}
