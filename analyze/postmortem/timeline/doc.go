@@ -30,8 +30,8 @@
 //  11. conclude adds the effects of events (effects.go), the caveats (caveats.go) and the [Summary]
 //     (summary.go).
 //
-// [Timeline.Select] removes what is not selected, and runs findIncidents and conclude on the rest.
-// [Printable] renders the result.
+// [Timeline.Select] removes what is not selected, and runs conclude on the rest. If it selects
+// partitions, it also runs findIncidents again. [Printable] renders the result.
 //
 // Outages are inferred, not measured, and those shorter than about a second are not reported.
 // Incomplete logs are listed in [Timeline.Caveats], but not every gap can be detected. An
