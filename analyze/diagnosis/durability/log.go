@@ -67,14 +67,14 @@ func firstWorker(nodes *snapshots.NodesConfiguration) cluster.NodeID {
 // hasLeftLocalLog returns the value for Partition.LeftLocalLog. The metadata does not name the node
 // of a local segment. It is taken to be the worker with the lowest id, which provisioned the
 // cluster.
-func (p *Partition) hasLeftLocalLog() Tristate {
-	kind := p.Log.Tail().Kind
+func (s *Sources) hasLeftLocalLog() Tristate {
+	kind := s.Log.Tail().Kind
 	isOnOneNode := kind == snapshots.Local || kind == snapshots.InMemory
-	owner := p.model.firstWorker
+	owner := s.model.firstWorker
 	if !isOnOneNode || owner == 0 {
 		return No
 	}
-	epoch := p.model.capture.Epoch(p.ID)
+	epoch := s.model.capture.Epoch(s.ID)
 	if epoch == nil || epoch.Current == nil || len(epoch.Current.ReplicaSet) == 0 {
 		return Unknown
 	}
@@ -93,40 +93,40 @@ func (p *Partition) hasLeftLocalLog() Tristate {
 
 // findTail returns the highest LSN that the chain implies, or that a log server or a replica
 // reported.
-func (p *Partition) findTail() cluster.LSN {
-	segment := p.Log.Tail()
+func (s *Sources) findTail() cluster.LSN {
+	segment := s.Log.Tail()
 	tail := lsnBefore(segment)
-	for _, server := range p.model.capture.Live.LogletWorkers(segment) {
+	for _, server := range s.model.capture.Live.LogletWorkers(segment) {
 		if end := max(server.LocalTail, server.GlobalTail); end > emptyTail {
 			tail = max(tail, end.LSN(segment.BaseLSN)-1)
 		}
 	}
-	for i := range p.processors {
-		tail = max(tail, p.processors[i].LastAppliedLSN, p.processors[i].SampledLSN)
+	for i := range s.processors {
+		tail = max(tail, s.processors[i].LastAppliedLSN, s.processors[i].SampledLSN)
 	}
 	return tail
 }
 
 // findMissingRecords returns the smallest range that spans all records above trimPoint that are on
 // no log server. found is false if the capture proves no such loss.
-func (p *Partition) findMissingRecords(trimPoint cluster.LSN) (missing Range, found bool) {
+func (s *Sources) findMissingRecords(trimPoint cluster.LSN) (missing Range, found bool) {
 	// The chain may have been read after the log servers were queried. Their rows for a segment are
 	// final only if they are sealed, or if a later segment already existed.
 	laterSegmentReported := false
-	for i := len(p.Log.Segments) - 1; i >= 0; i-- {
-		segment := &p.Log.Segments[i]
+	for i := len(s.Log.Segments) - 1; i >= 0; i-- {
+		segment := &s.Log.Segments[i]
 		if segment.Placement == nil {
 			continue
 		}
-		servers := p.model.capture.Live.LogletWorkers(segment)
-		records, hasRecords := sealedRange(p.Log, i, trimPoint)
-		if p.Log.IsOpen(i) && len(servers) == 0 && trimPoint < cluster.MaxLSN {
+		servers := s.model.capture.Live.LogletWorkers(segment)
+		records, hasRecords := sealedRange(s.Log, i, trimPoint)
+		if s.Log.IsOpen(i) && len(servers) == 0 && trimPoint < cluster.MaxLSN {
 			first := max(segment.BaseLSN, trimPoint+1)
-			records = Range{first, p.Tail}
-			hasRecords = first <= p.Tail // an open segment can be empty
+			records = Range{first, s.Tail}
+			hasRecords = first <= s.Tail // an open segment can be empty
 		}
 		if hasRecords {
-			end, known := p.model.endOfCopies(segment, servers, laterSegmentReported)
+			end, known := s.model.endOfCopies(segment, servers, laterSegmentReported)
 			if known && end <= records.Last {
 				missing.First = max(records.First, end)
 				missing.Last = max(missing.Last, records.Last)
@@ -140,13 +140,13 @@ func (p *Partition) findMissingRecords(trimPoint cluster.LSN) (missing Range, fo
 
 // hasLostOpenSegment reports whether all members of the last segment are marked as having lost
 // their copies, and no log server reported a row for that segment.
-func (p *Partition) hasLostOpenSegment() bool {
-	segment := p.Log.Tail()
-	if segment.Placement == nil || len(p.model.capture.Live.LogletWorkers(segment)) > 0 {
+func (s *Sources) hasLostOpenSegment() bool {
+	segment := s.Log.Tail()
+	if segment.Placement == nil || len(s.model.capture.Live.LogletWorkers(segment)) > 0 {
 		return false
 	}
 	nodeset := segment.Placement.Nodeset
-	return segment.Placement.MemberCounts.Lost > 0 && len(nodeset) > 0 && lists.All(nodeset, p.model.IsMarkedLost)
+	return segment.Placement.MemberCounts.Lost > 0 && len(nodeset) > 0 && lists.All(nodeset, s.model.IsMarkedLost)
 }
 
 // endOfCopies returns the LSN after the last record of segment that any member of its nodeset has.

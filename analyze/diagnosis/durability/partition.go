@@ -10,19 +10,12 @@ import (
 	"restate-lint/snapshots/evidence"
 )
 
-// A Partition describes where the records of one partition exist.
-type Partition struct {
+// Sources has what a capture shows of the places from which the records of one partition can be
+// read: its log, its replicas and its newest snapshot.
+type Sources struct {
 	ID cluster.PartitionID
 	// Log is the partition's log, or nil if it was not captured.
 	Log *snapshots.Log
-	// Trimmed is the trimmed start of the log, or nil if the log is not known to be trimmed.
-	Trimmed *Hole
-	// Missing spans the records above the trim point that no member of their nodeset has, from the
-	// first to the last. It is nil if the capture proves no such loss.
-	Missing *Hole
-	// OpenSegmentLost is true if all members of the open segment lost their copies. The segment may
-	// have had records beyond Tail, or none at all.
-	OpenSegmentLost bool
 	// SnapshotLSN is a lower bound for the LSN of the newest snapshot, or 0 if none is known.
 	SnapshotLSN cluster.LSN
 	// Tail is the highest LSN that a log server or a replica reported, or that the chain implies.
@@ -34,6 +27,28 @@ type Partition struct {
 	// AheadOfLog are the nodes whose replicas are parked because they applied records beyond the
 	// tail that they found, in ascending order. The log may have lost these records.
 	AheadOfLog []cluster.NodeID
+
+	model      *Model
+	processors []evidence.ProcessorStatus
+	// opening marks the nodes whose replicas are starting, and cannot be expected to show their
+	// stores yet. awaitsSeal is true if the log is the reason for one of them, and not a lack of
+	// time.
+	opening    map[cluster.NodeID]bool
+	awaitsSeal bool
+}
+
+// A Partition describes where the records of one partition exist, and which are missing.
+type Partition struct {
+	Sources
+
+	// Trimmed is the trimmed start of the log, or nil if the log is not known to be trimmed.
+	Trimmed *Hole
+	// Missing spans the records above the trim point that no member of their nodeset has, from the
+	// first to the last. It is nil if the capture proves no such loss.
+	Missing *Hole
+	// OpenSegmentLost is true if all members of the open segment lost their copies. The segment may
+	// have had records beyond Tail, or none at all.
+	OpenSegmentLost bool
 	// TrimmedByDesign is true if the mode is ReplicaSetOnly, the trimmed records are the only hole,
 	// and no present or pending replica lacks them on disk. The partition then survives crashes
 	// without a snapshot, but a new replica still needs one. A defective snapshot is never by
@@ -43,12 +58,6 @@ type Partition struct {
 	// local or in memory. It then runs on an empty log of that node, without its earlier state.
 	LeftLocalLog Tristate
 
-	model      *Model
-	processors []evidence.ProcessorStatus
-	// opening marks the nodes whose replicas are starting, and cannot be expected to show their stores
-	// yet. awaitsSeal is true if the log is the reason for one of them, and not a lack of time.
-	opening    map[cluster.NodeID]bool
-	awaitsSeal bool
 	// lastLocalLSN is the last untrimmed LSN in a sealed segment of the local provider, or 0.
 	lastLocalLSN cluster.LSN
 }
@@ -79,59 +88,64 @@ const maxPossibleHolders = 16
 func (m *Model) newPartition(
 	id cluster.PartitionID, log *snapshots.Log, mayStillStart func(cluster.PartitionID, cluster.NodeID) bool,
 ) *Partition {
-	partition := &Partition{ID: id, Log: log, model: m}
-	partition.readReplicas(mayStillStart)
+	sources := Sources{ID: id, Log: log, model: m}
+	sources.readReplicas(mayStillStart)
 	if log == nil || log.Head() == nil {
-		return partition
+		return &Partition{Sources: sources}
 	}
-	partition.Tail = partition.findTail()
-	partition.LeftLocalLog = partition.hasLeftLocalLog()
-	partition.OpenSegmentLost = partition.hasLostOpenSegment()
-	partition.readSnapshot()
-	partition.findHoles()
-	partition.lastLocalLSN = lastLocalLSN(log, TrimPoint(log))
+	sources.Tail = sources.findTail()
+	sources.SnapshotLSN, sources.SnapshotAheadOfLog = sources.findSnapshot(sources.Tail)
+
+	partition := &Partition{
+		Sources:         sources,
+		OpenSegmentLost: sources.hasLostOpenSegment(),
+		LeftLocalLog:    sources.hasLeftLocalLog(),
+		lastLocalLSN:    lastLocalLSN(log, TrimPoint(log)),
+	}
+	partition.Trimmed, partition.Missing = sources.findHoles()
 	partition.TrimmedByDesign = partition.isTrimmedByDesign()
 	return partition
 }
 
 // readReplicas sets processors, opening, awaitsSeal and AheadOfLog. See New for mayStillStart.
-func (p *Partition) readReplicas(mayStillStart func(cluster.PartitionID, cluster.NodeID) bool) {
-	p.processors = p.model.capture.Live.ProcessorsOf(p.ID)
-	if foreign := p.model.Foreign.Nodes; len(foreign) > 0 { // the partition stores on such a disk are foreign too
-		p.processors = lists.Filter(p.processors, func(processor evidence.ProcessorStatus) bool {
+func (s *Sources) readReplicas(mayStillStart func(cluster.PartitionID, cluster.NodeID) bool) {
+	s.processors = s.model.capture.Live.ProcessorsOf(s.ID)
+	if foreign := s.model.Foreign.Nodes; len(foreign) > 0 { // the partition stores on such a disk are foreign too
+		s.processors = lists.Filter(s.processors, func(processor evidence.ProcessorStatus) bool {
 			return foreign[processor.Node.ID] == nil
 		})
 	}
-	needsSeal := p.logNeedsSeal()
-	for i := range p.processors {
-		processor := &p.processors[i]
+	needsSeal := s.logNeedsSeal()
+	for i := range s.processors {
+		processor := &s.processors[i]
 		isStarting := processor.ReplayStatus == cluster.ReplayStarting
-		awaitsSeal := isStarting && needsSeal && !p.showsLostStore(processor.Node.ID)
+		awaitsSeal := isStarting && needsSeal && !s.showsLostStore(processor.Node.ID)
 		switch {
 		case processor.IsAheadOfLog():
-			p.AheadOfLog = append(p.AheadOfLog, processor.Node.ID)
-		case awaitsSeal, isStarting && mayStillStart(p.ID, processor.Node.ID):
-			p.awaitsSeal = p.awaitsSeal || awaitsSeal
-			if p.opening == nil {
-				p.opening = make(map[cluster.NodeID]bool)
+			s.AheadOfLog = append(s.AheadOfLog, processor.Node.ID)
+		case awaitsSeal, isStarting && mayStillStart(s.ID, processor.Node.ID):
+			s.awaitsSeal = s.awaitsSeal || awaitsSeal
+			if s.opening == nil {
+				s.opening = make(map[cluster.NodeID]bool)
 			}
-			p.opening[processor.Node.ID] = true
+			s.opening[processor.Node.ID] = true
 		}
 	}
 }
 
-// findHoles sets Trimmed and Missing. It requires Tail and the results of readSnapshot.
-func (p *Partition) findHoles() {
-	trimPoint := TrimPoint(p.Log)
+// findHoles returns the values of Partition.Trimmed and Partition.Missing.
+func (s *Sources) findHoles() (trimmed, missing *Hole) {
+	trimPoint := TrimPoint(s.Log)
 	if trimPoint > 0 {
-		p.Trimmed = p.newHole(Range{cluster.OldestLSN, trimPoint}, causeTrim)
+		trimmed = s.newHole(Range{cluster.OldestLSN, trimPoint}, causeTrim)
 	}
-	if missing, found := p.findMissingRecords(trimPoint); found {
-		p.Missing = p.newHole(missing, causeLoss)
-		if missing.Last >= p.Log.Tail().BaseLSN { // the open segment may have had later records too
-			p.Missing.Covered = min(p.Missing.Covered, Unknown)
+	if records, found := s.findMissingRecords(trimPoint); found {
+		missing = s.newHole(records, causeLoss)
+		if records.Last >= s.Log.Tail().BaseLSN { // the open segment may have had later records too
+			missing.Covered = min(missing.Covered, Unknown)
 		}
 	}
+	return trimmed, missing
 }
 
 func (p *Partition) isTrimmedByDesign() bool {
@@ -151,14 +165,14 @@ const (
 )
 
 // newHole determines which snapshots and replicas have the given records.
-func (p *Partition) newHole(records Range, cause holeCause) *Hole {
-	hole := &Hole{Range: records, Covered: p.snapshotCoversForAll(records.Last)}
-	isPartlyInSnapshot := records.First <= p.SnapshotLSN && p.SnapshotLSN < records.Last
+func (s *Sources) newHole(records Range, cause holeCause) *Hole {
+	hole := &Hole{Range: records, Covered: s.snapshotCoversForAll(records.Last)}
+	isPartlyInSnapshot := records.First <= s.SnapshotLSN && s.SnapshotLSN < records.Last
 	if hole.Covered != Yes && isPartlyInSnapshot {
-		hole.First = p.SnapshotLSN + 1
+		hole.First = s.SnapshotLSN + 1
 	}
-	for i := range p.processors {
-		processor := &p.processors[i]
+	for i := range s.processors {
+		processor := &s.processors[i]
 		if processor.BrokenReason == "" && max(processor.LastAppliedLSN, processor.DurableLSN) >= records.Last {
 			hole.Holders = append(hole.Holders, processor.Node.ID)
 			if processor.DurableLSN < records.Last {
@@ -167,31 +181,31 @@ func (p *Partition) newHole(records Range, cause holeCause) *Hole {
 		}
 	}
 	if hole.Covered != Yes {
-		hole.PossibleHolders = p.possibleHolders(hole, cause)
-		isInNoReplica := len(p.processors) > 0 && len(hole.Holders)+len(hole.PossibleHolders) == 0
-		hole.lost = isInNoReplica && !p.anySnapshotMayCover(records.Last)
+		hole.PossibleHolders = s.possibleHolders(hole, cause)
+		isInNoReplica := len(s.processors) > 0 && len(hole.Holders)+len(hole.PossibleHolders) == 0
+		hole.lost = isInNoReplica && !s.anySnapshotMayCover(records.Last)
 	}
 	return hole
 }
 
 // possibleHolders returns the nodes that may have the records of hole although they did not report
 // them.
-func (p *Partition) possibleHolders(hole *Hole, cause holeCause) (nodes []cluster.NodeID) {
-	for i := range p.processors {
-		processor := &p.processors[i]
+func (s *Sources) possibleHolders(hole *Hole, cause holeCause) (nodes []cluster.NodeID) {
+	for i := range s.processors {
+		processor := &s.processors[i]
 		if lists.HasSorted(hole.Holders, processor.Node.ID) {
 			continue
 		}
-		predatesTrim := cause == causeTrim && p.isOutdated(processor)
-		if predatesTrim || processor.BrokenReason != "" || p.opening[processor.Node.ID] {
+		predatesTrim := cause == causeTrim && s.isOutdated(processor)
+		if predatesTrim || processor.BrokenReason != "" || s.opening[processor.Node.ID] {
 			nodes = append(nodes, processor.Node.ID)
 		}
 	}
-	for _, id := range p.model.Workers {
+	for _, id := range s.model.Workers {
 		if len(nodes) >= maxPossibleHolders {
 			break
 		}
-		if p.processorOn(id) == nil {
+		if s.processorOn(id) == nil {
 			nodes = append(nodes, id)
 		}
 	}
@@ -222,15 +236,15 @@ func (p *Partition) hasUnstartedPendingReplica() bool {
 }
 
 // processorOn returns the status of the partition's replica on a node, or nil if none was reported.
-func (p *Partition) processorOn(node cluster.NodeID) *evidence.ProcessorStatus {
+func (s *Sources) processorOn(node cluster.NodeID) *evidence.ProcessorStatus {
 	byNode := func(processor evidence.ProcessorStatus, node cluster.NodeID) int {
 		return cmp.Compare(processor.Node.ID, node)
 	}
-	i, found := slices.BinarySearchFunc(p.processors, node, byNode)
+	i, found := slices.BinarySearchFunc(s.processors, node, byNode)
 	if !found {
 		return nil
 	}
-	return &p.processors[i]
+	return &s.processors[i]
 }
 
 // IsActiveOn reports whether a node reported a replica of the partition that has finished its

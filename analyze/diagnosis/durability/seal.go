@@ -22,42 +22,42 @@ func (p *Partition) IsHiddenUntilSeal() bool {
 
 // logNeedsSeal reports whether a starting replica may be waiting for a seal of the open segment. If
 // the partition has a leader, the tail has been found, and the captured chain is merely outdated.
-func (p *Partition) logNeedsSeal() bool {
+func (s *Sources) logNeedsSeal() bool {
 	isLeader := func(replica evidence.ProcessorStatus) bool { return replica.EffectiveMode == cluster.Leader }
-	isOpen := p.Log != nil && p.Log.Tail() != nil && p.Log.Tail().Placement != nil
-	if !isOpen || len(p.processors) == 0 || slices.ContainsFunc(p.processors, isLeader) {
+	isOpen := s.Log != nil && s.Log.Tail() != nil && s.Log.Tail().Placement != nil
+	if !isOpen || len(s.processors) == 0 || slices.ContainsFunc(s.processors, isLeader) {
 		return false
 	}
-	isBegun := len(p.model.capture.Live.NodesWithSealedTail(p.Log)) > 0
-	return isBegun || p.hasExited(p.Log.Tail().Sequencer) && !p.couldAllMembersSeal()
+	isBegun := len(s.model.capture.Live.NodesWithSealedTail(s.Log)) > 0
+	return isBegun || s.hasExited(s.Log.Tail().Sequencer) && !s.couldAllMembersSeal()
 }
 
 // couldAllMembersSeal reports whether every member of the open segment reports it, and accepts
 // writes. If none has sealed it, no replica has asked for a seal. Measured with Restate 1.8.1:
 // replicas that lacked trimmed records stayed in the state starting, and sealed nothing.
-func (p *Partition) couldAllMembersSeal() bool {
+func (s *Sources) couldAllMembersSeal() bool {
 	canSeal := make(map[cluster.NodeID]bool)
-	for _, row := range p.model.capture.Live.LogletWorkers(p.Log.Tail()) {
+	for _, row := range s.model.capture.Live.LogletWorkers(s.Log.Tail()) {
 		canSeal[row.Node.ID] = !row.RejectsWrites
 	}
-	return lists.All(p.Log.Tail().Placement.Nodeset, func(id cluster.NodeID) bool { return canSeal[id] })
+	return lists.All(s.Log.Tail().Placement.Nodeset, func(id cluster.NodeID) bool { return canSeal[id] })
 }
 
 // hasExited reports whether the node of process has restarted, is dead, or is not registered.
-func (p *Partition) hasExited(process cluster.GenerationalNodeID) bool {
-	if replica := p.processorOn(process.ID); replica != nil {
+func (s *Sources) hasExited(process cluster.GenerationalNodeID) bool {
+	if replica := s.processorOn(process.ID); replica != nil {
 		return replica.Node.Generation > process.Generation
 	}
-	node, seen := p.model.nodes.Get(process.ID), p.model.capture.Live.Node(process.ID)
+	node, seen := s.model.nodes.Get(process.ID), s.model.capture.Live.Node(process.ID)
 	isDead := seen != nil && seen.State != evidence.Alive
 	return isDead || node == nil || node.Removed || node.Generation.Generation > process.Generation
 }
 
 // showsLostStore reports whether there is evidence, apart from the status of its replica, that node
 // has no usable store of the partition: it has lost its disk, or has logged a trim gap.
-func (p *Partition) showsLostStore(node cluster.NodeID) bool {
-	logged := p.model.capture.ProcessorError(p.ID, node)
+func (s *Sources) showsLostStore(node cluster.NodeID) bool {
+	logged := s.model.capture.ProcessorError(s.ID, node)
 	hasMetTrimGap := logged != nil &&
 		(logged.Reason == serverlog.ReasonTrimGapNoRepository || logged.Reason == serverlog.ReasonTrimGapNoSnapshot)
-	return hasMetTrimGap || p.model.LogStores.Damaged[node] != nil
+	return hasMetTrimGap || s.model.LogStores.Damaged[node] != nil
 }

@@ -57,47 +57,67 @@ const (
 // unsetDestination is the destination of a worker that has no snapshot repository.
 const unsetDestination = ""
 
-// readSettings sets the fields of the model that describe the workers and their settings.
-func (m *Model) readSettings() {
-	m.draining = make(map[cluster.NodeID]bool)
-	if nodes := m.capture.EffectiveMetadata().Nodes; nodes != nil {
-		for _, node := range nodes.Registered(func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleWorker) }) {
-			m.Workers = append(m.Workers, node.ID)
-			m.draining[node.ID] = node.WorkerState.IsDraining()
-		}
+// findWorkers returns the registered nodes with the worker role in ascending order, and whether
+// each is draining. nodes may be nil.
+func findWorkers(nodes *snapshots.NodesConfiguration) (workers []cluster.NodeID, draining map[cluster.NodeID]bool) {
+	if nodes == nil {
+		return nil, nil
 	}
-	m.Mode = m.effectiveMode()
-	retained := m.workerSettings(evidence.SettingSnapshotsRetained)
-	m.retainsOneSnapshot = len(retained) >= max(1, len(m.Workers)) &&
-		lists.All(retained, func(s *evidence.Setting) bool { return s.Value == "1" })
-	m.readDestinations()
+	draining = make(map[cluster.NodeID]bool)
+	for _, node := range nodes.Registered(func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleWorker) }) {
+		workers = append(workers, node.ID)
+		draining[node.ID] = node.WorkerState.IsDraining()
+	}
+	return workers, draining
 }
 
-// readDestinations sets the fields that describe the snapshot destinations. It requires Workers.
-func (m *Model) readDestinations() {
-	m.destinationOf = make(map[cluster.NodeID]string)
-	m.activeDestinations = make(map[string]bool)
+// workerSettings reads the settings that the workers reported.
+type workerSettings struct {
+	capture *evidence.Capture
+	workers []cluster.NodeID // in ascending order
+}
+
+// retainOneSnapshot reports whether all workers are known to keep only the newest snapshot.
+func (w workerSettings) retainOneSnapshot() bool {
+	retained := w.valuesOf(evidence.SettingSnapshotsRetained)
+	return len(retained) >= max(1, len(w.workers)) &&
+		lists.All(retained, func(s *evidence.Setting) bool { return s.Value == "1" })
+}
+
+// repositories says where the workers keep their snapshots.
+type repositories struct {
+	destinationOf   map[cluster.NodeID]string // by worker; may be unsetDestination
+	active          map[string]bool           // the destinations of the workers that can get new replicas
+	endpointsDiffer bool                      // see haveDifferentEndpoints
+}
+
+// findRepositories returns the snapshot destinations of the workers, and their summary. draining
+// marks the workers that get no new replicas.
+func (w workerSettings) findRepositories(draining map[cluster.NodeID]bool) (repositories, Destinations) {
+	found := repositories{destinationOf: make(map[cluster.NodeID]string), active: make(map[string]bool)}
 	distinct := make(map[string]bool)
-	for _, setting := range m.workerSettings(evidence.SettingSnapshotDestination) {
+	for _, setting := range w.valuesOf(evidence.SettingSnapshotDestination) {
 		destination := setting.URLKey()
-		m.destinationOf[setting.Node] = destination
+		found.destinationOf[setting.Node] = destination
 		distinct[destination] = true
-		if !m.draining[setting.Node] {
-			m.activeDestinations[destination] = true
+		if !draining[setting.Node] {
+			found.active[destination] = true
 		}
 	}
+	found.endpointsDiffer = w.haveDifferentEndpoints(found.destinationOf)
 	switch {
+	case len(distinct) == 0:
+		return found, UnknownDestinations
 	case len(distinct) > 1:
-		m.Destinations = DifferentDestinations
-	case distinct[unsetDestination] && len(m.destinationOf) >= len(m.Workers):
-		m.Destinations = NoDestination
+		return found, DifferentDestinations
+	case distinct[unsetDestination] && len(found.destinationOf) >= len(w.workers):
+		return found, NoDestination
 	case distinct[unsetDestination]:
-		m.Destinations = PartlyUnknownDestinations
-	case len(distinct) == 1 && m.haveDifferentEndpoints():
-		m.Destinations = DifferentEndpoints
-	case len(distinct) == 1:
-		m.Destinations = SharedDestination
+		return found, PartlyUnknownDestinations
+	case found.endpointsDiffer:
+		return found, DifferentEndpoints
 	}
+	return found, SharedDestination
 }
 
 // WorkersLackingDestination returns, in ascending order, the workers that are not known to have the
@@ -106,11 +126,11 @@ func (m *Model) readDestinations() {
 func (m *Model) WorkersLackingDestination() []cluster.NodeID {
 	groups := m.workersByDestination()
 	isTie := len(groups) > 1 && len(groups[0]) == len(groups[1])
-	if len(groups) == 0 || isTie || m.haveDifferentEndpoints() {
+	if len(groups) == 0 || isTie || m.repositories.endpointsDiffer {
 		return nil
 	}
-	common := m.destinationOf[groups[0][0]]
-	return lists.Filter(m.Workers, func(id cluster.NodeID) bool { return m.destinationOf[id] != common })
+	common := m.repositories.destinationOf[groups[0][0]]
+	return lists.Filter(m.Workers, func(id cluster.NodeID) bool { return m.repositories.destinationOf[id] != common })
 }
 
 // HasSeveralRepositories reports whether two workers have a snapshot destination, and not the same.
@@ -125,23 +145,23 @@ func (m *Model) ShowsOneDestination() bool {
 // workersByDestination groups the workers that have a snapshot destination, the largest group
 // first.
 func (m *Model) workersByDestination() [][]cluster.NodeID {
-	hasDestination := func(id cluster.NodeID) bool { return m.destinationOf[id] != unsetDestination }
+	hasDestination := func(id cluster.NodeID) bool { return m.repositories.destinationOf[id] != unsetDestination }
 	groups := lists.GroupBy(lists.Filter(m.Workers, hasDestination),
-		func(id cluster.NodeID) string { return m.destinationOf[id] })
+		func(id cluster.NodeID) string { return m.repositories.destinationOf[id] })
 	slices.SortStableFunc(groups, func(a, b []cluster.NodeID) int { return len(b) - len(a) })
 	return groups
 }
 
 // haveDifferentEndpoints reports whether the workers with an S3 destination differ in its endpoint.
 // The table config omits an unset endpoint, which stands for AWS.
-func (m *Model) haveDifferentEndpoints() bool {
+func (w workerSettings) haveDifferentEndpoints(destinationOf map[cluster.NodeID]string) bool {
 	endpointOf := make(map[cluster.NodeID]string)
-	for _, setting := range m.workerSettings(evidence.SettingSnapshotEndpoint) {
+	for _, setting := range w.valuesOf(evidence.SettingSnapshotEndpoint) {
 		endpointOf[setting.Node] = strings.ToLower(setting.URLKey())
 	}
 	distinct := make(map[string]bool)
-	for node, destination := range m.destinationOf {
-		isKnown := endpointOf[node] != "" || !m.capture.LacksRows(documents.LiveConfig, node)
+	for node, destination := range destinationOf {
+		isKnown := endpointOf[node] != "" || !w.capture.LacksRows(documents.LiveConfig, node)
 		if isKnown && strings.HasPrefix(strings.ToLower(destination), "s3:") {
 			distinct[endpointOf[node]] = true
 		}
@@ -149,31 +169,31 @@ func (m *Model) haveDifferentEndpoints() bool {
 	return len(distinct) > 1
 }
 
-// workerSettings returns the values of a setting on the workers, or on all nodes if the capture
+// valuesOf returns the values of a setting on the workers, or on all nodes if the capture
 // does not show which nodes are workers. It omits nodes with an edited cluster name, because an emptied
 // file also resets the settings that such a node reports.
-func (m *Model) workerSettings(key string) []*evidence.Setting {
-	edited := lists.Map(integrity.EditedClusterNames(m.capture), func(s *evidence.Setting) cluster.NodeID {
+func (w workerSettings) valuesOf(key string) []*evidence.Setting {
+	edited := lists.Map(integrity.EditedClusterNames(w.capture), func(s *evidence.Setting) cluster.NodeID {
 		return s.Node
 	})
-	return slices.DeleteFunc(m.capture.Live.SettingsOf(key), func(s *evidence.Setting) bool {
-		return len(m.Workers) > 0 && !lists.HasSorted(m.Workers, s.Node) || lists.HasSorted(edited, s.Node)
+	return slices.DeleteFunc(w.capture.Live.SettingsOf(key), func(s *evidence.Setting) bool {
+		return len(w.workers) > 0 && !lists.HasSorted(w.workers, s.Node) || lists.HasSorted(edited, s.Node)
 	})
 }
 
 // effectiveMode returns the configured durability mode or, if the workers differ, the one that
 // trims farthest. The table config omits an unset mode. The default ignores the snapshot
 // repository: it is replica-set-only for one worker with one replica, and otherwise balanced.
-func (m *Model) effectiveMode() Mode {
-	configured := m.workerSettings(evidence.SettingDurabilityMode)
+func (w workerSettings) effectiveMode() Mode {
+	configured := w.valuesOf(evidence.SettingDurabilityMode)
 	for _, mode := range modes {
 		if slices.ContainsFunc(configured, func(s *evidence.Setting) bool { return s.HasValue(string(mode)) }) {
 			return mode
 		}
 	}
-	table := m.capture.EffectiveMetadata().Partitions
+	table := w.capture.EffectiveMetadata().Partitions
 	hasOneReplica := table == nil || table.Replication.Copies() <= 1
-	if len(m.Workers) == 1 && hasOneReplica {
+	if len(w.workers) == 1 && hasOneReplica {
 		return ReplicaSetOnly
 	}
 	return Balanced

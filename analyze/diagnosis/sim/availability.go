@@ -75,7 +75,7 @@ func (s *Scenario) availableWithoutFailover(
 ) Tristate {
 	tail := log.tail()
 	hasRemoteSequencer := tail.Placement != nil && tail.Sequencer.ID != state.Leader
-	hasReplicatedStore := len(s.evidence.metadataMembers) > 0
+	hasReplicatedStore := len(s.evidence.voters.members) > 0
 	switch {
 	case s.hasContestedLeadership(state):
 		return s.decide(ruleContestedLeadership, Unknown)

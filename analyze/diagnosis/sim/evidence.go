@@ -52,26 +52,19 @@ type ClusterEvidence struct {
 	// aliveByGossipOnly marks the nodes that some peer cannot connect to but does not consider
 	// dead. For such a node, being considered alive does not prove that a link works.
 	aliveByGossipOnly    []bool
-	hasFlakyNode         bool             // some node responds only intermittently
-	hasDisabledScheduler bool             // some node has Node.SchedulerDisabled
-	metadataMembers      []cluster.NodeID // voters of the metadata store
-	// possibleVoters are the other nodes that may count toward the quorum. At most
-	// maxPossibleVoters of them do. See findVoters.
-	possibleVoters     []cluster.NodeID
-	maxPossibleVoters  int
-	release            cluster.ReleaseRange
-	logs               cluster.IDMap[cluster.LogID, *logState]
-	logCount           int                    // the number of entries in logs
-	sequencerInBackoff map[cluster.LogID]bool // logs whose sequencer waits to retry an append
-	partitionStates    cluster.IDMap[cluster.PartitionID, *PartitionState]
+	hasFlakyNode         bool // some node responds only intermittently
+	hasDisabledScheduler bool // some node has Node.SchedulerDisabled
+	voters               voterSet
+	reported             reporters
+	release              cluster.ReleaseRange
+	logs                 cluster.IDMap[cluster.LogID, *logState]
+	logCount             int                    // the number of entries in logs
+	sequencerInBackoff   map[cluster.LogID]bool // logs whose sequencer waits to retry an append
+	partitionStates      cluster.IDMap[cluster.PartitionID, *PartitionState]
 	// partitionOfBareLog infers the state of a log's partition on demand, because few of them are
 	// needed without a partition table. It is nil if there is a partition table.
 	partitionOfBareLog func(cluster.LogID) *PartitionState
 	inMinority         map[cluster.NodeID]bool // see IsInMinority
-	// nodes that reported the status of their partition processors
-	reportedProcessors map[cluster.NodeID]bool
-	reportedLoglets    map[cluster.NodeID]bool // see ReportedLoglets
-	reportedSettings   map[cluster.NodeID]bool // see ReportedSettings
 	quorums            map[*snapshots.Placement]*nodesetQuorum
 	selector           *nodesetSelector // nil unless new segments are known to be replicated
 	roster             *roster
@@ -239,7 +232,7 @@ func (e *ClusterEvidence) IsKnownToRun(id cluster.NodeID) bool {
 
 // IsVoter reports whether a node is known to count toward the metadata quorum.
 func (e *ClusterEvidence) IsVoter(id cluster.NodeID) bool {
-	return slices.Contains(e.metadataMembers, id)
+	return slices.Contains(e.voters.members, id)
 }
 
 // IsVoterWithoutRole reports whether node is known to count toward the metadata quorum, but runs no
@@ -250,13 +243,13 @@ func (e *ClusterEvidence) IsVoterWithoutRole(node *snapshots.Node) bool {
 
 // PossibleVoters returns, in ascending order, the nodes of which the capture does not show whether
 // they count toward the metadata quorum. None of them runs a metadata server.
-func (e *ClusterEvidence) PossibleVoters() []cluster.NodeID { return e.possibleVoters }
+func (e *ClusterEvidence) PossibleVoters() []cluster.NodeID { return e.voters.possible }
 
 // HasStaleMemberStates reports whether some of PossibleVoters cannot be voters. The cluster then
 // began on a release that gave the state member to every node, so that the state is no sign of a
 // fault.
 func (e *ClusterEvidence) HasStaleMemberStates() bool {
-	return e.maxPossibleVoters < len(e.possibleVoters)
+	return e.voters.maxPossible < len(e.voters.possible)
 }
 
 // TailSegment returns the last segment of a log's chain, or an empty segment if the chain is not

@@ -124,11 +124,11 @@ func TestQueryRules(t *testing.T) {
 			return s.others
 		}},
 		{ruleLeaderNotCaptured, Unknown, func(s subject) nodes {
-			s.metadataMembers, s.state.Leader, s.state.AllReplicasQueried = nodes{1, 2, 3, 4, 5, 6}, NoNode, false
+			s.voters.members, s.state.Leader, s.state.AllReplicasQueried = nodes{1, 2, 3, 4, 5, 6}, NoNode, false
 			return nil
 		}},
 		{ruleContestedLeadership, Unknown, func(s subject) nodes {
-			s.metadataMembers, s.Node(s.state.Leader).ClockSkewed = nodes{1, 2, 3, 4, 5, 6}, true
+			s.voters.members, s.Node(s.state.Leader).ClockSkewed = nodes{1, 2, 3, 4, 5, 6}, true
 			return nil
 		}},
 		{ruleDualLeaders, Unknown, func(s subject) nodes { s.state.dualLeaders = true; return nil }},
@@ -155,10 +155,13 @@ func TestQueryRules(t *testing.T) {
 			return nodes{s.state.Leader}
 		}},
 		{ruleQuorumNotCaptured, Unknown, func(s subject) nodes { // a possible voter does not replace the reason
-			s.roster.allListed, s.maxPossibleVoters = false, 1
+			s.roster.allListed, s.voters.maxPossible = false, 1
 			return nodes{s.state.Leader}
 		}},
-		{ruleVotersNotListed, Unknown, func(s subject) nodes { s.maxPossibleVoters = 1; return nodes{s.state.Leader} }},
+		{ruleVotersNotListed, Unknown, func(s subject) nodes {
+			s.voters.maxPossible = 1
+			return nodes{s.state.Leader}
+		}},
 		{ruleNextSegment, Unknown, func(s subject) nodes {
 			replaceTail(s, snapshots.Segment{Kind: snapshots.SealMarker})
 			s.Capture.Logs.DefaultProvider, s.selector = nil, nil

@@ -36,15 +36,15 @@ func (e *ClusterEvidence) MayHideCrashLoop() bool {
 // or returned none of them without a warning. The absence of a row then proves nothing about the
 // node. table is LiveProcessors or LiveLoglets.
 func (e *ClusterEvidence) mayLackRows(table documents.Kind, id cluster.NodeID) bool {
-	reported := e.reportedProcessors
+	reported := e.reported.processors
 	if table == documents.LiveLoglets {
-		reported = e.reportedLoglets
+		reported = e.reported.loglets
 	}
 	return e.IsKnownToRun(id) && (e.Capture.LacksRows(table, id) || !reported[id])
 }
 
 // ReportedLoglets reports whether the table loglet_workers has any row of node id.
-func (e *ClusterEvidence) ReportedLoglets(id cluster.NodeID) bool { return e.reportedLoglets[id] }
+func (e *ClusterEvidence) ReportedLoglets(id cluster.NodeID) bool { return e.reported.loglets[id] }
 
 // ReportedSettings reports whether the table config has any row of node id.
-func (e *ClusterEvidence) ReportedSettings(id cluster.NodeID) bool { return e.reportedSettings[id] }
+func (e *ClusterEvidence) ReportedSettings(id cluster.NodeID) bool { return e.reported.settings[id] }

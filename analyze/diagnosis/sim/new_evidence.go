@@ -28,9 +28,7 @@ func inferEvidence(capture *evidence.Capture, steps []inference) *ClusterEvidenc
 		quorums:            make(map[*snapshots.Placement]*nodesetQuorum),
 		uncertainLinks:     make(map[nodePair]linkDoubt),
 		sequencerInBackoff: make(map[cluster.LogID]bool),
-		reportedProcessors: make(map[cluster.NodeID]bool),
-		reportedLoglets:    make(map[cluster.NodeID]bool),
-		reportedSettings:   make(map[cluster.NodeID]bool),
+		reported:           findReporters(capture.Live),
 	}
 	if inferred.EffectiveNodes == nil {
 		inferred.EffectiveNodes = new(snapshots.NodesConfiguration)
@@ -40,8 +38,7 @@ func inferEvidence(capture *evidence.Capture, steps []inference) *ClusterEvidenc
 		state := Node{Node: node, Releases: capture.ReleaseOf(node), Running: Yes}
 		inferred.NodeStates = append(inferred.NodeStates, state)
 	}
-	inferred.findVoters()
-	inferred.findReportingNodes()
+	inferred.voters = findVoters(capture, inferred.EffectiveNodes)
 	mayStillStart := func(id cluster.PartitionID, node cluster.NodeID) bool {
 		late, known := IsReplicaStartOverdue(capture, id, node)
 		return !late || !known
@@ -56,21 +53,25 @@ func inferEvidence(capture *evidence.Capture, steps []inference) *ClusterEvidenc
 	return inferred
 }
 
-// findReportingNodes sets reportedProcessors, reportedLoglets and reportedSettings.
-func (e *ClusterEvidence) findReportingNodes() {
-	live := e.Capture.Live
+// reporters are the nodes that have rows in the results of the live queries, by table.
+type reporters struct{ processors, loglets, settings map[cluster.NodeID]bool }
+
+// findReporters returns the nodes that have rows in live, which may be nil.
+func findReporters(live *evidence.LiveState) reporters {
 	if live == nil {
-		return
+		return reporters{}
 	}
+	found := reporters{make(map[cluster.NodeID]bool), make(map[cluster.NodeID]bool), make(map[cluster.NodeID]bool)}
 	for i := range live.Processors {
-		e.reportedProcessors[live.Processors[i].Node.ID] = true
+		found.processors[live.Processors[i].Node.ID] = true
 	}
 	for i := range live.Loglets {
-		e.reportedLoglets[live.Loglets[i].Node.ID] = true
+		found.loglets[live.Loglets[i].Node.ID] = true
 	}
 	for i := range live.Settings {
-		e.reportedSettings[live.Settings[i].Node] = true
+		found.settings[live.Settings[i].Node] = true
 	}
+	return found
 }
 
 // inferLogsAndPartitions sets the states of all logs and partitions. Those of the nodes and links
@@ -101,34 +102,39 @@ func (e *ClusterEvidence) inferLogsAndPartitions() {
 	e.doubtSealedSegments()
 }
 
-// findVoters decides which nodes count toward the metadata quorum. The list of the metadata servers
-// is exact, and can include removed nodes. Without it, the state member proves a vote only together
-// with the role: see snapshots.Node.IsMetadataMember.
-func (e *ClusterEvidence) findVoters() {
-	capture := e.Capture
+// A voterSet has the nodes that count toward the quorum of the metadata store.
+type voterSet struct {
+	members []cluster.NodeID
+	// possible are the other nodes that may count. At most maxPossible of them do.
+	possible    []cluster.NodeID
+	maxPossible int
+}
+
+// findVoters decides which of nodes count toward the metadata quorum. The list of the metadata
+// servers is exact, and can include removed nodes. Without it, the state member proves a vote only
+// together with the role: see snapshots.Node.IsMetadataMember.
+func findVoters(capture *evidence.Capture, nodes *snapshots.NodesConfiguration) (voters voterSet) {
 	listed := capture.Observations.MetadataMembers()
 	if len(listed) > 0 && !capture.MetadataStore.IsExternal {
-		e.metadataMembers = listed
-		return
+		return voterSet{members: listed}
 	}
-	for _, node := range e.EffectiveNodes.Registered((*snapshots.Node).IsMetadataMember) {
+	for _, node := range nodes.Registered((*snapshots.Node).IsMetadataMember) {
 		if node.HasRole(cluster.RoleMetadataServer) {
-			e.metadataMembers = append(e.metadataMembers, node.ID)
+			voters.members = append(voters.members, node.ID)
 		} else {
-			e.possibleVoters = append(e.possibleVoters, node.ID)
+			voters.possible = append(voters.possible, node.ID)
 		}
 	}
-	if len(e.metadataMembers) == 0 { // a replicated store has some members
-		e.metadataMembers = e.possibleVoters
-		e.possibleVoters = nil
-		return
+	if len(voters.members) == 0 { // a replicated store has some members
+		return voterSet{members: voters.possible}
 	}
-	e.maxPossibleVoters = len(e.possibleVoters)
+	voters.maxPossible = len(voters.possible)
 	// `restatectl metadata get` needs a quorum, so the members with the role were a majority.
 	isExported := capture.Document(documents.NodesConfig) != nil && !capture.Origin.HasStore
 	if isExported {
-		e.maxPossibleVoters = min(e.maxPossibleVoters, len(e.metadataMembers)-1)
+		voters.maxPossible = min(voters.maxPossible, len(voters.members)-1)
 	}
+	return voters
 }
 
 func (e *ClusterEvidence) newLogState(log *snapshots.Log) *logState {
@@ -163,7 +169,7 @@ func (e *ClusterEvidence) mayHoldUnreportedRecords(id cluster.NodeID) bool {
 	}
 	i := e.nodeIndex(id)
 	aliveByGossipOnly := i >= 0 && i < len(e.aliveByGossipOnly) && e.aliveByGossipOnly[i]
-	return aliveByGossipOnly && e.NodeStates[i].Running == Yes && !e.reportedProcessors[id]
+	return aliveByGossipOnly && e.NodeStates[i].Running == Yes && !e.reported.processors[id]
 }
 
 // inferRoleStates determines for each node whether it votes in the metadata

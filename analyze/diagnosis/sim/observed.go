@@ -138,7 +138,7 @@ func (e *ClusterEvidence) adoptObservations() {
 // hasOwnRows reports whether node id contributed rows to the processor, loglet or settings tables.
 // Only a node itself produces these rows, so they prove that it responded.
 func (e *ClusterEvidence) hasOwnRows(id cluster.NodeID) bool {
-	return e.reportedProcessors[id] || e.reportedLoglets[id] || e.reportedSettings[id]
+	return e.reported.processors[id] || e.reported.loglets[id] || e.reported.settings[id]
 }
 
 // add records one observation of the node. knownObserver is whether a registered node made it, and

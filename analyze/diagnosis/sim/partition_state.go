@@ -59,7 +59,7 @@ func (e *ClusterEvidence) explainMissingLeader(state *PartitionState, id cluster
 	state.awaitsLeader = !handingOver && e.queriedAllRunning(append([]cluster.NodeID{elected}, state.Replicas...))
 
 	wasNotQueried := func(node cluster.NodeID) bool {
-		return node != NoNode && node != 0 && !e.reportedProcessors[node]
+		return node != NoNode && node != 0 && !e.reported.processors[node]
 	}
 	switch sequencer := log.tail().Sequencer.ID; {
 	// frozen elections prevent even the re-election of the same node
@@ -95,7 +95,7 @@ func (e *ClusterEvidence) lacksWorkerRole(id cluster.NodeID) bool {
 // queriedAllRunning reports whether some of nodes reported the status of their processors, and all
 // others are down.
 func (e *ClusterEvidence) queriedAllRunning(nodes []cluster.NodeID) bool {
-	reported := func(id cluster.NodeID) bool { return e.reportedProcessors[id] }
+	reported := func(id cluster.NodeID) bool { return e.reported.processors[id] }
 	mayRunUnreported := func(id cluster.NodeID) bool {
 		return !reported(id) && e.Node(id) != nil && e.Node(id).Running != No
 	}

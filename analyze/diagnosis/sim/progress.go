@@ -111,9 +111,9 @@ func (e *ClusterEvidence) findMinority() {
 	mayRun := len(e.NodesWhere(func(n *Node) bool { return n.Running != No }))
 	for _, group := range e.ConnectedGroups() {
 		hasMajority := len(group) >= cluster.Majority(mayRun)
-		if len(e.metadataMembers) > 0 {
+		if len(e.voters.members) > 0 {
 			voters := len(lists.Filter(group, e.IsVoter))
-			hasMajority = voters >= cluster.Majority(len(e.metadataMembers))
+			hasMajority = voters >= cluster.Majority(len(e.voters.members))
 		}
 		for _, id := range group {
 			e.inMinority[id] = !hasMajority && len(group) < mayRun

@@ -19,7 +19,7 @@ func (ss Scenarios) WithVoters(ids ...cluster.NodeID) Scenarios {
 		for _, id := range ids {
 			if i := evidence.nodeIndex(id); i >= 0 {
 				next.voting[i] = true
-				evidence.metadataMembers = lists.SortedUnion(evidence.metadataMembers, []cluster.NodeID{id})
+				evidence.voters.members = lists.SortedUnion(evidence.voters.members, []cluster.NodeID{id})
 			}
 		}
 		return next.without() // recomputes the components

@@ -377,7 +377,7 @@ func (s *Scenario) hasMetadataQuorumIn(c *component) (result Tristate, doubt *Mo
 			living++
 		}
 	}
-	members := len(s.evidence.metadataMembers)
+	members := len(s.evidence.voters.members)
 	// At worst, all unreadable nodes are members and none votes. At best, only the living ones are
 	// members, and they vote.
 	quorumAtWorst := c.voters >= cluster.Majority(members+len(unreadable))
@@ -403,7 +403,7 @@ func (s *Scenario) hasMetadataQuorumIn(c *component) (result Tristate, doubt *Mo
 
 // maxVoters returns the largest number of members that the metadata store may have.
 func (e *ClusterEvidence) maxVoters() int {
-	return len(e.metadataMembers) + len(e.roster.unreadVoters) + e.maxPossibleVoters
+	return len(e.voters.members) + len(e.roster.unreadVoters) + e.voters.maxPossible
 }
 
 // Evidence returns the evidence that the scenario is based on. After a repair or the removal of

@@ -135,7 +135,7 @@ func (ss Scenarios) WithoutVoters(ids ...cluster.NodeID) Scenarios {
 	return lists.Map(ss, func(s *Scenario) *Scenario {
 		evidence := *s.evidence
 		rest := *s
-		evidence.metadataMembers = lists.Without(s.evidence.metadataMembers, ids)
+		evidence.voters.members = lists.Without(s.evidence.voters.members, ids)
 		rest.evidence = &evidence
 		return rest.without() // recomputes the components
 	})
@@ -303,5 +303,5 @@ func (s *Scenario) MetadataVoters() (alive, members int) {
 	for i := range s.components {
 		alive = max(alive, s.components[i].voters)
 	}
-	return alive, len(s.evidence.metadataMembers)
+	return alive, len(s.evidence.voters.members)
 }
