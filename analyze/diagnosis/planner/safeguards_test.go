@@ -127,10 +127,10 @@ func TestSafeguards_Decisions(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			text := Safeguards(health.Assess(given.Cluster(t, row.fact)), nil).String()
-			if count := strings.Count(text, unlessAStep); count > 1 {
+			if count := strings.Count(text, exceptionClause); count > 1 {
 				t.Errorf("Safeguards() = %q; it spells out the exception %d times, want once", text, count)
 			}
-			text = strings.ReplaceAll(text, "Likewise, ", unlessAStep)
+			text = strings.ReplaceAll(text, "Likewise, ", exceptionClause)
 			if got := strings.Contains(text, row.phrase); got != row.want {
 				t.Errorf("Safeguards() = %q; it has %q: %t, want %t", text, row.phrase, got, row.want)
 			}
