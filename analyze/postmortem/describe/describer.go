@@ -117,7 +117,8 @@ func (d *describer) describeReplicas(ids []cluster.NodeID) []Member {
 		class := diagnosis.LookupMember(d.snapshot, id).Class
 		node := d.snapshot.Nodes.Get(id)
 		described[i] = Member{Node: id, Class: class, Label: class.String()}
-		if class == cluster.Registered && !node.WorkerState.IsActive() {
+		described[i].IsOrdinary = class == cluster.Registered && node.WorkerState.IsActive()
+		if class == cluster.Registered && !described[i].IsOrdinary {
 			described[i].Label = "worker " + string(node.WorkerState)
 		}
 	}

@@ -188,6 +188,7 @@ func TestDescribe_SanitizesHostileText(t *testing.T) {
 	d.Log.Chain[0].Defect = hostile
 	d.Loglet.Defect, d.Loglet.Replication = hostile, hostile
 	d.Partitions[0].Replication, d.Partitions[0].ReplicaSet[0].Label = hostile, hostile
+	member.IsOrdinary, d.Partitions[0].ReplicaSet[0].IsOrdinary = false, false
 	var text, json bytes.Buffer
 	text.WriteString(page.Options{}.Render(describe.Printable(d)))
 	testoutput.AssertTerminalSafe(t, text.Bytes())
