@@ -12,27 +12,47 @@ import (
 
 // An Entity identifies a part of a cluster, such as a node or a log, that facts are recorded for.
 type Entity struct {
-	Kind string // such as "node", "log" or "partition"
+	Kind EntityKind
 	Name string // such as "N4" or "3"; empty for the cluster and its health
 	ID   uint32 // the numeric id of a node, log or partition
 }
 
+// An EntityKind is the kind of an Entity. Golden files store its values, and a file may have others
+// than those below.
+type EntityKind string
+
+// The kinds of entities.
+const (
+	ClusterEntity      EntityKind = "cluster"
+	HealthEntity       EntityKind = "health"
+	NodeEntity         EntityKind = "node"
+	LogEntity          EntityKind = "log"
+	PartitionEntity    EntityKind = "partition"
+	SettingEntity      EntityKind = "setting"
+	ServiceEntity      EntityKind = "service"
+	DeploymentEntity   EntityKind = "deployment"
+	SubscriptionEntity EntityKind = "subscription"
+)
+
+// Plural returns the noun for several entities of the kind, such as "nodes".
+func (k EntityKind) Plural() string { return string(k) + "s" }
+
 // WholeCluster is the entity for facts about the cluster as a whole.
-var WholeCluster = Entity{Kind: "cluster"}
+var WholeCluster = Entity{Kind: ClusterEntity}
 
 // NamedEntity returns the entity of the given kind whose name is the printed form of name, trimmed
 // and converted to valid UTF-8.
-func NamedEntity(kind string, name any) Entity {
+func NamedEntity(kind EntityKind, name any) Entity {
 	return Entity{Kind: kind, Name: strings.ToValidUTF8(strings.TrimSpace(fmt.Sprint(name)), "\uFFFD")}
 }
 
 // NumberedEntity returns the entity of the given kind for a node, log or partition id.
-func NumberedEntity[ID ~uint32](kind string, id ID) Entity {
+func NumberedEntity[ID ~uint32](kind EntityKind, id ID) Entity {
 	return Entity{kind, fmt.Sprint(id), uint32(id)}
 }
 
 // String returns the kind and the name, as in "node N4".
-func (e Entity) String() string { return strings.TrimSpace(e.Kind + " " + e.Name) }
+func (e Entity) String() string { return strings.TrimSpace(string(e.Kind) + " " + e.Name) }
 
 // MarshalText encodes the entity in the form of String, for use as a JSON key.
 func (e Entity) MarshalText() ([]byte, error) { return []byte(e.String()), nil }
@@ -53,13 +73,15 @@ func (t FactTable) Of(e Entity) Facts {
 }
 
 // CompletenessFact returns the name of the cluster's fact that MarkComplete sets, such as "nodes".
-func CompletenessFact(kind string) string { return kind + "s" }
+func CompletenessFact(kind EntityKind) string { return kind.Plural() }
 
 // MarkComplete records that the table lists every entity of the given kind.
-func (t FactTable) MarkComplete(kind string) { t.Of(WholeCluster).Add(CompletenessFact(kind), "all") }
+func (t FactTable) MarkComplete(kind EntityKind) {
+	t.Of(WholeCluster).Add(CompletenessFact(kind), "all")
+}
 
 // IsComplete reports whether the table lists every entity of the given kind.
-func (t FactTable) IsComplete(kind string) bool {
+func (t FactTable) IsComplete(kind EntityKind) bool {
 	return t[WholeCluster][CompletenessFact(kind)].Text != ""
 }
 
@@ -136,8 +158,8 @@ func (f Facts) AddCounter(name string, n uint64) { f[name] = FactValue{Text: fmt
 // UnmarshalText parses an entity such as "node N4" from a golden file.
 func (e *Entity) UnmarshalText(content []byte) error {
 	kind, name, _ := strings.Cut(strings.TrimSpace(string(content)), " ")
-	*e = NamedEntity(kind, name)
-	isNumbered := kind == "node" || kind == "log" || kind == "partition"
+	*e = NamedEntity(EntityKind(kind), name)
+	isNumbered := e.Kind == NodeEntity || e.Kind == LogEntity || e.Kind == PartitionEntity
 	if id, err := cluster.ParseNodeID(e.Name); err == nil && isNumbered {
 		e.ID = uint32(id)
 	}

@@ -77,13 +77,14 @@ func (parts *UndecidedParts) Add(part, reason string, missing ...documents.Kind)
 func ListGaps(s *snapshots.Snapshot) []ListedGap {
 	gaps := lists.Map(s.Gaps, func(gap documents.Gap) ListedGap {
 		return ListedGap{
-			Kind:    gap.Key,
-			Source:  gap.Source,
-			Reason:  gap.Reason,
-			Null:    gap.KeyNotFound,
-			Damaged: gap.Damaged,
-			Cause:   gap.Cause,
-			Flaw:    gap.Flaw,
+			Kind:             gap.Key,
+			Source:           gap.Source,
+			Reason:           gap.Reason,
+			Null:             gap.KeyNotFound,
+			Damaged:          gap.Damaged,
+			Cause:            gap.Cause,
+			Flaw:             gap.Flaw,
+			QuotesRestatectl: gap.QuotesRestatectl,
 		}
 	})
 	slices.SortStableFunc(gaps, func(a, b ListedGap) int {

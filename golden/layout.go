@@ -25,7 +25,9 @@ const (
 )
 
 // listedKinds are the kinds of entities that a file can list completely, in sorted order.
-var listedKinds = []string{"log", "node", "partition", "service"}
+var listedKinds = []analyze.EntityKind{
+	analyze.LogEntity, analyze.NodeEntity, analyze.PartitionEntity, analyze.ServiceEntity,
+}
 
 // toFileLayout returns table and logs as a file stores them, and the value of the key "lists_all".
 func toFileLayout(table analyze.FactTable, logs []cluster.LogID) (stored analyze.FactTable, listsAll []string) {
@@ -40,7 +42,7 @@ func toFileLayout(table analyze.FactTable, logs []cluster.LogID) (stored analyze
 		}
 	}
 	for _, id := range logs {
-		stored[analyze.NumberedEntity("log", id)] = exists
+		stored[analyze.NumberedEntity(analyze.LogEntity, id)] = exists
 	}
 	for _, kind := range listedKinds {
 		if table.IsComplete(kind) {
@@ -85,10 +87,10 @@ func moveSettingsToNodes(table analyze.FactTable) {
 	delete(table[analyze.WholeCluster], statediff.ReportingNodesFact)
 	byNode := make(map[string]analyze.Facts)
 	for _, id := range reporting.Nodes {
-		byNode[id.String()] = table.Of(analyze.NamedEntity("node", id.String()+ownSettingsSuffix))
+		byNode[id.String()] = table.Of(analyze.NamedEntity(analyze.NodeEntity, id.String()+ownSettingsSuffix))
 	}
 	for setting, values := range table {
-		if setting.Kind != "setting" {
+		if setting.Kind != analyze.SettingEntity {
 			continue
 		}
 		for node, value := range values {
@@ -107,7 +109,7 @@ func moveSettingsFromNodes(table analyze.FactTable) {
 	var reporting []cluster.NodeID
 	for entity, settings := range table {
 		node, hasSuffix := strings.CutSuffix(entity.Name, ownSettingsSuffix)
-		if entity.Kind != "node" || !hasSuffix {
+		if entity.Kind != analyze.NodeEntity || !hasSuffix {
 			continue
 		}
 		id, err := cluster.ParseNodeID(node)
@@ -116,7 +118,7 @@ func moveSettingsFromNodes(table analyze.FactTable) {
 		}
 		reporting = append(reporting, id)
 		for name, value := range settings {
-			table.Of(analyze.NamedEntity("setting", name))[id.String()] = value
+			table.Of(analyze.NamedEntity(analyze.SettingEntity, name))[id.String()] = value
 		}
 		delete(table, entity)
 	}

@@ -98,7 +98,7 @@ func asksAboutHealth(selected []*lint.Rule, results []analyze.RuleResult) bool {
 
 func (r *Result) faultToleranceOutcome() outcome.Outcome {
 	failed := outcome.Fail("the cluster does not meet --require-fault-tolerance")
-	if r.forbidsRestartOfRunningNode() { // even if the fault tolerance is otherwise unknown
+	if forbidsRestartOfRunningNode(r.Prohibitions, r.Health) { // even if the tolerance is otherwise unknown
 		return failed
 	}
 	switch r.Health.ObservedFaultTolerance() {

@@ -23,13 +23,11 @@ func conditionID(condition *health.Condition) actions.ProblemID {
 	return actions.ProblemID(condition.Kind)
 }
 
-// link sets the Problems and the Goal of the numbered steps of the result. origins has an entry for
-// each of them.
-func (index *goalIndex) link(origins []*planner.StepOrigin) {
-	r := index.result
-	steps := slices.Concat(r.Steps, r.LaterSteps)
+// link returns the Steps and the LaterSteps of plan, each with its Problems and its Goal.
+func (index *goalIndex) link(plan *planner.Plan) (first, later []actions.Step) {
+	steps, origins := slices.Concat(plan.Steps, plan.LaterSteps), plan.Origins
 	if len(steps) == 0 {
-		return
+		return plan.Steps, plan.LaterSteps
 	}
 	owners := index.problemsByGoal()
 	for i := range steps {
@@ -38,12 +36,13 @@ func (index *goalIndex) link(origins []*planner.StepOrigin) {
 		}
 	}
 	index.linkUnexplainedOutages(steps, origins)
-	r.Steps, r.LaterSteps = slices.Clip(steps[:len(r.Steps)]), steps[len(r.Steps):]
-	planner.NameGoals(r.Steps)
-	planner.NameGoals(r.LaterSteps)
-	for _, problem := range r.Problems {
+	first, later = slices.Clip(steps[:len(plan.Steps)]), steps[len(plan.Steps):]
+	planner.NameGoals(first)
+	planner.NameGoals(later)
+	for _, problem := range index.result.Problems {
 		completeSteps(problem, steps)
 	}
+	return first, later
 }
 
 // problemsByGoal returns the problems on whose behalf each goal was planned.

@@ -33,7 +33,11 @@ func (list *GoalList) Add(goal remedies.Goal, resolved ...*lint.Finding) {
 
 // Plan plans the goals for the checked cluster, and sets the Steps of each finding to its part.
 func (list *GoalList) Plan(checked *Result) *planner.Plan {
-	plan := planner.NewPlanUnder(checked.Prohibitions, checked.Health, list.goals...)
+	return list.planUnder(checked.Prohibitions, checked.Health)
+}
+
+func (list *GoalList) planUnder(prohibitions health.Prohibitions, status *health.Status) *planner.Plan {
+	plan := planner.NewPlanUnder(prohibitions, status, list.goals...)
 	list.assignParts(plan)
 	return plan
 }
@@ -55,25 +59,25 @@ func (list *GoalList) assignParts(plan *planner.Plan) {
 	}
 }
 
-// plan replaces the remediation plan of r with one for its conditions and findings, and gives each
-// finding its part.
+// plan returns the steps for the conditions and findings of r that prohibitions allow, and gives
+// each finding its part. The results are the values of Steps, LaterSteps and wholePlan.
 //
 // Errors are planned together with the conditions, and warnings after them. The steps for notes,
 // and those that can be done at any time, stay with their findings. A suppressed finding has no
 // steps.
-func (r *Result) plan() {
+func (r *Result) plan(prohibitions health.Prohibitions) (steps, later, whole []actions.Step) {
 	index := newGoalIndex(r)
-	plan := index.Plan(r)
+	plan := index.planUnder(prohibitions, r.Health)
 	if index.addUnrepaired() {
-		plan = index.Plan(r)
+		plan = index.planUnder(prohibitions, r.Health)
 	}
-	r.wholePlan = slices.Concat(plan.Steps, plan.LaterSteps)
+	whole = slices.Concat(plan.Steps, plan.LaterSteps)
 	if part := plan.UpToNextCapture(); part != plan {
 		plan = part
 		index.assignParts(plan)
 	}
-	r.Steps, r.LaterSteps = plan.Steps, plan.LaterSteps
-	index.link(plan.Origins)
+	steps, later = index.link(plan)
+	return steps, later, whole
 }
 
 // addUnrepaired adds a goal for each built-in rule with an error that has no step, so that the

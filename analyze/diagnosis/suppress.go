@@ -35,7 +35,7 @@ func (r *Result) suppresses(fault *health.Condition) bool {
 // that one of them is absent or has lost its data.
 func reportsMemberOf(f *lint.Finding, fault *health.Condition) bool {
 	isAboutMembers := fault.Kind == health.UnderReplicated || fault.Kind == health.LastCopiesMissing
-	lacksCopies := f.IsAboutMember() || f.Rule == "log-server-data-loss"
+	lacksCopies := f.IsAboutMember() || f.Rule == lint.RuleLogServerDataLoss
 	return isAboutMembers && lacksCopies && f.Subject.Node != nil && slices.Contains(fault.Nodes, *f.Subject.Node)
 }
 

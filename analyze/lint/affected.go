@@ -84,7 +84,7 @@ func (f *Finding) SetSeverity(change func(Severity) Severity) {
 // IsAbsentMemberRule reports whether the rule with this id reports the segments that reference a
 // removed, disabled or unknown node.
 func IsAbsentMemberRule(id string) bool {
-	return id == "nodeset-removed-node" || id == "nodeset-unknown-node"
+	return id == RuleNodesetRemovedNode || id == RuleNodesetUnknownNode
 }
 
 // MarkTrimmed records that the segments of r, which the rule with the given id reports, lie below

@@ -15,10 +15,10 @@ type RetiredRule struct {
 
 // retiredRules lists every rule id that was removed. No id may be used again.
 var retiredRules = []RetiredRule{
-	{ID: "ghost-node", Successors: []string{"node-dead"}},
-	{ID: "node-keeps-restarting", Successors: []string{"node-crash-loop"}},
-	{ID: "removed-too-early", Successors: []string{"nodeset-removed-node", "absent-node-referenced"}, IsMerged: true},
-	{ID: "unknown-node", Successors: []string{"nodeset-unknown-node", "absent-node-referenced"}, IsMerged: true},
+	{ID: "ghost-node", Successors: []string{RuleNodeDead}},
+	{ID: "node-keeps-restarting", Successors: []string{RuleNodeCrashLoop}},
+	{ID: "removed-too-early", Successors: []string{RuleNodesetRemovedNode, RuleAbsentNodeReferenced}, IsMerged: true},
+	{ID: "unknown-node", Successors: []string{RuleNodesetUnknownNode, RuleAbsentNodeReferenced}, IsMerged: true},
 }
 
 // FindRetired returns the retired rule with the given id. ok is false if there is none.

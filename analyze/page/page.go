@@ -76,14 +76,16 @@ type Block struct {
 	// IsHeadline marks a block that states the main result of an Answer. IsNested marks a block
 	// that belongs to the preceding list item.
 	IsHeadline, IsNested bool
-	Level                int
-	Header               []string
-	Rows                 [][]string
-	StatusRows           []StatusRow
-	Steps                []actions.Step
-	Plan                 Plan
-	InstructionLabel     string // precedes the instruction of each step; may be empty
-	Events               EventList
+	// IsProhibition marks a block that says what the operator must not do.
+	IsProhibition    bool
+	Level            int
+	Header           []string
+	Rows             [][]string
+	StatusRows       []StatusRow
+	Steps            []actions.Step
+	Plan             Plan
+	InstructionLabel string // precedes the instruction of each step; may be empty
+	Events           EventList
 
 	// Indent and LabelWidth are the block's indentation and the width of its label column, in
 	// terminal columns.

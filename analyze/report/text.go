@@ -135,7 +135,7 @@ const MeanwhileLabel = "Meanwhile:"
 // AddMeanwhile adds the sentences that say what must not be done, unless there are none.
 func AddMeanwhile(p *page.Page, sentences string) {
 	if sentences != "" {
-		p.AddLabelled(0, page.Bold.Span(MeanwhileLabel), page.Red.Span(sentences))
+		p.AddLabelled(0, page.Bold.Span(MeanwhileLabel), page.Red.Span(sentences)).IsProhibition = true
 	}
 }
 

@@ -124,7 +124,8 @@ func (c *comparer) addEmptySegments(changes factChanges) {
 		left := lists.Without(lists.Filter(tail.Placement.Nodeset, hasLeft), membersOfSuccessor(later, tail))
 		if len(left) > 0 {
 			segment := analyze.FactValue{Text: cluster.NewLogletID(id, tail.Index).String(), Number: uint64(tail.Index)}
-			changes.add(analyze.NumberedEntity("log", id), EmptySegmentFact, segment, analyze.NodeSetValue(left))
+			changes.add(analyze.NumberedEntity(analyze.LogEntity, id), EmptySegmentFact,
+				segment, analyze.NodeSetValue(left))
 		}
 	}
 }

@@ -205,7 +205,7 @@ func TestDurableState_DropsHashOfSecret(t *testing.T) {
 }
 
 func TestCompare_OrdersEventsBySignificance(t *testing.T) {
-	counter := func(kind, name string, value uint64) edit {
+	counter := func(kind analyze.EntityKind, name string, value uint64) edit {
 		return func(state *State) {
 			state.Facts.Of(analyze.NumberedEntity(kind, cluster.NodeID(1))).AddCounter(name, value)
 		}

@@ -8,7 +8,7 @@ import (
 
 // Health is the entity that has the facts about availability, data safety and fault tolerance. An
 // analyze.Model adds them.
-var Health = analyze.Entity{Kind: "health"}
+var Health = analyze.Entity{Kind: analyze.HealthEntity}
 
 // The names of the facts of Health.
 const (

@@ -9,10 +9,10 @@ import (
 
 // historyFacts names, for each kind of entity, the durable fact that differs between two clusters
 // that one script has built.
-var historyFacts = map[string]string{
-	"cluster":   "fingerprint", // random
-	"partition": "replicas",    // depend on the order in which the workers became active
-	"service":   "deployment",  // has a random id
+var historyFacts = map[analyze.EntityKind]string{
+	analyze.ClusterEntity:   "fingerprint", // random
+	analyze.PartitionEntity: "replicas",    // depend on the order in which the workers became active
+	analyze.ServiceEntity:   "deployment",  // has a random id
 }
 
 // WithoutHistory returns a copy of a durable state for a cluster that is built anew for each
@@ -47,7 +47,7 @@ func (state *State) IsRebuilt() bool { return state.isRebuilt }
 // isOtherClusterBy reports whether the later state is that of a cluster with another value of fact,
 // which is "fingerprint" or "name".
 func (d *Difference) isOtherClusterBy(fact string) bool {
-	changesFact := func(e Event) bool { return e.Kind == "cluster" && e.Fact == fact }
+	changesFact := func(e Event) bool { return e.Kind == analyze.ClusterEntity && e.Fact == fact }
 	return d.IsDiscontinuous() && slices.ContainsFunc(d.Events, changesFact)
 }
 

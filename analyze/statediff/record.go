@@ -95,13 +95,13 @@ func (r Record) entity() analyze.Entity {
 	}
 	switch s := &r.Subject; {
 	case s.Log != nil:
-		return analyze.NumberedEntity("log", *s.Log)
+		return analyze.NumberedEntity(analyze.LogEntity, *s.Log)
 	case s.Partition != nil:
-		return analyze.NumberedEntity("partition", *s.Partition)
+		return analyze.NumberedEntity(analyze.PartitionEntity, *s.Partition)
 	case s.Deployment != "":
-		return analyze.NamedEntity("deployment", s.Deployment)
+		return analyze.NamedEntity(analyze.DeploymentEntity, s.Deployment)
 	case s.Node != nil && s.Document == "":
-		return analyze.NumberedEntity("node", *s.Node)
+		return analyze.NumberedEntity(analyze.NodeEntity, *s.Node)
 	}
 	return analyze.WholeCluster
 }

@@ -47,7 +47,7 @@ var neverWithheld = []string{"null", "true", "false", "[]"}
 // any node that the fact applies to. A withheld value differs only from a default that would not
 // have been withheld.
 func (state *State) isDefaultSetting(e analyze.Entity, fact string) bool {
-	if e.Kind != "setting" {
+	if e.Kind != analyze.SettingEntity {
 		return false
 	}
 	value := state.Facts[e][fact]

@@ -22,7 +22,7 @@ import (
 
 // LogNotTrimmed reports that a log keeps growing because it is not being trimmed.
 var LogNotTrimmed = &lint.Rule{
-	ID:       "log-not-trimmed",
+	ID:       lint.RuleLogNotTrimmed,
 	Severity: lint.Warning,
 	Category: lint.Logs,
 	Requires: []documents.Kind{documents.BifrostConfig},

@@ -21,12 +21,12 @@ import (
 
 // LogNotWritable reports that a log is not writable.
 var LogNotWritable = &lint.Rule{
-	ID:       "log-not-writable",
+	ID:       lint.RuleLogNotWritable,
 	Severity: lint.Error,
 	Category: lint.Logs,
 	Requires: []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
 	Urgency:  lint.Urgency{Topic: lint.TopicOutage},
-	Explains: []lint.Explanation{lint.Explain(lint.SameUnwritableLog, "partition-not-working")},
+	Explains: []lint.Explanation{lint.Explain(lint.SameUnwritableLog, lint.RulePartitionNotWorking)},
 	WithModel: diagnosis.Checks{
 		OnFault: diagnosis.Faults{
 			health.LogsUnwritable: reportUnwritableLogs,

@@ -18,7 +18,7 @@ import (
 
 // LogTrimBlocked reports that a log cannot be trimmed, because a segment has no write quorum.
 var LogTrimBlocked = &lint.Rule{
-	ID:        "log-trim-blocked",
+	ID:        lint.RuleLogTrimBlocked,
 	Severity:  lint.Warning,
 	Category:  lint.Logs,
 	Requires:  []documents.Kind{documents.NodesConfig, documents.BifrostConfig},

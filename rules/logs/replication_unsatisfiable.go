@@ -25,12 +25,14 @@ import (
 // ReplicationUnsatisfiable reports that the configured replication needs more nodes or zones than
 // the cluster has.
 var ReplicationUnsatisfiable = &lint.Rule{
-	ID:       "replication-unsatisfiable",
+	ID:       lint.RuleReplicationUnsatisfiable,
 	Severity: lint.Error,
 	Category: lint.Logs,
 	Requires: []documents.Kind{documents.NodesConfig},
 	Urgency:  lint.Urgency{Topic: lint.TopicFault},
-	Explains: []lint.Explanation{explains.BlocksReconfiguration, lint.Explain(lint.SameDocument, "replication-drift")},
+	Explains: []lint.Explanation{
+		explains.BlocksReconfiguration, lint.Explain(lint.SameDocument, lint.RuleReplicationDrift),
+	},
 	SimulateRepair: func(finding *lint.Finding, repair *lint.Repair) {
 		if finding.Subject.Document == string(documents.BifrostConfig) {
 			repair.LogReplication = true

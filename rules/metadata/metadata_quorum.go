@@ -20,7 +20,7 @@ import (
 // MetadataQuorum reports that the metadata store has no quorum, so no cluster metadata can be
 // changed.
 var MetadataQuorum = &lint.Rule{
-	ID:       "metadata-quorum",
+	ID:       lint.RuleMetadataQuorum,
 	Severity: lint.Error,
 	Category: lint.Metadata,
 	Requires: []documents.Kind{documents.NodesConfig},

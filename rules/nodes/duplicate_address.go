@@ -23,7 +23,7 @@ var DuplicateAddress = &lint.Rule{
 	Severity:  lint.Error,
 	Category:  lint.Nodes,
 	Requires:  []documents.Kind{documents.NodesConfig},
-	Explains:  []lint.Explanation{lint.Explain(lint.SameAddress, "node-dead")},
+	Explains:  []lint.Explanation{lint.Explain(lint.SameAddress, lint.RuleNodeDead)},
 	WithModel: diagnosis.Checks{Run: checkDuplicateAddress},
 }
 

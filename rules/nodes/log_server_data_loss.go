@@ -24,7 +24,7 @@ import (
 // LogServerDataLoss reports that a log server lost its data, whether or not Restate detected the
 // loss.
 var LogServerDataLoss = &lint.Rule{
-	ID:       "log-server-data-loss",
+	ID:       lint.RuleLogServerDataLoss,
 	Severity: lint.Error,
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.NodesConfig},

@@ -14,7 +14,7 @@ import (
 
 // NodeCrashLoop reports that a node has restarted often, and may be crash-looping.
 var NodeCrashLoop = &lint.Rule{
-	ID:       "node-crash-loop",
+	ID:       lint.RuleNodeCrashLoop,
 	Severity: lint.Note,
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.NodesConfig, documents.LiveNodes},

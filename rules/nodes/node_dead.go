@@ -21,7 +21,7 @@ import (
 
 // NodeDead reports that a node is down.
 var NodeDead = &lint.Rule{
-	ID:       "node-dead",
+	ID:       lint.RuleNodeDead,
 	Severity: lint.Warning,
 	Category: lint.Nodes,
 	Since:    cluster.Release{Major: 1, Minor: 3},
@@ -30,7 +30,7 @@ var NodeDead = &lint.Rule{
 	Explains: []lint.Explanation{
 		explains.NodeLossCausesOutage,
 		explains.NodeLossAffectsNodesets,
-		lint.Explain(lint.SameCluster, "log-trim-blocked"),
+		lint.Explain(lint.SameCluster, lint.RuleLogTrimBlocked),
 	},
 	WithModel: diagnosis.Checks{
 		OnFault: diagnosis.Faults{

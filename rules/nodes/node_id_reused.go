@@ -18,7 +18,7 @@ import (
 // NodeIDReused reports that a node's id was given to another server, or its generation went
 // backwards.
 var NodeIDReused = &lint.Rule{
-	ID:        "node-id-reused",
+	ID:        lint.RuleNodeIDReused,
 	Severity:  lint.Error,
 	Category:  lint.Nodes,
 	Requires:  []documents.Kind{documents.NodesConfig, documents.BifrostConfig},

@@ -29,11 +29,11 @@ var (
 		health.FaultMetadataStandby, health.FaultUnprovisioned)
 	NodeMetadataUnreachable = impairmentRule("node-metadata-unreachable", "a node that reaches the metadata store",
 		health.FaultStoreUnreachable, health.FaultAwaitingStore)
-	NodeNetworkPartition = impairmentRule("node-network-partition", "a node that reaches all other nodes",
+	NodeNetworkPartition = impairmentRule(lint.RuleNodeNetworkPartition, "a node that reaches all other nodes",
 		health.FaultPartitioned, health.SequencersIsolated)
-	NodeQueryFailed = impairmentRule("node-query-failed", "a node that responds to restatectl",
+	NodeQueryFailed = impairmentRule(lint.RuleNodeQueryFailed, "a node that responds to restatectl",
 		health.FaultUnreachableFromClient, health.FaultUnexplained)
-	NodeUnreachable = impairmentRule("node-unreachable", "a node that all other nodes can connect to",
+	NodeUnreachable = impairmentRule(lint.RuleNodeUnreachable, "a node that all other nodes can connect to",
 		health.FaultUnreachable, health.FaultGenerationReused, health.FaultConsideredDead,
 		health.CertificatesExpired)
 )

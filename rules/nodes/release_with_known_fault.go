@@ -17,7 +17,7 @@ import (
 // ReleaseWithKnownFault reports that the running release has a known bug that can affect this
 // cluster.
 var ReleaseWithKnownFault = &lint.Rule{
-	ID:        "release-with-known-fault",
+	ID:        lint.RuleReleaseWithKnownFault,
 	Severity:  lint.Warning,
 	Category:  lint.Nodes,
 	Requires:  []documents.Kind{documents.NodesConfig},

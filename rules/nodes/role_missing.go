@@ -26,8 +26,8 @@ var RoleMissing = &lint.Rule{
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.NodesConfig},
 	Explains: []lint.Explanation{
-		lint.Explain(lint.SameCluster, "single-point-of-failure", "partition-not-working"),
-		lint.Explain(lint.SameNode, "role-state-mismatch"),
+		lint.Explain(lint.SameCluster, lint.RuleSinglePointOfFailure, lint.RulePartitionNotWorking),
+		lint.Explain(lint.SameNode, lint.RuleRoleStateMismatch),
 		explains.BlocksReconfiguration,
 	},
 	SimulateRepair: func(finding *lint.Finding, repair *lint.Repair) {

@@ -21,12 +21,12 @@ import (
 
 // RoleStateMismatch reports that a node's storage or worker state does not match its roles.
 var RoleStateMismatch = &lint.Rule{
-	ID:       "role-state-mismatch",
+	ID:       lint.RuleRoleStateMismatch,
 	Severity: lint.Warning,
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.NodesConfig},
 	Urgency:  lint.Urgency{Topic: lint.TopicRedundancy},
-	Explains: []lint.Explanation{lint.Explain(lint.SameNode, "metadata-quorum")},
+	Explains: []lint.Explanation{lint.Explain(lint.SameNode, lint.RuleMetadataQuorum)},
 	WithModel: diagnosis.Checks{
 		OnFault: diagnosis.Faults{health.FaultNoLogServerRole: inspect.ForEachNode(reportMissingLogServerRole)},
 		Run:     checkRoleStateMismatch,

@@ -23,7 +23,7 @@ import (
 // VersionSkew reports that nodes run different releases, and an older node can delete cluster
 // settings.
 var VersionSkew = &lint.Rule{
-	ID:        "version-skew",
+	ID:        lint.RuleVersionSkew,
 	Severity:  lint.Error,
 	Category:  lint.Nodes,
 	Requires:  []documents.Kind{documents.NodesConfig},

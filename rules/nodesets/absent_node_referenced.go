@@ -16,14 +16,14 @@ import (
 // AbsentNodeReferenced reports the absent nodes that no needed segment has in its nodeset. The
 // nodeset rules report all others.
 var AbsentNodeReferenced = &lint.Rule{
-	ID:       "absent-node-referenced",
+	ID:       lint.RuleAbsentNodeReferenced,
 	Severity: lint.Error,
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.NodesConfig},
 	Urgency:  lint.Urgency{Topic: lint.TopicData, Priority: 30},
 	Explains: []lint.Explanation{
 		explains.NodeLossCausesOutage,
-		lint.Explain(lint.SameNode, "nodeset-removed-node", "nodeset-unknown-node"),
+		lint.Explain(lint.SameNode, lint.RuleNodesetRemovedNode, lint.RuleNodesetUnknownNode),
 	},
 	Run: checkAbsentNodeReferenced,
 

@@ -22,7 +22,7 @@ import (
 // belongs to a node that was never a log server. Pasted output does not show tombstones, so there
 // it also reports members that may have been removed.
 var UnknownNode = &lint.Rule{
-	ID:         "nodeset-unknown-node",
+	ID:         lint.RuleNodesetUnknownNode,
 	Severity:   lint.Error,
 	Category:   lint.Logs,
 	Requires:   []documents.Kind{documents.NodesConfig, documents.BifrostConfig},

@@ -20,7 +20,7 @@ import (
 
 // LogRecordsLost reports that a log has lost records that a new replica needs.
 var LogRecordsLost = &lint.Rule{
-	ID:       "log-records-lost",
+	ID:       lint.RuleLogRecordsLost,
 	Severity: lint.Error,
 	Category: lint.Partitions,
 	Requires: []documents.Kind{documents.BifrostConfig},

@@ -25,12 +25,12 @@ import (
 // PartitionNotWorking reports that a partition has no working leader, several leaders, or a stalled
 // leader.
 var PartitionNotWorking = &lint.Rule{
-	ID:       "partition-not-working",
+	ID:       lint.RulePartitionNotWorking,
 	Severity: lint.Error,
 	Category: lint.Partitions,
 	Requires: []documents.Kind{documents.NodesConfig, documents.PartitionTable, documents.BifrostConfig},
 	Urgency:  lint.Urgency{Topic: lint.TopicOutage},
-	Explains: []lint.Explanation{lint.Explain(lint.SameWritableLog, "log-not-writable")},
+	Explains: []lint.Explanation{lint.Explain(lint.SameWritableLog, lint.RuleLogNotWritable)},
 	WithModel: diagnosis.Checks{
 		OnFault: diagnosis.Faults{health.PartitionsUnavailable: reportPartitionsUnavailable},
 		Run:     checkPartitionNotWorking,

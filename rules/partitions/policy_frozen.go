@@ -24,15 +24,15 @@ const leaderPinPart = "affinity"
 // PolicyFrozen reports that a partition's leader election or placement is frozen, or its leader is
 // pinned to a node without a replica.
 var PolicyFrozen = &lint.Rule{
-	ID:       "policy-frozen",
+	ID:       lint.RulePolicyFrozen,
 	Severity: lint.Note,
 	Category: lint.Partitions,
 	Since:    cluster.LeadershipPolicy.Since(),
 	Requires: []documents.Kind{documents.EpochMetadata, documents.NodesConfig},
 	Urgency:  lint.Urgency{Topic: lint.TopicRedundancy},
 	Explains: []lint.Explanation{
-		lint.Explain(lint.FixedByRepair, "partition-not-working"),
-		lint.Explain(lint.SamePosition, "replication-drift"),
+		lint.Explain(lint.FixedByRepair, lint.RulePartitionNotWorking),
+		lint.Explain(lint.SamePosition, lint.RuleReplicationDrift),
 	},
 	SimulateRepair: func(finding *lint.Finding, repair *lint.Repair) {
 		if finding.Subject.Partition != nil && finding.Subject.Part != leaderPinPart { // a pin stops no partition

@@ -25,7 +25,7 @@ import (
 
 // ReplicaNotReady reports that a partition replica is not becoming ready.
 var ReplicaNotReady = &lint.Rule{
-	ID:       "replica-not-ready",
+	ID:       lint.RuleReplicaNotReady,
 	Severity: lint.Warning,
 	Category: lint.Partitions,
 	Since:    cluster.ReplicaSets.Since(),

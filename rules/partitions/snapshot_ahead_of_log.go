@@ -20,8 +20,10 @@ var SnapshotAheadOfLog = &lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Partitions,
 	Requires: []documents.Kind{documents.BifrostConfig, documents.LiveProcessors},
-	Explains: []lint.Explanation{explains.DelaysReplica, lint.Explain(lint.SameLog, "trim-gap", "log-records-lost")},
-	Urgency:  lint.Urgency{Topic: lint.TopicData},
+	Explains: []lint.Explanation{
+		explains.DelaysReplica, lint.Explain(lint.SameLog, lint.RuleTrimGap, lint.RuleLogRecordsLost),
+	},
+	Urgency: lint.Urgency{Topic: lint.TopicData},
 	WithModel: diagnosis.Checks{
 		OnFault: diagnosis.Faults{health.SnapshotsAhead: forEachPartition(reportSnapshotAhead)},
 		Run:     checkSnapshotAheadOfLog,

@@ -20,7 +20,7 @@ import (
 
 // TrimGap reports that a log was trimmed beyond the latest snapshot, so no new replica can start.
 var TrimGap = &lint.Rule{
-	ID:       "trim-gap",
+	ID:       lint.RuleTrimGap,
 	Severity: lint.Error,
 	Category: lint.Partitions,
 	Requires: []documents.Kind{documents.BifrostConfig},

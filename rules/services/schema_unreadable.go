@@ -17,13 +17,13 @@ import (
 // SchemaUnreadable reports that running nodes, or the target of an upgrade, cannot read the schema
 // registry.
 var SchemaUnreadable = &lint.Rule{
-	ID:       "schema-unreadable",
+	ID:       lint.RuleSchemaUnreadable,
 	Severity: lint.Error,
 	Category: lint.Services,
 	Requires: []documents.Kind{documents.NodesConfig},
 	Urgency:  lint.Urgency{Topic: lint.TopicFault},
 	Explains: []lint.Explanation{
-		lint.Explain(lint.SameCluster, "partition-not-working", "log-not-writable", "replica-not-ready"),
+		lint.Explain(lint.SameCluster, lint.RulePartitionNotWorking, lint.RuleLogNotWritable, lint.RuleReplicaNotReady),
 	},
 	WithModel: diagnosis.Checks{Run: checkSchemaUnreadable},
 }

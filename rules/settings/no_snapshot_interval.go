@@ -22,7 +22,7 @@ var NoSnapshotInterval = &lint.Rule{
 	Severity:  lint.Warning,
 	Category:  lint.Partitions,
 	Urgency:   lint.Urgency{Priority: -10},
-	Explains:  []lint.Explanation{lint.Explain(lint.SameCluster, "log-not-trimmed")},
+	Explains:  []lint.Explanation{lint.Explain(lint.SameCluster, lint.RuleLogNotTrimmed)},
 	WithModel: diagnosis.Checks{Run: checkNoSnapshotInterval},
 }
 

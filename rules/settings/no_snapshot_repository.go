@@ -27,7 +27,7 @@ var NoSnapshotRepository = &lint.Rule{
 	Category:  lint.Partitions,
 	Since:     cluster.NodeTables.Since(),
 	Requires:  []documents.Kind{documents.LiveConfig, documents.NodesConfig},
-	Explains:  []lint.Explanation{lint.Explain(lint.SameCluster, "log-not-trimmed")},
+	Explains:  []lint.Explanation{lint.Explain(lint.SameCluster, lint.RuleLogNotTrimmed)},
 	WithModel: diagnosis.Checks{Run: checkNoSnapshotRepository},
 }
 

@@ -21,7 +21,7 @@ var SchedulerDisabled = &lint.Rule{
 	Category: lint.Partitions,
 	Since:    cluster.DisableSchedulerOption.Since(),
 	Urgency:  lint.Urgency{Topic: lint.TopicOutage},
-	Explains: []lint.Explanation{lint.Explain(lint.SameCluster, "partition-not-working")},
+	Explains: []lint.Explanation{lint.Explain(lint.SameCluster, lint.RulePartitionNotWorking)},
 	WithModel: diagnosis.Checks{
 		OnFault: diagnosis.Faults{health.SchedulerDisabled: reportSchedulerDisabled},
 		Run:     checkSchedulerDisabled,

@@ -101,6 +101,8 @@ type Request struct {
 	// ErrorText is restatectl's error output, truncated. It can be set for a successful query that
 	// lacks the rows of some nodes.
 	ErrorText string
+	// IsErrorTruncated is set if the error output continues after ErrorText.
+	IsErrorTruncated bool
 	// TooLarge is set if the node could not read the document because of its size.
 	TooLarge bool
 	// The request began no earlier than Start, and ended no later than LatestEnd. Each is zero if
@@ -413,15 +415,19 @@ func (rec *CaptureRecord) discardUndeliveredStoreRequests(observations []Observa
 	}
 }
 
+// maxErrorText limits Request.ErrorText, in bytes.
+const maxErrorText = 80
+
 // newRequest returns the outcome of the command in entry, without its Key and Kind.
 func newRequest(entry *recordEntry) Request {
 	problem := entry.error.String()
 	request := Request{
-		Failed:         entry.failed(),
-		NotFound:       notFoundPattern().MatchString(problem),
-		ErrorText:      text.Truncate(problem, 80),
-		TooLarge:       entry.failed() && storeReadTooLargePattern().MatchString(problem),
-		readsNodeTable: problem != "" && nodeTablePattern().MatchString(entry.command.String()),
+		Failed:           entry.failed(),
+		NotFound:         notFoundPattern().MatchString(problem),
+		ErrorText:        text.Truncate(problem, maxErrorText),
+		IsErrorTruncated: len(problem) > maxErrorText,
+		TooLarge:         entry.failed() && storeReadTooLargePattern().MatchString(problem),
+		readsNodeTable:   problem != "" && nodeTablePattern().MatchString(entry.command.String()),
 	}
 	request.Start, _ = time.Parse(time.RFC3339, entry.at.String())
 	if !request.Start.IsZero() && entry.seconds.Exists() {
@@ -652,6 +658,7 @@ func (rec *CaptureRecord) requestGaps(source text.Untrusted) (gaps []documents.G
 			gap.KeyNotFound = true
 		case !request.Failed:
 			gap.Reason = rec.describePartialResult(&request)
+			gap.QuotesRestatectl = len(request.missingNodes)+len(request.failingNodes) == 0
 		case request.Kind.IsStored() && unresponsive:
 			gap.Reason = rec.storeFailureReason()
 			gap.Cause = documents.StoreUnresponsive
@@ -659,7 +666,7 @@ func (rec *CaptureRecord) requestGaps(source text.Untrusted) (gaps []documents.G
 			gap.Reason = reasonCompactEncoding
 			gap.CompactEncoding = true
 		default:
-			gap.Reason = "restatectl failed: " + request.ErrorText
+			gap.Reason, gap.QuotesRestatectl = "restatectl failed: "+request.ErrorText, true
 			gap.Cause = documents.FailedRequest
 		}
 		gaps = append(gaps, gap)
@@ -673,7 +680,8 @@ func (rec *CaptureRecord) statusGaps(source text.Untrusted) []documents.Gap {
 		if failed.Kind == StatusRequest && rec.anySucceeded {
 			return []documents.Gap{{
 				Key: "restatectl status", Kind: documents.StatusOutput, Source: source,
-				Reason: "restatectl failed: " + failed.ErrorText, Cause: documents.FailedRequest,
+				Reason: "restatectl failed: " + failed.ErrorText, QuotesRestatectl: true,
+				Cause: documents.FailedRequest,
 			}}
 		}
 	}

@@ -91,6 +91,7 @@ func TestCaptureRecord_ExplainsMissingDocuments(t *testing.T) {
 				t.Errorf("CapturedAt = %v, want %v", s.Record.CapturedAt, want)
 			}
 			test.want.Source = "capture.json"
+			test.want.QuotesRestatectl = strings.HasPrefix(test.want.Reason, "restatectl")
 			if !slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { gap.Kind = ""; return gap == test.want }) {
 				t.Errorf("Gaps = %v, want them to include %v", s.Gaps, test.want)
 			}

@@ -66,13 +66,14 @@ func readDump(tables *resultReader) (*dumpReader, error) {
 func (d *dumpReader) checkFormat(format gjson.Result, _ int64) {
 	if format.Int() > 1 {
 		const reason = "the dump has format %d, but restate-lint supports format 1: data may be missing"
-		d.addGap(documents.StatusOutput, fmt.Sprintf(reason, format.Int()))
+		d.addGap(documents.Gap{Kind: documents.StatusOutput, Reason: fmt.Sprintf(reason, format.Int())})
 	}
 }
 
-func (d *dumpReader) addGap(kind documents.Kind, reason string) {
+func (d *dumpReader) addGap(gap documents.Gap) {
 	if len(d.gaps) < documents.MaxGaps {
-		d.gaps = append(d.gaps, documents.Gap{Key: string(kind), Kind: kind, Source: d.source.Name, Reason: reason})
+		gap.Key, gap.Source = string(gap.Kind), d.source.Name
+		d.gaps = append(d.gaps, gap)
 	}
 }
 
@@ -102,7 +103,7 @@ func (d *dumpReader) valueHandler(use func(v gjson.Result, at int64)) func() err
 func (d *dumpReader) documentHandler(kind documents.Kind) func() error {
 	return func() error {
 		if c, _ := d.scanner.Peek(); c != '{' {
-			d.addGap(kind, "restatectl could not retrieve it")
+			d.addGap(documents.Gap{Kind: kind, Reason: "restatectl could not retrieve it", QuotesRestatectl: true})
 			return d.scanner.Skip()
 		}
 		document := snapshots.ReadDocument(d.scanner, d.source, "")
@@ -130,11 +131,12 @@ func (d *dumpReader) addQueryError(table, problem string, at int64) {
 	d.observations = append(d.observations, parsePartialResults(d.source, at, problem)...)
 	key := documents.LivePrefix + text.Untrusted(table).String()
 	request := Request{
-		Key:       key,
-		Kind:      documents.Kind(key),
-		Failed:    true,
-		NotFound:  notFoundPattern().MatchString(problem),
-		ErrorText: text.Truncate(problem, 80),
+		Key:              key,
+		Kind:             documents.Kind(key),
+		Failed:           true,
+		NotFound:         notFoundPattern().MatchString(problem),
+		ErrorText:        text.Truncate(problem, maxErrorText),
+		IsErrorTruncated: len(problem) > maxErrorText,
 	}
 	d.record.Requests = append(d.record.Requests, request)
 	d.record.addFailure(FailedRequest{Kind: request.Kind}, request, problem)
@@ -192,7 +194,7 @@ func (d *dumpReader) addMetadataServerError(id cluster.NodeID, v gjson.Result, a
 	observation.State = MetadataServerUnresponsive
 	d.observations = append(d.observations, observation)
 	reason := fmt.Sprintf("the metadata server of %v did not respond: %v", id, text.Untrusted(problem))
-	d.addGap(documents.StatusOutput, reason)
+	d.addGap(documents.Gap{Kind: documents.StatusOutput, Reason: reason})
 }
 
 // addWarnings records restatectl's warnings about data that it could not fetch, as gaps and
@@ -200,7 +202,8 @@ func (d *dumpReader) addMetadataServerError(id cluster.NodeID, v gjson.Result, a
 func (d *dumpReader) addWarnings(v gjson.Result, at int64) {
 	v.ForEach(func(_, warning gjson.Result) bool {
 		d.observations = append(d.observations, parsePartialResults(d.source, at, warning.String())...)
-		d.addGap(documents.StatusOutput, fmt.Sprintf("restatectl warns: %v", text.Untrusted(warning.String())))
+		reason := fmt.Sprintf("restatectl warns: %v", text.Untrusted(warning.String()))
+		d.addGap(documents.Gap{Kind: documents.StatusOutput, Reason: reason, QuotesRestatectl: true})
 		return len(d.gaps) < documents.MaxGaps
 	})
 }

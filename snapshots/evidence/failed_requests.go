@@ -45,6 +45,8 @@ type FailedRequest struct {
 	Reason FailureReason
 	// ErrorText is the beginning of the error output.
 	ErrorText string
+	// IsErrorTruncated is set if the error output continues after ErrorText.
+	IsErrorTruncated bool
 	// OutputLost is set if the request reported no error, but its output is missing from the input
 	// or damaged.
 	OutputLost bool
@@ -205,7 +207,7 @@ func (rec *CaptureRecord) addFailure(failed FailedRequest, request Request, prob
 		slices.Sort(failed.MissingNodes)
 		failed.MissingNodes = slices.Compact(failed.MissingNodes)
 	}
-	failed.ErrorText = request.ErrorText
+	failed.ErrorText, failed.IsErrorTruncated = request.ErrorText, request.IsErrorTruncated
 	failed.readsNodeTable = request.readsNodeTable
 	rec.failedRequests = append(rec.failedRequests, failed)
 }
@@ -234,7 +236,7 @@ func (c *Capture) excuseOlderReleases() {
 			if reason == "" {
 				continue
 			}
-			gap.Reason = reason
+			gap.Reason, gap.QuotesRestatectl = reason, false
 		}
 		gaps = append(gaps, gap)
 	}
@@ -271,7 +273,7 @@ func (rec *CaptureRecord) excusePartialResults(lacksTables func(cluster.NodeID) 
 			reasons[request.Kind] = rec.describePartialResult(request)
 		} else {
 			reasons[request.Kind] = ""
-			request.ErrorText = ""
+			request.ErrorText, request.IsErrorTruncated = "", false
 		}
 	}
 	return reasons

@@ -155,7 +155,7 @@ func (rec *CaptureRecord) recordTLSError(request *Request, entry *recordEntry) {
 		return
 	}
 	request.tlsFailure = failure.Reason
-	request.ErrorText = "no TLS connection: " + failure.Text
+	request.ErrorText, request.IsErrorTruncated = "no TLS connection: "+failure.Text, false
 	request.NotFound = false
 	if failure.precision > rec.TLSError.precision {
 		rec.TLSError = failure

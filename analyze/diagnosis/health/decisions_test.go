@@ -541,7 +541,7 @@ func TestHasAllDataResponses_Decisions(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			status := Assess(given.Cluster(t, row.fact))
 			status.LostEvidence = nil
-			if got := newAssessor(status, nil).hasAllDataResponses(); got != row.want {
+			if got := newAssessor(status).hasAllDataResponses(); got != row.want {
 				t.Errorf("hasAllDataResponses() = %t, want %t", got, row.want)
 			}
 		})
@@ -551,7 +551,7 @@ func TestHasAllDataResponses_Decisions(t *testing.T) {
 func TestExitedWithCorruptFiles_NotIfNodeRunsAgain(t *testing.T) {
 	facts := sim.NewEvidence(given.Cluster(t, given.FatalError(5, serverlog.ReasonCorruptFiles)))
 	facts.Node(5).Running = sim.Yes
-	if newAssessor(newStatus(facts), nil).exitedWithCorruptFiles(5) {
+	if newAssessor(newStatus(facts)).exitedWithCorruptFiles(5) {
 		t.Error("the disk of a running node counts as lost")
 	}
 }
@@ -569,7 +569,7 @@ func TestLostAvailabilityEvidence_Decisions(t *testing.T) {
 		"prediction, a fault withheld the rows": {ids{5}, LostEvidence{Unknown: predictions, explained: true}, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			a := newAssessor(Assess(given.Cluster(t)), row.assumedDown)
+			a := newAssessor(Assess(given.Cluster(t), row.assumedDown...))
 			a.status.LostEvidence = []LostEvidence{row.lost}
 			if got := a.lostAvailabilityEvidence(); len(got) != row.want {
 				t.Errorf("lostAvailabilityEvidence() = %+v, want %d entries", got, row.want)

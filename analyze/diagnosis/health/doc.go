@@ -6,12 +6,12 @@
 // Package planner plans the steps that follow from a Status, and rules consult it instead of
 // computing quorums themselves.
 //
-// Read assess.go first: assessor.assess lists the steps in order. They find the impaired nodes
-// (assessor.go) and the evidence that failed requests lost (requirements.go). They then decide the
-// state of each part (states.go), the safety of the data (data.go) and the fault tolerance
-// (tolerance.go), and record each fact as a [Condition]. The table in conditions.go gives each kind
-// its urgency, its sentence and its effect on the overall availability. [Status.Decide] answers
-// whether nodes may stop.
+// Read assess.go first. It finds the [Liveness] of the nodes (liveness.go), and assessor.assess
+// lists the other stages. They find the impaired nodes (assessor.go) and the evidence that failed
+// requests lost (requirements.go). They then return the [PartStates] (states.go), the [DataSafety]
+// (data.go) and the fault tolerance (tolerance.go), and record each fact as a [Condition]. The
+// table in conditions.go gives each kind its urgency, its sentence and its effect on the overall
+// availability. [Status.Decide] answers whether nodes may stop.
 //
 // The API of this package may change in any release. See docs/reference/stability.md.
 package health

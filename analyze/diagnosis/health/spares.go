@@ -57,15 +57,17 @@ func (r Replica) isAwaited() bool {
 }
 
 // readinessOf decides, for all gates, whether the member of the replica set of partition on node id
-// is a spare. lag is the value of Replica.Lag.
-func (a *assessor) readinessOf(partition *snapshots.Partition, id cluster.NodeID) (_ readiness, lag cluster.LSN) {
+// is a spare. lost are the failed requests. lag is the value of Replica.Lag.
+func (a *assessor) readinessOf(
+	partition *snapshots.Partition, id cluster.NodeID, lost []LostEvidence,
+) (_ readiness, lag cluster.LSN) {
 	if node := a.evidence.Node(id); node == nil || node.Running == sim.No {
 		return replicaUnobserved, 0
 	}
 	processors := a.capture.Live.ProcessorsOf(partition.ID)
 	i := slices.IndexFunc(processors, func(p evidence.ProcessorStatus) bool { return p.Node.ID == id })
 	switch {
-	case i < 0 && a.status.LacksRowsOf(documents.LiveProcessors, id) && !a.evidence.HasJustStarted(id):
+	case i < 0 && lacksRowsOf(lost, documents.LiveProcessors, id) && !a.evidence.HasJustStarted(id):
 		return replicaUnobserved, 0
 	case i < 0:
 		return replicaCatchingUp, 0
@@ -84,15 +86,15 @@ func (a *assessor) readinessOf(partition *snapshots.Partition, id cluster.NodeID
 }
 
 // findUnsettledReplicaSets returns the replica sets that have a member which is not ready, by
-// ascending partition and each in the order of election. It requires Status.LostEvidence.
-func (a *assessor) findUnsettledReplicaSets() (sets [][]Replica) {
+// ascending partition and each in the order of election. lost are the failed requests.
+func (a *assessor) findUnsettledReplicaSets(lost []LostEvidence) (sets [][]Replica) {
 	if !a.hasProcessorRows() {
 		return nil
 	}
 	for i := range a.evidence.EffectivePartitions {
 		partition := &a.evidence.EffectivePartitions[i]
 		members := lists.Map(a.evidence.ElectionOrder(partition.ID), func(id cluster.NodeID) Replica {
-			readiness, lag := a.readinessOf(partition, id)
+			readiness, lag := a.readinessOf(partition, id, lost)
 			return Replica{Partition: partition.ID, Node: id, Lag: lag, readiness: readiness}
 		})
 		if !lists.All(members, Replica.isReady) {

@@ -5,7 +5,6 @@ import (
 
 	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/lint"
-	"restate-lint/analyze/message"
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -18,60 +17,76 @@ import (
 // that it lost. A predicted outage stands unless it is refuted or unproven, and any other predicted
 // state stands unless it rests on lost evidence.
 
-// A prediction holds the states that the scenarios of the model give.
-type prediction struct {
-	metadata   Metadata
-	logs       Group[cluster.LogID]
-	partitions Group[cluster.PartitionID]
+// PartStates has the availability of the metadata store, and of each log and partition.
+type PartStates struct {
+	Metadata   Metadata
+	Logs       Group[cluster.LogID]
+	Partitions Group[cluster.PartitionID]
+	// UnknownReasons explain the Unknown states in Metadata, Logs and Partitions, and DataUnknown
+	// unless it is due to Status.LostEvidence or to snapshots that were not captured.
+	UnknownReasons UnknownReasons
 }
 
-// decideStates sets Metadata, Logs, Partitions and Basis of the status, with the reasons for the
-// unknown states.
-func (a *assessor) decideStates() {
-	status := a.status
-	proof := a.outageProof()
-	status.simulator = sim.NewSimulator(slices.Concat(status.Scenarios, proof))
-	a.predictStates()
-	a.explainUnknownPredictions()
-	a.lostAvailability = a.lostAvailabilityEvidence()
+// unknownPartStates returns the states of a cluster that was not assessed. The lists for JSON
+// reports are empty instead of nil.
+func unknownPartStates() PartStates {
+	return PartStates{
+		Metadata:   Metadata{State: Unknown},
+		Logs:       newGroup[cluster.LogID](),
+		Partitions: newGroup[cluster.PartitionID](),
+	}
+}
 
-	status.Metadata = a.decideMetadata(proof)
+// A stateDecider weighs the predicted states against the observations and the lost evidence.
+type stateDecider struct {
+	*assessor
+	predicted *PartStates    // the states that the scenarios of the model give
+	proof     sim.Scenarios  // see outageProof
+	lost      []LostEvidence // see lostAvailabilityEvidence
+}
+
+// decideStates returns the states that reports show, with the reasons for the unknown ones. The
+// parameters are documented with stateDecider.
+func (a *assessor) decideStates(predicted *PartStates, proof sim.Scenarios, lost []LostEvidence) PartStates {
+	decider := &stateDecider{a, predicted, proof, lost}
+	decided := unknownPartStates()
+	decided.UnknownReasons = a.explainUnknownPredictions(predicted)
+	decided.Metadata = decider.decideMetadata()
 	for log := range a.capture.EffectiveMetadata().Logs.All() {
-		state, reason := a.decideLog(log.ID, proof)
-		status.Logs.add(log.ID, state)
+		state, reason := decider.decideLog(log.ID)
+		decided.Logs.add(log.ID, state)
 		if reason != nil {
-			unknown := status.unknownReason(reason, nil)
+			unknown := decided.UnknownReasons.entry(reason, nil)
 			unknown.Logs = append(unknown.Logs, log.ID)
 		}
 	}
 	for i := range a.evidence.EffectivePartitions {
 		partition := &a.evidence.EffectivePartitions[i]
-		state, reason := a.decidePartition(partition, proof)
-		status.Partitions.add(partition.ID, state)
+		state, reason := decider.decidePartition(partition)
+		decided.Partitions.add(partition.ID, state)
 		if reason != nil {
-			unknown := status.unknownReason(reason, nil)
+			unknown := decided.UnknownReasons.entry(reason, nil)
 			unknown.Partitions = append(unknown.Partitions, partition.ID)
 		}
 	}
-	a.decideObserver(proof)
+	return decided
 }
 
-// decideObserver sets Status.Observer and the basis SingleObserver, if an outage is proven only for
-// the responsive nodes. proof is the result of outageProof.
-func (a *assessor) decideObserver(proof sim.Scenarios) {
+// findSingleObserver returns the node through which the cluster was observed, if an outage is
+// proven only for the responsive nodes. proof is the result of outageProof.
+func (a *assessor) findSingleObserver(proof sim.Scenarios) (_ cluster.NodeID, isSingle bool) {
 	status := a.status
 	up := a.upNodes(anyNode)
 	if status.hasAssumedFailures || len(up) == 0 || !a.isOutageOneSided() {
-		return
+		return 0, false
 	}
 	if proof != nil && !status.HasOutageIn(responsiveView(proof)) {
-		return
+		return 0, false
 	}
-	status.Basis = SingleObserver
-	status.Observer = up[0]
 	if record := a.capture.Record; record != nil && status.IsUp(record.Node) {
-		status.Observer = record.Node
+		return record.Node, true
 	}
+	return up[0], true
 }
 
 // outageProof returns the scenarios in which an outage has to occur too, to count as proven. In
@@ -91,18 +106,18 @@ func (a *assessor) outageProof() sim.Scenarios {
 }
 
 // decideMetadata returns the predicted state of the metadata store, or an unknown state if the
-// prediction rests on lost evidence. proof is the result of outageProof.
-func (a *assessor) decideMetadata(proof sim.Scenarios) Metadata {
-	store := a.predicted.metadata
-	isOutageUnproven := store.State == Unavailable && proof != nil &&
-		proof.Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.No
-	if isOutageUnproven && !a.capture.Record.MetadataStoreUnresponsive() {
+// prediction rests on lost evidence.
+func (d *stateDecider) decideMetadata() Metadata {
+	store := d.predicted.Metadata
+	isOutageUnproven := store.State == Unavailable && d.proof != nil &&
+		d.proof.Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.No
+	if isOutageUnproven && !d.capture.Record.MetadataStoreUnresponsive() {
 		store.State = Unknown
 	}
-	votesLost := slices.ContainsFunc(a.lostAvailability, func(lost LostEvidence) bool {
+	votesLost := slices.ContainsFunc(d.lost, func(lost LostEvidence) bool {
 		return lost.kind == evidence.StatusRequest || lost.kind == evidence.MetadataServersRequest
 	})
-	if votesLost && a.status.hasAssumedFailures && store.Members > 0 && store.State != Unavailable {
+	if votesLost && d.status.hasAssumedFailures && store.Members > 0 && store.State != Unavailable {
 		return Metadata{State: Unknown}
 	}
 	return store
@@ -110,48 +125,46 @@ func (a *assessor) decideMetadata(proof sim.Scenarios) Metadata {
 
 // decideLog returns the state of a log. reason explains an unknown state for which neither the
 // model nor Status.LostEvidence gives the reason.
-func (a *assessor) decideLog(id cluster.LogID, proof sim.Scenarios) (state State, reason *sim.ModelRule) {
-	partition := a.evidence.PartitionOfLog(id)
-	state = a.predicted.logs.State(id)
-	hidesLog := func(lost LostEvidence) bool { return a.hidesLog(&lost, partition) }
+func (d *stateDecider) decideLog(id cluster.LogID) (state State, reason *sim.ModelRule) {
+	partition := d.evidence.PartitionOfLog(id)
+	state = d.predicted.Logs.State(id)
+	hidesLog := func(lost LostEvidence) bool { return d.hidesLog(&lost, partition) }
 	switch {
-	case state != Unavailable && slices.ContainsFunc(a.lostAvailability, hidesLog):
+	case state != Unavailable && slices.ContainsFunc(d.lost, hidesLog):
 		return Unknown, nil
 	case state != Unavailable:
 		return state, nil
-	case proof != nil && !proof.IsLogUnwritable(id):
+	case d.proof != nil && !d.proof.IsLogUnwritable(id):
 		return Unknown, nil
 	}
-	partitionState := a.predicted.partitions.State(partition)
+	partitionState := d.predicted.Partitions.State(partition)
 	isPartitionAvailable := partitionState != Unavailable && partitionState != Unknown
-	if !a.status.hasAssumedFailures && a.evidence.HasRecentProgress(partition) && isPartitionAvailable {
+	if !d.status.hasAssumedFailures && d.evidence.HasRecentProgress(partition) && isPartitionAvailable {
 		return Unknown, ruleProgressContradictsLog
 	}
 	return Unavailable, nil
 }
 
 // decidePartition is like decideLog for a partition.
-func (a *assessor) decidePartition(
-	partition *snapshots.Partition, proof sim.Scenarios,
-) (state State, reason *sim.ModelRule) {
+func (d *stateDecider) decidePartition(partition *snapshots.Partition) (state State, reason *sim.ModelRule) {
 	id := partition.ID
-	state = a.predicted.partitions.State(id)
-	observed := a.evidence.ObservedAvailability(id)
+	state = d.predicted.Partitions.State(id)
+	observed := d.evidence.ObservedAvailability(id)
 	if state == Unavailable {
-		if observed != sim.No && a.isOutageInDoubt(partition, proof) {
+		if observed != sim.No && d.isOutageInDoubt(partition) {
 			return Unknown, nil
 		}
 		return Unavailable, nil
 	}
 	// A recent record may be the last before the log lost its write quorum (seen with Restate
 	// 1.8.1).
-	if _, doubt := a.decideLog(partition.Log, proof); doubt != nil && observed != sim.Yes {
+	if _, doubt := d.decideLog(partition.Log); doubt != nil && observed != sim.Yes {
 		return Unknown, doubt
 	}
-	for i := range a.lostAvailability {
-		if lost := &a.lostAvailability[i]; a.hidesPartition(lost, id) {
+	for i := range d.lost {
+		if lost := &d.lost[i]; d.hidesPartition(lost, id) {
 			state = Unknown
-			if lost.kind == documents.LiveConfig && observed == sim.Yes && !a.status.hasAssumedFailures {
+			if lost.kind == documents.LiveConfig && observed == sim.Yes && !d.status.hasAssumedFailures {
 				reason = ruleSchedulerNotCaptured
 			}
 		}
@@ -159,20 +172,19 @@ func (a *assessor) decidePartition(
 	return state, reason
 }
 
-// isOutageInDoubt reports whether the predicted outage of partition is unproven or refuted. proof
-// is the result of outageProof.
-func (a *assessor) isOutageInDoubt(partition *snapshots.Partition, proof sim.Scenarios) bool {
+// isOutageInDoubt reports whether the predicted outage of partition is unproven or refuted.
+func (d *stateDecider) isOutageInDoubt(partition *snapshots.Partition) bool {
 	isAvailable := func(s *sim.Scenario) sim.Tristate { return s.PartitionAvailable(partition.ID) }
-	isUnproven := proof != nil && proof.Unanimous(isAvailable) != sim.No
-	return isUnproven || a.isLeaderLossRefuted(partition)
+	isUnproven := d.proof != nil && d.proof.Unanimous(isAvailable) != sim.No
+	return isUnproven || d.isLeaderLossRefuted(partition)
 }
 
 // isLeaderLossRefuted reports whether a partition responded to a read and has a writable log, while
 // the statuses of processors are lost, its running leader reported none, or the samples show another
 // leader. The model may then have guessed the wrong leader.
-func (a *assessor) isLeaderLossRefuted(partition *snapshots.Partition) bool {
-	status := a.status
-	facts := a.evidence
+func (d *stateDecider) isLeaderLossRefuted(partition *snapshots.Partition) bool {
+	status := d.status
+	facts := d.evidence
 	leader := facts.PartitionState(partition.ID).Leader
 	areStatusesLost := slices.ContainsFunc(status.LostEvidence, func(lost LostEvidence) bool {
 		return lost.kind == documents.LiveProcessors
@@ -184,7 +196,7 @@ func (a *assessor) isLeaderLossRefuted(partition *snapshots.Partition) bool {
 		return false
 	}
 	return slices.ContainsFunc(facts.IngressReads(partition.ID), hasResponded) &&
-		a.predicted.logs.State(partition.Log) != Unavailable
+		d.predicted.Logs.State(partition.Log) != Unavailable
 }
 
 // hidesLog reports whether the state of the log of partition id is unknown without lost, because no
@@ -233,16 +245,3 @@ var (
 			evidence.SettingDisableScheduler + ", it would not run any invocations.",
 	}
 )
-
-// unknownReason returns the entry of UnknownReasons for rule, after adding it if there is none.
-// nodes are those that the rule's sentence names.
-func (st *Status) unknownReason(rule *sim.ModelRule, nodes []cluster.NodeID) *UnknownReason {
-	i := slices.IndexFunc(st.UnknownReasons, func(r UnknownReason) bool { return r.Rule == rule.Name })
-	if i < 0 {
-		i = len(st.UnknownReasons)
-		sentence := message.Nodes(nodes...).Expand(message.Template(rule.Doubt))
-		reason := UnknownReason{Rule: rule.Name, Reason: sentence, MeasuredOn: rule.MeasuredOn}
-		st.UnknownReasons = append(st.UnknownReasons, reason)
-	}
-	return &st.UnknownReasons[i]
-}

@@ -50,9 +50,9 @@ func (st *Status) WithRestartForbidden() *Status {
 	return &lowered
 }
 
-// faultTolerance decides Status.SettledTolerance. It requires that each node may stop. Unlike a
-// restart, a failure can be permanent and can hit a whole zone, so it also requires that all needed
-// records stay readable, and that the cluster survives at the scope of its replication.
+// faultTolerance decides Status.SettledTolerance. In a tolerant cluster, each node may stop. Unlike
+// a restart, a failure can be permanent and can hit a whole zone, so all needed records must also
+// stay readable, and the cluster must survive at the scope of its replication.
 func (a *assessor) faultTolerance() FaultTolerance {
 	status := a.status
 	answers := a.answersForStoppingEachNode()
@@ -121,7 +121,7 @@ var toleranceByAnswer = [...]FaultTolerance{
 // isPlacementUnobserved reports whether the capture does not show which replicas could take over.
 func (a *assessor) isPlacementUnobserved() bool {
 	lacksProcessors := a.status.Basis == Observed && !a.hasProcessorRows()
-	return a.hasUnknownPlacement || lacksProcessors
+	return a.hasUnknownPlacement() || lacksProcessors
 }
 
 // addRedundancy adds the effect of one more node failure. That effect is of no interest while the

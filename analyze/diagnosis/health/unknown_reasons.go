@@ -27,6 +27,21 @@ type UnknownReason struct {
 	Data bool `json:"data,omitempty"`
 }
 
+// UnknownReasons has at most one entry for each rule of the model.
+type UnknownReasons []UnknownReason
+
+// entry returns the entry for rule, after adding it if there is none. nodes are those that the
+// rule's sentence names.
+func (list *UnknownReasons) entry(rule *sim.ModelRule, nodes []cluster.NodeID) *UnknownReason {
+	i := slices.IndexFunc(*list, func(r UnknownReason) bool { return r.Rule == rule.Name })
+	if i < 0 {
+		i = len(*list)
+		sentence := message.Nodes(nodes...).Expand(message.Template(rule.Doubt))
+		*list = append(*list, UnknownReason{Rule: rule.Name, Reason: sentence, MeasuredOn: rule.MeasuredOn})
+	}
+	return &(*list)[i]
+}
+
 // ruleIsolatedReplica and ruleReleaseTooOld are the reasons for an unknown availability that the
 // assessment adds to those of the simulation.
 var ruleIsolatedReplica = &sim.ModelRule{
@@ -44,24 +59,23 @@ var ruleReleaseTooOld = &sim.ModelRule{
 		"and check that each partition has caught up on another node.",
 }
 
-// explainUnknownPredictions adds the reasons why the model leaves states unknown to
-// Status.UnknownReasons.
-func (a *assessor) explainUnknownPredictions() {
+// explainUnknownPredictions returns the reasons why the model leaves predicted states unknown.
+func (a *assessor) explainUnknownPredictions(predicted *PartStates) (explained UnknownReasons) {
 	scenarios := a.status.Scenarios
 	record := func(reasons []sim.Reason, addPart func(*UnknownReason)) {
 		for _, reason := range reasons {
-			addPart(a.status.unknownReason(reason.Rule, reason.Nodes))
+			addPart(explained.entry(reason.Rule, reason.Nodes))
 		}
 	}
-	if a.predicted.metadata.State == Unknown {
+	if predicted.Metadata.State == Unknown {
 		record(scenarios.WhyUnknown((*sim.Scenario).HasMetadataQuorum), func(r *UnknownReason) { r.Metadata = true })
 	}
-	for _, id := range a.predicted.logs.Unknown {
+	for _, id := range predicted.Logs.Unknown {
 		reasons := scenarios.WhyUnknown(func(s *sim.Scenario) sim.Tristate { return s.LogWritable(id) })
 		record(reasons, func(r *UnknownReason) { r.Logs = append(r.Logs, id) })
 	}
 	isolated := a.isolatedSequencers()
-	for _, id := range a.predicted.partitions.Unknown {
+	for _, id := range predicted.Partitions.Unknown {
 		reasons := scenarios.WhyUnknown(func(s *sim.Scenario) sim.Tristate { return s.PartitionAvailable(id) })
 		if lists.Overlap(a.evidence.PartitionState(id).Replicas, isolated) {
 			reasons = append(reasons, sim.Reason{Rule: ruleIsolatedReplica, Nodes: isolated})
@@ -72,6 +86,7 @@ func (a *assessor) explainUnknownPredictions() {
 		}
 		record(reasons, func(r *UnknownReason) { r.Partitions = append(r.Partitions, id) })
 	}
+	return explained
 }
 
 // ruleCorruptFiles and the next two rules are the reasons for unknown data safety that the
@@ -95,34 +110,34 @@ var ruleUnprovenVoter = &sim.ModelRule{
 		"{Its disk|Their disks} may be empty.",
 }
 
-// explainUnknownData adds the reasons why the safety of the data is unknown to
-// Status.UnknownReasons. corrupt are the nodes that exited because of corrupt files, and voters
-// those that have not shown their disks.
-func (a *assessor) explainUnknownData(corrupt, voters []cluster.NodeID) {
-	status := a.status
+// explainUnknownData returns the reasons why the safety of the data is unknown. corrupt are the
+// nodes that exited because of corrupt files, and voters those that have not shown their disks.
+func (a *assessor) explainUnknownData(corrupt, voters []cluster.NodeID) (doubts []sim.Reason) {
 	if len(corrupt) > 0 {
-		status.addDataDoubt(ruleCorruptFiles, corrupt)
+		doubts = append(doubts, sim.Reason{Rule: ruleCorruptFiles, Nodes: corrupt})
 	}
 	if len(voters) > 0 {
-		status.addDataDoubt(ruleUnprovenVoter, voters)
+		doubts = append(doubts, sim.Reason{Rule: ruleUnprovenVoter, Nodes: voters})
 	}
 	possiblyEmptied := sortedIDs(a.evidence.Durability.LogStores.PossiblyEmptied)
 	if unproven := lists.Without(sortedIDs(a.copies.unproven), possiblyEmptied); len(unproven) > 0 {
-		status.addDataDoubt(ruleUnprovenMember, unproven)
+		doubts = append(doubts, sim.Reason{Rule: ruleUnprovenMember, Nodes: unproven})
 	}
 	for _, partition := range a.evidence.Durability.Partitions() {
 		for _, inference := range partition.Doubts() {
-			rule := sim.ModelRule{Name: inference.Name, Doubt: inference.Doubt, MeasuredOn: inference.MeasuredOn}
-			status.addDataDoubt(&rule, possiblyEmptied)
+			rule := &sim.ModelRule{Name: inference.Name, Doubt: inference.Doubt, MeasuredOn: inference.MeasuredOn}
+			doubts = append(doubts, sim.Reason{Rule: rule, Nodes: possiblyEmptied})
 		}
 	}
+	return doubts
 }
 
-// addDataDoubt adds rule to UnknownReasons as a reason for DataUnknown, unless it is listed
-// already. nodes are those that the rule's sentence names.
-func (st *Status) addDataDoubt(rule *sim.ModelRule, nodes []cluster.NodeID) {
-	if !slices.ContainsFunc(st.UnknownReasons, func(r UnknownReason) bool { return r.Rule == rule.Name }) {
-		reason := st.unknownReason(rule, nodes)
-		reason.Data = true
+// addDataDoubts adds doubts to UnknownReasons as reasons for DataUnknown, apart from those whose
+// rule is listed already.
+func (s *PartStates) addDataDoubts(doubts []sim.Reason) {
+	for _, doubt := range doubts {
+		if !slices.ContainsFunc(s.UnknownReasons, func(r UnknownReason) bool { return r.Rule == doubt.Rule.Name }) {
+			s.UnknownReasons.entry(doubt.Rule, doubt.Nodes).Data = true
+		}
 	}
 }

@@ -3,7 +3,6 @@ package remedies
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/health"
@@ -168,7 +167,7 @@ func repeatAction(request health.LostEvidence) actions.Action {
 		description = request.Request + ", whose output is missing or damaged"
 	}
 	action := actions.RepeatRequest.Described("Repeat {}. Once it succeeds, take a new capture.", description)
-	if request.MissingNodes == nil && request.Error != "" && !strings.HasSuffix(request.Error, "…") {
+	if request.MissingNodes == nil && request.Error != "" && !request.IsErrorTruncated {
 		// A truncated error lacks its cause, which restatectl prints last.
 		action.Do = action.Do.Append(message.New(`The error was: "{}"`, request.Error))
 	}

@@ -34,6 +34,9 @@ func (r Request) question(to, rollbackTo cluster.Release) string {
 		wording.If(len(r.UsedFeatures) > 0, " --uses "+wording.Join(r.UsedFeatures, ",")) + r.sharedFlags()
 }
 
+// question returns the subcommand and the flags that repeat the request of r.
+func (r *Report) question() string { return r.request.question(r.request.To, r.request.RollbackTo) }
+
 // sharedFlags returns the given flags that whatif has too, each with a leading space.
 func (r Request) sharedFlags() string { return wording.If(r.RequireComplete, " --require-complete") }
 
@@ -45,15 +48,15 @@ func (r *Report) pipeline(question string) string {
 
 // onNewCapture is like pipeline, for a subcommand that reads the configuration.
 func (r *Report) onNewCapture(question string) string {
-	return r.pipeline(wording.JoinNonEmpty(" ", question, r.invocation.ConfigFlags))
+	return r.pipeline(wording.JoinNonEmpty(" ", question, r.request.Invocation.ConfigFlags))
 }
 
 // onThisCapture is like onNewCapture, but reads the capture of r again if that is possible.
 func (r *Report) onThisCapture(question string) string {
-	if r.invocation.Arguments == "" {
+	if r.request.Invocation.Arguments == "" {
 		return r.onNewCapture(question)
 	}
-	return "restate-lint " + question + " " + r.invocation.Arguments
+	return "restate-lint " + question + " " + r.request.Invocation.Arguments
 }
 
 // A stepCommand has the two forms of a command in the plan. Only the text report contains paths.

@@ -312,7 +312,8 @@ func TestIsFailedEvidence_IgnoresConfigTableOfOldReleases(t *testing.T) {
 		{documents.LiveProcessors, "1.6.2", true},
 	} {
 		t.Run(fmt.Sprintf("%s on %s", c.kind, c.newest), func(t *testing.T) {
-			e := &evaluator{Capture: snapshotOf(t, singleNodeFiles(c.newest)), newest: mustParseTarget(t, c.newest)}
+			e := &evaluator{Capture: snapshotOf(t, singleNodeFiles(c.newest))}
+			e.newest = mustParseTarget(t, c.newest)
 			if got := e.isFailedEvidence(documents.Gap{Kind: c.kind, Cause: documents.FailedRequest}); got != c.want {
 				t.Errorf("isFailedEvidence() = %t, want %t", got, c.want)
 			}

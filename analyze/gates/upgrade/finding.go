@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/gates/upgrade/knownfaults"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/lists"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 )
 
@@ -97,8 +98,10 @@ func (r *Report) ofClass(wanted ...Class) []Finding {
 	return lists.Filter(r.Findings, func(f Finding) bool { return slices.Contains(wanted, f.Class) })
 }
 
-// isComplete reports whether the capture shows that no node has to restart.
-func (r *Report) isComplete() bool { return len(r.Remaining) == 0 && len(r.Done) > 0 }
+// hasMigrated reports whether the change is complete, and so is the migration to vqueues.
+func (r *Report) hasMigrated() bool {
+	return r.Verdict == VerdictGo && r.isComplete() && r.From.Has(cluster.VqueuesByDefault) && r.Precautions == nil
+}
 
 // mustOnlyWait reports whether the only blocker is that the cluster is still recovering.
 func (r *Report) mustOnlyWait() bool {

@@ -57,7 +57,9 @@ func TestEvaluate_OrdersRolesAndWarnsOfMixedReleases(t *testing.T) {
 			if got := len(report.Done) + len(report.Remaining); got != len(c.nodes) {
 				t.Errorf("%d nodes are done or remaining, want all %d", got, len(c.nodes))
 			}
-			faults := slices.DeleteFunc(report.ofClass(Warning), func(f Finding) bool { return f.Rule != knownFaultID })
+			faults := slices.DeleteFunc(report.ofClass(Warning), func(f Finding) bool {
+				return f.Rule != lint.RuleReleaseWithKnownFault
+			})
 			if got := fmt.Sprint(findingIDs(faults)); got != c.warnings {
 				t.Errorf("the warnings of known faults are %s, want %s", got, c.warnings)
 			}

@@ -16,8 +16,8 @@ import (
 
 // precautions returns what the operator must not do during a change of release, for every answer. These
 // are the precautions that the running releases need once the change has begun, and those that the
-// restarts of the plan will bring. It returns nil if there are none. Call it after the verdict is set.
-func (e *evaluator) precautions() *Precautions {
+// restarts of the plan will bring. It returns nil if there are none.
+func (e *evaluator) precautions(verdict Readiness) *Precautions {
 	var next cluster.Release // the release that the plan starts, if it restarts any node
 	if len(e.changes) > 0 {
 		next = cmp.Or(e.request.To, e.request.RollbackTo)
@@ -27,10 +27,10 @@ func (e *evaluator) precautions() *Precautions {
 	if isUnderWay {
 		ends = append(ends, e.describeEndOfChange())
 	}
-	list, end := e.migrationPrecautions(next)
+	list, end := e.migrationPrecautions(next, verdict)
 	ends = append(ends, end)
 	for _, fault := range slices.Concat(knownfaults.OfReleases(), knownfaults.OfMixedReleases()) {
-		if fault.Precaution == nil || !e.mayMeet(fault, next) {
+		if fault.Precaution == nil || !e.mayMeet(fault, next, verdict) {
 			continue
 		}
 		p := *fault.Precaution
@@ -62,26 +62,26 @@ func (e *evaluator) describeEndOfChange() string {
 
 // mayHaveJustArrived reports whether all nodes run the target, so that the change may have ended only
 // now. A rollback that is refused says nothing about that.
-func (e *evaluator) mayHaveJustArrived() bool {
-	return e.report.isComplete() && (!e.request.To.IsZero() || e.report.Verdict == VerdictGo)
+func (e *evaluator) mayHaveJustArrived(verdict Readiness) bool {
+	return e.report.isComplete() && (!e.request.To.IsZero() || verdict == VerdictGo)
 }
 
 // mayMeet reports whether the cluster is exposed to fault during the change. next is the release that
 // the plan starts, or zero.
-func (e *evaluator) mayMeet(fault *knownfaults.Fault, next cluster.Release) bool {
-	hasBegun := e.mayHaveJustArrived() || e.oldest != e.newest
+func (e *evaluator) mayMeet(fault *knownfaults.Fault, next cluster.Release, verdict Readiness) bool {
+	hasBegun := e.mayHaveJustArrived(verdict) || e.oldest != e.newest
 	runsFaulty := hasBegun && slices.ContainsFunc(e.members, func(n Node) bool { return fault.Affects(n.Release) })
 	startsFaulty := !next.IsZero() && fault.Affects(next)
 	isAffected := runsFaulty || startsFaulty
 	if !fault.Beside.IsZero() {
-		isAffected = len(e.exposedWorkers(fault, next)) > 0
+		isAffected = len(e.report.exposedWorkers(fault, next)) > 0
 	}
 	if !isAffected {
 		return false
 	}
 	observed, missing := e.exposure(fault)
 	// Until the last restart, missing evidence is listed as not checked.
-	isUndecided := e.mayHaveJustArrived() && len(missing) > 0
+	isUndecided := e.mayHaveJustArrived(verdict) && len(missing) > 0
 	return observed != "" || isUndecided
 }
 
@@ -95,7 +95,9 @@ var againstDroppedChanges = knownfaults.Precaution{
 // migrationPrecautions returns the precautions of the migration to vqueues, and the clause that says
 // when they end. next is as for mayMeet. Only the live state of every replica shows that the migration
 // is complete. Without that, only a change to the running release is taken to be the one that began it.
-func (e *evaluator) migrationPrecautions(next cluster.Release) (list []knownfaults.Precaution, end string) {
+func (e *evaluator) migrationPrecautions(
+	next cluster.Release, verdict Readiness,
+) (list []knownfaults.Precaution, end string) {
 	pending := detectPendingMigration(e.Capture).observed
 	isListed := len(pending) > 0 && e.showsUnmigratedPartition()
 	showsEnd := !e.report.lacksLiveState() && e.Partitions != nil &&
@@ -107,7 +109,7 @@ func (e *evaluator) migrationPrecautions(next cluster.Release) (list []knownfaul
 			end = wording.If(e.request.To.IsZero(), "no partition is migrating")
 			return []knownfaults.Precaution{againstDroppedChanges}, cmp.Or(end, againstDroppedChanges.Until)
 		}
-	case e.mayHaveJustArrived() && !showsEnd, e.showsUnmigratedPartition():
+	case e.mayHaveJustArrived(verdict) && !showsEnd, e.showsUnmigratedPartition():
 		return []knownfaults.Precaution{againstDroppedChanges, *knownfaults.AgainstEarlyScopes},
 			"a full capture shows the end of the migration to vqueues" +
 				wording.If(isListed, " (left are "+wording.JoinAnd(pending)+")")

@@ -12,9 +12,9 @@ func addProcedure(p *page.Page, result *Report) (omitted []string) {
 		p.AddLine("Metadata does not show whether all nodes are up, nor which features, options, old SDKs and known ",
 			"faults matter. Run this ", result.checked.CapturePlace(),
 			wording.If(!result.isComplete(), " before any restart"), ":")
-		p.AddIndented(itemIndent, page.Code.Span(result.onNewCapture(result.question))).NoWrap = true
+		p.AddIndented(itemIndent, page.Code.Span(result.onNewCapture(result.question()))).NoWrap = true
 	}
-	if result.hasMigrated {
+	if result.hasMigrated() {
 		p.AddLine("The prohibitions of the upgrade have ended: you may edit state and use scopes.")
 	}
 	addMeanwhile(p, result)

@@ -21,8 +21,17 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-// knownFaultID is the rule under which known faults are reported.
-const knownFaultID = "release-with-known-fault"
+// Restarts divides the nodes of a change by whether they have to restart for the next release on
+// the way to the target.
+type Restarts struct {
+	// Done are the nodes that need no restart. Remaining are the others, in the order of their
+	// restarts.
+	Done      []Node `json:"done"`
+	Remaining []Node `json:"remaining"`
+}
+
+// isComplete reports whether the capture shows that no node has to restart.
+func (r Restarts) isComplete() bool { return len(r.Remaining) == 0 && len(r.Done) > 0 }
 
 // planRestarts divides the nodes into those that are done and those that must restart to reach
 // target. An upgrade leaves nodes alone that are already past target.
@@ -30,7 +39,7 @@ const knownFaultID = "release-with-known-fault"
 // Nodes on the newest release restart last, because older nodes may be unable to take over their
 // work. Among the nodes of one release, those with the lastRole of the change are upgraded last and
 // rolled back first.
-func (e *evaluator) planRestarts(target cluster.Release) {
+func (e *evaluator) planRestarts(target cluster.Release) Restarts {
 	isUpgrade := !e.request.To.IsZero()
 	mustRestart := func(node Node) bool {
 		if isUpgrade {
@@ -39,9 +48,9 @@ func (e *evaluator) planRestarts(target cluster.Release) {
 		return node.Release.Compare(target) > 0 || e.missingVqueues[node.ID]
 	}
 	remaining, done := lists.Split(e.members, mustRestart)
-	e.report.Remaining, e.report.Done = analyze.OrEmpty(remaining), analyze.OrEmpty(done)
-	role := e.lastRole(target)
-	slices.SortStableFunc(e.report.Remaining, func(a, b Node) int {
+	restarts := Restarts{Done: analyze.OrEmpty(done), Remaining: analyze.OrEmpty(remaining)}
+	role := restarts.lastRole(target)
+	slices.SortStableFunc(restarts.Remaining, func(a, b Node) int {
 		if !compat.IsSameMinor(a.Release, b.Release) {
 			return a.Release.Compare(b.Release)
 		}
@@ -51,6 +60,7 @@ func (e *evaluator) planRestarts(target cluster.Release) {
 		}
 		return -order
 	})
+	return restarts
 }
 
 // upgradeRank orders the nodes of one release so that lastRole is upgraded after the workers, as
@@ -67,9 +77,9 @@ func upgradeRank(n Node, lastRole cluster.Role) int {
 
 // lastRole returns the role that causes a known fault on the way to target if it runs a newer
 // release than the workers, or "" if there is none.
-func (e *evaluator) lastRole(target cluster.Release) cluster.Role {
+func (r Restarts) lastRole(target cluster.Release) cluster.Role {
 	for _, fault := range knownfaults.OfMixedReleases() {
-		if fault.BesideRole != cluster.RoleWorker && len(e.exposedWorkers(fault, target)) > 0 {
+		if fault.BesideRole != cluster.RoleWorker && len(r.exposedWorkers(fault, target)) > 0 {
 			return fault.BesideRole
 		}
 	}
@@ -80,11 +90,11 @@ func (e *evaluator) lastRole(target cluster.Release) cluster.Role {
 // target, each with its affected release. A node counts with the release that it runs and, if it
 // still has to restart, with target, unless that is zero. The result is empty unless another node can
 // cause the fault.
-func (e *evaluator) exposedWorkers(fault *knownfaults.Fault, target cluster.Release) []Node {
+func (r Restarts) exposedWorkers(fault *knownfaults.Fault, target cluster.Release) []Node {
 	var older, newer []Node
-	for position, n := range slices.Concat(e.report.Done, e.report.Remaining) {
+	for position, n := range slices.Concat(r.Done, r.Remaining) {
 		releases := []cluster.Release{n.Release}
-		if mustRestart := position >= len(e.report.Done); mustRestart && !target.IsZero() {
+		if mustRestart := position >= len(r.Done); mustRestart && !target.IsZero() {
 			releases = append(releases, target)
 		}
 		newest := slices.MaxFunc(releases, cluster.Release.Compare)
@@ -103,18 +113,17 @@ func (e *evaluator) exposedWorkers(fault *knownfaults.Fault, target cluster.Rele
 }
 
 // checkKnownFaults warns of the known faults of target to which the cluster is exposed, and of
-// those of the mixed releases on the way. Call planRestarts first.
-func (e *evaluator) checkKnownFaults(target cluster.Release) {
-	if e.report.isComplete() {
-		return
+// those of the mixed releases during restarts. It returns the faults that the cluster may meet.
+func (e *evaluator) checkKnownFaults(target cluster.Release, restarts Restarts) []*knownfaults.Fault {
+	if restarts.isComplete() {
+		return nil
 	}
-	e.checkFaultsOfRelease(target)
-	e.checkFaultsOfMixedReleases(target)
+	return slices.Concat(e.checkFaultsOfRelease(target), e.checkFaultsOfMixedReleases(target, restarts))
 }
 
 // checkFaultsOfRelease warns of the faults of target to which the cluster is exposed, and lists as
-// not checked those for which the capture does not show that.
-func (e *evaluator) checkFaultsOfRelease(target cluster.Release) {
+// not checked those for which the capture does not show that. It returns both kinds.
+func (e *evaluator) checkFaultsOfRelease(target cluster.Release) (faults []*knownfaults.Fault) {
 	var missing []documents.Kind
 	var undecided []string
 	for _, fault := range knownfaults.OfReleases() {
@@ -124,11 +133,11 @@ func (e *evaluator) checkFaultsOfRelease(target cluster.Release) {
 		observed, lacking := e.exposure(fault)
 		if observed != "" {
 			e.warnOfFault(fault, target, observed, waysToAvoid(fault, target))
-			e.adviseSaferRelease(fault, target)
+			faults = append(faults, fault)
 		} else if len(lacking) > 0 {
 			missing = append(missing, lacking...)
 			undecided = append(undecided, "#"+fault.Issue)
-			e.adviseSaferRelease(fault, target)
+			faults = append(faults, fault)
 		}
 	}
 	if len(undecided) > 0 {
@@ -137,6 +146,7 @@ func (e *evaluator) checkFaultsOfRelease(target cluster.Release) {
 		item := newFinding(upgradeBlockedID, "known-faults", title)
 		e.report.addUndecided(item, wording.Join(lists.SortedUnion(missing), ", "))
 	}
+	return faults
 }
 
 // waysToAvoid returns the workaround for a fault of target, preceded by the choice of a patch that
@@ -153,16 +163,20 @@ func waysToAvoid(fault *knownfaults.Fault, target cluster.Release) (ways actions
 	return append(ways, fault.Workaround...)
 }
 
-// checkFaultsOfMixedReleases warns of the faults that can affect workers on the way to target.
-func (e *evaluator) checkFaultsOfMixedReleases(target cluster.Release) {
+// checkFaultsOfMixedReleases warns of the faults that can affect workers on the way to target, and
+// returns them.
+func (e *evaluator) checkFaultsOfMixedReleases(
+	target cluster.Release, restarts Restarts,
+) (faults []*knownfaults.Fault) {
 	for _, fault := range knownfaults.OfMixedReleases() {
-		workers := e.exposedWorkers(fault, target)
+		workers := restarts.exposedWorkers(fault, target)
 		if exposure, _ := e.exposure(fault); len(workers) > 0 && exposure != "" {
 			observed := "workers that can be affected: " + wording.JoinAnd(slices.Sorted(slices.Values(idsOf(workers))))
 			e.warnOfFault(fault, workers[0].Release, observed, nil)
-			e.adviseSaferRelease(fault, target)
+			faults = append(faults, fault)
 		}
 	}
+	return faults
 }
 
 // warnOfFault adds a warning of a fault of the affected release, unless the report has one for a
@@ -174,7 +188,7 @@ func (e *evaluator) warnOfFault(
 	if slices.ContainsFunc(e.report.Findings, isSameFault) {
 		return
 	}
-	item := newFinding(knownFaultID, fault.ID(), fault.Title(affected)+".")
+	item := newFinding(lint.RuleReleaseWithKnownFault, fault.ID(), fault.Title(affected)+".")
 	item.Observed = observed
 	item.Actions = workaround
 	item.Source = fault.Source()
@@ -194,7 +208,7 @@ func (e *evaluator) exposure(fault *knownfaults.Fault) (observed string, missing
 	rule := lint.Rule{WithModel: diagnosis.Checks{Run: func(pass *diagnosis.Pass) { observed = fault.Exposure(pass) }}}
 	output := rule.Check(e.Snapshot, e.report.checked.Model, lint.Request{})
 	if output.Crash != "" {
-		e.report.CrashedRules = append(e.report.CrashedRules, knownFaultID+": "+output.Crash)
+		e.report.CrashedRules = append(e.report.CrashedRules, lint.RuleReleaseWithKnownFault+": "+output.Crash)
 	}
 	return observed, output.MissingDocuments
 }
@@ -226,30 +240,43 @@ func (e *evaluator) goalOfStage(stage remedies.Stage) string {
 	}[stage]
 }
 
-// adviseSaferRelease sets Report.SaferRelease if the fault loses writes, and another target or an
-// intermediate upgrade avoids it. Once a node runs the next minor release, it is too late for the
-// latter.
-func (e *evaluator) adviseSaferRelease(fault *knownfaults.Fault, target cluster.Release) {
-	if !fault.LosesWrites || fault.Fixed.IsZero() {
-		return
+// A SaferRoute advises a release that fixes a loss of writes to which the change would expose the
+// cluster. It is zero if there is none.
+type SaferRoute struct {
+	// SaferRelease is the advice, in whole sentences.
+	SaferRelease string `json:"safer_release,omitempty"`
+
+	targetLosesWrites bool   // the target itself has such a fault, and not only the way to it
+	saferQuestion     string // checks the release that SaferRelease advises
+}
+
+// adviseSaferRoute returns the advice for the last of faults that loses writes, and that another
+// target or an intermediate upgrade avoids. Once a node runs the next minor release, it is too late
+// for the latter.
+func (e *evaluator) adviseSaferRoute(faults []*knownfaults.Fault, target cluster.Release) (route SaferRoute) {
+	for _, fault := range faults {
+		if !fault.LosesWrites || fault.Fixed.IsZero() {
+			continue
+		}
+		latest := compat.Lookup(fault.Fixed).LatestPatch
+		reason := fmt.Sprintf("because %v fixed a loss of acknowledged writes (Restate issue #%s).",
+			fault.Fixed, fault.Issue)
+		switch {
+		case fault.Affects(target):
+			route.targetLosesWrites = true
+			route.SaferRelease = fmt.Sprintf("Choose %v instead, %s This report is for %v.", latest, reason, target)
+		case compat.IsSameMinor(e.newest, fault.Fixed) && e.CanReadSchema(cluster.Exactly(latest)):
+			route.SaferRelease = fmt.Sprintf("Go through %v, %s The steps below go directly to %v.",
+				latest, reason, target)
+		default:
+			continue
+		}
+		route.saferQuestion = e.request.question(latest, cluster.Release{})
+		if latest.Compare(e.newest) < 0 {
+			route.saferQuestion = e.request.question(cluster.Release{}, latest)
+		}
 	}
-	latest := compat.Lookup(fault.Fixed).LatestPatch
-	reason := fmt.Sprintf("because %v fixed a loss of acknowledged writes (Restate issue #%s).",
-		fault.Fixed, fault.Issue)
-	switch {
-	case fault.Affects(target):
-		e.report.targetLosesWrites = true
-		e.report.SaferRelease = fmt.Sprintf("Choose %v instead, %s This report is for %v.", latest, reason, target)
-	case compat.IsSameMinor(e.newest, fault.Fixed) && e.CanReadSchema(cluster.Exactly(latest)):
-		e.report.SaferRelease = fmt.Sprintf("Go through %v, %s The steps below go directly to %v.",
-			latest, reason, target)
-	default:
-		return
-	}
-	e.report.saferQuestion = e.request.question(latest, cluster.Release{})
-	if latest.Compare(e.newest) < 0 {
-		e.report.saferQuestion = e.request.question(cluster.Release{}, latest)
-	}
+	return route
 }
 
 func idsOf(nodes []Node) (ids []cluster.NodeID) {
@@ -259,10 +286,9 @@ func idsOf(nodes []Node) (ids []cluster.NodeID) {
 	return ids
 }
 
-// addRestartStep adds the step that restarts the remaining nodes with target. Call it only if
-// nothing prevents a "go".
-func (e *evaluator) addRestartStep(target cluster.Release) {
-	ids := idsOf(e.report.Remaining)
+// addRestartStep adds the step that restarts the remaining nodes with target, for a "go".
+func (e *evaluator) addRestartStep(target cluster.Release, restarts Restarts) {
+	ids := idsOf(restarts.Remaining)
 	hasRedundancy := len(e.status.CriticalNodes()) == 0
 	gate := message.Verbatim(e.report.pipeline("whatif --without NODE" + e.request.sharedFlags()))
 	precaution := "wait for a YES from this command."
@@ -278,9 +304,9 @@ func (e *evaluator) addRestartStep(target cluster.Release) {
 	case 1:
 		ordering, gate = ".", nil
 	}
-	role := e.lastRole(target)
+	role := restarts.lastRole(target)
 	hasRole := func(n Node) bool { return n.node.HasRole(role) }
-	if slices.ContainsFunc(e.report.Remaining, hasRole) && !lists.All(e.report.Remaining, hasRole) {
+	if slices.ContainsFunc(restarts.Remaining, hasRole) && !lists.All(restarts.Remaining, hasRole) {
 		ordering += fmt.Sprintf(
 			" The order keeps the role %s from running a newer release than the workers, as far as possible.", role)
 	}

@@ -25,7 +25,8 @@ func (r *Report) Outcome() outcome.Outcome {
 }
 
 // AsResult returns a check result with the findings of r, for the formats that CI systems read.
-// Each title begins with the label of its class. Call Locate first.
+// Each title begins with the label of its class. Only the positions that Locate has resolved have
+// line numbers.
 func (r *Report) AsResult() *diagnosis.Result {
 	result := &diagnosis.Result{Health: r.checked.Health, Verdict: r.checked.Verdict, Result: analyze.Result{
 		Name: r.Capture, ClusterName: r.ClusterName, CapturedAt: r.checked.CapturedAt, Model: r.checked.Model,

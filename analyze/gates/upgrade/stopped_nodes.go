@@ -45,13 +45,13 @@ func (e *evaluator) predatesRollbackTarget(node *snapshots.Node) bool {
 }
 
 // checkStragglers reports an upgrade to target as unknown if some nodes are past target, and the
-// capture does not show whether the others still run. If they are leftovers, installing target
-// would only be an unchecked rollback. Call planRestarts first.
-func (e *evaluator) checkStragglers(target cluster.Release) {
+// capture does not show whether the remaining ones still run. If they are leftovers, installing
+// target would only be an unchecked rollback.
+func (e *evaluator) checkStragglers(target cluster.Release, remaining []Node) {
 	if target.Compare(e.newest) >= 0 || e.status.Evidence().HasLivenessData {
 		return
 	}
-	stragglers := message.Nodes(idsOf(e.report.Remaining)...)
+	stragglers := message.Nodes(idsOf(remaining)...)
 	e.reportUnknown(upgradeBlockedID, e.runningReleases(), &gate{
 		id: "possible-leftover",
 		message: stragglers.Format("The capture does not show whether {nodes} still {runs|run}, or {was|were} "+

@@ -1,6 +1,8 @@
 package timeline
 
-import "restate-lint/analyze/statediff"
+import (
+	"restate-lint/analyze/lint"
+)
 
 // A capture shows only that an error existed at one moment. This file narrows the errors about
 // dead nodes to the times that the server logs show.
@@ -8,7 +10,7 @@ import "restate-lint/analyze/statediff"
 // dateDeadNodes bounds each error node-dead by the logged downtimes of its node.
 func (ns *nodeStates) dateDeadNodes(errors []*ErrorPeriod) {
 	for _, p := range errors {
-		if p.Rule != statediff.NodeDeadRule || !p.seen.isBounded() {
+		if p.Rule != lint.RuleNodeDead || !p.seen.isBounded() {
 			continue
 		}
 		node := ns.node(p.nodeID())

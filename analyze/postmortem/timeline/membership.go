@@ -52,7 +52,7 @@ func (h *historian) rememberRoster(now *observation) {
 	}
 	r := roster{taken: now.taken, registered: registeredNodes(now.Snapshot)}
 	for _, id := range r.registered {
-		switch now.state.Facts[analyze.NumberedEntity("node", id)][statediff.LivenessFact].Text {
+		switch now.state.Facts[analyze.NumberedEntity(analyze.NodeEntity, id)][statediff.LivenessFact].Text {
 		case "alive":
 			r.alive = append(r.alive, id)
 		case "dead":

@@ -123,7 +123,8 @@ func TestText_ExplainsEachKindOfFailedRequest(t *testing.T) {
 	r.Documents = append(r.Documents, analyze.ListedDocument{Kind: "sql/config", Source: "restatectl/sql-config.json"})
 	for _, gap := range []analyze.ListedGap{
 		{Kind: "sql/config", Reason: "no response from N3 (timeout)"},
-		{Kind: "sql/nodes", Reason: "restatectl failed: no route", Cause: documents.FailedRequest},
+		{Kind: "sql/nodes", Reason: "restatectl failed: no route", Cause: documents.FailedRequest,
+			QuotesRestatectl: true},
 		{Kind: "sql/logs", Reason: "row 3 (byte 9): not JSON"},
 		{Kind: "status", Reason: "the metadata server of N2 did not respond"},
 		{Kind: "nodes_config", Reason: "the metadata store did not respond", Cause: documents.StoreUnresponsive},

@@ -1,0 +1,37 @@
+package lint
+
+// The ids of the built-in rules to which other code refers: a rule that explains their findings, or
+// a report that treats them specially. Each of these rules has its constant as its Rule.ID.
+const (
+	RuleAbsentNodeReferenced     = "absent-node-referenced"
+	RuleFingerprintMismatch      = "fingerprint-mismatch"
+	RuleLogNotTrimmed            = "log-not-trimmed"
+	RuleLogNotWritable           = "log-not-writable"
+	RuleLogRecordsLost           = "log-records-lost"
+	RuleLogServerDataLoss        = "log-server-data-loss"
+	RuleLogTrimBlocked           = "log-trim-blocked"
+	RuleMetadataQuorum           = "metadata-quorum"
+	RuleMetadataStoreUnusable    = "metadata-store-unusable"
+	RuleMetadataViewsDiffer      = "metadata-views-differ"
+	RuleNodeCrashLoop            = "node-crash-loop"
+	RuleNodeDead                 = "node-dead"
+	RuleNodeIDReused             = "node-id-reused"
+	RuleNodeNetworkPartition     = "node-network-partition"
+	RuleNodeQueryFailed          = "node-query-failed"
+	RuleNodeUnreachable          = "node-unreachable"
+	RuleNodesetRemovedNode       = "nodeset-removed-node"
+	RuleNodesetUnknownNode       = "nodeset-unknown-node"
+	RulePartitionNotWorking      = "partition-not-working"
+	RulePolicyFrozen             = "policy-frozen"
+	RuleReleaseWithKnownFault    = "release-with-known-fault"
+	RuleReplicaNotReady          = "replica-not-ready"
+	RuleReplicationDrift         = "replication-drift"
+	RuleReplicationUnsatisfiable = "replication-unsatisfiable"
+	RuleRoleStateMismatch        = "role-state-mismatch"
+	RuleSchemaUnreadable         = "schema-unreadable"
+	RuleSegmentUnderReplicated   = "segment-under-replicated"
+	RuleSinglePointOfFailure     = "single-point-of-failure"
+	RuleSnapshotUnusable         = "snapshot-unusable"
+	RuleTrimGap                  = "trim-gap"
+	RuleVersionSkew              = "version-skew"
+)
