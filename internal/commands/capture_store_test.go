@@ -241,3 +241,51 @@ func TestCaptureScript_TellsClustersAtGivenAddressesApart(t *testing.T) {
 		})
 	}
 }
+
+// flakyRestatectl imitates a node with a dead etcd member. Two of three reads of each key
+// fail, and so do all reads of schema_registry.
+const flakyRestatectl = `#!/bin/sh
+case "$*" in
+*--version) echo 'restatectl 1.8.1' ;;
+*"SELECT plain_node_id, address FROM nodes") echo '[{"plain_node_id":"N1","address":"http://n1:5122/"}]' ;;
+*"metadata get --key "*)
+	for key; do :; done
+	echo >>"$key.calls"
+	if [ "$key" = schema_registry ] || [ $(($(wc -l <"$key.calls") % 3)) != 0 ]; then
+		echo 'Error: [terminal] grpc request error: ConnectError("tcp connect error", 10.0.0.7:2379, Os { code: 111 })' >&2
+		exit 1
+	fi
+	cat "$CAPTURE/metadata/$key.json" ;;
+*) echo '[]' ;;
+esac`
+
+func TestCaptureScript_RepeatsReadsThatFailInEtcdClient(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs the capture script in a shell")
+	}
+	t.Parallel()
+	shell := testtool.Require(t, "sh")
+	dir := t.TempDir()
+	for name, script := range map[string]string{"restatectl": flakyRestatectl, "sleep": "#!/bin/sh\n"} {
+		writeProgram(t, filepath.Join(dir, name), script)
+	}
+	original, _ := filepath.Abs(testpath.Captures("exports/unknown-node-1.7.12/b-tail-segment"))
+	_, script, _ := runCLI(t, nil, "capture", "--no-ingress-reads")
+	command := exec.Command(shell, "-s")
+	command.Env = append(os.Environ(), "CAPTURE="+original, "PATH="+dir+":"+os.Getenv("PATH"))
+	command.Dir, command.Stdin = dir, strings.NewReader(script)
+	archive, err := command.Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	name := filepath.Join(dir, "capture.tar")
+	addFile(t, name, archive)
+	expectRun(t, []string{"export", "-o", t.TempDir(), name}, 3, "nodes_config.json: v", "bifrost_config.json: v",
+		"pp_epoch_1.json: v", `schema_registry \(capture.json\): restatectl failed`)
+	if _, report, _ := runCLI(t, nil, "check", "--all", name); !strings.Contains(report, "10.0.0.7:2379") {
+		t.Errorf("the report of check lacks the dead etcd member 10.0.0.7:2379:\n%s", report)
+	}
+	if bytes.Contains(archive, []byte(`"nodes_config": null`)) {
+		t.Error("the read of the final version was not repeated")
+	}
+}

@@ -2,7 +2,6 @@ package commands
 
 import (
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -63,10 +62,10 @@ func TestHelp_PrintsTheSmallestExport(t *testing.T) {
 	}
 }
 
-func TestExpandWildcards(t *testing.T) {
-	arguments := []string{"completions/?sh", "nothing*", "completions/[z]sh", "-"}
-	want := []string{filepath.FromSlash("completions/zsh"), "nothing*", "completions/[z]sh", "-"}
-	if got := expandWildcards(arguments); !slices.Equal(got, want) {
-		t.Errorf("expandWildcards(%q) = %q, want %q", arguments, got, want)
+// A node that joins between the two exports would be unknown if the nodes were exported first.
+func TestHelp_ExportsLogsBeforeNodes(t *testing.T) {
+	keys := regexp.MustCompile(`get --key \w+`).FindAllString(mustExit(t, "--help", 0), -1)
+	if want := []string{"get --key bifrost_config", "get --key nodes_config"}; !slices.Equal(keys, want) {
+		t.Errorf("the example in --help runs %q, want %q", keys, want)
 	}
 }

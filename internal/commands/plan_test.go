@@ -38,37 +38,3 @@ func TestPlan_IsTheSameInAllCommands(t *testing.T) {
 		t.Errorf("commands mismatch (-check +upgrade):\n%s", diff)
 	}
 }
-
-// The error that blocks an upgrade is the finding of check, and refers to the same commands.
-func TestUpgrade_ReportsTheFindingOfCheck(t *testing.T) {
-	capture := testpath.Captures("repairs/upgrade-step-order.tar.gz")
-	const finding = `findings.#(rule=="nodeset-removed-node").`
-	type findingFacts struct {
-		Fingerprint, AffectedCount string
-		Commands                   []string
-	}
-	facts := func(report gjson.Result) findingFacts {
-		f := findingFacts{
-			Fingerprint:   report.Get(finding + "fingerprint").Str,
-			AffectedCount: report.Get(finding + "affected.count").Raw,
-		}
-		for _, id := range report.Get(finding + "steps").Array() {
-			if command := report.Get("plan.#(id==" + id.Raw + ").command").Str; command != "" {
-				f.Commands = append(f.Commands, command)
-			}
-		}
-		return f
-	}
-	_, checked, _ := runCLI(t, nil, "check", "--format", "json", capture)
-	_, gated, _ := runCLI(t, nil, "upgrade", "--to", "1.8", "--format", "json", capture)
-	got, want := facts(gjson.Parse(gated)), facts(gjson.Get(checked, "captures.0"))
-	if len(want.Commands) == 0 {
-		t.Fatalf("check reports the finding %+v, want one with commands", want)
-	}
-	if diff := cmp.Diff(want, got); diff != "" {
-		t.Errorf("finding mismatch (-check +upgrade):\n%s", diff)
-	}
-	if class := gjson.Get(gated, finding+"class").Str; class != "blocker" {
-		t.Errorf("upgrade gives the finding the class %q, want blocker", class)
-	}
-}

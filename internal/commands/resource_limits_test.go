@@ -163,3 +163,20 @@ func TestParseNodeSelectors_LimitsFileSize(t *testing.T) {
 		}
 	}
 }
+
+func TestCheck_ReportGrowsLinearlyWithUnknownMembers(t *testing.T) {
+	healthy, _, _ := readExports(t)
+	t.Chdir(t.TempDir())
+	reportSize := func(members int) int {
+		nodeset := `nodeset\":[`
+		for i := range members {
+			nodeset += fmt.Sprint(1000+i, ",")
+		}
+		logs := strings.Replace(healthy[logsFile], `nodeset\":[`, nodeset, 1)
+		twoDocuments{nodesFile: healthy[nodesFile], logsFile: logs}.writeTo(t, "prod")
+		return len(mustExit(t, "check --format json prod", 1))
+	}
+	if small, large := reportSize(200), reportSize(800); large > 5*small {
+		t.Errorf("check prints %d bytes for 800 members, want at most 5 times the %d bytes for 200", large, small)
+	}
+}

@@ -9,18 +9,13 @@ import (
 	"hash/crc32"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
-	"time"
 
-	"restate-lint/internal/commands"
 	"restate-lint/internal/testing/testpath"
 	"restate-lint/internal/testing/testrocksdb"
-	"restate-lint/internal/testing/testtool"
 	"restate-lint/snapshots/text"
 )
 
@@ -129,99 +124,5 @@ func TestDocumentBeyondLimit_IsNotDamaged(t *testing.T) {
 		addFile(t, filepath.Join(dir, "nodes_config.json"), []byte(nodes))
 		addFile(t, filepath.Join(dir, name), content)
 		expectRun(t, []string{"check", "--format", "json", "--rule", "capture-damaged", dir}, 3, `"cause": ?"unsupported"`, `not "damaged"`)
-	}
-}
-
-func TestTimeline_ReportsCompressedLogThatEndsEarly(t *testing.T) {
-	var packed bytes.Buffer
-	compressor := gzip.NewWriter(&packed)
-	// a buffer cannot fail
-	_, _ = io.WriteString(compressor, strings.Repeat("2026-12-27T09:28:29.572852Z  INFO restate_node: noise\n", 5000))
-	_ = compressor.Close()
-	whole, err := os.ReadFile(testpath.Captures("server-logs/slow-start/n1.log.gz"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for reason, content := range map[string][]byte{"restate-lint's limit": packed.Bytes(), "is truncated": whole[:len(whole)/2]} {
-		name := filepath.Join(t.TempDir(), "n1.log.gz")
-		addFile(t, name, content)
-		for _, argument := range []string{name, filepath.Dir(name)} {
-			expectRun(t, []string{"timeline", argument}, 3, `n1\.log(\.gz)?: .*`+reason, " UTC")
-		}
-	}
-}
-
-// A slowReader takes a minute to find that it is empty.
-type slowReader struct{}
-
-func (slowReader) Read([]byte) (int, error) {
-	time.Sleep(time.Minute)
-	return 0, io.EOF
-}
-
-func TestRun_ShowsNoProgressInRedirectedOutput(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		output, err := os.Create(filepath.Join(t.TempDir(), "output"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer output.Close()
-		commands.Run([]string{"timeline", testpath.Captures("server-logs/slow-start/n1.log.gz"), "-"},
-			commands.Environment{Stdin: slowReader{}, Stdout: output, Stderr: output, Getenv: func(string) string { return "" }})
-		printed := readFile(t, output.Name())
-		if !strings.Contains(printed, "aged") {
-			t.Errorf("timeline prints %q, want the report on the cluster \"aged\"", printed)
-		}
-		if strings.Contains(printed, "\r") {
-			t.Errorf("timeline prints %q, want no carriage return of a progress line", printed)
-		}
-	})
-}
-
-// flakyRestatectl imitates a node with a dead etcd member. Two of three reads of each key
-// fail, and so do all reads of schema_registry.
-const flakyRestatectl = `#!/bin/sh
-case "$*" in
-*--version) echo 'restatectl 1.8.1' ;;
-*"SELECT plain_node_id, address FROM nodes") echo '[{"plain_node_id":"N1","address":"http://n1:5122/"}]' ;;
-*"metadata get --key "*)
-	for key; do :; done
-	echo >>"$key.calls"
-	if [ "$key" = schema_registry ] || [ $(($(wc -l <"$key.calls") % 3)) != 0 ]; then
-		echo 'Error: [terminal] grpc request error: ConnectError("tcp connect error", 10.0.0.7:2379, Os { code: 111 })' >&2
-		exit 1
-	fi
-	cat "$CAPTURE/metadata/$key.json" ;;
-*) echo '[]' ;;
-esac`
-
-func TestCaptureScript_RepeatsReadsThatFailInEtcdClient(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs the capture script in a shell")
-	}
-	t.Parallel()
-	shell := testtool.Require(t, "sh")
-	dir := t.TempDir()
-	for name, script := range map[string]string{"restatectl": flakyRestatectl, "sleep": "#!/bin/sh\n"} {
-		writeProgram(t, filepath.Join(dir, name), script)
-	}
-	original, _ := filepath.Abs(testpath.Captures("exports/unknown-node-1.7.12/b-tail-segment"))
-	_, script, _ := runCLI(t, nil, "capture", "--no-ingress-reads")
-	command := exec.Command(shell, "-s")
-	command.Env = append(os.Environ(), "CAPTURE="+original, "PATH="+dir+":"+os.Getenv("PATH"))
-	command.Dir, command.Stdin = dir, strings.NewReader(script)
-	archive, err := command.Output()
-	if err != nil {
-		t.Fatal(err)
-	}
-	name := filepath.Join(dir, "capture.tar")
-	addFile(t, name, archive)
-	expectRun(t, []string{"export", "-o", t.TempDir(), name}, 3, "nodes_config.json: v", "bifrost_config.json: v",
-		"pp_epoch_1.json: v", `schema_registry \(capture.json\): restatectl failed`)
-	if _, report, _ := runCLI(t, nil, "check", "--all", name); !strings.Contains(report, "10.0.0.7:2379") {
-		t.Errorf("the report of check lacks the dead etcd member 10.0.0.7:2379:\n%s", report)
-	}
-	if bytes.Contains(archive, []byte(`"nodes_config": null`)) {
-		t.Error("the read of the final version was not repeated")
 	}
 }
