@@ -19,13 +19,15 @@
 //     until the partition served again (recovery.go), and those that only the leaders show, such as
 //     a failover (leaders.go) or a slow election (campaigns.go).
 //  8. collectEvents (events.go) lists each [Event] of the logs, and collectDefects (defects.go) the
-//     ways in which the logs are incomplete.
+//     ways in which the logs are incomplete. findMetadataQuorumLosses and findLostDisks read the
+//     states of the nodes.
 //
 // These results make the [Timeline], and the last stages draw the conclusions from it:
 //
-//  9. findIncidents (incidents.go) makes one list of each [Incident] in both sources. outages.go
+//  9. dateDeadNodes (dead_nodes.go) narrows the errors of the captures to the logged downtimes.
+//     findIncidents (incidents.go) makes one list of each [Incident] in both sources. outages.go
 //     joins their outages, causes.go explains them, and ranking.go orders the list. The headline,
-//     the table, the choice of events and the JSON report all read that list.
+//     the table, the order of the errors and the JSON report all follow that list.
 //  10. mergeSources (merge.go) reconciles the events and the partitions with those incidents.
 //  11. conclude adds the effects of events (effects.go), the caveats (caveats.go) and the [Summary]
 //     (summary.go).
