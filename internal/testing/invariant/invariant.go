@@ -121,6 +121,9 @@ func checkClaims(r *diagnosis.Result) (violations []string) {
 			violations = append(violations, fmt.Sprintf("the status does not support %q", claim.Phrase))
 		}
 	}
+	if first, _, hasRest := strings.Cut(r.Verdict.Label, ", "); hasRest && r.Verdict.IsAvailable != (first == "AVAILABLE") {
+		violations = append(violations, fmt.Sprintf("IsAvailable is %t beside the label", r.Verdict.IsAvailable))
+	}
 	return violations
 }
 
