@@ -58,6 +58,18 @@ func (op *operator) grow(size int) {
 	op.WaitHealthy()
 }
 
+// addThirdMember grows the cluster of startFirstTwoNodes, and gives each log a segment on all three
+// nodes. Restate does not always do that by itself. An open segment on N1 and N2 alone has no known
+// repair without the disk of N1: see own-cluster-beside-narrow-segment in testdata/layouts.
+func (op *operator) addThirdMember() {
+	op.grow(3)
+	op.mustRun("logs reconfigure --log-id 0-3")
+	op.Eventually("see three members in each nodeset", func() error {
+		return op.expect("restatectl logs list", showsCount(`\[N\d, N\d, N\d\]`, partitions))
+	})
+	op.WaitHealthy()
+}
+
 // startFirstControlNode starts a cluster with dedicated roles: N1 is the only metadata server, N2 and
 // N3 are log servers, and N4 and N5 are workers with an ingress and the admin role.
 func startFirstControlNode(t testing.TB, settings string) *Cluster {

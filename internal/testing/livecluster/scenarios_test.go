@@ -604,13 +604,13 @@ var scenarios = []scenario{
 		op.loseNode(1)
 	}},
 	{name: "grown-first-node-recreated", start: startFirstTwoNodes, run: recreatesFirstNode, setUp: func(op *operator) {
-		op.grow(3)
+		op.addThirdMember()
 		op.loseNode(1)
 	}},
 	{name: "grown-first-node-retired", start: startFirstNode, run: losesDiskAfterRetirement, setUp: func(op *operator) { op.grow(4) }},
 	{name: "grown-last-address-retired", start: startFirstNode, run: losesDiskWithStaleAddress, setUp: func(op *operator) { op.grow(4) }},
 	{name: "grown-own-cluster", start: startFirstTwoNodes, run: recreatesFirstNode, setUp: func(op *operator) {
-		op.grow(3)
+		op.addThirdMember()
 		op.Wipe(1)
 		op.startOwnCluster(1)
 	}},

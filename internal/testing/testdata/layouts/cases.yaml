@@ -142,3 +142,12 @@
 - run: check --steps grown-cluster-loses-its-only-address/first-node-present.tar.gz
   exit: [1]
   says: ['storage-state\s+provisioning']
+
+# Restate 1.8.1 had left the open segment of log 0 on N1 and N2 after N3 joined. N1 then lost its disk, and
+# provisioned its own cluster. Only partition 0 failed requests. Only base-dir is edited.
+- run: check own-cluster-beside-narrow-segment/capture.tar.gz
+  exit: [1]
+  json:
+    captures.0.health.service: outage
+    'captures.0.plan.#(stage=="repair")#|#.action': [set-aside-other-cluster, start-on-original-disk, check-again, no-known-repair]
+  says: ['address of N1 answers for another cluster', 'Do not start N1 with an empty disk']
