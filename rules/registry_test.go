@@ -20,7 +20,6 @@ func TestAllAndFind_ReturnCopies(t *testing.T) {
 			copied.Severity = 0
 			clear(copied.Requires)
 			clear(copied.Options)
-			clear(copied.Doc.Evidence)
 			for _, explanation := range copied.Explains {
 				clear(explanation.Effects)
 			}

@@ -31,12 +31,14 @@ var sampleRules = []*lint.Rule{
 			Max:     1_000_000,
 			Doc:     "There may be so many logs before anything is reported.",
 		}},
-		Doc: lint.Doc{
-			Checks:       "Everything that there is to check about a log is checked by this rule, one **error** for each, so that this text is longer than a line.",
-			Why:          "Because it matters.\n\nAnd because of `that`.",
-			WhenHarmless: "Never.",
-			Fix:          "Run `restatectl logs describe`.",
-			Evidence:     []string{"restatedev/restate #1: a long story that needs more than one line to be told to somebody who reads it at three in the morning", "Restate 1.7.12"},
+		LoadDoc: func() lint.Doc {
+			return lint.Doc{
+				Checks:       "Everything that there is to check about a log is checked by this rule, one **error** for each, so that this text is longer than a line.",
+				Why:          "Because it matters.\n\nAnd because of `that`.",
+				WhenHarmless: "Never.",
+				Fix:          "Run `restatectl logs describe`.",
+				Evidence:     []string{"restatedev/restate #1: a long story that needs more than one line to be told to somebody who reads it at three in the morning", "Restate 1.7.12"},
+			}
 		},
 	},
 	{
