@@ -50,12 +50,12 @@ func ParseReplication(input string) (Replication, error) {
 }
 
 func parseReplication(input string) (Replication, error) {
-	if factor, ok := parseFactor(input); ok {
-		return Replication{Node: factor}, nil
-	}
 	list, opened := strings.CutPrefix(input, "{")
 	list, closed := strings.CutSuffix(list, "}")
 	if !opened || !closed {
+		if factor, ok := parseFactor(input); ok {
+			return Replication{Node: factor}, nil
+		}
 		return Replication{}, errors.New("want a factor of 1 to 255 or {scope: factor, …}")
 	}
 	var replication Replication

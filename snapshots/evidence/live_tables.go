@@ -91,30 +91,33 @@ var tableSpecs = []tableSpec{
 
 // nodeColumns maps the fields of a node entry to the columns of the table nodes.
 var nodeColumns = text.ColumnMap{
-	{"", "current_generation"}:   "gen_node_id",
-	{"roles", "http-ingress"}:    "has_ingress_role",
-	{"roles", "admin"}:           "has_admin_role",
-	{"roles", "worker"}:          "has_worker_role",
-	{"roles", "log-server"}:      "has_log_server_role",
-	{"roles", "metadata-server"}: "has_metadata_server_role",
+	"": {"current_generation": "gen_node_id"},
+	"roles": {
+		"http-ingress":    "has_ingress_role",
+		"admin":           "has_admin_role",
+		"worker":          "has_worker_role",
+		"log-server":      "has_log_server_role",
+		"metadata-server": "has_metadata_server_role",
+	},
 }
 
 // segmentColumns maps the fields of a segment to the columns of the table logs.
-var segmentColumns = text.ColumnMap{{"", "index"}: "segment_index", {"", "params"}: "loglet_id"}
+var segmentColumns = text.ColumnMap{
+	"": {"index": "segment_index", "params": "loglet_id"},
+}
 
 // partitionColumns maps the fields of partitions and of epoch metadata to the columns of the table
 // partitions, which combines both.
 var partitionColumns = text.ColumnMap{
-	{"key_range", "start"}:         "start_key",
-	{"key_range", "end"}:           "end_key",
-	{"", "epoch"}:                  "leader_epoch",
-	{"leader_metadata", "node_id"}: "leader_gen_node_id",
-	{"", "current"}:                "current_replica_set",
-	{"current", "replica_set"}:     "current_replica_set",
-	{"current", "version"}:         "v_current",
-	{"", "next"}:                   "next_replica_set",
-	{"next", "replica_set"}:        "next_replica_set",
-	{"next", "version"}:            "v_next",
+	"key_range": {"start": "start_key", "end": "end_key"},
+	"": {
+		"epoch":   "leader_epoch",
+		"current": "current_replica_set",
+		"next":    "next_replica_set",
+	},
+	"leader_metadata": {"node_id": "leader_gen_node_id"},
+	"current":         {"replica_set": "current_replica_set", "version": "v_current"},
+	"next":            {"replica_set": "next_replica_set", "version": "v_next"},
 }
 
 // detectTable returns the table that the row belongs to, or nil for an unknown table.

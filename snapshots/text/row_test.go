@@ -75,7 +75,7 @@ func TestRowRead_LimitsColumns(t *testing.T) {
 }
 
 func TestRow_DecodesLikeNestedDocument(t *testing.T) {
-	row := Row{Columns: ColumnMap{{"", "current"}: "v_current", {"current", "version"}: "v_current"}}
+	row := Row{Columns: ColumnMap{"": {"current": "v_current"}, "current": {"version": "v_current"}}}
 	readRow(t, &row, `  {"version":1,"v_current":2,"state":"PAUSED"}`)
 	current := row.Get("current", "").Object()
 	if !current.Found {
