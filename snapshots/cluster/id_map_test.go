@@ -38,3 +38,25 @@ func TestIDMap_BehavesLikeMapAndClonesIndependently(t *testing.T) {
 		})
 	}
 }
+
+func TestOncePerNode_HasResultsOfPlainFunction(t *testing.T) {
+	remembered, random := cluster.OncePerNode(cluster.NodeID.String), property.Rand(3)
+	for range property.Cases(2000) {
+		id := cluster.NodeID(random.Uint32() >> random.IntN(33))
+		if got, want := remembered(id), id.String(); got != want {
+			t.Fatalf("the result for %d is %q, want %q", id, got, want)
+		}
+	}
+}
+
+func TestOncePerNode_RemembersOnlyOrdinaryIDs(t *testing.T) {
+	for id, want := range map[cluster.NodeID]int{0: 1, 1000: 1, 1 << 20: 2} {
+		calls := 0
+		remembered := cluster.OncePerNode(func(cluster.NodeID) bool { calls++; return false })
+		remembered(id)
+		remembered(id)
+		if calls != want {
+			t.Errorf("two questions about %v made %d calls, want %d", id, calls, want)
+		}
+	}
+}
