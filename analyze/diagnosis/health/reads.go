@@ -3,6 +3,7 @@ package health
 import (
 	"slices"
 
+	"restate-lint/analyze/diagnosis/durability"
 	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -44,9 +45,9 @@ func (st *Status) isResponsive(id cluster.NodeID) bool { return !st.IsUnresponsi
 // assumes that no member has lost its copies.
 func (st *Status) readsAfterAnyFailure() sim.Tristate {
 	doubtful := st.doubtfulSuppliers()
-	isDoubtful := func(id cluster.NodeID) bool { return doubtful[id] }
+	isDoubtful := cluster.OncePerNode(func(id cluster.NodeID) bool { return doubtful[id] })
 	answer := sim.Yes
-	var latest *snapshots.Placement // consecutive segments often share a placement
+	isReadable := durability.OncePerPlacement(st.evidence.Durability, st.isReadableAfterAnyFailure)
 	for _, partition := range st.evidence.Durability.Partitions() {
 		for i := range partition.NeededSegments() {
 			segment := &partition.Log.Segments[i]
@@ -55,15 +56,11 @@ func (st *Status) readsAfterAnyFailure() sim.Tristate {
 				answer = min(answer, sim.Unknown)
 				continue
 			}
-			if placement == latest {
-				continue
-			}
-			latest = placement
 			hasSpareCopy := placement.Replication.Copies() > 1 && !slices.ContainsFunc(placement.Nodeset, isDoubtful)
 			if hasSpareCopy {
 				continue
 			}
-			answer = min(answer, st.isReadableAfterAnyFailure(segment))
+			answer = min(answer, isReadable(segment))
 			if answer == sim.No {
 				return answer
 			}

@@ -1,0 +1,84 @@
+package durability
+
+import (
+	"math"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// This file has two caches for loops over all replicated segments. The functions that it returns are
+// not safe for concurrent use. They remember nothing if a log server is known to lack records, because
+// the Members of a segment then depend on its loglet.
+
+// OncePerPlacement returns a function that has the results of compute, but reuses them for segments
+// that share a placement. compute may depend only on the placement and the Members of a segment.
+func OncePerPlacement[V any](m *Model, compute func(*snapshots.Segment) V) func(*snapshots.Segment) V {
+	if !m.LogStores.isEmpty() {
+		return compute
+	}
+	const maxResults = 256
+	results := make(map[*snapshots.Placement]V)
+	return func(segment *snapshots.Segment) V {
+		result, isKnown := results[segment.Placement]
+		if !isKnown {
+			if len(results) == maxResults {
+				clear(results)
+			}
+			result = compute(segment)
+			results[segment.Placement] = result
+		}
+		return result
+	}
+}
+
+// A composition is a placement without the ids and the order of its members.
+type composition struct {
+	replication cluster.Replication
+	// counts has the number of members of each kind. Members of one kind differ only in their ids.
+	counts [24]uint8
+}
+
+// OncePerComposition is like OncePerPlacement, but also reuses a result for other nodesets whose
+// Members differ only in their ids and their order. compute must depend on neither.
+func OncePerComposition[V any](m *Model, compute func(*snapshots.Segment) V) func(*snapshots.Segment) V {
+	if !m.LogStores.isEmpty() {
+		return compute
+	}
+	kinds := make(map[cluster.Member]int)
+	kindOf := cluster.OncePerNode(func(id cluster.NodeID) int {
+		member := m.nodes.Member(id)
+		member.Node = 0
+		if _, isKnown := kinds[member]; !isKnown {
+			kinds[member] = len(kinds)
+		}
+		return kinds[member]
+	})
+	results := make(map[composition]V)
+	return func(segment *snapshots.Segment) V {
+		key, ok := compositionOf(segment.Placement, kindOf)
+		if !ok {
+			return compute(segment)
+		}
+		result, isKnown := results[key]
+		if !isKnown {
+			result = compute(segment)
+			results[key] = result
+		}
+		return result
+	}
+}
+
+// compositionOf returns the composition of placement. kindOf numbers the kinds of members from 0. ok is
+// false if the nodeset may list a member twice, or if a kind or a count does not fit.
+func compositionOf(placement *snapshots.Placement, kindOf func(cluster.NodeID) int) (c composition, ok bool) {
+	c.replication = placement.Replication
+	for _, id := range placement.Nodeset {
+		kind := kindOf(id)
+		if kind >= len(c.counts) || c.counts[kind] == math.MaxUint8 {
+			return c, false
+		}
+		c.counts[kind]++
+	}
+	return c, len(placement.Nodeset) == placement.MemberCounts.Distinct
+}

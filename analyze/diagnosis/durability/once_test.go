@@ -1,0 +1,99 @@
+package durability_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"restate-lint/analyze/diagnosis/durability"
+	"restate-lint/internal/testing/given"
+	"restate-lint/internal/testing/property"
+	"restate-lint/internal/testing/testcluster"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/load"
+)
+
+func neverStarts(cluster.PartitionID, cluster.NodeID) bool { return false }
+
+// checkCaches compares both caches with plain calls, on the last segment of each log. The results
+// consist of everything that a cached function may depend on.
+func checkCaches(t *testing.T, capture *evidence.Capture, model *durability.Model) {
+	t.Helper()
+	placement := func(s *snapshots.Segment) string { return fmt.Sprint(s.Placement.Replication, model.Members(s)) }
+	composition := func(s *snapshots.Segment) string {
+		var kinds []string
+		for _, member := range model.Members(s) {
+			member.Node = 0
+			kinds = append(kinds, fmt.Sprint(member))
+		}
+		slices.Sort(kinds)
+		return fmt.Sprint(s.Placement.Replication, kinds)
+	}
+	byPlacement := durability.OncePerPlacement(model, placement)
+	byComposition := durability.OncePerComposition(model, composition)
+	for log := range capture.Logs.All() {
+		if got, want := byPlacement(log.Tail()), placement(log.Tail()); got != want {
+			t.Fatalf("OncePerPlacement gives %s for log %d, want %s", got, log.ID, want)
+		}
+		if got, want := byComposition(log.Tail()), composition(log.Tail()); got != want {
+			t.Fatalf("OncePerComposition gives %s for log %d, want %s", got, log.ID, want)
+		}
+	}
+}
+
+func TestOnce_HasResultsOfPlainFunction(t *testing.T) {
+	random := property.Rand(1)
+	for range property.Cases(10) {
+		capture := given.Cluster(t, given.RandomLogServers(random), given.RandomLogs(random, 400))
+		model := durability.New(capture, neverStarts)
+		checkCaches(t, capture, model)
+
+		model.LogStores.Damaged = make(map[cluster.NodeID][]cluster.LogletID)
+		for log := range capture.Logs.All() {
+			id := cluster.NodeID(1 + random.IntN(5))
+			model.LogStores.Damaged[id] = append(model.LogStores.Damaged[id], log.Tail().Loglet)
+		}
+		checkCaches(t, capture, model)
+	}
+}
+
+func TestOnce_ClusterWithManyKindsOfMembers(t *testing.T) {
+	files := testcluster.Cluster{Nodes: 40, Zones: 40, Logs: 200, Segments: 1, NodesetSize: 2}.FS()
+	capture, err := load.ReadFS("test", files, given.NodesFile, given.LogsFile)
+	if err != nil {
+		t.Fatal(err)
+	}
+	checkCaches(t, capture, durability.New(capture, neverStarts))
+}
+
+func TestOncePerComposition_Decisions(t *testing.T) {
+	var unknown []int
+	for id := range 257 {
+		unknown = append(unknown, 10+id)
+	}
+	twoNodesets := given.Nodesets([]int{1, 2, 3}, []int{4, 2, 1})
+	for name, row := range map[string]struct {
+		fact     given.Fact
+		isReused bool
+	}{
+		"other ids in another order":   {nil, true},
+		"removed member":               {given.Removed(4), false},
+		"member in another state":      {given.Storage(cluster.StorageProvisioning, 4), false},
+		"member in another zone":       {given.Location("eu.other", 4), false},
+		"member without its role":      {given.LacksRole(cluster.RoleLogServer, 4), false},
+		"member that is listed twice":  {given.Nodesets([]int{1, 2, 3}, []int{1, 2, 2}), false},
+		"256 more members of one kind": {given.Nodesets(unknown[:1], unknown), false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			capture := given.Cluster(t, given.Location("eu.a", 1, 2, 3, 4), twoNodesets, row.fact)
+			indexOf := durability.OncePerComposition(durability.New(capture, neverStarts),
+				func(s *snapshots.Segment) cluster.SegmentIndex { return s.Index })
+			log := capture.Logs.Get(0)
+			if got := indexOf(log.Head()) == indexOf(log.Tail()); got != row.isReused {
+				t.Errorf("the result is reused: %t, want %t", got, row.isReused)
+			}
+		})
+	}
+}
