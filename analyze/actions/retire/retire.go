@@ -45,12 +45,12 @@ func Node(s *snapshots.Snapshot, index *noderefs.Index, refs *noderefs.NodeRefs)
 	list := slices.Concat(
 		actions.UnpinLeader.UnlessEmpty(message.Partitions(refs.PinnedLeaderOf...)),
 		actions.UnfreezeLeadership.UnlessEmpty(message.Partitions(refs.FrozenLeaderOf...)),
-		moveWrites(slices.Concat(refs.Nodesets, refs.SequencerOf)),
+		moveWrites(slices.Concat(refs.Nodesets.Filter(noderefs.Open), refs.SequencerOf.Filter(noderefs.Open))),
 	)
 	if len(replicas) > 0 {
 		list = append(list, actions.AwaitPartitionsMoved.For(message.Nodes(refs.ID)))
 	}
-	if logs := slices.Concat(refs.Nodesets, index.LocalSegments).Logs(); len(logs) > 0 {
+	if logs := lists.SortedUnion(refs.Nodesets.Logs(), index.LocalSegments.Logs()); len(logs) > 0 {
 		list = append(list, TrimAction(s, logs...))
 	}
 	return list
