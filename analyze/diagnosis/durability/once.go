@@ -7,29 +7,19 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// This file has two caches for loops over all replicated segments. The functions that it returns are
-// not safe for concurrent use. They remember nothing if a log server is known to lack records, because
-// the Members of a segment then depend on its loglet.
+// This file has two caches for loops over all replicated segments. The functions that it returns
+// are not safe for concurrent use. They remember nothing if a log server is known to lack records,
+// because the Members of a segment then depend on its loglet.
 
 // OncePerPlacement returns a function that has the results of compute, but reuses them for segments
-// that share a placement. compute may depend only on the placement and the Members of a segment.
+// that share a placement. compute may depend only on the placement and the Members of a segment. A
+// side effect is allowed if repeating it changes nothing.
 func OncePerPlacement[V any](m *Model, compute func(*snapshots.Segment) V) func(*snapshots.Segment) V {
 	if !m.LogStores.isEmpty() {
 		return compute
 	}
-	const maxResults = 256
 	results := make(map[*snapshots.Placement]V)
-	return func(segment *snapshots.Segment) V {
-		result, isKnown := results[segment.Placement]
-		if !isKnown {
-			if len(results) == maxResults {
-				clear(results)
-			}
-			result = compute(segment)
-			results[segment.Placement] = result
-		}
-		return result
-	}
+	return func(segment *snapshots.Segment) V { return getOrCompute(results, segment.Placement, compute, segment) }
 }
 
 // A composition is a placement without the ids and the order of its members.
@@ -60,17 +50,13 @@ func OncePerComposition[V any](m *Model, compute func(*snapshots.Segment) V) fun
 		if !ok {
 			return compute(segment)
 		}
-		result, isKnown := results[key]
-		if !isKnown {
-			result = compute(segment)
-			results[key] = result
-		}
-		return result
+		return getOrCompute(results, key, compute, segment)
 	}
 }
 
-// compositionOf returns the composition of placement. kindOf numbers the kinds of members from 0. ok is
-// false if the nodeset may list a member twice, or if a kind or a count does not fit.
+// compositionOf returns the composition of placement. kindOf numbers the kinds of members from 0.
+// ok is false if the nodeset lists a member twice, if its members were not counted, as in a node's
+// cached copy of the logs, or if a kind or a count does not fit.
 func compositionOf(placement *snapshots.Placement, kindOf func(cluster.NodeID) int) (c composition, ok bool) {
 	c.replication = placement.Replication
 	for _, id := range placement.Nodeset {
@@ -81,4 +67,21 @@ func compositionOf(placement *snapshots.Placement, kindOf func(cluster.NodeID) i
 		c.counts[kind]++
 	}
 	return c, len(placement.Nodeset) == placement.MemberCounts.Distinct
+}
+
+// getOrCompute returns results[key], after setting it to compute(segment) if it is missing. It
+// keeps results small.
+func getOrCompute[K comparable, V any](
+	results map[K]V, key K, compute func(*snapshots.Segment) V, segment *snapshots.Segment,
+) V {
+	const maxResults = 1024
+	result, isKnown := results[key]
+	if !isKnown {
+		if len(results) == maxResults {
+			clear(results)
+		}
+		result = compute(segment)
+		results[key] = result
+	}
+	return result
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze/diagnosis/durability"
+	"restate-lint/internal/lists"
 	"restate-lint/internal/testing/given"
 	"restate-lint/internal/testing/property"
 	"restate-lint/internal/testing/testcluster"
@@ -60,7 +61,7 @@ func TestOnce_HasResultsOfPlainFunction(t *testing.T) {
 }
 
 func TestOnce_ClusterWithManyKindsOfMembers(t *testing.T) {
-	files := testcluster.Cluster{Nodes: 40, Zones: 40, Logs: 200, Segments: 1, NodesetSize: 2}.FS()
+	files := testcluster.Cluster{Nodes: 40, Zones: 40, Logs: 2000, Segments: 1, NodesetSize: 2}.FS()
 	capture, err := load.ReadFS("test", files, given.NodesFile, given.LogsFile)
 	if err != nil {
 		t.Fatal(err)
@@ -95,5 +96,20 @@ func TestOncePerComposition_Decisions(t *testing.T) {
 				t.Errorf("the result is reused: %t, want %t", got, row.isReused)
 			}
 		})
+	}
+}
+
+// Without rows of log servers, the model skips a segment by its counts, before it examines a
+// member.
+func TestPartition_RecordsAreMissingIfEachMemberIsLost(t *testing.T) {
+	random := property.Rand(2)
+	for range property.Cases(100) {
+		nodeset := []int{2 + random.IntN(6), 2 + random.IntN(6), 5 + random.IntN(3)}
+		capture := given.Cluster(t, given.RandomLogServers(random), given.SealedOn(nodeset...), given.Without(given.ReplicasFile))
+		model := durability.New(capture, neverStarts)
+		want := lists.All(capture.Logs.Get(0).Head().Nodeset(), model.IsMarkedLost)
+		if got := model.Partition(0).Missing != nil; got != want {
+			t.Fatalf("records on %v are missing: %t, want %t", model.Members(capture.Logs.Get(0).Head()), got, want)
+		}
 	}
 }
