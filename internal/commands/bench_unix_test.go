@@ -91,8 +91,8 @@ func BenchmarkCaptures(b *testing.B) {
 }
 
 // BenchmarkLargeLogs checks 100 MB of log metadata. kept is the number of consecutive segments that
-// share a nodeset, and faults the number of references to unknown nodes. No known cluster has a
-// hundredth of this size: the limits exist to detect superlinear costs.
+// have the same members, and faults the number of references to unknown nodes. No known cluster has
+// a hundredth of this size: the limits exist to detect superlinear costs.
 func BenchmarkLargeLogs(b *testing.B) {
 	for _, shape := range []struct{ kept, faults int }{{5, 0}, {1, 0}, {5, 1000}} {
 		b.Run(fmt.Sprintf("kept=%d,faults=%d", shape.kept, shape.faults), func(b *testing.B) {
@@ -111,7 +111,7 @@ func BenchmarkLargeLogs(b *testing.B) {
 					b.Fatal(err)
 				}
 			}
-			if peak := benchmarkAgainstValidation(b, dir, 1, 1.25); peak > 140 {
+			if peak := benchmarkAgainstValidation(b, dir, 1, 0.9); peak > 140 {
 				b.Errorf("the memory peaks at %.0f MB, and may at 140", peak)
 			}
 		})

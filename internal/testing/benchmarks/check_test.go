@@ -54,10 +54,51 @@ func BenchmarkAbsentNodes(b *testing.B) {
 			comparison{
 				subject:   restateLint(b, "check", "--no-config", nodes, logs),
 				reference: command{node, "testdata/absent-nodes.js", nodes, logs},
-				maxTime:   withNoise([]float64{0.46, 0.63, 1.17}[i]), maxMemory: withNoise(0.63),
+				maxTime:   withNoise([]float64{0.44, 0.54, 0.9}[i]), maxMemory: withNoise(0.63),
 			}.run(b)
 		})
 	}
+}
+
+// BenchmarkLongChains compares the main job with validating its input, on a cluster that has run
+// for years without a trim.
+func BenchmarkLongChains(b *testing.B) {
+	c := testcluster.Cluster{Nodes: 5, RemovedNodes: 1, Logs: 24, Segments: 4000, SegmentsPerNodeset: 20, IntactTails: true}
+	files := fstest.MapFS{"nodes_config.json": {Data: c.NodesConfig()}, "bifrost_config.json": {Data: c.LogsConfig()}}
+	export, store := writeCapture(b, files), filepath.Join(b.TempDir(), "goldens")
+	mustAccept(b, store, export)
+	files["sql-logs.json"] = &fstest.MapFile{Data: c.LogsTable()}
+	for _, work := range []struct {
+		name      string
+		arguments []string
+		capture   string
+		measured  float64
+	}{
+		{"check", []string{"check"}, export, 2.05},
+		{"describe", []string{"describe"}, export, 0.85},
+		{"golden check", []string{"golden", "check", "--dir", store}, export, 2.25},
+		{"diff", []string{"diff", export}, export, 3.4},
+		{"check with the table logs", []string{"check"}, writeCapture(b, files), 4.1},
+	} {
+		b.Run(work.name, func(b *testing.B) {
+			comparison{
+				subject:   append(restateLint(b, work.arguments...), work.capture),
+				reference: helper("validate", work.capture),
+				maxTime:   withNoise(work.measured),
+			}.run(b)
+		})
+	}
+}
+
+// BenchmarkSmallExport does the same for the README's example, where the start of the process takes
+// longer than the check.
+func BenchmarkSmallExport(b *testing.B) {
+	export := testpath.Module("snapshots/examples/removed-node/after")
+	comparison{
+		subject:   restateLint(b, "check", export),
+		reference: helper("validate", export),
+		maxTime:   withNoise(1.85),
+	}.run(b)
 }
 
 // BenchmarkUnchangedGolden compares the run that CI repeats every day with check, on the largest
@@ -122,7 +163,7 @@ func BenchmarkSegmentFastPath(b *testing.B) {
 	comparison{
 		subject:   restateLint(b, "check", "--no-config", nodes, logs),
 		reference: restateLint(b, "check", "--no-config", nodes, filepath.Join(spaced, "bifrost_config.json")),
-		maxTime:   withNoise(0.3),
+		maxTime:   withNoise(0.27),
 	}.run(b)
 }
 
@@ -141,7 +182,7 @@ func BenchmarkRowFastPath(b *testing.B) {
 	comparison{
 		subject:   restateLint(b, "check", "--no-config", writeCapture(b, capture)),
 		reference: restateLint(b, "check", "--no-config", writeCapture(b, withReplacement(b, capture, "sql-*.json", `,{"`, `,{ "`))),
-		maxTime:   withNoise(0.7),
+		maxTime:   withNoise(0.65),
 	}.run(b)
 }
 

@@ -10,6 +10,7 @@ import (
 	"math/bits"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing/fstest"
 )
 
@@ -33,7 +34,9 @@ type Cluster struct {
 	// NodesetSize is the number of members per nodeset (default 3). Removed nodes can be members
 	// too.
 	NodesetSize int
-	// SegmentsPerNodeset is the number of consecutive segments that share a nodeset (default 1).
+	// SegmentsPerNodeset is the number of consecutive segments that have the same members (default
+	// 1). As in a real chain, each of them has a new leader, which moves to the front of the
+	// nodeset.
 	SegmentsPerNodeset int
 	// IntactTails gives the last segment of every log a nodeset of registered nodes, as Restate
 	// does after a node has left. Nodes must be at least NodesetSize.
@@ -146,13 +149,7 @@ func (c Cluster) Epoch(partition int) []byte {
 // LogsConfig returns the document bifrost_config.
 func (c Cluster) LogsConfig() []byte {
 	c = c.withDefaults()
-	copies := min(3, (c.NodesetSize+1)/2)
-	property := fmt.Sprintf("{node: %d}", copies)
-	replication := fmt.Sprintf(`{"node":%d}`, copies)
-	if zones := min(2, c.Zones, copies); zones > 1 {
-		property = fmt.Sprintf("{node: %d, zone: %d}", copies, zones)
-		replication = fmt.Sprintf(`{"node":%d,"zone":%d}`, copies, zones)
-	}
+	property, replication := c.replication()
 	text := fmt.Appendf(nil, `{"version":7,"config":{"default_provider":`+
 		`{"replicated":{"replication_property":%q,"target_nodeset_size":0}}},"logs":[`, property)
 	for log, chain := range c.chains() {
@@ -174,11 +171,43 @@ func (c Cluster) LogsConfig() []byte {
 	return indentJSON(append(text[:len(text)-1], `],"modified_at":null}`...))
 }
 
+// LogsTable returns the rows of the SQL table logs for the replicated segments of LogsConfig.
+func (c Cluster) LogsTable() []byte {
+	c = c.withDefaults()
+	property, _ := c.replication()
+	var rows []byte
+	for log, chain := range c.chains() {
+		for _, s := range chain {
+			if s.nodeset == nil {
+				continue
+			}
+			nodeset := "[N" + strings.ReplaceAll(fmt.Sprint(s.nodeset)[1:], " ", ", N")
+			rows = fmt.Appendf(rows, `,{"log_id":%d,"segment_index":%d,"base_lsn":%d,"kind":"replicated",`+
+				`"loglet_id":"%d_%d","sequencer":"N%d:2","replication":%q,"nodeset":%q,"logs_metadata_version":7}`,
+				log, s.index, s.base, log, s.index, s.nodeset[0], property, nodeset)
+		}
+	}
+	return fmt.Appendf(nil, "[%s]\n", rows[1:])
+}
+
+// replication returns the replication property of the logs, as text and as a JSON object.
+func (c Cluster) replication() (text, object string) {
+	copies := min(3, (c.NodesetSize+1)/2)
+	if zones := min(2, c.Zones, copies); zones > 1 {
+		return fmt.Sprintf("{node: %d, zone: %d}", copies, zones), fmt.Sprintf(`{"node":%d,"zone":%d}`, copies, zones)
+	}
+	return fmt.Sprintf("{node: %d}", copies), fmt.Sprintf(`{"node":%d}`, copies)
+}
+
 // A segment is one element of a generated chain. A nil nodeset makes it a seal marker.
 type segment struct {
 	base, index uint64
 	nodeset     []int
 }
+
+// maxLeaders is the number of members that take turns as the leader, like the replicas of a
+// partition.
+const maxLeaders = 3
 
 // chains iterates over the log ids and their chains in random order, as Restate prints them.
 func (c Cluster) chains() iter.Seq2[int, []segment] {
@@ -198,7 +227,8 @@ func (c Cluster) chains() iter.Seq2[int, []segment] {
 				} else if i%c.SegmentsPerNodeset == 0 {
 					nodeset = c.randomNodeset(random, c.candidates())
 				}
-				next.nodeset = slices.Clone(nodeset)
+				leader := i % c.SegmentsPerNodeset % min(len(nodeset), maxLeaders)
+				next.nodeset = slices.Concat(nodeset[leader:leader+1], nodeset[:leader], nodeset[leader+1:])
 				if unknown[log*c.Segments+i] {
 					next.nodeset[random.IntN(c.NodesetSize)] = c.candidates() + 1 + random.IntN(1000)
 				}
