@@ -41,7 +41,7 @@ func TestIDMap_BehavesLikeMapAndClonesIndependently(t *testing.T) {
 
 func TestOncePerNode_HasResultsOfPlainFunction(t *testing.T) {
 	remembered, random := cluster.OncePerNode(cluster.NodeID.String), property.Rand(3)
-	for range property.Cases(2000) {
+	for range property.Cases(10_000) {
 		id := cluster.NodeID(random.Uint32() >> random.IntN(33))
 		if got, want := remembered(id), id.String(); got != want {
 			t.Fatalf("the result for %d is %q, want %q", id, got, want)
@@ -49,14 +49,17 @@ func TestOncePerNode_HasResultsOfPlainFunction(t *testing.T) {
 	}
 }
 
-func TestOncePerNode_RemembersOnlyOrdinaryIDs(t *testing.T) {
-	for id, want := range map[cluster.NodeID]int{0: 1, 1000: 1, 1 << 20: 2} {
-		calls := 0
-		remembered := cluster.OncePerNode(func(cluster.NodeID) bool { calls++; return false })
+func TestOncePerNode_RemembersOnlyTheFirstNodes(t *testing.T) {
+	const first, last = 1_000_000, 1_010_000
+	calls := make(map[cluster.NodeID]int)
+	remembered := cluster.OncePerNode(func(id cluster.NodeID) bool { calls[id]++; return false })
+	for id := cluster.NodeID(first); id <= last; id++ {
 		remembered(id)
 		remembered(id)
-		if calls != want {
-			t.Errorf("two questions about %v made %d calls, want %d", id, calls, want)
+	}
+	for id, want := range map[cluster.NodeID]int{first: 1, last: 2} {
+		if calls[id] != want {
+			t.Errorf("two questions about %v made %d calls, want %d", id, calls[id], want)
 		}
 	}
 }
