@@ -2,8 +2,11 @@ package given
 
 import (
 	"math/rand/v2"
+	"slices"
 
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
 
 // RandomLogServers gives the nodes random locations, and some of them another storage state, no
@@ -44,5 +47,47 @@ func RandomLogs(random *rand.Rand, count int) Fact {
 	}
 	return func(d *draft) { d.files[LogsFile].(object)["logs"] = logs }
 }
+
+// RandomChain describes a cluster whose log alternates between three nodesets. A random part of
+// the log is in a snapshot, and a random part is trimmed.
+func RandomChain(random *rand.Rand) Fact {
+	const segments, lastLSN = 9, 900
+	var nodesets [3][]int
+	for i := range nodesets {
+		for _, index := range random.Perm(nodeCount)[:2+random.IntN(3)] {
+			nodesets[i] = append(nodesets[i], index+1)
+		}
+	}
+	var chain [][]int
+	for range segments {
+		chain = append(chain, nodesets[random.IntN(len(nodesets))])
+	}
+	sometimes := func(fact Fact) Fact { return []Fact{nil, fact}[random.IntN(2)] }
+	return All(
+		Nodesets(chain...),
+		sometimes(RandomLogServers(random)),
+		sometimes(Down(3+random.IntN(3))),
+		sometimes(Snapshot(cluster.LSN(random.IntN(lastLSN)))),
+		sometimes(TrimPoint(cluster.LSN(random.IntN(lastLSN)))),
+	)
+}
+
+// SeparatePlacements gives each segment of the only log a copy of its placement.
+var SeparatePlacements = Capture(func(capture *evidence.Capture) {
+	segments := capture.Logs.Get(0).Segments
+	for i := range segments {
+		segments[i].Placement = new(*segments[i].Placement)
+	}
+})
+
+// SharedPlacements gives the segments of the only log one placement for each nodeset. They all have
+// the same replication.
+var SharedPlacements = Capture(func(capture *evidence.Capture) {
+	segments := capture.Logs.Get(0).Segments
+	for i := range segments {
+		isEqual := func(other snapshots.Segment) bool { return slices.Equal(other.Nodeset(), segments[i].Nodeset()) }
+		segments[i].Placement = segments[slices.IndexFunc(segments, isEqual)].Placement
+	}
+})
 
 func pick[T any](random *rand.Rand, list []T) T { return list[random.IntN(len(list))] }
