@@ -3,7 +3,6 @@ package services
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 
 	"restate-lint/analyze/actions"
@@ -118,7 +117,7 @@ func replaceDeployments(
 		list[0].Command = message.New("restate deployments register URI")
 	}
 	id := "ID"
-	if len(old) == 1 && shellSafeIDPattern.MatchString(string(old[0].ID)) {
+	if len(old) == 1 && shellSafeIDPattern().MatchString(string(old[0].ID)) {
 		id = string(old[0].ID)
 	}
 	remove := actions.ManageServices.Described(
@@ -151,4 +150,4 @@ func formatProtocolRange(d *schema.Deployment) string {
 }
 
 // shellSafeIDPattern matches an id that can be inserted into a shell command without quoting.
-var shellSafeIDPattern = regexp.MustCompile(`^\w*$`)
+var shellSafeIDPattern = text.LazyRegexp(`^\w*$`)

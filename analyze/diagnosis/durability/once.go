@@ -26,6 +26,7 @@ func OncePerPlacement[V any](m *Model, compute func(*snapshots.Segment) V) func(
 type composition struct {
 	replication cluster.Replication
 	// counts has the number of members of each kind. Members of one kind differ only in their ids.
+	// The size is enough for a few zones with a few storage states each, and is cheap to hash.
 	counts [24]uint8
 }
 
@@ -69,8 +70,8 @@ func compositionOf(placement *snapshots.Placement, kindOf func(cluster.NodeID) i
 	return c, len(placement.Nodeset) == placement.MemberCounts.Distinct
 }
 
-// getOrCompute returns results[key], after setting it to compute(segment) if it is missing. It
-// keeps results small.
+// getOrCompute returns results[key], after setting it to compute(segment) if it is missing. To
+// bound the memory, it first empties results if that is full.
 func getOrCompute[K comparable, V any](
 	results map[K]V, key K, compute func(*snapshots.Segment) V, segment *snapshots.Segment,
 ) V {
