@@ -113,3 +113,27 @@ func TestPartition_RecordsAreMissingIfEachMemberIsLost(t *testing.T) {
 		}
 	}
 }
+
+func TestCountLost_AgreesWithMembers(t *testing.T) {
+	foreignDisk := given.Capture(func(c *evidence.Capture) {
+		c.Live.Loglets[0].Sequencer = cluster.GenerationalNodeID{ID: 2, Generation: 7}
+	})
+	random := property.Rand(3)
+	for range property.Cases(100) {
+		sealed := given.SealedOn(1, 2+random.IntN(6), 2+random.IntN(6))
+		capture := given.Cluster(t, given.RandomLogServers(random), sealed, given.Records(100, 1), foreignDisk)
+		model := durability.New(capture, neverStarts)
+		if !model.Members(capture.Logs.Get(0).Head())[0].IsLost() {
+			t.Fatal("N1 has its copies, want them lost")
+		}
+		for _, segment := range []*snapshots.Segment{capture.Logs.Get(0).Head(), capture.Logs.Get(0).Tail()} {
+			members := model.Members(segment)
+			if got, want := model.CountLost(segment), len(lists.Filter(members, cluster.Member.IsLost)); got != want {
+				t.Fatalf("CountLost() of %v = %d, want %d", members, got, want)
+			}
+			if count := testing.AllocsPerRun(1, func() { model.CountLost(segment) }); count > 0 {
+				t.Fatalf("CountLost() of %v allocates, so it lists the members again", members)
+			}
+		}
+	}
+}
