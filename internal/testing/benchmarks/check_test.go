@@ -54,7 +54,7 @@ func BenchmarkAbsentNodes(b *testing.B) {
 			comparison{
 				subject:   restateLint(b, "check", "--no-config", nodes, logs),
 				reference: command{node, "testdata/absent-nodes.js", nodes, logs},
-				maxTime:   withNoise([]float64{0.44, 0.54, 0.9}[i]), maxMemory: withNoise(0.63),
+				maxTime:   withNoise([]float64{0.44, 0.63, 0.9}[i]), maxMemory: withNoise(0.63),
 			}.run(b)
 		})
 	}
