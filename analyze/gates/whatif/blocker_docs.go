@@ -91,9 +91,9 @@ var blockerDocs = map[BlockerKind]struct{ meaning, remedy string }{
 	},
 	BlockedByMetadataAddress: {
 		meaning: "Another node has no metadata server of its own, and its `metadata-client.addresses` lists only " +
-			"servers that are leaving or were removed. That node would keep running, " +
+			"servers that are leaving, down or removed. That node would keep running, " +
 			"but could not rejoin after a restart.",
-		remedy: "Add the addresses of the remaining metadata servers to that setting, and restart that node.",
+		remedy: "Add the addresses of the running metadata servers to that setting, and restart that node.",
 	},
 	BlockedByReplicaSet: {
 		meaning: "The node hosts a replica of a partition.",

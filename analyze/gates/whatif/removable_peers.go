@@ -53,10 +53,17 @@ func (r *removalChecker) isBuiltInServer(id cluster.NodeID) bool {
 	return !r.capture.MetadataStore.IsExternal && r.capture.Nodes.Get(id).HasRole(cluster.RoleMetadataServer)
 }
 
-// stayingServers returns the metadata servers that are not selected to leave, in ascending order.
+// unusableServers returns the nodes through which no node could join after the removal: those that
+// leave, and those that are down.
+func (r *removalChecker) unusableServers() []cluster.NodeID {
+	return slices.Concat(r.leavingServers, r.status.Unresponsive)
+}
+
+// stayingServers returns the metadata servers that are not among unusableServers, in ascending order.
 func (r *removalChecker) stayingServers() []cluster.NodeID {
+	unusable := r.unusableServers()
 	return diagnosis.NodeIDs(r.capture.Nodes.Registered(func(node *snapshots.Node) bool {
-		return r.isBuiltInServer(node.ID) && !slices.Contains(r.leavingServers, node.ID)
+		return r.isBuiltInServer(node.ID) && !slices.Contains(unusable, node.ID)
 	}))
 }
 
@@ -66,18 +73,18 @@ func (r *removalChecker) addAddressBlocker(blockers *blockerSummaries, id cluste
 	if !r.isBuiltInServer(id) {
 		return
 	}
-	leaving := append([]cluster.NodeID{id}, r.leavingServers...)
+	unusable := append(r.unusableServers(), id)
 	var clients []cluster.NodeID
 	for client, addresses := range r.addresses {
 		listsOnlyOthers := len(addresses.Servers) > 0 && !slices.Contains(addresses.Servers, id)
 		if !listsOnlyOthers && !r.isBuiltInServer(client) && !slices.Contains(r.removed, client) &&
-			addresses.LeadToServerWithout(leaving...) == sim.No {
+			addresses.LeadToServerWithout(unusable...) == sim.No {
 			clients = append(clients, client)
 		}
 	}
 	if slices.Sort(clients); len(clients) > 0 {
 		message := wording.JoinAnd(clients) + " could not rejoin after a restart, " +
-			"because metadata-client.addresses lists no metadata server that stays"
+			"because metadata-client.addresses lists no running metadata server that stays"
 		*blockers = append(*blockers, Blocker{Kind: BlockedByMetadataAddress, Nodes: clients, Message: message})
 	}
 }
@@ -103,7 +110,7 @@ func (r *removalChecker) addressCheck() message.Message {
 	inDoubt := snapshots.NodeIDs(r.capture.Nodes.Registered(func(node *snapshots.Node) bool {
 		isOnlyServer := len(staying) == 1 && staying[0] == node.ID
 		return !isOnlyServer && !slices.Contains(r.removed, node.ID) &&
-			r.addresses[node.ID].LeadToServerWithout(append([]cluster.NodeID{node.ID}, r.leavingServers...)...) != sim.Yes
+			r.addresses[node.ID].LeadToServerWithout(append(r.unusableServers(), node.ID)...) != sim.Yes
 	}))
 	if len(inDoubt) == 0 {
 		return nil
