@@ -1,5 +1,5 @@
 #!/bin/sh
-# Takes the segments that name absent nodes off the front of a log's chain, as a trim would. It
+# Takes the segments that name lost nodes off the front of a log's chain, as a trim would. It
 # creates a snapshot first, and drops only segments that this snapshot covers.
 # usage: sh drop-segments.sh LOG NODES     such as: sh drop-segments.sh 0 N3,N4
 #
@@ -26,8 +26,14 @@ log=$1 nodes=$2
 matches ",$nodes" '\(,N[1-9][0-9]\{0,8\}\)\{1,\}' || fail "NODES must be node ids. $usage" 2
 for tool in jq restatectl; do command -v $tool >/dev/null || fail "$tool is not installed."; done
 
+# A worker that runs on an empty disk may lead a partition, and is then the sequencer of its log.
+workers=$(restatectl metadata get --key nodes_config | jq -ce '[.nodes[][1] | objects | .Node
+  | select(any(.roles[]; . == "worker")) | "N\(.current_generation[0]):\(.current_generation[1])"]') ||
+  fail "The nodes configuration could not be read."
+
 # inspect reads the log metadata into $document. It fails unless the log exists, and its open segment
-# is on other nodes. It sets these variables, where segments must end below the LSN LIMIT to be dropped:
+# is on other nodes. A sequencer among $workers does not count. It sets these variables, where
+# segments must end below the LSN LIMIT to be dropped:
 #   version    the version of the document
 #   position   the index of the log in the document
 #   naming     the number of segments whose nodesets name the nodes
@@ -35,14 +41,16 @@ for tool in jq restatectl; do command -v $tool >/dev/null || fail "$tool is not 
 #   first_kept the first LSN of the segment after them
 inspect() { # LIMIT
   document=$(restatectl metadata get --key bifrost_config) || fail "The log metadata could not be read."
-  facts=$(printf %s "$document" | jq -r --argjson log "$log" --argjson limit "$1" --arg nodes "$nodes" '
+  facts=$(printf %s "$document" | jq -r --argjson log "$log" --argjson limit "$1" --arg nodes "$nodes" \
+    --argjson workers "$workers" '
     ($nodes | split(",") | map(.[1:] | tonumber)) as $ids
     # An entry of a chain is [first LSN, segment]. A seal marker is an entry without records.
     | def is_marker: .[1].kind == "sealed";
       def params: .[1] | select(.kind == "replicated") | .params | fromjson;
       def is_among_ids: (numbers // error("a node id is no number")) as $id | any($ids[]; . == $id);
       def names_member: any(params | .nodeset[]; is_among_ids);
-      def names_sequencer: any(params | .sequencer | capture("^N(?<id>[0-9]+)").id | tonumber; is_among_ids);
+      def names_sequencer:
+        any([params | .sequencer] - $workers | .[] | capture("^N(?<id>[0-9]+)").id | tonumber; is_among_ids);
     (.logs | map(.[0]) | index($log)) as $position
     | if $position == null then "unknown-log" else
         .logs[$position][1].chain as $chain
