@@ -116,6 +116,8 @@ type ProcessorStatus struct {
 	// leader knows it, and after a restart only once it has taken another snapshot. Each is
 	// cluster.InvalidLSN if it was not reported.
 	LastAppliedLSN, DurableLSN, ArchivedLSN cluster.LSN
+	// ReportsDurableLSN tells a replica that has flushed nothing from a row without that column.
+	ReportsDurableLSN bool
 	// SampledLSN is the highest applied LSN in the progress samples, which are newer than this row.
 	// It is cluster.InvalidLSN unless the processor was sampled as the leader.
 	SampledLSN cluster.LSN

@@ -166,6 +166,7 @@ func (l *LiveState) addProcessor(row *rowCells) bool {
 		RuleBookVersion: text.Uint[cluster.Version](row.Cell("applied_rule_book_version")),
 		SchemaVersion:   text.Uint[cluster.Version](row.Cell("applied_schema_version")),
 
+		ReportsDurableLSN:      row.hasColumn("durable_log_lsn"),
 		ReportsFeatures:        row.hasColumn("enabled_features"),
 		ReportsStorageFeatures: row.hasColumn("enabled_storage_features") || row.hasColumn("storage_version"),
 	})

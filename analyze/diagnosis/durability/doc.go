@@ -23,7 +23,8 @@
 // replicas have flushed: see [Partition.TrimmedByDesign].
 //
 // The model describes disks, not processes: it assumes that the disks of unresponsive nodes are
-// intact. Package sim adds which of them can be reached.
+// intact. Package sim adds which of them can be reached, and [Partition.NeededForReplay] says which
+// of them a crash of the workers would need.
 //
 // # What the evidence proves
 //

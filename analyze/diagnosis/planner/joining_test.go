@@ -134,7 +134,11 @@ func TestAttachOwnDisks_Decisions(t *testing.T) {
 		{"the others have no quorum", given.Down(2, 4, 5), nil, false},
 		{"a start is unsafe", nil, withCondition(health.StartUnsafe), false},
 		{"its disk may have the last copies", nil, withCondition(health.PossiblyWiped, 3), false},
-		{"it would pass for an intact member", given.Storage("provisioning", 3), nil, false},
+		{"it is provisioning, and in the open segment", given.Storage("provisioning", 3), nil, false},
+		{"it is provisioning, and would pass for an intact member of a sealed segment",
+			given.All(given.Storage("provisioning", 3), given.Nodesets([]int{1, 2, 3}, []int{1, 2, 4})), nil, false},
+		{"it is provisioning, and in no segment",
+			given.All(given.Storage("provisioning", 3), given.Nodesets([]int{1, 2, 4})), nil, true},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			action := actions.AttachOwnDisks.For(message.Nodes(3))

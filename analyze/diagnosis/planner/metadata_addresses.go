@@ -1,12 +1,14 @@
 package planner
 
 import (
+	"cmp"
 	"slices"
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/message"
 	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -39,4 +41,12 @@ func (m *model) suspectMetadataAddresses(step *actions.Step) {
 	if definitionOf(step.Action).forbidsRestart != 0 {
 		step.Warning = step.Warning.Append(message.New("The only exception is a corrected metadata address."))
 	}
+}
+
+// varyRegisteredAddresses fills in the addresses of Args.Nodes.
+func varyRegisteredAddresses(_ *definition, model *model, args *message.Args) message.Message {
+	args.Text = wording.JoinOr(lists.Map(args.Nodes, func(id cluster.NodeID) string {
+		return cmp.Or(safeAddress(model.nodes(), id), "see `restate-lint describe --nodes`")
+	}))
+	return nil
 }

@@ -486,15 +486,6 @@ func TestSnapshotsCanCoverLogs_Decisions(t *testing.T) {
 	})
 }
 
-func TestOnlyMembersHaveRecords_Decisions(t *testing.T) {
-	emptied := afterStep(actions.AllowEmptyDisk, 5)
-	checkPrecondition(t, onlyMembersHaveRecords, message.Logs(0), "", []preconditionRow{
-		{"one of two members emptied", given.SealedOn(5, 1), emptied, sim.Yes},
-		{"the only member emptied", given.SealedOn(5), emptied, sim.No},
-		{"another node emptied", given.SealedOn(4), emptied, sim.Yes},
-	})
-}
-
 func TestTakenIDsAreUnreferenced_Decisions(t *testing.T) {
 	checkPrecondition(t, takenIDsAreUnreferenced, message.Nodes(3), actions.TrimLogs, []preconditionRow{
 		{"the member lost its role", given.LacksRole("log-server", 3), nil, sim.Yes},

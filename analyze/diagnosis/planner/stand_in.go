@@ -37,7 +37,7 @@ func standInProcedure(model *model, args message.Args) actions.List {
 // blockedSegments returns the placements in logs that have no write quorum, even with the nodes
 // restored. An empty list means all logs.
 func (m *model) blockedSegments(logs []cluster.LogID, restored ...cluster.NodeID) []health.LogPlacement {
-	segments := m.status.SegmentsWithoutWriteQuorum()
+	segments := m.segmentsWithoutWriteQuorum()
 	if len(segments) == 0 {
 		return nil
 	}

@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -65,7 +66,8 @@ func adviseRepeatingTrim(model *model, logs []cluster.LogID) message.Message {
 	case len(model.blockedSegments(logs)) > 0:
 		return message.New("Run the same command once more. The trim may fail, " +
 			"because some segments have no write quorum.")
-	case model.mayTrimLackFinding():
+	// A snapshot ends the finding about outdated segments, even if the trim deletes nothing.
+	case model.mayTrimLackFinding(), slices.Contains(model.endedRules, lint.RuleSegmentReplicationOutdated):
 		return message.New(repeatUntil + "`" + describeLogsCommand +
 			"` lists only the last segment of each trimmed log.")
 	case len(model.endedRules) > 0:

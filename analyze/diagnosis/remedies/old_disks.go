@@ -60,7 +60,7 @@ func soleHolders(facts *sim.ClusterEvidence, partition *durability.Partition) (i
 		if !lostEnough(*segment) {
 			continue
 		}
-		mustBeRead := partition.Log.IsOpen(i) || !hasActiveReplica(facts, partition)
+		mustBeRead := partition.Log.IsOpen(i) || !HasActiveReplica(facts, partition)
 		if mustBeRead && durability.MayHaveNoCopy(segment, facts.Durability.Members(segment)) {
 			ids = append(ids, absentAmong(facts, segment.Placement.Nodeset)...)
 		}
@@ -86,10 +86,12 @@ func awaitedAbsentNodes(facts *sim.ClusterEvidence, id cluster.PartitionID) []cl
 // records of its log may be only on absent nodes.
 func WaitsForAbsentNodes(facts *sim.ClusterEvidence, partition *durability.Partition) bool {
 	hasReplicas := len(facts.Capture.Live.ProcessorsOf(partition.ID)) > 0
-	return hasReplicas && !hasActiveReplica(facts, partition) && len(soleHolders(facts, partition)) > 0
+	return hasReplicas && !HasActiveReplica(facts, partition) && len(soleHolders(facts, partition)) > 0
 }
 
-func hasActiveReplica(facts *sim.ClusterEvidence, p *durability.Partition) bool {
+// HasActiveReplica reports whether a replica of p has finished its replay, and so has all records of
+// the sealed segments.
+func HasActiveReplica(facts *sim.ClusterEvidence, p *durability.Partition) bool {
 	return slices.ContainsFunc(facts.Capture.Live.ProcessorsOf(p.ID), func(r evidence.ProcessorStatus) bool {
 		return p.IsActiveOn(r.Node.ID)
 	})

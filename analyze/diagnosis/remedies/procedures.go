@@ -27,7 +27,7 @@ func StartActions(status *health.Status, ids ...cluster.NodeID) actions.List {
 
 // prepareStart returns those of the unresponsive nodes that can simply be started, and the actions
 // of nodes whose addresses answer for another cluster, that logged a fatal error, or whose processes
-// may be hung or running behind a network partition.
+// may be hung, or running behind a network partition or at another address.
 func prepareStart(status *health.Status, ids []cluster.NodeID) (exited []cluster.NodeID, list actions.List) {
 	facts := status.Evidence()
 	strayed := status.HeldByOtherCluster(ids)
@@ -36,6 +36,7 @@ func prepareStart(status *health.Status, ids []cluster.NodeID) (exited []cluster
 		node := facts.Node(id)
 		return node != nil && node.Running == sim.Unknown
 	})
+	unreached, exited := lists.Split(exited, func(id cluster.NodeID) bool { return isUnreachedVoter(status, id) })
 	timeouts := []evidence.FailureReason{evidence.TimedOut, evidence.CaptureTimedOut, evidence.Throttled}
 	possiblyHung := lists.Filter(exited, func(id cluster.NodeID) bool {
 		node := facts.Node(id)
@@ -50,7 +51,7 @@ func prepareStart(status *health.Status, ids []cluster.NodeID) (exited []cluster
 		actions.StopUnjoinedServer.UnlessEmpty(message.Nodes(displaced...)),
 		actions.KillHungProcess.UnlessEmpty(message.Nodes(possiblyHung...)),
 		actions.ProbeNodes.UnlessEmpty(message.Nodes(possiblyRunning...)),
-		actions.StartIfExited.UnlessEmpty(message.Nodes(possiblyRunning...)),
+		actions.StartIfExited.UnlessEmpty(message.Nodes(lists.SortedUnion(possiblyRunning, unreached)...)),
 	)
 }
 
@@ -95,6 +96,17 @@ func TakenAddressActions(status *health.Status, down *snapshots.Node) actions.Li
 	args := message.Nodes(down.ID)
 	if down.Lifecycle() == snapshots.Drained {
 		return actions.List{actions.ContinueRemoval.For(args)}
+	}
+	// Measured with Restate 1.8.1: a start at a free address did not bring the quorum back.
+	if isUnreachedVoter(status, down.ID) {
+		isRunning := func(n *sim.Node) bool { return status.IsUp(n.ID) }
+		return actions.List{{
+			Kind: actions.NoKnownRepair, Args: message.Nodes(status.Evidence().NodesWhere(isRunning)...),
+			Do: message.New("The metadata store waits for {} at the address of {}, "+
+				"and cannot register another address without a quorum.", down.ID, running.ID),
+			Warning: message.New("Do not restart a node that responds: it could not start again without a quorum."),
+			Risk:    actions.RiskRestart,
+		}}
 	}
 	list := actions.List{actions.IdentifyServer.For(args), actions.StartAtFreeAddress.For(args)}
 	if running.ID < down.ID { // a renamed server would have its first name back

@@ -40,3 +40,30 @@ func TestLogOutlook(t *testing.T) {
 		})
 	}
 }
+
+// N3 is down, so no new segment with one copy could be sealed. Only a log that is known to take no
+// writes has nothing to lose.
+func TestMayBlockSealsWith_Decisions(t *testing.T) {
+	type nodes = []cluster.NodeID
+	for name, row := range map[string]struct {
+		copies  uint8
+		nodeset nodes
+		want    bool
+	}{
+		"the log is writable":     {2, nodes{1, 2, 3}, true},
+		"its state is unknown":    {0, nodes{1, 2, 3}, true},
+		"it takes no writes":      {3, nodes{1, 2, 3}, false},
+		"it already has one copy": {1, nodes{1, 2, 3}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := testcapture.ReadFile(t, captureDir+"network/cut-one-node-1-whole.txtar")
+			tail := s.EffectiveMetadata().Logs.Get(0).Tail()
+			tail.Placement = new(*tail.Placement)
+			tail.Placement.Nodeset, tail.Placement.Replication = row.nodeset, cluster.Replication{Node: row.copies}
+			scenario := NewEvidence(s).Scenarios().Without(3)[0]
+			if got := scenario.MayBlockSealsWith(cluster.Replication{Node: 1}, []cluster.LogID{0}, nil); got != row.want {
+				t.Errorf("MayBlockSealsWith(one copy) = %t, want %t", got, row.want)
+			}
+		})
+	}
+}

@@ -205,10 +205,20 @@ func OpenSegment(replication cluster.Replication, nodeset ...int) Fact {
 	return segments(property, nodeset)
 }
 
+// GrownFrom gives the log a first segment whose only copy is on the node id, and then a segment for
+// each of nodesets, as Nodesets does.
+func GrownFrom(id int, nodesets ...[]int) Fact {
+	return chainOf(slices.Insert(nodesets, 0, []int{id}), func(i int) object { return object{"node": min(i+1, 2)} })
+}
+
 func segments(replication object, nodesets ...[]int) Fact {
+	return chainOf(nodesets, func(int) object { return replication })
+}
+
+func chainOf(nodesets [][]int, replicationOf func(index int) object) Fact {
 	var chain []any
 	for i, nodeset := range nodesets {
-		params := object{"loglet_id": i, "sequencer": "N1:1", "replication": replication, "nodeset": nodeset}
+		params := object{"loglet_id": i, "sequencer": "N1:1", "replication": replicationOf(i), "nodeset": nodeset}
 		segment := object{"index": i, "kind": "replicated", "params": string(encode(params))}
 		chain = append(chain, []any{1 + 100*i, segment})
 	}
@@ -375,6 +385,15 @@ func TrimPoint(lsn cluster.LSN) Fact {
 // Snapshot makes the leader report a snapshot at lsn.
 func Snapshot(lsn cluster.LSN) Fact {
 	return Capture(func(c *evidence.Capture) { c.Live.Processors[0].ArchivedLSN = lsn })
+}
+
+// Flushed sets the durable LSNs of the leader and of the follower.
+func Flushed(leader, follower cluster.LSN) Fact {
+	return Capture(func(c *evidence.Capture) {
+		for i, lsn := range []cluster.LSN{leader, follower} {
+			c.Live.Processors[i].DurableLSN, c.Live.Processors[i].ReportsDurableLSN = lsn, true
+		}
+	})
 }
 
 // ExternalStore moves the metadata to an external store.

@@ -22,7 +22,7 @@ var diskActions = []actions.Kind{
 var discardingActions = []actions.Kind{
 	actions.RecreateLostNode, actions.AllowEmptyDisk, actions.StartEmpty, actions.RemoveNodes,
 	actions.ReleaseNodeName, actions.RemoveDisabledNode, actions.RemoveReplacedNode, actions.MoveDataAside,
-	actions.MarkDataLoss,
+	actions.MarkDataLoss, actions.DropLostSegments,
 }
 
 // GivesUpDisk reports whether the cluster goes on without the disks of the step's nodes.
@@ -84,7 +84,7 @@ func hasRecords(status *health.Status, ids []cluster.NodeID, done []actions.Step
 				hasLog := len(step.Args.Logs) == 0 || slices.Contains(step.Args.Logs, log)
 				return step.Action == actions.TrimLogs && hasLog
 			}
-			if !slices.ContainsFunc(done, trims) {
+			if !slices.ContainsFunc(done, trims) && !(&replay{before: done}).dropped(log, []cluster.NodeID{id}) {
 				return true
 			}
 		}

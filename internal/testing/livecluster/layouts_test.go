@@ -49,7 +49,7 @@ const twoCopies = "default-replication = 2\n"
 // grow adds nodes until the cluster has size nodes, and sets a replication of 2. The first segments
 // stay where they are.
 func (op *operator) grow(size int) {
-	op.Add(slices.Repeat([]string{op.repository}, size-len(op.nodes))...)
+	op.Add(slices.Repeat([]string{op.node(1).settings}, size-len(op.nodes))...)
 	for _, id := range op.nodeIDs() {
 		op.awaitAlive(id)
 	}
@@ -121,10 +121,7 @@ func (op *operator) setOwnClusterAside(id int) {
 // as not run if the repair had no such start.
 func recreatesFirstNode(op *operator) {
 	repairsDirectly("node-dead")(op)
-	isEmptyStart := func(step recording.Step) bool { return step.Action == actions.RecreateLostNode }
-	if !slices.ContainsFunc(op.recording, func(e *recording.Entry) bool { return slices.ContainsFunc(e.Taken, isEmptyStart) }) {
-		op.t.Fatalf("the cluster recovered without %s", actions.RecreateLostNode)
-	}
+	op.requireTaken(actions.RecreateLostNode)
 }
 
 // retireFirstNode removes N1 as removable says, and leaves all other nodes running.

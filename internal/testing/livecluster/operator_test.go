@@ -233,7 +233,7 @@ func (op *operator) follow(question []string, expected recording.Expectation) (i
 }
 
 // manualState describes what the manual steps change: the processes with their supervision, volumes
-// and clocks, and the network.
+// and clocks, the network, and the files that a drop has saved.
 func (op *operator) manualState() (state string) {
 	for i, n := range op.nodes {
 		state += fmt.Sprintln(n.server.isSupervised(), n.isVolumeNew, n.clusterName, n.joining)
@@ -241,7 +241,7 @@ func (op *operator) manualState() (state string) {
 			state += fmt.Sprintln(n.process().Pid, n.clockSkew)
 		}
 	}
-	state += fmt.Sprintln(op.nextJoining)
+	state += fmt.Sprintln(op.nextJoining, op.savedFiles("*"))
 	if op.network != nil {
 		state += fmt.Sprint(op.network.filters)
 	}

@@ -619,6 +619,32 @@ var scenarios = []scenario{
 		op.detachDisk(1)
 		op.startOwnCluster(1)
 	}},
+	{name: "grown-crash-after-snapshot", start: startFirstNode, run: survivesCrash(actions.SnapshotReplicas), setUp: func(op *operator) {
+		op.growUntrimmed()
+		op.Kill(1)
+	}},
+	{name: "grown-crash-after-flush", start: startFirstNode, run: survivesCrash(actions.FlushReplicas), setUp: func(op *operator) {
+		op.dropRepository()
+		op.growUntrimmed()
+		op.Kill(1)
+	}},
+	{name: "grown-only-member-replaced", start: startFirstNode, run: dropsFirstSegments("node-dead"), setUp: func(op *operator) {
+		op.growUntrimmed()
+		op.loseNode(1)
+	}},
+	{
+		name: "grown-only-member-returns-empty", start: startFirstNode,
+		run: dropsFirstSegments("log-server-data-loss"), setUp: (*operator).returnFirstNodeEmpty,
+	},
+	{
+		name: "grown-only-member-runs-empty", start: startFirstNode,
+		run: dropsFirstSegments("log-server-data-loss"), setUp: (*operator).runFirstNodeEmpty,
+	},
+	{name: "grown-only-member-disabled", start: startFirstNode, run: dropsFirstSegments(""), setUp: (*operator).disableFirstNode},
+	{
+		name: "new-voter-with-wrong-address", start: startFirstNode,
+		run: repairsWith(actions.ListenAtRegisteredAddress), setUp: (*operator).addMisaddressedVoter,
+	},
 	{name: "only-metadata-server-replaced", start: startFirstControlNode, run: restartsWorkerAfterReplacement},
 
 	// Changes of replication.

@@ -42,8 +42,12 @@ func (op *operator) execute(step recording.Step) {
 		op.trimAgain(step)
 		op.trimAgain(step)
 		return
-	case step.Action == actions.DropSegments:
+	case step.Action == actions.DropSegments, step.Action == actions.DropLostSegments:
 		op.dropSegmentsOn(step.Nodes())
+		time.Sleep(15 * time.Second) // as the guide says, until the nodes have loaded the new chains
+		return
+	case step.Action == actions.FlushReplicas:
+		op.flushReplicas(step)
 		return
 	case step.Action == actions.AttachOwnDisks && op.node(step.Nodes()[0]).diskLost:
 		op.joinWithoutDisks(step)
@@ -245,6 +249,8 @@ func (op *operator) workAfterCommand(step recording.Step) bool {
 		op.synchronizeClocks()
 	case actions.RestoreMemberAddresses:
 		op.restoreFirstAddress()
+	case actions.ListenAtRegisteredAddress:
+		op.listenAtAdvertisedPorts(nodes)
 	case actions.ConfigurePeerAddresses:
 		op.listAllMetadataServers(op.nodeIDs())
 	case actions.FixMetadataAddresses:

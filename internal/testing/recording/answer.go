@@ -101,6 +101,7 @@ func (a *Answer) addCapture(result *diagnosis.ResultJSON) {
 	byID := make(map[int]Step)
 	for _, s := range result.Plan {
 		step := newStep(s)
+		step.CanWait = s.Stage == report.Later
 		byID[s.ID] = step
 		if s.Stage != report.Separate {
 			a.Steps = append(a.Steps, step)

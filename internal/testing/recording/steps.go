@@ -24,6 +24,8 @@ type Step struct {
 	Precondition string `json:"-"`
 	// PreconditionCommand shows whether the step applies. A recording does not keep it.
 	PreconditionCommand string `json:"-"`
+	// CanWait is true if only warnings need the step. A recording does not keep it.
+	CanWait bool `json:"-"`
 	// WasNeedless is true in a recording if the condition of a step did not hold, so that the
 	// operator did nothing. Such a step does not prove its action.
 	WasNeedless bool `json:"needless,omitempty"`
@@ -117,6 +119,9 @@ type Situation struct {
 	IsDiskLost bool `json:"disk_lost,omitempty"`
 	// Kept are the nodes that do not run, and whose old disks exist.
 	Kept []int `json:"kept,omitempty"`
+	// StayDown are the nodes that the operator does not start yet, although their disks exist. The
+	// steps that can wait are then left out too.
+	StayDown []int `json:"stay_down,omitempty"`
 	// Note is a rule whose findings the operator resolves even if they are only notes.
 	Note string `json:"note,omitempty"`
 	// IsUnprovisioned is true if the cluster has never been provisioned.
@@ -135,7 +140,7 @@ func (s Situation) Plan(a *Answer) (plan []Step) {
 		skipped = actions.DiskLost
 	}
 	for _, step := range steps {
-		if step.Branch == skipped || !s.applies(step) {
+		if step.Branch == skipped || !s.applies(step) || step.CanWait && len(s.StayDown) > 0 {
 			continue
 		}
 		plan = append(plan, step)
@@ -159,6 +164,8 @@ func (s Situation) applies(step Step) bool {
 	switch step.Action {
 	case actions.ProvisionCluster:
 		return s.IsUnprovisioned
+	case actions.StartNodes:
+		return !slices.ContainsFunc(step.Nodes(), func(id int) bool { return slices.Contains(s.StayDown, id) })
 	case actions.StartAtFreeAddress:
 		return hasOwnServer
 	case actions.RestoreNodeName, actions.RemoveLeftoverNode:

@@ -249,11 +249,12 @@
   says: [Check a full capture, any old disk of N3]
   never: [--trim-log]
 
-# The only member of the first segment of log 0 has lost its disk. An empty one does not allow a trim.
+# The only member of the first segment of log 0 has lost its disk. An export does not show whether it may be dropped.
 - run: check ../exports/storage-dataloss-1.7.12/3-data-loss-state
   edit: [{files: bifrost_config.json, replace: '(loglet_id\\":0,[^}]*node\\":)2([^[]*)\[[\d,]+\]', with: '${1}1${2}[3]'}]
   exit: [1]
-  says: ['Log 0 cannot be trimmed, because no empty server', 'any old disk of N3']
+  says: ['Check a full capture', 'any old disk of N3']
+  never: ['if-the-trim-is-stuck', 'storage-state provisioning']
 
 # The missing document might forbid the other steps, so it is fetched first.
 - run: check ../nodesets/local-log-moved.tar.gz

@@ -1,0 +1,103 @@
+package health
+
+import (
+	"slices"
+	"testing"
+
+	"restate-lint/internal/testing/given"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
+)
+
+// N5 is down, and the only member of a sealed segment that ends at LSN 100.
+func TestCannotReplay_Decisions(t *testing.T) {
+	grown := given.All(given.GrownFrom(5, []int{1, 2, 3}), given.Down(5), given.Flushed(0, 0))
+	replicas := func(edit func([]evidence.ProcessorStatus)) given.Fact {
+		return given.Capture(func(c *evidence.Capture) { edit(c.Live.Processors) })
+	}
+	type nodes = []cluster.NodeID
+	for _, row := range []struct {
+		name string
+		fact given.Fact
+		want nodes
+	}{
+		{"nothing is flushed", grown, nodes{5}},
+		{"the member runs", given.All(given.GrownFrom(5, []int{1, 2, 3}), given.Flushed(0, 0)), nil},
+		{"the leader has flushed the segment", given.All(grown, given.Flushed(100, 0)), nil},
+		{"the follower has flushed the segment", given.All(grown, given.Flushed(0, 100)), nil},
+		{"the flush lacks the last record", given.All(grown, given.Flushed(99, 0)), nodes{5}},
+		{"a snapshot exists, but no replica would load it", given.All(grown, given.Snapshot(100)), nodes{5}},
+		{"replicas below the trim point load a snapshot", given.All(grown, given.TrimPoint(50), given.Snapshot(100)), nil},
+		{"that snapshot lacks the last record", given.All(grown, given.TrimPoint(50), given.Snapshot(99)), nodes{5}},
+		{"that snapshot is not seen", given.All(grown, given.TrimPoint(50)), nil},
+		{"another member runs", given.All(grown, given.SealedOn(4, 5)), nil},
+		{"both members are down", given.All(grown, given.SealedOn(4, 5), given.Down(4)), nodes{4, 5}},
+		{"the member has lost its data", given.All(grown, given.Storage("data-loss", 5)), nil},
+		{"a row lacks the durable LSN",
+			given.All(grown, replicas(func(p []evidence.ProcessorStatus) { p[1].ReportsDurableLSN = false })), nil},
+		{"a running replica has no row",
+			given.All(grown, given.Capture(func(c *evidence.Capture) { c.Live.Processors = c.Live.Processors[:1] })), nil},
+		{"only metadata", given.All(given.GrownFrom(5, []int{1, 2, 3}), given.OnlyMetadata), nil},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			if got := Assess(given.Cluster(t, row.fact)).NodesWith(CannotReplay); !slices.Equal(got, row.want) {
+				t.Errorf("a crash needs the disks of %v, want %v", got, row.want)
+			}
+		})
+	}
+	t.Run("the failure is only assumed", func(t *testing.T) {
+		if Assess(given.Cluster(t, given.GrownFrom(5, []int{1, 2, 3}), given.Flushed(0, 0)), 5).Has(CannotReplay) {
+			t.Error("Has(CannotReplay) = true, want false")
+		}
+	})
+}
+
+// N4 and N5 are down, and members of the open segment.
+func TestCannotSeal_Decisions(t *testing.T) {
+	twoOfFour := given.All(given.Nodesets([]int{1, 2, 4, 5}), given.Down(4, 5))
+	type nodes = []cluster.NodeID
+	for _, row := range []struct {
+		name string
+		fact given.Fact
+		want nodes
+	}{
+		{"two of four with two copies", twoOfFour, nodes{4, 5}},
+		{"a snapshot exists", given.All(twoOfFour, given.Snapshot(900), given.Flushed(900, 900)), nodes{4, 5}},
+		{"one of four with two copies", given.All(given.Nodesets([]int{1, 2, 3, 5}), given.Down(4, 5)), nil},
+		{"one of three with one copy",
+			given.All(given.OpenSegment(cluster.Replication{Node: 1}, 1, 2, 5), given.Down(4, 5)), nodes{5}},
+		{"the partition does not serve", given.All(given.Nodesets([]int{1, 4, 5}), given.Down(4, 5)), nil},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			if got := Assess(given.Cluster(t, row.fact)).NodesWith(CannotSeal); !slices.Equal(got, row.want) {
+				t.Errorf("a seal needs the disks of %v, want %v", got, row.want)
+			}
+		})
+	}
+}
+
+// N3 to N5 are down, so the metadata store has no quorum.
+func TestVoterUnreached_Decisions(t *testing.T) {
+	isNew := given.All(given.Storage("provisioning", 5), given.Worker("provisioning", 5))
+	waits := given.All(isNew, given.Down(3, 4, 5))
+	for _, row := range []struct {
+		name string
+		fact given.Fact
+		want bool
+	}{
+		{"N5 has never started", waits, true},
+		{"it has no log server", given.All(waits, given.LacksRole("log-server", 5)), true},
+		{"it has no worker", given.All(waits, given.LacksRole("worker", 5)), true},
+		{"it has neither", given.All(waits, given.LacksRole("log-server", 5), given.LacksRole("worker", 5)), false},
+		{"its worker has run", given.All(waits, given.Worker("active", 5)), false},
+		{"its log server has run", given.All(waits, given.Storage("read-write", 5)), false},
+		{"it has no vote", given.All(waits, given.Metadata("standby", 5)), false},
+		{"the store has a quorum", given.All(isNew, given.Down(5)), false},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			if got := Assess(given.Cluster(t, row.fact)).Has(VoterUnreached); got != row.want {
+				t.Errorf("Has(VoterUnreached) = %t, want %t", got, row.want)
+			}
+		})
+	}
+}
