@@ -203,6 +203,6 @@ func (s *Snapshot) addUndecodableLogsGap() {
 	s.Gaps = append(s.Gaps, documents.Gap{
 		Key: d.Key(), Kind: d.Kind, Source: d.Source.Name, Cause: documents.Undecodable, IsMalformed: true,
 		Reason:  "segments of " + logs + " are malformed, or come from a later Restate release",
-		Located: first[0].Located, Flaw: first[0].Flaw,
+		Located: first[0].Located, Line: first[0].Line, Column: first[0].Column, Flaw: first[0].Flaw,
 	})
 }

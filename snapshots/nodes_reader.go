@@ -160,7 +160,7 @@ func (node *Node) decode(fields *text.Object) {
 	roles, areRolesRead := decodeRoles(listed)
 	node.Roles, node.hasNoRoles = roles, areRolesRead && len(roles) == 0 && coversAllRoles(listed)
 	node.decodeStates(fields)
-	node.markUnread(FieldRoles, !areRolesRead)
+	node.markUnread(FieldRoles, !areRolesRead || node.mayHaveRenamedRole())
 	if !areRolesRead && !fields.Get("log_server_config", "").Exists() { // only other roles may omit it
 		node.StorageState, node.Unread = "", node.Unread|FieldStorageState
 	}

@@ -114,13 +114,20 @@ func (s *Snapshot) findUnknownStates(kind documents.Kind, nodes *NodesConfigurat
 		RecordIfUnknown(s, kind, "storage state", id, node.StorageState, cluster.StorageStates)
 		RecordIfUnknown(s, kind, "worker state", id, node.WorkerState, cluster.WorkerStates)
 		RecordIfUnknown(s, kind, "metadata server state", id, node.MetadataServerState, cluster.MetadataServerStates)
-		if lists.All(cluster.Roles, node.HasRole) {
-			continue // a further role cannot be the new name of a known one
+		if !node.mayHaveRenamedRole() {
+			continue
 		}
 		for _, role := range node.Roles {
 			RecordIfUnknown(s, kind, "role", id, role, cluster.Roles)
 		}
 	}
+}
+
+// mayHaveRenamedRole reports whether the node lists an unknown role and lacks a known one. The
+// unknown role may then be another name for the missing one.
+func (node *Node) mayHaveRenamedRole() bool {
+	isListed := func(role cluster.Role) bool { return slices.Contains(node.Roles, role) }
+	return !lists.All(node.Roles, cluster.Role.Known) && !lists.All(cluster.Roles, isListed)
 }
 
 // findMemberWithoutState records a nodeset member for which the table nodes has no storage state.

@@ -87,7 +87,7 @@ func (d *PendingDocument) checkOutline() {
 	case d.ReadErr != nil:
 	case fields != nil && d.shape.first != nil: // naming the first mismatch would not help
 		d.WrongShape = &documents.Gap{
-			Key: d.Key(), Kind: d.Kind, Source: d.Source.Name, Reason: documents.ReasonOtherFormat,
+			Key: d.Key(), Kind: d.Kind, Source: d.Source.Name, Reason: documents.OtherFormatReason(d.HasNodesAndLogs()),
 			HasHint: true, IsMalformed: true,
 		}
 	case fields != nil || d.shape.first != nil:

@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/diagnosis/health"
@@ -97,7 +98,7 @@ func asksAboutHealth(selected []*lint.Rule, results []analyze.RuleResult) bool {
 }
 
 func (r *Result) faultToleranceOutcome() outcome.Outcome {
-	failed := outcome.Fail("the cluster does not meet --require-fault-tolerance")
+	failed := outcome.Fail("the cluster does not meet --require-fault-tolerance" + r.describeMissingRedundancy())
 	if forbidsRestartOfRunningNode(r.Prohibitions, r.Health) { // even if the tolerance is otherwise unknown
 		return failed
 	}
@@ -108,6 +109,19 @@ func (r *Result) faultToleranceOutcome() outcome.Outcome {
 		return outcome.Unchecked(outcome.Inconclusive, "the capture does not show the required fault tolerance")
 	}
 	return failed
+}
+
+// describeMissingRedundancy returns ". " and a sentence without a final period on the failure that
+// the cluster would not survive. It returns "" unless the verdict omits that, as it does for an
+// export.
+func (r *Result) describeMissingRedundancy() string {
+	kinds := []health.Kind{health.CriticalNodes, health.SingleNode, health.CriticalDomain, health.SoleCopies}
+	for _, c := range r.Health.Conditions {
+		if slices.Contains(kinds, c.Kind) && isOmittedBesideProblems(r.Health, c.Kind) {
+			return ". " + strings.TrimSuffix(c.Text.String(), ".")
+		}
+	}
+	return ""
 }
 
 // addOutcome adds the outcome of result, unless the verdict or the notice of a crash already states

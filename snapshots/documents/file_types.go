@@ -21,6 +21,9 @@ func IsSourceCode(name string) bool { return hasExtension(name, sourceExtensions
 // IsMarkup reports whether the file name has the extension of Markdown, HTML or a similar format.
 func IsMarkup(name string) bool { return hasExtension(name, markupExtensions) }
 
+// IsYAML reports whether the file name has an extension of YAML.
+func IsYAML(name string) bool { return hasExtension(name, []string{".yaml", ".yml"}) }
+
 func hasExtension(name string, extensions []string) bool {
 	return slices.Contains(extensions, strings.ToLower(path.Ext(name)))
 }

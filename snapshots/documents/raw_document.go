@@ -40,6 +40,12 @@ type RawDocument struct {
 	Gaps []Gap
 }
 
+// HasNodesAndLogs reports whether d, a single JSON object, has fields for both the nodes
+// configuration and the log metadata, as no export does.
+func (d *RawDocument) HasNodesAndLogs() bool {
+	return d.HasAnyField("nodes", string(NodesConfig)) && d.HasAnyField("logs", string(BifrostConfig))
+}
+
 // A ListReader may consume the scanner's next array, which is the value of the field name. If it
 // returns done == false, it must not have consumed anything.
 type ListReader func(scanner *text.Scanner, name string) (done bool, err error)

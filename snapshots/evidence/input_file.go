@@ -46,14 +46,18 @@ func explainUnrecognizedFile(file *inputFile) documents.Gap {
 		firstBytes := start[:min(len(start), 8)]
 		return file.newGap(
 			fmt.Sprintf("neither JSON nor a stored Restate value: the file starts with % x", firstBytes))
+	case documents.IsYAML(base) && resemblance(file.Source) == "":
+		return file.newGap(reasonUnrecognized + ". Metadata must be JSON. " + documents.ExampleHint).WithHint()
 	case kind == "" && path.Ext(base) != ".json":
 		if reason := resemblance(file.Source); reason != "" {
 			return file.newGap(reason).WithHint()
 		}
-		return file.newGap("not Restate metadata, restatectl output or a server configuration")
+		return file.newGap(reasonUnrecognized)
 	}
 	return file.newGap(reasonNotJSON)
 }
+
+const reasonUnrecognized = "not Restate metadata, restatectl output or a server configuration"
 
 // ReasonUTF16 is the reason of a gap for a file in UTF-16.
 const ReasonUTF16 = "encoded as UTF-16, as PowerShell writes by default: save the file as UTF-8"
@@ -140,6 +144,8 @@ type inputFile struct {
 	valueCount int // JSON values other than rows
 	// hasNull, hasEmptyArray and hasOtherJSON are set for JSON values that are not documents.
 	hasNull, hasEmptyArray, hasOtherJSON bool
+	// hasNodesAndLogs is set if one JSON object seems to combine the two documents of an export.
+	hasNodesAndLogs bool
 	// rejection is why the first JSON value that may have been meant as a document is none.
 	rejection *documents.Gap
 	// malformedExport is the first rejection of a value that resembles an export.

@@ -133,6 +133,7 @@ func (r *Reader) readValue(file *inputFile, results *resultReader) (recognized b
 // readDocument is readValue for an object that is neither a row nor a status dump.
 func (r *Reader) readDocument(file *inputFile, source *text.Source) (recognized bool, err error) {
 	document := snapshots.ReadDocument(&r.scanner, source, file.key)
+	file.hasNodesAndLogs = file.hasNodesAndLogs || document.HasNodesAndLogs()
 	recognized = r.addIfDocument(file, document)
 	isMeantAsJSON := len(document.SeenFields) > 0 || path.Ext(string(file.Name)) == ".json"
 	if !recognized && isMeantAsJSON {

@@ -69,7 +69,7 @@ func TestRead_NeverOpensSpecialFiles(t *testing.T) {
 // it as a prefix. If the capture has another name, the error names the file.
 func TestRead_SingleFileErrorOmitsFileName(t *testing.T) {
 	for file, test := range map[string]struct{ content, wantReason string }{
-		"package.json": {`{"name":"x"}`, documents.ReasonOtherFormat},
+		"package.json": {`{"name":"x"}`, documents.OtherFormatReason(false)},
 		"brace.json":   {"{7:8}", "line 1, column 2: not valid JSON: not a field name. Correct the JSON. Or " + snapshots.ExportHint},
 		"cut":          {`{"version":`, "truncated in the middle of a value" + exportHintOfRead},
 		"nodes_config.json": {

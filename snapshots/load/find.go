@@ -6,6 +6,7 @@ import (
 	"io"
 	"io/fs"
 	"path"
+	"slices"
 	"strings"
 
 	multierror "github.com/hashicorp/go-multierror"
@@ -13,6 +14,7 @@ import (
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 )
 
 // A Loader holds the options for finding and reading captures. The zero value is ready to use.
@@ -177,16 +179,18 @@ func (f *finder) searchDir(loc location, recursive bool) (err error) {
 
 // noCaptureError explains why the search found nothing, or suggests what to do instead.
 func (s *search) noCaptureError() error {
+	err := &PathError{Err: errNoDocument, Hint: snapshots.ExportHint, IsEmpty: s.root.damage == nil}
+	mayBeHandwritten := func(f *file) bool { return path.Ext(f.path) == ".json" || documents.IsYAML(f.path) }
 	switch {
 	case len(s.withRole(s.root.files, roleLog)) > 0:
-		return &PathError{
-			Err:  errors.New("contains server logs but no capture"),
-			Hint: "try restate-lint timeline " + QuoteArg(s.root.displayPath),
-		}
+		err.Err = errors.New("contains server logs but no capture")
+		err.Hint = "try restate-lint timeline " + QuoteArg(s.root.displayPath)
 	case s.root.damage != nil:
 		return fmt.Errorf("%w: %w", errNoDocument, s.root.damage)
+	case slices.ContainsFunc(s.freeFiles(s.root), mayBeHandwritten):
+		err.Hint += ". " + documents.ExampleHint
 	}
-	return &PathError{Err: errNoDocument, Hint: snapshots.ExportHint}
+	return err
 }
 
 // onlyCapture returns the capture among found that the root of the search stands for, with a gap

@@ -70,7 +70,7 @@ func TestFind_RecognizesDocuments(t *testing.T) {
 		"the name of an optional document is not enough": {
 			files:      fileTree{"c/rule_book.json": ""},
 			args:       "c",
-			wantErrors: []string{"c: contains no Restate metadata" + exportHintOfFind},
+			wantErrors: []string{"c: contains no Restate metadata" + exportHintOfFind + exampleHint},
 		},
 		"prose that quotes a document is not a document": {
 			files: fileTree{
@@ -126,7 +126,7 @@ func TestFind_GroupsFilesIntoCaptures(t *testing.T) {
 			},
 			args:         "c c/0",
 			wantCaptures: []string{"c: 0/latest.json"},
-			wantErrors:   []string{"c/0: contains no Restate metadata" + exportHintOfFind},
+			wantErrors:   []string{"c/0: contains no Restate metadata" + exportHintOfFind + exampleHint},
 		},
 		"a parent directory of captures is not a capture": {
 			files:      fileTree{"c/a/b/nodes_config.json": smallNodes},

@@ -25,6 +25,9 @@ type PathError struct {
 	// Hint suggests an argument to use instead, and may be empty. It repeats paths as the user gave
 	// them, so it must not appear in reports.
 	Hint string
+	// IsEmpty is true if Path is a directory or an archive that was read without errors, and in
+	// which the search found no capture.
+	IsEmpty bool
 }
 
 // Error returns the sanitized path, the reason and the hint, separated by colons.

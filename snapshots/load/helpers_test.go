@@ -166,6 +166,9 @@ func sourceGaps(s *evidence.Capture) (gaps []string) {
 	return gaps
 }
 
+// exampleHint follows exportHintOfFind for a directory with JSON or YAML files.
+const exampleHint = ". " + documents.ExampleHint
+
 // The forms in which snapshots.ExportHint ends an error of Find and of Read.
 var (
 	exportHintOfFind = ": " + snapshots.ExportHint

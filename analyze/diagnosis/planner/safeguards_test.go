@@ -4,12 +4,51 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/internal/testing/given"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 )
+
+// The removed N5 is a member of a sealed segment. In the first row, nodes_config is a damaged
+// export.
+func TestBesideSafeguards_Decisions(t *testing.T) {
+	var (
+		all     = given.All
+		removed = all(given.SealedOn(1, 2, 5), given.Removed(5))
+		damaged = given.Location(".zone", 2)
+		export  = given.OnlyMetadata
+	)
+	untilRepaired := func(kind documents.Kind) actions.Action {
+		action := unrepairable()
+		action.Args.Document = kind
+		return action
+	}
+	ofNodes := untilRepaired(documents.NodesConfig)
+	for _, row := range []struct {
+		name     string
+		fact     given.Fact
+		advice   actions.Action
+		isStated bool
+	}{
+		{"both bans end with an intact export", all(removed, damaged, export), ofNodes, false},
+		{"no member is absent", all(damaged, export), ofNodes, true},
+		{"the store itself is corrupt", all(removed, damaged), ofNodes, true},
+		{"another document is corrupt", all(removed, damaged, export), untilRepaired(documents.PartitionTable), true},
+		{"the ban has another cause", all(removed, damaged, export), unrepairable(), true},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			status := health.Assess(given.Cluster(t, row.fact))
+			text := BesideSafeguards(status, FindProhibitions(status, actions.List{row.advice})).String()
+			if got := strings.Contains(text, "Do not restart any node"); got != row.isStated {
+				t.Errorf("BesideSafeguards() = %q; it forbids restarts: %t, want %t", text, got, row.isStated)
+			}
+		})
+	}
+}
 
 // The open segment is on N1, N2 and N3, and N1 is its sequencer.
 func TestSafeguards_Decisions(t *testing.T) {

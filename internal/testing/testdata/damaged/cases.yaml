@@ -126,7 +126,7 @@
 - run: check --rule nodeset-* ../../../../snapshots/examples/removed-node/before
   edit: &swap [{files: bifrost_config.json, replace: '(?s)("chain": \[)(.*?\}\s*\]),(.*?\}\s*\])', with: '$1$3,$2'}]
   exit: [3]
-  says: ['it is listed after segment']
+  says: ['its index \d+ is below the previous index']
 - run: check --rule nodeset-* ../../../../snapshots/examples/removed-node/after
   edit: *swap
   exit: [3]
@@ -170,7 +170,8 @@
 - run: check ../../../../snapshots/examples/removed-node/before
   edit: [{files: bifrost_config.json, replace: '"params": "', with: '"params": "v2:'}]
   exit: [3]
-  says: ['bifrost_config.json:\d+:\d+: "params" is', 'get -k bifrost_config', 'Do not restart any node']
+  says: ['bifrost_config.json:\d+:\d+: "params" is', 'get -k bifrost_config', 'Do not restart any node',
+    'bifrost_config.json is unreadable at \d+:\d+\.']
   never: ['corrupt', 'damaged']
 
 # A missing key says nothing about the store.
@@ -184,7 +185,7 @@
 - run: check ../../../../snapshots/examples/removed-node/after
   edit: *swap
   exit: [3]
-  says: ['loglet 0_0', 'Do not restart any node']
+  says: ['loglet 0_0', 'do not start, stop or restart any node']
   never: ['(?m)log \d+, segment \d+\s*$']
   json:
     'captures.0.findings.#.rule': [metadata-corrupt, nodeset-removed-node]
@@ -288,3 +289,42 @@
   edit: [{files: nodes_config.json, replace: '"read-write"', with: '5'}]
   exit: [3]
   json: {nodes.0.verdict: unknown}
+
+# A role is misspelled. An unknown value may mean anything, so it proves no outage. A missing role does.
+- run: check ../../../../snapshots/examples/minimal
+  edit:
+    - &intact {files: bifrost_config.json, replace: '1,2,3', with: '1,2'}
+    - {files: nodes_config.json, replace: '"log-server"', with: '"log_server"'}
+  exit: [3]
+  says: ['log_server', 'nodes_config.json has an unknown value at 4:64\.']
+  never: [OUTAGE]
+  json:
+    'captures.0.findings.#(severity=="error")#|#': 0
+- run: check ../../../../snapshots/examples/minimal
+  edit: [*intact, {files: nodes_config.json, replace: ', "log-server"', with: ''}]
+  exit: [1]
+  json:
+    captures.0.health.service: outage
+
+# An export shows that the cluster lacks redundancy. Its verdict omits that, so the outcome says it.
+- run: check --require-fault-tolerance ../../../../snapshots/examples/minimal
+  edit: [*intact]
+  exit: [1]
+  says: ['FAILED: .* Losing any node would cause an outage']
+
+# Beside a removed member, one sentence forbids restarts until the export is intact, whichever file is damaged.
+- run: check ../../../../snapshots/examples/minimal
+  edit: [{files: nodes_config.json, replace: '\[1, 1\]', with: '[1, 0]'}]
+  exit: [3]
+  says: ['do not start, stop or restart any node', 'nodes_config.json is damaged at 3:53\.']
+  never: ['Meanwhile: Do not restart']
+- run: check ../../../../snapshots/examples/minimal
+  edit: [{files: bifrost_config.json, replace: 'N1:1', with: 'N1'}]
+  exit: [3]
+  says: ['do not start, stop or restart any node', 'bifrost_config.json is damaged at 3:37\.']
+  never: ['Meanwhile: Do not restart']
+# Without an absent member there is no wider ban, so that on restarts stays.
+- run: check ../../../../snapshots/examples/minimal
+  edit: [{files: nodes_config.json, replace: '"Tombstone"', with: '"tombstone"'}]
+  exit: [3]
+  says: ['Meanwhile: Do not restart any node']
