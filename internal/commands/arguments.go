@@ -219,7 +219,7 @@ func looksLikeFlag(argument string) bool {
 // that have the latter but not the former.
 var flagSynonyms = map[string]string{
 	"out": "output", "silent": "quiet", "verbose": "all", "exclude": "skip",
-	"golden": "dir", "goldens": "dir",
+	"disable": "skip", "ignore": "skip", "golden": "dir", "goldens": "dir",
 }
 
 // goldenWords are parts of the flags and commands with which other tools compare and update golden
@@ -243,6 +243,10 @@ func unknownFlagError(command *cli.Command, path []string, word string) error {
 		suggestion = "; put -- before a file name that starts with -"
 	case findFlag(command, synonym) != nil:
 		suggestion = "; did you mean --" + synonym + "?"
+	case name == "address":
+		suggestion = "; to read a running cluster, first run: " + Name + " capture --address URL | sh > NEW-CAPTURE"
+	case name == "u": // short for --update in other tools
+		suggestion = goldenHint("update")
 	case goldenHint(name) != "":
 		suggestion = goldenHint(name)
 	default: // cli.SuggestFlag always returns a flag, so check that it is similar
@@ -257,7 +261,7 @@ func unknownFlagError(command *cli.Command, path []string, word string) error {
 // commandSynonyms maps command names that are common in other tools to the command to suggest.
 var commandSynonyms = map[string]string{
 	"status": "check", "lint": "check", "health": "check", "doctor": "check", "nodes": "describe", "show": "describe",
-	"analyze": "check", "analyse": "check", "validate": "check", "verify": "check",
+	"analyze": "check", "analyse": "check", "validate": "check", "verify": "check", "run": "check",
 	"compare": "diff", "history": "timeline", "logs": "timeline",
 	"update": "accept",
 }

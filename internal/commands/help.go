@@ -15,6 +15,12 @@ import (
 //go:embed help
 var helpFiles embed.FS
 
+// exportExample replaces the line "{export}" in a help text. It is in a Markdown file because a
+// search takes a text file with these documents for a capture, and documentation for none.
+//
+//go:embed help/check-export.md
+var exportExample string
+
 // helpTemplate is the urfave/cli template for the help of the program and of every command.
 //
 //go:embed help/template
@@ -40,7 +46,7 @@ func init() {
 func loadHelp(fullName string, spec commandSpec) (usage, text string) {
 	topic := strings.ReplaceAll(strings.TrimPrefix(fullName, Name+" "), " ", "-")
 	file, _ := helpFiles.ReadFile("help/" + topic + ".txt") // a test checks that the file exists
-	usage, text, _ = strings.Cut(string(file), "\n")
+	usage, text, _ = strings.Cut(strings.Replace(string(file), "{export}\n", exportExample, 1), "\n")
 	if spec.subcommands != nil {
 		fullName += " COMMAND"
 	} else if spec.flags != nil {
