@@ -228,12 +228,3 @@ func absolutePath(path string) string {
 	}
 	return path
 }
-
-// captureDir returns the directory that contains the files of a capture. For a capture in an
-// archive, it returns the capture's path.
-func captureDir(capture load.CaptureRef) string {
-	if len(capture.Files) == 1 && filepath.Base(capture.Path) == capture.Files[0] {
-		return filepath.Dir(capture.Path)
-	}
-	return capture.Path
-}

@@ -69,7 +69,7 @@ func (inv *invocation) locate(capture load.CaptureRef) (at analyze.Location) {
 		return at
 	}
 	at.Origin = inv.roots.originOf(capture)
-	place := pathOnDisk(captureDir(capture))
+	place := pathOnDisk(capture.Dir())
 	if place == "" {
 		return at
 	}

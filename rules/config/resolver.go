@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/text"
 )
 
 // A Resolver selects the configuration file of each capture, and reads each file once. The zero
@@ -117,10 +118,28 @@ func (r *Resolver) suppressorOf(path string) (_ *Suppressor, err error) {
 	return suppressor, nil
 }
 
-// Remarks returns the Suppressor.Remarks of all files that Resolve has read, sorted.
+// BundledNotice returns a warning if the search has found the file of resolved in the directory of
+// capture, so that it may come from an untrusted party. Otherwise it returns nil. remedy is how the
+// user can ignore that file, such as "Use --no-config".
+func (r *Resolver) BundledNotice(resolved Resolution, capture load.CaptureRef, remedy string) *analyze.ConfigNotice {
+	isOneDirectory := capture.Path != "" && capture.Parts == nil
+	if r.Path != "" || !isOneDirectory || resolved.Path != filepath.Join(capture.Path, FileName) {
+		return nil
+	}
+	notice := analyze.NewConfigNotice(analyze.BundledWithCapture, resolved.File.Name)
+	notice.Message = "is part of the capture " + text.Untrusted(capture.Name).String() +
+		" and can hide its findings. " + remedy + " if you do not trust the capture"
+	return &notice
+}
+
+// Remarks returns the Suppressor.Remarks of all files that Resolve has read, sorted. Each has the
+// path of its file, and not only the base name, so they are for messages and not for reports.
 func (r *Resolver) Remarks() (remarks []analyze.ConfigNotice) {
 	for _, suppressor := range r.suppressors {
-		remarks = append(remarks, suppressor.Remarks()...)
+		for _, remark := range suppressor.Remarks() {
+			remark.File = suppressor.file.Name
+			remarks = append(remarks, remark)
+		}
 	}
 	return analyze.SortConfigNotices(remarks)
 }
