@@ -3,7 +3,9 @@ package lookup
 import (
 	"fmt"
 	"iter"
+	"path"
 	"slices"
+	"strings"
 	"time"
 
 	"restate-lint/golden"
@@ -57,18 +59,23 @@ func (s *Search) Orphans(compared []*golden.Comparison, remedy *Remedy) Orphans 
 		// name without a comparison.
 		heirs, err := s.capturesOfSameCluster(name, compared, redactions)
 		hasRemedy := func(capture string) bool { return remedy != nil && slices.Contains(remedy.Captures, capture) }
+		place := path.Join(s.root, name)
+		skippedAbove := lists.Filter(s.skipped, func(dir string) bool { return contains(dir, place) })
 		switch {
 		case isCandidate, slices.ContainsFunc(heirs, hasRemedy):
 		case err != nil:
 			orphans.unreadable = append(orphans.unreadable, err)
 			orphans.Advice = append(orphans.Advice, fmt.Sprintf("%v is never pruned: it may be a baseline, "+
 				"and cannot be read.\nMake it readable and check again, or delete it by hand.", s.displayFile(name)))
-		case len(heirs) > 0 && !s.IsRootImplied: // or else its capture may lie in another directory
+		// Under an implied root, the capture may lie in another directory. In a skipped directory,
+		// it may have a new name that the search has not seen.
+		case len(heirs) > 0 && !s.IsRootImplied && len(skippedAbove) == 0:
 			orphans.Advice = append(orphans.Advice, s.adviseOnBaseline(name, heirs))
 		case len(s.skipped) > 0:
 			orphans.Advice = append(orphans.Advice, fmt.Sprintf("%v is not pruned: its capture may have moved to %v,\n"+
-				"which is not searched. Name that directory too and check again, or delete the file by hand.",
-				s.displayFile(name), display(s.skipped[0])))
+				"which is not searched. Name that directory too and check again.\n"+
+				"If the capture was deleted, delete the file by hand:\n  %s",
+				s.displayFile(name), display(slices.Concat(skippedAbove, s.skipped)[0]), s.RemoveCommand(name)))
 		default:
 			orphans.Obsolete = append(orphans.Obsolete, name)
 		}
@@ -100,9 +107,15 @@ func (s *Search) adviseOnBaseline(name string, captures []string) string {
 	}
 	return fmt.Sprintf("%v is never pruned:\nit may be the baseline of %v%s.\n"+
 		"If %s was renamed, replace its golden file like this, and check again:\n  cp %s %s\n"+
-		"Then, or if nothing was renamed, delete the old file by hand.",
+		"Then, or if nothing was renamed, delete the old file by hand:\n  %s",
 		s.displayFile(name), text.Untrusted(captures[0]), others,
-		wording.Plural(len(captures), "that capture", "one of them"), wording.ShellQuotePath(s.Store.Path(name)), target)
+		wording.Plural(len(captures), "that capture", "one of them"), wording.ShellQuotePath(s.Store.Path(name)), target,
+		s.RemoveCommand(name))
+}
+
+// RemoveCommand returns the shell command that deletes the named golden files.
+func (s *Search) RemoveCommand(names ...string) string {
+	return "rm " + strings.Join(lists.Map(lists.Map(names, s.Store.Path), wording.ShellQuotePath), " ")
 }
 
 // Prune deletes the obsolete files, and those of dated captures that a later capture of the run

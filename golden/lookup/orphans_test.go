@@ -41,6 +41,13 @@ func TestPrune_Decisions(t *testing.T) {
 			clusters{"a-2026-12-01": "x", "a-2026-12-02": "x"}, clusters{"a-2026-12-03": "x"}, "",
 			[]string{"a-2026-12-01"}, 0,
 		},
+		"a superseded file may be the baseline of another capture": {
+			clusters{"a-2026-12-01": "x", "a-2026-12-02": "x"}, clusters{"a-2026-12-03": "x", "b-2026-12-01": "x"}, "",
+			nil, 0,
+		},
+		"renamed and accepted, and the old file predates a redaction": {
+			clusters{"a": "secret", "b": "[name]"}, clusters{"b": "secret"}, "", nil, 1,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			root := t.TempDir()
@@ -55,9 +62,17 @@ func TestPrune_Decisions(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
+			const redaction = "redactions:\n  - {match: secret, placeholder: '[name]', reason: internal}\n"
+			if err := os.WriteFile(filepath.Join(store.Dir, "redactions.yaml"), []byte(redaction), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			redactions, err := store.ReadRedactions()
+			if err != nil {
+				t.Fatal(err)
+			}
 			stored, _ := store.List()
 			search := &Search{Mirror: Mirror{Store: store}, root: filepath.ToSlash(root), searched: []string{"."}, stored: stored}
-			compare := func(report *golden.Golden) *golden.Comparison { return store.Compare(report, nil) }
+			compare := func(report *golden.Golden) *golden.Comparison { return store.Compare(report, redactions) }
 			compared := lists.Map(reportsOf(test.captured), compare)
 			orphans := search.Orphans(compared, search.FindRemedy(compared, func(_, _ string) string { return "" }))
 			for _, err := range orphans.Prune() {
