@@ -151,9 +151,9 @@ func (e *ClusterEvidence) markLossyNodes() {
 	}
 }
 
-// commonSourceOfDrops returns the index of the node whose connections to several peers closed, if
-// no connection between two other nodes did. Otherwise it returns -1. Blaming that node clears its
-// peers, so it also returns -1 if no samples or reads would reveal a fault of those peers.
+// commonSourceOfDrops returns the index of the node whose connections to several running peers
+// closed, if no connection between two other nodes did. Otherwise it returns -1. Blaming that node
+// clears its peers, so it also returns -1 if no samples or reads would reveal a fault of those peers.
 func (e *ClusterEvidence) commonSourceOfDrops() int {
 	if e.Capture.Progress == nil {
 		return -1
@@ -162,6 +162,9 @@ func (e *ClusterEvidence) commonSourceOfDrops() int {
 	involved := make([]int, len(e.NodeStates))
 	total := 0
 	for target, signals := range e.observed.nodes {
+		if !e.NodeStates[target].isSettled() {
+			continue // a proxy accepts connections for a node that is down, and then closes them
+		}
 		for _, source := range signals.droppedConnectionsFrom {
 			opened[source]++
 			involved[source]++

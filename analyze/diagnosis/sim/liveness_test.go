@@ -146,3 +146,31 @@ func TestShowsClockOffset_Decisions(t *testing.T) {
 		})
 	}
 }
+
+// The connections of N1 to both its peers closed before a response. That is a fault of N1 only if
+// both peers were there to respond.
+func TestCommonSourceOfDrops_Decisions(t *testing.T) {
+	for name, test := range map[string]struct {
+		change func(peer *Node)
+		want   int
+	}{
+		"both peers run":            {func(*Node) {}, 0},
+		"a peer is down":            {func(peer *Node) { peer.Running = No }, -1},
+		"a peer is unresponsive":    {func(peer *Node) { peer.Running = Unknown }, -1},
+		"a peer has just restarted": {func(peer *Node) { peer.recentlyStarted = true }, -1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e := NewEvidence(testcapture.ReadFile(t, captureDir+"progress/reads-time-out.txtar"))
+			for i := range e.NodeStates {
+				e.NodeStates[i].Running, e.NodeStates[i].recentlyStarted = Yes, false
+				e.observed.nodes[i].droppedConnectionsFrom = nil
+			}
+			e.observed.nodes[1].droppedConnectionsFrom = []int{0}
+			e.observed.nodes[2].droppedConnectionsFrom = []int{0}
+			test.change(&e.NodeStates[2])
+			if got := e.commonSourceOfDrops(); got != test.want {
+				t.Errorf("commonSourceOfDrops() = %d, want %d", got, test.want)
+			}
+		})
+	}
+}
