@@ -8,12 +8,14 @@ import (
 )
 
 func TestSnapshotUnusable_DistinguishesFailedReadFromFailedWrite(t *testing.T) {
-	for kind, want := range map[serverlog.Kind]string{
-		serverlog.SnapshotFailed: "cannot write", serverlog.RepositoryUnreadable: "cannot read",
+	for want, failure := range map[string]serverlog.Message{
+		"cannot write":  {Kind: serverlog.SnapshotFailed, Reason: "access to the object store is denied"},
+		"cannot create": {Kind: serverlog.SnapshotFailed}, // an unknown cause may be on the node
+		"cannot read":   {Kind: serverlog.RepositoryUnreadable},
 	} {
 		t.Run(want, func(t *testing.T) {
 			findings := ruletest.FindingsWithChange(t, SnapshotUnusable, "partition-not-working/all-work",
-				logged(serverlog.Message{Kind: kind}))
+				logged(failure))
 			finding := onlyFinding(t, findings)
 			if !ruletest.HasText(findings, want) {
 				t.Errorf("the finding lacks %q:\n%s", want, ruletest.FindingText(finding))

@@ -3,6 +3,7 @@ package serverlog
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"restate-lint/snapshots/cluster"
@@ -138,5 +139,30 @@ func TestMembersWithoutQuorum_ServerDoesNotWaitForItself(t *testing.T) {
 	got := MembersWithoutQuorum([]*Log{{Processes: []*Process{former, waiting}}})
 	if want := []Member{{ID: 1}, {ID: 2, Name: "n1", IsWaiting: true}}; !slices.Equal(got, want) {
 		t.Errorf("MembersWithoutQuorum() = %v, want %v", got, want)
+	}
+}
+
+func TestUnresolvedErrors_ReportsFailingSnapshotsWhateverTheCause(t *testing.T) {
+	const (
+		rejected  = "Create snapshot failed: PUT http://host/latest.json: 412 Precondition Failed partition_id=0"
+		causeless = "Create snapshot failed partition_id=0"
+		succeeded = "Got partition snapshot latest_snapshot_lsn=7 partition_id=0"
+	)
+	for name, test := range map[string]struct{ messages, wantQuotes []string }{
+		"an unlisted cause":  {[]string{rejected, rejected, rejected}, []string{"412 Precondition Failed"}},
+		"no cause":           {[]string{causeless, causeless, causeless}, []string{""}},
+		"only two failures":  {[]string{rejected, rejected}, nil},
+		"a success since":    {[]string{rejected, rejected, rejected, succeeded}, nil},
+		"no failure of late": {append([]string{rejected, rejected, rejected}, slices.Repeat([]string{"idle"}, 40)...), nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var got []string
+			for _, logged := range UnresolvedErrors(readMerged(t, logOf(test.messages...))) {
+				got = append(got, strings.TrimPrefix(logged.Quote, "PUT http://…: "))
+			}
+			if !slices.Equal(got, test.wantQuotes) {
+				t.Errorf("UnresolvedErrors() quotes %q, want %q", got, test.wantQuotes)
+			}
+		})
 	}
 }

@@ -1,6 +1,9 @@
 package serverlog
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 // The phrases are those of Restate 1.7.12 and 1.8.1, and of the libraries in them.
 func TestLookupReason_IsAsSpecificAsTheMessage(t *testing.T) {
@@ -40,5 +43,39 @@ func TestLookupReason_IsAsSpecificAsTheMessage(t *testing.T) {
 		if got := lookupReason(message); got != want {
 			t.Errorf("lookupReason(%q) = %q, want %q", message, got, want)
 		}
+	}
+}
+
+func TestQuoteError_ReachesTheCauseAndOmitsSecrets(t *testing.T) {
+	const denied = "403 Forbidden: "
+	for name, test := range map[string]struct{ message, want string }{
+		"a URL":             {"GET https://host/key?sig=secret: timed out", "GET https://…: timed out"},
+		"a URL in brackets": {"[http://[::1]:5122/] 502 Bad Gateway", "[http://…] 502 Bad Gateway"},
+		"a mistyped password": {
+			`cannot parse s3://user:se "cr) et@host/bucket as a URL`, "cannot parse s3://… as a URL",
+		},
+		"XML with a code": {
+			denied + "<?xml version=\"1.0\"?>\n<Error>\n<Code>Expired</Code><Key>secret</Key></Error>",
+			denied + "Expired",
+		},
+		"XML without a declaration":            {denied + "<Error><Code>Expired</Code><Key>secret</Key>", denied + "Expired"},
+		"HTML":                                 {"502 Bad Gateway: <html><body>secret", "502 Bad Gateway"},
+		"a quoted value":                       {`no file Path { raw: "secret" }: not found`, "no file Path { raw: … }: not found"},
+		"a quoted cause":                       {`code: 14, message: "no route"`, "code: 14, message: 'no route'"},
+		"a quoted cause in JSON":               {`code: 14, message: \"no route\"","token":"secret"}`, "code: 14, message: 'no route'"},
+		"a JSON string that ends with a space": {`no route ","token":"secret"}`, "no route"},
+		"the fields of the compact format":     {`no route token="secret"`, "no route"},
+		"two spaces before the cause":          {"10 retries  - no route", "10 retries  - no route"},
+		"a terminal escape":                    {"no\x1b[2J route", "no[2J route"},
+		"a long chain of errors": {
+			strings.Repeat("wrapper: ", 40) + "no route",
+			strings.Repeat("wrapper: ", 5) + "… " + strings.Repeat("wrapper: ", 10) + "no route",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got := quoteError(test.message, test.message); got != test.want {
+				t.Errorf("quoteError(%q) = %q, want %q", test.message, got, test.want)
+			}
+		})
 	}
 }

@@ -68,6 +68,7 @@ func diffLogs(want, got *Log) string {
 		return equal[pair]
 	}
 	return cmp.Diff(withoutPositions(want), withoutPositions(got), cmp.AllowUnexported(Log{}),
+		cmpopts.IgnoreFields(Message{}, "rawError"), // has the syntax of the log format
 		cmp.Comparer(sameProcess), cmp.Comparer(slices.Equal[[]Time]))
 }
 
@@ -262,7 +263,8 @@ func TestRead_CollapsesRepeatedMessages(t *testing.T) {
 		Duration: 1005 * Millisecond,
 		Nodes:    []cluster.NodeID{2},
 	}
-	if diff := cmp.Diff(want, got, cmpopts.IgnoreFields(want, "Time", "Process", "Source", "Offset")); diff != "" {
+	ignored := cmpopts.IgnoreFields(want, "Time", "Process", "Source", "Offset", "rawError")
+	if diff := cmp.Diff(want, got, ignored); diff != "" {
 		t.Errorf("collapsed message mismatch (-want +got):\n%s", diff)
 	}
 }

@@ -173,7 +173,10 @@ func (r record) decodeCause(message *Message) {
 		cause := cmp.Or(r.valueAfter(" failed with: "), r.valueAfter("error"))
 		message.Reason = cmp.Or(lookupReason(string(r)), extractReason(cause))
 		message.Quote = quoteError(string(r), cause)
-	case SnapshotFailed, SnapshotRequestFailed:
+	case SnapshotFailed:
+		message.Reason = lookupReason(string(r))
+		message.rawError = strings.Clone(r.valueAfter("snapshot failed: "))
+	case SnapshotRequestFailed:
 		message.Reason = lookupReason(string(r))
 	case RepositoryUnreadable:
 		message.Reason = cmp.Or(lookupReason(string(r)), "the latest snapshots cannot be fetched")

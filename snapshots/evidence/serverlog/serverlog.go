@@ -221,9 +221,14 @@ type Message struct {
 	// may be empty.
 	Reason  Reason
 	Subject string
-	// Quote is the cause of a FatalError or ProcessorFailed in the server's own words: at most 150
-	// printable ASCII characters, cut off at the first URL. It is empty if there is none.
+	// Quote is the cause of a FatalError, a ProcessorFailed or an unresolved SnapshotFailed in the
+	// server's own words: about 150 printable characters at most, in which "…" replaces URLs, quoted
+	// values and the middle of a long text. It is empty if there is none.
 	Quote string
+
+	// rawError is the unsanitized error of a SnapshotFailed. A log can have millions of these
+	// messages, so only UnresolvedErrors spends the time to turn one into a Quote.
+	rawError string
 }
 
 // A Time is an instant in nanoseconds since the Unix epoch, or a duration in nanoseconds. The
