@@ -70,9 +70,11 @@ func describeHasServices(pass *diagnosis.Pass) string {
 }
 
 // describeAmbiguousRevisions lists the services whose latest revision is registered by several
-// deployments. It returns "" for a single-node cluster, in which nodes cannot disagree.
+// deployments. Each node picks one of them anew at each start, so a single node is affected too.
+// Only a cluster whose nodes can disagree with each other is undecided without the schema registry.
 func describeAmbiguousRevisions(pass *diagnosis.Pass) string {
-	if !hasSeveralNodes(pass) || len(capturedDeployments(pass)) == 0 {
+	needsNoRegistry := pass.Capture.Registry == nil && !hasSeveralNodes(pass)
+	if needsNoRegistry || len(capturedDeployments(pass)) == 0 {
 		return ""
 	}
 	var found []string

@@ -118,9 +118,9 @@ var table = []*Fault{
 	},
 	{
 		Issue: "6065", Severity: lint.Warning,
-		titleFormat: "Nodes on %s can disagree on which deployment serves a service",
-		Why: "Two deployments provide the same revision of the service, " +
-			"so some new invocations go to the wrong deployment.",
+		titleFormat: "%s can send invocations to the wrong deployment of a service",
+		Why: "Two deployments provide the same revision of the service. " +
+			"Each node picks one of them, and may pick the other at its next start.",
 		Workaround: actions.List{{
 			Kind: actions.ManageServices,
 			Do: message.New(

@@ -208,3 +208,9 @@
       with: '"default_provider": {"replicated": {"replication_property": "{node: 3}", "target_nodeset_size": 0}}'
   exit: [1]
   never: ['config set', 'logs reconfigure']
+
+# The export has no partition table, so the partition replication may be "everywhere", which the
+# command for the logs would replace.
+- run: whatif --replication 2 raise-that-lowers/one-copy.tar.gz
+  exit: [0]
+  says: ['`everywhere` \(\*\) into the current number of workers']
