@@ -9,6 +9,7 @@ import (
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/text/escape"
 )
 
 // The kinds of requests whose output is not a document. All other requests have the kind of the
@@ -177,12 +178,17 @@ func (e *recordEntry) identifyRequest() FailedRequest {
 		return FailedRequest{Kind: StatusRequest}
 	case isRestatectl && strings.HasSuffix(command, " metadata-server list-servers"):
 		return FailedRequest{Kind: MetadataServersRequest}
+	case strings.HasPrefix(command, "aws s3 cp ") && e.error.String() != "":
+		return FailedRequest{Kind: documents.SnapshotRepository, Reason: DownloadFailed}
 	// aws exits with 1 and no message if there are no files
 	case strings.HasPrefix(command, "aws s3 ") && e.error.String() != "", strings.HasPrefix(command, "find "):
 		return FailedRequest{Kind: documents.SnapshotRepository}
 	}
 	return FailedRequest{}
 }
+
+// maxDownloadError limits the ErrorText of a request with the reason DownloadFailed, in bytes.
+const maxDownloadError = 320
 
 // addFailure completes failed from the outcome of request and its error output problem, and adds it
 // to the failed requests. It does nothing if the request returned its whole result.
@@ -192,6 +198,9 @@ func (rec *CaptureRecord) addFailure(failed FailedRequest, request Request, prob
 	switch {
 	case failed.Kind == "" || len(rec.failedRequests) >= text.MaxElements:
 		return
+	case failed.Reason == DownloadFailed && request.Failed: // aws names the file first, and then the cause
+		request.ErrorText = escape.Sanitize(text.Truncate(StripURLCredentials(problem), maxDownloadError))
+		request.IsErrorTruncated = len(problem) > maxDownloadError
 	case request.tlsFailure != "":
 		failed.Reason = request.tlsFailure
 	case request.Failed && !isAbsent && !isOtherRelease:
@@ -210,6 +219,16 @@ func (rec *CaptureRecord) addFailure(failed FailedRequest, request Request, prob
 	failed.ErrorText, failed.IsErrorTruncated = request.ErrorText, request.IsErrorTruncated
 	failed.readsNodeTable = request.readsNodeTable
 	rec.failedRequests = append(rec.failedRequests, failed)
+}
+
+// discardDownloadsOfFailedListing removes the failed downloads from the snapshot repository if its
+// listing failed too, because the listing comes first and has the same cause.
+func (rec *CaptureRecord) discardDownloadsOfFailedListing() {
+	isDownload := func(r FailedRequest) bool { return r.Reason == DownloadFailed }
+	isListing := func(r FailedRequest) bool { return r.Kind == documents.SnapshotRepository && !isDownload(r) }
+	if slices.ContainsFunc(rec.failedRequests, isListing) {
+		rec.failedRequests = slices.DeleteFunc(rec.failedRequests, isDownload)
+	}
 }
 
 // nodeTablePattern matches a query of a table that nodes have only with the feature

@@ -79,6 +79,9 @@ const (
 	// Joining means that the server cannot reach enough peers to join the cluster. It has been a
 	// member before, or it stores no metadata.
 	Joining FailureReason = "joining"
+	// Joined means that the server has a node id, so it belongs to a cluster, but it does not serve
+	// requests yet. restatectl's errors do not tell it from a server that awaits provisioning.
+	Joined FailureReason = "joined"
 	// NoControlPlane means that some nodes respond, but neither a metadata server nor an admin node
 	// does.
 	NoControlPlane FailureReason = "headless"
@@ -89,6 +92,8 @@ const (
 	NotSent FailureReason = "not sent"
 	// UnknownPrefix means that a listing of snapshots does not show which prefix the workers use.
 	UnknownPrefix FailureReason = "unknown prefix"
+	// DownloadFailed means that the capture script could not fetch a file of the snapshot repository.
+	DownloadFailed FailureReason = "download failed"
 	// UnknownReason classifies an unrecognized error, which proves nothing about the node's
 	// liveness.
 	UnknownReason FailureReason = "unknown reason"

@@ -71,6 +71,8 @@ type Observation struct {
 	// IsUnprovisioned is set if the target's metadata server reports that it waits to be
 	// provisioned, which it does only on an empty data directory (Restate 1.7.12 and 1.8.1).
 	IsUnprovisioned bool
+	// LacksPartitionTable is set if the target reports that it has not loaded the partition table.
+	LacksPartitionTable bool
 	// AtCaptureEnd is set for an observation made at the end of the capture.
 	AtCaptureEnd bool
 	// Uptime is the uptime of the target's process, or 0 if unknown. It may be rounded to its

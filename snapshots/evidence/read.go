@@ -154,7 +154,7 @@ func (r *Reader) addKeyGap(key string, source text.Untrusted, cause documents.Ga
 // readStoreValues converts each value of store to JSON and reads it as a document.
 func (r *Reader) readStoreValues(store *stores.Store) {
 	for _, value := range store.Values {
-		name := cmp.Or(value.File, r.capture.storeValueName(store, value.Key))
+		name := cmp.Or(value.File, r.capture.StoreValueName(store, value.Key))
 		printed, err := valuejson.Render(value.Key, value.Payload)
 		if err == nil {
 			source := text.FromBytes(name, printed.Text)
@@ -174,7 +174,7 @@ func (r *Reader) readLogStores() {
 	capture := r.capture
 	for _, store := range capture.Stores {
 		if server := store.LogServer; server != nil && server.NodeID != 0 && len(server.Loglets) > 0 {
-			source := text.FromBytes(capture.storeValueName(store, "loglet_workers"), formatLogletWorkers(server))
+			source := text.FromBytes(capture.StoreValueName(store, "loglet_workers"), formatLogletWorkers(server))
 			capture.storeBySource[source] = store
 			r.ReadFile(source, true)
 		}

@@ -198,6 +198,8 @@ func parseUptimeRow(table *pasted.Table, row pasted.Row, node cluster.Generation
 		IsMetadataMember: member == "Member",
 		IsStandby:        member == "Standby",
 		IsUnprovisioned:  isUnprovisioned(member),
+
+		LacksPartitionTable: cell("P-TABLE") == "v0",
 	}
 	switch uptime := cell("UPTIME"); uptime {
 	case "offline", "N/A":

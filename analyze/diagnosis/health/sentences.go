@@ -60,6 +60,7 @@ var outageSentences = map[evidence.FailureReason]message.Template{
 	evidence.Joining: "The server at {} is waiting to join its cluster: " +
 		"too few metadata servers respond.",
 	evidence.NotReady: "The server at {} is running, but has not found its cluster.",
+	evidence.Joined:   "The server at {} has joined its cluster, but is not ready.",
 }
 
 // captureFaultSentences has the reasons that say nothing about the cluster.
@@ -80,7 +81,11 @@ var captureFaultSentences = map[evidence.FailureReason]message.Template{
 
 func sayCaptureFailure(status *Status, condition *Condition) message.Message {
 	reason := evidence.FailureReason(condition.Cause)
-	return status.format(cmp.Or(outageSentences[reason], captureFaultSentences[reason]), condition, condition.Name)
+	template := cmp.Or(outageSentences[reason], captureFaultSentences[reason])
+	if reason == evidence.Joined && status.evidence.Capture.JoinedServer().LacksPartitionTable {
+		template = "The server at {} has joined its cluster, but has not loaded the partition table."
+	}
+	return status.format(template, condition, condition.Name)
 }
 
 // DescribeSeveralClusters says at which addresses the clusters of record.Clusters answered.

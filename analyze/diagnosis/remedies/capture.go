@@ -12,6 +12,7 @@ import (
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/evidence/disks"
+	"restate-lint/snapshots/evidence/serverlog"
 )
 
 // actionsByCaptureFailure lists the actions for each reason why a capture got no metadata. They
@@ -67,11 +68,52 @@ func (t *triage) reachCluster(fault *health.Condition) actions.List {
 	if t.status.Has(health.NodesDown) {
 		return nil
 	}
-	kinds := actionsByCaptureFailure[evidence.FailureReason(fault.Cause)]
+	reason := evidence.FailureReason(fault.Cause)
+	if reason == evidence.Joined {
+		return finishStartup(t.snapshot.JoinedServer())
+	}
+	kinds := actionsByCaptureFailure[reason]
 	if wasProvisioned(t.snapshot) { // so the store is damaged
 		kinds = lists.Filter(kinds, func(kind actions.Kind) bool { return kind != actions.ProvisionCluster })
 	}
-	return actions.Of(kinds...)
+	list := actions.Of(kinds...)
+	if t.snapshot.LoggedError(isLostEncoding) != nil {
+		list = append(list, restoreEncodingUnasked(
+			"A server log shows that objects in the metadata bucket have lost their Content-Encoding header."))
+	}
+	return list
+}
+
+func isLostEncoding(logged *serverlog.Message) bool {
+	return logged.Reason == serverlog.ReasonLostEncoding
+}
+
+// finishStartup returns the actions for a server that has joined its cluster, and is not ready.
+// Measured with Restate 1.8.1: a server waits without an error for a partition table that is missing
+// or cannot be decoded, and became ready without a restart once the object had its header again.
+func finishStartup(server *evidence.Observation) actions.List {
+	list := actions.Of(actions.StartPossiblePeers)
+	if !server.LacksPartitionTable {
+		return append(list, actions.Inspect.Described(
+			"If the server is not ready within a minute, look for the cause in its server log."))
+	}
+	list = append(list, actions.ReconnectOriginalStore.Described("If the server is not ready within a minute, "+
+		"check that the metadata store has the key partition_table. A lifecycle rule of a bucket can delete it. "+
+		"If it is missing, put back its latest version, or ask Restate's developers how to repair the store."))
+	if !server.IsMetadataMember && !server.IsStandby { // otherwise the store is not a bucket
+		list = append(list, restoreEncodingUnasked(
+			"If the key is in a bucket that was copied, objects may have lost their Content-Encoding header."))
+	}
+	return list
+}
+
+// restoreEncodingUnasked returns RestoreContentEncoding for a cluster in which no node can be asked
+// which objects it fails to decode. The instruction begins with the sentence finding.
+func restoreEncodingUnasked(finding string) actions.Action {
+	return actions.RestoreContentEncoding.Described("{} Set it again on each metadata object for which "+
+		"`aws s3api head-object` shows none. Replace OBJECT with its s3:// URL. "+
+		"Leave out the objects that Restate 1.5 or older wrote last: "+
+		"they have the word `version` in their first ten bytes, and this header would make them unreadable.", finding)
 }
 
 // IsClusterSilent reports whether no server returned metadata, for a reason that an existing cluster
@@ -79,7 +121,7 @@ func (t *triage) reachCluster(fault *health.Condition) actions.List {
 func IsClusterSilent(status *health.Status) bool {
 	cause := cmp.Or(status.Find(health.NoResponse).Cause, status.Find(health.NothingCaptured).Cause)
 	switch evidence.FailureReason(cause) {
-	case evidence.ConnectionRefused, evidence.Unreachable, evidence.Joining:
+	case evidence.ConnectionRefused, evidence.Unreachable, evidence.Joining, evidence.Joined:
 		return true
 	case evidence.Unprovisioned, evidence.NotReady:
 		return wasProvisioned(status.Evidence().Capture)
@@ -87,9 +129,13 @@ func IsClusterSilent(status *health.Status) bool {
 	return false
 }
 
-// wasProvisioned reports whether a captured data directory has the fingerprint of a cluster.
+// wasProvisioned reports whether a captured data directory has the fingerprint of a cluster, or a
+// server has a node id, according to its response or its log.
 func wasProvisioned(capture *evidence.Capture) bool {
-	return slices.ContainsFunc(capture.Markers, func(m *disks.Marker) bool { return m.Fingerprint != 0 })
+	hasID := func(process *serverlog.Process) bool { return process.Node.ID != 0 }
+	showsID := func(log *serverlog.Log) bool { return slices.ContainsFunc(log.Processes, hasID) }
+	return slices.ContainsFunc(capture.Markers, func(m *disks.Marker) bool { return m.Fingerprint != 0 }) ||
+		capture.JoinedServer() != nil || slices.ContainsFunc(capture.ServerLogs, showsID)
 }
 
 // maxRepeatSteps limits the steps for repeatRequests. If more requests failed, they have a common
@@ -167,7 +213,10 @@ func repeatAction(request health.LostEvidence) actions.Action {
 		description = request.Request + ", whose output is missing or damaged"
 	}
 	action := actions.RepeatRequest.Described("Repeat {}. Once it succeeds, take a new capture.", description)
-	if request.MissingNodes == nil && request.Error != "" && !request.IsErrorTruncated {
+	if request.Reason == evidence.DownloadFailed {
+		action.Do = message.New(`Fix the error with which {} failed, then take a new capture. The error was: "{}"`,
+			request.Request, request.Error)
+	} else if request.MissingNodes == nil && request.Error != "" && !request.IsErrorTruncated {
 		// A truncated error lacks its cause, which restatectl prints last.
 		action.Do = action.Do.Append(message.New(`The error was: "{}"`, request.Error))
 	}
