@@ -69,7 +69,7 @@ func TestQuoteError_ReachesTheCauseAndOmitsSecrets(t *testing.T) {
 		"a terminal escape":                    {"no\x1b[2J route", "no[2J route"},
 		"a long chain of errors": {
 			strings.Repeat("wrapper: ", 40) + "no route",
-			strings.Repeat("wrapper: ", 5) + "… " + strings.Repeat("wrapper: ", 10) + "no route",
+			strings.Repeat("wrapper: ", 11) + "… " + strings.Repeat("wrapper: ", 10) + "no route",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -77,5 +77,14 @@ func TestQuoteError_ReachesTheCauseAndOmitsSecrets(t *testing.T) {
 				t.Errorf("quoteError(%q) = %q, want %q", test.message, got, test.want)
 			}
 		})
+	}
+}
+
+func TestIsNameMismatch_SurvivesTheShorteningOfAQuote(t *testing.T) {
+	name := strings.Repeat("x", 200)
+	logged := "failed validating and updating cluster marker: trying to open data directory belonging to cluster '" +
+		name + "' as cluster 'shop'. Make sure that the right cluster accesses the data directory."
+	if message := (Message{Quote: quoteError(logged, logged)}); !message.IsNameMismatch() {
+		t.Errorf("IsNameMismatch() = false for the quote %q, want true", message.Quote)
 	}
 }
