@@ -46,6 +46,30 @@ func TestCompare_ReportsHealthOnlyWithEvidence(t *testing.T) {
 	})
 }
 
+func TestCompare_ReportsWhatSetsNewNodesApart(t *testing.T) {
+	release := func(node, value string) edit { return fact("node "+node, "release", value) }
+	location := func(node, value string) edit { return fact("node "+node, "location", value) }
+	old, zoneA := release("N1", "1.7.12"), location("N1", "eu.a")
+	const joined = "joined the cluster"
+	runComparisons(t, descriptions, []comparisonTest{
+		{"same release", edits{old}, edits{old, release("N2", "1.7.12")}, joined},
+		{"other release", edits{old}, edits{old, release("N2", "1.8.1")},
+			joined + ", joined with Restate 1.8.1 (earlier nodes: 1.7.12)"},
+		{"during an upgrade", edits{old, release("N2", "1.8.1")},
+			edits{old, release("N2", "1.8.1"), release("N3", "1.8.1")},
+			joined + ", joined with Restate 1.8.1 (earlier nodes: 1.7.12, 1.8.1)"},
+		{"no release reported", edits{old}, edits{old, release("N2", "unknown")}, joined},
+		{"earlier releases not recorded", nil, edits{old, release("N2", "1.8.1")}, joined},
+		{"no node joined", edits{old, release("N2", "1.8.1")}, edits{old, release("N2", "1.8.1")}, ""},
+		{"node left", edits{old, release("N2", "1.8.1")}, edits{old}, "removed from the cluster"},
+		{"same location", edits{zoneA}, edits{zoneA, location("N2", "eu.a")}, joined},
+		{"other location", edits{zoneA}, edits{zoneA, location("N2", "eu.b")},
+			joined + ", joined with location eu.b (earlier nodes: eu.a)"},
+		{"location forgotten", edits{zoneA}, edits{zoneA, location("N2", analyze.NoneText)},
+			joined + ", joined with location " + analyze.NoneText + " (earlier nodes: eu.a)"},
+	})
+}
+
 func TestCompare_OmitsEventsOfOlderDocument(t *testing.T) {
 	before := edits{fact("node N1", "liveness", "alive")}
 	changed := func(more edit) edits {
