@@ -20,10 +20,14 @@ type Name struct {
 	HasZone bool
 }
 
-// datePattern matches a date, with an optional time of day and time zone.
+// datePattern matches a date, with an optional time of day and time zone. An offset can follow the
+// hour, the minute or the second. Before the second, a minus sign can also be a separator, so only
+// the forms that `date` prints count as an offset there.
 var datePattern = regexp.MustCompile(
 	`(?P<year>(?:19|20)\d\d)[-_./]?(?P<month>0[1-9]|1[0-2])[-_./]?(?P<day>0[1-9]|[12]\d|3[01])` +
-		`(?:[-_./T ]?(?P<hour>[01]\d|2[0-3])(?:[-_.:]?(?P<minute>[0-5]\d)(?:[-_.:]?(?P<second>[0-5]\d)(?:\.\d+)?` +
+		`(?:[-_./T ]?(?P<hour>[01]\d|2[0-3])(?:(?P<zoneHour>[-+][01]\d):(?P<zoneMinute>00|30|45)|` +
+		`[-_.:]?(?P<minute>[0-5]\d)(?:(?P<zoneHour>[-+](?:0\d|1[0-4])):?(?P<zoneMinute>00|30|45)|` +
+		`[-_.:]?(?P<second>[0-5]\d)(?:\.\d+)?` +
 		`(?:(?P<zoneHour>[-+][01]\d):?(?P<zoneMinute>[0-5]\d))?)?)?(?P<utc>Z)?)?`)
 
 // Parse returns the series and the time of a capture name. A time without a zone is in UTC. Of
@@ -35,8 +39,12 @@ func Parse(name string) (parsed Name, ok bool) {
 		return parsed, false
 	}
 	field := func(group string) string {
-		bounds := matches[len(matches)-1][2*datePattern.SubexpIndex(group):]
-		return name[max(bounds[0], 0):max(bounds[1], 0)] // both are -1 for an absent field
+		for i, bounds := 0, matches[len(matches)-1]; i < len(bounds); i += 2 {
+			if bounds[i] >= 0 && datePattern.SubexpNames()[i/2] == group { // several groups can have one name
+				return name[bounds[i]:bounds[i+1]]
+			}
+		}
+		return ""
 	}
 	number := func(group string) int {
 		n, _ := strconv.Atoi("0" + strings.TrimLeft(field(group), "+-")) // an absent field is 0
