@@ -106,3 +106,32 @@ func (r *Result) TitleOf(findings []*lint.Finding) string {
 	}
 	return wording.Capitalize(partitions.String()) + " " + g.pluralOf(first)
 }
+
+// FullTitleOf returns sentences that state all of a non-empty list of findings of one rule. Logs
+// and partitions with the same problem share a sentence. Up to three findings whose titles say more
+// than that, such as which node has the only replica, keep those titles and come first.
+func (r *Result) FullTitleOf(findings []*lint.Finding) string {
+	own, plain := lists.Split(findings, hasOwnWording)
+	if len(own) > maxJoinedTitles {
+		return r.grouper.title(findings)
+	}
+	titles := lists.Map(own, func(f *lint.Finding) string { return f.Title })
+	if len(plain) > 0 {
+		titles = append(titles, r.grouper.title(plain))
+	}
+	return strings.Join(slices.Compact(titles), ". ")
+}
+
+// PredicateOf returns what the title of f says apart from the list or the number of the affected
+// elements. It is a key: findings of one rule and subject with equal keys report the same problem.
+func (r *Result) PredicateOf(f *lint.Finding) string {
+	if f.Affected.Unit == lint.SegmentUnit || !hasOwnWording(f) {
+		return r.grouper.pluralOf(f)
+	}
+	return f.Title
+}
+
+// hasOwnWording reports whether the title of f is more than the affected elements and a predicate.
+func hasOwnWording(f *lint.Finding) bool {
+	return f.Affected.IsZero() || !strings.HasPrefix(f.Title, wording.Capitalize(f.Affected.String())+" ")
+}

@@ -16,6 +16,9 @@ func (ns *nodeStates) dateDeadNodes(errors []*ErrorPeriod) {
 		node := ns.node(p.nodeID())
 		if d := node.downtimeSeenIn(Window{p.seen.Earliest, p.Began.Latest}); d != nil {
 			p.beginIn(d.beginning())
+			if d.end() >= p.LastSeen { // one downtime includes all sightings
+				p.SeenAt = nil
+			}
 		}
 		if d := node.downtimeSeenIn(Window{p.LastSeen, p.seen.Latest}); d != nil && d.runningBy != 0 {
 			p.endIn(Window{Latest: d.ReadyTime})

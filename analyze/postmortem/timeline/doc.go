@@ -8,7 +8,8 @@
 //  1. indexLogs (index.go) sorts the messages by time, kind, partition and node.
 //  2. readHistory (history.go) checks the captures in order, compares neighbours with package
 //     statediff, and follows each error through an [ErrorPeriod]. A capture shows only a state, so
-//     the time of a change is a [Window]. health.go adds what no error reports.
+//     the time of a change is a [Window]. error_changes.go finds how an error changes while it
+//     lasts, and health.go adds what no error reports.
 //  3. findNodeStates (nodes.go) infers each [Downtime] from the messages of a node and of its peers
 //     (downtimes.go), and the gaps of the logs (log_gaps.go).
 //  4. findCoverage (coverage.go) finds when a node may have run that no log covers.

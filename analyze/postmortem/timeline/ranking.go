@@ -15,6 +15,9 @@ type Period struct {
 	Began Window `json:"began"`
 	// LastSeen is the latest time at which the input shows the fault, or 0.
 	LastSeen Time `json:"last_seen"`
+	// SeenAt has the separate times at which the input shows a fault of the service, in order, if
+	// service may have resumed between them. Otherwise it is nil.
+	SeenAt []Window `json:"seen_at,omitempty"`
 	// Ended is zero while Ending is Ongoing or Undecided.
 	Ended  Window `json:"ended,omitzero"`
 	Ending Ending `json:"ending"`
@@ -27,6 +30,10 @@ type Period struct {
 	lastCapture int          // the position of the last such capture in the series, from 1
 	seen        Window       // from the first to the last input that shows the fault
 	isLoss      bool         // replicas were ahead of their logs
+	// laterTitle states the findings that an error had at its last change, and not in its first
+	// capture. It is empty without a change. changed is the time of that change.
+	laterTitle string
+	changed    Window
 	// unproven is how much of Certain may have been without harm: its end, if segments stayed in the
 	// metadata after their trim, and in a result of joinRisks also the breaks.
 	unproven Time
@@ -37,6 +44,25 @@ func (p *Period) seeIn(now *observation) {
 	p.last = now
 	p.Ending = Ongoing
 	p.seen.Earliest = cmp.Or(p.seen.Earliest, now.taken.Earliest)
+}
+
+// maxBridgedGap is the longest time between two sightings that counts toward the shortest possible
+// length of their period.
+const maxBridgedGap = minute
+
+// seeAgain updates SeenAt with next, the time of a further sighting. earlier spans all sightings
+// before it, and hasRestarted is true if a restart lies in between.
+func (p *Period) seeAgain(earlier, next Window, hasRestarted bool) {
+	lastShown := max(earlier.Earliest, earlier.Latest)
+	switch isApart := hasRestarted || lastShown != 0 && next.Earliest > lastShown+maxBridgedGap; {
+	case isApart && p.SeenAt == nil:
+		p.SeenAt = []Window{earlier, next}
+	case isApart:
+		p.SeenAt = append(p.SeenAt, next)
+	case p.SeenAt != nil:
+		last := &p.SeenAt[len(p.SeenAt)-1]
+		last.Latest = max(last.Latest, next.Latest)
+	}
 }
 
 // releaseCapture keeps the time of the last capture that shows the fault, and frees that capture.
@@ -75,8 +101,14 @@ func (p *Period) Certain() Window {
 }
 
 // ProvenLength returns the lower bound that reports give for the length of the period, or 0. It
-// omits the part of Certain in which the affected segments may already have been trimmed.
-func (p *Period) ProvenLength() Time { return max(0, p.Certain().length()-p.unproven) }
+// omits the part of Certain in which the affected segments may already have been trimmed. Separate
+// sightings prove no length.
+func (p *Period) ProvenLength() Time {
+	if p.SeenAt != nil {
+		return 0
+	}
+	return max(0, p.Certain().length()-p.unproven)
+}
 
 // minNotableOutage is the shortest outage that gets a row in the table of incidents.
 const minNotableOutage = 5 * second

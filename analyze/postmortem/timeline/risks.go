@@ -9,14 +9,9 @@ import (
 	"restate-lint/internal/wording"
 )
 
-const (
-	// maxStagesPerKind limits the later risks, and the outages, that the head of a report lists.
-	// The table of incidents has the others.
-	maxStagesPerKind = 2
-	// maxBridgedGap is the longest time between the sightings of two risks that counts toward the
-	// shortest possible length of their period.
-	maxBridgedGap = minute
-)
+// maxStagesPerKind limits the later risks, and the outages, that the head of a report lists. The
+// table of incidents has the others.
+const maxStagesPerKind = 2
 
 // summarizeRisk is summarizeWorst for a risk to data. The data was not safe until the last of the
 // connected risks had ended, so the period includes them. A loss keeps its own period.
@@ -38,8 +33,8 @@ func (t *Timeline) summarizeRisk(worst *Incident) Summary {
 			between = append(between, t.newStage("outage", outage))
 		}
 	}
-	if period.HasEnded() || len(between) > 0 {
-		t.tellInOrder(&s, &period, first.Title, between, wording.If(len(risks) == 1, last.resolution))
+	if period.HasEnded() || len(between) > 0 || first.laterTitle != "" {
+		t.tellInOrder(&s, &period, first, between, wording.If(len(risks) == 1, last.resolution))
 	}
 	var sealed lint.Set
 	for _, risk := range risks {

@@ -54,14 +54,18 @@ type Sample struct {
 	// whose times and versions are equal.
 	Argument int
 
-	name    string
-	pattern string // the name apart from its date; empty if it has no date
-	taken   Window
-	// mayBeLocal is true if taken is from a name without a time zone.
-	mayBeLocal bool
+	name string
+	naming
+	taken Window
 	// isRetried is true for an export that was read later than its name says. taken is the later
 	// time.
 	isRetried bool
+}
+
+// A naming is the form of the name of a capture. The captures of one recurring job share it.
+type naming struct {
+	pattern    string // the name apart from its date; empty if it has no date
+	mayBeLocal bool   // the time of the capture is from a name without a time zone
 }
 
 // A content describes what a capture contains. Captures with the same files share it.
@@ -108,7 +112,7 @@ func (s *Sample) Repeat(name string) *Sample { return s.sample(name) }
 
 func (c *content) sample(name string) *Sample {
 	parsed, isDated := dated.Parse(name)
-	s := &Sample{content: c, name: name, pattern: parsed.Series, taken: c.recorded}
+	s := &Sample{content: c, name: name, naming: naming{pattern: parsed.Series}, taken: c.recorded}
 	if isDated && c.recorded == (Window{}) {
 		s.taken = Window{timeOf(parsed.Time), timeOf(parsed.Time.Add(parsed.Precision - time.Second))}
 		s.mayBeLocal = !parsed.HasZone
@@ -154,22 +158,39 @@ func nodesModifiedAt(s *snapshots.Snapshot) Time {
 	return timeOf(at)
 }
 
-func compareVersions(a, b *Sample) int {
+// compareSamples is a total order, in which an unknown time or version comes first.
+func compareSamples(a, b *Sample) int {
 	return cmp.Or(
-		cmp.Compare(a.versions.nodes, b.versions.nodes),
-		cmp.Compare(a.versions.logs, b.versions.logs),
+		cmp.Compare(a.taken.Earliest, b.taken.Earliest),
+		cmp.Compare(a.stamp.Versions.Nodes, b.stamp.Versions.Nodes),
+		cmp.Compare(a.stamp.Versions.Logs, b.stamp.Versions.Logs),
 		cmp.Compare(a.versions.others, b.versions.others),
+		cmp.Compare(a.Argument, b.Argument),
+		cmp.Compare(a.name, b.name),
 	)
 }
 
-// compareKnownOrder returns 0 if nothing shows which of a and b is the earlier capture.
-func compareKnownOrder(a, b *Sample) int {
-	return cmp.Or(cmp.Compare(a.taken.Earliest, b.taken.Earliest), compareVersions(a, b),
-		cmp.Compare(a.Argument, b.Argument))
+// compareSharedVersions compares the versions that both captures show. If the metadata store did
+// not respond, a capture has at most those of the nodes and of the logs, from the cache of a node.
+func compareSharedVersions(a, b *Sample) int {
+	compare := func(x, y cluster.Version) int {
+		if x == 0 || y == 0 {
+			return 0
+		}
+		return cmp.Compare(x, y)
+	}
+	x, y := a.stamp.Versions, b.stamp.Versions
+	order := cmp.Or(compare(x.Nodes, y.Nodes), compare(x.Logs, y.Logs))
+	if a.hasStoredVersions() && b.hasStoredVersions() {
+		return cmp.Or(order, cmp.Compare(a.versions.others, b.versions.others))
+	}
+	return order
 }
 
-func compareSamples(a, b *Sample) int {
-	return cmp.Or(compareKnownOrder(a, b), cmp.Compare(a.name, b.name))
+// isUnorderedWith reports whether nothing shows which of s and other is the earlier capture.
+func (s *Sample) isUnorderedWith(other *Sample) bool {
+	return s.taken.Earliest == other.taken.Earliest && s.Argument == other.Argument &&
+		compareSharedVersions(s, other) == 0
 }
 
 // inOrder returns the samples of one cluster, oldest first. Those without a time, and those that
@@ -178,16 +199,9 @@ func inOrder(samples []*Sample) []*Sample {
 	sorted := slices.SortedFunc(slices.Values(samples), compareSamples)
 	redateRetries(sorted)
 	slices.SortFunc(sorted, compareSamples)
-	undated := lists.Filter(sorted, func(s *Sample) bool { return !s.isDated() })
-	merged := make([]*Sample, 0, len(sorted))
-	for _, next := range sorted[len(undated):] {
-		for len(undated) > 0 && compareVersions(undated[0], next) <= 0 {
-			merged = append(merged, undated[0])
-			undated = undated[1:]
-		}
-		merged = append(merged, next)
-	}
-	merged = append(merged, undated...)
+	withTime, undated := lists.Split(sorted, (*Sample).isDated)
+	stored, others := lists.Split(undated, (*Sample).hasStoredVersions)
+	merged := insertByVersions(insertByVersions(others, stored), withTime)
 	var places []int // of the samples with versions: a failed capture does not keep its neighbours apart
 	for i, s := range merged {
 		if !s.hasVersions() {
@@ -201,7 +215,41 @@ func inOrder(samples []*Sample) []*Sample {
 	return merged
 }
 
+// insertByVersions merges the samples undated into series. Both must be in order.
+func insertByVersions(undated, series []*Sample) []*Sample {
+	merged := make([]*Sample, 0, len(undated)+len(series))
+	for i, next := range series {
+		for len(undated) > 0 && undated[0].belongsBefore(series[i:]) {
+			merged, undated = append(merged, undated[0]), undated[1:]
+		}
+		merged = append(merged, next)
+	}
+	return append(merged, undated...)
+}
+
+// belongsBefore reports whether the undated s precedes the non-empty rest of a series. It precedes
+// a dated capture unless the metadata shows that s is later, so that it cannot hide an ongoing
+// fault.
+func (s *Sample) belongsBefore(rest []*Sample) bool {
+	if !s.hasVersions() {
+		return true
+	}
+	if next := rest[0]; !next.hasVersions() {
+		if next.failure != "" || s.nodesModified > next.taken.Latest {
+			return false
+		}
+		after := slices.IndexFunc(rest, (*Sample).hasVersions)
+		return after < 0 || s.belongsBefore(rest[after:])
+	}
+	order := compareSharedVersions(s, rest[0])
+	return order < 0 || order == 0 && (rest[0].isDated() || s.Argument < rest[0].Argument)
+}
+
 func (s *Sample) hasVersions() bool { return s.stamp.Versions != statediff.Versions{} }
+
+// hasStoredVersions reports whether the capture read the nodes and the logs from the metadata
+// store.
+func (s *Sample) hasStoredVersions() bool { return s.versions.nodes > 0 && s.versions.logs > 0 }
 
 // docs/export-metadata.sh retries for up to maxRetryTime, with pauses of retryPause, while the
 // metadata store has no leader. The name of such an export has the time of the first attempt.

@@ -888,7 +888,7 @@
 # The same without the logs.
 - run: timeline causes/silent-store/captures
   exit: [0]
-  says: ['OUTAGE.*: The metadata store did not respond\. began', n3]
+  says: ['OUTAGE.*: Partitions 1-3 are unavailable\. The metadata store did not respond\. began', n3]
 
 # n2, the Raft leader, was frozen at 10:14:55, and no partition acknowledged a write for 10 s. The leader of partition 0
 # logged only a failed append at 10:14:58, and the new segment at 10:15:05.
@@ -901,3 +901,166 @@
 - run: timeline dated/new-segment-ends-the-outage.tar.gz
   exit: [0]
   says: ['partition 0 was unavailable for at least 4 s', '10:30:31 log 0 is writable', '2 outages of under 5 s']
+
+# N3 was removed too early, and then N2 was killed. No request succeeded for 36 s. check has two findings of one rule:
+# logs 0 and 2, and logs 1 and 3.
+- run: timeline omissions.tar.zst/half-of-an-outage
+  exit: [0]
+  json:
+    'incidents.#.impact': [outage, data-at-risk]
+    'errors.#(rule=="log-not-writable").title': Logs 0-3 are not writable
+  says: ['OUTAGE, ongoing: Logs 0-3 are not writable\. N2 was down', 'All partitions']
+
+# The logs were trimmed without a snapshot, N4 was drained, and N1 crashed. The second finding of trim-gap is the worse.
+- run: timeline omissions.tar.zst/no-replica
+  exit: [0]
+  says: ['at risk: No node has a usable replica of partition 3\. Partitions 0-2 cannot be rebuilt']
+
+# The same with a capture from before the drain, in which each partition still has a usable replica. It is one risk.
+- run: timeline omissions.tar.zst/worsens
+  exit: [0]
+  json:
+    'incidents.#.ending': [ongoing, ongoing]
+    'incidents.1.began.latest': '2026-12-26T08:21:46.000Z'
+    'metadata_changes.#(kind=="error-changed").window.earliest': '2026-12-26T08:21:39.000Z'
+  says:
+    - 'cannot be rebuilt on another node\. Later: No node has a usable replica of partition 3'
+    - '08:21:39 to 08:23:04 error changed: No node has a usable replica of partition 3'
+
+# N6 and N7 were removed too early between the two exports. The capture is newer than both, as the versions in its
+# tables show. Its metadata store had no quorum.
+- run: timeline omissions.tar.zst/undated/before omissions.tar.zst/undated/during omissions.tar.zst/silent-store/capture
+  exit: [0]
+  json:
+    'incidents.#.impact': [outage, data-at-risk, data-at-risk]
+    'incidents.0.ending': ongoing
+
+- run: timeline omissions.tar.zst/undated/before omissions.tar.zst/silent-store/capture
+  exit: [0]
+  json:
+    'incidents.0.ending': ongoing
+  says: ['removed from the cluster', N6]
+
+# The same exports, named in the local time of Berlin.
+- run: timeline omissions.tar.zst/berlin omissions.tar.zst/silent-store/capture
+  exit: [0]
+  json:
+    'incidents.#.impact': [outage, data-at-risk, data-at-risk]
+    'incidents.0.ending': ongoing
+
+# The third export is from after the capture.
+- run: timeline omissions.tar.zst/undated omissions.tar.zst/silent-store/capture
+  exit: [0]
+  json:
+    'incidents.#(impact=="outage").ending': undecided
+    'incidents.#(impact=="older-metadata")#': []
+
+# The capture was taken during a restart, some minutes after the export, and lacks the stored documents.
+- run: timeline omissions.tar.zst/restart/export omissions.tar.zst/restart/capture
+  exit: [0]
+  never: ['(?i)went back|restore|older metadata']
+
+# The same export, under a name that dates it after the capture.
+- run: timeline omissions.tar.zst/restart/prod-20261231T120000Z omissions.tar.zst/restart/capture
+  exit: [0]
+  says: ['went back']
+
+# The export of 10:16:20 UTC has the name that date gives it in Berlin. Nothing was restored, but the files cannot show that.
+- run: timeline omissions.tar.zst/local-name/mixed
+  exit: [0]
+  json:
+    'captures.may_be_local': incident-2026-12-30_11-16-20
+  says: ['as after a restore', 'If it is in local time']
+
+# The name without a zone is only minutes later.
+- run: timeline omissions.tar.zst/local-name/soon
+  exit: [0]
+  says: ['as after a restore']
+
+# No name has a zone, so the order is right in any zone.
+- run: timeline omissions.tar.zst/local-name/restored
+  exit: [0]
+  json:
+    'incidents.#(impact=="older-metadata").ending': resolved
+    'captures.may_be_local': null
+    'captures.may_be_copy': null
+
+# No time zone explains three days.
+- run: timeline omissions.tar.zst/local-name/days-later
+  exit: [0]
+  json:
+    'incidents.#(impact=="older-metadata").ending': resolved
+    'captures.may_be_local': null
+
+# A name in UTC without a Z keeps its time.
+- run: timeline omissions.tar.zst/local-name/plain
+  exit: [0]
+  says: ['10:16:20']
+  never: ['(?i)time zone|local time|went back|restore']
+
+# drill is a copy of the disk of prod, which ran beside it and was upgraded. prod was neither upgraded nor restored.
+- run: timeline omissions.tar.zst/copy
+  exit: [0]
+  json:
+    'captures.may_be_copy': [drill-20270104T045653Z, prod-20270104T045655Z]
+  says: ['from a copy of the cluster']
+
+- run: >-
+    timeline omissions.tar.zst/copy/prod-20270104T045639Z omissions.tar.zst/copy/prod-20270104T045655Z
+    omissions.tar.zst/copy/prod-20270104T045704Z
+  exit: [0]
+  json:
+    incidents: null
+
+# N1 was down at 23:34:50 for 6 s, and at 23:39:19 for 10 s. The cluster served in between.
+- run: timeline omissions.tar.zst/two-outages/first omissions.tar.zst/two-outages/second
+  exit: [0]
+  json:
+    'incidents.#.ending': [ongoing, undecided]
+    'errors.#(rule=="node-dead").seen_at.#': 2
+
+# An export from between the two shows the restart.
+- run: timeline omissions.tar.zst/two-outages
+  exit: [0]
+  json:
+    'incidents.#.ending': [ongoing, undecided]
+
+# The same export without a date.
+- run: timeline omissions.tar.zst/two-outages/first omissions.tar.zst/between omissions.tar.zst/two-outages/second
+  exit: [0]
+  json:
+    'incidents.#.ending': [ongoing, undecided]
+  never: ['at least']
+
+# Two captures of one outage, which lasted from 00:03:27 to 00:04:33.
+- run: timeline omissions.tar.zst/one-outage
+  exit: [0]
+  json:
+    'incidents.#.ending': [ongoing]
+  says: ['OUTAGE, ongoing for at least 33 s']
+
+# N1 to N3 on 1.7.12 were replaced by N4 to N6 on 1.8.1.
+- run: timeline omissions.tar.zst/new-nodes
+  exit: [0]
+  says: ['joined with Restate 1\.8\.1 \(earlier nodes: 1\.7\.12\)']
+
+- run: diff omissions.tar.zst/new-nodes/prod-20270104T045758Z omissions.tar.zst/new-nodes/prod-20270104T050203Z
+  exit: [1]
+  says: ['N4, N5, N6 joined with Restate 1\.8\.1']
+
+# A replacement within 1.8.1, but not in the zone of the old node.
+- run: diff omissions.tar.zst/same-release/before omissions.tar.zst/same-release/after
+  exit: [1]
+  says: ['N4 joined with location eu\.a \(earlier nodes: eu\.a, eu\.b, eu\.c\)']
+  never: ['joined with Restate']
+
+# The first two nodes warned of a missing spare log server until the third joined, 42 s after their start.
+- run: timeline --all calm/name-keeps-its-case.tar.zst
+  exit: [0]
+  json:
+    'events.#(kind=="no-spare-log-server")#': []
+
+# This cluster stayed at two nodes.
+- run: timeline causes/stand-in.tar.zst
+  exit: [0]
+  says: ['14:17:15 logs 0-3 have no spare log server']
