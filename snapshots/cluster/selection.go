@@ -119,21 +119,31 @@ func worstCasePicks(region []Member) []bool {
 	return picks
 }
 
-// Nodeset returns one nodeset that Restate might select, sorted by node id. Like Restate, it
-// repeatedly picks from the domain that has contributed the fewest nodes, but it breaks ties by the
+// Nodeset returns one nodeset that Restate might select, sorted by node id. It breaks ties by the
 // order of the candidates.
-func (selection Selection) Nodeset() (chosen []Member) {
-	picks := make(map[Location]int)
+func (selection Selection) Nodeset() []Member {
+	return selection.Pick(slices.Clone(selection.candidates))
+}
+
+// Pick returns the nodeset that Restate selects if it prefers the candidates in the order of
+// ranked, sorted by node id, or nil if the selection fails. Like Restate, it picks in rounds, and
+// takes one node from every domain in each round. ranked holds distinct candidates of the
+// selection, and may omit those that would not be picked. Pick reorders ranked, and the result is a
+// prefix of it.
+func (selection Selection) Pick(ranked []Member) (chosen []Member) {
 	domainOf := func(member Member) Location { // at NodeScope, all members share the zero Location
 		domain, _ := member.Location.Domain(selection.largestScope)
 		return domain
 	}
-	rest := slices.Clone(selection.candidates)
-	for len(rest) > 0 && len(chosen) < selection.Size {
-		next := slices.MinFunc(rest, func(a, b Member) int { return picks[domainOf(a)] - picks[domainOf(b)] })
-		picks[domainOf(next)]++
-		chosen = append(chosen, next)
-		rest = slices.DeleteFunc(rest, func(member Member) bool { return member == next })
+	for size := min(selection.Size, len(ranked)); len(chosen) < size; {
+		roundStart := len(chosen)
+		for i := roundStart; i < len(ranked) && len(chosen) < size; i++ {
+			next, domain := ranked[i], domainOf(ranked[i])
+			if !slices.ContainsFunc(chosen[roundStart:], func(m Member) bool { return domainOf(m) == domain }) {
+				copy(ranked[len(chosen)+1:], ranked[len(chosen):i]) // keeps the order of the rest
+				chosen = append(ranked[:len(chosen)], next)
+			}
+		}
 	}
 	slices.SortFunc(chosen, func(a, b Member) int { return cmp.Compare(a.Node, b.Node) })
 	return chosen

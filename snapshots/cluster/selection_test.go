@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -319,6 +320,38 @@ func TestSelectNodeset_MayBeRejectedMatchesAllOrders(t *testing.T) {
 	}
 	if rejected == 0 {
 		t.Error("no random selection may be rejected, want some")
+	}
+}
+
+// Restate repeatedly takes the first candidate of a domain that has contributed the fewest nodes.
+func TestPick_AgreesWithPickingOneAtATime(t *testing.T) {
+	random := property.Rand(1)
+	for range property.Cases(1000) {
+		var locations []string
+		for range 1 + random.IntN(15) {
+			locations = append(locations, fmt.Sprintf("r%d.z%d", random.IntN(3), random.IntN(2)))
+		}
+		ranked, scope := membersAt(t, locations...), cluster.Scope(random.IntN(3))
+		replication := cluster.Replication{Node: uint8(2 + random.IntN(3))}
+		*replication.FactorByName(scope.String()) = 2
+		selection := cluster.SelectNodeset(ranked, replication, random.IntN(10))
+		random.Shuffle(len(ranked), func(i, k int) { ranked[i], ranked[k] = ranked[k], ranked[i] })
+
+		domainOf := func(member cluster.Member) cluster.Location {
+			domain, _ := member.Location.Domain(scope)
+			return domain
+		}
+		var want []cluster.NodeID
+		for rest, picks := slices.Clone(ranked), make(map[cluster.Location]int); len(want) < selection.Size; {
+			next := slices.MinFunc(rest, func(a, b cluster.Member) int { return picks[domainOf(a)] - picks[domainOf(b)] })
+			picks[domainOf(next)]++
+			want = append(want, next.Node)
+			rest = slices.DeleteFunc(rest, func(member cluster.Member) bool { return member == next })
+		}
+		slices.Sort(want)
+		if got := cluster.IDs(selection.Pick(slices.Clone(ranked))); !slices.Equal(got, want) {
+			t.Fatalf("with %v, Pick(%v) = %v, want %v", replication, ranked, got, want)
+		}
 	}
 }
 
