@@ -86,6 +86,30 @@ func BenchmarkGates(b *testing.B) {
 	}
 }
 
+// BenchmarkDraining compares a cluster in which one log server drains and one node is dead with the
+// same cluster before the drain. The simulator then has to predict new nodesets for each failure.
+func BenchmarkDraining(b *testing.B) {
+	for _, work := range []struct {
+		name, arguments string
+		cluster         testcluster.RunningCluster
+		measured        float64
+	}{
+		{"check", "check --no-config", testcluster.RunningCluster{Nodes: 150, Partitions: 1024}, 3.1},
+		{"check, zones", "check --no-config", testcluster.RunningCluster{Nodes: 150, Partitions: 1024, Zones: 3}, 4.2},
+		{"removable", "removable N7", testcluster.RunningCluster{Nodes: 50, Partitions: 256}, 2},
+		{"map", "check --no-config --format html", testcluster.RunningCluster{Nodes: 20, Partitions: 128}, 3.3},
+	} {
+		b.Run(work.name, func(b *testing.B) {
+			withDraining := func(nodes int) command {
+				c := work.cluster
+				c.DeadNodes, c.DrainingNodes = 1, nodes
+				return restateLint(b, append(strings.Fields(work.arguments), writeCapture(b, c.FS()))...)
+			}
+			comparison{subject: withDraining(1), reference: withDraining(0), maxTime: withNoise(work.measured)}.run(b)
+		})
+	}
+}
+
 // withRemovedNodes returns all documents of a cluster whose sealed segments reference three removed nodes.
 func withRemovedNodes(nodes, partitions int) fs.FS {
 	return testcluster.Cluster{Nodes: nodes - 3, RemovedNodes: 3, Logs: partitions, Segments: 2, IntactTails: true}.FS()

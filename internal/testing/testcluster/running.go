@@ -19,6 +19,9 @@ type RunningCluster struct {
 	// DeadNodes is the number of nodes that are down. They are the last ones, and run no replicas.
 	// Each is the third member of some nodesets.
 	DeadNodes int
+	// DrainingNodes is the number of log servers that are read-only, and still in open segments.
+	// They are the first ones.
+	DrainingNodes int
 	// Zones is the number of zones that the nodes are spread over. If it is 0, nodes have no
 	// location. Otherwise, the two copies are in different zones.
 	Zones int
@@ -99,11 +102,15 @@ func (c RunningCluster) nodesConfig() object {
 		if !c.MixedRoles || id%4 != 0 {
 			roles = append(roles, "http-ingress")
 		}
+		storageState := "read-write"
+		if id <= c.DrainingNodes {
+			storageState = "read-only"
+		}
 		node := object{
 			"address": fmt.Sprintf("http://node-%d.example:5122/", id), "binary_version": "1.7.12",
 			"current_generation": []int{id, 1},
 			"name":               fmt.Sprint("n", id), "roles": roles,
-			"log_server_config":      object{"storage_state": "read-write"},
+			"log_server_config":      object{"storage_state": storageState},
 			"worker_config":          object{"worker_state": "active"},
 			"metadata_server_config": object{"metadata_server_state": metadataState},
 		}
