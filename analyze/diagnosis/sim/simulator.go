@@ -8,14 +8,18 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// maxWork limits one search of node failures to about a second. A unit of work is one look at the
-// state of a node or link. All single failures of a healthy cluster take about 300 units per
+// maxWork limits one search of node failures to about a second. It can take a few seconds if it
+// predicts nodesets that must span zones or regions: see isAlways. A unit of work is one look at
+// the state of a node or link. All single failures of a healthy cluster take about 300 units per
 // partition.
 const maxWork = 1 << 25
 
 // partWork is the work of evaluating one part, apart from its looks at nodes, and that of copying
 // one node into a scenario.
 const partWork = 32
+
+// contenderWork is the work of selecting and checking one predicted nodeset, for each contender.
+const contenderWork = 4
 
 // A Budget counts the work of one search of node failures. The zero value is unspent.
 type Budget struct{ work int }
@@ -74,9 +78,10 @@ type Simulator struct {
 	checksRoles bool
 }
 
-// A probe observes which nodes the queries of a scenario look at. A nil probe observes nothing.
+// A probe observes which nodes the queries of a scenario look at, and counts their work. A nil
+// probe observes nothing.
 type probe struct {
-	looks int
+	work int // in the units of maxWork
 	// nodes collects indexes into ClusterEvidence.NodeStates while isRecording is set.
 	nodes       []int
 	isRecording bool
@@ -86,9 +91,16 @@ func (p *probe) lookAt(node int) {
 	if p == nil {
 		return
 	}
-	p.looks++
+	p.work++
 	if p.isRecording {
 		p.nodes = append(p.nodes, node)
+	}
+}
+
+// charge accounts for work that a query does apart from its looks at nodes.
+func (p *probe) charge(work int) {
+	if p != nil {
+		p.work += work
 	}
 }
 
@@ -134,12 +146,12 @@ func (s *Simulator) LossWithout(budget *Budget, ids ...cluster.NodeID) Loss {
 	if budget.IsSpent() {
 		return Loss{Uncertain: true, Incomplete: true}
 	}
-	s.probe.looks = 0
+	s.probe.work = 0
 	s.index(len(ids))
 	after := s.baseline.Without(ids...)
 	affected := s.affectedParts(after, ids)
 	loss := s.evaluate(after, affected)
-	evaluationWork := s.probe.looks + len(affected)*partWork + len(s.doubtful)
+	evaluationWork := s.probe.work + len(affected)*partWork + len(s.doubtful)
 	copyWork := len(evidence.NodeStates) * (partWork + len(after[0].reachable)/8)
 	budget.work += evaluationWork + copyWork
 	if len(ids) == 1 {
