@@ -100,4 +100,9 @@ func TestVoterUnreached_Decisions(t *testing.T) {
 			}
 		})
 	}
+	t.Run("the loss of the quorum is only assumed", func(t *testing.T) {
+		if Assess(given.Cluster(t, isNew, given.Down(5)), 3, 4).Has(VoterUnreached) {
+			t.Error("Has(VoterUnreached) = true, want false")
+		}
+	})
 }
