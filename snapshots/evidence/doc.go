@@ -1,9 +1,9 @@
 // Package evidence reads all that a capture has besides its metadata. A Capture embeds the
 // snapshots.Snapshot, and is the input of the diagnosis. Most callers get one from load.Open.
 //
-// A Reader recognizes each file by its content, with the table in formats.go. This package decodes
-// what running nodes reported: SQL tables, progress samples, status output and dumps, and the
-// capture script's record of its requests. The packages below it decode the other formats:
+// A Reader recognizes each file by its content. This package decodes what running nodes reported:
+// SQL tables, progress samples, status output and dumps, and the capture script's record of its
+// requests. The packages below it decode the other formats:
 //
 //	pasted        restatectl's output in text from a terminal
 //	serverlog     server logs
@@ -13,8 +13,17 @@
 //	disks         cluster markers and listings of data directories
 //	stores        copies of metadata stores and log stores
 //
-// Read capture.go first, for the result, and then read.go and formats.go. After the last file,
-// finish.go combines the files, and passes to the Snapshot what the metadata checks need to know.
+// Read the files in the order of these prefixes:
+//
+//	capture*   the result, a Capture, and what it tells about bind addresses and the metadata store
+//	reader*    the Reader, which recognizes each file with the table in reader_formats.go
+//	record*    the CaptureRecord: the capture script's requests, which of them failed, and why
+//	status*    status output and dumps, and each Observation of a node in them
+//	live*      the LiveState: the SQL tables of running nodes
+//	progress*  the Progress of partitions between samples, and reads through the ingresses
+//
+// After the last file, reader_finish.go combines the files, and passes to the Snapshot what the
+// metadata checks need to know.
 //
 // The API of this package may change in any release. See docs/reference/stability.md.
 package evidence

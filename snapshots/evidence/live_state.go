@@ -2,22 +2,15 @@ package evidence
 
 import (
 	"cmp"
-	"hash/fnv"
 	"slices"
 	"sort"
-	"strconv"
-	"strings"
 	"time"
-
-	"github.com/tidwall/gjson"
 
 	"restate-lint/internal/lists"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/evidence/serverconfig"
 	"restate-lint/snapshots/internal/sorted"
-	"restate-lint/snapshots/text"
 )
 
 // LiveState holds the results of the SQL queries in a capture: what the running nodes reported at
@@ -189,173 +182,6 @@ type LogletWorker struct {
 	// LastRequestTime is when the log server last received a request for this loglet, or the zero
 	// time if unknown (since Restate 1.8).
 	LastRequestTime time.Time
-}
-
-// A Setting is a row of the table config: the effective value of one setting on one node, whether
-// it comes from a file, a flag, the environment or the default (since Restate 1.7).
-type Setting struct {
-	rowRef
-	Node cluster.NodeID
-	Key  string
-	// Value is the value without possible secrets. URLs lose their user, password and query; a
-	// value that may be secret as a whole is replaced by "".
-	Value string
-	Hash  uint64 // of the full value, for comparing secrets too
-}
-
-// A settingGroup collects the values that the nodes reported for one setting.
-type settingGroup struct {
-	name     string // sanitized for printing
-	secret   bool   // the name suggests secret values
-	settings []Setting
-}
-
-// typicalSettingCount is about the number of settings that a node of Restate 1.8 reports.
-const typicalSettingCount = 300
-
-// settingGroupFor returns the group for the setting with the unsanitized name rawName, creating it
-// if needed. All HTTP headers are treated as secrets.
-func (l *LiveState) settingGroupFor(rawName string) *settingGroup {
-	if group := l.settingGroups[rawName]; group != nil {
-		return group
-	}
-	name := text.CloneUntrusted(rawName).String()
-	if group := l.settingGroups[name]; group != nil {
-		return group
-	}
-	if l.settingGroups == nil {
-		l.settingGroups = make(map[string]*settingGroup, typicalSettingCount)
-	}
-	group := &settingGroup{
-		name:     name,
-		secret:   documents.IsSecretName(name) || strings.Contains(name, "headers."),
-		settings: make([]Setting, 0, 3),
-	}
-	l.settingGroups[name] = group
-	return group
-}
-
-// shouldRedact reports whether the whole value must be withheld. JSON objects, such as the
-// properties of Kafka clusters, always are, because their own keys may name secrets.
-func (g *settingGroup) shouldRedact(value string) bool {
-	mayBeSecret := g.secret || strings.Contains(value, `{"`)
-	return mayBeSecret && !slices.Contains([]string{"null", "true", "false"}, value)
-}
-
-func hashSettingValue(value string) uint64 {
-	hash := fnv.New64a()
-	_, _ = hash.Write([]byte(strings.TrimSpace(value))) // writing to a hash never fails
-	return hash.Sum64()
-}
-
-// HasValue reports whether the setting equals value, ignoring surrounding white space. It compares
-// hashes, so it also works for redacted values.
-func (s *Setting) HasValue(value string) bool { return s.Hash == hashSettingValue(value) }
-
-// IsDisabled reports whether the setting is false or null.
-func (s *Setting) IsDisabled() bool { return s.Value == "false" || s.Value == "null" }
-
-// URLKey returns a key that is equal for URLs of the same place, such as two snapshot destinations.
-// It ignores credentials and trailing slashes.
-func URLKey(url string) string { return strings.TrimRight(StripURLCredentials(url), "/") }
-
-// URLKey is like the function URLKey, for the value of s. It returns "" if the setting is disabled.
-func (s *Setting) URLKey() string {
-	if s.IsDisabled() {
-		return ""
-	}
-	if key := URLKey(s.Value); key != "" {
-		return key
-	}
-	return strconv.FormatUint(s.Hash, 16) // the value was withheld as a possible secret
-}
-
-// SettingsOf returns each node's value of the setting key, sorted by node. The receiver may be nil.
-func (l *LiveState) SettingsOf(key string) []*Setting {
-	byKey := func(s *Setting) int { return strings.Compare(s.Key, key) }
-	return elementPointers(sorted.EqualRange(cmp.Or(l, emptyLiveState).Settings, byKey))
-}
-
-// SettingOf returns the setting key of the node id, or nil if that node did not report it. The
-// receiver may be nil.
-func (l *LiveState) SettingOf(id cluster.NodeID, key string) *Setting {
-	return lists.FindFirst(l.SettingsOf(key), func(s *Setting) bool { return s.Node == id })
-}
-
-// EnabledSettings is like SettingsOf, but omits values that are false or null.
-func (l *LiveState) EnabledSettings(key string) []*Setting {
-	return slices.DeleteFunc(l.SettingsOf(key), (*Setting).IsDisabled)
-}
-
-// Keys of the settings that describe a node's snapshot repository and metadata store.
-const (
-	// URL of the snapshot repository
-	SettingSnapshotDestination = "worker.snapshots.destination"
-	// URL of the S3 server that has the snapshot repository; absent for AWS
-	SettingSnapshotEndpoint = "worker.snapshots.aws-endpoint-url"
-	// records between snapshots
-	SettingSnapshotIntervalRecords = "worker.snapshots.snapshot-interval-num-records"
-	// time between snapshots, if also set
-	SettingSnapshotIntervalTime = "worker.snapshots.snapshot-interval"
-	// how far logs are trimmed; absent from the table config unless it is set
-	SettingDurabilityMode = "worker.durability-mode"
-	// number of snapshots to keep
-	SettingSnapshotsRetained  = "worker.snapshots.num-retained"
-	SettingMetadataClientType = "metadata-client.type" // "replicated", "etcd" or "object-store"
-	// JSON list of metadata store addresses
-	SettingMetadataAddresses = "metadata-client.addresses"
-)
-
-// SettingAutoProvision lets a server that starts without data create a new cluster. It is true by
-// default.
-const SettingAutoProvision = "auto-provision"
-
-// SettingDisableScheduler is the key of the maintenance option that keeps the partitions that a
-// node leads from running invocations (since Restate 1.7.6).
-const SettingDisableScheduler = "worker.disable-scheduler"
-
-// SettingLogServerReadOnly makes a log server reject writes. Its storage state stays read-write, so
-// it is still chosen for new nodesets (Restate 1.8.1).
-const SettingLogServerReadOnly = "log-server.read-only"
-
-// StringList returns the elements of a setting whose value is a JSON array, or nil for any other
-// value.
-func (s *Setting) StringList() (texts []string) {
-	if list := gjson.Parse(s.Value); list.IsArray() && gjson.Valid(s.Value) {
-		for _, element := range list.Array() {
-			texts = append(texts, element.String())
-		}
-	}
-	return texts
-}
-
-// MinUintSetting returns the smallest value of the integer setting key on any node, or 0 if no node
-// reports an integer. The receiver may be nil.
-func (l *LiveState) MinUintSetting(key string) uint64 {
-	var values []uint64
-	for _, setting := range l.SettingsOf(key) {
-		if value, err := strconv.ParseUint(setting.Value, 10, 64); err == nil {
-			values = append(values, value)
-		}
-	}
-	if len(values) == 0 {
-		return 0
-	}
-	return slices.Min(values)
-}
-
-// MaxDurationSetting returns the largest value of the duration setting key (such as "1m 30s") on
-// any node, or 0 if no node sets it. ok is false if a value cannot be parsed. The receiver may be
-// nil.
-func (l *LiveState) MaxDurationSetting(key string) (longest time.Duration, ok bool) {
-	for _, setting := range l.EnabledSettings(key) {
-		value, ok := serverconfig.ParseDuration(cmp.Or(setting.Value, "0s"))
-		if !ok {
-			return 0, false
-		}
-		longest = max(longest, value)
-	}
-	return longest, true
 }
 
 // A ReportedVersion is the version of a metadata document that the queried node was using.

@@ -1,10 +1,7 @@
 package evidence
 
 import (
-	"bytes"
-	"cmp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -14,7 +11,6 @@ import (
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/text/escape"
 )
 
 // A CaptureRecord says how a capture was taken (capture.json). `restate-lint capture` writes it; a
@@ -170,97 +166,6 @@ func parseRestatectlVersion(output string) cluster.Release {
 // shortSniffSize is the number of bytes inspected to recognize JSON, a log or a capture record.
 const shortSniffSize = 512
 
-// IsCaptureRecord reports whether a file that starts with head is capture.json, whatever its name.
-func IsCaptureRecord(head []byte) bool { return isCaptureRecord(head[:min(len(head), shortSniffSize)]) }
-
-func isCaptureRecord(head []byte) bool {
-	return bytes.HasPrefix(head, []byte("{")) && bytes.Contains(head, []byte(`"captured_at"`))
-}
-
-// notFoundPattern matches restatectl's error for a key or table that does not exist. Before Restate
-// 1.8, restatectl printed null for a missing key.
-var notFoundPattern = text.LazyRegexp(`(?i)\b(key|table)\b.*\b(not found|not exist|no value)\b`)
-
-// storeReadTooLargePattern matches the error of a node whose own request to the metadata store
-// exceeded its message size limit. restatectl reports its own limit without "grpc request error".
-var storeReadTooLargePattern = text.LazyRegexp(`grpc request error.*message length too large`)
-
-// storeErrorPattern captures the error that a node got from the metadata store, without the tags
-// before it. It omits the errors of further nodes, and a bucket's XML, which can name an access key.
-var storeErrorPattern = text.LazyRegexp(`other error: (?:\[\S+\] )*(.*?)(?: - https?://|<|\n|$)`)
-
-// lostEncodingPattern matches the error of a node that decodes a Bilrost object as CBOR, because
-// the object has no Content-Encoding. Observed with Restate 1.8.1.
-var lostEncodingPattern = text.LazyRegexp(`codec error.*expected map`)
-
-// metadataGetPattern matches a command that reads from the metadata store, and captures the key.
-var metadataGetPattern = text.LazyRegexp(`^restatectl (?:.* )?metadata get --key (\S+)$`)
-
-// selectAllPrefix begins a command that queries a whole table.
-const selectAllPrefix = "restatectl sql --json SELECT * FROM "
-
-// nodeProbePattern matches the two queries that `restate-lint capture` sends to each node, and
-// captures the node id and the marker column. The seen_by query asks for the node's view of
-// liveness; the reached_by query makes the node contact all of its peers.
-var nodeProbePattern = text.LazyRegexp(`SELECT '(N\d+)' AS (` + seenByColumn + `|reached_by)`)
-
-// LegacyErrorLength is the number of bytes to which older captures truncated restatectl's error
-// output. Their capture records are recognizable by the lack of request durations.
-const LegacyErrorLength = 250
-
-// parseCaptureRecord parses capture.json, and returns the liveness observations that its command
-// results imply. It returns nil if the text is not a capture record.
-func parseCaptureRecord(source *text.Source, content []byte) (record *CaptureRecord, observations []Observation) {
-	if !gjson.ValidBytes(content) || !gjson.GetBytes(content, "captured_at").Exists() {
-		return nil, nil
-	}
-	record = parseRecordHeader(source, content)
-	statusDocument := newStatusDocument(source)
-	var storeRequestTimes []time.Time
-	outputs := make(outputList)
-	record.isFromScript = gjson.GetBytes(content, "restatectl_version").Exists()
-	listsAllOutputs := record.isFromScript
-	entries := gjson.GetBytes(content, "asked")
-	record.httpsTargets = findHTTPSTargets(record.Addresses, entries)
-	for _, object := range entries.ForEach {
-		entry := new(recordEntry)
-		entry.parse(object)
-		outputs.add(entry)
-		listsAllOutputs = listsAllOutputs && !redactedCommandPattern().MatchString(entry.command.Str)
-		request := newRequest(entry)
-		record.recordTLSError(&request, entry)
-		record.recordOutcome(&request, entry)
-		record.recordFailure(request, entry)
-		record.recordEtcdConnectFailures(source, entry)
-		record.recordUncopiedConfig(entry)
-		if entry.isSample {
-			record.hasReplicaSampleRequest = record.hasReplicaSampleRequest || entry.selectsAllReplicas()
-			continue // its warnings repeat those of the observer's link probe
-		}
-		if request.tlsFailure == "" && len(observations) < text.MaxElements {
-			observations = append(observations, record.extractObservations(&request, entry, statusDocument)...)
-		}
-		record.addRequest(&request, entry)
-		if at, err := time.Parse(time.RFC3339, entry.at.String()); err == nil && request.Kind.IsStored() {
-			record.storeSlow = record.storeSlow || record.storeLatency(entry) >= slowStoreLatency
-			if !entry.seconds.Exists() {
-				storeRequestTimes = append(storeRequestTimes, at)
-			}
-		}
-	}
-	if listsAllOutputs {
-		outputs.addIngressReads(gjson.GetBytes(content, "has_ingress_reads"))
-		record.outputs = outputs
-	}
-	record.discardUndeliveredStoreRequests(observations)
-	record.discardDownloadsOfFailedListing()
-	record.storeSlow = record.storeSlow || hasSlowRequest(storeRequestTimes)
-	return record, observations
-}
-
-// maxClusters limits CaptureRecord.Clusters and CaptureRecord.OtherClusters.
-const maxClusters = 100
-
 // FoundSeveralClusters reports whether the given addresses answered for more than one cluster. The
 // capture script then saves nothing but this record. The receiver may be nil.
 func (rec *CaptureRecord) FoundSeveralClusters() bool { return rec != nil && len(rec.Clusters) > 1 }
@@ -268,192 +173,6 @@ func (rec *CaptureRecord) FoundSeveralClusters() bool { return rec != nil && len
 // LeadsToOtherCluster reports whether address is among OtherClusters. The receiver may be nil.
 func (rec *CaptureRecord) LeadsToOtherCluster(address text.Untrusted) bool {
 	return rec != nil && address != "" && slices.Contains(rec.OtherClusters, address)
-}
-
-// parseRecordHeader parses the fields of capture.json other than its list of requests.
-func parseRecordHeader(source *text.Source, content []byte) *CaptureRecord {
-	record := &CaptureRecord{
-		Source:         source,
-		nodeFailures:   make(map[cluster.NodeID]FailureReason),
-		failureReasons: make(map[FailureReason]bool),
-	}
-	record.Addresses = parseAddresses(gjson.GetBytes(content, "address"))
-	for _, entry := range gjson.GetBytes(content, "several_clusters").ForEach {
-		if len(record.Clusters) == maxClusters {
-			break
-		}
-		record.Clusters = append(record.Clusters, parseAddresses(entry.Get("address")))
-	}
-	for _, entry := range gjson.GetBytes(content, "other_clusters").ForEach {
-		if len(record.OtherClusters) == maxClusters {
-			break
-		}
-		record.OtherClusters = append(record.OtherClusters, text.Untrusted(text.Truncate(entry.Get("address").Str, 300)))
-	}
-	record.Node, _ = cluster.ParseNodeID(gjson.GetBytes(content, "node").String()) // 0 if missing
-	record.clusterName = text.Untrusted(text.Truncate(gjson.GetBytes(content, "cluster_name").Str, 300))
-	record.CapturedAt, _ = time.Parse(time.RFC3339, gjson.GetBytes(content, "captured_at").String())
-	record.restatectl = parseRestatectlVersion(gjson.GetBytes(content, "restatectl_version").String())
-	record.finalVersions, record.failedRereads = parseFinalVersions(gjson.GetBytes(content, "final_versions"))
-	return record
-}
-
-// parseAddresses splits the first 300 bytes of a comma-separated list.
-func parseAddresses(list gjson.Result) (addresses []text.Untrusted) {
-	for address := range strings.SplitSeq(text.Truncate(list.String(), 300), ",") {
-		if address != "" {
-			addresses = append(addresses, text.Untrusted(address))
-		}
-	}
-	return addresses
-}
-
-// recordOutcome records when and how request ended, and sets its field isUnconnected.
-func (rec *CaptureRecord) recordOutcome(request *Request, entry *recordEntry) {
-	if request.LatestEnd.After(rec.FinishedAt) {
-		rec.FinishedAt = request.LatestEnd
-	}
-	problem := entry.error.String()
-	if request.Failed {
-		_, reason := classifyError(problem)
-		request.isUnconnected = reason.IsConnectFailure() && !isRelayedError(problem)
-		// A node without the admin role responds to queries with 404, but every node serves metadata.
-		if entry.keyMatch != nil && strings.Contains(problem, "404 Not Found") {
-			reason = WrongPort
-		}
-		if match := storeErrorPattern().FindStringSubmatch(problem); match != nil && entry.keyMatch != nil {
-			rec.StoreError = cmp.Or(rec.StoreError, escape.Sanitize(text.Truncate(StripURLCredentials(match[1]), 300)))
-		}
-		rec.failureReasons[cmp.Or(request.tlsFailure, reason)] = true
-		return
-	}
-	// other commands only read files
-	if problem == "" && strings.HasPrefix(entry.command.String(), "restatectl ") {
-		rec.anySucceeded = true
-	}
-}
-
-// addRequest sets the Key and Kind of a request for a document or table, and adds it to Requests.
-// A read from the metadata store through one node goes to StoreResponses instead.
-func (rec *CaptureRecord) addRequest(request *Request, entry *recordEntry) {
-	if entry.keyMatch != nil {
-		key := entry.keyMatch[1]
-		if request.Failed && rec.lostEncoding == "" && lostEncodingPattern().MatchString(entry.error.String()) {
-			rec.lostEncoding = documents.KindOf(key)
-		}
-		through, err := cluster.ParseNodeID(entry.through.String())
-		if err == nil && request.tlsFailure != "" {
-			return // the node did not get the request
-		}
-		if err == nil && len(rec.StoreResponses) < text.MaxElements {
-			rec.addStoreResponse(through, entry)
-			return
-		}
-		request.Key = key
-		request.Kind = documents.KindOf(key)
-	} else if query, ok := strings.CutPrefix(entry.command.String(), selectAllPrefix); ok {
-		table, _, _ := strings.Cut(query, " ")
-		request.Key = documents.LivePrefix + table
-		request.Kind = documents.Kind(request.Key)
-	}
-	rec.NoSnapshots = rec.NoSnapshots || entry.isEmptyListing()
-	if entry.listsRepository() && !entry.isEmptyListing() {
-		rec.listings++
-		rec.hasBucketListing = rec.hasBucketListing || !entry.failed() && strings.HasPrefix(entry.command.Str, "aws ")
-		rec.hasFailedListing = rec.hasFailedListing || entry.failed()
-		rec.hasDoubtfulListing = rec.hasDoubtfulListing || entry.error.Str != "" || !entry.asksForAllFiles()
-	}
-	rec.hasEmptyOutput = rec.hasEmptyOutput || entry.empty.Bool()
-	if request.Kind != "" {
-		rec.Requests = append(rec.Requests, *request)
-	}
-}
-
-func (rec *CaptureRecord) addStoreResponse(through cluster.NodeID, entry *recordEntry) {
-	response := StoreResponse{Node: through, Succeeded: !entry.failed(), Latency: rec.storeLatency(entry)}
-	rec.StoreResponses = append(rec.StoreResponses, response)
-	if response.Succeeded && strings.Contains(entry.command.String(), " --single-address ") {
-		rec.relayingNodes = append(rec.relayingNodes, through)
-	}
-}
-
-// storeLatency returns how long the metadata store took for the request of entry, or 0 if that is
-// unknown. With TLS, a slow request may have spent its time on the handshake.
-func (rec *CaptureRecord) storeLatency(entry *recordEntry) time.Duration {
-	if rec.usesTLS(entry) {
-		return 0
-	}
-	return entry.latency()
-}
-
-// hasSlowRequest reports whether one of some sequential requests to the metadata store was slow.
-// Older captures record only their start times. It sorts starts.
-func hasSlowRequest(starts []time.Time) bool {
-	slices.SortFunc(starts, time.Time.Compare)
-	for i := 1; i < len(starts); i++ {
-		if starts[i].Sub(starts[i-1]) >= slowStoreLatency {
-			return true
-		}
-	}
-	return false
-}
-
-// discardUndeliveredStoreRequests clears StoreResponses if restatectl could connect to none of the
-// nodes that it tried to read through, as happens behind a forwarded port. These failures describe
-// the capturing machine, not the metadata store.
-func (rec *CaptureRecord) discardUndeliveredStoreRequests(observations []Observation) {
-	unconnected := make(map[cluster.NodeID]bool)
-	for i := range observations {
-		if observations[i].FromClient && observations[i].Reason.IsConnectFailure() {
-			unconnected[observations[i].Target.ID] = true
-		}
-	}
-	wasDelivered := func(r StoreResponse) bool { return r.Succeeded || !unconnected[r.Node] }
-	isStoreProbe := func(r FailedRequest) bool { return r.Kind == StoreProbe }
-	if slices.ContainsFunc(rec.failedRequests, isStoreProbe) && !slices.ContainsFunc(rec.StoreResponses, wasDelivered) {
-		rec.StoreResponses = nil
-		rec.storeNotReached = true
-	}
-}
-
-// maxErrorText limits Request.ErrorText, in bytes.
-const maxErrorText = 80
-
-// newRequest returns the outcome of the command in entry, without its Key and Kind.
-func newRequest(entry *recordEntry) Request {
-	problem := entry.error.String()
-	request := Request{
-		Failed:           entry.failed(),
-		NotFound:         notFoundPattern().MatchString(problem),
-		ErrorText:        text.Truncate(problem, maxErrorText),
-		IsErrorTruncated: len(problem) > maxErrorText,
-		TooLarge:         entry.failed() && storeReadTooLargePattern().MatchString(problem),
-		readsNodeTable:   problem != "" && nodeTablePattern().MatchString(entry.command.String()),
-	}
-	request.Start, _ = time.Parse(time.RFC3339, entry.at.String())
-	if !request.Start.IsZero() && entry.seconds.Exists() {
-		// The start time and the latency are each truncated to whole seconds.
-		request.LatestEnd = request.Start.Add(entry.latency() + 2*time.Second)
-	}
-	return request
-}
-
-// parseFinalVersions parses the versions that the store returned at the end of the capture, by
-// metadata key. failed lists the keys whose value is null or otherwise not a version.
-func parseFinalVersions(object gjson.Result) (versions map[string]cluster.Version, failed []string) {
-	versions = make(map[string]cluster.Version)
-	rereadKinds := []documents.Kind{
-		documents.SchemaRegistry, documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable,
-	}
-	for _, kind := range rereadKinds {
-		value := object.Get(string(kind))
-		if version, err := strconv.ParseUint(value.Raw, 10, 32); err == nil {
-			versions[string(kind)] = cluster.Version(version)
-		} else if value.Exists() {
-			failed = append(failed, string(kind))
-		}
-	}
-	return versions, failed
 }
 
 // extractObservations returns the liveness observations implied by one command result, and adds the
@@ -710,4 +429,41 @@ func (rec *CaptureRecord) unrequestedGaps(source text.Untrusted) (gaps []documen
 		gaps = append(gaps, gap)
 	}
 	return gaps
+}
+
+// FinalVersion returns the version of a document that the store held after all SQL queries had
+// ended, or 0 if it lacked the key. reread is false if the capture did not read the version again.
+// The receiver may be nil.
+func (rec *CaptureRecord) FinalVersion(key string) (version cluster.Version, reread bool) {
+	if rec != nil {
+		version, reread = rec.finalVersions[key]
+	}
+	return version, reread
+}
+
+// IsFinalVersionLost reports whether the capture tried to read the version of the document key
+// again at its end, and got none. The receiver may be nil.
+func (rec *CaptureRecord) IsFinalVersionLost(key string) bool {
+	return rec != nil && slices.Contains(rec.failedRereads, key)
+}
+
+// ChangedDuringCapture reports whether the store held a newer version of a document at the end of
+// the capture than the captured one. A difference between that document and the other evidence is
+// then no fault of the cluster.
+func (c *Capture) ChangedDuringCapture(kind documents.Kind) bool {
+	d := c.Document(kind)
+	final, reread := c.Record.FinalVersion(string(kind))
+	return reread && d != nil && final > d.Version
+}
+
+// nodesAfterChange returns the nodes in the queried node's copy of the nodes configuration, if that
+// document changed during the capture.
+func (c *Capture) nodesAfterChange() (ids []cluster.NodeID) {
+	if c.Live == nil || !c.ChangedDuringCapture(documents.NodesConfig) {
+		return nil
+	}
+	for i := range c.Live.Nodes {
+		ids = append(ids, c.Live.Nodes[i].ID)
+	}
+	return ids
 }
