@@ -2,10 +2,19 @@
 // and after a repair. The health assessment, the what-if analysis and the planners all query this
 // one model.
 //
-// Read new_evidence.go first: [NewEvidence] applies the steps of inferences.go to the observations
-// of a capture. scenarios.go turns that evidence into scenarios and has their queries, which
-// log.go, availability.go and failover.go answer. simulator.go repeats the queries for many
-// failures.
+// Read evidence_new.go first. The prefixes of the files are the stages, in this order:
+//
+//  1. evidence*: [NewEvidence] collects the observations of a capture in a [ClusterEvidence], which
+//     has the state of each node, link, log and partition.
+//  2. inferences*: NewEvidence then applies the steps that inferences.go lists. They conclude which
+//     nodes run, which are not what they seem, which partitions make progress, and whether the
+//     cluster is new or in maintenance.
+//  3. scenario*: scenarios.go turns the evidence into scenarios and has their queries. The files
+//     scenario_* answer them for one [Scenario]: whether a log is writable, where a new segment is
+//     placed, how a failover ends, and whether a partition is available.
+//  4. simulator*: a [Simulator] repeats the queries for many failures, and returns each [Loss].
+//
+// All stages use [Tristate] and [ModelRule].
 //
 // # The model
 //

@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/diagnosis/durability"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 )
 
@@ -272,86 +273,6 @@ func (e *ClusterEvidence) PartitionOfLog(id cluster.LogID) cluster.PartitionID {
 // Release returns the release of the cluster. See snapshots.Snapshot.Release.
 func (e *ClusterEvidence) Release() cluster.ReleaseRange { return e.release }
 
-// A link holds the observations that one node (the source) made of another (the target).
-type link struct {
-	canConnect     Tristate // whether the source can connect to the target
-	considersAlive Tristate // whether the source considers the target alive
-}
-
-// A nodePair identifies a directed link by the indexes of its ends in ClusterEvidence.NodeStates.
-type nodePair struct{ from, to int }
-
-// A linkDoubt is the reason why the state of a link is unknown.
-type linkDoubt struct {
-	rule *ModelRule
-	node int // index of the end of the link that is in doubt
-}
-
-// A linkMatrix holds the links between all nodes, indexed by source and then target. It is nil for
-// clusters with more than maxNodesForLinkMatrix nodes.
-type linkMatrix [][]link
-
-// maxNodesForLinkMatrix is the size of the largest cluster for which all pairs of nodes are
-// examined. Real clusters have some tens of nodes.
-const maxNodesForLinkMatrix = 256
-
-// A PartitionState is the placement and observed status of a partition's replicas.
-type PartitionState struct {
-	// Leader is the node that leads the partition, or NoNode if there is no leader or it is not
-	// known.
-	Leader cluster.NodeID
-	// Replicas is the current replica set, or nil if it was not captured.
-	Replicas []cluster.NodeID
-	// ReplicasKnown is true if the capture contains the partition's replica set.
-	ReplicasKnown bool
-	// AllReplicasQueried is true if processor statuses were captured, and every live replica
-	// reported one.
-	AllReplicasQueried bool
-	// LeadershipFrozen is true if the cluster controller may not elect a new leader.
-	LeadershipFrozen bool
-	// PlacementFrozen is true if the cluster controller may not replace the replicas.
-	PlacementFrozen bool
-	// CannotStart is true if nodes try to run the partition and none of them succeeds.
-	CannotStart bool
-	// Stalled is true if the partition runs but has no leader, or if its leader makes no progress.
-	Stalled bool
-	// LeaderChanged is true if the progress samples show an election, so that Leader may be outdated.
-	LeaderChanged bool
-	// StartingReplicas are the replicas that cannot lead yet: they are starting, are parked, or are
-	// behind the log and not seen to catch up.
-	StartingReplicas []cluster.NodeID
-	// OverdueReplicas are the starting replicas that should have finished starting by now.
-	OverdueReplicas []cluster.NodeID
-	// Stranded are the replicas that a segment keeps from catching up. Except for a leader, they
-	// are also overdue.
-	Stranded []*StrandedReplica
-
-	observed        verdict          // see ClusterEvidence.ObservedAvailability
-	leaderResponded bool             // see ClusterEvidence.RespondedToRead
-	reportingNodes  []cluster.NodeID // nodes that reported a processor status for the partition
-	recentlyApplied bool             // a replica applied a record within recentApplyWindow
-	// dualLeaders is true if two nodes claim leadership and one considers the other dead, so that
-	// they keep taking the log from each other.
-	dualLeaders bool
-	// awaitsLeader is true if every replica that may be running was queried, and none leads.
-	awaitsLeader bool
-	// leaderCatchingUp is true if the leader is behind the log and has not applied a record
-	// recently.
-	leaderCatchingUp bool
-}
-
-// PartitionState returns the state of a partition, or a state without leader and replicas if the
-// partition is not known. Without a partition table, id is the id of the partition's log.
-func (e *ClusterEvidence) PartitionState(id cluster.PartitionID) *PartitionState {
-	if state := e.partitionStates.Get(id); state != nil {
-		return state
-	}
-	if e.partitionOfBareLog != nil && e.logs.Get(cluster.LogID(id)) != nil {
-		return e.partitionOfBareLog(cluster.LogID(id))
-	}
-	return &PartitionState{Leader: NoNode}
-}
-
 // A nodesetQuorum checks write quorums and f-majorities for the nodeset of a segment.
 type nodesetQuorum struct {
 	*cluster.Checker
@@ -385,36 +306,46 @@ func (e *ClusterEvidence) quorumOf(placement *snapshots.Placement) *nodesetQuoru
 	return e.quorums[placement]
 }
 
-// connectedComponents returns the connected components of the graph whose vertices are the indexes
-// set in included and whose edges are defined by adjacent. Each component is a mask over the same
-// indexes.
-func connectedComponents(included []bool, adjacent func(a, b int) bool) (sets [][]bool) {
-	unvisited := make([]int, 0, len(included))
-	queue := make([]int, 0, len(included))
-	for i := range included {
-		if included[i] {
-			unvisited = append(unvisited, i)
-		}
-	}
-	for len(unvisited) > 0 {
-		members := make([]bool, len(included))
-		queue = append(queue, unvisited[0])
-		unvisited = unvisited[1:]
-		for len(queue) > 0 {
-			vertex := queue[0]
-			queue = queue[1:]
-			members[vertex] = true
-			remaining := unvisited[:0]
-			for _, other := range unvisited {
-				if adjacent(vertex, other) {
-					queue = append(queue, other)
-				} else {
-					remaining = append(remaining, other)
-				}
-			}
-			unvisited = remaining
-		}
-		sets = append(sets, members)
-	}
-	return sets
+// HasRecentProgress reports whether a replica of the partition applied a record just before or
+// during the capture, which shows that the partition had a leader and a writable log.
+func (e *ClusterEvidence) HasRecentProgress(id cluster.PartitionID) bool {
+	return e.PartitionState(id).recentlyApplied || e.ObservedAvailability(id) == Yes
 }
+
+// MayHideCrashLoop reports whether a running node has restarted so much more often than its peers
+// that only its uptime, which the capture lacks, could rule out a crash loop.
+func (e *ClusterEvidence) MayHideCrashLoop() bool {
+	var highest *Node
+	secondHighest := uint32(0)
+	for i := range e.NodeStates {
+		switch node := &e.NodeStates[i]; {
+		case node.Running != Yes:
+		case highest == nil:
+			highest = node
+		case node.Generation.Generation > highest.Generation.Generation:
+			secondHighest = highest.Generation.Generation
+			highest = node
+		default:
+			secondHighest = max(secondHighest, node.Generation.Generation)
+		}
+	}
+	return secondHighest > 0 && highest.Generation.Generation-secondHighest >= crashLoopMinRestarts &&
+		!highest.RestartsOften && e.Capture.Observations.Uptime(highest.ID) == 0
+}
+
+// mayLackRows reports whether node id is running, and the query of table failed to return its rows,
+// or returned none of them without a warning. The absence of a row then proves nothing about the
+// node. table is LiveProcessors or LiveLoglets.
+func (e *ClusterEvidence) mayLackRows(table documents.Kind, id cluster.NodeID) bool {
+	reported := e.reported.processors
+	if table == documents.LiveLoglets {
+		reported = e.reported.loglets
+	}
+	return e.IsKnownToRun(id) && (e.Capture.LacksRows(table, id) || !reported[id])
+}
+
+// ReportedLoglets reports whether the table loglet_workers has any row of node id.
+func (e *ClusterEvidence) ReportedLoglets(id cluster.NodeID) bool { return e.reported.loglets[id] }
+
+// ReportedSettings reports whether the table config has any row of node id.
+func (e *ClusterEvidence) ReportedSettings(id cluster.NodeID) bool { return e.reported.settings[id] }

@@ -7,6 +7,56 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
+// A Part is the metadata store, a log or a partition. The zero value is the metadata store.
+type Part struct {
+	Kind PartKind
+	// Log and Partition belong together, and are both set for a log and for a partition.
+	Log       cluster.LogID
+	Partition cluster.PartitionID
+}
+
+// A PartKind is the kind of a Part.
+type PartKind uint8
+
+// The kinds of Part.
+const (
+	MetadataPart  PartKind = iota // available if it has a quorum
+	LogPart                       // available if it is writable
+	PartitionPart                 // available if it serves requests
+)
+
+// availableIn reports whether the part is available in s.
+func (p Part) availableIn(s *Scenario) Tristate {
+	switch p.Kind {
+	case LogPart:
+		return s.LogWritable(p.Log)
+	case PartitionPart:
+		return s.PartitionAvailable(p.Partition)
+	}
+	return s.HasMetadataQuorum()
+}
+
+// An Availability summarizes whether a part is available in each of several scenarios.
+type Availability struct {
+	// Unanimous is the common result of all scenarios, or Unknown if they disagree.
+	Unanimous Tristate
+	// Worst is the lowest result of any scenario.
+	Worst Tristate
+}
+
+// Availability evaluates part in all scenarios.
+func (ss Scenarios) Availability(part Part) Availability {
+	worst, best := Yes, No
+	for _, s := range ss {
+		result := part.availableIn(s)
+		worst, best = min(worst, result), max(best, result)
+	}
+	if worst != best {
+		return Availability{Unanimous: Unknown, Worst: worst}
+	}
+	return Availability{Unanimous: worst, Worst: worst}
+}
+
 // partitionAvailableIn reports whether partition serves requests in component c, by rules measured
 // on Restate 1.8 clusters. With a metadata quorum, the cluster controller replaces dead replicas
 // and the new leader seals the log, so a log that is writable but not sealable stops. Without a
@@ -160,4 +210,40 @@ func (s *Scenario) WritableMembers(placement *snapshots.Placement) (nodes []clus
 		}
 	}
 	return nodes
+}
+
+// HasServingRoles reports whether the running nodes include a worker and an ingress, without which
+// no partition serves requests. It needs only the nodes configuration. The result is Unknown if the
+// remaining workers accept no new replicas, or if the entry of a node is unreadable. A role that no
+// registered node has is ignored, because the failure of a node cannot take it away.
+func (s *Scenario) HasServingRoles() Tristate {
+	roster := s.evidence.roster
+	lacksIngress := roster.needsIngressRole && s.hasLostRole(cluster.RoleHTTPIngress)
+	if lacksIngress || s.hasLostRole(cluster.RoleWorker) {
+		if roster.mayHaveOtherNodes {
+			return Unknown
+		}
+		return No
+	}
+	activeWorkers := roster.workers.sample(cluster.Replication{Node: 1}, s.isRunning)
+	if len(roster.workers) > 0 && len(activeWorkers) == 0 {
+		return Unknown
+	}
+	return Yes
+}
+
+// hasLostRole reports whether some nodes have role, and none of them runs.
+func (s *Scenario) hasLostRole(role cluster.Role) bool {
+	return !s.anyHasRole(s.running, role) &&
+		slices.ContainsFunc(s.evidence.NodeStates, func(n Node) bool { return n.HasRole(role) })
+}
+
+// PartitionsOfLogs returns the partitions that the logs belong to, in ascending order. It needs no
+// partition table.
+func (e *ClusterEvidence) PartitionsOfLogs() (ids []cluster.PartitionID) {
+	for log := range e.Capture.EffectiveMetadata().Logs.All() {
+		ids = append(ids, e.PartitionOfLog(log.ID))
+	}
+	slices.Sort(ids)
+	return ids
 }

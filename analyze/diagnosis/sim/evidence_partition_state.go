@@ -4,10 +4,68 @@ import (
 	"slices"
 	"time"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/evidence"
 )
+
+// A PartitionState is the placement and observed status of a partition's replicas.
+type PartitionState struct {
+	// Leader is the node that leads the partition, or NoNode if there is no leader or it is not
+	// known.
+	Leader cluster.NodeID
+	// Replicas is the current replica set, or nil if it was not captured.
+	Replicas []cluster.NodeID
+	// ReplicasKnown is true if the capture contains the partition's replica set.
+	ReplicasKnown bool
+	// AllReplicasQueried is true if processor statuses were captured, and every live replica
+	// reported one.
+	AllReplicasQueried bool
+	// LeadershipFrozen is true if the cluster controller may not elect a new leader.
+	LeadershipFrozen bool
+	// PlacementFrozen is true if the cluster controller may not replace the replicas.
+	PlacementFrozen bool
+	// CannotStart is true if nodes try to run the partition and none of them succeeds.
+	CannotStart bool
+	// Stalled is true if the partition runs but has no leader, or if its leader makes no progress.
+	Stalled bool
+	// LeaderChanged is true if the progress samples show an election, so that Leader may be outdated.
+	LeaderChanged bool
+	// StartingReplicas are the replicas that cannot lead yet: they are starting, are parked, or are
+	// behind the log and not seen to catch up.
+	StartingReplicas []cluster.NodeID
+	// OverdueReplicas are the starting replicas that should have finished starting by now.
+	OverdueReplicas []cluster.NodeID
+	// Stranded are the replicas that a segment keeps from catching up. Except for a leader, they
+	// are also overdue.
+	Stranded []*StrandedReplica
+
+	observed        verdict          // see ClusterEvidence.ObservedAvailability
+	leaderResponded bool             // see ClusterEvidence.RespondedToRead
+	reportingNodes  []cluster.NodeID // nodes that reported a processor status for the partition
+	recentlyApplied bool             // a replica applied a record within recentApplyWindow
+	// dualLeaders is true if two nodes claim leadership and one considers the other dead, so that
+	// they keep taking the log from each other.
+	dualLeaders bool
+	// awaitsLeader is true if every replica that may be running was queried, and none leads.
+	awaitsLeader bool
+	// leaderCatchingUp is true if the leader is behind the log and has not applied a record
+	// recently.
+	leaderCatchingUp bool
+}
+
+// PartitionState returns the state of a partition, or a state without leader and replicas if the
+// partition is not known. Without a partition table, id is the id of the partition's log.
+func (e *ClusterEvidence) PartitionState(id cluster.PartitionID) *PartitionState {
+	if state := e.partitionStates.Get(id); state != nil {
+		return state
+	}
+	if e.partitionOfBareLog != nil && e.logs.Get(cluster.LogID(id)) != nil {
+		return e.partitionOfBareLog(cluster.LogID(id))
+	}
+	return &PartitionState{Leader: NoNode}
+}
 
 // replicaStartTimeout is how long a replica may take to start. A longer delay is attributed to the
 // lack of a readable snapshot, which would block new replicas on other nodes too.
@@ -280,4 +338,74 @@ func timeSincePlacement(capture *evidence.Capture, id cluster.PartitionID, node 
 		return 0
 	}
 	return max(capture.Live.Time.Sub(placedAt), time.Nanosecond)
+}
+
+// ElectionOrder returns the current replica set of partition id, sorted so that Restate elects the
+// first member that is alive and active. The order is meaningless unless ShowsElectionOrder is true.
+//
+// The cluster controller prefers the members that match the affinity, and then the last one in the
+// replica set. Lag plays no part. Measured with Restate 1.7.12: it elected a follower that was
+// 15,000 records behind, although another was up to date, and the partition was down for 51 s.
+func (e *ClusterEvidence) ElectionOrder(id cluster.PartitionID) []cluster.NodeID {
+	order := slices.Clone(e.PartitionState(id).Replicas)
+	slices.Reverse(order)
+	epoch := e.Capture.Epoch(id)
+	if epoch == nil || epoch.Affinity == nil {
+		return order
+	}
+	nodes := e.Capture.EffectiveMetadata().Nodes
+	isPreferred := func(node cluster.NodeID) bool { return epoch.Affinity.Matches(nodes.Get(node)) }
+	preferred := lists.Filter(order, isPreferred)
+	return append(preferred, slices.DeleteFunc(order, isPreferred)...)
+}
+
+// ShowsElectionOrder reports whether the capture shows in which order Restate elects the replicas of
+// partition id. That takes the stored epoch metadata, no pending replica set that could replace the
+// current one, and a release whose order was measured.
+func (e *ClusterEvidence) ShowsElectionOrder(id cluster.PartitionID) bool {
+	epoch := e.Capture.Epoch(id)
+	isStored := epoch != nil && epoch.Document.Kind == documents.EpochMetadata && epoch.Document.Complete
+	return isStored && epoch.Next == nil && e.release.Has(cluster.LastReplicaLeads)
+}
+
+// leaderReturnTime is how long after the start of a node its partitions may still be returning to
+// it. Measured with Restate 1.7.12 and 1.8.1 under traffic: they returned after 10 to 35 s.
+const leaderReturnTime = time.Minute
+
+// IsSettling reports whether a start or an election during the capture explains why partition id
+// did not respond. It is false if something shows that waiting will not help: a crash loop, a logged
+// error, or a replica that cannot catch up.
+func (e *ClusterEvidence) IsSettling(id cluster.PartitionID) bool {
+	processors := e.Capture.Live.ProcessorsOf(id)
+	nodes := e.nodesServing(id)
+	isStuck := func(p evidence.ProcessorStatus) bool { return e.isObstructed(&p) }
+	isCrashing := func(n *Node) bool { return n.RestartsOften || e.Capture.ExitError(n.ID) != nil }
+	canLead := func(n *Node) bool { return n.Running == Yes && n.HasRole(cluster.RoleWorker) }
+	if !slices.ContainsFunc(nodes, canLead) {
+		return false
+	}
+	hasLoggedError := e.Capture.ProcessorError(id, 0) != nil
+	if hasLoggedError || slices.ContainsFunc(processors, isStuck) || slices.ContainsFunc(nodes, isCrashing) {
+		return false
+	}
+	leadership := e.Capture.Leadership(id)
+	return leadership.IsChangeSampled || slices.ContainsFunc(nodes, func(n *Node) bool {
+		isYoung := isWithin(e.Capture.Observations.Uptime(n.ID), leaderReturnTime)
+		return n.Restarted || e.HasJustStarted(n.ID) || isYoung && (leadership.HasChanged || n.Starting)
+	})
+}
+
+// nodesServing returns the registered nodes that have or are getting a replica of partition id, and
+// the members of the open segment of its log.
+func (e *ClusterEvidence) nodesServing(id cluster.PartitionID) []*Node {
+	ids := slices.Clone(e.PartitionState(id).reportingNodes)
+	if epoch := e.Capture.Epoch(id); epoch != nil {
+		ids = append(ids, epoch.Replicas()...)
+	}
+	if partition := e.Capture.EffectiveMetadata().Partitions.Get(id); partition != nil {
+		if placement := e.TailSegment(partition.Log).Placement; placement != nil {
+			ids = append(ids, placement.Nodeset...)
+		}
+	}
+	return lists.Filter(lists.Map(lists.SortedUnion(ids), e.Node), func(n *Node) bool { return n != nil })
 }

@@ -4,7 +4,31 @@ import (
 	"slices"
 
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
 )
+
+// A link holds the observations that one node (the source) made of another (the target).
+type link struct {
+	canConnect     Tristate // whether the source can connect to the target
+	considersAlive Tristate // whether the source considers the target alive
+}
+
+// A nodePair identifies a directed link by the indexes of its ends in ClusterEvidence.NodeStates.
+type nodePair struct{ from, to int }
+
+// A linkDoubt is the reason why the state of a link is unknown.
+type linkDoubt struct {
+	rule *ModelRule
+	node int // index of the end of the link that is in doubt
+}
+
+// A linkMatrix holds the links between all nodes, indexed by source and then target. It is nil for
+// clusters with more than maxNodesForLinkMatrix nodes.
+type linkMatrix [][]link
+
+// maxNodesForLinkMatrix is the size of the largest cluster for which all pairs of nodes are
+// examined. Real clusters have some tens of nodes.
+const maxNodesForLinkMatrix = 256
 
 // isLinkBroken reports whether nodes i and j are both running and not flaky, and one cannot connect
 // to the other. Between any other nodes, the fault is not attributed to the link.
@@ -106,4 +130,58 @@ func (e *ClusterEvidence) findUnreachablePeers() map[cluster.NodeID][]cluster.No
 		}
 	}
 	return peers
+}
+
+// connectedComponents returns the connected components of the graph whose vertices are the indexes
+// set in included and whose edges are defined by adjacent. Each component is a mask over the same
+// indexes.
+func connectedComponents(included []bool, adjacent func(a, b int) bool) (sets [][]bool) {
+	unvisited := make([]int, 0, len(included))
+	queue := make([]int, 0, len(included))
+	for i := range included {
+		if included[i] {
+			unvisited = append(unvisited, i)
+		}
+	}
+	for len(unvisited) > 0 {
+		members := make([]bool, len(included))
+		queue = append(queue, unvisited[0])
+		unvisited = unvisited[1:]
+		for len(queue) > 0 {
+			vertex := queue[0]
+			queue = queue[1:]
+			members[vertex] = true
+			remaining := unvisited[:0]
+			for _, other := range unvisited {
+				if adjacent(vertex, other) {
+					queue = append(queue, other)
+				} else {
+					remaining = append(remaining, other)
+				}
+			}
+			unvisited = remaining
+		}
+		sets = append(sets, members)
+	}
+	return sets
+}
+
+// isOutOfClientsReach reports whether the failed connections of restatectl to a running node are a
+// matter of the capturing machine, which has no route to it. Otherwise they show a fault of the
+// node or of its address.
+func (e *ClusterEvidence) isOutOfClientsReach(node *Node, signals nodeSignals) bool {
+	record := e.Capture.Record
+	isRefused := node.FailureReason == evidence.ConnectionRefused
+	switch {
+	case node.Flaky, node.HasWrongAddress, e.Capture.RespondedAtOwnAddress(node.ID):
+		return false
+	case len(e.NodeStates) == 1: // no peer vouches for the address
+		// A loopback address can also be a forwarded port, from which the host is out of reach.
+		isRefusedOnOwnHost := record.UsesLoopback() && isRefused
+		return !record.UsesSocket() && !isRefusedOnOwnHost
+	case signals.responded:
+		return true
+	}
+	// Only gossip shows the node, and that lags behind a process that has exited or hangs.
+	return node.FailureReason.IsConnectFailure() && !isRefused
 }
