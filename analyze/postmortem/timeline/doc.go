@@ -3,38 +3,32 @@
 //
 // [New] takes the messages that package serverlog parsed, and [NewPerCluster] also a [Series] of
 // captures. Both call newTimeline in new.go, which is the place to start reading. It runs these
-// stages, each of which returns a value for the later ones:
+// stages, each of which returns a value for the later ones. A file's prefix is its stage:
 //
-//  1. indexLogs (index.go) sorts the messages by time, kind, partition and node.
-//  2. readHistory (history.go) checks the captures in order, compares neighbours with package
-//     statediff, and follows each error through an [ErrorPeriod]. A capture shows only a state, so
-//     the time of a change is a [Window]. error_changes.go finds how an error changes while it
-//     lasts, and health.go adds what no error reports.
-//  3. findNodeStates (nodes.go) infers each [Downtime] from the messages of a node and of its peers
-//     (downtimes.go), and the gaps of the logs (log_gaps.go).
-//  4. findCoverage (coverage.go) finds when a node may have run that no log covers.
-//  5. findAbsences (absences.go) finds when a node certainly did not work.
-//  6. findStoppages (stoppages.go) finds when too few nodes worked, and findQuorumDoubts
-//     (quorum_doubts.go) when a log may have had no write quorum.
-//  7. analyzePartitions (partitions.go) finds the outages of each [Partition]: from a stoppage
-//     until the partition served again (recovery.go), and those that only the leaders show, such as
-//     a failover (leaders.go) or a slow election (campaigns.go).
-//  8. collectEvents (events.go) lists each [Event] of the logs, and collectDefects (defects.go) the
-//     ways in which the logs are incomplete. findMetadataQuorumLosses and findLostDisks read the
-//     states of the nodes.
+//  1. logs_*: indexLogs sorts the messages by time, kind, partition and node. After stage 4,
+//     collectEvents lists each [Event] of the logs, and collectDefects the ways in which the logs
+//     are incomplete.
+//  2. captures_*: readHistory checks the captures in order, compares neighbours with package
+//     statediff, and follows each error through an [ErrorPeriod] to its [Ending]. A capture shows
+//     only a state, so the time of a change is a [Window].
+//  3. nodes_*: findNodeStates infers each [Downtime] from the messages of a node and of its peers.
+//     findCoverage finds when a node may have run that no log covers, and findAbsences when it
+//     certainly did not work. The states also show a lost metadata quorum and lost disks.
+//  4. outages_*: analyzePartitions (outages_of_partition.go) infers the outages of each [Partition]
+//     from the logs. They come from stoppages, in which too few nodes worked, and from what only
+//     the leaders show, such as a failover or a slow election. outage.go groups those that began
+//     together. readHistory has already found the outages and risks that the captures show
+//     (outages_from_captures.go).
+//  5. incidents_*: findIncidents (incident.go) makes one list of each [Incident] in both sources:
+//     it joins their outages, explains them, and puts the worst first. The headline, the table, the
+//     order of the errors and the JSON report all follow that list. incidents_merge.go reconciles
+//     the errors, the events and the partitions of the two sources.
+//  6. report_*: conclude adds the effects of events, the caveats and the [Summary] with its
+//     headline.
 //
-// These results make the [Timeline], and the last stages draw the conclusions from it:
-//
-//  9. dateDeadNodes (dead_nodes.go) narrows the errors of the captures to the logged downtimes.
-//     findIncidents (incidents.go) makes one list of each [Incident] in both sources. outages.go
-//     joins their outages, causes.go explains them, and ranking.go orders the list. The headline,
-//     the table, the order of the errors and the JSON report all follow that list.
-//  10. mergeSources (merge.go) reconciles the events and the partitions with those incidents.
-//  11. conclude adds the effects of events (effects.go), the caveats (caveats.go) and the [Summary]
-//     (summary.go).
-//
-// [Timeline.Select] removes what is not selected, and runs conclude on the rest. If it selects
-// partitions, it also runs findIncidents again. [Printable] renders the result.
+// The other files have the [Timeline] and the types that the stages share. [Timeline.Select]
+// removes what is not selected, and runs conclude on the rest. If it selects partitions, it also
+// runs findIncidents again. [Printable] renders the result.
 //
 // Outages are inferred, not measured, and those shorter than about a second are not reported.
 // Incomplete logs are listed in [Timeline.Caveats], but not every gap can be detected. An

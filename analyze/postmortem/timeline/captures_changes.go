@@ -1,0 +1,373 @@
+package timeline
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/statediff"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/evidence/serverlog"
+)
+
+// A step is the difference between two observations. For the first capture, before is nil and the
+// difference is empty.
+type step struct {
+	*statediff.Difference
+	pair
+	findings map[string][]statediff.FindingChange // by identity
+}
+
+func newStep(before, after *observation) *step {
+	s := &step{&statediff.Difference{}, pair{before, after}, make(map[string][]statediff.FindingChange)}
+	if before != nil {
+		s.Difference = statediff.Compare(before.state, after.state)
+	}
+	for _, change := range s.Findings {
+		s.findings[change.Identity()] = append(s.findings[change.Identity()], change)
+	}
+	return s
+}
+
+// A pair is an observation and a later one.
+type pair struct{ before, after *observation }
+
+// window returns the time between the two observations.
+func (p pair) window() Window { return between(p.before.taken, p.after.taken) }
+
+// nodesModified returns modified_at of the last change of the nodes configuration between the
+// observations, or 0. `restatectl metadata patch` raises the version without updating it.
+func (p pair) nodesModified() Time {
+	modified := nodesModifiedAt(p.after.Snapshot)
+	hasRisen := p.after.state.Versions.Nodes > p.before.state.Versions.Nodes
+	isUpdated := hasRisen && modified != nodesModifiedAt(p.before.Snapshot)
+	if !isUpdated || p.before.Snapshot.Nodes == nil || p.before.Snapshot.IsFromCache(documents.NodesConfig) {
+		return 0
+	}
+	return modified
+}
+
+// isModifiedOutside reports whether modified_at contradicts the times of the two captures.
+func (p pair) isModifiedOutside() bool {
+	modified := p.nodesModified()
+	return modified != 0 && p.after.taken.Latest != 0 && !p.window().contains(modified)
+}
+
+// nodesWindow returns when the nodes configuration changed. modified_at is the clock of the last
+// writer, often that of an operator's machine, so it only narrows the time between the observations.
+// It dates only the last of several changes, and is then an upper bound for each.
+func (p pair) nodesWindow() Window {
+	w := p.window()
+	modified := p.nodesModified()
+	switch {
+	case modified == 0 || !w.contains(modified):
+		return w
+	case p.after.state.Versions.Nodes == p.before.state.Versions.Nodes+1:
+		return exactly(modified)
+	}
+	return w.narrowedTo(Window{Latest: max(modified, w.Earliest+second)})
+}
+
+// reliesOnModifiedAt reports whether modified_at rules out so much of the time between the
+// observations that a wrong clock could mislead the reader.
+func (p pair) reliesOnModifiedAt() bool {
+	return p.window().length()-p.nodesWindow().length() > 10*minute
+}
+
+// findingsWindow returns when a finding changed. That is the time of the nodes configuration if the
+// rules saw nothing else that differs.
+func (p pair) findingsWindow() Window {
+	hasOtherEvidence := func(o *observation) bool {
+		origin := &o.Snapshot.Origin
+		return origin.HasLiveState || origin.HasServerLogs || origin.HasStore || origin.HasCaptureRecord
+	}
+	before := versionsOf(p.before.Snapshot)
+	after := versionsOf(p.after.Snapshot)
+	hasOtherChanges := before.logs != after.logs || before.others != after.others
+	if hasOtherEvidence(p.before) || hasOtherEvidence(p.after) || hasOtherChanges {
+		return p.window()
+	}
+	return p.nodesWindow()
+}
+
+// A fact identifies what a statediff.Event is about.
+type fact struct {
+	entity analyze.EntityKind
+	name   string
+}
+
+var (
+	nodeExistence     = fact{analyze.NodeEntity, ""}
+	nodeGeneration    = fact{analyze.NodeEntity, statediff.GenerationFact}
+	nodeLiveness      = fact{analyze.NodeEntity, statediff.LivenessFact}
+	nodeWorker        = fact{analyze.NodeEntity, "worker"}
+	nodeMetadata      = fact{analyze.NodeEntity, "metadata"}
+	logTrimPoint      = fact{analyze.LogEntity, "trim point"}
+	partitionLeader   = fact{analyze.PartitionEntity, "leader"}
+	partitionReplicas = fact{analyze.PartitionEntity, "replicas"}
+)
+
+func factOf(e *statediff.Event) fact { return fact{e.Kind, e.Fact} }
+
+// changeKinds has the Event.Kind for the change of a fact, unless that is kindChanged.
+var changeKinds = map[fact]string{
+	nodeExistence:  kindJoined,
+	nodeGeneration: kindStarted,
+	{analyze.NodeEntity, statediff.StorageFact}:     "storage-state-changed",
+	{analyze.LogEntity, "segment"}:                  "new-segment",
+	{analyze.LogEntity, statediff.EmptySegmentFact}: kindSealedEmpty,
+	partitionLeader:   "leader-changed",
+	partitionReplicas: "replicas-changed",
+}
+
+// documentOf returns the metadata key of the one document that has the change, or else "".
+func documentOf(change *statediff.Event) string {
+	changed := factOf(change)
+	isInEpoch := changed == partitionLeader || changed == partitionReplicas
+	switch {
+	case change.Kind == analyze.NodeEntity && changed != nodeLiveness:
+		return string(documents.NodesConfig)
+	case change.Kind == analyze.LogEntity && changed != logTrimPoint:
+		return string(documents.BifrostConfig)
+	case isInEpoch && len(change.Entities) == 1:
+		return fmt.Sprint("pp_epoch_", change.Entities[0].ID)
+	}
+	return ""
+}
+
+// windowOf returns when a change between two consecutive captures happened. If its document
+// advanced by exactly one version, the server logs may have the exact time of that version.
+func (h *historian) windowOf(captures *step, change *statediff.Event) Window {
+	key := documentOf(change)
+	if key == string(documents.NodesConfig) {
+		return captures.nodesWindow()
+	}
+	version := captures.after.versionOf(key)
+	if key == "" || version != captures.before.versionOf(key)+1 {
+		return captures.window()
+	}
+	var logged Window
+	switch {
+	case key == string(documents.BifrostConfig):
+		const noPartition = 0 // all logs share the versions of one document
+		logged = exactly(h.logs.timeOfVersion(serverlog.LogReconfigured, noPartition, uint64(version)))
+	case factOf(change) == partitionLeader: // key is that of the epoch metadata of one partition
+		partition := cluster.PartitionID(change.Entities[0].ID)
+		if epoch := captures.after.Snapshot.Epoch(partition); epoch != nil {
+			logged = exactly(h.logs.timeOfVersion(serverlog.BecameLeader, partition, uint64(epoch.Epoch)))
+		}
+	}
+	return cmp.Or(logged, captures.window())
+}
+
+// changesUpTo returns the events of the changes that now is the first to show. A full capture that
+// follows an export is also compared with the last full capture, for all that exports do not show.
+func (h *historian) changesUpTo(now *observation) []Event {
+	events := h.changesOf(h.step(h.previous, now))
+	if h.previous == nil || h.previous.state.HasLiveState() == now.state.HasLiveState() {
+		return events
+	}
+	// The health of an export rests on assumptions, so it can differ although nothing has changed.
+	events = slices.DeleteFunc(events, func(e Event) bool { return e.isConclusion })
+	if !now.state.HasLiveState() {
+		return events
+	}
+	isExported := make(map[fact]bool)
+	for entity, facts := range h.previous.state.Facts {
+		isExported[fact{entity.Kind, ""}] = true
+		for name := range facts {
+			isExported[fact{entity.Kind, name}] = true
+		}
+	}
+	for _, name := range []string{statediff.NewNodeReleaseFact, statediff.NewNodeLocationFact} {
+		isExported[fact{analyze.NodeEntity, name}] = isExported[nodeExistence]
+	}
+	live := *h.step(h.lastFullCapture(), now)
+	live.Difference = &statediff.Difference{Events: lists.Filter(live.Events, func(e statediff.Event) bool {
+		return !isExported[factOf(&e)] && documentOf(&e) != string(documents.BifrostConfig)
+	})}
+	return append(events, h.changesOf(&live)...)
+}
+
+// changesOf returns an event for each change of a step, apart from continuous progress.
+func (h *historian) changesOf(diff *step) (events []Event) {
+	for i := range diff.Events {
+		change := &diff.Events[i]
+		switch {
+		case change.Significance == statediff.SignificanceGrowth, h.isInStoreHistory(diff, change):
+		case change.Fact == statediff.HistoryFact: // see addRewind
+		case change.Kind == analyze.NodeEntity:
+			events = append(events, h.nodeChanges(h.windowOf(diff, change), change)...)
+		default:
+			events = append(events, h.otherChange(h.windowOf(diff, change), change))
+		}
+	}
+	return events
+}
+
+// nodeChanges returns an event for each node of e.
+func (h *historian) nodeChanges(when Window, e *statediff.Event) []Event {
+	return lists.Map(e.Entities, func(change *statediff.FactChange) Event {
+		id := cluster.NodeID(change.ID)
+		event := h.newChange(when, id, cmp.Or(changeKinds[factOf(e)], kindChanged), e.Description)
+		if factOf(e) == nodeExistence && change.After.Text == "" {
+			event.Kind = kindRemoved
+		}
+		event.transition = transitionOf(factOf(e), change)
+		event.IsDetail = e.Significance == statediff.SignificanceRoutine && factOf(e) != nodeGeneration
+		event.isRoutineChange = event.IsDetail || factOf(e) == nodeWorker || factOf(e) == nodeMetadata
+		return event
+	})
+}
+
+// maxSettingDescription is the longest change of a setting that is printed by default, in bytes.
+const maxSettingDescription = 80
+
+// otherChange returns the event for a change of anything but nodes.
+func (h *historian) otherChange(when Window, e *statediff.Event) Event {
+	subject, description := e.Columns()
+	event := h.newChange(when, 0, cmp.Or(changeKinds[factOf(e)], kindChanged), subject+" "+description)
+	event.isConclusion = e.Kind == analyze.HealthEntity
+	event.IsDetail = e.Significance == statediff.SignificanceRoutine || event.isConclusion
+	event.isRoutineChange = event.IsDetail
+	if e.Kind == analyze.SettingEntity && len(description) > maxSettingDescription {
+		names := lists.Map(e.Entities, func(change *statediff.FactChange) string { return change.Entity })
+		event.Brief = subject + " " + wording.JoinAnd(names) + " changed"
+	}
+	if e.Kind == analyze.LogEntity || e.Kind == analyze.PartitionEntity {
+		for _, change := range e.Entities {
+			event.Partitions = append(event.Partitions, cluster.PartitionID(change.ID))
+		}
+	}
+	return event
+}
+
+// newChange returns an event of the captures. node is 0 unless the event is about one node.
+func (h *historian) newChange(when Window, node cluster.NodeID, kind, description string) Event {
+	return newCapturedEvent(when, node, h.label(node, when), kind, description)
+}
+
+func newCapturedEvent(when Window, node cluster.NodeID, name, kind, description string) Event {
+	event := Event{
+		Node:        cluster.OptionalNodeID(node),
+		Name:        name,
+		Kind:        kind,
+		Title:       wording.JoinNonEmpty(" ", name, description),
+		Description: description,
+		Count:       1,
+	}
+	event.moveTo(when)
+	return event
+}
+
+// A transition is a change of a node that server logs and captures can both show.
+type transition int
+
+const (
+	noTransition transition = iota
+	wentDown
+	cameBack
+	restarted
+	joined
+	changedAddress
+	changedRelease
+	leftMetadataStore
+)
+
+// transitionOf returns the transition that a change of a node stands for.
+func transitionOf(changed fact, change *statediff.FactChange) transition {
+	switch {
+	case changed == nodeLiveness && change.After.Text == "dead":
+		return wentDown
+	case changed == nodeLiveness:
+		return cameBack
+	case changed == nodeGeneration && change.After.Number > change.Before.Number:
+		return restarted
+	case changed == nodeExistence && change.After.Text != "":
+		return joined
+	case changed == fact{analyze.NodeEntity, "address"}:
+		return changedAddress
+	case changed == fact{analyze.NodeEntity, "release"}:
+		return changedRelease
+	case changed == nodeMetadata && change.Before.Text == "member":
+		return leftMetadataStore
+	}
+	return noTransition
+}
+
+// An error can consist of several findings, and these can change while it lasts: it spreads to
+// further partitions, or the same partitions get a worse problem.
+
+// An errorState is the title of an error at one time, and the fingerprints of its causes then.
+type errorState struct {
+	title    string
+	causedBy []string
+}
+
+// claims maps each predicate of an error to the segments, logs or partitions that it was said of.
+// The set is empty for an error that is only about its subject, such as a node.
+type claims map[string]lint.Set
+
+// predicateOf returns the key of record in claims. The removal of an absent member that was
+// disabled does not change its error, and is an event of its own.
+func (o *observation) predicateOf(record shownError) string {
+	if record.IsAboutAbsentMember() {
+		return ""
+	}
+	return o.PredicateOf(record.Finding)
+}
+
+// add adds records, which now shows.
+func (c claims) add(now *observation, records []shownError) {
+	for _, record := range records {
+		predicate := now.predicateOf(record)
+		c[predicate] = lint.Union(c[predicate], record.Affected)
+	}
+}
+
+// lacking returns those of records, which now shows, that say something which c does not have. A
+// finding that only a comparison shows never does.
+func (c claims) lacking(now *observation, records []shownError) []shownError {
+	return lists.Filter(records, func(record shownError) bool {
+		known, isKnown := c[now.predicateOf(record)]
+		return !record.IsFromComparison && (!isKnown || !record.Affected.Without(known).IsZero())
+	})
+}
+
+// titleOf returns sentences without a final full stop that state all of records, the findings of
+// one error.
+func (o *observation) titleOf(records []shownError) string {
+	if len(records) == 1 || records[0].IsFromComparison {
+		return records[0].Title()
+	}
+	return o.FullTitleOf(lists.Map(records, func(r shownError) *lint.Finding { return r.Finding }))
+}
+
+// addChange returns an event if records, the findings of the open error p in now, say something
+// that no earlier capture has said. An error that only shrinks has no such event.
+func (h *historian) addChange(p *ErrorPeriod, now *observation, records []shownError) []Event {
+	news := p.told.lacking(now, records)
+	if len(news) == 0 {
+		return nil
+	}
+	p.told.add(now, news)
+	when := Window{Latest: now.taken.Latest}
+	before := h.lastWitness(func(o *observation) bool { return o.state.WouldShow(news[0].Record, now.state) })
+	if before != nil && !now.isStale() {
+		when = pair{before, now}.findingsWindow()
+	}
+	title := now.titleOf(news)
+	e := p.newEvent(when, kindErrorChanged, "error changed: "+title)
+	e.errorState = &errorState{title, news[0].Finding.CausedBy}
+	// Less evidence can change the findings although the cluster is the same.
+	e.IsDetail = now.showsLessThan(p.last) || now.isStale() && now.state.IsAboutData(p.Rule)
+	if !e.IsDetail && !p.isAboutMember {
+		p.laterTitle, p.changed = now.titleOf(p.first.lacking(now, records)), when
+	}
+	return []Event{e}
+}

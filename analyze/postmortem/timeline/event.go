@@ -1,0 +1,144 @@
+package timeline
+
+import (
+	"cmp"
+
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence/serverlog"
+)
+
+// An Event is one entry of the timeline, such as a crash or a log reconfiguration.
+type Event struct {
+	// Time is 0 (null in JSON) unless it is known exactly.
+	Time Time `json:"time"`
+	// Window bounds the time of an event of the captures. It is zero for one of the server logs.
+	Window Window `json:"window,omitzero"`
+	// Node is the affected node and Name its display name. Both are empty for events of the
+	// cluster, a log or a partition.
+	Node cluster.OptionalNodeID `json:"node"`
+	Name string                 `json:"name,omitempty"`
+	Kind string                 `json:"kind"`
+	// Title is a sentence without a final period. Description is the same text without the node
+	// name.
+	Title       string `json:"title"`
+	Description string `json:"description"`
+	// Partitions lists the affected partitions or logs. It is empty for events of a node.
+	Partitions []cluster.PartitionID `json:"partitions,omitempty"`
+	// Effect describes the impact on partitions, or the errors that this one explains.
+	// CausedOutage is true if partitions became unavailable.
+	Effect       string `json:"effect,omitempty"`
+	CausedOutage bool   `json:"caused_outage,omitempty"`
+	// Count is the number of occurrences between Time and LastTime.
+	Count    int  `json:"count"`
+	LastTime Time `json:"last_time"`
+	// Error is the fingerprint of the error that began, changed, ended or lost segments in this
+	// event.
+	Error string `json:"error,omitempty"`
+	// IsDetail is true for an event of the captures that is routine, or follows from another.
+	IsDetail bool `json:"detail,omitempty"`
+	// IsRepeated is true for a detail that another event states too. It is never printed.
+	IsRepeated bool `json:"repeated,omitempty"`
+	// Brief replaces a Description that may be very long, unless it is empty or all is shown.
+	Brief string `json:"-"`
+	// IsKey is true for those results of ListedEvents that a report prints by default.
+	IsKey bool `json:"-"`
+
+	transition      transition   // of the node, in an event of the captures
+	isRoutineChange bool         // a step of draining a node, or a change that Restate makes by itself
+	isConclusion    bool         // a change of health, which follows from other changes
+	position        Time         // where an event of the captures is sorted
+	period          *ErrorPeriod // the error that the event belongs to, or nil
+	errorState      *errorState  // what the event says of that error, or nil
+	gapReason       string       // Gap.Reason, if the event is a gap
+
+	ofSeveral      string           // Description for several nodes, or "" if that is the same
+	backAfter      Time             // the time until the node was ready, if the event is a plain restart
+	stalledFor     Time             // the length of the downtime, if the event is a short pause or late gossip
+	upgradedAt     Time             // when the node started with another release, if the event says so
+	hasLostQuorum  bool             // the metadata store lost its quorum with this event
+	capturedEffect string           // the errors that captures show for this event of the server logs
+	reason         serverlog.Reason // of the failure, if the event is an episode of log messages
+	nodeNames      []string         // node names of all events merged into this one
+	nodes          []cluster.NodeID // their ids, sorted
+}
+
+// describe sets Description for one node and for several.
+func (e *Event) describe(what phrase) { e.Description, e.ofSeveral = what.one, what.many }
+
+// description returns Description for one node and for several.
+func (e *Event) description() phrase {
+	return phrase{e.Description, cmp.Or(e.ofSeveral, e.Description)}
+}
+
+func (e Event) startTime() Time { return e.Time }
+
+// span returns the time from the first to the last occurrence of the event.
+func (e *Event) span() Interval { return Interval{From: e.Time, To: e.LastTime} }
+
+// Values of Event.Kind. Partitions can recover after the first two.
+const (
+	kindStarted           = "started"
+	kindLogWritable       = "log-writable"
+	kindNoQuorum          = "no-quorum"
+	kindAddressChanged    = "address-changed"
+	kindJoined            = "joined"
+	kindLeftMetadataStore = "left-metadata-store"
+	kindRemoved           = "removed"
+	kindNoSpareLogServer  = "no-spare-log-server"
+	kindSnapshotFailed    = "snapshot-failed"
+	kindStartFailed       = "start-failed"
+	kindBrokenLink        = "broken-link"
+	kindServiceDown       = "service-down"
+	kindLogReconfigured   = "log-reconfigured"
+	kindManualSnapshot    = "manual-snapshot"
+	kindLogTrimmed        = "log-trimmed"
+	kindMigration         = "migration"
+	kindDiskLost          = "disk-lost"
+	kindWritesRejected    = "writes-rejected"
+)
+
+// Values of Event.Kind that only captures yield.
+const (
+	kindChanged        = "changed" // any change without a kind of its own
+	kindErrorBegan     = "error-began"
+	kindErrorChanged   = "error-changed"
+	kindErrorEnded     = "error-ended"
+	kindErrorUndecided = "error-undecided"
+	kindSealedEmpty    = "sealed-empty"
+	kindGap            = "gap"
+	kindOlderMetadata  = "older-metadata"
+	kindOtherCluster   = "other-cluster"
+)
+
+// When returns the bounds of the time of the event.
+func (e *Event) When() Window { return cmp.Or(e.Window, exactly(e.Time)) }
+
+// Position returns the time at which the event is sorted and drawn. For an event without an exact
+// time, that is the end of its window if it is known.
+func (e *Event) Position() Time { return cmp.Or(e.Time, e.position) }
+
+func comparePositions(a, b Event) int { return cmp.Compare(a.Position(), b.Position()) }
+
+// moveTo sets the time of an event of the captures.
+func (e *Event) moveTo(when Window) {
+	e.Window, e.position = when, cmp.Or(when.Latest, e.position)
+	if when.IsExact() {
+		e.Time, e.LastTime = when.Latest, when.Latest
+	}
+}
+
+// IsHarmful reports whether the event began an outage, began or changed an error, or may have lost
+// records.
+func (e Event) IsHarmful() bool {
+	return e.CausedOutage || e.isNewErrorState() || e.Kind == kindSealedEmpty || e.isDiscontinuity()
+}
+
+func (e *Event) isNewErrorState() bool { return e.Kind == kindErrorBegan || e.Kind == kindErrorChanged }
+
+func (e *Event) isDiscontinuity() bool {
+	return e.Kind == kindOlderMetadata || e.Kind == kindOtherCluster
+}
+
+// routineKinds are the event kinds that occur in normal operation.
+var routineKinds = []string{kindManualSnapshot, kindLogReconfigured, kindNoSpareLogServer, kindLogWritable,
+	kindStarted, kindLeftMetadataStore, kindJoined, string(Stopped)}

@@ -1,0 +1,203 @@
+package timeline
+
+import (
+	"cmp"
+	"slices"
+	"sort"
+
+	"restate-lint/analyze/lint"
+	"restate-lint/snapshots/cluster"
+)
+
+// A capture shows only that an error existed at one moment. This file narrows what the captures
+// show to the times in the server logs, and marks what both sources report.
+
+// dateDeadNodes bounds each error node-dead by the logged downtimes of its node.
+func (ns *nodeStates) dateDeadNodes(errors []*ErrorPeriod) {
+	for _, p := range errors {
+		if p.Rule != lint.RuleNodeDead || !p.seen.isBounded() {
+			continue
+		}
+		node := ns.node(p.nodeID())
+		if d := node.downtimeSeenIn(Window{p.seen.Earliest, p.Began.Latest}); d != nil {
+			p.beginIn(d.beginning())
+			if d.end() >= p.LastSeen { // one downtime includes all sightings
+				p.SeenAt = nil
+			}
+		}
+		if d := node.downtimeSeenIn(Window{p.LastSeen, p.seen.Latest}); d != nil && d.runningBy != 0 {
+			p.endIn(Window{Latest: d.ReadyTime})
+		} else if d != nil {
+			p.endIn(Window{d.To, max(d.To, d.ReadyTime)})
+		}
+	}
+}
+
+// mergeSources edits the events of the captures and the partitions of the server logs, so that each
+// agrees with what the other source shows of incidents.
+func (t *Timeline) mergeSources(incidents []*Incident) {
+	t.redateErrorEvents()
+	t.markUnobservedTimes(incidents)
+	t.markRepeatedEvents(incidents)
+}
+
+// markRepeatedEvents marks the events of the captures that the server logs show too.
+func (t *Timeline) markRepeatedEvents(incidents []*Incident) {
+	isLogged := make(map[*ErrorPeriod]bool)
+	for _, incident := range incidents {
+		for _, period := range incident.errors {
+			isLogged[period] = isLogged[period] || incident.logged != nil
+		}
+	}
+	logged := t.loggedNodeEvents()
+	for i := range t.MetadataChanges {
+		e := &t.MetadataChanges[i]
+		if e.Error != "" && e.period.isAboutService && isLogged[e.period] && !e.period.isStoreFault {
+			e.IsDetail = true // an event of the logs has the outage as its effect
+		} else if at := logged.last(e.nodeEvent(), e.Window); at != 0 {
+			t.replaceByLogged(e, at)
+		}
+	}
+	t.markRepeatedReturns()
+}
+
+// replaceByLogged marks an event of the captures as repeated, and moves its effects to the event
+// that the server logs have for its node at the given time.
+func (t *Timeline) replaceByLogged(captured *Event, at Time) {
+	captured.markRepeated()
+	logged := startingBetween(t.Events, at, at+1)
+	if i := slices.IndexFunc(logged, func(e Event) bool { return e.Node == captured.Node }); i >= 0 {
+		logged[i].capturedEffect = joinEffects(logged[i].capturedEffect, captured.Effect)
+	}
+}
+
+// loggedTransitions has the transitions of the events of the server logs, apart from downtimes.
+var loggedTransitions = map[string]transition{
+	kindJoined: joined, kindAddressChanged: changedAddress, kindLeftMetadataStore: leftMetadataStore,
+}
+
+type nodeEvent struct {
+	node cluster.NodeID
+	transition
+}
+
+func (e *Event) nodeEvent() nodeEvent { return nodeEvent{cluster.NodeID(e.Node), e.transition} }
+
+// nodeEventTimes has the times at which each event happened, in ascending order.
+type nodeEventTimes map[nodeEvent][]Time
+
+func (times nodeEventTimes) add(node cluster.NodeID, what transition, at Time) {
+	if key := (nodeEvent{node, what}); what != noTransition && at != 0 {
+		times[key] = append(times[key], at)
+	}
+}
+
+// last returns the last time at which the event happened in the window, or 0. A node logs its start
+// before it registers, and its peers notice a failure later, so the time may be slightly earlier.
+func (times nodeEventTimes) last(event nodeEvent, during Window) Time {
+	list := times[event]
+	end := sort.Search(len(list), func(i int) bool { return list[i] > during.Latest+second })
+	if !during.isBounded() || end == 0 || list[end-1] < during.Earliest-timeTolerance {
+		return 0
+	}
+	return list[end-1]
+}
+
+// loggedNodeEvents returns the transitions that the server logs show. A start is also listed at the
+// time of its registration, which is what captures show, and which can be many seconds later.
+func (t *Timeline) loggedNodeEvents() nodeEventTimes {
+	times := make(nodeEventTimes)
+	addWithRegistration := func(node cluster.NodeID, what transition, at Time) {
+		times.add(node, what, at)
+		if logged := t.logged.registeredAt[nodeStart{node, at}]; logged != 0 {
+			times.add(node, what, max(at, logged-timeTolerance)) // a busy node logs it late
+			times.add(node, what, logged)
+		}
+	}
+	for _, downtime := range t.logged.downtimes {
+		times.add(downtime.node, wentDown, downtime.From)
+		times.add(downtime.node, cameBack, downtime.To)
+		if !downtime.Cause.ProcessSurvives() {
+			addWithRegistration(downtime.node, restarted, cmp.Or(downtime.To, downtime.unprovenStart))
+		}
+	}
+	for _, e := range t.Events {
+		addWithRegistration(cluster.NodeID(e.Node), loggedTransitions[e.Kind], e.Time)
+		addWithRegistration(cluster.NodeID(e.Node), changedRelease, e.upgradedAt)
+	}
+	return times
+}
+
+// markRepeatedReturns marks the return of a node as repeated if the captures show its restart, which
+// exports and modified_at date more exactly.
+func (t *Timeline) markRepeatedReturns() {
+	restarts := make(nodeEventTimes)
+	for _, e := range t.MetadataChanges {
+		if e.transition == restarted && !e.IsDetail {
+			restarts.add(cluster.NodeID(e.Node), cameBack, e.Window.Latest)
+		}
+	}
+	for i := range t.MetadataChanges {
+		if e := &t.MetadataChanges[i]; restarts.last(e.nodeEvent(), e.Window) != 0 {
+			e.markRepeated()
+		}
+	}
+}
+
+// markRepeated keeps an event out of the printed list, because another event states it.
+func (e *Event) markRepeated() {
+	e.IsRepeated = true
+	e.IsDetail = true
+}
+
+// redateErrorEvents gives the events of errors the times to which the server logs narrowed them.
+func (t *Timeline) redateErrorEvents() {
+	t.MetadataChanges = slices.DeleteFunc(t.MetadataChanges, func(e Event) bool {
+		return e.Kind == kindErrorUndecided && e.period.HasEnded()
+	})
+	for i := range t.MetadataChanges {
+		switch e := &t.MetadataChanges[i]; e.Kind {
+		case kindErrorBegan:
+			e.moveTo(e.period.Began)
+		case kindErrorChanged:
+			e.moveTo(e.Window.narrowedTo(e.period.possible()))
+		case kindErrorEnded:
+			e.moveTo(e.period.Ended)
+		}
+	}
+	slices.SortStableFunc(t.MetadataChanges, comparePositions)
+}
+
+// markUnobservedTimes marks the state of the partitions as unknown in the time in which their
+// outage may already have begun, and during an outage in which only captures include them.
+func (t *Timeline) markUnobservedTimes(incidents []*Incident) {
+	unobserved := t.capturedOnlyOutages(incidents)
+	for _, i := range incidents {
+		if i.logged != nil && i.Began.length() >= minOutage {
+			for _, id := range partitionIDs(i.logged.parts) {
+				unobserved[id] = append(unobserved[id], Interval{From: i.Began.Earliest, To: i.logged.From})
+			}
+		}
+	}
+	for i := range t.Partitions {
+		p := &t.Partitions[i]
+		p.Unknown = mergeOverlapping(append(p.Unknown, unobserved[p.ID]...))
+	}
+}
+
+// capturedOnlyOutages returns, for each partition, the sorted times of the outages within the
+// server logs in which only captures show that partition as unavailable.
+func (t *Timeline) capturedOnlyOutages(incidents []*Incident) map[cluster.PartitionID][]Interval {
+	spans := make(map[cluster.PartitionID][]Interval)
+	for _, i := range incidents {
+		if i.Impact == ImpactOutage && i.seen.isBounded() && i.seen.interval().overlaps(t.logged.span) {
+			for _, id := range i.unloggedPartitions() {
+				spans[id] = append(spans[id], Interval{From: i.seen.Earliest, To: min(i.seen.Latest, t.logged.span.To)})
+			}
+		}
+	}
+	for id := range spans {
+		spans[id] = mergeOverlapping(spans[id])
+	}
+	return spans
+}

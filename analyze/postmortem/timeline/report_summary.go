@@ -1,0 +1,425 @@
+package timeline
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze/statediff"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+)
+
+// A Summary is the beginning of a report. Verdict, Statement, Why and Meanwhile form the headline.
+type Summary struct {
+	// Verdict is the first words of the headline if they name a harm, and otherwise empty.
+	// Statement is the rest of that sentence, with any space between the two.
+	Verdict, Statement string
+	// Lead is Statement without what Stages tell. It is empty if Stages do not repeat Statement.
+	Lead string
+	// Why has sentences on the cause of an outage, or is empty.
+	Why string
+	// Meanwhile is a sentence on the outages during a risk or the risk during an outage, or is
+	// empty.
+	Meanwhile string
+	// Stages are the course of the worst incident, in order.
+	Stages []Stage
+	// Remarks are sentences on what else the input shows.
+	Remarks string
+
+	// course has sentences with the parts of Stages that the headline omits.
+	course string
+}
+
+// A Stage is a line such as "began" "at 03:12:40" "N4 was removed". What may be empty.
+type Stage struct {
+	Verb, When, What string
+
+	at Time // by when the stage had begun
+}
+
+func (s *Summary) addRemarks(sentences ...string) {
+	s.Remarks = wording.JoinNonEmpty(" ", append([]string{s.Remarks}, sentences...)...)
+}
+
+func (s *Summary) headline() string {
+	return wording.JoinNonEmpty(" ", s.Verdict+s.Statement, s.Why, s.Meanwhile)
+}
+
+// Details returns the sentences that follow the headline: what only Stages tell, and Remarks.
+func (s *Summary) Details() string { return wording.JoinNonEmpty(" ", s.course, s.Remarks) }
+
+// summarize returns the summary of t, which tells the worst incident. caveats is the result of
+// findCaveats.
+func (t *Timeline) summarize(caveats []string) Summary {
+	s := t.summarizeLogs(caveats)
+	logs := wording.JoinNonEmpty(" ", s.Statement, s.Remarks)
+	hasFault := len(t.Incidents) > 0 && !t.Incidents[0].Suppressed
+	isOutsideInput := t.To < t.From && t.Captures.Count == 0
+	areLogsCalm := !hasFault && t.To != 0
+	switch allClear, limits := t.describeAbsenceOfErrors(); {
+	case isOutsideInput, !hasFault && t.Captures.Count == 0: // the summary of the logs stands
+	case areLogsCalm:
+		s.addRemarks(t.describeLogCoverage(), allClear, limits)
+	case len(t.Incidents) == 0:
+		s = Summary{Statement: allClear, Remarks: wording.JoinNonEmpty(" ", limits, logs)}
+	default:
+		s = t.summarizeWorst(t.Incidents[0])
+		hasSealedEmpty := t.Incidents[0].SealedEmpty > 0 ||
+			slices.ContainsFunc(t.MetadataChanges, func(e Event) bool { return e.Kind == kindSealedEmpty })
+		s.addRemarks(wording.If(hasSealedEmpty, statediff.SealedEmptyCaveat), t.describeRewind(),
+			t.describeLastingOutage(), t.describeNewest(), t.describeAvailability(logs))
+	}
+	s.addRemarks(t.describeUnloggedRestart())
+	if count := len(t.seenLater); count > 0 && !hasFault && !isOutsideInput {
+		s.addRemarks("The input does not show the start of " + wording.Count(count, "incident") +
+			" seen after the selected time.")
+	}
+	return s
+}
+
+// setSummary sets Summary, and Headline and Cause, which repeat it as plain sentences.
+func (t *Timeline) setSummary(s Summary) {
+	t.Summary, t.Headline, t.Cause = s, s.headline(), wording.JoinNonEmpty(" ", s.Why, s.Details())
+}
+
+// summarizeWorst returns the summary of an incident.
+func (t *Timeline) summarizeWorst(worst *Incident) (s Summary) {
+	switch {
+	case worst.isDatedByLogs():
+		s = t.summarizeLoggedOutage(worst)
+	case worst.Impact == ImpactData:
+		return t.summarizeRisk(worst)
+	default:
+		period := worst.Period
+		period.Title = cmp.Or(worst.symptom, worst.Title)
+		if worst.logged != nil && t.mayEndLater(worst.logged) {
+			period.Ended.Latest = 0
+		}
+		s = t.summarizePeriod(&period)
+	}
+	s.Why = worst.why
+	switch {
+	case worst.Impact == ImpactOutage:
+		s.Meanwhile, s.Remarks = t.describeRiskDuring(worst), worst.details
+	case worst.Impact == ImpactOther && worst.HasEnded():
+		t.tellInOrder(&s, &worst.Period, worst, nil, worst.resolution)
+	default:
+		s.Remarks = worst.details
+	}
+	s.addRemarks(wording.If(worst.SeenAt != nil, "The input does not show whether it lasted all the time in between."))
+	if worst.isDatedByLogs() && worst.HasEnded() {
+		s.addRemarks(t.recoverySentence())
+	} else if worst.logged != nil && !worst.HasEnded() {
+		s.addRemarks(t.quorumSentence())
+	}
+	return s
+}
+
+// mayEndLater reports whether partitions with an unknown leader may have recovered after the end of
+// o. A slow campaign is logged only when it ends, which may be after the end of the logs.
+func (t *Timeline) mayEndLater(o *loggedOutage) bool {
+	return o.followsUnknown && (!t.showsRecoveryOfAll(o) || o.To+briefDowntime > t.logged.span.To)
+}
+
+// describeLastingOutage returns a sentence if the server logs end in an outage that is longer than
+// a failover while the headline tells another incident, or else "".
+func (t *Timeline) describeLastingOutage() string {
+	for _, i := range t.Incidents[1:] {
+		if i.Ending != Ongoing || i.logged == nil || i.Suppressed || i.Certain().length() < minNotableOutage {
+			continue
+		}
+		if lasting := lists.Filter(i.logged.parts, func(u unavailability) bool { return u.To == 0 }); len(lasting) > 0 {
+			return "The logs end with " + t.describeGroup(lasting) + " unavailable since " +
+				t.FormatTime(lasting[0].From) + "."
+		}
+	}
+	return ""
+}
+
+// newStage returns the stage in which the incident i began.
+func (t *Timeline) newStage(verb string, i *Incident) Stage {
+	return Stage{Verb: verb, When: t.describeWindow(i.Began), What: i.Title, at: i.Certain().Earliest}
+}
+
+// tellInOrder moves the start and the cause of p from the first line of s, the result of
+// summarizePeriod, to its first stage. first is the incident with which p began. It adds the change
+// of that incident, the stages between, and resolution as the clause on the end of p, if p has
+// ended.
+func (t *Timeline) tellInOrder(s *Summary, p *Period, first *Incident, between []Stage, resolution string) {
+	cause := first.Title
+	if first.laterTitle != "" {
+		cause = first.errors[0].Title
+		between = append(between, Stage{"then", t.describeWindow(first.changed), first.laterTitle, first.changed.Latest})
+	}
+	length := wording.If(p.HasEnded() || p.Certain().length() > sameMoment, p.describeLength())
+	s.Lead = wording.If(p.Suppressed, " (suppressed)") + wording.If(p.Ending == Ongoing, ", ongoing") +
+		wording.If(length != "", " for "+length) + t.describeSightings(p) +
+		wording.If(p.Ending == Undecided, ", with no known end") + "."
+	slices.SortStableFunc(between, func(a, b Stage) int { return cmp.Compare(a.at, b.at) })
+	s.Stages = append([]Stage{{Verb: "began", When: t.describeWindow(p.Began), What: cause}}, between...)
+	for _, stage := range between {
+		sentence := wording.Capitalize(stage.Verb) + ", " + stage.When + ": " + stage.What + "."
+		s.course = wording.JoinNonEmpty(" ", s.course, sentence)
+	}
+	switch {
+	case p.HasEnded():
+		s.Stages = append(s.Stages, Stage{Verb: "ended", When: t.describeWindow(p.Ended), What: resolution})
+		s.course = wording.JoinNonEmpty(" ", s.course, wording.If(resolution != "", wording.Capitalize(resolution)+"."))
+	case p.Ending == Undecided && p.LastSeen != 0:
+		s.Stages = append(s.Stages, Stage{Verb: "last seen", When: t.describeWindow(exactly(p.LastSeen))})
+	}
+}
+
+// describeAvailability returns what the input shows about availability besides the incidents, or
+// "". logs is the summary of server logs without an incident.
+func (t *Timeline) describeAvailability(logs string) string {
+	isLogged := func(i *Incident) bool { return i.logged != nil }
+	isOutage := func(i *Incident) bool { return i.Impact == ImpactOutage }
+	switch {
+	case t.To == 0 && slices.ContainsFunc(t.Incidents, isOutage):
+		return "Captures do not show exactly when an outage began or ended: add the server logs."
+	case isOutage(t.Incidents[0]), slices.ContainsFunc(t.Incidents, isLogged):
+		return t.describeLogCoverage()
+	}
+	needsLabel := t.From < t.To && t.Captures.Count > 0
+	return wording.If(needsLabel, "Server logs, "+t.FormatWindow(Window{t.From, t.To})+": ") + logs
+}
+
+// describeLogCoverage returns a sentence if the captures cover more time than the logs, or else "".
+func (t *Timeline) describeLogCoverage() string {
+	logs := Window{t.From, t.To}
+	return wording.If(t.From < t.To && t.Span().length() > logs.length()+sameMoment,
+		"The server logs cover only "+t.FormatWindow(logs)+".")
+}
+
+// describeAbsenceOfErrors returns a sentence on captures that show no incident, or only suppressed
+// ones, and its limits.
+func (t *Timeline) describeAbsenceOfErrors() (headline, limits string) {
+	switch {
+	case len(t.Incidents) > 0:
+		return t.Describe(&t.Incidents[0].Period), ""
+	case slices.ContainsFunc(t.Errors, t.isShownInSelection):
+		return "The captures show errors, but no incident in the selection.", ""
+	case t.Captures.Checked == 0:
+		return "Unknown: no capture could be checked for errors.", ""
+	case t.isTimeSelected && !t.hasCheckedSelectedTime():
+		return "Unknown: the checked captures do not cover that time.", ""
+	case t.isTimeSelected:
+		return "The checked captures show no error at that time.", ""
+	case t.Captures.Checked < t.Captures.Count:
+		return fmt.Sprintf("No error was found, but only %s of %s could be checked.",
+			wording.GroupDigits(t.Captures.Checked), wording.Count(t.Captures.Count, "capture")), t.describeNewest()
+	}
+	return "No error was found in " + wording.Count(t.Captures.Count, "capture") + ".",
+		wording.If(t.Captures.Count > 1, "An error that began and ended between two of them would not show.")
+}
+
+// isShownInSelection reports whether a capture had shown p by the end of the selected time, or no
+// later incident accounts for it.
+func (t *Timeline) isShownInSelection(p *ErrorPeriod) bool {
+	hasError := func(i *Incident) bool { return slices.Contains(i.errors, p) }
+	return p.seen.Earliest <= t.historySpan.Latest || !slices.ContainsFunc(t.seenLater, hasError)
+}
+
+func (t *Timeline) hasCheckedSelectedTime() bool {
+	checked := t.Captures.Window
+	return checked != Window{} && t.historySpan != Window{} && checked.interval().overlaps(t.historySpan.interval())
+}
+
+// Describe returns sentences with the impact, the title and the times of a period.
+func (t *Timeline) Describe(period *Period) string {
+	s := t.summarizePeriod(period)
+	return wording.JoinNonEmpty(" ", s.headline(), s.Details())
+}
+
+// summarizePeriod returns a headline with the impact, the length and the title of a period, and
+// with its start if that is known to a minute. Uncertain times are in the stages.
+func (t *Timeline) summarizePeriod(p *Period) Summary {
+	s := Summary{Verdict: strings.ToUpper(impacts[p.Impact].label)}
+	if p.Impact == ImpactData && p.HasEnded() {
+		s.Verdict = "DATA WAS AT RISK"
+	}
+	addBound := func(verb string, w Window) {
+		s.Stages = append(s.Stages, Stage{Verb: verb, When: t.describeWindow(w)})
+	}
+	start := t.formatRoughly(p.Began)
+	if !p.Began.isOneSecond() {
+		addBound("began", p.Began)
+	}
+	length := wording.If(p.HasEnded() || p.Certain().length() > sameMoment, p.describeLength())
+	when := wording.If(start != "", " from "+start) + wording.If(length != "", " for "+length)
+	switch {
+	case p.SeenAt != nil:
+		when = wording.If(p.Ending == Ongoing, ", ongoing") + t.describeSightings(p) +
+			wording.If(p.Ending == Undecided, ", with no known end")
+		if p.HasEnded() {
+			addBound("ended", p.Ended)
+		}
+	case p.Ending == Ongoing && start != "":
+		when = " since " + start
+	case p.Ending == Ongoing:
+		when = ", ongoing" + when
+	case p.Ending == Undecided && p.isSeenOnce():
+		when += ", with no known end"
+		addBound("was seen", Window{p.LastSeen, p.Began.Latest})
+	case p.Ending == Undecided && p.LastSeen == 0:
+		when += ", with no known end"
+	case p.Ending == Undecided:
+		when += ", last seen at " + t.FormatTime(p.LastSeen)
+	case p.Impact == ImpactOutage && p.Ending == Resolved && p.Began.isOneSecond():
+		when += ", until " + cmp.Or(t.formatRoughly(p.Ended), "service resumed")
+		if !p.Ended.isOneSecond() {
+			addBound("ended", p.Ended)
+		}
+	case p.Impact != ImpactOlderMetadata:
+		when += wording.If(length == "", " for an unknown time")
+		addBound("ended", p.Ended)
+	}
+	s.Statement = wording.If(p.Suppressed, " (suppressed)") + when + ": " + p.Title + "."
+	if len(s.Stages) == 0 {
+		return s
+	}
+	clauses := lists.Map(s.Stages, func(stage Stage) string { return stage.Verb + " " + stage.When })
+	s.course = "It " + strings.Join(clauses, ", and ") + "."
+	if p.Began.isOneSecond() { // the stages never begin with the end
+		s.Stages = slices.Insert(s.Stages, 0, Stage{Verb: "began", When: t.describeWindow(p.Began)})
+	}
+	return s
+}
+
+// describeSightings returns a clause such as ", seen at 23:34:50 and at 23:39:19", or "" if SeenAt
+// is nil.
+func (t *Timeline) describeSightings(p *Period) string {
+	const maxListed = 3
+	if count := len(p.SeenAt); count > maxListed {
+		all := Window{p.SeenAt[0].Earliest, p.SeenAt[count-1].Latest}
+		return ", seen " + wording.Count(count, "time") + " " + t.describeWindow(all)
+	}
+	return wording.If(p.SeenAt != nil, ", seen "+wording.JoinAnd(lists.Map(p.SeenAt, func(w Window) string {
+		switch {
+		case !w.isBounded():
+			return t.describeWindow(w)
+		case w.length() <= minute:
+			return "at " + t.FormatTime(w.Earliest)
+		}
+		return "from " + t.FormatWindow(w)
+	})))
+}
+
+// formatRoughly formats an exact time, or a window of up to a minute as "about 23:58". It returns
+// "" for any other window.
+func (t *Timeline) formatRoughly(w Window) string {
+	switch {
+	case w.isOneSecond():
+		return t.FormatTime(w.Latest)
+	case w.isBounded() && w.length() <= minute:
+		middle := t.FormatTime(w.Earliest + w.length()/2)
+		return "about " + middle[:len(middle)-len(":00")]
+	}
+	return ""
+}
+
+// describeLength returns the bounds of the length of the period, or "" if the input shows none.
+func (p *Period) describeLength() string {
+	shortest, longest := p.ProvenLength(), p.possible().length()
+	switch {
+	case p.Impact == ImpactOlderMetadata:
+		return ""
+	case !p.HasEnded() || longest == 0:
+		return wording.If(shortest > 0, "at least "+wording.LowerBound(shortest))
+	case shortest > 0:
+		return wording.Bounds(shortest, longest)
+	}
+	return "at most " + wording.UpperBound(longest)
+}
+
+// describeNewest returns a sentence on the state at the end of the series, or "".
+func (t *Timeline) describeNewest() string {
+	switch {
+	case t.isTimeSelected || t.Captures.Count == 0:
+		return ""
+	case t.Captures.EndsInGap:
+		return "The newest capture could not be checked."
+	case t.captured.lastChecked.hasErrors:
+		return "Run restate-lint check on the newest capture, " + t.Captures.Newest + "."
+	case !lists.All(t.Incidents, (*Incident).HasEnded): // that capture cannot tell
+		return ""
+	case t.captured.lastChecked.reportsErrors:
+		return "The newest capture has only errors whose end a fuller capture has shown."
+	case t.captured.lastChecked.isExport && len(t.Incidents) > 0 && t.Incidents[0].Impact == ImpactOutage:
+		return ""
+	}
+	return "The newest capture has no error."
+}
+
+// describeRewind returns what the summary says about rewound logs beyond its headline, or "".
+func (t *Timeline) describeRewind() string {
+	i := slices.IndexFunc(t.Incidents, func(i *Incident) bool { return i.isRewind })
+	if i < 0 {
+		return ""
+	}
+	return wording.If(i > 0, "Also, "+t.Incidents[i].Title+". ") + statediff.RewindCaveat
+}
+
+// findCaveats returns a sentence for each defect of the server logs that concerns selection, and
+// one on the times of unknown state that none of incidents accounts for.
+func (t *Timeline) findCaveats(incidents []*Incident, selection Selection) []string {
+	caveats := []string{}
+	for _, d := range t.logged.defects {
+		selected := lists.Filter(d.instances, func(i defectInstance) bool { return i.span.overlaps(selection.span()) })
+		if len(selected) > 0 {
+			labels := lists.Map(selected, func(i defectInstance) string { return i.label })
+			caveats = append(caveats, d.describe(labels))
+		}
+	}
+	told := t.capturedOnlyOutages(incidents)
+	unknowns := lists.Filter(t.logged.unexplained, func(u unavailability) bool {
+		isWorthTelling := u.length() >= minNotableOutage || len(incidents) == 0
+		isTold := len(u.without(told[u.id])) == 0
+		return isWorthTelling && !isTold && u.overlaps(selection.span()) && selection.includesPartition(u.id)
+	})
+	if len(unknowns) > 0 && t.From <= t.To {
+		caveats = append(caveats, t.describeUnknowns(unknowns))
+	}
+	if selection.Since != 0 && selection.Since < t.From && t.From <= t.To {
+		caveats = append(caveats, "The logs begin at "+t.FormatTime(t.From)+": earlier events are missing.")
+	}
+	return caveats
+}
+
+// describeUnknowns returns a caveat on the longest of the unknown intervals, with all partitions
+// that are unknown at that time. unknowns must not be empty.
+func (t *Timeline) describeUnknowns(unknowns []unavailability) string {
+	longest := slices.MaxFunc(unknowns, func(a, b unavailability) int { return cmp.Compare(a.length(), b.length()) })
+	same := lists.Filter(unknowns, func(u unavailability) bool { return u.overlaps(longest.Interval) })
+	return "The logs do not show whether " + t.describeGroup(same) + " served " +
+		t.describeWindow(Window{max(longest.From, t.From), min(longest.To, t.To)}) +
+		wording.If(len(same) < len(unknowns), ", among other times") + mayMiss
+}
+
+// captureCaveats returns a sentence for each way in which the times of the captures are in doubt.
+func (t *Timeline) captureCaveats() (caveats []string) {
+	if name := t.Captures.Misdated; name != "" {
+		caveats = append(caveats, "The time in the name "+name+
+			" contradicts the metadata, and may not be in UTC. Names were used only to order the captures.")
+	}
+	if name := t.Captures.MayBeLocal; name != "" {
+		caveats = append(caveats, "The name "+name+" has no time zone, and was taken as UTC. If it is in local time, "+
+			"the captures are out of order, and the metadata may not have gone back.")
+	}
+	if names := t.Captures.MayBeCopy; names != nil {
+		caveats = append(caveats, wording.JoinAnd(names)+" are not named as one series. If one is from a copy of "+
+			"the cluster, the metadata may not have gone back: run timeline on the captures of each separately.")
+	}
+	if name := t.Captures.ClockConflict; name != "" {
+		caveats = append(caveats, "modified_at in "+name+" lies outside the time since the capture before it, "+
+			"and was ignored. The machine that made the change may have a wrong clock, or the export was delayed.")
+	}
+	if name := t.Captures.Unordered; name != "" {
+		caveats = append(caveats, "The order of "+name+" and the previous capture is unknown, so their changes "+
+			"may be reversed. Pass each as an argument, the older one first.")
+	}
+	return caveats
+}
