@@ -45,9 +45,9 @@ type CaptureSummary struct {
 	Unordered string `json:"unordered,omitempty"`
 }
 
-// A Gap is a run of consecutive captures that are no evidence of a repair: they are unreadable or
-// incomplete.
-type Gap struct {
+// A SeriesGap is a run of consecutive captures that are no evidence of a repair: they are
+// unreadable or incomplete. What a single capture lacks is a documents.Gap.
+type SeriesGap struct {
 	// Capture is the name of the first of Count captures, and Reason says what is wrong with it.
 	Capture string `json:"capture"`
 	Reason  string `json:"reason"`
@@ -61,7 +61,7 @@ type history struct {
 	summary CaptureSummary
 	events  []Event
 	errors  []*ErrorPeriod
-	gaps    []Gap
+	gaps    []SeriesGap
 	span    Window // of the captures and of events
 	rosters rosterList
 	// removedBy has, for the nodes that the server logs mention, the time of the first capture that
@@ -219,7 +219,7 @@ func (h *historian) addSample(sample *Sample, checked Checked) {
 		return
 	}
 	if !h.summary.EndsInGap {
-		h.gaps = append(h.gaps, Gap{Capture: sample.name, Reason: reason})
+		h.gaps = append(h.gaps, SeriesGap{Capture: sample.name, Reason: reason})
 	}
 	h.summary.EndsInGap = true
 	gap := &h.gaps[len(h.gaps)-1]

@@ -49,7 +49,7 @@ type Event struct {
 	position        Time         // where an event of the captures is sorted
 	period          *ErrorPeriod // the error that the event belongs to, or nil
 	errorState      *errorState  // what the event says of that error, or nil
-	gapReason       string       // Gap.Reason, if the event is a gap
+	gapReason       string       // SeriesGap.Reason, if the event is a gap
 
 	ofSeveral      string           // Description for several nodes, or "" if that is the same
 	backAfter      Time             // the time until the node was ready, if the event is a plain restart

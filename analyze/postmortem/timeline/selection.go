@@ -89,7 +89,7 @@ func (t *Timeline) selectHistory(selection Selection) {
 		return isOutside(e.Window) || isOtherNode || selection.excludesAll(e.Partitions)
 	})
 	t.Errors = slices.DeleteFunc(t.Errors, func(p *ErrorPeriod) bool { return isOutside(p.selectable()) })
-	t.Gaps = slices.DeleteFunc(t.Gaps, func(gap Gap) bool { return isOutside(gap.Window) })
+	t.Gaps = slices.DeleteFunc(t.Gaps, func(gap SeriesGap) bool { return isOutside(gap.Window) })
 	t.isTimeSelected = selected != Interval{}
 	if t.historySpan == (Window{}) || isOutside(t.historySpan) {
 		t.historySpan = Window{}
