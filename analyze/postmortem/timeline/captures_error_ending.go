@@ -141,7 +141,7 @@ func (p *ErrorPeriod) setEnding(captures pair, changes []Event, isTrimmed bool) 
 		p.Resolution = fmt.Sprintf("now a %v (%s)", downgraded.Severity, downgraded.Title())
 	default:
 		p.Ending = Resolved
-		p.Resolution = "resolved" + wording.Parenthesize(strings.Join(claim(changes, p.isOfSameNode), "; "))
+		p.Resolution = "resolved" + wording.Parenthesize(strings.Join(markKeyChanges(changes, p.isOfSameNode), "; "))
 	}
 }
 

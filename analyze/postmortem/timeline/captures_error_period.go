@@ -352,7 +352,7 @@ func (p *ErrorPeriod) dateBeginning(captures pair, record statediff.Record, chan
 		func(e *Event) bool { return !e.isConclusion },
 	} {
 		if len(p.Changes) == 0 {
-			p.Changes = claim(changes, isClose)
+			p.Changes = markKeyChanges(changes, isClose)
 		}
 	}
 }
@@ -432,8 +432,9 @@ const maxChangesPerError = 4
 
 func (p *ErrorPeriod) isOfSameNode(e *Event) bool { return p.Node != 0 && e.Node == p.Node }
 
-// claim returns the titles of the changes that match, and keeps them from being omitted as details.
-func claim(changes []Event, matches func(*Event) bool) (titles []string) {
+// markKeyChanges keeps the changes that match from being omitted as details, and returns their
+// titles.
+func markKeyChanges(changes []Event, matches func(*Event) bool) (titles []string) {
 	for i := 0; i < len(changes) && len(titles) < maxChangesPerError; i++ {
 		if e := &changes[i]; matches(e) {
 			e.IsDetail = false

@@ -19,16 +19,16 @@
 //     the leaders show, such as a failover or a slow election. outage.go groups those that began
 //     together. readHistory has already found the outages and risks that the captures show
 //     (outages_from_captures.go).
-//  5. incidents_*: findIncidents (incident.go) makes one list of each [Incident] in both sources:
-//     it joins their outages, explains them, and puts the worst first. The headline, the table, the
-//     order of the errors and the JSON report all follow that list. incidents_merge.go reconciles
-//     the errors, the events and the partitions of the two sources.
+//  5. incidents_*: narrowAndListIncidents (incident.go) makes one list of each [Incident] in both
+//     sources: it narrows the captured outages to the logged ones, joins and explains them, and
+//     puts the worst first. The headline, the table, the order of the errors and the JSON report
+//     all follow that list. incidents_merge.go reconciles the other facts of the two sources.
 //  6. report_*: conclude adds the effects of events, the caveats and the [Summary] with its
 //     headline.
 //
 // The other files have the [Timeline] and the types that the stages share. [Timeline.Select]
 // removes what is not selected, and runs conclude on the rest. If it selects partitions, it also
-// runs findIncidents again. [Printable] renders the result.
+// lists the incidents again. [Printable] renders the result.
 //
 // Outages are inferred, not measured, and those shorter than about a second are not reported.
 // Incomplete logs are listed in [Timeline.Caveats], but not every gap can be detected. An

@@ -49,17 +49,18 @@ type Incident struct {
 	isRewind bool
 }
 
-// findIncidents returns the incidents of all sources, the worst first. It omits those that affect
-// only partitions outside selection.
-func (t *Timeline) findIncidents(selection Selection) []*Incident {
+// narrowAndListIncidents returns the incidents of all sources, the worst first. It omits those that
+// affect only partitions outside selection. It also narrows the times of t.Errors and of the
+// captured outages to the logged ones, as narrowAndJoinOutages describes.
+func (t *Timeline) narrowAndListIncidents(selection Selection) []*Incident {
 	incidents := slices.Concat(
-		t.outageIncidents(selection),
+		t.narrowAndJoinOutages(selection),
 		errorIncidents(t.Errors),
 		discontinuityIncidents(t.captured.discontinuities),
 		lists.Map(t.captured.risks, func(risk *Incident) *Incident { return new(*risk) }),
 	)
-	incidents = withLoggedLosses(incidents, t.Events, t.captured.intact)
-	incidents = withLostDisks(incidents, t.logged.lostDisks)
+	incidents = addLoggedLosses(incidents, t.Events, t.captured.intact)
+	incidents = addLostDisks(incidents, t.logged.lostDisks)
 	incidents = slices.DeleteFunc(incidents, func(i *Incident) bool { return selection.excludesAll(i.Partitions) })
 	for _, incident := range incidents {
 		if incident.Ending == Ongoing && incident.Impact != ImpactOtherCluster && t.hasInputAfter(&incident.Period) {
@@ -119,10 +120,10 @@ func errorIncidents(errors []*ErrorPeriod) (incidents []*Incident) {
 	return incidents
 }
 
-// withLoggedLosses adds to incidents the replicas that events show ahead of their logs: to the
+// addLoggedLosses adds to incidents the replicas that events show ahead of their logs: to the
 // incident in which captures show the same, or as one of their own. The server logs do not show a
 // repair, so only the captures with the times intact can end such an incident.
-func withLoggedLosses(incidents []*Incident, events []Event, intact []Window) []*Incident {
+func addLoggedLosses(incidents []*Incident, events []Event, intact []Window) []*Incident {
 	risks := lists.Filter(incidents, func(i *Incident) bool { return i.Impact == ImpactData && i.isLoss })
 	for _, e := range lists.Filter(events, func(e Event) bool { return e.reason == serverlog.ReasonAheadOfLog }) {
 		loss := lists.FindFirst(risks, func(i *Incident) bool {
@@ -143,9 +144,9 @@ func withLoggedLosses(incidents []*Incident, events []Event, intact []Window) []
 	return incidents
 }
 
-// withLostDisks adds each of lostDisks to incidents, or dates the incident in which captures show
+// addLostDisks adds each of lostDisks to incidents, or dates the incident in which captures show
 // the same risk.
-func withLostDisks(incidents []*Incident, lostDisks []Incident) []*Incident {
+func addLostDisks(incidents []*Incident, lostDisks []Incident) []*Incident {
 	captured := lists.Filter(incidents, func(i *Incident) bool { return i.Impact == ImpactData })
 	for _, lost := range lostDisks {
 		same := lists.FindFirst(captured, func(i *Incident) bool {

@@ -181,7 +181,7 @@ func (t *Timeline) markUnobservedTimes(incidents []*Incident) {
 	}
 	for i := range t.Partitions {
 		p := &t.Partitions[i]
-		p.Unknown = mergeOverlapping(append(p.Unknown, unobserved[p.ID]...))
+		p.Unknown = sortAndMerge(append(p.Unknown, unobserved[p.ID]...))
 	}
 }
 
@@ -197,7 +197,7 @@ func (t *Timeline) capturedOnlyOutages(incidents []*Incident) map[cluster.Partit
 		}
 	}
 	for id := range spans {
-		spans[id] = mergeOverlapping(spans[id])
+		spans[id] = sortAndMerge(spans[id])
 	}
 	return spans
 }

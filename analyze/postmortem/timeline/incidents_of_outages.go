@@ -12,8 +12,11 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// outageIncidents joins the outages of the server logs with those of the captures, in order.
-func (t *Timeline) outageIncidents(selection Selection) (incidents []*Incident) {
+// narrowAndJoinOutages joins the outages of the server logs with those of the captures, in order.
+// It narrows, in place, each of t.captured.outages that a logged outage includes, and the errors
+// that belong to a logged outage. Select relies on that: the narrower times remain when it removes
+// the partitions whose logs gave them.
+func (t *Timeline) narrowAndJoinOutages(selection Selection) (incidents []*Incident) {
 	logged := t.loggedOutages()
 	var captured []*Incident
 	for _, sighting := range t.captured.outages {

@@ -61,7 +61,7 @@ func concluded(changes ...change) *Timeline {
 	return tl
 }
 
-func TestOutageIncidents_Decisions(t *testing.T) {
+func TestNarrowAndJoinOutages_Decisions(t *testing.T) {
 	logMissing := func(tl *Timeline) { tl.logged.logsCoverStart, tl.logged.unlogged = false, []Interval{{}} }
 	restart := func(tl *Timeline) {
 		tl.MetadataChanges = []Event{{Node: 1, transition: restarted, Window: inSeconds(170, 180)}}
@@ -136,7 +136,7 @@ func TestOutageIncidents_Decisions(t *testing.T) {
 	}
 }
 
-func TestOutageIncidents_DistantSightingsProveNoLength(t *testing.T) {
+func TestNarrowAndJoinOutages_DistantSightingsProveNoLength(t *testing.T) {
 	recordsLost := func(tl *Timeline) {
 		for _, sighting := range tl.captured.outages {
 			sighting.hasLastingCause = true
@@ -174,7 +174,7 @@ func TestOutageIncidents_DistantSightingsProveNoLength(t *testing.T) {
 	}
 }
 
-func TestOutageIncidents_HeadlineNamesPartitionsThatFailedLater(t *testing.T) {
+func TestNarrowAndJoinOutages_HeadlineNamesPartitionsThatFailedLater(t *testing.T) {
 	spreads := func(tl *Timeline) {
 		tl.captured.outages[0].Title = "Logs 0-1 are not writable"
 		tl.captured.outages[1].Partitions = []cluster.PartitionID{0, 1, 2, 5}
@@ -185,7 +185,7 @@ func TestOutageIncidents_HeadlineNamesPartitionsThatFailedLater(t *testing.T) {
 	}
 }
 
-func TestOutageIncidents_LogsEndOnlyTheErrorsOfTheOutage(t *testing.T) {
+func TestNarrowAndJoinOutages_LogsEndOnlyTheErrorsOfTheOutage(t *testing.T) {
 	for name, test := range map[string]struct {
 		Period
 		want Ending

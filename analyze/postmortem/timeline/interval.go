@@ -79,9 +79,9 @@ func (i Interval) without(intervals []Interval) (parts []Interval) {
 // zeroIfEndless is the inverse of Interval.end: it turns endOfTime into the 0 of an ongoing period.
 func zeroIfEndless(end Time) Time { return end % endOfTime }
 
-// mergeOverlapping sorts intervals in place and returns a list in which overlapping ones are
+// sortAndMerge sorts intervals in place and returns a list in which overlapping ones are
 // joined.
-func mergeOverlapping(intervals []Interval) []Interval {
+func sortAndMerge(intervals []Interval) []Interval {
 	slices.SortStableFunc(intervals, compareStartTimes)
 	list := []Interval{}
 	for _, i := range intervals {

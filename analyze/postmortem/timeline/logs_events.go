@@ -271,7 +271,7 @@ func (cv *clusterView) episodeEvents() (list []Event) {
 	snapshotLSNs := make(map[uint32]uint64)
 	nextSegments := make(map[uint32]uint64)
 	relevant := lists.Filter(cv.logs.messages, func(m message) bool {
-		return cv.isEpisodeMessage(m, snapshotLSNs, nextSegments)
+		return cv.trackEpisodeMessage(m, snapshotLSNs, nextSegments)
 	})
 	for _, episode := range groupConsecutive(relevant, episodeGap, episodeKeyOf) {
 		event := cv.episodeEvent(episode)
@@ -312,10 +312,10 @@ func (cv *clusterView) episodeEvent(episode []message) Event {
 	return event
 }
 
-// isEpisodeMessage reports whether entry belongs in an episode. It must be called in chronological
-// order, because it records each log's latest snapshot LSN in snapshotLSNs and its next unsealed
-// segment in nextSegments.
-func (cv *clusterView) isEpisodeMessage(entry message, snapshotLSNs, nextSegments map[uint32]uint64) bool {
+// trackEpisodeMessage records each log's latest snapshot LSN in snapshotLSNs and its next unsealed
+// segment in nextSegments, and reports whether entry belongs in an episode. It must be called in
+// chronological order.
+func (cv *clusterView) trackEpisodeMessage(entry message, snapshotLSNs, nextSegments map[uint32]uint64) bool {
 	switch entry.Kind {
 	case serverlog.SnapshotAvailable:
 		snapshotLSNs[entry.ID] = max(snapshotLSNs[entry.ID], entry.Number)

@@ -50,7 +50,7 @@ func (ns *nodeStates) findCoverage() coverage {
 	if c.lateLogsSince != 0 {
 		c.unlogged = append(c.unlogged, Interval{To: c.lateLogsSince + timeTolerance - 1})
 	}
-	c.unlogged = mergeOverlapping(c.unlogged)
+	c.unlogged = sortAndMerge(c.unlogged)
 	c.allLogsSince = max(c.allLogsSince, c.lateLogsSince)
 	c.beginsWithRestart, c.unloggedRestart = ns.findInitialRestarts()
 	c.logsCoverStart = c.allLogsSince <= ns.logs.from+timeTolerance
@@ -133,10 +133,10 @@ func (ns *nodeStates) findLogGaps(downtimes []Downtime) []Interval {
 	}
 	var all []Interval
 	for _, n := range ns.sortedNodes {
-		n.logGaps = mergeOverlapping(append(n.logGaps, n.gapsBetweenProcesses()...))
+		n.logGaps = sortAndMerge(append(n.logGaps, n.gapsBetweenProcesses()...))
 		all = append(all, n.logGaps...)
 	}
-	return mergeOverlapping(all)
+	return sortAndMerge(all)
 }
 
 // gapsBetweenProcesses returns the gaps that the logs of n show by themselves: it has a new

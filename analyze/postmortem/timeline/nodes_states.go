@@ -276,7 +276,7 @@ func (ns *nodeStates) findMetadataQuorumLosses() []Interval {
 		}
 		lost = append(lost, Interval{From: downtime.From, To: zeroIfEndless(back)})
 	}
-	return mergeOverlapping(lost)
+	return sortAndMerge(lost)
 }
 
 // maxRestartDelay is the longest pause between two starts of a crash-looping node. Kubernetes waits

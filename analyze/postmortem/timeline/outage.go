@@ -164,7 +164,7 @@ func (t *Timeline) loggedOutages() (incidents []*Incident) {
 			spans = append(spans, s.Interval)
 		}
 	}
-	for _, span := range mergeOverlapping(spans) {
+	for _, span := range sortAndMerge(spans) {
 		incidents = append(incidents, t.incidentOf(t.newLoggedOutage(span, parts)))
 	}
 	if len(incidents) == 0 && t.logged.totalPartitions == 0 && t.logged.membersWithoutQuorum != nil {

@@ -285,7 +285,7 @@ func (cv *clusterView) findQuorumDoubts() (doubts []Interval) {
 			doubts = append(doubts, doubt)
 		}
 	}
-	return mergeOverlapping(doubts)
+	return sortAndMerge(doubts)
 }
 
 // mayBeRetiredAt reports whether n never returns from a downtime that began on request, or more
@@ -307,7 +307,7 @@ const maxStoppageIntervals = 1 << 18
 // applyStoppages adds to partition its outage in each stoppage. Where the partition's leaders
 // already account for the end of that outage, they date it.
 func (pa *partitionAnalyzer) applyStoppages(partition *Partition, leaderships []leadership, messages []message) {
-	ofLeaders := mergeOverlapping(partition.Outages)
+	ofLeaders := sortAndMerge(partition.Outages)
 	for _, s := range pa.stoppages[max(0, len(pa.stoppages)-maxStoppageIntervals/len(pa.logs.byPartition)):] {
 		for _, span := range pa.outagesIn(s, leaderships, messages) {
 			known := firstOverlap(ofLeaders, Interval{From: min(span.end(), s.end()), To: span.To})
@@ -342,7 +342,7 @@ func (pa *partitionAnalyzer) outagesIn(s stoppage, leaderships []leadership, mes
 			spans = append(spans, pa.untilRecovery(s, s.From, messages))
 		}
 	}
-	return mergeOverlapping(spans)
+	return sortAndMerge(spans)
 }
 
 // hasLostLeader reports whether the leader of a partition is known at the start of s, and had
@@ -380,7 +380,7 @@ func (pa *partitionAnalyzer) untilRecovery(s stoppage, from Time, messages []mes
 	}
 	end := min(served, pa.logs.to)
 	explained := partitionDelays(firstMessagesBetween(messages, s.To, end+1), end, briefDowntime)
-	explained = mergeOverlapping(append(explained, Interval{To: s.To + maxRecoveryTime}))
+	explained = sortAndMerge(append(explained, Interval{To: s.To + maxRecoveryTime}))
 	mayKeepLeader := s.isTotalBy(Isolated) // which then resumes without a message
 	if mayKeepLeader || min(cutOff, explained[0].To) < end || !pa.wouldLogElections(Interval{From: s.To, To: span.To}) {
 		span.To, span.endsBy, span.AtLeast = s.To, served, true

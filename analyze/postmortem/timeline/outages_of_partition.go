@@ -31,8 +31,8 @@ func (p Partition) Union(others ...*Partition) *Partition {
 		unknown = append(unknown, other.Unknown...)
 		p.Since = min(p.Since, other.Since)
 	}
-	p.Outages = mergeOverlapping(outages)
-	p.Unknown = mergeOverlapping(unknown)
+	p.Outages = sortAndMerge(outages)
+	p.Unknown = sortAndMerge(unknown)
 	return &p
 }
 
@@ -148,12 +148,12 @@ func (pa *partitionAnalyzer) addOutages(partition *Partition, leaderships []lead
 		began := cmp.Or(earliestBeginning(startingNear(pa.downtimes, span.From)), span.From)
 		return span.end()-min(began, span.From) < minOutage && !span.hasOpenEnd()
 	}
-	partition.Outages = slices.DeleteFunc(mergeOverlapping(partition.Outages), isTooShort)
+	partition.Outages = slices.DeleteFunc(sortAndMerge(partition.Outages), isTooShort)
 	isKnown := func(span Interval) bool {
 		known := firstOverlap(partition.Outages, span)
 		return known != nil && known.From < span.From+minOutage && span.end() < known.end()+minOutage
 	}
-	partition.Unknown = mergeOverlapping(slices.DeleteFunc(partition.Unknown, isKnown))
+	partition.Unknown = sortAndMerge(slices.DeleteFunc(partition.Unknown, isKnown))
 	pa.markLowerBounds(partition, leaderships)
 }
 
@@ -353,7 +353,7 @@ func (pa *partitionAnalyzer) isOutageExplained(span Interval, leader, next leade
 		}
 	}
 	explained = append(explained, partitionDelays(startingBetween(messages, span.From, end+1), end, failoverTime)...)
-	first := firstOverlap(mergeOverlapping(explained), span)
+	first := firstOverlap(sortAndMerge(explained), span)
 	return pa.hasAllLogs(span) && first != nil && first.To >= end
 }
 

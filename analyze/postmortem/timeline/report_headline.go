@@ -361,7 +361,7 @@ func joinRisks(risks []*Incident) Period {
 
 // certainTimes returns the disjoint times in which one of risks certainly existed, in order.
 func certainTimes(risks []*Incident) []Interval {
-	return mergeOverlapping(lists.Map(risks, func(i *Incident) Interval {
+	return sortAndMerge(lists.Map(risks, func(i *Incident) Interval {
 		shown := i.Certain()
 		return Interval{From: shown.Earliest, To: max(shown.Earliest, shown.Latest-i.unproven)}
 	}))

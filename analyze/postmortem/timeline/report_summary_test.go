@@ -14,7 +14,7 @@ import (
 
 // complete finds the incidents of a timeline that a test has filled in, and summarizes them.
 func (t *Timeline) complete() {
-	t.Incidents = t.findIncidents(Selection{})
+	t.Incidents = t.narrowAndListIncidents(Selection{})
 	t.setSummary(t.summarize(t.Caveats))
 }
 

@@ -36,10 +36,11 @@ func (t *Timeline) Select(selection Selection) {
 	t.Partitions = slices.DeleteFunc(t.Partitions, func(p Partition) bool { return !selection.includesPartition(p.ID) })
 	incidents := t.Incidents
 	if len(selection.Partitions) > 0 { // their outages may be shorter than those of the cluster
-		incidents = t.findIncidents(selection)
+		// The captured outages and the errors keep the times that the logs of all partitions gave.
+		incidents = t.narrowAndListIncidents(selection)
 		sortErrors(t.Errors, incidents)
 	}
-	incidents, t.seenLater = selectIncidents(incidents, window)
+	incidents, t.seenLater = pruneIncidents(incidents, window)
 	for i := range t.Partitions {
 		t.Partitions[i].Outages = slices.DeleteFunc(t.Partitions[i].Outages, isOutside)
 		t.Partitions[i].Unknown = slices.DeleteFunc(t.Partitions[i].Unknown, isOutside)
@@ -62,9 +63,10 @@ func (t *Timeline) Select(selection Selection) {
 	})
 }
 
-// selectIncidents returns those of incidents that overlap span, the worst first, and those of
-// unknown start that were first seen after it. It reuses the memory of incidents.
-func selectIncidents(incidents []*Incident, span Interval) (selected, seenLater []*Incident) {
+// pruneIncidents deletes those of incidents that do not overlap span, and returns the rest, the
+// worst first, with precedesSelection set. seenLater are the deleted ones of unknown start that
+// were first seen after span.
+func pruneIncidents(incidents []*Incident, span Interval) (selected, seenLater []*Incident) {
 	isOutside := func(w Window) bool { return !w.interval().overlaps(span) }
 	seenLater = lists.Filter(incidents, func(i *Incident) bool {
 		return isOutside(i.selectable()) && !isOutside(i.possible()) && !i.Suppressed
