@@ -100,14 +100,14 @@ func (e *ClusterEvidence) newPartitionState(id cluster.PartitionID, log *logStat
 		state.Stalled = state.Stalled || stalled != nil
 	}
 	if state.Leader == NoNode {
-		e.explainMissingLeader(state, id, log)
+		e.updateLeaderlessState(state, id, log)
 	}
 	return state
 }
 
-// explainMissingLeader updates the state of partition id, of which no processor reported that it
+// updateLeaderlessState updates the state of partition id, of which no processor reported that it
 // leads. The partition may await a leader, be stalled, or be led by a node that was not queried.
-func (e *ClusterEvidence) explainMissingLeader(state *PartitionState, id cluster.PartitionID, log *logState) {
+func (e *ClusterEvidence) updateLeaderlessState(state *PartitionState, id cluster.PartitionID, log *logState) {
 	elected, hasStoppedLeading := e.lastElectedLeader(id)
 	// Measured with Restate 1.8.1: partitions responded while an active candidate was taking over.
 	isActiveCandidate := func(p evidence.ProcessorStatus) bool {

@@ -530,7 +530,7 @@ func (e *ClusterEvidence) buildConnectivity() {
 			}
 		}
 	}
-	e.findMinority()
+	e.markMinority()
 }
 
 // inferConnectivity reports whether node from can connect to node to. A link without observations

@@ -103,10 +103,10 @@ func (e *ClusterEvidence) RespondedToRead(id cluster.PartitionID) bool {
 // elect leaders, so that its leaders may have been replaced without its knowledge.
 func (e *ClusterEvidence) IsInMinority(id cluster.NodeID) bool { return e.inMinority[id] }
 
-// findMinority sets inMinority. A group of connected nodes is no minority if it has a majority of
+// markMinority sets inMinority. A group of connected nodes is no minority if it has a majority of
 // the metadata servers or, with an external metadata store, of the nodes that may be running. It is
 // none either if no other node may be running.
-func (e *ClusterEvidence) findMinority() {
+func (e *ClusterEvidence) markMinority() {
 	e.inMinority = make(map[cluster.NodeID]bool)
 	mayRun := len(e.NodesWhere(func(n *Node) bool { return n.Running != No }))
 	for _, group := range e.ConnectedGroups() {

@@ -306,18 +306,23 @@ func (s *Scenario) toleratedFailuresForSequencer(c *component, log *logState) in
 }
 
 // toleratedFailuresForSeal returns a lower bound, possibly negative, on the number of members of
-// placement that may fail while the others in component c are an f-majority.
+// placement that may fail while the others in component c are an f-majority, which a seal needs.
+// They are one if the members that miss the seal cannot form a write quorum, which is certain
+// while those are fewer than the copies of a record.
 func (s *Scenario) toleratedFailuresForSeal(c *component, placement *snapshots.Placement) int {
-	tolerated := placement.Replication.Copies() - 1
+	mayMissSeal := placement.Replication.Copies() - 1
 	isWriter := s.logRedundancyOf(c).isWriter
+	alreadyMissing := 0
 	for _, id := range placement.Nodeset {
-		i := s.evidence.nodeIndex(id)
-		responds := c.contains(i) && isWriter[i]
-		if !responds && s.evidence.EffectiveNodes.Class(id) != cluster.Removed {
-			tolerated--
+		if s.evidence.EffectiveNodes.Class(id) == cluster.Removed {
+			continue // quorums do not count a removed node
+		}
+		// To be safe, a member that accepts no records counts as missing, even if it can seal.
+		if i := s.evidence.nodeIndex(id); !c.contains(i) || !isWriter[i] {
+			alreadyMissing++
 		}
 	}
-	return tolerated
+	return mayMissSeal - alreadyMissing
 }
 
 // countsWriteQuorum reports whether counting the log servers that accept records proves that
