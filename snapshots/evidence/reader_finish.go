@@ -38,7 +38,7 @@ func (r *Reader) Capture() *Capture {
 	supplement := capture.supplement()
 	capture.Origin.NewestRelease = capture.findNewestRelease()
 	r.metadata.Finish(supplement)
-	capture.findUnknownValues()
+	capture.recordUnknownValues()
 	r.recordNewerNodeTables()
 
 	if capture.Nodes != nil && capture.Logs != nil {
@@ -337,8 +337,8 @@ var (
 	knownReadResults = []ReadResult{ReadResponded, ReadTimedOut, ReadSkipped, "not-connected", "out-of-time", "failed"}
 )
 
-// findUnknownValues adds the unknown words in the live state to UnknownValues.
-func (c *Capture) findUnknownValues() {
+// recordUnknownValues adds the unknown words in the live state to UnknownValues.
+func (c *Capture) recordUnknownValues() {
 	for _, o := range c.Observations {
 		switch {
 		case o.document.Kind == documents.LiveNodes:

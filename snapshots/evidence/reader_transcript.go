@@ -89,9 +89,9 @@ func searchText(file *inputFile, from int64) *transcript {
 		return found
 	}
 	start := min(int(from), len(content))
-	found.findTables(file.Source, content, start)
+	found.addTables(file.Source, content, start)
 	if file.mayBeTranscript() {
-		found.findValues(file.Source, content, start, 0)
+		found.addValues(file.Source, content, start, 0)
 	}
 	// Build files and templates quote JSON with keys such as "version" and "nodes" too.
 	isDeclaredText := file.expected || path.Ext(string(file.Name)) == ".txt"
@@ -108,9 +108,9 @@ func isSavedOutput(content []byte) bool {
 	return !isHTML && (pasted.HasPrompt(content) || documents.HasMetadataTerms(content))
 }
 
-// findTables adds the tables and warnings in content, the text of source, from the byte offset from
+// addTables adds the tables and warnings in content, the text of source, from the byte offset from
 // on.
-func (t *transcript) findTables(source *text.Source, content []byte, from int) {
+func (t *transcript) addTables(source *text.Source, content []byte, from int) {
 	tables, complete := pasted.ReadTables(source, content, from)
 	t.tables = append(t.tables, tables...)
 	t.tooLarge = t.tooLarge || !complete
@@ -122,9 +122,9 @@ func (t *transcript) findTables(source *text.Source, content []byte, from int) {
 	}
 }
 
-// findValues adds the JSON from Restate in content, the text of source, from the byte offset from
+// addValues adds the JSON from Restate in content, the text of source, from the byte offset from
 // on. depth is the number of JSON strings that enclose content.
-func (t *transcript) findValues(source *text.Source, content []byte, from, depth int) {
+func (t *transcript) addValues(source *text.Source, content []byte, from, depth int) {
 	has := func(token string) bool { return bytes.Contains(content[from:], []byte(token)) }
 	if !has(`"`) && !has("[") && !has("null") {
 		return
@@ -176,8 +176,8 @@ func (t *transcript) searchString(source *text.Source, quoted []byte, offset, de
 	before := len(t.values) + len(t.tables)
 	unquoted := source.Unquoted(string(quoted), int64(offset))
 	content := unquoted.Head(unquoted.Size)
-	t.findTables(unquoted, content, 0)
-	t.findValues(unquoted, content, 0, depth)
+	t.addTables(unquoted, content, 0)
+	t.addValues(unquoted, content, 0, depth)
 	if len(t.values)+len(t.tables) > before {
 		t.wrappedTexts++
 	}

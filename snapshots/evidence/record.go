@@ -7,6 +7,7 @@ import (
 
 	"github.com/tidwall/gjson"
 
+	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -78,7 +79,7 @@ type CaptureRecord struct {
 	storeNotReached bool
 	failedRequests  []FailedRequest
 	uncopiedConfigs []documents.Gap // see recordUncopiedConfig
-	// answered identifies the requests that succeeded and had output. See findLostOutputs.
+	// answered identifies the requests that succeeded and had output. See addLostOutputs.
 	answered []FailedRequest
 	// outputs is nil for a handwritten or redacted record. See isLeftover.
 	outputs outputList
@@ -229,8 +230,7 @@ func (rec *CaptureRecord) recordAbsentRows(request *Request, warnings []Observat
 // describePartialResult returns the gap reason for a query that lacks the rows of some nodes.
 func (rec *CaptureRecord) describePartialResult(request *Request) string {
 	var nodes []string
-	slices.Sort(request.missingNodes)
-	for _, id := range slices.Compact(request.missingNodes) {
+	for _, id := range lists.SortedUnion(request.missingNodes) {
 		node := id.String()
 		if why := rec.nodeFailures[id]; why != "" && why != UnknownReason {
 			node += " (" + string(why) + ")"
@@ -238,8 +238,7 @@ func (rec *CaptureRecord) describePartialResult(request *Request) string {
 		nodes = append(nodes, node)
 	}
 	if len(nodes) == 0 && len(request.failingNodes) > 0 {
-		slices.Sort(request.failingNodes)
-		return "a query failed on " + wording.JoinAnd(slices.Compact(request.failingNodes))
+		return "a query failed on " + wording.JoinAnd(lists.SortedUnion(request.failingNodes))
 	}
 	if len(nodes) == 0 {
 		return "restatectl warns: " + strings.TrimPrefix(request.ErrorText, partialResultsPrefix+" ")

@@ -321,9 +321,9 @@ func (rec *CaptureRecord) storeLatency(entry *recordEntry) time.Duration {
 }
 
 // hasSlowRequest reports whether one of some sequential requests to the metadata store was slow.
-// Older captures record only their start times. It sorts starts.
+// Older captures record only their start times.
 func hasSlowRequest(starts []time.Time) bool {
-	slices.SortFunc(starts, time.Time.Compare)
+	starts = slices.SortedFunc(slices.Values(starts), time.Time.Compare)
 	for i := 1; i < len(starts); i++ {
 		if starts[i].Sub(starts[i-1]) >= slowStoreLatency {
 			return true

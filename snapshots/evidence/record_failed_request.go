@@ -360,7 +360,7 @@ func (c *Capture) collectFailedRequests() {
 	}
 	c.findDamagedOutputs()
 	if c.Record != nil {
-		c.findLostOutputs()
+		c.addLostOutputs()
 	}
 }
 
@@ -388,10 +388,10 @@ func (c *Capture) findDamagedOutputs() {
 	}
 }
 
-// findLostOutputs adds a failed request for each request that the capture record lists as
+// addLostOutputs adds a failed request for each request that the capture record lists as
 // successful, and whose output is not in the input. It adds a gap unless one already describes the
 // file.
-func (c *Capture) findLostOutputs() {
+func (c *Capture) addLostOutputs() {
 	hasGap := make(map[string]bool)
 	isAnswer := make(map[string]bool) // the key's gap is itself the response, so no output is lost
 	for _, gap := range c.Gaps {

@@ -223,7 +223,7 @@ func (obs Observations) inferObservers(queriedNode cluster.NodeID) {
 	}
 	if len(unnamedViews) == 1 { // it comes from the queried node, as the warnings do
 		view := unnamedViews[0]
-		queriedNode = chooseObserver(queriedNode, obs.withoutUnreached(aliveNodes[view]))
+		queriedNode = chooseObserver(queriedNode, obs.deleteUnreached(aliveNodes[view]))
 		observers[view] = queriedNode
 	}
 	for i := range obs {
@@ -250,8 +250,8 @@ func (obs Observations) aliveNodesByView() map[livenessView][]cluster.NodeID {
 	return alive
 }
 
-// withoutUnreached removes, in place, the nodes that a query warning reports as offline.
-func (obs Observations) withoutUnreached(nodes []cluster.NodeID) []cluster.NodeID {
+// deleteUnreached removes, in place, the nodes that a query warning reports as offline.
+func (obs Observations) deleteUnreached(nodes []cluster.NodeID) []cluster.NodeID {
 	unreached := make(map[cluster.NodeID]bool)
 	for i := range obs {
 		if obs[i].document.Kind == kindWarnings && obs[i].State == Offline {
