@@ -53,13 +53,8 @@ func (r *Reader) Identify(source *text.Source, head []byte, named bool) (class F
 	}
 	name := path.Base(string(source.Name))
 	isCut := source.Size > int64(len(head))
-	switch {
-	case isCut && hasConfigExtension(name): // a part of a configuration cannot be parsed
-		head = source.Head(maxAuxiliaryFileSize)
-	case isCut && !named && mayBeLongSession(name, head):
-		head = source.Head(maxAuxiliaryFileSize)
-	case isCut && !named:
-		head = repository.ListingHead(source.Head)
+	if isCut {
+		head = extendHead(source, name, head, named)
 	}
 	if head == nil { // the file cannot be opened
 		head = []byte{}
@@ -67,40 +62,67 @@ func (r *Reader) Identify(source *text.Source, head []byte, named bool) (class F
 	r.reset("")
 	file := newInputFile(text.FromBytes(name, head), "", named)
 	r.read(file)
-	capture := r.capture
-	keys = capture.uniqueKeys(name)
-	isFailedExport := func(gap documents.Gap) bool { return gap.KeyNotFound || gap.Kind.IsStored() }
-	isSkipped := slices.ContainsFunc(capture.Gaps, func(gap documents.Gap) bool {
-		return gap.Cause == documents.Skipped
-	})
-	hasOutput := len(capture.Documents)+len(capture.Observations) > 0 || capture.Record != nil || capture.Pasted != nil
-	isExport := r.isExport(file, isCut)
+
+	switch class = r.classify(file, source, isCut, named); class {
+	case UnrelatedFile, ConfigFile, LogFile:
+		return class, nil
+	}
+	return class, r.capture.uniqueKeys(name)
+}
+
+// extendHead returns as much of source as is needed to identify it: head, or more for the formats
+// that their start does not reveal. name is the base name of source.
+func extendHead(source *text.Source, name string, head []byte, named bool) []byte {
 	switch {
-	case isExport && isCut && !slices.ContainsFunc(capture.Documents, hasVersion) && isOwnOutput(source):
-		return UnrelatedFile, nil
-	case isExport:
-		return DocumentFile, keys
-	case file.hasSavedTable(nodeTables) && (named || len(capture.ReportedDown()) > 0):
-		return DocumentFile, keys
-	case file.hasSavedTable(nodeTables):
-		return NodeListFile, keys
+	case hasConfigExtension(name): // a part of a configuration cannot be parsed
+		return source.Head(maxAuxiliaryFileSize)
+	case named:
+		return head
+	case mayBeLongSession(name, head):
+		return source.Head(maxAuxiliaryFileSize)
+	}
+	return repository.ListingHead(source.Head)
+}
+
+// classify returns the class of source by what r found in file, the only one that it has read. file
+// is source, or its start if isCut is set. The first case that applies is the most significant.
+func (r *Reader) classify(file *inputFile, source *text.Source, isCut, named bool) FileClass {
+	capture, name := r.capture, path.Base(string(source.Name))
+	if r.isExport(file, isCut) {
+		// The start of a long report or golden file can resemble an export without a version.
+		if isCut && !slices.ContainsFunc(capture.Documents, hasVersion) && isOwnOutput(source) {
+			return UnrelatedFile
+		}
+		return DocumentFile
+	}
+	if file.hasSavedTable(nodeTables) {
+		if named || len(capture.ReportedDown()) > 0 {
+			return DocumentFile
+		}
+		return NodeListFile
+	}
+	// The reader skips a configuration or a listing that it recognizes, but does not support.
+	isSkipped := slices.ContainsFunc(capture.Gaps, func(g documents.Gap) bool { return g.Cause == documents.Skipped })
+	isFailedExport := func(gap documents.Gap) bool { return gap.KeyNotFound || gap.Kind.IsStored() }
+	hasOutput := len(capture.Documents)+len(capture.Observations) > 0 || capture.Record != nil || capture.Pasted != nil
+	switch {
 	case isSkipped && hasConfigExtension(name):
-		return ConfigFile, nil
+		return ConfigFile
 	case capture.Repository != nil, isSkipped:
-		return ListingFile, keys
+		return ListingFile
 	case hasOutput, slices.ContainsFunc(capture.Gaps, isFailedExport):
-		return OutputFile, keys
+		return OutputFile
 	case named && isCut && searchText(newInputFile(source, "", true), 0).hasEvidence():
-		return OutputFile, keys // a long text, or a wrapper's long string
+		return OutputFile // a long text, or a wrapper's long string
 	case len(capture.Configs) > 0 && hasConfigExtension(name),
 		named && len(capture.Configs)+len(capture.DeploymentFiles) > 0:
-		return ConfigFile, nil
+		return ConfigFile
 	case len(capture.ServerLogs) > 0:
-		return LogFile, nil
+		return LogFile
 	case documents.KindOf(documents.KeyFromFileName(name)) != "", strings.HasPrefix(name, "sql-"):
-		return OutputFile, nil // a failed export leaves an empty file, and a table may have no rows
+		return OutputFile // a failed export leaves an empty file, and a table may have no rows
 	}
-	return UnrelatedFile, nil
+	return UnrelatedFile
 }
 
 // HasTable reports whether head, the start of a file, has a table that restatectl printed, a
