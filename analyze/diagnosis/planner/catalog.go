@@ -1,6 +1,12 @@
 package planner
 
-import "slices"
+import (
+	_ "embed"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze/actions"
+)
 
 // catalog lists all actions. Steps are ordered by phase, and within a phase as listed, so the order
 // of these lists and of their entries matters. Each list has whole phases, in a file catalog_*.go.
@@ -72,3 +78,25 @@ const (
 	checkCaptureCommand = "restate-lint check " + newCapture
 	removableCommand    = "restate-lint removable {ids} " + newCapture
 )
+
+// provedActions lists the actions that an operator carried out in a recorded run on a real cluster,
+// one on each line. A test of internal/testing/recording derives the file from the recordings.
+//
+//go:embed proved.txt
+var provedActions string
+
+// untestedNotice ends the instruction of an action for which IsUntested is true.
+const untestedNotice = "This step is untested."
+
+// IsPassive reports whether the action leaves the running cluster as it is: the operator only
+// looks, waits, saves or edits files, or redirects clients.
+func IsPassive(kind actions.Kind) bool {
+	entry := definitions[kind]
+	return entry != nil && entry.isPassive
+}
+
+// IsUntested reports whether the action changes a cluster, and no recorded run has proved it. Its
+// steps say so.
+func IsUntested(kind actions.Kind) bool {
+	return !definitionOf(kind).isPassive && !slices.Contains(strings.Fields(provedActions), string(kind))
+}

@@ -1,0 +1,346 @@
+package planner
+
+import (
+	"cmp"
+	"slices"
+
+	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/durability"
+	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/diagnosis/integrity"
+	"restate-lint/analyze/diagnosis/remedies"
+	"restate-lint/analyze/diagnosis/sim"
+	"restate-lint/analyze/message"
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence/repository"
+)
+
+// QuorumSurvivesRemoval reports whether the planner would take the nodes leaving out of the
+// metadata store as it was captured.
+func QuorumSurvivesRemoval(status *health.Status, leaving ...cluster.NodeID) bool {
+	model := capturedModel(status)
+	return quorumSurvivesRemoval.holds(&model, message.Nodes(leaving...)) == sim.Yes
+}
+
+// logServerShortage returns why logServersSuffice does not hold, or nil if it does.
+func (m *model) logServerShortage(args message.Args) *remedies.Shortage {
+	if m.hasLogServers {
+		return nil
+	}
+	return remedies.LogServerShortage(m.status, args.Replication, func(n *snapshots.Node) bool {
+		if lists.HasSorted(m.drained, n.ID) || slices.Contains(args.Nodes, n.ID) {
+			return false
+		}
+		isRestored := m.isRestoredLogServer(n.ID) && n.HasRole(cluster.RoleLogServer)
+		return n.IsNodesetCandidate() || isRestored
+	})
+}
+
+// newSegmentsAreWritable requires a write quorum in the segments with which Args.Logs change to
+// Args.Replication, or else to the default. Restate selects members whether or not they are up: on
+// 1.7.12 and 1.8.1, a change to three copies stopped all logs while one of three nodes was down.
+var newSegmentsAreWritable = newSegmentsPrecondition((*sim.Scenario).MayStopLogsWith,
+	"With the new replication, logs could stop taking writes, "+
+		"because Restate also selects log servers that do not respond.")
+
+// newSegmentsCanBeSealed requires that the next leader can seal those segments, unless their logs
+// have stopped already. On Restate 1.7.12, a change to one copy with one of three nodes down stopped
+// two of four partitions until that node returned.
+var newSegmentsCanBeSealed = newSegmentsPrecondition((*sim.Scenario).MayBlockSealsWith,
+	"With the new replication, the next change of a leader could stop its partition: "+
+		"Restate also selects log servers that do not respond, and could not seal the new segments without them.")
+
+// newSegmentsPrecondition returns the precondition that mayFail is false in every scenario.
+func newSegmentsPrecondition(
+	mayFail func(s *sim.Scenario, replication cluster.Replication, logs []cluster.LogID, drained []cluster.NodeID) bool,
+	obstacle message.Template,
+) *precondition {
+	holds := func(model *model, args message.Args) sim.Tristate {
+		replication := cmp.Or(args.Replication, model.newReplicationOf(args.Logs))
+		if replication.Copies() == 0 || !model.isAssessed() {
+			return sim.Yes
+		}
+		logs := lists.Filter(allLogs(model.capture()), func(id cluster.LogID) bool { return selects(args.Logs, id) })
+		failsIn := func(s *sim.Scenario) bool { return mayFail(s, replication, logs, model.drained) }
+		switch {
+		case slices.ContainsFunc(model.logScenarios().Without(model.status.NodesWith(health.NodesDeadAtEnd)...), failsIn):
+			return sim.No
+		case model.status.Basis == health.MetadataOnly, slices.ContainsFunc(model.status.Scenarios, failsIn):
+			return sim.Unknown // no capture has shown the members running
+		}
+		return sim.Yes
+	}
+	return &precondition{holds: holds, check: actions.NodesAreUp, obstacle: says(obstacle), mayPass: true}
+}
+
+// clusterIsIntended requires that an export does not look like that of a cluster which an emptied node
+// has provisioned for itself. A lower replication would put that cluster into service, or else reach
+// the real cluster, because the command has no address.
+var clusterIsIntended = &precondition{
+	holds: func(model *model, _ message.Args) sim.Tristate {
+		nodes, logs := model.nodes(), model.capture().Logs
+		looksStray := nodes != nil && nodes.Len() == 1 && logs != nil && logs.Len() == 0
+		return yesIf(!looksStray || model.status.IsFullCapture())
+	},
+	instead: func(*model, message.Args) actions.Action {
+		return actions.CheckFullCapture.Described("Find out whether this is the intended cluster, before you change it. " +
+			"It has one node and no log, as if that node had started with an empty disk and provisioned its own. " +
+			"If you expected more nodes, export again through another one. Otherwise check a full capture.")
+	},
+}
+
+// newReplicationOf returns the default replication if the open segment of one of logs has another,
+// and otherwise the zero value. An empty list means all logs.
+func (m *model) newReplicationOf(logs []cluster.LogID) cluster.Replication {
+	wanted := cmp.Or(m.logReplication, m.capture().Logs.ReplicatedProvider().Replication)
+	outdated := m.logsWithOpenSegment(func(open *snapshots.Segment) bool { return open.Placement.Replication != wanted })
+	if slices.ContainsFunc(outdated, func(id cluster.LogID) bool { return selects(logs, id) }) {
+		return wanted
+	}
+	return cluster.Replication{}
+}
+
+// moveRemainingLogs returns the action for the logs that do not follow a raised replication by
+// themselves. before is the model before the raise.
+func moveRemainingLogs(before *model, args message.Args) actions.List {
+	after := *before
+	changesLogReplication(&after, args)
+	isWeaker := func(open *snapshots.Segment) bool { return open.Placement.Replication.IsWeakerThan(args.Replication) }
+	return actions.MoveLogWrites.UnlessEmpty(message.Logs(after.logsWithOpenSegment(isWeaker)...))
+}
+
+// lowersPartitionReplication reports whether the capture shows that replication would lower a factor
+// of the partitions. A table without a factor has the former default, a replica on every worker.
+func (m *model) lowersPartitionReplication(replication cluster.Replication) bool {
+	table := m.capture().Partitions
+	return table != nil && (table.Replication.Copies() == 0 || replication.IsWeakerThan(table.Replication))
+}
+
+// workerShortage returns why workersSuffice does not hold, or nil if it does.
+func (m *model) workerShortage(args message.Args) *remedies.Shortage {
+	if m.hasWorkers {
+		return nil
+	}
+	return remedies.WorkerShortage(m.status, args.Replication, slices.Concat(m.drainedWorkers, args.Nodes))
+}
+
+// newReplicasKeepWrites requires that no new replica would start from a snapshot that does not
+// belong to its log. Any change of the partition replication can give a partition new replicas.
+var newReplicasKeepWrites = &precondition{
+	holds: func(model *model, _ message.Args) sim.Tristate {
+		return yesIf(!model.newReplicaLosesWrites() || model.hasDone(actions.AbandonSnapshots))
+	},
+	establish: snapshotsMatchLogs.establish,
+	obstacle: says("A new replica would start from a snapshot that is newer than its log, " +
+		"which can lose acknowledged writes."),
+	mayPass: true,
+	harm:    health.UnsafeStart,
+}
+
+// newReplicaLosesWrites reports whether a new replica of some partition would start from a snapshot
+// that does not belong to its log, and so lack acknowledged writes. If the logs changed during the
+// capture, the rules leave that undecided. This function still returns true, because a gate must
+// not agree while in doubt.
+func (m *model) newReplicaLosesWrites() bool {
+	capture := m.capture()
+	isBeyondSeal := func(latest *repository.LatestSnapshot) bool {
+		return integrity.LogSealedBefore(capture, latest) != nil
+	}
+	if capture.Repository != nil && slices.ContainsFunc(capture.Repository.Latest, isBeyondSeal) {
+		return true
+	}
+	return m.isAssessed() && len(m.snapshotsAhead()) > 0
+}
+
+// storeIsRepaired requires that the plan has repaired every defect of the metadata store, before it
+// changes the configuration of the whole cluster. Leaders and replicas then start again from what
+// the store holds, whichever document is defective.
+var storeIsRepaired = &precondition{
+	holds: func(model *model, _ message.Args) sim.Tristate {
+		return yesIf(len(model.pending(remedies.StoreRepairs(model.status, model.status.StoreDefects))) == 0)
+	},
+	obstacle: says("The replication must not be changed until the metadata store is repaired."),
+	mayPass:  true,
+	harm:     health.StoreDefect,
+}
+
+// segmentCanBePlaced requires enough working log servers for a new segment.
+var segmentCanBePlaced = &precondition{
+	holds: func(model *model, _ message.Args) sim.Tristate {
+		return yesIf(!model.isAssessed() || model.hasLogServers || model.canPlaceSegment(nil))
+	},
+	establish: func(model *model, _ message.Args) actions.List {
+		servers := model.nodes().Registered(func(n *snapshots.Node) bool {
+			isLeaving := lists.HasSorted(model.drained, n.ID) ||
+				n.StorageState.IsRetired() || n.StorageState.IsDraining()
+			return n.HasRole(cluster.RoleLogServer) && !isLeaving
+		})
+		if list := model.restoreEnough(snapshots.NodeIDs(servers), model.canPlaceSegment); list != nil {
+			return list
+		}
+		return actions.List{{Kind: actions.AddLogServer}}
+	},
+	obstacle: says("No log can get a new segment, because there are too few log servers."),
+}
+
+func (m *model) canPlaceSegment(restored []cluster.NodeID) bool {
+	return m.logScenarios(restored...).Unanimous((*sim.Scenario).CanPlaceSegment) != sim.No
+}
+
+// isPlacementCertain reports whether the capture shows enough working log servers for a new segment.
+func (m *model) isPlacementCertain() bool {
+	return m.isAssessed() && m.logScenarios().Worst((*sim.Scenario).CanPlaceSegment) == sim.Yes
+}
+
+// logServersSuffice requires that the read-write log servers other than Args.Nodes can satisfy
+// Args.Replication, or else the configured replication.
+var logServersSuffice = &precondition{
+	holds: func(model *model, args message.Args) sim.Tristate {
+		return yesIf(model.logServerShortage(args) == nil)
+	},
+	establish: func(*model, message.Args) actions.List { return actions.Of(actions.AddLogServer) },
+	obstacle:  says("Too few log servers would remain."),
+}
+
+// workersSuffice requires that the active workers other than Args.Nodes can satisfy
+// Args.Replication, or else the partition replication. Restate moves no replica until they can.
+var workersSuffice = &precondition{
+	holds: func(model *model, args message.Args) sim.Tristate {
+		return yesIf(model.workerShortage(args) == nil)
+	},
+	establish: func(model *model, args message.Args) actions.List {
+		if args.Replication.Copies() > 0 || len(model.drainedWorkers) > 0 {
+			return actions.List{{Kind: actions.AddWorker}}
+		}
+		replication := model.capture().EffectiveMetadata().Partitions.Replication
+		return remedies.WorkerShortageActions(model.nodes(), replication, args.Nodes...)
+	},
+	obstacle: says("Too few workers would remain."),
+}
+
+// workersAreLeaving requires that Restate moves the partitions off Args.Nodes, because they are
+// drained, down or removed.
+var workersAreLeaving = establishedBy("The partitions cannot be moved off {nodes}.",
+	func(model *model, args message.Args) actions.List {
+		return actions.DrainWorker.UnlessEmpty(message.Nodes(model.activeWorkers(args.Nodes)...))
+	})
+
+// faultsOfOtherRoles are the impairments with which a worker keeps its partitions.
+var faultsOfOtherRoles = []health.Kind{
+	health.FaultNoLogServerRole, health.FaultWritesRejected, health.FaultReadOnlyOption, health.FaultMetadataStandby,
+	health.FaultStalled,
+}
+
+// activeWorkers returns those of ids that run as workers, and have not been drained.
+func (m *model) activeWorkers(ids []cluster.NodeID) []cluster.NodeID {
+	return lists.Filter(ids, func(id cluster.NodeID) bool {
+		node := m.nodes().Get(id)
+		wasActive := node != nil && node.HasRole(cluster.RoleWorker) && node.WorkerState.IsActive()
+		return wasActive && !lists.HasSorted(m.drainedWorkers, id) &&
+			!m.isDown(id) && lists.IsSubset(m.status.ImpairmentsOf(id), faultsOfOtherRoles)
+	})
+}
+
+// noPlacementIsFrozenOn requires that no partition with a replica on Args.Nodes has a frozen placement.
+var noPlacementIsFrozenOn = establishedBy("The placement of some partitions is frozen on {nodes}.",
+	func(model *model, args message.Args) actions.List {
+		return actions.UnfreezePlacement.UnlessEmpty(message.Partitions(model.frozenOn(args.Nodes)...))
+	})
+
+// frozenOn returns the partitions whose placement is frozen with a replica on one of nodes.
+func (m *model) frozenOn(nodes []cluster.NodeID) (ids []cluster.PartitionID) {
+	isOnNodes := func(c *snapshots.PartitionConfiguration) bool {
+		return c != nil && lists.Overlap(c.ReplicaSet, nodes)
+	}
+	for _, epoch := range m.capture().Epochs {
+		if epoch.PlacementFreeze == nil || lists.HasSorted(m.freePlacements, epoch.Partition) {
+			continue
+		}
+		if isOnNodes(epoch.Current) || isOnNodes(epoch.Next) {
+			ids = append(ids, epoch.Partition)
+		}
+	}
+	return lists.SortedUnion(ids)
+}
+
+// partitionsCanBeRebuilt requires that a new replica of every partition can start. A draining
+// worker gives up its replica before the new one has started, and its store may be the last usable
+// copy.
+var partitionsCanBeRebuilt = &precondition{
+	holds: func(model *model, _ message.Args) sim.Tristate { return yesIf(len(model.unprotectedPartitions()) == 0) },
+	establish: func(model *model, _ message.Args) actions.List {
+		return remedies.ProtectDataActions(model.status.Evidence(), model.unprotectedPartitions()...)
+	},
+	obstacle: func(model *model, _ message.Args) message.Message {
+		unprotected := message.Partitions(model.unprotectedPartitions()...)
+		if model.mayRebuildAllPartitions() {
+			return unprotected.Format("No replica may be moved yet, because the capture does not show " +
+				"that {partition} can be rebuilt on another node.")
+		}
+		return unprotected.Format("No replica may be moved yet, because {partition} cannot be rebuilt on another node.")
+	},
+	mayPass:      true,
+	failsOnDoubt: (*model).mayRebuildAllPartitions,
+}
+
+// mayRebuildAllPartitions reports whether no partition is known to be impossible to rebuild.
+func (m *model) mayRebuildAllPartitions() bool {
+	isBeyondRebuild := func(p *durability.Partition) bool { return p.CanRebuild() == sim.No }
+	return len(m.status.Evidence().Durability.PartitionsWhere(isBeyondRebuild)) == 0
+}
+
+// sparesAreReady requires that no partition waits for a spare replica on a node other than
+// Args.Nodes. A draining worker gives up its replica before the new one has started.
+var sparesAreReady = &precondition{
+	holds: func(model *model, args message.Args) sim.Tristate {
+		return yesIf(len(model.partitionsAwaitingSpare(args.Nodes)) == 0 || model.hasDone(actions.AwaitActiveReplicas))
+	},
+	establish: func(model *model, args message.Args) actions.List {
+		return actions.AwaitActiveReplicas.UnlessEmpty(message.Partitions(model.partitionsAwaitingSpare(args.Nodes)...))
+	},
+	obstacle: says("No replica may be moved while others are catching up."),
+}
+
+// partitionsAwaitingSpare returns the partitions that need a spare on a node other than nodes to
+// catch up. A replica that is not active counts only if the cluster needs no repair, because it may
+// be waiting for that repair.
+func (m *model) partitionsAwaitingSpare(nodes []cluster.NodeID) (ids []cluster.PartitionID) {
+	isRecovering := m.status.MustWait()
+	for _, spare := range m.status.AwaitedSpares(health.Drain, nodes...) {
+		if spare.IsActive() || isRecovering {
+			ids = append(ids, spare.Partition)
+		}
+	}
+	return lists.SortedUnion(ids)
+}
+
+// unprotectedPartitions returns the partitions of which a new replica cannot, or may not, be built.
+func (m *model) unprotectedPartitions() []cluster.PartitionID {
+	return m.status.Evidence().Durability.PartitionsWhere(func(p *durability.Partition) bool {
+		return p.CanRebuild() != sim.Yes && !m.snapshotted.includes(p.ID)
+	})
+}
+
+// quorumSurvivesRemoval requires that the metadata store has a quorum without Args.Nodes, unless
+// another member takes over. A lost quorum cannot be restored by a command, so the nodes that
+// earlier steps start or repair do not count: the next capture has to show them working.
+var quorumSurvivesRemoval = &precondition{
+	holds: func(model *model, args message.Args) sim.Tristate {
+		if !model.isAssessed() || model.takesOverMetadata(args.Nodes) {
+			return sim.Yes
+		}
+		afterRemoval := model.status.Scenarios.AfterRemoval(lists.SortedUnion(model.leftMetadata, args.Nodes)...)
+		return yesIf(afterRemoval.Worst((*sim.Scenario).HasMetadataQuorum) == sim.Yes)
+	},
+	obstacle: says("{nodes} cannot leave the metadata store yet, because the remaining members may have no quorum."),
+	mayPass:  true,
+}
+
+// takesOverMetadata reports whether leaving are the last members of the metadata store, and a step
+// has added another one.
+func (m *model) takesOverMetadata(leaving []cluster.NodeID) bool {
+	return m.hasDone(actions.AddMetadataServer, actions.AddMetadataMember) &&
+		lists.IsSubset(snapshots.NodeIDs(m.nodes().Registered((*snapshots.Node).IsMetadataMember)), leaving)
+}

@@ -1,0 +1,300 @@
+package planner
+
+import (
+	"slices"
+
+	"restate-lint/analyze/actions"
+	"restate-lint/analyze/actions/retire"
+	"restate-lint/analyze/diagnosis/durability"
+	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/diagnosis/remedies"
+	"restate-lint/analyze/diagnosis/sim"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/noderefs"
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// This file has the preconditions for sealing and trimming segments that have lost members.
+
+// trimHasWriteQuorums requires a write quorum in each segment of Args.Logs, or else all members
+// that can still return. A segment that lacks only absent members is left to ifTrimFails.
+var trimHasWriteQuorums = quorumPrecondition("{Log names} cannot be trimmed, because a segment has no write quorum.",
+	(*model).segmentsWithoutWriteQuorum,
+	(*model).trimAwaitsMember)
+
+// trimAwaitsMember is the quorumTest for a segment that has no write quorum, and has a member that
+// can still return.
+func (m *model) trimAwaitsMember(scenario *sim.Scenario, segment health.LogPlacement, restored []cluster.NodeID) bool {
+	if scenario.HasWriteQuorum(segment.Placement) != sim.No {
+		return false
+	}
+	return slices.ContainsFunc(segment.Placement.Nodeset, func(id cluster.NodeID) bool {
+		canReturn := m.remedyFor(id) != noRemedy && !m.nodes().Member(id).State.HoldsNoData()
+		return canReturn && !slices.Contains(restored, id)
+	})
+}
+
+const sealObstacle = "{Log names} must not be reconfigured, because " +
+	"too few members respond to seal the open segment."
+
+// logsCanBeSealed requires that the open segment of each of Args.Logs can be sealed and its tail
+// found. A failed seal stops a log that was working: see [sim.LogOutlook].
+var logsCanBeSealed = quorumPrecondition(sealObstacle, (*model).unsealableSegments, (*model).cannotSeal)
+
+// writableLogsCanBeSealed is logsCanBeSealed for a change of the log configuration, after which
+// Restate seals all logs by itself. That cannot harm a log that has already stopped.
+var writableLogsCanBeSealed = quorumPrecondition(sealObstacle, (*model).unsealableSegments,
+	func(model *model, s *sim.Scenario, segment health.LogPlacement, restored []cluster.NodeID) bool {
+		return model.cannotSeal(s, segment, restored) && s.LogWritable(segment.Log) == sim.Yes
+	})
+
+// membersAreObserved requires that the answer of logsCanBeSealed rests on known nodesets, whose
+// members were seen running.
+var membersAreObserved = &precondition{
+	holds: func(model *model, args message.Args) sim.Tristate {
+		hasUnknownNodeset := func(id cluster.LogID) bool {
+			tail := model.status.Evidence().TailSegment(id)
+			return tail.Kind == snapshots.UnknownKind || tail.IsUndecodable()
+		}
+		isObserved := model.isAssessed() && model.status.Basis != health.MetadataOnly
+		if !isObserved || slices.ContainsFunc(args.Logs, hasUnknownNodeset) {
+			return sim.Unknown
+		}
+		return sim.Yes
+	},
+	check: actions.MembersAreUp,
+}
+
+// sealPreconditions are those of every step that runs `logs reconfigure`.
+var sealPreconditions = requires(metadataIsWritable, segmentsHaveRoom, localLogsAreInPlace, logsAreComplete,
+	logsAreReplicated, logsCanBeSealed, membersAreObserved, segmentCanBePlaced, newSegmentsAreWritable,
+	newSegmentsCanBeSealed)
+
+// logsAreReplicated requires that none of Args.Logs still writes to a segment on a single node.
+// Measured with restatectl 1.7.12: `logs reconfigure` fails there with "Missing nodeset".
+var logsAreReplicated = logsPrecondition(
+	"Only Restate can move {log names} to replicated segments. It does so within 20 s of the switch to "+
+		"replicated logs, unless bifrost.disable-auto-improvement is set.",
+	func(model *model) []cluster.LogID {
+		return lists.Filter(allLogs(model.capture()), func(id cluster.LogID) bool {
+			kind := model.status.LatestSegment(id).Kind
+			return (kind == snapshots.Local || kind == snapshots.InMemory) && !model.sealed.includes(id)
+		})
+	}).untilNextCapture()
+
+func (m *model) cannotSeal(s *sim.Scenario, segment health.LogPlacement, _ []cluster.NodeID) bool {
+	return !lists.HasSorted(m.movedLogs, segment.Log) && s.LogOutlook(segment.Log).Reconfigure != sim.Yes
+}
+
+// unsealableSegments returns, by ascending log, the open segments that may lack the members for a
+// seal in the capture.
+func (m *model) unsealableSegments() []health.LogPlacement {
+	if m.unsealable != nil || !m.isAssessed() {
+		return m.unsealable
+	}
+	m.unsealable = []health.LogPlacement{}
+	for log := range m.capture().EffectiveMetadata().Logs.All() {
+		placement := m.status.Evidence().TailSegment(log.ID).Placement
+		lacksMembers := func(s *sim.Scenario) bool { return s.LacksMembers(log.ID) }
+		if placement != nil && slices.ContainsFunc(m.status.Scenarios, lacksMembers) {
+			m.unsealable = append(m.unsealable, health.LogPlacement{Log: log.ID, Placement: placement, IsOpen: true})
+		}
+	}
+	return m.unsealable
+}
+
+// logsPrecondition returns the precondition that none of Args.Logs is among the logs that failing
+// returns, in ascending order. An empty Args.Logs means all logs.
+func logsPrecondition(obstacle message.Template, failing func(*model) []cluster.LogID) *precondition {
+	blocked := func(model *model, args message.Args) []cluster.LogID {
+		return lists.Filter(failing(model), func(id cluster.LogID) bool { return selects(args.Logs, id) })
+	}
+	return &precondition{
+		holds: func(model *model, args message.Args) sim.Tristate { return yesIf(len(blocked(model, args)) == 0) },
+		obstacle: func(model *model, args message.Args) message.Message {
+			return message.Logs(blocked(model, args)...).Format(obstacle)
+		},
+		blockedLogs: blocked,
+	}
+}
+
+// A quorumTest reports whether segment lacks a quorum in scenario, where the nodes restored work.
+type quorumTest func(model *model, scenario *sim.Scenario, segment health.LogPlacement, restored []cluster.NodeID) bool
+
+// quorumPrecondition returns the precondition that lacksQuorum is false, in every scenario, for
+// those of the candidates that belong to Args.Logs. It is established by bringing back their
+// members.
+func quorumPrecondition(
+	obstacle message.Template, candidates func(*model) []health.LogPlacement, lacksQuorum quorumTest,
+) *precondition {
+	check := quorumCheck{candidates: candidates, lacksQuorum: lacksQuorum}
+	quorum := logsPrecondition(obstacle, check.failingLogs)
+	quorum.establish = check.restoreMembers
+	return quorum
+}
+
+// A quorumCheck applies lacksQuorum to the segments that candidates returns by ascending log.
+type quorumCheck struct {
+	candidates  func(*model) []health.LogPlacement
+	lacksQuorum quorumTest
+}
+
+// failingSegments returns the candidates in logs that lack a quorum in some scenario, even with the
+// nodes restored. An empty list means all logs.
+func (c quorumCheck) failingSegments(
+	model *model, logs []cluster.LogID, restored ...cluster.NodeID,
+) []health.LogPlacement {
+	segments := c.candidates(model)
+	if len(segments) == 0 {
+		return nil
+	}
+	scenarios := model.logScenarios(restored...)
+	return lists.Filter(segments, func(segment health.LogPlacement) bool {
+		failsIn := func(s *sim.Scenario) bool { return c.lacksQuorum(model, s, segment, restored) }
+		return selects(logs, segment.Log) && slices.ContainsFunc(scenarios, failsIn)
+	})
+}
+
+// failingLogs returns all logs with a segment that lacks a quorum, in ascending order.
+func (c quorumCheck) failingLogs(model *model) (logs []cluster.LogID) {
+	for _, segment := range c.failingSegments(model, nil) {
+		logs = append(logs, segment.Log)
+	}
+	return slices.Compact(logs)
+}
+
+// restoreMembers returns the actions that bring back enough members for a quorum in all segments of
+// Args.Logs, or nil if too few can return.
+func (c quorumCheck) restoreMembers(model *model, args message.Args) actions.List {
+	members := health.MembersOf(c.failingSegments(model, args.Logs))
+	return model.restoreEnough(members, func(restored []cluster.NodeID) bool {
+		return len(c.failingSegments(model, args.Logs, restored...)) == 0
+	})
+}
+
+// logsAreComplete requires that no replica has applied records that one of Args.Logs lacks. New
+// records would take their places, and a snapshot would hide the loss. The step is then left out
+// for all its logs, because the others may have lost records too.
+var logsAreComplete = logsPrecondition(
+	"{Log names} must not be trimmed or get a new segment, "+
+		"because replicas have applied records that are missing there.",
+	incompleteLogs).forAllLogs()
+
+// incompleteLogs returns the logs that lack records which a replica has applied.
+func incompleteLogs(model *model) []cluster.LogID {
+	return model.logsWhere(func(p *durability.Partition) bool { return len(p.AheadOfLog) > 0 })
+}
+
+// localLogsAreInPlace requires that no partition has moved away from its local log. Measured with
+// Restate 1.8.1: a local segment was sealed at the tail of the new leader's log, although the
+// former leader's was longer.
+var localLogsAreInPlace = &precondition{
+	holds:    func(model *model, _ message.Args) sim.Tristate { return yesIf(!model.status.Has(health.LocalLogsLeft)) },
+	obstacle: says(remedies.LocalLogsObstacle),
+}
+
+// forAllLogs returns a copy of p that lets no log go ahead if it fails for one.
+func (p precondition) forAllLogs() *precondition {
+	p.blockedLogs = nil
+	return &p
+}
+
+// snapshotsCanCoverLogs requires that the partitions of Args.Logs can get past the records that
+// only absent nodes had. Measured with Restate 1.8.1: otherwise no snapshot succeeds, however often
+// it is tried.
+var snapshotsCanCoverLogs = logsPrecondition(
+	"{Log names} cannot be trimmed, because no replica gets past the records of the absent nodes.",
+	func(model *model) []cluster.LogID {
+		if len(model.repaired) > 0 {
+			return nil // a node that is back may have the records, or a replica
+		}
+		facts := model.status.Evidence()
+		return model.logsWhere(func(p *durability.Partition) bool { return remedies.WaitsForAbsentNodes(facts, p) })
+	})
+
+// replicasShowTheirData requires that no partition of Args.Logs has data that stays unknown until
+// its log is sealed.
+var replicasShowTheirData = logsPrecondition(
+	"{Log names} must not be trimmed yet, because the replicas do not show which data they have.",
+	func(model *model) []cluster.LogID { return model.logsWhere((*durability.Partition).IsHiddenUntilSeal) },
+).untilNextCapture()
+
+// untilNextCapture returns a copy of p whose obstacle other steps may remove.
+func (p precondition) untilNextCapture() *precondition {
+	p.mayPass = true
+	return &p
+}
+
+// logsWhere returns, in ascending order, the captured logs of the partitions for which match is
+// true.
+func (m *model) logsWhere(match func(*durability.Partition) bool) (ids []cluster.LogID) {
+	for _, p := range m.status.Evidence().Durability.Partitions() {
+		if p.Log != nil && match(p) {
+			ids = append(ids, p.Log.ID)
+		}
+	}
+	return lists.SortedUnion(ids)
+}
+
+// takenIDsAreUnreferenced requires that no segment means an earlier log server with the id of one
+// of Args.Nodes. The missing role is the only sign of that in the metadata.
+var takenIDsAreUnreferenced = &precondition{
+	holds: func(model *model, args message.Args) sim.Tristate {
+		taken := lists.Filter(args.Nodes, model.hasTakenID)
+		mayBeInUnseenNodeset := len(taken) > 0 && !model.status.ShowsAllNodesets()
+		isReferenced := len(model.segmentsOn(taken)) > 0 || len(model.logsThatMayName(taken...)) > 0
+		return yesIf(!isReferenced && !mayBeInUnseenNodeset)
+	},
+	establish: func(model *model, args message.Args) actions.List {
+		return retire.Segments(model.capture().Snapshot, model.segmentsOn(lists.Filter(args.Nodes, model.hasTakenID)))
+	},
+	obstacle: says("{nodes} must not get the log-server role until the logs are trimmed."),
+}
+
+func (m *model) hasTakenID(id cluster.NodeID) bool { return m.nodes().Member(id).WasNeverLogServer() }
+
+// segmentsOn returns the segments with one of ids in their nodesets, of the logs that no step has
+// trimmed.
+func (m *model) segmentsOn(ids []cluster.NodeID) (segments noderefs.Segments) {
+	index := noderefs.ForNodes(m.capture().Snapshot, ids...)
+	for _, id := range ids {
+		segments = append(segments, index.Lookup(id).Nodesets...)
+	}
+	return slices.DeleteFunc(segments, func(s noderefs.Segment) bool { return m.trimmed.includes(s.Log.ID) })
+}
+
+// localSegmentsAreTrimmed requires that no log has a segment that only one node can read. Measured
+// with Restate 1.6.2: partitions moved to a new worker as soon as it joined, and never caught up.
+var localSegmentsAreTrimmed = &precondition{
+	holds: func(model *model, _ message.Args) sim.Tristate {
+		logs := model.localSegments().Logs()
+		return yesIf(len(logs) == 0 || model.trimmed.includes(logs...))
+	},
+	establish: func(model *model, _ message.Args) (list actions.List) {
+		local := model.localSegments()
+		isReplicated := model.capture().Logs.ReplicatedProvider().Replication.Copies() != 0
+		if !isReplicated && !model.hasDone(actions.ReplicateLogs) {
+			logServers := model.nodes().Candidates((*snapshots.Node).IsNodesetCandidate)
+			list = actions.List{remedies.ReplicateLogsAction(len(logServers))}
+		}
+		return slices.Concat(list,
+			actions.MoveLogWrites.UnlessEmpty(message.Logs(local.Filter(noderefs.Open).Logs()...)),
+			logsAreTrimmed.establish(model, message.Logs(local.Logs()...)))
+	},
+	obstacle: says("No worker may be added or drained, because other nodes cannot read the local log segments."),
+}
+
+func (m *model) localSegments() noderefs.Segments {
+	return noderefs.ForNodes(m.capture().Snapshot).LocalSegments
+}
+
+// logsAreTrimmed requires that a step has trimmed Args.Logs.
+var logsAreTrimmed = &precondition{
+	holds: func(model *model, args message.Args) sim.Tristate { return yesIf(areLogsTrimmed(model, args)) },
+	establish: func(model *model, args message.Args) actions.List {
+		return actions.List{retire.TrimAction(model.capture().Snapshot, args.Logs...)}
+	},
+	obstacle: says("The logs cannot be trimmed."),
+}

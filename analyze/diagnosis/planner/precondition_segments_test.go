@@ -1,0 +1,118 @@
+package planner
+
+import (
+	"slices"
+	"testing"
+
+	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/diagnosis/sim"
+	"restate-lint/analyze/message"
+	"restate-lint/internal/testing/given"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
+)
+
+func TestReplicasShowTheirData_Decisions(t *testing.T) {
+	restarted := given.Capture(func(c *evidence.Capture) {
+		for i := range c.Live.Processors {
+			p := &c.Live.Processors[i]
+			p.Node.Generation++
+			p.EffectiveMode, p.ReplayStatus = cluster.Follower, cluster.ReplayStarting
+			p.LastAppliedLSN, p.DurableLSN, p.ArchivedLSN = 0, 0, 0
+		}
+	})
+	checkPrecondition(t, replicasShowTheirData, message.Args{}, "", []preconditionRow{
+		{"trimmed", given.TrimPoint(50), nil, sim.Yes},
+		{"trimmed, log awaits its seal", given.All(given.TrimPoint(50), restarted), nil, sim.No},
+		{"complete log awaits its seal", restarted, nil, sim.Yes},
+	})
+}
+
+func TestLocalSegmentsAreTrimmed_Decisions(t *testing.T) {
+	checkPrecondition(t, localSegmentsAreTrimmed, message.Args{}, actions.MoveLogWrites, []preconditionRow{
+		{"healthy", nil, nil, sim.Yes},
+		{"local segment", given.LocalSegment, nil, sim.No},
+		{"local segment, trimmed", given.LocalSegment, afterTrim, sim.Yes},
+	})
+}
+
+func TestLogsAreTrimmed_Decisions(t *testing.T) {
+	checkPrecondition(t, logsAreTrimmed, message.Logs(0), actions.TrimLogs, []preconditionRow{
+		{"trimmed", nil, afterTrim, sim.Yes},
+		{"not trimmed", nil, nil, sim.No},
+		{"sealed again", nil, both(afterTrim, afterMove), sim.No},
+	})
+}
+
+func TestSealPreconditions_Decisions(t *testing.T) {
+	seal := definitionOf(actions.MoveLogWrites)
+	for _, row := range []struct {
+		name   string
+		fact   given.Fact
+		change change
+		fails  *precondition
+	}{
+		{"one member down", given.Down(3), nil, nil},
+		{"two members down", given.Down(2, 3), nil, logsCanBeSealed},
+		{"two members down, one started", given.Down(2, 3), afterStep(actions.StartNodes, 2), nil},
+		{"no metadata quorum", given.Down(3, 4, 5), nil, metadataIsWritable},
+		{"a local log was left", nil, withCondition(health.LocalLogsLeft), localLogsAreInPlace},
+		{"a replica is ahead of the log", given.FollowerAheadOfLog, nil, logsAreComplete},
+		{"one log server is left", given.Storage("read-only", 2, 3, 4, 5), nil, segmentCanBePlaced},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			if got := seal.firstFailed(modelOf(t, row.fact, row.change), message.Logs(0)); got != row.fails {
+				t.Errorf("firstFailed(log 0) = precondition %d, want %d (-1 is none)",
+					slices.Index(seal.requires, got), slices.Index(seal.requires, row.fails))
+			}
+		})
+	}
+}
+
+func TestWritableLogsCanBeSealed_Decisions(t *testing.T) {
+	checkPrecondition(t, writableLogsCanBeSealed, message.Args{}, "", []preconditionRow{
+		{"one of four members down", given.All(given.Nodesets([]int{1, 2, 3, 4}), given.Down(4)), nil, sim.Yes},
+		{"two of four down", given.All(given.Nodesets([]int{1, 2, 3, 4}), given.Down(3, 4)), nil, sim.No},
+		{"the log has stopped already", given.Down(2, 3), nil, sim.Yes},
+	})
+}
+
+func TestMembersAreObserved_Decisions(t *testing.T) {
+	checkPrecondition(t, membersAreObserved, message.Logs(0), "", []preconditionRow{
+		{"healthy", nil, nil, sim.Yes},
+		{"only metadata", given.OnlyMetadata, nil, sim.Unknown},
+		{"logs not captured", given.Without(given.LogsFile), nil, sim.Unknown},
+	})
+}
+
+func TestTrimHasWriteQuorums_Decisions(t *testing.T) {
+	down := given.All(given.SealedOn(1, 5), given.Down(5))
+	checkPrecondition(t, trimHasWriteQuorums, message.Logs(0), "", []preconditionRow{
+		{"both members run", given.SealedOn(1, 5), nil, sim.Yes},
+		{"one down", down, nil, sim.No},
+		{"one down, started", down, afterStep(actions.StartNodes, 5), sim.Yes},
+		{"one cannot return", given.All(given.SealedOn(1, 5), given.Removed(5)), nil, sim.Yes},
+	})
+}
+
+func TestSnapshotsCanCoverLogs_Decisions(t *testing.T) {
+	absent := given.All(given.SealedOn(4, 5), given.Removed(4, 5))
+	stuck := given.All(absent, given.ReplicasBehind)
+	checkPrecondition(t, snapshotsCanCoverLogs, message.Logs(0), "", []preconditionRow{
+		{"replicas are past the records of absent nodes", absent, nil, sim.Yes},
+		{"replicas wait", stuck, nil, sim.No},
+		{"replicas wait, a member returned", stuck, afterStep(actions.StartNodes, 4), sim.Yes},
+	})
+}
+
+func TestTakenIDsAreUnreferenced_Decisions(t *testing.T) {
+	checkPrecondition(t, takenIDsAreUnreferenced, message.Nodes(3), actions.TrimLogs, []preconditionRow{
+		{"the member lost its role", given.LacksRole("log-server", 3), nil, sim.Yes},
+		{"id taken", idTaken(3), nil, sim.No},
+		{"id taken, moved and trimmed", idTaken(3), both(afterMove, afterTrim), sim.Yes},
+	})
+	checkPrecondition(t, takenIDsAreUnreferenced, message.Nodes(3), "", []preconditionRow{
+		{"id taken, trimmed, but still in the open segment", idTaken(3), afterTrim, sim.No},
+	})
+}

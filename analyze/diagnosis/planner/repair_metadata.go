@@ -1,0 +1,94 @@
+package planner
+
+import (
+	"cmp"
+	"slices"
+
+	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/diagnosis/integrity"
+	"restate-lint/analyze/diagnosis/remedies"
+	"restate-lint/analyze/diagnosis/sim"
+	"restate-lint/analyze/message"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/cluster"
+)
+
+// varyMakeRoom names the limit to raise. Measured with Restate 1.7.12 and 1.8.1: all partitions had
+// leaders within 6 s of an edit of networking.message-size-limit.
+func varyMakeRoom(entry *definition, model *model, args *message.Args) message.Message {
+	limit := remedies.BindingLimit(model.status)
+	args.Text = limit.Setting
+	switch {
+	case limit.Kind == integrity.LimitOnEtcdRequests:
+		entry.do = "If the store is etcd, raise its {} to at most 4000000 on every member."
+		entry.warning += " " + remedies.EtcdLimitWarning
+	case limit.Setting != "":
+		entry.do = "Raise {} in the configuration file of every node. Running nodes apply a change of that file, " +
+			"but not of an environment variable."
+	}
+	return nil
+}
+
+// segmentsHaveRoom requires that the log metadata can take new segments. Otherwise a seal stops a log
+// that was working. Only a new capture shows whether earlier steps have made room.
+var segmentsHaveRoom = &precondition{
+	holds: func(model *model, args message.Args) sim.Tristate {
+		return yesIf(!model.status.RejectsNewSegment(args.Logs...))
+	},
+	obstacle: says("No log may be reconfigured until the log metadata has room for new segments."),
+	mayPass:  true,
+	harm:     health.StoreDefect,
+}
+
+// isMakingRoom reports whether a step has tried to make room for the log metadata. The plan then ends
+// with its stage, because only a new capture shows whether nodes may restart.
+func (m *model) isMakingRoom() bool { return m.hasDone(actions.MakeRoomForLogMetadata) }
+
+// adviseIfNoRoom is the variant for the last step of a plan that makes room for the log metadata.
+func adviseIfNoRoom(_ *definition, model *model, _ *message.Args) message.Message {
+	if !model.isMakingRoom() {
+		return nil
+	}
+	return message.New("If you cannot make room without a restart, no repair is known: ask Restate's developers.")
+}
+
+// unjoinedNodeActions are the remedies for the faults that a node appears to have while it waits
+// for the metadata store.
+var unjoinedNodeActions = []actions.Kind{actions.AwaitStartup, actions.FixNodeReachability, actions.RestoreNetwork}
+
+// suspectMetadataAddresses adds a notice to step, if its nodes may only be waiting for the metadata
+// store. Measured with Restate 1.7.12 and 1.8.1: such a node ignored its corrected file, and joined
+// within 8 s of a restart.
+func (m *model) suspectMetadataAddresses(step *actions.Step) {
+	if !m.isAssessed() || !slices.Contains(unjoinedNodeActions, step.Action) {
+		return
+	}
+	waiting := lists.Filter(lists.SortedUnion(step.Args.Nodes, step.Args.OtherNodes), func(id cluster.NodeID) bool {
+		return m.status.IsUp(id) && m.status.Evidence().MayAwaitStore(id)
+	})
+	if len(waiting) == 0 {
+		return
+	}
+	step.Do = step.Do.Append(message.Nodes(waiting...).Expand("{nodes} cannot read the metadata store, " +
+		"so also check that {its|their} metadata-client.addresses lists a running server."))
+	hasOtherCause := func(p health.Prohibition) bool { return !slices.ContainsFunc(unjoinedNodeActions, p.Repairs.Has) }
+	if slices.ContainsFunc(m.prohibitions().Against(waiting...).Stated(), hasOtherCause) {
+		step.Do = step.Do.Append(message.New("A corrected address needs a restart, which is not safe yet."))
+		return
+	}
+	step.Do = step.Do.Append(message.New("If you correct that setting, restart the node, " +
+		"even if it is still starting."))
+	if definitionOf(step.Action).forbidsRestart != 0 {
+		step.Warning = step.Warning.Append(message.New("The only exception is a corrected metadata address."))
+	}
+}
+
+// varyRegisteredAddresses fills in the addresses of Args.Nodes.
+func varyRegisteredAddresses(_ *definition, model *model, args *message.Args) message.Message {
+	args.Text = wording.JoinOr(lists.Map(args.Nodes, func(id cluster.NodeID) string {
+		return cmp.Or(safeAddress(model.nodes(), id), "see `restate-lint describe --nodes`")
+	}))
+	return nil
+}

@@ -1,0 +1,363 @@
+package planner
+
+import (
+	"slices"
+
+	"restate-lint/analyze/actions"
+	"restate-lint/analyze/actions/retire"
+	"restate-lint/analyze/diagnosis/durability"
+	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/diagnosis/remedies"
+	"restate-lint/analyze/diagnosis/sim"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/noderefs"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
+)
+
+// This file words the step that trims logs.
+
+// WithoutAddressVariable begins a command with --single-address. restatectl 1.7.12 refuses that
+// option while the variable is set.
+const WithoutAddressVariable = "env -u RESTATECTL_ADDRESS "
+
+// varyTrim names the logs unless all are trimmed, says when to stop, and warns of missing copies.
+func varyTrim(entry *definition, model *model, args *message.Args) message.Message {
+	if len(args.Logs) > 0 && len(args.Logs) < model.capture().Logs.Len() {
+		entry.do = "Create snapshots and trim {log names}, while clients send requests."
+	}
+	warnOfNodesLeftDown(entry, model)
+	if slices.ContainsFunc(model.status.NodesWith(health.UnderReplicated), model.status.IsAbsent) {
+		entry.reason = "Only a trim deletes the segments that name an absent node."
+	} else if len(model.mayStartEmpty) > 0 || model.status.Has(health.UnderReplicated) {
+		entry.reason = "Restate does not replace missing copies. After the trim, nothing needs those records."
+	}
+	if len(model.returningFirst) > 0 {
+		entry.do += " Do this even if a report looks healthy by now."
+	}
+	entry.followUp = adviseRepeatingTrim(model, args.Logs)
+	if !model.hasDone(actions.ConfigureSnapshots, actions.TrimLogs) {
+		entry.followUp = entry.followUp.Append(message.New(seeSnapshotGuide))
+	}
+	return selectTrimmingNode(entry, model, args)
+}
+
+// selectTrimmingNode makes every run of the command of entry go through the same admin node. It
+// returns a sentence if the operator has to fill in the address, and otherwise nil.
+//
+// A node trims a segment only up to the tail that it has in memory, and its first attempt starts
+// the search for that tail. Measured with Restate 1.7.12 and 1.8.1: one trim sufficed on 1 of 8
+// clusters, and two trims through one node on 7 of 7.
+func selectTrimmingNode(entry *definition, model *model, args *message.Args) message.Message {
+	admins := model.nodes().Registered(func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleAdmin) })
+	if len(admins) == 1 || !model.capture().Release().MayHave(cluster.SingleAddressOption) {
+		return nil
+	}
+	entry.command = WithoutAddressVariable + entry.command + " --single-address {}"
+	if entry.address = model.addressForCommand(); entry.address != "" {
+		args.Text = entry.address
+		return nil
+	}
+	args.Text = "http://HOST:5122"
+	return message.New("Replace HOST with a running node that has the admin role.")
+}
+
+// adviseRepeatingTrim says how often to run the trim of logs. An empty list means all logs.
+func adviseRepeatingTrim(model *model, logs []cluster.LogID) message.Message {
+	const repeatUntil = "Repeat the same command until "
+	switch {
+	case len(model.blockedSegments(logs)) > 0:
+		return message.New("Run the same command once more. The trim may fail, " +
+			"because some segments have no write quorum.")
+	// A snapshot ends the finding about outdated segments, even if the trim deletes nothing.
+	case model.mayTrimLackFinding(), slices.Contains(model.endedRules, lint.RuleSegmentReplicationOutdated):
+		return message.New(repeatUntil + "`" + describeLogsCommand +
+			"` lists only the last segment of each trimmed log.")
+	case len(model.endedRules) > 0:
+		return message.New(repeatUntil+"{} gone from a new report.",
+			wording.ListWithVerb(model.endedRules, "is", "are"))
+	}
+	return message.New(repeatUntil + "a new report no longer has this step.")
+}
+
+// mayTrimLackFinding reports whether a later report may have no finding for segments that still
+// need their trim. A report does not show all segments that an emptied server lacks, and a drain
+// has no finding.
+func (m *model) mayTrimLackFinding() bool {
+	stores := &m.status.Evidence().Durability.LogStores
+	return len(m.mayStartEmpty)+len(m.drained)+len(stores.Damaged)+len(stores.PossiblyEmptied) > 0
+}
+
+// This file has the fixed procedure for sealed segments that cannot be trimmed without an absent
+// node whose disk is gone. A stand-in, which is an empty log server with that id, confirms the trim
+// and is then removed. See docs/contributing/absent-nodes.md for the measurements.
+
+// stuckTrimGuideCommand prints the procedure for segments that not even a stand-in frees.
+const stuckTrimGuideCommand = guideCommand + "/if-the-trim-is-stuck"
+
+// standInProcedure returns the steps that follow SnapshotForStandIn, which has their preconditions.
+// Any log may select a stand-in for a new segment, so they apply to all logs.
+func standInProcedure(model *model, args message.Args) actions.List {
+	return actions.List{
+		actions.StartStandIn.For(args),
+		actions.TrimWithStandIn.For(args),
+		actions.DrainStandIn.For(args),
+		actions.MoveOffStandIn.For(message.Args{Nodes: args.Nodes, Logs: allLogs(model.capture())}),
+		actions.TrimAfterStandIn.For(args),
+		actions.RemoveStandIn.For(args),
+	}
+}
+
+// blockedSegments returns the placements in logs that have no write quorum, even with the nodes
+// restored. An empty list means all logs.
+func (m *model) blockedSegments(logs []cluster.LogID, restored ...cluster.NodeID) []health.LogPlacement {
+	segments := m.segmentsWithoutWriteQuorum()
+	if len(segments) == 0 {
+		return nil
+	}
+	scenarios := m.logScenarios(restored...)
+	return lists.Filter(segments, func(segment health.LogPlacement) bool {
+		hasQuorum := func(s *sim.Scenario) sim.Tristate { return s.HasWriteQuorum(segment.Placement) }
+		return selects(logs, segment.Log) && scenarios.Worst(hasQuorum) == sim.No
+	})
+}
+
+// ifTrimFails returns the action that follows the trim of Args.Logs if one of their segments has no
+// write quorum. It returns nil otherwise, and during an outage, which no stand-in ends.
+func ifTrimFails(model *model, args message.Args) actions.List {
+	blocked := model.blockedSegments(args.Logs)
+	members := health.MembersOf(blocked)
+	absent := lists.Filter(members, model.status.IsAbsent)
+	switch {
+	case len(members) == 0 || model.hasOutage():
+		return nil
+	case !model.status.IsFullCapture():
+		return actions.Of(actions.CheckFullCapture)
+	case len(model.blockedSegments(args.Logs, absent...)) > 0:
+		return actions.List{actions.NoKnownRepair.Described(
+			"If the trim keeps failing, the old segments stay: " +
+				"a registered node has the id that a stand-in would need.")}
+	case slices.ContainsFunc(model.segmentsOn(absent), model.hasNoSurvivingRecord):
+		logs := lists.Map(blocked, func(segment health.LogPlacement) cluster.LogID { return segment.Log })
+		return actions.List{actions.DropSegments.For(message.Args{Nodes: absent, Logs: lists.SortedUnion(logs)})}
+	}
+	return actions.List{actions.SnapshotForStandIn.For(message.Nodes(absent...))}
+}
+
+// varyDropSegments names the nodes whose replicas wait for records of Args.Logs that only the
+// absent members have. Until the drop, their partitions depend on the other replicas.
+func varyDropSegments(entry *definition, model *model, args *message.Args) message.Message {
+	facts := model.status.Evidence()
+	var waiting []cluster.NodeID
+	for _, log := range args.Logs {
+		for _, replica := range model.capture().Live.ProcessorsOf(facts.PartitionOfLog(log)) {
+			if facts.AwaitsMissingRecords(&replica) {
+				waiting = append(waiting, replica.Node.ID)
+			}
+		}
+	}
+	if len(waiting) == 0 {
+		return nil
+	}
+	entry.warnKeepRunning = true
+	return message.Nodes(lists.SortedUnion(waiting)...).Format(
+		"The replicas on {nodes} that wait in these segments then load the snapshot.")
+}
+
+// hasNoSurvivingRecord reports whether the capture shows that no remaining member has a record of a
+// sealed segment. The trim of such a segment reports success and does nothing, so a stand-in could
+// never be removed. A missing row shows nothing.
+func (m *model) hasNoSurvivingRecord(segment noderefs.Segment) bool {
+	rows := m.capture().Live.LogletWorkers(segment.Metadata())
+	mayHaveRecord := func(id cluster.NodeID) bool {
+		isEmpty := func(row *evidence.LogletWorker) bool { return row.Node.ID == id && row.LocalTail == 1 }
+		return !m.nodes().Member(id).IsLost() && !lists.HasSorted(m.mayStartEmpty, id) &&
+			!slices.ContainsFunc(rows, isEmpty)
+	}
+	return segment.State != noderefs.Open && !slices.ContainsFunc(segment.Metadata().Placement.Nodeset, mayHaveRecord)
+}
+
+// clusterServes requires that the capture shows the partitions at work, and that no step has had to
+// bring back a node. A result that the plan only assumes does not justify an empty member.
+var clusterServes = &precondition{
+	holds: func(model *model, _ message.Args) sim.Tristate {
+		isServing := model.status.Service == health.ServiceAvailable || model.status.Service == health.Degraded
+		return yesIf(isServing && len(model.repaired) == 0 && len(model.unsteadyLogServers(nil)) == 0)
+	},
+	obstacle: says("If the trim keeps failing, it needs a stand-in for {nodes}: an empty server with the same id. " +
+		"For that, a capture must show that all partitions and log servers work."),
+	mayPass: true,
+}
+
+// onlyOldSegmentsRemain requires that no open segment names Args.Nodes, that a plain trim was tried
+// on every log that does, and that all logs can move off a stand-in afterwards.
+var onlyOldSegmentsRemain = &precondition{
+	holds: func(model *model, args message.Args) sim.Tristate {
+		open := model.logsWithOpenSegment(func(segment *snapshots.Segment) bool {
+			return lists.HasSorted(args.Nodes, segment.Sequencer.ID) ||
+				lists.Overlap(segment.Placement.Nodeset, args.Nodes)
+		})
+		canMove := definitionOf(actions.MoveLogWrites).firstFailed(model, message.Args{}) == nil
+		return yesIf(len(open) == 0 && !model.mayHoldRecords(args.Nodes...) && canMove)
+	},
+	obstacle: says("If the trim keeps failing, do not start an empty server as {any}: " +
+		"not every log can get a new segment and a snapshot first."),
+}
+
+// This file has the steps for records that no running log server has, as in the first segments of a
+// cluster that has grown from one node. While their member is down, the replicas are saved. If it is
+// still registered and has lost them, the segments are dropped. Whether a trim would delete them
+// depends on what the trimming node remembers, which no capture shows: see
+// docs/contributing/absent-nodes.md.
+
+const onlyInMemoryReason = "The running replicas have some old records only in memory, and a crash would lose them."
+
+// replicasAreSaved requires that the plan has ended health.CannotReplay, unless an outage has to end
+// first. Measured with Restate 1.8.1: the replicas of a node that joined before the snapshot never
+// caught up.
+var replicasAreSaved = establishedBy("No step saves the records that only the running replicas have.",
+	func(model *model, _ message.Args) actions.List {
+		if model.hasOutage() || areReplicasSaved(model, message.Args{}) {
+			return nil
+		}
+		return remedies.SaveReplicasActions(model.status)
+	})
+
+func areReplicasSaved(model *model, _ message.Args) bool {
+	return model.hasDone(actions.SnapshotReplicas, actions.FlushReplicas) ||
+		model.snapshotted.includes(model.status.Find(health.CannotReplay).Partitions...)
+}
+
+// varySaveReplicas says when the step is needless, unless the disks of Args.Nodes are gone.
+func varySaveReplicas(_ *definition, model *model, args *message.Args) message.Message {
+	if lists.IsSubset(args.Nodes, model.lostDisks) {
+		return nil
+	}
+	return message.Nodes(args.Nodes...).Expand("This is needless if {nodes} {is|are} back, or about to return.")
+}
+
+// snapshotsIfDisksAreLost is the effect of a snapshot that the operator may otherwise skip.
+func snapshotsIfDisksAreLost(model *model, args message.Args) {
+	if lists.IsSubset(args.Nodes, model.lostDisks) {
+		createsSnapshots(model, args)
+	}
+}
+
+// lostSegmentsAreDropped requires that no segment of Args.Logs is left whose only member is
+// registered and has lost it. An empty list means all logs.
+var lostSegmentsAreDropped = establishedBy("No step deletes the segments whose only member has lost them.",
+	func(model *model, args message.Args) actions.List {
+		var drop message.Args
+		for _, p := range model.status.Evidence().Durability.Partitions() {
+			if p.Log == nil || !selects(args.Logs, p.Log.ID) {
+				continue
+			}
+			if members := model.lostOnlyMembers(p.Log); len(members) > 0 {
+				drop.Nodes, drop.Logs = append(drop.Nodes, members...), append(drop.Logs, p.Log.ID)
+			}
+		}
+		drop.Nodes, drop.Logs = lists.SortedUnion(drop.Nodes), lists.SortedUnion(drop.Logs)
+		return actions.DropLostSegments.UnlessEmpty(drop)
+	})
+
+// lostOnlyMembers returns, with repeats, the registered nodes that are alone in the nodeset of a
+// segment of log, and do not have its records. It skips the segments that a step has deleted.
+func (m *model) lostOnlyMembers(log *snapshots.Log) (ids []cluster.NodeID) {
+	for i := range log.Segments {
+		segment := &log.Segments[i]
+		if !durability.HasOneMember(segment.Placement) || m.trimmed.includes(log.ID) || m.isDropped(log.ID, segment.Placement) {
+			continue
+		}
+		member := m.status.Evidence().Durability.Members(segment)[0]
+		// A gap in the records of an only member cannot be the trace of a downtime.
+		lacksRecords := member.IsLost() || member.Defect == cluster.ShortTail || member.Defect == cluster.NoRecords
+		isLost := lacksRecords && !lists.HasSorted(m.restoredDisks, member.Node) ||
+			lists.HasSorted(m.lostDisks, member.Node) || lists.HasSorted(m.mayStartEmpty, member.Node)
+		if isLost && member.Class == cluster.Registered {
+			ids = append(ids, member.Node)
+		}
+	}
+	return ids
+}
+
+// replicasHaveLostRecords requires that a full capture shows no outage, and an active replica of
+// the partition of each of Args.Logs. Only such a replica can create a snapshot that covers the
+// segments.
+var replicasHaveLostRecords = &precondition{
+	holds: func(model *model, args message.Args) sim.Tristate {
+		facts := model.status.Evidence()
+		hasReplica := func(log cluster.LogID) bool {
+			return remedies.HasActiveReplica(facts, facts.Durability.Partition(facts.PartitionOfLog(log)))
+		}
+		return yesIf(model.status.IsFullCapture() && !model.hasOutage() && lists.All(args.Logs, hasReplica))
+	},
+	instead: func(model *model, args message.Args) actions.Action {
+		if !model.status.IsFullCapture() {
+			return actions.Action{Kind: actions.CheckFullCapture}
+		}
+		return actions.Action{Kind: actions.CaptureAgain, Do: args.Expand("Do not give up the segments of {log names} " +
+			"that only {nodes} had: the capture does not show that all partitions serve from an active replica. " +
+			"Look for the old {disk|disks} of {nodes}, and capture again after the other steps.")}
+	},
+}
+
+// snapshotsAreCreated requires that a step has created snapshots of the partitions of Args.Logs.
+var snapshotsAreCreated = establishedBy("No step creates snapshots that cover {log names}.",
+	func(model *model, args message.Args) actions.List {
+		partitions := message.Partitions(retire.PartitionsOf(model.capture().Snapshot, args.Logs)...)
+		if areSnapshotsCreated(model, partitions) {
+			return nil
+		}
+		return actions.List{actions.CreateMissingSnapshots.For(partitions)}
+	})
+
+// openSegmentsHaveMoved requires that no open segment of Args.Logs may name one of Args.Nodes, which
+// the script of the drop refuses. A node that is out of service keeps its storage state.
+var openSegmentsHaveMoved = establishedBy("{Log names} cannot be trimmed while an open segment may name {any}.",
+	func(model *model, args message.Args) actions.List {
+		open := lists.Filter(args.Logs, func(log cluster.LogID) bool {
+			return slices.ContainsFunc(args.Nodes, func(id cluster.NodeID) bool { return model.mayName(log, id) })
+		})
+		selectable := lists.Filter(lists.Without(args.Nodes, model.drained), model.mayBeSelected)
+		down, running := lists.Split(selectable, model.isDown)
+		return slices.Concat(actions.MarkDataLoss.UnlessEmpty(message.Nodes(down...)),
+			actions.DrainLogServer.UnlessEmpty(message.Nodes(running...)),
+			actions.MoveLogWrites.UnlessEmpty(message.Logs(open...)))
+	})
+
+// resumeAfterDrop returns the action for the nodes that openSegmentsHaveMoved has made read-only.
+func resumeAfterDrop(model *model, args message.Args) actions.List {
+	return actions.UndoDrainForDrop.UnlessEmpty(message.Nodes(lists.Filter(args.Nodes, func(id cluster.NodeID) bool {
+		return model.mayBeSelected(id) && !model.isDown(id) && !slices.Contains(model.leaving, id)
+	})...))
+}
+
+// dropsSegments is the effect of the drop. A log then counts as trimmed, unless another of its
+// segments names a node that lacks its copies or is leaving.
+func dropsSegments(model *model, args message.Args) {
+	model.droppedLogs = lists.SortedUnion(model.droppedLogs, args.Logs)
+	model.droppedMembers = lists.SortedUnion(model.droppedMembers, args.Nodes)
+	retiring := lists.SortedUnion(model.status.NodesWith(health.UnderReplicated, health.PossiblyWiped),
+		model.missingMembers(), model.mayStartEmpty, model.drained, model.leaving)
+	remaining := slices.DeleteFunc(model.segmentsOn(retiring), func(s noderefs.Segment) bool {
+		return model.isDropped(s.Log.ID, s.Metadata().Placement)
+	})
+	model.trimmed.ids = lists.SortedUnion(model.trimmed.ids, lists.Without(args.Logs, remaining.Logs()))
+	model.trimmed.isAll = model.trimmed.includes(allLogs(model.capture())...)
+}
+
+// isDropped reports whether a step has dropped the segments of log that have placement.
+func (m *model) isDropped(log cluster.LogID, placement *snapshots.Placement) bool {
+	return lists.HasSorted(m.droppedLogs, log) && lists.Overlap(placement.Nodeset, m.droppedMembers)
+}
+
+// segmentsWithoutWriteQuorum returns those of the captured cluster that no step has dropped.
+func (m *model) segmentsWithoutWriteQuorum() []health.LogPlacement {
+	return lists.Filter(m.status.SegmentsWithoutWriteQuorum(), func(segment health.LogPlacement) bool {
+		return !m.isDropped(segment.Log, segment.Placement)
+	})
+}

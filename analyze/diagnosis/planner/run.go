@@ -1,0 +1,554 @@
+package planner
+
+import (
+	"cmp"
+	"slices"
+
+	"restate-lint/analyze/actions"
+	"restate-lint/analyze/actions/retire"
+	"restate-lint/analyze/diagnosis/remedies"
+	"restate-lint/analyze/diagnosis/sim"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/internal/lists"
+	"restate-lint/snapshots/cluster"
+)
+
+// A run follows the steps of a plan on the model, along one branch. A copy is
+// independent of the original, because the lists are only appended to after slices.Clip, or
+// replaced.
+type run struct {
+	model model
+	// branch and when are those of the next steps. They are empty before the fork.
+	branch actions.Branch
+	when   message.Message
+	// goals are those of the whole plan.
+	goals []remedies.Goal
+	// stageStart is the index in done of the first step of the current stage.
+	stageStart int
+	// outageGoals are the goals of the current stage that describe an outage, and waitingGoals
+	// those with an action that is left to the next report.
+	outageGoals, waitingGoals []int
+	// asksForOldDisk is true if the current stage has an action of phaseUseOldDisks.
+	asksForOldDisk bool
+	// wasOutageOver caches the result of isOutageOver for the first outageCheckedAt steps.
+	wasOutageOver   bool
+	outageCheckedAt int
+	// needsFork is true once the run has stopped at an action for which mustForkAt is true.
+	needsFork bool
+	// queue holds the actions of the current stage that have no step yet, in order.
+	queue []queuedAction
+	done  []doneStep
+	// assignments link the goals of the current stage to their steps.
+	assignments []assignment
+	// obstacles are the actions so far that state why Args.Logs cannot be sealed or trimmed.
+	obstacles actions.List
+	// hasEnded is true after a step that ends the plan. It is the last of done.
+	hasEnded bool
+}
+
+// noStep takes the place of an index in run.done if there is no such step.
+const noStep = -1
+
+// A queuedAction is an action that waits for its step.
+type queuedAction struct {
+	actions.Action
+	rank int // its place in the order of the stage
+	// goals are the indexes of all goals that need the step, also as a prerequisite. Their findings
+	// show it.
+	goals []int
+	// askers are those of goals that have the action itself. The heading of the step names them.
+	askers []int
+	// follows is the index in run.done of the step that this action completes, or noStep.
+	follows int
+}
+
+// A doneStep is a step that the run has applied to its model.
+type doneStep struct {
+	placed *placedStep
+	action actions.Action
+	before model
+	// prerequisites are the indexes of the steps that establish its preconditions, and follows is
+	// as in a queuedAction.
+	prerequisites []int
+	follows       int
+}
+
+// An assignment states that the step with an index in run.done belongs to some goals.
+type assignment struct {
+	step   int
+	goals  []int
+	askers []int // as in a queuedAction
+}
+
+func (r *run) clone() *run {
+	clone := *r
+	clone.done = slices.Clip(r.done)
+	clone.assignments = slices.Clip(r.assignments)
+	clone.waitingGoals = slices.Clip(r.waitingGoals)
+	return &clone
+}
+
+// pop takes the first action out of the queue, which must not be empty.
+func (r *run) pop() queuedAction {
+	next := r.queue[0]
+	r.queue = r.queue[1:]
+	return next
+}
+
+// queuedGoals returns the indexes of the goals that have an action in the queue, with repeats.
+func (r *run) queuedGoals() (goals []int) {
+	for _, action := range r.queue {
+		goals = append(goals, action.goals...)
+	}
+	return goals
+}
+
+// maxSteps limits the steps of one stage, because hostile input can have thousands of findings.
+const maxSteps = 50
+
+func (r *run) isStageFull() bool { return len(r.done)-r.stageStart >= maxSteps }
+
+// planStage adds the steps for the goals with the indexes members. It returns the runs that have
+// them: r itself, after the run of the first branch if the stage forks.
+func (r *run) planStage(members []int) []*run {
+	r.beginStage(members)
+	straight := r.clone() // an attempt without a fork
+	straight.planQueue()
+	switch {
+	case !straight.needsFork:
+		*r = *straight
+		r.admitRemainingOutage()
+		repairsOutage := r.model.hasOutage() && len(r.outageGoals) > 0
+		// Only a new capture shows whether there is room. If the plan begins by making it, later
+		// stages wait for that capture.
+		awaitsRoom := r.model.isMakingRoom() && r.stageStart == 0
+		if repairsOutage || awaitsRoom || len(r.waitingGoals) > 0 {
+			r.end(r.outageGoals)
+		}
+	case len(r.model.repaired) > 0: // which disks are needed depends on the result of an earlier stage
+		r.end(r.queuedGoals())
+	default:
+		return []*run{r.planFork(), r}
+	}
+	return []*run{r}
+}
+
+// beginStage queues the actions of the goals with the indexes members, and resets the fields that
+// describe the current stage.
+func (r *run) beginStage(members []int) {
+	r.stageStart = len(r.done)
+	r.assignments = nil
+	r.waitingGoals = nil
+	r.queue = r.model.expect(mergeGoals(r.goals, members))
+	r.outageGoals = lists.Filter(members, func(i int) bool {
+		return r.goals[i].Fault != nil && r.goals[i].Fault.Kind.Topic() == lint.TopicOutage
+	})
+	r.asksForOldDisk = slices.ContainsFunc(r.queue, func(action queuedAction) bool {
+		return definitionOf(action.Kind).asksForOldDisk()
+	})
+}
+
+// planQueue adds the steps for the queued actions, until none is left or the run needs a fork.
+func (r *run) planQueue() {
+	for len(r.queue) > 0 && !r.needsFork {
+		if r.planReturnBeforeRestarts() {
+			continue
+		}
+		next := r.pop()
+		isCovered := next.follows == noStep && r.reuseEarlierStep(next)
+		if isCovered || r.leaveToNextReport(next, fromQueue) || !r.dropBlockedLogs(&next) {
+			continue
+		}
+		if r.isStageFull() {
+			next.Action = actions.CaptureAgain.Described(
+				"Capture the cluster again, and follow the new report: more steps remain than this plan lists.")
+			if r.reuseEarlierStep(next) {
+				continue
+			}
+		}
+		r.placeOrExplain(next)
+	}
+}
+
+// maxObstacles limits run.obstacles, and thus how often an action is retried with fewer logs.
+const maxObstacles = 6
+
+// placeOrExplain adds the steps for action, or else queues the statement of its obstacle. If that
+// blocks only some logs, the action is queued again for the others.
+func (r *run) placeOrExplain(action queuedAction) {
+	attempt := r.clone()
+	unrepaired := attempt.place(action, 0)
+	if unrepaired == nil {
+		*r = *attempt
+		return
+	}
+	// The attempt is discarded: steps that only prepare this one would be in vain.
+	r.enqueue(*unrepaired, action.goals, noStep)
+	mayProceedForOtherLogs := definitionOf(action.Kind).isPerLog && len(unrepaired.Args.Logs) > 0
+	if mayProceedForOtherLogs && len(r.obstacles) < maxObstacles {
+		r.obstacles = append(slices.Clip(r.obstacles), *unrepaired)
+		r.enqueue(action.Action, action.goals, noStep)
+	}
+}
+
+// dropBlockedLogs takes the logs for which an obstacle is known out of the action, and reports
+// whether anything is left to do.
+func (r *run) dropBlockedLogs(action *queuedAction) bool {
+	if len(r.obstacles) == 0 || !definitionOf(action.Kind).isPerLog {
+		return true
+	}
+	capture := r.model.capture()
+	logs := action.Args.Logs
+	if len(logs) == 0 {
+		logs = allLogs(capture)
+	}
+	for _, obstacle := range r.obstacles {
+		rest := lists.Filter(logs, func(id cluster.LogID) bool { return !lists.HasSorted(obstacle.Args.Logs, id) })
+		if len(rest) < len(logs) {
+			logs = rest
+			r.enqueue(obstacle, action.goals, noStep)
+		}
+	}
+	action.Args.Logs = logs
+	if action.Kind == actions.TrimLogs {
+		action.Args.Partitions = retire.PartitionsOf(capture.Snapshot, logs)
+	}
+	return len(logs) > 0
+}
+
+// mergeGoals returns the actions that the goals with the indexes members have, merged and in order.
+func mergeGoals(goals []remedies.Goal, members []int) (queue []queuedAction) {
+	type request struct {
+		action     *actions.Action
+		rank, goal int
+	}
+	var requests []request
+	for _, member := range members {
+		list := goals[member].Actions
+		for i, rank := range ranks(list) {
+			requests = append(requests, request{action: &list[i], rank: rank, goal: member})
+		}
+	}
+	for _, same := range lists.GroupBy(requests, func(r request) actionKey { return keyOf(r.action) }) {
+		// So far, an action serves only the goals that ask for it. withdraw adds those that depend on it.
+		askers := slices.Compact(lists.Map(same, func(r request) int { return r.goal }))
+		queue = append(queue, queuedAction{
+			Action:  mergeActions(lists.Map(same, func(r request) actions.Action { return *r.action })),
+			rank:    same[0].rank,
+			goals:   askers,
+			askers:  askers,
+			follows: noStep,
+		})
+	}
+	slices.SortStableFunc(queue, func(a, b queuedAction) int { return cmp.Compare(a.rank, b.rank) })
+	return queue
+}
+
+// ranks returns the place of each action in the order of a stage. That is the place of its kind in
+// the catalog, except that an independent action stays directly behind the action that it follows
+// in the list, or else directly before the next one.
+func ranks(list actions.List) []int {
+	ranks := make([]int, len(list))
+	anchor := slices.IndexFunc(list, func(action actions.Action) bool { return !isIndependent(&action) })
+	for i := range list {
+		switch {
+		case anchor < 0: // all actions are independent
+			ranks[i] = rankOf(&actions.Action{Kind: actions.EditConfiguration})
+		case !isIndependent(&list[i]):
+			ranks[i] = rankOf(&list[i])
+			anchor = i
+		case i < anchor:
+			ranks[i] = rankOf(&list[anchor]) - 1
+		default:
+			ranks[i] = rankOf(&list[anchor]) + 1
+		}
+	}
+	return ranks
+}
+
+// rankOf returns the place of the action's kind in the catalog, with room for neighbours. An action
+// that forbids restarts in its own words is read before anything else is done, and one that
+// forbids a command before any step that hands over to another report.
+func rankOf(action *actions.Action) int {
+	const spacing = 4 // leaves a rank on either side of each kind, and one halfway to the next
+	if action.Risk == actions.RiskRestart {
+		return spacing*definitionOf(actions.RecaptureNodes).index + spacing/2
+	}
+	if action.Kind == actions.NoKnownRepair && action.Risk == actions.RiskCommand {
+		return spacing*definitionOf(actions.AwaitActiveReplicas).index + spacing/2
+	}
+	return spacing * definitionOf(action.Kind).index
+}
+
+// enqueue adds an action to the queue, or merges it with a queued one that has the same key.
+func (r *run) enqueue(action actions.Action, goals []int, follows int) {
+	queued := r.withdraw(action, goals)
+	queued.follows = follows
+	if action.Kind == actions.NoKnownRepair { // it stands for an action of each of goals
+		queued.askers = queued.goals
+	}
+	i := slices.IndexFunc(r.queue, func(other queuedAction) bool { return other.rank > queued.rank })
+	if i < 0 {
+		i = len(r.queue)
+	}
+	r.queue = slices.Insert(slices.Clone(r.queue), i, queued)
+}
+
+// withdraw returns action, merged with the queued action that has the same key, if there is one. It
+// takes that one out of the queue.
+func (r *run) withdraw(action actions.Action, goals []int) queuedAction {
+	var askers []int
+	key := keyOf(&action)
+	hasSameKey := func(other queuedAction) bool { return other.Kind == action.Kind && keyOf(&other.Action) == key }
+	if i := slices.IndexFunc(r.queue, hasSameKey); i >= 0 {
+		action = mergeActions(actions.List{r.queue[i].Action, action})
+		goals = slices.Concat(r.queue[i].goals, goals)
+		askers = r.queue[i].askers
+		r.queue = slices.Delete(slices.Clone(r.queue), i, i+1)
+	}
+	return queuedAction{Action: action, rank: rankOf(&action), goals: goals, askers: askers, follows: noStep}
+}
+
+// reuseEarlierStep reports whether the action is already done, and gives its goals the step that
+// did it, if there is one.
+func (r *run) reuseEarlierStep(action queuedAction) bool {
+	var step int
+	switch isDone := definitionOf(action.Kind).isDone; {
+	case isDone == nil:
+		step = slices.IndexFunc(r.done, func(done doneStep) bool { return covers(&done.action, &action.Action) })
+		if step < 0 {
+			return false
+		}
+	case isDone(&r.model, action.Args):
+		step = r.stepThatAchieved(func(model *model) bool { return isDone(model, action.Args) })
+	default:
+		return false
+	}
+	if step != noStep { // otherwise the effect already held in the capture
+		r.assignments = append(r.assignments, assignment{step, action.goals, action.askers})
+	}
+	return true
+}
+
+// stepThatAchieved returns the index of the latest step before which holds was false, or noStep.
+// holds must be true in the present model.
+func (r *run) stepThatAchieved(holds func(*model) bool) int {
+	for i := len(r.done) - 1; i >= 0; i-- {
+		if definitionOf(r.done[i].action.Kind).effect != nil && !holds(&r.done[i].before) {
+			return i
+		}
+	}
+	return noStep
+}
+
+// maxDepth limits how many steps can wait for each other's preconditions.
+const maxDepth = 8
+
+// place adds a step for the action, after the steps that establish its preconditions. If one
+// cannot be established, it returns the action that states what remains, and the run must be
+// discarded. depth is the number of steps that wait for this one.
+func (r *run) place(action queuedAction, depth int) (unrepaired *actions.Action) {
+	entry := definitionOf(action.Kind)
+	start := len(r.done)
+	var attempted []*precondition
+	for { // each round establishes one precondition
+		isCovered := entry.isDone != nil && r.reuseEarlierStep(action) // a prerequisite may have done it
+		if isCovered || r.leaveToNextReport(action, forOtherStep) {
+			return nil
+		}
+		if r.needsFork || r.mustForkAt(&action.Action) {
+			r.needsFork = true
+			return nil
+		}
+		unmet := entry.firstFailed(&r.model, action.Args)
+		if unmet == nil {
+			break
+		}
+		remedy := unmet.remedy(&r.model, action.Args)
+		if len(remedy) == 0 || depth == maxDepth || slices.Contains(attempted, unmet) {
+			return unmet.unrepaired(&r.model, action.Args)
+		}
+		attempted = append(attempted, unmet)
+		waiting := len(r.waitingGoals)
+		if unrepaired := r.placeAll(remedy, action.goals, depth+1); unrepaired != nil {
+			return unrepaired
+		}
+		if len(r.waitingGoals) > waiting { // the action waits for the next report with its prerequisite
+			return nil
+		}
+	}
+	action = r.withNextTrim(action)
+	r.apply(action, r.prerequisitesOf(&action.Action, start))
+	r.complete(action, depth)
+	return nil
+}
+
+// withNextTrim returns action. If that is a trim, and its prerequisites have queued another one
+// that could follow at once, it takes that one out of the queue and returns the two merged.
+func (r *run) withNextTrim(action queuedAction) queuedAction {
+	if action.Kind != actions.TrimLogs || len(r.queue) == 0 || keyOf(&r.queue[0].Action) != keyOf(&action.Action) {
+		return action
+	}
+	merged := mergeActions(actions.List{action.Action, r.queue[0].Action})
+	if definitionOf(merged.Kind).firstFailed(&r.model, merged.Args) != nil {
+		return action
+	}
+	next := r.pop()
+	action.Action, action.follows = merged, max(action.follows, next.follows)
+	action.goals, action.askers = slices.Concat(action.goals, next.goals), slices.Concat(action.askers, next.askers)
+	return action
+}
+
+// placeAll merges and orders the actions of list, and places them for goals, ahead of the queue. It
+// stops at the first action that cannot be placed. depth and the result are as for place.
+func (r *run) placeAll(list actions.List, goals []int, depth int) (unrepaired *actions.Action) {
+	for _, merged := range mergeGoals([]remedies.Goal{{Actions: list}}, []int{0}) {
+		action := r.withdraw(merged.Action, goals)
+		if unrepaired := r.place(action, depth); unrepaired != nil {
+			return unrepaired
+		}
+	}
+	return nil
+}
+
+// prerequisitesOf returns the indexes of the steps that establish the preconditions of action: all
+// from the index start on, which were placed for it, and any earlier step that made one hold.
+func (r *run) prerequisitesOf(action *actions.Action, start int) (prerequisites []int) {
+	for i := start; i < len(r.done); i++ {
+		prerequisites = append(prerequisites, i)
+	}
+	for _, required := range definitionOf(action.Kind).preconditions() {
+		mayHold := func(model *model) bool { return required.holds(model, action.Args) != sim.No }
+		if i := r.stepThatAchieved(mayHold); i != noStep {
+			prerequisites = append(prerequisites, i)
+		}
+	}
+	return prerequisites
+}
+
+// apply adds the step for an action whose preconditions hold, and applies its effect to the model.
+func (r *run) apply(action queuedAction, prerequisites []int) {
+	entry := definitionOf(action.Kind)
+	before := r.model
+	before.endedRules = r.rulesEndedBy(action)
+	step := entry.instantiate(&before, &action.Action)
+	step.Branch, step.When = r.branch, r.when
+	nameServers(&step, before.capture().Snapshot)
+	r.model = before.after(&action.Action)
+	r.hasEnded = entry.endsPlan
+	r.model.checked = slices.Concat(before.checked, step.Checks)
+	r.assignments = append(r.assignments, assignment{len(r.done), action.goals, action.askers})
+	r.done = append(r.done, doneStep{
+		placed:        &placedStep{Step: step, origin: r.originOf(action)},
+		action:        action.Action,
+		before:        before,
+		prerequisites: prerequisites,
+		follows:       action.follows,
+	})
+}
+
+// originOf returns the origin of the step for action, as far as it is known before recordStage.
+func (r *run) originOf(action queuedAction) StepOrigin {
+	origin := StepOrigin{Goals: action.goals}
+	if r.branch == actions.DiskKept {
+		origin.Disks = r.model.disksInQuestion
+	}
+	return origin
+}
+
+// rulesEndedBy returns, in ascending order, the rules whose findings ask for action, and for nothing
+// after it.
+func (r *run) rulesEndedBy(action queuedAction) (rules []string) {
+	for _, i := range action.askers {
+		goal := r.goals[i]
+		// Without room, the steps of other goals that need a new segment are left out, so their
+		// findings may outlast their last action.
+		mayNeedRoom := r.model.isMakingRoom() && !goal.Actions.Has(actions.MakeRoomForLogMetadata)
+		if goal.Rule != "" && !mayNeedRoom && slices.Max(ranks(goal.Actions)) == action.rank {
+			rules = append(rules, goal.Rule)
+		}
+	}
+	return lists.SortedUnion(rules)
+}
+
+// applyProcedure adds one step for each action of a fixed procedure, in its order. None is merged
+// with another action, or left out. follows is as in a queuedAction.
+func (r *run) applyProcedure(procedure actions.List, goals []int, follows int) {
+	for _, action := range procedure {
+		r.apply(queuedAction{Action: action, goals: goals, follows: follows}, nil)
+	}
+}
+
+// complete adds the steps that directly follow the last one, which carried out action. If that step
+// has emptied servers, it also queues the trim of every log that names them.
+func (r *run) complete(action queuedAction, depth int) {
+	last := len(r.done) - 1
+	step := r.done[last]
+	emptied := lists.Without(r.model.mayStartEmpty, step.before.mayStartEmpty)
+	if r.model.mayHoldRecords(emptied...) {
+		logs := r.model.segmentsOn(emptied).Logs()
+		r.enqueue(retire.TrimAction(r.model.capture().Snapshot, logs...), action.goals, last)
+	}
+	entry := definitionOf(action.Kind)
+	if entry.procedure != nil {
+		r.applyProcedure(entry.procedure(&step.before, action.Args), action.goals, last)
+	}
+	if entry.then == nil {
+		return
+	}
+	for _, next := range entry.then(&step.before, action.Args) {
+		attempt := r.clone()
+		queued := attempt.withdraw(next, action.goals)
+		queued.follows = last
+		if attempt.place(queued, depth) == nil {
+			*r = *attempt
+		} else {
+			r.enqueue(next, action.goals, last) // planQueue retries it, or states its obstacle
+		}
+	}
+}
+
+// collectParts adds to parts, by goal, the steps assigned to the goals of the current stage,
+// with those that they depend on and those that complete them.
+func (r *run) collectParts(parts [][]*placedStep) {
+	for _, assigned := range r.assignments {
+		related := r.relatedSteps(assigned.step)
+		for _, goal := range assigned.goals {
+			for _, i := range related {
+				parts[goal] = append(parts[goal], r.done[i].placed)
+			}
+		}
+	}
+}
+
+// relatedSteps returns the index step, and the indexes of all steps that it depends on or that
+// complete it, directly or through others.
+func (r *run) relatedSteps(step int) []int {
+	related := []int{step}
+	for visited := 0; visited < len(related); visited++ { // related grows meanwhile
+		current := related[visited]
+		for i := range r.done {
+			isRelated := r.done[i].follows == current || slices.Contains(r.done[current].prerequisites, i)
+			if isRelated && !slices.Contains(related, i) {
+				related = append(related, i)
+			}
+		}
+	}
+	return related
+}
+
+// recordAskers narrows the origin of each step to the goals that ask for it, if any do.
+func (r *run) recordAskers() {
+	askers := make(map[int][]int) // by step
+	for _, assigned := range r.assignments {
+		askers[assigned.step] = append(askers[assigned.step], assigned.askers...)
+	}
+	for step, goals := range askers {
+		if len(goals) > 0 {
+			placed := r.done[step].placed
+			placed.askers = lists.SortedUnion(placed.askers, goals)
+			placed.origin.Goals = placed.askers
+		}
+	}
+}

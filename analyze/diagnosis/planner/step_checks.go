@@ -1,0 +1,149 @@
+package planner
+
+import (
+	"slices"
+
+	"restate-lint/analyze/actions"
+	"restate-lint/analyze/message"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/text"
+)
+
+// This file words the list of checks that precedes a step.
+
+// A checkTemplate has the templates for an actions.Instruction. Only text is required.
+type checkTemplate struct {
+	text, command, outcome message.Template
+	// isAboutLiveness is true if the check asks which nodes are up.
+	isAboutLiveness bool
+	// isOffline is true if command reads a capture. Otherwise it runs restatectl.
+	isOffline bool
+}
+
+func (c checkTemplate) expand(args message.Args) actions.Instruction {
+	return actions.Instruction{
+		Text: args.Expand(c.text), Command: args.Expand(c.command), Outcome: args.Expand(c.outcome),
+	}
+}
+
+func isAboutLiveness(check checkTemplate) bool { return check.isAboutLiveness }
+
+// addOwnCheck adds a check to a copy of a catalog entry.
+func (d *definition) addOwnCheck(check checkTemplate) {
+	d.ownChecks = append(slices.Clip(d.ownChecks), check)
+}
+
+// addChecks sets the preconditions of step, from step.Checks and the checks of the entry. If both
+// ask which nodes are up, only the stricter or more specific check stays.
+func (d *definition) addChecks(model *model, step *actions.Step, args *message.Args) {
+	asks := func(check actions.Check) bool { return slices.Contains(step.Checks, check) }
+	addQuery := func(check actions.Instruction) { // for a check whose command, if any, runs restatectl
+		step.Preconditions = append(step.Preconditions, withAddress(check, d.address))
+	}
+	own := slices.Clone(d.ownChecks)
+	switch {
+	case asks(actions.NoRestarts):
+		addQuery(model.describeRestartCheck())
+		own = slices.DeleteFunc(own, isAboutLiveness)
+	case slices.ContainsFunc(own, isAboutLiveness):
+	case asks(actions.MembersAreUp), asks(actions.NodesAreUp):
+		addQuery(model.describeLivenessCheck(asks(actions.MembersAreUp)))
+	}
+	for _, check := range step.Checks {
+		switch check {
+		case actions.RepositoryIsShared, actions.RepositoryIsInUse:
+			item := model.describeRepositoryCheck(check)
+			item.Outcome, step.MayNeedUngatedRestarts = model.adviseRepositoryRestarts(check)
+			addQuery(item)
+		case actions.RoundIsVerified:
+			step.Preconditions = append(step.Preconditions, model.describeRoundCheck())
+		case actions.NodesHaveRejoined:
+			for _, item := range model.describeRejoinChecks() {
+				addQuery(item)
+			}
+		}
+	}
+	for _, check := range own {
+		if check.isOffline {
+			step.Preconditions = append(step.Preconditions, check.expand(*args))
+		} else {
+			addQuery(check.expand(*args))
+		}
+	}
+}
+
+// withAddress makes the restatectl command of check ask the node at address instead of localhost,
+// unless either is empty. Unlike --single-address, the option overrides RESTATECTL_ADDRESS.
+func withAddress(check actions.Instruction, address string) actions.Instruction {
+	if address != "" && len(check.Command) > 0 {
+		check.Command = check.Command.Append(message.New("--address {}", address))
+	}
+	return check
+}
+
+// askWhetherNodesAreUp returns the sentence that states which nodes the operator must find running.
+func (m *model) askWhetherNodesAreUp() message.Message {
+	if expected := m.nodesExpectedUp(); len(expected) > 0 {
+		return message.Nodes(expected...).Format("Check that {nodes} {is|are} up.")
+	}
+	return message.New("Check that all nodes are up.")
+}
+
+// describeLivenessCheck returns the check that no node is down. isSeal is true if the step seals
+// logs.
+func (m *model) describeLivenessCheck(isSeal bool) actions.Instruction {
+	outcome := message.New("If not, stop here and check a full capture.")
+	if isSeal {
+		outcome = outcome.Append(message.New("With a node down, this step can stop a log."))
+	}
+	return actions.Instruction{Text: m.askWhetherNodesAreUp(), Command: message.New(statusCommand), Outcome: outcome}
+}
+
+// describeRestartCheck returns the check actions.NoRestarts.
+func (m *model) describeRestartCheck() actions.Instruction {
+	return actions.Instruction{
+		Text:    m.askWhetherNodesAreUp().Append(message.New("The uptimes must show no restart since the export.")),
+		Command: message.New(statusCommand),
+		Outcome: message.New("If a node is down or has restarted, stop here and check a full capture. " +
+			"Do not start that node: both its start and these steps can lose acknowledged writes."),
+	}
+}
+
+// checkNoNodesetHas returns the check that the logs have left Args.Nodes, because `logs
+// reconfigure` exits with 0 even if it fails. danger names what could lose writes otherwise.
+func checkNoNodesetHas(danger message.Template) checkTemplate {
+	return checkTemplate{
+		text:    "Check that no nodeset has {any}.",
+		command: listLogsCommand,
+		outcome: "If one does, stop here and check a new capture: " + danger + " could lose acknowledged writes.",
+	}
+}
+
+// newCapture is the input of each step that checks the cluster again. A capture does not record
+// whether it was taken through `kubectl exec` or `ssh`, so the pipeline that takes another one is
+// never the command of a step.
+const newCapture = actions.NewCapture
+
+// CaptureAddress returns the addresses through which capture was taken, separated by commas. It
+// omits those that would need quoting in a shell, and returns "" if the capture records none.
+func CaptureAddress(capture *evidence.Capture) string {
+	record := capture.Record
+	if record == nil {
+		return ""
+	}
+	addresses := lists.Map(record.Addresses, func(address text.Untrusted) string { return string(address) })
+	return wording.Join(lists.Filter(addresses, message.IsShellSafeAddress), ",")
+}
+
+// describeNewCapture returns the sentence that says how to take newCapture. It keeps the operator
+// from capturing another server, such as a development server on the operator's machine.
+func (m *model) describeNewCapture() message.Message {
+	if address := CaptureAddress(m.capture()); address != "" {
+		return message.New("Take "+newCapture+" in the same way as before (through {}, on the same machine or pod).",
+			address)
+	}
+	return message.New("Capture again where you ran restatectl, adding any --address that you used: " +
+		"`restate-lint capture | sh > " + newCapture + "`. For a pod, replace `sh` with `kubectl exec -i POD -- sh`.")
+}

@@ -1,0 +1,537 @@
+package planner
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"restate-lint/analyze/actions"
+	"restate-lint/analyze/diagnosis/durability"
+	"restate-lint/analyze/diagnosis/health"
+	"restate-lint/analyze/diagnosis/remedies"
+	"restate-lint/analyze/diagnosis/sim"
+	"restate-lint/analyze/message"
+	"restate-lint/internal/lists"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// A variant adapts a catalog entry to the model and to the arguments of one step. entry and args
+// are copies, so it may replace their templates, and set the Text that fills {}. It returns
+// sentences that follow the instruction, or nil.
+type variant func(entry *definition, model *model, args *message.Args) message.Message
+
+// instructionWithoutNodes returns the variant that replaces the instruction if Args.Nodes is empty.
+func instructionWithoutNodes(instruction message.Template) variant {
+	return func(entry *definition, _ *model, args *message.Args) message.Message {
+		if len(args.Nodes) == 0 {
+			entry.do = instruction
+		}
+		return nil
+	}
+}
+
+// varyStartAny names the nodes that are started once the outage has ended.
+func varyStartAny(_ *definition, _ *model, args *message.Args) message.Message {
+	others := message.Nodes(lists.Without(args.OtherNodes, args.Nodes)...)
+	switch {
+	case len(args.OtherNodes) == 0:
+		return nil
+	case len(others.Nodes) == 0:
+		return message.New("Then start the rest.")
+	case len(args.Nodes) > 1:
+		return others.Format("Then start the rest, and {nodes}.")
+	}
+	return others.Format("Then start {nodes}.")
+}
+
+// varyMoveLogWrites is varyReconfigure, and names the logs.
+func varyMoveLogWrites(entry *definition, model *model, args *message.Args) message.Message {
+	if len(args.Logs) > 0 {
+		entry.do = "Give {log names} a new segment."
+	}
+	return varyReconfigure(entry, model, args)
+}
+
+// varyReconfigure passes the default replication to `logs reconfigure` if an open segment has
+// another. Without the option, restatectl 1.7.12 copies the replication of that segment.
+func varyReconfigure(entry *definition, model *model, args *message.Args) message.Message {
+	if args.Replication = model.newReplicationOf(args.Logs); args.Replication.Copies() > 0 {
+		entry.command += " --replication {replication}"
+		entry.warning = addOneCopyWarning(entry.warning, args.Replication)
+	}
+	return nil
+}
+
+// addOneCopyWarning returns the warning of a step that changes the log replication to replication.
+// warning is what the step says in any case, and may be empty.
+func addOneCopyWarning(warning message.Template, replication cluster.Replication) message.Template {
+	const oneCopy = "With one copy, a lost disk loses acknowledged writes."
+	return message.Template(wording.JoinNonEmpty(" ", wording.If(replication.Copies() == 1, oneCopy), string(warning)))
+}
+
+// varyStart orders two groups of nodes, offers to remove those that nothing needs, and claims no
+// records for nodes that have none.
+func varyStart(entry *definition, model *model, args *message.Args) message.Message {
+	if len(args.OtherNodes) > 0 {
+		entry.do = "Start {nodes} first, then {other nodes}, with their existing data directories. " +
+			"If one exits, read its server log."
+	}
+	all := lists.SortedUnion(args.Nodes, args.OtherNodes)
+	if !slices.ContainsFunc(all, model.mayStoreLogs) {
+		entry.warning = "Never use an empty data directory."
+	}
+	unneeded := lists.Filter(remedies.UnneededNodes(model.status), func(id cluster.NodeID) bool {
+		return lists.HasSorted(all, id)
+	})
+	addition := allowEmptyStarts(entry, model, all)
+	if len(unneeded) == 0 {
+		return addition
+	}
+	if len(unneeded) == len(all) {
+		entry.warning = ""
+	}
+	return addition.Append(message.Nodes(unneeded...).Format(
+		"Nothing depends on {nodes}, so you may remove {it|them} instead: ask `restate-lint removable {ids}`."))
+}
+
+// mayStoreLogs reports whether the disk of a node may have log records.
+func (m *model) mayStoreLogs(id cluster.NodeID) bool {
+	return !m.nodes().Member(id).WasNeverLogServer() || !m.capture().IsFullyCaptured(documents.BifrostConfig) ||
+		len(m.localSegments()) > 0
+}
+
+// allowEmptyStarts exempts the log servers without records from the warning of entry against empty
+// disks. all are the nodes that the step starts. It returns the sentence that names the exempt
+// nodes, or nil if there are none.
+func allowEmptyStarts(entry *definition, model *model, all []cluster.NodeID) message.Message {
+	mayBeEmpty := model.mayUseEmptyDirectory(all)
+	if len(mayBeEmpty) == 0 {
+		return nil
+	}
+	entry.warning = "Never start any other node with an empty data directory: its records would be lost."
+	if len(mayBeEmpty) == len(all) {
+		entry.warning = ""
+	}
+	return message.Nodes(mayBeEmpty...).Expand(
+		"{nodes} {has|have} no log records, and may also use an empty directory.")
+}
+
+// mayUseEmptyDirectory returns those of ids that are log servers without records, and whose votes the
+// metadata store does not need.
+func (m *model) mayUseEmptyDirectory(ids []cluster.NodeID) []cluster.NodeID {
+	return lists.Filter(ids, func(id cluster.NodeID) bool {
+		node := m.nodes().Get(id)
+		if !node.IsUnprovisionedLogServer() {
+			return false
+		}
+		isVoteNeeded := node.IsMetadataMember() && m.status.Metadata.State == health.Unavailable
+		return !isVoteNeeded && m.isUnusedLogServer(id)
+	})
+}
+
+// isUnusedLogServer reports whether the capture shows that no segment needs the node id.
+func (m *model) isUnusedLogServer(id cluster.NodeID) bool {
+	return m.status.ShowsAllNodesets() && !m.mayHoldRecords(id) && len(m.logsThatMayName(id)) == 0
+}
+
+// varyLeadershipCommand selects the name of the subcommand for the release of the cluster.
+func varyLeadershipCommand(_ *definition, model *model, args *message.Args) message.Message {
+	args.Text = "leadership"
+	if !model.capture().Release().MayHave(cluster.LeadershipCommand) {
+		args.Text = "leader"
+	}
+	return nil
+}
+
+// varyKillInvocations repeats the command for each invocation.
+func varyKillInvocations(_ *definition, _ *model, args *message.Args) message.Message {
+	args.Text = strings.Join(args.Invocations, " && "+killInvocationCommand)
+	return nil
+}
+
+// varyAwaitedMembers names the members of the metadata store to start, if they are known.
+func varyAwaitedMembers(entry *definition, _ *model, args *message.Args) message.Message {
+	if len(args.Nodes) > 0 {
+		entry.do = "Start {nodes}, the other {member|members} of the metadata store, " +
+			"with {its|their} existing data {directory|directories}. A StatefulSet needs podManagementPolicy: " +
+			"Parallel for that, because no pod becomes ready without a quorum."
+	}
+	return nil
+}
+
+// varyServersToJoin names the servers that never joined a cluster, if they are known. The cluster
+// may not exist, so no safeguard forbids provisioning, and the step needs a warning of its own.
+func varyServersToJoin(entry *definition, _ *model, args *message.Args) message.Message {
+	if args.Text != "" {
+		entry.do = "To join an existing cluster, list all its metadata servers in metadata-client.addresses, " +
+			"and restart {}. Only if there is no cluster yet, create one with `restatectl provision`."
+		entry.warning = "Never run `restatectl provision` for an existing cluster, " +
+			"even if an error message suggests it: it creates a new, empty cluster."
+	}
+	return nil
+}
+
+// varyProvision adds the address that the capture used.
+func varyProvision(_ *definition, model *model, args *message.Args) message.Message {
+	record := model.capture().Record
+	if record == nil || len(record.Addresses) == 0 {
+		return nil
+	}
+	if address := string(record.Addresses[0]); message.IsShellSafeAddress(address) {
+		args.Text = " --address " + address
+	}
+	return nil
+}
+
+// varyDrainLogServer adds a wait if the nodes learn of the drain by polling an external store.
+// Measured with etcd: a reconfiguration within 10 seconds selected the drained server again.
+func varyDrainLogServer(entry *definition, model *model, _ *message.Args) message.Message {
+	if model.capture().MetadataStore.IsExternal {
+		entry.do += " Then wait at least 10 seconds, until the nodes have read the change from the metadata store."
+	}
+	return nil
+}
+
+// varyFirstNode puts only the first of the nodes into the command.
+func varyFirstNode(_ *definition, _ *model, args *message.Args) message.Message {
+	args.Text = first(args.Nodes).String()
+	return nil
+}
+
+// varySnapshotWarning keeps the warning from forbidding the restarts of earlier steps, from
+// allowing later ones while a start is unsafe, and from calling snapshots missing that are only unseen.
+func varySnapshotWarning(entry *definition, model *model, args *message.Args) message.Message {
+	mayHaveSnapshots := model.keepsRepository() && !model.status.Evidence().Durability.HasSeveralRepositories()
+	isLossShown := !model.mayRebuildAllPartitions()
+	switch unprotected := model.unprotectedPartitions(); {
+	case model.isStartUnsafe():
+		entry.warning = ""
+		return message.New("A running replica may have the only copy of the last writes. If this fails, go on.")
+	case !slices.ContainsFunc(args.Partitions, func(id cluster.PartitionID) bool {
+		return lists.HasSorted(unprotected, id)
+	}):
+		entry.warning = ""
+	case model.hasDone(actions.ConfigureSnapshots) && mayHaveSnapshots, model.hasRestarted && !isLossShown:
+		entry.warning = "After the restarts above, keep the nodes that host {partition} running until this succeeds, " +
+			"in case the repository has no usable snapshot."
+	case model.hasRestarted:
+		entry.warning = "After the restarts above, keep the nodes that host {partition} running until this succeeds: " +
+			"they hold the only copies."
+	case lists.IsSubset(unprotected, model.status.SnapshotCoverage.Missing) && len(model.lastReplicas().Nodes) > 0:
+		entry.warning = "" // a safeguard names those nodes
+	case !isLossShown:
+		entry.warning = "Until then, keep the nodes that host {partition} running, " +
+			"in case the repository has no usable snapshot."
+	}
+	entry.followUp = model.explainUnlistedSnapshots(args.Partitions)
+	return model.adviseRequestsIfIdle(args.Partitions)
+}
+
+// varyMetadataRole covers the voters that cannot register their roles without a quorum, and the
+// migrated store that metadata cannot rule out.
+func varyMetadataRole(entry *definition, model *model, _ *message.Args) message.Message {
+	if model.status.Basis == health.MetadataOnly {
+		entry.warning = "Skip this after `restatectl metadata migrate`: a server with the role would not start."
+	}
+	if model.status.Metadata.State != health.Unavailable {
+		return nil
+	}
+	entry.takesDown = noDowntime // the simulation would ask for a quorum first
+	return message.New("Do the same for any other voter whose configuration lacks the role, " +
+		"even if it is still starting. More partitions may stop until the quorum is back.")
+}
+
+// warnOfNodesLeftDown warns against a removal if the plan goes on without a node that is down, unless
+// a safeguard already forbids it.
+func warnOfNodesLeftDown(entry *definition, model *model) {
+	if slices.ContainsFunc(model.status.Unresponsive, model.isDown) && len(model.disksAtStake().owners) == 0 {
+		entry.warning = "Until the logs are trimmed, do not remove any log server."
+	}
+}
+
+// varyDrainWorker warns of the pause that a drain can cause, and advises snapshots if they are
+// safe. Measured with Restate 1.7.12 and 1.8.1: under traffic, a new replica was elected while it
+// was behind, which stopped its partition for 7 to 21 s. Snapshots once cut 9.8 s to 4.2 s.
+func varyDrainWorker(entry *definition, model *model, args *message.Args) message.Message {
+	if lists.All(args.Nodes, model.isDown) { // their partitions have failed over already
+		return nil
+	}
+	entry.warning = "Under traffic, a partition can pause (7 to 21 s in tests), " +
+		"because its new replica is elected while it is still behind."
+	var all message.Args
+	canSnapshot := repositoryIsShared.holds(model, all) == sim.Yes && snapshotsMatchLogs.holds(model, all) == sim.Yes &&
+		!model.status.HasForeignSnapshots()
+	mayBeMistyped := model.hasSetDestination && !slices.Contains(model.checked, actions.RoundIsVerified)
+	if !canSnapshot || mayBeMistyped || areSnapshotsCreated(model, all) {
+		return nil
+	}
+	entry.warning += " New snapshots can shorten the pause, except on a node with an old copy of the partition."
+	if repositoryIsInUse.holds(model, all) == sim.Yes {
+		entry.warning += " Create them first"
+	} else { // Restate trims by itself some time after a snapshot
+		entry.warning += " If each worker was started with its present snapshot destination, create them first"
+	}
+	entry.warning += ", without a trim: `" + snapshotAllCommand + "`."
+	return nil
+}
+
+// varyCheckAgain says what to do if the steps have not ended an outage.
+func varyCheckAgain(entry *definition, model *model, args *message.Args) message.Message {
+	if model.earlyEnd.isReached {
+		announceRemainingSteps(entry, model)
+	}
+	if !model.hasOutage() || model.isMakingRoom() {
+		return adviseIfNoRoom(entry, model, args)
+	}
+	return message.New("If the same steps come back although you have done them, ask Restate's developers.")
+}
+
+// varyNodeNumbers fills in the values for force-node-id: "4", or "4 and 5 respectively".
+func varyNodeNumbers(_ *definition, _ *model, args *message.Args) message.Message {
+	numbers := lists.Map(args.Nodes, func(id cluster.NodeID) uint32 { return uint32(id) })
+	args.Text = wording.JoinAnd(numbers) + wording.If(len(numbers) > 1, " respectively")
+	return nil
+}
+
+// varyForcedDisks leaves the list of several nodes to the operator, because forcing a node without
+// its disk loses records. It stays one command, so that all disks count before any node starts.
+func varyForcedDisks(entry *definition, _ *model, args *message.Args) message.Message {
+	if len(args.Nodes) <= 1 {
+		return nil
+	}
+	entry.command = message.Template(strings.Replace(string(entry.command), "{ids}", "NODES", 1))
+	return args.Format("Run the command once, and replace NODES with those of `{ids}` whose disks exist.")
+}
+
+// varyReplaceLostNode drops the condition of the step if that of its branch has settled it. If the
+// plan ends after the starts, it adds no node: the steps that are left out may have to come first.
+func varyReplaceLostNode(entry *definition, model *model, args *message.Args) message.Message {
+	if len(model.lostDisks) > 0 && lists.IsSubset(args.Nodes, model.lostDisks) {
+		entry.do = "Add {a new node|new nodes}, and get the steps to remove {nodes}."
+		return nil
+	}
+	if model.endsAfterStarts() {
+		entry.do = "Only if {any} cannot start because its disk is lost or corrupt: keep what is left of that disk, " +
+			"and follow the steps that this command prints."
+		entry.starts = asTheyAre
+	}
+	if len(args.Nodes) > 1 {
+		return message.New("List only the lost nodes.")
+	}
+	return nil
+}
+
+// workingAdmins returns, in ascending order, the admin nodes that have no known fault, and an
+// address that is safe in a command and does not lead to another cluster.
+func (m *model) workingAdmins() []cluster.NodeID {
+	return snapshots.NodeIDs(m.nodes().Registered(func(n *snapshots.Node) bool {
+		return n.HasRole(cluster.RoleAdmin) && safeAddress(m.nodes(), n.ID) != "" &&
+			!m.status.IsUnresponsive(n.ID) && !m.status.IsImpaired(n.ID) &&
+			!m.capture().Record.LeadsToOtherCluster(n.Address)
+	}))
+}
+
+// addressForCommand returns the address of a working admin node that is not among leaving, and not on
+// its way out of the cluster either. It returns "" if there is none.
+func (m *model) addressForCommand(leaving ...cluster.NodeID) string {
+	for _, id := range lists.Without(m.workingAdmins(), slices.Concat(leaving, m.lostDisks, m.drained)) {
+		if state := m.nodes().Get(id).StorageState; !state.IsOutOfService() && !state.IsDraining() {
+			return safeAddress(m.nodes(), id)
+		}
+	}
+	return ""
+}
+
+// peerVerification returns the sentence that has another node confirm that the nodes ids are alive.
+// Measured with Restate 1.8.1: `nodes list --extra` prints the answer of the node itself, which was
+// Alive in 8 of 8 runs while its peers refused it.
+func (m *model) peerVerification(ids []cluster.NodeID) message.Message {
+	peers := lists.Without(m.workingAdmins(), ids)
+	if len(peers) == 0 { // only admin nodes answer queries
+		return message.Nodes(ids...).Format(verifyNoFault)
+	}
+	address := safeAddress(m.nodes(), peers[0])
+	return message.Nodes(ids...).Format("A peer shows {nodes} as alive: `"+peerQuery+"`.", address)
+}
+
+// varyRaiseReplication keeps the command from lowering the replication of the partitions.
+func varyRaiseReplication(entry *definition, model *model, args *message.Args) message.Message {
+	switch table := model.capture().Partitions; {
+	case table == nil:
+		entry.addOwnCheck(checkTemplate{
+			text:    "Check the partition replication, which the input does not show.",
+			command: "restatectl config get",
+			outcome: "If it is *, or exceeds {replication} in any scope, leave --partition-replication out of the command.",
+		})
+	case model.lowersPartitionReplication(args.Replication):
+		entry.do = "Raise the replication of the logs."
+		entry.command = "restatectl config set --log-replication {replication}"
+		if table.Replication.Copies() > 0 {
+			return message.New("The partitions keep {}, which {} would lower.", table.Replication, args.Replication)
+		}
+	}
+	return nil
+}
+
+// varyReplicateLogs warns of a single copy, and if the capture does not show whether
+// localLogsAreInPlace holds.
+func varyReplicateLogs(entry *definition, model *model, args *message.Args) message.Message {
+	mayHaveMoved := func(p *durability.Partition) bool { return p.LeftLocalLog == sim.Unknown }
+	if model.status.Evidence().Durability.PartitionsWhere(mayHaveMoved) != nil {
+		entry.warning = "If a partition has moved to another node, this drops the records on its former node."
+	}
+	entry.warning = addOneCopyWarning(entry.warning, args.Replication)
+	return nil
+}
+
+// varyEmptyDisk states what the old records of the nodes are still needed for.
+func varyEmptyDisk(entry *definition, model *model, args *message.Args) message.Message {
+	switch loss := model.status.Find(health.UnderReplicated); {
+	case !lists.Overlap(loss.Nodes, args.Nodes) && model.status.IsDataIntact():
+		entry.do = "Allow {nodes} to start with an empty disk. The logs no longer need {its|their} old records."
+		entry.warning = ""
+		entry.risk = ""
+	case !model.trimmed.includes(loss.DamagedLogs...):
+		entry.warning = "After this command, the copies on the old {disk|disks} are permanently lost. " +
+			"Keep the other log servers and their disks until the logs are trimmed."
+	case !model.mayLackRecords():
+		entry.warning = "Do this only after the logs are trimmed. Before that, it can stall a replica."
+	}
+	checkNodesets(entry, model, args)
+	if lists.Overlap(args.Nodes, model.returningFirst) {
+		explainEarlyReturn(entry, model)
+	} else if model.mayReturnWithoutDestination(args.Nodes) {
+		entry.addOwnCheck(checkTemplate{
+			text: "Check that the configuration of {nodes} has the snapshot destination of the other workers.",
+		})
+	}
+	return nil
+}
+
+// varyRetainedVolume is checkNodesets, and quotes the errors with which the nodes exit.
+func varyRetainedVolume(entry *definition, model *model, args *message.Args) message.Message {
+	checkNodesets(entry, model, args)
+	return quoteExitErrors(entry, model, args)
+}
+
+// varyLogServerRole is checkNodesets for nodes that have taken the ids of former log servers. The
+// role starts an empty log server under such an id.
+func varyLogServerRole(entry *definition, model *model, args *message.Args) message.Message {
+	if slices.ContainsFunc(args.Nodes, model.hasTakenID) {
+		return checkNodesets(entry, model, args)
+	}
+	return nil
+}
+
+// varyRestoreOldDisk is varyForcedDisks, and covers the nodes that still run.
+func varyRestoreOldDisk(entry *definition, model *model, args *message.Args) message.Message {
+	if slices.ContainsFunc(args.Nodes, model.wasSeenRunning) {
+		entry.do = "If {any} still runs on its original disk, make it read-write. " +
+			"Otherwise keep it stopped while you reattach that disk. Only then make it read-write. " +
+			"After that, start it."
+	}
+	return varyForcedDisks(entry, model, args)
+}
+
+// wasSeenRunning reports whether the live state of the capture shows a process of the node id.
+func (m *model) wasSeenRunning(id cluster.NodeID) bool {
+	facts := m.status.Evidence()
+	isResponsive := facts.HasLivenessData && m.isAssessed() && facts.Node(id) != nil && !m.status.IsUnresponsive(id)
+	return isResponsive || facts.ReportedLoglets(id)
+}
+
+// varyOtherMembers names the members of the metadata store that stay, and are expected to run.
+func varyOtherMembers(entry *definition, model *model, args *message.Args) message.Message {
+	members := lists.SortedUnion(model.voters(model.nodesExpectedUp()), model.joinedMetadata)
+	if others := lists.Without(members, args.Nodes); len(others) > 0 {
+		args.Text = wording.Parenthesize(wording.JoinAnd(others))
+	}
+	// Measured with Restate 1.8.1: that happened in two of three clusters.
+	entry.followUp = message.New(`If the next command fails with "not leader", repeat it after a few seconds.`)
+	return nil
+}
+
+// varyJoin explains the step where it does not conclude the start of an empty node.
+func varyJoin(entry *definition, model *model, _ *message.Args) message.Message {
+	if !model.hasDone(actions.StartEmpty, actions.RecreateLostNode, actions.ReplaceRetainedVolume) {
+		entry.do = "Add {nodes} to the metadata store as its third member, " +
+			"so that the store can survive a node failure."
+	}
+	return nil
+}
+
+// varyLowerLogReplication is varyLowerReplication, and warns of a single copy.
+func varyLowerLogReplication(entry *definition, model *model, args *message.Args) message.Message {
+	addition := varyLowerReplication(entry, model, args)
+	entry.warning = addOneCopyWarning(entry.warning, args.Replication)
+	return addition
+}
+
+// varyLowerReplication names the old and the new replication, and warns if the copies are no longer
+// spread over zones.
+func varyLowerReplication(entry *definition, model *model, args *message.Args) message.Message {
+	before := model.capture().Logs.ReplicatedProvider().Replication
+	if table := model.capture().Partitions; entry.kind == actions.LowerPartitionReplication && table != nil {
+		before = table.Replication
+	}
+	spansZones := func(r cluster.Replication) bool { return max(r.Zone, r.Region) > 1 }
+	if spansZones(before) && !spansZones(args.Replication) {
+		entry.warning = "All copies may then be in one zone. To keep the replication, add nodes in other zones instead."
+	}
+	if before.Copies() == 0 {
+		return nil
+	}
+	if entry.kind == actions.LowerLogReplication && model.mayRejectNodesets() {
+		// There are enough nodes already, so restoring the replication would restore the fault.
+		entry.do = "Change the log replication to one that every selected nodeset satisfies."
+		entry.warning = "The new replication may spread the copies over fewer zones."
+		return nil
+	}
+	subject := "log"
+	if entry.kind == actions.LowerPartitionReplication {
+		subject = "partition"
+	}
+	entry.do = "Lower the {}."
+	args.Text = fmt.Sprintf("%s replication from %v to %v", subject, before, args.Replication)
+	return message.New("Once there are enough nodes, set it back to {} in the same way.", before)
+}
+
+// mayRejectNodesets reports whether, with the captured log replication, Restate can select a
+// nodeset and then reject it.
+func (m *model) mayRejectNodesets() bool {
+	provider := m.capture().Logs.ReplicatedProvider()
+	servers := m.nodes().Candidates((*snapshots.Node).IsNodesetCandidate)
+	return cluster.SelectNodeset(servers, provider.Replication, int(provider.TargetNodesetSize)).MayBeRejected
+}
+
+// varyNoKnownRepair completes the statement of what remains. A finding that the status does not show
+// may ask for this step, so a safeguard need not protect the disks.
+func varyNoKnownRepair(_ *definition, model *model, _ *message.Args) message.Message {
+	switch {
+	case model.hasDone(actions.NoKnownRepair):
+		return message.New("No tested repair is known for that either.")
+	case model.mustKeepAllDisks():
+		return message.New("No tested repair is known. Send this capture to Restate's developers.")
+	}
+	return message.New("No tested repair is known. " +
+		"Keep all disks and snapshots, and send this capture to Restate's developers.")
+}
+
+// nameServers adds the names of the servers in snapshot to the parts of a step on which the
+// operator acts. Commands keep their ids, and so do the checks and verifications that refer to the
+// output of commands.
+func nameServers(step *actions.Step, snapshot *snapshots.Snapshot) {
+	step.When = message.NewNamer(snapshot).Apply(step.When)
+	namer := message.NewNamer(snapshot)
+	step.Do = namer.Apply(step.Do)
+	step.Warning = namer.Apply(step.Warning)
+	step.Round.Title = message.NewNamer(snapshot).Apply(step.Round.Title)
+	for i, check := range step.Preconditions {
+		if check.Command == nil {
+			step.Preconditions[i].Text = message.NewNamer(snapshot).Apply(check.Text)
+		}
+	}
+}
