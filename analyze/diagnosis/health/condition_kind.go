@@ -3,56 +3,10 @@ package health
 import (
 	"slices"
 
-	"restate-lint/analyze/diagnosis/integrity"
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/message"
 	"restate-lint/internal/lists"
-	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/evidence/serverlog"
 )
-
-// A Condition is one fact about the health of a cluster: a fault, its consequence, or a limit of
-// the capture. The verdict, the findings and the plan all follow from the one list of conditions.
-// Which fields are set depends on Kind, and lists of ids are in ascending order.
-type Condition struct {
-	Kind Kind `json:"kind"`
-	// IsSuspected is the result of Kind.IsSuspected.
-	IsSuspected bool `json:"suspected,omitempty"`
-	// Cause refines Kind where the capture shows more. It is empty otherwise.
-	Cause      Cause                 `json:"cause,omitempty"`
-	Nodes      []cluster.NodeID      `json:"nodes,omitempty"`
-	Logs       []cluster.LogID       `json:"logs,omitempty"`
-	Partitions []cluster.PartitionID `json:"partitions,omitempty"`
-	// Peers are the nodes from which Nodes are unreachable, or for which they wait.
-	Peers    []cluster.NodeID `json:"peers,omitempty"`
-	Document documents.Kind   `json:"document,omitempty"`
-	// Name is the zone, release, store, address or rule that the condition is about.
-	Name string `json:"name,omitempty"`
-	// Lag is the largest number of records by which a follower of SparesBehind is behind its
-	// leader. It is 0 if the replicas are not ready for another reason.
-	Lag cluster.LSN `json:"lag,omitempty"`
-	// Domains is set for a CriticalDomain that is certain.
-	Domains *CriticalDomains `json:"-"`
-	// Text states the condition in one or two sentences. It is nil if the headline omits the
-	// condition in favour of a more urgent one, or because it is suspected and explains nothing.
-	Text message.Message `json:"text,omitempty"`
-
-	// DamagedLogs have an untrimmed segment with a member that is UnderReplicated.
-	// For OpenLogs, the open segment is among these.
-	DamagedLogs, OpenLogs []cluster.LogID `json:"-"`
-	// Defects are those of StoreDefective or DocumentUndecodable.
-	Defects []integrity.StoreDefect `json:"-"`
-	// Requests are the failed requests of RequestsFailed or AvailabilityUnknown.
-	Requests []LostEvidence `json:"-"`
-
-	count, total int                // numbers that only the sentence needs
-	members      []serverlog.Member // for MembersWithoutQuorum
-	replicas     []Replica          // for a result of AboutReplicas
-}
-
-// IsInHeadline reports whether the headline states the condition.
-func (c *Condition) IsInHeadline() bool { return c.Text != nil }
 
 // A Kind classifies a Condition. The values appear in JSON reports.
 type Kind string
@@ -503,96 +457,74 @@ func (k Kind) IsConsequence() bool {
 	return isHarm && !traits.isFault && !traits.isTransient && k != OnlyDataDirs
 }
 
-// Has reports whether the status has a condition of the given kind.
-func (st *Status) Has(kind Kind) bool { return st.Find(kind).Kind != "" }
+// The suspected kinds. Ordinary operation, such as a restart or a replacement, leaves the same
+// evidence as these faults. Every other kind is shown: the capture has the fact itself, or the fact
+// follows from observed liveness by quorum arithmetic.
+//
+// A suspected condition counts no node as down or impaired, and leaves Status.Service as it is. Its
+// finding is a note. The verdict and the plan have it only beside a shown fault that it may explain.
+const (
+	// SelfProvisioned means that the only node has auto-provision on, and is configured with the
+	// addresses of other metadata servers. Name is one of these.
+	SelfProvisioned Kind = "self-provisioned"
+	// CrashLoop means that Nodes have restarted often: see sim.Node.RestartsOften.
+	CrashLoop Kind = "crash-loop"
+	// SequencersIsolated means that the sequencers on Nodes wait to retry a write, although their
+	// log servers show no fault.
+	SequencersIsolated Kind = "sequencers-isolated"
+)
 
-// Find returns the first condition of the given kind, or the zero value.
-func (st *Status) Find(kind Kind) Condition {
-	for i := range st.Conditions {
-		if st.Conditions[i].Kind == kind {
-			return st.Conditions[i]
-		}
+// A suspicion defines a suspected kind. Its templates are clauses about the nodes of a condition.
+type suspicion struct {
+	// evidence is what the capture shows.
+	evidence message.Template
+	// fault and ordinary are the two readings of the evidence.
+	fault, ordinary message.Template
+	// effects are the shown kinds that the fault would explain. NodesDown counts only for its nodes.
+	effects []Kind
+}
+
+var (
+	selfProvisionedKind = suspectedKind(kindTraits{kind: SelfProvisioned}, suspicion{
+		evidence: "{nodes} is the only node, and has auto-provision on",
+		fault:    "it provisioned its own cluster beside that of the other servers",
+		ordinary: "they have not started yet",
+		effects:  []Kind{PartitionsUnavailable, LogsUnwritable, TooFewLogServers},
+	})
+	crashLoopKind = suspectedKind(kindTraits{kind: CrashLoop, isTransient: true}, suspicion{
+		evidence: "{nodes} {has|have} restarted often",
+		fault:    "that is a crash loop",
+		ordinary: "the restarts were planned",
+		effects:  []Kind{NodesDown, PartitionsUnavailable, LogsUnwritable, MetadataUnavailable},
+	})
+	sequencersIsolatedKind = suspectedKind(kindTraits{kind: SequencersIsolated}, suspicion{
+		evidence: "Writes from {nodes} failed, although the log servers are up",
+		fault:    "{nodes} cannot reach enough log servers",
+		ordinary: "they were unavailable for a moment",
+		effects:  []Kind{SequencersBackingOff},
+	})
+)
+
+// suspectedKind completes the row of kindTable for a suspected kind.
+func suspectedKind(traits kindTraits, guess suspicion) kindTraits {
+	traits.topic = lint.TopicFault
+	traits.suspicion = &guess
+	traits.sentence = say(guess.evidence + ": either " + guess.fault + ", or " + guess.ordinary + ".")
+	return traits
+}
+
+// IsSuspected reports whether ordinary operation leaves the same evidence as a fault of this kind.
+// Otherwise the kind is shown.
+func (k Kind) IsSuspected() bool { return k.traits().suspicion != nil }
+
+// isMereSuspicion reports whether condition is suspected, and explains no condition that is shown.
+func (st *Status) isMereSuspicion(condition *Condition) bool {
+	guess := condition.Kind.traits().suspicion
+	if guess == nil {
+		return false
 	}
-	return Condition{}
-}
-
-// NodesWith returns the nodes of all conditions of the given kinds, in ascending order and in a new
-// slice.
-func (st *Status) NodesWith(kinds ...Kind) (nodes []cluster.NodeID) {
-	for i := range st.Conditions {
-		if slices.Contains(kinds, st.Conditions[i].Kind) {
-			nodes = append(nodes, st.Conditions[i].Nodes...)
-		}
-	}
-	return lists.SortedUnion(nodes)
-}
-
-// add records a condition.
-func (st *Status) add(c Condition) {
-	c.IsSuspected = c.Kind.IsSuspected()
-	st.Conditions = append(st.Conditions, c)
-}
-
-// addIfAny records a condition, unless it lists no node, log or partition.
-func (st *Status) addIfAny(c Condition) {
-	if len(c.Nodes)+len(c.Logs)+len(c.Partitions) > 0 {
-		st.add(c)
-	}
-}
-
-// service returns the availability that the conditions so far allow.
-func (st *Status) service() Service {
-	worst := 0
-	for i := range st.Conditions {
-		worst = max(worst, slices.Index(serviceBySeverity, st.Conditions[i].Kind.traits().service))
-	}
-	return serviceBySeverity[worst]
-}
-
-// conclude orders and words the conditions, and derives Service and Availability from them.
-func (st *Status) conclude() {
-	slices.SortStableFunc(st.Conditions, func(a, b Condition) int { return kindIndex[a.Kind] - kindIndex[b.Kind] })
-	st.Service = st.service()
-	st.Availability = ServiceUnknown
-	if st.Basis == Observed || st.Service == Outage {
-		st.Availability = st.Service
-	}
-	st.wordConditions()
-}
-
-// wordConditions sets the Text of the conditions that the headline states, to agree with Service.
-// The first main problem in the list supersedes the conditions that appear only as the main one.
-func (st *Status) wordConditions() {
-	hasMainProblem := false
-	for i := range st.Conditions {
-		condition := &st.Conditions[i]
-		traits := condition.Kind.traits()
-		isSuperseded := traits.onlyAsMain && hasMainProblem
-		if !st.hasSentence(*condition) || isSuperseded {
-			continue
-		}
-		condition.Text = traits.sentence(st, condition)
-		if traits.onlyAsMain || traits.topic == lint.TopicOutage {
-			hasMainProblem = true
-		}
-	}
-}
-
-// hasSentence reports whether the headline may state condition.
-func (st *Status) hasSentence(condition Condition) bool {
-	return condition.Kind.traits().sentence != nil && !st.isMereSuspicion(&condition)
-}
-
-// Describe returns the sentence for c, even if the headline omits it. Its kind must have one.
-func (st *Status) Describe(c Condition) message.Message { return c.Kind.traits().sentence(st, &c) }
-
-// Title returns the sentence that stands for c in a list of problems.
-func (st *Status) Title(c Condition) message.Message {
-	switch traits := c.Kind.traits(); {
-	case traits.title != "", traits.sentence == nil:
-		return message.New(traits.title)
-	case c.Text != nil:
-		return c.Text
-	}
-	return st.Describe(c)
+	return !slices.ContainsFunc(st.Conditions, func(shown Condition) bool {
+		concernsOtherNodes := shown.Kind == NodesDown && !lists.Overlap(shown.Nodes, condition.Nodes)
+		return slices.Contains(guess.effects, shown.Kind) && !concernsOtherNodes
+	})
 }

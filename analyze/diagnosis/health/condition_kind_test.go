@@ -7,8 +7,38 @@ import (
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/evidence/serverlog"
 	"restate-lint/snapshots/load"
 )
+
+func TestKindTable_HasOneRowForEachKind(t *testing.T) {
+	if len(kindIndex) != len(kindTable) {
+		t.Errorf("%d rows define %d kinds, want one row for each kind", len(kindTable), len(kindIndex))
+	}
+}
+
+func TestKind_UnknownKindHasNoTraits(t *testing.T) {
+	const kind = Kind("made-up")
+	if kind.IsFault() {
+		t.Errorf("Kind(%q).IsFault() = true, want false", kind)
+	}
+	if kind.IsImpairment() {
+		t.Errorf("Kind(%q).IsImpairment() = true, want false", kind)
+	}
+}
+
+func TestSayMembersWithoutQuorum_ListsKnownAddresses(t *testing.T) {
+	members := []serverlog.Member{
+		{ID: 1, IsWaiting: true},
+		{ID: 2, Name: "n2", Address: "http://b/"},
+		{ID: 3, IsWaiting: true, Address: "http://c/", ListenAddress: "http://d/", HasMoved: true},
+	}
+	want := "The metadata store has no quorum: N1 and N3 wait for n2 (N2). " +
+		"The members look for N2 at http://b/ and N3 at http://c/ (it now listens at http://d/)."
+	if got := sayMembersWithoutQuorum(nil, &Condition{members: members}).String(); got != want {
+		t.Errorf("sayMembersWithoutQuorum() = %q, want %q", got, want)
+	}
+}
 
 func TestSuspectedKinds_CreateNoFault(t *testing.T) {
 	for _, kind := range Kinds() {
