@@ -15,7 +15,7 @@ import (
 // ways (measured with Restate 1.7.12 and 1.8.1):
 //
 //   - It leads to the seal of an open segment, and no proof shows that the seal finds the true end.
-//     See seal_proof.go.
+//     See Status.ExposedLogs.
 //   - An absent id returns at generation 1. Once it reaches the generation that an open segment
 //     names as its sequencer, it begins that segment anew.
 //
@@ -201,9 +201,9 @@ func (st *Status) IsAbsent(id cluster.NodeID) bool {
 	return st.evidence.EffectiveNodes.Class(id).IsAbsent()
 }
 
-// This file applies cluster.MaySealShort to the open segments of a capture. A log for which it is
-// true, or that has a member which may start empty, is called exposed: only the sequencer of its open
-// segment is certain to know the tail.
+// The rest of this file applies cluster.MaySealShort to the open segments of a capture. A log for
+// which it is true, or that has a member which may start empty, is called exposed: only the
+// sequencer of its open segment is certain to know the tail.
 
 // ExposedLogs returns, in ascending order, the logs whose open segments can be sealed before an
 // acknowledged record, unless their sequencers supply the tail. The nodes in removed count as

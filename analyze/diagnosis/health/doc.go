@@ -6,12 +6,21 @@
 // Package planner plans the steps that follow from a Status, and rules consult it instead of
 // computing quorums themselves.
 //
-// Read assess.go first. It finds the [Liveness] of the nodes (liveness.go), and assessor.assess
-// lists the other stages. They find the impaired nodes (assessor.go) and the evidence that failed
-// requests lost (requirements.go). They then return the [PartStates] (states.go), the [DataSafety]
-// (data.go) and the fault tolerance (tolerance.go), and record each fact as a [Condition]. The
-// table in conditions.go gives each kind its urgency, its sentence and its effect on the overall
-// availability. [Status.Decide] answers whether nodes may stop.
+// Read assessor.go first: it has [Assess], and assessor.assess lists the stages. The prefixes of
+// the other files name them:
+//
+//   - nodes_*.go find the [Liveness] of the nodes, and the faults of those that run.
+//   - evidence_*.go list the evidence that each [Claim] needs, and find what failed requests lost.
+//   - availability_*.go decide the [PartStates], and the conditions for outages and faults.
+//   - data_*.go decide the [DataSafety], what a new replica would start from, and whether a start
+//     can lose writes.
+//   - tolerance.go decides the [FaultTolerance].
+//
+// Each stage records its facts in the [Status] (status.go), as a [Condition] (condition*.go). The
+// table in condition_kind.go gives each kind its urgency, its sentence and its effect on the
+// overall availability. unassessed.go explains a capture that allows no assessment.
+//
+// Given a Status, stop_*.go answer whether nodes may stop, beginning with [Status.Decide].
 //
 // The API of this package may change in any release. See docs/reference/stability.md.
 package health

@@ -7,8 +7,8 @@ import (
 	"restate-lint/snapshots/evidence"
 )
 
-// Each row of these tables changes one fact of a healthy cluster, or of the row that its name
-// begins with.
+// In the decision tables of this package, each row changes one fact of a healthy cluster, or of the
+// row that its name begins with.
 
 type ids = []cluster.NodeID
 

@@ -9,11 +9,22 @@
 // are none, the plan says what remains unrepaired. A step that stops or restarts nodes warns of
 // what becomes unavailable meanwhile.
 //
-// Read planner.go first: it orders the actions of each stage, and places them one by one. Then read
-// definition.go for the fields of a catalog entry, model.go for the effects, and preconditions.go.
-// The entries are in the files catalog_*.go, and package remedies selects the actions for each
-// condition. fork.go asks whether old disks still exist, and plan_end.go says where a plan ends.
-// returning.go and stand_in.go have the two fixed procedures.
+// The files, in the order in which an action becomes a step:
+//
+//   - plan.go has [NewPlan], and merges the actions. Read it first.
+//   - catalog*.go have an entry for each kind of action, and definition.go explains its fields.
+//     Package remedies selects the actions for each condition.
+//   - run*.go order the actions of each stage and place them one by one, fork on whether old disks
+//     still exist, and decide where the plan ends.
+//   - precondition*.go say what must hold before a step, and how to establish it.
+//   - model*.go have the cluster at one point of the plan, the effects of steps on it, and the
+//     simulation of their downtime.
+//   - step_*.go word a step: its checks, and the variants that adapt its entry to the cluster.
+//   - repair_*.go each have the preconditions and variants that belong to one repair.
+//   - plan_summary.go gives the steps their titles, and summarizes a plan for a short report.
+//
+// Three files answer without a plan: prohibitions.go says which restarts are forbidden,
+// safeguards.go what else is, and objection.go why an action cannot be taken now.
 //
 // The API of this package may change in any release. See docs/reference/stability.md.
 package planner

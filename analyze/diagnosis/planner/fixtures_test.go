@@ -11,8 +11,9 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// The first row of each table is allowed. Each other row changes one fact of it, or of the row that
-// its name begins with. The comment on each precondition gives the behavior of Restate behind it.
+// The first row of each table for a precondition is allowed. Each other row changes one fact of it,
+// or of the row that its name begins with. The comment on each precondition gives the behavior of
+// Restate behind it.
 
 // A change alters the model of a captured cluster. It may be nil.
 type change func(*model)

@@ -154,7 +154,8 @@ func NodesOf(step actions.Step) []cluster.NodeID {
 	return step.Args.Nodes
 }
 
-// This file decides which plans a short report may leave out, and words what stands for them.
+// The rest of this file decides which plans a short report may leave out, and words what stands for
+// them.
 
 // An omission says when a short report may leave out the step for an action. An entry of the
 // catalog that sets one promises that the step is not urgent, and that Safeguards has all that

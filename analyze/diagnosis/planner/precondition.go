@@ -266,7 +266,7 @@ func (m *model) stoppedWithoutData() []cluster.NodeID {
 	}))
 }
 
-// This file has the preconditions that keep a step from putting foreign or old state into service.
+// The remaining preconditions keep a step from putting foreign or old state into service.
 
 // clusterMayChange requires that no node may have foreign data, and that no partition lacks its
 // log. Almost any change can start a replica or seal a log, which makes either fault permanent.

@@ -15,8 +15,8 @@ import (
 
 // This file keeps the steps of a plan from leading to a seal that drops acknowledged records. No
 // step may expose a log (see health.Status.ExposedLogs), or take down the sequencer that covers an
-// exposed one. If the captured cluster has an exposed log without a sequencer, unsafe_start.go
-// limits the whole plan instead. Empty disks have a stricter rule, in empty_start.go.
+// exposed one. If the captured cluster has an exposed log without a sequencer, preservingPart
+// limits the whole plan instead. Empty disks have a stricter rule, emptyStartIsSafe.
 
 // nodesetsAreKnown requires that the capture shows every segment that may need the disks of
 // Args.Nodes.
@@ -179,9 +179,10 @@ func (m *model) isFirstToRestOnSequencers(entry *definition) bool {
 	return entry.mayLeadToSeal() && len(m.coveredLogs()) > 0 && !slices.ContainsFunc(m.actions, mayLeadToSeal)
 }
 
-// This file limits the plan while a start can lose acknowledged writes (health.StartUnsafe). The
-// right recovery then depends on which disks exist and what they hold. A capture does not show
-// that, so the plan only preserves, and leaves the choice to docs/guides/absent-nodes.md.
+// The rest of this file limits the plan while a start can lose acknowledged writes
+// (health.StartUnsafe). The right recovery then depends on which disks exist and what they hold. A
+// capture does not show that, so the plan only preserves, and leaves the choice to
+// docs/guides/absent-nodes.md.
 
 // The commands that print the guide to absent nodes, and sections of it.
 const (

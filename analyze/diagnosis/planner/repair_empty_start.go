@@ -15,7 +15,10 @@ import (
 	"restate-lint/snapshots/evidence"
 )
 
-// This file decides when a log server may start without its records: only once no open segment
+// This file is about starts without data: when they are safe, where they belong in a plan, and how
+// the server joins the cluster.
+//
+// A log server may start without its records only once no open segment
 // names it. An empty member lets Restate end a segment below records that a replica or a snapshot
 // still has, whatever the other members hold. docs/contributing/absent-nodes.md has the
 // measurements, from Restate 1.7.12 and 1.8.1.
@@ -177,11 +180,11 @@ func (m *model) logsWithOpenSegment(match func(*snapshots.Segment) bool) []clust
 	})
 }
 
-// This file decides whether a node that has lost its disk returns before or after the trim. The
-// trim normally comes first, because a replica can stall on an old segment with an emptied member.
-// But a trim may need restarts, for the snapshot destination, and the cluster may be unable to
-// spare a second node. Measured on three nodes with Restate 1.7.12 and 1.8.1: each restart stopped
-// all partitions before the return, and none once the node had its vote and was in the open
+// The next functions decide whether a node that has lost its disk returns before or after the trim.
+// The trim normally comes first, because a replica can stall on an old segment with an emptied
+// member. But a trim may need restarts, for the snapshot destination, and the cluster may be unable
+// to spare a second node. Measured on three nodes with Restate 1.7.12 and 1.8.1: each restart
+// stopped all partitions before the return, and none once the node had its vote and was in the open
 // nodesets again.
 
 // planReturnBeforeRestarts adds the steps of a queued return ahead of the first queued action, if
@@ -341,10 +344,10 @@ func explainEarlyReturn(entry *definition, model *model) {
 	}
 }
 
-// This file makes a server that starts without data join the cluster. Measured with Restate 1.7.12
-// and 1.8.1: with auto-provision, which is on by default, such a server created a second cluster in
-// half of its starts, even with its peers listed. Without the address of a running metadata server,
-// it waited forever.
+// The rest of this file makes a server that starts without data join the cluster. Measured with
+// Restate 1.7.12 and 1.8.1: with auto-provision, which is on by default, such a server created a
+// second cluster in half of its starts, even with its peers listed. Without the address of a
+// running metadata server, it waited forever.
 
 // joiningInPods has no command for the guide, because a plan prints that once: see nameKubernetesGuide.
 const joiningInPods = "For pods, follow the guide to Kubernetes, and do not roll the running ones."

@@ -19,7 +19,8 @@ import (
 	"restate-lint/snapshots/evidence"
 )
 
-// This file words the step that trims logs.
+// This file has the three ways to get rid of old segments: a trim, a trim with a stand-in for an
+// absent node, and a drop. It begins with the words of the step that trims logs.
 
 // WithoutAddressVariable begins a command with --single-address. restatectl 1.7.12 refuses that
 // option while the variable is set.
@@ -92,7 +93,7 @@ func (m *model) mayTrimLackFinding() bool {
 	return len(m.mayStartEmpty)+len(m.drained)+len(stores.Damaged)+len(stores.PossiblyEmptied) > 0
 }
 
-// This file has the fixed procedure for sealed segments that cannot be trimmed without an absent
+// Next is the fixed procedure for sealed segments that cannot be trimmed without an absent
 // node whose disk is gone. A stand-in, which is an empty log server with that id, confirms the trim
 // and is then removed. See docs/contributing/absent-nodes.md for the measurements.
 
@@ -208,10 +209,10 @@ var onlyOldSegmentsRemain = &precondition{
 		"not every log can get a new segment and a snapshot first."),
 }
 
-// This file has the steps for records that no running log server has, as in the first segments of a
-// cluster that has grown from one node. While their member is down, the replicas are saved. If it is
-// still registered and has lost them, the segments are dropped. Whether a trim would delete them
-// depends on what the trimming node remembers, which no capture shows: see
+// The rest of this file has the steps for records that no running log server has, as in the first
+// segments of a cluster that has grown from one node. While their member is down, the replicas are
+// saved. If it is still registered and has lost them, the segments are dropped. Whether a trim
+// would delete them depends on what the trimming node remembers, which no capture shows: see
 // docs/contributing/absent-nodes.md.
 
 const onlyInMemoryReason = "The running replicas have some old records only in memory, and a crash would lose them."

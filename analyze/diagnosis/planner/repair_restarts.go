@@ -104,9 +104,10 @@ func (m *model) describeGate(step *actions.Step, nodes []cluster.NodeID) actions
 }
 
 // The restart gate refuses every stop while data is at risk, but the repair may need restarts, above
-// all to set a snapshot destination. This file decides when a step may restart nodes without the
-// gate. Measured with Restate 1.7.12 and 1.8.1: 27 such restarts lost no acknowledged write, with a
-// removed member in sealed segments only. The chain fixes the end of a sealed segment.
+// all to set a snapshot destination. The rest of this file decides when a step may restart nodes
+// without the gate. Measured with Restate 1.7.12 and 1.8.1: 27 such restarts lost no acknowledged
+// write, with a removed member in sealed segments only. The chain fixes the end of a sealed
+// segment.
 
 // isGateClosedByRisk reports whether the cluster serves, and has a risk to its data that no step so
 // far is expected to end.
