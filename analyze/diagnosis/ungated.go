@@ -83,7 +83,7 @@ func (r *Result) assessRestart(steps []actions.Step, i int, id cluster.NodeID) *
 	var budget sim.Budget
 	restart := &UngatedRestart{
 		Step:      steps[i],
-		Exception: status.ExceptionFor(id, status.LossWithout(&budget, id), r.objectionsTo(&budget, id), mayStayDown),
+		Exception: status.ExceptionFor(id, status.LossWithout(&budget, id), r.stopContext(&budget, id), mayStayDown),
 		LeavingNodes: lists.Filter(status.NodesNotAlive(), func(other cluster.NodeID) bool {
 			return !status.IsUp(other) && mayStayDown(other) && planner.MayReturnUnaided(status, steps, other)
 		}),

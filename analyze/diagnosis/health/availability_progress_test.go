@@ -17,7 +17,7 @@ func TestHangingIngresses_OmitsRestartedNode(t *testing.T) {
 		if got := status.HangingIngresses(); !slices.Equal(got, want) {
 			t.Errorf("after a restart of %v, HangingIngresses() = %v, want %v", restarted, got, want)
 		}
-		got := groundsOf(slices.Collect(status.obstacles(sim.Loss{}, Objections{})))
+		got := groundsOf(slices.Collect(status.obstacles(sim.Loss{}, StopContext{})))
 		if !slices.Contains(got, GroundIngressTimeouts) {
 			t.Errorf("after a restart of %v, Obstacles() = %v, want %s among them", restarted, got, GroundIngressTimeouts)
 		}

@@ -87,7 +87,7 @@ func TestDecide_WaitsForSuspectedCrashLoop(t *testing.T) {
 			status.addIfAny(Condition{Kind: NodesDown, Nodes: test.down})
 			status.conclude()
 			suspicion := status.Find(CrashLoop)
-			if got := status.Decide(sim.Loss{}, Objections{}).Answer; got != test.want {
+			if got := status.Decide(sim.Loss{}, StopContext{}).Answer; got != test.want {
 				t.Errorf("Decide().Answer = %s, want %s", got, test.want)
 			}
 			if got := suspicion.IsInHeadline(); got != test.isStated {

@@ -80,7 +80,7 @@ func (st *Status) bootstrapSource(
 	canReplay := func(scenario *sim.Scenario) sim.Tristate { return scenario.CanReplayLog(partition) }
 	switch {
 	case covered == sim.No:
-		return FromNothing, rebuildObstacle(facts, data)
+		return FromNothing, whyNotRebuildable(facts, data)
 	case overdue != nil:
 		return FromNothing, message.New("new snapshots are overdue: the snapshot repository may be unreachable")
 	case state.CannotStart || len(state.OverdueReplicas) > 0:
@@ -120,8 +120,8 @@ func sourceWithoutHoles(facts *sim.ClusterEvidence, partition *snapshots.Partiti
 	return FromLog, nil
 }
 
-// rebuildObstacle explains why no correct replica of a partition can be built.
-func rebuildObstacle(facts *sim.ClusterEvidence, partition *durability.Partition) message.Message {
+// whyNotRebuildable explains why no correct replica of a partition can be built.
+func whyNotRebuildable(facts *sim.ClusterEvidence, partition *durability.Partition) message.Message {
 	switch destinations := facts.Durability.Destinations; {
 	case partition.SnapshotAheadOfLog:
 		return message.New("the newest snapshot is newer than the log")

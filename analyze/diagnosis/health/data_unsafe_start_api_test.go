@@ -190,7 +190,7 @@ func TestAssess_StartUnsafe(t *testing.T) {
 				if got != test.want {
 					t.Errorf("the cause and nodes of StartUnsafe are %q, want %q", got, test.want)
 				}
-				obstacle := status.Decide(sim.Loss{}, health.Objections{}).Obstacle
+				obstacle := status.Decide(sim.Loss{}, health.StopContext{}).Obstacle
 				wantUnsafe := test.want != "" || status.Has(health.SequencerNeeded)
 				if (obstacle == health.UnsafeStart) != wantUnsafe {
 					t.Errorf("the obstacle to a restart is %q, want %s: %t", obstacle, health.UnsafeStart, wantUnsafe)

@@ -45,7 +45,7 @@ const (
 	UnsafeStart   Obstacle = "start-unsafe"   // a stop, a start or a new replica can lose acknowledged writes
 	StoreDefect   Obstacle = "store-defect"   // the metadata store cannot start a node
 	CurrentOutage Obstacle = "current-outage" // the captured cluster has an outage
-	// RestartForbidden stands for any other Prohibition. A precaution ranks after DataAtRisk.
+	// RestartForbidden stands for any other Prohibition. An unstated one ranks after DataAtRisk.
 	RestartForbidden Obstacle = "restart-forbidden"
 	// Recovering means that a node has just restarted, or that a replica is catching up. If only
 	// the spares that the stop needs are behind, it ranks just before TooLittleRedundancy.
@@ -73,8 +73,8 @@ const (
 	FailedPrecondition Obstacle = "failed-precondition"
 )
 
-// Objections are the reasons not to stop nodes that the status and the loss do not show.
-type Objections struct {
+// A StopContext has the facts about a stop of nodes that the status and the loss do not show.
+type StopContext struct {
 	// Prohibitions are those against the nodes. If there are none, those of the status still apply.
 	Prohibitions Prohibitions
 	// NeededDeadNodes is the result of Status.DeadNodesNeededWithout.
@@ -96,9 +96,9 @@ func (st *Status) LossWithout(budget *sim.Budget, ids ...cluster.NodeID) sim.Los
 }
 
 // Decide decides whether nodes may stop whose failure causes loss. The answer is that of the first
-// row of gate that applies, or Yes if none does.
-func (st *Status) Decide(loss sim.Loss, objections Objections) Decision {
-	for first := range st.obstacles(loss, objections) {
+// row of stopCriteria that applies, or Yes if none does.
+func (st *Status) Decide(loss sim.Loss, context StopContext) Decision {
+	for first := range st.obstacles(loss, context) {
 		return Decision{Answer: first.Answer, Obstacle: first.Obstacle, Loss: loss, Causes: first.Causes}
 	}
 	return Decision{Answer: Yes, Loss: loss}
@@ -156,42 +156,42 @@ type Reason struct {
 // Each transient Kind is a ground too, under its own name.
 type Ground string
 
-// The grounds of the gate, apart from the transient kinds.
+// The grounds of stopCriteria, apart from the transient kinds.
 const (
-	GroundUnsafeStart        Ground = "unsafe-start"
-	GroundStoreDefect        Ground = "store-defect"
-	GroundOutage             Ground = "outage"
-	GroundProhibition        Ground = "prohibition"
-	GroundPrecaution         Ground = "precaution"
-	GroundDataAtRisk         Ground = "data-at-risk"
-	GroundUnreadySpares      Ground = "unready-spares"    // Objections.AwaitedSpares
-	GroundDowntime           Ground = "downtime"          // the stop causes an outage
-	GroundPossibleDowntime   Ground = "possible-downtime" // the stop may cause an outage
-	GroundUnknownService     Ground = "unknown-service"   // the cluster may have an outage already
-	GroundUnobservedReplicas Ground = "unobserved-replicas"
-	GroundIngressTimeouts    Ground = "ingress-timeouts"
-	GroundAssumedStore       Ground = "assumed-store"
-	GroundSharedAddress      Ground = "shared-address"
-	GroundPendingChange      Ground = "pending-change"
-	GroundUnknownValues      Ground = "unknown-values"
-	GroundDisputedSequencer  Ground = "disputed-sequencer"
-	GroundNeededDeadNodes    Ground = "needed-dead-nodes" // Objections.NeededDeadNodes
-	GroundLostEvidence       Ground = "lost-evidence"
-	GroundUnchecked          Ground = "unchecked"
-	GroundAbsentNode         Ground = "absent-node"
-	GroundCannotRestart      Ground = "cannot-restart"
+	GroundUnsafeStart         Ground = "unsafe-start"
+	GroundStoreDefect         Ground = "store-defect"
+	GroundOutage              Ground = "outage"
+	GroundProhibition         Ground = "prohibition"
+	GroundUnstatedProhibition Ground = "unstated-prohibition"
+	GroundDataAtRisk          Ground = "data-at-risk"
+	GroundUnreadySpares       Ground = "unready-spares"    // StopContext.AwaitedSpares
+	GroundDowntime            Ground = "downtime"          // the stop causes an outage
+	GroundPossibleDowntime    Ground = "possible-downtime" // the stop may cause an outage
+	GroundUnknownService      Ground = "unknown-service"   // the cluster may have an outage already
+	GroundUnobservedReplicas  Ground = "unobserved-replicas"
+	GroundIngressTimeouts     Ground = "ingress-timeouts"
+	GroundAssumedStore        Ground = "assumed-store"
+	GroundSharedAddress       Ground = "shared-address"
+	GroundPendingChange       Ground = "pending-change"
+	GroundUnknownValues       Ground = "unknown-values"
+	GroundDisputedSequencer   Ground = "disputed-sequencer"
+	GroundNeededDeadNodes     Ground = "needed-dead-nodes" // StopContext.NeededDeadNodes
+	GroundLostEvidence        Ground = "lost-evidence"
+	GroundUnchecked           Ground = "unchecked"
+	GroundAbsentNode          Ground = "absent-node"
+	GroundCannotRestart       Ground = "cannot-restart"
 )
 
-// A proposedStop is the input of the gate: a stop of nodes whose failure causes loss.
+// A proposedStop is the input of stopCriteria: a stop of nodes whose failure causes loss.
 type proposedStop struct {
 	*Status
-	Objections
+	StopContext
 	loss sim.Loss
-	// prohibitions are those of Objections, or else those of the status.
+	// prohibitions are those of the StopContext, or else those of the status.
 	prohibitions Prohibitions
 }
 
-// A criterion is one row of the gate.
+// A criterion is one row of stopCriteria.
 type criterion struct {
 	ground   Ground
 	answer   Answer
@@ -202,10 +202,10 @@ type criterion struct {
 	reasons func(*proposedStop) []Reason
 }
 
-// gate lists all that speaks against a stop, in order of precedence. A ground has two rows if its
-// rank depends on the state of the cluster. An exception for a repair has to pass the same rows:
-// see waivers.
-var gate = []criterion{
+// stopCriteria lists all that speaks against a stop, in order of precedence. A ground has two rows
+// if its rank depends on the state of the cluster. An exception for a repair has to pass the same
+// rows: see waivers.
+var stopCriteria = []criterion{
 	{GroundUnsafeStart, No, UnsafeStart, isForbidden(UnsafeStart), causedBy(StartUnsafe, SequencerNeeded)},
 	{GroundStoreDefect, No, StoreDefect, isForbidden(StoreDefect), causedBy(StoreDefective, DocumentUndecodable)},
 	{GroundOutage, No, CurrentOutage, hasService(Outage), causedByTopic(lint.TopicOutage)},
@@ -213,9 +213,9 @@ var gate = []criterion{
 	{"", Wait, Recovering, (*proposedStop).MustWait, (*proposedStop).transientReasons},
 	{GroundDowntime, No, PredictedOutage, (*proposedStop).losesServiceToFault, causedByTopic(lint.TopicFault)},
 	{GroundDataAtRisk, No, DataAtRisk, (*proposedStop).IsDataAtRisk, causedByTopic(lint.TopicData)},
-	{GroundPrecaution, No, RestartForbidden, (*proposedStop).hasPrecaution, causedByTopic(lint.TopicFault)},
+	{GroundUnstatedProhibition, No, RestartForbidden, (*proposedStop).hasUnstatedProhibition, causedByTopic(lint.TopicFault)},
 	{GroundUnreadySpares, Wait, Recovering,
-		func(s *proposedStop) bool { return len(s.Objections.AwaitedSpares) > 0 && s.service().isServing() },
+		func(s *proposedStop) bool { return len(s.StopContext.AwaitedSpares) > 0 && s.service().isServing() },
 		(*proposedStop).spareReasons},
 	{GroundDowntime, No, TooLittleRedundancy,
 		func(s *proposedStop) bool { return s.loss.IsCertain() && !s.losesServiceToFault() },
@@ -248,26 +248,26 @@ var gate = []criterion{
 		func(s *proposedStop) bool { return s.LacksEvidence(ClaimRestartable) }, (*proposedStop).evidenceReasons},
 	{GroundUnchecked, Undecided, MissingEvidence,
 		func(s *proposedStop) bool { return s.IsUnchecked }, causedBy(ClaimsUnknown)},
-	{GroundAbsentNode, Undecided, AbsentNode, func(s *proposedStop) bool { return s.Objections.IsAbsent }, nil},
+	{GroundAbsentNode, Undecided, AbsentNode, func(s *proposedStop) bool { return s.StopContext.IsAbsent }, nil},
 	// This answer allows a permanent stop, so it has to follow every doubt.
 	{GroundCannotRestart, No, CannotRestart, func(s *proposedStop) bool { return s.IsUnstartable }, nil},
 
 	// These two never come first. They apply where an earlier row shows that waiting gives no yes.
 	{"", Wait, Recovering, func(s *proposedStop) bool { return !s.MustWait() }, (*proposedStop).transientReasons},
 	{GroundUnreadySpares, Wait, Recovering,
-		func(s *proposedStop) bool { return len(s.Objections.AwaitedSpares) > 0 && !s.service().isServing() },
+		func(s *proposedStop) bool { return len(s.StopContext.AwaitedSpares) > 0 && !s.service().isServing() },
 		(*proposedStop).spareReasons},
 }
 
 // obstacles yields all reasons not to stop nodes whose failure causes loss, in order of precedence.
-func (st *Status) obstacles(loss sim.Loss, objections Objections) iter.Seq[Reason] {
-	s := &proposedStop{Status: st, Objections: objections, loss: loss, prohibitions: objections.Prohibitions}
+func (st *Status) obstacles(loss sim.Loss, context StopContext) iter.Seq[Reason] {
+	s := &proposedStop{Status: st, StopContext: context, loss: loss, prohibitions: context.Prohibitions}
 	if len(s.prohibitions) == 0 {
 		s.prohibitions = st.Prohibitions()
 	}
 	return func(yield func(Reason) bool) {
-		for i := range gate {
-			for _, reason := range gate[i].find(s) {
+		for i := range stopCriteria {
+			for _, reason := range stopCriteria[i].find(s) {
 				if !yield(reason) {
 					return
 				}
@@ -294,9 +294,9 @@ func (c *criterion) find(s *proposedStop) []Reason {
 	return reasons
 }
 
-// isForbidden returns the test for a prohibition with the given obstacle that is no precaution.
+// isForbidden returns the test for a stated prohibition with the given obstacle.
 func isForbidden(obstacle Obstacle) func(*proposedStop) bool {
-	matches := func(p Prohibition) bool { return p.Obstacle == obstacle && !p.IsPrecaution }
+	matches := func(p Prohibition) bool { return p.Obstacle == obstacle && !p.IsUnstated }
 	return func(s *proposedStop) bool { return slices.ContainsFunc(s.prohibitions, matches) }
 }
 
@@ -304,8 +304,8 @@ func hasService(service Service) func(*proposedStop) bool {
 	return func(s *proposedStop) bool { return s.service() == service }
 }
 
-func (s *proposedStop) hasPrecaution() bool {
-	return slices.ContainsFunc(s.prohibitions, func(p Prohibition) bool { return p.IsPrecaution })
+func (s *proposedStop) hasUnstatedProhibition() bool {
+	return slices.ContainsFunc(s.prohibitions, func(p Prohibition) bool { return p.IsUnstated })
 }
 
 // losesServiceToFault reports whether the stop causes an outage in a cluster that has or may have a
@@ -349,7 +349,7 @@ func (s *proposedStop) transientReasons() []Reason {
 }
 
 func (s *proposedStop) spareReasons() []Reason {
-	spares := s.Objections.AwaitedSpares
+	spares := s.StopContext.AwaitedSpares
 	return []Reason{{Causes: []Condition{AboutReplicas(SparesBehind, spares)}, Replicas: spares}}
 }
 

@@ -13,7 +13,7 @@ import (
 func TestDecide_Decisions(t *testing.T) {
 	type question struct {
 		*Status
-		Objections
+		StopContext
 		loss sim.Loss
 	}
 	type change = func(*question)
@@ -25,9 +25,9 @@ func TestDecide_Decisions(t *testing.T) {
 	atRisk := func(q *question) { q.Data = AtRisk }
 	critical := func(q *question) { q.loss.Metadata = true }
 	requestLost := func(q *question) { q.LostEvidence = []LostEvidence{{Unknown: []Claim{ClaimRestartable}}} }
-	forbidden := func(q *question) { q.Objections.Prohibitions = Prohibitions{{Obstacle: RestartForbidden}} }
-	precaution := func(q *question) {
-		q.Objections.Prohibitions = Prohibitions{{Obstacle: RestartForbidden, IsPrecaution: true}}
+	forbidden := func(q *question) { q.StopContext.Prohibitions = Prohibitions{{Obstacle: RestartForbidden}} }
+	unstated := func(q *question) {
+		q.StopContext.Prohibitions = Prohibitions{{Obstacle: RestartForbidden, IsUnstated: true}}
 	}
 	needsSequencer := func(q *question) { q.add(Condition{Kind: SequencerNeeded, Logs: []cluster.LogID{0}}) }
 	suspected := func(q *question) {
@@ -43,7 +43,7 @@ func TestDecide_Decisions(t *testing.T) {
 	}{
 		{"healthy", func(*question) {}, Yes, ""},
 		{"node down", has(NodesDown), Yes, ""},
-		{"node absent", func(q *question) { q.Objections.IsAbsent = true }, Undecided, AbsentNode},
+		{"node absent", func(q *question) { q.StopContext.IsAbsent = true }, Undecided, AbsentNode},
 		{"store defective", defective, No, StoreDefect},
 		{"outage", has(PartitionsUnavailable), No, CurrentOutage},
 		{"start unsafe", has(StartUnsafe), No, UnsafeStart},
@@ -53,8 +53,8 @@ func TestDecide_Decisions(t *testing.T) {
 		{"restart forbidden, request lost", both(forbidden, requestLost), No, RestartForbidden},
 
 		{"restart forbidden, data at risk", both(forbidden, atRisk), No, RestartForbidden},
-		{"precaution", precaution, No, RestartForbidden},
-		{"precaution, node starting", both(precaution, starting), Wait, Recovering},
+		{"unstated prohibition", unstated, No, RestartForbidden},
+		{"unstated prohibition, node starting", both(unstated, starting), Wait, Recovering},
 		{"sequencer needed", needsSequencer, No, UnsafeStart},
 		{"sequencer needed, node starting", both(needsSequencer, starting), No, UnsafeStart},
 		{"start unsafe, outage", both(has(StartUnsafe), has(PartitionsUnavailable)), No, UnsafeStart},
@@ -102,7 +102,7 @@ func TestDecide_Decisions(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			q := &question{Status: Assess(given.Cluster(t))}
 			row.change(q)
-			got := q.Decide(q.loss, q.Objections)
+			got := q.Decide(q.loss, q.StopContext)
 			if got.Answer != row.answer {
 				t.Errorf("Decide().Answer = %s, want %s", got.Answer, row.answer)
 			}

@@ -90,20 +90,20 @@ var waivers = map[Ground]waiver{
 	GroundLaggards:             {stuckReplicas: true},
 }
 
-// ExceptionFor decides on a restart of the node id that a repair needs. loss and objections are the
+// ExceptionFor decides on a restart of the node id that a repair needs. loss and context are the
 // arguments of Decide for that node. mayStayDown reports whether the plan goes on without a node.
 func (st *Status) ExceptionFor(
-	id cluster.NodeID, loss sim.Loss, objections Objections, mayStayDown func(cluster.NodeID) bool,
+	id cluster.NodeID, loss sim.Loss, context StopContext, mayStayDown func(cluster.NodeID) bool,
 ) Exception {
 	undependable := slices.Concat(st.NodesNotAlive(), st.NodesWith(CrashLoop))
 	isGivenUp := func(other cluster.NodeID) bool { return slices.Contains(undependable, other) && mayStayDown(other) }
-	reasons := slices.AppendSeq(st.reasonsBeyondGate(id), st.obstacles(loss, objections))
+	reasons := slices.AppendSeq(st.reasonsBeyondCriteria(id), st.obstacles(loss, context))
 	return st.waive(reasons, id, loss, isGivenUp)
 }
 
-// reasonsBeyondGate returns the reasons against a restart of the node id that the gate does not
-// have.
-func (st *Status) reasonsBeyondGate(id cluster.NodeID) (reasons []Reason) {
+// reasonsBeyondCriteria returns the reasons against a restart of the node id that no row of
+// stopCriteria has.
+func (st *Status) reasonsBeyondCriteria(id cluster.NodeID) (reasons []Reason) {
 	if nodes := st.NodesNotAlive(); len(nodes) > 0 {
 		reasons = append(reasons, Reason{Ground: GroundNodesNotAlive, Answer: Wait, Obstacle: Recovering, Nodes: nodes})
 	}

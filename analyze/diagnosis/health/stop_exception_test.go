@@ -17,10 +17,10 @@ import (
 
 // A repairRestart is a restart of N1 for a repair. N1 leads the only partition, and N2 follows.
 type repairRestart struct {
-	status     *Status
-	objections Objections
-	loss       sim.Loss
-	givenUp    ids
+	status  *Status
+	context StopContext
+	loss    sim.Loss
+	givenUp ids
 }
 
 func newRepairRestart(t *testing.T, facts ...given.Fact) *repairRestart {
@@ -31,16 +31,16 @@ func newRepairRestart(t *testing.T, facts ...given.Fact) *repairRestart {
 
 func (r *repairRestart) exception() Exception {
 	mayStayDown := func(id cluster.NodeID) bool { return slices.Contains(r.givenUp, id) }
-	return r.status.ExceptionFor(1, r.loss, r.objections, mayStayDown)
+	return r.status.ExceptionFor(1, r.loss, r.context, mayStayDown)
 }
 
 func groundsOf(reasons []Reason) []Ground {
 	return lists.Map(reasons, func(r Reason) Ground { return r.Ground })
 }
 
-// groundsOfGate returns all grounds that Obstacles can yield.
-func groundsOfGate() (grounds []Ground) {
-	for _, row := range gate {
+// groundsOfCriteria returns all grounds that Status.obstacles can yield.
+func groundsOfCriteria() (grounds []Ground) {
+	for _, row := range stopCriteria {
 		if row.ground != "" {
 			grounds = append(grounds, row.ground)
 		}
@@ -61,7 +61,7 @@ func TestExceptionFor_EveryObstacle(t *testing.T) {
 		return func(r *repairRestart) { r.status.add(Condition{Kind: kind, Nodes: ids{3}}) }
 	}
 	forbidden := func(p Prohibition) change {
-		return func(r *repairRestart) { r.objections.Prohibitions = Prohibitions{p} }
+		return func(r *repairRestart) { r.context.Prohibitions = Prohibitions{p} }
 	}
 	follower := []Replica{{Partition: 0, Node: 2}}
 	const blocks, isWaived = true, false
@@ -73,20 +73,20 @@ func TestExceptionFor_EveryObstacle(t *testing.T) {
 		GroundDowntime:         {func(r *repairRestart) { r.loss.Metadata = true }, isWaived},
 		GroundPossibleDowntime: {func(r *repairRestart) { r.loss.Uncertain, r.loss.Incomplete = true, true }, isWaived},
 
-		GroundUnsafeStart:        {forbidden(Prohibition{Obstacle: UnsafeStart}), blocks},
-		GroundStoreDefect:        {forbidden(Prohibition{Obstacle: StoreDefect}), blocks},
-		GroundProhibition:        {forbidden(Prohibition{Obstacle: RestartForbidden}), blocks},
-		GroundPrecaution:         {forbidden(Prohibition{Obstacle: RestartForbidden, IsPrecaution: true}), blocks},
-		GroundOutage:             {has(PartitionsUnavailable), blocks},
-		GroundUnknownService:     {has(AvailabilityUnknown), blocks},
-		GroundDisputedSequencer:  {has(SequencerDisputed), blocks},
-		GroundUnreadySpares:      {func(r *repairRestart) { r.objections.AwaitedSpares = follower }, blocks},
-		GroundNeededDeadNodes:    {func(r *repairRestart) { r.objections.NeededDeadNodes = ids{3} }, blocks},
-		GroundSharedAddress:      {func(r *repairRestart) { r.status.AddressSharers = ids{3, 4} }, blocks},
-		GroundUnchecked:          {func(r *repairRestart) { r.objections.IsUnchecked = true }, blocks},
-		GroundAbsentNode:         {func(r *repairRestart) { r.objections.IsAbsent = true }, blocks},
-		GroundCannotRestart:      {func(r *repairRestart) { r.objections.IsUnstartable = true }, blocks},
-		GroundUnobservedReplicas: {func(r *repairRestart) { r.status.PartitionsUnobserved = true }, blocks},
+		GroundUnsafeStart:         {forbidden(Prohibition{Obstacle: UnsafeStart}), blocks},
+		GroundStoreDefect:         {forbidden(Prohibition{Obstacle: StoreDefect}), blocks},
+		GroundProhibition:         {forbidden(Prohibition{Obstacle: RestartForbidden}), blocks},
+		GroundUnstatedProhibition: {forbidden(Prohibition{Obstacle: RestartForbidden, IsUnstated: true}), blocks},
+		GroundOutage:              {has(PartitionsUnavailable), blocks},
+		GroundUnknownService:      {has(AvailabilityUnknown), blocks},
+		GroundDisputedSequencer:   {has(SequencerDisputed), blocks},
+		GroundUnreadySpares:       {func(r *repairRestart) { r.context.AwaitedSpares = follower }, blocks},
+		GroundNeededDeadNodes:     {func(r *repairRestart) { r.context.NeededDeadNodes = ids{3} }, blocks},
+		GroundSharedAddress:       {func(r *repairRestart) { r.status.AddressSharers = ids{3, 4} }, blocks},
+		GroundUnchecked:           {func(r *repairRestart) { r.context.IsUnchecked = true }, blocks},
+		GroundAbsentNode:          {func(r *repairRestart) { r.context.IsAbsent = true }, blocks},
+		GroundCannotRestart:       {func(r *repairRestart) { r.context.IsUnstartable = true }, blocks},
+		GroundUnobservedReplicas:  {func(r *repairRestart) { r.status.PartitionsUnobserved = true }, blocks},
 		GroundIngressTimeouts: {func(r *repairRestart) {
 			r.status.Ingresses = []Ingress{{Node: 3, TimedOut: []cluster.PartitionID{0}}}
 		}, blocks},
@@ -107,8 +107,8 @@ func TestExceptionFor_EveryObstacle(t *testing.T) {
 			r.status.add(AboutReplicas(ReplicasCatchingUp, follower))
 		}, blocks},
 	}
-	if diff := cmp.Diff(groundsOfGate(), slices.Sorted(maps.Keys(rows))); diff != "" {
-		t.Errorf("the rows differ from the grounds (-gate +rows):\n%s", diff)
+	if diff := cmp.Diff(groundsOfCriteria(), slices.Sorted(maps.Keys(rows))); diff != "" {
+		t.Errorf("the rows differ from the grounds (-stopCriteria +rows):\n%s", diff)
 	}
 	for ground, row := range rows {
 		t.Run(string(ground), func(t *testing.T) {
@@ -117,7 +117,7 @@ func TestExceptionFor_EveryObstacle(t *testing.T) {
 				t.Fatalf("before the change, the obstacles are %v, want none", groundsOf(got))
 			}
 			row.change(r)
-			if got := groundsOf(slices.Collect(r.status.obstacles(r.loss, r.objections))); !slices.Contains(got, ground) {
+			if got := groundsOf(slices.Collect(r.status.obstacles(r.loss, r.context))); !slices.Contains(got, ground) {
 				t.Fatalf("Obstacles() = %v, want %s among them", got, ground)
 			}
 			if got := slices.Contains(groundsOf(r.exception().Obstacles), ground); got != row.blocks {
@@ -187,7 +187,7 @@ func TestExceptionFor_PriceNamesOnlyOwnPartitions(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			status := newRepairRestart(t, follower).status
 			for id, want := range map[cluster.NodeID]int{1: 1, 2: 0, 3: 0} {
-				exception := status.ExceptionFor(id, sim.Loss{}, Objections{}, func(cluster.NodeID) bool { return false })
+				exception := status.ExceptionFor(id, sim.Loss{}, StopContext{}, func(cluster.NodeID) bool { return false })
 				if got := len(exception.Price.UnreadySpares); got != want {
 					t.Errorf("the price of %v has %d replicas, want %d", id, got, want)
 				}

@@ -22,10 +22,10 @@ type Prohibition struct {
 	Nodes []cluster.NodeID
 	// SparesUnresponsive is true if the prohibition does not concern the nodes that are already down.
 	SparesUnresponsive bool
-	// IsPrecaution is true if the fault is unconfirmed or transient, or concerns only the node that
+	// IsUnstated is true if the fault is unconfirmed or transient, or concerns only the node that
 	// has it. A gate refuses the restart, but the verdict leaves the warning to the step.
-	IsPrecaution bool
-	// Text is the sentence for the verdict. It is nil for a precaution.
+	IsUnstated bool
+	// Text is the sentence for the verdict. It is nil if IsUnstated is true.
 	Text message.Message
 	// Repairs are the actions that end the prohibition, or that state that no repair is known, in
 	// the order in which they are done. The list is empty if no action ends the prohibition.
@@ -35,7 +35,7 @@ type Prohibition struct {
 // ConcernsAllNodes reports whether p forbids the restart of every node, running or not.
 func (p Prohibition) ConcernsAllNodes() bool { return len(p.Nodes) == 0 && !p.SparesUnresponsive }
 
-// Prohibitions is a list in which the worst prohibition comes first, and precautions come last.
+// Prohibitions is a list in which the worst prohibition comes first, and unstated ones come last.
 // planner.FindProhibitions returns the complete list for a capture.
 type Prohibitions []Prohibition
 
@@ -84,9 +84,9 @@ func (list Prohibitions) WithExceptionsFor(steps []actions.Step) Prohibitions {
 	})
 }
 
-// Stated returns the list without its precautions.
+// Stated returns the prohibitions that the verdict states.
 func (list Prohibitions) Stated() Prohibitions {
-	return lists.Filter(list, func(p Prohibition) bool { return !p.IsPrecaution })
+	return lists.Filter(list, func(p Prohibition) bool { return !p.IsUnstated })
 }
 
 // Worst returns the obstacle of the worst prohibition, or "" if the list is empty.

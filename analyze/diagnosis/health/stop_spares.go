@@ -198,7 +198,7 @@ func (a *assessor) sparesBehind() (behind []Replica) {
 		if len(awaited) == 0 {
 			continue
 		}
-		if status.Decide(status.LossWithout(&a.budget, id), Objections{AwaitedSpares: awaited}).Answer == Wait {
+		if status.Decide(status.LossWithout(&a.budget, id), StopContext{AwaitedSpares: awaited}).Answer == Wait {
 			behind = append(behind, awaited...)
 		}
 	}

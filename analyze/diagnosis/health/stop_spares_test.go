@@ -87,7 +87,7 @@ func TestSpares_Decisions(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			status := Assess(given.Cluster(t, row.fact))
 			loss := status.LossWithout(new(sim.Budget), row.stopped...)
-			got := status.Decide(loss, Objections{AwaitedSpares: status.AwaitedSpares(Stop, row.stopped...)})
+			got := status.Decide(loss, StopContext{AwaitedSpares: status.AwaitedSpares(Stop, row.stopped...)})
 			if got.Answer != row.want {
 				t.Errorf("Decide().Answer = %s (%s), want %s", got.Answer, got.Obstacle, row.want)
 			}

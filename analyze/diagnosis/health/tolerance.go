@@ -65,7 +65,7 @@ func (a *assessor) faultTolerance() FaultTolerance {
 	switch {
 	case answers[Wait]:
 		return TolerancePending
-	case status.Decide(sim.Loss{}, Objections{}).Answer == No: // no node may stop, even if nothing depends on it
+	case status.Decide(sim.Loss{}, StopContext{}).Answer == No: // no node may stop, even if nothing depends on it
 		return ToleratesNone
 	case status.Has(TooFewLogServers), answers[No] && !isLossUnproven:
 		return ToleratesNone
@@ -94,8 +94,8 @@ func (a *assessor) answersForStoppingEachNode() map[Answer]bool {
 	status := a.status
 	answers := make(map[Answer]bool)
 	for _, id := range a.upNodes(anyNode) {
-		objections := Objections{NeededDeadNodes: status.DeadNodesNeededWithout(&a.budget, id)}
-		decision := status.Decide(status.LossWithout(&a.budget, id), objections)
+		context := StopContext{NeededDeadNodes: status.DeadNodesNeededWithout(&a.budget, id)}
+		decision := status.Decide(status.LossWithout(&a.budget, id), context)
 		if decision.Obstacle != MissingEvidence || status.LacksEvidence(ClaimFaultTolerant) {
 			answers[decision.Answer] = true
 		}

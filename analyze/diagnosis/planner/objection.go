@@ -71,7 +71,7 @@ func (p *precondition) objection(model *model, args message.Args) Objection {
 		}
 		return objection
 	}
-	objection.Text = p.obstacle(model, args)
+	objection.Text = p.refusal(model, args)
 	if p.failsOnDoubt != nil && p.failsOnDoubt(model) {
 		objection.Obstacle = health.MissingEvidence
 	}

@@ -24,16 +24,16 @@ type precondition struct {
 	establish func(model *model, args message.Args) actions.List
 	// check is what the step has the operator confirm if holds returns Unknown.
 	check actions.Check
-	// obstacle returns a sentence that states what cannot be done, and why. It is nil if holds
+	// refusal returns a sentence that states what cannot be done, and why. It is nil if holds
 	// never returns No, or if instead is set.
-	obstacle func(model *model, args message.Args) message.Message
+	refusal func(model *model, args message.Args) message.Message
 	// instead, if not nil, returns the action that takes the place of the step if the precondition
 	// cannot be established.
 	instead func(model *model, args message.Args) actions.Action
 	// blockedLogs, if not nil, returns the logs for which the precondition fails. The others can go
 	// ahead.
 	blockedLogs func(model *model, args message.Args) []cluster.LogID
-	// mayPass is true if other steps can remove the obstacle, although the model does not show
+	// mayPass is true if other steps can remove the cause, although the model does not show
 	// that. The plan then asks for a new capture, and does not say that no repair is known.
 	mayPass bool
 	// harm is the obstacle of the Objection if the precondition fails, unless that is
@@ -117,11 +117,11 @@ func (p *precondition) unrepaired(model *model, args message.Args) *actions.Acti
 	if p.instead != nil {
 		return new(p.instead(model, args))
 	}
-	action := &actions.Action{Kind: actions.NoKnownRepair, Do: p.obstacle(model, args)}
+	action := &actions.Action{Kind: actions.NoKnownRepair, Do: p.refusal(model, args)}
 	if p.blockedLogs != nil {
 		action.Args.Logs = p.blockedLogs(model, args)
 	}
-	// A node that is still starting may remove any obstacle, and so may a repair that was not
+	// A node that is still starting may remove any cause, and so may a repair that was not
 	// simulated.
 	if p.mayPass || model.hasDone(actions.AwaitStartup) || model.isMakingRoom() || model.budget.IsSpent() {
 		action.Kind = actions.CaptureAgain
@@ -136,20 +136,20 @@ func requires(all ...*precondition) []*precondition { return all }
 var restartPreconditions = requires(
 	livenessIsKnown, restartIsAllowed, snapshotsMatchLogs, peersAreStarted, logsHaveLeftExcludedNodes)
 
-// says returns an obstacle that is a constant sentence about the arguments of the step.
+// says returns a refusal that is a constant sentence about the arguments of the step.
 func says(sentence message.Template) func(*model, message.Args) message.Message {
 	return func(_ *model, args message.Args) message.Message { return args.Expand(sentence) }
 }
 
 // establishedBy returns the precondition that holds once remaining returns no action. Those actions
 // establish it.
-func establishedBy(obstacle message.Template, remaining func(*model, message.Args) actions.List) *precondition {
+func establishedBy(refusal message.Template, remaining func(*model, message.Args) actions.List) *precondition {
 	return &precondition{
 		holds: func(model *model, args message.Args) sim.Tristate {
 			return yesIf(len(remaining(model, args)) == 0)
 		},
 		establish: remaining,
-		obstacle:  says(obstacle),
+		refusal:   says(refusal),
 	}
 }
 
@@ -171,7 +171,7 @@ var livenessIsKnown = &precondition{
 	check: actions.NodesAreUp,
 }
 
-const noQuorumObstacle = "No step gives the metadata store a quorum, so no metadata can be changed."
+const noQuorumRefusal = "No step gives the metadata store a quorum, so no metadata can be changed."
 
 // metadataIsWritable requires a metadata quorum, without which restatectl changes nothing.
 var metadataIsWritable = &precondition{
@@ -196,8 +196,8 @@ var metadataIsWritable = &precondition{
 		// a node with an empty disk has no vote
 		return lists.Filter(list, func(action actions.Action) bool { return !definitionOf(action.Kind).givesUpDisk })
 	},
-	check:    actions.NodesAreUp,
-	obstacle: says(noQuorumObstacle),
+	check:   actions.NodesAreUp,
+	refusal: says(noQuorumRefusal),
 }
 
 // downMembers returns, in ascending order, the nodes that can be started, and that are members of
@@ -226,7 +226,7 @@ var peersAreStarted = &precondition{
 		return yesIf(harmAfterStarts >= harmNow)
 	},
 	establish: func(model *model, _ message.Args) actions.List { return model.starts },
-	obstacle:  says("The steps that restart nodes are left out, because other nodes are down."),
+	refusal:   says("The steps that restart nodes are left out, because other nodes are down."),
 	mayPass:   true,
 }
 
@@ -236,7 +236,7 @@ var hasDrainCommands = &precondition{
 	holds: func(model *model, _ message.Args) sim.Tristate {
 		return yesIf(model.capture().Release().MayHave(cluster.DrainCommands))
 	},
-	obstacle: says("The repair needs commands that work only with Restate 1.4 and newer."),
+	refusal: says("The repair needs commands that work only with Restate 1.4 and newer."),
 }
 
 // metadataIsIntact requires that nodes_config and bifrost_config have no defect. Every other
@@ -297,5 +297,5 @@ var noReplicaIsAhead = &precondition{
 	holds: func(model *model, _ message.Args) sim.Tristate {
 		return yesIf(!model.status.Evidence().Durability.HasParkedReplica)
 	},
-	obstacle: says(remedies.OldStateObstacle),
+	refusal: says(remedies.OldStateObstacle),
 }

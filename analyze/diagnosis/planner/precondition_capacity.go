@@ -55,7 +55,7 @@ var newSegmentsCanBeSealed = newSegmentsPrecondition((*sim.Scenario).MayBlockSea
 // newSegmentsPrecondition returns the precondition that mayFail is false in every scenario.
 func newSegmentsPrecondition(
 	mayFail func(s *sim.Scenario, replication cluster.Replication, logs []cluster.LogID, drained []cluster.NodeID) bool,
-	obstacle message.Template,
+	refusal message.Template,
 ) *precondition {
 	holds := func(model *model, args message.Args) sim.Tristate {
 		replication := cmp.Or(args.Replication, model.newReplicationOf(args.Logs))
@@ -72,7 +72,7 @@ func newSegmentsPrecondition(
 		}
 		return sim.Yes
 	}
-	return &precondition{holds: holds, check: actions.NodesAreUp, obstacle: says(obstacle), mayPass: true}
+	return &precondition{holds: holds, check: actions.NodesAreUp, refusal: says(refusal), mayPass: true}
 }
 
 // clusterIsIntended requires that an export does not look like that of a cluster which an emptied node
@@ -133,7 +133,7 @@ var newReplicasKeepWrites = &precondition{
 		return yesIf(!model.newReplicaLosesWrites() || model.hasDone(actions.AbandonSnapshots))
 	},
 	establish: snapshotsMatchLogs.establish,
-	obstacle: says("A new replica would start from a snapshot that is newer than its log, " +
+	refusal: says("A new replica would start from a snapshot that is newer than its log, " +
 		"which can lose acknowledged writes."),
 	mayPass: true,
 	harm:    health.UnsafeStart,
@@ -161,9 +161,9 @@ var storeIsRepaired = &precondition{
 	holds: func(model *model, _ message.Args) sim.Tristate {
 		return yesIf(len(model.pending(remedies.StoreRepairs(model.status, model.status.StoreDefects))) == 0)
 	},
-	obstacle: says("The replication must not be changed until the metadata store is repaired."),
-	mayPass:  true,
-	harm:     health.StoreDefect,
+	refusal: says("The replication must not be changed until the metadata store is repaired."),
+	mayPass: true,
+	harm:    health.StoreDefect,
 }
 
 // segmentCanBePlaced requires enough working log servers for a new segment.
@@ -182,7 +182,7 @@ var segmentCanBePlaced = &precondition{
 		}
 		return actions.List{{Kind: actions.AddLogServer}}
 	},
-	obstacle: says("No log can get a new segment, because there are too few log servers."),
+	refusal: says("No log can get a new segment, because there are too few log servers."),
 }
 
 func (m *model) canPlaceSegment(restored []cluster.NodeID) bool {
@@ -201,7 +201,7 @@ var logServersSuffice = &precondition{
 		return yesIf(model.logServerShortage(args) == nil)
 	},
 	establish: func(*model, message.Args) actions.List { return actions.Of(actions.AddLogServer) },
-	obstacle:  says("Too few log servers would remain."),
+	refusal:   says("Too few log servers would remain."),
 }
 
 // workersSuffice requires that the active workers other than Args.Nodes can satisfy
@@ -217,7 +217,7 @@ var workersSuffice = &precondition{
 		replication := model.capture().EffectiveMetadata().Partitions.Replication
 		return remedies.WorkerShortageActions(model.nodes(), replication, args.Nodes...)
 	},
-	obstacle: says("Too few workers would remain."),
+	refusal: says("Too few workers would remain."),
 }
 
 // workersAreLeaving requires that Restate moves the partitions off Args.Nodes, because they are
@@ -273,7 +273,7 @@ var partitionsCanBeRebuilt = &precondition{
 	establish: func(model *model, _ message.Args) actions.List {
 		return remedies.ProtectDataActions(model.status.Evidence(), model.unprotectedPartitions()...)
 	},
-	obstacle: func(model *model, _ message.Args) message.Message {
+	refusal: func(model *model, _ message.Args) message.Message {
 		unprotected := message.Partitions(model.unprotectedPartitions()...)
 		if model.mayRebuildAllPartitions() {
 			return unprotected.Format("No replica may be moved yet, because the capture does not show " +
@@ -300,7 +300,7 @@ var sparesAreReady = &precondition{
 	establish: func(model *model, args message.Args) actions.List {
 		return actions.AwaitActiveReplicas.UnlessEmpty(message.Partitions(model.partitionsAwaitingSpare(args.Nodes)...))
 	},
-	obstacle: says("No replica may be moved while others are catching up."),
+	refusal: says("No replica may be moved while others are catching up."),
 }
 
 // partitionsAwaitingSpare returns the partitions that need a spare on a node other than nodes to
@@ -334,8 +334,8 @@ var quorumSurvivesRemoval = &precondition{
 		afterRemoval := model.status.Scenarios.AfterRemoval(lists.SortedUnion(model.leftMetadata, args.Nodes)...)
 		return yesIf(afterRemoval.Worst((*sim.Scenario).HasMetadataQuorum) == sim.Yes)
 	},
-	obstacle: says("{nodes} cannot leave the metadata store yet, because the remaining members may have no quorum."),
-	mayPass:  true,
+	refusal: says("{nodes} cannot leave the metadata store yet, because the remaining members may have no quorum."),
+	mayPass: true,
 }
 
 // takesOverMetadata reports whether leaving are the last members of the metadata store, and a step

@@ -25,7 +25,7 @@ var otherCopiesAreReadable = &precondition{
 		}
 		return yesIf(!model.mayHoldRecords(model.unsteadyLogServers(args.Nodes)...))
 	},
-	obstacle: says("Do not start {nodes} with an empty disk yet: the other log servers must work first. " +
+	refusal: says("Do not start {nodes} with an empty disk yet: the other log servers must work first. " +
 		"See `" + lostDiskGuideCommand + "`."),
 	mayPass: true,
 }
@@ -83,7 +83,7 @@ var nodesAreRunning = &precondition{
 	establish: func(model *model, args message.Args) actions.List {
 		return model.restoreActions(lists.Filter(args.Nodes, model.isDown))
 	},
-	obstacle: says("No step starts {any}."),
+	refusal: says("No step starts {any}."),
 }
 
 func (m *model) isDown(id cluster.NodeID) bool {
@@ -97,7 +97,7 @@ var nodesAreUnused = &precondition{
 		return yesIf(index.IsComplete() &&
 			!slices.ContainsFunc(args.Nodes, func(id cluster.NodeID) bool { return index.Lookup(id).IsNeeded() }))
 	},
-	obstacle: says("{nodes} cannot be removed, because the capture does not show that no log or partition " +
+	refusal: says("{nodes} cannot be removed, because the capture does not show that no log or partition " +
 		"needs {it|them}."),
 }
 

@@ -133,7 +133,7 @@ var sequencersAreSpared = &precondition{
 	establish: func(model *model, _ message.Args) actions.List {
 		return actions.MoveLogWrites.UnlessEmpty(message.Logs(model.coveredLogs()...))
 	},
-	obstacle: func(model *model, _ message.Args) message.Message {
+	refusal: func(model *model, _ message.Args) message.Message {
 		return model.status.WarnOfSequencers(model.coveredLogs())
 	},
 }
@@ -156,9 +156,9 @@ var foreignNodesMayStop = &precondition{
 // stopsAreAllowed requires that no log depends on its sequencer, for a step that kills a process which
 // counts as down. The prohibition of stops has no exception for such a process.
 var stopsAreAllowed = &precondition{
-	holds:    func(model *model, _ message.Args) sim.Tristate { return yesIf(len(model.coveredLogs()) == 0) },
-	obstacle: says("The process on {any} may be hung, but no process may be killed before the logs have new segments."),
-	mayPass:  true,
+	holds:   func(model *model, _ message.Args) sim.Tristate { return yesIf(len(model.coveredLogs()) == 0) },
+	refusal: says("The process on {any} may be hung, but no process may be killed before the logs have new segments."),
+	mayPass: true,
 }
 
 // neededSequencers returns, in ascending order, the nodes that run the sequencers of coveredLogs.

@@ -36,16 +36,16 @@ func (m *model) trimAwaitsMember(scenario *sim.Scenario, segment health.LogPlace
 	})
 }
 
-const sealObstacle = "{Log names} must not be reconfigured, because " +
+const sealRefusal = "{Log names} must not be reconfigured, because " +
 	"too few members respond to seal the open segment."
 
 // logsCanBeSealed requires that the open segment of each of Args.Logs can be sealed and its tail
 // found. A failed seal stops a log that was working: see [sim.LogOutlook].
-var logsCanBeSealed = quorumPrecondition(sealObstacle, (*model).unsealableSegments, (*model).cannotSeal)
+var logsCanBeSealed = quorumPrecondition(sealRefusal, (*model).unsealableSegments, (*model).cannotSeal)
 
 // writableLogsCanBeSealed is logsCanBeSealed for a change of the log configuration, after which
 // Restate seals all logs by itself. That cannot harm a log that has already stopped.
-var writableLogsCanBeSealed = quorumPrecondition(sealObstacle, (*model).unsealableSegments,
+var writableLogsCanBeSealed = quorumPrecondition(sealRefusal, (*model).unsealableSegments,
 	func(model *model, s *sim.Scenario, segment health.LogPlacement, restored []cluster.NodeID) bool {
 		return model.cannotSeal(s, segment, restored) && s.LogWritable(segment.Log) == sim.Yes
 	})
@@ -107,14 +107,14 @@ func (m *model) unsealableSegments() []health.LogPlacement {
 
 // logsPrecondition returns the precondition that none of Args.Logs is among the logs that failing
 // returns, in ascending order. An empty Args.Logs means all logs.
-func logsPrecondition(obstacle message.Template, failing func(*model) []cluster.LogID) *precondition {
+func logsPrecondition(refusal message.Template, failing func(*model) []cluster.LogID) *precondition {
 	blocked := func(model *model, args message.Args) []cluster.LogID {
 		return lists.Filter(failing(model), func(id cluster.LogID) bool { return selects(args.Logs, id) })
 	}
 	return &precondition{
 		holds: func(model *model, args message.Args) sim.Tristate { return yesIf(len(blocked(model, args)) == 0) },
-		obstacle: func(model *model, args message.Args) message.Message {
-			return message.Logs(blocked(model, args)...).Format(obstacle)
+		refusal: func(model *model, args message.Args) message.Message {
+			return message.Logs(blocked(model, args)...).Format(refusal)
 		},
 		blockedLogs: blocked,
 	}
@@ -127,10 +127,10 @@ type quorumTest func(model *model, scenario *sim.Scenario, segment health.LogPla
 // those of the candidates that belong to Args.Logs. It is established by bringing back their
 // members.
 func quorumPrecondition(
-	obstacle message.Template, candidates func(*model) []health.LogPlacement, lacksQuorum quorumTest,
+	refusal message.Template, candidates func(*model) []health.LogPlacement, lacksQuorum quorumTest,
 ) *precondition {
 	check := quorumCheck{candidates: candidates, lacksQuorum: lacksQuorum}
-	quorum := logsPrecondition(obstacle, check.failingLogs)
+	quorum := logsPrecondition(refusal, check.failingLogs)
 	quorum.establish = check.restoreMembers
 	return quorum
 }
@@ -191,8 +191,8 @@ func incompleteLogs(model *model) []cluster.LogID {
 // Restate 1.8.1: a local segment was sealed at the tail of the new leader's log, although the
 // former leader's was longer.
 var localLogsAreInPlace = &precondition{
-	holds:    func(model *model, _ message.Args) sim.Tristate { return yesIf(!model.status.Has(health.LocalLogsLeft)) },
-	obstacle: says(remedies.LocalLogsObstacle),
+	holds:   func(model *model, _ message.Args) sim.Tristate { return yesIf(!model.status.Has(health.LocalLogsLeft)) },
+	refusal: says(remedies.LocalLogsObstacle),
 }
 
 // forAllLogs returns a copy of p that lets no log go ahead if it fails for one.
@@ -221,7 +221,7 @@ var replicasShowTheirData = logsPrecondition(
 	func(model *model) []cluster.LogID { return model.logsWhere((*durability.Partition).IsHiddenUntilSeal) },
 ).untilNextCapture()
 
-// untilNextCapture returns a copy of p whose obstacle other steps may remove.
+// untilNextCapture returns a copy of p that other steps may make true.
 func (p precondition) untilNextCapture() *precondition {
 	p.mayPass = true
 	return &p
@@ -250,7 +250,7 @@ var takenIDsAreUnreferenced = &precondition{
 	establish: func(model *model, args message.Args) actions.List {
 		return retire.Segments(model.capture().Snapshot, model.segmentsOn(lists.Filter(args.Nodes, model.hasTakenID)))
 	},
-	obstacle: says("{nodes} must not get the log-server role until the logs are trimmed."),
+	refusal: says("{nodes} must not get the log-server role until the logs are trimmed."),
 }
 
 func (m *model) hasTakenID(id cluster.NodeID) bool { return m.nodes().Member(id).WasNeverLogServer() }
@@ -283,7 +283,7 @@ var localSegmentsAreTrimmed = &precondition{
 			actions.MoveLogWrites.UnlessEmpty(message.Logs(local.Filter(noderefs.Open).Logs()...)),
 			logsAreTrimmed.establish(model, message.Logs(local.Logs()...)))
 	},
-	obstacle: says("No worker may be added or drained, because other nodes cannot read the local log segments."),
+	refusal: says("No worker may be added or drained, because other nodes cannot read the local log segments."),
 }
 
 func (m *model) localSegments() noderefs.Segments {
@@ -296,5 +296,5 @@ var logsAreTrimmed = &precondition{
 	establish: func(model *model, args message.Args) actions.List {
 		return actions.List{retire.TrimAction(model.capture().Snapshot, args.Logs...)}
 	},
-	obstacle: says("The logs cannot be trimmed."),
+	refusal: says("The logs cannot be trimmed."),
 }

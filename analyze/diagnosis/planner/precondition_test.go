@@ -33,7 +33,7 @@ func TestIsMarkedEmpty_Decisions(t *testing.T) {
 	}
 }
 
-// The plan says that no repair is known only if no other step can remove the obstacle.
+// The plan says that no repair is known only if no other step can remove the cause.
 func TestUnrepaired_Decisions(t *testing.T) {
 	spent := func(m *model) { m.budget.Reserve(m.status.Evidence(), 1<<30) }
 	for name, row := range map[string]struct {

@@ -23,10 +23,10 @@ func FindProhibitions(status *health.Status, advice actions.List) health.Prohibi
 	for _, goal := range Goals(status) {
 		repairs = append(repairs, goal.Actions...)
 	}
-	var stated, precautions health.Prohibitions
+	var stated, unstated health.Prohibitions
 	for _, action := range slices.Concat(repairs, advice) {
-		if p, forbids := ProhibitionOf(action); forbids && p.IsPrecaution {
-			precautions = append(precautions, p)
+		if p, forbids := ProhibitionOf(action); forbids && p.IsUnstated {
+			unstated = append(unstated, p)
 		} else if forbids {
 			stated = append(stated, p)
 		}
@@ -36,7 +36,7 @@ func FindProhibitions(status *health.Status, advice actions.List) health.Prohibi
 			cmp.Compare(rankOf(&a.Repairs[0]), rankOf(&b.Repairs[0])))
 	})
 	wordProhibitions(stated)
-	all := slices.Concat(status.Prohibitions(), stated, precautions)
+	all := slices.Concat(status.Prohibitions(), stated, unstated)
 	for i := range all {
 		if all[i].Obstacle == health.StoreDefect {
 			all[i].Repairs = remedies.StoreRepairs(status, status.StoreDefects)
@@ -55,7 +55,7 @@ func ProhibitionOf(action actions.Action) (p health.Prohibition, forbids bool) {
 	p = health.Prohibition{
 		Obstacle:           health.RestartForbidden,
 		SparesUnresponsive: !risksRestart && entry.forbidsRestart != ofUnresponsiveToo,
-		IsPrecaution:       !risksRestart && entry.restartProhibition == "",
+		IsUnstated:         !risksRestart && entry.restartProhibition == "",
 		Repairs:            actions.List{action},
 	}
 	if action.Kind == actions.SaveCachedMetadata { // saving a document does not repair it
@@ -98,7 +98,7 @@ var restartIsAllowed = &precondition{
 		}
 		return nil
 	},
-	obstacle: says("The steps that restart nodes are left out, because a restart is not safe until the metadata " +
+	refusal: says("The steps that restart nodes are left out, because a restart is not safe until the metadata " +
 		"is repaired."),
 }
 

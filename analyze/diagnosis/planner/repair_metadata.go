@@ -37,9 +37,9 @@ var segmentsHaveRoom = &precondition{
 	holds: func(model *model, args message.Args) sim.Tristate {
 		return yesIf(!model.status.RejectsNewSegment(args.Logs...))
 	},
-	obstacle: says("No log may be reconfigured until the log metadata has room for new segments."),
-	mayPass:  true,
-	harm:     health.StoreDefect,
+	refusal: says("No log may be reconfigured until the log metadata has room for new segments."),
+	mayPass: true,
+	harm:    health.StoreDefect,
 }
 
 // isMakingRoom reports whether a step has tried to make room for the log metadata. The plan then ends

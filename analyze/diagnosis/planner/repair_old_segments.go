@@ -189,7 +189,7 @@ var clusterServes = &precondition{
 		isServing := model.status.Service == health.ServiceAvailable || model.status.Service == health.Degraded
 		return yesIf(isServing && len(model.repaired) == 0 && len(model.unsteadyLogServers(nil)) == 0)
 	},
-	obstacle: says("If the trim keeps failing, it needs a stand-in for {nodes}: an empty server with the same id. " +
+	refusal: says("If the trim keeps failing, it needs a stand-in for {nodes}: an empty server with the same id. " +
 		"For that, a capture must show that all partitions and log servers work."),
 	mayPass: true,
 }
@@ -205,7 +205,7 @@ var onlyOldSegmentsRemain = &precondition{
 		canMove := definitionOf(actions.MoveLogWrites).firstFailed(model, message.Args{}) == nil
 		return yesIf(len(open) == 0 && !model.mayHoldRecords(args.Nodes...) && canMove)
 	},
-	obstacle: says("If the trim keeps failing, do not start an empty server as {any}: " +
+	refusal: says("If the trim keeps failing, do not start an empty server as {any}: " +
 		"not every log can get a new segment and a snapshot first."),
 }
 

@@ -338,6 +338,6 @@ var repositoryIsShared = &precondition{
 	establish: func(model *model, _ message.Args) actions.List {
 		return actions.List{remedies.ConfigureSnapshotsAction(model.status)}
 	},
-	check:    actions.RepositoryIsShared,
-	obstacle: says("The workers do not share a snapshot repository."),
+	check:   actions.RepositoryIsShared,
+	refusal: says("The workers do not share a snapshot repository."),
 }

@@ -41,8 +41,8 @@ type run struct {
 	done  []doneStep
 	// assignments link the goals of the current stage to their steps.
 	assignments []assignment
-	// obstacles are the actions so far that state why Args.Logs cannot be sealed or trimmed.
-	obstacles actions.List
+	// refusals are the actions so far that state why Args.Logs cannot be sealed or trimmed.
+	refusals actions.List
 	// hasEnded is true after a step that ends the plan. It is the last of done.
 	hasEnded bool
 }
@@ -171,10 +171,10 @@ func (r *run) planQueue() {
 	}
 }
 
-// maxObstacles limits run.obstacles, and thus how often an action is retried with fewer logs.
-const maxObstacles = 6
+// maxRefusals limits run.refusals, and thus how often an action is retried with fewer logs.
+const maxRefusals = 6
 
-// placeOrExplain adds the steps for action, or else queues the statement of its obstacle. If that
+// placeOrExplain adds the steps for action, or else queues the statement of its refusal. If that
 // blocks only some logs, the action is queued again for the others.
 func (r *run) placeOrExplain(action queuedAction) {
 	attempt := r.clone()
@@ -186,16 +186,16 @@ func (r *run) placeOrExplain(action queuedAction) {
 	// The attempt is discarded: steps that only prepare this one would be in vain.
 	r.enqueue(*unrepaired, action.goals, noStep)
 	mayProceedForOtherLogs := definitionOf(action.Kind).isPerLog && len(unrepaired.Args.Logs) > 0
-	if mayProceedForOtherLogs && len(r.obstacles) < maxObstacles {
-		r.obstacles = append(slices.Clip(r.obstacles), *unrepaired)
+	if mayProceedForOtherLogs && len(r.refusals) < maxRefusals {
+		r.refusals = append(slices.Clip(r.refusals), *unrepaired)
 		r.enqueue(action.Action, action.goals, noStep)
 	}
 }
 
-// dropBlockedLogs takes the logs for which an obstacle is known out of the action, and reports
+// dropBlockedLogs takes the logs for which a refusal is known out of the action, and reports
 // whether anything is left to do.
 func (r *run) dropBlockedLogs(action *queuedAction) bool {
-	if len(r.obstacles) == 0 || !definitionOf(action.Kind).isPerLog {
+	if len(r.refusals) == 0 || !definitionOf(action.Kind).isPerLog {
 		return true
 	}
 	capture := r.model.capture()
@@ -203,11 +203,11 @@ func (r *run) dropBlockedLogs(action *queuedAction) bool {
 	if len(logs) == 0 {
 		logs = allLogs(capture)
 	}
-	for _, obstacle := range r.obstacles {
-		rest := lists.Filter(logs, func(id cluster.LogID) bool { return !lists.HasSorted(obstacle.Args.Logs, id) })
+	for _, refusal := range r.refusals {
+		rest := lists.Filter(logs, func(id cluster.LogID) bool { return !lists.HasSorted(refusal.Args.Logs, id) })
 		if len(rest) < len(logs) {
 			logs = rest
-			r.enqueue(obstacle, action.goals, noStep)
+			r.enqueue(refusal, action.goals, noStep)
 		}
 	}
 	action.Args.Logs = logs
@@ -504,7 +504,7 @@ func (r *run) complete(action queuedAction, depth int) {
 		if attempt.place(queued, depth) == nil {
 			*r = *attempt
 		} else {
-			r.enqueue(next, action.goals, last) // planQueue retries it, or states its obstacle
+			r.enqueue(next, action.goals, last) // planQueue retries it, or states its refusal
 		}
 	}
 }

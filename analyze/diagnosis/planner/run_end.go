@@ -304,7 +304,7 @@ func (m *model) describeOutage(reopened []cluster.LogID) message.Message {
 	logs, partitions := m.status.StoppedIn(scenarios)
 	switch {
 	case scenarios.Unanimous((*sim.Scenario).HasMetadataQuorum) == sim.No:
-		return message.New(noQuorumObstacle)
+		return message.New(noQuorumRefusal)
 	case len(logs) > 0:
 		return message.Args{Logs: logs, Count: len(logs)}.Format("No step makes {log names} writable.")
 	case len(partitions) > 0:

@@ -225,14 +225,14 @@ func (m *model) missingMembers() []cluster.NodeID {
 	index := noderefs.Find(m.capture().Snapshot, func(id cluster.NodeID) bool {
 		return m.status.IsUnresponsive(id) || m.nodes().Member(id).IsLost()
 	})
-	members := lists.SortedUnion(remedies.RecordHolders(index), m.absentBlockers())
+	members := lists.SortedUnion(remedies.RecordHolders(index), m.absentNeededMembers())
 	m.missing = append([]cluster.NodeID{}, members...) // nil would mean that nothing is cached
 	return m.missing
 }
 
-// absentBlockers returns the absent members of the open segments, and of the segments that have no
-// write quorum for a trim. The list has no order, and may repeat a node.
-func (m *model) absentBlockers() (ids []cluster.NodeID) {
+// absentNeededMembers returns the absent members of the open segments, and of the segments that
+// have no write quorum for a trim. The list has no order, and may repeat a node.
+func (m *model) absentNeededMembers() (ids []cluster.NodeID) {
 	if !m.isAssessed() {
 		return nil
 	}

@@ -194,8 +194,8 @@ func TestMergeProhibition_Decisions(t *testing.T) {
 		prohibition health.Prohibition
 		want        int
 	}{
-		"stated":     {health.Prohibition{Text: message.New("Do not restart.")}, 1},
-		"precaution": {health.Prohibition{IsPrecaution: true}, 2},
+		"stated":   {health.Prohibition{Text: message.New("Do not restart.")}, 1},
+		"unstated": {health.Prohibition{IsUnstated: true}, 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := evaluatorOf(t, nil)

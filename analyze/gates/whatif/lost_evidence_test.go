@@ -199,9 +199,9 @@ func answersFor(s *evidence.Capture) answers {
 		capture: s, status: health.Assess(s),
 		restart: make(map[cluster.NodeID]health.Answer), removable: make(map[cluster.NodeID]whatif.RemovalVerdict),
 	}
-	objections := health.Objections{IsUnchecked: analyze.WhyUnchecked(s.Snapshot) != nil}
+	context := health.StopContext{IsUnchecked: analyze.WhyUnchecked(s.Snapshot) != nil}
 	for _, node := range a.status.Evidence().NodeStates {
-		a.restart[node.ID] = a.status.Decide(a.status.LossWithout(new(sim.Budget), node.ID), objections).Answer
+		a.restart[node.ID] = a.status.Decide(a.status.LossWithout(new(sim.Budget), node.ID), context).Answer
 		if node.StorageState == cluster.StorageReadWrite || node.IsMetadataMember() {
 			continue // the metadata alone blocks the removal
 		}
