@@ -46,7 +46,7 @@ func (b *Batch) Rebase(d *Difference) (_ *Difference, err error) {
 }
 
 // Add accepts the whole report of d, a result of Rebase. It returns false if the capture does not
-// need a new file. The caller must have obtained consent to d.Objections.
+// need a new file. The caller must have obtained consent to d.ConsentReasons.
 func (b *Batch) Add(d *Difference) bool {
 	b.err = cmp.Or(b.err, d.Current.requireChecked())
 	if !d.needsFile() {

@@ -24,11 +24,11 @@ func reportAfter(t *testing.T, m *testcluster.History, steps ...string) *golden.
 	return golden.FromResult(&checkExport(t, m).Result)
 }
 
-func TestObjections_Decisions(t *testing.T) {
+func TestConsentReasons_Decisions(t *testing.T) {
 	type steps = []string
 	for name, test := range map[string]struct {
 		accepted, then steps
-		want           string // a part of the objections, or empty if there are none
+		want           string // a part of the reasons, or empty if there are none
 	}{
 		"drained":                      {nil, steps{"read-only"}, ""},
 		"removed too early":            {nil, steps{"remove"}, "new errors: nodeset-removed-node"},
@@ -52,26 +52,26 @@ func TestObjections_Decisions(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			m := testcluster.NewHistory()
 			accepted := throughFile(t, reportAfter(t, m, test.accepted...))
-			got := strings.Join(mustCompare(t, accepted, reportAfter(t, m, test.then...)).Objections(), "; ")
+			got := strings.Join(mustCompare(t, accepted, reportAfter(t, m, test.then...)).ConsentReasons(), "; ")
 			if test.want == "" && got != "" {
-				t.Errorf("Objections() = %q, want none", got)
+				t.Errorf("ConsentReasons() = %q, want none", got)
 			}
 			if !strings.Contains(got, test.want) {
-				t.Errorf("Objections() = %q, want %q in them", got, test.want)
+				t.Errorf("ConsentReasons() = %q, want %q in them", got, test.want)
 			}
 		})
 	}
 }
 
-func TestObjections_VanishedLogsNeedConsent(t *testing.T) {
+func TestConsentReasons_VanishedLogsNeedConsent(t *testing.T) {
 	m := testcluster.NewHistory()
 	accepted, files := throughFile(t, reportAfter(t, m)), m.Export()
 	logs, _, _ := strings.Cut(string(files["bifrost_config.json"].Data), `,[1,{"chain"`)
 	files["bifrost_config.json"].Data = []byte(logs + "]}")
 	current := checkCapture(t, load.CaptureRef{Name: "prod", FS: files, Files: slices.Sorted(maps.Keys(files))})
-	got := mustCompare(t, accepted, golden.FromResult(&current.Result)).Objections()
+	got := mustCompare(t, accepted, golden.FromResult(&current.Result)).ConsentReasons()
 	if want := "logs have vanished"; !slices.Contains(got, want) {
-		t.Errorf("Objections() = %q, want %q in them", got, want)
+		t.Errorf("ConsentReasons() = %q, want %q in them", got, want)
 	}
 }
 
@@ -101,7 +101,7 @@ func TestCountNewErrors_ComparesCaptureWithoutFile(t *testing.T) {
 //
 // A suppression, a changed severity or redaction, deleting the file and "go test -update" count as
 // consent, and do not occur here. Neither does a record of members that is full.
-func TestObjections_NoHiddenErrorPassesWithoutConsent(t *testing.T) {
+func TestConsentReasons_NoHiddenErrorPassesWithoutConsent(t *testing.T) {
 	step := rapid.SampledFrom(slices.Concat(testcluster.HarmfulSteps, testcluster.RoutineSteps))
 	property.Check(t, func(r *rapid.T) {
 		m := testcluster.NewHistory()
@@ -116,7 +116,7 @@ func TestObjections_NoHiddenErrorPassesWithoutConsent(t *testing.T) {
 		for range 6 {
 			current := advance()
 			d := mustCompare(r, file, current)
-			if len(d.Objections()) == 0 && !rapid.Bool().Draw(r, "skips") {
+			if len(d.ConsentReasons()) == 0 && !rapid.Bool().Draw(r, "skips") {
 				file = throughFile(r, d.Accept())
 			}
 			check := mustCompare(r, file, current)

@@ -9,7 +9,7 @@
 //
 //   - [FromResult] makes a Golden from the result of a check, and [Decode] from a file.
 //   - [Compare] returns the [Difference] between two of them. It needs no capture.
-//   - A [Batch] accepts whole reports. [Difference.Objections] says when that needs consent.
+//   - A [Batch] accepts whole reports. [Difference.ConsentReasons] says when that needs consent.
 //   - A [Store] is a directory of golden files. It selects the file for a capture, and writes files.
 //     Package lookup relates the paths of captures to the names of their files.
 //

@@ -34,14 +34,14 @@ func writeRandomSeries(t *testing.T, seed uint64) (days []string) {
 
 // An acceptance is what "golden accept" refused, and then printed and wrote with consent.
 type acceptance struct {
-	Objections []string
-	Printed    string
-	Files      map[string]string
+	ConsentReasons []string
+	Printed        string
+	Files          map[string]string
 }
 
 var (
-	objectionLine = regexp.MustCompile(`.*: not accepted, because .*`)
-	upToLastFile  = regexp.MustCompile(`(?s).*wrote \S+\n`)
+	reasonLine   = regexp.MustCompile(`.*: not accepted, because .*`)
+	upToLastFile = regexp.MustCompile(`(?s).*wrote \S+\n`)
 )
 
 // acceptInTurn accepts each of arguments, first without consent. It ignores the summary that
@@ -51,11 +51,11 @@ func acceptInTurn(t *testing.T, arguments ...string) (result acceptance) {
 	for _, argument := range arguments {
 		before := readGoldens(t)
 		out := mustExit(t, "golden accept "+argument, 0, 1)
-		if objections := objectionLine.FindAllString(out, -1); objections != nil {
+		if reasons := reasonLine.FindAllString(out, -1); reasons != nil {
 			if diff := cmp.Diff(before, readGoldens(t)); diff != "" {
 				t.Errorf("a refusal changed the golden files (-before +after):\n%s", diff)
 			}
-			result.Objections = append(result.Objections, objections...)
+			result.ConsentReasons = append(result.ConsentReasons, reasons...)
 			out = mustExit(t, "golden accept --allow-new-errors "+argument, 0)
 		}
 		result.Printed += upToLastFile.FindString(out)
@@ -88,8 +88,8 @@ func TestGoldenAccept_SeriesEqualsOneByOne(t *testing.T) {
 
 			resetStore()
 			if hint := suggestedAccept.FindString(mustExit(t, "golden check captures", 0, 1)); hint != "" {
-				if got := strings.Contains(hint, "--allow-new-errors"); got != (want.Objections != nil) {
-					t.Errorf("golden check prints %q, but the objections are %q", hint, want.Objections)
+				if got := strings.Contains(hint, "--allow-new-errors"); got != (want.ConsentReasons != nil) {
+					t.Errorf("golden check prints %q, but the reasons are %q", hint, want.ConsentReasons)
 				}
 			}
 			if diff := cmp.Diff(want, acceptInTurn(t, "captures")); diff != "" {
