@@ -141,7 +141,7 @@ func (st *Status) waive(
 			exception.Obstacles = append(exception.Obstacles, reason)
 		}
 	}
-	stuck = sortedReplicas(stuck)
+	stuck = sortAndCompactReplicas(stuck)
 	exception.Stalled = lists.Filter(stuck, func(r Replica) bool { return !st.isParked(r) })
 	exception.Price.UnreadySpares = lists.Filter(stuck, func(r Replica) bool {
 		state := st.evidence.PartitionState(r.Partition)
@@ -151,9 +151,9 @@ func (st *Status) waive(
 	return exception
 }
 
-// sortedReplicas sorts replicas in place by partition and node, and returns them without
+// sortAndCompactReplicas sorts replicas in place by partition and node, and returns them without
 // duplicates.
-func sortedReplicas(replicas []Replica) []Replica {
+func sortAndCompactReplicas(replicas []Replica) []Replica {
 	slices.SortFunc(replicas, func(a, b Replica) int {
 		return cmp.Or(cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.Node, b.Node))
 	})

@@ -124,7 +124,8 @@ func (s *simulator) lossWithout(state *clusterState, ids ...cluster.NodeID) sim.
 	return loss
 }
 
-// simulate returns what stops without the nodes ids in the scenarios of state.
+// simulate returns what stops without the nodes ids in the scenarios of state, in which it caches
+// their simulator.
 func (s *simulator) simulate(state *clusterState, ids []cluster.NodeID) sim.Loss {
 	hasCapturedScenarios := len(state.repaired)+len(state.joinedMetadata)+len(state.widenedLogs) == 0 &&
 		lists.All(state.leftMetadata, s.status.IsUp)
@@ -196,9 +197,9 @@ func (s *simulator) harm(state *clusterState, downtime actions.Downtime) (sum in
 	return sum
 }
 
-// simulateDowntime adds to a step that takes running nodes down a warning of what becomes
+// addDowntimeWarning adds to a step that takes running nodes down a warning of what becomes
 // unavailable meanwhile.
-func (m *model) simulateDowntime(step *actions.Step) {
+func (m *model) addDowntimeWarning(step *actions.Step) {
 	if !step.Downtime.IsZero() && m.isAssessed() {
 		state := m.stateAfter(m.progress)
 		step.Interruption = m.interruption(state, step.Downtime)

@@ -130,7 +130,7 @@ func planFrom(start *run) (plan *Plan, main *run) {
 func (p *Plan) recordStage(stage remedies.Stage, branches []*run) (steps []actions.Step) {
 	placed := stepsOfStage(branches)
 	if stage != remedies.Unnumbered && !p.namesKubernetesGuide {
-		p.namesKubernetesGuide = nameKubernetesGuide(placed)
+		p.namesKubernetesGuide = addKubernetesGuide(placed)
 	}
 	for _, step := range placed {
 		p.stepCount++
@@ -144,7 +144,7 @@ func (p *Plan) recordStage(stage remedies.Stage, branches []*run) (steps []actio
 		steps = append(steps, step.Step)
 	}
 	for _, branch := range branches {
-		branch.collectParts(p.parts)
+		branch.addStepsToParts(p.parts)
 		if stage != remedies.Unnumbered {
 			branch.recordAskers()
 		}

@@ -241,9 +241,9 @@ func varyRemoveNodes(entry *definition, model *model, args *message.Args) messag
 	return nil
 }
 
-// nameKubernetesGuide adds a reference to the guide for StatefulSets to the first of steps that
+// addKubernetesGuide adds a reference to the guide for StatefulSets to the first of steps that
 // starts, stops or holds back nodes. It reports whether there is such a step.
-func nameKubernetesGuide(steps []*placedStep) bool {
+func addKubernetesGuide(steps []*placedStep) bool {
 	i := slices.IndexFunc(steps, func(step *placedStep) bool {
 		entry := definitionOf(step.Action)
 		return entry.starts != noServer || entry.takesDown != noDowntime || entry.kind == actions.PreserveCluster

@@ -35,7 +35,7 @@ func FindProhibitions(status *health.Status, advice actions.List) health.Prohibi
 		return cmp.Or(cmp.Compare(len(a.Nodes), len(b.Nodes)),
 			cmp.Compare(rankOf(&a.Repairs[0]), rankOf(&b.Repairs[0])))
 	})
-	wordProhibitions(stated)
+	setProhibitionTexts(stated)
 	all := slices.Concat(status.Prohibitions(), stated, unstated)
 	for i := range all {
 		if all[i].Obstacle == health.StoreDefect {
@@ -70,8 +70,8 @@ func ProhibitionOf(action actions.Action) (p health.Prohibition, forbids bool) {
 	return p, risksRestart || entry.forbidsRestart != 0
 }
 
-// wordProhibitions sets the Text of each of list. Those that name nodes share one sentence.
-func wordProhibitions(list health.Prohibitions) {
+// setProhibitionTexts sets the Text of each of list. Those that name nodes share one sentence.
+func setProhibitionTexts(list health.Prohibitions) {
 	var named []cluster.NodeID
 	for i := range list {
 		named = append(named, list[i].Nodes...)

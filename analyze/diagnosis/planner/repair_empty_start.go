@@ -113,19 +113,19 @@ func (m *model) moveLogsOff(ids []cluster.NodeID) actions.List {
 	return slices.Concat(actions.MarkDataLoss.UnlessEmpty(message.Nodes(selectable...)), move)
 }
 
-// checkNodesets is the variant that has the operator confirm emptyStartIsSafe, unless an earlier
-// step has done so.
-func checkNodesets(entry *definition, model *model, args *message.Args) message.Message {
+// varyCheckNodesets is the variant that has the operator confirm emptyStartIsSafe, unless an
+// earlier step has done so.
+func varyCheckNodesets(entry *definition, model *model, args *message.Args) message.Message {
 	if !lists.IsSubset(args.Nodes, model.mayStartEmpty) {
 		entry.addOwnCheck(checkNoNodesetHas("the empty disk"))
 	}
 	return nil
 }
 
-// varyCheckFullCapture is warnOfNodesLeftDown, and forbids the empty starts that the step leaves to
+// varyCheckFullCapture is addLeftDownWarning, and forbids the empty starts that the step leaves to
 // the next report.
 func varyCheckFullCapture(entry *definition, model *model, _ *message.Args) message.Message {
-	warnOfNodesLeftDown(entry, model)
+	addLeftDownWarning(entry, model)
 	members := model.membersOfOpenSegments(model.lostDisks)
 	if len(members) == 0 {
 		return nil
@@ -330,10 +330,10 @@ func (m *model) describeRejoinChecks() (list actions.Instructions) {
 	return list
 }
 
-// explainEarlyReturn adds the reason for the order to the step that lets nodes return before the
+// addEarlyReturnReason adds the reason for the order to the step that lets nodes return before the
 // trim. Under a supervisor that step is their start, so it is the last chance to save them a
 // restart.
-func explainEarlyReturn(entry *definition, model *model) {
+func addEarlyReturnReason(entry *definition, model *model) {
 	entry.reason = "The workers must restart before the trim, and without {nodes} that would cause an outage."
 	if len(model.workersAmong(model.returningFirst)) > 0 {
 		entry.addOwnCheck(checkTemplate{
@@ -349,7 +349,8 @@ func explainEarlyReturn(entry *definition, model *model) {
 // second cluster in half of its starts, even with its peers listed. Without the address of a
 // running metadata server, it waited forever.
 
-// joiningInPods has no command for the guide, because a plan prints that once: see nameKubernetesGuide.
+// joiningInPods has no command for the guide, because a plan prints that once: see
+// addKubernetesGuide.
 const joiningInPods = "For pods, follow the guide to Kubernetes, and do not roll the running ones."
 
 // joinInstruction returns the settings that let the registered nodes ids join the cluster without
@@ -384,8 +385,8 @@ func (m *model) joinInstruction(ids []cluster.NodeID) message.Message {
 	return nil
 }
 
-// prepareToJoin adds the joinInstruction for ids to the checks before step, if there is one.
-func (m *model) prepareToJoin(step *actions.Step, ids []cluster.NodeID) {
+// addJoinInstruction adds the joinInstruction for ids to the checks before step, if there is one.
+func (m *model) addJoinInstruction(step *actions.Step, ids []cluster.NodeID) {
 	if text := m.joinInstruction(ids); text != nil {
 		step.Preconditions = append(step.Preconditions, actions.Instruction{Text: text, Outcome: message.New(joiningInPods)})
 	}
@@ -397,14 +398,14 @@ func (d *definition) addJoinChecks(model *model, step *actions.Step, action *act
 	var emptied []cluster.NodeID
 	switch {
 	case d.starts == newServers, action.AddsNodes:
-		model.prepareToJoin(step, nil)
+		model.addJoinInstruction(step, nil)
 	case d.starts == withoutData:
 		emptied = lists.Without(action.Args.Nodes, model.mayStartEmpty)
 	case d.kind == actions.StartNodes:
 		emptied = model.mayUseEmptyDirectory(lists.SortedUnion(action.Args.Nodes, action.Args.OtherNodes))
 	}
 	if len(emptied) > 0 {
-		model.prepareToJoin(step, emptied)
+		model.addJoinInstruction(step, emptied)
 	}
 }
 

@@ -58,10 +58,10 @@ func adviseIfNoRoom(_ *definition, model *model, _ *message.Args) message.Messag
 // for the metadata store.
 var unjoinedNodeActions = []actions.Kind{actions.AwaitStartup, actions.FixNodeReachability, actions.RestoreNetwork}
 
-// suspectMetadataAddresses adds a notice to step, if its nodes may only be waiting for the metadata
+// addMetadataAddressNotice adds a notice to step, if its nodes may only be waiting for the metadata
 // store. Measured with Restate 1.7.12 and 1.8.1: such a node ignored its corrected file, and joined
 // within 8 s of a restart.
-func (m *model) suspectMetadataAddresses(step *actions.Step) {
+func (m *model) addMetadataAddressNotice(step *actions.Step) {
 	if !m.isAssessed() || !slices.Contains(unjoinedNodeActions, step.Action) {
 		return
 	}

@@ -31,7 +31,7 @@ func varyTrim(entry *definition, model *model, args *message.Args) message.Messa
 	if len(args.Logs) > 0 && len(args.Logs) < model.capture().Logs.Len() {
 		entry.do = "Create snapshots and trim {log names}, while clients send requests."
 	}
-	warnOfNodesLeftDown(entry, model)
+	addLeftDownWarning(entry, model)
 	if slices.ContainsFunc(model.status.NodesWith(health.UnderReplicated), model.status.IsAbsent) {
 		entry.reason = "Only a trim deletes the segments that name an absent node."
 	} else if len(model.mayStartEmpty) > 0 || model.status.Has(health.UnderReplicated) {
@@ -44,16 +44,16 @@ func varyTrim(entry *definition, model *model, args *message.Args) message.Messa
 	if !model.hasDone(actions.ConfigureSnapshots, actions.TrimLogs) {
 		entry.followUp = entry.followUp.Append(message.New(seeSnapshotGuide))
 	}
-	return selectTrimmingNode(entry, model, args)
+	return varyTrimmingNode(entry, model, args)
 }
 
-// selectTrimmingNode makes every run of the command of entry go through the same admin node. It
+// varyTrimmingNode makes every run of the command of entry go through the same admin node. It
 // returns a sentence if the operator has to fill in the address, and otherwise nil.
 //
 // A node trims a segment only up to the tail that it has in memory, and its first attempt starts
 // the search for that tail. Measured with Restate 1.7.12 and 1.8.1: one trim sufficed on 1 of 8
 // clusters, and two trims through one node on 7 of 7.
-func selectTrimmingNode(entry *definition, model *model, args *message.Args) message.Message {
+func varyTrimmingNode(entry *definition, model *model, args *message.Args) message.Message {
 	admins := model.nodes().Registered(func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleAdmin) })
 	if len(admins) == 1 || !model.capture().Release().MayHave(cluster.SingleAddressOption) {
 		return nil

@@ -22,9 +22,9 @@ const awaitUngatedPermission = "Go on only if it says YES, or makes an exception
 
 const whatIfCommand = "restate-lint whatif --without {} " + newCapture
 
-// explainRestarts says how to carry out a step that restarts nodes one at a time. The step must
-// already have its warning of downtime.
-func (m *model) explainRestarts(step *actions.Step) {
+// addRestartInstructions says how to carry out a step that restarts nodes one at a time. The step
+// must already have its warning of downtime.
+func (m *model) addRestartInstructions(step *actions.Step) {
 	var nodes []cluster.NodeID
 	if m.isAssessed() {
 		nodes = m.nodesTakenDown(m.stateAfter(m.progress), step.Downtime)

@@ -434,7 +434,7 @@ func (r *run) apply(action queuedAction, prerequisites []int) {
 	before.endedRules = r.rulesEndedBy(action)
 	step := entry.instantiate(&before, &action.Action)
 	step.Branch, step.When = r.branch, r.when
-	nameServers(&step, before.capture().Snapshot)
+	addServerNames(&step, before.capture().Snapshot)
 	r.model = before.after(&action.Action)
 	r.hasEnded = entry.endsPlan
 	r.model.checked = slices.Concat(before.checked, step.Checks)
@@ -509,9 +509,9 @@ func (r *run) complete(action queuedAction, depth int) {
 	}
 }
 
-// collectParts adds to parts, by goal, the steps assigned to the goals of the current stage,
+// addStepsToParts adds to parts, by goal, the steps assigned to the goals of the current stage,
 // with those that they depend on and those that complete them.
-func (r *run) collectParts(parts [][]*placedStep) {
+func (r *run) addStepsToParts(parts [][]*placedStep) {
 	for _, assigned := range r.assignments {
 		related := r.relatedSteps(assigned.step)
 		for _, goal := range assigned.goals {

@@ -324,9 +324,9 @@ func (r *run) end(goals []int) {
 	r.assignments = append(r.assignments, assignment{step: len(r.done) - 1, goals: goals})
 }
 
-// announceRemainingSteps words the last step of a plan that ends early. A node that is starting has
+// varyEarlyEnd words the last step of a plan that ends early. A node that is starting has
 // no other step that says what to do if it never returns.
-func announceRemainingSteps(entry *definition, model *model) {
+func varyEarlyEnd(entry *definition, model *model) {
 	entry.do = "The repair is not finished. Check a new capture, and follow its report: it has the remaining steps."
 	if starting := model.status.NodesWith(health.NodesStarting); len(starting) > 0 && model.endsAfterStarts() {
 		entry.followUp = message.Nodes(starting...).Format(
@@ -343,6 +343,6 @@ func (r *run) isConcluded() bool {
 	last := r.done[len(r.done)-1].placed
 	entry := definitionOf(last.Action)
 	isFinal := entry.recaptures || entry.endsPlan || last.Action == actions.NoKnownRepair
-	isInBranch := last.Branch == r.branch || r.hasEnded // see shareRecheck
+	isInBranch := last.Branch == r.branch || r.hasEnded // see moveRecheckOutOfFork
 	return isFinal && isInBranch
 }

@@ -63,13 +63,13 @@ func (r *run) planFork() (kept *run) {
 	kept = r.clone()
 	kept.planDiskKept(usingDisks, rest, goals)
 	r.planDiskLost(diskOwners(usingDisks), rest, goals)
-	shareRecheck(kept, r)
+	moveRecheckOutOfFork(kept, r)
 	return kept
 }
 
-// shareRecheck takes the last step of the branch kept out of the fork, if the branch lost ends with
-// the same request for a new capture, or with one that does not say how to take it.
-func shareRecheck(kept, lost *run) {
+// moveRecheckOutOfFork takes the last step of the branch kept out of the fork, if the branch lost
+// ends with the same request for a new capture, or with one that does not say how to take it.
+func moveRecheckOutOfFork(kept, lost *run) {
 	recheck, other := kept.done[len(kept.done)-1], &lost.done[len(lost.done)-1]
 	isCheck := recheck.action.Kind == actions.CheckAgain
 	addsNothing := isCheck && other.action.Kind == actions.CheckAgain && other.placed.Warning == nil

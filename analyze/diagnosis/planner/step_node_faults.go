@@ -145,9 +145,9 @@ func isOtherRelease(registered cluster.Release, exit *serverlog.Message) bool {
 	return exit != nil && !registered.IsZero() && !exit.Process.Release.IsZero() && registered != exit.Process.Release
 }
 
-// mentionDownload is the variant that names the harmless cause, if a replica on Args.Nodes or of
+// varyDownloadHint is the variant that names the harmless cause, if a replica on Args.Nodes or of
 // Args.Partitions may be downloading a snapshot.
-func mentionDownload(_ *definition, model *model, args *message.Args) message.Message {
+func varyDownloadHint(_ *definition, model *model, args *message.Args) message.Message {
 	if !model.isAssessed() || model.capture().Live == nil {
 		return nil
 	}
@@ -176,7 +176,7 @@ func varyUnreadyReplicas(entry *definition, model *model, args *message.Args) me
 	nodes := lists.Map(overdue, func(p evidence.ProcessorStatus) cluster.NodeID { return p.Node.ID })
 	if len(overdue) == 0 || !lists.IsSubset(args.Nodes, lists.SortedUnion(nodes)) ||
 		!lists.All(overdue, awaitsNewChain) {
-		return mentionDownload(entry, model, args)
+		return varyDownloadHint(entry, model, args)
 	}
 	entry.do = "Wait 15 seconds. The replicas on {nodes} wait in segments that have just left the log metadata, " +
 		"and then load a snapshot instead. If they do not, check a new capture."

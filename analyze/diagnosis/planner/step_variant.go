@@ -20,7 +20,8 @@ import (
 
 // A variant adapts a catalog entry to the model and to the arguments of one step. entry and args
 // are copies, so it may replace their templates, and set the Text that fills {}. It returns
-// sentences that follow the instruction, or nil.
+// sentences that follow the instruction, or nil. The name of a function that edits entry or args
+// begins with "vary" or "add".
 type variant func(entry *definition, model *model, args *message.Args) message.Message
 
 // instructionWithoutNodes returns the variant that replaces the instruction if Args.Nodes is empty.
@@ -86,7 +87,7 @@ func varyStart(entry *definition, model *model, args *message.Args) message.Mess
 	unneeded := lists.Filter(remedies.UnneededNodes(model.status), func(id cluster.NodeID) bool {
 		return lists.HasSorted(all, id)
 	})
-	addition := allowEmptyStarts(entry, model, all)
+	addition := varyEmptyDiskWarning(entry, model, all)
 	if len(unneeded) == 0 {
 		return addition
 	}
@@ -103,10 +104,10 @@ func (m *model) mayStoreLogs(id cluster.NodeID) bool {
 		len(m.localSegments()) > 0
 }
 
-// allowEmptyStarts exempts the log servers without records from the warning of entry against empty
-// disks. all are the nodes that the step starts. It returns the sentence that names the exempt
-// nodes, or nil if there are none.
-func allowEmptyStarts(entry *definition, model *model, all []cluster.NodeID) message.Message {
+// varyEmptyDiskWarning exempts the log servers without records from the warning of entry against
+// empty disks. all are the nodes that the step starts. It returns the sentence that names the
+// exempt nodes, or nil if there are none.
+func varyEmptyDiskWarning(entry *definition, model *model, all []cluster.NodeID) message.Message {
 	mayBeEmpty := model.mayUseEmptyDirectory(all)
 	if len(mayBeEmpty) == 0 {
 		return nil
@@ -244,9 +245,9 @@ func varyMetadataRole(entry *definition, model *model, _ *message.Args) message.
 		"even if it is still starting. More partitions may stop until the quorum is back.")
 }
 
-// warnOfNodesLeftDown warns against a removal if the plan goes on without a node that is down, unless
-// a safeguard already forbids it.
-func warnOfNodesLeftDown(entry *definition, model *model) {
+// addLeftDownWarning warns against a removal if the plan goes on without a node that is down,
+// unless a safeguard already forbids it.
+func addLeftDownWarning(entry *definition, model *model) {
 	if slices.ContainsFunc(model.status.Unresponsive, model.isDown) && len(model.disksAtStake().owners) == 0 {
 		entry.warning = "Until the logs are trimmed, do not remove any log server."
 	}
@@ -281,7 +282,7 @@ func varyDrainWorker(entry *definition, model *model, args *message.Args) messag
 // varyCheckAgain says what to do if the steps have not ended an outage.
 func varyCheckAgain(entry *definition, model *model, args *message.Args) message.Message {
 	if model.earlyEnd.isReached {
-		announceRemainingSteps(entry, model)
+		varyEarlyEnd(entry, model)
 	}
 	if !model.hasOutage() || model.isMakingRoom() {
 		return adviseIfNoRoom(entry, model, args)
@@ -400,9 +401,9 @@ func varyEmptyDisk(entry *definition, model *model, args *message.Args) message.
 	case !model.mayLackRecords():
 		entry.warning = "Do this only after the logs are trimmed. Before that, it can stall a replica."
 	}
-	checkNodesets(entry, model, args)
+	varyCheckNodesets(entry, model, args)
 	if lists.Overlap(args.Nodes, model.returningFirst) {
-		explainEarlyReturn(entry, model)
+		addEarlyReturnReason(entry, model)
 	} else if model.mayReturnWithoutDestination(args.Nodes) {
 		entry.addOwnCheck(checkTemplate{
 			text: "Check that the configuration of {nodes} has the snapshot destination of the other workers.",
@@ -411,17 +412,17 @@ func varyEmptyDisk(entry *definition, model *model, args *message.Args) message.
 	return nil
 }
 
-// varyRetainedVolume is checkNodesets, and quotes the errors with which the nodes exit.
+// varyRetainedVolume is varyCheckNodesets, and quotes the errors with which the nodes exit.
 func varyRetainedVolume(entry *definition, model *model, args *message.Args) message.Message {
-	checkNodesets(entry, model, args)
+	varyCheckNodesets(entry, model, args)
 	return quoteExitErrors(entry, model, args)
 }
 
-// varyLogServerRole is checkNodesets for nodes that have taken the ids of former log servers. The
-// role starts an empty log server under such an id.
+// varyLogServerRole is varyCheckNodesets for nodes that have taken the ids of former log servers.
+// The role starts an empty log server under such an id.
 func varyLogServerRole(entry *definition, model *model, args *message.Args) message.Message {
 	if slices.ContainsFunc(args.Nodes, model.hasTakenID) {
-		return checkNodesets(entry, model, args)
+		return varyCheckNodesets(entry, model, args)
 	}
 	return nil
 }
@@ -520,10 +521,10 @@ func varyNoKnownRepair(_ *definition, model *model, _ *message.Args) message.Mes
 		"Keep all disks and snapshots, and send this capture to Restate's developers.")
 }
 
-// nameServers adds the names of the servers in snapshot to the parts of a step on which the
+// addServerNames adds the names of the servers in snapshot to the parts of a step on which the
 // operator acts. Commands keep their ids, and so do the checks and verifications that refer to the
 // output of commands.
-func nameServers(step *actions.Step, snapshot *snapshots.Snapshot) {
+func addServerNames(step *actions.Step, snapshot *snapshots.Snapshot) {
 	step.When = message.NewNamer(snapshot).Apply(step.When)
 	namer := message.NewNamer(snapshot)
 	step.Do = namer.Apply(step.Do)
