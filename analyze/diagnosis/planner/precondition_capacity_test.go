@@ -89,19 +89,29 @@ func TestPartitionsCanBeRebuilt_Decisions(t *testing.T) {
 	})
 }
 
+// N1 leads the partition and N2 follows, so N2 has the spare that a drain of N1 needs.
 func TestSparesAreReady_Decisions(t *testing.T) {
-	catchingUp := given.Follower(func(p *evidence.ProcessorStatus) { p.ReplayStatus = cluster.ReplayCatchingUp })
-	checkPrecondition(t, sparesAreReady, message.Nodes(2), actions.AwaitActiveReplicas, []preconditionRow{
-		{"own replica is catching up", catchingUp, nil, sim.Yes},
-	})
-	checkPrecondition(t, sparesAreReady, message.Nodes(1), actions.AwaitActiveReplicas, []preconditionRow{
+	const leaderLSN = 900
+	var (
+		spareCatchesUp = given.Follower(func(p *evidence.ProcessorStatus) { p.ReplayStatus = cluster.ReplayCatchingUp })
+		// In two samples of the applied LSNs, the spare advances only from 1 to 2.
+		spareIsBehind = given.Samples([]int{leaderLSN, 1}, []int{leaderLSN, 2})
+		dataIsAtRisk  = given.All(given.SealedOn(1, 2, 5), given.Removed(5))
+		afterWait     = afterStep(actions.AwaitActiveReplicas)
+	)
+	drainLeader, drainSpare := message.Nodes(1), message.Nodes(2)
+
+	checkPrecondition(t, sparesAreReady, drainLeader, actions.AwaitActiveReplicas, []preconditionRow{
 		{"healthy", nil, nil, sim.Yes},
-		{"spare waits for a repair", given.FollowerAheadOfLog, nil, sim.Yes},
-		{"spare is active, but behind", given.Samples([]int{900, 1}, []int{900, 2}), nil, sim.No},
-		{"spare is behind, data at risk",
-			given.All(given.Samples([]int{900, 1}, []int{900, 2}), given.SealedOn(1, 2, 5), given.Removed(5)), nil, sim.No},
-		{"spare is catching up", catchingUp, nil, sim.No},
-		{"spare is catching up, awaited", catchingUp, afterStep(actions.AwaitActiveReplicas), sim.Yes},
+		{"spare waits for a repair", given.FollowerAheadOfLog, nil, sim.Yes}, // waiting would not help
+		{"spare is active, but behind", spareIsBehind, nil, sim.No},
+		{"spare is behind, data at risk", given.All(spareIsBehind, dataIsAtRisk), nil, sim.No},
+		{"spare is catching up", spareCatchesUp, nil, sim.No},
+		{"spare is catching up, awaited", spareCatchesUp, afterWait, sim.Yes},
+	})
+	// A replica that is itself drained need not catch up first.
+	checkPrecondition(t, sparesAreReady, drainSpare, actions.AwaitActiveReplicas, []preconditionRow{
+		{"own replica is catching up", spareCatchesUp, nil, sim.Yes},
 	})
 }
 

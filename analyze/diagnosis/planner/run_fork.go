@@ -59,7 +59,8 @@ func (r *run) isDeadEnd(ids []cluster.NodeID) bool {
 func (r *run) planFork() (kept *run) {
 	r.planBeforeFork()
 	goals := r.queuedGoals()
-	usingDisks, rest := r.splitQueueAtFork()
+	starts, rest := r.splitQueueAtFork()
+	usingDisks := r.model.withOtherDisks(starts)
 	kept = r.clone()
 	kept.planDiskKept(usingDisks, rest, goals)
 	r.planDiskLost(diskOwners(usingDisks), rest, goals)
@@ -111,25 +112,30 @@ func stepsOfStage(branches []*run) []*placedStep {
 	return slices.Insert(steps, fork, kept...)
 }
 
-// splitQueueAtFork returns the actions that bring back every disk in question, whether or not they
-// are queued, and the rest of the queue.
-func (r *run) splitQueueAtFork() (usingDisks actions.List, rest []queuedAction) {
-	for _, action := range r.queue {
-		completesStart := action.Kind == actions.AddMetadataAddresses
-		if bringsBackDisk(action.Action) || completesStart {
-			usingDisks = append(usingDisks, action.Action)
+// splitQueueAtFork returns the queued actions that start nodes on their old disks, and the rest of
+// the queue, which it leaves unchanged.
+func (r *run) splitQueueAtFork() (starts actions.List, rest []queuedAction) {
+	for _, queued := range r.queue {
+		completesStart := queued.Kind == actions.AddMetadataAddresses
+		if bringsBackDisk(queued.Action) || completesStart {
+			starts = append(starts, queued.Action)
 		} else {
-			rest = append(rest, action)
+			rest = append(rest, queued)
 		}
 	}
-	unstarted := lists.Without(r.model.deadLogServers(), diskOwners(usingDisks))
-	usingDisks = slices.Concat(usingDisks, remedies.StartActions(r.model.status, unstarted...),
-		r.model.oldDiskActions())
-	return usingDisks, rest
+	return starts, rest
+}
+
+// withOtherDisks returns starts, followed by the actions for the other disks that may have records:
+// those of the dead log servers that starts omits, and those of oldDiskActions. A plan forks only
+// once, so it has to ask about every disk, even if no goal does.
+func (m *model) withOtherDisks(starts actions.List) actions.List {
+	unstarted := lists.Without(m.deadLogServers(), diskOwners(starts))
+	return slices.Concat(starts, remedies.StartActions(m.status, unstarted...), m.oldDiskActions())
 }
 
 // planDiskKept adds the branch that brings back the old disks, and leaves the other repairs to the
-// next report. usingDisks and rest are the results of splitQueueAtFork.
+// next report. usingDisks are the actions that do so, and rest are the other queued ones.
 func (r *run) planDiskKept(usingDisks actions.List, rest []queuedAction, goals []int) {
 	r.enterBranch(actions.DiskKept, diskOwners(usingDisks))
 	r.queue = lists.Filter(rest, func(action queuedAction) bool { return action.Kind == actions.RecheckRemovable })
