@@ -187,7 +187,8 @@ func TestExceptionFor_PriceNamesOnlyOwnPartitions(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			status := newRepairRestart(t, follower).status
 			for id, want := range map[cluster.NodeID]int{1: 1, 2: 0, 3: 0} {
-				exception := status.ExceptionFor(id, sim.Loss{}, StopContext{}, func(cluster.NodeID) bool { return false })
+				mayStayDown := func(cluster.NodeID) bool { return false }
+				exception := status.ExceptionFor(id, sim.Loss{}, StopContext{}, mayStayDown)
 				if got := len(exception.Price.UnreadySpares); got != want {
 					t.Errorf("the price of %v has %d replicas, want %d", id, got, want)
 				}

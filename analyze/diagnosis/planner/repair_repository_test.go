@@ -218,7 +218,7 @@ func TestMayReturnWithoutDestination_Decisions(t *testing.T) {
 }
 
 // N1 leads the only partition, and N2 follows it.
-func TestExplainRestarts_Decisions(t *testing.T) {
+func TestAddRestartInstructions_Decisions(t *testing.T) {
 	behind := given.Samples([]int{900, 800}, []int{950, 850})
 	atRisk := given.All(given.Removed(5), given.SealedOn(1, 2, 5))
 	round := actions.ConfigureSnapshots.For(message.Args{})
@@ -289,7 +289,7 @@ func TestVaryDrainWorker_Decisions(t *testing.T) {
 	}
 }
 
-func TestSelectTrimmingNode_Decisions(t *testing.T) {
+func TestVaryTrimmingNode_Decisions(t *testing.T) {
 	for _, row := range []struct {
 		name string
 		fact given.Fact

@@ -96,7 +96,7 @@ func TestRules_AreAllListed(t *testing.T) {
 // A rule says what should be done. The planner decides in which order, and whether it is safe.
 func TestRules_DoNotImportThePlanner(t *testing.T) {
 	const planner = "analyze/diagnosis/planner"
-	readModuleFile(t, planner+"/planner.go") // fails if the planner has moved
+	readModuleFile(t, planner+"/plan.go") // fails if the planner has moved
 	forEachSourceFile(t, func(name string, source []byte) {
 		if strings.HasPrefix(name, "rules/") && slices.Contains(importedDirs(t, name, source), planner) {
 			t.Errorf("%s imports %s, want it to take its actions from package remedies", name, planner)
