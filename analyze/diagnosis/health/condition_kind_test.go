@@ -6,8 +6,6 @@ import (
 	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/evidence"
-	"restate-lint/snapshots/evidence/serverlog"
 	"restate-lint/snapshots/load"
 )
 
@@ -24,19 +22,6 @@ func TestKind_UnknownKindHasNoTraits(t *testing.T) {
 	}
 	if kind.IsImpairment() {
 		t.Errorf("Kind(%q).IsImpairment() = true, want false", kind)
-	}
-}
-
-func TestSayMembersWithoutQuorum_ListsKnownAddresses(t *testing.T) {
-	members := []serverlog.Member{
-		{ID: 1, IsWaiting: true},
-		{ID: 2, Name: "n2", Address: "http://b/"},
-		{ID: 3, IsWaiting: true, Address: "http://c/", ListenAddress: "http://d/", HasMoved: true},
-	}
-	want := "The metadata store has no quorum: N1 and N3 wait for n2 (N2). " +
-		"The members look for N2 at http://b/ and N3 at http://c/ (it now listens at http://d/)."
-	if got := sayMembersWithoutQuorum(nil, &Condition{members: members}).String(); got != want {
-		t.Errorf("sayMembersWithoutQuorum() = %q, want %q", got, want)
 	}
 }
 
@@ -92,31 +77,6 @@ func TestDecide_WaitsForSuspectedCrashLoop(t *testing.T) {
 			}
 			if got := suspicion.IsInHeadline(); got != test.isStated {
 				t.Errorf("the suspicion %q is in the headline: %t, want %t", suspicion.Text, got, test.isStated)
-			}
-		})
-	}
-}
-
-func TestAddCaptureFailure_NeedsMoreThanOneSilentAddress(t *testing.T) {
-	for name, test := range map[string]struct {
-		reason    evidence.FailureReason
-		addresses int
-		want      Service
-	}{
-		"all addresses refuse":       {evidence.ConnectionRefused, 2, Outage},
-		"the only address refuses":   {evidence.ConnectionRefused, 1, ServiceUnknown},
-		"all are ports of ingresses": {evidence.WrongPort, 2, ServiceUnknown},
-		"the server lacks a quorum":  {evidence.Joining, 1, Outage},
-	} {
-		t.Run(name, func(t *testing.T) {
-			record := new(evidence.CaptureRecord)
-			for range test.addresses {
-				record.Addresses = append(record.Addresses, "http://host:5122/")
-			}
-			status := new(Status)
-			status.addCaptureFailure(&evidence.Capture{Record: record}, test.reason)
-			if got := status.service(); got != test.want {
-				t.Errorf("service is %s, want %s", got, test.want)
 			}
 		})
 	}

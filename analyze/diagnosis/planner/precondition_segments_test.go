@@ -116,3 +116,13 @@ func TestTakenIDsAreUnreferenced_Decisions(t *testing.T) {
 		{"id taken, trimmed, but still in the open segment", idTaken(3), afterTrim, sim.No},
 	})
 }
+
+// A drained node is otherwise on its way out, and is not started again.
+func TestCannotSeal_StartsDrainedMembers(t *testing.T) {
+	drained := given.All(given.Storage("read-only", 4, 5), given.Worker("draining", 4, 5), given.Metadata("standby", 4, 5))
+	status := modelOf(t, given.All(given.Nodesets([]int{1, 2, 4, 5}), drained, given.Down(4, 5)), nil).status
+	first := Steps(status)[0]
+	if first.Action != actions.StartNodes {
+		t.Errorf("step 1 is %s, want %s", first.Action, actions.StartNodes)
+	}
+}

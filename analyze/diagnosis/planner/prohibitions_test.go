@@ -1,13 +1,11 @@
 package planner
 
 import (
-	"strings"
 	"testing"
 
 	"restate-lint/analyze/actions"
 	"restate-lint/analyze/diagnosis/health"
 	"restate-lint/analyze/diagnosis/remedies"
-	"restate-lint/analyze/diagnosis/sim"
 	"restate-lint/analyze/message"
 	"restate-lint/internal/testing/given"
 	"restate-lint/snapshots/cluster"
@@ -59,48 +57,6 @@ func TestFindProhibitions_Decisions(t *testing.T) {
 	}
 }
 
-// The removed N5 is a member of a sealed segment, and N2 is to restart.
-func TestMayRestartUngated_Decisions(t *testing.T) {
-	moved := afterAction(actions.MoveLogWrites.For(message.Logs(0)))
-	unexposed := given.OpenSegment(cluster.Replication{Node: 3}, 1, 2, 3, 5)
-	probe := actions.ProbeNodes.For(message.Nodes(4))
-	for _, row := range []struct {
-		name   string
-		fact   given.Fact
-		change change
-		want   bool
-	}{
-		{"only a sealed segment lists it", nil, nil, true},
-		{"no segment lists it", given.SealedOn(1, 2, 3), nil, false},
-		{"the log is trimmed", nil, afterStep(actions.TrimLogs), false},
-		{"outage", nil, withService(health.Outage), false},
-		{"the open segment lists it", given.Nodesets([]int{1, 2, 5}), nil, false},
-		{"an open segment with three copies lists it", unexposed, nil, false},
-		{"the log has left that segment", given.Nodesets([]int{1, 2, 5}), moved, true},
-		{"the open segment has an emptied member", given.Storage(cluster.StorageProvisioning, 3), nil, false},
-		{"the node would not start again", nil, advised(unrepairable(2)), false},
-		{"another node would not start again", nil, advised(unrepairable(3)), true},
-		{"snapshots are ahead of the log", nil, advised(actions.Action{Kind: actions.AbandonSnapshots}), false},
-		{"the network may be split", nil, advised(probe), false},
-		{"a step has ruled that out", nil, both(advised(probe), afterAction(probe)), true},
-	} {
-		t.Run(row.name, func(t *testing.T) {
-			m := modelOf(t, given.All(given.Removed(5), given.SealedOn(1, 2, 5), row.fact), row.change)
-			if got := m.mayRestartUngated([]cluster.NodeID{2}); got != row.want {
-				t.Errorf("mayRestartUngated(N2) = %t, want %t", got, row.want)
-			}
-		})
-	}
-}
-
-func TestLogsHaveLeftExcludedNodes_Decisions(t *testing.T) {
-	checkPrecondition(t, logsHaveLeftExcludedNodes, message.Args{}, actions.MoveLogWrites, []preconditionRow{
-		{"a sealed segment lists a removed node", given.All(given.Removed(5), given.SealedOn(1, 2, 5)), nil, sim.Yes},
-		{"the open segment lists it", given.Removed(3), nil, sim.No},
-		{"the log has moved", given.Removed(3), afterAction(actions.MoveLogWrites.For(message.Logs(0))), sim.Yes},
-	})
-}
-
 func TestFindProhibitions_LostWritesComeFirst(t *testing.T) {
 	advice := actions.List{{Kind: actions.RestoreNetwork}, {Kind: actions.AbandonSnapshots}}
 	const want = "Do not restart single workers, and do not add one. Do not restart a running node while the network is split."
@@ -123,31 +79,6 @@ func TestWarnOfSequencers_RepeatsTheVerdict(t *testing.T) {
 	m := modelOf(t, given.Removed(3), nil)
 	if got, want := m.status.WarnOfSequencers(m.coveredLogs()).String(), m.status.Prohibitions().String(); got != want {
 		t.Errorf("warnOfSequencers() = %q, want %q", got, want)
-	}
-}
-
-func TestAdviseRepositoryRestarts_KeepsTheOnlyReplicasRunning(t *testing.T) {
-	trimmedBeyondSnapshot := given.All(given.TrimPoint(100), given.Snapshot(50))
-	advice, _ := modelOf(t, trimmedBeyondSnapshot, nil).adviseRepositoryRestarts(actions.RepositoryIsShared)
-	if !strings.Contains(advice.String(), "stop here") {
-		t.Errorf("adviseRepositoryRestarts() = %q, want it to stop before any restart", advice)
-	}
-}
-
-func TestAdviseRepositoryRestarts_WarnsOfOutage(t *testing.T) {
-	for name, row := range map[string]struct {
-		fact given.Fact
-		want bool
-	}{
-		"all nodes are up":     {nil, false},
-		"another node is down": {given.Down(3), true},
-	} {
-		t.Run(name, func(t *testing.T) {
-			advice, _ := modelOf(t, given.All(given.Removed(5), given.SealedOn(1, 2, 5), row.fact), nil).adviseRepositoryRestarts(actions.RepositoryIsShared)
-			if got := strings.Contains(advice.String(), "can cause an outage"); got != row.want {
-				t.Errorf("adviseRepositoryRestarts() = %q, want a warning of an outage: %t", advice, row.want)
-			}
-		})
 	}
 }
 

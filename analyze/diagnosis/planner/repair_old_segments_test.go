@@ -2,6 +2,7 @@ package planner
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -226,12 +227,25 @@ func TestDropLostSegments_Order(t *testing.T) {
 	}
 }
 
-// A drained node is otherwise on its way out, and is not started again.
-func TestCannotSeal_StartsDrainedMembers(t *testing.T) {
-	drained := given.All(given.Storage("read-only", 4, 5), given.Worker("draining", 4, 5), given.Metadata("standby", 4, 5))
-	status := modelOf(t, given.All(given.Nodesets([]int{1, 2, 4, 5}), drained, given.Down(4, 5)), nil).status
-	first := Steps(status)[0]
-	if first.Action != actions.StartNodes {
-		t.Errorf("step 1 is %s, want %s", first.Action, actions.StartNodes)
+func TestVaryTrimmingNode_Decisions(t *testing.T) {
+	for _, row := range []struct {
+		name string
+		fact given.Fact
+		want cluster.NodeID // 0 if the command selects no node
+	}{
+		{"healthy", nil, 1},
+		{"the first admin node is down", given.All(given.LacksRole(cluster.RoleAdmin, 1, 2), given.Down(3)), 4},
+		{"N1 is no admin node", given.LacksRole(cluster.RoleAdmin, 1), 2},
+		{"N1 is the only admin node", given.LacksRole(cluster.RoleAdmin, 2, 3, 4, 5), 0},
+		{"restatectl lacks the option", given.Release("1.4.3"), 0},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			m := modelOf(t, row.fact, nil)
+			step := definitionOf(actions.TrimLogs).instantiate(m, &actions.Action{Kind: actions.TrimLogs})
+			_, got, _ := strings.Cut(step.Command.String(), " --single-address ")
+			if want := safeAddress(m.nodes(), row.want); got != want {
+				t.Errorf("the trim goes through %q, want %q", got, want)
+			}
+		})
 	}
 }

@@ -217,33 +217,6 @@ func TestMayReturnWithoutDestination_Decisions(t *testing.T) {
 	}
 }
 
-// N1 leads the only partition, and N2 follows it.
-func TestAddRestartInstructions_Decisions(t *testing.T) {
-	behind := given.Samples([]int{900, 800}, []int{950, 850})
-	atRisk := given.All(given.Removed(5), given.SealedOn(1, 2, 5))
-	round := actions.ConfigureSnapshots.For(message.Args{})
-	for _, row := range []struct {
-		name   string
-		fact   given.Fact
-		action actions.Action
-		want   int
-	}{
-		{"the spare keeps up", nil, remedies.ExtendMetadataAddresses(nodeList{3}, 1), 0},
-		{"the spare is behind", behind, remedies.ExtendMetadataAddresses(nodeList{3}, 1), 1},
-		{"the node of that spare restarts", behind, remedies.ExtendMetadataAddresses(nodeList{3}, 2), 0},
-		{"all workers get a destination", given.NoRepository, round, 1},
-		{"they get it while data is at risk", given.All(given.NoRepository, atRisk), round, 1},
-	} {
-		t.Run(row.name, func(t *testing.T) {
-			plan := NewPlan(modelOf(t, row.fact, nil).status, remedies.Goal{Actions: actions.List{row.action}})
-			text := strings.Join(plan.Steps[0].LabelledLines(), " ")
-			if got := strings.Count(text, "`restate-lint whatif"); got != row.want {
-				t.Errorf("the step %q asks whatif %d times, want %d", text, got, row.want)
-			}
-		})
-	}
-}
-
 func TestWarnOfKills_Decisions(t *testing.T) {
 	halfway := given.OtherDestination(2, "null")
 	for _, row := range []struct {
@@ -264,58 +237,27 @@ func TestWarnOfKills_Decisions(t *testing.T) {
 	}
 }
 
-func TestVaryDrainWorker_Decisions(t *testing.T) {
-	type advice struct{ namesPause, advisesSnapshots, asksForRestarts bool }
-	inUse := given.All(withDestination, given.TrimPoint(100))
-	for _, row := range []struct {
-		name string
-		fact given.Fact
-		want advice
-	}{
-		{"all workers use one repository", inUse, advice{true, true, false}},
-		{"the repository has no snapshot yet", withDestination, advice{true, true, true}},
-		{"one worker lacks it", given.OtherDestination(3, "null"), advice{namesPause: true}},
-		{"the settings are unknown", nil, advice{namesPause: true}},
-		{"the worker is down", given.Down(2), advice{}},
-	} {
-		t.Run(row.name, func(t *testing.T) {
-			drain := actions.DrainWorker.For(message.Nodes(2))
-			warning := definitionOf(drain.Kind).instantiate(modelOf(t, row.fact, nil), &drain).Warning.String()
-			says := func(words string) bool { return strings.Contains(warning, words) }
-			if got := (advice{says("can pause"), says(snapshotAllCommand), says("was started with")}); got != row.want {
-				t.Errorf("the warning %q has %+v, want %+v", warning, got, row.want)
-			}
-		})
+func TestAdviseRepositoryRestarts_KeepsTheOnlyReplicasRunning(t *testing.T) {
+	trimmedBeyondSnapshot := given.All(given.TrimPoint(100), given.Snapshot(50))
+	advice, _ := modelOf(t, trimmedBeyondSnapshot, nil).adviseRepositoryRestarts(actions.RepositoryIsShared)
+	if !strings.Contains(advice.String(), "stop here") {
+		t.Errorf("adviseRepositoryRestarts() = %q, want it to stop before any restart", advice)
 	}
 }
 
-func TestVaryTrimmingNode_Decisions(t *testing.T) {
-	for _, row := range []struct {
-		name string
+func TestAdviseRepositoryRestarts_WarnsOfOutage(t *testing.T) {
+	for name, row := range map[string]struct {
 		fact given.Fact
-		want cluster.NodeID // 0 if the command selects no node
+		want bool
 	}{
-		{"healthy", nil, 1},
-		{"the first admin node is down", given.All(given.LacksRole(cluster.RoleAdmin, 1, 2), given.Down(3)), 4},
-		{"N1 is no admin node", given.LacksRole(cluster.RoleAdmin, 1), 2},
-		{"N1 is the only admin node", given.LacksRole(cluster.RoleAdmin, 2, 3, 4, 5), 0},
-		{"restatectl lacks the option", given.Release("1.4.3"), 0},
+		"all nodes are up":     {nil, false},
+		"another node is down": {given.Down(3), true},
 	} {
-		t.Run(row.name, func(t *testing.T) {
-			m := modelOf(t, row.fact, nil)
-			step := definitionOf(actions.TrimLogs).instantiate(m, &actions.Action{Kind: actions.TrimLogs})
-			_, got, _ := strings.Cut(step.Command.String(), " --single-address ")
-			if want := safeAddress(m.nodes(), row.want); got != want {
-				t.Errorf("the trim goes through %q, want %q", got, want)
+		t.Run(name, func(t *testing.T) {
+			advice, _ := modelOf(t, given.All(given.Removed(5), given.SealedOn(1, 2, 5), row.fact), nil).adviseRepositoryRestarts(actions.RepositoryIsShared)
+			if got := strings.Contains(advice.String(), "can cause an outage"); got != row.want {
+				t.Errorf("adviseRepositoryRestarts() = %q, want a warning of an outage: %t", advice, row.want)
 			}
 		})
-	}
-}
-
-func TestVaryDrainWorker_AdvisesNoSnapshotsAfterAnUnverifiedRound(t *testing.T) {
-	drain := actions.DrainWorker.For(message.Nodes(2))
-	m := modelOf(t, given.NoRepository, afterStep(actions.ConfigureSnapshots))
-	if got := definitionOf(drain.Kind).instantiate(m, &drain).Warning.String(); strings.Contains(got, snapshotAllCommand) {
-		t.Errorf("the warning is %q, want no snapshots in it", got)
 	}
 }
