@@ -19,8 +19,8 @@ type Criteria struct {
 // Fails reports whether a problem of the given severity fails a capture.
 func (c Criteria) Fails(severity lint.Severity) bool { return severity >= cmp.Or(c.FailOn, lint.Error) }
 
-// Decide sets r.Criteria and r.Outcome. Check has called it with the zero Criteria.
-func (r *Result) Decide(criteria Criteria) {
+// FindingsOutcome returns the part of the outcome that follows from the input and the findings.
+func (r *Result) FindingsOutcome(criteria Criteria) outcome.Outcome {
 	parts := []outcome.Outcome{r.InputOutcome()}
 	var worst lint.Severity
 	for finding := range r.Unsuppressed {
@@ -35,8 +35,7 @@ func (r *Result) Decide(criteria Criteria) {
 		reason := "a complete check is required, but " + wording.Count(summary.Undecided, "rule") + " lacked input"
 		parts = append(parts, outcome.Unchecked(outcome.Inconclusive, reason))
 	}
-	r.Criteria = criteria
-	r.Outcome = outcome.Combine(parts...)
+	return outcome.Combine(parts...)
 }
 
 // InputOutcome returns the part of the outcome that holds for every command, whatever it makes of

@@ -10,7 +10,7 @@ import (
 // An unsuppressed finding fails the check if it has at least the severity FailOn, by default error.
 // A crashed rule always leaves the capture unchecked, and an undecided rule does so only with
 // RequireComplete.
-func TestDecide_AppliesCriteria(t *testing.T) {
+func TestFindingsOutcome_AppliesCriteria(t *testing.T) {
 	for _, test := range []struct {
 		name     string
 		finding  lint.Finding
@@ -35,9 +35,8 @@ func TestDecide_AppliesCriteria(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			result := Result{Findings: []lint.Finding{test.finding}, RuleResults: []RuleResult{{State: test.rule}}}
-			result.Decide(test.criteria)
-			if got := result.Outcome.State; got != test.want {
-				t.Errorf("the outcome after Decide(%+v) is %v, want %v", test.criteria, got, test.want)
+			if got := result.FindingsOutcome(test.criteria).State; got != test.want {
+				t.Errorf("FindingsOutcome(%+v) is %v, want %v", test.criteria, got, test.want)
 			}
 		})
 	}

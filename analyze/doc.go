@@ -1,9 +1,8 @@
-// Package analyze is the engine of restate-lint. A Checker runs rules on a capture, and groups their
-// findings into problems. The engine contains no checks: the caller passes them in.
+// Package analyze is the engine of restate-lint. An Engine runs rules on a capture, and groups
+// their findings into problems. The engine contains no checks: the caller passes them in.
 //
-// Most programs do not call the engine directly. They read a capture with load.Open (in
-// snapshots/load), check it with diagnosis.Check (in analyze/diagnosis), and compare the report
-// to an accepted one with golden.Compare. docs/guides/using-the-go-api.md has a complete example.
+// Most programs do not call the engine directly, but Linter.LintCapture in package linter.
+// docs/guides/using-the-go-api.md has a complete example.
 //
 // The folders below it belong to the core, like the engine, except for three groups: diagnosis adds
 // the health of the cluster, a plan and a verdict; gates answer questions before a change; and

@@ -27,15 +27,10 @@ func TestSummary_CountsEachSeverity(t *testing.T) {
 	}
 }
 
-func TestDecide_JudgesWorstFindingAndKeepsCriteria(t *testing.T) {
+func TestFindingsOutcome_JudgesWorstFinding(t *testing.T) {
 	result := Result{Findings: []lint.Finding{{Severity: lint.Note}, {Severity: lint.Warning}, {Severity: lint.Note}}}
-	criteria := Criteria{FailOn: lint.Warning}
-	result.Decide(criteria)
-	if result.Outcome.State != outcome.Failed {
-		t.Errorf("Outcome = %v, want failed", result.Outcome)
-	}
-	if result.Criteria != criteria {
-		t.Errorf("Criteria = %+v, want %+v", result.Criteria, criteria)
+	if got := result.FindingsOutcome(Criteria{FailOn: lint.Warning}); got.State != outcome.Failed {
+		t.Errorf("FindingsOutcome() = %v, want failed", got)
 	}
 }
 

@@ -23,7 +23,7 @@ func TestChecker_RerunsOnlyRulesThatReadTheTarget(t *testing.T) {
 		}},
 	}, analyze.Options{})
 	for _, target := range []cluster.Release{{}, {Major: 1, Minor: 7}, {Major: 1, Minor: 8}} {
-		got := titlesOf(checker.Check(target).Findings)
+		got := titlesOf(checker.DiagnoseAndDecide(target, diagnosis.Criteria{}).Findings)
 		if want := []string{target.String(), "always"}; !slices.Equal(got, want) {
 			t.Errorf("Check(%v) reports %q, want %q", target, got, want)
 		}

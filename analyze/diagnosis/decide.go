@@ -23,11 +23,11 @@ type Criteria struct {
 	RequireFaultTolerance bool
 }
 
-// Decide sets r.Outcome from the findings and the health of the cluster. Check has called it with
-// the zero Criteria.
+// Decide sets r.Criteria, and r.Outcome from the findings and the health of the cluster. It is the
+// last step of Checker.DiagnoseAndDecide, so only a result that is built or edited by hand needs it.
 func (r *Result) Decide(criteria Criteria) {
-	r.Result.Decide(criteria.Criteria)
-	parts := []outcome.Outcome{r.Outcome, r.healthOutcome()}
+	r.Criteria = criteria.Criteria
+	parts := []outcome.Outcome{r.FindingsOutcome(r.Criteria), r.healthOutcome()}
 	if criteria.RequireFaultTolerance {
 		parts = append(parts, r.faultToleranceOutcome())
 	}

@@ -68,11 +68,11 @@ type Request struct {
 // earlier findings.
 func (r *Rule) Check(snapshot *snapshots.Snapshot, model Model, request Request) *Output {
 	pass := &Pass{Snapshot: snapshot, Model: model, rule: r, request: request}
-	pass.run(r.ChecksFor(model))
+	pass.callChecks(r.ChecksFor(model))
 	return &pass.output
 }
 
-func (p *Pass) run(checks Checks) {
+func (p *Pass) callChecks(checks Checks) {
 	defer func() {
 		if panicValue := recover(); panicValue != nil {
 			p.output.Crash = fmt.Sprint(panicValue)

@@ -2,8 +2,8 @@
 // calls the analysis packages, and writes their results in the requested formats.
 //
 // Start with commands.go: Run builds the command tree, and passes an invocation (invocation.go) to
-// the selected command. check.go is a typical one. It reads its input through captures.go, runs the
-// rules through checker.go, and writes through outputs.go.
+// the selected command. check.go is a typical one. It reads its input through captures.go, passes
+// each capture to Linter.LintCapture (set up in linter.go), and writes through outputs.go.
 //
 // Each command has its own file, and its help text is in the directory help. A command writes only
 // its result to Stdout; diagnostics go to Stderr. Commands never call os.Exit: they raise the exit

@@ -1,6 +1,6 @@
 // Package config parses the configuration file of restate-lint, which sets rule severities and
-// options, and suppresses findings. File.RuleSettings supplies the settings for
-// diagnosis.Check, and a Suppressor applies the suppressions to its results.
+// options, and suppresses findings. Suppressor.OptionsFor supplies the settings and the
+// suppressions for a check, which Linter.LintCapture in package linter runs.
 //
 // Parsing is strict: unknown keys and invalid values are errors with a source position. A
 // configuration file cannot execute code or include other files.

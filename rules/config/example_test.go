@@ -5,10 +5,10 @@ import (
 	"log"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/rules"
 	"restate-lint/rules/config"
-	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
 )
 
@@ -26,7 +26,8 @@ func Example() {
 	rule := []*lint.Rule{rules.Find("nodeset-removed-node")}
 	for _, today := range []string{"2099-01-31", "2099-02-01"} {
 		suppressor := config.NewSuppressor(file, today)
-		result := suppressor.Check(snapshot, rule, cluster.Release{})
+		result := diagnosis.Check(snapshot, rule, suppressor.OptionsFor("after"))
+		suppressor.RecordResult("after", result)
 		var summary analyze.Summary
 		summary.Add(&result.Result)
 		fmt.Println(today, summary.Suppressed, "suppressed")

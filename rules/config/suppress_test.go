@@ -79,7 +79,9 @@ func (c fakeCapture) check(suppressor *config.Suppressor) *diagnosis.Result {
 		}})
 	}
 	capture := evidence.FromMetadata(&snapshots.Snapshot{Name: text.Untrusted(c.name)})
-	return suppressor.Check(capture, selected, cluster.Release{})
+	result := diagnosis.Check(capture, selected, suppressor.OptionsFor(c.name))
+	suppressor.RecordResult(c.name, result)
+	return result
 }
 
 // suppressionTranscript applies the suppressions of file to captures. It returns the line "CAPTURE
@@ -212,7 +214,7 @@ func TestSuppressor_NothingIsUnusedIfACaptureIsUnreadable(t *testing.T) {
 	suppressor := config.NewSuppressor(file, beforeAnyExpiry)
 	var concurrent sync.WaitGroup // for the race detector
 	concurrent.Go(func() { newCapture("prod", analyze.Passed).check(suppressor) })
-	concurrent.Go(func() { suppressor.MarkUnreadable("broken") })
+	concurrent.Go(func() { suppressor.RecordResult("broken", nil) })
 	concurrent.Wait()
 	if got := suppressor.Remarks(); len(got) > 0 {
 		t.Errorf("Remarks() = %v, want none", got)
@@ -297,7 +299,8 @@ func TestSuppressor_ExamplesSilenceRemovedNode(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			_, entries, _ := strings.Cut(string(content), "\nsuppressions:\n")
 			file := mustParse(t, "suppressions:\n"+captureKey.ReplaceAllString(entries, ""))
-			result := config.NewSuppressor(file, "2026-01-01").Check(s, rules.All(), cluster.Release{})
+			options := config.NewSuppressor(file, "2026-01-01").OptionsFor(string(s.Name))
+			result := diagnosis.Check(s, rules.All(), options)
 			for f := range result.Unsuppressed {
 				if f.Severity >= lint.Warning {
 					t.Errorf("Check() reports the %v %s, want it suppressed", f.Severity, f.Fingerprint)

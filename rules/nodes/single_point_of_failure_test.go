@@ -26,7 +26,7 @@ func TestSinglePointOfFailure_ReportsIncompleteSimulation(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			checker := diagnosis.NewChecker(s, []*lint.Rule{SinglePointOfFailure}, analyze.Options{})
 			checker.Health.RedundancyIncomplete = incomplete
-			findings := checker.Check(cluster.Release{}).Findings
+			findings := checker.DiagnoseAndDecide(cluster.Release{}, diagnosis.Criteria{}).Findings
 			if got := ruletest.HasText(findings, "too large"); got != incomplete {
 				t.Errorf("a finding calls the cluster too large: %t, want %t: %+v", got, incomplete, findings)
 			}

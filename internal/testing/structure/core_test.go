@@ -10,7 +10,7 @@ import (
 
 // aboveCore names the folders that are no part of the core: the later layers of analyze, and the
 // readers of anything but metadata.
-var aboveCore = []string{"diagnosis", "gates", "postmortem", "evidence", "load", "archives"}
+var aboveCore = []string{"diagnosis", "gates", "postmortem", "evidence", "load", "archives", "linter"}
 
 // isIn reports whether one of the folders in the path dir has one of names.
 func isIn(dir string, names ...string) bool {
@@ -102,4 +102,17 @@ func TestRules_DoNotImportThePlanner(t *testing.T) {
 			t.Errorf("%s imports %s, want it to take its actions from package remedies", name, planner)
 		}
 	})
+}
+
+// No suppression may open a gate, or hide from redact that a report has changed.
+func TestGatesAndRedact_CannotReadSuppressions(t *testing.T) {
+	all := dependencies(t)
+	for _, dir := range []string{"analyze/gates/whatif", "analyze/gates/upgrade", "internal/redact"} {
+		if !slices.Contains(all[dir], "analyze/diagnosis") {
+			t.Errorf("%s does not depend on analyze/diagnosis, want it to run rules", dir)
+		}
+		if slices.Contains(all[dir], "rules/config") {
+			t.Errorf("%s depends on rules/config", dir)
+		}
+	}
 }

@@ -9,15 +9,21 @@ import (
 
 // The reading order must present the code that users run, and no second path beside it.
 func TestReadingOrder_NamesOnlyFunctionsThatTheProgramCalls(t *testing.T) {
-	var commandLine strings.Builder // the commands, and the configuration through which they check
+	var commandLine strings.Builder // the commands, and the linter through which they check
 	forEachSourceFile(t, func(name string, source []byte) {
-		if dir := path.Dir(name); dir == "internal/commands" || dir == "rules/config" {
+		if dir := path.Dir(name); dir == "internal/commands" || dir == "linter" {
 			commandLine.Write(source)
 		}
 	})
 	for file, row := range readingOrder(t, "Reading order") {
 		for _, function := range quotedName.FindAllStringSubmatch(row, -1) {
 			call := path.Base(path.Dir(file)) + "." + function[1] + "("
+			if receiver, method, isMethod := strings.Cut(function[1], "."); isMethod {
+				call = "." + method + "("
+				if !strings.Contains(readModuleFile(t, file), "*"+receiver+") "+method+"(") {
+					t.Errorf("the reading order names %s, which %s does not declare", function[1], file)
+				}
+			}
 			if !strings.Contains(commandLine.String(), call) {
 				t.Errorf("the reading order names %s), which no command calls", call)
 			}

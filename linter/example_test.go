@@ -1,28 +1,30 @@
-package nodesets_test
+package linter_test
 
 import (
 	"fmt"
 	"log"
 
-	"restate-lint/analyze"
-	"restate-lint/analyze/diagnosis"
 	"restate-lint/analyze/lint"
 	"restate-lint/golden"
-	"restate-lint/rules"
+	"restate-lint/linter"
 	"restate-lint/snapshots/load"
 )
 
 // exported has the documents of a real cluster after N4 was removed too early.
-const exported = "../../snapshots/examples/removed-node/after"
+const exported = "../snapshots/examples/removed-node/after"
 
 // This example is the main job, as the commands do it: it loads two files, checks their nodesets, and
 // compares the report with the golden file that was accepted before the removal.
 func Example() {
-	capture, err := load.Open(exported+"/nodes_config.json", exported+"/bifrost_config.json")
+	input, err := load.Loader{}.FindOne(exported+"/nodes_config.json", exported+"/bifrost_config.json")
 	if err != nil {
 		log.Fatal(err)
 	}
-	result := diagnosis.Check(capture, rules.All(), analyze.Options{})
+	var l linter.Linter
+	result, err := l.LintCapture(input.Renamed("before")) // the name selects before.golden.json
+	if err != nil {
+		log.Fatal(err)
+	}
 	fmt.Println(result.Outcome.State)
 	for _, finding := range result.Findings {
 		if finding.Severity == lint.Error {
@@ -30,15 +32,11 @@ func Example() {
 		}
 	}
 
-	accepted, err := golden.Store{Dir: "testdata"}.Read("before")
+	comparison, err := l.CompareWithGolden(result, golden.Store{Dir: "testdata"}, nil)
 	if err != nil {
 		log.Fatal(err)
 	}
-	difference, err := golden.Compare(accepted, golden.FromResult(&result.Result))
-	if err != nil {
-		log.Fatal(err)
-	}
-	fmt.Println(difference.Summary())
+	fmt.Println(comparison.Outcome().Reason)
 	// Output:
 	// failed
 	// nodeset-removed-node@node/N4: 6 segments of logs 0-3

@@ -1,0 +1,148 @@
+package linter
+
+import (
+	"path"
+	"sync"
+
+	"restate-lint/analyze/diagnosis"
+	"restate-lint/analyze/lint"
+	"restate-lint/golden"
+	"restate-lint/rules/config"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/evidence"
+	"restate-lint/snapshots/load"
+)
+
+// A Linter checks captures, which it tells apart by their names. The zero value behaves like
+// "restate-lint check" without flags. Its methods may be called concurrently.
+type Linter struct {
+	// Configs selects the configuration file of each capture. After the last capture, it has the
+	// remarks on unused and expired suppressions.
+	Configs config.Resolver
+	// SelectRules returns the rules to run under a configuration file. Nil means File.EnabledRules.
+	SelectRules func(*config.File) ([]*lint.Rule, error)
+	// Criteria say what a capture must meet in order to pass.
+	Criteria diagnosis.Criteria
+	// Target and DeferPositions are as in analyze.Options.
+	Target         cluster.Release
+	DeferPositions bool
+	// Read replaces load.Read unless it is nil, for example by load.StoreCache.Read.
+	Read func(load.CaptureRef) (*evidence.Capture, error)
+
+	mu      sync.Mutex
+	configs map[string]Config // by the name of the capture
+	rules   map[*config.File][]*lint.Rule
+}
+
+// LintCapture reads one capture, runs the rules on it, and decides whether it passes. The error is
+// a *ReadError, or else one of Configure. A capture that is only partly readable is no error: its
+// outcome is "not checked".
+func (l *Linter) LintCapture(input load.CaptureRef) (result *diagnosis.Result, err error) {
+	cfg, err := l.Configure(input)
+	if err != nil {
+		return nil, err
+	}
+	// Also after an error or a panic, so that no suppression of this capture is called unused.
+	defer func() { cfg.Suppressor.RecordResult(input.Name, result) }()
+
+	capture, err := l.loadCapture(input)
+	if err != nil {
+		return nil, err
+	}
+
+	// Suppressions apply between the rules and the plan, which has no steps for what they hide.
+	options := cfg.Suppressor.OptionsFor(input.Name)
+	options.DeferPositions = l.DeferPositions
+	checker := diagnosis.NewChecker(capture, cfg.Rules, options)
+	return checker.DiagnoseAndDecide(l.Target, l.Criteria), nil
+}
+
+// CompareWithGolden compares result, which l.LintCapture has returned, with the golden file of its
+// capture in store. redactions are those of Store.ReadRedactions, and may be nil. The comparison
+// is never nil. An error means that the source positions of the changes could not be read.
+func (l *Linter) CompareWithGolden(
+	result *diagnosis.Result, store golden.Store, redactions golden.Redactions,
+) (*golden.Comparison, error) {
+	name := string(result.Name)
+	cfg := l.ConfigOf(name)
+	return store.CompareResult(&result.Result, redactions, golden.Config{
+		Reconfigure: cfg.Suppressor.Apply,
+		IsRebuilt:   cfg.IsRebuilt(name),
+		Prohibition: result.Verdict.Forbidden(),
+	})
+}
+
+// A Config is the configuration of a capture, with the rules that run on it.
+type Config struct {
+	config.Resolution
+	Rules []*lint.Rule
+
+	capturePath string // the load.CaptureRef.Path for which it was resolved
+}
+
+// Configure returns the configuration of a capture, which it resolves only once. Call it for all
+// captures before the first LintCapture, to find mistakes before there is any output. The error is
+// that of Resolver.Resolve or of SelectRules, and Config.File is set only with the latter.
+func (l *Linter) Configure(input load.CaptureRef) (cfg Config, err error) {
+	if known := l.ConfigOf(input.Name); known.File != nil && known.capturePath == input.Path {
+		return known, nil
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.configs == nil {
+		l.configs, l.rules = make(map[string]Config), make(map[*config.File][]*lint.Rule)
+	}
+	if cfg.Resolution, err = l.Configs.Resolve(input.Path); err != nil {
+		return cfg, err
+	}
+	if cfg.Rules, err = l.rulesUnder(cfg.File); err != nil {
+		return cfg, err
+	}
+	cfg.AddCapture(input)
+	cfg.capturePath = input.Path
+	l.configs[input.Name], l.rules[cfg.File] = cfg, cfg.Rules
+	return cfg, nil
+}
+
+// ConfigOf returns what Configure has returned for the named capture, or the zero value. The
+// captures in an archive that was configured unopened have the configuration of that archive,
+// whose name they continue.
+func (l *Linter) ConfigOf(name string) Config {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for l.configs[name].File == nil && name != path.Dir(name) {
+		name = path.Dir(name)
+	}
+	return l.configs[name]
+}
+
+func (l *Linter) rulesUnder(file *config.File) ([]*lint.Rule, error) {
+	if known, ok := l.rules[file]; ok {
+		return known, nil
+	} else if l.SelectRules == nil {
+		return file.EnabledRules(), nil
+	}
+	return l.SelectRules(file)
+}
+
+// A ReadError reports that a capture has nothing that could be checked. It has both results of
+// load.Read.
+type ReadError struct {
+	Content *evidence.Capture
+	Err     error
+}
+
+func (e *ReadError) Error() string { return e.Err.Error() }
+func (e *ReadError) Unwrap() error { return e.Err }
+
+func (l *Linter) loadCapture(input load.CaptureRef) (*evidence.Capture, error) {
+	read := l.Read
+	if read == nil {
+		read = load.Read
+	}
+	capture, err := read(input)
+	if err != nil {
+		return nil, &ReadError{capture, err}
+	}
+	return capture, nil
+}
