@@ -8,7 +8,7 @@
 // and the restarts into steps. policy.go states which faults of the cluster prevent a change.
 //
 // Package compat has the releases and the measured limits, and package knownfaults the known
-// faults. gates.go has all other conditions.
+// faults. hazards.go has all other conditions.
 //
 // The API of this package may change in any release. See docs/reference/stability.md.
 package upgrade
