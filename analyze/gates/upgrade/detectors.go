@@ -15,8 +15,8 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A detection is the evidence in a capture that a gate applies. If observed is empty, the gate does
-// not apply, or is undecided if missing names uncaptured documents.
+// A detection is the evidence in a capture that a hazard applies. If observed is empty, the hazard
+// does not apply, or is undecided if missing names uncaptured documents.
 type detection struct {
 	observed  []string
 	positions []text.Position
@@ -48,7 +48,7 @@ func registeredNodes(capture *evidence.Capture) []*snapshots.Node {
 	return capture.Nodes.Registered(func(*snapshots.Node) bool { return true })
 }
 
-// A detector searches a capture for evidence that a gate applies.
+// A detector searches a capture for evidence that a hazard applies.
 type detector func(*evidence.Capture) detection
 
 // settingEnabled returns a detector for a server setting that is enabled in a restate.toml or in

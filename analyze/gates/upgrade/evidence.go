@@ -21,7 +21,7 @@ var requiredDocuments = []documents.Kind{
 	documents.SchemaRegistry, documents.LiveNodes, documents.LiveProcessors, documents.LiveConfig,
 }
 
-// failedEvidenceID is the id of the gate for a capture that lacks a part.
+// failedEvidenceID is the id of the hazard for a capture that lacks a part.
 const failedEvidenceID = "failed-evidence"
 
 var captureAgain = actions.List{
@@ -70,7 +70,7 @@ func (e *evaluator) checkEvidence() {
 	}
 	columns, _ := e.missingFeatureColumns()
 	failed.merge(columns)
-	e.reportUnknown(upgradeBlockedID, failed, &gate{
+	e.reportUnknown(upgradeBlockedID, failed, &hazard{
 		id: failedEvidenceID, plannedActions: captureAgain,
 		message: "A part of the capture is missing or unreadable, so it may hide a blocker.",
 	})

@@ -214,9 +214,9 @@ func (e *evaluator) checkOptionVariables() {
 			continue // the capture also has the environment with its values
 		}
 		variable := text.Untrusted(serverconfig.VariableForSetting(name))
-		e.reportUnknown(upgradeBlockedID, observation("%s is set", variable), &gate{
+		e.reportUnknown(upgradeBlockedID, observation("%s is set", variable), &hazard{
 			id:      "option-value-unknown",
-			subject: gateSubject{name: name},
+			subject: hazardSubject{name: name},
 			message: fmt.Sprintf("An environment variable sets %s, and the capture does not show its value.",
 				text.Untrusted(name)),
 			plannedActions: actions.List{actions.Recapture.Described(
@@ -234,7 +234,7 @@ func (e *evaluator) optionUsages(newest cluster.Release) (usages []usage) {
 		limit := compat.OptionLimit(name, newest)
 		switch {
 		case name == compactSchemaOption && newest.Has(cluster.ReadsCompactSchema):
-		// harmless until the registry changes, which has its own gates
+		// harmless until the registry changes, which has its own hazards
 		case !found[name].isLive && e.isOptionIgnored(name, limit, newest):
 		case len(limit.Traces) > 0 && lists.All(limit.Traces, e.hasFeature):
 		// the features that it enables are the better evidence
@@ -290,9 +290,9 @@ func (e *evaluator) checkCompatibility(check string, target, newest cluster.Rele
 			e.checkUsage(check, used, target, newest)
 			continue
 		}
-		e.reportUnknown(check, used.detection, &gate{
+		e.reportUnknown(check, used.detection, &hazard{
 			id:      "unknown-feature",
-			subject: gateSubject{name: used.names[0]},
+			subject: hazardSubject{name: used.names[0]},
 			message: fmt.Sprintf("The cluster uses %v. "+
 				"This version of restate-lint does not know which releases support it.", used),
 			plannedActions: actions.List{actions.Inspect.Described(
@@ -303,7 +303,7 @@ func (e *evaluator) checkCompatibility(check string, target, newest cluster.Rele
 
 // checkUsage is checkCompatibility for one feature or option whose limit is known.
 func (e *evaluator) checkUsage(check string, used usage, target, newest cluster.Release) {
-	limitGate := used.gateFor(target)
+	limitHazard := used.hazardFor(target)
 	support := used.limit.Support(target)
 	isNoOlder := target.Compare(newest) >= 0
 	isOnlyInSource := support == compat.Supported && used.limit.Support(compat.JudgedAs(target)) != compat.Supported
@@ -312,11 +312,11 @@ func (e *evaluator) checkUsage(check string, used usage, target, newest cluster.
 	switch {
 	// Only the source code promises support, and the cluster does not demonstrate it.
 	case isOnlyInSource && !isDemonstrated:
-		limitGate.message = fmt.Sprintf("The cluster uses %v. No measurement shows whether Restate %v supports it.",
+		limitHazard.message = fmt.Sprintf("The cluster uses %v. No measurement shows whether Restate %v supports it.",
 			used, target)
-		limitGate.plannedActions = nil
-		limitGate.oldestAllowed = cluster.Release{}
-		e.reportUnknown(check, used.detection, limitGate)
+		limitHazard.plannedActions = nil
+		limitHazard.oldestAllowed = cluster.Release{}
+		e.reportUnknown(check, used.detection, limitHazard)
 	case isNoOlder && used.kind == compat.Option, isNoOlder && support == compat.Unknown:
 		// The cluster already runs with it, and target is no older.
 	case support == compat.Unsupported:
@@ -326,29 +326,29 @@ func (e *evaluator) checkUsage(check string, used usage, target, newest cluster.
 	case support == compat.Unknown && used.limit.IsAmbiguous:
 		e.reportAmbiguous(check, used, target)
 	case support == compat.Unknown:
-		limitGate.message = fmt.Sprintf(
+		limitHazard.message = fmt.Sprintf(
 			"The cluster uses %v. No measurement shows whether Restate %v can run on its data.", used, target)
-		e.reportUnknown(check, used.detection, limitGate)
+		e.reportUnknown(check, used.detection, limitHazard)
 	case isUndocumentedOption && !serverconfig.LookupSetting(used.names[0]).IsReadBy(target):
-		f := newFinding(check, limitGate.id, fmt.Sprintf("Data that only %s creates. "+
+		f := newFinding(check, limitHazard.id, fmt.Sprintf("Data that only %s creates. "+
 			"The rollback was measured with state, promises and plain invocations.", used.names[0]))
-		f.Source = limitGate.evidence
+		f.Source = limitHazard.evidence
 		e.report.addUndecided(f, "a test of the rollback with your own workload")
 	}
 }
 
-// gateFor returns a gate, still without a message, for running target despite the limit of u.
-func (u usage) gateFor(target cluster.Release) *gate {
-	limitGate := &gate{
+// hazardFor returns a hazard, still without a message, for running target despite the limit of u.
+func (u usage) hazardFor(target cluster.Release) *hazard {
+	limitHazard := &hazard{
 		id:            u.limit.ID,
-		subject:       gateSubject{u.names[0], target},
+		subject:       hazardSubject{u.names[0], target},
 		evidence:      u.limit.Evidence(target),
 		oldestAllowed: u.limit.Oldest(),
 	}
-	if !limitGate.oldestAllowed.IsZero() {
-		limitGate.plannedActions = stayOn(limitGate.oldestAllowed)
+	if !limitHazard.oldestAllowed.IsZero() {
+		limitHazard.plannedActions = stayOn(limitHazard.oldestAllowed)
 	}
-	return limitGate
+	return limitHazard
 }
 
 // reportUnsupported reports as a blocker that target does not support used. An option shares its
@@ -357,25 +357,25 @@ func (e *evaluator) reportUnsupported(check string, used usage, target cluster.R
 	if slices.ContainsFunc(e.report.ofClass(Blocker), func(f Finding) bool { return f.Gate == used.limit.ID }) {
 		return
 	}
-	limitGate := used.gateFor(target)
-	limitGate.isBlocker = true
+	limitHazard := used.hazardFor(target)
+	limitHazard.isBlocker = true
 	sentence := fmt.Sprintf("Restate %v does not support %v. ", target, used)
-	limitGate.message = strings.TrimSpace(sentence + used.limit.Consequence)
-	e.reportGate(limitGate, check, used.detection)
+	limitHazard.message = strings.TrimSpace(sentence + used.limit.Consequence)
+	e.reportHazard(limitHazard, check, used.detection)
 }
 
 // reportAmbiguous reports as unknown that target runs on only some stores with the features used.
 func (e *evaluator) reportAmbiguous(check string, used usage, target cluster.Release) {
-	limitGate := used.gateFor(target)
-	limitGate.message = fmt.Sprintf("The cluster uses %v. Whether Restate %v can run on its data depends on the "+
+	limitHazard := used.hazardFor(target)
+	limitHazard.message = fmt.Sprintf("The cluster uses %v. Whether Restate %v can run on its data depends on the "+
 		"order of the migrations, which a capture does not show.", used, target)
 	if e.mayBeNewStore(used.names) {
-		limitGate.plannedActions = actions.List{actions.Inspect.Described(
+		limitHazard.plannedActions = actions.List{actions.Inspect.Described(
 			"If no option for these migrations was ever enabled, rerun with --uses {}. Otherwise stay on {} or newer.",
-			NoFeature, limitGate.oldestAllowed)}
-		limitGate.oldestAllowed = cluster.Release{}
+			NoFeature, limitHazard.oldestAllowed)}
+		limitHazard.oldestAllowed = cluster.Release{}
 	}
-	e.reportUnknown(check, used.detection, limitGate)
+	e.reportUnknown(check, used.detection, limitHazard)
 }
 
 // checkOptionUpgrades blocks an upgrade to target that was measured to fail with an experimental
@@ -384,7 +384,7 @@ func (e *evaluator) checkOptionUpgrades(target cluster.Release) {
 	options := e.usedOptions()
 	for _, name := range firstKeys(options) {
 		if failure := compat.UpgradeFailure(name, e.oldest, target); failure != "" {
-			e.reportGate(&gate{
+			e.reportHazard(&hazard{
 				id: "option-not-upgradable", isBlocker: true, evidence: failure,
 				message: fmt.Sprintf("Restate %v cannot continue with data that %v wrote with %s.",
 					target, e.oldest, name),
@@ -410,17 +410,17 @@ func (e *evaluator) checkOptionStarts(check string, target cluster.Release) {
 		if !isEnabled || failure == "" || e.allPartitionsHave(compat.OptionLimit(known.Name, target).Traces) {
 			continue
 		}
-		startGate := &gate{
-			id: "option-not-startable", isBlocker: true, evidence: failure, subject: gateSubject{known.Name, target},
+		startHazard := &hazard{
+			id: "option-not-startable", isBlocker: true, evidence: failure, subject: hazardSubject{known.Name, target},
 			message: fmt.Sprintf("Restate %v cannot apply %s to a partition, "+
 				"and the capture does not show that all partitions have applied it.", target, known.Name),
 			plannedActions: actions.List{actions.ChooseRelease.Described(
 				"Choose a newer patch than {}.", target)},
 		}
 		if e.Document(documents.LiveProcessors) == nil {
-			e.reportUnknown(check, found, startGate)
+			e.reportUnknown(check, found, startHazard)
 		} else {
-			e.reportGate(startGate, check, found)
+			e.reportHazard(startHazard, check, found)
 		}
 	}
 }
@@ -519,7 +519,7 @@ func stayOn(oldest cluster.Release) actions.List {
 // order.
 func FeatureNames() (names []string) {
 	names = []string{compat.RuleBookLimit().ID, rulesTrimmed}
-	for _, g := range rollbackGates {
+	for _, g := range rollbackHazards {
 		names = append(names, g.id)
 	}
 	for _, option := range compat.Options() {

@@ -38,19 +38,20 @@ var classes = [...]struct {
 // String returns the name of the class in lower case, such as "blocker".
 func (c Class) String() string { return classes[c].name }
 
-// A Finding is the finding of a gate or of a lint rule, with its class, which determines its
+// A Finding is the finding of a hazard or of a lint rule, with its class, which determines its
 // severity.
 type Finding struct {
 	lint.Finding
 	Class Class
-	// Gate is the id of the gate or the known fault. It is empty for the finding of a lint rule.
+	// Gate is the id of the hazard or the known fault, and is named after its key in JSON. It is
+	// empty for the finding of a lint rule.
 	Gate string
-	// Source names the document or the measurement on which the gate rests. It may be empty.
+	// Source names the document or the measurement on which the hazard rests. It may be empty.
 	Source string
 	// Missing names the evidence that would decide a finding of the class Undecided.
 	Missing string
 
-	// missingKind is the document that the rules of undecidedRulesGate lacked, or "".
+	// missingKind is the document that the rules of undecidedRulesID lacked, or "".
 	missingKind documents.Kind
 	// fault is the known fault that the finding is about, or nil.
 	fault *knownfaults.Fault
@@ -70,21 +71,21 @@ type Finding struct {
 
 	goals      []remedies.Goal // those that check makes for the same fault; Actions adds to them
 	stage      remedies.Stage
-	gate       gate // the zero value unless the finding was made from a gate
-	isOptional bool // the steps are advice, and no part of the change
+	hazard     hazard // the zero value unless the finding was made from a hazard
+	isOptional bool   // the steps are advice, and no part of the change
 }
 
-// newFinding returns a finding of the gate with the given id, which is reported under rule.
+// newFinding returns a finding of the hazard with the given id, which is reported under rule.
 func newFinding(rule, id, title string) Finding {
 	return Finding{Gate: id, Finding: lint.Finding{Rule: rule, Title: title}}
 }
 
-// undecidedRulesGate is the Gate of a finding that lists the lint rules that lacked one document.
-const undecidedRulesGate = "rules"
+// undecidedRulesID is the Gate of a finding that lists the lint rules that lacked one document.
+const undecidedRulesID = "rules"
 
 // repeatsStep reports whether the numbered steps of the report say all that f does.
 func (f *Finding) repeatsStep() bool {
-	return f.gate.isInSteps && len(f.Steps) > 0 && f.Steps[0].Number > 0
+	return f.hazard.isInSteps && len(f.Steps) > 0 && f.Steps[0].Number > 0
 }
 
 // isWeakness reports whether f is a rule's finding that the change does not make worse.
@@ -106,7 +107,7 @@ func (r *Report) hasMigrated() bool {
 // mustOnlyWait reports whether the only blocker is that the cluster is still recovering.
 func (r *Report) mustOnlyWait() bool {
 	blockers := r.ofClass(Blocker)
-	return len(blockers) == 1 && blockers[0].Gate == waitGate
+	return len(blockers) == 1 && blockers[0].Gate == waitID
 }
 
 // has reports whether a finding has the given class.

@@ -97,7 +97,7 @@ func summarizeReport(r *Report, now *health.Status, withProse bool) string {
 	for mark, items := range [][]Finding{r.ofClass(Blocker), r.ofClass(Warning), r.ofClass(Unknown)} {
 		for _, item := range items {
 			isAboutReleases := item.Gate == "skips-release" || item.Gate == "too-far-back"
-			if isAboutReleases || item.Class == Warning && slices.Contains([]string{healthGate, onlyNodeGate}, item.Gate) {
+			if isAboutReleases || item.Class == Warning && slices.Contains([]string{healthID, onlyNodeID}, item.Gate) {
 				item.Observed = item.Title // only these messages vary between captures
 			}
 			fmt.Fprintf(&text, "  %s %s", []string{"blocker", "warning", "unknown"}[mark], cmp.Or(item.Gate, item.Rule))

@@ -7,13 +7,13 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// Experimental options that have gates or conditions of their own.
+// Experimental options that have hazards or conditions of their own.
 const (
 	compactSchemaOption = "experimental-enable-schema-bilrost-encoding"
 	protocol7Option     = "experimental-enable-protocol-v7"
 )
 
-// compactSchemaID is the id of the gate for a schema registry in the encoding of Restate 1.8.
+// compactSchemaID is the id of the hazard for a schema registry in the encoding of Restate 1.8.
 const compactSchemaID = "schema-in-bilrost"
 
 // A rollbackCondition is the text that follows the release to which a rollback is possible.
@@ -80,12 +80,12 @@ var checkVqueues = actions.Action{
 	Command: message.New(`restatectl sql "SELECT partition_id, plain_node_id, enabled_features FROM partition_state"`),
 }
 
-// A gate is a release-specific condition that blocks, or warns about, an upgrade or a rollback.
-type gate struct {
+// A hazard is a release-specific condition that blocks, or warns about, an upgrade or a rollback.
+type hazard struct {
 	id      string
-	subject gateSubject
-	// since is the release that introduced the gate. The gate applies to an upgrade that reaches
-	// this release, or to a rollback to an older one.
+	subject hazardSubject
+	// since is the release that introduced the hazard. The hazard applies to an upgrade that
+	// reaches this release, or to a rollback to an older one.
 	since     cluster.Release
 	isBlocker bool
 	message   string
@@ -96,7 +96,7 @@ type gate struct {
 	// isPrecaution and downtime are those of the Finding.
 	isPrecaution bool
 	downtime     string
-	// for a rollback gate, nil means that the only remedy is to stay on the release since
+	// for a rollback hazard, nil means that the only remedy is to stay on the release since
 	plannedActions actions.List
 	// isFollowUp is set if the steps are taken after the restarts.
 	isFollowUp bool
@@ -109,14 +109,14 @@ type gate struct {
 	oldestAllowed cluster.Release // set if the only remedy is to target this release or a newer one
 }
 
-// A gateSubject tells apart the findings of a gate that is checked several times.
-type gateSubject struct {
+// A hazardSubject tells apart the findings of a hazard that is checked several times.
+type hazardSubject struct {
 	name    string // of a feature or an option
 	release cluster.Release
 }
 
-// upgradeGates are the gates that apply to upgrades.
-var upgradeGates = []gate{
+// upgradeHazards are the hazards that apply to upgrades.
+var upgradeHazards = []hazard{
 	{
 		id:        "local-metadata-store",
 		since:     compat.Release(6, 0),
@@ -261,9 +261,9 @@ var drainOldInvocations = actions.List{{
 		`WHERE status != 'completed' AND pinned_service_protocol_version < 4"`),
 }}
 
-// rollbackGates are the gates that apply to rollbacks, apart from the limits of features and
+// rollbackHazards are the hazards that apply to rollbacks, apart from the limits of features and
 // experimental options, which package compat has. Their ids are values of the --uses flag.
-var rollbackGates = []gate{
+var rollbackHazards = []hazard{
 	{
 		id: "latest-json-v2", since: compat.Release(6, 0), isBlocker: true, detect: detectV2SnapshotPointers,
 		question: "Whether the snapshot repository uses the V2 format, in which older releases find no snapshots.",

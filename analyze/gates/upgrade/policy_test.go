@@ -29,13 +29,13 @@ func evaluatorOf(t *testing.T, fact given.Fact) *evaluator {
 
 // Each row changes one fact of a healthy cluster, or of the row that its name begins with.
 func TestCheckClusterStatus_Decisions(t *testing.T) {
-	type classes = map[string]Class // by gate
-	blocked, unknown, warned := classes{healthGate: Blocker}, classes{healthGate: Unknown}, classes{healthGate: Warning}
+	type classes = map[string]Class // by hazard
+	blocked, unknown, warned := classes{healthID: Blocker}, classes{healthID: Unknown}, classes{healthID: Warning}
 	has := func(kind health.Kind) func(*evaluator) {
 		condition := health.Condition{Kind: kind, Nodes: []cluster.NodeID{2}, Partitions: []cluster.PartitionID{0}}
 		return func(e *evaluator) { e.status.Conditions = append(e.status.Conditions, condition) }
 	}
-	forbidden := classes{prohibitionGate: Blocker}
+	forbidden := classes{prohibitionID: Blocker}
 	forbids := func(obstacle health.Obstacle) func(*evaluator) {
 		return func(e *evaluator) { e.report.checked.Prohibitions = health.Prohibitions{{Obstacle: obstacle}} }
 	}
@@ -80,14 +80,14 @@ func TestCheckClusterStatus_Decisions(t *testing.T) {
 		{"no route", nil, undelivered(evidence.Unreachable), unknown},
 		{"metadata store not seen", nil, has(health.ExternalStoreAssumed), unknown},
 		{"availability unknown", nil, func(e *evaluator) { e.status.Service = health.ServiceUnknown }, unknown},
-		{"only metadata", given.OnlyMetadata, nil, classes{healthGate: Undecided}},
+		{"only metadata", given.OnlyMetadata, nil, classes{healthID: Undecided}},
 		{"only metadata, without logs", given.All(given.OnlyMetadata, given.Without(given.LogsFile)), nil,
-			classes{healthGate: Undecided}},
+			classes{healthID: Undecided}},
 		{"too large to simulate", nil, func(e *evaluator) { e.status.RedundancyIncomplete = true }, warned},
 
-		{"single node", nil, func(e *evaluator) { e.nodes = e.nodes[:1] }, classes{onlyNodeGate: Warning}},
+		{"single node", nil, func(e *evaluator) { e.nodes = e.nodes[:1] }, classes{onlyNodeID: Warning}},
 		{"single node, only metadata", given.OnlyMetadata, func(e *evaluator) { e.nodes = e.nodes[:1] },
-			classes{onlyNodeGate: Warning, healthGate: Undecided}},
+			classes{onlyNodeID: Warning, healthID: Undecided}},
 		{"replica unready", nil, has(health.ReplicasUnready), nil},
 		{"sequencer disputed", nil, has(health.SequencerDisputed), unknown},
 		{"replicas not seen", nil, func(e *evaluator) { e.status.PartitionsUnobserved = true }, nil},
@@ -154,18 +154,18 @@ func TestMergeDataRisk_Decisions(t *testing.T) {
 				Affected: lint.NewSet(lint.SegmentUnit, lint.Range{}),
 			}}
 			row.change(e.status, &cause)
-			e.report.Findings = []Finding{{Class: Blocker, Gate: healthGate}, cause}
+			e.report.Findings = []Finding{{Class: Blocker, Gate: healthID}, cause}
 			e.mergeDataRisk()
-			if got := findingIDs(e.report.Findings); slices.Contains(got, healthGate) == row.isMerged {
-				t.Errorf("mergeDataRisk() leaves %q, want %s among them: %t", got, healthGate, !row.isMerged)
+			if got := findingIDs(e.report.Findings); slices.Contains(got, healthID) == row.isMerged {
+				t.Errorf("mergeDataRisk() leaves %q, want %s among them: %t", got, healthID, !row.isMerged)
 			}
 		})
 	}
 }
 
-// A gate blocks if a node would not start, or would not find its data. Its question is asked if the
-// capture cannot tell. TestGates_TriggerOnlyWithEvidenceAndRelease pins the releases.
-func TestGates_Decisions(t *testing.T) {
+// A hazard blocks if a node would not start, or would not find its data. Its question is asked if
+// the capture cannot tell. TestHazards_TriggerOnlyWithEvidenceAndRelease pins the releases.
+func TestHazards_Decisions(t *testing.T) {
 	blockers := []string{
 		"local-metadata-store", "snapshots-to-files",
 		"latest-json-v2", "multi-db-layout", "schema-in-bilrost", "schema-in-bilrost-soon", "tls", "metadata-in-gcs",
@@ -174,11 +174,11 @@ func TestGates_Decisions(t *testing.T) {
 		"local-metadata-store", "snapshots-to-files", "old-protocols", "ipv6-advertised", "tls", "metadata-in-gcs",
 		"latest-json-v2", "multi-db-layout", "kafka-clusters", "partition-policies", "schema-in-bilrost-soon",
 	}
-	for _, g := range slices.Concat(upgradeGates, rollbackGates) {
+	for _, g := range slices.Concat(upgradeHazards, rollbackHazards) {
 		t.Run(g.id, func(t *testing.T) {
 			e := &evaluator{report: new(Report)}
-			e.reportGate(&g, upgradeBlockedID, detection{}.withDeclaration(g.id))
-			e.reportGate(&g, upgradeBlockedID, detection{missing: "evidence"})
+			e.reportHazard(&g, upgradeBlockedID, detection{}.withDeclaration(g.id))
+			e.reportHazard(&g, upgradeBlockedID, detection{missing: "evidence"})
 			if got, want := e.report.has(Blocker), slices.Contains(blockers, g.id); got != want {
 				t.Errorf("the gate blocks if it is detected: %t, want %t", got, want)
 			}
@@ -200,7 +200,7 @@ func TestMergeProhibition_Decisions(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			e := evaluatorOf(t, nil)
 			e.report.checked.Prohibitions = health.Prohibitions{row.prohibition}
-			e.report.Findings = []Finding{{Class: Blocker, Gate: prohibitionGate}, {Class: Blocker}}
+			e.report.Findings = []Finding{{Class: Blocker, Gate: prohibitionID}, {Class: Blocker}}
 			e.mergeProhibition()
 			if got := len(e.report.Findings); got != row.want {
 				t.Errorf("mergeProhibition leaves %d blockers, want %d", got, row.want)
@@ -221,17 +221,17 @@ func TestReportUnhealthyCluster_Migration_Decisions(t *testing.T) {
 		change func(*evaluator)
 		want   string
 	}{
-		{"the plan only waits", withStep(actions.CheckAgain), waitGate},
-		{"a node is starting too", withStep(actions.AwaitStartup), waitGate},
-		{"the plan restarts a node", withStep(actions.RestartNodes), healthGate},
+		{"the plan only waits", withStep(actions.CheckAgain), waitID},
+		{"a node is starting too", withStep(actions.AwaitStartup), waitID},
+		{"the plan restarts a node", withStep(actions.RestartNodes), healthID},
 		{"the plan waits for something else",
-			func(e *evaluator) { e.report.checked.Steps[0].Action = actions.AwaitNewLeaders }, healthGate},
-		{"data is at risk", func(e *evaluator) { e.status.Data = health.AtRisk }, healthGate},
-		{"a node is down", func(e *evaluator) { e.status.Unresponsive = []cluster.NodeID{5} }, healthGate},
-		{"a node is impaired", func(e *evaluator) { e.status.Impaired = []cluster.NodeID{5} }, healthGate},
+			func(e *evaluator) { e.report.checked.Steps[0].Action = actions.AwaitNewLeaders }, healthID},
+		{"data is at risk", func(e *evaluator) { e.status.Data = health.AtRisk }, healthID},
+		{"a node is down", func(e *evaluator) { e.status.Unresponsive = []cluster.NodeID{5} }, healthID},
+		{"a node is impaired", func(e *evaluator) { e.status.Impaired = []cluster.NodeID{5} }, healthID},
 		{"a restart is forbidden", func(e *evaluator) {
 			e.report.checked.Prohibitions = health.Prohibitions{{Obstacle: health.RestartForbidden}}
-		}, healthGate},
+		}, healthID},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			e := evaluatorOf(t, nil)

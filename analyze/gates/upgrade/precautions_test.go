@@ -127,9 +127,9 @@ func TestPrecautions_Decisions(t *testing.T) {
 
 // The text of a "go" leaves out each warning with isPrecaution, so it must print the precaution.
 func TestPrintable_HiddenWarningHasItsPrecaution(t *testing.T) {
-	precautionOfGate := map[string]*knownfaults.Precaution{"state-changes-dropped": &againstDroppedChanges}
+	precautionOfHazard := map[string]*knownfaults.Precaution{"state-changes-dropped": &againstDroppedChanges}
 	isUntested := make(map[string]bool)
-	for _, g := range slices.Concat(upgradeGates, rollbackGates) {
+	for _, g := range slices.Concat(upgradeHazards, rollbackHazards) {
 		isUntested[g.id] = isUntested[g.id] || g.isPrecaution
 	}
 	for _, fault := range slices.Concat(knownfaults.OfReleases(), knownfaults.OfMixedReleases()) {
@@ -139,7 +139,7 @@ func TestPrintable_HiddenWarningHasItsPrecaution(t *testing.T) {
 		text := unwrappedText(report)
 		for _, hidden := range lists.Filter(report.ofClass(Warning), func(f Finding) bool { return f.isPrecaution }) {
 			isUntested[hidden.Gate] = false
-			want := precautionOfGate[hidden.Gate]
+			want := precautionOfHazard[hidden.Gate]
 			if hidden.fault != nil {
 				want = hidden.fault.Precaution
 			}

@@ -34,7 +34,7 @@ func (e *evaluator) checkRuleBook(target cluster.Release) {
 	declared := e.request
 	declared.UsedFeatures = lists.SortedUnion(declared.UsedFeatures, []string{rulesTrimmed})
 	question := declared.question(declared.To, target)
-	replayGate := &gate{
+	replayHazard := &hazard{
 		id: limit.ID, isBlocker: true, evidence: limit.Evidence(target),
 		question: fmt.Sprintf("Whether the logs contain concurrency rules, which Restate %v cannot replay.", target),
 		message: fmt.Sprintf("Restate %v cannot replay a log that contains concurrency rules, even deleted ones. "+
@@ -52,15 +52,15 @@ func (e *evaluator) checkRuleBook(target cluster.Release) {
 	}
 	// The only worker keeps its replicas, so only a lost or unflushed store replays the log.
 	if len(e.Nodes.Registered(func(n *snapshots.Node) bool { return n.HasRole(cluster.RoleWorker) })) == 1 {
-		replayGate.isBlocker = false
-		replayGate.plannedActions = actions.List{actions.EditConfiguration.Described(
+		replayHazard.isBlocker = false
+		replayHazard.plannedActions = actions.List{actions.EditConfiguration.Described(
 			"Stop the worker gracefully, so that it flushes its partitions. " +
 				"Trim the logs past the last change of the rules before you add a worker.")}
 		untrimmed.merge(undecided)
 		undecided = detection{}
 	}
-	e.reportGate(replayGate, noRollbackID, untrimmed)
-	e.reportUnknown(noRollbackID, undecided, replayGate)
+	e.reportHazard(replayHazard, noRollbackID, untrimmed)
+	e.reportUnknown(noRollbackID, undecided, replayHazard)
 }
 
 // detectRulesInLogs returns the evidence that the logs certainly contain concurrency rules, and the

@@ -216,12 +216,12 @@ func (e *evaluator) exposure(fault *knownfaults.Fault) (observed string, missing
 // recallFollowUps sets Report.Reminders for a cluster that has reached target. The capture does not
 // show whether that was just now, nor whether the operator has taken those steps.
 func (e *evaluator) recallFollowUps(target cluster.Release) {
-	for i := range upgradeGates {
-		g := &upgradeGates[i]
+	for i := range upgradeHazards {
+		g := &upgradeHazards[i]
 		if !g.isFollowUp || !compat.IsSameMinor(g.since, target) {
 			continue
 		}
-		// A precaution is about the time of the restarts, so its gate detects nothing afterwards.
+		// A precaution is about the time of the restarts, so its hazard detects nothing afterwards.
 		if g.isPrecaution || len(g.detect(e.Capture).observed) > 0 {
 			for _, action := range g.plannedActions {
 				e.report.Reminders = append(e.report.Reminders, action.Do.String())

@@ -52,7 +52,7 @@ func (e *evaluator) checkStragglers(target cluster.Release, remaining []Node) {
 		return
 	}
 	stragglers := message.Nodes(idsOf(remaining)...)
-	e.reportUnknown(upgradeBlockedID, e.runningReleases(), &gate{
+	e.reportUnknown(upgradeBlockedID, e.runningReleases(), &hazard{
 		id: "possible-leftover",
 		message: stragglers.Format("The capture does not show whether {nodes} still {runs|run}, or {was|were} "+
 			"stopped and never removed. For the nodes on {}, Restate {} would be a rollback.",

@@ -118,7 +118,7 @@ func routeName(from, to, back string) string {
 	return name
 }
 
-// findingIDs returns the gate id of each item, or its rule id if it has no gate.
+// findingIDs returns the hazard id of each item, or its rule id if it has no hazard.
 func findingIDs(items []Finding) (names []string) {
 	for _, item := range items {
 		if item.Gate == "" {
@@ -254,9 +254,9 @@ func TestRollback_RequiresVqueuesSetting(t *testing.T) {
 	}
 }
 
-// Each gate must trigger with its evidence, but neither without the evidence nor for a request that
-// does not cross its release.
-func TestGates_TriggerOnlyWithEvidenceAndRelease(t *testing.T) {
+// Each hazard must trigger with its evidence, but neither without the evidence nor for a request
+// that does not cross its release.
+func TestHazards_TriggerOnlyWithEvidenceAndRelease(t *testing.T) {
 	toml := func(line string) [2]string { return [2]string{"restate.toml", "cluster-name = \"c\"\n" + line} }
 	epoch := func(policy string) [2]string {
 		return [2]string{"pp_epoch_0.json",
@@ -300,13 +300,13 @@ func TestGates_TriggerOnlyWithEvidenceAndRelease(t *testing.T) {
 		return compat.KnownReleases()[r.Minor-6].LatestPatch
 	}
 	var text strings.Builder
-	for i, h := range slices.Concat(upgradeGates, rollbackGates) {
+	for i, h := range slices.Concat(upgradeHazards, rollbackHazards) {
 		older, document := before(h.since), documents[h.id]
 		running, there, past := older, Request{To: h.since}, Request{
 			To:   maxRelease(compat.Lookup(h.since).LatestPatch, h.since),
 			From: h.since,
 		}
-		if i >= len(upgradeGates) {
+		if i >= len(upgradeHazards) {
 			running, there, past = h.since, Request{RollbackTo: older}, Request{RollbackTo: older, From: older}
 		}
 		met := func(running cluster.Release, request Request, with bool) *Finding {
@@ -315,7 +315,7 @@ func TestGates_TriggerOnlyWithEvidenceAndRelease(t *testing.T) {
 				delete(files, "nodes_config.json") // which shows a host name and a replicated store
 				request.From = running
 			}
-			// without a partition table, some gates assume a pending migration
+			// without a partition table, some hazards assume a pending migration
 			if document == table {
 				files[table[0]] = table[1]
 				if !with {
@@ -784,9 +784,9 @@ func FuzzEvaluate(f *testing.F) {
 	})
 }
 
-// The operator can declare what the capture does not show. A declaration applies only to the gate
+// The operator can declare what the capture does not show. A declaration applies only to the hazard
 // that it names.
-func TestRollback_DeclarationTriggersItsGate(t *testing.T) {
+func TestRollback_DeclarationTriggersItsHazard(t *testing.T) {
 	s := snapshotOf(t, singleNodeFiles("1.7.12"))
 	for declared, want := range map[string][]string{
 		"multi-db-layout": {"multi-db-layout"}, "kafka-clusters": nil, NoFeature: nil,
