@@ -399,29 +399,36 @@ func (e *evaluator) checkOptionUpgrades(target cluster.Release) {
 	})
 }
 
-// checkOptionStarts blocks a change to target if target itself was measured to fail with an enabled
-// option, unless all partitions already have the option's features. Findings are reported under the
-// rule id check.
-func (e *evaluator) checkOptionStarts(check string, target cluster.Release) {
-	options := enabledOptions(e.Capture)
-	for _, known := range compat.Options() {
-		found, isEnabled := options[known.Name]
-		failure := compat.StartFailure(known.Name, target)
-		if !isEnabled || failure == "" || e.allPartitionsHave(compat.OptionLimit(known.Name, target).Traces) {
+// checkOptionsApply reports each enabled option with which target was measured to fail when it
+// applies the option to a partition for the first time. ruleID is the rule of the findings.
+func (e *evaluator) checkOptionsApply(ruleID string, target cluster.Release) {
+	enabled := enabledOptions(e.Capture)
+	showsPartitions := e.Document(documents.LiveProcessors) != nil
+	for _, option := range compat.Options() {
+		whereEnabled, isEnabled := enabled[option.Name]
+		failure := compat.StartFailure(option.Name, target)
+		if !isEnabled || failure == "" {
 			continue
 		}
-		startHazard := &hazard{
-			id: "option-not-startable", isBlocker: true, evidence: failure, subject: hazardSubject{known.Name, target},
-			message: fmt.Sprintf("Restate %v cannot apply %s to a partition, "+
-				"and the capture does not show that all partitions have applied it.", target, known.Name),
-			plannedActions: actions.List{actions.ChooseRelease.Described(
-				"Choose a newer patch than {}.", target)},
+		featuresOfOption := compat.OptionLimit(option.Name, target).Traces
+		switch {
+		case e.allPartitionsHave(featuresOfOption): // target has nothing left to apply
+		case showsPartitions:
+			e.reportHazard(optionNotStartable(option.Name, target, failure), ruleID, whereEnabled)
+		default:
+			e.reportUnknown(ruleID, whereEnabled, optionNotStartable(option.Name, target, failure))
 		}
-		if e.Document(documents.LiveProcessors) == nil {
-			e.reportUnknown(check, found, startHazard)
-		} else {
-			e.reportHazard(startHazard, check, found)
-		}
+	}
+}
+
+// optionNotStartable returns the blocker that target cannot apply option. failure is the result of
+// compat.StartFailure.
+func optionNotStartable(option string, target cluster.Release, failure string) *hazard {
+	return &hazard{
+		id: "option-not-startable", isBlocker: true, evidence: failure, subject: hazardSubject{option, target},
+		message: fmt.Sprintf("Restate %v cannot apply %s to a partition, "+
+			"and the capture does not show that all partitions have applied it.", target, option),
+		plannedActions: actions.List{actions.ChooseRelease.Described("Choose a newer patch than {}.", target)},
 	}
 }
 
