@@ -228,17 +228,27 @@ func TestVerdict_NewReplicaEndsTrimmingByDesign(t *testing.T) {
 	}
 }
 
-// A capture withholds a value that may be a secret, and keeps its hash.
+// A capture withholds a value that may be a secret, and keeps its hash. So the hashes alone tell
+// whether two nodes write their snapshots to the same destination.
 func TestDestinations_WithheldValuesAreComparedByHash(t *testing.T) {
-	for hash, want := range map[uint64]durability.Destinations{
-		7: durability.SharedDestination, 8: durability.DifferentDestinations,
+	for name, test := range map[string]struct {
+		hashByNode [2]uint64
+		want       durability.Destinations
+	}{
+		"equal hashes":     {[2]uint64{7, 7}, durability.SharedDestination},
+		"different hashes": {[2]uint64{7, 8}, durability.DifferentDestinations},
 	} {
-		s := healthyGroundTruth(2, durability.Balanced, true).capture(t)
-		settings := s.Live.SettingsOf(evidence.SettingSnapshotDestination)
-		settings[0].Value, settings[0].Hash, settings[1].Value, settings[1].Hash = "", 7, "", hash
-		if got := newModel(s).Destinations; got != want {
-			t.Errorf("with the hashes 7 and %d, Destinations = %v, want %v", hash, got, want)
-		}
+		t.Run(name, func(t *testing.T) {
+			capture := healthyGroundTruth(len(test.hashByNode), durability.Balanced, true).capture(t)
+			destinations := capture.Live.SettingsOf(evidence.SettingSnapshotDestination)
+			for node, hash := range test.hashByNode {
+				destinations[node].Value = "" // withheld
+				destinations[node].Hash = hash
+			}
+			if got := newModel(capture).Destinations; got != test.want {
+				t.Errorf("Destinations = %v, want %v", got, test.want)
+			}
+		})
 	}
 }
 

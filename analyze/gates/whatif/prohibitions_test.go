@@ -42,15 +42,24 @@ func TestNewScaleDownReport_NoNodeIsDropped(t *testing.T) {
 	}
 }
 
-// N1 to N3 are the voters, N2 is dead in the newest view, and N5 has the only ingress.
+// N1 to N3 are the voters, and the newest view shows N2 as dead. If N1 fails too, the metadata store
+// has a quorum only if N2 is back, so the survey must not count on N2.
 func TestNewFailureSurvey_DeadNodeIsNoRedundancy(t *testing.T) {
-	capture := given.Cluster(t, given.Metadata("standby", 4, 5), given.LacksRole(cluster.RoleHTTPIngress, 1, 2, 3, 4),
-		given.Capture(func(c *evidence.Capture) { c.Live.Nodes = []evidence.NodeStatus{{ID: 2, State: evidence.Dead}} }))
+	threeVoters := given.Metadata("standby", 4, 5)
+	onlyN5HasIngress := given.LacksRole(cluster.RoleHTTPIngress, 1, 2, 3, 4)
+	n2IsDead := given.Capture(func(c *evidence.Capture) {
+		c.Live.Nodes = []evidence.NodeStatus{{ID: 2, State: evidence.Dead}}
+	})
+	capture := given.Cluster(t, threeVoters, onlyN5HasIngress, n2IsDead)
+
 	survey, err := NewFailureSurvey("", capture, invariant.IdleRules(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := surveyRow(survey.Before, &survey.Failures[0])[2]; got != string(health.Unknown) {
+
+	const metadataColumn = 2
+	withoutN1 := surveyRow(survey.Before, &survey.Failures[0])
+	if got := withoutN1[metadataColumn]; got != string(health.Unknown) {
 		t.Errorf("without N1, the metadata store is %q, want %q", got, health.Unknown)
 	}
 	if got := survey.Before.NodesWith(health.CriticalNodes); !slices.Contains(got, 1) {

@@ -639,9 +639,10 @@ func TestRead_UsesHighestTrimPoint(t *testing.T) {
 	}
 }
 
-// Read classifies directories by their content, and gives a reason for each directory that is not a
-// supported store.
-func TestRead_ClassifiesDirectories(t *testing.T) {
+// assortedDirectories returns a metadata server's store in c/raft-crash, a log server's in
+// c/log-store-clean, a partition store in c/db, a database in a newer format in c/other, and
+// c/notes, which is no database.
+func assortedDirectories() fstest.MapFS {
 	files := fstest.MapFS{"c/notes/README": {}}
 	for _, dir := range []string{"raft-crash", "log-store-clean"} {
 		entries, _ := fs.ReadDir(rocksDBFixtures, dir)
@@ -650,29 +651,38 @@ func TestRead_ClassifiesDirectories(t *testing.T) {
 			files["c/"+dir+"/"+entry.Name()] = &fstest.MapFile{Data: content}
 		}
 	}
-	for name, file := range testrocksdb.Database("c/db", map[uint64][]byte{4: nil}, nil, testrocksdb.Family{},
-		testrocksdb.Family{ID: 1, Name: "data-0"}) {
-		files[name] = file
-	}
+	emptyWAL, defaultFamily := map[uint64][]byte{4: nil}, testrocksdb.Family{}
+	partition := testrocksdb.Family{ID: 1, Name: "data-0"}
+	maps.Copy(files, testrocksdb.Database("c/db", emptyWAL, nil, defaultFamily, partition))
+
 	newer := testrocksdb.Table{Format: 7, Family: 1, FamilyName: "data"}.Encode([]testrocksdb.KeyVersion{{Key: "k"}}, nil)
-	for name, file := range testrocksdb.Database("c/other", map[uint64][]byte{4: nil}, map[uint64][]byte{20: newer},
-		testrocksdb.Family{}, testrocksdb.Family{ID: 1, Name: "data", Tables: []uint64{20}}) {
-		files[name] = file
-	}
-	found, unread := Read(files, "c/log-store-clean", "c/notes", "c/db", "c/other", "c/none", "c/raft-crash/")
+	data := testrocksdb.Family{ID: 1, Name: "data", Tables: []uint64{20}}
+	maps.Copy(files, testrocksdb.Database("c/other", emptyWAL, map[uint64][]byte{20: newer}, defaultFamily, data))
+	return files
+}
+
+// assortedPaths names the assortedDirectories, and one that does not exist.
+var assortedPaths = []string{"c/log-store-clean", "c/notes", "c/db", "c/other", "c/none", "c/raft-crash/"}
+
+func TestRead_ClassifiesDirectoriesByContent(t *testing.T) {
+	found, _ := Read(assortedDirectories(), assortedPaths...)
 	var got []string
 	for _, s := range found {
 		got = append(got, fmt.Sprintf("%s: %s", s.Kind, s.Name))
 	}
 	want := []string{"replicated metadata server: c/raft-crash", "log-server store: c/log-store-clean"}
 	if diff := cmp.Diff(want, got); diff != "" {
-		t.Fatalf("Read() stores mismatch (-want +got):\n%s", diff)
+		t.Errorf("Read() stores mismatch (-want +got):\n%s", diff)
 	}
-	got = nil
+}
+
+func TestRead_SaysWhyDirectoryIsNoStore(t *testing.T) {
+	_, unread := Read(assortedDirectories(), assortedPaths...)
+	var got []string
 	for _, p := range unread {
 		got = append(got, p.Source+": "+p.Reason)
 	}
-	want = []string{
+	want := []string{
 		"c/notes: not a RocksDB database: no manifest, table or write-ahead log",
 		"c/db: a partition store: this RocksDB database contains no cluster metadata, and is not read",
 		"c/none: file does not exist",
@@ -680,7 +690,15 @@ func TestRead_ClassifiesDirectories(t *testing.T) {
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("Read() unreadable directories mismatch (-want +got):\n%s", diff)
 	}
-	// for all that can be read of it, c/other is the metadata server with the newest log
+}
+
+// The unreadable database c/other may be the metadata server with the newest log, so the store that
+// could be read may be out of date.
+func TestRead_UnreadableDatabaseCountsAgainstMetadataStore(t *testing.T) {
+	found, _ := Read(assortedDirectories(), assortedPaths...)
+	if len(found) == 0 || found[0].Kind != stores.MetadataServer {
+		t.Fatalf("Read() = %v, want the metadata store first", found)
+	}
 	obstacles := stores.Obstacles(found[0].ReadErrors)
 	if len(obstacles) != 1 {
 		t.Fatalf("the metadata store has the obstacles %v, want one", obstacles)
