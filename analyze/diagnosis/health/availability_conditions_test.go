@@ -91,6 +91,7 @@ func TestVoterUnreached_Decisions(t *testing.T) {
 		{"it has neither", given.All(waits, given.LacksRole("log-server", 5), given.LacksRole("worker", 5)), false},
 		{"its worker has run", given.All(waits, given.Worker("active", 5)), false},
 		{"its log server has run", given.All(waits, given.Storage("read-write", 5)), false},
+		{"a segment names it", given.All(waits, given.SealedOn(1, 2, 5)), false},
 		{"it has no vote", given.All(waits, given.Metadata("standby", 5)), false},
 		{"the store has a quorum", given.All(isNew, given.Down(5)), false},
 	} {

@@ -215,7 +215,10 @@ var onlyOldSegmentsRemain = &precondition{
 // would delete them depends on what the trimming node remembers, which no capture shows: see
 // docs/contributing/absent-nodes.md.
 
-const onlyInMemoryReason = "The running replicas have some old records only in memory, and a crash would lose them."
+const (
+	onlyInMemoryReason = "The running replicas have some old records only in memory, and a crash would lose them."
+	needlessIfBack     = "This is needless if you expect {nodes} back at any moment."
+)
 
 // replicasAreSaved requires that the plan has ended health.CannotReplay, unless an outage has to end
 // first. Measured with Restate 1.8.1: the replicas of a node that joined before the snapshot never
@@ -233,37 +236,39 @@ func areReplicasSaved(model *model, _ message.Args) bool {
 		model.snapshotted.includes(model.status.Find(health.CannotReplay).Partitions...)
 }
 
-// varySaveReplicas says when the step is needless, unless the disks of Args.Nodes are gone.
-func varySaveReplicas(_ *definition, model *model, args *message.Args) message.Message {
-	if lists.IsSubset(args.Nodes, model.lostDisks) {
-		return nil
-	}
-	return message.Nodes(args.Nodes...).Expand("This is needless if {nodes} {is|are} back, or about to return.")
-}
-
-// snapshotsIfDisksAreLost is the effect of a snapshot that the operator may otherwise skip.
-func snapshotsIfDisksAreLost(model *model, args message.Args) {
-	if lists.IsSubset(args.Nodes, model.lostDisks) {
-		createsSnapshots(model, args)
-	}
-}
-
 // lostSegmentsAreDropped requires that no segment of Args.Logs is left whose only member is
 // registered and has lost it. An empty list means all logs.
-var lostSegmentsAreDropped = establishedBy("No step deletes the segments whose only member has lost them.",
-	func(model *model, args message.Args) actions.List {
-		var drop message.Args
-		for _, p := range model.status.Evidence().Durability.Partitions() {
-			if p.Log == nil || !selects(args.Logs, p.Log.ID) {
-				continue
-			}
-			if members := model.lostOnlyMembers(p.Log); len(members) > 0 {
-				drop.Nodes, drop.Logs = append(drop.Nodes, members...), append(drop.Logs, p.Log.ID)
-			}
+var lostSegmentsAreDropped = establishedBy(undroppedRefusal, func(model *model, args message.Args) actions.List {
+	return actions.DropLostSegments.UnlessEmpty(model.lostSegmentsOf(args.Logs))
+})
+
+// emptyStartFollowsDrop is lostSegmentsAreDropped for the segments of Args.Nodes, which are to start
+// empty. Their disks would be given up although the drop may be impossible. The exception is an
+// outage in which the replicas have the records, because the start may end it.
+var emptyStartFollowsDrop = establishedBy(undroppedRefusal, func(model *model, args message.Args) actions.List {
+	lost := model.lostSegmentsOf(nil)
+	if !lists.Overlap(lost.Nodes, args.Nodes) || model.hasOutage() && model.hasActiveReplicas(lost.Logs) {
+		return nil
+	}
+	return actions.List{actions.DropLostSegments.For(lost)}
+})
+
+const undroppedRefusal = "No step deletes the segments whose only member has lost them."
+
+// lostSegmentsOf returns those of logs that have lostOnlyMembers, with these members. An empty list
+// means all logs.
+func (m *model) lostSegmentsOf(logs []cluster.LogID) message.Args {
+	var nodes []cluster.NodeID
+	affected := m.logsWhere(func(p *durability.Partition) bool {
+		if !selects(logs, p.Log.ID) {
+			return false
 		}
-		drop.Nodes, drop.Logs = lists.SortedUnion(drop.Nodes), lists.SortedUnion(drop.Logs)
-		return actions.DropLostSegments.UnlessEmpty(drop)
+		members := m.lostOnlyMembers(p.Log)
+		nodes = append(nodes, members...)
+		return len(members) > 0
 	})
+	return message.Args{Nodes: lists.SortedUnion(nodes), Logs: affected}
+}
 
 // lostOnlyMembers returns, with repeats, the registered nodes that are alone in the nodeset of a
 // segment of log, and do not have its records. It skips the segments that a step has deleted.
@@ -290,11 +295,7 @@ func (m *model) lostOnlyMembers(log *snapshots.Log) (ids []cluster.NodeID) {
 // segments.
 var replicasHaveLostRecords = &precondition{
 	holds: func(model *model, args message.Args) sim.Tristate {
-		facts := model.status.Evidence()
-		hasReplica := func(log cluster.LogID) bool {
-			return remedies.HasActiveReplica(facts, facts.Durability.Partition(facts.PartitionOfLog(log)))
-		}
-		return yesIf(model.status.IsFullCapture() && !model.hasOutage() && lists.All(args.Logs, hasReplica))
+		return yesIf(model.status.IsFullCapture() && !model.hasOutage() && model.hasActiveReplicas(args.Logs))
 	},
 	instead: func(model *model, args message.Args) actions.Action {
 		if !model.status.IsFullCapture() {
@@ -304,6 +305,14 @@ var replicasHaveLostRecords = &precondition{
 			"that only {nodes} had: the capture does not show that all partitions serve from an active replica. " +
 			"Look for the old {disk|disks} of {nodes}, and capture again after the other steps.")}
 	},
+}
+
+// hasActiveReplicas reports whether the partition of each of logs has an active replica.
+func (m *model) hasActiveReplicas(logs []cluster.LogID) bool {
+	facts := m.status.Evidence()
+	return lists.All(logs, func(log cluster.LogID) bool {
+		return remedies.HasActiveReplica(facts, facts.Durability.Partition(facts.PartitionOfLog(log)))
+	})
 }
 
 // snapshotsAreCreated requires that a step has created snapshots of the partitions of Args.Logs.

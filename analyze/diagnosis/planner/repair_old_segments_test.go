@@ -182,6 +182,26 @@ func TestLostSegmentsAreDropped_Decisions(t *testing.T) {
 	})
 }
 
+func TestEmptyStartFollowsDrop_Decisions(t *testing.T) {
+	outage := both(diskGone(5), withService(health.Outage))
+	checkPrecondition(t, emptyStartFollowsDrop, message.Nodes(5), actions.DropLostSegments, []preconditionRow{
+		{"the segment is dropped", onlyMemberDown, both(diskGone(5), afterAction(actions.DropLostSegments.For(dropOfN5))), sim.Yes},
+		{"the segment is left", onlyMemberDown, diskGone(5), sim.No},
+		{"the segment is that of another node", given.All(given.GrownFrom(4, []int{1, 2, 3}), given.Down(4, 5)), diskGone(4), sim.Yes},
+		{"an outage beside active replicas", onlyMemberDown, outage, sim.Yes},
+		{"an outage without an active replica", given.All(onlyMemberDown, given.ReplicasBehind), outage, sim.No},
+	})
+}
+
+// A replica that waits in the lost segment can take over only after the drop.
+func TestDrainWorker_FollowsTheDrop(t *testing.T) {
+	status := modelOf(t, given.GrownFrom(5, []int{1, 2, 3}), runsEmpty).status
+	kinds := plannedKinds(status, actions.List{actions.DrainWorker.For(message.Nodes(1))})
+	if drop := slices.Index(kinds, actions.DropLostSegments); drop < 0 || drop > slices.Index(kinds, actions.DrainWorker) {
+		t.Errorf("the plan is %v, want the drop before the drain", kinds)
+	}
+}
+
 func TestReplicasHaveLostRecords_Decisions(t *testing.T) {
 	checkPrecondition(t, replicasHaveLostRecords, dropOfN5, "", []preconditionRow{
 		{"active replicas", onlyMemberDown, nil, sim.Yes},

@@ -188,6 +188,10 @@ func (r *run) planBeforeFork() {
 		}
 	}
 	r.queue = slices.Concat(rest, r.queue)
+	// Even a disk that exists may take long to bring back.
+	if attempt := r.clone(); attempt.placeAll(replicasAreSaved.remedy(&r.model, message.Args{}), nil, 0) == nil {
+		*r = *attempt
+	}
 }
 
 // enterBranch makes the next steps of the run those of a branch about the disks of owners.

@@ -97,22 +97,27 @@ func TakenAddressActions(status *health.Status, down *snapshots.Node) actions.Li
 	if down.Lifecycle() == snapshots.Drained {
 		return actions.List{actions.ContinueRemoval.For(args)}
 	}
-	// Measured with Restate 1.8.1: a start at a free address did not bring the quorum back.
 	if isUnreachedVoter(status, down.ID) {
-		isRunning := func(n *sim.Node) bool { return status.IsUp(n.ID) }
-		return actions.List{{
-			Kind: actions.NoKnownRepair, Args: message.Nodes(status.Evidence().NodesWhere(isRunning)...),
-			Do: message.New("The metadata store waits for {} at the address of {}, "+
-				"and cannot register another address without a quorum.", down.ID, running.ID),
-			Warning: message.New("Do not restart a node that responds: it could not start again without a quorum."),
-			Risk:    actions.RiskRestart,
-		}}
+		return actions.List{unreachableVoterAction(status, down.ID)}
 	}
 	list := actions.List{actions.IdentifyServer.For(args), actions.StartAtFreeAddress.For(args)}
 	if running.ID < down.ID { // a renamed server would have its first name back
 		return append(list, actions.RemoveLeftoverNode.For(args))
 	}
 	return append(list, RestoreNameAction(down, running), actions.RemoveReplacedNode.For(args))
+}
+
+// unreachableVoterAction returns the action for a new voter that cannot listen at its registered
+// address. Measured with Restate 1.8.1: a start at a free address did not bring the quorum back.
+func unreachableVoterAction(status *health.Status, id cluster.NodeID) actions.Action {
+	running := status.Evidence().NodesWhere(func(n *sim.Node) bool { return status.IsUp(n.ID) })
+	return actions.Action{
+		Kind: actions.NoKnownRepair, Args: message.Nodes(running...),
+		Do: message.New("The metadata store waits for {} at an address at which that node cannot listen, "+
+			"and cannot register another without a quorum.", id),
+		Warning: message.New("Do not restart a node that responds: it could not start again without a quorum."),
+		Risk:    actions.RiskRestart,
+	}
 }
 
 // RestoreNameAction returns the action that gives the server which runs as renamed the name of

@@ -378,6 +378,9 @@ func (r *removalChecker) describeRisk(risk *RemainingRisk, budget *sim.Budget) s
 	if warning == "" {
 		return ""
 	}
+	if r.status.Has(health.CannotReplay) { // the replicas of a node that joins now would never catch up
+		return warning
+	}
 	return warning + " Consider adding a node first."
 }
 

@@ -253,3 +253,22 @@
   says: ['Do not restart N1']
   json:
     'captures.0.plan.0.action': no-known-repair
+
+# The snapshot precedes both branches, and no new node is recommended before it.
+- run: removable N1 last-copy-is-in-memory/capture.tar.gz
+  exit: [1]
+  says: ['(?s)snapshots create.*EITHER']
+  never: ['Consider adding a node']
+
+# Edited: the new voter has an unexpanded placeholder in its address, or the first node needs a restart for its address.
+- run: check new-voter-has-a-wrong-address/capture.tar.gz
+  edit: [{files: '*.json', replace: '127\.0\.0\.12:5123', with: '$${POD_NAME}:5122'}]
+  exit: [1]
+  says: ['Do not restart N1']
+  json:
+    'captures.0.plan.0.action': no-known-repair
+- run: check new-voter-has-a-wrong-address/capture.tar.gz
+  edit: [{files: '*.json', replace: '127\.0\.0\.12:5123', with: '10.0.0.2:5122'}]
+  exit: [1]
+  json:
+    'captures.0.plan.#(action=="restart-with-change")': null
