@@ -161,7 +161,8 @@ func (a *assessor) needsExcludedNode(log cluster.LogID, open *snapshots.Segment)
 	case a.isSequencerWriting(log):
 		return false
 	}
-	mayNotRespond := a.hasOnlyDataDirs() || slices.ContainsFunc(open.Placement.Nodeset, status.IsImpaired)
+	mayNotRespond := a.hasOnlyDataDirs() || slices.ContainsFunc(open.Placement.Nodeset, status.IsImpaired) ||
+		a.mayLackLogServer(open)
 	canSeal := func(s *sim.Scenario) sim.Tristate { return s.LogOutlook(log).Reconfigure }
 	return mayNotRespond || status.Scenarios.Worst(canSeal) != sim.Yes
 }
@@ -283,7 +284,7 @@ func (a *assessor) isSequencerWriting(log cluster.LogID) bool {
 	status := a.status
 	sequencer := status.LatestSegment(log).Sequencer
 	node := status.evidence.EffectiveNodes.Get(sequencer.ID)
-	if node == nil || node.Removed || a.hasOnlyDataDirs() {
+	if node == nil || node.Removed || a.hasOnlyDataDirs() || a.mayLackLogServer(status.LatestSegment(log)) {
 		return false
 	}
 	registered := node.Generation.Generation // 0 if it is unreadable
@@ -293,4 +294,13 @@ func (a *assessor) isSequencerWriting(log cluster.LogID) bool {
 	isDependable := isSameProcess && isConfirmed && status.IsUp(node.ID) && !status.IsImpaired(node.ID)
 	isWritable := func(s *sim.Scenario) sim.Tristate { return s.LogWritable(log) }
 	return isDependable && status.Scenarios.Worst(isWritable) == sim.Yes
+}
+
+// mayLackLogServer reports whether the scenarios count on a member of open whose log-server role is
+// in doubt.
+func (a *assessor) mayLackLogServer(open *snapshots.Segment) bool {
+	return open.Placement != nil && slices.ContainsFunc(open.Placement.Nodeset, func(id cluster.NodeID) bool {
+		node := a.evidence.EffectiveNodes.Get(id)
+		return node.HasDoubtfulRole(cluster.RoleLogServer) && !node.StorageState.HoldsNoData()
+	})
 }

@@ -306,6 +306,25 @@
   json:
     captures.0.health.service: outage
 
+# Nor does a copy or a seal rely on the misspelled role.
+- run: check ../../../../snapshots/examples/minimal
+  edit:
+    - {files: bifrost_config.json, replace: '\[1,2\]', with: '[1,2,3]'}
+    - &renamed {files: nodes_config.json, replace: '"log-server"', with: '"log_server"'}
+  exit: [1]
+  says: ['Do not start or restart any node', 'seal or trim a log']
+  never: [OUTAGE]
+- run: check ../../../../snapshots/examples/minimal
+  edit: [*intact, *renamed, {files: nodes_config.json, replace: '"read-write"', with: '"provisioning"'}]
+  exit: [1]
+  says: ['DATA AT RISK', 'any old disk of N1 and N2', 'Do not remove any log server']
+
+# Nor does it turn a dedicated log server into a worker that lacks the snapshot repository.
+- run: check ../all-clears/correct-drop-is-clean/capture.tar.gz
+  edit: [*renamed]
+  exit: [3]
+  never: [trim-gap]
+
 # An export shows that the cluster lacks redundancy. Its verdict omits that, so the outcome says it.
 - run: check --require-fault-tolerance ../../../../snapshots/examples/minimal
   edit: [*intact]
