@@ -222,8 +222,8 @@ type Message struct {
 	Reason  Reason
 	Subject string
 	// Quote is the cause of a FatalError, a ProcessorFailed or an unresolved SnapshotFailed in the
-	// server's own words: about 200 printable characters at most, in which "…" replaces URLs, quoted
-	// values and the middle of a long text. It is empty if there is none.
+	// server's own words: about 200 printable characters at most, in which "…" replaces URLs,
+	// credentials, quoted values and the middle of a long text. It is empty if there is none.
 	Quote string
 
 	// rawError is the unsanitized error of a SnapshotFailed. A log can have millions of these
