@@ -118,6 +118,9 @@ type ProcessorStatus struct {
 	// SampledLSN was produced, or cluster.InvalidLSN. Only this archived LSN is comparable with an
 	// applied LSN: within one row, the applied LSN is up to 2 s older (Restate 1.8.1).
 	EarlierArchivedLSN cluster.LSN
+	// ArchivedAfter is the last time at which the processor reported a lower ArchivedLSN, by the clock
+	// of its node, or the zero time. A snapshot has succeeded since.
+	ArchivedAfter time.Time
 	// ReportTime is when the processor reported this status, by the clock of its node.
 	ReportTime time.Time
 	// IdleDuration is the time since the processor last applied a record, or 0 if unknown.

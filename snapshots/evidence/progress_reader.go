@@ -128,6 +128,11 @@ func (p *ProcessorStatus) adoptSamples(samples []leaderSample) {
 			p.EarlierArchivedLSN = max(p.EarlierArchivedLSN, sample.archived)
 		}
 	}
+	for _, sample := range append(samples, ownRow) {
+		if sample.archived > 0 && sample.archived < p.ArchivedLSN && sample.reported.After(p.ArchivedAfter) {
+			p.ArchivedAfter = sample.reported
+		}
+	}
 }
 
 // sampleTime returns the column sampled_at, or the zero time if it is missing or invalid. The SQL

@@ -6,6 +6,27 @@
   says: ['1 WARNING: N1 cannot create snapshots', 'Connection refused']
   never: ['127\.0\.0\.1:21900', OUTAGE]
 
+# Edited: the archived LSN rises between the samples, after the last failure.
+- run: check bucket-down.tar.gz
+  edit:
+    - &rises {files: sample-2-by-N1-leaders.json, replace: ':884', with: ':1900'}
+    - &dayOld {files: srv_1.log, replace: '2027-01-04', with: '2027-01-03'}
+  exit: [0]
+  json:
+    'captures.0.findings.#': 0
+
+# Edited: it may have risen before the last failure.
+- run: check bucket-down.tar.gz
+  edit: [*rises]
+  exit: [0]
+  says: ['N1 cannot create snapshots']
+
+# Edited: the log ends a day before the capture, which shows no later snapshot.
+- run: check --steps bucket-down.tar.gz
+  edit: [*dayOld]
+  exit: [0]
+  says: ['N1 could not create snapshots when its server log ended', 'last failure was at 2027-01-03 05:26']
+
 # The bucket was back, and a snapshot had succeeded since.
 - run: check bucket-back.tar.gz
   exit: [0]
