@@ -32,6 +32,17 @@ func (s *Search) FailedCaptures(compared []*golden.Comparison) []*golden.Compari
 	})
 }
 
+// HasOnlyFailedCaptures reports whether typed, the path of a load.PathError, is no capture itself,
+// but a searched directory that is empty except for some of FailedCaptures.
+func (s *Search) HasOnlyFailedCaptures(typed string) bool {
+	place, _ := load.SearchRoot(typed)
+	isEmpty := slices.ContainsFunc(splitErrors(s.Unusable), func(err error) bool { return emptyPlace(err) == place })
+	return typed != "" && isEmpty && slices.ContainsFunc(s.stored, func(name string) bool {
+		return name != s.NameOfUnusable(typed) && contains(nameFrom(s.root, place), name) &&
+			s.isSearched(name) && s.exists(name)
+	})
+}
+
 // A datedFolder is a dated name of a golden file, or of a folder above one.
 type datedFolder struct {
 	time time.Time

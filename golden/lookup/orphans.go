@@ -72,10 +72,14 @@ func (s *Search) Orphans(compared []*golden.Comparison, remedy *Remedy) Orphans 
 		case len(heirs) > 0 && !s.IsRootImplied && len(skippedAbove) == 0:
 			orphans.Advice = append(orphans.Advice, s.adviseOnBaseline(name, heirs))
 		case len(s.skipped) > 0:
-			orphans.Advice = append(orphans.Advice, fmt.Sprintf("%v is not pruned: its capture may have moved to %v,\n"+
-				"which is not searched. Name that directory too and check again.\n"+
+			change := "moved to"
+			if len(skippedAbove) > 0 {
+				change = "a new name in"
+			}
+			orphans.Advice = append(orphans.Advice, fmt.Sprintf("%v is not pruned: its capture may have %s %v,\n"+
+				"which is not searched for new captures. Name that directory too and check again.\n"+
 				"If the capture was deleted, delete the file by hand:\n  %s",
-				s.displayFile(name), display(slices.Concat(skippedAbove, s.skipped)[0]), s.RemoveCommand(name)))
+				s.displayFile(name), change, display(slices.Concat(skippedAbove, s.skipped)[0]), s.RemoveCommand(name)))
 		default:
 			orphans.Obsolete = append(orphans.Obsolete, name)
 		}
