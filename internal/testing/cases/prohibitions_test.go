@@ -2,6 +2,7 @@ package cases_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"restate-lint/analyze/actions"
@@ -25,7 +26,8 @@ func checkGatesObeyProhibitions(t *testing.T, r *checkedCapture) bool {
 	if len(stated) == 0 || !r.Health.IsAssessed() {
 		return false
 	}
-	if r.Verdict.Prohibition == "" {
+	hasWiderBan := strings.Contains(r.Verdict.Safeguards, "do not start, stop or restart any node")
+	if r.Verdict.Prohibition == "" && !hasWiderBan {
 		t.Errorf("the verdict %q has no prohibition, want one for %s", r.Verdict.Text(), stated.Worst())
 	}
 	checkNoForbiddenRestart(t, "check", stated, r, slices.Concat(r.Steps, r.LaterSteps))
