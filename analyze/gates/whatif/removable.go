@@ -143,7 +143,7 @@ func newRemovalChecker(capture *evidence.Capture, checks []*lint.Rule, ids []clu
 // newReport returns a report with the verdict on each of the nodes ids, and no steps.
 func (r *removalChecker) newReport(version string, ids []cluster.NodeID) *RemovalReport {
 	current := r.checked.Verdict
-	if current.Prohibition == "" {
+	if len(r.checked.Prohibitions.Stated()) == 0 {
 		current = diagnosis.StatusVerdict(r.status)
 	}
 	return &RemovalReport{

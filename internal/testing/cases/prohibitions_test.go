@@ -70,6 +70,9 @@ func checkOtherGatesRefuse(t *testing.T, r *checkedCapture, id cluster.NodeID) {
 		if got := removal.Nodes[0].Verdict; got == whatif.RemovalSafe {
 			t.Errorf("the removal of %v is %s, want a refusal", id, got)
 		}
+		if got, want := removal.Current.Label, r.Verdict.Label; got != want {
+			t.Errorf("removable calls the current state %q, want %q", got, want)
+		}
 		checkNoForbiddenRestart(t, "removable", stated, r, removal.Nodes[0].Steps)
 	}
 	nextPatch := r.Capture.Release().Oldest()
