@@ -141,7 +141,8 @@ func (selection Selection) Pick(ranked []Member) (chosen []Member) {
 			next, domain := ranked[i], domainOf(ranked[i])
 			if !slices.ContainsFunc(chosen[roundStart:], func(m Member) bool { return domainOf(m) == domain }) {
 				copy(ranked[len(chosen)+1:], ranked[len(chosen):i]) // keeps the order of the rest
-				chosen = append(ranked[:len(chosen)], next)
+				ranked[len(chosen)] = next
+				chosen = ranked[:len(chosen)+1]
 			}
 		}
 	}
