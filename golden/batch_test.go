@@ -31,7 +31,7 @@ type updateCase struct {
 
 // run checks whether accepting every difference asks for a write.
 func (c updateCase) run(t *testing.T) {
-	d := compare(reportWith(c.accepted...), reportWith(c.current...))
+	d := differenceOf(reportWith(c.accepted...), reportWith(c.current...))
 	if got := storeOf(t).NewBatch().Add(d); got != c.wantWrite {
 		t.Errorf("Add() = %t, want %t", got, c.wantWrite)
 	}
@@ -112,7 +112,7 @@ func TestBatch_ComparesAgainWithNewBaseline(t *testing.T) {
 
 func TestBatch_ReportsFailedWrite(t *testing.T) {
 	notADirectory := storeOf(t, reportWith()).Path("prod")
-	written, err := Store{Dir: notADirectory}.AcceptAll(compare(nil, reportWith()))
+	written, err := Store{Dir: notADirectory}.AcceptAll(differenceOf(nil, reportWith()))
 	if err == nil {
 		t.Error("Write() succeeded, want an error")
 	}
@@ -172,7 +172,7 @@ func TestBatch_TakesTransientValueFromNewBaseline(t *testing.T) {
 	monday, tuesday, degraded := named("2026-01-05"), named("2026-01-06"), serviceHealth(statediff.Degraded)
 	reports := []*Golden{reportWith(monday, degraded), reportWith(tuesday, restarting, warning)}
 	store := storeOf(t)
-	if _, err := store.AcceptAll(compare(nil, reports[0]), compare(nil, reports[1])); err != nil {
+	if _, err := store.AcceptAll(differenceOf(nil, reports[0]), differenceOf(nil, reports[1])); err != nil {
 		t.Fatal(err)
 	}
 	got, err := store.Read(reports[1].Capture)

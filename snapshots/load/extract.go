@@ -31,7 +31,7 @@ var errCaptureTooLarge = errors.New("larger than 128 MiB: remove unneeded files 
 // It returns an error if a file cannot be read, or if the files exceed 128 MiB in total.
 func Extract(capture CaptureRef) (files []File, storeCount int, err error) {
 	var sources []*text.Source
-	parsed, err := read(capture, nil, func(source *text.Source) { sources = append(sources, source) })
+	parsed, err := readWithCache(capture, nil, func(source *text.Source) { sources = append(sources, source) })
 	if err != nil {
 		return nil, 0, err
 	}

@@ -31,7 +31,7 @@ type scanKey struct{ absPath, files string }
 // Read returns the same as the function Read. Results for one capture may share their stores, which
 // the caller must not modify.
 func (c *StoreCache) Read(capture CaptureRef) (*evidence.Capture, error) {
-	return read(capture, c, func(*text.Source) {})
+	return readWithCache(capture, c, func(*text.Source) {})
 }
 
 // scan returns the stores among files, which belong to capture. A nil cache keeps nothing.
