@@ -82,6 +82,11 @@
   exit: [1]
   says: ['^.* OUTAGE', 'rejects the log metadata as too large', 'max-request-bytes']
   never: ['downgraded|restart N1']
+# N1 is the only member of all segments. A plan that refuses to drop them also forbids its empty start.
+- run: whatif --without N1 --format json log-metadata-refused.tar.gz
+  exit: [1]
+  says: ['do not start N1 with an empty disk']
+  never: [drop-lost-segments]
 - run: timeline log-metadata-refused.tar.gz
   exit: [0]
   says: ['Partitions 0 and 2-3 have been unavailable since 09:28:27', 'rejects the write as too large']
