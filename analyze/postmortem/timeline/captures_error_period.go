@@ -243,7 +243,7 @@ func (h *historian) assignToIncidents(now *observation, errors []shownError) cur
 			period.standsAlone = true
 		}
 	}
-	slices.SortStableFunc(current.ofOutage, mostRelevantFirst)
+	slices.SortStableFunc(current.ofOutage, compareErrors)
 	return current
 }
 

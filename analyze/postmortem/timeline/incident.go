@@ -81,7 +81,7 @@ func sortErrors(errors []*ErrorPeriod, incidents []*Incident) {
 		}
 	}
 	slices.SortStableFunc(errors, func(a, b *ErrorPeriod) int {
-		return cmp.Or(cmp.Compare(weight[b], weight[a]), mostRelevantFirst(a, b))
+		return cmp.Or(cmp.Compare(weight[b], weight[a]), compareErrors(a, b))
 	})
 }
 
@@ -274,8 +274,8 @@ func worstFirst(a, b *Incident) int {
 	)
 }
 
-// mostRelevantFirst orders the errors of one incident: the harm, then causes before their effects.
-func mostRelevantFirst(a, b *ErrorPeriod) int {
+// compareErrors orders the errors of one incident: the harm, then causes before their effects.
+func compareErrors(a, b *ErrorPeriod) int {
 	return cmp.Or(
 		trueFirst(!a.Suppressed, !b.Suppressed),
 		trueFirst(a.Impact != ImpactOther, b.Impact != ImpactOther),

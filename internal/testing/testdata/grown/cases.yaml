@@ -1,7 +1,7 @@
 # Unless a comment says otherwise, these clusters ran Restate 1.8.1, and began as one node. The first segment of each
 # log therefore has its only copy on N1.
 
-# N1 is down, and there is a repository without a snapshot. One kill -9 of N2 then ended two partitions for good.
+# N1 is down, and there is a repository without a snapshot. One kill -9 of N2 then ended two partitions permanently.
 # A node that joined before the snapshot never caught up.
 - run: check --steps last-copy-is-in-memory/capture.tar.gz
   exit: [0, 1]
