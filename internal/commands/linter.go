@@ -8,7 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze"
-	"restate-lint/linter"
+	"restate-lint/golden/linter"
 	"restate-lint/rules/config"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text/escape"

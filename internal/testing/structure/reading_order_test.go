@@ -11,7 +11,7 @@ import (
 func TestReadingOrder_NamesOnlyFunctionsThatTheProgramCalls(t *testing.T) {
 	var commandLine strings.Builder // the commands, and the linter through which they check
 	forEachSourceFile(t, func(name string, source []byte) {
-		if dir := path.Dir(name); dir == "internal/commands" || dir == "linter" {
+		if dir := path.Dir(name); dir == "internal/commands" || dir == "golden/linter" {
 			commandLine.Write(source)
 		}
 	})

@@ -9,7 +9,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/outcome"
-	"restate-lint/linter"
+	"restate-lint/golden/linter"
 	"restate-lint/rules/config"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/load"

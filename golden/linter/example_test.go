@@ -6,12 +6,12 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/golden"
-	"restate-lint/linter"
+	"restate-lint/golden/linter"
 	"restate-lint/snapshots/load"
 )
 
 // exported has the documents of a real cluster after N4 was removed too early.
-const exported = "../snapshots/examples/removed-node/after"
+const exported = "../../snapshots/examples/removed-node/after"
 
 // This example is the main job, as the commands do it: it loads two files, checks their nodesets, and
 // compares the report with the golden file that was accepted before the removal.
