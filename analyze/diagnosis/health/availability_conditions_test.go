@@ -22,6 +22,8 @@ func TestCannotReplay_Decisions(t *testing.T) {
 		want nodes
 	}{
 		{"nothing is flushed", grown, nodes{5}},
+		{"the host of the member is off",
+			given.All(given.GrownFrom(5, []int{1, 2, 3}), given.HostOff(5), given.Flushed(0, 0)), nodes{5}},
 		{"the member runs", given.All(given.GrownFrom(5, []int{1, 2, 3}), given.Flushed(0, 0)), nil},
 		{"the leader has flushed the segment", given.All(grown, given.Flushed(100, 0)), nil},
 		{"the follower has flushed the segment", given.All(grown, given.Flushed(0, 100)), nil},
@@ -62,6 +64,7 @@ func TestCannotSeal_Decisions(t *testing.T) {
 		want nodes
 	}{
 		{"two of four with two copies", twoOfFour, nodes{4, 5}},
+		{"their hosts are off", given.All(given.Nodesets([]int{1, 2, 4, 5}), given.HostOff(4, 5)), nodes{4, 5}},
 		{"a snapshot exists", given.All(twoOfFour, given.Snapshot(900), given.Flushed(900, 900)), nodes{4, 5}},
 		{"one of four with two copies", given.All(given.Nodesets([]int{1, 2, 3, 5}), given.Down(4, 5)), nil},
 		{"one of three with one copy",
@@ -86,6 +89,7 @@ func TestVoterUnreached_Decisions(t *testing.T) {
 		want bool
 	}{
 		{"N5 has never started", waits, true},
+		{"no stop is proved", given.All(isNew, given.HostOff(3, 4, 5)), true},
 		{"it has no log server", given.All(waits, given.LacksRole("log-server", 5)), true},
 		{"it has no worker", given.All(waits, given.LacksRole("worker", 5)), true},
 		{"it has neither", given.All(waits, given.LacksRole("log-server", 5), given.LacksRole("worker", 5)), false},
@@ -106,4 +110,30 @@ func TestVoterUnreached_Decisions(t *testing.T) {
 			t.Error("Has(VoterUnreached) = true, want false")
 		}
 	})
+}
+
+// The metadata store has five members, and the open segment has two copies on N1, N2 and N3.
+func TestResponsiveView_Decisions(t *testing.T) {
+	type outcome struct{ lacksQuorum, isLogUnwritable, isOutageProved bool }
+	for _, row := range []struct {
+		name string
+		fact given.Fact
+		want outcome
+	}{
+		{"healthy", nil, outcome{}},
+		{"two hosts are off", given.HostOff(4, 5), outcome{}},
+		{"three nodes refuse connections", given.Down(3, 4, 5), outcome{true, false, true}},
+		{"three hosts are off", given.HostOff(3, 4, 5), outcome{true, false, false}},
+		{"two members refuse connections", given.Down(2, 3), outcome{false, true, true}},
+		{"the log may be working on three hosts that do not respond",
+			given.All(given.Nodesets([]int{1, 3, 4}), given.HostOff(3, 4, 5)), outcome{true, true, false}},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			status := Assess(given.Cluster(t, row.fact))
+			got := outcome{status.LacksQuorum(), len(status.UnwritableLogs()) > 0, status.HasOutageIn(status.Scenarios)}
+			if got != row.want {
+				t.Errorf("the status is %+v, want %+v", got, row.want)
+			}
+		})
+	}
 }

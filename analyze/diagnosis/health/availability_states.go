@@ -81,7 +81,7 @@ func (a *assessor) findSingleObserver(proof sim.Scenarios) (_ cluster.NodeID, is
 	if status.hasAssumedFailures || len(up) == 0 || !a.isOutageOneSided() {
 		return 0, false
 	}
-	if proof != nil && !status.HasOutageIn(responsiveView(proof)) {
+	if proof != nil && !status.HasOutageIn(status.responsiveViewOf(proof)) {
 		return 0, false
 	}
 	if record := a.capture.Record; record != nil && status.IsUp(record.Node) {

@@ -84,10 +84,10 @@ const (
 	// finished their first start. Each has a condition of its own, with its registered address in Name.
 	VoterUnreached Kind = "voter-unreached"
 	// CannotReplay means that Partitions serve, but that their replicas have some records only in
-	// memory, and that no log server has them apart from Nodes, which are down.
+	// memory. The only log servers that store these records are Nodes, which are down or cut off.
 	CannotReplay Kind = "cannot-replay"
 	// CannotSeal means that Logs accept writes, but that a new leader could not seal their open
-	// segments while their members Nodes are down.
+	// segments, because the members Nodes are down or cut off.
 	CannotSeal Kind = "cannot-seal"
 	// NodesLostData means that log servers are down because they lost their data.
 	NodesLostData   Kind = "nodes-lost-data"
@@ -337,10 +337,8 @@ var majorFaultKinds = []kindTraits{
 	{kind: NodesDown, topic: lint.TopicFault, service: Degraded, isFault: true, sentence: sayNodesDown},
 	{kind: VoterUnreached, topic: lint.TopicFault,
 		sentence: say("{nodes} has a vote, but has never been reached at its registered address, {}.")},
-	{kind: CannotReplay, topic: lint.TopicFault,
-		sentence: say("After a crash of a worker, {partition} could not start again without the disk of {any}.")},
-	{kind: CannotSeal, topic: lint.TopicFault, sentence: say("Without the disk of {any}, {log names} cannot be " +
-		"sealed, so a restart or a crash of a leader would stop its partition.")},
+	{kind: CannotReplay, topic: lint.TopicFault, sentence: sayCannotReplay},
+	{kind: CannotSeal, topic: lint.TopicFault, sentence: sayCannotSeal},
 	{kind: NodesLostData, topic: lint.TopicFault, service: Degraded, isFault: true,
 		sentence: say("{nodes} {has|have} lost {its|their} log data.")},
 	{kind: OtherClusterAnswers, topic: lint.TopicFault,

@@ -58,6 +58,35 @@ func findLiveness(facts *sim.ClusterEvidence, assumedDown []cluster.NodeID) Live
 	return l
 }
 
+// ResponsiveView returns the scenarios that describe the cluster as its responsive nodes experience
+// it: every unresponsive node is down. Warnings, prohibitions and plans must use this view instead
+// of Scenarios, because it makes no difference to the other nodes whether a peer has stopped or is
+// cut off.
+//
+// The two differ if a node neither responds nor refuses connections, for example because its host
+// is switched off. No capture can prove that such a node has stopped, so Scenarios also contains a
+// scenario in which the node runs behind a network partition. Use Scenarios only for a claim that
+// needs this proof: that a node is down, or that the whole cluster has an outage.
+//
+// The result is nil if the cluster was not assessed.
+func (l *Liveness) ResponsiveView() sim.Scenarios { return l.responsiveViewOf(l.Scenarios) }
+
+// responsiveViewOf is like ResponsiveView, for scenarios that were derived from l.Scenarios.
+func (l *Liveness) responsiveViewOf(scenarios sim.Scenarios) sim.Scenarios {
+	if l.HasUnprovenStop() {
+		return scenarios[:1] // the pessimistic scenario
+	}
+	return scenarios
+}
+
+// HasUnprovenStop reports whether some unresponsive node may be running behind a network partition.
+// That is the case if the node's peers consider it dead, but its host did not refuse connections.
+func (l *Liveness) HasUnprovenStop() bool {
+	return slices.ContainsFunc(l.PossiblyRunning, func(id cluster.NodeID) bool {
+		return l.evidence.Node(id).Running == sim.Unknown
+	})
+}
+
 // findComponents groups the nodes that are up by network connectivity. The results are documented
 // with the fields of the same names.
 func (l *Liveness) findComponents() (components, networkGroups [][]cluster.NodeID, isEvenSplit bool) {

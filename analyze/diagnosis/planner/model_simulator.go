@@ -77,7 +77,7 @@ func (s *simulator) stateAfter(done progress) *clusterState {
 			return state
 		}
 	}
-	state := &clusterState{progress: done, scenarios: s.status.Scenarios}
+	state := &clusterState{progress: done, scenarios: s.status.ResponsiveView()}
 	if s.budget.ReserveRepair(s.status.Evidence()) {
 		if len(done.repaired)+len(done.leftMetadata) > 0 {
 			repaired := state.scenarios.AfterRepair(&lint.Repair{Nodes: done.repaired})

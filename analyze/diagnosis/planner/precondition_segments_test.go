@@ -57,6 +57,7 @@ func TestSealPreconditions_Decisions(t *testing.T) {
 		{"two members down", given.Down(2, 3), nil, logsCanBeSealed},
 		{"two members down, one started", given.Down(2, 3), afterStep(actions.StartNodes, 2), nil},
 		{"no metadata quorum", given.Down(3, 4, 5), nil, metadataIsWritable},
+		{"the hosts of a majority are off", given.HostOff(3, 4, 5), nil, metadataIsWritable},
 		{"a local log was left", nil, withCondition(health.LocalLogsLeft), localLogsAreInPlace},
 		{"a replica is ahead of the log", given.FollowerAheadOfLog, nil, logsAreComplete},
 		{"one log server is left", given.Storage("read-only", 2, 3, 4, 5), nil, segmentCanBePlaced},

@@ -432,6 +432,7 @@ func (r *run) apply(action queuedAction, prerequisites []int) {
 	entry := definitionOf(action.Kind)
 	before := r.model
 	before.endedRules = r.rulesEndedBy(action)
+	before.neededStarts = r.neededStarts(action, prerequisites)
 	step := entry.instantiate(&before, &action.Action)
 	step.Branch, step.When = r.branch, r.when
 	addServerNames(&step, before.capture().Snapshot)
@@ -446,6 +447,31 @@ func (r *run) apply(action queuedAction, prerequisites []int) {
 		prerequisites: prerequisites,
 		follows:       action.follows,
 	})
+}
+
+// neededStarts returns, in ascending order, the nodes whose start the next step takes for granted.
+// The model assumes that every start succeeds, but a real node may stay down. The operator then has
+// to skip the step for action, which would fail or do harm.
+//
+// A step needs the nodes that earlier steps have started if one of its preconditions would fail
+// without them. It also needs the nodes that its prerequisites need, because the operator may have
+// skipped those steps. prerequisites are indexes in r.done.
+func (r *run) neededStarts(action queuedAction, prerequisites []int) (needed []cluster.NodeID) {
+	entry := definitionOf(action.Kind)
+	started := lists.Filter(r.model.repaired, r.model.status.IsUnresponsive)
+	appliesIfStartFails := entry.isFallback || entry.givesUpDisk && lists.Overlap(action.Args.Nodes, started)
+	if len(started) == 0 || appliesIfStartFails || entry.isPassive {
+		return nil
+	}
+	withoutStarts := r.model
+	withoutStarts.repaired = lists.Without(r.model.repaired, started)
+	if !entry.isFixed && entry.firstFailed(&withoutStarts, action.Args) != nil {
+		return started
+	}
+	for _, i := range prerequisites {
+		needed = lists.SortedUnion(needed, r.done[i].before.neededStarts)
+	}
+	return needed
 }
 
 // originOf returns the origin of the step for action, as far as it is known before recordStage.

@@ -296,7 +296,7 @@ func (r *run) admitRemainingOutage() {
 // logs reopened have a new segment. It returns nil if nothing is. The cluster must have been
 // assessed.
 func (m *model) describeOutage(reopened []cluster.LogID) message.Message {
-	scenarios := m.status.Scenarios.AfterRepair(&lint.Repair{
+	scenarios := m.status.ResponsiveView().AfterRepair(&lint.Repair{
 		Nodes: m.repaired, Logs: reopened, Unfrozen: lists.SortedUnion(m.freeLeaders, m.freePlacements),
 		LogReplication: m.hasLogServers, PartitionReplication: m.hasWorkers,
 	})

@@ -155,6 +155,8 @@ func TestSafeguards_Decisions(t *testing.T) {
 		{"a snapshot is ahead of its log", given.Snapshot(5000), "Do not delete a partition store", true},
 
 		{"the metadata store has no quorum", given.Down(3, 4, 5), noProvision, true},
+		{"the hosts of that majority are off", given.HostOff(3, 4, 5), noProvision, true},
+		{"their disks are needed too", given.HostOff(3, 4, 5), allDisks, true},
 		{"the quorum may need any disk", given.Down(3, 4, 5), allDisks, true},
 		{"the metadata store has a quorum", given.Down(4, 5), noProvision, false},
 		{"an outage beside missing copies", all(removed, given.Down(2, 3)), allDisks, true},

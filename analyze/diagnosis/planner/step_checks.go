@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze/message"
 	"restate-lint/internal/lists"
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/evidence"
 	"restate-lint/snapshots/text"
 )
@@ -72,6 +73,31 @@ func (d *definition) addChecks(model *model, step *actions.Step, args *message.A
 			addQuery(check.expand(*args))
 		}
 	}
+}
+
+// addStartCheck makes the operator confirm, before step, that the nodes which earlier steps have
+// started are up. needed is the result of run.neededStarts. The function does nothing if that list is
+// empty, or if the step already asks whether all nodes are up.
+//
+// Every such step gets a check of its own, because it may be printed far below the start, and be
+// taken much later. Measured with Restate 1.8.1: while a log server was still down, a command that
+// seals the logs stopped 3 of 4 partitions, in each of three runs.
+func (d *definition) addStartCheck(step *actions.Step, needed []cluster.NodeID) {
+	asksForAllNodes := lists.Overlap(step.Checks,
+		[]actions.Check{actions.NodesAreUp, actions.MembersAreUp, actions.NoRestarts})
+	if len(needed) == 0 || asksForAllNodes {
+		return
+	}
+	check := checkTemplate{
+		text:    "Check that {nodes} {is|are} up, because this step needs {it|them}.",
+		command: statusCommand,
+		outcome: "If not, skip this step.",
+	}
+	if lists.Overlap(d.requires, requires(logsCanBeSealed, writableLogsCanBeSealed)) {
+		check.outcome = "If not, skip this step: it would begin a seal that cannot finish, which stops the log."
+	}
+	step.Checks = append(step.Checks, actions.StartsSucceeded)
+	step.Preconditions = append(step.Preconditions, withAddress(check.expand(message.Nodes(needed...)), d.address))
 }
 
 // withAddress makes the restatectl command of check ask the node at address instead of localhost,

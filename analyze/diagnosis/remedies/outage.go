@@ -20,7 +20,7 @@ import (
 // afterNodeRepairs returns the scenarios in which all missing and impaired nodes are repaired. If
 // those repairs fail, the next capture results in a different plan.
 func (t *triage) afterNodeRepairs() sim.Scenarios {
-	return t.status.Scenarios.AfterRepair(&lint.Repair{
+	return t.status.ResponsiveView().AfterRepair(&lint.Repair{
 		Nodes: slices.Concat(t.missing.withData, t.status.Impaired),
 		Logs:  t.status.Logs.Unavailable,
 	})

@@ -169,27 +169,34 @@ func Removed(ids ...int) Fact {
 }
 
 // Down stops nodes: N1 reports them as dead, and they refuse the connections of restatectl.
-func Down(ids ...int) Fact {
+func Down(ids ...int) Fact { return unresponsive(evidence.ConnectionRefused, ids) }
+
+// HostOff switches the hosts of nodes off: N1 reports them as dead, and restatectl finds no route to
+// them. Unlike Down, this does not prove that the nodes have stopped.
+func HostOff(ids ...int) Fact { return unresponsive(evidence.Unreachable, ids) }
+
+// unresponsive makes N1 report nodes as dead, and the connections of restatectl fail for reason.
+func unresponsive(reason evidence.FailureReason, ids []int) Fact {
 	return func(d *draft) {
 		for _, id := range ids {
 			d.deleteRows(ReplicasFile, id)
 			d.deleteRows(LivenessFile, id)
 			dead := row(id, object{"seen_by": "N1", "state": "dead"})
 			d.files[LivenessFile] = append(d.files[LivenessFile].([]any), dead)
-			d.edits = append(d.edits, func(c *evidence.Capture) { refuseConnection(c, cluster.NodeID(id)) })
+			d.edits = append(d.edits, func(c *evidence.Capture) { failConnection(c, cluster.NodeID(id), reason) })
 		}
 	}
 }
 
-func refuseConnection(capture *evidence.Capture, id cluster.NodeID) {
+func failConnection(capture *evidence.Capture, id cluster.NodeID, reason evidence.FailureReason) {
 	i := slices.IndexFunc(capture.Observations, func(o evidence.Observation) bool { return o.Target.ID == id })
 	if i < 0 {
 		return // a later fact removed the node, or the live state
 	}
-	refused := capture.Observations[i]
-	refused.Observer, refused.FromClient = 0, true
-	refused.State, refused.Reason = evidence.Offline, evidence.ConnectionRefused
-	capture.Observations = slices.Insert(capture.Observations, i, refused)
+	failed := capture.Observations[i]
+	failed.Observer, failed.FromClient = 0, true
+	failed.State, failed.Reason = evidence.Offline, reason
+	capture.Observations = slices.Insert(capture.Observations, i, failed)
 }
 
 // Nodesets gives the log a segment for each nodeset. The last is open, and the others have 100
