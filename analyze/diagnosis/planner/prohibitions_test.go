@@ -26,6 +26,8 @@ func unrepairable(ids ...cluster.NodeID) actions.Action {
 func TestFindProhibitions_Decisions(t *testing.T) {
 	const forbidden, unsafe = health.RestartForbidden, health.UnsafeStart
 	onN1 := func(kind actions.Kind) actions.Action { return kind.For(message.Nodes(1)) }
+	all, probeN5 := given.All, actions.ProbeNodes.For(message.Nodes(5))
+	readOnly, standby := given.Storage("read-only", 5), given.Metadata("standby", 5)
 	type outcome struct {
 		ofN1, ofN2 health.Obstacle
 		isStated   bool
@@ -41,6 +43,11 @@ func TestFindProhibitions_Decisions(t *testing.T) {
 		{"N1 is starting", nil, onN1(actions.AwaitStartup), outcome{forbidden, "", false}},
 		{"N1 cannot reach the store", nil, onN1(actions.ConnectMetadataStore), outcome{forbidden, "", false}},
 		{"the network may be split", nil, onN1(actions.ProbeNodes), outcome{forbidden, forbidden, false}},
+		{"the host of a node is off", given.HostOff(5), onN1(actions.Inspect), outcome{forbidden, forbidden, false}},
+		{"that node is drained", all(given.HostOff(5), readOnly, standby), probeN5, outcome{}},
+		{"it still votes", all(given.HostOff(5), readOnly), probeN5, outcome{forbidden, forbidden, false}},
+		{"it still takes records", all(given.HostOff(5), standby), probeN5, outcome{forbidden, forbidden, false}},
+		{"another host is off too", all(given.HostOff(4, 5), readOnly, standby), probeN5, outcome{forbidden, forbidden, false}},
 		{"the network is split", nil, onN1(actions.RestoreNetwork), outcome{forbidden, forbidden, true}},
 		{"N1 would not start again", nil, unrepairable(1), outcome{forbidden, "", true}},
 		{"no node would start again", nil, unrepairable(), outcome{forbidden, forbidden, true}},

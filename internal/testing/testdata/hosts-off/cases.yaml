@@ -1,0 +1,102 @@
+# Unless a comment says otherwise, these clusters ran Restate 1.8.1 on addresses that are not loopback.
+# In a capture named host-off or hosts-off, nothing answers for the addresses of the lost nodes. In one
+# named process-killed or processes-killed, the same addresses refuse connections, about 10 s later.
+
+# The cluster began as N1, which has the only copy of the first segments. The replicas had these records
+# only in memory: one kill -9 of N2 stopped 2 of 4 partitions until N1 was back. A snapshot worked while
+# the host was off, and a kill of both workers then did no harm.
+- run: check --steps first-host-is-off/host-off.tar.gz
+  exit: [0]
+  json:
+    'captures.0.health.conditions.#(kind=="cannot-replay").nodes': [N1]
+    'captures.0.plan.#(stage=="repair")#.action': [probe-nodes, start-if-exited, snapshot-replicas, replace-lost-node]
+- run: check first-host-is-off/host-off.tar.gz
+  exit: [0]
+  says: ['After a crash of a worker', 'behind a network partition', 'existing data directory']
+  never: ['DATA AT RISK', 'OUTAGE', 'N1 is down', 'without the disk of', 'Run: restatectl nodes remove']
+- run: check --steps first-host-is-off/process-killed.tar.gz
+  exit: [0]
+  json:
+    'captures.0.plan.#(stage=="repair")#.action': [start-nodes, snapshot-replicas, replace-lost-node]
+- run: removable N1 first-host-is-off/host-off.tar.gz
+  exit: [1]
+  says: ['snapshots create']
+  never: ['(?s)(remove-node|set-storage-state).*Create snapshots of partitions 0-3 now', '(?i)adding a node first']
+- run: whatif --without N2 first-host-is-off/host-off.tar.gz
+  exit: [1]
+  says: ['\ANO']
+- run: check first-host-is-off/after-snapshot.tar.gz
+  exit: [0]
+  json:
+    'captures.0.health.conditions.#(kind%"cannot-*")#': []
+
+# Each log has two copies on four log servers, and the hosts of N2 and N3 are off. All partitions served.
+# A kill -9 of all workers stopped all four, until one of the two log servers was back.
+- run: check --steps log-server-hosts-are-off/hosts-off.tar.gz
+  exit: [0]
+  json:
+    'captures.0.health.conditions.#(kind=="cannot-seal").nodes': [N2, N3]
+  says: ['cannot be sealed']
+  never: ['OUTAGE', 'Run: restatectl logs reconfigure']
+
+# Restate 1.7.12. N1 is the only metadata server, and the log servers N2 and N3 are lost. A new node does
+# not end this outage, and an empty start can lose acknowledged writes.
+- run: check lost-hosts-send-the-user-in-a-circle/hosts-off.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#.action': [probe-nodes, start-if-exited, check-again, no-known-repair]
+  says: ['do not set their storage state to provisioning', 'are unresponsive']
+  never: ['N\d (is|are) down', 'OLD DISKS']
+- run: removable N2,N3 lost-hosts-send-the-user-in-a-circle/hosts-off.tar.gz
+  exit: [1]
+  says: ['do not set their storage state to provisioning']
+  never: ['add a new node, and get the steps']
+- run: check lost-hosts-send-the-user-in-a-circle/processes-killed.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#.action': [start-any-node, check-again, no-known-repair]
+  says: ['do not set their storage state to provisioning', 'NO FULL REPAIR KNOWN WITHOUT OLD DISKS']
+
+# Two of three nodes are lost, so N1 has no metadata quorum, whether they are off or cut off.
+- run: check hosts-off-lose-the-provision-ban/hosts-off.tar.gz
+  exit: [1]
+  says: ['Do not run `restatectl provision`', 'Keep all disks', 'Query N2 and N3', 'network partition']
+  never: ['N\d (is|are) down']
+- run: check hosts-off-lose-the-provision-ban/processes-killed.tar.gz
+  exit: [1]
+  says: ['Do not run `restatectl provision`']
+
+# N1 is drained, and its removal needs a restart of each worker. N4 restarted without harm, and all 572
+# writes remained. N2 has the only active replica of some partitions.
+- run: whatif --without N4 drained-host-forbids-every-restart/hosts-off.tar.gz
+  exit: [0]
+  says: ['\AYES']
+- run: whatif --without N4 drained-host-forbids-every-restart/processes-killed.tar.gz
+  exit: [0]
+  says: ['\AYES']
+- run: whatif --without N2 drained-host-forbids-every-restart/hosts-off.tar.gz
+  exit: [1]
+  says: ['\ANO']
+- run: removable N1 drained-host-forbids-every-restart/hosts-off.tar.gz
+  exit: [1]
+  says: ['\ANO']
+
+# These two ran on loopback with one copy of each record, and N2 was stopped. While it stayed down, both
+# `config set --log-replication 2` and `logs reconfigure` stopped 3 of 4 partitions until it was back.
+- run: check --steps seal-follows-an-unchecked-start/dead.tar.gz
+  exit: [1]
+  json:
+    'captures.0.plan.#(stage=="repair")#.action': [start-nodes, raise-replication, replace-lost-node]
+    'captures.0.plan.#(action=="raise-replication").checks': [starts-succeeded]
+  says: ['(?s)Check that N2 is up.*config set', 'log-single-copy']
+  never: ['OUTAGE']
+- run: check seal-follows-an-unchecked-start/drained.tar.gz
+  exit: [0]
+  json:
+    'captures.0.plan.#(stage=="repair")#.action': [start-nodes, check-again, no-known-repair]
+  says: ['cannot be sealed', 'old disk of N2 is gone']
+  never: ['OUTAGE', 'logs reconfigure', 'Finish removing']
+- run: removable N2 seal-follows-an-unchecked-start/drained.tar.gz
+  exit: [1]
+  says: ['old disk of N2 is gone']
+  never: ['logs reconfigure', 'config set']
