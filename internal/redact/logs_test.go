@@ -3,6 +3,7 @@ package redact
 import (
 	"archive/tar"
 	"compress/gzip"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -36,7 +37,11 @@ func summarizeLog(t *testing.T, name string, content []byte) (lines []string) {
 			if _, port, err := net.SplitHostPort(m.Subject); err == nil {
 				m.Subject = port // the host gets a pseudonym
 			}
-			lines = append(lines, fmt.Sprintf("%+v", m))
+			exported, err := json.Marshal(m) // rounds the times, so they are printed again
+			if err != nil {
+				t.Fatal(err)
+			}
+			lines = append(lines, fmt.Sprintf("%d %d %d %s", m.Time, m.LastTime, m.Duration, exported))
 		}
 	}
 	return lines

@@ -1,6 +1,7 @@
 package serverlog
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -115,6 +116,14 @@ func TestUnresolvedErrors_QuotesWhyTheLastStartFailed(t *testing.T) {
 		},
 		"only a fast-forward":           {[]string{joined, fastForward}, ""},
 		"an error after a fast-forward": {[]string{joined, fastForward, exited + noSnapshot, exited + "ends"}, noSnapshot},
+		"an unknown error, twice":       {[]string{joined, exited + "typo", exited + "typo"}, ""},
+		"an unknown error, three times": {[]string{joined, exited + "typo", exited + "typo", exited + "typo"}, "typo"},
+		"a repeated unknown error after a known one": {
+			[]string{joined, exited + denied, other, other, exited + "typo", exited + "typo", exited + "typo"}, "typo",
+		},
+		"a cause at the end of a long error": {
+			[]string{joined, exited + strings.Repeat("wrapper: ", maxValueBytes/8) + damaged}, damaged,
+		},
 		"a replica fails differently later": {
 			[]string{joined, exited + denied, other, other, other, other, exited + noSnapshot}, noSnapshot,
 		},
@@ -164,5 +173,55 @@ func TestUnresolvedErrors_ReportsFailingSnapshotsWhateverTheCause(t *testing.T) 
 				t.Errorf("UnresolvedErrors() quotes %q, want %q", got, test.wantQuotes)
 			}
 		})
+	}
+}
+
+// failuresWithSecret is a log that ends with two kinds of failures, whose errors contain a password.
+var failuresWithSecret = logOf(slices.Repeat([]string{
+	"Partition processor exited unexpectedly partition_id=1 err=no login with password swordfish",
+	"Create snapshot failed: no login with password swordfish partition_id=1",
+}, 3)...)
+
+func TestRead_LeavesFailuresUnquoted(t *testing.T) {
+	for _, message := range readOnlyLog(t, failuresWithSecret).Messages {
+		if message.Quote != "" {
+			t.Errorf("Read() quotes %q, want no quote before UnresolvedErrors", message.Quote)
+		}
+	}
+}
+
+func TestMessage_CannotPrintUnmaskedText(t *testing.T) {
+	messages := readOnlyLog(t, failuresWithSecret).Messages
+	if len(messages) != 2 {
+		t.Fatalf("Read() found %d messages, want 2", len(messages))
+	}
+	for _, message := range messages {
+		message.Source = nil // the file itself, which this test holds in memory
+		encoded, err := json.Marshal(message)
+		if err != nil {
+			t.Fatal(err)
+		}
+		printed := string(encoded)
+		for _, verb := range []string{"%v", "%+v", "%#v", "%s", "%q"} {
+			printed += fmt.Sprintf(verb, message)
+		}
+		if strings.Contains(printed, "swordfish") {
+			t.Errorf("the message prints its password: %s", printed)
+		}
+	}
+}
+
+func TestUnresolvedErrors_ReplacesUnmaskedTextWithQuote(t *testing.T) {
+	errs := UnresolvedErrors(readMerged(t, failuresWithSecret))
+	if len(errs) != 2 {
+		t.Fatalf("UnresolvedErrors() returned %d errors, want 2", len(errs))
+	}
+	for _, logged := range errs {
+		if want := "no login with password …"; logged.Quote != want {
+			t.Errorf("Quote = %q, want %q", logged.Quote, want)
+		}
+		if logged.rawError != (Message{}).rawError {
+			t.Errorf("the error still stores the text %q, want none", logged.rawError.Value())
+		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unique"
 
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
@@ -22,6 +23,10 @@ var fieldSyntaxes = []struct{ before, after string }{
 	{"\n", ": "}, // pretty
 }
 
+// maxValueBytes limits the length of a value in a record, and of the unmasked text that a Message
+// stores for its quote.
+const maxValueBytes = 4 << 10
+
 // valueAfter returns the text that follows part in the message. If part is a single word, it is
 // taken as a field name. The result is empty if part is empty or absent.
 func (r record) valueAfter(part string) string {
@@ -31,7 +36,7 @@ func (r record) valueAfter(part string) string {
 	isField := !strings.ContainsAny(part, " ([=")
 	before, rest, found := strings.Cut(string(r), part)
 	for found {
-		value := rest[:min(len(rest), 4<<10)]
+		value := rest[:min(len(rest), maxValueBytes)]
 		if !isField {
 			return value
 		}
@@ -175,21 +180,43 @@ func (r record) decodeCause(message *Message) {
 		message.Quote = quoteError(string(r), cause)
 	case SnapshotFailed:
 		message.Reason = lookupReason(string(r))
-		message.rawError = strings.Clone(r.valueAfter("snapshot failed: "))
+		message.rawError = unique.Make(record(r.valueAfter("snapshot failed: ")))
 	case SnapshotRequestFailed:
 		message.Reason = lookupReason(string(r))
 	case RepositoryUnreadable:
 		message.Reason = cmp.Or(lookupReason(string(r)), "the latest snapshots cannot be fetched")
-	case ProcessorFailed, Panicked:
-		message.Quote = quoteError(string(r), r.valueAfter("err"))
-		message.Reason = lookupReason(string(r))
-		message.Subject = strings.Clone(invocationIDPattern().FindString(string(r)))
+	case ProcessorFailed:
+		message.Reason, message.Subject = lookupReason(string(r)), r.invocationID()
+		if len(r) <= maxValueBytes {
+			message.rawError = unique.Make(r)
+		} else { // storing only a part could lose the cause, or the end of a secret that a mask needs
+			message.Quote = r.quoteFailure(message.Kind)
+		}
+	case Panicked:
+		message.Subject = r.invocationID()
 	case ShuttingDown, LogStoreDisabled, ReconfigurationFailed:
 		message.Reason = lookupReason(string(r))
 		if message.Reason == ReasonLostRace {
 			message.Kind = LogReconfigured
 		}
 	}
+}
+
+// quoteFailure returns the masked cause of a failure. r is the whole record of a ProcessorFailed, or
+// only the error of a SnapshotFailed.
+func (r record) quoteFailure(kind Kind) string {
+	if kind == SnapshotFailed {
+		return quoteError(string(r), string(r))
+	}
+	return quoteError(string(r), r.valueAfter("err"))
+}
+
+// invocationID returns the first invocation id in the record, or "" if there is none.
+func (r record) invocationID() string {
+	if !strings.Contains(string(r), "inv_") { // much faster than the pattern, which tries every position
+		return ""
+	}
+	return strings.Clone(invocationIDPattern().FindString(string(r)))
 }
 
 // listenAddress returns the host and port in a record of the kind listening, as parseAddress does.

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"slices"
 	"time"
+	"unique"
 
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
@@ -221,14 +222,19 @@ type Message struct {
 	// may be empty.
 	Reason  Reason
 	Subject string
-	// Quote is the cause of a FatalError, a ProcessorFailed or an unresolved SnapshotFailed in the
-	// server's own words: about 200 printable characters at most, in which "…" replaces URLs,
-	// credentials, quoted values and the middle of a long text. It is empty if there is none.
+	// Quote is the cause of a failure in the server's own words: about 200 printable characters at
+	// most, in which "…" replaces URLs, credentials, quoted values and the middle of a long text. It
+	// is empty if the message states no cause. For a ProcessorFailed or a SnapshotFailed, rely on it
+	// only in the results of [UnresolvedErrors].
 	Quote string
 
-	// rawError is the unsanitized error of a SnapshotFailed. A log can have millions of these
-	// messages, so only UnresolvedErrors spends the time to turn one into a Quote.
-	rawError string
+	// rawError is the unmasked text of a ProcessorFailed or a SnapshotFailed, or the zero value.
+	// Masking is slow, and a log can contain millions of failures, so UnresolvedErrors computes the
+	// Quote only for the few that it returns.
+	//
+	// The text may contain secrets. It is stored behind a handle so that formatting a Message, even
+	// with %+v, cannot print it, and so that the retries of one error share a single copy.
+	rawError unique.Handle[record]
 }
 
 // A Time is an instant in nanoseconds since the Unix epoch, or a duration in nanoseconds. The
