@@ -57,6 +57,9 @@ type Log struct {
 	isConcatenated  bool     // the file has further logs with the same labels
 	joinedCopies    int      // the number of further copies that Append has joined into the log
 	copyKeys        []string // see exclusiveKeys; nil unless Append has joined copies
+
+	// hasCollapsedRetries is true if collapseRetries has removed a message.
+	hasCollapsedRetries bool
 }
 
 // A repetitionKey is equal for messages that can be collapsed into one.
@@ -81,11 +84,29 @@ func (l *Log) IsStderrOnly() bool { return l.Warnings == l.Lines }
 // produces a few hundred.
 const maxMessages = 25_000
 
-// DropOldMessages bounds memory use: if logs hold 50,000 messages or more in total, it keeps the
-// newest 25,000, and the last earlier start and node id of each log. Periodic messages have the
-// same limit of their own, so that they never displace an incident. Call it before [Merge].
+// DropOldMessages bounds memory use. If logs hold 50,000 messages or more in total, it first
+// collapses the retries of failing replicas. If as many messages remain, it keeps the newest 25,000,
+// and the last earlier start and node id of each log. Periodic messages have the same limit of their
+// own, so that they never displace an incident. Call it before [Merge].
 func DropOldMessages(logs []*Log) {
-	var periodic, others []Time
+	periodic, others := messageTimes(logs)
+	if len(others) >= 2*maxMessages {
+		for _, log := range logs {
+			log.collapseRetries()
+		}
+		periodic, others = messageTimes(logs)
+	}
+	since, periodicSince := oldestKept(others), oldestKept(periodic)
+	if since == 0 && periodicSince == 0 {
+		return
+	}
+	for _, log := range logs {
+		log.dropMessagesBefore(since, periodicSince)
+	}
+}
+
+// messageTimes returns the times of the periodic messages in logs, and those of all other messages.
+func messageTimes(logs []*Log) (periodic, others []Time) {
 	for _, log := range logs {
 		for i := range log.Messages {
 			if message := &log.Messages[i]; message.Kind.IsPeriodic() {
@@ -95,13 +116,7 @@ func DropOldMessages(logs []*Log) {
 			}
 		}
 	}
-	since, periodicSince := oldestKept(others), oldestKept(periodic)
-	if since == 0 && periodicSince == 0 {
-		return
-	}
-	for _, log := range logs {
-		log.dropMessagesBefore(since, periodicSince)
-	}
+	return periodic, others
 }
 
 // oldestKept returns the time from which messages with the given times are kept, or 0 if all are.
@@ -125,17 +140,22 @@ func (l *Log) dropMessagesBefore(since, periodicSince Time) {
 			last[message.Kind] = max(last[message.Kind], message.Time)
 		}
 	}
-	l.Messages = slices.DeleteFunc(l.Messages, func(message Message) bool {
+	l.deleteMessages(func(message Message) bool {
 		if message.Kind.IsPeriodic() && message.Time < periodicSince {
 			return true
 		}
 		return message.Time < since && message.Time != last[message.Kind]
 	})
+	l.DroppedBefore = max(l.DroppedBefore, since)
+	l.PeriodicDroppedBefore = max(l.PeriodicDroppedBefore, periodicSince)
+}
+
+// deleteMessages removes the messages for which isDeleted returns true, and frees their memory.
+func (l *Log) deleteMessages(isDeleted func(Message) bool) {
+	l.Messages = slices.DeleteFunc(l.Messages, isDeleted)
 	if len(l.Messages) < cap(l.Messages)/4 {
 		l.Messages = slices.Clone(l.Messages) // frees the unused capacity
 	}
-	l.DroppedBefore = max(l.DroppedBefore, since)
-	l.PeriodicDroppedBefore = max(l.PeriodicDroppedBefore, periodicSince)
 	clear(l.lastRepeatable) // its indexes are no longer valid
 }
 
