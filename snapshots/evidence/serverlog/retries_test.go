@@ -137,9 +137,6 @@ func TestDropOldMessages_KeepsBothEndsOfRetries(t *testing.T) {
 				if diff := cmp.Diff(want, summarizeRetries(logs[0], loop.reason)); diff != "" {
 					t.Errorf("retries mismatch (-want +got):\n%s", diff)
 				}
-				if strings.HasPrefix(layout, "standard error") {
-					return
-				}
 				got := lists.Map(UnresolvedErrors(logs), func(m Message) Reason { return m.Reason })
 				if diff := cmp.Diff([]Reason{loop.reason}, got); diff != "" {
 					t.Errorf("UnresolvedErrors() mismatch (-want +got):\n%s", diff)
@@ -235,6 +232,18 @@ func TestAppend_RecognizesCopyWhoseRetriesAreCollapsed(t *testing.T) {
 			logs := readFiles(t, map[string][]string{"early/n1.log": lines[:302], "late/n1.log": lines})
 			if got := summarizeRetries(logs[0], ReasonDiskFull).Failures; got != attempts {
 				t.Errorf("found %d failures, want %d", got, attempts)
+			}
+		})
+	}
+}
+
+func TestUnresolvedErrors_FindsRetriesBelowTheLimitInEachLayout(t *testing.T) {
+	lines := retryLines([]string{startedLine, stoppedLine, diskFullLine}, 5, 2*Second)
+	for layout, layOut := range logLayouts {
+		t.Run(layout, func(t *testing.T) {
+			got := lists.Map(UnresolvedErrors(readFiles(t, layOut(lines))), func(m Message) Reason { return m.Reason })
+			if diff := cmp.Diff([]Reason{ReasonDiskFull}, got); diff != "" {
+				t.Errorf("UnresolvedErrors() mismatch (-want +got):\n%s", diff)
 			}
 		})
 	}
