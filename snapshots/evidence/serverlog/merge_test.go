@@ -1,6 +1,7 @@
 package serverlog
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -223,5 +224,27 @@ func TestUnresolvedErrors_ReplacesUnmaskedTextWithQuote(t *testing.T) {
 		if logged.rawError != (Message{}).rawError {
 			t.Errorf("the error still stores the text %q, want none", logged.rawError.Value())
 		}
+	}
+}
+
+func TestUnresolvedErrors_SkipsOnlyLogsThatTheSameNodeContinues(t *testing.T) {
+	const failure = "Partition processor exited unexpectedly partition_id=1 err=No space left on device"
+	for name, test := range map[string]struct {
+		earlier, later string // the first message of each log
+		wantErrors     int
+	}{
+		"the same id":     {"My Node ID is N1:1", "My Node ID is N1:2", 1},
+		"different ids":   {"My Node ID is N1:1", "My Node ID is N2:1", 2},
+		"the same name":   {"Starting Restate Server 1.8.1 node_name=a", "Starting Restate Server 1.8.1 node_name=a", 1},
+		"different names": {"Starting Restate Server 1.8.1 node_name=a", "Starting Restate Server 1.8.1 node_name=b", 2},
+		"no names":        {"something else", "something else", 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			later := bytes.ReplaceAll(logOf(test.later, failure), []byte("T07:"), []byte("T08:"))
+			logs := append(readMerged(t, logOf(test.earlier, failure)), readMerged(t, later)...)
+			if got := len(UnresolvedErrors(logs)); got != test.wantErrors {
+				t.Errorf("UnresolvedErrors() returned %d errors, want %d", got, test.wantErrors)
+			}
+		})
 	}
 }
