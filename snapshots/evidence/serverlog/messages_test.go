@@ -46,6 +46,9 @@ func TestLookupReason_IsAsSpecificAsTheMessage(t *testing.T) {
 	}
 }
 
+// longKey is a secret without spaces that no mask recognizes, such as a key file in base64.
+var longKey = strings.Repeat("S3CR3T", 50)
+
 func TestQuoteError_ReachesTheCauseAndOmitsSecrets(t *testing.T) {
 	const denied = "403 Forbidden: "
 	for name, test := range map[string]struct{ message, want string }{
@@ -83,6 +86,9 @@ func TestQuoteError_ReachesTheCauseAndOmitsSecrets(t *testing.T) {
 		"a password like a port":               {"bad s3://user:12/3 4@host/bucket: 400", "bad s3://…: 400"},
 		"a password like a clause":             {"bad s3://user:se: cr - et@host/bucket: 400", "bad s3://…: 400"},
 		"a password without a host":            {"bad s3://user:se cret/bucket: 400", "bad s3://…: 400"},
+		"a long key at the end":                {"cannot open " + longKey, "cannot open …"},
+		"a long key at the beginning":          {longKey + " is no file", "… is no file"},
+		"only a long key":                      {longKey, "…"},
 		"a long chain of errors": {
 			strings.Repeat("wrapper: ", 40) + "no route",
 			strings.Repeat("wrapper: ", 11) + "… " + strings.Repeat("wrapper: ", 10) + "no route",
@@ -102,5 +108,29 @@ func TestIsNameMismatch_SurvivesTheShorteningOfAQuote(t *testing.T) {
 		name + "' as cluster 'shop'. Make sure that the right cluster accesses the data directory."
 	if message := (Message{Quote: quoteError(logged, logged)}); !message.IsNameMismatch() {
 		t.Errorf("IsNameMismatch() = false for the quote %q, want true", message.Quote)
+	}
+}
+
+// An unknown fatal error has the server's own words as its reason, which timeline prints.
+func TestRead_MasksReasonOfFatalError(t *testing.T) {
+	for name, test := range map[string]struct {
+		cause string
+		want  Reason
+	}{
+		"a password":                    {"no login with password swordfish", "no login with password …"},
+		"a URL":                         {"cannot parse s3://user:S3CR3T@host/bucket", "cannot parse s3://…"},
+		"a double quote":                {`invalid string "{\"key\":\"S3CR3T\"}", expected a struct`, "invalid string …"},
+		"a value that was quoted twice": {`invalid string "\"S3CR3T\"", expected a struct`, "invalid string …"},
+		"a long key":                    {"cannot open " + longKey, "cannot open …"},
+		"a key at the limit of a value": {
+			"cannot open " + strings.Repeat("x", maxValueBytes-40) + " or " + longKey, "cannot open … or",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			log := readOnlyLog(t, logOf("Restate application failed error="+test.cause))
+			if got := log.Messages[0].Reason; got != test.want {
+				t.Errorf("Reason = %q, want %q", got, test.want)
+			}
+		})
 	}
 }

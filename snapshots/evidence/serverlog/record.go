@@ -50,6 +50,16 @@ func (r record) valueAfter(part string) string {
 	return ""
 }
 
+// errorAfter is like valueAfter, for a text that will be quoted. If maxValueBytes cuts the text, its
+// last word is dropped, because that may be the beginning of a key.
+func (r record) errorAfter(part string) string {
+	value := r.valueAfter(part)
+	if strings.HasSuffix(string(r), value) {
+		return value
+	}
+	return value[:strings.LastIndexAny(value, " \n\"")+1]
+}
+
 // nameField returns the value of a field that holds a name, sanitized for output.
 func (r record) nameField(field string) string { return sanitizeName(r.wordField(field)) }
 
@@ -175,12 +185,12 @@ func (r record) decodeDetails(pattern *messagePattern, message *Message) bool {
 func (r record) decodeCause(message *Message) {
 	switch message.Kind {
 	case FatalError:
-		cause := cmp.Or(r.valueAfter(" failed with: "), r.valueAfter("error"))
-		message.Reason = cmp.Or(lookupReason(string(r)), extractReason(cause))
+		cause := cmp.Or(r.errorAfter(" failed with: "), r.errorAfter("error"))
+		message.Reason = cmp.Or(lookupReason(string(r)), Reason(quoteClause(cause)))
 		message.Quote = quoteError(string(r), cause)
 	case SnapshotFailed:
 		message.Reason = lookupReason(string(r))
-		message.rawError = unique.Make(record(r.valueAfter("snapshot failed: ")))
+		message.rawError = unique.Make(record(r.errorAfter("snapshot failed: ")))
 	case SnapshotRequestFailed:
 		message.Reason = lookupReason(string(r))
 	case RepositoryUnreadable:
@@ -208,7 +218,7 @@ func (r record) quoteFailure(kind Kind) string {
 	if kind == SnapshotFailed {
 		return quoteError(string(r), string(r))
 	}
-	return quoteError(string(r), r.valueAfter("err"))
+	return quoteError(string(r), r.errorAfter("err"))
 }
 
 // invocationID returns the first invocation id in the record, or "" if there is none.
