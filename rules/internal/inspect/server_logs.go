@@ -40,7 +40,11 @@ func AddLogEvidence(pass *diagnosis.Pass, finding *lint.Finding, node cluster.No
 	}
 	writer := pass.Capture.WriterOf(logged)
 	since := logged.Time.UTC().Format(time.DateTime)
-	sentence := fmt.Sprintf("The server log of %v shows the cause, since %s UTC: %v.", writer, since, cause)
+	source := "A server log"
+	if writer != 0 {
+		source = "The server log of " + writer.String()
+	}
+	sentence := fmt.Sprintf("%s shows the cause, since %s UTC: %v.", source, since, cause)
 	finding.Why = strings.TrimSpace(sentence + " " + finding.Why)
 	finding.AddEvidence(logged.Source.Pos(logged.Offset, ""), "the error in the server log")
 	if logged.Kind == serverlog.FatalError { // the steps that start a node already respond to its error
