@@ -10,3 +10,56 @@
   exit: [0]
   says: ['09:41:25 n1 crashed']
   never: ['exited|09:41:46']
+
+# Restate 1.8.1, with three nodes, 24 partitions and two replicas: the logs were trimmed, and all nodes
+# were killed at 13:14:00. They were started again without their partition stores and snapshots. Each
+# replica then started and failed every 2 to 2.7 s, which exceeds the limit on messages. From 13:15 on,
+# the fractions of the timestamps are replaced by a constant, so that the files are small.
+- run: timeline retries/crash.tar.zst
+  exit: [0]
+  says: ['13:1(3:5\d|4:0\d)', '(?i)crash', 'trimmed', 'partitions 0-23', '13:23:4\d']
+  never:
+    - '(?i)(began|since|starting)[^\n]{0,12}13:(1[5-9]|2\d)'
+    - '(?i)have been available|available again'
+- run: timeline --format json --until 13:15 retries/crash.tar.zst
+  exit: [0]
+  says: ['"headline":\s*"[^"]*(?i:unavailable|outage)']
+  never: ['(?i)logs do not cover']
+
+# A capture of the same outage, with the last 60 kB of each server log. None contains a node name, and
+# only together do they show the error of all partitions.
+- run: check --steps retries/log-ends.tar.gz
+  exit: [1]
+  says: ['trim gap', 'Back up', 'keeps a replica of partitions 0-23 from starting']
+  never: ['(?i)search the server logs for an error that keeps partition']
+- run: check --all retries/log-ends.tar.gz
+  exit: [1]
+  says: ['A server log shows the cause']
+  never: ['log of N0']
+
+# Restate 1.8.1, with invented credentials that contain the word SEKRET. A GCS key in base64 was put
+# where its path belongs, and the server logged it and exited.
+- run: check --steps secrets/encoded.tar.gz
+  exit: [1, 3]
+  says: ['service account']
+  never: ['[A-Za-z0-9+/]{40}']
+- run: timeline secrets/encoded.tar.gz
+  exit: [0]
+  says: ['service account']
+  never: ['[A-Za-z0-9+/]{40}']
+
+# The same with a short key that was quoted twice.
+- run: timeline secrets/quoted.log
+  exit: [0]
+  says: ['service account']
+  never: ['SEKRET']
+
+# The bucket rejected each snapshot, and its response repeated the token.
+- run: check --steps --all secrets/denied.tar.gz
+  exit: [0, 1]
+  says: ['SignatureDoesNotMatch']
+  never: ['SEKRET']
+- run: check --steps --all secrets/expired.tar.gz
+  exit: [0, 1]
+  says: ['ExpiredToken']
+  never: ['SEKRET']
