@@ -7,6 +7,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
+	"math"
 	"math/rand/v2"
 	"os"
 	"os/exec"
@@ -17,8 +19,10 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"testing/fstest"
 	"time"
 
+	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testincident"
 	"restate-lint/internal/testing/testpath"
 )
@@ -146,6 +150,57 @@ func BenchmarkLogFormats(b *testing.B) {
 				subject:   restateLint(b, "timeline", dir),
 				reference: append(command{"env", "LC_ALL=C", grep, "-c", "-F", "-f", "testdata/log-messages.txt"}, files...),
 				maxTime:   withNoise(logs.measured), maxMB: 100,
+			}.run(b)
+		})
+	}
+}
+
+// BenchmarkRetries reads the real logs of 48 replicas that start and fail every two seconds, and
+// compares the time with that for the same logs without their failures. A failure must not cost
+// much more than another known message, although it may have to be masked and quoted.
+func BenchmarkRetries(b *testing.B) {
+	// Each failure becomes a known message of the same length.
+	withoutFailures := strings.NewReplacer(
+		"Partition processor stopped due to a log gap", "Partition processor stopped for other reason",
+		"Partition processor exited unexpectedly", "Partition processor stopped as expected",
+		"A log trim gap was encountered", "Partition processor stopped at",
+	)
+	logs := testcapture.Unpack(b, testpath.Captures("server-logs/retries/crash.tar.zst"))
+	// write returns a directory with the last maxBytes of each log, beside the given files.
+	write := func(files fs.FS, maxBytes int, edit *strings.Replacer) string {
+		dir := writeCapture(b, files)
+		for _, name := range []string{"n1.log", "n2.log", "n3.log"} {
+			log, err := os.ReadFile(filepath.Join(logs, name))
+			if err != nil {
+				b.Fatal(err)
+			}
+			end := edit.Replace(string(log[max(len(log)-maxBytes, 0):]))
+			if err := os.WriteFile(filepath.Join(dir, name), []byte(end), 0o600); err != nil {
+				b.Fatal(err)
+			}
+		}
+		return dir
+	}
+	capture := testcapture.Unpack(b, testpath.Captures("server-logs/retries/log-ends.tar.gz"))
+	capture = filepath.Join(capture, "capture")
+	if err := os.RemoveAll(filepath.Join(capture, "logs")); err != nil { // longer ones replace them
+		b.Fatal(err)
+	}
+	const copiedBytes = 2_000_000 // how much of each log the capture script copies
+	for _, work := range []struct {
+		command  string
+		files    fs.FS
+		maxBytes int
+		measured float64
+	}{
+		{"timeline", fstest.MapFS{}, math.MaxInt, 1.65},
+		{"check", os.DirFS(capture), copiedBytes, 1.6},
+	} {
+		b.Run(work.command, func(b *testing.B) {
+			comparison{
+				subject:   restateLint(b, work.command, write(work.files, work.maxBytes, strings.NewReplacer())),
+				reference: restateLint(b, work.command, write(work.files, work.maxBytes, withoutFailures)),
+				maxTime:   withNoise(work.measured), maxMB: 100,
 			}.run(b)
 		})
 	}
