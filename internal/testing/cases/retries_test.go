@@ -96,8 +96,8 @@ func TestTimeline_RetriesThatEndKeepBothEndsOfTheOutage(t *testing.T) {
 	}
 }
 
-// The program keeps the unmasked text of failures in memory. Here that text has one secret within the
-// quoted cause, and another in a field that no quote includes.
+// The program keeps the unmasked text of failures in memory. Here that text has one secret within
+// the quoted cause, and another in a field that no quote includes.
 func TestOutputs_OmitUnmaskedTextOfFailures(t *testing.T) {
 	t.Parallel()
 	const (

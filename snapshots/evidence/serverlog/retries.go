@@ -10,7 +10,8 @@ import (
 // back-off. After other failures, the back-off grows to half a minute.
 const maxRetryPause = Minute
 
-// isPartOfRetry reports whether a replica that keeps failing logs messages of kind k in each attempt.
+// isPartOfRetry reports whether a replica that keeps failing logs messages of kind k in each
+// attempt.
 func (k Kind) isPartOfRetry() bool {
 	return k == ProcessorStarted || k == ProcessorStopped || k == ProcessorFailed
 }

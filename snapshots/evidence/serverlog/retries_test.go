@@ -91,7 +91,8 @@ type retrySummary struct {
 	FirstFailure, LastFailure Time // rounded down to a second
 }
 
-// summarizeRetries returns the summary of log, in which only the failures with the given reason count.
+// summarizeRetries returns the summary of log, in which only the failures with the given reason
+// count.
 func summarizeRetries(log *Log, reason Reason) retrySummary {
 	summary := retrySummary{DroppedBefore: log.DroppedBefore, FirstFailure: forever}
 	for _, m := range log.Messages {
@@ -180,7 +181,8 @@ func TestDropOldMessages_CollapsesRetriesOnlyAtTheLimit(t *testing.T) {
 	}
 }
 
-// Each log has four failures of partition 1, then one other message and a pause, and four more failures.
+// Each log has four failures of partition 1, then one other message and a pause, and four more
+// failures.
 func TestCollapseRetries_EndsSeriesWhereAnOutageMayBeginOrEnd(t *testing.T) {
 	oneSeries, twoSeries := []int32{7, 1}, []int32{3, 1, 3, 1}
 	for name, test := range map[string]struct {
