@@ -85,6 +85,17 @@ func TestHTML_AllowsOnlyItsOwnScript(t *testing.T) {
 	}
 }
 
+func TestHTML_ProhibitionsFollowFindingsAndPrecedeSteps(t *testing.T) {
+	report := checkedReport(t, testcapture.Open(t, "prohibitions/open.tar.gz"))
+	report.Captures[0].FillLayout()
+	// The hidden text report precedes the findings, and has the prohibitions too.
+	page := regexp.MustCompile(`(?s)<pre class="plain-text".*?</pre>`).ReplaceAll(renderHTML(t, report), nil)
+	parts := regexp.MustCompile(`<h2>Findings|Keep any old disk|<h2>Remediation`).FindAllString(string(page), -1)
+	if got, want := strings.Join(parts, ", "), "<h2>Findings, Keep any old disk, <h2>Remediation"; got != want {
+		t.Errorf("the page has %q, want %q", got, want)
+	}
+}
+
 func TestHTML_WellFormedForEveryCapture(t *testing.T) {
 	testcapture.ForEachExport(t, func(t *testing.T, s *evidence.Capture) {
 		report := checkedReport(t, s)
