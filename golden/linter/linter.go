@@ -1,6 +1,7 @@
 package linter
 
 import (
+	"fmt"
 	"path"
 	"sync"
 
@@ -77,18 +78,26 @@ type Config struct {
 	config.Resolution
 	Rules []*lint.Rule
 
-	capturePath string // the load.CaptureRef.Path for which it was resolved
+	// capturePath and fullName are the Path and the FullName of the load.CaptureRef for which the
+	// configuration was resolved.
+	capturePath, fullName string
 }
 
 // Configure returns the configuration of a capture, which it resolves only once. Call it for all
-// captures before the first LintCapture, to find mistakes before there is any output. The error is
-// that of Resolver.Resolve or of SelectRules, and Config.File is set only with the latter.
+// captures before the first LintCapture, to find mistakes before there is any output.
+//
+// It returns an error if the configuration file is invalid, or if SelectRules fails. cfg.File is set
+// only in the second case. It also refuses a capture that has the name of an earlier capture at
+// another path, because suppressions and golden files are looked up by name.
 func (l *Linter) Configure(input load.CaptureRef) (cfg Config, err error) {
-	if known := l.ConfigOf(input.Name); known.File != nil && known.capturePath == input.Path {
-		return known, nil
-	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if known, ok := l.configs[input.Name]; ok && (known.capturePath != input.Path || known.fullName != input.FullName) {
+		return cfg, fmt.Errorf("two captures are named %q: give one another name with CaptureRef.Renamed", input.Name)
+	}
+	if known := l.findConfig(input.Name); known.File != nil && known.capturePath == input.Path {
+		return known, nil
+	}
 	if l.configs == nil {
 		l.configs, l.rules = make(map[string]Config), make(map[*config.File][]*lint.Rule)
 	}
@@ -99,7 +108,7 @@ func (l *Linter) Configure(input load.CaptureRef) (cfg Config, err error) {
 		return cfg, err
 	}
 	cfg.AddCapture(input)
-	cfg.capturePath = input.Path
+	cfg.capturePath, cfg.fullName = input.Path, input.FullName
 	l.configs[input.Name], l.rules[cfg.File] = cfg, cfg.Rules
 	return cfg, nil
 }
@@ -110,6 +119,11 @@ func (l *Linter) Configure(input load.CaptureRef) (cfg Config, err error) {
 func (l *Linter) ConfigOf(name string) Config {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	return l.findConfig(name)
+}
+
+// findConfig is ConfigOf for a caller that holds l.mu.
+func (l *Linter) findConfig(name string) Config {
 	for l.configs[name].File == nil && name != path.Dir(name) {
 		name = path.Dir(name)
 	}

@@ -105,20 +105,28 @@ func TestLintCapture_UncheckedCaptureLeavesNoSuppressionUnused(t *testing.T) {
 	}
 }
 
-func TestConfigure_ResolvesAgainForAnotherPath(t *testing.T) {
-	var l linter.Linter
-	plain, configured := t.TempDir(), t.TempDir()
-	file := filepath.Join(configured, config.FileName)
-	if err := os.WriteFile(file, []byte(suppressAll), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	for dir, want := range map[string]string{plain: "", configured: file} {
-		cfg, err := l.Configure(load.CaptureRef{Name: "prod", Path: dir})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if cfg.Path != want {
-			t.Errorf("the capture in %s has the configuration %q, want %q", dir, cfg.Path, want)
-		}
+// Suppressions are looked up by name, so the second capture could pass by those of the first.
+func TestConfigure_RefusesSecondCaptureOfOneName(t *testing.T) {
+	dir := t.TempDir()
+	archive := filepath.Join(dir, "all.zip")
+	first := load.CaptureRef{Name: "prod", Path: archive, FullName: archive + "/eu/prod"}
+	for name, test := range map[string]struct {
+		second    load.CaptureRef
+		wantError bool
+	}{
+		"the same capture":       {first, false},
+		"another directory":      {load.CaptureRef{Name: "prod", Path: dir, FullName: first.FullName}, true},
+		"in the same archive":    {load.CaptureRef{Name: "prod", Path: archive, FullName: archive + "/us/prod"}, true},
+		"under a different name": {load.CaptureRef{Name: "us/prod", Path: archive, FullName: archive + "/us/prod"}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := configuredWith(t, suppressAll)
+			if _, err := l.Configure(first); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := l.Configure(test.second); (err != nil) != test.wantError {
+				t.Errorf("Configure() = %v, want an error: %t", err, test.wantError)
+			}
+		})
 	}
 }
