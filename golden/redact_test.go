@@ -351,3 +351,23 @@ func TestStoreCompare_LaterRedactionIsNoChange(t *testing.T) {
 		})
 	}
 }
+
+func TestReadRedactions_RefusesMisspelledFile(t *testing.T) {
+	for name, files := range map[string][]string{
+		"alone":                  {"redactions.yml"},
+		"beside redactions.yaml": {"redactions.yml", golden.RedactionsFile},
+	} {
+		t.Run(name, func(t *testing.T) {
+			store := golden.Store{Dir: t.TempDir()}
+			for _, file := range files {
+				if err := os.WriteFile(filepath.Join(store.Dir, file), []byte("redactions: []"), 0o600); err != nil {
+					t.Fatal(err)
+				}
+			}
+			const want = "redactions.yml: must be named redactions.yaml"
+			if _, err := store.ReadRedactions(); !strings.HasSuffix(fmt.Sprint(err), want) {
+				t.Errorf("ReadRedactions() = %v, want %q", err, want)
+			}
+		})
+	}
+}

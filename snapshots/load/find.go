@@ -42,7 +42,8 @@ type Loader struct {
 //
 //   - Loose files, which hold metadata documents, SQL tables or other restatectl output, together
 //     form one capture, named after their common directory. If two of them contain the same
-//     document, they yield no capture and an error that wraps ErrDuplicateDocument.
+//     document, they yield no capture and an error that wraps ErrDuplicateDocument. The same
+//     holds if one of them replaces a file of the same name in the folder of another.
 //   - Any other file, such as a status dump, a store or a server configuration, is one capture.
 //   - A pipe from a shell's process substitution (/dev/fd/N) is buffered and treated like a file.
 //   - A directory is one capture if a file in it or under its metadata subdirectory contains a
@@ -65,8 +66,8 @@ type Loader struct {
 //   - Any other directory is an error, even if it has captures below it. See Loader.Expand.
 //   - DIR/... stands for every capture in DIR and below, including those in archives. Hidden
 //     directories, node_modules and the export subdirectories of a capture are not searched.
-//     Anything else that may be a capture but cannot be read is an error: a Git LFS pointer, a
-//     broken link, or an archive that is damaged or in an unsupported format.
+//     Anything else that may be a capture but cannot be read is an error: a Git LFS pointer, an
+//     encrypted export, a broken link, or an archive that is damaged or in an unsupported format.
 //
 // A directory on disk that is named testdata is skipped, unless the path leads to it or into it.
 //

@@ -5,15 +5,17 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"restate-lint/internal/lists"
 	"restate-lint/snapshots/text"
 )
 
 // ErrDuplicateDocument is wrapped by the error of Find if two loose files contain the same
-// document, and so cannot belong to one capture.
+// document, or come from the folders of two exports, and so cannot belong to one capture.
 var ErrDuplicateDocument = errors.New(
 	"files on one command line form one capture; use one directory for each capture")
 
@@ -39,9 +41,9 @@ func (f *finder) collectIfLoose(loc location, c classification) bool {
 }
 
 // addLooseCapture adds the capture that f.looseFiles form, if there are any. If two of them contain
-// the same document, it reports an error instead.
+// the same document, or belong to different exports, it reports an error instead.
 func (f *finder) addLooseCapture() {
-	hasDuplicate := f.reportDuplicateDocument()
+	hasDuplicate := f.reportDuplicateDocument() || f.reportMixedExports()
 	if hasDuplicate || len(f.looseFiles) == 0 {
 		return
 	}
@@ -93,6 +95,40 @@ func (f *finder) reportDuplicateDocument() bool {
 				return true
 			}
 			firstPath[key] = file.loc.displayPath
+		}
+	}
+	return false
+}
+
+// reportMixedExports records an error and returns true if a document among f.looseFiles replaces a
+// file of the same name and kind in the folder of another. For example, a CI job that passes only
+// the changed files may pair prod/nodes_config.json with staging/bifrost_config.json, which would
+// leave prod/bifrost_config.json unchecked.
+//
+// A document under another name, or from a pipe, may join any export. That is how a user tries an
+// edited copy.
+func (f *finder) reportMixedExports() bool {
+	passed := make(map[string]bool)
+	for _, file := range f.looseFiles {
+		passed[realPath(file.loc.absPath)] = true
+	}
+	onDisk := lists.Filter(f.looseFiles, func(file looseFile) bool {
+		return file.loc.diskPath() != "" && len(file.keys) > 0
+	})
+	folders := lists.GroupBy(onDisk, func(file looseFile) string { return path.Dir(file.loc.absPath) })
+	for i, folder := range folders {
+		for _, other := range slices.Concat(slices.Concat(folders[:i], folders[i+1:])...) {
+			partner := filepath.Join(filepath.Dir(folder[0].loc.displayPath), path.Base(other.loc.absPath))
+			loc, _, err := Loader{}.newFinder().locate(partner)
+			if err != nil || passed[realPath(loc.absPath)] {
+				continue
+			}
+			// A damaged file has no keys, so its name has to show which document it is.
+			if hasDocumentName(loc.dir) || slices.Equal(classify(loc.fsys, loc.dir, true).keys, other.keys) {
+				f.reportError(other.loc.displayPath, fmt.Errorf("would replace %s, which is of another export: %w",
+					text.Untrusted(filepath.ToSlash(partner)), ErrDuplicateDocument))
+				return true
+			}
 		}
 	}
 	return false

@@ -33,6 +33,7 @@ const (
 	roleSnapshotData            // an SST file of a partition snapshot, of which only the size counts
 	roleMinIO                   // an object in MinIO's on-disk format, which cannot be read
 	roleLFSPointer              // stands in for a file that Git LFS has not fetched
+	roleEncrypted               // see isEncryptedEvidence
 	roleAlteredArchive          // see archives.IsAltered
 	roleStoreSummary            // describes the stores that a redacted capture came from
 	roleDatabasePart            // named like a file of RocksDB, but no proof of a database
@@ -77,6 +78,7 @@ var (
 	errMinIOFormat = errors.New("contains MinIO's on-disk files (xl.meta) instead of the objects of a bucket: " +
 		"copy the bucket through a running MinIO, with `mc mirror` or `rclone copy`")
 	errLFSPointer   = errors.New("a Git LFS pointer instead of the file: run `git lfs pull`")
+	errEncrypted    = errors.New("is encrypted: decrypt it into the same directory")
 	errFailedExport = errors.New("looks like a failed export: its JSON files are empty, null or error messages")
 	errFailedDump   = errors.New("named like a status dump, but empty or not JSON")
 )
@@ -95,7 +97,34 @@ func roleByPath(name string) fileRole {
 }
 
 // unreadableRoles maps the roles of files that only stand in for evidence to their errors.
-var unreadableRoles = map[fileRole]error{roleLFSPointer: errLFSPointer, roleAlteredArchive: archives.ErrAltered}
+var unreadableRoles = map[fileRole]error{
+	roleLFSPointer: errLFSPointer, roleEncrypted: errEncrypted, roleAlteredArchive: archives.ErrAltered,
+}
+
+// encryptedNamePattern matches the names that age, GnuPG and OpenSSL conventionally give to encrypted
+// files. Its groups are the original name without a compression extension, and that extension.
+var encryptedNamePattern = text.LazyRegexp(`(?i)^(.+?)(\.(?:gz|zst|xz|bz2|lz4))?\.(?:age|gpg|pgp|asc|enc)$`)
+
+// isEncryptedEvidence reports whether the file name in fsys is named like an encrypted document,
+// status dump or archive, such as nodes_config.json.age or prod.tar.gz.gpg. A search reports such a
+// file, because the run would otherwise pass without checking that cluster.
+//
+// It returns false if the decrypted file lies beside it, or a folder into which the archive was
+// extracted. That also covers a detached signature, which has the same kind of name.
+func isEncryptedEvidence(fsys fs.FS, name string) bool {
+	match := encryptedNamePattern().FindStringSubmatch(name)
+	if match == nil {
+		return false
+	}
+	plain, original, extracted := match[1], match[1]+match[2], archives.TrimExtensions(match[1])
+	isArchive := extracted != plain
+	if !isArchive && !hasDocumentName(plain) && !hasDumpName(plain) {
+		return false
+	}
+	exists := func(name string) bool { _, err := fs.Stat(fsys, name); return err == nil }
+	entries, _ := fs.ReadDir(fsys, extracted) // without such a folder, there are no entries
+	return !exists(original) && !exists(plain) && len(entries) == 0
+}
 
 // isAlteredArchive is archives.IsAltered for source, which starts with head. Any amount of output may
 // precede an archive, so a file with the name of one is searched as far as text is read. Other
@@ -116,6 +145,8 @@ func roleBySignature(fsys fs.FS, source *text.Source, head []byte) fileRole {
 	switch {
 	case bytes.HasPrefix(head, []byte(lfsPointerPrefix)):
 		return roleLFSPointer
+	case isEncryptedEvidence(fsys, name):
+		return roleEncrypted
 	case storescan.IndicatesRocksDB(fsys, name):
 		return roleDatabase
 	case rocksdb.IsDBFileName(path.Base(name)):
@@ -180,12 +211,16 @@ func damagedCaptureError(fsys fs.FS, name string, head []byte) error {
 	if err := archiveError(fsys, name); err != nil {
 		return err
 	}
-	hasDumpName := strings.HasPrefix(path.Base(name), dumpFilePrefix) && path.Ext(name) == ".json"
 	// Other JSON under such a name is no error, because it may be a report on the dump.
-	if hasDumpName && !bytes.HasPrefix(head, []byte("{")) {
+	if hasDumpName(name) && !bytes.HasPrefix(head, []byte("{")) {
 		return errFailedDump
 	}
 	return nil
+}
+
+// hasDumpName reports whether a file has the name that restatectl gives to a status dump.
+func hasDumpName(name string) bool {
+	return strings.HasPrefix(path.Base(name), dumpFilePrefix) && path.Ext(name) == ".json"
 }
 
 // isFailedOutput reports whether the file name, which starts with head, is named like JSON and has

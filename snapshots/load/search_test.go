@@ -1,6 +1,7 @@
 package load_test
 
 import (
+	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -52,6 +53,9 @@ func TestFind_ReportsWhatMayBeCaptureButIsUnreadable(t *testing.T) {
 		"pointer to an archive": {"prod.tar.gz", lfsPointer, "Git LFS pointer"},
 		"pointer in a database": {"CURRENT", lfsPointer, "Git LFS pointer"},
 		"pointer in an archive": {"prod.zip", makeArchive(t, ".zip", fileTree{"snapshot.db": lfsPointer}), "Git LFS pointer"},
+		"encrypted document":    {"bifrost_config.json.age", "ciphertext", "is encrypted"},
+		"encrypted archive":     {"prod.tar.gz.gpg", "ciphertext", "is encrypted"},
+		"encrypted dump":        {"restate-status-prod.json.zst.enc", "ciphertext", "is encrypted"},
 		"unsupported format":    {"prod.tar.xz", xzSignature, "xz"},
 		"empty archive":         {"prod.tar", "", "empty or damaged"},
 		"empty compressed file": {"prod.json.zst", "", "empty or damaged"},
@@ -95,6 +99,72 @@ func TestFind_IgnoresUnreadableFileThatCannotBeCapture(t *testing.T) {
 					t.Errorf("Find() = %s, want staging", got)
 				}
 			})
+		}
+	}
+}
+
+func TestFind_ReportsEncryptedFileOnlyIfEvidenceIsMissing(t *testing.T) {
+	archive := makeArchive(t, ".tar.gz", fileTree{"doc": smallNodes})
+	for name, test := range map[string]struct {
+		files     fileTree
+		wantError bool
+	}{
+		"a password":             {fileTree{"c/password.txt.age": "x"}, false},
+		"a compressed database":  {fileTree{"c/users.sql.gz.gpg": "x"}, false},
+		"a decrypted document":   {fileTree{"c/p/nodes_config.json.age": "x", "c/p/nodes_config.json": smallNodes}, false},
+		"a signed archive":       {fileTree{"c/p.tar.gz.asc": "x", "c/p.tar.gz": archive}, false},
+		"an extracted archive":   {fileTree{"c/p.tar.gz.gpg": "x", "c/p/doc": smallNodes}, false},
+		"a failed extraction":    {fileTree{"c/p.tar.gz.gpg": "x", "c/p": emptyDir}, true},
+		"another name decrypted": {fileTree{"c/p.tar.gz.gpg": "x", "c/q.tar.gz": archive}, true},
+		"in a metadata folder":   {fileTree{"c/p/metadata/nodes_config.json.age": "x"}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			test.files["c/staging/doc"] = smallNodes
+			chdirToTempTree(t, test.files)
+			if _, err := load.Find("c/..."); (err != nil) != test.wantError {
+				t.Errorf("Find() = %v, want an error: %t", err, test.wantError)
+			}
+		})
+	}
+}
+
+// In each row, the nodes configuration is passed from the folder a, and the epoch from the folder b.
+func TestFind_RefusesLooseFilesOfTwoExports(t *testing.T) {
+	for name, test := range map[string]struct {
+		beside    fileTree
+		wantError bool
+	}{
+		"no partner":                      {fileTree{"a/notes.json": "{}"}, false},
+		"a partner beside the first":      {fileTree{"a/pp_epoch_0.json": smallEpoch}, true},
+		"a partner beside the second":     {fileTree{"b/nodes_config.json": smallNodes}, true},
+		"a copy under another name":       {fileTree{"b/nodes.json": smallNodes}, false},
+		"a damaged partner":               {fileTree{"b/nodes_config.json": ""}, true},
+		"a document that is not replaced": {fileTree{"a/pp_epoch_1.json": smallEpoch}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			test.beside["a/nodes_config.json"], test.beside["b/pp_epoch_0.json"] = smallNodes, smallEpoch
+			chdirToTempTree(t, test.beside)
+			_, err := load.Find("a/nodes_config.json", "b/pp_epoch_0.json")
+			if got := errors.Is(err, load.ErrDuplicateDocument); got != test.wantError {
+				t.Errorf("Find() = %v, want ErrDuplicateDocument: %t", err, test.wantError)
+			}
+		})
+	}
+}
+
+func TestFind_TellsFoldersOfExportsFromFoldersOfKinds(t *testing.T) {
+	const logs = `{"version":1,"logs":[],"config":{"default_provider":"local"}}`
+	chdirToTempTree(t, fileTree{
+		"nodes/mon.json": smallNodes, "nodes/tue.json": smallNodes, "logs/mon.json": logs, "logs/tue.json": logs,
+		"eu/nodes.json": smallNodes, "eu/logs.json": logs, "us/nodes.json": smallNodes, "us/logs.json": logs,
+	})
+	for arguments, wantError := range map[string]bool{
+		"nodes/mon.json logs/mon.json": false,
+		"nodes/mon.json logs/tue.json": false,
+		"eu/nodes.json us/logs.json":   true,
+	} {
+		if _, err := load.Find(strings.Fields(arguments)...); (err != nil) != wantError {
+			t.Errorf("Find(%s) = %v, want an error: %t", arguments, err, wantError)
 		}
 	}
 }

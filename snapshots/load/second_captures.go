@@ -33,11 +33,12 @@ func (s *search) skipCapture(only *candidate, second secondCapture, name, reason
 	only.secondCaptures = append(only.secondCaptures, second)
 }
 
-// looksLikeCapture reports whether u is an archive, a folder with exports, or what a failed export
-// leaves. A broken link or any other large folder, in contrast, shows no sign of a capture.
+// looksLikeCapture reports whether u is an archive, an encrypted export, a folder with exports, or
+// what a failed export leaves. A broken link or any other large folder, in contrast, shows no sign
+// of a capture.
 func (u unreadablePath) looksLikeCapture() bool {
 	hasArchiveName := archives.TrimExtensions(u.path) != u.path || unsupportedArchivePattern().MatchString(u.path)
-	return hasArchiveName || errors.Is(u.err, archives.ErrAltered) ||
+	return hasArchiveName || errors.Is(u.err, archives.ErrAltered) || errors.Is(u.err, errEncrypted) ||
 		errors.Is(u.err, errFailedDump) || errors.Is(u.err, errFailedExport) || errors.Is(u.err, errManyExports)
 }
 
